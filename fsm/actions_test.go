@@ -71,7 +71,7 @@ func TestCleanupStagesTimeOut(t *testing.T) {
 			t.Error("their time does not end after closingTime")
 		}
 		l.i++
-		l.s.ApplyBatch(l.i, &Batch{Idle: cleanupTime})
+		l.s.ApplyEntry(l.i, &Entry{Idle: cleanupTime})
 		l.ok(0, again)
 		if got := l.s.Jobs.Get("j").State; got != task.JobExpired {
 			t.Errorf("after %T the job is %s", again, got)

@@ -156,7 +156,7 @@ func TestFollowerWithoutRoomIsSkippedWithAReason(t *testing.T) {
 	l.ok(0, anImport("j1", stage("main", 1)))
 	c := exit("j1", 0, 0, l.one("j1", 0, 0), 0)
 	l.s.Jobs.shards = maxTotalShards
-	l.s.ApplyBatch(l.i+1, &Batch{Commands: []Command{c}})
+	l.s.ApplyEntry(l.i+1, &Entry{Commands: []Command{c}})
 	l.wantRuns("report")
 	if sc := l.s.Schedules.Get("report"); sc.Skipped != 1 || sc.SkipReason == "" || l.s.Jobs.Get("j1").State != task.JobSucceeded {
 		t.Errorf("%+v", sc)
@@ -317,7 +317,7 @@ func TestEachSuccessHasOneRun(t *testing.T) {
 		w, twin := &world{chooser: seeded(seed), s: New(), upgraded: true}, New()
 		m := &followerModel{map[string]task.Schedule{}, map[task.JobID]bool{}}
 		for i := range uint64(600) {
-			b := w.batch(w.withFollowers())
+			b := w.entry(w.withFollowers())
 			before, next := &Schedules{list: slices.Clone(w.s.Schedules.list)}, w.s.Jobs.NextSeq()
 			results, events, err := w.s.Apply(i+1, b.Encode())
 			if _, _, twinErr := twin.Apply(i+1, b.Encode()); err != nil || twinErr != nil {

@@ -12,7 +12,7 @@ func TestShardsHandedAheadAreLimitedAndComeBackUnused(t *testing.T) {
 	s, a := New(), nodeAt("a", 1, Level)
 	a.Info.Slots = 1
 	apply := func(c Command) Result {
-		results, _ := s.ApplyBatch(s.Index+1, &Batch{Commands: []Command{c}})
+		results, _ := s.ApplyEntry(s.Index+1, &Entry{Commands: []Command{c}})
 		if err := s.Check(); err != nil {
 			t.Fatal(err)
 		}

@@ -243,7 +243,7 @@ func TestStartWithinAppliesIfNoAttemptStarted(t *testing.T) {
 func TestJobCountsAsStartedIfTheWallClockIsZero(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
-	l.s.ApplyBatch(l.i+1, &Batch{Commands: []Command{grant("j1", 0, 0)}})
+	l.s.ApplyEntry(l.i+1, &Entry{Commands: []Command{grant("j1", 0, 0)}})
 	if j := l.s.Jobs.Get("j1"); j.State != task.JobRunning || j.Started == 0 {
 		t.Errorf("the job is %s and started at %d", j.State, j.Started)
 	}

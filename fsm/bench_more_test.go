@@ -21,7 +21,7 @@ func BenchmarkSchedules(b *testing.B) {
 		per := func(what string, f func(i int) Command) {
 			start := time.Now()
 			for i := range one {
-				if r, _ := s.ApplyBatch(uint64(i), &Batch{Commands: []Command{f(i)}}); r[0].Err != nil {
+				if r, _ := s.ApplyEntry(uint64(i), &Entry{Commands: []Command{f(i)}}); r[0].Err != nil {
 					b.Fatal(r[0].Err)
 				}
 			}
@@ -43,11 +43,11 @@ func BenchmarkQueue(b *testing.B) {
 	one := inQueue("q", "x", stage("main", 1))
 	for b.Loop() {
 		s := New()
-		s.ApplyBatch(1, &Batch{Commands: []Command{node("a", 1), &SetQueue{Name: "q", Max: new(2)}}})
+		s.ApplyEntry(1, &Entry{Commands: []Command{node("a", 1), &SetQueue{Name: "q", Max: new(2)}}})
 		per := func(what string, n int, f func(i int) Command) {
 			start := time.Now()
 			for i := range n {
-				if r, _ := s.ApplyBatch(uint64(i), &Batch{Elapsed: 1, Commands: []Command{f(i)}}); r[0].Err != nil {
+				if r, _ := s.ApplyEntry(uint64(i), &Entry{Elapsed: 1, Commands: []Command{f(i)}}); r[0].Err != nil {
 					b.Fatal(r[0].Err)
 				}
 			}

@@ -26,19 +26,19 @@ func bigJob(b *testing.B, done int) *State {
 	}
 	n := node("a", 1)
 	n.Info.Slots = task.MaxSlots
-	s.ApplyBatch(1, &Batch{Commands: []Command{n, &SubmitJob{Job: "j1", Spec: spec}}})
+	s.ApplyEntry(1, &Entry{Commands: []Command{n, &SubmitJob{Job: "j1", Spec: spec}}})
 	shards := make([]int, task.MaxSlots)
 	for from := 0; from < done; from += len(shards) {
 		shards = shards[:min(len(shards), done-from)]
 		for i := range shards {
 			shards[i] = from + i
 		}
-		r, _ := s.ApplyBatch(2, &Batch{Elapsed: 20, Commands: []Command{&Grant{Node: "a", Incarnation: 1, Job: "j1", Shards: shards}}})
+		r, _ := s.ApplyEntry(2, &Entry{Elapsed: 20, Commands: []Command{&Grant{Node: "a", Incarnation: 1, Job: "j1", Shards: shards}}})
 		report := &Report{Node: "a"}
 		for i, t := range r[0].Fences {
 			report.Reports = append(report.Reports, task.Report{Job: "j1", Shard: shards[i], Fence: t, Outcome: task.Outcome{End: task.EndExited}})
 		}
-		s.ApplyBatch(3, &Batch{Elapsed: 20, Commands: []Command{&Renew{Node: "a", Incarnation: 1, Fences: r[0].Fences}, report}})
+		s.ApplyEntry(3, &Entry{Elapsed: 20, Commands: []Command{&Renew{Node: "a", Incarnation: 1, Fences: r[0].Fences}, report}})
 	}
 	return s
 }
@@ -69,9 +69,9 @@ func BenchmarkMillionShards(b *testing.B) {
 				snap = s.Snapshot()
 				pause += time.Since(start)
 				start = time.Now()
-				s.ApplyBatch(4, &Batch{Commands: []Command{grant("j1", 0, million-1)}})
+				s.ApplyEntry(4, &Entry{Commands: []Command{grant("j1", 0, million-1)}})
 				if t := s.Jobs.Get("j1").Shard(0, million-1).Fence; t != 0 {
-					s.ApplyBatch(5, &Batch{Commands: []Command{&Report{Node: "a", Reports: []task.Report{{Job: "j1", Shard: million - 1, Fence: t, Outcome: task.Outcome{End: task.EndShutdown}}}}}})
+					s.ApplyEntry(5, &Entry{Commands: []Command{&Report{Node: "a", Reports: []task.Report{{Job: "j1", Shard: million - 1, Fence: t, Outcome: task.Outcome{End: task.EndShutdown}}}}}})
 				}
 				touch += time.Since(start)
 			}
@@ -103,14 +103,14 @@ func BenchmarkJobs(b *testing.B) {
 		start := time.Now()
 		for i := range jobs {
 			c := &SubmitJob{RequestID: task.RequestID(fmt.Sprint("r", i)), Job: task.JobID(fmt.Sprint("j", i)), Spec: one.Spec, Digest: one.Digest}
-			s.ApplyBatch(uint64(i), &Batch{Commands: []Command{c}})
+			s.ApplyEntry(uint64(i), &Entry{Commands: []Command{c}})
 		}
 		b.ReportMetric(float64(time.Since(start).Nanoseconds())/jobs, "ns/submit")
-		s.ApplyBatch(1, &Batch{Commands: []Command{node("a", 1)}})
+		s.ApplyEntry(1, &Entry{Commands: []Command{node("a", 1)}})
 		for i := range jobs {
 			id := fmt.Sprint("j", i)
-			r, _ := s.ApplyBatch(1, &Batch{Elapsed: 1, Commands: []Command{grant(id, 0, 0)}})
-			s.ApplyBatch(1, &Batch{Commands: []Command{exit(id, 0, 0, r[0].Fences[0], 0)}})
+			r, _ := s.ApplyEntry(1, &Entry{Elapsed: 1, Commands: []Command{grant(id, 0, 0)}})
+			s.ApplyEntry(1, &Entry{Commands: []Command{exit(id, 0, 0, r[0].Fences[0], 0)}})
 		}
 		b.ReportMetric(float64(heapBytes()-before)/jobs, "B/job")
 		start = time.Now()
@@ -166,12 +166,12 @@ func BenchmarkApply(b *testing.B) {
 		s := New()
 		n := node("a", 1)
 		n.Info.Slots = task.MaxSlots
-		s.ApplyBatch(1, &Batch{Commands: []Command{n, submit("j1", stage("main", 100_000))}})
+		s.ApplyEntry(1, &Entry{Commands: []Command{n, submit("j1", stage("main", 100_000))}})
 		shards := make([]int, running)
 		for i := range shards {
 			shards[i] = i
 		}
-		r, _ := s.ApplyBatch(2, &Batch{Commands: []Command{&Grant{Node: "a", Incarnation: 1, Job: "j1", Shards: shards}}})
+		r, _ := s.ApplyEntry(2, &Entry{Commands: []Command{&Grant{Node: "a", Incarnation: 1, Job: "j1", Shards: shards}}})
 		return s, r[0].Fences
 	}
 	for _, c := range []struct {
@@ -223,7 +223,7 @@ func BenchmarkApply(b *testing.B) {
 				if int(index-10) == len(entries) {
 					b.StopTimer()
 					for range 1 << 10 {
-						entries = append(entries, (&Batch{Wall: 1, Commands: c.make(len(entries), toks)}).Encode())
+						entries = append(entries, (&Entry{Wall: 1, Commands: c.make(len(entries), toks)}).Encode())
 					}
 					b.StartTimer()
 				}

@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// The ledger's size is about the memory that it takes on a 64-bit machine, once all shards have run. An entry with Batch.Bound keeps the
+// The ledger's size is about the memory that it takes on a 64-bit machine, once all shards have run. An entry with Entry.Bound keeps the
 // size below that bound: a command is refused unless it fits, or would fit without old finished jobs. Those are deleted after the command,
 // so that a refusal deletes nothing. Entries without a bound have only the far higher limits of limits.go.
 
@@ -25,7 +25,7 @@ const (
 	itemSize  = 16
 )
 
-// bounding is the level that Batch.Bound needs.
+// bounding is the level that Entry.Bound needs.
 var bounding = task.Feature{Level: 6}
 
 // Size returns the ledger's size in bytes.

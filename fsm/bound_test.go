@@ -25,7 +25,7 @@ func (l *ledger) bounded(bound int64, c Command) Result {
 	l.t.Helper()
 	l.do(task.Second)
 	before := l.s.Digest()
-	results, _, err := l.s.Apply(l.i, (&Batch{Wall: l.s.Wall, Bound: bound, Commands: []Command{c}}).Encode())
+	results, _, err := l.s.Apply(l.i, (&Entry{Wall: l.s.Wall, Bound: bound, Commands: []Command{c}}).Encode())
 	if err != nil || l.s.Check() != nil || results[0].Err != nil && l.s.Digest() != before {
 		l.t.Fatalf("%T: %v, %v, %v", c, err, l.s.Check(), results)
 	}
@@ -105,8 +105,8 @@ func TestFailuresThatFillTheLedgerPauseTheirJob(t *testing.T) {
 	l.ok(0, nodeAt("a", 1, Level), wideJob("j1"))
 	const bound = 4 << 20
 	for k := 0; !l.s.Jobs.Get("j1").Paused; k++ {
-		results, _ := l.s.ApplyBatch(1, &Batch{Bound: bound, Commands: []Command{grant("j1", 0, k)}})
-		l.s.ApplyBatch(1, &Batch{Bound: bound, Commands: []Command{exit("j1", 0, k, results[0].Fences[0], 1)}})
+		results, _ := l.s.ApplyEntry(1, &Entry{Bound: bound, Commands: []Command{grant("j1", 0, k)}})
+		l.s.ApplyEntry(1, &Entry{Bound: bound, Commands: []Command{exit("j1", 0, k, results[0].Fences[0], 1)}})
 		if l.s.Size() > bound+1000 {
 			t.Fatalf("after %d failures the ledger has %d bytes", k, l.s.Size())
 		}
@@ -148,14 +148,14 @@ func TestReplicasAgreeWhileJobsAreDeletedEarly(t *testing.T) {
 	for seed := range int64(12) {
 		w := &world{chooser: seeded(seed), s: New()}
 		for i := range uint64(300) {
-			b, restarted := w.batch(), reread(t, w.s)
+			b, restarted := w.entry(), reread(t, w.s)
 			b.Bound = 20 << 10
 			if j := w.s.Jobs.BySeq(w.Intn(w.s.Jobs.NextSeq() + 1)); j != nil && i%4 == 0 {
 				b.Commands = append(b.Commands, &anyLevel{RemoveJob{Job: j.ID}})
 			}
-			results, _ := w.s.ApplyBatch(i+1, b)
+			results, _ := w.s.ApplyEntry(i+1, b)
 			w.learn(b, results)
-			if restarted.ApplyBatch(i+1, b); w.s.Check() != nil || restarted.Digest() != w.s.Digest() {
+			if restarted.ApplyEntry(i+1, b); w.s.Check() != nil || restarted.Digest() != w.s.Digest() {
 				t.Fatalf("seed %d, entry %d: %v, or a restarted member differs", seed, i+1, w.s.Check())
 			}
 			for _, r := range results {
@@ -170,9 +170,9 @@ func TestReplicasAgreeWhileJobsAreDeletedEarly(t *testing.T) {
 }
 
 // bound lets a finished job make room for another, and refuses a third.
-func (w laterWork) bound(apply func(*Batch) []Result) {
+func (w laterWork) bound(apply func(*Entry) []Result) {
 	w.must(wideJob("jfirst"), &CancelJob{Job: "jfirst"})
-	results := apply(&Batch{Elapsed: task.Second, Wall: w.s.Wall, Bound: w.s.Size() + 1<<20, Commands: []Command{wideJob("jsecond"), wideJob("jthird")}})
+	results := apply(&Entry{Elapsed: task.Second, Wall: w.s.Wall, Bound: w.s.Size() + 1<<20, Commands: []Command{wideJob("jsecond"), wideJob("jthird")}})
 	if !slices.Contains(results[0].Deleted, "jfirst") || results[1].Err == nil {
 		w.t.Fatalf("%+v", results)
 	}

@@ -10,12 +10,12 @@ import (
 // ended adds finished jobs of one name.
 func (l *ledger) ended(name string, n int) {
 	data, _ := json.Marshal(task.Spec{Name: name, Retain: 30 * task.Day, Stages: []task.StageSpec{stage("main", 1)}})
-	b := &Batch{}
+	b := &Entry{}
 	for range n {
 		id := task.JobID("j" + itoa(l.s.Jobs.NextSeq()+len(b.Commands)/2))
 		b.Commands = append(b.Commands, &SubmitJob{Job: id, Spec: data}, &CancelJob{Job: id})
 	}
-	l.s.ApplyBatch(l.s.Index+1, b)
+	l.s.ApplyEntry(l.s.Index+1, b)
 }
 
 func TestTheNameWithTheMostFinishedJobsGivesWay(t *testing.T) {

@@ -44,7 +44,7 @@ func TestOldLogsAndSnapshotsGiveTheSameState(t *testing.T) {
 			var digests strings.Builder
 			s, seen, needed := New(), map[string]int{}, 0
 			for i, entry := range readLog(t, dir) {
-				b, err := DecodeBatch(entry)
+				b, err := DecodeEntry(entry)
 				if err != nil {
 					t.Fatalf("entry %d: %v", i+1, err)
 				}
@@ -133,17 +133,17 @@ func writeCompat(t *testing.T, dir string) {
 	}
 	m := newMachine(t, seeded(seed-1))
 	for range entries {
-		m.step(m.batch())
+		m.step(m.entry())
 	}
-	apply := func(b *Batch) []Result {
+	apply := func(b *Entry) []Result {
 		m.log = append(m.log, b.Encode())
-		results, _ := m.s.ApplyBatch(uint64(len(m.log)), b)
+		results, _ := m.s.ApplyEntry(uint64(len(m.log)), b)
 		return results
 	}
 	for _, b := range laterEntries(m.s) {
 		apply(b)
 	}
-	later := laterWork{t, m.s, func(c ...Command) []Result { return apply(&Batch{Wall: m.s.Wall, Commands: c}) }}
+	later := laterWork{t, m.s, func(c ...Command) []Result { return apply(&Entry{Wall: m.s.Wall, Commands: c}) }}
 	later.files()
 	later.items()
 	later.setup()
@@ -173,8 +173,8 @@ func writeCompat(t *testing.T, dir string) {
 }
 
 // laterEntries upgrades all members, and then uses what was added after the first level.
-func laterEntries(s *State) []*Batch {
-	upgrade := &Batch{Wall: s.Wall}
+func laterEntries(s *State) []*Entry {
+	upgrade := &Entry{Wall: s.Wall}
 	for _, n := range s.Nodes.Members() {
 		c := node(string(n.Info.ID), n.Incarnation+1)
 		c.Info.Level, c.Info.Slots = Level, 64
@@ -189,7 +189,7 @@ func laterEntries(s *State) []*Batch {
 	st.Run, st.Lease = "corrected", task.AutoLease()
 	second := submit("jupdate", st)
 	later = append(later, first, &RetryJob{Job: "jupdate", Spec: second.Spec, Digest: second.Digest})
-	return []*Batch{upgrade, {Wall: s.Wall, Commands: later}}
+	return []*Entry{upgrade, {Wall: s.Wall, Commands: later}}
 }
 
 // laterWork adds attempts that store what was added after the first level.
@@ -274,8 +274,8 @@ func showsAll(seed int64) int {
 	first := len(without(commands[:], func(c Command) bool { return !inLog(c) || NeedOf(c).Level > task.FirstLevel }))
 	accepted, splits := map[uint64]bool{}, 0
 	for i := range 1000 {
-		b := w.batch()
-		results, events := w.s.ApplyBatch(uint64(i+1), b)
+		b := w.entry()
+		results, events := w.s.ApplyEntry(uint64(i+1), b)
 		w.learn(b, results)
 		for k, r := range results {
 			if r.Err == nil {
@@ -299,7 +299,7 @@ func TestFieldsOfALaterVersionAreSkipped(t *testing.T) {
 	w := &world{chooser: seeded(8), s: New()}
 	twin := New()
 	for i := range uint64(300) {
-		b := w.batch()
+		b := w.entry()
 		later := &wire.Codec{Data: []byte{task.FirstLevel}}
 		record := func(r wire.Record) {
 			later.Record(func() { r.Code(later); later.Data = wire.Append(later.Data, new("a field of a later version"), new(7)) })
@@ -353,9 +353,9 @@ func (r rest) Code(c *wire.Codec) { c.Data = append(c.Data, r...) }
 
 func TestAnEntryOfALaterVersionStopsTheReplica(t *testing.T) {
 	s := New()
-	s.ApplyBatch(1, &Batch{Elapsed: 5, Commands: []Command{node("a", 1)}})
+	s.ApplyEntry(1, &Entry{Elapsed: 5, Commands: []Command{node("a", 1)}})
 	before := s.Digest()
-	known := (&Batch{Elapsed: 5, Commands: []Command{&Elected{Node: "a", Term: 2}}}).Encode()
+	known := (&Entry{Elapsed: 5, Commands: []Command{&Elected{Node: "a", Term: 2}}}).Encode()
 	unknown := &wire.Codec{Data: bytes.Clone(known)}
 	unknown.Data[len(unknown.Data)-6]++ // raise the entry's command count to 2
 	if unknown.Data[len(unknown.Data)-6] != 2 {

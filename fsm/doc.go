@@ -1,4 +1,4 @@
-// Package fsm is the ledger: the state that all members of a cluster agree on, and the rules by which a committed Batch changes it.
+// Package fsm is the ledger: the state that all members of a cluster agree on, and the rules by which a committed Entry changes it.
 //
 // It stores jobs, nodes, leases, queues, schedules, shard keys, tokens and clients. It is deterministic, so it must not use clocks, files,
 // random numbers, goroutines or map order. Each log entry carries the time since the previous one, and State.Clock is the sum of those times.
@@ -8,7 +8,7 @@
 //
 //	state.go                  State and Apply
 //	level.go                  which version can apply an entry or read a snapshot
-//	batch.go                  log entries, and the list of all commands
+//	entry.go                  log entries, and the list of all commands
 //	jobs, nodes, leases, …    one file for each noun: its type, its queries, and the commands about it
 //	edit.go                   jobEdit, stageEdit and shardEdit: every change of a job goes through them, and they update what depends on it
 //	stages.go, attempts.go    how stages open and end, and what follows the end of an attempt

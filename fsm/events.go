@@ -29,11 +29,11 @@ func (s *State) append(e task.Event) {
 	a.events = append(a.events, e)
 }
 
-// likelyEvents estimates how many audit events a batch produces. It prefers to overestimate, because growing the slice of events is
+// likelyEvents estimates how many audit events an entry produces. It prefers to overestimate, because growing the slice of events is
 // expensive.
-func (b *Batch) likelyEvents() int {
+func (entry *Entry) likelyEvents() int {
 	n := 8
-	for _, c := range b.Commands {
+	for _, c := range entry.Commands {
 		switch c := c.(type) {
 		case *SubmitJob:
 			n += 2 // one event for the submit, and one for the start of the first stage

@@ -48,14 +48,14 @@ func FuzzDecodeBatch(f *testing.F) {
 		f.Add(entry)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		var b *Batch
+		var b *Entry
 		var err error
-		allocates(t, len(data), func() { b, err = DecodeBatch(data) })
+		allocates(t, len(data), func() { b, err = DecodeEntry(data) })
 		if err != nil {
 			return
 		}
 		once := b.Encode()
-		again, err := DecodeBatch(once)
+		again, err := DecodeEntry(once)
 		if err != nil {
 			t.Fatalf("what was decoded cannot be encoded: %v", err)
 		}
@@ -151,7 +151,7 @@ func FuzzHistory(f *testing.F) {
 		c := &fuzzed{data[:min(len(data), 2000)]}
 		m := newMachine(t, c)
 		for len(c.data) > 0 {
-			m.step(m.batch())
+			m.step(m.entry())
 			if m.one(10) {
 				m.restore()
 			}
@@ -175,7 +175,7 @@ func FuzzSnapshot(f *testing.F) {
 		if i%6 == 0 {
 			add()
 		}
-		m.step(m.batch())
+		m.step(m.entry())
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var s *State
@@ -197,7 +197,7 @@ func FuzzSnapshot(f *testing.F) {
 			w.grants = append(w.grants, granted{l.Ref, fence, l.Node})
 		}
 		for i := range uint64(20) {
-			s.ApplyBatch(s.Index+i, w.batch())
+			s.ApplyEntry(s.Index+i, w.entry())
 			if err := s.Check(); err != nil {
 				t.Fatalf("a snapshot was read without fault, and after %d entries: %v", i+1, err)
 			}

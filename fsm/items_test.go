@@ -145,7 +145,7 @@ func TestRefusedRequestsOfABatchChangeNothing(t *testing.T) {
 		"has no range":         &Cursor{Ref: ref, Fence: fence, Cursor: 5},
 	} {
 		before := l.s.Digest()
-		if r, _ := l.s.ApplyBatch(l.s.Index, &Batch{Wall: l.s.Wall, Commands: []Command{c}}); r[0].Err == nil || !strings.Contains(r[0].Err.Detail, want) || l.s.Digest() != before {
+		if r, _ := l.s.ApplyEntry(l.s.Index, &Entry{Wall: l.s.Wall, Commands: []Command{c}}); r[0].Err == nil || !strings.Contains(r[0].Err.Detail, want) || l.s.Digest() != before {
 			t.Errorf("%s: %v", want, r[0].Err)
 		}
 	}

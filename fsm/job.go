@@ -105,13 +105,13 @@ type Extra struct {
 	Results      []task.File   // result files from the end of the attempt; after a success, also those saved while it ran
 	Keepers      []task.NodeID // the machines that stored the shard's latest result files
 
-	Failed  []task.File     `wire:"later"` // the files that matched the results when the shard's task last failed, sorted by name
-	LeftOut []task.Omission `wire:"later"` // what the patterns left out of Results
-	Pace    *Pace           `wire:"later"` // of the current attempt
-	Taken   *Taken          `wire:"later"` // set while the current attempt takes its items one by one
-	DoneIn  *int            `wire:"later"` // see Shard.DoneIn
-	GPUs    []task.GPU      `wire:"later"` // the cards of the current attempt, as they were described when it was granted
-	Frost   *Frost          `wire:"later"` // nil if the shard was never frozen
+	Failed     []task.File     `wire:"later"` // the files that matched the results when the shard's task last failed, sorted by name
+	LeftOut    []task.Omission `wire:"later"` // what the patterns left out of Results
+	Pace       *Pace           `wire:"later"` // of the current attempt
+	Taken      *Taken          `wire:"later"` // set while the current attempt takes its items one by one
+	DoneIn     *int            `wire:"later"` // see Shard.DoneIn
+	GPUs       []task.GPU      `wire:"later"` // the cards of the current attempt, as they were described when it was granted
+	FrozenTime *FrozenTime     `wire:"later"` // nil if the shard was never frozen
 }
 
 // write records a task's accepted request to set an output or a key. A duplicate of the request gets the same version number in

@@ -56,7 +56,7 @@ func TestShardKeyOutlivesJobUntilItExpires(t *testing.T) {
 	c.Spec = []byte(strings.Replace(string(c.Spec), `"retain":86400000`, `"retain":0`, 1))
 	l.ok(0, node("a", 1), c)
 	l.finish("j1", 0, 0)
-	l.s.ApplyBatch(9, &Batch{Idle: requestWindow})
+	l.s.ApplyEntry(9, &Entry{Idle: requestWindow})
 	l.ok(0, &CollectJobs{Jobs: []task.JobID{"j1"}})
 	if l.s.Jobs.Get("j1") != nil || l.s.Keys.find("k", l.s.Led) == "" {
 		t.Fatal("the proof went with the job")
@@ -66,7 +66,7 @@ func TestShardKeyOutlivesJobUntilItExpires(t *testing.T) {
 	if l.s.Jobs.Get("j2").State != task.JobSucceeded {
 		t.Fatal(l.s.Jobs.Get("j2").State)
 	}
-	l.s.ApplyBatch(9, &Batch{Idle: task.Hour - requestWindow})
+	l.s.ApplyEntry(9, &Entry{Idle: task.Hour - requestWindow})
 	if l.s.Keys.find("k", l.s.Led) != "" || len(l.s.Keys.at) != 0 || l.s.Keys.table.Len() != 1 {
 		t.Fatal("the proof counts beyond its window")
 	}
@@ -87,7 +87,7 @@ func TestKeysAreBounded(t *testing.T) {
 		t.Fatal(len(s.Keys.at), s.Keys.ends.Len())
 	}
 	for want := 2 * keyPurge; want >= 0; want -= keyPurge { // each log entry deletes a limited number of keys
-		if s.ApplyBatch(1, &Batch{Idle: task.Hour}); len(s.Keys.at) != want || s.Keys.find("0", s.Led) != "" {
+		if s.ApplyEntry(1, &Entry{Idle: task.Hour}); len(s.Keys.at) != want || s.Keys.find("0", s.Led) != "" {
 			t.Fatal(len(s.Keys.at), want)
 		}
 	}

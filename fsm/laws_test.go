@@ -13,13 +13,13 @@ func probes(t *testing.T, f func(w *world, c Command, apply func() (Result, []ta
 	for seed := range int64(10) {
 		w := &world{chooser: seeded(10 + seed), s: New()} // these seeds also produce the rare splits and logins
 		for i := range 300 {
-			b := w.batch()
-			results, _ := w.s.ApplyBatch(uint64(i), b)
+			b := w.entry()
+			results, _ := w.s.ApplyEntry(uint64(i), b)
 			w.learn(b, results)
 			c := w.command()
 			f(w, c, func() (Result, []task.Event) {
-				b := &Batch{Wall: w.s.Wall, Commands: []Command{c}}
-				r, e := w.s.ApplyBatch(w.s.Index, b)
+				b := &Entry{Wall: w.s.Wall, Commands: []Command{c}}
+				r, e := w.s.ApplyEntry(w.s.Index, b)
 				w.learn(b, r)
 				return r[0], e
 			})
@@ -118,7 +118,7 @@ func TestReplicasAgreeAfterEverySnapshot(t *testing.T) {
 		var twins []*State // twins[i] was read from a snapshot before entry i+1
 		for i := uint64(1); i <= 50; i++ {
 			twins = append(twins, reread(t, w.s))
-			b := w.batch()
+			b := w.entry()
 			entry := b.Encode()
 			results, events, err := w.s.Apply(i, entry)
 			if err != nil {
@@ -150,8 +150,8 @@ func TestASnapshotIsWrittenWhileEntriesAreApplied(t *testing.T) {
 				}
 			}()
 		}
-		b := w.batch()
-		results, _ := w.s.ApplyBatch(uint64(i), b)
+		b := w.entry()
+		results, _ := w.s.ApplyEntry(uint64(i), b)
 		w.learn(b, results)
 	}
 }

@@ -21,13 +21,13 @@ func NeedOf(c Command) task.Feature {
 	return task.Feature{Level: task.FirstLevel}
 }
 
-// level returns the lowest level that can apply the batch.
-func (b *Batch) level() int {
+// level returns the lowest level that can apply the entry.
+func (entry *Entry) level() int {
 	level := task.FirstLevel
-	if b.Bound != 0 {
+	if entry.Bound != 0 {
 		level = bounding.Level
 	}
-	for _, c := range b.Commands {
+	for _, c := range entry.Commands {
 		level = max(level, NeedOf(c).Level)
 	}
 	return level

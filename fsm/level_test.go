@@ -30,7 +30,7 @@ func nodeAt(id string, incarnation uint64, level int) *RegisterNode {
 func TestOldMachinesAndNewKeysNeverMeet(t *testing.T) {
 	s := New()
 	apply := func(c Command) *task.Problem {
-		results, _ := s.ApplyBatch(s.Index+1, &Batch{Commands: []Command{c}})
+		results, _ := s.ApplyEntry(s.Index+1, &Entry{Commands: []Command{c}})
 		return results[0].Err
 	}
 	for _, c := range []Command{nodeAt("new", 1, Level), nodeAt("elder", 1, task.FirstLevel), &SetOnline{Node: "elder"}} {
@@ -63,7 +63,7 @@ func TestEntriesAndSnapshotsNameTheLowestLevelThatReadsThem(t *testing.T) {
 		{laterJob(), 4, 4},
 		{&SetSchedule{Name: "later", Action: ScheduleRemove}, 1, 1},
 	} {
-		entry := (&Batch{Commands: []Command{step.command}}).Encode()
+		entry := (&Entry{Commands: []Command{step.command}}).Encode()
 		results, _, err := s.Apply(s.Index+1, entry)
 		if err != nil || results[0].Err != nil {
 			t.Fatal(err, results)

@@ -24,8 +24,8 @@ func TestCountersDoNotWrap(t *testing.T) {
 	l.ok(0, node("a", 1), submit("j1", st))
 	drained := task.Outcome{End: task.EndDrained}
 	for range math.MaxUint16 + 2 {
-		r, _ := l.s.ApplyBatch(0, &Batch{Commands: []Command{grant("j1", 0, 0)}})
-		l.s.ApplyBatch(0, &Batch{Commands: []Command{&Report{Node: "a", Reports: []task.Report{{Job: "j1", Fence: r[0].Fences[0], Outcome: drained}}}}})
+		r, _ := l.s.ApplyEntry(0, &Entry{Commands: []Command{grant("j1", 0, 0)}})
+		l.s.ApplyEntry(0, &Entry{Commands: []Command{&Report{Node: "a", Reports: []task.Report{{Job: "j1", Fence: r[0].Fences[0], Outcome: drained}}}}})
 	}
 	sh := l.s.Jobs.write(0).Stages[0].shards.Write(0)
 	if sh.Tries != math.MaxUint16+2 {
@@ -53,8 +53,8 @@ func TestDurationsDoNotOverflow(t *testing.T) {
 		t.Fatalf("%+v, %+v", sh, n)
 	}
 	last := l.s.Led
-	for _, b := range []*Batch{{Idle: math.MaxInt64}, {Elapsed: math.MinInt64, Idle: math.MinInt64}, {Elapsed: math.MaxInt64}} {
-		l.s.ApplyBatch(1, b)
+	for _, b := range []*Entry{{Idle: math.MaxInt64}, {Elapsed: math.MinInt64, Idle: math.MinInt64}, {Elapsed: math.MaxInt64}} {
+		l.s.ApplyEntry(1, b)
 		if l.s.Led < last || l.s.Clock > task.Instant(MaxElapsed) {
 			t.Fatalf("after %+v: led %d, clock %d", b, l.s.Led, l.s.Clock)
 		}
@@ -63,7 +63,7 @@ func TestDurationsDoNotOverflow(t *testing.T) {
 	if l.s.Led = maxLed - 1; l.s.Clock != task.Instant(MaxElapsed) {
 		t.Fatal(l.s.Clock)
 	}
-	l.s.ApplyBatch(1, &Batch{Idle: math.MaxInt64})
+	l.s.ApplyEntry(1, &Entry{Idle: math.MaxInt64})
 	if l.s.Led != maxLed {
 		t.Fatal(l.s.Led)
 	}
@@ -142,7 +142,7 @@ func TestAFullHistoryKeepsTheNewestAttempts(t *testing.T) {
 	jobEdit{l.s, j}.addWeight(fullHistory) // simulate the memory use of 100,000 failed shards
 	c := exit("j1", 0, 0, l.s.mustGrant(t, 0), 1)
 	c.Reports[0].Outcome.Tail = "tail"
-	l.s.ApplyBatch(9, &Batch{Commands: []Command{c}})
+	l.s.ApplyEntry(9, &Entry{Commands: []Command{c}})
 	jobEdit{l.s, l.s.Jobs.write(0)}.addWeight(-fullHistory)
 	if h := l.shard("j1", 0, 0).History(); len(h) != 1 || h[0].Outcome.Tail != "" || h[0].Number != task.MaxHistory+6 {
 		t.Fatalf("%+v", h)
@@ -153,7 +153,7 @@ func TestAFullHistoryKeepsTheNewestAttempts(t *testing.T) {
 }
 
 func (s *State) mustGrant(t *testing.T, shard int) task.Fence {
-	r, _ := s.ApplyBatch(9, &Batch{Commands: []Command{grant("j1", 0, shard)}})
+	r, _ := s.ApplyEntry(9, &Entry{Commands: []Command{grant("j1", 0, shard)}})
 	if r[0].Err != nil || r[0].Fences[0] == 0 {
 		t.Fatalf("%+v", r)
 	}
@@ -167,13 +167,13 @@ func TestMemoryLimitsAreEnforced(t *testing.T) {
 	ref := task.ShardRef{Job: "j1"}
 	l.ok(0, &Checkpoint{Ref: ref, Fence: tok, Seq: 1, Data: make([]byte, 1000)})
 	l.s.Jobs.shards += maxTotalShards - 1
-	if r, _ := l.s.ApplyBatch(9, &Batch{Commands: []Command{submit("j2", stage("main", 1)), submit("j3", stage("main", 1))}}); r[0].Err == nil || r[0].Err.Code != "too_large" || r[1].Err == nil {
+	if r, _ := l.s.ApplyEntry(9, &Entry{Commands: []Command{submit("j2", stage("main", 1)), submit("j3", stage("main", 1))}}); r[0].Err == nil || r[0].Err.Code != "too_large" || r[1].Err == nil {
 		t.Fatalf("%+v", r)
 	}
 	l.s.Jobs.shards -= maxTotalShards - 1
 	more := int64(maxWeight) - l.s.weight()
 	l.s.Jobs.weight += more
-	r, _ := l.s.ApplyBatch(9, &Batch{Commands: []Command{
+	r, _ := l.s.ApplyEntry(9, &Entry{Commands: []Command{
 		submit("j2", stage("main", 1)),
 		&Checkpoint{Ref: ref, Fence: tok, Seq: 2, Data: make([]byte, 1001)},
 		&PutOutput{Ref: ref, Fence: tok, Output: task.KV{Name: "a", Value: "b"}},
@@ -200,7 +200,7 @@ func TestReportedOutputsCountTowardsMemoryLimit(t *testing.T) {
 	plain := exit("j1", 0, 1, l.one("j1", 0, 1), 0)
 	more := int64(maxWeight) - l.s.weight()
 	l.s.Jobs.weight += more
-	r, _ := l.s.ApplyBatch(9, &Batch{Commands: []Command{c, plain}})
+	r, _ := l.s.ApplyEntry(9, &Entry{Commands: []Command{c, plain}})
 	l.s.Jobs.weight -= more
 	if got := r[0].Codes[0]; got != "too_large" || r[1].Codes[0] != "" {
 		t.Errorf("%q, and %q without outputs", got, r[1].Codes[0])
@@ -281,7 +281,7 @@ func TestAForgedSpecTakesLittleMemory(t *testing.T) {
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		r, _ := New().ApplyBatch(1, &Batch{Commands: []Command{&SubmitJob{Job: "j", Spec: []byte(forged)}}})
+		r, _ := New().ApplyEntry(1, &Entry{Commands: []Command{&SubmitJob{Job: "j", Spec: []byte(forged)}}})
 		runtime.ReadMemStats(&after)
 		if r[0].Err == nil {
 			t.Fatal("accepted")
@@ -302,7 +302,7 @@ func TestAForgedLengthTakesLittleMemory(t *testing.T) {
 	endless := &wire.Codec{Data: slices.Clone(report)}
 	endless.Record(func() { endless.Fields(new("a"), new(uint64(1<<40))) })
 	s := New()
-	s.ApplyBatch(1, &Batch{Commands: []Command{submit("j1", stage("main", 1))}})
+	s.ApplyEntry(1, &Entry{Commands: []Command{submit("j1", stage("main", 1))}})
 	table := &snapshotCodec{places: map[*Spec]int{}}
 	table.Data = wire.Append([]byte(snapshotMagic), new(uint64(task.FirstLevel)))
 	table.head(s)
@@ -310,8 +310,8 @@ func TestAForgedLengthTakesLittleMemory(t *testing.T) {
 	table.Fields(new(1), new(maxJobSeq))
 	table.job(s.Jobs.BySeq(0))
 	for name, decode := range map[string]func() error{
-		"a list":          func() error { _, err := DecodeBatch(list.Data); return err },
-		"a longer list":   func() error { _, err := DecodeBatch(endless.Data); return err },
+		"a list":          func() error { _, err := DecodeEntry(list.Data); return err },
+		"a longer list":   func() error { _, err := DecodeEntry(endless.Data); return err },
 		"a table of jobs": func() error { _, err := Decode(table.Data); return err },
 	} {
 		var before, after runtime.MemStats
@@ -415,16 +415,16 @@ func TestJobTableShrinksAfterDeletion(t *testing.T) {
 	last := task.JobID("")
 	for i := range 5000 {
 		id := task.JobID(fmt.Sprint("j", i))
-		b := &Batch{Idle: task.Minute, Commands: []Command{submit(string(id), stage("main", 1)), &CancelJob{Job: id}, &CollectJobs{Jobs: []task.JobID{last}}}}
+		b := &Entry{Idle: task.Minute, Commands: []Command{submit(string(id), stage("main", 1)), &CancelJob{Job: id}, &CollectJobs{Jobs: []task.JobID{last}}}}
 		if i == 0 {
 			b.Commands = append(b.Commands, node("a", 1))
 		}
-		l.s.ApplyBatch(uint64(i), b)
+		l.s.ApplyEntry(uint64(i), b)
 		if i%100 == 99 {
-			l.s.ApplyBatch(uint64(i), &Batch{Idle: 2 * task.Day})
+			l.s.ApplyEntry(uint64(i), &Entry{Idle: 2 * task.Day})
 			var ids []task.JobID
 			l.s.Jobs.Each(func(j *Job) bool { ids = append(ids, j.ID); return true })
-			l.s.ApplyBatch(uint64(i), &Batch{Commands: []Command{&CollectJobs{Jobs: ids}}})
+			l.s.ApplyEntry(uint64(i), &Entry{Commands: []Command{&CollectJobs{Jobs: ids}}})
 			if err := l.s.Check(); err != nil {
 				t.Fatal(err)
 			}
@@ -437,7 +437,7 @@ func TestJobTableShrinksAfterDeletion(t *testing.T) {
 		if s.Jobs.table.Span() > 2*cow.PageSize || s.Jobs.NextSeq() != 5001 || s.Jobs.BySeq(7) != nil || s.Jobs.Get("x").Seq != 5000 || s.Jobs.shards != 1 || len(s.specs.byJSON) != 1 {
 			t.Fatalf("room for %d, %d jobs", s.Jobs.table.Span(), s.Jobs.NextSeq())
 		}
-		s.ApplyBatch(9, &Batch{Commands: []Command{submit("y", stage("main", 2))}})
+		s.ApplyEntry(9, &Entry{Commands: []Command{submit("y", stage("main", 2))}})
 	}
 	if l.s.Digest() != twin.Digest() {
 		t.Fatal("the twins differ")
@@ -450,7 +450,7 @@ func TestJobTableShrinksAfterDeletion(t *testing.T) {
 func TestJobsAreRenumberedBeforeOverflow(t *testing.T) {
 	w := newMachine(t, seeded(3))
 	for range 60 {
-		w.step(w.batch())
+		w.step(w.entry())
 	}
 	far := (maxJobSeq - w.s.Jobs.table.Len()) / cow.PageSize * cow.PageSize // simulate a cluster that has run 2^30 jobs
 	shift := func(s *State) {
@@ -480,7 +480,7 @@ func TestJobsAreRenumberedBeforeOverflow(t *testing.T) {
 	shift(w.twin)
 	w.restore()
 	for range 60 {
-		w.step(w.batch(w.submit(), w.command()))
+		w.step(w.entry(w.submit(), w.command()))
 	}
 	w.restore()
 	if w.s.Jobs.NextSeq() >= far {
@@ -493,7 +493,7 @@ func TestEqualSpecsAreStoredAndWrittenOnce(t *testing.T) {
 	spec := task.Spec{Name: "x", Source: strings.Repeat("s", 10_000), Retain: task.Day, Stages: []task.StageSpec{stage("main", 1)}}
 	data, _ := json.Marshal(spec)
 	for i := range 500 {
-		l.s.ApplyBatch(1, &Batch{Commands: []Command{&SubmitJob{Job: task.JobID(fmt.Sprint("j", i)), Spec: data, Digest: []byte("d")}}})
+		l.s.ApplyEntry(1, &Entry{Commands: []Command{&SubmitJob{Job: task.JobID(fmt.Sprint("j", i)), Spec: data, Digest: []byte("d")}}})
 	}
 	var buf bytes.Buffer
 	if err := l.s.Snapshot().Write(&buf); err != nil {
@@ -514,7 +514,7 @@ func TestReadersSeeEachJob(t *testing.T) {
 		t.Fatal("a job that is not there")
 	}
 	for i := range 3*cow.PageSize + 5 {
-		l.s.ApplyBatch(1, &Batch{Commands: []Command{submit(fmt.Sprint("j", i), stage("main", 1))}})
+		l.s.ApplyEntry(1, &Entry{Commands: []Command{submit(fmt.Sprint("j", i), stage("main", 1))}})
 	}
 	n := 0
 	l.s.Jobs.Each(func(j *Job) bool { n++; return j.Seq == n-1 })

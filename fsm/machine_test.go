@@ -33,7 +33,7 @@ func newMachine(t interface{ Fatalf(string, ...any) }, c chooser) *machine {
 }
 
 // step applies one Raft entry to the state, its second replica and the reference model.
-func (m *machine) step(b *Batch) []Result {
+func (m *machine) step(b *Entry) []Result {
 	m.index++
 	entry := b.Encode()
 	m.log = append(m.log, bytes.Clone(entry))
@@ -196,7 +196,7 @@ func TestRandomHistoriesKeepInvariants(t *testing.T) {
 					for m.one(3) {
 						cs = append(cs, m.command())
 					}
-					m.step(m.batch(cs...))
+					m.step(m.entry(cs...))
 				}
 			}
 		}
@@ -223,7 +223,7 @@ func TestLongHistoriesKeepInvariants(t *testing.T) {
 			m := newMachine(t, seeded(seed))
 			m.upgraded = seed%2 == 0
 			for range 300 {
-				m.step(m.batch())
+				m.step(m.entry())
 				if m.one(20) {
 					m.restore()
 				}

@@ -126,7 +126,7 @@ func newModel() *model {
 		queues: map[string]*mQueue{task.DefaultQueue: {}}, schedules: map[string]*mSchedule{}, did: map[task.RequestID]mAct{}, keys: map[string]mProof{}, clients: map[string]mClient{}}
 }
 
-func (m *model) advance(b *Batch) {
+func (m *model) advance(b *Entry) {
 	e := min(b.Elapsed, MaxElapsed)
 	m.clock += task.Instant(e)
 	m.led += e + b.Idle

@@ -182,7 +182,7 @@ func TestPresenceMeasuresRecentUptime(t *testing.T) {
 func (l *ledger) idle(d task.Millis) {
 	l.t.Helper()
 	l.i++
-	if _, _, err := l.s.Apply(l.i, (&Batch{Idle: d, Leader: "n1"}).Encode()); err != nil {
+	if _, _, err := l.s.Apply(l.i, (&Entry{Idle: d, Leader: "n1"}).Encode()); err != nil {
 		l.t.Fatal(err)
 	}
 }

@@ -24,7 +24,7 @@ func longJob(id, script string, size int) *SubmitJob {
 // commit applies a command through its encoding.
 func commit(t *testing.T, s *State, c Command) *task.Problem {
 	t.Helper()
-	results, _, err := s.Apply(s.Index+1, (&Batch{Commands: []Command{c}}).Encode())
+	results, _, err := s.Apply(s.Index+1, (&Entry{Commands: []Command{c}}).Encode())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -82,13 +82,13 @@ func TestQueueLimitIsAlwaysEnforced(t *testing.T) {
 func TestQueuesAreBounded(t *testing.T) {
 	l := &ledger{t: t, s: New()}
 	for i := range task.MaxQueues {
-		r, _ := l.s.ApplyBatch(1, &Batch{Commands: []Command{&SetQueue{Name: fmt.Sprint("q", i)}}})
+		r, _ := l.s.ApplyEntry(1, &Entry{Commands: []Command{&SetQueue{Name: fmt.Sprint("q", i)}}})
 		if (r[0].Err != nil) != (i == task.MaxQueues-1) { // the default queue counts towards the limit
 			t.Fatalf("queue %d: %v", i, r[0].Err)
 		}
 	}
 	for i := range task.MaxSchedules + 1 {
-		r, _ := l.s.ApplyBatch(1, &Batch{Commands: []Command{scheduled(fmt.Sprint("s", i), task.OverlapSkip, stage("main", 1))}})
+		r, _ := l.s.ApplyEntry(1, &Entry{Commands: []Command{scheduled(fmt.Sprint("s", i), task.OverlapSkip, stage("main", 1))}})
 		if (r[0].Err != nil) != (i == task.MaxSchedules) {
 			t.Fatalf("schedule %d: %v", i, r[0].Err)
 		}

@@ -28,7 +28,7 @@ func (l *ledger) refused(code string, cs ...Command) {
 	l.t.Helper()
 	for _, c := range cs {
 		before := l.s.Digest()
-		r, _ := l.s.ApplyBatch(l.s.Index, &Batch{Wall: l.s.Wall, Leader: "n1", Commands: []Command{c}})
+		r, _ := l.s.ApplyEntry(l.s.Index, &Entry{Wall: l.s.Wall, Leader: "n1", Commands: []Command{c}})
 		if r[0].Err == nil || r[0].Err.Code != code || l.s.Digest() != before {
 			l.t.Fatalf("%T %+v is answered %+v, want %s", c, c, r[0].Err, code)
 		}
@@ -200,7 +200,7 @@ func TestARemovedScheduleLeavesItsJobs(t *testing.T) {
 	}
 	l.ok(0, &SetQueue{Name: "q", Remove: true})
 	l.refused("conflict", &RetryJob{Job: "s-100", All: true})
-	l.s.ApplyBatch(9, &Batch{Idle: task.Day})
+	l.s.ApplyEntry(9, &Entry{Idle: task.Day})
 	l.ok(0, &CollectJobs{Jobs: []task.JobID{"s-100"}})
 	if len(l.s.specs.byJSON) != 0 || l.s.weight() != 0 {
 		t.Fatalf("%d specs, %d bytes are left", len(l.s.specs.byJSON), l.s.weight())
@@ -211,7 +211,7 @@ func TestFullLedgerSkipsScheduledRun(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, scheduled("s", task.OverlapAllow, stage("main", 1)))
 	l.s.Jobs.shards = maxTotalShards
-	r, _ := l.s.ApplyBatch(9, &Batch{Commands: []Command{due("s", 100)}})
+	r, _ := l.s.ApplyEntry(9, &Entry{Commands: []Command{due("s", 100)}})
 	l.s.Jobs.shards = 0
 	if sc := l.s.Schedules.Get("s"); r[0].Err != nil || r[0].Job != "" || sc.Skipped != 1 || sc.LastDue != 100 {
 		t.Fatalf("%+v, %+v", r, sc)
@@ -227,24 +227,24 @@ func TestAYearOfAScheduleEveryMinute(t *testing.T) {
 	s := New()
 	c := scheduled("s", task.OverlapSkip, stage("main", 1))
 	c.Spec = []byte(strings.Replace(string(c.Spec), `"retain":3600000`, `"retain":2592000000`, 1)) // 30 days
-	s.ApplyBatch(1, &Batch{Wall: 1, Commands: []Command{node("a", 1), c}})
+	s.ApplyEntry(1, &Entry{Wall: 1, Commands: []Command{node("a", 1), c}})
 	var report *Report
 	largest := int64(0)
 	for i := 1; i <= minutes; i++ {
 		at := int64(i) * int64(task.Minute)
 		f := &FireSchedule{Name: "s", Nominal: "", Due: at, Job: task.JobID("j" + itoa(i))}
-		b := &Batch{Wall: at, Idle: task.Minute, Commands: []Command{f, &Grant{Node: "a", Incarnation: 1, Job: f.Job, Shards: []int{0}}}}
+		b := &Entry{Wall: at, Idle: task.Minute, Commands: []Command{f, &Grant{Node: "a", Incarnation: 1, Job: f.Job, Shards: []int{0}}}}
 		if report != nil {
 			b.Commands = append([]Command{report}, b.Commands...)
 		}
 		if i%200 == 0 {
 			b.Commands = append(b.Commands, &CollectJobs{Jobs: s.Jobs.Collectable(s.Led, 200)})
 		}
-		r, _ := s.ApplyBatch(uint64(i), b)
+		r, _ := s.ApplyEntry(uint64(i), b)
 		n := len(r) - 1
 		if i%200 == 0 {
 			n--
-			if again, _ := s.ApplyBatch(uint64(i), &Batch{Wall: at, Commands: []Command{f}}); again[0].Err == nil {
+			if again, _ := s.ApplyEntry(uint64(i), &Entry{Wall: at, Commands: []Command{f}}); again[0].Err == nil {
 				t.Fatalf("minute %d fired twice", i)
 			}
 		}

@@ -73,7 +73,7 @@ func TestTooManyLinesFailTheJobAndSayWhy(t *testing.T) {
 	c := exit("j1", 0, 0, l.one("j1", 0, 0), 0)
 	c.Reports[0].Outputs = []task.KV{{Name: "parts", Value: "a\nb\nc"}}
 	l.s.Jobs.shards += maxTotalShards - 3
-	_, events := l.s.ApplyBatch(9, &Batch{Commands: []Command{c}})
+	_, events := l.s.ApplyEntry(9, &Entry{Commands: []Command{c}})
 	l.s.Jobs.shards -= maxTotalShards - 3
 	if j := l.s.Jobs.Get("j1"); j.State != task.JobFailed || !strings.Contains(j.Stages[1].Reason, "more than 2 lines") || events[len(events)-2].Reason != j.Stages[1].Reason {
 		t.Fatalf("%+v, %+v", l.s.Jobs.Get("j1"), events)
@@ -364,7 +364,7 @@ func TestJobsExpire(t *testing.T) {
 		t.Fatalf("due at %d of %d: no leader wakes for the deadline", at, l.s.Led)
 	}
 	l.ok(0, &Renew{Node: "a", Incarnation: 1, Fences: []task.Fence{tok}})
-	l.s.ApplyBatch(9, &Batch{Idle: 10 * task.Second})
+	l.s.ApplyEntry(9, &Entry{Idle: 10 * task.Second})
 	if due := l.s.Jobs.Overdue(l.s.Led); fmt.Sprint(due) != "[j2]" {
 		t.Fatal(due)
 	}
@@ -405,20 +405,20 @@ func TestUnstartedAttemptIsNeitherFailureNorLoss(t *testing.T) {
 func TestOldestFinishedJobsAreDeletedAboveLimit(t *testing.T) {
 	l := &ledger{t: t, s: New()}
 	one := submit("x", stage("main", 1))
-	l.s.ApplyBatch(1, &Batch{Commands: []Command{submit("old", stage("main", 1))}}) // the oldest job is unfinished, so it must be kept
+	l.s.ApplyEntry(1, &Entry{Commands: []Command{submit("old", stage("main", 1))}}) // the oldest job is unfinished, so it must be kept
 	for i := range task.MaxFinishedJobs + 3 {
 		id := task.JobID(fmt.Sprint("j", i))
-		l.s.ApplyBatch(1, &Batch{Commands: []Command{&SubmitJob{Job: id, Spec: one.Spec, Digest: one.Digest}, &CancelJob{Job: id}}})
+		l.s.ApplyEntry(1, &Entry{Commands: []Command{&SubmitJob{Job: id, Spec: one.Spec, Digest: one.Digest}, &CancelJob{Job: id}}})
 	}
 	if ids := l.s.Jobs.Collectable(l.s.Led, 9); len(ids) != 0 {
 		t.Fatalf("%v: a repeat of their submits may still come", ids)
 	}
-	l.s.ApplyBatch(2, &Batch{Idle: requestWindow})
+	l.s.ApplyEntry(2, &Entry{Idle: requestWindow})
 	ids := l.s.Jobs.Collectable(l.s.Led, 9)
 	if fmt.Sprint(ids) != "[j0 j1 j2]" {
 		t.Fatal(ids)
 	}
-	l.s.ApplyBatch(2, &Batch{Commands: []Command{&CollectJobs{Jobs: append(ids, "j3", "old")}}})
+	l.s.ApplyEntry(2, &Entry{Commands: []Command{&CollectJobs{Jobs: append(ids, "j3", "old")}}})
 	if l.s.Jobs.Get("j0") != nil || l.s.Jobs.Get("j2") != nil || l.s.Jobs.Get("j3") == nil || l.s.Jobs.Get("old") == nil || len(l.s.Jobs.Collectable(l.s.Led, 9)) != 0 {
 		t.Fatal("not the three oldest finished ones were collected")
 	}

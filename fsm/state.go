@@ -33,7 +33,7 @@ type State struct {
 	// The following fields are not stored in snapshots. They are rebuilt when a snapshot is read.
 	specs specs
 	waits ready.Agenda // timers for the retry delays of shards
-	bound int64        // Batch.Bound of the log entry that is being applied
+	bound int64        // Entry.Bound of the log entry that is being applied
 	audit journal      // audit events of the log entry that is being applied
 }
 
@@ -63,27 +63,27 @@ func (s *State) index() {
 // Apply decodes and applies one log entry. It returns one result per command, and the events for the audit log. An error means that the entry
 // is damaged or from a newer version. The state is then unchanged, and the caller must not apply further entries.
 func (s *State) Apply(index uint64, data []byte) ([]Result, []task.Event, error) {
-	b, err := DecodeBatch(data)
+	b, err := DecodeEntry(data)
 	if err != nil {
 		return nil, nil, fmt.Errorf("entry %d: %w", index, err)
 	}
-	results, events := s.ApplyBatch(index, b)
+	results, events := s.ApplyEntry(index, b)
 	return results, events, nil
 }
 
-// ApplyBatch applies a decoded batch.
-func (s *State) ApplyBatch(index uint64, b *Batch) ([]Result, []task.Event) {
+// ApplyEntry applies a decoded entry.
+func (s *State) ApplyEntry(index uint64, entry *Entry) ([]Result, []task.Event) {
 	s.Index = index
-	s.audit.events, s.audit.expected = nil, b.likelyEvents()
-	elapsed := min(max(b.Elapsed, 0), MaxElapsed)
-	s.setWall(b.Wall, elapsed+clampDuration(b.Idle))
-	s.Led = min(s.Led+elapsed+clampDuration(b.Idle), maxLed)
+	s.audit.events, s.audit.expected = nil, entry.likelyEvents()
+	elapsed := min(max(entry.Elapsed, 0), MaxElapsed)
+	s.setWall(entry.Wall, elapsed+clampDuration(entry.Idle))
+	s.Led = min(s.Led+elapsed+clampDuration(entry.Idle), maxLed)
 	s.Clock = s.Clock.Add(elapsed)
 	s.endWaits()
 	s.Keys.purge(s.Led)
-	results := make([]Result, len(b.Commands))
-	s.bound = max(b.Bound, 0)
-	for i, c := range b.Commands {
+	results := make([]Result, len(entry.Commands))
+	s.bound = max(entry.Bound, 0)
+	for i, c := range entry.Commands {
 		before := s.Size()
 		// The leader has checked the level too, but an old machine may have registered since.
 		if results[i].Err = s.Nodes.Lacking(NeedOf(c)); results[i].Err == nil {

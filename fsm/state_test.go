@@ -28,11 +28,11 @@ func (l *ledger) ready(f func(*Job) bool) {
 	})
 }
 
-// do advances the clock by elapsed, applies the commands as one batch, and checks the invariants.
+// do advances the clock by elapsed, applies the commands as one entry, and checks the invariants.
 func (l *ledger) do(elapsed task.Millis, cs ...Command) ([]Result, []task.Event) {
 	l.t.Helper()
 	l.i++
-	b := &Batch{Elapsed: elapsed, Wall: int64(l.i), Leader: "n1", Commands: cs}
+	b := &Entry{Elapsed: elapsed, Wall: int64(l.i), Leader: "n1", Commands: cs}
 	res, ev, err := l.s.Apply(l.i, b.Encode())
 	if err != nil {
 		l.t.Fatal(err)
@@ -299,15 +299,15 @@ func TestObsoleteTimersAreDropped(t *testing.T) {
 	for i := range 3000 {
 		id := fmt.Sprint("j", i)
 		l.i++
-		l.s.ApplyBatch(l.i, &Batch{Commands: []Command{
+		l.s.ApplyEntry(l.i, &Entry{Commands: []Command{
 			timed(id, 29*task.Day, 30*task.Day, stage("main", 1)), grant(id, 0, 0)}})
 		c := exit(id, 0, 0, l.s.Jobs.Get(task.JobID(id)).Shard(0, 0).Fence, 0)
 		c.Reports[0].Outcome = task.Outcome{End: task.EndDeferred, Wait: 30 * task.Day}
 		l.i++
-		l.s.ApplyBatch(l.i, &Batch{Commands: []Command{c}})
+		l.s.ApplyEntry(l.i, &Entry{Commands: []Command{c}})
 		if i%100 > 0 {
 			l.i++
-			l.s.ApplyBatch(l.i, &Batch{Commands: []Command{&CancelJob{Job: task.JobID(id)}}})
+			l.s.ApplyEntry(l.i, &Entry{Commands: []Command{&CancelJob{Job: task.JobID(id)}}})
 		}
 	}
 	if live := l.s.Jobs.live; live != 30 || l.s.waits.Len() > 1500 || l.s.Jobs.expiries.Len() > 1500 {

@@ -55,7 +55,7 @@ func TestPreviewMatchesSubmittedJob(t *testing.T) {
 				}
 				return
 			}
-			s.ApplyBatch(1, &fsm.Batch{Commands: []fsm.Command{submit}})
+			s.ApplyEntry(1, &fsm.Entry{Commands: []fsm.Command{submit}})
 			made := s.Jobs.Get("j1")
 			for i := range made.Stages {
 				if got, want := ready(j, i), ready(made, i); got != want {

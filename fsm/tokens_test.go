@@ -116,7 +116,7 @@ func TestMemberCommandsAreBounded(t *testing.T) {
 		&RemoveToken{ID: "none"}, &AdmitNode{}, &SetOnline{Node: "x"}, &RenewGossipKey{Removed: 9}, &RenewGossipKey{Key: make([]byte, maxIDLength+1), Removed: 9},
 	} {
 		before := l.s.Digest()
-		r, events := l.s.ApplyBatch(l.s.Index, &Batch{Wall: l.s.Wall, Commands: []Command{c}})
+		r, events := l.s.ApplyEntry(l.s.Index, &Entry{Wall: l.s.Wall, Commands: []Command{c}})
 		if r[0].Err == nil || len(events) != 0 || l.s.Digest() != before {
 			t.Errorf("%T %+v: %+v", c, c, r[0])
 		}

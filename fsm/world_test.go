@@ -374,9 +374,9 @@ func (w *world) member() Command {
 	}
 }
 
-// batch makes an entry of a few commands.
-func (w *world) batch(cs ...Command) *Batch {
-	b := &Batch{Wall: int64(w.Intn(1000)), Leader: w.node(), Commands: cs}
+// entry makes an entry of a few commands.
+func (w *world) entry(cs ...Command) *Entry {
+	b := &Entry{Wall: int64(w.Intn(1000)), Leader: w.node(), Commands: cs}
 	b.Elapsed = pick(w, 0, 0, 10, 1000, 3000, task.Millis(w.Intn(10_000)), MaxElapsed, 20_000)
 	if w.one(10) {
 		b.Idle = task.Millis(w.Intn(30)) * task.Minute
@@ -387,8 +387,8 @@ func (w *world) batch(cs ...Command) *Batch {
 	return b
 }
 
-// learn records the results of a batch for use in later commands.
-func (w *world) learn(b *Batch, results []Result) {
+// learn records the results of an entry for use in later commands.
+func (w *world) learn(b *Entry, results []Result) {
 	for i, c := range b.Commands {
 		if results[i].Err != nil {
 			continue

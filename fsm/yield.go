@@ -166,8 +166,8 @@ func (c *ReportYield) apply(s *State) Result {
 	return Result{}
 }
 
-// Frost records for how long a shard was frozen, by the cluster clock.
-type Frost struct {
+// FrozenTime records for how long a shard was frozen, by the cluster clock.
+type FrozenTime struct {
 	Fence   task.Fence // the attempt that was frozen last
 	On      bool       // it is frozen now
 	Since   task.Instant
@@ -175,14 +175,14 @@ type Frost struct {
 	Earlier task.Millis // how long earlier attempts were frozen
 }
 
-func (sh *Shard) frost() Frost {
-	if sh.Extra == nil || sh.Extra.Frost == nil {
-		return Frost{}
+func (sh *Shard) frozenTime() FrozenTime {
+	if sh.Extra == nil || sh.Extra.FrozenTime == nil {
+		return FrozenTime{}
 	}
-	return *sh.Extra.Frost
+	return *sh.Extra.FrozenTime
 }
 
-func (f Frost) lasted(now task.Instant) task.Millis {
+func (f FrozenTime) lasted(now task.Instant) task.Millis {
 	if f.On {
 		return f.Attempt + now.Sub(f.Since)
 	}
@@ -190,11 +190,13 @@ func (f Frost) lasted(now task.Instant) task.Millis {
 }
 
 // FrozenSince returns when a shard's running attempt was frozen. ok is false if it is not frozen.
-func (sh *Shard) FrozenSince() (since task.Instant, ok bool) { return sh.frost().Since, sh.frost().On }
+func (sh *Shard) FrozenSince() (since task.Instant, ok bool) {
+	return sh.frozenTime().Since, sh.frozenTime().On
+}
 
 // Worked returns how long a shard's latest attempt has held its lease until now, without the time for which it was frozen.
 func (sh *Shard) Worked(now task.Instant) task.Millis {
-	if f := sh.frost(); f.Fence == sh.Fence {
+	if f := sh.frozenTime(); f.Fence == sh.Fence {
 		return now.Sub(sh.Granted) - f.lasted(now)
 	}
 	return now.Sub(sh.Granted)
@@ -202,7 +204,7 @@ func (sh *Shard) Worked(now task.Instant) task.Millis {
 
 // IsFrozen reports whether the attempt of a lease is frozen.
 func (s *State) IsFrozen(l *Lease) bool {
-	return s.Jobs.BySeq(l.Seq).Shard(l.Ref.Stage, l.Ref.Shard).frost().On
+	return s.Jobs.BySeq(l.Seq).Shard(l.Ref.Stage, l.Ref.Shard).frozenTime().On
 }
 
 // FrozenTime adds up the times for which the shards of a job were frozen. It reads every shard.
@@ -212,7 +214,7 @@ func (s *State) FrozenTime(j *Job) (sum task.Millis) {
 	}
 	for i := range j.Stages {
 		for k := range j.Stages[i].Len() {
-			f := j.Stages[i].At(k).frost()
+			f := j.Stages[i].At(k).frozenTime()
 			sum += f.Earlier + f.lasted(s.Clock)
 		}
 	}
@@ -220,19 +222,19 @@ func (s *State) FrozenTime(j *Job) (sum task.Millis) {
 }
 
 func (e shardEdit) freeze() {
-	f := e.sh.frost()
+	f := e.sh.frozenTime()
 	if f.Fence != e.sh.Fence {
-		f = Frost{Fence: e.sh.Fence, Earlier: f.Earlier + f.Attempt}
+		f = FrozenTime{Fence: e.sh.Fence, Earlier: f.Earlier + f.Attempt}
 	}
 	f.On, f.Since = true, e.s.Clock
-	e.change(func(x *Extra) { x.Frost = &f })
+	e.change(func(x *Extra) { x.FrozenTime = &f })
 	e.emit(task.EventFreeze, task.Event{})
 }
 
 // thaw ends the freeze of a shard, if it is frozen.
 func (e shardEdit) thaw() {
-	if f := e.sh.frost(); f.On {
+	if f := e.sh.frozenTime(); f.On {
 		f.Attempt, f.On, f.Since = f.lasted(e.s.Clock), false, 0
-		e.change(func(x *Extra) { x.Frost = &f })
+		e.change(func(x *Extra) { x.FrozenTime = &f })
 	}
 }

@@ -54,9 +54,9 @@ func TestRandomHistoriesCountFrozenTime(t *testing.T) {
 		m.upgraded = true
 		frozen, idle := map[task.Fence]bool{}, map[task.Fence]task.Millis{}
 		for range 400 {
-			b, before := m.batch(), m.s.Clock
+			b, before := m.entry(), m.s.Clock
 			if m.one(3) {
-				b = m.batch(m.yieldCommand())
+				b = m.entry(m.yieldCommand())
 				b.Commands = b.Commands[:1]
 			}
 			m.step(b)
@@ -82,7 +82,7 @@ func TestRandomHistoriesCountFrozenTime(t *testing.T) {
 			m.s.Leases.Each(func(l *Lease) {
 				sh := m.s.Jobs.BySeq(l.Seq).Shard(l.Ref.Stage, l.Ref.Shard)
 				if want := m.s.Clock.Sub(sh.Granted) - idle[l.Fence]; m.s.IsFrozen(l) != frozen[l.Fence] || sh.Worked(m.s.Clock) != want {
-					t.Fatalf("seed %d: lease %d has %+v; the model says frozen %v, worked %d", seed, l.Fence, sh.frost(), frozen[l.Fence], want)
+					t.Fatalf("seed %d: lease %d has %+v; the model says frozen %v, worked %d", seed, l.Fence, sh.frozenTime(), frozen[l.Fence], want)
 				}
 			})
 			if m.one(20) {

@@ -59,7 +59,7 @@ func TestBackupWithoutALeaderIsWhole(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	token := &fsm.Batch{Commands: []fsm.Command{&fsm.CreateToken{ID: "t", Hash: []byte("hash"), TTL: task.Hour, Uses: 1}}}
+	token := &fsm.Entry{Commands: []fsm.Command{&fsm.CreateToken{ID: "t", Hash: []byte("hash"), TTL: task.Hour, Uses: 1}}}
 	two := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(self.NodeID), Address: raft.ServerAddress(self.NodeID)}, {ID: "absent", Address: "absent"}}}
 	addLogs(t, cfg.DataDir, &raft.Log{Type: raft.LogCommand, Data: token.Encode()}, &raft.Log{Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(two)})
 	started, err := openMachine(t.Context(), cfg, false)

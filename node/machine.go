@@ -56,7 +56,7 @@ type machine struct {
 	files  *transfer.Service
 	paths  setup.Probes // looks at paths for other members
 
-	upgrades *upgrade.Follower
+	upgrades *upgrade.Upgrader
 
 	net         *network.Network
 	core        *Core

@@ -75,7 +75,7 @@ func TestNewerFormatIsRefusedWithoutChanges(t *testing.T) {
 func TestUnreadableLedgerIsRefusedWithoutChanges(t *testing.T) {
 	listen := loopbackPort(t)
 	used := usedFolder(t, listen)
-	whole := (&fsm.Batch{Commands: []fsm.Command{&fsm.Elected{Node: "a"}}}).Encode()
+	whole := (&fsm.Entry{Commands: []fsm.Command{&fsm.Elected{Node: "a"}}}).Encode()
 	for name, damage := range map[string]func(t *testing.T, dir string) (named string){
 		"an entry before good ones": func(t *testing.T, dir string) string {
 			return fmt.Sprint("entry ", addEntries(t, dir, append([][]byte{whole[:len(whole)-1]}, slices.Repeat([][]byte{whole}, 100)...)...))
@@ -181,7 +181,7 @@ func contents(t *testing.T, dir string) map[string]string {
 
 // laterEntry returns a log entry in the format of a newer version.
 func laterEntry() []byte {
-	data := (&fsm.Batch{}).Encode()
+	data := (&fsm.Entry{}).Encode()
 	data[0] = fsm.Level + 1
 	return data
 }

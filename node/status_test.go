@@ -42,7 +42,7 @@ func bareMachine(t *testing.T, cmds ...fsm.Command) *machine {
 	})
 	l := consensus.NewLedger(consensus.LedgerConfig{Clock: m.cfg.Clock, Log: m.cfg.Log, Events: func([]task.Event) {}})
 	for i, c := range cmds {
-		r, ok := l.Apply(&raft.Log{Index: uint64(i + 1), Type: raft.LogCommand, Data: (&fsm.Batch{Commands: []fsm.Command{c}}).Encode()}).([]fsm.Result)
+		r, ok := l.Apply(&raft.Log{Index: uint64(i + 1), Type: raft.LogCommand, Data: (&fsm.Entry{Commands: []fsm.Command{c}}).Encode()}).([]fsm.Result)
 		if !ok || r[0].Err != nil {
 			t.Fatalf("%T: %v", c, r)
 		}

@@ -16,7 +16,7 @@ import (
 
 // openUpgrades reads whether this program is on trial. Call it after the file store is open, and before the node registers.
 func (m *machine) openUpgrades() {
-	m.upgrades = upgrade.NewFollower(upgrade.Config{Folder: upgrade.FolderIn(m.cfg.DataDir), Exe: m.cfg.Exe,
+	m.upgrades = upgrade.NewUpgrader(upgrade.Config{Folder: upgrade.FolderIn(m.cfg.DataDir), Exe: m.cfg.Exe,
 		Self:    upgrade.About{Version: m.cfg.Version, Level: fsm.Level, OS: runtime.GOOS, Arch: runtime.GOARCH},
 		Allowed: m.settings.Rules.TakesUpgrades(), Fetch: m.files.Read, Clock: m.cfg.Clock, Log: m.cfg.Log,
 		Ask: func(ctx context.Context, path string) (upgrade.About, error) {
@@ -42,7 +42,7 @@ func (m *machine) followUpgrades(ctx context.Context) error {
 	}))
 }
 
-// Upgradable returns this node as an upgrade.Follower needs it. stop ends the node and leaves its tasks running.
+// Upgradable returns this node as an upgrade.Upgrader needs it. stop ends the node and leaves its tasks running.
 func (c *Core) Upgradable(stop func()) upgrade.Node { return upgradable{c, stop} }
 
 type upgradable struct {

@@ -92,7 +92,7 @@ func submit(ctx context.Context, c *command.Call, specs []*task.Spec, files []st
 		return err
 	}
 	var replies []*task.SubmitReply
-	err := submitInBatches(ctx, c, specs, files, func(r *task.SubmitReply) error {
+	err := submitInGroups(ctx, c, specs, files, func(r *task.SubmitReply) error {
 		sayDeleted(c, r)
 		replies = append(replies, r)
 		return showSubmitted(c, r)
@@ -237,8 +237,8 @@ func preview(c *command.Call, spec *task.Spec) {
 	}
 }
 
-// submitInBatches submits several jobs in as few requests as possible.
-func submitInBatches(ctx context.Context, c *command.Call, specs []*task.Spec, files []string, use func(*task.SubmitReply) error) error {
+// submitInGroups submits several jobs in as few requests as possible.
+func submitInGroups(ctx context.Context, c *command.Call, specs []*task.Spec, files []string, use func(*task.SubmitReply) error) error {
 	if len(specs) == 1 {
 		reply, err := postSpec(ctx, c, specs[0])
 		if err != nil {
@@ -249,11 +249,11 @@ func submitInBatches(ctx context.Context, c *command.Call, specs []*task.Spec, f
 	var refused []error
 	n := 0
 	for n < len(specs) {
-		body, lines, err := encodeBatch(specs[n:])
+		body, lines, err := encodeGroup(specs[n:])
 		if err != nil {
 			return err
 		}
-		answers, err := submitBatch(ctx, c, body, lines)
+		answers, err := submitGroup(ctx, c, body, lines)
 		if err != nil {
 			return err
 		}
@@ -272,8 +272,8 @@ func submitInBatches(ctx context.Context, c *command.Call, specs []*task.Spec, f
 	return joinProblems(refused)
 }
 
-// encodeBatch encodes as many jobs as fit into one request, and at least one.
-func encodeBatch(specs []*task.Spec) (body []byte, lines int, err error) {
+// encodeGroup encodes as many jobs as fit into one request, and at least one.
+func encodeGroup(specs []*task.Spec) (body []byte, lines int, err error) {
 	for _, spec := range specs {
 		text, err := json.Marshal(spec)
 		if err != nil {
@@ -291,8 +291,8 @@ func encodeBatch(specs []*task.Spec) (body []byte, lines int, err error) {
 	return body, lines, nil
 }
 
-// submitBatch sends a request with several jobs and returns one answer for each.
-func submitBatch(ctx context.Context, c *command.Call, body []byte, lines int) ([]transport.SubmitAnswer, error) {
+// submitGroup sends a request with several jobs and returns one answer for each.
+func submitGroup(ctx context.Context, c *command.Call, body []byte, lines int) ([]transport.SubmitAnswer, error) {
 	var out []transport.SubmitAnswer
 	read := func(d *json.Decoder) error {
 		out = out[:0]

@@ -45,7 +45,7 @@ func TestLargeSubmitsAreSplitIntoBatches(t *testing.T) {
 	}
 	var sizes []int
 	for n := 0; n < len(specs); {
-		body, lines, err := encodeBatch(specs[n:])
+		body, lines, err := encodeGroup(specs[n:])
 		if err != nil || lines == 0 || strings.Count(string(body), "\n") != lines || len(body) > 16<<20 {
 			t.Fatalf("%d lines of %d bytes: %v", lines, len(body), err)
 		}

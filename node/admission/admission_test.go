@@ -23,7 +23,7 @@ func (copyOfLedger) Propose(context.Context, fsm.Command) (fsm.Result, error) {
 // Only a member may ask for a new id, and that id must be unused.
 func TestOnlyMembersMayRejoin(t *testing.T) {
 	s := fsm.New()
-	s.ApplyBatch(1, &fsm.Batch{Commands: []fsm.Command{&fsm.InitCluster{ID: "c", Name: "home"}, &fsm.AdmitNode{Node: "in", Name: "in"}, &fsm.AdmitNode{Node: "out", Name: "out"},
+	s.ApplyEntry(1, &fsm.Entry{Commands: []fsm.Command{&fsm.InitCluster{ID: "c", Name: "home"}, &fsm.AdmitNode{Node: "in", Name: "in"}, &fsm.AdmitNode{Node: "out", Name: "out"},
 		&fsm.SetNode{Node: "out", Action: fsm.NodeRemove}}})
 	a := &Admission{Config: Config{Ledger: copyOfLedger{s}}}
 	for _, c := range []struct{ from, id task.NodeID }{{"out", "new"}, {"stranger", "new"}, {"in", "in"}, {"in", "out"}} {

@@ -49,7 +49,7 @@ func pairing(t *testing.T, test func(t *testing.T, l *pairLab)) {
 		l := &pairLab{t: t, net: memnet.New(), clock: memnet.NewClock(), leads: true}
 		l.info, l.ca = l.cluster("home")
 		l.state = fsm.New()
-		l.state.ApplyBatch(1, &fsm.Batch{Commands: []fsm.Command{&fsm.InitCluster{ID: l.info.ID, Name: "home", CACert: []byte(l.info.CACert)}, &fsm.AdmitNode{Node: "n1", Name: "mini-1"}}})
+		l.state.ApplyEntry(1, &fsm.Entry{Commands: []fsm.Command{&fsm.InitCluster{ID: l.info.ID, Name: "home", CACert: []byte(l.info.CACert)}, &fsm.AdmitNode{Node: "n1", Name: "mini-1"}}})
 		l.desk = l.newDesk()
 		l.serve("mini-1", l.info, l.ca, func(ctx context.Context, q join.PairRequest, remote string) (join.PairReply, error) {
 			return l.at().Ask(ctx, q, remote)

@@ -243,7 +243,7 @@ func TestPairingValidatesLoginClaims(t *testing.T) {
 func TestPairingTokenIsBoundToItsApplicant(t *testing.T) {
 	hash, key := []byte("hash of the secret"), []byte("key")
 	s := fsm.New()
-	s.ApplyBatch(1, &fsm.Batch{Commands: []fsm.Command{
+	s.ApplyEntry(1, &fsm.Entry{Commands: []fsm.Command{
 		&fsm.InitCluster{ID: "c1", Name: "home"},
 		&fsm.CreateToken{ID: pairTokenID(hash, "anna@laptop", "", key), Hash: hash, TTL: task.Minute, Uses: 1, Role: fsm.RoleViewer},
 		&fsm.CreateToken{ID: "t1", Hash: []byte("by a person"), TTL: task.Minute, Uses: 1, Role: fsm.RoleViewer}}})

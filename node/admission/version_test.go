@@ -21,7 +21,7 @@ func TestMachineJoinsIfItWorksAtTheClustersLevel(t *testing.T) {
 		{cluster: 1, oldest: 3}, // commit 901d0a1
 	} {
 		s := fsm.New()
-		s.ApplyBatch(1, &fsm.Batch{Commands: []fsm.Command{&fsm.RegisterNode{Info: task.NodeInfo{ID: "a", Slots: 1, Level: c.cluster}, Incarnation: 1}}})
+		s.ApplyEntry(1, &fsm.Entry{Commands: []fsm.Command{&fsm.RegisterNode{Info: task.NodeInfo{ID: "a", Slots: 1, Level: c.cluster}, Incarnation: 1}}})
 		if err := checkVersion(s, &join.Request{Info: task.NodeInfo{Level: c.oldest}, NewestLevel: c.newest}); (err == nil) != c.joins {
 			t.Errorf("%+v: %v", c, err)
 		}

@@ -40,7 +40,7 @@ func newOffice(t *testing.T, machines ...task.NodeID) *office {
 // do applies commands to the ledger, and fails the test if one is rejected.
 func (o *office) do(commands ...fsm.Command) []fsm.Result {
 	o.t.Helper()
-	results, events := o.s.ApplyBatch(o.s.Index+1, &fsm.Batch{Wall: o.wall.UnixMilli(), Commands: commands})
+	results, events := o.s.ApplyEntry(o.s.Index+1, &fsm.Entry{Wall: o.wall.UnixMilli(), Commands: commands})
 	o.tally.Add(events)
 	for i, r := range results {
 		if r.Err != nil {
@@ -56,10 +56,10 @@ func (o *office) pass(d time.Duration) {
 	for ; d > 0; d -= time.Minute {
 		o.wall = o.wall.Add(time.Minute)
 		if o.s.Leases.Len() == 0 {
-			o.s.ApplyBatch(o.s.Index+1, &fsm.Batch{Wall: o.wall.UnixMilli(), Elapsed: task.Second, Idle: 59 * task.Second})
+			o.s.ApplyEntry(o.s.Index+1, &fsm.Entry{Wall: o.wall.UnixMilli(), Elapsed: task.Second, Idle: 59 * task.Second})
 		} else {
 			for range 6 { // let the minute pass as busy time, which advances the cluster clock
-				o.s.ApplyBatch(o.s.Index+1, &fsm.Batch{Wall: o.wall.UnixMilli(), Elapsed: 10 * task.Second})
+				o.s.ApplyEntry(o.s.Index+1, &fsm.Entry{Wall: o.wall.UnixMilli(), Elapsed: 10 * task.Second})
 			}
 		}
 		v := &plan.View{State: o.s, Now: o.s.Clock, Led: o.s.Led, Nodes: o.nodes}

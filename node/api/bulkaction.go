@@ -60,7 +60,7 @@ func (h *jobHandlers) actOnAll(act bulkAction) handler {
 			return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("you expected %s, but %d match the filter now; nothing was changed", task.Count(expect, "job"), matches), "Look at the list again.")
 		}
 		out := transport.ActReply{Left: len(ids)}
-		// Commit in parallel, so that the leader can batch the commands into few Raft entries.
+		// Commit in parallel, so that the leader can put the commands into few Raft entries.
 		for _, err := range inParallel(ids[:min(len(ids), bulkActionLimit)], func(id task.JobID) error { return h.commit(ctx, act.command(id, q.By, q.id)) }) {
 			switch {
 			case err == nil:

@@ -141,7 +141,7 @@ func (c *cluster) apply(elapsed task.Millis, cs ...fsm.Command) []fsm.Result {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.index++
-	b := &fsm.Batch{Elapsed: elapsed, Wall: c.wall.UnixMilli(), Leader: "n1", Commands: cs}
+	b := &fsm.Entry{Elapsed: elapsed, Wall: c.wall.UnixMilli(), Leader: "n1", Commands: cs}
 	rs, events, err := c.state.Apply(c.index, b.Encode())
 	if err != nil {
 		c.t.Fatal(err)

@@ -108,12 +108,12 @@ func (h *jobHandlers) list(_ context.Context, q *request) (any, error) {
 			out.Counts, out.DeadShards = f.count(v.State)
 		}
 		// If the last job of the previous page has been deleted, its submit time marks the position.
-		last, bytes, looks := v.Jobs.Get(afterID), 0, 0
+		last, bytes, scanned := v.Jobs.Get(afterID), 0, 0
 		for j := range v.Jobs.NewestFirst {
 			if last != nil && j.Seq >= last.Seq || last == nil && paged && j.SubmittedLed > afterTime {
 				continue
 			}
-			if looks++; looks > maxScannedJobs || len(out.Items) == limit || bytes > pageBytes {
+			if scanned++; scanned > maxScannedJobs || len(out.Items) == limit || bytes > pageBytes {
 				out.Next = fmt.Sprintf("%d-%s", last.SubmittedLed, last.ID)
 				break
 			}

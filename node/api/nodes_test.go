@@ -217,7 +217,7 @@ func TestTokens(t *testing.T) {
 		t.Errorf("join lines %q", v.Join)
 	}
 	for _, cmd := range c.commands {
-		if text := strings.ToUpper(string((&fsm.Batch{Commands: []fsm.Command{cmd}}).Encode())); strings.Contains(text, parsed.Secret) {
+		if text := strings.ToUpper(string((&fsm.Entry{Commands: []fsm.Command{cmd}}).Encode())); strings.Contains(text, parsed.Secret) {
 			t.Error("the secret went into the log")
 		}
 	}

@@ -53,7 +53,7 @@ func TestDivergedLedgerIsReported(t *testing.T) {
 		apply := func(c fsm.Command, to ...task.NodeID) {
 			index++
 			for _, id := range to {
-				all[id].Ledger.Apply(&raft.Log{Index: index, Type: raft.LogCommand, Data: (&fsm.Batch{Elapsed: 1, Commands: []fsm.Command{c}}).Encode()})
+				all[id].Ledger.Apply(&raft.Log{Index: index, Type: raft.LogCommand, Data: (&fsm.Entry{Elapsed: 1, Commands: []fsm.Command{c}}).Encode()})
 			}
 		}
 		compare := func() bool {
@@ -71,7 +71,7 @@ func TestDivergedLedgerIsReported(t *testing.T) {
 		}
 		// Member c gets a corrupted version of the entry.
 		apply(&fsm.CreateToken{ID: "t", Hash: []byte("h"), TTL: 1000, Uses: 1}, "a", "b")
-		all["c"].Ledger.Apply(&raft.Log{Index: index, Type: raft.LogCommand, Data: (&fsm.Batch{Elapsed: 1, Commands: []fsm.Command{&fsm.CreateToken{ID: "t", Hash: []byte("i"), TTL: 1000, Uses: 1}}}).Encode()})
+		all["c"].Ledger.Apply(&raft.Log{Index: index, Type: raft.LogCommand, Data: (&fsm.Entry{Elapsed: 1, Commands: []fsm.Command{&fsm.CreateToken{ID: "t", Hash: []byte("i"), TTL: 1000, Uses: 1}}}).Encode()})
 		at := index + 2
 		if !compare() || said["b"] != fmt.Sprint(at, false) || said["c"] != fmt.Sprint(at, true) || strings.Count(log.String(), "differs from this leader's") != 1 {
 			t.Fatalf("c differs: %v\n%s", said, log.String())
@@ -92,7 +92,7 @@ func TestDivergedLedgerIsReported(t *testing.T) {
 func TestAbandonedDigestFreesItsSnapshot(t *testing.T) {
 	d := &Digests{Ledger: testLedger(), Clock: memnet.NewClock(), Log: silent}
 	entry := func(index uint64) {
-		d.Ledger.Apply(&raft.Log{Index: index, Type: raft.LogCommand, Data: (&fsm.Batch{Elapsed: 1}).Encode()})
+		d.Ledger.Apply(&raft.Log{Index: index, Type: raft.LogCommand, Data: (&fsm.Entry{Elapsed: 1}).Encode()})
 	}
 	over, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -55,16 +55,16 @@ type Monitor struct {
 }
 
 // inFlight counts the pending disk writes, and how often the monitor has checked them since one last completed.
-type inFlight struct{ writes, looks int }
+type inFlight struct{ writes, checks int }
 
 func (f *inFlight) look() {
-	if f.looks++; f.writes == 0 {
-		f.looks = 0
+	if f.checks++; f.writes == 0 {
+		f.checks = 0
 	}
 }
 
 func (f *inFlight) late(timeout time.Duration) bool {
-	return f.writes > 0 && time.Duration(f.looks)*lookEvery >= timeout
+	return f.writes > 0 && time.Duration(f.checks)*lookEvery >= timeout
 }
 
 // NewMonitor returns a disk monitor. Call Run to start it.
@@ -152,10 +152,10 @@ func (m *Monitor) Record(write func() error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.log.writes--
-	m.log.looks = 0
+	m.log.checks = 0
 	m.wrote = m.Clock.Awake()
 	if err == nil {
-		m.failing, m.try.looks = 0, 0
+		m.failing, m.try.checks = 0, 0
 		return nil
 	}
 	if m.failing == 0 {
@@ -228,7 +228,7 @@ func (m *Monitor) look(busy bool) (trouble task.DiskTrouble, wait time.Duration)
 func (m *Monitor) due(now time.Duration, busy bool) bool {
 	since, quiet := min(now-m.tried, now-m.wrote), m.tried-m.wrote
 	switch {
-	case m.trouble != "" || m.log.looks > 1:
+	case m.trouble != "" || m.log.checks > 1:
 		return now-m.tried >= tryBroken
 	case busy || now-m.started < 2*tryBusy:
 		return since >= tryBusy

@@ -65,10 +65,10 @@ func TestJobDeletionKeepsUpWithFinishingJobs(t *testing.T) {
 			c := jobOf(1)
 			c.Job = task.JobID(fmt.Sprint("old", i))
 			o.log.index++
-			o.log.s.ApplyBatch(o.log.index, &fsm.Batch{Commands: []fsm.Command{&c, &fsm.CancelJob{Job: c.Job}}})
+			o.log.s.ApplyEntry(o.log.index, &fsm.Entry{Commands: []fsm.Command{&c, &fsm.CancelJob{Job: c.Job}}})
 		}
 		o.log.index++
-		o.log.s.ApplyBatch(o.log.index, &fsm.Batch{Idle: task.Hour})
+		o.log.s.ApplyEntry(o.log.index, &fsm.Entry{Idle: task.Hour})
 		o.log.mu.Unlock()
 		left := func() (n int) {
 			o.log.Read(func(s *fsm.State) { s.Jobs.Each(func(*fsm.Job) bool { n++; return true }) })

@@ -9,7 +9,7 @@ import (
 // Size limits of the leader's command queue and of one Raft entry.
 const (
 	maxQueue      = 16384     // capacity for renewals, and separately for all other commands; when full, callers are told to retry
-	maxBatchBytes = 128 << 10 // size limit of a batch; a single larger command is still accepted
+	maxEntryBytes = 128 << 10 // size limit of an entry; a single larger command is still accepted
 	sameJobBytes  = 128       // estimated encoded size of a submit command that repeats the previous command's job spec
 )
 
@@ -87,7 +87,7 @@ func fill(part *[]*request, size *int) []*request {
 			}
 			fsm.EncodeCommand(&buf, r.cmd)
 		}
-		if n > 0 && *size+len(buf) > maxBatchBytes {
+		if n > 0 && *size+len(buf) > maxEntryBytes {
 			break
 		}
 		*size += len(buf)

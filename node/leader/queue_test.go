@@ -8,10 +8,10 @@ import (
 	"lanjobs/task"
 )
 
-// Even when the queue is full, a renewal goes into the next batch, right after a new leader's initial commands. Other commands do not starve.
+// Even when the queue is full, a renewal goes into the next entry, right after a new leader's initial commands. Other commands do not starve.
 func TestLeaseRenewalsAreCommittedFirst(t *testing.T) {
 	q := &queue{}
-	large := strings.Repeat("x", maxBatchBytes/2)
+	large := strings.Repeat("x", maxEntryBytes/2)
 	fill := func(r *request) {
 		for n := 1; q.add(r); n++ {
 			if n > maxQueue {
@@ -28,7 +28,7 @@ func TestLeaseRenewalsAreCommittedFirst(t *testing.T) {
 	q.begin([]*request{opening})
 	got := q.take()
 	if len(got) < 3 || got[0] != opening || got[1] != renewal {
-		t.Fatalf("the next batch has %d commands and does not begin with the new term and the renewal", len(got))
+		t.Fatalf("the next entry has %d commands and does not begin with the new term and the renewal", len(got))
 	}
 	fill(renewal)
 	others := len(q.others)

@@ -22,7 +22,7 @@ const (
 	moreEvery    = 20 * time.Millisecond // pause before placement continues with the jobs that it has not checked
 )
 
-// term is one period of leadership. It has a queue of commands, and one writer goroutine that commits them, one batch at a time.
+// term is one period of leadership. It has a queue of commands, and one writer goroutine that commits them, one entry at a time.
 type term struct {
 	cfg      Config
 	number   uint64
@@ -33,7 +33,7 @@ type term struct {
 	idle     chan struct{} // a receive from this channel waits until no Raft entry is being committed
 	// sendingParts holds a value while a large spec is sent in parts.
 	sendingParts chan struct{}
-	paused       atomic.Bool // true while leadership is being transferred; no new batch is started
+	paused       atomic.Bool // true while leadership is being transferred; no new entry is started
 
 	mu     sync.Mutex // guards the following fields
 	queue  queue

@@ -43,9 +43,9 @@ func (c *calls) yieldNews(id task.NodeID, has *task.YieldReport) (news *transpor
 	return news
 }
 
-// announceYield ends the waiting polls of the machines whose rules a batch may have changed, so that they learn of them at once.
-func (t *term) announceYield(b *batch) {
-	for _, c := range b.Commands {
+// announceYield ends the waiting polls of the machines whose rules an entry may have changed, so that they learn of them at once.
+func (t *term) announceYield(d *draft) {
+	for _, c := range d.Commands {
 		switch c := c.(type) {
 		case *fsm.SetYield:
 			t.sessions.dismiss(c.Node)

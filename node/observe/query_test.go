@@ -145,17 +145,17 @@ func TestQueryEndsWithItsContext(t *testing.T) {
 	}
 }
 
-// follower collects the events that Audit.Follow delivers.
-type follower struct {
+// reader collects the events that Audit.Follow delivers.
+type reader struct {
 	mu     sync.Mutex
 	events []task.Event
 	cancel context.CancelFunc
 	done   chan error
 }
 
-func (b *bench) follow(f Filter) *follower {
+func (b *bench) follow(f Filter) *reader {
 	ctx, cancel := context.WithCancel(context.Background())
-	fl := &follower{cancel: cancel, done: make(chan error, 1)}
+	fl := &reader{cancel: cancel, done: make(chan error, 1)}
 	go func() {
 		fl.done <- b.Follow(ctx, f, func(events []task.Event) error {
 			fl.mu.Lock()
@@ -167,13 +167,13 @@ func (b *bench) follow(f Filter) *follower {
 	return fl
 }
 
-func (f *follower) positions() string {
+func (f *reader) positions() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return positions(f.events)
 }
 
-func (f *follower) stop(t *testing.T) {
+func (f *reader) stop(t *testing.T) {
 	t.Helper()
 	f.cancel()
 	if err := <-f.done; !errors.Is(err, context.Canceled) {
@@ -274,7 +274,7 @@ func TestConcurrentWritersAndReaders(t *testing.T) {
 		c.MaxBytes, c.Keep, c.Log = 20_000, 1000, slog.New(slog.DiscardHandler)
 	})
 	const entries = 600
-	followers := []*follower{b.follow(Filter{}), b.follow(Filter{Kinds: []task.EventKind{"lease.confirm"}})}
+	followers := []*reader{b.follow(Filter{}), b.follow(Filter{Kinds: []task.EventKind{"lease.confirm"}})}
 	var readers sync.WaitGroup
 	stop := make(chan struct{})
 	for i := range 3 {
@@ -319,7 +319,7 @@ func TestConcurrentWritersAndReaders(t *testing.T) {
 		}
 		f.mu.Lock()
 		if n := len(f.events); n != want {
-			t.Errorf("follower %d got %d of %d events", i, n, want)
+			t.Errorf("reader %d got %d of %d events", i, n, want)
 		}
 		f.mu.Unlock()
 		f.stop(t)

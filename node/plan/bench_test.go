@@ -30,7 +30,7 @@ func newMill(b *testing.B, nodes, slots int) *mill {
 
 func (m *mill) apply(cs ...fsm.Command) []fsm.Result {
 	m.index++
-	res, _ := m.s.ApplyBatch(m.index, &fsm.Batch{Leader: "n00", Commands: cs})
+	res, _ := m.s.ApplyEntry(m.index, &fsm.Entry{Leader: "n00", Commands: cs})
 	for _, r := range res {
 		if r.Err != nil {
 			m.b.Fatal(r.Err)

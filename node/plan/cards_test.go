@@ -63,7 +63,7 @@ func (f *farm) step(ending ...*fsm.Lease) {
 	}
 	f.n++
 	commands := slices.Concat(v.Before, plan.Place(v))
-	results, _ := f.s.ApplyBatch(f.n, &fsm.Batch{Elapsed: task.Second, Commands: commands})
+	results, _ := f.s.ApplyEntry(f.n, &fsm.Entry{Elapsed: task.Second, Commands: commands})
 	for i, r := range results {
 		if r.Err != nil || slices.Contains(r.Fences, 0) {
 			f.t.Fatalf("the ledger refuses %+v: %v %v", commands[i], r.Err, r.Fences)

@@ -44,7 +44,7 @@ func TestLogBackupPrefersHighUptime(t *testing.T) {
 	away := func(on bool, hours int) {
 		b.apply(&fsm.SetOnline{Node: "b", Online: on})
 		b.n++
-		b.s.ApplyBatch(b.n, &fsm.Batch{Leader: "a", Idle: task.Millis(hours) * task.Hour})
+		b.s.ApplyEntry(b.n, &fsm.Entry{Leader: "a", Idle: task.Millis(hours) * task.Hour})
 	}
 	away(true, 1)
 	away(false, 48)

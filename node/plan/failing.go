@@ -11,11 +11,11 @@ import (
 
 // Limits for finding machines on which attempts fail although they succeed elsewhere.
 const (
-	failingOf    = 20       // how many of a machine's most recent attempts are considered
-	failingMin   = 5        // minimum number of failures before a machine is reported
-	failingSpan  = task.Day // attempts older than this are ignored
-	failingLooks = 200_000  // maximum number of jobs and shards that one scan reads
-	failingSlice = 4_000    // jobs and shards read per step, so that the ledger is locked for less than a millisecond
+	failingOf      = 20       // how many of a machine's most recent attempts are considered
+	failingMin     = 5        // minimum number of failures before a machine is reported
+	failingSpan    = task.Day // attempts older than this are ignored
+	failingScanned = 200_000  // maximum number of jobs and shards that one scan reads
+	failingSlice   = 4_000    // jobs and shards read per step, so that the ledger is locked for less than a millisecond
 )
 
 // Failing counts a machine's recent attempts (Of), and how many of them failed and later succeeded on another machine (Failed).
@@ -33,7 +33,7 @@ func (f Failing) String() string {
 type Failures struct {
 	newest            map[task.NodeID][]ending
 	seq, stage, shard int // the position at which the scan continues, from newer to older jobs
-	looks             int
+	scanned           int
 }
 
 // FindFailing scans recent attempts and returns each machine's failure count. It calls read once per step to lock the state.
@@ -50,30 +50,30 @@ func (f *Failures) Look(s *fsm.State) (more bool) {
 	if f.newest == nil {
 		f.newest, f.seq = map[task.NodeID][]ending{}, s.Jobs.NextSeq()
 	}
-	end := min(f.looks+failingSlice, failingLooks)
+	end := min(f.scanned+failingSlice, failingScanned)
 	s.Jobs.Before(f.seq+1, func(j *fsm.Job) bool {
 		if j.Seq != f.seq {
 			f.seq, f.stage, f.shard = j.Seq, 0, 0
-			f.looks++ // count the job itself against the scan limit, because it may have no shards
+			f.scanned++ // count the job itself against the scan limit, because it may have no shards
 		}
 		more = !f.finish(s, j, end)
 		return !more
 	})
-	return more && f.looks < failingLooks
+	return more && f.scanned < failingScanned
 }
 
 // finish scans the remaining shards of a job for failed attempts. It returns false if it reaches the scan limit first.
 func (f *Failures) finish(s *fsm.State, j *fsm.Job, end int) bool {
 	for ; f.stage < len(j.Stages); f.stage, f.shard = f.stage+1, 0 {
 		for st := &j.Stages[f.stage]; f.shard < st.Len(); f.shard++ {
-			if f.looks >= end {
+			if f.scanned >= end {
 				return false
 			}
-			f.looks++
+			f.scanned++
 			noteShard(s, f.newest, st.At(f.shard))
 		}
 	}
-	return f.looks < end
+	return f.scanned < end
 }
 
 // Judge returns each machine's failure count among the attempts scanned so far.

@@ -115,7 +115,7 @@ func patient() task.StageSpec {
 func (b *board) aDay() {
 	for range task.Day / fsm.MaxElapsed {
 		b.n++
-		b.s.ApplyBatch(b.n, &fsm.Batch{Leader: "a", Elapsed: fsm.MaxElapsed})
+		b.s.ApplyEntry(b.n, &fsm.Entry{Leader: "a", Elapsed: fsm.MaxElapsed})
 	}
 }
 

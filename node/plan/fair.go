@@ -18,7 +18,7 @@ type cursor struct {
 	left    int    // how many more shards of the stage may start
 	resumed bool   // true if the search continues one that an earlier call of Place interrupted
 	next    int    // position of the next shard to check, in scheduling order
-	looks   int    // number of shards for which no machine was found
+	misses  int    // number of shards for which no machine was found
 	work    uint64 // cached hash of the job and stage names, or 0
 	grants  []nodeGrant
 }

@@ -26,7 +26,7 @@ type office struct {
 	runFor    time.Duration
 	ends      map[task.JobID]time.Time
 	written   int
-	lost      func() bool // whether a batch is lost with its leader
+	lost      func() bool // whether an entry is lost with its leader
 	fired     []firing
 	audit     map[task.EventKind]int
 }
@@ -66,7 +66,7 @@ func (o *office) apply(cs ...fsm.Command) []fsm.Result {
 	o.written++
 	led := o.led()
 	o.measured = o.wall
-	res, events := o.s.ApplyBatch(o.index, &fsm.Batch{Leader: "n", Idle: led, Wall: o.leaderWall().UnixMilli(), Commands: cs})
+	res, events := o.s.ApplyEntry(o.index, &fsm.Entry{Leader: "n", Idle: led, Wall: o.leaderWall().UnixMilli(), Commands: cs})
 	for _, e := range events {
 		o.audit[e.Kind]++
 		if e.Kind == task.EventScheduleFire {

@@ -135,7 +135,7 @@ func (p *placer) grantOne(c *cursor) bool {
 
 // beginStage prepares c to iterate over the ready shards of the job's current stage.
 func (p *placer) beginStage(c *cursor) {
-	c.begun, c.left, c.looks, c.work, c.grants = true, c.job.Grantable(c.stage), 0, 0, nil
+	c.begun, c.left, c.misses, c.work, c.grants = true, c.job.Grantable(c.stage), 0, 0, nil
 	if c.left > 0 {
 		c.fit = p.fitOfStage(c.job, c.stage)
 		p.watchSetups(c)
@@ -143,8 +143,8 @@ func (p *placer) beginStage(c *cursor) {
 	}
 }
 
-// maxLooks is how many shards of a stage may find no machine before Place leaves the rest of the stage to its next call.
-const maxLooks = 4096
+// maxMisses is how many shards of a stage may find no machine before Place leaves the rest of the stage to its next call.
+const maxMisses = 4096
 
 // grantOf assigns one more shard of the job's current stage to a machine, and reports whether it could.
 func (p *placer) grantOf(c *cursor) bool {
@@ -163,7 +163,7 @@ func (p *placer) grantOf(c *cursor) bool {
 			p.grant(c, m)
 			return true
 		}
-		if c.looks++; c.looks >= maxLooks {
+		if c.misses++; c.misses >= maxMisses {
 			p.Memory.looked[stageKey{c.job.ID, c.stage}] = c.next
 			p.Memory.scan.more = true
 			return false

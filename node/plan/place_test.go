@@ -29,7 +29,7 @@ func newBoard(t *testing.T, nodes ...task.NodeInfo) *board {
 func (b *board) apply(cs ...fsm.Command) []fsm.Result {
 	b.t.Helper()
 	b.n++
-	res, _ := b.s.ApplyBatch(b.n, &fsm.Batch{Leader: "a", Commands: cs})
+	res, _ := b.s.ApplyEntry(b.n, &fsm.Entry{Leader: "a", Commands: cs})
 	for _, r := range res {
 		if r.Err != nil {
 			b.t.Fatal(r.Err)

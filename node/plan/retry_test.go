@@ -28,7 +28,7 @@ func (b *board) fail(node task.NodeID, o task.Outcome) {
 func (b *board) lead(elapsed task.Millis, cs ...fsm.Command) {
 	b.t.Helper()
 	b.n++
-	b.s.ApplyBatch(b.n, &fsm.Batch{Leader: "a", Elapsed: elapsed, Commands: cs})
+	b.s.ApplyEntry(b.n, &fsm.Entry{Leader: "a", Elapsed: elapsed, Commands: cs})
 }
 
 // A shard that must avoid the least loaded machine may go to one on which it only lost a lease. Otherwise it would wait forever.

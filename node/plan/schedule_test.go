@@ -283,7 +283,7 @@ func TestRemovedSchedulesLeaveTheTimetable(t *testing.T) {
 	s, now := fsm.New(), time.Date(2026, 11, 29, 0, 0, 1, 0, time.UTC)
 	v, timetable := &plan.View{State: s}, plan.NewTimetable(func() task.JobID { return "j" })
 	apply := func(c fsm.Command) {
-		if res, _ := s.ApplyBatch(s.Index+1, &fsm.Batch{Wall: now.UnixMilli(), Commands: []fsm.Command{c}}); res[0].Err != nil {
+		if res, _ := s.ApplyEntry(s.Index+1, &fsm.Entry{Wall: now.UnixMilli(), Commands: []fsm.Command{c}}); res[0].Err != nil {
 			t.Fatal(res[0].Err)
 		}
 		timetable.Schedules(v, now)
@@ -313,7 +313,7 @@ func BenchmarkTenThousandSchedules(b *testing.B) {
 		full := schedule.Default()
 		full.Cron = fmt.Sprintf("%d %d * * *", i%60, i/60%24)
 		data, _ := json.Marshal(task.Spec{Name: fmt.Sprintf("s%05d", i), Queue: "default", Priority: 50, Retain: task.Day, Schedule: &full, Stages: []task.StageSpec{simStage("s", 1, 300_000)}})
-		res, _ := s.ApplyBatch(i+1, &fsm.Batch{Wall: now.UnixMilli(), Commands: []fsm.Command{&fsm.SubmitJob{RequestID: task.RequestID(fmt.Sprint(i)), Job: "j", Spec: data, Digest: data}}})
+		res, _ := s.ApplyEntry(i+1, &fsm.Entry{Wall: now.UnixMilli(), Commands: []fsm.Command{&fsm.SubmitJob{RequestID: task.RequestID(fmt.Sprint(i)), Job: "j", Spec: data, Digest: data}}})
 		if res[0].Err != nil {
 			b.Fatal(res[0].Err)
 		}
@@ -342,7 +342,7 @@ func BenchmarkTenThousandSchedules(b *testing.B) {
 		t := plan.NewTimetable(nil)
 		settle(t)
 		for b.Loop() {
-			s.ApplyBatch(s.Index+1, &fsm.Batch{Wall: now.UnixMilli(), Commands: []fsm.Command{&fsm.SetSchedule{Name: "s05000", Action: fsm.ScheduleAck}}})
+			s.ApplyEntry(s.Index+1, &fsm.Entry{Wall: now.UnixMilli(), Commands: []fsm.Command{&fsm.SetSchedule{Name: "s05000", Action: fsm.ScheduleAck}}})
 			settle(t)
 		}
 	})

@@ -52,7 +52,7 @@ func (b *setupBoard) run(d task.Millis) {
 			}
 		}
 		b.n++
-		b.s.ApplyBatch(b.n, &fsm.Batch{Elapsed: task.Second, Leader: "a", Commands: reports})
+		b.s.ApplyEntry(b.n, &fsm.Entry{Elapsed: task.Second, Leader: "a", Commands: reports})
 		if err := b.s.Check(); err != nil {
 			b.t.Fatal(err)
 		}

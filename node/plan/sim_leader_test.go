@@ -79,13 +79,13 @@ func (s *sim) tick(term int) {
 	})
 }
 
-// write proposes a batch like the real leader, with the elapsed time, the queued commands and the plan's decisions.
+// write proposes an entry like the real leader, with the elapsed time, the queued commands and the plan's decisions.
 func (s *sim) write() {
 	if s.busy || !s.leads {
 		return
 	}
 	led := task.Millis(s.now - s.measured)
-	b := &fsm.Batch{Elapsed: min(led, fsm.MaxElapsed), Wall: s.r.Int63n(1 << 50), Leader: "m0"} // wall clocks are nonsense on purpose
+	b := &fsm.Entry{Elapsed: min(led, fsm.MaxElapsed), Wall: s.r.Int63n(1 << 50), Leader: "m0"} // wall clocks are nonsense on purpose
 	queue := s.queue
 	for _, p := range queue {
 		b.Commands = append(b.Commands, p.cmd)
@@ -116,7 +116,7 @@ func (s *sim) write() {
 	s.after(1+int64(s.r.Intn(15)), func() { s.commit(b, queue, polls, term) })
 }
 
-func (s *sim) commit(b *fsm.Batch, queue []pending, polls map[task.NodeID]*simPoll, term int) {
+func (s *sim) commit(b *fsm.Entry, queue []pending, polls map[task.NodeID]*simPoll, term int) {
 	s.busy = false
 	led := s.leads && s.term == term
 	if !led && s.r.Intn(2) == 0 {

@@ -132,7 +132,7 @@ func TestSplitMustPayForItsStartUp(t *testing.T) {
 		s.submit("j", st, 50)
 		fence := s.turn()["j"][0]
 		for at, wait := range []task.Millis{5 * task.Second, each} {
-			s.s.ApplyBatch(s.s.Index, &fsm.Batch{Elapsed: wait, Commands: []fsm.Command{&fsm.Next{Ref: task.ShardRef{Job: "j"}, Fence: fence, Step: task.Step{Position: int64(at)}}}})
+			s.s.ApplyEntry(s.s.Index, &fsm.Entry{Elapsed: wait, Commands: []fsm.Command{&fsm.Next{Ref: task.ShardRef{Job: "j"}, Fence: fence, Step: task.Step{Position: int64(at)}}}})
 		}
 		splits := plan.Split(s.view())
 		if len(splits) > 0 {

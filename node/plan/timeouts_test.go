@@ -13,7 +13,7 @@ func (b *board) pass(m task.Millis) {
 	b.t.Helper()
 	for m > 0 {
 		b.n++
-		b.s.ApplyBatch(b.n, &fsm.Batch{Leader: "a", Elapsed: min(m, fsm.MaxElapsed)})
+		b.s.ApplyEntry(b.n, &fsm.Entry{Leader: "a", Elapsed: min(m, fsm.MaxElapsed)})
 		m -= fsm.MaxElapsed
 	}
 }

@@ -16,7 +16,7 @@ import (
 func historyOf(t *testing.T) *History {
 	t.Helper()
 	s := fsm.New()
-	if r, _ := s.ApplyBatch(40, &fsm.Batch{Commands: []fsm.Command{&fsm.InitCluster{ID: "c1", Name: "home"}}}); r[0].Err != nil {
+	if r, _ := s.ApplyEntry(40, &fsm.Entry{Commands: []fsm.Command{&fsm.InitCluster{ID: "c1", Name: "home"}}}); r[0].Err != nil {
 		t.Fatal(r[0].Err)
 	}
 	return &History{State: s, Index: 40, Term: 4}

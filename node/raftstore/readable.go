@@ -39,7 +39,7 @@ func CheckReadable(dataDir string) error {
 			if e.Type != raft.LogCommand {
 				return nil
 			}
-			if _, err := fsm.DecodeBatch(e.Data); err != nil {
+			if _, err := fsm.DecodeEntry(e.Data); err != nil {
 				undecoded = fmt.Errorf("entry %d: %w", e.Index, err)
 			}
 			return undecoded

@@ -24,9 +24,9 @@ func TestLegacyStatesAreConsistentAndWorkOn(t *testing.T) {
 			t.Fatalf("format %d: %d unfinished jobs, %d leases, %v", format, s.Jobs.Live(), s.Leases.Len(), err)
 		}
 		for range 10_000 { // a day and more, so that every lease runs out
-			s.ApplyBatch(s.Index+1, &fsm.Batch{Elapsed: fsm.MaxElapsed, Wall: s.Wall + int64(fsm.MaxElapsed)})
+			s.ApplyEntry(s.Index+1, &fsm.Entry{Elapsed: fsm.MaxElapsed, Wall: s.Wall + int64(fsm.MaxElapsed)})
 		}
-		s.ApplyBatch(s.Index+1, &fsm.Batch{Wall: s.Wall, Commands: []fsm.Command{&fsm.Expire{Fences: s.Leases.Lapsed(s.Clock)}}})
+		s.ApplyEntry(s.Index+1, &fsm.Entry{Wall: s.Wall, Commands: []fsm.Command{&fsm.Expire{Fences: s.Leases.Lapsed(s.Clock)}}})
 		if err := s.Check(); err != nil || s.Leases.Len() > 0 {
 			t.Errorf("format %d: %d leases are left, %v", format, s.Leases.Len(), err)
 		}

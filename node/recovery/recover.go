@@ -52,7 +52,7 @@ func Begin(cfg local.Config, d *Decision) error {
 	return self.Save(cfg.DataDir)
 }
 
-// auditGroup is the number of Raft entries whose events are written to the audit log in one batch.
+// auditGroup is the number of Raft entries whose events are written to the audit log in one group.
 const auditGroup = 1000
 
 // writeAudit appends the events of Raft entries to the audit log of a stopped node.

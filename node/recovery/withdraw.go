@@ -19,7 +19,7 @@ func withdraw(state *fsm.State, how How, removed []task.NodeID, wall int64) (nam
 	if err := checkNames(state, how.Without); err != nil {
 		return nil, nil, err
 	}
-	entry, by := &fsm.Batch{Wall: wall}, local.Owner()
+	entry, by := &fsm.Entry{Wall: wall}, local.Owner()
 	for _, t := range state.Tokens {
 		entry.Commands = append(entry.Commands, &fsm.RemoveToken{ID: t.ID, By: by})
 	}

@@ -36,7 +36,7 @@ func backedUp(t *testing.T) *fsm.State {
 			&fsm.AdmitClient{TokenHash: []byte(name), ID: "c-" + name, Name: name, Key: []byte("key of " + name)})
 	}
 	commands = append(commands, &fsm.CreateToken{ID: "machines", Hash: []byte("m"), TTL: task.Hour, Uses: 2})
-	results, _ := s.ApplyBatch(40, &fsm.Batch{Commands: commands})
+	results, _ := s.ApplyEntry(40, &fsm.Entry{Commands: commands})
 	for i, r := range results {
 		if r.Err != nil {
 			t.Fatalf("%T: %v", commands[i], r.Err)

@@ -168,7 +168,7 @@ func (r *run) decide(t int) []fsm.Command {
 }
 
 func (r *run) apply(elapsed task.Millis, commands []fsm.Command) error {
-	results, events := r.state.ApplyBatch(r.state.Index+1, &fsm.Batch{Elapsed: elapsed, Leader: "leader", Commands: commands})
+	results, events := r.state.ApplyEntry(r.state.Index+1, &fsm.Entry{Elapsed: elapsed, Leader: "leader", Commands: commands})
 	for _, res := range results {
 		if res.Err != nil {
 			return res.Err

@@ -112,7 +112,7 @@ func (c *copier) onlyHere(ctx context.Context) (single []task.File, err error) {
 // repair creates a second copy of each needed file that only this machine stores.
 func (c *copier) repair(ctx context.Context) error {
 	files, err := c.onlyHere(ctx)
-	for some := range batches(files) { // use batches, so that one file too large for every disk does not block the rest
+	for some := range bundles(files) { // use bundles, so that one file too large for every disk does not block the rest
 		if _, _, err := c.copy(ctx, "", some); err != nil {
 			return err
 		}

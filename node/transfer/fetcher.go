@@ -27,8 +27,8 @@ const (
 	retryFor = 5 * time.Second
 	// maxPieces is the maximum number of small files in one download request.
 	maxPieces = filestore.MaxGroup
-	// maxExtraBatches is how many full batches a machine downloads beside the one of each attempt. Each keeps all its files open.
-	maxExtraBatches = 3
+	// maxExtraBundles is how many full bundles a machine downloads beside the one of each attempt. Each keeps all its files open.
+	maxExtraBundles = 3
 	// maxWrongSums is the number of checksum mismatches after which a download fails.
 	maxWrongSums = 3
 )
@@ -58,7 +58,7 @@ type fetcher struct {
 	sender *sender
 	web    *http.Transport
 	slots  chan struct{}       // semaphore that limits concurrent large downloads; further downloads wait
-	extra  *semaphore.Weighted // see maxExtraBatches
+	extra  *semaphore.Weighted // see maxExtraBundles
 	memory *memory
 }
 
@@ -144,10 +144,10 @@ func (f *fetcher) retry(ctx context.Context, m *meter, try func(check bool) erro
 	}
 }
 
-// fetchFrom downloads files from one machine. Batches of small files overlap, so that one arrives while another waits for the disk.
+// fetchFrom downloads files from one machine. Bundles of small files overlap, so that one arrives while another waits for the disk.
 func (f *fetcher) fetchFrom(ctx context.Context, id task.NodeID, files []task.File, m *meter, h *held) error {
 	beside, going := errgroup.WithContext(ctx)
-	for some := range batches(files) {
+	for some := range bundles(files) {
 		if going.Err() != nil {
 			return cmp.Or(beside.Wait(), context.Cause(ctx))
 		}
@@ -163,8 +163,8 @@ func (f *fetcher) fetchFrom(ctx context.Context, id task.NodeID, files []task.Fi
 	return beside.Wait()
 }
 
-// batches groups small files into batches, and yields each large file as a batch of its own.
-func batches(files []task.File) iter.Seq[[]task.File] {
+// bundles groups small files into bundles, and yields each large file as a bundle of its own.
+func bundles(files []task.File) iter.Seq[[]task.File] {
 	return func(yield func([]task.File) bool) {
 		for n := 1; len(files) > 0; files, n = files[n:], 1 {
 			for size := files[0].Size; n < min(len(files), maxPieces) && size+files[n].Size < largeTransfer; n++ {
@@ -177,7 +177,7 @@ func batches(files []task.File) iter.Seq[[]task.File] {
 	}
 }
 
-// download fetches a batch of files from one machine in a single request.
+// download fetches a bundle of files from one machine in a single request.
 func (f *fetcher) download(ctx context.Context, id task.NodeID, files []task.File, m *meter, h *held) error {
 	o := &fileRequest{}
 	var parts []*filestore.Incoming // nil for a file that arrives in memory

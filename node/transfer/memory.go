@@ -114,12 +114,12 @@ func (h *held) content(sum task.Sum) []byte {
 	return h.contents[sum]
 }
 
-// claim reports whether a file of a batch is to arrive in memory. The caller must then call receive or memory.drop.
-func (h *held) claim(f task.File, batch int) (bool, error) {
+// claim reports whether a file of a bundle is to arrive in memory. The caller must then call receive or memory.drop.
+func (h *held) claim(f task.File, bundle int) (bool, error) {
 	if h == nil {
 		return false, nil
 	}
-	return h.memory.claim(f, batch > filestore.MaxSyncs)
+	return h.memory.claim(f, bundle > filestore.MaxSyncs)
 }
 
 // receive reads a claimed file. After an error the file is still claimed.

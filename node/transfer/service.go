@@ -66,7 +66,7 @@ func Open(cfg Config) (*Service, error) {
 	}}
 	sender := &sender{cluster: c, store: store, offers: offers, sending: map[*outgoing]bool{}}
 	fetcher := &fetcher{cluster: c, store: store, sender: sender, web: web, slots: make(chan struct{}, maxLargeTransfers),
-		extra: semaphore.NewWeighted(maxExtraBatches), memory: newMemory(c, store)}
+		extra: semaphore.NewWeighted(maxExtraBundles), memory: newMemory(c, store)}
 	copier := &copier{cluster: c, store: store, fetcher: fetcher}
 	return &Service{Attempts: &Attempts{c, store, fetcher, copier}, Handler: sender, cluster: c, store: store, offers: offers, fetcher: fetcher, copier: copier}, nil
 }

@@ -2,7 +2,7 @@
 // the other machines: the leader says whose turn it is (node/plan/upgrade.go).
 //
 //	Folder     the programs in the data folder, and the record of which one runs
-//	Follower   runs in the node: fetches and checks the wanted program, asks for a turn, and judges its own trial
+//	Upgrader   runs in the node: fetches and checks the wanted program, asks for a turn, and judges its own trial
 //	Launcher   runs in the installed program: starts the node as its child, and ends a trial that crashes or hangs
 //
 // A program is on trial from the node's turn until it has been healthy for long enough. Meanwhile the node registers with the level of the

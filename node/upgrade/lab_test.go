@@ -128,7 +128,7 @@ func (m *machine) install(p program) {
 
 // apply applies a command. The caller holds the mutex.
 func (l *lab) apply(c fsm.Command) error {
-	results, events, err := l.state.Apply(l.state.Index+1, (&fsm.Batch{Commands: []fsm.Command{c}}).Encode())
+	results, events, err := l.state.Apply(l.state.Index+1, (&fsm.Entry{Commands: []fsm.Command{c}}).Encode())
 	l.events = append(l.events, events...)
 	if err != nil {
 		return err
@@ -317,7 +317,7 @@ func (p *process) main(ctx context.Context, b *boot, path string) (code int) {
 		<-p.alive.Done()
 		return 0
 	}
-	f := upgrade.NewFollower(upgrade.Config{Folder: upgrade.FolderIn(b.dir), Exe: path, Self: p.About, Allowed: p.runAs == "" || p.allowed,
+	f := upgrade.NewUpgrader(upgrade.Config{Folder: upgrade.FolderIn(b.dir), Exe: path, Self: p.About, Allowed: p.runAs == "" || p.allowed,
 		Fetch: p.fetch, Ask: ask, Clock: p.clock, Log: quiet})
 	p.register(f.Level())
 	if p.Fault == crashes || p.Fault == freezes {

@@ -49,7 +49,7 @@ func TestOnlyTheUsersOwnProgramRuns(t *testing.T) {
 			t.Errorf("after a change of %s: %v, want %q", c.path, err, c.refusal)
 		}
 		foreseen := c.refusal != "" && (!strings.Contains(c.path, "programs") || strings.HasSuffix(c.path, ".json")) // store sets the rest
-		if err := NewFollower(Config{Folder: f, Exe: top}).Obstacle(); (err != nil) != foreseen {
+		if err := NewUpgrader(Config{Folder: f, Exe: top}).Obstacle(); (err != nil) != foreseen {
 			t.Errorf("after a change of %s, the obstacle is: %v", c.path, err)
 		}
 	}

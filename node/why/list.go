@@ -14,16 +14,16 @@ import (
 // Limits on the work of explaining why a job's shards wait. The replicated state is locked during that work.
 const (
 	MaxReasons = 100    // the most distinct reasons in a list; the rest are grouped as "further reasons"
-	maxLooks   = 20_000 // the most shards that are explained individually
+	maxScanned = 20_000 // the most shards that are explained individually
 	maxAsked   = 500    // the most calls of plan.Explain for one job
 )
 
 // list collects the reasons why shards do not run. It groups shards that have the same reason.
 type list struct {
-	items []*item
-	at    map[key]*item
-	looks int
-	asked int // number of calls of plan.Explain so far
+	items   []*item
+	at      map[key]*item
+	scanned int
+	asked   int // number of calls of plan.Explain so far
 }
 
 type key struct{ stage, node, why string }
@@ -126,13 +126,13 @@ func (s *Stage) list(l *list, chosen func(stage, shard int) bool) {
 // listOne adds to l the reason why shard k does not run. It returns false instead if the reason is the same as for the stage's
 // other shards.
 func (s *Stage) listOne(l *list, k int, sh *fsm.Shard) bool {
-	l.looks++
+	l.scanned++
 	ready := s.ready(sh)
 	if ready {
 		l.asked++
 	}
 	switch {
-	case l.looks > maxLooks || ready && l.asked > maxAsked:
+	case l.scanned > maxScanned || ready && l.asked > maxAsked:
 		l.add(s.spec.Name, "", k, "was not checked, because there are too many shards", "")
 	case s.waits(sh):
 		x := l.add(s.spec.Name, "", k, s.Last(sh)+deferNote(sh)+s.attemptsUsed(sh), "lanjobs retry "+string(s.job.ID))

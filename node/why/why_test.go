@@ -71,7 +71,7 @@ func (c *cluster) submit(id string, stages ...task.StageSpec) {
 func (c *cluster) do(commands ...fsm.Command) []fsm.Result {
 	c.t.Helper()
 	c.index++
-	results, _ := c.state.ApplyBatch(c.index, &fsm.Batch{Commands: commands})
+	results, _ := c.state.ApplyEntry(c.index, &fsm.Entry{Commands: commands})
 	for i, r := range results {
 		if r.Err != nil {
 			c.t.Fatalf("%T: %v", commands[i], r.Err)

@@ -99,7 +99,7 @@ func finishedItemsUpTo(j *fsm.Job, stage int, sh *fsm.Shard) (last task.Fence) {
 		return 0
 	}
 	st := &j.Stages[stage]
-	for k := st.Len() - 1; k >= max(st.Len()-maxLooks, 0); k-- {
+	for k := st.Len() - 1; k >= max(st.Len()-maxScanned, 0); k-- {
 		if in := st.At(k).DoneIn(); in != nil && st.At(*in) == sh {
 			return st.At(k).Fence
 		}
@@ -109,9 +109,9 @@ func finishedItemsUpTo(j *fsm.Job, stage int, sh *fsm.Shard) (last task.Fence) {
 
 // listLostWork adds the shards that keep losing their work to l.
 func (s *Stage) listLostWork(l *list, chosen func(stage, shard int) bool) {
-	for k, looks := 0, 0; k < s.stage.Len() && looks < maxAsked; k++ {
+	for k, scanned := 0, 0; k < s.stage.Len() && scanned < maxAsked; k++ {
 		if sh := s.stage.At(k); sh.Tries >= lossesTold && !sh.State.Done() && chosen(s.index, k) {
-			looks++
+			scanned++
 			if text, fix := LostWork(s.job, s.index, sh); text != "" {
 				l.add(s.spec.Name, "", k, text, fix)
 			}

@@ -35,7 +35,7 @@ type delivery struct {
 	report    task.Report
 	recorded  bool // the runner has stored on disk how the attempt ended
 	stored    bool // the worker has written this report, or the task's defer request, to disk
-	alone     bool // the leader refused a batch with this report, so it is retried alone
+	alone     bool // the leader refused a group with this report, so it is retried alone
 	unstarted bool // the attempt waited too long for a slot; such reports are sent apart from others
 	retry     bell.Backoff
 	gathers   time.Duration // until then, by Clock.Awake, the report is sent only together with one that cannot wait

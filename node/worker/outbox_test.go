@@ -151,7 +151,7 @@ func (l *lab) alone(c Control, store Store) *Worker {
 	return w
 }
 
-func TestReportsAreBatched(t *testing.T) {
+func TestReportsAreSentInGroups(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
 		c := &groupControl{delay: 10 * time.Millisecond, bad: 700}
 		w := l.alone(c, nil)
@@ -164,7 +164,7 @@ func TestReportsAreBatched(t *testing.T) {
 		if c.top != maxReportFlights || c.sizes[0] != maxReports {
 			t.Errorf("%d at once, groups %v", c.top, c.sizes)
 		}
-		// The reports fill three batches and part of a fourth. One batch is refused, and its reports are retried one by one.
+		// The reports fill three groups and part of a fourth. One group is refused, and its reports are retried one by one.
 		if len(c.sizes) != 4+maxReports {
 			t.Errorf("%d requests: %v", len(c.sizes), c.sizes)
 		}
@@ -194,7 +194,7 @@ func TestFailingReportsDoNotDelayOthers(t *testing.T) {
 	})
 }
 
-func TestReportBatchesHaveASizeLimit(t *testing.T) {
+func TestGroupsOfReportsHaveASizeLimit(t *testing.T) {
 	o := newOutbox()
 	big := []task.KV{{Name: "n", Value: strings.Repeat("v", 60<<10)}}
 	for i := range 40 {

@@ -106,8 +106,8 @@ func (r *reporter) known() []task.Fence {
 // idle reports whether no attempt runs and all reports are acknowledged.
 func (r *reporter) idle() bool { return r.leases.none(everyAttempt) && r.outbox.len() == 0 }
 
-// run sends the reports of ended attempts to the leader in batches, with at most two requests in flight. Reports that arrive
-// meanwhile form the next batch, so batches grow with the load and need no timer.
+// run sends the reports of ended attempts to the leader in groups, with at most two requests in flight. Reports that arrive
+// meanwhile form the next group, so groups grow with the load and need no timer.
 func (r *reporter) run(ctx context.Context) {
 	var sends sync.WaitGroup
 	defer sends.Wait()
@@ -145,8 +145,8 @@ func (r *reporter) nextGroup(ctx context.Context) []*delivery {
 	return nil
 }
 
-// send sends one batch of reports and requeues those that need a retry. If the leader refuses the whole batch, each report is retried
-// alone, so that a bad report does not block the others. send calls answered as soon as the request returns, so that the next batch does
+// send sends one group of reports and requeues those that need a retry. If the leader refuses the whole group, each report is retried
+// alone, so that a bad report does not block the others. send calls answered as soon as the request returns, so that the next group does
 // not wait for the disk.
 func (r *reporter) send(ctx context.Context, group []*delivery, answered func()) {
 	r.copier.copyShort(ctx, group)

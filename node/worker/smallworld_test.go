@@ -142,7 +142,7 @@ func (w *smallWorld) commit(commands ...fsm.Command) []fsm.Result {
 	elapsed := min(task.MillisOf(w.led()-w.measured), fsm.MaxElapsed)
 	w.measured = w.led()
 	w.index++
-	results, _ := w.ledger.ApplyBatch(w.index, &fsm.Batch{Leader: "l", Elapsed: elapsed, Commands: commands})
+	results, _ := w.ledger.ApplyEntry(w.index, &fsm.Entry{Leader: "l", Elapsed: elapsed, Commands: commands})
 	return results
 }
 

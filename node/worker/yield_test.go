@@ -17,7 +17,7 @@ type owner struct {
 	programs     []string
 	blind        error
 	hangs        bool
-	looks        int
+	checks       int
 	cannotFreeze bool
 }
 
@@ -44,7 +44,7 @@ func (r *fakeRunner) Thaw(x task.ExecutionID) {
 
 func (r *fakeRunner) Others(ctx context.Context) (yield.Sight, error) {
 	r.mu.Lock()
-	r.owner.looks++
+	r.owner.checks++
 	o := r.owner
 	r.mu.Unlock()
 	if o.hangs {
@@ -214,8 +214,8 @@ func TestMachineWithoutRulesNeitherLooksNorStores(t *testing.T) {
 		n := l.node(1, 1, endless)
 		l.sleep(time.Minute)
 		n.r.set(func(r *fakeRunner) {
-			if r.owner.looks != 0 || n.store.puts != 0 {
-				t.Errorf("%d looks, %d writes", r.owner.looks, n.store.puts)
+			if r.owner.checks != 0 || n.store.puts != 0 {
+				t.Errorf("%d looks, %d writes", r.owner.checks, n.store.puts)
 			}
 		})
 	})

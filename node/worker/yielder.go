@@ -32,9 +32,9 @@ type yielder struct {
 
 // keptRules is what a restarted node needs to go on yielding before it has reached a leader.
 type keptRules struct {
-	News   transport.YieldNews
-	Heard  int64 // when News arrived, in Unix milliseconds of this machine's clock
-	Spells []task.YieldCause
+	News        transport.YieldNews
+	Heard       int64 // when News arrived, in Unix milliseconds of this machine's clock
+	BusyPeriods []task.YieldCause
 }
 
 const (
@@ -176,13 +176,13 @@ func (y *yielder) recall() {
 	}
 	now := y.now()
 	y.watch.Follow(y.kept.News.Order, y.kept.News.Left-task.Millis(max(now.Wall.UnixMilli()-y.kept.Heard, 0)), now)
-	y.watch.Recall(y.kept.Spells, now)
+	y.watch.Recall(y.kept.BusyPeriods, now)
 }
 
 // keep stores the rules if they have changed. After a failure the next check tries again.
 func (y *yielder) keep() {
 	var record []byte
-	if y.kept.Spells = y.watch.Spells(); y.kept.News.Order.Version > 0 {
+	if y.kept.BusyPeriods = y.watch.BusyPeriods(); y.kept.News.Order.Version > 0 {
 		record = wire.Append(nil, &y.kept)
 	}
 	var err error

@@ -25,7 +25,7 @@ func (c *carrier) Fetch(ctx context.Context, w *workspace.Workspace) error {
 	return c.fetch(ctx, w)
 }
 
-func (c *carrier) Save(ctx context.Context, _ *workspace.Workspace, b workspace.Batch) error {
+func (c *carrier) Save(ctx context.Context, _ *workspace.Workspace, b workspace.FileSet) error {
 	if b.Record != nil {
 		return b.Record(ctx, b.Files, nil)
 	}

@@ -18,8 +18,8 @@ type Command struct {
 	Lookup func(name string) (string, bool) // the environment of the task
 	// IsFile reports whether the item names a file. Any other item may be a list of arguments or a whole command.
 	IsFile func() bool
-	// Batch means that the program is a .cmd or .bat file, whose arguments cmd reads as a line of its own language.
-	Batch bool
+	// ViaCmd means that the program is a .cmd or .bat file, whose arguments cmd reads as a line of its own language.
+	ViaCmd bool
 	// Items are what ${LANJOBS_ITEMS} stands for.
 	Items []string
 }
@@ -54,7 +54,7 @@ func (c *Command) Expand() (Expanded, error) {
 	}
 	code := findCode(words)
 	switch {
-	case c.Batch:
+	case c.ViaCmd:
 		err = x.protectCmd(words)
 	case code.interpreter == cmd:
 		err = x.protectCmd(words[code.from:])

@@ -256,7 +256,7 @@ func TestOnlyAPatternIsToldHowToBecomeProgramText(t *testing.T) {
 func TestArgumentsOfABatchFileAreQuotedForCmd(t *testing.T) {
 	for item, quoted := range map[string]string{"a.txt": "", "a b": "", "R&D.txt": `"in/R&D.txt"`, "a%20b%20c": `"in/a%20b%20c"`, "a,b": `"in/a,b"`, `a&b\`: `"in/a&b\\"`} {
 		c := commandFor(item, true, "x.cmd", "--fast=1", "in/{}")
-		c.Batch = true
+		c.ViaCmd = true
 		want := Expanded{Args: []string{"x.cmd", "--fast=1", "in/" + item}}
 		if quoted != "" {
 			want.Args[2], want.Env = "%LANJOBS_ARGUMENT_2%", []task.KV{{Name: "LANJOBS_ARGUMENT_2", Value: quoted}}
@@ -267,7 +267,7 @@ func TestArgumentsOfABatchFileAreQuotedForCmd(t *testing.T) {
 	}
 	for _, item := range []string{`a"&b`, "a\nb", "%HOME%"} {
 		c := commandFor(item, false, "x.cmd", "{}")
-		c.Batch = true
+		c.ViaCmd = true
 		if out, err := c.Expand(); err == nil {
 			t.Errorf("%q: %+v", item, out)
 		}

@@ -35,12 +35,12 @@ type Watch struct {
 	order   task.YieldOrder
 	hours   *week // nil without hours
 	forEnds task.Boot
-	spells  []spell
+	periods []busyPeriod
 	high    time.Duration // how long the load has been high
 }
 
-// spell is a period in which a program has run or the load was high.
-type spell struct {
+// busyPeriod is a period in which a program has run or the load was high.
+type busyPeriod struct {
 	task.YieldCause
 	ends task.Boot // valid once Ends is set
 }
@@ -49,9 +49,9 @@ type spell struct {
 func (w *Watch) Follow(order task.YieldOrder, left task.Millis, now Now) {
 	if order.Rules.Load != w.order.Rules.Load {
 		w.high = 0
-		w.spells = slices.DeleteFunc(w.spells, func(s spell) bool { return s.Rule == task.YieldLoad })
+		w.periods = slices.DeleteFunc(w.periods, func(s busyPeriod) bool { return s.Rule == task.YieldLoad })
 	}
-	w.spells = slices.DeleteFunc(w.spells, func(s spell) bool {
+	w.periods = slices.DeleteFunc(w.periods, func(s busyPeriod) bool {
 		return s.Rule == task.YieldProgram && !slices.Contains(order.Rules.Programs, s.Program)
 	})
 	w.order, w.hours, w.forEnds = order, nil, 0
@@ -63,15 +63,15 @@ func (w *Watch) Follow(order task.YieldOrder, left task.Millis, now Now) {
 	}
 }
 
-// Spells returns the periods of programs and load that have not ended, including those that were resumed.
-func (w *Watch) Spells() []task.YieldCause {
-	return task.Map(w.spells, func(s spell) task.YieldCause { return s.YieldCause })
+// BusyPeriods returns the periods of programs and load that have not ended, including those that were resumed.
+func (w *Watch) BusyPeriods() []task.YieldCause {
+	return task.Map(w.periods, func(s busyPeriod) task.YieldCause { return s.YieldCause })
 }
 
-// Recall restores the result of Spells after a restart. Otherwise frozen tasks would run until the load has been measured again.
-func (w *Watch) Recall(spells []task.YieldCause, now Now) {
-	for _, c := range spells {
-		w.spells = append(w.spells, spell{c, now.Boot.Add(min(EndOf(c).Sub(now.Wall), Linger))})
+// Recall restores the result of BusyPeriods after a restart. Otherwise frozen tasks would run until the load has been measured again.
+func (w *Watch) Recall(periods []task.YieldCause, now Now) {
+	for _, c := range periods {
+		w.periods = append(w.periods, busyPeriod{c, now.Boot.Add(min(EndOf(c).Sub(now.Wall), Linger))})
 		if c.Rule == task.YieldLoad && c.Ends == 0 {
 			w.high = LoadLasts
 		}
@@ -109,20 +109,20 @@ func (w *Watch) Saw(s Sight, now Now) {
 // Blind notes that the machine cannot see what runs on it. Its programs and load then count as gone, so that it does not yield for ever.
 func (w *Watch) Blind(now Now) { w.Saw(Sight{Over: Every}, now) }
 
-// note begins, continues or ends the spell of a rule. A program that is started again begins a new spell.
+// note begins, continues or ends the busy period of a rule. A program that is started again begins a new busy period.
 func (w *Watch) note(rule task.YieldCause, applies bool, now Now) {
 	rule.Began = now.Wall.UnixMilli()
-	switch i := slices.IndexFunc(w.spells, func(s spell) bool { return s.SameRule(rule) }); {
+	switch i := slices.IndexFunc(w.periods, func(s busyPeriod) bool { return s.SameRule(rule) }); {
 	case i < 0 && applies:
-		w.spells = append(w.spells, spell{YieldCause: rule})
-	case i < 0, applies == (w.spells[i].Ends == 0):
+		w.periods = append(w.periods, busyPeriod{YieldCause: rule})
+	case i < 0, applies == (w.periods[i].Ends == 0):
 	case !applies:
-		w.spells[i] = spell{ending(w.spells[i].YieldCause, now.Wall.Add(Linger)), now.Boot.Add(Linger)}
+		w.periods[i] = busyPeriod{ending(w.periods[i].YieldCause, now.Wall.Add(Linger)), now.Boot.Add(Linger)}
 	default:
 		if rule.Rule == task.YieldLoad {
-			rule.Began = w.spells[i].Began
+			rule.Began = w.periods[i].Began
 		}
-		w.spells[i] = spell{YieldCause: rule}
+		w.periods[i] = busyPeriod{YieldCause: rule}
 	}
 }
 
@@ -147,8 +147,8 @@ func (w *Watch) Causes(now Now) (causes []task.YieldCause) {
 			causes = append(causes, ending(task.YieldCause{Rule: task.YieldHours, Began: began.UnixMilli()}, ends))
 		}
 	}
-	w.spells = slices.DeleteFunc(w.spells, func(s spell) bool { return s.Ends != 0 && now.Boot >= s.ends })
-	return slices.DeleteFunc(append(causes, w.Spells()...), func(c task.YieldCause) bool {
+	w.periods = slices.DeleteFunc(w.periods, func(s busyPeriod) bool { return s.Ends != 0 && now.Boot >= s.ends })
+	return slices.DeleteFunc(append(causes, w.BusyPeriods()...), func(c task.YieldCause) bool {
 		return slices.ContainsFunc(w.order.Resumed, func(r task.YieldCause) bool { return r.SameRule(c) && r.Began == c.Began })
 	})
 }

@@ -128,10 +128,10 @@ func TestResumeLastsUntilTheRuleBeginsAgain(t *testing.T) {
 func TestRestartKeepsLoadAndResume(t *testing.T) {
 	m := machineAt(t, "2026-03-23 12:00", task.YieldRules{Load: 30})
 	restart := func() {
-		order, spells := m.order, m.Spells()
+		order, periods := m.order, m.BusyPeriods()
 		m.Watch = Watch{}
 		m.Follow(order, 0, m.now)
-		m.Recall(spells, m.now)
+		m.Recall(periods, m.now)
 	}
 	m.see(time.Minute, 50)
 	if restart(); !m.see(Every, 50) {

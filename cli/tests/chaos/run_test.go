@@ -207,10 +207,10 @@ func (r *chaosRun) latest() task.ClusterView {
 
 // administer does what an admin would, until the run is over: it watches the status, and clears the machines that were killed too often.
 func (r *chaosRun) administer() {
-	var looks sync.WaitGroup // a look at a machine that a fault then freezes must not hold up the next
-	defer looks.Wait()
+	var surveys sync.WaitGroup // a look at a machine that a fault then freezes must not hold up the next
+	defer surveys.Wait()
 	for r.sleep(700 * time.Millisecond) {
-		looks.Go(func() {
+		surveys.Go(func() {
 			c := r.door()
 			v := r.statusAt(c)
 			r.mu.Lock()

@@ -30,7 +30,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"repeating is harmless", "fsm", "acts.find", "return act{}, false"},
 	{"who has lost its log does not vote", "node/raftstore", "Stores.checkMark", "return nil"},
 	{"histories do not mix", "transport", "callServer.checkGeneration", "return nil"},
-	{"unknown entries stop a node", "fsm", "DecodeBatch", "return &Batch{}, nil"},
+	{"unknown entries stop a node", "fsm", "DecodeEntry", "return &Entry{}, nil"},
 	{"done stays done", "fsm", "shardEdit.succeed", "e.move(task.ShardPending); return"},
 	{"lost machines are no failures", "fsm", "shardEdit.fail", "verdict = task.VerdictRetry"},
 	{"waiting for a slot costs nothing", "task", "SlotQueue.Overdue", "return nil"},

@@ -9,20 +9,20 @@ import (
 	"lanjobs/task"
 )
 
-// maxDeadLooks limits how many shards one request for dead shards scans, because the ledger is locked during the scan.
-const maxDeadLooks = 2_000_000
+// maxDeadScanned limits how many shards one request for dead shards scans, because the ledger is locked during the scan.
+const maxDeadScanned = 2_000_000
 
 // maxDeadItems limits how many work items, such as file names, are listed for one group of dead shards.
 const maxDeadItems = 10
 
 // DeadGroups groups the dead shards of jobs by stage and by how their last attempt ended. It returns at most limit groups.
 func DeadGroups(state *fsm.State, jobs iter.Seq[*fsm.Job], limit int) []task.DeadGroup {
-	out, looks := []task.DeadGroup{}, 0
+	out, scanned := []task.DeadGroup{}, 0
 	for j := range jobs {
 		for i := range j.Stages {
-			out = append(out, deadGroups(state, j, i, &looks)...)
+			out = append(out, deadGroups(state, j, i, &scanned)...)
 		}
-		if len(out) >= limit || looks >= maxDeadLooks {
+		if len(out) >= limit || scanned >= maxDeadScanned {
 			break
 		}
 	}
@@ -30,12 +30,12 @@ func DeadGroups(state *fsm.State, jobs iter.Seq[*fsm.Job], limit int) []task.Dea
 }
 
 // deadGroups groups the dead shards of stage i. It adds the number of shards that it has checked to looks.
-func deadGroups(state *fsm.State, j *fsm.Job, i int, looks *int) (out []task.DeadGroup) {
+func deadGroups(state *fsm.State, j *fsm.Job, i int, scanned *int) (out []task.DeadGroup) {
 	st, stage := &j.Stages[i], j.Spec.Stages[i].Name
 	var shards []task.Numbers // the shard numbers of each group in out
 	index := map[string]int{}
-	for k, left := 0, st.Counts[task.ShardFailed]; k < st.Len() && left > 0 && *looks < maxDeadLooks; k++ {
-		*looks++
+	for k, left := 0, st.Counts[task.ShardFailed]; k < st.Len() && left > 0 && *scanned < maxDeadScanned; k++ {
+		*scanned++
 		sh := st.At(k)
 		if sh.State != task.ShardFailed {
 			continue

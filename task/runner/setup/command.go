@@ -78,7 +78,7 @@ func (s *Request) command(v *vars, dir string) (path string, args []string, err 
 			err = &StartError{Code: NotFound, Text: fmt.Sprintf("%s of %s. %s", bad.Text, s.Node, addFolder), Lacks: task.Need{Kind: task.NeedProgram, Name: args[0]}}
 		}
 	}
-	if c.Batch = err == nil && isBatchFile(path, runtime.GOOS); c.Batch {
+	if c.ViaCmd = err == nil && isCmdScript(path, runtime.GOOS); c.ViaCmd {
 		args, err = arguments(c, v)
 	}
 	return path, args, err
@@ -105,8 +105,8 @@ func arguments(c *shell.Command, v *vars) ([]string, error) {
 	return out.Args, nil
 }
 
-// isBatchFile reports whether the system starts cmd to run a program.
-func isBatchFile(path, goos string) bool {
+// isCmdScript reports whether the system starts cmd to run a program.
+func isCmdScript(path, goos string) bool {
 	ext := strings.ToLower(filepath.Ext(strings.TrimRight(path, ". "))) // Windows ignores these at the end of a name
 	return goos == "windows" && (ext == ".cmd" || ext == ".bat")
 }

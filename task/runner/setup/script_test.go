@@ -163,7 +163,7 @@ func TestALineInOneWordGetsAHint(t *testing.T) {
 	}
 }
 
-func TestBatchFilesGetNamesWhole(t *testing.T) {
+func TestCmdScriptsGetNamesWhole(t *testing.T) {
 	if runtime.GOOS != "windows" {
 		t.Skip("only Windows has batch files")
 	}

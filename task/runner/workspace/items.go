@@ -32,7 +32,7 @@ func (w *Workspace) FinishItem(ctx context.Context, c Carrier, record Recorder) 
 	case len(results) == 0:
 		return record(ctx, nil, nil)
 	}
-	if err := c.Save(ctx, w, Batch{Files: slices.Clone(results), Record: record}); err != nil {
+	if err := c.Save(ctx, w, FileSet{Files: slices.Clone(results), Record: record}); err != nil {
 		return err
 	}
 	if w.finished == nil {

@@ -80,7 +80,7 @@ func (w *Workspace) SaveAll(ctx context.Context, c Carrier) error {
 	if err != nil || len(results) == 0 {
 		return err
 	}
-	b := Batch{Files: w.asTheTaskLeftThem(results), Final: true}
+	b := FileSet{Files: w.asTheTaskLeftThem(results), Final: true}
 	if w.Facts {
 		b.LeftOut = task.StillOmitted(all.LeftOut, slices.Sorted(slices.Values(all.Files)))
 		b.LeftOut = slices.DeleteFunc(b.LeftOut, func(o task.Omission) bool { return task.BadFileName(o.Name) != "" })
@@ -152,7 +152,7 @@ func (w *Workspace) SaveFailed(ctx context.Context, c Carrier) error {
 			left = append(left, f)
 		}
 	}
-	return cmp.Or(c.Save(ctx, w, Batch{Files: w.asTheTaskLeftThem(left), Final: true, Failed: true}), first)
+	return cmp.Or(c.Save(ctx, w, FileSet{Files: w.asTheTaskLeftThem(left), Final: true, Failed: true}), first)
 }
 
 // find returns what a pattern matches in the task's directory, without the results of finished items.
@@ -180,7 +180,7 @@ func (w *Workspace) SaveNow(ctx context.Context, c Carrier, names []string) erro
 	if err != nil || len(results) == 0 {
 		return err
 	}
-	if err := c.Save(ctx, w, Batch{Files: slices.Clone(results)}); err != nil {
+	if err := c.Save(ctx, w, FileSet{Files: slices.Clone(results)}); err != nil {
 		return err
 	}
 	if w.saved == nil {

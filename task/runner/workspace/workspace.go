@@ -26,11 +26,11 @@ type Carrier interface {
 	// Fetch downloads the input files of an attempt into its directory. If a file cannot be fetched, the error is an *Ended.
 	Fetch(ctx context.Context, w *Workspace) error
 	// Save stores result files in the cluster, which requires a valid lease.
-	Save(ctx context.Context, w *Workspace, b Batch) error
+	Save(ctx context.Context, w *Workspace, b FileSet) error
 }
 
-// Batch is a set of files that are saved together.
-type Batch struct {
+// FileSet is a set of files that are saved together.
+type FileSet struct {
 	Files   []task.File
 	Final   bool            // the task has ended
 	Failed  bool            // the task has failed, so the files are no results

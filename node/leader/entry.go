@@ -10,11 +10,11 @@ import (
 	"lanjobs/task"
 )
 
-// batch is a log entry under construction. Its commands shorten tokens, then come the queued requests, and then the leader's own decisions.
-type batch struct {
-	fsm.Batch
-	polls  map[task.NodeID]*poll // the workers' waiting requests that get shards from this batch
-	orders bool                  // true if running attempts may have to stop because of the batch
+// draft is a log entry under construction. Its commands shorten tokens, then come the queued requests, and then the leader's own decisions.
+type draft struct {
+	fsm.Entry
+	polls  map[task.NodeID]*poll // the workers' waiting requests that get shards from this entry
+	orders bool                  // true if running attempts may have to stop because of the entry
 }
 
 // step commits the queued commands as one Raft entry, then sends out the results and assigned shards. It returns false if it had
@@ -25,32 +25,32 @@ func (t *term) step(ctx context.Context) bool {
 	t.lacks.Expire(t.cfg.Clock.Awake())
 	t.mu.Unlock()
 
-	b := &batch{Batch: fsm.Batch{Leader: t.cfg.Self}, polls: map[task.NodeID]*poll{}}
+	d := &draft{Entry: fsm.Entry{Leader: t.cfg.Self}, polls: map[task.NodeID]*poll{}}
 	needed, schedules, firstRequest := false, uint64(0), 0
 	var shortened func()
 	t.cfg.Log.Read(func(s *fsm.State) {
-		b.Commands, shortened = t.unled.shortenTokens(s, t.wall.now(s))
-		firstRequest = len(b.Commands)
+		d.Commands, shortened = t.unled.shortenTokens(s, t.wall.now(s))
+		firstRequest = len(d.Commands)
 		for _, r := range requests {
-			b.Commands = append(b.Commands, r.cmd)
+			d.Commands = append(d.Commands, r.cmd)
 		}
 		now := t.now(s)
-		t.decide(s, b, now)
-		b.Bound = s.BoundFor(b.Commands)
-		needed = len(b.Commands) > 0 || t.clockNeedsEntry(s, now, b.Wall)
+		t.decide(s, d, now)
+		d.Bound = s.BoundFor(d.Commands)
+		needed = len(d.Commands) > 0 || t.clockNeedsEntry(s, now, d.Wall)
 		schedules = s.Schedules.Changes()
 	})
 	if !needed {
 		shortened()
 		return false
 	}
-	results, err := t.write(ctx, &b.Batch)
+	results, err := t.write(ctx, &d.Entry)
 	if err != nil {
-		t.cfg.Slog.Debug("cannot commit a Raft log entry", "commands", len(b.Commands), "error", err)
+		t.cfg.Slog.Debug("cannot commit a Raft log entry", "commands", len(d.Commands), "error", err)
 		for _, r := range requests {
 			r.fail(errTermOver())
 		}
-		t.deliver(b, nil)
+		t.deliver(d, nil)
 		return true
 	}
 	shortened()
@@ -58,19 +58,19 @@ func (t *term) step(ctx context.Context) bool {
 		r.result = results[firstRequest+i]
 		close(r.done)
 	}
-	t.deliver(b, results)
+	t.deliver(d, results)
 	// The end of a job may have started a run that replaces an earlier one.
-	t.cfg.Log.Read(func(s *fsm.State) { b.orders = b.orders || s.Schedules.Changes() != schedules })
-	if b.orders {
+	t.cfg.Log.Read(func(s *fsm.State) { d.orders = d.orders || s.Schedules.Changes() != schedules })
+	if d.orders {
 		t.sessions.sendOrders()
 	}
-	t.announceYield(b)
+	t.announceYield(d)
 	return true
 }
 
-// write sets the time since the previous Raft entry in a batch, and commits the batch. Time above fsm.MaxElapsed goes into the
+// write stores in an entry the time since the previous one, and commits the entry. Time above fsm.MaxElapsed goes into the
 // Idle field, so that it does not shorten leases. A fraction of a millisecond is carried over to the next entry.
-func (t *term) write(ctx context.Context, entry *fsm.Batch) ([]fsm.Result, error) {
+func (t *term) write(ctx context.Context, entry *fsm.Entry) ([]fsm.Result, error) {
 	start := t.cfg.Clock.Awake()
 	elapsed := task.MillisOf(start - t.measured)
 	t.measured += elapsed.Duration()
@@ -101,13 +101,13 @@ func (t *term) clockNeedsEntry(s *fsm.State, now task.Instant, wall int64) bool 
 }
 
 // decide asks the scheduler (package plan) for its commands and appends them to the next Raft entry.
-func (t *term) decide(s *fsm.State, b *batch, now task.Instant) {
+func (t *term) decide(s *fsm.State, d *draft, now task.Instant) {
 	presence, polls := t.sessions.offers()
 	t.sessions.markSilent(s, presence)
-	for _, c := range b.Commands {
+	for _, c := range d.Commands {
 		switch c := c.(type) {
 		case *fsm.CancelJob, *fsm.SetNode, *fsm.FireSchedule: // a manual run of a schedule may cancel the previous run
-			b.orders = true
+			d.orders = true
 		case *fsm.Report:
 			p := presence[c.Node]
 			p.Ending += len(c.Reports)
@@ -115,42 +115,42 @@ func (t *term) decide(s *fsm.State, b *batch, now task.Instant) {
 				p.Want = 0 // until the ledger knows of the failure, the machine could get more shards of that stage
 			}
 			presence[c.Node] = p
-			b.orders = b.orders || mayStopOthers(s, c)
+			d.orders = d.orders || mayStopOthers(s, c)
 		}
 	}
-	v := &plan.View{State: s, Now: now, Led: t.led(s), Self: t.cfg.Self, Nodes: presence, Memory: t.memory, Lacks: t.lacks, Coming: coming(s, b.Commands, polls), Before: b.Commands,
+	v := &plan.View{State: s, Now: now, Led: t.led(s), Self: t.cfg.Self, Nodes: presence, Memory: t.memory, Lacks: t.lacks, Coming: coming(s, d.Commands, polls), Before: d.Commands,
 		OtherLoad: t.otherLoad}
 	t.mu.Lock()
 	t.otherLoad.Note(v)
 	t.lacks.Acquit(s)
-	for _, c := range b.Commands {
+	for _, c := range d.Commands {
 		if report, ok := c.(*fsm.Report); ok {
 			v.NoteReport(report, t.cfg.Clock.Awake())
 		}
 	}
 	t.mu.Unlock()
 	wall := t.wall.now(s)
-	b.Wall = wall.UnixMilli()
+	d.Wall = wall.UnixMilli()
 	timed := plan.ExpireJobs(v)
 	if t.wall.known() {
 		timed = append(timed, t.timetable.Schedules(v, wall)...)
 	}
 	if at, draining := plan.NextDrain(s, s.Clock); draining && at <= v.Now || len(timed) > 0 {
-		b.orders = true
+		d.orders = true
 	}
 	grants := plan.Place(v)
 	for _, c := range grants {
 		if g, ok := c.(*fsm.Grant); ok {
-			b.polls[g.Node] = polls[g.Node]
+			d.polls[g.Node] = polls[g.Node]
 		}
 	}
-	t.sessions.granting(b.polls)
-	b.Commands = slices.Concat(b.Commands, plan.Expire(v), plan.Presences(v), timed, grants)
+	t.sessions.granting(d.polls)
+	d.Commands = slices.Concat(d.Commands, plan.Expire(v), plan.Presences(v), timed, grants)
 
 	awake := t.cfg.Clock.Awake()
 	if len(grants) == 0 && awake-t.lastSplit >= splitEvery {
 		t.lastSplit = awake
-		b.Commands = append(b.Commands, plan.Split(v)...)
+		d.Commands = append(d.Commands, plan.Split(v)...)
 	}
 	if awake-t.lastCollect >= collectEvery {
 		t.lastCollect = awake
@@ -158,7 +158,7 @@ func (t *term) decide(s *fsm.State, b *batch, now task.Instant) {
 		if more {
 			t.lastCollect += collectAgain - collectEvery
 		}
-		b.Commands = append(b.Commands, collected...)
+		d.Commands = append(d.Commands, collected...)
 	}
 }
 
@@ -195,14 +195,14 @@ func coming(s *fsm.State, commands []fsm.Command, polls map[task.NodeID]*poll) (
 }
 
 // deliver sends newly leased shards to the workers that are waiting for work.
-func (t *term) deliver(b *batch, results []fsm.Result) {
-	if len(b.polls) == 0 {
+func (t *term) deliver(d *draft, results []fsm.Result) {
+	if len(d.polls) == 0 {
 		return
 	}
-	granted, specs := make(map[task.NodeID][]task.Assignment, len(b.polls)), map[string]string{}
+	granted, specs := make(map[task.NodeID][]task.Assignment, len(d.polls)), map[string]string{}
 	t.cfg.Log.Read(func(s *fsm.State) {
 		for i := range results {
-			g, ok := b.Commands[i].(*fsm.Grant)
+			g, ok := d.Commands[i].(*fsm.Grant)
 			if !ok {
 				continue
 			}
@@ -216,7 +216,7 @@ func (t *term) deliver(b *batch, results []fsm.Result) {
 			}
 		}
 	})
-	for node, p := range b.polls {
+	for node, p := range d.polls {
 		t.sessions.answer(p, granted[node], specs)
 	}
 }

@@ -11,7 +11,7 @@ import (
 // Identical jobs that are submitted together share one spec in the log, with the same result.
 func TestEqualSpecsAreWrittenOnce(t *testing.T) {
 	a, b := []byte(`{"name":"a"}`), []byte(`{"name":"b"}`)
-	batch := &fsm.Batch{Leader: "n", Commands: []fsm.Command{
+	entry := &fsm.Entry{Leader: "n", Commands: []fsm.Command{
 		&fsm.SubmitJob{RequestID: "r1", Job: "j1", Spec: a, Digest: []byte("da"), By: "anna"},
 		&fsm.SubmitJob{RequestID: "r2", Job: "j2", Spec: a, Digest: []byte("da"), By: "bert"},
 		&fsm.Elected{Node: "n", Term: 1},
@@ -19,15 +19,15 @@ func TestEqualSpecsAreWrittenOnce(t *testing.T) {
 		&fsm.SubmitJob{RequestID: "r4", Job: "j4", Spec: b, Digest: []byte("db")},
 		&fsm.SubmitJob{RequestID: "r5", Job: "j5", Spec: a, Digest: []byte("other")},
 	}}
-	data := batch.Encode()
+	data := entry.Encode()
 	if n := bytes.Count(data, a); n != 2 {
 		t.Errorf("the spec stands in the entry %d times", n)
 	}
-	got, err := fsm.DecodeBatch(data)
+	got, err := fsm.DecodeEntry(data)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !reflect.DeepEqual(got, batch) {
+	if !reflect.DeepEqual(got, entry) {
 		t.Errorf("%+v", got.Commands)
 	}
 }

@@ -29,7 +29,7 @@ const (
 	fetchTimeout = 30 * time.Minute
 )
 
-// Node is what a Follower needs from the node that it runs in.
+// Node is what an Upgrader needs from the node that it runs in.
 type Node interface {
 	// Report sends a report to the leader.
 	Report(context.Context, *task.UpgradeReport) (*task.UpgradeOrder, error)
@@ -41,7 +41,7 @@ type Node interface {
 	Switch(context.Context)
 }
 
-// Config configures a Follower.
+// Config configures an Upgrader.
 type Config struct {
 	Folder  Folder
 	Exe     string
@@ -53,8 +53,8 @@ type Config struct {
 	Log     *slog.Logger
 }
 
-// Follower makes a node run the version that the cluster wants.
-type Follower struct {
+// Upgrader makes a node run the version that the cluster wants.
+type Upgrader struct {
 	cfg   Config
 	level atomic.Int64
 
@@ -68,73 +68,73 @@ type Follower struct {
 	healthy time.Duration // for how long it has been healthy in its trial
 }
 
-// NewFollower reads the record. Call it while the data folder is locked, and before the node registers.
-func NewFollower(cfg Config) *Follower {
-	f := &Follower{cfg: cfg}
+// NewUpgrader reads the record. Call it while the data folder is locked, and before the node registers.
+func NewUpgrader(cfg Config) *Upgrader {
+	u := &Upgrader{cfg: cfg}
 	var err error
-	if f.record, err = cfg.Folder.Read(); err != nil {
+	if u.record, err = cfg.Folder.Read(); err != nil {
 		cfg.Log.Warn("cannot read which program an upgrade has left here", "error", err)
 	}
-	f.level.Store(int64(cfg.Self.Level))
-	if f.onTrial() {
-		f.level.Store(int64(min(cfg.Self.Level, f.record.Trial.Level)))
+	u.level.Store(int64(cfg.Self.Level))
+	if u.onTrial() {
+		u.level.Store(int64(min(cfg.Self.Level, u.record.Trial.Level)))
 	}
-	return f
+	return u
 }
 
 // Level returns the level with which the node registers. During a trial it is that of the old program.
-func (f *Follower) Level() int { return int(f.level.Load()) }
+func (u *Upgrader) Level() int { return int(u.level.Load()) }
 
-func (f *Follower) onTrial() bool {
-	return f.record.Trial != nil && f.record.Trial.Version == f.cfg.Self.Version
+func (u *Upgrader) onTrial() bool {
+	return u.record.Trial != nil && u.record.Trial.Version == u.cfg.Self.Version
 }
 
 // Run follows the leader's orders until ctx ends or it has asked the node to switch programs.
-func (f *Follower) Run(ctx context.Context, node Node) error {
-	switches, err := f.begin()
+func (u *Upgrader) Run(ctx context.Context, node Node) error {
+	switches, err := u.begin()
 	for !switches {
 		if err != nil && ctx.Err() == nil { // the step is repeated, and the launcher ends a trial that gets nowhere
-			f.cfg.Log.Warn("cannot record a step of the upgrade", "error", err)
+			u.cfg.Log.Warn("cannot record a step of the upgrade", "error", err)
 		}
 		pause := idleEvery
-		if f.record.Trial != nil || f.record.Outcome != nil || f.ready != "" {
+		if u.record.Trial != nil || u.record.Outcome != nil || u.ready != "" {
 			pause = activeEvery
 		}
-		if !bell.Sleep(ctx, f.cfg.Clock, pause) {
+		if !bell.Sleep(ctx, u.cfg.Clock, pause) {
 			return nil
 		}
-		switches, err = f.step(ctx, node)
+		switches, err = u.step(ctx, node)
 	}
 	node.Switch(ctx)
 	return nil
 }
 
 // save changes the record, first on the disk.
-func (f *Follower) save(change func(*Record)) error {
-	next := f.record
-	if change(&next); next == f.record {
+func (u *Upgrader) save(change func(*Record)) error {
+	next := u.record
+	if change(&next); next == u.record {
 		return nil
 	}
-	if err := f.cfg.Folder.write(next); err != nil {
+	if err := u.cfg.Folder.write(next); err != nil {
 		return err
 	}
-	f.record, f.tidy = next, false
+	u.record, u.tidy = next, false
 	return nil
 }
 
 // begin tells the launcher that a program on trial is up, and forgets the programs that one installed by hand has overtaken.
-func (f *Follower) begin() (switches bool, err error) {
-	f.well = f.cfg.Clock.Awake()
-	own, trial := f.cfg.Self.Version, f.record.Trial
+func (u *Upgrader) begin() (switches bool, err error) {
+	u.well = u.cfg.Clock.Awake()
+	own, trial := u.cfg.Self.Version, u.record.Trial
 	switch {
-	case f.onTrial():
+	case u.onTrial():
 		up := *trial
 		up.Up = true
-		return false, f.save(func(r *Record) { r.Trial = &up })
+		return false, u.save(func(r *Record) { r.Trial = &up })
 	case trial != nil && version.Replaces(trial.Version, own): // the node was started without a launcher, as by init --foreground
 		return true, nil
 	}
-	return false, f.save(func(r *Record) {
+	return false, u.save(func(r *Record) {
 		if r.Trial = nil; r.Current != nil && version.Compare(own, r.Current.Version) > 0 {
 			r.Current = nil
 		}
@@ -142,9 +142,9 @@ func (f *Follower) begin() (switches bool, err error) {
 }
 
 // step sends one report and acts on the answer. It reports whether the node must switch programs.
-func (f *Follower) step(ctx context.Context, node Node) (switches bool, err error) {
-	asking, cancel := transport.WithTimeout(ctx, f.cfg.Clock, askTimeout)
-	order, err := node.Report(asking, &task.UpgradeReport{Level: f.Level(), OnTrial: f.onTrial(), Ready: f.ready, Outcome: f.record.Outcome})
+func (u *Upgrader) step(ctx context.Context, node Node) (switches bool, err error) {
+	asking, cancel := transport.WithTimeout(ctx, u.cfg.Clock, askTimeout)
+	order, err := node.Report(asking, &task.UpgradeReport{Level: u.Level(), OnTrial: u.onTrial(), Ready: u.ready, Outcome: u.record.Outcome})
 	cancel()
 	if err == nil && !order.Registered {
 		err = errors.New("the leader has not accepted its registration")
@@ -152,23 +152,23 @@ func (f *Follower) step(ctx context.Context, node Node) (switches bool, err erro
 	switch {
 	case ctx.Err() != nil:
 		return false, nil
-	case f.onTrial():
-		return f.judge(node, order, err)
+	case u.onTrial():
+		return u.judge(node, order, err)
 	case err != nil: // also the answer of a leader that knows no upgrades
 		return false, nil
-	case f.record.Outcome != nil:
-		if f.save(func(r *Record) { r.Outcome = nil }) != nil {
-			f.record.Outcome = nil // the outcome may be that the folder cannot be written
+	case u.record.Outcome != nil:
+		if u.save(func(r *Record) { r.Outcome = nil }) != nil {
+			u.record.Outcome = nil // the outcome may be that the folder cannot be written
 		}
 	case !order.Fetch:
-		f.rest(node)
-	case f.ready != order.Program.Sum:
-		f.prepare(ctx, order)
+		u.rest(node)
+	case u.ready != order.Program.Sum:
+		u.prepare(ctx, order)
 	case order.Restart:
-		f.cfg.Log.Info("restarting with a new program; tasks keep running", "version", order.Version)
-		trial := &Trial{Stored: Stored{order.Version, f.ready}, Level: f.Level(), HealthyFor: order.HealthyFor}
-		if err := f.save(func(r *Record) { r.Trial = trial }); err != nil {
-			f.refuse(f.ready, fmt.Errorf("the trial cannot be recorded: %w", err))
+		u.cfg.Log.Info("restarting with a new program; tasks keep running", "version", order.Version)
+		trial := &Trial{Stored: Stored{order.Version, u.ready}, Level: u.Level(), HealthyFor: order.HealthyFor}
+		if err := u.save(func(r *Record) { r.Trial = trial }); err != nil {
+			u.refuse(u.ready, fmt.Errorf("the trial cannot be recorded: %w", err))
 			return false, nil
 		}
 		return true, nil
@@ -177,88 +177,88 @@ func (f *Follower) step(ctx context.Context, node Node) (switches bool, err erro
 }
 
 // judge counts the time for which the program on trial has been healthy, and keeps it or gives it up. trouble is the error of the report.
-func (f *Follower) judge(node Node, order *task.UpgradeOrder, trouble error) (switches bool, err error) {
-	trial, now := f.record.Trial, f.cfg.Clock.Awake()
+func (u *Upgrader) judge(node Node, order *task.UpgradeOrder, trouble error) (switches bool, err error) {
+	trial, now := u.record.Trial, u.cfg.Clock.Awake()
 	if trouble == nil && order.Program.Sum != trial.Sum {
-		f.cfg.Log.Info("the upgrade was cancelled; restarting with the old program")
-		err := f.save(func(r *Record) { r.Trial = nil })
+		u.cfg.Log.Info("the upgrade was cancelled; restarting with the old program")
+		err := u.save(func(r *Record) { r.Trial = nil })
 		return err == nil, err
 	}
 	if trouble == nil {
-		trouble, f.index = node.Unhealthy(cmp.Or(f.index, order.Index)), order.Index
+		trouble, u.index = node.Unhealthy(cmp.Or(u.index, order.Index)), order.Index
 	}
 	if trouble != nil {
-		if now-f.well < StartWithin {
+		if now-u.well < StartWithin {
 			return false, nil
 		}
 		problem := fmt.Sprintf("the new program came up, but did not work with the cluster for %.0f s (%s)", StartWithin.Seconds(), task.Explain(trouble).Detail)
-		f.cfg.Log.Error("the upgrade has failed", "error", problem)
-		err := f.save(func(r *Record) { r.failTrial(problem) })
+		u.cfg.Log.Error("the upgrade has failed", "error", problem)
+		err := u.save(func(r *Record) { r.failTrial(problem) })
 		return err == nil, err
 	}
-	if f.healthy, f.well = f.healthy+min(now-f.well, activeEvery), now; f.healthy <= trial.HealthyFor.Duration() {
+	if u.healthy, u.well = u.healthy+min(now-u.well, activeEvery), now; u.healthy <= trial.HealthyFor.Duration() {
 		return false, nil
 	}
-	if err := f.save(func(r *Record) { *r = Record{Current: &trial.Stored, Outcome: &task.UpgradeOutcome{Sum: trial.Sum}} }); err != nil {
+	if err := u.save(func(r *Record) { *r = Record{Current: &trial.Stored, Outcome: &task.UpgradeOutcome{Sum: trial.Sum}} }); err != nil {
 		return false, err
 	}
-	f.cfg.Log.Info("the new program is healthy and stays", "version", trial.Version)
-	f.level.Store(int64(f.cfg.Self.Level))
+	u.cfg.Log.Info("the new program is healthy and stays", "version", trial.Version)
+	u.level.Store(int64(u.cfg.Self.Level))
 	return false, nil
 }
 
 // rest deletes the programs that are no longer needed. It waits until no task runs, because tasks call the program that started them.
-func (f *Follower) rest(node Node) {
-	f.tidy = f.tidy && f.ready == ""
-	f.ready, f.giveUp = "", 0
-	if f.tidy || !node.Idle() {
+func (u *Upgrader) rest(node Node) {
+	u.tidy = u.tidy && u.ready == ""
+	u.ready, u.giveUp = "", 0
+	if u.tidy || !node.Idle() {
 		return
 	}
-	keep := []string{f.cfg.Exe}
-	if c := f.record.Current; c != nil {
-		keep = append(keep, f.cfg.Folder.Path(c.Sum))
+	keep := []string{u.cfg.Exe}
+	if c := u.record.Current; c != nil {
+		keep = append(keep, u.cfg.Folder.Path(c.Sum))
 	}
-	f.tidy = f.cfg.Folder.sweep(keep...) == nil // Windows refuses while an old guard still runs
+	u.tidy = u.cfg.Folder.sweep(keep...) == nil // Windows refuses while an old guard still runs
 }
 
 // refuse makes the next report stop the upgrade. Nothing has changed yet, so a restart may forget that.
-func (f *Follower) refuse(sum task.Sum, why error) {
-	f.cfg.Log.Error("cannot take part in the upgrade", "error", why)
-	f.ready, f.giveUp, f.tidy = "", 0, false
-	f.record.Outcome = &task.UpgradeOutcome{Sum: sum, Problem: why.Error()}
+func (u *Upgrader) refuse(sum task.Sum, why error) {
+	u.cfg.Log.Error("cannot take part in the upgrade", "error", why)
+	u.ready, u.giveUp, u.tidy = "", 0, false
+	u.record.Outcome = &task.UpgradeOutcome{Sum: sum, Problem: why.Error()}
 }
 
 // prepare fetches and checks the wanted program.
-func (f *Follower) prepare(ctx context.Context, order *task.UpgradeOrder) {
+func (u *Upgrader) prepare(ctx context.Context, order *task.UpgradeOrder) {
 	sum := order.Program.Sum
-	f.ready, f.tidy = "", false
-	if !f.cfg.Allowed {
-		f.refuse(sum, errors.New("it has --run-as, and its owner has not given --allow-upgrade"))
+	u.ready, u.tidy = "", false
+	if !u.cfg.Allowed {
+		u.refuse(sum, errors.New("it has --run-as, and its owner has not given --allow-upgrade"))
 		return
 	}
-	err := f.fetch(ctx, order.Program)
+	err := u.fetch(ctx, order.Program)
 	if _, ownDisk := errors.AsType[*fs.PathError](err); err != nil {
-		if f.giveUp = cmp.Or(f.giveUp, f.cfg.Clock.Awake()+fetchFor); ownDisk || f.cfg.Clock.Awake() >= f.giveUp {
-			f.refuse(sum, fmt.Errorf("the new program cannot be fetched: %w", err))
+		if u.giveUp = cmp.Or(u.giveUp, u.cfg.Clock.Awake()+fetchFor); ownDisk || u.cfg.Clock.Awake() >= u.giveUp {
+			u.refuse(sum, fmt.Errorf("the new program cannot be fetched: %w", err))
 		}
 		return
 	}
-	switch err := f.check(ctx, order); {
+	switch err := u.check(ctx, order); {
 	case ctx.Err() != nil, errors.Is(err, syscall.ETXTBSY): // a process that the node was starting had the file open for a moment
 	case err != nil:
-		f.refuse(sum, err)
+		u.refuse(sum, err)
 	default:
-		f.ready, f.giveUp = sum, 0
+		u.ready, u.giveUp = sum, 0
 	}
 }
 
-func (f *Follower) fetch(ctx context.Context, p task.Program) error {
-	if f.cfg.Folder.verify(ctx, p.Sum) == nil {
+func (u *Upgrader) fetch(ctx context.Context, p task.Program) error {
+	if u.cfg.Folder.verify(ctx, p.Sum) == nil {
 		return nil
 	}
-	ctx, cancel := transport.WithStallTimeout(ctx, f.cfg.Clock, fetchTimeout)
+	ctx, cancel := transport.WithStallTimeout(ctx, u.cfg.Clock, fetchTimeout)
 	defer cancel()
-	from, err := f.cfg.Fetch(ctx, p.File())
+	from, err := u.cfg.Fetch(ctx, p.File())
 	if errors.Is(err, task.ErrNotFound) {
 		return errors.New("no machine that answers has it")
 	}
@@ -266,31 +266,31 @@ func (f *Follower) fetch(ctx context.Context, p task.Program) error {
 		return err
 	}
 	defer from.Close()
-	return f.cfg.Folder.store(ctx, p, from)
+	return u.cfg.Folder.store(ctx, p, from)
 }
 
 // Obstacle returns the reason for which this machine would refuse any new program, or nil. It may be called while Run runs.
-func (f *Follower) Obstacle() error {
-	if _, err := os.Stat(f.cfg.Exe); err != nil {
+func (u *Upgrader) Obstacle() error {
+	if _, err := os.Stat(u.cfg.Exe); err != nil {
 		return fmt.Errorf("there would be no way back, because the running program is gone: %w", err)
 	}
-	if _, err := f.cfg.Folder.safeData(); err != nil {
+	if _, err := u.cfg.Folder.safeData(); err != nil {
 		return fmt.Errorf("the new program is not safe in the data folder: %w", err)
 	}
 	return nil
 }
 
 // check finds out what can be known without a restart: whether the program runs here, is what the upgrade says, and leaves a way back.
-func (f *Follower) check(ctx context.Context, order *task.UpgradeOrder) error {
-	if err := f.Obstacle(); err != nil {
+func (u *Upgrader) check(ctx context.Context, order *task.UpgradeOrder) error {
+	if err := u.Obstacle(); err != nil {
 		return err
 	}
-	path, err := f.cfg.Folder.ForNode(order.Program.Sum)
+	path, err := u.cfg.Folder.ForNode(order.Program.Sum)
 	if err != nil {
 		return fmt.Errorf("the new program is not safe in the data folder: %w", err)
 	}
-	self := f.cfg.Self
-	switch about, err := f.cfg.Ask(ctx, path); {
+	self := u.cfg.Self
+	switch about, err := u.cfg.Ask(ctx, path); {
 	case err != nil:
 		return fmt.Errorf("the new program does not run there (%w)", err)
 	case about.Version != order.Version || about.System() != self.System():

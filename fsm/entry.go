@@ -10,9 +10,9 @@ import (
 	"lanjobs/task/wire"
 )
 
-// Batch is one Raft log entry. It holds the time since the leader's previous entry, and a list of commands. Applying it first
+// Entry is one Raft log entry. It holds the time since the leader's previous entry, and a list of commands. Applying it first
 // advances the cluster clock, and then runs the commands in order.
-type Batch struct {
+type Entry struct {
 	Elapsed  task.Millis // time since the leader's previous entry, capped at MaxElapsed
 	Idle     task.Millis // elapsed time beyond MaxElapsed; counts for job retention and token expiry, but not for leases
 	Wall     int64       // leader's wall clock, Unix milliseconds: for schedules, display and audit only
@@ -120,14 +120,14 @@ var numbers = func() map[reflect.Type]uint64 {
 // its state differ from that of the other members.
 var ErrUnknownCommand = errors.New("log entry from a newer version of lanjobs")
 
-// Encode serializes a batch as a log entry. Its first byte is the lowest level that can apply it.
-func (b *Batch) Encode() []byte {
-	c := wire.Codec{Data: append(make([]byte, 0, 256), byte(b.level()))}
-	c.Fields(b)
-	n := uint64(len(b.Commands))
+// Encode serializes an entry for the log. Its first byte is the lowest level that can apply it.
+func (entry *Entry) Encode() []byte {
+	c := wire.Codec{Data: append(make([]byte, 0, 256), byte(entry.level()))}
+	c.Fields(entry)
+	n := uint64(len(entry.Commands))
 	c.Uint64(&n)
 	var last *SubmitJob
-	for _, command := range b.Commands {
+	for _, command := range entry.Commands {
 		if submit, ok := command.(*SubmitJob); ok {
 			if submit.SameJob(last) {
 				command = &sameSubmit{RequestID: submit.RequestID, Job: submit.Job, By: submit.By}
@@ -140,14 +140,14 @@ func (b *Batch) Encode() []byte {
 	return c.Data
 }
 
-// Code implements wire.Record for the batch header. The commands are encoded separately.
-func (b *Batch) Code(c *wire.Codec) {
-	if c.Fields(&b.Elapsed, &b.Idle, &b.Wall, &b.Leader); c.Reading || b.Bound != 0 {
-		c.Fields(&b.Bound)
+// Code implements wire.Record for the entry header. The commands are encoded separately.
+func (entry *Entry) Code(c *wire.Codec) {
+	if c.Fields(&entry.Elapsed, &entry.Idle, &entry.Wall, &entry.Leader); c.Reading || entry.Bound != 0 {
+		c.Fields(&entry.Bound)
 	}
 }
 
-// EncodeCommand appends an encoded command to buf. The leader uses it to calculate the size of a batch.
+// EncodeCommand appends an encoded command to buf. The leader uses it to calculate the size of an entry.
 func EncodeCommand(buf *[]byte, command Command) {
 	c := wire.Codec{Data: *buf}
 	n := numbers[reflect.TypeOf(command)]
@@ -156,8 +156,8 @@ func EncodeCommand(buf *[]byte, command Command) {
 	*buf = c.Data
 }
 
-// DecodeBatch decodes a whole log entry. Byte slices in the result point into data.
-func DecodeBatch(data []byte) (*Batch, error) {
+// DecodeEntry decodes a whole log entry. Byte slices in the result point into data.
+func DecodeEntry(data []byte) (*Entry, error) {
 	if len(data) == 0 {
 		return nil, wire.ErrDamaged
 	}
@@ -168,7 +168,7 @@ func DecodeBatch(data []byte) (*Batch, error) {
 		return nil, fmt.Errorf("%w (level %d)", ErrUnknownCommand, data[0])
 	}
 	c := wire.Codec{Data: data[1:], Reading: true}
-	b := &Batch{}
+	b := &Entry{}
 	var n uint64
 	c.Fields(b)
 	c.Uint64(&n)
@@ -208,7 +208,7 @@ type sameSubmit struct {
 }
 
 func (*sameSubmit) apply(*State) Result {
-	panic("fsm: cannot apply a sameSubmit; DecodeBatch must convert it to a SubmitJob")
+	panic("fsm: cannot apply a sameSubmit; DecodeEntry must convert it to a SubmitJob")
 }
 
 // SameJob reports whether two commands submit the same job spec.
