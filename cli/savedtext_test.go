@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/exit"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/plaintext"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lanjobs/cli/exit"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // The link of "lanjobs ui" opens the dashboard. A second "lanjobs ui" finds the first one. Ctrl-C ends it without an error.

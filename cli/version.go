@@ -12,7 +12,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/node"
 	"lanjobs/task"
-	"lanjobs/task/version"
+	"lanjobs/task/text/version"
 )
 
 func versionCommand() *command.Command {

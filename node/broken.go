@@ -10,7 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/alerts"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 

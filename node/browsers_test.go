@@ -20,7 +20,7 @@ import (
 	"lanjobs/node/joining"
 	"lanjobs/node/web"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/memnet"

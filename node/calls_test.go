@@ -12,7 +12,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/joining"
 	"lanjobs/task"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"

@@ -22,7 +22,7 @@ import (
 	"lanjobs/node/voters"
 	"lanjobs/node/worker"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 	"lanjobs/transport/raftnet"
 )

@@ -22,7 +22,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/node/upgrade"
 	"lanjobs/task"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -86,7 +86,7 @@ func (m backend) Doctor(ctx context.Context) *task.DoctorView {
 // nodeFacts collects the facts for the doctor that need no network calls.
 func (m backend) nodeFacts() *doctor.Node {
 	n := &doctor.Node{Name: m.identity.Name, Member: m.identity.Member(), Limits: task.ParseLimits(m.info().Limits),
-		Laptop: m.info().Laptop, Awake: task.ParseAwake(m.awake.State()), Service: m.cfg.Service, Tempo: m.disk.Tempo, JobPath: setup.JobPath(), First: upgrade.FirstProcess(), Port: int(m.net.Port()), Leader: m.core.Raft.LeaderID() != ""}
+		Laptop: m.info().Laptop, Awake: task.ParseAwake(m.awake.State()), Service: m.cfg.Service, Tempo: m.disk.Tempo, JobPath: preflight.JobPath(), First: upgrade.FirstProcess(), Port: int(m.net.Port()), Leader: m.core.Raft.LeaderID() != ""}
 	hosts := map[task.NodeID]string{}
 	m.core.Ledger.Read(func(s *fsm.State) {
 		for _, node := range s.Nodes.Members() {

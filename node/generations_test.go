@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/node/joining"
 	"lanjobs/task"
-	"lanjobs/task/power"
+	"lanjobs/task/system/power"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 

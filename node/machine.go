@@ -24,10 +24,10 @@ import (
 	"lanjobs/node/upgrade"
 	"lanjobs/node/voters"
 	"lanjobs/task"
-	"lanjobs/task/bell"
-	"lanjobs/task/power"
 	"lanjobs/task/runner"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
+	"lanjobs/task/system/bell"
+	"lanjobs/task/system/power"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -54,7 +54,7 @@ type machine struct {
 	opened atomic.Pointer[runner.Runner] // the field runner, for goroutines that may read it before it is set
 	logs   *logs
 	files  *transfer.Service
-	paths  setup.Probes // looks at paths for other members
+	paths  preflight.Probes // looks at paths for other members
 
 	upgrades *upgrade.Upgrader
 

@@ -11,7 +11,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/node/recovery"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"lanjobs/node/host"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // sleepTimeout is how long the node waits for an announced sleep. If the machine is still awake then, the node resumes work.

@@ -10,7 +10,7 @@ import (
 	"lanjobs/node/control"
 	"lanjobs/node/upgrade"
 	"lanjobs/task"
-	"lanjobs/task/version"
+	"lanjobs/task/text/version"
 	"lanjobs/transport"
 )
 

@@ -11,7 +11,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/control"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 

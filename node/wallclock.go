@@ -12,7 +12,7 @@ import (
 	"lanjobs/node/doctor"
 	"lanjobs/node/plan"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 type knockBook []string

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // A request of any size gets a limit on the time without progress, not on its whole time. Progress travels up through contexts: whoever

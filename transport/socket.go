@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/localsock"
+	"lanjobs/task/system/localsock"
 	"lanjobs/transport/identity"
 )
 

@@ -14,7 +14,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )

@@ -10,7 +10,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/host"
 	"lanjobs/cli/screen"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/plaintext"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
 )

@@ -11,7 +11,7 @@ import (
 	"lanjobs/node/gpus"
 	"lanjobs/node/local"
 	"lanjobs/task"
-	"lanjobs/task/power"
+	"lanjobs/task/system/power"
 	"lanjobs/task/validate"
 	"lanjobs/transport/identity"
 )

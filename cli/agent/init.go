@@ -14,7 +14,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/host"
 	"lanjobs/cli/reach"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 	"lanjobs/transport"
 )
 

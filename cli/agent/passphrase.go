@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/plaintext"
 	"lanjobs/transport"
 )
 

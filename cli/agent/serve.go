@@ -19,7 +19,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/node/upgrade"
 	"lanjobs/task/runner/output"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 	"lanjobs/transport/identity"
 )
 

@@ -24,7 +24,7 @@ import (
 	"lanjobs/cli/system"
 	"lanjobs/node/doctor"
 	"lanjobs/node/local"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -135,7 +135,7 @@ func serviceSpec(c *command.Call, user bool, who *host.Account) (service.Spec, e
 	if c.Machine.GOOS == "windows" {
 		name += ".exe"
 	}
-	spec := service.Spec{Exe: filepath.Join(c.Host.Services.Programs(user, who.Home), name), Home: who.Home, Path: setup.DefaultPath(c.Machine.GOOS)}
+	spec := service.Spec{Exe: filepath.Join(c.Host.Services.Programs(user, who.Home), name), Home: who.Home, Path: preflight.DefaultPath(c.Machine.GOOS)}
 	spec.Exe = serviceProgram(c.Host.Exe, spec.Exe, user)
 	switch self, err := c.Host.Services.Account(""); {
 	case user:

@@ -12,9 +12,9 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
-	"lanjobs/task/duration"
 	"lanjobs/task/jobfile"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/duration"
+	"lanjobs/task/text/plaintext"
 	"lanjobs/transport"
 )
 

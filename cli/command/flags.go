@@ -12,12 +12,11 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize"
-
 	urfave "github.com/urfave/cli/v2"
 
 	"lanjobs/cli/screen"
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 )
 
 // Flag defines a command-line flag. The type of its default Value is the type of the flag; nil means a string.

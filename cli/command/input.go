@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/term"
 
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/plaintext"
 )
 
 // Input reads standard input and files for a command. Relative paths start at Dir.

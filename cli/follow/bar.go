@@ -10,7 +10,7 @@ import (
 
 	"lanjobs/cli/screen"
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 )
 
 const (

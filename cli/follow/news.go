@@ -10,7 +10,7 @@ import (
 
 	"lanjobs/cli/screen"
 	"lanjobs/task"
-	"lanjobs/task/termtext"
+	"lanjobs/task/text/termtext"
 )
 
 // news turns events into sentences such as "segments/9 moved mini-2 → nas: lease was not renewed; resumes at checkpoint 3".

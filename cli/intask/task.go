@@ -20,8 +20,8 @@ import (
 	"lanjobs/task"
 	taskclient "lanjobs/task/client"
 	"lanjobs/task/jobfile"
-	"lanjobs/task/names"
 	"lanjobs/task/share"
+	"lanjobs/task/text/names"
 )
 
 // Group returns `lanjobs task` and its subcommands, which a job's script calls while it runs, for example to save a checkpoint.

@@ -14,8 +14,8 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
-	"lanjobs/task/bell"
-	"lanjobs/task/duration"
+	"lanjobs/task/system/bell"
+	"lanjobs/task/text/duration"
 )
 
 func eventsCommand() *command.Command {

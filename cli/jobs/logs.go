@@ -13,7 +13,7 @@ import (
 	"lanjobs/cli/follow"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 	"lanjobs/transport"
 	"lanjobs/transport/stream"
 )

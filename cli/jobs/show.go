@@ -11,8 +11,8 @@ import (
 	"lanjobs/cli/follow"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
-	"lanjobs/task/duration"
-	"lanjobs/task/termtext"
+	"lanjobs/task/text/duration"
+	"lanjobs/task/text/termtext"
 	"lanjobs/transport"
 )
 

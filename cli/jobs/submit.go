@@ -18,10 +18,10 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/cli/travel"
 	"lanjobs/task"
-	"lanjobs/task/duration"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/legacy"
 	"lanjobs/task/schedule"
+	"lanjobs/task/text/duration"
 	"lanjobs/task/validate"
 	"lanjobs/transport"
 )

@@ -12,7 +12,7 @@ import (
 	"lanjobs/cli/jobs"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 )
 
 func Commands() []*command.Command {

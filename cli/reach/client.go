@@ -18,8 +18,8 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
-	"lanjobs/task/bell"
-	"lanjobs/task/duration"
+	"lanjobs/task/system/bell"
+	"lanjobs/task/text/duration"
 	"lanjobs/transport"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 	"lanjobs/transport/identity"
 )
 

@@ -12,8 +12,8 @@ import (
 	yaml "go.yaml.in/yaml/v4"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
 	"lanjobs/task/shell"
+	"lanjobs/task/text/names"
 )
 
 // file is the job file of a typed command.

@@ -12,7 +12,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/task/itemlist"
 	"lanjobs/task/jobfile"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // repeat says how often a command runs. Its values are the names of flags.

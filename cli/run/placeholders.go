@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
 	"lanjobs/task/shell"
+	"lanjobs/task/text/names"
 )
 
 const (

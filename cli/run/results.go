@@ -13,7 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/glob"
 	"lanjobs/task/jobfile"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // This file works out which result files belong to which item.

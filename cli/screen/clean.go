@@ -1,6 +1,6 @@
 package screen
 
-import "lanjobs/task/termtext"
+import "lanjobs/task/text/termtext"
 
 // Cleaner removes from a task's output what could harm the terminal.
 type Cleaner = termtext.Cleaner

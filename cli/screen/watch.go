@@ -11,7 +11,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 const watchEvery = 2 * time.Second

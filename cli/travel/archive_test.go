@@ -17,7 +17,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/node/filestore"
 	"lanjobs/task"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"
 )
 

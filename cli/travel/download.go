@@ -15,8 +15,8 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/node/filestore"
 	"lanjobs/task"
-	"lanjobs/task/bell"
-	"lanjobs/task/names"
+	"lanjobs/task/system/bell"
+	"lanjobs/task/text/names"
 	"lanjobs/transport"
 )
 

@@ -22,7 +22,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/node/filestore"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 

@@ -17,7 +17,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/cli/travel"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 

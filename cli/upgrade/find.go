@@ -12,7 +12,7 @@ import (
 	"sync"
 
 	"lanjobs/task"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/plaintext"
 )
 
 // sumsName is the file in which make dist lists the checksums of its archives, as sha256sum does.

@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/node/upgrade"
 	"lanjobs/task"
-	"lanjobs/task/version"
+	"lanjobs/task/text/version"
 	"lanjobs/transport"
 )
 

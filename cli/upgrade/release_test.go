@@ -16,8 +16,8 @@ import (
 
 	"lanjobs/node"
 	"lanjobs/task"
-	"lanjobs/task/plaintext"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
+	"lanjobs/task/text/plaintext"
 )
 
 const here = runtime.GOOS + "/" + runtime.GOARCH

@@ -11,7 +11,7 @@ import (
 	"lanjobs/node/leader"
 	"lanjobs/task"
 	"lanjobs/task/legacy"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"

@@ -6,7 +6,7 @@ import (
 	"crypto/rand"
 	"time"
 
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"

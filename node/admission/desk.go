@@ -12,8 +12,8 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
-	"lanjobs/task/bell"
-	"lanjobs/task/names"
+	"lanjobs/task/system/bell"
+	"lanjobs/task/text/names"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"

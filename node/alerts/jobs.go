@@ -8,7 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/fsm/ready"
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 )
 
 func aboutJob(j *fsm.Job) task.Subject { return task.SubjectJob + task.Subject(j.Spec.Name) }

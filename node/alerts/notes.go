@@ -6,7 +6,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/why"
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 )
 
 func stuckJob(l *scan) {

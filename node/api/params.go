@@ -17,8 +17,8 @@ import (
 	"lanjobs/node/api/strictjson"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
-	"lanjobs/task/duration"
-	"lanjobs/task/names"
+	"lanjobs/task/text/duration"
+	"lanjobs/task/text/names"
 )
 
 // fail records an error in a request, unless it already has one. This lets a handler parse all its parameters without checking each:

@@ -14,7 +14,7 @@ import (
 
 	"lanjobs/node/api/form"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 

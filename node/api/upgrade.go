@@ -12,7 +12,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/node/plan"
 	"lanjobs/task"
-	"lanjobs/task/version"
+	"lanjobs/task/text/version"
 	"lanjobs/transport"
 )
 

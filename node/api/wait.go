@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
-	"lanjobs/task/duration"
+	"lanjobs/task/system/bell"
+	"lanjobs/task/text/duration"
 	"lanjobs/transport"
 )
 

@@ -26,7 +26,7 @@ import (
 	"lanjobs/node/raftstore"
 	"lanjobs/node/worker"
 	"lanjobs/task"
-	"lanjobs/task/power"
+	"lanjobs/task/system/power"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/memnet"
 	"lanjobs/transport/raftnet"

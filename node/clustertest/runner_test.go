@@ -10,8 +10,8 @@ import (
 
 	"lanjobs/node/worker"
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner"
+	"lanjobs/task/system/bell"
 )
 
 type conn = net.Conn

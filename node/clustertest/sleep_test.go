@@ -10,7 +10,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
-	"lanjobs/task/power"
+	"lanjobs/task/system/power"
 )
 
 // inhibitor keeps a simulated machine awake.

@@ -13,7 +13,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // ErrLeadershipLost is the cancellation cause of a term's context when this node stops being the leader.

@@ -7,7 +7,7 @@ import (
 
 	"lanjobs/node/local"
 	"lanjobs/task"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // Timeouts and intervals of the disk monitor. It times a write by counting its own periodic checks, so that a sleep or freeze of

@@ -16,7 +16,7 @@ import (
 	gopsutil "github.com/shirou/gopsutil/v4/disk"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // How often free disk space is checked, and below how many bytes a disk counts as nearly full or full.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // well returns the facts of a healthy machine that is one of three voters.

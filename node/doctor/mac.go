@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/macos"
+	"lanjobs/task/system/macos"
 )
 
 // Protected lists the folders that macOS keeps from this process.

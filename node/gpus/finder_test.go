@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // The samples have the form that the vendors document. None comes from a real card.

@@ -19,8 +19,8 @@ import (
 	"github.com/google/uuid"
 
 	"lanjobs/task"
-	"lanjobs/task/termtext"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/termtext"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"github.com/shirou/gopsutil/v4/mem"
 
 	"lanjobs/task"
-	"lanjobs/task/power"
+	"lanjobs/task/system/power"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
 )

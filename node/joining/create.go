@@ -10,7 +10,7 @@ import (
 
 	"lanjobs/node/local"
 	"lanjobs/task"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"lanjobs/node/local"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 )

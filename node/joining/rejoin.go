@@ -10,7 +10,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/node/raftstore"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"

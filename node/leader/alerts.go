@@ -14,7 +14,7 @@ import (
 	"lanjobs/node/alerts"
 	"lanjobs/node/plan"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 

@@ -12,9 +12,9 @@ import (
 	"runtime"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
-	"lanjobs/task/power"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/power"
+	"lanjobs/task/system/sysclock"
+	"lanjobs/task/text/names"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 )

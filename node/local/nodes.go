@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // Node describes a node that any user runs on this machine.

@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/node/gpus"
 	"lanjobs/task"
-	"lanjobs/task/power"
+	"lanjobs/task/system/power"
 )
 
 // Rules are the restrictions that a machine's owner sets on its command line. They are saved across restarts, because otherwise a forgotten

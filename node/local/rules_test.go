@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
-	"lanjobs/task/power"
+	"lanjobs/task/system/power"
 )
 
 // A given rule replaces the saved one, an omitted rule stays, and an empty value removes the rule.

@@ -15,8 +15,8 @@ import (
 
 	"lanjobs/node/boltfile"
 	"lanjobs/task"
-	"lanjobs/task/sysclock"
 	"lanjobs/task/system/fsync"
+	"lanjobs/task/system/sysclock"
 )
 
 // Store is node.db, the database for a node's local data. Its file lock keeps other processes out of the data folder.

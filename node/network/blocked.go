@@ -11,7 +11,7 @@ import (
 	"sync"
 	"syscall"
 
-	"lanjobs/task/macos"
+	"lanjobs/task/system/macos"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 )

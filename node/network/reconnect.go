@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/node/local"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport/discovery"
 )
 

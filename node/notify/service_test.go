@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 var aTest = task.Notification{ID: "t1", Kind: task.NotifyTest, Cluster: "home"}

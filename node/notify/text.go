@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/duration"
-	"lanjobs/task/termtext"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/duration"
+	"lanjobs/task/text/termtext"
 )
 
 const (

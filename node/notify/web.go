@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 	"lanjobs/transport"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // EventGap is the kind of an event that stands in for events that are missing on this member. Its Reason says which ones and why.

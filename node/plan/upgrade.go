@@ -6,7 +6,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
-	"lanjobs/task/version"
+	"lanjobs/task/text/version"
 )
 
 // Upgrade judges an upgrade of a cluster's machines. It may be the one in the ledger, or one that a person only asks about.

@@ -13,7 +13,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/node/raftstore"
 	"lanjobs/task"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )

@@ -18,7 +18,7 @@ import (
 
 	"lanjobs/node/filestore"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 

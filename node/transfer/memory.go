@@ -12,7 +12,7 @@ import (
 
 	"lanjobs/node/filestore"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // Many small inputs go from the network through memory into the directory of an attempt. They enter the store afterwards, so that the task

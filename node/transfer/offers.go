@@ -15,8 +15,8 @@ import (
 
 	"lanjobs/node/filestore"
 	"lanjobs/task"
-	"lanjobs/task/macos"
 	"lanjobs/task/system/fsync"
+	"lanjobs/task/system/macos"
 	"lanjobs/transport"
 )
 

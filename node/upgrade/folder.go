@@ -16,7 +16,7 @@ import (
 	"lanjobs/node/filestore"
 	"lanjobs/task"
 	"lanjobs/task/system/fsync"
-	"lanjobs/task/version"
+	"lanjobs/task/text/version"
 	"lanjobs/transport/identity"
 )
 

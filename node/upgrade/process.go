@@ -16,8 +16,8 @@ import (
 
 	"lanjobs/node/host"
 	"lanjobs/task"
-	"lanjobs/task/macos"
-	"lanjobs/task/termtext"
+	"lanjobs/task/system/macos"
+	"lanjobs/task/text/termtext"
 	"lanjobs/transport"
 )
 

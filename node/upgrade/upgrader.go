@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
-	"lanjobs/task/version"
+	"lanjobs/task/system/bell"
+	"lanjobs/task/text/version"
 	"lanjobs/transport"
 )
 

@@ -15,7 +15,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/consensus"
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 	"lanjobs/transport/raftnet"
 )

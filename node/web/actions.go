@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 	"lanjobs/transport"
 )
 

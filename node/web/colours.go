@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/termtext"
+	"lanjobs/task/text/termtext"
 )
 
 // colours converts a task's output to HTML. It keeps bold text and the basic colours, and drops all other escape sequences. If a line was

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/duration"
-	"lanjobs/task/termtext"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/duration"
+	"lanjobs/task/text/termtext"
 )
 
 // templateFuncs returns the functions that the templates use.

@@ -17,7 +17,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"
 )
 

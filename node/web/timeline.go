@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/duration"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/duration"
 )
 
 // Limits that keep a job's timeline small, however many attempts the job had.

@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 )
 
 // fate is what happens to a shard when the lease of its absent machine ends.

@@ -10,8 +10,8 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
 	"lanjobs/task"
-	"lanjobs/task/duration"
 	"lanjobs/task/shell"
+	"lanjobs/task/text/duration"
 )
 
 // machine explains why one machine does not run a shard.

@@ -8,7 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 )
 
 // Stage explains the shards of one stage.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner"
+	"lanjobs/task/system/bell"
 )
 
 // phase is the state of an attempt on this node. The package comment shows the transitions.

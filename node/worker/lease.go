@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // lease is this node's view of one attempt's lease. leases.mu guards it.

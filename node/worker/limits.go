@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // Timeouts and size limits of the worker.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 

@@ -10,8 +10,8 @@ import (
 	"sync"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 

@@ -14,8 +14,8 @@ import (
 	"unicode/utf8"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
-	"lanjobs/task/names"
+	"lanjobs/task/system/bell"
+	"lanjobs/task/text/names"
 )
 
 // Client sends requests from inside a running task to its node; the commands `lanjobs task …` use it. If the node or the leader does not

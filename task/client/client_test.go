@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // A process that outlives its attempt gets an error instead of retrying forever.

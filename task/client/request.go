@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // doJSON sends a request like Client.do and decodes the JSON response.

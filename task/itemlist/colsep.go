@@ -6,8 +6,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"lanjobs/task/names"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/names"
+	"lanjobs/task/text/plaintext"
 )
 
 // TableOptions say how a table is written. With the zero value its first row is a header, which also shows the separator.

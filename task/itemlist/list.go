@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/names"
+	"lanjobs/task/text/plaintext"
 )
 
 // List has the items of a stage.

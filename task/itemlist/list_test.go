@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/plaintext"
 )
 
 func TestListsOfLines(t *testing.T) {

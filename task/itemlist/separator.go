@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/names"
+	"lanjobs/task/text/plaintext"
 )
 
 const separators = ",;\t|"

@@ -13,8 +13,8 @@ import (
 	"sync"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/names"
+	"lanjobs/task/text/plaintext"
 )
 
 // A table is the text of a CSV file, with one guess of its separator.

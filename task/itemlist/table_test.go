@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/plaintext"
 )
 
 func TestATableIsTheSameHoweverItIsSaved(t *testing.T) {

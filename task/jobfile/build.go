@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
 	"lanjobs/task/schedule"
+	"lanjobs/task/text/names"
 	"lanjobs/task/validate"
 )
 

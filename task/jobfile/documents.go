@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/plaintext"
 )
 
 // document is the part of a job file that holds one job.

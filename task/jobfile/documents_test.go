@@ -10,7 +10,7 @@ import (
 	"testing/fstest"
 
 	"lanjobs/task"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/plaintext"
 )
 
 // savedForms returns a text as different editors and shells save it.

@@ -13,7 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/glob"
 	"lanjobs/task/itemlist"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // source is the file system of the submitting machine. Files and lists of items are read once, when the job is submitted. So the cluster's

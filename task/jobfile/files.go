@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // addFiles adds the input files of the job and of each stage to the job spec. Up to a total size limit, it embeds their content.

@@ -10,8 +10,8 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/legacy"
-	"lanjobs/task/names"
 	"lanjobs/task/schedule"
+	"lanjobs/task/text/names"
 )
 
 // This file reads the keys of commit 901d0a1. They work, with a note that names today's key, and help does not list them. Package legacy

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/plaintext"
 )
 
 // FuzzLoad checks that Load never panics, that an accepted job is valid and survives a JSON round trip, and that errors point at

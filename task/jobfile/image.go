@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // addImages gives the stages their images. A stage without one ignores the image_args of the top level, if another stage uses them.

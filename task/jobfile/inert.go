@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/glob"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // inertNotes warns about parts of a stage that look as if they did something, but do not.

@@ -13,7 +13,7 @@ import (
 	"lanjobs/task/glob"
 	"lanjobs/task/itemlist"
 	"lanjobs/task/legacy"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 	"lanjobs/task/validate"
 )
 

@@ -8,7 +8,7 @@ import (
 	yaml "go.yaml.in/yaml/v4"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // pairs parses a map of names to strings, as in env and labels. It keeps each value exactly as written, including null and ~.

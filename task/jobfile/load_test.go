@@ -8,8 +8,8 @@ import (
 	"testing/fstest"
 
 	"lanjobs/task"
-	"lanjobs/task/duration"
 	"lanjobs/task/glob"
+	"lanjobs/task/text/duration"
 )
 
 const hello = "name: x\nrun: echo hi\n"

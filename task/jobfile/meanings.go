@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
-	"lanjobs/task/plaintext"
 	"lanjobs/task/shell"
+	"lanjobs/task/text/names"
+	"lanjobs/task/text/plaintext"
 )
 
 // meaningNotes names the inputs that the first release read in another way, and says how to write either meaning (docs/UPGRADE.md).

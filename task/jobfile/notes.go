@@ -12,9 +12,9 @@ import (
 	yaml "go.yaml.in/yaml/v4"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
 	"lanjobs/task/schedule"
 	"lanjobs/task/shell"
+	"lanjobs/task/text/names"
 )
 
 // notes returns warnings about things that are valid but probably not intended.

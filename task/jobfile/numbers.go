@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 )
 
 func bigInteger(s string) (int64, bool) {

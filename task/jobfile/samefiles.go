@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/listed"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 	"lanjobs/task/validate"
 )
 

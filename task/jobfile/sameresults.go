@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // Clash is a result that two items would both make. The cluster would refuse the second one, but only after its work.

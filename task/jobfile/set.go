@@ -9,7 +9,7 @@ import (
 
 	yaml "go.yaml.in/yaml/v4"
 
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // This file reads the flag --set: it finds each key in the schema, and makes a YAML node of its value. settree.go puts the nodes in place.

@@ -9,7 +9,7 @@ import (
 	yaml "go.yaml.in/yaml/v4"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // rivals are keys of which a map can have only one. --set with one of them replaces the one in the job file.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // addSetupFiles gives each stage with a setup script the names of its setup_files. It returns them by the part of the job file that has

@@ -8,8 +8,8 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/glob"
-	"lanjobs/task/names"
 	"lanjobs/task/share"
+	"lanjobs/task/text/names"
 	"lanjobs/task/validate"
 )
 

@@ -11,8 +11,8 @@ import (
 	yaml "go.yaml.in/yaml/v4"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/names"
+	"lanjobs/task/text/plaintext"
 )
 
 // This file finds text that YAML reads differently from how a person does: comments, commas and characters that only look like spaces.

@@ -13,8 +13,8 @@ import (
 	yaml "go.yaml.in/yaml/v4"
 	"go.yaml.in/yaml/v4/plugin/loaderlimits"
 
-	"lanjobs/task/names"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/names"
+	"lanjobs/task/text/plaintext"
 )
 
 // maxDepth bounds the nesting of lists and maps. A job file needs 5 levels.

@@ -8,7 +8,7 @@ import (
 	yaml "go.yaml.in/yaml/v4"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // Limits for a job file after its YAML aliases are expanded. A file without aliases cannot reach even half of maxNodes.

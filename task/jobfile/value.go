@@ -7,8 +7,8 @@ import (
 	yaml "go.yaml.in/yaml/v4"
 
 	"lanjobs/task"
-	"lanjobs/task/duration"
-	"lanjobs/task/names"
+	"lanjobs/task/text/duration"
+	"lanjobs/task/text/names"
 )
 
 func (l *loader) value(s *scope, k *key, n *yaml.Node, field string) any {

@@ -9,7 +9,7 @@ import (
 	yaml "go.yaml.in/yaml/v4"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // scope has the values of one part of a job file: the top level or a stage.

@@ -18,7 +18,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/client"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // order is a command that a test sends to the standard input of a node process.

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/batch"
 	"lanjobs/task/runner/endpoint"
 	"lanjobs/task/runner/guard"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
+	"lanjobs/task/system/bell"
 )
 
 // attempt is the runner's state for one execution of a shard. Runner.mu protects it.
@@ -77,7 +77,7 @@ func (r *Runner) start(a *task.Assignment, spec *task.Spec, d task.Deadlines, tu
 		defer cancel()
 		return r.begin(ctx, at, stage, slices.Concat(spec.Files, stage.Files), a.Checkpoint)
 	}
-	if turn == nil && rec.Workspace == nil && !stage.SetsUp() && !setup.NeedsDisk(stage) && stage.User == "" && r.cfg.RunAs == "" {
+	if turn == nil && rec.Workspace == nil && !stage.SetsUp() && !preflight.NeedsDisk(stage) && stage.User == "" && r.cfg.RunAs == "" {
 		return begin()
 	}
 	// Prepare the attempt in the background, so that it cannot delay other starts. A network share or another user's helper process may

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
+	"lanjobs/task/system/bell"
 )
 
 // backstop kills tasks at their deadlines if the guard process, which normally does so, hangs.

@@ -13,18 +13,18 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/users"
+	"lanjobs/task/system/bell"
 )
 
 // cleaner removes the files of old attempts in the background, because that may take long.
 type cleaner struct {
 	cfg       *Config
 	running   func(task.ExecutionID) bool
-	others    *setup.OtherUsers
+	others    *preflight.OtherUsers
 	trash     bell.Queue[task.ExecutionID] // attempts whose files are to be removed
 	clearing  sync.WaitGroup               // goroutines that remove task directories owned by other users
 	nextSweep atomic.Int64                 // earliest time for the next removal of old logs, by Clock.Awake
@@ -75,7 +75,7 @@ func (c *cleaner) removeOldLogs() {
 func (c *cleaner) remove(ctx context.Context, x task.ExecutionID, has func(path string) bool) {
 	p := c.cfg.paths(x)
 	names := []string{p.Checkpoint, p.Seq, p.Range, p.Item, p.Output, p.Stop}
-	for _, suffix := range setup.ScriptSuffixes() {
+	for _, suffix := range preflight.ScriptSuffixes() {
 		names = append(names, p.Script+suffix)
 	}
 	complain := func(err error) {

@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"slices"
 
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 )
 
 // commandsDir returns a folder in which this program is called lanjobs, for `lanjobs task …`. The folder comes first on the PATH of tasks.
@@ -19,7 +19,7 @@ func commandsDir(exe, dir string) (string, error) {
 		name += ".exe"
 	}
 	own, named := filepath.Dir(exe), filepath.Base(exe) == name
-	if named && (runtime.GOOS == "windows" || !slices.Contains(filepath.SplitList(setup.JobPath()), own)) {
+	if named && (runtime.GOOS == "windows" || !slices.Contains(filepath.SplitList(preflight.JobPath()), own)) {
 		return own, nil
 	}
 	bin := filepath.Join(dir, "bin")

@@ -12,14 +12,14 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/container"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/others"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/system/bell"
 )
 
 // containers connects the attempts of stages that have an image with package container.
@@ -94,7 +94,7 @@ func (c *containers) refusal() error {
 		return nil
 	}
 	need := task.Need{Kind: task.NeedRuntime}
-	return setup.Unmet(need, "with --run-as it uses %s, because access to them is root", need)
+	return preflight.Unmet(need, "with --run-as it uses %s, because access to them is root", need)
 }
 
 // provide gets the image of an attempt, and makes the folders that its container shares with the node.
@@ -124,7 +124,7 @@ func (c *containers) provide(ctx context.Context, a *attempt, stage *task.StageS
 // blameMachine turns the failure of a runtime into a failed setup. The shard then goes to another machine, and the stage fails if the
 // same happens on all.
 func blameMachine(ctx context.Context, err error) error {
-	if _, ofJob := errors.AsType[*setup.StartError](err); ofJob || ctx.Err() != nil {
+	if _, ofJob := errors.AsType[*preflight.StartError](err); ofJob || ctx.Err() != nil {
 		return err
 	}
 	return workspace.End(task.EndSetupFailed, 0, "%v", err)
@@ -138,7 +138,7 @@ func makeSharedFolders(p files.Paths) error {
 }
 
 // start starts the container of an attempt or a setup run, and makes l launch its stand-in. It does nothing for a command without one.
-func (c *containers) start(ctx context.Context, rec *record, stage *task.StageSpec, found *setup.Program, l *guard.Launch) error {
+func (c *containers) start(ctx context.Context, rec *record, stage *task.StageSpec, found *preflight.Program, l *guard.Launch) error {
 	if found.Contained == nil {
 		return nil
 	}

@@ -20,7 +20,7 @@ import (
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/process"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // place holds the folders of a test that kills node processes: one for the runner, and one for files that tasks write.

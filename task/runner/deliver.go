@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/endpoint"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
+	"lanjobs/task/system/bell"
 )
 
 // deliver sends the Exit of each ended attempt to the reader of Exits. An attempt that saves results does not delay the others.
@@ -84,8 +84,8 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	if a.succeeded(out.Outcome) && a.hasResults() {
 		out.Outcome = r.saveResults(a, out.Outcome)
 	}
-	if o := &out.Outcome; o.End == task.EndExited && o.ExitCode == setup.NotFound && o.Message == "" && a.record.ExitCodes.Meaning(setup.NotFound) != task.ExitOK {
-		o.Message = task.OneLine(setup.NotFoundIn(r.cfg.NodeName, strings.TrimPrefix(a.record.Path, r.preparer.commands+string(filepath.ListSeparator))))
+	if o := &out.Outcome; o.End == task.EndExited && o.ExitCode == preflight.NotFound && o.Message == "" && a.record.ExitCodes.Meaning(preflight.NotFound) != task.ExitOK {
+		o.Message = task.OneLine(preflight.NotFoundIn(r.cfg.NodeName, strings.TrimPrefix(a.record.Path, r.preparer.commands+string(filepath.ListSeparator))))
 		if a.record.Image != "" {
 			o.Message = task.OneLine("a program in the script was not found in image " + a.record.Image)
 		}

@@ -11,7 +11,7 @@
 //	  Runner: env, files, endpoint, exits  ⇄    starts commands, reads their output, kills them at their deadlines
 //	  kills late if the guard hangs             keeps a journal of what it started and how it ended
 //
-// A node that runs as root has one more process for each other user that tasks run as (package setup). That process accesses all places
+// A node that runs as root has one more process for each other user that tasks run as (package preflight). That process accesses all places
 // that the user can name or write to.
 //
 // All commands are children of the guard, so they keep running when the node is killed, frozen or upgraded. Node and guard talk over a

@@ -14,10 +14,10 @@ import (
 	"sync"
 	"time"
 
-	"lanjobs/task/localsock"
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
+	"lanjobs/task/system/localsock"
 )
 
 // guards starts guard processes and connects to them. It does not know which attempts they run.

@@ -19,13 +19,13 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/process"
-	"lanjobs/task/runner/setup"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/bell"
+	"lanjobs/task/system/sysclock"
 )
 
 // The test binary also acts as the guard process, as a node, and as the programs that tasks run.
@@ -77,7 +77,7 @@ func needPrograms(t *testing.T, names ...string) {
 			_, err := exec.LookPath(filepath.Join(dir, name))
 			return err == nil
 		}
-		if !slices.ContainsFunc(filepath.SplitList(setup.JobPath()), has) {
+		if !slices.ContainsFunc(filepath.SplitList(preflight.JobPath()), has) {
 			t.Skipf("needs the program %s", name)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/batch"
 	"lanjobs/task/runner/files"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/task/share"
 )
@@ -22,7 +22,7 @@ func (r *Runner) newDealer(a *attempt, resumed bool) *batch.Dealer {
 		},
 		Outputs: func() ([]task.KV, error) { return readOutputs(p.Output) },
 		ItemVars: func(item string) []task.KV {
-			return setup.ItemVars(&task.StageSpec{Columns: rec.Columns, NewVars: rec.Batch.NewVars}, item)
+			return preflight.ItemVars(&task.StageSpec{Columns: rec.Columns, NewVars: rec.Batch.NewVars}, item)
 		},
 		Spelled: func(item string) string {
 			if rec.Batch.Travel || rec.Owner != (files.Owner{}) || !share.HasSpellings(item) { // root must not look into the folders of others
@@ -37,7 +37,7 @@ func (r *Runner) newDealer(a *attempt, resumed bool) *batch.Dealer {
 }
 
 // addItems tells the setup about the items of a batch that become arguments.
-func addItems(s *setup.Request, a *task.Assignment, stage *task.StageSpec) {
+func addItems(s *preflight.Request, a *task.Assignment, stage *task.StageSpec) {
 	if stage.Size == 0 {
 		return
 	}
@@ -51,7 +51,7 @@ func addItems(s *setup.Request, a *task.Assignment, stage *task.StageSpec) {
 
 // resultPatterns expands patterns of results for a shard. With several items, a pattern stands once for each of them; if the task takes
 // them one by one, their variables are left for later.
-func resultPatterns(patterns []string, s *setup.Request) []string {
+func resultPatterns(patterns []string, s *preflight.Request) []string {
 	items := []string{s.Item}
 	switch {
 	case s.Stage.TakesAllItems():
@@ -62,7 +62,7 @@ func resultPatterns(patterns []string, s *setup.Request) []string {
 	var out []string
 	for _, pattern := range patterns {
 		for _, item := range items {
-			out = append(out, workspace.Patterns([]string{pattern}, append(setup.ItemVars(&s.Stage, item), s.Own...))...)
+			out = append(out, workspace.Patterns([]string{pattern}, append(preflight.ItemVars(&s.Stage, item), s.Own...))...)
 		}
 	}
 	return slices.Compact(out)

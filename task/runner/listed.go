@@ -3,11 +3,11 @@ package runner
 import (
 	"lanjobs/task"
 	"lanjobs/task/listed"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 )
 
 // addListed tells the setup which files must be those of the submitting machine.
-func addListed(s *setup.Request, a *task.Assignment, stage *task.StageSpec) {
+func addListed(s *preflight.Request, a *task.Assignment, stage *task.StageSpec) {
 	if !listed.Compares(stage) {
 		return
 	}

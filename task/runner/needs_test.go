@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 func TestUnmetPathsAndPrograms(t *testing.T) {

@@ -9,12 +9,12 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/client"
-	"lanjobs/task/duration"
-	"lanjobs/task/plaintext"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/text/duration"
+	"lanjobs/task/text/plaintext"
 )
 
 // outcomeOf converts a command's exit status into an Outcome. Unsigned 32-bit exit codes of Windows, such as 0xC0000005, become
@@ -141,7 +141,7 @@ func memorySize(mb int) string {
 // disk. The caller holds Runner.mu.
 func (a *attempt) notStarted(err error) *task.Outcome {
 	ended, _ := errors.AsType[*workspace.Ended](err)
-	bad, _ := errors.AsType[*setup.StartError](err)
+	bad, _ := errors.AsType[*preflight.StartError](err)
 	switch {
 	case a.abort != nil && a.stop != "": // Stop has canceled the download of the input files, or the setup
 		return &task.Outcome{End: a.stop.End()}

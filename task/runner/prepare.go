@@ -18,11 +18,11 @@ import (
 	"lanjobs/task/runner/container"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/setupcache"
 	"lanjobs/task/runner/users"
 	"lanjobs/task/runner/workspace"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // record is what a restarted node must know about an attempt. The guard process stores it on disk. It must not contain the job's
@@ -101,16 +101,16 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 // preparer creates everything that an attempt needs before its guard process can start it.
 type preparer struct {
 	cfg      *Config
-	base     []task.KV // environment of every command, see setup.BaseEnv
+	base     []task.KV // environment of every command, see preflight.BaseEnv
 	commands string    // folder in which commands find `lanjobs`
-	probes   setup.Probes
-	others   *setup.OtherUsers
+	probes   preflight.Probes
+	others   *preflight.OtherUsers
 
 	containers *containers
 }
 
 // userFor returns the user that an attempt runs as, or nil for the node's own. If this machine does not allow that user, the error is a
-// *setup.StartError.
+// *preflight.StartError.
 func (pr *preparer) userFor(stage *task.StageSpec) (*users.User, error) {
 	name := cmp.Or(stage.User, pr.cfg.RunAs)
 	if name == "" {
@@ -118,16 +118,16 @@ func (pr *preparer) userFor(stage *task.StageSpec) (*users.User, error) {
 	}
 	need := task.Need{Kind: task.NeedUser, Name: name}
 	if name != pr.cfg.RunAs && !slices.Contains(pr.cfg.AllowUsers, name) {
-		return nil, setup.Unmet(need, "%s: %s does not run tasks as that user (lanjobs restart --allow-user %s)", need, pr.cfg.NodeName, name)
+		return nil, preflight.Unmet(need, "%s: %s does not run tasks as that user (lanjobs restart --allow-user %s)", need, pr.cfg.NodeName, name)
 	}
 	u, err := users.Lookup(name)
 	if err != nil {
-		return nil, setup.Unmet(need, "%s: %v", need, err)
+		return nil, preflight.Unmet(need, "%s: %v", need, err)
 	}
 	return u, nil
 }
 
-// prepare creates an attempt's private directory and finds its command. The error is a *setup.StartError if the job is wrong or
+// prepare creates an attempt's private directory and finds its command. The error is a *preflight.StartError if the job is wrong or
 // this machine lacks something.
 func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, stage *task.StageSpec, given []task.File, cp *task.Checkpoint, made madeSetup, spare task.ExecutionID) (*guard.Launch, error) {
 	p := rec.paths(pr.cfg)
@@ -139,7 +139,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 			return nil, err
 		}
 	}
-	script, err := setup.WriteScript(p, stage)
+	script, err := preflight.WriteScript(p, stage)
 	if err != nil {
 		return nil, err
 	}
@@ -149,7 +149,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	}
 	s := pr.request(rec, u, stage)
 	s.Dir, s.Script, s.Item, s.Files, s.SetupDir = p.Dir, script, rec.Info.Item, given, made.dir
-	s.Own = append(setup.TaskVars(&rec.Info, p, rec.URL, rec.Secret), askedNode)
+	s.Own = append(preflight.TaskVars(&rec.Info, p, rec.URL, rec.Secret), askedNode)
 	s.Own = append(s.Own, task.GPUVars(rec.Assignment.GPUs)...)
 	if made.dir != "" {
 		s.Own = append(s.Own, task.KV{Name: task.SetupDirVar, Value: made.dir})
@@ -168,7 +168,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	if err != nil {
 		return nil, err
 	}
-	rec.Info.Workdir, rec.Info.Item, rec.Path = found.Dir, found.Item, setup.PathIn(found.Env)
+	rec.Info.Workdir, rec.Info.Item, rec.Path = found.Dir, found.Item, preflight.PathIn(found.Env)
 	if found.Dir == p.Dir {
 		rec.Lacked = stage.Workdir
 	}
@@ -187,22 +187,22 @@ func (pr *preparer) makeDir(dir string, spare task.ExecutionID) error {
 }
 
 // request returns the parts of a request that a task shares with its setup script.
-func (pr *preparer) request(rec *record, u *users.User, stage *task.StageSpec) *setup.Request {
-	s := &setup.Request{Node: pr.cfg.NodeName, Commands: pr.commands, Stage: *stage, JustBooted: pr.cfg.Clock.Boot() < task.Boot(pr.cfg.DisksReady)}
+func (pr *preparer) request(rec *record, u *users.User, stage *task.StageSpec) *preflight.Request {
+	s := &preflight.Request{Node: pr.cfg.NodeName, Commands: pr.commands, Stage: *stage, JustBooted: pr.cfg.Clock.Boot() < task.Boot(pr.cfg.DisksReady)}
 	s.Base, s.MachineVars = slices.Concat(pr.base, userVars(u), rec.Assignment.Vars), rec.Assignment.Vars
-	s.Stage.Items, s.Stage.ItemFiles, s.Stage.Files, s.Stage.SameFiles = nil, nil, nil, nil // these lists can be long, and package setup does not use them
+	s.Stage.Items, s.Stage.ItemFiles, s.Stage.Files, s.Stage.SameFiles = nil, nil, nil, nil // these lists can be long, and package preflight does not use them
 	_, s.Stage.Env = listed.Take(stage.Env, s.Node, rec.Assignment.Shard)
 	return s
 }
 
-func launchOf(found *setup.Program, u *users.User, p files.Paths, stage *task.StageSpec, rec *record) *guard.Launch {
+func launchOf(found *preflight.Program, u *users.User, p files.Paths, stage *task.StageSpec, rec *record) *guard.Launch {
 	return &guard.Launch{User: u, Path: found.Path, Args: found.Args, Env: found.Env, Dir: found.Dir, Mark: files.MarkName + "=" + p.Dir, StopFile: p.Stop,
 		Timeout: stage.Timeout, StopGrace: stage.Lease.StopGrace, StallTimeout: stage.StallTimeout, HasReader: rec.HasReader, KeepOutputMB: stage.KeepOutputMB,
 		Limits: cgroup.Limits{MilliCPU: stage.Resources.MilliCPU, MemoryMB: stage.Resources.MemoryMB}, Granted: rec.Assignment.Granted}
 }
 
 // setUp finds the program, environment and working directory of a task, with the rights of the task's user.
-func (pr *preparer) setUp(ctx context.Context, rec *record, u *users.User, s *setup.Request) (*setup.Program, error) {
+func (pr *preparer) setUp(ctx context.Context, rec *record, u *users.User, s *preflight.Request) (*preflight.Program, error) {
 	if u != nil {
 		return pr.others.SetUp(ctx, u, rec.Assignment.Execution(), s)
 	}

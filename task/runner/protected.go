@@ -2,7 +2,7 @@ package runner
 
 import (
 	"lanjobs/task"
-	"lanjobs/task/macos"
+	"lanjobs/task/system/macos"
 )
 
 // explainProtected names the setting of macOS in the outcome of an attempt that may have failed for lack of it. program is this binary.

@@ -12,7 +12,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/client"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // A task's shard number, item and range come from the leader's assignment, not from the job spec.

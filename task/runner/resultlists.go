@@ -4,13 +4,13 @@ import (
 	"slices"
 
 	"lanjobs/task/glob"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 )
 
 // resultLists returns the alternatives of each required pattern with a list in braces, as resultPatterns expands them for a shard. If the
 // task gets all its items at once, each item has its own lists.
-func resultLists(s *setup.Request) (lists [][]string) {
-	requests := []*setup.Request{s}
+func resultLists(s *preflight.Request) (lists [][]string) {
+	requests := []*preflight.Request{s}
 	if s.Stage.TakesAllItems() {
 		requests = nil
 		for i := range s.Items {

@@ -16,16 +16,16 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/container"
 	"lanjobs/task/runner/endpoint"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/others"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/workspace"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/bell"
+	"lanjobs/task/system/sysclock"
 )
 
 type Config struct {
@@ -115,10 +115,10 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 	cfg.DisksReady = cmp.Or(cfg.DisksReady, 5*time.Minute)
 	cfg.GuardIdle = cmp.Or(cfg.GuardIdle, time.Minute)
 	ctx, cancel := context.WithCancel(ctx)
-	others := &setup.OtherUsers{Exe: cfg.Exe, Clock: cfg.Clock}
+	others := &preflight.OtherUsers{Exe: cfg.Exe, Clock: cfg.Clock}
 	r := &Runner{
 		cfg: &cfg, clock: cfg.Clock, log: cfg.Log, ctx: ctx, cancel: cancel,
-		preparer: preparer{cfg: &cfg, base: setup.BaseEnv(os.Getenv), others: others},
+		preparer: preparer{cfg: &cfg, base: preflight.BaseEnv(os.Getenv), others: others},
 		guards:   guards{cfg: &cfg, groups: limitsHere(cfg)},
 		exits:    make(chan Exit, 64), // when this channel is full, ended attempts wait in Runner.ended
 		attempts: map[task.ExecutionID]*attempt{}, links: map[string]*link{},
@@ -295,8 +295,8 @@ func limitsHere(cfg Config) cgroup.Base {
 // GuardMain implements the hidden subcommand `lanjobs guard` and returns its exit code. It runs the process that
 // supervises tasks, the helper process that accesses files as another user, or one of the two processes of package container.
 func GuardMain(args []string) int {
-	if len(args) == 1 && args[0] == setup.OtherUserArg {
-		return setup.OtherUserMain()
+	if len(args) == 1 && args[0] == preflight.OtherUserArg {
+		return preflight.OtherUserMain()
 	}
 	if len(args) == 2 && args[0] == container.InitArg {
 		return container.InitMain(args[1])

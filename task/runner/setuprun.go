@@ -12,16 +12,16 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
-	"lanjobs/task/duration"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/output"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/setupcache"
 	"lanjobs/task/runner/users"
 	"lanjobs/task/runner/workspace"
-	"lanjobs/task/termtext"
+	"lanjobs/task/system/bell"
+	"lanjobs/task/text/duration"
+	"lanjobs/task/text/termtext"
 )
 
 // setups runs the setup scripts of stages. The first attempt that needs a script's folder runs the script, and the others wait for it.
@@ -122,7 +122,7 @@ type setupOrder struct {
 	user    *users.User
 	stage   *task.StageSpec
 	files   []task.File
-	request *setup.Request
+	request *preflight.Request
 	key     setupcache.Key
 }
 
@@ -183,7 +183,7 @@ func (s *setups) noteFailure(id setupOf, f setupFailure) {
 // differs between shards or jobs, because they share its result.
 func (s *setups) findKey(ctx context.Context, o *setupOrder) error {
 	r, rec := s.runner, o.attempt.record
-	o.request = r.preparer.request(rec, o.user, new(setup.SetupStage(o.stage)))
+	o.request = r.preparer.request(rec, o.user, new(preflight.SetupStage(o.stage)))
 	o.request.Own = []task.KV{{Name: "LANJOBS", Value: "1"}, {Name: "LANJOBS_NODE", Value: r.cfg.NodeName}}
 	check := *o.request
 	check.OnlyNeeds = true
@@ -242,7 +242,7 @@ func (s *setups) make(ctx context.Context, o *setupOrder) (log string, err error
 	if err := s.judge(run); err != nil {
 		return log, err
 	}
-	setup.AddPython3(s.cache.Dir(o.key))
+	preflight.AddPython3(s.cache.Dir(o.key))
 	if err := s.cache.Commit(o.key); err != nil {
 		return log, workspace.End(task.EndSetupFailed, 0, "its folder cannot be kept: %v", err)
 	}
@@ -281,7 +281,7 @@ func (s *setups) start(ctx context.Context, o *setupOrder, run *attempt) error {
 	if err != nil {
 		return err
 	}
-	if q.Script, err = setup.WriteScript(p, &q.Stage); err != nil {
+	if q.Script, err = preflight.WriteScript(p, &q.Stage); err != nil {
 		return err
 	}
 	if err := chownFiles(o.user, p, q.Script); err != nil {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // enqueue puts an attempt into a slot queue of the given width, where it may wait for so long.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 )
 
 func stalling(text string, after time.Duration) *task.Spec {

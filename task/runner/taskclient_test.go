@@ -13,7 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/client"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 func (b *bench) client(x task.ExecutionID) *client.Client {

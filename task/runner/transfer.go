@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"lanjobs/task"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/users"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // smallFiles returns those of the files whose content is embedded in the job spec.
@@ -18,7 +18,7 @@ func smallFiles(all []task.File) []task.File {
 }
 
 // fetch downloads the input files that are not embedded in the job spec. It runs while the node's user still owns the attempt's directory.
-func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *setup.Request) error {
+func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *preflight.Request) error {
 	// Check the requirements before downloading, so that a machine that lacks the program does not fetch large files for nothing.
 	check := *s
 	check.OnlyNeeds, check.Files = true, nil

@@ -3,7 +3,7 @@ package schedule
 import (
 	"fmt"
 
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // TimeKeys are the settings that only a schedule with times can have.

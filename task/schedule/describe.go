@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 )
 
 // Describe says in words when a schedule fires, for example "every Monday at 06:00 Europe/Berlin". For an invalid Spec it returns the text

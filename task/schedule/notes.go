@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 )
 
 // Notes returns warnings about a valid schedule that probably does not do what its author expects. here is the author's time zone if the

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // Spelling returns a file name in the Unicode form under which the file exists here. A Mac may store é as two characters and a NAS as one,

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // maxDepth limits how often a program in a program is followed.

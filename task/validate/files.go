@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/glob"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // allFiles checks the files of the whole job.

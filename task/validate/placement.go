@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // maxPlaces bounds the entries of each list in placement, because a machine checks all of them before each attempt.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // setup checks the setup script of a stage, and what refers to its folder.

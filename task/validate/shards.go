@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // shards checks the number of shards and their items. The number is 0 if it is set only when the stage starts.

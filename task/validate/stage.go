@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/duration"
-	"lanjobs/task/names"
 	"lanjobs/task/shell"
+	"lanjobs/task/text/duration"
+	"lanjobs/task/text/names"
 )
 
 // maxArgument is the longest argument or environment variable that Linux can pass to a program, not counting the final NUL.

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 var (

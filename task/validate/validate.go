@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/duration"
-	"lanjobs/task/names"
 	"lanjobs/task/schedule"
+	"lanjobs/task/text/duration"
+	"lanjobs/task/text/names"
 )
 
 // Limits on the values in a job spec. Package task has further limits.

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport/identity"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // The intervals at which a node searches the local network while members are missing. The interval doubles up to a limit and varies by a

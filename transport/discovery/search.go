@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 	"lanjobs/task/text/clip"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"

@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
-	"lanjobs/task/macos"
+	"lanjobs/task/system/bell"
+	"lanjobs/task/system/macos"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // Clock simulates a machine's clocks in the virtual time of testing/synctest. Tests can make it drift, set a wrong date, and suspend or

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // window is how many bytes one direction of a stream holds before the writer has to wait.

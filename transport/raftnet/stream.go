@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 const (

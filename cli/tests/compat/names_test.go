@@ -24,7 +24,8 @@ import (
 // tasks, job-file keys with their defaults and words, routes with their parameters and fields. source is the version's checkout.
 func namesOf(d *harness.Desk, source string) []string {
 	names := commandNames(d.Must("man"))
-	for _, file := range append(sourceFiles(source, "task/runner/setup/*.go"), sourceFiles(source, "task/itemvars.go")...) {
+	for _, file := range slices.Concat(sourceFiles(source, "task/runner/preflight/*.go"), sourceFiles(source, "task/runner/setup/*.go"), // its name in earlier releases
+		sourceFiles(source, "task/itemvars.go")) {
 		for _, variable := range regexp.MustCompile(`"(LANJOBS_[A-Z_]+)"`).FindAllStringSubmatch(repo.ReadText(d.T, file), -1) {
 			names = append(names, "task "+variable[1])
 		}

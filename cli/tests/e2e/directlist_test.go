@@ -12,7 +12,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
-	"lanjobs/task/plaintext"
+	"lanjobs/task/text/plaintext"
 )
 
 // textPrograms work on an item that names no file.

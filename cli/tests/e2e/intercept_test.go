@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"lanjobs/cli/tests/harness"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"

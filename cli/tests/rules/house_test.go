@@ -109,11 +109,11 @@ func TestEveryPackageHasADocComment(t *testing.T) {
 
 // ownTime lists the files that may use Go's clock directly, with the reasons. The packages under cli may also use it.
 var ownTime = map[string]string{
-	"task/sysclock/*":                "the clock itself",
-	"transport/memnet/*":             "a network for tests, which run in virtual time",
-	"task/power/power_linux.go":      "its seconds bound a question that may be given up at any moment",
-	"task/client/guard.go":           "the same",
-	"transport/discovery/sockets.go": "memberlist asks for the arrival time of packets",
+	"task/system/sysclock/*":           "the clock itself",
+	"transport/memnet/*":               "a network for tests, which run in virtual time",
+	"task/system/power/power_linux.go": "its seconds bound a question that may be given up at any moment",
+	"task/client/guard.go":             "the same",
+	"transport/discovery/sockets.go":   "memberlist asks for the arrival time of packets",
 }
 
 func TestTimeComesFromTheClock(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 	"lanjobs/transport"
 )
 

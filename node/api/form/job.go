@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
-	"lanjobs/task/names"
+	"lanjobs/task/text/names"
 )
 
 // postedDir stands for the folder of the job file. Errors name it, as in "looked in the posted files".

@@ -13,8 +13,8 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
-	"lanjobs/task/bell"
-	"lanjobs/task/duration"
+	"lanjobs/task/system/bell"
+	"lanjobs/task/text/duration"
 	"lanjobs/transport"
 )
 

@@ -8,7 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/alerts"
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 )
 
 // ClusterView returns the status of the cluster. It leaves the list of jobs empty; RecentJobs provides that.

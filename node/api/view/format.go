@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/names"
 )
 
 // MaxNamed is how many machines, jobs or ids one sentence lists.

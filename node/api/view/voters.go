@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
-	"lanjobs/task/duration"
+	"lanjobs/task/text/duration"
 )
 
 // NoLeader returns the error for a request that needs a leader while there is none. The error says which machines are missing, how long

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 )
 
 // Image is an image that a runtime has on this machine.
@@ -40,7 +40,7 @@ func (o *Order) Pulling() (line string, ok bool) {
 }
 
 // Provide returns an image from the first runtime that has it, or else pulls it with the first that works. If none works, the error is
-// that of setup.Unmet.
+// that of preflight.Unmet.
 func (rs *Runtimes) Provide(ctx context.Context, o *Order) (Image, error) {
 	var first *Runtime
 	var faults []string
@@ -72,7 +72,7 @@ func (rs *Runtimes) Provide(ctx context.Context, o *Order) (Image, error) {
 		return Image{}, ctx.Err()
 	case first == nil:
 		need := task.Need{Kind: task.NeedRuntime}
-		return Image{}, setup.Unmet(need, "%s works (%s)", need, strings.Join(faults, "; "))
+		return Image{}, preflight.Unmet(need, "%s works (%s)", need, strings.Join(faults, "; "))
 	case policy == "never":
 		return Image{}, fmt.Errorf("image %s is not on this machine, and image_args has --pull never", o.Name)
 	}

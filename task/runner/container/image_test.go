@@ -14,8 +14,8 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/container/podmantest"
-	"lanjobs/task/runner/setup"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/runner/preflight"
+	"lanjobs/task/system/sysclock"
 )
 
 // fakes stands in for both runtimes. Each logs its calls, and has the image if the file NAME.has exists.
@@ -148,7 +148,7 @@ func TestRuntimesThatDoNotWorkAreAnUnmetNeed(t *testing.T) {
 			f.Clock = hastyClock{f.Clock}
 		}
 		_, err := f.Provide(t.Context(), &Order{Name: "a"})
-		if bad, ok := errors.AsType[*setup.StartError](err); !ok || !bad.Unmet || !strings.HasPrefix(bad.Text, "neither docker nor podman works") || strings.Count(bad.Text, want) != 2 {
+		if bad, ok := errors.AsType[*preflight.StartError](err); !ok || !bad.Unmet || !strings.HasPrefix(bad.Text, "neither docker nor podman works") || strings.Count(bad.Text, want) != 2 {
 			t.Errorf("%s: %v", script, err)
 		}
 		if seen := f.Look(); len(seen) != 2 || !strings.Contains(seen[1].Fault, want) {
@@ -171,7 +171,7 @@ func TestDaemonThatHasStoppedIsNoFailedPull(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := f.Provide(t.Context(), &Order{Name: "a"})
-	if bad, ok := errors.AsType[*setup.StartError](err); !ok || !bad.Unmet {
+	if bad, ok := errors.AsType[*preflight.StartError](err); !ok || !bad.Unmet {
 		t.Error(err)
 	}
 }

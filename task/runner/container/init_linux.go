@@ -18,9 +18,9 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/process"
-	"lanjobs/task/runner/setup"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 const (
@@ -37,9 +37,9 @@ type containerInit struct {
 
 	mu      sync.Mutex
 	command Command
-	program *setup.Program // nil until the node has prepared it
-	home    string         // the home folder that init has made, if any
-	pid     int            // of the command, once it was started
+	program *preflight.Program // nil until the node has prepared it
+	home    string             // the home folder that init has made, if any
+	pid     int                // of the command, once it was started
 	frozen  bool
 }
 
@@ -137,7 +137,7 @@ func (in *containerInit) prepare(conn net.Conn) {
 	home := provideAccount(c.User)
 	program, err := c.Request.RunInside(os.Environ())
 	if err != nil && !errors.As(err, &answer.Error) {
-		answer.Error = &setup.StartError{Code: 126, Text: err.Error()}
+		answer.Error = &preflight.StartError{Code: 126, Text: err.Error()}
 	}
 	in.mu.Lock()
 	if in.home = home; err == nil && in.program == nil {
@@ -177,7 +177,7 @@ func (in *containerInit) run(conn *net.UnixConn, rights []byte) {
 	}
 	pid, err := in.fork(pipes[0], pipes[1])
 	if err != nil {
-		bad := setup.ExecError(err, in.program.Path, in.program.Dir)
+		bad := preflight.ExecError(err, in.program.Path, in.program.Dir)
 		_, _ = unix.Write(pipes[1], []byte("lanjobs: "+bad.Text+"\n"))
 		in.end(conn, ending{Code: bad.Code})
 	}

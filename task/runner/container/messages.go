@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"lanjobs/task/runner/files"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 )
 
 // InitArg and StandInArg follow `lanjobs guard`, and are followed by the path of init's socket.
@@ -32,15 +32,15 @@ const maxAnswer = 1 << 20
 
 // Command tells init what to run. It travels through the socket, so the runtime never sees the variables of a job.
 type Command struct {
-	Request *setup.Request
+	Request *preflight.Request
 	User    string   // the name of the node's user, whom the image does not know
 	Nice    bool     // run with a lower priority
 	Private []string // folders whose files must belong to the user of the node in the end
 }
 
 type prepared struct {
-	Error   *setup.StartError `json:",omitempty"` // the job is wrong
-	Refusal string            `json:",omitempty"` // the container is not one that init can end
+	Error   *preflight.StartError `json:",omitempty"` // the job is wrong
+	Refusal string                `json:",omitempty"` // the container is not one that init can end
 }
 
 // ending says how the command has ended.

@@ -18,10 +18,10 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/files"
-	"lanjobs/task/sysclock"
-	"lanjobs/task/termtext"
+	"lanjobs/task/system/bell"
+	"lanjobs/task/system/sysclock"
+	"lanjobs/task/text/termtext"
 )
 
 // How long a runtime may take before it counts as hung. Starting a container may copy its whole image.

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
+	"lanjobs/task/system/bell"
 )
 
 // programs lists the runtimes, the preferred one first.
@@ -53,7 +53,7 @@ var errNotInstalled = errors.New("not installed")
 
 // installed returns the path of a runtime's program, or "".
 func installed(name string) string {
-	for _, dir := range filepath.SplitList(setup.JobPath()) {
+	for _, dir := range filepath.SplitList(preflight.JobPath()) {
 		if path, err := exec.LookPath(filepath.Join(dir, name)); err == nil && filepath.IsAbs(dir) && runtime.GOOS == "linux" {
 			return path
 		}

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/cgroup"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
+	"lanjobs/task/system/bell"
 )
 
 // commandsDir is the folder in a container that holds this program. Its folder on the machine may be one that the image needs, such as /usr/bin.
@@ -45,7 +45,7 @@ type Mount struct {
 }
 
 // Start starts a container, and has its init find the command. The command runs once the stand-in is started with StandInArgs. If the job is
-// wrong, the error is a *setup.StartError.
+// wrong, the error is a *preflight.StartError.
 func (rs *Runtimes) Start(ctx context.Context, s *Spec) (*Ref, error) {
 	r := s.Image.runtime
 	groups, _ := os.Getgroups() // fails only on Windows
@@ -76,7 +76,7 @@ func (rs *Runtimes) Start(ctx context.Context, s *Spec) (*Ref, error) {
 		return nil, errors.New(answer.Refusal)
 	case answer.Error == nil:
 		return &Ref{Socket: s.Socket, Pid: peerPid(conn)}, nil
-	case answer.Error.Code == setup.NotFound && len(s.Image.Entrypoint) > 0 && len(s.Command.Request.Stage.Command) > 0:
+	case answer.Error.Code == preflight.NotFound && len(s.Image.Entrypoint) > 0 && len(s.Command.Request.Stage.Command) > 0:
 		answer.Error.Text = fmt.Sprintf("the image's entrypoint is not used; if you mean it, begin the command with %s. There is %s", strings.Join(s.Image.Entrypoint, " "), answer.Error.Text)
 	}
 	return nil, answer.Error

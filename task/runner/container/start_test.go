@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/cgroup"
-	"lanjobs/task/runner/setup"
+	"lanjobs/task/runner/preflight"
 )
 
 func TestRunArgs(t *testing.T) {
@@ -16,7 +16,7 @@ func TestRunArgs(t *testing.T) {
 	const driver = "--env=NVIDIA_DRIVER_CAPABILITIES="
 	compute := Image{env: []string{"NVIDIA_DRIVER_CAPABILITIES=compute"}}
 	withEnv := func(name, value string) Command {
-		return Command{Request: &setup.Request{Stage: task.StageSpec{Env: []task.KV{{Name: "CACHE", Value: "~/cache"}, {Name: name, Value: value}}}}}
+		return Command{Request: &preflight.Request{Stage: task.StageSpec{Env: []task.KV{{Name: "CACHE", Value: "~/cache"}, {Name: name, Value: value}}}}}
 	}
 	limits := cgroup.Limits{MilliCPU: 1500, MemoryMB: 64}
 	nvidia := []task.GPU{{Index: 1, Vendor: task.GPUNvidia, ID: "GPU-b"}, {Index: 2, Vendor: task.GPUNvidia, ID: "GPU-c"}}
@@ -57,7 +57,7 @@ func TestRunArgs(t *testing.T) {
 			[]string{"--volume=/a,b:/a,b:ro", "--mount=type=bind,source=/c:d,target=/c:d"}, "--volume=/c"},
 	} {
 		c.spec.Exe, c.spec.Image.ID = "/usr/bin/lanjobs", "id"
-		c.spec.Command.Request = cmp.Or(c.spec.Command.Request, &setup.Request{})
+		c.spec.Command.Request = cmp.Or(c.spec.Command.Request, &preflight.Request{})
 		args := c.runtime.runArgs(&c.spec, account{1000, 100, []int{44}})
 		rest := args
 		for _, want := range c.want {

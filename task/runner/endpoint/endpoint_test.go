@@ -16,7 +16,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/client"
 	"lanjobs/task/runner/files"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 type leasedForever struct{ Backend }

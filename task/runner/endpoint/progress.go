@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/system/bell"
 )
 
 func (e *Endpoint) postProgress(req *http.Request, body []byte) (any, error) {

@@ -15,7 +15,7 @@ import (
 	"syscall"
 
 	"lanjobs/task"
-	"lanjobs/task/localsock"
+	"lanjobs/task/system/localsock"
 )
 
 // Paths are the files of one attempt. The runner's folder contains:

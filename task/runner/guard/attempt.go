@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/system/bell"
 )
 
 // attempt is the guard's state for one run of a task. guard.mu protects it. The package comment lists its states.

@@ -14,8 +14,8 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/process"
-	"lanjobs/task/runner/setup"
 )
 
 // prepareProcess closes inherited files and resets the working directory and limits, because commands inherit them.
@@ -256,7 +256,7 @@ func orphanOwners(procs []process.Info, running map[int]task.ExecutionID, markOf
 }
 
 func startFailure(err error, l *Launch) Exit {
-	bad := setup.ExecError(err, l.Path, l.Dir)
+	bad := preflight.ExecError(err, l.Path, l.Dir)
 	return Exit{Code: bad.Code, StartError: bad.Text}
 }
 

@@ -17,7 +17,7 @@ import (
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // guard is the process that starts all tasks (see the package comment). It ends when no task runs and no node is connected.

@@ -17,7 +17,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/output"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // quietGuard returns a guard that runs inside the test, for races that a real guard process cannot be made to show.

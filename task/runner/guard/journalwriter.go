@@ -4,7 +4,7 @@ import (
 	"log/slog"
 	"sync"
 
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // JournalWriter writes a journal in the background and in order, so that a disk that hangs does not keep the guard from stopping tasks in

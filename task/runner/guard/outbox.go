@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // Outbox is the sending half of a connection. Messages keep their order, and no method waits for the receiver. Those that are sent during a

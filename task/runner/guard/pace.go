@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/system/bell"
 )
 
 // pausePoll is how often a paused attempt checks whether its reader is gone.

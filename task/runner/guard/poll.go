@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/system/bell"
 )
 
 // While a task runs, the guard reads the boot clock at least every pollInterval. Timers alone are not enough, because they stop while the

@@ -5,10 +5,10 @@ import (
 	"runtime"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/bell"
+	"lanjobs/task/system/sysclock"
 )
 
 // launch starts the command of a new attempt, or ends the attempt if it must not or cannot start.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // stillClock is a clock whose boot time does not advance.

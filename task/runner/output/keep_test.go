@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 func TestALogKeepsAsMuchAsItIsTold(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 func readAll(t *testing.T, dir string, x task.ExecutionID, s Stream) string {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // Pace records how far a reader that needs all output has read. A Writer drops nothing that this reader still needs, and the task is

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
+	"lanjobs/task/system/bell"
 )
 
 // logPipeBytes is how many bytes of log lines may wait for a slow disk. Further lines are dropped and counted.

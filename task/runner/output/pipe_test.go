@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // gate is a writer that hangs until it is opened.

@@ -5,7 +5,7 @@ import (
 	"syscall"
 	"testing"
 
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // A disk that fills up accepts a part of a record. Later records must follow the last complete one without a gap.

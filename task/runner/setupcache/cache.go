@@ -29,8 +29,8 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/bell"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/system/bell"
 	"lanjobs/task/system/fsync"
 )
 

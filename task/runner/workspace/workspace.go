@@ -17,8 +17,8 @@ import (
 	"sync"
 
 	"lanjobs/task"
-	"lanjobs/task/names"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/text/names"
 )
 
 // Carrier moves files between a workspace and the cluster. Both methods wait while there is no leader.

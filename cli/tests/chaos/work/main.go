@@ -21,7 +21,7 @@ import (
 	"lanjobs/cli/tests/chaos/chaostest"
 	"lanjobs/task"
 	"lanjobs/task/client"
-	"lanjobs/task/sysclock"
+	"lanjobs/task/system/sysclock"
 )
 
 // stepTime is the time between two checkpoints, and the time that an item or a file takes.

@@ -1,0 +1,235 @@
+package preflight
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+	"syscall"
+
+	"lanjobs/task"
+	"lanjobs/task/runner/files"
+	"lanjobs/task/shell"
+)
+
+// StartError says why a command could not be started.
+type StartError struct {
+	Text string
+	Code int // the exit code that a shell would return
+	// Unmet means that this machine lacks a path, program, shell or user that the stage needs. Another machine then gets the shard, and the
+	// attempt counts neither as failed nor as lost. Needs are checked before each start, because a network share can go offline.
+	Unmet bool
+	// Lacks is what is missing, if that is known.
+	Lacks task.Need
+
+	found   bool // the program exists but is not executable
+	missing bool // a directory or the path of a program does not exist; its disk may not be mounted yet
+}
+
+func (e *StartError) Error() string { return e.Text }
+
+// Unmet returns a *StartError which says that this machine lacks something that the stage needs. For released leaders, the text must
+// contain what.String().
+func Unmet(what task.Need, format string, args ...any) error {
+	return &StartError{Unmet: true, Lacks: what, Text: fmt.Sprintf(format, args...)}
+}
+
+func cannotStart(code int, format string, args ...any) error {
+	return &StartError{Code: code, Text: fmt.Sprintf(format, args...)}
+}
+
+// ExecError explains why the kernel has refused to start a program in a directory.
+func ExecError(err error, path, dir string) *StartError {
+	switch {
+	case errors.Is(err, syscall.ENOENT):
+		return &StartError{Code: 127, Text: fmt.Sprintf("%s: the program, or the interpreter in its #! line, does not exist (a Windows line end after the interpreter has the same effect)", path)}
+	case errors.Is(err, syscall.EACCES):
+		return &StartError{Code: 126, Text: fmt.Sprintf("%s: permission denied (the file is not executable, or %s cannot be entered)", path, dir)}
+	case errors.Is(err, syscall.ENOEXEC):
+		return &StartError{Code: 126, Text: fmt.Sprintf("%s: not a program for this machine, or a script without a #! line", path)}
+	case errors.Is(err, syscall.E2BIG):
+		return &StartError{Code: 126, Text: fmt.Sprintf("%s: arguments and environment are too long", path)}
+	}
+	return &StartError{Code: 126, Text: fmt.Sprintf("%s: %v", path, err)}
+}
+
+func (s *Request) command(v *vars, dir string) (path string, args []string, err error) {
+	if s.Script != "" {
+		return s.interpreter(v, dir)
+	}
+	c := &shell.Command{Words: s.Stage.Command, Env: s.Stage.Env, Lookup: v.get, Items: s.Items,
+		IsFile: sync.OnceValue(func() bool { return s.itemExists(dir) })}
+	if args, err = arguments(c, v); err != nil {
+		return "", nil, err
+	}
+	if len(args) == 0 || args[0] == "" {
+		return "", nil, cannotStart(127, "the command is empty")
+	}
+	path, err = s.lookProgram(args[0], v, dir)
+	if bad, ok := errors.AsType[*StartError](err); ok && bad.Code == NotFound {
+		switch {
+		case strings.ContainsAny(c.Words[0], "|<>;&") || strings.Contains(c.Words[0], " ") && !isPath(strings.Fields(c.Words[0] + " x")[0]):
+			err = cannotStart(NotFound, "no program %q on %s. A command has no shell: write each argument as a word of its own, or put sh -c before the line", args[0], s.Node)
+		case !isPath(args[0]):
+			err = &StartError{Code: NotFound, Text: fmt.Sprintf("%s of %s. %s", bad.Text, s.Node, addFolder), Lacks: task.Need{Kind: task.NeedProgram, Name: args[0]}}
+		}
+	}
+	if c.ViaCmd = err == nil && isCmdScript(path, runtime.GOOS); c.ViaCmd {
+		args, err = arguments(c, v)
+	}
+	return path, args, err
+}
+
+// expandingMany lets one command with more than manyItems items be expanded at a time. That takes ten times the memory of the items, and a
+// machine with many slots would do it for a whole list at once.
+var expandingMany sync.Mutex
+
+const manyItems = 1000
+
+// arguments expands a command, and adds the variables that the result refers to.
+func arguments(c *shell.Command, v *vars) ([]string, error) {
+	if len(c.Items) > manyItems {
+		c.IsFile() // looks at the disk, which may hang, only the first time
+		expandingMany.Lock()
+		defer expandingMany.Unlock()
+	}
+	out, err := c.Expand()
+	if err != nil {
+		return nil, cannotStart(126, "%v", err)
+	}
+	v.setAll(out.Env)
+	return out.Args, nil
+}
+
+// isCmdScript reports whether the system starts cmd to run a program.
+func isCmdScript(path, goos string) bool {
+	ext := strings.ToLower(filepath.Ext(strings.TrimRight(path, ". "))) // Windows ignores these at the end of a name
+	return goos == "windows" && (ext == ".cmd" || ext == ".bat")
+}
+
+// itemExists reports whether the item names a file or folder. If the disk does not answer it assumes so, because a name is never split.
+func (s *Request) itemExists(dir string) bool {
+	place := s.Item
+	if !filepath.IsAbs(place) {
+		place = filepath.Join(dir, place)
+	}
+	err := s.check("item "+place, func() error {
+		_, err := os.Lstat(place)
+		return err
+	})
+	return err == nil || errors.Is(err, errNoAnswer)
+}
+
+// lookProgram finds a program with the rights of the command's user. It fails if the file system does not answer in time.
+func (s *Request) lookProgram(name string, v *vars, dir string) (string, error) {
+	place, where := name, ""
+	if !isPath(name) {
+		where, _ = v.get("PATH")
+	} else if !filepath.IsAbs(name) {
+		place = filepath.Join(dir, name)
+	}
+	found, err := s.Ask("program "+place+"\x00"+where, func() ([]byte, error) {
+		if isPath(name) {
+			path, err := executable(place, name, v)
+			return []byte(path), err
+		}
+		path, err := searchPath(name, where, v)
+		return []byte(path), err
+	})
+	if errors.Is(err, errNoAnswer) {
+		return "", s.noAnswer("program " + place)
+	}
+	return string(found), err
+}
+
+// searchPath finds a program in the directories of a PATH, as execvp would.
+func searchPath(name, path string, v *vars) (string, error) {
+	var denied error
+	for _, d := range filepath.SplitList(path) {
+		if !filepath.IsAbs(d) {
+			continue // an empty or relative entry would mean the current directory
+		}
+		found, err := executable(filepath.Join(d, name), name, v)
+		if err == nil {
+			return found, nil
+		}
+		if e, ok := errors.AsType[*StartError](err); ok && e.found {
+			denied = err
+		}
+	}
+	if denied != nil {
+		return "", denied
+	}
+	return "", cannotStart(127, "no program %q on PATH (%s)", name, shortPath(path))
+}
+
+// NotFound is the exit code that a shell returns if it does not find a program.
+const NotFound = task.NotFound
+
+// addFolder tells the user how a job adds a folder to its PATH.
+const addFolder = `To add a folder: env: {PATH: "${HOME}/bin:${PATH}"}`
+
+// NotFoundIn explains exit code 127 of a script, which most people do not know.
+func NotFoundIn(node, path string) string {
+	return fmt.Sprintf("a program in the script was not found on %s. PATH there: %s. %s", node, shortPath(path), addFolder)
+}
+
+// PathIn returns the value of PATH in an environment.
+func PathIn(env []string) string {
+	for _, kv := range env {
+		if name, value, _ := strings.Cut(kv, "="); varKey(name) == "PATH" {
+			return value
+		}
+	}
+	return ""
+}
+
+// longestPath is how many bytes of PATH an error message shows.
+const longestPath = 80
+
+func shortPath(path string) string {
+	if len(path) <= longestPath {
+		return path
+	}
+	list := filepath.SplitList(path)
+	for i := range list {
+		if begin := strings.Join(list[:len(list)-i], string(filepath.ListSeparator)); len(begin) <= longestPath {
+			return fmt.Sprintf("%s and %d more", begin, i)
+		}
+	}
+	return fmt.Sprintf("%d directories", len(list))
+}
+
+func executable(path, name string, v *vars) (string, error) {
+	for _, suffix := range programSuffixes(path, v) {
+		info, err := os.Stat(path + suffix)
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+		case err != nil:
+			return "", cannotStart(126, "%s: %v", name, files.Reason(err))
+		case info.IsDir():
+			return "", cannotStart(126, "%s is a directory", path)
+		case !files.MayExecute(path + suffix):
+			return "", &StartError{Code: 126, Text: path + ": permission denied (not executable)", found: true}
+		default:
+			return path + suffix, nil
+		}
+	}
+	return "", &StartError{Code: NotFound, Text: "no program " + path, Lacks: task.Need{Kind: task.NeedProgram, Name: name}, missing: isPath(name)}
+}
+
+// programSuffixes returns the extensions to try. Windows finds "git" as git.exe.
+func programSuffixes(path string, v *vars) []string {
+	if runtime.GOOS != "windows" || filepath.Ext(path) != "" {
+		return []string{""}
+	}
+	ext, ok := v.get("PATHEXT")
+	if !ok {
+		ext = ".COM;.EXE;.BAT;.CMD"
+	}
+	return strings.Split(ext, ";")
+}

@@ -1,0 +1,16 @@
+package preflight
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestLongPATHIsCutInMessages(t *testing.T) {
+	dirs := strings.Repeat("/usr/local/some/bin:", 8) + "/bin"
+	if got, want := shortPath(dirs), strings.Repeat("/usr/local/some/bin:", 3)+"/usr/local/some/bin and 5 more"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+	if got := shortPath("/bin:/usr/bin"); got != "/bin:/usr/bin" {
+		t.Errorf("%q", got)
+	}
+}

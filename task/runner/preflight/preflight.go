@@ -1,0 +1,307 @@
+package preflight
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"syscall"
+
+	"lanjobs/task"
+	"lanjobs/task/listed"
+	"lanjobs/task/runner/files"
+	"lanjobs/task/share"
+	"lanjobs/task/text/names"
+)
+
+// Request holds what Run needs to prepare a command. Run accesses only places that the user of the command can name or write to, so it runs
+// with the rights of that user (see the package comment).
+type Request struct {
+	Node     string         `json:"node"` // the name of this machine, for messages
+	Commands string         `json:"commands"`
+	Dir      string         `json:"dir"`              // the private directory of the attempt
+	Script   string         `json:"script,omitempty"` // the file with the script; "" if the stage has a command
+	Base     []task.KV      `json:"base"`             // the variables from BaseEnv, followed by the machine variables
+	Own      []task.KV      `json:"own"`              // the LANJOBS_… variables from TaskVars
+	Stage    task.StageSpec `json:"stage"`
+	Files    []task.File    `json:"files,omitempty"`
+	Item     string         `json:"item,omitempty"`
+
+	Items []string `json:"items,omitempty"` // set instead of Item if the command gets several as arguments
+
+	// SetupDir is the folder of the stage's setup script, if it has one.
+	SetupDir string `json:"setup_dir,omitempty"`
+
+	// JustBooted means that disks may not be mounted yet. A missing directory or program then causes a retry instead of a failure.
+	JustBooted bool `json:"just_booted,omitempty"`
+	// OnlyNeeds makes Run return after checking the paths and programs that the stage needs. Its result then has only Env.
+	OnlyNeeds bool `json:"only_needs,omitempty"`
+
+	// Listed has the files that this machine must have. ListedIn is set for a job in the released form. It is the path of the stage that
+	// an error must name, so that a released leader avoids this machine for a while.
+	Listed   []listed.File `json:"listed,omitempty"`
+	ListedIn string        `json:"listed_in,omitempty"`
+
+	// MachineVars are those of Base that are machine variables.
+	MachineVars []task.KV `json:"-"`
+	// EnvFileData has the content of the env files, by path. A container gets this instead of the files.
+	EnvFileData map[string][]byte `json:"env_file_data,omitempty"`
+
+	Ask asker `json:"-"`
+}
+
+// Program is the result of a setup: everything that the kernel needs to start the command.
+type Program struct {
+	Path string   `json:"path"`
+	Args []string `json:"args"`
+	Env  []string `json:"env"`
+	Dir  string   `json:"dir"`
+	Item string   `json:"item,omitempty"` // the shard's item, with file names spelled as on this machine
+
+	Contained *Contained `json:"-"` // set instead of Path and Args if the stage has an image
+}
+
+// Run prepares the command. The error is a *StartError if the job is wrong or this machine lacks something.
+func (s *Request) Run() (*Program, error) {
+	p, err := s.find()
+	if bad, ok := errors.AsType[*StartError](err); ok && bad.missing && s.JustBooted {
+		return nil, Unmet(bad.Lacks, "%s. This machine has just started; its disks may not be mounted yet", bad.Text)
+	}
+	return p, err
+}
+
+func (s *Request) find() (*Program, error) {
+	v, err := s.checkedEnvironment()
+	if err != nil {
+		return nil, err
+	}
+	if err := s.checkPrograms(v); err != nil {
+		return nil, err
+	}
+	if s.OnlyNeeds {
+		if s.Stage.MissingWorkdir == task.WorkdirElsewhere {
+			_, err = s.workdir(v)
+		}
+		return &Program{Env: v.environ()}, err
+	}
+	dir, err := s.workdir(v)
+	if err != nil {
+		return nil, err
+	}
+	if item := s.spelled(dir, s.Item); item != s.Item {
+		s.Item = item
+		if v, err = s.checkedEnvironment(); err != nil { // rebuild the environment, because variables may refer to LANJOBS_ITEM
+			return nil, err
+		}
+	}
+	s.Items = task.Map(s.Items, func(item string) string { return s.spelled(dir, item) })
+	if err := s.checkListed(dir); err != nil {
+		return nil, err
+	}
+	if err := writeFiles(dir, s.Files, s.sharedSuffix(dir)); err != nil {
+		return nil, err
+	}
+	if s.Stage.Image != "" {
+		c, err := s.contained(v, dir)
+		return &Program{Dir: dir, Item: s.Item, Contained: c}, err
+	}
+	return s.program(v, dir)
+}
+
+// program completes the environment, and finds the command that is to start in dir.
+func (s *Request) program(v *vars, dir string) (*Program, error) {
+	v.set("PWD", dir)
+	s.addSetupPrograms(v)
+	path, args, err := s.command(v, dir)
+	if err != nil {
+		return nil, err
+	}
+	p := &Program{Path: path, Args: args, Env: v.environ(), Dir: dir, Item: s.Item}
+	return p, noZeroBytes(p)
+}
+
+// checkedEnvironment builds a task's environment and checks the paths that its stage requires. With env files it does both twice,
+// first without the files: an env file may be on a required path that is not mounted yet, and a path may use a variable from an
+// env file.
+func (s *Request) checkedEnvironment() (*vars, error) {
+	v, err := s.environment(nil)
+	if err == nil && len(s.Stage.EnvFiles) > 0 {
+		if err := s.checkPaths(v, false); err != nil {
+			return nil, err
+		}
+		v, err = s.withEnvFiles(v)
+	}
+	if err != nil {
+		return nil, cannotStart(126, "%v", err)
+	}
+	return v, s.checkPaths(v, true)
+}
+
+// spelled returns an item as the task gets it. The name of a file on a share gets the Unicode form that it has on this machine.
+func (s *Request) spelled(dir, item string) string {
+	if !NeedsDisk(&s.Stage) || !share.HasSpellings(item) {
+		return item
+	}
+	spelled, err := s.Ask("item "+item+"\x00"+dir, func() ([]byte, error) { return []byte(share.Spelling(dir, item)), nil })
+	if err != nil {
+		return item
+	}
+	return string(spelled)
+}
+
+func (s *Request) noAnswer(what string) error {
+	return cannotStart(126, "%s on %s did not answer within %s (is it on a network share that is offline?)", what, s.Node, accessTimeout)
+}
+
+// check runs a file system operation with a timeout and returns its error.
+func (s *Request) check(what string, access func() error) error {
+	_, err := s.Ask(what, func() ([]byte, error) { return nil, access() })
+	return err
+}
+
+// workdir returns the directory in which the command starts. That is the job's workdir, or by default the attempt's private directory. It
+// returns an error if the directory does not exist or cannot be entered.
+func (s *Request) workdir(v *vars) (string, error) {
+	if s.Stage.Workdir == "" {
+		return s.Dir, nil
+	}
+	dir, err := v.expandFolder(s.Stage.Workdir)
+	switch {
+	case err != nil:
+		return "", cannotStart(126, "workdir %v", err)
+	case strings.HasPrefix(dir, "~"):
+		return "", cannotStart(126, "workdir %q: ~ is not expanded, since jobs may run as different users; write the whole path or ${HOME}", dir)
+	case !filepath.IsAbs(dir) && s.Stage.MissingWorkdir != "": // a path of another system
+		return s.withoutWorkdir(fs.ErrNotExist)
+	case !filepath.IsAbs(dir):
+		return "", cannotStart(126, "workdir %q is not an absolute path", dir)
+	}
+	err = s.check("workdir "+dir, func() error { return enterable(dir) })
+	switch {
+	case errors.Is(err, errNoAnswer):
+		return "", s.noAnswer("workdir " + dir)
+	case err != nil && s.Stage.MissingWorkdir != "":
+		return s.withoutWorkdir(err)
+	case errors.Is(err, fs.ErrNotExist):
+		return "", &StartError{Code: 126, Text: fmt.Sprintf(`no such directory %s on %s (to run in an empty directory, set workdir to "")`, dir, s.Node),
+			Lacks: task.Need{Kind: task.NeedFolder, Name: s.Stage.Workdir}, missing: true}
+	case err != nil:
+		return "", cannotStart(126, "workdir %s on %s: %v", dir, s.Node, files.Reason(err))
+	}
+	return dir, nil
+}
+
+func enterable(dir string) error {
+	info, err := os.Stat(dir)
+	switch {
+	case err != nil:
+		return err
+	case !info.IsDir():
+		return errors.New("not a directory")
+	case !files.MayExecute(dir):
+		return errors.New("permission denied (directory cannot be entered)")
+	}
+	return nil
+}
+
+// writeFiles writes the job's files into the working directory. No file name or link can lead outside it. If other shards may share the
+// directory, each file is written atomically, and an identical existing file is kept.
+func writeFiles(dir string, given []task.File, suffix string) error {
+	if len(given) == 0 {
+		return nil
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return cannotStart(126, "workdir %s: %v", dir, files.Reason(err))
+	}
+	defer func() { _ = root.Close() }()
+	for _, f := range given {
+		if err := writeFile(root, f, suffix); err != nil {
+			return cannotStart(126, "file %s of the job: %v", f.Name, err)
+		}
+	}
+	return nil
+}
+
+// sharedSuffix returns the extension of temporary files in a shared working directory, or "" for the attempt's private directory.
+func (s *Request) sharedSuffix(dir string) string {
+	if dir == s.Dir {
+		return ""
+	}
+	return "." + filepath.Base(s.Dir) + files.Unfinished
+}
+
+func writeFile(root *os.Root, f task.File, suffix string) error {
+	if err := names.Storable(runtime.GOOS, f.Name); err != nil {
+		return err
+	}
+	mode := cmp.Or(fs.FileMode(f.Mode).Perm(), 0o644)
+	if parent := path.Dir(f.Name); parent != "." {
+		if err := root.MkdirAll(parent, 0o755); err != nil {
+			return err
+		}
+	}
+	name := f.Name + suffix
+	if suffix != "" && hasFile(root, f, mode) {
+		return nil
+	}
+	// Always create a new file. In a folder that everybody can write to, an existing file could belong to another user, who could then
+	// change what this command runs.
+	create := func() (*os.File, error) { return root.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode) }
+	out, err := create()
+	if errors.Is(err, fs.ErrExist) {
+		if err := root.Remove(name); err != nil {
+			return err
+		}
+		out, err = create()
+	}
+	if err != nil {
+		return err
+	}
+	_, err = out.Write(f.Data)
+	if err := errors.Join(err, out.Chmod(mode), out.Close()); err != nil { // Chmod restores permissions that the umask removed
+		return err
+	}
+	if suffix == "" {
+		return root.Chtimes(name, f.Date(), f.Date())
+	}
+	return root.Rename(name, f.Name)
+}
+
+// hasFile reports whether the file exists with the same content, mode and owner.
+func hasFile(root *os.Root, f task.File, mode fs.FileMode) bool {
+	have, err := root.OpenFile(f.Name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return false
+	}
+	defer have.Close()
+	info, err := have.Stat()
+	if err != nil || !info.Mode().IsRegular() || info.Mode().Perm() != mode || !files.OwnedByUs(info) || info.Size() != int64(len(f.Data)) {
+		return false
+	}
+	data, err := io.ReadAll(io.LimitReader(have, int64(len(f.Data))+1))
+	return err == nil && bytes.Equal(data, f.Data)
+}
+
+// noZeroBytes returns an error if an argument or variable contains a zero byte: the kernel would cut the text there.
+func noZeroBytes(l *Program) error {
+	for _, s := range l.Args {
+		if strings.IndexByte(s, 0) >= 0 {
+			return cannotStart(126, "argument %q contains a zero byte", s)
+		}
+	}
+	for _, s := range l.Env {
+		if strings.IndexByte(s, 0) >= 0 {
+			name, _, _ := strings.Cut(s, "=")
+			return cannotStart(126, "variable %s contains a zero byte", name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,46 @@
+package preflight
+
+import (
+	"strconv"
+	"testing"
+	"time"
+)
+
+// The number of file system operations that have timed out is limited, because each blocks a thread. Other operations are not limited.
+func TestHangingFileOperationsAreLimited(t *testing.T) {
+	var ps Probes
+	never := make(chan struct{})
+	wait := func() ([]byte, error) { <-never; return nil, nil }
+	for i := range maxHung {
+		if ps.begin(strconv.Itoa(i), wait) == nil || ps.begin("more "+strconv.Itoa(i), wait) == nil {
+			t.Fatalf("question %d is refused", i)
+		}
+	}
+	for i := range maxHung {
+		for range 2 { // two callers time out on the same operation, which counts once
+			ps.hang(strconv.Itoa(i), ps.open[strconv.Itoa(i)])
+		}
+	}
+	if ps.begin("one more", wait) != nil {
+		t.Error("one more than allowed is asked")
+	}
+	if ps.begin("0", wait) == nil {
+		t.Error("who asks the same may wait with the others")
+	}
+	last := ps.begin("0", wait)
+	close(never)
+	<-last.done
+	until(t, "all have an answer", func() bool { ps.mu.Lock(); defer ps.mu.Unlock(); return len(ps.open) == 0 })
+	if ps.hung != 0 || ps.begin("after it", wait) == nil {
+		t.Errorf("after all answers %d hang", ps.hung)
+	}
+}
+
+func until(t *testing.T, what string, ok func() bool) {
+	t.Helper()
+	for end := time.Now().Add(time.Minute); !ok(); time.Sleep(3 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatal("not within a minute: " + what)
+		}
+	}
+}

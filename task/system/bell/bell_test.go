@@ -1,0 +1,57 @@
+package bell_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"lanjobs/task/system/bell"
+	"lanjobs/task/system/sysclock"
+)
+
+func TestRingWakesAllWaiters(t *testing.T) {
+	var b bell.Bell
+	b.Ring() // ringing without waiters has no effect
+	one, two := b.Changed(), b.Changed()
+	select {
+	case <-one:
+		t.Fatal("it rang before they asked")
+	default:
+	}
+	b.Ring()
+	<-one
+	<-two
+	select {
+	case <-b.Changed():
+		t.Fatal("an old ring is heard again")
+	default:
+	}
+}
+
+func TestWakeSignalStaysPending(t *testing.T) {
+	c := make(chan struct{}, 1)
+	bell.Wake(c)
+	bell.Wake(c)
+	<-c
+	select {
+	case <-c:
+		t.Fatal("two wake-ups were kept")
+	default:
+	}
+}
+
+func TestWaitFor(t *testing.T) {
+	clock, signal := sysclock.New(), make(chan struct{}, 1)
+	if !bell.WaitFor(t.Context(), clock, 0, nil) {
+		t.Error("WaitFor returned false after its timeout")
+	}
+	bell.Wake(signal)
+	if !bell.WaitFor(t.Context(), clock, time.Hour, signal) {
+		t.Error("WaitFor returned false after a signal")
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if bell.WaitFor(ctx, clock, time.Hour, signal) {
+		t.Error("WaitFor returned true although its context had ended")
+	}
+}

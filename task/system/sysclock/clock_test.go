@@ -1,0 +1,30 @@
+package sysclock
+
+import (
+	"testing"
+	"time"
+
+	"lanjobs/task"
+)
+
+func TestClock(t *testing.T) {
+	c := New()
+	b, a := c.Boot(), c.Awake()
+	timer := c.NewTimer(time.Hour)
+	if !timer.Reset(2 * time.Millisecond) {
+		t.Error("the timer had fired")
+	}
+	<-timer.C()
+	if timer.Stop() {
+		t.Error("the timer had not fired")
+	}
+	if d := c.Boot().Sub(b); d < time.Millisecond || d > time.Minute {
+		t.Errorf("boot clock went %s", d)
+	}
+	if d := c.Awake() - a; d < time.Millisecond || d > time.Minute {
+		t.Errorf("awake clock went %s", d)
+	}
+	if task.Boot(c.Awake()) > c.Boot() {
+		t.Error("awake longer than running")
+	}
+}
