@@ -36,7 +36,7 @@ go test -vet=off -tags e2e ./cli/tests/e2e -count=1 -parallel 8 -run TestWine "$
 [ $# -eq 0 ] || exit 0
 
 export GOOS=windows GOARCH=amd64
-go test -vet=off -exec wine -count=1 ./task ./task/system/localsock ./task/runner/others ./transport/pake ./cli/system
+go test -vet=off -exec wine -count=1 ./task ./task/apitype ./task/text/typo ./task/system/localsock ./task/runner/others ./transport/pake ./cli/system
 go test -vet=off -exec wine -count=1 -run 'Refused|YAML|Invisible|ClockChanges' ./task/jobfile ./task/schedule
 go test -vet=off -exec wine -count=1 -run 'CmdScripts|AReaderKeeps|HasItsFileOpen|WindowsShutsDown|Suspended' ./task/runner/{preflight,output,files,guard} ./cli/service
 # PowerShell does not run under wine, and its access lists and logons are not those of Windows: see docs/MANUAL-TESTS.md.

@@ -23,6 +23,7 @@ import (
 	"lanjobs/node/joining"
 	"lanjobs/node/local"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/names"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
@@ -78,7 +79,7 @@ type bench struct {
 	inside   *fakeNode
 	services *fakeServices // nil = no service manager
 	root     bool
-	findings []task.Finding // what doctor finds if no node runs
+	findings []apitype.Finding // what doctor finds if no node runs
 	env      map[string]string
 }
 
@@ -140,10 +141,10 @@ func newBench(t *testing.T) *bench {
 				b.api.change(func() { b.inside = n })
 				return n, nil
 			},
-			Check: func(_ context.Context, cfg local.Config) *task.DoctorView {
-				return &task.DoctorView{Name: cfg.Name, Findings: b.findings}
+			Check: func(_ context.Context, cfg local.Config) *apitype.DoctorView {
+				return &apitype.DoctorView{Name: cfg.Name, Findings: b.findings}
 			},
-			Fix: func(_ context.Context, _ local.Config, _ string, port int, _ []task.Finding) []string {
+			Fix: func(_ context.Context, _ local.Config, _ string, port int, _ []apitype.Finding) []string {
 				b.findings = nil
 				return []string{fmt.Sprintf("let %d in", port)}
 			},

@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/host"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -158,7 +159,7 @@ func TestJoin(t *testing.T) {
 	b := newBench(t)
 	b.up = false
 	b.api.view.Sentence = "2 machines: not yet fault tolerant, a third one makes it so"
-	b.api.view.Nodes = []task.NodeView{{ID: "n1", Name: "pc-win", Role: "worker", State: "ready"}}
+	b.api.view.Nodes = []apitype.NodeView{{ID: "n1", Name: "pc-win", Role: "worker", State: "ready"}}
 	b.w.Input.Stdin = strings.NewReader("LJ1-abc\n")
 	b.expect(exit.Done, "join", "mini-1.local", "--token-file", "-", "--node-name", "pc-win", "--label", "gpu=true", "--worker")
 	if strings.Join(b.joined, " ") != "mini-1.local:7420 LJ1-abc pc-win" || strings.Join(b.launched[0][3:], " ") != "--node-name pc-win --label gpu=true" {
@@ -180,9 +181,9 @@ func TestJoinPrintsTheRole(t *testing.T) {
 			b := newBench(t)
 			b.up = false
 			b.api.view.Sentence, b.api.view.Voters = "x", 1
-			b.api.view.Nodes = []task.NodeView{{ID: "n1", Name: "pc-win", Role: "worker", State: "ready"}}
+			b.api.view.Nodes = []apitype.NodeView{{ID: "n1", Name: "pc-win", Role: "worker", State: "ready"}}
 			for range c.others {
-				b.api.view.Nodes = append(b.api.view.Nodes, task.NodeView{ID: "n2", Role: "voter", State: "ready"})
+				b.api.view.Nodes = append(b.api.view.Nodes, apitype.NodeView{ID: "n2", Role: "voter", State: "ready"})
 			}
 			self := func(role string) {
 				b.api.change(func() {
@@ -204,7 +205,7 @@ func TestJoinPrintsTheRole(t *testing.T) {
 func TestJoinReplacesAStandaloneNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
-		b.api.view.Nodes = []task.NodeView{{ID: "n1", Name: "mini-1", Role: "voter", State: "ready"}}
+		b.api.view.Nodes = []apitype.NodeView{{ID: "n1", Name: "mini-1", Role: "voter", State: "ready"}}
 		j := b.api.add(task.Spec{Name: "a"})
 		b.expect(exit.Conflict, "join", "nas", "--token", "LJ1-abc")
 		b.says()

@@ -11,6 +11,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 //go:embed completion/*
@@ -107,7 +108,7 @@ func knownValues(ctx context.Context, c *command.Call, what string) []string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, completeWithin)
 	defer cancel()
-	var l task.List[struct{ ID, Name string }]
+	var l apitype.List[struct{ ID, Name string }]
 	_ = c.API.Probe(ctx, path, &l)
 	var out []string
 	for _, item := range l.Items {

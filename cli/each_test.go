@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/listed"
 )
 
@@ -29,7 +30,7 @@ func TestEachOnAMachineThatLacksTheFiles(t *testing.T) {
 			b := newBench(t)
 			b.write("a.txt", "a")
 			b.api.view.Nodes[0].Slots = 1
-			b.api.view.Nodes = append(b.api.view.Nodes, task.NodeView{Name: "nas", Slots: 1})
+			b.api.view.Nodes = append(b.api.view.Nodes, apitype.NodeView{Name: "nas", Slots: 1})
 			b.api.onSubmit = func(j *fakeJob) {
 				refusal := task.Event{Kind: task.EventLeaseRelease, Stage: "main", Shards: "0", NodeName: "nas", End: task.EndUnmet, Reason: "path " + b.w.Input.Dir + " does not exist"}
 				b.api.change(func() { b.api.emit(j, refusal); b.api.emit(j, refusal) })

@@ -16,16 +16,17 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
 // fakeAPI is the API of a cluster. Tests set its state. It schedules nothing.
 type fakeAPI struct {
 	process   transport.ProcessView
-	doctors   []*task.DoctorView
+	doctors   []*apitype.DoctorView
 	t         *testing.T
 	mu        sync.Mutex
-	view      task.ClusterView
+	view      apitype.ClusterView
 	jobs      []*fakeJob
 	events    []task.Event
 	tokens    []transport.TokenView
@@ -34,10 +35,10 @@ type fakeAPI struct {
 	refused   int
 	live      bool // event streams stay open and report each change of a job
 	why       []transport.WhyView
-	schedules []task.ScheduleView
+	schedules []apitype.ScheduleView
 	specs     map[string]task.Spec // the spec of each schedule
-	queues    []task.QueueView
-	dead      []task.DeadGroup
+	queues    []apitype.QueueView
+	dead      []apitype.DeadGroup
 	note      string          // the note in responses to submits
 	leader    bool            // if false, all requests except status fail with no_leader
 	refuse    *task.Problem   // if set, every write fails with this error
@@ -65,9 +66,9 @@ type fakeRequest struct {
 }
 
 type fakeJob struct {
-	view    task.JobView
+	view    apitype.JobView
 	spec    task.Spec
-	shards  []task.ShardView
+	shards  []apitype.ShardView
 	logs    map[string]string // by stage/shard/attempt
 	running map[string]bool   // the logs of attempts that still run
 	fences  []string          // the logs in the order in which the stream has seen them
@@ -76,8 +77,8 @@ type fakeJob struct {
 
 func newFakeAPI(t *testing.T) *fakeAPI {
 	f := &fakeAPI{t: t, leader: true, writes: map[string]bool{}}
-	f.view = task.ClusterView{Health: "healthy", Version: "1.4.0", Leader: "n1", LeaderName: "mini-1", Self: "n1", SelfName: "mini-1", Index: 18231,
-		Nodes: []task.NodeView{{ID: "n1", Name: "mini-1", Role: "leader", State: "ready", OS: "linux", CPUs: 4, Slots: 4, Version: "1.4.0"}}}
+	f.view = apitype.ClusterView{Health: "healthy", Version: "1.4.0", Leader: "n1", LeaderName: "mini-1", Self: "n1", SelfName: "mini-1", Index: 18231,
+		Nodes: []apitype.NodeView{{ID: "n1", Name: "mini-1", Role: "leader", State: "ready", OS: "linux", CPUs: 4, Slots: 4, Version: "1.4.0"}}}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	mux.HandleFunc("GET /v1/status", f.status)
@@ -104,8 +105,8 @@ func newFakeAPI(t *testing.T) *fakeAPI {
 		return found
 	}))
 	mux.HandleFunc("GET /v1/nodes", f.locked(func(*http.Request) any { return screen.List("NodeList", f.view.Index, f.view.Nodes) }))
-	mux.HandleFunc("GET /v1/nodes/{ref}", f.onNode(func(n *task.NodeView, _ *http.Request) any { return n }))
-	mux.HandleFunc("DELETE /v1/nodes/{ref}", f.onNode(func(n *task.NodeView, _ *http.Request) any { n.State = "left"; return n }))
+	mux.HandleFunc("GET /v1/nodes/{ref}", f.onNode(func(n *apitype.NodeView, _ *http.Request) any { return n }))
+	mux.HandleFunc("DELETE /v1/nodes/{ref}", f.onNode(func(n *apitype.NodeView, _ *http.Request) any { n.State = "left"; return n }))
 	mux.HandleFunc("POST /v1/nodes/{ref}/{act}", f.onNode(f.act))
 	mux.HandleFunc("GET /v1/events", f.listEvents)
 	mux.HandleFunc("POST /v1/tokens", f.locked(f.makeToken))
@@ -212,14 +213,14 @@ func (f *fakeAPI) submit(w http.ResponseWriter, r *http.Request) {
 			return task.NewProblem(task.ErrInvalid, fmt.Sprint("not a spec: ", err), "")
 		}
 		if r.URL.Query().Get("dry_run") == "1" {
-			return task.SubmitReply{Name: spec.Name, Note: f.note}
+			return apitype.SubmitReply{Name: spec.Name, Note: f.note}
 		}
 		f.writes[id] = true
 		if spec.Schedule != nil {
 			return f.submitted(spec)
 		}
 		started = f.add(spec)
-		return task.SubmitReply{ID: started.view.ID, Name: spec.Name, Note: f.note}
+		return apitype.SubmitReply{ID: started.view.ID, Name: spec.Name, Note: f.note}
 	})(w, r)
 	if started != nil && f.onSubmit != nil {
 		go f.onSubmit(started)
@@ -229,10 +230,10 @@ func (f *fakeAPI) submit(w http.ResponseWriter, r *http.Request) {
 // add adds a pending job. Ids are j000001, j000002 …
 func (f *fakeAPI) add(spec task.Spec) *fakeJob {
 	j := &fakeJob{spec: spec, logs: map[string]string{}, running: map[string]bool{}}
-	j.view = task.JobView{ID: task.JobID(fmt.Sprintf("j%06d", len(f.jobs)+1)), Name: spec.Name, State: task.JobPending, Queue: spec.Queue, Priority: spec.Priority,
+	j.view = apitype.JobView{ID: task.JobID(fmt.Sprintf("j%06d", len(f.jobs)+1)), Name: spec.Name, State: task.JobPending, Queue: spec.Queue, Priority: spec.Priority,
 		Submitted: time.Date(2026, 11, 29, 12, 0, 0, 0, time.UTC)}
 	for _, st := range spec.Stages {
-		j.view.Stages = append(j.view.Stages, task.StageView{Name: st.Name, State: "open", Needs: st.Needs, Shards: task.Counts{Total: st.Shards, Pending: st.Shards}})
+		j.view.Stages = append(j.view.Stages, apitype.StageView{Name: st.Name, State: "open", Needs: st.Needs, Shards: apitype.Counts{Total: st.Shards, Pending: st.Shards}})
 		j.view.Shards.Total += st.Shards
 		j.view.Shards.Pending += st.Shards
 	}
@@ -277,7 +278,7 @@ func (f *fakeAPI) cancel(j *fakeJob, r *http.Request) any {
 // listJobs returns pages of two jobs, so that commands must read several pages.
 func (f *fakeAPI) listJobs(w http.ResponseWriter, r *http.Request) {
 	f.locked(func(r *http.Request) any {
-		var all []task.JobView
+		var all []apitype.JobView
 		for _, j := range f.jobs {
 			if s := r.URL.Query().Get("state"); s == "" || slices.Contains(strings.Split(s, ","), string(j.view.State)) {
 				all = append(all, j.view)
@@ -287,7 +288,7 @@ func (f *fakeAPI) listJobs(w http.ResponseWriter, r *http.Request) {
 	})(w, r)
 }
 
-func pageOf[T any](r *http.Request, kind string, index uint64, all []T) task.List[T] {
+func pageOf[T any](r *http.Request, kind string, index uint64, all []T) apitype.List[T] {
 	from, _ := strconv.Atoi(r.URL.Query().Get("after"))
 	to := min(from+2, len(all))
 	l := screen.List(kind, index, all[min(from, to):to])
@@ -300,7 +301,7 @@ func pageOf[T any](r *http.Request, kind string, index uint64, all []T) task.Lis
 func (f *fakeAPI) listShards(j *fakeJob, r *http.Request) any {
 	q := r.URL.Query()
 	ranges, _ := task.ParseRanges(q.Get("shards"))
-	var all []task.ShardView
+	var all []apitype.ShardView
 	for _, s := range j.shards {
 		if st := q.Get("stage"); (st == "" || st == s.Stage) && (len(ranges) == 0 || slices.ContainsFunc(ranges, func(r task.Range) bool { return r.First <= s.Shard && s.Shard <= r.Last })) {
 			all = append(all, s)
@@ -348,7 +349,7 @@ func (j *fakeJob) hasLog(key string) bool { _, ok := j.logs[key]; return ok }
 
 func atoi(s string) int { n, _ := strconv.Atoi(s); return n }
 
-func (f *fakeAPI) onNode(do func(*task.NodeView, *http.Request) any) http.HandlerFunc {
+func (f *fakeAPI) onNode(do func(*apitype.NodeView, *http.Request) any) http.HandlerFunc {
 	return f.locked(func(r *http.Request) any {
 		for i := range f.view.Nodes {
 			if n := &f.view.Nodes[i]; n.Name == r.PathValue("ref") || string(n.ID) == r.PathValue("ref") {
@@ -359,7 +360,7 @@ func (f *fakeAPI) onNode(do func(*task.NodeView, *http.Request) any) http.Handle
 	})
 }
 
-func (f *fakeAPI) act(n *task.NodeView, r *http.Request) any {
+func (f *fakeAPI) act(n *apitype.NodeView, r *http.Request) any {
 	switch r.PathValue("act") {
 	case "drain":
 		n.State = "draining"

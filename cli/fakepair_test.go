@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -32,7 +33,7 @@ func (f *fakeAPI) pairs(mux *http.ServeMux) {
 			v.Role = b.Role
 			return v
 		}
-		f.view.Nodes = append(f.view.Nodes, task.NodeView{ID: v.Node, Name: v.Name, Role: "worker", State: "silent"})
+		f.view.Nodes = append(f.view.Nodes, apitype.NodeView{ID: v.Node, Name: v.Name, Role: "worker", State: "silent"})
 		return v
 	}))
 	mux.HandleFunc("DELETE /v1/pairings/p1", f.locked(func(*http.Request) any { f.refused++; return struct{}{} }))

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/stream"
 )
@@ -77,8 +78,8 @@ func (s *fakeSource) Unseen(stage, shard int, after uint64) uint64 {
 
 func (s *fakeSource) Shard(stage, shard int) stream.Shard {
 	j := s.job
-	v := task.ShardView{Stage: j.view.Stages[stage].Name, Shard: shard}
-	if i := slices.IndexFunc(j.shards, func(other task.ShardView) bool { return other.Stage == v.Stage && other.Shard == shard }); i >= 0 {
+	v := apitype.ShardView{Stage: j.view.Stages[stage].Name, Shard: shard}
+	if i := slices.IndexFunc(j.shards, func(other apitype.ShardView) bool { return other.Stage == v.Stage && other.Shard == shard }); i >= 0 {
 		v = j.shards[i]
 	}
 	if v.Range != nil {
@@ -106,7 +107,7 @@ func (s *fakeSource) Shard(stage, shard int) stream.Shard {
 			j.fences = append(j.fences, key(n))
 		}
 		v.Fence = task.Fence(1 + slices.Index(j.fences, key(n)))
-		v.History = append(v.History, task.AttemptView{Attempt: n, Fence: v.Fence, State: "failed"})
+		v.History = append(v.History, apitype.AttemptView{Attempt: n, Fence: v.Fence, State: "failed"})
 	}
 	if v.Attempt > 0 {
 		v.History[v.Attempt-1].State = last

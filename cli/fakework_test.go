@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/legacy"
 	"lanjobs/transport"
 )
@@ -26,7 +27,7 @@ func (f *fakeAPI) work(mux *http.ServeMux) {
 		j.view.Priority = *b.Priority
 	}))
 	mux.HandleFunc("GET /v1/dead", f.locked(func(r *http.Request) any {
-		var out []task.DeadGroup
+		var out []apitype.DeadGroup
 		for _, g := range f.dead {
 			if ref := r.URL.Query().Get("job"); ref == "" || ref == string(g.Job) {
 				out = append(out, g)
@@ -36,40 +37,40 @@ func (f *fakeAPI) work(mux *http.ServeMux) {
 	}))
 	mux.HandleFunc("GET /v1/schedules", f.locked(func(r *http.Request) any { return pageOf(r, "ScheduleList", f.view.Index, f.schedules) }))
 	f.specs = map[string]task.Spec{}
-	mux.HandleFunc("GET /v1/schedules/{ref}/spec", f.onSchedule(func(s *task.ScheduleView, _ *http.Request) any { return f.specs[s.Name] }))
+	mux.HandleFunc("GET /v1/schedules/{ref}/spec", f.onSchedule(func(s *apitype.ScheduleView, _ *http.Request) any { return f.specs[s.Name] }))
 	mux.HandleFunc("GET /v1/jobs/{ref}/spec", f.onJob(func(j *fakeJob, r *http.Request) any {
 		if r.URL.Query().Get("format") == "sum" {
 			return task.SpecSum{Work: j.spec.WorkSum()}
 		}
 		return j.spec
 	}))
-	mux.HandleFunc("GET /v1/schedules/{ref}", f.onSchedule(func(s *task.ScheduleView, _ *http.Request) any { return s }))
-	mux.HandleFunc("DELETE /v1/schedules/{ref}", f.onSchedule(func(s *task.ScheduleView, _ *http.Request) any {
+	mux.HandleFunc("GET /v1/schedules/{ref}", f.onSchedule(func(s *apitype.ScheduleView, _ *http.Request) any { return s }))
+	mux.HandleFunc("DELETE /v1/schedules/{ref}", f.onSchedule(func(s *apitype.ScheduleView, _ *http.Request) any {
 		gone := *s
-		f.schedules = slices.DeleteFunc(f.schedules, func(o task.ScheduleView) bool { return o.Name == gone.Name })
+		f.schedules = slices.DeleteFunc(f.schedules, func(o apitype.ScheduleView) bool { return o.Name == gone.Name })
 		return gone
 	}))
-	mux.HandleFunc("POST /v1/schedules/{ref}/pause", f.onSchedule(func(s *task.ScheduleView, _ *http.Request) any { s.State = "paused"; return s }))
-	mux.HandleFunc("POST /v1/schedules/{ref}/resume", f.onSchedule(func(s *task.ScheduleView, _ *http.Request) any { s.State = "active"; return s }))
-	mux.HandleFunc("POST /v1/schedules/{ref}/trigger", f.onSchedule(func(s *task.ScheduleView, _ *http.Request) any {
+	mux.HandleFunc("POST /v1/schedules/{ref}/pause", f.onSchedule(func(s *apitype.ScheduleView, _ *http.Request) any { s.State = "paused"; return s }))
+	mux.HandleFunc("POST /v1/schedules/{ref}/resume", f.onSchedule(func(s *apitype.ScheduleView, _ *http.Request) any { s.State = "active"; return s }))
+	mux.HandleFunc("POST /v1/schedules/{ref}/trigger", f.onSchedule(func(s *apitype.ScheduleView, _ *http.Request) any {
 		j := f.add(task.Spec{Name: s.Name, Stages: []task.StageSpec{{Name: "main", Shards: 1}}})
 		j.view.State = task.JobSucceeded
-		return task.SubmitReply{ID: j.view.ID, Name: s.Name, Schedule: s.Name, Note: f.note}
+		return apitype.SubmitReply{ID: j.view.ID, Name: s.Name, Schedule: s.Name, Note: f.note}
 	}))
 	mux.HandleFunc("GET /v1/queues", f.locked(func(*http.Request) any { return screen.List("QueueList", f.view.Index, f.queues) }))
-	mux.HandleFunc("GET /v1/queues/{ref}", f.onQueue(func(q *task.QueueView, _ *http.Request) any { return q }))
-	mux.HandleFunc("POST /v1/queues/{ref}/pause", f.onQueue(func(q *task.QueueView, _ *http.Request) any { q.State = "paused"; return q }))
-	mux.HandleFunc("POST /v1/queues/{ref}/resume", f.onQueue(func(q *task.QueueView, _ *http.Request) any { q.State = "open"; return q }))
-	mux.HandleFunc("DELETE /v1/queues/{ref}", f.onQueue(func(q *task.QueueView, _ *http.Request) any {
+	mux.HandleFunc("GET /v1/queues/{ref}", f.onQueue(func(q *apitype.QueueView, _ *http.Request) any { return q }))
+	mux.HandleFunc("POST /v1/queues/{ref}/pause", f.onQueue(func(q *apitype.QueueView, _ *http.Request) any { q.State = "paused"; return q }))
+	mux.HandleFunc("POST /v1/queues/{ref}/resume", f.onQueue(func(q *apitype.QueueView, _ *http.Request) any { q.State = "open"; return q }))
+	mux.HandleFunc("DELETE /v1/queues/{ref}", f.onQueue(func(q *apitype.QueueView, _ *http.Request) any {
 		gone := *q
-		f.queues = slices.DeleteFunc(f.queues, func(o task.QueueView) bool { return o.Name == gone.Name })
+		f.queues = slices.DeleteFunc(f.queues, func(o apitype.QueueView) bool { return o.Name == gone.Name })
 		return gone
 	}))
 	mux.HandleFunc("PATCH /v1/queues/{ref}", f.locked(func(r *http.Request) any {
-		i := slices.IndexFunc(f.queues, func(q task.QueueView) bool { return q.Name == r.PathValue("ref") })
+		i := slices.IndexFunc(f.queues, func(q apitype.QueueView) bool { return q.Name == r.PathValue("ref") })
 		if i < 0 {
 			i = len(f.queues)
-			f.queues = append(f.queues, task.QueueView{Name: r.PathValue("ref"), State: "open", Balance: task.BalanceLeastLoaded})
+			f.queues = append(f.queues, apitype.QueueView{Name: r.PathValue("ref"), State: "open", Balance: task.BalanceLeastLoaded})
 		}
 		var b transport.QueueBody
 		_ = json.NewDecoder(r.Body).Decode(&b)
@@ -84,7 +85,7 @@ func (f *fakeAPI) work(mux *http.ServeMux) {
 	}))
 }
 
-func (f *fakeAPI) onSchedule(do func(*task.ScheduleView, *http.Request) any) http.HandlerFunc {
+func (f *fakeAPI) onSchedule(do func(*apitype.ScheduleView, *http.Request) any) http.HandlerFunc {
 	return f.locked(func(r *http.Request) any {
 		for i := range f.schedules {
 			if f.schedules[i].Name == r.PathValue("ref") {
@@ -95,7 +96,7 @@ func (f *fakeAPI) onSchedule(do func(*task.ScheduleView, *http.Request) any) htt
 	})
 }
 
-func (f *fakeAPI) onQueue(do func(*task.QueueView, *http.Request) any) http.HandlerFunc {
+func (f *fakeAPI) onQueue(do func(*apitype.QueueView, *http.Request) any) http.HandlerFunc {
 	return f.locked(func(r *http.Request) any {
 		for i := range f.queues {
 			if f.queues[i].Name == r.PathValue("ref") {
@@ -131,42 +132,42 @@ func (f *fakeAPI) submitLines(w http.ResponseWriter, r *http.Request) {
 }
 
 // submitted returns the reply for an accepted job. A file with a schedule creates no job yet.
-func (f *fakeAPI) submitted(spec task.Spec) *task.SubmitReply {
+func (f *fakeAPI) submitted(spec task.Spec) *apitype.SubmitReply {
 	if spec.Schedule == nil {
-		return &task.SubmitReply{ID: f.add(spec).view.ID, Name: spec.Name, Note: f.note}
+		return &apitype.SubmitReply{ID: f.add(spec).view.ID, Name: spec.Name, Note: f.note}
 	}
-	f.schedules = append(f.schedules, task.ScheduleView{Name: spec.Name, State: "active", By: "bob"})
+	f.schedules = append(f.schedules, apitype.ScheduleView{Name: spec.Name, State: "active", By: "bob"})
 	f.specs[spec.Name] = spec
-	return &task.SubmitReply{Name: spec.Name, Schedule: spec.Name, Note: f.note,
-		Next: &task.OccurrenceView{Name: "x", Local: "Mon 2026-11-30 03:00:00 CET", Due: time.Date(2026, 11, 30, 2, 0, 0, 0, time.UTC)}}
+	return &apitype.SubmitReply{Name: spec.Name, Schedule: spec.Name, Note: f.note,
+		Next: &apitype.OccurrenceView{Name: "x", Local: "Mon 2026-11-30 03:00:00 CET", Due: time.Date(2026, 11, 30, 2, 0, 0, 0, time.UTC)}}
 }
 
 // calendar adds schedules, queues and dead shards to the fake cluster that the function home sets up.
 func calendar(b *bench) {
 	at := func(ago time.Duration) time.Time { return b.w.Clock.Wall().Add(-ago).UTC() }
 	night := time.Date(2026, 11, 30, 2, 0, 0, 0, time.UTC)
-	next := func(days int) task.OccurrenceView {
+	next := func(days int) apitype.OccurrenceView {
 		day := night.AddDate(0, 0, days)
-		return task.OccurrenceView{Name: day.Format("2006-01-02") + "T03:00[Europe/Berlin]", Local: day.Format("Mon 2006-01-02") + " 03:00:00 CET", Due: day}
+		return apitype.OccurrenceView{Name: day.Format("2006-01-02") + "T03:00[Europe/Berlin]", Local: day.Format("Mon 2006-01-02") + " 03:00:00 CET", Due: day}
 	}
-	b.api.schedules = []task.ScheduleView{
+	b.api.schedules = []apitype.ScheduleView{
 		{Name: "nightly-backup", State: "active", When: "every day at 03:00 Europe/Berlin", Queue: "default", Priority: 50, By: "anna", Created: at(72 * time.Hour),
 			Schedule: legacy.ShowSchedule(&task.Schedule{Cron: "0 3 * * *", Timezone: "Europe/Berlin", Overlap: task.OverlapSkip, Missed: task.MissedOnce, MissedWithin: 6 * task.Hour}),
-			Next:     []task.OccurrenceView{next(0), next(1)}, Last: ptr(next(-1)), Fired: 2, Missed: 1,
-			Runs: []task.RunView{{ID: "j7jw01", State: task.JobPending, ScheduledFor: ptr(night.AddDate(0, 0, -1))},
+			Next:     []apitype.OccurrenceView{next(0), next(1)}, Last: ptr(next(-1)), Fired: 2, Missed: 1,
+			Runs: []apitype.RunView{{ID: "j7jw01", State: task.JobPending, ScheduledFor: ptr(night.AddDate(0, 0, -1))},
 				{ID: "j7hz00", State: task.JobSucceeded, ScheduledFor: ptr(night.AddDate(0, 0, -2)), Started: ptr(night.AddDate(0, 0, -2)), Ended: ptr(night.AddDate(0, 0, -2).Add(250 * time.Second))}}},
 		{Name: "once", State: "over", When: "once at 2026-11-28 12:00:00 UTC", Queue: "default", Priority: 50, Created: at(72 * time.Hour), Fired: 1,
-			Schedule: legacy.ShowSchedule(&task.Schedule{At: "2026-11-28T12:00:00", Timezone: "UTC", Overlap: task.OverlapSkip, Missed: task.MissedSkip}), Next: []task.OccurrenceView{}, Runs: []task.RunView{},
+			Schedule: legacy.ShowSchedule(&task.Schedule{At: "2026-11-28T12:00:00", Timezone: "UTC", Overlap: task.OverlapSkip, Missed: task.MissedSkip}), Next: []apitype.OccurrenceView{}, Runs: []apitype.RunView{},
 			Note: "has no further runs"},
 		{Name: "weekly-report", State: "paused", When: "every Monday at 06:00 Europe/Berlin", Queue: "video", Priority: 60, Created: at(72 * time.Hour), Skipped: 3,
-			Labels: []task.KV{{Name: "team", Value: "a"}}, Next: []task.OccurrenceView{next(7)}, Note: "lanjobs schedule resume weekly-report"},
+			Labels: []task.KV{{Name: "team", Value: "a"}}, Next: []apitype.OccurrenceView{next(7)}, Note: "lanjobs schedule resume weekly-report"},
 	}
-	b.api.queues = []task.QueueView{
+	b.api.queues = []apitype.QueueView{
 		{Name: "default", State: "open", Balance: task.BalanceLeastLoaded, Active: 2, Jobs: 1},
 		{Name: "video", State: "full", Max: 6, Balance: task.BalanceConsistentHash, Active: 6, Pending: 3, Backoff: 1, Jobs: 1, OldestSeconds: ptr(252.0), By: "anna"},
 		{Name: "low", State: "paused", Max: 1, Balance: task.BalanceRoundRobin, Note: "lanjobs queue resume low"},
 	}
-	b.api.dead = []task.DeadGroup{
+	b.api.dead = []apitype.DeadGroup{
 		{Job: "j7k2xz", Name: "score", Stage: "main", Error: "exit 1", Count: 2, Shards: "17,40", Example: 17, Node: "nas", Tail: "Traceback\nKeyError: 'a'\n", Retry: "lanjobs retry j7k2xz/main/17,40"},
 		{Job: "j7k2xz", Name: "score", Stage: "main", Error: "timed out", Count: 1, Shards: "99", Example: 99, Node: "mini-1", Retry: "lanjobs retry j7k2xz/main/99"},
 	}

@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // A person reads the item wherever a shard is named. A script finds the numbers where they have always been.
@@ -20,8 +21,8 @@ func TestShardsAreNamedByTheirItems(t *testing.T) {
 		b.api.onSubmit = func(j *fakeJob) {
 			b.api.change(func() {
 				for k, item := range j.spec.Stages[0].Items {
-					j.shards = append(j.shards, task.ShardView{Stage: "main", Shard: k, Item: item, State: "succeeded", Attempt: 1, NodeName: "nas",
-						History: []task.AttemptView{{Stage: "main", Shard: k, Attempt: 1, NodeName: "nas", Seconds: 42}}})
+					j.shards = append(j.shards, apitype.ShardView{Stage: "main", Shard: k, Item: item, State: "succeeded", Attempt: 1, NodeName: "nas",
+						History: []apitype.AttemptView{{Stage: "main", Shard: k, Attempt: 1, NodeName: "nas", Seconds: 42}}})
 				}
 			})
 			b.api.play(1)(j)
@@ -67,8 +68,8 @@ func TestEqualOutputOfFailedAttemptsIsShownOnce(t *testing.T) {
 					for k := range 5 {
 						key := fmt.Sprintf("main/%d/1", k)
 						j.logs[key] = "/run/" + string(task.Fence(k+1).Execution()) + ".script: syntax error\n"
-						j.shards = append(j.shards, task.ShardView{Stage: "main", Shard: k,
-							History: []task.AttemptView{{State: c.state, Reason: "exit"}}})
+						j.shards = append(j.shards, apitype.ShardView{Stage: "main", Shard: k,
+							History: []apitype.AttemptView{{State: c.state, Reason: "exit"}}})
 					}
 				})
 			}

@@ -22,6 +22,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
@@ -157,7 +158,7 @@ func TestLoginIsUsedWhereNoNodeRuns(t *testing.T) {
 		b.expect(exit.NoNode, strings.Fields(line)...)
 		b.says()
 	}
-	b.findings = []task.Finding{{Check: "disk", Level: task.LevelOK, Text: "fine"}}
+	b.findings = []apitype.Finding{{Check: "disk", Level: apitype.LevelOK, Text: "fine"}}
 	b.expect(exit.Done, "doctor")
 	b.wants("stdout", b.out.String(), "ok  disk  fine\n")
 	sealed, err := transport.SealBackup([]byte(`{"cluster_id":"c1"}`+"\n"), []byte("four words"))

@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // video adds a finished job with two stages. Shard b/1 ran twice.
@@ -19,7 +20,7 @@ func video(b *bench) *fakeJob {
 	j := b.api.add(task.Spec{Name: "video", Stages: []task.StageSpec{{Name: "a", Shards: 1}, {Name: "b", Shards: 3}}})
 	j.view.State = task.JobSucceeded
 	j.logs = map[string]string{"a/0/1": "a0\n", "b/0/1": "b0 one\nb0 two\nb0 three\n", "b/1/1": "b1 first try\n", "b/1/2": "b1 second try\n", "b/2/1": "b2 without end"}
-	for _, s := range []task.ShardView{{Stage: "a", Shard: 0, Attempt: 1}, {Stage: "b", Shard: 0, Attempt: 1}, {Stage: "b", Shard: 1, Attempt: 2}, {Stage: "b", Shard: 2, Attempt: 1}} {
+	for _, s := range []apitype.ShardView{{Stage: "a", Shard: 0, Attempt: 1}, {Stage: "b", Shard: 0, Attempt: 1}, {Stage: "b", Shard: 1, Attempt: 2}, {Stage: "b", Shard: 2, Attempt: 1}} {
 		j.shards = append(j.shards, s)
 		for k := 1; k <= s.Attempt; k++ {
 			b.api.emit(j, task.Event{Kind: task.EventLeaseGrant, Stage: s.Stage, Shards: strconv.Itoa(s.Shard), Attempt: k})
@@ -32,7 +33,7 @@ func TestLogs(t *testing.T) {
 	b := newBench(t)
 	video(b)
 	one := b.api.add(task.Spec{Name: "one", Stages: []task.StageSpec{{Name: "main", Shards: 1}}})
-	one.logs, one.shards = map[string]string{"main/0/1": "just this\nand that"}, []task.ShardView{{Stage: "main", Attempt: 1}}
+	one.logs, one.shards = map[string]string{"main/0/1": "just this\nand that"}, []apitype.ShardView{{Stage: "main", Attempt: 1}}
 	for line, want := range map[string]string{
 		"logs one":                  "just this\nand that",
 		"logs one --tail 1":         "and that",
@@ -193,7 +194,7 @@ func TestLogsFollowSaysHowTheJobEnded(t *testing.T) {
 	for state, want := range map[task.JobState]string{task.JobSucceeded: "exit 0 on nas", task.JobFailed: "exit 3 on nas"} {
 		b := newBench(t)
 		j := b.api.add(task.Spec{Name: "hello", Stages: []task.StageSpec{{Name: "main", Shards: 1}}})
-		j.view.State, j.shards = state, []task.ShardView{{Stage: "main", Last: want}}
+		j.view.State, j.shards = state, []apitype.ShardView{{Stage: "main", Last: want}}
 		b.expect(exit.Done, "logs", "-f", "hello")
 		b.wants("stderr", b.err.String(), string(state))
 		b.wants("stderr", b.err.String(), want)
@@ -216,7 +217,7 @@ func TestLogsFilterControlSequences(t *testing.T) {
 				b.api.onSubmit = func(j *fakeJob) {
 					b.api.change(func() {
 						b.api.emit(j, task.Event{Kind: task.EventLeaseGrant, Stage: "main", Shards: "0", Attempt: 1})
-						j.logs["main/0/1"], j.view.State, j.shards = written, task.JobSucceeded, []task.ShardView{{Stage: "main", Attempt: 1}}
+						j.logs["main/0/1"], j.view.State, j.shards = written, task.JobSucceeded, []apitype.ShardView{{Stage: "main", Attempt: 1}}
 					})
 				}
 				b.api.onSubmit(b.api.add(task.Spec{Name: "one", Stages: []task.StageSpec{{Name: "main", Shards: 1}}}))
@@ -261,12 +262,12 @@ func TestLogsGrep(t *testing.T) {
 func TestWhoHadAShard(t *testing.T) {
 	b := newBench(t)
 	b.api.mux.HandleFunc("GET /v1/jobs/film", b.api.locked(func(*http.Request) any {
-		return task.JobView{ID: "j1", Stages: []task.StageView{{Name: "segments"}}}
+		return apitype.JobView{ID: "j1", Stages: []apitype.StageView{{Name: "segments"}}}
 	}))
 	b.api.mux.HandleFunc("GET /v1/jobs/j1/timeline", b.api.locked(func(r *http.Request) any {
 		shard, _ := strconv.Atoi(r.FormValue("shards"))
-		return task.Timeline{Machines: []task.TimelineMachine{{ID: "a", Name: "pc-win"}, {ID: "b", Name: "nas"}}, Rows: []task.TimelineRow{{Stage: r.FormValue("stage"), Shard: shard,
-			Attempts: []task.TimelineAttempt{{Attempt: 1, Node: "a", Heard: 38_000, To: 300_000}, {Attempt: 2, Node: "b", From: 319_000, ResumedAt: 3}}}}}
+		return apitype.Timeline{Machines: []apitype.TimelineMachine{{ID: "a", Name: "pc-win"}, {ID: "b", Name: "nas"}}, Rows: []apitype.TimelineRow{{Stage: r.FormValue("stage"), Shard: shard,
+			Attempts: []apitype.TimelineAttempt{{Attempt: 1, Node: "a", Heard: 38_000, To: 300_000}, {Attempt: 2, Node: "b", From: 319_000, ResumedAt: 3}}}}}
 	}))
 	b.expect(exit.Done, "events", "--who-had", "film/segments/9")
 	b.says()

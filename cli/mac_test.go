@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/exit"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestAMacIsToldThatAMemberNeedsTheService(t *testing.T) {
@@ -23,7 +23,7 @@ func TestAMacIsToldThatAMemberNeedsTheService(t *testing.T) {
 	} {
 		b := newBench(t)
 		b.w.Machine.GOOS, b.up, b.api.process.Service = c.goos, c.up, c.service
-		b.api.view.Nodes = []task.NodeView{{ID: "n1", Name: "mini-1", Role: "worker", State: "ready"}}
+		b.api.view.Nodes = []apitype.NodeView{{ID: "n1", Name: "mini-1", Role: "worker", State: "ready"}}
 		b.w.Input.Stdin = strings.NewReader("LJ1-abc\n")
 		b.expect(exit.Done, c.args...)
 		if told := strings.Contains(b.err.String(), "a Mac needs the service"); told != c.told {

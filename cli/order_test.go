@@ -16,6 +16,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -72,8 +73,8 @@ func printing(t *testing.T, keys string, play func(*printingJob)) (*bench, *prin
 	return b, p
 }
 
-func (p *printingJob) add(from, to int64) *task.ShardView {
-	p.job.shards = append(p.job.shards, task.ShardView{Stage: "main", Shard: len(p.job.shards), State: "pending", Range: &task.ShardRange{Start: from, End: to}})
+func (p *printingJob) add(from, to int64) *apitype.ShardView {
+	p.job.shards = append(p.job.shards, apitype.ShardView{Stage: "main", Shard: len(p.job.shards), State: "pending", Range: &task.ShardRange{Start: from, End: to}})
 	return &p.job.shards[len(p.job.shards)-1]
 }
 
@@ -86,7 +87,7 @@ func (p *printingJob) grant(k int) {
 	p.fence++
 	v.State, v.Attempt, v.Fence = "running", v.Attempt+1, p.fence
 	p.logs[fmt.Sprintf("%d/%d", k, v.Attempt)] = &printedLog{fence: v.Fence, text: numbers(v.Range.Start, v.Range.Start+1)}
-	v.History = append(v.History, task.AttemptView{Attempt: v.Attempt, Fence: v.Fence, State: "running"})
+	v.History = append(v.History, apitype.AttemptView{Attempt: v.Attempt, Fence: v.Fence, State: "running"})
 }
 
 // release ends an attempt. One that succeeds has printed its whole range.
@@ -115,12 +116,12 @@ func (p *printingJob) stopAt(k int, hand int64, to string, end task.End, fault l
 	v := p.job.shards[k]
 	p.log(k).text = numbers(v.Range.Start, hand) + "half "
 	done := p.add(v.Range.Start, hand)
-	done.State, done.Fence, done.Batch = "succeeded", v.Fence, &task.BatchView{Start: v.Range.Start, DoneIn: &k}
+	done.State, done.Fence, done.Batch = "succeeded", v.Fence, &apitype.BatchView{Start: v.Range.Start, DoneIn: &k}
 	if v.Range = (&task.ShardRange{Start: hand, End: v.Range.End}); to == "failed" {
 		p.add(hand+1, v.Range.End)
 		v.Range.End = hand + 1
 	}
-	v.Batch = &task.BatchView{Start: hand}
+	v.Batch = &apitype.BatchView{Start: hand}
 	p.job.shards[k] = v
 	if p.release(k, to, fault); end != task.EndExited {
 		v.History[len(v.History)-1].State = string(end)
@@ -361,7 +362,7 @@ func TestKeepOrderIgnoresAnOldCopyOfTheLedger(t *testing.T) {
 				return
 			}
 			w.Header().Set(transport.HeaderStale, "5")
-			reply(w, task.List[task.ShardView]{})
+			reply(w, apitype.List[apitype.ShardView]{})
 		})
 		if b.expect(exit.Done, "run", "-k", "count.yaml"); b.out.String() != numbers(0, 40) {
 			t.Errorf("stdout %q", b.out)

@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/node/local"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // ofRoot returns a bench on which root runs the node.
@@ -92,7 +92,7 @@ func TestJoinAsRootWarns(t *testing.T) {
 	for _, caller := range []string{"anna", ""} {
 		b := newBench(t)
 		b.up, b.root, b.env["SUDO_USER"] = false, true, caller
-		b.api.view.Nodes = []task.NodeView{{ID: "n1", Name: "mini-1", Role: "voter", State: "ready"}}
+		b.api.view.Nodes = []apitype.NodeView{{ID: "n1", Name: "mini-1", Role: "voter", State: "ready"}}
 		b.expect(exit.Done, "join", "nas", "--token", "LJ1-x")
 		b.says("as root, called by", cmp.Or(caller, "root"))
 		b = newBench(t)

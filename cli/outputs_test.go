@@ -5,6 +5,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestShowOutputs(t *testing.T) {
@@ -14,7 +15,7 @@ func TestShowOutputs(t *testing.T) {
 	b.expect(exit.Done, "show", "hello", "--outputs")
 	b.wants("stdout", b.out.String(), "lanjobs task output")
 	b.api.change(func() {
-		b.api.jobs[0].shards = []task.ShardView{{Stage: "main", Outputs: []task.KV{{Name: "url", Value: "http://nas/a"}, {Name: "size", Value: "7"}}}}
+		b.api.jobs[0].shards = []apitype.ShardView{{Stage: "main", Outputs: []task.KV{{Name: "url", Value: "http://nas/a"}, {Name: "size", Value: "7"}}}}
 	})
 	b.expect(exit.Done, "show", "hello", "--outputs")
 	b.wants("stdout", b.out.String(), "main/0  url   http://nas/a")

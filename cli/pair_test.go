@@ -8,6 +8,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/node/joining"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -23,7 +24,7 @@ func testJoinByCode(t *testing.T) {
 	b := newBench(t)
 	b.up = false
 	b.api.view.Sentence = "1 voter, not yet fault tolerant: a third machine makes it 3"
-	b.api.view.Nodes = []task.NodeView{{ID: "n1", Name: "pc-win", Role: "worker", State: "ready"}}
+	b.api.view.Nodes = []apitype.NodeView{{ID: "n1", Name: "pc-win", Role: "worker", State: "ready"}}
 	b.paired = func(talk joining.Talk) error { talk.Say("something happened."); return nil }
 	b.expect(exit.Done, "join", "mini-1.local", "--node-name", "pc-win")
 	b.says()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // play runs all shards of a job at once, for a second. Each writes two lines. Shard bad fails.
@@ -26,7 +27,7 @@ func (f *fakeAPI) begin(j *fakeJob) {
 	for i := range j.view.Stages {
 		st := &j.view.Stages[i]
 		n := st.Shards.Total
-		st.Shards = task.Counts{Total: n, Running: n}
+		st.Shards = apitype.Counts{Total: n, Running: n}
 		f.emit(j, task.Event{Kind: task.EventLeaseGrant, Stage: st.Name, Shards: all(n), NodeName: "mini-1"})
 		for k := range n {
 			key := fmt.Sprintf("%s/%d/1", st.Name, k)
@@ -48,11 +49,11 @@ func (f *fakeAPI) end(j *fakeJob, bad int) {
 		return
 	}
 	j.view.State, j.view.Ended, j.view.LeftSeconds = task.JobSucceeded, ptr(j.view.Submitted.Add(time.Second)), nil
-	j.view.Shards = task.Counts{Total: j.view.Shards.Total, Succeeded: j.view.Shards.Total}
+	j.view.Shards = apitype.Counts{Total: j.view.Shards.Total, Succeeded: j.view.Shards.Total}
 	for i := range j.view.Stages {
 		st := &j.view.Stages[i]
 		n := st.Shards.Total
-		st.State, st.Shards = "succeeded", task.Counts{Total: n, Succeeded: n}
+		st.State, st.Shards = "succeeded", apitype.Counts{Total: n, Succeeded: n}
 		for k := range n {
 			key := fmt.Sprintf("%s/%d/1", st.Name, k)
 			j.logs[key] += fmt.Sprintf("last of %d", k) // the last line has no newline
@@ -60,8 +61,8 @@ func (f *fakeAPI) end(j *fakeJob, bad int) {
 		}
 		if bad >= 0 && bad < n {
 			j.view.State, st.State = task.JobFailed, "failed"
-			st.Shards = task.Counts{Total: n, Succeeded: n - 1, Failed: 1}
-			j.view.Shards = task.Counts{Total: n, Succeeded: n - 1, Failed: 1}
+			st.Shards = apitype.Counts{Total: n, Succeeded: n - 1, Failed: 1}
+			j.view.Shards = apitype.Counts{Total: n, Succeeded: n - 1, Failed: 1}
 			f.emit(j, task.Event{Kind: task.EventShardState, Stage: st.Name, Shards: strconv.Itoa(bad), From: "running", To: "failed", Reason: "exit 1, attempt 3 of 3"})
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -238,7 +239,7 @@ func TestRunReadsFromANodeOfTheFirstRelease(t *testing.T) {
 			play := b.api.onSubmit
 			b.api.onSubmit = func(j *fakeJob) {
 				b.api.change(func() {
-					j.shards = []task.ShardView{{Stage: "main", State: "succeeded", Fence: 1, History: []task.AttemptView{{Attempt: 1, Fence: 1, State: "succeeded"}}}}
+					j.shards = []apitype.ShardView{{Stage: "main", State: "succeeded", Fence: 1, History: []apitype.AttemptView{{Attempt: 1, Fence: 1, State: "succeeded"}}}}
 				})
 				play(j)
 			}

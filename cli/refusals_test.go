@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestRunSaysOnceWhatAMachineLacks(t *testing.T) {
@@ -29,7 +30,7 @@ func TestRunSaysOnceWhatAMachineLacks(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			b := newBench(t)
 			b.api.view.Nodes[0].Slots = 0
-			b.api.view.Nodes = append(b.api.view.Nodes, task.NodeView{Name: "nas", Slots: 1}, task.NodeView{Name: "pc", Slots: 1})
+			b.api.view.Nodes = append(b.api.view.Nodes, apitype.NodeView{Name: "nas", Slots: 1}, apitype.NodeView{Name: "pc", Slots: 1})
 			b.api.onSubmit = func(j *fakeJob) {
 				for _, e := range c.events {
 					b.api.change(func() { b.api.emit(j, e) })

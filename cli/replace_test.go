@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // TestSubmitSaysWhatItReplaces: two files may have the same name by accident.
@@ -17,7 +18,7 @@ func TestSubmitSaysWhatItReplaces(t *testing.T) {
 	if strings.Contains(b.err.String(), "replaces") {
 		t.Errorf("the same file: %s", b.err)
 	}
-	b.api.change(func() { b.api.schedules[0].Runs = []task.RunView{{ID: "jstuck", State: task.JobPending}} })
+	b.api.change(func() { b.api.schedules[0].Runs = []apitype.RunView{{ID: "jstuck", State: task.JobPending}} })
 	b.write("other.yaml", strings.Replace(nightFile, "echo hello", "rm -r /old", 1))
 	b.expect(exit.Done, "submit", "-n", "other.yaml")
 	b.says()

@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestColourRules(t *testing.T) {
@@ -56,7 +57,7 @@ func TestControlCharactersAreFiltered(t *testing.T) {
 	b := newBench(t)
 	j := b.api.add(task.Spec{Name: "x", Stages: []task.StageSpec{{Name: "main", Shards: 1}}})
 	j.view.Note, j.view.Reason, j.view.State = "a\x1b[2Jb\nc", "\x07", task.JobRunning
-	j.shards = []task.ShardView{{Stage: "main", State: "running", Progress: "\x1b]0;x\x07"}}
+	j.shards = []apitype.ShardView{{Stage: "main", State: "running", Progress: "\x1b]0;x\x07"}}
 	for _, line := range []string{"ls", "show x", "show x --shards", "status"} {
 		b.expect(exit.Done, strings.Fields(line)...)
 		if strings.ContainsAny(b.out.String(), "\x1b\x07") {

@@ -15,7 +15,7 @@ import (
 	"lanjobs/cli/host"
 	"lanjobs/cli/service"
 	"lanjobs/node/local"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -226,7 +226,7 @@ func TestServiceWarns(t *testing.T) {
 func TestDoctorWithoutANode(t *testing.T) {
 	b := newBench(t)
 	b.up = false
-	b.findings = []task.Finding{{Check: "ports", Level: task.LevelBad, Text: "nas does not reach it", Fix: "sudo ufw allow 7420"}, {Check: "disk", Level: task.LevelOK, Text: "fine"}}
+	b.findings = []apitype.Finding{{Check: "ports", Level: apitype.LevelBad, Text: "nas does not reach it", Fix: "sudo ufw allow 7420"}, {Check: "disk", Level: apitype.LevelOK, Text: "fine"}}
 	b.expect(exit.Bad, "doctor")
 	if want := "bad  ports  nas does not reach it\n            fix: sudo ufw allow 7420\nok   disk   fine\n1 bad, 0 warnings\n"; b.out.String() != want {
 		t.Errorf("have\n%swant\n%s", b.out, want)
@@ -243,7 +243,7 @@ func TestDoctorChecksOtherMachines(t *testing.T) {
 	b := newBench(t)
 	home(b)
 	b.api.change(func() {
-		b.api.doctors = []*task.DoctorView{{Node: "n1", Name: "mini-1", Findings: []task.Finding{{Check: "disk", Level: task.LevelWarn, Text: "slow"}}},
+		b.api.doctors = []*apitype.DoctorView{{Node: "n1", Name: "mini-1", Findings: []apitype.Finding{{Check: "disk", Level: apitype.LevelWarn, Text: "slow"}}},
 			{Node: "n3", Silent: true, Why: "cannot reach it"}}
 	})
 	b.expect(exit.Done, "doctor", "--all", "-q")
@@ -258,7 +258,9 @@ func (f *fakeAPI) serveProcess(mux *http.ServeMux) {
 	mux.HandleFunc("GET /readyz", func(http.ResponseWriter, *http.Request) {})
 	mux.HandleFunc("GET /v1/process", f.locked(func(*http.Request) any { return f.process }))
 	mux.HandleFunc("POST /v1/process/stop", f.locked(func(*http.Request) any { f.gone = true; return f.process }))
-	mux.HandleFunc("POST /v1/doctor", f.locked(func(*http.Request) any { return task.List[*task.DoctorView]{Kind: "DoctorList", Items: f.doctors} }))
+	mux.HandleFunc("POST /v1/doctor", f.locked(func(*http.Request) any {
+		return apitype.List[*apitype.DoctorView]{Kind: "DoctorList", Items: f.doctors}
+	}))
 }
 
 // count returns how often a path was requested.

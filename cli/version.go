@@ -11,7 +11,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/node"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/version"
 )
 
@@ -50,7 +50,7 @@ type versionView struct {
 const levelTimeout = 2 * time.Second
 
 func clusterLevel(ctx context.Context, c *command.Call, v *versionView) (lines []string) {
-	s := &task.ClusterView{}
+	s := &apitype.ClusterView{}
 	if c.API.Try(ctx, reach.Request{Method: "GET", Path: "/v1/status", Limit: levelTimeout}, s) != nil {
 		return nil
 	}

@@ -15,27 +15,28 @@ import (
 // allowedImports lists the packages that the ledger may import, each with a reason. None may read a clock, do I/O, block, or behave
 // differently on another replica.
 var allowedImports = map[string]string{
-	"bufio":                  "snapshots are streamed",
-	"bytes":                  "copies and comparisons",
-	"cmp":                    "comparisons that do not overflow",
-	"crypto/sha256":          "digests",
-	"encoding/binary":        "varints",
-	"encoding/json":          "specs, as the job file gave them",
-	"errors":                 "sentinels",
-	"fmt":                    "messages for people; it prints maps sorted",
-	"io":                     "snapshots are streamed",
-	"math":                   "bounds of numbers",
-	"math/bits":              "the set of ready shards",
-	"reflect":                "makes a command of its type",
-	"slices":                 "sorting and searching",
-	"strconv":                "numbers in messages",
-	"strings":                "copies and comparisons",
-	"unicode/utf8":           "texts are cut between characters",
-	"lanjobs/task":           "the words and the pure rules",
-	"lanjobs/task/wire":      "the binary form",
-	"lanjobs/task/text/clip": "long texts are cut; held to the same rules",
-	"lanjobs/fsm/cow":        "a part of the ledger, held to the same rules",
-	"lanjobs/fsm/ready":      "a part of the ledger, held to the same rules",
+	"bufio":                     "snapshots are streamed",
+	"bytes":                     "copies and comparisons",
+	"cmp":                       "comparisons that do not overflow",
+	"crypto/sha256":             "digests",
+	"encoding/binary":           "varints",
+	"encoding/json":             "specs, as the job file gave them",
+	"errors":                    "sentinels",
+	"fmt":                       "messages for people; it prints maps sorted",
+	"io":                        "snapshots are streamed",
+	"math":                      "bounds of numbers",
+	"math/bits":                 "the set of ready shards",
+	"reflect":                   "makes a command of its type",
+	"slices":                    "sorting and searching",
+	"strconv":                   "numbers in messages",
+	"strings":                   "copies and comparisons",
+	"unicode/utf8":              "texts are cut between characters",
+	"lanjobs/task":              "the words and the pure rules",
+	"lanjobs/task/wire":         "the binary form",
+	"lanjobs/task/text/clip":    "long texts are cut; held to the same rules",
+	"lanjobs/task/text/wording": "counts in messages; held to the same rules",
+	"lanjobs/fsm/cow":           "a part of the ledger, held to the same rules",
+	"lanjobs/fsm/ready":         "a part of the ledger, held to the same rules",
 }
 
 // allowedMapRanges are the functions that may range over a map, each with why the order does not matter.
@@ -48,7 +49,7 @@ var allowedMapRanges = map[string]string{
 
 func TestTheLedgerIsPure(t *testing.T) {
 	fset, ranged := token.NewFileSet(), map[string]bool{}
-	for _, dir := range []string{".", "cow", "ready", "../task/text/clip"} {
+	for _, dir := range []string{".", "cow", "ready", "../task/text/clip", "../task/text/wording"} {
 		files := parse(t, fset, dir)
 		info := &types.Info{Types: map[ast.Expr]types.TypeAndValue{}, Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{}}
 		check(t, fset, path.Join("lanjobs/fsm", dir), files, info)

@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/fsm/ready"
 	"lanjobs/task"
+	"lanjobs/task/text/wording"
 	"lanjobs/task/wire"
 )
 
@@ -84,7 +85,7 @@ func (qs Queues) forSpec(spec *Spec) (*Queue, *task.Problem) {
 		names = append(names, q.Name)
 	}
 	name := clipID(spec.Queue)
-	return nil, task.NewProblem(task.ErrNotFound, "there is no queue "+name+"; there are: "+task.FirstFew(names, 20, ", "), "Create the queue: lanjobs queue set "+name)
+	return nil, task.NewProblem(task.ErrNotFound, "there is no queue "+name+"; there are: "+wording.FirstFew(names, 20, ", "), "Create the queue: lanjobs queue set "+name)
 }
 
 // Room returns how many more shards the queue may start now. It is 0 if the queue is paused or full.
@@ -228,7 +229,7 @@ func (c *SetQueue) remove(s *State, i int, found bool) Result {
 	case c.Name == task.DefaultQueue:
 		return refuse(task.ErrConflict, "", "the queue %s is built in and cannot be removed", c.Name)
 	case s.Queues[i].users > 0:
-		users := task.Plural(s.Queues[i].users, "unfinished job or schedule uses", "unfinished jobs and schedules use")
+		users := wording.Plural(s.Queues[i].users, "unfinished job or schedule uses", "unfinished jobs and schedules use")
 		return refuse(task.ErrConflict, "List them: lanjobs ls --queue "+c.Name+" · lanjobs schedule ls   Cancel or remove them first.", "%s the queue %s", users, c.Name)
 	}
 	s.acts.add(c.RequestID, "", s.Led)

@@ -22,6 +22,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/node/upgrade"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
@@ -35,18 +36,18 @@ const (
 )
 
 // CheckHere runs the doctor's checks on a machine where no node is running.
-func CheckHere(ctx context.Context, cfg local.Config) *task.DoctorView {
+func CheckHere(ctx context.Context, cfg local.Config) *apitype.DoctorView {
 	f := doctor.Look(ctx, whereOf(cfg))
 	f.Unreadable, _ = errors.AsType[*task.Problem](local.CheckReadable(cfg))
 	_, err := identity.Read(cfg.DataDir)
 	f.Stopped = err == nil
 	rules, _ := local.StoredRules(cfg.DataDir) // without them, all cards are listed
 	f.GPUs = *gpus.Find(ctx, gpus.ThisSystem(), rules.GPUs, cfg.Clock).Found()
-	return &task.DoctorView{Name: cfg.Name, Findings: doctor.Judge(f)}
+	return &apitype.DoctorView{Name: cfg.Name, Findings: doctor.Judge(f)}
 }
 
 // FixHere applies the doctor's safe repairs to this machine. port is the cluster port.
-func FixHere(ctx context.Context, cfg local.Config, goos string, port int, found []task.Finding) []string {
+func FixHere(ctx context.Context, cfg local.Config, goos string, port int, found []apitype.Finding) []string {
 	return doctor.Fix(ctx, doctor.System{}, goos, whereOf(cfg), port, found)
 }
 
@@ -55,7 +56,7 @@ func whereOf(cfg local.Config) doctor.Where {
 }
 
 // Doctor implements api.Doctor. It checks this machine and its connections to the others.
-func (m backend) Doctor(ctx context.Context) *task.DoctorView {
+func (m backend) Doctor(ctx context.Context) *apitype.DoctorView {
 	f := doctor.Look(ctx, whereOf(m.cfg))
 	if cause := m.core.Ledger.Broken(); cause != nil {
 		f.Unreadable = m.brokenProblem(cause)
@@ -80,7 +81,7 @@ func (m backend) Doctor(ctx context.Context) *task.DoctorView {
 			v.Answers = v.Answers && !slices.ContainsFunc(f.Node.Peers, func(p doctor.Peer) bool { return p.Name == v.Name && (p.Err != nil || p.Disk != "") })
 		}
 	}
-	return &task.DoctorView{Node: m.identity.NodeID, Name: m.identity.Name, Findings: append(doctor.Judge(f), m.upgradeFindings(doctor.Restart(f))...)}
+	return &apitype.DoctorView{Node: m.identity.NodeID, Name: m.identity.Name, Findings: append(doctor.Judge(f), m.upgradeFindings(doctor.Restart(f))...)}
 }
 
 // nodeFacts collects the facts for the doctor that need no network calls.
@@ -120,7 +121,7 @@ func withInterfaces(addrs []string) (out []doctor.Addr) {
 }
 
 // checkPeers tests the connections to all other members in parallel. fromLeader lists the members if this machine has no ledger.
-func (m backend) checkPeers(ctx context.Context, fromLeader []task.NodeView) []doctor.Peer {
+func (m backend) checkPeers(ctx context.Context, fromLeader []apitype.NodeView) []doctor.Peer {
 	known := map[task.NodeID]doctor.Peer{}
 	members := m.Members()
 	m.Read(func(s *fsm.State) {
@@ -198,14 +199,14 @@ func (m backend) answerProbe(ctx context.Context, from task.NodeID, _ *transport
 
 // membersFromLeader fetches the list of members from the leader. It returns nil if this machine has its own ledger, or if the request
 // fails.
-func (m backend) membersFromLeader(ctx context.Context) []task.NodeView {
+func (m backend) membersFromLeader(ctx context.Context) []apitype.NodeView {
 	if m.core.Raft.HasCopy() {
 		return nil
 	}
 	ctx, cancel := transport.WithTimeout(ctx, m.cfg.Clock, peerTimeout)
 	defer cancel()
 	r, err := m.Forward(ctx, &transport.APIRequest{HTTPMethod: http.MethodGet, Path: "/v1/nodes", By: "doctor of " + m.identity.Name, Role: string(fsm.RoleViewer)})
-	var l task.List[task.NodeView]
+	var l apitype.List[apitype.NodeView]
 	if err != nil || r.Status != http.StatusOK || json.Unmarshal(r.Body, &l) != nil {
 		return nil
 	}
@@ -213,7 +214,7 @@ func (m backend) membersFromLeader(ctx context.Context) []task.NodeView {
 }
 
 // addMembers fills in the doctor's member count and voters from the leader's list of members.
-func (m backend) addMembers(n *doctor.Node, asked []task.NodeView) {
+func (m backend) addMembers(n *doctor.Node, asked []apitype.NodeView) {
 	if len(asked) == 0 {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/raftnet"
 )
@@ -43,7 +44,7 @@ func (m backend) votersBehind(ctx context.Context) (names []string) {
 	ctx, cancel := transport.WithTimeout(ctx, m.cfg.Clock, transport.HandshakeTimeout)
 	defer cancel()
 	r, err := m.Forward(ctx, &transport.APIRequest{HTTPMethod: http.MethodGet, Path: "/v1/nodes", By: "doctor of " + m.identity.Name, Role: string(fsm.RoleViewer)})
-	var l task.List[task.NodeView]
+	var l apitype.List[apitype.NodeView]
 	if err != nil || r.Status != http.StatusOK || json.Unmarshal(r.Body, &l) != nil {
 		return nil
 	}

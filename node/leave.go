@@ -9,6 +9,7 @@ import (
 	"lanjobs/node/control"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -23,7 +24,7 @@ func (m backend) Leave(ctx context.Context, b transport.LeaveBody, by string) (e
 		live := 0
 		m.core.Ledger.Read(func(s *fsm.State) { live = s.Jobs.Live() })
 		if live > 0 && !b.Force {
-			return task.NewProblem(task.ErrConflict, "this machine has "+task.Count(live, "unfinished job")+" of its own", "Wait for the jobs or cancel them. To abandon them, add --force.")
+			return task.NewProblem(task.ErrConflict, "this machine has "+wording.Count(live, "unfinished job")+" of its own", "Wait for the jobs or cancel them. To abandon them, add --force.")
 		}
 		m.depart(ctx, Departure{AllTasks: true})
 		m.life.end(responseDelay, outcome{leave: true})

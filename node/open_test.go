@@ -18,6 +18,7 @@ import (
 	"lanjobs/node/joining"
 	"lanjobs/node/local"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // A node refuses to start, and changes nothing, if a newer version wrote node.db, identity.json, the log or a snapshot.
@@ -101,7 +102,7 @@ func TestUnreadableLedgerIsRefusedWithoutChanges(t *testing.T) {
 				t.Fatalf("want %q and advice, got %v", named, err)
 			}
 			unchanged(t, dir, before)
-			if f := CheckHere(t.Context(), cfg).Findings[0]; f.Level != task.LevelBad || !strings.Contains(f.Text, named) {
+			if f := CheckHere(t.Context(), cfg).Findings[0]; f.Level != apitype.LevelBad || !strings.Contains(f.Text, named) {
 				t.Errorf("the doctor finds %+v", f)
 			}
 		})

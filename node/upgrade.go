@@ -10,6 +10,7 @@ import (
 	"lanjobs/node/control"
 	"lanjobs/node/upgrade"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/version"
 	"lanjobs/transport"
 )
@@ -92,13 +93,13 @@ func (u upgradable) Switch(ctx context.Context) {
 }
 
 // upgradeFindings returns the doctor's findings about past and future upgrades of this machine.
-func (m *machine) upgradeFindings(restart string) []task.Finding {
+func (m *machine) upgradeFindings(restart string) []apitype.Finding {
 	found := m.programFindings(restart)
 	if m.cfg.Embedded || !m.settings.Rules.TakesUpgrades() {
 		return found
 	}
 	if err := m.upgrades.Obstacle(); err != nil {
-		found = append(found, task.Finding{Check: task.UpgradableCheck, Level: task.LevelWarn, Text: "lanjobs upgrade would stop here: " + err.Error(),
+		found = append(found, apitype.Finding{Check: task.UpgradableCheck, Level: apitype.LevelWarn, Text: "lanjobs upgrade would stop here: " + err.Error(),
 			Fix: "Mend that, or upgrade this machine by hand: lanjobs help upgrade"})
 	}
 	return found
@@ -106,22 +107,22 @@ func (m *machine) upgradeFindings(restart string) []task.Finding {
 
 // programFindings returns the doctor's finding about the program of this machine, if an upgrade has replaced it or failed here. restart is
 // the command that restarts the node.
-func (m *machine) programFindings(restart string) []task.Finding {
+func (m *machine) programFindings(restart string) []apitype.Finding {
 	var wanted fsm.Upgrade
 	m.core.Ledger.Read(func(s *fsm.State) { wanted = s.Cluster.Upgrade })
 	folder := upgrade.FolderIn(m.cfg.DataDir)
-	found := task.Finding{Check: "upgrade", Level: task.LevelOK}
+	found := apitype.Finding{Check: "upgrade", Level: apitype.LevelOK}
 	switch r, err := folder.Read(); {
 	case err != nil:
-		found.Level, found.Text, found.Fix = task.LevelWarn, err.Error(), "Delete "+string(folder)+", then: "+restart
+		found.Level, found.Text, found.Fix = apitype.LevelWarn, err.Error(), "Delete "+string(folder)+", then: "+restart
 	case r.Trial != nil:
 		found.Text = r.Trial.Version + " is on trial; the old program returns if it fails"
 	case wanted.Failed == m.identity.NodeID && version.Replaces(wanted.Version, m.cfg.Version):
-		found.Level, found.Text, found.Fix = task.LevelWarn, "the upgrade to "+wanted.Version+" has stopped here: "+wanted.Problem, "lanjobs help upgrade"
+		found.Level, found.Text, found.Fix = apitype.LevelWarn, "the upgrade to "+wanted.Version+" has stopped here: "+wanted.Problem, "lanjobs help upgrade"
 	case r.Current != nil && r.Current.Version == m.cfg.Version:
 		found.Text = "lanjobs upgrade has put " + m.cfg.Version + " into " + string(folder)
 	default:
 		return nil
 	}
-	return []task.Finding{found}
+	return []apitype.Finding{found}
 }

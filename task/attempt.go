@@ -196,3 +196,12 @@ type Input struct {
 func OneLine(s string) string {
 	return clip.Bytes(strings.Join(strings.Fields(strings.ToValidUTF8(s, "?")), " "), MaxMessageLength)
 }
+
+// LostInRestart reports whether an attempt ended because it was gone when its node started again.
+func (e End) LostInRestart() bool { return e.Crashed() || e == EndNodeRestarted }
+
+// Interrupted reports whether an attempt ended through no fault of its task: it was stopped, put off or never started, or its machine was lost.
+func (e End) Interrupted() bool {
+	verdict := RetryPolicy{}.Judge(Outcome{End: e})
+	return verdict == VerdictCancelled || verdict == VerdictDefer || verdict == VerdictUnmet || verdict == VerdictReassign
+}

@@ -186,11 +186,3 @@ func (s *StageSpec) Lacked(typed Need, message string) (found Need) {
 	}
 	return found
 }
-
-// Target returns the argument with which `lanjobs retry` runs the group's shards again. A node that sends no Ref has it only in Retry.
-func (g *DeadGroup) Target() string {
-	if g.Ref != "" {
-		return g.Ref
-	}
-	return strings.TrimPrefix(g.Retry, "lanjobs retry ")
-}

@@ -206,22 +206,6 @@ type GPUUser struct {
 	Share   float64 `json:"share"` // its part of the card, from 0 to 1
 }
 
-// GPUUse returns how much of a machine's cards is reserved, such as "0.75/2". It is empty for a machine without cards.
-func (n *NodeView) GPUUse() string {
-	if len(n.GPUs) == 0 {
-		return ""
-	}
-	return GPUPart(n.GPUsBooked()) + "/" + strconv.Itoa(len(n.GPUs))
-}
-
-// GPUsBooked returns how much of a machine's cards is reserved, where 1 is a whole card.
-func (n *NodeView) GPUsBooked() (cards float64) {
-	for _, g := range n.GPUs {
-		cards += g.Booked
-	}
-	return cards
-}
-
 // GPUPart writes a number of cards with at most three decimals, such as 0.25 or 2.
 func GPUPart(cards float64) string {
 	return strings.TrimSuffix(strings.TrimRight(strconv.FormatFloat(cards, 'f', 3, 64), "0"), ".")

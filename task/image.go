@@ -38,16 +38,6 @@ func WithoutImageFlag(args []string, flag string) (rest []string) {
 	return rest
 }
 
-// Images returns the images of a job's stages, each once.
-func (j *JobView) Images() (images []string) {
-	for _, st := range j.Stages {
-		if st.Image != "" && !slices.Contains(images, st.Image) {
-			images = append(images, st.Image)
-		}
-	}
-	return images
-}
-
 // RuntimeStatus is what a node knows about an installed docker or podman.
 type RuntimeStatus struct {
 	Name  string

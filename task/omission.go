@@ -3,6 +3,8 @@ package task
 import (
 	"slices"
 	"strings"
+
+	"lanjobs/task/text/wording"
 )
 
 // Omission is a file or folder that a pattern leaves out, although its author may expect it to match.
@@ -64,7 +66,7 @@ func ShowOmissions(all []Omission) (texts []string) {
 		if !known {
 			text = ShowFile(string(why))
 		}
-		texts = append(texts, FirstFew(names[why], 3, ", ")+" ("+text+")")
+		texts = append(texts, wording.FirstFew(names[why], 3, ", ")+" ("+text+")")
 	}
 	return texts
 }

@@ -1,9 +1,6 @@
 package task
 
-import (
-	"slices"
-	"time"
-)
+import "slices"
 
 // Upgrades is the feature of lanjobs upgrade.
 var Upgrades = Feature{Key: "lanjobs upgrade", Level: 5}
@@ -96,25 +93,3 @@ const (
 	StepRefuses   UpgradeStep = "refuses" // the machine has --run-as without --allow-upgrade
 	StepNoProgram UpgradeStep = "no_program"
 )
-
-// UpgradeView shows the version that the cluster wants, and which machines have it.
-type UpgradeView struct {
-	State    UpgradeState         `json:"state"` // none, running, waiting, stopped, done
-	Version  string               `json:"version,omitempty"`
-	Sentence string               `json:"sentence"`       // the state in words
-	Hint     string               `json:"hint,omitempty"` // what to type, if a person must act
-	By       string               `json:"started_by,omitempty"`
-	Since    *time.Time           `json:"since,omitempty"`
-	Programs []Program            `json:"programs"`
-	Machines []UpgradeMachineView `json:"machines"`
-}
-
-// UpgradeMachineView is one machine in an UpgradeView.
-type UpgradeMachineView struct {
-	ID      NodeID      `json:"id"`
-	Name    string      `json:"name"`
-	System  string      `json:"system"`
-	Version string      `json:"version"`
-	Step    UpgradeStep `json:"step"` // due, trial, done, failed, away, refuses, no_program
-	Note    string      `json:"note,omitempty"`
-}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // The HTTP API. A node serves it on a Unix socket to the owner of the data folder, and on the cluster port to clients with a certificate. Any
@@ -68,7 +69,7 @@ type SubmitLine struct {
 
 // SubmitAnswer is the result for one job of a bulk submission. It holds either a reply or an error.
 type SubmitAnswer struct {
-	*task.SubmitReply
+	*apitype.SubmitReply
 	Problem *task.Problem `json:"problem,omitempty"`
 }
 

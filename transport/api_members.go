@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // DrainBody asks a node to accept no new work and to release its running shards to other machines.
@@ -14,9 +15,9 @@ type DrainBody struct {
 
 // WakeView lists the machines that sent Wake-on-LAN packets. It does not say whether the target woke up.
 type WakeView struct {
-	Node task.NodeView `json:"node"` // the target's state before the packets were sent
-	Sent int           `json:"sent"` // number of machines that sent packets
-	From []WakeSender  `json:"from"`
+	Node apitype.NodeView `json:"node"` // the target's state before the packets were sent
+	Sent int              `json:"sent"` // number of machines that sent packets
+	From []WakeSender     `json:"from"`
 }
 
 // WakeSender is one machine that was asked to send Wake-on-LAN packets.

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/wire"
 	"lanjobs/transport/identity"
 )
@@ -85,7 +86,7 @@ type ProbedAddr struct{ Addr, Err string }
 type DoctorRequest struct{}
 
 // DoctorReply has the results of a member's health checks.
-type DoctorReply struct{ View task.DoctorView }
+type DoctorReply struct{ View apitype.DoctorView }
 
 // RejoinRequest asks for a new node id for a caller that has lost its Raft log. Under the old id, the node could help to elect a
 // leader that lacks entries which the node had acknowledged.

@@ -9,8 +9,8 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
-	"lanjobs/task"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -86,7 +86,7 @@ func runTokenCreate(ctx context.Context, c *command.Call) error {
 	for _, l := range lines[1:] {
 		c.Screen.Say("or: %s", l)
 	}
-	c.Screen.Say("The token is valid for %s and %s. It is shown only once. To revoke it: lanjobs token rm %s", duration.Long(t.LeftSeconds), task.Count(t.UsesLeft, whom), t.ID)
+	c.Screen.Say("The token is valid for %s and %s. It is shown only once. To revoke it: lanjobs token rm %s", duration.Long(t.LeftSeconds), wording.Count(t.UsesLeft, whom), t.ID)
 	return nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
@@ -116,7 +117,7 @@ func introduce(c *command.Call, v *transport.PairingView, d transport.PairDecisi
 
 // listWaiting lists the requests that wait for approval. It cannot show their codes, because only the requesting machines know them.
 func listWaiting(ctx context.Context, c *command.Call) error {
-	var l task.List[transport.PairingView]
+	var l apitype.List[transport.PairingView]
 	if err := c.API.Get(ctx, "/v1/pairings", nil, &l); err != nil {
 		return err
 	}
@@ -142,7 +143,7 @@ func wants(v *transport.PairingView) string {
 }
 
 // awaitAdmitted waits until the cluster knows an approved machine. It returns nil if that takes too long.
-func awaitAdmitted(ctx context.Context, c *command.Call, id task.NodeID) (in *task.NodeView, err error) {
+func awaitAdmitted(ctx context.Context, c *command.Call, id task.NodeID) (in *apitype.NodeView, err error) {
 	err = reach.Poll(ctx, c.Clock, 200*time.Millisecond, admittedTimeout, nil, func() (bool, error) {
 		err := c.API.Get(ctx, "/v1/nodes/"+url.PathEscape(string(id)), nil, &in)
 		if code := exit.Code(err); err != nil && code != exit.NotFound && code != exit.Unreachable {

@@ -22,6 +22,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/clip"
 	"lanjobs/task/text/names"
 	"lanjobs/transport"
@@ -276,7 +277,7 @@ func grantLogin(ctx context.Context, c *command.Call, peer, name, role string) e
 }
 
 // ownAddrs returns the addresses at which the local node may be reached.
-func ownAddrs(v *task.ClusterView) []string {
+func ownAddrs(v *apitype.ClusterView) []string {
 	addrs := reach.Self(v).Addresses
 	if len(addrs) == 0 {
 		return nil

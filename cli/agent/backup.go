@@ -15,6 +15,8 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/node/recovery"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -99,7 +101,7 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 	if err := c.Screen.Done(savedView{*head, path, len(file)}, []string{path}, "✓ the backup of cluster %q (up to Raft entry %d) is in %s (%d KiB)", head.Cluster, head.Index, out, (len(file)+1023)/1024); err != nil {
 		return err
 	}
-	if v.Health == task.NoLeader {
+	if v.Health == apitype.NoLeader {
 		c.Screen.Say("The cluster has no leader: the backup contains the last state known to %s.", head.Node)
 	}
 	if text := phrase.surprise(); text != "" {
@@ -174,8 +176,8 @@ func showContents(c *command.Call, plain []byte, foot ...string) error {
 		return err
 	}
 	v.Seeds = nil
-	lines := append(backupLines(&v.BackupHead), fmt.Sprintf("  %s; machines in the backup: %s", task.Count(v.Jobs, "unfinished job"), strings.Join(v.Machines, ", ")),
-		fmt.Sprintf("  clients in the backup: %s; %s", screen.OrNone(v.Clients), task.Count(v.Tokens, "token")), "  the passphrase is correct and the backup is intact")
+	lines := append(backupLines(&v.BackupHead), fmt.Sprintf("  %s; machines in the backup: %s", wording.Count(v.Jobs, "unfinished job"), strings.Join(v.Machines, ", ")),
+		fmt.Sprintf("  clients in the backup: %s; %s", screen.OrNone(v.Clients), wording.Count(v.Tokens, "token")), "  the passphrase is correct and the backup is intact")
 	return c.Screen.Show(screen.Answer{Value: v, Names: []string{v.Cluster}, Head: lines, Foot: foot})
 }
 
@@ -254,7 +256,7 @@ func reportRestored(c *command.Call, v *transport.RestoreView) error {
 		fmt.Fprintf(&more, "\nAccess revoked: %s. A client can return with lanjobs login, a machine with lanjobs join MACHINE --replace.", strings.Join(v.Withdrawn, ", "))
 	}
 	return c.Screen.Done(v, []string{v.Cluster}, "✓ \"%s\" is restored on %s from the backup of %s (generation %d, %s).  CA SHA256 %s%s", v.Cluster, v.Node,
-		v.Created.Local().Format("2006-01-02 15:04:05"), v.NewGeneration, task.Count(v.Jobs, "unfinished job"), v.Fingerprint, more.String())
+		v.Created.Local().Format("2006-01-02 15:04:05"), v.NewGeneration, wording.Count(v.Jobs, "unfinished job"), v.Fingerprint, more.String())
 }
 
 // checkStopped returns an error if a node is running on the data folder into which a backup would be restored.

@@ -18,6 +18,8 @@ import (
 	"lanjobs/node/joining"
 	"lanjobs/node/local"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -142,7 +144,7 @@ func checkOldNode(ctx context.Context, c *command.Call, peer string) (leaveOld f
 	if err != nil {
 		return nil, err
 	}
-	todo := len(slices.DeleteFunc(v.Jobs, func(j task.JobView) bool { return j.State.Final() }))
+	todo := len(slices.DeleteFunc(v.Jobs, func(j apitype.JobView) bool { return j.State.Final() }))
 	if !replace && (v.Name != "" || todo > 0) {
 		return nil, alreadyUsed(v.Name, todo, peer)
 	}
@@ -156,7 +158,7 @@ func alreadyUsed(cluster string, todo int, peer string) error {
 	e := &exit.Error{Code: exit.Conflict}
 	jobs := ""
 	if todo > 0 {
-		jobs = " (" + task.Count(todo, "unfinished job") + ")"
+		jobs = " (" + wording.Count(todo, "unfinished job") + ")"
 	}
 	if cluster == "" {
 		e.Detail = "the local node is still in use" + jobs + "."
@@ -168,18 +170,18 @@ func alreadyUsed(cluster string, todo int, peer string) error {
 }
 
 // awaitMember waits until the cluster reports this machine as ready.
-func awaitMember(ctx context.Context, c *command.Call) (v *task.ClusterView, err error) {
+func awaitMember(ctx context.Context, c *command.Call) (v *apitype.ClusterView, err error) {
 	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine was admitted, but is not ready after %s.", joinTimeout),
 		Hint: "The node keeps trying. See: lanjobs status"}
 	err = poll(ctx, c, joinTimeout, late, func(cl *reach.Client) (bool, error) {
-		v = &task.ClusterView{}
+		v = &apitype.ClusterView{}
 		if err := cl.Get(ctx, "/v1/status", nil, v); err != nil {
 			if exit.Code(err) == exit.Unreachable {
 				err = nil
 			}
 			return false, c.Reach.Explain(err)
 		}
-		return v.Health != task.NoLeader && (reach.Self(v).State == task.NodeReady || reach.Self(v).State == task.NodeYielding), nil
+		return v.Health != apitype.NoLeader && (reach.Self(v).State == apitype.NodeReady || reach.Self(v).State == task.NodeYielding), nil
 	})
 	if err == nil && !c.Flags.Bool("worker") {
 		// Wait for this machine's final role: the leader first adds it to Raft as a non-voter, and then as a voter if one is needed.
@@ -195,13 +197,13 @@ func awaitMember(ctx context.Context, c *command.Call) (v *task.ClusterView, err
 const roleTimeout = 4 * time.Second
 
 // hasRole reports whether the leader has finished promoting this newly joined machine.
-func hasRole(v *task.ClusterView) bool {
+func hasRole(v *apitype.ClusterView) bool {
 	role := reach.Self(v).Role
 	return role == "voter" || role == "leader" || role == "standby" && (v.Voters >= 3 || len(v.Nodes) < 3)
 }
 
 // joinedAs describes the name and role of a machine that has just joined. worker is the value of --worker.
-func joinedAs(v *task.ClusterView, worker bool) string {
+func joinedAs(v *apitype.ClusterView, worker bool) string {
 	n := reach.Self(v)
 	text := n.Name + ", " + n.Role
 	switch {
@@ -253,7 +255,7 @@ func findPeer(ctx context.Context, c *command.Call, cfg local.Config, token stri
 			}
 		}
 		return "", &exit.Error{Code: exit.Unreachable, Hint: noMemberHint,
-			Detail: fmt.Sprintf("no member of this token's cluster answers on the local network (found %s of other clusters).", task.Count(len(found), "member"))}
+			Detail: fmt.Sprintf("no member of this token's cluster answers on the local network (found %s of other clusters).", wording.Count(len(found), "member"))}
 	}
 	return chooseCluster(ctx, c, found)
 }

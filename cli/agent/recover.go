@@ -13,7 +13,7 @@ import (
 	"lanjobs/cli/host"
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
 	"lanjobs/transport"
 )
@@ -109,7 +109,7 @@ func recoverAnswer(v *transport.RecoverView) screen.Answer {
 
 // awaitRecovered waits until this machine leads the recovered cluster, or until its status reports that the recovery failed.
 func awaitRecovered(ctx context.Context, c *command.Call, was *transport.RecoverView) error {
-	v, now := &task.ClusterView{}, &transport.RecoverView{}
+	v, now := &apitype.ClusterView{}, &transport.RecoverView{}
 	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine did not become the leader within %s.", recoverTimeout),
 		Hint: "lanjobs status shows its state; its log: " + host.LogName}
 	err := poll(ctx, c, recoverTimeout, late, func(cl *reach.Client) (bool, error) {
@@ -121,7 +121,7 @@ func awaitRecovered(ctx context.Context, c *command.Call, was *transport.Recover
 				return false, &exit.Error{Code: exit.Bad, Detail: n}
 			}
 		}
-		return now.Generation > was.Generation && v.Leader == v.Self && v.Health != task.NoLeader, nil
+		return now.Generation > was.Generation && v.Leader == v.Self && v.Health != apitype.NoLeader, nil
 	})
 	if err != nil {
 		return err

@@ -12,7 +12,9 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -49,8 +51,8 @@ func runLs(ctx context.Context, c *command.Call) error {
 		query = url.Values{"since": {since}}
 	}
 	return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
-		var list task.List[task.Alert]
-		var silences task.List[task.Silence]
+		var list apitype.List[task.Alert]
+		var silences apitype.List[task.Silence]
 		if err := c.API.Get(ctx, "/v1/alerts", query, &list); err != nil {
 			return screen.Answer{}, err
 		}
@@ -61,7 +63,7 @@ func runLs(ctx context.Context, c *command.Call) error {
 	})
 }
 
-func alertAnswer(c *command.Call, list task.List[task.Alert], silences []task.Silence) screen.Answer {
+func alertAnswer(c *command.Call, list apitype.List[task.Alert], silences []task.Silence) screen.Answer {
 	list.Kind = "AlertList"
 	a := screen.Answer{Value: list, Table: screen.NewTable("ALERT", "SEVERITY", "FOR", "STATE", "PROBLEM", "WHAT HELPS")}
 	for i := range list.Items {
@@ -113,14 +115,14 @@ func runSilence(ctx context.Context, c *command.Call) error {
 		noteUnknown(ctx, c, s.Only)
 		return c.Screen.Done(s, []string{s.ID}, "no messages about %s for %s. Undo: lanjobs alerts silence %s --for 0", s.Only, duration.Long(length.Seconds()), s.Only)
 	}
-	var all task.List[task.Silence]
+	var all apitype.List[task.Silence]
 	if err := c.API.Get(ctx, silencesPath, nil, &all); err != nil {
 		return err
 	}
 	silenced := task.Map(all.Items, func(s task.Silence) string { return string(s.Only) })
 	ending := slices.DeleteFunc(all.Items, func(s task.Silence) bool { return s.Only != only && s.Only.Name() != string(only) })
 	if len(ending) == 0 {
-		return c.Screen.Done(nil, nil, "%s was not silenced%s", only, screen.Optional("; these are: %s", task.FirstFew(silenced, 10, ", ")))
+		return c.Screen.Done(nil, nil, "%s was not silenced%s", only, screen.Optional("; these are: %s", wording.FirstFew(silenced, 10, ", ")))
 	}
 	for _, s := range ending {
 		if err := c.API.Delete(ctx, silencesPath+"/"+url.PathEscape(s.ID), nil, nil); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // subjectLists has the API's lists in which the name of each kind of subject is found.
@@ -31,7 +32,7 @@ func noteUnknown(ctx context.Context, c *command.Call, s task.Subject) {
 		if path == "/v1/jobs" {
 			query = url.Values{"name": {s.Name()}}
 		}
-		var list task.List[named]
+		var list apitype.List[named]
 		err := c.API.Get(ctx, path, query, &list)
 		known = append(known, task.Map(list.Items, func(v named) string { return v.Name })...)
 		if err != nil || list.Next != "" || slices.Contains(known, s.Name()) {

@@ -17,6 +17,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // Command defines a command: its operands, flags, help and implementation. A group such as "node" has Commands instead of Run.
@@ -81,7 +82,7 @@ type Call struct {
 
 // recentStatus is the last answer that RecentStatus has got.
 type recentStatus struct {
-	view *task.ClusterView
+	view *apitype.ClusterView
 	from *reach.Client
 	at   time.Duration
 }
@@ -138,12 +139,12 @@ func (c *Call) countOperands() error {
 func (c *Call) Usage(format string, args ...any) error { return exit.Usage(c.Path, format, args...) }
 
 // Status requests the status of the cluster.
-func (c *Call) Status(ctx context.Context) (*task.ClusterView, error) {
+func (c *Call) Status(ctx context.Context) (*apitype.ClusterView, error) {
 	return c.Reach.Connect(ctx, c.API)
 }
 
 // RecentStatus is like Status, but repeats an answer of the last second. The steps that prepare a job then share one request.
-func (c *Call) RecentStatus(ctx context.Context) (*task.ClusterView, error) {
+func (c *Call) RecentStatus(ctx context.Context) (*apitype.ClusterView, error) {
 	if r := c.recent; r.view != nil && r.from == c.API && c.Clock.Awake()-r.at < time.Second {
 		return r.view, nil
 	}
@@ -153,7 +154,7 @@ func (c *Call) RecentStatus(ctx context.Context) (*task.ClusterView, error) {
 }
 
 // UseLocalNode makes c.API send requests only to the local node, never through a login. It returns the status of the cluster.
-func (c *Call) UseLocalNode(ctx context.Context) (*task.ClusterView, error) {
+func (c *Call) UseLocalNode(ctx context.Context) (*apitype.ClusterView, error) {
 	c.API = c.Reach.ClientHere()
 	return c.Reach.ConnectHere(ctx, c.API)
 }

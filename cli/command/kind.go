@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // Kind describes a collection in the API, such as jobs, queues or machines. Its methods implement the commands that list, show and change
@@ -32,7 +32,7 @@ type Kind[T any] struct {
 // Ls is the command that lists all items of this kind.
 func (k Kind[T]) Ls(ctx context.Context, c *Call) error {
 	return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (_ screen.Answer, err error) {
-		var l task.List[T]
+		var l apitype.List[T]
 		if k.Paged {
 			l, err = reach.Gather[T](ctx, c.API, k.Path)
 		} else {

@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/text/typo"
 	"lanjobs/task/validate"
 )
 
@@ -143,7 +144,7 @@ func DidYouMean(words []string, word string) string {
 // Nearest returns the entry of words that the user probably meant: a similar one, or the only one that starts with word. Otherwise it returns
 // "".
 func Nearest(words []string, word string) string {
-	if w := task.Nearest(words, word); w != "" || len(word) < 2 {
+	if w := typo.Nearest(words, word); w != "" || len(word) < 2 {
 		return w
 	}
 	longer := slices.DeleteFunc(slices.Clone(words), func(w string) bool { return !strings.HasPrefix(w, strings.ToLower(word)) })

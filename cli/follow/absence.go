@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // absences decides when to print that a machine with shards of a job does not answer: at once, and then every 30 s.
@@ -17,9 +18,9 @@ type absenceKey struct {
 }
 
 // due returns the sentences about a job's absent machines that are to be printed now.
-func (said absences) due(j *task.JobView, now time.Duration) (out []string) {
+func (said absences) due(j *apitype.JobView, now time.Duration) (out []string) {
 	for k := range said {
-		if k.job == j.ID && !slices.ContainsFunc(j.Absent, func(a task.Absence) bool { return a.Node == k.node }) {
+		if k.job == j.ID && !slices.ContainsFunc(j.Absent, func(a apitype.Absence) bool { return a.Node == k.node }) {
 			delete(said, k)
 		}
 	}

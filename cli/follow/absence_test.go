@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // A lost machine is named at once and every 30 s, and at once again if it is lost a second time.
@@ -22,7 +23,7 @@ func TestWhenAnAbsenceIsPrinted(t *testing.T) {
 		{31, nil, nil},
 		{32, []string{"pc"}, []string{"pc"}},
 	} {
-		j := &task.JobView{ID: "a", Absent: task.Map(x.absent, func(name string) task.Absence { return task.Absence{Node: task.NodeID(name), Text: name} })}
+		j := &apitype.JobView{ID: "a", Absent: task.Map(x.absent, func(name string) apitype.Absence { return apitype.Absence{Node: task.NodeID(name), Text: name} })}
 		if got := said.due(j, x.at*time.Second); !slices.Equal(got, x.want) {
 			t.Errorf("at %d s: %q, want %q", x.at, got, x.want)
 		}

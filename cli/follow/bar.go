@@ -10,7 +10,9 @@ import (
 
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
 )
 
 const (
@@ -26,7 +28,7 @@ const (
 type bar struct {
 	*lines
 	status   *screen.StatusLine
-	jobs     []task.JobView
+	jobs     []apitype.JobView
 	machines []string
 	askAt    time.Duration // when the machines are requested again
 }
@@ -38,7 +40,7 @@ func newBar(l *lines) *bar {
 	return &bar{lines: l, status: status}
 }
 
-func (b *bar) update(jobs []task.JobView) {
+func (b *bar) update(jobs []apitype.JobView) {
 	b.jobs = jobs
 	b.tell(jobs)
 	if b.brief && jobs[0].Work().Total <= 1 {
@@ -56,13 +58,13 @@ func (b *bar) update(jobs []task.JobView) {
 }
 
 // atWork returns the names of the machines that run shards of the jobs.
-func (b *bar) atWork(jobs []task.JobView) (names []string) {
+func (b *bar) atWork(jobs []apitype.JobView) (names []string) {
 	for _, j := range jobs {
 		if j.Shards.Active() == 0 {
 			continue
 		}
 		for _, v := range b.list(j.ID, url.Values{"state": {task.ShardAssigned.String() + "," + task.ShardRunning.String()}}) {
-			if !slices.ContainsFunc(j.Absent, func(a task.Absence) bool { return a.Node == v.Node }) {
+			if !slices.ContainsFunc(j.Absent, func(a apitype.Absence) bool { return a.Node == v.Node }) {
 				names = append(names, screen.OneLine(v.NodeName))
 			}
 		}
@@ -83,20 +85,20 @@ func (b *bar) close() {
 }
 
 // Summary returns a text such as "film succeeded: 24/24 in 4m10s".
-func Summary(j *task.JobView) string {
+func Summary(j *apitype.JobView) string {
 	return fmt.Sprintf("%s %s: %d/%d in %s", j.Name, j.State, j.Work().Succeeded, j.Work().Total, duration.Long(RunSeconds(j)))
 }
 
 // progress is what the bar says.
 type progress struct {
-	task.Counts
+	apitype.Counts
 	subject  string // the open stages of a job that has several, or how many jobs have ended
 	time     string
 	transfer string
 	machines []string
 }
 
-func progressOf(jobs []task.JobView) (p progress) {
+func progressOf(jobs []apitype.JobView) (p progress) {
 	ended := 0
 	for _, j := range jobs {
 		n := j.Work()
@@ -117,7 +119,7 @@ func progressOf(jobs []task.JobView) (p progress) {
 			open = append(open, st.Name)
 		}
 	}
-	p.subject, p.time = task.FirstFew(open, 2, ", "), cmp.Or(TimeLeft(j), duration.Short(RunSeconds(j))+" so far")
+	p.subject, p.time = wording.FirstFew(open, 2, ", "), cmp.Or(TimeLeft(j), duration.Short(RunSeconds(j))+" so far")
 	return p
 }
 
@@ -136,7 +138,7 @@ func (p progress) line(s *screen.Stream) string {
 		{p.time, screen.Plain, 2},
 		{p.subject, screen.Plain, 5},
 		{p.transfer, screen.Plain, 6},
-		{screen.Optional("on %s", task.FirstFew(p.machines, machinesNamed, ", ")), screen.Plain, 7},
+		{screen.Optional("on %s", wording.FirstFew(p.machines, machinesNamed, ", ")), screen.Plain, 7},
 	}, func(f fact) bool { return f.text == "" })
 	join := func(paint func(screen.Style, string) string) string {
 		return s.Text(strings.Join(task.Map(facts, func(f fact) string { return paint(f.style, f.text) }), " · "))
@@ -156,7 +158,7 @@ func (p progress) line(s *screen.Stream) string {
 }
 
 // RunSeconds returns how long a job has run. It uses only times of the cluster, since the clock of this machine may be wrong.
-func RunSeconds(j *task.JobView) float64 {
+func RunSeconds(j *apitype.JobView) float64 {
 	switch {
 	case j.Started != nil && j.Ended != nil:
 		return j.Ended.Sub(*j.Started).Seconds()
@@ -170,7 +172,7 @@ func RunSeconds(j *task.JobView) float64 {
 
 // TimeLeft formats the estimated remaining time of a job. It returns "" if there is no estimate. Until one of several shards is done, the
 // estimate comes from an earlier job of the same name, which may have done something else.
-func TimeLeft(j *task.JobView) string {
+func TimeLeft(j *apitype.JobView) string {
 	if n := j.Work(); j.LeftSeconds == nil || *j.LeftSeconds < 1 || n.Total > 1 && n.Succeeded == 0 {
 		return ""
 	}

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport/memnet"
 )
 
@@ -20,7 +21,7 @@ import (
 func TestRunSecondsOfAJobThatNeverStarted(t *testing.T) {
 	submitted := time.Unix(1e9, 0)
 	ended := submitted.Add(4 * time.Second)
-	if got := RunSeconds(&task.JobView{Submitted: submitted, Ended: &ended, AgeSeconds: 500}); got != 4 {
+	if got := RunSeconds(&apitype.JobView{Submitted: submitted, Ended: &ended, AgeSeconds: 500}); got != 4 {
 		t.Errorf("%v seconds, want 4", got)
 	}
 }
@@ -37,7 +38,7 @@ func terminal(columns int, env ...string) (*screen.Screen, *strings.Builder) {
 }
 
 func TestBarFitsEveryWindow(t *testing.T) {
-	p := progress{Counts: task.Counts{Total: 300, Succeeded: 150, Running: 6, Failed: 1}, time: "about 3m left", machines: []string{"mini", "nas"}}
+	p := progress{Counts: apitype.Counts{Total: 300, Succeeded: 150, Running: 6, Failed: 1}, time: "about 3m left", machines: []string{"mini", "nas"}}
 	for columns, want := range map[int]string{
 		100: "████████████×▒░░░░░░░░░░  150/300 done · 6 running · 1 failed · about 3m left · on mini, nas",
 		50:  "████×▒░░  150/300 done · 1 failed · about 3m left",
@@ -64,7 +65,7 @@ func TestTimeLeftNeedsEvidence(t *testing.T) {
 		left        float64
 		want        string
 	}{{0, 12, 0.2, ""}, {0, 12, 5, ""}, {11, 12, 0.2, ""}, {1, 12, 5, "about 5s left"}, {0, 1, 5, "about 5s left"}} {
-		if got := TimeLeft(&task.JobView{Shards: task.Counts{Total: c.total, Succeeded: c.done}, LeftSeconds: &c.left}); got != c.want {
+		if got := TimeLeft(&apitype.JobView{Shards: apitype.Counts{Total: c.total, Succeeded: c.done}, LeftSeconds: &c.left}); got != c.want {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}
@@ -74,9 +75,9 @@ func TestTimeLeftNeedsEvidence(t *testing.T) {
 func TestEqualErrorsAreSaidOnce(t *testing.T) {
 	s, out := terminal(200, "NO_COLOR")
 	d := Progress(s)
-	d.open(func(task.JobID, url.Values) (all []task.ShardView) {
+	d.open(func(task.JobID, url.Values) (all []apitype.ShardView) {
 		for k := range 13 {
-			all = append(all, task.ShardView{Stage: "main", Shard: k, Item: fmt.Sprintf("%d.mov", k), History: []task.AttemptView{{Tail: "a\nsyntax error\n"}}})
+			all = append(all, apitype.ShardView{Stage: "main", Shard: k, Item: fmt.Sprintf("%d.mov", k), History: []apitype.AttemptView{{Tail: "a\nsyntax error\n"}}})
 		}
 		return all
 	})
@@ -91,7 +92,7 @@ func TestEqualErrorsAreSaidOnce(t *testing.T) {
 				e.Kind = task.EventShardState
 				d.event(e)
 			}
-			d.update([]task.JobView{{State: task.JobRunning, Shards: task.Counts{Total: 13}}})
+			d.update([]apitype.JobView{{State: task.JobRunning, Shards: apitype.Counts{Total: 13}}})
 		}
 	}
 	d.close()

@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
@@ -23,19 +24,19 @@ const (
 
 // Display shows jobs while they run.
 type Display interface {
-	open(list shardLister)      // is called before the first update
-	update(jobs []task.JobView) // shows the current state of the jobs
-	event(e task.Event)         // receives an event of one of the jobs
-	trouble(text string)        // shows why the node cannot answer at the moment
-	close()                     // is called once, after the last update
+	open(list shardLister)         // is called before the first update
+	update(jobs []apitype.JobView) // shows the current state of the jobs
+	event(e task.Event)            // receives an event of one of the jobs
+	trouble(text string)           // shows why the node cannot answer at the moment
+	close()                        // is called once, after the last update
 }
 
 // Jobs displays jobs until all have ended, starting with the events after from. It returns their last known states, even if ctx ends. While
 // the node or the leader is unavailable, it says so and retries.
-func Jobs(ctx context.Context, cl *reach.Client, ids []task.JobID, from reach.Cursor, d Display) ([]task.JobView, error) {
+func Jobs(ctx context.Context, cl *reach.Client, ids []task.JobID, from reach.Cursor, d Display) ([]apitype.JobView, error) {
 	d.open(listerOf(ctx, cl))
 	defer d.close()
-	jobs := slices.Repeat([]task.JobView{{State: task.JobPending}}, len(ids))
+	jobs := slices.Repeat([]apitype.JobView{{State: task.JobPending}}, len(ids))
 	cursors := slices.Repeat([]reach.Cursor{from}, len(ids))
 	changed := make(chan struct{}, 1)
 	if len(ids) == 1 { // stream events only for a single job: with more, each event would trigger a request per job
@@ -59,7 +60,7 @@ func Jobs(ctx context.Context, cl *reach.Client, ids []task.JobID, from reach.Cu
 			return nil, err
 		default:
 			d.update(jobs)
-			if !slices.ContainsFunc(jobs, func(j task.JobView) bool { return !j.State.Final() }) {
+			if !slices.ContainsFunc(jobs, func(j apitype.JobView) bool { return !j.State.Final() }) {
 				return jobs, nil
 			}
 		}
@@ -87,8 +88,8 @@ func listen(ctx context.Context, cl *reach.Client, id task.JobID, changed chan<-
 
 // poll updates the view of a job and passes its new events to the display. It requests the view first, so that no event of a finished job
 // is missed.
-func poll(ctx context.Context, cl *reach.Client, id task.JobID, view *task.JobView, cursor *reach.Cursor, d Display) error {
-	var v task.JobView
+func poll(ctx context.Context, cl *reach.Client, id task.JobID, view *apitype.JobView, cursor *reach.Cursor, d Display) error {
+	var v apitype.JobView
 	if err := cl.Get(ctx, jobPath(id), nil, &v); err != nil {
 		return err
 	}

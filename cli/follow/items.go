@@ -12,17 +12,18 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // shardLister returns the first page of the shards that a query selects. It returns nil if the node does not answer at once: a display can
 // do without.
-type shardLister func(job task.JobID, q url.Values) []task.ShardView
+type shardLister func(job task.JobID, q url.Values) []apitype.ShardView
 
 const listTimeout = 2 * time.Second
 
 func listerOf(ctx context.Context, cl *reach.Client) shardLister {
-	return func(job task.JobID, q url.Values) []task.ShardView {
-		var l task.List[task.ShardView]
+	return func(job task.JobID, q url.Values) []apitype.ShardView {
+		var l apitype.List[apitype.ShardView]
 		q.Set("limit", "1000")
 		_ = cl.Try(ctx, reach.Request{Method: "GET", Path: jobPath(job) + "/shards", Query: q, Limit: listTimeout}, &l)
 		return l.Items
@@ -33,10 +34,10 @@ func listerOf(ctx context.Context, cl *reach.Client) shardLister {
 const itemColumns = 40
 
 // ItemOf returns what a person calls a shard: its item, or its machine in a broadcast. It returns "" if the shard has only a number.
-func ItemOf(v *task.ShardView) string { return ShortItem(cmp.Or(v.Item, v.PinnedName)) }
+func ItemOf(v *apitype.ShardView) string { return ShortItem(cmp.Or(v.Item, v.PinnedName)) }
 
 // ItemsOf is like ItemOf, but also counts the other items that a shard has not finished, as in "a.wav and 19 more".
-func ItemsOf(v *task.ShardView) string {
+func ItemsOf(v *apitype.ShardView) string {
 	if v.Batch == nil || v.Item == "" || v.Batch.Done == v.Batch.Items {
 		return ItemOf(v)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // Progress returns a display that draws a progress bar on a terminal, and prints lines elsewhere. With -q it shows nothing. Call it before
@@ -56,7 +57,7 @@ func (l *lines) open(list shardLister) {
 	}
 }
 
-func (l *lines) update(jobs []task.JobView) {
+func (l *lines) update(jobs []apitype.JobView) {
 	l.tell(jobs)
 	for i := range jobs {
 		j := &jobs[i]
@@ -72,7 +73,7 @@ func (l *lines) update(jobs []task.JobView) {
 }
 
 // tell prints the news, why jobs wait, and which machines do not answer.
-func (l *lines) tell(jobs []task.JobView) {
+func (l *lines) tell(jobs []apitype.JobView) {
 	l.stuck, l.many = false, len(jobs) > 1
 	l.flush()
 	for i := range jobs {
@@ -86,14 +87,14 @@ func (l *lines) tell(jobs []task.JobView) {
 	}
 }
 
-func (l *lines) transfer(jobs []task.JobView, j *task.JobView) {
+func (l *lines) transfer(jobs []apitype.JobView, j *apitype.JobView) {
 	if now := l.screen.Clock.Awake(); j.Transfer != "" && now >= l.nextTransfer {
 		l.nextTransfer = now + transferEvery
 		l.line(jobPrefix(jobs, j) + screen.OneLine(j.Transfer))
 	}
 }
 
-func (l *lines) stage(name string, st task.StageView) {
+func (l *lines) stage(name string, st apitype.StageView) {
 	now, last := l.screen.Clock.Awake(), l.said[name]
 	text := name + " " + stageWords(st)
 	if text == last.text && now-last.at < maxLineGap || text == last.text && st.State != "open" {
@@ -132,7 +133,7 @@ func (l *lines) flush() {
 }
 
 // stageWords returns a text such as "14/24 done, 6 running, 1 retrying, 0 dead".
-func stageWords(st task.StageView) string {
+func stageWords(st apitype.StageView) string {
 	n := st.Work()
 	words := fmt.Sprintf("%d/%d done, %d running", n.Succeeded, n.Total, n.Active())
 	words += screen.Optional(", %d retrying", n.Backoff)
@@ -145,7 +146,7 @@ func stageWords(st task.StageView) string {
 }
 
 // jobPrefix returns the job's name as a prefix for a progress line, or "" if only one job is shown.
-func jobPrefix(jobs []task.JobView, j *task.JobView) string {
+func jobPrefix(jobs []apitype.JobView, j *apitype.JobView) string {
 	if len(jobs) < 2 {
 		return ""
 	}
@@ -164,7 +165,7 @@ const waitsAfter = 2 * time.Second
 var digits = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\d`) })
 
 // update returns the reason why a job waits if it is time to print it, and "" otherwise.
-func (w *waits) update(j *task.JobView, now time.Duration) string {
+func (w *waits) update(j *apitype.JobView, now time.Duration) string {
 	if w.idle == nil {
 		w.idle, w.said = map[task.JobID]time.Duration{}, map[task.JobID]saidLine{}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport/memnet"
 )
 
@@ -14,9 +15,9 @@ import (
 func TestLinesNameAnAbsentMachine(t *testing.T) {
 	for _, terminal := range []bool{false, true} {
 		var out strings.Builder
-		job := task.JobView{State: task.JobRunning, Shards: task.Counts{Total: 1, Running: 1}, Absent: []task.Absence{{Text: "pc does not answer"}}}
+		job := apitype.JobView{State: task.JobRunning, Shards: apitype.Counts{Total: 1, Running: 1}, Absent: []apitype.Absence{{Text: "pc does not answer"}}}
 		s := &screen.Screen{Getenv: os.Getenv, Stderr: &out, ErrTTY: terminal, Size: func() (int, int) { return 80, 24 }, Clock: memnet.NewClock()}
-		if Brief(s).update([]task.JobView{job}); !strings.HasSuffix(out.String(), "pc does not answer\n") {
+		if Brief(s).update([]apitype.JobView{job}); !strings.HasSuffix(out.String(), "pc does not answer\n") {
 			t.Errorf("%q", out.String())
 		}
 	}

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // A job without a running shard says why: after a moment, when the reason changes, and every 30 s.
 func TestIdleJobPrintsWhyItWaits(t *testing.T) {
 	var w waits
-	j := &task.JobView{ID: "a", State: task.JobRunning, Note: "retry in 9s: exit 4 on nas"}
+	j := &apitype.JobView{ID: "a", State: task.JobRunning, Note: "retry in 9s: exit 4 on nas"}
 	for _, x := range []struct {
 		at   time.Duration
 		note string

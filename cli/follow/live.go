@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 	"lanjobs/transport/stream"
 )
@@ -116,7 +117,7 @@ func (p *livePrinter) finish(_ context.Context, whole bool) (err error) {
 		}
 	}
 	if n := p.echoes.hidden; n > 0 {
-		p.Screen.Say("lanjobs: %s printed the same as an earlier one.", task.Count(n, "more failed attempt"))
+		p.Screen.Say("lanjobs: %s printed the same as an earlier one.", wording.Count(n, "more failed attempt"))
 	}
 	return err
 }

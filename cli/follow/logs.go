@@ -16,6 +16,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 	"lanjobs/transport/stream"
@@ -61,7 +62,7 @@ func (l *Logs) Copy(ctx context.Context, id task.JobID) error {
 }
 
 // Follow prints a job's output until the job ends, and returns its last state.
-func (l *Logs) Follow(ctx context.Context, id task.JobID, progress Display) ([]task.JobView, error) {
+func (l *Logs) Follow(ctx context.Context, id task.JobID, progress Display) ([]apitype.JobView, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var over atomic.Bool

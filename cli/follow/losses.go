@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 	"lanjobs/transport/stream"
 )
@@ -64,10 +65,10 @@ const resultsHint = "To get large data safely, let the task write a file: lanjob
 // standard error. Call it after Copy or Follow.
 func (l *Logs) Lost(ctx context.Context) error {
 	if n := l.losses.inHand; n > 0 {
-		l.Screen.Warn("lanjobs: note: in %s the item in hand ran again. If it had printed something before, the output has that too.", task.Count(n, "shard"))
+		l.Screen.Warn("lanjobs: note: in %s the item in hand ran again. If it had printed something before, the output has that too.", wording.Count(n, "shard"))
 	}
 	if n := l.losses.skipped; n > 0 {
-		l.Screen.Say("lanjobs: note: the output lacks %s whose work an earlier job has done (shard_key).", task.Count(n, "shard"))
+		l.Screen.Say("lanjobs: note: the output lacks %s whose work an earlier job has done (shard_key).", wording.Count(n, "shard"))
 	}
 	fault := l.fault(ctx)
 	switch {

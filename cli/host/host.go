@@ -20,7 +20,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/cli/system"
 	"lanjobs/node/local"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -102,7 +102,7 @@ func (h *Host) NoSecondNode(ctx context.Context) error {
 }
 
 // reportStart tells the user that a node was started, and how to make it start at boot.
-func (h *Host) reportStart(v *task.ClusterView, byService bool) {
+func (h *Host) reportStart(v *apitype.ClusterView, byService bool) {
 	what := `"this machine only", no network`
 	if v.Name != "" {
 		what = fmt.Sprintf("member of %q", v.Name)
@@ -144,7 +144,7 @@ func (h *Host) startService(ctx context.Context, dir string) bool {
 
 // Start starts the local node and waits until it responds. It uses the installed service if there is one, and otherwise a background process.
 // flags are new flags for lanjobs serve, and previous are the flags of the node's last start.
-func (h *Host) Start(ctx context.Context, flags, previous []string) (*task.ClusterView, error) {
+func (h *Host) Start(ctx context.Context, flags, previous []string) (*apitype.ClusterView, error) {
 	dir, err := filepath.Abs(h.Reach.DataDir())
 	if err != nil {
 		return nil, err
@@ -170,7 +170,7 @@ func (h *Host) Start(ctx context.Context, flags, previous []string) (*task.Clust
 			return nil, fmt.Errorf("start a node: %w", err)
 		}
 	}
-	var v *task.ClusterView
+	var v *apitype.ClusterView
 	cl := h.Reach.Prober(h.Reach.DataDir())
 	late := fmt.Errorf("no answer within %s", StartTimeout)
 	err = reach.Poll(ctx, h.Reach.Clock, StartPoll, StartTimeout, late, func() (bool, error) {

@@ -14,7 +14,7 @@ import (
 	"lanjobs/node/joining"
 	"lanjobs/node/local"
 	"lanjobs/node/recovery"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -25,8 +25,8 @@ type Nodes struct {
 	Config func() local.Config // returns the default configuration for this user
 	Open   func(context.Context, local.Config) (Node, error)
 	Create func(local.Config, string) (*transport.InitView, error)
-	Check  func(context.Context, local.Config) *task.DoctorView // runs the doctor's checks without a node
-	Fix    func(ctx context.Context, cfg local.Config, goos string, port int, found []task.Finding) []string
+	Check  func(context.Context, local.Config) *apitype.DoctorView // runs the doctor's checks without a node
+	Fix    func(ctx context.Context, cfg local.Config, goos string, port int, found []apitype.Finding) []string
 	Join   func(ctx context.Context, cfg local.Config, peer, token string, worker bool) (cluster string, err error)
 	Find   func(context.Context, local.Config) ([]discovery.Found, error)
 	Locate func(ctx context.Context, cfg local.Config, peer string) (addr string) // resolves a member's node name to its address

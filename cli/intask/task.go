@@ -22,6 +22,7 @@ import (
 	"lanjobs/task/jobfile"
 	"lanjobs/task/share"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/wording"
 )
 
 // Group returns `lanjobs task` and its subcommands, which a job's script calls while it runs, for example to save a checkpoint.
@@ -259,13 +260,13 @@ func taskFiles(ctx context.Context, c *command.Call, t *taskclient.Client) error
 		return &exit.Error{Code: task.DataError, Detail: fmt.Sprintf("the names of %d files in %s take more than %d KiB.", len(found), c.Input.Dir, task.MaxOutputBytes>>10),
 			Hint: "Move finished files away, or run the job once on a machine that has the folder: lanjobs submit FILE, without the key schedule"}
 	}
-	c.Screen.Say("%s in %s", task.Count(len(found), "file"), c.Input.Dir)
+	c.Screen.Say("%s in %s", wording.Count(len(found), "file"), c.Input.Dir)
 	return t.Output(ctx, jobfile.ListOutput, list)
 }
 
 // awaitFiles waits until the files that an earlier stage wrote to a network share are visible on this machine.
 func awaitFiles(ctx context.Context, c *command.Call, values []string) {
 	if missing := share.Await(ctx, c.Clock, strings.Split(strings.Join(values, "\n"), "\n")); len(missing) > 0 {
-		c.Screen.Say("lanjobs: these files are still not visible on the network share after a minute: %s", task.FirstFew(missing, 3, ", "))
+		c.Screen.Say("lanjobs: these files are still not visible on the network share after a minute: %s", wording.FirstFew(missing, 3, ", "))
 	}
 }

@@ -13,6 +13,8 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/travel"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -21,7 +23,7 @@ func pauseCommand() *command.Command {
 		Name: "pause", Operands: "JOB…", Min: 1, Max: -1, Short: "pause jobs; running tasks continue",
 		Long: `  lanjobs pause score      then: lanjobs resume score
 All runs of a schedule: lanjobs schedule pause NAME. All jobs of a queue: lanjobs queue pause NAME.`,
-		Takes: command.TakesNode | command.TakesOutput, Run: wholeJobs("paused", Jobs.Each("", Jobs.Act("pause", func(j *task.JobView) string {
+		Takes: command.TakesNode | command.TakesOutput, Run: wholeJobs("paused", Jobs.Each("", Jobs.Act("pause", func(j *apitype.JobView) string {
 			return fmt.Sprintf("%s %s is paused (%d running). Undo: lanjobs resume %s", j.Name, j.ID, j.Shards.Active(), j.ID)
 		}))),
 	}
@@ -31,7 +33,7 @@ func resumeCommand() *command.Command {
 	return &command.Command{
 		Name: "resume", Operands: "JOB…", Min: 1, Max: -1, Short: "resume paused jobs",
 		Takes: command.TakesNode | command.TakesOutput,
-		Run: wholeJobs("resumed", Jobs.Each("", Jobs.Act("resume", func(j *task.JobView) string {
+		Run: wholeJobs("resumed", Jobs.Each("", Jobs.Act("resume", func(j *apitype.JobView) string {
 			return fmt.Sprintf("%s %s is resumed: %s to do", j.Name, j.ID, todoText(j))
 		}))),
 	}
@@ -59,17 +61,17 @@ func wholeJobs(done string, run func(context.Context, *command.Call) error) func
 }
 
 // todoText counts the shards or items that have not ended.
-func todoText(j *task.JobView) string {
+func todoText(j *apitype.JobView) string {
 	w := j.Work()
 	return countWork(j, w.Total-w.Succeeded-w.Failed-w.Cancelled)
 }
 
 // countWork returns a text such as "3 shards", or "3 items" if the job's shards have several.
-func countWork(j *task.JobView, n int) string {
+func countWork(j *apitype.JobView, n int) string {
 	if j.Items != nil {
-		return task.Count(n, "item")
+		return wording.Count(n, "item")
 	}
-	return task.Count(n, "shard")
+	return wording.Count(n, "shard")
 }
 
 func runPriority(ctx context.Context, c *command.Call) error {
@@ -110,8 +112,8 @@ func runCancel(ctx context.Context, c *command.Call) error {
 		q.Set("grace", seconds(max(c.Flags.Duration("grace"), time.Millisecond))) // the API takes 0 for the job's stop_grace
 	}
 	var ids []task.JobID
-	err = Jobs.Each("Cancel", func(ctx context.Context, c *command.Call, j *task.JobView) (*task.JobView, string, error) {
-		v := &task.JobView{}
+	err = Jobs.Each("Cancel", func(ctx context.Context, c *command.Call, j *apitype.JobView) (*apitype.JobView, string, error) {
+		v := &apitype.JobView{}
 		err := c.API.Delete(ctx, Jobs.PathOf(string(j.ID)), q, v)
 		ids = append(ids, v.ID)
 		return v, cancelText(j, v), err
@@ -131,7 +133,7 @@ func eventsSoFar(ctx context.Context, c *command.Call) (reach.Cursor, error) {
 	return reach.Newest(ctx, c.API)
 }
 
-func cancelText(before, now *task.JobView) string {
+func cancelText(before, now *apitype.JobView) string {
 	switch {
 	case before.State.Final():
 		return fmt.Sprintf("%s %s had already ended: %s", now.Name, now.ID, before.State)
@@ -208,7 +210,7 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	v, retry := new(task.JobView), reach.Request{Method: "POST", Path: Jobs.PathOf(string(j.ID), "retry"), Body: body, Limit: reach.TryTimeout + task.TimeToSend(len(body.Spec))}
+	v, retry := new(apitype.JobView), reach.Request{Method: "POST", Path: Jobs.PathOf(string(j.ID), "retry"), Body: body, Limit: reach.TryTimeout + task.TimeToSend(len(body.Spec))}
 	if err := c.API.Write(ctx, retry, v); err != nil {
 		return err
 	}
@@ -232,7 +234,7 @@ func runRetry(ctx context.Context, c *command.Call) error {
 }
 
 // endRetry waits for a job that runs again, and ends as lanjobs run would have: with its result files, and with -k its whole output.
-func endRetry(ctx context.Context, c *command.Call, j *task.JobView, from reach.Cursor) error {
+func endRetry(ctx context.Context, c *command.Call, j *apitype.JobView, from reach.Cursor) error {
 	var lacks error
 	if fetchesResults(c, j) {
 		results := &travel.Results{Call: c, Job: j.ID, Into: c.Input.Dir, Force: c.Flags.Bool("force"), Own: c.Flags.Bool("update")}
@@ -254,11 +256,11 @@ func endRetry(ctx context.Context, c *command.Call, j *task.JobView, from reach.
 	} else if (&task.Spec{Labels: j.Labels}).HasReader() && succeeded(j) {
 		c.Screen.Say("lanjobs: to print its whole output in order: lanjobs logs %s -k", j.ID)
 	}
-	return cmp.Or(lacks, outcome(c, []task.JobView{*j}, true))
+	return cmp.Or(lacks, outcome(c, []apitype.JobView{*j}, true))
 }
 
 // fetchesResults reports whether a retry copies the results of its job into the current folder, as lanjobs run does. Nobody has started
 // the run of a schedule in a folder.
-func fetchesResults(c *command.Call, j *task.JobView) bool {
+func fetchesResults(c *command.Call, j *apitype.JobView) bool {
 	return c.Opt.Wait && j.HasResults && j.Schedule == ""
 }

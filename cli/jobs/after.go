@@ -4,10 +4,12 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/wording"
 )
 
 // listNote returns the NOTE column of a job in a list, with the jobs that come before and after it.
-func listNote(j *task.JobView) string {
+func listNote(j *apitype.JobView) string {
 	var parts []string
 	if note := jobNote(j); note != "" {
 		parts = append(parts, note)
@@ -15,13 +17,13 @@ func listNote(j *task.JobView) string {
 		parts = append(parts, "after "+string(j.After))
 	}
 	if len(j.Followers) > 0 {
-		parts = append(parts, "then "+task.FirstFew(task.Map(j.Followers, func(f task.Follower) string { return f.Schedule }), 3, ", "))
+		parts = append(parts, "then "+wording.FirstFew(task.Map(j.Followers, func(f task.Follower) string { return f.Schedule }), 3, ", "))
 	}
 	return strings.Join(parts, "; ")
 }
 
 // afterLines says which job has started a job, and which schedules run after it.
-func afterLines(j *task.JobView) (lines []string) {
+func afterLines(j *apitype.JobView) (lines []string) {
 	if j.After != "" {
 		lines = append(lines, "It is the run of "+j.Schedule+" after "+string(j.After)+".")
 	}

@@ -19,6 +19,7 @@ import (
 	"lanjobs/cli/system"
 	"lanjobs/node/local"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/legacy"
 	"lanjobs/transport"
 )
@@ -99,23 +100,23 @@ func embeddedDir(c *command.Call) (dir string, unlock func(), err error) {
 func awaitReady(ctx context.Context, c *command.Call) error {
 	late := task.NewProblem(task.ErrNoLeader, "the node in this process was not ready within "+embeddedReady.String(), "")
 	return reach.Poll(ctx, c.API.Clock, 10*time.Millisecond, embeddedReady, late, func() (bool, error) {
-		v := &task.ClusterView{}
+		v := &apitype.ClusterView{}
 		err := c.API.Probe(ctx, "/v1/status", v)
 		if exit.Code(err) == exit.Unreachable {
 			return false, nil
 		}
-		return v.Leader != "" && reach.Self(v).State == task.NodeReady, err
+		return v.Leader != "" && reach.Self(v).State == apitype.NodeReady, err
 	})
 }
 
 // cancelLeftovers cancels the unfinished jobs that a killed `lanjobs run` process has left in the data folder.
 func cancelLeftovers(ctx context.Context, c *command.Call) error {
-	all, err := reach.Gather[task.JobView](ctx, c.API, Jobs.Path)
+	all, err := reach.Gather[apitype.JobView](ctx, c.API, Jobs.Path)
 	if err != nil {
 		return err
 	}
 	q := url.Values{"reason": {"left by an earlier lanjobs run"}}
-	for _, j := range slices.DeleteFunc(all.Items, func(j task.JobView) bool { return j.State.Final() }) {
+	for _, j := range slices.DeleteFunc(all.Items, func(j apitype.JobView) bool { return j.State.Final() }) {
 		c.Screen.Say("lanjobs: cancelling %s %s, which was left by an earlier run.", j.Name, j.ID)
 		if err := c.API.Delete(ctx, Jobs.PathOf(string(j.ID)), q, nil); err != nil {
 			return err

@@ -14,8 +14,10 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
 )
 
 func eventsCommand() *command.Command {
@@ -77,7 +79,7 @@ func whoHad(ctx context.Context, c *command.Call, shards string) error {
 	if err != nil {
 		return err
 	}
-	var t task.Timeline
+	var t apitype.Timeline
 	if err := c.API.Get(ctx, Jobs.PathOf(string(job.ID), "timeline"), shardQuery(ref), &t); err != nil {
 		return err
 	}
@@ -95,7 +97,7 @@ func whoHad(ctx context.Context, c *command.Call, shards string) error {
 	if len(t.Rows) == 0 {
 		answer.Foot = []string{"No machine has run " + shards + "."}
 	} else if t.LeftOut > 0 {
-		answer.Foot = []string{fmt.Sprintf("Not shown: %s. To select shards: --who-had %s/%s/3,7-9", task.Count(t.LeftOut, "shard"), job.ID, ref.Stage)}
+		answer.Foot = []string{fmt.Sprintf("Not shown: %s. To select shards: --who-had %s/%s/3,7-9", wording.Count(t.LeftOut, "shard"), job.ID, ref.Stage)}
 	}
 	return c.Screen.Show(answer)
 }

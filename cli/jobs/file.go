@@ -24,6 +24,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/legacy"
+	"lanjobs/task/text/wording"
 )
 
 func loadFile(ctx context.Context, c *command.Call, name string, set map[string]string) ([]jobfile.Job, []task.Fault, error) {
@@ -148,7 +149,7 @@ func notInFile(spec *task.Spec) (out []string) {
 	}
 	names := task.Map(files, func(f task.File) string { return f.Name })
 	if len(names) > 0 {
-		out = append(out, "to submit this job again, put these files next to the job file: "+task.FirstFew(names, 20, ", "))
+		out = append(out, "to submit this job again, put these files next to the job file: "+wording.FirstFew(names, 20, ", "))
 	}
 	_, faults := jobfile.Load("job.yaml", []byte(spec.Source), jobfile.Options{})
 	if run.ReadsPipe([]byte(spec.Source)) {

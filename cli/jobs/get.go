@@ -16,6 +16,8 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/cli/travel"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/wording"
 )
 
 var forceFlag = command.Flag{Name: "force", Value: false, Usage: "overwrite existing files that differ from the job's results"}
@@ -67,7 +69,7 @@ func runGet(ctx context.Context, c *command.Call) error {
 }
 
 // fetchUntilEnd shows the progress of a job, and copies its results as they appear. It returns the job when that has ended.
-func fetchUntilEnd(ctx context.Context, c *command.Call, r *travel.Results, from reach.Cursor) (*task.JobView, error) {
+func fetchUntilEnd(ctx context.Context, c *command.Call, r *travel.Results, from reach.Cursor) (*apitype.JobView, error) {
 	progress := follow.Progress(c.Screen)
 	if !r.Failed { // the files of a failed task change with each attempt
 		defer r.Follow(ctx)()
@@ -80,8 +82,8 @@ func fetchUntilEnd(ctx context.Context, c *command.Call, r *travel.Results, from
 }
 
 // lastGoodRun returns a hint at the newest job of the same name that has succeeded, if the user has named a job that has not by its name.
-func lastGoodRun(ctx context.Context, c *command.Call, j *task.JobView) string {
-	var good task.JobList
+func lastGoodRun(ctx context.Context, c *command.Call, j *apitype.JobView) string {
+	var good apitype.JobList
 	name, _, _ := strings.Cut(c.Args[0], "/")
 	query := url.Values{"name": {j.Name}, "state": {"succeeded,partial"}, "limit": {"1"}}
 	if name != j.Name || succeeded(j) || c.Flags.Bool("failed") || c.API.Get(ctx, Jobs.Path, query, &good) != nil || len(good.Items) == 0 || !good.Items[0].HasResults {
@@ -111,7 +113,7 @@ func lacksFailedFiles(ctx context.Context, c *command.Call) *task.Problem {
 }
 
 // reportFetched prints a summary of the downloaded result files and says whether any are missing.
-func reportFetched(ctx context.Context, c *command.Call, j *task.JobView, r *travel.Results) error {
+func reportFetched(ctx context.Context, c *command.Call, j *apitype.JobView, r *travel.Results) error {
 	if len(r.Done) == 0 {
 		return noResults(ctx, c, j)
 	}
@@ -126,14 +128,14 @@ func reportFetched(ctx context.Context, c *command.Call, j *task.JobView, r *tra
 		c.Screen.Say("lanjobs: %s", hint)
 	}
 	if !j.State.Final() {
-		c.Screen.Say("lanjobs: %d of %s are done. For the rest: lanjobs get %s --wait", j.Shards.Succeeded, task.Count(j.Shards.Total, "shard"), j.ID)
+		c.Screen.Say("lanjobs: %d of %s are done. For the rest: lanjobs get %s --wait", j.Shards.Succeeded, wording.Count(j.Shards.Total, "shard"), j.ID)
 		return nil
 	}
-	return outcome(c, []task.JobView{*j}, true)
+	return outcome(c, []apitype.JobView{*j}, true)
 }
 
 // noResults returns the error for a job of which there is nothing to fetch.
-func noResults(ctx context.Context, c *command.Call, j *task.JobView) error {
+func noResults(ctx context.Context, c *command.Call, j *apitype.JobView) error {
 	if c.Flags.Bool("failed") {
 		e := &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s (%s) has no files of failed tasks.", j.Name, j.State),
 			Hint: fmt.Sprintf("Only files that match results are kept, and only until their shard succeeds. What the tasks printed: lanjobs logs %s", j.ID)}
@@ -155,7 +157,7 @@ func noResults(ctx context.Context, c *command.Call, j *task.JobView) error {
 		e.Hint += screen.Optional("\n%s", lastGoodRun(ctx, c, j))
 		return e
 	}
-	return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s has no results yet: %d of %s are done.", j.Name, j.Shards.Succeeded, task.Count(j.Shards.Total, "shard")),
+	return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s has no results yet: %d of %s are done.", j.Name, j.Shards.Succeeded, wording.Count(j.Shards.Total, "shard")),
 		Hint: fmt.Sprintf("lanjobs get %s --wait", j.ID) + screen.Optional("\n%s", lastGoodRun(ctx, c, j))}
 }
 
@@ -170,7 +172,7 @@ func whyNoFile(spec *task.Spec) string {
 }
 
 // listResults returns the result files of a job, or the files of its failed tasks, each with the machines that hold a copy.
-func listResults(ctx context.Context, c *command.Call, j *task.JobView, ref task.Ref, failed bool) (list task.List[task.ResultView], err error) {
+func listResults(ctx context.Context, c *command.Call, j *apitype.JobView, ref task.Ref, failed bool) (list apitype.List[task.ResultView], err error) {
 	q := shardQuery(ref)
 	q.Set("copies", "1")
 	if failed {
@@ -180,7 +182,7 @@ func listResults(ctx context.Context, c *command.Call, j *task.JobView, ref task
 	return list, err
 }
 
-func showResults(ctx context.Context, c *command.Call, j *task.JobView, ref task.Ref) error {
+func showResults(ctx context.Context, c *command.Call, j *apitype.JobView, ref task.Ref) error {
 	list, err := listResults(ctx, c, j, ref, c.Flags.Bool("failed"))
 	if err != nil {
 		return err
@@ -197,7 +199,7 @@ func showResults(ctx context.Context, c *command.Call, j *task.JobView, ref task
 }
 
 // resultsText sums up the results of a job for lanjobs show; "" if it has none.
-func resultsText(ctx context.Context, c *command.Call, j *task.JobView) string {
+func resultsText(ctx context.Context, c *command.Call, j *apitype.JobView) string {
 	if !j.HasResults {
 		return ""
 	}
@@ -220,5 +222,5 @@ func countResults(results []task.ResultView) string {
 	for _, v := range results {
 		size += v.Size
 	}
-	return fmt.Sprintf("%s (%s)", task.Count(len(results), "file"), task.Bytes(size))
+	return fmt.Sprintf("%s (%s)", wording.Count(len(results), "file"), task.Bytes(size))
 }

@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
 )
 
@@ -44,20 +45,20 @@ func lsCommand() *command.Command {
 }
 
 // Jobs describes the API's collection of jobs.
-var Jobs = command.Kind[task.JobView]{
-	Path: "/v1/jobs", List: "JobList", Many: "jobs", Name: func(j *task.JobView) string { return string(j.ID) },
+var Jobs = command.Kind[apitype.JobView]{
+	Path: "/v1/jobs", List: "JobList", Many: "jobs", Name: func(j *apitype.JobView) string { return string(j.ID) },
 	Head: []string{"JOB", "ID", "STATE", "DONE", "RUN", "WAIT", "DEAD", "AGE", "QUEUE", "PRIORITY", "BY", "LABELS", "NOTE"},
 	Wide: []string{"QUEUE", "PRIORITY", "BY", "LABELS"}, Row: jobRow, None: "No jobs. To submit one: lanjobs submit job.yaml",
 }
 
 // findJob parses a reference such as JOB/STAGE/3, fetches the job and checks the stage. If a job has one stage, JOB/3 means its shard 3.
-func findJob(ctx context.Context, c *command.Call, text string) (*task.JobView, task.Ref, error) {
+func findJob(ctx context.Context, c *command.Call, text string) (*apitype.JobView, task.Ref, error) {
 	ref, err := task.ParseRef(text)
 	if err != nil {
 		return nil, ref, c.Usage("%v", err)
 	}
 	job, err := Jobs.Get(ctx, c, ref.Job)
-	names := task.Map(job.Stages, func(st task.StageView) string { return st.Name })
+	names := task.Map(job.Stages, func(st apitype.StageView) string { return st.Name })
 	if err != nil || ref.Stage == "" || slices.Contains(names, ref.Stage) {
 		noteMissingShards(c, job, ref)
 		return job, ref, err
@@ -84,8 +85,8 @@ func runLs(ctx context.Context, c *command.Call) error {
 		return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) { return deadAnswer(ctx, c, q) })
 	}
 	return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
-		var items []task.JobView
-		index, err := reach.Pages(ctx, c.API, Jobs.Path, q, func(j task.JobView) bool {
+		var items []apitype.JobView
+		index, err := reach.Pages(ctx, c.API, Jobs.Path, q, func(j apitype.JobView) bool {
 			if c.Selects(task.NodeInfo{Labels: j.Labels}) {
 				items = append(items, j)
 			}
@@ -122,7 +123,7 @@ func lsQuery(c *command.Call) (url.Values, error) {
 	return q, nil
 }
 
-func jobRow(_ *command.Call, j *task.JobView) []any {
+func jobRow(_ *command.Call, j *apitype.JobView) []any {
 	n := j.Work()
 	dead := screen.Cell{Text: strconv.Itoa(n.Failed)}
 	if n.Failed > 0 {
@@ -133,7 +134,7 @@ func jobRow(_ *command.Call, j *task.JobView) []any {
 }
 
 // jobNote returns the NOTE column of a job: why it waits, how long it still needs, or how to retry it.
-func jobNote(j *task.JobView) string {
+func jobNote(j *apitype.JobView) string {
 	switch {
 	case j.Note != "":
 		return j.Note

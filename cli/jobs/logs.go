@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/follow"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
 	"lanjobs/transport"
 	"lanjobs/transport/stream"
@@ -60,7 +61,7 @@ func runLogs(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	if c.Flags.Bool("follow") {
-		var jobs []task.JobView
+		var jobs []apitype.JobView
 		if jobs, err = logs.Follow(ctx, job.ID, follow.Silent(c.Screen)); err == nil {
 			reportEnd(ctx, c, &jobs[0])
 		}
@@ -79,7 +80,7 @@ func inOrder(c *command.Call) *follow.Logs {
 }
 
 // logsOf returns what prints the selected output. single is set if only one shard is selected.
-func logsOf(c *command.Call, job *task.JobView, ref task.Ref) (logs *follow.Logs, single *follow.ShardKey) {
+func logsOf(c *command.Call, job *apitype.JobView, ref task.Ref) (logs *follow.Logs, single *follow.ShardKey) {
 	single, stdout := singleShard(job, ref), &follow.Sink{Out: c.Screen.Stdout, TTY: c.Screen.OutTTY}
 	logs = &follow.Logs{API: c.API, Screen: c.Screen, Sinks: map[string]*follow.Sink{"": stdout}, Prefix: single == nil}
 	if c.Flags.Bool("keep-order") {
@@ -101,13 +102,13 @@ func logsOf(c *command.Call, job *task.JobView, ref task.Ref) (logs *follow.Logs
 }
 
 // explainNoAttempt says why there was no output to print.
-func explainNoAttempt(ctx context.Context, c *command.Call, job *task.JobView, ref task.Ref, single *follow.ShardKey) error {
+func explainNoAttempt(ctx context.Context, c *command.Call, job *apitype.JobView, ref task.Ref, single *follow.ShardKey) error {
 	if single != nil && c.Flags.Duration("since") <= 0 { // let the API say that the shard has not run, or has no such attempt
 		path := fmt.Sprintf("%s/%s/%d/attempts/%d/log", Jobs.PathOf(string(job.ID), "shards"), url.PathEscape(single.Stage), single.Shard, ref.Attempt)
 		return c.API.Get(ctx, path, url.Values{"limit": {"1"}}, nil)
 	}
 	if len(ref.Shards) > 0 { // or that there are no such shards
-		if err := eachShard(ctx, c, job.ID, ref, "", func(task.ShardView) error { return nil }); err != nil {
+		if err := eachShard(ctx, c, job.ID, ref, "", func(apitype.ShardView) error { return nil }); err != nil {
 			return err
 		}
 	}
@@ -123,7 +124,7 @@ func explainNoAttempt(ctx context.Context, c *command.Call, job *task.JobView, r
 }
 
 // searchLogs prints the log lines that contain text, from all selected attempts.
-func searchLogs(ctx context.Context, c *command.Call, job *task.JobView, ref task.Ref, text string) error {
+func searchLogs(ctx context.Context, c *command.Call, job *apitype.JobView, ref task.Ref, text string) error {
 	if slices.ContainsFunc([]string{"follow", "tail", "since", "stderr", "keep-order"}, c.Flags.IsSet) {
 		return c.Usage("--grep cannot be used with --follow, --tail, --since, --stderr or -k. Use a pipe instead: lanjobs logs … | grep TEXT")
 	}
@@ -168,7 +169,7 @@ func firstRecentFence(ctx context.Context, c *command.Call, job task.JobID) (fir
 	if since <= 0 {
 		return 0, nil
 	}
-	grants := func(name, value string) (l task.List[task.Event], err error) {
+	grants := func(name, value string) (l apitype.List[task.Event], err error) {
 		err = c.API.Get(ctx, "/v1/events", url.Values{"job": {string(job)}, "kind": {string(task.EventLeaseGrant)}, name: {value}}, &l)
 		return l, err
 	}
@@ -189,7 +190,7 @@ func firstRecentFence(ctx context.Context, c *command.Call, job task.JobID) (fir
 func seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', -1, 64) }
 
 // singleShard returns the shard that a reference selects, or nil if it selects several.
-func singleShard(job *task.JobView, ref task.Ref) *follow.ShardKey {
+func singleShard(job *apitype.JobView, ref task.Ref) *follow.ShardKey {
 	k := &follow.ShardKey{Job: job.ID, Stage: ref.Stage}
 	if len(job.Stages) == 1 {
 		k.Stage = job.Stages[0].Name
@@ -198,16 +199,16 @@ func singleShard(job *task.JobView, ref task.Ref) *follow.ShardKey {
 		k.Shard = ref.Shards[0].First
 		return k
 	}
-	if len(ref.Shards) == 0 && slices.ContainsFunc(job.Stages, func(st task.StageView) bool { return st.Name == k.Stage && st.Shards.Total == 1 }) {
+	if len(ref.Shards) == 0 && slices.ContainsFunc(job.Stages, func(st apitype.StageView) bool { return st.Name == k.Stage && st.Shards.Total == 1 }) {
 		return k
 	}
 	return nil
 }
 
-func reportEnd(ctx context.Context, c *command.Call, j *task.JobView) {
+func reportEnd(ctx context.Context, c *command.Call, j *apitype.JobView) {
 	how := ""
 	if j.Shards.Total == 1 {
-		_ = eachShard(ctx, c, j.ID, task.Ref{}, "", func(v task.ShardView) error { how = v.Last; return nil }) // on an error, report the state without details
+		_ = eachShard(ctx, c, j.ID, task.Ref{}, "", func(v apitype.ShardView) error { how = v.Last; return nil }) // on an error, report the state without details
 	}
 	if !succeeded(j) {
 		reportFailure(c, j, how, true)

@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/listed"
 	"lanjobs/task/shell"
+	"lanjobs/task/text/wording"
 )
 
 // sameRulesLevel is the level from which all machines do the things of oldWays as the docs say.
@@ -57,5 +58,5 @@ func noteOldMachines(ctx context.Context, c *command.Call, specs []*task.Spec) {
 	for _, text := range texts {
 		c.Screen.Say("lanjobs: note: a machine with an older lanjobs %s.", text)
 	}
-	c.Screen.Say("%sUpgrade %s. See: lanjobs help upgrade", exit.Indent, cmp.Or(task.FirstFew(old, 5, ", "), "all machines"))
+	c.Screen.Say("%sUpgrade %s. See: lanjobs help upgrade", exit.Indent, cmp.Or(wording.FirstFew(old, 5, ", "), "all machines"))
 }

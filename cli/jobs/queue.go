@@ -10,11 +10,13 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
-var queues = command.Kind[task.QueueView]{Path: "/v1/queues", List: "QueueList", Many: "queues", Name: func(q *task.QueueView) string { return q.Name },
+var queues = command.Kind[apitype.QueueView]{Path: "/v1/queues", List: "QueueList", Many: "queues", Name: func(q *apitype.QueueView) string { return q.Name },
 	Head: []string{"QUEUE", "STATE", "RUN", "MAX", "WAIT", "RETRY", "JOBS", "OLDEST", "BALANCE", "BY", ""}, Wide: []string{"BY"}, Row: queueRow}
 
 func queueGroup() *command.Command {
@@ -38,34 +40,34 @@ func queueGroup() *command.Command {
 				{Name: "per-machine", Value: 0, Usage: "run at most `N` shards of the queue at once on each machine; 0 means no limit"},
 				{Name: "balance", Choices: balances, Usage: "`HOW` to choose a machine for a shard: " + strings.Join(balances, ", ")},
 			}},
-		{Name: "pause", Operands: "QUEUE…", Min: 1, Max: -1, Short: "pause queues; running tasks continue", Takes: command.TakesNode | command.TakesOutput, Run: queues.Each("", queues.Act("pause", func(q *task.QueueView) string {
+		{Name: "pause", Operands: "QUEUE…", Min: 1, Max: -1, Short: "pause queues; running tasks continue", Takes: command.TakesNode | command.TakesOutput, Run: queues.Each("", queues.Act("pause", func(q *apitype.QueueView) string {
 			return fmt.Sprintf("queue %s is paused (%d running). Undo: lanjobs queue resume %s", q.Name, q.Active, q.Name)
 		}))},
 		{Name: "resume", Operands: "QUEUE…", Min: 1, Max: -1, Short: "resume paused queues", Takes: command.TakesNode | command.TakesOutput,
-			Run: queues.Each("", queues.Act("resume", func(q *task.QueueView) string { return fmt.Sprintf("queue %s is resumed", q.Name) }))},
+			Run: queues.Each("", queues.Act("resume", func(q *apitype.QueueView) string { return fmt.Sprintf("queue %s is resumed", q.Name) }))},
 		{Name: "rm", Operands: "QUEUE…", Min: 1, Max: -1, Short: "remove queues that no unfinished job and no schedule uses",
 			Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: queues.Each("Remove", queues.Remove("queue %s is removed"))},
 	}}
 }
 
-func queueRow(_ *command.Call, q *task.QueueView) []any {
+func queueRow(_ *command.Call, q *apitype.QueueView) []any {
 	return []any{q.Name, screen.State(q.State), q.Active, queueLimit(q), q.Pending, q.Backoff, q.Jobs,
 		screen.OrDash(duration.Short, q.OldestSeconds), q.Balance, cmp.Or(q.By, "-"), screen.InParens(q.Note)}
 }
 
 // queueLimit returns a queue's limits for a table: "4", "4, 1/machine" or "-".
-func queueLimit(q *task.QueueView) string {
+func queueLimit(q *apitype.QueueView) string {
 	return cmp.Or(strings.Trim(screen.Optional("%d", q.Max)+screen.Optional(", %d/machine", q.PerMachine), ", "), "-")
 }
 
-func queueAnswer(_ *command.Call, q *task.QueueView) screen.Answer {
+func queueAnswer(_ *command.Call, q *apitype.QueueView) screen.Answer {
 	a := screen.Answer{Value: q, Names: []string{q.Name}, Head: []string{fmt.Sprintf("%s   %s", q.Name, q.State)}}
-	running := task.Count(q.Active, "shard")
+	running := wording.Count(q.Active, "shard")
 	if q.Max > 0 {
 		running = fmt.Sprintf("%d of at most %d shards", q.Active, q.Max)
 	}
 	a.Fact("running", running+screen.Optional(", at most %d per machine", q.PerMachine))
-	a.Fact("waiting", task.Count(q.Pending, "shard")+screen.Optional(", %d more waiting to be retried", q.Backoff))
+	a.Fact("waiting", wording.Count(q.Pending, "shard")+screen.Optional(", %d more waiting to be retried", q.Backoff))
 	a.Fact("jobs", fmt.Sprintf("%d not finished", q.Jobs))
 	if q.OldestSeconds != nil {
 		a.Fact("oldest", "waits for "+duration.Long(*q.OldestSeconds))
@@ -97,9 +99,9 @@ func runQueueSet(ctx context.Context, c *command.Call) error {
 	}
 	limit := "no limit"
 	if q.Max > 0 {
-		limit = fmt.Sprintf("at most %s at once", task.Count(q.Max, "shard")) + screen.Optional(", %d per machine", q.PerMachine)
+		limit = fmt.Sprintf("at most %s at once", wording.Count(q.Max, "shard")) + screen.Optional(", %d per machine", q.PerMachine)
 	} else if q.PerMachine > 0 {
-		limit = fmt.Sprintf("at most %s per machine", task.Count(q.PerMachine, "shard"))
+		limit = fmt.Sprintf("at most %s per machine", wording.Count(q.PerMachine, "shard"))
 	}
 	verb := "queue"
 	if exit.Code(missing) == exit.NotFound {

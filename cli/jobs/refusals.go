@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/listed"
 	"lanjobs/task/validate"
 )
@@ -115,10 +116,10 @@ func (r *refusals) cancel(ctx context.Context, job task.JobID) bool {
 // noneLeft reports whether every machine that may run the job has refused it.
 func (r *refusals) noneLeft(ctx context.Context) bool {
 	v := r.call.API.Status(ctx)
-	return v != nil && !slices.ContainsFunc(v.Nodes, func(n task.NodeView) bool {
+	return v != nil && !slices.ContainsFunc(v.Nodes, func(n apitype.NodeView) bool {
 		info := &task.NodeInfo{Name: n.Name, OS: n.OS, Arch: n.Arch, Laptop: n.Laptop, Labels: n.Labels,
 			Shells: validate.Shells} // the view does not say which shells a machine has
 		hasCards := r.stage.Resources.Suits(task.Map(n.GPUs, func(g task.GPUView) task.GPU { return g.GPU }))
-		return !r.by[n.Name] && hasCards && n.Slots > 0 && n.State != task.NodeLeft && len(task.Unmatched(r.stage.Require, info)) == 0
+		return !r.by[n.Name] && hasCards && n.Slots > 0 && n.State != apitype.NodeLeft && len(task.Unmatched(r.stage.Require, info)) == 0
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // confirmReplace prints which schedules the submitted files replace. On a terminal, it asks for confirmation if a new file runs different
@@ -44,7 +45,7 @@ func findReplaced(ctx context.Context, c *command.Call, spec *task.Spec) (text, 
 	if spec.Schedule == nil {
 		return "", "", nil
 	}
-	old, view := &task.Spec{}, &task.ScheduleView{}
+	old, view := &task.Spec{}, &apitype.ScheduleView{}
 	err = c.API.Get(ctx, schedules.PathOf(spec.Name, "spec"), url.Values{"format": {"json"}}, old)
 	if err == nil {
 		view, err = schedules.Get(ctx, c, spec.Name)

@@ -10,6 +10,8 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/wording"
 )
 
 func rmCommand() *command.Command {
@@ -25,7 +27,7 @@ the audit log, the job's schedule and its shard keys. A name means the newest jo
 
 // runRm looks up all jobs first, so that a typing error or an unfinished job deletes nothing.
 func runRm(ctx context.Context, c *command.Call) error {
-	var jobs []*task.JobView
+	var jobs []*apitype.JobView
 	for _, ref := range c.Args {
 		j, err := Jobs.Get(ctx, c, ref)
 		if err != nil {
@@ -34,7 +36,7 @@ func runRm(ctx context.Context, c *command.Call) error {
 		if !j.State.Final() {
 			return task.NotFinished(j.ID, j.Name, j.State)
 		}
-		if !slices.ContainsFunc(jobs, func(o *task.JobView) bool { return o.ID == j.ID }) {
+		if !slices.ContainsFunc(jobs, func(o *apitype.JobView) bool { return o.ID == j.ID }) {
 			jobs = append(jobs, j)
 		}
 	}
@@ -53,7 +55,7 @@ func runRm(ctx context.Context, c *command.Call) error {
 }
 
 // confirmRm asks before several jobs are deleted. At a terminal it also asks if one job may not be what the person means to lose.
-func confirmRm(ctx context.Context, c *command.Call, jobs []*task.JobView) error {
+func confirmRm(ctx context.Context, c *command.Call, jobs []*apitype.JobView) error {
 	j, warning := jobs[0], ""
 	if i := slices.IndexFunc(jobs, hasUnfetched); i >= 0 {
 		warning = fmt.Sprintf("Nobody has fetched the results of %s %s. ", jobs[i].Name, jobs[i].ID)
@@ -70,16 +72,18 @@ func confirmRm(ctx context.Context, c *command.Call, jobs []*task.JobView) error
 	return c.Confirm(ctx, fmt.Sprintf("%sDelete %s %s (%s) with its output and files?", warning, j.Name, j.ID, j.State))
 }
 
-func hasUnfetched(j *task.JobView) bool { return j.HasResults && !j.Fetched && j.Shards.Succeeded > 0 }
-
-// othersCalled reports whether other jobs have the name of a job.
-func othersCalled(ctx context.Context, c *command.Call, j *task.JobView) bool {
-	var list task.List[task.JobView]
-	err := c.API.Get(ctx, Jobs.Path, url.Values{"name": {j.Name}, "limit": {"2"}}, &list)
-	return err == nil && slices.ContainsFunc(list.Items, func(o task.JobView) bool { return o.ID != j.ID && o.Name == j.Name })
+func hasUnfetched(j *apitype.JobView) bool {
+	return j.HasResults && !j.Fetched && j.Shards.Succeeded > 0
 }
 
-func deleteJob(ctx context.Context, c *command.Call, j *task.JobView) error {
+// othersCalled reports whether other jobs have the name of a job.
+func othersCalled(ctx context.Context, c *command.Call, j *apitype.JobView) bool {
+	var list apitype.List[apitype.JobView]
+	err := c.API.Get(ctx, Jobs.Path, url.Values{"name": {j.Name}, "limit": {"2"}}, &list)
+	return err == nil && slices.ContainsFunc(list.Items, func(o apitype.JobView) bool { return o.ID != j.ID && o.Name == j.Name })
+}
+
+func deleteJob(ctx context.Context, c *command.Call, j *apitype.JobView) error {
 	if _, err := Jobs.Post(ctx, c, string(j.ID), "delete", struct{}{}); err != nil {
 		return explainOldLeader(ctx, c, err)
 	}
@@ -113,8 +117,8 @@ func explainOldLeader(ctx context.Context, c *command.Call, err error) error {
 }
 
 // sayDeleted tells which finished jobs have made room for a new one.
-func sayDeleted(c *command.Call, reply *task.SubmitReply) {
+func sayDeleted(c *command.Call, reply *apitype.SubmitReply) {
 	if n := len(reply.Deleted); n > 0 {
-		c.Screen.Say("lanjobs: the cluster's ledger was full, so %s had to go: %s.", task.Count(n, "old finished job"), task.FirstFew(task.Strings(reply.Deleted), 5, ", "))
+		c.Screen.Say("lanjobs: the cluster's ledger was full, so %s had to go: %s.", wording.Count(n, "old finished job"), wording.FirstFew(task.Strings(reply.Deleted), 5, ", "))
 	}
 }

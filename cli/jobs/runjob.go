@@ -8,6 +8,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/cli/travel"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // runJob submits a job and shows its output until it ends. embedded is true if the node runs in this process; then Ctrl-C stops the job.
@@ -20,7 +21,7 @@ func runJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool
 	}
 	travel.AddDates(ctx, c, spec)
 	logs := outputOf(c, spec)
-	var reply *task.SubmitReply
+	var reply *apitype.SubmitReply
 	var err error
 	if !embedded {
 		reply = twinToFollow(ctx, c, spec)

@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/follow"
 	"lanjobs/cli/travel"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // outputOf returns what prints the output of a job for lanjobs run.
@@ -34,7 +35,7 @@ func outputOf(c *command.Call, spec *task.Spec) *follow.Logs {
 
 // submitForReader submits a job whose output this command reads. A task can fill its log before the first request for it arrives, so the
 // submit must say that a reader is coming.
-func submitForReader(ctx context.Context, c *command.Call, spec task.Spec) (*task.SubmitReply, error) {
+func submitForReader(ctx context.Context, c *command.Call, spec task.Spec) (*apitype.SubmitReply, error) {
 	spec.Reader = task.ReaderLive
 	if c.Flags.Bool("keep-order") {
 		spec.Reader = task.ReaderInOrder
@@ -50,7 +51,7 @@ func submitForReader(ctx context.Context, c *command.Call, spec task.Spec) (*tas
 
 // followOutput copies the output of a job to standard output and shows its progress on standard error. It writes result files into the
 // current folder. embedded means that the node runs inside this process.
-func followOutput(ctx context.Context, c *command.Call, logs *follow.Logs, id task.JobID, spec *task.Spec, embedded bool) ([]task.JobView, error) {
+func followOutput(ctx context.Context, c *command.Call, logs *follow.Logs, id task.JobID, spec *task.Spec, embedded bool) ([]apitype.JobView, error) {
 	refused := &refusals{call: c, stage: &spec.Stages[0], by: map[string]bool{}}
 	progress := follow.Except(follow.Brief(c.Screen), func(e task.Event) bool { return refused.note(ctx, e) })
 	if !spec.HasResults() {
@@ -76,7 +77,7 @@ func followOutput(ctx context.Context, c *command.Call, logs *follow.Logs, id ta
 const brokenPipe = 128 + 13
 
 // leaveJob returns the error of a run that err has ended early. It stops the job if its node runs in this process.
-func leaveJob(ctx context.Context, c *command.Call, job *task.SubmitReply, last []task.JobView, err error, embedded bool) error {
+func leaveJob(ctx context.Context, c *command.Call, job *apitype.SubmitReply, last []apitype.JobView, err error, embedded bool) error {
 	ended, unwritten := len(last) > 0 && last[0].State.Final(), follow.CannotWrite(err)
 	if ctx.Err() == nil && !unwritten {
 		return err

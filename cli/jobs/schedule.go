@@ -10,13 +10,14 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/duration"
 	"lanjobs/transport"
 )
 
-var schedules = command.Kind[task.ScheduleView]{Path: "/v1/schedules", List: "ScheduleList", Many: "schedules", Name: func(s *task.ScheduleView) string { return s.Name },
-	Paged: true, Keep: func(c *command.Call, s *task.ScheduleView) bool { return c.Selects(task.NodeInfo{Labels: s.Labels}) },
+var schedules = command.Kind[apitype.ScheduleView]{Path: "/v1/schedules", List: "ScheduleList", Many: "schedules", Name: func(s *apitype.ScheduleView) string { return s.Name },
+	Paged: true, Keep: func(c *command.Call, s *apitype.ScheduleView) bool { return c.Selects(task.NodeInfo{Labels: s.Labels}) },
 	Head: []string{"SCHEDULE", "STATE", "NEXT", "HERE", "IN", "LAST RUN", "FIRED", "MISSED", "SKIPPED", "QUEUE", "BY", "LABELS", "WHEN", ""},
 	Wide: []string{"QUEUE", "BY", "LABELS"}, Row: scheduleRow,
 	None: "No schedules. To create one, submit a job file that has a schedule: lanjobs help job.yaml"}
@@ -35,7 +36,7 @@ func scheduleGroup() *command.Command {
 FIRED counts the runs that started. MISSED counts those that were due while the cluster had no leader; the job file's "missed"
 says whether they run later. SKIPPED counts those left out because the previous run had not ended (see "overlap").`},
 		{Name: "pause", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "pause schedules; running jobs continue",
-			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act("pause", func(s *task.ScheduleView) string {
+			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act("pause", func(s *apitype.ScheduleView) string {
 				return fmt.Sprintf("%s is paused. Undo: lanjobs schedule resume %s", s.Name, s.Name)
 			}))},
 		{Name: "resume", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "resume schedules; runs that were due during the pause are skipped",
@@ -49,7 +50,7 @@ says whether they run later. SKIPPED counts those left out because the previous 
   lanjobs run nightly.yaml --set env.DAY=2026-01-03                run once with other values, without changing the schedule
 A schedule with "after" runs for the latest success of the other job.`},
 		{Name: "ack", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "acknowledge missed runs, so that status no longer shows them",
-			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act("ack", func(s *task.ScheduleView) string {
+			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act("ack", func(s *apitype.ScheduleView) string {
 				return fmt.Sprintf("the missed runs of %s are acknowledged; lanjobs status will show only new ones.", s.Name)
 			}))},
 		{Name: "rm", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "remove schedules; their jobs stay",
@@ -57,7 +58,7 @@ A schedule with "after" runs for the latest success of the other job.`},
 	}}
 }
 
-func scheduleRow(c *command.Call, s *task.ScheduleView) []any {
+func scheduleRow(c *command.Call, s *apitype.ScheduleView) []any {
 	next, here, in := "-", "-", "-"
 	if len(s.Next) > 0 {
 		next, here, in = s.Next[0].Local, localTime(s.Next[0].Due), duration.Short(s.Next[0].Due.Sub(c.Clock.Wall()).Seconds())
@@ -70,14 +71,14 @@ func scheduleRow(c *command.Call, s *task.ScheduleView) []any {
 		s.Queue, cmp.Or(s.By, "-"), cmp.Or(screen.LabelText(s.Labels), "-"), s.When, screen.InParens(s.Note)}
 }
 
-func localTime(t time.Time) string { return t.Local().Format(task.OccurrenceLayout) }
+func localTime(t time.Time) string { return t.Local().Format(apitype.OccurrenceLayout) }
 
 func runScheduleShow(ctx context.Context, c *command.Call) error {
 	if c.Flags.Bool("file") {
 		return showFile(ctx, c, schedules.PathOf(c.Args[0]))
 	}
 	return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
-		s := &task.ScheduleView{}
+		s := &apitype.ScheduleView{}
 		if err := c.API.Get(ctx, schedules.PathOf(c.Args[0]), c.Query("next"), s); err != nil {
 			return screen.Answer{}, err
 		}
@@ -90,7 +91,7 @@ var overlapWords = map[task.Overlap]string{
 	task.OverlapReplace: "the previous run is cancelled", task.OverlapAllow: "runs may overlap",
 }
 
-func scheduleAnswer(c *command.Call, s *task.ScheduleView) screen.Answer {
+func scheduleAnswer(c *command.Call, s *apitype.ScheduleView) screen.Answer {
 	now := c.Clock.Wall()
 	a := screen.Answer{Value: s, Names: []string{s.Name}, Head: []string{fmt.Sprintf("%s   %s", s.Name, s.State)}, Gap: true}
 	a.Fact("when", s.When)
@@ -138,7 +139,7 @@ func scheduleAnswer(c *command.Call, s *task.ScheduleView) screen.Answer {
 	return a
 }
 
-func resumedText(s *task.ScheduleView) string {
+func resumedText(s *apitype.ScheduleView) string {
 	if len(s.Next) > 0 {
 		return fmt.Sprintf("%s runs again, next %s", s.Name, s.Next[0].Local)
 	}
@@ -153,7 +154,7 @@ func runScheduleTrigger(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	r := &task.SubmitReply{}
+	r := &apitype.SubmitReply{}
 	body := transport.TriggerBody{ScheduledFor: c.Flags.String("scheduled-for")}
 	if err := c.API.Post(ctx, schedules.PathOf(c.Args[0], "trigger"), body, r); err != nil {
 		return err
@@ -177,7 +178,7 @@ func runScheduleTrigger(ctx context.Context, c *command.Call) error {
 }
 
 // awaitCreated waits until the job of a triggered run exists. The schedule may delay the job until its previous run has ended.
-func awaitCreated(ctx context.Context, c *command.Call, r *task.SubmitReply) error {
+func awaitCreated(ctx context.Context, c *command.Call, r *apitype.SubmitReply) error {
 	for {
 		s, err := schedules.Get(ctx, c, r.Schedule) // fetch the schedule before the job, or a run that starts in between would be missed
 		if err != nil && exit.Code(err) != exit.NotFound {

@@ -8,6 +8,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // seenTimeout is how long lanjobs run waits to mark a failure as seen.
@@ -15,7 +16,7 @@ const seenTimeout = 2 * time.Second
 
 // markSeen tells the cluster that the user has watched a job fail, so that it raises no alert. If that does not work, as in a cluster
 // that is not upgraded yet, the alert is raised.
-func markSeen(ctx context.Context, c *command.Call, j *task.JobView) {
+func markSeen(ctx context.Context, c *command.Call, j *apitype.JobView) {
 	failed := j.State == task.JobFailed || j.State == task.JobExpired
 	if failed && attended(c.Screen) {
 		_ = c.API.Try(ctx, reach.Request{Method: "POST", Path: Jobs.PathOf(string(j.ID), "seen"), Body: struct{}{}, Limit: seenTimeout}, nil)

@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -22,8 +23,8 @@ func setupOutputs(reasons []transport.WhyView) (lines []string) {
 
 // sayFailedSetups prints the output of the setup scripts for which a job has failed. It is for run -k, which prints only the output of
 // attempts that count.
-func sayFailedSetups(ctx context.Context, c *command.Call, spec *task.Spec, job *task.JobView) {
-	var l task.List[transport.WhyView]
+func sayFailedSetups(ctx context.Context, c *command.Call, spec *task.Spec, job *apitype.JobView) {
+	var l apitype.List[transport.WhyView]
 	if !c.Flags.Bool("keep-order") || !spec.HasSetup() || job.State != task.JobFailed || c.API.Get(ctx, Jobs.PathOf(string(job.ID), "why"), nil, &l) != nil {
 		return // the report of the failure names the command that shows it
 	}

@@ -14,6 +14,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
 )
 
@@ -26,10 +27,10 @@ type outputView struct {
 }
 
 // outputAnswer lists what the tasks of a job have registered with "lanjobs task output".
-func outputAnswer(ctx context.Context, c *command.Call, job *task.JobView, ref task.Ref) (screen.Answer, error) {
+func outputAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref task.Ref) (screen.Answer, error) {
 	a := screen.Answer{Table: screen.NewTable("SHARD", "NAME", "VALUE", "ITEM")}
 	var views []outputView
-	err := eachShard(ctx, c, job.ID, ref, "", func(v task.ShardView) error {
+	err := eachShard(ctx, c, job.ID, ref, "", func(v apitype.ShardView) error {
 		for _, kv := range v.Outputs {
 			views = append(views, outputView{v.Stage, v.Shard, v.Item, kv.Name, kv.Value})
 			a.Add(kv.Value, fmt.Sprintf("%s/%d", v.Stage, v.Shard), kv.Name, screen.OneLine(kv.Value), follow.ItemOf(&v))
@@ -63,12 +64,12 @@ func shardQuery(ref task.Ref) url.Values {
 
 // eachShard calls do for the selected shards of a job. It reads them in pages, since a job may have a million. detail asks the API for more
 // information: "why", "attempts" or "".
-func eachShard(ctx context.Context, c *command.Call, job task.JobID, ref task.Ref, detail string, do func(task.ShardView) error) (failed error) {
+func eachShard(ctx context.Context, c *command.Call, job task.JobID, ref task.Ref, detail string, do func(apitype.ShardView) error) (failed error) {
 	q, path, found := shardQuery(ref), Jobs.PathOf(string(job), "shards"), false
 	if detail != "" {
 		q.Set(detail, "1")
 	}
-	_, err := reach.Pages(ctx, c.API, path, q, func(v task.ShardView) bool {
+	_, err := reach.Pages(ctx, c.API, path, q, func(v apitype.ShardView) bool {
 		found, failed = true, do(v)
 		return failed == nil
 	})
@@ -91,7 +92,7 @@ type shardGroup struct {
 const itemsInRow = 2
 
 // shardAnswer lists the shards of a job. The table combines equal shards into one row. JSON and YAML have one entry per shard.
-func shardAnswer(ctx context.Context, c *command.Call, job *task.JobView, ref task.Ref) (screen.Answer, error) {
+func shardAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref task.Ref) (screen.Answer, error) {
 	a := screen.Answer{Table: screen.NewTable("STAGE", "SHARDS", "STATE", "NODE", "ATTEMPT", "LEASE LEFT", "CHECKPOINT", "PROGRESS")}
 	if c.Screen.Wide() {
 		a.Table.Head = append(a.Table.Head, "PIECE")
@@ -100,8 +101,8 @@ func shardAnswer(ctx context.Context, c *command.Call, job *task.JobView, ref ta
 	single := singleShard(job, ref) != nil
 	var groups []*shardGroup
 	byKey := map[string]*shardGroup{}
-	var items []task.ShardView
-	err := eachShard(ctx, c, job.ID, ref, "why", func(v task.ShardView) error {
+	var items []apitype.ShardView
+	err := eachShard(ctx, c, job.ID, ref, "why", func(v apitype.ShardView) error {
 		if c.Screen.ForPrograms() || c.Screen.Format == "name" {
 			items = append(items, v)
 			a.Names = append(a.Names, fmt.Sprintf("%s/%s/%d", job.ID, v.Stage, v.Shard))
@@ -141,7 +142,7 @@ func placeItems(c *command.Call, t *screen.Table, place int) {
 }
 
 // add adds a shard to its group. The item of a single shard is not shortened. A wide table has it in another column.
-func (g *shardGroup) add(v *task.ShardView, wide, single bool) {
+func (g *shardGroup) add(v *apitype.ShardView, wide, single bool) {
 	g.shards, g.count = append(g.shards, v.Shard), g.count+1
 	if v.Batch != nil && v.LeaseSeconds == nil { // a running shard is named by the item in hand
 		g.count += int(v.Batch.Items) - 1
@@ -156,13 +157,13 @@ func (g *shardGroup) add(v *task.ShardView, wide, single bool) {
 }
 
 // succeededRow is like shardRow for a shard that has succeeded and has a row of its own. It says where the shard ran, and for how long.
-func succeededRow(ctx context.Context, c *command.Call, job task.JobID, v task.ShardView) []any {
+func succeededRow(ctx context.Context, c *command.Call, job task.JobID, v apitype.ShardView) []any {
 	if v.Batch != nil && v.Batch.DoneIn != nil {
 		return []any{screen.State(v.State), v.NodeName, "", "", "", fmt.Sprintf("finished by %s/%d, which has the output", v.Stage, *v.Batch.DoneIn)}
 	}
 	how := v.Why
 	ref := task.Ref{Stage: v.Stage, Shards: []task.Range{{First: v.Shard, Last: v.Shard}}}
-	_ = eachShard(ctx, c, job, ref, "attempts", func(v task.ShardView) error { // on an error, leave the time out
+	_ = eachShard(ctx, c, job, ref, "attempts", func(v apitype.ShardView) error { // on an error, leave the time out
 		if n := len(v.History); n > 0 {
 			how = screen.Optional("%s; ", how) + "took " + duration.Long(v.History[n-1].Seconds)
 		}
@@ -172,7 +173,7 @@ func succeededRow(ctx context.Context, c *command.Call, job task.JobID, v task.S
 }
 
 // shardRow returns the table cells of a shard. It omits most details of finished shards, so that they can share a row.
-func shardRow(v task.ShardView) []any {
+func shardRow(v apitype.ShardView) []any {
 	state, node, failures := screen.State(v.State), cmp.Or(v.NodeName, "-"), fmt.Sprintf("%d of %d", v.Failures, v.Attempts)
 	switch v.State {
 	case "cancelled":
@@ -198,7 +199,7 @@ func shardRow(v task.ShardView) []any {
 }
 
 // inputText describes the input of a shard: its item, its range of numbers, or the machine to which it is pinned.
-func inputText(v task.ShardView) string {
+func inputText(v apitype.ShardView) string {
 	switch {
 	case v.Range != nil:
 		return fmt.Sprintf("%d-%d", v.Range.Start, v.Range.End)
@@ -210,7 +211,7 @@ func inputText(v task.ShardView) string {
 	return ""
 }
 
-func checkpointText(v task.ShardView) string {
+func checkpointText(v apitype.ShardView) string {
 	switch {
 	case v.CheckpointSeq == 0:
 		return "-"
@@ -221,7 +222,7 @@ func checkpointText(v task.ShardView) string {
 }
 
 func deadAnswer(ctx context.Context, c *command.Call, q url.Values) (screen.Answer, error) {
-	var l task.List[task.DeadGroup]
+	var l apitype.List[apitype.DeadGroup]
 	if err := c.API.Get(ctx, "/v1/dead", q, &l); err != nil {
 		return screen.Answer{}, err
 	}
@@ -237,7 +238,7 @@ func deadAnswer(ctx context.Context, c *command.Call, q url.Values) (screen.Answ
 	return a, nil
 }
 
-func deadItems(g task.DeadGroup) string {
+func deadItems(g apitype.DeadGroup) string {
 	if len(g.Items) == 0 {
 		return ""
 	}
@@ -245,13 +246,13 @@ func deadItems(g task.DeadGroup) string {
 }
 
 // deadOfJob lists the permanently failed shards of a job, grouped by error. For each group it shows the last output of one shard.
-func deadOfJob(ctx context.Context, c *command.Call, job *task.JobView) (screen.Answer, error) {
+func deadOfJob(ctx context.Context, c *command.Call, job *apitype.JobView) (screen.Answer, error) {
 	a, err := deadAnswer(ctx, c, url.Values{"job": {string(job.ID)}})
 	if err != nil {
 		return a, err
 	}
 	a.Table.Drop("ITEM") // they are listed below
-	l := a.Value.(task.List[task.DeadGroup])
+	l := a.Value.(apitype.List[apitype.DeadGroup])
 	for i, g := range l.Items {
 		if len(g.Items) > 0 {
 			text := fmt.Sprintf("items of %s/%s: %q", g.Stage, g.Shards, g.Items)

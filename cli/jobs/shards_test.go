@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestShardRowNamesMachineAndReason(t *testing.T) {
-	for _, v := range []task.ShardView{
+	for _, v := range []apitype.ShardView{
 		{State: "cancelled", PinnedName: "pc", Why: "the reason"},
 		{State: "running", NodeName: "pc", Progress: "30%", Why: "the reason"},
 	} {

@@ -11,8 +11,10 @@ import (
 	"lanjobs/cli/follow"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/termtext"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -72,7 +74,7 @@ func runShow(ctx context.Context, c *command.Call) error {
 	})
 }
 
-func jobAnswer(c *command.Call, j *task.JobView, results string) screen.Answer {
+func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answer {
 	a := screen.Answer{Value: j, Names: []string{string(j.ID)}, Head: []string{fmt.Sprintf("%s %s   %s", j.Name, j.ID, j.State)}, Foot: nextSteps(j)}
 	a.Fact("submitted", c.Screen.Stamp(&j.Submitted)+screen.Optional(" by %s", j.By))
 	a.Fact("started", c.Screen.Stamp(j.Started))
@@ -119,16 +121,16 @@ func jobAnswer(c *command.Call, j *task.JobView, results string) screen.Answer {
 
 func placeText(ahead, beside int) (text string) {
 	if ahead > 0 {
-		text += "; " + task.Plural(ahead, "job of higher priority goes first", "jobs of higher priority go first")
+		text += "; " + wording.Plural(ahead, "job of higher priority goes first", "jobs of higher priority go first")
 	}
 	if beside > 0 {
-		text += "; same priority as " + task.Count(beside, "other job")
+		text += "; same priority as " + wording.Count(beside, "other job")
 	}
 	return cmp.Or(text, "; no other job goes first")
 }
 
 // runTimeText formats the run times of a job's shards. For a job with one stage, it also suggests a timeout.
-func runTimeText(j *task.JobView) string {
+func runTimeText(j *apitype.JobView) string {
 	if j.P50Seconds == nil || j.P99Seconds == nil {
 		return ""
 	}
@@ -146,7 +148,7 @@ func timeoutText(seconds float64) string {
 	return duration.Long(seconds)
 }
 
-func nextSteps(j *task.JobView) []string {
+func nextSteps(j *apitype.JobView) []string {
 	switch {
 	case j.State == task.JobFailed && j.Shards.Failed > 0:
 		return []string{"", fmt.Sprintf("how it failed: lanjobs show %s --dead · retry: lanjobs retry %s --dead, or --update after a correction", j.ID, j.ID)}
@@ -158,10 +160,10 @@ func nextSteps(j *task.JobView) []string {
 	return nil
 }
 
-func attemptAnswer(ctx context.Context, c *command.Call, job *task.JobView, ref task.Ref) (screen.Answer, error) {
-	var items []task.AttemptView
+func attemptAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref task.Ref) (screen.Answer, error) {
+	var items []apitype.AttemptView
 	var inputs []string // of the shard of each attempt
-	err := eachShard(ctx, c, job.ID, ref, "attempts", func(v task.ShardView) error {
+	err := eachShard(ctx, c, job.ID, ref, "attempts", func(v apitype.ShardView) error {
 		for _, attempt := range v.History {
 			if ref.Attempt == 0 || attempt.Attempt == ref.Attempt {
 				items, inputs = append(items, attempt), append(inputs, follow.ItemOf(&v))
@@ -194,8 +196,8 @@ func tailLines(of, tail string) []string {
 	return out
 }
 
-func whyAnswer(ctx context.Context, c *command.Call, job *task.JobView, ref task.Ref) (screen.Answer, error) {
-	var l task.List[transport.WhyView]
+func whyAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref task.Ref) (screen.Answer, error) {
+	var l apitype.List[transport.WhyView]
 	if err := c.API.Get(ctx, Jobs.PathOf(string(job.ID), "why"), shardQuery(ref), &l); err != nil {
 		return screen.Answer{}, err
 	}

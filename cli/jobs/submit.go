@@ -18,10 +18,12 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/cli/travel"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/legacy"
 	"lanjobs/task/schedule"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
 	"lanjobs/task/validate"
 	"lanjobs/transport"
 )
@@ -91,8 +93,8 @@ func submit(ctx context.Context, c *command.Call, specs []*task.Spec, files []st
 	if err := confirmReplace(ctx, c, specs); err != nil {
 		return err
 	}
-	var replies []*task.SubmitReply
-	err := submitInGroups(ctx, c, specs, files, func(r *task.SubmitReply) error {
+	var replies []*apitype.SubmitReply
+	err := submitInGroups(ctx, c, specs, files, func(r *apitype.SubmitReply) error {
 		sayDeleted(c, r)
 		replies = append(replies, r)
 		return showSubmitted(c, r)
@@ -107,7 +109,7 @@ func submit(ctx context.Context, c *command.Call, specs []*task.Spec, files []st
 	if !c.Opt.Wait {
 		return nil
 	}
-	return waitForEnd(ctx, c, task.Map(replies, func(r *task.SubmitReply) task.JobID { return r.ID }), reach.Cursor{})
+	return waitForEnd(ctx, c, task.Map(replies, func(r *apitype.SubmitReply) task.JobID { return r.ID }), reach.Cursor{})
 }
 
 // checkLevel returns an error if a job uses a feature that some machines of the cluster lack. The leader checks this too, but only after
@@ -162,7 +164,7 @@ func loadAll(ctx context.Context, c *command.Call, names []string) (specs []*tas
 }
 
 // submitSpec submits a job whose files travel.Send has sent.
-func submitSpec(ctx context.Context, c *command.Call, spec *task.Spec) (*task.SubmitReply, error) {
+func submitSpec(ctx context.Context, c *command.Call, spec *task.Spec) (*apitype.SubmitReply, error) {
 	reply, err := postSpec(ctx, c, spec)
 	if err == nil && !c.Opt.DryRun {
 		travel.Submitted(ctx, c, spec)
@@ -170,14 +172,14 @@ func submitSpec(ctx context.Context, c *command.Call, spec *task.Spec) (*task.Su
 	return reply, err
 }
 
-func postSpec(ctx context.Context, c *command.Call, spec *task.Spec) (*task.SubmitReply, error) {
+func postSpec(ctx context.Context, c *command.Call, spec *task.Spec) (*apitype.SubmitReply, error) {
 	body, err := json.Marshal(spec)
 	if err != nil {
 		return nil, err
 	}
 	r := reach.Request{Method: "POST", Path: "/v1/jobs", Body: transport.Typed{Type: transport.ContentTypeSpec, Text: body},
 		Limit: reach.TryTimeout + task.TimeToSend(len(body))}
-	reply := &task.SubmitReply{}
+	reply := &apitype.SubmitReply{}
 	if c.Opt.DryRun {
 		r.Query = url.Values{"dry_run": {"1"}}
 		return reply, c.API.Read(ctx, r, reply)
@@ -190,7 +192,7 @@ func dryRun(ctx context.Context, c *command.Call, specs []*task.Spec) error {
 		return err
 	}
 	for _, spec := range specs {
-		c.Screen.Say("%s is valid (%s, %s); nothing was submitted.", spec.Name, task.Count(len(spec.Stages), "stage"), shardCount(spec))
+		c.Screen.Say("%s is valid (%s, %s); nothing was submitted.", spec.Name, wording.Count(len(spec.Stages), "stage"), shardCount(spec))
 		preview(c, spec)
 		if err := travel.Send(ctx, c, spec); err != nil {
 			return err
@@ -238,7 +240,7 @@ func preview(c *command.Call, spec *task.Spec) {
 }
 
 // submitInGroups submits several jobs in as few requests as possible.
-func submitInGroups(ctx context.Context, c *command.Call, specs []*task.Spec, files []string, use func(*task.SubmitReply) error) error {
+func submitInGroups(ctx context.Context, c *command.Call, specs []*task.Spec, files []string, use func(*apitype.SubmitReply) error) error {
 	if len(specs) == 1 {
 		reply, err := postSpec(ctx, c, specs[0])
 		if err != nil {
@@ -325,7 +327,7 @@ func joinProblems(errs []error) error {
 }
 
 // showSubmitted prints the id to standard output and hints to standard error.
-func showSubmitted(c *command.Call, r *task.SubmitReply) error {
+func showSubmitted(c *command.Call, r *apitype.SubmitReply) error {
 	if !c.Screen.ForPrograms() {
 		if err := c.Screen.Print(cmp.Or(string(r.ID), r.Schedule)); err != nil {
 			c.Screen.Say("lanjobs: submitted %s, but could not write its id to standard output.", cmp.Or(string(r.ID), r.Schedule))
@@ -344,7 +346,7 @@ func showSubmitted(c *command.Call, r *task.SubmitReply) error {
 }
 
 // reportSchedule says when a schedule runs next, and what may prevent it.
-func reportSchedule(c *command.Call, r *task.SubmitReply) {
+func reportSchedule(c *command.Call, r *apitype.SubmitReply) {
 	verb := "is scheduled"
 	if r.Existed {
 		verb = "is updated"
@@ -368,7 +370,7 @@ func reportSchedule(c *command.Call, r *task.SubmitReply) {
 }
 
 // submittedNote returns a notice if a submitted job already existed or cannot start yet, and "" otherwise.
-func submittedNote(r *task.SubmitReply) string {
+func submittedNote(r *apitype.SubmitReply) string {
 	switch {
 	case r.Existed && r.Note != "":
 		return fmt.Sprintf("lanjobs: %s was submitted before with this idempotency key, as %s, but %s", r.Name, r.ID, r.Note)
@@ -390,9 +392,9 @@ func shardCount(spec *task.Spec) string {
 	}
 	switch {
 	case later == 0:
-		return task.Count(shards, "shard")
+		return wording.Count(shards, "shard")
 	case shards == 0:
 		return "shards are created when the stage starts"
 	}
-	return task.Count(shards, "shard") + ", plus " + task.Count(later, "stage") + " whose shards are created later"
+	return wording.Count(shards, "shard") + ", plus " + wording.Count(later, "stage") + " whose shards are created later"
 }

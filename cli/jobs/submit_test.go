@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // TestNextRunOmitsAnEqualLocalTime: the local time is left out if the schedule has the time zone of this machine.
@@ -14,7 +15,7 @@ func TestNextRunOmitsAnEqualLocalTime(t *testing.T) {
 	due := time.Now().Add(time.Hour)
 	for local, want := range map[string]string{localTime(due): "next " + localTime(due) + " (in ", "Tue 2026-12-01 03:00:00 XYZ": " here, in "} {
 		c, out := testCall()
-		reportSchedule(c, &task.SubmitReply{Schedule: "nightly", Next: &task.OccurrenceView{Due: due, Local: local}})
+		reportSchedule(c, &apitype.SubmitReply{Schedule: "nightly", Next: &apitype.OccurrenceView{Due: due, Local: local}})
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%s: %s", local, out)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // maxTwins is how many unfinished jobs of the same name run compares with its own.
@@ -17,13 +18,13 @@ const maxTwins = 3
 
 // twinToFollow looks for an equal job that has not ended, as after Ctrl-C, arrow up and Enter. At a terminal it asks whether to follow that
 // job, and returns it if so. Without a terminal it only names the job, because a script may want both.
-func twinToFollow(ctx context.Context, c *command.Call, spec *task.Spec) *task.SubmitReply {
-	var jobs task.List[task.JobView]
+func twinToFollow(ctx context.Context, c *command.Call, spec *task.Spec) *apitype.SubmitReply {
+	var jobs apitype.List[apitype.JobView]
 	query := url.Values{"name": {spec.Name}, "state": {"pending,running"}, "limit": {fmt.Sprint(maxTwins)}}
 	if spec.IdempotencyKey != "" || c.API.Get(ctx, Jobs.Path, query, &jobs) != nil { // the submit reports what is wrong with the node
 		return nil
 	}
-	i := slices.IndexFunc(jobs.Items, func(j task.JobView) bool {
+	i := slices.IndexFunc(jobs.Items, func(j apitype.JobView) bool {
 		return !j.State.Final() && sameSize(&j, spec) && doesTheSame(ctx, c, &j, spec)
 	})
 	if i < 0 {
@@ -39,11 +40,11 @@ func twinToFollow(ctx context.Context, c *command.Call, spec *task.Spec) *task.S
 	if strings.HasPrefix(strings.ToLower(c.Input.Line(ctx)), "n") {
 		return nil
 	}
-	return &task.SubmitReply{ID: twin.ID, Name: twin.Name}
+	return &apitype.SubmitReply{ID: twin.ID, Name: twin.Name}
 }
 
 // sameSize reports whether a job may have as many items as a spec. It saves the leader from hashing long lists that cannot be equal.
-func sameSize(j *task.JobView, spec *task.Spec) bool {
+func sameSize(j *apitype.JobView, spec *task.Spec) bool {
 	if len(j.Stages) != len(spec.Stages) {
 		return false
 	}
@@ -58,7 +59,7 @@ func sameSize(j *task.JobView, spec *task.Spec) bool {
 }
 
 // doesTheSame reports whether a job does what a spec says.
-func doesTheSame(ctx context.Context, c *command.Call, j *task.JobView, spec *task.Spec) bool {
+func doesTheSame(ctx context.Context, c *command.Call, j *apitype.JobView, spec *task.Spec) bool {
 	path := Jobs.PathOf(string(j.ID), "spec")
 	var sum task.SpecSum
 	err := c.API.Get(ctx, path, url.Values{"format": {"sum"}}, &sum)
@@ -71,4 +72,4 @@ func doesTheSame(ctx context.Context, c *command.Call, j *task.JobView, spec *ta
 }
 
 // mayHaveLongList reports whether the spec of a job may be too large to download for a mere hint.
-func mayHaveLongList(j *task.JobView) bool { return j.Work().Total > 50_000 }
+func mayHaveLongList(j *apitype.JobView) bool { return j.Work().Total > 50_000 }

@@ -5,12 +5,13 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // noteMissingShards says if a reference such as JOB/main/0,77 names shards that the stage does not have. Where it has none of them,
 // the commands fail instead, unless they follow the job.
-func noteMissingShards(c *command.Call, job *task.JobView, ref task.Ref) {
-	i := slices.IndexFunc(job.Stages, func(st task.StageView) bool { return st.Name == ref.Stage })
+func noteMissingShards(c *command.Call, job *apitype.JobView, ref task.Ref) {
+	i := slices.IndexFunc(job.Stages, func(st apitype.StageView) bool { return st.Name == ref.Stage })
 	if i < 0 || c.Screen.Watching {
 		return
 	}

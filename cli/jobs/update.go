@@ -19,12 +19,14 @@ import (
 	"lanjobs/cli/travel"
 	"lanjobs/node/filestore"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/wording"
 )
 
 // update is a job as it is stored, and as a person has corrected it since.
 type update struct {
 	call      *command.Call
-	job       *task.JobView
+	job       *apitype.JobView
 	old, spec *task.Spec
 	set       map[string]string // the --set flags of this command
 	file      string            // the job file that spec was read from, if any
@@ -33,7 +35,7 @@ type update struct {
 }
 
 // findUpdate reads the corrected job from a job file. If file is empty, it looks where the job came from.
-func findUpdate(ctx context.Context, c *command.Call, j *task.JobView, file string) (u *update, err error) {
+func findUpdate(ctx context.Context, c *command.Call, j *apitype.JobView, file string) (u *update, err error) {
 	u = &update{call: c, job: j, old: &task.Spec{}}
 	if u.set, err = setPairs(c); err != nil {
 		return nil, err
@@ -64,7 +66,7 @@ func (u *update) leaveOutResults(ctx context.Context) error {
 	if u.stored || !u.job.HasResults || !slices.ContainsFunc(u.spec.Files, func(f task.File) bool { return had[f.Name].Name == "" }) {
 		return nil
 	}
-	var list task.List[task.ResultView]
+	var list apitype.List[task.ResultView]
 	if err := u.call.API.Get(ctx, Jobs.PathOf(string(u.job.ID), "results"), nil, &list); err != nil {
 		return err
 	}
@@ -97,7 +99,7 @@ func (u *update) prepare(ctx context.Context) (json.RawMessage, error) {
 }
 
 // report says what an accepted update has changed. now is the job after it.
-func (u *update) report(ctx context.Context, now *task.JobView) {
+func (u *update) report(ctx context.Context, now *apitype.JobView) {
 	c, from := u.call, ""
 	if u.file != "" {
 		from = " from " + task.ShowFile(u.file)
@@ -113,7 +115,7 @@ func (u *update) report(ctx context.Context, now *task.JobView) {
 		c.Screen.Say("lanjobs: note: %s", note)
 	}
 	if n := u.job.Shards.Active(); n > 0 {
-		c.Screen.Say("lanjobs: what runs now (%s) goes on without the update. If it fails: lanjobs retry %s", task.Count(n, "shard"), now.ID)
+		c.Screen.Say("lanjobs: what runs now (%s) goes on without the update. If it fails: lanjobs retry %s", wording.Count(n, "shard"), now.ID)
 	}
 	if now.HasResults && !fetchesResults(c, now) {
 		c.Screen.Say("lanjobs: to fetch the results: lanjobs get %s --wait", now.ID)
@@ -124,7 +126,7 @@ func (u *update) report(ctx context.Context, now *task.JobView) {
 }
 
 // unusedCorrection returns a warning if a person has corrected a job, or may have, and retries it without --update. Otherwise it returns "".
-func unusedCorrection(ctx context.Context, c *command.Call, j *task.JobView) string {
+func unusedCorrection(ctx context.Context, c *command.Call, j *apitype.JobView) string {
 	perhaps := fmt.Sprintf("the job runs as it was submitted. To use a corrected script or files: lanjobs retry %s --update", c.Args[0])
 	if mayHaveLongList(j) {
 		return perhaps

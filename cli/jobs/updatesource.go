@@ -22,6 +22,7 @@ import (
 	"lanjobs/cli/run"
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/text/wording"
 )
 
 // This file has the places from which an update reads the corrected job: a job file, a schedule, or the folder of a typed command.
@@ -44,7 +45,7 @@ func (u *update) fromFileOrSchedule(ctx context.Context) error {
 	case len(files) == 1:
 		return u.fromFile(ctx, filepath.FromSlash(files[0]))
 	case len(files) > 1:
-		return &exit.Error{Code: exit.BadUsage, Detail: fmt.Sprintf("several job files here have the name %s: %s. Nothing was changed.", u.old.Name, task.FirstFew(task.Map(files, task.ShowFile), 5, ", ")),
+		return &exit.Error{Code: exit.BadUsage, Detail: fmt.Sprintf("several job files here have the name %s: %s. Nothing was changed.", u.old.Name, wording.FirstFew(task.Map(files, task.ShowFile), 5, ", ")),
 			Hint: "Name the corrected one: " + retry + " FILE"}
 	}
 	e := &exit.Error{Code: exit.BadUsage, Detail: fmt.Sprintf("no job file in this folder has the name %s. Nothing was changed.", u.old.Name), Hint: "Name the corrected file: " + retry + " FILE"}

@@ -11,12 +11,14 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/wording"
 )
 
 // unfinished returns the ids of the unfinished jobs, or all ids if every job has finished.
-func unfinished(ids []task.JobID, jobs []task.JobView) []task.JobID {
+func unfinished(ids []task.JobID, jobs []apitype.JobView) []task.JobID {
 	out := slices.DeleteFunc(slices.Clone(ids), func(id task.JobID) bool {
-		return slices.ContainsFunc(jobs, func(j task.JobView) bool { return j.ID == id && j.State.Final() })
+		return slices.ContainsFunc(jobs, func(j apitype.JobView) bool { return j.ID == id && j.State.Final() })
 	})
 	if len(out) == 0 {
 		return ids
@@ -46,7 +48,7 @@ func stoppedWaiting(ctx context.Context, c *command.Call, ids []task.JobID, err 
 
 // outcome reports failed jobs and returns the error that sets the exit code. nodeStays is false if the node ends with this command; then no
 // further commands are suggested.
-func outcome(c *command.Call, jobs []task.JobView, nodeStays bool) (err error) {
+func outcome(c *command.Call, jobs []apitype.JobView, nodeStays bool) (err error) {
 	for _, j := range jobs {
 		if !succeeded(&j) {
 			err = exit.Silently(exit.Bad)
@@ -56,7 +58,7 @@ func outcome(c *command.Call, jobs []task.JobView, nodeStays bool) (err error) {
 	return err
 }
 
-func succeeded(j *task.JobView) bool {
+func succeeded(j *apitype.JobView) bool {
 	return j.State == task.JobSucceeded || j.State == task.JobPartial
 }
 
@@ -72,13 +74,13 @@ func endedEarly(ctx context.Context, c *command.Call, err error, fate, hint stri
 }
 
 // reportFailure prints that a job has failed and what to do next. The optional text in how says how the job's only shard ended.
-func reportFailure(c *command.Call, j *task.JobView, how string, nodeStays bool) {
+func reportFailure(c *command.Call, j *apitype.JobView, how string, nodeStays bool) {
 	text := fmt.Sprintf("lanjobs: %s %s %s", j.Name, j.ID, j.State)
 	if n, unit := j.Work(), "shard"; n.Failed > 0 && n.Total > 1 {
 		if j.Items != nil {
 			unit = "item"
 		}
-		how = fmt.Sprintf("%d of %s dead", n.Failed, task.Count(n.Total, unit))
+		how = fmt.Sprintf("%d of %s dead", n.Failed, wording.Count(n.Total, unit))
 	}
 	c.Screen.Say("%s%s%s.", text, screen.Optional(": %s", how), screen.Optional(" (%s)", screen.OneLine(j.Reason)))
 	switch {

@@ -9,6 +9,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/sysclock"
 )
 
@@ -26,7 +27,7 @@ func TestOutcomeNamesTheRightCommand(t *testing.T) {
 		want   string
 	}{{1, "lanjobs show j1 --dead"}, {0, "lanjobs show j1 --why"}} {
 		c, out := testCall()
-		_ = outcome(c, []task.JobView{{ID: "j1", Name: "a", State: task.JobFailed, Shards: task.Counts{Total: 3, Failed: j.failed}}}, true)
+		_ = outcome(c, []apitype.JobView{{ID: "j1", Name: "a", State: task.JobFailed, Shards: apitype.Counts{Total: 3, Failed: j.failed}}}, true)
 		if !strings.Contains(out.String(), j.want) {
 			t.Errorf("%d failed: %s", j.failed, out)
 		}
@@ -36,7 +37,7 @@ func TestOutcomeNamesTheRightCommand(t *testing.T) {
 // A person who stops waiting for several jobs is told which ones still run.
 func TestUnfinishedOmitsEndedJobs(t *testing.T) {
 	ids := []task.JobID{"a", "b", "c"}
-	views := []task.JobView{{ID: "a", State: task.JobSucceeded}, {ID: "b", State: task.JobRunning}}
+	views := []apitype.JobView{{ID: "a", State: task.JobSucceeded}, {ID: "b", State: task.JobRunning}}
 	if got := unfinished(ids, views); !slices.Equal(got, []task.JobID{"b", "c"}) {
 		t.Errorf("%v", got)
 	}

@@ -13,6 +13,8 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -68,12 +70,12 @@ func runDoctor(ctx context.Context, c *command.Call) error {
 }
 
 // examine runs the checks of `lanjobs doctor` on the chosen machines. If no node runs here, it checks this machine directly.
-func examine(ctx context.Context, c *command.Call, one string, all bool) (l task.List[*task.DoctorView], err error) {
+func examine(ctx context.Context, c *command.Call, one string, all bool) (l apitype.List[*apitype.DoctorView], err error) {
 	cl := c.API
-	var chosen task.List[task.NodeView]
+	var chosen apitype.List[apitype.NodeView]
 	switch {
 	case one != "":
-		chosen.Items = make([]task.NodeView, 1)
+		chosen.Items = make([]apitype.NodeView, 1)
 		err = cl.Get(ctx, nodes.PathOf(one), nil, &chosen.Items[0])
 	case all:
 		err = cl.Get(ctx, nodes.Path, nil, &chosen)
@@ -92,7 +94,7 @@ func examine(ctx context.Context, c *command.Call, one string, all bool) (l task
 	c.Screen.Say("Checking; this takes some seconds …")
 	err = cl.Try(ctx, reach.Request{Method: "POST", Path: "/v1/doctor", Body: body, Limit: doctorTimeout}, &l)
 	if errors.Is(err, transport.ErrNoNode) && one == "" && !all {
-		return screen.List("DoctorList", 0, []*task.DoctorView{c.Host.Nodes.Check(ctx, c.Host.Config())}), nil
+		return screen.List("DoctorList", 0, []*apitype.DoctorView{c.Host.Nodes.Check(ctx, c.Host.Config())}), nil
 	}
 	for _, v := range l.Items {
 		v.Name = cmp.Or(v.Name, names[v.Node])
@@ -100,10 +102,10 @@ func examine(ctx context.Context, c *command.Call, one string, all bool) (l task
 	return l, err
 }
 
-var levelStyles = map[task.Level]screen.Style{task.LevelOK: screen.Green, task.LevelWarn: screen.Yellow, task.LevelBad: screen.Red}
+var levelStyles = map[apitype.Level]screen.Style{apitype.LevelOK: screen.Green, apitype.LevelWarn: screen.Yellow, apitype.LevelBad: screen.Red}
 
 // doctorAnswer lists the findings. It also returns the exit code, which is 1 if a finding is bad.
-func doctorAnswer(l task.List[*task.DoctorView]) (a screen.Answer, code int) {
+func doctorAnswer(l apitype.List[*apitype.DoctorView]) (a screen.Answer, code int) {
 	a = screen.Answer{Value: l, Table: screen.NewTable("NODE", "LEVEL", "CHECK", "FINDING")}
 	bads, warns := 0, 0
 	for _, v := range l.Items {
@@ -114,13 +116,13 @@ func doctorAnswer(l task.List[*task.DoctorView]) (a screen.Answer, code int) {
 		}
 		for _, f := range v.Findings {
 			a.Table.Add(v.Name, screen.Cell{Text: string(f.Level), Style: cmp.Or(levelStyles[f.Level], screen.Grey)}, f.Check, f.Text)
-			if f.Fix != "" && f.Level != task.LevelOK {
+			if f.Fix != "" && f.Level != apitype.LevelOK {
 				a.Table.Add(v.Name, "", "", "fix: "+f.Fix)
 			}
 		}
-		bads, warns = bads+v.Count(task.LevelBad), warns+v.Count(task.LevelWarn)
+		bads, warns = bads+v.Count(apitype.LevelBad), warns+v.Count(apitype.LevelWarn)
 	}
-	a.Foot = []string{fmt.Sprintf("%d bad, %s", bads, task.Count(warns, "warning"))}
+	a.Foot = []string{fmt.Sprintf("%d bad, %s", bads, wording.Count(warns, "warning"))}
 	if bads+warns == 0 {
 		a.Foot = []string{"All is well."}
 	}

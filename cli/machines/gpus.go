@@ -5,10 +5,12 @@ import (
 
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/wording"
 )
 
 // gpuFacts adds a machine's cards, and the shards that use each.
-func gpuFacts(a *screen.Answer, n *task.NodeView) {
+func gpuFacts(a *screen.Answer, n *apitype.NodeView) {
 	if n.Rules.NoGPUs {
 		a.Fact("gpu", "none is offered (--gpus)")
 	}
@@ -18,7 +20,7 @@ func gpuFacts(a *screen.Answer, n *task.NodeView) {
 			users := task.Map(g.Users, func(u task.GPUUser) string {
 				return fmt.Sprintf("%s %s %s/%d (%s)", u.Job, u.JobName, u.Stage, u.Shard, task.GPUPart(u.Share))
 			})
-			use = task.GPUPart(g.Booked) + " reserved by " + task.FirstFew(users, 8, ", ")
+			use = task.GPUPart(g.Booked) + " reserved by " + wording.FirstFew(users, 8, ", ")
 		}
 		a.Fact(fmt.Sprintf("gpu %d", g.Index), g.GPU.String()+": "+use)
 	}

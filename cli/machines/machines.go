@@ -11,7 +11,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/jobs"
 	"lanjobs/cli/screen"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
 )
 
@@ -36,7 +36,7 @@ func runStatus(ctx context.Context, c *command.Call) error {
 		if err != nil {
 			return screen.Answer{}, err
 		}
-		code = map[string]int{task.Degraded: exit.Bad, task.NoLeader: exit.Unreachable}[v.Health]
+		code = map[string]int{apitype.Degraded: exit.Bad, apitype.NoLeader: exit.Unreachable}[v.Health]
 		return statusAnswer(c, v), nil
 	})
 	return cmp.Or(err, exit.Silently(code))
@@ -45,8 +45,8 @@ func runStatus(ctx context.Context, c *command.Call) error {
 // maxAlerts is how many alerts status shows.
 const maxAlerts = 5
 
-func statusAnswer(c *command.Call, v *task.ClusterView) screen.Answer {
-	v.Nodes = slices.DeleteFunc(v.Nodes, func(n task.NodeView) bool { return !matches(c, &n) })
+func statusAnswer(c *command.Call, v *apitype.ClusterView) screen.Answer {
+	v.Nodes = slices.DeleteFunc(v.Nodes, func(n apitype.NodeView) bool { return !matches(c, &n) })
 	a := screen.Answer{Value: v, Names: []string{cmp.Or(v.Name, v.SelfName)}, Head: []string{statusLine(v)}}
 	if v.StaleSeconds > 0 {
 		a.Head = append(a.Head, fmt.Sprintf("no leader: this is the cluster's state from %s ago", duration.Short(v.StaleSeconds)))
@@ -63,13 +63,13 @@ func statusAnswer(c *command.Call, v *task.ClusterView) screen.Answer {
 		a.Head = append(a.Head, fmt.Sprintf("%s: %s, since %s. %s", al.ID, al.Text, screen.ShortStamp(al.Since.Time(), c.Clock.Wall()), al.Fix))
 	}
 	a.Table, a.More = nodes.Answer(c, 0, v.Nodes).Table, []screen.Table{jobs.Jobs.Answer(c, 0, v.Jobs).Table}
-	if len(v.Jobs) == 0 && v.Health != task.NoLeader && !v.Broken {
+	if len(v.Jobs) == 0 && v.Health != apitype.NoLeader && !v.Broken {
 		a.Foot = []string{jobs.Jobs.None}
 	}
 	return a
 }
 
-func statusLine(v *task.ClusterView) string {
+func statusLine(v *apitype.ClusterView) string {
 	words := []string{cmp.Or(v.Name, "this machine only"), strings.ReplaceAll(v.Health, "_", " ")}
 	if v.Name != "" {
 		words = append(words, "leader "+cmp.Or(v.LeaderName, "none"))

@@ -14,12 +14,14 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
-var nodes = command.Kind[task.NodeView]{Path: "/v1/nodes", List: "NodeList", Many: "machines", Name: func(n *task.NodeView) string { return n.Name },
+var nodes = command.Kind[apitype.NodeView]{Path: "/v1/nodes", List: "NodeList", Many: "machines", Name: func(n *apitype.NodeView) string { return n.Name },
 	Paged: true, Keep: matches, Sparse: []string{"GPU"}, Row: nodeRow, Wide: []string{"SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES"},
 	Head: []string{"NODE", "ROLE", "STATE", "LOAD", "RUNNING", "GPU", "SEEN", "SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES", "LABELS", ""}}
 
@@ -59,13 +61,13 @@ machine replaces the voter that is online least. --auto undoes a promote or demo
 }
 
 // matches reports whether a machine matches a selector. Labels such as os, which every machine has, count too.
-func matches(c *command.Call, n *task.NodeView) bool {
+func matches(c *command.Call, n *apitype.NodeView) bool {
 	return c.Selects(task.NodeInfo{Name: n.Name, OS: n.OS, Arch: n.Arch, Laptop: n.Laptop, Labels: n.Labels})
 }
 
-func nodeRow(c *command.Call, n *task.NodeView) []any {
+func nodeRow(c *command.Call, n *apitype.NodeView) []any {
 	running := strconv.Itoa(n.Running)
-	if n.State == task.NodeLeft {
+	if n.State == apitype.NodeLeft {
 		running = "-"
 	}
 	plain, _ := task.SplitLabels(n.Labels)
@@ -74,36 +76,36 @@ func nodeRow(c *command.Call, n *task.NodeView) []any {
 		n.Slots, n.Arch, n.Version, n.ID, cmp.Or(strings.Join(n.Addresses, ","), "-"), labels, noteText(*n, c.Clock.Wall())}
 }
 
-func loadText(n task.NodeView) string {
+func loadText(n apitype.NodeView) string {
 	if n.Load == nil || n.Away() {
 		return "-"
 	}
 	return fmt.Sprintf("%.1f/%d", n.Load.CPU, n.CPUs)
 }
 
-func noteText(n task.NodeView, now time.Time) string {
+func noteText(n apitype.NodeView, now time.Time) string {
 	return screen.InParens(strings.Trim(sleepNote(n, now)+"; "+n.Refusal, "; "))
 }
 
 // sleepNote adds to a machine's status note the local time at which it fell asleep or woke up.
-func sleepNote(n task.NodeView, now time.Time) string {
+func sleepNote(n apitype.NodeView, now time.Time) string {
 	if n.Since == nil {
 		return n.Note
 	}
 	at := screen.ShortStamp(*n.Since, now)
 	switch {
-	case n.State == task.NodeAsleep:
+	case n.State == apitype.NodeAsleep:
 		return strings.TrimSuffix("since "+at+", "+n.Note, ", ")
 	case n.Sleep == nil:
-	case n.Sleep.Kind == task.SleepSuspected:
+	case n.Sleep.Kind == apitype.SleepSuspected:
 		return strings.TrimSuffix("asleep since "+at+"?, "+n.Sleep.OtherNote, ", ")
-	case n.Sleep.Kind == task.SleepEnded:
+	case n.Sleep.Kind == apitype.SleepEnded:
 		return n.Note + ", back since " + at
 	}
 	return n.Note
 }
 
-func nodeAnswer(c *command.Call, n *task.NodeView) screen.Answer {
+func nodeAnswer(c *command.Call, n *apitype.NodeView) screen.Answer {
 	a := screen.Answer{Value: n, Names: []string{n.Name}, Head: []string{fmt.Sprintf("%s   %s   %s", n.Name, n.Role, n.State)}}
 	a.Fact("id", string(n.ID))
 	a.Fact("system", n.OS+"/"+n.Arch)
@@ -135,7 +137,7 @@ func nodeAnswer(c *command.Call, n *task.NodeView) screen.Answer {
 }
 
 // ruleFacts adds the rules of a machine's owner that differ from the defaults.
-func ruleFacts(a *screen.Answer, r task.RulesView) {
+func ruleFacts(a *screen.Answer, r apitype.RulesView) {
 	a.Fact("refuses", screen.Optional("queue %s", strings.Join(r.RefuseQueues, ", ")))
 	a.Fact("run as", r.RunAs)
 	a.Fact("users", screen.Optional("jobs may ask to run as %s", strings.Join(r.AllowUsers, ", ")))
@@ -147,8 +149,8 @@ func ruleFacts(a *screen.Answer, r task.RulesView) {
 	}
 }
 
-func awakeText(n *task.NodeView) string {
-	if n.Load == nil || n.Away() || n.State == task.NodeLeft {
+func awakeText(n *apitype.NodeView) string {
+	if n.Load == nil || n.Away() || n.State == apitype.NodeLeft {
 		return ""
 	}
 	text := cmp.Or(n.Load.Awake, "may sleep: no task is running")
@@ -167,7 +169,7 @@ func runNodeDrain(ctx context.Context, c *command.Call) error {
 	said, saidAway := 0, false
 	for c.Opt.Wait && n.Running > 0 {
 		if n.Running != said {
-			c.Screen.Say("waiting for %s on %s …", task.Count(n.Running, "shard"), n.Name)
+			c.Screen.Say("waiting for %s on %s …", wording.Count(n.Running, "shard"), n.Name)
 			said = n.Running
 		}
 		if n.Away() && !saidAway {
@@ -177,7 +179,7 @@ func runNodeDrain(ctx context.Context, c *command.Call) error {
 		if !bell.Sleep(ctx, c.Clock, time.Second) {
 			return context.Cause(ctx)
 		}
-		var now task.NodeView // JSON would leave the fields of n that the reply omits
+		var now apitype.NodeView // JSON would leave the fields of n that the reply omits
 		if err := c.API.Get(ctx, nodes.PathOf(string(n.ID)), nil, &now); err == nil {
 			n = &now
 		} else if exit.Code(err) != exit.Unreachable {
@@ -191,7 +193,7 @@ func runNodeDrain(ctx context.Context, c *command.Call) error {
 }
 
 // drainAwayText says that draining does not move the work of a machine that does not answer.
-func drainAwayText(n *task.NodeView) string {
+func drainAwayText(n *apitype.NodeView) string {
 	text := n.Name + " does not answer; its work moves when its leases end"
 	if n.Absence != nil { // an older node sends no Absence
 		text = n.Absence.Text
@@ -199,14 +201,14 @@ func drainAwayText(n *task.NodeView) string {
 	return text + ". Draining moves nothing sooner, because the tasks may still be running there."
 }
 
-func drainText(n *task.NodeView, deadline time.Duration) string {
+func drainText(n *apitype.NodeView, deadline time.Duration) string {
 	switch {
 	case n.Running == 0:
 		return "nothing runs there"
 	case deadline > 0:
-		return fmt.Sprintf("its work (%s) may finish within %s, then it moves", task.Count(n.Running, "shard"), duration.Long(deadline.Seconds()))
+		return fmt.Sprintf("its work (%s) may finish within %s, then it moves", wording.Count(n.Running, "shard"), duration.Long(deadline.Seconds()))
 	}
-	return fmt.Sprintf("its work (%s) stops and continues elsewhere", task.Count(n.Running, "shard"))
+	return fmt.Sprintf("its work (%s) stops and continues elsewhere", wording.Count(n.Running, "shard"))
 }
 
 func runNodeResume(ctx context.Context, c *command.Call) error {
@@ -218,15 +220,15 @@ func runNodeResume(ctx context.Context, c *command.Call) error {
 }
 
 // resumeText says whether a machine takes work again, or what still prevents it.
-func resumeText(n *task.NodeView) string {
+func resumeText(n *apitype.NodeView) string {
 	switch n.State {
-	case task.NodeDraining:
+	case apitype.NodeDraining:
 		return " is still draining: lanjobs node resume " + n.Name
 	case task.NodeYielding:
 		return " " + n.Yield.Text + ". To let it work now: lanjobs node resume " + n.Name
-	case task.NodeUnstable:
+	case apitype.NodeUnstable:
 		return " no longer drains, but has crashed too often: lanjobs node clear " + n.Name
-	case task.NodeSilent, task.NodeAsleep:
+	case apitype.NodeSilent, apitype.NodeAsleep:
 		return " takes work again when it is back"
 	}
 	if n.Yield != nil && !n.Yield.Empty() {
@@ -264,7 +266,7 @@ func runNodeClear(ctx context.Context, c *command.Call) error {
 }
 
 // actOnNode requests an action on the named machine, or with --self on this machine.
-func actOnNode(ctx context.Context, c *command.Call, act string, body any) (*task.NodeView, error) {
+func actOnNode(ctx context.Context, c *command.Call, act string, body any) (*apitype.NodeView, error) {
 	switch self := c.Flags.Bool("self"); {
 	case self && len(c.Args) > 0:
 		return nil, c.Usage("--self and %q cannot be used together.", c.Args[0])
@@ -321,7 +323,7 @@ func runNodeRm(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	question := fmt.Sprintf("Remove %s (%s, %s) for good? It can come back only by joining again.", n.Name, n.Role, n.State)
-	if n.State == task.NodeReady || n.State == task.NodeYielding {
+	if n.State == apitype.NodeReady || n.State == task.NodeYielding {
 		question = fmt.Sprintf("%s is running. It is safer to run \"lanjobs leave\" on it. Remove it anyway?", n.Name)
 	}
 	if err := c.Confirm(ctx, question); err != nil {

@@ -24,7 +24,7 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
 	"lanjobs/node/web"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -153,7 +153,7 @@ func uiKey(configDir func() (string, error)) ([]byte, error) {
 const phoneTTL = 600
 
 // showPhoneCode shows a QR code that lets one browser use the dashboard on the cluster port.
-func showPhoneCode(ctx context.Context, c *command.Call, status *task.ClusterView) error {
+func showPhoneCode(ctx context.Context, c *command.Call, status *apitype.ClusterView) error {
 	role := cmp.Or(c.Flags.String("role"), "viewer")
 	addr := phoneAddr(status)
 	if addr == "" {
@@ -176,7 +176,7 @@ func showPhoneCode(ctx context.Context, c *command.Call, status *task.ClusterVie
 const blackOnWhite screen.Style = "30;107"
 
 // phoneAddr returns an address at which a phone can reach the responding member. It prefers IPv4, which gives a smaller QR code.
-func phoneAddr(status *task.ClusterView) (best string) {
+func phoneAddr(status *apitype.ClusterView) (best string) {
 	for _, text := range reach.Self(status).Addresses {
 		a, err := netip.ParseAddrPort(text)
 		if err != nil || a.Addr().IsLoopback() || a.Addr().IsLinkLocalUnicast() {

@@ -11,7 +11,9 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -68,9 +70,9 @@ const (
 )
 
 // awaitConfirmation returns the machine as it is once it follows its new rules, or as it was last seen.
-func awaitConfirmation(ctx context.Context, c *command.Call, n *task.NodeView) *task.NodeView {
+func awaitConfirmation(ctx context.Context, c *command.Call, n *apitype.NodeView) *apitype.NodeView {
 	for range confirmLooks {
-		var now task.NodeView
+		var now apitype.NodeView
 		if n.Yield == nil || !n.Yield.Pending || n.Away() || !bell.Sleep(ctx, c.Clock, confirmEvery) || c.API.Get(ctx, nodes.PathOf(string(n.ID)), nil, &now) != nil {
 			break
 		}
@@ -80,7 +82,7 @@ func awaitConfirmation(ctx context.Context, c *command.Call, n *task.NodeView) *
 }
 
 // yieldLines says what the rules of a machine are, and what they do now.
-func yieldLines(n *task.NodeView) (lines []string) {
+func yieldLines(n *apitype.NodeView) (lines []string) {
 	y := n.Yield
 	if y == nil {
 		return []string{n.Name + " has no rules for yielding"}
@@ -102,12 +104,12 @@ func yieldLines(n *task.NodeView) (lines []string) {
 	return lines
 }
 
-func yieldWork(n *task.NodeView) (text string) {
+func yieldWork(n *apitype.NodeView) (text string) {
 	if n.Yield.Frozen > 0 {
-		text = "; " + task.Plural(n.Yield.Frozen, "task is frozen", "tasks are frozen")
+		text = "; " + wording.Plural(n.Yield.Frozen, "task is frozen", "tasks are frozen")
 	}
 	if others := n.Running - n.Yield.Frozen; others > 0 {
-		text += "; " + task.Plural(others, "task moves or finishes", "tasks move or finish")
+		text += "; " + wording.Plural(others, "task moves or finishes", "tasks move or finish")
 	}
 	return text
 }
@@ -126,7 +128,7 @@ func yieldRules(y *task.YieldView) (rules []string) {
 	return rules
 }
 
-func yieldFacts(a *screen.Answer, n *task.NodeView) {
+func yieldFacts(a *screen.Answer, n *apitype.NodeView) {
 	if n.Yield == nil {
 		return
 	}

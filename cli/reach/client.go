@@ -18,6 +18,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/duration"
 	"lanjobs/transport"
@@ -117,8 +118,8 @@ func (c *Client) Try(ctx context.Context, r Request, reply any) error {
 }
 
 // Status requests the state of the cluster, without retries. It returns nil if the request fails.
-func (c *Client) Status(ctx context.Context) *task.ClusterView {
-	v := &task.ClusterView{}
+func (c *Client) Status(ctx context.Context) *apitype.ClusterView {
+	v := &apitype.ClusterView{}
 	if c.Probe(ctx, "/v1/status", v) != nil {
 		return nil
 	}
@@ -232,13 +233,13 @@ func (c *Client) watchSlow() (stop func()) {
 
 // whySlow returns the notice for a slow request. It asks the node, which may know that the cluster has no leader.
 func (c *Client) whySlow(ctx context.Context) string {
-	var v task.ClusterView
+	var v apitype.ClusterView
 	quiet := &Client{Conn: c.Conn, Clock: c.Clock}
 	r := Request{Method: http.MethodGet, Path: "/v1/status", Query: url.Values{"consistency": {"stale"}}, Limit: 3 * slowAfter}
 	if quiet.Try(ctx, r, &v) == nil {
 		c.Known.Store(true)
 	}
-	if v.Health != task.NoLeader {
+	if v.Health != apitype.NoLeader {
 		return "contacting " + c.name() + " …"
 	}
 	return v.Sentence + "; trying again …"

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 const pageSize = 1000
@@ -24,7 +25,7 @@ func Pages[T any](ctx context.Context, cl *Client, path string, q url.Values, do
 	}
 	q.Set("limit", strconv.Itoa(pageSize))
 	for {
-		var l task.List[T]
+		var l apitype.List[T]
 		if err := cl.Get(ctx, path, q, &l); err != nil {
 			return index, err
 		}
@@ -42,7 +43,7 @@ func Pages[T any](ctx context.Context, cl *Client, path string, q url.Values, do
 }
 
 // Gather fetches all pages of a list.
-func Gather[T any](ctx context.Context, cl *Client, path string) (task.List[T], error) {
+func Gather[T any](ctx context.Context, cl *Client, path string) (apitype.List[T], error) {
 	var items []T
 	index, err := Pages(ctx, cl, path, nil, func(item T) bool { items = append(items, item); return true })
 	return screen.List("", index, items), err
@@ -56,7 +57,7 @@ type Cursor struct {
 
 // Newest returns a cursor at the current end of the event log.
 func Newest(ctx context.Context, cl *Client) (Cursor, error) {
-	var l task.List[task.Event]
+	var l apitype.List[task.Event]
 	var c Cursor
 	err := cl.Get(ctx, "/v1/events", url.Values{"tail": {"1"}}, &l)
 	for _, e := range l.Items {
@@ -90,7 +91,7 @@ func (c *Cursor) Read(ctx context.Context, cl *Client, q url.Values, do func(tas
 		if after := c.After(); after != "" {
 			q.Set("after", after)
 		}
-		var l task.List[task.Event]
+		var l apitype.List[task.Event]
 		if err := cl.Get(ctx, "/v1/events", q, &l); err != nil {
 			return err
 		}

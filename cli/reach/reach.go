@@ -17,6 +17,7 @@ import (
 	"lanjobs/cli/system"
 	"lanjobs/node/local"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
@@ -76,8 +77,8 @@ func (r *Reach) Prober(dataDir string) *Client {
 }
 
 // Connect requests the status of the cluster through cl. If a login is used, it also saves the addresses of the members.
-func (r *Reach) Connect(ctx context.Context, cl *Client) (*task.ClusterView, error) {
-	v := &task.ClusterView{}
+func (r *Reach) Connect(ctx context.Context, cl *Client) (*apitype.ClusterView, error) {
+	v := &apitype.ClusterView{}
 	if err := cl.Get(ctx, "/v1/status", nil, v); err != nil {
 		return nil, err
 	}
@@ -86,8 +87,8 @@ func (r *Reach) Connect(ctx context.Context, cl *Client) (*task.ClusterView, err
 }
 
 // ConnectHere requests the status through cl, which must be a client for the local node. It fails if --cluster names another cluster.
-func (r *Reach) ConnectHere(ctx context.Context, cl *Client) (*task.ClusterView, error) {
-	v := &task.ClusterView{}
+func (r *Reach) ConnectHere(ctx context.Context, cl *Client) (*apitype.ClusterView, error) {
+	v := &apitype.ClusterView{}
 	err := cl.Get(ctx, "/v1/status", nil, v)
 	if errors.Is(err, transport.ErrNoNode) {
 		return nil, r.needsNode(err)
@@ -99,13 +100,13 @@ func (r *Reach) ConnectHere(ctx context.Context, cl *Client) (*task.ClusterView,
 }
 
 // Self returns the responding node's own entry in a cluster status, or the zero value if there is none.
-func Self(v *task.ClusterView) task.NodeView {
+func Self(v *apitype.ClusterView) apitype.NodeView {
 	for _, n := range v.Nodes {
 		if n.ID == v.Self {
 			return n
 		}
 	}
-	return task.NodeView{}
+	return apitype.NodeView{}
 }
 
 // needsNode adds to a "no node" error that this command needs a local node, even though the user is logged in to a cluster.

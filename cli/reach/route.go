@@ -17,7 +17,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -66,7 +66,7 @@ func (r *Reach) tryLocal(req *http.Request) (resp *http.Response, err error) {
 		if err := here.Probe(req.Context(), "/v1/status", &status); err != nil {
 			return nil, err
 		}
-		var v task.ClusterView
+		var v apitype.ClusterView
 		if json.Unmarshal(status, &v) != nil || v.Name != r.Cluster {
 			return nil, r.otherCluster(v.Name)
 		}
@@ -148,13 +148,13 @@ func (r *Reach) RefreshMembers(ctx context.Context) {
 }
 
 // saveMembers caches the addresses of the cluster's members in the login's folder. It ignores errors, because the cache is optional.
-func (r *Reach) saveMembers(v *task.ClusterView) {
+func (r *Reach) saveMembers(v *apitype.ClusterView) {
 	if r.login() == nil || v.StaleSeconds > 0 || r.membersSaved.Swap(true) {
 		return
 	}
 	var now []identity.Member
 	for _, n := range v.Nodes {
-		if len(n.Addresses) > 0 && n.State != task.NodeLeft {
+		if len(n.Addresses) > 0 && n.State != apitype.NodeLeft {
 			now = append(now, identity.Member{ID: n.ID, Name: n.Name, Addrs: n.Addresses})
 		}
 	}

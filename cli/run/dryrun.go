@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/listed"
 	"lanjobs/task/shell"
+	"lanjobs/task/text/wording"
 )
 
 // shownCommands is how many commands --dry-run prints.
@@ -94,10 +95,10 @@ func sent(spec *task.Spec, st *task.StageSpec) string {
 		for _, f := range files {
 			size += int64(len(f.Data))
 		}
-		parts = append(parts, fmt.Sprintf("%s (%s) to each machine", task.FirstFew(task.Map(files, func(f task.File) string { return task.ShowFile(f.Name) }), 10, ", "), task.Bytes(size)))
+		parts = append(parts, fmt.Sprintf("%s (%s) to each machine", wording.FirstFew(task.Map(files, func(f task.File) string { return task.ShowFile(f.Name) }), 10, ", "), task.Bytes(size)))
 	}
 	if n := len(st.ItemFiles); n > 0 {
-		parts = append(parts, fmt.Sprintf("%s (%s), each to its shard", task.Count(n, "file"), task.Bytes(task.TotalSize(st.ItemFiles))))
+		parts = append(parts, fmt.Sprintf("%s (%s), each to its shard", wording.Count(n, "file"), task.Bytes(task.TotalSize(st.ItemFiles))))
 	}
 	if len(parts) == 0 {
 		return "nothing"

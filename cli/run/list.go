@@ -17,6 +17,7 @@ import (
 	"lanjobs/task/glob"
 	"lanjobs/task/itemlist"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/text/wording"
 )
 
 // list is what each list flag becomes. The zero value stands for a command without a list.
@@ -117,7 +118,7 @@ func findFiles(c *command.Call, o *options, load jobfile.Options) (*list, error)
 	}
 	l.Items, l.Notes = job.Spec.Stages[0].Items, job.LeftOut
 	if len(folders) > 0 {
-		l.Notes = append(l.Notes, "left out: "+task.FirstFew(folders, 5, ", ")+" (--each takes files, not folders)")
+		l.Notes = append(l.Notes, "left out: "+wording.FirstFew(folders, 5, ", ")+" (--each takes files, not folders)")
 	}
 	return l, nil
 }
@@ -166,7 +167,7 @@ func (l *list) checkFiles(in *command.Input, o *options) error {
 		}
 	}
 	if twice := len(l.Items) - len(files); twice > 0 {
-		l.Notes = append(l.Notes, fmt.Sprintf("it repeats %s; each file runs once.", task.Count(twice, "name")))
+		l.Notes = append(l.Notes, fmt.Sprintf("it repeats %s; each file runs once.", wording.Count(twice, "name")))
 	}
 	if l.Items = files; sent && !o.keepOrder { // the first release takes only a sorted list
 		slices.Sort(l.Items)

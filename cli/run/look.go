@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/reach"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/validate"
 	"lanjobs/transport"
 )
@@ -94,8 +95,8 @@ func (s *surroundings) findMachines(ctx context.Context, c *command.Call, requir
 	}
 	for _, n := range v.Nodes {
 		info := &task.NodeInfo{Name: n.Name, OS: n.OS, Arch: n.Arch, Laptop: n.Laptop, Labels: n.Labels, Shells: validate.Shells}
-		if n.State != task.NodeLeft && n.Slots > 0 && len(task.Unmatched(require, info)) == 0 {
-			m := machine{id: n.ID, name: n.Name, ready: n.State == task.NodeReady, awake: n.State != task.NodeSilent && n.State != task.NodeAsleep}
+		if n.State != apitype.NodeLeft && n.Slots > 0 && len(task.Unmatched(require, info)) == 0 {
+			m := machine{id: n.ID, name: n.Name, ready: n.State == apitype.NodeReady, awake: n.State != apitype.NodeSilent && n.State != apitype.NodeAsleep}
 			if n.Name == s.home {
 				m.folder = sameFolder
 			}
@@ -156,7 +157,7 @@ func askForPath(ctx context.Context, c *command.Call, machines []*machine, path 
 		return
 	}
 	body := transport.PathBody{Path: path, WaitSeconds: wait.Seconds(), Nodes: task.Map(machines, func(m *machine) task.NodeID { return m.id })}
-	var answers task.List[transport.PathView]
+	var answers apitype.List[transport.PathView]
 	if c.API.Try(ctx, reach.Request{Method: http.MethodPost, Path: "/v1/paths/check", Body: body}, &answers) != nil {
 		return
 	}

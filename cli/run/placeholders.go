@@ -10,6 +10,8 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/shell"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/typo"
+	"lanjobs/task/text/wording"
 )
 
 const (
@@ -170,7 +172,7 @@ func (f *filler) cell(b braces) (string, error) {
 		name, part = cutPart(name)
 		column, found = f.list.Column(name)
 	}
-	near := task.Nearest(f.list.Headings, name)
+	near := typo.Nearest(f.list.Headings, name)
 	switch {
 	case !found && !likeColumn().MatchString(name):
 		return f.keep(b)
@@ -217,7 +219,7 @@ func (f *filler) headings() string {
 		}
 		all = append(all, "{"+heading+"}")
 	}
-	return task.FirstFew(all, 12, " ")
+	return wording.FirstFew(all, 12, " ")
 }
 
 // notes returns what the person should know about the placeholders that have been replaced so far.

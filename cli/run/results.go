@@ -14,6 +14,7 @@ import (
 	"lanjobs/task/glob"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/wording"
 )
 
 // This file works out which result files belong to which item.
@@ -87,10 +88,10 @@ func skipExisting(c *command.Call, f *file, l *list) error {
 		}
 	}
 	if skipped := len(l.Items) - len(left); skipped > 0 {
-		c.Screen.Say("lanjobs: skipping %d of %s: their results exist.", skipped, task.Count(len(l.Items), "item"))
+		c.Screen.Say("lanjobs: skipping %d of %s: their results exist.", skipped, wording.Count(len(l.Items), "item"))
 	}
 	if len(stale) > 0 {
-		c.Screen.Say("lanjobs: note: skipped, although newer than their results: %s. To run them again, delete those results.", task.FirstFew(stale, 10, ", "))
+		c.Screen.Say("lanjobs: note: skipped, although newer than their results: %s. To run them again, delete those results.", wording.FirstFew(stale, 10, ", "))
 	}
 	if l.Items = left; len(left) == 0 {
 		return ErrNothingLeft

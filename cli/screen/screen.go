@@ -11,6 +11,7 @@ import (
 	yaml "go.yaml.in/yaml/v4"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // Screen shows the output of a command: data on standard output, hints and progress on standard error.
@@ -170,11 +171,11 @@ func (a *Answer) Add(name string, row ...any) {
 }
 
 // List wraps items in the JSON envelope that the API uses for lists.
-func List[T any](kind string, index uint64, items []T) task.List[T] {
+func List[T any](kind string, index uint64, items []T) apitype.List[T] {
 	if items == nil {
 		items = []T{}
 	}
-	return task.List[T]{Kind: kind, Index: index, Items: items}
+	return apitype.List[T]{Kind: kind, Index: index, Items: items}
 }
 
 // OneOrList returns a single item by itself, and several as a list.

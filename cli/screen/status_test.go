@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // shown returns the text of a terminal that has got the output of a status line.
@@ -81,7 +81,7 @@ func TestStatusLineBesideAPipe(t *testing.T) {
 }
 
 func TestBarShowsEveryKind(t *testing.T) {
-	for want, c := range map[string]task.Counts{
+	for want, c := range map[string]apitype.Counts{
 		"░░░░░░░░": {},
 		"████████": {Total: 3, Succeeded: 3},
 		"███████░": {Total: 1000, Succeeded: 999},

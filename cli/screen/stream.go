@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // Style is an ANSI code for one of the 16 basic colours. Output must stay understandable without colours.
@@ -162,7 +162,7 @@ func (s *Stream) BarRoom(text string) int {
 
 // Bar returns a progress bar of n cells for what is done, has failed and runs. The last two get a cell however few they are, and the bar
 // is full only when nothing is left.
-func (s *Stream) Bar(c task.Counts, n int) string {
+func (s *Stream) Bar(c apitype.Counts, n int) string {
 	cells := func(count int) int { return max(count*n/max(c.Total, 1), min(count, 1)) }
 	left := min(c.Total-c.Succeeded-c.Failed-c.Active(), 1)
 	parts := []int{c.Succeeded * n / max(c.Total, 1), cells(c.Failed), cells(c.Active())}

@@ -10,6 +10,8 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/wording"
 )
 
 // AddDates writes the dates of the files into specs. Call it after Send. If the cluster cannot store dates yet, AddDates says so and leaves
@@ -19,13 +21,13 @@ func AddDates(ctx context.Context, c *command.Call, specs ...*task.Spec) {
 	if len(specs) == 0 {
 		return
 	}
-	var v task.ClusterView
+	var v apitype.ClusterView
 	if err := c.API.Get(ctx, "/v1/status", nil, &v); err != nil || v.Broken {
 		return // the submit reports what is wrong with the node
 	}
 	if v.Level < task.FileFacts.Level {
 		old := task.Map(v.Oldest(), func(n task.NodeInfo) string { return n.Name })
-		c.Screen.Say("lanjobs: files may lose their dates, and failed tasks their files, until you upgrade %s. See: lanjobs help upgrade", cmp.Or(task.FirstFew(old, 5, ", "), "all machines"))
+		c.Screen.Say("lanjobs: files may lose their dates, and failed tasks their files, until you upgrade %s. See: lanjobs help upgrade", cmp.Or(wording.FirstFew(old, 5, ", "), "all machines"))
 		return
 	}
 	for _, spec := range specs {

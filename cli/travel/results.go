@@ -17,7 +17,9 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/reach"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/wording"
 )
 
 // Results copies the results of a job into a folder.
@@ -59,7 +61,7 @@ func (r *Results) list(ctx context.Context, failed bool) ([]task.ResultView, err
 	if maps.Copy(query, r.Query); failed {
 		query.Set("failed", "1")
 	}
-	var list task.List[task.ResultView]
+	var list apitype.List[task.ResultView]
 	err := r.Call.API.Get(ctx, r.path()+"/results", query, &list)
 	return list.Items, err
 }
@@ -69,7 +71,7 @@ func (r *Results) Follow(ctx context.Context) (stop func()) {
 	return reach.Background(ctx, func(ctx context.Context) {
 		tried := map[string]bool{}
 		for succeeded := 0; bell.Sleep(ctx, r.Call.Clock, time.Second); {
-			var j task.JobView
+			var j apitype.JobView
 			if r.Call.API.Get(ctx, r.path(), nil, &j) == nil && j.Work().Succeeded != succeeded {
 				succeeded = j.Work().Succeeded
 				if err := r.copyNew(ctx, tried); err != nil && ctx.Err() == nil {
@@ -82,7 +84,7 @@ func (r *Results) Follow(ctx context.Context) (stop func()) {
 
 // Finish copies the remaining results. If the job has ended and all results were copied, it tells the cluster that it may delete them.
 func (r *Results) Finish(ctx context.Context) error {
-	var before, after task.JobView
+	var before, after apitype.JobView
 	if err := r.Call.API.Get(ctx, r.path(), nil, &before); err != nil {
 		return err
 	}
@@ -119,7 +121,7 @@ func (r *Results) offerFailed(ctx context.Context) {
 		return
 	}
 	if r.Rescue == "" {
-		r.Call.Screen.Say("lanjobs: failed tasks left %s. To fetch: lanjobs get %s --failed", task.Count(len(files), "file"), r.Job)
+		r.Call.Screen.Say("lanjobs: failed tasks left %s. To fetch: lanjobs get %s --failed", wording.Count(len(files), "file"), r.Job)
 		return
 	}
 	rescue := &Results{Call: r.Call, Job: r.Job, Failed: true}
@@ -180,7 +182,7 @@ func (r *Results) failure(ctx context.Context, results []task.ResultView, errs [
 			}
 		}
 	}
-	return &exit.Error{Code: exit.Code(first), Detail: task.FirstFew(texts, 10, "\n"+exit.Indent), Hint: hint}
+	return &exit.Error{Code: exit.Code(first), Detail: wording.FirstFew(texts, 10, "\n"+exit.Indent), Hint: hint}
 }
 
 // copyOne downloads a result file and prints its name, unless this command has already downloaded it.

@@ -17,7 +17,9 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/cli/travel"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -60,7 +62,7 @@ func run(ctx context.Context, c *command.Call) error {
 	if err := tooOld(cluster); err != nil {
 		return err
 	}
-	v := &task.UpgradeView{}
+	v := &apitype.UpgradeView{}
 	switch {
 	case cancels:
 		return cancel(ctx, c)
@@ -79,7 +81,7 @@ func run(ctx context.Context, c *command.Call) error {
 }
 
 // tooOld says what to do once by hand if some machines do not know this command.
-func tooOld(cluster *task.ClusterView) error {
+func tooOld(cluster *apitype.ClusterView) error {
 	if cluster.Broken || cluster.Level >= task.Upgrades.Level {
 		return nil
 	}
@@ -93,8 +95,8 @@ func tooOld(cluster *task.ClusterView) error {
 }
 
 // start checks the programs, sends them and starts the upgrade. With --dry-run it returns the upgrade as it would begin.
-func start(ctx context.Context, c *command.Call, cluster *task.ClusterView, healthyFor time.Duration) (*task.UpgradeView, error) {
-	sources, err := findSources(task.Map(c.Args, c.Input.Path), task.Map(cluster.Nodes, func(n task.NodeView) string { return n.OS + "/" + n.Arch }))
+func start(ctx context.Context, c *command.Call, cluster *apitype.ClusterView, healthyFor time.Duration) (*apitype.UpgradeView, error) {
+	sources, err := findSources(task.Map(c.Args, c.Input.Path), task.Map(cluster.Nodes, func(n apitype.NodeView) string { return n.OS + "/" + n.Arch }))
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +114,7 @@ func start(ctx context.Context, c *command.Call, cluster *task.ClusterView, heal
 			c.Screen.Say("lanjobs: note: no %s lists %s, so its checksum was not compared.", sumsName, s.path)
 		}
 	}
-	v := &task.UpgradeView{}
+	v := &apitype.UpgradeView{}
 	check := reach.Request{Method: http.MethodPost, Path: route, Query: url.Values{"dry_run": {"1"}}, Body: r.body}
 	if err := c.API.Write(ctx, check, v); err != nil {
 		return nil, err
@@ -132,7 +134,7 @@ func start(ctx context.Context, c *command.Call, cluster *task.ClusterView, heal
 			return nil, err
 		}
 	}
-	v = &task.UpgradeView{}
+	v = &apitype.UpgradeView{}
 	return v, c.API.Post(ctx, route, r.body, v)
 }
 
@@ -140,7 +142,7 @@ func start(ctx context.Context, c *command.Call, cluster *task.ClusterView, heal
 const pollEvery = 500 * time.Millisecond
 
 // await reports the progress of an upgrade until no machine that is online is left to do. It outlasts the restart of the node that it asks.
-func await(ctx context.Context, c *command.Call, v *task.UpgradeView) (*task.UpgradeView, error) {
+func await(ctx context.Context, c *command.Call, v *apitype.UpgradeView) (*apitype.UpgradeView, error) {
 	wanted, silent, stale := v.Version, false, false
 	c.API.Stale = func() { stale = true }
 	for v.State == task.UpgradeRunning && v.Version == wanted {
@@ -148,7 +150,7 @@ func await(ctx context.Context, c *command.Call, v *task.UpgradeView) (*task.Upg
 			c.Screen.Say("lanjobs: the upgrade goes on. See: lanjobs upgrade   End it: lanjobs upgrade --cancel")
 			return nil, context.Cause(ctx)
 		}
-		next := &task.UpgradeView{}
+		next := &apitype.UpgradeView{}
 		switch err := c.API.Read(ctx, reach.Request{Method: http.MethodGet, Path: route, Timeout: restartTime}, next); {
 		case ctx.Err() != nil:
 		case err != nil && !c.API.Retryable(err):
@@ -180,13 +182,13 @@ func await(ctx context.Context, c *command.Call, v *task.UpgradeView) (*task.Upg
 const restartTime = 20 * time.Second
 
 // news returns a line for each thing that has happened between two views of an upgrade.
-func news(before, now *task.UpgradeView) (lines []string) {
+func news(before, now *apitype.UpgradeView) (lines []string) {
 	if now.Version != before.Version {
 		return nil
 	}
 	changedTo := func(step task.UpgradeStep, format string) {
 		for _, m := range now.Machines {
-			same := func(o task.UpgradeMachineView) bool { return o.ID == m.ID && o.Step == step }
+			same := func(o apitype.UpgradeMachineView) bool { return o.ID == m.ID && o.Step == step }
 			if m.Step == step && !slices.ContainsFunc(before.Machines, same) {
 				lines = append(lines, fmt.Sprintf(format, m.Name, now.Version))
 			}
@@ -201,7 +203,7 @@ func news(before, now *task.UpgradeView) (lines []string) {
 }
 
 func cancel(ctx context.Context, c *command.Call) (err error) {
-	v, did := &task.UpgradeView{}, "is cancelled"
+	v, did := &apitype.UpgradeView{}, "is cancelled"
 	if c.Opt.DryRun {
 		did, err = "would be cancelled", c.API.Get(ctx, route, nil, v)
 	} else {
@@ -219,7 +221,7 @@ func cancel(ctx context.Context, c *command.Call) (err error) {
 	return c.Screen.Done(v, []string{v.Version}, "%s", text)
 }
 
-func namesAt(v *task.UpgradeView, step task.UpgradeStep) (names []string) {
+func namesAt(v *apitype.UpgradeView, step task.UpgradeStep) (names []string) {
 	for _, m := range v.Machines {
 		if m.Step == step {
 			names = append(names, m.Name)
@@ -229,7 +231,7 @@ func namesAt(v *task.UpgradeView, step task.UpgradeStep) (names []string) {
 }
 
 // show prints an upgrade, and returns the error for one that has stopped.
-func show(c *command.Call, v *task.UpgradeView) error {
+func show(c *command.Call, v *apitype.UpgradeView) error {
 	a := screen.Answer{Value: v, Names: []string{cmp.Or(v.Version, string(v.State))}}
 	a.Table = screen.NewTable("NODE", "SYSTEM", "VERSION", "")
 	for _, m := range v.Machines {
@@ -238,7 +240,7 @@ func show(c *command.Call, v *task.UpgradeView) error {
 	switch {
 	case c.Opt.DryRun && len(c.Args) > 0:
 		a.Foot = []string{fmt.Sprintf("The programs are fine. %s would be upgraded to %s. Nothing was changed.",
-			task.Count(len(namesAt(v, task.StepDue))+len(namesAt(v, task.StepAway)), "machine"), v.Version)}
+			wording.Count(len(namesAt(v, task.StepDue))+len(namesAt(v, task.StepAway)), "machine"), v.Version)}
 	case v.State == task.UpgradeStopped:
 		return cmp.Or(c.Screen.Show(a), error(&exit.Error{Code: exit.Bad, Detail: exit.Sentence(v.Sentence), Hint: v.Hint}))
 	case v.Sentence != "":

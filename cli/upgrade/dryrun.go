@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/reach"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -18,7 +19,7 @@ import (
 const doctorTimeout = time.Minute
 
 // askMachines returns an error if a machine that is due in a planned upgrade would refuse any program. Only its own doctor knows that.
-func askMachines(ctx context.Context, c *command.Call, planned *task.UpgradeView) error {
+func askMachines(ctx context.Context, c *command.Call, planned *apitype.UpgradeView) error {
 	var body transport.DoctorBody
 	names := map[task.NodeID]string{}
 	for _, m := range planned.Machines {
@@ -31,7 +32,7 @@ func askMachines(ctx context.Context, c *command.Call, planned *task.UpgradeView
 	}
 	c.Screen.Say("Checking the machines; this takes some seconds …")
 	c.API.Slow = nil
-	var views task.List[*task.DoctorView]
+	var views apitype.List[*apitype.DoctorView]
 	if err := c.API.Try(ctx, reach.Request{Method: http.MethodPost, Path: "/v1/doctor", Body: body, Limit: doctorTimeout}, &views); err != nil {
 		return err
 	}
@@ -41,7 +42,7 @@ func askMachines(ctx context.Context, c *command.Call, planned *task.UpgradeView
 			c.Screen.Say("lanjobs: note: %s did not answer, so it was not checked.", names[v.Node])
 		}
 		for _, f := range v.Findings {
-			if f.Check == task.UpgradableCheck && f.Level != task.LevelOK {
+			if f.Check == task.UpgradableCheck && f.Level != apitype.LevelOK {
 				obstacles = append(obstacles, fmt.Sprintf("%s says: %s.", names[v.Node], f.Text))
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/listed"
+	"lanjobs/task/text/wording"
 )
 
 // failureExpires is how long an alert about a failed, unscheduled job stays open. Most such jobs never run again, so nothing else would
@@ -143,7 +144,7 @@ func machineMissed(l *scan) {
 			}
 		}
 		if len(names) > 0 {
-			l.report(task.SubjectJob+task.Subject(sc.Name), fmt.Sprintf("%s has not run on %s for %d runs or more", sc.Name, task.FirstFew(names, 5, ", "), missedRuns),
+			l.report(task.SubjectJob+task.Subject(sc.Name), fmt.Sprintf("%s has not run on %s for %d runs or more", sc.Name, wording.FirstFew(names, 5, ", "), missedRuns),
 				fmt.Sprintf("Start or wake %s, then: lanjobs schedule trigger %s", names[0], sc.Name))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/text/wording"
 )
 
 // expected reports whether a machine is expected to be always online. That excludes laptops, and machines that were offline for more than a
@@ -52,7 +53,7 @@ func machinesLost(l *scan) {
 		names = append(names, n.Name())
 	}
 	slices.Sort(names)
-	l.report("", task.FirstFew(names, 10, ", ")+" stopped answering within 5 minutes", "Check their power and the network between them, then: lanjobs status")
+	l.report("", wording.FirstFew(names, 10, ", ")+" stopped answering within 5 minutes", "Check their power and the network between them, then: lanjobs status")
 }
 
 func machineSilent(l *scan, n *fsm.Node) {
@@ -178,6 +179,6 @@ func versionsDiffer(l *scan) {
 		versions[n.Info.Version] = true
 	}
 	if len(versions) > 1 {
-		l.report("", "the machines run different versions of lanjobs: "+task.FirstFew(slices.Sorted(maps.Keys(versions)), 3, ", "), "lanjobs help upgrade")
+		l.report("", "the machines run different versions of lanjobs: "+wording.FirstFew(slices.Sorted(maps.Keys(versions)), 3, ", "), "lanjobs help upgrade")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/node/leader"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // silence lets time pass without a call from pc-win, which is a plain worker. Gossip notices it after 8 s.
@@ -25,16 +26,16 @@ func TestWhenAMachineLooksSilent(t *testing.T) {
 		heard, gossip time.Duration
 		want          string
 	}{
-		{"its poll waits for work", 10 * s, 0, task.NodeReady},
-		{"its poll is overdue", 12 * s, 0, task.NodeSilent},
-		{"gossip has lost it", 9 * s, s, task.NodeSilent},
-		{"it has called since gossip lost it", s, time.Minute, task.NodeReady},
-		{"its last call came after it had left gossip", 12 * s, 13 * s, task.NodeSilent},
+		{"its poll waits for work", 10 * s, 0, apitype.NodeReady},
+		{"its poll is overdue", 12 * s, 0, apitype.NodeSilent},
+		{"gossip has lost it", 9 * s, s, apitype.NodeSilent},
+		{"it has called since gossip lost it", s, time.Minute, apitype.NodeReady},
+		{"its last call came after it had left gossip", 12 * s, 13 * s, apitype.NodeSilent},
 	} {
 		c := newCluster(t)
 		c.seen["n4"], c.members[3].Away = leader.Seen{Ago: x.heard}, x.gossip
-		var v task.ClusterView
-		if c.get("/v1/status").ok(&v); v.Nodes[3].State != x.want || v.Health != task.Healthy {
+		var v apitype.ClusterView
+		if c.get("/v1/status").ok(&v); v.Nodes[3].State != x.want || v.Health != apitype.Healthy {
 			t.Errorf("%s: %s in a cluster that is %s, want %s and healthy, because it holds no work", x.name, v.Nodes[3].State, v.Health, x.want)
 		}
 		if n := v.Nodes[3]; n.Away() && !n.Since.Equal(noon.Add(-x.heard)) {
@@ -56,7 +57,7 @@ func TestALostMachineLooksLostEverywhere(t *testing.T) {
 	other := c.submit(hello)
 	c.confirm("n3", c.grant("n3", other, 0, 0)...)
 	c.lead(2 * time.Second)
-	var j task.JobView
+	var j apitype.JobView
 	if c.get("/v1/jobs/work").ok(&j); j.Note != "" || j.Absent != nil || j.LeftSeconds == nil {
 		t.Fatalf("before the cut: %+v", j)
 	}
@@ -64,7 +65,7 @@ func TestALostMachineLooksLostEverywhere(t *testing.T) {
 	c.silence(9 * time.Second)
 
 	const sentence = "pc-win does not answer; its 2 shards move in 4m49s"
-	want := task.Absence{Node: "n4", NodeName: "pc-win", Shards: 2, SeenSeconds: 9, LeaseSeconds: 289, Text: sentence}
+	want := apitype.Absence{Node: "n4", NodeName: "pc-win", Shards: 2, SeenSeconds: 9, LeaseSeconds: 289, Text: sentence}
 	if c.get("/v1/jobs/work").ok(&j); j.Note != sentence || len(j.Absent) != 1 || j.Absent[0] != want || j.LeftSeconds != nil {
 		t.Errorf("the job: %+v", j)
 	}
@@ -72,11 +73,11 @@ func TestALostMachineLooksLostEverywhere(t *testing.T) {
 		t.Errorf("a job on another machine: %q", j.Note)
 	}
 	c.wantWhy("work/why", "main/8-9: pc-win does not answer (last contact 9s ago); the shard moves in 4m49s [start or wake pc-win]")
-	var v task.ClusterView
-	if c.get("/v1/status").ok(&v); v.Health != task.Degraded || !strings.Contains(v.Sentence, "pc-win") || len(v.Notices) != 1 || v.Notices[0] != sentence+"." {
+	var v apitype.ClusterView
+	if c.get("/v1/status").ok(&v); v.Health != apitype.Degraded || !strings.Contains(v.Sentence, "pc-win") || len(v.Notices) != 1 || v.Notices[0] != sentence+"." {
 		t.Errorf("status: %s, %q, %q", v.Health, v.Sentence, v.Notices)
 	}
-	var line task.Timeline
+	var line apitype.Timeline
 	if c.get("/v1/jobs/work/timeline?shards=9").ok(&line); line.Rows[0].Attempts[0].Heard != cut {
 		t.Errorf("timeline: %+v, want the last contact at %d", line.Rows, cut)
 	}
@@ -84,8 +85,8 @@ func TestALostMachineLooksLostEverywhere(t *testing.T) {
 		t.Error("a view has changed the ledger")
 	}
 
-	var n task.NodeView
-	if c.ask("POST", "/v1/nodes/pc-win/drain", "{}").ok(&n); n.State != task.NodeSilent || n.Absence == nil || n.Note != "draining, its 2 shards move in 4m48s" {
+	var n apitype.NodeView
+	if c.ask("POST", "/v1/nodes/pc-win/drain", "{}").ok(&n); n.State != apitype.NodeSilent || n.Absence == nil || n.Note != "draining, its 2 shards move in 4m48s" {
 		t.Errorf("drained: %+v", n)
 	}
 	if got := c.why("work/why"); !strings.Contains(got, "does not answer") {
@@ -93,7 +94,7 @@ func TestALostMachineLooksLostEverywhere(t *testing.T) {
 	}
 
 	c.seen["n4"] = leader.Seen{}
-	if c.get("/v1/status").ok(&v); v.Health != task.Healthy || len(v.Notices) > 0 || v.Jobs[1].Note != "" {
+	if c.get("/v1/status").ok(&v); v.Health != apitype.Healthy || len(v.Notices) > 0 || v.Jobs[1].Note != "" {
 		t.Errorf("it is back: %+v", v)
 	}
 }
@@ -107,22 +108,22 @@ func TestWhatHappensToTheShardOfALostMachine(t *testing.T) {
 		want   string
 		health string
 	}{
-		{"", nil, "pc-win does not answer; its shard moves in 4m40s", task.Degraded},
-		{"placement: {require: [node=pc-win]}", nil, "its shard waits, because no other machine can run it", task.Degraded},
-		{"broadcast: true\nplacement: {require: [os=windows]}", nil, "its shard waits", task.Degraded},
-		{"retry: {lease_losses: 1}", nil, "its shard fails in 4m40s", task.Degraded},
-		{"", func(c *cluster) { c.do(0, &fsm.CancelJob{Job: "j7k3q9"}) }, "its shard counts as stopped in 4m40s; is being cancelled", task.Degraded},
-		{"", func(c *cluster) { c.do(0, &fsm.SetOnline{Node: "n4", Reason: task.ReasonAsleep}) }, "pc-win is asleep; its shard moves in 4m40s", task.Healthy},
-		{"", remove, "pc-win is no longer a member; its shard moves in 4m40s", task.Healthy},
-		{"broadcast: true\nplacement: {require: [os=windows]}", remove, "its shard fails in 4m40s", task.Healthy},
-		{"", func(c *cluster) { c.standing = view.Standing{Silence: time.Second, Copy: true} }, "moves 4m40s after the cluster has a leader again", task.NoLeader},
+		{"", nil, "pc-win does not answer; its shard moves in 4m40s", apitype.Degraded},
+		{"placement: {require: [node=pc-win]}", nil, "its shard waits, because no other machine can run it", apitype.Degraded},
+		{"broadcast: true\nplacement: {require: [os=windows]}", nil, "its shard waits", apitype.Degraded},
+		{"retry: {lease_losses: 1}", nil, "its shard fails in 4m40s", apitype.Degraded},
+		{"", func(c *cluster) { c.do(0, &fsm.CancelJob{Job: "j7k3q9"}) }, "its shard counts as stopped in 4m40s; is being cancelled", apitype.Degraded},
+		{"", func(c *cluster) { c.do(0, &fsm.SetOnline{Node: "n4", Reason: task.ReasonAsleep}) }, "pc-win is asleep; its shard moves in 4m40s", apitype.Healthy},
+		{"", remove, "pc-win is no longer a member; its shard moves in 4m40s", apitype.Healthy},
+		{"broadcast: true\nplacement: {require: [os=windows]}", remove, "its shard fails in 4m40s", apitype.Healthy},
+		{"", func(c *cluster) { c.standing = view.Standing{Silence: time.Second, Copy: true} }, "moves 4m40s after the cluster has a leader again", apitype.NoLeader},
 	} {
 		c := newCluster(t)
 		c.confirm("n4", c.grant("n4", c.submit("name: work\nrun: echo\n"+x.file+"\n"), 0, 0)...)
 		if c.silence(20 * time.Second); x.with != nil {
 			x.with(c)
 		}
-		var v task.ClusterView
+		var v apitype.ClusterView
 		if c.get("/v1/status").ok(&v); !strings.Contains(v.Jobs[0].Note, x.want) || v.Health != x.health {
 			t.Errorf("%s, %q; want %s, %q", v.Health, v.Jobs[0].Note, x.health, x.want)
 		}
@@ -141,7 +142,7 @@ func TestTimelineOfARestartedMachine(t *testing.T) {
 	c.do(0, &fsm.SetOnline{Node: "n4"})
 	c.lead(30 * time.Second)
 	c.do(0, &fsm.RegisterNode{Info: c.state.Nodes.Get("n4").Info, Incarnation: 2})
-	var line task.Timeline
+	var line apitype.Timeline
 	c.get("/v1/jobs/hello/timeline").ok(&line)
 	if away := line.Machines[0].Away; len(away) != 1 || away[0].From != cut || away[0].To != c.state.Clock || line.Rows[0].Attempts[0].Heard != cut {
 		t.Errorf("%+v, want a silence from %d", line, cut)
@@ -157,12 +158,12 @@ func TestAGivenUpShardNamesItsMachine(t *testing.T) {
 	}
 	c.do(0, &fsm.FireSchedule{Name: "backup", Nominal: "2", Due: noon.UnixMilli() + 15_000, Job: "jrun2"})
 	const reason = "3 of 4 succeeded; pc-win was away"
-	var s task.ShardView
+	var s apitype.ShardView
 	if c.get("/v1/jobs/jrun1/shards/main/3").ok(&s); s.State != "cancelled" || s.PinnedName != "pc-win" || s.Why != "did not run on pc-win: "+reason {
 		t.Errorf("%+v", s)
 	}
 	c.wantWhy("jrun1/why", "main/: the stage is partial: "+reason+"\nmain/3: "+s.Why)
-	var j task.JobView
+	var j apitype.JobView
 	if c.get("/v1/jobs/jrun1").ok(&j); j.Note != reason {
 		t.Errorf("the note is %q", j.Note)
 	}

@@ -13,6 +13,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -165,7 +166,7 @@ func (h *pairingHandlers) inCluster(*request) error {
 
 // list answers GET /v1/pairings: the waiting machines and people. The cluster does not know their codes.
 func (h *pairingHandlers) list(_ context.Context, q *request) (any, error) {
-	out := task.List[transport.PairingView]{Kind: "PairingList", Items: h.pairing.Waiting()}
+	out := apitype.List[transport.PairingView]{Kind: "PairingList", Items: h.pairing.Waiting()}
 	for i := range out.Items {
 		out.Items[i].ID = "" // the id allows approval, so only a caller who typed the pairing code gets it
 	}

@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestScheduleAfterAnotherJob(t *testing.T) {
@@ -17,7 +18,7 @@ func TestScheduleAfterAnotherJob(t *testing.T) {
 		info.Level = fsm.Level
 		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: n.Incarnation + 1})
 	}
-	submit := func(path, text string) (r task.SubmitReply) { c.ask("POST", path, text).ok(&r); return r }
+	submit := func(path, text string) (r apitype.SubmitReply) { c.ask("POST", path, text).ok(&r); return r }
 	first := submit("/v1/jobs", "name: import\nschedule: {cron: '0 3 * * *', timezone: Europe/Berlin}\nrun: x\n")
 	if r := submit("/v1/jobs?dry_run=1", "name: report\nschedule: {after: imprt}\nrun: x\n"); first.After != "" || !strings.Contains(r.Note, "the nearest name is import") {
 		t.Errorf("%+v", r)
@@ -27,15 +28,15 @@ func TestScheduleAfterAnotherJob(t *testing.T) {
 	}
 	c.ask("POST", "/v1/jobs?dry_run=1", "name: import\nschedule: {after: report}\nrun: x\n").problem(400, "invalid", "import after report after import")
 
-	job := func(id task.JobID) (v task.JobView) { c.get("/v1/jobs/" + string(id)).ok(&v); return v }
-	trigger := func(name, body string) task.SubmitReply { return submit("/v1/schedules/"+name+"/trigger", body) }
+	job := func(id task.JobID) (v apitype.JobView) { c.get("/v1/jobs/" + string(id)).ok(&v); return v }
+	trigger := func(name, body string) apitype.SubmitReply { return submit("/v1/schedules/"+name+"/trigger", body) }
 	if r := trigger("report", "{}"); job(r.ID).After != "" || !strings.Contains(r.Note, "is empty") {
 		t.Errorf("without an import: %+v", r)
 	}
 	var imports []task.JobID
 	for _, day := range []string{"2026-01-03", "2026-01-04"} {
 		id := trigger("import", `{"scheduled_for":"`+day+`"}`).ID
-		var s task.ScheduleView
+		var s apitype.ScheduleView
 		if c.get("/v1/schedules/report").ok(&s); s.State != view.ScheduleActive || len(s.Next) != 0 || !strings.Contains(s.Note, string(id)) {
 			t.Errorf("%+v", s)
 		}

@@ -9,6 +9,7 @@ import (
 	"lanjobs/node/alerts"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -87,7 +88,7 @@ func (h *alertHandlers) endSilence(ctx context.Context, q *request) (any, error)
 // rules answers GET /v1/rules.
 func (h *alertHandlers) rules(_ context.Context, q *request) (any, error) {
 	return h.look(q, func(v *view.View) (any, error) {
-		return task.List[task.AlertRule]{Kind: "RuleList", Index: v.Index, Items: alerts.Rules(v.State)}, nil
+		return apitype.List[task.AlertRule]{Kind: "RuleList", Index: v.Index, Items: alerts.Rules(v.State)}, nil
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestAlertsAreListedAndAcknowledged(t *testing.T) {
@@ -16,7 +17,7 @@ func TestAlertsAreListedAndAcknowledged(t *testing.T) {
 	c.do(0, open("low", task.SeverityLow), open("high", task.SeverityHigh), open("over", task.SeverityHigh),
 		&fsm.SetAlert{Alert: task.Alert{Rule: "over", Subject: "node=nas"}, Action: fsm.AlertClose})
 	for query, want := range map[string]string{"": "high low over", "?state=open": "high low", "?state=ended": "over", "?since=1h": "high low over"} {
-		var list task.List[task.Alert]
+		var list apitype.List[task.Alert]
 		c.get("/v1/alerts" + query).ok(&list)
 		var got []string
 		for _, a := range list.Items {
@@ -31,7 +32,7 @@ func TestAlertsAreListedAndAcknowledged(t *testing.T) {
 	if a.Rule != "low" || a.AckedBy != "anna" {
 		t.Errorf("%+v", a)
 	}
-	var v task.ClusterView
+	var v apitype.ClusterView
 	if c.get("/v1/status").ok(&v); len(v.Alerts) != 1 || v.Alerts[0].Rule != "high" {
 		t.Errorf("status shows %+v", v.Alerts)
 	}
@@ -59,7 +60,7 @@ func TestSilencesAndRulesAreSet(t *testing.T) {
 	if s.ID != "s1" || s.By != "anna" || s.Until == 0 {
 		t.Errorf("%+v", s)
 	}
-	var list task.List[task.Silence]
+	var list apitype.List[task.Silence]
 	c.get("/v1/silences").ok(&list)
 	c.ask("DELETE", "/v1/silences/s1", "").ok(&struct{}{})
 	if len(list.Items) != 1 || len(c.state.Alerts.Silences) != 0 {

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // archive answers GET /v1/jobs/{ref}/results.tar.
@@ -50,7 +51,7 @@ func (h *wholeJobHandlers) results(ctx context.Context, q *request) (out []task.
 	query := q.copyQuery("stage", "shards")
 	selects := len(query) > 0
 	query.Set("copies", "1")
-	var list task.List[task.ResultView]
+	var list apitype.List[task.ResultView]
 	if err := h.get(ctx, q.with(q.jobPath()+"/results", query), h.files.list, &list); err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestResultsOfABatchAppearItemByItem(t *testing.T) {
@@ -20,7 +21,7 @@ func TestResultsOfABatchAppearItemByItem(t *testing.T) {
 	c.confirm("n3", fence)
 	sum := task.Sum(strings.Repeat("a", 64))
 	listed := func(query string) (shards []int) {
-		var list task.List[task.ResultView]
+		var list apitype.List[task.ResultView]
 		c.get("/v1/jobs/hello/results" + query).ok(&list)
 		return task.Map(list.Items, func(r task.ResultView) int { return r.Shard })
 	}

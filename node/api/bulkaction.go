@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -57,7 +58,7 @@ func (h *jobHandlers) actOnAll(act bulkAction) handler {
 			}
 		})
 		if matches > expect+expect/10 {
-			return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("you expected %s, but %d match the filter now; nothing was changed", task.Count(expect, "job"), matches), "Look at the list again.")
+			return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("you expected %s, but %d match the filter now; nothing was changed", wording.Count(expect, "job"), matches), "Look at the list again.")
 		}
 		out := transport.ActReply{Left: len(ids)}
 		// Commit in parallel, so that the leader can put the commands into few Raft entries.

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -20,7 +21,7 @@ func TestJobSearchByText(t *testing.T) {
 			t.Errorf("%s finds %q, want %q", part, got, want)
 		}
 	}
-	var l task.JobList
+	var l apitype.JobList
 	c.get("/v1/jobs?state=failed&counts=1").ok(&l)
 	if len(l.Items) != 1 || l.Counts[task.JobFailed] != 1 || l.Counts[task.JobPending] != 1 || l.DeadShards != 2 {
 		t.Errorf("counts %v, %d dead shards", l.Counts, l.DeadShards)

@@ -10,6 +10,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/node/observe"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -80,7 +81,7 @@ type Process interface {
 
 // Doctor checks this machine and its connections to the others. It may take some seconds.
 type Doctor interface {
-	Doctor(ctx context.Context) *task.DoctorView
+	Doctor(ctx context.Context) *apitype.DoctorView
 }
 
 // Config has the dependencies of an API.

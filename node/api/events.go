@@ -20,6 +20,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/node/observe"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
 )
 
@@ -42,7 +43,7 @@ func (h *eventHandlers) list(ctx context.Context, q *request) (any, error) {
 		return nil, q.err
 	}
 	events, more, err := h.audit.Query(ctx, f)
-	out := task.List[task.Event]{Kind: "EventList", Index: h.audit.Last().Index, Items: events}
+	out := apitype.List[task.Event]{Kind: "EventList", Index: h.audit.Last().Index, Items: events}
 	if n := len(events); n == 0 {
 		out.Items = []task.Event{}
 	} else if more && !f.Tail {
@@ -119,7 +120,7 @@ func (h *eventHandlers) follow(ctx context.Context, f observe.Filter, s *eventWr
 // followLeader streams events on a member without a copy of the ledger, by polling the leader. It first sends the client's query, and then
 // asks for the events after the last one received. It retries failed requests.
 func (h *eventHandlers) followLeader(ctx context.Context, q *request, f observe.Filter, s *eventWriter) {
-	ask := func(query url.Values) (list task.List[task.Event], ok bool) {
+	ask := func(query url.Values) (list apitype.List[task.Event], ok bool) {
 		rep, err := h.api.forward(ctx, q.with("/v1/events", query), forwardWait)
 		ok = err == nil && rep.decode(&list) == nil
 		return list, ok

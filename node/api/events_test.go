@@ -17,12 +17,13 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/node/observe"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
-func (c *cluster) events(query string) task.List[task.Event] {
+func (c *cluster) events(query string) apitype.List[task.Event] {
 	c.t.Helper()
-	var l task.List[task.Event]
+	var l apitype.List[task.Event]
 	c.get("/v1/events?" + query).ok(&l)
 	if l.Kind != "EventList" || l.Items == nil {
 		c.t.Errorf("list is %+v", l)
@@ -256,7 +257,7 @@ func TestAPlainWorkerStreamsFromTheLeader(t *testing.T) {
 			}
 			s.end()
 		}
-		var list task.List[task.Event]
+		var list apitype.List[task.Event]
 		f.get("/v1/events?job=hello&tail=1").ok(&list)
 		if kinds(list.Items) != "job.state" {
 			t.Errorf("%s", kinds(list.Items))

@@ -17,6 +17,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -100,7 +101,7 @@ func (h *fileHandlers) uploadArchive(_ http.ResponseWriter, q *request) error {
 // list answers GET /v1/jobs/{ref}/results.
 func (h *fileHandlers) list(ctx context.Context, q *request) (any, error) {
 	selected, name, copies, failed := q.selection(), q.query.Get("name"), q.flag("copies"), q.flag("failed")
-	var out task.List[task.ResultView]
+	var out apitype.List[task.ResultView]
 	var sums []task.Sum
 	err := h.inspect(q, func(v *view.View, j *fsm.Job) error {
 		out = newList[task.ResultView](v, "ResultList")
@@ -199,7 +200,7 @@ func (h *fileHandlers) result(ctx context.Context, q *request) (*task.ResultView
 	if err != nil {
 		return nil, err
 	}
-	var list task.List[task.ResultView]
+	var list apitype.List[task.ResultView]
 	if err := rep.decode(&list); err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -34,12 +35,12 @@ func TestFollowerForwardsReadsAndWrites(t *testing.T) {
 	f := follower(t, l)
 	l.index += 100 // the leader's state is newer
 
-	var r task.SubmitReply
+	var r apitype.SubmitReply
 	a := f.ask("POST", "/v1/jobs", hello, transport.HeaderRequestID, "q1").ok(&r)
 	if a.status != 201 || r.ID != "j7k3q9" || l.state.Jobs.Get(r.ID).By != "anna" || l.state.Jobs.Get(r.ID).Request != "q1" || len(f.commands) > 0 {
 		t.Errorf("%d %+v", a.status, r)
 	}
-	var j task.JobView
+	var j apitype.JobView
 	a = f.get("/v1/jobs/hello").ok(&j)
 	if j.ID != r.ID || a.header.Get(transport.HeaderLeader) != "n1" || a.header.Get(transport.HeaderStale) != "" {
 		t.Errorf("%+v %v", j, a.header)
@@ -51,9 +52,9 @@ func TestFollowerForwardsReadsAndWrites(t *testing.T) {
 	f.get("/v1/jobs?state=x").problem(400, "invalid", "not known")
 	f.ask("POST", "/v1/jobs/hello/retry", `{"dead":true}`).problem(409, "conflict", "nothing to retry")
 
-	var v task.ClusterView
+	var v apitype.ClusterView
 	f.get("/v1/status").ok(&v)
-	if v.Self != "n3" || v.SelfName != "nas" || v.LeaderName != "mini-1" || v.Health != task.Healthy {
+	if v.Self != "n3" || v.SelfName != "nas" || v.LeaderName != "mini-1" || v.Health != apitype.Healthy {
 		t.Errorf("status at a follower: self %s %s, leader %s, %s", v.Self, v.SelfName, v.LeaderName, v.Health)
 	}
 	var tok transport.TokenView
@@ -120,9 +121,9 @@ func TestReadsWithoutALeaderSayHowOldTheyAre(t *testing.T) {
 	if !p.Retryable {
 		t.Error("not retryable")
 	}
-	var v task.ClusterView
+	var v apitype.ClusterView
 	c.get("/v1/status").ok(&v)
-	if v.Health != task.NoLeader || v.StaleSeconds != 12 || v.Leader != "" || v.Nodes[1].State != task.NodeSilent || v.Nodes[0].Role != string(view.RoleVoter) {
+	if v.Health != apitype.NoLeader || v.StaleSeconds != 12 || v.Leader != "" || v.Nodes[1].State != apitype.NodeSilent || v.Nodes[0].Role != string(view.RoleVoter) {
 		t.Errorf("%+v", v)
 	}
 	// A member without a copy of the ledger cannot answer at all.
@@ -134,9 +135,9 @@ func TestRequestedStaleReadStillShowsTheLeader(t *testing.T) {
 	l := newCluster(t)
 	f := follower(t, l)
 	f.forward = nil
-	var v task.ClusterView
+	var v apitype.ClusterView
 	a := f.get("/v1/status?consistency=stale").ok(&v)
-	if a.header.Get(transport.HeaderStale) != "0.020" || v.Health != task.Healthy || v.Leader != "n1" || v.StaleSeconds != 0 {
+	if a.header.Get(transport.HeaderStale) != "0.020" || v.Health != apitype.Healthy || v.Leader != "n1" || v.StaleSeconds != 0 {
 		t.Errorf("%v %+v", a.header, v)
 	}
 	if l.get("/v1/status?consistency=stale").ok(nil).header.Get(transport.HeaderStale) != "" {
@@ -172,7 +173,7 @@ func TestWritesWaitForALeader(t *testing.T) {
 			c.standing = view.Standing{Leads: true, Copy: true}
 			c.mu.Unlock()
 		}()
-		var r task.SubmitReply
+		var r apitype.SubmitReply
 		c.ask("POST", "/v1/jobs", hello).ok(&r)
 		if r.ID == "" || c.state.Jobs.NextSeq() != 1 {
 			t.Errorf("%+v, %d jobs", r, c.state.Jobs.NextSeq())
@@ -230,7 +231,7 @@ func TestWriteWithUnknownOutcomeIsRetried(t *testing.T) {
 		l := newCluster(t)
 		f := follower(t, l)
 		l.lose = 2
-		var r task.SubmitReply
+		var r apitype.SubmitReply
 		f.ask("POST", "/v1/jobs", hello).ok(&r)
 		if l.state.Jobs.NextSeq() != 1 || r.Existed || len(l.commands) != 3 {
 			t.Errorf("%d jobs, %+v, %d proposals", l.state.Jobs.NextSeq(), r, len(l.commands))
@@ -349,8 +350,8 @@ func TestOldLeadersRefusalOfANewKeyNamesTheMachine(t *testing.T) {
 		if r.HTTPMethod == http.MethodPost {
 			return &transport.APIReply{Status: 400, Body: []byte(`{"type":"invalid","detail":"unknown key"}`)}, nil
 		}
-		status, err := json.Marshal(task.ClusterView{Level: task.FirstLevel, HeldBackBy: []string{task.HeldBack("mini", "old")},
-			Nodes: []task.NodeView{{Name: "mini", Version: "old"}, {Name: "nas", Version: "new"}}})
+		status, err := json.Marshal(apitype.ClusterView{Level: task.FirstLevel, HeldBackBy: []string{apitype.HeldBack("mini", "old")},
+			Nodes: []apitype.NodeView{{Name: "mini", Version: "old"}, {Name: "nas", Version: "new"}}})
 		return &transport.APIReply{Status: 200, Body: status}, err
 	}
 	f.ask("POST", "/v1/jobs", "name: a\nschedule: {every: 1d, missed: all, missed_max: 5}\nrun: echo\n").problem(409, "conflict", "but mini runs old.")

@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestGridHasACellForEachShard(t *testing.T) {
@@ -17,9 +18,9 @@ func TestGridHasACellForEachShard(t *testing.T) {
 	c.run("n3", id, 0, 0)
 	c.fail("n4", id, 0, 1, 1)
 	c.grant("n3", id, 0, 2)
-	var g task.Grid
+	var g apitype.Grid
 	c.get("/v1/jobs/films/grid/main").ok(&g)
-	want := []task.GridCell{{Total: 1, Succeeded: 1, Item: "a", State: "succeeded", NodeName: "nas"}, {Total: 1, Failed: 1, Shard: 1, Item: "b", State: "failed", NodeName: "pc-win"},
+	want := []apitype.GridCell{{Total: 1, Succeeded: 1, Item: "a", State: "succeeded", NodeName: "nas"}, {Total: 1, Failed: 1, Shard: 1, Item: "b", State: "failed", NodeName: "pc-win"},
 		{Total: 1, Active: 1, Shard: 2, Item: "c", State: "assigned", NodeName: "nas"}, {Total: 1, Shard: 3, Item: "d", State: "pending"}}
 	if g.Each != 1 || !slices.Equal(g.Cells, want) {
 		t.Errorf("%+v", g)
@@ -33,10 +34,10 @@ func TestCellsOfALargeStageNameTheirWorstShard(t *testing.T) {
 	c.run("n3", id, 0, 0, 4)
 	c.fail("n4", id, 0, 2, 1)
 	c.grant("n3", id, 0, 1, 6)
-	var g task.Grid
+	var g apitype.Grid
 	c.get("/v1/jobs/many/grid/main").ok(&g)
-	want := []task.GridCell{{Total: 4, Succeeded: 1, Failed: 1, Active: 1, Shard: 2, State: "failed", NodeName: "pc-win"}, {Total: 4, Succeeded: 1, Active: 1, Shard: 6, State: "assigned", NodeName: "nas"}}
-	if g.Each != 4 || len(g.Cells) != 301 || !slices.Equal(g.Cells[:2], want) || g.Cells[300] != (task.GridCell{Total: 1, Shard: 1200, State: "pending"}) {
+	want := []apitype.GridCell{{Total: 4, Succeeded: 1, Failed: 1, Active: 1, Shard: 2, State: "failed", NodeName: "pc-win"}, {Total: 4, Succeeded: 1, Active: 1, Shard: 6, State: "assigned", NodeName: "nas"}}
+	if g.Each != 4 || len(g.Cells) != 301 || !slices.Equal(g.Cells[:2], want) || g.Cells[300] != (apitype.GridCell{Total: 1, Shard: 1200, State: "pending"}) {
 		t.Errorf("%d cells of %d: %+v", len(g.Cells), g.Each, g.Cells[:2])
 	}
 }
@@ -54,7 +55,7 @@ func TestTimelineSumsUpWhatItLeavesOut(t *testing.T) {
 	c.fail("n4", id, 0, 2, 1)
 	c.confirm("n1", c.grant("n1", id, 0, 3)...)
 	c.lead(4 * time.Second)
-	var line task.Timeline
+	var line apitype.Timeline
 	c.get("/v1/jobs/many/timeline?rows=1").ok(&line)
 	if line.LeftOut != 3 || len(line.Machines) != 3 || line.To-line.From != 8000 {
 		t.Fatalf("%+v", line)
@@ -90,9 +91,9 @@ func TestGridOfBatchesShowsEachItemAtItsPlace(t *testing.T) {
 		}
 	}
 	c.exit("n3", id, 0, 0, fences[0], task.Outcome{End: task.EndExited, ExitCode: 1})
-	var g task.Grid
+	var g apitype.Grid
 	c.get("/v1/jobs/batches/grid/main").ok(&g)
-	got := task.Map(g.Cells, func(c task.GridCell) string { return strings.TrimSpace(c.Item + " " + c.State + " " + c.NodeName) })
+	got := task.Map(g.Cells, func(c apitype.GridCell) string { return strings.TrimSpace(c.Item + " " + c.State + " " + c.NodeName) })
 	if want := []string{"a succeeded nas", "b failed nas", "c pending", "d succeeded nas", "e running nas", "f pending"}; !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}
@@ -107,7 +108,7 @@ func TestGridOfAHugeRangeIsCheap(t *testing.T) {
 	fence := c.grant("n3", id, 0, 1)[0]
 	c.confirm("n3", fence)
 	c.do(0, &fsm.Next{Ref: task.ShardRef{Job: id, Shard: 1}, Fence: fence, Step: task.Step{Position: 2_000_000_001_001}})
-	var g task.Grid
+	var g apitype.Grid
 	c.get("/v1/jobs/primes/grid/main").ok(&g)
 	if cell := g.Cells[200]; len(g.Cells) != 400 || g.Each != 1e10 || cell.Total != 1e10 || cell.Active != 1 || cell.Range.Start != 2_000_000_001_001 {
 		t.Errorf("%d cells of %d: %+v", len(g.Cells), g.Each, cell)

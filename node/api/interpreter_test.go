@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestStatusNamesAScheduleWhoseInterpreterNoMachineHas(t *testing.T) {
@@ -20,7 +20,7 @@ func TestStatusNamesAScheduleWhoseInterpreterNoMachineHas(t *testing.T) {
 		for _, n := range c.state.Nodes.Members() {
 			n.Info.Shells = []string{"sh"}
 		}
-		var v task.ClusterView
+		var v apitype.ClusterView
 		c.get("/v1/status").ok(&v)
 		if got := strings.Join(v.Notices, "\n"); strings.Contains(got, "schedule old") != named || named && !strings.Contains(got, "shell: sh") {
 			t.Errorf("%s: %q", script, got)

@@ -11,6 +11,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/validate"
 )
 
@@ -103,7 +104,7 @@ func (h *jobHandlers) list(_ context.Context, q *request) (any, error) {
 	var afterID task.JobID
 	paged := q.cursor("%d-%s", &afterTime, &afterID)
 	return h.look(q, func(v *view.View) (any, error) {
-		out := task.JobList{List: newList[task.JobView](v, "JobList")}
+		out := apitype.JobList{List: newList[apitype.JobView](v, "JobList")}
 		if counts {
 			out.Counts, out.DeadShards = f.count(v.State)
 		}
@@ -150,6 +151,6 @@ func (h *jobHandlers) listDead(_ context.Context, q *request) (any, error) {
 			}
 			jobs = slices.Values([]*fsm.Job{only})
 		}
-		return task.List[task.DeadGroup]{Kind: "DeadList", Index: v.Index, Items: view.DeadGroups(v.State, f.apply(jobs), limit)}, nil
+		return apitype.List[apitype.DeadGroup]{Kind: "DeadList", Index: v.Index, Items: view.DeadGroups(v.State, f.apply(jobs), limit)}, nil
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/node/observe"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -19,7 +20,7 @@ type jobHandlers struct {
 	audit Audit
 }
 
-type jobResource = resource[*fsm.Job, task.JobView]
+type jobResource = resource[*fsm.Job, apitype.JobView]
 
 // details answers GET /v1/jobs/{ref}.
 func (h *jobHandlers) details(_ context.Context, q *request) (any, error) {
@@ -121,7 +122,7 @@ const timelineRows = 40
 // timeline answers GET /v1/jobs/{ref}/timeline.
 func (h *jobHandlers) timeline(ctx context.Context, q *request) (any, error) {
 	rows, selected := q.count("rows", timelineRows, 500), q.selection()
-	var t task.Timeline
+	var t apitype.Timeline
 	about := observe.Filter{Stage: selected.Stage, Shards: selected.Shards}
 	err := h.inspect(q, func(v *view.View, j *fsm.Job) error {
 		t, about.Job, about.Oldest = timeline.Of(v, j, selected, rows), j.ID, j.Index

@@ -11,10 +11,11 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
-func ids(l task.List[task.JobView]) string {
+func ids(l apitype.List[apitype.JobView]) string {
 	var out []string
 	for _, j := range l.Items {
 		out = append(out, string(j.ID))
@@ -22,9 +23,9 @@ func ids(l task.List[task.JobView]) string {
 	return strings.Join(out, " ")
 }
 
-func (c *cluster) jobs(query string) task.List[task.JobView] {
+func (c *cluster) jobs(query string) apitype.List[apitype.JobView] {
 	c.t.Helper()
-	var l task.List[task.JobView]
+	var l apitype.List[apitype.JobView]
 	c.get("/v1/jobs?" + query).ok(&l)
 	if l.Kind != "JobList" || l.Items == nil || l.Index == 0 {
 		c.t.Errorf("list is %+v", l)
@@ -38,7 +39,7 @@ func TestJobReferences(t *testing.T) {
 	c.submit(strings.Replace(hello, "hello", "score", 1))     // job id j7k2xz
 	c.submit(strings.Replace(hello, "hello", "score", 1))     // job id j7jw01
 	for ref, want := range map[string]string{"j7k3q9": "j7k3q9", "j7k3": "j7k3q9", "transcode": "j7k3q9", "score": "j7jw01", "j7j": "j7jw01"} {
-		var j task.JobView
+		var j apitype.JobView
 		if c.get("/v1/jobs/" + ref).ok(&j); string(j.ID) != want {
 			t.Errorf("%s is %s", ref, j.ID)
 		}
@@ -120,7 +121,7 @@ func TestStatusShowsUnfinishedAndNewestJobs(t *testing.T) {
 		c.ids = []task.JobID{task.JobID(fmt.Sprintf("j%06d", i)), "x"}
 		c.run("n3", c.submit(hello), 0, 0)
 	}
-	var v task.ClusterView
+	var v apitype.ClusterView
 	c.get("/v1/status").ok(&v)
 	if n := len(v.Jobs); n != view.StatusEnded+1 || v.Jobs[n-1].Name != "waits" || v.Jobs[0].ID != "j000014" {
 		t.Errorf("%d jobs", n)
@@ -143,7 +144,7 @@ func TestCancel(t *testing.T) {
 	c := newCluster(t)
 	c.submit("name: hello\nshards: 3\nrun: echo\n")
 	c.confirm("n3", c.grant("n3", "j7k3q9", 0, 0)...)
-	var j task.JobView
+	var j apitype.JobView
 	c.ask("DELETE", "/v1/jobs/hello?reason=wrong+file&grace=10", "").ok(&j)
 	if j.Reason != "wrong file" || j.Shards.Cancelled != 2 || j.State != task.JobRunning || j.Note != "is being cancelled: 1 shard to stop" {
 		t.Errorf("%+v", j)
@@ -161,7 +162,7 @@ func TestRetry(t *testing.T) {
 	c.ask("POST", "/v1/jobs/score/retry", "").problem(409, "conflict", "nothing to retry")
 	c.run("n3", "j7k3q9", 0, 0, 1)
 	c.fail("n3", "j7k3q9", 0, 2, 9)
-	var j task.JobView
+	var j apitype.JobView
 	if c.get("/v1/jobs/score").ok(&j); j.State != task.JobFailed || j.Note != "lanjobs retry j7k3q9 --dead" {
 		t.Errorf("%+v", j)
 	}
@@ -183,7 +184,7 @@ func TestShardPagesAndFilters(t *testing.T) {
 	c := busy(t)
 	shards := func(query string) (out []string, next string) {
 		t.Helper()
-		var l task.List[task.ShardView]
+		var l apitype.List[apitype.ShardView]
 		c.get("/v1/jobs/transcode/shards?" + query).ok(&l)
 		for _, s := range l.Items {
 			out = append(out, fmt.Sprintf("%s/%d", s.Stage, s.Shard))
@@ -235,7 +236,7 @@ func TestALargePageEndsEarly(t *testing.T) {
 	}
 	seen, pages := 0, 0
 	for after := ""; ; pages++ {
-		var l task.List[task.ShardView]
+		var l apitype.List[apitype.ShardView]
 		a := c.get("/v1/jobs/big/shards?limit=1000&after=" + after).ok(&l)
 		if len(a.body) > pageBytes+200<<10 {
 			t.Errorf("a page of %d bytes", len(a.body))
@@ -254,13 +255,13 @@ func TestAMillionShardsAreCountedNotListed(t *testing.T) {
 	c := newCluster(t)
 	c.submit("name: big\nshards: 1000000\nplacement: {require: [gpu=true]}\nrun: echo\n")
 	start := time.Now()
-	var l task.List[transport.WhyView]
+	var l apitype.List[transport.WhyView]
 	a := c.get("/v1/jobs/big/why").ok(&l)
 	if len(l.Items) != 4 || l.Items[0].Shards != "0-999999" || len(a.body) > 5000 {
 		t.Errorf("%s", a.body)
 	}
 	t.Logf("it took %s", time.Since(start))
-	var s task.List[task.ShardView]
+	var s apitype.List[apitype.ShardView]
 	c.get("/v1/jobs/big/shards?state=failed").ok(&s)
 	if len(s.Items) != 0 {
 		t.Errorf("%d failed", len(s.Items))
@@ -271,12 +272,12 @@ func TestASkippedStageCountsNothing(t *testing.T) {
 	c := newCluster(t)
 	c.submit("name: hello\nstages:\n- {name: work, run: x}\n- {name: tell, when: failure, shards: 3, run: x}\n")
 	c.run("n3", "j7k3q9", 0, 0)
-	var j task.JobView
+	var j apitype.JobView
 	c.get("/v1/jobs/hello").ok(&j)
-	if j.State != task.JobSucceeded || j.Shards != (task.Counts{Total: 1, Succeeded: 1}) || j.Stages[1].Shards != (task.Counts{Total: 3}) || j.Stages[1].State != view.StateSkipped {
+	if j.State != task.JobSucceeded || j.Shards != (apitype.Counts{Total: 1, Succeeded: 1}) || j.Stages[1].Shards != (apitype.Counts{Total: 3}) || j.Stages[1].State != view.StateSkipped {
 		t.Errorf("%+v", j)
 	}
-	var l task.List[task.ShardView]
+	var l apitype.List[apitype.ShardView]
 	if c.get("/v1/jobs/hello/shards?stage=tell&why=1").ok(&l); l.Items[0].State != view.StateSkipped || l.Items[0].Why != "" {
 		t.Errorf("%+v", l.Items[0])
 	}
@@ -300,7 +301,7 @@ func TestARareFilterEndsItsPageEarly(t *testing.T) {
 		}
 		c.do(1, cs...)
 	}
-	var l task.List[task.JobView]
+	var l apitype.List[apitype.JobView]
 	c.get("/v1/jobs?name=rare").ok(&l)
 	if len(l.Items) != 0 || l.Next == "" {
 		t.Fatalf("%d jobs, next %q", len(l.Items), l.Next)
@@ -319,7 +320,7 @@ func TestJobListFiltersByTime(t *testing.T) {
 	}
 	at := func(d time.Duration) string { return url.QueryEscape(noon.Add(d).Format(time.RFC3339)) }
 	for query, want := range map[string]string{"since=55m": "c b", "until=55m": "a", "since=55m&until=45m": "b", "since=" + at(-41*time.Minute): "c", "until=" + at(-time.Hour): "", "": "c b a"} {
-		var l task.List[task.JobView]
+		var l apitype.List[apitype.JobView]
 		c.get("/v1/jobs?" + query).ok(&l)
 		var names []string
 		for _, j := range l.Items {
@@ -336,7 +337,7 @@ func TestTimelineOfAShardNamesItsCheckpoint(t *testing.T) {
 	c := busy(t)
 	c.exit("n2", "j7k3q9", 1, 3, c.state.Jobs.Get("j7k3q9").Shard(1, 3).Fence, task.Outcome{End: task.EndDrained})
 	c.grant("n1", "j7k3q9", 1, 3)
-	var line task.Timeline
+	var line apitype.Timeline
 	c.get("/v1/jobs/transcode/timeline?stage=segments&shards=3").ok(&line)
 	if a := line.Rows[0].Attempts; len(line.Rows) != 1 || a[0].ResumedAt != 0 || a[1].ResumedAt != 3 || a[0].Granted == 0 {
 		t.Errorf("%+v", line.Rows)

@@ -10,6 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -25,9 +26,9 @@ func threeVoters(t *testing.T) *cluster {
 }
 
 func TestLaggingVoterDoesNotCountAsASpare(t *testing.T) {
-	var v task.ClusterView
+	var v apitype.ClusterView
 	threeVoters(t).get("/v1/status").ok(&v)
-	if v.Survives != 0 || v.Health != task.Degraded || !strings.Contains(v.Sentence, "nas not up to date") {
+	if v.Survives != 0 || v.Health != apitype.Degraded || !strings.Contains(v.Sentence, "nas not up to date") {
 		t.Errorf("%s, survives %d: %s", v.Health, v.Survives, v.Sentence)
 	}
 	for _, n := range v.Nodes {
@@ -40,9 +41,9 @@ func TestLaggingVoterDoesNotCountAsASpare(t *testing.T) {
 func TestElectedLeaderSaysWhichVoterItWaitsFor(t *testing.T) {
 	l := threeVoters(t)
 	l.members[1].Away, l.standing = time.Minute, view.Standing{Leader: "n1", Copy: true}
-	var v task.ClusterView
+	var v apitype.ClusterView
 	follower(t, l).get("/v1/status").ok(&v)
-	if v.Health != task.NoLeader || !strings.Contains(v.Sentence, "nas lacks 40") {
+	if v.Health != apitype.NoLeader || !strings.Contains(v.Sentence, "nas lacks 40") {
 		t.Errorf("%s: %s", v.Health, v.Sentence)
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // ledgerAccess lets handlers read the ledger and commit changes to it.
@@ -96,12 +96,12 @@ func (r resource[T, V]) delete(ctx context.Context, q *request, f func(T) fsm.Co
 }
 
 // newList returns an empty list response. Its items are not nil, so that the JSON has [] instead of null.
-func newList[V any](v *view.View, kind string) task.List[V] {
-	return task.List[V]{Kind: kind, Index: v.Index, Items: []V{}}
+func newList[V any](v *view.View, kind string) apitype.List[V] {
+	return apitype.List[V]{Kind: kind, Index: v.Index, Items: []V{}}
 }
 
 // listOf returns a list response with the result of show for each item.
-func listOf[T, V any](v *view.View, kind string, items []T, show func(*view.View, T) V) task.List[V] {
+func listOf[T, V any](v *view.View, kind string, items []T, show func(*view.View, T) V) apitype.List[V] {
 	out := newList[V](v, kind)
 	for _, item := range items {
 		out.Items = append(out.Items, show(v, item))

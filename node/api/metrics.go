@@ -9,6 +9,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/node/observe"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // metricHandlers serve the metrics for Prometheus and the numbers for the dashboard's charts.
@@ -74,7 +75,7 @@ func scheduleState(v *view.View, s *fsm.Schedule) observe.ScheduleState {
 	if len(shown.Next) > 0 && shown.State == view.ScheduleActive {
 		out.Next = &shown.Next[0].Due
 	}
-	if i := slices.IndexFunc(shown.Runs, func(r task.RunView) bool { return r.State.Final() }); i >= 0 {
+	if i := slices.IndexFunc(shown.Runs, func(r apitype.RunView) bool { return r.State.Final() }); i >= 0 {
 		out.LastGood = new(shown.Runs[i].State == task.JobSucceeded)
 	}
 	return out

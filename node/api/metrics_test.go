@@ -8,7 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/node/observe"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestMetricsOfABusyCluster(t *testing.T) {
@@ -49,7 +49,7 @@ func TestHistoryShowsWhatTheClusterDid(t *testing.T) {
 	if got := seen[observe.Subject{Node: "n3"}]; got.Active != 2 {
 		t.Errorf("nas has %+v", got)
 	}
-	var h task.History
+	var h apitype.History
 	c.get("/v1/history?steps=4").ok(&h)
 	if len(h.Cluster.Done) != 4 || h.StepSeconds != 6*60*60 {
 		t.Errorf("history is %+v", h)

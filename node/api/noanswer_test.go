@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"lanjobs/node/api/view"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -15,7 +15,7 @@ func TestStatusAfterRestartWithoutALeader(t *testing.T) {
 	c := newCluster(t)
 	c.submit(hello)
 	c.standing = view.Standing{Silence: time.Second, Fresh: true, Copy: true}
-	var v task.ClusterView
+	var v apitype.ClusterView
 	if c.get("/v1/status").ok(&v); v.StaleSeconds < 3500 {
 		t.Errorf("its last entry is of an hour ago, but the copy is said to be %v s old", v.StaleSeconds)
 	}
@@ -25,7 +25,7 @@ func TestStatusAfterRestartWithoutALeader(t *testing.T) {
 func TestStatusOfARemovedMachine(t *testing.T) {
 	c := newCluster(t)
 	c.standing = view.Standing{Silence: time.Minute, Copy: true, Out: true}
-	var v task.ClusterView
+	var v apitype.ClusterView
 	if c.get("/v1/status").ok(&v); v.Sentence != "this machine is no longer part of the cluster" {
 		t.Errorf("%q", v.Sentence)
 	}
@@ -37,7 +37,7 @@ func TestTheOnlyVoterIsNamed(t *testing.T) {
 	c.api.views.Self = "n2"
 	c.members = []view.Member{{ID: "n1", Role: view.RoleVoter}, {ID: "n2", Role: view.RoleStandby}}
 	c.standing = view.Standing{Silence: 2 * time.Second, Copy: true}
-	var v task.ClusterView
+	var v apitype.ClusterView
 	if c.get("/v1/status").ok(&v); !strings.Contains(v.Sentence, "mini-1 silent 2s") {
 		t.Errorf("%q", v.Sentence)
 	}

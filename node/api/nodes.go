@@ -9,13 +9,14 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/validate"
 	"lanjobs/transport"
 )
 
 // nodeHandlers serve the API routes for machines.
 type nodeHandlers struct {
-	resource[*fsm.Node, task.NodeView]
+	resource[*fsm.Node, apitype.NodeView]
 	clock task.Clock
 	peers transport.Caller
 }
@@ -31,9 +32,9 @@ func (h *nodeHandlers) list(_ context.Context, q *request) (any, error) {
 // leases answers GET /v1/nodes/{ref}/leases.
 func (h *nodeHandlers) leases(_ context.Context, q *request) (any, error) {
 	return h.find(q, func(v *view.View, n *fsm.Node) (any, error) {
-		return listOf(v, "LeaseList", v.Leases.Of(n.Info.ID), func(v *view.View, l *fsm.Lease) task.LeaseView {
+		return listOf(v, "LeaseList", v.Leases.Of(n.Info.ID), func(v *view.View, l *fsm.Lease) apitype.LeaseView {
 			j := v.Jobs.Get(l.Ref.Job)
-			return task.LeaseView{Job: j.ID, JobName: j.Spec.Name, ShardView: v.ShardView(j, l.Ref.Stage, l.Ref.Shard, false)}
+			return apitype.LeaseView{Job: j.ID, JobName: j.Spec.Name, ShardView: v.ShardView(j, l.Ref.Stage, l.Ref.Shard, false)}
 		}), nil
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/node/leader"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -20,7 +21,7 @@ func TestNodeReferences(t *testing.T) {
 	c.machine("5b0c9a62-aaaa", "twin", 1)
 	c.machine("5b0c9a62-bbbb", "twin", 1)
 	for ref, want := range map[string]nodeID{"nas": "n3", "n3": "n3", "5b0c9a62-a": "5b0c9a62-aaaa"} {
-		var n task.NodeView
+		var n apitype.NodeView
 		if c.get("/v1/nodes/" + ref).ok(&n); n.ID != want {
 			t.Errorf("%s is %s", ref, n.ID)
 		}
@@ -29,13 +30,13 @@ func TestNodeReferences(t *testing.T) {
 	c.get("/v1/nodes/5b0c").problem(400, "invalid", "more than one machine")
 	c.get("/v1/nodes/naz").problem(404, "not_found", `no node "naz". Did you mean "nas"? | All machines: lanjobs node ls`)
 	c.do(0, &fsm.SetNode{Node: "5b0c9a62-aaaa", Action: fsm.NodeRemove})
-	var n task.NodeView
+	var n apitype.NodeView
 	if c.get("/v1/nodes/twin").ok(&n); n.ID != "5b0c9a62-bbbb" {
 		t.Errorf("the one that is left is meant, not %s", n.ID)
 	}
 	c.do(0, &fsm.SetNode{Node: "5b0c9a62-bbbb", Action: fsm.NodeLeave})
 	// If no member has a name, it refers to the last machine of that name that left.
-	if c.get("/v1/nodes/twin").ok(&n); n.ID != "5b0c9a62-bbbb" || n.State != task.NodeLeft || n.Note != "has left" {
+	if c.get("/v1/nodes/twin").ok(&n); n.ID != "5b0c9a62-bbbb" || n.State != apitype.NodeLeft || n.Note != "has left" {
 		t.Errorf("%+v", n)
 	}
 }
@@ -44,7 +45,7 @@ func TestNodeListLeavesOutThoseThatLeft(t *testing.T) {
 	c := newCluster(t)
 	c.do(0, &fsm.SetNode{Node: "n4", Action: fsm.NodeRemove})
 	for query, want := range map[string]int{"": 3, "?all=1": 4, "?limit=1000&after=": 3} {
-		var l task.List[task.NodeView]
+		var l apitype.List[apitype.NodeView]
 		if c.get("/v1/nodes" + query).ok(&l); len(l.Items) != want || l.Kind != "NodeList" {
 			t.Errorf("%s: %d %s", query, len(l.Items), l.Kind)
 		}
@@ -55,22 +56,22 @@ func TestDrainAndResume(t *testing.T) {
 	c := newCluster(t)
 	c.submit("name: hello\nshards: 2\nrun: echo\n")
 	c.confirm("n3", c.grant("n3", "j7k3q9", 0, 0, 1)...)
-	var n task.NodeView
+	var n apitype.NodeView
 	c.ask("POST", "/v1/nodes/nas/drain", `{"deadline_seconds":90,"reason":"new disk"}`).ok(&n)
-	if n.State != task.NodeDraining || n.Running != 2 || n.Note != "stops its tasks in 1m30s" {
+	if n.State != apitype.NodeDraining || n.Running != 2 || n.Note != "stops its tasks in 1m30s" {
 		t.Errorf("%+v", n)
 	}
 	if got := c.commands[0].(*fsm.SetNode); got.By != "anna" || got.Reason != "new disk" || got.After != 90*task.Second {
 		t.Errorf("%+v", got)
 	}
-	var w task.List[transport.WhyView]
+	var w apitype.List[transport.WhyView]
 	c.get("/v1/jobs/hello/why").ok(&w)
 	if len(w.Items) != 1 || w.Items[0].Shards != "0-1" || !strings.HasPrefix(w.Items[0].Why, "nas is draining: the shard will be stopped in 1m30s") {
 		t.Errorf("%+v", w.Items)
 	}
-	n = task.NodeView{}
+	n = apitype.NodeView{}
 	c.ask("POST", "/v1/nodes/nas/resume", "").ok(&n)
-	if n.State != task.NodeReady || n.Note != "" {
+	if n.State != apitype.NodeReady || n.Note != "" {
 		t.Errorf("%+v", n)
 	}
 	c.ask("POST", "/v1/nodes/nas/drain", "").ok(&n)
@@ -85,30 +86,30 @@ func TestUnstableAndClear(t *testing.T) {
 	c.submit("name: hello\nplacement:\n  require: [node=nas]\nrun: echo\n")
 	info := c.state.Nodes.Get("n3").Info
 	c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 9, Crashes: task.UnstableAfter})
-	var n task.NodeView
-	if c.get("/v1/nodes/nas").ok(&n); n.State != task.NodeUnstable || n.Note != "crashed 3 times in a row; gets no new work until you run: lanjobs node clear nas" {
+	var n apitype.NodeView
+	if c.get("/v1/nodes/nas").ok(&n); n.State != apitype.NodeUnstable || n.Note != "crashed 3 times in a row; gets no new work until you run: lanjobs node clear nas" {
 		t.Errorf("%+v", n)
 	}
-	var j task.JobView
+	var j apitype.JobView
 	if c.get("/v1/jobs/hello").ok(&j); j.Note != "no machine: node=nas crashed 3 times in a row and gets no new work" {
 		t.Errorf("%s", j.Note)
 	}
 	c.ask("POST", "/v1/nodes/nas/drain", "").ok(&n)
-	if n.State != task.NodeUnstable || n.Note != "crashed 3 times in a row; draining, runs nothing: you can switch it off" {
+	if n.State != apitype.NodeUnstable || n.Note != "crashed 3 times in a row; draining, runs nothing: you can switch it off" {
 		t.Errorf("one hides the other: %+v", n)
 	}
-	asleep := task.NodeView{}
+	asleep := apitype.NodeView{}
 	c.do(0, &fsm.SetOnline{Node: "n3", Reason: task.ReasonAsleep})
 	c.members[2].Away = time.Minute
-	if c.get("/v1/nodes/nas").ok(&asleep); asleep.State != task.NodeAsleep || asleep.Note != "crashed 3 times in a row, draining" {
+	if c.get("/v1/nodes/nas").ok(&asleep); asleep.State != apitype.NodeAsleep || asleep.Note != "crashed 3 times in a row, draining" {
 		t.Errorf("%+v", asleep)
 	}
 	c.members[2].Away = 0
 	c.do(0, &fsm.SetOnline{Node: "n3", Online: true})
 	c.ask("POST", "/v1/nodes/nas/resume", "").ok(&n)
-	n = task.NodeView{}
+	n = apitype.NodeView{}
 	c.ask("POST", "/v1/nodes/nas/clear", "").ok(&n)
-	if n.State != task.NodeReady || n.Note != "" {
+	if n.State != apitype.NodeReady || n.Note != "" {
 		t.Errorf("%+v", n)
 	}
 	if got := c.commands[len(c.commands)-1].(*fsm.SetNode); got.By != "anna" || got.Action != fsm.NodeClear {
@@ -119,7 +120,7 @@ func TestUnstableAndClear(t *testing.T) {
 
 func TestLabels(t *testing.T) {
 	c := newCluster(t)
-	var n task.NodeView
+	var n apitype.NodeView
 	c.ask("POST", "/v1/nodes/pc-win/label", `{"set":[{"name":"gpu","value":"true"},{"name":"group","value":"encoders"}]}`).ok(&n)
 	if len(n.Labels) != 2 || n.Labels[0] != kv("gpu", "true") || n.Labels[1] != kv("group", "encoders") {
 		t.Errorf("%+v", n.Labels)
@@ -137,9 +138,9 @@ func TestRemove(t *testing.T) {
 	if c.state.Nodes.Get("n3").Gone != "" {
 		t.Fatal("removed")
 	}
-	var n task.NodeView
+	var n apitype.NodeView
 	c.ask("DELETE", "/v1/nodes/mini-2", "").ok(&n) // a silent voter can be removed, because the others answer
-	if n.State != task.NodeLeft || n.Note != "was removed" || n.Role != string(view.RoleWorker) {
+	if n.State != apitype.NodeLeft || n.Note != "was removed" || n.Role != string(view.RoleWorker) {
 		t.Errorf("%+v", n)
 	}
 	c.ask("DELETE", "/v1/nodes/nas?force=1", "").ok(nil)
@@ -160,14 +161,14 @@ func TestClusterSentences(t *testing.T) {
 		survives int
 		sentence string
 	}{
-		{[]m{v}, task.Healthy, 0, "1 voter: this machine only"},
-		{[]m{v, w}, task.Healthy, 0, "2 machines, not yet fault tolerant: m0 decides alone until a third one joins"},
-		{[]m{v, w, w}, task.Healthy, 0, "3 machines: 1 voter, not yet fault tolerant: more become voters once they are up to date"},
-		{[]m{v, v}, task.Degraded, 0, "2 voters: survives no failure"},
-		{[]m{v, v, v}, task.Healthy, 1, "3 voters: survives 1 failure"},
-		{[]m{v, v, off}, task.Degraded, 0, "3 voters, m2 silent: survives no further failure"},
-		{[]m{v, v, v, v, v}, task.Healthy, 2, "5 voters: survives 2 failures"},
-		{[]m{v, v, v, v, off}, task.Degraded, 1, "5 voters, m4 silent: survives 1 further failure"},
+		{[]m{v}, apitype.Healthy, 0, "1 voter: this machine only"},
+		{[]m{v, w}, apitype.Healthy, 0, "2 machines, not yet fault tolerant: m0 decides alone until a third one joins"},
+		{[]m{v, w, w}, apitype.Healthy, 0, "3 machines: 1 voter, not yet fault tolerant: more become voters once they are up to date"},
+		{[]m{v, v}, apitype.Degraded, 0, "2 voters: survives no failure"},
+		{[]m{v, v, v}, apitype.Healthy, 1, "3 voters: survives 1 failure"},
+		{[]m{v, v, off}, apitype.Degraded, 0, "3 voters, m2 silent: survives no further failure"},
+		{[]m{v, v, v, v, v}, apitype.Healthy, 2, "5 voters: survives 2 failures"},
+		{[]m{v, v, v, v, off}, apitype.Degraded, 1, "5 voters, m4 silent: survives 1 further failure"},
 	} {
 		t.Run(x.sentence, func(t *testing.T) {
 			c := bare(t)
@@ -178,7 +179,7 @@ func TestClusterSentences(t *testing.T) {
 				c.machine(id, "m"+string(rune('0'+i)), 1)
 				c.members = append(c.members, view.Member{ID: id, Role: mm.role, Away: mm.away})
 			}
-			var got task.ClusterView
+			var got apitype.ClusterView
 			c.get("/v1/status").ok(&got)
 			if got.Health != x.health || got.Sentence != x.sentence || got.Survives != x.survives {
 				t.Errorf("%s, %q, survives %d", got.Health, got.Sentence, got.Survives)
@@ -188,15 +189,15 @@ func TestClusterSentences(t *testing.T) {
 	c := newCluster(t)
 	c.members = []view.Member{{ID: "n1", Role: view.RoleLeader}, {ID: "n2", Role: view.RoleStandby}, {ID: "n3", Role: view.RoleStandby}, {ID: "n4", Role: view.RoleStandby}}
 	c.do(0, &fsm.SetNode{Node: "n2", Action: fsm.NodeDemote}, &fsm.SetNode{Node: "n4", Action: fsm.NodeDemote})
-	var got task.ClusterView
+	var got apitype.ClusterView
 	if c.get("/v1/status").ok(&got); got.Sentence != "4 machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only 2 may vote (the others are demoted or joined with --worker)" {
 		t.Errorf("%q", got.Sentence)
 	}
 	c = bare(t)
 	c.machine("n1", "mini-1", 4)
-	got = task.ClusterView{}
+	got = apitype.ClusterView{}
 	c.get("/v1/status").ok(&got)
-	if got.Name != "" || got.Sentence != "1 voter: this machine only" || got.Health != task.Healthy || got.SelfName != "mini-1" || got.Version != "1.4.0" {
+	if got.Name != "" || got.Sentence != "1 voter: this machine only" || got.Health != apitype.Healthy || got.SelfName != "mini-1" || got.Version != "1.4.0" {
 		t.Errorf("%+v", got)
 	}
 }
@@ -224,7 +225,7 @@ func TestTokens(t *testing.T) {
 	if strings.Contains(c.log.String(), parsed.Secret) {
 		t.Error("the secret was logged")
 	}
-	var l task.List[transport.TokenView]
+	var l apitype.List[transport.TokenView]
 	c.get("/v1/tokens").ok(&l)
 	if len(l.Items) != 1 || l.Items[0].ID != v.ID || l.Items[0].Token != "" || l.Kind != "TokenList" {
 		t.Errorf("%+v", l)
@@ -265,9 +266,9 @@ func TestInitAndLeave(t *testing.T) {
 func TestPromoteAndDemote(t *testing.T) {
 	c := newCluster(t)
 	c.do(0, &fsm.AdmitNode{Node: "n9", Name: "helper", Worker: true})
-	var n task.NodeView
+	var n apitype.NodeView
 	for role, want := range map[string]string{"voter": "promoted", "worker": "demoted", "auto": ""} {
-		n = task.NodeView{}
+		n = apitype.NodeView{}
 		if c.ask("POST", "/v1/nodes/nas/role", `{"role":"`+role+`"}`).ok(&n); n.Seat != want {
 			t.Errorf("%s: %+v", role, n)
 		}
@@ -285,9 +286,9 @@ func TestStatusWhileMostMachinesSleep(t *testing.T) {
 	c := newCluster(t)
 	c.do(0, &fsm.SetOnline{Node: "n2", Reason: task.ReasonAsleep}, &fsm.SetOnline{Node: "n4", Reason: task.ReasonAsleep})
 	c.members[1].Role, c.members[2].Role = view.RoleStandby, view.RoleStandby
-	var v task.ClusterView
+	var v apitype.ClusterView
 	c.get("/v1/status").ok(&v)
-	if v.Health != task.Healthy || v.Copies != 3 || !strings.Contains(v.Sentence, "2 of 4 machines are awake") || !strings.Contains(v.Sentence, "3 copies") {
+	if v.Health != apitype.Healthy || v.Copies != 3 || !strings.Contains(v.Sentence, "2 of 4 machines are awake") || !strings.Contains(v.Sentence, "3 copies") {
 		t.Errorf("%s, %d copies: %q", v.Health, v.Copies, v.Sentence)
 	}
 }
@@ -310,7 +311,7 @@ func TestStatusWarnsBeforeTheNextSleepStopsTheCluster(t *testing.T) {
 		for _, id := range c.battery {
 			cl.seen[id] = leader.Seen{Load: task.Load{Battery: true}}
 		}
-		var v task.ClusterView
+		var v apitype.ClusterView
 		cl.get("/v1/status").ok(&v)
 		if got := strings.Join(v.Notices, "|"); !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: %q", c.name, got)
@@ -322,20 +323,20 @@ func TestStatusWarnsBeforeTheNextSleepStopsTheCluster(t *testing.T) {
 func TestAMachineWhoseDiskHangsIsNamed(t *testing.T) {
 	c := newCluster(t)
 	c.seen["n2"] = leader.Seen{Load: task.Load{Disk: task.DiskHangs}}
-	var v task.ClusterView
+	var v apitype.ClusterView
 	c.get("/v1/status").ok(&v)
-	if v.Health != task.Degraded || v.Survives != 0 || !strings.Contains(v.Sentence, "mini-2 without a working disk") {
+	if v.Health != apitype.Degraded || v.Survives != 0 || !strings.Contains(v.Sentence, "mini-2 without a working disk") {
 		t.Errorf("%s, survives %d: %s", v.Health, v.Survives, v.Sentence)
 	}
 	if got := strings.Join(v.Notices, "|"); !strings.Contains(got, "disk of mini-2 does not answer") || !strings.Contains(got, task.DiskHangs.Cure()) {
 		t.Errorf("notices %q", got)
 	}
-	var n task.NodeView
-	if c.get("/v1/nodes/mini-2").ok(&n); n.State != task.NodeUnable || !strings.Contains(n.Note, "does not answer") {
+	var n apitype.NodeView
+	if c.get("/v1/nodes/mini-2").ok(&n); n.State != apitype.NodeUnable || !strings.Contains(n.Note, "does not answer") {
 		t.Errorf("%s: %s", n.State, n.Note)
 	}
 	id := c.submit("name: hello\nplacement: {require: [node=mini-2]}\nrun: echo\n")
-	var why task.JobView
+	var why apitype.JobView
 	if c.get("/v1/jobs/" + string(id)).ok(&why); !strings.Contains(why.Note, "disk") {
 		t.Errorf("the job's note says nothing of it: %q", why.Note)
 	}
@@ -351,15 +352,15 @@ func TestAMachineThatFailsIsMarkedWhereverItIsShown(t *testing.T) {
 	c.lead(2 * time.Second)
 	c.run("n3", id, 0, 0, 1, 2, 3, 4, 5)
 	const note = "6 of its last 6 attempts failed and then succeeded elsewhere"
-	var one task.NodeView
+	var one apitype.NodeView
 	c.get("/v1/nodes/pc-win").ok(&one)
-	var all task.List[task.NodeView]
+	var all apitype.List[apitype.NodeView]
 	c.get("/v1/nodes").ok(&all)
-	var cluster task.ClusterView
+	var cluster apitype.ClusterView
 	c.get("/v1/status").ok(&cluster)
-	var labelled task.NodeView
+	var labelled apitype.NodeView
 	c.ask("POST", "/v1/nodes/pc-win/label", `{"set":[{"name":"a","value":"b"}]}`).ok(&labelled)
-	for i, n := range append(append([]task.NodeView{one, labelled}, all.Items...), cluster.Nodes...) {
+	for i, n := range append(append([]apitype.NodeView{one, labelled}, all.Items...), cluster.Nodes...) {
 		if want := map[bool]string{true: note}[n.Name == "pc-win"]; n.Note != want {
 			t.Errorf("%d: %s says %q, want %q", i, n.Name, n.Note, want)
 		}
@@ -370,12 +371,12 @@ func TestAMachineThatFailsIsMarkedWhereverItIsShown(t *testing.T) {
 func TestOwnersRulesAreShown(t *testing.T) {
 	for _, c := range []struct {
 		info task.NodeInfo
-		want task.RulesView
+		want apitype.RulesView
 	}{
-		{task.NodeInfo{}, task.RulesView{RefuseQueues: []string{}, AllowUsers: []string{}, Inhibit: "mains", ReservePercent: 20}},
-		{task.NodeInfo{Reserve: -1, Inhibit: "never"}, task.RulesView{RefuseQueues: []string{}, AllowUsers: []string{}, Inhibit: "never"}},
+		{task.NodeInfo{}, apitype.RulesView{RefuseQueues: []string{}, AllowUsers: []string{}, Inhibit: "mains", ReservePercent: 20}},
+		{task.NodeInfo{Reserve: -1, Inhibit: "never"}, apitype.RulesView{RefuseQueues: []string{}, AllowUsers: []string{}, Inhibit: "never"}},
 		{task.NodeInfo{Reserve: 50, Refuses: []string{"gpu"}, RunAs: "tasks", Labels: []task.KV{{Name: "user.anna", Value: "true"}, {Name: "user.tasks", Value: "true"}}},
-			task.RulesView{RefuseQueues: []string{"gpu"}, RunAs: "tasks", AllowUsers: []string{"anna"}, Inhibit: "mains", ReservePercent: 50}},
+			apitype.RulesView{RefuseQueues: []string{"gpu"}, RunAs: "tasks", AllowUsers: []string{"anna"}, Inhibit: "mains", ReservePercent: 50}},
 	} {
 		if got := view.RulesOf(&c.info); !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%+v: %+v", c.info, got)
@@ -383,7 +384,7 @@ func TestOwnersRulesAreShown(t *testing.T) {
 	}
 	f := newCluster(t)
 	f.do(0, &fsm.SetNode{Node: "n3", Action: fsm.NodeLabel, Labels: []task.KV{{Name: "user.root", Value: "true"}}})
-	var n task.NodeView
+	var n apitype.NodeView
 	if f.get("/v1/nodes/nas").ok(&n); len(n.Rules.AllowUsers) != 0 || n.Rules.Inhibit != "mains" {
 		t.Errorf("%+v", n.Rules)
 	}
@@ -391,7 +392,7 @@ func TestOwnersRulesAreShown(t *testing.T) {
 
 func TestLeasesOfAMachine(t *testing.T) {
 	c := busy(t)
-	var l task.List[task.LeaseView]
+	var l apitype.List[apitype.LeaseView]
 	c.get("/v1/nodes/nas/leases").ok(&l)
 	if len(l.Items) != 2 || l.Items[0].JobName != "transcode" || l.Items[0].Stage != "segments" || l.Items[0].Shard != 5 {
 		t.Errorf("nas has %+v", l.Items)

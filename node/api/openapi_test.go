@@ -24,7 +24,7 @@ import (
 
 type object = map[string]any
 
-// schemas turns the types of the packages task and transport into JSON schemas.
+// schemas turns the types of the packages task, apitype and transport into JSON schemas.
 type schemas struct {
 	types map[string]ast.Expr
 	used  object
@@ -32,7 +32,7 @@ type schemas struct {
 
 func readTypes(t *testing.T) *schemas {
 	s := &schemas{map[string]ast.Expr{}, object{}}
-	for _, dir := range []string{"transport", "task"} {
+	for _, dir := range []string{"transport", "task", "task/apitype"} {
 		files, _ := filepath.Glob("../../" + dir + "/*.go")
 		for _, name := range files {
 			f, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
@@ -107,9 +107,9 @@ func (s *schemas) named(name string) object {
 	return object{"$ref": "#/components/schemas/" + name}
 }
 
-// typeName returns the name of a body's type as Go source, for example task.List[WhyView].
+// typeName returns the name of a body's type as Go source, for example apitype.List[WhyView].
 func typeName(body reflect.Type) string {
-	return strings.NewReplacer("lanjobs/transport.", "", "transport.", "", "lanjobs/", "").Replace(body.String())
+	return strings.NewReplacer("lanjobs/transport.", "", "transport.", "", "lanjobs/task/", "", "lanjobs/", "").Replace(body.String())
 }
 
 // description returns the route's doc with the names of its types.
@@ -125,7 +125,7 @@ func description(rt route) string {
 		if !strings.Contains(text, part.mark) {
 			text += " " + part.verb + " " + part.mark + "."
 		}
-		name, article := strings.NewReplacer("task.", "", "List[", "page of ", "]", "").Replace(typeName(part.body)), "a "
+		name, article := strings.NewReplacer("task.", "", "apitype.", "", "List[", "page of ", "]", "").Replace(typeName(part.body)), "a "
 		if strings.ContainsAny(name[:1], "AEIOU") {
 			article = "an "
 		}
@@ -138,13 +138,13 @@ func description(rt route) string {
 func (s *schemas) ofBody(t *testing.T, body reflect.Type) object {
 	e, err := parser.ParseExpr(typeName(body))
 	if name, _, _ := strings.Cut(body.Name(), "["); err != nil || s.types[name] == nil {
-		t.Fatalf("%s is not an exported type of package task or transport", body)
+		t.Fatalf("%s is not an exported type of package task, apitype or transport", body)
 	}
 	return s.of(e)
 }
 
 // goName matches names of constants, functions and packages, which mean nothing to a caller.
-var goName = regexp.MustCompile(`\b(ContentType|Header|Seal|Max)[A-Z]\w*|\b(task|transport)\.\w+`)
+var goName = regexp.MustCompile(`\b(ContentType|Header|Seal|Max)[A-Z]\w*|\b(task|apitype|transport)\.\w+`)
 
 // operationID names a route for generated clients: GET /v1/jobs/{ref}/wait is get_jobs_by_ref_wait.
 func operationID(pattern string) string {

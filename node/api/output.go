@@ -11,6 +11,7 @@ import (
 	"lanjobs/node/api/logs"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/stream"
 )
@@ -22,7 +23,7 @@ const partialHint = "To get what there is, add partial=1."
 
 // jobOutput checks the stream of a job's output, and takes its bytes.
 type jobOutput struct {
-	job      task.JobView
+	job      apitype.JobView
 	partial  bool // the caller accepts output that is not that of one whole run
 	anyState bool // the caller has selected shards by their state
 	shards   int  // how many have ended in the stream
@@ -187,10 +188,10 @@ func (q *request) copyQuery(names ...string) url.Values {
 	return out
 }
 
-func notEnded(j *task.JobView) error {
+func notEnded(j *apitype.JobView) error {
 	return task.NewProblem(task.ErrConflict, fmt.Sprintf("job %s has not ended.", j.ID), fmt.Sprintf("Wait for it with GET /v1/jobs/%s/wait. %s", j.ID, partialHint))
 }
 
-func notSucceeded(j *task.JobView) error {
+func notSucceeded(j *apitype.JobView) error {
 	return task.NewProblem(task.ErrConflict, fmt.Sprintf("job %s has not succeeded: its state is %s.", j.ID, j.State), partialHint)
 }

@@ -14,6 +14,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/web"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -91,7 +92,7 @@ func TestPagesStaySmall(t *testing.T) { crowded(t, 300).checkSizes(pages...) }
 // Hundreds of shards with long names make the largest page, because each has a square and a bar.
 func TestPagesOfHundredsOfShardsStaySmall(t *testing.T) {
 	c := newCluster(t)
-	items := make([]string, task.MaxTimelineBars)
+	items := make([]string, apitype.MaxTimelineBars)
 	for k := range items {
 		items[k] = fmt.Sprintf("%s/%d.mov", strings.Repeat("folder", 30), k)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -45,7 +46,7 @@ func TestPairings(t *testing.T) {
 	c := newCluster(t)
 	d := &desk{}
 	c.rebuild(func(cfg *Config) { cfg.Pairing = d })
-	var l task.List[transport.PairingView]
+	var l apitype.List[transport.PairingView]
 	a := c.get("/v1/pairings").ok(&l)
 	if l.Kind != "PairingList" || len(l.Items) != 1 || l.Items[0].Name != "pc" || strings.Contains(a.body, "secret") {
 		t.Errorf("list: %s", a.body)

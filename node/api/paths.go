@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -26,7 +27,7 @@ func (h *nodeHandlers) checkPath(ctx context.Context, _ *request, b transport.Pa
 	}
 	ctx, cancel := transport.WithTimeout(ctx, h.clock, time.Duration(b.WaitSeconds*float64(time.Second)))
 	defer cancel()
-	return task.List[transport.PathView]{Items: inParallel(b.Nodes, func(id task.NodeID) transport.PathView {
+	return apitype.List[transport.PathView]{Items: inParallel(b.Nodes, func(id task.NodeID) transport.PathView {
 		var r transport.PathReply
 		if err := h.peers.Call(ctx, id, transport.MethodPath, &transport.PathRequest{Path: b.Path}, &r); err != nil {
 			return transport.PathView{Node: id, Problem: task.Explain(err).Detail}

@@ -7,12 +7,13 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
 // queueHandlers serve the API routes for queues.
 type queueHandlers struct {
-	resource[*fsm.Queue, task.QueueView]
+	resource[*fsm.Queue, apitype.QueueView]
 }
 
 // list answers GET /v1/queues with all queues in one page, sorted by name.

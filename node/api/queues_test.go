@@ -7,11 +7,12 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestQueues(t *testing.T) {
 	c := newCluster(t)
-	var q task.QueueView
+	var q apitype.QueueView
 	c.ask("PATCH", "/v1/queues/video", `{"max":1,"balance":"modulo"}`).ok(&q)
 	if q.Name != "video" || q.Max != 1 || q.Balance != "modulo" || q.State != "open" || q.By != "anna" {
 		t.Errorf("%+v", q)
@@ -71,7 +72,7 @@ func TestInvalidQueueRequests(t *testing.T) {
 func TestPauseResumeAndPriorityOfAJob(t *testing.T) {
 	c := newCluster(t)
 	c.submit("name: a\nshards: 3\nrun: echo\n")
-	var v task.JobView
+	var v apitype.JobView
 	c.ask("POST", "/v1/jobs/a/pause", "").ok(&v)
 	if !v.Paused || v.Note != "is paused: lanjobs resume j7k3q9" || v.Ahead != nil {
 		t.Errorf("%+v", v)
@@ -104,7 +105,7 @@ func TestPlaceInTheQueue(t *testing.T) {
 	}
 	c.ask("POST", "/v1/jobs/b/pause", "").ok(nil)
 	place := func(name string) string {
-		var v task.JobView
+		var v apitype.JobView
 		if c.get("/v1/jobs/" + name).ok(&v); v.Ahead == nil {
 			return "none"
 		}
@@ -124,7 +125,7 @@ func TestPlaceInTheQueue(t *testing.T) {
 func TestRunTimes(t *testing.T) {
 	c := newCluster(t)
 	id := c.submit("name: a\nshards: 3\nrun: echo\n")
-	var v task.JobView
+	var v apitype.JobView
 	if c.get("/v1/jobs/a").ok(&v); v.P50Seconds != nil || v.SuggestedTimeout != nil {
 		t.Errorf("before the first end: %+v", v)
 	}
@@ -138,7 +139,7 @@ func TestRunTimes(t *testing.T) {
 	if v.P50Seconds == nil || *v.P50Seconds != 4 || *v.P99Seconds != 40 || *v.SuggestedTimeout != 90 || *v.Stages[0].SuggestedTimeout != 90 || v.Stages[0].TimeoutSeconds != 0 {
 		t.Errorf("%v %v %v %+v", v.P50Seconds, v.P99Seconds, v.SuggestedTimeout, v.Stages[0])
 	}
-	var l task.List[task.JobView]
+	var l apitype.List[apitype.JobView]
 	if c.get("/v1/jobs").ok(&l); l.Items[0].P50Seconds != nil {
 		t.Error("lists have no run times")
 	}
@@ -156,7 +157,7 @@ func TestDeadShardGroups(t *testing.T) {
 	c.fail("n4", id, 1, 0, 64)
 	c.submit(hello)
 	c.get("/v1/dead").golden("dead.json")
-	var l task.List[task.DeadGroup]
+	var l apitype.List[apitype.DeadGroup]
 	for query, want := range map[string]int{"": 4, "?limit=1": 1, "?name=hello": 0, "?label=team=a": 4, "?queue=video": 0, "?job=score": 4, "?since=1s": 0} {
 		if c.get("/v1/dead" + query).ok(&l); len(l.Items) != want {
 			t.Errorf("%s gives %d groups, want %d", query, len(l.Items), want)

@@ -6,6 +6,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // remove answers POST /v1/jobs/{ref}/delete.
@@ -13,7 +14,7 @@ func (h *jobHandlers) remove(ctx context.Context, q *request) (any, error) {
 	// A repeated request must not look for its job again: that is gone, and its name may now mean an older job.
 	var removed task.JobID
 	if h.views.Look(q.view, func(v *view.View) { removed = v.RemovedBy(q.id) }); removed != "" {
-		return task.JobView{ID: removed, Stages: []task.StageView{}}, nil
+		return apitype.JobView{ID: removed, Stages: []apitype.StageView{}}, nil
 	}
 	return h.delete(ctx, q, func(j *fsm.Job) fsm.Command { return &fsm.RemoveJob{Job: j.ID, By: q.By, RequestID: q.id} })
 }

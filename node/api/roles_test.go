@@ -14,6 +14,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -121,7 +122,7 @@ func TestWhatAClientDoesIsInTheAuditLogUnderItsName(t *testing.T) {
 func TestClientsAreListedAndRemoved(t *testing.T) {
 	c := newCluster(t)
 	c.letIn()
-	var l task.List[transport.ClientView]
+	var l apitype.List[transport.ClientView]
 	c.get("/v1/clients").ok(&l)
 	if len(l.Items) != 3 || l.Kind != "ClientList" || l.Items[1].Name != "operator@laptop" || l.Items[1].Role != "operator" || l.Items[1].By != "root@mini-1" {
 		t.Errorf("%+v", l)
@@ -225,7 +226,7 @@ func TestLoginTokens(t *testing.T) {
 	if v.Role != "operator" || len(v.Join) == 0 || v.Join[0] != "lanjobs login 192.168.1.5:7420 --token "+v.Token {
 		t.Errorf("%+v", v)
 	}
-	var l task.List[transport.TokenView]
+	var l apitype.List[transport.TokenView]
 	if c.get("/v1/tokens").ok(&l); len(l.Items) != 1 || l.Items[0].Role != "operator" || l.Items[0].Token != "" {
 		t.Errorf("%+v", l)
 	}

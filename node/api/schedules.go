@@ -10,6 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/schedule"
 	"lanjobs/transport"
 )
@@ -21,10 +22,10 @@ const (
 
 // scheduleHandlers serve the API routes for schedules.
 type scheduleHandlers struct {
-	resource[*fsm.Schedule, task.ScheduleView]
+	resource[*fsm.Schedule, apitype.ScheduleView]
 }
 
-func scheduleView(v *view.View, s *fsm.Schedule) task.ScheduleView {
+func scheduleView(v *view.View, s *fsm.Schedule) apitype.ScheduleView {
 	return v.ScheduleView(s, defaultNext)
 }
 
@@ -32,7 +33,7 @@ func scheduleView(v *view.View, s *fsm.Schedule) task.ScheduleView {
 func (h *scheduleHandlers) list(_ context.Context, q *request) (any, error) {
 	limit, next, after := q.page(), q.count("next", 1, maxNext), q.query.Get("after")
 	return h.look(q, func(v *view.View) (any, error) {
-		out := newList[task.ScheduleView](v, "ScheduleList")
+		out := newList[apitype.ScheduleView](v, "ScheduleList")
 		for _, s := range v.Schedules.All() {
 			if len(out.Items) == limit {
 				out.Next = out.Items[limit-1].Name
@@ -62,7 +63,7 @@ func (h *scheduleHandlers) act(act fsm.ScheduleAction) handler {
 // remove answers DELETE /v1/schedules/{ref}. The jobs that the schedule has started are not affected.
 func (h *scheduleHandlers) remove(ctx context.Context, q *request) (any, error) {
 	removed := h.resource
-	removed.show = func(v *view.View, s *fsm.Schedule) task.ScheduleView { return v.ScheduleView(s, 0) } // a removed schedule has no future runs
+	removed.show = func(v *view.View, s *fsm.Schedule) apitype.ScheduleView { return v.ScheduleView(s, 0) } // a removed schedule has no future runs
 	return removed.delete(ctx, q, func(s *fsm.Schedule) fsm.Command {
 		return &fsm.SetSchedule{Name: s.Name, Action: fsm.ScheduleRemove, By: q.By, RequestID: q.id}
 	})
@@ -94,7 +95,7 @@ func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b transport.
 		return nil, err
 	}
 	return h.find(q, func(v *view.View, s *fsm.Schedule) (any, error) {
-		out := task.SubmitReply{ID: r.Job, Name: c.Name, Schedule: c.Name}
+		out := apitype.SubmitReply{ID: r.Job, Name: c.Name, Schedule: c.Name}
 		switch j, running := v.Jobs.Get(r.Job), view.Running(v.State, s); {
 		case r.Job == "":
 			return nil, task.NewProblem(task.ErrConflict, "nothing was started: the cluster has no room for another job.", "The audit log has the reason: lanjobs events --kind schedule")

@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -25,7 +26,7 @@ func scheduled(t *testing.T, more ...string) *cluster {
 
 func TestAJobWithAScheduleIsASchedule(t *testing.T) {
 	c := newCluster(t)
-	var r task.SubmitReply
+	var r apitype.SubmitReply
 	a := c.ask("POST", "/v1/jobs", nightly, transport.HeaderRequestID, "q1").ok(&r)
 	if a.status != 201 || r.ID != "" || r.Schedule != "nightly" || r.Existed || a.header.Get("Location") != "/v1/schedules/nightly" {
 		t.Fatalf("%d %+v", a.status, r)
@@ -59,7 +60,7 @@ func TestScheduleViews(t *testing.T) {
 	c.do(0, &fsm.FireSchedule{Name: "past", Nominal: "2026-12-01T00:00[UTC]", Due: time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC).UnixMilli(), Job: "jpast1"})
 	c.get("/v1/schedules").golden("schedules.json")
 	c.get("/v1/schedules/nightly?next=3").golden("schedule.json")
-	var one task.ScheduleView
+	var one apitype.ScheduleView
 	c.get("/v1/schedules/nightly?next=0").ok(&one)
 	if len(one.Next) != 0 || one.State != "active" {
 		t.Errorf("%+v", one)
@@ -68,7 +69,7 @@ func TestScheduleViews(t *testing.T) {
 	if one.State != "over" || len(one.Next) != 0 || len(one.Runs) != 1 || one.Runs[0].ID != "jpast1" {
 		t.Errorf("%+v", one)
 	}
-	var l task.List[task.ScheduleView]
+	var l apitype.List[apitype.ScheduleView]
 	c.get("/v1/schedules?limit=2").ok(&l)
 	if len(l.Items) != 2 || l.Next != "nightly" {
 		t.Fatalf("%+v", l)
@@ -83,7 +84,7 @@ func TestScheduleViews(t *testing.T) {
 
 func TestScheduleActions(t *testing.T) {
 	c := scheduled(t)
-	var s task.ScheduleView
+	var s apitype.ScheduleView
 	c.ask("POST", "/v1/schedules/nightly/pause", "").ok(&s)
 	if s.State != "paused" || !s.Schedule.Paused || len(s.Next) == 0 || s.Note != "lanjobs schedule resume nightly" {
 		t.Errorf("%+v", s)
@@ -93,7 +94,7 @@ func TestScheduleActions(t *testing.T) {
 		t.Errorf("%+v", s)
 	}
 	c.ask("POST", "/v1/schedules/nope/pause", "").problem(404, "not_found", "no schedule")
-	var r task.SubmitReply
+	var r apitype.SubmitReply
 	a := c.ask("POST", "/v1/schedules/nightly/trigger", "", transport.HeaderRequestID, "t1").ok(&r)
 	j := c.state.Jobs.Get(r.ID)
 	if a.status != 201 || j == nil || j.Schedule != "nightly" || j.By != "anna" || r.Schedule != "nightly" {
@@ -105,7 +106,7 @@ func TestScheduleActions(t *testing.T) {
 	}
 	c.ask("POST", "/v1/schedules/nightly/trigger", "").problem(409, "conflict", "overlap: skip")
 	c.ask("POST", "/v1/schedules/nope/trigger", "").problem(404, "not_found", "no schedule")
-	var v task.JobView
+	var v apitype.JobView
 	c.get("/v1/jobs/nightly").ok(&v)
 	if v.Schedule != "nightly" || v.ScheduledFor == nil {
 		t.Errorf("%+v", v)
@@ -120,7 +121,7 @@ func TestScheduleActions(t *testing.T) {
 // A repeated submit is not told that the schedule already existed, since its first try created it.
 func TestARepeatedSubmitOfASchedule(t *testing.T) {
 	c := newCluster(t)
-	send := func(id, file string) (r task.SubmitReply) {
+	send := func(id, file string) (r apitype.SubmitReply) {
 		c.ask("POST", "/v1/jobs", file, transport.HeaderRequestID, id).ok(&r)
 		return r
 	}
@@ -148,13 +149,13 @@ func TestARepeatedSubmitOfASchedule(t *testing.T) {
 
 func TestATriggeredRunWaitsForTheOneBefore(t *testing.T) {
 	c := scheduled(t, strings.NewReplacer("nightly", "queued", "Europe/Berlin", "Europe/Berlin, overlap: queue").Replace(nightly))
-	var first, second task.SubmitReply
+	var first, second apitype.SubmitReply
 	c.ask("POST", "/v1/schedules/queued/trigger", "").ok(&first)
 	c.ask("POST", "/v1/schedules/queued/trigger", "").ok(&second)
 	if second.ID == "" || c.state.Jobs.Get(second.ID) != nil || second.Note != "it starts when run "+string(first.ID)+" has ended" {
 		t.Errorf("%+v", second)
 	}
-	var s task.ScheduleView
+	var s apitype.ScheduleView
 	c.get("/v1/schedules/queued").ok(&s)
 	if s.Waiting == nil || s.Note != "the next run starts when "+string(first.ID)+" has ended" {
 		t.Errorf("%+v", s)
@@ -169,7 +170,7 @@ func TestScheduleWithLastRunInTheFuture(t *testing.T) {
 	c := scheduled(t)
 	ahead := noon.Add(72 * time.Hour)
 	c.do(0, &fsm.FireSchedule{Name: "nightly", Nominal: "x", Due: ahead.UnixMilli(), Job: "jx"})
-	var s task.ScheduleView
+	var s apitype.ScheduleView
 	c.get("/v1/schedules/nightly").ok(&s)
 	if s.Note != "" || !s.Next[0].Due.After(ahead) {
 		t.Errorf("%q %+v", s.Note, s.Next)
@@ -179,7 +180,7 @@ func TestScheduleWithLastRunInTheFuture(t *testing.T) {
 func TestStatusMentionsMissedRunsUntilTheyAreSeen(t *testing.T) {
 	c := scheduled(t)
 	notices := func() string {
-		var v task.ClusterView
+		var v apitype.ClusterView
 		c.get("/v1/status").ok(&v)
 		return strings.Join(v.Notices, "\n")
 	}
@@ -202,11 +203,11 @@ func TestSchedulesAreBlockedWhileTheOnlyVoterIsOff(t *testing.T) {
 	c.api.views.Self = "n2"
 	c.members = []view.Member{{ID: "n1", Role: view.RoleVoter}, {ID: "n2", Role: view.RoleStandby}}
 	c.standing = view.Standing{Silence: 5 * time.Minute, Copy: true}
-	var s task.ScheduleView
+	var s apitype.ScheduleView
 	if c.get("/v1/schedules/nightly").ok(&s); s.State != "blocked" || len(s.Next) > 0 || !strings.Contains(s.Note, "5m") {
 		t.Errorf("%+v", s)
 	}
-	var v task.ClusterView
+	var v apitype.ClusterView
 	if c.get("/v1/status").ok(&v); !strings.Contains(strings.Join(v.Notices, "\n"), "No schedule can run") {
 		t.Errorf("%q", v.Notices)
 	}

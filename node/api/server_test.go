@@ -16,6 +16,8 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/typo"
 )
 
 // server puts the API behind a real HTTP server, with the identity that the unix socket gives.
@@ -42,7 +44,7 @@ func TestOverARealServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var r task.SubmitReply
+	var r apitype.SubmitReply
 	if err := json.NewDecoder(post.Body).Decode(&r); err != nil || post.StatusCode != 201 {
 		t.Fatalf("%d %v", post.StatusCode, err)
 	}
@@ -193,7 +195,7 @@ func TestRanges(t *testing.T) {
 
 func TestNearestName(t *testing.T) {
 	for _, x := range []struct{ word, want string }{{"transcod", "transcode"}, {"trancsode", "transcode"}, {"scor", "score"}, {"xyz", ""}, {"nas", "nas"}, {"nsa", "nas"}, {strings.Repeat("x", 70), ""}} {
-		if got := task.Nearest([]string{"transcode", "score", "nas"}, x.word); got != x.want {
+		if got := typo.Nearest([]string{"transcode", "score", "nas"}, x.word); got != x.want {
 			t.Errorf("%s is near %q", x.word, got)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/node/why"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -53,7 +54,7 @@ func (h *shardHandlers) list(_ context.Context, q *request) (any, error) {
 	last := task.ShardRef{Shard: -1}
 	q.cursor("%d.%d", &last.Stage, &last.Shard)
 	return h.find(q, func(v *view.View, j *fsm.Job) (any, error) {
-		out, bytes := newList[task.ShardView](v, "ShardList"), 0
+		out, bytes := newList[apitype.ShardView](v, "ShardList"), 0
 		var reasons *why.Stage
 		for i, k := range selected.After(j, last) {
 			if len(states) > 0 && !slices.Contains(states, v.ShardState(j, i, j.Stages[i].At(k))) {
@@ -82,7 +83,7 @@ func (h *shardHandlers) why(_ context.Context, q *request) (any, error) {
 	selected := q.selection()
 	return h.find(q, func(v *view.View, j *fsm.Job) (any, error) {
 		items := v.Why().Job(j, func(i, k int) bool { return selected.HasStage(j, i) && view.Within(selected.Shards, k) })
-		return task.List[transport.WhyView]{Kind: "WhyList", Index: v.Index, Items: items}, selected.Check(j)
+		return apitype.List[transport.WhyView]{Kind: "WhyList", Index: v.Index, Items: items}, selected.Check(j)
 	})
 }
 

@@ -11,12 +11,13 @@ import (
 
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
 // status answers GET /v1/status.
 func (a *API) status(_ context.Context, q *request) (any, error) {
-	var out task.ClusterView
+	var out apitype.ClusterView
 	a.views.Look(q.view, func(v *view.View) {
 		if out = v.ClusterView(); !q.flag("no_jobs") {
 			out.Jobs = v.RecentJobs()
@@ -50,11 +51,11 @@ func (a *API) answerBroken(q *request, b *view.Broken) (*reply, error) {
 	case q.forwarded:
 		return nil, errNotLeading
 	case path == "/v1/status":
-		return jsonReply(http.StatusOK, task.ClusterView{Name: a.cfg.Cluster, Health: task.Degraded, Sentence: "this machine cannot read the cluster's state", Broken: true,
-			Version: a.cfg.Version, Self: a.cfg.Self, SelfName: a.cfg.Name, Nodes: []task.NodeView{}, Jobs: []task.JobView{},
+		return jsonReply(http.StatusOK, apitype.ClusterView{Name: a.cfg.Cluster, Health: apitype.Degraded, Sentence: "this machine cannot read the cluster's state", Broken: true,
+			Version: a.cfg.Version, Self: a.cfg.Self, SelfName: a.cfg.Name, Nodes: []apitype.NodeView{}, Jobs: []apitype.JobView{},
 			Notices: []string{b.Problem.Detail + " " + b.Problem.Hint}})
 	case path == "/v1/alerts" && q.query.Get("state") != "ended":
-		return jsonReply(http.StatusOK, task.List[task.Alert]{Kind: "AlertList", Items: []task.Alert{b.Alert}})
+		return jsonReply(http.StatusOK, apitype.List[task.Alert]{Kind: "AlertList", Items: []task.Alert{b.Alert}})
 	}
 	return nil, b.Problem
 }
@@ -65,7 +66,7 @@ func (a *API) addNotices(rep *reply, err error) (*reply, error) {
 	if err != nil || a.cfg.Notices == nil {
 		return rep, err
 	}
-	var v task.ClusterView
+	var v apitype.ClusterView
 	if notices := a.cfg.Notices(); rep.status == http.StatusOK && rep.decode(&v) == nil && (len(notices) > 0 || v.Version != a.cfg.Version) {
 		v.Notices, v.Version = append(v.Notices, notices...), a.cfg.Version
 		rep.body, err = json.Marshal(&v)
@@ -106,15 +107,15 @@ func (a *API) examineAll(ctx context.Context, q *request, b transport.DoctorBody
 	if len(b.Nodes) == 0 {
 		b.Nodes = []task.NodeID{a.cfg.Self}
 	}
-	results := inParallel(b.Nodes, func(id task.NodeID) *task.DoctorView { return a.examine(ctx, id) })
-	return task.List[*task.DoctorView]{Kind: "DoctorList", Items: results}, nil
+	results := inParallel(b.Nodes, func(id task.NodeID) *apitype.DoctorView { return a.examine(ctx, id) })
+	return apitype.List[*apitype.DoctorView]{Kind: "DoctorList", Items: results}, nil
 }
 
-func (a *API) examine(ctx context.Context, id task.NodeID) (v *task.DoctorView) {
+func (a *API) examine(ctx context.Context, id task.NodeID) (v *apitype.DoctorView) {
 	defer func() { // net/http does not recover panics in this goroutine
 		if p := recover(); p != nil {
 			a.cfg.Log.Error("internal error while checking a machine", "node", id, "panic", p, "stack", string(debug.Stack()))
-			v = &task.DoctorView{Node: id, Silent: true, Why: "internal error in lanjobs; the log of " + a.cfg.Name + " describes it", Findings: []task.Finding{}}
+			v = &apitype.DoctorView{Node: id, Silent: true, Why: "internal error in lanjobs; the log of " + a.cfg.Name + " describes it", Findings: []apitype.Finding{}}
 		}
 	}()
 	if id == a.cfg.Self {
@@ -124,7 +125,7 @@ func (a *API) examine(ctx context.Context, id task.NodeID) (v *task.DoctorView) 
 	defer cancel()
 	var r transport.DoctorReply
 	if err := a.cfg.Peers.Call(bound, id, transport.MethodDoctor, &transport.DoctorRequest{}, &r); err != nil {
-		return &task.DoctorView{Node: id, Silent: true, Why: err.Error(), Findings: []task.Finding{}}
+		return &apitype.DoctorView{Node: id, Silent: true, Why: err.Error(), Findings: []apitype.Finding{}}
 	}
 	return &r.View
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -18,8 +19,8 @@ func (b *body) Stop(bool) { b.stops++ }
 func (b *body) HandOver(context.Context) error {
 	return task.NewProblem(task.ErrConflict, "nobody is awake", "")
 }
-func (b *body) Doctor(context.Context) *task.DoctorView {
-	return &task.DoctorView{Node: "n1", Name: "mini-1", Findings: []task.Finding{{Check: "disk", Level: task.LevelOK, Text: "fine"}}}
+func (b *body) Doctor(context.Context) *apitype.DoctorView {
+	return &apitype.DoctorView{Node: "n1", Name: "mini-1", Findings: []apitype.Finding{{Check: "disk", Level: apitype.LevelOK, Text: "fine"}}}
 }
 
 func TestProcessAndDoctor(t *testing.T) {
@@ -38,13 +39,13 @@ func TestProcessAndDoctor(t *testing.T) {
 	}
 	c.call = func(_ context.Context, to task.NodeID, method transport.Method, _, reply any) error {
 		if to == "n3" && method == transport.MethodDoctor {
-			reply.(*transport.DoctorReply).View = task.DoctorView{Node: "n3", Name: "nas"}
+			reply.(*transport.DoctorReply).View = apitype.DoctorView{Node: "n3", Name: "nas"}
 			return nil
 		}
 		return task.NewProblem(task.ErrNoLeader, "cannot reach "+string(to), "")
 	}
-	var l task.List[task.DoctorView]
-	if c.ask("POST", "/v1/doctor", "{}").ok(&l); len(l.Items) != 1 || l.Items[0].Name != "mini-1" || l.Items[0].Count(task.LevelOK) != 1 {
+	var l apitype.List[apitype.DoctorView]
+	if c.ask("POST", "/v1/doctor", "{}").ok(&l); len(l.Items) != 1 || l.Items[0].Name != "mini-1" || l.Items[0].Count(apitype.LevelOK) != 1 {
 		t.Errorf("%+v", l)
 	}
 	c.ask("POST", "/v1/doctor", `{"nodes":["n1","n3","n4"]}`).ok(&l)

@@ -13,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/legacy"
+	"lanjobs/task/text/wording"
 	"lanjobs/task/validate"
 	"lanjobs/transport"
 )
@@ -123,7 +124,7 @@ func (s *submission) setRequestID(id task.RequestID) {
 }
 
 func jobFileError(faults []task.Fault) error {
-	p := task.NewProblem(task.ErrInvalid, "the job file has "+task.Count(len(faults), "problem")+"; nothing was submitted.", "")
+	p := task.NewProblem(task.ErrInvalid, "the job file has "+wording.Count(len(faults), "problem")+"; nothing was submitted.", "")
 	if len(faults) > 0 {
 		f := faults[0]
 		place := f.Path

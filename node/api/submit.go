@@ -12,6 +12,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
 )
 
@@ -36,7 +37,7 @@ func (h *submitHandlers) submit(ctx context.Context, q *request) (any, error) {
 		return nil, notSubmitted(full)
 	}
 	results, errs := h.leader.SubmitAll(ctx, []fsm.SubmitJob{command})
-	var out *task.SubmitReply
+	var out *apitype.SubmitReply
 	err := errs[0]
 	if s.result = results[0]; err == nil {
 		h.views.Look(q.view, func(v *view.View) { out, err = submitted(v, s) })
@@ -63,7 +64,7 @@ func notSubmitted(full *task.Problem) error {
 }
 
 // noted adds the submission's own note, and the jobs that have made room for it, to its reply.
-func (s *submission) noted(out *task.SubmitReply) *task.SubmitReply {
+func (s *submission) noted(out *apitype.SubmitReply) *apitype.SubmitReply {
 	if out != nil {
 		out.Deleted = s.result.Deleted
 	}
@@ -83,7 +84,7 @@ func (a *API) lacking(ctx context.Context, q *request) error {
 	if err != nil {
 		return err
 	}
-	var cluster task.ClusterView
+	var cluster apitype.ClusterView
 	if rep.status != http.StatusOK || json.Unmarshal(rep.body, &cluster) != nil {
 		return nil // the leader's own refusal stands
 	}
@@ -94,7 +95,7 @@ func (a *API) lacking(ctx context.Context, q *request) error {
 }
 
 // dryRun returns the response that submitting a job would get, without submitting it.
-func dryRun(v *view.View, s *submission) (*task.SubmitReply, error) {
+func dryRun(v *view.View, s *submission) (*apitype.SubmitReply, error) {
 	if _, err := view.FindQueue(v.State, s.spec.Queue); err != nil {
 		return nil, err
 	}
@@ -106,11 +107,11 @@ func dryRun(v *view.View, s *submission) (*task.SubmitReply, error) {
 	}
 	switch old := jobWithKey(v, s.spec.IdempotencyKey); {
 	case old == nil || v.Uptime()-old.SubmittedLed >= old.Spec.KeyWindow:
-		return &task.SubmitReply{Name: s.spec.Name, Note: obstacles(v, s.spec)}, nil
+		return &apitype.SubmitReply{Name: s.spec.Name, Note: obstacles(v, s.spec)}, nil
 	case old.Spec.Digest != string(s.sum):
 		return nil, keyConflict(v, old.ID)
 	default:
-		return &task.SubmitReply{Name: s.spec.Name, ID: old.ID, Existed: true, Note: earlierJobNote(v, old)}, nil
+		return &apitype.SubmitReply{Name: s.spec.Name, ID: old.ID, Existed: true, Note: earlierJobNote(v, old)}, nil
 	}
 }
 
@@ -121,9 +122,9 @@ func obstacles(v *view.View, spec *task.Spec) string {
 
 // scheduleReply builds the reply to a submit that stored a schedule. A repeated request is answered like the first, whose reply was lost.
 // The schedule may have been changed or removed since.
-func scheduleReply(v *view.View, sub *submission) *task.SubmitReply {
+func scheduleReply(v *view.View, sub *submission) *apitype.SubmitReply {
 	r := &sub.result
-	out := &task.SubmitReply{Name: r.Schedule, Schedule: r.Schedule, Existed: r.Existed && !r.Repeated}
+	out := &apitype.SubmitReply{Name: r.Schedule, Schedule: r.Schedule, Existed: r.Existed && !r.Repeated}
 	s := v.Schedules.Get(r.Schedule)
 	switch {
 	case s == nil:
@@ -144,7 +145,7 @@ func scheduleReply(v *view.View, sub *submission) *task.SubmitReply {
 }
 
 // submitted builds the response to a submission from the ledger's result.
-func submitted(v *view.View, s *submission) (*task.SubmitReply, error) {
+func submitted(v *view.View, s *submission) (*apitype.SubmitReply, error) {
 	r := &s.result
 	switch {
 	case s.problem != nil:
@@ -160,7 +161,7 @@ func submitted(v *view.View, s *submission) (*task.SubmitReply, error) {
 	if r.Schedule != "" {
 		return scheduleReply(v, s), nil
 	}
-	out := &task.SubmitReply{ID: r.Job, Name: s.spec.Name}
+	out := &apitype.SubmitReply{ID: r.Job, Name: s.spec.Name}
 	if j := v.Jobs.Get(r.Job); j != nil {
 		if j.Spec.Digest != string(s.sum) {
 			return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("the request id %q was used %s ago by %s (%s) with a different file; nothing was submitted.",

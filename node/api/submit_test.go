@@ -9,6 +9,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
 	"lanjobs/transport"
 )
@@ -40,7 +41,7 @@ func TestSubmit(t *testing.T) {
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			c := newCluster(t)
-			var r task.SubmitReply
+			var r apitype.SubmitReply
 			a := c.ask("POST", "/v1/jobs", x.body, "Content-Type", x.kind, transport.HeaderRequestID, "q1").ok(&r)
 			if a.status != 201 || r.ID != "j7k3q9" || r.Name != "hello" || r.Existed || r.Note != "" || a.header.Get("Location") != "/v1/jobs/j7k3q9" {
 				t.Errorf("%d %+v", a.status, r)
@@ -58,7 +59,7 @@ func TestSubmit(t *testing.T) {
 
 // A program without the lanjobs command also learns today's keys.
 func TestSubmitOfFormerKeysHasANote(t *testing.T) {
-	var r task.SubmitReply
+	var r apitype.SubmitReply
 	if newCluster(t).ask("POST", "/v1/jobs", hello+"idempotency_window: 1d\n").ok(&r); !strings.Contains(r.Note, "key_window") {
 		t.Errorf("the note is %q", r.Note)
 	}
@@ -108,7 +109,7 @@ func TestIdempotencyKey(t *testing.T) {
 	c.wall = noon.Add(-3 * time.Hour)
 	first := c.submit(invoices)
 	c.wall = noon
-	var r task.SubmitReply
+	var r apitype.SubmitReply
 	if a := c.ask("POST", "/v1/jobs", "# another text of the same job\n"+invoices).ok(&r); a.status != 200 || r.ID != first || !r.Existed {
 		t.Errorf("%d %+v", a.status, r)
 	}
@@ -132,7 +133,7 @@ func TestIdempotencyKeyOfAJobThatEndedBadly(t *testing.T) {
 	id := c.submit("retry: {attempts: 1}\n" + invoices)
 	c.fail("n3", id, 0, 0, 1)
 	for _, path := range []string{"/v1/jobs", "/v1/jobs?dry_run=1"} {
-		var r task.SubmitReply
+		var r apitype.SubmitReply
 		if c.ask("POST", path, "retry: {attempts: 1}\n"+invoices).ok(&r); !r.Existed || !strings.Contains(r.Note, "failed") || !strings.Contains(r.Note, "lanjobs retry "+string(id)) {
 			t.Errorf("%s: %+v", path, r)
 		}
@@ -146,7 +147,7 @@ func TestIdempotencyKeyOfAJobThatNeverStarted(t *testing.T) {
 	says := func(words ...string) {
 		t.Helper()
 		for _, path := range []string{"/v1/jobs", "/v1/jobs?dry_run=1"} {
-			var r task.SubmitReply
+			var r apitype.SubmitReply
 			c.ask("POST", path, file).ok(&r)
 			for _, w := range words {
 				if !r.Existed || r.ID != id || !strings.Contains(r.Note, w) {
@@ -164,7 +165,7 @@ func TestIdempotencyKeyOfAJobThatNeverStarted(t *testing.T) {
 
 func TestDryRunStoresNothing(t *testing.T) {
 	c := newCluster(t)
-	var r task.SubmitReply
+	var r apitype.SubmitReply
 	if a := c.ask("POST", "/v1/jobs?dry_run=1", hello).ok(&r); r.ID != "" || r.Name != "hello" || a.status != 200 {
 		t.Errorf("%d %+v", a.status, r)
 	}
@@ -190,7 +191,7 @@ func TestSubmitSaysThatNoMachineCanRunIt(t *testing.T) {
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			c := busy(t)
-			var r task.SubmitReply
+			var r apitype.SubmitReply
 			c.ask("POST", "/v1/jobs", "name: x\nplacement: {require: ["+x.require+"]}\nrun: echo\n").ok(&r)
 			if r.Note != x.want {
 				t.Errorf("note is %q, want %q", r.Note, x.want)
@@ -211,13 +212,13 @@ func TestSubmitSaysThatNoMachineCanRunIt(t *testing.T) {
 		if strings.HasPrefix(x.file, "resources") {
 			c.do(0, &fsm.SetOnline{Node: "n2", Online: true})
 		}
-		var r task.SubmitReply
+		var r apitype.SubmitReply
 		if c.ask("POST", "/v1/jobs", "name: x\nrun: echo\n"+x.file+"\n").ok(&r); r.Note != x.want {
 			t.Errorf("%s: note is %q, want %q", x.file, r.Note, x.want)
 		}
 	}
 	c := busy(t)
-	var r task.SubmitReply
+	var r apitype.SubmitReply
 	c.ask("POST", "/v1/jobs?dry_run=1", "name: x\nstages:\n- {name: a, run: a}\n- {name: b, run: b, placement: {require: [gpu=true]}}\n").ok(&r)
 	if want := "no machine can run stage b now: none matches require: [gpu=true] (pc-win has gpu=yes)"; r.Note != want {
 		t.Errorf("note is %q", r.Note)
@@ -227,7 +228,7 @@ func TestSubmitSaysThatNoMachineCanRunIt(t *testing.T) {
 func TestARepeatedSubmitIsOneJob(t *testing.T) {
 	c := newCluster(t)
 	c.lose = 1 // the first answer is lost after the commit
-	var r task.SubmitReply
+	var r apitype.SubmitReply
 	c.ask("POST", "/v1/jobs", hello, transport.HeaderRequestID, "q1").ok(&r)
 	if r.ID != "j7k3q9" || r.Existed {
 		t.Errorf("%+v", r)

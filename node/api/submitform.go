@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/node/api/form"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
@@ -54,7 +55,7 @@ func (a *API) submitForm(w http.ResponseWriter, q *request, submit handler) (*re
 	if err != nil || notes == "" || rep.status >= http.StatusBadRequest {
 		return rep, err
 	}
-	var out task.SubmitReply
+	var out apitype.SubmitReply
 	if json.Unmarshal(rep.body, &out) != nil {
 		return nil, errBadReply
 	}

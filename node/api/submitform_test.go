@@ -21,6 +21,7 @@ import (
 	"lanjobs/node/filestore"
 	"lanjobs/node/transfer"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -88,7 +89,7 @@ func (c *cluster) post(query string, fields ...field) *answer {
 func TestFormWithSmallFiles(t *testing.T) {
 	c := newCluster(t)
 	stored := c.withStore(1 << 30)
-	var r task.SubmitReply
+	var r apitype.SubmitReply
 	c.post("", field{"file", "run.sh", "#!/bin/sh\n"}, field{"file", "lib/a %22é%22.py", "a"}, field{"file", "./words", "\ufeffone\r\ntwo\r\n"},
 		jobField("files: [run.sh, 'lib/**']\nshards: {lines: words}\n"),
 		tarField(tar.Header{Name: "./", Typeflag: tar.TypeDir}, tar.Header{Name: "./lib/b", Mode: 0o4700}, tar.Header{Name: "notes"},
@@ -112,7 +113,7 @@ func TestFormLeavesLargeFilesWithTheMemberThatTookThem(t *testing.T) {
 	if f.post("?dry_run=1", fields...).ok(nil); len(stored()) > 0 || len(l.commands) > 0 {
 		t.Errorf("a dry run has stored %d files and %d commands", len(stored()), len(l.commands))
 	}
-	var first, again task.SubmitReply
+	var first, again apitype.SubmitReply
 	f.post("", fields...).ok(&first)
 	f.post("", fields...).ok(&again)
 	spec := l.state.Jobs.Get(first.ID).Spec
@@ -198,7 +199,7 @@ func TestFormThatStallsIsGivenUp(t *testing.T) {
 
 func TestFormWithAFolderAndATable(t *testing.T) {
 	c := newCluster(t)
-	var r task.SubmitReply
+	var r apitype.SubmitReply
 	a := c.post("?dry_run=1", jobField("files: [lib]\nshards: {csv: p.csv}\n"), field{"file", "p.csv", "lr;name\r\n1;a\r\n2\r\n"}, field{"file", "lib/sub/a", "a"})
 	a.problem(400, "invalid", "line 3")
 	c.post("", jobField("files: [lib]\n"), field{"file", "lib/sub/a", "a"}, tarField(tar.Header{Name: "lib/.env"})).ok(&r)

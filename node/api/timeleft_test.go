@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // An estimate needs three shards that are done, or an earlier run.
@@ -20,7 +21,7 @@ func TestTimeLeft(t *testing.T) {
 		}
 	}
 	left := func(job task.JobID) (left, usual float64) {
-		var j task.JobView
+		var j apitype.JobView
 		c.get("/v1/jobs/" + string(job)).ok(&j)
 		if j.LeftSeconds != nil {
 			left = *j.LeftSeconds

@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // The spec that the API returns can be corrected and sent back.
@@ -27,7 +28,7 @@ func TestRetryWithACorrectedSpec(t *testing.T) {
 	c.ask("POST", "/v1/jobs/score/retry", with(`"run"`, `"rn"`)).problem(400, "invalid", `unknown field "rn"`)
 	c.ask("POST", "/v1/jobs/score/retry", with(`"score"`, `"not a name"`)).problem(400, "invalid", "name")
 	c.ask("POST", "/v1/jobs/score/retry", with(`"main"`, `"other"`)).problem(409, "conflict", "stages was [main] and is now [other]")
-	var j task.JobView
+	var j apitype.JobView
 	if c.ask("POST", "/v1/jobs/score/retry", with("wrong", strings.Repeat("x", maxBody/2))).ok(&j); j.Shards.Succeeded != 1 || j.Shards.Pending != 1 {
 		t.Errorf("%+v", j.Shards)
 	}

@@ -13,6 +13,7 @@ import (
 	"lanjobs/node/plan"
 	"lanjobs/task"
 	"lanjobs/task/text/version"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -123,7 +124,7 @@ func refuseMissing(next *plan.Upgrade) error {
 		return nil
 	}
 	missing := task.Map(slices.Sorted(maps.Keys(names)), func(system string) string {
-		return system + " (" + task.FirstFew(names[system], view.MaxNamed, ", ") + ")"
+		return system + " (" + wording.FirstFew(names[system], view.MaxNamed, ", ") + ")"
 	})
 	return task.NewProblem(task.ErrInvalid, "no program for "+strings.Join(missing, ", ")+". Nothing was changed.", "Build all: make dist")
 }

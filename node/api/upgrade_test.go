@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func upgradeBody(version string, level int, systems ...string) string {
@@ -50,7 +51,7 @@ func TestRefusedUpgradesChangeNothing(t *testing.T) {
 	c.letIn()
 	c.asClient("operator", "operator", "POST", "/v1/upgrade", good).problem(403, "not_allowed", "admin")
 	c.asClient("operator", "operator", "DELETE", "/v1/upgrade", "").problem(403, "not_allowed", "admin")
-	var v task.UpgradeView
+	var v apitype.UpgradeView
 	c.ask("POST", "/v1/upgrade?dry_run=1", good).ok(&v)
 	if v.State != task.UpgradeRunning || c.state.Cluster.Upgrade.Version != "" {
 		t.Errorf("a dry run shows %+v, and the ledger has %+v", v, c.state.Cluster.Upgrade)
@@ -61,7 +62,7 @@ func TestAnUpgradeShowsInStatus(t *testing.T) {
 	c := upgradable(t)
 	shows := func(notice, note string) {
 		t.Helper()
-		var v task.ClusterView
+		var v apitype.ClusterView
 		c.get("/v1/status").ok(&v)
 		noticed := slices.ContainsFunc(v.Notices, func(text string) bool { return strings.Contains(text, notice) && strings.Contains(text, "upgrade") })
 		if noticed != (notice != "") || v.Nodes[2].Note != note {
@@ -77,7 +78,7 @@ func TestAnUpgradeShowsInStatus(t *testing.T) {
 	c.do(0, &fsm.StepUpgrade{Node: "n3", Action: fsm.UpgradeFail, Version: "1.5.0", Problem: "it crashed"})
 	shows("has stopped at nas: it crashed", "has stopped the upgrade")
 	c.ask("POST", "/v1/upgrade", second).ok(nil)
-	var before task.UpgradeView
+	var before apitype.UpgradeView
 	if c.ask("DELETE", "/v1/upgrade", "").ok(&before); before.Version != "1.6.0" {
 		t.Errorf("%+v was cancelled", before)
 	}

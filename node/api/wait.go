@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/duration"
 	"lanjobs/transport"
@@ -51,7 +52,7 @@ func (h *wholeJobHandlers) get(ctx context.Context, q *request, local handler, v
 }
 
 // job returns the job that a request names. It makes the request name that job by its id, because a name may come to mean a newer job.
-func (h *wholeJobHandlers) job(ctx context.Context, q *request) (j task.JobView, err error) {
+func (h *wholeJobHandlers) job(ctx context.Context, q *request) (j apitype.JobView, err error) {
 	if q.err != nil {
 		return j, q.err
 	}
@@ -76,7 +77,7 @@ func (h *wholeJobHandlers) wait(ctx context.Context, q *request) (any, error) {
 		return nil, q.err
 	}
 	for start, pause := clock.Awake(), firstLook; ; pause = min(pause+pause/4, maxPause) {
-		var j task.JobView
+		var j apitype.JobView
 		rep, err := h.api.read(ctx, q.with(q.jobPath(), nil), h.jobs.details)
 		if err == nil {
 			err = rep.decode(&j)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -33,7 +34,7 @@ func TestWaitOutlastsTheLeaderAndKeepsItsJob(t *testing.T) {
 		}
 		setForward(l.api.ServeForwarded)
 		l.run("n3", first, 0, 0)
-		var j task.JobView
+		var j apitype.JobView
 		if (<-answered).ok(&j); j.ID != first || j.State != task.JobSucceeded {
 			t.Errorf("%s is %s", j.ID, j.State)
 		}
@@ -44,7 +45,7 @@ func TestWaitEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.submit(hello)
-		var j task.JobView
+		var j apitype.JobView
 		start := time.Now()
 		if c.get("/v1/jobs/hello/wait?timeout=90s").ok(&j); j.State != task.JobPending || time.Since(start) != 90*time.Second {
 			t.Errorf("%s after %s", j.State, time.Since(start))

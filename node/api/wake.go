@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -27,7 +28,7 @@ func (h *nodeHandlers) wake(ctx context.Context, q *request) (any, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case out.Node.State == task.NodeLeft:
+	case out.Node.State == apitype.NodeLeft:
 		return nil, task.NewProblem(task.ErrConflict, out.Node.Name+" is no longer a member.", "")
 	case len(out.Node.MACs) == 0:
 		return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("no network card of %s is known, so no packet can wake it.", out.Node.Name),

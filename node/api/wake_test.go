@@ -11,6 +11,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/node/leader"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -65,33 +66,33 @@ func TestAllMembersSendWakePackets(t *testing.T) {
 // Asleep, silent and left are different states. A machine that is back shows how long it slept.
 func TestSleepInViews(t *testing.T) {
 	c := newCluster(t)
-	see := func(state, note string, sleep task.SleepKind) {
+	see := func(state, note string, sleep apitype.SleepKind) {
 		t.Helper()
-		var n task.NodeView
+		var n apitype.NodeView
 		if c.get("/v1/nodes/mini-2").ok(&n); n.State != state || n.Note != note || n.Since == nil {
 			t.Errorf("%s %q since %v, want %s %q", n.State, n.Note, n.Since, state, note)
 		}
-		if got := cmp.Or(n.Sleep, &task.SleepView{}); *got != (task.SleepView{Kind: sleep}) {
+		if got := cmp.Or(n.Sleep, &apitype.SleepView{}); *got != (apitype.SleepView{Kind: sleep}) {
 			t.Errorf("%s: sleep %+v, want %q", state, got, sleep)
 		}
 	}
-	see(task.NodeReady, "", "")
+	see(apitype.NodeReady, "", "")
 	c.do(0, &fsm.SetOnline{Node: "n2", Reason: task.ReasonAsleep})
-	see(task.NodeAsleep, "", "")
+	see(apitype.NodeAsleep, "", "")
 	c.do(0, &fsm.SetOnline{Node: "n2", Online: true, Reason: "slept 7h12m"})
-	see(task.NodeReady, "slept 7h12m", task.SleepEnded)
+	see(apitype.NodeReady, "slept 7h12m", apitype.SleepEnded)
 	c.do(0, &fsm.SetOnline{Node: "n2", Reason: "no answer for 1 minute"})
-	see(task.NodeSilent, "asleep?", task.SleepSuspected) // a silent laptop is probably asleep
+	see(apitype.NodeSilent, "asleep?", apitype.SleepSuspected) // a silent laptop is probably asleep
 	c.do(0, &fsm.SetOnline{Node: "n2", Online: true})
-	see(task.NodeReady, "", "")
+	see(apitype.NodeReady, "", "")
 	c.do(0, &fsm.SetNode{Node: "n2", Action: fsm.NodeLeave})
-	see(task.NodeLeft, "has left", "")
+	see(apitype.NodeLeft, "has left", "")
 
 	c = newCluster(t)
 	c.do(0, &fsm.SetOnline{Node: "n2", Reason: task.ReasonAsleep})
 	c.wall = c.wall.Add(30 * time.Hour)
 	c.submit("name: only\nplacement: {require: [node=mini-2]}\nrun: echo\n")
-	var w task.List[transport.WhyView]
+	var w apitype.List[transport.WhyView]
 	c.get("/v1/jobs/only/why?stage=main&shards=0").ok(&w)
 	found := false
 	for _, i := range w.Items {

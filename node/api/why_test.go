@@ -14,13 +14,14 @@ import (
 	"lanjobs/node/plan"
 	"lanjobs/node/why"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
 // why gives a job's reasons as lines.
 func (c *cluster) why(path string) string {
 	c.t.Helper()
-	var l task.List[transport.WhyView]
+	var l apitype.List[transport.WhyView]
 	c.get("/v1/jobs/" + path).ok(&l)
 	var out []string
 	for _, w := range l.Items {
@@ -57,7 +58,7 @@ main/0-2 mini-2: is silent for 12m, asleep? [wake or start it]
 main/0-2 nas: is full (2/2) [wait, or let it run more at once: lanjobs restart --slots N on nas]
 main/0-2 pc-win: does not meet os!=windows (has os=windows)
 main/0-2 pi: was admitted but has not started yet [start lanjobs on it]`)
-	var j task.JobView
+	var j apitype.JobView
 	c.get("/v1/jobs/hello").ok(&j)
 	if want := "no machine: os!=windows: nas is full (2/2), mini-2 is silent for 12m, asleep?, pi was admitted but has not started yet and 1 more"; j.Note != want {
 		t.Errorf("note is %q", j.Note)
@@ -114,7 +115,7 @@ func TestWhyAShardWaitsForAnotherMachine(t *testing.T) {
 	c.do(1)
 	const want = "waits for a machine that it has not failed on: nas is full (2/2); exit 69 on pc-win (1 of 3 attempts used)"
 	c.wantWhy("hello/why", "main/0: "+want)
-	var l task.List[task.ShardView]
+	var l apitype.List[apitype.ShardView]
 	if c.get("/v1/jobs/hello/shards?why=1").ok(&l); l.Items[0].Why != want {
 		t.Errorf("%q", l.Items[0].Why)
 	}
@@ -133,7 +134,7 @@ main/1 mini-1: does not meet node in (nas,pc-win)
 main/1 mini-2: does not meet node in (nas,pc-win)
 main/1 nas: is not chosen: the balance rule modulo gives the shard to pc-win
 main/1 pc-win: does not ask for work (last contact 28s ago): after 1m it counts as silent, and other machines take its shards [start or wake it]`)
-	var j task.JobView
+	var j apitype.JobView
 	if c.get("/v1/jobs/m").ok(&j); !strings.Contains(j.Note, "pc-win does not ask for work (last contact 28s ago)") {
 		t.Errorf("note is %q", j.Note)
 	}
@@ -159,7 +160,7 @@ func TestOneShard(t *testing.T) {
 	c.submit(transcode)
 	c.run("n3", "j7k3q9", 0, 0)
 	c.fail("n4", "j7k3q9", 1, 2, 1)
-	var s task.ShardView
+	var s apitype.ShardView
 	c.get("/v1/jobs/transcode/shards/segments/2").ok(&s)
 	if s.Stage != "segments" || s.Shard != 2 || s.State != view.StateBackoff || len(s.History) != 1 || !strings.Contains(s.Why, "exit 1 on pc-win (1 of 5 attempts used)") {
 		t.Errorf("%+v", s)
@@ -176,7 +177,7 @@ func TestManyReasonsAreBounded(t *testing.T) {
 		tok := c.grant("n1", "j7k3q9", 0, k)
 		c.exit("n1", "j7k3q9", 0, k, tok[0], task.Outcome{End: task.EndExited, ExitCode: k%200 + 1})
 	}
-	var l task.List[transport.WhyView]
+	var l apitype.List[transport.WhyView]
 	c.get("/v1/jobs/hello/why").ok(&l)
 	if n := len(l.Items); n != why.MaxReasons+1 || l.Items[n-1].Why != "further reasons" {
 		t.Errorf("%d reasons", n)

@@ -7,13 +7,14 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/wording"
 )
 
 // clockWarn is the difference between two machines' clocks above which the doctor warns.
 const clockWarn = 30 * time.Second
 
-func binary(f *Facts) task.Finding {
+func binary(f *Facts) apitype.Finding {
 	if f.Node == nil || !f.Node.Member {
 		return ok(f.Version)
 	}
@@ -29,7 +30,7 @@ func binary(f *Facts) task.Finding {
 	return ok(fmt.Sprintf("%s; whole cluster %s", f.Version, f.Version))
 }
 
-func clock(f *Facts) task.Finding {
+func clock(f *Facts) apitype.Finding {
 	var far, told []string
 	for _, p := range f.Node.Peers {
 		switch {
@@ -69,7 +70,7 @@ func Apart(d time.Duration) string {
 }
 
 // ports checks whether the cluster port is reached in both directions, by TCP and UDP.
-func ports(f *Facts) task.Finding {
+func ports(f *Facts) apitype.Finding {
 	n := f.Node
 	if !n.Member {
 		return ok("this machine only: nothing listens on the network")
@@ -125,7 +126,7 @@ func byOS(goos, linux, darwin, windows string) string {
 // lossWarn is the fraction of lost UDP packets above which the doctor warns.
 const lossWarn = 0.02
 
-func network(f *Facts) task.Finding {
+func network(f *Facts) apitype.Finding {
 	var lossy, silent []string
 	tried := 0
 	for _, p := range f.Node.Peers {
@@ -157,7 +158,7 @@ func network(f *Facts) task.Finding {
 // virtualPrefixes match the network interfaces of containers, virtual machines and tunnels, which other machines cannot reach.
 var virtualPrefixes = []string{"docker", "br-", "veth", "virbr", "vmnet", "vboxnet", "podman", "cni", "flannel", "cali", "lxc", "lxd", "tun", "tap", "wg", "utun", "tailscale", "zt", "ppp", "ipsec", "vEthernet"}
 
-func address(f *Facts) task.Finding {
+func address(f *Facts) apitype.Finding {
 	n := f.Node
 	if !n.Member {
 		return ok("this machine only: it has no address in a cluster")
@@ -195,7 +196,7 @@ func virtual(name string) bool {
 }
 
 // disks checks what the other machines say about their disks.
-func disks(f *Facts) task.Finding {
+func disks(f *Facts) apitype.Finding {
 	var broken, fixes []string
 	tried := 0
 	for _, p := range f.Node.Peers {
@@ -217,7 +218,7 @@ func disks(f *Facts) task.Finding {
 	return ok("there is no other machine whose disk could be checked")
 }
 
-func quorum(f *Facts) task.Finding {
+func quorum(f *Facts) apitype.Finding {
 	n := f.Node
 	if !n.Member {
 		return ok("this machine only")
@@ -271,11 +272,11 @@ func failures(n int) string {
 	if n == 0 {
 		return "no failure"
 	}
-	return task.Count(n, "failure")
+	return wording.Count(n, "failure")
 }
 
 // voters warns if two voters run on one machine: they fail together.
-func voters(f *Facts) task.Finding {
+func voters(f *Facts) apitype.Finding {
 	by := map[string][]string{}
 	untold := 0
 	for _, v := range f.Node.Voters {

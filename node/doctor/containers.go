@@ -5,10 +5,11 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // containers says whether jobs with an image can run here. Few people need that, so only a runtime that has failed a job is a warning.
-func containers(f *Facts) task.Finding {
+func containers(f *Facts) apitype.Finding {
 	const none = "jobs with an image do not run here"
 	all := f.Node.Runtimes
 	text := strings.Join(task.Map(all, task.RuntimeStatus.String), "; ")

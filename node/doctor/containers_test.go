@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestContainersWarnOnlyIfAllRuntimesHaveFailed(t *testing.T) {
@@ -19,7 +20,7 @@ func TestContainersWarnOnlyIfAllRuntimesHaveFailed(t *testing.T) {
 		"--run-as":          {Node{Runtimes: []task.RuntimeStatus{broken}, RunAs: "tasks"}, false},
 		"permission denied": {Node{Runtimes: []task.RuntimeStatus{broken}}, true},
 	} {
-		if f := containers(&Facts{Node: &c.node}); !strings.Contains(f.Text, want) || (f.Level == task.LevelWarn) != c.warns || (f.Fix != "") != c.warns {
+		if f := containers(&Facts{Node: &c.node}); !strings.Contains(f.Text, want) || (f.Level == apitype.LevelWarn) != c.warns || (f.Fix != "") != c.warns {
 			t.Errorf("%s: %+v", want, f)
 		}
 	}

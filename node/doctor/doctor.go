@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/node/gpus"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // Facts describes a machine and its cluster. It is the input of all checks of "lanjobs doctor".
@@ -120,10 +121,10 @@ type Voter struct {
 }
 
 // Judge runs all checks that apply to the facts, and returns their findings.
-func Judge(f *Facts) []task.Finding {
+func Judge(f *Facts) []apitype.Finding {
 	checks := []struct {
 		name  string
-		check func(*Facts) task.Finding
+		check func(*Facts) apitype.Finding
 		node  bool // the check needs a running node
 		of    string
 	}{
@@ -136,9 +137,9 @@ func Judge(f *Facts) []task.Finding {
 		{name: "ports", check: ports, node: true}, {name: "network", check: network, node: true}, {name: "address", check: address, node: true},
 		{name: "disks", check: disks, node: true}, {name: "quorum", check: quorum, node: true}, {name: "voters", check: voters, node: true},
 	}
-	var out []task.Finding
+	var out []apitype.Finding
 	if p := f.Unreadable; p != nil {
-		out = append(out, task.Finding{Check: "ledger", Level: task.LevelBad, Text: p.Detail, Fix: p.Hint})
+		out = append(out, apitype.Finding{Check: "ledger", Level: apitype.LevelBad, Text: p.Detail, Fix: p.Hint})
 	}
 	for _, c := range checks {
 		if c.node && f.Node == nil || c.of != "" && c.of != f.OS {
@@ -153,16 +154,18 @@ func Judge(f *Facts) []task.Finding {
 		if f.Stopped {
 			fix = "Start it: lanjobs restart"
 		}
-		out = append(out, task.Finding{Check: "node", Level: task.LevelWarn, Text: "no node runs here, so the checks that need a running node were skipped", Fix: fix})
+		out = append(out, apitype.Finding{Check: "node", Level: apitype.LevelWarn, Text: "no node runs here, so the checks that need a running node were skipped", Fix: fix})
 	}
 	return out
 }
 
-func ok(text string) task.Finding { return task.Finding{Level: task.LevelOK, Text: text} }
-func warn(text, fix string) task.Finding {
-	return task.Finding{Level: task.LevelWarn, Text: text, Fix: fix}
+func ok(text string) apitype.Finding { return apitype.Finding{Level: apitype.LevelOK, Text: text} }
+func warn(text, fix string) apitype.Finding {
+	return apitype.Finding{Level: apitype.LevelWarn, Text: text, Fix: fix}
 }
-func bad(text, fix string) task.Finding {
-	return task.Finding{Level: task.LevelBad, Text: text, Fix: fix}
+func bad(text, fix string) apitype.Finding {
+	return apitype.Finding{Level: apitype.LevelBad, Text: text, Fix: fix}
 }
-func unknown(text string) task.Finding { return task.Finding{Level: task.LevelUnknown, Text: text} }
+func unknown(text string) apitype.Finding {
+	return apitype.Finding{Level: apitype.LevelUnknown, Text: text}
+}

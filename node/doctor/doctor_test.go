@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/sysclock"
 )
 
@@ -32,7 +33,7 @@ func well() *Facts {
 
 func TestHealthyMachineHasNoWarnings(t *testing.T) {
 	for _, f := range Judge(well()) {
-		if f.Level != task.LevelOK || f.Fix != "" {
+		if f.Level != apitype.LevelOK || f.Fix != "" {
 			t.Errorf("%+v", f)
 		}
 	}
@@ -42,88 +43,88 @@ func TestFindings(t *testing.T) {
 	for _, c := range []struct {
 		check string
 		with  func(*Facts)
-		level task.Level
+		level apitype.Level
 		text  string
 		fix   string
 	}{
-		{"binary", func(f *Facts) { f.Node.Peers[0].Version = "1.3.9" }, task.LevelWarn, "1.4.0 here; nas 1.3.9", "same version"},
-		{"disk", nil, task.LevelOK, "data folder on ext4, fsync p99 8ms (50 writes); 212 GB free", ""},
-		{"disk", func(f *Facts) { f.Disk.System, f.Disk.Network = "nfs4", true }, task.LevelBad, "nfs4, a network share", "--data-dir"},
-		{"disk", func(f *Facts) { f.Disk.Err = errors.New("read-only") }, task.LevelBad, "/data cannot be written: read-only", "writable"},
-		{"disk", func(f *Facts) { f.Disk.FreeMB = 150 }, task.LevelBad, "150 MB free", "disk space"},
-		{"disk", func(f *Facts) { f.Disk.FreeMB = 1500 }, task.LevelWarn, "1500 MB free", "disk space"},
-		{"disk", func(f *Facts) { f.Disk.Syncs[49] = 300 * time.Millisecond }, task.LevelWarn, "fsync p99 300ms", "--tempo 2"},
-		{"disk", func(f *Facts) { f.Disk.Syncs[49] = 2 * time.Second }, task.LevelBad, "fsync p99 2s", "--tempo 13"},
-		{"disk", func(f *Facts) { f.Disk.Syncs[49], f.Node.Tempo = 2*time.Second, 3 }, task.LevelWarn, "fsync p99 2s", "--tempo 13"},
-		{"disk", func(f *Facts) { f.Disk.Syncs[49], f.Node.Tempo = 2*time.Second, 13 }, task.LevelOK, "fsync p99 2s", ""},
-		{"gpus", func(f *Facts) { f.GPUs.Choice, f.GPUs.Missing = "1", []int{1} }, task.LevelWarn, "no card 1", "sudo lanjobs service install --gpus auto"},
-		{"folder", func(f *Facts) { f.Folder.Mode = fs.ModeDir | 0o755 }, task.LevelBad, "open to other users (0755)", "chmod 700 /data"},
-		{"folder", func(f *Facts) { f.OS, f.Folder.OpenTo = "windows", []string{"all users"} }, task.LevelBad, "/data is open to all users", "Restart the node"},
-		{"paths", func(f *Facts) { f.Folder.Socket = strings.Repeat("x", 104) }, task.LevelBad, "socket path has 104 bytes (limit: 103)", "--data-dir"},
+		{"binary", func(f *Facts) { f.Node.Peers[0].Version = "1.3.9" }, apitype.LevelWarn, "1.4.0 here; nas 1.3.9", "same version"},
+		{"disk", nil, apitype.LevelOK, "data folder on ext4, fsync p99 8ms (50 writes); 212 GB free", ""},
+		{"disk", func(f *Facts) { f.Disk.System, f.Disk.Network = "nfs4", true }, apitype.LevelBad, "nfs4, a network share", "--data-dir"},
+		{"disk", func(f *Facts) { f.Disk.Err = errors.New("read-only") }, apitype.LevelBad, "/data cannot be written: read-only", "writable"},
+		{"disk", func(f *Facts) { f.Disk.FreeMB = 150 }, apitype.LevelBad, "150 MB free", "disk space"},
+		{"disk", func(f *Facts) { f.Disk.FreeMB = 1500 }, apitype.LevelWarn, "1500 MB free", "disk space"},
+		{"disk", func(f *Facts) { f.Disk.Syncs[49] = 300 * time.Millisecond }, apitype.LevelWarn, "fsync p99 300ms", "--tempo 2"},
+		{"disk", func(f *Facts) { f.Disk.Syncs[49] = 2 * time.Second }, apitype.LevelBad, "fsync p99 2s", "--tempo 13"},
+		{"disk", func(f *Facts) { f.Disk.Syncs[49], f.Node.Tempo = 2*time.Second, 3 }, apitype.LevelWarn, "fsync p99 2s", "--tempo 13"},
+		{"disk", func(f *Facts) { f.Disk.Syncs[49], f.Node.Tempo = 2*time.Second, 13 }, apitype.LevelOK, "fsync p99 2s", ""},
+		{"gpus", func(f *Facts) { f.GPUs.Choice, f.GPUs.Missing = "1", []int{1} }, apitype.LevelWarn, "no card 1", "sudo lanjobs service install --gpus auto"},
+		{"folder", func(f *Facts) { f.Folder.Mode = fs.ModeDir | 0o755 }, apitype.LevelBad, "open to other users (0755)", "chmod 700 /data"},
+		{"folder", func(f *Facts) { f.OS, f.Folder.OpenTo = "windows", []string{"all users"} }, apitype.LevelBad, "/data is open to all users", "Restart the node"},
+		{"paths", func(f *Facts) { f.Folder.Socket = strings.Repeat("x", 104) }, apitype.LevelBad, "socket path has 104 bytes (limit: 103)", "--data-dir"},
 		{"sleep", func(f *Facts) {
 			f.OS, f.Sleep = "darwin", Sleep{Known: true, Sleeps: true, After: 10 * time.Minute, How: "pmset"}
-		}, task.LevelBad, "this voter sleeps after 10m idle (pmset)", "sudo pmset -a sleep 0   or: lanjobs node demote mini-1"},
+		}, apitype.LevelBad, "this voter sleeps after 10m idle (pmset)", "sudo pmset -a sleep 0   or: lanjobs node demote mini-1"},
 		{"sleep", func(f *Facts) {
 			f.Node.Seat, f.Sleep = false, Sleep{Known: true, Sleeps: true, How: "logind IdleAction=suspend"}
-		}, task.LevelWarn, "its work moves", "systemctl mask"},
-		{"sleep", func(f *Facts) { f.Sleep = Sleep{How: "no systemd-logind"} }, task.LevelUnknown, "cannot tell whether this machine sleeps when idle (no systemd-logind)", ""},
-		{"awake", nil, task.LevelOK, "is kept awake while tasks run", ""},
-		{"awake", func(f *Facts) { f.Node.Awake = task.ParseAwake("prevents: sleep and idle") }, task.LevelOK, "is kept awake now, while tasks run (sleep and idle)", ""},
-		{"awake", func(f *Facts) { f.Node.Awake = task.ParseAwake("cannot prevent sleep: no system bus") }, task.LevelOK, "(cannot prevent sleep: no system bus); it is not known to sleep", ""},
+		}, apitype.LevelWarn, "its work moves", "systemctl mask"},
+		{"sleep", func(f *Facts) { f.Sleep = Sleep{How: "no systemd-logind"} }, apitype.LevelUnknown, "cannot tell whether this machine sleeps when idle (no systemd-logind)", ""},
+		{"awake", nil, apitype.LevelOK, "is kept awake while tasks run", ""},
+		{"awake", func(f *Facts) { f.Node.Awake = task.ParseAwake("prevents: sleep and idle") }, apitype.LevelOK, "is kept awake now, while tasks run (sleep and idle)", ""},
+		{"awake", func(f *Facts) { f.Node.Awake = task.ParseAwake("cannot prevent sleep: no system bus") }, apitype.LevelOK, "(cannot prevent sleep: no system bus); it is not known to sleep", ""},
 		{"awake", func(f *Facts) {
 			f.Node.Awake, f.Sleep = task.ParseAwake("cannot prevent sleep: no system bus"), Sleep{Known: true, Sleeps: true}
 		},
-			task.LevelWarn, "is not kept awake while tasks run (cannot prevent sleep: no system bus)", "systemctl mask"},
-		{"awake", func(f *Facts) { f.Node.Awake, f.Sleep = task.ParseAwake("may sleep (--inhibit never)"), Sleep{} }, task.LevelOK, "may sleep", ""},
+			apitype.LevelWarn, "is not kept awake while tasks run (cannot prevent sleep: no system bus)", "systemctl mask"},
+		{"awake", func(f *Facts) { f.Node.Awake, f.Sleep = task.ParseAwake("may sleep (--inhibit never)"), Sleep{} }, apitype.LevelOK, "may sleep", ""},
 		{"awake", func(f *Facts) {
 			f.Node.Awake, f.Node.Laptop, f.Sleep = task.ParseAwake("may sleep (--inhibit never)"), true, Sleep{}
-		}, task.LevelWarn, "its work moves", "--inhibit mains"},
+		}, apitype.LevelWarn, "its work moves", "--inhibit mains"},
 		{"awake", func(f *Facts) {
 			f.Node.Awake, f.Sleep = task.ParseAwake("may sleep: on battery (--inhibit mains)"), Sleep{Known: true, Sleeps: true}
-		}, task.LevelWarn, "on battery", "--inhibit always"},
-		{"programs", nil, task.LevelOK, "/usr/bin:/bin", ""},
-		{"quarantine", func(f *Facts) { f.OS, f.Quarantined = "darwin", true }, task.LevelWarn, "in quarantine", "xattr -d"},
-		{"service", func(f *Facts) { f.Node.Service = false }, task.LevelWarn, "does not survive a restart", "sudo lanjobs service install"},
-		{"service", func(f *Facts) { f.Node.Service, f.Node.First = false, true }, task.LevelOK, "container", ""},
+		}, apitype.LevelWarn, "on battery", "--inhibit always"},
+		{"programs", nil, apitype.LevelOK, "/usr/bin:/bin", ""},
+		{"quarantine", func(f *Facts) { f.OS, f.Quarantined = "darwin", true }, apitype.LevelWarn, "in quarantine", "xattr -d"},
+		{"service", func(f *Facts) { f.Node.Service = false }, apitype.LevelWarn, "does not survive a restart", "sudo lanjobs service install"},
+		{"service", func(f *Facts) { f.Node.Service, f.Node.First = false, true }, apitype.LevelOK, "container", ""},
 		{"limits", func(f *Facts) {
 			f.Node.Limits, f.Node.Service = task.NotEnforced("systemd has not delegated the control group"), false
-		}, task.LevelWarn, "not enforced: systemd has not delegated", "service install"},
-		{"limits", func(f *Facts) { f.Node.Limits, f.Node.Service = task.NotEnforced(task.NoControllers), false }, task.LevelWarn, "no controllers", ""},
-		{"clock", func(f *Facts) { f.Node.Peers[0].Ahead = -94 * time.Second }, task.LevelWarn, "nas is 1m34s behind mini-1. Schedules use", "timedatectl"},
-		{"clock", func(f *Facts) { f.Node.Peers[0].Ahead = 31 * time.Second }, task.LevelWarn, "nas is 31s ahead of mini-1", ""},
-		{"clock", func(f *Facts) { f.Node.Peers[0].HasClock, f.Node.Peers[1].HasClock = false, false }, task.LevelUnknown, "reported its time", ""},
-		{"ports", nil, task.LevelOK, "7420/tcp and 7420/udp reachable both ways: nas, pc-win", ""},
-		{"ports", func(f *Facts) { f.Node.Peers[1].Err = errors.New("i/o timeout") }, task.LevelBad, "pc-win cannot be reached from this machine: i/o timeout", "ufw allow 7420"},
+		}, apitype.LevelWarn, "not enforced: systemd has not delegated", "service install"},
+		{"limits", func(f *Facts) { f.Node.Limits, f.Node.Service = task.NotEnforced(task.NoControllers), false }, apitype.LevelWarn, "no controllers", ""},
+		{"clock", func(f *Facts) { f.Node.Peers[0].Ahead = -94 * time.Second }, apitype.LevelWarn, "nas is 1m34s behind mini-1. Schedules use", "timedatectl"},
+		{"clock", func(f *Facts) { f.Node.Peers[0].Ahead = 31 * time.Second }, apitype.LevelWarn, "nas is 31s ahead of mini-1", ""},
+		{"clock", func(f *Facts) { f.Node.Peers[0].HasClock, f.Node.Peers[1].HasClock = false, false }, apitype.LevelUnknown, "reported its time", ""},
+		{"ports", nil, apitype.LevelOK, "7420/tcp and 7420/udp reachable both ways: nas, pc-win", ""},
+		{"ports", func(f *Facts) { f.Node.Peers[1].Err = errors.New("i/o timeout") }, apitype.LevelBad, "pc-win cannot be reached from this machine: i/o timeout", "ufw allow 7420"},
 		{"ports", func(f *Facts) {
 			f.Node.Peers[1].Reached, f.Node.Peers[1].Failed = 0, []Failed{{"192.168.1.5:7420", "i/o timeout"}}
-		}, task.LevelBad, "pc-win cannot reach 192.168.1.5:7420 (i/o timeout)", "ufw"},
-		{"ports", func(f *Facts) { f.OS, f.Node.Peers[1].BackGot = "windows", 0 }, task.LevelWarn, "7420/udp is blocked into mini-1 from pc-win", "On mini-1: As administrator: lanjobs doctor --fix"},
-		{"ports", func(f *Facts) { f.Node.Peers[0].OS, f.Node.Peers[0].Got = "windows", 0 }, task.LevelWarn, "7420/udp is blocked into nas", "On nas: As administrator"},
+		}, apitype.LevelBad, "pc-win cannot reach 192.168.1.5:7420 (i/o timeout)", "ufw"},
+		{"ports", func(f *Facts) { f.OS, f.Node.Peers[1].BackGot = "windows", 0 }, apitype.LevelWarn, "7420/udp is blocked into mini-1 from pc-win", "On mini-1: As administrator: lanjobs doctor --fix"},
+		{"ports", func(f *Facts) { f.Node.Peers[0].OS, f.Node.Peers[0].Got = "windows", 0 }, apitype.LevelWarn, "7420/udp is blocked into nas", "On nas: As administrator"},
 		{"ports", func(f *Facts) { // the peer's reply timed out, because it was waiting for UDP packets
 			p := &f.Node.Peers[0]
 			p.Probed, p.Reached, p.Sent, p.Got, p.BackSent, p.BackGot = false, 0, 0, 0, 0, 0
-		}, task.LevelWarn, "7420/udp is blocked between mini-1 and nas", "ufw allow 7420"},
-		{"ports", func(f *Facts) { f.Node.Peers[1].Err, f.Node.Peers[1].Down = errors.New("refused"), true }, task.LevelOK, "both ways: nas", ""},
-		{"network", func(f *Facts) { f.Node.Peers[1].Err, f.Node.Peers[1].Down = errors.New("refused"), true }, task.LevelWarn, "silent: pc-win (its node does not run)", "Wake"},
-		{"network", func(f *Facts) { f.Node.Peers[0].Got, f.Node.Peers[0].BackGot = 19, 19 }, task.LevelWarn, "gossip UDP to nas: 5% of 40 lost", "cable"},
-		{"network", func(f *Facts) { f.Node.Peers[0].Away = 4 * time.Minute }, task.LevelWarn, "silent: nas (for 4m0s)", ""},
+		}, apitype.LevelWarn, "7420/udp is blocked between mini-1 and nas", "ufw allow 7420"},
+		{"ports", func(f *Facts) { f.Node.Peers[1].Err, f.Node.Peers[1].Down = errors.New("refused"), true }, apitype.LevelOK, "both ways: nas", ""},
+		{"network", func(f *Facts) { f.Node.Peers[1].Err, f.Node.Peers[1].Down = errors.New("refused"), true }, apitype.LevelWarn, "silent: pc-win (its node does not run)", "Wake"},
+		{"network", func(f *Facts) { f.Node.Peers[0].Got, f.Node.Peers[0].BackGot = 19, 19 }, apitype.LevelWarn, "gossip UDP to nas: 5% of 40 lost", "cable"},
+		{"network", func(f *Facts) { f.Node.Peers[0].Away = 4 * time.Minute }, apitype.LevelWarn, "silent: nas (for 4m0s)", ""},
 		{"address", func(f *Facts) {
 			f.Node.Addrs = []Addr{{"100.64.0.7:7420", "tailscale0"}, {"192.168.1.5:7420", "eth0"}}
-		}, task.LevelWarn, "100.64.0.7:7420, which other machines try first, belongs to tailscale0", "--listen 192.168.1.5:7420"},
-		{"address", func(f *Facts) { f.Node.Addrs = []Addr{{"100.64.0.7:7420", "tailscale0"}} }, task.LevelOK, "tailscale0", ""}, // the machine has no other address
+		}, apitype.LevelWarn, "100.64.0.7:7420, which other machines try first, belongs to tailscale0", "--listen 192.168.1.5:7420"},
+		{"address", func(f *Facts) { f.Node.Addrs = []Addr{{"100.64.0.7:7420", "tailscale0"}} }, apitype.LevelOK, "tailscale0", ""}, // the machine has no other address
 		{"address", func(f *Facts) {
 			f.Node.Addrs = []Addr{{"192.168.1.5:7420", "eth0"}, {"192.168.2.5:7420", "wlan0"}}
-		}, task.LevelOK, "192.168.1.5:7420 first (eth0), then the addresses of wlan0", ""},
-		{"address", func(f *Facts) { f.Node.Addrs = nil }, task.LevelBad, "no usable network interface", ""},
-		{"quorum", func(f *Facts) { f.Node.Voters[1].Answers = false }, task.LevelWarn, "2 of 3 voters answer, 2 are needed: survives no failure more", "Wake nas"},
-		{"quorum", func(f *Facts) { f.Node.Voters[1].Answers, f.Node.Voters[2].Answers = false, false }, task.LevelBad, "nothing can be changed", "lost-quorum"},
-		{"quorum", func(f *Facts) { f.Node.Voters, f.Node.Members = f.Node.Voters[:1], 2 }, task.LevelWarn, "1 voter", "third machine"},
-		{"quorum", func(f *Facts) { f.Node.Voters, f.Node.Members = f.Node.Voters[:1], 3 }, task.LevelWarn, "1 voter", "lanjobs status"},
-		{"voters", func(f *Facts) { f.Node.Voters[2].Host = "h1" }, task.LevelWarn, "mini-1 and pc-win are voters on the same machine", "demote"},
-		{"voters", func(f *Facts) { f.Node.Voters[2].Host = "" }, task.LevelUnknown, "does not know where", ""},
-		{"ports", func(f *Facts) { f.Node.Member = false }, task.LevelOK, "this machine only", ""},
-		{"node", func(f *Facts) { f.Node = nil }, task.LevelWarn, "no node runs here", "lanjobs init"},
-		{"node", func(f *Facts) { f.Node, f.Stopped = nil, true }, task.LevelWarn, "no node runs here", "lanjobs restart"},
+		}, apitype.LevelOK, "192.168.1.5:7420 first (eth0), then the addresses of wlan0", ""},
+		{"address", func(f *Facts) { f.Node.Addrs = nil }, apitype.LevelBad, "no usable network interface", ""},
+		{"quorum", func(f *Facts) { f.Node.Voters[1].Answers = false }, apitype.LevelWarn, "2 of 3 voters answer, 2 are needed: survives no failure more", "Wake nas"},
+		{"quorum", func(f *Facts) { f.Node.Voters[1].Answers, f.Node.Voters[2].Answers = false, false }, apitype.LevelBad, "nothing can be changed", "lost-quorum"},
+		{"quorum", func(f *Facts) { f.Node.Voters, f.Node.Members = f.Node.Voters[:1], 2 }, apitype.LevelWarn, "1 voter", "third machine"},
+		{"quorum", func(f *Facts) { f.Node.Voters, f.Node.Members = f.Node.Voters[:1], 3 }, apitype.LevelWarn, "1 voter", "lanjobs status"},
+		{"voters", func(f *Facts) { f.Node.Voters[2].Host = "h1" }, apitype.LevelWarn, "mini-1 and pc-win are voters on the same machine", "demote"},
+		{"voters", func(f *Facts) { f.Node.Voters[2].Host = "" }, apitype.LevelUnknown, "does not know where", ""},
+		{"ports", func(f *Facts) { f.Node.Member = false }, apitype.LevelOK, "this machine only", ""},
+		{"node", func(f *Facts) { f.Node = nil }, apitype.LevelWarn, "no node runs here", "lanjobs init"},
+		{"node", func(f *Facts) { f.Node, f.Stopped = nil, true }, apitype.LevelWarn, "no node runs here", "lanjobs restart"},
 	} {
 		f := well()
 		if c.with != nil {
@@ -135,7 +136,7 @@ func TestFindings(t *testing.T) {
 				continue
 			}
 			found = true
-			if got.Level != c.level || !strings.Contains(got.Text, c.text) || !strings.Contains(got.Fix, c.fix) || c.fix == "" && c.level == task.LevelOK && got.Fix != "" {
+			if got.Level != c.level || !strings.Contains(got.Text, c.text) || !strings.Contains(got.Fix, c.fix) || c.fix == "" && c.level == apitype.LevelOK && got.Fix != "" {
 				t.Errorf("want %s %q %q, got %+v", c.level, c.text, c.fix, got)
 			}
 		}
@@ -229,7 +230,7 @@ func TestLookAndFix(t *testing.T) {
 	if did := Fix(t.Context(), w.Host, "linux", w, 7420, Judge(Look(t.Context(), w))); len(did) != 0 {
 		t.Errorf("again: %v", did)
 	}
-	ports := []task.Finding{{Check: "ports", Level: task.LevelBad}}
+	ports := []apitype.Finding{{Check: "ports", Level: apitype.LevelBad}}
 	if did := Fix(t.Context(), told{}, "linux", w, 7420, ports); len(did) != 0 {
 		t.Errorf("a firewall of Linux: %v", did)
 	}

@@ -4,11 +4,11 @@ import (
 	"strings"
 
 	"lanjobs/node/gpus"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // cards says which graphics cards this machine offers, or why it has none.
-func cards(f *Facts) task.Finding {
+func cards(f *Facts) apitype.Finding {
 	g := &f.GPUs
 	notes := strings.Join(g.Notes, "; ")
 	switch {

@@ -17,6 +17,7 @@ import (
 
 	"lanjobs/node/disk"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/share"
 )
 
@@ -138,7 +139,7 @@ func (System) ReadFile(name string) ([]byte, error) { return os.ReadFile(name) }
 
 // Fix makes the repairs that are safe to automate, and returns a description of each. It makes the data folder private, removes the program
 // from macOS's quarantine, and opens the Windows firewall.
-func Fix(ctx context.Context, h Host, goos string, w Where, port int, found []task.Finding) (did []string) {
+func Fix(ctx context.Context, h Host, goos string, w Where, port int, found []apitype.Finding) (did []string) {
 	note := func(what string, err error) {
 		if err != nil {
 			what += ": " + err.Error()
@@ -146,7 +147,7 @@ func Fix(ctx context.Context, h Host, goos string, w Where, port int, found []ta
 		did = append(did, what)
 	}
 	for _, f := range found {
-		if f.Level == task.LevelOK {
+		if f.Level == apitype.LevelOK {
 			continue
 		}
 		switch {

@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/macos"
+	"lanjobs/task/text/wording"
 )
 
 // Protected lists the folders that macOS keeps from this process.
@@ -61,22 +63,22 @@ func LookProtected(root fs.FS, home string, clock task.Clock) (p Protected) {
 }
 
 // diskAccess checks whether macOS lets the node and its tasks use the folders that it protects.
-func diskAccess(f *Facts) task.Finding {
+func diskAccess(f *Facts) apitype.Finding {
 	p, fix := f.Node.Protected, macos.FullDiskAccess(f.Program)
 	if !f.Node.Service { // macOS then asks for the rights of the terminal that started the node
 		fix = "Run the node as a service: sudo lanjobs service install. " + macos.FullDiskAccess("the installed program")
 	}
 	switch {
 	case len(p.Refused) > 0:
-		return warn(`jobs get "Operation not permitted" in `+task.FirstFew(p.Refused, 5, ", "), fix)
+		return warn(`jobs get "Operation not permitted" in `+wording.FirstFew(p.Refused, 5, ", "), fix)
 	case len(p.Silent) > 0:
-		return warn("no answer from "+task.FirstFew(p.Silent, 5, ", ")+": macOS may be asking on the screen, or a share is offline", fix)
+		return warn("no answer from "+wording.FirstFew(p.Silent, 5, ", ")+": macOS may be asking on the screen, or a share is offline", fix)
 	}
 	return ok("macOS lets jobs read Desktop, Documents, Downloads and the mounted disks")
 }
 
 // localNetwork checks whether macOS lets the node connect to other machines, and will go on doing so.
-func localNetwork(f *Facts) task.Finding {
+func localNetwork(f *Facts) apitype.Finding {
 	switch n := f.Node; {
 	case !n.Member:
 		return ok("this machine only: it needs no access to the local network")

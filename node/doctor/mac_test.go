@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport/memnet"
 )
 
@@ -51,28 +52,28 @@ func TestFindingsAboutWhatTheSystemForbids(t *testing.T) {
 	for _, c := range []struct {
 		goos, check string
 		with        func(*Facts)
-		level       task.Level
+		level       apitype.Level
 		says        string
 	}{
-		{"darwin", "privacy", func(*Facts) {}, task.LevelOK, "Documents"},
-		{"darwin", "privacy", func(f *Facts) { f.Node.Protected.Refused = []string{"/Volumes/a"} }, task.LevelWarn,
+		{"darwin", "privacy", func(*Facts) {}, apitype.LevelOK, "Documents"},
+		{"darwin", "privacy", func(f *Facts) { f.Node.Protected.Refused = []string{"/Volumes/a"} }, apitype.LevelWarn,
 			"/Volumes/a Add /usr/local/bin/lanjobs in System Settings > Privacy & Security > Full Disk Access"},
-		{"darwin", "privacy", func(f *Facts) { f.Node.Service, f.Node.Protected.Silent = false, []string{"/Volumes/a"} }, task.LevelWarn, "sudo lanjobs service install"},
-		{"darwin", "lan", func(*Facts) {}, task.LevelOK, "no sign"},
-		{"darwin", "lan", func(f *Facts) { f.Node.Service, f.Node.Member = false, false }, task.LevelOK, "this machine only"},
-		{"darwin", "lan", func(f *Facts) { f.Node.Service = false }, task.LevelWarn, "session that started it ends sudo lanjobs service install"},
-		{"darwin", "lan", func(f *Facts) { f.Node.Blocked = true }, task.LevelBad, "Privacy & Security > Local Network"},
-		{"linux", "awake", func(f *Facts) { f.Node.IdleLockOnly = true }, task.LevelOK, "not known to sleep"},
-		{"linux", "awake", func(f *Facts) { f.Node.IdleLockOnly, f.Sleep = true, Sleep{} }, task.LevelWarn, "service install   or: sudo systemctl mask"},
+		{"darwin", "privacy", func(f *Facts) { f.Node.Service, f.Node.Protected.Silent = false, []string{"/Volumes/a"} }, apitype.LevelWarn, "sudo lanjobs service install"},
+		{"darwin", "lan", func(*Facts) {}, apitype.LevelOK, "no sign"},
+		{"darwin", "lan", func(f *Facts) { f.Node.Service, f.Node.Member = false, false }, apitype.LevelOK, "this machine only"},
+		{"darwin", "lan", func(f *Facts) { f.Node.Service = false }, apitype.LevelWarn, "session that started it ends sudo lanjobs service install"},
+		{"darwin", "lan", func(f *Facts) { f.Node.Blocked = true }, apitype.LevelBad, "Privacy & Security > Local Network"},
+		{"linux", "awake", func(f *Facts) { f.Node.IdleLockOnly = true }, apitype.LevelOK, "not known to sleep"},
+		{"linux", "awake", func(f *Facts) { f.Node.IdleLockOnly, f.Sleep = true, Sleep{} }, apitype.LevelWarn, "service install   or: sudo systemctl mask"},
 		{"linux", "awake", func(f *Facts) {
 			f.Node.IdleLockOnly, f.Node.Awake, f.Sleep.Sleeps = true, task.Awake{Kind: task.AwakeHeld}, true
-		}, task.LevelWarn, "a desktop can put it to sleep"},
+		}, apitype.LevelWarn, "a desktop can put it to sleep"},
 	} {
 		f := well()
 		f.OS = c.goos
 		c.with(f)
 		found := Judge(f)
-		i := slices.IndexFunc(found, func(f task.Finding) bool { return f.Check == c.check })
+		i := slices.IndexFunc(found, func(f apitype.Finding) bool { return f.Check == c.check })
 		if i < 0 || found[i].Level != c.level || !strings.Contains(found[i].Text+" "+found[i].Fix, c.says) {
 			t.Errorf("%s, %q: %+v", c.check, c.says, found[max(i, 0)])
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // Thresholds for the disk check.
@@ -19,7 +20,7 @@ const (
 	syncBad  = time.Second
 )
 
-func dataDisk(f *Facts) task.Finding {
+func dataDisk(f *Facts) apitype.Finding {
 	d := f.Disk
 	where := "data folder on " + cmp.Or(d.System, "an unknown file system")
 	if d.Network {
@@ -66,7 +67,7 @@ func megabytes(mb int) string {
 	return fmt.Sprintf("%d MB", mb)
 }
 
-func folder(f *Facts) task.Finding {
+func folder(f *Facts) apitype.Finding {
 	switch {
 	case f.Folder.Mode == 0:
 		return ok(f.Folder.Path + " does not exist yet")
@@ -78,7 +79,7 @@ func folder(f *Facts) task.Finding {
 	return ok(f.Folder.Path + " is accessible only to its owner")
 }
 
-func paths(f *Facts) task.Finding {
+func paths(f *Facts) apitype.Finding {
 	n := len(f.Folder.Socket)
 	text := fmt.Sprintf("the socket path has %d bytes (limit: %d)", n, f.Folder.MaxSocketLen)
 	if n > f.Folder.MaxSocketLen {
@@ -87,7 +88,7 @@ func paths(f *Facts) task.Finding {
 	return ok(text)
 }
 
-func sleep(f *Facts) task.Finding {
+func sleep(f *Facts) apitype.Finding {
 	s := f.Sleep
 	voter := f.Node != nil && f.Node.Seat
 	switch {
@@ -118,7 +119,7 @@ func disableSleep(goos string) string {
 }
 
 // keptAwake checks whether lanjobs can keep the machine awake while tasks run. That matters only if it sleeps by itself.
-func keptAwake(f *Facts) task.Finding {
+func keptAwake(f *Facts) apitype.Finding {
 	awake := f.Node.Awake
 	maySleep := f.Sleep.Sleeps || !f.Sleep.Known && f.Node.Laptop
 	if f.Node.IdleLockOnly && (awake.Kind == task.AwakeIdle || awake.Kind == task.AwakeHeld) {
@@ -158,7 +159,7 @@ func allowSleepLock(f *Facts) string {
 	return installSystemService(f) + "   or: " + disableSleep(f.OS)
 }
 
-func quarantine(f *Facts) task.Finding {
+func quarantine(f *Facts) apitype.Finding {
 	if f.Quarantined {
 		return warn("macOS has "+f.Program+" in quarantine: it may refuse to run it", "xattr -d com.apple.quarantine "+f.Program+"   or: lanjobs doctor --fix")
 	}
@@ -166,6 +167,6 @@ func quarantine(f *Facts) task.Finding {
 }
 
 // programs shows the PATH that jobs get, which usually differs from the PATH in the user's shell.
-func programs(f *Facts) task.Finding {
+func programs(f *Facts) apitype.Finding {
 	return ok("jobs look for programs in " + f.Node.JobPath)
 }

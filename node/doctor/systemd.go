@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // Systemd describes the systemd of a Linux machine, and how the node runs under it. It is the zero value without systemd.
@@ -46,7 +47,7 @@ func lookSystemd(ctx context.Context, h Host) (s Systemd) {
 	return s
 }
 
-func service(f *Facts) task.Finding {
+func service(f *Facts) apitype.Finding {
 	switch {
 	case f.Node.Service && f.Node.Member && f.Systemd.CutsNetwork:
 		return warn("the node runs as a service, but NetworkManager cuts the network before a sleep, so the node cannot hand over its vote and its work",
@@ -61,7 +62,7 @@ func service(f *Facts) task.Finding {
 	return warn("started by hand: the node does not survive a restart of this machine", fix)
 }
 
-func limits(f *Facts) task.Finding {
+func limits(f *Facts) apitype.Finding {
 	l := f.Node.Limits
 	text := "resource limits of jobs are " + l.String()
 	switch {

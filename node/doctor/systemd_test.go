@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestLookSystemd(t *testing.T) {
@@ -41,7 +42,7 @@ func TestCuresFitHowTheNodeRuns(t *testing.T) {
 	)
 	type with = []func(*Facts)
 	for _, c := range []struct {
-		check func(*Facts) task.Finding
+		check func(*Facts) apitype.Finding
 		with  with
 		first string // the first of the cures
 	}{
@@ -65,7 +66,7 @@ func TestCuresFitHowTheNodeRuns(t *testing.T) {
 			change(f)
 		}
 		found := c.check(f)
-		if first, _, _ := strings.Cut(found.Fix, "   or: "); found.Level != task.LevelWarn || first != c.first {
+		if first, _, _ := strings.Cut(found.Fix, "   or: "); found.Level != apitype.LevelWarn || first != c.first {
 			t.Errorf("%+v, want the cure %q", found, c.first)
 		}
 	}

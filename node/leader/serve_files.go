@@ -9,6 +9,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -95,7 +96,7 @@ func (c *calls) keepers(_ context.Context, from task.NodeID, q *transport.Keeper
 			k := transport.Keeper{ID: n.Info.ID, Name: n.Name(), Removed: n.Gone != ""}
 			switch {
 			case n.Asleep():
-				k.Away = task.NodeAsleep
+				k.Away = apitype.NodeAsleep
 			case !n.Online || c.load(k.ID).Disk != "":
 				k.Away = "silent"
 			}

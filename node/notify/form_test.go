@@ -10,11 +10,12 @@ import (
 	"unicode/utf8"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // printing is an API whose failed jobs have printed the given output.
 func printing(output string) trip {
-	dead, _ := json.Marshal(task.List[task.DeadGroup]{Items: []task.DeadGroup{{Tail: output}}})
+	dead, _ := json.Marshal(apitype.List[apitype.DeadGroup]{Items: []apitype.DeadGroup{{Tail: output}}})
 	return answer(200, string(dead))
 }
 

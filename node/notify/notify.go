@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -89,7 +90,7 @@ func (s *Sender) lastOutput(ctx context.Context, n *task.Notification) map[task.
 		}
 	}
 	for _, job := range jobs {
-		var dead task.List[task.DeadGroup]
+		var dead apitype.List[apitype.DeadGroup]
 		if s.api.Get(ctx, "/v1/dead?limit=1&job="+url.QueryEscape(string(job)), &dead) == nil && len(dead.Items) > 0 {
 			out[job] = dead.Items[0].Tail
 		}

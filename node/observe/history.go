@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
 )
 
@@ -122,7 +123,7 @@ func (h *History) take(seen sample) {
 func (h *History) minute() int { return int(time.Duration(h.clock.Boot()) / sampleEvery) }
 
 // Show returns the activity of the last 24 hours, divided into the given number of intervals.
-func (h *History) Show(steps int) *task.History {
+func (h *History) Show(steps int) *apitype.History {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	each := (maxSamples + steps - 1) / steps
@@ -133,7 +134,7 @@ func (h *History) Show(steps int) *task.History {
 			known[(minute-first)/each] = true
 		}
 	}
-	all := map[Subject]task.HistorySeries{{}: emptySeries(known)}
+	all := map[Subject]apitype.HistorySeries{{}: emptySeries(known)}
 	for minute, s := range h.samples {
 		step := (minute - first) / each
 		for about, a := range s {
@@ -149,8 +150,8 @@ func (h *History) Show(steps int) *task.History {
 			line.Done[step], line.Failed[step] = line.Done[step]+a.Done, line.Failed[step]+a.Failed
 		}
 	}
-	out := &task.History{Start: h.clock.Wall().UTC().Add(-time.Duration(each*steps) * sampleEvery), StepSeconds: each * int(sampleEvery.Seconds()),
-		Cluster: all[Subject{}], Queues: map[string]task.HistorySeries{}, Nodes: map[task.NodeID]task.HistorySeries{}}
+	out := &apitype.History{Start: h.clock.Wall().UTC().Add(-time.Duration(each*steps) * sampleEvery), StepSeconds: each * int(sampleEvery.Seconds()),
+		Cluster: all[Subject{}], Queues: map[string]apitype.HistorySeries{}, Nodes: map[task.NodeID]apitype.HistorySeries{}}
 	delete(all, Subject{})
 	for about, line := range all {
 		if about.Queue != "" {
@@ -163,7 +164,7 @@ func (h *History) Show(steps int) *task.History {
 }
 
 // emptySeries returns a time series with 0 for the intervals that have samples, and -1 for those without data.
-func emptySeries(known []bool) task.HistorySeries {
+func emptySeries(known []bool) apitype.HistorySeries {
 	line := func() []int {
 		out := make([]int, len(known))
 		for i := range out {
@@ -173,5 +174,5 @@ func emptySeries(known []bool) task.HistorySeries {
 		}
 		return out
 	}
-	return task.HistorySeries{Waiting: line(), Active: line(), Done: line(), Failed: line()}
+	return apitype.HistorySeries{Waiting: line(), Active: line(), Done: line(), Failed: line()}
 }

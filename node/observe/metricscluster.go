@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // Cluster is the state of the cluster that the leader exports when Prometheus scrapes it.
 type Cluster struct {
-	task.ClusterView
-	Queues     []task.QueueView
+	apitype.ClusterView
+	Queues     []apitype.QueueView
 	Schedules  []ScheduleState       // limited to MaxSchedules entries
 	Unfinished map[task.JobState]int // number of unfinished jobs in each state
 	Dead       map[string]int        // shards that failed for good, by queue
@@ -27,7 +28,7 @@ type ScheduleState struct {
 }
 
 // nodeStates lists the values of the label "state" of the metric lanjobs_nodes.
-var nodeStates = []string{task.NodeReady, task.NodeSilent, task.NodeAsleep, task.NodeUnstable, task.NodeUnable, task.NodeDraining, task.NodeYielding}
+var nodeStates = []string{apitype.NodeReady, apitype.NodeSilent, apitype.NodeAsleep, apitype.NodeUnstable, apitype.NodeUnable, apitype.NodeDraining, task.NodeYielding}
 
 func (c *Cluster) show(show show, t *term) {
 	show("lanjobs_voters", "Number of machines that are Raft voters.", float64(c.Voters))

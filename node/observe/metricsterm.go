@@ -3,11 +3,11 @@ package observe
 import (
 	"cmp"
 
+	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // term holds the cluster's metrics since the last leader election.
@@ -148,19 +148,19 @@ var reasons = map[task.End]string{
 }
 
 // StartDelay returns how long shards of a queue waited for a machine, since the leader was elected.
-func (m *Metrics) StartDelay(queue string) *task.Spread {
+func (m *Metrics) StartDelay(queue string) *apitype.Spread {
 	t := m.term.Load()
 	return spread(t.delay.WithLabelValues(t.queues.of(cmp.Or(queue, task.DefaultQueue))))
 }
 
 // Renewals returns how long a machine's lease renewals have taken since the leader was elected.
-func (m *Metrics) Renewals(node string) *task.Spread {
+func (m *Metrics) Renewals(node string) *apitype.Spread {
 	t := m.term.Load()
 	return spread(t.renewal.WithLabelValues(t.nodes.of(node)))
 }
 
 // spread estimates the median and 99th percentile of a histogram by linear interpolation. It returns nil if the histogram is empty.
-func spread(o prometheus.Observer) *task.Spread {
+func spread(o prometheus.Observer) *apitype.Spread {
 	var m dto.Metric
 	if h, ok := o.(prometheus.Metric); !ok || h.Write(&m) != nil || m.Histogram.GetSampleCount() == 0 {
 		return nil
@@ -176,5 +176,5 @@ func spread(o prometheus.Observer) *task.Spread {
 		}
 		return below // the quantile lies above the highest bucket
 	}
-	return &task.Spread{P50Seconds: quantile(.5), P99Seconds: quantile(.99)}
+	return &apitype.Spread{P50Seconds: quantile(.5), P99Seconds: quantile(.99)}
 }

@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/local"
 	"lanjobs/task"
+	"lanjobs/task/text/typo"
 )
 
 // withdraw revokes access in a restored ledger. Otherwise a restore would revive access that was revoked after the backup, such as the
@@ -55,7 +56,7 @@ func checkNames(state *fsm.State, names []string) error {
 			continue
 		}
 		hint := "The backup has: " + strings.Join(known, ", ")
-		if near := task.Nearest(known, name); near != "" {
+		if near := typo.Nearest(known, name); near != "" {
 			hint = fmt.Sprintf("Did you mean %q? %s", near, hint)
 		}
 		return task.NewProblem(task.ErrNotFound, fmt.Sprintf("the backup has no machine and no client %q: nothing was changed.", name), hint)

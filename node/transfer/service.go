@@ -17,6 +17,7 @@ import (
 
 	"lanjobs/node/filestore"
 	"lanjobs/task"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -197,7 +198,7 @@ func (s *Service) MayLeave(ctx context.Context) error {
 		return err
 	}
 	s.copier.single.Store(true)
-	return task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine has the only copy of %s (%s) that jobs need.", task.Count(len(files), "file"), task.Bytes(task.TotalSize(files))),
+	return task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine has the only copy of %s (%s) that jobs need.", wording.Count(len(files), "file"), task.Bytes(task.TotalSize(files))),
 		"Another machine will copy the files when it is awake and has room. Try again in a few minutes, or leave and lose the files: lanjobs leave --force")
 }
 

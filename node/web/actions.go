@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
 	"lanjobs/transport"
 )
@@ -214,7 +215,7 @@ func submit(v *visit) {
 	if check {
 		path += "?dry_run=1"
 	}
-	var reply task.SubmitReply
+	var reply apitype.SubmitReply
 	v.send(http.MethodPost, path, "", transport.Typed{Type: "application/yaml", Text: []byte(text)}, &reply)
 	switch {
 	case errors.Is(v.err, transport.ErrNoNode):

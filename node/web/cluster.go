@@ -7,6 +7,7 @@ import (
 	"net/url"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -41,10 +42,10 @@ func loadCluster(v *visit) clusterData {
 }
 
 // failures lists whether the cluster survives the loss of each single voter, and of several at once.
-func failures(s *task.ClusterView) (out []failure) {
-	voters, _ := partition(s.Nodes, func(n task.NodeView) bool { return n.Role == "leader" || n.Role == "voter" })
-	_, present := partition(voters, func(n task.NodeView) bool { return n.Away() })
-	behind, _ := partition(present, func(n task.NodeView) bool { return n.BehindEntries > 0 })
+func failures(s *apitype.ClusterView) (out []failure) {
+	voters, _ := partition(s.Nodes, func(n apitype.NodeView) bool { return n.Role == "leader" || n.Role == "voter" })
+	_, present := partition(voters, func(n apitype.NodeView) bool { return n.Away() })
+	behind, _ := partition(present, func(n apitype.NodeView) bool { return n.BehindEntries > 0 })
 	spare := len(present) - len(behind) - (len(voters)/2 + 1)
 	for _, n := range voters {
 		if n.Away() {
@@ -70,18 +71,18 @@ func checkCode(v *visit) any {
 
 func machines(v *visit) any {
 	v.loadHistory()
-	return getItems[task.NodeView](v, "/v1/nodes", nil)
+	return getItems[apitype.NodeView](v, "/v1/nodes", nil)
 }
 
 type machineData struct {
-	Node   task.NodeView
-	Leases []task.LeaseView
+	Node   apitype.NodeView
+	Leases []apitype.LeaseView
 	Events []namedEvent
 }
 
 func oneMachine(v *visit) any {
-	node := get[task.NodeView](v, "/v1/nodes/"+v.segment("node"), nil)
-	leases := getItems[task.LeaseView](v, "/v1/nodes/"+string(node.ID)+"/leases", nil)
+	node := get[apitype.NodeView](v, "/v1/nodes/"+v.segment("node"), nil)
+	leases := getItems[apitype.LeaseView](v, "/v1/nodes/"+string(node.ID)+"/leases", nil)
 	v.Title = node.Name
 	v.loadHistory()
 	return machineData{node, first(leases, 100), v.events(url.Values{"node": {string(node.ID)}, "tail": {"15"}})}
@@ -89,7 +90,7 @@ func oneMachine(v *visit) any {
 
 // checkMachine runs the checks of "lanjobs doctor" on a machine.
 func checkMachine(v *visit) any {
-	var list task.List[task.DoctorView]
+	var list apitype.List[apitype.DoctorView]
 	v.Title = "Check"
 	v.send(http.MethodPost, "/v1/doctor", "", transport.DoctorBody{Nodes: []task.NodeID{task.NodeID(v.r.PathValue("node"))}}, &list)
 	return list.Items

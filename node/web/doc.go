@@ -29,7 +29,7 @@
 //     target only, and verifies it.
 //   - Long lists are cut or paged. In package api, TestPagesStaySmall checks the sizes with a job of a million shards, and BenchmarkPages
 //     measures the time with 10,000 jobs. The page of an ended job finds its events in the audit log by binary search.
-//   - The timeline is drawn in percent and has sentences besides tooltips, for phones. Beyond task.MaxTimelineBars attempts it shows the
+//   - The timeline is drawn in percent and has sentences besides tooltips, for phones. Beyond apitype.MaxTimelineBars attempts it shows the
 //     machines' loads, because a choice of bars would make busy machines look idle.
 //   - No byte of a result is ever shown: a result is an attachment, and package thumbnail draws pictures anew. Results share the origin of
 //     the dashboard, so one that ran as a page could act with the user's rights.

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 type eventsData struct {
@@ -58,7 +59,7 @@ func (v *visit) events(query url.Values) []namedEvent {
 // downloadEvents sends all events of a filter as JSON Lines.
 func downloadEvents(v *visit) {
 	for query := v.params("kind", "job", "node"); ; {
-		list := get[task.List[json.RawMessage]](v, "/v1/events", query)
+		list := get[apitype.List[json.RawMessage]](v, "/v1/events", query)
 		if v.err != nil && query.Has("after") {
 			v.abortDownload(v.err)
 		} else if v.err != nil {

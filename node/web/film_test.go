@@ -13,14 +13,15 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
 // filmShards is the number of shards of the job jfilm, which fakeAPI makes up. Shard 2 has failed, and shard 3 runs.
 const filmShards = 300
 
-func filmShard(k int) task.ShardView {
-	s := task.ShardView{Stage: "main", Shard: k, Item: fmt.Sprintf("in/take %d.mov", k), State: "succeeded", NodeName: "nas", Attempt: 1, History: []task.AttemptView{{Attempt: 1, Seconds: 75}}}
+func filmShard(k int) apitype.ShardView {
+	s := apitype.ShardView{Stage: "main", Shard: k, Item: fmt.Sprintf("in/take %d.mov", k), State: "succeeded", NodeName: "nas", Attempt: 1, History: []apitype.AttemptView{{Attempt: 1, Seconds: 75}}}
 	switch k {
 	case 2:
 		s.Item, s.State, s.Last = "in/broken.mov", "failed", "exit 1 on nas"
@@ -63,12 +64,12 @@ func (a *fakeAPI) film(w http.ResponseWriter, r *http.Request) bool {
 		a.sendResult(w, r, name)
 		return true
 	case rest == "":
-		n := task.Counts{Total: filmShards, Succeeded: filmShards - 2, Failed: 1, Running: 1}
+		n := apitype.Counts{Total: filmShards, Succeeded: filmShards - 2, Failed: 1, Running: 1}
 		started := stillClock{}.Wall()
-		reply = task.JobView{ID: "jfilm", Name: "film", State: task.JobRunning, Submitted: started.Add(-time.Minute), Started: &started, AgeSeconds: 250, HasResults: true,
-			Shards: n, Stages: []task.StageView{{Name: "main", State: "open", Shards: n}}}
+		reply = apitype.JobView{ID: "jfilm", Name: "film", State: task.JobRunning, Submitted: started.Add(-time.Minute), Started: &started, AgeSeconds: 250, HasResults: true,
+			Shards: n, Stages: []apitype.StageView{{Name: "main", State: "open", Shards: n}}}
 	case rest == "/results":
-		var list task.List[task.ResultView]
+		var list apitype.List[task.ResultView]
 		for name, content := range a.filmResults() {
 			file := task.ResultView{File: task.File{Name: name, Size: int64(len(content)), Sum: sumOf(content)}, Stage: "main", NodeName: "nas"}
 			if content != "unreachable" {
@@ -78,15 +79,15 @@ func (a *fakeAPI) film(w http.ResponseWriter, r *http.Request) bool {
 		}
 		reply = list
 	case strings.HasPrefix(rest, "/grid/"):
-		g := task.Grid{Stage: "main", Each: 1}
+		g := apitype.Grid{Stage: "main", Each: 1}
 		for k := range filmShards {
 			s := filmShard(k)
 			one := map[string]int64{s.State: 1}
-			g.Cells = append(g.Cells, task.GridCell{Total: 1, Succeeded: one["succeeded"], Failed: one["failed"], Active: one["running"], Shard: k, Item: s.Item, State: s.State, NodeName: s.NodeName})
+			g.Cells = append(g.Cells, apitype.GridCell{Total: 1, Succeeded: one["succeeded"], Failed: one["failed"], Active: one["running"], Shard: k, Item: s.Item, State: s.State, NodeName: s.NodeName})
 		}
 		reply = g
 	case rest == "/shards":
-		var list task.List[task.ShardView]
+		var list apitype.List[apitype.ShardView]
 		for k := range fewShards {
 			if s := filmShard(k); has(r.URL.Query().Get("state"), s.State) {
 				list.Items = append(list.Items, s)

@@ -14,9 +14,11 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/clip"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/termtext"
+	"lanjobs/task/text/wording"
 )
 
 // templateFuncs returns the functions that the templates use.
@@ -24,7 +26,7 @@ func templateFuncs(static map[string]string) template.FuncMap {
 	return template.FuncMap{
 		"static":    func(name string) string { return static[name] },
 		"sign":      signOf,
-		"counted":   task.Count,
+		"counted":   wording.Count,
 		"length":    duration.Long,
 		"latency":   latency,
 		"when":      when,
@@ -40,19 +42,19 @@ func templateFuncs(static map[string]string) template.FuncMap {
 		"remark":    remarkOf,
 		"outlook":   outlookOf,
 		"again":     againLabel,
-		"away":      func(n task.NodeView) bool { return n.Away() },
+		"away":      func(n apitype.NodeView) bool { return n.Away() },
 		"usual":     usually,
 		"facts":     shardFacts,
 		"name":      nameOf,
 		"progress":  progressOf,
 		"bar":       barOf,
-		"work":      func(j task.JobView) task.Counts { return j.Work() },
-		"stageWork": func(s task.StageView) task.Counts { return s.Work() },
+		"work":      func(j apitype.JobView) apitype.Counts { return j.Work() },
+		"stageWork": func(s apitype.StageView) apitype.Counts { return s.Work() },
 		"jobTime":   jobTime,
 		"shardTime": shardTime,
 		"shardNote": shardNote,
 		"lastLines": lastLines,
-		"waiting":   func(n task.Counts) int { return n.Pending + n.Waiting },
+		"waiting":   func(n apitype.Counts) int { return n.Pending + n.Waiting },
 		"bytes":     task.Bytes,
 		"middle":    clip.Middle,
 		"minus":     func(a, b int) int { return a - b },
@@ -119,10 +121,10 @@ func when(t any) template.HTML {
 }
 
 // noteOf returns why a job waits, or how long it still takes.
-func noteOf(j task.JobView) string { return joinFacts(remarkOf(j), outlookOf(j)) }
+func noteOf(j apitype.JobView) string { return joinFacts(remarkOf(j), outlookOf(j)) }
 
 // remarkOf returns the API's note about a job, unless that is the command to retry, for which the page shows a button.
-func remarkOf(j task.JobView) string {
+func remarkOf(j apitype.JobView) string {
 	if (j.State == task.JobFailed || j.State == task.JobPartial) && j.Shards.Failed > 0 {
 		return ""
 	}
@@ -130,7 +132,7 @@ func remarkOf(j task.JobView) string {
 }
 
 // outlookOf returns how long a job still takes, and how long it usually takes.
-func outlookOf(j task.JobView) string {
+func outlookOf(j apitype.JobView) string {
 	var facts []string
 	if j.LeftSeconds != nil {
 		facts = append(facts, "about "+duration.Short(*j.LeftSeconds)+" left")
@@ -142,11 +144,11 @@ func outlookOf(j task.JobView) string {
 }
 
 // againLabel returns the label of the button that retries what has failed in a job.
-func againLabel(j task.JobView) string {
+func againLabel(j apitype.JobView) string {
 	if j.Items != nil {
-		return "Run " + task.Count(j.Items.Failed, "item") + " again"
+		return "Run " + wording.Count(j.Items.Failed, "item") + " again"
 	}
-	return "Run " + task.Count(j.Shards.Failed, "shard") + " again"
+	return "Run " + wording.Count(j.Shards.Failed, "shard") + " again"
 }
 
 // joinFacts joins those texts that are not empty.
@@ -163,7 +165,7 @@ func took(seconds float64) string {
 }
 
 // jobTime returns how long a job has run, or "" if it has not started. It does not use this machine's clock, which may be wrong.
-func jobTime(j task.JobView) string {
+func jobTime(j apitype.JobView) string {
 	switch {
 	case j.Started == nil:
 		return ""
@@ -174,7 +176,7 @@ func jobTime(j task.JobView) string {
 }
 
 // shardTime returns how long the latest attempt of a shard has run, or "".
-func shardTime(s *task.ShardView) string {
+func shardTime(s *apitype.ShardView) string {
 	if len(s.History) == 0 {
 		return ""
 	}
@@ -182,7 +184,7 @@ func shardTime(s *task.ShardView) string {
 }
 
 // barOf lays out a progress bar. A part that is not empty is wide enough to be seen, even if it is one shard of a million.
-func barOf(n task.Counts) (parts []mark) {
+func barOf(n apitype.Counts) (parts []mark) {
 	const least = 1.5
 	counts, rest := []int{n.Succeeded, n.Failed, n.Active(), n.Total - n.Succeeded - n.Failed - n.Active()}, 100.0
 	for _, count := range counts {
@@ -203,7 +205,7 @@ func barOf(n task.Counts) (parts []mark) {
 func tenths(x float64) float64 { return math.Round(10*x) / 10 }
 
 // usually returns how long the last successful run of a schedule took, or "".
-func usually(runs []task.RunView) string {
+func usually(runs []apitype.RunView) string {
 	for _, r := range runs {
 		if r.State == task.JobSucceeded && r.Started != nil && r.Ended != nil {
 			return duration.Short(r.Ended.Sub(*r.Started).Seconds())
@@ -213,7 +215,7 @@ func usually(runs []task.RunView) string {
 }
 
 // shardFacts summarizes a shard in one line: its number, progress, machine, time, lease and checkpoint.
-func shardFacts(s *task.ShardView) string {
+func shardFacts(s *apitype.ShardView) string {
 	facts := []string{"shard " + nameOf(s).Ref, progressOf(s)}
 	if s.NodeName != "" {
 		facts = append(facts, "on "+s.NodeName)

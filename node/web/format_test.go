@@ -4,11 +4,11 @@ import (
 	"slices"
 	"testing"
 
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestProgressBarShowsEveryPart(t *testing.T) {
-	for n, want := range map[task.Counts][]mark{
+	for n, want := range map[apitype.Counts][]mark{
 		{}:                                  nil,
 		{Total: 4, Succeeded: 4}:            {{Class: "good", W: 100}},
 		{Total: 4, Succeeded: 2, Failed: 2}: {{Class: "good", W: 50}, {Class: "bad", X: 50, W: 50}},

@@ -1,8 +1,6 @@
 package web
 
-import (
-	"lanjobs/task"
-)
+import "lanjobs/task/apitype"
 
 // Sizes in the diagram of a job's stages, in pixels.
 const (
@@ -18,7 +16,7 @@ type graph struct {
 }
 
 type stageBox struct {
-	task.StageView
+	apitype.StageView
 	Class      string // the stage's state, or "running" if one of its shards runs
 	X, Y, W, H int
 }
@@ -26,7 +24,7 @@ type stageBox struct {
 type arrow struct{ X1, Y1, X2, Y2 int }
 
 // graphOf lays out the stages of a job from left to right, each to the right of all stages that it needs.
-func graphOf(j *task.JobView) (g graph) {
+func graphOf(j *apitype.JobView) (g graph) {
 	boxes, rows := map[string]stageBox{}, map[int]int{}
 	for _, s := range j.Stages { // a stage always comes after the stages that it needs
 		b := stageBox{StageView: s, Class: s.State, W: stageWidth, H: stageHeight}

@@ -12,7 +12,9 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -27,7 +29,7 @@ type jobsData struct {
 	Kept         []task.KV // the current filters, which the search form sends again as hidden fields
 	Tabs         []tab
 	Acts         []button // the bulk actions for all jobs of the list
-	Jobs         []task.JobView
+	Jobs         []apitype.JobView
 	Dead         []deadError
 	Older        string // link to the next page
 }
@@ -64,11 +66,11 @@ func jobList(v *visit) any {
 	if d.State == "dead" {
 		query.Del("state")
 	}
-	jobs := get[task.JobList](v, "/v1/jobs", query)
+	jobs := get[apitype.JobList](v, "/v1/jobs", query)
 	d.count(&jobs, filter)
 	if d.State == "dead" {
 		filter.Set("limit", "40")
-		v.Title, d.Dead = "Dead shards", deadErrors(getItems[task.DeadGroup](v, "/v1/dead", filter))
+		v.Title, d.Dead = "Dead shards", deadErrors(getItems[apitype.DeadGroup](v, "/v1/dead", filter))
 	} else if d.Jobs = jobs.Items; jobs.Next != "" {
 		v.query.Set("after", jobs.Next)
 		d.Older = "/jobs?" + v.query.Encode()
@@ -78,7 +80,7 @@ func jobList(v *visit) any {
 
 // count builds the tabs and the bulk action buttons. Each button sends the number of jobs shown, and the API refuses the action if clearly
 // more match by then.
-func (d *jobsData) count(jobs *task.JobList, filter url.Values) {
+func (d *jobsData) count(jobs *apitype.JobList, filter url.Values) {
 	link := func(path, state string) string {
 		query := maps.Clone(filter)
 		if state != "" {
@@ -98,11 +100,11 @@ func (d *jobsData) count(jobs *task.JobList, filter url.Values) {
 		d.Tabs = append(d.Tabs, tab{t.name, link("/jobs", t.states), sum(t.states, ""), t.states == d.State})
 	}
 	d.Tabs = append(d.Tabs, tab{"dead shards", link("/jobs", "dead"), jobs.DeadShards, d.State == "dead"})
-	paused := slices.ContainsFunc(jobs.Items, func(j task.JobView) bool { return j.Paused })
+	paused := slices.ContainsFunc(jobs.Items, func(j apitype.JobView) bool { return j.Paused })
 	for _, a := range jobActs {
 		if n := sum(a.states, d.State); n > 1 && (a.act != "resume" || paused) {
 			states := slices.DeleteFunc(strings.Split(a.states, ","), func(state string) bool { return !has(d.State, state) })
-			d.Acts = append(d.Acts, button{link("/jobs/"+a.act, strings.Join(states, ",")) + "&expect=" + strconv.Itoa(n), fmt.Sprintf(a.label, task.Count(n, "job"))})
+			d.Acts = append(d.Acts, button{link("/jobs/"+a.act, strings.Join(states, ",")) + "&expect=" + strconv.Itoa(n), fmt.Sprintf(a.label, wording.Count(n, "job"))})
 		}
 	}
 }
@@ -116,11 +118,11 @@ func has(states, state string) bool {
 type deadError struct {
 	Error, Tail string
 	Count       int
-	Groups      []task.DeadGroup
+	Groups      []apitype.DeadGroup
 	Retry       string // the URL that retries all these shards
 }
 
-func deadErrors(groups []task.DeadGroup) (out []deadError) {
+func deadErrors(groups []apitype.DeadGroup) (out []deadError) {
 	for _, g := range groups {
 		i := slices.IndexFunc(out, func(e deadError) bool { return e.Error == g.Error })
 		if i < 0 {
@@ -136,17 +138,17 @@ func deadErrors(groups []task.DeadGroup) (out []deadError) {
 }
 
 type jobData struct {
-	Job      task.JobView
+	Job      apitype.JobView
 	Graph    graph
 	Why      []reason
-	Dead     []task.DeadGroup
+	Dead     []apitype.DeadGroup
 	Results  *gallery
 	List     shardList
 	Timeline *picture
 
 	Tab    string // which of the following is shown: "output", "events" or "file"
 	Tabs   []tab
-	Peek   *task.ShardView // the shard whose last log lines are shown
+	Peek   *apitype.ShardView // the shard whose last log lines are shown
 	Output outputPiece
 	Events []namedEvent
 	Source string // the job file
@@ -157,13 +159,13 @@ type jobData struct {
 const maxExplained = 50_000
 
 func oneJob(v *visit) any {
-	job := get[task.JobView](v, "/v1/jobs/"+v.segment("job"), nil)
+	job := get[apitype.JobView](v, "/v1/jobs/"+v.segment("job"), nil)
 	path, rows := "/v1/jobs/"+string(job.ID), maxStories
-	if n := job.Shards; n.Total-n.Pending-n.Waiting <= task.MaxTimelineBars {
-		rows = task.MaxTimelineBars
+	if n := job.Shards; n.Total-n.Pending-n.Waiting <= apitype.MaxTimelineBars {
+		rows = apitype.MaxTimelineBars
 	}
-	timeline := get[task.Timeline](v, path+"/timeline", url.Values{"rows": {strconv.Itoa(rows)}})
-	stage := slices.IndexFunc(job.Stages, func(s task.StageView) bool { return s.Name == cmp.Or(v.query.Get("stage"), openStage(&job)) })
+	timeline := get[apitype.Timeline](v, path+"/timeline", url.Values{"rows": {strconv.Itoa(rows)}})
+	stage := slices.IndexFunc(job.Stages, func(s apitype.StageView) bool { return s.Name == cmp.Or(v.query.Get("stage"), openStage(&job)) })
 	if stage < 0 {
 		v.err = cmp.Or[error](v.err, task.NewProblem(task.ErrNotFound, job.Name+" has no stage "+v.query.Get("stage")+".", ""))
 	}
@@ -175,7 +177,7 @@ func oneJob(v *visit) any {
 		d.Why = reasons(v, job.ID)
 	}
 	if job.Shards.Failed > 0 {
-		d.Dead = getItems[task.DeadGroup](v, "/v1/dead", url.Values{"job": {string(job.ID)}, "limit": {"3"}})
+		d.Dead = getItems[apitype.DeadGroup](v, "/v1/dead", url.Values{"job": {string(job.ID)}, "limit": {"3"}})
 	}
 	d.loadResults(v)
 	d.loadTab(v, path)
@@ -247,7 +249,7 @@ func (d *jobData) peek(v *visit, path string) {
 	ctx, cancel := transport.WithTimeout(v.r.Context(), v.clock, peekWait)
 	defer cancel()
 	for _, states := range []string{"running", "pending,backoff,succeeded,cancelled"} {
-		if i := slices.IndexFunc(d.List.Shards, func(s *task.ShardView) bool { return s.Attempt > 0 && has(states, s.State) }); i >= 0 {
+		if i := slices.IndexFunc(d.List.Shards, func(s *apitype.ShardView) bool { return s.Attempt > 0 && has(states, s.State) }); i >= 0 {
 			d.Peek = d.List.Shards[i]
 			d.Output, _ = readOutput(ctx, v.api, fmt.Sprintf("%s/shards/%s/%d", path, d.Peek.Stage, d.Peek.Shard), 0, url.Values{"tail": {"10"}, "limit": {"1500"}})
 			return
@@ -256,7 +258,7 @@ func (d *jobData) peek(v *visit, path string) {
 }
 
 // openStage returns the first stage that is running or has failed, or else the last stage.
-func openStage(j *task.JobView) string {
+func openStage(j *apitype.JobView) string {
 	for _, s := range j.Stages {
 		if s.State == task.StageOpen.String() || s.State == task.StageFailed.String() {
 			return s.Name

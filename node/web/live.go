@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
 )
 
@@ -84,12 +85,12 @@ func (s *Site) live(w http.ResponseWriter, r *http.Request) {
 func (s *Site) watchMachines(ctx context.Context, changed chan<- struct{}) {
 	var before []task.NodeID
 	for bell.Sleep(ctx, s.clock, watchEvery) {
-		var status task.ClusterView
+		var status apitype.ClusterView
 		if s.api.Get(ctx, "/v1/status?no_jobs=1", &status) != nil {
 			continue // the event stream tells the browser if the node is gone
 		}
-		away, _ := partition(status.Nodes, func(n task.NodeView) bool { return n.Away() })
-		if now := task.Map(away, func(n task.NodeView) task.NodeID { return n.ID }); !slices.Equal(now, before) {
+		away, _ := partition(status.Nodes, func(n apitype.NodeView) bool { return n.Away() })
+		if now := task.Map(away, func(n apitype.NodeView) task.NodeID { return n.ID }); !slices.Equal(now, before) {
 			before = now
 			bell.Wake(changed)
 		}

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/stream"
 )
@@ -31,8 +32,8 @@ const (
 )
 
 type shardData struct {
-	Job     task.JobView
-	Shard   *task.ShardView
+	Job     apitype.JobView
+	Shard   *apitype.ShardView
 	Attempt int // the number of the attempt whose log is shown
 	Times   bool
 	Search  string
@@ -56,7 +57,7 @@ type outputPiece struct {
 }
 
 func oneShard(v *visit) any {
-	job, shard := get[task.JobView](v, "/v1/jobs/"+v.segment("job"), nil), get[task.ShardView](v, shardPath(v.r), nil)
+	job, shard := get[apitype.JobView](v, "/v1/jobs/"+v.segment("job"), nil), get[apitype.ShardView](v, shardPath(v.r), nil)
 	attempt, err := strconv.Atoi(cmp.Or(v.query.Get("attempt"), "0"))
 	if err != nil && v.err == nil {
 		v.err = task.NewProblem(task.ErrInvalid, "There is no attempt "+v.query.Get("attempt")+".", "")
@@ -103,7 +104,7 @@ func (d *shardData) loadFiles(v *visit) {
 
 // searchJob loads the page that searches the logs of all of a job's shards.
 func searchJob(v *visit) any {
-	d := shardData{Job: get[task.JobView](v, "/v1/jobs/"+v.segment("job"), nil), Search: v.query.Get("q")}
+	d := shardData{Job: get[apitype.JobView](v, "/v1/jobs/"+v.segment("job"), nil), Search: v.query.Get("q")}
 	d.search(v, url.Values{"limit": {"100"}})
 	v.Title = "Output of " + d.Job.Name
 	return d

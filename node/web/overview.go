@@ -6,16 +6,17 @@ import (
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // overviewData is the data of the overview page: problems, recent jobs, and the next scheduled runs.
 type overviewData struct {
 	Notices   []string // warnings about the cluster and this machine
 	Alerts    []task.Alert
-	Running   []task.JobView
-	Ended     []task.JobView
-	Schedules []task.ScheduleView
-	Work      map[task.NodeID][]task.LeaseView // some of what each machine runs
+	Running   []apitype.JobView
+	Ended     []apitype.JobView
+	Schedules []apitype.ScheduleView
+	Work      map[task.NodeID][]apitype.LeaseView // some of what each machine runs
 
 	AllAlerts   int
 	MoreRunning bool
@@ -33,12 +34,12 @@ const (
 func overview(v *visit) any {
 	alerts := getItems[task.Alert](v, "/v1/alerts", url.Values{"state": {"open"}})
 	alerts = slices.DeleteFunc(alerts, func(a task.Alert) bool { return a.AckedBy != "" })
-	next := getItems[task.ScheduleView](v, "/v1/schedules", nil)
-	next = slices.DeleteFunc(next, func(s task.ScheduleView) bool { return s.State != "active" })
-	next, followers := partition(next, func(s task.ScheduleView) bool { return len(s.Next) > 0 })
-	slices.SortFunc(next, func(a, b task.ScheduleView) int { return a.Next[0].Due.Compare(b.Next[0].Due) })
-	ended, running := partition(v.Status.Jobs, func(j task.JobView) bool { return j.State.Final() })
-	slices.SortStableFunc(running, func(a, b task.JobView) int { return cmp.Compare(b.State, a.State) }) // running jobs come before pending ones
+	next := getItems[apitype.ScheduleView](v, "/v1/schedules", nil)
+	next = slices.DeleteFunc(next, func(s apitype.ScheduleView) bool { return s.State != "active" })
+	next, followers := partition(next, func(s apitype.ScheduleView) bool { return len(s.Next) > 0 })
+	slices.SortFunc(next, func(a, b apitype.ScheduleView) int { return a.Next[0].Due.Compare(b.Next[0].Due) })
+	ended, running := partition(v.Status.Jobs, func(j apitype.JobView) bool { return j.State.Final() })
+	slices.SortStableFunc(running, func(a, b apitype.JobView) int { return cmp.Compare(b.State, a.State) }) // running jobs come before pending ones
 	v.loadHistory()
 	return overviewData{
 		Work:    workOfMachines(v),
@@ -48,11 +49,11 @@ func overview(v *visit) any {
 	}
 }
 
-func workOfMachines(v *visit) map[task.NodeID][]task.LeaseView {
-	work := map[task.NodeID][]task.LeaseView{}
-	busy, _ := partition(v.Status.Nodes, func(n task.NodeView) bool { return n.Running > 0 && !n.Away() })
+func workOfMachines(v *visit) map[task.NodeID][]apitype.LeaseView {
+	work := map[task.NodeID][]apitype.LeaseView{}
+	busy, _ := partition(v.Status.Nodes, func(n apitype.NodeView) bool { return n.Running > 0 && !n.Away() })
 	for _, n := range first(busy, maxBusyCards) {
-		work[n.ID] = first(getItems[task.LeaseView](v, "/v1/nodes/"+string(n.ID)+"/leases", nil), cardShards)
+		work[n.ID] = first(getItems[apitype.LeaseView](v, "/v1/nodes/"+string(n.ID)+"/leases", nil), cardShards)
 	}
 	return work
 }
@@ -65,10 +66,10 @@ func partition[T any](list []T, test func(T) bool) (yes, no []T) {
 func schedules(v *visit) any {
 	query := v.params("after")
 	query.Set("limit", "30")
-	return get[task.List[task.ScheduleView]](v, "/v1/schedules", query)
+	return get[apitype.List[apitype.ScheduleView]](v, "/v1/schedules", query)
 }
 
 func queues(v *visit) any {
 	v.loadHistory()
-	return getItems[task.QueueView](v, "/v1/queues", nil)
+	return getItems[apitype.QueueView](v, "/v1/queues", nil)
 }

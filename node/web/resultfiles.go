@@ -18,6 +18,7 @@ import (
 
 	"lanjobs/node/web/thumbnail"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -91,7 +92,7 @@ func downloadFile(v *visit) {
 
 // downloadZip sends the selected results as one archive. It passes one file after the other through, and stores none.
 func downloadZip(v *visit) {
-	job, query := get[task.JobView](v, "/v1/jobs/"+v.segment("job"), nil), v.resultsQuery()
+	job, query := get[apitype.JobView](v, "/v1/jobs/"+v.segment("job"), nil), v.resultsQuery()
 	query.Set("copies", "1")
 	all := listResults(v, job.ID, query)
 	if v.err = cmp.Or(v.err, unreachable(&job, all)); v.err != nil {
@@ -112,7 +113,7 @@ func downloadZip(v *visit) {
 }
 
 // unreachable returns an error unless every file can be read now. Once a download has begun, a browser shows no reason for its failure.
-func unreachable(job *task.JobView, all []*result) error {
+func unreachable(job *apitype.JobView, all []*result) error {
 	missing, _ := partition(all, func(r *result) bool { return len(r.Copies) == 0 })
 	switch {
 	case len(all) == 0:

@@ -11,6 +11,7 @@ import (
 
 	"lanjobs/node/web/thumbnail"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // How many results the page of a job or shard shows, and how many a page of their own.
@@ -111,7 +112,7 @@ func galleryOf(v *visit, all, shown []*result, query url.Values) *gallery {
 func (v *visit) resultsQuery() url.Values { return v.params("stage", "shards", "failed") }
 
 type resultsData struct {
-	Job            task.JobView
+	Job            apitype.JobView
 	Gallery        *gallery
 	Failed         bool
 	Page, Pages    int
@@ -122,7 +123,7 @@ type resultsData struct {
 // jobResults loads one page of all results of a job.
 func jobResults(v *visit) any {
 	query := v.resultsQuery()
-	d := resultsData{Job: get[task.JobView](v, "/v1/jobs/"+v.segment("job"), nil), Failed: query.Has("failed")}
+	d := resultsData{Job: get[apitype.JobView](v, "/v1/jobs/"+v.segment("job"), nil), Failed: query.Has("failed")}
 	all := listResults(v, d.Job.ID, query)
 	page, err := strconv.Atoi(cmp.Or(v.query.Get("page"), "1"))
 	if err != nil || page < 1 {
@@ -147,19 +148,19 @@ func jobResults(v *visit) any {
 }
 
 type pictureData struct {
-	Job                  task.JobView
+	Job                  apitype.JobView
 	File, Previous, Next *result
 	Place, Count         int // among the pictures of the stage
 }
 
 // onePicture loads the page that shows a result as a large picture, with links to its neighbours.
 func onePicture(v *visit) any {
-	d := pictureData{Job: get[task.JobView](v, "/v1/jobs/"+v.segment("job"), nil)}
+	d := pictureData{Job: get[apitype.JobView](v, "/v1/jobs/"+v.segment("job"), nil)}
 	query := v.params("failed")
 	if query.Set("stage", v.r.PathValue("stage")); query.Has("failed") { // failed shards may leave different files of one name
 		query.Set("shards", v.r.PathValue("shard"))
 	}
-	shard := get[task.ShardView](v, shardPath(v.r), nil)
+	shard := get[apitype.ShardView](v, shardPath(v.r), nil)
 	pictures, _ := partition(listResults(v, d.Job.ID, query), (*result).IsPicture)
 	i := slices.IndexFunc(pictures, func(r *result) bool { return r.Name == v.query.Get("name") })
 	if i < 0 {

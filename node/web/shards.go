@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/clip"
 )
 
@@ -33,7 +34,7 @@ func (n shardName) Short() string {
 // maxItem is how many characters of an item a list shows.
 const maxItem = 60
 
-func nameOf(s *task.ShardView) shardName {
+func nameOf(s *apitype.ShardView) shardName {
 	n := shardName{Item: clip.Middle(cmp.Or(s.Item, s.PinnedName), maxItem), Ref: s.Stage + "/" + strconv.Itoa(s.Shard)}
 	switch b, r := s.Batch, s.Range; {
 	case s.Item != "" && b != nil && b.Items > 1 && (b.Done == 0 || b.Done == b.Items): // in between, Item is the one in hand
@@ -48,7 +49,7 @@ func nameOf(s *task.ShardView) shardName {
 }
 
 // progressOf returns how far a shard is, as its task has said or by its finished items.
-func progressOf(s *task.ShardView) string {
+func progressOf(s *apitype.ShardView) string {
 	if b := s.Batch; b != nil && b.Done > 0 && b.Done < b.Items {
 		return joinFacts(fmt.Sprintf("%d of %d done", b.Done, b.Items), s.Progress)
 	}
@@ -56,7 +57,7 @@ func progressOf(s *task.ShardView) string {
 }
 
 // shardNote says in a table what the other columns do not: how far a shard is, why it waits, or what went wrong.
-func shardNote(s *task.ShardView) string {
+func shardNote(s *apitype.ShardView) string {
 	attempt, why := "", cmp.Or(s.Why, s.Last)
 	if s.Attempt > 1 && s.State != task.ShardFailed.String() { // the reason of a failed shard counts its attempts
 		attempt = "attempt " + strconv.Itoa(s.Attempt)
@@ -87,9 +88,9 @@ func shardLink(job task.JobID, stage string, shard int) string {
 const maxLookUps = 20
 
 // lookUp fetches shards, with one request for each stage. It leaves out those that it cannot get, for example of a deleted job.
-func (v *visit) lookUp(refs []shardRef) map[shardRef]*task.ShardView {
+func (v *visit) lookUp(refs []shardRef) map[shardRef]*apitype.ShardView {
 	var stages []shardRef
-	numbers, found := map[shardRef][]string{}, map[shardRef]*task.ShardView{}
+	numbers, found := map[shardRef][]string{}, map[shardRef]*apitype.ShardView{}
 	for _, ref := range refs {
 		stage := shardRef{job: ref.job, stage: ref.stage}
 		if numbers[stage] == nil {
@@ -98,7 +99,7 @@ func (v *visit) lookUp(refs []shardRef) map[shardRef]*task.ShardView {
 		numbers[stage] = append(numbers[stage], strconv.Itoa(ref.shard))
 	}
 	for _, stage := range first(stages, maxLookUps) {
-		var list task.List[*task.ShardView]
+		var list apitype.List[*apitype.ShardView]
 		query := url.Values{"stage": {stage.stage}, "shards": {strings.Join(numbers[stage], ",")}, "limit": {strconv.Itoa(len(numbers[stage]))}}
 		if v.err == nil && v.api.Get(v.r.Context(), withQuery("/v1/jobs/"+string(stage.job)+"/shards", query), &list) == nil {
 			for _, s := range list.Items {
@@ -113,7 +114,7 @@ func (v *visit) lookUp(refs []shardRef) map[shardRef]*task.ShardView {
 func (v *visit) names(refs []shardRef) []shardName {
 	found := v.lookUp(refs)
 	return task.Map(refs, func(r shardRef) shardName {
-		return nameOf(cmp.Or(found[r], &task.ShardView{Stage: r.stage, Shard: r.shard}))
+		return nameOf(cmp.Or(found[r], &apitype.ShardView{Stage: r.stage, Shard: r.shard}))
 	})
 }
 
@@ -160,12 +161,12 @@ type square struct {
 
 // gridOf gets the grid of a stage. It returns nil if the leader is too old to have one.
 func gridOf(v *visit, job task.JobID, stage string) *grid {
-	var g task.Grid
+	var g apitype.Grid
 	if v.err != nil || v.api.Get(v.r.Context(), "/v1/jobs/"+string(job)+"/grid/"+url.PathEscape(stage), &g) != nil {
 		return nil
 	}
-	return &grid{Each: g.Each, Squares: task.Map(g.Cells, func(c task.GridCell) square {
-		s := square{Shard: c.Shard, Title: clip.Middle(nameOf(&task.ShardView{Stage: stage, Shard: c.Shard, Item: c.Item, Range: c.Range}).String(), 28)}
+	return &grid{Each: g.Each, Squares: task.Map(g.Cells, func(c apitype.GridCell) square {
+		s := square{Shard: c.Shard, Title: clip.Middle(nameOf(&apitype.ShardView{Stage: stage, Shard: c.Shard, Item: c.Item, Range: c.Range}).String(), 28)}
 		switch {
 		case c.Failed > 0:
 			s.Class = "bad"
@@ -195,10 +196,10 @@ const (
 
 // shardList is the part of a job's page about the shards of one stage.
 type shardList struct {
-	Stage  task.StageView
+	Stage  apitype.StageView
 	Grid   *grid
 	Tabs   []tab
-	Shards []*task.ShardView
+	Shards []*apitype.ShardView
 	More   string // link to the next page
 }
 
@@ -206,7 +207,7 @@ type shardList struct {
 const runningStates, failedStates = "assigned,running", "failed"
 
 // listShards gets one page of the shards of a stage. Below a grid it lists at first those that run, or else those that have failed.
-func listShards(v *visit, job task.JobID, stage task.StageView) (l shardList) {
+func listShards(v *visit, job task.JobID, stage apitype.StageView) (l shardList) {
 	l.Stage = stage
 	query, limit, n := v.params("state", "after"), shardsPerPage, stage.Work()
 	if n.Total >= minGrid {
@@ -237,16 +238,16 @@ func listShards(v *visit, job task.JobID, stage task.StageView) (l shardList) {
 	query.Set("why", "1")
 	query.Set("attempts", "1")
 	query.Set("limit", strconv.Itoa(limit))
-	shards := get[task.List[*task.ShardView]](v, "/v1/jobs/"+string(job)+"/shards", query)
+	shards := get[apitype.List[*apitype.ShardView]](v, "/v1/jobs/"+string(job)+"/shards", query)
 	if l.Shards = shards.Items; shards.Next != "" {
 		l.More = link(query.Get("state"), shards.Next)
 	}
-	slices.SortStableFunc(l.Shards, func(a, b *task.ShardView) int { return cmp.Compare(placeOf(a), placeOf(b)) })
+	slices.SortStableFunc(l.Shards, func(a, b *apitype.ShardView) int { return cmp.Compare(placeOf(a), placeOf(b)) })
 	return l
 }
 
 // placeOf returns where a shard's work is in its list or range. The parts of a divided shard have later numbers.
-func placeOf(s *task.ShardView) int64 {
+func placeOf(s *apitype.ShardView) int64 {
 	switch {
 	case s.Batch != nil:
 		return s.Batch.Start

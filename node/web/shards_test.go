@@ -5,19 +5,20 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func TestShardsAreNamedByTheirWork(t *testing.T) {
-	for want, s := range map[string]task.ShardView{
+	for want, s := range map[string]apitype.ShardView{
 		"main/0":            {},
 		"broken.mov":        {Item: "broken.mov"},
 		"nas":               {PinnedName: "nas"},
 		"31–40":             {Range: &task.ShardRange{Start: 31, End: 41}},
 		"7":                 {Range: &task.ShardRange{Start: 7, End: 8}},
-		"a.wav and 49 more": {Item: "a.wav", Batch: &task.BatchView{Items: 50}},
-		"b.wav and 49 more": {Item: "b.wav", Batch: &task.BatchView{Items: 50, Done: 50}},
-		"in-hand.wav":       {Item: "in-hand.wav", Batch: &task.BatchView{Items: 50, Done: 3}},
-		"alone.wav":         {Item: "alone.wav", Batch: &task.BatchView{Items: 1}},
+		"a.wav and 49 more": {Item: "a.wav", Batch: &apitype.BatchView{Items: 50}},
+		"b.wav and 49 more": {Item: "b.wav", Batch: &apitype.BatchView{Items: 50, Done: 50}},
+		"in-hand.wav":       {Item: "in-hand.wav", Batch: &apitype.BatchView{Items: 50, Done: 3}},
+		"alone.wav":         {Item: "alone.wav", Batch: &apitype.BatchView{Items: 1}},
 
 		strings.Repeat("ä", 20) + "…" + strings.Repeat("ä", 34) + "1.mov": {Item: strings.Repeat("ä", 500) + "1.mov"},
 	} {

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -153,13 +154,13 @@ var pages = []page{
 type frame struct {
 	Title  string
 	Menu   string
-	Status *task.ClusterView
+	Status *apitype.ClusterView
 	Who    transport.WhoView
 	Now    time.Time
-	Done   string       // confirms the action that the user has just taken
-	Day    task.History // the last day's numbers, for charts
-	Theme  string       // "light", "dark", or "" to follow the operating system
-	Here   string       // path and query of this page
+	Done   string          // confirms the action that the user has just taken
+	Day    apitype.History // the last day's numbers, for charts
+	Theme  string          // "light", "dark", or "" to follow the operating system
+	Here   string          // path and query of this page
 	Data   any
 }
 

@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"
 )
@@ -334,7 +335,7 @@ func TestActsOnAllJobsOfAList(t *testing.T) {
 }
 
 func TestDeadShardsOfOneErrorRunAgainTogether(t *testing.T) {
-	all := deadErrors([]task.DeadGroup{{Error: "exit 1", Count: 2, Retry: "lanjobs retry j1/main/3,4"}, {Error: "exit 2", Count: 1, Retry: "lanjobs retry j1/main/5"}, {Error: "exit 1", Count: 1, Retry: "lanjobs retry j2/main"}})
+	all := deadErrors([]apitype.DeadGroup{{Error: "exit 1", Count: 2, Retry: "lanjobs retry j1/main/3,4"}, {Error: "exit 2", Count: 1, Retry: "lanjobs retry j1/main/5"}, {Error: "exit 1", Count: 1, Retry: "lanjobs retry j2/main"}})
 	if len(all) != 2 || all[0].Count != 3 {
 		t.Fatalf("grouped as %+v", all)
 	}
@@ -347,7 +348,7 @@ func TestDeadShardsOfOneErrorRunAgainTogether(t *testing.T) {
 
 // Retrying a stage also resets the later stages of its job, so their own retry finds nothing to do.
 func TestDeadStagesOfOneJobRunAgainTogether(t *testing.T) {
-	all := deadErrors([]task.DeadGroup{{Error: "exit 1", Retry: "lanjobs retry j1/save"}, {Error: "exit 1", Retry: "lanjobs retry j1/tell"}})
+	all := deadErrors([]apitype.DeadGroup{{Error: "exit 1", Retry: "lanjobs retry j1/save"}, {Error: "exit 1", Retry: "lanjobs retry j1/tell"}})
 	if w := post(site(&fakeAPI{role: "operator"}), all[0].Retry, nil); w.Code != http.StatusSeeOther {
 		t.Errorf("the button answers %d", w.Code)
 	}
@@ -359,7 +360,7 @@ func TestTheRetryButtonReplacesTheNote(t *testing.T) {
 		dead  int
 		want  string
 	}{{task.JobFailed, 1, ""}, {task.JobPartial, 1, ""}, {task.JobFailed, 0, "any words"}, {task.JobRunning, 1, "any words"}} {
-		if got := noteOf(task.JobView{State: c.state, Shards: task.Counts{Failed: c.dead}, Note: "any words"}); got != c.want {
+		if got := noteOf(apitype.JobView{State: c.state, Shards: apitype.Counts{Failed: c.dead}, Note: "any words"}); got != c.want {
 			t.Errorf("%s with %d dead shards: %q, want %q", c.state, c.dead, got, c.want)
 		}
 	}
@@ -384,7 +385,7 @@ func TestEveryEventHasASentence(t *testing.T) {
 }
 
 func TestClusterSaysWhichFailuresItSurvives(t *testing.T) {
-	s := &task.ClusterView{Survives: 0, Nodes: []task.NodeView{{Name: "a", Role: "leader", State: "ready"}, {Name: "b", Role: "voter", State: "ready"}, {Name: "c", Role: "voter", State: "silent"}, {Name: "d", Role: "worker"}}}
+	s := &apitype.ClusterView{Survives: 0, Nodes: []apitype.NodeView{{Name: "a", Role: "leader", State: "ready"}, {Name: "b", Role: "voter", State: "ready"}, {Name: "c", Role: "voter", State: "silent"}, {Name: "d", Role: "worker"}}}
 	want := []failure{{false, "if a fails"}, {false, "if b fails"}, {true, "while c does not answer"}}
 	if got := failures(s); !slices.Equal(got, want) {
 		t.Errorf("%+v", got)

@@ -8,8 +8,10 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/clip"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
 )
 
 // Limits that keep a job's timeline small, however many attempts the job had.
@@ -84,7 +86,7 @@ func (a axis) bar(class, text string, from, to task.Instant) mark {
 func (a axis) say(t task.Instant) string { return duration.Long(t.Sub(a.from).Seconds()) }
 
 // draw lays out a timeline with one lane per machine.
-func draw(t *task.Timeline) *picture {
+func draw(t *apitype.Timeline) *picture {
 	if len(t.Rows) == 0 {
 		return nil
 	}
@@ -95,7 +97,7 @@ func draw(t *task.Timeline) *picture {
 	}
 	p.tell(t, a)
 	var attempts []attempt
-	if p.Summed = slices.ContainsFunc(t.Machines, func(m task.TimelineMachine) bool { return m.Load != nil }); !p.Summed {
+	if p.Summed = slices.ContainsFunc(t.Machines, func(m apitype.TimelineMachine) bool { return m.Load != nil }); !p.Summed {
 		attempts, p.LeftOut = attemptsOf(t), t.LeftOut
 	}
 	for _, m := range first(t.Machines, maxLanes) {
@@ -115,7 +117,7 @@ func draw(t *task.Timeline) *picture {
 
 // attempt is an attempt with what a lane must know about it.
 type attempt struct {
-	task.TimelineAttempt
+	apitype.TimelineAttempt
 	name  shardName
 	class string
 	named bool // its bar has a name and a link
@@ -123,7 +125,7 @@ type attempt struct {
 }
 
 // attemptsOf returns the attempts to draw, the earliest first. If there are too many to name them all, those that have succeeded get no name.
-func attemptsOf(t *task.Timeline) (all []attempt) {
+func attemptsOf(t *apitype.Timeline) (all []attempt) {
 	checkpoints := 0
 	for i := range t.Rows {
 		for _, at := range t.Rows[i].Attempts {
@@ -131,7 +133,7 @@ func attemptsOf(t *task.Timeline) (all []attempt) {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b attempt) int { return cmp.Compare(a.From, b.From) })
-	all = newest(all, task.MaxTimelineBars) // a leader of the first release sends no loads
+	all = newest(all, apitype.MaxTimelineBars) // a leader of the first release sends no loads
 	links := 0
 	for i := range slices.Backward(all) {
 		at := &all[i]
@@ -143,12 +145,12 @@ func attemptsOf(t *task.Timeline) (all []attempt) {
 	return all
 }
 
-func nameOfRow(r *task.TimelineRow) shardName {
-	return nameOf(&task.ShardView{Stage: r.Stage, Shard: r.Shard, Item: r.Item, Range: r.Range, Batch: r.Batch})
+func nameOfRow(r *apitype.TimelineRow) shardName {
+	return nameOf(&apitype.ShardView{Stage: r.Stage, Shard: r.Shard, Item: r.Item, Range: r.Range, Batch: r.Batch})
 }
 
 // classOf returns the colour of an attempt, which says how it has ended.
-func classOf(at *task.TimelineAttempt) string {
+func classOf(at *apitype.TimelineAttempt) string {
 	switch {
 	case at.State == task.ShardSucceeded.String():
 		return "good"
@@ -213,7 +215,7 @@ func (p *picture) drawBars(l *lane, a axis, attempts []attempt) {
 }
 
 // drawLoad draws how many attempts a machine had at once, as stacked areas. What is not nothing is high enough to be seen.
-func (p *picture) drawLoad(l *lane, load *task.TimelineLoad) {
+func (p *picture) drawLoad(l *lane, load *apitype.TimelineLoad) {
 	const height, least = 44, 3
 	parts := []struct {
 		class  string
@@ -249,15 +251,15 @@ func (p *picture) drawLoad(l *lane, load *task.TimelineLoad) {
 }
 
 // tell describes some shards in words: first those of lost machines, then those that have not simply succeeded.
-func (p *picture) tell(t *task.Timeline, a axis) {
-	lost, others := partition(t.Rows, func(r task.TimelineRow) bool {
-		return slices.ContainsFunc(r.Attempts, func(at task.TimelineAttempt) bool { return at.Heard > 0 })
+func (p *picture) tell(t *apitype.Timeline, a axis) {
+	lost, others := partition(t.Rows, func(r apitype.TimelineRow) bool {
+		return slices.ContainsFunc(r.Attempts, func(at apitype.TimelineAttempt) bool { return at.Heard > 0 })
 	})
-	odd, plain := partition(others, func(r task.TimelineRow) bool { return len(r.Attempts) != 1 || classOf(&r.Attempts[0]) != "good" })
-	stories := task.Map(first(slices.Concat(lost, odd, plain), maxStories), func(r task.TimelineRow) story {
+	odd, plain := partition(others, func(r apitype.TimelineRow) bool { return len(r.Attempts) != 1 || classOf(&r.Attempts[0]) != "good" })
+	stories := task.Map(first(slices.Concat(lost, odd, plain), maxStories), func(r apitype.TimelineRow) story {
 		var sentences []string
 		if n := len(r.Attempts) - maxMarks; n > 0 {
-			sentences = []string{"Not shown: " + task.Count(n, "earlier attempt") + "."}
+			sentences = []string{"Not shown: " + wording.Count(n, "earlier attempt") + "."}
 		}
 		for _, at := range newest(r.Attempts, maxMarks) {
 			at.Reason = clip.End(at.Reason, 80)
@@ -271,16 +273,16 @@ func (p *picture) tell(t *task.Timeline, a axis) {
 
 // absences returns the periods in which a machine was away. It also derives them from its attempts, because the cluster marks a machine
 // as silent only after a minute.
-func absences(t *task.Timeline, m task.TimelineMachine) (out []task.TimelineAway) {
+func absences(t *apitype.Timeline, m apitype.TimelineMachine) (out []apitype.TimelineAway) {
 	all := slices.Clone(m.Away)
 	for _, row := range t.Rows {
 		for _, at := range row.Attempts {
 			if at.Node == m.ID && at.Heard > 0 {
-				all = append(all, task.TimelineAway{From: at.Heard, To: max(at.To, cmp.Or(at.Refused...)), Why: "silent"})
+				all = append(all, apitype.TimelineAway{From: at.Heard, To: max(at.To, cmp.Or(at.Refused...)), Why: "silent"})
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b task.TimelineAway) int { return cmp.Compare(a.From, b.From) })
+	slices.SortFunc(all, func(a, b apitype.TimelineAway) int { return cmp.Compare(a.From, b.From) })
 	for _, away := range all {
 		away.To = cmp.Or(away.To, t.To)
 		if last := len(out) - 1; last >= 0 && away.From <= out[last].To.Add(task.Minute) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func barsOf(l *lane) []mark { return task.Map(l.Bars, func(b bar) mark { return b.mark }) }
@@ -13,8 +14,8 @@ func barsOf(l *lane) []mark { return task.Map(l.Bars, func(b bar) mark { return 
 // A machine stops answering and its lease expires. Another machine continues the shard, and the first one's late result is
 // refused.
 func TestTimelineExplainsALostMachine(t *testing.T) {
-	p := draw(&task.Timeline{To: 100_000, Machines: []task.TimelineMachine{{ID: "a", Name: "pc-win", Away: []task.TimelineAway{{From: 40_000, To: 90_000, Why: "silent"}}}, {ID: "b", Name: "nas"}},
-		Rows: []task.TimelineRow{{Stage: "segments", Shard: 1, Item: "b.mov", Attempts: []task.TimelineAttempt{
+	p := draw(&apitype.Timeline{To: 100_000, Machines: []apitype.TimelineMachine{{ID: "a", Name: "pc-win", Away: []apitype.TimelineAway{{From: 40_000, To: 90_000, Why: "silent"}}}, {ID: "b", Name: "nas"}},
+		Rows: []apitype.TimelineRow{{Stage: "segments", Shard: 1, Item: "b.mov", Attempts: []apitype.TimelineAttempt{
 			{Attempt: 1, Node: "a", From: 10_000, Heard: 30_000, To: 50_000, State: string(task.EndLeaseExpired), Checkpoints: []task.Instant{20_000}, Refused: []task.Instant{90_000}},
 			{Attempt: 2, Node: "b", From: 60_000, To: 95_000, ResumedAt: 1, State: "succeeded"}}}}})
 	lost := []mark{{"away", "silent", 30, 60, 0}, {"off", "b.mov", 10, 20, 2}, {"unheard", "", 30, 20, 2}, {"checkpoint", "◆", 20, 0, 13}, {"expired", "▼", 50, 0, 13}, {"refused", "✖", 90, 0, 13}}
@@ -33,8 +34,8 @@ func TestTimelineExplainsALostMachine(t *testing.T) {
 
 // While a lost machine still holds its lease, its bar is pale from the last contact to the present.
 func TestTimelineIsPaleFromTheLastContact(t *testing.T) {
-	p := draw(&task.Timeline{To: 100_000, Machines: []task.TimelineMachine{{ID: "a", Name: "pc"}},
-		Rows: []task.TimelineRow{{Stage: "main", Attempts: []task.TimelineAttempt{{Attempt: 1, Node: "a", Heard: 30_000, State: "running"}}}}})
+	p := draw(&apitype.Timeline{To: 100_000, Machines: []apitype.TimelineMachine{{ID: "a", Name: "pc"}},
+		Rows: []apitype.TimelineRow{{Stage: "main", Attempts: []apitype.TimelineAttempt{{Attempt: 1, Node: "a", Heard: 30_000, State: "running"}}}}})
 	l := p.Lanes[0]
 	if want := []mark{{"away", "silent", 30, 70, 0}, {"busy", "main/0", 0, 30, 2}, {"unheard", "", 30, 70, 2}}; !slices.Equal(slices.Concat(l.Away, barsOf(l)), want) {
 		t.Errorf("%+v", l)
@@ -42,11 +43,11 @@ func TestTimelineIsPaleFromTheLastContact(t *testing.T) {
 }
 
 func TestColourMeansStateAndBarsDoNotOverlap(t *testing.T) {
-	line := task.Timeline{To: 100_000, Machines: []task.TimelineMachine{{ID: "a"}}}
-	for k, at := range []task.TimelineAttempt{{To: 50_000, State: "succeeded"}, {From: 10_000, State: "running"}, {From: 50_000, To: 70_000, State: string(task.EndTimeout)},
+	line := apitype.Timeline{To: 100_000, Machines: []apitype.TimelineMachine{{ID: "a"}}}
+	for k, at := range []apitype.TimelineAttempt{{To: 50_000, State: "succeeded"}, {From: 10_000, State: "running"}, {From: 50_000, To: 70_000, State: string(task.EndTimeout)},
 		{From: 60_000, To: 80_000, State: string(task.EndDrained)}} {
 		at.Node = "a"
-		line.Rows = append(line.Rows, task.TimelineRow{Stage: "main", Shard: k, Attempts: []task.TimelineAttempt{at}})
+		line.Rows = append(line.Rows, apitype.TimelineRow{Stage: "main", Shard: k, Attempts: []apitype.TimelineAttempt{at}})
 	}
 	want := []mark{{"good", "main/0", 0, 50, 2}, {"busy", "main/1", 10, 90, 26}, {"bad", "✕ main/2", 50, 20, 2}, {"off", "main/3", 60, 20, 50}}
 	if got := barsOf(draw(&line).Lanes[0]); !slices.Equal(got, want) {
@@ -56,9 +57,9 @@ func TestColourMeansStateAndBarsDoNotOverlap(t *testing.T) {
 
 // With many shards a lane shows the machine's load, in which one short failure can still be seen.
 func TestManyAttemptsAreSummedUp(t *testing.T) {
-	load := &task.TimelineLoad{Succeeded: []float64{2, 1, 0}, Failed: []float64{0, 0.01, 0}}
-	p := draw(&task.Timeline{To: 3000, LeftOut: 5000, Machines: []task.TimelineMachine{{ID: "a", Load: load}},
-		Rows: []task.TimelineRow{{Attempts: []task.TimelineAttempt{{Node: "a", To: 10, State: "succeeded"}}}}})
+	load := &apitype.TimelineLoad{Succeeded: []float64{2, 1, 0}, Failed: []float64{0, 0.01, 0}}
+	p := draw(&apitype.Timeline{To: 3000, LeftOut: 5000, Machines: []apitype.TimelineMachine{{ID: "a", Load: load}},
+		Rows: []apitype.TimelineRow{{Attempts: []apitype.TimelineAttempt{{Node: "a", To: 10, State: "succeeded"}}}}})
 	want := []area{{"good", "M0 44H0V4H1V21H2V44H3V44Z"}, {"bad", "M0 44H1V41H2V44H3V44Z"}}
 	if l := p.Lanes[0]; !slices.Equal(l.Areas, want) || l.Peak != 2 || len(l.Bars) > 0 || p.LeftOut > 0 {
 		t.Errorf("%+v, without %d shards", l, p.LeftOut)

@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -62,7 +63,7 @@ func get[T any](v *visit, path string, query url.Values) (reply T) {
 
 // getItems returns the first page of a list from the API.
 func getItems[T any](v *visit, path string, query url.Values) []T {
-	return get[task.List[T]](v, path, query).Items
+	return get[apitype.List[T]](v, path, query).Items
 }
 
 // send sends a write request to the API and decodes the response into reply, unless that is nil. The request id comes from the form, so a
@@ -90,7 +91,7 @@ func (v *visit) loadFrame(menu string) {
 		status += "?no_jobs=1"
 	}
 	v.Title, v.Menu = menu, menu
-	v.Status, v.Who = new(get[task.ClusterView](v, status, nil)), get[transport.WhoView](v, "/v1/whoami", nil)
+	v.Status, v.Who = new(get[apitype.ClusterView](v, status, nil)), get[transport.WhoView](v, "/v1/whoami", nil)
 }
 
 // loadHistory fetches the last day's numbers for a page's charts. If that fails, the page has no charts.

@@ -8,7 +8,9 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
 )
 
 // fate is what happens to a shard when the lease of its absent machine ends.
@@ -97,7 +99,7 @@ func (e *Explainer) sayFates(leases []*fsm.Lease) string {
 	}
 	var texts []string
 	for f := range fates {
-		subject := task.Count(shards[f], "shard")
+		subject := wording.Count(shards[f], "shard")
 		switch {
 		case shards[f] == 0:
 			continue
@@ -112,17 +114,17 @@ func (e *Explainer) sayFates(leases []*fsm.Lease) string {
 }
 
 // absence describes some leases of an absent machine. It returns nil if there are none.
-func (e *Explainer) absence(n *fsm.Node, leases []*fsm.Lease) *task.Absence {
+func (e *Explainer) absence(n *fsm.Node, leases []*fsm.Lease) *apitype.Absence {
 	if len(leases) == 0 {
 		return nil
 	}
 	last := slices.MaxFunc(leases, func(a, b *fsm.Lease) int { return cmp.Compare(a.Due, b.Due) })
-	return &task.Absence{Node: n.Info.ID, NodeName: n.Name(), Shards: len(leases), SeenSeconds: e.Unheard[n.Info.ID].Seconds(),
+	return &apitype.Absence{Node: n.Info.ID, NodeName: n.Name(), Shards: len(leases), SeenSeconds: e.Unheard[n.Info.ID].Seconds(),
 		LeaseSeconds: max(last.Due.Sub(e.Clock).Seconds(), 0), Text: sayAbsent(n) + "; " + e.sayFates(leases)}
 }
 
 // AbsenceOf describes the work that an absent machine holds. It returns nil if the machine answers or holds nothing.
-func (e *Explainer) AbsenceOf(n *fsm.Node) *task.Absence {
+func (e *Explainer) AbsenceOf(n *fsm.Node) *apitype.Absence {
 	if !e.absent(n) {
 		return nil
 	}
@@ -130,7 +132,7 @@ func (e *Explainer) AbsenceOf(n *fsm.Node) *task.Absence {
 }
 
 // Absences returns the absent machines that hold shards of a job.
-func (e *Explainer) Absences(j *fsm.Job) (out []task.Absence) {
+func (e *Explainer) Absences(j *fsm.Job) (out []apitype.Absence) {
 	if len(e.Unheard) == 0 || j.Active() == 0 {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
 	"lanjobs/task"
+	"lanjobs/task/text/wording"
 )
 
 // cardNeed says what an attempt needs: "a card", "2 cards", "0.25 of a card" or "20Gi on one card".
@@ -44,7 +45,7 @@ func lacksCards(n *fsm.Node, r task.Resources) (why, fix string) {
 	case len(cards) == 0:
 		return "has no GPU", "if it has one: lanjobs doctor on " + n.Name()
 	case r.GPUMemoryMB == 0:
-		return fmt.Sprintf("has %s, and the shard needs %d", task.Count(len(cards), "card"), r.Cards()), "ask for less in the job file's resources"
+		return fmt.Sprintf("has %s, and the shard needs %d", wording.Count(len(cards), "card"), r.Cards()), "ask for less in the job file's resources"
 	case largestCard(n) == 0:
 		return "has a card of unknown size, and the shard needs " + cardNeed(r), "ask for a part of a card instead: resources: {gpu: 0.5}"
 	}
@@ -67,7 +68,7 @@ func (e *Explainer) cardsBusy(n *fsm.Node, r task.Resources) string {
 		}
 		return fmt.Sprintf("card %d has %s free", c.Index, task.GPUPart(free))
 	})
-	return "has no room for " + cardNeed(r) + " (" + task.FirstFew(left, maxNamed+1, ", ") + ")"
+	return "has no room for " + cardNeed(r) + " (" + wording.FirstFew(left, maxNamed+1, ", ") + ")"
 }
 
 // withCards leaves out the machines whose cards are no use to a stage, so that they do not hide those that matter. If no machine that

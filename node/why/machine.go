@@ -12,6 +12,8 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/shell"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/typo"
+	"lanjobs/task/text/wording"
 )
 
 // machine explains why one machine does not run a shard.
@@ -333,7 +335,7 @@ func nearly(lacking []task.Requirement, info *task.NodeInfo) []string {
 	for _, r := range lacking {
 		label := r.Label
 		if _, has := info.Label(label); !has {
-			label = task.Nearest(names, label)
+			label = typo.Nearest(names, label)
 		}
 		if value, has := info.Label(label); has && r.Label != "node" {
 			out = append(out, "has "+label+"="+value)
@@ -387,7 +389,7 @@ func obstacles(ms []machine, spec *task.StageSpec) string {
 			text += " (" + ms[0].fix + ")"
 		} else if len(nearly) > 0 {
 			text += " (" + nearly.join(", ") + ")"
-		} else if near := task.Nearest(names, wantedNode(require)); near != "" {
+		} else if near := typo.Nearest(names, wantedNode(require)); near != "" {
 			text += fmt.Sprintf(" (did you mean node=%s?)", near)
 		}
 		return text
@@ -441,9 +443,9 @@ func (rs remarks) join(separator string) string {
 	for _, r := range rs {
 		text := r.names[0] + " " + r.text
 		if others := r.names[1:]; len(others) > 0 {
-			text += " (likewise " + task.FirstFew(others, maxNamed, ", ") + ")"
+			text += " (likewise " + wording.FirstFew(others, maxNamed, ", ") + ")"
 		}
 		texts = append(texts, text)
 	}
-	return task.FirstFew(texts, maxNamed, separator)
+	return wording.FirstFew(texts, maxNamed, separator)
 }

@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/text/wording"
 )
 
 // SetupReason says how the setup script of a stage has failed, if the stage has ended for that. Otherwise it returns "".
@@ -17,8 +18,8 @@ func (e *Explainer) SetupReason(j *fsm.Job, stage int) string {
 	for _, s := range j.Stages[stage].Setups {
 		failures.add(e.Nodes.NameOf(s.Node), s.Outcome.Message)
 	}
-	return "setup failed on " + task.FirstFew(task.Map(failures, func(r remark) string {
-		return task.FirstFew(r.names, maxNamed, ", ") + ": " + r.text
+	return "setup failed on " + wording.FirstFew(task.Map(failures, func(r remark) string {
+		return wording.FirstFew(r.names, maxNamed, ", ") + ": " + r.text
 	}), maxNamed, "; on ")
 }
 

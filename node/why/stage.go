@@ -9,6 +9,7 @@ import (
 	"lanjobs/node/plan"
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
 )
 
 // Stage explains the shards of one stage.
@@ -182,7 +183,7 @@ func (s *Stage) sentence(a *answer, sh *fsm.Shard) (why, fix string) {
 		}
 	}
 	if failed && len(others) > 0 {
-		return "waits for a machine that it has not failed on: " + task.FirstFew(others, maxNamed, ", ") + "; " + s.Last(sh) + s.attemptsUsed(sh), ""
+		return "waits for a machine that it has not failed on: " + wording.FirstFew(others, maxNamed, ", ") + "; " + s.Last(sh) + s.attemptsUsed(sh), ""
 	}
 	return "no machine: " + obstacles(a.machines, s.spec), ""
 }

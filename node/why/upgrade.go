@@ -7,11 +7,12 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
 	"lanjobs/task"
+	"lanjobs/task/text/wording"
 )
 
 // Upgrade says how far an upgrade is, and what to type if a person must act.
 func Upgrade(s *fsm.State, u *plan.Upgrade) (text, hint string) {
-	progress := fmt.Sprintf("%d of %s", len(u.At(task.StepDone)), task.Count(len(u.Members), "machine"))
+	progress := fmt.Sprintf("%d of %s", len(u.At(task.StepDone)), wording.Count(len(u.Members), "machine"))
 	switch u.State() {
 	case task.UpgradeNone:
 		return "no upgrade is under way", ""
@@ -36,7 +37,7 @@ func Upgrade(s *fsm.State, u *plan.Upgrade) (text, hint string) {
 	if len(u.At(task.StepNoProgram)) > 0 {
 		hint = "Send the programs again: lanjobs upgrade FOLDER"
 	}
-	return strings.TrimSuffix(fmt.Sprintf("the upgrade to %s is done on %s; %s", u.Version, progress, task.FirstFew(left, 5, "; ")), "; "), hint
+	return strings.TrimSuffix(fmt.Sprintf("the upgrade to %s is done on %s; %s", u.Version, progress, wording.FirstFew(left, 5, "; ")), "; "), hint
 }
 
 // UpgradeNote says how far a machine is in an upgrade, in words that follow its name. It returns "" if nothing is left to do there.

@@ -9,6 +9,8 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/wording"
 )
 
 // Members provides facts about machines that are not in the replicated state, such as the age of their last heartbeat.
@@ -53,9 +55,9 @@ func (e *Explainer) Note(j *fsm.Job) string {
 	if len(absent) == 0 {
 		return note
 	}
-	texts := task.Map(absent[:min(len(absent), maxNamed)], func(a task.Absence) string { return a.Text })
+	texts := task.Map(absent[:min(len(absent), maxNamed)], func(a apitype.Absence) string { return a.Text })
 	if more := len(absent) - len(texts); more > 0 {
-		texts = append(texts, task.Plural(more, "more machine does not answer", "more machines do not answer"))
+		texts = append(texts, wording.Plural(more, "more machine does not answer", "more machines do not answer"))
 	}
 	return strings.TrimSuffix(strings.Join(texts, "; ")+"; "+note, "; ")
 }
@@ -71,11 +73,11 @@ func (e *Explainer) stateNote(j *fsm.Job) string {
 	case j.Closing:
 		return "was stopped: " + cmp.Or(j.CancelReason, "cancelled") + "; its cleanup stages are still running"
 	case j.Cancelling:
-		return fmt.Sprintf("is being cancelled: %s to stop", task.Count(active, "shard"))
+		return fmt.Sprintf("is being cancelled: %s to stop", wording.Count(active, "shard"))
 	case j.Paused:
 		return "is paused: lanjobs resume " + string(j.ID)
 	case active > 0 && failed > 0:
-		return strings.TrimSuffix(task.Count(failed, "dead shard")+"; "+e.frozenNote(j), "; ")
+		return strings.TrimSuffix(wording.Count(failed, "dead shard")+"; "+e.frozenNote(j), "; ")
 	case active > 0:
 		return e.frozenNote(j)
 	}

@@ -7,12 +7,13 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
 	"lanjobs/task/yield"
 )
 
 // Yields says until when and why a machine yields, worded to follow its name. The time is that of the machine.
 func Yields(n *fsm.Node) string {
-	reasons := task.FirstFew(task.Map(n.Yield.Causes, task.YieldCause.String), maxNamed, ", ")
+	reasons := wording.FirstFew(task.Map(n.Yield.Causes, task.YieldCause.String), maxNamed, ", ")
 	if last, ok := task.LastToEnd(n.Yield.Causes); ok {
 		return "yields until " + yield.EndOf(last).Format("Mon 15:04 MST") + ": " + reasons
 	}
@@ -44,10 +45,10 @@ func (e *Explainer) frozenNote(j *fsm.Job) string {
 	var texts []string
 	for _, n := range e.Nodes.All() {
 		if frozen := e.frozenOn(n, j); frozen > 0 {
-			texts = append(texts, fmt.Sprintf("%s on %s, which %s", task.Plural(frozen, "shard is frozen", "shards are frozen"), n.Name(), Yields(n)))
+			texts = append(texts, fmt.Sprintf("%s on %s, which %s", wording.Plural(frozen, "shard is frozen", "shards are frozen"), n.Name(), Yields(n)))
 		}
 	}
-	return task.FirstFew(texts, maxNamed, "; ")
+	return wording.FirstFew(texts, maxNamed, "; ")
 }
 
 // explainFrozen explains a running shard that is frozen. ok is false for all others.

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/wording"
 )
 
 var number = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[-+]?[\d.,]*\d([eE][-+]?\d+)?$`) })
@@ -40,7 +41,7 @@ func (l *List) nameColumns(header row, filled []bool) (kept []int, err error) {
 	}
 	switch {
 	case 2*unnamed >= len(kept):
-		return nil, &Error{fmt.Sprintf("line %d looks like a title: it has no heading for %s", header.line, task.Count(unnamed, "column")),
+		return nil, &Error{fmt.Sprintf("line %d looks like a title: it has no heading for %s", header.line, wording.Count(unnamed, "column")),
 			"remove the lines above the header, or give each column a heading. If the table has no header, add " + sayNoHeader}
 	case numbers == len(kept):
 		return nil, &Error{fmt.Sprintf("line %d has only numbers, but the first row must name the columns", header.line), "add a header, as in: lr,batch. Or add " + sayNoHeader}
@@ -56,7 +57,7 @@ func (l *List) nameColumns(header row, filled []bool) (kept []int, err error) {
 		}
 	}
 	if len(renamed) > 0 {
-		l.Renamed = "the column " + task.FirstFew(renamed, 10, ", ")
+		l.Renamed = "the column " + wording.FirstFew(renamed, 10, ", ")
 	}
 	return kept, nil
 }

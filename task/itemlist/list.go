@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/plaintext"
+	"lanjobs/task/text/wording"
 )
 
 // List has the items of a stage.
@@ -31,7 +32,7 @@ func (l *List) HeaderNote() string {
 		return ""
 	}
 	return fmt.Sprintf("line %d (%s) is taken as the header, and does not run. If it is data, add %s", l.HeaderLine,
-		task.FirstFew(task.Map(l.Headings, task.ShowFile), 5, ", "), sayNoHeader)
+		wording.FirstFew(task.Map(l.Headings, task.ShowFile), 5, ", "), sayNoHeader)
 }
 
 // Error says why a list is refused. What reads well after the name of the list.

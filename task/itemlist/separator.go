@@ -6,9 +6,9 @@ import (
 	"strings"
 	"sync"
 
-	"lanjobs/task"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/plaintext"
+	"lanjobs/task/text/wording"
 )
 
 const separators = ",;\t|"
@@ -117,6 +117,6 @@ func oneColumn(text string, noHeader bool) (table, error) {
 
 // titleOrColumn returns the error for a header of one cell above a row of several.
 func titleOrColumn(header, r row, separator string) error {
-	return &Error{fmt.Sprintf("line %d looks like a title: it has one cell, but line %d has %s", header.line, r.line, task.Count(len(r.cells), "cell")),
+	return &Error{fmt.Sprintf("line %d looks like a title: it has one cell, but line %d has %s", header.line, r.line, wording.Count(len(r.cells), "cell")),
 		fmt.Sprintf("remove the lines above the header. If the table has one column, put each cell that contains %s in quotes, or name a separator that it lacks with %s", separatorName(separator), saySeparator)}
 }

@@ -15,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/plaintext"
+	"lanjobs/task/text/wording"
 )
 
 // A table is the text of a CSV file, with one guess of its separator.
@@ -192,10 +193,10 @@ func (t table) filledColumns(header row) ([]bool, error) {
 		case r.width() > len(header.cells) && header.width() == 1:
 			return nil, titleOrColumn(header, r, t.name)
 		case t.noHeader && (r.width() > len(header.cells) || len(r.cells) < header.width()):
-			return nil, &Error{fmt.Sprintf("line %d has %s, but line %d has %d", r.line, task.Count(len(r.cells), "cell"), header.line, len(header.cells)),
+			return nil, &Error{fmt.Sprintf("line %d has %s, but line %d has %d", r.line, wording.Count(len(r.cells), "cell"), header.line, len(header.cells)),
 				fmt.Sprintf("give each row a cell for each column, and put a cell that contains %s in quotes. For another separator: %s", separatorName(t.name), saySeparator)}
 		case r.width() > len(header.cells) || len(r.cells) < header.width():
-			return nil, &Error{fmt.Sprintf("line %d has %s, but the header in line %d has %d", r.line, task.Count(len(r.cells), "cell"), header.line, len(header.cells)),
+			return nil, &Error{fmt.Sprintf("line %d has %s, but the header in line %d has %d", r.line, wording.Count(len(r.cells), "cell"), header.line, len(header.cells)),
 				fmt.Sprintf("give each row a cell for each column, and put a cell that contains %s in quotes. Remove any title above the header", separatorName(t.name))}
 		case !t.noHeader && len(r.cells) > 1 && slices.Equal(r.cells[1:], header.cells[1:]) && strings.TrimPrefix(r.cells[0], "\uFEFF") == header.cells[0]:
 			return nil, &Error{fmt.Sprintf("line %d repeats the header", r.line), "remove that line. If the first row is data too, add " + sayNoHeader}

@@ -12,6 +12,7 @@ import (
 	yaml "go.yaml.in/yaml/v4"
 
 	"lanjobs/task"
+	"lanjobs/task/text/wording"
 )
 
 // maxFaults limits how many errors are reported for one job file. Users fix the first ones and try again.
@@ -135,7 +136,7 @@ func Render(name string, faults []task.Fault) string {
 	if name == "-" {
 		name = "standard input"
 	}
-	count := task.Count(len(faults), "problem")
+	count := wording.Count(len(faults), "problem")
 	if n := len(faults); n > 0 && faults[n-1].Message == andMore {
 		count = fmt.Sprintf("More than %d problems", n-1)
 	}

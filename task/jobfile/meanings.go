@@ -10,6 +10,7 @@ import (
 	"lanjobs/task/shell"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/plaintext"
+	"lanjobs/task/text/wording"
 )
 
 // meaningNotes names the inputs that the first release read in another way, and says how to write either meaning (docs/UPGRADE.md).
@@ -52,7 +53,7 @@ func homeNote(st *task.StageSpec) string {
 		return ""
 	}
 	return fmt.Sprintf(`the ~ in %s becomes the home folder on the task's machine, as ${HOME} does. To keep it for another machine, set TILDE to "~" and write ${TILDE}/`,
-		task.FirstFew(places, 5, ", "))
+		wording.FirstFew(places, 5, ", "))
 }
 
 func firstLineNote(st *task.StageSpec) string {
@@ -98,5 +99,5 @@ func (l *loader) envFileNote(path string) string {
 	if len(changed) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("in %s, %s. To keep a value as it is written, put it in quotes", path, task.FirstFew(changed, 3, "; "))
+	return fmt.Sprintf("in %s, %s. To keep a value as it is written, put it in quotes", path, wording.FirstFew(changed, 3, "; "))
 }

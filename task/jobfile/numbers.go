@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/typo"
 )
 
 func bigInteger(s string) (int64, bool) {
@@ -130,7 +131,7 @@ func boolean(s string) (value, ok bool) {
 }
 
 func suggestBool(s string) string {
-	switch task.Fold(s) {
+	switch typo.Fold(s) {
 	case "true", "yes", "on", "1", "y":
 		return "write true"
 	case "false", "no", "off", "0", "n":

@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/listed"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/wording"
 	"lanjobs/task/validate"
 )
 
@@ -95,6 +96,6 @@ func (l *loader) compareAsReleased(spec *task.Spec, st *task.StageSpec, found []
 	}
 	if len(found) > 0 {
 		shown := task.Map(found, func(p task.SamePath) string { return task.ShowFile(p.Path) })
-		l.leftOut = append(l.leftOut, "until all machines are upgraded, nothing checks that they have the same "+task.FirstFew(shown, 3, ", "))
+		l.leftOut = append(l.leftOut, "until all machines are upgraded, nothing checks that they have the same "+wording.FirstFew(shown, 3, ", "))
 	}
 }

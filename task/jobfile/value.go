@@ -9,6 +9,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/typo"
 )
 
 func (l *loader) value(s *scope, k *key, n *yaml.Node, field string) any {
@@ -118,7 +119,7 @@ func (l *loader) scalar(k *key, n *yaml.Node, s, path, field string) any {
 		if k.name == "version" {
 			return say("is not known here", "this lanjobs reads only version 1 of the format; upgrade lanjobs to read later versions")
 		}
-		if w := k.meant[task.Fold(s)]; w != "" {
+		if w := k.meant[typo.Fold(s)]; w != "" {
 			return say("is not known", fmt.Sprintf("lanjobs calls it %q", w))
 		}
 		return say("is not known", names.DidYouMean(k.words, s))
@@ -170,7 +171,7 @@ func suggestKey(keys []key, word string) (suggestion, near string) {
 		if k := synonym(keys, word); k != nil {
 			return callIt("", k), k.name
 		}
-		if w := task.Nearest(keyNames(keys), word); w != "" {
+		if w := typo.Nearest(keyNames(keys), word); w != "" {
 			return fmt.Sprintf("did you mean %q?", w), w
 		}
 		if s := suggestElsewhere(word); s != "" {
@@ -214,9 +215,9 @@ func callIt(prefix string, k *key) string {
 }
 
 func alike(keys []key, word string) *key {
-	word = task.Fold(word)
+	word = typo.Fold(word)
 	for i := range keys {
-		if task.Fold(keys[i].name) == word && keys[i].instead == "" {
+		if typo.Fold(keys[i].name) == word && keys[i].instead == "" {
 			return &keys[i]
 		}
 	}
@@ -224,9 +225,9 @@ func alike(keys []key, word string) *key {
 }
 
 func synonym(keys []key, word string) *key {
-	word = task.Fold(word)
+	word = typo.Fold(word)
 	for i := range keys {
-		if slices.ContainsFunc(keys[i].also, func(s string) bool { return task.Fold(s) == word }) {
+		if slices.ContainsFunc(keys[i].also, func(s string) bool { return typo.Fold(s) == word }) {
 			return &keys[i]
 		}
 	}

@@ -6,15 +6,16 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/schedule"
 )
 
 // Spec is the JSON of a spec with the fields of commit 901d0a1 beside today's. The ledger stores only today's.
 type Spec struct {
 	task.Spec
-	Window   task.Millis         `json:"idempotency_window,omitempty"`
-	Schedule *task.ShownSchedule `json:"schedule,omitempty"`
-	Stages   []stage             `json:"stages"`
+	Window   task.Millis            `json:"idempotency_window,omitempty"`
+	Schedule *apitype.ShownSchedule `json:"schedule,omitempty"`
+	Stages   []stage                `json:"stages"`
 }
 
 type stage struct {
@@ -42,8 +43,8 @@ func Show(spec *task.Spec) *Spec {
 }
 
 // ShowSchedule returns a schedule with the former fields added. They have no value for "no limit", and show their highest one instead.
-func ShowSchedule(s *task.Schedule) task.ShownSchedule {
-	out := task.ShownSchedule{Schedule: *s, MisfireGrace: cmp.Or(s.MissedWithin, schedule.MaxGrace), RunAllMax: cmp.Or(s.MissedMax, schedule.MaxMissed)}
+func ShowSchedule(s *task.Schedule) apitype.ShownSchedule {
+	out := apitype.ShownSchedule{Schedule: *s, MisfireGrace: cmp.Or(s.MissedWithin, schedule.MaxGrace), RunAllMax: cmp.Or(s.MissedMax, schedule.MaxMissed)}
 	if i := slices.Index(missed, s.Missed); i >= 0 {
 		out.Misfire = Misfires[i]
 	}

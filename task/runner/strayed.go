@@ -5,6 +5,7 @@ import (
 	"os"
 
 	"lanjobs/task"
+	"lanjobs/task/text/wording"
 )
 
 // refuseStrayFiles turns the success of a task into a failure if it ran in its private directory in place of a missing workdir, and left
@@ -15,7 +16,7 @@ func refuseStrayFiles(rec *record, o task.Outcome) task.Outcome {
 	}
 	if left, _ := os.ReadDir(rec.Info.Dir); len(left) > 0 { // a directory that the task has removed holds no files
 		o.End, o.Message = task.EndBadResults, task.OneLine(fmt.Sprintf("exit %d, but its files are lost, because %s has no folder %s. To fetch such files, add --results GLOB. It wrote %s",
-			o.ExitCode, rec.Info.Node, task.ShowFile(rec.Lacked), task.FirstFew(task.Map(left, func(e os.DirEntry) string { return task.ShowFile(e.Name()) }), 3, ", ")))
+			o.ExitCode, rec.Info.Node, task.ShowFile(rec.Lacked), wording.FirstFew(task.Map(left, func(e os.DirEntry) string { return task.ShowFile(e.Name()) }), 3, ", ")))
 	}
 	return o
 }

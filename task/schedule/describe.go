@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
 )
 
 // Describe says in words when a schedule fires, for example "every Monday at 06:00 Europe/Berlin". For an invalid Spec it returns the text
@@ -196,7 +197,7 @@ func inWords(m task.Millis) string {
 		name string
 	}{{task.Day, "day"}, {task.Hour, "hour"}, {task.Minute, "minute"}, {task.Second, "second"}} {
 		if n := m / u.size; n > 0 && m%u.size == 0 {
-			return task.Count(int(n), u.name)
+			return wording.Count(int(n), u.name)
 		}
 	}
 	return duration.Format(m)

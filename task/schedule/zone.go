@@ -7,7 +7,7 @@ import (
 	"time"
 	_ "time/tzdata" // for machines without time zone data; imported here so that tests use it too
 
-	"lanjobs/task"
+	"lanjobs/task/text/typo"
 )
 
 // zoneList has the names of the built-in time zones, one per line. It is used for suggestions and to check spelling, because only macOS
@@ -79,7 +79,7 @@ func suggestZone(name string) string {
 		if len(name) < 4 || len(folded)-len(name) > 2 || len(name)-len(folded) > 2 {
 			continue
 		}
-		if d := task.EditDistance(folded, name); d < limit {
+		if d := typo.EditDistance(folded, name); d < limit {
 			best, limit = known, d
 		}
 	}

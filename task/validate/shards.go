@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/typo"
 )
 
 // shards checks the number of shards and their items. The number is 0 if it is set only when the stage starts.
@@ -209,7 +210,7 @@ func leftover(key string) string {
 }
 
 func suggestVariable(name string) string {
-	if w := task.Nearest(task.ShardKeyVars, name); w != "" {
+	if w := typo.Nearest(task.ShardKeyVars, name); w != "" {
 		return "write ${" + w + "}"
 	}
 	if w := "LANJOBS_" + strings.ToUpper(strings.TrimPrefix(name, "_")); slices.Contains(task.ShardKeyVars, w) {

@@ -9,6 +9,8 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/typo"
+	"lanjobs/task/text/wording"
 )
 
 var (
@@ -32,7 +34,7 @@ func (c *checker) table(s *task.StageSpec) {
 		}
 	}
 	if i := slices.IndexFunc(s.Items, func(item string) bool { return len(task.SplitRow(item)) != len(s.Columns) }); i >= 0 {
-		c.fault(fmt.Sprintf("item %d is not a line of CSV with %s", i, task.Count(len(s.Columns), "cell")), "", "shards.csv")
+		c.fault(fmt.Sprintf("item %d is not a line of CSV with %s", i, wording.Count(len(s.Columns), "cell")), "", "shards.csv")
 	}
 	for _, key := range []struct {
 		name  string
@@ -48,10 +50,10 @@ func (c *checker) table(s *task.StageSpec) {
 // suggestColumn returns the advice for a variable that is no column of a stage's table.
 func suggestColumn(s *task.StageSpec, variable string) string {
 	if strings.Trim(strings.TrimPrefix(variable, task.ColumnPrefix), "0123456789") == "" && s.Columns[0] != "1" {
-		return "only the columns of a table with shards.header: false have numbers. This one has " + task.FirstFew(task.Map(s.Columns, task.ColumnVar), 12, ", ")
+		return "only the columns of a table with shards.header: false have numbers. This one has " + wording.FirstFew(task.Map(s.Columns, task.ColumnVar), 12, ", ")
 	}
-	if near := task.Nearest(s.Columns, strings.TrimPrefix(variable, task.ColumnPrefix)); near != "" {
+	if near := typo.Nearest(s.Columns, strings.TrimPrefix(variable, task.ColumnPrefix)); near != "" {
 		return "write " + task.ColumnVar(near)
 	}
-	return "it has " + task.FirstFew(task.Map(s.Columns, task.ColumnVar), 12, ", ")
+	return "it has " + wording.FirstFew(task.Map(s.Columns, task.ColumnVar), 12, ", ")
 }

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -48,14 +49,14 @@ func (m *mirror) Look(ctx context.Context, f func(Job)) error {
 
 func (m *mirror) refresh(ctx context.Context) error {
 	q := &m.client.Query
-	var job task.JobView // request it first, so that an ended stage has no shards that the mirror misses
+	var job apitype.JobView // request it first, so that an ended stage has no shards that the mirror misses
 	if err := m.get(ctx, "", nil, &job); err != nil {
 		return err
 	}
 	if m.stages == nil {
 		m.stages, m.outline.Stages = make([]mirroredStage, len(job.Stages)), make([]Stage, len(job.Stages))
 	}
-	if q.Stage != "" && !slices.ContainsFunc(job.Stages, func(st task.StageView) bool { return st.Name == q.Stage }) {
+	if q.Stage != "" && !slices.ContainsFunc(job.Stages, func(st apitype.StageView) bool { return st.Name == q.Stage }) {
 		return cmp.Or(m.get(ctx, "/shards", url.Values{"stage": {q.Stage}}, &struct{}{}), error(task.NewProblem(task.ErrNotFound, "the job has no stage "+q.Stage+".", "")))
 	}
 	for i, view := range job.Stages {
@@ -116,7 +117,7 @@ func (m *mirror) list(ctx context.Context, i int, shards []task.Range, states st
 		query.Set("state", states)
 	}
 	for {
-		var page task.List[task.ShardView]
+		var page apitype.List[apitype.ShardView]
 		if err := m.get(ctx, "/shards", query, &page); err != nil {
 			return err
 		}
@@ -130,7 +131,7 @@ func (m *mirror) list(ctx context.Context, i int, shards []task.Range, states st
 	}
 }
 
-func (m *mirror) store(i int, v *task.ShardView) {
+func (m *mirror) store(i int, v *apitype.ShardView) {
 	st, outline, sh := &m.stages[i], &m.outline.Stages[i], ShardOf(v)
 	st.shards = append(st.shards, make([]Shard, max(v.Shard+1-len(st.shards), 0))...)
 	for n := range sh.Attempts {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // Source has the shards of one job, and the logs of their attempts.
@@ -44,7 +45,7 @@ type Shard struct {
 	State       string
 	Place       int64      // of its work in the list or range
 	Fence       task.Fence // of its last attempt, or of the one that has finished its items
-	DoneIn      *int       // see task.BatchView
+	DoneIn      *int       // see apitype.BatchView
 	Skipped     task.JobID
 	Batched     bool // an attempt may count for its finished items, although it has not succeeded
 	Checkpoints bool
@@ -56,11 +57,11 @@ type Attempt struct {
 	Number int
 	Fence  task.Fence
 	Serial uint64 // rises in the order in which the Source has learnt of attempts
-	State  string // as in task.AttemptView
+	State  string // as in apitype.AttemptView
 }
 
 // ShardOf converts the view of a shard, which must have its attempts.
-func ShardOf(v *task.ShardView) Shard {
+func ShardOf(v *apitype.ShardView) Shard {
 	s := Shard{State: v.State, Place: int64(v.Shard), Fence: v.Fence, Skipped: v.Skipped, Batched: v.Batch != nil, Checkpoints: v.CheckpointSeq > 0}
 	if v.Batch != nil {
 		s.Place, s.DoneIn = v.Batch.Start, v.Batch.DoneIn

@@ -16,7 +16,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -57,7 +57,7 @@ func (n *benchNode) start() {
 	n.b.until("an answer", 30*time.Second, func() bool { v, err := n.status(); return err == nil && v.Leader != "" })
 }
 
-func (n *benchNode) status() (v task.ClusterView, err error) {
+func (n *benchNode) status() (v apitype.ClusterView, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	err = n.api.Get(ctx, "/v1/status", &v)

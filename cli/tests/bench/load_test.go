@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
 	"lanjobs/transport"
 )
@@ -42,7 +43,7 @@ func (b *bench) submit(n *benchNode, id string, spec json.RawMessage) task.JobID
 		b.t.Fatalf("submit: %v", err)
 	}
 	defer resp.Body.Close()
-	var r task.SubmitReply
+	var r apitype.SubmitReply
 	if err := json.NewDecoder(resp.Body).Decode(&r); err != nil || r.ID == "" {
 		b.t.Fatalf("submit: %s %v", resp.Status, err)
 	}
@@ -102,7 +103,7 @@ func (b *bench) load(n *benchNode, jobs, each, clients int, submit func(from int
 	all.Wait()
 	b.until("all jobs done", 2*time.Minute, func() bool {
 		for _, state := range []string{"pending", "running"} {
-			var l task.List[task.JobView]
+			var l apitype.List[apitype.JobView]
 			if err := n.api.Get(context.Background(), "/v1/jobs?limit=1&state="+state, &l); err != nil || len(l.Items) > 0 {
 				return false
 			}
@@ -121,7 +122,7 @@ func (b *bench) shards(c *benchCluster, shards int) float64 {
 	return float64(shards) / time.Since(start).Seconds()
 }
 
-func (b *bench) job(n *benchNode, id task.JobID) (v task.JobView) {
+func (b *bench) job(n *benchNode, id task.JobID) (v apitype.JobView) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_ = n.api.Get(ctx, "/v1/jobs/"+string(id), &v)

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // debianPython is the interpreter that finds the modules of Debian's packages.
@@ -105,7 +105,7 @@ func (c *comparison) ordered(name string, node *benchNode) *tool {
 
 func (c *comparison) lanjobs(name string, run func(n int)) *tool {
 	return &tool{name: name, forgets: "output is written, but not synced", servers: []int{c.node.PID()}, run: run, succeeded: func() int {
-		var newest task.List[task.JobView]
+		var newest apitype.List[apitype.JobView]
 		c.check(c.node.api.Get(c.t.Context(), "/v1/jobs?limit=1", &newest))
 		return newest.Items[0].Shards.Succeeded
 	}}

@@ -16,6 +16,7 @@ import (
 	"lanjobs/cli/tests/chaos/chaostest"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -27,7 +28,7 @@ func (r *chaosRun) settle() bool {
 	r.await(func() string {
 		for _, c := range r.computers {
 			r.revive(c)
-			if v := r.statusAt(c); v.Health != task.Healthy || r.Ready(&v) != len(r.computers) {
+			if v := r.statusAt(c); v.Health != apitype.Healthy || r.Ready(&v) != len(r.computers) {
 				return fmt.Sprintf("%s sees %d ready machines, and says: %s", c.Name, r.Ready(&v), v.Sentence)
 			}
 		}
@@ -43,7 +44,7 @@ func (r *chaosRun) settle() bool {
 	})
 	r.request("POST", "schedules/"+string(chaostest.Scheduled)+"/pause", nil, nil)
 	return r.await(func() string {
-		var open task.JobList
+		var open apitype.JobList
 		if r.request("GET", "jobs?state=pending,running&limit=1", nil, &open) && len(open.Items) > 0 {
 			var why json.RawMessage
 			r.request("GET", "jobs/"+string(open.Items[0].ID)+"/why", nil, &why)
@@ -56,13 +57,13 @@ func (r *chaosRun) settle() bool {
 // retryBlamed retries a job with a shard that three crashes have hit by chance, which lanjobs rightly takes for their cause. See "dangerous
 // shards stop" in docs/RULES.md. It returns "" if there is none. Jobs that have failed for another reason are left to the verdict.
 func (r *chaosRun) retryBlamed() string {
-	var failed task.JobList
+	var failed apitype.JobList
 	r.request("GET", "jobs?state=failed", nil, &failed)
 	for _, j := range failed.Items {
-		var shards task.List[task.ShardView]
+		var shards apitype.List[apitype.ShardView]
 		r.request("GET", fmt.Sprintf("jobs/%s/shards?state=failed&attempts=1", j.ID), nil, &shards)
-		if len(shards.Items) > 0 && !slices.ContainsFunc(shards.Items, func(s task.ShardView) bool {
-			return len(slices.DeleteFunc(s.History, func(a task.AttemptView) bool { return !task.End(a.State).Crashed() })) < 3
+		if len(shards.Items) > 0 && !slices.ContainsFunc(shards.Items, func(s apitype.ShardView) bool {
+			return len(slices.DeleteFunc(s.History, func(a apitype.AttemptView) bool { return !task.End(a.State).Crashed() })) < 3
 		}) {
 			r.request("POST", fmt.Sprintf("jobs/%s/retry", j.ID), transport.RetryBody{}, nil)
 			return fmt.Sprintf("job %s is retried", j.ID)
@@ -73,7 +74,7 @@ func (r *chaosRun) retryBlamed() string {
 
 // fetchJobs records all jobs, and their results and outputs.
 func (r *chaosRun) fetchJobs() {
-	var jobs task.JobList
+	var jobs apitype.JobList
 	r.request("GET", "jobs?limit=10000", nil, &jobs)
 	var results []chaostest.Result
 	add := func(job task.JobID, name string, content []byte) *chaostest.Result {
@@ -82,8 +83,8 @@ func (r *chaosRun) fetchJobs() {
 		return &results[len(results)-1]
 	}
 	for _, j := range jobs.Items {
-		var files task.List[task.ResultView]
-		var shards task.List[task.ShardView]
+		var files apitype.List[task.ResultView]
+		var shards apitype.List[apitype.ShardView]
 		work := chaostest.Work(j.Name)
 		if j.HasResults {
 			r.request("GET", fmt.Sprintf("jobs/%s/results", j.ID), nil, &files)

@@ -16,6 +16,7 @@ import (
 	"lanjobs/cli/tests/chaos/chaostest"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -334,7 +335,7 @@ func (s *strike) swapVotes(a *computer) bool {
 }
 
 func (s *strike) replace(c *computer) bool {
-	var old task.NodeView
+	var old apitype.NodeView
 	if !s.request("GET", "nodes/"+c.Name, nil, &old) || !s.request("DELETE", "nodes/"+string(old.ID), nil, nil) || !s.sleep(s.Hold) {
 		return false
 	}
@@ -358,9 +359,9 @@ func (s *strike) replace(c *computer) bool {
 // removeNamesake removes the member that a join has left behind whose answer was lost, as the error of the next join says. It reports
 // whether the run goes on.
 func (s *strike) removeNamesake(c *computer) bool {
-	var nodes task.List[task.NodeView]
+	var nodes apitype.List[apitype.NodeView]
 	s.request("GET", "nodes", nil, &nodes)
-	i := slices.IndexFunc(nodes.Items, func(n task.NodeView) bool { return n.Name == c.Name && n.State != task.NodeLeft })
+	i := slices.IndexFunc(nodes.Items, func(n apitype.NodeView) bool { return n.Name == c.Name && n.State != apitype.NodeLeft })
 	return i < 0 || s.request("DELETE", "nodes/"+string(nodes.Items[i].ID), nil, nil)
 }
 
@@ -369,9 +370,9 @@ func (s *strike) removeNamesake(c *computer) bool {
 func (r *chaosRun) upgradeBeside(steps []chaostest.Step) {
 	upgrade := func() (missing string) {
 		_, said, _ := r.CLI(r.door().Member, "", "upgrade", r.programs.next, "--healthy-for", "1s")
-		var v task.UpgradeView
+		var v apitype.UpgradeView
 		if r.request("GET", "upgrade", nil, &v); v.State == task.UpgradeDone &&
-			!slices.ContainsFunc(v.Machines, func(m task.UpgradeMachineView) bool { return m.Version != nextChaosVersion }) {
+			!slices.ContainsFunc(v.Machines, func(m apitype.UpgradeMachineView) bool { return m.Version != nextChaosVersion }) {
 			return ""
 		}
 		return fmt.Sprintf("the upgrade is %+v, and the command says: %s", v, said)
@@ -382,9 +383,11 @@ func (r *chaosRun) upgradeBeside(steps []chaostest.Step) {
 	faults.Go(func() {
 		defer played.Store(true)
 		r.await(func() string {
-			var v task.UpgradeView
+			var v apitype.UpgradeView
 			r.request("GET", "upgrade", nil, &v)
-			if !slices.ContainsFunc(v.Machines, func(m task.UpgradeMachineView) bool { return m.Step == task.StepTrial || m.Version == nextChaosVersion }) {
+			if !slices.ContainsFunc(v.Machines, func(m apitype.UpgradeMachineView) bool {
+				return m.Step == task.StepTrial || m.Version == nextChaosVersion
+			}) {
 				return fmt.Sprintf("no machine tries the next program: %+v", v)
 			}
 			return ""

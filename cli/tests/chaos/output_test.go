@@ -12,7 +12,7 @@ import (
 
 	"lanjobs/cli/tests/chaos/chaostest"
 	"lanjobs/cli/tests/harness"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // printedJob is the list of a run -k, with what it prints without lanjobs.
@@ -81,7 +81,7 @@ func (r *chaosRun) read(c *computer, job printedJob, stdin string, args ...strin
 // readLogs prints the output of each list again, after the last fault.
 func (r *chaosRun) readLogs() {
 	for _, job := range r.printed {
-		var found task.JobList
+		var found apitype.JobList
 		if r.request("GET", "jobs?label="+chaostest.RequestLabel+"="+job.request, nil, &found) && len(found.Items) > 0 {
 			r.read(r.door(), job, "", "logs", "-k", string(found.Items[0].ID))
 		}

@@ -21,6 +21,7 @@ import (
 	"lanjobs/cli/tests/chaos/chaostest"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // chaosRun is one seed while it is played: its machines, and the history so far.
@@ -39,7 +40,7 @@ type chaosRun struct {
 	history chaostest.History
 	taken   map[*computer]bool // by a fault
 	printed []printedJob
-	view    task.ClusterView // the latest status
+	view    apitype.ClusterView // the latest status
 }
 
 // newChaosRun starts a cluster of the last release.
@@ -191,7 +192,7 @@ func (r *chaosRun) request(method, path string, body, into any) bool {
 }
 
 // statusAt returns a node's view of the cluster, which is empty if it does not answer.
-func (r *chaosRun) statusAt(c *computer) (v task.ClusterView) {
+func (r *chaosRun) statusAt(c *computer) (v apitype.ClusterView) {
 	if status, body := c.ask(r.over, apiCall{method: "GET", path: "status"}, 10*time.Second); status == http.StatusOK {
 		_ = json.Unmarshal(body, &v)
 	}
@@ -199,7 +200,7 @@ func (r *chaosRun) statusAt(c *computer) (v task.ClusterView) {
 }
 
 // latest returns the last status that had a leader.
-func (r *chaosRun) latest() task.ClusterView {
+func (r *chaosRun) latest() apitype.ClusterView {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.view
@@ -214,12 +215,12 @@ func (r *chaosRun) administer() {
 			c := r.door()
 			v := r.statusAt(c)
 			r.mu.Lock()
-			if v.LeaderName != "" && v.Health != task.NoLeader && v.Index >= r.view.Index {
+			if v.LeaderName != "" && v.Health != apitype.NoLeader && v.Index >= r.view.Index {
 				r.view = v
 			}
 			r.mu.Unlock()
 			for _, n := range v.Nodes {
-				if n.State == task.NodeUnstable {
+				if n.State == apitype.NodeUnstable {
 					c.ask(r.over, apiCall{method: "POST", path: "nodes/" + n.Name + "/clear"}, 10*time.Second)
 				}
 			}

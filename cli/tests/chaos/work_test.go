@@ -18,6 +18,7 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/node/filestore"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // The leases of the jobs are short, so that many faults outlast them. The guard still has more than a second to spare.
@@ -113,7 +114,7 @@ func (r *chaosRun) submit(work chaostest.Work, dice *rand.Rand) task.JobID {
 	}
 	s := chaostest.Submit{Request: request, Want: j.want}
 	for range harness.AnyOf(dice, 1, 1, 2) {
-		var reply task.SubmitReply
+		var reply apitype.SubmitReply
 		if json.Unmarshal(r.insist(func() *computer { return harness.AnyOf(dice, doors...) }, call), &reply) != nil || reply.Schedule != "" {
 			return ""
 		}
@@ -144,7 +145,7 @@ func (r *chaosRun) keepSubmitting(storm context.Context, work chaostest.Work, pe
 	defer requests.Wait()
 	for open := make(chan struct{}, 2); storm.Err() == nil; {
 		own := rand.New(rand.NewPCG(dice.Uint64(), 0))
-		unfinished := slices.DeleteFunc(slices.Clone(r.latest().Jobs), func(j task.JobView) bool { return j.Name != string(work) || j.State.Final() })
+		unfinished := slices.DeleteFunc(slices.Clone(r.latest().Jobs), func(j apitype.JobView) bool { return j.Name != string(work) || j.State.Final() })
 		if len(unfinished) < 3 && len(open) < cap(open) {
 			open <- struct{}{}
 			requests.Go(func() {

@@ -19,6 +19,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -110,7 +111,7 @@ func TestProcClients(t *testing.T) {
 	l.Open("afar")
 	logs.ends(0, 30*time.Second)
 	l.WaitFor(20*time.Second, "it is seen to end", func() bool {
-		var j task.JobView
+		var j apitype.JobView
 		return json.Unmarshal([]byte(operator.want(0, "", "", "show", id, "-o", "json")), &j) == nil && j.State == task.JobSucceeded
 	})
 
@@ -128,7 +129,7 @@ func TestProcClients(t *testing.T) {
 	l.Must(lead, "node", "label", rest[0].Name, "mark=one")
 	hers.waits("node")
 	his.waits("node")
-	var clients task.List[transport.ClientView]
+	var clients apitype.List[transport.ClientView]
 	if err := json.Unmarshal([]byte(admin.want(0, "", "", "client", "ls", "-o", "json")), &clients); err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +145,7 @@ func TestProcClients(t *testing.T) {
 	// The member that the client used dies, and another member answers.
 	lead.Kill(syscall.SIGKILL)
 	l.WaitFor(60*time.Second, "the client reaches the others", func() bool {
-		var v task.ClusterView
+		var v apitype.ClusterView
 		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 		defer cancel()
 		out, _ := operator.command(ctx, "", "status", "-o", "json").Output()

@@ -14,13 +14,14 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/runner/container/podmantest"
 )
 
 // These tests cause a fault, follow the cure that lanjobs doctor names, and see the check pass. The cures that need systemd are in make vm.
 
 // finding runs lanjobs doctor until the result of a check is as wanted. A check that doctor leaves out has passed.
-func finding(n *harness.Member, check, what string, wanted func(task.Finding) bool) (f task.Finding) {
+func finding(n *harness.Member, check, what string, wanted func(apitype.Finding) bool) (f apitype.Finding) {
 	n.Lab.T.Helper()
 	defer func() {
 		if !wanted(f) {
@@ -28,12 +29,12 @@ func finding(n *harness.Member, check, what string, wanted func(task.Finding) bo
 		}
 	}()
 	n.Lab.WaitFor(harness.Patience, fmt.Sprintf("doctor's check %s on %s %s", check, n.Name, what), func() bool {
-		var all task.List[task.DoctorView]
+		var all apitype.List[apitype.DoctorView]
 		if !n.Lab.Ask(n, &all, "doctor") || len(all.Items) != 1 {
 			return false
 		}
-		f = task.Finding{Level: task.LevelOK}
-		if i := slices.IndexFunc(all.Items[0].Findings, func(f task.Finding) bool { return f.Check == check }); i >= 0 {
+		f = apitype.Finding{Level: apitype.LevelOK}
+		if i := slices.IndexFunc(all.Items[0].Findings, func(f apitype.Finding) bool { return f.Check == check }); i >= 0 {
 			f = all.Items[0].Findings[i]
 		}
 		return wanted(f)
@@ -45,14 +46,14 @@ func finding(n *harness.Member, check, what string, wanted func(task.Finding) bo
 func advises(n *harness.Member, check, pattern string) string {
 	n.Lab.T.Helper()
 	words := regexp.MustCompile(pattern)
-	find := func(f task.Finding) string { return words.FindString(strings.TrimSpace(f.Text + " " + f.Fix)) }
-	return find(finding(n, check, "names "+pattern, func(f task.Finding) bool { return find(f) != "" }))
+	find := func(f apitype.Finding) string { return words.FindString(strings.TrimSpace(f.Text + " " + f.Fix)) }
+	return find(finding(n, check, "names "+pattern, func(f apitype.Finding) bool { return find(f) != "" }))
 }
 
 // passes waits until a check passes with a text that has some words.
 func passes(n *harness.Member, check, words string) {
 	n.Lab.T.Helper()
-	finding(n, check, "passes with "+words, func(f task.Finding) bool { return harness.IsOK(f) && strings.Contains(f.Text, words) })
+	finding(n, check, "passes with "+words, func(f apitype.Finding) bool { return harness.IsOK(f) && strings.Contains(f.Text, words) })
 }
 
 // types runs a line in a shell on the node's machine, and returns what it prints.

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // giveCards puts a stand-in for nvidia-smi with two cards on the PATH of a node's next start.
@@ -29,7 +30,7 @@ func giveCards(n *harness.Member) {
 func gpuUse(l *harness.Lab, at, of *harness.Member, want string) {
 	l.T.Helper()
 	l.WaitFor(harness.Patience, "the cards of "+of.Name+" are at "+want, func() bool {
-		var n task.NodeView
+		var n apitype.NodeView
 		return l.Ask(at, &n, "node", "show", of.Name) && n.GPUUse() == want
 	})
 }
@@ -85,7 +86,7 @@ func TestProcGPUsAreSharedAfterTheLastUpgrade(t *testing.T) {
 	}
 	l.Write(gate, "")
 	l.WaitFor(harness.Patience, "the job that waited has run", func() bool {
-		var j task.JobView
+		var j apitype.JobView
 		return l.Ask(nas, &j, "show", "large") && j.State == task.JobSucceeded
 	})
 	gpuUse(l, nas, pc, "0/2")

@@ -13,17 +13,18 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
 // state returns the cluster's view of a machine.
-func state(l *harness.Lab, door *harness.Member, name string) task.NodeView {
+func state(l *harness.Lab, door *harness.Member, name string) apitype.NodeView {
 	for _, n := range l.Status(door).Nodes {
 		if n.Name == name {
 			return n
 		}
 	}
-	return task.NodeView{}
+	return apitype.NodeView{}
 }
 
 // counted waits until a restarted machine has registered with the cluster, by counting its registrations.
@@ -98,7 +99,7 @@ func TestProcUnstable(t *testing.T) {
 	l.Ledger.OneStart(t, "runs", 1)
 
 	only := l.Submit(door, l.File("only", "placement: {require: [node=c]}", "say start"))
-	var why task.List[transport.WhyView]
+	var why apitype.List[transport.WhyView]
 	l.WaitFor(20*time.Second, "it says why it waits", func() bool { return l.Ask(door, &why, "show", only, "--why") && len(why.Items) > 0 })
 	found := false
 	for _, w := range why.Items {

@@ -19,6 +19,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // TestProcLeaderKilled: running tasks continue when the leader dies. A job that is submitted meanwhile waits for the next leader. Nothing
@@ -105,16 +106,16 @@ func TestProcRequestRepeated(t *testing.T) {
 	}
 	l.Ends(other, string(first.ID), task.JobSucceeded, 30*time.Second)
 	l.Ledger.OneStart(t, "once", 1)
-	var jobs task.List[task.JobView]
+	var jobs apitype.List[apitype.JobView]
 	if l.Ask(other, &jobs, "ls"); len(jobs.Items) != 1 {
 		t.Errorf("%d jobs", len(jobs.Items))
 	}
 }
 
 // post submits a job over the node's socket with a given request id, until there is an answer.
-func post(l *harness.Lab, n *harness.Member, id string, body []byte) task.SubmitReply {
+func post(l *harness.Lab, n *harness.Member, id string, body []byte) apitype.SubmitReply {
 	l.T.Helper()
-	var reply task.SubmitReply
+	var reply apitype.SubmitReply
 	said := ""
 	l.WaitFor(40*time.Second, "the submit is answered", func() bool {
 		code, text := askSocket(l, n, "POST", "/v1/jobs", http.Header{"Lanjobs-Request-Id": {id}, "Content-Type": {"application/yaml"}}, body)
@@ -216,9 +217,9 @@ func TestProcInstantJobs(t *testing.T) {
 	if missing > 0 {
 		t.Errorf("%d jobs were not handed in", missing)
 	}
-	var list task.List[task.JobView]
+	var list apitype.List[apitype.JobView]
 	l.WaitFor(5*time.Minute, "all jobs are over", func() bool {
-		return l.Ask(door, &list, "ls") && len(list.Items) >= jobs && !slices.ContainsFunc(list.Items, func(j task.JobView) bool { return !j.State.Final() })
+		return l.Ask(door, &list, "ls") && len(list.Items) >= jobs && !slices.ContainsFunc(list.Items, func(j apitype.JobView) bool { return !j.State.Final() })
 	})
 	for _, j := range list.Items {
 		if j.State != task.JobSucceeded {

@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // TestProcLostMachineLooksLost: the commands name a frozen machine before the ledger does, and its shard stays where it is.
@@ -21,7 +22,7 @@ func TestProcLostMachineLooksLost(t *testing.T) {
 	l.Renewed(id, harness.LongLease)
 	other := l.Others(on)[0]
 	on.Kill(syscall.SIGSTOP)
-	var job task.JobView
+	var job apitype.JobView
 	l.WaitFor(15*time.Second, "the job names the machine", func() bool { return l.Ask(other, &job, "show", "held") && len(job.Absent) > 0 })
 	if ago := job.Absent[0].SeenSeconds; ago >= 60 {
 		t.Errorf("noticed only after %.0f s", ago)
@@ -32,7 +33,7 @@ func TestProcLostMachineLooksLost(t *testing.T) {
 		}
 	}
 	on.Kill(syscall.SIGCONT)
-	l.WaitFor(20*time.Second, "the machine is back", func() bool { return l.Status(other).Health == task.Healthy })
+	l.WaitFor(20*time.Second, "the machine is back", func() bool { return l.Status(other).Health == apitype.Healthy })
 	l.Open("held")
 	l.Ends(other, id, task.JobSucceeded, 30*time.Second)
 	l.Ledger.OneStart(t, "held", 1)

@@ -19,7 +19,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 func needParallel(t *testing.T) {
@@ -136,7 +136,7 @@ func TestProcKeepOrderEqualsParallel(t *testing.T) {
 	if !bytes.Equal(got.out.Bytes(), want.out.Bytes()) || got.ProcessState.ExitCode() != 1 || want.ProcessState.ExitCode() != 1 {
 		t.Errorf("lanjobs: %d bytes, %s\n%s\nparallel: %d bytes, %s\n%s", got.out.Len(), got.ProcessState, &got.diag, want.out.Len(), want.ProcessState, &want.diag)
 	}
-	if repeated := slices.ContainsFunc(l.Shards(door, "sh"), func(v task.ShardView) bool { return v.Attempt > 1 }); !repeated {
+	if repeated := slices.ContainsFunc(l.Shards(door, "sh"), func(v apitype.ShardView) bool { return v.Attempt > 1 }); !repeated {
 		t.Error("no shard was lost")
 	}
 }

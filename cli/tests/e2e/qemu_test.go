@@ -16,6 +16,7 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // emulators lets the kernel start ARM programs with qemu. A node needs that, because it and its tasks start lanjobs again. Since Linux 6.7,
@@ -45,7 +46,7 @@ func TestARMCluster(t *testing.T) {
 	l.Start()
 
 	for _, n := range emulated {
-		if !slices.ContainsFunc(l.Status(native).Nodes, func(v task.NodeView) bool { return v.Name == n.Name && v.Arch == n.Name }) {
+		if !slices.ContainsFunc(l.Status(native).Nodes, func(v apitype.NodeView) bool { return v.Name == n.Name && v.Arch == n.Name }) {
 			t.Fatalf("%s does not run as that system", n.Name)
 		}
 		content := l.RandomFile("in.bin", 3<<20)

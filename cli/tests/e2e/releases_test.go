@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/legacy"
 )
 
@@ -127,8 +128,8 @@ func upgraded(l *harness.Lab, n *harness.Member) {
 		if v.Version != "" && v.Version != version {
 			l.T.Fatalf("%s says that it runs %s", n.Name, v.Version)
 		}
-		return v.Health == task.Healthy && l.Ready(v) == len(l.Nodes) &&
-			slices.ContainsFunc(v.Nodes, func(m task.NodeView) bool { return m.Name == n.Name && m.Version == version })
+		return v.Health == apitype.Healthy && l.Ready(v) == len(l.Nodes) &&
+			slices.ContainsFunc(v.Nodes, func(m apitype.NodeView) bool { return m.Name == n.Name && m.Version == version })
 	})
 }
 
@@ -142,7 +143,7 @@ func TestProcLegacyClusterIsCarriedOver(t *testing.T) {
 	running := was.Submit(a, l.File("running", harness.Lease(time.Minute)+"\nplacement: {require: [disk=large]}", harness.Steps))
 	was.Submit(a, "name: often\nschedule: {every: 2s, wake: [c]}\nrun: echo fired\n")
 	awaitSaved(l, "running", 3)
-	ids := task.Map(was.Status(a).Nodes, func(n task.NodeView) task.NodeID { return n.ID })
+	ids := task.Map(was.Status(a).Nodes, func(n apitype.NodeView) task.NodeID { return n.ID })
 
 	if _, said, code := l.CLI(b, "", "restart"); code != 7 || !strings.Contains(said, "backup save") || was.Status(b).Self == "" {
 		t.Fatalf("restart must refuse and leave the old node running: exit %d: %s", code, said)
@@ -154,7 +155,7 @@ func TestProcLegacyClusterIsCarriedOver(t *testing.T) {
 		n.Exe = ""
 	}
 	a.Spawn("backup", "restore", "old.backup", "--passphrase-file", "passphrase", "--replace", "--foreground")
-	l.WaitFor(harness.Patience, "the restored machine leads", func() bool { return l.Status(a).Health == task.Healthy })
+	l.WaitFor(harness.Patience, "the restored machine leads", func() bool { return l.Status(a).Health == apitype.Healthy })
 	for _, n := range []*harness.Member{b, c} {
 		n.Spawn("join", a.Peer, "--replace", "--foreground")
 	}
@@ -171,7 +172,7 @@ func TestProcLegacyClusterIsCarriedOver(t *testing.T) {
 	}
 	l.Ledger.NoOverlap(t, "running")
 	l.WaitFor(harness.Patience, "the schedule fires, with a stage that wakes c", func() bool {
-		var jobs task.JobList
+		var jobs apitype.JobList
 		l.Ask(a, &jobs, "ls", "--name", "often", "--state", "succeeded")
 		return len(jobs.Items) > 0 && len(jobs.Items[0].Stages) == 2
 	})

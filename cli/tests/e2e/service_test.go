@@ -17,6 +17,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
 
@@ -140,8 +141,8 @@ func TestProcDoctor(t *testing.T) {
 	t.Parallel()
 	l := harness.Cluster(t)
 	a, c := l.Nodes[0], l.Nodes[2]
-	levels := func(v *task.DoctorView) map[string]task.Level {
-		m := map[string]task.Level{}
+	levels := func(v *apitype.DoctorView) map[string]apitype.Level {
+		m := map[string]apitype.Level{}
 		for _, f := range v.Findings {
 			m[f.Check] = f.Level
 		}
@@ -154,10 +155,10 @@ func TestProcDoctor(t *testing.T) {
 		}
 	}()
 	// judge repeats doctor until all three machines pass, because a slow response also counts as a finding.
-	judge := func(what string, each func(*task.DoctorView) bool) {
+	judge := func(what string, each func(*apitype.DoctorView) bool) {
 		t.Helper()
 		l.WaitFor(60*time.Second, what, func() bool {
-			var all task.List[*task.DoctorView]
+			var all apitype.List[*apitype.DoctorView]
 			odd = ""
 			if !l.Ask(a, &all, "doctor", "--all") || len(all.Items) != 3 {
 				odd = fmt.Sprintf("%+v", all)
@@ -170,14 +171,14 @@ func TestProcDoctor(t *testing.T) {
 			return odd == ""
 		})
 	}
-	judge("all is well", func(v *task.DoctorView) bool {
+	judge("all is well", func(v *apitype.DoctorView) bool {
 		m := levels(v)
 		for _, check := range []string{"binary", "folder", "paths", "clock", "ports", "quorum"} {
-			if m[check] != task.LevelOK {
+			if m[check] != apitype.LevelOK {
 				return false
 			}
 		}
-		return m["service"] == task.LevelWarn && m["disk"] != "" && m["sleep"] != ""
+		return m["service"] == apitype.LevelWarn && m["disk"] != "" && m["sleep"] != ""
 	})
 	if err := os.Chmod(a.Dir, 0o755); err != nil {
 		t.Fatal(err)
@@ -189,12 +190,12 @@ func TestProcDoctor(t *testing.T) {
 		t.Errorf("%s", diag)
 	}
 	c.Kill(syscall.SIGKILL)
-	judge("the others miss c", func(v *task.DoctorView) bool {
+	judge("the others miss c", func(v *apitype.DoctorView) bool {
 		if v.Name == "c" {
 			return v.Silent && v.Why != ""
 		}
 		m := levels(v)
-		return m["ports"] == task.LevelOK && m["network"] == task.LevelWarn && m["quorum"] == task.LevelWarn
+		return m["ports"] == apitype.LevelOK && m["network"] == apitype.LevelWarn && m["quorum"] == apitype.LevelWarn
 	})
 	if _, _, code := l.CLI(a, "", "doctor", "--node", "c"); code != 6 {
 		t.Errorf("a silent machine: exit %d", code)

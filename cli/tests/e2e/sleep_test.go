@@ -17,6 +17,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/power/logindtest"
 	"lanjobs/transport/discovery"
 )
@@ -179,7 +180,7 @@ func TestNetWake(t *testing.T) {
 	target := l.Others(l.Leader())[1]
 	rest := l.Others(target)
 	asked := rest[0]
-	var v task.NodeView
+	var v apitype.NodeView
 	l.WaitFor(10*time.Second, "its card is known", func() bool { return l.Ask(asked, &v, "node", "show", target.Name) && len(v.MACs) == 1 })
 	mac, err := net.ParseMAC(v.MACs[0])
 	if err != nil {

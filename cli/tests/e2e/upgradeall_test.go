@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // A broken program is rolled back, and a good one reaches all machines. Their tasks and the processes that a service manager watches stay.
@@ -32,7 +33,7 @@ func TestProcUpgradeAllMachines(t *testing.T) {
 		t.Helper()
 		l.WaitFor(0, "all machines run "+version, func() bool {
 			v := l.Status(a)
-			return l.Ready(v) == 3 && !slices.ContainsFunc(v.Nodes, func(n task.NodeView) bool { return n.Version != version }) && l.Status(b).Version == version
+			return l.Ready(v) == 3 && !slices.ContainsFunc(v.Nodes, func(n apitype.NodeView) bool { return n.Version != version }) && l.Status(b).Version == version
 		})
 	}
 

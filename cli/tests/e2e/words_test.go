@@ -15,6 +15,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // TestProcQuoting: run: is read by a POSIX shell. command: reaches the program unchanged, from the command line and over HTTP.
@@ -38,7 +39,7 @@ run: |
 	}
 	body := `{"name": "list", "command": ` + string(args) + `}`
 	code, reply := askSocket(l, n, "POST", "/v1/jobs", http.Header{"Content-Type": {"application/yaml"}}, []byte(body))
-	var over task.SubmitReply
+	var over apitype.SubmitReply
 	if err := json.Unmarshal(reply, &over); err != nil || code != 201 {
 		t.Fatalf("HTTP %d %s", code, reply)
 	}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"lanjobs/cli/tests/harness"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // zoneFile returns a time zone whose clocks show 02:00 at a given moment and are changed by some seconds right then, in the format of RFC
@@ -70,8 +70,8 @@ func TestProcClocksChange(t *testing.T) {
 }
 
 // firedAt returns the runs of a schedule that were planned for a moment.
-func firedAt(l *harness.Lab, n *harness.Member, schedule string, at time.Time) (out []task.RunView) {
-	var v task.ScheduleView
+func firedAt(l *harness.Lab, n *harness.Member, schedule string, at time.Time) (out []apitype.RunView) {
+	var v apitype.ScheduleView
 	if l.Ask(n, &v, "schedule", "show", schedule) {
 		for _, r := range v.Runs {
 			if r.ScheduledFor != nil && r.ScheduledFor.Equal(at) {

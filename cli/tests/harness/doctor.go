@@ -2,8 +2,10 @@
 
 package harness
 
-import "lanjobs/task"
+import "lanjobs/task/apitype"
 
-func IsFault(f task.Finding) bool { return f.Level == task.LevelWarn || f.Level == task.LevelBad }
+func IsFault(f apitype.Finding) bool {
+	return f.Level == apitype.LevelWarn || f.Level == apitype.LevelBad
+}
 
-func IsOK(f task.Finding) bool { return f.Level == task.LevelOK }
+func IsOK(f apitype.Finding) bool { return f.Level == apitype.LevelOK }

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // File returns a job file with a name, more keys (one or several lines) and a script that may write to the ledger.
@@ -78,20 +79,20 @@ func (l *Lab) Submit(n *Member, file string) string {
 	return strings.TrimSpace(out)
 }
 
-func (l *Lab) Job(n *Member, id string) task.JobView {
-	var v task.JobView
+func (l *Lab) Job(n *Member, id string) apitype.JobView {
+	var v apitype.JobView
 	l.Ask(n, &v, "show", id)
 	return v
 }
 
-func (l *Lab) Attempts(n *Member, id string) []task.AttemptView {
-	var v task.List[task.AttemptView]
+func (l *Lab) Attempts(n *Member, id string) []apitype.AttemptView {
+	var v apitype.List[apitype.AttemptView]
 	l.Ask(n, &v, "show", id, "--attempts")
 	return v.Items
 }
 
-func (l *Lab) Shards(n *Member, id string) []task.ShardView {
-	var v task.List[task.ShardView]
+func (l *Lab) Shards(n *Member, id string) []apitype.ShardView {
+	var v apitype.List[apitype.ShardView]
 	l.Ask(n, &v, "show", id, "--shards")
 	return v.Items
 }
@@ -99,7 +100,7 @@ func (l *Lab) Shards(n *Member, id string) []task.ShardView {
 // Ends waits until a job has ended, and checks its state.
 func (l *Lab) Ends(n *Member, id string, want task.JobState, limit time.Duration) {
 	l.T.Helper()
-	var v task.JobView
+	var v apitype.JobView
 	l.WaitFor(limit, fmt.Sprintf("job %s ends", id), func() bool { v = l.Job(n, id); return v.ID != "" && v.State.Final() })
 	if v.State != want {
 		l.T.Errorf("job %s %s: %s, want %s (%s)", v.Name, id, v.State, want, v.Note)

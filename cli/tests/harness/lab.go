@@ -20,7 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // Lab is the environment of a test: a folder with a short path (for unix sockets), a ledger, and nodes in processes of their own.
@@ -168,7 +168,7 @@ func (l *Lab) Start() {
 	})
 }
 
-func (l *Lab) Ready(v *task.ClusterView) int {
+func (l *Lab) Ready(v *apitype.ClusterView) int {
 	ready := 0
 	for _, n := range v.Nodes {
 		if n.State == "ready" {
@@ -213,8 +213,8 @@ func (l *Lab) Ask(n *Member, into any, args ...string) bool {
 }
 
 // Status returns a node's view of the cluster. It is empty if the node does not answer.
-func (l *Lab) Status(n *Member) *task.ClusterView {
-	v := &task.ClusterView{}
+func (l *Lab) Status(n *Member) *apitype.ClusterView {
+	v := &apitype.ClusterView{}
 	l.Ask(n, v, "status")
 	return v
 }
@@ -260,7 +260,7 @@ func AnyOf[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choi
 // Pause lets a fault last for a while. No test concludes anything from its length.
 func Pause(d time.Duration) { <-time.After(d) }
 
-func (l *Lab) NodeView(asked *Member, name string) (v task.NodeView) {
+func (l *Lab) NodeView(asked *Member, name string) (v apitype.NodeView) {
 	for _, n := range l.Status(asked).Nodes {
 		if n.Name == name {
 			return n

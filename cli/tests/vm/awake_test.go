@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/tests/harness"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 var awakeSteps = []vmStep{
@@ -81,21 +81,21 @@ func (c *vmCluster) staysAwakeWhileATaskRuns() {
 	c.Ledger.OneStart(c.T, job.name, 1)
 	c.Must(c.a, "cancel", job.id)
 	c.pc.await("the idle machine sleeps", func() bool { return c.pc.state() == vmAsleep })
-	c.pcIs(task.NodeAsleep)
+	c.pcIs(apitype.NodeAsleep)
 }
 
 func (c *vmCluster) inhibitIsRemembered() {
 	c.afterwards(as("me", "lanjobs restart --inhibit mains"))
 	c.inBackground("--inhibit never")
 	c.pc.root(loggedIn("me", "lanjobs restart"))
-	c.pcIs(task.NodeReady)
+	c.pcIs(apitype.NodeReady)
 	job := c.runOnPC(harness.LongLease, "", slowToEnd)
 	c.shows("--inhibit never")
 	c.holds(idleLocks...)
 	c.Must(c.a, "cancel", job.id)
 
 	c.pc.root(loggedIn("me", "lanjobs restart --inhibit always"))
-	c.pcIs(task.NodeReady)
+	c.pcIs(apitype.NodeReady)
 	c.runOnPC(harness.LongLease, "", slowToEnd)
 	c.holds(userLocks...)
 	c.shows("idle sleep only")
@@ -105,7 +105,7 @@ func (c *vmCluster) inhibitIsRemembered() {
 func (c *vmCluster) worksWithoutASystemBus() {
 	c.pc.root("lanjobs service uninstall")
 	c.pc.root("unshare --mount sh -ec " + harness.ShellQuote("mount -t tmpfs none /run; "+as("me", "lanjobs restart")))
-	c.pcIs(task.NodeReady)
+	c.pcIs(apitype.NodeReady)
 	c.runOnPC(harness.LongLease, "", slowToEnd)
 	c.shows("cannot prevent sleep: no system bus")
 	c.holds()

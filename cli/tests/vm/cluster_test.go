@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // vmCluster is a cluster of the real machine "pc" and of nodes in network namespaces.
@@ -120,7 +121,7 @@ func (c *vmCluster) reset() {
 			}
 		}
 		for _, n := range v.Nodes {
-			if n.State == task.NodeUnstable { // steps have killed the node
+			if n.State == apitype.NodeUnstable { // steps have killed the node
 				c.T.Logf("%s is unstable: %s", n.Name, n.Note)
 				c.CLI(c.a, "", "node", "clear", n.Name)
 			}
@@ -144,11 +145,11 @@ func (c *vmCluster) inBackground(flags string) {
 	c.T.Helper()
 	c.pc.root("lanjobs service uninstall")
 	c.pc.root(loggedIn("me", "lanjobs restart "+flags))
-	c.pcIs(task.NodeReady)
+	c.pcIs(apitype.NodeReady)
 }
 
 // pcIs waits until the cluster sees pc in a state.
-func (c *vmCluster) pcIs(state string) (v task.NodeView) {
+func (c *vmCluster) pcIs(state string) (v apitype.NodeView) {
 	c.T.Helper()
 	c.pc.await("pc is "+state, func() bool { v = c.NodeView(c.a, "pc"); return v.State == state })
 	return v
@@ -228,7 +229,7 @@ func (c *vmCluster) continues(job vmJob) (on string) {
 }
 
 // handedOver checks that a job of slowToEnd continues on another machine, and that no lease has expired. It returns the attempt on pc.
-func (c *vmCluster) handedOver(job vmJob) task.AttemptView {
+func (c *vmCluster) handedOver(job vmJob) apitype.AttemptView {
 	c.T.Helper()
 	if c.continues(job) == "pc" {
 		c.T.Error("the job continues on pc")
@@ -238,7 +239,7 @@ func (c *vmCluster) handedOver(job vmJob) task.AttemptView {
 		c.T.Errorf("a lease has expired: %+v", expired)
 	}
 	attempts := c.Attempts(c.a, job.id)
-	first := slices.IndexFunc(attempts, func(a task.AttemptView) bool { return a.NodeName == "pc" })
+	first := slices.IndexFunc(attempts, func(a apitype.AttemptView) bool { return a.NodeName == "pc" })
 	if len(attempts) != 2 || first < 0 || attempts[first].Counted {
 		c.T.Fatalf("want two attempts, and that on pc not counted: %+v", attempts)
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lanjobs/cli/tests/harness"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // Each of these steps causes a fault on pc, and types a cure that lanjobs doctor names for it.
@@ -32,7 +32,7 @@ var doctorSteps = []vmStep{
 }
 
 // finding runs lanjobs doctor on pc until the result of a check is as wanted.
-func (c *vmCluster) finding(check, what string, wanted func(task.Finding) bool) (f task.Finding) {
+func (c *vmCluster) finding(check, what string, wanted func(apitype.Finding) bool) (f apitype.Finding) {
 	c.T.Helper()
 	defer func() {
 		if !wanted(f) {
@@ -40,13 +40,13 @@ func (c *vmCluster) finding(check, what string, wanted func(task.Finding) bool) 
 		}
 	}()
 	c.pc.await("doctor's check "+check+" "+what, func() bool {
-		var all task.List[task.DoctorView]
+		var all apitype.List[apitype.DoctorView]
 		out, _ := c.pc.try(as("me", "lanjobs doctor -o json 2>/dev/null"))
 		if err := json.Unmarshal([]byte(out), &all); err != nil || len(all.Items) != 1 {
 			c.T.Fatalf("doctor: %v\n%s", err, out)
 		}
 		v := all.Items[0]
-		i := slices.IndexFunc(v.Findings, func(f task.Finding) bool { return f.Check == check })
+		i := slices.IndexFunc(v.Findings, func(f apitype.Finding) bool { return f.Check == check })
 		if i >= 0 {
 			f = v.Findings[i]
 		}
@@ -58,7 +58,7 @@ func (c *vmCluster) finding(check, what string, wanted func(task.Finding) bool) 
 // typesCure waits until a check fails and names a command. The node's owner then logs in and types that command.
 func (c *vmCluster) typesCure(check, command string) {
 	c.T.Helper()
-	c.finding(check, "names "+command, func(f task.Finding) bool { return harness.IsFault(f) && strings.Contains(f.Fix, command) })
+	c.finding(check, "names "+command, func(f apitype.Finding) bool { return harness.IsFault(f) && strings.Contains(f.Fix, command) })
 	c.pc.root(loggedIn("me", command))
 }
 
@@ -87,7 +87,7 @@ func (c *vmCluster) curesIdleSleep() {
 	c.afterwards("systemctl unmask" + targets + "; " + as("me", "lanjobs node promote --auto pc"))
 	c.sleepsWhenIdle()
 	c.typesCure("sleep", "lanjobs node demote pc")
-	c.finding("sleep", "only warns", func(f task.Finding) bool { return f.Level == task.LevelWarn })
+	c.finding("sleep", "only warns", func(f apitype.Finding) bool { return f.Level == apitype.LevelWarn })
 	c.cures("sleep", "sudo systemctl mask"+targets)
 	if out, code := c.pc.try("systemctl suspend"); code == 0 {
 		c.T.Errorf("the machine may still sleep: %s", out)
@@ -98,7 +98,7 @@ func (c *vmCluster) curesAMissingSleepRule() {
 	c.sleepsWhenIdle()
 	c.pc.root("rm " + sleepRule)
 	c.cures("awake", "sudo lanjobs service install")
-	c.pcIs(task.NodeReady)
+	c.pcIs(apitype.NodeReady)
 	c.runOnPC(harness.LongLease, "", slowToEnd)
 	c.holds(busyLocks...)
 }
@@ -117,7 +117,7 @@ func (c *vmCluster) curesInhibitNever() {
 
 	c.inBackground("--inhibit never")
 	c.typesCure("awake", "lanjobs restart --inhibit mains")
-	c.pcIs(task.NodeReady)
+	c.pcIs(apitype.NodeReady)
 	c.runOnPC(harness.LongLease, "", slowToEnd)
 	c.holds(userLocks...)
 }
@@ -183,7 +183,7 @@ func (c *vmCluster) curesASlowDisk() {
 	for _, command := range []string{"sudo lanjobs service install", "lanjobs restart"} {
 		c.pc.limitWrites(8)
 		names := regexp.MustCompile(command + ` (--tempo \d+)$`)
-		cure := names.FindStringSubmatch(c.finding("disk", "names --tempo", func(f task.Finding) bool { return harness.IsFault(f) && names.MatchString(f.Fix) }).Fix)
+		cure := names.FindStringSubmatch(c.finding("disk", "names --tempo", func(f apitype.Finding) bool { return harness.IsFault(f) && names.MatchString(f.Fix) }).Fix)
 		c.pc.root(loggedIn("me", cure[0]))
 		c.finding("disk", "passes after "+cure[0], harness.IsOK)
 		c.contains(c.pc.root("pgrep -af 'lanjob[s] serve'"), cure[1])

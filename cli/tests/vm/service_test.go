@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 var serviceSteps = []vmStep{
@@ -78,7 +79,7 @@ func (c *vmCluster) taskStopsAndStartsItsNode() {
 		if attempts := c.Attempts(c.a, job.id); len(attempts) != 1 || c.Ledger.Count(job.name, "done") != 1 || c.service("MainPID") == before {
 			c.T.Errorf("%s: want a new node, and one attempt that reaches its end: %+v", script, attempts)
 		}
-		c.pcIs(task.NodeReady)
+		c.pcIs(apitype.NodeReady)
 	}
 }
 
@@ -126,7 +127,7 @@ func (c *vmCluster) takesWork() {
 	c.T.Helper()
 	id := c.Submit(c.a, "name: back\nplacement: {require: [node=pc]}\nretry: {attempts: 1}\nrun: exit 0\n")
 	c.finishes(id, task.JobSucceeded)
-	c.pcIs(task.NodeReady)
+	c.pcIs(apitype.NodeReady)
 }
 
 func (c *vmCluster) staysDownAfterLeaving() {

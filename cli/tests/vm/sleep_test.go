@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 var sleepSteps = []vmStep{
@@ -25,11 +26,11 @@ func (c *vmCluster) sleepsAndReturns() {
 	earlier := len(c.Events(c.a, "", "node.sleep", "node.online"))
 	c.holds(idleLocks...)
 	c.pc.goes(vmAsleep, "systemctl suspend --check-inhibitors=yes")
-	c.pcIs(task.NodeAsleep)
+	c.pcIs(apitype.NodeAsleep)
 	c.contains(c.Must(c.a, "status"), "asleep", "(since ")
 	harness.Pause(10 * time.Second) // the length of the sleep; a node does not report one of a second
 	c.pc.wake()
-	c.pcIs(task.NodeReady)
+	c.pcIs(apitype.NodeReady)
 	c.shows("slept ")
 	c.holds(idleLocks...)
 	var kinds []task.EventKind
@@ -47,16 +48,16 @@ func (c *vmCluster) releasesItsTaskBeforeASleep() {
 	job := c.runOnPC(harness.LongLease, "", slowToEnd)
 	c.suspend()
 	c.contains(c.handedOver(job).Reason, "its machine goes to sleep")
-	c.pcIs(task.NodeAsleep)
+	c.pcIs(apitype.NodeAsleep)
 }
 
 func (c *vmCluster) keepsATaskOverASleep() {
 	job := c.runOnPC(harness.LongLease, "on_sleep: keep", slowToEnd)
 	c.Renewed(job.id, harness.LongLease)
 	c.suspend()
-	c.pcIs(task.NodeAsleep)
+	c.pcIs(apitype.NodeAsleep)
 	c.pc.wake()
-	c.pcIs(task.NodeReady)
+	c.pcIs(apitype.NodeReady)
 	c.goesOn(job)
 }
 
@@ -86,7 +87,7 @@ func (c *vmCluster) leaderSleeps() {
 	if v := c.Status(c.a); v.LeaderName == "pc" || v.Health == "no_leader" || v.Term <= term {
 		c.T.Errorf("the moment pc sleeps, %q leads term %d (was %d): %s", v.LeaderName, v.Term, term, v.Health)
 	}
-	c.pcIs(task.NodeAsleep)
+	c.pcIs(apitype.NodeAsleep)
 }
 
 // pcLeads makes pc the leader, by taking the votes of all others for a moment.
@@ -119,7 +120,7 @@ func (c *vmCluster) returnsFromASleepThatFails() {
 	c.pc.root("systemctl suspend -i")
 	c.handedOver(job)
 	c.pc.await("the sleep has failed", func() bool { _, code := c.pc.try("systemctl is-failed systemd-suspend"); return code == 0 })
-	c.pcIs(task.NodeReady)
+	c.pcIs(apitype.NodeReady)
 	c.Must(c.a, "cancel", job.id)
 	c.holds(idleLocks...)
 	c.runOnPC(harness.LongLease, "", slowToEnd)

@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 var transcodeSteps = []vmStep{{"transcode", (*vmCluster).transcodesThroughASleepAndAPoweroff}}
@@ -44,7 +45,7 @@ func (c *vmCluster) transcodesThroughASleepAndAPoweroff() {
 	waitsOnPC(1)
 	c.me("touch " + ticket)
 	c.suspend()
-	c.pcIs(task.NodeAsleep)
+	c.pcIs(apitype.NodeAsleep)
 	c.pc.wake()
 	waitsOnPC(2)
 	c.pc.goes(vmOff, "systemctl poweroff")

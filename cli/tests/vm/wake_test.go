@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"lanjobs/cli/tests/harness"
-	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 var wakeSteps = []vmStep{
@@ -22,14 +22,14 @@ var wakeSteps = []vmStep{
 }
 
 func (c *vmCluster) wakesByTheNetwork() {
-	var v task.NodeView
+	var v apitype.NodeView
 	if !c.Ask(c.a, &v, "node", "show", "pc") || !slices.Equal(v.MACs, []string{vmCard}) {
 		c.T.Errorf("pc's cards are %q, want %s", v.MACs, vmCard)
 	}
 	c.suspend()
-	c.pcIs(task.NodeAsleep)
+	c.pcIs(apitype.NodeAsleep)
 	c.contains(c.wakeOnLAN(), "a (10.77.0.255)", "b (10.77.0.255)")
-	c.pcIs(task.NodeReady)
+	c.pcIs(apitype.NodeReady)
 }
 
 // Two of three voters sleep without a warning, so they keep their votes.

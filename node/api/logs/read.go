@@ -13,8 +13,10 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -41,7 +43,7 @@ type Reader struct {
 // Place says which machine has the log of an attempt.
 type Place struct {
 	job     task.JobID
-	attempt task.AttemptView
+	attempt apitype.AttemptView
 	live    bool // the attempt is still running, so its log may grow
 	host    logHost
 	names   map[task.NodeID]string // the names of all machines
@@ -79,7 +81,7 @@ func Find(v *view.View, j *fsm.Job, stage string, shard, number int) (*Place, er
 	case sh.Tries == 0:
 		return nil, task.NewProblem(task.ErrNotFound, name+" has not run yet.", fmt.Sprintf("Why: lanjobs show %s --why", name))
 	case number > int(sh.Tries):
-		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("there is no such attempt: %s has had %s so far.", name, task.Count(int(sh.Tries), "attempt")), "")
+		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("there is no such attempt: %s has had %s so far.", name, wording.Count(int(sh.Tries), "attempt")), "")
 	case p.attempt.Fence == 0:
 		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("the machine that ran attempt %d of %s is no longer recorded.", number, name),
 			fmt.Sprintf("The audit log names the machine: lanjobs events --job %s --kind lease.grant", j.ID))

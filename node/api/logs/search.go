@@ -13,6 +13,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -80,7 +81,7 @@ func (s *Search) Run(ctx context.Context) (*transport.FoundOutput, error) {
 			s.notes = append(s.notes, host.name+host.away+": only copies of its output were searched.")
 		}
 		if host.gaps > 0 {
-			s.notes = append(s.notes, fmt.Sprintf("%s has dropped the middle of %s, which was not searched.", host.name, task.Count(host.gaps, "log")))
+			s.notes = append(s.notes, fmt.Sprintf("%s has dropped the middle of %s, which was not searched.", host.name, wording.Count(host.gaps, "log")))
 		}
 	}
 	slices.SortFunc(found, func(a, b transport.FoundLine) int {

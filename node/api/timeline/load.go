@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // loadSlices is the number of equal periods into which a machine's load divides a timeline.
@@ -50,16 +51,16 @@ func periods(v *view.View, j *fsm.Job, selected view.Selection) iter.Seq[period]
 }
 
 // addLoad gives each machine its load, and extends the timeline to the machines and times of the attempts that its rows leave out.
-func addLoad(t *task.Timeline, all iter.Seq[period]) {
+func addLoad(t *apitype.Timeline, all iter.Seq[period]) {
 	for p := range all {
 		t.From, t.To = min(t.From, p.from), max(t.To, p.to)
 	}
 	slice := float64(max(t.To-t.From, 1)) / loadSlices
-	loads := map[*fsm.Node]*task.TimelineLoad{}
+	loads := map[*fsm.Node]*apitype.TimelineLoad{}
 	for p := range all {
 		load := loads[p.node]
 		if load == nil {
-			load = &task.TimelineLoad{}
+			load = &apitype.TimelineLoad{}
 			loads[p.node] = load
 		}
 		spread(seriesOf(load, p.state), float64(p.from-t.From)/slice, float64(p.to-t.From)/slice)
@@ -70,16 +71,16 @@ func addLoad(t *task.Timeline, all iter.Seq[period]) {
 				series[n] = math.Ceil(series[n]*100-1e-6) / 100 // upwards, so that a short failure does not vanish
 			}
 		}
-		i := slices.IndexFunc(t.Machines, func(m task.TimelineMachine) bool { return m.ID == node.Info.ID })
+		i := slices.IndexFunc(t.Machines, func(m apitype.TimelineMachine) bool { return m.ID == node.Info.ID })
 		if i < 0 {
-			i, t.Machines = len(t.Machines), append(t.Machines, task.TimelineMachine{ID: node.Info.ID, Name: node.Name()})
+			i, t.Machines = len(t.Machines), append(t.Machines, apitype.TimelineMachine{ID: node.Info.ID, Name: node.Name()})
 		}
 		t.Machines[i].Load = load
 	}
 }
 
 // seriesOf returns the part of a load that counts attempts of a state, and creates it if needed.
-func seriesOf(load *task.TimelineLoad, state task.ShardState) []float64 {
+func seriesOf(load *apitype.TimelineLoad, state task.ShardState) []float64 {
 	series := &load.Interrupted
 	switch state {
 	case task.ShardSucceeded:

@@ -14,6 +14,7 @@ import (
 	"lanjobs/node/observe"
 	"lanjobs/node/plan"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // place is a shard, with a score for how interesting it is in a timeline.
@@ -54,18 +55,18 @@ func choose(j *fsm.Job, selected view.Selection, rows int) (places []place, left
 }
 
 // Of returns the timeline of a job, as far as the ledger knows it.
-func Of(v *view.View, j *fsm.Job, selected view.Selection, rows int) task.Timeline {
+func Of(v *view.View, j *fsm.Job, selected view.Selection, rows int) apitype.Timeline {
 	places, leftOut := choose(j, selected, rows)
-	t := task.Timeline{Machines: []task.TimelineMachine{}, Rows: []task.TimelineRow{}, From: v.Clock, To: v.Clock, LeftOut: leftOut}
+	t := apitype.Timeline{Machines: []apitype.TimelineMachine{}, Rows: []apitype.TimelineRow{}, From: v.Clock, To: v.Clock, LeftOut: leftOut}
 	bars := 0
 	for _, p := range places {
 		s := v.ShardView(j, p.stage, p.shard, false)
-		row := task.TimelineRow{Stage: s.Stage, Shard: s.Shard, Item: s.Item, Range: s.Range, Batch: s.Batch, Attempts: attempts(v, j, p.stage, p.shard)}
+		row := apitype.TimelineRow{Stage: s.Stage, Shard: s.Shard, Item: s.Item, Range: s.Range, Batch: s.Batch, Attempts: attempts(v, j, p.stage, p.shard)}
 		bars += len(row.Attempts)
 		for _, at := range row.Attempts {
 			t.From = min(t.From, at.From)
-			if !slices.ContainsFunc(t.Machines, func(m task.TimelineMachine) bool { return m.ID == at.Node }) {
-				t.Machines = append(t.Machines, task.TimelineMachine{ID: at.Node, Name: v.Nodes.NameOf(at.Node)})
+			if !slices.ContainsFunc(t.Machines, func(m apitype.TimelineMachine) bool { return m.ID == at.Node }) {
+				t.Machines = append(t.Machines, apitype.TimelineMachine{ID: at.Node, Name: v.Nodes.NameOf(at.Node)})
 			}
 		}
 		t.Rows = append(t.Rows, row)
@@ -76,20 +77,20 @@ func Of(v *view.View, j *fsm.Job, selected view.Selection, rows int) task.Timeli
 			t.To = max(t.To, row.Attempts[len(row.Attempts)-1].To)
 		}
 	}
-	if leftOut > 0 || bars > task.MaxTimelineBars {
+	if leftOut > 0 || bars > apitype.MaxTimelineBars {
 		addLoad(&t, periods(v, j, selected))
 	}
-	slices.SortFunc(t.Machines, func(a, b task.TimelineMachine) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(t.Machines, func(a, b apitype.TimelineMachine) int { return cmp.Compare(a.Name, b.Name) })
 	t.Start = time.UnixMilli(j.Started).UTC()
 	return t
 }
 
-func attempts(v *view.View, j *fsm.Job, i, k int) []task.TimelineAttempt {
+func attempts(v *view.View, j *fsm.Job, i, k int) []apitype.TimelineAttempt {
 	sh := j.Shard(i, k)
 	views := view.Attempts(v.State, j, i, k)
-	out := make([]task.TimelineAttempt, len(views))
+	out := make([]apitype.TimelineAttempt, len(views))
 	for n, a := range views {
-		out[n] = task.TimelineAttempt{Attempt: a.Attempt, Node: a.Node, Fence: a.Fence, State: a.State, Reason: a.Reason, From: sh.Granted, To: sh.Ended}
+		out[n] = apitype.TimelineAttempt{Attempt: a.Attempt, Node: a.Node, Fence: a.Fence, State: a.State, Reason: a.Reason, From: sh.Granted, To: sh.Ended}
 		if n < len(sh.History()) {
 			out[n].From, out[n].To = sh.History()[n].Granted, sh.History()[n].Ended
 		} else if sh.State.Leased() {
@@ -109,7 +110,7 @@ const maxEvents = 2000
 
 // AddEvents adds checkpoints, lost leases, absences of machines and leader changes from the audit log to a timeline. The filter selects the
 // job.
-func AddEvents(ctx context.Context, t *task.Timeline, audit Audit, about observe.Filter) error {
+func AddEvents(ctx context.Context, t *apitype.Timeline, audit Audit, about observe.Filter) error {
 	about.Tail, about.Limit = true, maxEvents
 	checkpoints, leases := about, about // use separate queries, so that many checkpoints cannot push lease events over the limit
 	checkpoints.Kinds, leases.Kinds = []task.EventKind{task.EventCheckpoint}, []task.EventKind{task.EventLeaseExpire, task.EventLeaseRefuse}
@@ -117,7 +118,7 @@ func AddEvents(ctx context.Context, t *task.Timeline, audit Audit, about observe
 		leases.Kinds = append(leases.Kinds, task.EventLeaseGrant)
 	}
 	for _, row := range t.Rows {
-		if slices.ContainsFunc(row.Attempts, func(a task.TimelineAttempt) bool { return a.State == string(task.EndLeaseExpired) }) {
+		if slices.ContainsFunc(row.Attempts, func(a apitype.TimelineAttempt) bool { return a.State == string(task.EndLeaseExpired) }) {
 			leases.Until = time.Time{} // a machine that lost its lease may send its result long after the job has ended
 		}
 	}
@@ -137,7 +138,7 @@ func AddEvents(ctx context.Context, t *task.Timeline, audit Audit, about observe
 
 // addToAttempt adds an event to the attempts that it belongs to. One event can cover several shards, whose leases then have
 // consecutive numbers (fences).
-func addToAttempt(t *task.Timeline, e *task.Event) {
+func addToAttempt(t *apitype.Timeline, e *task.Event) {
 	ranges, err := task.ParseRanges(e.Shards)
 	if err != nil {
 		return
@@ -174,17 +175,17 @@ func addToAttempt(t *task.Timeline, e *task.Event) {
 }
 
 // addAbsence adds an event about an absent machine or a new leader to a timeline.
-func addAbsence(t *task.Timeline, e *task.Event) {
+func addAbsence(t *apitype.Timeline, e *task.Event) {
 	if e.Clock > t.To {
 		return
 	}
 	if e.Kind == task.EventLeaderElected {
 		if e.Clock > t.From {
-			t.Leaders = append(t.Leaders, task.TimelineLeader{At: e.Clock, Name: e.NodeName})
+			t.Leaders = append(t.Leaders, apitype.TimelineLeader{At: e.Clock, Name: e.NodeName})
 		}
 		return
 	}
-	i := slices.IndexFunc(t.Machines, func(m task.TimelineMachine) bool { return m.ID == e.Node })
+	i := slices.IndexFunc(t.Machines, func(m apitype.TimelineMachine) bool { return m.ID == e.Node })
 	if i < 0 {
 		return
 	}
@@ -194,14 +195,14 @@ func addAbsence(t *task.Timeline, e *task.Event) {
 	switch {
 	case !away && e.Kind == task.EventNodeOffline:
 		from := lastContact(t, m, e.Clock)
-		m.Away = append(m.Away, task.TimelineAway{From: from, Why: "silent"})
+		m.Away = append(m.Away, apitype.TimelineAway{From: from, Why: "silent"})
 		for at := range attemptsOn(t, m.ID) {
 			if at.From <= e.Clock && at.To >= e.Clock && task.End(at.State).LostInRestart() {
 				at.Heard = max(from, at.From)
 			}
 		}
 	case !away && e.Kind == task.EventNodeSleep:
-		m.Away = append(m.Away, task.TimelineAway{From: e.Clock, Why: "asleep"})
+		m.Away = append(m.Away, apitype.TimelineAway{From: e.Clock, Why: "asleep"})
 	case away && (e.Kind == task.EventNodeOnline || e.Kind == task.EventNodeRegister):
 		m.Away[last].To = e.Clock
 	}
@@ -209,7 +210,7 @@ func addAbsence(t *task.Timeline, e *task.Event) {
 
 // lastContact returns when a machine fell silent, which is a minute before the leader marked it as offline. The cluster clock stands still
 // in idle periods, so a minute of it may reach back to a time at which the machine is known to have answered.
-func lastContact(t *task.Timeline, m *task.TimelineMachine, offline task.Instant) task.Instant {
+func lastContact(t *apitype.Timeline, m *apitype.TimelineMachine, offline task.Instant) task.Instant {
 	from := max(offline.Add(-plan.RegistrationTTL), 0)
 	if len(m.Away) > 0 {
 		from = max(from, m.Away[len(m.Away)-1].To)
@@ -223,8 +224,8 @@ func lastContact(t *task.Timeline, m *task.TimelineMachine, offline task.Instant
 }
 
 // attemptsOn yields the attempts of a timeline that ran on a machine.
-func attemptsOn(t *task.Timeline, id task.NodeID) iter.Seq[*task.TimelineAttempt] {
-	return func(yield func(*task.TimelineAttempt) bool) {
+func attemptsOn(t *apitype.Timeline, id task.NodeID) iter.Seq[*apitype.TimelineAttempt] {
+	return func(yield func(*apitype.TimelineAttempt) bool) {
 		for _, row := range t.Rows {
 			for i := range row.Attempts {
 				if at := &row.Attempts[i]; at.Node == id && !yield(at) {

@@ -5,6 +5,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // overdue is how long the leader may hear nothing from a machine before views show it as silent. A working machine calls at least every
@@ -48,7 +49,7 @@ func (v *View) lastContact(n *fsm.Node) (ago time.Duration, absent bool) {
 }
 
 // absences returns the members that hold work and stopped answering without announcing a sleep.
-func (v *View) absences() (out []task.Absence) {
+func (v *View) absences() (out []apitype.Absence) {
 	for _, n := range v.Nodes.Members() {
 		if v.away(n) && !v.asleep(n) {
 			if a := v.Why().AbsenceOf(n); a != nil {

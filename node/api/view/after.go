@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/text/typo"
 )
 
 // maxListedFollowers is how many followers a job has in a list of jobs.
@@ -92,7 +93,7 @@ func (v *View) UnknownAfter(spec *task.Spec) string {
 	if j := v.Jobs.Get(task.JobID(name)); j != nil {
 		return note + "; that is an id, and the name of its job is " + j.Spec.Name
 	}
-	if near := task.Nearest(slices.DeleteFunc(v.someNames(), func(n string) bool { return n == spec.Name }), name); near != "" {
+	if near := typo.Nearest(slices.DeleteFunc(v.someNames(), func(n string) bool { return n == spec.Name }), name); near != "" {
 		note += "; the nearest name is " + near
 	}
 	return note

@@ -8,13 +8,15 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/alerts"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
 )
 
 // ClusterView returns the status of the cluster. It leaves the list of jobs empty; RecentJobs provides that.
-func (v *View) ClusterView() task.ClusterView {
-	out := task.ClusterView{Name: v.Cluster.Name, ID: v.Cluster.ID, Term: v.Cluster.Term, Index: v.Index, Clock: v.Clock,
-		Nodes: []task.NodeView{}, Jobs: []task.JobView{}, Voters: v.voters.voters}
+func (v *View) ClusterView() apitype.ClusterView {
+	out := apitype.ClusterView{Name: v.Cluster.Name, ID: v.Cluster.ID, Term: v.Cluster.Term, Index: v.Index, Clock: v.Clock,
+		Nodes: []apitype.NodeView{}, Jobs: []apitype.JobView{}, Voters: v.voters.voters}
 	for _, n := range v.Nodes.Members() {
 		out.Nodes = append(out.Nodes, v.NodeView(n))
 	}
@@ -26,9 +28,9 @@ func (v *View) ClusterView() task.ClusterView {
 	}
 	out.Health, out.Sentence = v.health(len(out.Nodes), out.Copies)
 	absences := v.absences()
-	if out.Health == task.Healthy && len(absences) > 0 {
-		names := task.Map(absences, func(a task.Absence) string { return a.NodeName })
-		out.Health, out.Sentence = task.Degraded, "work is held up on "+task.FirstFew(names, MaxNamed, ", ")+"; "+out.Sentence
+	if out.Health == apitype.Healthy && len(absences) > 0 {
+		names := task.Map(absences, func(a apitype.Absence) string { return a.NodeName })
+		out.Health, out.Sentence = apitype.Degraded, "work is held up on "+wording.FirstFew(names, MaxNamed, ", ")+"; "+out.Sentence
 	}
 	if v.leader != "" {
 		out.Leader, out.LeaderName = v.leader, v.Nodes.NameOf(v.leader)
@@ -37,7 +39,7 @@ func (v *View) ClusterView() task.ClusterView {
 		out.StaleSeconds = v.Silence.Seconds()
 	}
 	v.levels(&out)
-	out.Notices = slices.Concat(task.Map(absences, func(a task.Absence) string { return a.Text + "." }), v.warnings(), v.missedRuns(), v.cannotStart())
+	out.Notices = slices.Concat(task.Map(absences, func(a apitype.Absence) string { return a.Text + "." }), v.warnings(), v.missedRuns(), v.cannotStart())
 	for _, a := range v.Alerts.List {
 		if a.Open() && a.AckedBy == "" && a.Severity.AtLeast(task.SeverityLow) {
 			out.Alerts = append(out.Alerts, a.Alert)
@@ -55,31 +57,31 @@ func (v *View) health(machines, copies int) (health, sentence string) {
 	broken := slices.IndexFunc(v.Alerts.List, func(a *fsm.Alert) bool { return a.Open() && a.Rule == alerts.LedgerBroken })
 	switch {
 	case v.leader == "" && v.out: // a removed machine is not told about elections
-		return task.NoLeader, "this machine is no longer part of the cluster"
+		return apitype.NoLeader, "this machine is no longer part of the cluster"
 	case v.leader == "":
-		return task.NoLeader, e.sentence(v.State)
+		return apitype.NoLeader, e.sentence(v.State)
 	case broken >= 0:
-		return task.Degraded, v.Alerts.List[broken].Subject.Name() + " cannot read the cluster's state"
+		return apitype.Degraded, v.Alerts.List[broken].Subject.Name() + " cannot read the cluster's state"
 	case v.Cluster.ID == "" || machines <= 1 && e.voters <= 1:
-		return task.Healthy, "1 voter: this machine only"
+		return apitype.Healthy, "1 voter: this machine only"
 	case e.voters == 1 && machines == 2:
-		return task.Healthy, "2 machines, not yet fault tolerant: " + v.Nodes.NameOf(v.leader) + " decides alone until a third one joins"
+		return apitype.Healthy, "2 machines, not yet fault tolerant: " + v.Nodes.NameOf(v.leader) + " decides alone until a third one joins"
 	case e.voters == 1 && mayVote < 3:
-		return task.Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only %d may vote (the others are demoted or joined with --worker)", machines, mayVote)
+		return apitype.Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only %d may vote (the others are demoted or joined with --worker)", machines, mayVote)
 	case e.voters == 1 && awake < 3:
-		return task.Healthy, fmt.Sprintf("%d of %d machines are awake: 1 of them votes; %s of the state", awake, machines, task.Plural(copies, "copy", "copies"))
+		return apitype.Healthy, fmt.Sprintf("%d of %d machines are awake: 1 of them votes; %s of the state", awake, machines, wording.Plural(copies, "copy", "copies"))
 	case e.voters == 1:
-		return task.Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: more become voters once they are up to date", machines)
+		return apitype.Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: more become voters once they are up to date", machines)
 	case e.waits():
-		return task.Degraded, e.sentence(v.State)
+		return apitype.Degraded, e.sentence(v.State)
 	case len(e.away) > 0:
-		return task.Degraded, fmt.Sprintf("%d voters, %s: %s", e.voters, v.awayVoters(), survives(e.spare(), "further failure"))
+		return apitype.Degraded, fmt.Sprintf("%d voters, %s: %s", e.voters, v.awayVoters(), survives(e.spare(), "further failure"))
 	case len(e.behind) > 0:
-		return task.Degraded, fmt.Sprintf("%d voters, %s: %s", e.voters, v.awayVoters(), survives(e.spare(), "failure"))
+		return apitype.Degraded, fmt.Sprintf("%d voters, %s: %s", e.voters, v.awayVoters(), survives(e.spare(), "failure"))
 	case e.voters == 2:
-		return task.Degraded, "2 voters: survives no failure"
+		return apitype.Degraded, "2 voters: survives no failure"
 	}
-	return task.Healthy, fmt.Sprintf("%d voters: %s", e.voters, survives(e.spare(), "failure"))
+	return apitype.Healthy, fmt.Sprintf("%d voters: %s", e.voters, survives(e.spare(), "failure"))
 }
 
 // awayVoters says which voters are silent, which have a disk that cannot store anything, and which are not up to date.
@@ -87,10 +89,10 @@ func (v *View) awayVoters() string {
 	silent, unable := v.awayNames()
 	var parts []string
 	if len(silent) > 0 {
-		parts = append(parts, task.FirstFew(silent, MaxNamed, ", ")+" silent")
+		parts = append(parts, wording.FirstFew(silent, MaxNamed, ", ")+" silent")
 	}
 	if len(unable) > 0 {
-		parts = append(parts, task.FirstFew(unable, MaxNamed, ", ")+" without a working disk")
+		parts = append(parts, wording.FirstFew(unable, MaxNamed, ", ")+" without a working disk")
 	}
 	if len(v.voters.behind) > 0 {
 		parts = append(parts, v.voters.lagging(v.State)+" not up to date")
@@ -113,7 +115,7 @@ func survives(n int, failure string) string {
 	if n <= 0 {
 		return "survives no " + failure
 	}
-	return "survives " + task.Count(n, failure)
+	return "survives " + wording.Count(n, failure)
 }
 
 const (
@@ -122,8 +124,8 @@ const (
 )
 
 // RecentJobs returns the unfinished jobs and the newest finished ones, the newest first.
-func (v *View) RecentJobs() []task.JobView {
-	out := []task.JobView{}
+func (v *View) RecentJobs() []apitype.JobView {
+	out := []apitype.JobView{}
 	left, live, ended := v.Jobs.Live(), statusJobs, StatusEnded
 	v.Jobs.NewestFirst(func(j *fsm.Job) bool {
 		if j.State.Final() {
@@ -143,7 +145,7 @@ func (v *View) RecentJobs() []task.JobView {
 
 // levels fills in the cluster's feature level, and the machines whose old version prevents a higher level. The level says which
 // kinds of Raft entries may be used. It rises only when every member can read the new kinds, including members that sleep.
-func (v *View) levels(out *task.ClusterView) {
+func (v *View) levels(out *apitype.ClusterView) {
 	out.Level = v.Nodes.Level()
 	highest := out.Level
 	for _, n := range v.Nodes.Members() {
@@ -154,7 +156,7 @@ func (v *View) levels(out *task.ClusterView) {
 	}
 	for _, n := range v.Nodes.Members() {
 		if n.Incarnation > 0 && max(n.Info.Level, 1) == out.Level {
-			out.HeldBackBy = append(out.HeldBackBy, task.HeldBack(n.Info.Name, n.Info.Version))
+			out.HeldBackBy = append(out.HeldBackBy, apitype.HeldBack(n.Info.Name, n.Info.Version))
 		}
 	}
 	slices.Sort(out.HeldBackBy)
@@ -194,9 +196,9 @@ func (v *View) warnings() []string {
 	}
 	if spare == 0 {
 		silent, unable := v.awayNames()
-		cure := "fix the disk of " + task.FirstFew(unable, MaxNamed, ", ")
+		cure := "fix the disk of " + wording.FirstFew(unable, MaxNamed, ", ")
 		if len(silent) > 0 {
-			cure = "wake " + task.FirstFew(silent, MaxNamed, ", ")
+			cure = "wake " + wording.FirstFew(silent, MaxNamed, ", ")
 		}
 		return []string{fmt.Sprintf("If one more voter sleeps or fails, nothing can be changed until one is back: %s, or see: lanjobs help lost-quorum", cure)}
 	}
@@ -211,7 +213,7 @@ func (v *View) warnings() []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("%d of %d voters run on battery (%s): if more than %d of them sleep, nothing can be changed until one wakes. Plug them in, or: lanjobs node demote NODE",
-		len(battery), e.voters, task.FirstFew(battery, MaxNamed, ", "), spare)}
+		len(battery), e.voters, wording.FirstFew(battery, MaxNamed, ", "), spare)}
 }
 
 // halted reports whether the cluster has no leader and will not elect one soon: too few voters answer, or the election is stuck.
@@ -236,7 +238,7 @@ func (v *View) missedRuns() []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("Runs did not start when they were due: %s. What ran: lanjobs schedule show %s · hide this: lanjobs schedule ack %s",
-		task.FirstFew(counts, MaxNamed, ", "), names[0], strings.Join(names[:min(len(names), MaxNamed)], " "))}
+		wording.FirstFew(counts, MaxNamed, ", "), names[0], strings.Join(names[:min(len(names), MaxNamed)], " "))}
 }
 
 // cannotStart returns a notice for each schedule whose #! line names a program that no machine has. The first release ignored that line,

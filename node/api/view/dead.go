@@ -7,6 +7,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/why"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // maxDeadScanned limits how many shards one request for dead shards scans, because the ledger is locked during the scan.
@@ -16,8 +17,8 @@ const maxDeadScanned = 2_000_000
 const maxDeadItems = 10
 
 // DeadGroups groups the dead shards of jobs by stage and by how their last attempt ended. It returns at most limit groups.
-func DeadGroups(state *fsm.State, jobs iter.Seq[*fsm.Job], limit int) []task.DeadGroup {
-	out, scanned := []task.DeadGroup{}, 0
+func DeadGroups(state *fsm.State, jobs iter.Seq[*fsm.Job], limit int) []apitype.DeadGroup {
+	out, scanned := []apitype.DeadGroup{}, 0
 	for j := range jobs {
 		for i := range j.Stages {
 			out = append(out, deadGroups(state, j, i, &scanned)...)
@@ -30,7 +31,7 @@ func DeadGroups(state *fsm.State, jobs iter.Seq[*fsm.Job], limit int) []task.Dea
 }
 
 // deadGroups groups the dead shards of stage i. It adds the number of shards that it has checked to looks.
-func deadGroups(state *fsm.State, j *fsm.Job, i int, scanned *int) (out []task.DeadGroup) {
+func deadGroups(state *fsm.State, j *fsm.Job, i int, scanned *int) (out []apitype.DeadGroup) {
 	st, stage := &j.Stages[i], j.Spec.Stages[i].Name
 	var shards []task.Numbers // the shard numbers of each group in out
 	index := map[string]int{}
@@ -47,7 +48,7 @@ func deadGroups(state *fsm.State, j *fsm.Job, i int, scanned *int) (out []task.D
 		}
 		if _, known := index[text]; !known {
 			index[text], shards = len(out), append(shards, task.Numbers{})
-			out = append(out, task.DeadGroup{Job: j.ID, Name: j.Spec.Name, Stage: stage, Error: text, Example: k, Node: state.Nodes.At(sh.Node).Name(), Tail: tail})
+			out = append(out, apitype.DeadGroup{Job: j.ID, Name: j.Spec.Name, Stage: stage, Error: text, Example: k, Node: state.Nodes.At(sh.Node).Name(), Tail: tail})
 		}
 		n := index[text]
 		shards[n].Add(k)

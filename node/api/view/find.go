@@ -6,6 +6,8 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/text/typo"
+	"lanjobs/task/text/wording"
 )
 
 // maxSuggested is how many of the newest jobs are searched for a name that is similar to an unknown one.
@@ -32,7 +34,7 @@ func FindJob(s *fsm.State, ref string) (*fsm.Job, error) {
 		return begins[0], nil
 	}
 	texts := task.Map(begins, func(j *fsm.Job) string { return fmt.Sprintf("%s (%s)", j.ID, j.Spec.Name) })
-	return nil, Invalid(Quote(ref)+" is the beginning of more than one id: "+task.FirstFew(texts, MaxNamed, ", "), "write more characters of the id")
+	return nil, Invalid(Quote(ref)+" is the beginning of more than one id: "+wording.FirstFew(texts, MaxNamed, ", "), "write more characters of the id")
 }
 
 func noJob(s *fsm.State, ref string) error {
@@ -51,7 +53,7 @@ func noJob(s *fsm.State, ref string) error {
 		}
 	}
 	detail := "no job " + Quote(ref) + "."
-	if j := newest[task.Nearest(words, ref)]; j != nil {
+	if j := newest[typo.Nearest(words, ref)]; j != nil {
 		detail += fmt.Sprintf(" Did you mean %q (%s, %s)?", j.Spec.Name, j.ID, j.State)
 	}
 	return task.NewProblem(task.ErrNotFound, detail, "All jobs: lanjobs ls")
@@ -85,7 +87,7 @@ func FindNode(s *fsm.State, ref string) (*fsm.Node, error) {
 		}
 		if len(found) > 1 {
 			texts := task.Map(found, func(n *fsm.Node) string { return string(n.Info.ID) + " (" + n.Name() + ")" })
-			return nil, Invalid(Quote(ref)+" matches more than one machine: "+task.FirstFew(texts, MaxNamed, ", "), "use the id instead of the name")
+			return nil, Invalid(Quote(ref)+" matches more than one machine: "+wording.FirstFew(texts, MaxNamed, ", "), "use the id instead of the name")
 		}
 	}
 	return nil, noSuch("node", ref, names, "All machines: lanjobs node ls")
@@ -101,7 +103,7 @@ func FindQueue(s *fsm.State, ref string) (*fsm.Queue, error) {
 	if PlainName(ref) {
 		fresh = ref
 	}
-	return nil, noSuch("queue", ref, names, "Queues: "+task.FirstFew(names, 2*MaxNamed, ", ")+". Create a queue: lanjobs queue set "+fresh)
+	return nil, noSuch("queue", ref, names, "Queues: "+wording.FirstFew(names, 2*MaxNamed, ", ")+". Create a queue: lanjobs queue set "+fresh)
 }
 
 // FindSchedule finds a schedule by its name.
@@ -161,7 +163,7 @@ func noSuch(noun, ref string, names []string, hint string) error {
 
 // Suggest returns "Did you mean …?" if one of the known names is similar to name. Otherwise it returns fallback.
 func Suggest(known []string, name, fallback string) string {
-	if near := task.Nearest(known, name); near != "" {
+	if near := typo.Nearest(known, name); near != "" {
 		return fmt.Sprintf("Did you mean %q?", near)
 	}
 	return fallback

@@ -5,6 +5,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // stretch is neighbouring work of one shard in one state: the positions from start up to end.
@@ -40,13 +41,13 @@ func stretches(j *fsm.Job, i int) iter.Seq[stretch] {
 }
 
 // Grid returns the grid of stage i. It reads each shard once, and describes only one shard per cell.
-func (v *View) Grid(j *fsm.Job, i int) task.Grid {
+func (v *View) Grid(j *fsm.Job, i int) apitype.Grid {
 	first, total := int64(0), int64(j.Stages[i].Len())
 	if j.Batched(i) && total > 0 {
 		first, total = j.Span(i).Start, j.Span(i).End-j.Span(i).Start
 	}
-	each := max((total+task.MaxGridCells-1)/task.MaxGridCells, 1)
-	g := task.Grid{Stage: j.Spec.Stages[i].Name, Each: each, Cells: make([]task.GridCell, (total+each-1)/each)}
+	each := max((total+apitype.MaxGridCells-1)/apitype.MaxGridCells, 1)
+	g := apitype.Grid{Stage: j.Spec.Stages[i].Name, Each: each, Cells: make([]apitype.GridCell, (total+each-1)/each)}
 	named := make([]stretch, len(g.Cells))
 	for s := range stretches(j, i) {
 		for s.start < s.end {
@@ -76,7 +77,7 @@ func urgency(state task.ShardState) int {
 	return 0
 }
 
-func addToCell(c *task.GridCell, state task.ShardState, n int64) {
+func addToCell(c *apitype.GridCell, state task.ShardState, n int64) {
 	switch c.Total += n; {
 	case state == task.ShardSucceeded:
 		c.Succeeded += n
@@ -88,7 +89,7 @@ func addToCell(c *task.GridCell, state task.ShardState, n int64) {
 }
 
 // nameCell describes the work at the start of a stretch.
-func (v *View) nameCell(c *task.GridCell, j *fsm.Job, i int, s stretch) {
+func (v *View) nameCell(c *apitype.GridCell, j *fsm.Job, i int, s stretch) {
 	shard := v.ShardView(j, i, s.shard, false)
 	c.Shard, c.Item, c.Range, c.State, c.NodeName = s.shard, j.ItemAt(i, s.start), shard.Range, shard.State, shard.NodeName
 	if shard.Batch != nil && shard.Range != nil {

@@ -8,15 +8,16 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // JobView describes a job for lists in the API.
-func (v *View) JobView(j *fsm.Job) task.JobView {
-	out := task.JobView{
+func (v *View) JobView(j *fsm.Job) apitype.JobView {
+	out := apitype.JobView{
 		ID: j.ID, Name: j.Spec.Name, State: j.State, Queue: j.Queue(), Priority: j.Priority, Key: j.Spec.IdempotencyKey,
 		Labels: slices.Clone(j.Spec.ShownLabels()), Submitted: time.UnixMilli(j.Submitted).UTC(), By: j.By,
 		Started: WallTime(j.Started), Ended: WallTime(j.Ended), AgeSeconds: v.Ago(j.Submitted).Seconds(),
-		Stages: make([]task.StageView, len(j.Stages)), Reason: j.CancelReason, Note: v.Why().Note(j),
+		Stages: make([]apitype.StageView, len(j.Stages)), Reason: j.CancelReason, Note: v.Why().Note(j),
 		Paused: j.Paused && !j.State.Final(), Schedule: j.Schedule, ScheduledFor: WallTime(j.ScheduledFor),
 		HasResults: j.Spec.HasResults(), Fetched: j.Fetched, Transfer: transfer(v, j), Absent: v.Why().Absences(j),
 		After: j.After, Followers: v.listedFollowers(j),
@@ -33,8 +34,8 @@ func (v *View) JobView(j *fsm.Job) task.JobView {
 			addCounts(&out.Shards, out.Stages[i].Shards)
 		}
 	}
-	if slices.ContainsFunc(out.Stages, func(st task.StageView) bool { return st.Items != nil }) {
-		out.Items = &task.Counts{}
+	if slices.ContainsFunc(out.Stages, func(st apitype.StageView) bool { return st.Items != nil }) {
+		out.Items = &apitype.Counts{}
 		for i := range j.Stages {
 			if j.Stages[i].State != task.StageSkipped {
 				addCounts(out.Items, out.Stages[i].Work())
@@ -48,7 +49,7 @@ func (v *View) JobView(j *fsm.Job) task.JobView {
 }
 
 // JobDetails returns a job with additional fields that are too slow to compute for lists.
-func (v *View) JobDetails(j *fsm.Job) task.JobView {
+func (v *View) JobDetails(j *fsm.Job) apitype.JobView {
 	out := v.JobView(j)
 	out.Ahead, out.Beside = queuePosition(v.State, j)
 	out.Followers = v.allFollowers(j)
@@ -56,9 +57,9 @@ func (v *View) JobDetails(j *fsm.Job) task.JobView {
 	return out
 }
 
-func stageView(j *fsm.Job, i int, now task.Instant) task.StageView {
+func stageView(j *fsm.Job, i int, now task.Instant) apitype.StageView {
 	st, spec := &j.Stages[i], &j.Spec.Stages[i]
-	out := task.StageView{Name: spec.Name, State: st.State.String(), Needs: slices.Clone(spec.Needs), Shards: counts(st, st.Tally()), Parallelism: spec.Parallelism,
+	out := apitype.StageView{Name: spec.Name, State: st.State.String(), Needs: slices.Clone(spec.Needs), Shards: counts(st, st.Tally()), Parallelism: spec.Parallelism,
 		TimeoutSeconds: spec.Timeout.Seconds(), Image: spec.Image}
 	if j.Batched(i) {
 		out.Items = new(counts(st, j.Tally(i, now)))
@@ -68,10 +69,10 @@ func stageView(j *fsm.Job, i int, now task.Instant) task.StageView {
 
 // counts returns the numbers of shards or items of a stage by state. Pending ones of a stage that has not started count as waiting; those
 // of a skipped stage do not count.
-func counts(st *fsm.Stage, t fsm.Tally) task.Counts {
+func counts(st *fsm.Stage, t fsm.Tally) apitype.Counts {
 	fit := func(n int64) int { return int(min(n, math.MaxInt/task.MaxStages)) }
 	n := func(s task.ShardState) int { return fit(t.In[s]) }
-	c := task.Counts{Total: fit(t.Total), Pending: n(task.ShardPending), Backoff: fit(t.Waits), Assigned: n(task.ShardAssigned), Running: n(task.ShardRunning),
+	c := apitype.Counts{Total: fit(t.Total), Pending: n(task.ShardPending), Backoff: fit(t.Waits), Assigned: n(task.ShardAssigned), Running: n(task.ShardRunning),
 		Succeeded: n(task.ShardSucceeded), Failed: n(task.ShardFailed), Cancelled: n(task.ShardCancelled)}
 	switch st.State {
 	case task.StageWaiting:
@@ -82,7 +83,7 @@ func counts(st *fsm.Stage, t fsm.Tally) task.Counts {
 	return c
 }
 
-func addCounts(sum *task.Counts, c task.Counts) {
+func addCounts(sum *apitype.Counts, c apitype.Counts) {
 	sum.Total += c.Total
 	sum.Waiting += c.Waiting
 	sum.Pending += c.Pending

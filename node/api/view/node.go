@@ -11,15 +11,16 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
 )
 
 // NodeView describes a machine for the API.
-func (v *View) NodeView(n *fsm.Node) task.NodeView {
+func (v *View) NodeView(n *fsm.Node) apitype.NodeView {
 	id := n.Info.ID
 	info := n.Labelled()
 	m := v.members[id]
-	out := task.NodeView{ID: id, Name: n.Name(), Role: string(v.role(n)), State: v.nodeState(n), Since: WallTime(n.Since), OS: n.Info.OS, Arch: n.Info.Arch,
+	out := apitype.NodeView{ID: id, Name: n.Name(), Role: string(v.role(n)), State: v.nodeState(n), Since: WallTime(n.Since), OS: n.Info.OS, Arch: n.Info.Arch,
 		CPUs: n.Info.CPUs, Slots: n.Info.Slots, Version: n.Info.Version, Limits: n.Info.Limits, Labels: slices.Clone(info.Labels), Running: v.State.AtWork(n),
 		Addresses: slices.Clone(m.Addresses), Refusal: m.Refusal, Laptop: n.Laptop(), MACs: slices.Clone(n.Info.MACs)}
 	if seen, ok := v.seen(id); ok {
@@ -51,8 +52,8 @@ func (v *View) NodeView(n *fsm.Node) task.NodeView {
 }
 
 // RulesOf returns the restrictions that a machine's owner has set, such as refused queues. The machine sends them when it registers.
-func RulesOf(i *task.NodeInfo) task.RulesView {
-	r := task.RulesView{RefuseQueues: append([]string{}, i.Refuses...), RunAs: i.RunAs, AllowUsers: []string{}, NoGPUs: i.GPUsOff,
+func RulesOf(i *task.NodeInfo) apitype.RulesView {
+	r := apitype.RulesView{RefuseQueues: append([]string{}, i.Refuses...), RunAs: i.RunAs, AllowUsers: []string{}, NoGPUs: i.GPUsOff,
 		Inhibit: cmp.Or(i.Inhibit, task.DefaultInhibit), ReservePercent: max(cmp.Or(i.Reserve, task.DefaultReserve), 0)}
 	for _, l := range i.Labels {
 		if user, is := strings.CutPrefix(l.Name, task.UserLabel); is && l.Value == "true" && user != i.RunAs {
@@ -79,25 +80,25 @@ func (v *View) role(n *fsm.Node) Role {
 func (v *View) nodeState(n *fsm.Node) string {
 	switch {
 	case n.Gone != "":
-		return task.NodeLeft
+		return apitype.NodeLeft
 	case v.asleep(n):
-		return task.NodeAsleep
+		return apitype.NodeAsleep
 	case v.away(n):
-		return task.NodeSilent
+		return apitype.NodeSilent
 	case v.diskOf(n.Info.ID) != "":
-		return task.NodeUnable
+		return apitype.NodeUnable
 	case n.Care.Unstable:
-		return task.NodeUnstable
+		return apitype.NodeUnstable
 	case n.Draining:
-		return task.NodeDraining
+		return apitype.NodeDraining
 	case n.Yields():
 		return task.NodeYielding
 	}
-	return task.NodeReady
+	return apitype.NodeReady
 }
 
 // nodeNote returns the most important thing to know about a machine, and what that says about sleep.
-func (v *View) nodeNote(n *fsm.Node) (string, *task.SleepView) {
+func (v *View) nodeNote(n *fsm.Node) (string, *apitype.SleepView) {
 	held := len(v.Leases.Of(n.Info.ID))
 	switch {
 	case n.Gone == fsm.NodeRemove:
@@ -122,7 +123,7 @@ func (v *View) nodeNote(n *fsm.Node) (string, *task.SleepView) {
 	case n.Yield.Problem != "":
 		return "cannot see its programs and load: " + n.Yield.Problem, nil
 	case n.WokeUp() && v.Ago(n.Since) < sleptShown:
-		return n.Reason, &task.SleepView{Kind: task.SleepEnded}
+		return n.Reason, &apitype.SleepView{Kind: apitype.SleepEnded}
 	}
 	if f := v.failing[n.Info.ID]; f.Flagged() {
 		return f.String(), nil
@@ -156,13 +157,13 @@ func (v *View) asleep(n *fsm.Node) bool {
 }
 
 // awayNote returns the note about a machine that does not answer.
-func (v *View) awayNote(n *fsm.Node) (string, *task.SleepView) {
+func (v *View) awayNote(n *fsm.Node) (string, *apitype.SleepView) {
 	var parts []string
 	if n.Care.Unstable {
 		parts = append(parts, fmt.Sprintf("crashed %d times in a row", n.CrashesInARow()))
 	}
 	if n.Draining {
-		parts = append(parts, task.NodeDraining)
+		parts = append(parts, apitype.NodeDraining)
 	}
 	beforeLeases := len(parts)
 	if fates := v.Why().Fates(n); fates != "" {
@@ -172,7 +173,7 @@ func (v *View) awayNote(n *fsm.Node) (string, *task.SleepView) {
 	if !n.Laptop() || v.asleep(n) {
 		return other, nil
 	}
-	return strings.Join(slices.Insert(parts, beforeLeases, "asleep?"), ", "), &task.SleepView{Kind: task.SleepSuspected, OtherNote: other}
+	return strings.Join(slices.Insert(parts, beforeLeases, "asleep?"), ", "), &apitype.SleepView{Kind: apitype.SleepSuspected, OtherNote: other}
 }
 
 // failuresEvery is how long the list of failing machines is cached. Computing it reads many shards, and it changes slowly.

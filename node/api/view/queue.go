@@ -5,6 +5,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // backlog is the waiting work of a queue.
@@ -58,12 +59,12 @@ const (
 )
 
 // QueueView describes a queue for the API.
-func (v *View) QueueView(q *fsm.Queue) task.QueueView {
+func (v *View) QueueView(q *fsm.Queue) apitype.QueueView {
 	if v.backlogs == nil {
 		v.backlogs = backlogs(v.State)
 	}
 	b := v.backlogs[q.Name]
-	out := task.QueueView{Name: q.Name, State: QueueOpen, Max: q.Max, Balance: cmp.Or(q.Balance, task.Balances[0]), Active: q.Active, By: q.By,
+	out := apitype.QueueView{Name: q.Name, State: QueueOpen, Max: q.Max, Balance: cmp.Or(q.Balance, task.Balances[0]), Active: q.Active, By: q.By,
 		Jobs: b.jobs, Pending: b.pending, Backoff: b.waits, PerMachine: q.PerMachine}
 	if b.oldest > 0 {
 		out.OldestSeconds = new(v.Ago(b.oldest).Seconds())

@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // maxSample limits how many shards of a stage are used for run time statistics. Larger stages are sampled evenly.
@@ -57,7 +58,7 @@ func suggestTimeout(p99 task.Millis) float64 {
 }
 
 // addRunTimes adds the run times of a job's shards to its view.
-func addRunTimes(out *task.JobView, j *fsm.Job) {
+func addRunTimes(out *apitype.JobView, j *fsm.Job) {
 	var all []task.Millis
 	var slowest float64
 	for i := range j.Stages {
@@ -104,7 +105,7 @@ func (e *estimator) lastSuccess(name string) *fsm.Job {
 
 // estimate sets how long a job still takes, and how long it usually takes. The time of an unfinished stage is: waiting shards × median run
 // time ÷ parallel shards. The median comes from this job or the last successful one.
-func (e *estimator) estimate(out *task.JobView, j *fsm.Job) {
+func (e *estimator) estimate(out *apitype.JobView, j *fsm.Job) {
 	if j.State.Final() {
 		return
 	}
@@ -154,7 +155,7 @@ func (e *estimator) estimate(out *task.JobView, j *fsm.Job) {
 
 // itemsLeft returns the seconds that the items of a stage still take, from the rate at which its running batches finish theirs. Batches
 // that get all items at once have no such rate, so the stage's own is used.
-func (e *estimator) itemsLeft(j *fsm.Job, stage int, items task.Counts) (seconds float64, known bool) {
+func (e *estimator) itemsLeft(j *fsm.Job, stage int, items apitype.Counts) (seconds float64, known bool) {
 	var perSecond float64
 	e.Leases.Each(func(l *fsm.Lease) {
 		if l.Seq != j.Seq || l.Ref.Stage != stage {

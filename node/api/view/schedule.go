@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/legacy"
 	"lanjobs/task/schedule"
 )
@@ -22,11 +23,11 @@ const (
 )
 
 // ScheduleView returns a schedule with its next n runs. This machine computes them; the leader decides when the schedule really runs.
-func (v *View) ScheduleView(s *fsm.Schedule, n int) task.ScheduleView {
+func (v *View) ScheduleView(s *fsm.Schedule, n int) apitype.ScheduleView {
 	spec := *s.Spec.Schedule
 	spec.Paused = false // State says whether the schedule is paused now
-	out := task.ScheduleView{Name: s.Name, State: ScheduleActive, When: schedule.Describe(spec), Schedule: legacy.ShowSchedule(&spec), Queue: s.Spec.Queue, Priority: s.Spec.Priority,
-		Labels: slices.Clone(s.Spec.Labels), Created: time.UnixMilli(s.Created).UTC(), By: s.By, Next: []task.OccurrenceView{}, Runs: []task.RunView{},
+	out := apitype.ScheduleView{Name: s.Name, State: ScheduleActive, When: schedule.Describe(spec), Schedule: legacy.ShowSchedule(&spec), Queue: s.Spec.Queue, Priority: s.Spec.Priority,
+		Labels: slices.Clone(s.Spec.Labels), Created: time.UnixMilli(s.Created).UTC(), By: s.By, Next: []apitype.OccurrenceView{}, Runs: []apitype.RunView{},
 		Fired: s.Fired, Missed: s.Missed, Skipped: s.Skipped}
 	out.Schedule.Paused = s.Paused
 	zone := time.UTC
@@ -49,7 +50,7 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) task.ScheduleView {
 		out.Note = v.afterNote(&s.Spec.Spec)
 	}
 	out.Next = out.Next[:min(n, len(out.Next))]
-	stored := func(nominal string, due int64) *task.OccurrenceView {
+	stored := func(nominal string, due int64) *apitype.OccurrenceView {
 		return new(occurrence(schedule.Occurrence{Nominal: nominal, Planned: time.UnixMilli(due), Due: time.UnixMilli(due)}, zone))
 	}
 	if s.LastNominal != "" {
@@ -60,18 +61,18 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) task.ScheduleView {
 	}
 	for _, id := range slices.Backward(s.Recent) {
 		if j := v.Jobs.Get(id); j != nil {
-			out.Runs = append(out.Runs, task.RunView{ID: j.ID, State: j.State, ScheduledFor: WallTime(j.ScheduledFor), Started: WallTime(j.Started), Ended: WallTime(j.Ended), After: j.After})
+			out.Runs = append(out.Runs, apitype.RunView{ID: j.ID, State: j.State, ScheduledFor: WallTime(j.ScheduledFor), Started: WallTime(j.Started), Ended: WallTime(j.Ended), After: j.After})
 		}
 	}
 	return out
 }
 
 // nextRuns returns up to n future runs of a schedule.
-func nextRuns(s *fsm.Schedule, c *schedule.Calendar, from time.Time, n int) []task.OccurrenceView {
+func nextRuns(s *fsm.Schedule, c *schedule.Calendar, from time.Time, n int) []apitype.OccurrenceView {
 	if last := time.UnixMilli(s.LastDue); last.After(from) {
 		from = last // a schedule never goes back before its latest run, even if the clock was set back
 	}
-	out, done := []task.OccurrenceView{}, plan.Done(s)
+	out, done := []apitype.OccurrenceView{}, plan.Done(s)
 	for o, more := c.Next(from); more && len(out) < n; o, more = c.Upcoming(o, done) {
 		if _, _, fired := done(o.Planned); !fired {
 			out = append(out, occurrence(o, c.Zone()))
@@ -80,8 +81,8 @@ func nextRuns(s *fsm.Schedule, c *schedule.Calendar, from time.Time, n int) []ta
 	return out
 }
 
-func occurrence(o schedule.Occurrence, zone *time.Location) task.OccurrenceView {
-	return task.OccurrenceView{Name: o.Nominal, Local: o.Planned.In(zone).Format(task.OccurrenceLayout), Due: o.Due.UTC()}
+func occurrence(o schedule.Occurrence, zone *time.Location) apitype.OccurrenceView {
+	return apitype.OccurrenceView{Name: o.Nominal, Local: o.Planned.In(zone).Format(apitype.OccurrenceLayout), Due: o.Due.UTC()}
 }
 
 // Running returns the newest run of a schedule that has not ended, or "".

@@ -7,12 +7,13 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // ShardView describes shard k of stage i for the API. If attempts is true, it includes the shard's attempts.
-func (v *View) ShardView(j *fsm.Job, i, k int, attempts bool) task.ShardView {
+func (v *View) ShardView(j *fsm.Job, i, k int, attempts bool) apitype.ShardView {
 	sh, spec := j.Shard(i, k), &j.Spec.Stages[i]
-	out := task.ShardView{Stage: spec.Name, Shard: k, State: v.ShardState(j, i, sh), Attempt: int(sh.Tries), Failures: int(sh.Fails),
+	out := apitype.ShardView{Stage: spec.Name, Shard: k, State: v.ShardState(j, i, sh), Attempt: int(sh.Tries), Failures: int(sh.Fails),
 		Attempts: spec.Retry.Attempts, Fence: sh.Fence, Outputs: slices.Clone(sh.Outputs()), Last: v.Why().Last(sh)}
 	out.Item, out.Pinned, out.Skipped = j.Item(i, k), j.PinnedTo(i, k), sh.Skipped()
 	if out.Pinned != "" {
@@ -23,7 +24,7 @@ func (v *View) ShardView(j *fsm.Job, i, k int, attempts bool) task.ShardView {
 		out.Range = &r
 	}
 	if j.Batched(i) {
-		out.Batch = &task.BatchView{Start: r.Start, Items: r.Len(), Done: j.InHand(i, k) - r.Start, DoneIn: sh.DoneIn()}
+		out.Batch = &apitype.BatchView{Start: r.Start, Items: r.Len(), Done: j.InHand(i, k) - r.Start, DoneIn: sh.DoneIn()}
 		if sh.State == task.ShardSucceeded {
 			out.Batch.Done = r.Len()
 		}
@@ -84,7 +85,7 @@ func (v *View) progress(t task.Fence) string {
 }
 
 // ShardSize returns the approximate size of a shard's JSON, so that a page with large shards can end early.
-func ShardSize(s *task.ShardView) int {
+func ShardSize(s *apitype.ShardView) int {
 	n := 400 + len(s.Item) + len(s.Why)
 	for _, kv := range s.Outputs {
 		n += len(kv.Name) + len(kv.Value) + 24
@@ -96,9 +97,9 @@ func ShardSize(s *task.ShardView) int {
 }
 
 // Attempts returns the attempts of a shard, the oldest first.
-func Attempts(s *fsm.State, j *fsm.Job, i, k int) []task.AttemptView {
+func Attempts(s *fsm.State, j *fsm.Job, i, k int) []apitype.AttemptView {
 	sh := j.Shard(i, k)
-	var out []task.AttemptView
+	var out []apitype.AttemptView
 	recorded := false // whether the shard's history has the newest attempt; a success with exit code 0 is not stored there
 	for n := range sh.History() {
 		a := &sh.History()[n]
@@ -112,9 +113,9 @@ func Attempts(s *fsm.State, j *fsm.Job, i, k int) []task.AttemptView {
 }
 
 // endedAttempt describes an attempt from a shard's history for the API.
-func endedAttempt(s *fsm.State, j *fsm.Job, i, k int, a *task.AttemptRecord) task.AttemptView {
+func endedAttempt(s *fsm.State, j *fsm.Job, i, k int, a *task.AttemptRecord) apitype.AttemptView {
 	o := &a.Outcome
-	out := task.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: a.Number, Node: a.Node, NodeName: s.Nodes.NameOf(a.Node), Fence: a.Fence,
+	out := apitype.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: a.Number, Node: a.Node, NodeName: s.Nodes.NameOf(a.Node), Fence: a.Fence,
 		Execution: a.Fence.Execution(), State: string(o.End), Counted: a.Counted, Seconds: a.Ended.Sub(a.Granted).Seconds(), Reason: o.String() + o.Detail(), Tail: o.Tail}
 	if o.End == task.EndExited {
 		out.ExitCode = new(o.ExitCode)
@@ -127,9 +128,9 @@ func endedAttempt(s *fsm.State, j *fsm.Job, i, k int, a *task.AttemptRecord) tas
 }
 
 // currentAttempt returns the running or successful attempt, which is stored in the shard itself and not in the history.
-func currentAttempt(s *fsm.State, j *fsm.Job, i, k int, sh *fsm.Shard) task.AttemptView {
+func currentAttempt(s *fsm.State, j *fsm.Job, i, k int, sh *fsm.Shard) apitype.AttemptView {
 	n := s.Nodes.At(sh.Node)
-	out := task.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: int(sh.Tries), Node: n.Info.ID, NodeName: n.Name(), Fence: sh.Fence,
+	out := apitype.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: int(sh.Tries), Node: n.Info.ID, NodeName: n.Name(), Fence: sh.Fence,
 		Execution: sh.Fence.Execution(), State: sh.State.String(), Seconds: s.Clock.Sub(sh.Granted).Seconds()}
 	if sh.State == task.ShardSucceeded {
 		out.ExitCode, out.Seconds, out.Reason = new(0), sh.Ended.Sub(sh.Granted).Seconds(), "exit 0"

@@ -9,15 +9,16 @@ import (
 	"lanjobs/node/plan"
 	"lanjobs/node/why"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // UpgradeView describes an upgrade for the API.
-func (v *View) UpgradeView(u plan.Upgrade) task.UpgradeView {
-	out := task.UpgradeView{State: u.State(), Version: u.Version, By: u.By, Since: WallTime(u.Since),
-		Programs: append([]task.Program{}, u.Programs...), Machines: []task.UpgradeMachineView{}}
+func (v *View) UpgradeView(u plan.Upgrade) apitype.UpgradeView {
+	out := apitype.UpgradeView{State: u.State(), Version: u.Version, By: u.By, Since: WallTime(u.Since),
+		Programs: append([]task.Program{}, u.Programs...), Machines: []apitype.UpgradeMachineView{}}
 	out.Sentence, out.Hint = why.Upgrade(v.State, &u)
 	for _, n := range u.Members {
-		out.Machines = append(out.Machines, task.UpgradeMachineView{ID: n.Info.ID, Name: n.Name(), System: n.Info.System(), Version: n.Info.Version,
+		out.Machines = append(out.Machines, apitype.UpgradeMachineView{ID: n.Info.ID, Name: n.Name(), System: n.Info.System(), Version: n.Info.Version,
 			Step: u.Step(n), Note: why.UpgradeNote(&u, n)})
 	}
 	return out
@@ -35,7 +36,7 @@ func (v *View) upgradeNotice(shown []task.Alert) []string {
 }
 
 // noteUpgrade adds a machine's part in an upgrade to its note.
-func (v *View) noteUpgrade(out *task.NodeView, n *fsm.Node) {
+func (v *View) noteUpgrade(out *apitype.NodeView, n *fsm.Node) {
 	if n.Gone != "" || n.Incarnation == 0 {
 		return
 	}

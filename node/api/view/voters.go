@@ -9,6 +9,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
 )
 
 // NoLeader returns the error for a request that needs a leader while there is none. The error says which machines are missing, how long
@@ -99,11 +100,11 @@ func (e *voterState) waits() bool { return !e.lost() && len(e.behind) > 0 && e.s
 
 // lagging names the voters that are not up to date.
 func (e *voterState) lagging(s *fsm.State) string {
-	return task.FirstFew(task.Map(e.behind, func(m Member) string { return s.Nodes.NameOf(m.ID) }), MaxNamed, ", ")
+	return wording.FirstFew(task.Map(e.behind, func(m Member) string { return s.Nodes.NameOf(m.ID) }), MaxNamed, ", ")
 }
 
 // lacking says how much a member that is not up to date lacks.
-func lacking(m Member) string { return task.Plural(int(m.Behind), "log entry", "log entries") }
+func lacking(m Member) string { return wording.Plural(int(m.Behind), "log entry", "log entries") }
 
 func (e *voterState) lost() bool { return e.voters > 0 && e.answering < e.needed() }
 
@@ -124,20 +125,20 @@ func (e *voterState) sentence(s *fsm.State) string {
 		texts := task.Map(e.behind, func(m Member) string { return s.Nodes.NameOf(m.ID) + " lacks " + lacking(m) })
 		return "changes wait until a majority of the voters is up to date (" + strings.Join(texts, "; ") + ")"
 	case e.stuck():
-		return fmt.Sprintf("there has been no leader for %s, although %d of %s answer", duration.Long(e.silence.Seconds()), e.answering, task.Count(e.voters, "voter"))
+		return fmt.Sprintf("there has been no leader for %s, although %d of %s answer", duration.Long(e.silence.Seconds()), e.answering, wording.Count(e.voters, "voter"))
 	case !e.lost():
 		if e.silence < electionTime {
-			return fmt.Sprintf("there is no leader at the moment, although %d of %s answer: a leader is being chosen", e.answering, task.Count(e.voters, "voter"))
+			return fmt.Sprintf("there is no leader at the moment, although %d of %s answer: a leader is being chosen", e.answering, wording.Count(e.voters, "voter"))
 		}
 		return fmt.Sprintf("this machine has heard of no leader for %s (before that, %d of %s answered): its own network may be down, or a leader is being chosen",
-			duration.Long(e.silence.Seconds()), e.answering, task.Count(e.voters, "voter"))
+			duration.Long(e.silence.Seconds()), e.answering, wording.Count(e.voters, "voter"))
 	}
 	verb := "answer"
 	if e.answering == 1 {
 		verb = "answers"
 	}
 	return fmt.Sprintf("the cluster cannot take changes: %d of %s %s, %d are needed (%s)",
-		e.answering, task.Count(e.voters, "voter"), verb, e.needed(), e.missing(s))
+		e.answering, wording.Count(e.voters, "voter"), verb, e.needed(), e.missing(s))
 }
 
 func (e *voterState) advice(longest task.Millis) string {

@@ -6,6 +6,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/why"
 	"lanjobs/task"
+	"lanjobs/task/text/wording"
 )
 
 // yieldView describes when a machine gives way to its owner. It returns nil if there is nothing to say.
@@ -38,7 +39,7 @@ func (v *View) frozenOn(n *fsm.Node) (frozen int) {
 // yieldNote returns the note about a machine that yields.
 func (v *View) yieldNote(n *fsm.Node) string {
 	if frozen := v.frozenOn(n); frozen > 0 {
-		return why.Yields(n) + "; " + task.Plural(frozen, "task is frozen", "tasks are frozen")
+		return why.Yields(n) + "; " + wording.Plural(frozen, "task is frozen", "tasks are frozen")
 	}
 	return why.Yields(n)
 }

@@ -17,6 +17,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/glob"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/text/wording"
 )
 
 // Patterns expands the variables in the file patterns of a stage's results. A * or [ in the value of a variable is not a wildcard.
@@ -168,7 +169,7 @@ func (w *Workspace) listing(omitted []task.Omission) string {
 		return "It leaves out " + strings.Join(task.ShowOmissions(task.StillOmitted(omitted, nil)), " and ")
 	}
 	found, _ := glob.Files(w, "**", new(int)) // an incomplete list is good enough for an error message
-	return "In the directory: " + cmp.Or(task.FirstFew(task.Map(found, task.ShowFile), 5, ", "), "no file")
+	return "In the directory: " + cmp.Or(wording.FirstFew(task.Map(found, task.ShowFile), 5, ", "), "no file")
 }
 
 // SaveNow saves results of a task that runs. It skips files that have not changed since they were saved.

@@ -11,6 +11,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/typo"
 )
 
 // hiddenNames names the invisible characters that are most common in pasted text.
@@ -157,7 +158,7 @@ func IsAbsolute(p string) bool {
 
 // DidYouMean suggests the closest of a few known words, or else lists them all.
 func DidYouMean(words []string, word string) string {
-	if w := task.Nearest(words, word); w != "" {
+	if w := typo.Nearest(words, word); w != "" {
 		return fmt.Sprintf("did you mean %q?", w)
 	}
 	if len(words) == 0 || len(words) > 12 {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // Work is a kind of job, and the name of these jobs.
@@ -129,7 +130,7 @@ type History struct {
 	// Stuck has what the cluster refused, or did not do although the test waited for minutes. The run ends there, without the rest.
 	Stuck []string
 
-	Jobs     []task.JobView
+	Jobs     []apitype.JobView
 	Results  []Result
 	Replicas []Replica
 	Left     []string // processes and files that have outlived their attempts or their nodes

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // goodHistory returns a run without a violation. It has the same small story many times, with the jobs s0, b0, f0, c0, s1 …
@@ -42,7 +43,7 @@ func goodHistory() *History {
 			h.Results = append(h.Results, Result{Job: now.Job, Name: result, Fence: now.Fence, Payload: payload, Listed: "whole", Fetched: "whole"})
 		}
 		h.Submits = append(h.Submits, s)
-		h.Jobs = append(h.Jobs, task.JobView{ID: now.Job, Name: string(now.Work), State: task.JobSucceeded, Labels: []task.KV{{Name: RequestLabel, Value: s.Request}}})
+		h.Jobs = append(h.Jobs, apitype.JobView{ID: now.Job, Name: string(now.Work), State: task.JobSucceeded, Labels: []task.KV{{Name: RequestLabel, Value: s.Request}}})
 	}
 	for i := range int64(rounds) {
 		id := func(letter string) task.JobID { return task.JobID(fmt.Sprint(letter, i)) }
@@ -179,7 +180,7 @@ func TestEachCheckFindsItsFault(t *testing.T) {
 
 		{"a repeated request gets another job", NothingTwice, func(h *History) { h.Submits[3].Answers[1] = "other" }},
 		{"an unanswered request has left a job", NothingTwice, func(h *History) {
-			h.Jobs = append(h.Jobs, task.JobView{ID: "other", Labels: h.Jobs[0].Labels})
+			h.Jobs = append(h.Jobs, apitype.JobView{ID: "other", Labels: h.Jobs[0].Labels})
 		}},
 		{"a word is added twice", NothingTwice, func(h *History) { h.line(Finds, 0).Name = "word,other,word" }},
 		{"a finished item is handed out again", NothingTwice, func(h *History) {

@@ -1,25 +1,11 @@
-package task
+package typo
 
 import (
 	"strings"
 	"testing"
-)
 
-func TestNumbers(t *testing.T) {
-	var n Numbers
-	for _, k := range []int{0, 1, 2, 7, 9, 10} {
-		n.Add(k)
-	}
-	if got := n.String(); got != "0-2,7,9-10" || n.Len != 6 || !n.Complete() {
-		t.Errorf("%s, %d", got, n.Len)
-	}
-	for k := 12; k < 100; k += 2 {
-		n.Add(k)
-	}
-	if n.Complete() || n.Len != 50 {
-		t.Errorf("%s is complete with %d numbers", &n, n.Len)
-	}
-}
+	"lanjobs/task"
+)
 
 // A word is not suggested if every letter would have to change.
 func TestNearestNeverReplacesTheWholeWord(t *testing.T) {
@@ -34,7 +20,7 @@ func TestNearest(t *testing.T) {
 	words := []string{"transcode", "score", "nas", "größe"}
 	for word, want := range map[string]string{
 		"transcode": "transcode", "trasncode": "transcode", "TRANSCOD": "transcode", "trancsdoe": "transcode", "trnscd": "",
-		"nsa": "nas", "mas": "nas", "mos": "", "grosse": "", "grösse": "größe", "": "", strings.Repeat("x", MaxNameLength+1): "",
+		"nsa": "nas", "mas": "nas", "mos": "", "grosse": "", "grösse": "größe", "": "", strings.Repeat("x", task.MaxNameLength+1): "",
 	} {
 		if got := Nearest(words, word); got != want {
 			t.Errorf("%q: %q, want %q", word, got, want)

@@ -1,15 +1,19 @@
-package task
+package apitype
 
-import "time"
+import (
+	"time"
+
+	"lanjobs/task"
+)
 
 // History is what a cluster did during the last day, in steps of equal length. Each member records its own; -1 marks steps in which it was
 // not running or asleep.
 type History struct {
-	Start       time.Time                `json:"start"`
-	StepSeconds int                      `json:"step_seconds"`
-	Cluster     HistorySeries            `json:"cluster"`
-	Queues      map[string]HistorySeries `json:"queues"` // the queues that had activity, by name
-	Nodes       map[NodeID]HistorySeries `json:"nodes"`  // the machines that had activity, by id
+	Start       time.Time                     `json:"start"`
+	StepSeconds int                           `json:"step_seconds"`
+	Cluster     HistorySeries                 `json:"cluster"`
+	Queues      map[string]HistorySeries      `json:"queues"` // the queues that had activity, by name
+	Nodes       map[task.NodeID]HistorySeries `json:"nodes"`  // the machines that had activity, by id
 }
 
 // HistorySeries has one value for each time step. Waiting and Active hold the maximum during the step.

@@ -1,4 +1,6 @@
-package task
+package apitype
+
+import "lanjobs/task"
 
 // MaxGridCells limits the size of a Grid, however many shards its stage has.
 const MaxGridCells = 400
@@ -18,9 +20,9 @@ type GridCell struct {
 	Failed    int64 `json:"failed,omitempty"`
 	Active    int64 `json:"active,omitempty"`
 
-	Shard    int         `json:"shard"`
-	Item     string      `json:"item,omitempty"`
-	Range    *ShardRange `json:"range,omitempty"`
-	State    string      `json:"state"` // as in ShardView
-	NodeName string      `json:"node_name,omitempty"`
+	Shard    int              `json:"shard"`
+	Item     string           `json:"item,omitempty"`
+	Range    *task.ShardRange `json:"range,omitempty"`
+	State    string           `json:"state"` // as in ShardView
+	NodeName string           `json:"node_name,omitempty"`
 }

@@ -1,17 +1,19 @@
-package task
+package apitype
 
 import (
 	"cmp"
 	"fmt"
 	"time"
+
+	"lanjobs/task"
 )
 
 // Timeline says which machine worked on which shard of a job, and when. Its times are those of the cluster clock, so a machine with a
 // wrong clock changes nothing in it.
 type Timeline struct {
 	Start    time.Time         `json:"start"` // when the job began
-	From     Instant           `json:"from"`
-	To       Instant           `json:"to"` // the end of the job, or now
+	From     task.Instant      `json:"from"`
+	To       task.Instant      `json:"to"` // the end of the job, or now
 	Machines []TimelineMachine `json:"machines"`
 	Rows     []TimelineRow     `json:"rows"`
 	LeftOut  int               `json:"left_out,omitempty"` // number of shards not shown; moved and failed shards are shown first
@@ -20,7 +22,7 @@ type Timeline struct {
 
 // TimelineMachine is a machine that had a shard of the job.
 type TimelineMachine struct {
-	ID   NodeID         `json:"id"`
+	ID   task.NodeID    `json:"id"`
 	Name string         `json:"name"`
 	Away []TimelineAway `json:"away,omitempty"`
 	// Load sums up all attempts on the machine. It is set if the timeline leaves out shards, or has more than MaxTimelineBars attempts.
@@ -41,15 +43,15 @@ type TimelineLoad struct {
 
 // TimelineAway is a period in which a machine was offline. To is 0 if it still is.
 type TimelineAway struct {
-	From Instant `json:"from"`
-	To   Instant `json:"to,omitempty"`
-	Why  string  `json:"why"` // "silent" (it stopped responding) or "asleep"
+	From task.Instant `json:"from"`
+	To   task.Instant `json:"to,omitempty"`
+	Why  string       `json:"why"` // "silent" (it stopped responding) or "asleep"
 }
 
 // TimelineLeader marks when a machine became the leader.
 type TimelineLeader struct {
-	At   Instant `json:"at"`
-	Name string  `json:"name"`
+	At   task.Instant `json:"at"`
+	Name string       `json:"name"`
 }
 
 // TimelineRow is a shard with its attempts, the oldest first.
@@ -57,29 +59,29 @@ type TimelineRow struct {
 	Stage    string            `json:"stage"`
 	Shard    int               `json:"shard"`
 	Item     string            `json:"item,omitempty"`
-	Range    *ShardRange       `json:"range,omitempty"` // as in ShardView
+	Range    *task.ShardRange  `json:"range,omitempty"` // as in ShardView
 	Batch    *BatchView        `json:"batch,omitempty"` // as in ShardView
 	Attempts []TimelineAttempt `json:"attempts"`
 }
 
 // TimelineAttempt is the period during which one machine held the lease of a shard.
 type TimelineAttempt struct {
-	Attempt     int       `json:"attempt"`
-	Node        NodeID    `json:"node"`
-	Fence       Fence     `json:"fence"`
-	From        Instant   `json:"from"`
-	Heard       Instant   `json:"heard,omitempty"` // the last contact, if the machine stopped answering during the attempt
-	To          Instant   `json:"to,omitempty"`    // 0 while the attempt is running
-	State       string    `json:"state"`           // assigned, running, succeeded, or how the attempt ended
-	Reason      string    `json:"reason,omitempty"`
-	Checkpoints []Instant `json:"checkpoints,omitempty"`
-	ResumedAt   uint64    `json:"resumed_at,omitempty"` // number of the checkpoint from which it continued
-	Granted     Moment    `json:"granted,omitempty"`    // when the attempt began, by the wall clock; set only in the timeline of a single stage
-	Refused     []Instant `json:"refused,omitempty"`    // times of writes that were refused because the lease had ended
+	Attempt     int            `json:"attempt"`
+	Node        task.NodeID    `json:"node"`
+	Fence       task.Fence     `json:"fence"`
+	From        task.Instant   `json:"from"`
+	Heard       task.Instant   `json:"heard,omitempty"` // the last contact, if the machine stopped answering during the attempt
+	To          task.Instant   `json:"to,omitempty"`    // 0 while the attempt is running
+	State       string         `json:"state"`           // assigned, running, succeeded, or how the attempt ended
+	Reason      string         `json:"reason,omitempty"`
+	Checkpoints []task.Instant `json:"checkpoints,omitempty"`
+	ResumedAt   uint64         `json:"resumed_at,omitempty"` // number of the checkpoint from which it continued
+	Granted     task.Moment    `json:"granted,omitempty"`    // when the attempt began, by the wall clock; set only in the timeline of a single stage
+	Refused     []task.Instant `json:"refused,omitempty"`    // times of writes that were refused because the lease had ended
 }
 
 // Name returns the name of a machine of the timeline.
-func (t *Timeline) Name(id NodeID) string {
+func (t *Timeline) Name(id task.NodeID) string {
 	for _, m := range t.Machines {
 		if m.ID == id {
 			return m.Name
@@ -88,17 +90,8 @@ func (t *Timeline) Name(id NodeID) string {
 	return string(id)
 }
 
-// LostInRestart reports whether an attempt ended because it was gone when its node started again.
-func (e End) LostInRestart() bool { return e.Crashed() || e == EndNodeRestarted }
-
-// Interrupted reports whether an attempt ended through no fault of its task: it was stopped, put off or never started, or its machine was lost.
-func (e End) Interrupted() bool {
-	verdict := RetryPolicy{}.Judge(Outcome{End: e})
-	return verdict == VerdictCancelled || verdict == VerdictDefer || verdict == VerdictUnmet || verdict == VerdictReassign
-}
-
 // Say describes the attempt in words. at formats a time.
-func (a *TimelineAttempt) Say(machine string, at func(Instant) string) string {
+func (a *TimelineAttempt) Say(machine string, at func(task.Instant) string) string {
 	text := machine + " got the shard at " + at(a.From)
 	if a.ResumedAt > 0 {
 		text += fmt.Sprintf(" and continued from checkpoint %d", a.ResumedAt)
@@ -108,11 +101,11 @@ func (a *TimelineAttempt) Say(machine string, at func(Instant) string) string {
 		text += ". It was last heard from at " + at(a.Heard) + ", and still holds the lease."
 	case a.To == 0:
 		text += ". It is still running."
-	case a.Heard > 0 && End(a.State).LostInRestart():
+	case a.Heard > 0 && task.End(a.State).LostInRestart():
 		text += ". It was last heard from at " + at(a.Heard) + ". The attempt ended at " + at(a.To) + ": " + cmp.Or(a.Reason, a.State) + "."
 	case a.Heard > 0:
 		text += ". It was last heard from at " + at(a.Heard) + ", and the lease ended at " + at(a.To) + "."
-	case a.State == ShardSucceeded.String():
+	case a.State == task.ShardSucceeded.String():
 		text += ". It succeeded at " + at(a.To) + "."
 	default:
 		text += ". The attempt ended at " + at(a.To) + ": " + cmp.Or(a.Reason, a.State) + "."

@@ -1,0 +1,214 @@
+package apitype
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"lanjobs/task"
+)
+
+// Target returns the argument with which `lanjobs retry` runs the group's shards again. A node that sends no Ref has it only in Retry.
+func (g *DeadGroup) Target() string {
+	if g.Ref != "" {
+		return g.Ref
+	}
+	return strings.TrimPrefix(g.Retry, "lanjobs retry ")
+}
+
+// Images returns the images of a job's stages, each once.
+func (j *JobView) Images() (images []string) {
+	for _, st := range j.Stages {
+		if st.Image != "" && !slices.Contains(images, st.Image) {
+			images = append(images, st.Image)
+		}
+	}
+	return images
+}
+
+type JobView struct {
+	ID         task.JobID    `json:"id"`
+	Name       string        `json:"name"`
+	State      task.JobState `json:"state"`
+	Queue      string        `json:"queue"`
+	Priority   int           `json:"priority"`
+	Key        string        `json:"idempotency_key,omitempty"`
+	Labels     []task.KV     `json:"labels,omitempty"`
+	Submitted  time.Time     `json:"submitted"`
+	By         string        `json:"submitted_by,omitempty"`
+	Started    *time.Time    `json:"started,omitempty"`
+	Ended      *time.Time    `json:"ended,omitempty"`
+	AgeSeconds float64       `json:"age_seconds"`
+	Shards     Counts        `json:"shards"` // totals of all stages, including those that have not started
+	Stages     []StageView   `json:"stages"`
+	Note       string        `json:"note,omitempty"`   // why the job waits, or what to do next
+	Reason     string        `json:"reason,omitempty"` // why the job was cancelled, has expired, or has failed without a dead shard
+
+	// Items is like Shards, but counts each item of a shard that has several. It is nil if no shard has. See Work.
+	Items *Counts `json:"items,omitempty"`
+
+	Paused       bool       `json:"paused,omitempty"`        // no further shard starts until the job is resumed
+	Frozen       int        `json:"frozen,omitempty"`        // how many of the running shards are frozen
+	Fetched      bool       `json:"fetched,omitempty"`       // somebody has downloaded the results of the finished job
+	HasResults   bool       `json:"has_results,omitempty"`   // some stage produces result files
+	Transfer     string     `json:"transfer,omitempty"`      // the progress of a current file transfer or setup script of the job
+	Schedule     string     `json:"schedule,omitempty"`      // the schedule that started the job
+	ScheduledFor *time.Time `json:"scheduled_for,omitempty"` // the time for which the schedule planned this job
+	Absent       []Absence  `json:"absent,omitempty"`        // the machines that hold shards of the job and do not answer
+	// After is the job whose success has started this one. Followers are the schedules that run after this job. In a list of jobs, only
+	// unfinished jobs have them, and at most ten.
+	After     task.JobID      `json:"after,omitempty"`
+	Followers []task.Follower `json:"followers,omitempty"`
+	// For an unfinished job, LeftSeconds estimates the remaining time, and UsualSeconds is how long its last successful run took.
+	LeftSeconds  *float64 `json:"left_seconds,omitempty"`
+	UsualSeconds *float64 `json:"usual_seconds,omitempty"`
+	// These fields are set only when a single job is requested. Ahead counts the waiting jobs in its queue that have a higher
+	// priority, and Beside those that have the same priority. Both are nil if the job is not waiting. P50 and P99 are percentiles
+	// of the run times of its successful shards, nil until one succeeds.
+	Ahead            *int     `json:"queue_ahead,omitempty"`
+	Beside           *int     `json:"queue_beside,omitempty"`
+	P50Seconds       *float64 `json:"p50_seconds,omitempty"`
+	P99Seconds       *float64 `json:"p99_seconds,omitempty"`
+	SuggestedTimeout *float64 `json:"suggested_timeout_seconds,omitempty"` // 2 to 3 times the 99th percentile of the run times in the slowest stage
+}
+
+// Work returns the counts that people want to see: of items if shards have several, and otherwise of shards.
+func (j *JobView) Work() Counts { return *cmp.Or(j.Items, &j.Shards) }
+
+// JobList is a page of jobs. If the query has counts=1, it also holds the number of jobs in each state and of their permanently
+// failed shards. These numbers ignore the query's state filter.
+type JobList struct {
+	List[JobView]
+	Counts     map[task.JobState]int `json:"counts,omitempty"`
+	DeadShards int                   `json:"dead_shards,omitempty"`
+}
+
+// Counts holds the number of shards in each state. Waiting counts the shards of stages that have not started. Backoff counts the
+// pending shards that wait for their retry time.
+type Counts struct {
+	Total     int `json:"total"`
+	Waiting   int `json:"waiting"`
+	Pending   int `json:"pending"`
+	Backoff   int `json:"backoff"`
+	Assigned  int `json:"assigned"`
+	Running   int `json:"running"`
+	Succeeded int `json:"succeeded"`
+	Failed    int `json:"failed"`
+	Cancelled int `json:"cancelled"`
+}
+
+// Active returns the number of shards that hold a lease: those that are assigned or running.
+func (c Counts) Active() int { return c.Assigned + c.Running }
+
+type StageView struct {
+	Name        string   `json:"name"`
+	State       string   `json:"state"`
+	Needs       []string `json:"needs,omitempty"`
+	Shards      Counts   `json:"shards"`
+	Items       *Counts  `json:"items,omitempty"` // as in JobView
+	Parallelism int      `json:"parallelism,omitempty"`
+	Image       string   `json:"image,omitempty"` // in whose containers the stage runs
+	// The time limit and the run-time percentiles of this stage.
+	TimeoutSeconds   float64  `json:"timeout_seconds,omitempty"` // time limit of one attempt; 0 means no limit
+	P50Seconds       *float64 `json:"p50_seconds,omitempty"`
+	P99Seconds       *float64 `json:"p99_seconds,omitempty"`
+	SuggestedTimeout *float64 `json:"suggested_timeout_seconds,omitempty"`
+}
+
+// Work is like JobView.Work.
+func (s *StageView) Work() Counts { return *cmp.Or(s.Items, &s.Shards) }
+
+type ShardView struct {
+	Stage         string           `json:"stage"`
+	Shard         int              `json:"shard"`
+	Item          string           `json:"item,omitempty"`
+	State         string           `json:"state"` // a ShardState, "backoff", "waiting" or "skipped"
+	Node          task.NodeID      `json:"node,omitempty"`
+	NodeName      string           `json:"node_name,omitempty"`
+	Attempt       int              `json:"attempt,omitempty"` // number of the current or last attempt
+	Failures      int              `json:"failures"`          // failed attempts that count toward the limit
+	Attempts      int              `json:"attempts"`          // the limit on failed attempts
+	Fence         task.Fence       `json:"fence,omitempty"`
+	Execution     task.ExecutionID `json:"execution_id,omitempty"`
+	LeaseSeconds  *float64         `json:"lease_seconds,omitempty"`  // time until the lease expires
+	FrozenSeconds *float64         `json:"frozen_seconds,omitempty"` // set while the running attempt is frozen: for how long
+	RetrySeconds  *float64         `json:"retry_seconds,omitempty"`  // time until the next attempt may start
+	CheckpointSeq uint64           `json:"checkpoint_seq,omitempty"`
+	CheckpointAge *float64         `json:"checkpoint_age_seconds,omitempty"`
+	Progress      string           `json:"progress,omitempty"`
+	Outputs       []task.KV        `json:"outputs,omitempty"`
+	Last          string           `json:"last,omitempty"` // how the latest finished attempt ended, such as "exit 1 on pc-win"
+	Why           string           `json:"why,omitempty"`
+	History       []AttemptView    `json:"attempt_list,omitempty"`
+	Range         *task.ShardRange `json:"range,omitempty"`  // the numbers that the shard works on, if the stage has a range
+	Pinned        task.NodeID      `json:"pinned,omitempty"` // the only machine that may run this shard of a broadcast
+	PinnedName    string           `json:"pinned_name,omitempty"`
+	Skipped       task.JobID       `json:"skipped,omitempty"` // if the shard was skipped: the earlier job in which its shard_key succeeded
+	// Batch is set if the shard has several items. Item is then the one in hand, or else the first.
+	Batch *BatchView `json:"batch,omitempty"`
+}
+
+// BatchView describes a shard that works through several items, or through its range with lanjobs task next.
+type BatchView struct {
+	Start int64 `json:"start"` // the place of its first item in the list, from 0; or its first number
+	Items int64 `json:"items"`
+	Done  int64 `json:"done"` // how many of them are finished
+	// DoneIn is set if the shard has no attempt of its own. It is the shard whose attempt finished these items before it failed or moved.
+	DoneIn *int `json:"done_in,omitempty"`
+}
+
+// LeaseView describes a shard that is currently leased to a machine.
+type LeaseView struct {
+	Job     task.JobID `json:"job"`
+	JobName string     `json:"job_name"`
+	ShardView
+}
+
+// AttemptView is one attempt of a shard, the current one included.
+type AttemptView struct {
+	Stage     string           `json:"stage"`
+	Shard     int              `json:"shard"`
+	Attempt   int              `json:"attempt"`
+	Node      task.NodeID      `json:"node"`
+	NodeName  string           `json:"node_name"`
+	Fence     task.Fence       `json:"fence"`
+	Execution task.ExecutionID `json:"execution_id"`
+	State     string           `json:"state"` // assigned, running, succeeded, or how it ended
+	Counted   bool             `json:"counted"`
+	Seconds   float64          `json:"seconds"` // how long the attempt held its lease
+	ExitCode  *int             `json:"exit_code,omitempty"`
+	Reason    string           `json:"reason,omitempty"`
+	Tail      string           `json:"tail,omitempty"`
+}
+
+// DeadGroup lists the shards of one stage that have failed permanently and in the same way.
+type DeadGroup struct {
+	Job     task.JobID `json:"job"`
+	Name    string     `json:"name"`
+	Stage   string     `json:"stage"`
+	Error   string     `json:"error"` // how the shards ended, such as "exit 1" or "timed out"
+	Count   int        `json:"count"`
+	Shards  string     `json:"shards"`          // the shard numbers, such as 3,7,10-19; long lists are cut
+	Items   []string   `json:"items,omitempty"` // the items of the first few shards
+	Example int        `json:"example"`
+	Node    string     `json:"node"` // the machine that ran the example shard
+	Tail    string     `json:"tail,omitempty"`
+	Retry   string     `json:"retry"`         // the command that retries these shards
+	Ref     string     `json:"ref,omitempty"` // the argument of that command, such as j7k2xz/main/17,40; Target reads it
+}
+
+// SubmitReply is the response to submitting a job.
+type SubmitReply struct {
+	ID      task.JobID `json:"id,omitempty"`
+	Name    string     `json:"name"`
+	Existed bool       `json:"existed"`        // an earlier job has the same idempotency key, so no new job was created
+	Note    string     `json:"note,omitempty"` // a warning, for example that no machine can run the job now
+	// If the job file has a schedule, Schedule is its name, Next is its first run, and ID is empty. Existed then means that the
+	// schedule was updated instead of created.
+	Schedule string          `json:"schedule,omitempty"`
+	Next     *OccurrenceView `json:"next,omitempty"`
+	After    string          `json:"after,omitempty"` // set instead of Next: the name of the job after which the schedule runs
+	// Deleted lists the old finished jobs that have made room in a full ledger.
+	Deleted []task.JobID `json:"deleted,omitempty"`
+}
