@@ -27,7 +27,7 @@ func standIn(t *testing.T, flags ...string) []byte {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "lanjobs")
 	cmd := exec.Command("go", append([]string{"build", "-buildvcs=false", "-o", file}, flags...)...)
-	cmd.Dir, cmd.Env = "../testdata/badprogram", append(os.Environ(), "GOFLAGS=")
+	cmd.Dir, cmd.Env = "../tests/e2e/testdata/badprogram", append(os.Environ(), "GOFLAGS=")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
