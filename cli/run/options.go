@@ -160,7 +160,7 @@ func (o *options) checkWords() error {
 		return fmt.Errorf("the argument %q is not UTF-8, and a job holds only text. Rename the file, or let a script write these bytes with printf", o.words[i])
 	}
 	if lostBraces(o.words) {
-		return errors.New(`PowerShell has taken a placeholder such as {} for a script. Put each argument that has braces in quotes: "{}" "out/{/.}.mp4"`) //lint:ignore ST1005 a name
+		return errors.New(`PowerShell has taken a placeholder such as {} for a script. Put each argument that has braces in quotes: "{}" "out/{/.}.mp4"`)
 	}
 	return nil
 }
