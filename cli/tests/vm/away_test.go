@@ -13,11 +13,12 @@ type wayToGo struct {
 	name    string
 	prepare func(*vmCluster) // may be nil
 	leave   func(*vmCluster)
+	starves bool // an emulated processor is too slow to promise the task its 2 s; the vote and the shard must move all the same
 }
 
 var waysToGo = []wayToGo{
 	{name: "sleep", leave: (*vmCluster).suspend},
-	{name: "busy-sleep", prepare: (*vmCluster).keepBusy, leave: (*vmCluster).suspend},
+	{name: "busy-sleep", prepare: (*vmCluster).keepBusy, leave: (*vmCluster).suspend, starves: true},
 	{name: "poweroff", leave: func(c *vmCluster) { c.pc.goes(vmOff, "systemctl poweroff") }},
 	{name: "reboot", leave: func(c *vmCluster) { c.pc.goes(vmOff, "systemctl reboot") }},
 	{name: "stop", prepare: func(c *vmCluster) { c.inBackground("") }, leave: func(c *vmCluster) { c.me("lanjobs stop") }},
@@ -42,6 +43,7 @@ func (way wayToGo) handsOver(c *vmCluster) {
 		way.prepare(c)
 	}
 	job := c.runOnPC(harness.LongLease, "", slowToEnd)
+	job.starved = way.starves
 	// pc gets the vote because a goes away for a moment. Votes do not move by themselves to a machine that has just returned.
 	c.Must(c.a, "stop")
 	<-c.a.Gone

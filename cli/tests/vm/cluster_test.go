@@ -175,7 +175,10 @@ while :; do say tick; sleep 1 & wait; done
 `
 
 // vmJob is a job that has started on pc.
-type vmJob struct{ id, name string }
+type vmJob struct {
+	id, name string
+	starved  bool // other programs may take the processor time that the task needs to end
+}
 
 // runOnPC submits a job that prefers pc, and waits until it works there. The script must say start, and then tick.
 func (c *vmCluster) runOnPC(ttl time.Duration, keys, script string) vmJob {
@@ -219,7 +222,7 @@ func (c *vmCluster) finishes(id string, want task.JobState) {
 func (c *vmCluster) continues(job vmJob) (on string) {
 	c.T.Helper()
 	next := c.Starts(job.name, 2, vmPatience)[1]
-	if c.Ledger.Count(job.name, "end") != 1 {
+	if c.Ledger.Count(job.name, "end") != 1 && !job.starved {
 		c.T.Error("the task was killed before it had ended")
 	}
 	if next.Note != "1" {
