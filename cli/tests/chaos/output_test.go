@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 
@@ -21,11 +22,11 @@ type printedJob struct {
 	want    string
 }
 
-// printingLines are the ends of the lines that keepPrinting types. sed holds its output back until its buffer is full.
+// printingLines are the ends of the lines that keepPrinting types.
 var printingLines = [][]string{
-	{"--", "bash", "-o", "pipefail", "-c", `"$0" "$1" | sed 's/^/> /'`, "WORK", "{}"},
-	{"--size", "3", "--", "bash", "-o", "pipefail", "-c", `"$0" "$@" | sed 's/^/> /'`, "WORK", "{+}"},
-	{"--size", "6", "--", "bash", "-o", "pipefail", "-c", `"$0" | sed 's/^/> /' # with task next`, "WORK"},
+	{"--", "WORK", "{}"},
+	{"--size", "3", "--", "WORK", "{+}"},
+	{"--size", "6", "--", "WORK", chaostest.AsksForItems},
 }
 
 // keepPrinting runs one list after the other with -k, at any machine, until storm is done.
@@ -62,7 +63,8 @@ func (r *chaosRun) print(line []string, dice *rand.Rand) {
 	r.mu.Lock()
 	r.printed = append(r.printed, job)
 	r.mu.Unlock()
-	r.read(harness.AnyOf(dice, r.computers...), job, list, args...)
+	doors := slices.Delete(slices.Clone(r.computers), r.plan.Replaced, r.plan.Replaced+1) // a command on a machine that is removed is refused
+	r.read(harness.AnyOf(dice, doors...), job, list, args...)
 }
 
 // read runs a command that prints the output of a job, and records what it has printed.

@@ -28,6 +28,7 @@
 //
 //	the node dies or hangs   tasks keep running; each is stopped at its own deadline
 //	the guard dies           the kernel kills the commands, and the node kills the processes that they started
+//	both die                 the kernel kills the commands; the processes that they started run on until the node starts again
 //	the machine sleeps       deadlines include sleep: tasks past their deadline are killed within 250 ms of waking
 //	the reader is slow       the task blocks on its pipe; it is still stopped in time, and its end is reported at once
 //	a disk hangs             no task starts, because the journal must have it first; running tasks are still stopped in time

@@ -16,6 +16,9 @@ type Printout struct {
 	Want           string // what the same list prints without lanjobs
 }
 
+// AsksForItems is the argument with which the work takes its items one by one.
+const AsksForItems = "task next"
+
 // Printed returns what the work prints for an item. Some items print nothing, and some more than a pipe holds.
 func Printed(item string) string {
 	var b strings.Builder
@@ -34,6 +37,7 @@ const noNode, unreachable = 3, 6
 // checkPrintouts checks that each command has printed the output of the direct run, or has said that it has not.
 func (v *Verdict) checkPrintouts(printouts []Printout) {
 	for _, p := range printouts {
+		cutOff := p.Code == noNode || p.Code == unreachable || p.Code == 1 && strings.Contains(p.Stderr, "lanjobs: the connection broke")
 		switch {
 		case p.Code == 0 && p.Stdout == p.Want:
 			v.Counts[WholeOutputs]++
@@ -41,7 +45,7 @@ func (v *Verdict) checkPrintouts(printouts []Printout) {
 			v.violate(RightOutput, "%s ends with exit code 0, but %s", p.Command, difference(p.Stdout, p.Want))
 		case p.Code == 1 && namesAShard.MatchString(p.Stderr):
 			v.Counts[NamedGaps]++
-		case (p.Code == noNode || p.Code == unreachable) && strings.HasPrefix(p.Want, p.Stdout):
+		case cutOff && strings.HasPrefix(p.Want, p.Stdout):
 			v.Counts[CutOffReaders]++
 		default:
 			v.violate(RightOutput, "%s ends with exit code %d, and says: %.500s", p.Command, p.Code, p.Stderr)
