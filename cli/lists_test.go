@@ -67,6 +67,17 @@ func TestRunTakesTheNamesThatAShellMakesOfAPattern(t *testing.T) {
 	}
 }
 
+func TestRunTakesMoreNamesThanAJobFileHolds(t *testing.T) {
+	b := newBench(t)
+	line := []string{"--each"}
+	for i := range 2000 {
+		line = append(line, b.write(fmt.Sprintf("%0200d", i), ""))
+	}
+	if st := quick(t, b, append(line, "--", "wc")...).Stages[0]; !slices.Equal(st.Items, line[1:]) {
+		t.Errorf("%d items", len(st.Items))
+	}
+}
+
 func TestRunRefusesWhatIsUnclear(t *testing.T) {
 	b := newBench(t)
 	b.write("a.txt", "1\n")

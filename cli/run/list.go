@@ -112,11 +112,20 @@ func findFiles(c *command.Call, o *options, load jobfile.Options) (*list, error)
 			l.patterns = append(l.patterns, glob.Escape(word))
 		}
 	}
-	job, err := loadFile(c, &file{Name: "list", Command: []string{"true"}, Workdir: o.folder(), Shards: shards{Files: l.patterns}, Retry: retry{1}}, onlyEnv(load))
-	if err != nil {
-		return nil, err
+	if len(l.patterns) == 0 {
+		return nil, c.Usage("--each takes files, but has got only folders: %s. For the files in them, write --each '*/*'", wording.FirstFew(folders, 5, ", "))
 	}
-	l.Items, l.Notes = job.Spec.Stages[0].Items, job.LeftOut
+	for some := range slices.Chunk(l.patterns, maxPatterns) { // a shell may have made more names than a job file can hold
+		job, err := loadFile(c, &file{Name: "list", Command: []string{"true"}, Workdir: o.folder(), Shards: shards{Files: some}, Retry: retry{1}}, onlyEnv(load))
+		if err != nil {
+			return nil, err
+		}
+		l.Items, l.Notes = append(l.Items, job.Spec.Stages[0].Items...), append(l.Notes, job.LeftOut...)
+	}
+	if len(l.patterns) > maxPatterns {
+		slices.Sort(l.Items)
+		l.Items = slices.Compact(l.Items)
+	}
 	if len(folders) > 0 {
 		l.Notes = append(l.Notes, "left out: "+wording.FirstFew(folders, 5, ", ")+" (--each takes files, not folders)")
 	}
