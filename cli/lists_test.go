@@ -92,6 +92,7 @@ func TestRunRefusesWhatIsUnclear(t *testing.T) {
 		"--here --files a.txt -- true":                        "private",
 		"--setup-files a.txt -- true":                         "--setup SCRIPT",
 		"--name a --set name=b -- true":                       "--set name and --name",
+		"--set name= -- true":                                 "name",
 		"--set run=x -- true":                                 "--set run",
 		"--set schedule.every=1h -- true":                     "--detach",
 		"--set timeout=soon -- true":                          "--set timeout=soon",

@@ -90,7 +90,8 @@ func takeKeys(c *command.Call, set map[string]string) (map[string]string, error)
 		if strings.HasPrefix(key+".", "schedule.") && !c.Flags.Bool("detach") {
 			return nil, fmt.Errorf("--set %s makes a schedule, which has no output to wait for. Add --detach", key)
 		}
-		if flag != "" && set[key] != "0" && c.Flags.Set(flag, set[key]) == nil { // package jobfile explains any other value
+		meansNoFlag := set[key] == "0" || set[key] == "" && key != "workdir"
+		if flag != "" && !meansNoFlag && c.Flags.Set(flag, set[key]) == nil { // package jobfile explains any other value
 			delete(rest, key)
 		}
 	}
