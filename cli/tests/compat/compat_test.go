@@ -195,7 +195,7 @@ func TestBackupsAndLoginsOfReleasesOpenWhole(t *testing.T) {
 	})
 }
 
-// changedDefaults lists the fields of a spec for which commit 901d0a1 had another default. The changelog names them.
+// changedDefaults lists the fields of a spec for which commit 901d0a1 had another default. docs/UPGRADE.md names them.
 var changedDefaults = []string{"timeout"}
 
 func TestJobFilesOfReleasesMeanTheSame(t *testing.T) {
