@@ -20,6 +20,7 @@ import (
 	"lanjobs/node/network"
 	"lanjobs/node/observe"
 	"lanjobs/node/voters"
+	"lanjobs/node/wake"
 	"lanjobs/node/worker"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
@@ -57,6 +58,7 @@ type Parts struct {
 	History  History
 	Work     Work
 	Notifier leader.Notifier // sends alert messages; if nil, none are sent
+	Wake     wake.Machine    // nil unless the owner lets lanjobs wake this machine
 }
 
 // EventSink receives the events of committed ledger entries, for the audit log.
