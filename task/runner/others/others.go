@@ -1,7 +1,3 @@
-// Package others finds out which programs run on this machine besides lanjobs and its tasks, and how much of the processors they use.
-//
-// It adds up the processor time of those programs, instead of subtracting that of tasks from the machine's: a task that ends between two
-// looks would be missed, and would count as the owner's load. On macOS and Windows it is the owner's short processes that are missed.
 package others
 
 import (

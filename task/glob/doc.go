@@ -1,0 +1,2 @@
+// Package glob finds the files that match the patterns of a job file.
+package glob
