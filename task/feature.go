@@ -42,6 +42,7 @@ var Features = []Feature{
 	Comparing,
 	{Key: "shards.header", Level: 4},
 	{Key: "shards.colsep", Level: 4},
+	{Key: "shards.columns", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Columns) > 0 && st.ShardsFrom != "" })},
 	{Key: "setup_files", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return st.SetupFiles != nil })},
 }
 
@@ -56,6 +57,7 @@ var newUses = []Feature{
 	{Key: "a reader that waits for the output", Level: 6, Used: func(s *Spec) bool { return s.Reader != "" }},
 	CellParts,
 	MissingCode,
+	{Key: "other in exit_codes", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Retry.ExitCodes) > 0 && st.Retry.ExitCodes[0].From < 0 })},
 }
 
 // Optional is the feature of results that need not match a file.

@@ -208,29 +208,6 @@ func (l *loader) retry(s *scope) task.RetryPolicy {
 	}
 }
 
-func (l *loader) exitCodes(s *scope) task.ExitCodes {
-	if rules, given := l.formerExitCodes(s); given {
-		return rules
-	}
-	var out task.ExitCodes
-	for _, kv := range get(s, "exit_codes", []task.KV(nil)) {
-		path := l.owner(s, "exit_codes."+kv.Name)
-		first, last, isRange := strings.Cut(kv.Name, "-")
-		from, ok := integer(first)
-		to := from
-		if isRange && ok {
-			to, ok = integer(last)
-		}
-		if !ok || to < from {
-			l.refuse(path, fmt.Sprintf("exit_codes: %s is neither an exit code nor a range of them", names.Quote(kv.Name)), "write exit_codes: {1: ok, 100-125: ok}")
-			continue
-		}
-		out = append(out, task.ExitRule{From: from, To: to, Means: task.ExitMeaning(kv.Value)})
-	}
-	slices.SortFunc(out, func(a, b task.ExitRule) int { return a.From - b.From })
-	return out
-}
-
 // some copies a list, so that stages do not share an inherited slice. An empty list becomes nil, as it would after a JSON round trip.
 func some[T any](list []T) []T {
 	if len(list) == 0 {

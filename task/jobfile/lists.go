@@ -217,6 +217,7 @@ func (l *loader) shardsOf(s *scope, st *task.StageSpec) {
 	}
 	l.rangeOf(s, st)
 	l.sourceOf(s, st)
+	l.columnsOf(s, st)
 	l.sizeOf(s, st)
 	if l.broadcastAlone(s, st); st.Broadcast || st.ShardsFrom != "" {
 		st.Shards = 0 // the number of shards is set when the stage starts

@@ -151,6 +151,8 @@ var schema = []key{
 				also: []string{"step", "chunk", "batch"}},
 			{name: "from", kind: kindText, in: inSub, doc: "STAGE: one shard per result of an earlier stage; STAGE.NAME: one per line of its output",
 				like: "shards: {from: init.parts}", also: []string{"output"}},
+			{name: "columns", kind: kindTexts, in: inSub, doc: "with from: each line of the output is a row of CSV with these columns; lr is $LANJOBS_ITEM_LR",
+				like: "shards: {from: init.parts, columns: [start, end]}"},
 			{name: "weights", kind: kindInts, in: inSub, doc: "in addition, a weight for each shard (1-1000000); heavier shards start first", like: "shards: {count: 2, weights: [3, 1]}",
 				also: []string{"weight"}},
 			{name: "broadcast", in: inSub, instead: "write broadcast: true beside run or command, and no shards"},
@@ -208,7 +210,7 @@ var schema = []key{
 			{name: "jitter", kind: kindPercent, in: inSub, def: "20%", doc: "vary each wait randomly by up to this much; 0-100%", like: "retry: {jitter: 20%}"},
 			{name: "lease_losses", kind: kindInt, in: inSub, def: "10", doc: "the shard fails after losing its machine this often; losses use up no attempts; 1-1000", like: "retry: {lease_losses: 10}"},
 		}},
-	{name: "exit_codes", kind: kindPairs, in: inWork, def: "{}", doc: "what a code or range means: ok, retry, elsewhere, later, fail, missing; see lanjobs help exit-codes",
+	{name: "exit_codes", kind: kindPairs, in: inWork, def: "{}", doc: "what a code, a range or other means: ok, retry, elsewhere, later, fail, missing; see lanjobs help exit-codes",
 		like: "exit_codes: {1: ok, 100-125: ok}", also: []string{"success_exit_codes", "SuccessExitStatus", "retry_on", "podFailurePolicy"}},
 	{name: "success", kind: kindMap, in: inWork, doc: "when a stage counts as done", like: "success: {at_least: 95%}", sub: []key{
 		{name: "at_least", kind: kindShare, in: inSub, def: "100%", doc: "how many shards must succeed: a percentage (rounded up), a count, all or any", like: "success: {at_least: 95%}",

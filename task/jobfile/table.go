@@ -35,6 +35,22 @@ func (l *loader) readTable(s *scope, st *task.StageSpec, name string) []string {
 	return table.Items
 }
 
+// columnsOf gives a stage the columns of shards.columns, whose rows are the lines of an earlier stage's output.
+func (l *loader) columnsOf(s *scope, st *task.StageSpec) {
+	path := join(s.path, "shards.columns")
+	switch columns := get(s, "shards.columns", []string(nil)); {
+	case l.places[path] == nil || l.blamed(join(s.path, "shards")):
+	case len(columns) == 0:
+		l.refuse(path, "shards.columns is empty", "as in columns: [start, end]")
+	case !strings.Contains(st.ShardsFrom, "."):
+		l.refuse(path, "shards.columns has no effect without an output in shards.from", "write shards: {from: STAGE.NAME, columns: [start, end]}; a csv file names its columns in its first row")
+	case s.values["shards.size"] != nil:
+		l.refuse(path, "shards.columns and shards.size cannot be used together", "remove columns, and split the line that lanjobs task next prints")
+	default:
+		st.Columns, st.Command = some(columns), shell.QuoteItems(st.Command)
+	}
+}
+
 // checkTableKeys records an error for a key about a table in shards that has none.
 func (l *loader) checkTableKeys(s *scope) {
 	for _, k := range []string{"shards.header", "shards.colsep"} {

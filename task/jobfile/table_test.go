@@ -83,3 +83,26 @@ func TestAStageGetsThePartsOfCellsThatItNames(t *testing.T) {
 		t.Errorf("variables %s, level %d", got, spec.Newest().Level)
 	}
 }
+
+func TestTheLinesOfAnOutputCanHaveColumns(t *testing.T) {
+	load := func(second string) (*task.Spec, []task.Fault) {
+		return Load("job.yaml", []byte("name: a\nstages:\n- {name: plan, run: x}\n- {name: work, "+second+"}"), withTable)
+	}
+	spec, faults := load("shards: {from: plan.rows, columns: [start, title]}, run: x $LANJOBS_ITEM_TITLE")
+	if len(faults) > 0 || spec.Newest().Level != 6 {
+		t.Fatal(faults, spec)
+	}
+	if title, _ := task.Lookup(spec.Stages[1].ItemVars(`7,"a, b"`, "/"))("LANJOBS_ITEM_TITLE"); title != "a, b" {
+		t.Errorf("title %q", title)
+	}
+	for second, want := range map[string]string{
+		"shards: {from: plan.rows, columns: [start]}, run: x $LANJOBS_ITEM_STRAT": "LANJOBS_ITEM_START",
+		"shards: {from: plan.rows, columns: [a, a]}, run: x":                      "a name of its own",
+		"shards: {from: plan.rows, columns: []}, run: x":                          "is empty",
+		"shards: {csv: p.csv, columns: [a, b]}, run: x":                           "no effect",
+	} {
+		if _, faults := load(second); len(faults) != 1 || !strings.Contains(faults[0].Message+faults[0].Suggestion, want) {
+			t.Errorf("%s: %+v", second, faults)
+		}
+	}
+}

@@ -16,7 +16,8 @@ import (
 const maxArgument = 128<<10 - 1
 
 const (
-	maxExitCode  = 1<<31 - 1 // Windows has exit codes above 255
+	minExitCode  = -1 << 31 // Windows has negative exit codes, and codes above 255
+	maxExitCode  = 1<<31 - 1
 	maxRetries   = 1000
 	minHeartbeat = 100 * task.Millis(1)
 )
@@ -239,7 +240,7 @@ func (c *checker) exitCodes(rules task.ExitCodes) {
 		switch {
 		case !slices.Contains(task.ExitMeanings, r.Means):
 			c.fault(fmt.Sprintf("exit_codes: %s has the unknown meaning %s", name, names.Quote(string(r.Means))), "use ok, retry, elsewhere, later, fail or missing", at)
-		case r.From < 0 || r.To < r.From || r.To > maxExitCode:
+		case r.From < minExitCode || r.To < r.From || r.To > maxExitCode:
 			c.fault(fmt.Sprintf("exit_codes: %s is neither an exit code nor a range of them", name), "", at)
 		case i > 0 && r.From <= rules[i-1].To:
 			c.fault(fmt.Sprintf("exit_codes: %d has two meanings", r.From), "remove one of them", at)

@@ -23,13 +23,17 @@ func (c *checker) table(s *task.StageSpec) {
 	if len(s.Columns) == 0 {
 		return
 	}
-	if len(s.Columns) > task.MaxColumns || len(s.Items) == 0 || len(s.ItemFiles) > 0 {
-		c.fault(fmt.Sprintf("a table has up to %d columns, at least one row and no files", task.MaxColumns), "", "shards.csv")
+	at, hasRows := "shards.csv", len(s.Items) > 0
+	if strings.Contains(s.ShardsFrom, ".") {
+		at, hasRows = "shards.columns", true
+	}
+	if len(s.Columns) > task.MaxColumns || !hasRows || len(s.ItemFiles) > 0 {
+		c.fault(fmt.Sprintf("a table has up to %d columns, at least one row and no files", task.MaxColumns), "", at)
 		return
 	}
 	for i, column := range s.Columns {
 		if !columnName().MatchString(column) || slices.Contains(s.Columns[:i], column) {
-			c.fault(fmt.Sprintf("the column %s needs a name of its own, made of a-z, 0-9 and _", names.Quote(column)), "", "shards.csv")
+			c.fault(fmt.Sprintf("the column %s needs a name of its own, made of a-z, 0-9 and _", names.Quote(column)), "", at)
 			return
 		}
 	}

@@ -65,3 +65,12 @@ func TestPathIsTheSameHoweverTheNodeWasStarted(t *testing.T) {
 		}
 	}
 }
+
+func TestARowWithACellTooManyOrTooFewDoesNotStart(t *testing.T) {
+	for item, starts := range map[string]bool{"1,2": true, `"1,5",2`: true, "1": false, "1,2,3": false} {
+		s := &Request{Stage: task.StageSpec{Columns: []string{"start", "end"}}, Item: item}
+		if _, err := s.checkedEnvironment(); (err == nil) != starts {
+			t.Errorf("%s: %v", item, err)
+		}
+	}
+}

@@ -131,6 +131,9 @@ func (s *Request) program(v *vars, dir string) (*Program, error) {
 // first without the files: an env file may be on a required path that is not mounted yet, and a path may use a variable from an
 // env file.
 func (s *Request) checkedEnvironment() (*vars, error) {
+	if columns := s.Stage.Columns; len(columns) > 0 && s.Item != "" && len(task.SplitRow(s.Item)) != len(columns) { // a line of an output
+		return nil, cannotStart(task.DataError, "the item %.80q is not a line of CSV with the columns %s", s.Item, strings.Join(columns, ","))
+	}
 	v, err := s.environment(nil)
 	if err == nil && len(s.Stage.EnvFiles) > 0 {
 		if err := s.checkPaths(v, false); err != nil {
