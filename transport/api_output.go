@@ -15,6 +15,8 @@ type OutputPage struct {
 	Waits   string         `json:"waits,omitempty"` // why some output cannot be read now
 	// Blocked means that the stream cannot go on until that output arrives, or a request has give_up=1.
 	Blocked bool `json:"blocked,omitempty"`
+	// Offset is set if the request names an attempt. It is the offset in its log that follows the bytes of this page.
+	Offset int64 `json:"offset,omitempty"`
 }
 
 // OutputRecord is one fact about the output of a job. It belongs to an attempt, whose fence is unique.

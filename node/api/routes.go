@@ -107,11 +107,11 @@ func (a *API) routes() []route {
 			doc: "Returns what the shards of a job have printed to stdout, or with stream=stderr to stderr, in the order of their work. Only the last attempt of each " +
 				"counts. The status is 409 or 503 if anything is missing. With partial=1, returns what there is."},
 		{pattern: "GET /v1/jobs/{ref}/stream", where: fresh, role: fsm.RoleViewer, long: true, hold: logs.MaxWait, handle: shards.stream,
-			params:  "after stage shards state attempt since wait in_order stream tail times keep release give_up limit packed",
+			params:  "after stage shards state attempt since wait in_order stream tail from times keep release give_up limit packed",
 			returns: one[transport.OutputPage](),
 			doc: "Returns {returns}: the job's output as records of bytes, gaps, and the ends of attempts and shards. Pass next as after, until done is true. " +
 				"Each shard has its newest attempt, or with in_order=1 the one that counts, in the order of the list. wait=1 follows all attempts until the job has ended. " +
-				"stream is stdout, stderr, or stdout,stderr to have them apart. With keep=1, which needs the role operator, tasks are paused rather than lose " +
+				"stream is stdout, stderr, or stdout,stderr to have them apart. With attempt, from is the offset in its log at which to begin. With keep=1, which needs the role operator, tasks are paused rather than lose " +
 				"unread output; ask again within 30 s, or add release=1. give_up=1 turns output that cannot be read now into a gap. packed=1 is for lanjobs itself: the answer is then not JSON."},
 		{pattern: "DELETE /v1/jobs/{ref}", where: commit, role: fsm.RoleOperator, params: "reason grace", handle: jobs.cancel,
 			returns: one[apitype.JobView](), doc: "Cancels the job."},

@@ -18,7 +18,7 @@ func (h *shardHandlers) stream(ctx context.Context, q *request) (any, error) {
 	want := stream.Query{Stage: selected.Stage, Shards: selected.Shards, States: q.list("state", shardStates), Attempt: q.count("attempt", 0, 1<<30),
 		Since: task.Fence(q.number("since")), Follow: q.flag("wait"), InOrder: q.flag("in_order"), Streams: q.list("stream", []string{"stdout", "stderr"}),
 		Tail: q.count("tail", 0, 1_000_000), Times: q.zone(), Keep: q.keep(), Release: q.flag("release"), GiveUp: q.flag("give_up"),
-		Limit: q.count("limit", 0, stream.MaxLimit)}
+		From: q.number("from"), Limit: q.count("limit", 0, stream.MaxLimit)}
 	switch n := len(want.Streams); {
 	case n == 0:
 		want.Streams = []string{""}
@@ -30,6 +30,8 @@ func (h *shardHandlers) stream(ctx context.Context, q *request) (any, error) {
 		q.fail(invalidf("the parameters wait and state exclude each other"))
 	case want.Keep && want.Tail > 0:
 		q.fail(invalidf("the parameters keep and tail exclude each other"))
+	case want.From > 0 && (want.Attempt == 0 || want.Tail > 0):
+		q.fail(invalidf(`the parameter "from" needs "attempt", and excludes "tail"`))
 	case want.Release && !want.Keep:
 		q.fail(invalidf(`the parameter "release" works only together with "keep"`))
 	}

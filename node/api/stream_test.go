@@ -57,7 +57,7 @@ func TestStreamHasBytesAsTheyComeAndShardsInOrder(t *testing.T) {
 	if expect(c, "bytes 2#1 x4, attempt_end 2#1 succeeded, shard_end 2#1 succeeded"); !last.Done {
 		t.Error("the stream has not ended")
 	}
-	for _, bad := range []string{"after=!", "after=AAAA", "stream=stdout,stdout", "wait=1&state=failed", "release=1", "keep=1&tail=1"} {
+	for _, bad := range []string{"after=!", "after=AAAA", "stream=stdout,stdout", "wait=1&state=failed", "release=1", "keep=1&tail=1", "from=1", "attempt=1&from=1&tail=1"} {
 		c.get("/v1/jobs/hello/stream?"+bad).problem(400, "invalid", "")
 	}
 }
@@ -90,5 +90,15 @@ func TestStreamNeedsNoCallForEachShard(t *testing.T) {
 		if ended != shards || !page.Done || calls.Load() > 10 {
 			t.Errorf("%s: %d shards have ended in order, done: %t, after %d calls", query, ended, page.Done, calls.Load())
 		}
+	}
+}
+
+func TestStreamBeginsAtAnOffset(t *testing.T) {
+	c := newCluster(t)
+	c.run("n3", c.submit(threeShards), 0, 1)
+	c.logNode(func(_ nodeID, r *transport.LogRequest) (transport.LogReply, error) { return pieceOf("abcdef", r), nil })
+	records, page := c.readStream("shards=1&attempt=1&from=4", "")
+	if got := describeRecords(records); !strings.HasPrefix(got, "bytes 1#1 ef,") || page.Offset != 6 {
+		t.Errorf("got %s, up to the offset %d", got, page.Offset)
 	}
 }

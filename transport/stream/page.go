@@ -203,7 +203,7 @@ const (
 )
 
 func (p *pager) begin(stage, shard int, a Attempt) reading {
-	return reading{Stage: stage, Shard: shard, Attempt: a.Number, Fence: a.Fence, Streams: make([]position, len(p.q.Streams))}
+	return reading{Stage: stage, Shard: shard, Attempt: a.Number, Fence: a.Fence, Streams: slices.Repeat([]position{{From: p.q.From}}, len(p.q.Streams))}
 }
 
 func (p *pager) openOf(j Job, r reading) *open {
@@ -308,6 +308,9 @@ func (p *pager) addBytes(o *open, stream int, piece *Piece) {
 	add(transport.OutputGap, nil, piece.Dropped)
 	add(transport.OutputBytes, piece.Data[piece.GapAt:], 0)
 	at.From, at.Begun, o.note = max(at.From, piece.Next), true, cmp.Or(piece.Copy, o.note)
+	if p.q.Attempt > 0 {
+		p.page.Offset = at.From
+	}
 }
 
 func (p *pager) record(o *open, kind transport.OutputKind) transport.OutputRecord {

@@ -29,6 +29,7 @@ type Query struct {
 	InOrder bool
 	Streams []string // "stdout", "stderr" or both; or only "", which is both together in the order in which they were printed
 	Tail    int      // if positive, only so many lines from the end of each log
+	From    int64    // with Attempt: the offset in its log at which to begin
 	Times   string   // if set, each line begins with its time in this zone
 
 	Keep    bool // pause tasks rather than let their machines drop unread output; the reader must ask again within task.ReaderTimeout
@@ -46,7 +47,7 @@ func (q *Query) values(after string) url.Values {
 			v.Set(name, text)
 		}
 	}
-	for name, n := range map[string]int64{"attempt": int64(q.Attempt), "since": int64(q.Since), "tail": int64(q.Tail), "limit": int64(q.Limit)} {
+	for name, n := range map[string]int64{"attempt": int64(q.Attempt), "since": int64(q.Since), "tail": int64(q.Tail), "from": q.From, "limit": int64(q.Limit)} {
 		if n > 0 {
 			v.Set(name, strconv.FormatInt(n, 10))
 		}
