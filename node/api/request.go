@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -44,7 +45,7 @@ func (a *API) accept(w http.ResponseWriter, r *http.Request, rt *route, c Caller
 		defer limits.Submits.Leave()
 	}
 	q := &request{Caller: c, http: r, ref: r.PathValue("ref"), arrived: a.cfg.Clock.Wall(), wait: defaultWait, view: view.Options{Failing: rt.failing}}
-	q.via = cmp.Or(q.via, a.cfg.Self)
+	q.via, q.view.Commands = cmp.Or(q.via, a.cfg.Self), allows(c.Role, fsm.RoleOperator)
 	if q.query, err = url.ParseQuery(r.URL.RawQuery); err != nil {
 		return nil, invalidf("the query cannot be read: %v", err)
 	}

@@ -45,6 +45,9 @@ type JobView struct {
 	Note       string        `json:"note,omitempty"`   // why the job waits, or what to do next
 	Reason     string        `json:"reason,omitempty"` // why the job was cancelled, has expired, or has failed without a dead shard
 
+	// Command is the command line of a job that has one stage and no script, cut if it is long. Viewers do not get it: it may have a password.
+	Command string `json:"command,omitempty"`
+
 	// Items is like Shards, but counts each item of a shard that has several. It is nil if no shard has. See Work.
 	Items *Counts `json:"items,omitempty"`
 

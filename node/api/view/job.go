@@ -22,6 +22,9 @@ func (v *View) JobView(j *fsm.Job) apitype.JobView {
 		HasResults: j.Spec.HasResults(), Fetched: j.Fetched, Transfer: transfer(v, j), Absent: v.Why().Absences(j),
 		After: j.After, Followers: v.listedFollowers(j),
 	}
+	if v.Commands {
+		out.Command = commandLine(&j.Spec.Spec)
+	}
 	for i := range j.Stages {
 		out.Stages[i] = stageView(j, i, v.Clock)
 		if st := &j.Stages[i]; st.State == task.StageFailed && st.Counts[task.ShardFailed] == 0 && out.Reason == "" { // no dead shard explains the failure

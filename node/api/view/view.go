@@ -30,6 +30,7 @@ type Options struct {
 	Leaderless bool          // no leader is known, so this member's copy of the ledger may be behind
 	Silence    time.Duration // time since this member last knew a leader
 	Failing    bool          // also find the machines that fail tasks which succeed elsewhere; this is slow
+	Commands   bool          // the caller may read job files, and so the commands of jobs
 }
 
 // View is the data from which API responses are built: the replicated ledger, and what this member currently knows about the
