@@ -3,6 +3,7 @@ package api
 import (
 	"bytes"
 	"fmt"
+	"html"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -70,7 +71,7 @@ func crowded(t testing.TB, jobs int) *cluster {
 	return c
 }
 
-var pages = strings.Fields("/ /jobs /jobs?q=huge /jobs?state=dead /jobs/old /jobs/huge /jobs/huge/main/0 /schedules /queues /machines /machines/mini-1 /alerts /events")
+var pages = strings.Fields("/ /jobs /jobs?q=huge /jobs?state=dead /jobs/old /jobs/huge /jobs/huge/main/0 /jobs/huge/output /schedules /queues /machines /machines/mini-1 /alerts /events")
 
 // checkSizes limits the sizes of pages, with their style sheets and scripts.
 func (c *cluster) checkSizes(paths ...string) {
@@ -139,5 +140,92 @@ func TestFormsChangeTheLedger(t *testing.T) {
 	}
 	if lines := visit("/events/download?kind=job.submit&node=", ""); strings.Count(lines, "\n") != 3 {
 		t.Errorf("the download has %s", lines)
+	}
+}
+
+func TestWhatWasCancelledOrHasFailedCanRunAgain(t *testing.T) {
+	c := newCluster(t)
+	visit := c.browser()
+	id := c.submit("name: work\nshards: 3\nretry: {attempts: 1}\nrun: echo\n")
+	c.fail("n3", id, 0, 0, 1)
+	fence := c.grant("n3", id, 0, 1)[0]
+	press := func(path, label string, want apitype.Counts) {
+		t.Helper()
+		page := visit(path, "")
+		form := regexp.MustCompile(`action="([^"]*)">(?:<input[^>]*>)*<button>` + label).FindStringSubmatch(page)
+		if form == nil || strings.Contains(page, "dead shard") {
+			t.Fatalf("%s has no button %q, or a second word for what has failed: %s", path, label, page)
+		}
+		visit(html.UnescapeString(form[1]), "back=/")
+		var job apitype.JobView
+		if c.get("/v1/jobs/work").ok(&job); job.Shards != want || job.State != task.JobRunning {
+			t.Fatalf("after %q the job is %s, with %+v", label, job.State, job.Shards)
+		}
+	}
+	press("/jobs/work", "Run 1 shard again", apitype.Counts{Total: 3, Pending: 2, Assigned: 1})
+	c.fail("n3", id, 0, 0, 1)
+	press("/jobs/work/main/0", "Run again", apitype.Counts{Total: 3, Pending: 2, Assigned: 1})
+	c.exit("n3", id, 0, 1, fence, task.Outcome{End: task.EndExited})
+	visit("/jobs/work/cancel", "back=/")
+	press("/jobs/work", "Run the rest", apitype.Counts{Total: 3, Pending: 2, Succeeded: 1})
+}
+
+func TestOnlyOperatorsSeeCommands(t *testing.T) {
+	c := newCluster(t)
+	c.letIn()
+	c.submit("name: curl\ncommand: [curl, -u, me:secret]\n")
+	for _, path := range []string{"/", "/jobs", "/jobs/curl"} {
+		if page := c.browser()(path, ""); !strings.Contains(page, "-u me:secret") {
+			t.Errorf("%s does not show the command", path)
+		}
+	}
+	for _, path := range []string{"/v1/status", "/v1/jobs", "/v1/jobs/curl"} {
+		for role, sees := range map[string]bool{"viewer": false, "operator": true} {
+			if body := c.asClient(role, role, "GET", path, "").body; strings.Contains(body, "secret") != sees {
+				t.Errorf("%s for the role %s: %s", path, role, body)
+			}
+		}
+	}
+}
+
+func TestWholeOutputIsInTheOrderOfTheList(t *testing.T) {
+	c := newCluster(t)
+	id := c.submit("name: work\nshards: {items: [a, b, c, d]}\nretry: {attempts: 1}\nrun: echo\n")
+	c.run("n3", id, 0, 1)
+	c.fail("n3", id, 0, 2, 1)
+	c.run("n3", id, 0, 0)
+	c.logNode(func(_ nodeID, r *transport.LogRequest) (transport.LogReply, error) {
+		return pieceOf("<"+string(r.Execution)+">\n", r), nil
+	})
+	visit := c.browser()
+	text := regexp.MustCompile(`<[^>]*>`).ReplaceAllString(visit("/jobs/work/output", ""), "")
+	if want := "a&lt;x3&gt;\nb&lt;x1&gt;\nc&lt;x2&gt;\nThis shard has failed."; !strings.Contains(text, want) || !strings.Contains(text, "1 shard that did not run yet") {
+		t.Errorf("the page has %s", text)
+	}
+	want := "<x3>\n<x1>\n<x2>\n[lanjobs: main/2: This shard has failed]\n[lanjobs: main/3: This shard has not ended yet]\n"
+	if got := visit("/jobs/work/output/download", ""); got != want {
+		t.Errorf("the download has %s", got)
+	}
+}
+
+func TestWholeOutputPageByPage(t *testing.T) {
+	const shards, lines = 50, 700
+	c := newCluster(t)
+	id := c.submit(fmt.Sprintf("name: work\nshards: %d\nrun: echo\n", shards))
+	for k := range shards {
+		c.run("n3", id, 0, k)
+	}
+	c.logNode(func(_ nodeID, r *transport.LogRequest) (transport.LogReply, error) {
+		return pieceOf(strings.Repeat("^\n", lines), r), nil
+	})
+	seen, further := 0, regexp.MustCompile(`href="([^"]*)" rel="next"`)
+	for link := []string{"", "/jobs/work/output"}; link != nil; {
+		page := c.browser()(html.UnescapeString(link[1]), "")
+		if seen, link = seen+strings.Count(page, "^"), further.FindStringSubmatch(page); len(page) > 100_000 {
+			t.Errorf("a page has %d bytes", len(page))
+		}
+	}
+	if seen != shards*lines {
+		t.Errorf("the pages have %d lines", seen)
 	}
 }

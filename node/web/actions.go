@@ -37,7 +37,7 @@ func (a action) run(v *visit) {
 
 var actions = []action{
 	{path: "/jobs/{ref}/cancel", api: "DELETE /v1/jobs/{ref}", done: "The job is being cancelled."},
-	{path: "/jobs/{ref}/retry", api: "POST /v1/jobs/{ref}/retry", body: deadShards, done: "The failed shards run again."},
+	{path: "/jobs/{ref}/retry", api: "POST /v1/jobs/{ref}/retry", body: deadShards, done: "What had not succeeded runs again."},
 	{path: "/jobs/{ref}/pause", api: "POST /v1/jobs/{ref}/pause", done: "No more shards of this job start until you resume it."},
 	{path: "/jobs/{ref}/resume", api: "POST /v1/jobs/{ref}/resume", done: "The job is resumed."},
 	{path: "/schedules/{ref}/trigger", api: "POST /v1/schedules/{ref}/trigger", done: "A run has started."},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"html/template"
 	"math"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -42,6 +43,8 @@ func templateFuncs(static map[string]string) template.FuncMap {
 		"remark":    remarkOf,
 		"outlook":   outlookOf,
 		"again":     againLabel,
+		"retryLink": func(shards string) string { return "/dead/retry?" + url.Values{"of": {shards}}.Encode() },
+		"gist":      gistOf,
 		"away":      func(n apitype.NodeView) bool { return n.Away() },
 		"usual":     usually,
 		"facts":     shardFacts,
@@ -120,15 +123,26 @@ func when(t any) template.HTML {
 	return template.HTML(fmt.Sprintf(`<time datetime="%s">%s</time>`, at.UTC().Format(time.RFC3339), at.UTC().Format("2 Jan 15:04:05 UTC"))) //nolint:gosec // a formatted time needs no escaping
 }
 
+// gistOf returns what a list shows beside the name of a job. Typed commands are named after their program, so many are called sh.
+func gistOf(j apitype.JobView) string {
+	rest, named := strings.CutPrefix(j.Command+" ", j.Name+" ")
+	if !named {
+		rest = j.Command
+	}
+	return clip.Middle(strings.TrimSpace(rest), maxItem)
+}
+
 // noteOf returns why a job waits, or how long it still takes.
 func noteOf(j apitype.JobView) string { return joinFacts(remarkOf(j), outlookOf(j)) }
 
-// remarkOf returns the API's note about a job, unless that is the command to retry, for which the page shows a button.
+// remarkOf returns the API's note about a job, unless that is the command to retry, for which the page shows a button. It leaves out
+// how many shards have failed, because the job's bar says that.
 func remarkOf(j apitype.JobView) string {
 	if (j.State == task.JobFailed || j.State == task.JobPartial) && j.Shards.Failed > 0 {
 		return ""
 	}
-	return j.Note
+	failed := wording.Count(j.Shards.Failed, "dead shard")
+	return strings.Join(slices.DeleteFunc(strings.Split(j.Note, "; "), func(part string) bool { return part == failed }), "; ")
 }
 
 // outlookOf returns how long a job still takes, and how long it usually takes.
@@ -143,9 +157,15 @@ func outlookOf(j apitype.JobView) string {
 	return joinFacts(facts...)
 }
 
-// againLabel returns the label of the button that retries what has failed in a job.
+// againLabel returns the label of the button that retries what has failed or was cancelled in a job, or "" if there is nothing.
 func againLabel(j apitype.JobView) string {
-	if j.Items != nil {
+	stopped := j.State.Final() && j.State != task.JobSucceeded
+	switch {
+	case stopped && (j.Shards.Failed == 0 || j.Shards.Cancelled > 0 && j.State != task.JobFailed && j.State != task.JobPartial):
+		return "Run the rest"
+	case j.Shards.Failed == 0:
+		return ""
+	case j.Items != nil:
 		return "Run " + wording.Count(j.Items.Failed, "item") + " again"
 	}
 	return "Run " + wording.Count(j.Shards.Failed, "shard") + " again"

@@ -70,7 +70,7 @@ func jobList(v *visit) any {
 	d.count(&jobs, filter)
 	if d.State == "dead" {
 		filter.Set("limit", "40")
-		v.Title, d.Dead = "Dead shards", deadErrors(getItems[apitype.DeadGroup](v, "/v1/dead", filter))
+		v.Title, d.Dead = "What failed", deadErrors(getItems[apitype.DeadGroup](v, "/v1/dead", filter))
 	} else if d.Jobs = jobs.Items; jobs.Next != "" {
 		v.query.Set("after", jobs.Next)
 		d.Older = "/jobs?" + v.query.Encode()
@@ -99,7 +99,7 @@ func (d *jobsData) count(jobs *apitype.JobList, filter url.Values) {
 	for _, t := range jobTabs {
 		d.Tabs = append(d.Tabs, tab{t.name, link("/jobs", t.states), sum(t.states, ""), t.states == d.State})
 	}
-	d.Tabs = append(d.Tabs, tab{"dead shards", link("/jobs", "dead"), jobs.DeadShards, d.State == "dead"})
+	d.Tabs = append(d.Tabs, tab{"what failed", link("/jobs", "dead"), jobs.DeadShards, d.State == "dead"})
 	paused := slices.ContainsFunc(jobs.Items, func(j apitype.JobView) bool { return j.Paused })
 	for _, a := range jobActs {
 		if n := sum(a.states, d.State); n > 1 && (a.act != "resume" || paused) {
@@ -149,7 +149,7 @@ type jobData struct {
 	Tab    string // which of the following is shown: "output", "events" or "file"
 	Tabs   []tab
 	Peek   *apitype.ShardView // the shard whose last log lines are shown
-	Output outputPiece
+	Output *logPiece
 	Events []namedEvent
 	Source string // the job file
 }
@@ -231,7 +231,7 @@ func (d *jobData) loadTab(v *visit, path string) {
 		d.Source = shownFile(v, path)
 	default:
 		d.Tab = "output"
-		d.peek(v, path)
+		d.peek(v)
 	}
 	query := v.params("stage")
 	for _, t := range []struct{ key, name string }{{"output", "Output"}, {"events", "Events"}, {"file", "Job file"}} {
@@ -245,13 +245,13 @@ func (d *jobData) loadTab(v *visit, path string) {
 const peekWait = 500 * time.Millisecond
 
 // peek fetches the last log lines of one listed shard, preferably a running one. The page has those of failed shards already.
-func (d *jobData) peek(v *visit, path string) {
+func (d *jobData) peek(v *visit) {
 	ctx, cancel := transport.WithTimeout(v.r.Context(), v.clock, peekWait)
 	defer cancel()
 	for _, states := range []string{"running", "pending,backoff,succeeded,cancelled"} {
 		if i := slices.IndexFunc(d.List.Shards, func(s *apitype.ShardView) bool { return s.Attempt > 0 && has(states, s.State) }); i >= 0 {
 			d.Peek = d.List.Shards[i]
-			d.Output, _ = readOutput(ctx, v.api, fmt.Sprintf("%s/shards/%s/%d", path, d.Peek.Stage, d.Peek.Shard), 0, url.Values{"tail": {"10"}, "limit": {"1500"}})
+			d.Output, _ = v.readLog(ctx, logWindow{job: d.Job.ID, stage: d.Peek.Stage, shard: d.Peek.Shard, attempt: d.Peek.Attempt, tail: 10, limit: 1500})
 			return
 		}
 	}

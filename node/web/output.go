@@ -1,21 +1,23 @@
 package web
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"html/template"
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
-	"lanjobs/transport/stream"
 )
 
 const (
@@ -27,8 +29,8 @@ const (
 	shownLines = 2000
 	// maxText limits the size of a log piece or job file that the dashboard reads from the API.
 	maxText = 4 << 20
-	// outputHold is how many seconds a request waits for more output.
-	outputHold = "20"
+	// outputHold is how long a request waits for more output.
+	outputHold = 20 * time.Second
 )
 
 type shardData struct {
@@ -40,30 +42,16 @@ type shardData struct {
 	Found   *transport.FoundOutput // the search results, or nil if the user did not search
 	Names   []shardName            // of the shard of each line in Found
 	Files   *gallery               // the shard's results, or the files of its failed task
-	Output  outputPiece
-	Problem *task.Problem // why the log cannot be shown
-	Tail    string        // the last log lines stored in the ledger; shown if the log cannot be read
-}
-
-// outputPiece is a part of an attempt's output.
-type outputPiece struct {
-	Lines template.HTML
-	From  int64  // the byte offset of this piece in the log
-	Next  int64  // the byte offset of the next piece
-	Go    string // where output.js continues: the offset Next, plus ".OFFSET" of the last line if that is unfinished
-	Done  bool   // the log is complete
-	Old   bool   // the log has newer output after this piece
-	Copy  string // a note for the user if this piece comes from a copy of the log, or the log is cut
+	Output  *logPiece
+	Tail    string // the last lines that the ledger has; set if the end of the log is missing
 }
 
 func oneShard(v *visit) any {
 	job, shard := get[apitype.JobView](v, "/v1/jobs/"+v.segment("job"), nil), get[apitype.ShardView](v, shardPath(v.r), nil)
-	attempt, err := strconv.Atoi(cmp.Or(v.query.Get("attempt"), "0"))
-	if err != nil && v.err == nil {
-		v.err = task.NewProblem(task.ErrInvalid, "There is no attempt "+v.query.Get("attempt")+".", "")
-	}
+	w := v.askedLog()
+	w.attempt, w.from, w.to = cmp.Or(w.attempt, shard.Attempt), v.number("offset", v.query.Get("from")), v.number("offset", v.query.Get("to"))
 	v.Title = job.Name + " / " + nameOf(&shard).String()
-	d := shardData{Job: job, Shard: &shard, Attempt: cmp.Or(attempt, shard.Attempt), Times: v.query.Get("times") != "", Search: v.query.Get("q")}
+	d := shardData{Job: job, Shard: &shard, Attempt: w.attempt, Times: w.times != "", Search: v.query.Get("q")}
 	if job.HasResults && v.err == nil {
 		d.loadFiles(v)
 	}
@@ -71,20 +59,17 @@ func oneShard(v *visit) any {
 		return d
 	}
 	d.search(v, url.Values{"stage": {shard.Stage}, "shards": {strconv.Itoa(shard.Shard)}, "limit": {"50"}})
-	q := v.params("from")
-	if len(q) == 0 {
-		q = v.params("to")
-		q.Set("tail", strconv.Itoa(shownLines))
+	if !v.query.Has("from") && w.to == 0 {
+		w.tail = shownLines
 	}
-	q.Set("limit", strconv.Itoa(shownOutput))
-	if d.Times {
-		q.Set("times", v.Now.Format("Z07:00"))
+	piece, err := v.readLog(v.r.Context(), w)
+	if err != nil {
+		problem := task.Explain(err)
+		piece = &logPiece{Missing: strings.TrimSpace(problem.Detail + " " + problem.Hint), Done: true}
 	}
-	if d.Output, err = readOutput(v.r.Context(), v.api, shardPath(v.r), d.Attempt, q); err != nil {
-		d.Problem = task.Explain(err)
-		if h := shard.History; len(h) > 0 {
-			d.Tail = h[len(h)-1].Tail
-		}
+	d.Output = piece
+	if i := slices.IndexFunc(shard.History, func(a apitype.AttemptView) bool { return a.Attempt == w.attempt }); i >= 0 && piece.Missing != "" {
+		d.Tail = shard.History[i].Tail
 	}
 	return d
 }
@@ -130,87 +115,93 @@ func shardPath(r *http.Request) string {
 	return "/v1/jobs/" + url.PathEscape(r.PathValue("job")) + "/shards/" + url.PathEscape(r.PathValue("stage")) + "/" + url.PathEscape(r.PathValue("shard"))
 }
 
-func readOutput(ctx context.Context, api *transport.APIClient, shard string, attempt int, query url.Values) (p outputPiece, err error) {
-	data, header, err := readText(ctx, api, shard+"/attempts/"+strconv.Itoa(attempt)+"/log?"+query.Encode())
-	if err != nil {
-		return p, err
+// askedLog returns the log that a page's URL names.
+func (v *visit) askedLog() logWindow {
+	w := logWindow{job: task.JobID(v.r.PathValue("job")), stage: v.r.PathValue("stage"), limit: shownOutput}
+	w.shard, w.attempt = int(v.number("shard", v.r.PathValue("shard"))), int(v.number("attempt", v.query.Get("attempt")))
+	if v.query.Get("times") != "" {
+		w.times = v.Now.Format("Z07:00")
 	}
-	p.From, _ = strconv.ParseInt(header.Get(transport.HeaderLogFrom), 10, 64)
-	p.Next, _ = strconv.ParseInt(header.Get(transport.HeaderLogNext), 10, 64)
-	p.Done, p.Copy = header.Get(transport.HeaderLogDone) == "true", header.Get(transport.HeaderLogCopy)
-	if p.Copy == "" && header.Get(transport.HeaderLogCut) == "true" {
-		p.Copy = "This output may be incomplete: " + stream.Explain(&transport.OutputRecord{Cause: transport.CauseCut})
+	return w
+}
+
+// number parses a number in a page's URL. It returns 0 for an empty text.
+func (v *visit) number(what, text string) int64 {
+	n, err := strconv.ParseInt(cmp.Or(text, "0"), 10, 64)
+	if v.err == nil && (err != nil || n < 0) {
+		v.err = task.NewProblem(task.ErrInvalid, "There is no "+what+" "+text+".", "")
 	}
-	times := query.Get("times") != ""
-	open := data[bytes.LastIndexByte(data, '\n')+1:] // the last line, if it has no newline yet
-	began := p.Next - int64(len(open))
-	if at, _ := cutTime(open); times {
-		began += int64(len(at))
+	return n
+}
+
+// newestAttempt sets the attempt of a log, unless the page's URL has named one.
+func (v *visit) newestAttempt(w *logWindow) {
+	if w.attempt == 0 {
+		w.attempt = max(get[apitype.ShardView](v, shardPath(v.r), nil).Attempt, 1)
 	}
-	limit, _ := strconv.ParseInt(query.Get("limit"), 10, 64)
-	p.Old = query.Get("to") != "" || query.Get("hold") == "" && query.Get("from") != "" && p.Next-p.From >= limit
-	if p.Old && len(open) > 0 && len(open) < len(data) { // leave the cut-off line to the next piece
-		data, p.Next = data[:len(data)-len(open)], began
-	}
-	p.Go = strconv.FormatInt(p.Next, 10)
-	if len(open) > 0 && len(open) < shownOutput {
-		p.Go += "." + strconv.FormatInt(began, 10)
-	}
-	if p.Lines = colours(data, times); len(p.Lines) > maxHTML && limit > 1 {
-		query.Set("limit", strconv.FormatInt(limit/2, 10))
-		return readOutput(ctx, api, shard, attempt, query)
-	}
-	return p, nil
 }
 
 // moreOutput waits for new output of a running task and sends it as HTML to the page's script. An unfinished last line, such as a progress
 // bar, is sent again in full, and the script replaces it.
-func (s *Site) moreOutput(w http.ResponseWriter, r *http.Request) {
-	asked := r.URL.Query()
-	attempt, err := strconv.Atoi(asked.Get("attempt"))
-	if err != nil {
-		http.Error(w, "attempt is not a number", http.StatusBadRequest)
+func moreOutput(v *visit) {
+	w, asked := v.askedLog(), v.query.Get("from")
+	from, line, open := strings.Cut(asked, ".")
+	w.from = v.number("offset", from)
+	v.newestAttempt(&w)
+	piece := v.awaitOutput(w)
+	if v.err == nil && open && piece.Lines != "" && piece.Dropped == "" {
+		w.from = v.number("offset", line)
+		piece, v.err = v.readLog(v.r.Context(), w)
+	}
+	if v.err != nil {
 		return
 	}
-	from, line, open := strings.Cut(asked.Get("from"), ".")
-	q := url.Values{"from": {from}, "hold": {outputHold}}
-	if asked.Get("times") != "" {
-		q.Set("times", s.clock.Wall().Format("Z07:00"))
+	text := gapLine(piece.Dropped) + string(piece.Lines)
+	if text == "" {
+		piece.Go = asked
 	}
-	piece, err := readOutput(r.Context(), s.api, shardPath(r), attempt, q)
-	if err == nil && open && piece.Lines != "" {
-		q.Set("from", line)
-		piece, err = readOutput(r.Context(), s.api, shardPath(r), attempt, q)
-	} else if piece.Lines == "" {
-		piece.Go = asked.Get("from")
+	if piece.Done {
+		text += gapLine(piece.Missing)
 	}
-	if err != nil {
-		http.Error(w, task.Explain(err).Detail, http.StatusBadGateway)
-		return
-	}
-	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	w.Header().Set(transport.HeaderLogNext, piece.Go)
-	w.Header().Set(transport.HeaderLogDone, strconv.FormatBool(piece.Done))
-	_, _ = io.WriteString(w, string(piece.Lines))
+	h := v.w.Header()
+	h.Set("Content-Type", "text/html; charset=utf-8")
+	h.Set(transport.HeaderLogNext, piece.Go)
+	h.Set(transport.HeaderLogDone, strconv.FormatBool(piece.Done))
+	h.Set(headerReplaces, strconv.FormatBool(open && piece.Lines != "" && piece.Dropped == ""))
+	_, _ = io.WriteString(v.w, text)
 }
 
-// download sends the whole output of an attempt as a file, piece by piece.
+// headerReplaces tells output.js that the answer begins with the line that it has shown last.
+const headerReplaces = "Lanjobs-Log-Replaces"
+
+// awaitOutput reads a log until it has news, or for outputHold.
+func (v *visit) awaitOutput(w logWindow) (piece *logPiece) {
+	for start := v.clock.Awake(); v.err == nil; {
+		piece, v.err = v.readLog(v.r.Context(), w)
+		waited := v.clock.Awake() - start
+		if v.err != nil || piece.Lines != "" || piece.Dropped != "" || piece.Done || waited >= outputHold {
+			break
+		}
+		if !bell.Sleep(v.r.Context(), v.clock, min(max(waited/4, 100*time.Millisecond), time.Second)) {
+			v.err = context.Cause(v.r.Context())
+		}
+	}
+	return piece
+}
+
+// gapLine returns a sentence about missing output as a line among those of a task.
+func gapLine(sentence string) string {
+	if sentence == "" {
+		return ""
+	}
+	return "<em>" + template.HTMLEscapeString(sentence) + "</em>"
+}
+
+// download sends the whole output of an attempt as a file.
 func download(v *visit) {
-	r, attempt := v.r, v.query.Get("attempt")
-	name := strings.Join([]string{r.PathValue("job"), r.PathValue("stage"), r.PathValue("shard"), attempt}, "-") + ".log"
-	for from := "0"; ; {
-		text, header, err := readText(r.Context(), v.api, shardPath(r)+"/attempts/"+url.PathEscape(attempt)+"/log?from="+from)
-		if v.err = err; err != nil && from != "0" {
-			v.abortDownload(err)
-		} else if err != nil {
-			return
-		}
-		v.beginDownload(name, "text/plain; charset=utf-8")
-		next := header.Get(transport.HeaderLogNext)
-		if n, err := v.w.Write(text); err != nil || n == 0 || next == from {
-			return
-		}
-		from = next
+	w := v.askedLog()
+	if v.newestAttempt(&w); v.err == nil {
+		v.sendOutput(fmt.Sprintf("%s-%s-%d-%d.log", w.job, w.stage, w.shard, w.attempt), w.job, w.query())
 	}
 }
 

@@ -9,11 +9,12 @@ import (
 	"strings"
 	"testing"
 
+	"lanjobs/task"
 	"lanjobs/transport"
 )
 
 var (
-	shownLine = regexp.MustCompile(`<span>line (\d+)\n</span>`)
+	shownLine = regexp.MustCompile(`<span>(?:<b>[\d:.]+</b> )?line (\d+)\n</span>`)
 	earlier   = regexp.MustCompile(`href="([^"]*)">↑ Earlier`)
 	later     = regexp.MustCompile(`href="([^"]*)">↓ Later`)
 )
@@ -52,6 +53,8 @@ func TestOutputPageByPage(t *testing.T) {
 	const here = "/jobs/j7k3q9/segments/3"
 	walk(here, earlier, false)
 	walk(here+"?from=0", later, true)
+	walk(here+"?times=1", earlier, false)
+	walk(here+"?times=1&from=0", later, true)
 }
 
 // A progress bar grows in the same line. The script gets that line again as a whole.
@@ -68,6 +71,7 @@ func TestProgressBarIsFollowed(t *testing.T) {
 	if got := w.Body.String(); got != "<span>20%\n</span>" || w.Header().Get(transport.HeaderLogNext) != "13.6" {
 		t.Errorf("%q %v", got, w.Header())
 	}
+	api.log.ended = true // otherwise the request would wait
 	w = httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://127.0.0.1:7421"+here+"/more?attempt=2&from=13.6", nil))
 	if got := w.Body.String(); got != "" || w.Header().Get(transport.HeaderLogNext) != "13.6" {
@@ -84,11 +88,11 @@ func TestTimesBeforeOutput(t *testing.T) {
 
 func TestBrokenDownloadDoesNotLookComplete(t *testing.T) {
 	api := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set(transport.HeaderLogNext, "4")
-		if r.FormValue("from") != "0" {
-			w.WriteHeader(http.StatusNotFound)
+		if r.FormValue("after") != "" {
+			transport.WriteProblem(w, task.ErrNoLeader)
+			return
 		}
-		fmt.Fprint(w, "half")
+		fmt.Fprint(w, `{"records":[{"kind":"bytes","data":"aGFsZg=="}],"next":"a","more":true}`)
 	})
 	defer func() {
 		if recover() == nil {
@@ -96,4 +100,28 @@ func TestBrokenDownloadDoesNotLookComplete(t *testing.T) {
 		}
 	}()
 	visitPage(t, site(transport.HandlerConn{Handler: api}), "/jobs/j7k3q9/segments/3/download?attempt=2")
+}
+
+func TestAShardSaysWhichOutputIsMissing(t *testing.T) {
+	const here, text = "/jobs/j7k3q9/segments/3", "head\nlost\ntail\n"
+	middle, cut := fakeLog{ended: true, dropFrom: 5, dropTo: 10}, fakeLog{ended: true, cut: true}
+	for _, c := range []struct {
+		log  fakeLog
+		path string
+		want []string
+	}{
+		{middle, "", []string{"Earlier output is missing here", "</em><span>tail\n", "from=0"}},
+		{middle, "?from=0", []string{"<span>head\n</span></pre>", `from=5">↓ Later`}},
+		{middle, "?from=5", []string{"its middle is missing (5 B)", "</em><span>tail\n"}},
+		{middle, "/more?attempt=2&from=5.0", []string{"its middle is missing", "</em><span>tail\n"}},
+		{middle, "/download?attempt=2", []string{"head\n[lanjobs: segments/3: This output is incomplete: its middle is missing", "]\ntail\n"}},
+		{cut, "", []string{"<span>tail\n", "its machine was lost"}},
+		{cut, "/more?attempt=2&from=15", []string{"its machine was lost"}},
+		{fakeLog{ended: true, away: true}, "", []string{"nas does not answer"}},
+		{fakeLog{}, "?attempt=7", []string{"no record of attempt 7"}},
+		{fakeLog{}, "/download?attempt=7", []string{"no record of attempt 7"}},
+	} {
+		_, page := visitPage(t, site(&fakeAPI{role: "viewer", printed: text, log: c.log}), here+c.path)
+		lacks(t, page, c.want...)
+	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/wording"
 )
 
 // overviewData is the data of the overview page: problems, recent jobs, and the next scheduled runs.
@@ -18,8 +19,35 @@ type overviewData struct {
 	Schedules []apitype.ScheduleView
 	Work      map[task.NodeID][]apitype.LeaseView // some of what each machine runs
 
+	Trouble     *headline // replaces the word "healthy"
 	AllAlerts   int
+	Known       int // the open alerts that somebody has acknowledged
 	MoreRunning bool
+}
+
+// headline is the first line of the overview.
+type headline struct {
+	Class task.Severity
+	Text  string
+}
+
+// troubleOf returns the headline of a cluster whose machines are healthy while something else is wrong, and otherwise nil.
+func troubleOf(status *apitype.ClusterView, alerts []task.Alert, known int) *headline {
+	has := func(s task.Severity) bool {
+		return slices.ContainsFunc(alerts, func(a task.Alert) bool { return a.Severity == s })
+	}
+	problems := wording.Count(len(alerts)+len(status.Notices), "problem")
+	switch {
+	case status.Health != apitype.Healthy:
+		return nil
+	case has(task.SeverityHigh) || len(status.Notices) > 0:
+		return &headline{task.SeverityHigh, problems}
+	case len(alerts) > 0:
+		return &headline{task.SeverityLow, problems}
+	case known > 0:
+		return &headline{task.SeverityLow, wording.Count(known, "known problem")}
+	}
+	return nil
 }
 
 // overviewRows limits the length of the lists on the overview page.
@@ -32,8 +60,7 @@ const (
 )
 
 func overview(v *visit) any {
-	alerts := getItems[task.Alert](v, "/v1/alerts", url.Values{"state": {"open"}})
-	alerts = slices.DeleteFunc(alerts, func(a task.Alert) bool { return a.AckedBy != "" })
+	known, alerts := partition(getItems[task.Alert](v, "/v1/alerts", url.Values{"state": {"open"}}), func(a task.Alert) bool { return a.AckedBy != "" })
 	next := getItems[apitype.ScheduleView](v, "/v1/schedules", nil)
 	next = slices.DeleteFunc(next, func(s apitype.ScheduleView) bool { return s.State != "active" })
 	next, followers := partition(next, func(s apitype.ScheduleView) bool { return len(s.Next) > 0 })
@@ -44,7 +71,7 @@ func overview(v *visit) any {
 	return overviewData{
 		Work:    workOfMachines(v),
 		Notices: v.Status.Notices, Schedules: first(append(next, followers...), overviewRows), Ended: first(ended, overviewRows),
-		Alerts: first(alerts, overviewRows), AllAlerts: len(alerts),
+		Alerts: first(alerts, overviewRows), AllAlerts: len(alerts), Known: len(known), Trouble: troubleOf(v.Status, alerts, len(known)),
 		Running: first(running, 2*overviewRows), MoreRunning: len(running) > 2*overviewRows,
 	}
 }

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 )
@@ -30,6 +31,18 @@ func TestAMachineThatIsOffIsNotBusy(t *testing.T) {
 					t.Errorf("%s of a machine that is %s is wrong about %q", path, state, fact)
 				}
 			}
+		}
+	}
+}
+
+func TestAFailedBackupIsNotHealthy(t *testing.T) {
+	const failed = `{"id":"a1","rule":"job_failed","severity":"high","text":"backup failed"`
+	for alerts, want := range map[string]string{"": "✓</span> healthy", failed + "}": "✕</span> 1 problem", failed + `,"acknowledged_by":"anna"}`: "!</span> 1 known problem"} {
+		_, page := visitPage(t, site(&fakeAPI{role: "viewer", replace: func(path, reply string) string {
+			return cmp.Or(map[string]string{"/v1/status": `{"health":"healthy"}`, "/v1/alerts": `{"items":[` + alerts + `]}`}[path], reply)
+		}}), "/")
+		if lacks(t, page, want); alerts != "" && (strings.Contains(page, "healthy") || strings.Contains(page, "All is well")) {
+			t.Errorf("the page says that all is well, despite %s", alerts)
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,14 +21,6 @@ type shardName struct {
 
 // String returns the item, or else the number.
 func (n shardName) String() string { return cmp.Or(n.Item, n.Ref) }
-
-// Short returns the name without the folders of a file, for places with little room.
-func (n shardName) Short() string {
-	if n.Item == "" || strings.HasSuffix(n.Item, "/") {
-		return n.String()
-	}
-	return path.Base(n.Item)
-}
 
 // maxItem is how many characters of an item a list shows.
 const maxItem = 60

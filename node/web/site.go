@@ -52,7 +52,8 @@ func New(c Config) *Site {
 		mux.Handle("POST "+a.path, s.form(a.run))
 	}
 	mux.HandleFunc("GET /live", s.live)
-	mux.HandleFunc("GET /jobs/{job}/{stage}/{shard}/more", s.moreOutput)
+	mux.Handle("GET /jobs/{job}/{stage}/{shard}/more", s.handler(moreOutput))
+	mux.Handle("GET /jobs/{job}/output/download", s.handler(downloadJobOutput))
 	mux.Handle("GET /jobs/{job}/{stage}/{shard}/download", s.handler(download))
 	mux.Handle("GET /jobs/{job}/{stage}/{shard}/file/download", s.handler(downloadFile))
 	mux.Handle("GET /jobs/{job}/{stage}/{shard}/file/picture", s.handler(sendPicture))
@@ -136,6 +137,7 @@ var pages = []page{
 	{"/jobs", "Jobs", "jobs", jobList},
 	{"/jobs/{job}", "Jobs", "job", oneJob},
 	{"/jobs/{job}/{stage}/{shard}", "Jobs", "shard", oneShard},
+	{"/jobs/{job}/output", "Jobs", "output", jobOutput},
 	{"/jobs/{job}/search", "Jobs", "search", searchJob},
 	{"/jobs/{job}/results", "Jobs", "results", jobResults},
 	{"/jobs/{job}/{stage}/{shard}/file", "Jobs", "picture", onePicture},

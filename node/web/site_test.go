@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"html"
 	"io"
 	"log/slog"
@@ -11,7 +10,6 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -29,6 +27,7 @@ type fakeAPI struct {
 	results map[string]string               // if not nil, the results of the job jfilm
 	mu      sync.Mutex
 	printed string      // output of each attempt, guarded by mu
+	log     fakeLog     // what has happened to that output
 	asked   []string    // method and path of each request that changes something
 	stream  chan string // the lines that GET /v1/events?follow=1 sends; may be nil
 }
@@ -60,6 +59,8 @@ func (a *fakeAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 	case r.Method != http.MethodGet && path != "/v1/doctor":
 		a.asked = append(a.asked, r.Method+" "+r.URL.RequestURI())
 		_, _ = io.WriteString(w, `{"id":"j1","name":"hello"}`)
+	case strings.HasSuffix(path, "/stream"):
+		a.serveStream(w, r)
 	case a.film(w, r):
 	case r.URL.Query().Has("follow"):
 		body, events := io.Pipe()
@@ -83,8 +84,6 @@ func (a *fakeAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 		_, _ = io.WriteString(w, `{"type":"not_allowed","detail":"viewers cannot read job files"}`)
 	case strings.HasSuffix(path, "/spec"):
 		_, _ = io.WriteString(w, "name: transcode\nrun: ./encode.sh\n")
-	case strings.HasSuffix(path, "/log"):
-		a.log(w, r.URL.Query())
 	case strings.HasSuffix(path, "/grep"):
 		_, _ = io.WriteString(w, `{"lines":[{"stage":"segments","shard":3,"attempt":1,"offset":7,"time":"2026-12-21T12:00:00Z","text":"Out of <b>memory"}],"note":"nas is silent"}`)
 	case oneShardPath.MatchString(path):
@@ -93,37 +92,6 @@ func (a *fakeAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 		_, _ = io.WriteString(w, a.file(path))
 	}
 	return w.Result(), nil
-}
-
-// print adds to the output of each attempt.
-func (a *fakeAPI) print(text string) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.printed += text
-}
-
-// log serves a.printed as the log of an attempt.
-func (a *fakeAPI) log(w http.ResponseWriter, q url.Values) {
-	a.mu.Lock()
-	text := cmp.Or(a.printed, "frame 12\n")
-	a.mu.Unlock()
-	from, to := 0, len(text)
-	if at := q.Get("to"); at != "" {
-		to, _ = strconv.Atoi(at)
-	}
-	if at := q.Get("from"); at != "" {
-		from, _ = strconv.Atoi(at)
-	}
-	if limit, _ := strconv.Atoi(q.Get("limit")); limit > 0 && to-from > limit {
-		if q.Has("tail") {
-			from = to - limit + strings.IndexByte(text[to-limit:], '\n') + 1
-		} else {
-			to = from + limit
-		}
-	}
-	w.Header().Set(transport.HeaderLogFrom, strconv.Itoa(from))
-	w.Header().Set(transport.HeaderLogNext, strconv.Itoa(to))
-	_, _ = io.WriteString(w, text[from:to])
 }
 
 func (a *fakeAPI) file(path string) string {
@@ -162,7 +130,7 @@ func visitPage(t *testing.T, h http.Handler, path string) (code int, page string
 
 // paths has an example URL for each page.
 var paths = []string{"/", "/jobs", "/jobs?state=dead", "/jobs?state=failed", "/jobs/j7k3q9", "/jobs/j7k3q9/segments/3", "/jobs/j7k3q9/segments/3?q=memory&times=1", "/jobs/j7k3q9/segments/3?from=0", "/jobs/j7k3q9/search?q=memory",
-	"/jobs/j7k3q9?tab=events", "/jobs/j7k3q9?tab=file", "/jobs/jfilm", "/jobs/jfilm/results", "/jobs/jfilm/main/0", "/jobs/jfilm/main/0/file?name=out/frame1.png",
+	"/jobs/j7k3q9/output", "/jobs/j7k3q9?tab=events", "/jobs/j7k3q9?tab=file", "/jobs/jfilm", "/jobs/jfilm/results", "/jobs/jfilm/main/0", "/jobs/jfilm/main/0/file?name=out/frame1.png",
 	"/machines/n4/check", "/schedules", "/queues", "/machines", "/machines/n4", "/alerts", "/events", "/cluster", "/new"}
 
 var (
@@ -321,7 +289,7 @@ func TestActsOnAllJobsOfAList(t *testing.T) {
 	}}
 	h := site(api)
 	_, page := visitPage(t, h, "/jobs?q=film&state=running")
-	if !strings.Contains(page, "Cancel 3 jobs") || strings.Contains(page, "Run the failed") || !strings.Contains(page, "dead shards <b>1</b>") {
+	if !strings.Contains(page, "Cancel 3 jobs") || strings.Contains(page, "Run the failed") || !strings.Contains(page, "what failed <b>1</b>") {
 		t.Error("the list of running jobs has the wrong buttons or counts")
 	}
 	action := regexp.MustCompile(`action="(/jobs/cancel[^"]*)"`).FindStringSubmatch(page)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"lanjobs/task"
@@ -57,6 +58,7 @@ type mark struct {
 type bar struct {
 	mark
 	Ref, Title string // set if the bar is a link to its shard
+	Label      *label // set if the bar has room for one
 }
 
 // area is the part of a machine's load that has one outcome.
@@ -119,6 +121,7 @@ func draw(t *apitype.Timeline) *picture {
 type attempt struct {
 	apitype.TimelineAttempt
 	name  shardName
+	label label
 	class string
 	named bool // its bar has a name and a link
 	step  int  // every step-th checkpoint is drawn
@@ -126,10 +129,10 @@ type attempt struct {
 
 // attemptsOf returns the attempts to draw, the earliest first. If there are too many to name them all, those that have succeeded get no name.
 func attemptsOf(t *apitype.Timeline) (all []attempt) {
-	checkpoints := 0
+	checkpoints, labels := 0, labelsOfRows(t.Rows)
 	for i := range t.Rows {
 		for _, at := range t.Rows[i].Attempts {
-			all, checkpoints = append(all, attempt{TimelineAttempt: at, name: nameOfRow(&t.Rows[i]), class: classOf(&at)}), checkpoints+len(at.Checkpoints)
+			all, checkpoints = append(all, attempt{TimelineAttempt: at, name: nameOfRow(&t.Rows[i]), label: labels[i], class: classOf(&at)}), checkpoints+len(at.Checkpoints)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b attempt) int { return cmp.Compare(a.From, b.From) })
@@ -143,6 +146,31 @@ func attemptsOf(t *apitype.Timeline) (all []attempt) {
 		at.step = 1 + checkpoints/maxCheckpoints
 	}
 	return all
+}
+
+// labelsOfRows returns the label of each shard. It compares the items of a stage with each other.
+func labelsOfRows(rows []apitype.TimelineRow) []label {
+	items, labels := map[string][]string{}, map[string]map[string]label{}
+	for _, r := range rows {
+		if r.Item != "" {
+			items[r.Stage] = append(items[r.Stage], r.Item)
+		}
+	}
+	for stage := range items {
+		labels[stage] = labelsOf(items[stage])
+	}
+	return task.Map(rows, func(r apitype.TimelineRow) label {
+		name := nameOfRow(&r)
+		switch {
+		case name.Item == "":
+			return label{Head: r.Stage + "/", Key: strconv.Itoa(r.Shard)}
+		case r.Item == "": // a range of numbers
+			return label{Key: name.Item}
+		}
+		l, more := labels[r.Stage][r.Item], strings.TrimPrefix(name.Item, clip.Middle(r.Item, maxItem))
+		l.Head, l.Rest = clip.End(l.Head, maxItem/2), clip.End(l.Rest, maxItem/3)+more
+		return l
+	})
 }
 
 func nameOfRow(r *apitype.TimelineRow) shardName {
@@ -180,9 +208,8 @@ func (p *picture) drawBars(l *lane, a axis, attempts []attempt) {
 	l.Height = max(len(busyUntil)*(l.Bar+gap)+gap, tallest+2*gap)
 	for i, at := range attempts {
 		y := gap + tracks[i]*(l.Bar+gap)
-		add := func(m mark) {
-			b := bar{mark: m}
-			if b.Y, p.Used[m.Class] = y, true; at.named {
+		add := func(b bar) {
+			if b.Y, p.Used[b.Class] = y, true; at.named {
 				b.Ref, b.Title = at.name.Ref, joinFacts(at.name.String(), clip.End(cmp.Or(at.Reason, at.State), 40), took(cmp.Or(at.To, a.to).Sub(at.From).Seconds()))
 			}
 			l.Bars = append(l.Bars, b)
@@ -190,14 +217,14 @@ func (p *picture) drawBars(l *lane, a axis, attempts []attempt) {
 		sign := func(class, text string, when task.Instant) {
 			l.Signs, p.Used[class] = append(l.Signs, mark{Class: class, Text: text, X: a.at(when), Y: y + l.Bar/2}), true
 		}
-		solid := a.bar(at.class, "", at.From, cmp.Or(at.Heard, at.To))
+		solid := bar{mark: a.bar(at.class, "", at.From, cmp.Or(at.Heard, at.To))}
 		if at.named && solid.W >= 4 && l.Bar >= 14 {
-			if solid.Text = at.name.Short(); at.class == "bad" { // red and green look alike to some people
-				solid.Text = "✕ " + solid.Text
+			if solid.Label = &at.label; at.class == "bad" { // red and green look alike to some people
+				solid.Label.Sign = "✕ "
 			}
 		}
 		if add(solid); at.Heard > 0 {
-			add(a.bar("unheard", "", at.Heard, at.To))
+			add(bar{mark: a.bar("unheard", "", at.Heard, at.To)})
 		}
 		if !at.named {
 			continue

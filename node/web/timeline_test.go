@@ -9,7 +9,15 @@ import (
 	"lanjobs/task/apitype"
 )
 
-func barsOf(l *lane) []mark { return task.Map(l.Bars, func(b bar) mark { return b.mark }) }
+// barsOf returns the bars of a lane, with their labels as text.
+func barsOf(l *lane) []mark {
+	return task.Map(l.Bars, func(b bar) mark {
+		if t := b.Label; t != nil {
+			b.Text = t.Sign + t.Head + t.Key + t.Rest
+		}
+		return b.mark
+	})
+}
 
 // A machine stops answering and its lease expires. Another machine continues the shard, and the first one's late result is
 // refused.

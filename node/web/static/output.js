@@ -8,7 +8,8 @@
       const reply = await fetch(box.dataset.more + '&from=' + from);
       if (!reply.ok) throw new Error(reply.status);
       const atEnd = box.scrollTop + box.clientHeight >= box.scrollHeight - 30, text = await reply.text();
-      if (text && from.includes('.')) box.lastElementChild.remove(); // the last line had not ended, and comes again
+      if (reply.headers.get('Lanjobs-Log-Replaces') === 'true') box.lastElementChild.remove(); // the last line had not ended, and comes again
+      if (text) document.getElementById('missing')?.remove(); // the machine answers again
       box.insertAdjacentHTML('beforeend', text);
       while (atEnd && box.children.length > most) box.firstElementChild.remove();
       if (atEnd) box.scrollTop = box.scrollHeight;

@@ -1,0 +1,63 @@
+package web
+
+import (
+	"path"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// label is the text in a bar of the timeline. Where room is short, the browser cuts Rest first, and then Head. Key stays: it is the word
+// that tells the bar from its neighbours, such as the 17 of holiday-take-17.mov.
+type label struct{ Sign, Head, Key, Rest string }
+
+// maxKey is how many characters the key of a label has at most.
+const maxKey = 10
+
+// labelsOf returns a label for each name. It leaves out the folders that all names share.
+func labelsOf(names []string) map[string]label {
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	if len(names) == 0 {
+		return nil
+	}
+	folder, end := sharedFolder(names), sharedEnd(names)
+	labels := map[string]label{}
+	for _, name := range names {
+		short := name[len(folder):]
+		body := []rune(strings.TrimSuffix(short, end))
+		key := max(len(body)-1, 0)
+		for key > max(len(body)-maxKey, 0) && inWord(body[key-1]) {
+			key--
+		}
+		labels[name] = label{Head: string(body[:key]), Key: string(body[key:]), Rest: strings.TrimPrefix(short, string(body))}
+	}
+	return labels
+}
+
+func inWord(r rune) bool { return unicode.In(r, unicode.Letter, unicode.Number, unicode.Mark) }
+
+// sharedFolder returns the folders with which all names begin, with the last slash.
+func sharedFolder(names []string) string {
+	folder := names[0]
+	for folder != "" {
+		folder, _ = path.Split(strings.TrimSuffix(folder, "/"))
+		if !slices.ContainsFunc(names, func(name string) bool { return !strings.HasPrefix(name, folder) }) {
+			break
+		}
+	}
+	return folder
+}
+
+// sharedEnd returns the whole words with which all names end. For a single name that is its extension.
+func sharedEnd(names []string) string {
+	if len(names) == 1 {
+		return path.Ext(names[0])
+	}
+	for i, r := range names[0] {
+		end := names[0][i:]
+		if !inWord(r) && !slices.ContainsFunc(names, func(name string) bool { return !strings.HasSuffix(name, end) }) {
+			return end
+		}
+	}
+	return ""
+}
