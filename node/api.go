@@ -28,8 +28,9 @@ type backend struct{ *machine }
 
 func (m *machine) newAPI(audit *observe.Audit) (*api.API, error) {
 	var pairing api.Pairing // stays nil if this node has no cluster that others could join
+	var installer api.Installer
 	if m.net.Joined() {
-		pairing = m.admission.Desk
+		pairing, installer = m.admission.Desk, m.installer
 	}
 	var process api.Process // stays nil inside `lanjobs run`, whose node cannot be stopped through the API
 	if !m.cfg.Embedded {
@@ -37,7 +38,7 @@ func (m *machine) newAPI(audit *observe.Audit) (*api.API, error) {
 	}
 	return api.New(api.Config{Self: m.identity.NodeID, Name: m.identity.Name, Cluster: m.identity.Cluster.Name, Version: m.cfg.Version, Clock: commonClock{m.cfg.Clock, m.core.clocks}, Log: m.cfg.Log,
 		Ledger: backend{m}, Leader: m.core.leader, Peers: backend{m}, Machine: backend{m}, Process: process, Doctor: backend{m}, Pairing: pairing, Audit: audit, Notices: m.notices, Metrics: m.metrics, History: m.history,
-		Files: m.files, NewID: func() task.RequestID { return task.RequestID(uuid.NewString()) }})
+		Files: m.files, Installer: installer, NewID: func() task.RequestID { return task.RequestID(uuid.NewString()) }})
 }
 
 // actingAs returns this node's API for a caller with the rights of an admin. The audit log shows the caller under the given name.

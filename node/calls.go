@@ -91,7 +91,7 @@ func (m *machine) services() transport.Services {
 		}
 		m.api.ServeHTTP(rw, r)
 	})
-	return transport.Services{Calls: m.core, Files: m.files.Handler, API: clients, Web: m.browsers(), Clock: m.cfg.Clock, Log: m.cfg.Log,
+	return transport.Services{Calls: m.core, Files: m.files.Handler, API: clients, Web: m.browsers(), Install: m.installer, Clock: m.cfg.Clock, Log: m.cfg.Log,
 		Join: join.Handler(func(ctx context.Context, q join.Request, _ string) (join.Reply, error) {
 			return callLeader[join.Reply](ctx, m, transport.MethodJoin, &q)
 		}),

@@ -67,7 +67,7 @@ func (m *machine) run(ctx context.Context) error {
 		}}
 	if m.net.Joined() {
 		parts = append(parts, m.net.Parts(m.services())...)
-		parts = append(parts, m.watch, m.logs.run, m.outage.Run)
+		parts = append(parts, m.watch, m.logs.run, m.outage.Run, m.installer.Run)
 	}
 	parts = append(parts, func(ctx context.Context) error {
 		m.awaitOwnLead(ctx)

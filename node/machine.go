@@ -16,6 +16,7 @@ import (
 	"lanjobs/node/disk"
 	"lanjobs/node/gpus"
 	"lanjobs/node/host"
+	"lanjobs/node/installer"
 	"lanjobs/node/local"
 	"lanjobs/node/network"
 	"lanjobs/node/observe"
@@ -56,7 +57,8 @@ type machine struct {
 	files  *transfer.Service
 	paths  preflight.Probes // looks at paths for other members
 
-	upgrades *upgrade.Upgrader
+	upgrades  *upgrade.Upgrader
+	installer *installer.Installer
 
 	net         *network.Network
 	core        *Core
@@ -135,6 +137,7 @@ func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine
 		return m, err
 	}
 	m.openUpgrades()
+	m.openInstaller()
 	if err := m.openCore(ctx, incarnation, audit); err != nil {
 		return m, err
 	}

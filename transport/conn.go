@@ -16,6 +16,7 @@ import (
 // link wraps a connection with the identity of its peer and records whether it was closed.
 type link struct {
 	net.Conn
+	in     io.Reader // reads from the connection, beginning with the bytes at which the Mux has looked
 	out    io.Writer // writes to the connection, and limits the send buffer if it may carry large files
 	closed atomic.Bool
 
@@ -24,9 +25,13 @@ type link struct {
 	client identity.ClientProof
 }
 
-func newLink(conn net.Conn, node task.NodeID) *link { return &link{Conn: conn, out: conn, node: node} }
+func newLink(conn net.Conn, node task.NodeID) *link {
+	return &link{Conn: conn, in: conn, out: conn, node: node}
+}
 
 func (l *link) PeerID() task.NodeID { return l.node }
+
+func (l *link) Read(b []byte) (int, error) { return l.in.Read(b) }
 
 func (l *link) Write(b []byte) (int, error) { return l.out.Write(b) }
 

@@ -48,7 +48,7 @@ type MuxConfig struct {
 }
 
 // Mux serves all protocols of a node on one TCP port. It performs the TLS 1.3 handshake and routes each connection by its ALPN protocol. It
-// closes connections that fail the handshake or do not finish it in time.
+// closes connections that fail the handshake or do not finish it in time. Only requests below PathInstall need no TLS.
 type Mux struct {
 	MuxConfig
 	tls                                     *tls.Config
@@ -152,8 +152,15 @@ func (m *Mux) receive(ctx context.Context, l *link, source string) {
 	defer RecoverPanic(m.Log, func() { _ = l.Close() })
 	var to *ConnQueue
 	var conn net.Conn
-	err := Handshake(ctx, l, func() (err error) {
-		to, conn, err = m.handshake(tls.Server(l, m.tls), l, source)
+	err := Handshake(ctx, l, func() error {
+		plain, err := peekPlain(l)
+		switch {
+		case err != nil:
+		case plain:
+			to, conn, err = m.acceptPlain(l, source)
+		default:
+			to, conn, err = m.handshake(tls.Server(l, m.tls), l, source)
+		}
 		return err
 	})
 	if err != nil {

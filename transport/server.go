@@ -55,8 +55,10 @@ type Services struct {
 	Pair  http.Handler // serves POST /v1/pair, which needs no certificate
 	Login http.Handler // serves POST /v1/login, which needs no certificate
 	Web   http.Handler // serves the dashboard to browsers, which have no certificate
-	Clock task.Clock
-	Log   *slog.Logger
+	// Install serves the paths below PathInstall, without TLS.
+	Install http.Handler
+	Clock   task.Clock
+	Log     *slog.Logger
 }
 
 // Serve runs the HTTP and RPC servers of the cluster port. When ctx ends, it cancels the pending requests and returns.
@@ -68,6 +70,9 @@ func Serve(ctx context.Context, m *Mux, s Services) error {
 	calls, clients, anonymous := m.Open(ALPNRPC), m.Open(alpnHTTP2), m.Open(anonymousHTTP)
 	if s.Files != nil {
 		serve(m.Open(ALPNFiles), clientServer(s.Files, s.Log))
+	}
+	if s.Install != nil {
+		serve(m.Open(plainHTTP), plainServer(s))
 	}
 	rpc := rpcServer(s.Calls, s.Log)
 	rpc.Handler = ReportProgress(rpc.Handler, s.Clock)

@@ -37,8 +37,15 @@ func clientRow(c *command.Call, k *transport.ClientView) []any {
 
 func tokenGroup() *command.Command {
 	return &command.Command{Name: "token", Short: "manage tokens that let machines join and people log in", Commands: []*command.Command{
-		{Name: "create", Short: "create a token and print the command that uses it; with -q only the token", Takes: command.TakesNode | command.TakesOutput, Run: runTokenCreate,
+		{Name: "create", Operands: "[FOLDER | FILE…]", Max: -1, Short: "create a token and print the command that uses it; with -q only the token",
+			Takes: command.TakesNode | command.TakesOutput, Run: runTokenCreate,
+			Long: `With --install, prints a line for sh and one for PowerShell; with -q only the first. On a machine without lanjobs, the line fetches the
+program from this member, checks it, installs it and joins. The member has the program for its own system. FOLDER, which make dist
+writes, adds those for other systems. A FILE is one of its archives, or a program. Flags of lanjobs join go at the end of the line:
+
+  ssh nas "$(lanjobs token create --install dist/ -q) --node-name nas"`,
 			Flags: []command.Flag{
+				{Name: "install", Value: false, Usage: "print lines that also install lanjobs on the new machine"},
 				{Name: "ttl", Value: time.Hour, Usage: "the token expires after `TIME` (default 1h)"},
 				{Name: "uses", Value: 1, Usage: "the token can be used `N` times (default 1)"},
 				{Name: "worker", Value: false, Usage: "machines that join with the token run jobs, but never vote in leader elections"},
@@ -55,6 +62,13 @@ func runTokenCreate(ctx context.Context, c *command.Call) error {
 	if body.TTLSeconds <= 0 || body.Uses < 1 {
 		return c.Usage("--ttl must be longer than 0, and --uses at least 1.")
 	}
+	install := c.Flags.Bool("install")
+	switch {
+	case len(c.Args) > 0 && !install:
+		return c.Usage("unexpected operand %q. A folder with programs needs --install.", c.Args[0])
+	case install && body.Role != "":
+		return c.Usage("--install and --role cannot be used together: --install is for machines, and --role is for people.")
+	}
 	verb, whom := "join", "machine"
 	if body.Role != "" {
 		if body.Worker {
@@ -68,6 +82,9 @@ func runTokenCreate(ctx context.Context, c *command.Call) error {
 	}
 	if v.Name == "" {
 		return &exit.Error{Code: exit.Conflict, Detail: "this machine is not in a cluster yet, so there is nothing to join.", Hint: "Create a cluster: lanjobs init"}
+	}
+	if install {
+		return createInstallToken(ctx, c, v, body)
 	}
 	t := &transport.TokenView{}
 	if err := c.API.Post(ctx, "/v1/tokens", body, t); err != nil {
@@ -86,8 +103,12 @@ func runTokenCreate(ctx context.Context, c *command.Call) error {
 	for _, l := range lines[1:] {
 		c.Screen.Say("or: %s", l)
 	}
-	c.Screen.Say("The token is valid for %s and %s. It is shown only once. To revoke it: lanjobs token rm %s", duration.Long(t.LeftSeconds), wording.Count(t.UsesLeft, whom), t.ID)
+	sayValidity(c, t, whom)
 	return nil
+}
+
+func sayValidity(c *command.Call, t *transport.TokenView, whom string) {
+	c.Screen.Say("The token is valid for %s and %s. It is shown only once. To revoke it: lanjobs token rm %s", duration.Long(t.LeftSeconds), wording.Count(t.UsesLeft, whom), t.ID)
 }
 
 var tokens = command.Kind[transport.TokenView]{Path: "/v1/tokens", List: "TokenList", Many: "tokens", Name: func(t *transport.TokenView) string { return t.ID },

@@ -42,6 +42,7 @@ as a separate PairingCode object.`,
 			labelFlag,
 			slotsFlag,
 			foregroundFlag,
+			installFlag,
 			{Name: "replace", Value: false, Usage: "replace this machine's existing node, even if it is in another cluster; its data is moved aside"},
 		}, ruleFlags...),
 		Run: runJoin,
@@ -68,26 +69,10 @@ func runJoin(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	leaveOld, err := checkOldNode(ctx, c, append(c.Args, "MACHINE")[0])
-	if err != nil {
-		return err
+	if c.Flags.Bool("install") {
+		return joinAndInstall(ctx, c, cfg, token)
 	}
-	old, err := likeLegacyNode(ctx, c, &cfg)
-	if err != nil {
-		return err
-	}
-	warnRoot(c, cfg.Rules)
-	peer, err := findPeer(ctx, c, cfg, token)
-	if err != nil {
-		return err
-	}
-	cluster := ""
-	if old {
-		cluster, err = c.Host.Nodes.Carry(ctx, cfg, peer, c.Flags.Bool("worker"))
-	}
-	if cluster == "" && err == nil {
-		cluster, err = joinAsNew(ctx, c, cfg, peer, token, leaveOld)
-	}
+	cluster, err := enterCluster(ctx, c, &cfg, token)
 	if err != nil {
 		return err
 	}
@@ -96,12 +81,41 @@ func runJoin(ctx context.Context, c *command.Call) error {
 			c.Screen.Say("✓ joined %q as %s", cluster, cfg.Name)
 			return nil
 		}
-		v, err := awaitMember(ctx, c)
-		if err != nil {
-			return err
-		}
-		return c.Screen.Done(v, []string{cluster}, "✓ joined %q as %s", cluster, joinedAs(v, c.Flags.Bool("worker")))
+		return reportJoined(ctx, c, cluster)
 	})
+}
+
+// enterCluster makes this machine a member, without starting its node. It returns the cluster's name.
+func enterCluster(ctx context.Context, c *command.Call, cfg *local.Config, token string) (cluster string, err error) {
+	leaveOld, err := checkOldNode(ctx, c, append(c.Args, "MACHINE")[0])
+	if err != nil {
+		return "", err
+	}
+	old, err := likeLegacyNode(ctx, c, cfg)
+	if err != nil {
+		return "", err
+	}
+	warnRoot(c, cfg.Rules)
+	peer, err := findPeer(ctx, c, *cfg, token)
+	if err != nil {
+		return "", err
+	}
+	if old {
+		cluster, err = c.Host.Nodes.Carry(ctx, *cfg, peer, c.Flags.Bool("worker"))
+	}
+	if cluster == "" && err == nil {
+		return joinAsNew(ctx, c, *cfg, peer, token, leaveOld)
+	}
+	return cluster, err
+}
+
+// reportJoined waits until the new member is ready, and prints its name and role.
+func reportJoined(ctx context.Context, c *command.Call, cluster string) error {
+	v, err := awaitMember(ctx, c)
+	if err != nil {
+		return err
+	}
+	return c.Screen.Done(v, []string{cluster}, "✓ joined %q as %s", cluster, joinedAs(v, c.Flags.Bool("worker")))
 }
 
 // joinAsNew makes this machine a new member, by a token or else by a code. It calls leaveOld once the machine is sure to be admitted.

@@ -259,7 +259,7 @@ func placeProgram(from, to string) (did string, err error) {
 	case err == nil && bytes.Equal(old, text):
 		return "The program is in " + to + " already.", nil
 	case err == nil && !isLanjobs(to):
-		return "", &exit.Error{Code: exit.Conflict, Detail: to + " already exists and is another program.", Hint: "The file was not changed. Move it away, then try again."}
+		return "", otherProgram(to)
 	case err == nil:
 		did = "The program in " + to + " is replaced by this one."
 	case errors.Is(err, fs.ErrNotExist):
@@ -270,18 +270,38 @@ func placeProgram(from, to string) (did string, err error) {
 	return did, writeProgram(to, text)
 }
 
+func otherProgram(path string) error {
+	return &exit.Error{Code: exit.Conflict, Detail: path + " already exists and is another program.", Hint: "The file was not changed. Move it away, then try again."}
+}
+
 func writeProgram(to string, text []byte) error {
+	fresh, err := stageProgram(to, text)
+	if err != nil {
+		return err
+	}
+	return commitProgram(fresh, to)
+}
+
+// stageProgram writes a program beside its final place, and returns the file's name. After a failure, no file is left.
+func stageProgram(to string, text []byte) (fresh string, err error) {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-		return err
+		return "", err
 	}
-	// A running program cannot be overwritten, but every system allows renaming it.
-	fresh, aside := to+".new", to+".old"
-	if err := os.WriteFile(fresh, text, 0o755); err != nil {
-		return err
+	fresh = to + ".new"
+	file, err := os.OpenFile(fresh, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o755)
+	if err != nil {
+		return "", err
 	}
-	if err := os.Chmod(fresh, 0o755); err != nil { // override the umask
-		return err
+	_, err = file.Write(text)
+	if err = cmp.Or(err, file.Sync(), file.Close(), os.Chmod(fresh, 0o755)); err != nil { // Chmod overrides the umask
+		return "", errors.Join(err, os.Remove(fresh))
 	}
+	return fresh, nil
+}
+
+// commitProgram gives a staged program its final name. A running program cannot be overwritten, but every system allows renaming it.
+func commitProgram(fresh, to string) error {
+	aside := to + ".old"
 	if err := os.Rename(fresh, to); err == nil {
 		return nil
 	}

@@ -15,7 +15,6 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
-	"lanjobs/cli/travel"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
@@ -106,13 +105,8 @@ func start(ctx context.Context, c *command.Call, cluster *apitype.ClusterView, h
 	}
 	defer os.RemoveAll(dir)
 	r := &release{dir: dir, clock: c.Clock, body: transport.UpgradeBody{HealthyForSeconds: healthyFor.Seconds()}}
-	for _, s := range sources {
-		if err := r.add(ctx, s); err != nil {
-			return nil, err
-		}
-		if s.system != "" && s.sum == "" {
-			c.Screen.Say("lanjobs: note: no %s lists %s, so its checksum was not compared.", sumsName, s.path)
-		}
+	if err := r.addAll(ctx, c, sources); err != nil {
+		return nil, err
 	}
 	v := &apitype.UpgradeView{}
 	check := reach.Request{Method: http.MethodPost, Path: route, Query: url.Values{"dry_run": {"1"}}, Body: r.body}
@@ -122,14 +116,11 @@ func start(ctx context.Context, c *command.Call, cluster *apitype.ClusterView, h
 	if c.Opt.DryRun {
 		return v, askMachines(ctx, c, v)
 	}
-	files := r.files()
-	c.Screen.Say("Sending lanjobs %s for %s (%s) …", r.body.Version,
-		strings.Join(task.Map(r.body.Programs, func(p task.Program) string { return p.System }), ", "), task.Bytes(task.TotalSize(files)))
-	if err := travel.Send(ctx, c, &task.Spec{Dir: dir, Files: files}); err != nil {
+	if err := r.send(ctx, c); err != nil {
 		return nil, err
 	}
 	if len(cluster.Nodes) > 1 { // so that the others can go on while this machine sleeps; without a copy, the cluster keeps trying
-		copies := reach.Request{Method: http.MethodPost, Path: "/v1/files/copies", Body: transport.FilesBody{Files: files}, Limit: time.Hour}
+		copies := reach.Request{Method: http.MethodPost, Path: "/v1/files/copies", Body: transport.FilesBody{Files: r.files()}, Limit: time.Hour}
 		if err := c.API.Write(ctx, copies, &transport.CopyView{}); err != nil {
 			return nil, err
 		}

@@ -34,7 +34,7 @@ func refusef(hint, format string, args ...any) error {
 	return task.NewProblem(task.ErrInvalid, fmt.Sprintf(format, args...)+". Nothing was changed.", hint)
 }
 
-// findSources returns the files that the operands name. From a folder it takes those for the given systems.
+// findSources returns the files that the operands name. From a folder it takes those for the given systems, or all if systems is nil.
 func findSources(operands, systems []string) (all []source, err error) {
 	for _, path := range operands {
 		info, err := os.Stat(path)
@@ -84,6 +84,9 @@ func inFolder(dir string, systems []string) ([]source, error) {
 	}
 	if i := slices.IndexFunc(all, func(s source) bool { return s.version != all[0].version }); i >= 0 {
 		return nil, refusef("Name the archives that you mean, or remove the others.", "%s has two versions, %s and %s", dir, all[0].version, all[i].version)
+	}
+	if systems == nil {
+		return all, nil
 	}
 	needed := slices.DeleteFunc(slices.Clone(all), func(s source) bool { return !slices.Contains(systems, s.system) })
 	if len(needed) == 0 {

@@ -6,7 +6,10 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 
+	"lanjobs/cli/command"
+	"lanjobs/cli/travel"
 	"lanjobs/node/upgrade"
 	"lanjobs/task"
 	"lanjobs/task/text/version"
@@ -19,10 +22,25 @@ type release struct {
 	clock   task.Clock
 	body    transport.UpgradeBody
 	sources []string // where each program comes from
+	// check, if not nil, may refuse a program before it is added.
+	check func(source, *program) error
 }
 
 // fileName returns the name of a program in the temporary folder. Windows runs only files that end with .exe.
 func fileName(p task.Program) string { return string(p.Sum) + ".exe" }
+
+// addAll adds sources, and says which archives had no checksum to compare.
+func (r *release) addAll(ctx context.Context, c *command.Call, sources []source) error {
+	for _, s := range sources {
+		if err := r.add(ctx, s); err != nil {
+			return err
+		}
+		if s.system != "" && s.sum == "" {
+			c.Screen.Say("lanjobs: note: no %s lists %s, so its checksum was not compared.", sumsName, s.path)
+		}
+	}
+	return nil
+}
 
 // add reads a source, and checks that it fits the programs before it.
 func (r *release) add(ctx context.Context, s source) error {
@@ -33,6 +51,11 @@ func (r *release) add(ctx context.Context, s source) error {
 	stored := task.Program{System: p.System(), Size: int64(len(p.content)), Sum: sumOf(p.content)}
 	if slices.Contains(r.body.Programs, stored) {
 		return nil
+	}
+	if r.check != nil {
+		if err := r.check(s, p); err != nil {
+			return err
+		}
 	}
 	if p.Level == 0 {
 		return refusef("Use the version that the cluster runs, or a newer one: lanjobs version", "%s is older than lanjobs upgrade", s.path)
@@ -76,4 +99,12 @@ func (r *release) askVersion(ctx context.Context, s source, p *program, file str
 // files returns the programs as files of the temporary folder.
 func (r *release) files() []task.File {
 	return task.Map(r.body.Programs, func(p task.Program) task.File { return task.File{Name: fileName(p), Size: p.Size, Sum: p.Sum} })
+}
+
+// send uploads the programs to the member that the command talks to.
+func (r *release) send(ctx context.Context, c *command.Call) error {
+	files := r.files()
+	c.Screen.Say("Sending lanjobs %s for %s (%s) …", r.body.Version,
+		strings.Join(task.Map(r.body.Programs, func(p task.Program) string { return p.System }), ", "), task.Bytes(task.TotalSize(files)))
+	return travel.Send(ctx, c, &task.Spec{Dir: r.dir, Files: files})
 }

@@ -104,6 +104,8 @@ type Config struct {
 	Audit   Audit           // stays empty on a member without a copy of the ledger
 	Metrics *observe.Metrics
 	History *observe.History
+	// Installer is nil if this machine is in no cluster.
+	Installer Installer
 	// NewID returns a new random request id. It is called for write requests that have none.
 	NewID func() task.RequestID
 }

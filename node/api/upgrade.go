@@ -71,15 +71,23 @@ func upgradeCommand(b transport.UpgradeBody) (*fsm.SetUpgrade, error) {
 	case len(b.Programs) == 0 || len(b.Programs) > task.MaxPrograms:
 		return nil, invalidf("the request has %d programs, but must have 1 to %d", len(b.Programs), task.MaxPrograms)
 	}
-	for i, p := range b.Programs {
+	return c, checkPrograms(b.Programs)
+}
+
+// checkPrograms checks the description of uploaded programs.
+func checkPrograms(programs []task.Program) error {
+	if len(programs) > task.MaxPrograms {
+		return invalidf("the request has %d programs, but may have up to %d", len(programs), task.MaxPrograms)
+	}
+	for i, p := range programs {
 		if !strings.Contains(p.System, "/") || !p.Sum.Valid() || p.Size <= 0 || p.Size > task.MaxProgramSize {
-			return nil, invalidf("a program needs its system, such as linux/arm64, its size of up to %s, and its SHA-256 in lower case", task.Bytes(task.MaxProgramSize))
+			return invalidf("a program needs its system, such as linux/arm64, its size of up to %s, and its SHA-256 in lower case", task.Bytes(task.MaxProgramSize))
 		}
-		if slices.ContainsFunc(b.Programs[:i], func(o task.Program) bool { return o.System == p.System }) {
-			return nil, invalidf("the request has two programs for %s", view.Quote(p.System))
+		if slices.ContainsFunc(programs[:i], func(o task.Program) bool { return o.System == p.System }) {
+			return invalidf("the request has two programs for %s", view.Quote(p.System))
 		}
 	}
-	return c, nil
+	return nil
 }
 
 // refuseSecond refuses another version while machines are being upgraded.

@@ -164,6 +164,9 @@ func (s *Service) Upload(ctx context.Context, f task.File, from int64, rest io.R
 	return in.Commit(ctx, f.Sum)
 }
 
+// Pin protects files on this machine from deletion until unpin is called, or the node stops.
+func (s *Service) Pin(sums ...task.Sum) (unpin func()) { return s.store.Pin(sums...) }
+
 // Offer allows other machines to read the listed local files.
 func (s *Service) Offer(list transport.OfferBody) (task.Home, error) {
 	id, err := s.offers.add(list)

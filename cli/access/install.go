@@ -1,0 +1,66 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/reach"
+	"lanjobs/cli/screen"
+	"lanjobs/cli/upgrade"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/transport"
+)
+
+// installToken is the output of lanjobs token create --install.
+type installToken struct {
+	transport.TokenView
+	Install transport.InstallView `json:"install"`
+}
+
+// createInstallToken creates a join token, and prints the lines that install lanjobs on a new machine and join with it.
+func createInstallToken(ctx context.Context, c *command.Call, cluster *apitype.ClusterView, body transport.TokenBody) (err error) {
+	var offer transport.InstallBody
+	if len(c.Args) > 0 {
+		if offer.Programs, err = upgrade.Supply(ctx, c, c.Args, cluster); err != nil {
+			return err
+		}
+	}
+	t := &installToken{}
+	if err := c.API.Post(ctx, "/v1/tokens", body, &t.TokenView); err != nil {
+		return err
+	}
+	if err := c.API.Post(ctx, "/v1/tokens/"+t.ID+"/install", offer, &t.Install); err != nil {
+		_ = c.API.Delete(ctx, "/v1/tokens/"+t.ID, nil, nil) // nobody has seen the token, so it is harmless if it stays
+		if self := reach.Self(cluster); errors.Is(err, task.ErrNotFound) && self.Version != c.Host.Version {
+			return &exit.Error{Code: exit.Conflict, Cause: err, Detail: fmt.Sprintf("%s runs lanjobs %s, which cannot hand out its program.", self.Name, self.Version),
+				Hint: "Type this command on a member with a newer version, or upgrade first: lanjobs help upgrade"}
+		}
+		return err
+	}
+	t.Install.Sh += " " + t.Token
+	t.Install.PowerShell += " " + t.Token
+	if c.Screen.ForPrograms() || c.Screen.Format == "name" && !c.Screen.Quiet {
+		return c.Screen.Show(screen.Answer{Value: t, Names: []string{t.ID}})
+	}
+	c.Screen.Say("On a new Linux machine or Mac, paste:\n")
+	if err := c.Screen.Write(t.Install.Sh + "\n"); err != nil || c.Screen.Quiet {
+		return err
+	}
+	c.Screen.Say("\nOn Windows, in PowerShell:\n")
+	if err := c.Screen.Write(t.Install.PowerShell + "\n"); err != nil {
+		return err
+	}
+	more := ""
+	if len(c.Args) == 0 {
+		more = " For other systems: make dist && lanjobs token create --install dist/"
+	}
+	c.Screen.Say("\n%s has lanjobs for %s, and must be awake.%s", t.Install.Member, strings.Join(t.Install.Systems, ", "), more)
+	c.Screen.Say("Flags of lanjobs join, such as --node-name NAME, go at the end of a line.")
+	sayValidity(c, &t.TokenView, "machine")
+	return nil
+}
