@@ -21,7 +21,7 @@ import (
 
 var update = flag.Bool("update", false, "write the compatibility files of the present level, if it has none")
 
-// compatDir has a folder with a log and a snapshot for each level, see its CONTENTS.md. No flag rewrites a folder that exists.
+// compatDir has a folder with a log and a snapshot for each level, see its README.md. No flag rewrites a folder that exists.
 const compatDir = "../testdata/compat"
 
 func compatName(level int) string { return "v" + itoa(level) }

@@ -21,7 +21,7 @@ import (
 	"lanjobs/task/legacy"
 )
 
-// These tests hold the two promises of docs/UPGRADE.md against what earlier versions wrote (testdata/compat/CONTENTS.md). They only read
+// These tests hold the two promises of docs/UPGRADE.md against what earlier versions wrote (testdata/compat/README.md). They only read
 // those files, so -update cannot make them pass.
 
 func decodeJSON(t *testing.T, text string) (v any) {
