@@ -1,0 +1,102 @@
+package rules
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"lanjobs/cli/tests/repo"
+)
+
+var (
+	codeBlock    = regexp.MustCompile("(?ms)^ *```.*?^ *```")
+	codeSpan     = regexp.MustCompile("`[^`\n]*`")
+	linkTarget   = regexp.MustCompile(`\]\(([^):\s]+)\)`) // a target with a colon leads to another site
+	heading      = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	notInAnchor  = regexp.MustCompile(`[^\pL\pN _-]`)
+	pageInSource = regexp.MustCompile(`docs/[A-Z-]+\.md(#[a-z0-9-]+)?`)
+)
+
+// filesEnding returns the paths of the checkout's files that have one of the extensions. It leaves out hidden folders and what make writes.
+func filesEnding(t *testing.T, extensions ...string) (paths []string) {
+	t.Helper()
+	err := fs.WalkDir(os.DirFS(repo.Root), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		skipped := name == "bin" || name == "dist" || name != "." && strings.HasPrefix(entry.Name(), ".")
+		if entry.IsDir() && skipped {
+			return fs.SkipDir
+		}
+		if !entry.IsDir() && slices.Contains(extensions, path.Ext(name)) {
+			paths = append(paths, name)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return paths
+}
+
+// prose returns a page without its blocks of code.
+func prose(t *testing.T, page string) string {
+	t.Helper()
+	return codeBlock.ReplaceAllString(repo.ReadText(t, repo.Root, page), "")
+}
+
+// linksOf returns the targets of a page's links within the checkout, as paths from its top.
+func linksOf(t *testing.T, page string) (targets []string) {
+	t.Helper()
+	for _, match := range linkTarget.FindAllStringSubmatch(codeSpan.ReplaceAllString(prose(t, page), ""), -1) {
+		if strings.HasPrefix(match[1], "#") {
+			targets = append(targets, page+match[1])
+		} else {
+			targets = append(targets, path.Join(path.Dir(page), match[1]))
+		}
+	}
+	return targets
+}
+
+// exists reports whether a target such as docs/RUN.md#lists names a file, and a heading in it. Anchors are formed as on GitHub.
+func exists(t *testing.T, target string) bool {
+	t.Helper()
+	file, anchor, _ := strings.Cut(target, "#")
+	if _, err := os.Stat(path.Join(repo.Root, file)); err != nil {
+		return false
+	}
+	if anchor == "" {
+		return true
+	}
+	return slices.ContainsFunc(heading.FindAllStringSubmatch(prose(t, file), -1), func(match []string) bool {
+		words := notInAnchor.ReplaceAllString(strings.ToLower(match[1]), "")
+		return strings.ReplaceAll(words, " ", "-") == anchor
+	})
+}
+
+func TestLinksOfTheManualWork(t *testing.T) {
+	for _, page := range filesEnding(t, ".md") {
+		for _, target := range linksOf(t, page) {
+			if !exists(t, target) {
+				t.Errorf("%s links to %s, which does not exist", page, target)
+			}
+		}
+	}
+}
+
+func TestMessagesAndCommentsNamePagesThatExist(t *testing.T) {
+	for _, file := range filesEnding(t, ".go", ".html", ".txt", ".yaml") {
+		if strings.HasPrefix(file, "testdata/compat/") { // what the releases have said is frozen
+			continue
+		}
+		for _, target := range pageInSource.FindAllString(repo.ReadText(t, repo.Root, file), -1) {
+			if !exists(t, target) {
+				t.Errorf("%s names %s, which does not exist", file, target)
+			}
+		}
+	}
+}
