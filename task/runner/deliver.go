@@ -138,7 +138,10 @@ func (r *Runner) ReadLog(ctx context.Context, q output.Query) (output.Piece, err
 	for {
 		over := r.untilEnd(q.Execution) // check before reading, so that the task's last output is not missed
 		running := over != nil
-		p, err := output.Read(files.LogDir(r.cfg.Dir), q)
+		p, err := output.Piece{}, task.ErrNotFound
+		if !r.waitsForSlot(q.Execution) {
+			p, err = output.Read(files.LogDir(r.cfg.Dir), q)
+		}
 		if errors.Is(err, task.ErrNotFound) && running {
 			err = nil // the task has printed nothing yet
 		}
@@ -161,4 +164,12 @@ func (r *Runner) untilEnd(x task.ExecutionID) <-chan struct{} {
 		return nil
 	}
 	return a.over.Changed()
+}
+
+// waitsForSlot reports whether an attempt is in the slot queue, and so has no log yet.
+func (r *Runner) waitsForSlot(x task.ExecutionID) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	a := r.attempts[x]
+	return a != nil && a.turn != nil && !a.started && !a.ended
 }
