@@ -35,8 +35,7 @@ type attempt struct {
 	survivors []int
 	leftover  []string // programs that still ran after the command had ended by itself
 	output    *output.Writer
-	unread    *[2]pipe    // the task's stdout and stderr, until readers have started
-	pipes     [2]*os.File // the same from then on
+	pipes     [2]*os.File // the task's stdout and stderr
 	child     child
 	group     *cgroup.Group
 }
@@ -223,9 +222,6 @@ func (g *guard) markEnded(a *attempt, p part) {
 	before := a.done
 	a.done |= p
 	a.backedUp = a.backedUp || p&partMain != 0 && a.paused > 0
-	if a.unread != nil && a.done&partProcesses == partProcesses {
-		g.finishPipes(a)
-	}
 	after, w, pipes := a.done, a.output, a.pipes
 	g.mu.Unlock()
 	if after&partProcesses == partProcesses && before&partProcesses != partProcesses && after != partAll {
@@ -282,18 +278,12 @@ func (g *guard) finish(a *attempt) {
 	g.cgroup.Put(a.group)
 	g.journal.Note(func(j *Journal) error { return j.Ended(a.x, &rec) })
 	g.passOn(a, now)
-	if rec.Began && rec.RunMillis.Duration() < quickTask {
-		g.quickUntil = now.Add(quickTask)
-	}
 	// Free memory, because thousands of ended attempts may be kept. launch.Mark stays, because it identifies leftover processes.
 	a.launch.Args, a.launch.Env, a.output = nil, nil, nil
 	if g.running--; g.running == 0 && (g.node.out == nil || g.closing) {
 		bell.Wake(g.changed)
 	}
 }
-
-// quickTask is the run time below which a task counts as very short.
-const quickTask = 10 * time.Millisecond
 
 // leftoverNote explains to the user why a service that a task started in the background has ended.
 func leftoverNote(programs []string) string {

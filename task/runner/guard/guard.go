@@ -49,8 +49,6 @@ type guard struct {
 	slots        task.SlotQueue
 	ends         heldEnds
 	slotsAwaited bool // attempts waited in the slot queue at the last check of deadlines, so the next follows within queuePoll
-	// quickUntil is set by the end of a very short task. Until then the node can expect the next end at any moment.
-	quickUntil task.Boot
 }
 
 // nodeConn is the state of the connection to the node.

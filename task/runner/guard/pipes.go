@@ -10,29 +10,7 @@ import (
 	"lanjobs/task/runner/output"
 )
 
-// This file copies what tasks print into their logs. While attempts wait in the slot queue, readers start only for a task that is still there at
-// the next check of deadlines, or that has left something in its pipes. Most very short tasks then need none.
-
-// startReaders starts the readers of an attempt, unless they run. The caller holds mu.
-func (g *guard) startReaders(a *attempt) {
-	if a.unread == nil {
-		return
-	}
-	a.pipes, a.unread = [2]*os.File{a.unread[0].open(), a.unread[1].open()}, nil
-	go g.read(a, a.pipes[0], output.StreamOut, partOut)
-	go g.read(a, a.pipes[1], output.StreamErr, partErr)
-}
-
-// finishPipes handles the unread pipes of an attempt whose processes have ended or never started. The caller holds mu.
-func (g *guard) finishPipes(a *attempt) {
-	if a.done != partAll && !exhausted(*a.unread) {
-		g.startReaders(a)
-		return
-	}
-	a.unread[0].close()
-	a.unread[1].close()
-	a.unread, a.done = nil, partAll
-}
+// This file copies what tasks print into their logs.
 
 var readBuffers = sync.Pool{New: func() any { b := make([]byte, 32<<10); return &b }}
 

@@ -80,9 +80,6 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 		next = now.Add(queuePoll)
 	}
 	for _, a := range g.held {
-		if a.pid != 0 {
-			g.startReaders(a)
-		}
 		if a.pid == 0 || a.done&partMain != 0 {
 			continue
 		}

@@ -54,14 +54,14 @@ func offMainThread(fork func() error) error {
 
 // start creates the output pipes and the process of an attempt. If it succeeds, other goroutines detect the exit.
 func (g *guard) start(a *attempt) error {
-	out, outW, err := outputPipe()
+	out, outW, err := os.Pipe()
 	if err != nil {
 		return err
 	}
 	defer outW.Close()
-	errR, errW, err := outputPipe()
+	errR, errW, err := os.Pipe()
 	if err != nil {
-		out.close()
+		_ = out.Close()
 		return err
 	}
 	defer errW.Close()
@@ -75,14 +75,20 @@ func (g *guard) start(a *attempt) error {
 		w.Note(a.launch.Preface)
 	}
 	g.mu.Lock()
-	a.output, a.launch.Preface, a.unread = w, "", &[2]pipe{out, errR}
+	a.output, a.launch.Preface, a.pipes = w, "", [2]*os.File{out, errR}
 	g.mu.Unlock()
 	if a.group, err = g.cgroup.Take(a.launch.Limits); err != nil {
 		g.log.Warn("cannot set resource limits", "execution", a.x, "error", err)
 	}
 	g.children.searching.RLock()
 	defer g.children.searching.RUnlock()
-	return g.fork(a, []*os.File{g.null, outW, errW})
+	if err := g.fork(a, []*os.File{g.null, outW, errW}); err != nil {
+		_, _ = out.Close(), errR.Close()
+		return err
+	}
+	go g.read(a, out, output.StreamOut, partOut)
+	go g.read(a, errR, output.StreamErr, partErr)
+	return nil
 }
 
 // registerChild registers a new process. The process may have ended already, or may have to stop at once.
@@ -94,11 +100,8 @@ func (g *guard) registerChild(a *attempt, c child) {
 		a.timeoutAt = a.began.Add(a.launch.Timeout.Duration())
 	}
 	g.children.mains[a.pid] = a
-	if a.launch.Turn == nil || !g.slotsAwaited {
-		g.startReaders(a)
-	}
 	end, ended := g.children.takeEarly(a)
-	if started := (&Message{Op: OpStarted, X: a.x, Pid: a.pid}); g.node.out != nil && (a.launch.Turn != nil || a.began < g.quickUntil) {
+	if started := (&Message{Op: OpStarted, X: a.x, Pid: a.pid}); g.node.out != nil && a.launch.Turn != nil {
 		_ = g.node.out.Hold(started) // the node need not wake up for it; watch sends it at the latest
 	} else {
 		g.notify(started)
