@@ -131,16 +131,19 @@ func (l *logs) search(ctx context.Context, _ task.NodeID, q *transport.SearchLog
 		if ctx.Err() != nil || len(r.Found) >= q.Limit {
 			break
 		}
-		found, err := output.Search(dir, x, q.Text, q.Limit-len(r.Found))
+		log, err := output.Search(dir, x, q.Text, q.Limit-len(r.Found))
 		if errors.Is(err, task.ErrNotFound) {
 			r.Missing = append(r.Missing, x)
 		} else if err != nil {
 			return nil, err
 		}
-		if output.HasGap(dir, x) {
+		if log.Gap {
 			r.Gaps++
 		}
-		for _, f := range found {
+		if log.Open && (log.Printed || q.Node != l.self) { // the original log of a silent task has no mark
+			r.Cut = append(r.Cut, x)
+		}
+		for _, f := range log.Found {
 			r.Found = append(r.Found, transport.FoundLine{Execution: x, Offset: f.Offset, Time: f.Time, Text: f.Text})
 		}
 	}

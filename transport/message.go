@@ -267,7 +267,8 @@ type SearchLogsRequest struct {
 type SearchLogsReply struct {
 	Found   []FoundLine
 	Missing []task.ExecutionID
-	Gaps    int // how many of the searched logs lack their middle
+	Gaps    int                // how many of the searched logs lack their middle
+	Cut     []task.ExecutionID // logs that are not marked as complete
 }
 
 // FoundLine is a line of task output that matches a search.

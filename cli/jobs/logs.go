@@ -157,10 +157,13 @@ func searchLogs(ctx context.Context, c *command.Call, job *apitype.JobView, ref 
 	if found.More {
 		c.Screen.Say("lanjobs: there are more lines. Name a stage or shards: lanjobs logs %s/STAGE/3 --grep …", job.ID)
 	}
-	if shown == 0 {
-		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("no line in the output of %s contains %q", c.Args[0], text)}
+	switch {
+	case shown > 0:
+		return nil
+	case found.Note != "" || found.More:
+		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("no line in the searched part of the output of %s contains %q", c.Args[0], text)}
 	}
-	return nil
+	return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("no line in the output of %s contains %q", c.Args[0], text)}
 }
 
 // firstRecentFence returns the fence from which on the attempts of a job have begun within --since, or 0 without that flag.

@@ -72,3 +72,39 @@ func TestSearchVisitsEachAttemptOnce(t *testing.T) {
 		t.Errorf("searched %v, want one attempt", searched)
 	}
 }
+
+// The search takes the copy that has the most of a log, and names the attempts whose output it has not seen to its end.
+func TestSearchSaysWhatIsMissing(t *testing.T) {
+	c := newCluster(t)
+	c.submit("name: hello\nshards: 4\nrun: echo\n")
+	for shard := range 3 {
+		c.fail("n3", "j7k3q9", 0, shard, 1) // execution ids x1 to x3
+	}
+	c.run("n3", "j7k3q9", 0, 3) // x4 has not started
+	type ids = []task.ExecutionID
+	line := func(x task.ExecutionID, text string) transport.FoundLine {
+		return transport.FoundLine{Execution: x, Text: text}
+	}
+	replies := map[nodeID]transport.SearchLogsReply{
+		"n1": {Cut: ids{"x1", "x2"}, Missing: ids{"x3"}, Found: []transport.FoundLine{line("x1", "a"), line("x2", "c"), line("x2", "d")}},
+		"n2": {Missing: ids{"x2", "x3"}, Found: []transport.FoundLine{line("x1", "a"), line("x1", "b")}},
+		"n3": {Cut: ids{"x1", "x2"}, Missing: ids{"x3", "x4"}, Found: []transport.FoundLine{line("x2", "c")}},
+	}
+	c.call = func(_ context.Context, to nodeID, _ transport.Method, _, reply any) error {
+		r, answers := replies[to]
+		if !answers {
+			return task.NewProblem(task.ErrNoLeader, "no answer", "")
+		}
+		*reply.(*transport.SearchLogsReply) = r
+		return nil
+	}
+	var found transport.FoundOutput
+	c.get("/v1/jobs/hello/grep?q=x").ok(&found)
+	if got := task.Map(found.Lines, func(l transport.OutputLine) string { return l.Text }); !slices.Equal(got, []string{"a", "b", "c", "d"}) {
+		t.Errorf("found %q", got)
+	}
+	const want = "Not searched, because no machine that answers has the output: main/2#1. Searched only in part, because the end of the output is missing: main/1#1."
+	if found.Note != want {
+		t.Errorf("%q", found.Note)
+	}
+}

@@ -210,7 +210,7 @@ func askAll[R any](ctx context.Context, h *Reader, method transport.Method, q an
 
 // missing returns the error for a log that no machine can provide.
 func (p *Place) missing() error {
-	if end := task.End(p.attempt.State); end == task.EndStartFailed || end.GivenBack() {
+	if neverStarted(&p.attempt) {
 		return task.NewProblem(task.ErrNotFound, "the attempt on "+p.host.name+" has no output: "+p.attempt.Reason, "")
 	}
 	kind, hint := task.ErrNoLeader, "" // the caller may retry, unless the attempt's log is lost permanently
@@ -221,4 +221,10 @@ func (p *Place) missing() error {
 		hint = "The cluster has kept the last lines of the output: lanjobs show " + string(p.job) + " --attempts"
 	}
 	return &Error{task.NewProblem(kind, p.host.name+p.host.away+", and no other machine has a copy of this output.", hint), p.attempt.Tail}
+}
+
+// neverStarted reports whether an attempt has ended before its task began, and so needs no log.
+func neverStarted(a *apitype.AttemptView) bool {
+	end := task.End(a.State)
+	return end == task.EndStartFailed || end.GivenBack()
 }

@@ -38,8 +38,9 @@ func TestALogKeepsAsMuchAsItIsTold(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		found, err := Search(dir, "x1", "found", 2*lines)
-		if err != nil || bytes.Equal(read, printed) != whole || (len(found) == lines) != whole {
+		log, err := Search(dir, "x1", "found", 2*lines)
+		found := log.Found
+		if err != nil || log.Gap == whole || bytes.Equal(read, printed) != whole || (len(found) == lines) != whole {
 			t.Errorf("keep %d: %d of %d bytes in the copy, %d lines found, %v", keep, len(read), len(printed), len(found), err)
 		}
 	}

@@ -68,17 +68,25 @@ type Found struct {
 // shownMatch is how much of a long line is returned with a match.
 const shownMatch = 400
 
+// Searched is the result of a search in one log.
+type Searched struct {
+	Found   []Found
+	Gap     bool // the middle of the log was dropped
+	Printed bool // the log has some output
+	Open    bool // the search has reached the end of the log, and found no mark that it is complete
+}
+
 // Search returns the first lines of an attempt's output that contain a text, in upper or lower case. If the attempt has no log, the error is
 // task.ErrNotFound.
-func Search(dir string, x task.ExecutionID, text string, limit int) ([]Found, error) {
+func Search(dir string, x task.ExecutionID, text string, limit int) (Searched, error) {
 	wanted := bytes.ToLower([]byte(text))
-	var out []Found
+	var out Searched
 	for from := int64(0); ; {
 		p, err := Read(dir, Query{Execution: x, From: from, Limit: searchedBytes, Typed: true})
 		if err != nil {
-			return nil, err
+			return Searched{}, err
 		}
-		from = p.Next
+		from, out.Gap, out.Printed = p.Next, out.Gap || p.Dropped > 0, p.Next > 0
 		for line, m := range p.lines() {
 			if !p.Done && m.at > 0 && !bytes.HasSuffix(line, []byte("\n")) { // the next piece has the whole line
 				from = m.offset
@@ -88,12 +96,13 @@ func Search(dir string, x task.ExecutionID, text string, limit int) ([]Found, er
 			if at < 0 {
 				continue
 			}
-			if len(out) == limit {
+			if len(out.Found) == limit {
 				return out, nil
 			}
-			out = append(out, Found{m.offset, m.time, around(line, at)})
+			out.Found = append(out.Found, Found{m.offset, m.time, around(line, at)})
 		}
 		if p.Done {
+			out.Open = !p.Ended
 			return out, nil
 		}
 	}

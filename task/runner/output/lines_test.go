@@ -96,14 +96,22 @@ func TestSearch(t *testing.T) {
 	clock.boot = task.Boot(time.Second)
 	w.Append(StreamErr, []byte(strings.Repeat("x", 5000)+" out of memory\nend\n"))
 	w.Close()
-	found, err := Search(dir, "x1", "OUT OF memory", 10)
-	if err != nil || len(found) != 2 || found[0] != (Found{6, granted, "20% Out of Memory"}) {
+	log, err := Search(dir, "x1", "OUT OF memory", 10)
+	found := log.Found
+	if err != nil || log.Open || log.Gap || len(found) != 2 || found[0] != (Found{6, granted, "20% Out of Memory"}) {
 		t.Fatalf("%+v, %v", found, err)
 	}
 	if f := found[1]; f.Offset != 32 || f.Time != granted+1000 || len(f.Text) > shownMatch || !strings.HasSuffix(f.Text, "x out of memory") {
 		t.Errorf("%+v", f)
 	}
-	if found, _ := Search(dir, "x1", "out", 1); len(found) != 1 {
-		t.Errorf("%d lines, limit 1", len(found))
+	if log, _ := Search(dir, "x1", "out", 1); len(log.Found) != 1 {
+		t.Errorf("%d lines, limit 1", len(log.Found))
+	}
+	cut := NewWriter(dir, "x2", clock, granted)
+	cut.Append(StreamOut, []byte("start\n"))
+	cut.MarkCut()
+	cut.Close()
+	if log, err := Search(dir, "x2", "out", 1); err != nil || !log.Open || !log.Printed {
+		t.Errorf("a log without its end: %+v, %v", log, err)
 	}
 }

@@ -130,13 +130,6 @@ func openSegments(dir string, x task.ExecutionID) ([]segment, error) {
 	}
 }
 
-// HasGap reports whether the middle of a log was dropped.
-func HasGap(dir string, x task.ExecutionID) bool {
-	segments, err := openSegments(dir, x)
-	defer closeSegments(segments)
-	return err == nil && segments[len(segments)-1].seq >= uint64(len(segments))
-}
-
 // missesFile reports whether a file is absent that the writer had not replaced when it began the newest one.
 func missesFile(segments []segment) bool {
 	newest, n := segments[len(segments)-1].seq, uint64(0)

@@ -25,7 +25,7 @@ func TestATypedGapIsNoText(t *testing.T) {
 		}
 		read, dropped = read+int64(len(p.Data)), dropped+p.Dropped
 	}
-	if dropped == 0 || read+dropped != printed || !HasGap(dir, "x1") {
+	if dropped == 0 || read+dropped != printed {
 		t.Errorf("%d bytes were read and %d dropped, of %d", read, dropped, printed)
 	}
 	if p, err := Read(dir, Query{Execution: "x1", Tail: 2, Typed: true}); err != nil || !bytes.Equal(p.Data, block[:2*len(line)]) || p.Dropped != 0 {
