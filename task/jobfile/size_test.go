@@ -20,6 +20,8 @@ func TestSizeOfAList(t *testing.T) {
 		"shards: {items: [a, b], size: 2}\ncommand: [echo, '${LANJOBS_ITEM_STEM}']":          "use {+} or lanjobs task next",
 		"shards: {items: [a, b], size: 2}\nrun: echo ${LANJOBS_ITEMS}":                       "only ${LANJOBS_ITEMS} in command",
 		"shards: {items: [a, b]}\ncommand: [echo, '${LANJOBS_ITEMS}']":                       "add size to shards",
+		"shards: {lines: typo.txt, size: 2}\ncommand: [echo, '${LANJOBS_ITEMS}']":            "typo.txt",
+		"shards: {items: [a], size: 0}\ncommand: [echo, '${LANJOBS_ITEMS}']":                 "size must be 1 to 1000000",
 	} {
 		job, faults := LoadJob("job.yaml", []byte("name: a\n"+text), Options{})
 		if want == "" && (len(faults) > 0 || job.Spec.Stages[0].Shards != 2) || want != "" && (len(faults) != 1 || faults[0].Line == 0 || !strings.Contains(faults[0].Message+faults[0].Suggestion, want)) {

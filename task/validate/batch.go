@@ -31,7 +31,7 @@ func (c *checker) batch(s *task.StageSpec) {
 	}
 	switch all := uses(allItems()); {
 	case s.Size == 0 && all != "":
-		c.fault("${LANJOBS_ITEMS} and {+} stand for the items of a shard that has several", "add size to shards (--size N), or write ${LANJOBS_ITEM}", all)
+		c.fault("${LANJOBS_ITEMS} and {+} stand for the items of a shard that has several", "add size to shards (--size N), or write ${LANJOBS_ITEM}", all, "shards")
 	case s.Size == 0:
 	case s.Size < 0 || s.Size > task.MaxShards:
 		c.fault(fmt.Sprintf("shards.size must be 1 to %d", task.MaxShards), "", "shards.size")
