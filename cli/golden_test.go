@@ -217,9 +217,4 @@ func TestGoldenHelp(t *testing.T) {
 			t.Errorf("help %s says little: %s", name, b.out)
 		}
 	}
-	for _, line := range strings.Split(all.String(), "\n") {
-		if len([]rune(line)) > 160 {
-			t.Errorf("a line of help is %d wide: %s", len([]rune(line)), line)
-		}
-	}
 }

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -53,7 +52,7 @@ func handOver(ctx context.Context, w *command.World, args []string) (handed bool
 		return false, nil
 	}
 	if path == "lanjobs version" {
-		fmt.Fprintf(w.Screen.Stderr, "lanjobs: %s is version %s. Since an upgrade it runs %s instead.\n", w.Host.Exe, w.Host.Version, program)
+		w.Screen.Warn("lanjobs: %s is version %s. Since an upgrade it runs %s instead.", w.Host.Exe, w.Host.Version, program)
 	}
 	return replaceProcess(program, args, append(os.Environ(), installedVariable+"="+w.Host.Exe))
 }
@@ -62,7 +61,7 @@ func handOver(ctx context.Context, w *command.World, args []string) (handed bool
 func mayLaunch(w *command.World, folder upgrade.Folder, p *upgrade.Stored) bool {
 	_, err := folder.ForNode(p.Sum)
 	if err != nil && !os.IsNotExist(err) { // the launcher forgets a program that is gone
-		fmt.Fprintf(w.Screen.Stderr, "lanjobs: version %s in the data folder is not used: %v.\n", p.Version, err)
+		w.Screen.Warn("lanjobs: version %s in the data folder is not used: %v.", p.Version, err)
 		return false
 	}
 	return true

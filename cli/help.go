@@ -61,7 +61,7 @@ func helpOn(cmd *command.Command, path string) string {
 		w.Flush()
 		fmt.Fprintf(&b, "\nHelp on a command: %s COMMAND --help\n", path)
 	}
-	return b.String()
+	return foldHelp(b.String())
 }
 
 func rootHelp(b *strings.Builder, root *command.Command) {
@@ -70,13 +70,17 @@ func rootHelp(b *strings.Builder, root *command.Command) {
 		fmt.Fprintf(b, "\n%s\n", s.title)
 		for _, name := range s.names {
 			cmd := root.Find(name)
-			entry(b, strings.TrimSpace(name+" "+cmd.Operands+strings.Join(cmd.Names(), "|")), cmd.Short)
+			usage := strings.TrimSpace(name + " " + cmd.Operands + strings.Join(cmd.Names(), "|"))
+			if screen.ASCIIWidth(usage) > helpWidth-2 {
+				usage = name + " …"
+			}
+			entry(b, usage, cmd.Short)
 		}
 	}
 	fmt.Fprintf(b, "\nOn a command: lanjobs COMMAND --help   On a topic: lanjobs help TOPIC\nTopics: %s\n", strings.Join(topicNames(), ", "))
 }
 
-// descriptionColumn is the column at which command descriptions start in the main help. It lets nearly all lines fit into 80 columns.
+// descriptionColumn is the column at which command descriptions start in the main help.
 const descriptionColumn = 29
 
 // entry writes a command and its description to the help text. A long command gets a line of its own.
@@ -103,9 +107,6 @@ func commonFlagList(takes command.Takes) string {
 	return flagList("Common flags and their environment variables", command.CommonFlags(takes))
 }
 
-// helpWidth is the width of the lists of flags, in columns.
-const helpWidth = 80
-
 // flagList returns flags with their descriptions. heading is that of the flags before the first group.
 func flagList(heading string, flags []command.Flag) string {
 	b := &strings.Builder{}
@@ -119,13 +120,9 @@ func flagList(heading string, flags []command.Flag) string {
 			fmt.Fprintf(b, "\n%s:\n", cmp.Or(f.Group, heading))
 		}
 		_, text := placeholder(f.Usage)
-		left := flagName(f)
-		for _, line := range screen.Wrap(text+screen.Optional(" [%s]", f.Env), helpWidth-width-4) {
-			fmt.Fprintf(b, "  %-*s  %s\n", width, left, line)
-			left = ""
-		}
+		fmt.Fprintf(b, "  %-*s  %s%s\n", width, flagName(f), text, screen.Optional(" [%s]", f.Env))
 	}
-	return b.String()
+	return foldHelp(b.String())
 }
 
 // flagName returns a text such as "--jobs, -j N".
@@ -157,15 +154,16 @@ func topicNames() []string {
 func topic(name string) (string, bool) {
 	switch name {
 	case "job.yaml":
-		return jobfile.SchemaHelp(), true
+		return foldHelp(jobfile.SchemaHelp()), true
 	case "job.schema.json":
 		return string(jobfile.JSONSchema()), true
 	}
-	if !strings.Contains(name, ".") {
-		name += ".txt"
+	if strings.Contains(name, ".") { // a file for another program
+		text, err := topicFiles.ReadFile("topics/" + name)
+		return string(text), err == nil
 	}
-	text, err := topicFiles.ReadFile("topics/" + name)
-	return string(text), err == nil
+	text, err := topicFiles.ReadFile("topics/" + name + ".txt")
+	return foldHelp(string(text)), err == nil
 }
 
 func manCommand() *command.Command {

@@ -51,7 +51,7 @@ func report(w *command.World, err error) int {
 		return exit.Done
 	}
 	if text := exit.Explain(err); text != "" {
-		fmt.Fprintln(w.Screen.Stderr, text)
+		fmt.Fprintln(w.Screen.Stderr, w.Screen.WrapError(text))
 	}
 	return exit.Code(err)
 }

@@ -70,7 +70,7 @@ func describeCommand(b *strings.Builder, cmd *command.Command, path, heading str
 		var help strings.Builder
 		commandHelp(&help, cmd, path)
 		common := command.CommonFlags(cmd.Takes)
-		own := strings.TrimSuffix(help.String(), "\n"+commonFlagList(cmd.Takes))
+		own := strings.TrimSuffix(foldHelp(help.String()), "\n"+commonFlagList(cmd.Takes))
 		var names []string
 		for _, f := range common {
 			names = append(names, "--"+f.Name)

@@ -27,7 +27,7 @@ func backupGroup() *command.Command {
 		{Name: "save", Short: "write a backup file, encrypted with a passphrase", Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: runBackupSave,
 			Long: `A backup contains jobs, schedules, queues, checkpoints, members and the cluster's key. It contains no task output and no audit
 log. Any voter or stand-by can make one while the cluster keeps working. In a script:
-  lanjobs backup save --out /backup/home --passphrase-file /etc/lanjobs-passphrase --yes -q`,
+  lanjobs backup save --out /backup/home --passphrase-file /etc/secret --yes -q`,
 			Flags: []command.Flag{
 				{Name: "out", Usage: "write to `FILE` (default: CLUSTER-TIME.backup)"}, passphraseFile}},
 		{Name: "show", Operands: "FILE", Min: 1, Max: 1, Short: "show what a backup contains", Takes: command.TakesOutput, Run: runBackupShow,

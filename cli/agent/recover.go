@@ -79,8 +79,11 @@ func confirmByName(ctx context.Context, c *command.Call, v *transport.RecoverVie
 		return c.Usage("without a terminal, confirm with --yes --cluster %s", v.Cluster)
 	}
 	a := recoverAnswer(v)
-	fmt.Fprintln(c.Screen.Stderr, strings.Join(append(c.Screen.Err().Lines(a.Table), a.Foot...), "\n"))
-	fmt.Fprintf(c.Screen.Stderr, "This machine continues alone. Changes stored only on the lost machines are discarded, even if those machines return.\nType the name of the cluster to continue: ")
+	fmt.Fprintln(c.Screen.Stderr, strings.Join(c.Screen.Err().Lines(a.Table), "\n"))
+	for _, line := range a.Foot {
+		c.Screen.Warn("%s", line)
+	}
+	c.Screen.Ask("This machine continues alone. Changes stored only on the lost machines are discarded, even if those machines return.\nType the name of the cluster to continue:")
 	if c.Input.Line(ctx) != v.Cluster {
 		return &exit.Error{Code: exit.Bad, Detail: "nothing was changed."}
 	}

@@ -45,7 +45,8 @@ says whether they run later. SKIPPED counts those left out because the previous 
 			Takes: command.TakesNode | command.TakesOutput | command.TakesWait, Run: runScheduleTrigger,
 			Flags: []command.Flag{{Name: "scheduled-for", Usage: "planned `TIME` of the run, in the schedule's zone; a date alone picks the run of that day"}},
 			Long: `The schedule's overlap rule applies. With overlap: skip, the command fails with exit code 7 while an earlier run is active.
-  id=$(lanjobs schedule trigger nightly)      lanjobs schedule trigger nightly --wait
+  id=$(lanjobs schedule trigger nightly)
+  lanjobs schedule trigger nightly --wait
   lanjobs schedule trigger nightly --scheduled-for 2026-01-03      the run of another day; scripts see it as $LANJOBS_SCHEDULED_FOR
   lanjobs run nightly.yaml --set env.DAY=2026-01-03                run once with other values, without changing the schedule
 A schedule with "after" runs for the latest success of the other job.`},

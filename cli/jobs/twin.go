@@ -36,7 +36,7 @@ func twinToFollow(ctx context.Context, c *command.Call, spec *task.Spec) *apityp
 		c.Screen.Say("%s This one runs as well. To stop the other: lanjobs cancel %s", state, twin.ID)
 		return nil
 	}
-	fmt.Fprintf(c.Screen.Stderr, "%s Follow it instead of starting another? [Y/n] ", state)
+	c.Screen.Ask("%s Follow it instead of starting another? [Y/n]", state)
 	if strings.HasPrefix(strings.ToLower(c.Input.Line(ctx)), "n") {
 		return nil
 	}

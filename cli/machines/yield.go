@@ -22,8 +22,8 @@ func yieldCommand() *command.Command {
 		Long: `A machine that yields gets no new work. Its tasks move if they have a checkpoint or have run for under 10 minutes; the
 others are frozen and go on later. A job can choose with on_yield. Each flag replaces its own rule and leaves the others.
 Work goes on 5 minutes after programs and load are gone, or at once with lanjobs node resume.
-Examples: lanjobs node yield --self --for 2h
-          lanjobs node yield pc --hours "mon-fri 08:00-18:00" --programs blender,obs64`,
+  lanjobs node yield --self --for 2h
+  lanjobs node yield pc --hours "mon-fri 08:00-18:00" --programs blender,obs64`,
 		Takes: command.TakesNode | command.TakesOutput, Run: runNodeYield,
 		Flags: []command.Flag{
 			{Name: "for", Value: time.Duration(0), Usage: "yield from now on for `TIME` (2h)"},

@@ -89,7 +89,20 @@ func (s *Screen) Say(format string, args ...any) {
 
 // Warn is like Say for what a person must learn even with -q.
 func (s *Screen) Warn(format string, args ...any) {
-	fmt.Fprintln(s.Stderr, s.Err().Text(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(s.Stderr, strings.Join(s.Err().Wrap(fmt.Sprintf(format, args...)), "\n"))
+}
+
+// WrapError fits the text of an error to a terminal. A file or pipe gets it unchanged.
+func (s *Screen) WrapError(text string) string {
+	if !s.ErrTTY {
+		return text
+	}
+	return strings.Join(s.Err().Wrap(text), "\n")
+}
+
+// Ask writes a question to standard error, and leaves the cursor behind it.
+func (s *Screen) Ask(format string, args ...any) {
+	fmt.Fprint(s.Stderr, strings.Join(s.Err().Wrap(fmt.Sprintf(format, args...)), "\n")+" ")
 }
 
 // Done prints a message about a successful change. With -o json, yaml or name, it prints the changed object instead.
@@ -123,9 +136,16 @@ func (s *Screen) Show(a Answer) error {
 func (s *Screen) frame(a Answer) []string {
 	out := s.Out()
 	var lines []string
-	for _, l := range a.Head {
-		lines = append(lines, out.wrapLine(l)...)
+	add := func(texts ...string) {
+		for _, text := range texts {
+			wrapped := out.Wrap(text)
+			if s.Watching { // a line that the terminal breaks cannot be redrawn
+				wrapped = task.Map(wrapped, out.ClipLine)
+			}
+			lines = append(lines, wrapped...)
+		}
 	}
+	add(a.Head...)
 	for i, t := range a.tables() {
 		if a.Gap && i > 0 {
 			lines = append(lines, "")
@@ -133,11 +153,9 @@ func (s *Screen) frame(a Answer) []string {
 		lines = append(lines, out.Lines(t)...)
 	}
 	if len(a.Table.Rows) == 0 && a.Empty != "" {
-		lines = append(lines, out.wrapLine(a.Empty)...)
+		add(a.Empty)
 	}
-	for _, l := range a.Foot {
-		lines = append(lines, out.wrapLine(l)...)
-	}
+	add(a.Foot...)
 	return lines
 }
 

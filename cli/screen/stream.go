@@ -85,62 +85,6 @@ func (s *Stream) Fit(lines []string) []string {
 	return append(lines[:keep:keep], s.Text(fmt.Sprintf("… %d more lines", len(lines)-keep)))
 }
 
-// Wrap breaks a text between words. first and others are the indents of the first and the other lines.
-func (s *Stream) Wrap(text string, first, others int) []string {
-	var out []string
-	line := strings.Repeat(" ", first)
-	empty := true
-	for _, word := range s.wrapUnits(text, s.Width-others) {
-		if !empty && s.Width > 1 && textWidth(line)+textWidth(strings.TrimRight(word, " ")) >= s.Width {
-			out = append(out, strings.TrimRight(line, " "))
-			line = strings.Repeat(" ", others)
-		}
-		line += word
-		empty = false
-	}
-	return append(out, s.ClipLine(line))
-}
-
-// wrapUnits splits text into the pieces between which a line may be wrapped. A suggested command (from "lanjobs" or "sudo" to the next
-// punctuation mark) stays in one piece if it fits, so that users can copy it.
-func (s *Stream) wrapUnits(text string, room int) []string {
-	words := strings.SplitAfter(text, " ")
-	var out []string
-	for i := 0; i < len(words); {
-		end := i + 1
-		if w := words[i]; w == "lanjobs " || w == "sudo " {
-			for end < len(words) && !endsCommand(words[end-1]) && words[end] != "· " && words[end] != " " {
-				end++
-			}
-		}
-		if unit := strings.Join(words[i:end], ""); end > i+1 && textWidth(unit) < room {
-			out = append(out, unit)
-		} else {
-			out = append(out, words[i:end]...)
-		}
-		i = end
-	}
-	return out
-}
-
-// endsCommand reports whether a word is the last of a command within a sentence.
-func endsCommand(word string) bool {
-	word = strings.TrimRight(word, " ")
-	return word == "" || strings.ContainsAny(word[len(word)-1:], ".,;:)")
-}
-
-// wrapLine wraps a line above or below a table to the width of the terminal.
-func (s *Stream) wrapLine(line string) []string {
-	if first, rest, more := strings.Cut(line, "\n"); more {
-		return append(s.wrapLine(first), s.wrapLine(rest)...)
-	}
-	if line = s.Text(line); s.Width <= 1 || textWidth(line) < s.Width {
-		return []string{line}
-	}
-	indent := textWidth(line) - textWidth(strings.TrimLeft(line, " "))
-	return s.Wrap(strings.TrimLeft(line, " "), indent, indent+2)
-}
-
 // ClipLine shortens a line so that the terminal does not wrap it.
 func (s *Stream) ClipLine(line string) string {
 	if s.Width > 1 {

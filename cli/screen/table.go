@@ -109,17 +109,24 @@ func (s *Stream) layOut(t Table) layout {
 	if s.Width <= 1 || total(natural) <= room || columns == 0 {
 		return l
 	}
-	beside := slices.Clone(natural)
-	beside[last] = min(natural[last], minLastWidth)
-	if shrink(beside, least, last, room) {
-		beside[last] = max(beside[last], room-total(beside[:last])-2)
-		l.widths = beside
-		return l
+	unbroken := slices.Clone(least) // the widths at which no word or command is broken
+	for _, row := range t.Rows {
+		for i, c := range row {
+			unbroken[i] = max(unbroken[i], widestPiece(s.Text(OneLine(c.Text)), room-wrapIndent))
+		}
 	}
-	if last > 0 && shrink(natural[:last], least[:last], last, room) {
-		natural[last] = min(natural[last], room-wrapIndent)
-		l.breaks = []int{last}
-		return l
+	for _, least := range [][]int{unbroken, least} {
+		beside := slices.Clone(natural)
+		beside[last] = min(natural[last], max(minLastWidth, unbroken[last]))
+		if shrink(beside, least, last, room) {
+			beside[last] = max(beside[last], room-total(beside[:last])-2)
+			return layout{widths: beside}
+		}
+		below := slices.Clone(natural)
+		if last > 0 && shrink(below[:last], least[:last], last, room) {
+			below[last] = min(natural[last], room-wrapIndent)
+			return layout{widths: below, breaks: []int{last}}
+		}
 	}
 	at := 0 // the table is still too wide, so spread each row over several lines
 	for i := range natural {
@@ -180,7 +187,7 @@ func (s *Stream) rowLines(out []string, row []Cell, widths []int, indent int) []
 		text := s.Text(OneLine(c.Text))
 		parts[i] = []string{text}
 		if textWidth(text) > widths[i] {
-			parts[i] = Wrap(text, widths[i])
+			parts[i] = wrapCell(text, widths[i])
 		}
 		height = max(height, len(parts[i]))
 	}
@@ -215,22 +222,4 @@ func cutAt(text string, room int) (head, rest string) {
 	}
 	head = terminal.Truncate(text, room, "")
 	return head, text[len(head):]
-}
-
-// Wrap breaks a text into lines: between words, after a hyphen, slash or comma in a long word, or anywhere if nothing else helps.
-func Wrap(text string, room int) []string {
-	var out []string
-	for room = max(room, 2); textWidth(text) > room; {
-		head, rest := cutAt(text, room)
-		space, inside := strings.LastIndexByte(head, ' '), strings.LastIndexAny(head, "-/,")+1
-		switch {
-		case strings.HasPrefix(rest, " "):
-		case space > 0:
-			head, rest = text[:space], text[space:]
-		case inside > len(head)/3:
-			head, rest = text[:inside], text[inside:]
-		}
-		out, text = append(out, strings.TrimRight(head, " ")), strings.TrimLeft(rest, " ")
-	}
-	return append(out, text)
 }

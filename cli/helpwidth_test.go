@@ -1,0 +1,58 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
+)
+
+// A failure means that a command line or a word in the help is too long: shorten it in its source.
+func TestAllHelpFits80Columns(t *testing.T) {
+	var pages [][]string
+	var walk func(cmd *command.Command, path []string)
+	walk = func(cmd *command.Command, path []string) {
+		pages = append(pages, slices.Concat(path, []string{"--help"}))
+		for _, sub := range cmd.Commands {
+			walk(sub, slices.Concat(path, []string{sub.Name}))
+		}
+	}
+	walk(tree(), nil)
+	for _, name := range topicNames() {
+		if name == "job.yaml" || !strings.Contains(name, ".") {
+			pages = append(pages, []string{"help", name})
+		}
+	}
+	for _, lang := range []string{"C.UTF-8", "C"} {
+		b := newBench(t)
+		b.env["LANG"] = lang
+		for _, args := range pages {
+			b.expect(exit.Done, args...)
+			for line := range strings.SplitSeq(b.out.String(), "\n") {
+				if n := utf8.RuneCountInString(line); n > 80 {
+					t.Errorf("%v with LANG=%s: %d columns: %s", args, lang, n, line)
+				}
+			}
+		}
+	}
+}
+
+func TestFoldHelp(t *testing.T) {
+	words := func(n int) string { return strings.TrimSpace(strings.Repeat("word ", n)) }
+	gap := strings.Repeat(" ", 10)
+	for name, c := range map[string]struct{ text, want string }{
+		"short lines stay":     {"one\ntwo  three\n", "one\ntwo  three\n"},
+		"a sentence flows":     {words(18) + "\nends.\nNext.", words(16) + "\nword word ends.\nNext."},
+		"an example stays":     {words(17) + ":\n  lanjobs ls", words(16) + "\nword:\n  lanjobs ls"},
+		"a description hangs":  {"  --flag  " + words(15) + "\n" + gap + "ends", "  --flag  " + words(14) + "\n" + gap + "word ends"},
+		"a comment stays one":  {"  key: 1  # " + words(14), "  key: 1  # " + words(13) + "\n" + gap + "# word"},
+		"a long term is alone": {"  " + words(11) + "  " + words(6), "  " + words(11) + "\n      " + words(6)},
+	} {
+		if got := foldHelp(c.text); got != c.want {
+			t.Errorf("%s:\n%s\nwant:\n%s", name, got, c.want)
+		}
+	}
+}
