@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"sync"
+	"time"
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/system/bell"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 	"lanjobs/transport/stream"
@@ -15,19 +18,25 @@ import (
 // livePrinter writes the output of each attempt as it comes.
 type livePrinter struct {
 	*Logs
-	follows  bool
+	follows bool
+
+	mu       sync.Mutex                  // for the goroutines of hold
 	attempts map[task.Fence]*liveAttempt // from an attempt's first record until its shard ends; bounded by the size of the job
 	echoes   echoes
 }
 
 type liveAttempt struct {
 	trace
-	sources map[string]*Source
-	held    []transport.OutputRecord // see echoes
-	written *transport.OutputRecord  // set once standard output has gone to a file or pipe
+	sources     map[string]*Source
+	all         printout                 // what it has printed to the terminal, if equal output is folded
+	held        []transport.OutputRecord // the end of that, which is not yet shown
+	stopWaiting func()                   // ends the wait for the held output
+	written     *transport.OutputRecord  // set once standard output has gone to a file or pipe
 }
 
 func (p *livePrinter) record(ctx context.Context, r *transport.OutputRecord) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	a := cmp.Or(p.attempts[r.Fence], &liveAttempt{})
 	switch r.Kind {
 	case transport.OutputBytes:
@@ -35,9 +44,8 @@ func (p *livePrinter) record(ctx context.Context, r *transport.OutputRecord) err
 		if r.Stream == "stdout" && !p.Sinks[r.Stream].TTY && a.written == nil {
 			a.written = &transport.OutputRecord{Stage: r.Stage, Shard: r.Shard, Cause: causeRepeated}
 		}
-		if r.Whole && p.Fold && p.Sinks[r.Stream].TTY && p.echoes.suspect(r) {
-			a.held = append(a.held, *r)
-			return nil
+		if p.Fold && p.Sinks[r.Stream].TTY {
+			return p.hold(ctx, a, r)
 		}
 		_, err := p.source(ctx, a, r).Write(r.Data)
 		return err
@@ -56,7 +64,55 @@ func (p *livePrinter) record(ctx context.Context, r *transport.OutputRecord) err
 	return nil
 }
 
+// echoWait is how long output that repeats another attempt's is held back, in case its attempt fails too.
+const echoWait = 2 * time.Second
+
+// hold shows output at once if it is new. Otherwise it shows it when the attempt prints something new, succeeds, or still runs after echoWait.
+func (p *livePrinter) hold(ctx context.Context, a *liveAttempt, r *transport.OutputRecord) error {
+	a.all.add(r.Data, r.Fence)
+	if a.held = append(a.held, *r); !p.echoes.suspect(&a.all) {
+		return p.release(ctx, a)
+	}
+	if a.stopWaiting == nil {
+		waiting, stop := context.WithCancel(ctx)
+		a.stopWaiting = stop
+		go func() {
+			if bell.Sleep(waiting, p.API.Clock, echoWait) {
+				p.mu.Lock()
+				defer p.mu.Unlock()
+				if waiting.Err() == nil {
+					_ = p.release(ctx, a) // the next write to a terminal that is gone fails too
+				}
+			}
+		}()
+	}
+	return nil
+}
+
+// release shows the held output of an attempt.
+func (p *livePrinter) release(ctx context.Context, a *liveAttempt) error {
+	for _, r := range a.takeHeld() {
+		p.echoes.shown(&a.all)
+		if _, err := p.source(ctx, a, &r).Write(r.Data); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (a *liveAttempt) takeHeld() []transport.OutputRecord {
+	if a.stopWaiting != nil {
+		a.stopWaiting()
+	}
+	held := a.held
+	a.held, a.stopWaiting = nil, nil
+	return held
+}
+
 func (p *livePrinter) gap(ctx context.Context, a *liveAttempt, r *transport.OutputRecord) error {
+	if err := p.release(ctx, a); err != nil {
+		return err
+	}
 	unread := r.Cause == transport.CauseUnreadable || r.Cause == transport.CauseNoLog
 	switch {
 	case r.Cause == transport.CauseDropped && p.Sinks[r.Stream].TTY:
@@ -74,16 +130,16 @@ func (p *livePrinter) gap(ctx context.Context, a *liveAttempt, r *transport.Outp
 	return nil
 }
 
-func (p *livePrinter) endAttempt(ctx context.Context, a *liveAttempt, end *transport.OutputRecord) (err error) {
-	for i := range a.held {
-		if r := &a.held[i]; !p.echoes.hide(r, end.State) && err == nil {
-			_, err = p.source(ctx, a, r).Write(r.Data)
-		}
+func (p *livePrinter) endAttempt(ctx context.Context, a *liveAttempt, end *transport.OutputRecord) error {
+	a.all.succeeded = end.State == task.ShardSucceeded.String()
+	if len(a.held) > 0 && end.State == task.ShardFailed.String() && p.echoes.hide(&a.all) {
+		a.takeHeld()
 	}
+	err := p.release(ctx, a)
 	for _, s := range a.sources {
 		err = cmp.Or(err, s.Close())
 	}
-	a.held, a.sources = nil, nil
+	a.sources = nil
 	if end.Note != "" {
 		p.Screen.Say("lanjobs: %s: %s", p.label(ctx, end), end.Note)
 	}
@@ -107,8 +163,11 @@ func (p *livePrinter) source(ctx context.Context, a *liveAttempt, r *transport.O
 	return s
 }
 
-func (p *livePrinter) finish(_ context.Context, whole bool) (err error) {
+func (p *livePrinter) finish(ctx context.Context, whole bool) (err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	for _, a := range p.attempts { // no shard has named these attempts
+		err = cmp.Or(err, p.release(ctx, a))
 		if whole && p.Once && a.written != nil {
 			p.losses.add(a.written)
 		}
