@@ -52,7 +52,7 @@ func TestSubmitWaitFailed(t *testing.T) {
 		b.expect(exit.Bad, "submit", "score.yaml", "--wait")
 		b.wants("stderr", b.err.String(), "main/2 dead: exit 1, attempt 3 of 3\n")
 		b.wants("stderr", b.err.String(), "lanjobs: score j000001 failed: 1 of 4 shards dead.\n")
-		b.wants("stderr", b.err.String(), "lanjobs retry j000001 --dead")
+		b.wants("stderr", b.err.String(), "try again: lanjobs retry j000001 ")
 	})
 }
 
@@ -134,7 +134,7 @@ func TestWaitAtATerminal(t *testing.T) {
 		time.AfterFunc(time.Second, func() { b.api.change(func() { b.api.end(video, -1) }) })
 		b.expect(exit.Done, "retry", "--wait", "transcode")
 		for _, want := range []string{
-			"segments/9 moved mini-2 → nas: lease was not renewed; resumes at checkpoint 3\n",
+			"segments/9 moved mini-2 → nas: lease was not renewed; resumes at\n  checkpoint 3\n",
 			"15/26 done · 6 running · 1 retrying · about 3m left · segments\x1b[J",
 			"\r\x1b[Jtranscode succeeded: 26/26 in 0s\n",
 		} {

@@ -10,6 +10,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/transport"
 )
 
 // A person reads the item wherever a shard is named. A script finds the numbers where they have always been.
@@ -27,6 +28,7 @@ func TestShardsAreNamedByTheirItems(t *testing.T) {
 			})
 			b.api.play(1)(j)
 		}
+		b.api.why = []transport.WhyView{{Stage: "main", Shards: "0-1", Why: "is paused", Items: []string{"a.mov", "broken.mov"}, ItemCount: 2}}
 		for _, c := range []struct {
 			args           []string
 			person, script string
@@ -36,6 +38,7 @@ func TestShardsAreNamedByTheirItems(t *testing.T) {
 			{[]string{"logs", "film", "--grep", "first"}, `(?m)^broken.mov#1 \| first of 1$`, `(?m)^main/1#1 \| first of 1$`},
 			{[]string{"show", "film", "--shards"}, `main +0-1 +a.mov, broken.mov +succeeded`, `main +0-1 +succeeded +a.mov, broken.mov\n`},
 			{[]string{"show", "film/main/1"}, `main +1 +broken.mov +succeeded +nas +1 +took 42s`, `main +1 +succeeded +nas +1 +took 42s +broken.mov\n`},
+			{[]string{"show", "film", "--why"}, `main/0-1 +a.mov and 1 more +- +is paused`, `main/0-1 +- +is paused +a.mov and 1 more\n`},
 			{[]string{"show", "film", "--attempts"}, `main/1 +broken.mov +1 +nas`, `main/1 +1 +nas .* broken.mov\n`},
 		} {
 			for terminal, want := range map[bool]string{true: c.person, false: c.script} {

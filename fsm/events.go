@@ -61,6 +61,9 @@ type releaseGroup struct {
 // add adds an ended lease to the group. expiry is the deadline that the lease had.
 func (g *releaseGroup) add(e shardEdit, o task.Outcome, expiry task.Instant) {
 	reason, to := o.String(), e.sh.State.String()
+	if o.End == task.EndDrained && e.s.Nodes.Level() >= task.ReleaseReasons.Level {
+		reason = o.Brief()
+	}
 	code := 0
 	if o.End == task.EndExited {
 		code = o.ExitCode

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -322,6 +323,19 @@ func TestEveryActionIsAudited(t *testing.T) {
 		}
 		if fmt.Sprint(got) != fmt.Sprint(c.want) || by != "anna" || len(events) > 0 && events[0].Index != l.i {
 			t.Errorf("%T %+v: %v, want %v", c.c, c.c, got, c.want)
+		}
+	}
+}
+
+// Old machines write "drained" into their audit logs, and all logs must agree.
+func TestEventsNameAYieldWhenNoMachineIsOld(t *testing.T) {
+	for level, want := range map[int]string{5: "drained", 6: "released: its machine yields"} {
+		l, register := newLedger(t), node("a", 1)
+		register.Info.Level = level
+		l.do(0, register, submit("j1", stage("main", 1)), grant("j1", 0, 0))
+		_, events := l.do(0, &Report{Node: "a", Reports: []task.Report{{Job: "j1", Fence: 1, Outcome: task.Outcome{End: task.EndDrained, Message: "its machine yields"}}}})
+		if !slices.ContainsFunc(events, func(e task.Event) bool { return e.End == task.EndDrained && e.Reason == want }) {
+			t.Errorf("level %d: %+v, want %q", level, events, want)
 		}
 	}
 }

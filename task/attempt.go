@@ -110,6 +110,31 @@ func (o Outcome) String() string {
 	return string(o.End)
 }
 
+// Brief is like String, but says why a machine has released the attempt, which need not be a drain. Apply must use String below the level of
+// ReleaseReasons, because the audit logs of old and new machines must agree.
+func (o Outcome) Brief() string {
+	if o.released() {
+		return "released: " + o.Message
+	}
+	return o.String()
+}
+
+// ReleaseReasons is the feature that events say why a machine has released an attempt.
+var ReleaseReasons = Feature{Level: 6}
+
+// Full is Brief with the outcome's message.
+func (o Outcome) Full() string {
+	if o.released() {
+		return o.Brief()
+	}
+	return o.String() + o.Detail()
+}
+
+// released reports whether a machine has given the attempt back for a reason of its own: it sleeps, yields, or its disk does not work.
+func (o Outcome) released() bool {
+	return o.End == EndDrained && o.Message != "" && !o.messageRepeatsEnd()
+}
+
 // Detail returns ": " followed by the outcome's message, or "" if String already contains the message.
 func (o Outcome) Detail() string {
 	switch o.End {

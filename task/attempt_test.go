@@ -16,3 +16,12 @@ func TestALostLeaseSaysWhy(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyADrainIsCalledDrained(t *testing.T) {
+	for message, want := range map[string]string{"": "drained", StoppedMessage(StopDrain): "drained", WentToSleep: "released: " + WentToSleep,
+		"its machine yields": "released: its machine yields"} {
+		if o := (Outcome{End: EndDrained, Message: message}); o.Brief() != want || o.Full() != want {
+			t.Errorf("%q and %q, want %q", o.Brief(), o.Full(), want)
+		}
+	}
+}

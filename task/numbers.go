@@ -30,6 +30,9 @@ func (n *Numbers) Add(k int) {
 	}
 }
 
+// Ranges returns the numbers that the set holds.
+func (n *Numbers) Ranges() []Range { return n.ranges }
+
 // Complete reports whether the set holds all added numbers. It drops numbers once it has maxRanges ranges.
 func (n *Numbers) Complete() bool { return !n.cut }
 

@@ -139,6 +139,9 @@ type WhyView struct {
 	Why    string `json:"why"`
 	Fix    string `json:"fix,omitempty"`
 	Tail   string `json:"tail,omitempty"` // the end of the output of a setup script that has failed on the machine
+	// Items are the first items of the shards, if they have any. ItemCount counts all of them.
+	Items     []string `json:"items,omitempty"`
+	ItemCount int      `json:"item_count,omitempty"`
 }
 
 // FoundOutput is the result of a text search in a job's output.

@@ -113,7 +113,7 @@ func runSilence(ctx context.Context, c *command.Call) error {
 			return err
 		}
 		noteUnknown(ctx, c, s.Only)
-		return c.Screen.Done(s, []string{s.ID}, "no messages about %s for %s. Undo: lanjobs alerts silence %s --for 0", s.Only, duration.Long(length.Seconds()), s.Only)
+		return c.Screen.Done(s, []string{s.ID}, "no messages about %s for %s. Undo: lanjobs alerts silence %s --for 0", s.Only, duration.Exact(length.Seconds()), s.Only)
 	}
 	var all apitype.List[task.Silence]
 	if err := c.API.Get(ctx, silencesPath, nil, &all); err != nil {
@@ -140,7 +140,7 @@ func ruleRow(_ *command.Call, r *task.AlertRule) []any {
 	if r.Changed {
 		changed = "changed"
 	}
-	return []any{r.Name, r.Severity, duration.Short(r.AfterSeconds), changed, r.About}
+	return []any{r.Name, r.Severity, duration.Exact(r.AfterSeconds), changed, r.About}
 }
 
 func runRule(ctx context.Context, c *command.Call) error {
@@ -162,5 +162,5 @@ func runRule(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	return rules.Done(c, r, "rule %s: %s, after %s", r.Name, r.Severity, duration.Long(r.AfterSeconds))
+	return rules.Done(c, r, "rule %s: %s, after %s", r.Name, r.Severity, duration.Exact(r.AfterSeconds))
 }

@@ -40,9 +40,9 @@ func terminal(columns int, env ...string) (*screen.Screen, *strings.Builder) {
 func TestBarFitsEveryWindow(t *testing.T) {
 	p := progress{Counts: apitype.Counts{Total: 300, Succeeded: 150, Running: 6, Failed: 1}, time: "about 3m left", machines: []string{"mini", "nas"}}
 	for columns, want := range map[int]string{
-		100: "████████████×▒░░░░░░░░░░  150/300 done · 6 running · 1 failed · about 3m left · on mini, nas",
-		50:  "████×▒░░  150/300 done · 1 failed · about 3m left",
-		24:  "150/300 done · 1 failed",
+		100: "████████████×▒░░░░░░░░░░  150/300 done · 6 running · 1 dead · about 3m left · on mini, nas",
+		50:  "█████×▒░░░  150/300 done · 1 dead · about 3m left",
+		24:  "150/300 done · 1 dead",
 	} {
 		s, _ := terminal(columns, "NO_COLOR")
 		if got := p.line(s.Err()); got != want {

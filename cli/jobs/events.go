@@ -202,7 +202,7 @@ func eventFacts(e task.Event, full bool) []string {
 	}
 	out = append(out, screen.Optional("execution %s", e.Execution))
 	if e.TTL > 0 {
-		add("for %s", duration.Long(e.TTL.Duration().Seconds()))
+		add("for %s", duration.Format(e.TTL))
 	}
 	add("index %d.%d", e.Index, e.N)
 	return out

@@ -27,8 +27,10 @@ func Commands() []*command.Command {
 func lsCommand() *command.Command {
 	return &command.Command{
 		Name: "ls", Short: "list jobs, newest first",
-		Long: `  lanjobs ls --state running,pending      lanjobs ls --queue video --since 24h      lanjobs ls --label team=media
-  lanjobs ls --dead                       list the dead shards of all jobs, grouped by error, and how to retry them`,
+		Long: `  lanjobs ls --state running,pending
+  lanjobs ls --queue video --since 24h
+  lanjobs ls --label team=media
+  lanjobs ls --dead     list the dead shards of all jobs, grouped by error, and how to retry them`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWatch | command.TakesSelector,
 		Flags: []command.Flag{
 			{Name: "state", List: true, Usage: "list only jobs in `STATE`: pending, running, succeeded, partial, failed, cancelled, expired; several with commas"},
@@ -139,7 +141,7 @@ func jobNote(j *apitype.JobView) string {
 	case j.Note != "":
 		return j.Note
 	case j.State == task.JobFailed && j.Shards.Failed > 0:
-		return "lanjobs retry " + string(j.ID) + " --dead"
+		return "lanjobs retry " + string(j.ID)
 	case j.State == task.JobRunning:
 		return cmp.Or(j.Transfer, follow.TimeLeft(j))
 	}

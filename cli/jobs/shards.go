@@ -99,6 +99,7 @@ func shardAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref
 	}
 	a.Table.Head = append(a.Table.Head, "ITEM")
 	single := singleShard(job, ref) != nil
+	hasCheckpoint := false
 	var groups []*shardGroup
 	byKey := map[string]*shardGroup{}
 	var items []apitype.ShardView
@@ -108,6 +109,7 @@ func shardAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref
 			a.Names = append(a.Names, fmt.Sprintf("%s/%s/%d", job.ID, v.Stage, v.Shard))
 			return nil
 		}
+		hasCheckpoint = hasCheckpoint || v.CheckpointSeq > 0
 		row := shardRow(v)
 		if single && v.State == task.ShardSucceeded.String() && v.NodeName != "" && v.Skipped == "" {
 			row = succeededRow(ctx, c, job.ID, v)
@@ -129,6 +131,9 @@ func shardAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref
 		a.Table.Add(slices.Concat([]any{g.stage, task.FormatRanges(g.shards)}, g.row, []any{follow.SomeOf(g.items, g.count)})...)
 	}
 	placeItems(c, &a.Table, 2)
+	if c.Screen.OutTTY && !hasCheckpoint {
+		a.Table.Drop("CHECKPOINT")
+	}
 	return a, err
 }
 
@@ -165,7 +170,7 @@ func succeededRow(ctx context.Context, c *command.Call, job task.JobID, v apityp
 	ref := task.Ref{Stage: v.Stage, Shards: []task.Range{{First: v.Shard, Last: v.Shard}}}
 	_ = eachShard(ctx, c, job, ref, "attempts", func(v apitype.ShardView) error { // on an error, leave the time out
 		if n := len(v.History); n > 0 {
-			how = screen.Optional("%s; ", how) + "took " + duration.Long(v.History[n-1].Seconds)
+			how = screen.Optional("%s; ", how) + "took " + duration.Fine(v.History[n-1].Seconds)
 		}
 		return nil
 	})
@@ -270,8 +275,7 @@ func deadOfJob(ctx context.Context, c *command.Call, job *apitype.JobView) (scre
 		}
 	}
 	if len(l.Items) > 0 {
-		a.Foot = append(a.Foot, "", "retry all of them from their checkpoints: lanjobs retry "+string(job.ID)+" --dead",
-			"with a corrected script or files: lanjobs retry "+string(job.ID)+" --update")
+		a.Foot = append(a.Foot, "", retryHint(job.ID))
 	}
 	return a, nil
 }

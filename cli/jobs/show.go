@@ -76,10 +76,11 @@ func runShow(ctx context.Context, c *command.Call) error {
 
 func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answer {
 	a := screen.Answer{Value: j, Names: []string{string(j.ID)}, Head: []string{fmt.Sprintf("%s %s   %s", j.Name, j.ID, j.State)}, Foot: nextSteps(j)}
+	a.Fact("command", j.Command)
 	a.Fact("submitted", c.Screen.Stamp(&j.Submitted)+screen.Optional(" by %s", j.By))
 	a.Fact("started", c.Screen.Stamp(j.Started))
 	if j.Ended != nil {
-		a.Fact("ended", c.Screen.Stamp(j.Ended)+" after "+duration.Long(follow.RunSeconds(j)))
+		a.Fact("ended", c.Screen.Stamp(j.Ended)+" after "+duration.Fine(follow.RunSeconds(j)))
 	}
 	if j.Schedule != "" {
 		of := "run of " + j.Schedule
@@ -109,7 +110,7 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 	for _, st := range j.Stages {
 		n := st.Work()
 		t.Add(st.Name, screen.State(st.State), fmt.Sprintf("%d/%d", n.Succeeded, n.Total), n.Active(), n.Pending+n.Waiting-n.Backoff,
-			n.Backoff, n.Failed, screen.OrDash(duration.Long, st.P50Seconds), screen.OrDash(duration.Long, st.P99Seconds),
+			n.Backoff, n.Failed, screen.OrDash(duration.Fine, st.P50Seconds), screen.OrDash(duration.Fine, st.P99Seconds),
 			timeoutText(st.TimeoutSeconds), screen.OrDash(duration.Long, st.SuggestedTimeout), strings.Join(st.Needs, ","))
 	}
 	if len(j.Stages) == 1 || j.P99Seconds == nil {
@@ -134,7 +135,7 @@ func runTimeText(j *apitype.JobView) string {
 	if j.P50Seconds == nil || j.P99Seconds == nil {
 		return ""
 	}
-	text := fmt.Sprintf("P50 %s, P99 %s", duration.Long(*j.P50Seconds), duration.Long(*j.P99Seconds))
+	text := fmt.Sprintf("P50 %s, P99 %s", duration.Fine(*j.P50Seconds), duration.Fine(*j.P99Seconds))
 	if len(j.Stages) == 1 && j.SuggestedTimeout != nil {
 		text += fmt.Sprintf("; timeout %s, suggested %s (2 to 3 times P99)", timeoutText(j.Stages[0].TimeoutSeconds), duration.Long(*j.SuggestedTimeout))
 	}
@@ -145,13 +146,13 @@ func timeoutText(seconds float64) string {
 	if seconds == 0 {
 		return "none"
 	}
-	return duration.Long(seconds)
+	return duration.Exact(seconds)
 }
 
 func nextSteps(j *apitype.JobView) []string {
 	switch {
 	case j.State == task.JobFailed && j.Shards.Failed > 0:
-		return []string{"", fmt.Sprintf("how it failed: lanjobs show %s --dead · retry: lanjobs retry %s --dead, or --update after a correction", j.ID, j.ID)}
+		return []string{"", fmt.Sprintf("why: lanjobs show %s --dead", j.ID), retryHint(j.ID)}
 	case !j.State.Final() && j.Shards.Active() == 0:
 		return []string{"", fmt.Sprintf("why it waits: lanjobs show %s --why", j.ID)}
 	case !j.State.Final():
@@ -175,14 +176,22 @@ func attemptAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, r
 	a.Table = screen.NewTable("SHARD", "ATTEMPT", "NODE", "STATE", "TIME", "FENCE", "COUNTED", "HOW IT ENDED", "ITEM")
 	for i, v := range items {
 		name := fmt.Sprintf("%s/%d#%d", v.Stage, v.Shard, v.Attempt)
-		a.Add(string(job.ID)+"/"+name, fmt.Sprintf("%s/%d", v.Stage, v.Shard), v.Attempt, cmp.Or(v.NodeName, "-"), screen.State(v.State),
-			duration.Long(v.Seconds), v.Fence, screen.YesNo(v.Counted), v.Reason, inputs[i])
+		a.Add(string(job.ID)+"/"+name, fmt.Sprintf("%s/%d", v.Stage, v.Shard), v.Attempt, cmp.Or(v.NodeName, "-"), attemptState(v.State),
+			duration.Fine(v.Seconds), v.Fence, screen.YesNo(v.Counted), v.Reason, inputs[i])
 		if v.Tail != "" && len(items) <= tailsShown {
 			a.Foot = append(a.Foot, tailLines(follow.Named(inputs[i], name), v.Tail)...)
 		}
 	}
 	placeItems(c, &a.Table, 1)
 	return a, err
+}
+
+// attemptState returns the cell for the state of an attempt. The API says "drained" also after a yield or a sleep.
+func attemptState(state string) screen.Cell {
+	if state == string(task.EndDrained) {
+		state = "released"
+	}
+	return screen.State(state)
 }
 
 // tailsShown is the largest number of attempts for which the end of the output is shown.
@@ -201,11 +210,13 @@ func whyAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref t
 	if err := c.API.Get(ctx, Jobs.PathOf(string(job.ID), "why"), shardQuery(ref), &l); err != nil {
 		return screen.Answer{}, err
 	}
-	a := screen.Answer{Value: l, Table: screen.NewTable("SHARDS", "NODE", "WHY", "WHAT WOULD CHANGE IT")}
+	a := screen.Answer{Value: l, Table: screen.NewTable("SHARDS", "NODE", "WHY", "WHAT WOULD CHANGE IT", "ITEM")}
 	a.Foot = append(setupOutputs(l.Items), afterLines(job)...)
 	for _, w := range l.Items {
-		a.Add(w.Why, w.Stage+screen.Optional("/%s", w.Shards), cmp.Or(w.Node, "-"), w.Why, w.Fix)
+		a.Add(w.Why, w.Stage+screen.Optional("/%s", w.Shards), cmp.Or(w.Node, "-"), w.Why, w.Fix,
+			follow.SomeOf(task.Map(w.Items[:min(len(w.Items), 1)], follow.ShortItem), w.ItemCount))
 	}
+	placeItems(c, &a.Table, 1)
 	a.Empty = fmt.Sprintf("Nothing prevents %s from running.", job.ID)
 	if job.State.Final() {
 		a.Empty = fmt.Sprintf("Job %s has ended: %s.", job.ID, job.State)

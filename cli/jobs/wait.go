@@ -73,6 +73,11 @@ func endedEarly(ctx context.Context, c *command.Call, err error, fate, hint stri
 	return err
 }
 
+// retryHint says how to run the dead shards of a job again.
+func retryHint(id task.JobID) string {
+	return fmt.Sprintf("try again: lanjobs retry %s · with a corrected script or files: lanjobs retry %[1]s --update", id)
+}
+
 // reportFailure prints that a job has failed and what to do next. The optional text in how says how the job's only shard ended.
 func reportFailure(c *command.Call, j *apitype.JobView, how string, nodeStays bool) {
 	text := fmt.Sprintf("lanjobs: %s %s %s", j.Name, j.ID, j.State)
@@ -86,8 +91,8 @@ func reportFailure(c *command.Call, j *apitype.JobView, how string, nodeStays bo
 	switch {
 	case !nodeStays || j.State != task.JobFailed:
 	case j.Shards.Failed > 0:
-		c.Screen.Say("%swhy: lanjobs show %s --dead · retry from its checkpoints: lanjobs retry %s --dead", exit.Indent, j.ID, j.ID)
-		c.Screen.Say("%safter you have corrected the script or files: lanjobs retry %s --update", exit.Indent, j.ID)
+		c.Screen.Say("%swhy: lanjobs show %s --dead", exit.Indent, j.ID)
+		c.Screen.Say("%s%s", exit.Indent, retryHint(j.ID))
 	default:
 		c.Screen.Say("%swhy: lanjobs show %s --why", exit.Indent, j.ID)
 	}

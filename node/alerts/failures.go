@@ -39,7 +39,7 @@ func jobFailed(l *scan) {
 			if j == nil {
 				return f.Name + " failed", "lanjobs ls --name " + f.Name
 			}
-			return f.Name + " " + l.why.Failure(j), fmt.Sprintf("lanjobs logs %s   Run it again: lanjobs retry %s --dead", f.Job, f.Job)
+			return f.Name + " " + l.why.Failure(j), fmt.Sprintf("lanjobs logs %s   Run it again: lanjobs retry %s", f.Job, f.Job)
 		}})
 	}
 }

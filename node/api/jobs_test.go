@@ -163,7 +163,7 @@ func TestRetry(t *testing.T) {
 	c.run("n3", "j7k3q9", 0, 0, 1)
 	c.fail("n3", "j7k3q9", 0, 2, 9)
 	var j apitype.JobView
-	if c.get("/v1/jobs/score").ok(&j); j.State != task.JobFailed || j.Note != "lanjobs retry j7k3q9 --dead" {
+	if c.get("/v1/jobs/score").ok(&j); j.State != task.JobFailed || j.Note != "lanjobs retry j7k3q9" {
 		t.Errorf("%+v", j)
 	}
 	c.ask("POST", "/v1/jobs/score/retry", `{"stage":"mian"}`).problem(404, "not_found", `no stage "mian". Did you mean "main"? | The job's stages: main`)

@@ -100,7 +100,7 @@ func TestWhyOfEachState(t *testing.T) {
 
 	c.submit("name: score\nretry: {attempts: 1}\nrun: echo\n")
 	c.fail("n4", "j7k2xz", 0, 0, 64)
-	c.wantWhy("score/why", "main/0: dead: exit 64 on pc-win (1 of 1 attempts used) [lanjobs retry j7k2xz --dead]")
+	c.wantWhy("score/why", "main/0: dead: exit 64 on pc-win (1 of 1 attempts used) [lanjobs retry j7k2xz]")
 	c.submit(hello)
 	c.run("n3", "j7jw01", 0, 0)
 	c.wantWhy("hello/why", "")
@@ -297,4 +297,15 @@ func randomCluster(t *testing.T, r *rand.Rand) *cluster {
 		}
 	}
 	return c
+}
+
+func TestWhyNamesTheItems(t *testing.T) {
+	for _, size := range []string{"", ", size: 2"} {
+		c := upgraded(t)
+		c.submit("name: film\nshards: {items: [a.mov, b.mov, c.mov, d.mov, e.mov]" + size + "}\nplacement: {require: [os=plan9]}\nrun: echo\n")
+		var l apitype.List[transport.WhyView]
+		if c.get("/v1/jobs/film/why").ok(&l); len(l.Items[0].Items) != 3 || l.Items[0].Items[0] != "a.mov" || l.Items[0].ItemCount != 5 {
+			t.Errorf("%q: %+v", size, l.Items[0])
+		}
+	}
 }

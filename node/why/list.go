@@ -76,6 +76,7 @@ func (e *Explainer) Job(j *fsm.Job, chosen func(stage, shard int) bool) []transp
 	out := make([]transport.WhyView, len(l.items))
 	for i, x := range l.items {
 		out[i] = transport.WhyView{Stage: x.stage, Shards: x.shards.String(), Node: x.node, Why: x.why, Fix: x.fix, Tail: x.tail}
+		out[i].Items, out[i].ItemCount = itemsOf(j, x.stage, x.shards)
 		if x.first != nil {
 			text := "retry in " + duration.Long(x.first.Due.Sub(e.Clock).Seconds())
 			if x.shards.Len > 1 {

@@ -159,7 +159,7 @@ func (s *Stage) Shard(k int) (why, fix string) {
 		if last := s.Last(sh); last != "" {
 			text += ": " + last + s.attemptsUsed(sh)
 		}
-		return text, fmt.Sprintf("lanjobs retry %s --dead", s.job.ID)
+		return text, fmt.Sprintf("lanjobs retry %s", s.job.ID)
 	case s.stage.State == task.StageWaiting, s.ready(sh), s.waits(sh):
 		return s.sentence(s.ask(k), sh)
 	}

@@ -67,7 +67,7 @@ func (e *Explainer) stateNote(j *fsm.Job) string {
 	active, failed := j.Active(), j.Dead()
 	switch {
 	case j.State.Final() && failed > 0 && (j.State == task.JobFailed || j.State == task.JobPartial):
-		return fmt.Sprintf("lanjobs retry %s --dead", j.ID)
+		return fmt.Sprintf("lanjobs retry %s", j.ID)
 	case j.State.Final():
 		return cmp.Or(givenUpNote(j), firstWarning(j))
 	case j.Closing:
@@ -127,7 +127,7 @@ func (e *Explainer) Last(sh *fsm.Shard) string {
 		return a.Outcome.Message
 	}
 	on := " on " + e.Nodes.NameOf(a.Node)
-	return strings.TrimSuffix(a.Outcome.String(), on) + on // some outcome texts already end with the machine's name
+	return strings.TrimSuffix(a.Outcome.Brief(), on) + on // some outcome texts already end with the machine's name
 }
 
 // Failure says how a job failed: "failed: exit 12 on nas", "failed: 2 of 20 shards of segments, the first with exit 1 on pc-win".

@@ -74,5 +74,5 @@ func deadError(sh *fsm.Shard) (text, tail string) {
 		return "not recorded", ""
 	}
 	o := &h[len(h)-1].Outcome
-	return o.String() + o.Detail(), o.Tail
+	return o.Full(), o.Tail
 }

@@ -116,7 +116,7 @@ func Attempts(s *fsm.State, j *fsm.Job, i, k int) []apitype.AttemptView {
 func endedAttempt(s *fsm.State, j *fsm.Job, i, k int, a *task.AttemptRecord) apitype.AttemptView {
 	o := &a.Outcome
 	out := apitype.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: a.Number, Node: a.Node, NodeName: s.Nodes.NameOf(a.Node), Fence: a.Fence,
-		Execution: a.Fence.Execution(), State: string(o.End), Counted: a.Counted, Seconds: a.Ended.Sub(a.Granted).Seconds(), Reason: o.String() + o.Detail(), Tail: o.Tail}
+		Execution: a.Fence.Execution(), State: string(o.End), Counted: a.Counted, Seconds: a.Ended.Sub(a.Granted).Seconds(), Reason: o.Full(), Tail: o.Tail}
 	if o.End == task.EndExited {
 		out.ExitCode = new(o.ExitCode)
 		out.State = task.ShardFailed.String()

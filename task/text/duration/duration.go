@@ -91,6 +91,25 @@ func Long(seconds float64) string {
 	return strings.Replace(fmt.Sprintf("%dd%dh", s/86400, s/3600%24), "d0h", "d", 1)
 }
 
+// Fine is like Long for a measured time that may be very short, such as 12ms or 1.5s.
+func Fine(seconds float64) string {
+	switch millis := math.Round(seconds * 1000); {
+	case millis <= 0 || seconds >= 10:
+		return Long(seconds)
+	case millis < 1000:
+		return fmt.Sprintf("%.0fms", millis)
+	}
+	return strings.TrimSuffix(fmt.Sprintf("%.1f", seconds), ".0") + "s"
+}
+
+// Exact formats a duration that a person has set, such as a timeout. It rounds nothing away.
+func Exact(seconds float64) string {
+	if seconds == 0 {
+		return "0s"
+	}
+	return Format(task.Millis(math.Round(seconds * 1000)))
+}
+
 // Format formats a duration in the form that Parse accepts, such as 1h30m. It uses days only from 48 hours on.
 func Format(m task.Millis) string {
 	if m == 0 {

@@ -22,3 +22,11 @@ func TestFormatIsReadBack(t *testing.T) {
 		}
 	}
 }
+
+func TestShortTimesAreNotShownAsZero(t *testing.T) {
+	for s, want := range map[float64]string{0: "0s 0s", 0.4: "400ms 400ms", 1.5: "1.5s 1s500ms", 2: "2s 2s", 59.9: "59s 59s900ms", 5410: "1h30m 1h30m10s"} {
+		if got := Fine(s) + " " + Exact(s); got != want {
+			t.Errorf("%v: %s, want %s", s, got, want)
+		}
+	}
+}
