@@ -16,6 +16,8 @@ import (
 	"lanjobs/cli/jobs"
 	"lanjobs/cli/machines"
 	"lanjobs/cli/upgrade"
+	"lanjobs/task"
+	"lanjobs/task/jobfile"
 )
 
 // runFunc runs a parsed command. Tests replace it.
@@ -32,7 +34,16 @@ func dispatch(ctx context.Context, w *command.World, words []string, do runFunc)
 		cmd, path, rest = find(slices.Insert(slices.Clone(words), slices.Index(words, cmd.Name)+1, cmd.Default))
 		sorted, help, err = cmd.Sort(rest)
 	}
-	switch {
+	var params []task.ParamDef
+	var paramHelp string
+	if operands := sorted[slices.Index(sorted, "--")+1:]; (help || err != nil) && cmd.Params != nil && len(operands) > 0 {
+		params, paramHelp = cmd.Params(ctx, &w.Input, path, operands[0])
+	}
+	switch name := paramAsFlag(params, rest); {
+	case help && paramHelp != "":
+		return write(w, paramHelp)
+	case err != nil && name != "" && command.FindFlag(cmd.AllFlags(), name) == nil && !help:
+		return exit.Usage(path, "%s is a parameter and no flag. Write %[1]s=VALUE, without dashes.", name)
 	case help:
 		return write(w, helpOn(cmd, path))
 	case err != nil:
@@ -53,6 +64,16 @@ func dispatch(ctx context.Context, w *command.World, words []string, do runFunc)
 		ExitErrHandler:            func(*urfave.Context, error) {}, // keep urfave/cli from exiting the process
 	}
 	return app.RunContext(ctx, append(strings.Fields(path), sorted...))
+}
+
+// paramAsFlag returns the first of some parameters that a command line has with dashes before it, or "".
+func paramAsFlag(params []task.ParamDef, words []string) string {
+	for _, word := range words {
+		if name, _, _ := strings.Cut(strings.TrimLeft(word, "-"), "="); command.IsFlag(word) && jobfile.Declares(params, name) {
+			return name
+		}
+	}
+	return ""
 }
 
 // find returns the command or group that a command line names, its full name, and the remaining words. Common flags may come before the
@@ -122,7 +143,7 @@ func write(w *command.World, text string) error { return w.Screen.Write(w.Screen
 func tree() *command.Command {
 	return &command.Command{
 		Name: "lanjobs", Short: "run jobs on the machines of a small network",
-		Commands: slices.Concat(jobs.Commands(), agent.Commands(), machines.Commands(), []*command.Command{alerts.Group(), upgrade.Command()}, access.Commands(),
+		Commands: slices.Concat(jobs.Commands(), []*command.Command{jobs.RecipeGroup()}, agent.Commands(), machines.Commands(), []*command.Command{alerts.Group(), upgrade.Command()}, access.Commands(),
 			[]*command.Command{intask.Group(), simulateCommand(), helpCommand(), completionCommand(), manCommand(), versionCommand(), completeCommand()}),
 	}
 }
@@ -133,7 +154,7 @@ var sections = []struct {
 	names []string
 }{
 	{"start", []string{"init", "join", "approve", "token", "leave"}},
-	{"jobs", []string{"run", "submit", "ls", "show", "logs", "get", "cancel", "retry", "pause", "resume", "priority", "rm", "schedule", "queue"}},
+	{"jobs", []string{"run", "submit", "recipe", "ls", "show", "logs", "get", "cancel", "retry", "pause", "resume", "priority", "rm", "schedule", "queue"}},
 	{"cluster", []string{"status", "ui", "node", "alerts", "events", "doctor", "client", "backup", "upgrade"}},
 	{"system", []string{"serve", "stop", "restart", "service", "login", "logout", "api", "task"}},
 	{"more", []string{"simulate", "recover", "help", "completion", "man", "version"}},

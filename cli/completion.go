@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"embed"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/recipe"
 )
 
 //go:embed completion/*
@@ -22,8 +24,10 @@ var shells = []string{"bash", "zsh", "fish", "pwsh"}
 func completionCommand() *command.Command {
 	return &command.Command{
 		Name: "completion", Operands: "bash|zsh|fish|pwsh", Min: 1, Max: 1, Short: "print a completion script for your shell",
-		Long: `bash: source <(lanjobs completion bash)      zsh: source <(lanjobs completion zsh)
-fish: lanjobs completion fish | source       pwsh: lanjobs completion pwsh | Out-String | Invoke-Expression
+		Long: `  bash   source <(lanjobs completion bash)
+  zsh    source <(lanjobs completion zsh)
+  fish   lanjobs completion fish | source
+  pwsh   lanjobs completion pwsh | Out-String | Invoke-Expression
 Add the line for your shell to its startup file, such as ~/.bashrc.`,
 		Run: func(_ context.Context, c *command.Call) error {
 			if err := command.OneOf("shell", c.Args[0], shells); err != nil {
@@ -51,10 +55,30 @@ func completions(ctx context.Context, c *command.Call, words []string) []string 
 	if len(words) == 0 {
 		words = []string{""}
 	}
+	words, kept := joinValues(words)
 	typed, before := words[len(words)-1], words[:len(words)-1]
 	out := slices.DeleteFunc(candidates(ctx, c, before, typed), func(w string) bool { return !strings.HasPrefix(w, typed) })
+	out = task.Map(out, func(w string) string { return strings.TrimPrefix(w, kept) })
 	slices.Sort(out)
 	return slices.Compact(out)
+}
+
+// joinValues undoes that bash makes three words of NAME=VALUE. kept is the start of the last word that bash will not replace.
+func joinValues(split []string) (words []string, kept string) {
+	for i, word := range split {
+		switch last := len(words) - 1; {
+		case last < 0 || command.IsFlag(words[last]):
+			words, kept = append(words, word), ""
+		case word == "=" && !strings.Contains(words[last], "="):
+			words[last] += word
+			kept = words[last]
+		case split[i-1] == "=" && kept != "":
+			words[last] += word
+		default:
+			words, kept = append(words, word), ""
+		}
+	}
+	return words, kept
 }
 
 func candidates(ctx context.Context, c *command.Call, before []string, typed string) []string {
@@ -76,7 +100,47 @@ func candidates(ctx context.Context, c *command.Call, before []string, typed str
 		shown := slices.DeleteFunc(cmd.AllFlags(), func(f command.Flag) bool { return f.Hidden })
 		return task.Map(shown, func(f command.Flag) string { return "--" + f.Name })
 	}
+	if cmd.Params != nil {
+		return jobOperands(ctx, c, cmd, rest, typed)
+	}
 	return operandValues(ctx, c, cmd)
+}
+
+// jobOperands returns recipes for the first operand of run or submit, and parameters for the others. A shell completes the names of files
+// only if it gets nothing, so those that begin like an answer are added.
+func jobOperands(ctx context.Context, c *command.Call, cmd *command.Command, before []string, typed string) (out []string) {
+	sorted, _, _ := cmd.Sort(before)
+	operands := sorted[slices.Index(sorted, "--")+1:]
+	if len(operands) == 0 {
+		out = recipe.Names()
+	} else {
+		params, _ := cmd.Params(ctx, c.Input, "", operands[0])
+		out = paramOperands(params, typed)
+	}
+	if slices.ContainsFunc(out, func(w string) bool { return strings.HasPrefix(w, typed) }) {
+		files, _ := os.ReadDir(c.Input.Dir)
+		for _, f := range files {
+			if !strings.HasPrefix(f.Name(), ".") {
+				out = append(out, f.Name())
+			}
+		}
+	}
+	return out
+}
+
+// paramOperands returns NAME= for each parameter, or the values of the one that has been typed.
+func paramOperands(params []task.ParamDef, typed string) (out []string) {
+	for _, p := range params {
+		values := p.Choices
+		if p.Type == task.ParamBoolean {
+			values = []string{"true", "false"}
+		}
+		if !strings.HasPrefix(typed, p.Name+"=") {
+			values = []string{""}
+		}
+		out = append(out, task.Map(values, func(value string) string { return p.Name + "=" + value })...)
+	}
+	return out
 }
 
 func operandValues(ctx context.Context, c *command.Call, cmd *command.Command) []string {
@@ -103,6 +167,8 @@ func knownValues(ctx context.Context, c *command.Call, what string) []string {
 		return task.Strings(task.JobStates)
 	case what == "cluster":
 		return c.Reach.Logins().Names()
+	case what == "RECIPE":
+		return recipe.Names()
 	case path == "":
 		return nil
 	}

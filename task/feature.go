@@ -44,6 +44,7 @@ var Features = []Feature{
 	{Key: "shards.colsep", Level: 4},
 	{Key: "shards.columns", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Columns) > 0 && st.ShardsFrom != "" })},
 	{Key: "setup_files", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return st.SetupFiles != nil })},
+	Parameters,
 }
 
 // newUses lists features that have no key or word of their own. Their Key describes them.

@@ -28,6 +28,11 @@ type Spec struct {
 
 	FromCommand bool   `json:"from_command,omitempty"` // the job was typed after "run --"
 	Reader      Reader `json:"reader,omitempty"`       // set by the submit of a command that waits for the output; see HasReader
+
+	Params []Param `json:"params,omitempty"` // in the order of the job file
+	// Origins has the paths of the input files and folders that are not in Dir, by their names in the job. Like Dir, it is not stored.
+	Origins map[string]string `json:"-"`
+	Into    string            `json:"-"` // the folder for the results, if the submitting command does not write them into the current one
 }
 
 // DefaultStage is the stage name for a job file that has a top-level "run" or "command" instead of a list of stages.

@@ -82,11 +82,14 @@ func (s *StageSpec) PartVarsIn(texts ...string) []string {
 
 // ItemVarsIn returns the names that begin with ColumnPrefix in some texts, sorted. A script may read a variable in any way, so the
 // name alone counts.
-func ItemVarsIn(texts ...string) (found []string) {
+func ItemVarsIn(texts ...string) []string { return NamesIn(ColumnPrefix, texts...) }
+
+// NamesIn returns the names of variables that begin with a prefix in some texts, sorted.
+func NamesIn(prefix string, texts ...string) (found []string) {
 	const ofName = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 	for _, text := range texts {
-		for _, rest := range strings.Split(text, ColumnPrefix)[1:] {
-			found = append(found, ColumnPrefix+strings.TrimSuffix(rest, strings.TrimLeft(rest, ofName)))
+		for _, rest := range strings.Split(text, prefix)[1:] {
+			found = append(found, prefix+strings.TrimSuffix(rest, strings.TrimLeft(rest, ofName)))
 		}
 	}
 	slices.Sort(found)

@@ -32,7 +32,9 @@ type Command struct {
 	Takes    Takes    // the common flags that the command accepts
 	Flags    []Flag
 	// Instead has advice for flags that the command lacks, such as those of other tools.
-	Instead  map[string]string
+	Instead map[string]string
+	// Params, if set, returns the parameters that the first operand takes, and the help on them. path is the full name of the command.
+	Params   func(ctx context.Context, in *Input, path, operand string) ([]task.ParamDef, string)
 	Hidden   bool
 	Run      func(ctx context.Context, c *Call) error
 	Commands []*Command

@@ -147,13 +147,14 @@ func cancelText(before, now *apitype.JobView) string {
 
 func retryCommand() *command.Command {
 	return &command.Command{
-		Name: "retry", Operands: "JOB[/STAGE/N] [FILE]", Min: 1, Max: 2, Short: "retry failed shards",
+		Name: "retry", Operands: "JOB[/STAGE/N] [FILE] [NAME=VALUE…]", Min: 1, Max: -1, Short: "retry failed shards",
 		Long: `Shards continue from their checkpoints, unless --from-start is given.
 A shard that waits for its next attempt starts at once. To recreate the result files of a finished shard, name that shard.
 A retry runs the job as it was submitted. After you have corrected its script or files, add --update. What has succeeded is kept.
 With --wait, the job's result files arrive in the current folder, as with lanjobs run.
   lanjobs retry score --update              finds the job file in this folder, the files of a typed command, or the corrected schedule
-  lanjobs retry score --update score.yaml`,
+  lanjobs retry score --update score.yaml
+  lanjobs retry score --update limit=20     changes a parameter; the other values are kept`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesYes,
 		Flags: []command.Flag{
 			{Name: "dead", Value: false, Usage: "retry only the shards that have failed for good (the default)"},
@@ -170,10 +171,13 @@ With --wait, the job's result files arrive in the current folder, as with lanjob
 
 func runRetry(ctx context.Context, c *command.Call) error {
 	body := transport.RetryBody{Dead: c.Flags.Bool("dead"), All: c.Flags.Bool("all"), FromStart: c.Flags.Bool("from-start")}
-	updates, file := c.Flags.Bool("update"), strings.Join(c.Args[1:], "")
+	updates := c.Flags.Bool("update")
+	file, values, err := fileAndValues(c, c.Args[1:])
 	switch _, part, _ := strings.Cut(c.Args[0], "/"); {
-	case len(c.Args) > 1 && file == "":
-		return c.Usage("the file name is empty (an unset variable?)")
+	case err != nil:
+		return err
+	case !updates && len(values) > 0:
+		return c.Usage("a value changes the job: add --update.")
 	case !updates && file != "":
 		return c.Usage("retry takes one job. If %s is its corrected job file, add --update.", task.ShowFile(file))
 	case !updates && c.Flags.IsSet("set"):
@@ -201,7 +205,7 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	var warning string
 	if !updates {
 		warning = unusedCorrection(ctx, c, j)
-	} else if u, err = findUpdate(ctx, c, j, file); err != nil {
+	} else if u, err = findUpdate(ctx, c, j, file, values); err != nil {
 		return err
 	} else if body.Spec, err = u.prepare(ctx); err != nil {
 		return err

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"net/url"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -27,33 +26,35 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-func loadFile(ctx context.Context, c *command.Call, name string, set map[string]string) ([]jobfile.Job, []task.Fault, error) {
-	data, err := c.Input.Read(ctx, name, task.MaxJobFileBytes+1)
-	if err != nil {
-		return nil, nil, err
-	}
-	dir := c.Input.Dir
-	if name != "-" {
-		dir = filepath.Dir(c.Input.Path(name))
-	}
+// loadFile checks the jobs of a file that has been read.
+func loadFile(ctx context.Context, c *command.Call, f *jobFile, set, values map[string]string) ([]jobfile.Job, []task.Fault) {
 	here := sync.OnceValue(func() surroundings { return lookAround(ctx, c) })
-	options := loadOptions(ctx, c, dir, set)
-	if bytes.Contains(data, []byte("same_files")) || set["placement.same_files"] != "" { // other jobs need no request for it
+	options := loadOptions(ctx, c, f.dir, set)
+	options.Values = values
+	if c.Command.Name == "submit" {
+		stored := storedSchedules(ctx, c, f)
+		options.Earlier = func(name string) *task.Spec { return stored[name] }
+	}
+	if bytes.Contains(f.text, []byte("same_files")) || set["placement.same_files"] != "" { // other jobs need no request for it
 		options.Home = here().node
 	}
-	jobs, faults := jobfile.LoadAll(name, data, options)
+	jobs, faults := jobfile.LoadAll(f.name, f.text, options)
 	for i, job := range jobs {
-		job.Spec.Dir = dir
+		job.Spec.Dir = f.dir
 		if c.Command.Name == "submit" { // run ignores the schedule
 			jobs[i].Notes = append(job.Notes, anywhereNotes(job.Spec, here)...)
 		}
+		if kept := keptValues(job.Spec, values); kept != "" {
+			jobs[i].Notes = append(jobs[i].Notes, kept)
+		}
 	}
-	return jobs, faults, nil
+	return jobs, faults
 }
 
 func loadOptions(ctx context.Context, c *command.Call, dir string, set map[string]string) jobfile.Options {
 	ignored := func(folder string) ([]string, bool, error) { return gitIgnored(ctx, folder) }
-	return jobfile.Options{Dir: dir, FS: os.DirFS, Ignored: ignored, Set: set, MachineVar: machineVar(ctx, c), Now: c.Clock.Wall(), Zone: localZone()}
+	return jobfile.Options{Dir: dir, FS: os.DirFS, Ignored: ignored, Set: set, ValuesDir: c.Input.Dir, Resolve: resolveValue,
+		MachineVar: machineVar(ctx, c), Now: c.Clock.Wall(), Zone: localZone()}
 }
 
 // machineVar returns a function that looks up a variable in the local node's env.NAME labels. The function queries the node on
@@ -146,6 +147,12 @@ func notInFile(spec *task.Spec) (out []string) {
 	files := spec.Files
 	for _, st := range spec.Stages {
 		files = slices.Concat(files, st.Files)
+	}
+	files = slices.DeleteFunc(slices.Clone(files), func(f task.File) bool {
+		return slices.ContainsFunc(spec.Params, func(p task.Param) bool { return p.Has(f.Name) })
+	})
+	if given := slices.DeleteFunc(slices.Clone(spec.Params), func(p task.Param) bool { return !p.Given }); len(given) > 0 {
+		out = append(out, "the job was submitted with "+task.ShowParams(given))
 	}
 	names := task.Map(files, func(f task.File) string { return f.Name })
 	if len(names) > 0 {

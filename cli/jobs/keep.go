@@ -39,7 +39,9 @@ func keepSetValues(ctx context.Context, c *command.Call, old, spec *task.Spec) (
 	if len(kept) == 0 {
 		return reverted, nil
 	}
-	again, faults := jobfile.Load(spec.Name, []byte(spec.Source), loadOptions(ctx, c, spec.Dir, set))
+	options := loadOptions(ctx, c, spec.Dir, set)
+	options.Earlier = func(string) *task.Spec { return spec } // for its values
+	again, faults := jobfile.Load(spec.Name, []byte(spec.Source), options)
 	if len(faults) > 0 {
 		return nil, &exit.Error{Code: exit.BadUsage, Bare: true, Detail: strings.TrimSpace(jobfile.Render(spec.Name, faults)), Cause: task.ErrInvalid}
 	}

@@ -151,7 +151,7 @@ func fileKey(path string) string {
 		return stage + name
 	}
 	switch words[0] {
-	case "env", "labels", "files", "schedule", "resources", "retry":
+	case "env", "labels", "params", "files", "schedule", "resources", "retry":
 		return stage + strings.Join(words[:min(2, len(words))], ".")
 	case "lease":
 		if words[len(words)-1] == "stop_grace" {

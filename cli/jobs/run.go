@@ -1,10 +1,12 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
 	"os"
+	"os/exec"
 	"strings"
 
 	"lanjobs/cli/command"
@@ -12,15 +14,16 @@ import (
 	"lanjobs/cli/reach"
 	"lanjobs/cli/run"
 	"lanjobs/task"
+	"lanjobs/task/recipe"
 	"lanjobs/transport"
 )
 
 func runCommand() *command.Command {
 	return &command.Command{
-		Name: "run", Operands: "FILE | -- COMMAND…", Max: 1, Line: true, Short: "run a job and show its output",
+		Name: "run", Operands: "FILE|RECIPE [[NAME=]VALUE…] | -- COMMAND…", Max: -1, Line: true, Short: "run a job and show its output",
 		Takes:    command.TakesNode | command.TakesDryRun,
 		Examples: run.Examples, Long: run.Help, Flags: run.Flags, Instead: run.Instead,
-		Run: runRun,
+		Params: paramsOf, Run: runRun,
 	}
 }
 
@@ -39,6 +42,9 @@ func runRun(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	noteIdleFlags(c, spec)
+	if !detach {
+		noteResults(c, spec)
+	}
 	switch {
 	case c.Opt.DryRun && c.Dash:
 		return nil // package run has printed it
@@ -86,12 +92,13 @@ func runSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	case len(c.Args) == 0:
 		return nil, c.Usage("nothing to run: give a job file, or a command after `--`. Usage: %s", command.UsageLine(c.Command, c.Path))
 	}
-	if err := run.RefuseCommandFlags(c); err != nil {
+	given, err := readOperands(ctx, c, false)
+	if err = cmp.Or(err, run.RefuseCommandFlags(c)); err != nil {
 		return nil, err
 	}
-	specs, _, err := loadAll(ctx, c, c.Args)
+	specs, _, err := loadAll(ctx, c, given)
 	if err != nil {
-		return nil, suggestCommand(c, err)
+		return nil, suggestCommand(c, &given.files[0], err)
 	}
 	if len(specs) > 1 {
 		return nil, c.Usage("%s has %d jobs, but lanjobs run accepts only one. To run all of them: lanjobs submit %s --wait", c.Args[0], len(specs), c.Args[0])
@@ -122,12 +129,18 @@ func noteIdleFlags(c *command.Call, spec *task.Spec) {
 }
 
 // suggestCommand adds a hint for people who have typed a program instead of a job file.
-func suggestCommand(c *command.Call, err error) error {
+func suggestCommand(c *command.Call, f *jobFile, err error) error {
 	e, ok := errors.AsType[*exit.Error](err)
 	isYAML := strings.HasSuffix(c.Args[0], ".yaml") || strings.HasSuffix(c.Args[0], ".yml")
 	if _, missing := os.Stat(c.Input.Path(c.Args[0])); !ok || e.Cause != task.ErrInvalid || !errors.Is(missing, fs.ErrNotExist) || isYAML {
 		return err
 	}
-	e.Hint = "If you mean the program: lanjobs run -- " + c.Args[0]
+	if _, lacks := exec.LookPath(f.name); f.isRecipe && lacks != nil {
+		return err
+	}
+	e.Hint = "If you mean the program: lanjobs run -- " + strings.Join(c.Args, " ")
+	if near := command.Nearest(recipe.Names(), f.name); near != "" && !f.isRecipe {
+		e.Hint += " · the recipe: lanjobs run " + near
+	}
 	return e
 }

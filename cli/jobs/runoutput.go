@@ -58,7 +58,7 @@ func followOutput(ctx context.Context, c *command.Call, logs *follow.Logs, id ta
 		jobs, err := logs.Follow(ctx, id, progress)
 		return jobs, cmp.Or(err, refused.err)
 	}
-	results := &travel.Results{Call: c, Job: id, Into: c.Input.Dir, Force: c.Flags.Bool("force"), Own: true}
+	results := &travel.Results{Call: c, Job: id, Into: resultsDir(c, spec), Force: c.Flags.Bool("force"), Own: true}
 	if embedded {
 		results.Rescue = filepath.Join(c.Reach.DataDir()+"-results", string(id))
 	}

@@ -21,6 +21,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/legacy"
+	"lanjobs/task/recipe"
 	"lanjobs/task/schedule"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/wording"
@@ -30,11 +31,13 @@ import (
 
 func submitCommand() *command.Command {
 	return &command.Command{
-		Name: "submit", Operands: "FILE…|-", Min: 1, Max: -1,
-		Short: "submit jobs and print their ids",
+		Name: "submit", Operands: "FILE…|RECIPE|- [[NAME=]VALUE…]", Min: 1, Max: -1,
+		Params: paramsOf,
+		Short:  "submit jobs and print their ids",
 		Long: `Only the ids go to standard output: id=$(lanjobs submit job.yaml). A file may contain several jobs, separated by lines of "---". A job
 with the key schedule creates a schedule, or replaces the one of that name, and its name is printed instead of an id. At a terminal
 lanjobs asks before it replaces a schedule by one that runs something else.
+Values for the parameters of a job file follow it: lanjobs submit report.yaml month=2026-11. To list them: lanjobs submit FILE --help
 All files are checked before the first job is submitted. If the cluster refuses one job, the others are still submitted. If no node
 runs on this machine, one is started in the background ("this machine only": no network), unless --no-start is given.`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesDryRun | command.TakesYes,
@@ -50,7 +53,11 @@ runs on this machine, one is started in the background ("this machine only": no 
 }
 
 func runSubmit(ctx context.Context, c *command.Call) error {
-	specs, files, err := loadAll(ctx, c, c.Args)
+	given, err := readOperands(ctx, c, true)
+	if err != nil {
+		return err
+	}
+	specs, files, err := loadAll(ctx, c, given)
 	if err != nil {
 		return err
 	}
@@ -131,23 +138,31 @@ func checkLevel(ctx context.Context, c *command.Call, specs ...*task.Spec) error
 }
 
 // loadAll reads and checks all files, and reports the errors of all files at once. files has the name of the file of each job.
-func loadAll(ctx context.Context, c *command.Call, names []string) (specs []*task.Spec, files []string, err error) {
+func loadAll(ctx context.Context, c *command.Call, given *operands) (specs []*task.Spec, files []string, err error) {
 	set, err := setPairs(c)
 	if err != nil {
 		return nil, nil, err
 	}
+	expandHomes(c, given.params(), given.values)
+	into, err := placeResults(c, given.params(), given.values, c.Command.Name == "run" && !c.Flags.Bool("detach"))
+	if err != nil {
+		return nil, nil, err
+	}
 	var texts, notes []string
-	for _, name := range names {
-		jobs, faults, err := loadFile(ctx, c, name, set)
-		switch {
-		case err != nil && ctx.Err() != nil:
-			return nil, nil, err
-		case err != nil:
-			texts = append(texts, unreadable(name, err))
-		case len(faults) > 0:
-			texts = append(texts, strings.TrimRight(jobfile.Render(name, faults), "\n"))
+	for i, f := range given.files {
+		name := f.name
+		if f.err != nil && ctx.Err() != nil {
+			return nil, nil, f.err
+		} else if f.err != nil {
+			texts = append(texts, unreadable(name, f.err))
+			continue
+		}
+		jobs, faults := loadFile(ctx, c, &f, set, given.valuesFor(i))
+		if len(faults) > 0 {
+			texts = append(texts, renderFaults(c, &f, faults))
 		}
 		for _, job := range jobs {
+			job.Spec.Into = into
 			specs, files = append(specs, job.Spec), append(files, name)
 			for _, note := range job.Notes {
 				notes = append(notes, name+": note: "+note)
@@ -161,6 +176,17 @@ func loadAll(ctx context.Context, c *command.Call, names []string) (specs []*tas
 		c.Screen.Say("%s", note)
 	}
 	return specs, files, nil
+}
+
+// renderFaults formats the errors of a job file. If a value is wrong, it lists the parameters.
+func renderFaults(c *command.Call, f *jobFile, faults []task.Fault) string {
+	text := jobfile.Render(f.name, faults)
+	if len(f.params) > 0 && slices.ContainsFunc(faults, jobfile.IsAboutValue) {
+		text += "\n" + usageOf(c.Path, f)
+	} else if _, is := recipe.Text(f.name); is && !f.isRecipe {
+		text += fmt.Sprintf("The file %s hides the recipe of that name. For the recipe, rename the file or work in another folder.", f.name)
+	}
+	return strings.TrimRight(text, "\n")
 }
 
 // submitSpec submits a job whose files travel.Send has sent.
@@ -227,6 +253,9 @@ func preview(c *command.Call, spec *task.Spec) {
 			}
 		}
 		c.Screen.Say("  when: %s", text)
+	}
+	if len(spec.Params) > 0 {
+		c.Screen.Say("  with: %s", task.ShowParams(spec.Params))
 	}
 	for _, st := range spec.Stages {
 		text := strings.TrimRight(st.Run, "\n")

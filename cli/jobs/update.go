@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net/url"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -29,14 +28,15 @@ type update struct {
 	job       *apitype.JobView
 	old, spec *task.Spec
 	set       map[string]string // the --set flags of this command
+	values    map[string]string // the values of parameters in this command
 	file      string            // the job file that spec was read from, if any
 	stored    bool              // spec is that of the job's schedule, so the cluster has its files
 	notes     []string          // what the person should know about spec
 }
 
 // findUpdate reads the corrected job from a job file. If file is empty, it looks where the job came from.
-func findUpdate(ctx context.Context, c *command.Call, j *apitype.JobView, file string) (u *update, err error) {
-	u = &update{call: c, job: j, old: &task.Spec{}}
+func findUpdate(ctx context.Context, c *command.Call, j *apitype.JobView, file string, values map[string]string) (u *update, err error) {
+	u = &update{call: c, job: j, values: values, old: &task.Spec{}}
 	if u.set, err = setPairs(c); err != nil {
 		return nil, err
 	}
@@ -46,6 +46,8 @@ func findUpdate(ctx context.Context, c *command.Call, j *apitype.JobView, file s
 	switch {
 	case file != "":
 		err = u.fromFile(ctx, file)
+	case run.IsTyped(u.old) && len(values) > 0:
+		err = c.Usage("job %s is a typed command, and has no parameters.", j.ID)
 	case run.IsTyped(u.old):
 		err = u.fromCommand(ctx)
 	default:
@@ -131,7 +133,7 @@ func unusedCorrection(ctx context.Context, c *command.Call, j *apitype.JobView) 
 	if mayHaveLongList(j) {
 		return perhaps
 	}
-	switch u, err := findUpdate(ctx, c, j, ""); {
+	switch u, err := findUpdate(ctx, c, j, "", nil); {
 	case err == nil:
 		if changes := u.changes(ctx); changes != "" {
 			return fmt.Sprintf("%s since the submit, but this retry runs the job as it was.\n%sTo use the correction: lanjobs retry %s --update", changes, exit.Indent, c.Args[0])
@@ -158,7 +160,7 @@ func (u *update) changes(ctx context.Context) string {
 
 // changedKeys returns the keys of the job file that have changed, other than those for files.
 func (u *update) changedKeys() []string {
-	if u.spec.Source == u.old.Source && len(u.set) == 0 && !u.stored && u.old.CannotBecome(u.spec) == "" {
+	if u.spec.Source == u.old.Source && len(u.set)+len(u.values) == 0 && !u.stored && u.old.CannotBecome(u.spec) == "" {
 		return nil // any difference comes from a flag, or from the version of lanjobs that has read the file
 	}
 	bare := func(s *task.Spec) *task.Spec {
@@ -213,14 +215,14 @@ func (u *update) sameFile(ctx context.Context, old, now task.File) bool {
 	}
 	switch {
 	case old.Size > 0 && old.Sum == "": // each attempt reads this file from its folder, so a plain retry gets its new content too
-		info, err := os.Stat(filepath.Join(u.spec.Dir, now.Name))
+		info, err := os.Stat(u.spec.PathOf(now.Name))
 		return !u.call.Flags.Bool("update") || old.Size == now.Size && (u.stored || err == nil && info.ModTime().Before(u.job.Submitted))
 	case old.Executable() != now.Executable() || old.Size+int64(len(old.Data)) != now.Size+int64(len(now.Data)):
 		return false
 	case sum(now) != "":
 		return sum(old) == sum(now)
 	}
-	file, err := os.Open(filepath.Join(u.spec.Dir, now.Name))
+	file, err := os.Open(u.spec.PathOf(now.Name))
 	if err != nil {
 		return false
 	}

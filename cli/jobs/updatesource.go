@@ -22,6 +22,7 @@ import (
 	"lanjobs/cli/run"
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/recipe"
 	"lanjobs/task/text/wording"
 )
 
@@ -30,7 +31,7 @@ import (
 // fromFileOrSchedule finds the corrected job in its schedule or in a job file of the current folder.
 func (u *update) fromFileOrSchedule(ctx context.Context) error {
 	files := findJobFiles(os.DirFS(u.call.Input.Dir), u.old.Name)
-	if u.job.Schedule != "" && u.setsOnlyVariables() {
+	if u.job.Schedule != "" && u.setsOnlyVariables() && len(u.values) == 0 {
 		err := u.fromSchedule(ctx)
 		// A run that has been updated has no schedule in its spec. It may be newer than the schedule, so the file goes first.
 		if err == nil && (len(files) != 1 || u.old.Schedule != nil && u.changes(ctx) != "") {
@@ -41,7 +42,10 @@ func (u *update) fromFileOrSchedule(ctx context.Context) error {
 		}
 	}
 	retry := fmt.Sprintf("lanjobs retry %s --update", u.call.Args[0])
+	_, isRecipe := recipe.Text(u.old.Name)
 	switch {
+	case len(files) == 0 && isRecipe && len(u.old.Params) > 0:
+		return u.fromFile(ctx, u.old.Name)
 	case len(files) == 1:
 		return u.fromFile(ctx, filepath.FromSlash(files[0]))
 	case len(files) > 1:
@@ -98,12 +102,15 @@ func hasJob(dir fs.FS, file, name string) bool {
 // fromFile reads the corrected job from a job file. The job keeps what it got from --set.
 func (u *update) fromFile(ctx context.Context, file string) error {
 	c := u.call
-	text, err := c.Input.Read(ctx, file, task.MaxJobFileBytes+1)
-	if err != nil {
-		return cmp.Or(context.Cause(ctx), badJobFile(unreadable(file, err)))
+	f := readJobFile(ctx, c.Input, file)
+	if f.err != nil {
+		return cmp.Or(context.Cause(ctx), badJobFile(unreadable(file, f.err)))
 	}
+	text := f.text
 	set, kept := keepSet(u.old, text, u.set)
-	options := loadOptions(ctx, c, filepath.Dir(c.Input.Path(file)), set)
+	expandHomes(c, f.params, u.values)
+	options := loadOptions(ctx, c, f.dir, set)
+	options.Values, options.Earlier = u.values, func(string) *task.Spec { return u.old }
 	options.Now = time.Time{} // the time of a schedule that runs once has passed
 	if run.ReadsPipe(text) {
 		options.List = run.ListOf(&u.old.Stages[0])
@@ -118,8 +125,10 @@ func (u *update) fromFile(ctx context.Context, file string) error {
 	}
 	u.file, u.spec, u.notes = file, jobs[i].Spec, jobs[i].LeftOut
 	u.spec.Dir = options.Dir
-	if kept != "" {
-		u.notes = append(u.notes, kept)
+	for _, note := range []string{kept, keptValues(u.spec, u.values)} {
+		if note != "" {
+			u.notes = append(u.notes, note)
+		}
 	}
 	if u.job.Schedule != "" && u.spec.Schedule != nil {
 		u.notes = append(u.notes, "this changes one run. For the next runs: lanjobs submit "+task.ShowFile(file))

@@ -8,7 +8,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
@@ -29,7 +28,7 @@ const (
 
 // putSmall uploads the small ones among the missing files in archives, and reports whether it has tried to. It ignores errors: an older node
 // refuses archives, and what is still missing afterwards is uploaded file by file, which says what is wrong.
-func putSmall(ctx context.Context, c *command.Call, dir string, files []task.File, missing map[task.Sum]int64) bool {
+func putSmall(ctx context.Context, c *command.Call, spec *task.Spec, files []task.File, missing map[task.Sum]int64) bool {
 	seen := map[task.Sum]bool{}
 	small := slices.DeleteFunc(slices.Clone(files), func(f task.File) bool {
 		_, lacks := missing[f.Sum]
@@ -47,19 +46,19 @@ func putSmall(ctx context.Context, c *command.Call, dir string, files []task.Fil
 			if each.Err() != nil {
 				return nil
 			}
-			return putArchive(ctx, c, dir, some) // not cancelled by another's failure, or the node could still be writing its files afterwards
+			return putArchive(ctx, c, spec, some) // not cancelled by another's failure, or the node could still be writing its files afterwards
 		})
 	}
 	_ = uploads.Wait()
 	return true
 }
 
-func putArchive(ctx context.Context, c *command.Call, dir string, files []task.File) error {
+func putArchive(ctx context.Context, c *command.Call, spec *task.Spec, files []task.File) error {
 	const perEntry = 1024 // the header and the padding
 	body := bytes.NewBuffer(make([]byte, 0, int(task.TotalSize(files))+(len(files)+1)*perEntry))
 	archive := tar.NewWriter(body)
 	for _, f := range files {
-		file, err := os.Open(filepath.Join(dir, f.Name))
+		file, err := os.Open(spec.PathOf(f.Name))
 		if err != nil {
 			return err
 		}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"lanjobs/cli/command"
@@ -32,12 +31,12 @@ func AddDates(ctx context.Context, c *command.Call, specs ...*task.Spec) {
 	}
 	for _, spec := range specs {
 		for _, st := range spec.Stages {
-			addDates(spec.Dir, st.Files)
+			addDates(spec, st.Files)
 			if spec.Home.Offer == "" { // otherwise each date is read with its file, when the shard starts
-				addDates(spec.Dir, st.ItemFiles)
+				addDates(spec, st.ItemFiles)
 			}
 		}
-		addDates(spec.Dir, spec.Files)
+		addDates(spec, spec.Files)
 		limited := spec
 		if v.Level >= task.LongList.Level {
 			limited = spec.WithoutItems()
@@ -49,9 +48,9 @@ func AddDates(ctx context.Context, c *command.Call, specs ...*task.Spec) {
 	}
 }
 
-func addDates(dir string, files []task.File) {
+func addDates(spec *task.Spec, files []task.File) {
 	for i, f := range files {
-		if info, err := os.Stat(filepath.Join(dir, f.Name)); err == nil { // a file that was deleted since it was read has no date
+		if info, err := os.Stat(spec.PathOf(f.Name)); err == nil { // a file that was deleted since it was read has no date
 			files[i].Modified = task.DateOf(info.ModTime())
 		}
 	}

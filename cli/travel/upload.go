@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"sync"
@@ -44,7 +43,7 @@ func Send(ctx context.Context, c *command.Call, spec *task.Spec) error {
 	var files, items []*task.File
 	large := func(list []task.File) {
 		for i := range list {
-			if list[i].Size > 0 {
+			if list[i].Size > 0 && spec.PathOf(list[i].Name) != "" {
 				files = append(files, &list[i])
 			}
 		}
@@ -54,7 +53,10 @@ func Send(ctx context.Context, c *command.Call, spec *task.Spec) error {
 	for _, st := range spec.Stages {
 		large(st.Files)
 		for i, f := range st.ItemFiles {
-			items, offer.Names = append(items, &st.ItemFiles[i]), append(offer.Names, f.Name)
+			_, elsewhere := spec.Origin(f.Name)
+			if all = all || elsewhere; spec.PathOf(f.Name) != "" { // an offer has the files of one folder
+				items, offer.Names = append(items, &st.ItemFiles[i]), append(offer.Names, f.Name)
+			}
 		}
 	}
 	if len(files)+len(items) == 0 && !spec.HasResults() {
@@ -69,7 +71,7 @@ func Send(ctx context.Context, c *command.Call, spec *task.Spec) error {
 	if all {
 		files = append(files, items...)
 	}
-	if err := computeSums(ctx, c, spec.Dir, files); err != nil || c.Opt.DryRun {
+	if err := computeSums(ctx, c, spec, files); err != nil || c.Opt.DryRun {
 		return err
 	}
 	node, err := upload(transport.WithClaim(ctx, transport.Claim{ID: claimID()}), c, spec)
@@ -94,14 +96,14 @@ func post(ctx context.Context, c *command.Call, what string, body, reply any) er
 	return c.API.Write(ctx, reach.Request{Method: http.MethodPost, Path: "/v1/files/" + what, Body: body, Limit: noLimit}, reply)
 }
 
-func computeSums(ctx context.Context, c *command.Call, dir string, files []*task.File) error {
+func computeSums(ctx context.Context, c *command.Call, spec *task.Spec, files []*task.File) error {
 	errs := make([]error, len(files))
 	var small sync.WaitGroup
 	for first := range parallelTransfers {
 		small.Go(func() {
 			for i := first; i < len(files) && ctx.Err() == nil; i += parallelTransfers {
 				if files[i].Size <= smallFile {
-					errs[i] = computeSum(ctx, dir, files[i])
+					errs[i] = computeSum(ctx, spec, files[i])
 				}
 			}
 		})
@@ -115,7 +117,7 @@ func computeSums(ctx context.Context, c *command.Call, dir string, files []*task
 			c.Screen.Say("lanjobs: reading %s …", describe([]task.File{*f}))
 		}
 		if f.Size > smallFile {
-			if err := computeSum(ctx, dir, f); err != nil {
+			if err := computeSum(ctx, spec, f); err != nil {
 				return err
 			}
 		}
@@ -123,8 +125,8 @@ func computeSums(ctx context.Context, c *command.Call, dir string, files []*task
 	return nil
 }
 
-func computeSum(ctx context.Context, dir string, f *task.File) error {
-	file, err := os.Open(filepath.Join(dir, f.Name))
+func computeSum(ctx context.Context, spec *task.Spec, f *task.File) error {
+	file, err := os.Open(spec.PathOf(f.Name))
 	if err != nil {
 		return err
 	}
@@ -148,13 +150,14 @@ func describe(files []task.File) string {
 
 // upload uploads the job's files that the node does not have yet, and returns that node. It resumes interrupted uploads.
 func upload(ctx context.Context, c *command.Call, spec *task.Spec) (task.NodeID, error) {
-	files, last := spec.StoredFiles(), errors.New("the node still reports the uploaded files as missing")
+	files := slices.DeleteFunc(spec.StoredFiles(), func(f task.File) bool { return spec.PathOf(f.Name) == "" })
+	last := errors.New("the node still reports the uploaded files as missing")
 	for try := range maxTries {
 		var missing transport.MissingView
 		if err := post(ctx, c, "missing", transport.FilesBody{Files: files}, &missing); err != nil || len(missing.Arrived) == 0 {
 			return missing.Node, err
 		}
-		if try == 0 && putSmall(ctx, c, spec.Dir, files, missing.Arrived) {
+		if try == 0 && putSmall(ctx, c, spec, files, missing.Arrived) {
 			continue
 		}
 		uploads, each := errgroup.WithContext(ctx)
@@ -162,7 +165,7 @@ func upload(ctx context.Context, c *command.Call, spec *task.Spec) (task.NodeID,
 		for _, f := range files {
 			if from, lacks := missing.Arrived[f.Sum]; lacks {
 				delete(missing.Arrived, f.Sum)
-				uploads.Go(func() error { return put(each, c, spec.Dir, f, from) })
+				uploads.Go(func() error { return put(each, c, spec, f, from) })
 				if f.Size-from >= largeFile {
 					c.Screen.Say("lanjobs: uploading %s …", describe([]task.File{f}))
 				}
@@ -177,8 +180,8 @@ func upload(ctx context.Context, c *command.Call, spec *task.Spec) (task.NodeID,
 	return "", fmt.Errorf("%s could not be uploaded: %w. Submit again to continue", describe(files), last)
 }
 
-func put(ctx context.Context, c *command.Call, dir string, f task.File, from int64) error {
-	file, err := os.Open(filepath.Join(dir, f.Name))
+func put(ctx context.Context, c *command.Call, spec *task.Spec, f task.File, from int64) error {
+	file, err := os.Open(spec.PathOf(f.Name))
 	if err != nil {
 		return err
 	}

@@ -38,6 +38,7 @@ func (l *loader) build(f *file) *task.Spec {
 		Notify:         get(top, "notify", ""),
 		Retain:         get(top, "retain", defaultRetain),
 		FromCommand:    l.o.FromCommand && l.o.allows(task.Typed),
+		Params:         l.params,
 	}
 	slices.SortFunc(spec.Labels, func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })
 	if spec.Name == "" && l.places["name"] == nil && !l.blamed("name") {
@@ -65,6 +66,8 @@ func (l *loader) build(f *file) *task.Spec {
 	l.addImages(spec, f)
 	addListings(spec, f)
 	addFiles(l, spec, f)
+	keepFromSetup(spec)
+	spec.Origins = l.sent.origins()
 	addNewVars(spec, f)
 	l.addSameFiles(spec, f)
 	return spec

@@ -7,6 +7,7 @@
 //
 //	decode   size and encoding (package plaintext); then the file is split into one document for each job
 //	syntax   control characters; then the YAML library makes a tree of nodes, of a bounded size
+//	params   checks the values of the parameters, and writes them into the tree
 //	walk     follows the tree along the schema: unknown and double keys, types; values go into scopes, positions into a map
 //	build    makes a Spec of the scopes: inherited values, defaults, file patterns and lists of lines
 //	rules    validate.Each checks the Spec; the positions of the walk say where an error is

@@ -101,11 +101,20 @@ func whereLooked(base, pattern string) string {
 
 // find returns what a pattern without lists matches. If folders is true, the pattern may name a folder.
 func (l *loader) find(base, p string, folders bool) (glob.Matches, error) {
-	if dir := path.Clean(p); folders && p != "" && l.disk.open != nil && base != "" && fs.ValidPath(dir) && !slices.Contains(strings.Split(p, "/"), "..") {
+	dir := path.Clean(p)
+	if top, _, _ := strings.Cut(dir, "/"); l.hasParams && isParamsDir(top) {
+		dir = unescapePattern(dir)
+	}
+	if folders && p != "" && l.disk.open != nil && base != "" && fs.ValidPath(dir) && !slices.Contains(strings.Split(p, "/"), "..") {
 		if info, err := fs.Stat(l.disk.open(base), dir); err == nil && info.IsDir() {
 			var ask glob.Ignored
 			if l.o.Ignored != nil {
-				ask = func(dir string) ([]string, bool, error) { return l.o.Ignored(filepath.Join(base, dir)) }
+				ask = func(dir string) ([]string, bool, error) {
+					if to, is := l.sent.linked(dir); is {
+						return l.o.Ignored(to.path())
+					}
+					return l.o.Ignored(filepath.Join(base, dir))
+				}
 			}
 			return glob.Folder(l.disk.open(base), dir, ask, &l.disk.visited)
 		}

@@ -40,16 +40,25 @@ func addFiles(l *loader, spec *task.Spec, f *file) {
 	for _, x := range lists {
 		patterns, _ := x.scope.values["files"].([]string)
 		sent := slices.Concat(l.sentFiles(x.scope, "files", patterns), forSetup[x.scope])
+		if x.scope == f.top {
+			sent = append(sent, l.unnamedFiles()...)
+		}
 		slices.Sort(sent)
 		*x.files = describe(l, join(x.scope.path, "files"), slices.Compact(sent))
 	}
 	slices.SortStableFunc(lists, func(a, b list) int { return cmp.Compare(task.TotalSize(*a.files), task.TotalSize(*b.files)) })
 	room := int64(task.MaxFilesBytes)
+	for _, file := range spec.AllFiles() { // a file of an earlier job stays in the form that it has
+		room -= int64(len(file.Data))
+	}
 	for _, x := range lists {
 		if room -= task.TotalSize(*x.files); room < 0 {
 			return
 		}
 		for i, file := range *x.files {
+			if _, kept := l.sent.keptFile(file.Name); kept {
+				continue
+			}
 			data, err := readFile(l.disk.open(l.o.Dir), file.Name, task.MaxFilesBytes)
 			if err != nil {
 				unreadable(l, join(x.scope.path, "files"), file.Name, err)
@@ -104,6 +113,10 @@ func allResults(l *loader, s *scope) (all, optional []string) {
 // describe returns size and mode of files in the directory of the job file. path is the key that names them.
 func describe(l *loader, path string, list []string) (files []task.File) {
 	for _, name := range list {
+		if file, kept := l.sent.keptFile(name); kept {
+			files = append(files, file)
+			continue
+		}
 		info, err := fs.Stat(l.disk.open(l.o.Dir), name)
 		if err != nil {
 			unreadable(l, path, name, err)
@@ -117,6 +130,10 @@ func describe(l *loader, path string, list []string) (files []task.File) {
 func unreadable(l *loader, path, name string, err error) {
 	if l.places[path] == nil { // only setup_files names files here
 		path = strings.TrimSuffix(path, "files") + "setup_files"
+	}
+	if i := slices.IndexFunc(l.params, func(p task.Param) bool { return p.Has(name) }); i >= 0 {
+		l.refuseValue(l.params[i].Name, fmt.Sprintf("%s: %s %s", l.params[i].Name, names.Quote(task.Param{Type: task.ParamFile, Value: name}.Shown()), reason(err)), "")
+		return
 	}
 	l.refuse(path, fmt.Sprintf("files: %s %s", names.Quote(name), reason(err)), "")
 }

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"lanjobs/task"
 )
 
 const helpHead = `A job file is YAML or JSON in UTF-8 or UTF-16, at most 256 KiB. Unknown keys are refused; x-… keys at the top level
@@ -26,6 +28,12 @@ A stage can override single keys inside env, lease, retry, placement and resourc
 ${NAME} in command, env and paths is replaced by the value of that variable, if it has one; $${NAME} stays the text ${NAME}.
 shard_key may use: ${LANJOBS_JOB_NAME} ${LANJOBS_STAGE} ${LANJOBS_SHARD} ${LANJOBS_ITEM} ${LANJOBS_SCHEDULED_FOR}.
 To create or change a schedule, submit its file. Each scheduled run is a job of its own.
+
+Parameters:
+  lanjobs run job.yaml month=2026-11 gives a value. An operand without a name fills the next parameter that has no default.
+  A script reads $LANJOBS_PARAM_MONTH. Any other key takes ${LANJOBS_PARAM_MONTH}, whose value is never a wildcard or shell code.
+  A file, folder or result also has …__NAME, …__STEM and …__EXT; a duration has …__SECONDS; a range has …__START and …__LAST.
+  A file or folder is sent to all stages, unless an entry of files or shards begins with it.
 `
 
 // SchemaHelp returns the text of "help job.yaml". It is made from the table that the parser uses.
@@ -92,6 +100,9 @@ func object(keys []key) map[string]any {
 			continue
 		}
 		v := k.typed()
+		if takesOneValue := v["properties"] == nil && v["items"] == nil && v["additionalProperties"] == nil; takesOneValue && k.kind != kindText && k.kind != kindFiles {
+			v = map[string]any{"anyOf": []any{v, map[string]any{"type": "string", "pattern": `\$\{` + task.ParamPrefix}}}
+		}
 		v["description"] = k.doc
 		if k.def != "" {
 			v["description"] = k.doc + " (default " + k.def + ")"
@@ -109,6 +120,8 @@ func orNothing(t string) []string { return []string{t, "null"} }
 
 // scalar lists the JSON Schema types allowed for a value that the parser reads as literal text.
 var scalar = []string{"string", "number", "boolean", "null"}
+
+const paramNamePattern = `^[a-z][a-z0-9]*(_[a-z0-9]+)*$`
 
 const lengthPattern = `^(0|([0-9]+(\.[0-9]+)?(ms|s|m|h|d))+)$`
 
@@ -146,6 +159,8 @@ func (k key) typed() map[string]any {
 	case kindFiles:
 		entry := map[string]any{"anyOf": []any{map[string]any{"type": scalar}, object(k.sub)}}
 		return map[string]any{"anyOf": []any{map[string]any{"type": "array", "items": entry}, object(k.sub)}}
+	case kindParams:
+		return map[string]any{"type": orNothing("object"), "propertyNames": map[string]any{"pattern": paramNamePattern}, "additionalProperties": object(k.sub)}
 	case kindJobs:
 		return map[string]any{"type": "object", "additionalProperties": map[string]any{"$ref": "#/$defs/stage"}}
 	case kindStages:

@@ -33,6 +33,16 @@ type Options struct {
 	Ignored glob.Ignored
 	// Set has the values of --set (see ParseSet), which replace those in the file. Spec.Source has them too, apart from the variables.
 	Set map[string]string
+	// Values has the values that are given for the parameters of the job. Those of files and folders are relative to ValuesDir, or without it
+	// to Dir.
+	Values    map[string]string
+	ValuesDir string
+	// Resolve finds a file or folder that may be outside dir. It returns a directory for FS and the path in it. If it is nil, a value must be a
+	// path in dir.
+	Resolve func(dir, value string) (root, name string, err error)
+	// Earlier, if set, returns the stored job that the job of this name follows, or nil. A parameter without a value takes over the one that was
+	// given to the stored job, with its files. If Posted is set, that job's other files are taken over too. It needs FS.
+	Earlier func(name string) *task.Spec
 	// MachineVar looks up a variable from this machine's env.* labels. It is needed to list shards.files in a workdir that uses one. May be
 	// nil.
 	MachineVar func(name string) (string, bool)
@@ -62,6 +72,11 @@ type loader struct {
 	places map[string]*yaml.Node
 	disk   source
 
+	hasParams bool
+	earlier   *task.Spec
+	params    []task.Param
+	sent      sentTree
+
 	slips   []string // notes about text that YAML probably reads differently from its author
 	leftOut []string // notes about what patterns leave out
 }
@@ -85,7 +100,18 @@ func LoadJob(name string, data []byte, o Options) (Job, []task.Fault) {
 		return Job{}, faults
 	}
 	job, l := load(name, document{text: text}, o)
-	return job, l.sorted()
+	if faults := withUnknownValues(l.sorted(), data, o); len(faults) > 0 {
+		return Job{}, faults
+	}
+	return job, nil
+}
+
+// withUnknownValues adds an error for each value that no job of the file takes. While the file has errors, its parameters are not known.
+func withUnknownValues(faults []task.Fault, data []byte, o Options) []task.Fault {
+	if len(o.Values) == 0 || slices.ContainsFunc(faults, func(f task.Fault) bool { return !IsAboutValue(f) }) {
+		return faults
+	}
+	return append(unknownValues(ParamDefs(data), o.Values), faults...)
 }
 
 func newLoader(name string, d document, o Options) *loader {
@@ -112,6 +138,9 @@ func (l *loader) job(d document) Job {
 		return Job{}
 	}
 	root, text := l.applySet(root, d.text)
+	if root = l.applyParams(root); root == nil {
+		return Job{}
+	}
 	f := l.file(root)
 	if n := f.inherited(); n > maxInherited {
 		l.whole("", fmt.Sprintf("each of the %d stages inherits the lists of the top level, which makes more than %d entries", len(f.stages), maxInherited), "write fewer stages, or shorter lists at the top level")
@@ -123,12 +152,13 @@ func (l *loader) job(d document) Job {
 	l.rules(spec, f)
 	if len(l.all) == 0 {
 		l.refuseClashes(spec, f)
+		l.refuseProgramText(spec, f)
 	}
 	if len(l.all) > 0 {
 		return Job{}
 	}
 	former, meanings := l.formerNotes(f), l.meaningNotes(spec, f)
-	notes := slices.Concat(former, l.slips, l.leftOut, meanings, l.notes(spec, f))
+	notes := slices.Concat(former, l.slips, l.leftOut, meanings, l.notes(spec, f), paramNotes(spec))
 	spec.Stages = inOrder(spec.Stages)
 	legacy.AddWake(spec, wakes)
 	return Job{Spec: spec, Notes: notes, Former: former, LeftOut: l.leftOut, Meanings: meanings}
@@ -213,7 +243,7 @@ func LoadAll(name string, data []byte, o Options) ([]Job, []task.Fault) {
 		all = append(all, l.sorted()...)
 		jobs = append(jobs, job)
 	}
-	if len(all) > 0 {
+	if all = withUnknownValues(all, data, o); len(all) > 0 {
 		return nil, all
 	}
 	return jobs, nil

@@ -28,6 +28,7 @@ const (
 	kindFiles               // kindTexts, or kindMap
 	kindStages              // list of stages
 	kindJobs                // a map of stages by name
+	kindParams              // a map of parameters by name, each with the keys in key.sub
 )
 
 // where is a set of the parts of a job file, such as the top level or a stage, in which a key is allowed.
@@ -83,6 +84,8 @@ var schema = []key{
 	{name: "name", kind: kindText, in: inTop, doc: "required; up to 63 characters from a-z, 0-9 and -", like: "name: nightly-report"},
 	{name: "description", kind: kindText, in: inTop, def: `""`, doc: "a note about the job, for its readers", like: "description: what it is for",
 		also: []string{"desc", "comment", "title"}},
+	{name: paramsKey, kind: kindParams, in: inTop, def: "{}", doc: "values that are given with the job, as in month=2026-11. Each name has a map with:",
+		like: "params: {month: {help: the month to report}}", also: []string{"parameters", "inputs", "arguments"}, sub: paramKeys},
 	{name: "labels", kind: kindPairs, in: inTop, def: "{}", doc: "labels for lanjobs ls -l and for alerts; ${NAME} in a value is not expanded",
 		like: "labels: {team: video}", also: []string{"tags", "annotations", "metadata"}},
 	{name: "queue", kind: kindText, in: inTop, def: "default", doc: "the queue to run in; lanjobs queue ls lists the queues", like: "queue: default",

@@ -140,6 +140,9 @@ func (l *loader) resolve(s setting, keys []key, name string) []setting {
 		l.refuseFlag(s.flag, strings.TrimSpace("unknown key "+names.Quote(first)+" "+inside(strings.Join(s.path, "."))), suggestFlag(s, keys, first, rest))
 	case k.instead != "":
 		l.refuseFlag(s.flag, names.Quote(first)+" has no meaning here", k.instead)
+	case k.kind == kindParams:
+		param, _, _ := strings.Cut(rest, ".")
+		l.refuseFlag(s.flag, "a parameter gets its value without --set", "write "+cmp.Or(param, "NAME")+"=VALUE after the job file")
 	case !deeper:
 		return l.withValue(s.inside(first), k)
 	case k.kind == kindPairs && rest != "":

@@ -20,6 +20,11 @@ func (l *loader) value(s *scope, k *key, n *yaml.Node, field string) any {
 		return l.stages(v, n, k)
 	case kindJobs:
 		return l.jobs(v, n, k)
+	case kindParams: // applyParams has read it
+		if !l.hasParams {
+			l.faultAt(n, path, "params cannot come from <<", "write the key at the top level")
+		}
+		return nil
 	case kindPairs:
 		return l.pairs(s, k, n, field)
 	case kindFiles:

@@ -55,6 +55,7 @@ type record struct {
 
 	Image     string          `json:",omitempty"` // the stage's image
 	image     container.Image // set once this machine has it
+	params    []task.KV       // the variables of the job's parameters
 	diskCache diskCache       // set if the attempt is prepared for the slot queue
 	// InitPid is the first process of the container, whose child the command is.
 	InitPid int `json:",omitempty"`
@@ -83,6 +84,7 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 	r := &record{Assignment: *a, StallTimeout: stage.StallTimeout, ExitCodes: stage.Retry.ExitCodes, HasReader: spec.HasReader(), Batch: batch.StageOf(stage), Columns: stage.Columns, Image: stage.Image,
 		Info: client.TaskInfo{JobID: a.Job, JobName: spec.Name, Stage: stage.Name, Shard: a.Shard, Shards: a.Of, Item: a.Item, Range: a.Range, Attempt: a.Attempt,
 			ExecutionID: a.Execution(), Fence: a.Fence, Node: node, Queue: spec.Queue, AfterJobID: a.After, Dir: dir}}
+	r.params = task.ParamVars(spec.Params)
 	if spec.Travels(stage) {
 		r.Workspace, r.Boot = &workspace.Workspace{Ref: a.Ref(), Fence: a.Fence, Dir: dir}, sysclock.BootID()
 	}
@@ -150,7 +152,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	s := pr.request(rec, u, stage)
 	s.Dir, s.Script, s.Item, s.Files, s.SetupDir = p.Dir, script, rec.Info.Item, given, made.dir
 	s.Own = append(preflight.TaskVars(&rec.Info, p, rec.URL, rec.Secret), askedNode)
-	s.Own = append(s.Own, task.GPUVars(rec.Assignment.GPUs)...)
+	s.Own = slices.Concat(s.Own, task.GPUVars(rec.Assignment.GPUs), rec.params)
 	if made.dir != "" {
 		s.Own = append(s.Own, task.KV{Name: task.SetupDirVar, Value: made.dir})
 	}

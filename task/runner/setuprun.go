@@ -185,6 +185,7 @@ func (s *setups) findKey(ctx context.Context, o *setupOrder) error {
 	r, rec := s.runner, o.attempt.record
 	o.request = r.preparer.request(rec, o.user, new(preflight.SetupStage(o.stage)))
 	o.request.Own = []task.KV{{Name: "LANJOBS", Value: "1"}, {Name: "LANJOBS_NODE", Value: r.cfg.NodeName}}
+	o.request.Own = append(o.request.Own, o.stage.ParamVarsOfSetup(rec.params)...)
 	check := *o.request
 	check.OnlyNeeds = true
 	found, err := r.preparer.setUp(ctx, rec, o.user, &check)

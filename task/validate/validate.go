@@ -58,6 +58,7 @@ func Each(spec *task.Spec, now time.Time, say func(Fault)) {
 	c := &checker{say: say, stage: -1}
 	c.job(spec)
 	c.schedule(spec, now)
+	c.params(spec.Params)
 	c.allFiles(spec)
 	if n := len(spec.Stages); n < 1 || n > task.MaxStages {
 		c.fault(fmt.Sprintf("the job has %d stages, but must have from 1 to %d", n, task.MaxStages), "", "stages")

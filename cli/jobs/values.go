@@ -1,0 +1,149 @@
+package jobs
+
+import (
+	"context"
+	"net/url"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/task"
+	"lanjobs/task/jobfile"
+	"lanjobs/task/shell"
+)
+
+// This file relates the values of parameters to this machine: where their files are, where their results go, and what a stored job has.
+
+// resolveValue implements jobfile.Options.Resolve. It follows links only where a .. makes that necessary, so a file keeps the name and the
+// neighbours that the person sees.
+func resolveValue(dir, value string) (root, name string, err error) {
+	full, err := absolute(dir, value)
+	if err != nil {
+		return "", "", err
+	}
+	volume := filepath.VolumeName(full)
+	name = strings.TrimLeft(filepath.ToSlash(full[len(volume):]), "/")
+	return volume + string(filepath.Separator), filepath.ToSlash(filepath.Clean(name)), nil
+}
+
+// absolute returns the path that the system would open for a value in a folder, without any "..".
+func absolute(dir, value string) (string, error) {
+	if runtime.GOOS == "windows" { // it removes .. before it follows links
+		if filepath.VolumeName(value) == "" && !os.IsPathSeparator(value[0]) {
+			value = filepath.Join(dir, value)
+		}
+		return filepath.Abs(value)
+	}
+	if !filepath.IsAbs(value) {
+		value = dir + "/" + value
+	}
+	up := strings.LastIndex(value+"/", "/../")
+	if up < 0 {
+		return filepath.Clean(value), nil
+	}
+	up += len("/..")
+	real, err := filepath.EvalSymlinks(value[:up])
+	return filepath.Join(real, value[up:]), err
+}
+
+// expandHomes replaces the ~/ at the start of each value that is a path. Most shells leave it alone after NAME=.
+func expandHomes(c *command.Call, params []task.ParamDef, values map[string]string) {
+	getenv := func(name string) (string, bool) { return c.Machine.Getenv(name), true }
+	for _, p := range params {
+		if value, given := values[p.Name]; given && (p.Type.Sent() || p.Type == task.ParamResult) {
+			if atHome, err := shell.ExpandHome(value, getenv); err == nil {
+				values[p.Name] = atHome
+			}
+		}
+	}
+}
+
+// placeResults makes the values that name results relative to the folder into which these are fetched. That is the current folder, unless a
+// value is outside it and the command fetches the results itself. It then returns the folder of that value.
+func placeResults(c *command.Call, params []task.ParamDef, values map[string]string, fetches bool) (into string, err error) {
+	var first string
+	for _, p := range params {
+		value := values[p.Name]
+		if p.Type != task.ParamResult || value == "" {
+			continue
+		}
+		full, err := absolute(c.Input.Dir, value)
+		if err != nil {
+			return "", c.Usage("%s=%s: %v", p.Name, task.ShowFile(value), err)
+		}
+		dir := ""
+		if name, _ := filepath.Rel(c.Input.Dir, full); filepath.IsLocal(name) {
+			values[p.Name] = filepath.ToSlash(name)
+		} else if fetches {
+			dir, values[p.Name] = filepath.Dir(full), filepath.Base(full)
+		}
+		if first != "" && dir != into {
+			return "", c.Usage("%s and %s name different folders, but all results of a job arrive in one. Put both below the current folder.", first, p.Name)
+		}
+		first, into = p.Name, dir
+	}
+	return into, nil
+}
+
+// noteResults says before the work where the results go, and which of them would not replace a file.
+func noteResults(c *command.Call, spec *task.Spec) {
+	for _, p := range spec.Params {
+		if p.Type != task.ParamResult || p.Value == "" {
+			continue
+		}
+		full := filepath.Join(resultsDir(c, spec), p.Value)
+		if info, err := os.Stat(full); err == nil && !info.IsDir() && !c.Flags.Bool("force") {
+			c.Screen.Say("lanjobs: note: %s exists, and a result that differs will not replace it. Add --force, or give %s another value.", task.ShowFile(p.Value), p.Name)
+		}
+	}
+	if spec.Into != "" {
+		c.Screen.Say("lanjobs: the results go to %s", task.ShowFile(spec.Into))
+	}
+}
+
+func resultsDir(c *command.Call, spec *task.Spec) string {
+	if spec.Into != "" {
+		return spec.Into
+	}
+	return c.Input.Dir
+}
+
+// storedSchedules returns the schedules that the jobs with parameters in a file would replace, by name. They keep the values that are not
+// given again.
+func storedSchedules(ctx context.Context, c *command.Call, f *jobFile) map[string]*task.Spec {
+	stored := map[string]*task.Spec{}
+	if len(f.params) == 0 {
+		return stored
+	}
+	for _, o := range jobfile.Outlines(f.text) {
+		if !o.Scheduled || o.Name == "" {
+			continue
+		}
+		if !c.Opt.DryRun && c.Host.ConnectOrStart(ctx, c.API, c.Flags.Bool("no-start")) != nil {
+			break // the submit reports it
+		}
+		if old := new(task.Spec); c.API.Get(ctx, schedules.PathOf(o.Name, "spec"), url.Values{"format": {"json"}}, old) == nil && old.Name == o.Name {
+			stored[o.Name] = old
+		}
+	}
+	return stored
+}
+
+// keptValues returns a note about the values that a job has taken over from an earlier one, or "".
+func keptValues(spec *task.Spec, given map[string]string) string {
+	kept := slices.DeleteFunc(slices.Clone(spec.Params), func(p task.Param) bool {
+		_, again := given[p.Name]
+		return again || !p.Given
+	})
+	if len(kept) == 0 {
+		return ""
+	}
+	note := spec.Name + " keeps " + task.ShowParams(kept)
+	if slices.ContainsFunc(kept, func(p task.Param) bool { return p.Type.Sent() }) {
+		note += ", with the files as they were sent"
+	}
+	return note + ". To change a value, add " + kept[0].Name + "=VALUE"
+}

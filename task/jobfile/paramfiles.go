@@ -1,0 +1,203 @@
+package jobfile
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/glob"
+	"lanjobs/task/text/names"
+)
+
+// paramsDir is the folder in which a task finds the files and folders of parameters. There they cannot clash with the job's own files, and
+// no program takes their names for flags.
+const paramsDir = "_params"
+
+// sentValue is the file or folder that a parameter names.
+type sentValue struct {
+	index      int    // of the parameter
+	root, name string // a folder for Options.FS, and the path in it
+}
+
+// locate finds the file or folder of a value. A default is relative to the job file, and a given value to Options.ValuesDir.
+func (l *loader) locate(p *param, value string, given bool) (found sentValue, ok bool) {
+	say := func(what, advice string) (sentValue, bool) {
+		l.refuseValue(p.Name, describeValue(p.Name, value, given)+" "+what, advice)
+		return sentValue{}, false
+	}
+	found = sentValue{root: l.o.Dir, name: path.Clean(value)}
+	if given {
+		found.root = cmp.Or(l.o.ValuesDir, l.o.Dir)
+	}
+	if l.o.FS == nil || found.root == "" {
+		return say("can be sent only with a form", "curl -F "+task.ParamField+p.Name+"=@FILE")
+	}
+	var err error
+	if l.o.Resolve != nil {
+		found.root, found.name, err = l.o.Resolve(found.root, value)
+	}
+	var info fs.FileInfo
+	if err == nil {
+		info, err = fs.Stat(l.o.FS(found.root), found.name)
+	}
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && l.o.Posted:
+		return say("is not among the posted files", "curl -F "+task.ParamField+p.Name+"=@FILE")
+	case err != nil:
+		return say(reason(err), "")
+	case p.Type == task.ParamFolder && !info.IsDir():
+		return say("is not a folder", "")
+	case p.Type == task.ParamFile && info.IsDir():
+		return say("is a folder", "name one file")
+	case p.Type == task.ParamFile && !info.Mode().IsRegular():
+		return say("is not a regular file", "save it to a file first")
+	}
+	return found, true
+}
+
+// place gives the files and folders of parameters their paths in the task's folder. paramsDir stands for the deepest folder that contains all
+// of them, so they keep their places relative to each other. Those on another drive get a folder with a number.
+func (l *loader) place(sent []sentValue) {
+	for len(sent) > 0 {
+		root := sent[0].root
+		group := slices.DeleteFunc(slices.Clone(sent), func(v sentValue) bool { return v.root != root })
+		sent = slices.DeleteFunc(sent, func(v sentValue) bool { return v.root == root })
+		above := path.Dir(group[0].name)
+		for _, v := range group {
+			for !isBelow(v.name, above) && above != "." {
+				above = path.Dir(above)
+			}
+		}
+		pathIn := func(dir string, v sentValue) string {
+			if above == "." {
+				return path.Join(dir, v.name)
+			}
+			return dir + v.name[len(above):]
+		}
+		dir := paramsDir
+		for n := 2; slices.ContainsFunc(group, func(v sentValue) bool { return l.sent.overlaps(pathIn(dir, v)) }); n++ {
+			dir = fmt.Sprint(paramsDir, n)
+		}
+		for _, v := range group {
+			p := &l.params[v.index]
+			p.Value = pathIn(dir, v)
+			l.sentTree().link(p.Value, v.root, v.name)
+		}
+	}
+}
+
+// isBelow reports whether a path is inside a folder.
+func isBelow(name, dir string) bool { return strings.HasPrefix(name, dir+"/") }
+
+// sentTree returns the job's files from outside its folder. From the first call on, the loader sees them as a part of that folder.
+func (l *loader) sentTree() *sentTree {
+	if l.sent.open == nil {
+		l.sent.open, l.sent.own = l.o.FS, l.o.FS(l.o.Dir)
+		l.disk.open = func(dir string) fs.FS {
+			if dir == l.o.Dir {
+				return &l.sent
+			}
+			return l.sent.open(dir)
+		}
+	}
+	return &l.sent
+}
+
+// keepFiles takes over the files of a parameter from Options.Earlier.
+func (l *loader) keepFiles(p task.Param) {
+	if p.Value == "" {
+		return
+	}
+	if !l.keep(p.Has) { // a list of items is read, and not sent
+		l.refuseValue(p.Name, fmt.Sprintf("the earlier job has not stored its %s %s", p.Name, names.Quote(p.Shown())), "give it again")
+	}
+	l.sent.taken = append(l.sent.taken, p.Value)
+}
+
+// keepOwnFiles takes over the files that Options.Earlier got from the folder of its job file.
+func (l *loader) keepOwnFiles() {
+	l.keep(func(name string) bool {
+		return !slices.ContainsFunc(l.earlier.Params, func(p task.Param) bool { return p.Has(name) })
+	})
+}
+
+// keep takes over some files of Options.Earlier, and reports whether there were any.
+func (l *loader) keep(wanted func(name string) bool) (found bool) {
+	for _, f := range l.earlier.AllFiles() {
+		if stored := f.Size == 0 || f.Sum != ""; stored && wanted(f.Name) { // the others were read from the submitting machine
+			l.sentTree().keep(f)
+			found = true
+		}
+	}
+	return found
+}
+
+// unnamedFiles returns the files of those parameters that no key of the job file sends. They go to all stages.
+func (l *loader) unnamedFiles() (files []string) {
+	for _, p := range l.params {
+		if !p.Type.Sent() || p.Value == "" || slices.Contains(l.sent.named, p.Name) {
+			continue
+		}
+		found, err := l.find(l.o.Dir, escapePattern(p.Value), true)
+		bad := slices.IndexFunc(found.Files, func(name string) bool { return task.BadFileName(name) != "" })
+		switch about := p.Name + " " + names.Quote(p.Shown()); {
+		case errors.Is(err, glob.ErrNoGit):
+			l.refuseValue(p.Name, about+" "+reason(err), "install git, or send a copy of the folder without its .git")
+		case err != nil:
+			l.refuseValue(p.Name, about+" "+reason(err), "")
+		case bad >= 0:
+			l.refuseValue(p.Name, fmt.Sprintf("%s has the name %s, which %s", about, names.Quote(found.Files[bad]), task.BadFileName(found.Files[bad])), "rename it")
+		case len(found.Files) == 0:
+			l.refuseValue(p.Name, about+" has no file"+andLeftOut(found.LeftOut), "")
+		default:
+			slices.Sort(found.Files)
+			l.noteLeftOut(found.LeftOut, found.Files)
+			files = append(files, found.Files...)
+		}
+	}
+	return files
+}
+
+// keepFromSetup keeps the files of parameters from each setup script that does not name them. It would otherwise run again for each value.
+func keepFromSetup(spec *task.Spec) {
+	for i := range spec.Stages {
+		st := &spec.Stages[i]
+		if st.Setup == "" || st.SetupFiles != nil || st.Workdir != "" {
+			continue
+		}
+		named := task.Lookup(st.ParamVarsOfSetup(task.ParamVars(spec.Params)))
+		all := task.Map(slices.Concat(spec.Files, st.Files), func(f task.File) string { return f.Name })
+		wanted := slices.Clone(all)
+		for _, p := range spec.Params {
+			if _, is := named(task.ParamVar(p.Name)); !is {
+				wanted = slices.DeleteFunc(wanted, p.Has)
+			}
+		}
+		if len(wanted) < len(all) {
+			slices.Sort(wanted)
+			st.SetupFiles = append([]string{}, slices.Compact(wanted)...)
+		}
+	}
+}
+
+// origins returns Spec.Origins.
+func (t *sentTree) origins() map[string]string {
+	if t.open == nil {
+		return nil
+	}
+	out := map[string]string{}
+	for name := range t.kept {
+		if _, is := t.keptFile(name); is {
+			out[name] = ""
+		}
+	}
+	for at, to := range t.links {
+		out[at] = to.path()
+	}
+	return out
+}

@@ -1,0 +1,213 @@
+package jobfile
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	yaml "go.yaml.in/yaml/v4"
+
+	"lanjobs/task"
+	"lanjobs/task/shell"
+	"lanjobs/task/text/names"
+)
+
+// applyParams gives the parameters of a job their values, and returns its tree with these values in the other keys. It returns nil after an
+// error, because the keys that lack a value would cause more.
+func (l *loader) applyParams(root *yaml.Node) *yaml.Node {
+	if l.o.Earlier != nil {
+		l.earlier = l.o.Earlier(cmp.Or(valueOf(root, "name"), &yaml.Node{}).Value)
+	}
+	if l.earlier != nil && l.o.Posted {
+		l.keepOwnFiles()
+	}
+	if l.hasParams = valueOf(root, paramsKey) != nil; !l.hasParams {
+		return root
+	}
+	if hasAlias(root) { // a value is written differently into a pattern and into a text
+		root = l.spelledOut(root)
+	}
+	before := len(l.all)
+	params := l.declared(root)
+	if len(l.all) == before {
+		l.bind(params)
+	}
+	if len(l.all) == before {
+		l.insertValues(root, variablesOf(params))
+	}
+	if len(l.all) > before {
+		return nil
+	}
+	return root
+}
+
+// refuseValue records an error about the value of a parameter.
+func (l *loader) refuseValue(name, message, suggestion string) {
+	l.whole(task.ParamField+name, message, suggestion)
+}
+
+// IsAboutValue reports whether an error is about the value of a parameter, and not about the job file.
+func IsAboutValue(f task.Fault) bool {
+	return f.Line == 0 && strings.HasPrefix(f.Path, task.ParamField)
+}
+
+// unknownValues returns an error for each value whose name no parameter has.
+func unknownValues(defs []task.ParamDef, values map[string]string) (faults []task.Fault) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if Declares(defs, name) {
+			continue
+		}
+		advice := names.DidYouMean(task.Map(defs, func(p task.ParamDef) string { return p.Name }), name)
+		if len(defs) == 0 {
+			advice = "the job file has no key params"
+		} else if find(keysIn(inTop), name) != nil {
+			advice = "for the key of a job file write --set " + name + "=VALUE"
+		}
+		faults = append(faults, task.Fault{Path: task.ParamField + name, Message: "there is no parameter " + names.Quote(name), Suggestion: advice})
+	}
+	return faults
+}
+
+// bind gives each parameter its value: the one that is given, that of the earlier job, or its default.
+func (l *loader) bind(params []param) {
+	var sent []sentValue
+	for i := range params {
+		p := &params[i]
+		text, given := l.o.Values[p.Name]
+		earlier, hasEarlier := l.earlierValue(p)
+		switch {
+		case given:
+		case hasEarlier && p.Type.Sent():
+			l.keepFiles(earlier)
+			l.params = append(l.params, earlier)
+			continue
+		case hasEarlier:
+			text, given = earlier.Value, true
+		case p.Required:
+			l.refuseValue(p.Name, p.Name+" is missing"+inParens(p.Help), fmt.Sprintf("add %s=%s", p.Name, p.Type.Placeholder()))
+		default:
+			text = l.defaultOf(p)
+		}
+		value := ""
+		if given || text != "" {
+			value = l.checked(p, text, given)
+		}
+		if p.Type.Sent() && value != "" {
+			found, ok := l.locate(p, value, given)
+			if value = found.name; ok {
+				found.index = i
+				sent = append(sent, found)
+			}
+		}
+		l.params = append(l.params, withValue(&p.ParamDef, value))
+		l.params[i].Given = given
+	}
+	l.place(sent)
+}
+
+func inParens(text string) string {
+	if text == "" {
+		return ""
+	}
+	return " (" + text + ")"
+}
+
+// earlierValue returns the value that a parameter takes over from Options.Earlier. A default is not taken over, because it may follow from a
+// value that has changed; but without the folder of the job file, only the earlier job has a default's files.
+func (l *loader) earlierValue(p *param) (task.Param, bool) {
+	if l.earlier == nil {
+		return task.Param{}, false
+	}
+	for _, was := range l.earlier.Params {
+		sameKind := was.Type == p.Type || !was.Type.Sent() && !p.Type.Sent()
+		onlyThere := p.Type.Sent() && !p.Follows && l.o.Posted
+		if was.Name == p.Name && sameKind && (was.Given || onlyThere) {
+			return was, true
+		}
+	}
+	return task.Param{}, false
+}
+
+// defaultOf returns the default of a parameter, with the values of the earlier ones. It returns "" if one of those has an error.
+func (l *loader) defaultOf(p *param) string {
+	lookup, complete := task.Lookup(task.ParamVars(l.params)), true
+	text := replaceParams(p.written, func(variable string) string {
+		name, _, _ := strings.Cut(strings.TrimPrefix(variable, task.ParamPrefix), "__")
+		complete = complete && !l.bad[task.ParamField+strings.ToLower(name)]
+		value, _ := lookup(variable)
+		return value
+	})
+	if !complete {
+		l.bad[task.ParamField+p.Name] = true
+		return ""
+	}
+	return text
+}
+
+// checked returns a value in the form in which tasks get it, or "" after an error.
+func (l *loader) checked(p *param, text string, given bool) string {
+	value, bad := checkValue(&p.ParamDef, text)
+	if bad != nil {
+		l.refuseValue(p.Name, describeValue(p.Name, text, given)+" "+bad.what, bad.advice)
+	}
+	return value
+}
+
+// describeValue names a value at the start of an error.
+func describeValue(name, text string, given bool) string {
+	switch {
+	case !given:
+		return fmt.Sprintf("the default of %s, %s,", name, names.Quote(text))
+	case text == "":
+		return name
+	}
+	return name + " " + names.Quote(text)
+}
+
+// refuseProgramText records an error for each command that would refuse a value when its task starts, because the value would become a part
+// of a program.
+func (l *loader) refuseProgramText(spec *task.Spec, f *file) {
+	for i, s := range f.stages {
+		st, vars := &spec.Stages[i], task.ParamVars(spec.Params)
+		if len(vars) == 0 || len(st.Command) == 0 {
+			continue
+		}
+		for _, kv := range st.Env {
+			kv.Value, _ = task.ExpandVars(kv.Value, task.MaxArgument, task.Lookup(vars))
+			vars = append(vars, kv)
+		}
+		vars = append(vars, task.KV{Name: "HOME", Value: "/"}) // for a leading ~/
+		if _, err := (&shell.Command{Words: st.Command, Env: st.Env, Lookup: task.Lookup(vars)}).Expand(); err != nil {
+			what, _, _ := strings.Cut(err.Error(), " would become program text for ")
+			if what != err.Error() {
+				l.refuse(join(s.path, "command"), "the value "+what+" would become a part of the program in command",
+					"pass it as an argument of its own, or let the program read its variable")
+			}
+		}
+	}
+}
+
+// paramNotes warns about variables in scripts that no parameter sets, and about secrets.
+func paramNotes(spec *task.Spec) (out []string) {
+	if len(spec.Params) == 0 {
+		return nil
+	}
+	var scripts []string
+	for _, st := range spec.Stages {
+		scripts = append(scripts, st.Run, st.Setup)
+	}
+	known := task.Map(task.ParamVars(spec.Params), func(kv task.KV) string { return kv.Name })
+	for _, name := range task.NamesIn(task.ParamPrefix, scripts...) {
+		if name != task.ParamPrefix && !slices.Contains(known, name) {
+			out = append(out, strings.TrimSuffix("$"+name+" is not set by any parameter; "+names.DidYouMean(known, name), "; "))
+		}
+	}
+	for _, p := range spec.Params {
+		if p.Type == task.ParamText && p.Value != "" && LooksSecret(strings.ToUpper(p.Name)) {
+			out = append(out, "viewers can read the value of the parameter "+p.Name+". For a secret, use --set env.NAME")
+		}
+	}
+	return out
+}

@@ -1,0 +1,48 @@
+package recipe
+
+import (
+	"embed"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/jobfile"
+)
+
+//go:embed files
+var files embed.FS
+
+// Names returns the names of all recipes, sorted.
+func Names() []string {
+	found, _ := fs.Glob(files, "files/*.yaml") // only a bad pattern is an error
+	return task.Map(found, func(file string) string { return strings.TrimSuffix(path.Base(file), ".yaml") })
+}
+
+// Text returns the job file of a recipe, and whether there is one of that name.
+func Text(name string) ([]byte, bool) {
+	if !slices.Contains(Names(), name) {
+		return nil, false
+	}
+	text, err := files.ReadFile("files/" + name + ".yaml")
+	return text, err == nil
+}
+
+// Views describes all recipes, sorted by name.
+func Views() []apitype.RecipeView {
+	return task.Map(Names(), func(name string) apitype.RecipeView {
+		text, _ := Text(name)
+		return Describe(text)
+	})
+}
+
+// Describe returns the name, description and parameters of the first job of any job file.
+func Describe(text []byte) apitype.RecipeView {
+	v := apitype.RecipeView{Params: []task.ParamDef{}}
+	if jobs := jobfile.Outlines(text); len(jobs) > 0 {
+		v.Name, v.Description, v.Params = jobs[0].Name, jobs[0].Description, jobs[0].Params
+	}
+	return v
+}
