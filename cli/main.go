@@ -20,6 +20,7 @@ import (
 	"lanjobs/cli/system"
 	"lanjobs/node/local"
 	"lanjobs/task/runner"
+	"lanjobs/task/system/power"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
@@ -30,7 +31,11 @@ import (
 func Main(args []string, version string) int {
 	// The guard process, which supervises tasks, skips the setup below: it must outlive the node, so it handles signals itself.
 	if len(args) > 1 && args[1] == "guard" {
+		power.WithholdAlarmRight()
 		return runner.GuardMain(args[2:])
+	}
+	if len(args) > 1 && args[1] == power.NoticesCommand {
+		return power.NoticesMain()
 	}
 	w := thisMachine(version)
 	ctx, stop := interruptible(context.Background(), w)

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"strconv"
 	"sync"
+	"testing"
 
 	"lanjobs/task"
 )
@@ -16,9 +17,9 @@ import (
 // person selects "Sleep".
 const caffeinate = "/usr/bin/caffeinate"
 
-func SystemInhibitor() Inhibitor { return caffeinated{} }
+func SystemInhibitor() Inhibitor { return caffeinated{"-i"} }
 
-type caffeinated struct{}
+type caffeinated struct{ flags string }
 
 func (caffeinated) Check() error {
 	if _, err := os.Stat(caffeinate); err != nil {
@@ -29,7 +30,7 @@ func (caffeinated) Check() error {
 
 // Take starts a caffeinate process. With -w it ends when this process does, even after a crash.
 func (c caffeinated) Take() (*Hold, error) {
-	cmd := exec.Command(caffeinate, "-i", "-w", strconv.Itoa(os.Getpid()))
+	cmd := exec.Command(caffeinate, c.flags, "-w", strconv.Itoa(os.Getpid()))
 	if err := cmd.Start(); err != nil {
 		return nil, errors.Join(c.Check(), err)
 	}
@@ -46,16 +47,24 @@ func (c caffeinated) Take() (*Hold, error) {
 
 // Battery reports whether this machine has a battery, and whether it runs on it now.
 func Battery() (has, on bool) {
-	out, err := exec.Command("/usr/bin/pmset", "-g", "batt").Output()
+	out, err := exec.Command(pmset, "-g", "batt").Output()
 	if err != nil {
 		return false, false
 	}
 	return parsePmset(string(out))
 }
 
-// WatchSleep reports that sleeps are not announced. macOS announces them only to programs that use its own frameworks, which need cgo. The
-// node notices a sleep after waking, by its clocks; until then tasks are stopped by the deadlines of their leases.
-func WatchSleep(_ context.Context, _ task.Clock, s Sleeper) error {
-	s.Watching(errors.New("this system does not tell lanjobs before it sleeps, so lanjobs notices a sleep only afterwards"))
+// WatchSleep notifies s of each sleep until ctx ends. A helper process receives the notices from IOKit. Without it, the node notices a
+// sleep after waking, by its clocks.
+func WatchSleep(ctx context.Context, clock task.Clock, s Sleeper) error {
+	program, err := os.Executable()
+	if err == nil && testing.Testing() {
+		err = errors.New("a test cannot be its own helper")
+	}
+	if err != nil {
+		s.Watching(err)
+		return nil
+	}
+	watchHelper(ctx, clock, s, program, NoticesCommand)
 	return nil
 }

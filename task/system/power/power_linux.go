@@ -41,9 +41,13 @@ func openLogind(ctx context.Context) (*logind, error) {
 func (l *logind) close() { _ = l.conn.Close() }
 
 func (l *logind) call(method string, args ...any) *dbus.Call {
+	return l.callAt(logindPath, method, args...)
+}
+
+func (l *logind) callAt(path dbus.ObjectPath, method string, args ...any) *dbus.Call {
 	ctx, cancel := context.WithTimeout(l.conn.Context(), busTimeout)
 	defer cancel()
-	return l.conn.Object(logindName, logindPath).CallWithContext(ctx, method, 0, args...)
+	return l.conn.Object(logindName, path).CallWithContext(ctx, method, 0, args...)
 }
 
 // inhibit takes an inhibitor lock from systemd-logind. The lock lasts until the returned file is closed or this process exits, even without

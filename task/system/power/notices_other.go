@@ -1,0 +1,7 @@
+//go:build !darwin
+
+package power
+
+import "errors"
+
+func listenForSleep(relay) error { return errors.New("only the node of a Mac uses this command") }

@@ -1,0 +1,31 @@
+package power
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+)
+
+// sudoRule is the file with which lanjobs service install lets the node run pmset.
+const sudoRule = "/etc/sudoers.d/lanjobs"
+
+func systemWaking() Waking {
+	m := mac{run: runProgram, sudo: os.Geteuid() != 0, allowed: func() bool {
+		_, err := os.Stat(sudoRule)
+		return err == nil
+	}}
+	// Wake-on-LAN gives only a dark wake, which -i does not prolong and whose end macOS does not announce. -u makes it a full one.
+	return Waking{Alarm: macAlarm{m}, Suspender: macSuspender{m}, Inhibitor: caffeinated{"-isu"}, Cards: m.cards}
+}
+
+func runProgram(program string, args ...string) (string, error) {
+	out, err := exec.Command(program, args...).CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("%s: %w: %s", program, err, bytes.TrimSpace(out))
+	}
+	return string(out), nil
+}
+
+// WithholdAlarmRight does nothing, because on macOS no process holds that right.
+func WithholdAlarmRight() {}
