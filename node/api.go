@@ -137,7 +137,7 @@ func (m backend) Standing() view.Standing {
 // Process implements api.Process. It includes the flags needed to restart this node with the same settings.
 func (m backend) Process() transport.ProcessView {
 	cfg := m.cfg
-	v := transport.ProcessView{PID: os.Getpid(), Exe: cfg.Exe, Version: cfg.Version, DataDir: cfg.DataDir, Service: cfg.Service, Flags: []string{}}
+	v := transport.ProcessView{PID: os.Getpid(), Exe: cfg.Exe, Version: cfg.Version, DataDir: cfg.DataDir, Service: cfg.Service, Wakes: m.wakes(), Flags: []string{}}
 	if abs, err := filepath.Abs(cfg.DataDir); err == nil {
 		v.DataDir = abs
 	}

@@ -65,6 +65,7 @@ func (m backend) Doctor(ctx context.Context) *apitype.DoctorView {
 	if r := m.opened.Load(); r != nil {
 		f.Node.Runtimes, f.Node.RunAs = r.CheckRuntimes(ctx), m.settings.Rules.User()
 	}
+	f.Node.Wake = m.wakeFacts()
 	f.Node.IdleLockOnly = f.OS == "linux" && m.awake.Partial()
 	if home, err := os.UserHomeDir(); err == nil && f.OS == "darwin" {
 		f.Node.Protected = doctor.LookProtected(os.DirFS("/"), home, m.cfg.Clock)

@@ -50,6 +50,7 @@ type machine struct {
 	folder disk.Folder
 	disk   *disk.Monitor
 	awake  *power.Awake
+	waking waking
 	runner *runner.Runner
 	limits atomic.Value                  // a string that says how the runner enforces resource limits; unset until the runner is open
 	opened atomic.Pointer[runner.Runner] // the field runner, for goroutines that may read it before it is set

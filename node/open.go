@@ -137,6 +137,7 @@ func (m *machine) openCore(ctx context.Context, incarnation uint64, audit *obser
 	m.core, err = NewCore(Parts{
 		Self: m.identity.NodeID, Info: m.info, Incarnation: incarnation, Clock: m.cfg.Clock, Log: m.cfg.Log, Caller: m.net.Caller, Streams: m.net.Layer, Members: m.net.Members, Answering: m.net.Answering,
 		NewJobID: newJobID, Era: era, Out: m.status.exclusion, Local: backend{m}, Disk: m.disk, Metrics: m.metrics, OpenRaft: m.openRaft, Diverged: m.diverged, Broken: m.broken,
+		Wake:     m.openWaking(),
 		Events:   EventSink{Append: m.events(audit), Sync: audit.Sync, Restored: audit.Jumped},
 		Founding: Founding{Init: founding, Done: m.founded, Replaces: m.settings.Begin.Replaces},
 		History:  History{Generation: m.identity.Cluster.Generation, Other: m.generations.record, Begin: m.newGeneration()},

@@ -31,6 +31,9 @@ func (m *machine) watchSleep(ctx context.Context) error {
 func (s *sleepWatch) Sleeps(budget time.Duration) {
 	m := s.m
 	m.cfg.Log.Info("this machine goes to sleep", "within", budget.String())
+	if m.waking.hardware != nil {
+		m.waking.hardware.Sleeps()
+	}
 	before := m.cfg.Clock.Awake()
 	m.core.Sleep(s.ctx, budget)
 	m.cfg.Log.Info("ready to sleep", "after", (m.cfg.Clock.Awake() - before).Round(time.Millisecond).String())
@@ -67,8 +70,16 @@ func (s *sleepWatch) ShutsDown(begins bool) {
 // Woke implements power.Sleeper.
 func (s *sleepWatch) Woke() {
 	s.woke.Ring()
-	s.m.net.Renew()
-	s.m.core.Woke()
+	if s.m.waking.hardware != nil {
+		s.m.waking.hardware.Woke()
+	}
+	s.m.resume()
+}
+
+// resume makes the node take part in its cluster again after a sleep.
+func (m *machine) resume() {
+	m.net.Renew()
+	m.core.Woke()
 }
 
 // Watching implements power.Sleeper. It logs once if the system cannot announce a sleep.

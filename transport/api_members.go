@@ -176,7 +176,8 @@ type ProcessView struct {
 	PID     int      `json:"pid"`
 	Exe     string   `json:"program"`
 	Version string   `json:"version"`
-	DataDir string   `json:"data_dir"` // an absolute path
-	Service bool     `json:"service"`  // a service manager runs the node and starts it at boot
-	Flags   []string `json:"flags"`    // the flags of the serve command, except addresses
+	DataDir string   `json:"data_dir"`        // an absolute path
+	Service bool     `json:"service"`         // a service manager runs the node and starts it at boot
+	Flags   []string `json:"flags"`           // the flags of the serve command, except addresses
+	Wakes   bool     `json:"wakes,omitempty"` // the node runs with --wake auto
 }

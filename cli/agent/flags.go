@@ -23,6 +23,7 @@ var (
 	labelFlag      = command.Flag{Name: "label", Value: []string(nil), Usage: "give this machine the label `KEY=VALUE` (kept across restarts; \"\" removes all labels)"}
 	slotsFlag      = command.Flag{Name: "slots", Value: 0, Usage: "run up to `N` tasks at once (default, or 0: the number of processors)"}
 	gpusFlag       = command.Flag{Name: "gpus", Usage: "offer only these graphics `CARDS` to jobs, such as 1 or 0,1 or nvidia or amd:1; also none or auto (kept across restarts)"}
+	wakeFlag       = command.Flag{Name: "wake", Usage: "`WHEN` lanjobs may wake this machine: auto (for its work; it then sleeps again) or never (the default; kept across restarts)"}
 	tempoFlag      = command.Flag{Name: "tempo", Value: 0.0, Usage: "multiply the election timeouts by `N`, for slow disks and Wi-Fi (default 1)"}
 	foregroundFlag = command.Flag{Name: "foreground", Value: false, Usage: "run the node in the foreground"}
 )
@@ -38,6 +39,7 @@ var ruleFlags = []command.Flag{
 	{Name: "files-rate", Value: command.Size(0), Usage: "send files no faster than `RATE`, such as 5MB/s (0 = no limit; kept across restarts)"},
 	{Name: "files-cache", Value: command.Size(0), Usage: "cache up to `SIZE` of files that no job needs any more (default 10GB; kept across restarts)"},
 	{Name: "inhibit", Env: "LANJOBS_INHIBIT", Usage: "`WHEN` tasks keep the machine awake: mains (not on battery), always, never (kept across restarts)"},
+	wakeFlag,
 }
 
 // nodeConfig returns the configuration of the local node with the settings from the command line.
@@ -62,6 +64,7 @@ func nodeConfig(c *command.Call) (local.Config, error) {
 		FilesCache: command.Given(c, "files-cache", f.Int64("files-cache")),
 		GPUs:       gpus.Choice(f.String("gpus")),
 		Inhibit:    power.InhibitPolicy(f.String("inhibit")),
+		Wake:       power.WakePolicy(f.String("wake")),
 	}
 	cfg.Rules.AllowUpgrade = command.Given(c, "allow-upgrade", f.Bool("allow-upgrade"))
 	if f.IsSet("label") {

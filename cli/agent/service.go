@@ -32,6 +32,7 @@ On Windows a new service runs as LocalSystem, with all rights, unless --as names
 				slotsFlag,
 				gpusFlag,
 				serviceInhibitFlag,
+				wakeFlag,
 				tempoFlag,
 				listenFlag,
 			}},

@@ -25,6 +25,7 @@ import (
 	"lanjobs/node/doctor"
 	"lanjobs/node/local"
 	"lanjobs/task/runner/preflight"
+	"lanjobs/task/system/power"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -46,6 +47,7 @@ func runServiceInstall(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
+	spec.Wakes = serviceWakes(ctx, c, m, spec.DataDir)
 	if c.Opt.DryRun {
 		warnLocalSystem(c, spec)
 		return dryInstall(ctx, c, m, spec)
@@ -159,9 +161,23 @@ func serviceSpec(c *command.Call, user bool, who *host.Account) (service.Spec, e
 	return spec, err
 }
 
+// serviceWakes reports whether the service needs the rights of --wake auto. Without that flag, it asks the running node, or else the
+// installed service. It does not open the node's settings, because root must not trust a user's folder.
+func serviceWakes(ctx context.Context, c *command.Call, m service.Manager, dataDir string) bool {
+	if given := c.Flags.String("wake"); given != "" {
+		return power.WakePolicy(given) == power.WakeAuto
+	}
+	var running transport.ProcessView
+	if c.Reach.Prober(dataDir).Probe(ctx, "/v1/process", &running) == nil {
+		return running.Wakes
+	}
+	st, _ := m.State(ctx) // mayInstall reports the error
+	return st.Wakes
+}
+
 // serviceFlags returns the flags for the service's command line. Flags given to service install override those of the running node.
 func serviceFlags(c *command.Call, running []string) []string {
-	given := forward(c, labelFlag, slotsFlag, gpusFlag, serviceInhibitFlag, tempoFlag, listenFlag)
+	given := forward(c, labelFlag, slotsFlag, gpusFlag, serviceInhibitFlag, wakeFlag, tempoFlag, listenFlag)
 	return slices.Concat(given, unchanged(running, given))
 }
 

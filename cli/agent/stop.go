@@ -142,7 +142,7 @@ func changedSettings(ctx context.Context, c *command.Call) ([]string, error) {
 	}
 	if _, st, err := installedService(ctx, c); err == nil && st.Installed && st.DataDir == c.Input.Path(c.Reach.DataDir()) {
 		return nil, task.NewProblem(task.ErrConflict, "lanjobs is installed as a service here, and restart cannot change the settings of a service.",
-			"lanjobs service install takes --label, --slots, --gpus, --inhibit, --tempo and --listen. For the rest, stop the service, run lanjobs serve once with these flags, and start the service again.")
+			"lanjobs service install takes --label, --slots, --gpus, --inhibit, --wake, --tempo and --listen. For the rest, stop the service, run lanjobs serve once with these flags, and start the service again.")
 	}
 	return flags, cfg.CheckUsers(cfg.Rules)
 }

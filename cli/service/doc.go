@@ -5,8 +5,8 @@
 // (KillMode=process, AbandonProcessGroup). It allows 90 seconds for a graceful shutdown. Unit files contain no network address, because
 // addresses change.
 //
-// On Linux, the system service also gets a rule for polkit and a script for NetworkManager, which only root can install. The node does not
-// depend on the text of its unit to hand over, because upgrades leave the unit as it is.
+// On Linux, the system service also gets a rule for polkit and a script for NetworkManager, which only root can install. On macOS it gets
+// a rule for sudo if it may wake the machine. The node does not depend on the text of its unit to hand over, because upgrades leave the unit as it is.
 //
 // If the service manager rejects a unit, the error includes its message, and the previous unit file is restored. If the previous
 // service was running, it is started again.

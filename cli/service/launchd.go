@@ -37,11 +37,23 @@ func (l *launchd) domain() string {
 func (l *launchd) target() string { return l.domain() + "/" + Name }
 
 func (l *launchd) Unit(spec Spec) (place, text string) {
-	return l.path(), render("launchd.plist.tmpl", spec, l.user, false)
+	return l.path(), render("launchd.plist.tmpl", spec, l.user, systemdCan{})
 }
 
-// Install implements Manager. If launchd refuses the new service, the earlier one is loaded again.
+// Install implements Manager.
 func (l *launchd) Install(ctx context.Context, spec Spec) error {
+	if l.user {
+		return l.load(ctx, spec)
+	}
+	denied := allowPmset(ctx, l.host, spec) // first, because the node sets its alarm as it starts
+	if err := l.load(ctx, spec); err != nil || denied == nil {
+		return err
+	}
+	return &Warning{"the rule with which lanjobs wakes this Mac was not changed (" + denied.Error() + ")"}
+}
+
+// load replaces the service. If launchd refuses the new one, the earlier one is loaded again.
+func (l *launchd) load(ctx context.Context, spec Spec) error {
 	place, text := l.Unit(spec)
 	removed := false // an earlier service was told to end
 	err := replaceUnit(l.host, place, text, func() (err error) {
@@ -138,7 +150,10 @@ func (l *launchd) Uninstall(ctx context.Context) error {
 	if err := l.Stop(ctx); err != nil || !l.host.Exists(l.path()) {
 		return err
 	}
-	return l.host.Remove(l.path())
+	if err := l.host.Remove(l.path()); err != nil || l.user {
+		return err
+	}
+	return removeOwn(l.host, wakeRule)
 }
 
 func (l *launchd) Start(ctx context.Context) error {

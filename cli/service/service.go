@@ -26,6 +26,8 @@ type Spec struct {
 	DataDir string   // the absolute path of the node's data folder
 	LogFile string   // where launchd writes the node's output
 	Path    string   // the PATH variable; empty means the service manager's default
+	// Wakes gives the node the rights to set the alarm and to put the machine to sleep, as far as the service manager can.
+	Wakes bool
 	// Password is the password of User. Only Windows needs it.
 	Password string
 	// Undo, if not nil, is called before a failed Install starts the earlier service again. It puts back that service's program.
@@ -39,6 +41,7 @@ type State struct {
 	Installed bool   `json:"installed"`
 	Ours      bool   `json:"-"`       // lanjobs wrote the unit
 	OfUser    bool   `json:"-"`       // the service belongs to one user, not to the machine
+	Wakes     bool   `json:"-"`       // it was installed with Spec.Wakes
 	Running   bool   `json:"running"` // the service is running or starting
 	AtBoot    bool   `json:"starts_with_machine"`
 	PID       int    `json:"pid,omitempty"`

@@ -59,8 +59,28 @@ func (s *systemd) ctl(ctx context.Context, args ...string) (string, error) {
 	return s.host.Run(ctx, "systemctl", args...)
 }
 
+// systemdCan says which optional lines a unit gets.
+type systemdCan struct {
+	Subgroup bool // DelegateSubgroup
+	Alarm    bool // the capability to set an alarm
+}
+
 func (s *systemd) Unit(spec Spec) (place, text string) {
-	return s.path(), render("systemd.service.tmpl", spec, s.user, s.version() >= subgroupSince)
+	can := systemdCan{Subgroup: s.version() >= subgroupSince, Alarm: spec.Wakes && s.grantsAlarm()}
+	return s.path(), render("systemd.service.tmpl", spec, s.user, can)
+}
+
+// grantsAlarm reports whether systemd can give a service CAP_WAKE_ALARM. The systemd of a user has it from version 254 on, unless PAM says
+// otherwise, and one in a container may lack it. A unit that asks for it in vain does not start.
+func (s *systemd) grantsAlarm() bool {
+	args := []string{"--quiet", "--wait", "--collect", "--property=AmbientCapabilities=CAP_WAKE_ALARM", "true"}
+	if s.user {
+		args = append([]string{"--user"}, args...)
+	} else if s.host.UID() != 0 { // a dry run, for which systemd would ask for a password
+		return true
+	}
+	_, err := s.host.Run(context.Background(), "systemd-run", args...)
+	return err == nil
 }
 
 func (s *systemd) Install(ctx context.Context, spec Spec) error {
@@ -86,7 +106,7 @@ func (s *systemd) Install(ctx context.Context, spec Spec) error {
 		}
 		return nil
 	}
-	if err := errors.Join(allowSleepLock(s.host, spec.User), holdNetwork(s.host)); err != nil {
+	if err := errors.Join(allowSleepActions(s.host, spec), holdNetwork(s.host)); err != nil {
 		return &Warning{"this machine may go to sleep while tasks run, or before it has handed them over (" + err.Error() + ")"}
 	}
 	return nil

@@ -26,17 +26,18 @@ var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{"quote": quoteUnit, "xml": escapeXML}).ParseFS(files, "*.tmpl"))
 })
 
-// render fills the template of a service file. subgroup says whether systemd supports DelegateSubgroup.
-func render(name string, spec Spec, forUser, subgroup bool) string {
-	settings, _ := json.Marshal(note{spec.User, spec.DataDir, spec.Exe})
+// render fills the template of a service file.
+func render(name string, spec Spec, forUser bool, can systemdCan) string {
+	settings, _ := json.Marshal(note{spec.User, spec.DataDir, spec.Exe, spec.Wakes})
 	comment := notePrefix + strings.ReplaceAll(string(settings), "--", `-\u002d`) // XML allows no "--" in comments
 	data := struct {
 		Spec
-		ForUser, Subgroup bool
-		Name, Mark, Note  string
-		ExitLeft          int
-		Command           []string
-	}{spec, forUser, subgroup, Name, Mark, comment, ExitLeft, append([]string{spec.Exe}, spec.Args...)}
+		Can              systemdCan
+		ForUser          bool
+		Name, Mark, Note string
+		ExitLeft         int
+		Command          []string
+	}{spec, can, forUser, Name, Mark, comment, ExitLeft, append([]string{spec.Exe}, spec.Args...)}
 	var b strings.Builder
 	if err := templates().ExecuteTemplate(&b, name, data); err != nil {
 		panic(err) // the templates are embedded and tested, so this is a programming error
@@ -46,7 +47,10 @@ func render(name string, spec Spec, forUser, subgroup bool) string {
 
 const notePrefix = "installed: "
 
-type note struct{ User, DataDir, Program string }
+type note struct {
+	User, DataDir, Program string
+	Wakes                  bool `json:",omitempty"`
+}
 
 // read fills st from the text of a unit file. lanjobs stores the settings in a comment of each unit file that it writes.
 func (st *State) read(text string) {
@@ -54,7 +58,7 @@ func (st *State) read(text string) {
 	if _, after, ok := strings.Cut(text, notePrefix); ok {
 		var n note
 		if json.NewDecoder(strings.NewReader(after)).Decode(&n) == nil {
-			st.User, st.DataDir, st.Exe = n.User, n.DataDir, n.Program
+			st.User, st.DataDir, st.Exe, st.Wakes = n.User, n.DataDir, n.Program, n.Wakes
 		}
 	}
 }

@@ -81,6 +81,8 @@ type Node struct {
 	Runtimes []task.RuntimeStatus // those of docker and podman that are installed
 	RunAs    string
 
+	Wake *Wake // nil with --wake never
+
 	IdleLockOnly bool      // logind lets the node block only its own idle action, not the sleep that a desktop asks for
 	Blocked      bool      // macOS seems to keep the node from the local network
 	Protected    Protected // on macOS only
@@ -126,6 +128,7 @@ func Judge(f *Facts) []apitype.Finding {
 		name  string
 		check func(*Facts) apitype.Finding
 		node  bool // the check needs a running node
+		wakes bool // the check is for a node with --wake auto
 		of    string
 	}{
 		{name: "binary", check: binary}, {name: "disk", check: dataDisk}, {name: "folder", check: folder}, {name: "paths", check: paths},
@@ -133,6 +136,8 @@ func Judge(f *Facts) []apitype.Finding {
 		{name: "programs", check: programs, node: true}, {name: "service", check: service, node: true}, {name: "limits", check: limits, node: true},
 		{name: "containers", check: containers, node: true, of: "linux"},
 		{name: "awake", check: keptAwake, node: true}, {name: "clock", check: clock, node: true},
+		{name: "alarm", check: alarm, node: true, wakes: true}, {name: "wakeonlan", check: wakeOnLAN, node: true, wakes: true},
+		{name: "suspend", check: suspend, node: true, wakes: true},
 		{name: "privacy", check: diskAccess, node: true, of: "darwin"}, {name: "lan", check: localNetwork, node: true, of: "darwin"},
 		{name: "ports", check: ports, node: true}, {name: "network", check: network, node: true}, {name: "address", check: address, node: true},
 		{name: "disks", check: disks, node: true}, {name: "quorum", check: quorum, node: true}, {name: "voters", check: voters, node: true},
@@ -143,6 +148,9 @@ func Judge(f *Facts) []apitype.Finding {
 	}
 	for _, c := range checks {
 		if c.node && f.Node == nil || c.of != "" && c.of != f.OS {
+			continue
+		}
+		if c.wakes && f.Node.Wake == nil {
 			continue
 		}
 		finding := c.check(f)

@@ -101,6 +101,9 @@ func sleep(f *Facts) apitype.Finding {
 	if s.After > 0 {
 		after = " after " + strings.TrimSuffix(s.After.String(), "0s") + " idle"
 	}
+	if f.Node != nil && f.Node.Wake != nil {
+		return ok("sleeps" + after + " (" + s.How + "), and may be woken for its work (--wake auto)")
+	}
 	if !voter {
 		return warn("sleeps"+after+" ("+s.How+"): its work moves to other machines", disableSleep(f.OS))
 	}

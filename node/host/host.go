@@ -67,10 +67,11 @@ func (h *Host) Info() task.NodeInfo {
 	defer h.mu.Unlock()
 	i.MACs = h.cards.get(h.clock.Awake(), cardsEvery, func() []string {
 		table, err := discovery.SystemInterfaces()
-		if err != nil {
+		macs := discovery.WakeMACs(table)
+		if err != nil || len(macs) == 0 { // around a sleep, the cards are down for a moment
 			return h.cards.value
 		}
-		return discovery.WakeMACs(table)
+		return macs
 	})
 	return i
 }

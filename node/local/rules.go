@@ -23,6 +23,8 @@ type Rules struct {
 	Reserve    *int                `json:"reserve,omitempty"`     // percentage of the machine that tasks must leave free
 	FilesRate  *int64              `json:"files_rate,omitempty"`  // limit for sending files, in bytes per second; 0 means no limit
 	FilesCache *int64              `json:"files_cache,omitempty"` // size of the cache for files that no job needs, in bytes
+	// Wake says whether lanjobs may wake the machine for its work. An empty value keeps the saved policy, which by default is never.
+	Wake power.WakePolicy `json:"wake,omitempty"`
 	// GPUs says which graphics cards jobs may use. An empty value keeps the saved choice.
 	GPUs gpus.Choice `json:"gpus,omitempty"`
 	// AllowUpgrade lets the cluster replace the program of a node that has RunAs.
@@ -42,6 +44,7 @@ func (r Rules) Over(before Rules) Rules {
 	r.RunAs = cmp.Or(r.RunAs, before.RunAs)
 	r.AllowUpgrade = cmp.Or(r.AllowUpgrade, before.AllowUpgrade)
 	r.Inhibit = cmp.Or(r.Inhibit, before.Inhibit)
+	r.Wake = cmp.Or(r.Wake, before.Wake)
 	r.GPUs = cmp.Or(r.GPUs, before.GPUs)
 	r.Reserve = cmp.Or(r.Reserve, before.Reserve)
 	r.FilesRate, r.FilesCache = cmp.Or(r.FilesRate, before.FilesRate), cmp.Or(r.FilesCache, before.FilesCache)
@@ -85,6 +88,9 @@ func (r Rules) validate() error {
 	}
 	if r.Inhibit != "" && !slices.Contains(power.InhibitPolicies, string(r.Inhibit)) {
 		return fmt.Errorf("--inhibit %q: use %s", r.Inhibit, strings.Join(power.InhibitPolicies, ", "))
+	}
+	if r.Wake != "" && r.Wake != power.WakeAuto && r.Wake != power.WakeNever {
+		return fmt.Errorf("--wake %q: use %s or %s", r.Wake, power.WakeAuto, power.WakeNever)
 	}
 	if r.FilesRate != nil && *r.FilesRate > 0 && *r.FilesRate < minFilesRate {
 		return fmt.Errorf("--files-rate of %s a second: use at least 100kB/s, or 0 for no limit", task.Bytes(*r.FilesRate))

@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/cli"
 	"lanjobs/cli/command"
+	"lanjobs/task/system/power"
 )
 
 // Main is the TestMain of the tests that run lanjobs. It hides the user's LANJOBS_ settings, and puts today's program on the PATH.
@@ -22,6 +23,7 @@ func Main(m *testing.M) {
 		for _, f := range command.CommonFlags(^command.Takes(0)) {
 			os.Unsetenv(f.Env)
 		}
+		os.Setenv(power.PretendVariable, os.DevNull) // no node of a test may set this machine's alarm, or put it to sleep
 	}
 	time.Local = time.UTC // the frozen answers of releases need a fixed time zone
 	testscript.Main(m, map[string]func(){

@@ -1,0 +1,79 @@
+package doctor
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"lanjobs/task/apitype"
+	"lanjobs/task/system/power"
+)
+
+// Wake describes a machine with --wake auto.
+type Wake struct {
+	NoAlarm   error // why its alarm cannot wake it
+	NoSuspend error // why lanjobs cannot put it back to sleep
+	Cards     []power.Card
+	// Next is when it will wake for a run of Schedule. It is the zero time if no run needs the machine.
+	Next     time.Time
+	Schedule string
+}
+
+func alarm(f *Facts) apitype.Finding {
+	w := f.Node.Wake
+	switch {
+	case w.NoAlarm == nil && w.Next.IsZero():
+		return ok("its alarm can wake this machine; no scheduled run needs that now")
+	case w.NoAlarm == nil:
+		return ok("its alarm wakes this machine on " + w.Next.Local().Format("Mon 2 Jan at 15:04") + ", for " + w.Schedule)
+	}
+	fix := ""
+	switch {
+	case errors.Is(w.NoAlarm, power.ErrAlarmDenied):
+		fix = allowWaking(f)
+	case errors.Is(w.NoAlarm, power.ErrWakeTimersOff):
+		fix = "Type powercfg /setacvalueindex SCHEME_CURRENT SUB_SLEEP RTCWAKE 1   and then: powercfg /setactive SCHEME_CURRENT"
+	case errors.Is(w.NoAlarm, power.ErrModernStandby):
+		fix = disableSleep(f.OS)
+	}
+	return warn("this machine cannot wake by itself for a scheduled run: "+w.NoAlarm.Error(), fix)
+}
+
+// wakeOnLAN judges the system's settings. The firmware has a switch of its own, which no program can read.
+func wakeOnLAN(f *Facts) apitype.Finding {
+	const try = "; try it while the machine sleeps: lanjobs node wake "
+	cards := f.Node.Wake.Cards
+	if i := slices.IndexFunc(cards, func(c power.Card) bool { return c.Wakes == power.SettingOn }); i >= 0 {
+		return ok("Wake-on-LAN is on for " + cards[i].Name + try + f.Node.Name)
+	}
+	if i := slices.IndexFunc(cards, func(c power.Card) bool { return c.Wakes == power.SettingOff && !c.Wireless }); i >= 0 {
+		name := cards[i].Name
+		return warn("Wake-on-LAN is off for "+name+", so other machines cannot wake this one",
+			byOS(f.OS, "sudo ethtool -s "+name+" wol g   (until the next boot; docs/WAKE.md says how to keep it)", "sudo pmset -c womp 1",
+				`As administrator: powercfg /deviceenablewake "`+name+`"`))
+	}
+	if len(cards) > 0 && !slices.ContainsFunc(cards, func(c power.Card) bool { return !c.Wireless }) {
+		return warn("this machine has only Wi-Fi, over which Wake-on-LAN rarely works", "Connect it by cable")
+	}
+	return unknown("cannot tell whether Wake-on-LAN is on" + try + f.Node.Name)
+}
+
+func suspend(f *Facts) apitype.Finding {
+	err := f.Node.Wake.NoSuspend
+	if err == nil {
+		return ok("if lanjobs has woken this machine, it goes back to sleep after its work")
+	}
+	fix := ""
+	if errors.Is(err, power.ErrSuspendDenied) && (f.OS != "linux" || f.Systemd.PolkitRules) {
+		fix = allowWaking(f)
+	}
+	return warn("after its work, this machine sleeps only by its own idle timer: "+err.Error(), fix)
+}
+
+// allowWaking returns the command that gives the node the rights to set the alarm and to ask for a sleep.
+func allowWaking(f *Facts) string {
+	if f.OS == "linux" && f.Systemd.Version == 0 {
+		return "Run the node as root, with --run-as USER"
+	}
+	return installSystemService(f) + " --wake auto"
+}

@@ -1,0 +1,59 @@
+package node
+
+import (
+	"context"
+	"runtime"
+
+	"golang.org/x/sync/errgroup"
+
+	"lanjobs/node/doctor"
+	"lanjobs/node/wake"
+	"lanjobs/node/wake/hardware"
+	"lanjobs/task/system/power"
+)
+
+// waking has the parts of a node that lanjobs may wake. It is the zero value with --wake never.
+type waking struct {
+	system   power.Waking
+	hardware *hardware.Machine
+	awake    *power.Awake // keeps the machine awake from its waking until the work begins
+}
+
+// openWaking returns the machine for Parts.Wake, or nil if the owner does not let lanjobs wake it.
+func (m *machine) openWaking() wake.Machine {
+	if !m.wakes() {
+		return nil
+	}
+	w, cfg := &m.waking, m.cfg
+	w.system = power.SystemWaking()
+	w.awake = power.NewAwake(power.AwakeConfig{Policy: m.settings.Rules.KeepAwake(), Inhibitor: w.system.Inhibitor, OnBattery: m.host.OnBattery, Clock: cfg.Clock, Log: cfg.Log})
+	parts := hardware.Config{System: w.system, KeepAwake: func(on bool) { w.awake.Want(on, false) }, Clock: cfg.Clock, Log: cfg.Log}
+	if runtime.GOOS == "darwin" { // macOS does not announce the dark wake that follows a Wake-on-LAN packet
+		parts.Resumed = m.resume
+	}
+	w.hardware = hardware.New(parts)
+	return w.hardware
+}
+
+// wakes reports whether lanjobs may wake this machine. A node inside lanjobs run ends with its job, so it has nothing to wake for.
+func (m *machine) wakes() bool { return m.settings.Rules.Wake == power.WakeAuto && !m.cfg.Embedded }
+
+// run runs the parts until ctx ends.
+func (w *waking) run(ctx context.Context) error {
+	if w.hardware == nil {
+		return nil
+	}
+	var parts errgroup.Group
+	parts.Go(func() error { return w.hardware.Run(ctx) })
+	parts.Go(func() error { return w.awake.Run(ctx) })
+	return parts.Wait()
+}
+
+// wakeFacts returns what the doctor needs to know about waking, or nil with --wake never.
+func (m *machine) wakeFacts() *doctor.Wake {
+	w := &m.waking
+	if w.hardware == nil {
+		return nil
+	}
+	return &doctor.Wake{NoAlarm: w.hardware.CheckAlarm(), NoSuspend: w.system.Suspender.Check(), Cards: w.system.Cards()}
+}
