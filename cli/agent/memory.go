@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync/atomic"
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -30,7 +31,9 @@ func manageHeap(ctx context.Context, clock task.Clock) (stop func()) {
 		debug.SetMemoryLimit(int64(have / 4 * 3)) // the rest is for the program's code, the guard and the system
 	}
 	if os.Getenv("GOGC") == "" {
-		paceCollector(ctx, 0)
+		var stopped atomic.Bool
+		context.AfterFunc(ctx, func() { stopped.Store(true) })
+		paceCollector(&stopped, 0)
 		go watchHeap(ctx, clock, readHeap, shrinkHeap)
 	}
 	return stop
@@ -52,16 +55,17 @@ func gcPercent(live uint64) int {
 	return int(min(max(100*roomyHeap/max(live, 1), 133), 400)) - 100
 }
 
-// paceCollector applies gcPercent now and after each collection, until ctx ends. was is the percentage that is in force.
-func paceCollector(ctx context.Context, was int) {
-	if ctx.Err() != nil {
+// paceCollector applies gcPercent now and after each collection, until stopped is set. was is the percentage that is in force.
+// It takes no context, because the runtime calls it, and must not touch the channel of one that a test has made in virtual time.
+func paceCollector(stopped *atomic.Bool, was int) {
+	if stopped.Load() {
 		return
 	}
 	percent := gcPercent(readHeap().live)
 	if percent != was {
 		debug.SetGCPercent(percent)
 	}
-	runtime.AddCleanup(new(*byte), func(was int) { paceCollector(ctx, was) }, percent) // the next collection finds this object unused
+	runtime.AddCleanup(new(*byte), func(was int) { paceCollector(stopped, was) }, percent) // the next collection finds this object unused
 }
 
 // heap is a reading of the Go heap, in bytes.
