@@ -3,7 +3,6 @@ package guard
 import (
 	"errors"
 	"net"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -16,9 +15,6 @@ type Outbox struct {
 	Conn   net.Conn
 	frames bell.Queue[byte]
 	closed atomic.Bool // no more messages are accepted
-
-	mu   sync.Mutex
-	held []byte // the frames that wait for the next message
 }
 
 func NewOutbox(conn net.Conn) *Outbox {
@@ -37,35 +33,15 @@ func NewOutbox(conn net.Conn) *Outbox {
 const maxOutbox = 64 << 20
 
 // Send queues a message.
-func (o *Outbox) Send(m *Message) error { return o.send(m) }
-
-// Hold keeps a message until the next one is sent, or until Flush.
-func (o *Outbox) Hold(m *Message) (err error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.held, err = appendFrame(o.held, m)
-	return err
-}
-
-// Flush sends the messages that Hold has kept.
-func (o *Outbox) Flush() error { return o.send(nil) }
-
-func (o *Outbox) send(m *Message) (err error) {
+func (o *Outbox) Send(m *Message) error {
 	if !o.Alive() {
 		return net.ErrClosed
 	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if m != nil {
-		if o.held, err = appendFrame(o.held, m); err != nil {
-			return err
-		}
+	frame, err := appendFrame(nil, m)
+	if err != nil {
+		return err
 	}
-	frames := o.held
-	if o.held = o.held[:0]; cap(o.held) > 64<<10 {
-		o.held = nil
-	}
-	if len(frames) > 0 && !o.frames.Add(frames...) {
+	if !o.frames.Add(frame...) {
 		o.close()
 		return errors.New("the connection between node and guard is blocked: too many messages are unread")
 	}
