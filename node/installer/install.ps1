@@ -1,5 +1,5 @@
 # Fetches lanjobs from {{.Member}}, checks it, and lets it install itself. {{.Nonce}}
-# The line has checked this script. It has set $w (a WebClient), $h (the member's address) and $k (the sum of this script).
+# The line has checked this script. It has set $w (a WebClient), $f (computes a sum), $h (the member's address) and $k (this script's sum).
 # The arguments are the token, and then flags for lanjobs join. Keep to ASCII, and to what Windows PowerShell 5.1 knows.
 $ErrorActionPreference = 'Stop'
 
@@ -42,7 +42,7 @@ try {
 		Fail "the download from {{.Member}} has failed: $($_.Exception.GetBaseException().Message)" `
 			'Repeat the line. If its token has ended or {{.Member}} was upgraded, make a new one there: lanjobs token create --install'
 	}
-	if ((Get-FileHash -InputStream ([IO.MemoryStream]::new($content))).Hash -ne $programs[$system]) {
+	if ((& $f $content) -ne $programs[$system]) {
 		Fail 'the download has a wrong checksum, so it was not run.' 'Repeat the line. If it happens again, something on the network changes the data.'
 	}
 	try {

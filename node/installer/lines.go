@@ -27,12 +27,14 @@ func shLine(addresses []string, script task.Sum) string {
 		`echo ` + refused + `>&2;exit 1' sh`
 }
 
-// powerShellLine returns the line for Windows PowerShell 5.1 and PowerShell 7. It never calls exit, which would close the window.
+// powerShellLine returns the line for Windows PowerShell 5.1 and PowerShell 7. It never calls exit, which would close the window. It does
+// without Get-FileHash, which 5.1 does not find if it has inherited the module path of 7.
 func powerShellLine(addresses []string, script task.Sum) string {
 	return `& {$k='` + string(script) + `';$w=[Net.WebClient]::new();$w.Proxy=$null;` +
+		`$f={[BitConverter]::ToString([Security.Cryptography.SHA256]::Create().ComputeHash($args[0])) -replace '-'};` +
 		`foreach($h in '` + strings.Join(addresses, "','") + `'){` +
 		`try{$s=$w.DownloadData('http://'+$h+'` + transport.PathInstall + `'+$k)}catch{Write-Warning $_;continue};` +
-		`if((Get-FileHash -InputStream ([IO.MemoryStream]::new($s))).Hash -eq $k){& ([scriptblock]::Create([Text.Encoding]::ASCII.GetString($s))) @args;return};` +
+		`if((&$f $s) -eq $k){& ([scriptblock]::Create([Text.Encoding]::ASCII.GetString($s))) @args;return};` +
 		`Write-Warning ($h+': wrong checksum')};throw '` + refused + `'}`
 }
 

@@ -30,7 +30,7 @@ func vmParts(rounds int) []vmPart {
 	return []vmPart{
 		{[]string{"a"}, goingAwaySteps(rounds)},
 		// The steps that install newer programs cannot be undone, so they come last.
-		{[]string{"a", "b"}, slices.Concat(doctorSteps, awakeSteps, sleepSteps, wakeSteps, serviceSteps, transcodeSteps, upgradeSteps)},
+		{[]string{"a", "b"}, slices.Concat(doctorSteps, awakeSteps, sleepSteps, wakeSteps, serviceSteps, joinSteps, transcodeSteps, upgradeSteps)},
 	}
 }
 
