@@ -5,11 +5,12 @@
 fail() {
 	echo "lanjobs: $1 Nothing was installed." >&2
 	shift
-	for hint; do echo "         $hint" >&2; done
+	for hint; do echo "      $hint" >&2; done
 	exit 1
 }
 
 [ $# -gt 0 ] || fail "the line is cut off: the token at its end is missing."
+unset token # if the user has exported this name, tasks would inherit the value
 token=$1
 shift
 
@@ -79,5 +80,5 @@ chmod 700 "$program"
 echo "$token" | "$program" join "$h" --install --token-file - "$@"
 code=$?
 # Exit code 7 is a conflict, such as a name that is taken.
-[ $code != 7 ] || echo "         A flag such as --node-name NAME or --replace goes at the end of the line that you pasted." >&2
+[ $code != 7 ] || echo "      A flag such as --node-name NAME or --replace goes at the end of the line that you pasted." >&2
 exit $code
