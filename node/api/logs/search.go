@@ -13,6 +13,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
+	"lanjobs/task/system/bell"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
@@ -90,6 +91,13 @@ func (s *Search) Collect(v *view.View, j *fsm.Job, selected view.Selection) erro
 
 // Run sends the search to all machines involved and returns the matching lines.
 func (s *Search) Run(ctx context.Context) (*transport.FoundOutput, error) {
+	waiting, stop := context.WithCancel(ctx)
+	defer stop()
+	go func() { // a command would give up on this node before searchWait has shown that another one is lost
+		for bell.Sleep(waiting, s.Clock, time.Second) {
+			transport.Progress(ctx)
+		}
+	}()
 	var asked sync.WaitGroup
 	for id, host := range s.hosts {
 		asked.Go(func() { s.ask(ctx, id, host) })
