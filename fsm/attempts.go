@@ -224,6 +224,10 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 		verdict = task.VerdictRetry
 		fallthrough
 	default:
+		if left, is := e.unsettled(); is {
+			wait = left
+			break
+		}
 		if e.halve() {
 			break
 		}

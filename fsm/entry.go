@@ -105,6 +105,9 @@ var commands = [...]Command{
 	46: &GiveBack{},
 	47: &ShortenToken{},
 	48: &RemoveJob{},
+	49: &ReportWake{},
+	50: &WakeNode{},
+	51: &NodeWoke{},
 }
 
 // numbers maps each command type to its index in commands.

@@ -57,6 +57,9 @@ func (s *State) NeededLevel() int {
 	if s.Nodes.UseYield() {
 		level = max(level, task.Yielding.Level)
 	}
+	if s.Nodes.UseWake() {
+		level = max(level, task.Waking.Level)
+	}
 	for _, sc := range s.Schedules.list {
 		level = max(level, sc.level())
 	}

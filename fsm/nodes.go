@@ -25,6 +25,7 @@ type Node struct {
 	Care        Care
 	GPULabel    bool  `wire:"later"` // the machine has the label gpu=true while it offers cards; level 5
 	Yield       Yield `wire:"later"`
+	Wake        Wake  `wire:"later"` // level 6
 }
 
 // Asleep reports whether the node went offline after announcing a sleep.
@@ -248,6 +249,9 @@ func (c *RegisterNode) apply(s *State) Result {
 	}
 	n := s.Nodes.write(id)
 	again := n.Incarnation == c.Incarnation
+	if n.Wake.Tries = 0; !again {
+		n.Wake = Wake{}
+	}
 	n.GPULabel = s.Nodes.getsGPULabel(n, &c.Info)
 	n.Care.count(n.Online, s.Led)
 	n.Info, n.Incarnation, n.Reason = c.Info, c.Incarnation, ""
@@ -317,6 +321,7 @@ func (c *SetOnline) apply(s *State) Result {
 	n = s.Nodes.write(c.Node)
 	n.Care.count(n.Online, s.Led)
 	n.Online, n.Since, n.Reason = c.Online, s.Wall, clipText(c.Reason)
+	n.Wake.Tries = 0
 	kind := task.EventNodeOffline
 	switch {
 	case c.Online:
@@ -378,6 +383,7 @@ func (c *SetNode) apply(s *State) Result {
 		ev.Kind, ev.Reason = task.EventNodeRegister, "labels"
 	case NodeRemove, NodeLeave:
 		n.Gone, n.Online, n.Since, ev.Kind = c.Action, false, s.Wall, task.EventNodeRemove
+		n.Wake = Wake{}
 		if c.Action == NodeLeave {
 			ev.Kind = task.EventNodeLeave
 		}

@@ -6,6 +6,7 @@ import (
 	"lanjobs/node/admission"
 	"lanjobs/node/consensus"
 	"lanjobs/node/transfer"
+	"lanjobs/node/wake"
 	"lanjobs/task"
 	"lanjobs/transport"
 )
@@ -17,6 +18,7 @@ var calls = map[transport.Method]call{
 	transport.MethodPing:   {core: answer(itself, (*Core).ping)},
 	transport.MethodDigest: {core: answer(digestsOf, (*consensus.Digests).Answer)},
 	transport.MethodNotify: {core: answer(itself, (*Core).sendForLeader)},
+	transport.MethodCalled: {core: answer(sleeperOf, (*wake.Sleeper).Called)},
 	transport.MethodBroken: {core: answer(brokenOf, (*brokenLedgers).hear)},
 
 	transport.MethodAPI:        {machine: answer(itself, backend.answerAPI)},
@@ -60,6 +62,7 @@ func answer[O, P, Q, R any](part func(O) P, f func(P, context.Context, task.Node
 func itself[O any](owner O) O                    { return owner }
 func digestsOf(c *Core) *consensus.Digests       { return c.digests }
 func brokenOf(c *Core) *brokenLedgers            { return c.broken }
+func sleeperOf(c *Core) *wake.Sleeper            { return c.sleeper }
 func clonesOf(m backend) *clones                 { return m.clones }
 func logsOf(m backend) *logs                     { return m.logs }
 func transferOf(m backend) *transfer.Service     { return m.files }

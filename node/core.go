@@ -108,6 +108,8 @@ type Core struct {
 	worker        *worker.Worker
 	control       *control.Control
 	clocks        *memberClocks
+	sleeper       *wake.Sleeper
+	waker         *wake.Caller
 	noLeaderAlert *noLeaderAlert
 	broken        *brokenLedgers
 	tally         alerts.Tally
@@ -129,10 +131,11 @@ func NewCore(p Parts) (_ *Core, err error) {
 	}
 	c.Voters = voters.New(voters.Config{Self: p.Self, Clock: p.Clock, Log: p.Log, Raft: c.Raft, Ledger: c.Ledger, Caller: p.Caller, HandOver: c.handOverTo, Lagging: c.Lagging})
 	c.digests = &consensus.Digests{Ledger: c.Ledger, Caller: p.Caller, Clock: p.Clock, Log: p.Log, Diverged: p.Diverged, Others: c.othersWithLog}
-	c.clocks = &memberClocks{clock: p.Clock, caller: p.Caller, members: c.others, seen: map[task.NodeID]clockSeen{}}
+	c.sleeper, c.waker = wake.NewSleeper(c.wakeConfig()), wake.NewCaller(c.wakeConfig())
+	c.clocks = &memberClocks{clock: p.Clock, steady: c.sleeper.Clocks, caller: p.Caller, members: c.others, seen: map[task.NodeID]clockSeen{}}
 	c.broken = &brokenLedgers{core: c, heard: map[task.NodeID]brokenReport{}}
 	c.noLeaderAlert = &noLeaderAlert{core: c}
-	c.leader = leader.New(leader.Config{Self: p.Self, Log: c.Ledger, Clock: p.Clock, Slog: p.Log, NewJobID: p.NewJobID, Elected: c.Raft.Leads, Waiters: &p.Streams.Waiters, Begin: p.History.Begin, Clocks: c.clocks.times, Era: p.Era, Seats: c.Voters, Committed: p.Metrics.Committed, Renewed: c.renewed, Facts: c.facts, Relay: c.relay, Notifier: p.Notifier, Outage: c.noLeaderAlert.outage})
+	c.leader = leader.New(leader.Config{Self: p.Self, Log: c.Ledger, Clock: p.Clock, Slog: p.Log, NewJobID: p.NewJobID, Elected: c.Raft.Leads, Waiters: &p.Streams.Waiters, Begin: p.History.Begin, Clocks: c.clocks.times, Era: p.Era, Seats: c.Voters, Servers: c.servers, Committed: p.Metrics.Committed, Renewed: c.renewed, Facts: c.facts, Relay: c.relay, Notifier: p.Notifier, Outage: c.noLeaderAlert.outage})
 	c.control = control.New(control.Config{Self: p.Self, Caller: p.Caller, Clock: p.Clock, Known: c.Raft.LeaderID, Members: p.Members, Out: p.Out, Crashes: p.Work.Crashes})
 	c.worker = worker.New(worker.Config{NodeInfo: p.Info, Incarnation: p.Incarnation, Clock: p.Clock, Control: c.control,
 		Store: p.Work.Outbox, Load: c.load, Disk: p.Disk.Trouble, Awake: p.Work.Awake, LogDir: p.Work.LogDir, Caller: p.Caller, Log: p.Log})
@@ -149,7 +152,7 @@ func NewCore(p Parts) (_ *Core, err error) {
 func (c *Core) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	wait := startParts(ctx, stop, c.worker.Run, c.clocks.run, c.noLeaderAlert.run, c.broken.run, c.watchDisk,
+	wait := startParts(ctx, stop, c.worker.Run, c.clocks.run, c.noLeaderAlert.run, c.broken.run, c.watchDisk, c.sleeper.Run, c.waker.Run,
 		func(ctx context.Context) error { return c.Raft.RunTerms(ctx, c.leadTerm) },
 		func(ctx context.Context) error {
 			return c.Raft.WatchLeader(ctx, func(id task.NodeID) {
@@ -346,15 +349,23 @@ func (c *Core) Sleep(ctx context.Context, budget time.Duration) {
 	ctx, cancel := transport.WithTimeout(ctx, c.parts.Clock, budget)
 	defer cancel()
 	var hand sync.WaitGroup
-	hand.Go(func() { c.giveUpVote(ctx) })
+	hand.Go(func() { c.sleeper.Prepare(ctx) }) // the rest may use up the budget
+	hand.Go(func() {
+		if budget >= heirBudget && !c.sleeper.WakesItself() {
+			c.waker.WakeHeir(ctx)
+		}
+		c.giveUpVote(ctx)
+	})
 	if err := c.worker.Sleep(ctx, budget); err != nil {
 		c.parts.Log.Warn("cannot tell the leader that this machine is going to sleep", "error", err)
 	}
 	hand.Wait()
+	c.sleeper.Prepare(ctx) // a machine without a vote is needed for fewer runs
 }
 
-// Woke undoes Sleep after the machine woke up or the sleep was aborted. It does nothing if Sleep was not called.
+// Woke undoes Sleep after the machine woke up or the sleep was aborted.
 func (c *Core) Woke() {
+	c.sleeper.Woke()
 	if c.asleep.Swap(false) {
 		c.worker.Woke()
 	}

@@ -42,9 +42,17 @@ func (c *Core) Depart(ctx context.Context, d Departure) {
 	ctx, cancel := transport.WithTimeout(ctx, c.parts.Clock, longestGrace.Duration()+3*orderlyTimeout)
 	defer cancel()
 	var vote sync.WaitGroup
-	gave := false
+	gave, staysOff := false, d.Vote && d.AllTasks
+	if staysOff {
+		vote.Go(func() { c.sleeper.Withdraw(ctx) })
+	}
 	if d.Vote {
-		vote.Go(func() { gave = c.giveUpVote(ctx) })
+		vote.Go(func() {
+			if staysOff {
+				c.waker.WakeHeir(ctx)
+			}
+			gave = c.giveUpVote(ctx)
+		})
 	} else {
 		c.stepDown(ctx)
 	}
@@ -92,6 +100,7 @@ func (m backend) HandOver(ctx context.Context) error {
 	if m.status.excluded() {
 		return nil
 	}
+	m.core.waker.WakeHeir(ctx)
 	if err := m.core.GiveVote(ctx); err != nil {
 		return task.NewProblem(task.ErrConflict, m.identity.Name+" cannot hand over its vote and its work: "+err.Error()+".",
 			"The cluster needs this machine to go on. Until it is back, no job starts and no other machine continues its tasks.")

@@ -40,7 +40,7 @@ func (o *noLeaderAlert) run(ctx context.Context) error {
 func (o *noLeaderAlert) check(ctx context.Context) {
 	p, silence := &o.core.parts, o.core.leaderless()
 	sent := o.note(silence)
-	if silence == 0 || sent || p.Notifier == nil {
+	if silence == 0 || sent || p.Notifier == nil || o.core.waker.CanWakeVoters() { // voters that wake for the next change are no outage
 		return
 	}
 	others := o.core.others()

@@ -104,7 +104,8 @@ const (
 type memberClocks struct {
 	clock   task.Clock
 	caller  transport.Caller
-	members func() []task.NodeID // returns the members whose clocks are polled
+	members func() []task.NodeID          // returns the members whose clocks are polled
+	steady  func([]time.Time) []time.Time // optional; adds what this machine remembers of the cluster's time
 
 	mu   sync.Mutex
 	seen map[task.NodeID]clockSeen
@@ -180,6 +181,9 @@ func (c *memberClocks) askOne(ctx context.Context, id task.NodeID) (shown time.T
 		return time.Time{}, false
 	}
 	now := c.clock.Boot()
+	if now.Sub(sent) > 2*clocksAsk { // this machine has slept meanwhile, so it is not known when the clock was read
+		return time.Time{}, false
+	}
 	shown = time.UnixMilli(ping.Wall).Add(now.Sub(sent) / 2)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -202,7 +206,13 @@ func (c *memberClocks) current() map[task.NodeID]time.Time {
 }
 
 // times returns the current wall clock times of the members that have answered recently, without their ids.
-func (c *memberClocks) times() []time.Time { return slices.Collect(maps.Values(c.current())) }
+func (c *memberClocks) times() []time.Time {
+	times := slices.Collect(maps.Values(c.current()))
+	if c.steady != nil {
+		return c.steady(times)
+	}
+	return times
+}
 
 // commonClock is a task.Clock whose wall time is the median of the members' clocks. It is used for times that are shown to people.
 type commonClock struct {

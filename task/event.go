@@ -59,6 +59,7 @@ const (
 	EventNodeResume    EventKind = "node.resume"
 	EventNodeLeave     EventKind = "node.leave"
 	EventNodeSleep     EventKind = "node.sleep"    // the node announced a sleep
+	EventNodeWake      EventKind = "node.wake"     // the leader sent Wake-on-LAN packets; Attempt counts the tries
 	EventNodeUnstable  EventKind = "node.unstable" // the node crashed repeatedly and gets no new work
 	EventNodeClear     EventKind = "node.clear"    // a user let a node that had crashed repeatedly work again
 	EventNodeRole      EventKind = "node.role"     // a user set whether the node is a Raft voter
@@ -126,7 +127,7 @@ const (
 
 var EventKinds = []EventKind{
 	EventClusterInit, EventLeaderElected, EventNodeJoin, EventNodeRegister, EventNodeOffline, EventNodeOnline,
-	EventNodeDrain, EventNodeRules, EventNodeYield, EventNodeResume, EventNodeLeave, EventNodeSleep, EventNodeUnstable, EventNodeClear, EventNodeRole,
+	EventNodeDrain, EventNodeRules, EventNodeYield, EventNodeResume, EventNodeLeave, EventNodeSleep, EventNodeWake, EventNodeUnstable, EventNodeClear, EventNodeRole,
 	EventNodeRemove, EventTokenCreate, EventTokenUse, EventTokenRemove, EventClientAdmit, EventClientRemove,
 	EventJobSubmit, EventJobState, EventJobCancel, EventJobRetry, EventJobCollect, EventJobRemove, EventJobPause, EventJobResume,
 	EventJobPriority, EventJobExpire, EventStageState, EventLeaseGrant, EventLeaseConfirm, EventLeaseRenew,

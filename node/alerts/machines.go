@@ -72,6 +72,12 @@ func (l *scan) machine(n *fsm.Node) task.Subject {
 	return task.SubjectNode + task.Subject(n.Name())
 }
 
+func machineNotWaking(l *scan, n *fsm.Node) {
+	if n.Wake.Failed(l.Led) {
+		l.report(l.machine(n), n.Name()+" is needed, but does not wake by Wake-on-LAN", "Wake it by hand, then run there: lanjobs doctor")
+	}
+}
+
 func machineUnstable(l *scan, n *fsm.Node) {
 	if n.Care.Unstable {
 		l.report(l.machine(n), fmt.Sprintf("%s crashed %d times in a row and gets no new work", n.Name(), n.CrashesInARow()),

@@ -27,6 +27,7 @@ import (
 	"lanjobs/node/worker"
 	"lanjobs/task"
 	"lanjobs/task/system/power"
+	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/memnet"
 	"lanjobs/transport/raftnet"
@@ -46,6 +47,7 @@ type cluster struct {
 	wrong    map[task.NodeID]time.Duration // how far wall clocks are off from the beginning
 	era      time.Time                     // see leader.Config
 	phone    *phone                        // receives the alert notifications; may be nil
+	boards   map[task.NodeID]*board        // the machines with --wake auto
 	logger   *slog.Logger
 
 	mu       sync.Mutex // guards machines, which nodes read while a test may replace one
@@ -153,7 +155,7 @@ func (m *machine) start(found bool) {
 		Disk: watched,
 		Self: m.id, Incarnation: m.inc, Clock: m.clock, Log: m.c.logger.With("node", m.id),
 		Info: func() task.NodeInfo {
-			return task.NodeInfo{ID: m.id, Name: string(m.id), Slots: slots, CPUs: 2, OS: "linux", Arch: "amd64", Voter: true, Level: fsm.Level, Host: string(m.id)}
+			return task.NodeInfo{ID: m.id, Name: string(m.id), Slots: slots, CPUs: 2, OS: "linux", Arch: "amd64", Voter: true, Level: fsm.Level, Host: string(m.id), MACs: []string{m.mac()}}
 		},
 		Caller: m.c.net.Caller(m.id), Streams: m.layer, Members: m.c.ids, Answering: m.c.answering, NewJobID: newJobID(),
 		OpenRaft: func(f raft.FSM) (*raft.Raft, func() error, error) { return m.openRaft(f, found, watched) },
@@ -165,6 +167,12 @@ func (m *machine) start(found bool) {
 		History:  node.History{Other: func(task.NodeID, uint64) {}},
 		Work:     node.Work{Awake: awake, Load: func() task.Load { return task.Load{} }, Runner: func(w *worker.Worker) (worker.Runner, error) { m.runner.worker = w; return m.runner, nil }},
 	}
+	if b := m.c.boards[m.id]; b != nil {
+		b.m, parts.Wake = m, b
+	}
+	parts.Local = transport.HandlerFunc(func(ctx context.Context, from task.NodeID, _ transport.Method, body []byte) (any, error) {
+		return transport.Answer(ctx, m.c, from, body, (*cluster).sendPackets)
+	})
 	if m.c.phone != nil {
 		parts.Notifier = sender{m.c.phone, m}
 	}

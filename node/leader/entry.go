@@ -124,8 +124,13 @@ func (t *term) decide(s *fsm.State, d *draft, now task.Instant) {
 	t.otherLoad.Note(v)
 	t.lacks.Acquit(s)
 	for _, c := range d.Commands {
-		if report, ok := c.(*fsm.Report); ok {
-			v.NoteReport(report, t.cfg.Clock.Awake())
+		switch c := c.(type) {
+		case *fsm.Report:
+			v.NoteReport(c, t.cfg.Clock.Awake())
+		case *fsm.SetOnline:
+			t.lacks.NoteSleep(s, c, t.cfg.Clock.Awake())
+		case *fsm.RegisterNode:
+			t.lacks.NoteSleep(s, &fsm.SetOnline{Node: c.Info.ID, Online: true}, t.cfg.Clock.Awake())
 		}
 	}
 	t.mu.Unlock()

@@ -39,6 +39,8 @@ type Config struct {
 	// Begin is the command that records a disaster recovery or restore, or nil. A new leader commits it first, unless it is
 	// already applied.
 	Begin *fsm.NewGeneration
+	// Servers returns the voters, and all machines that keep a copy of the ledger. It is called within Log.Read.
+	Servers func() (voters, copies []task.NodeID)
 	// Clocks returns the wall clock times of the other members.
 	Clocks func() []time.Time
 	// Era is a date known to be in the past. A wall clock that shows an earlier time is wrong. Zero disables the check.

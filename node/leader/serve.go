@@ -45,6 +45,7 @@ var handlers = map[transport.Method]handler{
 	transport.MethodSpec:       handle((*calls).spec),
 	transport.MethodLeave:      handle((*calls).leave),
 	transport.MethodSleep:      handle((*calls).sleep),
+	transport.MethodWakePlan:   handle((*calls).wakePlan),
 	transport.MethodUpgrade:    handle((*calls).upgrade),
 	transport.MethodRemovals:   handle((*calls).removals),
 	transport.MethodForgotten:  handle((*calls).forgotten),
@@ -75,6 +76,9 @@ func (c *calls) register(ctx context.Context, from task.NodeID, q *transport.Reg
 	}
 	c.withholdGPUs(&q.Info)
 	c.sessions.touch(from, q.Load) // record the heartbeat first, or the node would be marked offline right after registering
+	if err := c.noteWaking(ctx, from, q); err != nil {
+		return nil, err
+	}
 	keep, back, err := c.reconnect(ctx, from, q)
 	if err == nil && !back {
 		var r fsm.Result

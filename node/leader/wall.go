@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"sync"
 	"time"
 
 	"lanjobs/fsm"
@@ -13,7 +14,9 @@ const clockWait = 5 * time.Minute
 
 // wallClock provides the cluster's time of day for timestamps and schedules. Leases and retries never depend on it.
 type wallClock struct {
-	cfg   *Config
+	cfg *Config
+
+	mu    sync.Mutex    // guards the following fields against peek; only the writer goroutine changes them
 	last  time.Time     // the time of day at the last reading, or zero before the first
 	began time.Duration // monotonic time at which the wall clock was first read
 	read  time.Duration // monotonic time at which the wall clock was last read
@@ -22,6 +25,8 @@ type wallClock struct {
 
 // now returns the cluster's time of day. A new leader uses the timestamp of the last log entry as its initial estimate.
 func (w *wallClock) now(s *fsm.State) time.Time {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	awake := w.cfg.Clock.Awake()
 	if w.last.IsZero() {
 		w.began, w.read = awake, awake
@@ -32,6 +37,14 @@ func (w *wallClock) now(s *fsm.State) time.Time {
 	w.last, w.sure = plan.WallClock(w.cfg.Clock.Wall(), w.cfg.Clocks(), w.last.Add(awake-w.read), w.cfg.Era)
 	w.read = awake
 	return w.last
+}
+
+// peek is like now, for other goroutines.
+func (w *wallClock) peek(s *fsm.State) time.Time {
+	w.mu.Lock()
+	reading := wallClock{cfg: w.cfg, last: w.last, read: w.read}
+	w.mu.Unlock()
+	return reading.now(s)
 }
 
 // known reports whether the cluster's time of day is reliable enough to start scheduled runs.

@@ -73,6 +73,23 @@ func (v *View) NoteReport(report *fsm.Report, awake time.Duration) {
 	}
 }
 
+// NoteSleep keeps what a machine lacks for longer while it sleeps, and forgets it when the machine wakes. Otherwise the machine would be
+// woken every few minutes, only to lack the same again.
+func (l Lacks) NoteSleep(s *fsm.State, c *fsm.SetOnline, awake time.Duration) {
+	if n := s.Nodes.Get(c.Node); n == nil || !n.Wake.Allowed || n.Online == c.Online {
+		return
+	}
+	for key, lack := range l {
+		if key.node != c.Node {
+			continue
+		}
+		if lack.Until = awake + task.WakeAgain.Duration(); c.Online {
+			lack.Until = awake
+		}
+		l[key] = lack
+	}
+}
+
 // Expire deletes the records whose time is over.
 func (l Lacks) Expire(awake time.Duration) {
 	maps.DeleteFunc(l, func(_ lackKey, lack Lack) bool { return lack.Until <= awake })

@@ -82,7 +82,7 @@ var sentences = map[task.EventKind]string{
 	task.EventNodeJoin: "NODE was let in", task.EventNodeRegister: "NODE started", task.EventNodeOffline: "NODE stopped answering", task.EventNodeOnline: "NODE is back",
 	task.EventNodeDrain: "NODE gets no new work", task.EventNodeResume: "NODE gets work again", task.EventNodeLeave: "NODE left the cluster", task.EventNodeSleep: "NODE went to sleep",
 	task.EventNodeRules: "The rules by which NODE yields were set", task.EventNodeYield: "NODE yields to its owner", task.EventFreeze: "NODE froze SHARDS", task.EventThaw: "NODE goes on with SHARDS",
-	task.EventNodeUnstable: "NODE crashed too often and gets no new work", task.EventNodeClear: "NODE gets work again after its crashes",
+	task.EventNodeWake: "lanjobs tried to wake NODE", task.EventNodeUnstable: "NODE crashed too often and gets no new work", task.EventNodeClear: "NODE gets work again after its crashes",
 	task.EventNodeRole: "A role change was requested for NODE: TO", task.EventNodeRemove: "NODE was removed",
 	task.EventTokenCreate: "The token REASON was created", task.EventTokenUse: "The token REASON was used", task.EventTokenRemove: "The token REASON was revoked",
 	task.EventClientAdmit: "Access was given to REASON", task.EventClientRemove: "Access for REASON was revoked",

@@ -114,6 +114,16 @@ func dayOf(name string) int {
 	return -1
 }
 
+// InHours returns a function that reports whether a time, in its own zone, is in the owner's hours. They must have passed Check.
+func InHours(hours []string) func(time.Time) bool {
+	if len(hours) > 0 {
+		if w, err := weekOf(hours); err == nil {
+			return w.has
+		}
+	}
+	return func(time.Time) bool { return false }
+}
+
 func (w *week) full() bool { return !slices.Contains(w[:], false) }
 
 func (w *week) has(t time.Time) bool {

@@ -1,0 +1,110 @@
+package fsm
+
+import (
+	"slices"
+
+	"lanjobs/task"
+)
+
+// Wake holds what the cluster knows about waking a machine. Its times are in cluster uptime (State.Led). Each start of the node clears it,
+// because the owner may have withdrawn the permission.
+type Wake struct {
+	task.WakeReport
+	Tries   int // how often the leader has sent Wake-on-LAN packets since the machine was last online
+	Tried   task.Millis
+	Settled task.Millis // when the network and the shares should be back after the last waking
+}
+
+// Awaited reports whether the machine still has time to answer the last try to wake it.
+func (w *Wake) Awaited(led task.Millis) bool { return w.Tries > 0 && led-w.Tried < task.WakeWait }
+
+// Failed reports whether the machine has answered none of its tries.
+func (w *Wake) Failed(led task.Millis) bool {
+	return w.Tries > task.WakeTries || w.Tries == task.WakeTries && !w.Awaited(led)
+}
+
+// UseWake reports whether any machine lets lanjobs wake it.
+func (ns *Nodes) UseWake() bool {
+	return slices.ContainsFunc(ns.list, func(n *Node) bool { return n.Wake.Allowed })
+}
+
+// ReportWake records how a machine can be woken.
+type ReportWake struct {
+	Node        task.NodeID
+	Incarnation uint64
+	Report      task.WakeReport
+}
+
+// Needs returns the level that the command needs.
+func (*ReportWake) Needs() task.Feature { return task.Waking }
+
+// IsNews reports whether applying the command would change the state. A report from an earlier start of the node changes nothing.
+func (c *ReportWake) IsNews(s *State) bool {
+	n := s.Nodes.Get(c.Node)
+	return n != nil && n.Gone == "" && n.Incarnation == c.Incarnation && n.Wake.WakeReport != c.stored()
+}
+
+func (c *ReportWake) stored() task.WakeReport {
+	r := c.Report
+	if !r.Allowed {
+		return task.WakeReport{}
+	}
+	r.NoPacket, r.NoAlarm, r.Schedule = clipText(r.NoPacket), clipText(r.NoAlarm), clipText(r.Schedule)
+	return r
+}
+
+func (c *ReportWake) apply(s *State) Result {
+	if !c.IsNews(s) {
+		return Result{}
+	}
+	w := &s.Nodes.write(c.Node).Wake
+	if w.WakeReport = c.stored(); !w.Allowed {
+		*w = Wake{}
+	}
+	return Result{}
+}
+
+// WakeNode counts one try to wake a machine by Wake-on-LAN.
+type WakeNode struct {
+	Node   task.NodeID
+	Reason string
+}
+
+// Needs returns the level that the command needs.
+func (*WakeNode) Needs() task.Feature { return task.Waking }
+
+func (c *WakeNode) apply(s *State) Result {
+	n, problem := s.Nodes.member(c.Node)
+	switch {
+	case problem != nil:
+		return Result{Err: problem}
+	case n.Online || !n.Wake.Allowed:
+		return refuse(task.ErrConflict, "", "%s is awake, or may not be woken", n.Name())
+	}
+	n = s.Nodes.write(c.Node)
+	n.Wake.Tries, n.Wake.Tried = n.Wake.Tries+1, s.Led
+	s.emit(task.Event{Kind: task.EventNodeWake, Node: c.Node, NodeName: n.Info.Name, Attempt: n.Wake.Tries, Reason: clipText(c.Reason)})
+	return Result{}
+}
+
+// NodeWoke records that a machine has just woken, by whatever cause.
+type NodeWoke struct{ Node task.NodeID }
+
+// Needs returns the level that the command needs.
+func (*NodeWoke) Needs() task.Feature { return task.Waking }
+
+func (c *NodeWoke) apply(s *State) Result {
+	if n := s.Nodes.Get(c.Node); n != nil && n.Wake.Allowed {
+		s.Nodes.write(c.Node).Wake.Settled = s.Led + task.Settling
+	}
+	return Result{}
+}
+
+// slowFailure is how long a program may need to give up on a network or share that is missing.
+const slowFailure = 5 * task.Minute
+
+// unsettled reports whether an attempt may have failed because its machine had just woken. wait is the time until the machine has settled.
+func (e shardEdit) unsettled() (wait task.Millis, is bool) {
+	settled, took := e.node().Wake.Settled, e.sh.Ended.Sub(e.sh.Granted)
+	return max(settled-e.s.Led, 0), settled > 0 && e.s.Led-took < settled && e.s.Led < settled+slowFailure
+}
