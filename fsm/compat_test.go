@@ -156,6 +156,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.upgrade()
 	later.tokens()
 	later.removal()
+	later.wake()
 	later.bound(apply)
 	var log []byte
 	for _, entry := range m.log {
