@@ -55,5 +55,7 @@ func (m *machine) wakeFacts() *doctor.Wake {
 	if w.hardware == nil {
 		return nil
 	}
-	return &doctor.Wake{NoAlarm: w.hardware.CheckAlarm(), NoSuspend: w.system.Suspender.Check(), Cards: w.system.Cards()}
+	facts := &doctor.Wake{NoAlarm: w.hardware.CheckAlarm(), NoSuspend: w.system.Suspender.Check(), Cards: w.system.Cards()}
+	facts.Next, facts.Schedule = m.core.NextAlarm()
+	return facts
 }

@@ -185,8 +185,8 @@ func ownProcess(ctx context.Context, c *command.Call) (*transport.ProcessView, e
 	return nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the local node runs as the service %s of %s.", service.Name, manager), Hint: hint}
 }
 
-// handOverTimeout is longer than a node tries to give its vote away.
-const handOverTimeout = 40 * time.Second
+// handOverTimeout is longer than a node tries to wake another machine and to give its vote away.
+const handOverTimeout = 70 * time.Second
 
 // handOver asks the local node to give its vote away before it is stopped, and warns if the cluster cannot take over. It asks no question
 // and returns no error, because scripts must be able to stop the last machine too. An older node lacks the route, and hands over when it stops.

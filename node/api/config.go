@@ -101,9 +101,11 @@ type Config struct {
 	Process Process         // describes and stops the node's process; nil in the temporary node of `lanjobs run`
 	Pairing Pairing         // nil if this machine is in no cluster
 	Notices func() []string // returns the warnings about this machine that "lanjobs status" shows; may be nil
-	Audit   Audit           // stays empty on a member without a copy of the ledger
-	Metrics *observe.Metrics
-	History *observe.History
+	// NeedLeader wakes sleeping voters for a change, and reports whether they may come. It may be nil.
+	NeedLeader func() bool
+	Audit      Audit // stays empty on a member without a copy of the ledger
+	Metrics    *observe.Metrics
+	History    *observe.History
 	// Installer is nil if this machine is in no cluster.
 	Installer Installer
 	// NewID returns a new random request id. It is called for write requests that have none.

@@ -174,7 +174,9 @@ func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) 
 		if !errors.Is(err, task.ErrNoLeader) {
 			return rep, err
 		}
-		if q.http.Header.Get(transport.HeaderWait) == "" && a.views.OnlyVoterOff() {
+		if a.cfg.NeedLeader != nil && a.cfg.NeedLeader() {
+			transport.Progress(ctx) // a command then waits for as long as the voters have tries left
+		} else if q.http.Header.Get(transport.HeaderWait) == "" && a.views.OnlyVoterOff() {
 			p := a.views.NoLeader()
 			p.Retryable = false
 			return nil, p
