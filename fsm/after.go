@@ -112,6 +112,9 @@ func (s *State) startAfter(name string, done success) {
 
 // Needs returns the level that the command needs.
 func (c *FireSchedule) Needs() task.Feature {
+	if len(c.Spec)+len(c.Digest) > 0 {
+		return task.Parameters
+	}
 	if c.After != "" {
 		return task.After
 	}

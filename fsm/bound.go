@@ -77,7 +77,7 @@ func (s *State) BoundFor(commands []Command) int64 {
 			size += c.size
 		case *FireSchedule:
 			if sc := s.Schedules.Get(c.Name); sc != nil {
-				size += newJobSize(&sc.Spec.Spec)
+				size += newJobSize(&sc.Spec.Spec) + int64(len(c.Spec))
 			}
 		}
 	}

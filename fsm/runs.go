@@ -22,6 +22,27 @@ type FireSchedule struct {
 	RequestID       task.RequestID
 	// After is the job for which a person runs a schedule that follows other jobs. Level 5.
 	After task.JobID `wire:"later"`
+	// Spec, if set, is the canonical JSON of the schedule's job with other values for its parameters. Only this run gets it. Level 6.
+	Spec, Digest []byte `wire:"later"`
+}
+
+// ownSpec returns the spec of a run with other values, or nil for any other run. Such a run cannot wait, because only a job holds a spec.
+func (c *FireSchedule) ownSpec(s *State, sc *Schedule) (*Spec, *task.Problem) {
+	if len(c.Spec) == 0 {
+		return nil, nil
+	}
+	spec, problem := s.specs.intern(string(c.Spec), c.Digest)
+	runs := s.Schedules.runs[sc.Name]
+	switch {
+	case problem != nil:
+		return nil, problem
+	case !c.Manual || spec.Schedule == nil || spec.Name != sc.Name || spec.Queue != sc.Spec.Queue:
+		return nil, problemf(task.ErrInvalid, "Run its job file instead.", "a run of schedule %s cannot have another name or queue", sc.Name)
+	case len(runs) > 0 && sc.Spec.Schedule.Overlap != task.OverlapAllow:
+		return nil, problemf(task.ErrConflict, "Wait for the current run to end, or cancel it.",
+			"run %s of schedule %s has not finished, and a run with other values cannot wait for it", s.Jobs.BySeq(runs[0]).ID, sc.Name)
+	}
+	return spec, cmp.Or(s.Nodes.Lacking(spec.newest), s.Alerts.CanNotify(&spec.Spec), s.room(spec))
 }
 
 // apply starts, queues or skips one scheduled run.
@@ -44,6 +65,10 @@ func (c *FireSchedule) apply(s *State) Result {
 	if s.Jobs.Get(c.Job) != nil {
 		return refuse(task.ErrConflict, "", "job id %s is taken", c.Job)
 	}
+	own, problem := c.ownSpec(s, s.Schedules.list[i])
+	if problem != nil {
+		return Result{Err: problem}
+	}
 	// Stop earlier runs from waiting for offline machines. If such a run has further stages, the new run waits for those. Do not
 	// do this for a manual run that may be refused below, because a refused command must change nothing.
 	freed := (!c.Manual || s.Schedules.list[i].Waiting == nil) && s.endAbsent(c.Name)
@@ -60,7 +85,12 @@ func (c *FireSchedule) apply(s *State) Result {
 		sc.settle(c.Nominal, c.Due, c.Missed)
 	}
 	o := Occurrence{Nominal: c.Nominal, Due: c.Due, Job: c.Job, By: clipText(c.By), After: c.After}
-	r := Result{Schedule: sc.Name, Job: sc.admit(&o, blocked, c.Missed, c.Dropped)}
+	r := Result{Schedule: sc.Name}
+	if own != nil {
+		r.Job = sc.startRun(&o, own, 0, 0)
+	} else {
+		r.Job = sc.admit(&o, blocked, c.Missed, c.Dropped)
+	}
 	s.acts.add(c.RequestID, r.Job, s.Led)
 	return r
 }
@@ -80,7 +110,7 @@ func (sc scheduleEdit) admit(o *Occurrence, blocked bool, missed, dropped int) t
 		sc.skipRun(o.Nominal, skipOverlap(s.Jobs.BySeq(runs[0]).ID))
 		return ""
 	case len(runs) == 0 || overlap == task.OverlapAllow:
-		return sc.startRun(o, missed, dropped)
+		return sc.startRun(o, sc.Spec, missed, dropped)
 	}
 	sc.dropWaiting("replaced by a later run")
 	sc.Waiting = o
@@ -164,8 +194,8 @@ type scheduleEdit struct {
 func (s *State) editSchedule(i int) scheduleEdit { return scheduleEdit{s, s.Schedules.write(i)} }
 
 // startRun creates the job for one run of a schedule. If the replicated state is at its size limit, it skips the run.
-func (sc scheduleEdit) startRun(o *Occurrence, missed, dropped int) task.JobID {
-	if problem := sc.s.room(sc.Spec); problem != nil {
+func (sc scheduleEdit) startRun(o *Occurrence, spec *Spec, missed, dropped int) task.JobID {
+	if problem := sc.s.room(spec); problem != nil {
 		sc.skipRun(o.Nominal, problem.Detail)
 		return ""
 	}
@@ -182,7 +212,7 @@ func (sc scheduleEdit) startRun(o *Occurrence, missed, dropped int) task.JobID {
 	sc.SkipReason = ""
 	sc.LastJob = id
 	sc.Recent = appendBounded(sc.Recent, id, recentRuns)
-	sc.s.addJob(&Job{ID: id, Spec: sc.Spec, queue: sc.s.Queues.Get(sc.Spec.Queue), By: cmp.Or(o.By, sc.By), Schedule: sc.Name, ScheduledFor: o.Due, Nominal: o.Nominal, After: o.After})
+	sc.s.addJob(&Job{ID: id, Spec: spec, queue: sc.s.Queues.Get(sc.Spec.Queue), By: cmp.Or(o.By, sc.By), Schedule: sc.Name, ScheduledFor: o.Due, Nominal: o.Nominal, After: o.After})
 	return id
 }
 
@@ -198,7 +228,7 @@ func (s *State) startWaitingRuns() {
 		sc := s.editSchedule(i)
 		o := *sc.Waiting
 		sc.Waiting = nil
-		sc.startRun(&o, 0, 0)
+		sc.startRun(&o, sc.Spec, 0, 0)
 	}
 	s.Schedules.ended = nil
 }

@@ -105,10 +105,28 @@ func (s *StageSpec) ParamVarsOfSetup(vars []KV) []KV {
 
 // Shown returns the value as a person knows it: a file or folder without the folder that lanjobs puts it into.
 func (p Param) Shown() string {
-	if _, inner, found := strings.Cut(path.Clean(p.Value), "/"); found && p.Type.Sent() {
-		return inner
+	if p.Type.Sent() {
+		return WithoutParamsDir(p.Value)
 	}
 	return p.Value
+}
+
+// ParamsDir is the folder in which a task finds the files and folders of parameters. There they cannot clash with the job's own files, and
+// no program takes their names for flags. A further folder, as for another drive, has a number behind this name.
+const ParamsDir = "_params"
+
+// InParamsDir reports whether a path is a folder of parameters, or inside one.
+func InParamsDir(name string) bool {
+	top, _, _ := strings.Cut(name, "/")
+	return strings.TrimRight(top, "0123456789") == ParamsDir
+}
+
+// WithoutParamsDir returns the name of an input file as a person knows it.
+func WithoutParamsDir(name string) string {
+	if _, inner, found := strings.Cut(name, "/"); found && InParamsDir(name) {
+		return inner
+	}
+	return name
 }
 
 // Has reports whether an input file of the job comes from this parameter.

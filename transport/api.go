@@ -100,6 +100,8 @@ type PriorityBody struct {
 // TriggerBody starts an extra run of a schedule.
 type TriggerBody struct {
 	ScheduledFor string `json:"scheduled_for,omitempty"` // the run's planned date or time; the default is now
+	// Params has other values for the parameters of this run. They cannot be files or folders.
+	Params map[string]ParamValue `json:"params,omitempty"`
 }
 
 // QueueBody makes or changes a queue; absent fields keep their values.

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
@@ -42,8 +41,7 @@ func runRecipeLs(_ context.Context, c *command.Call) error {
 func runRecipeShow(_ context.Context, c *command.Call) error {
 	text, found := recipe.Text(c.Args[0])
 	if !found {
-		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("there is no recipe %q.%s", c.Args[0], command.DidYouMean(recipe.Names(), c.Args[0])),
-			Hint: "To list them: lanjobs recipe ls"}
+		return recipe.NotFound(c.Args[0])
 	}
 	return c.Screen.Write(string(text))
 }
@@ -76,7 +74,7 @@ func paramsOf(ctx context.Context, in *command.Input, path, operand string) ([]t
 
 // usageOf returns the usage line of a job file, and the list of its parameters.
 func usageOf(path string, f *jobFile) string {
-	const widestName = 24
+	const width, widestName = 80, 24
 	words := append([]string{"Usage:", path, task.ShowFile(f.name)}, requiredOperands(f.params)...)
 	if slices.ContainsFunc(f.params, func(p task.ParamDef) bool { return !p.Required }) {
 		words = append(words, "[NAME=VALUE…]")
@@ -85,7 +83,7 @@ func usageOf(path string, f *jobFile) string {
 	column := min(slices.Max(task.Map(f.params, func(p task.ParamDef) int { return len(form(p)) })), widestName)
 	lines := []string{strings.Join(words, " "), ""}
 	for _, p := range f.params {
-		lines = append(lines, fmt.Sprintf("  %-*s  %s", column, form(p), screen.OneLine(describeParam(p))))
+		lines = append(lines, screen.Fill(screen.OneLine(describeParam(p)), width, fmt.Sprintf("  %-*s  ", column, form(p)), strings.Repeat(" ", column+4))...)
 	}
 	return strings.Join(lines, "\n") + "\n"
 }

@@ -3,6 +3,7 @@ package jobs
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/jobfile"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/duration"
 	"lanjobs/transport"
@@ -41,13 +43,14 @@ says whether they run later. SKIPPED counts those left out because the previous 
 			}))},
 		{Name: "resume", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "resume schedules; runs that were due during the pause are skipped",
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act("resume", resumedText))},
-		{Name: "trigger", Operands: "SCHEDULE", Min: 1, Max: 1, Short: "run a schedule now and print the id of the job",
+		{Name: "trigger", Operands: "SCHEDULE [NAME=VALUE…]", Min: 1, Max: -1, Short: "run a schedule now and print the id of the job",
 			Takes: command.TakesNode | command.TakesOutput | command.TakesWait, Run: runScheduleTrigger,
 			Flags: []command.Flag{{Name: "scheduled-for", Usage: "planned `TIME` of the run, in the schedule's zone; a date alone picks the run of that day"}},
 			Long: `The schedule's overlap rule applies. With overlap: skip, the command fails with exit code 7 while an earlier run is active.
   id=$(lanjobs schedule trigger nightly)
   lanjobs schedule trigger nightly --wait
   lanjobs schedule trigger nightly --scheduled-for 2026-01-03      the run of another day; scripts see it as $LANJOBS_SCHEDULED_FOR
+  lanjobs schedule trigger nightly keep=7                          with another value for a parameter, for this run
   lanjobs run nightly.yaml --set env.DAY=2026-01-03                run once with other values, without changing the schedule
 A schedule with "after" runs for the latest success of the other job.`},
 		{Name: "ack", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "acknowledge missed runs, so that status no longer shows them",
@@ -108,6 +111,7 @@ func scheduleAnswer(c *command.Call, s *apitype.ScheduleView) screen.Answer {
 		a.Fact("missed", missed)
 	}
 	a.Fact("queue", fmt.Sprintf("%s, priority %d", s.Queue, s.Priority))
+	a.Fact("values", task.ShowParams(s.Params))
 	a.Fact("labels", screen.LabelText(s.Labels))
 	a.Fact("submitted", c.Screen.Stamp(&s.Created)+screen.Optional(" by %s", s.By))
 	a.Fact("runs", fmt.Sprintf("%d fired, %d missed, %d skipped", s.Fired, s.Missed, s.Skipped))
@@ -150,15 +154,51 @@ func resumedText(s *apitype.ScheduleView) string {
 	return s.Name + " is resumed, but it has no further runs"
 }
 
+// triggerBody returns the request for the operands and flags of schedule trigger.
+func triggerBody(ctx context.Context, c *command.Call) (transport.TriggerBody, error) {
+	body, values := transport.TriggerBody{ScheduledFor: c.Flags.String("scheduled-for")}, map[string]string{}
+	for _, word := range c.Args[1:] {
+		if _, _, is := cutValue(word); !is {
+			return body, c.Usage("unexpected operand %q. Usage: %s", word, command.UsageLine(c.Command, c.Path))
+		}
+		if err := addValue(c, values, word); err != nil {
+			return body, err
+		}
+	}
+	if len(values) == 0 {
+		return body, nil
+	}
+	s, err := schedules.Get(ctx, c, c.Args[0])
+	if err == nil && len(s.Params) == 0 { // a node of an earlier version could only call the field unknown
+		err = c.Usage("the schedule %s has no parameters: its job file has no key params.", s.Name)
+	}
+	body.Params = map[string]transport.ParamValue{}
+	for name, value := range values {
+		body.Params[name] = transport.ParamValue(value)
+	}
+	return body, err
+}
+
+// explainValues returns a refusal that names the schedule, if the API has refused its values.
+func explainValues(name string, err error) error {
+	if p, is := errors.AsType[*task.Problem](err); is && len(p.Faults) > 0 {
+		return badJobFile(jobfile.Render(name, p.Faults))
+	}
+	return err
+}
+
 func runScheduleTrigger(ctx context.Context, c *command.Call) error {
+	body, err := triggerBody(ctx, c)
+	if err != nil {
+		return err
+	}
 	before, err := eventsSoFar(ctx, c)
 	if err != nil {
 		return err
 	}
 	r := &apitype.SubmitReply{}
-	body := transport.TriggerBody{ScheduledFor: c.Flags.String("scheduled-for")}
 	if err := c.API.Post(ctx, schedules.PathOf(c.Args[0], "trigger"), body, r); err != nil {
-		return err
+		return explainValues(c.Args[0], err)
 	}
 	if err := c.Screen.Done(r, []string{string(r.ID)}, "%s", r.ID); err != nil {
 		return err

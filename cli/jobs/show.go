@@ -101,6 +101,7 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 	a.Fact("run time", runTimeText(j))
 	a.Fact("results", results)
 	a.Fact("key", j.Key)
+	a.Fact("values", task.ShowParams(j.Params))
 	a.Fact("labels", screen.LabelText(j.Labels))
 	a.Fact("reason", j.Reason)
 	if note := jobNote(j); note != j.Reason {

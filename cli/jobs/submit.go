@@ -163,6 +163,9 @@ func loadAll(ctx context.Context, c *command.Call, given *operands) (specs []*ta
 		}
 		for _, job := range jobs {
 			job.Spec.Into = into
+			if err := refuseOwnInput(c, job.Spec); err != nil {
+				return nil, nil, err
+			}
 			specs, files = append(specs, job.Spec), append(files, name)
 			for _, note := range job.Notes {
 				notes = append(notes, name+": note: "+note)

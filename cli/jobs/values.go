@@ -88,6 +88,26 @@ func placeResults(c *command.Call, params []task.ParamDef, values map[string]str
 	return into, nil
 }
 
+// refuseOwnInput returns an error if a result would be fetched to the place of a file that a parameter sends. One typing error and --force
+// would otherwise destroy the original.
+func refuseOwnInput(c *command.Call, spec *task.Spec) error {
+	for _, result := range spec.Params {
+		if result.Type != task.ParamResult || result.Value == "" {
+			continue
+		}
+		there, err := os.Stat(filepath.Join(resultsDir(c, spec), result.Value))
+		for _, p := range spec.Params {
+			if err != nil || p.Type != task.ParamFile || p.Value == "" {
+				continue
+			}
+			if original, err := os.Stat(spec.PathOf(p.Value)); err == nil && os.SameFile(there, original) {
+				return c.Usage("%s is the same file as %s. Give %[1]s another value.", result.Name, p.Name)
+			}
+		}
+	}
+	return nil
+}
+
 // noteResults says before the work where the results go, and which of them would not replace a file.
 func noteResults(c *command.Call, spec *task.Spec) {
 	for _, p := range spec.Params {

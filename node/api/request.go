@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/form"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -31,6 +32,7 @@ type request struct {
 	stale   bool           // the client accepts a response from this member's copy of the ledger
 	view    view.Options
 	arrived time.Time     // when the request arrived, by this machine's wall clock
+	form    *form.Form    // set if the body of a submit request has values beside its job
 	lines   []*submission // the validated jobs of a submit request
 }
 

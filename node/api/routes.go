@@ -37,10 +37,11 @@ type route struct {
 	failing bool          // the response says which machines fail tasks unusually often, which is slow to compute
 	hold    time.Duration // how long the handler may wait for another service, beyond the usual timeouts
 	handle  handler
-	check   func(*request) error                      // validates a request before it is forwarded; cannot use the ledger
-	stream  func(http.ResponseWriter, *request) error // replaces handle if the request has follow=1
-	raw     func(http.ResponseWriter, *request) error // replaces handle for routes that upload or download a file
-	public  http.HandlerFunc                          // replaces handle for routes without authentication; does not read the body, so a slow sender blocks nothing
+	check   func(*request) error                                         // validates a request before it is forwarded; cannot use the ledger
+	stream  func(http.ResponseWriter, *request) error                    // replaces handle if the request has follow=1
+	raw     func(http.ResponseWriter, *request) error                    // replaces handle for routes that upload or download a file
+	form    func(http.ResponseWriter, *request, handler) (*reply, error) // turns a job with files or values into a request for handle
+	public  http.HandlerFunc                                             // replaces handle for routes without authentication; does not read the body, so a slow sender blocks nothing
 
 	// These fields describe the route in openapi.json.
 	takes   reflect.Type // the JSON body of the request; nil if there is none
@@ -82,9 +83,11 @@ func (a *API) routes() []route {
 	return []route{
 		{pattern: "GET /v1/status", where: fresh, role: fsm.RoleViewer, params: "no_jobs", failing: true, handle: a.status,
 			returns: one[apitype.ClusterView](), doc: "Returns {returns}. no_jobs=1 omits the jobs, which is faster."},
-		{pattern: "POST /v1/jobs", where: commit, role: fsm.RoleOperator, params: "dry_run", body: maxJobBody, handle: submits.submit, check: readSpec,
+		{pattern: "POST /v1/jobs", where: commit, role: fsm.RoleOperator, params: "dry_run", body: maxJobBody, handle: submits.submit, check: readSpec, form: whole.submitForm,
 			takes: one[task.Spec](), returns: one[apitype.SubmitReply](),
 			doc: "Submits a job. The body is a job file in YAML or JSON. To send files with it, post a form (" + typeForm + ") with the fields job, file and tar. " +
+				"The fields param.NAME have the values of its parameters. Instead of job, the field recipe names a recipe, and from an earlier job. " +
+				`Without files, the body may be {"job", "recipe" or "from": …, "params": {NAME: VALUE}}. ` +
 				"Returns {returns} with status 201, or 200 if the job already existed. dry_run=1 only checks the job. With the Content-Type " + transport.ContentTypeSpec +
 				", the body is {takes}. To submit many jobs, use " + transport.ContentTypeSpecs + ` and send one line {"spec": …} for each, without dry_run. ` +
 				"The response then has status 200 and one line for each job: its SubmitReply, or the field problem."},
@@ -130,6 +133,12 @@ func (a *API) routes() []route {
 			returns: one[task.Spec](),
 			doc: "Returns {returns} with format=json, and otherwise the job file as submitted. Viewers may not read it, because it contains the values of " +
 				"environment variables. no_items=1 omits the lists of items. format=sum returns only the field work, a hash that is equal for jobs that do the same."},
+		{pattern: "GET /v1/jobs/{ref}/params", where: fresh, role: fsm.RoleOperator, handle: jobs.params,
+			returns: one[apitype.RecipeView](), doc: "Returns {returns} with the parameters of the job's file, and the values that they have in this job."},
+		{pattern: "GET /v1/recipes", where: here, role: fsm.RoleViewer, handle: listRecipes,
+			returns: many[apitype.RecipeView](), doc: "Lists the job files that are built into this member's program, with their parameters."},
+		{pattern: "GET /v1/recipes/{ref}", where: here, role: fsm.RoleViewer, handle: getRecipe,
+			returns: one[apitype.RecipeView](), doc: "Shows one recipe."},
 		{pattern: "GET /v1/jobs/{ref}/shards", where: fresh, role: fsm.RoleViewer, params: "stage shards state attempts why" + page, handle: shards.list,
 			returns: many[apitype.ShardView](), doc: "Lists the job's shards."},
 		{pattern: "GET /v1/jobs/{ref}/shards/{stage}/{n}", where: fresh, role: fsm.RoleViewer, handle: shards.get,

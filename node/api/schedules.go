@@ -74,7 +74,9 @@ func (h *scheduleHandlers) remove(ctx context.Context, q *request) (any, error) 
 func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b transport.TriggerBody) (any, error) {
 	c := &fsm.FireSchedule{Name: q.ref, Job: triggeredJobID(q.id), Due: q.arrived.UnixMilli(), Manual: true, By: q.By, RequestID: q.id}
 	c.Nominal = "manual " + time.UnixMilli(c.Due).UTC().Format(time.RFC3339)
+	var stored *task.Spec
 	err := h.inspect(q, func(v *view.View, s *fsm.Schedule) error {
+		stored = &s.Spec.Spec
 		if b.ScheduledFor != "" {
 			planned, err := parsePlannedTime(firstOfChain(v, s), b.ScheduledFor)
 			if err != nil {
@@ -89,6 +91,16 @@ func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b transport.
 	})
 	if err != nil {
 		return nil, err
+	}
+	if len(b.Params) > 0 {
+		spec, err := withValues(stored, b.Params)
+		if err != nil {
+			return nil, err
+		}
+		if c.Spec, err = spec.CanonicalJSON(); err != nil {
+			return nil, err
+		}
+		c.Digest = digestOf(spec)
 	}
 	r, err := h.leader.Propose(ctx, c)
 	if err := fsm.ErrorOf(r, err); err != nil {

@@ -164,8 +164,8 @@ func (a *API) respond(w http.ResponseWriter, r *http.Request, rt *route, c Calle
 		return nil, invalidf("this request is about one machine and cannot be forwarded")
 	case rt.raw != nil:
 		return nil, rt.raw(w, q)
-	case rt.takesForm(r):
-		return a.submitForm(w, q, rt.handle)
+	case rt.takesForm(r) || q.form != nil:
+		return rt.form(w, q, rt.handle)
 	case rt.stream != nil && q.flag("follow"):
 		return nil, rt.stream(w, q)
 	case r.URL.Path == "/v1/status" && !q.forwarded:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/form"
 	"lanjobs/node/api/strictjson"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
@@ -46,6 +47,9 @@ func readSpec(q *request) error {
 			return err
 		}
 	default: // any other content type, such as curl's default
+		if len(q.body) <= maxValuesBody && form.IsBody(q.body) {
+			return readValues(q)
+		}
 		if len(q.body) > task.MaxJobFileBytes {
 			return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("a job file has at most %d KiB", task.MaxJobFileBytes>>10), "")
 		}
@@ -68,6 +72,19 @@ func readSpec(q *request) error {
 	s.setRequestID(q.id)
 	q.lines = []*submission{s}
 	return nil
+}
+
+// maxValuesBody is the size limit of a JSON body with a job file and values.
+const maxValuesBody = 2*task.MaxJobFileBytes + task.MaxParams*task.MaxParamValue
+
+// readValues reads a body that has values beside its job. Such a request goes on like a form without files.
+func readValues(q *request) (err error) {
+	var b transport.SubmitBody
+	if err := q.decode(&b); err != nil {
+		return err
+	}
+	q.form, err = form.Of(b)
+	return err
 }
 
 // decodeSpec reads the JSON of a spec, with today's fields or the former ones. It refuses unknown fields instead of ignoring them.
@@ -124,14 +141,18 @@ func (s *submission) setRequestID(id task.RequestID) {
 }
 
 func jobFileError(faults []task.Fault) error {
-	p := task.NewProblem(task.ErrInvalid, "the job file has "+wording.Count(len(faults), "problem")+"; nothing was submitted.", "")
+	subject := "the job file has "
+	if len(faults) > 0 && jobfile.IsAboutValue(faults[0]) {
+		subject = "the values have "
+	}
+	p := task.NewProblem(task.ErrInvalid, subject+wording.Count(len(faults), "problem")+"; nothing was submitted.", "")
 	if len(faults) > 0 {
 		f := faults[0]
 		place := f.Path
 		if f.Line > 0 {
 			place = fmt.Sprintf("%d:%d", f.Line, f.Column)
 		}
-		if place != "" && !strings.HasPrefix(f.Message, place) {
+		if place != "" && !jobfile.IsAboutValue(f) && !strings.HasPrefix(f.Message, place) {
 			f.Message = place + ": " + f.Message
 		}
 		p.Detail += " " + f.Message

@@ -24,26 +24,35 @@ func (rt *route) takesForm(r *http.Request) bool {
 	return rt.body == maxJobBody && mediaType(r.Header.Get("Content-Type")) == typeForm
 }
 
-// submitForm answers a POST /v1/jobs with a form. This member does what lanjobs submit does: it stores the files, and sends the leader a
+// submitForm answers a POST /v1/jobs with a form, or with values in JSON. This member does what lanjobs submit does: it stores the files, and sends the leader a
 // spec that names them by their checksums.
-func (a *API) submitForm(w http.ResponseWriter, q *request, submit handler) (*reply, error) {
-	ctx, dryRun := q.http.Context(), q.flag("dry_run")
+func (h *wholeJobHandlers) submitForm(w http.ResponseWriter, q *request, submit handler) (_ *reply, err error) {
+	a, ctx, dryRun := h.api, q.http.Context(), q.flag("dry_run")
 	if q.forwarded {
 		q.fail(invalidf("a form cannot be forwarded"))
 	}
 	if q.err != nil {
 		return nil, q.err
 	}
-	posted, err := a.readForm(w, q.http)
-	if err != nil {
-		return nil, err
+	posted := q.form
+	if posted == nil {
+		if posted, err = a.readForm(w, q.http); err != nil {
+			return nil, err
+		}
 	}
 	defer posted.Close()
+	if err := h.follow(ctx, q, posted); err != nil {
+		return nil, err
+	}
 	spec, notes, err := a.loadForm(ctx, q, posted)
 	if err != nil {
 		return nil, err
 	}
-	if !dryRun && len(spec.StoredFiles()) > 0 {
+	fresh, earlier := posted.Stored(spec)
+	if err := h.files.promise(ctx, earlier); err != nil {
+		return nil, err
+	}
+	if !dryRun && len(fresh) > 0 {
 		if rep, err := a.write(ctx, q.asDryRun(), submit); err != nil || rep.status >= http.StatusBadRequest { // a refused job must leave no files
 			return rep, err
 		}
@@ -123,7 +132,10 @@ func (a *API) loadForm(ctx context.Context, q *request, posted *form.Form) (spec
 	if err != nil {
 		return nil, "", err
 	}
-	if len(job.Spec.StoredFiles()) > 0 || job.Spec.HasResults() {
+	if posted.From != "" {
+		job.Spec.Schedule = nil // the earlier job was one run
+	}
+	if job.Spec.Home.Offer == "" && (len(job.Spec.StoredFiles()) > 0 || job.Spec.HasResults()) {
 		job.Spec.Home.Node = a.cfg.Self
 	}
 	if q.body, err = json.Marshal(job.Spec); err != nil {
@@ -139,7 +151,8 @@ func (a *API) storeForm(ctx context.Context, posted *form.Form, spec *task.Spec)
 	if err := posted.Store(ctx, spec); err != nil {
 		return err
 	}
-	missing, err := a.cfg.Files.Missing(ctx, spec.StoredFiles()) // this syncs the store, and asks for second copies
+	fresh, _ := posted.Stored(spec)
+	missing, err := a.cfg.Files.Missing(ctx, fresh) // this syncs the store, and asks for second copies
 	if err == nil && len(missing.Arrived) > 0 {
 		err = fmt.Errorf("%s has lost a file of the job just after storing it; nothing was submitted", a.cfg.Name)
 	}

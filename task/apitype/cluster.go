@@ -168,6 +168,7 @@ type ScheduleView struct {
 	Queue    string           `json:"queue"`
 	Priority int              `json:"priority"`
 	Labels   []task.KV        `json:"labels,omitempty"`
+	Params   []task.Param     `json:"params,omitempty"` // the values of the job file's parameters
 	Created  time.Time        `json:"created"`
 	By       string           `json:"submitted_by,omitempty"`
 	Next     []OccurrenceView `json:"next"` // the next planned runs, even if the schedule is paused

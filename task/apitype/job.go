@@ -48,6 +48,8 @@ type JobView struct {
 	// Command is the command line of a job that has one stage and no script, cut if it is long. Viewers do not get it: it may have a password.
 	Command string `json:"command,omitempty"`
 
+	Params []task.Param `json:"params,omitempty"` // the values of the job file's parameters
+
 	// Items is like Shards, but counts each item of a shard that has several. It is nil if no shard has. See Work.
 	Items *Counts `json:"items,omitempty"`
 

@@ -102,7 +102,7 @@ func whereLooked(base, pattern string) string {
 // find returns what a pattern without lists matches. If folders is true, the pattern may name a folder.
 func (l *loader) find(base, p string, folders bool) (glob.Matches, error) {
 	dir := path.Clean(p)
-	if top, _, _ := strings.Cut(dir, "/"); l.hasParams && isParamsDir(top) {
+	if l.hasParams && task.InParamsDir(dir) {
 		dir = unescapePattern(dir)
 	}
 	if folders && p != "" && l.disk.open != nil && base != "" && fs.ValidPath(dir) && !slices.Contains(strings.Split(p, "/"), "..") {

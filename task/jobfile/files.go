@@ -132,7 +132,7 @@ func unreadable(l *loader, path, name string, err error) {
 		path = strings.TrimSuffix(path, "files") + "setup_files"
 	}
 	if i := slices.IndexFunc(l.params, func(p task.Param) bool { return p.Has(name) }); i >= 0 {
-		l.refuseValue(l.params[i].Name, fmt.Sprintf("%s: %s %s", l.params[i].Name, names.Quote(task.Param{Type: task.ParamFile, Value: name}.Shown()), reason(err)), "")
+		l.refuseValue(l.params[i].Name, fmt.Sprintf("%s: %s %s", l.params[i].Name, names.Quote(task.WithoutParamsDir(name)), reason(err)), "")
 		return
 	}
 	l.refuse(path, fmt.Sprintf("files: %s %s", names.Quote(name), reason(err)), "")

@@ -14,10 +14,6 @@ import (
 	"lanjobs/task/text/names"
 )
 
-// paramsDir is the folder in which a task finds the files and folders of parameters. There they cannot clash with the job's own files, and
-// no program takes their names for flags.
-const paramsDir = "_params"
-
 // sentValue is the file or folder that a parameter names.
 type sentValue struct {
 	index      int    // of the parameter
@@ -60,7 +56,7 @@ func (l *loader) locate(p *param, value string, given bool) (found sentValue, ok
 	return found, true
 }
 
-// place gives the files and folders of parameters their paths in the task's folder. paramsDir stands for the deepest folder that contains all
+// place gives the files and folders of parameters their paths in the task's folder. task.ParamsDir stands for the deepest folder that contains all
 // of them, so they keep their places relative to each other. Those on another drive get a folder with a number.
 func (l *loader) place(sent []sentValue) {
 	for len(sent) > 0 {
@@ -79,9 +75,9 @@ func (l *loader) place(sent []sentValue) {
 			}
 			return dir + v.name[len(above):]
 		}
-		dir := paramsDir
+		dir := task.ParamsDir
 		for n := 2; slices.ContainsFunc(group, func(v sentValue) bool { return l.sent.overlaps(pathIn(dir, v)) }); n++ {
-			dir = fmt.Sprint(paramsDir, n)
+			dir = fmt.Sprint(task.ParamsDir, n)
 		}
 		for _, v := range group {
 			p := &l.params[v.index]

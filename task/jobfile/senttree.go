@@ -53,15 +53,13 @@ func (t *sentTree) addFolders(name string) {
 	if t.dirs == nil {
 		t.dirs = map[string]map[string]bool{}
 	}
-	for ; name != "." && !isParamsDir(name); name = path.Dir(name) {
+	for ; name != "." && (path.Dir(name) != "." || !task.InParamsDir(name)); name = path.Dir(name) {
 		if t.dirs[path.Dir(name)] == nil {
 			t.dirs[path.Dir(name)] = map[string]bool{}
 		}
 		t.dirs[path.Dir(name)][name] = true
 	}
 }
-
-func isParamsDir(name string) bool { return strings.TrimRight(name, "0123456789") == paramsDir }
 
 // overlaps reports whether a path is that of a parameter, or above or below one.
 func (t *sentTree) overlaps(name string) bool {
@@ -87,7 +85,7 @@ func (t *sentTree) onDisk(name string) (fs.FS, string) {
 	if !isKept && t.dirs[name] == nil {
 		return t.own, name
 	}
-	if top, _, _ := strings.Cut(name, "/"); !isParamsDir(top) {
+	if !task.InParamsDir(name) {
 		if _, err := fs.Stat(t.own, name); err == nil { // a posted file replaces that of the earlier job
 			return t.own, name
 		}

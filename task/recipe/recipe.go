@@ -10,6 +10,8 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/text/names"
+	"lanjobs/task/text/typo"
 )
 
 //go:embed files
@@ -28,6 +30,15 @@ func Text(name string) ([]byte, bool) {
 	}
 	text, err := files.ReadFile("files/" + name + ".yaml")
 	return text, err == nil
+}
+
+// NotFound returns the error for a name that no recipe has.
+func NotFound(name string) error {
+	hint := "To list them: lanjobs recipe ls"
+	if near := typo.Nearest(Names(), name); near != "" {
+		hint = "Did you mean " + near + "?"
+	}
+	return task.NewProblem(task.ErrNotFound, "there is no recipe "+names.Quote(name)+".", hint)
 }
 
 // Views describes all recipes, sorted by name.

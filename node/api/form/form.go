@@ -18,11 +18,13 @@ import (
 	"lanjobs/transport"
 )
 
-// The fields of a form.
+// The fields of a form. Those that begin with task.ParamField have values.
 const (
-	FieldJob  = "job"  // the job file
-	FieldFile = "file" // one file; its filename is its path
-	FieldTar  = "tar"  // a tar archive of files, perhaps compressed with gzip
+	FieldJob    = "job"    // the job file
+	FieldRecipe = "recipe" // instead of FieldJob: the name of a recipe
+	FieldFrom   = "from"   // instead of FieldJob: an earlier job, whose file runs again
+	FieldFile   = "file"   // one file; its filename is its path
+	FieldTar    = "tar"    // a tar archive of files, perhaps compressed with gzip
 )
 
 const example = "curl -F job=@job.yaml -F file=@score.py"
@@ -32,9 +34,25 @@ type Stage func(context.Context, io.Reader) (transport.StagedFile, error)
 
 // Form is a job file with the files that were posted beside it.
 type Form struct {
-	job   []byte
-	files folder
-	stage Stage
+	// From names the earlier job that the caller must pass to Follow; "" if there is none.
+	From string
+
+	source  string // the field that has said which job file is meant
+	job     []byte
+	earlier *task.Spec
+	files   folder // the folder of the job file
+	given   folder // the files that were posted as values
+	stage   Stage
+
+	values  map[string]string
+	posted  map[string][]string // the names in given, by parameter
+	cleared []string            // the parameters whose field is empty, which asks for the default
+}
+
+func newForm(stage Stage) *Form {
+	f := &Form{files: newFolder(), given: newFolder(), stage: stage, values: map[string]string{}, posted: map[string][]string{}}
+	f.given.size = f.files.size // the limits count both
+	return f
 }
 
 // Read reads a form to its end. If it succeeds, the caller must call Close.
@@ -43,7 +61,7 @@ func Read(ctx context.Context, contentType string, body io.Reader, stage Stage) 
 	if params["boundary"] == "" {
 		return nil, invalid("the Content-Type of the form has no boundary.", "Leave this header to the program that builds the form: "+example)
 	}
-	f := &Form{files: newFolder(), stage: stage}
+	f := newForm(stage)
 	if err := f.readParts(ctx, multipart.NewReader(body, params["boundary"])); err != nil {
 		f.Close()
 		return nil, err
@@ -53,9 +71,11 @@ func Read(ctx context.Context, contentType string, body io.Reader, stage Stage) 
 
 // Close deletes the files that were not stored.
 func (f *Form) Close() {
-	for _, e := range f.files.entries {
-		if e.staged != nil {
-			e.staged.Close()
+	for _, d := range []folder{f.files, f.given} {
+		for _, e := range d.entries {
+			if e.staged != nil {
+				e.staged.Close()
+			}
 		}
 	}
 }
@@ -78,22 +98,24 @@ func (f *Form) readParts(ctx context.Context, parts *multipart.Reader) error {
 	for {
 		part, err := parts.NextPart()
 		switch {
-		case err == io.EOF && f.job == nil: // a form that is cut off gives a wrapped io.EOF
-			return invalid(`the form has no field "job" with the job file.`, example)
-		case err == io.EOF:
-			return nil
+		case err == io.EOF: // a form that is cut off gives a wrapped io.EOF
+			return f.checkJob()
 		case err != nil:
 			return explain("the form", err)
 		}
 		switch field := part.FormName(); field {
-		case FieldJob:
-			err = f.readJob(part)
+		case FieldJob, FieldRecipe, FieldFrom:
+			err = f.readJob(field, part)
 		case FieldFile:
-			err = f.readFile(ctx, part)
+			err = f.readFile(ctx, f.files, part)
 		case FieldTar:
 			err = explain("the archive", f.readArchive(ctx, part))
 		default:
-			err = invalid(fmt.Sprintf("the form has the field %s; only job, file and tar are known.", names.Quote(field)), example)
+			name, isValue := strings.CutPrefix(field, task.ParamField)
+			if !isValue {
+				return invalid(fmt.Sprintf("the form has the field %s; only job, recipe, from, file, tar and param.NAME are known.", names.Quote(field)), example)
+			}
+			err = f.readValue(ctx, name, part)
 		}
 		if err != nil {
 			return err
@@ -101,21 +123,11 @@ func (f *Form) readParts(ctx context.Context, parts *multipart.Reader) error {
 	}
 }
 
-func (f *Form) readJob(part io.Reader) (err error) {
-	if f.job != nil {
-		return invalid(`the form has the field "job" twice.`, "Send one request for each job.")
-	}
-	if f.job, err = io.ReadAll(io.LimitReader(part, task.MaxJobFileBytes+1)); len(f.job) > task.MaxJobFileBytes {
-		return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("a job file has at most %d KiB", task.MaxJobFileBytes>>10), "")
-	}
-	return explain("the job file", err)
-}
-
 // formEscapes undoes how curl, browsers and Python write three characters in a filename.
 var formEscapes = strings.NewReplacer("%22", `"`, "%0A", "\n", "%0D", "\r")
 
-// readFile reads the field "file". A form has no modes, so a file is executable if it begins like a script.
-func (f *Form) readFile(ctx context.Context, part *multipart.Part) error {
+// readFile reads a field with a file. A form has no modes, so a file is executable if it begins like a script.
+func (f *Form) readFile(ctx context.Context, into folder, part *multipart.Part) error {
 	_, params, _ := mime.ParseMediaType(part.Header.Get("Content-Disposition")) // Part.FileName drops the folders
 	if params["filename"] == "" {
 		return invalid(`a field "file" of the form has no filename.`, "With curl, put @ before the name: "+example)
@@ -128,12 +140,12 @@ func (f *Form) readFile(ctx context.Context, part *multipart.Part) error {
 	if string(start) == "#!" {
 		mode = 0o755
 	}
-	return f.add(ctx, &entry{path: name, mode: mode, single: true}, content)
+	return f.add(ctx, into, &entry{path: name, mode: mode, single: true}, content)
 }
 
 // add stages the content of a file.
-func (f *Form) add(ctx context.Context, e *entry, content io.Reader) (err error) {
-	if err := f.files.add(e); err != nil {
+func (f *Form) add(ctx context.Context, into folder, e *entry, content io.Reader) (err error) {
+	if err := into.add(e); err != nil {
 		return err
 	}
 	e.staged, err = f.stage(ctx, content)
@@ -185,7 +197,7 @@ func (f *Form) readMember(ctx context.Context, h *tar.Header, content io.Reader)
 	case tar.TypeDir, tar.TypeXGlobalHeader:
 		return nil
 	case tar.TypeReg, tar.TypeGNUSparse:
-		return f.add(ctx, e, content)
+		return f.add(ctx, f.files, e, content)
 	case tar.TypeLink: // tar stores a file once, even if it has several names
 		if first := f.files.entries[cleanName(h.Linkname)]; first != nil && first.staged != nil {
 			file, err := first.open()
@@ -193,7 +205,7 @@ func (f *Form) readMember(ctx context.Context, h *tar.Header, content io.Reader)
 				return err
 			}
 			defer file.Close()
-			return f.add(ctx, e, file)
+			return f.add(ctx, f.files, e, file)
 		}
 	}
 	return invalid(task.ShowFile(h.Name)+" in the archive is a link or a special file.", "To pack the files that links lead to: tar -chf files.tar FOLDER")

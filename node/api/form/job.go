@@ -2,34 +2,83 @@ package form
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
+	"path"
 	"slices"
+	"strings"
 
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/text/names"
 )
 
-// postedDir stands for the folder of the job file. Errors name it, as in "looked in the posted files".
-const postedDir = "the posted files"
+// postedDir stands for the folder of the job file, and givenDir for that of the files which were posted as values. Errors name them, as in
+// "looked in the posted files".
+const (
+	postedDir = "the posted files"
+	givenDir  = "the posted values"
+)
+
+func (f *Form) open(dir string) fs.FS {
+	switch dir {
+	case postedDir:
+		return f.files
+	case givenDir:
+		return f.given
+	}
+	return outside{}
+}
+
+// resolve implements jobfile.Options.Resolve.
+func (f *Form) resolve(_, value string) (root, name string, err error) {
+	if name = path.Clean(value); name != "." && f.given.entries[name] != nil {
+		return givenDir, name, nil
+	}
+	return postedDir, name, nil
+}
+
+// entryOf returns the posted file that is an input file of the loaded job. It returns nil for a file of the earlier job.
+func (f *Form) entryOf(spec *task.Spec, name string) *entry {
+	origin, elsewhere := spec.Origin(name)
+	if !elsewhere {
+		return f.files.entries[name]
+	}
+	switch root, name, _ := strings.Cut(origin, "/"); root {
+	case postedDir:
+		return f.files.entries[path.Clean(name)]
+	case givenDir:
+		return f.given.entries[path.Clean(name)]
+	}
+	return nil
+}
 
 // Load parses and checks the job file. The files of the spec that are too large to be embedded get their checksums.
 func (f *Form) Load() (jobfile.Job, []task.Fault) {
-	job, faults := jobfile.LoadJob("job.yaml", f.job, jobfile.Options{Dir: postedDir, Posted: true, FS: func(dir string) fs.FS {
-		if dir == postedDir {
-			return f.files
-		}
-		return outside{}
-	}})
+	if f.changesNothing() {
+		return jobfile.Job{Spec: f.earlier}, nil
+	}
+	values, faults := f.allValues()
+	if len(faults) > 0 {
+		return jobfile.Job{}, faults
+	}
+	options := jobfile.Options{Dir: postedDir, Posted: true, FS: f.open, Resolve: f.resolve, Values: values}
+	if f.earlier != nil {
+		f.followEarlier(&options)
+	}
+	job, faults := jobfile.LoadJob("job.yaml", f.job, options)
 	if job.Spec == nil {
 		return job, faults
 	}
 	// Inputs of shards need a checksum even if they are empty. Without one, machines would ask for the original.
 	sum := func(files []task.File, always bool) {
 		for i := range files {
-			e := f.files.entries[files[i].Name]
+			e := f.entryOf(job.Spec, files[i].Name)
+			if e == nil {
+				continue
+			}
 			if e.used = true; always || files[i].Size > 0 {
 				files[i].Sum = e.staged.Content().Sum
 			}
@@ -40,7 +89,22 @@ func (f *Form) Load() (jobfile.Job, []task.Fault) {
 		sum(st.Files, false)
 		sum(st.ItemFiles, true)
 	}
+	if f.earlier != nil { // submit --notify is not in the job file
+		job.Spec.Notify = cmp.Or(job.Spec.Notify, f.earlier.Notify)
+	}
 	return job, nil
+}
+
+// Stored divides the files that the loaded spec names by their checksums into the posted ones and those of the earlier job.
+func (f *Form) Stored(spec *task.Spec) (posted, earlier []task.File) {
+	for _, file := range spec.StoredFiles() {
+		if f.entryOf(spec, file.Name) != nil {
+			posted = append(posted, file)
+		} else {
+			earlier = append(earlier, file)
+		}
+	}
+	return posted, earlier
 }
 
 // Unused says which posted files the loaded job does not use. For a file with a field of its own that is an error. For the files of an
@@ -65,10 +129,11 @@ func (f *Form) isJobFile(file task.File) bool {
 	return err == nil && bytes.Equal(text, f.job)
 }
 
-// Store adds those files to the file store that the loaded spec names by their checksums.
+// Store adds those posted files to the file store that the loaded spec names by their checksums.
 func (f *Form) Store(ctx context.Context, spec *task.Spec) error {
-	for _, file := range spec.StoredFiles() {
-		if err := f.files.entries[file.Name].staged.Keep(ctx); err != nil {
+	posted, _ := f.Stored(spec)
+	for _, file := range posted {
+		if err := f.entryOf(spec, file.Name).staged.Keep(ctx); err != nil {
 			return fmt.Errorf("store %s: %w", task.ShowFile(file.Name), err)
 		}
 	}

@@ -20,7 +20,7 @@ func (v *View) JobView(j *fsm.Job) apitype.JobView {
 		Stages: make([]apitype.StageView, len(j.Stages)), Reason: j.CancelReason, Note: v.Why().Note(j),
 		Paused: j.Paused && !j.State.Final(), Schedule: j.Schedule, ScheduledFor: WallTime(j.ScheduledFor),
 		HasResults: j.Spec.HasResults(), Fetched: j.Fetched, Transfer: transfer(v, j), Absent: v.Why().Absences(j),
-		After: j.After, Followers: v.listedFollowers(j),
+		After: j.After, Followers: v.listedFollowers(j), Params: slices.Clone(j.Spec.Params),
 	}
 	if v.Commands {
 		out.Command = commandLine(&j.Spec.Spec)

@@ -1,0 +1,176 @@
+package form
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"mime"
+	"mime/multipart"
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/jobfile"
+	"lanjobs/task/recipe"
+	"lanjobs/task/text/names"
+	"lanjobs/transport"
+)
+
+// This file reads what a request says besides its files: which job file it means, and the values for its parameters.
+
+// IsBody reports whether the body of a request is a transport.SubmitBody. No job file has its fields.
+func IsBody(body []byte) bool {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(body, &fields) != nil || fields["name"] != nil {
+		return false
+	}
+	return fields[FieldJob] != nil || fields[FieldRecipe] != nil || fields[FieldFrom] != nil
+}
+
+// Of returns the form for a request without files.
+func Of(b transport.SubmitBody) (*Form, error) {
+	f := newForm(nil)
+	job := string(b.Job)
+	if strings.HasPrefix(job, `"`) {
+		_ = json.Unmarshal(b.Job, &job) // the body is valid JSON
+	}
+	for _, field := range [][2]string{{FieldJob, job}, {FieldRecipe, b.Recipe}, {FieldFrom, b.From}} {
+		if field[1] == "" {
+			continue
+		}
+		if err := f.readJob(field[0], strings.NewReader(field[1])); err != nil {
+			return nil, err
+		}
+	}
+	for name, value := range b.Params {
+		f.values[name] = string(value)
+	}
+	return f, f.checkJob()
+}
+
+// readJob reads one of the fields that say which job file is meant.
+func (f *Form) readJob(field string, content io.Reader) (err error) {
+	switch f.source {
+	case "":
+	case field:
+		return invalid(fmt.Sprintf("the form has the field %q twice.", field), "Send one request for each job.")
+	default:
+		return invalid(fmt.Sprintf("the fields %q and %q cannot be used together.", f.source, field), "Keep one of them.")
+	}
+	text, err := io.ReadAll(io.LimitReader(content, task.MaxJobFileBytes+1))
+	if len(text) > task.MaxJobFileBytes {
+		return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("a job file has at most %d KiB", task.MaxJobFileBytes>>10), "")
+	} else if err != nil {
+		return explain("the job file", err)
+	}
+	switch f.source = field; field {
+	case FieldJob:
+		f.job = text
+	case FieldFrom:
+		if f.From = string(text); !names.Valid(f.From) {
+			return invalid(fmt.Sprintf("from: %s is neither the id nor the name of a job.", names.Quote(f.From)), "")
+		}
+	case FieldRecipe:
+		if f.job, _ = recipe.Text(string(text)); f.job == nil {
+			return recipe.NotFound(string(text))
+		}
+	}
+	return nil
+}
+
+func (f *Form) checkJob() error {
+	if f.source == "" {
+		return invalid(`the form has no field "job" with the job file, and neither "recipe" nor "from".`, example)
+	}
+	return nil
+}
+
+// readValue reads the field of a parameter: a text, or one of its files.
+func (f *Form) readValue(ctx context.Context, name string, part *multipart.Part) error {
+	_, disposition, _ := mime.ParseMediaType(part.Header.Get("Content-Disposition"))
+	_, given := f.values[name]
+	filename, isFile := disposition["filename"]
+	switch {
+	case given || slices.Contains(f.cleared, name) || !isFile && f.posted[name] != nil:
+		return invalid(fmt.Sprintf("the form has the field %s twice.", names.Quote(task.ParamField+name)), "Only the files of a folder may share one.")
+	case len(f.values)+len(f.cleared)+len(f.posted) > task.MaxParams:
+		return invalid(fmt.Sprintf("the form has values for more than %d parameters.", task.MaxParams), "")
+	case filename != "":
+		f.posted[name] = append(f.posted[name], cleanName(formEscapes.Replace(filename)))
+		return f.readFile(ctx, f.given, part)
+	}
+	text, err := io.ReadAll(io.LimitReader(part, task.MaxParamValue+1)) // the job file refuses one that is too long
+	switch {
+	case len(text) > 0:
+		f.values[name] = string(text)
+	case !isFile: // a browser sends a file input without a file as an empty file without a name
+		f.cleared = append(f.cleared, name)
+	}
+	return explain("the value of "+name, err)
+}
+
+// allValues returns the values for the job file: the texts, and the names of the files and folders that were posted as values.
+func (f *Form) allValues() (values map[string]string, faults []task.Fault) {
+	params := jobfile.ParamDefs(f.job)
+	values = maps.Clone(f.values)
+	for _, name := range f.cleared {
+		if !jobfile.Declares(params, name) {
+			values[name] = "" // so that it is refused
+		}
+	}
+	for name, files := range f.posted {
+		values[name] = files[0]
+	}
+	for _, p := range params {
+		files, field := f.posted[p.Name], task.ParamField+p.Name
+		if files == nil {
+			continue
+		}
+		say := func(what, advice string) {
+			faults = append(faults, task.Fault{Path: field, Message: p.Name + " " + what, Suggestion: advice})
+		}
+		top, _, _ := strings.Cut(files[0], "/")
+		switch {
+		case !p.Type.Sent():
+			say("takes no file", "curl -F "+field+"=VALUE")
+		case p.Type == task.ParamFile && len(files) > 1:
+			say(fmt.Sprintf("takes one file, not %d", len(files)), "")
+		case p.Type == task.ParamFile:
+		case slices.ContainsFunc(files, func(file string) bool { return !strings.HasPrefix(file, top+"/") }):
+			say("takes a folder, so the names of its files must begin with one", fmt.Sprintf("curl -F '%s=@a.png;filename=%s/a.png'", field, p.Name))
+		default:
+			values[p.Name] = top
+		}
+	}
+	return values, faults
+}
+
+// Follow gives the form the stored job that its field "from" names. The form then has that job's file.
+func (f *Form) Follow(earlier *task.Spec) {
+	again := *earlier
+	again.Reader = ""
+	again.Labels = slices.DeleteFunc(slices.Clone(again.Labels), func(kv task.KV) bool { return (&task.Spec{Labels: []task.KV{kv}}).HasReader() })
+	f.earlier, f.job = &again, []byte(earlier.Source)
+}
+
+// changesNothing reports whether a form asks for the earlier job as it was. That works for any job, also without a job file or its lists.
+func (f *Form) changesNothing() bool {
+	return f.earlier != nil && len(f.values)+len(f.cleared)+f.files.size.files == 0
+}
+
+// followEarlier adds what the earlier job got beside its file to the options of the loader.
+func (f *Form) followEarlier(o *jobfile.Options) {
+	kept := *f.earlier
+	kept.Params = task.Map(kept.Params, func(p task.Param) task.Param {
+		if p.Given && slices.Contains(f.cleared, p.Name) {
+			p.Name = "" // its files must still count as those of a parameter
+		}
+		return p
+	})
+	o.Earlier, o.Set = func(string) *task.Spec { return &kept }, map[string]string{}
+	for _, kv := range jobfile.SetValues(f.earlier) {
+		o.Set["env."+kv.Name] = kv.Value
+	}
+}

@@ -1,0 +1,89 @@
+package api
+
+import (
+	"context"
+	"net/url"
+	"slices"
+
+	"lanjobs/fsm"
+	"lanjobs/node/api/form"
+	"lanjobs/node/api/view"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/recipe"
+	"lanjobs/transport"
+)
+
+// listRecipes answers GET /v1/recipes with the recipes of this member's program.
+func listRecipes(context.Context, *request) (any, error) {
+	return apitype.List[apitype.RecipeView]{Kind: "RecipeList", Items: recipe.Views()}, nil
+}
+
+// getRecipe answers GET /v1/recipes/{ref}.
+func getRecipe(_ context.Context, q *request) (any, error) {
+	text, found := recipe.Text(q.ref)
+	if !found {
+		return nil, recipe.NotFound(q.ref)
+	}
+	return recipe.Describe(text), nil
+}
+
+// params answers GET /v1/jobs/{ref}/params.
+func (h *jobHandlers) params(_ context.Context, q *request) (any, error) {
+	var spec *task.Spec
+	if err := h.inspect(q, func(_ *view.View, j *fsm.Job) error { spec = &j.Spec.Spec; return nil }); err != nil {
+		return nil, err
+	}
+	v := recipe.Describe([]byte(spec.Source))
+	v.Name, v.Description, v.Values = spec.Name, spec.Description, spec.Params
+	return v, nil
+}
+
+// follow gives a form the earlier job that it names, if it names one.
+func (h *wholeJobHandlers) follow(ctx context.Context, q *request, posted *form.Form) error {
+	if posted.From == "" {
+		return nil
+	}
+	ask := *q
+	ask.ref = posted.From
+	earlier := &task.Spec{}
+	if err := h.get(ctx, ask.with(ask.jobPath()+"/spec", url.Values{"format": {"json"}}), h.jobs.spec, earlier); err != nil {
+		return err
+	}
+	posted.Follow(earlier)
+	return nil
+}
+
+// promise keeps the files that a job takes over from an earlier one from being cleaned up. It returns an error if some are gone already.
+func (h *fileHandlers) promise(ctx context.Context, files []task.File) error {
+	if len(files) == 0 {
+		return nil
+	}
+	names, _ := h.locate(ctx, transport.HaveRequest{Sums: task.Sums(files), Promise: true})
+	if gone := slices.DeleteFunc(files, func(f task.File) bool { return len(names[f.Sum]) > 0 }); len(gone) > 0 {
+		shown := task.Map(gone, func(f task.File) task.File { return task.File{Name: task.WithoutParamsDir(f.Name)} })
+		return task.NewProblem(task.ErrConflict, "no machine that answers still has "+task.ShowFiles(shown)+" of the earlier job; nothing was submitted.", "Send the files again.")
+	}
+	return nil
+}
+
+// withValues returns the job of a schedule with other values for its parameters.
+func withValues(stored *task.Spec, values map[string]transport.ParamValue) (*task.Spec, error) {
+	posted, err := form.Of(transport.SubmitBody{From: stored.Name, Params: values})
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range stored.Params {
+		if values[p.Name] != "" && p.Type.Sent() {
+			return nil, view.Invalid("a run of a schedule cannot get another "+string(p.Type)+" for "+p.Name+".",
+				"Run its job file instead: lanjobs run FILE "+p.Name+"="+p.Type.Placeholder())
+		}
+	}
+	posted.Follow(stored)
+	job, faults := posted.Load()
+	if job.Spec == nil {
+		return nil, jobFileError(faults)
+	}
+	job.Spec.Home = stored.Home
+	return job.Spec, nil
+}
