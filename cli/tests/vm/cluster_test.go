@@ -24,6 +24,7 @@ type vmCluster struct {
 	a      *harness.Member // the node that the test asks
 	system debian
 	undo   []string // scripts that take back what the last step has changed on pc
+	began  string   // the cursor of pc's journal when the step began
 	jobs   int
 }
 
@@ -69,16 +70,16 @@ func (c *vmCluster) play(step vmStep) bool {
 	c.reset()
 	part := c.T
 	defer func() { c.T = part }()
-	since := c.pc.root("journalctl -q -n 0 --show-cursor | sed 's/^-- cursor: //'")
+	c.began = c.pc.root("journalctl -q -n 0 --show-cursor | sed 's/^-- cursor: //'")
 	return part.Run(step.name, func(t *testing.T) {
 		c.T = t
-		defer c.explainFailure(since)
+		defer c.explainFailure()
 		step.play(c)
 	})
 }
 
-// explainFailure logs what the cluster looks like, and pc's journal from a cursor on.
-func (c *vmCluster) explainFailure(cursor string) {
+// explainFailure logs what the cluster looks like, and pc's journal of this step.
+func (c *vmCluster) explainFailure() {
 	if !c.T.Failed() {
 		return
 	}
@@ -86,7 +87,7 @@ func (c *vmCluster) explainFailure(cursor string) {
 	log, _ := os.ReadFile(c.a.Log)
 	c.T.Logf("status:\n%s%s\nlog of a:\n%s", status, diag, harness.LastLines(string(log), 30))
 	c.getUp()
-	journal, _ := c.pc.try("journalctl -q -o short-precise --no-hostname --after-cursor " + harness.ShellQuote(cursor) + " | grep -v ' kernel: \\| qemu-ga' | tail -n 250")
+	journal, _ := c.pc.try("journalctl -q -o short-precise --no-hostname --after-cursor " + harness.ShellQuote(c.began) + " | grep -v ' kernel: \\| qemu-ga' | tail -n 250")
 	c.T.Logf("journal of pc:\n%s", journal)
 }
 

@@ -8,7 +8,7 @@ import (
 	"os"
 	"runtime"
 	"slices"
-	"time"
+	"sync"
 
 	"golang.org/x/sys/unix"
 
@@ -44,26 +44,40 @@ func (c *vmCluster) wakesWithoutALeader() {
 	c.pc.await("somebody leads", func() bool { v := c.Status(c.a); return v.LeaderName != "" && v.Health != "no_leader" })
 }
 
-// wakeOnLAN runs lanjobs node wake pc and returns its output. qemu's network cards wake no machine, so the test does what a real card
-// would: it waits for six bytes 0xff and sixteen copies of the card's address.
+// wakeOnLAN runs lanjobs node wake pc, waits until pc has woken, and returns the command's output.
 func (c *vmCluster) wakeOnLAN() string {
 	c.T.Helper()
-	card := listenUDP(c.net, 9)
-	defer card.Close()
+	defer c.answerPackets()()
 	out := c.Must(c.a, "node", "wake", "pc")
+	c.becomes(vmRunning, harness.Patience)
+	c.pc.awaitAgent()
+	return out
+}
+
+// answerPackets does what a real network card would, because those of qemu wake no machine: it wakes pc when it sees six bytes 0xff and
+// sixteen copies of the card's address. That goes on until the step ends, or stop is called.
+func (c *vmCluster) answerPackets() (stop func()) {
+	card := listenUDP(c.net, 9)
 	address, _ := net.ParseMAC(vmCard)
 	magic := append(bytes.Repeat([]byte{0xff}, 6), bytes.Repeat(address, 16)...)
-	_ = card.SetDeadline(time.Now().Add(harness.Patience))
-	for packet := make([]byte, 1500); ; {
-		n, err := card.Read(packet)
-		if err != nil {
-			c.T.Fatalf("no magic packet for pc: %v", err)
+	var listener sync.WaitGroup
+	listener.Go(func() {
+		for packet := make([]byte, 1500); ; {
+			n, err := card.Read(packet)
+			if err != nil {
+				return
+			}
+			if bytes.Contains(packet[:n], magic) {
+				_ = c.pc.monitor.call(harness.Patience, "system_wakeup", nil, nil) // fails if pc is awake
+			}
 		}
-		if bytes.Contains(packet[:n], magic) {
-			c.pc.wake()
-			return out
-		}
+	})
+	stop = func() {
+		_ = card.Close()
+		listener.Wait()
 	}
+	c.T.Cleanup(stop)
+	return stop
 }
 
 // listenUDP opens a port of the network's bridge, which gets the address 10.77.0.254 for it. The caller closes it.
