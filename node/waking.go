@@ -55,7 +55,8 @@ func (m *machine) wakeFacts() *doctor.Wake {
 	if w.hardware == nil {
 		return nil
 	}
-	facts := &doctor.Wake{NoAlarm: w.hardware.CheckAlarm(), NoSuspend: w.system.Suspender.Check(), Cards: w.system.Cards()}
+	facts := &doctor.Wake{NoSuspend: w.system.Suspender.Check()}
+	facts.Cards, facts.NoAlarm = w.hardware.Check()
 	facts.Next, facts.Schedule = m.core.NextAlarm()
 	return facts
 }

@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"errors"
-	"slices"
 	"time"
 
 	"lanjobs/task/apitype"
@@ -42,18 +41,15 @@ func alarm(f *Facts) apitype.Finding {
 // wakeOnLAN judges the system's settings. The firmware has a switch of its own, which no program can read.
 func wakeOnLAN(f *Facts) apitype.Finding {
 	const try = "; try it while the machine sleeps: lanjobs node wake "
-	cards := f.Node.Wake.Cards
-	if i := slices.IndexFunc(cards, func(c power.Card) bool { return c.Wakes == power.SettingOn }); i >= 0 {
-		return ok("Wake-on-LAN is on for " + cards[i].Name + try + f.Node.Name)
-	}
-	if i := slices.IndexFunc(cards, func(c power.Card) bool { return c.Wakes == power.SettingOff && !c.Wireless }); i >= 0 {
-		name := cards[i].Name
-		return warn("Wake-on-LAN is off for "+name+", so other machines cannot wake this one",
-			byOS(f.OS, "sudo ethtool -s "+name+" wol g   (until the next boot; docs/WAKE.md says how to keep it)", "sudo pmset -c womp 1",
-				`As administrator: powercfg /deviceenablewake "`+name+`"`))
-	}
-	if len(cards) > 0 && !slices.ContainsFunc(cards, func(c power.Card) bool { return !c.Wireless }) {
+	switch card, _ := power.BestCard(f.Node.Wake.Cards); {
+	case card.Wakes == power.SettingOn:
+		return ok("Wake-on-LAN is on for " + card.Name + try + f.Node.Name)
+	case card.Wireless:
 		return warn("this machine has only Wi-Fi, over which Wake-on-LAN rarely works", "Connect it by cable")
+	case card.Wakes == power.SettingOff:
+		return warn("Wake-on-LAN is off for "+card.Name+", so other machines cannot wake this one",
+			byOS(f.OS, "sudo ethtool -s "+card.Name+" wol g   (until the next boot; docs/WAKE.md says how to keep it)", "sudo pmset -c womp 1",
+				`As administrator: powercfg /deviceenablewake "`+card.Name+`"`))
 	}
 	return unknown("cannot tell whether Wake-on-LAN is on" + try + f.Node.Name)
 }

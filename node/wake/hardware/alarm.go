@@ -19,6 +19,7 @@ type alarm struct {
 	mu     sync.Mutex // protects the fields below, and is held during calls of system.Set
 	wanted time.Time
 	set    time.Time
+	closed bool
 }
 
 const (
@@ -32,7 +33,18 @@ const (
 func (a *alarm) want(at time.Time) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if a.closed {
+		return nil
+	}
 	a.wanted = at.Round(0) // drop Go's monotonic reading, which stands still during a sleep
+	return a.setNext()
+}
+
+// close cancels the alarm for good. The parts of a stopping node end in any order, so want may still be called.
+func (a *alarm) close() error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.wanted, a.closed = time.Time{}, true
 	return a.setNext()
 }
 

@@ -1,5 +1,5 @@
-// Package hardware implements wake.Machine for a machine with --wake auto. It keeps the alarm set, knows whether lanjobs has woken the machine, and
-// puts it back to sleep.
+// Package hardware implements wake.Machine for a machine with --wake auto. It keeps the alarm set, knows whether lanjobs has woken the
+// machine, and puts it back to sleep.
 //
 // It knows no jobs, schedules or votes: package wake says when the machine is needed. Package power has the means of each system.
 //

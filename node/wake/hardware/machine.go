@@ -18,7 +18,7 @@ const (
 	lookEvery = 2 * time.Second
 	// useEvery is how often a woken machine is asked who uses it.
 	useEvery = 10 * time.Second
-	// checkEvery is how often the alarm is checked, so that a cure shows without a restart.
+	// checkEvery is how often the alarm and the cards are checked, so that a cure shows without a restart.
 	checkEvery = 5 * time.Minute
 	// suspendRetry is the pause after the system has refused a sleep.
 	suspendRetry = time.Minute
@@ -51,11 +51,11 @@ func New(cfg Config) *Machine {
 	m := &Machine{cfg: cfg, cause: newCause(cfg.Clock)}
 	m.alarm = &alarm{system: cfg.System.Alarm, reach: cfg.System.Reach, clock: cfg.Clock, rings: m.cause.alarmRings}
 	m.spare.Store(-1)
-	m.CheckAlarm()
+	m.Check()
 	return m
 }
 
-// State implements wake.Machine. It names no reason against packets, because a script may switch Wake-on-LAN on just before each sleep.
+// State implements wake.Machine.
 func (m *Machine) State() wake.State {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -83,15 +83,29 @@ func (m *Machine) Sleeps() { m.cause.sleeps() }
 // Woke must be called when the system announces the end of a sleep.
 func (m *Machine) Woke() { m.cause.woke() }
 
-// CheckAlarm returns why the alarm cannot wake the machine, or nil. State then says the same.
-func (m *Machine) CheckAlarm() error {
-	err := m.cfg.System.Alarm.Check()
+// Check asks the system for the machine's cards, and why its alarm cannot wake it. State then says the same.
+func (m *Machine) Check() (cards []power.Card, noAlarm error) {
+	cards, noAlarm = m.cfg.System.Cards(), m.cfg.System.Alarm.Check()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.state.NoAlarm = ""; err != nil {
-		m.state.NoAlarm = err.Error()
+	m.state.NoPacket, m.state.NoAlarm = noPacket(cards), ""
+	if noAlarm != nil {
+		m.state.NoAlarm = noAlarm.Error()
 	}
-	return err
+	return cards, noAlarm
+}
+
+// noPacket returns why no packet is expected to wake a machine. That is only a hint: a script may switch a card on before each sleep.
+func noPacket(cards []power.Card) string {
+	switch best, found := power.BestCard(cards); {
+	case !found || best.Wakes == power.SettingOn:
+		return ""
+	case best.Wireless:
+		return "it is on Wi-Fi only"
+	case best.Wakes == power.SettingOff:
+		return "Wake-on-LAN is off for " + best.Name
+	}
+	return ""
 }
 
 // Run follows the machine's sleeps until ctx ends. It then cancels the alarm, because no node would be there for the work.
@@ -115,10 +129,10 @@ func (m *Machine) Run(ctx context.Context) error {
 		m.mu.Unlock()
 		if m.cfg.Clock.Awake()-checked >= checkEvery {
 			checked = m.cfg.Clock.Awake()
-			m.CheckAlarm()
+			m.Check()
 		}
 	}
-	if err := m.alarm.want(time.Time{}); err != nil {
+	if err := m.alarm.close(); err != nil {
 		m.cfg.Log.Warn("cannot cancel the alarm", "error", err)
 	}
 	return nil

@@ -32,6 +32,7 @@ type system struct {
 	use      power.Use
 	unknown  error // of Use
 	denied   error // of Check and Suspend
+	cards    []power.Card
 	held     bool
 	requests int // for a sleep
 }
@@ -46,6 +47,11 @@ func (p *pc) now() (s system) {
 	synctest.Wait()
 	p.change(func(now *system) { s = *now })
 	return s
+}
+
+func (p *pc) listCards() (cards []power.Card) {
+	p.change(func(s *system) { cards = s.cards })
+	return cards
 }
 
 type pcAlarm struct{ *pc }
@@ -78,7 +84,7 @@ func onPC(t *testing.T, name string, play func(*pc)) {
 	t.Run(name, func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			p := &pc{t: t, clock: memnet.NewClock()}
-			p.Machine = New(Config{System: power.Waking{Alarm: pcAlarm{p}, Reach: day, Suspender: pcSuspender{p}}, Clock: p.clock,
+			p.Machine = New(Config{System: power.Waking{Alarm: pcAlarm{p}, Reach: day, Suspender: pcSuspender{p}, Cards: p.listCards}, Clock: p.clock,
 				KeepAwake: func(on bool) { p.change(func(s *system) { s.held = on }) }, Log: slog.New(slog.DiscardHandler)})
 			ctx, cancel := context.WithCancel(t.Context())
 			var running sync.WaitGroup
@@ -220,6 +226,21 @@ func TestAskingForASleep(t *testing.T) {
 		p.wakesByAlarm()
 		if time.Sleep(time.Minute); !p.now().held || p.State().Woken || p.goesBack() {
 			p.t.Errorf("%+v, %+v", p.now(), p.State())
+		}
+	})
+}
+
+func TestStateFollowsTheCards(t *testing.T) {
+	on, off, wifi := power.Card{Wakes: power.SettingOn}, power.Card{Name: "eth0", Wakes: power.SettingOff}, power.Card{Wireless: true}
+	onPC(t, "without a restart", func(p *pc) {
+		for _, c := range []struct {
+			cards []power.Card
+			want  string
+		}{{[]power.Card{wifi}, "it is on Wi-Fi only"}, {[]power.Card{wifi, off, on}, ""}, {[]power.Card{wifi, off}, "Wake-on-LAN is off for eth0"}, {[]power.Card{off, {}}, ""}} {
+			p.change(func(s *system) { s.cards = c.cards })
+			if time.Sleep(2 * checkEvery); p.State().NoPacket != c.want {
+				p.t.Errorf("%+v: %+v", c.cards, p.State())
+			}
 		}
 	})
 }

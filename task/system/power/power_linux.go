@@ -234,10 +234,7 @@ func batteryUnder(dir string) (has, on bool) {
 	}
 	var all []supply
 	for _, e := range entries {
-		read := func(name string) string {
-			text, _ := os.ReadFile(filepath.Join(dir, e.Name(), name)) // a missing file counts as ""
-			return strings.TrimSpace(string(text))
-		}
+		read := func(name string) string { return readWord(filepath.Join(dir, e.Name()), name) }
 		all = append(all, supply{kind: read("type"), scope: read("scope"), online: read("online"), status: read("status")})
 	}
 	return fedBy(all)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"testing"
 	"time"
 )
@@ -25,7 +26,7 @@ type Waking struct {
 	Suspender Suspender
 	// Inhibitor keeps the machine awake after it has woken without a person.
 	Inhibitor Inhibitor
-	// Cards lists the network cards. It may be slow.
+	// Cards lists the network cards that are connected. It may be slow.
 	Cards func() []Card
 }
 
@@ -58,6 +59,26 @@ type Card struct {
 	Name     string
 	Wireless bool
 	Wakes    Setting // whether the card is set to wake the machine
+}
+
+// BestCard returns the card that is most likely to wake the machine.
+func BestCard(cards []Card) (best Card, found bool) {
+	if len(cards) == 0 {
+		return Card{}, false
+	}
+	return slices.MinFunc(cards, func(a, b Card) int { return a.doubt() - b.doubt() }), true
+}
+
+func (c Card) doubt() int {
+	switch {
+	case c.Wakes == SettingOn:
+		return 0
+	case c.Wireless:
+		return 3
+	case c.Wakes == SettingOff:
+		return 2
+	}
+	return 1
 }
 
 // Setting is a switch of the system.

@@ -77,14 +77,14 @@ func WithholdAlarmRight() {
 	}
 }
 
-// cardsUnder lists the network cards in a folder like /sys/class/net. Only root may ask a card for its Wake-on-LAN setting, but most
+// cardsUnder lists the connected cards in a folder like /sys/class/net. Only root may ask a card for its Wake-on-LAN setting, but most
 // drivers copy that setting to the device's file power/wakeup.
 func cardsUnder(dir string) (cards []Card) {
 	entries, _ := os.ReadDir(dir) // without the folder, no card is known
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
 		device, err := filepath.EvalSymlinks(filepath.Join(path, "device"))
-		if err != nil { // not hardware
+		if err != nil || readWord(path, "operstate") == "down" { // a bridge or a tunnel has no device
 			continue
 		}
 		if _, err := os.Stat(filepath.Join(device, "bInterfaceNumber")); err == nil { // on USB, the setting belongs to the whole device
@@ -92,7 +92,7 @@ func cardsUnder(dir string) (cards []Card) {
 		}
 		_, err = os.Stat(filepath.Join(path, "phy80211"))
 		card := Card{Name: e.Name(), Wireless: err == nil}
-		switch text, _ := os.ReadFile(filepath.Join(device, "power", "wakeup")); strings.TrimSpace(string(text)) {
+		switch readWord(device, "power/wakeup") {
 		case "enabled":
 			card.Wakes = SettingOn
 		case "disabled":
@@ -101,4 +101,10 @@ func cardsUnder(dir string) (cards []Card) {
 		cards = append(cards, card)
 	}
 	return cards
+}
+
+// readWord returns the content of a file of sysfs, or "" if it is missing.
+func readWord(dir, name string) string {
+	text, _ := os.ReadFile(filepath.Join(dir, name))
+	return strings.TrimSpace(string(text))
 }

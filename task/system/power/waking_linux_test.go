@@ -32,7 +32,7 @@ func TestTestsOnlyPretendToWakeAndSleep(t *testing.T) {
 func TestCardsAndTheirWakeOnLAN(t *testing.T) {
 	root := t.TempDir()
 	for name, text := range map[string]string{
-		"net/lo/address": "", "net/eth0/address": "", "net/eth1/address": "", "net/virt0/address": "", "net/wlan0/phy80211": "",
+		"net/lo/address": "", "net/eth0/address": "", "net/eth1/address": "", "net/eth2/operstate": "down\n", "net/virt0/address": "", "net/wlan0/phy80211": "",
 		"pci0/power/wakeup": "disabled\n", "pci1/power/wakeup": "disabled\n", "virtio/power/control": "",
 		"usb/power/wakeup": "enabled\n", "usb/1.0/bInterfaceNumber": "00\n",
 	} {
@@ -41,7 +41,7 @@ func TestCardsAndTheirWakeOnLAN(t *testing.T) {
 			t.Fatal("cannot write", path)
 		}
 	}
-	for card, device := range map[string]string{"eth0": "pci0", "eth1": "usb/1.0", "virt0": "virtio", "wlan0": "pci1"} {
+	for card, device := range map[string]string{"eth0": "pci0", "eth1": "usb/1.0", "eth2": "pci0", "virt0": "virtio", "wlan0": "pci1"} {
 		if err := os.Symlink(filepath.Join(root, device), filepath.Join(root, "net", card, "device")); err != nil {
 			t.Fatal(err)
 		}

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 	"unsafe"
 
@@ -38,12 +39,19 @@ func (*wakeTimer) Check() error {
 		return ErrModernStandby
 	}
 	// The output is translated, but its last two numbers are the settings on mains and on battery. 1 allows the timers of all programs.
-	out, _ := exec.Command("powercfg", "/query", "SCHEME_CURRENT", "SUB_SLEEP", "RTCWAKE").Output() // without an answer, no reason is known
-	numbers := slices.DeleteFunc(strings.Fields(string(out)), func(word string) bool { return !strings.HasPrefix(word, "0x") })
+	out, _ := powercfg("/query", "SCHEME_CURRENT", "SUB_SLEEP", "RTCWAKE") // without an answer, no reason is known
+	numbers := slices.DeleteFunc(strings.Fields(out), func(word string) bool { return !strings.HasPrefix(word, "0x") })
 	if len(numbers) >= 2 && numbers[len(numbers)-2] != "0x00000001" {
 		return ErrWakeTimersOff
 	}
 	return nil
+}
+
+func powercfg(args ...string) (string, error) {
+	cmd := exec.Command("powercfg", args...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: windows.CREATE_NO_WINDOW}
+	out, err := cmd.Output()
+	return string(out), err
 }
 
 func modernStandby() bool {
@@ -100,7 +108,7 @@ func (unattended) Use(time.Duration) (Use, error) {
 
 // windowsCards lists the connected cards. powercfg lists the devices that may wake the machine by the descriptions of their drivers.
 func windowsCards() (cards []Card) {
-	armed, err := exec.Command("powercfg", "/devicequery", "wake_armed").Output()
+	armed, err := powercfg("/devicequery", "wake_armed")
 	interfaces, _ := net.Interfaces() // without them, no card is known
 	for _, i := range interfaces {
 		row := windows.MibIfRow2{InterfaceIndex: uint32(i.Index)}
@@ -110,7 +118,7 @@ func windowsCards() (cards []Card) {
 		}
 		card := Card{Name: windows.UTF16ToString(row.Description[:]), Wireless: row.Type == windows.IF_TYPE_IEEE80211}
 		switch {
-		case strings.Contains(string(armed), card.Name):
+		case strings.Contains(armed, card.Name):
 			card.Wakes = SettingOn
 		case err == nil:
 			card.Wakes = SettingOff
