@@ -18,6 +18,7 @@ import (
 	"lanjobs/cli/service"
 	"lanjobs/node/local"
 	"lanjobs/task/apitype"
+	"lanjobs/task/system/power"
 	"lanjobs/transport/identity"
 )
 
@@ -196,6 +197,9 @@ func keepRunning(ctx context.Context, c *command.Call) error {
 		return nil
 	}
 	c.Screen.Warn("The node runs in the background until this machine restarts. To keep it, %s", serviceAdvice(ctx, c))
+	if wakes(c) && c.Machine.GOOS != "windows" && hasManager(ctx, c, false) {
+		c.Screen.Warn("Without that service, lanjobs may be unable to set this machine's alarm, and to put it back to sleep.")
+	}
 	if c.Machine.GOOS == "darwin" {
 		c.Screen.Warn("Do that now: since macOS 15, the node can lose the local network when this Terminal or SSH session ends.")
 	}
@@ -213,13 +217,16 @@ func ownService(ctx context.Context, c *command.Call, installed service.State) (
 	if root {
 		return []string{"--as", "root"}, true // under sudo, the default is the user who called it, who has no node
 	}
-	if c.Machine.GOOS != "linux" {
+	if c.Machine.GOOS != "linux" || wakes(c) {
 		return nil, false
 	}
 	// Without lingering, the service would end with this session, which a node in the background outlives.
 	_, err := service.System{}.Run(ctx, "loginctl", "--no-ask-password", "enable-linger")
 	return []string{"--user"}, err == nil
 }
+
+// wakes reports whether --wake auto was given. On Linux and macOS, only the system's service may set the alarm and put the machine to sleep.
+func wakes(c *command.Call) bool { return power.WakePolicy(c.Flags.String("wake")) == power.WakeAuto }
 
 func hasManager(ctx context.Context, c *command.Call, user bool) bool {
 	m, err := c.Host.Services.Manager(user)

@@ -5,6 +5,7 @@ package e2e
 import (
 	"archive/zip"
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -160,11 +161,8 @@ func TestProcLineFetchesTheProgramOfAnotherSystem(t *testing.T) {
 		t.Skip("the name of this processor has another length")
 	}
 	program = bytes.ReplaceAll(program, []byte("GOARCH="+runtime.GOARCH), []byte("GOARCH=s390x"))
-	var archive bytes.Buffer
-	packer := zip.NewWriter(&archive)
-	file, _ := packer.CreateHeader(&zip.FileHeader{Name: "lanjobs"}) // writing to memory does not fail
-	_, _ = file.Write(program)
-	m.check(err, packer.Close(), os.Mkdir(filepath.Join(l.Dir, "dist"), 0o700), os.WriteFile(filepath.Join(l.Dir, "dist", "lanjobs_9.0.0_linux_s390x.zip"), archive.Bytes(), 0o600))
+	m.check(err)
+	writeDist(l, "linux_s390x", program)
 
 	l.Want(a, 2, "needs --install", "token", "create", "dist/")
 	l.Want(a, 2, "does not exist", "token", "create", "--install", "nowhere/")
@@ -175,5 +173,17 @@ func TestProcLineFetchesTheProgramOfAnotherSystem(t *testing.T) {
 	m.paste("sh", line, 0, "for linux/s390x")
 	if installed, _ := os.ReadFile(m.program()); !bytes.Equal(installed, program) {
 		t.Error("the installed program is not that of dist/")
+	}
+}
+
+// writeDist writes the folder dist with one archive, for a system such as linux_arm64.
+func writeDist(l *harness.Lab, system string, program []byte) {
+	l.T.Helper()
+	var archive bytes.Buffer
+	packer, dist := zip.NewWriter(&archive), filepath.Join(l.Dir, "dist")
+	file, _ := packer.CreateHeader(&zip.FileHeader{Name: "lanjobs"}) // writing to memory does not fail
+	_, _ = file.Write(program)
+	if err := errors.Join(packer.Close(), os.Mkdir(dist, 0o700), os.WriteFile(filepath.Join(dist, "lanjobs_90.0.0_"+system+".zip"), archive.Bytes(), 0o600)); err != nil {
+		l.T.Fatal(err)
 	}
 }

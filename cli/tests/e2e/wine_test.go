@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -232,4 +233,27 @@ echo attempt %LANJOBS_ATTEMPT% ends`))
 	p.write("data.gate", "")
 	p.shows("ends", "logs", "wait")
 	p.want(0, "the service is removed", "service", "uninstall")
+}
+
+// PowerShell does not run under Wine, so the test does what its script does after the check.
+func TestWineInstallsItself(t *testing.T) {
+	p, l := newPC(t), harness.NewLab(t)
+	l.Found("nas")
+	nas := l.Nodes[0]
+	program, err := os.ReadFile(os.Getenv("LANJOBS_WINDOWS_NEXT"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeDist(l, "windows_amd64", program)
+	if systems := createInstallToken(l, nas, "dist").Install.Systems; !slices.Contains(systems, "windows/amd64") {
+		t.Errorf("the member serves %v", systems)
+	}
+	token := l.Must(nas, "token", "create", "-q", "--uses", "2") + "\r\n"
+	for _, says := range []string{`joined "home"`, "already"} {
+		out, diag, code := p.try(token, "join", nas.Peer, "--install", "--token-file", "-", "--node-name", "pc", "--listen", fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t)))
+		if code != 0 || !strings.Contains(out, says) || !strings.Contains(diag, `\Programs\lanjobs\lanjobs.exe' service install --as `) {
+			t.Fatalf("exit %d, want %q and the command for the service:\n%s%s", code, says, out, diag)
+		}
+	}
+	p.want(0, `Programs\\lanjobs\\lanjobs.exe`, "api", "/v1/process")
 }

@@ -10,8 +10,8 @@ import (
 )
 
 var joinSteps = []vmStep{
-	{"join/user", (*vmCluster).lineInstallsTheUserService},
 	{"join/root", (*vmCluster).lineInstallsTheSystemService},
+	{"join/user", (*vmCluster).lineInstallsTheUserService},
 }
 
 // makeBare takes pc out of the cluster, and removes all of lanjobs from it. Its only way to fetch anything is then the wget of busybox.
@@ -73,7 +73,7 @@ func (c *vmCluster) lineInstallsTheUserService() {
 
 func (c *vmCluster) lineInstallsTheSystemService() {
 	c.makeBare()
-	c.rejoinFromPackage("lanjobs leave --yes; lanjobs service uninstall")
+	c.rejoinFromPackage(loggedIn("root", "lanjobs leave --yes; lanjobs service uninstall"))
 	c.contains(c.pcJoinsByLine("root", ""), `joined "home" as pc`, "the service is installed and is ready")
 	c.contains(c.service("ExecStart"), "/usr/local/bin/lanjobs")
 	c.takesWork()
