@@ -44,7 +44,7 @@ func TestProcReportAfterImport(t *testing.T) {
 	l.Want(n, 0, "5 rows from "+first, "logs", again)
 }
 
-// TestProcSourcesWithoutSha256sum runs the README's first job with the programs of an older Mac, on a small tree of sources.
+// TestProcSourcesWithoutSha256sum runs the README's sources.yaml with the programs of an older Mac, on a small tree of sources.
 func TestProcSourcesWithoutSha256sum(t *testing.T) {
 	t.Parallel()
 	l := harness.NewLab(t)
