@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -169,7 +168,7 @@ func (c *Call) Confirm(ctx context.Context, question string) error {
 	if !c.Input.TTY {
 		return c.Usage("%s Without a terminal, confirm with --yes.", question)
 	}
-	fmt.Fprintf(c.Screen.Stderr, "%s [y/N] ", question)
+	c.Screen.Ask("%s [y/N]", question)
 	switch strings.ToLower(c.Input.Line(ctx)) {
 	case "y", "yes":
 		return nil
