@@ -17,7 +17,7 @@ func MaxAhead(slots int) int { return min(AheadPerSlot*slots, MaxSlots) }
 
 // MayWait reports whether the shards of a stage can be handed out ahead of time, as far as the job says.
 func (s *Spec) MayWait(st *StageSpec) bool {
-	unlimited := st.Parallelism == 0 && st.Resources == Resources{}
+	unlimited := st.Parallelism == 0 && st.PerMachine == 0 && st.Resources == Resources{}
 	// A lost machine repeats what it has not reported, and takes a lease from each shard that waited.
 	repeatable := st.ShardKey == "" && !st.Success.FailFast && st.Retry.LeaseLosses >= DefaultRetry().LeaseLosses
 	// The run time says nothing about files and containers. The other kinds of shards have an order or a machine of their own.

@@ -40,6 +40,7 @@ var Features = []Feature{
 	After,
 	{Key: "keep_output", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return st.KeepOutputMB != 0 })},
 	Comparing,
+	{Key: "per_machine", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return st.PerMachine != 0 })},
 	{Key: "shards.header", Level: 4},
 	{Key: "shards.colsep", Level: 4},
 	{Key: "shards.columns", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Columns) > 0 && st.ShardsFrom != "" })},

@@ -77,6 +77,7 @@ type StageSpec struct {
 	Broadcast   bool          `json:"broadcast,omitempty"`   // run one shard on each matching machine
 	ShardKey    string        `json:"shard_key,omitempty"`   // template of a key; a shard is skipped if its key has already succeeded
 	Parallelism int           `json:"parallelism,omitempty"` // the maximum number of shards that run at once; 0 means no limit
+	PerMachine  int           `json:"per_machine,omitempty"` // the same for one machine
 	Require     []Requirement `json:"require,omitempty"`
 	Prefer      []Requirement `json:"prefer,omitempty"`   // machines that match more of these are preferred
 	Paths       []string      `json:"paths,omitempty"`    // directories that must exist on the machine; the stage waits for unmounted shares

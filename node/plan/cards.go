@@ -12,6 +12,7 @@ import (
 type limits struct {
 	asks    task.Resources // only the cards count here
 	queue   *fsm.Queue     // nil unless the queue has a limit per machine
+	stage   *stageLimit    // nil unless the stage has one
 	ahead   []*waiter      // the stages for which the attempt must leave room
 	inQueue *queue         // the attempt's queue; set together with ahead
 }
@@ -70,6 +71,8 @@ func (m *member) limitedBy(need *claim) Kind {
 	case l == nil:
 	case m.atLimit(l):
 		return KindPerMachine
+	case m.atStageLimit(l.stage):
+		return KindStageLimit
 	case m.choose(l.asks, nil).missing > 0:
 		return KindGPUBusy
 	case len(l.ahead) > 0 && m.choose(l.asks, l.ahead).missing > 0:
@@ -163,6 +166,10 @@ func (m *member) take(l *limits) (indexes []int) {
 	if l.queue != nil {
 		running := m.inQueue(l.queue)
 		m.queues[l.queue] = running + 1
+	}
+	if l.stage != nil {
+		running := m.inStage(l.stage.key)
+		m.stages[l.stage.key] = running + 1
 	}
 	for _, i := range m.choose(l.asks, l.ahead).at {
 		card := &m.cards[i]

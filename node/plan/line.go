@@ -53,12 +53,9 @@ func (p *placer) inLine(f *fit, j *fsm.Job, stage int) *fit {
 	if len(ahead) == 0 {
 		return f
 	}
-	own, l := *f, *cmp.Or(f.need.limits, &limits{})
-	l.ahead, l.inQueue, own.need.limits = ahead, p.begin(j).queue, &l
-	if f.others != nil {
-		own.others = &fit{need: own.need, candidates: f.others.candidates}
-	}
-	return &own
+	l := *cmp.Or(f.need.limits, &limits{})
+	l.ahead, l.inQueue = ahead, p.begin(j).queue
+	return f.with(&l)
 }
 
 // formLine finds the stages that wait for more than a slot, and keeps room for each in turn.

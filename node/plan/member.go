@@ -32,6 +32,7 @@ type member struct {
 	cards     []fsm.Card
 	cardsRead bool
 	queues    map[*fsm.Queue]int
+	stages    map[stageKey]int
 }
 
 // members returns the machines in the order of their first registration, which is the same on every leader.

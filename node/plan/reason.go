@@ -34,6 +34,7 @@ const (
 	KindGPUKept    Kind = "gpu_kept"    // the room on the machine's cards is kept for a job that goes first
 	KindKept       Kind = "kept"        // other room on the machine, or the last place in the queue, is kept for a job that goes first
 	KindPerMachine Kind = "per_machine" // the machine runs as many shards of the queue as one machine may
+	KindStageLimit Kind = "stage_limit" // the same for the stage's per_machine
 	KindAsked      Kind = "not_asked"   // the machine has capacity, but is not asking for work at the moment
 	KindOther      Kind = "other"       // another machine is a better choice
 )

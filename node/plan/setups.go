@@ -15,9 +15,9 @@ func (p *placer) machinesFor(j *fsm.Job, stage int) *fit {
 		return p.failedSetup(j, stage, m.id) != nil || p.lackedForShard(j, stage, m.id) != nil
 	}
 	if len(j.Stages[stage].Setups)+len(p.Lacks) == 0 || !slices.ContainsFunc(p.members, barred) {
-		return p.fitOf(j.Queue(), spec)
+		return p.fitOf(j.Queue(), spec).limited(j, stage)
 	}
-	return p.fitting(j.Queue(), spec, slices.DeleteFunc(slices.Clone(p.members), barred))
+	return p.fitting(j.Queue(), spec, slices.DeleteFunc(slices.Clone(p.members), barred)).limited(j, stage)
 }
 
 // failedSetup returns the failure of a setup script for which a machine gets no shard of a stage now, or nil. A machine that has used up

@@ -134,6 +134,8 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindPerMachine:
 		q := e.Queues.Get(queue)
 		m.why, m.fix = fmt.Sprintf("is at the limit of queue %s (%d per machine)", q.Name, q.PerMachine), "lanjobs queue set "+q.Name+" --per-machine N"
+	case plan.KindStageLimit:
+		m.why = fmt.Sprintf("is at the limit of the stage (per_machine: %d)", spec.PerMachine)
 	case plan.KindUnborn:
 		m.why, m.fix = "was admitted but has not started yet", "start lanjobs on it"
 	case plan.KindSilent:

@@ -134,6 +134,7 @@ func (l *loader) stageSpec(s *scope, set []task.KV) task.StageSpec {
 		Shards:      1,
 		ShardKey:    get(s, "shard_key", ""),
 		Parallelism: get(s, "parallelism", 0),
+		PerMachine:  get(s, "per_machine", 0),
 		Require:     asUser(get(s, "user", ""), l.conditions(s, "placement.require")),
 		Prefer:      l.conditions(s, "placement.prefer"),
 		Paths:       some(get(s, "placement.paths", []string(nil))),

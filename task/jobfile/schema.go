@@ -167,6 +167,7 @@ var schema = []key{
 		also: []string{"daemonset", "on_every_node", "all_nodes"}},
 	{name: "parallelism", kind: kindInt, in: inWork, def: "0", doc: "how many shards run at once; 0 = as many as fit; with broadcast, a restarting machine still counts", like: "parallelism: 10",
 		also: []string{"max-parallel", "max_in_flight"}},
+	{name: "per_machine", kind: kindInt, in: inWork, def: "0", doc: "how many shards of a stage run at once on one machine; 0 = as many as fit", like: "per_machine: 1"},
 	{name: "placement", kind: kindMap, in: inWork, doc: "which machines may run the work", like: `placement: {require: ["gpu=true"]}`,
 		also: []string{"affinity", "scheduling"}, sub: []key{
 			{name: "require", kind: kindTexts, in: inSub, def: "[]", doc: `machine labels that must all match: gpu=true, "os in (linux,darwin)", arch!=arm, ssd (label exists)`,

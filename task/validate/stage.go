@@ -42,6 +42,9 @@ func (c *checker) stageSpec(s *task.StageSpec) {
 	if mb := s.KeepOutputMB; mb != 0 && (mb < task.MaxLogBytes>>20 || mb > task.MaxKeepOutputMB) {
 		c.fault(fmt.Sprintf("keep_output must be from %dMi to %dMi", task.MaxLogBytes>>20, task.MaxKeepOutputMB), "for more, let the task write a file, and name it in results", "keep_output")
 	}
+	if s.PerMachine < 0 || s.PerMachine > task.MaxSlots {
+		c.fault(fmt.Sprintf("per_machine %d is outside the range 0 to %d", s.PerMachine, task.MaxSlots), "0 = as many as fit", "per_machine")
+	}
 	if !s.OnYield.Known() {
 		c.fault(fmt.Sprintf("on_yield %s is not known", names.Quote(string(s.OnYield))), "one of release, freeze, finish; leave it out for auto", "on_yield")
 	}
