@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -55,6 +57,9 @@ func report(w *command.World, err error) int {
 	if err == nil {
 		return exit.Done
 	}
+	if e, ok := errors.AsType[*exit.Error](err); ok {
+		e.Hint = w.Machine.ForSudo(e.Hint)
+	}
 	if text := exit.Explain(err); text != "" {
 		fmt.Fprintln(w.Screen.Stderr, w.Screen.WrapError(text))
 	}
@@ -100,6 +105,7 @@ func thisMachine(version string) *command.World {
 	}
 	w.Input.Dir, _ = os.Getwd()
 	w.Host.Exe, _ = os.Executable()
+	w.Machine.Program = cmp.Or(os.Getenv(installedVariable), w.Host.Exe)
 	if u, err := user.Current(); err == nil {
 		w.Machine.User = u.Username
 	}

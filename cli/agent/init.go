@@ -105,7 +105,8 @@ func initRunning(ctx context.Context, c *command.Call, name, listen string) erro
 
 func reportCluster(c *command.Call, v *transport.InitView, listen string) error {
 	return c.Screen.Done(v, []string{v.Cluster}, `Cluster "%s" is ready on %s (TCP and UDP port %s).  CA SHA256 %s
-On another machine: lanjobs join %s`, v.Cluster, v.Node, host.PortOf(listen), v.Fingerprint, joinWord(v))
+To add a machine that lacks lanjobs: lanjobs token create --install
+On one that has it: lanjobs join %s`, v.Cluster, v.Node, host.PortOf(listen), v.Fingerprint, joinWord(v))
 }
 
 // joinWord returns the operand for `lanjobs join` on the next machine: this machine's address, or else its node name.

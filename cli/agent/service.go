@@ -12,6 +12,7 @@ import (
 	"lanjobs/cli/host"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/service"
+	"lanjobs/task"
 	"lanjobs/transport"
 )
 
@@ -186,7 +187,9 @@ func runServiceStatus(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	if err := c.Screen.Show(serviceAnswer(serviceView(ctx, c, st))); err != nil || st.Running {
+	a := serviceAnswer(serviceView(ctx, c, st))
+	a.Foot = task.Map(a.Foot, c.Machine.ForSudo)
+	if err := c.Screen.Show(a); err != nil || st.Running {
 		return err
 	}
 	return exit.Silently(exit.NoNode)

@@ -26,6 +26,7 @@ import (
 // Machine describes the computer on which a command runs, and how its user reaches nodes and clusters.
 type Machine struct {
 	GOOS, User  string
+	Program     string // the path of the program that the user has typed
 	Root        func() bool
 	Getenv      func(string) string
 	DataDir     func() string                       // returns this user's default data folder
@@ -171,7 +172,15 @@ func (r *Reach) InstallCommand() string {
 	if r.Machine.Root() && r.Machine.Getenv("SUDO_USER") != "" { // without --as, the service would run as the user who called sudo
 		install += " --as root"
 	}
-	return r.WithDataDir(install)
+	return r.Machine.ForSudo(r.WithDataDir(install))
+}
+
+// ForSudo makes the commands in a hint work if the program is in ~/.local/bin, where sudo does not search.
+func (m *Machine) ForSudo(hint string) string {
+	if !strings.HasSuffix(m.Program, "/.local/bin/lanjobs") {
+		return hint
+	}
+	return strings.ReplaceAll(hint, "sudo lanjobs ", "sudo "+ShellWord(m.Program)+" ")
 }
 
 // WithDataDir adds the current --data-dir to a command that a hint suggests. It omits the flag if LANJOBS_DATA_DIR sets the folder, unless the

@@ -66,7 +66,7 @@ func LookProtected(root fs.FS, home string, clock task.Clock) (p Protected) {
 func diskAccess(f *Facts) apitype.Finding {
 	p, fix := f.Node.Protected, macos.FullDiskAccess(f.Program)
 	if !f.Node.Service { // macOS then asks for the rights of the terminal that started the node
-		fix = "Run the node as a service: sudo lanjobs service install. " + macos.FullDiskAccess("the installed program")
+		fix = "Run the node as a service: " + firstInstall(f) + ". " + macos.FullDiskAccess("the installed program")
 	}
 	switch {
 	case len(p.Refused) > 0:
@@ -85,7 +85,7 @@ func localNetwork(f *Facts) apitype.Finding {
 	case n.Blocked:
 		return bad(`no other machine is reached ("no route to host"); if they are on, macOS is blocking lanjobs`, macos.LocalNetworkFix)
 	case !n.Service:
-		return warn("since macOS 15, the node can lose the local network when the Terminal or SSH session that started it ends", "sudo lanjobs service install")
+		return warn("since macOS 15, the node can lose the local network when the Terminal or SSH session that started it ends", firstInstall(f))
 	}
 	return ok("there is no sign that macOS blocks the local network")
 }

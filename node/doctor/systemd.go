@@ -57,8 +57,8 @@ func service(f *Facts) apitype.Finding {
 	case f.Node.First:
 		return ok("the node is the first process of its container")
 	}
-	fix := "sudo lanjobs service install   or: lanjobs service install --user"
-	fix = byOS(f.OS, fix, "sudo lanjobs service install", "As administrator: lanjobs service install")
+	install := firstInstall(f)
+	fix := byOS(f.OS, install+"   or: lanjobs service install --user", install, "As administrator: lanjobs service install")
 	return warn("started by hand: the node does not survive a restart of this machine", fix)
 }
 
@@ -98,6 +98,14 @@ func installService(f *Facts) string {
 		return "As administrator: lanjobs service install"
 	}
 	return installSystemService(f)
+}
+
+// firstInstall returns the command that installs the system service for a node without one. sudo does not search ~/.local.
+func firstInstall(f *Facts) string {
+	if strings.Contains(f.Program, "/.local/") {
+		return installSystemService(f)
+	}
+	return "sudo lanjobs service install"
 }
 
 // installSystemService returns the commands that make the node a system service of this version.

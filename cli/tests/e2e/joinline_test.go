@@ -129,6 +129,7 @@ func TestProcLineOnAMachineThatIsNotBare(t *testing.T) {
 	m.paste("sh", line, 0, `joined "home"`)
 	m.paste("sh", line, 0, `member of "home" already`)
 	m.works()
+	m.paste("sh", "~/.local/bin/lanjobs stop; ~/.local/bin/lanjobs restart #", 0, `sudo "`+m.program()+`" service install`)
 
 	// The machine keeps its program and its cluster until it is told otherwise.
 	other := harness.NewLab(t)
