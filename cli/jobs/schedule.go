@@ -121,6 +121,9 @@ func scheduleAnswer(c *command.Call, s *apitype.ScheduleView) screen.Answer {
 	if s.Waiting != nil {
 		a.Fact("waiting", s.Waiting.Local)
 	}
+	for _, w := range s.Wakes {
+		a.Fact("wake", w.Text)
+	}
 	a.Fact("note", s.Note)
 	next := screen.NewTable("NEXT", "HERE", "IN")
 	for _, o := range s.Next {

@@ -129,6 +129,9 @@ func nodeAnswer(c *command.Call, n *apitype.NodeView) screen.Answer {
 	a.Fact("addresses", strings.Join(n.Addresses, ", "))
 	a.Fact("seat", n.Seat)
 	a.Fact("awake", awakeText(n))
+	if n.Wake != nil {
+		a.Fact("wake", "auto")
+	}
 	ruleFacts(&a, n.Rules)
 	yieldFacts(&a, n)
 	a.Fact("note", sleepNote(*n, c.Clock.Wall()))

@@ -13,8 +13,8 @@ import (
 const (
 	// AlarmLead is how long before a run a machine wakes. It is longer than task.Settling, so that the run finds network and shares.
 	AlarmLead = 2 * time.Minute
-	// packetLead is how long before a run the leader calls a machine that no alarm has woken.
-	packetLead = AlarmLead - 30*time.Second
+	// PacketLead is how long before a run the leader calls a machine that no alarm has woken.
+	PacketLead = AlarmLead - 30*time.Second
 	// runsAhead is how many runs a machine learns of. One without a copy of the ledger lives on them while it finds no leader.
 	runsAhead = 8
 	// maxLeftAlone is how many runs of a schedule may fall into the owner's hours before the search for the next one ends.
@@ -46,7 +46,7 @@ func (w *Waking) RunsFor(n *fsm.Node) []task.Run {
 // imminent returns a run that needs the work of a machine and is about to begin.
 func (w *Waking) imminent(n *fsm.Node) (task.Run, bool) {
 	runs := w.nextRuns(n, 1, func(sc *fsm.Schedule, due time.Time) bool {
-		return due.Sub(w.Wall) <= packetLead && w.WorksOn(n, sc, due)
+		return due.Sub(w.Wall) <= PacketLead && w.WorksOn(n, sc, due)
 	})
 	if len(runs) == 0 {
 		return task.Run{}, false
@@ -147,7 +147,7 @@ func (w *Waking) RunNeedsLeader() bool {
 			return false
 		}
 		o, ok := calendar.Next(time.UnixMilli(max(w.Wall.Add(-RunPatience).UnixMilli(), sc.LastDue)))
-		return ok && o.Due.Sub(w.Wall) <= packetLead
+		return ok && o.Due.Sub(w.Wall) <= PacketLead
 	})
 }
 

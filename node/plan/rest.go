@@ -34,7 +34,8 @@ func (w *Waking) Done(n *fsm.Node, runs []task.Run) bool {
 	case !TakesPackets(n) && w.workComes(n):
 		return false
 	}
-	return w.couldStart([]*fsm.Node{n}) <= w.couldStart(nil) // otherwise it would be woken again at once
+	stored := w.State.Nodes.Get(id)
+	return w.couldStart([]*fsm.Node{stored}, nil) <= w.couldStart(nil, stored) // otherwise it would be woken again at once
 }
 
 func (w *Waking) sleepsSoon(n *fsm.Node) bool {

@@ -90,9 +90,9 @@ func (w *Waking) wanted() (calls []Call) {
 	}
 	slices.SortStableFunc(left, likelier)
 	for len(left) > 0 {
-		best, most, base := -1, 0, w.couldStart(coming)
+		best, most, base := -1, 0, w.couldStart(coming, nil)
 		for i, n := range left {
-			gain := w.couldStart(append(slices.Clip(coming), n)) - base
+			gain := w.couldStart(append(slices.Clip(coming), n), nil) - base
 			if gain > 0 && n.Wake.Tries > 0 && !n.Wake.Failed(w.Led) {
 				best = i
 				break
@@ -125,15 +125,17 @@ func falseFirst(a, b bool) int {
 	return 1
 }
 
-// couldStart returns how many waiting shards Place would grant if some machines were awake and idle, and all asked for work. So every rule
-// of placement also holds for waking.
-func (w *Waking) couldStart(awake []*fsm.Node) (shards int) {
+// couldStart returns how many waiting shards Place would grant if some machines were awake and idle, one were asleep, and all asked for
+// work. So every rule of placement also holds for waking. asleep may be nil.
+func (w *Waking) couldStart(awake []*fsm.Node, asleep *fsm.Node) (shards int) {
 	v := *w.View
 	v.Memory, v.OtherLoad = NewMemory(), nil
 	p := &placer{View: &v, members: v.members(), fits: map[fitKey]*fit{}, queues: map[string]*queue{}}
 	for _, m := range p.members {
 		if slices.Contains(awake, m.node) {
 			m.assumeIdle()
+		} else if m.node == asleep {
+			m.unavailable, m.free = KindAsleep, 0
 		}
 		if m.unavailable == "" || m.unavailable == KindUnheard {
 			m.unavailable, m.free = "", max(m.info.Slots-m.held, 0)

@@ -58,6 +58,8 @@ type NodeView struct {
 
 	// BehindEntries is how many log entries the machine's copy of the state lacks, if it has not been up to date for some seconds.
 	BehindEntries uint64 `json:"behind_entries,omitempty"`
+	// Wake is set if the machine has --wake auto. Its text is also in Note.
+	Wake *WakeView `json:"wake,omitempty"`
 }
 
 // Absence describes a machine that does not answer and still holds shards. They cannot run elsewhere before their leases end, because the
@@ -180,6 +182,7 @@ type ScheduleView struct {
 	Missed  uint64          `json:"missed"`  // runs that did not start on time, including those started later
 	Skipped uint64          `json:"skipped"` // runs that were skipped because the previous run was still going
 	Note    string          `json:"note,omitempty"`
+	Wakes   []RunWake       `json:"wakes,omitempty"` // the machines that wake for the next run, or are needed and do not
 }
 
 // ShownSchedule is the JSON of a Schedule with its former fields, which package legacy fills in and reads.

@@ -187,20 +187,7 @@ func TestNetWake(t *testing.T) {
 		t.Fatal(err)
 	}
 	target.Kill(syscall.SIGSTOP)
-	got := filepath.Join(l.Dir, "packets")
-	const listen = `import socket,sys
-s=socket.socket(socket.AF_INET,socket.SOCK_DGRAM); s.bind(("",9)); s.settimeout(600)
-open(sys.argv[1]+".up","w").close()
-f=open(sys.argv[1],"w")
-while True:
-    data,who=s.recvfrom(2000)
-    f.write(who[0]+" "+data.hex()+"\n"); f.flush()`
-	ear := exec.Command("ip", "netns", "exec", target.Space, "python3", "-c", listen, got)
-	if err := ear.Start(); err != nil {
-		t.Skipf("no python3: %v", err)
-	}
-	t.Cleanup(func() { _ = ear.Process.Kill(); _ = ear.Wait() })
-	l.WaitFor(10*time.Second, "somebody listens", func() bool { _, err := os.Stat(got + ".up"); return err == nil })
+	got := hearPackets(l, target)
 	out, diag, code := l.CLI(asked, "", "node", "wake", target.Name)
 	if code != 0 || !strings.Contains(out, "sent from") {
 		t.Errorf("exit %d: %s%s", code, out, diag)
@@ -222,4 +209,23 @@ while True:
 		return true
 	})
 	target.Kill(syscall.SIGCONT)
+}
+
+// hearPackets returns a file that gets a line for each Wake-on-LAN packet that reaches a machine: the sender, and the bytes in hex.
+func hearPackets(l *harness.Lab, target *harness.Member) string {
+	got := filepath.Join(l.Dir, "packets")
+	const listen = `import socket,sys
+s=socket.socket(socket.AF_INET,socket.SOCK_DGRAM); s.bind(("",9)); s.settimeout(600)
+open(sys.argv[1]+".up","w").close()
+f=open(sys.argv[1],"w")
+while True:
+    data,who=s.recvfrom(2000)
+    f.write(who[0]+" "+data.hex()+"\n"); f.flush()`
+	ear := exec.Command("ip", "netns", "exec", target.Space, "python3", "-c", listen, got)
+	if err := ear.Start(); err != nil {
+		l.T.Skipf("no python3: %v", err)
+	}
+	l.T.Cleanup(func() { _ = ear.Process.Kill(); _ = ear.Wait() })
+	l.WaitFor(10*time.Second, "somebody listens", func() bool { _, err := os.Stat(got + ".up"); return err == nil })
+	return got
 }

@@ -42,12 +42,15 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) apitype.ScheduleView {
 		out.State, out.Note = ScheduleOver, "has no further runs"
 	case s.Paused:
 		out.State, out.Note = SchedulePaused, "lanjobs schedule resume "+s.Name
-	case v.halted():
+	case v.halted() && v.sleepingVoters() == "":
 		out.State, out.Note, n = ScheduleBlocked, "cannot run: "+v.sinceHalt()+"; what helps: lanjobs status", 0
 	case s.Waiting != nil:
 		out.Note = fmt.Sprintf("the next run starts when %s has ended", Running(v.State, s))
 	case spec.After != "":
 		out.Note = v.afterNote(&s.Spec.Spec)
+	}
+	if out.State == ScheduleActive && len(out.Next) > 0 {
+		out.Wakes = v.runWakes(s, out.Next[0].Due)
 	}
 	out.Next = out.Next[:min(n, len(out.Next))]
 	stored := func(nominal string, due int64) *apitype.OccurrenceView {

@@ -1,0 +1,57 @@
+package why
+
+import (
+	"fmt"
+	"time"
+
+	"lanjobs/fsm"
+	"lanjobs/node/plan"
+	"lanjobs/task/text/wording"
+)
+
+// LeftAlone says why lanjobs does not wake a machine at a time although its owner allows that, or returns "".
+func LeftAlone(n *fsm.Node, at time.Time) (why, fix string) {
+	switch plan.LeftAlone(n, at) {
+	case plan.KindDraining:
+		return "is not woken, because it is drained", "lanjobs node resume " + n.Name()
+	case plan.KindUnstable:
+		return "is not woken, because it has crashed too often", "lanjobs node clear " + n.Name()
+	case plan.KindBattery:
+		return "is not woken, because it is on battery", "plug it in and wake it"
+	case plan.KindYields:
+		return "is not woken, because it yields", "to wake it all the same: lanjobs node wake " + n.Name()
+	}
+	return "", ""
+}
+
+// Waking says how Wake-on-LAN goes for an absent machine with --wake auto, worded to follow its name. It returns "" if nothing is against
+// it and no packet has been sent.
+func (e *Explainer) Waking(n *fsm.Node, now time.Time) (why, fix string) {
+	byHand := "wake it by hand, then run there: lanjobs doctor"
+	if why, fix = LeftAlone(n, now); why != "" {
+		return why, fix
+	}
+	switch w := &n.Wake; {
+	case !plan.GetsPackets(n):
+		return "has no network card for Wake-on-LAN", "wake it by hand"
+	case w.Failed(e.Uptime()) && w.NoPacket != "":
+		return "does not wake after " + wording.Plural(w.Tries, "try", "tries") + ": " + w.NoPacket, byHand
+	case w.Failed(e.Uptime()):
+		return "does not wake after " + wording.Plural(w.Tries, "try", "tries"), byHand
+	case w.Awaited(e.Uptime()):
+		return fmt.Sprintf("is being woken (try %d)", w.Tries), "wait"
+	}
+	return "", ""
+}
+
+// explainWaking adds to the reason of an absent machine whether lanjobs wakes it.
+func (e *Explainer) explainWaking(m *machine) {
+	if !m.node.Wake.Allowed || m.kind != plan.KindAsleep && m.kind != plan.KindSilent {
+		return
+	}
+	why, fix := e.Waking(m.node, time.UnixMilli(e.Wall).Add(e.members.Ago(e.Wall)))
+	if why == "" {
+		why, fix = "wakes for work that it can run", "wait"
+	}
+	m.why, m.fix = m.why+" and "+why, fix
+}
