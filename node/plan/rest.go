@@ -31,7 +31,7 @@ func (w *Waking) Done(n *fsm.Node, runs []task.Run) bool {
 		return false
 	case LeftAlone(n, w.Wall) != "" || n.Yields():
 		return true
-	case !TakesPackets(n) && w.workComes(n):
+	case w.hasMissingFile(n), !TakesPackets(n) && w.workComes(n):
 		return false
 	}
 	stored := w.State.Nodes.Get(id)
@@ -47,8 +47,8 @@ func (w *Waking) needsLeader() bool {
 	if w.State.Leases.Len() > 0 || len(w.wanted()) > 0 {
 		return true
 	}
-	for j := range w.State.Jobs.Each {
-		if !j.State.Final() && !j.Paused && slices.ContainsFunc(j.Stages, waitsForRetry) {
+	for j := range w.liveJobs() {
+		if slices.ContainsFunc(j.Stages, waitsForRetry) && !w.starved(j) {
 			return true
 		}
 	}
@@ -59,8 +59,8 @@ func waitsForRetry(st fsm.Stage) bool { return st.Waits > 0 }
 
 // workComes reports whether a job that makes progress has a later stage or a retry that no other awake machine could run.
 func (w *Waking) workComes(n *fsm.Node) bool {
-	for j := range w.State.Jobs.Each {
-		if j.State.Final() || j.Paused || j.Active() == 0 && !slices.ContainsFunc(j.Stages, waitsForRetry) {
+	for j := range w.liveJobs() {
+		if j.Active() == 0 && !slices.ContainsFunc(j.Stages, waitsForRetry) || w.starved(j) {
 			continue
 		}
 		for i, st := range j.Stages {

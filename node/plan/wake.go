@@ -66,7 +66,7 @@ func (w *Waking) callable(n *fsm.Node) bool {
 	return !n.Online && GetsPackets(n) && !givenUp && LeftAlone(n, w.Wall) == ""
 }
 
-// Calls returns the machines that need a packet now: for a run that is about to begin, or for waiting shards.
+// Calls returns the machines that need a packet now: for a run that is about to begin, for their files, or for waiting shards.
 func (w *Waking) Calls() []Call {
 	return slices.DeleteFunc(w.wanted(), func(c Call) bool {
 		n := w.State.Nodes.Get(c.Node)
@@ -84,6 +84,8 @@ func (w *Waking) wanted() (calls []Call) {
 		}
 		if run, ok := w.imminent(n); ok {
 			calls, coming = append(calls, Call{n.Info.ID, "schedule " + run.Schedule}), append(coming, n)
+		} else if w.hasMissingFile(n) {
+			calls, coming = append(calls, Call{n.Info.ID, "it has files that a shard needs"}), append(coming, n)
 		} else {
 			left = append(left, n)
 		}
@@ -144,7 +146,9 @@ func (w *Waking) couldStart(awake []*fsm.Node, asleep *fsm.Node) (shards int) {
 	}
 	p.scan()
 	for _, g := range p.out {
-		shards += len(g.Shards)
+		if !w.starved(w.State.Jobs.Get(g.Job)) {
+			shards += len(g.Shards)
+		}
 	}
 	return shards
 }

@@ -187,6 +187,21 @@ func TestMachineIsNotWokenForWhatItLacked(t *testing.T) {
 	h.wantCalls("b")
 }
 
+func TestMissingFileWakesItsHolderAndNotItsReader(t *testing.T) {
+	h := newHome(t)
+	data, _ := json.Marshal(task.Spec{Name: "j", Queue: "default", Retain: task.Day, Home: task.Home{Node: "c"}, Stages: []task.StageSpec{only(shards(1), "b")}})
+	h.do(&fsm.SubmitJob{RequestID: "j", Job: "j", Spec: data, Digest: data}, &fsm.Grant{Node: "b", Incarnation: 1, Job: "j", Shards: []int{0}})
+	h.sleep("c", "d")
+	h.wantCalls("")
+	h.do(&fsm.Report{Node: "b", Reports: []task.Report{{Job: "j", Fence: h.s.Leases.Of("b")[0].Fence, Outcome: task.Outcome{End: task.EndNoFile}}}})
+	h.wantCalls("c")
+	h.says("c", task.WakeReport{Battery: true})
+	h.sleep("b")
+	h.wantCalls("")
+	h.do(&fsm.SetOnline{Node: "c", Online: true})
+	h.wantCalls("b")
+}
+
 func TestWhichMachinesSetTheirAlarms(t *testing.T) {
 	wifi := task.WakeReport{NoPacket: "it is on Wi-Fi"}
 	for name, c := range map[string]struct {

@@ -73,6 +73,7 @@ func (e *Explainer) describe(reasons []plan.Reason, queue string, spec *task.Sta
 	first := "" // the name of a machine that is preferred over the leader
 	for i := range reasons {
 		out[i] = e.machine(&reasons[i], queue, spec)
+		e.explainWaking(&out[i])
 		if out[i].takes() && first == "" {
 			first = out[i].name
 		}
