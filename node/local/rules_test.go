@@ -107,6 +107,15 @@ func TestInhibitIsRemembered(t *testing.T) {
 	}
 }
 
+func TestWakeIsRememberedUntilItIsTakenBack(t *testing.T) {
+	var saved Rules
+	for _, c := range []struct{ told, want power.WakePolicy }{{"", ""}, {"auto", "auto"}, {"", "auto"}, {"never", "never"}, {"", "never"}} {
+		if saved = (Rules{Wake: c.told}).Over(saved); saved.Wake != c.want {
+			t.Errorf("told %q: %q, want %q", c.told, saved.Wake, c.want)
+		}
+	}
+}
+
 func TestRulesAreChecked(t *testing.T) {
 	anna, blank := "anna", "an na"
 	for want, r := range map[bool]Rules{true: {Refuses: []string{"heavy"}, RunAs: &anna, AllowUsers: []string{}}, false: {RunAs: &blank}} {

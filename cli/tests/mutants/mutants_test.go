@@ -48,6 +48,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"a slow link is slow, not fatal", "transport/raftnet", "peer.excused", "return false"},
 	{"a lagging voter does not count", "node/api/view", "voterState.spare", "return e.answering - e.needed()"},
 	{"who goes away hands over", "node/voters", "Keeper.Registered", "return"},
+	{"only a woken machine is put to sleep", "node/wake/hardware", "Machine.begin", "w.by = byAlarm"},
 	{"the ledger is bounded", "fsm", "State.exceeds", "return nil"},
 	{"the log is bounded", "node/consensus", "boundedLog.trimIsDue", "return false"},
 	{"large jobs do not starve", "node/plan", "member.delays", "return nil"},

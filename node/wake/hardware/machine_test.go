@@ -30,6 +30,7 @@ type pc struct {
 type system struct {
 	alarm    time.Time
 	use      power.Use
+	noAlarm  error // of Set
 	unknown  error // of Use
 	denied   error // of Check and Suspend
 	cards    []power.Card
@@ -58,9 +59,9 @@ type pcAlarm struct{ *pc }
 
 func (pcAlarm) Check() error { return nil }
 
-func (p pcAlarm) Set(at time.Time) error {
-	p.change(func(s *system) { s.alarm = at })
-	return nil
+func (p pcAlarm) Set(at time.Time) (err error) {
+	p.change(func(s *system) { s.alarm, err = at, s.noAlarm })
+	return err
 }
 
 type pcSuspender struct{ *pc }
@@ -152,6 +153,11 @@ func TestOnlyAWokenMachineIsPutToSleep(t *testing.T) {
 		{"by a person, before its alarm", false, func(p *pc) { p.alarmIn(h); p.sleep(h - 20*s); time.Sleep(m) }},
 		{"by a person, after an alarm that failed", false, func(p *pc) { p.alarmIn(h); p.sleep(h + 5*m) }},
 		{"by a person, at the time of a canceled alarm", false, func(p *pc) { p.alarmIn(h); _ = p.SetAlarm(time.Time{}); p.sleep(h) }},
+		{"by a person, at the time of an alarm that was refused", false, func(p *pc) {
+			p.change(func(s *system) { s.noAlarm = power.ErrAlarmDenied })
+			_ = p.SetAlarm(p.clock.Wall().Add(h))
+			p.sleep(h)
+		}},
 		{"by a person, soon after an alarm that rang while it was awake", false, func(p *pc) { p.alarmIn(m); time.Sleep(m + 10*s); p.sleep(10 * s) }},
 		{"by a person, before the first packet", false, func(p *pc) { p.sleep(h); time.Sleep(40 * s); p.Called(20 * s) }},
 		{"by a person, long after the packets", false, func(p *pc) { p.sleep(h); p.Called(30 * m) }},
@@ -250,7 +256,7 @@ func TestAlarmStaysWithinTheReachOfTheClock(t *testing.T) {
 		onPC(t, ahead.String(), func(p *pc) {
 			wanted := p.clock.Wall().Add(ahead)
 			p.alarmIn(ahead)
-			for wakings := 0; !p.now().alarm.Equal(wanted); wakings++ {
+			for wakings := 0; p.clock.Wall().Before(wanted); wakings++ {
 				next := p.now().alarm.Sub(p.clock.Wall())
 				if next <= 0 || next > day-reachMargin || p.now().alarm.After(wanted) || wakings > int(ahead/day) {
 					p.t.Fatalf("waking %d is in %s", wakings+1, next)
@@ -258,6 +264,9 @@ func TestAlarmStaysWithinTheReachOfTheClock(t *testing.T) {
 				if p.sleep(next); !p.goesBack() {
 					p.t.Fatal("it stays awake after a waking on the way")
 				}
+			}
+			if !p.now().alarm.Equal(wanted) {
+				p.t.Errorf("the last alarm is at %s", p.now().alarm)
 			}
 			if p.stop(); !p.now().alarm.IsZero() {
 				p.t.Error("a stopped node has left its alarm")
