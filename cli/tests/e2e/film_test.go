@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -46,4 +47,79 @@ func TestProcFilmIsThatOfADirectEncode(t *testing.T) {
 			sameAsDirect(t, d.Path(s.in), d.Path(s.out), s.direct)
 		})
 	}
+}
+
+// ffmpeg 5 drops this in a direct encode.
+func TestProcFilmKeepsTheBrightnessOfHDR(t *testing.T) {
+	s := source{in: "in.mkv", out: "in-small.mkv", script: `ff $(pic 2) -pix_fmt yuv420p10le -c:v libx265 -preset ultrafast \
+		-x265-params 'log-level=error:master-display=G(13250,34500)B(7500,3000)R(34000,16000)WP(15635,16450)L(10000000,1):max-cll=1000,400' "$1"`}
+	d := filmDesk(t, s)
+	d.Must("run", "film", s.in, "codec=libx265", "preset=ultrafast", "part=1s")
+	frames := string(output(t, d.Home, "ffprobe", "-v", "error", "-show_frames", s.out))
+	for _, want := range []string{"red_x=34000/50000", "white_point_y=16450/50000", "max_luminance=10000000/10000", "max_average=400"} {
+		if n := strings.Count(frames, want); n < 50 {
+			t.Errorf("%d of 50 frames have %s", n, want)
+		}
+	}
+}
+
+func TestProcFilmRefusesBeforeItEncodes(t *testing.T) {
+	t.Parallel()
+	for _, s := range []source{
+		{name: "text", in: "in.mp4", out: "out.mp4", says: "is no film", script: `echo hello >"$1"`},
+		{name: "sound with cover art", in: "in.mp3", out: "out.mkv", says: "no moving picture",
+			script: `ff $(tone 1) $(pic 0.04) -map 0 -map 1 -c:v mjpeg -disposition:v attached_pic "$1"`},
+		{name: "an unknown kind of result", in: "in.mkv", out: "out.avi", says: "output=NAME.mkv", script: `ff $(pic 1) "$1"`},
+		{name: "picture subtitles into MP4", in: "in.mkv", out: "out.mp4", says: "cannot hold stream 1 (subtitle",
+			script: `pgs >words.sup; ff $(pic 3) -i words.sup -map 0 -map 1 -c:s copy "$1"`},
+	} {
+		t.Run(s.name, func(t *testing.T) {
+			s.mustFail(t, filmDesk(t, s), "film", "plan/0 | ")
+		})
+	}
+}
+
+// Each case breaks a copy of the recipe, as a faulty ffmpeg or a user's edit could.
+func TestProcFilmNoticesAWrongResult(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ name, old, new, stage, says string }{
+		{"a part lacks a frame", ",split=3", ",select=n-5,split=3", "encode/", "does not have its 25 frames"},
+		{"a part has no frame", ",split=3", ",select=0,split=3", "encode/", "does not have its 25 frames"},
+		{"a part is late", `"duration %.6f\n", begins[part]`, `"duration %.6f\n", 0.02 + begins[part]`, "join/", "frame 26 is at"},
+		{"the picture is late", "-itsoffset $first", "-itsoffset 0.2", "join/", "stream 1 ends at"},
+		{"the chapters are missing", "$(planned options)", "$(planned options) -map_chapters -1", "join/", "chapters"},
+		{"the shape is wrong", "$(planned options)", "$(planned options) -aspect 2", "join/", "its picture is"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := source{in: "in.mkv", out: "out.mkv", says: c.says, script: `ff $(pic 2) $(tone 2) -i chapters -map_chapters 2 $h264 -c:a ac3 "$1"`}
+			d := filmDesk(t, s)
+			recipe := edited(t, d.Must("recipe", "show", "film"), c.old, c.new, "attempts: 2", "attempts: 1")
+			if err := os.WriteFile(d.Path("mine.yaml"), []byte(recipe), 0o644); err != nil {
+				t.Fatal(err)
+			}
+			s.mustFail(t, d, "mine.yaml", c.stage)
+		})
+	}
+}
+
+// mustFail runs a job file. It must leave no result, and a stage must print what the source says.
+func (s source) mustFail(t *testing.T, d *harness.Desk, file, stage string) {
+	t.Helper()
+	out, diag, code := d.Try(append([]string{"run", file}, s.line()...)...)
+	said := regexp.MustCompile(regexp.QuoteMeta(stage) + ".*" + regexp.QuoteMeta(s.says)).MatchString(out + diag)
+	if _, err := os.Stat(d.Path(s.out)); code != 1 || !said || err == nil {
+		t.Errorf("exit %d, want 1, no result, and %q from %s\n%s%s", code, s.says, stage, out, diag)
+	}
+}
+
+// edited replaces pairs of texts, each of which must be there.
+func edited(t *testing.T, text string, oldAndNew ...string) string {
+	t.Helper()
+	for pair := range slices.Chunk(oldAndNew, 2) {
+		if !strings.Contains(text, pair[0]) {
+			t.Fatalf("the recipe has no %q", pair[0])
+		}
+		text = strings.Replace(text, pair[0], pair[1], 1)
+	}
+	return text
 }

@@ -41,6 +41,7 @@ type probedStream struct {
 	Space         string `json:"color_space"`
 	Transfer      string `json:"color_transfer"`
 	Primaries     string `json:"color_primaries"`
+	Fields        string `json:"field_order"`
 	TimeBase      string `json:"time_base"`
 	Tags          map[string]string
 	Disposition   map[string]int
@@ -110,8 +111,8 @@ func (p *probed) facts() []string {
 		for _, side := range s.SideData {
 			rotation += side.Rotation
 		}
-		lines = append(lines, fmt.Sprintf("%s %s %dx%d %s %s %s %s %s %s rotation %d, channels %d, forced %d, cover %d", s.Kind, s.Codec, s.Width, s.Height, cmp.Or(s.Shape, "1:1"),
-			strings.Replace(s.Pixels, "yuvj", "yuv", 1), cmp.Or(s.Range, "tv"), s.Space, s.Transfer, s.Primaries, rotation, s.Channels, s.Disposition["forced"], s.Disposition["attached_pic"])+
+		lines = append(lines, fmt.Sprintf("%s %s %dx%d %s %s %s %s %s %s %s rotation %d, channels %d, forced %d, cover %d", s.Kind, s.Codec, s.Width, s.Height, cmp.Or(s.Shape, "1:1"),
+			strings.Replace(s.Pixels, "yuvj", "yuv", 1), cmp.Or(s.Range, "tv"), s.Space, s.Transfer, s.Primaries, s.Fields, rotation, s.Channels, s.Disposition["forced"], s.Disposition["attached_pic"])+
 			tags(s.Tags, "language", "title", "timecode", "filename"))
 	}
 	return lines

@@ -76,6 +76,8 @@ var sources = []source{
 		script: `ff $(pic 4) $h264 -bf 0 -bsf:v 'setts=ts=if(mod(N\,25)-1\,TS\,PREV_INPTS)' "$1"`},
 	{name: "a picture that begins late, an hour into the clock", in: "in.mkv", out: "out.mov",
 		script: `ff -itsoffset 1.5 $(pic 3) $(tone 4) $vfr $h264 -c:a aac -output_ts_offset 3600 "$1"`},
+	{name: "a film that begins before zero", in: "in.mkv", out: "out.mkv",
+		script: `ff $(pic 4) $(tone 4) $h264 -c:a aac -output_ts_offset -0.7 -avoid_negative_ts disabled "$1"`},
 	{name: "TV: interlaced, wide pixels, garbage first", in: "in.ts", out: "out.mkv", says: "interlaced",
 		script: `ff $(pic 6) $(tone 6) -map 0 -map 1 -map 1 -vf setsar=64/45,setfield=tff -flags +ildct+ilme -c:v mpeg2video -q:v 2 -g 12 -bf 2 -c:a:0 mp2 -c:a:1 ac3 whole.ts
 			tail -c +70001 whole.ts >"$1"`},

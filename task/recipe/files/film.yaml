@@ -60,7 +60,7 @@ x-scripts: &scripts
         { key = tolower(substr($0, 1, index($0, "=") - 1)); value = substr($0, index($0, "=") + 1) }
         of == "film" && sub(/^chapters.chapter./, "", key) {
           if (key ~ /start_time$/) printf "chapter %d=%.1f\n", key + 1, (substr(value, 2) + 0 > start + 0 ? substr(value, 2) - start : 0)
-          if (key ~ /tags.title$/) print "chapter " key + 1 "=" value
+          if (key ~ /tags.title$/) print "chapter " (key + 1) "=" value
           next
         }
         !sub(of == "film" ? "^format[.]" : "^streams.stream." of "[.]", "", key) { next }
@@ -115,7 +115,7 @@ stages:
       container=$(fact $film format.format_name)
       video=$(main_picture)
       case $video,$container in ,* | *,tty | *,image2 | *_pipe) refuse "$name is no film: it has no moving picture." ;; esac
-      packets $film >_film/packets 2>_film/errors || refuse "$name cannot be read to its end: $(tail -1 _film/errors)"
+      packets $film >_film/packets 2>_film/damage || refuse "$name cannot be read to its end: $(tail -1 _film/damage)"
 
       case $container in mpegts | mpeg)
         timed=$(sed -En 's/^streams.stream.([0-9]+).codec_type="(video|audio)"/\1/p' $film.facts | xargs)
@@ -176,21 +176,28 @@ stages:
       fi
       inspect $first && [ -n "$(fact $first streams.stream.0.width)" ] || refuse "$name is no film: it has no frame that ffmpeg can decode."
       set -- $(picture $first 0)
-      filter="${crop}scale=$2:$3:out_range=$6,format=$5"
+      filter="${crop}scale=$2:$3:out_range=$6,format=$5" pixels=$5
+      [ $pixels = "$(stream $video pix_fmt | sed s/yuvj/yuv/)" ] || say "$codec changes the pixels from $(stream $video pix_fmt) to $pixels."
+      case $pixels in *le) pixels=+$pixels ;; esac # with the +, an encoder without ten bits fails; without, it takes eight
       first_frame $first 0 1 >_film/encoded
-      for kind in "Dolby Vision" "HDR10+" "Mastering display" "Content light level" "Closed Captions"; do
-        ! grep -q "$kind" _film/frame || grep -q "$kind" _film/encoded || say "$codec does not keep this data of the picture: $kind."
+      for kind in "Dolby Vision" "HDR10+" "Closed Captions" "Spherical"; do
+        ! grep -q "side_data_type=.*$kind" _film/frame $film.facts || grep -q "$kind" _film/encoded || say "$codec does not keep this data of the picture: $kind."
       done
-      ! grep -q interlaced_frame=1 _film/frame || grep -q interlaced_frame=1 _film/encoded || say "$name is interlaced. Its frames stay as they are, but players may not deinterlace them."
+      fields=
+      if grep -q interlaced_frame=1 _film/frame; then
+        grep -q top_field_first=1 _film/frame && fields=tb || fields=bt
+        grep -q interlaced_frame=1 _film/encoded || say "$name is interlaced. Its frames stay as they are, but players may not deinterlace them."
+      fi
 
       # 4. Try each stream in the container of the result.
       trial=_film/trial
+      codec_of() { fact $1 streams.stream.$2.codec_name | sed "s/^unknown$/$(fact $1 streams.stream.$2.codec_tag_string | tr -cd a-z0-9)/"; }
       try() { # STREAM CODEC: reports whether the result can hold a stream
         until=$(awk -F, -v i=$1 -v start="$(fact $film format.start_time)" '$1 == i && $3 + 0 > start + 0 { time = $3 - start; exit } END { print int(time) + 2 }' _film/packets)
         ff $look -i $film -i $first -map 1:0 -map 0:$1 -map_chapters -1 -c copy -c:1 $2 -t $until -f $format $trial 2>/dev/null || return 1
         inspect $trial || return 1
         [ "$(fact $trial streams.stream.1.codec_type)" = "$kind" ] || return 1
-        [ $2 != copy ] || [ "$(fact $trial streams.stream.1.codec_name | sed s/mp3/mp2/)" = "$(stream $1 codec_name | sed s/mp3/mp2/)" ]
+        [ $2 != copy ] || [ "$(codec_of $trial 1 | sed s/mp3/mp2/)" = "$(codec_of $film $1 | sed s/mp3/mp2/)" ] # TS has one number for both
       }
       try_picture() { ff $look -i $film -i $first -map 1:0 -c copy -map_metadata 0 -map_metadata:s:0 0:s:$video -disposition:0 "$(flags $video)" "$@" -f $format $trial 2>_film/errors && inspect $trial; }
       flags() { sed -n "s/^streams.stream.$1.disposition.\(.*\)=1/+\1/p" $film.facts | tr -d '\n' | sed 's/^+//' | grep . || echo 0; }
@@ -217,7 +224,7 @@ stages:
       kept= covers= n=0
       for i in $(sed -n 's/^streams.stream.[0-9]*.index=//p' $film.facts); do
         kind=$(stream $i codec_type) way=
-        what="stream $i ($kind, $(stream $i codec_name | sed "s/^unknown$/$(stream $i codec_tag_string | tr -cd a-z0-9)/"))"
+        what="stream $i ($kind, $(codec_of $film $i))"
         case $i,$kind,$(stream $i codec_tag_string) in
           $video,*) way=picture ;;
           *,data,tmcd | *,data,text) continue ;; # ffmpeg writes the timecode and the chapters anew
@@ -234,7 +241,7 @@ stages:
             esac
             say "$output cannot hold $what. It is left out."
             continue ;;
-          picture) options="$options -map 1:0 ${rate:+-r:$n $rate -time_base:$n 1/1000}" ;;
+          picture) options="$options -map 1:0 -metadata:s:$n encoder=$codec ${fields:+-field_order:$n $fields} ${rate:+-r:$n $rate -time_base:$n 1/1000}" ;;
           *)
             options="$options -map 0:$i -c:$n $way"
             [ $way = copy ] || say "$output cannot hold $what. It is converted to $way."
@@ -254,8 +261,13 @@ stages:
       tell_join kept "$kept"
 
       # 5. List the times of the frames. In a healthy MP4 or MKV each packet is a frame, apart from some at the start.
+      offset=0
+      if awk -F, -v video=$video '$1 == video { exit $2 != "N/A" }' _film/packets; then # ffmpeg counts frames without a time from 0
+        offset=$(fact $film format.start_time | sed -n 's/^-//p' | grep . || echo 0)
+      fi
+      tell_join offset $offset
       decode() {
-        ff -copyts -skip_loop_filter all $look -i $film -map 0:$video -fps_mode passthrough -enc_time_base $time_base -c:v wrapped_avframe "$@" \
+        ff -copyts -itsoffset $offset -skip_loop_filter all $look -i $film -map 0:$video -fps_mode passthrough -enc_time_base $time_base -c:v wrapped_avframe "$@" \
           -bsf:v setts=pts=PTS:dts=N-1e12 -max_error_rate 1 -f framecrc _film/decoded 2>_film/errors || not_here "The ffmpeg of $LANJOBS_NODE cannot decode $name: $(tail -3 _film/errors)"
         awk -F', *' '!/^#/ { print $3 }' _film/decoded
       }
@@ -264,11 +276,14 @@ stages:
       careful=$LANJOBS_PARAM_CAREFUL
       case $container in mov,* | matroska,*) ;; *) careful=true ;; esac
       head -24 _film/times | cmp -s - _film/head && [ -z "$(uniq -d _film/times)" ] && ! grep -q N/A _film/times || careful=true
-      probe -select_streams $video -read_intervals "%+#1" -show_entries packet=pts $film >/dev/null 2>>_film/errors
-      [ ! -s _film/errors ] || careful=true
+      [ ! -s _film/damage ] && [ ! -s _film/errors ] || careful=true
+      # An editor may have left hidden frames between those that are shown.
+      awk -F, -v video=$video -v first="$(head -1 _film/times)" -v last="$(tail -1 _film/times)" \
+        '$1 == video && $6 ~ /D/ && $2 > first + 0 && $2 < last + 0 { exit 1 }' _film/packets || careful=true
       if [ $careful = true ]; then
         echo "Decoding $name once, to count its frames." >&2
         decode >_film/times
+        sort -nc _film/times 2>/dev/null || say "The times of some frames in $name go back, so the picture may stutter there."
       fi
 
       # 6. Choose the cuts. A part is made of units of at most 250 frames, after which an encoder starts anew anyway, so cuts cost
@@ -278,10 +293,11 @@ stages:
         awk '/^packet,K/ { keys++ } /^frame/ { whole++ } END { print (whole < keys ? 4 : 1) }')
       set -- $(lanjobs node ls -o json --timeout 5s 2>/dev/null | awk -F'[":, ]+' '
         $2 == "state" { ready = $3 == "ready" }
-        $2 == "slots" && ready && $3 > 0 { machines++; slots += $3 }
+        $2 == "slots" && ready && $3 > 0 { machines++; slots += $3 < 3 ? $3 : 3 }
         END { print machines ? machines " " slots : "4 8" }')
       awk -F, -v video=$video -v machines=$1 -v slots=$2 -v seconds="$LANJOBS_PARAM_PART__SECONDS" -v time_base=$time_base \
-          -v early=$early -v filter="$filter" -v encoder="$preset,$option,\"$settings\"" -v container="$container" '
+          -v early=$early -v offset=$offset -v delayed="$(grep -c 'has_b_frames=[1-9]' $film.facts)" \
+          -v filter="$filter" -v encoder="$pixels,$preset,$option,\"$settings\"" -v container="$container" '
         function up(x) { return x == int(x) ? x : int(x) + 1 }
         function max(a, b) { return a > b ? a : b }
         function min(a, b) { return a < b ? a : b }
@@ -299,8 +315,6 @@ stages:
           most = max(12, units / max(keys, 1))                # with few key frames, each part must decode much before its own
           limit = int(56000 / (length(filter encoder) + 120)) # the list of parts must fit into an output
           least = frames / limit
-          # Each slot runs an encoder. With a thread for every processor in each of them, a large machine would run out of memory.
-          threads = slots > 4 * machines && units >= slots ? 4 : 0
           for (from = 0; from < frames; from = to) {
             if (seconds > 0) {
               while (time[from] >= time[0] + goal / tick - 0.5) goal += max(seconds, tick)
@@ -313,11 +327,12 @@ stages:
             for (to = max(to, from + up(least)); to < frames && soonest[to] <= time[to - 1]; to++);
             to = min(to, frames)
 
-            while (key < keys && shown[key + 1] <= (soonest[from] + 0.5) * tick) key++
-            seek = "-itsoffset,0"
-            if ((k = key - early) > 1) seek = sprintf("-ss,%.3f", container ~ /^mpeg/ ? read[k] - 0.5 : (shown[k] + shown[k + 1]) / 2)
+            while (key < keys && shown[key + 1] + offset <= (soonest[from] + 0.5) * tick) key++
+            # In a recording, ffmpeg lands on any frame, and 0.13 s early if frames are reordered. Elsewhere it lands on a key frame.
+            seek = "-itsoffset," offset # no seek
+            if ((k = key - early) > 1) seek = sprintf("-ss,%.3f", container ~ /^mpeg/ ? read[k] + (delayed ? 0.132 : 0.002) : (shown[k] + shown[k + 1]) / 2)
             trim = (from > 0 ? "start_pts=" between(from) : "start_frame=0") (to < frames ? ":end_pts=" between(to) : "")
-            printf "part %d,%s,\"trim=%s,%s\",%s,%d,%d,%s,%d,frames %d-%d\n", parts++, seek, trim, filter, encoder, threads, video, time_base, to - from, from + 1, to
+            printf "part %d,%s,%s,\"trim=%s,%s\",%s,%d,%s,%d,frames %d-%d\n", parts++, offset, seek, trim, filter, encoder, video, time_base, to - from, from + 1, to
           }
           if (longer) print "This film can have " limit " parts at most, so some are longer than you have asked for." >"/dev/stderr"
         }' _film/times _film/packets >_film/parts
@@ -329,19 +344,20 @@ stages:
 
   - name: encode
     files: {from: plan}
-    shards: {from: plan.parts, columns: [part, seek, to, filter, preset, option, settings, threads, stream, time_base, frames, span]}
+    shards: {from: plan.parts, columns: [part, offset, seek, to, filter, pixels, preset, option, settings, stream, time_base, frames, span]}
     placement: {programs: [ffmpeg]}
     results: ["_film/part/*"]
+    per_machine: 3 # each encoder has threads for all processors, and one for each slot could use up the memory
     success: {fail_fast: true}
     env: {SVT_LOG: "1"}
     # Without a shell, ffmpeg itself must count. tpad adds a last frame, and the bitstream filters let it through only if its number is
-    # wrong. It then cannot be written, because no folder has the name that says what has happened.
+    # wrong. It then cannot be written, and its file name, in a folder that does not exist, is the error message.
     command: [ffmpeg, -nostdin, -v, error, -max_error_rate, "1", -copyts, -probesize, 50M, -analyzeduration, 30M,
-      -noaccurate_seek, -seek_timestamp, "1", "${LANJOBS_ITEM_SEEK}", "${LANJOBS_ITEM_TO}", -i, _film/original,
+      -itsoffset, "${LANJOBS_ITEM_OFFSET}", -noaccurate_seek, -seek_timestamp, "1", "${LANJOBS_ITEM_SEEK}", "${LANJOBS_ITEM_TO}", -i, _film/original,
       -filter_complex, "[0:${LANJOBS_ITEM_STREAM}]${LANJOBS_ITEM_FILTER},split=3[part][times][all];[all]tpad=stop=1[count]",
 
       -map, "[part]", -fps_mode, passthrough, -enc_time_base, "${LANJOBS_ITEM_TIME_BASE}", -c:v, "${LANJOBS_PARAM_CODEC}", -crf, "${LANJOBS_PARAM_CRF}",
-      -preset, "${LANJOBS_ITEM_PRESET}", "${LANJOBS_ITEM_OPTION}", "${LANJOBS_ITEM_SETTINGS}", -threads, "${LANJOBS_ITEM_THREADS}",
+      -pix_fmt, "${LANJOBS_ITEM_PIXELS}", -preset, "${LANJOBS_ITEM_PRESET}", "${LANJOBS_ITEM_OPTION}", "${LANJOBS_ITEM_SETTINGS}",
       -map_chapters, "-1", -map_metadata, "-1", -use_editlist, "0", "_film/part/${LANJOBS_SHARD}.mp4",
 
       -map, "[times]", -fps_mode, passthrough, -enc_time_base, "${LANJOBS_ITEM_TIME_BASE}", -c:v, wrapped_avframe,
@@ -349,7 +365,7 @@ stages:
 
       -map, "[count]", -fps_mode, passthrough, -enc_time_base, "${LANJOBS_ITEM_TIME_BASE}", -c:v, wrapped_avframe,
       -bsf:v, "setts=ts=not(NEXT_PTS-NOPTS)*abs(N-${LANJOBS_ITEM_FRAMES}),noise=drop=not(pts)",
-      -f, image2, -update, "1", "${LANJOBS_ITEM_PART} does not have its ${LANJOBS_ITEM_FRAMES} frames. If the film is damaged, add careful=true /."]
+      -f, image2, -update, "1", "${LANJOBS_ITEM_PART} does not have its ${LANJOBS_ITEM_FRAMES} frames / if the film is damaged, add careful=true"]
 
   - name: join
     files: ["${LANJOBS_PARAM_INPUT}", {from: encode}]
@@ -379,12 +395,12 @@ stages:
 
       # 1. Each part has listed the times that its frames have in the original. They say where it belongs.
       : >_film/overlaps
-      awk -F'[,/:] *' -v parts="$(planned parts | wc -l)" -v start="$(fact $film format.start_time)" 'BEGIN {
+      awk -F'[,/:] *' -v parts="$(planned parts | wc -l)" -v start="$(fact $film format.start_time)" -v offset="$(planned offset)" 'BEGIN {
         for (part = 0; part < parts + 0; part++) {
           for (n = 0; (getline <("_film/part/" part ".txt")) > 0;) {
             if (/^#tb/) tick = $2 / $3
             if (/^#/) continue
-            time = sprintf("%.6f", $3 * tick - start) + 0; lasts = $4 * tick
+            time = sprintf("%.6f", $3 * tick - offset - start) + 0; lasts = $4 * tick
             if (frames++ && time < last) printf "%.6f,%.6f\n", time, last >"_film/overlaps"; else last = time
             printf "%.6f\n", time >"_film/times"
             if (!n++) begins[part] = time
@@ -433,7 +449,7 @@ stages:
         FILENAME ~ /frames/ {
           if (!frames++) late = $2 - $1 # some containers move all streams
           if ($1 == "" || $2 == "") fail("it has " ($1 == "" ? "more" : "fewer") " frames.")
-          if (far($2 - late, $1, 0.0021) && !overlaps($1)) fail("frame " frames " is at " $2 - late " s, not at " $1 " s.")
+          if (far($2 - late, $1, 0.0021) && !overlaps($1)) fail("frame " frames " is at " ($2 - late) " s, not at " $1 " s.")
           next
         }
         $5 > 2 && $3 != "N/A" { # an empty packet ends a subtitle
@@ -445,9 +461,11 @@ stages:
           if (frames != planned) fail("it has " frames " frames, not " planned ".")
           for (n = split(pairs, list, " "); n > 0; n--) {
             split(list[n], pair, ":"); old = 1 SUBSEP pair[1]; new = 0 SUBSEP pair[2]
-            if (pair[4] == "picture" || pair[3] != "audio" && pair[3] != "subtitle") continue
-            if (far(end[old], end[new], pair[4] == "aac" ? 0.3 : 0.05)) fail("stream " pair[1] " ends at " end[new] + 0 " s, not at " end[old] + 0 " s.")
-            if (pair[4] == "copy" && far(count[old], count[new], 2)) fail("stream " pair[1] " has " count[new] + 0 " packets, not " count[old] + 0 ".")
+            copied = pair[4] == "copy"
+            if (pair[3] == "audio" && far(end[old], end[new], copied ? 0.05 : 0.3))
+              fail("stream " pair[1] " ends at " (end[new] + 0) " s, not at " (end[old] + 0) " s.")
+            if (pair[3] ~ /audio|subtitle/ && (copied ? far(count[old], count[new], 2) : count[old] > 2 && !count[new]))
+              fail("stream " pair[1] " has " (count[new] + 0) " packets, not " (count[old] + 0) ".")
           }
         }' _film/overlaps _film/frames _film/before _film/after)
       [ -z "$fault" ] || differs "$fault"

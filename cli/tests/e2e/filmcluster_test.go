@@ -1,0 +1,178 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"lanjobs/cli/tests/harness"
+	"lanjobs/task"
+)
+
+// longFilm has parts enough for several machines.
+var longFilm = source{in: "in.mkv", out: "out.mp4", script: `ff $(pic 12) $(tone 12) $h264 -x264-params open-gop=1 -c:a aac "$1"`}
+
+// withFFmpeg gives a machine a script as its ffmpeg. The script finds the real one as $real.
+func withFFmpeg(l *harness.Lab, n *harness.Member, script string) {
+	l.T.Helper()
+	real, err := exec.LookPath("ffmpeg")
+	if err != nil {
+		l.T.Fatal(err)
+	}
+	dir := l.T.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "ffmpeg"), []byte("#!/bin/sh\nreal="+real+"\n"+script+"\n"), 0o755); err != nil {
+		l.T.Fatal(err)
+	}
+	l.Must(n, "node", "label", n.Name, "env.PATH="+dir+":"+os.Getenv("PATH"))
+}
+
+func filmLab(t *testing.T, s source, machines ...string) *harness.Lab {
+	t.Helper()
+	harness.NeedPrograms(t, "ffmpeg", "ffprobe")
+	t.Parallel()
+	l := harness.NewLab(t)
+	l.Found(machines...)
+	s.make(t, l.Dir)
+	return l
+}
+
+// partsOn counts the attempts of the stage encode, by "MACHINE STATE".
+func partsOn(l *harness.Lab, asked *harness.Member) map[string]int {
+	count := map[string]int{}
+	for _, a := range l.Attempts(asked, "film") {
+		if a.Stage == "encode" {
+			count[a.NodeName+" "+a.State]++
+		}
+	}
+	return count
+}
+
+func TestProcFilmLosesOnlyThePartsOfALostMachine(t *testing.T) {
+	l := filmLab(t, longFilm, "a", "b", "c")
+	lost := l.Others(l.Leader())[0]
+	home := l.Others(lost)[0]
+	// The machine that will lose power encodes one part and then blocks. The other machines wait until it is off.
+	for _, n := range l.Nodes {
+		withFFmpeg(l, n, fmt.Sprintf(`[ $LANJOBS_STAGE != encode ] || { [ $LANJOBS_NODE = %s ] && mkdir %s/first; } || until [ -e %s ]; do sleep 0.1; done
+			exec $real "$@"`, lost.Name, l.Dir, l.Gate("off")))
+	}
+	file := l.JobFile("mine", edited(t, l.Must(home, "recipe", "show", "film"), "lease: {ttl: auto}", harness.Lease(harness.ShortLease)))
+	id := l.Must(home, append([]string{"submit", "-q", file}, longFilm.line()...)...)
+	l.WaitFor(2*time.Minute, lost.Name+" has finished a part and works on another", func() bool {
+		states := map[string]bool{}
+		for _, sh := range l.Shards(home, id) {
+			states[sh.State] = states[sh.State] || sh.Stage == "encode" && sh.NodeName == lost.Name
+		}
+		return states["succeeded"] && states["running"]
+	})
+	lost.Poweroff()
+	l.Open("off")
+	l.Ends(home, id, task.JobSucceeded, 3*time.Minute)
+	l.Must(home, "get", id)
+	if parts := partsOn(l, home); parts[lost.Name+" succeeded"] != 1 || parts["a succeeded"]+parts["b succeeded"]+parts["c succeeded"] != 12 {
+		t.Errorf("want each of 12 parts once, and one of them on %s: %v", lost.Name, parts)
+	}
+	sameAsDirect(t, filepath.Join(l.Dir, longFilm.in), filepath.Join(l.Dir, longFilm.out), "")
+}
+
+func TestProcFilmAvoidsAnFFmpegWithoutTheCodec(t *testing.T) {
+	const lacking = `for word; do shift; [ "$word" = libx264 ] && word=libx26; set -- "$@" "$word"; done
+		case "$*" in *-encoders*) $real "$@" | grep -v libx264; exit; esac
+		exec $real "$@"`
+	l := filmLab(t, longFilm, "a", "b")
+	a, line := l.Node("a"), append([]string{"run", "film"}, longFilm.line()...)
+	withFFmpeg(l, l.Node("b"), lacking)
+	l.Must(a, line...)
+	// b has at most one try for each slot.
+	if parts := partsOn(l, a); parts["a succeeded"] != 12 || len(parts) != 2 || len(l.Attempts(a, "film")) > 15+l.NodeView(a, "b").Slots {
+		t.Errorf("want all 12 parts on a, after b has tried: %v", parts)
+	}
+	withFFmpeg(l, a, lacking)
+	l.Want(a, 1, "lacks libx264", line...)
+}
+
+func TestProcFilmCutsForItsMachines(t *testing.T) {
+	s := source{in: "in.mkv", script: `ff $(pic 130 25 16x16) -c:v libx264 -preset ultrafast "$1"`}
+	l := filmLab(t, s, "a", "b")
+	a := l.Node("a")
+	l.Must(a, "run", "film", s.in, "preset=ultrafast")
+	var lengths []int
+	for _, sh := range l.Shards(a, "film") {
+		if cells := task.SplitRow(sh.Item); sh.Stage == "encode" {
+			var first, last int
+			if _, err := fmt.Sscanf(cells[len(cells)-1], "frames %d-%d", &first, &last); err != nil {
+				t.Fatal(sh.Item, err)
+			}
+			lengths = append(lengths, last-first+1)
+		}
+	}
+	// 3,250 frames are 13 units of 250. Two machines share 14 smaller ones evenly.
+	if len(lengths) < 4 || slices.ContainsFunc(lengths, func(n int) bool { return n%232 > 2 }) || lengths[len(lengths)-1] > 233 {
+		t.Errorf("the parts have %v frames", lengths)
+	}
+}
+
+// LANJOBS_OTHER_FFMPEG names the folder of another version of ffmpeg and ffprobe.
+func TestProcFilmFromTwoVersionsOfFFmpeg(t *testing.T) {
+	other := os.Getenv("LANJOBS_OTHER_FFMPEG")
+	if other == "" {
+		t.Skip("needs LANJOBS_OTHER_FFMPEG")
+	}
+	for _, s := range sources {
+		t.Run(s.name, func(t *testing.T) {
+			l := filmLab(t, s, "a", "b")
+			a := l.Node("a")
+			l.Must(a, "node", "label", "b", "env.PATH="+other+":"+os.Getenv("PATH"))
+			l.Must(a, append([]string{"run", "film", "--set", "stages.join.placement.prefer=node=a"}, s.line()...)...)
+			t.Log(partsOn(l, a))
+			sameAsDirect(t, filepath.Join(l.Dir, s.in), filepath.Join(l.Dir, s.out), s.direct)
+		})
+	}
+}
+
+// The PC has no sh. Its ffmpeg.exe passes the arguments that Windows has given it to the ffmpeg of Linux.
+func TestWineEncodesThePartsOfAFilm(t *testing.T) {
+	harness.NeedPrograms(t, "ffmpeg", "ffprobe")
+	p, l := newPC(t), harness.NewLab(t)
+	l.Found("nas")
+	nas := l.Nodes[0]
+	longFilm.make(t, l.Dir)
+	output(t, "", "env", "GOOS=windows", "GOARCH=amd64", "go", "build", "-o", filepath.Join(p.dir, "ffmpeg.exe"), "./testdata/relay")
+	relay := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var call []string
+		if err := json.NewDecoder(r.Body).Decode(&call); err != nil || r.URL.Path == "/lacking" {
+			http.Error(w, "Unknown encoder", http.StatusNotImplemented)
+			return
+		}
+		cmd := exec.Command("ffmpeg", call[1:]...)
+		cmd.Dir = filepath.Join(os.Getenv("WINEPREFIX"), "drive_c", strings.ReplaceAll(strings.TrimPrefix(call[0], "C:"), `\`, "/"))
+		if out, err := cmd.CombinedOutput(); err != nil {
+			http.Error(w, fmt.Sprintf("%s%v", out, err), http.StatusInternalServerError)
+		}
+	}))
+	defer relay.Close()
+	p.write("token", l.Must(nas, "token", "create", "-q"))
+	p.want(0, "home", "join", nas.Peer, "--token-file", "token", "--node-name", "pc", "--listen", fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t)))
+	l.WaitFor(harness.Patience, "both machines are ready", func() bool { return l.Ready(l.Status(nas)) == 2 })
+
+	l.Must(nas, "node", "label", "pc", "env.PATH="+strings.TrimSuffix(p.data, `\data`), "env.RELAY="+relay.URL)
+	line := append([]string{"run", "film", "--force"}, longFilm.line()...)
+	l.Must(nas, line...)
+	if parts := partsOn(l, nas); parts["pc succeeded"] == 0 || parts["pc succeeded"]+parts["nas succeeded"] != 12 {
+		t.Errorf("want some of 12 parts on the PC: %v", parts)
+	}
+	sameAsDirect(t, filepath.Join(l.Dir, longFilm.in), filepath.Join(l.Dir, longFilm.out), "")
+
+	l.Must(nas, "node", "label", "pc", "env.RELAY="+relay.URL+"/lacking")
+	l.Must(nas, append(line, "--set", "retry.attempts=1")...)
+}
