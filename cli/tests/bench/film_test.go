@@ -1,0 +1,53 @@
+//go:build bench && linux
+
+package bench
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"testing"
+
+	"lanjobs/cli/tests/harness"
+)
+
+// TestFilmSpeed prints the table of `make bench-film`: the recipe on two machines with one processor each, beside one ffmpeg on one of
+// them. LANJOBS_FILM_SECONDS is the length of the film. It never fails because of a number.
+func TestFilmSpeed(t *testing.T) {
+	harness.NeedPrograms(t, "ffmpeg", "ffprobe", "taskset")
+	seconds := cmp.Or(os.Getenv("LANJOBS_FILM_SECONDS"), "180")
+	l, w := harness.LAN(t)
+	for processor, name := range []string{"a", "b"} {
+		n := w.Host(name)
+		n.Wrap = append(n.Wrap, "taskset", "-c", strconv.Itoa(processor))
+		w.Must("tc", "-n", n.Space, "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", "1gbit", "burst", "1m", "latency", "20ms")
+	}
+	s := speedLab{l}
+	// A camera's film: a moving picture with grain, a key frame every two seconds, and sound.
+	s.at("a", fmt.Sprintf(`ffmpeg -nostdin -v error -f lavfi -i testsrc2=s=1280x720:r=30:d=%[1]s,noise=alls=6:allf=t -f lavfi -i sine=r=48000:d=%[1]s \
+		-c:v libx264 -preset superfast -g 60 -b:v 12M -c:a aac in.mp4`, seconds))
+	direct := s.at("a", "taskset -c 0 ffmpeg -nostdin -v error -i in.mp4 -map 0 -c copy -c:v libx264 direct.mp4")
+	l.Start()
+	ours := s.at("a", "taskset -c 0 lanjobs run film in.mp4 output=ours.mp4")
+
+	megabytes := func(name string) float64 {
+		info, err := os.Stat(filepath.Join(l.Dir, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return float64(info.Size()) / 1e6
+	}
+	fmt.Printf("| a film of %s s and %.0f MB | one ffmpeg | `lanjobs run film` | ratio |\n|---|---|---|---|\n", seconds, megabytes("in.mp4"))
+	fmt.Printf("| time | %.1f s | %.1f s | %.2f times as fast |\n", direct.Seconds(), ours.Seconds(), direct.Seconds()/ours.Seconds())
+	fmt.Printf("| size | %.2f MB | %.2f MB | %+.1f %% |\n", megabytes("direct.mp4"), megabytes("ours.mp4"), 100*(megabytes("ours.mp4")/megabytes("direct.mp4")-1))
+	parts, busy := 0, map[string]float64{}
+	for _, a := range l.Attempts(l.Node("a"), "film") {
+		if a.Stage == "encode" {
+			parts, a.Stage = parts+1, a.NodeName
+		}
+		busy[a.Stage] += a.Seconds
+	}
+	fmt.Printf("\nplan %.1f s; %d parts, %.1f s on a and %.1f s on b; join %.1f s\n", busy["plan"], parts, busy["a"], busy["b"], busy["join"])
+}
