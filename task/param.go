@@ -134,9 +134,10 @@ func (p Param) Has(file string) bool {
 	return p.Type.Sent() && (file == p.Value || strings.HasPrefix(file, p.Value+"/"))
 }
 
-// ShowParams formats values for people, as in: input=a.mkv title="A b". It shortens long ones.
+// ShowParams formats values for people, as in: input=a.mkv title="A b". It shortens long ones, and leaves out optional ones that were not given.
 func ShowParams(params []Param) string {
 	const longest = 200
+	params = slices.DeleteFunc(slices.Clone(params), func(p Param) bool { return p.Value == "" && !p.Given })
 	return strings.Join(Map(params, func(p Param) string {
 		value := p.Shown()
 		if len(value) > longest {

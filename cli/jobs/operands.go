@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io/fs"
@@ -88,7 +89,7 @@ func readOperands(ctx context.Context, c *command.Call, several bool) (*operands
 			f = readJobFile(ctx, c.Input, word)
 		}
 		if !slices.ContainsFunc(jobfile.Outlines(f.text), func(j jobfile.Outline) bool { return j.Name != "" }) {
-			return nil, o.unexpected(c, word)
+			return nil, o.unexpected(ctx, c, word)
 		}
 		o.files = append(o.files, f)
 	}
@@ -137,8 +138,14 @@ func looksLikeJobFile(word string) bool {
 }
 
 // unexpected returns the error for an operand that no parameter takes.
-func (o *operands) unexpected(c *command.Call, word string) error {
+func (o *operands) unexpected(ctx context.Context, c *command.Call, word string) error {
 	f := o.files[len(o.files)-1]
+	if f.err == nil && looksLikeJobFile(f.name) { // an error in the file may hide its parameters
+		_, faults := jobfile.LoadAll(f.name, f.text, loadOptions(ctx, c, f.dir, nil))
+		if len(faults) > 0 && !slices.ContainsFunc(faults, jobfile.IsAboutValue) && bytes.Contains(f.text, []byte("params")) {
+			return badJobFile(jobfile.Render(f.name, faults))
+		}
+	}
 	if len(o.params()) == 0 {
 		return c.Usage("unexpected operand %q. If you mean a command: %s -- %s", word, c.Path, strings.Join(c.Args, " "))
 	}

@@ -145,7 +145,8 @@ func changed(f task.File) error {
 }
 
 func describe(files []task.File) string {
-	return fmt.Sprintf("%s (%s)", task.ShowFiles(files), task.Bytes(task.TotalSize(files)))
+	shown := task.Map(files, func(f task.File) task.File { return task.File{Name: task.WithoutParamsDir(f.Name)} })
+	return fmt.Sprintf("%s (%s)", task.ShowFiles(shown), task.Bytes(task.TotalSize(files)))
 }
 
 // upload uploads the job's files that the node does not have yet, and returns that node. It resumes interrupted uploads.

@@ -80,7 +80,7 @@ const maxValuesBody = 2*task.MaxJobFileBytes + task.MaxParams*task.MaxParamValue
 // readValues reads a body that has values beside its job. Such a request goes on like a form without files.
 func readValues(q *request) (err error) {
 	var b transport.SubmitBody
-	if err := q.decode(&b); err != nil {
+	if err := strictjson.Decode(q.body, &b); err != nil {
 		return err
 	}
 	q.form, err = form.Of(b)

@@ -2,6 +2,7 @@ package jobfile
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -179,12 +180,10 @@ func (l *loader) refuseProgramText(spec *task.Spec, f *file) {
 			vars = append(vars, kv)
 		}
 		vars = append(vars, task.KV{Name: "HOME", Value: "/"}) // for a leading ~/
-		if _, err := (&shell.Command{Words: st.Command, Env: st.Env, Lookup: task.Lookup(vars)}).Expand(); err != nil {
-			what, _, _ := strings.Cut(err.Error(), " would become program text for ")
-			if what != err.Error() {
-				l.refuse(join(s.path, "command"), "the value "+what+" would become a part of the program in command",
-					"pass it as an argument of its own, or let the program read its variable")
-			}
+		_, err := (&shell.Command{Words: st.Command, Env: st.Env, Lookup: task.Lookup(vars)}).Expand()
+		if bad, is := errors.AsType[*shell.UnsafeError](err); is {
+			l.refuse(join(s.path, "command"), fmt.Sprintf("the value %s would become program text for %s", names.Quote(bad.Value), bad.Program),
+				"pass it as an argument of its own, or let the program read its variable")
 		}
 	}
 }

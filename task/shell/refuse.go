@@ -143,5 +143,15 @@ func unsafe(v value, program string, in *interpreter) error {
 	if in != sh && in != cmd && strings.Contains(v.text, `\`) && v.free() { // probably a pattern, such as \d+
 		way += `. If it is meant as program text, let a shell insert it: sh -c '` + program + ` … "… $LANJOBS_ITEM …"'`
 	}
-	return fmt.Errorf("%s would become program text for %s. %s", names.Quote(v.text), program, way)
+	return &UnsafeError{Value: v.text, Program: program, way: way}
+}
+
+// UnsafeError says that a value could change the program text into which it would be inserted.
+type UnsafeError struct {
+	Value, Program string
+	way            string // a safe form of the command
+}
+
+func (e *UnsafeError) Error() string {
+	return fmt.Sprintf("%s would become program text for %s. %s", names.Quote(e.Value), e.Program, e.way)
 }

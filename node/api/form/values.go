@@ -90,25 +90,30 @@ func (f *Form) checkJob() error {
 // readValue reads the field of a parameter: a text, or one of its files.
 func (f *Form) readValue(ctx context.Context, name string, part *multipart.Part) error {
 	_, disposition, _ := mime.ParseMediaType(part.Header.Get("Content-Disposition"))
-	_, given := f.values[name]
-	filename, isFile := disposition["filename"]
+	filename, isFileInput := disposition["filename"]
+	var text []byte
+	if filename == "" {
+		var err error
+		text, err = io.ReadAll(io.LimitReader(part, task.MaxParamValue+1)) // the job file refuses one that is too long
+		if err != nil || isFileInput && len(text) == 0 {                   // so a browser sends a file input without a file
+			return explain("the value of "+names.Quote(name), err)
+		}
+	}
+	_, hasText := f.values[name]
 	switch {
-	case given || slices.Contains(f.cleared, name) || !isFile && f.posted[name] != nil:
+	case hasText || slices.Contains(f.cleared, name) || filename == "" && f.posted[name] != nil:
 		return invalid(fmt.Sprintf("the form has the field %s twice.", names.Quote(task.ParamField+name)), "Only the files of a folder may share one.")
 	case len(f.values)+len(f.cleared)+len(f.posted) > task.MaxParams:
 		return invalid(fmt.Sprintf("the form has values for more than %d parameters.", task.MaxParams), "")
 	case filename != "":
 		f.posted[name] = append(f.posted[name], cleanName(formEscapes.Replace(filename)))
 		return f.readFile(ctx, f.given, part)
-	}
-	text, err := io.ReadAll(io.LimitReader(part, task.MaxParamValue+1)) // the job file refuses one that is too long
-	switch {
-	case len(text) > 0:
-		f.values[name] = string(text)
-	case !isFile: // a browser sends a file input without a file as an empty file without a name
+	case len(text) == 0:
 		f.cleared = append(f.cleared, name)
+	default:
+		f.values[name] = string(text)
 	}
-	return explain("the value of "+name, err)
+	return nil
 }
 
 // allValues returns the values for the job file: the texts, and the names of the files and folders that were posted as values.

@@ -1,0 +1,155 @@
+package api
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"lanjobs/fsm"
+	"lanjobs/node/filestore"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/recipe"
+)
+
+const report = `
+name: report
+params:
+  data:  {type: file}
+  more:  {type: folder, default: ""}
+  month: {default: "01", choices: ["01", "02"]}
+  out:   {type: result, default: "${LANJOBS_PARAM_DATA__STEM}-${LANJOBS_PARAM_MONTH}"}
+files: [report.py]
+run: x
+`
+
+// currentCluster returns a cluster whose members have the level of this version.
+func currentCluster(t *testing.T) *cluster {
+	c := newCluster(t)
+	for _, n := range c.state.Nodes.Members() {
+		info := n.Info
+		info.Level = fsm.Level
+		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: n.Incarnation + 1})
+	}
+	return c
+}
+
+// value is a text field of a form.
+func value(name, text string) field { return field{name, "", text} }
+
+// postValues submits a form whose text fields have no filename, as a browser sends them.
+func (c *cluster) postValues(fields ...field) (task.JobID, *task.Spec) {
+	c.t.Helper()
+	var r apitype.SubmitReply
+	c.ask("POST", "/v1/jobs", strings.ReplaceAll(formOf(fields...), `; filename=""`, ""), "Content-Type", testFormType).ok(&r)
+	return r.ID, &c.state.Jobs.Get(r.ID).Spec.Spec
+}
+
+func filesOf(spec *task.Spec) string {
+	return strings.Join(task.Map(spec.Files, func(f task.File) string { return f.Name + ":" + string(f.Data) }), " ")
+}
+
+func TestRecipesAreListedWithTheirParameters(t *testing.T) {
+	c := currentCluster(t)
+	var list apitype.List[apitype.RecipeView]
+	c.ask("GET", "/v1/recipes", "").ok(&list)
+	if got := task.Map(list.Items, func(r apitype.RecipeView) string { return r.Name }); len(got) == 0 || !slices.Equal(got, recipe.Names()) {
+		t.Fatalf("%q", got)
+	}
+	var film apitype.RecipeView
+	if c.ask("GET", "/v1/recipes/film", "").ok(&film); film.Params[0].Type != task.ParamFile || !film.Params[0].Required {
+		t.Errorf("%+v", film)
+	}
+	c.ask("GET", "/v1/recipes/flim", "").problem(404, "not_found", "film")
+	c.withStore(1 << 30)
+	if _, spec := c.postValues(value("recipe", "film"), field{"param." + film.Params[0].Name, "a b.mkv", "x"}); spec.Params[0].Value != "_params/a b.mkv" {
+		t.Errorf("%+v", spec.Params)
+	}
+}
+
+func TestAnEarlierJobRunsAgainWithOtherValues(t *testing.T) {
+	c := currentCluster(t)
+	c.withStore(1 << 30)
+	id, first := c.postValues(field{"job", "job.yaml", report}, field{"file", "report.py", "own"}, field{"param.data", "a.csv", "a"}, value("param.month", "02"),
+		field{"param.more", "in/x", "x"}, field{"param.more", "in/.DS_Store", ""})
+	if got := filesOf(first); got != "_params/a.csv:a _params/in/x:x report.py:own" {
+		t.Fatal(got)
+	}
+	var v apitype.RecipeView
+	if c.ask("GET", "/v1/jobs/"+string(id)+"/params", "").ok(&v); len(v.Params) != 4 || task.ShowParams(v.Values) != "data=a.csv more=in month=02 out=a-02" {
+		t.Errorf("%+v", v)
+	}
+	for want, fields := range map[string][]field{
+		"data=a.csv more=in month=02 out=a-02 | _params/a.csv:a _params/in/x:x report.py:own":              nil,
+		"data=a.csv month=01 out=a-01 | _params/a.csv:a report.py:own":                                     {value("param.month", ""), value("param.more", "")},
+		"data=a.csv more=in month=02 out=a-02 | _params/a.csv:a _params/in/x:x report.py:new":              {{"file", "report.py", "new"}},
+		"data=report.py more=in month=02 out=report-02 | _params/in/x:x _params/report.py:b report.py:own": {{"param.data", "report.py", "b"}},
+	} {
+		if _, spec := c.postValues(append(fields, value("from", string(id)))...); task.ShowParams(spec.Params)+" | "+filesOf(spec) != want {
+			t.Errorf("got  %s | %s\nwant %s", task.ShowParams(spec.Params), filesOf(spec), want)
+		}
+	}
+}
+
+func TestAnEarlierJobNeedsItsStoredFiles(t *testing.T) {
+	c := currentCluster(t)
+	c.withStore(1 << 30)
+	large := strings.Repeat("m", task.MaxFilesBytes+1)
+	id, _ := c.postValues(field{"job", "job.yaml", report}, field{"file", "report.py", ""}, field{"param.data", "a.csv", large})
+	body := `{"from": "` + string(id) + `", "params": {"month": "02"}}`
+	var r apitype.SubmitReply
+	if c.ask("POST", "/v1/jobs", body).ok(&r); c.state.Jobs.Get(r.ID).Spec.Files[0].Sum != filestore.SumOfText(large) {
+		t.Errorf("%+v", c.state.Jobs.Get(r.ID).Spec.Files)
+	}
+	c.withStore(1 << 30) // an empty one
+	c.ask("POST", "/v1/jobs", body).problem(409, "conflict", "a.csv")
+}
+
+func TestWrongValuesAreRefusedByTheirFields(t *testing.T) {
+	own := filepath.ToSlash(filepath.Join(t.TempDir(), "own.txt"))
+	if err := os.WriteFile(own, []byte("private\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c := currentCluster(t)
+	stored := c.withStore(1 << 30)
+	data := field{"param.data", "a.csv", strings.Repeat("m", task.MaxFilesBytes+1)}
+	for words, fields := range map[string][]field{
+		"not among the posted files": {value("param.data", own)},
+		"not among the choices":      {data, value("param.month", "13")},
+		"no parameter":               {data, value("param.mnoth", "01")},
+		"takes one file":             {data, {"param.data", "b.csv", ""}},
+		"takes no file":              {data, {"param.month", "m", "01"}},
+		"takes a folder":             {data, {"param.more", "x", ""}},
+		"twice":                      {data, value("param.data", "a.csv")},
+		"cannot be used together":    {data, value("recipe", "film")},
+	} {
+		p := c.post("", append(fields, field{"job", "job.yaml", report}, field{"file", "report.py", ""})...).problem(400, "invalid", words)
+		if len(p.Faults) > 0 && !strings.HasPrefix(p.Faults[0].Path, task.ParamField) {
+			t.Errorf("%s: %+v", words, p.Faults)
+		}
+	}
+	if len(stored()) > 0 || c.state.Jobs.NextSeq() > 0 {
+		t.Errorf("stored %d files and %d jobs", len(stored()), c.state.Jobs.NextSeq())
+	}
+}
+
+func TestValuesInJSON(t *testing.T) {
+	l := currentCluster(t)
+	f := follower(t, l)
+	const job = `{"name": "j", "run": "x", "params": {"n": {"type": "number"}, "on": {"type": "boolean"}}}`
+	for _, file := range []string{job, `"name: j\nrun: x\nparams: {n: {type: number}, on: {type: boolean}}"`} {
+		var r apitype.SubmitReply
+		var j apitype.JobView
+		f.ask("POST", "/v1/jobs", `{"job": `+file+`, "params": {"n": 1.10, "on": true}}`).ok(&r)
+		if f.ask("GET", "/v1/jobs/"+string(r.ID), "").ok(&j); task.ShowParams(j.Params) != "n=1.10 on=true" {
+			t.Errorf("%+v", j.Params)
+		}
+		f.ask("POST", "/v1/jobs", `{"from": "j", "params": {"n": 2}}`).ok(nil)
+	}
+	f.ask("POST", "/v1/jobs", `{"job": `+job+`, "params": {"n": [1]}}`).problem(400, "invalid", "n")
+	f.ask("POST", "/v1/jobs", `{"job": `+job+`, "values": {}}`).problem(400, "invalid", "values")
+	f.ask("POST", "/v1/jobs", job).problem(400, "invalid", "n is missing")
+	f.ask("POST", "/v1/jobs", `{"from": "none"}`).problem(404, "not_found", "none")
+}
