@@ -45,7 +45,7 @@ func (h *wholeJobHandlers) follow(ctx context.Context, q *request, posted *form.
 		return nil
 	}
 	ask := *q
-	ask.ref = posted.From
+	ask.ref, ask.body = posted.From, nil
 	earlier := &task.Spec{}
 	if err := h.get(ctx, ask.with(ask.jobPath()+"/spec", url.Values{"format": {"json"}}), h.jobs.spec, earlier); err != nil {
 		return err

@@ -64,6 +64,7 @@ func tarField(entries ...tar.Header) field {
 func (c *cluster) withStore(free int64) (stored func() []string) {
 	dir := c.t.TempDir()
 	files, err := transfer.Open(transfer.Config{Self: c.api.cfg.Self, Clock: newClock(), Others: func() []task.NodeID { return nil },
+		Name:   func(id task.NodeID) string { return string(id) },
 		Store:  filestore.Config{Dir: dir, Space: func() (int64, int64, error) { return free, 1 << 30, nil }},
 		Leader: func(context.Context, transport.Method, any, any) error { return nil }})
 	if err != nil {
