@@ -24,7 +24,7 @@ export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
 build dist cross lint test race sim: export GOGC ?= 400
 
-.PHONY: help build install uninstall dist test race sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm compare bench bench-files mutants release-check clean
+.PHONY: help build install uninstall dist test race sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm blender compare bench bench-files mutants release-check clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -109,7 +109,10 @@ arm: ## the ARM programs under qemu-user: the stored histories, and a cluster (L
 vm: ## real Debian machines under qemu, as root (some steps: RUN=debian13/.*/sleep; each way of going away ten times: ROUNDS=10)
 	LANJOBS_VM='$(RUN)' LANJOBS_ROUNDS=$(ROUNDS) $(GO) test -C cli/tests/vm -vet=off -tags e2e -run '^TestVM$$' -timeout 0 -v
 
-release-check: cross arm race sim fuzz mutants vm ## what is too slow for every change
+blender: ## the recipe blender beside a direct render (needs Debian's blender and ffmpeg)
+	LANJOBS_BLENDER=1 $(GO) test -vet=off -tags e2e ./cli/tests/e2e -run '^TestBlender' -count=1 -timeout 30m -v
+
+release-check: cross arm race sim fuzz mutants vm blender ## what is too slow for every change
 
 clean: ## remove what was built
 	rm -rf bin dist
