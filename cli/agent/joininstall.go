@@ -81,7 +81,10 @@ func isMemberFor(dataDir, token string) bool {
 func finishInstall(ctx context.Context, c *command.Call, target string) error {
 	_, st, _ := installedService(ctx, c) // without a service manager there is no program of a service
 	onPath, _ := exec.LookPath("lanjobs")
-	known := []string{st.Exe, target, onPath}
+	known := []string{target, onPath}
+	if st.DataDir == c.Reach.DataDir() {
+		known = slices.Insert(known, 0, st.Exe)
+	}
 	if i := slices.IndexFunc(known, isLanjobs); i >= 0 {
 		c.Host.Exe = known[i]
 	} else if staged, err := stageOwnProgram(c, target); err != nil {

@@ -106,9 +106,9 @@ func TestProcLineRunsNothingUncheckedAndCanBeRepeated(t *testing.T) {
 func TestPowerShellLineRunsNothingUncheckedAndCanBeRepeated(t *testing.T) {
 	l, a := loneMember(t)
 	token := createInstallToken(l, a)
-	other := newMachine(l, 11, "pwsh dirname uname")
-	other.claims("riscv64")
-	other.paste("pwsh", token.Install.PowerShell, 1, "make dist TARGETS=linux/riscv64")
+	other := newMachine(l, 11, "pwsh dirname")
+	const likeWindows = "$env:OS='Windows_NT';$env:PROCESSOR_ARCHITECTURE='x86';$env:PROCESSOR_ARCHITEW6432='AMD64';"
+	other.paste("pwsh", likeWindows+token.Install.PowerShell, 1, "make dist TARGETS=windows/amd64")
 	other.hasNothing()
 	survivesFaults(l, newMachine(l, 10, "pwsh dirname uname chmod"), "pwsh", token.Install.PowerShell, token.Token)
 }
