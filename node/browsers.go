@@ -31,7 +31,7 @@ type browsers struct {
 const browserCookie = "__Host-lanjobs"
 
 // maxStreamTime limits how long a dashboard event stream stays open. The browser then reconnects and is authenticated again, so revoked
-// access takes effect. It also limits every other request, except downloads.
+// access takes effect. It also limits every other request, except uploads and downloads.
 const maxStreamTime = 30 * time.Second
 
 func (m *machine) browsers() http.Handler {
@@ -47,7 +47,7 @@ func (m *machine) browsers() http.Handler {
 func (b *browsers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := transport.WithTimeout(r.Context(), b.clock, maxStreamTime)
 	defer cancel()
-	if web.IsDownload(r) {
+	if web.IsTransfer(r) {
 		ctx = r.Context()
 	}
 	switch known := b.client(ctx, r); {

@@ -190,32 +190,42 @@ func TestFailedFormsLinkBack(t *testing.T) {
 	}
 }
 
+const jobFormType = "multipart/form-data; boundary=cut"
+
+func jobForm(text string) string {
+	return "--cut\r\nContent-Disposition: form-data; name=job\r\n\r\n" + text + "\r\n--cut--\r\n"
+}
+
 func TestSearchFindsWholeLabels(t *testing.T) {
 	_, addr, token := portOfCluster(t)
 	p := newPhone(t, addr)
 	p.login(token(fsm.RoleOperator))
-	p.send("POST", "/new", url.Values{"text": {"name: films\nlabels: {team: red}\nrun: echo"}}.Encode())
+	p.send("POST", "/new", jobForm("name: films\nlabels: {team: red}\nrun: echo"), "Content-Type", jobFormType)
 	if _, page := p.send("GET", "/jobs?q=team%3Dred", ""); !strings.Contains(page, "films") {
 		t.Errorf("the job was not found:\n%s", page)
 	}
 }
 
 // A film may need much longer than a page.
-func TestOnlyDownloadsOutlastTheStreamTime(t *testing.T) {
-	for path, want := range map[string]bool{"/jobs/j1/main/0/file/download?name=film.mkv": true, "/live": false} {
+func TestOnlyFilesOutlastTheStreamTime(t *testing.T) {
+	for path, want := range map[string]bool{"GET /jobs/j1/main/0/file/download?name=film.mkv": true, "POST /new": true, "GET /live": false} {
 		synctest.Test(t, func(t *testing.T) {
 			slow := transport.HandlerConn{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				if r.URL.Path != "/v1/whoami" && r.URL.Path != "/v1/status" && bell.Sleep(r.Context(), memnet.NewClock(), 2*maxStreamTime) {
-					_, _ = io.WriteString(w, "the end")
+				if r.URL.Path == "/v1/whoami" || r.URL.Path == "/v1/status" {
+					_, _ = io.WriteString(w, `{"role":"operator"}`)
+				} else if bell.Sleep(r.Context(), memnet.NewClock(), 2*maxStreamTime) {
+					_, _ = io.WriteString(w, `{"note":"the end"}`)
 				}
 			})}
 			clock := memnet.NewClock()
 			b := &browsers{api: transport.NewAPIClient(slow), clock: clock, site: func() *web.Site {
 				return web.New(web.Config{API: slow, Clock: clock, Log: slog.New(slog.DiscardHandler)})
 			}}
-			w, r, start := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, path, nil), time.Now()
+			method, target, _ := strings.Cut(path, " ")
+			w, r, start := httptest.NewRecorder(), httptest.NewRequest(method, target, strings.NewReader(jobForm("run: echo"))), time.Now()
+			r.Header.Set("Content-Type", jobFormType)
 			r.AddCookie(&http.Cookie{Name: browserCookie, Value: "known"})
-			if b.ServeHTTP(w, r); (w.Body.String() == "the end") != want || (time.Since(start) > maxStreamTime) != want {
+			if b.ServeHTTP(w, r); strings.Contains(w.Body.String(), "the end") != want || (time.Since(start) > maxStreamTime) != want {
 				t.Errorf("%s ended after %s with %q", path, time.Since(start), w.Body)
 			}
 		})

@@ -29,7 +29,8 @@ func anonymousServer(s Services) *http.Server {
 	conf := srv.HTTP2
 	conf.MaxConcurrentStreams = anonymousStreams
 	conf.MaxReadFrameSize = MaxRequestBytes
-	conf.MaxReceiveBufferPerStream, conf.MaxReceiveBufferPerConnection = MaxRequestBytes, 64<<10 // net/http allows no smaller buffer
+	// net/http allows no smaller buffer for a connection. One stream may fill it, because a browser sends one buffer of a file for each round trip.
+	conf.MaxReceiveBufferPerStream, conf.MaxReceiveBufferPerConnection = 64<<10, 64<<10
 	return srv
 }
 

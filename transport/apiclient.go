@@ -68,6 +68,7 @@ type Typed struct {
 // Raw describes a file upload or download. Pass it as the body of a request.
 type Raw struct {
 	Body  io.Reader // the content to upload
+	Type  string    // the content type of Body, if the route needs one
 	Range string    // the HTTP Range header of a download
 }
 
@@ -120,6 +121,9 @@ func NewRequest(ctx context.Context, method, url string, body any) (req *http.Re
 	}
 	if raw, is := body.(*Raw); is && raw.Body != nil {
 		req.Body, req.GetBody, req.ContentLength = io.NopCloser(raw.Body), nil, -1
+		if raw.Type != "" {
+			req.Header.Set("Content-Type", raw.Type)
+		}
 	} else if is {
 		req.Header.Set("Range", raw.Range)
 	} else if body != nil {

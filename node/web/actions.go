@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
 	"lanjobs/transport"
 )
@@ -178,56 +177,4 @@ func takeConfirmation(w http.ResponseWriter, r *http.Request) string {
 		return text
 	}
 	return ""
-}
-
-// newJobData is the data of the page for writing a new job.
-type newJobData struct {
-	Text    string
-	Problem *task.Problem
-	Checked bool
-	Note    string
-}
-
-const firstJob = `name: hello
-run: |
-  echo "Hello from $LANJOBS_NODE"
-`
-
-// newJob loads the job editor, with an example or with the file of an earlier job.
-func newJob(v *visit) any {
-	if from := v.query.Get("from"); from != "" {
-		return newJobData{Text: jobFile(v, "/v1/jobs/"+url.PathEscape(from))}
-	}
-	return newJobData{Text: firstJob}
-}
-
-// submit submits the job file from the editor, or only validates it if the user clicked Check.
-func submit(v *visit) {
-	if v.loadFrame("New job"); v.err != nil { // check the login before reading a form that may be large
-		return
-	}
-	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, 2*task.MaxJobFileBytes)
-	if v.r.ParseForm() != nil {
-		v.err = task.NewProblem(task.ErrTooLarge, "This job file is too long for the page.", "Submit it with: lanjobs submit FILE")
-		return
-	}
-	text, check, path := strings.ReplaceAll(v.r.PostForm.Get("text"), "\r\n", "\n"), v.r.PostForm.Has("check"), "/v1/jobs"
-	if check {
-		path += "?dry_run=1"
-	}
-	var reply apitype.SubmitReply
-	v.send(http.MethodPost, path, "", transport.Typed{Type: "application/yaml", Text: []byte(text)}, &reply)
-	switch {
-	case errors.Is(v.err, transport.ErrNoNode):
-	case v.err != nil: // show the error beside the editor, so that the user keeps the text
-		v.Data, v.err = newJobData{Text: text, Problem: task.Explain(v.err)}, nil
-		v.render(http.StatusOK, "new")
-	case check:
-		v.Data = newJobData{Text: text, Checked: true, Note: reply.Note}
-		v.render(http.StatusOK, "new")
-	case reply.ID == "":
-		http.Redirect(v.w, v.r, "/schedules", http.StatusSeeOther)
-	default:
-		http.Redirect(v.w, v.r, "/jobs/"+string(reply.ID), http.StatusSeeOther)
-	}
 }

@@ -10,6 +10,14 @@
 // Pages are rendered on the server and work without JavaScript. Each part of a page that can change lists its topics (data-topics). When
 // the server reports a changed topic, static/live.js fetches the page again and replaces only those parts.
 //
+// Output comes from the job's stream (package stream), so the pages learn of each gap.
+//
+// # The form for a new job
+//
+// The form has the fields of POST /v1/jobs, and submit passes it on while it arrives. The API alone checks values. Before a long upload,
+// static/submit.js posts the form as a dry run, with empty files in place of the large ones. Every answer is the whole page again, from which
+// static/verdict.js takes the faults. So there is one way to render a form, with and without JavaScript.
+//
 // # When something fails
 //
 //	no node answers              the page says which command helps, and reloads until a node answers
@@ -17,6 +25,8 @@
 //	the API refuses              the page shows the API's own sentence and hint
 //	an image is huge or damaged  its tile says "no preview"; the file can still be downloaded
 //	a file breaks off            the connection is broken too, so that the browser does not keep a part as the whole
+//	an upload breaks off         the API gets no end of the form, and deletes its files
+//	a browser cannot play a film static/play.js says so; the film can still be downloaded
 //	hostile names and output     html/template escapes them; only known colour codes of a task's output become colours
 //
 // # Decisions
@@ -31,8 +41,9 @@
 //     measures the time with 10,000 jobs. The page of an ended job finds its events in the audit log by binary search.
 //   - The timeline is drawn in percent and has sentences besides tooltips, for phones. Beyond apitype.MaxTimelineBars attempts it shows the
 //     machines' loads, because a choice of bars would make busy machines look idle.
-//   - No byte of a result is ever shown: a result is an attachment, and package thumbnail draws pictures anew. Results share the origin of
-//     the dashboard, so one that ran as a page could act with the user's rights.
+//   - No result is ever opened as a page: a result is an attachment, which only a video element may play, and package thumbnail draws
+//     pictures anew. Results share the origin of the dashboard, so one that ran as a page could act with the user's rights.
+//   - An upload is one request, and cannot be resumed. Resuming would need partial files that outlive their request.
 //   - Results are sorted and paged here, not in the API. A stage has at most task.MaxFiles, and older leaders can answer too.
 //   - Lines of a log have no numbers, because a long log loses its middle. A search result links to its line by byte offset.
 //   - A machine's page lists its newest events, not its last week: the ledger keeps only sums of presence, and the audit log may be

@@ -66,7 +66,9 @@ func (a *fakeAPI) film(w http.ResponseWriter, r *http.Request) bool {
 	case rest == "":
 		n := apitype.Counts{Total: filmShards, Succeeded: filmShards - 2, Failed: 1, Running: 1}
 		started := stillClock{}.Wall()
-		reply = apitype.JobView{ID: "jfilm", Name: "film", State: task.JobRunning, Submitted: started.Add(-time.Minute), Started: &started, AgeSeconds: 250, HasResults: true,
+		var values []task.Param
+		_ = json.Unmarshal([]byte(filmValues), &values)
+		reply = apitype.JobView{ID: "jfilm", Params: values, Name: "film", State: task.JobRunning, Submitted: started.Add(-time.Minute), Started: &started, AgeSeconds: 250, HasResults: true,
 			Shards: n, Stages: []apitype.StageView{{Name: "main", State: "open", Shards: n}}}
 	case rest == "/results":
 		var list apitype.List[task.ResultView]

@@ -45,6 +45,9 @@ func templateFuncs(static map[string]string) template.FuncMap {
 		"again":     againLabel,
 		"retryLink": func(shards string) string { return "/dead/retry?" + url.Values{"of": {shards}}.Encode() },
 		"gist":      gistOf,
+		"shown":     func(text string) string { return strings.Map(visible, text) },
+		"submitted": submittedLink,
+		"given":     givenValues,
 		"away":      func(n apitype.NodeView) bool { return n.Away() },
 		"usual":     usually,
 		"facts":     shardFacts,
@@ -123,8 +126,11 @@ func when(t any) template.HTML {
 	return template.HTML(fmt.Sprintf(`<time datetime="%s">%s</time>`, at.UTC().Format(time.RFC3339), at.UTC().Format("2 Jan 15:04:05 UTC"))) //nolint:gosec // a formatted time needs no escaping
 }
 
-// gistOf returns what a list shows beside the name of a job. Typed commands are named after their program, so many are called sh.
+// gistOf returns what a list shows beside the name of a job: its values, or its command. Many jobs are called film or sh.
 func gistOf(j apitype.JobView) string {
+	if values := givenValues(j); len(values) > 0 {
+		return clip.End(strings.Join(values, " "), maxItem)
+	}
 	rest, named := strings.CutPrefix(j.Command+" ", j.Name+" ")
 	if !named {
 		rest = j.Command

@@ -70,7 +70,7 @@ func jobList(v *visit) any {
 	d.count(&jobs, filter)
 	if d.State == "dead" {
 		filter.Set("limit", "40")
-		v.Title, d.Dead = "What failed", deadErrors(getItems[apitype.DeadGroup](v, "/v1/dead", filter))
+		v.Title, d.Dead = "Failed shards", deadErrors(getItems[apitype.DeadGroup](v, "/v1/dead", filter))
 	} else if d.Jobs = jobs.Items; jobs.Next != "" {
 		v.query.Set("after", jobs.Next)
 		d.Older = "/jobs?" + v.query.Encode()
@@ -99,7 +99,7 @@ func (d *jobsData) count(jobs *apitype.JobList, filter url.Values) {
 	for _, t := range jobTabs {
 		d.Tabs = append(d.Tabs, tab{t.name, link("/jobs", t.states), sum(t.states, ""), t.states == d.State})
 	}
-	d.Tabs = append(d.Tabs, tab{"what failed", link("/jobs", "dead"), jobs.DeadShards, d.State == "dead"})
+	d.Tabs = append(d.Tabs, tab{"failed shards", link("/jobs", "dead"), jobs.DeadShards, d.State == "dead"})
 	paused := slices.ContainsFunc(jobs.Items, func(j apitype.JobView) bool { return j.Paused })
 	for _, a := range jobActs {
 		if n := sum(a.states, d.State); n > 1 && (a.act != "resume" || paused) {
@@ -143,6 +143,7 @@ type jobData struct {
 	Why      []reason
 	Dead     []apitype.DeadGroup
 	Results  *gallery
+	Film     *result // the film that the page plays
 	List     shardList
 	Timeline *picture
 
@@ -213,7 +214,7 @@ func (d *jobData) loadResults(v *visit) {
 		all = listResults(v, d.Job.ID, nil)
 	}
 	if d.Job.State.Final() {
-		some = first
+		some, d.Film = first, onlyFilm(all)
 	}
 	d.Results = galleryOf(v, all, some(all, fewResults), query)
 }

@@ -28,11 +28,6 @@ const smallPicture, largePicture = 360, 1600
 // pictureWait limits how long one picture may keep the others waiting.
 const pictureWait = 15 * time.Second
 
-// IsDownload reports whether a request asks for a file, which may take any time.
-func IsDownload(r *http.Request) bool {
-	return r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/download")
-}
-
 // beginDownload sets the headers by which a browser saves a response and never shows or runs it.
 func (v *visit) beginDownload(name, contentType string) {
 	h := v.w.Header()
@@ -66,7 +61,7 @@ func (f fileRef) open(ctx context.Context, api *transport.APIClient, byteRange s
 	return api.Open(ctx, http.MethodGet, target, "", &transport.Raw{Range: byteRange})
 }
 
-// downloadFile sends one result. A browser can continue an interrupted download.
+// downloadFile sends one result. It takes ranges, so a browser can continue an interrupted download, and seek in a film.
 func downloadFile(v *visit) {
 	ctx, file := v.r.Context(), v.askedFile()
 	resp, err := file.open(ctx, v.api, v.r.Header.Get("Range"))
@@ -78,7 +73,7 @@ func downloadFile(v *visit) {
 		return
 	}
 	defer resp.Body.Close()
-	v.beginDownload(path.Base(file.name), "application/octet-stream")
+	v.beginDownload(path.Base(file.name), cmp.Or(filmType(file.name), "application/octet-stream"))
 	for _, name := range []string{"Content-Length", "Content-Range", "Accept-Ranges", "ETag"} {
 		if value := resp.Header.Get(name); value != "" {
 			v.w.Header().Set(name, value)

@@ -132,7 +132,7 @@ func (h *hurried) SetWriteDeadline(t time.Time) error {
 func TestDownloadsHaveNoDeadline(t *testing.T) {
 	for _, link := range []string{fileLink("download", "out/film.mkv"), "/jobs/jfilm/results/download", "/events/download", "/jobs/j1/main/0/download?attempt=1"} {
 		w, r := &hurried{httptest.NewRecorder(), true}, httptest.NewRequest(http.MethodGet, link, nil)
-		if site(&fakeAPI{role: "viewer"}).ServeHTTP(w, r); w.limited || !IsDownload(r) {
+		if site(&fakeAPI{role: "viewer"}).ServeHTTP(w, r); w.limited || !IsTransfer(r) {
 			t.Errorf("%s has a deadline", link)
 		}
 	}

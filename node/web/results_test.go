@@ -29,7 +29,7 @@ func TestAJobShowsItsResults(t *testing.T) {
 		t.Errorf("%d pictures", n)
 	}
 	_, page = visitPage(t, h, "/jobs/jfilm/results")
-	lacks(t, page, `/file/download?name=out%2Ffilm.mkv">out/film.mkv</a></td><td>6 B`, "in/take 0.mov")
+	lacks(t, page, `/file/download?name=out%2Ffilm.mkv">out/film.mkv</a> · <a href="/jobs/jfilm/main/0/file/film?name=out%2Ffilm.mkv">▶ Play</a></td><td>6 B`, "in/take 0.mov")
 	_, page = visitPage(t, h, "/jobs/jfilm/main/0/file?name=out/frame9.png")
 	lacks(t, page, `frame8.png" rel="prev"`, `frame10.png" rel="next"`)
 }

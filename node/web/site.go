@@ -99,7 +99,7 @@ func serveStatic(mux *http.ServeMux) map[string]string {
 
 // policy is the dashboard's Content-Security-Policy. It allows only the dashboard's own files, and no inline scripts or styles, so injected
 // HTML could do no harm.
-const policy = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+const policy = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; media-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
 func withHeaders(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -141,6 +141,7 @@ var pages = []page{
 	{"/jobs/{job}/search", "Jobs", "search", searchJob},
 	{"/jobs/{job}/results", "Jobs", "results", jobResults},
 	{"/jobs/{job}/{stage}/{shard}/file", "Jobs", "picture", onePicture},
+	{"/jobs/{job}/{stage}/{shard}/file/film", "Jobs", "film", oneFilm},
 	{"/machines/{node}/check", "Machines", "check", checkMachine},
 	{"/schedules", "Schedules", "schedules", schedules},
 	{"/queues", "Queues", "queues", queues},

@@ -25,6 +25,7 @@ type fakeAPI struct {
 	role    string
 	replace func(path, reply string) string // if not nil, modifies each response
 	results map[string]string               // if not nil, the results of the job jfilm
+	submit  http.HandlerFunc                // if not nil, answers POST /v1/jobs
 	mu      sync.Mutex
 	printed string      // output of each attempt, guarded by mu
 	log     fakeLog     // what has happened to that output
@@ -53,11 +54,16 @@ func (a *fakeAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 	w := httptest.NewRecorder()
 	path := r.URL.Path
 	switch {
+	case a.submit != nil && r.Method == http.MethodPost:
+		a.submit(w, r)
+	case recipes[path] != "":
+		_, _ = io.WriteString(w, a.changed(path, recipes[path]))
 	case strings.HasSuffix(path, "/retry") && slices.Contains(a.asked, "POST "+path):
 		w.WriteHeader(http.StatusConflict)
 		_, _ = io.WriteString(w, `{"type":"conflict","detail":"nothing to retry"}`)
 	case r.Method != http.MethodGet && path != "/v1/doctor":
 		a.asked = append(a.asked, r.Method+" "+r.URL.RequestURI())
+		_, _ = io.Copy(io.Discard, r.Body)
 		_, _ = io.WriteString(w, `{"id":"j1","name":"hello"}`)
 	case strings.HasSuffix(path, "/stream"):
 		a.serveStream(w, r)
@@ -82,6 +88,8 @@ func (a *fakeAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 	case strings.HasSuffix(path, "/spec") && a.role == "viewer":
 		w.WriteHeader(http.StatusForbidden)
 		_, _ = io.WriteString(w, `{"type":"not_allowed","detail":"viewers cannot read job files"}`)
+	case strings.HasSuffix(path, "/spec") && r.FormValue("format") == "json":
+		_, _ = io.WriteString(w, `{"source":"name: transcode\nrun: ./encode.sh\n"}`)
 	case strings.HasSuffix(path, "/spec"):
 		_, _ = io.WriteString(w, "name: transcode\nrun: ./encode.sh\n")
 	case strings.HasSuffix(path, "/grep"):
@@ -111,10 +119,14 @@ func (a *fakeAPI) file(path string) string {
 	if err != nil {
 		panic(err)
 	}
+	return a.changed(path, string(text))
+}
+
+func (a *fakeAPI) changed(path, reply string) string {
 	if a.replace != nil {
-		return a.replace(path, string(text))
+		return a.replace(path, reply)
 	}
-	return string(text)
+	return reply
 }
 
 func site(a http.RoundTripper) http.Handler {
@@ -131,7 +143,8 @@ func visitPage(t *testing.T, h http.Handler, path string) (code int, page string
 // paths has an example URL for each page.
 var paths = []string{"/", "/jobs", "/jobs?state=dead", "/jobs?state=failed", "/jobs/j7k3q9", "/jobs/j7k3q9/segments/3", "/jobs/j7k3q9/segments/3?q=memory&times=1", "/jobs/j7k3q9/segments/3?from=0", "/jobs/j7k3q9/search?q=memory",
 	"/jobs/j7k3q9/output", "/jobs/j7k3q9?tab=events", "/jobs/j7k3q9?tab=file", "/jobs/jfilm", "/jobs/jfilm/results", "/jobs/jfilm/main/0", "/jobs/jfilm/main/0/file?name=out/frame1.png",
-	"/machines/n4/check", "/schedules", "/queues", "/machines", "/machines/n4", "/alerts", "/events", "/cluster", "/new"}
+	"/machines/n4/check", "/schedules", "/queues", "/machines", "/machines/n4", "/alerts", "/events", "/cluster",
+	"/jobs/jfilm/main/0/file/film?name=out/film.mkv", "/new", "/new?recipe=film", "/new?from=jfilm", "/new?edit=jfilm"}
 
 var (
 	links = regexp.MustCompile(`(?:href|src)="([^"]*)"`)
@@ -172,9 +185,12 @@ func TestPagesHaveNoBrokenLinks(t *testing.T) {
 				continue
 			}
 			api.asked = nil
-			form := url.Values{"request": {"r1"}, "back": {path}, "text": {"name: x"}}
+			form := url.Values{"request": {"r1"}, "back": {path}}
 			r := httptest.NewRequest(http.MethodPost, "http://127.0.0.1:7421"+html.UnescapeString(m[1]), strings.NewReader(form.Encode()))
 			r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+			if m[1] == "/new" {
+				r = jobRequest("/new", strings.NewReader(formOf("job", "name: x")))
+			}
 			w := httptest.NewRecorder()
 			h.ServeHTTP(w, r)
 			if w.Code != http.StatusSeeOther || len(api.asked) == 0 {
@@ -198,9 +214,9 @@ func TestPagesShowTheLastDay(t *testing.T) {
 
 func TestViewersGetNoFormsAndNoJobFiles(t *testing.T) {
 	h := site(&fakeAPI{role: "viewer"})
-	for _, path := range paths[:len(paths)-1] {
+	for _, path := range paths {
 		code, page := visitPage(t, h, path)
-		if code != http.StatusOK || len(forms.FindAllString(page, -1)) > 1 || strings.Contains(page, "encode.sh") {
+		if (code == http.StatusOK) == strings.HasPrefix(path, "/new") || len(forms.FindAllString(page, -1)) > 1 || strings.Contains(page, "encode.sh") {
 			t.Errorf("%s for a viewer (%d) has a form or a job file", path, code)
 		}
 	}
@@ -208,12 +224,12 @@ func TestViewersGetNoFormsAndNoJobFiles(t *testing.T) {
 
 func TestUntrustedTextIsEscaped(t *testing.T) {
 	const hostile = `<script>alert(1)</script>\u202e\u001b[2J\"><img src=x onerror=alert(1)>`
-	names := regexp.MustCompile(`"(name|node_name|job_name|text|fix|about|only|problem|by|acknowledged_by|sentence|note|reason|item|error|tail|last|why|when|value)": "[^"]*"`)
+	names := regexp.MustCompile(`"(name|node_name|job_name|text|fix|about|only|problem|by|acknowledged_by|sentence|note|reason|item|error|tail|last|why|when|value|help|description|default|command)": "[^"]*"`)
 	h := site(&fakeAPI{role: "admin", replace: func(_, reply string) string {
 		return names.ReplaceAllString(reply, `"$1": "`+strings.ReplaceAll(hostile, `$`, `$$`)+`"`)
 	}})
-	for _, path := range paths {
-		if _, page := visitPage(t, h, path); strings.Contains(page, "<script>alert") || strings.Contains(page, "<img src=x") || path != "/new" && strings.ContainsAny(page, "\u202e\x1b") {
+	for _, path := range paths { // the values in the fields of a form must stay as they are
+		if _, page := visitPage(t, h, path); strings.Contains(page, "<script>alert") || strings.Contains(page, "<img src=x") || !strings.HasPrefix(path, "/new") && strings.ContainsAny(page, "\u202e\x1b") {
 			t.Errorf("%s has a foreign element", path)
 		}
 	}
@@ -289,7 +305,7 @@ func TestActsOnAllJobsOfAList(t *testing.T) {
 	}}
 	h := site(api)
 	_, page := visitPage(t, h, "/jobs?q=film&state=running")
-	if !strings.Contains(page, "Cancel 3 jobs") || strings.Contains(page, "Run the failed") || !strings.Contains(page, "what failed <b>1</b>") {
+	if !strings.Contains(page, "Cancel 3 jobs") || strings.Contains(page, "Run the failed") || !strings.Contains(page, "failed shards <b>1</b>") {
 		t.Error("the list of running jobs has the wrong buttons or counts")
 	}
 	action := regexp.MustCompile(`action="(/jobs/cancel[^"]*)"`).FindStringSubmatch(page)
@@ -399,10 +415,8 @@ func TestACodeLetsAMachineIn(t *testing.T) {
 
 func TestLoginIsCheckedBeforeTheJobFormIsRead(t *testing.T) {
 	refuse := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { transport.WriteProblem(w, task.ErrNoLeader) })
-	form := strings.NewReader("text=x")
-	r := httptest.NewRequest(http.MethodPost, "/new", form)
-	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	site(transport.HandlerConn{Handler: refuse}).ServeHTTP(httptest.NewRecorder(), r)
+	form := strings.NewReader(formOf("job", "x"))
+	postJob(site(transport.HandlerConn{Handler: refuse}), "/new", form)
 	if form.Len() == 0 {
 		t.Error("the form was read before the API knew its sender")
 	}

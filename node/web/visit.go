@@ -108,7 +108,7 @@ func (v *visit) render(status int, file string) {
 	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	v.w.WriteHeader(status)
 	text := out.Bytes()
-	if file != "new" { // a job file in the editor must come back unchanged
+	if file != "new" { // what was typed into a form must come back unchanged; that page calls "shown" for other texts
 		text = bytes.Map(visible, text)
 	}
 	_, _ = v.w.Write(text)

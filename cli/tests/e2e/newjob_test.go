@@ -1,0 +1,229 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/chromedp/cdproto/browser"
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/chromedp"
+	"github.com/prometheus/procfs"
+
+	"lanjobs/cli/tests/harness"
+)
+
+const submitButton = "#job-form button.main"
+
+// withFollower returns a cluster, and its machine that does not lead.
+func withFollower(t *testing.T) (*harness.Lab, *harness.Member) {
+	t.Parallel()
+	l := harness.NewLab(t)
+	l.Found("a", "b")
+	return l, l.Others(l.Leader())[0]
+}
+
+// jobOfPage waits until the browser shows a job that has succeeded, and returns its id.
+func (b *tab) jobOfPage() string {
+	b.T.Helper()
+	b.until("document.querySelector('#job .state.succeeded')")
+	return filepath.Base(b.text("location.pathname"))
+}
+
+// A person drops a film on the recipe's form, corrects a value, watches the job, plays the result and downloads it.
+func TestProcFilmFromABrowser(t *testing.T) {
+	if _, err := exec.LookPath("ffmpeg"); err != nil {
+		t.Skip("needs ffmpeg")
+	}
+	l, follower := withFollower(t)
+	b, film := openTab(l), filepath.Join(l.Dir, "Sommer über Köln.mp4")
+	b.check(exec.Command("ffmpeg", "-v", "error", "-f", "lavfi", "-i", "testsrc2=s=320x180:r=10:d=4", "-f", "lavfi", "-i", "sine=d=4", "-pix_fmt", "yuv420p", film).Run())
+	b.logIn(follower, "operator")
+	b.open("/new")
+	b.do(chromedp.Click(`a[href="/new?recipe=film"]`))
+	b.shows("New job: film")
+	b.drop("h1", film)
+	b.until("document.getElementById('p-input').files.length")
+	b.do(chromedp.SendKeys("#p-crf", "high"), chromedp.SendKeys("#p-part", "2s"), chromedp.Click(submitButton))
+	b.until("document.activeElement.id === 'p-crf' && document.getElementById('fault-p-crf').textContent.includes('high')")
+	b.picture("film-form")
+	b.do(chromedp.SetValue("#p-crf", "30"), chromedp.DoubleClick(submitButton))
+	id := b.jobOfPage()
+	if all := l.Must(follower, "ls", "-q"); all != id {
+		t.Errorf("a double click has made the jobs %q", all)
+	}
+	b.shows("part=2s")
+	b.until("document.querySelector('video')?.videoWidth === 320")
+	b.text("(v => { v.muted = true; v.currentTime = 3; v.play(); })(document.querySelector('video'))")
+	b.until("(v => v.ended && v.played.start(0) > 2.9)(document.querySelector('video')) && document.getElementById('unplayed').hidden")
+	b.picture("film-job")
+
+	_, err := chromedp.CallBrowser(b.ctx(), browser.SetDownloadBehavior, browser.SetDownloadBehaviorParams{Behavior: "allow", DownloadPath: b.dir})
+	b.check(err)
+	b.do(chromedp.Click("#film a.main"))
+	name := b.text("document.querySelector('#film h2').textContent")
+	l.Must(follower, "get", id)
+	want, err := os.ReadFile(filepath.Join(l.Dir, name))
+	b.check(err)
+	l.WaitFor(harness.Patience, "the browser has saved the film", func() bool {
+		got, _ := os.ReadFile(filepath.Join(b.dir, name))
+		return bytes.Equal(got, want)
+	})
+}
+
+const sizesJob = `name: sizes
+params:
+  input:  {type: file}
+  extras: {type: folder}
+  count:  {type: integer, default: 1}
+run: |
+  echo $LANJOBS_PARAM_COUNT $(wc -c <"$LANJOBS_PARAM_INPUT") $(cat "$LANJOBS_PARAM_EXTRAS"/deep/*) | tee no-film.mp4
+results: [no-film.mp4]
+`
+
+// storedBytes returns the size of all files in a machine's store, whole or not.
+func storedBytes(n *harness.Member) (size int64) {
+	_ = filepath.WalkDir(filepath.Join(n.Dir, "files"), func(_ string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() {
+			if info, err := e.Info(); err == nil {
+				size += info.Size()
+			}
+		}
+		return nil
+	})
+	return size
+}
+
+// peaks returns the most memory that each of some processes has had.
+func peaks(pids ...int) map[int]int64 {
+	out := map[int]int64{}
+	for _, pid := range pids {
+		if p, err := procfs.NewProc(pid); err == nil {
+			if status, err := p.NewStatus(); err == nil {
+				out[pid] = int64(status.VmHWM)
+			}
+		}
+	}
+	return out
+}
+
+// slowUploads limits how many bytes the browser sends in a second. -1 ends the limit.
+func (b *tab) slowUploads(rate float64) {
+	_, err := chromedp.Call(b.ctx(), network.EmulateNetworkConditionsByRule, network.EmulateNetworkConditionsByRuleParams{
+		MatchedNetworkConditions: []*network.Conditions{{DownloadThroughput: -1, UploadThroughput: rate}}})
+	b.check(err)
+}
+
+// A large file reaches a machine that does not lead, in bounded memory. LANJOBS_UPLOAD_MIB is its size.
+func TestProcLargeUploadFromABrowser(t *testing.T) {
+	for _, door := range []string{"ui", "port"} {
+		t.Run(door, func(t *testing.T) {
+			l, follower := withFollower(t)
+			b, large := openTab(l), filepath.Join(l.Dir, "large.bin")
+			mebibytes, err := strconv.ParseInt(cmp.Or(os.Getenv("LANJOBS_UPLOAD_MIB"), "160"), 10, 64)
+			b.check(err)
+			b.check(exec.Command("sh", "-c", `yes | head -c $1 >"$0"`, large, fmt.Sprint(mebibytes<<20)).Run()) // a node would not write zeros
+			b.check(os.MkdirAll(filepath.Join(l.Dir, "extras", "deep"), 0o755))
+			l.Write(filepath.Join(l.Dir, "extras", "deep", "a b.txt"), "inside")
+			watched := map[string]int{"follower": follower.PID(), "leader": l.Leader().PID()}
+			if door == "port" {
+				b.logIn(follower, "operator")
+			} else {
+				ui := b.startUI(follower)
+				defer ui.Kill(syscall.SIGTERM)
+				watched["ui"] = ui.PID()
+			}
+
+			b.open("/new")
+			b.do(chromedp.SetValue("#text", sizesJob), chromedp.Click(submitButton), chromedp.WaitVisible("#p-input"), chromedp.SetUploadFiles("#p-input", []string{large}))
+			b.drop("#p-extras", large)
+			b.shows("This field takes one folder")
+			if door == "port" {
+				b.do(chromedp.SetUploadFiles("#p-extras", []string{filepath.Join(l.Dir, "extras")}))
+			} else {
+				b.drop("#p-extras", filepath.Join(l.Dir, "extras"))
+			}
+			b.until("document.getElementById('p-extras').files.length")
+			b.slowUploads(256 << 10) // the whole file would take longer than this test waits
+			b.do(chromedp.SendKeys("#p-count", "1.5"), chromedp.Click(submitButton))
+			b.until("document.activeElement.id === 'p-count' && document.activeElement.ariaInvalid === 'true'")
+
+			b.slowUploads(1 << 20)
+			b.do(chromedp.SetValue("#p-count", "7"), chromedp.Click(submitButton))
+			b.until("document.querySelector('progress').value > 0 && document.body.innerText.includes('MiB sent')")
+			l.WaitFor(harness.Patience, "a part has arrived", func() bool { return storedBytes(follower) > 1<<20 })
+			b.picture("upload-" + door)
+			b.do(chromedp.Click("#upload button"))
+			b.shows("You have cancelled the upload")
+			l.WaitFor(harness.Patience, "that part is deleted", func() bool { return storedBytes(follower) == 0 })
+			if all := l.Must(follower, "ls", "-q"); all != "" {
+				t.Fatalf("a cancelled upload has made the job %s", all)
+			}
+
+			b.slowUploads(-1)
+			for _, p := range l.Processes(b.dir) {
+				watched[fmt.Sprint("browser ", p.PID)] = p.PID
+			}
+			before := peaks(slices.Collect(maps.Values(watched))...)
+			b.do(chromedp.DoubleClick(submitButton))
+			id := b.jobOfPage()
+			for name, pid := range watched {
+				after, alive := peaks(pid)[pid]
+				if t.Logf("%s: at most %d MiB before, and %d MiB after", name, before[pid]>>20, after>>20); alive && after-before[pid] > 100<<20 {
+					t.Errorf("%s has kept the file in memory", name)
+				}
+			}
+			b.shows(fmt.Sprintf("7 %d inside", mebibytes<<20))
+			b.shows("This browser cannot play this film")
+			if all := l.Must(follower, "ls", "-q"); all != id {
+				t.Errorf("a double click has made the jobs %q", all)
+			}
+		})
+	}
+}
+
+// An earlier job is a form that keeps its files. A typed command can be submitted again too, although its list came from a pipe.
+func TestProcEarlierJobsInABrowser(t *testing.T) {
+	l, follower := withFollower(t)
+	b := openTab(l)
+	b.check(os.MkdirAll(filepath.Join(l.Dir, "extras", "deep"), 0o755))
+	l.Write(filepath.Join(l.Dir, "extras", "deep", "a.txt"), "inside")
+	l.RandomFile("small.bin", 100_000)
+	l.Must(follower, "submit", "--wait", l.JobFile("sizes", sizesJob), "small.bin", "extras", "count=3")
+	if out, diag, code := l.CLI(follower, "one\ntwo\n", "run", "--lines", "-", "-k", "--", "sh", "-c", "echo got {}"); code != 0 {
+		t.Fatal(out, diag)
+	}
+	b.logIn(follower, "operator")
+	b.open("/new")
+	b.picture("new")
+	b.do(chromedp.Click(`a[href^="/new?from="]`))
+	b.until("document.getElementById('p-count')?.value === '3'")
+	b.picture("earlier")
+	b.do(chromedp.SetValue("#p-count", "4"), chromedp.Click(submitButton))
+	b.jobOfPage()
+	b.shows("4 100000 inside")
+
+	b.open("/jobs")
+	b.picture("jobs")
+	b.open("/jobs/sh")
+	b.do(chromedp.Click(`a[href^="/new?from="]`))
+	b.shows("New job like sh")
+	b.do(chromedp.Click(submitButton))
+	b.open("/jobs/" + b.jobOfPage() + "/output")
+	if got := strings.Fields(b.text("document.querySelector('.whole').innerText")); strings.Join(got, " ") != "one got one two got two" {
+		t.Errorf("the whole output is %q", got)
+	}
+	b.picture("output")
+}

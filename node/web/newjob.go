@@ -1,0 +1,228 @@
+package web
+
+import (
+	"cmp"
+	"errors"
+	"net/url"
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/jobfile"
+)
+
+// The fields of the form for a new job. All but fieldRequest are those of POST /v1/jobs.
+const (
+	fieldRequest = "request"
+	fieldJob     = "job"
+	fieldRecipe  = "recipe"
+	fieldFrom    = "from"
+)
+
+const firstJob = `name: hello
+run: |
+  echo "Hello from $LANJOBS_NODE"
+`
+
+// jobForm is the page "New job". Its job file is a recipe, that of an earlier job, or a text in the editor.
+type jobForm struct {
+	Recipe      string
+	From        *apitype.JobView
+	Editable    bool // the earlier job has a job file that a person has written
+	Text        string
+	Description string
+	Fields      []*formField
+
+	Recipes []apitype.RecipeView // offered above the editor
+	Earlier []apitype.JobView    // the same
+
+	Problem   *task.Problem        // with the faults that belong to no field
+	Passed    string               // says what a check has found
+	Submitted *apitype.SubmitReply // set if the job was submitted, and the API has something to say about it
+}
+
+// Editor reports whether the person writes the job file.
+func (f *jobForm) Editor() bool { return f.Recipe == "" && f.From == nil }
+
+// Shape changes when the form gets other fields. As long as it does not, submit.js keeps the chosen files.
+func (f *jobForm) Shape() string {
+	return strings.Join(task.Map(f.Fields, func(p *formField) string {
+		return strings.Join(append([]string{p.Name, string(p.Type)}, p.Choices...), ":")
+	}), " ")
+}
+
+// formField is the field of one parameter.
+type formField struct {
+	task.ParamDef
+	Value   string // "" stands for the default
+	Kept    string // the name of the file or folder that an earlier job had
+	Dropped bool   // the person wants the default instead of Kept
+	Faults  []string
+}
+
+// IsUpload reports whether the field takes a file or folder.
+func (p *formField) IsUpload() bool { return p.Type.Sent() }
+
+// HasLines reports whether the value needs a field with several lines. Other fields would drop its line breaks.
+func (p *formField) HasLines() bool { return strings.Contains(p.Value, "\n") }
+
+// Options returns the values between which the field chooses, except the default. It returns nil for a field into which people type.
+func (p *formField) Options() []string {
+	options := p.Choices
+	if len(options) == 0 && p.Type == task.ParamBoolean {
+		options = []string{"true", "false"}
+	}
+	return slices.DeleteFunc(slices.Clone(options), func(o string) bool { return o == p.Default && o != p.Value })
+}
+
+// Explained returns the text beside the field's name.
+func (p *formField) Explained() string {
+	if !p.Required && p.Default == "" && p.Help == "" || !p.Required && p.IsUpload() {
+		return joinFacts(p.Help, p.takes(), "optional")
+	}
+	return joinFacts(p.Help, p.takes())
+}
+
+// takes says which values the field takes, unless it lists them.
+func (p *formField) takes() string {
+	kind := map[task.ParamType]string{task.ParamNumber: "a number", task.ParamInteger: "a whole number", task.ParamDuration: "a length of time, such as 90s or 5m",
+		task.ParamRange: "a number, or a range such as 1-250", task.ParamFile: "choose or drop a file", task.ParamFolder: "choose or drop a folder"}[p.Type]
+	switch {
+	case len(p.Choices) > 0:
+		return ""
+	case p.Min != "" && p.Max != "":
+		return kind + " from " + p.Min + " to " + p.Max
+	case p.Min != "":
+		return kind + ", at least " + p.Min
+	case p.Max != "":
+		return kind + ", at most " + p.Max
+	}
+	return kind
+}
+
+// needOperator records an error unless the user may submit jobs.
+func (v *visit) needOperator() {
+	if v.err == nil && !v.Operator() {
+		v.err = task.NewProblem(task.ErrNotAllowed, "You are a viewer, so you cannot submit jobs.", "An admin can give a browser more rights: lanjobs ui --phone --role operator")
+	}
+}
+
+// newJob loads the form for a recipe or an earlier job, or the editor.
+func newJob(v *visit) any {
+	v.needOperator()
+	values := v.params(fieldRecipe, fieldFrom)
+	edit := v.query.Get("edit")
+	switch {
+	case edit != "":
+		values = url.Values{fieldJob: {jobFile(v, "/v1/jobs/"+url.PathEscape(edit))}}
+	case len(values) == 0:
+		values.Set(fieldJob, firstJob)
+	}
+	f := v.loadForm(values)
+	if edit == "" && f.Editor() {
+		f.loadOffers(v)
+	}
+	return f
+}
+
+// loadForm returns the form that has some values in its fields.
+func (v *visit) loadForm(values url.Values) *jobForm {
+	f := &jobForm{Recipe: values.Get(fieldRecipe), Text: values.Get(fieldJob)}
+	var recipe apitype.RecipeView
+	switch from := values.Get(fieldFrom); {
+	case f.Recipe != "":
+		recipe = get[apitype.RecipeView](v, "/v1/recipes/"+url.PathEscape(f.Recipe), nil)
+		v.Title = "New job: " + recipe.Name
+	case from != "":
+		f.From = new(get[apitype.JobView](v, "/v1/jobs/"+url.PathEscape(from), nil))
+		spec := get[task.Spec](v, "/v1/jobs/"+string(f.From.ID)+"/spec", url.Values{"format": {"json"}, "no_items": {"1"}})
+		f.Editable = !spec.FromCommand && strings.Contains(spec.Source, "\n") // earlier releases wrote a typed command as one line of JSON
+		if v.Title = "New job like " + f.From.Name; len(f.From.Params) > 0 {
+			recipe = get[apitype.RecipeView](v, "/v1/jobs/"+string(f.From.ID)+"/params", nil)
+		}
+	default:
+		recipe.Params = jobfile.ParamDefs([]byte(f.Text))
+	}
+	f.Description = recipe.Description
+	for _, def := range recipe.Params {
+		p := &formField{ParamDef: def}
+		if i := slices.IndexFunc(recipe.Values, func(old task.Param) bool { return old.Name == def.Name && old.Given }); i >= 0 {
+			p.Value = recipe.Values[i].Shown()
+		}
+		typed, isTyped := values[task.ParamField+def.Name]
+		switch {
+		case p.IsUpload() && p.Value != "":
+			p.Kept, p.Value, p.Dropped = p.Value, "", isTyped
+		case isTyped:
+			p.Value = typed[0]
+		}
+		f.Fields = append(f.Fields, p)
+	}
+	return f
+}
+
+// The page offers the newest job of up to maxOffers names. It looks for them in up to offerPages pages of the list of jobs.
+const (
+	maxOffers  = 12
+	offerPages = 5
+)
+
+// loadOffers gets the recipes, and earlier jobs with parameters.
+func (f *jobForm) loadOffers(v *visit) {
+	if v.err != nil {
+		return
+	}
+	if f.Recipes = getItems[apitype.RecipeView](v, "/v1/recipes", nil); errors.Is(v.err, task.ErrNotFound) { // the node is of an earlier version
+		v.err = nil
+		return
+	}
+	query := url.Values{"limit": {"200"}}
+	for range offerPages {
+		jobs := get[apitype.JobList](v, "/v1/jobs", query)
+		for _, j := range jobs.Items {
+			if len(j.Params) > 0 && len(f.Earlier) < maxOffers && !slices.ContainsFunc(f.Earlier, func(e apitype.JobView) bool { return e.Name == j.Name }) {
+				f.Earlier = append(f.Earlier, j)
+			}
+		}
+		if query.Set("after", jobs.Next); jobs.Next == "" {
+			return
+		}
+	}
+}
+
+// blame puts each fault of a refused job at its field, and keeps the others in f.Problem. With valuesOnly, empty files have stood in for
+// the real ones, so it leaves out faults of files, and of the lists that are read from them.
+func (f *jobForm) blame(refusal *task.Problem, valuesOnly bool) {
+	p, atFields := *refusal, false
+	p.Faults = nil
+	for _, fault := range refusal.Faults {
+		i := slices.IndexFunc(f.Fields, func(field *formField) bool { return task.ParamField+field.Name == fault.Path })
+		switch aboutContent := i >= 0 && f.Fields[i].IsUpload() || i < 0 && strings.Contains(fault.Path, "shards"); {
+		case valuesOnly && aboutContent:
+		case i >= 0:
+			f.Fields[i].Faults, atFields = append(f.Fields[i].Faults, joinFacts(fault.Message, fault.Suggestion)), true
+		default:
+			p.Faults = append(p.Faults, fault)
+		}
+	}
+	if len(refusal.Faults) > 0 {
+		p.Detail, p.Hint = "Nothing was submitted.", ""
+	}
+	if atFields {
+		p.Hint = "Correct the marked fields."
+	}
+	if len(refusal.Faults) == 0 || len(p.Faults) > 0 || atFields {
+		f.Problem = &p
+	}
+}
+
+// givenValues returns the values that a job got, as NAME=VALUE.
+func givenValues(j apitype.JobView) (out []string) {
+	for _, p := range j.Params {
+		if p.Given {
+			out = append(out, p.Name+"="+cmp.Or(p.Shown(), `""`))
+		}
+	}
+	return out
+}

@@ -1,0 +1,36 @@
+// Puts dropped files and folders into the file field under the pointer, or else into the first one that takes them.
+const entriesOf = async (folder) => {
+  const reader = folder.createReader(), all = [];
+  for (let some; (some = await new Promise((ok, fail) => reader.readEntries(ok, fail))).length;) all.push(...some);
+  return all;
+};
+// collect adds the files of an entry to a list. Each is named by its path; none is read.
+const collect = async (entry, list) => {
+  if (entry.isDirectory) {
+    for (const inner of await entriesOf(entry)) await collect(inner, list);
+    return;
+  }
+  const file = await new Promise((ok, fail) => entry.file(ok, fail));
+  list.items.add(new File([file], entry.fullPath.slice(1)));
+};
+document.ondragover = (e) => !e.dataTransfer.types.includes('Files');
+document.ondrop = async (e) => {
+  const entries = [...e.dataTransfer.items].map((item) => item.webkitGetAsEntry()).filter(Boolean);
+  if (!entries.length) return;
+  e.preventDefault(); // the browser would open the file, and the form would be lost
+  const fields = [...document.querySelectorAll('[type=file]')];
+  const takes = (f) => f.multiple || entries.length === 1 && entries[0].isDirectory === f.webkitdirectory;
+  const field = e.target.closest('.field')?.querySelector('[type=file]') ?? fields.find(takes) ?? fields[0];
+  if (!field || field.closest('[inert]')) return;
+  const fault = document.getElementById('fault-' + field.id), list = new DataTransfer();
+  try {
+    if (!takes(field)) throw new Error(`This field takes one ${field.webkitdirectory ? 'folder' : 'file'}.`);
+    for (const entry of entries) await collect(entry, list);
+    if (!list.files.length) throw new Error('This folder has no files.');
+    field.files = list.files;
+    fault.textContent = '';
+    field.dispatchEvent(new Event('input', {bubbles: true}));
+  } catch (error) {
+    fault.textContent = error.message;
+  }
+};
