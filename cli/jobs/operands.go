@@ -146,6 +146,9 @@ func (o *operands) unexpected(ctx context.Context, c *command.Call, word string)
 			return badJobFile(jobfile.Render(f.name, faults))
 		}
 	}
+	if near := command.Nearest(recipe.Names(), f.name); near != "" && f.err != nil {
+		return c.Usage("there is no job file or recipe %q. Did you mean %s? If you mean a command: %s -- %s", f.name, near, c.Path, strings.Join(c.Args, " "))
+	}
 	if len(o.params()) == 0 {
 		return c.Usage("unexpected operand %q. If you mean a command: %s -- %s", word, c.Path, strings.Join(c.Args, " "))
 	}

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -144,6 +145,7 @@ func loadAll(ctx context.Context, c *command.Call, given *operands) (specs []*ta
 		return nil, nil, err
 	}
 	expandHomes(c, given.params(), given.values)
+	typed := maps.Clone(given.values)
 	into, err := placeResults(c, given.params(), given.values, c.Command.Name == "run" && !c.Flags.Bool("detach"))
 	if err != nil {
 		return nil, nil, err
@@ -163,7 +165,7 @@ func loadAll(ctx context.Context, c *command.Call, given *operands) (specs []*ta
 		}
 		for _, job := range jobs {
 			job.Spec.Into = into
-			if err := refuseOwnInput(c, job.Spec); err != nil {
+			if err := checkResults(c, job.Spec, typed); err != nil {
 				return nil, nil, err
 			}
 			specs, files = append(specs, job.Spec), append(files, name)

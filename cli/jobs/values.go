@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/url"
 	"os"
+	"path"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/task"
+	"lanjobs/task/glob"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/shell"
 )
@@ -88,24 +90,41 @@ func placeResults(c *command.Call, params []task.ParamDef, values map[string]str
 	return into, nil
 }
 
-// refuseOwnInput returns an error if a result would be fetched to the place of a file that a parameter sends. One typing error and --force
-// would otherwise destroy the original.
-func refuseOwnInput(c *command.Call, spec *task.Spec) error {
+// checkResults returns an error if a result could not be written where its value says. Nobody should learn that after the work. typed has the
+// values of the command line.
+func checkResults(c *command.Call, spec *task.Spec, typed map[string]string) error {
+	if info, err := os.Stat(spec.Into); spec.Into != "" && (err != nil || !info.IsDir()) {
+		return c.Usage("there is no folder %s for the results.", task.ShowFile(spec.Into))
+	}
 	for _, result := range spec.Params {
 		if result.Type != task.ParamResult || result.Value == "" {
 			continue
 		}
 		there, err := os.Stat(filepath.Join(resultsDir(c, spec), result.Value))
+		isFolder := err == nil && there.IsDir() || strings.HasSuffix(typed[result.Name], "/")
+		if isFolder && makesFile(spec, result.Value) {
+			return c.Usage("%s names a folder, but the job makes one file. Add its name, as in %[1]s=%s", result.Name,
+				task.ShowFile(filepath.Join(spec.Into, result.Value, "NAME")))
+		}
 		for _, p := range spec.Params {
 			if err != nil || p.Type != task.ParamFile || p.Value == "" {
 				continue
 			}
-			if original, err := os.Stat(spec.PathOf(p.Value)); err == nil && os.SameFile(there, original) {
+			if original, err := os.Stat(spec.PathOf(p.Value)); err == nil && os.SameFile(there, original) { // with --force the original would be lost
 				return c.Usage("%s is the same file as %s. Give %[1]s another value.", result.Name, p.Name)
 			}
 		}
 	}
 	return nil
+}
+
+// makesFile reports whether a job names a file among its results, and not just by a wildcard.
+func makesFile(spec *task.Spec, name string) bool {
+	name = path.Clean(name)
+	isThatFile := func(pattern string) bool {
+		return glob.Match(path.Clean(pattern), name) && !glob.Match(path.Clean(pattern), name+"-other")
+	}
+	return slices.ContainsFunc(spec.Stages, func(st task.StageSpec) bool { return slices.ContainsFunc(st.Results, isThatFile) })
 }
 
 // noteResults says before the work where the results go, and which of them would not replace a file.

@@ -35,7 +35,10 @@ func TestJSONSchemaAgreesWithTheParser(t *testing.T) {
 		return schema.Validate(v)
 	}
 	files := append(caseFiles(t, "testdata/accepted/*.txt"), caseFiles(t, "../../testdata/jobs/*.yaml")...)
-	for _, f := range files {
+	if err := check("name: x\nrun: a\nparams: {n: , t: {type: duration, default: 1m}}\nshards: ${LANJOBS_PARAM_N}\ntimeout: ${LANJOBS_PARAM_T}"); err != nil {
+		t.Error(err)
+	}
+	for _, f := range append(files, caseFiles(t, "../recipe/files/*.yaml")...) {
 		if slices.Contains([]string{"merge-own-key-wins.txt", "free-keys.txt", "json.txt", "quoted-number.txt", "text-as-written.txt"}, filepath.Base(f)) {
 			continue // this test's YAML decoder converts values that the job file parser keeps as written
 		}
@@ -49,7 +52,8 @@ func TestJSONSchemaAgreesWithTheParser(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{"name: x\nrun: a\natempts: 3", "run: a", "name: x\nrun: a\nretry: {atempts: 3}", "name: x\nstages: [{name: a, run: b, schedule: {every: 5m}}]",
-		"name: x\nrun: a\ntimeout: 5 minutes", "name: x\nrun: a\nparallelism: many", "name: x\nrun: a\nschedule: {overlap: forbid}"} {
+		"name: x\nrun: a\ntimeout: 5 minutes", "name: x\nrun: a\nparallelism: many", "name: x\nrun: a\nschedule: {overlap: forbid}",
+		"name: x\nrun: a\nparams: {Month: }", "name: x\nrun: a\nparams: {n: {type: int}}"} {
 		if check(bad) == nil {
 			t.Errorf("an editor would not mark\n%s", bad)
 		}
