@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"syscall"
@@ -67,7 +68,8 @@ func survivesFaults(l *harness.Lab, m *newcomer, shell, line, token string) {
 	a := l.Nodes[0]
 	r := newTap(l, a.Peer)
 	line = strings.Replace(line, a.Peer, r.addr, 1)
-	const script, program = "/install/", "/linux/"
+	sum := regexp.MustCompile(`[0-9a-f]{64}`).FindString(line)
+	script, program := sum+" HTTP", sum+"/linux/"
 	half := func(answer []byte) []byte { return answer[:len(answer)/2] }
 	// The changed script and the changed program would both still work.
 	changed := func(answer []byte) []byte {
