@@ -152,7 +152,7 @@ func NewCore(p Parts) (_ *Core, err error) {
 func (c *Core) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	wait := startParts(ctx, stop, c.worker.Run, c.clocks.run, c.noLeaderAlert.run, c.broken.run, c.watchDisk, c.sleeper.Run, c.waker.Run,
+	wait := startParts(ctx, stop, c.worker.Run, c.clocks.run, c.noLeaderAlert.run, c.broken.run, c.watchDisk, c.sleeper.Run, c.waker.Run, c.keepWakeable,
 		func(ctx context.Context) error { return c.Raft.RunTerms(ctx, c.leadTerm) },
 		func(ctx context.Context) error {
 			return c.Raft.WatchLeader(ctx, func(id task.NodeID) {

@@ -42,15 +42,13 @@ func (c *Core) Depart(ctx context.Context, d Departure) {
 	ctx, cancel := transport.WithTimeout(ctx, c.parts.Clock, longestGrace.Duration()+3*orderlyTimeout)
 	defer cancel()
 	var vote sync.WaitGroup
-	gave, staysOff := false, d.Vote && d.AllTasks
-	if staysOff {
+	gave := false
+	if d.Vote && d.AllTasks { // the node stays off
 		vote.Go(func() { c.sleeper.Withdraw(ctx) })
 	}
 	if d.Vote {
 		vote.Go(func() {
-			if staysOff {
-				c.waker.WakeHeir(ctx)
-			}
+			c.waker.WakeHeir(ctx)
 			gave = c.giveUpVote(ctx)
 		})
 	} else {
@@ -90,7 +88,11 @@ func (m *machine) depart(ctx context.Context, d Departure) {
 	}
 	m.cfg.Log.Info("this node stops", "gives_vote", d.Vote, "stops_all_tasks", d.AllTasks)
 	m.core.Depart(ctx, d)
-	if err := m.core.Raft.PrepareRestart(ctx, orderlyTimeout); err != nil {
+	snapshot := m.core.Raft.PrepareRestart
+	if len(m.core.wakeable()) > 0 { // the next start may find the voters asleep, and needs the schedules then
+		snapshot = m.core.Raft.Snapshot
+	}
+	if err := snapshot(ctx, orderlyTimeout); err != nil {
 		m.cfg.Log.Info("cannot take a snapshot; the next start will replay the log", "error", err)
 	}
 }

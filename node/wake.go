@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -10,6 +11,7 @@ import (
 	"lanjobs/node/plan"
 	"lanjobs/node/wake"
 	"lanjobs/task"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 
@@ -27,6 +29,33 @@ func (c *Core) NextAlarm() (at time.Time, schedule string) { return c.sleeper.Al
 
 // NeedLeader wakes sleeping voters, because a change waits for a leader. It reports whether they may come.
 func (c *Core) NeedLeader() bool { return c.waker.NeedLeader() }
+
+// keepWakeableEvery is how often a member looks whether other machines may be woken than its snapshot says.
+const keepWakeableEvery = 10 * time.Second
+
+// keepWakeable takes a snapshot whenever the machines that may be woken have changed, until ctx ends. Otherwise a member that starts while
+// the voters sleep would not know how to wake them.
+func (c *Core) keepWakeable(ctx context.Context) error {
+	var kept []string
+	for bell.Sleep(ctx, c.parts.Clock, keepWakeableEvery) {
+		if now := c.wakeable(); !slices.Equal(now, kept) && c.Raft.Snapshot(ctx, time.Minute) == nil {
+			kept = now
+		}
+	}
+	return nil
+}
+
+// wakeable returns the hardware addresses of the machines with --wake auto.
+func (c *Core) wakeable() (macs []string) {
+	c.Ledger.Read(func(s *fsm.State) {
+		for _, n := range s.Nodes.All() {
+			if n.Wake.Allowed {
+				macs = append(macs, n.Info.MACs...)
+			}
+		}
+	})
+	return macs
+}
 
 // servers returns the voters, and all machines that keep a copy of the ledger.
 func (c *Core) servers() (voters, copies []task.NodeID) {

@@ -344,6 +344,17 @@ func TestChangeWakesTheSleepingVoter(t *testing.T) {
 	})
 }
 
+func TestMemberWakesTheVoterAfterAPowerCut(t *testing.T) {
+	house(t, 2, []task.NodeID{"n2"}, nil, func(c *cluster) {
+		start := c.machines[0].depart(host.StaysOff)
+		c.boards["n2"].sleep()
+		start()
+		time.Sleep(10 * time.Second)
+		c.machines[0].core.NeedLeader()
+		c.until(10*time.Second, "a leader", func() bool { return c.leader() != nil })
+	})
+}
+
 func TestStoppedNodeIsNotWoken(t *testing.T) {
 	house(t, 2, []task.NodeID{"n2"}, nil, func(c *cluster) {
 		c.nightly(on("n2", stage("a", 1, task.Minute)))

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 	"strconv"
@@ -69,7 +70,15 @@ func (r *Replica) PrepareRestart(ctx context.Context, timeout time.Duration) err
 	if r.Ended() || r.Library.AppliedIndex() < last+longReplay {
 		return nil
 	}
-	return waitFuture(ctx, r.Clock, lazySnapshot{r.Library}, timeout)
+	return r.Snapshot(ctx, timeout)
+}
+
+// Snapshot stores the applied state. After a start, a member knows only that state until it has found a leader.
+func (r *Replica) Snapshot(ctx context.Context, timeout time.Duration) error {
+	if err := waitFuture(ctx, r.Clock, lazySnapshot{r.Library}, timeout); !errors.Is(err, raft.ErrNothingNewToSnapshot) {
+		return err
+	}
+	return nil
 }
 
 // lazySnapshot is a raft.Future that calls Raft.Snapshot only when it is awaited. That call can block, so the timeout must cover it too.
