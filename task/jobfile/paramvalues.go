@@ -183,7 +183,7 @@ func (l *loader) refuseProgramText(spec *task.Spec, f *file) {
 		_, err := (&shell.Command{Words: st.Command, Env: st.Env, Lookup: task.Lookup(vars)}).Expand()
 		if bad, is := errors.AsType[*shell.UnsafeError](err); is {
 			l.refuse(join(s.path, "command"), fmt.Sprintf("the value %s would become program text for %s", names.Quote(bad.Value), bad.Program),
-				"pass it as an argument of its own, or let the program read its variable")
+				"let the program read the variable from its environment")
 		}
 	}
 }
