@@ -49,6 +49,13 @@ func TestProcFilmIsThatOfADirectEncode(t *testing.T) {
 	}
 }
 
+func TestProcFilmOfAnotherKindBecomesMKV(t *testing.T) {
+	s := source{in: "in.webm", out: "in-small.mkv", script: `ff $(pic 1) $(tone 1) -c:v libvpx -b:v 1M -c:a libvorbis "$1"`}
+	d := filmDesk(t, s)
+	d.Must("run", "film", s.in, "crf=10")
+	sameAsDirect(t, d.Path(s.in), d.Path(s.out), "")
+}
+
 // ffmpeg 5 drops this in a direct encode.
 func TestProcFilmKeepsTheBrightnessOfHDR(t *testing.T) {
 	s := source{in: "in.mkv", out: "in-small.mkv", script: `ff $(pic 2) -pix_fmt yuv420p10le -c:v libx265 -preset ultrafast \
