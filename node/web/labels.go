@@ -14,17 +14,21 @@ type label struct{ Sign, Head, Key, Rest string }
 // maxKey is how many characters the key of a label has at most.
 const maxKey = 10
 
-// labelsOf returns a label for each name. It leaves out the folders that all names share.
+// labelsOf returns a label for each name. It leaves out the folders that all names share. The key is the first word that differs if
+// that is enough, and otherwise the last.
 func labelsOf(names []string) map[string]label {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	if len(names) == 0 {
 		return nil
 	}
-	folder, end := sharedFolder(names), sharedEnd(names)
+	folder, end, ends := sharedFolder(names), sharedEnd(names), firstDifference(names)
 	labels := map[string]label{}
-	for _, name := range names {
+	for i, name := range names {
 		short := name[len(folder):]
 		body := []rune(strings.TrimSuffix(short, end))
+		if ends != nil {
+			body = []rune(name[len(folder):max(ends[i], len(folder))])
+		}
 		key := max(len(body)-1, 0)
 		for key > max(len(body)-maxKey, 0) && inWord(body[key-1]) {
 			key--
@@ -32,6 +36,26 @@ func labelsOf(names []string) map[string]label {
 		labels[name] = label{Head: string(body[:key]), Key: string(body[key:]), Rest: strings.TrimPrefix(short, string(body))}
 	}
 	return labels
+}
+
+// firstDifference returns where the first word in which sorted names differ ends in each of them. It returns nil unless that word alone
+// tells all names apart, as the first cell of a table's rows often does.
+func firstDifference(names []string) (ends []int) {
+	first, last, at := names[0], names[len(names)-1], 0
+	for i, r := range first {
+		if at = i; !strings.HasPrefix(last[min(i, len(last)):], string(r)) {
+			break
+		}
+	}
+	seen := map[string]bool{}
+	for _, name := range names {
+		word := name[:len(name)-len(strings.TrimLeftFunc(name[at:], inWord))]
+		if seen[word] || len(names) == 1 {
+			return nil
+		}
+		seen[word], ends = true, append(ends, len(word))
+	}
+	return ends
 }
 
 func inWord(r rune) bool { return unicode.In(r, unicode.Letter, unicode.Number, unicode.Mark) }

@@ -23,6 +23,8 @@ import (
 	"github.com/prometheus/procfs"
 
 	"lanjobs/cli/tests/harness"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 const submitButton = "#job-form button.main"
@@ -33,6 +35,15 @@ func withFollower(t *testing.T) (*harness.Lab, *harness.Member) {
 	l := harness.NewLab(t)
 	l.Found("a", "b")
 	return l, l.Others(l.Leader())[0]
+}
+
+// jobIDs returns the ids of all jobs.
+func jobIDs(n *harness.Member) string {
+	var jobs apitype.JobList
+	if !n.Lab.Ask(n, &jobs, "ls") {
+		n.Lab.T.Fatal("lanjobs ls has failed")
+	}
+	return strings.Join(task.Map(jobs.Items, func(j apitype.JobView) string { return string(j.ID) }), " ")
 }
 
 // jobOfPage waits until the browser shows a job that has succeeded, and returns its id.
@@ -61,7 +72,7 @@ func TestProcFilmFromABrowser(t *testing.T) {
 	b.picture("film-form")
 	b.do(chromedp.SetValue("#p-crf", "30"), chromedp.DoubleClick(submitButton))
 	id := b.jobOfPage()
-	if all := l.Must(follower, "ls", "-q"); all != id {
+	if all := jobIDs(follower); all != id {
 		t.Errorf("a double click has made the jobs %q", all)
 	}
 	b.shows("part=2s")
@@ -168,7 +179,7 @@ func TestProcLargeUploadFromABrowser(t *testing.T) {
 			b.do(chromedp.Click("#upload button"))
 			b.shows("You have cancelled the upload")
 			l.WaitFor(harness.Patience, "that part is deleted", func() bool { return storedBytes(follower) == 0 })
-			if all := l.Must(follower, "ls", "-q"); all != "" {
+			if all := jobIDs(follower); all != "" {
 				t.Fatalf("a cancelled upload has made the job %s", all)
 			}
 
@@ -187,7 +198,7 @@ func TestProcLargeUploadFromABrowser(t *testing.T) {
 			}
 			b.shows(fmt.Sprintf("7 %d inside", mebibytes<<20))
 			b.shows("This browser cannot play this film")
-			if all := l.Must(follower, "ls", "-q"); all != id {
+			if all := jobIDs(follower); all != id {
 				t.Errorf("a double click has made the jobs %q", all)
 			}
 		})
