@@ -70,7 +70,12 @@ type logPiece struct {
 
 	data  []byte
 	timed bool // the lines of data begin with their times
+	late  bool // what is missing may still arrive
+	pages int  // of the stream, so far
 }
+
+// maxPages ends the reading of a task that prints a little between any two requests. A log that stands still needs fewer.
+const maxPages = 3
 
 // readLog reads a part of a log from the stream of its job.
 func (s *Site) readLog(ctx context.Context, w logWindow) (*logPiece, error) {
@@ -103,7 +108,7 @@ func (p *logPiece) add(w *logWindow, page *transport.OutputPage) error {
 			p.Missing, p.Done = "The cluster has no record of attempt "+strconv.Itoa(w.attempt)+" of this shard.", true
 		case r.Kind != transport.OutputGap:
 		case r.Cause != transport.CauseDropped:
-			p.Missing = incomplete(r)
+			p.Missing, p.late = incomplete(r), r.Cause == transport.CauseShortCopy
 		case len(p.data) > 0 && (!w.backwards() || w.to > 0 && p.Next >= w.to): // the next piece begins with this gap
 			p.Old = true
 			return errEnough
@@ -117,10 +122,10 @@ func (p *logPiece) add(w *logWindow, page *transport.OutputPage) error {
 	p.Next = cmp.Or(page.Offset, p.Next)
 	p.From = p.Next - p.sizeInLog(p.data)
 	full := p.Next-p.From >= int64(w.limit) || w.to > 0 && p.Next >= w.to
-	if !full || page.Done {
+	if p.pages++; page.Done || !full && p.pages < maxPages {
 		return nil
 	}
-	p.Old = w.tail == 0
+	p.Old = full && w.tail == 0
 	return errEnough
 }
 

@@ -16,7 +16,8 @@ import (
 // fakeLog says what has happened to the output of an attempt.
 type fakeLog struct {
 	ended, cut, away bool
-	dropFrom, dropTo int // the middle that its machine has dropped
+	dropFrom, dropTo int    // the middle that its machine has dropped
+	more             string // what the task prints before each request
 }
 
 // print adds to the output of each attempt.
@@ -33,6 +34,7 @@ func (a *fakeAPI) serveStream(w http.ResponseWriter, r *http.Request) {
 		Times: r.FormValue("times"), InOrder: r.FormValue("in_order") != "", GiveUp: r.FormValue("give_up") != "", Streams: []string{""}}
 	q.Shards, _ = task.ParseRanges(r.FormValue("shards"))
 	a.mu.Lock()
+	a.printed += a.log.more
 	source := fakeSource{a.log, cmp.Or(q.Stage, "segments"), cmp.Or(a.printed, "frame 12\n")}
 	a.mu.Unlock()
 	page, err := stream.Next(r.Context(), source, q, r.FormValue("after"))

@@ -31,6 +31,8 @@ const (
 	maxText = 4 << 20
 	// outputHold is how long a request waits for more output.
 	outputHold = 20 * time.Second
+	// closeWait is how long it waits for the last lines of an attempt that has just ended, before it calls them missing.
+	closeWait = 3 * time.Second
 )
 
 type shardData struct {
@@ -179,7 +181,11 @@ func (v *visit) awaitOutput(w logWindow) (piece *logPiece) {
 	for start := v.clock.Awake(); v.err == nil; {
 		piece, v.err = v.readLog(v.r.Context(), w)
 		waited := v.clock.Awake() - start
-		if v.err != nil || piece.Lines != "" || piece.Dropped != "" || piece.Done || waited >= outputHold {
+		if v.err != nil || waited >= outputHold {
+			break
+		}
+		closing := piece.late && waited < closeWait
+		if news := piece.Lines != "" || piece.Dropped != "" || piece.Done; news && !closing {
 			break
 		}
 		if !bell.Sleep(v.r.Context(), v.clock, min(max(waited/4, 100*time.Millisecond), time.Second)) {

@@ -125,3 +125,10 @@ func TestAShardSaysWhichOutputIsMissing(t *testing.T) {
 		lacks(t, page, c.want...)
 	}
 }
+
+func TestAPageDoesNotWaitForATaskThatKeepsPrinting(t *testing.T) {
+	_, page := visitPage(t, site(&fakeAPI{role: "viewer", log: fakeLog{more: "tick\n"}}), "/jobs/j7k3q9/segments/3")
+	if n := strings.Count(page, "tick"); n == 0 || n > maxPages || !strings.Contains(page, "data-more") {
+		t.Errorf("the page has %d lines, or does not follow the task", n)
+	}
+}
