@@ -120,6 +120,10 @@ func newJob(v *visit) any {
 		values.Set(fieldJob, firstJob)
 	}
 	f := v.loadForm(values)
+	if f.From != nil && errors.Is(v.err, task.ErrInvalid) { // a leader of an earlier version knows neither no_items nor the field from
+		v.err = nil
+		return v.loadForm(url.Values{fieldJob: {jobFile(v, "/v1/jobs/"+url.PathEscape(values.Get(fieldFrom)))}})
+	}
 	if edit == "" && f.Editor() {
 		f.loadOffers(v)
 	}

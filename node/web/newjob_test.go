@@ -1,9 +1,13 @@
 package web
 
 import (
+	"io"
 	"net/http"
 	"strings"
 	"testing"
+
+	"lanjobs/task"
+	"lanjobs/transport"
 )
 
 const filmParams = `"name": "film", "description": "Encode one film on all machines", "params": [
@@ -44,6 +48,20 @@ func TestTheFormOfAnEarlierJobHasItsValues(t *testing.T) {
 	if strings.Contains(page, " required") {
 		t.Error("the form asks for a file that the cluster has")
 	}
+}
+
+func TestAnOldLeaderGivesTheJobFileToTheEditor(t *testing.T) {
+	api := &fakeAPI{role: "operator"}
+	old := transport.HandlerConn{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Has("no_items") {
+			transport.WriteProblem(w, task.ErrInvalid)
+			return
+		}
+		resp, _ := api.RoundTrip(r)
+		_, _ = io.Copy(w, resp.Body)
+	})}
+	_, page := visitPage(t, site(old), "/new?from=j7k3q9")
+	lacks(t, page, "./encode.sh\n</textarea>")
 }
 
 func TestViewersCannotSubmit(t *testing.T) {

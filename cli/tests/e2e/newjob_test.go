@@ -7,11 +7,9 @@ import (
 	"cmp"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -117,17 +115,16 @@ func storedBytes(n *harness.Member) (size int64) {
 	return size
 }
 
-// peaks returns the most memory that each of some processes has had.
-func peaks(pids ...int) map[int]int64 {
-	out := map[int]int64{}
+// resident returns the memory that some processes have now, together.
+func resident(pids []int) (sum uint64) {
 	for _, pid := range pids {
 		if p, err := procfs.NewProc(pid); err == nil {
 			if status, err := p.NewStatus(); err == nil {
-				out[pid] = int64(status.VmHWM)
+				sum += status.RssAnon + status.RssShmem
 			}
 		}
 	}
-	return out
+	return sum
 }
 
 // slowUploads limits how many bytes the browser sends in a second. -1 ends the limit.
@@ -143,18 +140,18 @@ func TestProcLargeUploadFromABrowser(t *testing.T) {
 		t.Run(door, func(t *testing.T) {
 			l, follower := withFollower(t)
 			b, large := openTab(l), filepath.Join(l.Dir, "large.bin")
-			mebibytes, err := strconv.ParseInt(cmp.Or(os.Getenv("LANJOBS_UPLOAD_MIB"), "160"), 10, 64)
+			mebibytes, err := strconv.ParseInt(cmp.Or(os.Getenv("LANJOBS_UPLOAD_MIB"), "200"), 10, 64)
 			b.check(err)
 			b.check(exec.Command("sh", "-c", `yes | head -c $1 >"$0"`, large, fmt.Sprint(mebibytes<<20)).Run()) // a node would not write zeros
 			b.check(os.MkdirAll(filepath.Join(l.Dir, "extras", "deep"), 0o755))
 			l.Write(filepath.Join(l.Dir, "extras", "deep", "a b.txt"), "inside")
-			watched := map[string]int{"follower": follower.PID(), "leader": l.Leader().PID()}
+			watched := map[string][]int{"follower": {follower.PID()}, "leader": {l.Leader().PID()}}
 			if door == "port" {
 				b.logIn(follower, "operator")
 			} else {
 				ui := b.startUI(follower)
 				defer ui.Kill(syscall.SIGTERM)
-				watched["ui"] = ui.PID()
+				watched["ui"] = []int{ui.PID()}
 			}
 
 			b.open("/new")
@@ -184,18 +181,24 @@ func TestProcLargeUploadFromABrowser(t *testing.T) {
 			}
 
 			b.slowUploads(-1)
-			for _, p := range l.Processes(b.dir) {
-				watched[fmt.Sprint("browser ", p.PID)] = p.PID
+			watched["browser"] = task.Map(l.Processes(b.dir), func(p harness.Process) int { return p.PID })
+			before, most := map[string]uint64{}, map[string]uint64{}
+			for name, pids := range watched {
+				before[name] = resident(pids)
 			}
-			before := peaks(slices.Collect(maps.Values(watched))...)
 			b.do(chromedp.DoubleClick(submitButton))
-			id := b.jobOfPage()
-			for name, pid := range watched {
-				after, alive := peaks(pid)[pid]
-				if t.Logf("%s: at most %d MiB before, and %d MiB after", name, before[pid]>>20, after>>20); alive && after-before[pid] > 100<<20 {
+			l.WaitFor(5*harness.Patience, "the upload has ended", func() bool { // Chromium resets the peak that Linux keeps
+				for name, pids := range watched {
+					most[name] = max(most[name], resident(pids))
+				}
+				return b.text("!document.querySelector('[inert]')") == "true"
+			})
+			for name := range watched {
+				if t.Logf("%s: %d MiB before, and at most %d MiB", name, before[name]>>20, most[name]>>20); most[name] > before[name]+120<<20 {
 					t.Errorf("%s has kept the file in memory", name)
 				}
 			}
+			id := b.jobOfPage()
 			b.shows(fmt.Sprintf("7 %d inside", mebibytes<<20))
 			b.shows("This browser cannot play this film")
 			if all := jobIDs(follower); all != id {
