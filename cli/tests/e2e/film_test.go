@@ -44,7 +44,7 @@ func TestProcFilmIsThatOfADirectEncode(t *testing.T) {
 			if code != 0 || !strings.Contains(out+diag, s.says) || loses && s.says == "" {
 				t.Fatalf("exit %d, want 0 and the note %q\n%s%s", code, s.says, out, diag)
 			}
-			sameAsDirect(t, d.Path(s.in), d.Path(s.out), s.direct)
+			s.sameAsDirect(t, d.Home)
 		})
 	}
 }
@@ -53,7 +53,7 @@ func TestProcFilmOfAnotherKindBecomesMKV(t *testing.T) {
 	s := source{in: "in.webm", out: "in-small.mkv", script: `ff $(pic 1) $(tone 1) -c:v libvpx -b:v 1M -c:a libvorbis "$1"`}
 	d := filmDesk(t, s)
 	d.Must("run", "film", s.in, "crf=10")
-	sameAsDirect(t, d.Path(s.in), d.Path(s.out), "")
+	s.sameAsDirect(t, d.Home)
 }
 
 // ffmpeg 5 drops this in a direct encode.

@@ -82,7 +82,7 @@ func TestProcFilmLosesOnlyThePartsOfALostMachine(t *testing.T) {
 	if parts := partsOn(l, home); parts[lost.Name+" succeeded"] != 1 || parts["a succeeded"]+parts["b succeeded"]+parts["c succeeded"] != 12 {
 		t.Errorf("want each of 12 parts once, and one of them on %s: %v", lost.Name, parts)
 	}
-	sameAsDirect(t, filepath.Join(l.Dir, longFilm.in), filepath.Join(l.Dir, longFilm.out), "")
+	longFilm.sameAsDirect(t, l.Dir)
 }
 
 func TestProcFilmAvoidsAnFFmpegWithoutTheCodec(t *testing.T) {
@@ -135,7 +135,7 @@ func TestProcFilmFromTwoVersionsOfFFmpeg(t *testing.T) {
 			l.Must(a, "node", "label", "b", "env.PATH="+other+":"+os.Getenv("PATH"))
 			l.Must(a, append([]string{"run", "film", "--set", "stages.join.placement.prefer=node=a"}, s.line()...)...)
 			t.Log(partsOn(l, a))
-			sameAsDirect(t, filepath.Join(l.Dir, s.in), filepath.Join(l.Dir, s.out), s.direct)
+			s.sameAsDirect(t, l.Dir)
 		})
 	}
 }
@@ -171,7 +171,7 @@ func TestWineEncodesThePartsOfAFilm(t *testing.T) {
 	if parts := partsOn(l, nas); parts["pc succeeded"] == 0 || parts["pc succeeded"]+parts["nas succeeded"] != 12 {
 		t.Errorf("want some of 12 parts on the PC: %v", parts)
 	}
-	sameAsDirect(t, filepath.Join(l.Dir, longFilm.in), filepath.Join(l.Dir, longFilm.out), "")
+	longFilm.sameAsDirect(t, l.Dir)
 
 	l.Must(nas, "node", "label", "pc", "env.RELAY="+relay.URL+"/lacking")
 	l.Must(nas, append(line, "--set", "retry.attempts=1")...)

@@ -118,12 +118,13 @@ func (p *probed) facts() []string {
 	return lines
 }
 
-// sameAsDirect compares the result of the recipe with what one ffmpeg makes of the original. options are more options for that ffmpeg.
-func sameAsDirect(t *testing.T, original, result, options string) {
+// sameAsDirect compares the result of the recipe with what one ffmpeg makes of the original. Both files are in dir.
+func (film source) sameAsDirect(t *testing.T, dir string) {
 	t.Helper()
+	original, result := filepath.Join(dir, film.in), filepath.Join(dir, film.out)
 	direct := filepath.Join(t.TempDir(), "direct"+filepath.Ext(result))
 	line := "-map 0 -map_metadata 0 -c copy -c:v:0 libx264 -preset ultrafast -crf 10 -fps_mode passthrough -enc_time_base:v:0 " + probeFilm(t, original).picture().TimeBase
-	output(t, filepath.Dir(original), slices.Concat([]string{"ffmpeg", "-nostdin", "-v", "error", "-i", original}, strings.Fields(line+" "+options), []string{direct})...)
+	output(t, dir, slices.Concat([]string{"ffmpeg", "-nostdin", "-v", "error", "-i", original}, strings.Fields(line+" "+film.direct), []string{direct})...)
 	want, got := probeFilm(t, direct), probeFilm(t, result)
 	if !slices.Equal(got.facts(), want.facts()) {
 		t.Fatalf("the result has\n%s\na direct encode has\n%s", strings.Join(got.facts(), "\n"), strings.Join(want.facts(), "\n"))
@@ -142,7 +143,9 @@ func sameAsDirect(t *testing.T, original, result, options string) {
 		}
 		for n, k := range packets {
 			isCopy := i != want.picture().Index
-			if s.Disposition["attached_pic"] == 0 && math.Abs(k.Time-late-wanted[n].Time) > 0.0021 || isCopy && k.Hash != wanted[n].Hash {
+			atSplice := film.splice > 0 && math.Abs(k.Time-film.splice) < 0.4
+			isMoved := s.Disposition["attached_pic"] == 0 && !atSplice && math.Abs(k.Time-late-wanted[n].Time) > 0.0021
+			if isMoved || isCopy && k.Hash != wanted[n].Hash {
 				t.Fatalf("packet %d of stream %d is %+v, in a direct encode %+v", n, i, k, wanted[n])
 			}
 		}

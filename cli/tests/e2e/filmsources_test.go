@@ -28,10 +28,11 @@ pgs() { perl -e 'sub s1 { print "PG", pack("NNCn/a*", $_[0] * 90000, 0, $_[1], $
 type source struct {
 	name    string
 	in, out string
-	script  string // makes the file in
-	values  string // for the recipe
-	direct  string // more options for the direct encode
-	says    string // a part of the note that the recipe must print; without it, nothing may be left out or converted
+	script  string  // makes the file in
+	values  string  // for the recipe
+	direct  string  // more options for the direct encode
+	splice  float64 // a time at which packets overlap; each encode moves those around it in its own way
+	says    string  // a part of the note that the recipe must print; without it, nothing may be left out or converted
 }
 
 func (s source) make(t *testing.T, dir string) {
@@ -83,7 +84,7 @@ var sources = []source{
 			tail -c +70001 whole.ts >"$1"`},
 	{name: "TV: the clock wraps, and the recording begins inside an open group", in: "in.ts", out: "out.ts",
 		script: `ff $(pic 6) $(tone 6) $h264 -x264-params open-gop=1:b-adapt=0:scenecut=0 -c:a aac -output_ts_offset 95439 whole.ts; tail -c +18801 whole.ts >"$1"`},
-	{name: "TV: the clock jumps, and the size changes", in: "in.ts", out: "out.mp4", direct: "-preset veryfast", says: "jump",
+	{name: "TV: the clock jumps, and the size changes", in: "in.ts", out: "out.mp4", splice: 2.4, says: "jump",
 		script: `ff $(pic 2.4) $(tone 2.4) $h264 -c:a ac3 -output_ts_offset 500 a.ts; ff $(pic 3 25 144x96) $(tone 3) $h264 -c:a ac3 b.ts; cat a.ts b.ts >"$1"`},
 	{name: "TV: the sound begins late", in: "in.ts", out: "out.mp4", script: `ff $(pic 3) -itsoffset 0.7 $(tone 3) $h264 -c:a aac "$1"`},
 	{name: "TV: the picture begins late, and the clock at zero", in: "in.ts", out: "out.mkv",
