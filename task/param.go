@@ -1,8 +1,6 @@
 package task
 
 import (
-	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -150,18 +148,10 @@ func ShowParams(params []Param) string {
 // Origin returns where an input file comes from, if that is not the folder of the job file. The path is "" for a file that the job takes over
 // from an earlier one.
 func (s *Spec) Origin(name string) (from string, found bool) {
-	for above := name; len(s.Origins) > 0 && above != "." && above != "/"; above = path.Dir(above) {
-		if origin, found := s.Origins[above]; found {
-			return origin + name[len(above):], true
+	for end := len(name); end > 0; end = strings.LastIndexByte(name[:end], '/') {
+		if origin, found := s.Origins[name[:end]]; found {
+			return origin + name[end:], true
 		}
 	}
 	return "", false
-}
-
-// PathOf returns where the submitting command finds an input file, or "" if only the cluster has it.
-func (s *Spec) PathOf(name string) string {
-	if from, found := s.Origin(name); found {
-		return from
-	}
-	return filepath.Join(s.Dir, name)
 }

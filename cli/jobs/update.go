@@ -215,14 +215,14 @@ func (u *update) sameFile(ctx context.Context, old, now task.File) bool {
 	}
 	switch {
 	case old.Size > 0 && old.Sum == "": // each attempt reads this file from its folder, so a plain retry gets its new content too
-		info, err := os.Stat(u.spec.PathOf(now.Name))
+		info, err := os.Stat(travel.PathOf(u.spec, now.Name))
 		return !u.call.Flags.Bool("update") || old.Size == now.Size && (u.stored || err == nil && info.ModTime().Before(u.job.Submitted))
 	case old.Executable() != now.Executable() || old.Size+int64(len(old.Data)) != now.Size+int64(len(now.Data)):
 		return false
 	case sum(now) != "":
 		return sum(old) == sum(now)
 	}
-	file, err := os.Open(u.spec.PathOf(now.Name))
+	file, err := os.Open(travel.PathOf(u.spec, now.Name))
 	if err != nil {
 		return false
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/travel"
 	"lanjobs/task"
 	"lanjobs/task/glob"
 	"lanjobs/task/jobfile"
@@ -110,7 +111,7 @@ func checkResults(c *command.Call, spec *task.Spec, typed map[string]string) err
 			if err != nil || p.Type != task.ParamFile || p.Value == "" {
 				continue
 			}
-			if original, err := os.Stat(spec.PathOf(p.Value)); err == nil && os.SameFile(there, original) { // with --force the original would be lost
+			if original, err := os.Stat(travel.PathOf(spec, p.Value)); err == nil && os.SameFile(there, original) { // with --force the original would be lost
 				return c.Usage("%s is the same file as %s. Give %[1]s another value.", result.Name, p.Name)
 			}
 		}

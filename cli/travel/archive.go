@@ -58,7 +58,7 @@ func putArchive(ctx context.Context, c *command.Call, spec *task.Spec, files []t
 	body := bytes.NewBuffer(make([]byte, 0, int(task.TotalSize(files))+(len(files)+1)*perEntry))
 	archive := tar.NewWriter(body)
 	for _, f := range files {
-		file, err := os.Open(spec.PathOf(f.Name))
+		file, err := os.Open(PathOf(spec, f.Name))
 		if err != nil {
 			return err
 		}

@@ -50,7 +50,7 @@ func AddDates(ctx context.Context, c *command.Call, specs ...*task.Spec) {
 
 func addDates(spec *task.Spec, files []task.File) {
 	for i, f := range files {
-		if info, err := os.Stat(spec.PathOf(f.Name)); err == nil { // a file that was deleted since it was read has no date
+		if info, err := os.Stat(PathOf(spec, f.Name)); err == nil { // a file that was deleted since it was read has no date
 			files[i].Modified = task.DateOf(info.ModTime())
 		}
 	}

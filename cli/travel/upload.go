@@ -43,7 +43,7 @@ func Send(ctx context.Context, c *command.Call, spec *task.Spec) error {
 	var files, items []*task.File
 	large := func(list []task.File) {
 		for i := range list {
-			if list[i].Size > 0 && spec.PathOf(list[i].Name) != "" {
+			if list[i].Size > 0 && PathOf(spec, list[i].Name) != "" {
 				files = append(files, &list[i])
 			}
 		}
@@ -54,7 +54,7 @@ func Send(ctx context.Context, c *command.Call, spec *task.Spec) error {
 		large(st.Files)
 		for i, f := range st.ItemFiles {
 			_, elsewhere := spec.Origin(f.Name)
-			if all = all || elsewhere; spec.PathOf(f.Name) != "" { // an offer has the files of one folder
+			if all = all || elsewhere; PathOf(spec, f.Name) != "" { // an offer has the files of one folder
 				items, offer.Names = append(items, &st.ItemFiles[i]), append(offer.Names, f.Name)
 			}
 		}
@@ -126,7 +126,7 @@ func computeSums(ctx context.Context, c *command.Call, spec *task.Spec, files []
 }
 
 func computeSum(ctx context.Context, spec *task.Spec, f *task.File) error {
-	file, err := os.Open(spec.PathOf(f.Name))
+	file, err := os.Open(PathOf(spec, f.Name))
 	if err != nil {
 		return err
 	}
@@ -151,7 +151,7 @@ func describe(files []task.File) string {
 
 // upload uploads the job's files that the node does not have yet, and returns that node. It resumes interrupted uploads.
 func upload(ctx context.Context, c *command.Call, spec *task.Spec) (task.NodeID, error) {
-	files := slices.DeleteFunc(spec.StoredFiles(), func(f task.File) bool { return spec.PathOf(f.Name) == "" })
+	files := slices.DeleteFunc(spec.StoredFiles(), func(f task.File) bool { return PathOf(spec, f.Name) == "" })
 	last := errors.New("the node still reports the uploaded files as missing")
 	for try := range maxTries {
 		var missing transport.MissingView
@@ -182,7 +182,7 @@ func upload(ctx context.Context, c *command.Call, spec *task.Spec) (task.NodeID,
 }
 
 func put(ctx context.Context, c *command.Call, spec *task.Spec, f task.File, from int64) error {
-	file, err := os.Open(spec.PathOf(f.Name))
+	file, err := os.Open(PathOf(spec, f.Name))
 	if err != nil {
 		return err
 	}

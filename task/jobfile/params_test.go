@@ -3,6 +3,7 @@ package jobfile
 import (
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -259,7 +260,7 @@ params:
 		o.Earlier = func(string) *task.Spec { return earlier }
 		return specWith(t, job, o)
 	}
-	if spec := again(first, "crf=30"); task.ShowParams(spec.Params) != "input=big.mkv crf=30 out=big-30" || spec.Files[0].Sum != first.Files[0].Sum || spec.PathOf("_params/big.mkv") != "" {
+	if spec := again(first, "crf=30"); task.ShowParams(spec.Params) != "input=big.mkv crf=30 out=big-30" || spec.Files[0].Sum != first.Files[0].Sum || !maps.Equal(spec.Origins, map[string]string{"_params/big.mkv": ""}) {
 		t.Errorf("%s with %+v", task.ShowParams(spec.Params), spec.Files)
 	}
 	second := again(first, "input=a.csv")
