@@ -88,6 +88,15 @@ func TestLinksOfTheManualWork(t *testing.T) {
 	}
 }
 
+func TestReadmeLinksToEveryPage(t *testing.T) {
+	linked := linksOf(t, "README.md")
+	for _, page := range filesEnding(t, ".md") {
+		if path.Dir(page) == "docs" && !slices.Contains(linked, page) {
+			t.Errorf("README.md has no link to %s: add it to the table under \"The manual\"", page)
+		}
+	}
+}
+
 func TestMessagesAndCommentsNamePagesThatExist(t *testing.T) {
 	for _, file := range filesEnding(t, ".go", ".html", ".txt", ".yaml") {
 		if strings.HasPrefix(file, "testdata/compat/") { // what the releases have said is frozen
