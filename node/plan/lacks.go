@@ -60,7 +60,7 @@ func (v *View) NoteReport(report *fsm.Report, awake time.Duration) {
 		}
 		j, stage := v.State.Jobs.BySeq(l.Seq), l.Ref.Stage
 		switch spec := &j.Spec.Stages[stage]; {
-		case o.End == task.EndUnmet && o.Lacks.Kind == task.NeedFile:
+		case o.End == task.EndUnmet && (o.Lacks.Kind == task.NeedFile || len(spec.MachineNeeds()) == 0): // Note would record nothing
 			v.Lacks[stageLack(j, stage, l.Node, task.NeedFile)] = Lack{Until: awake + LackFor, What: o.Lacks, Message: o.Message}
 		case o.End == task.EndUnmet:
 			v.Lacks.Note(l.Node, spec, *o, awake)

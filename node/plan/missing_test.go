@@ -177,3 +177,16 @@ func TestShardAvoidsAllMachinesThatLackItsFile(t *testing.T) {
 		t.Error("an older version could not hold the history")
 	}
 }
+
+// The stage names nothing that a machine could lack. An older program that cannot read the job answers like this.
+func TestMachineThatCannotStartAStageIsAvoided(t *testing.T) {
+	b := newListBoard(t, func(node task.NodeID, _ int) task.Outcome {
+		if node == "b" {
+			return task.Outcome{End: task.EndUnmet, Message: "cannot read the job"}
+		}
+		return worked
+	}, "a", "b")
+	if failed, succeeded := b.run(plan.LackFor); len(failed) > 0 || succeeded != listShards || len(b.ran["b"]) > 4 {
+		t.Errorf("%d succeeded, %v failed, and b was tried %d times", succeeded, failed, len(b.ran["b"]))
+	}
+}

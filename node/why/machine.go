@@ -181,6 +181,8 @@ func lackFix(what task.Need, spec *task.StageSpec, machine string) string {
 	switch {
 	case what.Kind == task.NeedRuntime:
 		fix = "lanjobs doctor on " + machine + " says what to do"
+	case what.Kind == "":
+		fix = "mend that there"
 	case what.Kind == task.NeedFile:
 		fix = "copy the file there, or send it with the job"
 	case what.Kind == task.NeedProgram && !slices.Contains(spec.Programs, what.Name):
