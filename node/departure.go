@@ -88,11 +88,7 @@ func (m *machine) depart(ctx context.Context, d Departure) {
 	}
 	m.cfg.Log.Info("this node stops", "gives_vote", d.Vote, "stops_all_tasks", d.AllTasks)
 	m.core.Depart(ctx, d)
-	snapshot := m.core.Raft.PrepareRestart
-	if len(m.core.wakeable()) > 0 { // the next start may find the voters asleep, and needs the schedules then
-		snapshot = m.core.Raft.Snapshot
-	}
-	if err := snapshot(ctx, orderlyTimeout); err != nil {
+	if err := m.core.Raft.PrepareRestart(ctx, orderlyTimeout); err != nil {
 		m.cfg.Log.Info("cannot take a snapshot; the next start will replay the log", "error", err)
 	}
 }

@@ -30,31 +30,43 @@ func (c *Core) NextAlarm() (at time.Time, schedule string) { return c.sleeper.Al
 // NeedLeader wakes sleeping voters, because a change waits for a leader. It reports whether they may come.
 func (c *Core) NeedLeader() bool { return c.waker.NeedLeader() }
 
-// keepWakeableEvery is how often a member looks whether other machines may be woken than its snapshot says.
-const keepWakeableEvery = 10 * time.Second
+// keepWakeableEvery is how often a member looks whether its snapshot is out of date about waking.
+const keepWakeableEvery = 5 * time.Second
 
-// keepWakeable takes a snapshot whenever the machines that may be woken have changed, until ctx ends. Otherwise a member that starts while
-// the voters sleep would not know how to wake them.
+// keepWakeable takes a snapshot whenever the machines that may be woken or the schedules have changed, until ctx ends. Otherwise a member
+// that starts while the voters sleep would not know how and when to wake them. A snapshot at the stop would not do: Raft refuses one
+// between a change of voters and the next entry.
 func (c *Core) keepWakeable(ctx context.Context) error {
 	var kept []string
+	var tried uint64
 	for bell.Sleep(ctx, c.parts.Clock, keepWakeableEvery) {
-		if now := c.wakeable(); !slices.Equal(now, kept) && c.Raft.Snapshot(ctx, time.Minute) == nil {
-			kept = now
+		facts, index := c.wakeable()
+		if index == tried || slices.Equal(facts, kept) {
+			continue
+		}
+		if tried = index; c.Raft.Snapshot(ctx, time.Minute) == nil {
+			kept = facts
 		}
 	}
 	return nil
 }
 
-// wakeable returns the hardware addresses of the machines with --wake auto.
-func (c *Core) wakeable() (macs []string) {
+// wakeable returns the hardware addresses of the machines with --wake auto and, if there are any, the digests of the active schedules.
+func (c *Core) wakeable() (facts []string, index uint64) {
 	c.Ledger.Read(func(s *fsm.State) {
+		index = s.Index
 		for _, n := range s.Nodes.All() {
 			if n.Wake.Allowed {
-				macs = append(macs, n.Info.MACs...)
+				facts = append(facts, n.Info.MACs...)
+			}
+		}
+		for _, sc := range s.Schedules.All() {
+			if len(facts) > 0 && !sc.Paused {
+				facts = append(facts, sc.Spec.Digest)
 			}
 		}
 	})
-	return macs
+	return facts, index
 }
 
 // servers returns the voters, and all machines that keep a copy of the ledger.

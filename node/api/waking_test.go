@@ -22,10 +22,10 @@ func TestViewsSayWhoWakesWhen(t *testing.T) {
 		then           []fsm.Command
 		note, run, why string
 	}{
-		"alarm":        {set, nil, "02:58 CET (in 13h", "by its alarm", "wakes for work"},
-		"new schedule": {task.WakeReport{}, nil, "wakes for its work", "gets Wake-on-LAN", "wakes for work"},
-		"no alarm":     {task.WakeReport{NoAlarm: "it needs root"}, nil, "it needs root", "it needs root", "wakes for work"},
-		"missed alarm": {task.WakeReport{Alarm: task.MomentOf(noon.Add(-time.Hour)), Schedule: "nightly"}, nil, "did not wake", "did not wake", "wakes for work"},
+		"alarm":        {set, nil, "02:58 CET (in 13h", "by its alarm", "wakes for its work"},
+		"new schedule": {task.WakeReport{}, nil, "wakes for its work", "gets Wake-on-LAN", "wakes for its work"},
+		"no alarm":     {task.WakeReport{NoAlarm: "it needs root"}, nil, "it needs root", "it needs root", "wakes for its work"},
+		"missed alarm": {task.WakeReport{Alarm: task.MomentOf(noon.Add(-time.Hour)), Schedule: "nightly"}, nil, "did not wake", "did not wake", "wakes for its work"},
 		"battery":      {task.WakeReport{Battery: true}, nil, "battery", "battery", "battery"},
 		"deaf":         {task.WakeReport{NoPacket: "it is on Wi-Fi"}, []fsm.Command{try, try, try}, "3 tries: it is on Wi-Fi", "3 tries", "does not wake after 3 tries"},
 	} {
@@ -63,4 +63,14 @@ func sleepingMini(t *testing.T, r task.WakeReport) *cluster {
 	c.do(0, &fsm.ReportWake{Node: "n2", Incarnation: 1, Report: r}, &fsm.SetOnline{Node: "n2", Reason: task.ReasonAsleep})
 	c.members[1].Role, c.members[1].Away, c.members[2].Role = view.RoleStandby, time.Hour, view.RoleStandby
 	return c
+}
+
+func TestFreeFailureIsExplained(t *testing.T) {
+	c := sleepingMini(t, task.WakeReport{})
+	id := c.submit("name: now\nrun: ./x\n")
+	c.do(0, &fsm.NodeWoke{Node: "n2"}, &fsm.SetOnline{Node: "n2", Online: true})
+	c.fail("n2", id, 0, 0, 1)
+	if why := c.get("/v1/jobs/now/why"); !strings.Contains(string(why.body), "had just woken") {
+		t.Errorf("%s", why.body)
+	}
 }

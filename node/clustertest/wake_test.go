@@ -294,6 +294,17 @@ func TestWaitingShardWakesOneMachine(t *testing.T) {
 	})
 }
 
+func TestShortTasksKeepAWokenMachineAwake(t *testing.T) {
+	house(t, 2, []task.NodeID{"n2"}, nil, func(c *cluster) {
+		c.boards["n2"].sleep()
+		for i := range 6 {
+			c.untilDone(c.submit(fmt.Sprint("j", i), on("n2", quickStage(quick, 1))), time.Minute)
+			time.Sleep(time.Minute)
+		}
+		c.wantWakings(map[task.NodeID]int{"n2": 1})
+	})
+}
+
 func TestMachineThatDoesNotWakeIsReplacedAndReported(t *testing.T) {
 	house(t, 3, []task.NodeID{"n2", "n3"}, nil, func(c *cluster) {
 		c.boards["n2"].deaf = true
@@ -302,10 +313,13 @@ func TestMachineThatDoesNotWakeIsReplacedAndReported(t *testing.T) {
 		s := stage("a", 1, task.Minute)
 		s.Require = []task.Requirement{{Label: "node", Op: task.OpNotEqual, Values: []string{"n1"}}}
 		c.untilDone(c.submit("j1", s), 4*time.Minute)
+		if !c.alertAbout("machine_not_waking", c.machines[1]) {
+			t.Error("no alert")
+		}
 		c.submit("j2", on("n2", s))
 		time.Sleep(5 * time.Minute)
-		if n, _ := c.ledger("n2"); n.Wake.Tries != task.WakeTries || !c.alertAbout("machine_not_waking", c.machines[1]) {
-			t.Errorf("%d tries, or no alert", n.Wake.Tries)
+		if n, _ := c.ledger("n2"); n.Wake.Tries != task.WakeTries {
+			t.Errorf("%d tries", n.Wake.Tries)
 		}
 		c.boards["n2"].open()
 		c.untilDone("j2", time.Minute)

@@ -98,7 +98,7 @@ func (w *watch) check(ctx context.Context) {
 	facts := w.facts(now)
 	w.cfg.Log.Read(func(s *fsm.State) {
 		wall, led := w.clock.now(s), w.uptime(s)
-		if s.Index != w.index || now-w.checked >= watchIdle {
+		if s.Index != w.index || now-w.checked >= watchIdle || justFailedToWake(s, led) {
 			w.index, w.checked = s.Index, now
 			commands = w.problems.Alerts(w.view(s), wall, facts)
 		}

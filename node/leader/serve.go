@@ -212,6 +212,7 @@ func (c *calls) report(ctx context.Context, from task.NodeID, q *transport.Repor
 	if len(q.Reports) == 0 {
 		return &transport.ReportReply{}, nil
 	}
+	c.sessions.noteWork(from, q.Reports)
 	if q.Yields {
 		c.sessions.dismiss(from) // a poll from before the machine began to yield would get the reported shards again
 	}

@@ -23,6 +23,7 @@ type session struct {
 	poll   *poll
 	heard  time.Duration // when the node's last heartbeat arrived
 	polled time.Duration // when the node's last request for work ended
+	worked time.Duration // when the node last reported the end of a task; 0 if it has not
 	ever   bool          // true once this leader has received a heartbeat from the node
 	load   task.Load
 	orders map[task.Fence]time.Duration // when the node was last told to stop each attempt, by fence

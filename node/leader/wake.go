@@ -2,6 +2,8 @@ package leader
 
 import (
 	"context"
+	"slices"
+	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
@@ -36,6 +38,7 @@ func (c *calls) wakePlan(ctx context.Context, from task.NodeID, q *transport.Wak
 			return nil, err
 		}
 	}
+	worked := c.sessions.justWorked(from)
 	c.cfg.Log.Read(func(s *fsm.State) {
 		w, n := c.waking(s), s.Nodes.Get(from)
 		if n.Wake.WakeReport != q.Report {
@@ -43,9 +46,34 @@ func (c *calls) wakePlan(ctx context.Context, from task.NodeID, q *transport.Wak
 			n.Wake.WakeReport = q.Report
 		}
 		reply = &transport.WakePlanReply{Now: task.MomentOf(w.Wall), Runs: w.RunsFor(n)}
-		reply.Done = q.Report.Woken && n.Online && w.Done(n, reply.Runs)
+		reply.Done = q.Report.Woken && !worked && w.Done(n, reply.Runs)
 	})
 	return reply, nil
+}
+
+// workCounts is how long a machine still counts as at work after a task. It covers the time between two of its questions, in which a short
+// task can begin and end.
+const workCounts = 10 * time.Second
+
+// noteWork records that tasks have ended on a node. Attempts that could not start do not count, or they would keep it awake for ever.
+func (s *sessions) noteWork(id task.NodeID, reports []task.Report) {
+	if slices.ContainsFunc(reports, func(r task.Report) bool { return !r.Outcome.End.GivenBack() }) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.session(id).worked = s.cfg.Clock.Awake()
+	}
+}
+
+func (s *sessions) justWorked(id task.NodeID) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	worked := s.session(id).worked
+	return worked > 0 && s.cfg.Clock.Awake()-worked < workCounts
+}
+
+// justFailedToWake reports whether the time for a machine's last try has just ended. No entry marks that moment.
+func justFailedToWake(s *fsm.State, led task.Millis) bool {
+	return slices.ContainsFunc(s.Nodes.All(), func(n *fsm.Node) bool { return n.Wake.Failed(led) && !n.Wake.Failed(led-task.WakeWait) })
 }
 
 // noteWaking records that a machine which registers has just woken. It must come before the machine gets work.

@@ -21,7 +21,7 @@ const (
 	lookEvery   = 2 * time.Second
 	callTimeout = time.Second
 	// answerWithin is how long a Caller tries to tell a machine why it has woken.
-	answerWithin = 2 * time.Minute
+	answerWithin = time.Minute
 	answerEvery  = 250 * time.Millisecond
 )
 

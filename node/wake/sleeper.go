@@ -87,12 +87,15 @@ func (s *Sleeper) Run(ctx context.Context) error {
 		<-ctx.Done()
 		return nil
 	}
+	retry := bell.Backoff{First: time.Second, Limit: planEvery} // a node that has just started is not registered yet
 	for ctx.Err() == nil {
 		reply, err := s.ask(ctx, planTimeout, s.report())
 		s.cfg.Machine.MaySleep(s.follow(ctx, planTimeout, reply, err))
 		pause := planEvery
 		if err != nil {
-			pause = time.Second // a node that has just started is not registered yet
+			pause = retry.Next()
+		} else {
+			retry.Reset()
 		}
 		bell.WaitFor(ctx, s.cfg.Clock, pause, s.wake)
 	}

@@ -136,7 +136,7 @@ func (s *Stage) listOne(l *list, k int, sh *fsm.Shard) bool {
 	case l.scanned > maxScanned || ready && l.asked > maxAsked:
 		l.add(s.spec.Name, "", k, "was not checked, because there are too many shards", "")
 	case s.waits(sh):
-		x := l.add(s.spec.Name, "", k, s.Last(sh)+deferNote(sh)+s.attemptsUsed(sh), "lanjobs retry "+string(s.job.ID))
+		x := l.add(s.spec.Name, "", k, s.Last(sh)+s.deferNote(sh)+s.attemptsUsed(sh), "lanjobs retry "+string(s.job.ID))
 		if x.first == nil || sh.Due < x.first.Due {
 			x.first = sh
 		}

@@ -226,13 +226,18 @@ func (s *Stage) retryIn(sh *fsm.Shard) string {
 	if last := s.Last(sh); last != "" {
 		text += ": " + last
 	}
-	return text + deferNote(sh)
+	return text + s.deferNote(sh)
 }
 
-// deferNote returns a note if a shard's last exit code meant "try again later". Otherwise it returns "".
-func deferNote(sh *fsm.Shard) string {
-	if h := sh.History(); len(h) == 0 || h[len(h)-1].Counted || h[len(h)-1].Outcome.End != task.EndExited {
+// deferNote says why a shard's last exit code did not count: it meant "try again later", or the machine had just woken. Otherwise it
+// returns "".
+func (s *Stage) deferNote(sh *fsm.Shard) string {
+	h := sh.History()
+	if len(h) == 0 || h[len(h)-1].Counted || h[len(h)-1].Outcome.End != task.EndExited {
 		return ""
+	}
+	if last := h[len(h)-1]; s.Nodes.Get(last.Node).Wake.Allowed && s.spec.Retry.Judge(last.Outcome) != task.VerdictDefer {
+		return " does not count, because the machine had just woken"
 	}
 	return fmt.Sprintf(` means "later" (exit_codes), try %d of %d`, sh.Defers, task.MaxDefers)
 }

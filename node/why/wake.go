@@ -51,7 +51,7 @@ func (e *Explainer) explainWaking(m *machine) {
 	}
 	why, fix := e.Waking(m.node, time.UnixMilli(e.Wall).Add(e.members.Ago(e.Wall)))
 	if why == "" {
-		why, fix = "wakes for work that it can run", "wait"
+		why, fix = "wakes for its work", "wait"
 	}
 	m.why, m.fix = m.why+" and "+why, fix
 }

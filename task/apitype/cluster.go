@@ -59,7 +59,7 @@ type NodeView struct {
 	// BehindEntries is how many log entries the machine's copy of the state lacks, if it has not been up to date for some seconds.
 	BehindEntries uint64 `json:"behind_entries,omitempty"`
 	// Wake is set if the machine has --wake auto. Its text is also in Note.
-	Wake *WakeView `json:"wake,omitempty"`
+	Wake *WakingView `json:"wake,omitempty"`
 }
 
 // Absence describes a machine that does not answer and still holds shards. They cannot run elsewhere before their leases end, because the

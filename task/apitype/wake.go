@@ -6,8 +6,8 @@ import (
 	"lanjobs/task"
 )
 
-// WakeView describes a machine whose owner lets lanjobs wake it.
-type WakeView struct {
+// WakingView describes a machine whose owner lets lanjobs wake it.
+type WakingView struct {
 	Text     string     `json:"text"`                // such as "wakes Sun 02:58 CET (in 9h) for nightly"
 	Alarm    *time.Time `json:"alarm,omitempty"`     // when its alarm rings
 	Schedule string     `json:"schedule,omitempty"`  // the schedule for which the alarm is set

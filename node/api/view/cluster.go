@@ -179,8 +179,8 @@ func (v *View) DiskNotices(via task.NodeID) (out []string) {
 func (v *View) warnings() []string {
 	e := v.voters
 	if v.halted() {
-		if names := v.sleepingVoters(); names != "" {
-			return []string{"lanjobs wakes " + names + " for the next change or scheduled run. If that fails: " + e.advice(0)}
+		if advice := e.wakeAdvice(v.State, v.now); advice != "" {
+			return []string{advice}
 		}
 		if len(v.Schedules.All()) > 0 {
 			return []string{e.advice(0), "No schedule can run: " + v.sinceHalt() + "."}

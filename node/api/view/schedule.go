@@ -42,7 +42,7 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) apitype.ScheduleView {
 		out.State, out.Note = ScheduleOver, "has no further runs"
 	case s.Paused:
 		out.State, out.Note = SchedulePaused, "lanjobs schedule resume "+s.Name
-	case v.halted() && v.sleepingVoters() == "":
+	case v.halted() && v.voters.sleeping(v.State, v.now) == "":
 		out.State, out.Note, n = ScheduleBlocked, "cannot run: "+v.sinceHalt()+"; what helps: lanjobs status", 0
 	case s.Waiting != nil:
 		out.Note = fmt.Sprintf("the next run starts when %s has ended", Running(v.State, s))

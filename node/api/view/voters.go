@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,7 +17,7 @@ import (
 // tasks keep running, and what to do.
 func (s *Source) NoLeader() (p *task.Problem) {
 	st := s.Ledger.Standing()
-	e := voters(s.Members(), s.Self, st.Silence)
+	e, now := voters(s.Members(), s.Self, st.Silence), s.Clock.Wall()
 	s.Ledger.Read(func(state *fsm.State) {
 		if !e.waits() && (st.Leads || st.Leader != "" && st.Leader != s.Self) {
 			p = task.NewProblem(task.ErrNoLeader, state.Nodes.NameOf(st.LeaderFor(s.Self))+" is the leader, but has not answered in time.", "Try again in a few seconds; repeating is safe.")
@@ -24,7 +25,7 @@ func (s *Source) NoLeader() (p *task.Problem) {
 		}
 		var longest task.Millis
 		state.Leases.Each(func(l *fsm.Lease) { longest = max(longest, l.Due.Sub(state.Clock)) })
-		p = task.NewProblem(task.ErrNoLeader, e.sentence(state)+".", e.advice(longest))
+		p = task.NewProblem(task.ErrNoLeader, e.sentence(state)+".", cmp.Or(e.wakeAdvice(state, now), e.advice(longest)))
 	})
 	return p
 }
@@ -45,6 +46,7 @@ func (s *Source) WaitsForVoter() bool { return voters(s.Members(), s.Self, 0).wa
 // voterState describes the voters as this member sees them.
 type voterState struct {
 	voters, answering int
+	ids               []task.NodeID // of all voters
 	away              []Member
 	behind            []Member      // they answer, but are not up to date
 	silence           time.Duration // time since this member last knew a leader
@@ -57,6 +59,7 @@ func voters(members []Member, self task.NodeID, silence time.Duration) *voterSta
 	members = slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return m.Role != RoleLeader && m.Role != RoleVoter })
 	e := &voterState{voters: len(members), silence: silence}
 	for _, m := range members {
+		e.ids = append(e.ids, m.ID)
 		if e.voters == 1 { // a sole voter leads whenever it runs, so it has been away since the leader was lost
 			m.Away = max(m.Away, silence)
 		}

@@ -27,12 +27,12 @@ func (v *View) waking() *plan.Waking {
 }
 
 // wakeView describes how a machine is woken, or returns nil if its owner does not allow that.
-func (v *View) wakeView(n *fsm.Node) *apitype.WakeView {
+func (v *View) wakeView(n *fsm.Node) *apitype.WakingView {
 	w := &n.Wake
 	if !w.Allowed {
 		return nil
 	}
-	out := &apitype.WakeView{NoAlarm: w.NoAlarm, NoPacket: w.NoPacket, Tries: w.Tries, Woken: w.Woken && !v.away(n)}
+	out := &apitype.WakingView{NoAlarm: w.NoAlarm, NoPacket: w.NoPacket, Tries: w.Tries, Woken: w.Woken && !v.away(n)}
 	var parts []string
 	if out.Woken {
 		parts = append(parts, "lanjobs woke it, and lets it sleep again when its work is done")
@@ -153,7 +153,7 @@ func (v *View) runWake(n *fsm.Node, s *fsm.Schedule, due time.Time) (at *time.Ti
 	case n.Wake.NoAlarm != "":
 		cause = n.Wake.NoAlarm
 	case !v.away(n) || set && alarm.After(v.now) && alarm.Before(due):
-		return &lead, v.wakes(n) + " " + v.timeOf(lead, s.Name) + " by its alarm"
+		return &lead, "wakes " + v.timeOf(lead, s.Name) + " by its alarm"
 	case set && !alarm.After(v.now):
 		cause = "its last one did not wake it"
 	}
@@ -164,14 +164,20 @@ func (v *View) runWake(n *fsm.Node, s *fsm.Schedule, due time.Time) (at *time.Ti
 	return at, "gets Wake-on-LAN " + v.timeOf(*at, s.Name) + " if another machine is awake; it has no alarm: " + cause
 }
 
-// sleepingVoters names the voters that lanjobs wakes when the cluster needs a leader. It returns "" if they are too few for a majority.
-func (v *View) sleepingVoters() string {
-	if !v.Nodes.UseWake() {
+// sleeping names the voters that lanjobs wakes when the cluster needs a leader. It returns "" if they are too few for a majority.
+func (e *voterState) sleeping(s *fsm.State, now time.Time) string {
+	w := &plan.Waking{View: &plan.View{State: s}, Wall: now, Voters: e.ids}
+	answering := slices.DeleteFunc(slices.Clone(e.ids), func(id task.NodeID) bool {
+		return slices.ContainsFunc(e.away, func(m Member) bool { return m.ID == id })
+	})
+	return wording.FirstFew(task.Map(w.VotersToWake(answering, nil), s.Nodes.NameOf), MaxNamed, " and ")
+}
+
+// wakeAdvice replaces voterState.advice if lanjobs wakes the missing voters. Otherwise it returns "".
+func (e *voterState) wakeAdvice(s *fsm.State, now time.Time) string {
+	names := e.sleeping(s, now)
+	if names == "" {
 		return ""
 	}
-	w := v.waking()
-	answering := slices.DeleteFunc(slices.Clone(w.Voters), func(id task.NodeID) bool {
-		return slices.ContainsFunc(v.voters.away, func(m Member) bool { return m.ID == id })
-	})
-	return wording.FirstFew(task.Map(w.VotersToWake(answering, nil), v.Nodes.NameOf), MaxNamed, " and ")
+	return "lanjobs wakes " + names + " for each change and scheduled run. If that fails, wake " + names + " by hand, or see: lanjobs help lost-quorum"
 }
