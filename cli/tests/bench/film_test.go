@@ -17,7 +17,7 @@ import (
 // them. LANJOBS_FILM_SECONDS is the length of the film. It never fails because of a number.
 func TestFilmSpeed(t *testing.T) {
 	harness.NeedPrograms(t, "ffmpeg", "ffprobe", "taskset")
-	seconds := cmp.Or(os.Getenv("LANJOBS_FILM_SECONDS"), "180")
+	seconds := cmp.Or(os.Getenv("LANJOBS_FILM_SECONDS"), "210")
 	l, w := harness.LAN(t)
 	for processor, name := range []string{"a", "b"} {
 		n := w.Host(name)
@@ -25,9 +25,9 @@ func TestFilmSpeed(t *testing.T) {
 		w.Must("tc", "-n", n.Space, "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", "1gbit", "burst", "1m", "latency", "20ms")
 	}
 	s := speedLab{l}
-	// A camera's film: a moving picture with grain, a key frame every two seconds, and sound.
+	// A moving picture with grain, a key frame every 250 frames, and sound.
 	s.at("a", fmt.Sprintf(`ffmpeg -nostdin -v error -f lavfi -i testsrc2=s=1280x720:r=30:d=%[1]s,noise=alls=6:allf=t -f lavfi -i sine=r=48000:d=%[1]s \
-		-c:v libx264 -preset superfast -g 60 -b:v 12M -c:a aac in.mp4`, seconds))
+		-c:v libx264 -preset superfast -b:v 12M -c:a aac in.mp4`, seconds))
 	direct := s.at("a", "taskset -c 0 ffmpeg -nostdin -v error -i in.mp4 -map 0 -c copy -c:v libx264 direct.mp4")
 	l.Start()
 	ours := s.at("a", "taskset -c 0 lanjobs run film in.mp4 output=ours.mp4")

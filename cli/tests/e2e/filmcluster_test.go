@@ -46,6 +46,17 @@ func filmLab(t *testing.T, s source, machines ...string) *harness.Lab {
 	return l
 }
 
+// encode runs the recipe until it ends as wanted, and fetches its result. Tasks give way to all other tests, so it may take long.
+func encode(l *harness.Lab, n *harness.Member, want task.JobState, line ...string) {
+	l.T.Helper()
+	id := l.Must(n, append([]string{"submit", "-q", "film"}, line...)...)
+	if l.Ends(n, id, want, filmPatience); want == task.JobSucceeded {
+		l.Must(n, "get", id, "--force")
+	}
+}
+
+const filmPatience = 10 * time.Minute
+
 // partsOn counts the attempts of the stage encode, by "MACHINE STATE".
 func partsOn(l *harness.Lab, asked *harness.Member) map[string]int {
 	count := map[string]int{}
@@ -68,7 +79,7 @@ func TestProcFilmLosesOnlyThePartsOfALostMachine(t *testing.T) {
 	}
 	file := l.JobFile("mine", edited(t, l.Must(home, "recipe", "show", "film"), "lease: {ttl: auto}", harness.Lease(harness.ShortLease)))
 	id := l.Must(home, append([]string{"submit", "-q", file}, longFilm.line()...)...)
-	l.WaitFor(2*time.Minute, lost.Name+" has finished a part and works on another", func() bool {
+	l.WaitFor(filmPatience, lost.Name+" has finished a part and works on another", func() bool {
 		states := map[string]bool{}
 		for _, sh := range l.Shards(home, id) {
 			states[sh.State] = states[sh.State] || sh.Stage == "encode" && sh.NodeName == lost.Name
@@ -77,7 +88,7 @@ func TestProcFilmLosesOnlyThePartsOfALostMachine(t *testing.T) {
 	})
 	lost.Poweroff()
 	l.Open("off")
-	l.Ends(home, id, task.JobSucceeded, 3*time.Minute)
+	l.Ends(home, id, task.JobSucceeded, filmPatience)
 	l.Must(home, "get", id)
 	if parts := partsOn(l, home); parts[lost.Name+" succeeded"] != 1 || parts["a succeeded"]+parts["b succeeded"]+parts["c succeeded"] != 12 {
 		t.Errorf("want each of 12 parts once, and one of them on %s: %v", lost.Name, parts)
@@ -90,22 +101,23 @@ func TestProcFilmAvoidsAnFFmpegWithoutTheCodec(t *testing.T) {
 		case "$*" in *-encoders*) $real "$@" | grep -v libx264; exit; esac
 		exec $real "$@"`
 	l := filmLab(t, longFilm, "a", "b")
-	a, line := l.Node("a"), append([]string{"run", "film"}, longFilm.line()...)
+	a := l.Node("a")
 	withFFmpeg(l, l.Node("b"), lacking)
-	l.Must(a, line...)
+	encode(l, a, task.JobSucceeded, longFilm.line()...)
 	// b has at most one try for each slot.
 	if parts := partsOn(l, a); parts["a succeeded"] != 12 || len(parts) != 2 || len(l.Attempts(a, "film")) > 15+l.NodeView(a, "b").Slots {
 		t.Errorf("want all 12 parts on a, after b has tried: %v", parts)
 	}
 	withFFmpeg(l, a, lacking)
-	l.Want(a, 1, "lacks libx264", line...)
+	encode(l, a, task.JobFailed, longFilm.line()...)
+	l.Want(a, 0, "lacks libx264", "logs", "film/plan")
 }
 
 func TestProcFilmCutsForItsMachines(t *testing.T) {
 	s := source{in: "in.mkv", script: `ff $(pic 130 25 16x16) -c:v libx264 -preset ultrafast "$1"`}
 	l := filmLab(t, s, "a", "b")
 	a := l.Node("a")
-	l.Must(a, "run", "film", s.in, "preset=ultrafast")
+	encode(l, a, task.JobSucceeded, s.in, "preset=ultrafast")
 	var lengths []int
 	for _, sh := range l.Shards(a, "film") {
 		if cells := task.SplitRow(sh.Item); sh.Stage == "encode" {
@@ -133,7 +145,7 @@ func TestProcFilmFromTwoVersionsOfFFmpeg(t *testing.T) {
 			l := filmLab(t, s, "a", "b")
 			a := l.Node("a")
 			l.Must(a, "node", "label", "b", "env.PATH="+other+":"+os.Getenv("PATH"))
-			l.Must(a, append([]string{"run", "film", "--set", "stages.join.placement.prefer=node=a"}, s.line()...)...)
+			encode(l, a, task.JobSucceeded, append(s.line(), "--set", "stages.join.placement.prefer=node=a")...)
 			t.Log(partsOn(l, a))
 			s.sameAsDirect(t, l.Dir)
 		})
@@ -166,13 +178,15 @@ func TestWineEncodesThePartsOfAFilm(t *testing.T) {
 	l.WaitFor(harness.Patience, "both machines are ready", func() bool { return l.Ready(l.Status(nas)) == 2 })
 
 	l.Must(nas, "node", "label", "pc", "env.PATH="+strings.TrimSuffix(p.data, `\data`), "env.RELAY="+relay.URL)
-	line := append([]string{"run", "film", "--force"}, longFilm.line()...)
-	l.Must(nas, line...)
+	encode(l, nas, task.JobSucceeded, longFilm.line()...)
 	if parts := partsOn(l, nas); parts["pc succeeded"] == 0 || parts["pc succeeded"]+parts["nas succeeded"] != 12 {
 		t.Errorf("want some of 12 parts on the PC: %v", parts)
 	}
 	longFilm.sameAsDirect(t, l.Dir)
 
 	l.Must(nas, "node", "label", "pc", "env.RELAY="+relay.URL+"/lacking")
-	l.Must(nas, append(line, "--set", "retry.attempts=1")...)
+	encode(l, nas, task.JobSucceeded, append(longFilm.line(), "--set", "retry.attempts=1")...)
+	if parts := partsOn(l, nas); parts["nas succeeded"] != 12 || len(parts) != 2 {
+		t.Errorf("want all 12 parts on the NAS, after the PC has tried: %v", parts)
+	}
 }

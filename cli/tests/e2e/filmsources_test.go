@@ -68,6 +68,8 @@ var sources = []source{
 		script: `ff $(pic 4 30000/1001) $(tone 4) -i words.srt -i chapters -map 0 -map 1 -map 2 -map_chapters 3 $h264 -c:a aac "$1"`},
 	{name: "a screen recorder with one key frame and long pauses", in: "in.mkv", out: "out.mp4",
 		script: `ff $(pic 2) -vf 'settb=1/90000,setpts=PTS+(gt(N\,25)*20+gt(N\,47)*15)*90000' $vfr $h264 -g 999 -sc_threshold 0 "$1"`},
+	{name: "long open groups", in: "in.mp4", out: "out.mkv", values: "part=3s",
+		script: `ff $(pic 21 5) $h264 -g 25 -x264-params open-gop=1:b-adapt=0:scenecut=0 "$1"`},
 	{name: "a screen recorder in RGB with an odd size", in: "in.mov", out: "out.mkv", script: `ff $(pic 3) -vf scale=95:63 -c:v qtrle "$1"`},
 	{name: "an odd size that the encoder refuses", in: "in.mkv", out: "out.mkv", direct: "-vf crop=94:62:0:0", says: "even width",
 		script: `ff $(pic 2) -vf scale=95:63 -c:v ffv1 "$1"`},

@@ -50,7 +50,7 @@ x-shared: &shared
     streams_of() { sed -n "s/^streams.stream.\([0-9]*\).codec_type=\"$2\"/\1/p" "$1.facts"; } # FILE KIND
 
     # packets FILE prints a line for each packet: stream, pts, pts in seconds, dts in seconds, size, flags (K: key, D: hidden).
-    packets() { probe -of csv=p=0 -show_entries packet=stream_index,pts,pts_time,dts_time,size,flags "$1" 2>_film/damage; }
+    packets() { probe -v level+warning -of csv=p=0 -show_entries packet=stream_index,pts,pts_time,dts_time,size,flags "$1" 2>_film/damage; }
 
     # mend FORMAT closes the jumps in the clock of a recording, as every encode does. Nobody can seek in it otherwise.
     mend() {
@@ -146,6 +146,7 @@ stages:
       }
 
       close_jumps() {
+        mended=
         is_recording && clock_jumps || return 0
         say "The times in $name jump. The jumps are closed."
         mended=mpegts streams=$(fact $film format.nb_streams)
@@ -168,7 +169,7 @@ stages:
         grep "^streams.stream.$video.side_data" $film.facts | cat - _film/frame | awk -F'[="/]+' -v codec=$codec '
           function number(key, unit) { return codec == "libsvtav1" ? sprintf("%.4f", is[key]) : sprintf("%.0f", is[key] * unit) }
           function point(colour) { return "(" number(colour "_x", 50000) "," number(colour "_y", 50000) ")" }
-          { key = $1; sub(/.*[.]/, "", key); is[key] = $3 > 0 ? $2 / $3 : $2 } # a line ends like red_x="34000/50000"
+          { key = $1; sub(/.*[.]/, "", key); is[key] = ($3 + 0 > 0 ? $2 / $3 : $2) } # a line ends like red_x="34000/50000"
           END {
             display = codec == "libx265" ? "master-display" : "mastering-display"
             light = codec == "libx264" ? "cll" : codec == "libx265" ? "max-cll" : "content-light"
@@ -346,24 +347,37 @@ stages:
         tell_join offset $offset
       }
 
-      # decode OPTIONS… prints the pts of each frame. setts keeps ffmpeg from correcting those that go back.
+      # decode INPUT-OPTIONS OUTPUT-OPTIONS prints the pts of each frame. setts keeps ffmpeg from correcting those that go back.
       decode() {
-        ff -copyts -itsoffset $offset -skip_loop_filter all $look -i $film -map 0:$video "$@" -max_error_rate 1 \
+        ff -copyts -itsoffset $offset -skip_loop_filter all $look $1 -i $film -map 0:$video $2 -max_error_rate 1 \
           -fps_mode passthrough -enc_time_base $time_base -c:v wrapped_avframe -bsf:v setts=pts=PTS:dts=N-1e12 -f framecrc _film/decoded \
           2>_film/errors || not_here "The ffmpeg of $LANJOBS_NODE cannot decode $name: $(tail -3 _film/errors)"
         awk -F', *' '!/^#/ { print $3 }' _film/decoded
       }
 
+      # A recording begins and ends anywhere. It is whole if it has no damaged packet and no gap, and its two ends can be decoded.
+      recording_is_whole() {
+        [ -z "$mended" ] && ! grep -q "Packet corrupt (stream = $video," _film/damage && ! grep -q "^$video,N/A" _film/packets || return 1
+        grep -q "^$video,$(head -1 _film/head),.*,K" _film/packets || return 1
+        awk 'NR == 2 { step = $1 - last }
+          NR > 2 && ($1 - last > step * 1.1 || $1 - last < step * 0.9) && !gap { gap = NR }
+          { last = $1 }
+          END { exit gap && gap < NR - 8 }' _film/times || return 1
+        decode "-noaccurate_seek -sseof -12" "" >_film/tail
+        [ "$(tail -12 _film/tail)" = "$(tail -12 _film/times)" ]
+      }
+
       # packets_are_frames writes the times of the packets, and reports whether these can be trusted to be the times of the frames.
-      # That is so in a healthy MP4 or MKV file, apart from some packets before the first frame.
+      # That is so in a healthy MP4, MKV or TS file, apart from some packets before the first frame.
       packets_are_frames() {
-        case $container in mov,* | matroska,*) ;; *) return 1 ;; esac
-        decode -frames:v 24 >_film/head
-        [ ! -s _film/damage ] && [ ! -s _film/errors ] || return 1
+        case $container in mov,* | matroska,* | mpegts) ;; *) return 1 ;; esac
+        decode "" "-frames:v 24" >_film/head
         awk -F, -v video=$video -v first="$(head -1 _film/head)" '$1 == video && $6 !~ /D/ && $2 >= first + 0 { print $2 }' _film/packets |
           sort -n >_film/times
         head -24 _film/times | cmp -s - _film/head || return 1
         [ -z "$(uniq -d _film/times)" ] && ! grep -q N/A _film/times || return 1
+        if is_recording; then recording_is_whole; return; fi
+        ! grep -Eqi '\[error\]|corrupt' _film/damage && [ ! -s _film/errors ] || return 1
         # An editor may have left hidden frames between those that are shown.
         awk -F, -v video=$video -v first="$(head -1 _film/times)" -v last="$(tail -1 _film/times)" '
           $1 == video && $6 ~ /D/ && $2 > first + 0 && $2 < last + 0 { exit 1 }' _film/packets
@@ -372,7 +386,7 @@ stages:
       list_frames() {
         [ $LANJOBS_PARAM_CAREFUL = true ] || ! packets_are_frames || return 0
         echo "Decoding $name once, to count its frames." >&2
-        decode >_film/times
+        decode "" "" >_film/times
         sort -nc _film/times 2>/dev/null || say "The times of some frames in $name go back, so the picture may stutter there."
       }
 
@@ -422,8 +436,10 @@ stages:
           function seek(frame, k) {
             while (key < keys && shown[key + 1] + offset <= (soonest[frame] + 0.5) * tick) key++
             k = key - early
+            if (early == 1 && k > 0 && shown[key] - shown[k] > 4) k = key # an encoder with such long groups marks only true key frames
             if (k <= 1) return "-itsoffset," offset
-            return sprintf("-ss,%.3f", recording ? decoded[k] + (reordered ? 0.132 : 0.002) : (shown[k] + shown[k + 1]) / 2)
+            if (recording) return sprintf("-ss,%.3f", decoded[k] + (k == key ? -0.002 : reordered ? 0.132 : 0.002))
+            return sprintf("-ss,%.3f", k < keys ? min(shown[k] + 0.15, decoded[k + 1] - 0.002) : shown[k] + 0.15)
           }
 
           function cut_before(frame) { return sprintf("%.0f", soonest[frame] - int((soonest[frame] - latest[frame - 1]) / 2)) }
