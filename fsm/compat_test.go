@@ -19,7 +19,10 @@ import (
 	"lanjobs/task/wire"
 )
 
-var update = flag.Bool("update", false, "write the compatibility files of the present level, if it has none")
+var (
+	update  = flag.Bool("update", false, "write the compatibility files of the present level, if it has none")
+	further = flag.String("further", "", "with -update: write a further history of the present level, such as -further=-wake")
+)
 
 // compatDir has a folder with a log and a snapshot for each level, see its README.md. No flag rewrites a folder that exists.
 const compatDir = "../testdata/compat"
@@ -27,7 +30,7 @@ const compatDir = "../testdata/compat"
 func compatName(level int) string { return "v" + itoa(level) }
 
 func TestOldLogsAndSnapshotsGiveTheSameState(t *testing.T) {
-	present := filepath.Join(compatDir, compatName(Level))
+	present := filepath.Join(compatDir, compatName(Level)+*further)
 	_, missing := os.Stat(present)
 	if missing != nil && !*update {
 		t.Fatalf("level %d has no files yet: go test ./fsm -run SameState -update", Level)
@@ -39,10 +42,16 @@ func TestOldLogsAndSnapshotsGiveTheSameState(t *testing.T) {
 	if err != nil || len(dirs) == 0 {
 		t.Fatal("no compatibility files", dirs, err)
 	}
+	accepted := map[int]map[string]int{} // for each level, the commands in its histories
 	for _, dir := range dirs {
+		number, _, _ := strings.Cut(filepath.Base(dir)[1:], "-")
+		level, _ := strconv.Atoi(number)
+		if accepted[level] == nil {
+			accepted[level] = map[string]int{}
+		}
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			var digests strings.Builder
-			s, seen, needed := New(), map[string]int{}, 0
+			s, seen, needed := New(), accepted[level], 0
 			for i, entry := range readLog(t, dir) {
 				b, err := DecodeEntry(entry)
 				if err != nil {
@@ -64,16 +73,8 @@ func TestOldLogsAndSnapshotsGiveTheSameState(t *testing.T) {
 				d := s.Digest()
 				fmt.Fprintf(&digests, "%d %s\n", i+1, hex.EncodeToString(d[:]))
 			}
-			// A name with a commit is a further history of its level, from before the level had all its commands.
-			number, _, further := strings.Cut(filepath.Base(dir)[1:], "-")
-			level, _ := strconv.Atoi(number)
 			if needed = max(needed, s.NeededLevel()); needed != level {
 				t.Errorf("the history needs level %d: let laterEntries use what level %d adds", needed, level)
-			}
-			for _, c := range commands {
-				if name := fmt.Sprintf("%T", c); inLog(c) && seen[name] == 0 && NeedOf(c).Level <= level && !further {
-					t.Errorf("no accepted %s in the log", name)
-				}
 			}
 			data := readFile(t, dir, "ledger.snapshot")
 			old, err := Decode(data)
@@ -95,6 +96,13 @@ func TestOldLogsAndSnapshotsGiveTheSameState(t *testing.T) {
 				}
 			}
 		})
+	}
+	for level, seen := range accepted {
+		for _, c := range commands {
+			if name := fmt.Sprintf("%T", c); inLog(c) && seen[name] == 0 && NeedOf(c).Level <= level {
+				t.Errorf("no history of level %d has an accepted %s", level, name)
+			}
+		}
 	}
 }
 
