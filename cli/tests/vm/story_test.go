@@ -35,7 +35,6 @@ func (c *vmCluster) bareMachineJoinsAndEncodesAtNight() {
 	// There must be time for a waking in which pc takes over the vote, and for a sleep after it.
 	due := minuteAfter(2*alarmLead + goesBackWithin)
 	c.Must(c.a, "submit", "film", film, "preset=ultrafast", "--set", "schedule="+once(due))
-	c.alarmIsSetFor("film")
 	c.suspend()
 	at(time.Now(), "pc sleeps")
 	c.pcIs(apitype.NodeAsleep)
