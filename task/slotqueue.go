@@ -65,3 +65,6 @@ func (q *SlotQueue) Overdue(now Boot) (late []Fence) {
 	}
 	return late
 }
+
+// Waiting returns how many attempts wait.
+func (q *SlotQueue) Waiting() int { return len(q.waiting) }

@@ -52,7 +52,7 @@ func TestSlotQueueUsesItsWidthAndNoMore(t *testing.T) {
 				delete(waiting, f)
 				running[f] = true
 			}
-			if len(running) != min(width, len(running)+len(waiting)) || len(l.waiting) != len(waiting) {
+			if len(running) != min(width, len(running)+len(waiting)) || l.Waiting() != len(waiting) {
 				t.Fatalf("%v run and %v wait, with width %d", running, waiting, width)
 			}
 		}

@@ -37,6 +37,7 @@ type fakeRunner struct {
 
 	slots    task.SlotQueue
 	waiting  map[task.Fence]*process // those in the slot queue that have not started
+	held     []runner.Exit           // successes that wait for further ones
 	enqueued int                     // how many attempts have entered the slot queue
 
 	stopTime time.Duration // how long a task needs to end after SIGTERM
@@ -95,6 +96,10 @@ func (r *fakeRunner) guard() {
 			continue
 		}
 		r.mu.Lock()
+		if ends := r.held; len(ends) > 0 {
+			r.held = nil
+			r.wg.Go(func() { r.tell(ends...) })
+		}
 		for _, f := range r.slots.Overdue(r.m.clock.Boot()) {
 			r.withdraw(f, runner.Exit{Outcome: task.NoSlot(), NoSlot: true})
 		}
@@ -224,13 +229,22 @@ func (p *process) save() {
 }
 
 func (r *fakeRunner) exit(p *process, o task.Outcome) {
-	r.tell(runner.Exit{Assignment: p.a, Outcome: o, Outputs: p.outputs})
+	r.mu.Lock()
+	r.held = append(r.held, runner.Exit{Assignment: p.a, Outcome: o, Outputs: p.outputs})
+	var ends []runner.Exit
+	if o.End != task.EndExited || len(r.held) >= r.slots.Waiting() {
+		ends, r.held = r.held, nil
+	}
+	r.mu.Unlock()
+	r.tell(ends...)
 }
 
-func (r *fakeRunner) tell(e runner.Exit) {
-	select {
-	case r.exits <- e:
-	case <-r.ctx.Done():
+func (r *fakeRunner) tell(ends ...runner.Exit) {
+	for _, e := range ends {
+		select {
+		case r.exits <- e:
+		case <-r.ctx.Done():
+		}
 	}
 }
 

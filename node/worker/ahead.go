@@ -15,8 +15,8 @@ const (
 	maxQueued = 300 * time.Millisecond
 	// giveBackTime is how much longer the runner may take to tell the worker.
 	giveBackTime = 100 * time.Millisecond
-	// gatherFor is the longest time that the report of a success waits for others. They then need only one write to the disk.
-	gatherFor = 20 * time.Millisecond
+	// gatherFor is the longest time that the report of a success waits for others. The ends of the slot queue arrive in groups.
+	gatherFor = 2 * time.Millisecond
 )
 
 // stuck ends the attempts that have waited too long for a slot, and returns their reports. Only first attempts are handed out ahead of
@@ -34,11 +34,11 @@ func (l *leases) stuck(now task.Boot) (ends []task.Report) {
 	return ends
 }
 
-// supplied reports whether so many reports may wait for others. They bring the next grants, which must arrive before the work runs out.
-func (l *leases) supplied(reports int) bool {
+// supplied reports whether the node has work for the time that a report waits for others.
+func (l *leases) supplied() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.counts.queued+l.counts.busy-l.slots > max(l.slots, reports)
+	return l.counts.queued+l.counts.busy > 2*l.slots
 }
 
 // mayEnqueue reports whether an attempt can wait in the guard's slot queue. It must be started or given back before its lease needs a renewal,

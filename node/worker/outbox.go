@@ -56,13 +56,6 @@ func (o *outbox) gather(r task.Report, until time.Duration) (first bool) {
 	return o.insert(&delivery{report: r, recorded: true, retry: slowBackoff(), gathers: until})
 }
 
-// unsent returns how many reports wait to be sent.
-func (o *outbox) unsent() int {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return len(o.waiting)
-}
-
 // setTurns sets when to report the end of tasks whose stage runs on all machines, a few at a time.
 func (o *outbox) setTurns(t turns) {
 	o.mu.Lock()

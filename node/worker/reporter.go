@@ -57,7 +57,7 @@ func (r *reporter) ended(e *runner.Exit) {
 	switch o := &report.Outcome; {
 	case e.NoSlot:
 		r.outbox.insert(&delivery{report: report, recorded: true, unstarted: true, retry: slowBackoff()})
-	case turn == 0 && o.End == task.EndExited && o.ExitCode == 0 && r.leases.supplied(r.outbox.unsent()+1):
+	case turn == 0 && o.End == task.EndExited && o.ExitCode == 0 && r.leases.supplied():
 		hurry = r.outbox.gather(report, r.cfg.Clock.Awake()+gatherFor)
 	default:
 		r.outbox.add(report, true, settled)

@@ -92,6 +92,7 @@ func TestStoppedAttemptLeavesTheQueueAndFreesNoSlot(t *testing.T) {
 	}
 }
 
+// The end of a success may wait for further ones, but not for a long task.
 func TestEndIsToldWhileALongTaskHoldsTheQueue(t *testing.T) {
 	b := newBench(t)
 	first := b.blockQueue()

@@ -277,10 +277,7 @@ func (g *guard) finish(a *attempt) {
 	a.child.release()
 	g.cgroup.Put(a.group)
 	g.journal.Note(func(j *Journal) error { return j.Ended(a.x, &rec) })
-	if a.launch.Turn != nil {
-		g.startAll(g.slots.Ended(a.x.Fence()))
-	}
-	g.notify(&Message{Op: OpExit, X: a.x, Exit: a.exit})
+	g.passOn(a, now)
 	// Free memory, because thousands of ended attempts may be kept. launch.Mark stays, because it identifies leftover processes.
 	a.launch.Args, a.launch.Env, a.output = nil, nil, nil
 	if g.running--; g.running == 0 && (g.node.out == nil || g.closing) {

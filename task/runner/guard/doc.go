@@ -15,9 +15,9 @@
 //
 // # Very short attempts
 //
-// They arrive before they have a slot, and wait in the slot queue (slotqueue.go). The guard starts each when another ends. If the
-// node started them, every slot would stand empty until it had woken up, and a fifth of the speed would be lost. All other attempts start
-// at once.
+// They arrive before they have a slot, and wait in the slot queue (slotqueue.go). The guard starts each when another ends, and reports
+// several ends in one write. If the node started them, every slot would stand empty until it had woken up, and a fifth of the speed would
+// be lost. All other attempts start at once.
 //
 // # Other versions
 //

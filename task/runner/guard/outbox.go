@@ -3,6 +3,7 @@ package guard
 import (
 	"errors"
 	"net"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,6 +16,9 @@ type Outbox struct {
 	Conn   net.Conn
 	frames bell.Queue[byte]
 	closed atomic.Bool // no more messages are accepted
+
+	mu   sync.Mutex
+	held []byte // the frames that wait for the next message
 }
 
 func NewOutbox(conn net.Conn) *Outbox {
@@ -33,15 +37,35 @@ func NewOutbox(conn net.Conn) *Outbox {
 const maxOutbox = 64 << 20
 
 // Send queues a message.
-func (o *Outbox) Send(m *Message) error {
+func (o *Outbox) Send(m *Message) error { return o.send(m) }
+
+// Hold keeps a message until the next one is sent, or until Flush.
+func (o *Outbox) Hold(m *Message) (err error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.held, err = appendFrame(o.held, m)
+	return err
+}
+
+// Flush sends the messages that Hold has kept.
+func (o *Outbox) Flush() error { return o.send(nil) }
+
+func (o *Outbox) send(m *Message) (err error) {
 	if !o.Alive() {
 		return net.ErrClosed
 	}
-	frame, err := appendFrame(nil, m)
-	if err != nil {
-		return err
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if m != nil {
+		if o.held, err = appendFrame(o.held, m); err != nil {
+			return err
+		}
 	}
-	if !o.frames.Add(frame...) {
+	frames := o.held
+	if o.held = o.held[:0]; cap(o.held) > 64<<10 {
+		o.held = nil
+	}
+	if len(frames) > 0 && !o.frames.Add(frames...) {
 		o.close()
 		return errors.New("the connection between node and guard is blocked: too many messages are unread")
 	}

@@ -1,8 +1,26 @@
 package guard
 
-import "lanjobs/task"
+import (
+	"time"
 
-// This file runs the attempts that wait for a slot (task.SlotQueue). The guard starts each when another ends. All methods need guard.mu.
+	"lanjobs/task"
+)
+
+// This file runs the attempts that wait for a slot (task.SlotQueue). The guard starts each when another ends, and tells the node of several
+// ends at once. Waking the node for each would take longer than such a task. All methods need guard.mu.
+
+// heldEnds counts the ends that wait in the outbox for a later message.
+type heldEnds struct {
+	count int
+	since task.Boot // when the last message was sent
+}
+
+const (
+	// queuePoll is the time between two checks of deadlines while attempts wait.
+	queuePoll = 10 * time.Millisecond
+	// holdEndsFor is the time after which such a check sends the ends that wait.
+	holdEndsFor = 20 * time.Millisecond
+)
 
 // enter starts a new attempt, or lets it wait in the slot queue.
 func (g *guard) enter(a *attempt) {
@@ -26,11 +44,32 @@ func (g *guard) withdraw(a *attempt) {
 	}
 }
 
-// giveBackOverdue ends the attempts that have waited too long.
-func (g *guard) giveBackOverdue(now task.Boot) {
+// giveBackOverdue ends the attempts that have waited too long, and reports whether others still wait.
+func (g *guard) giveBackOverdue(now task.Boot) bool {
 	for _, f := range g.slots.Overdue(now) {
 		a := g.held[f.Execution()]
 		a.noSlot = true
 		g.stop(a, task.StopDrain, 0) // a node that does not know Exit.NoSlot must not see a success
 	}
+	g.slotsAwaited = g.slots.Waiting() > 0
+	return g.slotsAwaited
+}
+
+// passOn gives the slot of an ended attempt to the next, and tells the node of the end. The end of a success waits while the slot queue is long
+// enough for the time that its report and new grants take.
+func (g *guard) passOn(a *attempt, now task.Boot) {
+	if a.launch.Turn != nil {
+		g.startAll(g.slots.Ended(a.x.Fence()))
+	}
+	if g.node.out == nil {
+		return // see notify
+	}
+	g.ends.count++
+	end := &Message{Op: OpExit, X: a.x, Exit: a.exit}
+	if a.launch.Turn != nil && a.exit.Succeeded() && g.ends.count < g.slots.Waiting() && g.slotsAwaited {
+		_ = g.node.out.Hold(end)
+		return
+	}
+	g.ends = heldEnds{since: now}
+	g.notify(end)
 }

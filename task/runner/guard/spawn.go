@@ -101,7 +101,11 @@ func (g *guard) registerChild(a *attempt, c child) {
 	}
 	g.children.mains[a.pid] = a
 	end, ended := g.children.takeEarly(a)
-	g.notify(&Message{Op: OpStarted, X: a.x, Pid: a.pid})
+	if started := (&Message{Op: OpStarted, X: a.x, Pid: a.pid}); g.node.out != nil && a.launch.Turn != nil {
+		_ = g.node.out.Hold(started) // the node need not wake up for it; watch sends it at the latest
+	} else {
+		g.notify(started)
+	}
 	switch do, reason := a.due(a.began); { // a deadline may have passed during a slow fork
 	case ended:
 	case do == actKill:
