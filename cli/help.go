@@ -52,7 +52,7 @@ func helpOn(cmd *command.Command, path string) string {
 	default:
 		w := columns(&b)
 		for _, sub := range cmd.Commands {
-			operands := sub.Operands
+			operands := strings.TrimSuffix(sub.Operands, " [NAME=VALUE…]") // it would leave no room for the descriptions
 			if sub.Run == nil {
 				operands = "…"
 			}
