@@ -350,7 +350,7 @@ func TestPairingValidatesJoinClaims(t *testing.T) {
 		for what, claim := range map[string]string{
 			"control signs":  `{"node":"3f0c4d52-6f0e-4d0c-9d53-2b1a6f1f8a11","name":"pc","os":"linux\u001b[2J","arch":"amd64","version":"1"}`,
 			"a name of two":  `{"node":"3f0c4d52-6f0e-4d0c-9d53-2b1a6f1f8a11","name":"pc win","os":"linux","arch":"amd64","version":"1"}`,
-			"a long version": `{"node":"3f0c4d52-6f0e-4d0c-9d53-2b1a6f1f8a11","name":"pc","os":"linux","arch":"amd64","version":"` + strings.Repeat("1", 41) + `"}`,
+			"a long version": `{"node":"3f0c4d52-6f0e-4d0c-9d53-2b1a6f1f8a11","name":"pc","os":"linux","arch":"amd64","version":"` + strings.Repeat("1", 65) + `"}`,
 			"no node":        `{"name":"pc","os":"linux","arch":"amd64","version":"1"}`,
 			"no JSON":        `{`,
 		} {

@@ -42,7 +42,7 @@ const (
 	// as a guess, even one meant for another machine. A guess succeeds with a chance of 2^-40.
 	MaxPairTries = 12
 	maxPairCodes = 3
-	maxPairText  = 40 // the maximum length of the OS, architecture, version and role in a pairing request
+	maxPairText  = 64 // the maximum length of the OS, architecture, version and role in a pairing request
 )
 
 // PairClaim describes the machine or person that asks for access, and is shown to the user who approves it. The key exchange
