@@ -150,6 +150,19 @@ func (p *people) wish() {
 	p.wishes = append(p.wishes, w)
 }
 
+// resumeAll ends every drain. If all machines that are left stayed drained, no job could finish.
+func (p *people) resumeAll() {
+	for _, m := range p.c.machines {
+		if n, _ := p.c.ledger(m.id); n.Draining {
+			p.wishes = append(p.wishes, &wish{node: m.id, since: time.Now(), what: "resume " + string(m.id),
+				do: func(ctx context.Context, leader *node.Core) error {
+					return commit(ctx, leader, &fsm.SetNode{Node: m.id, Action: fsm.NodeResume})
+				}})
+		}
+	}
+	p.live(0)
+}
+
 func (p *people) isLeaving(id task.NodeID) bool {
 	return slices.ContainsFunc(p.wishes, func(w *wish) bool { return w.leaves && w.node == id })
 }
@@ -308,6 +321,7 @@ func TestMembersChangeInAnyOrder(t *testing.T) {
 					p.live(30 * time.Second)
 				}
 				p.agree()
+				p.resumeAll()
 				for _, id := range jobs {
 					c.untilDone(id, 5*time.Minute)
 				}
