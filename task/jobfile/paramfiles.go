@@ -57,7 +57,7 @@ func (l *loader) locate(p *param, value string, given bool) (found sentValue, ok
 }
 
 // place gives the files and folders of parameters their paths in the task's folder. task.ParamsDir stands for the deepest folder that contains all
-// of them, so they keep their places relative to each other. Those on another drive get a folder with a number.
+// of them, so they keep their places relative to each other. Those on another drive, or whose path is taken, get a folder with a number.
 func (l *loader) place(sent []sentValue) {
 	for len(sent) > 0 {
 		root := sent[0].root
@@ -76,7 +76,7 @@ func (l *loader) place(sent []sentValue) {
 			return dir + v.name[len(above):]
 		}
 		dir := task.ParamsDir
-		for n := 2; slices.ContainsFunc(group, func(v sentValue) bool { return l.sent.overlaps(pathIn(dir, v)) }); n++ {
+		for n := 2; slices.ContainsFunc(group, func(v sentValue) bool { return l.isTaken(pathIn(dir, v)) }); n++ {
 			dir = fmt.Sprint(task.ParamsDir, n)
 		}
 		for _, v := range group {
@@ -85,6 +85,12 @@ func (l *loader) place(sent []sentValue) {
 			l.sentTree().link(p.Value, v.root, v.name)
 		}
 	}
+}
+
+// isTaken reports whether a path belongs to another parameter, or to a file beside the job file, which a parameter's file would hide.
+func (l *loader) isTaken(name string) bool {
+	_, missing := fs.Stat(l.sentTree().own, name)
+	return missing == nil || l.sent.overlaps(name)
 }
 
 // isBelow reports whether a path is inside a folder.
