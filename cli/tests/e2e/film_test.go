@@ -77,6 +77,7 @@ func TestProcFilmRefusesBeforeItEncodes(t *testing.T) {
 		{name: "sound with cover art", in: "in.mp3", out: "out.mkv", says: "no moving picture",
 			script: `ff $(tone 1) $(pic 0.04) -map 0 -map 1 -c:v mjpeg -disposition:v attached_pic "$1"`},
 		{name: "an unknown kind of result", in: "in.mkv", out: "out.avi", says: "output=NAME.mkv", script: `ff $(pic 1) "$1"`},
+		{name: "a crf that the encoder would lower", in: "in.mkv", out: "out.mkv", values: "crf=60", says: "at most 51", script: `ff $(pic 1) "$1"`},
 		{name: "picture subtitles into MP4", in: "in.mkv", out: "out.mp4", says: "cannot hold stream 1 (subtitle",
 			script: `pgs >words.sup; ff $(pic 3) -i words.sup -map 0 -map 1 -c:s copy "$1"`},
 	} {

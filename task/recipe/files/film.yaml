@@ -473,6 +473,8 @@ stages:
       }
 
       choose_container
+      [ $codec = libsvtav1 ] || awk -v crf=$LANJOBS_PARAM_CRF 'BEGIN { exit (crf + 0 > 51) }' ||
+        refuse "$codec takes a crf of at most 51, not $LANJOBS_PARAM_CRF. Add crf=51" # libx264 would take 51 without a word
       ffmpeg -v error -encoders | grep -q " $codec " ||
         not_here "The ffmpeg of $LANJOBS_NODE lacks $codec. Install another ffmpeg there, or choose another codec="
       take_film
