@@ -61,9 +61,12 @@ func (m backend) answerWake(_ context.Context, _ task.NodeID, q *transport.WakeR
 }
 
 // answerHistory tells another node this node's cluster generation, leader and last log entry.
-func (m backend) answerHistory(_ context.Context, from task.NodeID, _ *transport.HistoryRequest) (*transport.HistoryReply, error) {
+func (m backend) answerHistory(ctx context.Context, from task.NodeID, q *transport.HistoryRequest) (*transport.HistoryReply, error) {
 	core, begun := m.built.Load(), false
 	r := &transport.HistoryReply{Cluster: m.identity.Cluster, Leader: core.Raft.LeaderID()}
+	if q.Confirm {
+		r.Leader = core.Raft.ConfirmedLeaderID(ctx)
+	}
 	if m.status.excluded() {
 		r.Leader = "" // an excluded node stops Raft, so its view of the leader is stale
 	}

@@ -96,7 +96,7 @@ func (m backend) Survey(ctx context.Context) (*transport.RecoverView, error) {
 	for _, o := range m.Members() {
 		s := transport.Survivor{ID: o.ID, Name: m.net.Name(o.ID), Role: string(o.Role), AwaySeconds: o.Away.Seconds(), Refusal: o.Refusal}
 		if s.ID == m.identity.NodeID {
-			s.Self, s.Leader = true, m.core.Raft.LeaderID()
+			s.Self, s.Leader = true, m.core.Raft.ConfirmedLeaderID(ctx)
 			s.LastTerm, s.LastIndex = m.core.Raft.Newest()
 		}
 		members = append(members, s)

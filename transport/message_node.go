@@ -43,7 +43,9 @@ type DigestReply struct {
 }
 
 // HistoryRequest asks a member for its cluster generation and the position of its last Raft log entry.
-type HistoryRequest struct{}
+type HistoryRequest struct {
+	Confirm bool // a leader must hear from its voters before it names itself
+}
 
 // HistoryReply describes a member's cluster and the end of its Raft log.
 type HistoryReply struct {

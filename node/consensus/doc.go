@@ -40,7 +40,8 @@
 //     a leader. While no leader is known, a vote request from a non-voter is therefore judged by term and log alone.
 //   - A new voter acknowledges its promotion before its vote counts. Raft forgets the acknowledgement, and the change may never commit. A
 //     slow change is therefore followed by another entry (waitChange).
-//   - VerifyLeader can succeed on a replaced leader. Nothing relies on it: only a committed entry grants, renews or refuses.
+//   - VerifyLeader can succeed on a replaced leader. Only a committed entry grants, renews or refuses a lease. VerifyLeader serves only
+//     lanjobs recover, where such an error refuses the recovery.
 //
 // # Digests and snapshots
 //

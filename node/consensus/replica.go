@@ -148,6 +148,18 @@ func (r *Replica) LeaderID() task.NodeID {
 	return task.NodeID(id)
 }
 
+// confirmTimeout is how long ConfirmedLeaderID waits for the voters. It exceeds the time after which a leader without them steps down.
+const confirmTimeout = 2 * time.Second
+
+// ConfirmedLeaderID is like LeaderID, but a leader asks its voters first. Otherwise it would name itself for a moment after their loss.
+// If the voters are only slow, it stays the leader.
+func (r *Replica) ConfirmedLeaderID(ctx context.Context) task.NodeID {
+	if r.Leads() {
+		_ = waitFuture(ctx, r.Clock, r.Library.VerifyLeader(), confirmTimeout) // a leader that fails this has stepped down
+	}
+	return r.LeaderID()
+}
+
 // Leads reports whether this node believes that it is the leader. The answer may be stale, so use it only for display and routing.
 func (r *Replica) Leads() bool {
 	return r.Library.State() == raft.Leader && !r.waitsForDisk()

@@ -54,7 +54,7 @@ func askAll(ctx context.Context, generation uint64, members []transport.Survivor
 		}
 		asked.Go(func() {
 			var h transport.HistoryReply
-			if caller.Call(ctx, s.ID, transport.MethodHistory, &transport.HistoryRequest{}, &h) == nil {
+			if caller.Call(ctx, s.ID, transport.MethodHistory, &transport.HistoryRequest{Confirm: true}, &h) == nil {
 				s.Answers = max(h.Cluster.Generation, 1) == max(generation, 1)
 				s.Generation, s.LastTerm, s.LastIndex, s.Leader = identity.GenerationNumber(h.Cluster.Generation), h.LastTerm, h.LastIndex, h.Leader
 			} else if p, err := transport.Ping(ctx, caller, s.ID); err == nil { // a machine without a ledger answers only pings
@@ -77,10 +77,8 @@ func judge(v *transport.RecoverView, own *transport.Survivor) {
 			v.Hint = "For details: lanjobs status"
 			return
 		}
-		// Members keep naming a leader for a moment after it has died.
-		leader := slices.IndexFunc(v.Machines, func(o transport.Survivor) bool { return s.Leader != "" && o.ID == s.Leader && o.Answers })
-		if s.Answers && leader >= 0 {
-			v.Refusal, v.Hint = fmt.Sprintf("cluster %q has a leader, %s: no recovery is needed.", v.Cluster, v.Machines[leader].Name), "To list silent machines: lanjobs status"
+		if s.Answers && s.Leader == s.ID { // other members keep naming a leader for a moment after its end
+			v.Refusal, v.Hint = fmt.Sprintf("cluster %q has a leader, %s: no recovery is needed.", v.Cluster, s.Name), "To list silent machines: lanjobs status"
 			return
 		}
 		if s.Answers && !s.Self && s.Role != "worker" {

@@ -293,3 +293,14 @@ func cutPower(l *harness.Lab, nodes ...*harness.Member) {
 		}
 	}
 }
+
+// A leader calls itself leader for a moment after its voters have died. That must not refuse a recovery.
+func TestProcRecoverOnALeaderThatHasJustLostItsVoters(t *testing.T) {
+	t.Parallel()
+	l := harness.Cluster(t)
+	leader := l.Leader()
+	for _, n := range l.Others(leader) {
+		n.Kill(syscall.SIGKILL)
+	}
+	l.Want(leader, 0, "Voters that answer: 1 of 3", "recover", "--dry-run")
+}
