@@ -23,6 +23,7 @@ import (
 	"lanjobs/node/wake"
 	"lanjobs/node/worker"
 	"lanjobs/task"
+	"lanjobs/task/runner/output"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 	"lanjobs/transport/raftnet"
@@ -91,8 +92,8 @@ type Work struct {
 	Outbox  worker.Store
 	Crashes control.Crashes // if nil, crashes are not counted
 	Load    func() task.Load
-	Awake   worker.Awake // optional; keeps the machine awake while tasks run
-	LogDir  string       // the folder that holds task output
+	Awake   worker.Awake   // optional; keeps the machine awake while tasks run
+	Logs    *output.Folder // the folder that holds task output
 }
 
 // Core is the part of a node that is independent of real hardware: it connects ledger, Raft, leader and worker, and answers the calls of
@@ -138,7 +139,7 @@ func NewCore(p Parts) (_ *Core, err error) {
 	c.leader = leader.New(leader.Config{Self: p.Self, Log: c.Ledger, Clock: p.Clock, Slog: p.Log, NewJobID: p.NewJobID, Elected: c.Raft.Leads, Waiters: &p.Streams.Waiters, Begin: p.History.Begin, Clocks: c.clocks.times, Era: p.Era, Seats: c.Voters, Servers: c.servers, Committed: p.Metrics.Committed, Renewed: c.renewed, Facts: c.facts, Relay: c.relay, Notifier: p.Notifier, Outage: c.noLeaderAlert.outage})
 	c.control = control.New(control.Config{Self: p.Self, Caller: p.Caller, Clock: p.Clock, Known: c.Raft.LeaderID, Members: p.Members, Out: p.Out, Crashes: p.Work.Crashes})
 	c.worker = worker.New(worker.Config{NodeInfo: p.Info, Incarnation: p.Incarnation, Clock: p.Clock, Control: c.control,
-		Store: p.Work.Outbox, Load: c.load, Disk: p.Disk.Trouble, Awake: p.Work.Awake, LogDir: p.Work.LogDir, Caller: p.Caller, Log: p.Log})
+		Store: p.Work.Outbox, Load: c.load, Disk: p.Disk.Trouble, Awake: p.Work.Awake, Logs: p.Work.Logs, Caller: p.Caller, Log: p.Log})
 	r, err := p.Work.Runner(c.worker)
 	if err != nil {
 		return nil, errors.Join(err, c.Close())

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -28,11 +30,15 @@ const (
 
 // logs serves the task output that is stored on this machine, both from its own attempts and copied from other machines.
 type logs struct {
-	self        task.NodeID
-	dir, copies string
-	runner      *runner.Runner
-	clock       task.Clock
-	log         *slog.Logger
+	self   task.NodeID
+	own    *output.Folder
+	copies string // has a folder for each other machine
+	runner *runner.Runner
+	clock  task.Clock
+	log    *slog.Logger
+
+	mu      sync.Mutex
+	folders map[task.NodeID]*output.Folder // those in copies that were used
 
 	stored atomic.Int64 // bytes stored since the last clean-up
 	// A machine may send the output of a removed job before it learns of the removal. late is set when a copy begins whose fence is at most
@@ -41,19 +47,56 @@ type logs struct {
 	late        atomic.Bool
 }
 
-// copiesOf returns the folder for the copies of another machine's task output. It rejects ids that would lead outside that folder.
-func (l *logs) copiesOf(id task.NodeID) (string, error) {
+// copiesOf returns the folder for the copies of another machine's task output, and makes it if create is set. It rejects ids that would
+// lead outside l.copies.
+func (l *logs) copiesOf(id task.NodeID, create bool) (*output.Folder, error) {
 	if name := string(id); name == "" || filepath.Base(name) != name || !filepath.IsLocal(name) {
-		return "", fmt.Errorf("node id %q: %w", id, task.ErrInvalid)
+		return nil, fmt.Errorf("node id %q: %w", id, task.ErrInvalid)
 	}
-	return filepath.Join(l.copies, string(id)), nil
+	dir := filepath.Join(l.copies, string(id))
+	if create {
+		if err := os.MkdirAll(dir, 0o700); err != nil {
+			return nil, err
+		}
+	} else if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+		return &output.Folder{Dir: dir}, nil // not kept, because the caller may name any id
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.folders[id] == nil {
+		l.folders[id] = &output.Folder{Dir: dir}
+	}
+	return l.folders[id], nil
+}
+
+// folderOf returns the folder with the output of the tasks that ran on a machine.
+func (l *logs) folderOf(id task.NodeID) (*output.Folder, error) {
+	if id == l.self {
+		return l.own, nil
+	}
+	return l.copiesOf(id, false)
+}
+
+// allFolders returns this machine's folder of logs, and those with copies.
+func (l *logs) allFolders() ([]*output.Folder, error) {
+	all := []*output.Folder{l.own}
+	entries, err := os.ReadDir(l.copies)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	for _, e := range entries {
+		if folder, err := l.copiesOf(task.NodeID(e.Name()), false); err == nil && e.IsDir() {
+			all = append(all, folder)
+		}
+	}
+	return all, nil
 }
 
 // read returns a piece of an attempt's output to the calling node.
 func (l *logs) read(ctx context.Context, _ task.NodeID, q *transport.LogRequest) (*transport.LogReply, error) {
 	want := output.Query{Execution: q.Execution, Stream: q.Stream, From: q.From, Limit: q.Limit, Tail: q.Tail, To: q.To, Times: q.Times, Hold: q.Hold, Typed: q.Typed}
 	var p output.Piece
-	dir, err := l.copiesOf(q.Node)
+	folder, err := l.folderOf(q.Node)
 	switch {
 	case err != nil:
 	case q.Node == l.self:
@@ -62,7 +105,7 @@ func (l *logs) read(ctx context.Context, _ task.NodeID, q *transport.LogRequest)
 		}
 		p, err = l.runner.ReadLog(ctx, want)
 	default:
-		p, err = output.Read(dir, want)
+		p, err = folder.Read(want)
 	}
 	if err != nil {
 		return nil, err
@@ -94,22 +137,17 @@ func (l *logs) readMany(ctx context.Context, from task.NodeID, q *transport.Logs
 
 // store saves a copy of another machine's task output. Each machine can write only to its own folder.
 func (l *logs) store(_ context.Context, from task.NodeID, q *transport.CopyLogRequest) (*transport.CopyLogReply, error) {
-	dir, err := l.copiesOf(from)
-	if err == nil {
-		err = os.MkdirAll(dir, 0o700)
+	folder, err := l.copiesOf(from, true)
+	if err != nil {
+		return nil, err
 	}
 	r := &transport.CopyLogReply{}
-	for i := range q.Parts {
-		if err != nil {
-			return nil, err
-		}
-		var size int64
-		size, err = output.Store(dir, &q.Parts[i])
-		if p := &q.Parts[i]; p.Offset == 0 && uint64(p.Execution.Fence()) <= l.removedUpTo.Load() {
+	r.Sizes, err = folder.Store(q.Parts, l.runner.PacksLogs())
+	for _, p := range q.Parts {
+		if p.Offset == 0 && uint64(p.Execution.Fence()) <= l.removedUpTo.Load() {
 			l.late.Store(true)
 		}
-		r.Sizes = append(r.Sizes, size)
-		l.stored.Add(int64(len(q.Parts[i].Data)))
+		l.stored.Add(int64(len(p.Data)))
 	}
 	if l.stored.Load() > sweepBytes {
 		l.sweep()
@@ -119,19 +157,16 @@ func (l *logs) store(_ context.Context, from task.NodeID, q *transport.CopyLogRe
 
 // search returns the lines of stored task output that contain a text.
 func (l *logs) search(ctx context.Context, _ task.NodeID, q *transport.SearchLogsRequest) (*transport.SearchLogsReply, error) {
-	dir, err := l.copiesOf(q.Node)
+	folder, err := l.folderOf(q.Node)
 	if err != nil {
 		return nil, err
-	}
-	if q.Node == l.self {
-		dir = l.dir
 	}
 	r := &transport.SearchLogsReply{}
 	for _, x := range q.Executions {
 		if ctx.Err() != nil || len(r.Found) >= q.Limit {
 			break
 		}
-		log, err := output.Search(dir, x, q.Text, q.Limit-len(r.Found))
+		log, err := folder.Search(x, q.Text, q.Limit-len(r.Found))
 		if errors.Is(err, task.ErrNotFound) {
 			r.Missing = append(r.Missing, x)
 		} else if err != nil {

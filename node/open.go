@@ -24,6 +24,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/runner/output"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/raftnet"
@@ -133,7 +134,8 @@ func (m *machine) openCore(ctx context.Context, incarnation uint64, audit *obser
 	if err != nil {
 		return err
 	}
-	m.logs = &logs{self: m.identity.NodeID, dir: files.LogDir(dir), copies: filepath.Join(dir, "copies"), clock: m.cfg.Clock, log: m.cfg.Log}
+	m.logs = &logs{self: m.identity.NodeID, own: &output.Folder{Dir: files.LogDir(dir)}, copies: filepath.Join(dir, "copies"),
+		folders: map[task.NodeID]*output.Folder{}, clock: m.cfg.Clock, log: m.cfg.Log}
 	m.core, err = NewCore(Parts{
 		Self: m.identity.NodeID, Info: m.info, Incarnation: incarnation, Clock: m.cfg.Clock, Log: m.cfg.Log, Caller: m.net.Caller, Streams: m.net.Layer, Members: m.net.Members, Answering: m.net.Answering,
 		NewJobID: newJobID, Era: era, Out: m.status.exclusion, Local: backend{m}, Disk: m.disk, Metrics: m.metrics, OpenRaft: m.openRaft, Diverged: m.diverged, Broken: m.broken,
@@ -142,7 +144,7 @@ func (m *machine) openCore(ctx context.Context, incarnation uint64, audit *obser
 		Founding: Founding{Init: founding, Done: m.founded, Replaces: m.settings.Begin.Replaces},
 		History:  History{Generation: m.identity.Cluster.Generation, Other: m.generations.record, Begin: m.newGeneration()},
 		Work: Work{Runner: func(w *worker.Worker) (worker.Runner, error) { return m.openRunner(ctx, dir, w) },
-			Outbox: m.store.Outbox(), Crashes: m.store, Load: m.load, Awake: m.awake, LogDir: m.logs.dir},
+			Outbox: m.store.Outbox(), Crashes: m.store, Load: m.load, Awake: m.awake, Logs: m.logs.own},
 		Notifier: notify.New(notify.Config{API: transport.HandlerConn{Handler: m.actingAs("alerts")}, Clock: m.cfg.Clock, Zone: time.Local}),
 	})
 	if err != nil {
@@ -251,7 +253,7 @@ func (m *machine) openRunner(ctx context.Context, dir string, w *worker.Worker) 
 		nodeDir = ""
 	}
 	r, err := runner.Open(context.WithoutCancel(ctx), runner.Config{Dir: dir, Exe: m.cfg.Exe, NodeDir: nodeDir, NodeName: m.identity.Name,
-		Clock: m.cfg.Clock, Log: m.cfg.Log, Backend: w.Backend(), Carrier: m.files.Attempts, RunAs: m.settings.Rules.User(), AllowUsers: m.settings.Rules.AllowUsers, NormalPriority: m.cfg.Embedded})
+		Logs: m.logs.own, Level: w.ClusterLevel, Clock: m.cfg.Clock, Log: m.cfg.Log, Backend: w.Backend(), Carrier: m.files.Attempts, RunAs: m.settings.Rules.User(), AllowUsers: m.settings.Rules.AllowUsers, NormalPriority: m.cfg.Embedded})
 	if err != nil {
 		return nil, err
 	}

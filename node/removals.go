@@ -5,15 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/task/runner/output"
+	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
@@ -27,8 +25,6 @@ const (
 	removalsPause = time.Second
 	// removalsWait limits a call to the leader that makes no progress.
 	removalsWait = time.Minute
-	// maxFences is how many attempts one call names.
-	maxFences = 50_000
 )
 
 // removals deletes the output and files of removed jobs from this machine. The ledger counts the removals, and a file in the data folder
@@ -107,27 +103,25 @@ func (r *removals) removeOutput(ctx context.Context) (err error) {
 			r.logs.late.Store(true)
 		}
 	}()
-	stored, err := output.List(r.logs.dir, r.logs.copies)
+	folders, err := r.logs.allFolders()
 	if err != nil {
 		return err
 	}
 	var errs []error
-	for fences := range slices.Chunk(slices.Sorted(maps.Keys(stored)), maxFences) {
-		var forgotten transport.Attempts
-		if err := r.ask(ctx, transport.MethodForgotten, &transport.Attempts{Fences: fences}, &forgotten); err != nil {
-			return err
+	stillRuns := func(fence task.Fence) bool { // this machine has slept, and is only now ending the attempt
+		runs := r.runner.Runs(fence.Execution())
+		if runs {
+			errs = append(errs, fmt.Errorf("the attempt %s still runs", fence.Execution()))
 		}
-		for _, fence := range forgotten.Fences {
-			if r.runner.Runs(fence.Execution()) { // this machine has slept, and is only now ending the attempt
-				errs = append(errs, fmt.Errorf("the attempt %s still runs", fence.Execution()))
-				continue
-			}
-			for _, path := range stored[fence] {
-				if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
-					errs = append(errs, err)
-				}
-			}
-		}
+		return runs
+	}
+	for _, folder := range folders {
+		err := folder.Prune(func(fences []task.Fence) ([]task.Fence, error) {
+			var forgotten transport.Attempts
+			err := r.ask(ctx, transport.MethodForgotten, &transport.Attempts{Fences: fences}, &forgotten)
+			return slices.DeleteFunc(forgotten.Fences, stillRuns), err
+		})
+		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
 }

@@ -52,6 +52,8 @@ type PollReply struct {
 	Unregistered bool
 	// Yield is set if the node does not follow its latest rules for yielding.
 	Yield *YieldNews `codec:",omitempty" wire:"later"`
+	// Level is the cluster's level; 0 from a leader below level 6.
+	Level int `codec:",omitempty" wire:"later"`
 }
 
 // DigestedSpec is a job spec (the parsed job file) with its hash. When the leader assigns a shard, it names the spec by that

@@ -106,7 +106,9 @@ func (c *calls) status(id task.NodeID, incarnation uint64) (registered, online b
 func (c *calls) poll(ctx context.Context, from task.NodeID, q *transport.PollRequest) (*transport.PollReply, error) {
 	r, err := c.awaitWork(ctx, from, q)
 	if err == nil {
-		c.cfg.Log.Read(func(s *fsm.State) { r.LogBackup = plan.LogBackup(s, c.load, from, q.LogBackup, q.LogsRefused) })
+		c.cfg.Log.Read(func(s *fsm.State) {
+			r.LogBackup, r.Level = plan.LogBackup(s, c.load, from, q.LogBackup, q.LogsRefused), s.Nodes.Level()
+		})
 		r.Yield = c.yieldNews(from, q.Yield)
 	}
 	return r, err

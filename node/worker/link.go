@@ -19,6 +19,7 @@ type link struct {
 	asleep     atomic.Bool  // set from Worker.Sleep until Worker.Woke; the node does not poll for work meanwhile
 	failing    atomic.Bool  // the last call to the leader failed
 	totalSleep atomic.Int64 // total sleep time of the machine that the leader has been told of, as a time.Duration
+	level      atomic.Int64 // the cluster's level, from the last answer to a poll
 
 	cancelPoll atomic.Pointer[context.CancelCauseFunc] // cancels the latest long poll
 

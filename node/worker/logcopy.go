@@ -70,7 +70,7 @@ func (c *logCopier) attemptEnded(x task.ExecutionID) {
 
 // run copies logs until ctx ends. It then makes one last copy, because the machine may be shutting down.
 func (c *logCopier) run(ctx context.Context) {
-	if c.cfg.LogDir == "" {
+	if c.cfg.Logs == nil {
 		return
 	}
 	for ctx.Err() == nil {
@@ -165,7 +165,7 @@ func (c *logSender) send(ctx context.Context, todo []task.ExecutionID, complete 
 				rest = append(rest, x)
 				continue
 			}
-			part, err := output.Next(c.cfg.LogDir, x, c.copied[x], copyBytes-size)
+			part, err := c.cfg.Logs.Next(x, c.copied[x], copyBytes-size)
 			if err != nil || len(part.Data) == 0 { // the task has printed nothing new, or its log was removed
 				complete(x)
 				continue

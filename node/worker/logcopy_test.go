@@ -41,16 +41,13 @@ func (s *copyStores) Call(_ context.Context, to task.NodeID, _ transport.Method,
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	r := reply.(*transport.CopyLogReply)
-	for _, p := range request.(*transport.CopyLogRequest).Parts {
-		size, err := output.Store(dir, &p)
-		if err != nil {
-			return err
-		}
+	parts := request.(*transport.CopyLogRequest).Parts
+	sizes, err := (&output.Folder{Dir: dir}).Store(parts, true)
+	for _, p := range parts {
 		s.bytes += len(p.Data)
-		r.Sizes = append(r.Sizes, size)
 	}
-	return nil
+	reply.(*transport.CopyLogReply).Sizes = sizes
+	return err
 }
 
 // copyLab is a machine whose tasks print.
@@ -66,7 +63,7 @@ func copies(t *testing.T, f func(*copyLab)) {
 	dir, stores := t.TempDir(), t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		l := &copyLab{t: t, stores: &copyStores{dir: stores, off: map[task.NodeID]bool{}}, clock: memnet.NewClock(), logs: dir}
-		cfg := &Config{Clock: l.clock, Log: slog.New(slog.DiscardHandler), LogDir: dir, Caller: l.stores}
+		cfg := &Config{Clock: l.clock, Log: slog.New(slog.DiscardHandler), Logs: &output.Folder{Dir: dir}, Caller: l.stores}
 		l.logCopier = newLogCopier(cfg, newLeases(&link{}, nil, newSignal()))
 		ctx, stop := context.WithCancel(t.Context())
 		var ended sync.WaitGroup
@@ -96,7 +93,7 @@ func (l *copyLab) ends(t task.Fence, w *output.Writer) {
 
 // has returns a machine's copy of an attempt's log.
 func (l *copyLab) has(on task.NodeID, t task.Fence) string {
-	p, _ := output.Read(filepath.Join(l.stores.dir, string(on)), output.Query{Execution: t.Execution(), Limit: 4 << 20})
+	p, _ := (&output.Folder{Dir: filepath.Join(l.stores.dir, string(on))}).Read(output.Query{Execution: t.Execution(), Limit: 4 << 20})
 	return string(p.Data)
 }
 
@@ -189,7 +186,7 @@ func TestLastOutputIsCopiedWhenTheNodeStops(t *testing.T) {
 		synctest.Wait()
 		w.Append(output.StreamOut, []byte("last words\n"))
 	})
-	if p, err := output.Read(filepath.Join(stores.dir, "nas"), output.Query{Execution: "x1"}); err != nil || string(p.Data) != "last words\n" {
+	if p, err := (&output.Folder{Dir: filepath.Join(stores.dir, "nas")}).Read(output.Query{Execution: "x1"}); err != nil || string(p.Data) != "last words\n" {
 		t.Errorf("%q, %v", p.Data, err)
 	}
 }

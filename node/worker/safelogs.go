@@ -23,7 +23,7 @@ const (
 // reported.
 func (c *logCopier) takeAwaited(e *runner.Exit) (long bool) {
 	x := e.Assignment.Execution()
-	if to, refused := c.backup(); !e.HasReader || !e.Outcome.End.ByItself() || to == "" || refused || c.cfg.LogDir == "" {
+	if to, refused := c.backup(); !e.HasReader || !e.Outcome.End.ByItself() || to == "" || refused || c.cfg.Logs == nil {
 		if !e.Silent {
 			c.attemptEnded(x)
 		}
@@ -32,7 +32,7 @@ func (c *logCopier) takeAwaited(e *runner.Exit) (long bool) {
 	part := output.Silence(x)
 	if !e.Silent {
 		var err error
-		if part, err = output.Next(c.cfg.LogDir, x, output.Copied{}, shortLog); err != nil || !part.Last {
+		if part, err = c.cfg.Logs.Next(x, output.Copied{}, shortLog); err != nil || !part.Last {
 			return true
 		}
 	}

@@ -37,7 +37,7 @@ func TestAwaitedOutputIsCopiedBeforeItsReport(t *testing.T) {
 			t.Errorf("%d requests for the short logs, after %s", l.stores.calls-calls, time.Since(start))
 		}
 		for i, text := range texts {
-			p, err := output.Read(filepath.Join(l.stores.dir, "nas"), output.Query{Execution: task.Fence(i + 1).Execution(), Limit: 4 << 20})
+			p, err := (&output.Folder{Dir: filepath.Join(l.stores.dir, "nas")}).Read(output.Query{Execution: task.Fence(i + 1).Execution(), Limit: 4 << 20})
 			if err != nil || string(p.Data) != text || !p.Ended {
 				t.Errorf("log %d: %d of %d bytes, complete: %t, %v", i, len(p.Data), len(text), p.Ended, err)
 			}

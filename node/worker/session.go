@@ -109,6 +109,7 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 	if reply.Yield != nil {
 		s.yielder.hear(reply.Yield)
 	}
+	s.link.level.Store(int64(reply.Level))
 	s.copier.setBackup(reply.LogBackup)
 	for _, spec := range reply.Specs {
 		s.specs.put(spec.Digest, spec.JSON)

@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/endpoint"
+	"lanjobs/task/runner/output"
 	"lanjobs/transport"
 )
 
@@ -28,8 +29,8 @@ type Config struct {
 	// Disk returns the problem of this machine's disk, or "" if the disk works. It is called often and may be nil.
 	Disk  func() task.DiskTrouble
 	Awake Awake // keeps the machine awake while tasks run; may be nil
-	// LogDir is the folder with the logs of tasks. The worker copies them to another machine through Caller, unless LogDir is "".
-	LogDir string
+	// Logs has the logs of tasks. The worker copies them to another machine through Caller, unless Logs is nil.
+	Logs   *output.Folder
 	Caller transport.Caller
 	Log    *slog.Logger // if Log is nil, nothing is logged
 }
@@ -144,6 +145,9 @@ func (w *Worker) restore() error {
 	}
 	return nil
 }
+
+// ClusterLevel returns the cluster's level. It returns 0 until a leader of level 6 or above has answered.
+func (w *Worker) ClusterLevel() int { return int(w.link.level.Load()) }
 
 // Status is a snapshot of a worker's state.
 type Status struct {

@@ -120,6 +120,10 @@ func (r *Runner) admit(a *attempt) error {
 // begin prepares an attempt, opens its endpoint and sends it to the guard. If the job is wrong or this machine lacks something, the attempt
 // ends. begin returns all other errors.
 func (r *Runner) begin(ctx context.Context, a *attempt, stage *task.StageSpec, files []task.File, cp *task.Checkpoint) error {
+	// A node that has lost its ledger counts fences from 1 again, and an old short log would hide the new one.
+	if err := r.cfg.Logs.Drop(a.assignment.Fence); err != nil {
+		r.log.Warn("cannot look for an old log of the attempt", "execution", a.x, "error", err)
+	}
 	u, err := r.preparer.userFor(stage)
 	if err != nil {
 		return r.abandon(a, err)
@@ -142,6 +146,7 @@ func (r *Runner) begin(ctx context.Context, a *attempt, stage *task.StageSpec, f
 	}
 	l, err := r.preparer.prepare(ctx, a.record, u, stage, smallFiles(files), cp, made, left.x)
 	if err == nil {
+		l.ReturnsLog = r.PacksLogs()
 		err = r.handOver(a, l, e)
 	}
 	if err != nil {
@@ -299,6 +304,9 @@ func (r *Runner) endLocked(a *attempt, e *guard.Exit) {
 		return
 	}
 	a.ended, a.exit = true, e
+	if e.Log != nil {
+		r.cfg.Logs.Add(a.x, e.Log) // deliver writes it
+	}
 	a.over.Ring()
 	if !a.record.SetupRun {
 		r.ended.Add(a)

@@ -539,7 +539,7 @@ func replaceFile(path string) error {
 // printed is the standard output of an execution.
 func (p *place) printed(x task.ExecutionID) string {
 	p.t.Helper()
-	out, err := output.Read(files.LogDir(p.dir), output.Query{Execution: x, Stream: "stdout"})
+	out, err := (&output.Folder{Dir: files.LogDir(p.dir)}).Read(output.Query{Execution: x, Stream: "stdout"})
 	if err != nil {
 		p.t.Fatal(err)
 	}

@@ -12,7 +12,6 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/endpoint"
-	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/system/bell"
@@ -20,6 +19,9 @@ import (
 
 // deliver sends the Exit of each ended attempt to the reader of Exits. An attempt that saves results does not delay the others.
 func (r *Runner) deliver(ended []*attempt) {
+	if err := r.cfg.Logs.Flush(); err != nil {
+		r.log.Warn("cannot store the output of tasks", "error", err)
+	}
 	send := func(a *attempt) {
 		if exit := r.exitOf(a); r.ctx.Err() == nil { // if Close interrupted the saving, the restarted node repeats it
 			select {
@@ -91,7 +93,7 @@ func (r *Runner) exitOf(a *attempt) Exit {
 		}
 	}
 	if wantsTail(out.Outcome) {
-		out.Outcome.Tail = output.Tail(files.LogDir(r.cfg.Dir), a.x, task.MaxTailBytes)
+		out.Outcome.Tail = r.cfg.Logs.Tail(a.x, task.MaxTailBytes)
 	}
 	if o, w := &out.Outcome, a.record.Workspace; w != nil && w.ReadOnly != "" && a.failed(*o) && o.Message == "" {
 		o.Message = task.OneLine(fmt.Sprintf("%s was read-only, because %s had no room for a copy of it", task.ShowFile(w.ReadOnly), r.cfg.NodeName))
@@ -140,7 +142,7 @@ func (r *Runner) ReadLog(ctx context.Context, q output.Query) (output.Piece, err
 		running := over != nil
 		p, err := output.Piece{}, task.ErrNotFound
 		if !r.waitsForSlot(q.Execution) {
-			p, err = output.Read(files.LogDir(r.cfg.Dir), q)
+			p, err = r.cfg.Logs.Read(q)
 		}
 		if errors.Is(err, task.ErrNotFound) && running {
 			err = nil // the task has printed nothing yet

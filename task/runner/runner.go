@@ -22,6 +22,7 @@ import (
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/others"
+	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/task/system/bell"
@@ -50,6 +51,10 @@ type Config struct {
 	// DisksReady is how long after boot the machine may still be mounting disks. During this time a job with a missing folder is retried
 	// instead of failing. The default is 5 minutes, and a negative value disables the retries.
 	DisksReady time.Duration
+	// Logs is the folder files.LogDir(Dir), if others in this process read it too.
+	Logs *output.Folder
+	// Level returns the level of the cluster, or 0 if it is not known yet. It may be nil.
+	Level func() int
 	// NoCgroups disables the use of control groups.
 	NoCgroups bool
 
@@ -112,6 +117,7 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 	}
 	cfg.Clock = cmp.Or(cfg.Clock, sysclock.New())
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
+	cfg.Logs = cmp.Or(cfg.Logs, &output.Folder{Dir: files.LogDir(cfg.Dir)})
 	cfg.DisksReady = cmp.Or(cfg.DisksReady, 5*time.Minute)
 	cfg.GuardIdle = cmp.Or(cfg.GuardIdle, time.Minute)
 	ctx, cancel := context.WithCancel(ctx)
@@ -275,6 +281,9 @@ func (r *Runner) Close() error {
 	r.cleaner.clearing.Wait()
 	return nil
 }
+
+// PacksLogs reports whether this machine may store short logs in packs.
+func (r *Runner) PacksLogs() bool { return r.cfg.Level != nil && r.cfg.Level() >= output.Packs.Level }
 
 // Limits says whether this machine enforces the resources of a job file: "cgroup", "cgroup: memory, pids only", or "not enforced: " with
 // the reason.

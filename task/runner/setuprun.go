@@ -237,7 +237,7 @@ func (s *setups) make(ctx context.Context, o *setupOrder) (log string, err error
 	if !s.await(r.ctx, run) { // after a stop of the attempt, too, the lock is held until the script's processes are gone
 		return "", errClosed
 	}
-	if log = output.Tail(files.LogDir(r.cfg.Dir), run.x, setupLogBytes); log != "" {
+	if log = r.cfg.Logs.Tail(run.x, setupLogBytes); log != "" {
 		log = fmt.Sprintf("[lanjobs: output of setup on %s]\n%s\n[lanjobs: end of setup]\n", r.cfg.NodeName, strings.TrimSuffix(log, "\n"))
 	}
 	if err := s.judge(run); err != nil {
@@ -327,7 +327,7 @@ func (s *setups) judge(run *attempt) error {
 		o.Message = o.String() + o.Detail()
 	}
 	return &workspace.Ended{Outcome: task.Outcome{End: task.EndSetupFailed, Message: task.OneLine(o.Message),
-		Tail: output.Tail(files.LogDir(r.cfg.Dir), run.x, task.MaxTailBytes)}}
+		Tail: r.cfg.Logs.Tail(run.x, task.MaxTailBytes)}}
 }
 
 // tellProgress tells the leader that an attempt waits for a setup script, and what that has printed last. It goes on until the returned
@@ -339,7 +339,7 @@ func (s *setups) tellProgress(ctx context.Context, o *setupOrder) (stop func()) 
 			return "" // the download of the script's files tells its own progress
 		}
 		text := task.SettingUp + r.cfg.NodeName
-		tail := strings.TrimSpace(termtext.Plain(output.Tail(files.LogDir(r.cfg.Dir), run, task.MaxTailBytes)))
+		tail := strings.TrimSpace(termtext.Plain(r.cfg.Logs.Tail(run, task.MaxTailBytes)))
 		if tail != "" {
 			text += ": " + tail[strings.LastIndexByte(tail, '\n')+1:]
 		}

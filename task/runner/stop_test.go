@@ -246,7 +246,7 @@ func TestStopBeforeItStarts(t *testing.T) {
 	if e := b.exit(x); e.Outcome.End != task.EndLeaseLost {
 		t.Errorf("lapsed before its start: %+v", e.Outcome)
 	}
-	if _, err := output.Read(files.LogDir(b.cfg.Dir), output.Query{Execution: x}); err == nil {
+	if _, err := (&output.Folder{Dir: files.LogDir(b.cfg.Dir)}).Read(output.Query{Execution: x}); err == nil {
 		t.Error("it ran")
 	}
 }

@@ -239,6 +239,7 @@ func (g *guard) markEnded(a *attempt, p part) {
 
 // finish records the end of an attempt and tells the node. It is called once for each attempt.
 func (g *guard) finish(a *attempt) {
+	var log []byte
 	if a.output != nil {
 		if len(a.leftover) > 0 && a.status.Code == 0 && a.status.Signal == 0 {
 			a.output.Note(leftoverNote(a.leftover))
@@ -246,14 +247,15 @@ func (g *guard) finish(a *attempt) {
 		if len(a.leftover) > 0 && a.backedUp {
 			a.output.MarkCut()
 		}
-		a.output.Close()
+		log = a.output.Close()
 	}
 	silent := a.output == nil || a.output.Empty()
 	now := g.clock.Boot()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	rec := a.status
-	rec.Reason, rec.Survivors, rec.Silent, rec.NoSlot = a.stop.reason, a.survivors, silent, a.noSlot
+	rec.Reason, rec.Survivors, rec.NoSlot = a.stop.reason, a.survivors, a.noSlot
+	rec.Silent, rec.Log = silent, log
 	if a.began != 0 {
 		rec.Began, rec.RunMillis = true, task.MillisOf(a.ran(now))
 	}

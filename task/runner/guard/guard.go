@@ -28,7 +28,6 @@ type guard struct {
 	clock  task.Clock
 	log    *slog.Logger
 	null   *os.File
-	empty  output.EmptyLogs
 	cgroup *cgroup.Pool // nil if control groups are not available
 
 	forking chan struct{} // has an element for each fork in progress, which occupies a thread; when it is full, the next fork waits

@@ -140,6 +140,9 @@ func (j *Journal) liveBytes() int64 {
 	n := 0
 	for _, e := range j.Live {
 		n += len(e.Record)
+		if e.Exit != nil {
+			n += len(e.Exit.Log)
+		}
 	}
 	return int64(n)
 }

@@ -77,6 +77,8 @@ type Launch struct {
 	HasReader bool `json:"has_reader,omitempty"`
 	// KeepOutputMB is how much output the log keeps; 0 means task.MaxLogBytes.
 	KeepOutputMB int `json:"keep_output_mb,omitempty"`
+	// ReturnsLog lets the guard put a short log into Exit.Log instead of a file.
+	ReturnsLog bool `json:"returns_log,omitempty"`
 	// Container is set if the command is the stand-in for a container.
 	Container *container.Ref `json:"container,omitempty"`
 	// Preface goes into the log as standard error, before the command starts.
@@ -112,6 +114,7 @@ type Exit struct {
 	Limit      task.Millis     `json:"limit,omitempty"`     // the timeout or stall_timeout that the command exceeded
 	MemoryMB   int             `json:"memory_mb,omitempty"` // the memory limit that the command exceeded, if any
 	NoSlot     bool            `json:"no_slot,omitempty"`   // the command was not started, because it waited too long for a slot
+	Log        []byte          `json:"log,omitempty"`       // the whole log, which then has no file; see Launch.ReturnsLog
 }
 
 // Succeeded reports whether the command has ended by itself with exit code 0.

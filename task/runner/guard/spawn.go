@@ -66,7 +66,7 @@ func (g *guard) start(a *attempt) error {
 	}
 	defer errW.Close()
 	w := output.NewWriter(files.LogDir(g.cfg.Dir), a.x, g.clock, a.launch.Granted)
-	w.Shared = &g.empty
+	w.ReturnsShort = a.launch.ReturnsLog
 	w.Keep = int64(a.launch.KeepOutputMB) << 20
 	if a.launch.HasReader {
 		w.Pace.Expect(g.clock.Awake())

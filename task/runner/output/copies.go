@@ -1,6 +1,7 @@
 package output
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
@@ -20,15 +21,15 @@ type Copied struct {
 
 // Next returns the next part of a log that has not been copied, at most limit bytes of one file. The part has no data if there is no new
 // output. Copied bytes never change, because a reused log file gets a new sequence number.
-func Next(dir string, x task.ExecutionID, c Copied, limit int) (task.LogPart, error) {
+func (f *Folder) Next(x task.ExecutionID, c Copied, limit int) (task.LogPart, error) {
 	part := task.LogPart{Execution: x}
-	segments, err := openSegments(dir, x)
+	segments, err := f.openSegments(x)
 	if err != nil {
 		return part, err
 	}
 	defer closeSegments(segments)
 	for i, seg := range segments {
-		info, err := seg.file.Stat()
+		size, err := seg.file.Seek(0, io.SeekEnd)
 		if err != nil {
 			return part, err
 		}
@@ -36,10 +37,10 @@ func Next(dir string, x task.ExecutionID, c Copied, limit int) (task.LogPart, er
 		if seg.seq == c.Seq {
 			from = c.Offset
 		}
-		if seg.seq < c.Seq || info.Size() <= from || seg.seq == 0 && info.Size() <= int64(logHeader) {
+		if seg.seq < c.Seq || size <= from || seg.seq == 0 && size <= int64(logHeader) {
 			continue
 		}
-		data := make([]byte, min(info.Size()-from, int64(max(limit, logHeader))))
+		data := make([]byte, min(size-from, int64(max(limit, logHeader))))
 		n, err := seg.file.ReadAt(data, from)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return part, err
@@ -49,7 +50,7 @@ func Next(dir string, x task.ExecutionID, c Copied, limit int) (task.LogPart, er
 			return part, nil
 		}
 		part.Seq, part.Offset, part.Data = seg.seq, from, data[:n]
-		part.Last = i == len(segments)-1 && from+int64(n) == info.Size()
+		part.Last = i == len(segments)-1 && from+int64(n) == size
 		return part, nil
 	}
 	return part, nil
@@ -64,13 +65,61 @@ func Silence(x task.ExecutionID) task.LogPart {
 // maxCopiedFile is the maximum size of a copied log file. Long lines can make a file somewhat larger than planned.
 var maxCopiedFile = ringSize(task.MaxKeepOutputMB<<20) + logOverfull + 1<<20
 
-// Store writes a part of another machine's log into a folder of copies. It returns the size of the copied file, from which the sender
-// continues. Storing the same part twice is harmless.
-func Store(dir string, p *task.LogPart) (size int64, err error) {
-	end := p.Offset + int64(len(p.Data))
-	if !plainName(string(p.Execution)) || p.Offset < 0 || end > maxCopiedFile || p.Offset == 0 && (len(p.Data) < logHeader || binary.BigEndian.Uint64(p.Data[len(logMagic):]) != p.Seq) {
+// Store writes parts of another machine's logs into a folder of copies. For each part it returns the size of the copied file, from which
+// the sender continues. Storing the same part twice is harmless. If packs is set, a short log that arrives whole goes into a pack.
+func (f *Folder) Store(parts []task.LogPart, packs bool) (sizes []int64, err error) {
+	defer func() { err = cmp.Or(err, f.Flush()) }()
+	for i := range parts {
+		size, err := f.store(&parts[i], packs)
+		if err != nil {
+			return nil, err
+		}
+		sizes = append(sizes, size)
+	}
+	return sizes, nil
+}
+
+func (f *Folder) store(p *task.LogPart, packs bool) (size int64, err error) {
+	if !isValid(p) {
 		return 0, fmt.Errorf("store a part of the log of attempt %q: %w", p.Execution, task.ErrInvalid)
 	}
+	if p.Seq > 0 || p.Offset > 0 {
+		return storeInFile(f.Dir, p)
+	}
+	switch have := f.short(p.Execution); {
+	case bytes.HasPrefix(have, p.Data):
+		return int64(len(have)), nil
+	case packs && isOfTask(p.Execution) && isWholeShortLog(p.Data):
+		f.Add(p.Execution, bytes.Clone(p.Data))
+		return int64(len(p.Data)), nil
+	case have != nil: // it would hide the new log
+		if err := f.Drop(p.Execution.Fence()); err != nil {
+			return 0, err
+		}
+	}
+	return storeInFile(f.Dir, p)
+}
+
+// isValid reports whether a part has a safe name, and a place and header that a log can have.
+func isValid(p *task.LogPart) bool {
+	if !plainName(string(p.Execution)) || p.Offset < 0 || p.Offset > maxCopiedFile-int64(len(p.Data)) {
+		return false
+	}
+	return p.Offset > 0 || len(p.Data) >= logHeader && binary.BigEndian.Uint64(p.Data[len(logMagic):]) == p.Seq
+}
+
+// isWholeShortLog reports whether data is a short log up to the mark of its end.
+func isWholeShortLog(data []byte) bool {
+	seg, err := shortSegment(data)
+	if err != nil || len(data) > MaxShortLog {
+		return false
+	}
+	p, err := copyLog([]segment{seg}, streamBoth, 0, MaxShortLog, MaxShortLog, true)
+	return err == nil && p.Ended
+}
+
+func storeInFile(dir string, p *task.LogPart) (size int64, err error) {
+	end := p.Offset + int64(len(p.Data))
 	path := logPath(filepath.Join(dir, string(p.Execution)), slotOf(p.Seq))
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {

@@ -11,11 +11,19 @@ import (
 	"lanjobs/task"
 )
 
+func storeOne(dir string, p task.LogPart) (size int64, err error) {
+	sizes, err := folder(dir).Store([]task.LogPart{p}, true)
+	if err != nil {
+		return 0, err
+	}
+	return sizes[0], nil
+}
+
 // send copies what is new in parts of at most limit bytes, and returns how many parts that took.
 func send(t *testing.T, from, to string, at *Copied, limit int) (parts int) {
 	t.Helper()
 	for {
-		p, err := Next(from, "x1", *at, limit)
+		p, err := folder(from).Next("x1", *at, limit)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -23,7 +31,7 @@ func send(t *testing.T, from, to string, at *Copied, limit int) (parts int) {
 			return parts
 		}
 		parts++
-		have, err := Store(to, &p)
+		have, err := storeOne(to, p)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,7 +65,7 @@ func TestCopyFollowsTheLog(t *testing.T) {
 	if n := send(t, from, to, &at, 100_000); n != 1 {
 		t.Errorf("the end took %d parts", n)
 	}
-	if p, err := Read(to, Query{Execution: "x1", Tail: 1}); err != nil || !p.Ended {
+	if p, err := folder(to).Read(Query{Execution: "x1", Tail: 1}); err != nil || !p.Ended {
 		t.Errorf("the copy does not know that it is complete: %v", err)
 	}
 	if n := send(t, from, to, &at, 100_000); n != 0 {
@@ -68,7 +76,7 @@ func TestCopyFollowsTheLog(t *testing.T) {
 func TestCopyWithoutOutputIsNotSent(t *testing.T) {
 	from := t.TempDir()
 	NewWriter(from, "x1", &handClock{}, granted).Close()
-	if p, err := Next(from, "x1", Copied{}, 1000); err != nil || len(p.Data) > 0 {
+	if p, err := folder(from).Next("x1", Copied{}, 1000); err != nil || len(p.Data) > 0 {
 		t.Errorf("%d bytes, %v", len(p.Data), err)
 	}
 }
@@ -80,30 +88,30 @@ func TestCopyResumesAfterAPartialTransfer(t *testing.T) {
 	w.Append(StreamOut, bytes.Repeat([]byte("a line\n"), 1000))
 	w.Append(StreamErr, []byte("the end\n"))
 	w.Close()
-	whole, err := Next(from, "x1", Copied{}, 1<<20)
+	whole, err := folder(from).Next("x1", Copied{}, 1<<20)
 	if err != nil || !whole.Last {
 		t.Fatal(err)
 	}
 	half := whole
 	half.Data, half.Last = whole.Data[:5000], false
-	if n, err := Store(to, &half); err != nil || n != 5000 {
+	if n, err := storeOne(to, half); err != nil || n != 5000 {
 		t.Fatalf("%d, %v", n, err)
 	}
-	if p, err := Read(to, Query{Execution: "x1"}); err != nil || p.Ended || !bytes.HasPrefix(bytes.Repeat([]byte("a line\n"), 1000), p.Data) {
+	if p, err := folder(to).Read(Query{Execution: "x1"}); err != nil || p.Ended || !bytes.HasPrefix(bytes.Repeat([]byte("a line\n"), 1000), p.Data) {
 		t.Errorf("half a log reads %d bytes, ended %v, %v", len(p.Data), p.Ended, err)
 	}
 	later := whole
 	later.Offset, later.Data = 6000, whole.Data[6000:]
-	if n, err := Store(to, &later); err != nil || n != 5000 {
+	if n, err := storeOne(to, later); err != nil || n != 5000 {
 		t.Errorf("a part beyond a gap: the sender is to continue at %d, %v", n, err)
 	}
 	for range 2 {
-		if n, err := Store(to, &whole); err != nil || n != int64(len(whole.Data)) {
+		if n, err := storeOne(to, whole); err != nil || n != int64(len(whole.Data)) {
 			t.Errorf("%d, %v", n, err)
 		}
 		sameLog(t, from, to)
 	}
-	if n, err := Store(to, &half); err != nil || n != int64(len(whole.Data)) {
+	if n, err := storeOne(to, half); err != nil || n != int64(len(whole.Data)) {
 		t.Errorf("after a repeat the sender is to continue at %d, %v", n, err)
 	}
 	sameLog(t, from, to)
@@ -115,7 +123,7 @@ func TestStoreRefusesInvalidLogParts(t *testing.T) {
 		{Execution: "../x1", Data: make([]byte, 100)}, {Execution: "x1", Data: []byte("short")}, {Execution: "x1", Offset: -1}, {Execution: "x1", Seq: 3, Data: make([]byte, 100)},
 		{Execution: "x1", Offset: maxCopiedFile, Data: []byte("more")},
 	} {
-		if _, err := Store(dir, &p); !errors.Is(err, task.ErrInvalid) {
+		if _, err := storeOne(dir, p); !errors.Is(err, task.ErrInvalid) {
 			t.Errorf("%+v: %v", p, err)
 		}
 	}

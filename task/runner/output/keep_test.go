@@ -22,11 +22,11 @@ func TestALogKeepsAsMuchAsItIsTold(t *testing.T) {
 		}
 		w.Close()
 		for at := (Copied{}); ; {
-			part, err := Next(dir, "x1", at, 1<<20)
+			part, err := folder(dir).Next("x1", at, 1<<20)
 			if err != nil || len(part.Data) == 0 {
 				break
 			}
-			if at.Offset, err = Store(copies, &part); err != nil {
+			if at.Offset, err = storeOne(copies, part); err != nil {
 				t.Fatal(err)
 			}
 			at.Seq = part.Seq
@@ -34,11 +34,11 @@ func TestALogKeepsAsMuchAsItIsTold(t *testing.T) {
 		var read []byte
 		for p := (Piece{}); !p.Done; read = append(read, p.Data...) {
 			var err error
-			if p, err = Read(copies, Query{Execution: "x1", From: p.Next}); err != nil {
+			if p, err = folder(copies).Read(Query{Execution: "x1", From: p.Next}); err != nil {
 				t.Fatal(err)
 			}
 		}
-		log, err := Search(dir, "x1", "found", 2*lines)
+		log, err := folder(dir).Search("x1", "found", 2*lines)
 		found := log.Found
 		if err != nil || log.Gap == whole || bytes.Equal(read, printed) != whole || (len(found) == lines) != whole {
 			t.Errorf("keep %d: %d of %d bytes in the copy, %d lines found, %v", keep, len(read), len(printed), len(found), err)

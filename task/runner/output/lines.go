@@ -78,11 +78,11 @@ type Searched struct {
 
 // Search returns the first lines of an attempt's output that contain a text, in upper or lower case. If the attempt has no log, the error is
 // task.ErrNotFound.
-func Search(dir string, x task.ExecutionID, text string, limit int) (Searched, error) {
+func (f *Folder) Search(x task.ExecutionID, text string, limit int) (Searched, error) {
 	wanted := bytes.ToLower([]byte(text))
 	var out Searched
 	for from := int64(0); ; {
-		p, err := Read(dir, Query{Execution: x, From: from, Limit: searchedBytes, Typed: true})
+		p, err := f.Read(Query{Execution: x, From: from, Limit: searchedBytes, Typed: true})
 		if err != nil {
 			return Searched{}, err
 		}

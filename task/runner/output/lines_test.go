@@ -39,7 +39,7 @@ func TestTimesBeforeLines(t *testing.T) {
 		{Query{Times: "Z", From: 5, Stream: "stderr"}, "hree\n"}, // a read that starts within a line gets no timestamp
 	} {
 		c.q.Execution = "x1"
-		p, err := Read(dir, c.q)
+		p, err := folder(dir).Read(c.q)
 		if err != nil || string(p.Data) != c.want {
 			t.Errorf("%+v: %q, %v", c.q, p.Data, err)
 		}
@@ -60,7 +60,7 @@ func TestOlderOutput(t *testing.T) {
 	w.Close()
 	next, gaps := lines, 0
 	for q := (Query{Execution: "x1", Tail: 2000, Limit: 64 << 10}); ; {
-		p, err := Read(dir, q)
+		p, err := folder(dir).Read(q)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -96,7 +96,7 @@ func TestSearch(t *testing.T) {
 	clock.boot = task.Boot(time.Second)
 	w.Append(StreamErr, []byte(strings.Repeat("x", 5000)+" out of memory\nend\n"))
 	w.Close()
-	log, err := Search(dir, "x1", "OUT OF memory", 10)
+	log, err := folder(dir).Search("x1", "OUT OF memory", 10)
 	found := log.Found
 	if err != nil || log.Open || log.Gap || len(found) != 2 || found[0] != (Found{6, granted, "20% Out of Memory"}) {
 		t.Fatalf("%+v, %v", found, err)
@@ -104,14 +104,14 @@ func TestSearch(t *testing.T) {
 	if f := found[1]; f.Offset != 32 || f.Time != granted+1000 || len(f.Text) > shownMatch || !strings.HasSuffix(f.Text, "x out of memory") {
 		t.Errorf("%+v", f)
 	}
-	if log, _ := Search(dir, "x1", "out", 1); len(log.Found) != 1 {
+	if log, _ := folder(dir).Search("x1", "out", 1); len(log.Found) != 1 {
 		t.Errorf("%d lines, limit 1", len(log.Found))
 	}
 	cut := NewWriter(dir, "x2", clock, granted)
 	cut.Append(StreamOut, []byte("start\n"))
 	cut.MarkCut()
 	cut.Close()
-	if log, err := Search(dir, "x2", "out", 1); err != nil || !log.Open || !log.Printed {
+	if log, err := folder(dir).Search("x2", "out", 1); err != nil || !log.Open || !log.Printed {
 		t.Errorf("a log without its end: %+v, %v", log, err)
 	}
 }

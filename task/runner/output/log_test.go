@@ -16,9 +16,11 @@ import (
 	"lanjobs/task/system/sysclock"
 )
 
+func folder(dir string) *Folder { return &Folder{Dir: dir} }
+
 func readAll(t *testing.T, dir string, x task.ExecutionID, s Stream) string {
 	t.Helper()
-	p, err := readLogPiece(dir, Query{Execution: x, Limit: 4 << 20}, s)
+	p, err := folder(dir).readPiece(Query{Execution: x, Limit: 4 << 20}, s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +86,7 @@ func TestLogHeadAndTail(t *testing.T) {
 	var dropped int64
 	q := Query{Execution: "x1", Limit: 300_000}
 	for markers := 0; ; {
-		p, err := readLogPiece(dir, q, StreamOut)
+		p, err := folder(dir).readPiece(q, StreamOut)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -120,10 +122,10 @@ func TestLogHeadAndTail(t *testing.T) {
 	if q.From != int64(all.Len()) || !bytes.HasSuffix(all.Bytes(), got.Bytes()) || dropped == 0 {
 		t.Errorf("ended at %d of %d, %d dropped", q.From, all.Len(), dropped)
 	}
-	if tail := Tail(dir, "x1", task.MaxTailBytes); !strings.HasSuffix(tail, "line 149999 of the output, with so many words that a hundred thousand of them are more than is kept\n") || len(tail) > task.MaxTailBytes || !strings.HasPrefix(tail, "line ") {
+	if tail := folder(dir).Tail("x1", task.MaxTailBytes); !strings.HasSuffix(tail, "line 149999 of the output, with so many words that a hundred thousand of them are more than is kept\n") || len(tail) > task.MaxTailBytes || !strings.HasPrefix(tail, "line ") {
 		t.Errorf("tail %.30q … of %d bytes", tail, len(tail))
 	}
-	p, err := readLogPiece(dir, Query{Execution: "x1", Tail: 2}, streamBoth)
+	p, err := folder(dir).readPiece(Query{Execution: "x1", Tail: 2}, streamBoth)
 	if err != nil || !strings.HasPrefix(string(p.Data), "line 149998 of") || strings.Count(string(p.Data), "\n") != 2 || p.Next != int64(all.Len()) {
 		t.Errorf("last lines %q, next %d, %v", p.Data, p.Next, err)
 	}
@@ -153,7 +155,7 @@ func TestLogGivesBackWhatWasWritten(t *testing.T) {
 			from := int64(0)
 			var got bytes.Buffer
 			for {
-				p, err := readLogPiece(dir, Query{Execution: "x7", From: from, Limit: 1 + rng.IntN(40_000)}, s)
+				p, err := folder(dir).readPiece(Query{Execution: "x7", From: from, Limit: 1 + rng.IntN(40_000)}, s)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -175,7 +177,7 @@ func TestLogGivesBackWhatWasWritten(t *testing.T) {
 
 func TestLogOfAnUnknownAttempt(t *testing.T) {
 	for _, x := range []task.ExecutionID{"xzzzz", "x1", "../../etc/passwd", ""} {
-		if _, err := readLogPiece(t.TempDir(), Query{Execution: x}, streamBoth); !errors.Is(err, task.ErrNotFound) && !errors.Is(err, task.ErrInvalid) {
+		if _, err := folder(t.TempDir()).readPiece(Query{Execution: x}, streamBoth); !errors.Is(err, task.ErrNotFound) && !errors.Is(err, task.ErrInvalid) {
 			t.Errorf("%q: %v", x, err)
 		}
 	}
@@ -220,7 +222,7 @@ func TestLogOnAFullDisk(t *testing.T) {
 	w := NewWriter(dir, "x1", sysclock.New(), 0)
 	w.Append(StreamOut, []byte("kept\n"))
 	disk := w.file
-	w.file = full
+	w.file = &logFile{disk: full}
 	w.Append(StreamOut, []byte("lost 1\n"))
 	w.Append(StreamErr, []byte("lost 22\n"))
 	w.file = disk
@@ -241,15 +243,15 @@ func TestLogThatLostOutputIsNotComplete(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.Append(StreamOut, []byte(kept))
-		disk := w.file
-		w.file, _ = os.Open(disk.Name()) // read-only, so writes fail
+		disk := w.file.disk
+		w.file.disk, _ = os.Open(disk.Name()) // read-only, so writes fail
 		w.Append(StreamOut, []byte("lost\n"))
 		if kept != "" {
-			w.file, disk = disk, w.file
+			w.file.disk, disk = disk, w.file.disk
 		}
 		_ = disk.Close()
 		w.Close()
-		p, err := readLogPiece(dir, Query{Execution: "x1"}, StreamOut)
+		p, err := folder(dir).readPiece(Query{Execution: "x1"}, StreamOut)
 		if string(p.Data) != kept || p.Ended || errors.Is(err, task.ErrNotFound) != (kept == "") {
 			t.Errorf("%q was kept: %+v, %v", kept, p, err)
 		}

@@ -8,12 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"math"
-	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 	"sync"
 
 	"lanjobs/task"
@@ -57,18 +52,18 @@ const logDefaultLimit = 1 << 20
 
 var streamNames = map[string]Stream{"": streamBoth, "stdout": StreamOut, "stderr": StreamErr}
 
-// Read returns a piece of output from a folder of logs. Here Done only means that Data reaches the end of the stored log. If the attempt
+// Read returns a piece of output. Here Done only means that Data reaches the end of the stored log. If the attempt
 // has no log, the error is task.ErrNotFound.
-func Read(dir string, q Query) (Piece, error) {
+func (f *Folder) Read(q Query) (Piece, error) {
 	s, ok := streamNames[q.Stream]
 	if !ok {
 		return Piece{}, fmt.Errorf("stream %q is neither stdout nor stderr: %w", q.Stream, task.ErrInvalid)
 	}
-	return readLogPiece(dir, q, s)
+	return f.readPiece(q, s)
 }
 
-func readLogPiece(dir string, q Query, s Stream) (Piece, error) {
-	segments, err := openSegments(dir, q.Execution)
+func (f *Folder) readPiece(q Query, s Stream) (Piece, error) {
+	segments, err := f.openSegments(q.Execution)
 	if err != nil {
 		return Piece{}, err
 	}
@@ -80,7 +75,7 @@ func readLogPiece(dir string, q Query, s Stream) (Piece, error) {
 	p, err := readPart(segments, q, s, limit)
 	if err == nil && q.Typed && q.Tail > 0 { // the last lines may have a gap between them
 		q.From, q.Tail = p.From, 0
-		return readLogPiece(dir, q, s)
+		return f.readPiece(q, s)
 	}
 	if q.Times != "" {
 		p.addTimes(q.Times)
@@ -107,95 +102,6 @@ func readPart(segments []segment, q Query, s Stream, limit int64) (Piece, error)
 	}
 	p.cut(len(p.Data) - len(lastLines(p.Data, q.Tail)))
 	return p, err
-}
-
-// segment is one open file of a log.
-type segment struct {
-	file  *os.File
-	seq   uint64
-	start [3]int64
-	time  int64 // timestamp of the log record that was read last
-	ended bool  // the record that marks the end of the log was read
-}
-
-// openSegments opens the files of a log, the oldest first. A file that the writer begins meanwhile can be missed, which would look like
-// dropped output, so it tries again. A writer that waits for its reader begins at most logRing files.
-func openSegments(dir string, x task.ExecutionID) ([]segment, error) {
-	for try := 0; ; try++ {
-		segments, err := openSlots(dir, x)
-		if err != nil || try > logRing || !missesFile(segments) {
-			return segments, err
-		}
-		closeSegments(segments)
-	}
-}
-
-// missesFile reports whether a file is absent that the writer had not replaced when it began the newest one.
-func missesFile(segments []segment) bool {
-	newest, n := segments[len(segments)-1].seq, uint64(0)
-	for _, seg := range segments {
-		if seg.seq == 0 || seg.seq+logRing > newest {
-			n++
-		}
-	}
-	return n < 1+min(newest, logRing)
-}
-
-func openSlots(dir string, x task.ExecutionID) ([]segment, error) {
-	if !plainName(string(x)) {
-		return nil, fmt.Errorf("execution id %q: %w", x, task.ErrInvalid)
-	}
-	base := filepath.Join(dir, string(x))
-	var out []segment
-	for slot := range 1 + logRing {
-		f, err := openToRead(logPath(base, slot))
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
-		if err != nil {
-			closeSegments(out)
-			return nil, err
-		}
-		seg, err := readSegmentHead(f)
-		if err != nil { // the file was just created and has no header yet
-			_ = f.Close()
-			continue
-		}
-		seg.file = f
-		out = append(out, seg)
-		if slot == 0 && isOnlyFile(f) {
-			break
-		}
-	}
-	if len(out) == 0 {
-		return nil, fmt.Errorf("output of %s on this machine: %w", x, task.ErrNotFound)
-	}
-	slices.SortFunc(out, func(a, b segment) int { return cmp.Compare(a.seq, b.seq) })
-	return out, nil
-}
-
-// isOnlyFile reports whether the first file of a log is too small to have been followed by another, whatever the size of the next record.
-func isOnlyFile(first *os.File) bool {
-	info, err := first.Stat()
-	return err == nil && info.Size() < logHeadSize/2
-}
-
-func readSegmentHead(f io.Reader) (segment, error) {
-	var head [logHeader]byte
-	if _, err := io.ReadFull(f, head[:]); err != nil {
-		return segment{}, err
-	}
-	if string(head[:len(logMagic)]) != logMagic {
-		return segment{}, errors.New("not a log file")
-	}
-	at := func(i int) uint64 { return binary.BigEndian.Uint64(head[len(logMagic)+8*i:]) }
-	return segment{seq: at(0), start: [3]int64{int64(at(1)), int64(at(2)), int64(at(3))}, time: int64(at(4))}, nil
-}
-
-func closeSegments(segments []segment) {
-	for _, s := range segments {
-		_ = s.file.Close()
-	}
 }
 
 // copyLog returns up to limit bytes of a stream between two offsets. With typed, a gap can only stand at the beginning of the piece.
@@ -315,9 +221,4 @@ func eachRecord(seg *segment, s Stream, use func(r *bufio.Reader, n int64) error
 			return err
 		}
 	}
-}
-
-// plainName reports whether a name can safely be part of a path.
-func plainName(s string) bool {
-	return s != "" && len(s) <= 64 && strings.Trim(s, "abcdefghijklmnopqrstuvwxyz0123456789") == ""
 }

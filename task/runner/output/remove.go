@@ -3,6 +3,7 @@ package output
 import (
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,9 +11,10 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/runner/files"
 )
 
-// keptLog is the set of files with one attempt's output.
+// keptLog is the set of files with one attempt's output, or a pack.
 type keptLog struct {
 	files []string
 	bytes int64
@@ -72,23 +74,60 @@ func RemoveOldest(dir string, keep int64, before time.Time, running func(task.Ex
 // SetupPrefix comes before the id of an attempt in the name of the log of its setup script.
 const SetupPrefix = "setup"
 
-// List returns the files of the logs in some folders and their subfolders, by the fences of their attempts. A folder need not exist.
-func List(dirs ...string) (map[task.Fence][]string, error) {
-	logs := map[task.Fence][]string{}
-	for _, dir := range dirs {
-		err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
-			if err != nil || e.IsDir() {
-				return err
+// pruneAtOnce is about how many fences Prune passes in one call.
+const pruneAtOnce = 40_000
+
+// Prune passes the fences of all logs to choose, some at a time, and deletes the logs of those that it returns. The folder need not exist.
+func (f *Folder) Prune(choose func([]task.Fence) ([]task.Fence, error)) error {
+	errs := []error{f.Flush()}
+	entries, err := os.ReadDir(f.Dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	for len(entries) > 0 {
+		found := map[task.Fence][]string{} // with the files of each log that has its own
+		for ; len(entries) > 0 && len(found) < pruneAtOnce; entries = entries[1:] {
+			errs = append(errs, f.findLogs(entries[0].Name(), found))
+		}
+		chosen, err := choose(slices.Sorted(maps.Keys(found)))
+		if err != nil {
+			return err
+		}
+		errs = append(errs, f.Drop(chosen...))
+		for _, fence := range chosen {
+			for _, name := range found[fence] {
+				if err := os.Remove(filepath.Join(f.Dir, name)); !errors.Is(err, fs.ErrNotExist) {
+					errs = append(errs, err)
+				}
 			}
-			x := task.ExecutionID(strings.TrimPrefix(strings.TrimSuffix(e.Name(), filepath.Ext(path)), SetupPrefix))
-			if fence := x.Fence(); fence != 0 && fence.Execution() == x {
-				logs[fence] = append(logs[fence], path)
-			}
-			return nil
-		})
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, err
 		}
 	}
-	return logs, nil
+	return errors.Join(errs...)
+}
+
+// findLogs adds the logs that are in a file to found.
+func (f *Folder) findLogs(name string, found map[task.Fence][]string) error {
+	x := task.ExecutionID(strings.TrimPrefix(strings.TrimSuffix(name, filepath.Ext(name)), SetupPrefix))
+	if isOfTask(x) {
+		found[x.Fence()] = append(found[x.Fence()], name)
+	}
+	f.disk.Lock()
+	defer f.disk.Unlock()
+	if _, ok := parsePackName(strings.TrimSuffix(name, files.Unfinished)); ok && strings.HasSuffix(name, files.Unfinished) {
+		_ = os.Remove(filepath.Join(f.Dir, name)) // a crash has left it
+	}
+	first, ok := parsePackName(name)
+	if !ok {
+		return nil
+	}
+	p, err := f.pack(first)
+	if err != nil {
+		return err
+	}
+	for fence := range p.logs {
+		if _, has := found[fence]; !has {
+			found[fence] = nil
+		}
+	}
+	return nil
 }

@@ -33,12 +33,12 @@ func logEnd(segments []segment, s Stream, before int64) (int64, error) {
 
 // Tail returns the last n bytes of a failed attempt's output. Buffered stdout can push the error message out of these bytes. If they lack
 // the last line of stderr, Tail therefore fills up to half of the result with the end of stderr.
-func Tail(dir string, x task.ExecutionID, n int) string {
-	both, bad := streamTail(dir, x, streamBoth, n), streamTail(dir, x, StreamErr, n/2)
+func (f *Folder) Tail(x task.ExecutionID, n int) string {
+	both, bad := f.streamTail(x, streamBoth, n), f.streamTail(x, StreamErr, n/2)
 	if strings.Contains(both, string(lastLines([]byte(bad), 1))) {
 		return both
 	}
-	return streamTail(dir, x, streamBoth, n-len(bad)) + bad
+	return f.streamTail(x, streamBoth, n-len(bad)) + bad
 }
 
 // maxRedrawn is how many bytes are read to find the last lines of a log, which progress bar updates can make very long.
@@ -63,8 +63,8 @@ func redrawn(data []byte) []byte {
 }
 
 // streamTail returns up to n bytes from the end of a stream as text. If the stream is longer, the text starts at the beginning of a line.
-func streamTail(dir string, x task.ExecutionID, s Stream, n int) string {
-	segments, err := openSegments(dir, x)
+func (f *Folder) streamTail(x task.ExecutionID, s Stream, n int) string {
+	segments, err := f.openSegments(x)
 	if err != nil {
 		return ""
 	}

@@ -20,7 +20,7 @@ func TestATypedGapIsNoText(t *testing.T) {
 	var read, dropped int64
 	for p := (Piece{}); !p.Done; {
 		var err error
-		if p, err = Read(dir, Query{Execution: "x1", From: p.Next, Typed: true}); err != nil {
+		if p, err = folder(dir).Read(Query{Execution: "x1", From: p.Next, Typed: true}); err != nil {
 			t.Fatal(err)
 		}
 		read, dropped = read+int64(len(p.Data)), dropped+p.Dropped
@@ -28,7 +28,7 @@ func TestATypedGapIsNoText(t *testing.T) {
 	if dropped == 0 || read+dropped != printed {
 		t.Errorf("%d bytes were read and %d dropped, of %d", read, dropped, printed)
 	}
-	if p, err := Read(dir, Query{Execution: "x1", Tail: 2, Typed: true}); err != nil || !bytes.Equal(p.Data, block[:2*len(line)]) || p.Dropped != 0 {
+	if p, err := folder(dir).Read(Query{Execution: "x1", Tail: 2, Typed: true}); err != nil || !bytes.Equal(p.Data, block[:2*len(line)]) || p.Dropped != 0 {
 		t.Errorf("the last lines: %q, %v", p.Data, err)
 	}
 }

@@ -3,7 +3,6 @@ package output
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,7 +12,7 @@ import (
 	"lanjobs/task"
 )
 
-// The log of an attempt has up to 1+logRing files, LOGS/<execution>.<slot>. Slot 0 has the beginning of the output and never changes once
+// Unless it is in a pack, the log of an attempt has up to 1+logRing files, LOGS/<execution>.<slot>. Slot 0 has the beginning of the output and never changes once
 // it is full. The other slots are a ring with the end of the output: the newest file replaces the oldest. Each file starts with a header
 // that says where in the output it begins, so byte offsets stay valid after output was dropped.
 //
@@ -52,9 +51,10 @@ const timeEvery = 100 * time.Millisecond
 
 // Writer stores the output of one attempt. It is safe for concurrent use.
 type Writer struct {
-	Pace   Pace
-	Keep   int64      // how many bytes the log keeps, if that is more than task.MaxLogBytes
-	Shared *EmptyLogs // may be nil
+	Pace Pace
+	Keep int64 // how many bytes the log keeps, if that is more than task.MaxLogBytes
+	// ReturnsShort keeps the log in memory until it exceeds MaxShortLog or FlushStale is called. Close returns a log that is still there.
+	ReturnsShort bool
 
 	base    string // path of the log files without their numeric extension
 	clock   task.Clock
@@ -62,7 +62,7 @@ type Writer struct {
 	granted int64 // cluster time when the attempt began, in Unix milliseconds
 
 	mu      sync.Mutex
-	file    *os.File // the current log file; nil until the task prints something
+	file    *logFile // the current log file; nil until the task prints something
 	seq     uint64
 	size    int64
 	offsets [3]uint64              // bytes stored so far for each stream
@@ -104,7 +104,8 @@ func (w *Writer) Append(s Stream, data []byte) {
 	p.held, p.age = append(p.held, data[whole:]...), 0
 }
 
-// FlushStale stores incomplete lines that have not grown since the previous call, so that users can see a prompt that waits for input.
+// FlushStale lets readers see what the task has printed. It stores a log that is still in memory, and the incomplete lines that have not
+// grown since the previous call, such as a prompt that waits for input.
 func (w *Writer) FlushStale() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -117,6 +118,9 @@ func (w *Writer) FlushStale() {
 			w.record(s, p.held, nil)
 			p.held = p.held[:0]
 		}
+	}
+	if w.file != nil {
+		_ = w.file.moveToDisk() // the next call tries again
 	}
 }
 
@@ -147,8 +151,8 @@ func (w *Writer) MarkCut() {
 }
 
 // Close stores the remaining output. It creates a log even if the command printed nothing, so that readers can tell "no output" from "no
-// log".
-func (w *Writer) Close() {
+// log". With ReturnsShort it may return the log instead, for Folder.Add.
+func (w *Writer) Close() (short []byte) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for s := StreamOut; s <= StreamErr; s++ {
@@ -159,21 +163,21 @@ func (w *Writer) Close() {
 	w.noteLoss()
 	w.closed = true
 	if w.file == nil && w.seq == 0 && !w.damaged {
-		// If the empty log file cannot be created, readers report a missing log.
-		if path, now := logPath(w.base, 0), w.clock.Boot(); !w.Shared.link(path, now) && w.open() == nil {
-			w.Shared.add(path, now)
-		}
+		_ = w.open() // if it cannot be created, readers report a missing log
 	}
+	silent := w.offsets[streamBoth] == 0
 	if w.file != nil {
-		if w.offsets[streamBoth] > 0 && !w.damaged {
+		if !silent && !w.damaged {
 			end := binary.AppendUvarint([]byte{byte(markEnd)}, w.time(w.clock.Boot()))
-			_, _ = w.file.WriteAt(end, w.size) // without this end record, a copy of the log is shown as possibly incomplete
+			_ = w.file.writeAt(end, w.size) // without this end record, the log is shown as possibly incomplete
 		}
-		_ = w.file.Close() // writes are not buffered, so an error loses nothing
+		short = w.file.close()
 	}
-	if w.damaged && w.offsets[streamBoth] == 0 {
-		_ = os.Remove(logPath(w.base, 0)) // an empty log would say that the task has printed nothing
+	if w.damaged && silent { // an empty log would say that the task has printed nothing
+		_ = os.Remove(logPath(w.base, 0))
+		return nil
 	}
+	return short
 }
 
 // time converts a reading of the boot clock to cluster time in Unix milliseconds.
@@ -221,13 +225,11 @@ func (w *Writer) put(s Stream, rec []byte, n uint64) {
 		w.lose(err, n)
 		return
 	}
-	k, err := w.file.WriteAt(rec, w.size)
-	if err != nil {
-		_ = w.file.Truncate(w.size) // an incomplete record would make the rest of the file unreadable
+	if err := w.file.writeAt(rec, w.size); err != nil {
 		w.lose(err, n)
 		return
 	}
-	w.size += int64(k)
+	w.size += int64(len(rec))
 	w.offsets[s] += n
 	w.offsets[streamBoth] += n
 }
@@ -269,8 +271,11 @@ func (w *Writer) room(n int64) error {
 	if w.size+n <= limit+logOverfull && w.oldestIsNeeded() {
 		return nil
 	}
+	if err := w.file.moveToDisk(); err != nil {
+		return err
+	}
 	w.ends[slotOf(w.seq)] = w.offsets
-	_ = w.file.Close() // writes are not buffered, and an error here does not affect the next log file
+	w.file.close()
 	w.file = nil
 	w.seq++
 	return w.open()
@@ -282,22 +287,17 @@ func (w *Writer) open() error {
 		// Remove the file instead of overwriting it, so that a reader that has it open can finish.
 		_ = removeForReuse(path)
 	}
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_EXCL, 0o600)
-	if errors.Is(err, os.ErrExist) { // an old log may share its file with others, so it must not be overwritten
-		_ = os.Remove(path)
-		f, err = os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
-	}
-	if err != nil {
-		return err
-	}
 	head := binary.BigEndian.AppendUint64([]byte(logMagic), w.seq)
 	for _, at := range w.offsets {
 		head = binary.BigEndian.AppendUint64(head, at)
 	}
 	w.timed = w.clock.Boot()
 	head = binary.BigEndian.AppendUint64(head, w.time(w.timed))
-	if _, err := f.Write(head); err != nil {
-		return errors.Join(err, f.Close())
+	f := &logFile{path: path, held: head}
+	if w.seq > 0 || !w.ReturnsShort {
+		if err := f.moveToDisk(); err != nil {
+			return err
+		}
 	}
 	w.file, w.size = f, int64(len(head))
 	return nil

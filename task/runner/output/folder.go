@@ -1,0 +1,113 @@
+package output
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+
+	"lanjobs/task"
+)
+
+// Folder is a folder of logs. A long log has files of its own, which a Writer or Store makes. A short log is an entry of a pack (pack.go).
+// Only one Folder may change the packs of a folder. It is safe for concurrent use.
+type Folder struct {
+	Dir string
+
+	mu        sync.Mutex // never held during a read or write of the disk
+	unwritten map[task.Fence][]byte
+
+	disk   sync.Mutex // held while a pack is read or changed
+	recent []*pack    // the packs that were used last, the newest first
+}
+
+// recentPacks is how many packs stay in memory. The writer and each reader move through the packs in order, so a few are enough.
+const recentPacks = 4
+
+// Add takes the short log of an attempt that has ended. Readers find it at once. Add never waits for the disk: Flush writes the log.
+func (f *Folder) Add(x task.ExecutionID, log []byte) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.unwritten == nil {
+		f.unwritten = map[task.Fence][]byte{}
+	}
+	f.unwritten[x.Fence()] = log
+}
+
+// Flush writes the logs that Add has taken. Those that the disk refuses are lost, and their readers get task.ErrNotFound.
+func (f *Folder) Flush() error {
+	f.disk.Lock()
+	defer f.disk.Unlock()
+	f.mu.Lock()
+	logs := maps.Clone(f.unwritten)
+	f.mu.Unlock()
+	err := f.eachPack(slices.Collect(maps.Keys(logs)), func(p *pack, fences []task.Fence) error { return p.add(fences, logs) })
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for fence := range logs {
+		delete(f.unwritten, fence)
+	}
+	return err
+}
+
+// Drop removes the short logs of some attempts, if they have any.
+func (f *Folder) Drop(fences ...task.Fence) error {
+	f.disk.Lock()
+	defer f.disk.Unlock()
+	return f.eachPack(fences, (*pack).remove)
+}
+
+// short returns the short log of an attempt, or nil if it has none or the disk does not give it.
+func (f *Folder) short(x task.ExecutionID) []byte {
+	if !isOfTask(x) {
+		return nil
+	}
+	fence := x.Fence()
+	f.mu.Lock()
+	log := f.unwritten[fence]
+	f.mu.Unlock()
+	if log != nil {
+		return log
+	}
+	f.disk.Lock()
+	defer f.disk.Unlock()
+	p, err := f.pack(packOf(fence))
+	if err != nil {
+		return nil
+	}
+	return p.logs[fence]
+}
+
+// isOfTask reports whether x is the id of an attempt, as opposed to that of its setup script or a malformed one.
+func isOfTask(x task.ExecutionID) bool { return x.Fence() != 0 && x.Fence().Execution() == x }
+
+// eachPack calls use once for each pack that some fences belong to. The caller holds disk.
+func (f *Folder) eachPack(fences []task.Fence, use func(*pack, []task.Fence) error) error {
+	var errs []error
+	for fences = slices.Sorted(slices.Values(fences)); len(fences) > 0; {
+		first := packOf(fences[0])
+		n, _ := slices.BinarySearchFunc(fences, first+fencesPerPack, cmp.Compare)
+		p, err := f.pack(first)
+		if err == nil {
+			err = use(p, fences[:n])
+		}
+		errs, fences = append(errs, err), fences[n:]
+	}
+	return errors.Join(errs...)
+}
+
+// pack returns the pack that begins with a fence. The caller holds disk.
+func (f *Folder) pack(first task.Fence) (*pack, error) {
+	if i := slices.IndexFunc(f.recent, func(p *pack) bool { return p.first == first }); i >= 0 {
+		p := f.recent[i]
+		f.recent = slices.Insert(slices.Delete(f.recent, i, i+1), 0, p)
+		return p, nil
+	}
+	p := &pack{first: first, path: packPath(f.Dir, first)}
+	if err := p.load(); err != nil {
+		return nil, err
+	}
+	f.recent = slices.Insert(f.recent[:min(len(f.recent), recentPacks-1)], 0, p)
+	return p, nil
+}
