@@ -19,7 +19,6 @@ type attempt struct {
 	launch    Launch
 	record    []byte
 	deadlines task.Deadlines
-	fork      uint64 // sequence number of the fork that started the command
 	pid       int
 	began     task.Boot
 	timeoutAt task.Boot     // when the job's timeout stops the task; 0 if there is no timeout
@@ -35,7 +34,7 @@ type attempt struct {
 	survivors []int
 	leftover  []string // programs that still ran after the command had ended by itself
 	output    *output.Writer
-	pipes     [2]*os.File // the task's stdout and stderr
+	pipes     [2]*os.File // the task's stdout and stderr, once goroutines read them
 	child     child
 	group     *cgroup.Group
 }
@@ -171,7 +170,6 @@ const (
 	killWaitFirst   = time.Millisecond
 	killWaitLongest = 50 * time.Millisecond
 	killWaitLater   = time.Second
-	pipeTimeout     = 100 * time.Millisecond
 )
 
 // killUntilGone kills an attempt's processes until a search finds none.
@@ -215,30 +213,43 @@ func (g *guard) giveUp(a *attempt, left []int) {
 	g.markEnded(a, partMain|partTree)
 }
 
-// markEnded records that parts of an attempt have ended. The last part finishes the attempt. Once its processes have ended, its pipes are read
-// for at most pipeTimeout: an unrelated process may have inherited their other ends and keep them open.
-func (g *guard) markEnded(a *attempt, p part) {
+// markEnded records that parts of an attempt have ended.
+func (g *guard) markEnded(a *attempt, p part) { g.runAll(g.endParts(a, p)) }
+
+// endParts is like markEnded, but leaves it to the caller to run the attempts that get the slot. The last part finishes the attempt.
+func (g *guard) endParts(a *attempt, p part) (next []*attempt) {
 	g.mu.Lock()
 	before := a.done
 	a.done |= p
 	a.backedUp = a.backedUp || p&partMain != 0 && a.paused > 0
-	after, w, pipes := a.done, a.output, a.pipes
+	after := a.done
+	if before&partProcesses != partProcesses {
+		g.limitReading(a)
+	}
 	g.mu.Unlock()
-	if after&partProcesses == partProcesses && before&partProcesses != partProcesses && after != partAll {
-		for _, f := range pipes {
-			_ = f.SetReadDeadline(g.clock.Wall().Add(pipeTimeout)) // unsupported on Windows, where the pipes close when the task's processes are killed
-		}
-		if w != nil {
-			w.Pace.Moved.Ring() // ends awaitReader
-		}
+	if after != partAll || before == partAll {
+		return nil
 	}
-	if after == partAll && before != partAll {
-		g.finish(a)
-	}
+	return g.finish(a)
 }
 
-// finish records the end of an attempt and tells the node. It is called once for each attempt.
-func (g *guard) finish(a *attempt) {
+// finish records the end of an attempt and tells the node. It is called once for each attempt, and returns those that get its slot.
+func (g *guard) finish(a *attempt) (next []*attempt) {
+	exit := g.exitOf(a)
+	g.journal.now(func(j *Journal) error { return j.Ended(a.x, exit) })
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	a.exit = exit
+	// Free memory, because thousands of ended attempts may be kept. launch.Mark stays, because it identifies leftover processes.
+	a.launch.Args, a.launch.Env, a.output = nil, nil, nil
+	if g.running--; g.running == 0 && (g.node.out == nil || g.closing) {
+		bell.Wake(g.changed)
+	}
+	return g.passOn(a)
+}
+
+// exitOf closes the log of an ended attempt, frees what its processes had, and returns how it ended.
+func (g *guard) exitOf(a *attempt) *Exit {
 	var log []byte
 	if a.output != nil {
 		if len(a.leftover) > 0 && a.status.Code == 0 && a.status.Signal == 0 {
@@ -275,16 +286,9 @@ func (g *guard) finish(a *attempt) {
 	if a.group != nil && a.group.Limits.MemoryMB > 0 && rec.Reason == "" && a.group.OomKilled() > 0 {
 		rec.OOM, rec.MemoryMB = true, a.group.Limits.MemoryMB
 	}
-	a.exit = &rec
 	a.child.release()
 	g.cgroup.Put(a.group)
-	g.journal.Note(func(j *Journal) error { return j.Ended(a.x, &rec) })
-	g.passOn(a, now)
-	// Free memory, because thousands of ended attempts may be kept. launch.Mark stays, because it identifies leftover processes.
-	a.launch.Args, a.launch.Env, a.output = nil, nil, nil
-	if g.running--; g.running == 0 && (g.node.out == nil || g.closing) {
-		bell.Wake(g.changed)
-	}
+	return &rec
 }
 
 // leftoverNote explains to the user why a service that a task started in the background has ended.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"runtime"
 	"slices"
 	"syscall"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/process"
+	"lanjobs/task/system/sysclock"
 )
 
 // prepareProcess closes inherited files and resets the working directory and limits, because commands inherit them.
@@ -53,18 +55,40 @@ func usualLimits() error {
 	return err
 }
 
-type child struct{ pid int }
+// child is the first process of a command.
+type child struct {
+	pid   int
+	pipes [2]int // for firstOutput
+}
 
 func (c child) terminate() { process.SignalGroup(c.pid, syscall.SIGTERM) }
 
 func (c child) release() {}
 
-// fork starts the process of an attempt and registers its pid, so that the process is not mistaken for an orphan and killed.
-func (g *guard) fork(a *attempt, files []*os.File) error {
-	fds := make([]uintptr, len(files))
-	for i, f := range files {
-		fds[i] = f.Fd()
+// wait waits for the end of the process.
+func (c child) wait() (Exit, error) {
+	var ws syscall.WaitStatus
+	_, err := syscall.Wait4(c.pid, &ws, 0, nil)
+	for errors.Is(err, syscall.EINTR) {
+		_, err = syscall.Wait4(c.pid, &ws, 0, nil)
 	}
+	if ws.Signaled() {
+		return Exit{Signal: int(ws.Signal())}, err
+	}
+	return Exit{Code: ws.ExitStatus()}, err
+}
+
+// fork starts the process of an attempt, with pipes for its output.
+func (g *guard) fork(a *attempt) (child, error) {
+	read, write, err := makePipes()
+	if err != nil {
+		return child{}, err
+	}
+	defer closeBoth(write)
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread() // the thread must live on, because its end would kill the command
+	sysclock.UsualTimers()
+	fds := []uintptr{g.null.Fd(), uintptr(write[0]), uintptr(write[1])}
 	pause := func(d time.Duration) { <-g.clock.After(d) }
 	pid, err := startChild(&a.launch, fds, commandAttr(a.group, a.launch.User), pause)
 	if err != nil && a.group != nil && !isExecError(err) {
@@ -75,13 +99,13 @@ func (g *guard) fork(a *attempt, files []*os.File) error {
 		pid, err = startChild(&a.launch, fds, commandAttr(nil, a.launch.User), pause)
 	}
 	if err != nil {
-		return err
+		closeBoth(read)
+		return child{}, err
 	}
 	if g.cfg.LowPriority {
 		process.LowerPriority(pid)
 	}
-	g.registerChild(a, child{pid})
-	return nil
+	return child{pid, read}, nil
 }
 
 // isExecError reports whether a process failed to start because of its program or arguments, as opposed to its control group.
@@ -89,60 +113,21 @@ func isExecError(err error) bool {
 	return errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ENOEXEC) || errors.Is(err, syscall.E2BIG) || errors.Is(err, syscall.ENOTDIR)
 }
 
-// reaper waits for all child processes: commands, and orphans that commands left behind.
-func (g *guard) reaper() {
-	for {
-		var ws syscall.WaitStatus
-		pid, err := syscall.Wait4(-1, &ws, 0, nil)
-		switch {
-		case errors.Is(err, syscall.ECHILD):
-			<-g.children.born
-		case err == nil:
-			g.childEnded(pid, ws)
-		}
-	}
-}
-
-func (g *guard) childEnded(pid int, ws syscall.WaitStatus) {
-	g.mu.Lock()
-	a := g.children.mains[pid]
-	delete(g.children.mains, pid)
-	delete(g.children.orphans, pid)
-	if a == nil {
-		g.children.noteEarly(pid, exitOf(ws))
-	}
-	g.mu.Unlock()
-	if a != nil {
-		g.mainEnded(a, exitOf(ws))
-	}
-}
-
-// mainEnded handles the end of a command. It kills the remaining processes of the attempt. It searches for them only if there can be any,
-// because a search reads every process of the machine.
-func (g *guard) mainEnded(a *attempt, status Exit) {
-	g.mu.Lock()
-	delete(g.children.mains, a.pid)
-	if a.done&partMain == 0 {
-		a.status = status
-	}
-	byItself := !a.stop.killing && a.stop.reason == ""
-	clean := byItself && !g.leftovers(a)
+// mainEnded kills the processes that remain after the end of a command, and returns the parts that have ended already. It searches for
+// processes only if there can be any, because a search reads every process of the machine. The caller holds mu.
+func (g *guard) mainEnded(a *attempt) part {
 	switch {
-	case clean:
-	case byItself:
+	case a.stop.killing || a.stop.reason != "":
+		process.SignalGroup(a.pid, syscall.SIGKILL)
+		g.kill(a)
+	case g.leftovers(a):
 		a.stop.killing = true
 		g.killers++
 		go g.endLeftovers(a)
 	default:
-		process.SignalGroup(a.pid, syscall.SIGKILL)
-		g.kill(a)
+		return partMain | partTree
 	}
-	g.mu.Unlock()
-	if clean {
-		g.markEnded(a, partMain|partTree)
-	} else {
-		g.markEnded(a, partMain)
-	}
+	return partMain
 }
 
 // endLeftovers kills the processes that a command left running, and records the names of their programs.
@@ -258,19 +243,6 @@ func orphanOwners(procs []process.Info, running map[int]task.ExecutionID, markOf
 func startFailure(err error, l *Launch) Exit {
 	bad := preflight.ExecError(err, l.Path, l.Dir)
 	return Exit{Code: bad.Code, StartError: bad.Text}
-}
-
-// readNow reads the bytes that a pipe holds, without waiting. It returns their number, or -1 after an error.
-func readNow(fd uintptr, buf []byte) int {
-	n, _ := syscall.Read(int(fd), buf)
-	return n
-}
-
-func exitOf(ws syscall.WaitStatus) Exit {
-	if ws.Signaled() {
-		return Exit{Signal: int(ws.Signal())}
-	}
-	return Exit{Code: ws.ExitStatus()}
 }
 
 // startChild starts the program. Its working directory and path were checked before; startFailure explains the remaining errors.

@@ -23,8 +23,10 @@ func prepareProcess(log *slog.Logger) error {
 // child is a command's first process with the job object that contains it and everything it starts. When the guard dies, the kernel closes
 // the job object and kills all of them, as the parent-death signal does on Linux.
 type child struct {
-	pid int
-	job windows.Handle
+	pid     int
+	process *os.Process
+	job     windows.Handle
+	pipes   [2]*os.File
 }
 
 // terminate sends CTRL_BREAK to the command's process group.
@@ -40,11 +42,39 @@ func (c child) release() {
 
 var resumeProcess = windows.NewLazySystemDLL("ntdll.dll").NewProc("NtResumeProcess")
 
-// fork starts the process suspended, so that it can start nothing outside its job object.
-func (g *guard) fork(a *attempt, files []*os.File) error {
+// wait waits for the end of the process.
+func (c child) wait() (Exit, error) {
+	state, err := c.process.Wait()
+	if err != nil {
+		return Exit{}, err
+	}
+	return Exit{Code: state.ExitCode()}, nil
+}
+
+// fork starts the process of an attempt, with pipes for its output.
+func (g *guard) fork(a *attempt) (c child, err error) {
+	var read, write [2]*os.File
+	defer func() {
+		_, _ = write[0].Close(), write[1].Close() // a nil file only returns an error
+		if err != nil {
+			_, _ = read[0].Close(), read[1].Close()
+		}
+	}()
+	for i := range read {
+		if read[i], write[i], err = os.Pipe(); err != nil {
+			return child{}, err
+		}
+	}
+	c, err = g.startInJob(a, []*os.File{g.null, write[0], write[1]})
+	c.pipes = read
+	return c, err
+}
+
+// startInJob starts the process suspended, so that it can start nothing outside its job object.
+func (g *guard) startInJob(a *attempt, files []*os.File) (child, error) {
 	job, err := makeJob()
 	if err != nil {
-		return err
+		return child{}, err
 	}
 	l := &a.launch
 	flags := uint32(windows.CREATE_SUSPENDED | windows.CREATE_NEW_PROCESS_GROUP)
@@ -54,22 +84,12 @@ func (g *guard) fork(a *attempt, files []*os.File) error {
 	p, err := os.StartProcess(l.Path, l.Args, &os.ProcAttr{Dir: l.Dir, Env: l.Env, Files: files,
 		Sys: &syscall.SysProcAttr{CreationFlags: flags}})
 	if err != nil {
-		return errors.Join(err, windows.CloseHandle(job))
+		return child{}, errors.Join(err, windows.CloseHandle(job))
 	}
 	if err := confine(p.Pid, job); err != nil {
-		return errors.Join(err, p.Kill(), windows.CloseHandle(job))
+		return child{}, errors.Join(err, p.Kill(), windows.CloseHandle(job))
 	}
-	g.registerChild(a, child{p.Pid, job})
-	go func() {
-		status := Exit{Code: 1}
-		if state, err := p.Wait(); err != nil {
-			g.log.Error("cannot wait for a command", "execution", a.x, "error", err)
-		} else {
-			status.Code = state.ExitCode()
-		}
-		g.mainEnded(a, status)
-	}()
-	return nil
+	return child{pid: p.Pid, process: p, job: job}, nil
 }
 
 func makeJob() (windows.Handle, error) {
@@ -102,19 +122,14 @@ func confine(pid int, job windows.Handle) error {
 	return nil
 }
 
-// reaper does nothing: on Windows each process has its own goroutine that waits for it.
-func (*guard) reaper() {}
-
-func (g *guard) mainEnded(a *attempt, status Exit) {
-	g.mu.Lock()
-	delete(g.children.mains, a.pid)
-	if a.done&partMain == 0 {
-		a.status = status
-	}
+// mainEnded kills the processes that remain after the end of a command, and returns the parts that have ended already. The caller holds mu.
+func (g *guard) mainEnded(a *attempt) part {
 	g.kill(a)
-	g.mu.Unlock()
-	g.markEnded(a, partMain)
+	return partMain
 }
+
+// firstOutput reads nothing on Windows, which cannot wait for two pipes at once. It returns the pipes.
+func (g *guard) firstOutput(a *attempt) [2]*os.File { return a.child.pipes }
 
 // jobCounts is the Windows structure JOBOBJECT_BASIC_ACCOUNTING_INFORMATION.
 type jobCounts struct {
@@ -146,7 +161,6 @@ func startFailure(err error, l *Launch) Exit {
 // readNow returns 0 on Windows, where killing a task's processes closes its output pipes.
 func readNow(uintptr, []byte) int { return 0 }
 
-// threadID returns 0, which is never the process id: on Windows the main thread has no special role.
-func threadID() int { return 0 }
+func reapOrphan() int { return 0 }
 
 func oomKills() (uint64, bool) { return 0, false }

@@ -68,12 +68,13 @@ func (g *guard) watchOver(a *attempt, stopped []process.Info) (*os.File, error) 
 	}
 	g.children.searching.RLock() // until the shell runs it lacks the attempt's mark, and would be killed as an orphan
 	defer g.children.searching.RUnlock()
-	_, err = syscall.ForkExec("/bin/sh", args, &syscall.ProcAttr{Env: []string{a.launch.Mark}, Files: []uintptr{r.Fd(), g.null.Fd(), g.null.Fd()},
+	pid, err := syscall.ForkExec("/bin/sh", args, &syscall.ProcAttr{Env: []string{a.launch.Mark}, Files: []uintptr{r.Fd(), g.null.Fd(), g.null.Fd()},
 		Sys: &syscall.SysProcAttr{Setsid: true}})
 	if err != nil {
 		_ = w.Close()
 		return nil, err
 	}
+	go func() { _, _ = child{pid: pid}.wait() }()
 	return w, nil
 }
 

@@ -96,27 +96,6 @@ func TestGuardAcceptsConnectionsAfterAnError(t *testing.T) {
 	<-ended
 }
 
-// The exit status of an orphan must not be attributed to a later command with the same pid.
-func TestOrphanExitIsNotAttributedToAReusedPid(t *testing.T) {
-	g := quietGuard(t)
-	const pid = 1 << 22 // higher than any real pid
-	g.children.forks, g.children.inflight[1] = 1, true
-	g.childEnded(pid, syscall.WaitStatus(0)) // an orphaned process exits during the first fork call
-	g.children.forks, g.children.inflight[2] = 2, true
-	if _, ended := g.children.takeEarly(&attempt{x: "x2", fork: 2, pid: pid}); ended {
-		t.Error("a later command with the same pid is taken for ended")
-	}
-	g.childEnded(pid, syscall.WaitStatus(0))
-	g.children.endFork(1)
-	if _, ended := g.children.takeEarly(&attempt{x: "x2", fork: 2, pid: pid}); !ended {
-		t.Error("the end of a command that was quicker than its fork is lost")
-	}
-	g.childEnded(pid, syscall.WaitStatus(0))
-	if g.children.endFork(2); len(g.children.early) != 0 {
-		t.Errorf("kept for nobody: %v", g.children.early)
-	}
-}
-
 // If a deadline passes during a fork, the guard must kill the new process at once. The node may already have reported the attempt's end.
 func TestProcessStartedPastItsDeadlineIsKilled(t *testing.T) {
 	g := quietGuard(t)
@@ -125,8 +104,8 @@ func TestProcessStartedPastItsDeadlineIsKilled(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	a := &attempt{x: "x1", fork: 1, deadlines: deadlinesIn(-time.Minute, -time.Second), launch: Launch{Mark: "LANJOBS_DIR=" + g.cfg.Dir}}
-	g.registerChild(a, child{cmd.Process.Pid})
+	a := &attempt{x: "x1", deadlines: deadlinesIn(-time.Minute, -time.Second), launch: Launch{Mark: "LANJOBS_DIR=" + g.cfg.Dir}}
+	g.registerChild(a, child{pid: cmd.Process.Pid})
 	g.mu.Lock()
 	killing, reason := a.stop.killing, a.stop.reason
 	g.mu.Unlock()
@@ -147,7 +126,7 @@ func TestDeadlinesDoNotWaitForLogs(t *testing.T) {
 	const nobody = 1 << 22 // higher than any real pid
 	talker := &attempt{x: "x1", pid: nobody, deadlines: far(), output: output.NewWriter(g.cfg.Dir, "x1", g.clock, 0)}
 	lapsing := &attempt{x: "x2", pid: nobody + 1, deadlines: deadlinesIn(3*pollInterval, time.Hour), output: output.NewWriter(g.cfg.Dir, "x2", g.clock, 0),
-		child: child{nobody + 1}, launch: Launch{StopFile: filepath.Join(g.cfg.Dir, "stop")}}
+		child: child{pid: nobody + 1}, launch: Launch{StopFile: filepath.Join(g.cfg.Dir, "stop")}}
 	g.held["x1"], g.held["x2"], g.running = talker, lapsing, 2
 	if err := syscall.Mkfifo(filepath.Join(g.cfg.Dir, "x1.0"), 0o600); err != nil { // opening a named pipe blocks, like a hung disk
 		t.Fatal(err)

@@ -29,7 +29,7 @@ func NewJournalWriter(j *Journal, log *slog.Logger) *JournalWriter {
 // Note queues a change of the journal. A failure is only logged, because the journal is not needed unless the guard dies.
 func (w *JournalWriter) Note(write func(*Journal) error) { w.changes.Add(write) }
 
-// now changes the journal at once, maybe before queued changes. It is for the first line of an attempt, which its start waits for anyway.
+// now changes the journal at once, maybe before queued changes. It is for the start and the end of an attempt, which wait for it.
 func (w *JournalWriter) now(write func(*Journal) error) {
 	w.writing.Lock()
 	defer w.writing.Unlock()

@@ -14,6 +14,47 @@ import (
 
 var readBuffers = sync.Pool{New: func() any { b := make([]byte, 32<<10); return &b }}
 
+// The pipes of a task are numbered: 0 is its stdout and 1 its stderr.
+var (
+	pipeStreams = [2]output.Stream{output.StreamOut, output.StreamErr}
+	pipeParts   = [2]part{partOut, partErr}
+)
+
+// pipeTimeout is how long pipes are read after the processes of their attempt have ended. An unrelated process may have inherited their
+// other ends and keep them open.
+const pipeTimeout = 100 * time.Millisecond
+
+// readOutput starts a goroutine for each pipe of a new command that is still open after firstOutput.
+func (g *guard) readOutput(a *attempt) {
+	pipes := g.firstOutput(a)
+	var closed part
+	for i, f := range pipes {
+		if f == nil {
+			closed |= pipeParts[i]
+		} else {
+			go g.read(a, f, pipeStreams[i], pipeParts[i])
+		}
+	}
+	g.mu.Lock()
+	a.pipes = pipes
+	g.limitReading(a)
+	g.mu.Unlock()
+	g.markEnded(a, closed)
+}
+
+// limitReading ends the reading of an attempt's pipes after pipeTimeout, if its processes have ended. The caller holds mu.
+func (g *guard) limitReading(a *attempt) {
+	if a.done&partProcesses != partProcesses || a.done == partAll {
+		return
+	}
+	for _, f := range a.pipes {
+		_ = f.SetReadDeadline(g.clock.Wall().Add(pipeTimeout)) // fails for nil, and on Windows, where the pipes close with the processes
+	}
+	if a.output != nil {
+		a.output.Pace.Moved.Ring() // ends awaitReader
+	}
+}
+
 // read copies a pipe into the log until its other end is closed or the attempt has ended.
 func (g *guard) read(a *attempt, f *os.File, s output.Stream, p part) {
 	buf := readBuffers.Get().(*[]byte)

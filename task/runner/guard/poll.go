@@ -30,7 +30,7 @@ func (g *guard) watchWhileBusy(ctx context.Context) {
 	}
 }
 
-// watch stops tasks at their deadlines until no task runs.
+// watch stops tasks at their deadlines and reaps their orphans, until no task runs.
 func (g *guard) watch(ctx context.Context) {
 	g.oom.sample()
 	g.oom.sample() // read the counter twice, so that an old out-of-memory kill is not blamed for a new failure
@@ -64,6 +64,7 @@ func (g *guard) watch(ctx context.Context) {
 			bell.Wake(g.stale)
 		}
 		next, running := g.enforce(now, awake)
+		g.reapOrphans()
 		if !running {
 			return
 		}

@@ -25,22 +25,20 @@ const (
 // enter starts a new attempt, or lets it wait in the slot queue.
 func (g *guard) enter(a *attempt) {
 	if a.launch.Turn == nil || a.stop.reason != "" {
-		go g.launch(a)
+		go g.run(a)
 		return
 	}
-	g.startAll(g.slots.Join(a.x.Fence(), *a.launch.Turn))
+	g.runAll(g.attemptsOf(g.slots.Join(a.x.Fence(), *a.launch.Turn)))
 }
 
-func (g *guard) startAll(fences []task.Fence) {
-	for _, f := range fences {
-		go g.launch(g.held[f.Execution()])
-	}
+func (g *guard) attemptsOf(fences []task.Fence) []*attempt {
+	return task.Map(fences, func(f task.Fence) *attempt { return g.held[f.Execution()] })
 }
 
 // withdraw takes an attempt that was told to stop out of the slot queue. It then ends like any other that is stopped before its start.
 func (g *guard) withdraw(a *attempt) {
 	if a.launch.Turn != nil && g.slots.Withdraw(a.x.Fence()) {
-		go g.launch(a)
+		go g.run(a)
 	}
 }
 
@@ -55,12 +53,17 @@ func (g *guard) giveBackOverdue(now task.Boot) bool {
 	return g.slotsAwaited
 }
 
-// passOn gives the slot of an ended attempt to the next, and tells the node of the end. The end of a success waits while the slot queue is long
-// enough for the time that its report and new grants take.
-func (g *guard) passOn(a *attempt, now task.Boot) {
+// passOn tells the node of the end of an attempt, and returns those that get its slot.
+func (g *guard) passOn(a *attempt) (next []*attempt) {
 	if a.launch.Turn != nil {
-		g.startAll(g.slots.Ended(a.x.Fence()))
+		next = g.attemptsOf(g.slots.Ended(a.x.Fence()))
 	}
+	g.reportEnd(a)
+	return next
+}
+
+// reportEnd holds the end of a success back while the slot queue is long enough for the time that its report and new grants take.
+func (g *guard) reportEnd(a *attempt) {
 	if g.node.out == nil {
 		return // see notify
 	}
@@ -70,6 +73,6 @@ func (g *guard) passOn(a *attempt, now task.Boot) {
 		_ = g.node.out.Hold(end)
 		return
 	}
-	g.ends = heldEnds{since: now}
+	g.ends = heldEnds{since: g.clock.Boot()}
 	g.notify(end)
 }

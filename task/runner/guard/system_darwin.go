@@ -17,4 +17,14 @@ func commandAttr(_ *cgroup.Group, u *users.User) *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setsid: true, Credential: u.Credential()}
 }
 
-func threadID() int { return 0 }
+func reapOrphan() int { return 0 }
+
+func makePipe() (ends [2]int, err error) {
+	syscall.ForkLock.RLock() // no command may inherit the pipe before it is marked
+	defer syscall.ForkLock.RUnlock()
+	if err = syscall.Pipe(ends[:]); err == nil {
+		syscall.CloseOnExec(ends[0])
+		syscall.CloseOnExec(ends[1])
+	}
+	return ends, err
+}

@@ -2,6 +2,7 @@ package guard
 
 import (
 	"os"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -14,6 +15,20 @@ import (
 
 // becomeReaper makes this process a subreaper: it becomes the parent of every descendant whose own parent exits.
 func becomeReaper() error { return unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) }
+
+// The kernel gives orphans to the main thread. The goroutine that calls Main keeps that thread for itself, so no command is started there,
+// and the children of the thread are exactly the orphans. Only an init function can be sure to run on it.
+func init() {
+	if len(os.Args) > 1 && os.Args[1] == Command {
+		runtime.LockOSThread()
+	}
+}
+
+// reapOrphan removes an orphan that has ended, and returns its pid. It returns 0 if there is none. It must be called on the main thread.
+func reapOrphan() int {
+	pid, _ := unix.Wait4(-1, nil, unix.WNOHANG|unix.WNOTHREAD, nil) // fails if there is no orphan at all
+	return max(pid, 0)
+}
 
 // normalOOMScore resets a negative oom_score_adj to 0, so that tasks do not inherit the node's protection from the out-of-memory
 // killer. It keeps a positive value, which protects the rest of the machine and which only a privileged process could lower.
@@ -53,5 +68,7 @@ func commandAttr(group *cgroup.Group, u *users.User) *syscall.SysProcAttr {
 	return attr
 }
 
-// threadID returns the id of the current thread. The main thread has the id of the process.
-func threadID() int { return unix.Gettid() }
+func makePipe() (ends [2]int, err error) {
+	err = syscall.Pipe2(ends[:], syscall.O_CLOEXEC)
+	return ends, err
+}

@@ -3,9 +3,12 @@ package process
 import (
 	"bytes"
 	"errors"
+	"io"
+	"math"
 	"os"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -118,7 +121,11 @@ func Signal(p Info, sig syscall.Signal) {
 // the main thread: the kernel gives orphans to that thread, and tasks are started only by other threads. ok is false if the
 // kernel does not list the children of threads.
 func Orphans() (pids []int, ok bool) {
-	b, err := os.ReadFile("/proc/self/task/" + strconv.Itoa(os.Getpid()) + "/children")
+	list, err := orphanList()
+	if err != nil {
+		return nil, false
+	}
+	b, err := io.ReadAll(io.NewSectionReader(list, 0, math.MaxInt64))
 	if err != nil {
 		return nil, false
 	}
@@ -129,6 +136,11 @@ func Orphans() (pids []int, ok bool) {
 	}
 	return pids, true
 }
+
+// orphanList stays open, because it is read at the end of every task.
+var orphanList = sync.OnceValues(func() (*os.File, error) {
+	return os.Open("/proc/self/task/" + strconv.Itoa(os.Getpid()) + "/children")
+})
 
 // Peer returns the id of the process at the other end of a unix socket, or 0 if it is unknown.
 func Peer(fd int) int {
