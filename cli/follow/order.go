@@ -1,8 +1,10 @@
 package follow
 
 import (
+	"bufio"
 	"cmp"
 	"context"
+	"io"
 	"slices"
 
 	"lanjobs/task"
@@ -29,29 +31,57 @@ type recording struct {
 	succeeded bool
 }
 
-// maxDue is how many shards may wait to be written while a job runs.
-const maxDue = 1 << 17
+const (
+	// maxDue is how many shards may wait to be written while a job runs.
+	maxDue = 1 << 17
+	// spoolMemory is how many bytes of output may wait in memory.
+	spoolMemory = 256 << 10
+)
 
 // newOrderedPrinter starts the goroutine that writes. It calls fail if that fails.
 func newOrderedPrinter(ctx context.Context, l *Logs, q stream.Query, fail func(error)) *orderedPrinter {
 	p := &orderedPrinter{Logs: l, streams: q.Streams, attempts: map[task.Fence]*recording{}, due: make(chan *recording), written: make(chan struct{})}
+	p.spool.room = spoolMemory
 	if q.Follow {
 		p.due = make(chan *recording, maxDue)
 	}
 	go func() {
 		defer close(p.written)
 		defer p.spool.close()
-		buffer := make([]byte, 256<<10)
-		for rec := range p.due {
-			for i := 0; i < len(p.streams) && ctx.Err() == nil; i++ {
-				if err := rec.tracks[i].copyTo(&Source{Sink: p.Sinks[p.streams[i]]}, buffer); err != nil {
-					fail(err)
-				}
-			}
-			p.free(rec)
-		}
+		p.writeDue(ctx, fail)
 	}()
 	return p
+}
+
+// writeDue writes the shards whose turn has come, until there are no more. Those that are due together share a write, so that the program
+// behind a pipe does not wake up for each.
+func (p *orderedPrinter) writeDue(ctx context.Context, fail func(error)) {
+	buffer := make([]byte, 256<<10)
+	pending, pendingFor := bufio.NewWriter(io.Discard), ""
+	flush := func() {
+		if err := pending.Flush(); err != nil {
+			fail(&writeError{err})
+		}
+	}
+	for rec := range p.due {
+		for i, name := range p.streams {
+			if len(rec.tracks[i]) == 0 || ctx.Err() != nil {
+				continue
+			}
+			sink := p.Sinks[name]
+			if name != pendingFor || pending.Buffered() == 0 {
+				flush() // both streams may lead to one file, and must keep their order
+				pending.Reset(sink.Out)
+				pendingFor = name
+			}
+			if err := rec.tracks[i].copyTo(&Source{Sink: &Sink{Out: pending, TTY: sink.TTY}}, buffer); err != nil {
+				fail(err)
+			}
+		}
+		if p.free(rec); len(p.due) == 0 {
+			flush()
+		}
+	}
 }
 
 func (p *orderedPrinter) record(ctx context.Context, r *transport.OutputRecord) error {
