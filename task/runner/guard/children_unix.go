@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"os"
-	"runtime"
 	"slices"
 	"syscall"
 	"time"
@@ -17,7 +16,6 @@ import (
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/process"
-	"lanjobs/task/system/sysclock"
 )
 
 // prepareProcess closes inherited files and resets the working directory and limits, because commands inherit them.
@@ -85,9 +83,6 @@ func (g *guard) fork(a *attempt) (child, error) {
 		return child{}, err
 	}
 	defer closeBoth(write)
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread() // the thread must live on, because its end would kill the command
-	sysclock.UsualTimers()
 	fds := []uintptr{g.null.Fd(), uintptr(write[0]), uintptr(write[1])}
 	pause := func(d time.Duration) { <-g.clock.After(d) }
 	pid, err := startChild(&a.launch, fds, commandAttr(a.group, a.launch.User), pause)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
+	"runtime/debug"
 	"sync"
 	"syscall"
 	"time"
@@ -79,7 +80,7 @@ func runGuard(c Config, log *slog.Logger) error {
 		changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stale: make(chan struct{}, 1),
 		held: map[task.ExecutionID]*attempt{}, children: newChildren(),
 	}
-	sysclock.RelaxTimers()
+	tuneRuntime()
 	if err := prepareProcess(log); err != nil {
 		return err
 	}
@@ -116,6 +117,14 @@ func runGuard(c Config, log *slog.Logger) error {
 	g.watchWhileBusy(ctx) // on the main thread, for reapOrphans
 	// Close the listener first: a node that connects later then gets an error, reads the journal, and starts a new guard.
 	return errors.Join(listener.Close(), g.journal.close())
+}
+
+// tuneRuntime fits Go's runtime to a process that mostly waits for others.
+func tuneRuntime() {
+	sysclock.RestoreTimers() // commands would inherit the node's
+	// A goroutine that waits for a command keeps its place among GOMAXPROCS for a while. With spare places nothing has to wait for that.
+	runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 2)
+	debug.SetGCPercent(400) // the heap is so small that it would be collected after every hundred tasks
 }
 
 // catchSignals stops all attempts on SIGTERM, which on Windows announces a shutdown. It catches other signals instead of ignoring them,

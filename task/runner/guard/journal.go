@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
@@ -180,7 +179,7 @@ func (j *Journal) Close() error {
 }
 
 func startLine(x task.ExecutionID, record []byte) []byte {
-	return fmt.Appendf(nil, "S %s %s\n", x, strings.ReplaceAll(string(record), "\n", " "))
+	return fmt.Appendf(nil, "S %s %s\n", x, bytes.ReplaceAll(record, []byte("\n"), []byte(" ")))
 }
 
 func exitLine(x task.ExecutionID, rec *Exit) []byte {

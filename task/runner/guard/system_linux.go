@@ -59,7 +59,8 @@ func oomKills() (uint64, bool) {
 	return n, err == nil
 }
 
-// commandAttr gives a command its own session and process group. The kernel kills the command if the guard process dies.
+// commandAttr gives a command its own session and process group. The kernel kills the command if the guard process dies, or the thread
+// that has started it. So no goroutine of the guard may end while it is locked to its thread.
 func commandAttr(group *cgroup.Group, u *users.User) *syscall.SysProcAttr {
 	attr := &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL, Credential: u.Credential()}
 	if group != nil {

@@ -19,6 +19,11 @@ func RelaxTimers() {
 	_, _, _ = syscall.AllThreadsSyscall(syscall.SYS_PRCTL, unix.PR_SET_TIMERSLACK, uintptr(relaxedSlack), 0)
 }
 
+// RestoreTimers undoes RelaxTimers in a process that has inherited it.
+func RestoreTimers() {
+	_, _, _ = syscall.AllThreadsSyscall(syscall.SYS_PRCTL, unix.PR_SET_TIMERSLACK, uintptr(usualSlack), 0)
+}
+
 // UsualTimers undoes RelaxTimers for the calling thread, which must be locked, and so for the programs that it starts.
 func UsualTimers() {
 	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(usualSlack), 0, 0, 0) // it fails only where RelaxTimers does
