@@ -15,7 +15,7 @@ import (
 )
 
 // readBytes is how many bytes of a file are read at once.
-const readBytes = 256 << 10
+const readBytes = 64 << 10
 
 // scanBlocks reads a file from an offset in large blocks of complete lines. It omits an incomplete last line.
 func scanBlocks(f io.ReaderAt, offset int64) *bufio.Scanner {

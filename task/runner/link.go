@@ -134,13 +134,13 @@ func (r *Runner) handle(l *link, m *guard.Message) {
 
 // retire disconnects from an outdated guard process that has no attempts left, so that it can exit. The caller holds mu.
 func (r *Runner) retire(l *link) {
-	if l.hello.Build == r.guards.build() {
-		return
-	}
 	for _, a := range r.attempts {
 		if a.link == l {
 			return
 		}
+	}
+	if l.hello.Build == r.guards.build() {
+		return
 	}
 	delete(r.links, l.hello.ID)
 	r.guards.leave(l)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"lanjobs/task"
@@ -182,7 +183,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 // makeDir makes the private directory of an attempt, from that of a spare if there is one. It never takes one that it finds there, because
 // another process or user may still have access.
 func (pr *preparer) makeDir(dir string, spare task.ExecutionID) error {
-	if spare != "" && os.Rename(pr.cfg.paths(spare).Dir, dir) == nil { // fails if dir exists, or if the spare has just been removed
+	if spare != "" && syscall.Rename(pr.cfg.paths(spare).Dir, dir) == nil { // fails if dir has files, or if the spare has just been removed
 		return nil
 	}
 	return os.Mkdir(dir, 0o700)

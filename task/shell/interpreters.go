@@ -1,8 +1,8 @@
 package shell
 
 import (
-	"slices"
 	"strings"
+	"sync"
 )
 
 // An interpreter is a program that takes program text as an argument.
@@ -45,14 +45,18 @@ var (
 
 const readAsParameter = "Let a script read the variable LANJOBS_ITEM and pass it as a parameter of the query"
 
-// interpreterOf returns the interpreter that a word names, or nil.
-func interpreterOf(word string) *interpreter {
-	name := programName(word)
-	if i := slices.IndexFunc(interpreters, func(in *interpreter) bool { return listed(in.names, name) }); i >= 0 {
-		return interpreters[i]
+var interpretersByName = sync.OnceValue(func() map[string]*interpreter {
+	byName := map[string]*interpreter{}
+	for _, in := range interpreters {
+		for name := range strings.FieldsSeq(in.names) {
+			byName[name] = in
+		}
 	}
-	return nil
-}
+	return byName
+})
+
+// interpreterOf returns the interpreter that a word names, or nil.
+func interpreterOf(word string) *interpreter { return interpretersByName()[programName(word)] }
 
 // IsInterpreter reports whether a word names a program that runs scripts, such as sh or python3.
 func IsInterpreter(word string) bool { return interpreterOf(word) != nil }

@@ -244,7 +244,7 @@ func TaskVars(i *client.TaskInfo, p files.Paths, url, secret string) []task.KV {
 		start, end = strconv.FormatInt(r.Start, 10), strconv.FormatInt(r.End, 10) // end is exclusive
 		last = strconv.FormatInt(r.End-1, 10)
 	}
-	var out []task.KV
+	out := make([]task.KV, 0, 24)
 	for _, v := range [][2]string{
 		{"LANJOBS", "1"},
 		{"LANJOBS_JOB_ID", string(i.JobID)},
