@@ -66,5 +66,13 @@ func (q *SlotQueue) Overdue(now Boot) (late []Fence) {
 	return late
 }
 
+// NextOverdue returns when the first attempt that waits will be overdue, or limit if that is earlier.
+func (q *SlotQueue) NextOverdue(limit Boot) Boot {
+	for _, w := range q.waiting {
+		limit = min(limit, w.until)
+	}
+	return limit
+}
+
 // Waiting returns how many attempts wait.
 func (q *SlotQueue) Waiting() int { return len(q.waiting) }

@@ -195,6 +195,7 @@ func (g *guard) killUntilGone(a *attempt) {
 		}
 		<-g.clock.After(wait.Next())
 	}
+	bell.Wake(g.wake) // reaps the orphans
 	g.markEnded(a, partTree)
 	g.mu.Lock()
 	g.killers--
@@ -245,7 +246,9 @@ func (g *guard) finish(a *attempt) (next []*attempt) {
 	if g.running--; g.running == 0 && (g.node.out == nil || g.closing) {
 		bell.Wake(g.changed)
 	}
-	return g.passOn(a)
+	next = g.passOn(a)
+	g.tell(a, &Message{Op: OpExit, X: a.x, Exit: exit})
+	return next
 }
 
 // exitOf closes the log of an ended attempt, frees what its processes had, and returns how it ended.

@@ -26,7 +26,7 @@ func (g *guard) accept(l net.Listener, hello *Hello) {
 			<-g.clock.After(acceptPause)
 			continue
 		}
-		out := NewOutbox(conn)
+		out := NewOutbox(conn, g.clock)
 		g.mu.Lock()
 		if g.node.out != nil {
 			_ = g.node.out.Conn.Close()

@@ -36,19 +36,17 @@ type guard struct {
 	wake    chan struct{} // signals that the deadlines must be checked
 	stale   chan struct{} // signals that incomplete log lines may need flushing
 
-	mu           sync.Mutex
-	held         map[task.ExecutionID]*attempt
-	children     children
-	running      int  // attempts that have not ended
-	watching     bool // the loop that checks deadlines is running
-	killers      int  // number of goroutines that are killing processes
-	journal      *JournalWriter
-	node         nodeConn
-	closing      bool // the guard process has received SIGTERM and starts no more tasks
-	oom          memoryKills
-	slots        task.SlotQueue
-	ends         heldEnds
-	slotsAwaited bool // attempts waited in the slot queue at the last check of deadlines, so the next follows within queuePoll
+	mu       sync.Mutex
+	held     map[task.ExecutionID]*attempt
+	children children
+	running  int  // attempts that have not ended
+	watching bool // the loop that checks deadlines is running
+	killers  int  // number of goroutines that are killing processes
+	journal  *JournalWriter
+	node     nodeConn
+	closing  bool // the guard process has received SIGTERM and starts no more tasks
+	oom      memoryKills
+	slots    task.SlotQueue
 }
 
 // nodeConn is the state of the connection to the node.

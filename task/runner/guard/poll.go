@@ -77,9 +77,8 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	next = now.Add(pollInterval)
-	if g.giveBackOverdue(now) {
-		next = now.Add(queuePoll)
-	}
+	g.giveBackOverdue(now)
+	next = g.slots.NextOverdue(next)
 	for _, a := range g.held {
 		if a.pid == 0 || a.done&partMain != 0 {
 			continue
@@ -97,10 +96,6 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 		if !a.stop.killing {
 			next = min(next, a.nextDue())
 		}
-	}
-	if g.node.out != nil && (!g.slotsAwaited || now.Sub(g.ends.since) >= holdEndsFor) {
-		g.ends = heldEnds{since: now}
-		_ = g.node.out.Flush() // see notify
 	}
 	g.watching = g.running > 0
 	return next, g.watching

@@ -9,18 +9,8 @@ import (
 // This file runs the attempts that wait for a slot (task.SlotQueue). The guard starts each when another ends, and tells the node of several
 // ends at once. Waking the node for each would take longer than such a task. All methods need guard.mu.
 
-// heldEnds counts the ends that wait in the outbox for a later message.
-type heldEnds struct {
-	count int
-	since task.Boot // when the last message was sent
-}
-
-const (
-	// queuePoll is the time between two checks of deadlines while attempts wait.
-	queuePoll = 10 * time.Millisecond
-	// holdEndsFor is the time after which such a check sends the ends that wait.
-	holdEndsFor = 20 * time.Millisecond
-)
+// holdFor is how long the news of an attempt from the slot queue may wait for that of others.
+const holdFor = 20 * time.Millisecond
 
 // enter starts a new attempt, or lets it wait in the slot queue.
 func (g *guard) enter(a *attempt) {
@@ -42,37 +32,30 @@ func (g *guard) withdraw(a *attempt) {
 	}
 }
 
-// giveBackOverdue ends the attempts that have waited too long, and reports whether others still wait.
-func (g *guard) giveBackOverdue(now task.Boot) bool {
+// giveBackOverdue ends the attempts that have waited too long.
+func (g *guard) giveBackOverdue(now task.Boot) {
 	for _, f := range g.slots.Overdue(now) {
 		a := g.held[f.Execution()]
 		a.noSlot = true
 		g.stop(a, task.StopDrain, 0) // a node that does not know Exit.NoSlot must not see a success
 	}
-	g.slotsAwaited = g.slots.Waiting() > 0
-	return g.slotsAwaited
 }
 
-// passOn tells the node of the end of an attempt, and returns those that get its slot.
-func (g *guard) passOn(a *attempt) (next []*attempt) {
-	if a.launch.Turn != nil {
-		next = g.attemptsOf(g.slots.Ended(a.x.Fence()))
+// passOn returns the attempts that get the slot of an ended one.
+func (g *guard) passOn(a *attempt) []*attempt {
+	if a.launch.Turn == nil {
+		return nil
 	}
-	g.reportEnd(a)
-	return next
+	return g.attemptsOf(g.slots.Ended(a.x.Fence()))
 }
 
-// reportEnd holds the end of a success back while the slot queue is long enough for the time that its report and new grants take.
-func (g *guard) reportEnd(a *attempt) {
-	if g.node.out == nil {
-		return // see notify
-	}
-	g.ends.count++
-	end := &Message{Op: OpExit, X: a.x, Exit: a.exit}
-	if a.launch.Turn != nil && a.exit.Succeeded() && g.ends.count < g.slots.Waiting() && g.slotsAwaited {
-		_ = g.node.out.Hold(end)
+// tell sends the node the start or end of an attempt. Good news from the slot queue waits for more, while the attempts behind it last for
+// the time that its report and new grants take: until as many have ended as wait. Each has two messages.
+func (g *guard) tell(a *attempt, m *Message) {
+	good := m.Exit == nil || m.Exit.Succeeded()
+	if out := g.node.out; out != nil && a.launch.Turn != nil && good && out.Held() < 2*g.slots.Waiting() {
+		_ = out.Hold(m, holdFor) // see notify
 		return
 	}
-	g.ends = heldEnds{since: g.clock.Boot()}
-	g.notify(end)
+	g.notify(m)
 }

@@ -98,11 +98,7 @@ func (g *guard) registerChild(a *attempt, c child) {
 		a.timeoutAt = a.began.Add(a.launch.Timeout.Duration())
 	}
 	g.children.mains[a.pid] = a
-	if started := (&Message{Op: OpStarted, X: a.x, Pid: a.pid}); g.node.out != nil && a.launch.Turn != nil {
-		_ = g.node.out.Hold(started) // the node need not wake up for it; watch sends it at the latest
-	} else {
-		g.notify(started)
-	}
+	g.tell(a, &Message{Op: OpStarted, X: a.x, Pid: a.pid})
 	switch do, reason := a.due(a.began); { // a deadline may have passed during a slow fork
 	case do == actKill:
 		g.stop(a, reason, 0)
