@@ -43,7 +43,6 @@ type Config struct {
 // Endpoint serves the HTTP requests of one running task. After a restart the node opens it again at the same address.
 type Endpoint struct {
 	Config
-	server *http.Server
 	socket *Spare
 	ctx    context.Context // canceled by Close
 	cancel context.CancelFunc
@@ -57,6 +56,7 @@ type Endpoint struct {
 
 	mu        sync.Mutex
 	closed    bool
+	server    *http.Server               // nil until the first caller comes
 	conns     map[net.Conn]time.Duration // when each connection became idle, by Clock.Awake; 0 while it is busy
 	throttled bool                       // progress was sent less than a second ago, so newer progress waits
 	progress  *string
@@ -65,19 +65,25 @@ type Endpoint struct {
 // Open starts to serve requests. On Windows it sets URL and Secret, which the task needs.
 func Open(cfg Config) (*Endpoint, error) {
 	e := &Endpoint{Config: cfg, rangeUnsure: cfg.Resumed, conns: map[net.Conn]time.Duration{}}
-	l, err := e.listen()
-	if err != nil {
+	e.ctx, e.cancel = context.WithCancel(context.Background())
+	if err := e.listen(); err != nil {
+		e.cancel()
 		return nil, err
 	}
-	e.ctx, e.cancel = context.WithCancel(context.Background())
-	routes := sync.OnceValue(e.routes) // build the routes at the first request, because most tasks send none
-	e.server = &http.Server{
-		Handler:           http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) { routes().ServeHTTP(w, req) }),
-		ReadHeaderTimeout: time.Minute, ErrorLog: slog.NewLogLogger(cfg.Log.Handler(), slog.LevelDebug),
-		BaseContext: func(net.Listener) context.Context { return e.ctx }, ConnState: e.limitConns,
-	}
-	e.wg.Go(func() { _ = e.server.Serve(l) }) // Serve returns when the endpoint is closed
 	return e, nil
+}
+
+// serve answers the requests on a listener in the background, unless the endpoint is closed.
+func (e *Endpoint) serve(l net.Listener) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.closed {
+		return
+	}
+	server := &http.Server{Handler: e.routes(), ReadHeaderTimeout: time.Minute, ErrorLog: slog.NewLogLogger(e.Log.Handler(), slog.LevelDebug),
+		BaseContext: func(net.Listener) context.Context { return e.ctx }, ConnState: e.limitConns}
+	e.server = server
+	e.wg.Go(func() { _ = server.Serve(l) }) // Serve returns when the endpoint is closed
 }
 
 // Close closes the socket, cancels running requests and closes all connections.
@@ -86,11 +92,13 @@ func (e *Endpoint) Close() { e.Leave().Close() }
 // Leave is like Close, but returns the socket for another endpoint. It returns nil if there is none, as on every later call.
 func (e *Endpoint) Leave() *Spare {
 	e.mu.Lock()
-	socket := e.socket
+	socket, server := e.socket, e.server
 	e.closed, e.socket = true, nil
 	e.mu.Unlock()
 	e.cancel()
-	_ = e.server.Close() // the listener may already be closed
+	if server != nil {
+		_ = server.Close() // the listener may already be closed
+	}
 	e.wg.Wait()
 	return socket
 }

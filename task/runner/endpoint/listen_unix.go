@@ -3,49 +3,82 @@
 package endpoint
 
 import (
+	"errors"
 	"net"
 	"os"
-	"sync/atomic"
-	"time"
+	"sync"
 
 	"golang.org/x/sys/unix"
 
 	"lanjobs/task/runner/files"
 )
 
-func (e *Endpoint) listen() (net.Listener, error) {
-	if e.socket = e.Spare.moveTo(e.Paths.Socket); e.socket == nil {
-		l, err := files.ListenUnix(e.Paths.Socket, e.Owner)
-		if err != nil {
-			return nil, err
-		}
-		e.socket = &Spare{l.(files.Socket).UnixListener, e.Paths.Socket}
+// listen gives the endpoint a socket, which it serves once somebody calls. Most tasks never do.
+func (e *Endpoint) listen() (err error) {
+	if e.socket = e.Spare.moveTo(e); e.socket == nil {
+		e.socket, err = newSocket(e)
 	}
-	return &loan{UnixListener: e.socket.listener}, nil
+	return err
 }
 
-// Spare is the listening socket of an endpoint, which another may use after it.
+// Spare is the listening socket of an endpoint. If nobody has called it, another endpoint may use it afterwards.
 type Spare struct {
 	listener *net.UnixListener
+	file     *os.File // the same socket, to wait for a caller without accepting it
 	path     string
+
+	mu     sync.Mutex
+	owner  *Endpoint
+	called bool
+}
+
+func newSocket(e *Endpoint) (*Spare, error) {
+	l, err := files.ListenUnix(e.Paths.Socket, e.Owner)
+	if err != nil {
+		return nil, err
+	}
+	s := &Spare{listener: l.(files.Socket).UnixListener, path: e.Paths.Socket, owner: e}
+	if s.file, err = s.listener.File(); err != nil {
+		return nil, errors.Join(err, l.Close())
+	}
+	go s.awaitCaller()
+	return s, nil
+}
+
+// awaitCaller lets the owner of the socket serve it, as soon as a connection waits or the socket is closed.
+func (s *Spare) awaitCaller() {
+	if raw, err := s.file.SyscallConn(); err == nil {
+		_ = raw.Read(hasCaller)
+	}
+	s.mu.Lock()
+	s.called = true
+	owner := s.owner
+	s.mu.Unlock()
+	_ = s.file.Close()
+	owner.serve(s.listener)
+}
+
+func hasCaller(socket uintptr) bool {
+	n, err := unix.Poll([]unix.PollFd{{Fd: int32(socket), Events: unix.POLLIN}}, 0)
+	return n != 0 || err != nil
 }
 
 // Close closes the socket and removes its file. s may be nil.
 func (s *Spare) Close() {
 	if s != nil {
-		_ = s.listener.Close() // an error leaves nothing to do
-		_ = os.Remove(s.path)  // a node that starts removes what is left
+		_, _ = s.listener.Close(), s.file.Close() // an error leaves nothing to do
+		_ = os.Remove(s.path)                     // a node that starts removes what is left
 	}
 }
 
-// moveTo gives the socket another path and returns it. If the task has changed its file, or if a connection to the old path waits, it
-// closes the socket and returns nil: somebody else could otherwise act under the fence of the next task.
-func (s *Spare) moveTo(path string) *Spare {
+// moveTo gives the socket to another endpoint and returns it. If the task has changed its file, or if somebody has called the old path, it
+// closes the socket and returns nil: that caller could otherwise act under the fence of the next task.
+func (s *Spare) moveTo(e *Endpoint) *Spare {
 	if s == nil {
 		return nil
 	}
-	if info, err := os.Lstat(s.path); err == nil && info.Mode() == os.ModeSocket|0o600 && unix.Rename(s.path, path) == nil {
-		if s.path = path; !s.hasCaller() && s.listener.SetDeadline(time.Time{}) == nil {
+	if info, err := os.Lstat(s.path); err == nil && info.Mode() == os.ModeSocket|0o600 && unix.Rename(s.path, e.Paths.Socket) == nil {
+		if s.path = e.Paths.Socket; s.passTo(e) {
 			return s
 		}
 	}
@@ -53,32 +86,15 @@ func (s *Spare) moveTo(path string) *Spare {
 	return nil
 }
 
-func (s *Spare) hasCaller() bool {
-	waiting := true
-	if raw, err := s.listener.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) {
-			n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0)
-			waiting = n != 0 || err != nil
-		})
+// passTo changes the owner unless the socket has had a caller, and reports whether it did.
+func (s *Spare) passTo(e *Endpoint) (passed bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if raw, err := s.file.SyscallConn(); err == nil && !s.called {
+		_ = raw.Control(func(socket uintptr) { passed = !hasCaller(socket) })
 	}
-	return waiting
-}
-
-// loan is a listener whose Close ends Accept, but leaves the socket open.
-type loan struct {
-	*net.UnixListener
-	over atomic.Bool
-}
-
-func (l *loan) Accept() (net.Conn, error) {
-	conn, err := l.UnixListener.Accept()
-	if err != nil && l.over.Load() {
-		return nil, net.ErrClosed
+	if passed {
+		s.owner = e
 	}
-	return conn, err
-}
-
-func (l *loan) Close() error {
-	l.over.Store(true)
-	return l.SetDeadline(time.Unix(1, 0))
+	return passed
 }
