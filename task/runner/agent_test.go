@@ -46,7 +46,7 @@ func agentMain(args []string) int {
 	if len(args) > 1 {
 		idle, _ = time.ParseDuration(args[1])
 	}
-	r, err := Open(context.Background(), Config{Dir: args[0], Exe: exe, NodeName: "nas", Backend: &fakeBackend{}, GuardIdle: idle})
+	r, err := Open(context.Background(), Config{Dir: args[0], Exe: exe, NodeName: "nas", Backend: &fakeBackend{}, GuardIdle: idle, Level: newestLevel})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1

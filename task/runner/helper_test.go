@@ -96,10 +96,12 @@ type bench struct {
 	onExit  func(Exit)
 }
 
+func newestLevel() int { return output.Packs.Level }
+
 func newBench(tb testing.TB, change ...func(*Config)) *bench {
 	tb.Helper()
 	b := &bench{tb: tb, backend: &fakeBackend{}, ended: map[task.ExecutionID]Exit{}, news: make(chan struct{}, 1), fences: 1000}
-	b.cfg = Config{Dir: shortDir(tb), Exe: self(tb), DisksReady: -1, NodeName: "nas", Backend: b.backend, Log: testLog(tb)}
+	b.cfg = Config{Dir: shortDir(tb), Exe: self(tb), DisksReady: -1, NodeName: "nas", Backend: b.backend, Log: testLog(tb), Level: newestLevel}
 	for _, f := range change {
 		f(&b.cfg)
 	}

@@ -163,3 +163,16 @@ func TestProcessesLeftRunningAreNamed(t *testing.T) {
 		}
 	})
 }
+
+// The guard adopts the orphans of a task. Those that end must not stay as zombies, or a long task could use up the pids of the machine.
+func TestEndedOrphansAreReapedWhileTheirTaskRuns(t *testing.T) {
+	t.Parallel()
+	b := newBench(t)
+	x := b.start(script(`(sleep 0.05 & echo $!); sleep 1000`), far())
+	b.until("the orphan has started", func() bool { return b.log(x, "stdout") != "" })
+	orphan := "/proc/" + strings.TrimSpace(b.log(x, "stdout"))
+	b.until("the orphan is gone", func() bool {
+		_, err := os.Stat(orphan)
+		return err != nil
+	})
+}

@@ -27,7 +27,10 @@ func TestMessagesKeepTheirReleasedForm(t *testing.T) {
 		`{"op":"extend","x":"x1","deadlines":{"Term":1,"Kill":9007199254740993,"End":3}}`: {Op: OpExtend, X: "x1", Deadlines: &task.Deadlines{Term: 1, Kill: 1<<53 + 1, End: 3}},
 		`{"op":"stop","x":"x1","reason":"cancel","grace":5}`:                              {Op: OpStop, X: "x1", Reason: task.StopCancel, Grace: 5},
 		`{"op":"keep","x":"x1","stream":"stdout","from":6}`:                               {Op: OpKeep, X: "x1", Stream: "stdout", From: 6},
-		`{"op":"held","x":"x1","pid":7,"ran":8,"frozen_at":9}`:                            {Op: OpHeld, X: "x1", Pid: 7, Ran: 8, FrozenAt: 9},
+		`{"op":"start","launch":{"path":"","args":null,"env":null,"dir":"","mark":"","stop_file":"","stop_grace":0,"granted":0,"returns_log":true}}`: {
+			Op: OpStart, Launch: &Launch{ReturnsLog: true}},
+		`{"op":"exit","exit":{"log":"/wA="}}`:                  {Op: OpExit, Exit: &Exit{Log: []byte{255, 0}}},
+		`{"op":"held","x":"x1","pid":7,"ran":8,"frozen_at":9}`: {Op: OpHeld, X: "x1", Pid: 7, Ran: 8, FrozenAt: 9},
 		`{"op":"exit","x":"x1","exit":{"code":1,"signal":9,"reason":"timeout","began":true,"start_error":"e","oom":true,"run_millis":2,` +
 			`"survivors":[3],"guard_died":true,"silent":true,"limit":4,"memory_mb":5,"no_slot":true}}`: {
 			Op: OpExit, X: "x1", Exit: &Exit{Code: 1, Signal: 9, Reason: task.StopTimeout, Began: true, StartError: "e", OOM: true, RunMillis: 2,
