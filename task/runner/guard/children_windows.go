@@ -161,6 +161,7 @@ func startFailure(err error, l *Launch) Exit {
 // readNow returns 0 on Windows, where killing a task's processes closes its output pipes.
 func readNow(uintptr, []byte) int { return 0 }
 
-func reapOrphan() int { return 0 }
+// reapOrphans does nothing: on Windows an ended process needs no parent.
+func (*guard) reapOrphans() {}
 
 func oomKills() (uint64, bool) { return 0, false }

@@ -13,11 +13,16 @@
 // If there are several reasons to stop, the first one is reported. An attempt has ended when its command has exited, all its other
 // processes are killed, and its log is complete. It never waits for a pipe that an unrelated process holds open.
 //
+// # Goroutines
+//
+// One goroutine starts a command and waits for its end (spawn.go). It reads the first output too; if the command outlasts that, each pipe
+// gets a reader. One loop enforces all deadlines (poll.go), and never touches a disk.
+//
 // # Very short attempts
 //
 // They arrive before they have a slot, and wait in the slot queue (slotqueue.go). The guard starts each when another ends, and reports
-// several ends in one write. If the node started them, every slot would stand empty until it had woken up, and a fifth of the speed would
-// be lost. All other attempts start at once.
+// several ends in one write. Their log needs no file: it goes to the node with the end. docs/PERFORMANCE.md says what each of these gains.
+// All other attempts start at once.
 //
 // # Other versions
 //
@@ -28,6 +33,7 @@
 //
 //	the node dies or hangs   tasks keep running; each is stopped at its own deadline
 //	the guard dies           the kernel kills the commands, and the node kills the processes that they started
+//	                         output of the last 100 ms may be lost, if it was the first of its task
 //	both die                 the kernel kills the commands; the processes that they started run on until the node starts again
 //	the machine sleeps       deadlines include sleep: tasks past their deadline are killed within 250 ms of waking
 //	the reader is slow       the task blocks on its pipe; it is still stopped in time, and its end is reported at once

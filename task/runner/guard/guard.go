@@ -108,11 +108,11 @@ func runGuard(c Config, log *slog.Logger) error {
 	// Nothing waits for the goroutines below: the process exits when this function returns, and their state is on disk by then.
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
+	go g.watchWhileBusy(ctx)
 	go g.flushLogs(ctx)
 	go g.accept(listener, hello)
 	fmt.Println("ready")
-	go func() { g.waitIdle(); stop() }()
-	g.watchWhileBusy(ctx) // on the main thread, for reapOrphans
+	g.waitIdle()
 	// Close the listener first: a node that connects later then gets an error, reads the journal, and starts a new guard.
 	return errors.Join(listener.Close(), g.journal.close())
 }
@@ -171,8 +171,7 @@ func (g *guard) waitIdle() {
 // Command is the first argument of the guard's process.
 const Command = "guard"
 
-// Main runs the guard's process and returns its exit code. It must be called by the program's first goroutine. The node starts the process,
-// and waits for "ready" on its standard output.
+// Main runs the guard's process and returns its exit code. The node starts it, and waits for "ready" on its standard output.
 func Main(args []string) int {
 	var c Config
 	flags := flag.NewFlagSet("guard", flag.ContinueOnError)

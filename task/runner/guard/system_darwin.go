@@ -17,7 +17,8 @@ func commandAttr(_ *cgroup.Group, u *users.User) *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setsid: true, Credential: u.Credential()}
 }
 
-func reapOrphan() int { return 0 }
+// reapOrphans does nothing: macOS gives orphans to launchd.
+func (*guard) reapOrphans() {}
 
 func makePipe() (ends [2]int, err error) {
 	syscall.ForkLock.RLock() // no command may inherit the pipe before it is marked

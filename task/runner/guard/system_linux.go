@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -16,18 +17,45 @@ import (
 // becomeReaper makes this process a subreaper: it becomes the parent of every descendant whose own parent exits.
 func becomeReaper() error { return unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) }
 
-// The kernel gives orphans to the main thread. The goroutine that calls Main keeps that thread for itself, so no command is started there,
-// and the children of the thread are exactly the orphans. Only an init function can be sure to run on it.
+// The kernel gives orphans to the main thread. The guard's first goroutine keeps that thread for itself, so no command is started there,
+// and its children are exactly the orphans (process.Orphans). Only an init function can be sure to run on that thread.
 func init() {
 	if len(os.Args) > 1 && os.Args[1] == Command {
 		runtime.LockOSThread()
 	}
 }
 
-// reapOrphan removes an orphan that has ended, and returns its pid. It returns 0 if there is none. It must be called on the main thread.
-func reapOrphan() int {
-	pid, _ := unix.Wait4(-1, nil, unix.WNOHANG|unix.WNOTHREAD, nil) // fails if there is no orphan at all
-	return max(pid, 0)
+// reapOrphans removes the children that have ended and that no goroutine waits for. It leaves the rest to the next call if a fork is in
+// progress, or if it meets a command.
+func (g *guard) reapOrphans() {
+	if !g.children.searching.TryLock() {
+		return
+	}
+	defer g.children.searching.Unlock()
+	for pid := endedChild(); pid != 0; pid = endedChild() {
+		g.mu.Lock()
+		isCommand := g.children.mains[pid] != nil
+		delete(g.children.orphans, pid)
+		g.mu.Unlock()
+		if isCommand {
+			return
+		}
+		_, _ = unix.Wait4(pid, nil, unix.WNOHANG, nil) // fails for a command that has just been removed
+	}
+}
+
+// endedChild returns the pid of a child that has ended, without removing it. It returns 0 if there is none.
+func endedChild() int {
+	type childInfo struct { // how siginfo_t begins for SIGCHLD
+		_   [3]int32
+		_   [0]uintptr
+		pid int32
+	}
+	var info unix.Siginfo
+	if unix.Waitid(unix.P_ALL, 0, &info, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil) != nil {
+		return 0
+	}
+	return int((*childInfo)(unsafe.Pointer(&info)).pid)
 }
 
 // normalOOMScore resets a negative oom_score_adj to 0, so that tasks do not inherit the node's protection from the out-of-memory

@@ -118,7 +118,7 @@ func Signal(p Info, sig syscall.Signal) {
 }
 
 // Orphans lists the processes, including zombies, that this process adopted when their parents exited. It reads the children of
-// the main thread: the kernel gives orphans to that thread, and tasks are started only by other threads. ok is false if the
+// the main thread: the kernel gives orphans to that thread, and the guard starts tasks only on other threads. ok is false if the
 // kernel does not list the children of threads.
 func Orphans() (pids []int, ok bool) {
 	list, err := orphanList()
