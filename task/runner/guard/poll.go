@@ -2,6 +2,7 @@ package guard
 
 import (
 	"context"
+	"runtime/debug"
 	"sync"
 	"time"
 
@@ -23,10 +24,22 @@ const (
 	oomSample = 10 // number of deadline checks between two reads of the kernel's out-of-memory kill counter
 )
 
+// shrinkAfter is how long the guard is without tasks before it gives its spare memory back.
+const shrinkAfter = 2 * time.Second
+
 // watchWhileBusy runs watch whenever there are tasks.
 func (g *guard) watchWhileBusy(ctx context.Context) {
-	for bell.Wait(ctx, g.wake) {
-		g.watch(ctx)
+	var shrink <-chan time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-shrink:
+			debug.FreeOSMemory()
+		case <-g.wake:
+			g.watch(ctx)
+			shrink = g.clock.After(shrinkAfter)
+		}
 	}
 }
 
