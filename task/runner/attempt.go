@@ -300,13 +300,13 @@ func (r *Runner) end(a *attempt, e *guard.Exit) {
 
 // endLocked ends an attempt. If it is called several times, the first result counts. The caller holds mu.
 func (r *Runner) endLocked(a *attempt, e *guard.Exit) {
+	if e.Log != nil { // also if the node has ended the attempt, because the guard was late
+		r.cfg.Logs.Add(a.x, e.Log) // deliver writes it
+	}
 	if a.ended {
 		return
 	}
 	a.ended, a.exit = true, e
-	if e.Log != nil {
-		r.cfg.Logs.Add(a.x, e.Log) // deliver writes it
-	}
 	a.over.Ring()
 	if !a.record.SetupRun {
 		r.ended.Add(a)

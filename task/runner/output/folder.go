@@ -1,10 +1,10 @@
 package output
 
 import (
-	"cmp"
 	"errors"
 	"maps"
 	"slices"
+	"sort"
 	"sync"
 
 	"lanjobs/task"
@@ -87,7 +87,7 @@ func (f *Folder) eachPack(fences []task.Fence, use func(*pack, []task.Fence) err
 	var errs []error
 	for fences = slices.Sorted(slices.Values(fences)); len(fences) > 0; {
 		first := packOf(fences[0])
-		n, _ := slices.BinarySearchFunc(fences, first+fencesPerPack, cmp.Compare)
+		n := sort.Search(len(fences), func(i int) bool { return packOf(fences[i]) > first })
 		p, err := f.pack(first)
 		if err == nil {
 			err = use(p, fences[:n])

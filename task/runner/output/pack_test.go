@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -104,6 +105,15 @@ func TestPackKeepsItsReleasedForm(t *testing.T) {
 	addShort(t, f, 300)
 	if data, err := os.ReadFile(filepath.Join(f.Dir, "short-x74.pack")); hex.EncodeToString(data) != released {
 		t.Errorf("%x, %v in %q", data, err, filesIn(f.Dir))
+	}
+}
+
+// Another machine can name any fence for a copy.
+func TestPackOfTheHighestFence(t *testing.T) {
+	f := folder(t.TempDir())
+	addShort(t, f, 1, math.MaxUint64)
+	if got := readable(t, f.Dir, 1, math.MaxUint64); len(got) != 2 {
+		t.Errorf("%v are stored", got)
 	}
 }
 
