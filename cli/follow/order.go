@@ -31,17 +31,12 @@ type recording struct {
 	succeeded bool
 }
 
-const (
-	// maxDue is how many shards may wait to be written while a job runs.
-	maxDue = 1 << 17
-	// spoolMemory is how many bytes of output may wait in memory.
-	spoolMemory = 256 << 10
-)
+// maxDue is how many shards may wait to be written while a job runs.
+const maxDue = 1 << 17
 
 // newOrderedPrinter starts the goroutine that writes. It calls fail if that fails.
 func newOrderedPrinter(ctx context.Context, l *Logs, q stream.Query, fail func(error)) *orderedPrinter {
 	p := &orderedPrinter{Logs: l, streams: q.Streams, attempts: map[task.Fence]*recording{}, due: make(chan *recording), written: make(chan struct{})}
-	p.spool.room = spoolMemory
 	if q.Follow {
 		p.due = make(chan *recording, maxDue)
 	}

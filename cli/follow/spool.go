@@ -1,7 +1,6 @@
 package follow
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"os"
@@ -11,11 +10,10 @@ import (
 // spoolFileBytes is the size at which a spool begins a new file. A file is deleted when nothing in it is needed any more.
 const spoolFileBytes = 64 << 20
 
-// spool keeps output until its turn comes: in memory while there is room, and otherwise in temporary files. All attempts share these files,
-// so that a million short outputs do not need a million files.
+// spool keeps output in temporary files until its turn comes. All attempts share these files, so that a million short outputs do not need a
+// million files.
 type spool struct {
 	mu     sync.Mutex
-	room   int // how many more bytes may be kept in memory
 	newest *spoolFile
 	files  map[*spoolFile]bool
 }
@@ -29,9 +27,7 @@ type spoolFile struct {
 // spooled is one stream of an attempt's output in a spool.
 type spooled []extent
 
-// extent is a part of a file, or else bytes in memory.
 type extent struct {
-	held     []byte
 	file     *spoolFile
 	from, to int64
 }
@@ -43,10 +39,6 @@ func (s *spool) add(to *spooled, data []byte) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(data) <= s.room {
-		*to, s.room = append(*to, extent{held: bytes.Clone(data)}), s.room-len(data)
-		return nil
-	}
 	f, err := s.current()
 	if err == nil {
 		_, err = f.WriteAt(data, f.size)
@@ -58,7 +50,7 @@ func (s *spool) add(to *spooled, data []byte) error {
 	if last := len(*to) - 1; last >= 0 && (*to)[last].file == f && (*to)[last].to == f.size {
 		(*to)[last].to = end
 	} else {
-		*to = append(*to, extent{file: f, from: f.size, to: end})
+		*to = append(*to, extent{f, f.size, end})
 	}
 	f.size, f.needed = end, f.needed+int64(len(data))
 	return nil
@@ -85,11 +77,7 @@ func (s *spool) current() (*spoolFile, error) {
 // copyTo writes a stream to w. buffer is used for the copy.
 func (p spooled) copyTo(w io.Writer, buffer []byte) error {
 	for _, e := range p {
-		var from io.Reader = bytes.NewReader(e.held)
-		if e.file != nil {
-			from = io.NewSectionReader(e.file, e.from, e.to-e.from)
-		}
-		if _, err := io.CopyBuffer(w, from, buffer); err != nil {
+		if _, err := io.CopyBuffer(w, io.NewSectionReader(e.file, e.from, e.to-e.from), buffer); err != nil {
 			return err
 		}
 	}
@@ -101,10 +89,6 @@ func (s *spool) free(p spooled) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, e := range p {
-		if e.file == nil {
-			s.room += len(e.held)
-			continue
-		}
 		switch e.file.needed -= e.to - e.from; {
 		case e.file.needed > 0:
 		case e.file == s.newest:
