@@ -140,7 +140,7 @@ func TestDataFoldersOfReleasesOpenWhole(t *testing.T) {
 				d := harness.NewDesk(t, "lanjobs")
 				unpack(d, commit, archive, "data")
 				d.Serve("serve")
-				sameAnswers(d, commit, nil)
+				sameAnswers(d, commit, nil, "token ls") // the frozen tokens expire a day after they were made
 				if out := d.Must("logs", "done/first/0"); out != "working on north\n" {
 					t.Errorf("the task's log is %q", out)
 				}
