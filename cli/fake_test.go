@@ -203,6 +203,7 @@ func (f *fakeAPI) submit(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var started *fakeJob
+	onSubmit := f.onSubmit // once the command has its answer, the test may set another
 	f.locked(func(r *http.Request) any {
 		id := r.Header.Get(transport.HeaderRequestID)
 		if id == "" && r.URL.Query().Get("dry_run") == "" {
@@ -222,8 +223,8 @@ func (f *fakeAPI) submit(w http.ResponseWriter, r *http.Request) {
 		started = f.add(spec)
 		return apitype.SubmitReply{ID: started.view.ID, Name: spec.Name, Note: f.note}
 	})(w, r)
-	if started != nil && f.onSubmit != nil {
-		go f.onSubmit(started)
+	if started != nil && onSubmit != nil {
+		go onSubmit(started)
 	}
 }
 
