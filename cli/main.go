@@ -21,16 +21,16 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/cli/system"
 	"lanjobs/node/local"
+	"lanjobs/task"
 	"lanjobs/task/runner"
 	"lanjobs/task/system/power"
-	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
 )
 
 // Main runs one command line and returns its exit code. args[0] is the program.
-func Main(args []string, version string) int {
+func Main(args []string, version string, clock task.Clock) int {
 	// The guard process, which supervises tasks, skips the setup below: it must outlive the node, so it handles signals itself.
 	if len(args) > 1 && args[1] == "guard" {
 		power.WithholdAlarmRight()
@@ -39,7 +39,7 @@ func Main(args []string, version string) int {
 	if len(args) > 1 && args[1] == power.NoticesCommand {
 		return power.NoticesMain()
 	}
-	w := thisMachine(version)
+	w := thisMachine(version, clock)
 	ctx, stop := interruptible(context.Background(), w)
 	defer stop()
 	if handed, err := handOver(ctx, w, args[1:]); handed {
@@ -83,10 +83,10 @@ func run(ctx context.Context, c *command.Call) error {
 	return err
 }
 
-// thisMachine returns the real terminal, clock and node functions for commands to use.
-func thisMachine(version string) *command.World {
+// thisMachine returns the real terminal and node functions for commands to use.
+func thisMachine(version string, clock task.Clock) *command.World {
 	w := &command.World{
-		Clock: sysclock.New(),
+		Clock: clock,
 		Screen: screen.Screen{Stdout: os.Stdout, Stderr: os.Stderr, OutTTY: movesCursor(os.Stdout), ErrTTY: movesCursor(os.Stderr),
 			OutPipe: isPipe(os.Stdout), OutLog: isLog(os.Stdout, os.Stderr),
 			Background: func() bool { return system.InBackground(os.Stderr) },
@@ -95,7 +95,7 @@ func thisMachine(version string) *command.World {
 		Machine: reach.Machine{GOOS: runtime.GOOS, Root: system.Privileged, Getenv: os.Getenv, Nodes: local.Nodes, Socket: transport.SocketTransport,
 			DataDir:   func() string { return local.DefaultConfig().DataDir },
 			ConfigDir: os.UserConfigDir, LogIn: join.Login, LogInByCode: join.LoginByCode},
-		Host: host.Host{Nodes: host.RealNodes(), Services: host.SystemServices(), Launch: host.LaunchDetached, Version: version},
+		Host: host.Host{Nodes: host.RealNodes(clock), Services: host.SystemServices(), Launch: host.LaunchDetached, Version: version},
 	}
 	w.Machine.CheckHostName = func(ctx context.Context, a *identity.Access) error {
 		return transport.CheckHostName(ctx, a, transport.DialTCP, w.Clock)

@@ -11,6 +11,7 @@ import (
 	"unsafe"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/tests/wrongclock"
 	"lanjobs/node/local"
 	"lanjobs/task"
 )
@@ -26,18 +27,12 @@ type wrongClock struct {
 	file *clockFile
 }
 
-// Wall moves only the date. Time.Add would also move the monotonic reading, which setting a real clock does not.
 func (c wrongClock) Wall() time.Time {
-	now := c.Clock.Wall()
-	if ahead := c.file.seconds.Load(); ahead != 0 {
+	ahead := c.file.seconds.Load()
+	if ahead != 0 {
 		c.file.reads.Add(1)
-		want := now.Unix() + ahead
-		*(*int64)(unsafe.Pointer(&now)) += ahead << 30 // the seconds of a time.Time with a monotonic reading are above 30 bits of nanoseconds
-		if now.Unix() != want {
-			panic("the layout of time.Time has changed")
-		}
 	}
-	return now
+	return wrongclock.Shift(c.Clock.Wall(), ahead)
 }
 
 func nodeConfig(c *command.Call) (local.Config, error) {

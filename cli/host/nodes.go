@@ -14,6 +14,7 @@ import (
 	"lanjobs/node/joining"
 	"lanjobs/node/local"
 	"lanjobs/node/recovery"
+	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
@@ -48,9 +49,13 @@ type Node interface {
 }
 
 // RealNodes returns the real implementation of Nodes.
-func RealNodes() Nodes {
+func RealNodes(clock task.Clock) Nodes {
 	return Nodes{
-		Config: local.DefaultConfig,
+		Config: func() local.Config {
+			cfg := local.DefaultConfig()
+			cfg.Clock = clock
+			return cfg
+		},
 		Open:   func(ctx context.Context, cfg local.Config) (Node, error) { return node.Open(ctx, cfg) },
 		Create: joining.CreateCluster,
 		Check:  node.CheckHere,

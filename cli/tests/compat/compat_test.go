@@ -15,9 +15,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
+	"lanjobs/task/apitype"
 	"lanjobs/task/legacy"
 )
 
@@ -117,6 +119,17 @@ func sameAnswers(d *harness.Desk, commit string, skip []string, without ...strin
 	}
 }
 
+// frozenAt returns when a commit has written its data.
+func frozenAt(t *testing.T, commit string) time.Time {
+	var answers struct {
+		Job apitype.JobView `json:"show done"`
+	}
+	if err := json.Unmarshal([]byte(repo.ReadText(t, harness.CompatDir, commit, "answers.json")), &answers); err != nil {
+		t.Fatal(err)
+	}
+	return answers.Job.Submitted
+}
+
 // worksOn checks that the frozen work goes on: from its checkpoint, with its shard keys, and by its schedule.
 func worksOn(d *harness.Desk) {
 	d.T.Helper()
@@ -138,9 +151,10 @@ func TestDataFoldersOfReleasesOpenWhole(t *testing.T) {
 		for _, archive := range []string{"log.zip", "snapshot.zip"} {
 			t.Run(archive, func(t *testing.T) {
 				d := harness.NewDesk(t, "lanjobs")
+				d.Behind = time.Since(frozenAt(t, commit)) - time.Hour // the frozen token expires after a day
 				unpack(d, commit, archive, "data")
 				d.Serve("serve")
-				sameAnswers(d, commit, nil, "token ls") // the frozen tokens expire a day after they were made
+				sameAnswers(d, commit, nil)
 				if out := d.Must("logs", "done/first/0"); out != "working on north\n" {
 					t.Errorf("the task's log is %q", out)
 				}

@@ -22,6 +22,8 @@ type Desk struct {
 	Home, Listen string
 	ByLogin      bool   // the user has no node
 	Cwd          string // where commands run, if not in home
+	// Behind is by how much the wall clock of today's program is behind the true time.
+	Behind time.Duration
 }
 
 func NewDesk(t *testing.T, exe string) *Desk {
@@ -50,7 +52,7 @@ func (d *Desk) command(args ...string) *exec.Cmd {
 		cmd.Dir = d.Cwd
 	}
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + d.Home, "XDG_CONFIG_HOME=" + d.Path("config"), "TZ=UTC", "LANG=C.UTF-8",
-		"LANJOBS_NODES_DIR=" + d.Home, "LANJOBS_MACHINE_ID=" + frozenMachine}
+		"LANJOBS_NODES_DIR=" + d.Home, "LANJOBS_MACHINE_ID=" + frozenMachine, behindVariable + "=" + d.Behind.String()}
 	if !d.ByLogin {
 		cmd.Env = append(cmd.Env, "LANJOBS_DATA_DIR="+d.Path("data"))
 	}

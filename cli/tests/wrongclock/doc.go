@@ -1,0 +1,2 @@
+// Package wrongclock lets tests run lanjobs with another date.
+package wrongclock
