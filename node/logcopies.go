@@ -94,7 +94,7 @@ func (l *logs) allFolders() ([]*output.Folder, error) {
 
 // read returns a piece of an attempt's output to the calling node.
 func (l *logs) read(ctx context.Context, _ task.NodeID, q *transport.LogRequest) (*transport.LogReply, error) {
-	want := output.Query{Execution: q.Execution, Stream: q.Stream, From: q.From, Limit: q.Limit, Tail: q.Tail, To: q.To, Times: q.Times, Hold: q.Hold, Typed: q.Typed}
+	want := output.Query{Execution: q.Execution, Stream: q.Stream, From: q.From, Limit: q.Limit, Tail: q.Tail, To: q.To, Times: q.Times, Hold: q.Hold, Typed: q.Typed, Find: q.Find}
 	var p output.Piece
 	folder, err := l.folderOf(q.Node)
 	switch {
@@ -110,13 +110,19 @@ func (l *logs) read(ctx context.Context, _ task.NodeID, q *transport.LogRequest)
 	if err != nil {
 		return nil, err
 	}
-	return &transport.LogReply{Data: p.Data, From: p.From, Next: p.Next, Done: p.Done, Ended: p.Ended, Until: p.Until, Typed: q.Typed, Dropped: p.Dropped}, nil
+	return &transport.LogReply{Data: p.Data, From: p.From, Next: p.Next, Done: p.Done, Ended: p.Ended, Until: p.Until, Typed: q.Typed, Dropped: p.Dropped,
+		Searched: q.Find != "", Found: task.Map(p.Found, func(f output.Found) transport.FoundLine {
+			return transport.FoundLine{Execution: q.Execution, Offset: f.Offset, Time: f.Time, Text: f.Text}
+		})}, nil
 }
 
 // readMany returns pieces of several logs, up to a limit. The tasks of all of them hear of their reader.
 func (l *logs) readMany(ctx context.Context, from task.NodeID, q *transport.LogsRequest) (*transport.LogsReply, error) {
 	r, left := &transport.LogsReply{}, q.Limit
 	for _, one := range q.Logs {
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
 		if left <= 0 {
 			if one.Keep && one.Node == l.self {
 				l.runner.KeepLog(one.Execution, one.Stream, one.From)
@@ -128,7 +134,7 @@ func (l *logs) readMany(ctx context.Context, from task.NodeID, q *transport.Logs
 		}
 		answer := transport.LogAnswer{Failed: true}
 		if piece, err := l.read(ctx, from, &one); err == nil {
-			answer, left = transport.LogAnswer{Piece: *piece}, left-len(piece.Data)
+			answer, left = transport.LogAnswer{Piece: *piece}, left-len(piece.Data)-len(piece.Found)
 		}
 		r.Logs = append(r.Logs, answer)
 	}
@@ -155,32 +161,27 @@ func (l *logs) store(_ context.Context, from task.NodeID, q *transport.CopyLogRe
 	return r, err
 }
 
-// search returns the lines of stored task output that contain a text.
-func (l *logs) search(ctx context.Context, _ task.NodeID, q *transport.SearchLogsRequest) (*transport.SearchLogsReply, error) {
-	folder, err := l.folderOf(q.Node)
-	if err != nil {
-		return nil, err
-	}
+// search answers the search of a leader that does not know LogRequest.Find.
+func (l *logs) search(ctx context.Context, from task.NodeID, q *transport.SearchLogsRequest) (*transport.SearchLogsReply, error) {
 	r := &transport.SearchLogsReply{}
 	for _, x := range q.Executions {
 		if ctx.Err() != nil || len(r.Found) >= q.Limit {
 			break
 		}
-		log, err := folder.Search(x, q.Text, q.Limit-len(r.Found))
+		log, err := l.read(ctx, from, &transport.LogRequest{Node: q.Node, Execution: x, Find: q.Text, Limit: q.Limit - len(r.Found)})
 		if errors.Is(err, task.ErrNotFound) {
 			r.Missing = append(r.Missing, x)
+			continue
 		} else if err != nil {
 			return nil, err
 		}
-		if log.Gap {
+		if log.Dropped > 0 {
 			r.Gaps++
 		}
-		if log.Open && (log.Printed || q.Node != l.self) { // the original log of a silent task has no mark
+		if log.Cut(q.Node != l.self) {
 			r.Cut = append(r.Cut, x)
 		}
-		for _, f := range log.Found {
-			r.Found = append(r.Found, transport.FoundLine{Execution: x, Offset: f.Offset, Time: f.Time, Text: f.Text})
-		}
+		r.Found = append(r.Found, log.Found...)
 	}
 	return r, ctx.Err()
 }

@@ -30,6 +30,8 @@ type OutputRecord struct {
 	Stream string `json:"stream,omitempty"` // stdout or stderr; empty if both are read together
 	Data   []byte `json:"data,omitempty"`
 	Whole  bool   `json:"whole,omitempty"` // Data is all that the attempt has printed to this stream
+	// Found replaces Data in a search. No route serves such a stream.
+	Found []FoundLine `json:"-"`
 
 	Cause   OutputCause   `json:"cause,omitempty"`   // of a gap; at the end of a shard, why its attempt's output may not be exactly its own
 	Bytes   int64         `json:"bytes,omitempty"`   // the size of a gap, if it is known

@@ -235,6 +235,8 @@ type LogRequest struct {
 	Hold      task.Millis // how long to wait for new output if the attempt is still running
 	Keep      bool        // the reader needs all output from From on, so the task must wait for it
 	Typed     bool        // the reader wants a gap as LogReply.Dropped, and not as a line
+	// Find asks for the lines that contain this text, in upper or lower case, instead of Data. Limit then counts these lines.
+	Find string
 }
 
 // LogReply is a piece of an attempt's output. Done means that the attempt has ended and no more output follows.
@@ -248,6 +250,9 @@ type LogReply struct {
 	// Typed confirms LogRequest.Typed, which earlier versions ignore. Dropped bytes are then missing before Data.
 	Typed   bool
 	Dropped int64
+	// Searched confirms LogRequest.Find, which earlier versions ignore.
+	Searched bool
+	Found    []FoundLine
 }
 
 // CopyLogRequest carries new task output from the calling node to the node that keeps its copies. Repeating it is harmless.
@@ -256,7 +261,8 @@ type CopyLogRequest struct{ Parts []task.LogPart }
 // CopyLogReply has, for each part, the number of bytes that the receiver now stores. The sender continues from there.
 type CopyLogReply struct{ Sizes []int64 }
 
-// SearchLogsRequest searches for a text, ignoring case, in the output of attempts that ran on one node.
+// SearchLogsRequest searches for a text, ignoring case, in the output of attempts that ran on one node. It serves the versions that
+// do not know LogRequest.Find.
 type SearchLogsRequest struct {
 	Node       task.NodeID // the node that ran the attempts
 	Executions []task.ExecutionID

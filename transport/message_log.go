@@ -17,3 +17,7 @@ type LogAnswer struct {
 	Piece  LogReply
 	Failed bool
 }
+
+// Cut reports whether a piece is the last one of a log that is not marked as complete. On the machine that ran it, the log of a task that
+// has printed nothing has no such mark.
+func (r *LogReply) Cut(ofCopy bool) bool { return r.Done && !r.Ended && (r.Next > 0 || ofCopy) }

@@ -39,7 +39,7 @@ func (c *cluster) readMany(to nodeID, q *transport.LogsRequest, reply *transport
 		if errors.Is(err, task.ErrNoLeader) {
 			return err
 		}
-		reply.Logs, left = append(reply.Logs, transport.LogAnswer{Piece: piece, Failed: err != nil}), left-len(piece.Data)
+		reply.Logs, left = append(reply.Logs, transport.LogAnswer{Piece: piece, Failed: err != nil}), left-len(piece.Data)-len(piece.Found)
 	}
 	return nil
 }

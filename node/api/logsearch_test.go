@@ -2,59 +2,114 @@ package api
 
 import (
 	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"
 )
 
-// Each machine searches its own logs. The logs of a silent machine are searched in their copies, without duplicate matches.
+// storedLog is a log on one machine.
+type storedLog struct {
+	text    string
+	open    bool // it has no mark of its end
+	dropped int64
+}
+
+// search returns what a machine answers to LogRequest.Find.
+func (l storedLog) search(r *transport.LogRequest) transport.LogReply {
+	reply := transport.LogReply{Next: r.From, Typed: true, Searched: true}
+	if r.From == 0 {
+		reply.Dropped = l.dropped
+	}
+	for line := range strings.Lines(l.text[min(int(r.From), len(l.text)):]) {
+		if strings.Contains(strings.ToLower(line), r.Find) {
+			if len(reply.Found) == r.Limit {
+				return reply
+			}
+			reply.Found = append(reply.Found, transport.FoundLine{Offset: reply.Next, Time: noon.UnixMilli(), Text: strings.TrimSpace(line)})
+		}
+		reply.Next += int64(len(line))
+	}
+	reply.Done, reply.Ended = true, !l.open
+	return reply
+}
+
+// disks has the logs and copies of each machine that answers.
+type disks map[nodeID]map[task.ExecutionID]storedLog
+
+// searchIn answers searches as the machines do. The machine n4 is too old for LogRequest.Find.
+func (c *cluster) searchIn(d disks) {
+	answer := func(to nodeID, r *transport.LogRequest) (transport.LogReply, error) {
+		log, has := d[to][r.Execution]
+		switch {
+		case d[to] == nil:
+			return transport.LogReply{}, task.NewProblem(task.ErrNoLeader, "no answer", "")
+		case !has:
+			return transport.LogReply{}, task.ErrNotFound
+		case to == "n4":
+			return transport.LogReply{Data: []byte(log.text), Next: int64(len(log.text)), Done: true, Ended: !log.open}, nil
+		case r.Find == "":
+			c.t.Errorf("%s was asked for all of %s", to, r.Execution)
+		}
+		return log.search(r), nil
+	}
+	c.logNode(answer)
+	read := c.call
+	c.call = func(ctx context.Context, to nodeID, method transport.Method, request, reply any) error {
+		q, is := request.(*transport.SearchLogsRequest)
+		if !is {
+			return read(ctx, to, method, request, reply)
+		}
+		r := d[to][q.Executions[0]].search(&transport.LogRequest{Find: q.Text, Limit: q.Limit})
+		*reply.(*transport.SearchLogsReply) = transport.SearchLogsReply{Found: r.Found, Gaps: int(min(r.Dropped, 1))}
+		return nil
+	}
+}
+
+func (c *cluster) grep(query string) (found transport.FoundOutput) {
+	c.get("/v1/jobs/hello/grep?" + query).ok(&found)
+	return found
+}
+
+func describeLines(lines []transport.OutputLine) string {
+	return strings.Join(task.Map(lines, func(l transport.OutputLine) string {
+		return fmt.Sprintf("%d#%d@%d %s", l.Shard, l.Attempt, l.Offset, l.Text)
+	}), ", ")
+}
+
+// The logs of a silent machine are searched in their copies, without duplicate matches.
 func TestSearchInAllOutput(t *testing.T) {
 	c := newCluster(t)
 	c.submit("name: hello\nretry: {jitter: 0%, initial: 0}\nshards: 3\nrun: echo\n")
 	c.fail("n3", "j7k3q9", 0, 0, 1) // execution id x1
 	c.do(1)
 	c.run("n1", "j7k3q9", 0, 0, 1) // execution ids x2 and x3
-	output := map[task.ExecutionID]string{"x1": "Out of memory", "x2": "memory is fine", "x3": "nothing"}
-	c.call = func(_ context.Context, to nodeID, method transport.Method, request, reply any) error {
-		q := request.(*transport.SearchLogsRequest)
-		if method != transport.MethodSearchLogs || to == "n3" {
-			return task.NewProblem(task.ErrNoLeader, "no answer", "")
-		}
-		for _, x := range q.Executions {
-			if strings.Contains(strings.ToLower(output[x]), q.Text) {
-				r := reply.(*transport.SearchLogsReply)
-				r.Found = append(r.Found, transport.FoundLine{Execution: x, Offset: 7, Time: noon.UnixMilli(), Text: output[x]})
-			}
-		}
-		return nil
-	}
-	var found transport.FoundOutput
-	c.get("/v1/jobs/hello/grep?q=memory").ok(&found)
-	want := []transport.OutputLine{
-		{Stage: "main", Attempt: 1, Offset: 7, Time: noon, Text: "Out of memory"}, {Stage: "main", Attempt: 2, Offset: 7, Time: noon, Text: "memory is fine"},
-	}
-	if !slices.EqualFunc(found.Lines, want, func(a, b transport.OutputLine) bool {
-		return a.Time.Equal(b.Time) && a.Text == b.Text && a.Attempt == b.Attempt && a.Shard == b.Shard
-	}) || found.More {
+	first := storedLog{text: "start\nOut of memory\n"}
+	c.searchIn(disks{"n1": {"x1": first, "x2": {text: "memory is fine\n"}, "x3": {text: "nothing\n"}}, "n2": {"x1": first}})
+	const want = "0#1@6 Out of memory, 0#2@0 memory is fine"
+	if found := c.grep("q=memory"); describeLines(found.Lines) != want || found.More || found.Note != "" || !found.Lines[0].Time.Equal(noon) || found.Lines[0].Stage != "main" {
 		t.Errorf("%+v", found)
 	}
-	if found.Note != "nas does not answer: only copies of its output were searched." {
-		t.Errorf("%q", found.Note)
-	}
-	if c.get("/v1/jobs/hello/grep?q=memory&limit=1").ok(&found); len(found.Lines) != 1 || !found.More {
+	if found := c.grep("q=memory&limit=1"); len(found.Lines) != 1 || !found.More {
 		t.Errorf("%+v", found)
 	}
-	if c.get("/v1/jobs/hello/grep?q=memory&shards=1-2").ok(&found); len(found.Lines) != 0 || found.Note != "" {
+	if found := c.grep("q=memory&shards=1-2"); len(found.Lines) != 0 || found.Note != "" {
 		t.Errorf("%+v", found)
 	}
 	// Thousands of repeated ranges would hold the ledger's lock for a minute.
-	if c.get("/v1/jobs/hello/grep?q=memory&shards=0-2,0-2,0").ok(&found); len(found.Lines) != len(want) {
+	if found := c.grep("q=memory&shards=0-2,0-2,0"); describeLines(found.Lines) != want {
 		t.Errorf("shards are searched more than once: %+v", found)
 	}
 	c.get("/v1/jobs/hello/grep").problem(400, "invalid", "q is missing")
+	c.get("/v1/jobs/hello/grep?q=x&limit=many").problem(400, "invalid", "limit")
 	c.get("/v1/jobs/hello/grep?q=x&stage=mian").problem(404, "not_found", `Did you mean "main"?`)
 }
 
@@ -63,48 +118,92 @@ func TestSearchVisitsEachAttemptOnce(t *testing.T) {
 	c := newCluster(t)
 	c.submit("name: hello\nexit_codes: {1: ok}\nrun: echo\n")
 	c.fail("n3", "j7k3q9", 0, 0, 1)
-	var searched []task.ExecutionID
-	c.call = func(_ context.Context, _ nodeID, _ transport.Method, request, _ any) error {
-		searched = request.(*transport.SearchLogsRequest).Executions
-		return nil
-	}
-	if c.get("/v1/jobs/hello/grep?q=x").ok(nil); len(searched) != 1 {
-		t.Errorf("searched %v, want one attempt", searched)
+	c.searchIn(disks{"n3": {"x1": {text: "x\n"}}})
+	if found := c.grep("q=x"); len(found.Lines) != 1 {
+		t.Errorf("found %+v, want one line", found)
 	}
 }
 
-// The search takes the copy that has the most of a log, and names the attempts whose output it has not seen to its end.
+// The search takes the copy that has the most of a log, and names the attempts whose output it has not seen whole.
 func TestSearchSaysWhatIsMissing(t *testing.T) {
-	c := newCluster(t)
-	c.submit("name: hello\nshards: 4\nrun: echo\n")
-	for shard := range 3 {
-		c.fail("n3", "j7k3q9", 0, shard, 1) // execution ids x1 to x3
-	}
-	c.run("n3", "j7k3q9", 0, 3) // x4 has not started
-	type ids = []task.ExecutionID
-	line := func(x task.ExecutionID, text string) transport.FoundLine {
-		return transport.FoundLine{Execution: x, Text: text}
-	}
-	replies := map[nodeID]transport.SearchLogsReply{
-		"n1": {Cut: ids{"x1", "x2"}, Missing: ids{"x3"}, Found: []transport.FoundLine{line("x1", "a"), line("x2", "c"), line("x2", "d")}},
-		"n2": {Missing: ids{"x2", "x3"}, Found: []transport.FoundLine{line("x1", "a"), line("x1", "b")}},
-		"n3": {Cut: ids{"x1", "x2"}, Missing: ids{"x3", "x4"}, Found: []transport.FoundLine{line("x2", "c")}},
-	}
-	c.call = func(_ context.Context, to nodeID, _ transport.Method, _, reply any) error {
-		r, answers := replies[to]
-		if !answers {
-			return task.NewProblem(task.ErrNoLeader, "no answer", "")
+	for _, host := range []nodeID{"n3", "n4"} {
+		c := newCluster(t)
+		c.submit("name: hello\nshards: 5\nrun: echo\n")
+		for shard := range 4 {
+			c.fail(host, "j7k3q9", 0, shard, 1) // execution ids x1 to x4
 		}
-		*reply.(*transport.SearchLogsReply) = r
-		return nil
+		c.run(host, "j7k3q9", 0, 4) // x5 has printed nothing
+		c.searchIn(disks{
+			"n1": {"x1": {text: "xa\n", open: true}, "x2": {text: "xc\nxd\n", open: true}},
+			"n2": {"x1": {text: "xa\nxb\n"}},
+			host: {"x1": {text: "xa\n", open: true}, "x2": {text: "xc\n", open: true}, "x4": {text: "xe\n", dropped: 9}, "x5": {open: true}},
+		})
+		found := c.grep("q=x")
+		if got := describeLines(found.Lines); got != "0#1@0 xa, 0#1@3 xb, 1#1@0 xc, 1#1@3 xd, 3#1@0 xe" {
+			t.Errorf("%s: found %s", host, got)
+		}
+		notes := strings.Split(found.Note, "Not all output of ")[1:]
+		wants := []string{"main/1#1 was searched: its machine was lost", "no other machine has a copy", "main/3#1 was searched: its middle"}
+		if !slices.EqualFunc(notes, wants, strings.Contains) || !strings.HasPrefix(notes[1], "main/2#1 ") {
+			t.Errorf("%s: %q", host, found.Note)
+		}
 	}
-	var found transport.FoundOutput
-	c.get("/v1/jobs/hello/grep?q=x").ok(&found)
-	if got := task.Map(found.Lines, func(l transport.OutputLine) string { return l.Text }); !slices.Equal(got, []string{"a", "b", "c", "d"}) {
-		t.Errorf("found %q", got)
+}
+
+// Whatever the limit, and wherever a page ends, the lines are the first ones by shard, attempt and offset.
+func TestSearchFindsTheFirstLinesInRandomJobs(t *testing.T) {
+	for seed := range uint64(20) {
+		dice, c := rand.New(rand.NewPCG(seed, 0)), newCluster(t)
+		const shards = 20
+		c.submit(fmt.Sprintf("name: hello\nretry: {attempts: 9, jitter: 0%%, initial: 0}\nshards: %d\nrun: echo\n", shards))
+		d, lines, tries := disks{"n1": {}, "n3": {}, "n4": {}}, make([][]transport.OutputLine, shards), make([]int, shards)
+		for fence := range task.Fence(24) {
+			shard, host, text := dice.IntN(shards), []nodeID{"n1", "n3", "n4"}[dice.IntN(3)], ""
+			c.fail(host, "j7k3q9", 0, shard, 1)
+			c.do(1)
+			tries[shard]++
+			for range dice.IntN(8) {
+				word := []string{"hay", "needle"}[dice.IntN(2)]
+				if word == "needle" {
+					lines[shard] = append(lines[shard], transport.OutputLine{Shard: shard, Attempt: tries[shard], Offset: int64(len(text)), Text: word})
+				}
+				text += word + "\n"
+			}
+			d[host][(fence + 1).Execution()] = storedLog{text: text}
+		}
+		c.searchIn(d)
+		all := slices.Concat(lines...)
+		for _, limit := range []int{1, 2, 5, 17, len(all), len(all) + 1} {
+			found := c.grep(fmt.Sprintf("q=needle&limit=%d", limit))
+			if got, want := describeLines(found.Lines), describeLines(all[:min(limit, len(all))]); got != want || found.More != (limit <= len(all)) || found.Note != "" {
+				t.Fatalf("seed %d, limit %d: more %v, note %q\ngot  %s\nwant %s", seed, limit, found.More, found.Note, got, want)
+			}
+		}
 	}
-	const want = "Not searched, because no machine that answers has the output: main/2#1. Searched only in part, because the end of the output is missing: main/1#1."
-	if found.Note != want {
-		t.Errorf("%q", found.Note)
-	}
+}
+
+// A command gives up on a node that is silent for 10 s. The search waits longer for a machine that hangs, but only once.
+func TestCommandOutlastsTheWaitForALostMachine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.submit("name: hello\nshards: 50\nrun: echo\n")
+		for shard := range 50 {
+			c.fail("n3", "j7k3q9", 0, shard, 1)
+		}
+		c.call = func(ctx context.Context, to nodeID, _ transport.Method, _, _ any) error {
+			if to != "n3" {
+				return task.ErrNotFound
+			}
+			<-ctx.Done()
+			return task.ErrNoLeader
+		}
+		command, cancel := transport.WithStallTimeout(t.Context(), sysclock.New(), 10*time.Second)
+		defer cancel()
+		start := time.Now()
+		var found transport.FoundOutput
+		c.serve(httptest.NewRequestWithContext(WithBy(command, "anna"), "GET", "/v1/jobs/hello/grep?q=x", nil)).ok(&found)
+		if took := time.Since(start); !strings.Contains(found.Note, "nas does not answer") || took > 25*time.Second {
+			t.Errorf("after %s: %+v", took, found)
+		}
+	})
 }

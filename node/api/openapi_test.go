@@ -74,7 +74,7 @@ func (s *schemas) of(e ast.Expr) object {
 			if f.Names == nil {
 				embedded, _ := out["allOf"].([]object)
 				out["allOf"] = append(embedded, s.of(f.Type))
-			} else if f.Tag != nil {
+			} else if f.Tag != nil && !strings.Contains(f.Tag.Value, `json:"-"`) {
 				name, _, _ := strings.Cut(reflect.StructTag(strings.Trim(f.Tag.Value, "`")).Get("json"), ",")
 				fields[name] = s.of(f.Type)
 				if _, pointer := f.Type.(*ast.StarExpr); pointer && !strings.Contains(f.Tag.Value, ",omit") {
@@ -82,7 +82,6 @@ func (s *schemas) of(e ast.Expr) object {
 				}
 			}
 		}
-		delete(fields, "-")
 		return out
 	}
 	return object{}

@@ -15,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/transport"
+	"lanjobs/transport/stream"
 )
 
 var shardStates = []string{view.StateWaiting, task.ShardPending.String(), view.StateBackoff, task.ShardAssigned.String(), task.ShardRunning.String(),
@@ -110,7 +111,7 @@ func (h *shardHandlers) log(ctx context.Context, q *request) (any, error) {
 	rep.header[transport.HeaderLogFrom] = strconv.FormatInt(piece.From, 10)
 	rep.header[transport.HeaderLogNext] = strconv.FormatInt(piece.Next, 10)
 	rep.header[transport.HeaderLogDone] = strconv.FormatBool(piece.Done)
-	rep.header[transport.HeaderLogCut] = strconv.FormatBool(logs.Cut(piece, note))
+	rep.header[transport.HeaderLogCut] = strconv.FormatBool(piece.Cut(note != ""))
 	rep.header[transport.HeaderLogAttempt] = string(r.Execution)
 	if note != "" {
 		rep.header[transport.HeaderLogCopy] = note
@@ -152,20 +153,15 @@ func (q *request) keep() bool {
 	return keep
 }
 
-// The default and the maximum number of lines that a log search returns.
-const (
-	foundLines = 200
-	maxFound   = 1000
-)
+// foundLines is how many lines a search returns by default.
+const foundLines = 200
 
-// grep answers GET /v1/jobs/{ref}/grep. Each machine searches its own logs, so that only matching lines cross the network.
+// grep answers GET /v1/jobs/{ref}/grep.
 func (h *shardHandlers) grep(ctx context.Context, q *request) (any, error) {
 	if !q.query.Has("q") {
 		return nil, invalidf("the parameter q is missing: give the text to search for")
 	}
-	search, selected := h.logs.Search(q.query.Get("q"), q.count("limit", foundLines, maxFound)), q.selection()
-	if err := h.inspect(q, func(v *view.View, j *fsm.Job) error { return search.Collect(v, j, selected) }); err != nil {
-		return nil, err
-	}
-	return search.Run(ctx)
+	selected := q.selection()
+	want := stream.Query{Stage: selected.Stage, Shards: selected.Shards, Find: q.query.Get("q")}
+	return h.source(q, selected).Search(ctx, want, q.count("limit", foundLines, logs.MaxFound))
 }

@@ -38,16 +38,21 @@ func (h *shardHandlers) stream(ctx context.Context, q *request) (any, error) {
 	if q.err != nil {
 		return nil, q.err
 	}
-	page, err := stream.Next(ctx, &logs.Source{Reader: h.logs, Inspect: func(f func(*view.View, *fsm.Job)) error {
-		return h.inspect(q, func(v *view.View, j *fsm.Job) error {
-			q.ref = string(j.ID) // a name may come to mean a newer job
-			f(v, j)
-			return selected.Check(j)
-		})
-	}}, want, q.query.Get("after"))
+	page, err := stream.Next(ctx, h.source(q, selected), want, q.query.Get("after"))
 	if err != nil || !packed {
 		return page, err
 	}
 	body, err := transport.Encode(page)
 	return newReply(http.StatusOK, stream.TypePacked, body), err
+}
+
+// source returns what the stream of a request's job is made from.
+func (h *shardHandlers) source(q *request, selected view.Selection) *logs.Source {
+	return &logs.Source{Reader: h.logs, Inspect: func(f func(*view.View, *fsm.Job)) error {
+		return h.inspect(q, func(v *view.View, j *fsm.Job) error {
+			q.ref = string(j.ID) // a name may come to mean a newer job
+			f(v, j)
+			return selected.Check(j)
+		})
+	}}
 }

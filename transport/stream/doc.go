@@ -6,6 +6,7 @@
 //
 // The stream has two forms. Without Query.Follow, it has one shard after the other, each with the output so far of one attempt. With
 // Query.Follow, it has the bytes of all attempts as they come, so that no task waits for its turn; only the ends of the shards are in order.
+// A search (Query.Find) is the first form with every attempt. The machines send only the lines that match, so that little crosses the network.
 //
 // # When something fails
 //

@@ -17,6 +17,7 @@ type turn struct {
 	attempt Attempt   // the one that counts; the zero value if there is none
 	of      int       // the shard that has this attempt
 	earlier []Attempt // with CauseResumed: the attempts that may have printed the beginning; nil if some are forgotten
+	notLast bool      // in a search: another attempt of the shard follows
 }
 
 // ranked is a shard with the number by which it is sorted.
@@ -77,6 +78,7 @@ func (p *pager) front(j Job, stage int, from int64, n int) (next []ranked, all b
 			switch state, _ := j.Glance(stage, k); {
 			case len(next) == n, waits && !Ended(state):
 				return next, false
+			case p.q.Find != "" && j.Unseen(stage, k, 0) == 0: // it has never run
 			case p.q.hasState(state):
 				next = append(next, ranked{int64(k), stage, k})
 			}
@@ -95,6 +97,20 @@ func (p *pager) front(j Job, stage int, from int64, n int) (next []ranked, all b
 	}
 	next = slices.DeleteFunc(first.sorted(), func(r ranked) bool { return r.rank >= unfinished })
 	return next, !first.more && unfinished == math.MaxInt64
+}
+
+// withEarlierAttempts puts a turn for each earlier attempt of a shard before the shard's own, unless a previous page has read that attempt.
+func (p *pager) withEarlierAttempts(j Job, shards []turn) (turns []turn) {
+	for i, t := range shards {
+		for _, a := range j.Shard(t.stage, t.of).Attempts {
+			read := i == 0 && len(p.Open) > 0 && a.Fence < p.Open[0].Fence
+			if a.Fence < t.attempt.Fence && !read {
+				turns = append(turns, turn{stage: t.stage, of: t.of, attempt: a, notLast: true})
+			}
+		}
+		turns = append(turns, t)
+	}
+	return turns
 }
 
 func (p *pager) inListOrder() bool { return p.q.InOrder || p.q.Follow }

@@ -161,6 +161,9 @@ func (p *pager) oneByOne(ctx context.Context) error {
 	var lastTurns bool
 	err := p.look(ctx, func(j Job) {
 		turns, lastTurns = p.nextTurns(j, min(max(p.Width, firstWidth), maxOpen))
+		if p.q.Find != "" {
+			turns = p.withEarlierAttempts(j, turns)
+		}
 		last := p.Last
 		for i := range turns {
 			t := &turns[i]
@@ -189,7 +192,9 @@ func (p *pager) oneByOne(ctx context.Context) error {
 			p.endAttempt(o)
 			opened, pieces = opened[1:], pieces[1:]
 		}
-		p.endShard(ctx, &t)
+		if !t.notLast {
+			p.endShard(ctx, &t)
+		}
 		p.Last, p.Width = t.attempt.Fence, p.Width+widthGrowth
 	}
 	p.page.Done, p.page.More = lastTurns, true
@@ -262,7 +267,7 @@ func (p *pager) take(o *open, pieces []Piece, giveUp bool) (finished bool) {
 		if piece.Err == nil {
 			p.addBytes(o, s, piece)
 		}
-		silent := len(piece.Data) == 0 && piece.Dropped == 0
+		silent := len(piece.Data) == 0 && len(piece.Found) == 0 && piece.Dropped == 0
 		switch missing := errors.Is(piece.Err, task.ErrNotFound); {
 		case missing && o.live: // the task has not started yet
 			at.Done = !p.q.Follow
@@ -307,6 +312,11 @@ func (p *pager) addBytes(o *open, stream int, piece *Piece) {
 	add(transport.OutputBytes, piece.Data[:piece.GapAt], 0)
 	add(transport.OutputGap, nil, piece.Dropped)
 	add(transport.OutputBytes, piece.Data[piece.GapAt:], 0)
+	if len(piece.Found) > 0 {
+		r := p.record(o, transport.OutputBytes)
+		r.Found = piece.Found
+		p.page.Records = append(p.page.Records, r)
+	}
 	at.From, at.Begun, o.note = max(at.From, piece.Next), true, cmp.Or(piece.Copy, o.note)
 	if p.q.Attempt > 0 {
 		p.page.Offset = at.From
@@ -340,7 +350,7 @@ func (p *pager) endShard(ctx context.Context, t *turn) {
 func (p *pager) printedNothing(ctx context.Context, t *turn) bool {
 	var wants []Want
 	for _, a := range t.earlier {
-		if end := task.End(a.State); !end.GivenBack() && end != task.EndStartFailed {
+		if !NeverStarted(a.State) {
 			wants = append(wants, Want{Stage: t.end.Stage, Shard: t.of, Attempt: a.Number, Fence: a.Fence, Stream: p.q.Streams[0]})
 		}
 	}

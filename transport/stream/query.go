@@ -32,6 +32,9 @@ type Query struct {
 	From    int64    // with Attempt: the offset in its log at which to begin
 	Times   string   // if set, each line begins with its time in this zone
 
+	// Find makes a search: the stream has every attempt, but only its lines with this text. Limit counts those. Not with Follow or InOrder.
+	Find string
+
 	Keep    bool // pause tasks rather than let their machines drop unread output; the reader must ask again within task.ReaderTimeout
 	Release bool // the reader goes away, so those tasks may go on
 	GiveUp  bool // output that cannot be read now becomes a gap

@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/transport"
 )
 
 // Source has the shards of one job, and the logs of their attempts.
@@ -82,6 +83,12 @@ func (s *Shard) attempt(fence task.Fence) Attempt {
 	return Attempt{}
 }
 
+// NeverStarted reports whether an attempt with this state has ended before its task began, and so needs no log.
+func NeverStarted(state string) bool {
+	end := task.End(state)
+	return end == task.EndStartFailed || end.GivenBack()
+}
+
 // Ended reports whether a shard with this state does not run again by itself.
 func Ended(state string) bool {
 	return state == task.ShardSucceeded.String() || state == task.ShardFailed.String() || state == task.ShardCancelled.String() || state == task.StageSkipped.String()
@@ -106,6 +113,7 @@ type Piece struct {
 	Unread  bool // the limit was reached before this want
 	Err     error
 	Data    []byte
+	Found   []transport.FoundLine // with Query.Find
 	Next    int64
 	Dropped int64 // so many bytes are missing before Data[GapAt]
 	GapAt   int

@@ -16,6 +16,7 @@ import (
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
+	"lanjobs/transport/stream"
 )
 
 const (
@@ -109,14 +110,13 @@ func (h *Reader) Read(ctx context.Context, r *transport.LogRequest, p *Place) (_
 	if h.noteAway(r.Node, &p.host); p.host.away != "" {
 		return h.readCopy(ctx, *r, p)
 	}
-	bound, cancel := transport.WithStallTimeout(ctx, h.Clock, r.Hold.Duration()+AnswerWait)
+	bound, cancel := transport.WithStallTimeout(ctx, h.Clock, patience(r, r.Hold.Duration()+AnswerWait))
 	defer cancel()
-	var piece transport.LogReply
-	err := h.Peers.Call(bound, r.Node, transport.MethodReadLog, r, &piece)
+	piece, err := h.ask(bound, r.Node, r)
 	// An attempt that was just assigned has no log yet. If the client asked to wait for output, look again soon.
 	for pause := firstPause; errors.Is(err, task.ErrNotFound) && p.live && 2*pause <= min(r.Hold.Duration(), time.Second); pause *= 2 {
 		bell.Sleep(bound, h.Clock, pause)
-		err = h.Peers.Call(bound, r.Node, transport.MethodReadLog, r, &piece)
+		piece, err = h.ask(bound, r.Node, r)
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -127,29 +127,37 @@ func (h *Reader) Read(ctx context.Context, r *transport.LogRequest, p *Place) (_
 		p.host.away, p.host.gone = " no longer has this attempt's output", true
 	case err != nil && (errors.Is(err, task.ErrNoLeader) || bound.Err() != nil):
 		p.host.away = " does not answer"
-	case err == nil && Cut(&piece, ""):
-		return h.longest(ctx, *r, p, &piece)
+	case err == nil && piece.Cut(false):
+		return h.longest(ctx, *r, p, piece)
 	default:
-		return &piece, "", err
+		return piece, "", err
 	}
 	return h.readCopy(ctx, *r, p)
 }
 
-// Cut reports whether a piece is the last one of a log that is not marked as complete. note is that of Read. On the machine that ran it, the
-// log of a task that has printed nothing has no such mark.
-func Cut(piece *transport.LogReply, note string) bool {
-	return piece.Done && !piece.Ended && (piece.Next > 0 || note != "")
+// ask requests a piece of a log from one machine.
+func (h *Reader) ask(ctx context.Context, id task.NodeID, r *transport.LogRequest) (*transport.LogReply, error) {
+	piece := &transport.LogReply{}
+	err := h.Peers.Call(ctx, id, transport.MethodReadLog, r, piece)
+	if err == nil && ignoresFind(r, piece) {
+		return h.searchOnOldMachine(ctx, id, r)
+	}
+	return piece, err
 }
 
 // longest returns the last piece of a log that is cut, unless a copy has more. A power cut takes what the machine had not yet written to disk.
 func (h *Reader) longest(ctx context.Context, r transport.LogRequest, p *Place, own *transport.LogReply) (best *transport.LogReply, note string, _ error) {
 	best, r.Hold = own, 0
-	askAll(ctx, h, transport.MethodReadLog, &r, CopyWait, func(id task.NodeID, c *transport.LogReply) {
-		if id != r.Node && !Cut(c, "") && c.Next >= best.Next && (c.Ended || c.Next > best.Next) {
-			best, note = c, fmt.Sprintf("%s has only a part of this output. This is the copy on %s.", p.host.name, p.names[id])
+	var from task.NodeID
+	h.askAll(ctx, &r, func(id task.NodeID, c *transport.LogReply) {
+		if id != r.Node && c.Next >= best.Next && (c.Ended || c.Next > best.Next) {
+			best, from = c, id
 		}
 	})
-	return best, note, nil
+	if best.Cut(false) { // no machine has the end. With a note, readers would wait for the original
+		return best, "", nil
+	}
+	return best, fmt.Sprintf("%s has only a part of this output. This is the copy on %s.", p.host.name, p.names[from]), nil
 }
 
 // readCopy asks all machines for a piece of a log. It prefers the machine that ran the attempt, and otherwise the most complete
@@ -157,7 +165,7 @@ func (h *Reader) longest(ctx context.Context, r transport.LogRequest, p *Place, 
 func (h *Reader) readCopy(ctx context.Context, r transport.LogRequest, p *Place) (best *transport.LogReply, note string, _ error) {
 	r.Hold = 0
 	var from task.NodeID
-	askAll(ctx, h, transport.MethodReadLog, &r, CopyWait, func(id task.NodeID, c *transport.LogReply) {
+	h.askAll(ctx, &r, func(id task.NodeID, c *transport.LogReply) {
 		if best == nil || id == r.Node || from != r.Node && (c.Ended && !best.Ended || c.Ended == best.Ended && c.Until > best.Until) {
 			best, from = c, id
 		}
@@ -185,32 +193,32 @@ func (h *Reader) noteAway(id task.NodeID, host *logHost) {
 }
 
 // askAll sends a request to all members in parallel. Then it calls use with each reply that arrived in time, in the order of the members.
-func askAll[R any](ctx context.Context, h *Reader, method transport.Method, q any, timeout time.Duration, use func(task.NodeID, *R)) {
+func (h *Reader) askAll(ctx context.Context, r *transport.LogRequest, use func(task.NodeID, *transport.LogReply)) {
 	members := h.Peers.Members()
-	replies, errs := make([]R, len(members)), make([]error, len(members))
+	replies, errs := make([]*transport.LogReply, len(members)), make([]error, len(members))
 	var calls sync.WaitGroup
 	for i, m := range members {
 		calls.Go(func() {
-			timeout := timeout
+			timeout := patience(r, CopyWait)
 			if m.Away > 0 {
 				timeout = awayWait
 			}
 			ctx, cancel := transport.WithStallTimeout(ctx, h.Clock, timeout)
 			defer cancel()
-			errs[i] = h.Peers.Call(ctx, m.ID, method, q, &replies[i])
+			replies[i], errs[i] = h.ask(ctx, m.ID, r)
 		})
 	}
 	calls.Wait()
 	for i, m := range members {
 		if errs[i] == nil {
-			use(m.ID, &replies[i])
+			use(m.ID, replies[i])
 		}
 	}
 }
 
 // missing returns the error for a log that no machine can provide.
 func (p *Place) missing() error {
-	if neverStarted(&p.attempt) {
+	if stream.NeverStarted(p.attempt.State) {
 		return task.NewProblem(task.ErrNotFound, "the attempt on "+p.host.name+" has no output: "+p.attempt.Reason, "")
 	}
 	kind, hint := task.ErrNoLeader, "" // the caller may retry, unless the attempt's log is lost permanently
@@ -221,10 +229,4 @@ func (p *Place) missing() error {
 		hint = "The cluster has kept the last lines of the output: lanjobs show " + string(p.job) + " --attempts"
 	}
 	return &Error{task.NewProblem(kind, p.host.name+p.host.away+", and no other machine has a copy of this output.", hint), p.attempt.Tail}
-}
-
-// neverStarted reports whether an attempt has ended before its task began, and so needs no log.
-func neverStarted(a *apitype.AttemptView) bool {
-	end := task.End(a.State)
-	return end == task.EndStartFailed || end.GivenBack()
 }

@@ -1,208 +1,175 @@
 package logs
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
+	"lanjobs/transport/stream"
 )
 
 const (
-	maxSearched = 10_000           // the most attempts whose logs one search covers
-	searchWait  = 20 * time.Second // how long a machine may take to search its logs
+	MaxFound    = 1000             // the most lines that one search returns
+	maxSearched = 10_000           // the most attempts whose logs it covers
+	searchWait  = 20 * time.Second // how long a machine may take to search the logs of one page
 )
 
-// Search is one search for a text in the output of a job. Unlike the other readers it does not read the job's stream, because all output
-// would then cross the network. Each machine searches what it has, and says which logs are missing or cut.
-type Search struct {
-	*Reader
-	text     string
-	limit    int
-	attempts []*searchedAttempt
-	hosts    map[task.NodeID]*searchedHost
-	notes    []string
-}
-
-// Search prepares a search for at most limit lines. Call Collect, then Run.
-func (h *Reader) Search(text string, limit int) *Search {
-	return &Search{Reader: h, text: text, limit: limit, hosts: map[task.NodeID]*searchedHost{}}
-}
-
-// searchedHost is a machine with the attempts that it ran.
-type searchedHost struct {
-	logHost
-	attempts []*searchedAttempt
-	gaps     int
-}
-
-// searchedAttempt is an attempt with the best result that a machine has given for its log.
-type searchedAttempt struct {
-	line      transport.OutputLine // its stage, shard and number
-	execution task.ExecutionID
-	finished  bool // its task has run and ended, so there must be a complete log
-	searchedLog
-}
-
-// searchedLog is what one machine has found in one log.
-type searchedLog struct {
-	extent extent
-	found  []transport.FoundLine
-}
-
-// extent says how much of a log a machine has.
-type extent int
-
-const (
-	noLog extent = iota
-	cutLog
-	wholeLog
-)
-
-// Collect lists the attempts of the selected shards, grouped by the machine that ran them.
-func (s *Search) Collect(v *view.View, j *fsm.Job, selected view.Selection) error {
-	for i, k := range selected.All(j) {
-		sh := j.Shard(i, k)
-		for _, a := range view.Attempts(v.State, j, i, k) {
-			if len(s.attempts) == maxSearched {
-				s.notes = append(s.notes, fmt.Sprintf("Only the first %d attempts were searched: name a stage or shards.", maxSearched))
-				return nil
-			}
-			live := sh.State.Leased() && a.Fence == sh.Fence
-			next := &searchedAttempt{line: transport.OutputLine{Stage: a.Stage, Shard: k, Attempt: a.Attempt}, execution: a.Execution, finished: !live && !neverStarted(&a)}
-			if s.hosts[a.Node] == nil {
-				s.hosts[a.Node] = &searchedHost{logHost: hostOfLog(v, a.Node)}
-			}
-			s.attempts, s.hosts[a.Node].attempts = append(s.attempts, next), append(s.hosts[a.Node].attempts, next)
-		}
-	}
-	return selected.Check(j)
-}
-
-// Run sends the search to all machines involved and returns the matching lines.
-func (s *Search) Run(ctx context.Context) (*transport.FoundOutput, error) {
+// Search returns the first limit lines of a job's output that contain q.Find, and says which output it has not seen.
+func (s *Source) Search(ctx context.Context, q stream.Query, limit int) (*transport.FoundOutput, error) {
 	waiting, stop := context.WithCancel(ctx)
 	defer stop()
 	go func() { // a command would give up on this node before searchWait has shown that another one is lost
-		for bell.Sleep(waiting, s.Clock, time.Second) {
+		for bell.Sleep(waiting, s.Reader.Clock, time.Second) {
 			transport.Progress(ctx)
 		}
 	}()
-	var asked sync.WaitGroup
-	for id, host := range s.hosts {
-		asked.Go(func() { s.ask(ctx, id, host) })
+	s = &Source{Reader: &Reader{Clock: s.Reader.Clock, Peers: &searchedPeers{Peers: s.Reader.Peers}}, Inspect: s.Inspect}
+	q.Streams, q.GiveUp, q.Limit = []string{""}, true, max(limit, 1)
+	found := &findings{limit: limit, lines: []transport.OutputLine{}}
+	for after := ""; ; {
+		page, err := stream.Next(ctx, s, q, after)
+		if err != nil {
+			return nil, err
+		}
+		for i := 0; i < len(page.Records) && !found.over(); i++ {
+			found.add(&page.Records[i])
+		}
+		if page.Done || found.over() {
+			return &transport.FoundOutput{Lines: found.lines, More: found.full(), Note: found.note()}, nil
+		}
+		after = page.Next
 	}
-	asked.Wait()
-	if ctx.Err() != nil {
-		return nil, context.Cause(ctx)
-	}
-	out := &transport.FoundOutput{Lines: []transport.OutputLine{}}
-	for _, a := range s.attempts {
-		for _, f := range a.found[:min(len(a.found), s.limit-len(out.Lines))] {
-			line := a.line
-			line.Offset, line.Time, line.Text = f.Offset, time.UnixMilli(f.Time).UTC(), f.Text
-			out.Lines = append(out.Lines, line)
+}
+
+// findings collects the records of a search.
+type findings struct {
+	limit    int
+	lines    []transport.OutputLine
+	attempts int      // how many were searched
+	tooMany  bool     // there are more than maxSearched
+	lacks    []string // why the current attempt was not searched whole
+	flaws    []flaw
+}
+
+// flaw lists the attempts that were not searched whole, for one reason.
+type flaw struct {
+	why      string
+	attempts []string
+}
+
+func (f *findings) full() bool { return len(f.lines) == f.limit }
+
+func (f *findings) over() bool { return f.full() || f.tooMany }
+
+func (f *findings) add(r *transport.OutputRecord) {
+	switch {
+	case r.Kind == transport.OutputShardEnd:
+	case f.attempts == maxSearched:
+		f.tooMany = true
+	case r.Kind == transport.OutputAttemptEnd:
+		f.endAttempt(r)
+	case r.Cause == transport.CauseDropped: // without its size, the reason is the same for all attempts
+		f.lacks = append(f.lacks, "its middle was dropped, because the attempt printed more than its machine keeps.")
+	case r.Kind == transport.OutputGap:
+		f.lacks = append(f.lacks, stream.Explain(r))
+	default:
+		for _, l := range r.Found[:min(len(r.Found), f.limit-len(f.lines))] {
+			f.lines = append(f.lines, transport.OutputLine{Stage: r.Stage, Shard: r.Shard, Attempt: r.Attempt, Offset: l.Offset, Time: time.UnixMilli(l.Time).UTC(), Text: l.Text})
 		}
 	}
-	out.More, out.Note = len(out.Lines) == s.limit, s.note()
-	return out, nil
+}
+
+func (f *findings) endAttempt(r *transport.OutputRecord) {
+	lacks := f.lacks
+	f.lacks = nil
+	f.attempts++
+	if stream.NeverStarted(r.State) {
+		return
+	}
+	if r.Note != "" && r.State == task.ShardRunning.String() { // the copy lacks the newest lines
+		lacks = append(lacks, r.Note)
+	}
+	for _, why := range slices.Compact(lacks) {
+		i := slices.IndexFunc(f.flaws, func(known flaw) bool { return known.why == why })
+		if i < 0 {
+			i, f.flaws = len(f.flaws), append(f.flaws, flaw{why: why})
+		}
+		f.flaws[i].attempts = append(f.flaws[i].attempts, fmt.Sprintf("%s#%d", r.Name(), r.Attempt))
+	}
 }
 
 // note says which output was not searched.
-func (s *Search) note() string {
-	notes := s.notes
-	for _, host := range s.hosts {
-		if host.away != "" {
-			notes = append(notes, host.name+host.away+": only copies of its output were searched.")
-		}
-		if host.gaps > 0 {
-			notes = append(notes, fmt.Sprintf("%s has dropped the middle of %s, which was not searched.", host.name, wording.Count(host.gaps, "log")))
-		}
+func (f *findings) note() string {
+	const shown = 5
+	var notes []string
+	for _, flaw := range f.flaws[:min(len(f.flaws), shown)] {
+		notes = append(notes, fmt.Sprintf("Not all output of %s was searched: %s", wording.FirstFew(flaw.attempts, shown, ", "), flaw.why))
 	}
-	slices.Sort(notes)
-	if names := s.finishedWith(noLog); names != "" {
-		notes = append(notes, "Not searched, because no machine that answers has the output: "+names+".")
+	if len(f.flaws) > shown {
+		notes = append(notes, "More output is missing, for other reasons.")
 	}
-	if names := s.finishedWith(cutLog); names != "" {
-		notes = append(notes, "Searched only in part, because the end of the output is missing: "+names+".")
+	if f.tooMany {
+		notes = append(notes, fmt.Sprintf("Only the first %d attempts were searched: name a stage or shards.", maxSearched))
 	}
 	return strings.Join(notes, " ")
 }
 
-// finishedWith names the first few finished attempts whose best log has an extent.
-func (s *Search) finishedWith(e extent) string {
-	var names []string
-	for _, a := range s.attempts {
-		if a.finished && a.extent == e {
-			names = append(names, fmt.Sprintf("%s/%d#%d", a.line.Stage, a.line.Shard, a.line.Attempt))
-		}
+// patience returns how long a machine may take for a request. That is usual, unless it must search.
+func patience(r *transport.LogRequest, usual time.Duration) time.Duration {
+	if r.Find != "" {
+		return searchWait
 	}
-	return wording.FirstFew(names, 5, ", ")
+	return usual
 }
 
-// ask searches the logs of one machine's attempts. For those that this machine cannot provide whole, it searches the copies on all others.
-func (s *Search) ask(ctx context.Context, id task.NodeID, host *searchedHost) {
-	lacking := host.attempts
-	if s.noteAway(id, &host.logHost); host.away == "" {
-		var r transport.SearchLogsReply
-		bound, cancel := transport.WithStallTimeout(ctx, s.Clock, searchWait)
-		defer cancel()
-		switch err := s.Peers.Call(bound, id, transport.MethodSearchLogs, s.request(id, host.attempts), &r); {
-		case err == nil:
-			keepBest(host.attempts, &r)
-			host.gaps = r.Gaps
-			lacking = slices.DeleteFunc(slices.Clone(lacking), func(a *searchedAttempt) bool { return a.extent == wholeLog || !a.finished })
-		case errors.Is(err, task.ErrNoLeader):
-			host.away = " does not answer"
-		default:
-			host.away = " cannot search: " + task.Explain(err).Detail
+// searchedPeers counts a machine as away once it has used up searchWait. One whose disk hangs would otherwise delay every page of a search.
+type searchedPeers struct {
+	Peers
+	late sync.Map // has the ids of those machines
+}
+
+func (p *searchedPeers) Call(ctx context.Context, id task.NodeID, method transport.Method, request, reply any) error {
+	err := p.Peers.Call(ctx, id, method, request, reply)
+	if err != nil && ctx.Err() != nil {
+		p.late.Store(id, true)
+	}
+	return err
+}
+
+func (p *searchedPeers) Members() []view.Member {
+	return task.Map(p.Peers.Members(), func(m view.Member) view.Member {
+		if _, late := p.late.Load(m.ID); late {
+			m.Away = max(m.Away, searchWait)
 		}
-	}
-	if len(lacking) == 0 {
-		return
-	}
-	gaps := 0
-	askAll(ctx, s.Reader, transport.MethodSearchLogs, s.request(id, lacking), searchWait, func(_ task.NodeID, r *transport.SearchLogsReply) {
-		keepBest(lacking, r)
-		gaps = max(gaps, r.Gaps)
+		return m
 	})
-	host.gaps = max(host.gaps, gaps)
 }
 
-func (s *Search) request(ranOn task.NodeID, attempts []*searchedAttempt) *transport.SearchLogsRequest {
-	executions := task.Map(attempts, func(a *searchedAttempt) task.ExecutionID { return a.execution })
-	return &transport.SearchLogsRequest{Node: ranOn, Executions: executions, Text: s.text, Limit: s.limit}
+// ignoresFind reports whether a reply comes from a version that does not know LogRequest.Find.
+func ignoresFind(r *transport.LogRequest, reply *transport.LogReply) bool {
+	return r.Find != "" && !reply.Searched
 }
 
-// keepBest takes what a reply has for each attempt, unless an earlier reply had more of its log.
-func keepBest(attempts []*searchedAttempt, r *transport.SearchLogsReply) {
-	extents, found := map[task.ExecutionID]extent{}, map[task.ExecutionID][]transport.FoundLine{}
-	for _, x := range r.Cut {
-		extents[x] = cutLog
+// searchOnOldMachine gets the answer to LogRequest.Find from such a version: it asks how the log ends, and for the lines up to there.
+func (h *Reader) searchOnOldMachine(ctx context.Context, id task.NodeID, r *transport.LogRequest) (*transport.LogReply, error) {
+	end, err := h.ask(ctx, id, &transport.LogRequest{Node: r.Node, Execution: r.Execution, Tail: 1, Limit: 1})
+	if err != nil {
+		return nil, err
 	}
-	for _, x := range r.Missing {
-		extents[x] = noLog
+	var all transport.SearchLogsReply
+	err = h.Peers.Call(ctx, id, transport.MethodSearchLogs, &transport.SearchLogsRequest{Node: r.Node, Executions: []task.ExecutionID{r.Execution}, Text: r.Find, Limit: MaxFound}, &all)
+	piece := &transport.LogReply{Next: end.Next, Done: end.Done, Ended: end.Ended, Until: end.Until, Typed: true, Searched: true}
+	piece.Found = slices.DeleteFunc(all.Found, func(l transport.FoundLine) bool { return l.Offset < r.From || l.Offset >= end.Next })
+	if r.From == 0 {
+		piece.Dropped = int64(all.Gaps) // the size is not known, and a search names none
 	}
-	for _, f := range r.Found {
-		found[f.Execution] = append(found[f.Execution], f)
-	}
-	for _, a := range attempts {
-		log := searchedLog{wholeLog, found[a.execution]}
-		if e, lacks := extents[a.execution]; lacks {
-			log.extent = e
-		}
-		if cmp.Or(cmp.Compare(log.extent, a.extent), cmp.Compare(len(log.found), len(a.found))) > 0 {
-			a.searchedLog = log
-		}
-	}
+	return piece, err
 }

@@ -80,7 +80,7 @@ func (s *Source) Read(ctx context.Context, q *stream.Query, wants []stream.Want)
 				err = stream.ErrGivenBack
 			}
 			if pieces[i].Err = err; err == nil {
-				r := transport.LogRequest{Node: p.attempt.Node, Execution: p.attempt.Execution, Stream: w.Stream, From: w.From, Tail: w.Tail, Times: q.Times, Keep: q.Keep, Typed: true}
+				r := transport.LogRequest{Node: p.attempt.Node, Execution: p.attempt.Execution, Stream: w.Stream, From: w.From, Tail: w.Tail, Times: q.Times, Keep: q.Keep, Typed: true, Find: q.Find}
 				hosts[r.Node] = append(hosts[r.Node], wanted{r, p, &pieces[i]})
 			}
 		}
@@ -106,7 +106,7 @@ func (h *Reader) readTogether(ctx context.Context, id task.NodeID, all []wanted,
 	if h.noteAway(id, &host); host.away != "" {
 		return all
 	}
-	bound, cancel := transport.WithStallTimeout(ctx, h.Clock, AnswerWait)
+	bound, cancel := transport.WithStallTimeout(ctx, h.Clock, patience(&all[0].request, AnswerWait))
 	defer cancel()
 	var reply transport.LogsReply
 	err := h.Peers.Call(bound, id, transport.MethodReadLogs, &transport.LogsRequest{Logs: task.Map(all, func(w wanted) transport.LogRequest { return w.request }), Limit: limit}, &reply)
@@ -121,7 +121,7 @@ func (h *Reader) readTogether(ctx context.Context, id task.NodeID, all []wanted,
 			w.piece.Unread = true
 		case reply.Logs[i].Failed && w.place.live: // its task has not started
 			w.piece.Next = w.request.From
-		case reply.Logs[i].Failed || Cut(&reply.Logs[i].Piece, ""):
+		case reply.Logs[i].Failed || reply.Logs[i].Piece.Cut(false) || ignoresFind(&w.request, &reply.Logs[i].Piece):
 			rest = append(rest, w)
 		default:
 			*w.piece = pieceOf(&reply.Logs[i].Piece, "")
@@ -149,7 +149,7 @@ func (h *Reader) readEach(ctx context.Context, all []wanted, limit int) {
 }
 
 func pieceOf(r *transport.LogReply, note string) stream.Piece {
-	p := stream.Piece{Data: r.Data, Next: r.Next, Dropped: r.Dropped, Done: r.Done, Cut: Cut(r, note), Copy: note}
+	p := stream.Piece{Data: r.Data, Found: r.Found, Next: r.Next, Dropped: r.Dropped, Done: r.Done, Cut: r.Cut(note != ""), Copy: note}
 	if !r.Typed {
 		p.FindGap(r.From)
 	}

@@ -38,9 +38,9 @@ func TestALogKeepsAsMuchAsItIsTold(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		log, err := folder(dir).Search("x1", "found", 2*lines)
+		log, err := folder(dir).Read(Query{Execution: "x1", Find: "found", Limit: 2 * lines})
 		found := log.Found
-		if err != nil || log.Gap == whole || bytes.Equal(read, printed) != whole || (len(found) == lines) != whole {
+		if err != nil || (log.Dropped > 0) == whole || bytes.Equal(read, printed) != whole || (len(found) == lines) != whole {
 			t.Errorf("keep %d: %d of %d bytes in the copy, %d lines found, %v", keep, len(read), len(printed), len(found), err)
 		}
 	}

@@ -88,30 +88,3 @@ func TestOlderOutput(t *testing.T) {
 		t.Errorf("the first line is %d, %d gaps", next, gaps)
 	}
 }
-
-func TestSearch(t *testing.T) {
-	dir, clock := t.TempDir(), &handClock{}
-	w := NewWriter(dir, "x1", clock, granted)
-	w.Append(StreamOut, []byte("start\n10%\r20% Out of Memory\r30%\n"))
-	clock.boot = task.Boot(time.Second)
-	w.Append(StreamErr, []byte(strings.Repeat("x", 5000)+" out of memory\nend\n"))
-	w.Close()
-	log, err := folder(dir).Search("x1", "OUT OF memory", 10)
-	found := log.Found
-	if err != nil || log.Open || log.Gap || len(found) != 2 || found[0] != (Found{6, granted, "20% Out of Memory"}) {
-		t.Fatalf("%+v, %v", found, err)
-	}
-	if f := found[1]; f.Offset != 32 || f.Time != granted+1000 || len(f.Text) > shownMatch || !strings.HasSuffix(f.Text, "x out of memory") {
-		t.Errorf("%+v", f)
-	}
-	if log, _ := folder(dir).Search("x1", "out", 1); len(log.Found) != 1 {
-		t.Errorf("%d lines, limit 1", len(log.Found))
-	}
-	cut := NewWriter(dir, "x2", clock, granted)
-	cut.Append(StreamOut, []byte("start\n"))
-	cut.MarkCut()
-	cut.Close()
-	if log, err := folder(dir).Search("x2", "out", 1); err != nil || !log.Open || !log.Printed {
-		t.Errorf("a log without its end: %+v, %v", log, err)
-	}
-}

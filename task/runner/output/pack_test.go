@@ -90,8 +90,8 @@ func TestLogReadsTheSameWhereverItIs(t *testing.T) {
 }
 
 func allReadings(f *Folder) []string {
-	out := []string{f.Tail("x1", 100), fmt.Sprint(f.Search("x1", "CA", 3)), fmt.Sprint(f.Next("x1", Copied{Offset: 50}, 1000))}
-	for _, q := range []Query{{}, {Stream: "stderr", From: 7}, {Stream: "stdout", Limit: 9}, {Tail: 2}, {Times: "Z"}} {
+	out := []string{f.Tail("x1", 100), fmt.Sprint(f.Next("x1", Copied{Offset: 50}, 1000))}
+	for _, q := range []Query{{}, {Stream: "stderr", From: 7}, {Stream: "stdout", Limit: 9}, {Tail: 2}, {Times: "Z"}, {Find: "CA", Limit: 3}} {
 		q.Execution = "x1"
 		out = append(out, fmt.Sprint(f.Read(q)))
 	}

@@ -25,6 +25,8 @@ type Query struct {
 	Times     string // time zone for a timestamp before each line, such as "+01:00" or "Z"; "" for no timestamps
 	Hold      task.Millis
 	Typed     bool // return a gap as Piece.Dropped, and not as a line
+	// Find asks for the lines that contain this text, in upper or lower case, instead of Data. Limit then counts these lines.
+	Find string
 }
 
 // Piece is a part of a task's log. Where output was dropped, Data has a line that says how much. The offsets include the dropped bytes.
@@ -36,6 +38,7 @@ type Piece struct {
 	Ended   bool  // the log itself says that the attempt has ended, so it is complete
 	Dropped int64 // with Query.Typed: so many bytes are missing before Data
 	Until   int64 // when the end of Data was printed: cluster time in Unix milliseconds
+	Found   []Found
 
 	marks   []mark
 	midLine bool // Data begins within a line
@@ -58,6 +61,9 @@ func (f *Folder) Read(q Query) (Piece, error) {
 	s, ok := streamNames[q.Stream]
 	if !ok {
 		return Piece{}, fmt.Errorf("stream %q is neither stdout nor stderr: %w", q.Stream, task.ErrInvalid)
+	}
+	if q.Find != "" {
+		return f.search(q, s)
 	}
 	return f.readPiece(q, s)
 }
