@@ -35,26 +35,43 @@ func (f *Folder) Add(x task.ExecutionID, log []byte) {
 	f.unwritten[x.Fence()] = log
 }
 
-// Flush writes the logs that Add has taken. Those that the disk refuses are lost, and their readers get task.ErrNotFound.
+// maxRefused is how many logs wait in memory while the disk refuses them. Older ones are lost, and their readers get task.ErrNotFound.
+const maxRefused = 1024
+
+// Flush writes the logs that Add has taken. Those that the disk refuses can still be read and copied, and the next call tries them again.
 func (f *Folder) Flush() error {
 	f.disk.Lock()
 	defer f.disk.Unlock()
-	f.mu.Lock()
-	logs := maps.Clone(f.unwritten)
-	f.mu.Unlock()
-	err := f.eachPack(slices.Collect(maps.Keys(logs)), func(p *pack, fences []task.Fence) error { return p.add(fences, logs) })
+	logs := f.waiting()
+	fences := slices.Sorted(maps.Keys(logs))
+	err := f.eachPack(fences, func(p *pack, fences []task.Fence) error { return p.add(fences, logs) })
+	if err != nil {
+		fences = fences[:max(len(fences)-maxRefused, 0)]
+	}
+	f.forget(fences)
+	return err
+}
+
+// waiting returns the logs that are not written yet.
+func (f *Folder) waiting() map[task.Fence][]byte {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for fence := range logs {
+	return maps.Clone(f.unwritten)
+}
+
+func (f *Folder) forget(fences []task.Fence) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, fence := range fences {
 		delete(f.unwritten, fence)
 	}
-	return err
 }
 
 // Drop removes the short logs of some attempts, if they have any.
 func (f *Folder) Drop(fences ...task.Fence) error {
 	f.disk.Lock()
 	defer f.disk.Unlock()
+	f.forget(fences)
 	return f.eachPack(fences, (*pack).remove)
 }
 

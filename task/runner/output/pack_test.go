@@ -136,6 +136,27 @@ func TestPackWithADamagedEnd(t *testing.T) {
 	}
 }
 
+func TestRefusedShortLogsWaitInMemory(t *testing.T) {
+	f := folder(filepath.Join(t.TempDir(), "missing"))
+	const newest = maxRefused + 1
+	for fence := task.Fence(1); fence <= newest; fence++ {
+		f.Add(fence.Execution(), shortLog(t, fmt.Sprintf("of %d\n", fence)))
+	}
+	if f.Flush() == nil {
+		t.Fatal("the logs were written into a folder that does not exist")
+	}
+	if p, err := f.Read(Query{Execution: "x2"}); string(p.Data) != "of 2\n" || !p.Ended {
+		t.Errorf("%+v, %v", p, err)
+	}
+	_ = f.Prune(func(all []task.Fence) ([]task.Fence, error) { return all[1:2], nil }) // it reports the refusal too
+	if err := errors.Join(os.Mkdir(f.Dir, 0o700), f.Flush()); err != nil {
+		t.Fatal(err)
+	}
+	if got := readable(t, f.Dir, 1, 2, 3, newest); !slices.Equal(got, []task.Fence{2, newest}) {
+		t.Errorf("%v are stored; the oldest had no room, and 3 was removed", got)
+	}
+}
+
 func TestPackGoesOnAfterItsFileWasRemoved(t *testing.T) {
 	f := folder(t.TempDir())
 	addShort(t, f, 1, 2)

@@ -84,8 +84,11 @@ func (f *Folder) Prune(choose func([]task.Fence) ([]task.Fence, error)) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	for len(entries) > 0 {
-		found := map[task.Fence][]string{} // with the files of each log that has its own
+	found := map[task.Fence][]string{} // with the files of each log that has its own
+	for fence := range f.waiting() {
+		found[fence] = nil
+	}
+	for ; len(entries)+len(found) > 0; clear(found) {
 		for ; len(entries) > 0 && len(found) < pruneAtOnce; entries = entries[1:] {
 			errs = append(errs, f.findLogs(entries[0].Name(), found))
 		}
