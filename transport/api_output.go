@@ -27,20 +27,20 @@ type OutputRecord struct {
 	Attempt int        `json:"attempt,omitempty"`
 	Fence   task.Fence `json:"fence,omitempty"` // 0 at the end of a shard that has no attempt
 
-	Stream string `json:"stream,omitempty"` // stdout or stderr; empty if both are read together
-	Data   []byte `json:"data,omitempty"`
-	Whole  bool   `json:"whole,omitempty"` // Data is all that the attempt has printed to this stream
+	Stream string `json:"stream,omitempty" codec:",omitempty"` // stdout or stderr; empty if both are read together
+	Data   []byte `json:"data,omitempty" codec:",omitempty"`
+	Whole  bool   `json:"whole,omitempty" codec:",omitempty"` // Data is all that the attempt has printed to this stream
 	// Found replaces Data in a search. No route serves such a stream.
-	Found []FoundLine `json:"-"`
+	Found []FoundLine `json:"-" codec:"-"`
 
-	Cause   OutputCause   `json:"cause,omitempty"`   // of a gap; at the end of a shard, why its attempt's output may not be exactly its own
-	Bytes   int64         `json:"bytes,omitempty"`   // the size of a gap, if it is known
-	Problem *task.Problem `json:"problem,omitempty"` // why a log cannot be read
+	Cause   OutputCause   `json:"cause,omitempty" codec:",omitempty"`   // of a gap; at the end of a shard, why its attempt's output may not be exactly its own
+	Bytes   int64         `json:"bytes,omitempty" codec:",omitempty"`   // the size of a gap, if it is known
+	Problem *task.Problem `json:"problem,omitempty" codec:",omitempty"` // why a log cannot be read
 
-	State    string `json:"state,omitempty"`    // of the attempt or shard that ends
-	Replaced bool   `json:"replaced,omitempty"` // no shard will name this attempt
-	Note     string `json:"note,omitempty"`     // for people: that the output comes from a copy, or which job has done a skipped shard
-	DoneIn   *int   `json:"done_in,omitempty"`  // as in BatchView; the attempt is one of that shard
+	State    string `json:"state,omitempty" codec:",omitempty"`    // of the attempt or shard that ends
+	Replaced bool   `json:"replaced,omitempty" codec:",omitempty"` // no shard will name this attempt
+	Note     string `json:"note,omitempty" codec:",omitempty"`     // for people: that the output comes from a copy, or which job has done a skipped shard
+	DoneIn   *int   `json:"done_in,omitempty" codec:",omitempty"`  // as in BatchView; the attempt is one of that shard
 }
 
 // OutputKind is the type of an OutputRecord.

@@ -226,33 +226,33 @@ type APIReply struct {
 type LogRequest struct {
 	Node      task.NodeID // the node that ran the attempt
 	Execution task.ExecutionID
-	Stream    string // "stdout" or "stderr"; empty means both, interleaved
-	From      int64  // the byte offset at which to start reading
-	Limit     int
-	Tail      int         // if positive, return this many lines from the end of the log
-	To        int64       // with Tail, the byte offset to treat as the end of the log; 0 means the real end
-	Times     string      // if set, prefix each line with its time in this zone, such as "Z" or "+01:00"
-	Hold      task.Millis // how long to wait for new output if the attempt is still running
-	Keep      bool        // the reader needs all output from From on, so the task must wait for it
-	Typed     bool        // the reader wants a gap as LogReply.Dropped, and not as a line
+	Stream    string      `codec:",omitempty"` // "stdout" or "stderr"; empty means both, interleaved
+	From      int64       `codec:",omitempty"` // the byte offset at which to start reading
+	Limit     int         `codec:",omitempty"`
+	Tail      int         `codec:",omitempty"` // if positive, return this many lines from the end of the log
+	To        int64       `codec:",omitempty"` // with Tail, the byte offset to treat as the end of the log; 0 means the real end
+	Times     string      `codec:",omitempty"` // if set, prefix each line with its time in this zone, such as "Z" or "+01:00"
+	Hold      task.Millis `codec:",omitempty"` // how long to wait for new output if the attempt is still running
+	Keep      bool        `codec:",omitempty"` // the reader needs all output from From on, so the task must wait for it
+	Typed     bool        `codec:",omitempty"` // the reader wants a gap as LogReply.Dropped, and not as a line
 	// Find asks for the lines that contain this text, in upper or lower case, instead of Data. Limit then counts these lines.
-	Find string
+	Find string `codec:",omitempty"`
 }
 
 // LogReply is a piece of an attempt's output. Done means that the attempt has ended and no more output follows.
 type LogReply struct {
-	Data  []byte
-	From  int64
-	Next  int64
-	Done  bool
-	Ended bool  // the log file is marked as complete
-	Until int64 // when the last returned byte was printed, as cluster time in Unix milliseconds
+	Data  []byte `codec:",omitempty"`
+	From  int64  `codec:",omitempty"`
+	Next  int64  `codec:",omitempty"`
+	Done  bool   `codec:",omitempty"`
+	Ended bool   `codec:",omitempty"` // the log file is marked as complete
+	Until int64  `codec:",omitempty"` // when the last returned byte was printed, as cluster time in Unix milliseconds
 	// Typed confirms LogRequest.Typed, which earlier versions ignore. Dropped bytes are then missing before Data.
-	Typed   bool
-	Dropped int64
+	Typed   bool  `codec:",omitempty"`
+	Dropped int64 `codec:",omitempty"`
 	// Searched confirms LogRequest.Find, which earlier versions ignore.
-	Searched bool
-	Found    []FoundLine
+	Searched bool        `codec:",omitempty"`
+	Found    []FoundLine `codec:",omitempty"`
 }
 
 // CopyLogRequest carries new task output from the calling node to the node that keeps its copies. Repeating it is harmless.

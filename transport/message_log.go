@@ -15,7 +15,7 @@ type LogsReply struct{ Logs []LogAnswer }
 // LogAnswer is a piece of a log, unless the node cannot read that log.
 type LogAnswer struct {
 	Piece  LogReply
-	Failed bool
+	Failed bool `codec:",omitempty"`
 }
 
 // Cut reports whether a piece is the last one of a log that is not marked as complete. On the machine that ran it, the log of a task that

@@ -65,11 +65,23 @@ func (e *Error) Unwrap() error { return e.Problem }
 
 // Find returns the place of the log of a shard's attempt. The attempt number 0 means the newest attempt.
 func Find(v *view.View, j *fsm.Job, stage string, shard, number int) (*Place, error) {
+	return find(v, namesOfMachines(v), j, stage, shard, number)
+}
+
+func namesOfMachines(v *view.View) map[task.NodeID]string {
+	names := map[task.NodeID]string{}
+	for _, n := range v.Nodes.All() {
+		names[n.Info.ID] = n.Name()
+	}
+	return names
+}
+
+func find(v *view.View, names map[task.NodeID]string, j *fsm.Job, stage string, shard, number int) (*Place, error) {
 	i, err := view.FindShard(j, stage, shard)
 	if err != nil {
 		return nil, err
 	}
-	p := &Place{job: j.ID, names: map[task.NodeID]string{}}
+	p := &Place{job: j.ID, names: names}
 	for _, a := range view.Attempts(v.State, j, i, shard) {
 		if number == 0 || a.Attempt == number {
 			p.attempt = a
@@ -86,9 +98,6 @@ func Find(v *view.View, j *fsm.Job, stage string, shard, number int) (*Place, er
 			fmt.Sprintf("The audit log names the machine: lanjobs events --job %s --kind lease.grant", j.ID))
 	}
 	p.host, p.live = hostOfLog(v, p.attempt.Node), sh.State.Leased() && p.attempt.Fence == sh.Fence
-	for _, n := range v.Nodes.All() {
-		p.names[n.Info.ID] = n.Name()
-	}
 	return p, nil
 }
 

@@ -74,8 +74,9 @@ type wanted struct {
 func (s *Source) Read(ctx context.Context, q *stream.Query, wants []stream.Want) []stream.Piece {
 	pieces, hosts := make([]stream.Piece, len(wants)), map[task.NodeID][]wanted{}
 	err := s.Inspect(func(v *view.View, j *fsm.Job) {
+		names := namesOfMachines(v)
 		for i, w := range wants {
-			p, err := Find(v, j, w.Stage, w.Shard, w.Attempt)
+			p, err := find(v, names, j, w.Stage, w.Shard, w.Attempt)
 			if err == nil && p.attempt.Fence != w.Fence {
 				err = stream.ErrGivenBack
 			}
