@@ -18,9 +18,13 @@ import (
 const readBytes = 64 << 10
 
 // scanBlocks reads a file from an offset in large blocks of complete lines. It omits an incomplete last line.
-func scanBlocks(f io.ReaderAt, offset int64) *bufio.Scanner {
+func scanBlocks(f *os.File, offset int64) *bufio.Scanner {
+	size := int64(readBytes)
+	if info, err := f.Stat(); err == nil { // a reader that follows the log mostly finds a few lines
+		size = min(size, max(info.Size()-offset, 0)+1)
+	}
 	s := bufio.NewScanner(io.NewSectionReader(f, offset, 1<<62))
-	s.Buffer(make([]byte, readBytes), math.MaxInt)
+	s.Buffer(make([]byte, size), math.MaxInt)
 	s.Split(func(data []byte, _ bool) (int, []byte, error) {
 		if n := bytes.LastIndexByte(data, '\n') + 1; n > 0 {
 			return n, data[:n], nil
