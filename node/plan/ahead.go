@@ -56,8 +56,8 @@ func (p *placer) handAhead() (out []*fsm.Grant) {
 			continue
 		}
 		stage := s.stage.stage
-		// Half of what is left stays with the leader, so that the machines finish together.
-		n := min(m.info.Slots+s.size-m.held, (j.Grantable(stage)-p.placed(j, stage, out))/(2*len(p.members)))
+		// About half of what is left stays with the leader, so that the machines finish together. A single machine can have all.
+		n := min(m.info.Slots+s.size-m.held, (j.Grantable(stage)-p.placed(j, stage, out))/(2*len(p.members)-1))
 		g := &fsm.Grant{Node: m.id, Incarnation: m.node.Incarnation, Job: j.ID, Stage: stage, Ahead: true}
 		for at := p.lastPlaced(j, stage, out) + 1; len(g.Shards) < n; {
 			k, next := j.NextToGrant(stage, at)
