@@ -195,7 +195,7 @@ func (r *Runner) handOver(a *attempt, what *guard.Launch, e *endpoint.Endpoint) 
 		}
 		return nil
 	}
-	if err := l.tell(a, &guard.Message{Op: guard.OpStart, X: a.x, Deadlines: &a.deadlines, Launch: what, Blob: blob}); err != nil {
+	if err := l.out.Send(&guard.Message{Op: guard.OpStart, X: a.x, Deadlines: &a.deadlines, Launch: what, Blob: blob}); err != nil {
 		return fmt.Errorf("guard: %w", err)
 	}
 	a.link, a.handed, a.endpoint = l, r.clock.Boot(), e
@@ -284,7 +284,7 @@ func (r *Runner) Forget(x task.ExecutionID) {
 	delete(r.attempts, x)
 	switch {
 	case a.link != nil:
-		_ = a.link.tell(a, &guard.Message{Op: guard.OpForget, X: a.x}) // see attempt.send
+		a.send(guard.Message{Op: guard.OpForget})
 		r.retire(a.link)
 	case a.deadJournal != nil:
 		a.deadJournal.Note(func(j *guard.Journal) error { return forgetDead(j, x) })

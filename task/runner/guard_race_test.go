@@ -44,7 +44,7 @@ func TestGuardThatStopsInTheMiddleOfAHandshake(t *testing.T) {
 	go func() {
 		if conn, err := l.Accept(); err == nil {
 			conns <- conn
-			_ = guard.NewOutbox(conn, sysclock.New()).Send(&guard.Message{Op: guard.OpHello, Hello: card})
+			_ = guard.NewOutbox(conn).Send(&guard.Message{Op: guard.OpHello, Hello: card})
 		}
 	}()
 	opened := make(chan struct{})

@@ -85,7 +85,7 @@ func (g *guards) connect(id string, timeout time.Duration) (l *link, held []*gua
 	if err != nil {
 		return nil, nil, err
 	}
-	l = &link{hello: guard.Hello{Pid: peerPid(conn)}, out: guard.NewOutbox(conn, g.cfg.Clock), in: bufio.NewReaderSize(conn, 64<<10)}
+	l = &link{hello: guard.Hello{Pid: peerPid(conn)}, out: guard.NewOutbox(conn), in: bufio.NewReaderSize(conn, 64<<10)}
 	for err == nil {
 		_ = conn.SetReadDeadline(g.cfg.Clock.Wall().Add(timeout)) // fails only on a closed connection
 		var m *guard.Message

@@ -2,7 +2,6 @@ package runner
 
 import (
 	"context"
-	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/guard"
@@ -36,22 +35,6 @@ func (r *Runner) prepareInOrder(ctx context.Context, all []preparation) {
 			r.beginOrEnd(p)
 		}
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, l := range r.links {
-		l.out.Flush()
-	}
-}
-
-// holdFor is how long a message about an attempt of the slot queue may wait for the rest of its group, whose preparation may hang.
-const holdFor = 5 * time.Millisecond
-
-// tell sends the guard a message about an attempt. Those of the slot queue go in groups, so that the guard wakes up once for each group.
-func (l *link) tell(a *attempt, m *guard.Message) error {
-	if a.turn != nil {
-		return l.out.Hold(m, holdFor)
-	}
-	return l.out.Send(m)
 }
 
 // diskCache remembers what the preparation of one group of attempts has found on the disk, such as the place of a program. They would all find

@@ -247,7 +247,7 @@ func (g *guard) finish(a *attempt) (next []*attempt) {
 		bell.Wake(g.changed)
 	}
 	next = g.passOn(a)
-	g.tell(a, &Message{Op: OpExit, X: a.x, Exit: exit})
+	g.tell(a)
 	return next
 }
 

@@ -26,12 +26,12 @@ func (g *guard) accept(l net.Listener, hello *Hello) {
 			<-g.clock.After(acceptPause)
 			continue
 		}
-		out := NewOutbox(conn, g.clock)
+		out := NewOutbox(conn)
 		g.mu.Lock()
 		if g.node.out != nil {
 			_ = g.node.out.Conn.Close()
 		}
-		g.node.out, g.node.met, g.node.bye = out, true, false
+		g.node = nodeConn{out: out, met: true}
 		g.notify(&Message{Op: OpHello, Hello: hello})
 		g.mu.Unlock()
 		go g.serve(conn, out)
@@ -98,11 +98,11 @@ func (g *guard) handle(from *Outbox, m *Message) {
 	}
 }
 
-// notify sends a message to the node if one is connected. Otherwise the message is not needed: a node that connects later asks for the list
-// of attempts. The caller holds mu, so that messages keep their order.
-func (g *guard) notify(m *Message) {
-	if g.node.out != nil {
-		_ = g.node.out.Send(m)
+// notify sends messages to the node if one is connected. Otherwise they are not needed: a node that connects later asks for the list of
+// attempts. The caller holds mu, so that messages keep their order.
+func (g *guard) notify(messages ...*Message) {
+	if g.node.out != nil && len(messages) > 0 {
+		_ = g.node.out.Send(messages...)
 	}
 }
 

@@ -42,7 +42,7 @@ func TestGuardStopsTasksWhileItsJournalHangs(t *testing.T) {
 	g.journal.journal.file = file
 	conn, node := net.Pipe()
 	defer node.Close()
-	g.node.out = NewOutbox(conn, g.clock)
+	g.node.out = NewOutbox(conn)
 	d := far()
 	g.handle(g.node.out, &Message{Op: OpStart, X: "x1", Deadlines: &d, Launch: &Launch{Path: "/bin/true", Args: []string{"true"}}})
 	for g.journal.writing.TryLock() { // until the write has begun

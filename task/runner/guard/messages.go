@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/cgroup"
@@ -131,6 +132,7 @@ func appendFrame(buf []byte, m *Message) ([]byte, error) {
 	if len(head)+len(m.Blob) > maxFrame {
 		return buf, fmt.Errorf("message %s for attempt %s has %d bytes: %w", m.Op, m.X, len(head)+len(m.Blob), task.ErrTooLarge)
 	}
+	buf = slices.Grow(buf, 8+len(head)+len(m.Blob))
 	buf = binary.BigEndian.AppendUint32(buf, uint32(len(head)))
 	buf = binary.BigEndian.AppendUint32(buf, uint32(len(m.Blob)))
 	return append(append(buf, head...), m.Blob...), nil

@@ -7,10 +7,8 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/sysclock"
 )
 
 func TestFrames(t *testing.T) {
@@ -53,7 +51,7 @@ func TestOutboxKeepsMessagesIntactAfterALargeOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		conn, peer := net.Pipe()
 		defer conn.Close()
-		out, in := NewOutbox(conn, sysclock.New()), bufio.NewReader(peer)
+		out, in := NewOutbox(conn), bufio.NewReader(peer)
 		for i, size := range []int{10, 2 << 20, 10, 10, 10} {
 			if err := out.Send(&Message{Pid: i + 1, Blob: make([]byte, size)}); err != nil {
 				t.Fatal(err)
@@ -65,28 +63,5 @@ func TestOutboxKeepsMessagesIntactAfterALargeOne(t *testing.T) {
 			}
 			synctest.Wait()
 		}
-	})
-}
-
-// A held message goes with the next one that is sent, or else when its limit has passed. The limit of one that has gone no longer counts.
-func TestOutboxHoldsAMessageUntilItsLimit(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		conn, peer := net.Pipe()
-		defer conn.Close()
-		out, in, start := NewOutbox(conn, sysclock.New()), bufio.NewReader(peer), time.Now()
-		arrives := func(pid int, at time.Duration) {
-			t.Helper()
-			if m, err := ReadFrame(in); err != nil || m.Pid != pid || time.Since(start) != at {
-				t.Fatalf("message %d: %+v, %v after %s", pid, m, err, time.Since(start))
-			}
-		}
-		_ = out.Hold(&Message{Pid: 1}, time.Second)
-		_ = out.Send(&Message{Pid: 2})
-		arrives(1, 0)
-		arrives(2, 0)
-		_ = out.Hold(&Message{Pid: 3}, 2*time.Second)
-		_ = out.Hold(&Message{Pid: 4}, time.Hour)
-		arrives(3, 2*time.Second)
-		arrives(4, 2*time.Second)
 	})
 }

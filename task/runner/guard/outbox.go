@@ -3,32 +3,26 @@ package guard
 import (
 	"errors"
 	"net"
-	"sync"
 	"sync/atomic"
 	"time"
 
-	"lanjobs/task"
 	"lanjobs/task/system/bell"
 )
 
 // Outbox is the sending half of a connection. Messages keep their order, and no method waits for the receiver.
 type Outbox struct {
 	Conn   net.Conn
-	clock  task.Clock
-	frames bell.Queue[byte]
-	closed atomic.Bool // no more messages are accepted
-
-	mu      sync.Mutex
-	held    []byte // the frames that wait for the next message
-	count   int    // how many they are
-	flushes int    // tells a timer of Hold that its message has gone already
+	frames bell.Queue[[]byte]
+	unsent atomic.Int64 // the bytes in frames
+	closed atomic.Bool  // no more messages are accepted
 }
 
-func NewOutbox(conn net.Conn, clock task.Clock) *Outbox {
-	o := &Outbox{Conn: conn, clock: clock}
-	o.frames.Limit = maxOutbox
-	o.frames.Handle = func(frames []byte) {
-		if _, err := conn.Write(frames); err != nil {
+func NewOutbox(conn net.Conn) *Outbox {
+	o := &Outbox{Conn: conn}
+	o.frames.Handle = func(frames [][]byte) {
+		n, err := new(net.Buffers(frames)).WriteTo(conn)
+		o.unsent.Add(-n)
+		if err != nil {
 			o.close()
 		}
 	}
@@ -39,73 +33,22 @@ func NewOutbox(conn net.Conn, clock task.Clock) *Outbox {
 // reading. The connection is then closed, and the node reconnects.
 const maxOutbox = 64 << 20
 
-// Send queues a message.
-func (o *Outbox) Send(m *Message) error {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if err := o.add(m); err != nil {
-		return err
-	}
-	return o.flush()
-}
-
-// Hold keeps a message until the next Send or Flush, so that the receiver wakes up once for many. The limit of the first message that is
-// kept says how long at most.
-func (o *Outbox) Hold(m *Message, limit time.Duration) error {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if err := o.add(m); err != nil {
-		return err
-	}
-	if o.count == 1 {
-		go o.flushAfter(limit, o.flushes)
-	}
-	return nil
-}
-
-func (o *Outbox) flushAfter(limit time.Duration, flushes int) {
-	<-o.clock.After(limit)
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.flushes == flushes {
-		_ = o.flush() // see Flush
-	}
-}
-
-// Held returns how many messages Hold keeps.
-func (o *Outbox) Held() int {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.count
-}
-
-// Flush sends the messages that Hold keeps.
-func (o *Outbox) Flush() {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	_ = o.flush() // the connection is then closed, which its reader notices
-}
-
-func (o *Outbox) add(m *Message) (err error) {
+// Send queues messages. They go in one write, so that the receiver wakes up once.
+func (o *Outbox) Send(messages ...*Message) (err error) {
 	if !o.Alive() {
 		return net.ErrClosed
 	}
-	if o.held, err = appendFrame(o.held, m); err == nil {
-		o.count++
+	var frames []byte
+	for _, m := range messages {
+		if frames, err = appendFrame(frames, m); err != nil {
+			return err
+		}
 	}
-	return err
-}
-
-func (o *Outbox) flush() error {
-	o.flushes++
-	frames := o.held
-	if o.held, o.count = o.held[:0], 0; cap(o.held) > 256<<10 {
-		o.held = nil
-	}
-	if len(frames) > 0 && !o.frames.Add(frames...) {
+	if o.unsent.Add(int64(len(frames))) > maxOutbox {
 		o.close()
 		return errors.New("the connection between node and guard is blocked: too many messages are unread")
 	}
+	o.frames.Add(frames)
 	return nil
 }
 

@@ -1,16 +1,13 @@
 package guard
 
 import (
-	"time"
+	"slices"
 
 	"lanjobs/task"
 )
 
 // This file runs the attempts that wait for a slot (task.SlotQueue). The guard starts each when another ends, and tells the node of several
 // ends at once. Waking the node for each would take longer than such a task. All methods need guard.mu.
-
-// holdFor is how long the news of an attempt from the slot queue may wait for that of others.
-const holdFor = 20 * time.Millisecond
 
 // enter starts a new attempt, or lets it wait in the slot queue.
 func (g *guard) enter(a *attempt) {
@@ -49,13 +46,25 @@ func (g *guard) passOn(a *attempt) []*attempt {
 	return g.attemptsOf(g.slots.Ended(a.x.Fence()))
 }
 
-// tell sends the node the start or end of an attempt. Good news from the slot queue waits for more, while the attempts behind it last for
-// the time that its report and new grants take: until as many have ended as wait. Each has two messages.
-func (g *guard) tell(a *attempt, m *Message) {
-	good := m.Exit == nil || m.Exit.Succeeded()
-	if out := g.node.out; out != nil && a.launch.Turn != nil && good && out.Held() < 2*g.slots.Waiting() {
-		_ = out.Hold(m, holdFor) // see notify
-		return
+// tell tells the node that an attempt has started or ended. Good news from the slot queue waits for more, while the attempts behind it last
+// for the time that its report and new grants take: until as many have ended as wait. The next check of the deadlines sends it at the latest.
+func (g *guard) tell(a *attempt) {
+	if !slices.Contains(g.node.news, a) {
+		g.node.news = append(g.node.news, a)
 	}
-	g.notify(m)
+	good := a.exit == nil || a.exit.Succeeded()
+	if a.launch.Turn == nil || !good || len(g.node.news) > g.slots.Waiting() {
+		g.sendNews()
+	}
+}
+
+// sendNews sends the latest news of each attempt that has any. If one has ended, the node no longer needs its pid.
+func (g *guard) sendNews() {
+	g.notify(task.Map(g.node.news, func(a *attempt) *Message {
+		if a.exit != nil {
+			return &Message{Op: OpExit, X: a.x, Exit: a.exit}
+		}
+		return &Message{Op: OpStarted, X: a.x, Pid: a.pid}
+	})...)
+	g.node.news = nil
 }

@@ -98,7 +98,7 @@ func (g *guard) registerChild(a *attempt, c child) {
 		a.timeoutAt = a.began.Add(a.launch.Timeout.Duration())
 	}
 	g.children.mains[a.pid] = a
-	g.tell(a, &Message{Op: OpStarted, X: a.x, Pid: a.pid})
+	g.tell(a)
 	switch do, reason := a.due(a.began); { // a deadline may have passed during a slow fork
 	case do == actKill:
 		g.stop(a, reason, 0)
