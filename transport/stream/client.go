@@ -67,7 +67,7 @@ func (c *Client) Read(ctx context.Context, use func(*transport.OutputPage) error
 			c.Query.GiveUp = true
 			continue
 		}
-		pause := max(minPause, min((answered-start)/10, busyPause), min((answered-moved)/10, quietPause))
+		pause := max(minPause, min((answered-start)/2, busyPause), min((answered-moved)/10, quietPause))
 		if !page.More && !bell.WaitFor(ctx, c.Clock, pause, c.Wake) {
 			return context.Cause(ctx)
 		}
