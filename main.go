@@ -7,7 +7,6 @@ import (
 	"runtime/debug"
 
 	"lanjobs/cli"
-	"lanjobs/task/system/sysclock"
 )
 
 // nextRelease is higher than every release. cli/packaging/version.sh reads this line, and explains the forms of a version.
@@ -20,5 +19,5 @@ func main() {
 	info, _ := debug.ReadBuildInfo()
 	recorded := cli.BuildOf(info, nextRelease)
 	cli.Commit = cmp.Or(commit, recorded.Commit)
-	os.Exit(cli.Main(os.Args, cmp.Or(version, recorded.Version), sysclock.New()))
+	os.Exit(cli.Main(os.Args, cmp.Or(version, recorded.Version)))
 }

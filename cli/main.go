@@ -24,13 +24,17 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner"
 	"lanjobs/task/system/power"
+	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
 )
 
 // Main runs one command line and returns its exit code. args[0] is the program.
-func Main(args []string, version string, clock task.Clock) int {
+func Main(args []string, version string) int { return MainWithClock(args, version, sysclock.New()) }
+
+// MainWithClock is Main for tests that need another date.
+func MainWithClock(args []string, version string, clock task.Clock) int {
 	// The guard process, which supervises tasks, skips the setup below: it must outlive the node, so it handles signals itself.
 	if len(args) > 1 && args[1] == "guard" {
 		power.WithholdAlarmRight()
