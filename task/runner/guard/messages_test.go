@@ -65,3 +65,25 @@ func TestOutboxKeepsMessagesIntactAfterALargeOne(t *testing.T) {
 		}
 	})
 }
+
+// Only the bytes that are unread count for the limit.
+func TestOutboxGivesUpOnAReceiverThatStopsReading(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		conn, peer := net.Pipe()
+		out, in, large := NewOutbox(conn), bufio.NewReader(peer), &Message{Blob: make([]byte, maxOutbox/4)}
+		for range 5 {
+			if err := out.Send(large); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := ReadFrame(in); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+		}
+		for unread := 1; unread <= 4; unread++ {
+			if err := out.Send(large); (err == nil) != (unread < 4) || out.Alive() != (unread < 4) {
+				t.Errorf("with %d unread messages: %v", unread, err)
+			}
+		}
+	})
+}
