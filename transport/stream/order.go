@@ -104,7 +104,7 @@ func (p *pager) withEarlierAttempts(j Job, shards []turn) (turns []turn) {
 	for i, t := range shards {
 		for _, a := range j.Shard(t.stage, t.of).Attempts {
 			read := i == 0 && len(p.Open) > 0 && a.Fence < p.Open[0].Fence
-			if a.Fence < t.attempt.Fence && !read {
+			if a.Fence != t.attempt.Fence && !read {
 				turns = append(turns, turn{stage: t.stage, of: t.of, attempt: a, notLast: true})
 			}
 		}
