@@ -52,7 +52,7 @@ func (t testTimer) Stop() bool { return t.t.Stop() }
 
 func (t testTimer) Reset(d time.Duration) bool { return t.t.Reset(d) }
 
-// stillClock always shows the same time, so that tables can be compared.
+// stillClock always shows the same time, so that a command prints the same on every day.
 type stillClock struct{ testClock }
 
 func (stillClock) Wall() time.Time { return time.Date(2026, 11, 29, 12, 4, 11, 0, time.Local) }
@@ -106,7 +106,7 @@ func newBench(t *testing.T) *bench {
 	dir := t.TempDir()
 	env := func(k string) string { return b.env[k] }
 	b.w = &command.World{
-		Clock:  testClock{},
+		Clock:  stillClock{},
 		Screen: screen.Screen{Stdout: b.out, Stderr: b.err, Size: func() (int, int) { return 0, 0 }, Getenv: env, GOOS: "linux"},
 		Input:  command.Input{Stdin: strings.NewReader(""), Dir: dir},
 		Machine: reach.Machine{

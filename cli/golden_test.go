@@ -93,7 +93,6 @@ func ptr[T any](v T) *T { return &v }
 
 // home gives a bench a cluster with four machines and three jobs.
 func home(b *bench) {
-	b.w.Clock = stillClock{}
 	at := func(ago time.Duration) time.Time { return b.w.Clock.Wall().Add(-ago).UTC() }
 	b.api.view.Name, b.api.view.Sentence = "home", "3 voters: survives 1 failure"
 	b.api.view.Health, b.api.view.Term, b.api.view.Voters, b.api.view.Survives = "healthy", 7, 3, 1

@@ -332,6 +332,7 @@ func TestDamagedLoginSaysSo(t *testing.T) {
 func TestClientCommands(t *testing.T) {
 	home := newRemoteCluster(t, "home")
 	b := away(t, home)
+	b.w.Clock = testClock{} // the age of a file says whether a command asks for the members again
 	b.expect(exit.Done, "login", "mini-1", "--token", loginToken)
 	b.expect(exit.Done, "client", "ls")
 	b.says()
