@@ -40,6 +40,7 @@ type Replica struct {
 	// leaderless is when the leader was lost (Clock.Awake). It holds the constant hasLeader while there is a leader.
 	leaderless atomic.Int64
 	knewLeader atomic.Bool // a leader was known at some time since the start
+	closed     atomic.Bool
 }
 
 const hasLeader = -1
@@ -58,7 +59,10 @@ func Open(cfg Config, ledger *Ledger) (*Replica, error) {
 }
 
 // Close stops this node's Raft instance. It may be called more than once.
-func (r *Replica) Close() error { return r.end() }
+func (r *Replica) Close() error {
+	r.closed.Store(true)
+	return r.end()
+}
 
 // A stopping node takes a snapshot if at least longReplay Raft entries were applied since the last one.
 const longReplay = 256
@@ -86,8 +90,9 @@ type lazySnapshot struct{ r *raft.Raft }
 
 func (s lazySnapshot) Error() error { return s.r.Snapshot().Error() }
 
-// Ended reports whether this node's Raft instance has been shut down.
-func (r *Replica) Ended() bool { return r.Library.State() == raft.Shutdown }
+// Ended reports whether Close was called. Raft's own state does not show that: a request or election that is under way during the
+// shutdown can set it to follower or leader for good.
+func (r *Replica) Ended() bool { return r.closed.Load() }
 
 // Progress returns Raft's last log index, last applied index and current term.
 func (r *Replica) Progress() (last, applied, term uint64) {
@@ -133,6 +138,9 @@ func (r *Replica) OtherVoters() []task.NodeID {
 // because no other node could take over.
 func (r *Replica) waitsForDisk() bool { return r.Late() && len(r.OtherVoters()) > 0 }
 
+// stale reports whether Raft's own view of the leader must not be used.
+func (r *Replica) stale() bool { return r.Ended() || r.waitsForDisk() }
+
 // HasCopy reports whether this node keeps a copy of the ledger and is not blocked by its disk.
 func (r *Replica) HasCopy() bool {
 	member, _ := r.Part(r.Self)
@@ -141,7 +149,7 @@ func (r *Replica) HasCopy() bool {
 
 // LeaderID returns the leader that this node's Raft knows, "" if none.
 func (r *Replica) LeaderID() task.NodeID {
-	if r.waitsForDisk() {
+	if r.stale() {
 		return ""
 	}
 	_, id := r.Library.LeaderWithID()
@@ -162,7 +170,7 @@ func (r *Replica) ConfirmedLeaderID(ctx context.Context) task.NodeID {
 
 // Leads reports whether this node believes that it is the leader. The answer may be stale, so use it only for display and routing.
 func (r *Replica) Leads() bool {
-	return r.Library.State() == raft.Leader && !r.waitsForDisk()
+	return r.Library.State() == raft.Leader && !r.stale()
 }
 
 // Leaderless returns how long this node has known no leader, not counting sleep. It returns 0 if there is a leader.
@@ -204,7 +212,7 @@ func (r *Replica) WatchLeader(ctx context.Context, found func(task.NodeID)) erro
 
 // RunTerms calls lead once for each term in which this node is the leader, until ctx ends.
 func (r *Replica) RunTerms(ctx context.Context, lead func(ctx context.Context, term uint64)) error {
-	terms := &Terms{Raft: raftWithDisk{r.Library, r.waitsForDisk}, Clock: r.Clock, Lead: lead, Stuck: func(_ uint64, err error) {
+	terms := &Terms{Raft: guardedRaft{r.Library, r.stale}, Clock: r.Clock, Lead: lead, Stuck: func(_ uint64, err error) {
 		if len(r.Streams.Lagging()) > 0 {
 			r.Log.Warn("this node is the leader, and waits for a voter to catch up")
 			return
@@ -214,15 +222,15 @@ func (r *Replica) RunTerms(ctx context.Context, lead func(ctx context.Context, t
 	return terms.Run(ctx)
 }
 
-// raftWithDisk wraps Raft to report "not leader" while the disk hangs. A blocked Raft would not notice that another leader was elected.
-type raftWithDisk struct {
+// guardedRaft wraps Raft to report "not leader" while it is stale. It would not notice then that another leader was elected.
+type guardedRaft struct {
 	*raft.Raft
-	waits func() bool
+	stale func() bool
 }
 
 // State implements termRaft.
-func (r raftWithDisk) State() raft.RaftState {
-	if r.waits() {
+func (r guardedRaft) State() raft.RaftState {
+	if r.stale() {
 		return raft.Follower
 	}
 	return r.Raft.State()

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"errors"
 	"io"
 	"testing"
 	"testing/synctest"
@@ -11,6 +12,23 @@ import (
 	"lanjobs/transport/memnet"
 )
 
+// soleLeader starts a Raft in memory, with the one voter "a", and waits until it leads.
+func soleLeader(t *testing.T, snapshots raft.SnapshotStore) (*raft.Raft, *raft.InmemTransport) {
+	cfg, store := raft.DefaultConfig(), raft.NewInmemStore()
+	cfg.LocalID, cfg.LogOutput = "a", io.Discard
+	addr, wire := raft.NewInmemTransport("a")
+	library, err := raft.NewRaft(cfg, &raft.MockFSM{}, store, store, snapshots, wire)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { library.Shutdown() })
+	if err := library.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: "a", Address: addr}}}).Error(); err != nil {
+		t.Fatal(err)
+	}
+	<-library.LeaderCh()
+	return library, wire
+}
+
 func TestOnlyALongLogGetsASnapshotBeforeARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		check := func(err error) {
@@ -19,14 +37,8 @@ func TestOnlyALongLogGetsASnapshotBeforeARestart(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		cfg, store, snapshots := raft.DefaultConfig(), raft.NewInmemStore(), raft.NewInmemSnapshotStore()
-		cfg.LocalID, cfg.LogOutput = "a", io.Discard
-		addr, wire := raft.NewInmemTransport("a")
-		library, err := raft.NewRaft(cfg, &raft.MockFSM{}, store, store, snapshots, wire)
-		check(err)
-		defer library.Shutdown()
-		check(library.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: "a", Address: addr}}}).Error())
-		<-library.LeaderCh()
+		snapshots := raft.NewInmemSnapshotStore()
+		library, _ := soleLeader(t, snapshots)
 		r := &Replica{Config: Config{Clock: memnet.NewClock()}, Library: library}
 		for _, entries := range []int{1, longReplay, 1} {
 			for range entries {
@@ -39,6 +51,32 @@ func TestOnlyALongLogGetsASnapshotBeforeARestart(t *testing.T) {
 			if fresh := len(list) > 0 && list[0].Index == library.LastIndex(); fresh != (entries == longReplay) {
 				t.Errorf("a snapshot after %d entries: %v", entries, fresh)
 			}
+		}
+	})
+}
+
+// Raft sets its state to follower when it answers a request of a newer term, even if it was shut down while it read that request.
+func TestClosedReplicaStaysEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		library, wire := soleLeader(t, raft.NewInmemSnapshotStore())
+		r := &Replica{Config: Config{Late: func() bool { return false }}, Library: library, end: func() error { return library.Shutdown().Error() }}
+		if r.Ended() || !r.Leads() {
+			t.Fatalf("before Close: ended %v, leads %v", r.Ended(), r.Leads())
+		}
+		library.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
+			if _, reads := o.Data.(raft.RequestVoteRequest); reads {
+				library.Shutdown()
+			}
+			return false
+		}))
+		_, peer := raft.NewInmemTransport("b")
+		peer.Connect("a", wire)
+		vote := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: 99}
+		if err := errors.Join(peer.RequestVote("a", "a", vote, &raft.RequestVoteResponse{}), r.Close()); err != nil {
+			t.Fatal(err)
+		}
+		if !r.Ended() || r.Leads() || r.LeaderID() != "" {
+			t.Errorf("after Close, with Raft as %v: ended %v, leads %v, leader %q", library.State(), r.Ended(), r.Leads(), r.LeaderID())
 		}
 	})
 }
