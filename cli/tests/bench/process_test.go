@@ -36,7 +36,8 @@ func isolated(t *testing.T) bool {
 		t.Fatalf("cannot make a network namespace: %v\n%sThis needs the packages util-linux and iproute2, and root or user namespaces.", err, out)
 	}
 	cmd := exec.Command("unshare", append(args, os.Args[0], "-test.run=^"+t.Name()+"$")...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), inside+"=1"), os.Stdout, os.Stderr
+	// A task always has a UTF-8 locale. Loading one is a sixth of the work of echo, so the commands of all tools get the same.
+	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), inside+"=1", "LANG=C.UTF-8", "LC_ALL="), os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	runtime.LockOSThread() // the signal comes when the starting thread ends
 	defer runtime.UnlockOSThread()
