@@ -146,6 +146,7 @@ func (r *Runner) begin(ctx context.Context, a *attempt, stage *task.StageSpec, f
 	}
 	l, err := r.preparer.prepare(ctx, a.record, u, stage, smallFiles(files), cp, made, left.x)
 	if err == nil {
+		e.Begin(a.record.Info)
 		l.ReturnsLog = r.PacksLogs()
 		err = r.handOver(a, l, e)
 	}
@@ -335,7 +336,7 @@ func (r *Runner) openEndpoint(a *attempt, resumed bool, socket *endpoint.Spare) 
 		}
 	}
 	a.dealer = r.newDealer(a, resumed)
-	e, err := endpoint.Open(endpoint.Config{SaveResults: save, Backend: r.cfg.Backend, Clock: r.clock, Log: r.log, Assignment: &a.assignment, Info: &rec.Info,
+	e, err := endpoint.Open(endpoint.Config{SaveResults: save, Backend: r.cfg.Backend, Clock: r.clock, Log: r.log, Assignment: &a.assignment,
 		Paths: rec.paths(r.cfg), Owner: rec.Owner, URL: rec.URL, Secret: rec.Secret, Resumed: resumed, Spare: socket, SignOfLife: alive, Next: a.dealer.Next,
 		ItemBegins: func() { alive(); tell(guard.Message{Op: guard.OpItem}) }})
 	if err != nil {

@@ -235,7 +235,9 @@ func (r *Runner) Resume() {
 		var err error
 		if a.endpoint, err = r.openEndpoint(a, true, nil); err != nil {
 			r.log.Error("cannot open the endpoint of a task", "execution", a.x, "error", err)
+			continue
 		}
+		a.endpoint.Begin(a.record.Info)
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/client"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/system/bell"
 )
 
 type Config struct {
@@ -26,7 +27,6 @@ type Config struct {
 	Clock       task.Clock
 	Log         *slog.Logger
 	Assignment  *task.Assignment
-	Info        *client.TaskInfo // describes the task; the runner completes it before the task starts
 	Paths       files.Paths
 	Owner       files.Owner // the user that the task runs as
 	URL         string      // on Windows, the endpoint's address before the node restarted; "" for a new task
@@ -48,6 +48,9 @@ type Endpoint struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
+	info  client.TaskInfo
+	begun chan struct{} // closed when info is set
+
 	saving   sync.Mutex // held while a checkpoint is written to disk
 	savedSeq uint64
 
@@ -62,15 +65,21 @@ type Endpoint struct {
 	progress  *string
 }
 
-// Open starts to serve requests. On Windows it sets URL and Secret, which the task needs.
+// Open starts to listen. On Windows it sets URL and Secret, which the task needs. Requests wait until Begin is called.
 func Open(cfg Config) (*Endpoint, error) {
-	e := &Endpoint{Config: cfg, rangeUnsure: cfg.Resumed, conns: map[net.Conn]time.Duration{}}
+	e := &Endpoint{Config: cfg, begun: make(chan struct{}), rangeUnsure: cfg.Resumed, conns: map[net.Conn]time.Duration{}}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
 	if err := e.listen(); err != nil {
 		e.cancel()
 		return nil, err
 	}
 	return e, nil
+}
+
+// Begin lets the endpoint answer for a task whose preparation is complete. It must be called at most once.
+func (e *Endpoint) Begin(info client.TaskInfo) {
+	e.info = info
+	close(e.begun)
 }
 
 // serve answers the requests on a listener in the background, unless the endpoint is closed.
@@ -203,7 +212,9 @@ func (e *Endpoint) answer(h handler) http.Handler {
 			writeProblem(w, task.NewProblem(task.ErrNotAllowed, "the request has no valid token", "send Authorization: Bearer with LANJOBS_TOKEN"))
 			return
 		}
-		if response, err := h(req); err != nil {
+		if !bell.Wait(req.Context(), e.begun) {
+			writeProblem(w, req.Context().Err())
+		} else if response, err := h(req); err != nil {
 			writeProblem(w, err)
 		} else {
 			writeResponse(w, response)
@@ -215,7 +226,7 @@ func (e *Endpoint) answer(h handler) http.Handler {
 // clock, the handler fails at once, so that the task need not wait for the leader to refuse the write.
 func (e *Endpoint) leased(write func(req *http.Request, body []byte) (any, error), limit int64) handler {
 	return func(req *http.Request) (any, error) {
-		if d, ok := e.Backend.Lease(e.Info.ExecutionID); !ok || e.Clock.Boot() >= d.End {
+		if d, ok := e.Backend.Lease(e.info.ExecutionID); !ok || e.Clock.Boot() >= d.End {
 			return nil, task.ErrStaleFence
 		}
 		body, err := io.ReadAll(http.MaxBytesReader(nil, req.Body, limit))

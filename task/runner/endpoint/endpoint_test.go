@@ -9,9 +9,12 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+	"testing/synctest"
 
 	"lanjobs/task"
 	"lanjobs/task/client"
@@ -25,6 +28,8 @@ func (leasedForever) Lease(task.ExecutionID) (task.Deadlines, bool) {
 	return task.Deadlines{Kill: 1 << 62, End: 1 << 62}, true
 }
 
+func (leasedForever) LastCheckpoint(*task.Assignment) *task.Checkpoint { return nil }
+
 // A task that never closes its connections must not use up the node's file descriptors.
 func TestTaskThatLeavesItsConnectionsOpen(t *testing.T) {
 	dir, err := os.MkdirTemp("", "lj") // a socket's path must be short
@@ -36,11 +41,12 @@ func TestTaskThatLeavesItsConnectionsOpen(t *testing.T) {
 		t.Fatal(err)
 	}
 	e, err := Open(Config{Backend: leasedForever{}, Clock: sysclock.New(), Log: slog.New(slog.DiscardHandler), Assignment: &task.Assignment{},
-		Info: &client.TaskInfo{}, Paths: files.Paths{Socket: filepath.Join(dir, "x")}})
+		Paths: files.Paths{Socket: filepath.Join(dir, "x")}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer e.Close()
+	e.Begin(client.TaskInfo{})
 	for i := range maxTaskConns + 30 {
 		c := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return (&net.Dialer{}).DialContext(ctx, "unix", e.Paths.Socket)
@@ -60,4 +66,19 @@ func TestTaskThatLeavesItsConnectionsOpen(t *testing.T) {
 	if len(e.conns) > maxTaskConns {
 		t.Errorf("%d connections are open", len(e.conns))
 	}
+}
+
+// The socket exists while the task is being prepared, when its folder is not known yet.
+func TestRequestWaitsUntilTheTaskIsPrepared(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := &Endpoint{Config: Config{Backend: leasedForever{}, Assignment: &task.Assignment{}}, begun: make(chan struct{})}
+		reply := httptest.NewRecorder()
+		go e.routes().ServeHTTP(reply, httptest.NewRequest("GET", "/v1/task", nil))
+		synctest.Wait()
+		e.Begin(client.TaskInfo{Workdir: "/films"})
+		synctest.Wait()
+		if !strings.Contains(reply.Body.String(), `"workdir":"/films"`) {
+			t.Errorf("%d %s", reply.Code, reply.Body)
+		}
+	})
 }

@@ -53,7 +53,7 @@ func (e *Endpoint) sendWaitingProgress() {
 			return
 		}
 		if err := e.Backend.Progress(e.ctx, e.Assignment, *text); err != nil {
-			e.Log.Debug("cannot report progress", "execution", e.Info.ExecutionID, "error", err)
+			e.Log.Debug("cannot report progress", "execution", e.info.ExecutionID, "error", err)
 		}
 	}
 }
@@ -149,7 +149,7 @@ func (e *Endpoint) putRange(req *http.Request, body []byte) (any, error) {
 func (e *Endpoint) keepRange(now task.ShardRange) {
 	text, _ := json.Marshal(now) // encoding two numbers cannot fail
 	if err := files.WriteWhole(e.Paths.Range, text, 0o600); err != nil {
-		e.Log.Warn("cannot store the range of a shard", "execution", e.Info.ExecutionID, "error", err)
+		e.Log.Warn("cannot store the range of a shard", "execution", e.info.ExecutionID, "error", err)
 		return // the stored range stays marked as outdated, so the next read asks the leader
 	}
 	e.rangeUnsure = false

@@ -13,7 +13,7 @@ import (
 )
 
 func (e *Endpoint) getTask(_ *http.Request) (any, error) {
-	info := *e.Info
+	info := e.info
 	stop, _ := files.ReadRegular(e.Paths.Stop, task.MaxMessageLength) // the file exists only once the task was told to stop
 	info.Stop, info.Range = strings.TrimSpace(string(stop)), e.currentRange()
 	if cp := e.lastCheckpoint(); cp != nil {
@@ -23,7 +23,7 @@ func (e *Endpoint) getTask(_ *http.Request) (any, error) {
 }
 
 func (e *Endpoint) getLease(_ *http.Request) (any, error) {
-	return e.leaseInfo(e.Backend.Lease(e.Info.ExecutionID)), nil
+	return e.leaseInfo(e.Backend.Lease(e.info.ExecutionID)), nil
 }
 
 func (e *Endpoint) confirmLease(req *http.Request, _ []byte) (any, error) {
@@ -65,7 +65,7 @@ func (e *Endpoint) putCheckpoint(req *http.Request, data []byte) (any, error) {
 	if seq > e.savedSeq {
 		e.savedSeq = seq
 		if err := files.SaveCheckpoint(e.Paths, e.Owner, &task.Checkpoint{Seq: seq, Data: data}); err != nil {
-			e.Log.Warn("cannot write the checkpoint file of a task", "execution", e.Info.ExecutionID, "error", err)
+			e.Log.Warn("cannot write the checkpoint file of a task", "execution", e.info.ExecutionID, "error", err)
 		}
 	}
 	e.saving.Unlock()
