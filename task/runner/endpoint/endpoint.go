@@ -212,8 +212,8 @@ func (e *Endpoint) answer(h handler) http.Handler {
 			writeProblem(w, task.NewProblem(task.ErrNotAllowed, "the request has no valid token", "send Authorization: Bearer with LANJOBS_TOKEN"))
 			return
 		}
-		if !bell.Wait(req.Context(), e.begun) {
-			writeProblem(w, req.Context().Err())
+		if !bell.Wait(e.ctx, e.begun) { // not the request's context, which ends when a client closes only its sending side
+			writeProblem(w, e.ctx.Err())
 		} else if response, err := h(req); err != nil {
 			writeProblem(w, err)
 		} else {

@@ -68,12 +68,15 @@ func TestTaskThatLeavesItsConnectionsOpen(t *testing.T) {
 	}
 }
 
-// The socket exists while the task is being prepared, when its folder is not known yet.
+// The socket exists while the task is being prepared, when its folder is not known yet. The request's context has ended, as it does
+// when a client such as nc closes its sending side and waits for the answer.
 func TestRequestWaitsUntilTheTaskIsPrepared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := &Endpoint{Config: Config{Backend: leasedForever{}, Assignment: &task.Assignment{}}, begun: make(chan struct{})}
+		e := &Endpoint{Config: Config{Backend: leasedForever{}, Assignment: &task.Assignment{}}, ctx: t.Context(), begun: make(chan struct{})}
 		reply := httptest.NewRecorder()
-		go e.routes().ServeHTTP(reply, httptest.NewRequest("GET", "/v1/task", nil))
+		sent, halfClose := context.WithCancel(t.Context())
+		halfClose()
+		go e.routes().ServeHTTP(reply, httptest.NewRequestWithContext(sent, "GET", "/v1/task", nil))
 		synctest.Wait()
 		e.Begin(client.TaskInfo{Workdir: "/films"})
 		synctest.Wait()
