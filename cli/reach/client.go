@@ -14,8 +14,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	jsonv1 "github.com/go-json-experiment/json/v1"
-
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
@@ -262,8 +260,8 @@ func decodeReply(body io.Reader, reply any) error {
 	var err error
 	if read, ok := reply.(ReplyReader); ok {
 		err = read(json.NewDecoder(io.LimitReader(body, maxReplyBytes)))
-	} else { // encoding/json would first study all types that a view may contain, which takes a twentieth of a short command
-		err = jsonv1.NewDecoder(io.LimitReader(body, maxReplyBytes)).Decode(reply)
+	} else {
+		err = json.NewDecoder(io.LimitReader(body, maxReplyBytes)).Decode(reply)
 	}
 	if err != nil {
 		return fmt.Errorf("%w (%v)", ErrBroken, err)

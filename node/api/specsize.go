@@ -2,9 +2,8 @@ package api
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"fmt"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"lanjobs/task"
 )

@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/nicholas-fedor/shoutrrr/pkg/router"
 	"github.com/nicholas-fedor/shoutrrr/pkg/types"
 
 	"lanjobs/task"
@@ -97,7 +96,7 @@ func (s *Sender) awaitBroker(ctx context.Context, to *url.URL) (release func(), 
 
 // sendWithLibrary sends one message. The library gets no logger, because it would log secret URLs.
 func sendWithLibrary(e *exchange, to *url.URL, m message) error {
-	service, err := new(router.ServiceRouter).Locate(to.String())
+	service, err := locate(to.String())
 	if err != nil {
 		return notAccepted(err, e.secret)
 	}

@@ -36,7 +36,6 @@ func newMailServer(pasted string, to *url.URL) (*mailServer, error) {
 	if err := parsed.Initialize(&known, nil); err != nil {
 		return nil, notAccepted(err, pasted)
 	}
-	parsed.Config.FixEmailTags()
 	return &mailServer{Config: parsed.Config, login: login, secret: pasted}, nil
 }
 
@@ -108,7 +107,7 @@ func (m *mailServer) logIn(ctx context.Context, c *smtp.Client) error {
 	case m.Auth == mailconfig.AuthCRAMMD5:
 		auth = smtp.CRAMMD5Auth(m.Username, m.Password)
 	case m.Auth == mailconfig.AuthOAuth2:
-		auth = mailconfig.OAuth2Auth(m.Username, m.Password)
+		auth = bearerAuth{user: m.Username, token: m.Password}
 	case !encrypted && !slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, m.Host):
 		return invalid("the password is not sent to "+m.Host+" without encryption.", "Turn on TLS in the server, or leave the user and the password out of the URL.")
 	case m.login || slices.Contains(offered, "LOGIN") && !slices.Contains(offered, "PLAIN"):
@@ -181,4 +180,19 @@ func (a *loginAuth) Next(_ []byte, more bool) ([]byte, error) {
 	answer := a.answers[0]
 	a.answers = a.answers[1:]
 	return []byte(answer), nil
+}
+
+// bearerAuth implements smtp.Auth for the mechanism XOAUTH2.
+type bearerAuth struct{ user, token string }
+
+func (a bearerAuth) Start(*smtp.ServerInfo) (string, []byte, error) {
+	return "XOAUTH2", []byte("user=" + a.user + "\x01auth=Bearer " + a.token + "\x01\x01"), nil
+}
+
+// Next answers a challenge with an empty line. The challenge describes a refusal, which the server then sends as an error.
+func (bearerAuth) Next(_ []byte, more bool) ([]byte, error) {
+	if more {
+		return []byte{}, nil
+	}
+	return nil, nil
 }

@@ -3,13 +3,12 @@ package stream
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"net/url"
 	"sync"
 	"time"
-
-	jsonv1 "github.com/go-json-experiment/json/v1"
 
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
@@ -113,5 +112,5 @@ func (c *Client) decode(ctx context.Context, path string, query url.Values, into
 	if header.Get("Content-Type") == TypePacked {
 		return header, transport.Decode(body, into)
 	}
-	return header, jsonv1.Unmarshal(body, into)
+	return header, json.Unmarshal(body, into)
 }
