@@ -49,6 +49,7 @@ func (c *Report) accept(s *State, r *task.Report) *task.Problem {
 			return problem
 		}
 	}
+	e.addUsage(r.Usage, o)
 	e.endAttempt(o, outputs)
 	return nil
 }
@@ -201,9 +202,10 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 		}
 	case task.VerdictReassign, task.VerdictCancelled:
 		// The attempt was interrupted, so the shard runs again. Count it against the limit retry.lease_losses, so that the shard
-		// is not restarted forever. Draining a machine does not count. Shutting one down counts only if the task had started and
+		// is not restarted forever. A drain or a move does not count. Shutting a machine down counts only if the task had started and
 		// has no checkpoint, because the task itself may be causing the shutdowns.
-		if o.End != task.EndDrained && (o.End != task.EndShutdown || o.RunMillis > 0 && e.sh.Checkpoint() == nil) {
+		askedFor := o.End == task.EndDrained || o.End == task.EndMoved
+		if !askedFor && (o.End != task.EndShutdown || o.RunMillis > 0 && e.sh.Checkpoint() == nil) {
 			e.sh.Losses = increment(e.sh.Losses)
 			if int(e.sh.Losses) >= policy.LeaseLosses {
 				to = task.ShardFailed

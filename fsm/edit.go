@@ -199,8 +199,9 @@ func (e stageEdit) index() {
 	e.s.Jobs.shards += e.st.Len()
 	e.addWeight(e.st.weight())
 	e.st.Waits, e.st.Counts, e.st.ready = 0, [task.ShardStates]int32{}, nil
+	e.j.measure(e.i)
 	if e.st.State == task.StageOpen {
-		e.st.ready = ready.NewSet(e.st.Len(), e.j.Spec.orders[e.i])
+		e.st.ready = ready.NewSet(e.st.Len(), e.st.sized().order)
 	}
 	for k := range e.st.Len() {
 		sh := e.st.At(k)

@@ -108,6 +108,8 @@ var commands = [...]Command{
 	49: &ReportWake{},
 	50: &WakeNode{},
 	51: &NodeWoke{},
+	52: &NoteSpeeds{},
+	53: &MoveShard{},
 }
 
 // numbers maps each command type to its index in commands.

@@ -69,6 +69,9 @@ type Stage struct {
 	ready    *ready.Set // the shards that may start now; not stored in snapshots
 
 	Setups []Setup // how the setup script has fared on each machine; replaced by a copy on every change; level 4
+	Shares []Share // what each machine has done; level 7
+	Moves  int32   // how often an attempt was asked to move; level 7
+	sizes  *sizes  // not stored in snapshots; may be nil
 }
 
 // Shard is the record of one shard, kept small: there may be a million.
@@ -112,6 +115,7 @@ type Extra struct {
 	DoneIn     *int            `wire:"later"` // see Shard.DoneIn
 	GPUs       []task.GPU      `wire:"later"` // the cards of the current attempt, as they were described when it was granted
 	FrozenTime *FrozenTime     `wire:"later"` // nil if the shard was never frozen
+	Move       *Move           `wire:"later"` // nil if the shard was never asked to move
 }
 
 // write records a task's accepted request to set an output or a key. A duplicate of the request gets the same version number in
@@ -182,8 +186,8 @@ func (j *Job) NextReady(stage, from int) int {
 	return -1
 }
 
-// NextToGrant iterates over the shards of a started stage that are ready to run, highest weight first. It returns the next shard,
-// or -1 at the end, and the position to pass to the next call.
+// NextToGrant iterates over the shards of a started stage that are ready to run, highest weight or largest file first. It returns
+// the next shard, or -1 at the end, and the position to pass to the next call.
 func (j *Job) NextToGrant(stage, position int) (shard, next int) {
 	return j.Stages[stage].ready.From(position)
 }
@@ -369,6 +373,7 @@ func (j *Job) fork(epoch uint64) *Job {
 	f.Stages = slices.Clone(j.Stages)
 	for i := range f.Stages {
 		f.Stages[i].shards = j.Stages[i].shards.Fork()
+		f.Stages[i].Shares = slices.Clone(j.Stages[i].Shares)
 	}
 	return &f
 }

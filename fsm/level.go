@@ -4,7 +4,7 @@ import "lanjobs/task"
 
 // Level is the feature level of this binary. Raise it in a release that adds a command, a stored field or a row of task.Features, or that
 // changes what a command does.
-const Level = 6
+const Level = 7
 
 // knownLevel reports whether this binary can read an entry or a snapshot of a level. Each begins with the lowest level that can read it,
 // so that earlier versions read all that they understand, and refuse the rest instead of dropping fields.
@@ -44,9 +44,15 @@ func (s *State) NeededLevel() int {
 		if level < task.Lacking.Level && j.storesLacks() {
 			level = task.Lacking.Level
 		}
+		if j.storesSpeeds() {
+			level = max(level, task.Speeds.Level)
+		}
 		if j.After != "" { // an update may have removed the schedule from the job's spec
 			level = max(level, task.After.Level)
 		}
+	}
+	if !s.Speeds.Empty() {
+		level = max(level, task.Speeds.Level)
 	}
 	if s.parts.size > 0 {
 		level = max(level, task.LongList.Level)

@@ -30,7 +30,7 @@ func (s *State) Snapshot() *Snapshot {
 // records returns a shallow copy of the state without its indexes. The copy shares its records with s, so the caller must not
 // change them.
 func (s *State) records() State {
-	return State{Clock: s.Clock, Led: s.Led, Wall: s.Wall, steps: s.steps, Index: s.Index, Cluster: s.Cluster, Tokens: s.Tokens, Clients: s.Clients, Alerts: s.Alerts, acts: s.acts, parts: s.parts, Removals: s.Removals,
+	return State{Clock: s.Clock, Led: s.Led, Wall: s.Wall, steps: s.steps, Index: s.Index, Cluster: s.Cluster, Tokens: s.Tokens, Clients: s.Clients, Alerts: s.Alerts, acts: s.acts, parts: s.parts, Removals: s.Removals, Speeds: s.Speeds,
 		Nodes: Nodes{list: slices.Clone(s.Nodes.list)}, Schedules: Schedules{list: slices.Clone(s.Schedules.list)}, Queues: s.Queues.freeze(),
 		Jobs: Jobs{table: s.Jobs.table}, Keys: Keys{table: s.Keys.table}}
 }
@@ -142,14 +142,19 @@ func (c *snapshotCodec) state(s *State) {
 
 func (c *snapshotCodec) head(s *State) {
 	c.Record(func() {
-		if c.Fields(&s.Clock, &s.Led, &s.Wall, &s.steps, &s.Index, &s.Cluster); c.Reading || s.parts.size > 0 || s.Removals.used() {
+		withSpeeds := c.Reading || !s.Speeds.Empty()
+		withRemovals := withSpeeds || s.Removals.used()
+		if c.Fields(&s.Clock, &s.Led, &s.Wall, &s.steps, &s.Index, &s.Cluster); withRemovals || s.parts.size > 0 {
 			joined := s.parts.joined()
 			if c.Fields(&joined); c.Reading {
 				s.parts.add(joined)
 			}
 		}
-		if c.Reading || s.Removals.used() {
+		if withRemovals {
 			c.Fields(&s.Removals)
+		}
+		if withSpeeds {
+			c.Fields(&s.Speeds)
 		}
 	})
 	c.Fields(&s.Nodes.list, &s.Tokens, &s.Clients, &s.Alerts, &s.acts)
@@ -311,11 +316,15 @@ func (st *Stage) Code(c *wire.Codec) {
 	if c.Fields(&st.State, &st.Broken, &st.Stopping, &st.Reason, &st.Items, &st.Pins, &st.Opened); c.Reading && st.State > task.StageCancelled {
 		c.Fail()
 	}
-	if c.Reading || len(st.Setups) > 0 || st.Asked {
+	withShares := c.Reading || len(st.Shares) > 0 || st.Moves > 0
+	if withShares || len(st.Setups) > 0 || st.Asked {
 		c.Fields(&st.Setups)
 	}
-	if c.Reading || st.Asked {
+	if withShares || st.Asked {
 		c.Fields(&st.Asked)
+	}
+	if withShares {
+		c.Fields(&st.Shares, &st.Moves)
 	}
 }
 

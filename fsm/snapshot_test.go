@@ -25,6 +25,7 @@ var notStored = map[string]string{
 	"Job.epoch": "copy-on-write bookkeeping", "Job.queue": "found by the spec's queue", "Job.weight": "a sum",
 	"Stage.Counts": "counted from the shards", "Stage.Waits": "counted from the shards", "Stage.ready": "rebuilt from the shards",
 	"Spec.Spec": "decoded from Spec.JSON", "Spec.needs": "derived from the spec", "Spec.orders": "derived from the spec",
+	"Spec.speedKeys": "derived from the spec", "Stage.sizes": "derived from the spec and from earlier stages",
 	"Spec.newest": "derived from the spec", "Spec.users": "a count",
 	"Queue.Active": "counted from the leases", "Queue.ready": "rebuilt from the jobs", "Queue.users": "a count",
 	"Schedules.runs": "rebuilt from the jobs", "Schedules.ended": "only used while a command is applied", "Schedules.changes": "only compared within one process",

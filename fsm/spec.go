@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/fsm/ready"
 	"lanjobs/task"
+	"lanjobs/task/speed"
 )
 
 // specs stores each distinct job spec once, for all jobs and schedules that use it.
@@ -22,13 +23,14 @@ type specs struct {
 // Spec is a decoded job spec with the bytes it came from.
 type Spec struct {
 	task.Spec
-	JSON   string
-	Digest string         // hash of the job spec, excluding the job file's source text
-	needs  [][]int        // per stage, the indexes of the stages that it needs
-	orders []*ready.Order // the order in which each stage's shards are granted; nil means by shard number
-	newest task.Feature
-	size   int64
-	users  int // number of jobs and schedules that use the spec
+	JSON      string
+	Digest    string         // hash of the job spec, excluding the job file's source text
+	needs     [][]int        // per stage, the indexes of the stages that it needs
+	orders    []*ready.Order // the order in which each stage's shards are granted; nil means by shard number
+	speedKeys []speed.Key    // of each stage
+	newest    task.Feature
+	size      int64
+	users     int // number of jobs and schedules that use the spec
 }
 
 func (sp *Spec) queueName() string { return cmp.Or(sp.Queue, task.DefaultQueue) }
@@ -210,6 +212,7 @@ func (sp *Spec) derive() {
 	sp.needs, sp.orders = make([][]int, len(sp.Stages)), make([]*ready.Order, len(sp.Stages))
 	for i := range sp.Stages {
 		st := &sp.Stages[i]
+		sp.speedKeys = append(sp.speedKeys, speed.KeyOf(st, sp.Digest))
 		for _, need := range st.Needs {
 			sp.needs[i] = append(sp.needs[i], sp.Stage(need))
 		}

@@ -72,7 +72,8 @@ func (e stageEdit) decide() {
 		e.setState(task.StageFailed, reason)
 		return
 	}
-	e.st.fillReady(e.j.Spec.orders[e.i])
+	e.j.measure(e.i)
+	e.st.fillReady()
 	e.st.Opened = e.s.Clock
 	e.setSetups(nil) // after a retry, each machine tries the setup script again
 	e.setState(task.StageOpen, "")
@@ -87,8 +88,8 @@ func (st *Stage) setShards(n int) {
 }
 
 // fillReady marks all pending shards of a stage as ready to run.
-func (st *Stage) fillReady(order *ready.Order) {
-	st.ready = ready.NewSet(st.Len(), order)
+func (st *Stage) fillReady() {
+	st.ready = ready.NewSet(st.Len(), st.sized().order)
 	if int(st.Counts[task.ShardPending]) == st.Len() {
 		st.ready.Fill(st.Len())
 		return
@@ -158,7 +159,7 @@ func (e stageEdit) cancelPending() {
 	if e.st.State == task.StageWaiting {
 		e.setState(task.StageCancelled, e.j.CancelReason)
 	} else {
-		e.st.ready = ready.NewSet(e.st.Len(), e.j.Spec.orders[e.i])
+		e.st.ready = ready.NewSet(e.st.Len(), e.st.sized().order)
 	}
 }
 

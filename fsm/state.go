@@ -5,6 +5,7 @@ import (
 
 	"lanjobs/fsm/ready"
 	"lanjobs/task"
+	"lanjobs/task/speed"
 )
 
 // State is the replicated state of the cluster. Only Apply and Snapshot modify it. The caller must lock out readers during those calls, and
@@ -27,6 +28,7 @@ type State struct {
 	Keys      Keys
 	Alerts    Alerts
 	Removals  Removals
+	Speeds    speed.Book // level 7
 	acts      acts
 	parts     parts
 

@@ -155,7 +155,8 @@ func (s *State) Preview(c *SubmitJob) *Job {
 		}
 		st.State = task.StageOpen
 		st.setShards(plan.Shards)
-		st.fillReady(spec.orders[i])
+		j.measure(i)
+		st.fillReady()
 	}
 	return j
 }

@@ -33,6 +33,9 @@ const (
 	// EndSetupFailed is reported by the node too. The attempt was not started, because the setup script failed there; it uses up no retry.
 	EndSetupFailed End = "setup_failed"
 
+	// EndMoved is reported by the node too. It gave the shard back for a faster machine; that uses up no retry.
+	EndMoved End = "moved"
+
 	// EndUnstarted appears only in events. The shard was handed out ahead of time and came back unused, so that was no attempt.
 	EndUnstarted End = "unstarted"
 
@@ -94,6 +97,8 @@ func (o Outcome) String() string {
 			return o.Message // says why the lease ended, if the cause was not a missed renewal
 		}
 		return "lease was not renewed"
+	case EndMoved:
+		return "moved to a faster machine"
 	case EndNotConfirmed:
 		return "assignment never confirmed"
 	case EndNodeRestarted:
@@ -171,6 +176,7 @@ const (
 	StopDrain     StopReason = "drain"
 	StopShutdown  StopReason = "shutdown"
 	StopSleep     StopReason = "sleep" // the machine is going to sleep, and the job has on_sleep: release
+	StopMove      StopReason = "move"  // another machine would finish sooner, and the job has on_slow: move
 )
 
 func (r StopReason) End() End {
@@ -183,6 +189,8 @@ func (r StopReason) End() End {
 		return EndStalled
 	case StopDrain, StopSleep:
 		return EndDrained
+	case StopMove:
+		return EndMoved
 	case StopShutdown:
 		return EndShutdown
 	}
@@ -193,7 +201,7 @@ func (r StopReason) End() End {
 // task only had to leave its machine, because a rerun would repeat finished work. It is false after a cancel, timeout or stall.
 func (r StopReason) MayFinish() bool {
 	switch r {
-	case StopDrain, StopShutdown, StopSleep, StopLeaseLost:
+	case StopDrain, StopShutdown, StopSleep, StopLeaseLost, StopMove:
 		return true
 	}
 	return false

@@ -95,6 +95,9 @@ type StageSpec struct {
 	Success      Success     `json:"success"`
 
 	SameFiles *SameFiles `json:"same_files,omitempty"` // files that a machine must have as they were on the submitting machine
+
+	OnSlow       OnSlow `json:"on_slow,omitempty"`
+	WeightColumn string `json:"weight_column,omitempty"` // the one of Columns that has each shard's weight
 }
 
 // AsksShell returns the shell that the stage requires of a machine, or "" if it requires none in particular.

@@ -172,5 +172,6 @@ type Report struct {
 	Shard   int
 	Fence   Fence `json:"Token"`
 	Outcome Outcome
-	Outputs []KV // values for later stages; on success, added to those that the task stored while running
+	Outputs []KV  // values for later stages; on success, added to those that the task stored while running
+	Usage   Usage `json:",omitzero"` // level 7
 }

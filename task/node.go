@@ -95,6 +95,8 @@ type Load struct {
 	Containers string `json:"containers,omitempty" codec:",omitempty"`
 	// GPUSum is NodeInfo.GPUSum of the node's current description. The value is not replicated through Raft.
 	GPUSum uint32 `json:"-" codec:",omitempty"`
+	// Probe is the speed of the machine's CPU. The leader stores it when it changes.
+	Probe Probe `json:"-" codec:",omitempty"`
 }
 
 // Label returns a label's value: automatic ones first (node, os, arch), then the machine's own.

@@ -89,7 +89,7 @@ func (p RetryPolicy) Judge(o Outcome) Verdict {
 		return VerdictUnmet
 	case EndStartFailed:
 		return VerdictElsewhere
-	case EndDrained, EndShutdown, EndLeaseLost, EndLeaseExpired, EndNotConfirmed, EndNodeRestarted, EndNodeCrashed, EndGuardDied:
+	case EndDrained, EndMoved, EndShutdown, EndLeaseLost, EndLeaseExpired, EndNotConfirmed, EndNodeRestarted, EndNodeCrashed, EndGuardDied:
 		return VerdictReassign
 	}
 	return VerdictRetry // the task was killed by a signal, timed out, stalled or ran out of memory

@@ -166,6 +166,14 @@ type ProgressRequest struct {
 	Ref   task.ShardRef
 	Fence task.Fence `codec:"Token"`
 	Text  string
+	// Download is set while the attempt fetches the files that it needs to start, and once more when it has them.
+	Download *task.Download `codec:",omitempty" wire:"later"`
+}
+
+// ProgressReply answers a ProgressRequest.
+type ProgressReply struct {
+	// Move asks the node to end the attempt with task.EndMoved, unless it has all its files by now.
+	Move bool `codec:",omitempty"`
 }
 
 // RangeRequest asks which range of items a running shard should process. The optional Cursor says that the task has not started

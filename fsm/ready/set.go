@@ -1,6 +1,7 @@
 package ready
 
 import (
+	"cmp"
 	"math/bits"
 	"slices"
 )
@@ -117,12 +118,12 @@ type Order struct {
 }
 
 // ByWeight orders shards by descending weight, and then by number.
-func ByWeight(weights []int) *Order {
+func ByWeight[T int | int64](weights []T) *Order {
 	o := &Order{make([]int32, len(weights)), make([]int32, len(weights))}
 	for k := range o.shard {
 		o.shard[k] = int32(k)
 	}
-	slices.SortStableFunc(o.shard, func(a, b int32) int { return weights[b] - weights[a] }) // weights are bounded, so this cannot overflow
+	slices.SortStableFunc(o.shard, func(a, b int32) int { return cmp.Compare(weights[b], weights[a]) })
 	for rank, shard := range o.shard {
 		o.rank[shard] = int32(rank)
 	}

@@ -44,3 +44,15 @@ func (t *term) tooNew(c fsm.Command) (err error) {
 	})
 	return err
 }
+
+// lowerReports removes from reports what a cluster of a level cannot store.
+func lowerReports(reports []task.Report, level int) {
+	for i := range reports {
+		if level < task.Speeds.Level {
+			reports[i].Usage = task.Usage{}
+		}
+		if level < task.Lacking.Level {
+			reports[i].Outcome.Lacks = task.Need{} // the message says it too
+		}
+	}
+}

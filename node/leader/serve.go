@@ -224,11 +224,7 @@ func (c *calls) report(ctx context.Context, from task.NodeID, q *transport.Repor
 		return &transport.ReportReply{Codes: make([]string, len(q.Reports))}, err
 	}
 	report := &fsm.Report{Node: from, Reports: q.Reports}
-	if c.tooNew(report) != nil {
-		for i := range report.Reports {
-			report.Reports[i].Outcome.Lacks = task.Need{} // the message says it too
-		}
-	}
+	c.cfg.Log.Read(func(s *fsm.State) { lowerReports(report.Reports, s.Nodes.Level()) })
 	r, err := c.commit(ctx, report)
 	return &transport.ReportReply{Codes: r.Codes}, err
 }

@@ -64,6 +64,9 @@ func Order(s *fsm.State, now task.Instant, l *fsm.Lease) (reason task.StopReason
 	if n := s.Nodes.Get(l.Node); n.Draining && n.DrainUntil <= now {
 		return task.StopDrain, grace, true
 	}
+	if j.Shard(l.Ref.Stage, l.Ref.Shard).Move().Stopped == l.Fence {
+		return task.StopMove, grace, true
+	}
 	return "", 0, false
 }
 

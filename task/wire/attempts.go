@@ -36,6 +36,19 @@ func (c *Codec) report(r *task.Report) {
 	Unsigned(c, &r.Fence)
 	c.Record(func() { c.outcome(&r.Outcome) })
 	c.Fields(&r.Outputs)
+	if c.Reading && !c.recordEnded() || r.Usage != (task.Usage{}) {
+		c.Record(func() { c.usage(&r.Usage) })
+	}
+}
+
+func (c *Codec) usage(u *task.Usage) {
+	Signed(c, &u.Run)
+	Signed(c, &u.CPU)
+	c.int(&u.PeakMB)
+	c.int(&u.Crowd)
+	if c.Reading || u.Fetch != (task.Transfer{}) || u.Save != (task.Transfer{}) {
+		c.Fields(&u.Fetch, &u.Save)
+	}
 }
 
 func (c *Codec) outcome(o *task.Outcome) {

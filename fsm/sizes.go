@@ -1,0 +1,120 @@
+package fsm
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"lanjobs/fsm/ready"
+	"lanjobs/task"
+)
+
+// sizes says how large the shards of a stage are. It is derived from the spec and from earlier stages. Only the leader's estimates and
+// the order of its grants depend on it, so it changes no result of Apply.
+type sizes struct {
+	weights []int   // of each shard, or nil
+	before  []int64 // for each item, the bytes of the files of the items before it, and then the total; nil if items have no files
+	shared  int64   // the bytes of the files that each shard gets
+	order   *ready.Order
+}
+
+// sizeStep is the least difference in bytes for which a larger file goes first. So a list of tiny files keeps its order.
+const sizeStep = 4096
+
+// measure sets the sizes of a stage that has its shards. Most stages need none.
+func (j *Job) measure(stage int) {
+	spec := &j.Spec.Stages[stage]
+	if len(spec.Weights) == 0 && spec.WeightColumn == "" && !j.Spec.Travels(spec) {
+		j.Stages[stage].sizes = nil
+		return
+	}
+	z := &sizes{weights: spec.Weights, order: j.Spec.orders[stage], shared: task.TotalSize(j.Spec.Files) + task.TotalSize(spec.Files)}
+	if from := j.Spec.Stage(spec.FilesFrom); from >= 0 {
+		z.shared += task.TotalSize(j.Stages[from].Results())
+	}
+	if column := slices.Index(spec.Columns, spec.WeightColumn); column >= 0 && spec.Size == 0 {
+		z.weights = task.Map(j.Items(stage), func(row string) int { return weightIn(row, column) })
+		z.order = ready.ByWeight(z.weights)
+	}
+	if files := j.itemFiles(stage); len(files) > 0 {
+		z.before = make([]int64, len(files)+1)
+		for i, f := range files {
+			z.before[i+1] = z.before[i] + f.Size
+		}
+		if z.order == nil && spec.Size == 0 {
+			z.order = ready.ByWeight(task.Map(files, func(f task.File) int64 { return f.Size / sizeStep }))
+		}
+	}
+	j.Stages[stage].sizes = z
+}
+
+// weightIn returns the weight in a column of a row, or 0 if there is none.
+func weightIn(row string, column int) (weight int) {
+	if cells := task.SplitRow(row); column < len(cells) {
+		weight, _ = strconv.Atoi(strings.TrimSpace(cells[column]))
+	}
+	return weight
+}
+
+// itemFiles returns the file of each item of a stage, or nil if they have none.
+func (j *Job) itemFiles(stage int) []task.File {
+	spec := &j.Spec.Stages[stage]
+	from := j.Spec.Stage(spec.ItemsFrom())
+	if from < 0 {
+		return spec.ItemFiles
+	}
+	results := j.Stages[from].Results()
+	return task.Map(j.Items(stage), func(name string) task.File {
+		f, _ := FindFile(results, name)
+		return f
+	})
+}
+
+func (st *Stage) sized() *sizes {
+	if st.sizes == nil {
+		return &noSizes
+	}
+	return st.sizes
+}
+
+var noSizes sizes
+
+// Weighted reports whether the user has given the stage's shards weights.
+func (st *Stage) Weighted() bool { return len(st.sized().weights) > 0 }
+
+// Sorted reports whether NextToGrant has another order than that of the shards' numbers.
+func (st *Stage) Sorted() bool { return st.sized().order != nil }
+
+// SharedBytes returns the size of the input files that each shard of the stage gets.
+func (st *Stage) SharedBytes() int64 { return st.sized().shared }
+
+// OwnBytes returns the size of the input files that only one shard gets.
+func (j *Job) OwnBytes(stage, shard int) int64 {
+	before := j.Stages[stage].sized().before
+	r, ranged := j.RangeOf(stage, shard)
+	if !ranged {
+		r = task.ShardRange{Start: int64(shard), End: int64(shard) + 1}
+	}
+	if r.Start < 0 || r.End >= int64(len(before)) {
+		return 0
+	}
+	return before[r.End] - before[r.Start]
+}
+
+// SizeOf returns how large a shard is beside the others of its stage: its weight, or else the bytes of its files, or else the length of
+// its range. It is at least 1.
+func (j *Job) SizeOf(stage, shard int) int64 {
+	z := j.Stages[stage].sized()
+	r, _ := j.RangeOf(stage, shard)
+	switch {
+	case len(z.weights) > 0 && j.Span(stage) != nil: // a split divides the weight
+		span := j.Span(stage)
+		origin := int((r.Start - span.Start) / span.Size)
+		return max(int64(float64(z.weights[origin])*float64(r.Len())/float64(span.Shard(origin).Len())), 1)
+	case shard < len(z.weights):
+		return max(int64(z.weights[shard]), 1)
+	case z.before != nil:
+		return max(j.OwnBytes(stage, shard), 1)
+	}
+	return max(r.Len(), 1)
+}

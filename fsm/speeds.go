@@ -1,0 +1,72 @@
+package fsm
+
+import (
+	"slices"
+
+	"lanjobs/task"
+	"lanjobs/task/speed"
+)
+
+// NoteSpeeds stores what the leader has learned about the speed of machines, links and stages. Apply never reads these numbers.
+type NoteSpeeds struct{ News speed.Book }
+
+// Needs returns task.Speeds.
+func (*NoteSpeeds) Needs() task.Feature { return task.Speeds }
+
+func (c *NoteSpeeds) apply(s *State) Result {
+	s.Speeds = s.Speeds.With(c.News)
+	return Result{}
+}
+
+// SpeedKey returns the key of a stage in State.Speeds.
+func (sp *Spec) SpeedKey(stage int) speed.Key { return sp.speedKeys[stage] }
+
+// Share sums up the measured attempts of a stage on one machine, whether or not they succeeded.
+type Share struct {
+	Node               task.NodeID
+	Succeeded          int
+	Run, CPU, Transfer task.Millis
+	PeakMB             int          // of the largest attempt
+	Ended              task.Instant // of the last one
+}
+
+// shareWeight is the number of bytes counted for a Share.
+const shareWeight = 64
+
+// ShareOf returns what a machine has done of the stage, or the zero value.
+func (st *Stage) ShareOf(node task.NodeID) Share {
+	if i := st.shareAt(node); i >= 0 {
+		return st.Shares[i]
+	}
+	return Share{}
+}
+
+func (st *Stage) shareAt(node task.NodeID) int {
+	return slices.IndexFunc(st.Shares, func(s Share) bool { return s.Node == node })
+}
+
+// addUsage adds an attempt that ends now to the share of its machine.
+func (e shardEdit) addUsage(u task.Usage, o task.Outcome) {
+	if u == (task.Usage{}) {
+		return
+	}
+	node := e.node().Info.ID
+	if e.st.shareAt(node) < 0 {
+		e.st.Shares = append(e.st.Shares, Share{Node: node})
+		e.addWeight(shareWeight)
+	}
+	s := &e.st.Shares[e.st.shareAt(node)]
+	if e.spec.Retry.Judge(o) == task.VerdictSucceeded {
+		s.Succeeded++
+	}
+	s.Run += clampDuration(u.Run)
+	s.CPU += clampDuration(u.CPU)
+	s.Transfer += clampDuration(u.Fetch.Took) + clampDuration(u.Save.Took)
+	s.PeakMB = max(s.PeakMB, u.PeakMB)
+	s.Ended = e.s.Clock
+}
+
+// storesSpeeds reports whether the job has something that needs task.Speeds.
+func (j *Job) storesSpeeds() bool {
+	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return len(st.Shares) > 0 || st.Moves > 0 })
+}

@@ -1,0 +1,213 @@
+package speed
+
+import (
+	"math"
+	"slices"
+
+	"lanjobs/task"
+)
+
+// Record sums up the attempts of one stage, and has the model that fits them:
+//
+//	log seconds = Level + Slope × log size + what the machine's probe predicts + the machine's Lag
+type Record struct {
+	Key        Key
+	Level      float64
+	Slope      float64 // 1 if the run time is in proportion to a shard's size, and 0 if the size says nothing
+	PriorSlope float64 // the Slope before the first attempt
+	Busy       float64 // the fraction of the run time in which a task computes
+	Threads    float64 // how many cores it then uses; at least 1
+	Power      float64 // the Book.power of the machine on which it is that busy
+	General    float64 // how much the stage says about the machines' speed for other work, from 0 to 1
+	Results    float64 // the mean bytes of a shard's results
+	Samples    []Sample
+}
+
+// Sample sums up the attempts of a stage on one machine. Newer ones count more.
+type Sample struct {
+	Node     task.NodeID
+	At       task.Millis // cluster uptime of the last attempt, which may be of an earlier run
+	Lag      float64     // how much longer the machine takes than its probe predicts, as a logarithm
+	PriorLag float64     // the Lag before the first attempt
+	Attempts float64     // their weight; 0 if only an earlier run has measured the machine
+	Cores    float64     // the mean number of cores that a task uses if it runs alone
+	// The means of the logarithms of size and seconds, and the sums of the products of their deviations.
+	Size, Time                   float64
+	SizeSize, SizeTime, TimeTime float64
+}
+
+// Attempt is the measurement of one attempt.
+type Attempt struct {
+	Node    task.NodeID
+	Size    float64 // of its shard, in any unit; at least 1
+	Usage   task.Usage
+	Results int64 // bytes
+	GPU     bool
+	Stopped bool // the task did not finish, so it needs at least this long
+}
+
+const (
+	// shortest is the least run time that begins a record. Shorter tasks gain nothing from estimates, and come in thousands.
+	shortest = task.Second / 4
+	// window is about how many of a machine's last attempts count.
+	window = 12
+	// halfLife is the time after which half of a machine's Lag is forgotten.
+	halfLife = 30 * task.Day
+	// priorVariance is how far a machine, and also a single shard, is expected to differ from its prediction: by a factor of 1.6.
+	priorVariance = 0.25
+	// slopeWeight is the weight of PriorSlope, in the unit of Sample.SizeSize.
+	slopeWeight = 0.1
+	// saturated is the share of a machine's cores from which its tasks are taken to have slowed each other down.
+	saturated = 0.7
+)
+
+// LearnAttempt returns what an attempt adds to the book.
+func (b Book) LearnAttempt(key Key, a Attempt, now task.Millis) (news Book) {
+	known := b.Estimate(key, now)
+	if a.Usage.Run <= 0 || !known.Timed() && a.Usage.Run < shortest {
+		return Book{}
+	}
+	seconds := alone(a.Usage, b.cores(a.Node))
+	if a.Stopped && (!known.Timed() || seconds <= known.On(a.Node).Seconds(a.Size)) {
+		return Book{}
+	}
+	r := known.continued(key)
+	if r.sample(a.Node) == nil {
+		r.Samples = append(r.Samples, Sample{Node: a.Node, At: now, PriorLag: known.lag(a.Node)})
+	}
+	s := r.sample(a.Node)
+	s.add(math.Log(a.Size), math.Log(seconds), max(a.Usage.CPU, 0).Seconds()/seconds, now)
+	if !a.Stopped {
+		r.Results += (float64(a.Results) - r.Results) / s.Attempts
+	}
+	r.fitCPU(b)
+	r.fitLags(b, r.fitSlope())
+	if !a.GPU {
+		r.General = r.generality()
+	}
+	return Book{Records: []*Record{r}}
+}
+
+// alone returns the seconds that an attempt would have taken without the other tasks on its machine.
+func alone(u task.Usage, cores float64) float64 {
+	crowd, used := max(float64(u.Crowd)/100, 1), float64(u.CPU)/float64(u.Run)
+	if crowd*used < saturated*cores {
+		return u.Run.Seconds()
+	}
+	return u.Run.Seconds() / min(max(crowd*max(used, 1)/cores, 1), crowd)
+}
+
+// continued returns a record for a stage that may be modified. From an earlier run it takes only the slope and the lags.
+func (e Estimate) continued(key Key) *Record {
+	if e.Timed() && e.record.Key == key {
+		r := *e.record
+		r.Samples = slices.Clone(r.Samples)
+		return &r
+	}
+	r := &Record{Key: key, PriorSlope: e.record.Slope}
+	for _, s := range e.record.Samples {
+		r.Samples = append(r.Samples, Sample{Node: s.Node, At: s.At, Lag: s.Lag, PriorLag: e.lag(s.Node)})
+	}
+	return r
+}
+
+func (r *Record) sample(node task.NodeID) *Sample {
+	for i := range r.Samples {
+		if r.Samples[i].Node == node {
+			return &r.Samples[i]
+		}
+	}
+	return nil
+}
+
+// freshness returns how much a sample still counts, from 1 down to 0.
+func (s *Sample) freshness(now task.Millis) float64 {
+	return math.Exp2(-float64(max(now-s.At, 0)) / float64(halfLife))
+}
+
+// add takes one more attempt into the means and sums (Welford's method, with weights).
+func (s *Sample) add(size, time, cores float64, now task.Millis) {
+	kept := s.freshness(now) * min((window-1)/max(s.Attempts, 1), 1)
+	bySize, byTime := size-s.Size, time-s.Time
+	s.At = now
+	s.Attempts = kept*s.Attempts + 1
+	s.Cores += (cores - s.Cores) / s.Attempts
+	s.Size += bySize / s.Attempts
+	s.Time += byTime / s.Attempts
+	s.SizeSize = kept*s.SizeSize + bySize*(size-s.Size)
+	s.SizeTime = kept*s.SizeTime + bySize*(time-s.Time)
+	s.TimeTime = kept*s.TimeTime + byTime*(time-s.Time)
+}
+
+// fitCPU sets how the work uses the CPU. The machine with the most attempts decides how busy it is.
+func (r *Record) fitCPU(b Book) {
+	most := r.Samples[0]
+	r.Threads = 1
+	for _, s := range r.Samples {
+		r.Threads = max(r.Threads, s.Cores)
+		if s.Attempts > most.Attempts {
+			most = s
+		}
+	}
+	r.Busy = min(most.Cores/min(b.cores(most.Node), 1), 1)
+	r.Power = b.power(most.Node, r.Threads)
+}
+
+// predicted returns how much longer the work takes on a machine than on one with r.Power, by the probe and as a logarithm.
+func (r *Record) predicted(b Book, node task.NodeID) float64 {
+	power := b.power(node, r.Threads)
+	if power == 0 || r.Power == 0 {
+		return 0
+	}
+	return math.Log(1 - r.Busy + r.Busy*r.Power/power)
+}
+
+// fitSlope sets the slope by least squares, and returns the variance of the run times that remains. It compares only attempts on the
+// same machine, because the faster machines get the larger shards.
+func (r *Record) fitSlope() (variance float64) {
+	var sizeSize, sizeTime, timeTime, freedom float64
+	for _, s := range r.Samples {
+		sizeSize += s.SizeSize
+		sizeTime += s.SizeTime
+		timeTime += s.TimeTime
+		freedom += max(s.Attempts-1, 0)
+	}
+	r.Slope = min(max((sizeTime+slopeWeight*r.PriorSlope)/(sizeSize+slopeWeight), 0), 1)
+	unexplained := max(timeTime-2*r.Slope*sizeTime+r.Slope*r.Slope*sizeSize, 0)
+	return (unexplained + priorVariance/(freedom+1)) / (freedom + 1)
+}
+
+// fitLags sets the level to what all machines have in common, and moves each lag toward the rest, as far as its attempts justify.
+func (r *Record) fitLags(b Book, variance float64) {
+	trust := func(s Sample) float64 { return s.Attempts / (s.Attempts + variance/priorVariance) }
+	level := func(s Sample) float64 { return s.Time - r.Slope*s.Size - r.predicted(b, s.Node) - s.PriorLag }
+	var sum, total float64
+	for _, s := range r.Samples {
+		sum += trust(s) * level(s)
+		total += trust(s)
+	}
+	r.Level = sum / total
+	for i, s := range r.Samples {
+		if s.Attempts > 0 {
+			r.Samples[i].Lag = s.PriorLag + trust(s)*(level(s)-r.Level)
+		}
+	}
+}
+
+// generality returns the value of General. Single attempts may differ only by their items. Tasks that wait equally long everywhere, such
+// as downloads, say nothing about the machines either.
+func (r *Record) generality() float64 {
+	var lags []float64
+	for _, s := range r.Samples {
+		if s.Attempts > 1 {
+			lags = append(lags, s.Lag)
+		}
+	}
+	switch {
+	case len(lags) < 2:
+		return 0
+	case slices.Max(lags)-slices.Min(lags) > math.Log(noise):
+		return 1
+	}
+	return r.Busy
+}

@@ -1,0 +1,44 @@
+package task
+
+// Speeds is the feature of measuring attempts and machines, and of moving attempts to faster machines.
+var Speeds = Feature{Level: 7}
+
+// Usage is what an attempt has used of its machine. A field is 0 if it was not measured.
+type Usage struct {
+	Run    Millis // how long the task ran, without its setup script and the time for which it was frozen or its machine slept
+	CPU    Millis // user and system time of all its processes
+	PeakMB int    // its peak memory in MiB
+	// Crowd is how many tasks ran on the machine meanwhile, on average and in hundredths. It is 100 for a task that ran alone.
+	Crowd int
+	Fetch Transfer // of its input files
+	Save  Transfer // of its results
+}
+
+// Transfer measures the files of an attempt on their way between machines.
+type Transfer struct {
+	Bytes int64 // how much has crossed the network
+	Took  Millis
+	// Rate is how many bytes a second all transfers of the machine in that direction have moved meanwhile, because they share its link.
+	Rate int64
+}
+
+// Download says how far an attempt has come with the input files that it needs to start.
+type Download struct {
+	Done Transfer
+	Left int64 // bytes; 0 once the attempt has all its files
+}
+
+// Probe is the result of a short test of a machine's CPU. The zero value means that there is none.
+type Probe struct {
+	Core     int // the speed of one core; only the ratio of two machines has a meaning
+	MilliCPU int // how many cores the node may use, in thousandths; a CPU quota lowers it
+}
+
+// OnSlow says what happens to a running task if another machine would finish its shard clearly sooner.
+type OnSlow string
+
+// The values of OnSlow. A spec stores OnSlowKeep as "".
+const (
+	OnSlowKeep OnSlow = "keep" // the task runs to its end
+	OnSlowMove OnSlow = "move" // the task is stopped once, and resumes from its checkpoint on the faster machine
+)
