@@ -21,6 +21,6 @@ func (s *Spec) MayWait(st *StageSpec) bool {
 	// A lost machine repeats what it has not reported, and takes a lease from each shard that waited.
 	repeatable := st.ShardKey == "" && !st.Success.FailFast && st.Retry.LeaseLosses >= DefaultRetry().LeaseLosses
 	// The run time says nothing about files and containers. The other kinds of shards have an order or a machine of their own.
-	plain := !s.Travels(st) && st.Image == "" && !st.Broadcast && len(st.Weights)+len(st.Prefer) == 0
+	plain := !s.Travels(st) && st.Image == "" && !st.Broadcast && len(st.Weights)+len(st.Prefer) == 0 && st.WeightColumn == ""
 	return unlimited && repeatable && plain
 }

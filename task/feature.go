@@ -46,6 +46,7 @@ var Features = []Feature{
 	{Key: "shards.columns", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Columns) > 0 && st.ShardsFrom != "" })},
 	{Key: "setup_files", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return st.SetupFiles != nil })},
 	Parameters,
+	{Key: "on_slow", Level: 7, Used: inAnyStage(func(st *StageSpec) bool { return st.OnSlow != "" })},
 }
 
 // newUses lists features that have no key or word of their own. Their Key describes them.
@@ -60,6 +61,7 @@ var newUses = []Feature{
 	CellParts,
 	MissingCode,
 	{Key: "other in exit_codes", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Retry.ExitCodes) > 0 && st.Retry.ExitCodes[0].From < 0 })},
+	{Key: "a column in shards.weights", Level: 7, Used: inAnyStage(func(st *StageSpec) bool { return st.WeightColumn != "" })},
 }
 
 // Optional is the feature of results that need not match a file.

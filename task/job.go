@@ -33,6 +33,7 @@ type Spec struct {
 	// Origins has the paths of the input files and folders that are not in Dir, by their names in the job. Like Dir, it is not stored.
 	Origins map[string]string `json:"-"`
 	Into    string            `json:"-"` // the folder for the results, if the submitting command does not write them into the current one
+	BuiltIn bool              `json:"-"` // the job is a recipe, whose hints an older cluster can do without
 }
 
 // DefaultStage is the stage name for a job file that has a top-level "run" or "command" instead of a list of stages.

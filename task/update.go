@@ -48,6 +48,7 @@ func (s *StageSpec) cannotBecome(to *StageSpec) string {
 		changed("shards.range or its size", s.Range, to.Range),
 		differs("the number of shards", s.Shards, to.Shards),
 		changed("shards.weights", orNil(s.Weights), orNil(to.Weights)),
+		differs("shards.weights", s.WeightColumn, to.WeightColumn),
 		differs("shard_key", s.ShardKey, to.ShardKey),
 		changed("success", s.Success, to.Success))
 }

@@ -40,7 +40,7 @@ func loadFile(ctx context.Context, c *command.Call, f *jobFile, set, values map[
 	}
 	jobs, faults := jobfile.LoadAll(f.name, f.text, options)
 	for i, job := range jobs {
-		job.Spec.Dir = f.dir
+		job.Spec.Dir, job.Spec.BuiltIn = f.dir, f.isRecipe
 		if c.Command.Name == "submit" { // run ignores the schedule
 			jobs[i].Notes = append(job.Notes, anywhereNotes(job.Spec, here)...)
 		}

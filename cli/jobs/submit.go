@@ -121,21 +121,27 @@ func submit(ctx context.Context, c *command.Call, specs []*task.Spec, files []st
 }
 
 // checkLevel returns an error if a job uses a feature that some machines of the cluster lack. The leader checks this too, but only after
-// the files were sent, and a node of an earlier version could only call the key unknown.
+// the files were sent, and a node of an earlier version could only call the key unknown. It first fits recipes to the cluster.
 func checkLevel(ctx context.Context, c *command.Call, specs ...*task.Spec) error {
 	noteOldMachines(ctx, c, specs)
-	newest := slices.MaxFunc(task.Map(specs, (*task.Spec).Newest), func(a, b task.Feature) int { return a.Level - b.Level })
-	if newest.Level == task.FirstLevel {
+	if newestFeature(specs).Level == task.FirstLevel {
 		return nil
 	}
 	v, err := c.RecentStatus(ctx)
 	if err != nil {
 		return nil // the submit reports that no node answers
 	}
-	if p := newest.Lacking(v.Oldest()); p != nil {
+	for _, spec := range specs {
+		recipe.Fit(spec, v.Level)
+	}
+	if p := newestFeature(specs).Lacking(v.Oldest()); p != nil {
 		return p
 	}
 	return nil
+}
+
+func newestFeature(specs []*task.Spec) task.Feature {
+	return slices.MaxFunc(task.Map(specs, (*task.Spec).Newest), func(a, b task.Feature) int { return a.Level - b.Level })
 }
 
 // loadAll reads and checks all files, and reports the errors of all files at once. files has the name of the file of each job.

@@ -124,7 +124,8 @@ func (u *update) fromFile(ctx context.Context, file string) error {
 		return c.Usage("%s has no job with the name %s. Nothing was changed.", task.ShowFile(file), u.old.Name)
 	}
 	u.file, u.spec, u.notes = file, jobs[i].Spec, jobs[i].LeftOut
-	u.spec.Dir = options.Dir
+	u.spec.Dir, u.spec.BuiltIn = options.Dir, f.isRecipe
+	recipe.Fit(u.spec, u.old.Newest().Level) // an update cannot add weights
 	for _, note := range []string{kept, keptValues(u.spec, u.values)} {
 		if note != "" {
 			u.notes = append(u.notes, note)

@@ -153,3 +153,17 @@ func TestValuesInJSON(t *testing.T) {
 	f.ask("POST", "/v1/jobs", job).problem(400, "invalid", "n is missing")
 	f.ask("POST", "/v1/jobs", `{"from": "none"}`).problem(404, "not_found", "none")
 }
+
+func TestRecipeRunsWithoutItsHintsAtLevel6(t *testing.T) {
+	c := newCluster(t)
+	for _, level := range []int{6, 7} {
+		for _, n := range c.state.Nodes.Members() {
+			info := n.Info
+			info.Level = level
+			c.do(0, &fsm.RegisterNode{Info: info, Incarnation: n.Incarnation + 1})
+		}
+		if _, spec := c.postValues(value("recipe", "film"), field{"param.input", "a.mkv", "x"}); spec.Newest().Level != level {
+			t.Errorf("at level %d the job needs %+v", level, spec.Newest())
+		}
+	}
+}

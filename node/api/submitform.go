@@ -12,9 +12,11 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"lanjobs/fsm"
 	"lanjobs/node/api/form"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/recipe"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
@@ -128,6 +130,7 @@ func (a *API) loadForm(ctx context.Context, q *request, posted *form.Form) (spec
 	if job.Spec == nil {
 		return nil, "", jobFileError(faults)
 	}
+	a.cfg.Ledger.Read(func(s *fsm.State) { recipe.Fit(job.Spec, s.Nodes.Level()) })
 	unused, err := posted.Unused()
 	if err != nil {
 		return nil, "", err

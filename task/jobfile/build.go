@@ -148,6 +148,7 @@ func (l *loader) stageSpec(s *scope, set []task.KV) task.StageSpec {
 		StallTimeout: get(s, "stall_timeout", task.Millis(0)),
 		OnSleep:      onSleep(s),
 		OnYield:      onYield(s),
+		OnSlow:       onSlow(s),
 		Lease:        lease,
 		Retry:        l.retry(s),
 		Success:      get(s, "success.at_least", task.Success{Percent: 100}),
@@ -187,6 +188,14 @@ func withHome(dir string) string {
 func onYield(s *scope) task.OnYield {
 	if v := get(s, "on_yield", ""); v != "auto" {
 		return task.OnYield(v)
+	}
+	return ""
+}
+
+// onSlow returns what a stage does when another machine would be faster. The default policy, "keep", is returned as "".
+func onSlow(s *scope) task.OnSlow {
+	if v := task.OnSlow(get(s, "on_slow", "")); v != task.OnSlowKeep {
+		return v
 	}
 	return ""
 }

@@ -150,6 +150,8 @@ func (k key) typed() map[string]any {
 		return map[string]any{"type": orNothing("array"), "items": map[string]any{"type": scalar}}
 	case kindInts:
 		return map[string]any{"type": orNothing("array"), "items": map[string]any{"type": "integer"}}
+	case kindWeights:
+		return map[string]any{"type": []string{"array", "string", "integer", "null"}, "items": map[string]any{"type": "integer"}}
 	case kindPairs:
 		return map[string]any{"type": orNothing("object"), "additionalProperties": map[string]any{"type": scalar}}
 	case kindMap:

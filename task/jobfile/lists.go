@@ -80,6 +80,7 @@ func (l *loader) list(s *scope, k *key, n *yaml.Node, field string) any {
 		return nil
 	}
 	texts, numbers := []string{}, []int{}
+	hasNumbers := k.kind == kindInts || k.kind == kindWeights
 	for i, c := range v.Content {
 		item := fmt.Sprintf("%s[%d]", path, i)
 		e := deref(c)
@@ -87,7 +88,7 @@ func (l *loader) list(s *scope, k *key, n *yaml.Node, field string) any {
 		switch {
 		case e.Kind != yaml.ScalarNode:
 			l.faultAt(c, item, field+" takes a flat list of texts", "a text with characters like { [ : needs quotes")
-		case k.kind == kindInts:
+		case hasNumbers:
 			if code, ok := integer(e.Value); ok {
 				numbers = append(numbers, code)
 			} else {
@@ -103,7 +104,7 @@ func (l *loader) list(s *scope, k *key, n *yaml.Node, field string) any {
 			texts = append(texts, e.Value)
 		}
 	}
-	if k.kind == kindInts {
+	if hasNumbers {
 		return numbers
 	}
 	return texts
@@ -207,7 +208,12 @@ func (l *loader) shardsOf(s *scope, st *task.StageSpec) {
 	l.checkTableKeys(s)
 	st.Broadcast = get(s, "broadcast", false)
 	st.ShardsFrom = get(s, "shards.from", "")
-	st.Weights = some(get(s, "shards.weights", []int(nil)))
+	switch weights := s.nearest("shards.weights").(type) {
+	case []int:
+		st.Weights = some(weights)
+	case string:
+		st.WeightColumn = weights
+	}
 	st.Shards = get(s, "shards", get(s, "shards.count", 1))
 	if items := l.items(s, st); len(items) > 0 {
 		st.Items, st.Shards = items, len(items)

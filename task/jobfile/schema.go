@@ -22,6 +22,7 @@ const (
 	kindSize                // 512Mi, 8Gi, or 0
 	kindTexts               // list of texts
 	kindInts                // list of numbers
+	kindWeights             // kindInts, or the name of a column
 	kindPairs               // a map from any names to strings
 	kindMap                 // a map with the keys in key.sub
 	kindShards              // a number, or kindMap
@@ -156,7 +157,7 @@ var schema = []key{
 				like: "shards: {from: init.parts}", also: []string{"output"}},
 			{name: "columns", kind: kindTexts, in: inSub, doc: "with from: each line of the output is a row of CSV with these columns; lr is $LANJOBS_ITEM_LR",
 				like: "shards: {from: init.parts, columns: [start, end]}"},
-			{name: "weights", kind: kindInts, in: inSub, doc: "in addition, a weight for each shard (1-1000000); heavier shards start first", like: "shards: {count: 2, weights: [3, 1]}",
+			{name: "weights", kind: kindWeights, in: inSub, doc: "in addition, a weight for each shard (1-1000000), or the column that has it; heavier shards start first", like: "shards: {count: 2, weights: [3, 1]}",
 				also: []string{"weight"}},
 			{name: "broadcast", in: inSub, instead: "write broadcast: true beside run or command, and no shards"},
 		}},
@@ -191,6 +192,9 @@ var schema = []key{
 		also: []string{"max_output", "max_log_size", "log_size", "output_limit"}},
 	{name: "stop_grace", kind: kindLength, in: inWork, def: "30s", doc: "time from SIGTERM to SIGKILL (by default at most ttl/10); a moved task that exits 0 in time is done",
 		like: "stop_grace: 60s", also: []string{"terminationGracePeriod", "terminationGracePeriodSeconds", "kill_timeout", "stop_grace_period"}},
+	{name: "on_slow", kind: kindWord, in: inWork, def: "keep", words: []string{"keep", "move"},
+		doc: "if another machine would finish clearly sooner: keep = let the task run; move = stop it once and resume it there", like: "on_slow: move",
+		meant: map[string]string{"release": "move", "restart": "move", "finish": "keep", "wait": "keep"}},
 	{name: "on_yield", kind: kindWord, in: inWork, def: "auto", words: []string{"auto", "release", "freeze", "finish"},
 		doc: "if the machine yields to its owner: release = move the task; freeze = pause it; finish = let it run; auto = lose little", like: "on_yield: freeze"},
 	{name: "on_sleep", kind: kindWord, in: inWork, def: "release", words: []string{"release", "keep", "finish"},

@@ -181,7 +181,7 @@ func suggestFlag(s setting, keys []key, word, rest string) string {
 // withValue returns the settings for the value of a flag whose key is k.
 func (l *loader) withValue(s setting, k *key) []setting {
 	text := s.flag.value
-	isList := slices.Contains([]kind{kindTexts, kindInts, kindFiles, kindStages}, k.kind)
+	isList := slices.Contains([]kind{kindTexts, kindInts, kindWeights, kindFiles, kindStages}, k.kind)
 	hasKeys := k.kind == kindPairs || len(k.sub) > 0
 	// A pattern may begin with [ or { too: [ab]*.txt and {a,b}
 	isFlowMap := hasKeys && strings.HasPrefix(text, "{") && (!isList || strings.HasSuffix(text, "}") && strings.Contains(text, ":"))
@@ -195,6 +195,8 @@ func (l *loader) withValue(s setting, k *key) []setting {
 	case text == "" && k.kind != kindText:
 		l.refuseFlag(s.flag, "the value is empty (an unset variable?)", like(k))
 		return nil
+	case k.kind == kindWeights && strings.Trim(text, "0123456789") != "": // a number is a list of one weight
+		s.value = textNode(text)
 	case isList:
 		s.value = &yaml.Node{Kind: yaml.SequenceNode, Tag: "!!seq", Style: yaml.FlowStyle, Content: []*yaml.Node{textNode(text)}}
 	case k.kind == kindShards && !strings.ContainsAny(text, ":="):

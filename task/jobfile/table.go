@@ -24,6 +24,9 @@ func (l *loader) readTable(s *scope, st *task.StageSpec, name string) []string {
 		return nil
 	}
 	st.Columns, st.Command = table.Columns, shell.QuoteItems(st.Command)
+	if column, found := table.Column(st.WeightColumn); found {
+		st.WeightColumn = column
+	}
 	if note := table.HeaderNote(); note != "" && l.places[join(s.path, "shards.header")] == nil {
 		s.headerNote = name + ": " + note
 	}

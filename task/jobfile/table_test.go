@@ -106,3 +106,29 @@ func TestTheLinesOfAnOutputCanHaveColumns(t *testing.T) {
 		}
 	}
 }
+
+func TestWeightsFromAColumn(t *testing.T) {
+	for _, c := range []struct{ shards, set, fault string }{
+		{"csv: p.csv, weights: lr", "", ""},
+		{"csv: p.csv, weights: LR", "", ""},
+		{"csv: p.csv, weights: 1", "", ""},
+		{"csv: p.csv", "lr", ""},
+		{"csv: p.csv, weights: cost", "", "no such column"},
+		{"csv: p.csv, weights: name", "", `row 1 has "a b"`},
+		{"csv: p.csv, weights: lr, size: 2", "", "remove size"},
+		{"count: 2, weights: lr", "", "no columns"},
+		{"csv: gone.csv, weights: lr", "", "gone.csv"},
+	} {
+		o := withTable
+		if c.set != "" {
+			o.Set = map[string]string{"shards.weights": c.set}
+		}
+		spec, faults := Load("job.yaml", []byte("name: a\nrun: lanjobs task next\nshards: {"+c.shards+"}"), o)
+		switch {
+		case c.fault == "" && (spec == nil || spec.Stages[0].WeightColumn != "lr" || spec.Newest().Level != 7):
+			t.Errorf("%v: %+v, %v", c, spec, faults)
+		case c.fault != "" && (len(faults) != 1 || !strings.Contains(faults[0].Message, c.fault)):
+			t.Errorf("%v: %v", c, faults)
+		}
+	}
+}

@@ -29,6 +29,11 @@ func (l *loader) value(s *scope, k *key, n *yaml.Node, field string) any {
 		return l.pairs(s, k, n, field)
 	case kindFiles:
 		return l.files(s, k, n)
+	case kindWeights:
+		if v.Kind == yaml.ScalarNode && v.Value != "" && !empty(v) {
+			return l.text(n, v, path, field)
+		}
+		return l.list(s, k, n, field)
 	case kindTexts, kindInts:
 		return l.list(s, k, n, field)
 	case kindMap:

@@ -37,7 +37,7 @@ func (c *checker) batch(s *task.StageSpec) {
 		c.fault(fmt.Sprintf("shards.size must be 1 to %d", task.MaxShards), "", "shards.size")
 	case len(s.Items) == 0 && s.ShardsFrom == "":
 		c.fault("shards.size needs a list or a range", "as in shards: {lines: list.txt, size: 50}", "shards.size")
-	case s.ShardKey != "" || len(s.Weights) > 0:
+	case s.ShardKey != "" || len(s.Weights) > 0 || s.WeightColumn != "":
 		c.fault("shard_key and shards.weights need one shard per item; remove size", "", "shards.size")
 	case all != "" && (all != "command" || !s.TakesAllItems()):
 		c.fault("only ${LANJOBS_ITEMS} in command becomes the items of a shard", "in a script, write: while f=$(lanjobs task next); do …; done", all)

@@ -42,6 +42,7 @@ func (c *checker) shards(s *task.StageSpec) {
 		what = "items"
 	}
 	c.weights(s, open)
+	c.weightColumn(s)
 	if s.Parallelism < 0 || s.Parallelism > task.MaxShards || !open && s.Parallelism > work {
 		most := work
 		if open {
@@ -80,7 +81,7 @@ func (c *checker) weights(s *task.StageSpec, open bool) {
 	case n == 0:
 		return
 	case open:
-		c.fault("shards.weights can be used only if the number of shards is known at submit", "let the earlier stage list the largest items first, because shards start in order", "shards.weights")
+		c.fault("shards.weights can be a list only if the number of shards is known at submit", "name a column: shards: {from: STAGE.NAME, columns: [file, cost], weights: cost}", "shards.weights")
 		return
 	case n != s.Shards:
 		c.fault(fmt.Sprintf("the stage has %d shards but %d weights", s.Shards, n), "give one weight for each shard, in order", "shards.weights", "shards")

@@ -48,6 +48,9 @@ func (c *checker) stageSpec(s *task.StageSpec) {
 	if !s.OnYield.Known() {
 		c.fault(fmt.Sprintf("on_yield %s is not known", names.Quote(string(s.OnYield))), "one of release, freeze, finish; leave it out for auto", "on_yield")
 	}
+	if s.OnSlow != "" && s.OnSlow != task.OnSlowKeep && s.OnSlow != task.OnSlowMove {
+		c.fault(fmt.Sprintf("on_slow %s is not known", names.Quote(string(s.OnSlow))), "one of keep, move", "on_slow")
+	}
 	switch s.OnSleep {
 	case "", task.OnSleepRelease, task.OnSleepKeep, task.OnSleepFinish:
 	default:

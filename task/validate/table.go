@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -49,6 +50,33 @@ func (c *checker) table(s *task.StageSpec) {
 			c.fault(fmt.Sprintf("%s uses %s, but the table has no such column", key.name, used[i]), suggestColumn(s, used[i]), key.name)
 		}
 	}
+}
+
+// weightColumn checks that shards.weights names a column, and that the rows which are known at submit have a weight in it.
+func (c *checker) weightColumn(s *task.StageSpec) {
+	const key = "shards.weights"
+	name, column := names.Quote(s.WeightColumn), slices.Index(s.Columns, s.WeightColumn)
+	switch {
+	case s.WeightColumn == "":
+	case len(s.Weights) > 0:
+		c.fault(key+" is either a list or a column, not both", "", key)
+	case len(s.Columns) == 0:
+		c.fault(fmt.Sprintf("%s names the column %s, but the shards have no columns", key, name), "write a list, as in weights: [3, 1], or use shards.csv or shards.columns", key, "shards")
+	case column < 0:
+		c.fault(fmt.Sprintf("%s names %s, but the table has no such column", key, name), "it has "+wording.FirstFew(s.Columns, 12, ", "), key)
+	default:
+		for i, row := range s.Items {
+			if cells := task.SplitRow(row); column < len(cells) && !isWeight(cells[column]) {
+				c.fault(fmt.Sprintf("%s: row %d has %s in the column %s", key, i+1, names.Quote(cells[column]), name), fmt.Sprintf("a weight is a whole number from 1 to %d", task.MaxWeight), key)
+				return // report only the first bad weight, since there may be a million
+			}
+		}
+	}
+}
+
+func isWeight(cell string) bool {
+	n, err := strconv.Atoi(strings.TrimSpace(cell))
+	return err == nil && n >= 1 && n <= task.MaxWeight
 }
 
 // suggestColumn returns the advice for a variable that is no column of a stage's table.

@@ -72,6 +72,7 @@ func (f *Form) Load() (jobfile.Job, []task.Fault) {
 	if job.Spec == nil {
 		return job, faults
 	}
+	job.Spec.BuiltIn = f.source == FieldRecipe
 	// Inputs of shards need a checksum even if they are empty. Without one, machines would ask for the original.
 	sum := func(files []task.File, always bool) {
 		for i := range files {

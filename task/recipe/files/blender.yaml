@@ -26,6 +26,7 @@ per_machine: 1 # one Blender uses all processors, and each holds the whole scene
 exit_codes: {other: missing}
 retry: {attempts: 2, initial: 1s}
 lease: {ttl: auto}
+on_slow: move
 
 x-blender: &blender
   [blender, --background, -noaudio, --python-exit-code, "1", --python-expr, "import os; exec(compile(os.environ['SCRIPT'], 'recipe', 'exec'), {})"]

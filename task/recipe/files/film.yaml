@@ -27,6 +27,7 @@ params:
 exit_codes: {other: missing}
 retry: {attempts: 2, initial: 1s}
 lease: {ttl: auto}
+on_slow: move
 
 # What plan and join share. All working files are in the folder _film.
 x-shared: &shared
@@ -500,6 +501,7 @@ stages:
     shards:
       from: plan.parts
       columns: [part, offset, seek, to, filter, pixels, preset, option, settings, stream, time_base, frames, span]
+      weights: frames
     placement: {programs: [ffmpeg]}
     results: ["_film/part/*"]
     per_machine: 3 # each encoder has threads for all processors, and one for each slot could use up the memory
