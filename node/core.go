@@ -130,7 +130,7 @@ func NewCore(p Parts) (_ *Core, err error) {
 	if err != nil {
 		return nil, err
 	}
-	c.Voters = voters.New(voters.Config{Self: p.Self, Clock: p.Clock, Log: p.Log, Raft: c.Raft, Ledger: c.Ledger, Caller: p.Caller, HandOver: c.handOverTo, Lagging: c.Lagging})
+	c.Voters = voters.New(voters.Config{Self: p.Self, Clock: p.Clock, Log: p.Log, Raft: c.Raft, Ledger: c.Ledger, Caller: p.Caller, HandOver: c.handOverTo, Lagging: c.Lagging, WriteTime: p.Disk.WriteTime})
 	c.digests = &consensus.Digests{Ledger: c.Ledger, Caller: p.Caller, Clock: p.Clock, Log: p.Log, Diverged: p.Diverged, Others: c.othersWithLog}
 	c.sleeper, c.waker = wake.NewSleeper(c.wakeConfig()), wake.NewCaller(c.wakeConfig())
 	c.clocks = &memberClocks{clock: p.Clock, steady: c.sleeper.Clocks, caller: p.Caller, members: c.others, seen: map[task.NodeID]clockSeen{}}

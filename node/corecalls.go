@@ -80,6 +80,7 @@ func (c *Core) ping(context.Context, task.NodeID, *transport.PingRequest) (*tran
 	}
 	r := &transport.PingReply{Disk: c.parts.Disk.Trouble(), Wall: c.parts.Clock.Wall().UnixMilli(), NoLeader: c.noLeaderAlert.reported()}
 	r.LastIndex, r.Applied, r.Term = c.Raft.Progress()
+	r.Write = task.MillisOf(c.parts.Disk.WriteTime())
 	return r, nil
 }
 

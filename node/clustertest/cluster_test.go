@@ -67,6 +67,8 @@ type machine struct {
 	inc   uint64
 	disk  *faultyDisk
 
+	version string // of its program
+
 	core   *node.Core
 	runner *fakeRunner
 	awake  *inhibitor
@@ -155,7 +157,7 @@ func (m *machine) start(found bool) {
 		Disk: watched,
 		Self: m.id, Incarnation: m.inc, Clock: m.clock, Log: m.c.logger.With("node", m.id),
 		Info: func() task.NodeInfo {
-			return task.NodeInfo{ID: m.id, Name: string(m.id), Slots: slots, CPUs: 2, OS: "linux", Arch: "amd64", Voter: true, Level: fsm.Level, Host: string(m.id), MACs: []string{m.mac()}}
+			return task.NodeInfo{ID: m.id, Name: string(m.id), Slots: slots, CPUs: 2, OS: "linux", Arch: "amd64", Voter: true, Level: fsm.Level, Version: m.version, Host: string(m.id), MACs: []string{m.mac()}}
 		},
 		Caller: m.c.net.Caller(m.id), Streams: m.layer, Members: m.c.ids, Answering: m.c.answering, NewJobID: newJobID(),
 		OpenRaft: func(f raft.FSM) (*raft.Raft, func() error, error) { return m.openRaft(f, found, watched) },

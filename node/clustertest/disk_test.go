@@ -3,6 +3,7 @@ package clustertest
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -16,6 +17,7 @@ import (
 
 // faultyDisk is the disk of a machine. Its writes can hang or fail.
 type faultyDisk struct {
+	takes  atomic.Int64 // the nanoseconds of a write
 	mu     sync.Mutex
 	hangs  chan struct{} // closed when the disk responds again; nil while it works
 	refuse error
@@ -23,6 +25,7 @@ type faultyDisk struct {
 
 // write simulates any disk write. It blocks while the disk hangs, and returns an error while the disk fails.
 func (d *faultyDisk) write() error {
+	time.Sleep(time.Duration(d.takes.Load()))
 	for {
 		d.mu.Lock()
 		hangs, refuse := d.hangs, d.refuse

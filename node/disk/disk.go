@@ -3,6 +3,7 @@ package disk
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -23,7 +24,8 @@ const (
 	tryBusy   = 5 * time.Second
 	tryBroken = 2 * time.Second
 	// tryUntil is how long test writes continue on an idle disk. They then stop, so that the disk can spin down.
-	tryUntil = 10 * time.Minute
+	tryUntil   = 10 * time.Minute
+	writesKept = 15
 )
 
 // Monitor detects whether this machine's disk works. It observes each write of Raft's log, and makes test writes at growing intervals in
@@ -51,7 +53,8 @@ type Monitor struct {
 	started time.Duration // when a task was last started
 	failing time.Duration // when writes of Raft's log began to fail, or 0 if they succeed
 	trouble task.DiskTrouble
-	tries   int // number of finished test writes
+	tries   int             // number of finished test writes
+	took    []time.Duration // the last writesKept writes of the log
 }
 
 // inFlight counts the pending disk writes, and how often the monitor has checked them since one last completed.
@@ -148,12 +151,14 @@ func (m *Monitor) Record(write func() error) error {
 	if asleep {
 		bell.Wake(m.wake)
 	}
+	began := m.Clock.Awake()
 	err := write()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.log.writes--
 	m.log.checks = 0
 	m.wrote = m.Clock.Awake()
+	m.took = append(m.took[max(len(m.took)+1-writesKept, 0):], m.wrote-began)
 	if err == nil {
 		m.failing, m.try.checks = 0, 0
 		return nil
@@ -166,6 +171,16 @@ func (m *Monitor) Record(write func() error) error {
 		go m.Reopen()
 	}
 	return err
+}
+
+// WriteTime returns the median time of the last writes of Raft's log, or 0 before the first.
+func (m *Monitor) WriteTime() time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.took) == 0 {
+		return 0
+	}
+	return slices.Sorted(slices.Values(m.took))[len(m.took)/2]
 }
 
 // setTrouble records a disk problem. The next successful test write clears it.

@@ -3,6 +3,7 @@ package voters
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
@@ -27,6 +28,12 @@ type seat struct {
 	Presence float64        // the fraction of the last weeks in which the machine was online
 	Laptop   bool
 	Draining bool // a drained machine leads or votes only if no other machine can
+
+	// Only relief reads the following fields.
+	fitness
+	Ping    time.Duration // how long the machine takes to answer
+	Write   time.Duration // how long it takes to write its Raft log
+	WasSlow bool          // it has lagged or had a slow link within reliefPause
 }
 
 // seatChange is a single change to Raft's configuration, such as promoting one machine.

@@ -1,5 +1,5 @@
 // Package voters chooses which machines keep a copy of the ledger and which of them vote. On the leader it changes Raft's configuration
-// accordingly. While there is no leader, it reports the missing voters. It knows nothing of jobs.
+// accordingly. While there is no leader, it reports the missing voters. Of jobs it knows only whether any shard runs.
 //
 // A pure function chooses 1, 3 or 5 voters. It prefers the machines that are online most, and skips those that a user has demoted. One
 // goroutine makes the changes one at a time, and each change leaves a majority of the voters reachable.
@@ -24,6 +24,11 @@
 //
 // If the only voter vanishes, changes such as a submit wait until it has been away for 10 s, and fail at once from then on (OnlyVoterOff in
 // node/api/view). A shorter wait would make scripts fail whenever that node restarts.
+//
+// # Who leads
+//
+// A leader that is clearly the fastest voter passes the lead to one that is as dependable (relief.go). It waits for a stable and idle
+// cluster, tries at most once a day, and changes no votes (reliever.go).
 //
 // # Membership changes
 //

@@ -52,6 +52,8 @@ type Config struct {
 	Caller transport.Caller
 	// Lagging returns the members whose logs are not up to date.
 	Lagging func() map[task.NodeID]raftnet.Lag
+	// WriteTime returns how long a write of this node's Raft log usually takes.
+	WriteTime func() time.Duration
 	// HandOver transfers leadership to a voter.
 	HandOver func(ctx context.Context, to task.NodeID) error
 }
@@ -59,12 +61,15 @@ type Config struct {
 // Keeper adds, promotes, demotes and removes Raft members. It works only while this node is the leader.
 type Keeper struct {
 	Config
-	kick chan struct{}
-	now  atomic.Pointer[term]
+	kick     chan struct{}
+	now      atomic.Pointer[term]
+	reliever *reliever
 }
 
 // New returns a Keeper. It changes no voters until Begin is called.
-func New(cfg Config) *Keeper { return &Keeper{Config: cfg, kick: make(chan struct{}, 1)} }
+func New(cfg Config) *Keeper {
+	return &Keeper{Config: cfg, kick: make(chan struct{}, 1), reliever: newReliever(cfg)}
+}
 
 // LookSoon makes the leader review its choice of voters at once, for example because a machine has come online.
 func (k *Keeper) LookSoon() { bell.Wake(k.kick) }
@@ -84,6 +89,7 @@ func (k *Keeper) Begin() (run func(ctx context.Context)) {
 	t := newTerm(k.Self, k.Clock, k.Log)
 	t.look = func(ctx context.Context, skip skipFunc) []seat { return k.look(ctx, skip, started, answered) }
 	t.take, t.part, t.name, t.kick = k.take, k.Raft.Part, k.nameOf, k.kick
+	t.settled = k.reliever.consider
 	k.now.Store(t)
 	return func(ctx context.Context) {
 		defer k.now.Store(nil)
@@ -190,8 +196,11 @@ type term struct {
 	part  func(task.NodeID) (member, votes bool)
 	name  func(task.NodeID) string
 	kick  <-chan struct{} // wakes the loop to review the voters
+	// settled is called after each review that finds nothing to change.
+	settled func(ctx context.Context, seats []seat, since time.Duration)
 
 	since   time.Duration // when this node became the leader (Clock.Awake)
+	changed time.Duration // when it last tried to change the voters
 	leaving leaving
 	missed  map[task.NodeID]bool          // the machines that did not answer the last ping; used only by run's goroutine
 	silent  map[task.NodeID]time.Duration // when each machine last failed to answer; used only by run's goroutine
@@ -262,6 +271,9 @@ func (t *term) probablyOff(id task.NodeID, online bool) bool { return !online ||
 func (t *term) improve(ctx context.Context) bool {
 	seats := t.watch(ctx, skipNone)
 	step := nextSeat(seats)
+	if step.Act == seatNone && ctx.Err() == nil {
+		t.settled(ctx, seats, max(t.since, t.changed))
+	}
 	if step.Act == seatYield && t.clock.Awake()-t.since < minLeadTime {
 		return false
 	}
@@ -274,6 +286,7 @@ func (t *term) improve(ctx context.Context) bool {
 // step makes one change to Raft's configuration. A leadership transfer may be tried only once per term. If a second one is
 // needed, the leader demotes itself instead, provided that the other voters can elect a leader.
 func (t *term) step(ctx context.Context, seats []seat, step seatChange) error {
+	t.changed = t.clock.Awake()
 	err := t.take(ctx, step)
 	if errors.Is(err, consensus.ErrTransferTried) {
 		if self := seats[slices.IndexFunc(seats, func(s seat) bool { return s.Self })].ID; keepsQuorum(seats, self) {

@@ -22,6 +22,7 @@ func keep(t *testing.T, ss []seat, fail func(seatChange) error, f func(s *Keeper
 		clock := memnet.NewClock()
 		k := newTerm("", clock, slog.New(slog.DiscardHandler))
 		k.look = func(context.Context, skipFunc) []seat { return slices.Clone(ss) }
+		k.settled = func(context.Context, []seat, time.Duration) {}
 		k.name = func(id task.NodeID) string { return string(id) }
 		k.part = func(id task.NodeID) (bool, bool) {
 			i := slices.IndexFunc(ss, func(s seat) bool { return s.ID == id })

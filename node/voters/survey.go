@@ -2,6 +2,7 @@ package voters
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -33,11 +34,13 @@ func (k *Keeper) look(ctx context.Context, skip skipFunc, started time.Duration,
 			if seat := seats[id]; seat != nil {
 				seat.Eligible, seat.Seat, seat.Laptop, seat.Presence, seat.Draining = may, n.Care.Seat, n.Info.Laptop, n.Presence(s.Led), n.Draining
 				seat.Asleep, skipped[id] = n.Asleep(), skip(id, n.Online)
+				seat.fitness = fitnessOf(s, n, k.Self)
 			}
 		}
 	})
 	if s := seats[k.Self]; s != nil {
 		s.Eligible, s.Reached, s.CaughtUp = true, true, true
+		s.Write = k.WriteTime()
 	}
 	k.ping(ctx, seats, skipped)
 	for id, lag := range k.Lagging() { // a few entries may be megabytes
@@ -59,16 +62,20 @@ func (k *Keeper) look(ctx context.Context, skip skipFunc, started time.Duration,
 
 func (k *Keeper) ping(ctx context.Context, seats map[task.NodeID]*seat, skipped map[task.NodeID]bool) {
 	own, _, _ := k.Raft.Progress()
-	var ids []task.NodeID
+	var pings sync.WaitGroup
 	for id, s := range seats {
-		if !s.Self && !s.Asleep && !skipped[id] {
-			ids = append(ids, id)
+		if s.Self || s.Asleep || skipped[id] {
+			continue
 		}
+		pings.Go(func() { // a call for each machine, to time it
+			began := k.Clock.Awake()
+			r := transport.PingAll(ctx, k.Caller, k.Clock, pingTimeout, []task.NodeID{id})[id]
+			if r != nil && r.Disk == "" { // a machine whose disk hangs cannot vote, so it counts as unreachable
+				s.Reached = true
+				s.CaughtUp = r.LastIndex > 0 && r.LastIndex+caughtUpWithin >= own
+				s.Ping, s.Write = k.Clock.Awake()-began, r.Write.Duration()
+			}
+		})
 	}
-	for id, r := range transport.PingAll(ctx, k.Caller, k.Clock, pingTimeout, ids) {
-		if r.Disk == "" { // a machine whose disk hangs cannot vote, so it counts as unreachable
-			seats[id].Reached = true
-			seats[id].CaughtUp = r.LastIndex > 0 && r.LastIndex+caughtUpWithin >= own
-		}
-	}
+	pings.Wait()
 }
