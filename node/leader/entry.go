@@ -119,7 +119,9 @@ func (t *term) decide(s *fsm.State, d *draft, now task.Instant) {
 		}
 	}
 	v := &plan.View{State: s, Now: now, Led: t.led(s), Self: t.cfg.Self, Nodes: presence, Memory: t.memory, Lacks: t.lacks, Coming: coming(s, d.Commands, polls), Before: d.Commands,
-		OtherLoad: t.otherLoad}
+		OtherLoad: t.otherLoad, Downloads: t.downloads.current(s)}
+	d.Commands = append(d.Commands, plan.Learn(v)...)
+	v.Before = d.Commands
 	t.mu.Lock()
 	t.otherLoad.Note(v)
 	t.lacks.Acquit(s)
@@ -156,6 +158,15 @@ func (t *term) decide(s *fsm.State, d *draft, now task.Instant) {
 	if len(grants) == 0 && awake-t.lastSplit >= splitEvery {
 		t.lastSplit = awake
 		d.Commands = append(d.Commands, plan.Split(v)...)
+	}
+	if len(grants) > 0 {
+		t.watchMoves = true
+	} else if awake-t.lastMove >= plan.ReviewEvery {
+		var moves []fsm.Command
+		moves, t.watchMoves = plan.Move(v)
+		t.lastMove = awake
+		d.Commands = append(d.Commands, moves...)
+		d.orders = d.orders || len(moves) > 0
 	}
 	if awake-t.lastCollect >= collectEvery {
 		t.lastCollect = awake

@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
 
@@ -97,15 +98,25 @@ func (c *calls) stateGet(_ context.Context, from task.NodeID, q *transport.State
 	return reply, err
 }
 
-func (c *calls) setProgress(_ context.Context, from task.NodeID, q *transport.ProgressRequest) (*transport.Ack, error) {
+func (c *calls) setProgress(_ context.Context, from task.NodeID, q *transport.ProgressRequest) (*transport.ProgressReply, error) {
 	if len(q.Text) > task.MaxMessageLength {
 		return nil, task.NewProblem(task.ErrTooLarge, fmt.Sprintf("a progress text holds at most %d bytes", task.MaxMessageLength), "")
 	}
-	err := c.reader(from, q.Ref.Job, q.Fence, func(*fsm.Jobs, *fsm.Job) error { return nil })
-	if err == nil {
-		c.sessions.setProgress(q.Fence, q.Text)
+	reply := &transport.ProgressReply{}
+	err := c.reader(from, q.Ref.Job, q.Fence, func(_ *fsm.Jobs, j *fsm.Job) error {
+		sh := j.Shard(q.Ref.Stage, q.Ref.Shard)
+		reply.Move = sh != nil && sh.Move().Asked == q.Fence
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
-	return &transport.Ack{}, err
+	c.sessions.setProgress(q.Fence, q.Text)
+	if q.Download != nil {
+		c.downloads.note(q.Fence, *q.Download)
+		bell.Wake(c.wake)
+	}
+	return reply, nil
 }
 
 // cursor saves how far a task has come in its range of numbers, if the request says so. It returns the shard's current range.

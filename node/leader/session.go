@@ -193,7 +193,8 @@ func (s *sessions) offers() (map[task.NodeID]plan.Presence, map[task.NodeID]*pol
 	return out, polls
 }
 
-// markSilent flags the nodes whose heartbeats have timed out. The timeout starts again when a new leader is elected.
+// markSilent flags the nodes whose heartbeats have timed out, or that have not found this leader in time. Both timeouts start again
+// when a new leader is elected.
 func (s *sessions) markSilent(st *fsm.State, presence map[task.NodeID]plan.Presence) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -202,6 +203,9 @@ func (s *sessions) markSilent(st *fsm.State, presence map[task.NodeID]plan.Prese
 		id := n.Info.ID
 		p := presence[id]
 		p.Silent = now-s.lastHeard(id) >= plan.RegistrationTTL.Duration()
+		if !p.Heard {
+			p.Quiet = now-s.started >= plan.QuietAfter
+		}
 		presence[id] = p
 	}
 }

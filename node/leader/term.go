@@ -24,13 +24,14 @@ const (
 
 // term is one period of leadership. It has a queue of commands, and one writer goroutine that commits them, one entry at a time.
 type term struct {
-	cfg      Config
-	number   uint64
-	began    time.Duration // monotonic time at which the term began
-	firstLed task.Millis   // the cluster uptime at that time
-	sessions *sessions
-	wake     chan struct{} // wakes the writer goroutine
-	idle     chan struct{} // a receive from this channel waits until no Raft entry is being committed
+	cfg       Config
+	number    uint64
+	began     time.Duration // monotonic time at which the term began
+	firstLed  task.Millis   // the cluster uptime at that time
+	sessions  *sessions
+	downloads downloads
+	wake      chan struct{} // wakes the writer goroutine
+	idle      chan struct{} // a receive from this channel waits until no Raft entry is being committed
 	// sendingParts holds a value while a large spec is sent in parts.
 	sendingParts chan struct{}
 	paused       atomic.Bool // true while leadership is being transferred; no new entry is started
@@ -46,6 +47,8 @@ type term struct {
 	measured    time.Duration // monotonic time at which the cluster clock was last advanced
 	lastCollect time.Duration
 	lastSplit   time.Duration
+	lastMove    time.Duration
+	watchMoves  bool // true while an attempt may become worth moving
 	memory      *plan.Memory
 	timetable   *plan.Timetable
 	wall        wallClock
@@ -152,9 +155,11 @@ func (t *term) close() {
 // view returns a copy of the leader's scheduling inputs, which other goroutines use for explanations and alerts.
 func (t *term) view(s *fsm.State) *plan.View {
 	presence, _ := t.sessions.offers()
+	t.sessions.markSilent(s, presence)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return &plan.View{State: s, Now: s.Clock, Led: t.uptime(s), Self: t.cfg.Self, Nodes: presence, Lacks: maps.Clone(t.lacks), OtherLoad: maps.Clone(t.otherLoad)}
+	return &plan.View{State: s, Now: s.Clock, Led: t.uptime(s), Self: t.cfg.Self, Nodes: presence, Lacks: maps.Clone(t.lacks), OtherLoad: maps.Clone(t.otherLoad),
+		Downloads: t.downloads.current(s)}
 }
 
 // now returns the time that the cluster clock would show if a Raft entry were committed now.
@@ -191,6 +196,9 @@ func (t *term) delay() time.Duration {
 	})
 	if t.memory.More() {
 		wait = min(wait, moreEvery)
+	}
+	if t.memory.HoldsBack() || t.watchMoves {
+		wait = min(wait, plan.ReviewEvery)
 	}
 	for _, lack := range t.lacks {
 		wait = min(wait, lack.Until-t.cfg.Clock.Awake())

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"slices"
+
 	"lanjobs/fsm"
 	"lanjobs/fsm/ready"
 	"lanjobs/task"
@@ -99,12 +101,8 @@ func (p *placer) mayGoAhead(j *fsm.Job, stage int, m *member) bool {
 	if q.Max > 0 || q.PerMachine > 0 || q.Balance.Fixed() || j.Span(stage) != nil || !j.Spec.MayWait(st) || len(p.aheadOf(j, stage)) > 0 {
 		return false
 	}
-	for _, c := range p.machinesFor(j, stage).ordinary().candidates {
-		if c.member == m {
-			return true
-		}
-	}
-	return false
+	first, _ := p.machinesFor(j, stage).splitOffLeader()
+	return slices.ContainsFunc(first.candidates, func(c candidate) bool { return c.member == m })
 }
 
 // eachPlaced calls f with the shards of a stage that this call of Place has given to each machine.

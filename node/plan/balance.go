@@ -6,28 +6,47 @@ import (
 	"lanjobs/task"
 )
 
-// balance chooses a machine for the current shard by the queue's load-balancing strategy. It returns nil if the shard must wait.
-// f must not be empty.
-func (p *placer) balance(c *cursor, f *fit) *member {
-	if owner := c.owner(f); owner != nil {
-		return f.ifRoom(owner)
+// balance chooses among equally good machines by the queue's strategy. One of them must have room. The leader's machine gets the shard
+// only when all others are full.
+func (p *placer) balance(c *cursor, all *fit) verdict {
+	f, leader := all.splitOffLeader()
+	switch {
+	case f.anyRoom():
+	case f.full():
+		return verdict{start: leader}
+	default:
+		return verdict{later: true}
 	}
-	if c.queue.Balance == task.BalanceRoundRobin {
-		return f.roundRobin(p.Memory.turns[c.queue.Name])
+	switch owner := c.owner(&f); {
+	case owner != nil && owner.room(&f.need):
+		return verdict{start: owner}
+	case owner != nil:
+		return verdict{}
+	case c.queue.Balance == task.BalanceRoundRobin:
+		return verdict{start: f.roundRobin(p.Memory.turns[c.queue.Name])}
 	}
-	return f.leastLoaded(c.job.Spec.Home.Node)
+	return verdict{start: f.leastLoaded(c.job.Spec.Home.Node)}
+}
+
+// splitOffLeader returns the machines that are tried first, and the leader's machine if it comes after them.
+func (f *fit) splitOffLeader() (first fit, leader *member) {
+	n := len(f.candidates)
+	if n < 2 || !f.candidates[n-1].last {
+		return *f, nil
+	}
+	return fit{need: f.need, candidates: f.candidates[:n-1]}, f.candidates[n-1].member
 }
 
 // owner returns the machine to which modulo or consistent-hash balancing maps the current shard, or nil for other strategies. The
-// shard waits while that machine is busy, and ignores placement.prefer.
+// shard waits while that machine is busy, and ignores placement.prefer. A retry that must return to a machine on which it had trouble has no owner.
 func (c *cursor) owner(f *fit) *member {
-	switch c.queue.Balance {
-	case task.BalanceModulo:
+	switch {
+	case !c.queue.Balance.Fixed(), slices.ContainsFunc(f.candidates, func(m candidate) bool { return troubled(c.history(), m.id) }):
+		return nil
+	case c.queue.Balance == task.BalanceModulo:
 		return f.candidates[c.shard%len(f.candidates)].member
-	case task.BalanceConsistentHash:
-		return f.consistentHash(c.key())
 	}
-	return nil
+	return f.consistentHash(c.key())
 }
 
 // leastLoaded returns the machine with the smallest share of used slots, or nil if none has room. A machine that meets more of

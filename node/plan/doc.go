@@ -5,11 +5,16 @@
 // A decision may be wrong, and the rules may change in any release: package fsm checks every command again when it is applied, and refuses
 // those that no longer fit. So nothing here is needed for correctness.
 //
-// Placement has these steps. scan.go iterates over the ready jobs. fair.go selects the job that gets the next slot. member.go finds the
-// machines that meet the stage's requirements, resources.go and cards.go those with capacity, and retry.go and setups.go those to avoid.
-// balance.go chooses one of them by the queue's strategy. line.go and keep.go keep room for large stages, which would otherwise starve.
-// ahead.go gives full machines a supply of very short shards.
-// Explain uses the same functions to say why a shard does not run.
+// Place goes through the ready jobs (scan.go), and fair.go selects the one whose shard is next. Each shard then takes three steps
+// (placer.decide):
+//
+//  1. Which machines may run it? fit.go knows the requirements, resources.go and cards.go the room, and retry.go the machines to avoid.
+//  2. When would each finish it? forecast.go adds up waiting, transfer and run time, from package speed and each machine's agenda.go.
+//  3. Which one takes it? choose.go drops the machines that another outruns, and balance.go chooses among the rest.
+//
+// line.go and keep.go keep room for large stages, which would otherwise starve. ahead.go gives full machines a supply of very short
+// shards. Learn turns measurements into estimates, and Move takes shards back from slow machines. Explain takes the same three steps to
+// say why a shard does not run.
 //
 // Memory, Lacks, OtherLoad and Timetable hold the state that the leader keeps between calls. They are not replicated, so a new leader
 // rebuilds them.
@@ -30,10 +35,10 @@
 // # Placement
 //
 //   - Jobs of equal priority share the machines according to their number of active shards.
-//   - Having the files of a shard only breaks a tie. As a full preference it would run eight films on the laptop that has them, beside idle
-//     machines.
-//   - The last shard on a slow machine is not started a second time, because tasks with side effects rely on one holder per shard. It is
-//     not moved either: a slow machine looks like a large shard, and work would be thrown away.
+//   - No plan is kept. Each call books waiting shards anew, only until the free slots are used, so a wrong estimate never binds a machine.
+//   - Having the files of a shard counts as much as their transfer would take. As a full preference it would run eight videos on the
+//     laptop that has them, beside idle machines.
+//   - The last shard on a slow machine is never started a second time, because tasks with side effects rely on one holder per shard.
 //   - Failures finds machines that fail on shards where others succeed. It keeps no state, and reads the shards' histories in small
 //     portions, so that Apply never waits long.
 //

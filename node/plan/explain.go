@@ -25,11 +25,18 @@ func Explain(v *View, job task.JobID, stage, shard int) []Reason {
 	}
 	c := new(p.begin(j))
 	c.stage, c.shard, c.fit = stage, shard, p.fitOfStage(j, stage)
-	var chosen *member
-	if c.fit.anyRoom() {
-		chosen = p.chooseMachine(c)
+	c.left = j.Grantable(stage)
+	c.forecast = p.usefulForecast(c)
+	decided := p.decide(c)
+	reasons := p.perMachine(c, func(m *member) Kind { return p.judgeShard(c, m, decided) })
+	for i, m := range p.members {
+		if reasons[i].Kind == KindSlower {
+			here, faster := p.finishOn(candidate{member: m}, c.forecast, &c.fit.need, shard), decided.wait
+			reasons[i].Slower = Slower{Timed: c.forecast.Timed(), Needs: here.end, Transfer: here.outlook.transfer(shard), Faster: faster.id,
+				FreeIn: faster.start, NeedsThere: faster.takes()}
+		}
 	}
-	return p.perMachine(c, func(m *member) Kind { return p.judgeShard(c, m, chosen) })
+	return reasons
 }
 
 // Fits returns, for each machine, why it cannot run a shard of the given stage now. An empty Kind means that it can. Unlike Explain, it also
@@ -43,12 +50,13 @@ func Fits(v *View, queue string, spec *task.StageSpec) []Reason {
 
 // judgeRoom returns why a suitable machine has no capacity for a shard now, or "" if it has.
 func (f *fit) judgeRoom(m *member) Kind {
+	first, leader := f.splitOffLeader()
 	switch {
 	case m.held >= m.info.Slots:
 		return KindFull
 	case m.limitedBy(&f.need) != "":
 		return m.limitedBy(&f.need)
-	case m == f.lead() && !(f.others.full() && f.spare()):
+	case m == leader && !first.full():
 		return KindLeads
 	case m.free > 0 && !m.room(&f.need):
 		return KindResources
@@ -114,8 +122,6 @@ func (p *placer) perMachine(c *cursor, judge func(*member) Kind) []Reason {
 			if spec.Image == "" && lacksShell(c.fit.shell, m.info) {
 				r.Shell = c.fit.shell
 			}
-		case KindLeads:
-			r.KeepsSlot = c.fit.others.full()
 		case KindPinned:
 			r.Owner = c.job.PinnedTo(c.stage, c.shard)
 		case KindBelongs:
@@ -136,9 +142,10 @@ func (p *placer) perMachine(c *cursor, judge func(*member) Kind) []Reason {
 }
 
 // judgeShard returns why a suitable machine does not get a particular shard, or "" if it gets the shard.
-func (p *placer) judgeShard(c *cursor, m, chosen *member) Kind {
+func (p *placer) judgeShard(c *cursor, m *member, decided verdict) Kind {
+	_, leader := c.fit.splitOffLeader()
 	switch {
-	case m == chosen:
+	case m == decided.start:
 		return ""
 	case c.spec().Broadcast && c.job.PinnedTo(c.stage, c.shard) != m.id:
 		return KindPinned
@@ -150,7 +157,9 @@ func (p *placer) judgeShard(c *cursor, m, chosen *member) Kind {
 		return KindResources
 	case troubled(c.history(), m.id):
 		return KindFailed
-	case m == c.fit.lead():
+	case decided.wait != nil && m.free > 0:
+		return KindSlower
+	case m == leader && decided.wait == nil:
 		return KindLeads
 	case ownerOf(c) != nil && ownerOf(c) != m:
 		return KindBelongs
@@ -166,8 +175,8 @@ func ownerOf(c *cursor) *member {
 	if c.spec().Broadcast {
 		return nil
 	}
-	if clean := c.fit.ordinary().without(c.history()); len(clean.candidates) > 0 {
-		return c.owner(clean)
+	if clean, _ := c.fit.without(c.history()).splitOffLeader(); len(clean.candidates) > 0 {
+		return c.owner(&clean)
 	}
-	return c.owner(c.fit.ordinary())
+	return nil
 }

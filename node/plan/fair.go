@@ -10,17 +10,19 @@ import (
 type cursor struct {
 	job          *fsm.Job
 	queue        *queue
-	active       int // number of the job's shards that are leased or were just placed
+	active       int // number of the job's shards that are leased, or were just granted or booked
 	stage, shard int
 
-	begun   bool // true once the following fields are initialized for the current stage
-	fit     *fit
-	left    int    // how many more shards of the stage may start
-	resumed bool   // true if the search continues one that an earlier call of Place interrupted
-	next    int    // position of the next shard to check, in scheduling order
-	misses  int    // number of shards for which no machine was found
-	work    uint64 // cached hash of the job and stage names, or 0
-	grants  []nodeGrant
+	begun    bool // true once the following fields are initialized for the current stage
+	fit      *fit
+	forecast *forecast // nil if the choice of machines needs none
+	booked   []int     // the first shards of a stage that starts in order, while they wait for a busy machine
+	left     int       // how many more shards of the stage may start
+	resumed  bool      // true if the search continues one that an earlier call of Place interrupted
+	next     int       // position of the next shard to check, in scheduling order
+	misses   int       // number of shards for which no machine was found
+	work     uint64    // cached hash of the job and stage names, or 0
+	grants   []nodeGrant
 }
 
 // nodeGrant pairs a command that leases shards to a node with the index of that node.
@@ -36,11 +38,33 @@ func (c *cursor) Before(other *cursor) bool {
 
 func (c *cursor) spec() *task.StageSpec { return &c.job.Spec.Stages[c.stage] }
 
+func (c *cursor) stageKey() stageKey { return stageKey{c.job.ID, c.stage} }
+
+// largestFirst reports whether the stage's shards start by size and not by number. Files decide that only if nobody has asked for an order.
+func (c *cursor) largestFirst() bool {
+	st := &c.job.Stages[c.stage]
+	return st.Weighted() || st.Sorted() && !c.orderAskedFor() && c.goesBySpeed()
+}
+
+func (c *cursor) orderAskedFor() bool {
+	return c.job.Spec.Reader == task.ReaderInOrder || c.spec().Parallelism > 0 || c.queue.Max > 0 || c.queue.PerMachine > 0
+}
+
+// nextShard returns the stage's next ready shard, or -1.
+func (c *cursor) nextShard() (shard int) {
+	if c.largestFirst() {
+		shard, c.next = c.job.NextToGrant(c.stage, c.next)
+	} else if shard = c.job.NextReady(c.stage, c.next); shard >= 0 {
+		c.next = shard + 1
+	}
+	return shard
+}
+
 func (c *cursor) history() []task.AttemptRecord { return c.job.Shard(c.stage, c.shard).History() }
 
 // share divides the free slots fairly among jobs of equal priority, until no slot is left or no shard can be assigned.
 func (p *placer) share() {
-	for len(p.sharing) > 0 && p.free+p.own > 0 {
+	for len(p.sharing) > 0 && p.free > 0 {
 		if p.grantOne(p.sharing[0]) {
 			p.sharing.FixFirst()
 		} else {

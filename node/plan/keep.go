@@ -3,6 +3,7 @@ package plan
 import (
 	"slices"
 
+	"lanjobs/fsm"
 	"lanjobs/task"
 )
 
@@ -49,20 +50,12 @@ func (p *placer) keepRoom(w *waiter, ahead []*waiter) {
 			w.kept.cards = cards.at
 		}
 		if d == (distance{}) && w.idle {
-			w.kept.slots = f.slotsNeeded(m.member)
+			w.kept.slots = 1
 		}
 	}
 }
 
-// slotsNeeded returns how many slots of a machine must be free before it starts an attempt. The leader leaves one unused.
-func (f *fit) slotsNeeded(m *member) int {
-	if m == f.lead() {
-		return min(2, m.info.Slots)
-	}
-	return 1
-}
-
-// destinations returns those machines of f to which chooseMachine would send the stage's next shard.
+// destinations returns those machines of f to which decide could send the stage's next shard.
 func (p *placer) destinations(w *waiter, f *fit) []candidate {
 	c := p.begin(w.job)
 	c.stage, c.fit = w.stage, f
@@ -72,7 +65,7 @@ func (p *placer) destinations(w *waiter, f *fit) []candidate {
 			return k < 0 || w.job.NextReady(w.stage, k) != k
 		}).candidates
 	}
-	c.shard, _ = w.job.NextToGrant(w.stage, 0)
+	c.shard = c.nextShard()
 	if owner := ownerOf(&c); owner != nil {
 		return []candidate{{member: owner}}
 	}
@@ -170,11 +163,56 @@ func (m *member) delays(need *claim) *waiter {
 				contested.amounts[r] = 0
 			}
 		}
-		if m.lackingBeside(&contested, m.keptAmounts(l.ahead, w).plus(uses)).Resource != "" {
+		if kept := m.keptAmounts(l.ahead, w); m.lackingBeside(&contested, kept.plus(uses)).Resource != "" && !m.fitsBeside(w, need, &contested, kept) {
 			return w
 		}
 	}
 	return nil
+}
+
+// maxEndings is how many combinations of ending tasks fitsBeside tries.
+const maxEndings = 512
+
+// fitsBeside reports whether a new attempt uses only room that a waiting stage cannot use: whichever tasks end to make room for that
+// stage, they leave enough for both. contested is the part of the stage's demand that the attempt competes for.
+func (m *member) fitsBeside(w *waiter, need, contested *claim, kept amounts) bool {
+	wanted := claim{amounts: m.demand(w.need, 0), statesCPU: true}
+	canFit := false
+	for _, freed := range m.possibleEndings() {
+		taken := kept.minus(freed)
+		if m.lackingBeside(&wanted, taken).Resource != "" {
+			continue
+		}
+		if m.lackingBeside(contested, taken.plus(m.uses(need))).Resource != "" {
+			return false
+		}
+		canFit = true
+	}
+	return canFit
+}
+
+// possibleEndings returns what each combination of the machine's running tasks gives back when it ends, or nil if there are too many.
+func (m *member) possibleEndings() []amounts {
+	sums, seen := []amounts{{}}, map[amounts]bool{{}: true}
+	for _, uses := range append(task.Map(m.view.State.Leases.Of(m.id), m.usedBy), m.granted...) {
+		for _, sum := range sums {
+			if sum = sum.plus(uses); !seen[sum] {
+				sums, seen[sum] = append(sums, sum), true
+			}
+		}
+		if len(sums) > maxEndings {
+			return nil
+		}
+	}
+	return sums
+}
+
+// usedBy returns what a lease books on the machine.
+func (m *member) usedBy(l *fsm.Lease) amounts {
+	spec := &m.view.State.Jobs.BySeq(l.Seq).Spec.Stages[l.Ref.Stage]
+	need := claimOf(spec)
+	need.limits = &limits{asks: spec.Resources}
+	return m.uses(&need)
 }
 
 // keptFor returns the job for which the machine keeps room that an attempt needs, or "".

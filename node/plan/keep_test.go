@@ -186,3 +186,32 @@ func TestNoRoomIsKeptWhileOtherProgramsAreInTheWay(t *testing.T) {
 		})
 	}
 }
+
+// The machine has room for 80 % of its memory, and the waiting job needs 45 %.
+func TestSmallJobUsesRoomThatTheWaitingJobCannot(t *testing.T) {
+	for _, c := range []struct {
+		running []int // percent of the memory
+		small   int
+		starts  bool
+	}{
+		{[]int{45}, 1, true},
+		{[]int{45, 1, 2}, 30, true},
+		{[]int{25, 25, 25}, 5, true},
+		{[]int{30, 10}, 6, false}, // the end of the second task would have been enough
+		{[]int{40}, 38, false},
+	} {
+		machine := info("a")
+		machine.Slots, machine.MemoryMB = 8, 100_000
+		b := newBoard(t, machine)
+		percent := func(n int) task.StageSpec { return stageAsking(1, task.Resources{MemoryMB: n * 1000}) }
+		for i, n := range c.running {
+			b.submit(fmt.Sprint("long", i), percent(n), 50)
+			b.apply(&fsm.Grant{Node: "a", Incarnation: 1, Job: task.JobID(fmt.Sprint("long", i)), Shards: []int{0}})
+		}
+		b.submit("large", percent(45), 50)
+		b.submit("small", percent(c.small), 50)
+		if got := b.place(8, plan.NewMemory()); (len(got) > 0) != c.starts {
+			t.Errorf("%+v: %v", c, got)
+		}
+	}
+}

@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-// The leader's machine works when the others have no room, and keeps a slot free for leading unless it has only one.
+// The leader's machine works when the others have no room, with all its slots.
 func TestLeadersMachineIsTheLastChoice(t *testing.T) {
 	few := func(id string, slots int) task.NodeInfo {
 		n := info(id)
@@ -24,7 +24,7 @@ func TestLeadersMachineIsTheLastChoice(t *testing.T) {
 	}{
 		{"the other has room", []task.NodeInfo{info("a"), info("b")}, 3, "0 3"},
 		{"the other is full", []task.NodeInfo{info("a"), info("b")}, 6, "2 4"},
-		{"both are full", []task.NodeInfo{info("a"), info("b")}, 20, "3 4"},
+		{"both are full", []task.NodeInfo{info("a"), info("b")}, 20, "4 4"},
 		{"one slot", []task.NodeInfo{few("a", 1), few("b", 1)}, 5, "1 1"},
 		{"nobody else", []task.NodeInfo{info("a")}, 20, "4 0"},
 	} {
@@ -72,7 +72,6 @@ func TestLeaderRunsShardThatFailedElsewhere(t *testing.T) {
 func TestExplainWhyLeaderGetsNoShard(t *testing.T) {
 	b := newBoard(t, info("leader"), info("b"))
 	b.submit("x", simStage("s", 9, 5000), 90)
-	b.apply(&fsm.Grant{Node: "b", Incarnation: 1, Job: "x", Shards: []int{0, 1, 2, 3}})
 	b.submit("j", simStage("s", 1, 5000), 50)
 	why := func() (r plan.Reason) {
 		for _, r = range plan.Explain(b.viewOf(task.Load{}), "j", 0, 0) {
@@ -82,12 +81,12 @@ func TestExplainWhyLeaderGetsNoShard(t *testing.T) {
 		}
 		return plan.Reason{}
 	}
+	if r := why(); r.Kind != plan.KindLeads {
+		t.Errorf("the other machine has room: %+v", r)
+	}
+	b.apply(&fsm.Grant{Node: "b", Incarnation: 1, Job: "x", Shards: []int{0, 1, 2, 3}})
 	if r := why(); r.Kind != "" {
 		t.Errorf("the other machine is full: %+v", r)
-	}
-	b.apply(&fsm.Grant{Node: "leader", Incarnation: 1, Job: "x", Shards: []int{4, 5, 6}})
-	if r := why(); r.Kind != plan.KindLeads || !r.KeepsSlot || r.Held != 3 {
-		t.Errorf("one slot is left: %+v", r)
 	}
 }
 

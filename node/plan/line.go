@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"lanjobs/fsm"
@@ -99,7 +98,7 @@ func (p *placer) joinLine(j *fsm.Job, stage int) {
 		return
 	}
 	f := p.machinesFor(j, stage)
-	slotIsEnough := slices.ContainsFunc(f.ordinary().candidates, func(m candidate) bool { return m.claimed.big == 0 })
+	slotIsEnough := slices.ContainsFunc(f.candidates, func(m candidate) bool { return m.claimed.big == 0 })
 	if len(f.candidates) == 0 || slotIsEnough && !asksForRoom(&j.Spec.Stages[stage]) {
 		return
 	}
@@ -128,12 +127,5 @@ func (p *placer) waiterOf(j *fsm.Job, stage int) *waiter {
 
 // serve notes that a stage runs a shard now.
 func (m *Memory) serve(v *View, stage stageKey) {
-	if len(m.served) >= m.sweepAt {
-		maps.DeleteFunc(m.served, func(k stageKey, _ task.Instant) bool {
-			j := v.State.Jobs.Get(k.job)
-			return j == nil || j.State.Final()
-		})
-		m.sweepAt = 2*len(m.served) + maxLine
-	}
 	m.served[stage] = v.Now + 1 // behind the stages that have opened in this millisecond
 }

@@ -28,9 +28,6 @@ func (f *fit) limited(j *fsm.Job, stage int) *fit {
 func (f *fit) with(l *limits) *fit {
 	own := *f
 	own.need.limits = l
-	if f.others != nil {
-		own.others = &fit{need: own.need, candidates: f.others.candidates}
-	}
 	return &own
 }
 

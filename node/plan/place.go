@@ -6,7 +6,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/fsm/ready"
 	"lanjobs/task"
-	"lanjobs/task/shell"
+	"lanjobs/task/speed"
 )
 
 // MaxPollBytes is a soft limit on the checkpoints and items in one response to a worker. At 0.5 Mbit/s, such a response arrives before the
@@ -29,24 +29,20 @@ func AssignmentBytes(j *fsm.Job, stage, shard int) (n int) {
 }
 
 // Place returns grants of ready shards for the nodes that ask for work. Jobs with a higher priority go first; jobs of the same priority
-// share fairly (fair.go); the shards of a job go in order. The strategy of the queue chooses the machine among those that fit. A shard that
-// failed on a machine goes to another one if there is one. The leader's own machine is used last, unless the stage prefers it.
+// share fairly (fair.go). Each shard goes through the three steps of placer.decide.
 // After the grants come commands that end the stages whose setup script works on no machine.
 //
 // The cost depends on the number of grants, not on the number of stored jobs (scan.go).
 func Place(v *View) []fsm.Command {
 	p := newPlacer(v)
-	if v.Memory != nil && v.Memory.setupDue <= v.Now {
-		v.Memory.setupDue = 0
-	}
-	if p.free > 0 || p.own > 0 {
+	v.Memory.tidy(v)
+	if p.free > 0 {
 		p.scan()
 		p.placeComing(v.Coming)
 	}
-	if v.Memory != nil {
-		p.learnPace()
-		p.out = append(p.out, p.handAhead()...)
-	}
+	v.Memory.holdsBack = p.booked > 0
+	p.learnPace()
+	p.out = append(p.out, p.handAhead()...)
 	out := make([]fsm.Command, len(p.out))
 	for i, g := range p.out {
 		slices.Sort(g.Shards) // a Grant needs sorted shard numbers, but shards may have been chosen by weight
@@ -59,64 +55,31 @@ func Place(v *View) []fsm.Command {
 type placer struct {
 	*View
 	members []*member
-	free    int // number of shards that all machines except the leader's own can still get
-	own     int // number of shards that the leader's own machine can still get
+	free    int // number of shards that all machines can still get
 	fits    map[fitKey]*fit
 	queues  map[string]*queue
 	sharing ready.Heap[*cursor]
 	out     []*fsm.Grant
 	line    []*waiter // the stages that wait for more than a slot; nil until the first stage is placed (line.go)
 
+	speeds    speed.Book
+	forecasts map[stageKey]*forecast
+	booked    int // how many shards wait for a busy machine although a slot is free
+	scratch   []finish
+
 	hopeless []fsm.Command // each ends a stage whose setup script works on no machine
 }
 
 func newPlacer(v *View) *placer {
 	p := &placer{View: v, members: v.members(), fits: map[fitKey]*fit{}, queues: map[string]*queue{}}
-	others := false
+	p.speeds, p.forecasts = v.knownSpeeds(), map[stageKey]*forecast{}
 	for _, m := range p.members {
-		if m.id == v.Self {
-			p.own = m.free
-			continue
-		}
 		p.free += m.free
-		others = others || m.unavailable == ""
-	}
-	if !others { // no other machine can work, so use the leader's own like any other
-		p.free, p.own = p.own, 0
 	}
 	return p
 }
 
-// fitKey is the key for caching which machines can run a stage. spec is nil for all stages without requirements.
-type fitKey struct {
-	spec  *task.StageSpec
-	queue string
-	shell string // for which the script was written
-}
-
-func (p *placer) fitOf(queue string, spec *task.StageSpec) *fit {
-	key := fitKey{spec, queue, shell.WrittenFor(spec)}
-	if runsAnywhere(spec) {
-		key.spec = nil
-	}
-	f := p.fits[key]
-	if f == nil {
-		f = p.fitting(queue, spec, p.members)
-		p.fits[key] = f
-	}
-	return f
-}
-
-// fitOfStage returns the machines that can run a stage of a job now, and what an attempt needs there.
-func (p *placer) fitOfStage(j *fsm.Job, stage int) *fit {
-	f := p.machinesFor(j, stage)
-	if len(f.candidates) == 0 {
-		return f
-	}
-	return p.inLine(f, j, stage)
-}
-
-// grantOne assigns one more shard of a job to a machine. It returns false if no machine can take any of the job's shards.
+// grantOne grants or books one more shard of a job. It returns false if no machine can take any of the job's shards.
 func (p *placer) grantOne(c *cursor) bool {
 	if c.queue.room <= 0 {
 		return false
@@ -136,52 +99,95 @@ func (p *placer) grantOne(c *cursor) bool {
 // beginStage prepares c to iterate over the ready shards of the job's current stage.
 func (p *placer) beginStage(c *cursor) {
 	c.begun, c.left, c.misses, c.work, c.grants = true, c.job.Grantable(c.stage), 0, 0, nil
+	c.forecast, c.booked = nil, nil
 	if c.left > 0 {
 		c.fit = p.fitOfStage(c.job, c.stage)
 		p.watchSetups(c)
-		c.next, c.resumed = p.Memory.looked[stageKey{c.job.ID, c.stage}]
+		c.next, c.resumed = p.Memory.looked[c.stageKey()]
+		if c.fit.anyRoom() {
+			c.forecast = p.usefulForecast(c)
+		}
 	}
 }
 
 // maxMisses is how many shards of a stage may find no machine before Place leaves the rest of the stage to its next call.
 const maxMisses = 4096
 
-// grantOf assigns one more shard of the job's current stage to a machine, and reports whether it could.
+// maxBooked is how far one decision looks ahead, in shards that wait for a busy machine.
+const maxBooked = 1024
+
+// grantOf grants or books one more shard of the job's current stage, and reports whether it could.
+//
+// Each booked shard makes the busy machines later, until a slow machine with a free slot is the first to finish one. If the stage starts
+// in order, that machine gets the first booked shard instead.
 func (p *placer) grantOf(c *cursor) bool {
-	if !c.fit.anyRoom() {
-		return false
-	}
-	for {
-		if c.shard, c.next = c.job.NextToGrant(c.stage, c.next); c.shard < 0 {
+	for c.fit.anyRoom() {
+		next := c.nextShard()
+		if next < 0 {
 			if c.resumed { // this search skipped the stage's first shards, so ask for another search from the start
-				delete(p.Memory.looked, stageKey{c.job.ID, c.stage})
+				delete(p.Memory.looked, c.stageKey())
 				p.Memory.scan.more = true
 			}
 			return false
 		}
-		if m := p.chooseMachine(c); m != nil {
-			p.grant(c, m)
+		c.shard = next
+		fresh := len(c.history()) == 0 // a retry has its own choice of machines
+		inOrder := c.forecast != nil && fresh && (c.orderAskedFor() || !c.largestFirst())
+		if inOrder {
+			c.booked = append(c.booked, next)
+			c.shard = c.booked[0]
+		}
+		switch v := p.decide(c); {
+		case v.start != nil:
+			if inOrder {
+				c.booked = c.booked[1:]
+			}
+			p.grant(c, v)
 			return true
+		case v.wait != nil:
+			return p.book(c, v.wait.candidate, next)
+		case v.later && fresh:
+			return false
 		}
 		if c.misses++; c.misses >= maxMisses {
-			p.Memory.looked[stageKey{c.job.ID, c.stage}] = c.next
+			p.Memory.looked[c.stageKey()] = c.next
 			p.Memory.scan.more = true
 			return false
 		}
 	}
+	return false
+}
+
+// book lets a shard wait for a busy machine, and reports whether Place should look at further shards of the stage.
+func (p *placer) book(c *cursor, m candidate, shard int) bool {
+	p.finishOn(m, c.forecast, &c.fit.need, shard).book(shard)
+	p.booked++
+	c.active++
+	if _, waits := p.Memory.waiting[c.stageKey()]; !waits {
+		p.Memory.waiting[c.stageKey()] = p.Now
+	}
+	if w := p.waiterOf(c.job, c.stage); w != nil && w.kept.on != nil && w.kept.on.room(&c.fit.need) {
+		w.kept = keptRoom{} // the stage does not want that room
+	}
+	// If a limit lets only the booked shards run, one of them on a slow machine would hold up all that follow.
+	limited := c.job.Stages[c.stage].Active()+len(c.grants) == 0 && len(c.booked) >= min(c.left, c.queue.room)
+	return p.booked <= maxBooked && !limited
 }
 
 // grant assigns the current shard to a machine and updates the remaining capacity.
-func (p *placer) grant(c *cursor, m *member) {
+func (p *placer) grant(c *cursor, v verdict) {
+	m := v.start
+	if c.forecast != nil {
+		p.finishOn(candidate{member: m}, c.forecast, &c.fit.need, c.shard).book(c.shard)
+	}
+	if !v.overruled {
+		delete(p.Memory.waiting, c.stageKey())
+	}
 	cards := m.take(c.fit.need.limits)
 	p.serve(c.job, c.stage)
 	before := m.free
 	m.give(&c.fit.need, AssignmentBytes(c.job, c.stage, c.shard))
-	if m.id == p.Self && p.own > 0 {
-		p.own -= before - m.free
-	} else {
-		p.free -= before - m.free
-	}
+	p.free -= before - m.free
 	c.active++
 	c.left--
 	c.queue.room--

@@ -24,7 +24,8 @@ const (
 	KindUnheard    Kind = "unheard"   // the machine has not contacted the current leader yet
 	KindLacks      Kind = "lacks"     // something that the stage needs was recently missing on the machine
 	KindSetup      Kind = "setup"     // the stage's setup script has failed on the machine
-	KindLeads      Kind = "leads"     // the machine is the leader, which gets work last and keeps a slot free
+	KindLeads      Kind = "leads"     // the machine is the leader, which gets work last
+	KindSlower     Kind = "slower"    // a busy machine would finish the shard sooner
 	KindPinned     Kind = "pinned"    // the stage has one shard per machine, and this shard is for another machine
 	KindFailed     Kind = "failed_on" // the shard has failed on this machine and waits for another one
 	KindBelongs    Kind = "belongs"   // the strategy of the queue gives the shard to another machine
@@ -65,8 +66,18 @@ type Reason struct {
 	Setup       *fsm.Setup  // KindSetup: how the script has failed
 	KeptFor     task.JobID  // KindGPUKept and KindKept: the job that goes first
 	Keeps       bool        // the machine keeps room for this shard; on the others, smaller tasks may overtake it
-	KeepsSlot   bool        // true if the machine keeps its last slot free because it is the leader
+	Slower      Slower      // KindSlower: the estimates
 	Short       Shortage    // the resource that the machine has too little of, if any
+}
+
+// Slower says why a shard leaves the slot of a machine free. Its times are in seconds.
+type Slower struct {
+	Timed      bool        // false if no attempt of the work was measured yet; then only the ratios of the times have a meaning
+	Needs      float64     // how long the machine would need
+	Transfer   float64     // how much of that is for files
+	Faster     task.NodeID // the machine that the shard waits for
+	FreeIn     float64     // when that machine has room
+	NeedsThere float64     // how long it then needs
 }
 
 // Shortage describes a lack of a resource on a machine. Processors are in thousandths, memory and disk in MiB.

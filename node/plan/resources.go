@@ -23,6 +23,13 @@ func (a amounts) plus(o amounts) amounts {
 	return a
 }
 
+func (a amounts) minus(o amounts) amounts {
+	for r := range a {
+		a[r] -= o[r]
+	}
+	return a
+}
+
 var resourceNames = [...]string{cpu: "cpu", memory: "memory", disk: "disk"}
 
 // claim is the resources that attempts reserve on a machine. An attempt is big if it needs more than the default of one processor. A machine

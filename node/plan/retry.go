@@ -7,56 +7,22 @@ import (
 	"lanjobs/task"
 )
 
-// chooseMachine returns the machine for the current shard, or nil if the shard must wait. At least one machine must have free
-// capacity.
-func (p *placer) chooseMachine(c *cursor) *member {
-	switch history := c.history(); {
-	case c.spec().Broadcast:
-		pinned := c.job.PinnedTo(c.stage, c.shard)
-		if i := slices.IndexFunc(c.fit.candidates, func(m candidate) bool { return m.id == pinned }); i >= 0 {
-			return c.fit.ifRoom(c.fit.candidates[i].member)
-		}
-		return nil
-	case len(history) > 0:
-		return p.chooseForRetry(c, history)
-	case c.fit.ordinary().anyRoom():
-		return p.balance(c, c.fit.ordinary())
-	}
-	return c.fit.lead()
-}
-
-// chooseForRetry returns the machine for a shard that has run before, or nil if the shard must wait. It tries these machines in order:
+// forRetry returns the machines for a shard that has run before. That is the first of these sets in which a machine has room:
 //
 //  1. machines on which the shard has neither failed nor lost its lease
-//  2. machines on which the shard only lost its lease
-//  3. the leader's own machine
-//  4. machines on which the shard has failed, unless mustAvoid forbids that and another machine fits
-func (p *placer) chooseForRetry(c *cursor, history []task.AttemptRecord) *member {
-	others, home := c.fit.ordinary(), c.job.Spec.Home.Node
-	clean := others.without(history)
-	if clean.anyRoom() {
-		return p.balance(c, clean)
+//  2. machines on which it has not failed
+//  3. all machines, except those that mustAvoid forbids while another one fits
+func (c *cursor) forRetry(all *fit, history []task.AttemptRecord) *fit {
+	if clean := all.without(history); clean.anyRoom() {
+		return clean
 	}
-	failed := func(node task.NodeID) bool { return failures(history, node) > 0 }
-	if m := others.excluding(failed).leastLoaded(home); m != nil {
-		return m
+	unfailed := all.excluding(func(node task.NodeID) bool { return failures(history, node) > 0 })
+	if unfailed.anyRoom() {
+		return unfailed
 	}
-	useLeader := clean.full() && c.fit.spare()
-	if useLeader && !troubled(history, p.Self) {
-		return c.fit.lead()
-	}
-	if len(clean.candidates) == len(others.candidates) {
-		return nil
-	}
-	fitsElsewhere := len(c.fit.excluding(failed).candidates) > 0
-	avoid := func(node task.NodeID) bool { return fitsElsewhere && mustAvoid(c.job, c.stage, history, node) }
-	if m := others.excluding(avoid).leastLoaded(home); m != nil {
-		return m
-	}
-	if useLeader && !avoid(p.Self) {
-		return c.fit.lead()
-	}
-	return nil
+	return all.excluding(func(node task.NodeID) bool {
+		return len(unfailed.candidates) > 0 && mustAvoid(c.job, c.stage, history, node)
+	})
 }
 
 // without returns the machines on which a shard has neither failed nor lost its lease.

@@ -44,7 +44,7 @@ func TestRetryUsesMachineThatOnlyLostLease(t *testing.T) {
 	} {
 		st := simStage("s", 1, 60_000)
 		st.Retry.Attempts = 9
-		b := newBoard(t, info("a"), info("b"), info("c"))
+		b := newBoard(t, info("b"), info("c"))
 		b.submit("j", st, 50)
 		b.submit("other", simStage("s", 1, 60_000), 50)
 		b.fail("c", c.third)

@@ -13,8 +13,6 @@ import (
 const (
 	maxHead = 512
 	maxRest = 512
-	// maxOwn limits the scan of waiting jobs further when only the leader's machine has free slots.
-	maxOwn = 64
 )
 
 // scan is the position of the search through the ready jobs.
@@ -67,10 +65,7 @@ func (p *placer) walk(from mark, limit int) (end mark, all bool) {
 			priority = j.Priority
 		}
 		if p.free <= 0 {
-			if p.own <= 0 {
-				return ready.NextNone
-			}
-			limit = min(limit, maxOwn)
+			return ready.NextNone
 		}
 		if unplaced >= limit {
 			all, end = false, mark{j.Priority, j.Seq}

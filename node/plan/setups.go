@@ -7,19 +7,6 @@ import (
 	"lanjobs/task"
 )
 
-// machinesFor returns the machines that can run a stage of a job now. It leaves out those on which the stage's setup script has failed,
-// and those that have lacked something for one of its shards.
-func (p *placer) machinesFor(j *fsm.Job, stage int) *fit {
-	spec := &j.Spec.Stages[stage]
-	barred := func(m *member) bool {
-		return p.failedSetup(j, stage, m.id) != nil || p.lackedForShard(j, stage, m.id) != nil
-	}
-	if len(j.Stages[stage].Setups)+len(p.Lacks) == 0 || !slices.ContainsFunc(p.members, barred) {
-		return p.fitOf(j.Queue(), spec).limited(j, stage)
-	}
-	return p.fitting(j.Queue(), spec, slices.DeleteFunc(slices.Clone(p.members), barred)).limited(j, stage)
-}
-
 // failedSetup returns the failure of a setup script for which a machine gets no shard of a stage now, or nil. A machine that has used up
 // its tries gets another only if the script works elsewhere. Otherwise slow failures could take turns for ever.
 func (v *View) failedSetup(j *fsm.Job, stage int, node task.NodeID) *fsm.Setup {

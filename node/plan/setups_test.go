@@ -68,7 +68,7 @@ func TestShardsAvoidAMachineWhoseSetupFails(t *testing.T) {
 }
 
 func TestMachineTriesItsSetupAgainWhileOthersWork(t *testing.T) {
-	b := newSetupBoard(t, func(s *task.StageSpec) { s.Shards = 5000 }, "b")
+	b := newSetupBoard(t, func(s *task.StageSpec) { s.Shards = 6000 }, "b")
 	b.run(fsm.SetupAgain)
 	if b.rounds["b"] != 3 {
 		t.Fatalf("%d runs of the script", b.rounds["b"])

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"maps"
 	"time"
 
 	"lanjobs/fsm"
@@ -23,6 +24,8 @@ type View struct {
 	Lacks Lacks
 	// OtherLoad is what other programs use of the nodes. It may be nil.
 	OtherLoad OtherLoad
+	// Downloads says how far the attempts have come that took a while to fetch their files. It may be nil.
+	Downloads map[task.Fence]task.Download
 	// Stranger is true if this node is not the leader and so receives no heartbeats. Every online node is then assumed to be asking for work.
 	// Such a View is used only for explanations.
 	Stranger bool
@@ -36,8 +39,12 @@ type Memory struct {
 	looked map[stageKey]int // for each stage, where the next call of Place continues its search for shards
 	// setupDue is the earliest time at which a machine may retry a setup script, or 0.
 	setupDue task.Instant
-	// served says when each stage of the line last ran a shard. Jobs that have ended are deleted when it has sweepAt entries.
-	served  map[stageKey]task.Instant
+	// served says when each stage of the line last ran a shard.
+	served map[stageKey]task.Instant
+	// waiting says since when each stage has left a slot free for a busy machine. holdsBack is true if one did so in the last call.
+	waiting   map[stageKey]task.Instant
+	holdsBack bool
+	// Jobs that have ended are deleted from served and waiting when these have sweepAt entries.
 	sweepAt int
 	streaks map[task.NodeID]streak
 }
@@ -49,8 +56,32 @@ type stageKey struct {
 
 // NewMemory returns the empty Memory of a new leader.
 func NewMemory() *Memory {
-	return &Memory{turns: map[string]int{}, looked: map[stageKey]int{}, served: map[stageKey]task.Instant{}, streaks: map[task.NodeID]streak{}}
+	return &Memory{turns: map[string]int{}, looked: map[stageKey]int{}, served: map[stageKey]task.Instant{}, streaks: map[task.NodeID]streak{},
+		waiting: map[stageKey]task.Instant{}}
 }
+
+// tidy forgets what has passed.
+func (m *Memory) tidy(v *View) {
+	if m.setupDue <= v.Now {
+		m.setupDue = 0
+	}
+	if len(m.served)+len(m.waiting) < m.sweepAt {
+		return
+	}
+	ended := func(k stageKey, _ task.Instant) bool {
+		j := v.State.Jobs.Get(k.job)
+		return j == nil || j.State.Final()
+	}
+	maps.DeleteFunc(m.served, ended)
+	maps.DeleteFunc(m.waiting, ended)
+	m.sweepAt = 2*(len(m.served)+len(m.waiting)) + maxLine
+}
+
+// ReviewEvery is how often the leader calls Move, and Place while it HoldsBack. Estimates go wrong without any event.
+const ReviewEvery = 250 * time.Millisecond
+
+// HoldsBack reports whether Place has left a slot free because of an estimate.
+func (m *Memory) HoldsBack() bool { return m.holdsBack }
 
 // More reports whether Place stopped before it had checked all ready shards. If so, the leader should call Place again soon.
 func (m *Memory) More() bool { return m.scan.more }

@@ -132,7 +132,8 @@ func falseFirst(a, b bool) int {
 func (w *Waking) couldStart(awake []*fsm.Node, asleep *fsm.Node) (shards int) {
 	v := *w.View
 	v.Memory, v.OtherLoad = NewMemory(), nil
-	p := &placer{View: &v, members: v.members(), fits: map[fitKey]*fit{}, queues: map[string]*queue{}}
+	p := newPlacer(&v)
+	p.free = 0
 	for _, m := range p.members {
 		if slices.Contains(awake, m.node) {
 			m.assumeIdle()

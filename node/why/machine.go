@@ -78,8 +78,8 @@ func (e *Explainer) describe(reasons []plan.Reason, queue string, spec *task.Sta
 			first = out[i].name
 		}
 	}
-	for i, r := range reasons {
-		if out[i].kind == plan.KindLeads && !r.KeepsSlot {
+	for i := range reasons {
+		if out[i].kind == plan.KindLeads {
 			out[i].why = "is the leader, so " + cmp.Or(first, "another machine") + " gets work first"
 		}
 	}
@@ -161,8 +161,6 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 		}
 	case plan.KindSetup:
 		m.why, m.fix = failedSetup(r.Setup, spec), setupFix(spec)
-	case plan.KindLeads:
-		m.why = "is the leader and keeps its last slot free " + slots // describe replaces this text if the real reason is that other machines go first
 	case plan.KindPinned:
 		m.why = "has its own shard of the broadcast; this shard is for " + e.Nodes.NameOf(r.Owner)
 	case plan.KindFailed:

@@ -13,18 +13,22 @@ type Estimate struct {
 	now    task.Millis
 }
 
-// Estimate returns the estimate for a stage. now is the cluster uptime. Unknown work is taken to compute with one thread, and to need a
-// second for each unit of size on the fastest machine.
-func (b Book) Estimate(key Key, now task.Millis) Estimate {
+// Estimate returns the estimate for a stage. now is the cluster uptime. Unknown work is taken to compute with so many threads, and to
+// need about a second for each unit of size on the fastest machine.
+func (b Book) Estimate(key Key, threads float64, now task.Millis) Estimate {
 	r := b.closest(key)
 	if r == nil {
-		r = &Record{Slope: 1, Busy: 1, Threads: 1}
+		r = &Record{Slope: 1, Busy: 1, Threads: threads}
 		for _, m := range b.Machines {
-			r.Power = max(r.Power, b.power(m.Node, 1))
+			r.Power = max(r.Power, b.power(m.Node, threads))
 		}
 	}
 	return Estimate{b, r, now}
 }
+
+// spareCores is the exponent with which further cores speed up unknown work, in case it has more threads than guessed. It is so small
+// that it decides only between machines with about equal cores.
+const spareCores = 0.15
 
 // Timed reports whether an attempt of the work was measured. If not, only the ratios of the estimate's times have a meaning.
 func (e Estimate) Timed() bool { return len(e.record.Samples) > 0 }
@@ -64,6 +68,9 @@ func (e Estimate) On(node task.NodeID) Pace {
 	used := busy * min(r.Threads, cores)
 	if s := r.sample(node); s != nil && s.Attempts > 0 {
 		used = s.Cores
+	}
+	if !e.Timed() && cores > r.Threads && !math.IsInf(cores, 1) {
+		predicted -= spareCores * math.Log(cores/r.Threads)
 	}
 	return Pace{Load: min(used/cores, 1), unit: math.Exp(r.Level + predicted + e.lag(node)), slope: r.Slope}
 }

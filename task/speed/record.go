@@ -63,11 +63,11 @@ const (
 
 // LearnAttempt returns what an attempt adds to the book.
 func (b Book) LearnAttempt(key Key, a Attempt, now task.Millis) (news Book) {
-	known := b.Estimate(key, now)
-	if a.Usage.Run <= 0 || !known.Timed() && a.Usage.Run < shortest {
+	if a.Usage.Run <= 0 || a.Usage.Run < shortest && b.closest(key) == nil {
 		return Book{}
 	}
-	seconds := alone(a.Usage, b.cores(a.Node))
+	known := b.Estimate(key, 1, now)
+	seconds := alone(a.Usage, known.record.Threads, b.cores(a.Node))
 	if a.Stopped && (!known.Timed() || seconds <= known.On(a.Node).Seconds(a.Size)) {
 		return Book{}
 	}
@@ -81,6 +81,7 @@ func (b Book) LearnAttempt(key Key, a Attempt, now task.Millis) (news Book) {
 		r.Results += (float64(a.Results) - r.Results) / s.Attempts
 	}
 	r.fitCPU(b)
+	r.keepRatios(b, known.record)
 	r.fitLags(b, r.fitSlope())
 	if !a.GPU {
 		r.General = r.generality()
@@ -89,12 +90,12 @@ func (b Book) LearnAttempt(key Key, a Attempt, now task.Millis) (news Book) {
 }
 
 // alone returns the seconds that an attempt would have taken without the other tasks on its machine.
-func alone(u task.Usage, cores float64) float64 {
+func alone(u task.Usage, threads, cores float64) float64 {
 	crowd, used := max(float64(u.Crowd)/100, 1), float64(u.CPU)/float64(u.Run)
 	if crowd*used < saturated*cores {
 		return u.Run.Seconds()
 	}
-	return u.Run.Seconds() / min(max(crowd*max(used, 1)/cores, 1), crowd)
+	return u.Run.Seconds() / min(max(crowd*max(used, threads)/cores, 1), crowd)
 }
 
 // continued returns a record for a stage that may be modified. From an earlier run it takes only the slope and the lags.
@@ -143,13 +144,21 @@ func (s *Sample) add(size, time, cores float64, now task.Millis) {
 func (r *Record) fitCPU(b Book) {
 	most := r.Samples[0]
 	r.Threads = 1
+	usesAll := true
 	for _, s := range r.Samples {
 		r.Threads = max(r.Threads, s.Cores)
+		usesAll = usesAll && (s.Cores == 0 || s.Cores >= saturated*b.cores(s.Node))
 		if s.Attempts > most.Attempts {
 			most = s
 		}
 	}
-	r.Busy = min(most.Cores/min(b.cores(most.Node), 1), 1)
+	if usesAll && r.Threads > noise { // a larger machine may show more
+		r.Threads *= 2
+	}
+	r.Busy = 1
+	if measured := most.Cores > 0; measured {
+		r.Busy = min(most.Cores/min(b.cores(most.Node), 1), 1)
+	}
 	r.Power = b.power(most.Node, r.Threads)
 }
 
@@ -160,6 +169,20 @@ func (r *Record) predicted(b Book, node task.NodeID) float64 {
 		return 0
 	}
 	return math.Log(1 - r.Busy + r.Busy*r.Power/power)
+}
+
+// keepRatios corrects the lags of the machines that an older record has measured, so that a new idea of how the work uses the CPU does
+// not change their ratios.
+func (r *Record) keepRatios(b Book, old *Record) {
+	shift := func(s Sample) float64 { return old.predicted(b, s.Node) - r.predicted(b, s.Node) }
+	mean := 0.0
+	for _, s := range old.Samples {
+		mean += shift(s) / float64(len(old.Samples))
+	}
+	for i, s := range old.Samples {
+		r.Samples[i].PriorLag += shift(s) - mean
+		r.Samples[i].Lag += shift(s) - mean
+	}
 }
 
 // fitSlope sets the slope by least squares, and returns the variance of the run times that remains. It compares only attempts on the

@@ -1,0 +1,153 @@
+package plan
+
+import (
+	"slices"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+	"lanjobs/task/shell"
+)
+
+// This file is the first step of placement: which machines may run a shard? No estimate has a say in it.
+
+// candidate is a machine that meets the requirements of a stage.
+type candidate struct {
+	*member
+	prefers float64 // how many conditions of placement.prefer the machine meets
+	last    bool    // it leads the cluster, and so comes after all equally good choices
+}
+
+// fit is the set of machines that meet a stage's requirements, whether or not they are busy.
+type fit struct {
+	need       claim
+	shell      string      // for which the script was written
+	candidates []candidate // the leader's machine is at the end
+	// expected has the machines that meet the requirements too, but have not found a new leader yet. A shard may wait for them.
+	expected []candidate
+}
+
+// machinesForShard returns those machines of the cursor's stage that may run the current shard.
+func (c *cursor) machinesForShard(now task.Instant) *fit {
+	if c.spec().Broadcast {
+		return c.fit.excluding(func(node task.NodeID) bool { return node != c.job.PinnedTo(c.stage, c.shard) })
+	}
+	if history := c.history(); len(history) > 0 {
+		return c.forRetry(c.fit.afterMoves(history, now), history)
+	}
+	return c.fit
+}
+
+// fitKey is the key for caching which machines can run a stage. spec is nil for all stages without requirements.
+type fitKey struct {
+	spec  *task.StageSpec
+	queue string
+	shell string // for which the script was written
+}
+
+func (p *placer) fitOf(queue string, spec *task.StageSpec) *fit {
+	key := fitKey{spec, queue, shell.WrittenFor(spec)}
+	if runsAnywhere(spec) {
+		key.spec = nil
+	}
+	f := p.fits[key]
+	if f == nil {
+		f = p.fitting(queue, spec, p.members)
+		p.fits[key] = f
+	}
+	return f
+}
+
+// fitOfStage returns the machines that can run a stage of a job now, and what an attempt needs there.
+func (p *placer) fitOfStage(j *fsm.Job, stage int) *fit {
+	f := p.machinesFor(j, stage)
+	if len(f.candidates) == 0 {
+		return f
+	}
+	return p.inLine(f, j, stage)
+}
+
+// machinesFor returns the machines that can run a stage of a job now. It leaves out those on which the stage's setup script has failed,
+// and those that have lacked something for one of its shards.
+func (p *placer) machinesFor(j *fsm.Job, stage int) *fit {
+	spec := &j.Spec.Stages[stage]
+	barred := func(m *member) bool {
+		return p.failedSetup(j, stage, m.id) != nil || p.lackedForShard(j, stage, m.id) != nil
+	}
+	if len(j.Stages[stage].Setups)+len(p.Lacks) == 0 || !slices.ContainsFunc(p.members, barred) {
+		return p.fitOf(j.Queue(), spec).limited(j, stage)
+	}
+	return p.fitting(j.Queue(), spec, slices.DeleteFunc(slices.Clone(p.members), barred)).limited(j, stage)
+}
+
+// runsAnywhere reports whether every member may run a stage.
+func runsAnywhere(spec *task.StageSpec) bool {
+	return len(spec.Require) == 0 && len(spec.Prefer) == 0 && len(spec.MachineNeeds()) == 0 && !spec.Broadcast &&
+		spec.Resources.Booked() == task.Resources{MilliCPU: task.DefaultMilliCPU}
+}
+
+// judgeStage returns why a machine cannot run any shard of a stage, or "" if it can.
+func (v *View) judgeStage(queue string, spec *task.StageSpec, f *fit, m *member) Kind {
+	switch {
+	case len(spec.Require) > 0 && len(task.Unmatched(spec.Require, m.info)) > 0:
+		return KindRequire
+	case slices.Contains(m.info.Refuses, queue):
+		return KindRefuses
+	case spec.Resources.Cards() > 0 && !spec.Resources.Suits(m.info.Cards()):
+		return KindNoGPU
+	case (f.need.big > 0 || spec.Resources.Cards() > 0) && m.tooSmall(&f.need).Resource != "":
+		return KindTooSmall
+	case m.unavailable != "":
+		return m.unavailable
+	case v.Lacks.of(spec, m.id) != nil, spec.Image == "" && lacksShell(f.shell, m.info):
+		return KindLacks
+	}
+	return ""
+}
+
+// fitting returns the machines that can run a stage of a job in a queue.
+func (v *View) fitting(queue string, spec *task.StageSpec, members []*member) *fit {
+	f := &fit{need: claimOf(spec), shell: shell.WrittenFor(spec), candidates: make([]candidate, 0, len(members))}
+	f.need.limits = v.limitsOf(queue, spec)
+	var leader candidate
+	for _, m := range members {
+		switch kind := v.judgeStage(queue, spec, f, m); {
+		case kind == KindUnheard && !m.quiet:
+			f.expected = append(f.expected, candidate{member: m, prefers: prefers(spec, m)})
+		case kind != "":
+		case m.id == v.Self:
+			leader = candidate{member: m, prefers: prefers(spec, m)}
+		default:
+			f.candidates = append(f.candidates, candidate{member: m, prefers: prefers(spec, m)})
+		}
+	}
+	if leader.member != nil {
+		q := v.State.Queues.Get(queue)
+		preferred := slices.ContainsFunc(f.candidates, func(m candidate) bool { return leader.prefers > m.prefers })
+		leader.last = !spec.Broadcast && (!preferred || q != nil && q.Balance.Fixed())
+		f.candidates = append(f.candidates, leader)
+	}
+	return f
+}
+
+// prefers returns how many conditions of placement.prefer a machine meets.
+func prefers(spec *task.StageSpec, m *member) float64 {
+	return float64(len(spec.Prefer) - len(task.Unmatched(spec.Prefer, m.info)))
+}
+
+// excluding returns the machines for which excluded returns false.
+func (f *fit) excluding(excluded func(task.NodeID) bool) *fit {
+	keep := func(machines []candidate) []candidate {
+		return slices.DeleteFunc(slices.Clone(machines), func(m candidate) bool { return excluded(m.id) })
+	}
+	return &fit{need: f.need, candidates: keep(f.candidates), expected: keep(f.expected)}
+}
+
+// full reports whether no machine has the capacity for one more attempt. Machines that have stopped asking for work count as full.
+func (f *fit) full() bool {
+	return !slices.ContainsFunc(f.candidates, func(m candidate) bool { return !m.quiet && m.held < m.info.Slots && m.enough(&f.need) })
+}
+
+// anyRoom reports whether some machine can take one more attempt now.
+func (f *fit) anyRoom() bool {
+	return slices.ContainsFunc(f.candidates, func(m candidate) bool { return m.room(&f.need) })
+}

@@ -1,0 +1,171 @@
+package plan
+
+import (
+	"math"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+	"lanjobs/task/speed"
+)
+
+// This file is the second step of placement: when would each machine finish a shard? All times are seconds from now.
+
+// unknown is the time of something that has no known end.
+var unknown = math.Inf(1)
+
+const (
+	// overhead is about what a shard costs besides its task and its files: the grant, the start and the report.
+	overhead = 0.05
+	// guess is how long a task is taken to last while nothing is known of its work.
+	guess = 2.0
+)
+
+// forecast holds the estimates for one stage during one decision.
+type forecast struct {
+	speed.Estimate
+	job      *fsm.Job
+	stage    int
+	scale    float64     // turns the estimate's times into seconds; 1 once the work is timed
+	oldest   task.Millis // how long the stage has waited for its first success
+	outlooks []*outlook  // by member.at
+}
+
+// outlook is the forecast of a stage for one machine.
+type outlook struct {
+	*forecast
+	on   *member
+	pace speed.Pace
+	rate float64 // bytes a second from and to the machine with the job's files; 0 if transfers count as free
+
+	// The agenda of the machine keeps the following fields.
+	running int     // how many attempts of the stage the machine has
+	timed   int     // how many of its attempts and booked shards have a known end
+	backlog float64 // for how long these need the machine's whole CPU
+	load    float64 // the part of agenda.load that is theirs
+}
+
+// forecastOf returns the estimates for a stage.
+func (p *placer) forecastOf(j *fsm.Job, stage int) *forecast {
+	key := stageKey{j.ID, stage}
+	if f := p.forecasts[key]; f != nil {
+		return f
+	}
+	f := &forecast{Estimate: p.speeds.Estimate(j.Spec.SpeedKey(stage), p.guessThreads(j, stage), p.Led), job: j, stage: stage, scale: 1}
+	if !f.Timed() || j.Stages[stage].Counts[task.ShardSucceeded] == 0 {
+		f.oldest = p.oldestAttempt(j, stage)
+	}
+	if !f.Timed() { // a task that still runs is taken to be half done
+		f.scale = max(guess, 2*f.oldest.Seconds()) / f.typicalSize()
+	}
+	f.outlooks = make([]*outlook, len(p.State.Nodes.All()))
+	for _, m := range p.members {
+		f.outlooks[m.at] = &outlook{forecast: f, on: m, pace: f.On(m.id), rate: float64(p.speeds.Rate(j.Spec.Home.Node, m.id, p.Led))}
+	}
+	p.forecasts[key] = f
+	return f
+}
+
+// guessThreads returns how many cores a task is taken to use until one was measured. People set per_machine for tasks that use many.
+func (p *placer) guessThreads(j *fsm.Job, stage int) float64 {
+	spec := &j.Spec.Stages[stage]
+	milliCPU := max(spec.Resources.MilliCPU, 1000)
+	if together := min(spec.PerMachine, j.Stages[stage].Len()); together > 0 {
+		for _, m := range p.members {
+			milliCPU = max(milliCPU, p.speeds.Probe(m.id).MilliCPU/together)
+		}
+	}
+	return float64(milliCPU) / 1000
+}
+
+// oldestAttempt returns for how long the oldest running task of a stage has worked.
+func (p *placer) oldestAttempt(j *fsm.Job, stage int) (age task.Millis) {
+	if j.Stages[stage].Active() == 0 {
+		return 0
+	}
+	for _, m := range p.members {
+		for _, l := range p.State.Leases.Of(m.id) {
+			if l.Seq == j.Seq && l.Ref.Stage == stage {
+				age = max(age, p.worked(l))
+				break
+			}
+		}
+	}
+	return age
+}
+
+// worked returns for how long the task of a lease has run.
+func (v *View) worked(l *fsm.Lease) task.Millis {
+	sh := v.State.Jobs.BySeq(l.Seq).Shard(l.Ref.Stage, l.Ref.Shard)
+	return max(sh.Worked(v.Now)-v.Downloads[l.Fence].Done.Took, 0)
+}
+
+// typicalSize returns the mean size of a few shards from all over the stage.
+func (f *forecast) typicalSize() (mean float64) {
+	shards := f.job.Stages[f.stage].Len()
+	looks := min(shards, 8)
+	for i := range looks {
+		mean += float64(f.job.SizeOf(f.stage, i*shards/looks)) / float64(looks)
+	}
+	return max(mean, 1)
+}
+
+// alone returns how long the task of a shard runs if it has the machine to itself.
+func (o *outlook) alone(shard int) float64 {
+	return o.scale * o.pace.Seconds(float64(o.job.SizeOf(o.stage, shard)))
+}
+
+// transfer returns how long the files of a shard occupy the machine's link. Files that all shards get cross it only once.
+func (o *outlook) transfer(shard int) float64 {
+	if o.rate == 0 {
+		return 0
+	}
+	st := &o.job.Stages[o.stage]
+	bytes := float64(o.job.OwnBytes(o.stage, shard)) + o.Results()
+	if o.running+o.timed == 0 && st.ShareOf(o.on.id).Run == 0 {
+		bytes += float64(st.SharedBytes())
+	}
+	return bytes / o.rate
+}
+
+// finish says when a shard would start and end on one machine.
+type finish struct {
+	candidate
+	outlook    *outlook
+	slot       int // the position in agenda.slots of the slot that it would get, or freeSlot
+	start, end float64
+}
+
+// finishOn returns when a machine would finish a shard, after the work that it has and that is booked for it. The shard needs a slot,
+// then the link, and then its share of the CPU.
+func (p *placer) finishOn(m candidate, f *forecast, need *claim, shard int) finish {
+	a, o := p.agendaOf(m.member), f.outlooks[m.at]
+	slot, start := a.nextSlot(o, need)
+	begins := start
+	if transfer := o.transfer(shard); transfer > 0 {
+		begins = max(start, a.link) + transfer
+	}
+	alone := o.alone(shard)
+	computed := (o.backlog + alone*o.pace.Load) / a.cpuShare(o)
+	return finish{candidate: m, outlook: o, slot: slot, start: start, end: max(begins+alone, computed) + overhead}
+}
+
+// takes returns the time from the shard's start to its end.
+func (f finish) takes() float64 { return f.end - f.start }
+
+// book enters the shard into the machine's agenda, so that later shards count it as work ahead of them.
+func (f finish) book(shard int) {
+	a, o := f.agenda, f.outlook
+	if transfer := o.transfer(shard); transfer > 0 {
+		a.link = max(f.start, a.link) + transfer
+	}
+	o.backlog += o.alone(shard) * o.pace.Load
+	o.timed++
+	if f.slot != freeSlot {
+		a.slots[f.slot] = slot{free: f.end, stage: o.forecast}
+		return
+	}
+	a.slots = append(a.slots, slot{free: f.end, stage: o.forecast})
+	a.taken++
+	a.load += o.pace.Load
+	o.load += o.pace.Load
+}

@@ -1,0 +1,99 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+	"lanjobs/task/speed"
+)
+
+// Learn returns a command that stores what the heartbeats, the running transfers and the reports of the next entry say about speeds. It
+// returns none if they say nothing new. Add the result to View.Before, so that the same entry places shards by it.
+func Learn(v *View) []fsm.Command {
+	if v.State.Nodes.Level() < task.Speeds.Level {
+		return nil
+	}
+	l := learner{View: v, book: v.State.Speeds}
+	for _, n := range v.State.Nodes.All() {
+		l.add(l.book.LearnProbe(n.Info.ID, v.Nodes[n.Info.ID].Load.Probe))
+	}
+	l.fromDownloads()
+	for _, c := range v.Before {
+		if report, ok := c.(*fsm.Report); ok {
+			for i := range report.Reports {
+				l.fromReport(report.Node, &report.Reports[i])
+			}
+		}
+	}
+	if l.news.Empty() {
+		return nil
+	}
+	return []fsm.Command{&fsm.NoteSpeeds{News: l.news}}
+}
+
+// learner collects what is new about speeds.
+type learner struct {
+	*View
+	book, news speed.Book // book includes news
+}
+
+func (l *learner) add(news speed.Book) {
+	if !news.Empty() {
+		l.book, l.news = l.book.With(news), l.news.With(news)
+	}
+}
+
+// fromDownloads learns the rate of each link from its oldest running transfer. Two transfers would overwrite each other for ever.
+func (l *learner) fromDownloads() {
+	var seen [][2]task.NodeID
+	for _, fence := range slices.Sorted(maps.Keys(l.Downloads)) {
+		lease, d := l.State.Leases.Get(fence), l.Downloads[fence]
+		if lease == nil || d.Left <= 0 {
+			continue
+		}
+		home := l.State.Jobs.BySeq(lease.Seq).Spec.Home.Node
+		if link := [2]task.NodeID{min(home, lease.Node), max(home, lease.Node)}; !slices.Contains(seen, link) {
+			seen = append(seen, link)
+			l.add(l.book.LearnLink(home, lease.Node, d.Done, l.Led))
+		}
+	}
+}
+
+func (l *learner) fromReport(node task.NodeID, r *task.Report) {
+	lease := l.State.Leases.Get(r.Fence)
+	if lease == nil || lease.Node != node {
+		return
+	}
+	j, stage := l.State.Jobs.BySeq(lease.Seq), lease.Ref.Stage
+	spec, sh := &j.Spec.Stages[stage], j.Shard(stage, lease.Ref.Shard)
+	larger := r.Usage.Fetch
+	if r.Usage.Save.Bytes > larger.Bytes {
+		larger = r.Usage.Save
+	}
+	l.add(l.book.LearnLink(j.Spec.Home.Node, node, larger, l.Led))
+
+	a := speed.Attempt{Node: node, Size: float64(j.SizeOf(stage, lease.Ref.Shard)), Usage: r.Usage, GPU: spec.Resources.Cards() > 0,
+		Stopped: r.Outcome.End == task.EndMoved}
+	if sh.Extra != nil {
+		a.Results = task.TotalSize(sh.Extra.Results)
+	}
+	// A failed or resumed attempt has done an unknown part of the work, and each machine of a broadcast has other work.
+	resumed := sh.Tries > 1 && sh.Checkpoint() != nil
+	telling := a.Stopped || spec.Retry.Judge(r.Outcome) == task.VerdictSucceeded
+	if telling && !resumed && !spec.Broadcast {
+		l.add(l.book.LearnAttempt(j.Spec.SpeedKey(stage), a, l.Led))
+	}
+}
+
+// knownSpeeds returns the speeds as they will be after the commands in Before.
+func (v *View) knownSpeeds() speed.Book {
+	book := v.State.Speeds
+	for _, c := range v.Before {
+		if note, ok := c.(*fsm.NoteSpeeds); ok {
+			book = book.With(note.News)
+		}
+	}
+	return book
+}
