@@ -46,6 +46,16 @@ type Build struct{ Source, Exe string }
 
 var builds sync.Map
 
+// buildRelease builds commit $1 in the folder $2. Releases that pin shoutrrr v0.17.0, which can no longer be downloaded, get v0.13.2.
+// That version lacks types.HTTPClientSetter, so its services use their own HTTP client. They were made with Go 1.26, whose encoding/json differs.
+const buildRelease = `mkdir "$2"; git archive -o "$2.tar" "$1"; cd "$2"; tar xf "$2.tar"
+if grep -q 'shoutrrr v0.17.0' go.mod; then
+	export GOTOOLCHAIN=go1.26.8
+	go mod edit -require github.com/nicholas-fedor/shoutrrr@v0.13.2
+	sed -i 's/types.HTTPClientSetter/interface{ SetHTTPClient(any) }/' node/notify/*.go
+fi
+go build -mod=mod -buildvcs=false -ldflags "-X main.version=$1" -o bin/lanjobs .`
+
 // Release builds a commit once for all tests. The program calls itself by the commit.
 func Release(t *testing.T, commit string) Build {
 	t.Helper()
@@ -55,7 +65,7 @@ func Release(t *testing.T, commit string) Build {
 		if err != nil {
 			return b, err
 		}
-		cmd := exec.Command("sh", "-ec", `mkdir "$2"; git archive -o "$2.tar" "$1"; cd "$2"; tar xf "$2.tar"; go build -buildvcs=false -ldflags "-X main.version=$1" -o bin/lanjobs .`, "sh", commit, b.Source)
+		cmd := exec.Command("sh", "-ec", buildRelease, "sh", commit, b.Source)
 		cmd.Dir = repo.Root
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return b, fmt.Errorf("cannot build commit %s; a shallow clone needs git fetch --unshallow: %w\n%s", commit, err, out)
