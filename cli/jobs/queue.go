@@ -31,7 +31,7 @@ func queueGroup() *command.Command {
   lanjobs queue set render --per-machine 1     for licences, and programs that use every core
   lanjobs queue set cache --balance consistent-hash
 --balance decides which of the suitable machines gets a shard:
-  least-loaded      the machine with the most free capacity (the default)
+  least-loaded      the machine that would finish it first (the default)
   round-robin       each machine in turn
   modulo            shard number modulo number of machines; stable while no machine joins or leaves
   consistent-hash   the same shard to the same machine, even when other machines join or leave`,

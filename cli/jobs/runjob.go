@@ -57,6 +57,9 @@ func runJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool
 		return lost
 	}
 	if j := &jobs[0]; j.Work().Total > 1 && succeeded(j) {
+		if j.Speedup != nil { // before the summary, which scripts read as the last line
+			c.Screen.Say("%s", j.Speedup.Text())
+		}
 		c.Screen.Say("%s", follow.Summary(j))
 	}
 	return outcome(c, jobs, !embedded)

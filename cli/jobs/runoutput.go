@@ -54,6 +54,7 @@ func submitForReader(ctx context.Context, c *command.Call, spec task.Spec) (*api
 func followOutput(ctx context.Context, c *command.Call, logs *follow.Logs, id task.JobID, spec *task.Spec, embedded bool) ([]apitype.JobView, error) {
 	refused := &refusals{call: c, stage: &spec.Stages[0], by: map[string]bool{}}
 	progress := follow.Except(follow.Brief(c.Screen), func(e task.Event) bool { return refused.note(ctx, e) })
+	progress = follow.WithMoveHint(progress, func(hint string) { c.Screen.Say("lanjobs: note: %s", hint) })
 	if !spec.HasResults() {
 		jobs, err := logs.Follow(ctx, id, progress)
 		return jobs, cmp.Or(err, refused.err)

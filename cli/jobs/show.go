@@ -99,6 +99,9 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 	a.Fact("queue", queue)
 	a.Fact("image", strings.Join(j.Images(), ", "))
 	a.Fact("run time", runTimeText(j))
+	if j.Speedup != nil {
+		a.Fact("speed", j.Speedup.Text())
+	}
 	a.Fact("results", results)
 	a.Fact("key", j.Key)
 	a.Fact("values", task.ShowParams(j.Params))
@@ -118,7 +121,23 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 		t.Drop("P50", "P99", "TIMEOUT", "SUGGESTED")
 	}
 	a.Head, a.Table = append(a.Head, ""), t
+	a.More, a.Gap = []screen.Table{shareTable(j.Machines)}, true
 	return a
+}
+
+// shareTable lists what each machine has done of a job. A dash stands for what was not measured.
+func shareTable(shares []apitype.ShareView) screen.Table {
+	measured := func(seconds float64) string {
+		if seconds == 0 {
+			return "-"
+		}
+		return duration.Fine(seconds)
+	}
+	t := screen.NewTable("NODE", "SHARDS", "SHARE", "RUN TIME", "CPU TIME", "PEAK MEMORY")
+	for _, s := range shares {
+		t.Add(s.NodeName, s.Done, s.Percent(), measured(s.RunSeconds), measured(s.CPUSeconds), cmp.Or(screen.Optional("%d MiB", s.PeakMB), "-"))
+	}
+	return t
 }
 
 func placeText(ahead, beside int) (text string) {

@@ -22,8 +22,8 @@ import (
 )
 
 var nodes = command.Kind[apitype.NodeView]{Path: "/v1/nodes", List: "NodeList", Many: "machines", Name: func(n *apitype.NodeView) string { return n.Name },
-	Paged: true, Keep: matches, Sparse: []string{"GPU"}, Row: nodeRow, Wide: []string{"SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES"},
-	Head: []string{"NODE", "ROLE", "STATE", "LOAD", "RUNNING", "GPU", "SEEN", "SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES", "LABELS", ""}}
+	Paged: true, Keep: matches, Sparse: []string{"GPU", "SPEED"}, Row: nodeRow, Wide: []string{"SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES", "SPEED"},
+	Head: []string{"NODE", "ROLE", "STATE", "LOAD", "RUNNING", "GPU", "SEEN", "SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES", "LABELS", "SPEED", ""}}
 
 func nodeGroup() *command.Command {
 	return &command.Command{Name: "node", Short: "manage the machines of the cluster", Commands: []*command.Command{
@@ -72,8 +72,12 @@ func nodeRow(c *command.Call, n *apitype.NodeView) []any {
 	}
 	plain, _ := task.SplitLabels(n.Labels)
 	labels := screen.LabelText(append([]task.KV{{Name: "os", Value: n.OS}}, plain...))
+	speed := ""
+	if n.Speed != nil {
+		speed = n.Speed.Brief()
+	}
 	return []any{n.Name, n.Role, screen.State(n.State), loadText(*n), running, n.GPUUse(), screen.OrDash(duration.Short, n.SeenSeconds),
-		n.Slots, n.Arch, n.Version, n.ID, cmp.Or(strings.Join(n.Addresses, ","), "-"), labels, noteText(*n, c.Clock.Wall())}
+		n.Slots, n.Arch, n.Version, n.ID, cmp.Or(strings.Join(n.Addresses, ","), "-"), labels, speed, noteText(*n, c.Clock.Wall())}
 }
 
 func loadText(n apitype.NodeView) string {
@@ -120,6 +124,10 @@ func nodeAnswer(c *command.Call, n *apitype.NodeView) screen.Answer {
 	}
 	a.Fact("load", loadText(*n))
 	a.Fact("running", fmt.Sprintf("%d of %d slots", n.Running, n.Slots))
+	if n.Speed != nil {
+		a.Fact("speed", n.Speed.Text())
+	}
+	a.Fact("links", strings.Join(task.Map(n.Links, apitype.LinkView.Text), ", "))
 	gpuFacts(&a, n)
 	labels, vars := task.SplitLabels(n.Labels)
 	a.Fact("labels", screen.LabelText(labels))

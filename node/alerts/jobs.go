@@ -65,7 +65,7 @@ const maxWaiting = 100
 func jobWaiting(l *scan) {
 	looked := 0
 	l.State.EachReady(math.MaxInt, 0, func(j *fsm.Job) ready.Next {
-		if j.Active() == 0 {
+		if j.Active() == 0 && !l.why.WaitsForFaster(j) {
 			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) {
 				return j.Spec.Name + " waits: " + cmp.Or(l.why.Note(j), "no machine has taken it"), "lanjobs show " + string(j.ID) + " --why"
 			}})

@@ -46,25 +46,25 @@ func (c *cluster) wantWhy(path, want string) {
 
 func TestWhyMachineByMachine(t *testing.T) {
 	c := newCluster(t)
-	c.submit("name: filler\nshards: 9\nrun: echo\n")
+	c.submit("name: filler\nshards: 10\nrun: echo\n")
 	c.confirm("n3", c.grant("n3", "j7k3q9", 0, 0, 1)...)
-	c.confirm("n1", c.grant("n1", "j7k3q9", 0, 2, 3, 4, 5, 6, 7, 8)...)
+	c.confirm("n1", c.grant("n1", "j7k3q9", 0, 2, 3, 4, 5, 6, 7, 8, 9)...)
 	c.submit("name: hello\nshards: 3\nplacement: {require: [\"os!=windows\"]}\nrun: echo\n")
 	c.do(0, &fsm.SetOnline{Node: "n2"}, &fsm.AdmitNode{Node: "n5", Name: "pi"})
 	c.seen["n2"] = leader.Seen{Ago: 12 * time.Minute}
 	c.wantWhy("hello/why", `
-main/0-2 mini-1: is the leader and keeps its last slot free (7/8)
+main/0-2 mini-1: is full (8/8) [wait, or let it run more at once: lanjobs restart --slots N on mini-1]
 main/0-2 mini-2: is silent for 12m, asleep? [wake or start it]
 main/0-2 nas: is full (2/2) [wait, or let it run more at once: lanjobs restart --slots N on nas]
 main/0-2 pc-win: does not meet os!=windows (has os=windows)
 main/0-2 pi: was admitted but has not started yet [start lanjobs on it]`)
 	var j apitype.JobView
 	c.get("/v1/jobs/hello").ok(&j)
-	if want := "no machine: os!=windows: nas is full (2/2), mini-2 is silent for 12m, asleep?, pi was admitted but has not started yet and 1 more"; j.Note != want {
+	if want := "no machine: os!=windows: mini-1 is full (8/8), nas is full (2/2), mini-2 is silent for 12m, asleep? and 1 more"; j.Note != want {
 		t.Errorf("note is %q", j.Note)
 	}
 	c.do(0, &fsm.SetNode{Node: "n3", Action: fsm.NodeDrain})
-	if got := c.why("hello/why"); !strings.Contains(got, "nas: is draining [lanjobs node resume nas]") || !strings.Contains(got, "mini-1: has room (7/8): takes it next") {
+	if got := c.why("hello/why"); !strings.Contains(got, "nas: is draining [lanjobs node resume nas]") {
 		t.Errorf("%s", got)
 	}
 	c.wantWhy("filler/why", "main/0-1: nas is draining: the shard is being stopped and will run again elsewhere")

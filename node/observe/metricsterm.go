@@ -144,7 +144,7 @@ var reasons = map[task.End]string{
 	task.EndExited: "failed", task.EndSignal: "failed", task.EndStartFailed: "failed", task.EndTimeout: "failed", task.EndStalled: "failed", task.EndOutOfMemory: "failed",
 	task.EndLeaseLost: "expired", task.EndLeaseExpired: "expired", task.EndNotConfirmed: "expired",
 	task.EndNodeRestarted: "restarted", task.EndNodeCrashed: "restarted", task.EndGuardDied: "restarted", task.EndShutdown: "restarted",
-	task.EndDrained: "drained",
+	task.EndDrained: "drained", task.EndMoved: "moved",
 }
 
 // StartDelay returns how long shards of a queue waited for a machine, since the leader was elected.

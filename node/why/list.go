@@ -73,6 +73,7 @@ func (e *Explainer) Job(j *fsm.Job, chosen func(stage, shard int) bool) []transp
 		stage.listSetups(l)
 		stage.listLostWork(l, chosen)
 	}
+	e.listMissedGains(l, j, chosen)
 	out := make([]transport.WhyView, len(l.items))
 	for i, x := range l.items {
 		out[i] = transport.WhyView{Stage: x.stage, Shards: x.shards.String(), Node: x.node, Why: x.why, Fix: x.fix, Tail: x.tail}

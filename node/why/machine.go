@@ -161,6 +161,8 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 		}
 	case plan.KindSetup:
 		m.why, m.fix = failedSetup(r.Setup, spec), setupFix(spec)
+	case plan.KindSlower:
+		m.why = e.slower(r.Slower)
 	case plan.KindPinned:
 		m.why = "has its own shard of the broadcast; this shard is for " + e.Nodes.NameOf(r.Owner)
 	case plan.KindFailed:

@@ -174,6 +174,9 @@ func (s *Stage) sentence(a *answer, sh *fsm.Shard) (why, fix string) {
 	if a.next() {
 		return "is next", ""
 	}
+	if i := slices.IndexFunc(a.machines, machine.isSlower); i >= 0 {
+		return "waits for a faster machine: " + a.machines[i].name + " " + a.machines[i].why, ""
+	}
 	var others []string
 	failed := false
 	for _, m := range a.machines {

@@ -33,6 +33,7 @@ type Explainer struct {
 
 	plan     *plan.View
 	members  Members
+	left     *plan.Left           // created by Left on first use
 	fits     map[string][]machine // caches which machines fit a set of requirements, because many jobs have the same
 	movables map[*fsm.Stage]bool  // caches the results of Stage.movable
 	notes    int                  // calls of plan.Explain made by Note

@@ -60,6 +60,9 @@ type NodeView struct {
 	BehindEntries uint64 `json:"behind_entries,omitempty"`
 	// Wake is set if the machine has --wake auto. Its text is also in Note.
 	Wake *WakingView `json:"wake,omitempty"`
+	// Speed is nil until the machine was measured.
+	Speed *SpeedView `json:"speed,omitempty"`
+	Links []LinkView `json:"links,omitempty"`
 }
 
 // Absence describes a machine that does not answer and still holds shards. They cannot run elsewhere before their leases end, because the

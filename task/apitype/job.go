@@ -76,6 +76,11 @@ type JobView struct {
 	P50Seconds       *float64 `json:"p50_seconds,omitempty"`
 	P99Seconds       *float64 `json:"p99_seconds,omitempty"`
 	SuggestedTimeout *float64 `json:"suggested_timeout_seconds,omitempty"` // 2 to 3 times the 99th percentile of the run times in the slowest stage
+
+	// These fields too are set only when a single job is requested.
+	Machines []ShareView  `json:"machines,omitempty"`
+	Speedup  *SpeedupView `json:"speedup,omitempty"`
+	MoveHint string       `json:"move_hint,omitempty"` // what on_slow: move would save now
 }
 
 // Work returns the counts that people want to see: of items if shards have several, and otherwise of shards.

@@ -46,7 +46,7 @@ func (v *View) JobView(j *fsm.Job) apitype.JobView {
 		}
 	}
 	if out.Frozen = v.Why().Frozen(j); out.Frozen == 0 { // nobody can say how long a frozen shard still takes
-		v.times.estimate(&out, j)
+		v.times.estimate(&out, j, v.Why().Left())
 	}
 	return out
 }
@@ -57,6 +57,8 @@ func (v *View) JobDetails(j *fsm.Job) apitype.JobView {
 	out.Ahead, out.Beside = queuePosition(v.State, j)
 	out.Followers = v.allFollowers(j)
 	addRunTimes(&out, j)
+	out.Machines, out.Speedup = v.sharesOf(j, out.Shards.Succeeded), v.speedupOf(j)
+	out.MoveHint = v.Why().MoveHint(j)
 	return out
 }
 

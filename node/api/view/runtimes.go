@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"lanjobs/fsm"
+	"lanjobs/node/plan"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )
@@ -103,9 +104,8 @@ func (e *estimator) lastSuccess(name string) *fsm.Job {
 	return e.successes[name]
 }
 
-// estimate sets how long a job still takes, and how long it usually takes. The time of an unfinished stage is: waiting shards × median run
-// time ÷ parallel shards. The median comes from this job or the last successful one.
-func (e *estimator) estimate(out *apitype.JobView, j *fsm.Job) {
+// estimate sets how long a job still takes, and how long it usually takes.
+func (e *estimator) estimate(out *apitype.JobView, j *fsm.Job, forecast *plan.Left) {
 	if j.State.Final() {
 		return
 	}
@@ -118,39 +118,51 @@ func (e *estimator) estimate(out *apitype.JobView, j *fsm.Job) {
 	}
 	var left float64
 	for i := range j.Stages {
-		st := &j.Stages[i]
-		if st.State.Done() {
+		if j.Stages[i].State.Done() {
 			continue
 		}
-		if j.Batched(i) {
-			rest, known := e.itemsLeft(j, i, out.Stages[i].Work())
-			if !known {
-				return
-			}
-			left += rest
-			continue
-		}
-		times, pending := runTimes(st, leftSample), int(st.Counts[task.ShardPending])
-		if len(times) < enoughDone && earlier != nil && i < len(earlier.Stages) && earlier.Spec.Stages[i].Name == j.Spec.Stages[i].Name {
-			times = runTimes(&earlier.Stages[i], leftSample)
-			if st.Len() == 0 { // the stage gets its shards only when it starts
-				pending = earlier.Stages[i].Len()
-			}
-		} else if len(times) < enoughDone {
+		rest, known := e.stageLeft(out, j, i, earlier, forecast)
+		if !known {
 			return
 		}
-		if len(times) == 0 {
-			return
-		}
-		slices.Sort(times)
-		median := percentile(times, 50)
-		atOnce := max(out.Shards.Active(), 1)
-		atOnce = min(atOnce, cmp.Or(j.Spec.Stages[i].Parallelism, atOnce), max(pending+st.Active(), 1))
-		left += (median*task.Millis(pending) + e.remaining(st, median)).Seconds() / float64(atOnce)
+		left += rest
 	}
 	if left >= 1 { // less means that shards take longer than expected, or that the job is about to end
 		out.LeftSeconds = &left
 	}
+}
+
+// stageLeft returns the seconds that a stage still takes. Where the forecast cannot tell, as for very short tasks, that is: waiting shards
+// × median run time ÷ parallel shards. The median comes from this job or the earlier one.
+func (e *estimator) stageLeft(out *apitype.JobView, j *fsm.Job, i int, earlier *fsm.Job, forecast *plan.Left) (seconds float64, known bool) {
+	if j.Batched(i) {
+		return e.itemsLeft(j, i, out.Stages[i].Work())
+	}
+	if earlier != nil && earlier.Spec.Stage(j.Spec.Stages[i].Name) != i {
+		earlier = nil
+	}
+	if seconds, known = forecast.Stage(j, i, earlier); known {
+		return seconds, true
+	}
+	st := &j.Stages[i]
+	times, pending := runTimes(st, leftSample), int(st.Counts[task.ShardPending])
+	if len(times) < enoughDone {
+		if earlier == nil {
+			return 0, false
+		}
+		times = runTimes(&earlier.Stages[i], leftSample)
+		if st.Len() == 0 { // the stage gets its shards only when it starts
+			pending = earlier.Stages[i].Len()
+		}
+	}
+	if len(times) == 0 {
+		return 0, false
+	}
+	slices.Sort(times)
+	median := percentile(times, 50)
+	atOnce := max(out.Shards.Active(), 1)
+	atOnce = min(atOnce, cmp.Or(j.Spec.Stages[i].Parallelism, atOnce), max(pending+st.Active(), 1))
+	return (median*task.Millis(pending) + e.remaining(st, median)).Seconds() / float64(atOnce), true
 }
 
 // itemsLeft returns the seconds that the items of a stage still take, from the rate at which its running batches finish theirs. Batches

@@ -11,6 +11,7 @@ import (
 	"lanjobs/node/plan"
 	"lanjobs/node/why"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 )
 
 // Source creates views of this member's copy of the ledger.
@@ -53,6 +54,7 @@ type View struct {
 	backlogs map[string]backlog           // the waiting work of each queue, counted on first use
 	named    map[string]*fsm.Job          // filled by newestNamed on first use
 	times    estimator
+	fastest  apitype.SpeedView // the highest results of rawSpeed; filled by speedOf on first use
 }
 
 // Look calls f with a View of the cluster while the ledger is locked. f must be fast and must not keep references into the View.

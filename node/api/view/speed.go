@@ -1,0 +1,78 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+)
+
+// rawSpeed returns the speed of a machine in the unit of speed.Book.
+func (v *View) rawSpeed(n *fsm.Node) (oneTask, allSlots float64) {
+	return v.Speeds.Speed(n.Info.ID, 1, v.Led), v.Speeds.Speed(n.Info.ID, n.Info.Slots, v.Led)
+}
+
+// speedOf returns the speed of a member relative to the fastest, or nil if it is not known.
+func (v *View) speedOf(n *fsm.Node) *apitype.SpeedView {
+	one, all := v.rawSpeed(n)
+	if all == 0 || n.Gone != "" {
+		return nil
+	}
+	if v.fastest.OneTask == 0 {
+		for _, m := range v.Nodes.Members() {
+			one, all := v.rawSpeed(m)
+			v.fastest = apitype.SpeedView{OneTask: max(v.fastest.OneTask, one), AllSlots: max(v.fastest.AllSlots, all)}
+		}
+	}
+	return &apitype.SpeedView{OneTask: one / v.fastest.OneTask, AllSlots: all / v.fastest.AllSlots}
+}
+
+// linksOf returns the known rates between a machine and the other members.
+func (v *View) linksOf(id task.NodeID) (links []apitype.LinkView) {
+	for _, m := range v.Nodes.Members() {
+		if rate := v.Speeds.Rate(id, m.Info.ID, v.Uptime()); rate > 0 {
+			links = append(links, apitype.LinkView{Peer: m.Name(), BytesPerSecond: rate})
+		}
+	}
+	return links
+}
+
+// sharesOf returns what each machine has done of a job, the largest share first.
+func (v *View) sharesOf(j *fsm.Job, succeeded int) (out []apitype.ShareView) {
+	for i := range j.Stages {
+		for _, s := range j.Stages[i].Shares {
+			at := slices.IndexFunc(out, func(x apitype.ShareView) bool { return x.Node == s.Node })
+			if at < 0 {
+				at = len(out)
+				out = append(out, apitype.ShareView{Node: s.Node, NodeName: v.Nodes.NameOf(s.Node)})
+			}
+			x := &out[at]
+			x.Done += s.Succeeded
+			x.Share = float64(x.Done) / float64(max(succeeded, x.Done, 1))
+			x.RunSeconds += s.Run.Seconds()
+			x.CPUSeconds += s.CPU.Seconds()
+			x.TransferSeconds += s.Transfer.Seconds()
+			x.PeakMB = max(x.PeakMB, s.PeakMB)
+		}
+	}
+	slices.SortFunc(out, func(a, b apitype.ShareView) int { return cmp.Or(b.Done-a.Done, cmp.Compare(a.NodeName, b.NodeName)) })
+	return out
+}
+
+// leastCompared is the run time below which a comparison would show only overhead.
+const leastCompared = 5 * task.Second
+
+// speedupOf compares a job with the best single machine. It returns nil if there is no data for that.
+func (v *View) speedupOf(j *fsm.Job) *apitype.SpeedupView {
+	took := j.EndedLed - j.StartedLed
+	if j.State != task.JobSucceeded || took < leastCompared {
+		return nil
+	}
+	best, alone := v.Why().Left().Alone(j)
+	if best == "" {
+		return nil
+	}
+	return &apitype.SpeedupView{NodeName: v.Nodes.NameOf(best), AloneSeconds: alone, Factor: alone / took.Seconds()}
+}
