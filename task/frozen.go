@@ -159,7 +159,7 @@ func SignalMessage(signal int) string { return fmt.Sprintf("killed by signal %d"
 
 // messageRepeatsEnd reports whether an outcome's message says nothing that its other fields do not say.
 func (o Outcome) messageRepeatsEnd() bool {
-	for _, r := range []StopReason{StopCancel, StopStalled, StopDrain, StopShutdown} {
+	for _, r := range []StopReason{StopCancel, StopStalled, StopDrain, StopShutdown, StopMove} {
 		if o.End == r.End() && o.Message == StoppedMessage(r) {
 			return true
 		}

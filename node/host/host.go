@@ -16,7 +16,8 @@ import (
 
 // How long readings are cached. On some systems, reading the battery state starts a program.
 const (
-	loadEvery    = 5 * time.Second
+	loadEvery    = 900 * time.Millisecond // just below the time between two heartbeats after tasks have started
+	quotaEvery   = 15 * time.Second
 	batteryEvery = 15 * time.Second
 	cardsEvery   = 30 * time.Second
 )
@@ -29,10 +30,12 @@ type Host struct {
 	clock task.Clock
 	free  func() uint64 // returns the free bytes on the data folder's disk, or 0 if unknown
 	about func() task.NodeInfo
+	core  *coreProbe
 
 	mu      sync.Mutex // protects the fields below
 	cpu     cpuMeter
 	load    cached[task.Load]
+	cores   cached[int] // in thousandths
 	battery cached[battery]
 	cards   cached[[]string]
 }
@@ -57,6 +60,7 @@ func (k *cached[T]) get(now, every time.Duration, read func() T) T {
 func New(clock task.Clock, free func() uint64) *Host {
 	h := &Host{clock: clock, free: free}
 	h.about = sync.OnceValue(h.readAbout)
+	h.core = startCoreProbe(clock.Awake(), func() int { return measureCore(stopwatch(clock)) })
 	return h
 }
 
@@ -94,8 +98,9 @@ func (h *Host) readAbout() task.NodeInfo {
 	return i
 }
 
-// Load returns how busy the machine is.
+// Load returns how fast the machine is, and how busy it was since the previous reading.
 func (h *Host) Load() task.Load {
+	core := h.core.speed(h.clock.Awake())
 	h.mu.Lock()
 	l := h.load.get(h.clock.Awake(), loadEvery, func() task.Load {
 		l := task.Load{CPU: h.cpu.busy()}
@@ -104,6 +109,9 @@ func (h *Host) Load() task.Load {
 		}
 		return l
 	})
+	if core > 0 {
+		l.Probe = task.Probe{Core: core, MilliCPU: h.cores.get(h.clock.Awake(), quotaEvery, usableMilliCPU)}
+	}
 	h.mu.Unlock()
 	l.DiskFreeMB, l.Battery = int(h.free()>>20), h.OnBattery()
 	return l

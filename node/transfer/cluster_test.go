@@ -36,12 +36,14 @@ type lan struct {
 	machines map[task.NodeID]*machine
 	received atomic.Int64 // bytes on all connections for files
 
-	mu       sync.Mutex
-	away     map[task.NodeID]string
-	inputs   transport.FileInputsReply
-	recorded func(*transport.ResultsRequest)
-	fenced   bool
-	progress []string
+	mu        sync.Mutex
+	away      map[task.NodeID]string
+	inputs    transport.FileInputsReply
+	recorded  func(*transport.ResultsRequest)
+	fenced    bool
+	progress  []string
+	downloads map[task.Fence][]task.Download
+	move      bool
 }
 
 type machine struct {
@@ -60,7 +62,7 @@ func check(t *testing.T, err error) {
 // onLAN runs a test on a simulated network. Each of the letters names one machine.
 func onLAN(t *testing.T, letters string, test func(*testing.T, *lan)) {
 	synctest.Test(t, func(t *testing.T) {
-		l := &lan{t: t, net: memnet.New(), machines: map[task.NodeID]*machine{}, away: map[task.NodeID]string{}}
+		l := &lan{t: t, net: memnet.New(), machines: map[task.NodeID]*machine{}, away: map[task.NodeID]string{}, downloads: map[task.Fence][]task.Download{}}
 		t.Cleanup(l.net.Close)
 		for _, letter := range letters {
 			l.add(task.NodeID(letter))
@@ -135,6 +137,10 @@ func (l *lan) lead(from task.NodeID, others []task.NodeID, request, reply any) e
 		reply.(*transport.SumsReply).Sums = q.Sums
 	case *transport.ProgressRequest:
 		l.progress = append(l.progress, q.Text)
+		if q.Download != nil {
+			l.downloads[q.Fence] = append(l.downloads[q.Fence], *q.Download)
+		}
+		reply.(*transport.ProgressReply).Move = l.move
 	case *transport.ResultsRequest:
 		l.recorded(q)
 	case *transport.KeepersRequest:

@@ -64,6 +64,7 @@ func (c *copier) copy(ctx context.Context, job task.JobID, files []task.File) (k
 // askToKeep asks a machine to download files and waits without a timeout. It gives up when the leader reports the machine as away, because a
 // machine whose disk hangs would never respond.
 func (c *copier) askToKeep(ctx context.Context, id task.NodeID, files []task.File) error {
+	defer c.fetcher.sender.sent.begin()() // the last bytes are still on their way when the sender has written them
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	ctx, cancel := context.WithCancel(ctx)

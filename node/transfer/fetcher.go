@@ -11,6 +11,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -60,6 +61,9 @@ type fetcher struct {
 	slots  chan struct{}       // semaphore that limits concurrent large downloads; further downloads wait
 	extra  *semaphore.Weighted // see maxExtraBundles
 	memory *memory
+
+	received traffic  // from other machines
+	arriving sync.Map // the size so far of each file that is being written: task.Sum to *atomic.Int64
 }
 
 // fetch downloads the files that the store lacks. The caller must have pinned them against deletion. If h is not nil, small files
@@ -78,6 +82,7 @@ func (f *fetcher) fetch(ctx context.Context, files []task.File, m *meter, h *hel
 		if files = lacking(files); len(files) == 0 {
 			return nil
 		}
+		m.remote.Store(true)
 		if err := f.prepare(ctx, files, m); err != nil {
 			return err
 		}
@@ -196,7 +201,7 @@ func (f *fetcher) download(ctx context.Context, id task.NodeID, files []task.Fil
 		case inMemory:
 			claimed, parts, o.Pieces = append(claimed, file), append(parts, nil), append(o.Pieces, piece{file.Sum, 0, file.Size})
 		default:
-			defer in.Close()
+			defer f.closeFile(in, file.Sum)
 			parts, o.Pieces = append(parts, in), append(o.Pieces, piece{file.Sum, min(in.Size(), file.Size), file.Size})
 		}
 	}
@@ -214,7 +219,7 @@ func (f *fetcher) download(ctx context.Context, id task.NodeID, files []task.Fil
 			if err = h.receive(claimed[0], body); err == nil {
 				claimed = claimed[1:]
 			}
-		} else if err = parts[i].Append(ctx, body, p.Size-p.From); err == nil {
+		} else if err = f.receive(ctx, parts[i], p, body); err == nil {
 			err = group.Add(ctx, parts[i])
 		}
 	}
@@ -236,7 +241,11 @@ func (f *fetcher) fetchOriginal(ctx context.Context, home task.Home, file task.F
 		if err != nil {
 			return err
 		}
-		defer in.Close()
+		defer f.closeFile(in, file.Sum)
+		if home.Node != f.Self {
+			m.remote.Store(true)
+			m.await(file)
+		}
 		if now != o.Version {
 			in.Discard()
 			return fmt.Errorf("%w while it was being sent (%s, now %s)", errChanged, task.Bytes(o.Version.Size), task.Bytes(now.Size))
@@ -250,13 +259,14 @@ func (f *fetcher) fetchOriginal(ctx context.Context, home task.Home, file task.F
 			return err
 		}
 		defer body.Close()
-		if err := in.Append(ctx, body, o.size()); err != nil {
+		if err := f.receive(ctx, in, o.Pieces[0], body); err != nil {
 			return err
 		}
 		sum := make([]byte, len(file.Sum))
 		if _, err := io.ReadFull(body, sum); err != nil {
 			return err
 		}
+		m.arrived(file)
 		defer in.Discard()
 		return in.MoveTo(ctx, task.Sum(sum), path)
 	})
@@ -282,6 +292,7 @@ func (f *fetcher) versionAt(ctx context.Context, home task.NodeID, q *transport.
 type stream struct {
 	io.ReadCloser
 	meter      *meter
+	received   *traffic // nil if the file comes from this machine
 	alive, end func()
 }
 
@@ -289,6 +300,10 @@ func (s *stream) Read(b []byte) (int, error) {
 	n, err := s.ReadCloser.Read(b)
 	s.alive()
 	s.meter.moved.Add(int64(n))
+	if s.received != nil {
+		s.received.add(n)
+		s.meter.received.Add(int64(n))
+	}
 	return n, err
 }
 
@@ -310,6 +325,10 @@ func (f *fetcher) open(ctx context.Context, id task.NodeID, o *fileRequest, m *m
 	}
 	ctx, alive, cancel := f.untilStalled(ctx, o)
 	s := &stream{meter: m, alive: alive, end: func() { cancel(); leave() }}
+	if id != f.Self {
+		s.received = &f.received
+		context.AfterFunc(ctx, f.received.begin())
+	}
 	var err error
 	if s.ReadCloser, err = f.post(ctx, id, o); err != nil {
 		s.end()

@@ -7,7 +7,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -35,7 +34,14 @@ type Attempts struct {
 
 // Fetch downloads an attempt's input files into its working directory.
 func (a *Attempts) Fetch(ctx context.Context, w *workspace.Workspace) error {
-	ctx, m, done := a.watch(ctx, w)
+	m, measured := &meter{}, a.fetcher.received.measure()
+	var download func() task.Download
+	if w.Only == nil && w.OnlyItem == nil {
+		download = func() task.Download {
+			return task.Download{Done: measured(m.received.Load()), Left: a.fetcher.left(m.awaited())}
+		}
+	}
+	ctx, done := a.watch(ctx, w, m, download)
 	defer done()
 	var plan transport.FileInputsReply
 	err := a.cluster.retryWithoutLeader(ctx, func() error {
@@ -51,6 +57,12 @@ func (a *Attempts) Fetch(ctx context.Context, w *workspace.Workspace) error {
 		})
 	}
 	err = a.fill(ctx, w, &plan, m)
+	if m.remote.Load() {
+		w.Fetched = measured(m.received.Load())
+	}
+	if context.Cause(ctx) == errMoved {
+		return errMoved
+	}
 	if failed, is := errors.AsType[*fileError](err); is && ctx.Err() == nil {
 		i := slices.IndexFunc(plan.Inputs, func(in transport.FileInput) bool { return in.Name == failed.file.Name })
 		return a.explain(ctx, plan.Inputs[i], failed.err)
@@ -69,6 +81,9 @@ func (a *Attempts) fill(ctx context.Context, w *workspace.Workspace, plan *trans
 		if in.Sum != "" {
 			stored = append(stored, in.File)
 		}
+		if in.Sum != "" || plan.Home.Node != a.cluster.Self {
+			m.await(in.File)
+		}
 	}
 	defer a.store.Pin(task.Sums(stored)...)()
 	h := a.fetcher.memory.forAttempt()
@@ -76,6 +91,7 @@ func (a *Attempts) fill(ctx context.Context, w *workspace.Workspace, plan *trans
 	if err := a.fetcher.fetch(ctx, stored, m, h); err != nil {
 		return err
 	}
+	m.arrived(stored...)
 	if n := h.size(); n > 0 {
 		if err := a.store.MakeRoom(ctx, n); err != nil {
 			return &fileError{stored[0], err}
@@ -210,32 +226,4 @@ func (a *Attempts) describeMissing(ctx context.Context, in transport.FileInput) 
 		hint = "To produce the file again: lanjobs retry " + in.Shard
 	}
 	return fmt.Sprintf("is no longer on %s, nor on any other machine that answers. %s", strings.Join(had, " or "), hint)
-}
-
-// watch reports the progress of an attempt's file transfer to the leader every second. It cancels the returned context if the attempt loses
-// its lease.
-func (a *Attempts) watch(parent context.Context, w *workspace.Workspace) (ctx context.Context, m *meter, done func()) {
-	ctx, end := context.WithCancelCause(parent)
-	m = &meter{}
-	told := false
-	tell := func(ctx context.Context, text string) error {
-		return a.cluster.askLeader(ctx, transport.MethodProgress, &transport.ProgressRequest{Ref: w.Ref, Fence: w.Fence, Text: task.OneLine(text)}, &transport.Ack{})
-	}
-	var telling sync.WaitGroup
-	telling.Go(func() {
-		for a.cluster.pause(ctx, time.Second) {
-			told = true
-			// A deposed leader may wrongly report the lease as lost. To be sure, try to record an empty list of results, because
-			// only the current leader can accept or reject a write.
-			if errors.Is(tell(ctx, m.text()), task.ErrStaleFence) && errors.Is(a.record(ctx, w, &transport.ResultsRequest{}), task.ErrStaleFence) {
-				end(task.ErrStaleFence)
-			}
-		}
-	})
-	return ctx, m, func() {
-		end(nil)
-		if telling.Wait(); told {
-			_ = tell(parent, "") // clear the progress text; a failure is harmless
-		}
-	}
 }

@@ -19,7 +19,8 @@ import (
 // that would delay the next attempt.
 func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, b workspace.FileSet) error {
 	results := b.Files
-	ctx, m, done := a.watch(ctx, w)
+	m, measured := &meter{}, a.fetcher.sender.sent.measure()
+	ctx, done := a.watch(ctx, w, m, nil)
 	defer done()
 	m.begin(task.Saving, results, 0)
 	unpins := make([]func(), len(results))
@@ -58,6 +59,9 @@ func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, b workspace
 			q.Keepers = append(q.Keepers, keeper)
 		} else if problem != "" {
 			a.cluster.Log.Warn("cannot make a second copy of the results; will retry", "job", w.Ref.Job, "shard", w.Ref.Shard, "reason", problem)
+		}
+		if b.Final && keeper != "" {
+			w.Sent = measured(task.TotalSize(results))
 		}
 		if b.Record != nil {
 			return b.Record(ctx, q.Files, q.Keepers)

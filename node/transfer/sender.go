@@ -61,6 +61,7 @@ type sender struct {
 	*cluster
 	store  *filestore.Store
 	offers *offers
+	sent   traffic
 
 	mu       sync.Mutex
 	sending  map[*outgoing]bool // the large transfers in progress
@@ -91,12 +92,14 @@ func (s *sender) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		context.AfterFunc(ctx, func() { s.leave(out) }) // free the transfer slot even if reading the file hangs
 	}
+	defer s.sent.begin()()
 	defer transport.StopWriting(ctx, w)()
 	err := s.send(ctx, &o, writerFunc(func(b []byte) (int, error) {
 		if wait := s.count(out, len(b)); wait > 0 {
 			s.pause(ctx, wait)
 		}
 		alive()
+		s.sent.add(len(b))
 		return w.Write(b)
 	}))
 	if err != nil {

@@ -65,9 +65,9 @@ func Open(cfg Config) (*Service, error) {
 	web := &http.Transport{DisableKeepAlives: true, DisableCompression: true, DialContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
 		return cfg.Dial(ctx, task.NodeID(strings.TrimSuffix(addr, ":80")))
 	}}
-	sender := &sender{cluster: c, store: store, offers: offers, sending: map[*outgoing]bool{}}
+	sender := &sender{cluster: c, store: store, offers: offers, sent: traffic{clock: cfg.Clock}, sending: map[*outgoing]bool{}}
 	fetcher := &fetcher{cluster: c, store: store, sender: sender, web: web, slots: make(chan struct{}, maxLargeTransfers),
-		extra: semaphore.NewWeighted(maxExtraBundles), memory: newMemory(c, store)}
+		extra: semaphore.NewWeighted(maxExtraBundles), memory: newMemory(c, store), received: traffic{clock: cfg.Clock}}
 	copier := &copier{cluster: c, store: store, fetcher: fetcher}
 	return &Service{Attempts: &Attempts{c, store, fetcher, copier}, Handler: sender, cluster: c, store: store, offers: offers, fetcher: fetcher, copier: copier}, nil
 }

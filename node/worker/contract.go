@@ -26,6 +26,8 @@ type Runner interface {
 	Start(a *task.Assignment, spec *task.Spec, d task.Deadlines) error
 	// Enqueue is like Start, but the attempt waits for its turn in the runner's task.SlotQueue. If it waits too long, it ends with Exit.NoSlot.
 	Enqueue(a *task.Assignment, spec *task.Spec, d task.Deadlines, turn task.Turn) error
+	// Preparing reports whether the task of some attempt has yet to start.
+	Preparing() bool
 	// Extend postpones an attempt's deadlines after its lease was renewed. It never makes them earlier.
 	Extend(x task.ExecutionID, d task.Deadlines)
 	// Shorten makes an attempt's deadlines earlier. They cannot be extended again until the node restarts.

@@ -19,6 +19,8 @@ import (
 
 // faultyLink implements Control. It connects a node to the fake leader over a simulated network with faults.
 type faultyLink struct {
+	polls atomic.Int64
+
 	g      *granter
 	id     task.NodeID
 	m      *machine
@@ -112,6 +114,7 @@ func (l *faultyLink) Register(ctx context.Context, r *transport.RegisterRequest)
 }
 
 func (l *faultyLink) Poll(ctx context.Context, r *transport.PollRequest) (*transport.PollReply, error) {
+	l.polls.Add(1)
 	return call(ctx, l, func(ctx context.Context) (*transport.PollReply, error) { return l.g.poll(ctx, l.id, r) })
 }
 

@@ -232,6 +232,7 @@ func (l *leases) registered(held, keep []task.Fence, now task.Boot) (stops []sto
 func (l *leases) report(e *runner.Exit) (r task.Report, turn time.Duration) {
 	r = endReport(&e.Assignment, e.Outcome)
 	r.Outputs = e.Outputs
+	r.Usage = e.Usage
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	a := l.attempts[r.Fence]

@@ -35,6 +35,11 @@ const (
 	// The worker still accepts a late response to a lease renewal for lateFactor times the request's timeout.
 	lateFactor = 4
 
+	// For watchStartsFor after a task has started, a poll waits only startHold. Each poll carries the load since the previous one, from which
+	// the leader learns whether the new tasks compute or wait.
+	startHold      = task.Second
+	watchStartsFor = 2500 * time.Millisecond
+
 	firstHold       = 5 * task.Second // how long a long poll waits for work if no lease was granted recently
 	maxHold         = 10 * task.Second
 	minHold         = task.Second / 10

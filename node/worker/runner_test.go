@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"lanjobs/task"
@@ -24,6 +25,8 @@ type work struct {
 
 // fakeRunner runs fake tasks on a machine. Its guard is off by default, so that tests see what the worker does by itself.
 type fakeRunner struct {
+	preparing atomic.Bool
+
 	m     *machine
 	guard bool
 	heeds bool          // its tasks handle SIGTERM
@@ -226,6 +229,8 @@ func (r *fakeRunner) Shorten(x task.ExecutionID, d task.Deadlines) {
 }
 
 func (r *fakeRunner) HandlesSIGTERM(task.ExecutionID) bool { return r.heeds }
+
+func (r *fakeRunner) Preparing() bool { return r.preparing.Load() }
 
 func (r *fakeRunner) Stop(x task.ExecutionID, reason task.StopReason, grace task.Millis) {
 	r.mu.Lock()

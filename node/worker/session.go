@@ -20,6 +20,8 @@ type session struct {
 	specs    *specs
 	copier   *logCopier
 	yielder  *yielder
+
+	watchUntil task.Boot // see watchStartsFor
 }
 
 func (s *session) run(ctx context.Context) {
@@ -85,11 +87,15 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 	backup, refused := s.copier.backup()
 	s.link.cancelPoll.Store(&cancel) // do this before counting the slots, so that any later change cancels the poll
 	want, hold := s.leases.offer(clock.Boot())
+	timeout := hold.Duration() + pollMargin
+	if len(holding) > 0 && s.watchesStarts() {
+		hold = min(hold, startHold)
+	}
 	req := &transport.PollRequest{Incarnation: s.cfg.Incarnation, Want: want, Hold: hold, Holding: holding, Load: load, LogBackup: backup, LogsRefused: refused,
 		Yield: s.yielder.report.Load()}
 	// Measure new leases from before the request is sent, so that they expire on this node before they expire at the leader.
 	sent, count := clock.Boot(), task.TotalSleep(clock)
-	reply, err := send(ctx, clock, hold.Duration()+pollMargin, s.cfg.Control.Poll, req)
+	reply, err := send(ctx, clock, timeout, s.cfg.Control.Poll, req)
 	switch {
 	case err != nil && errors.Is(context.Cause(ctx), errPollRestarted):
 		return false, errPollRestarted
@@ -117,11 +123,23 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 	taken, left, declined := s.leases.admit(reply.Assignments, sent, now, s.reporter.outbox.has)
 	obeyed := s.stopper.obey(reply.Orders) // must follow admit: one response may both assign an attempt and stop it
 	s.reporter.finish(declined...)
+	if taken > 0 {
+		s.watchUntil = now.Add(watchStartsFor)
+	}
 	if left > 0 {
 		s.cfg.Log.Warn("the leader assigned more shards than this node has slots", "left", left)
 	}
 	s.signals.start.send()
 	return obeyed || now.Sub(sent) >= hold.Duration()/2 || taken+len(declined) > 0, nil
+}
+
+// watchesStarts reports whether a task is about to start, or has just started.
+func (s *session) watchesStarts() bool {
+	now := s.cfg.Clock.Boot()
+	if s.cfg.Runner.Preparing() {
+		s.watchUntil = now.Add(watchStartsFor)
+	}
+	return now < s.watchUntil
 }
 
 // announceSleep tells the leader that the machine is going to sleep. It retries until the leader answers or ctx ends.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/runner"
 	"lanjobs/transport"
 )
 
@@ -342,4 +343,36 @@ func TestStartFailures(t *testing.T) {
 			t.Errorf("%d disk writes for reports that were acknowledged at once", n.store.puts)
 		}
 	})
+}
+
+func TestHeartbeatsAreFrequentOnlyAroundTheStartOfATask(t *testing.T) {
+	for _, fetches := range []bool{false, true} {
+		bubble(t, func(t *testing.T, l *lab) {
+			n := l.node(1, 1, endless)
+			polls := func(when string, d time.Duration, least, most int64) {
+				n.polls.Store(0)
+				l.sleep(d)
+				if got := n.polls.Load(); got < least || got > most {
+					t.Errorf("%d polls in %v %s", got, d, when)
+				}
+			}
+			polls("without tasks", time.Minute, 1, 13)
+			n.r.preparing.Store(fetches)
+			l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
+			l.runs(n, 1)
+			if fetches {
+				l.sleep(time.Minute)
+				n.r.preparing.Store(false)
+			}
+			polls("after the start", 2500*time.Millisecond, 2, 3)
+			polls("later", time.Minute, 1, 10)
+		})
+	}
+}
+
+func TestReportHasTheUsageOfItsAttempt(t *testing.T) {
+	used := task.Usage{Run: 5, CPU: 3}
+	if r, _ := newLeases(&link{}, nil, nil).report(&runner.Exit{Usage: used}); r.Usage != used {
+		t.Errorf("%+v", r.Usage)
+	}
 }

@@ -122,7 +122,7 @@ func (t *tasks) LastCheckpoint(as *task.Assignment) *task.Checkpoint {
 
 // Progress sends a task's progress text to the leader. The endpoint calls it at most once a second.
 func (t *tasks) Progress(ctx context.Context, as *task.Assignment, text string) error {
-	return t.read(ctx, as, transport.MethodProgress, &transport.ProgressRequest{Ref: as.Ref(), Fence: as.Fence, Text: text}, &transport.Ack{})
+	return t.read(ctx, as, transport.MethodProgress, &transport.ProgressRequest{Ref: as.Ref(), Fence: as.Fence, Text: text}, &transport.ProgressReply{})
 }
 
 // Confirm renews a task's lease now and waits for the leader's acknowledgement. Tasks that confirm at the same time share one request.

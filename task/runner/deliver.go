@@ -61,10 +61,11 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	} else {
 		socket.Close()
 	}
+	usage := r.usageOf(a, &exit)
 	if a.record.Image != "" {
 		_ = r.containers.dismiss(a.x) // the cleaner repeats this, and reports an error
 	}
-	out := Exit{Assignment: a.assignment, Silent: exit.Silent, HasReader: a.record.HasReader, NoSlot: exit.NoSlot, Outcome: outcomeOf(&exit)}
+	out := Exit{Assignment: a.assignment, Silent: exit.Silent, HasReader: a.record.HasReader, NoSlot: exit.NoSlot, Outcome: outcomeOf(&exit), Usage: usage}
 	if a.outcome != nil {
 		out.Outcome = *a.outcome
 	}
@@ -103,6 +104,9 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	}
 	if a.failed(out.Outcome) || out.Outcome.End != task.EndExited {
 		out.Outcome = explainProtected(runtime.GOOS, r.cfg.Exe, out.Outcome)
+	}
+	if w := a.record.Workspace; w != nil {
+		out.Usage.Fetch, out.Usage.Save = w.Fetched, w.Sent
 	}
 	return out
 }

@@ -322,6 +322,7 @@ func GuardMain(args []string) int {
 type Exit struct {
 	Assignment task.Assignment
 	Outcome    task.Outcome
+	Usage      task.Usage
 	Outputs    []task.KV // the values in the LANJOBS_OUTPUT file of a successful task
 	Silent     bool      // the task is known to have printed nothing
 	HasReader  bool      // see task.Spec.HasReader

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -38,8 +39,10 @@ const (
 
 type Group struct {
 	dir   string
-	FD    int // descriptor of the group's directory, used to start a process in the group
-	procs int // descriptor of cgroup.procs, kept open because Empty reads it at the end of every attempt
+	FD    int           // descriptor of the group's directory, used to start a process in the group
+	procs int           // descriptor of cgroup.procs, kept open because Empty reads it at the end of every attempt
+	stat  int           // descriptor of cpu.stat, kept open for TakeCPU; -1 if there is none
+	taken time.Duration // the CPU time that TakeCPU has returned so far
 	// killed is set after a write to cgroup.kill. Such a control group is not reused, because some kernels (6.18) also kill every
 	// process that starts in it later.
 	killed atomic.Bool
@@ -106,27 +109,6 @@ func (s *Group) works() bool {
 	return err == nil && ws.Exited()
 }
 
-func ownCgroup() (string, bool) {
-	// Ignore read errors: the function then reports that this process has no control group.
-	mounts, _ := os.ReadFile("/proc/self/mountinfo")
-	groups, _ := os.ReadFile("/proc/self/cgroup")
-	for line := range strings.SplitSeq(string(mounts), "\n") {
-		before, after, _ := strings.Cut(line, " - ")
-		f := strings.Fields(before) // the fields are mount id, parent id, device, root and mount point
-		if !strings.HasPrefix(after, "cgroup2 ") || len(f) < 5 {
-			continue
-		}
-		for g := range strings.SplitSeq(string(groups), "\n") {
-			path, ok := strings.CutPrefix(g, "0::")
-			below, inside := strings.CutPrefix(path, strings.TrimSuffix(f[3], "/"))
-			if ok && inside {
-				return filepath.Join(f[4], below), true
-			}
-		}
-	}
-	return "", false
-}
-
 func (p *Pool) get() *Group {
 	if p == nil {
 		return nil
@@ -168,7 +150,11 @@ func makeGroup(dir string) (*Group, error) {
 	if err != nil {
 		return nil, errors.Join(err, unix.Close(fd))
 	}
-	return &Group{dir: dir, FD: fd, procs: procs}, nil
+	stat, err := unix.Open(filepath.Join(dir, "cpu.stat"), unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		stat = -1
+	}
+	return &Group{dir: dir, FD: fd, procs: procs, stat: stat}, nil
 }
 
 // Put returns a control group to the pool. The group is not reused if it was killed, has limits, or still contains a process.
@@ -207,6 +193,7 @@ func (p *Pool) Close(pause func()) {
 func (s *Group) release() {
 	_ = unix.Close(s.FD)
 	_ = unix.Close(s.procs)
+	_ = unix.Close(s.stat)
 }
 
 // Empty reports whether the group contains no process. Zombies do not count.
@@ -214,6 +201,36 @@ func (s *Group) Empty() bool {
 	var b [16]byte
 	n, err := unix.Pread(s.procs, b[:], 0)
 	return err == nil && n == 0
+}
+
+// Pids returns the processes in the group.
+func (s *Group) Pids() (pids []int) {
+	for _, word := range words(filepath.Join(s.dir, "cgroup.procs")) {
+		if pid, err := strconv.Atoi(word); err == nil {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
+}
+
+// TakeCPU returns the CPU time that the group has used since the last call, and reports whether it is known.
+func (s *Group) TakeCPU() (time.Duration, bool) {
+	if s == nil {
+		return 0, false
+	}
+	var b [64]byte
+	n, err := unix.Pread(s.stat, b[:], 0)
+	if err != nil {
+		return 0, false
+	}
+	line, _, _ := strings.Cut(string(b[:n]), "\n")
+	micros, err := strconv.ParseInt(strings.TrimPrefix(line, "usage_usec "), 10, 64)
+	if err != nil {
+		return 0, false
+	}
+	used := time.Duration(micros)*time.Microsecond - s.taken
+	s.taken += used
+	return used, true
 }
 
 func (s *Group) Kill() {

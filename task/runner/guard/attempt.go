@@ -37,7 +37,11 @@ type attempt struct {
 	pipes     [2]*os.File // the task's stdout and stderr, once goroutines read them
 	child     child
 	group     *cgroup.Group
+	meter     meter
 }
+
+// alive reports whether the command has started and not ended.
+func (a *attempt) alive() bool { return a.pid != 0 && a.done&partMain == 0 }
 
 // stopping records why an attempt is being stopped and when it must be killed.
 type stopping struct {
@@ -139,6 +143,7 @@ func (g *guard) term(a *attempt) {
 		if err := files.WriteWhole(a.launch.StopFile, []byte(string(a.stop.reason)+"\n"), mode); err != nil {
 			g.log.Warn("cannot write the LANJOBS_STOP file of a task", "execution", a.x, "error", err)
 		}
+		g.sample(a) // the signal may end processes that nobody waits for
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		if a.done&partMain != 0 { // the task exited during the write, so the node may already have cleaned up its files
@@ -222,6 +227,7 @@ func (g *guard) endParts(a *attempt, p part) (next []*attempt) {
 	g.mu.Lock()
 	before := a.done
 	a.done |= p
+	g.noteRunning(a)
 	a.backedUp = a.backedUp || p&partMain != 0 && a.paused > 0
 	after := a.done
 	if before&partProcesses != partProcesses {
@@ -272,6 +278,7 @@ func (g *guard) exitOf(a *attempt) *Exit {
 	rec.Silent, rec.Log = silent, log
 	if a.began != 0 {
 		rec.Began, rec.RunMillis = true, task.MillisOf(a.ran(now))
+		rec.Usage = a.usage()
 	}
 	g.thaw(a)
 	switch rec.Reason {

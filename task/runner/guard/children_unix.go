@@ -64,16 +64,18 @@ func (c child) terminate() { process.SignalGroup(c.pid, syscall.SIGTERM) }
 func (c child) release() {}
 
 // wait waits for the end of the process.
-func (c child) wait() (Exit, error) {
+func (c child) wait() (Exit, process.Use, error) {
+	var r syscall.Rusage
 	var ws syscall.WaitStatus
-	_, err := syscall.Wait4(c.pid, &ws, 0, nil)
+	_, err := syscall.Wait4(c.pid, &ws, 0, &r)
 	for errors.Is(err, syscall.EINTR) {
-		_, err = syscall.Wait4(c.pid, &ws, 0, nil)
+		_, err = syscall.Wait4(c.pid, &ws, 0, &r)
 	}
+	use := process.Use{CPU: time.Duration(r.Utime.Nano() + r.Stime.Nano()), Memory: peakOf(&r)}
 	if ws.Signaled() {
-		return Exit{Signal: int(ws.Signal())}, err
+		return Exit{Signal: int(ws.Signal())}, use, err
 	}
-	return Exit{Code: ws.ExitStatus()}, err
+	return Exit{Code: ws.ExitStatus()}, use, err
 }
 
 // fork starts the process of an attempt, with pipes for its output.

@@ -9,6 +9,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/windows"
+
+	"lanjobs/task/runner/process"
 )
 
 // prepareProcess sets the console that all commands share to UTF-8. Many programs print in the console's code page, also into a pipe.
@@ -43,12 +45,12 @@ func (c child) release() {
 var resumeProcess = windows.NewLazySystemDLL("ntdll.dll").NewProc("NtResumeProcess")
 
 // wait waits for the end of the process.
-func (c child) wait() (Exit, error) {
+func (c child) wait() (Exit, process.Use, error) {
 	state, err := c.process.Wait()
 	if err != nil {
-		return Exit{}, err
+		return Exit{}, process.Use{}, err
 	}
-	return Exit{Code: state.ExitCode()}, nil
+	return Exit{Code: state.ExitCode()}, process.Use{CPU: state.UserTime() + state.SystemTime()}, nil
 }
 
 // fork starts the process of an attempt, with pipes for its output.
@@ -137,12 +139,16 @@ type jobCounts struct {
 	pageFaults, total, active, terminated                  uint32
 }
 
+func (c child) counts() (n jobCounts, err error) {
+	err = windows.QueryInformationJobObject(c.job, windows.JobObjectBasicAccountingInformation,
+		uintptr(unsafe.Pointer(&n)), uint32(unsafe.Sizeof(n)), nil)
+	return n, err
+}
+
 // killProcesses terminates all processes in the job object. left has one element for each process that was still there; their pids are
 // unknown.
 func (g *guard) killProcesses(a *attempt, _, _ bool) (left []int) {
-	var n jobCounts
-	err := windows.QueryInformationJobObject(a.child.job, windows.JobObjectBasicAccountingInformation,
-		uintptr(unsafe.Pointer(&n)), uint32(unsafe.Sizeof(n)), nil)
+	n, err := a.child.counts()
 	if err != nil || n.active == 0 {
 		return nil
 	}

@@ -41,6 +41,7 @@ func (g *guard) freeze(a *attempt) {
 		return
 	}
 	a.frozen.on, a.frozen.since = true, g.clock.Boot()
+	g.noteRunning(a)
 	go g.applyFreeze(a)
 }
 
@@ -51,6 +52,7 @@ func (g *guard) thaw(a *attempt) {
 	}
 	lasted := a.frozen.lasted(g.clock.Boot())
 	a.frozen.on, a.frozen.total, a.heard = false, a.frozen.total+lasted, g.clock.Awake()
+	g.noteRunning(a)
 	if a.timeoutAt != 0 {
 		a.timeoutAt = a.timeoutAt.Add(lasted)
 	}

@@ -74,7 +74,7 @@ func (g *guard) watchOver(a *attempt, stopped []process.Info) (*os.File, error) 
 		_ = w.Close()
 		return nil, err
 	}
-	go func() { _, _ = child{pid: pid}.wait() }()
+	go func() { _, _, _ = child{pid: pid}.wait() }()
 	return w, nil
 }
 

@@ -47,6 +47,7 @@ type guard struct {
 	closing  bool // the guard process has received SIGTERM and starts no more tasks
 	oom      memoryKills
 	slots    task.SlotQueue
+	crowd    crowd
 }
 
 // nodeConn is the state of the connection to the node.
@@ -111,7 +112,7 @@ func runGuard(c Config, log *slog.Logger) error {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
 	go g.watchWhileBusy(ctx)
-	go g.flushLogs(ctx)
+	go g.flushAndSample(ctx)
 	go g.accept(listener, hello)
 	fmt.Println("ready")
 	g.waitIdle()

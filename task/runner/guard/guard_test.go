@@ -135,7 +135,7 @@ func TestDeadlinesDoNotWaitForLogs(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var parts sync.WaitGroup
 	parts.Go(func() { g.watch(ctx) })
-	parts.Go(func() { g.flushLogs(ctx) })
+	parts.Go(func() { g.flushAndSample(ctx) })
 	until(t, "told to stop", func() bool { return content(lapsing.launch.StopFile) != "" })
 	disk, err := os.OpenFile(filepath.Join(g.cfg.Dir, "x1.0"), os.O_RDWR, 0)
 	if err != nil {

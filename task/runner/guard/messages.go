@@ -116,6 +116,15 @@ type Exit struct {
 	MemoryMB   int             `json:"memory_mb,omitempty"` // the memory limit that the command exceeded, if any
 	NoSlot     bool            `json:"no_slot,omitempty"`   // the command was not started, because it waited too long for a slot
 	Log        []byte          `json:"log,omitempty"`       // the whole log, which then has no file; see Launch.ReturnsLog
+	Usage      Usage           `json:"usage,omitzero"`      // zero from a guard before level 7
+}
+
+// Usage is the part of task.Usage that the guard measures.
+type Usage struct {
+	Run    task.Millis `json:"run"`
+	CPU    task.Millis `json:"cpu,omitempty"`
+	PeakMB int         `json:"peak_mb,omitempty"`
+	Crowd  int         `json:"crowd"`
 }
 
 // Succeeded reports whether the command has ended by itself with exit code 0.

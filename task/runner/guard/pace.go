@@ -36,4 +36,5 @@ func (g *guard) notePause(a *attempt, change int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	a.paused, a.heard = a.paused+change, g.clock.Awake()
+	g.noteRunning(a)
 }

@@ -94,7 +94,7 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 	g.giveBackOverdue(now)
 	next = g.slots.NextOverdue(next)
 	for _, a := range g.held {
-		if a.pid == 0 || a.done&partMain != 0 {
+		if !a.alive() {
 			continue
 		}
 		switch do, reason := a.due(now); {
@@ -115,13 +115,14 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 	return next, g.watching
 }
 
-// flushLogs regularly writes incomplete lines to the logs. It is separate from watch, so that a disk that hangs delays no deadline.
-func (g *guard) flushLogs(ctx context.Context) {
+// flushAndSample regularly writes incomplete lines to the logs, and samples the tasks. It is separate from watch, so that a disk that hangs
+// delays no deadline.
+func (g *guard) flushAndSample(ctx context.Context) {
 	for bell.Wait(ctx, g.stale) {
 		var open []*output.Writer
 		g.mu.Lock()
 		for _, a := range g.held {
-			if a.pid != 0 && a.done&partMain == 0 {
+			if a.alive() {
 				open = append(open, a.output)
 			}
 		}
@@ -129,6 +130,7 @@ func (g *guard) flushLogs(ctx context.Context) {
 		for _, w := range open {
 			w.FlushStale()
 		}
+		g.sampleDue()
 	}
 }
 

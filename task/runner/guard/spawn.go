@@ -30,7 +30,7 @@ func (g *guard) execute(a *attempt) part {
 		return partAll
 	}
 	g.readOutput(a)
-	status, err := a.child.wait()
+	status, use, err := a.child.wait()
 	if err != nil {
 		g.log.Error("cannot wait for a command", "execution", a.x, "error", err)
 		status = Exit{Code: 1}
@@ -40,6 +40,9 @@ func (g *guard) execute(a *attempt) part {
 	delete(g.children.mains, a.pid)
 	if a.done&partMain == 0 {
 		a.status = status
+	}
+	if a.launch.Container == nil { // a stand-in does none of the work
+		a.meter.note(use)
 	}
 	return g.mainEnded(a)
 }
@@ -98,6 +101,7 @@ func (g *guard) registerChild(a *attempt, c child) {
 		a.timeoutAt = a.began.Add(a.launch.Timeout.Duration())
 	}
 	g.children.mains[a.pid] = a
+	g.noteRunning(a)
 	g.tell(a)
 	switch do, reason := a.due(a.began); { // a deadline may have passed during a slow fork
 	case do == actKill:

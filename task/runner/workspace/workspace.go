@@ -65,6 +65,9 @@ type Workspace struct {
 	Facts bool `json:",omitempty"`
 	// ReadOnly names an input that lost its write permission because the disk had no room for a copy. The Carrier sets it in Fetch.
 	ReadOnly string `json:",omitempty"`
+	// Fetched and Sent measure the transfers of the inputs, and of the results after the task's end. The Carrier sets them.
+	Fetched task.Transfer `json:",omitzero"`
+	Sent    task.Transfer `json:"-"`
 
 	// OnlyItem, if set, is the position of the one item whose file Fetch must get.
 	OnlyItem *int64 `json:"-"`

@@ -1,0 +1,89 @@
+package cgroup
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// membership says in which control groups a process is. It has the text of the files mountinfo and cgroup in /proc.
+type membership struct{ mounts, groups string }
+
+func ownMembership() membership {
+	// Ignore read errors: this process then has no control group.
+	mounts, _ := os.ReadFile("/proc/self/mountinfo")
+	groups, _ := os.ReadFile("/proc/self/cgroup")
+	return membership{string(mounts), string(groups)}
+}
+
+// unified stands for cgroup v2 in place of a controller of v1.
+const unified = ""
+
+func ownCgroup() (string, bool) {
+	mount, below := ownMembership().find(unified)
+	return filepath.Join(mount, below), mount != ""
+}
+
+// find returns the mount point of a controller, and the path of the process's group below it. Both are "" if there is none.
+func (m membership) find(controller string) (mount, below string) {
+	listed := func(list string) bool { return slices.Contains(strings.Split(list, ","), controller) }
+	for line := range strings.SplitSeq(m.mounts, "\n") {
+		before, after, _ := strings.Cut(line, " - ")
+		place := strings.Fields(before) // mount id, parent id, device, root and mount point
+		kind, _, _ := strings.Cut(after, " ")
+		matches := kind == "cgroup2"
+		if controller != unified {
+			matches = kind == "cgroup" && listed(after[strings.LastIndexByte(after, ' ')+1:])
+		}
+		if !matches || len(place) < 5 {
+			continue
+		}
+		for line := range strings.SplitSeq(m.groups, "\n") {
+			group := strings.SplitN(line, ":", 3) // id, controllers and path
+			if len(group) < 3 || !listed(group[1]) {
+				continue
+			}
+			if below, inside := strings.CutPrefix(group[2], strings.TrimSuffix(place[3], "/")); inside {
+				return place[4], below
+			}
+		}
+	}
+	return "", ""
+}
+
+// LimitCPU lowers a number of cores, in thousandths, to the CPU quotas of this process's control group and its parents.
+func LimitCPU(milliCPU int) int { return ownMembership().limitCPU(milliCPU) }
+
+func (m membership) limitCPU(milliCPU int) int {
+	for controller, names := range map[string][]string{unified: {"cpu.max"}, "cpu": {"cpu.cfs_quota_us", "cpu.cfs_period_us"}} {
+		dir, below := m.find(controller)
+		if dir == "" {
+			continue
+		}
+		for step := range strings.SplitSeq(below, "/") {
+			dir = filepath.Join(dir, step)
+			if quota, ok := readQuota(dir, names); ok {
+				milliCPU = int(min(int64(milliCPU), quota))
+			}
+		}
+	}
+	return milliCPU
+}
+
+// readQuota returns the quota of a group in thousandths of a core. The named files have the allowed time and its period.
+func readQuota(dir string, names []string) (milliCPU int64, ok bool) {
+	var values []int64
+	for _, name := range names {
+		for _, word := range words(filepath.Join(dir, name)) {
+			if n, _ := strconv.ParseInt(word, 10, 64); n > 0 { // "max" and -1 mean no quota
+				values = append(values, n)
+			}
+		}
+	}
+	if len(values) != 2 {
+		return 0, false
+	}
+	return max(1000*values[0]/values[1], 1), true
+}
