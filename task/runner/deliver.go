@@ -69,6 +69,10 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	if a.outcome != nil {
 		out.Outcome = *a.outcome
 	}
+	if out.Outcome.End == task.EndMoved && !exit.Began {
+		// Leave an empty log. Without one, readers would report that the attempt's output is lost.
+		output.NewWriter(r.cfg.Logs.Dir, a.x, r.clock, a.assignment.Granted).Close()
+	}
 	if dealer == nil { // the task has ended while the node was down
 		dealer = r.newDealer(a, true)
 	}

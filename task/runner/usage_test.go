@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/guard"
+	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/workspace"
 )
 
@@ -68,7 +69,11 @@ func TestAttemptThatMovesBeforeItsStartReportsOnlyItsDownload(t *testing.T) {
 			return workspace.End(task.EndMoved, 0, "")
 		}}
 	})
-	if _, e := b.run(leaving("out", "touch out")); e.Outcome.End != task.EndMoved || e.Usage != (task.Usage{Fetch: fetched}) || b.r.Preparing() {
+	x, e := b.run(leaving("out", "touch out"))
+	if p, err := b.r.ReadLog(t.Context(), output.Query{Execution: x}); err != nil || !p.Done {
+		t.Errorf("its log: %+v, %v", p, err)
+	}
+	if e.Outcome.End != task.EndMoved || e.Usage != (task.Usage{Fetch: fetched}) || b.r.Preparing() {
 		t.Errorf("%+v, %+v", e.Outcome, e.Usage)
 	}
 }
