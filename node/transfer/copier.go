@@ -21,9 +21,10 @@ const retryCopyFor = 90 * time.Second
 // copier makes sure that every file that a job needs is stored on two machines.
 type copier struct {
 	*cluster
-	store   *filestore.Store
-	fetcher *fetcher
-	single  atomic.Bool // set when a file may lack its second copy
+	store     *filestore.Store
+	fetcher   *fetcher
+	single    atomic.Bool  // set when a file may lack its second copy
+	slowUntil atomic.Int64 // until this time of Clock.Awake, copyIfQuick does not try
 }
 
 // copy asks another machine to store a second copy of files, and returns that machine. If no machine can, problem gives the reason. Both are
@@ -59,6 +60,27 @@ func (c *copier) copy(ctx context.Context, job task.JobID, files []task.File) (k
 			return "", problem, context.Cause(ctx)
 		}
 	}
+}
+
+const (
+	// quickCopy is how long copyIfQuick waits. If that was not enough, it does not try again for slowCopiesFor.
+	quickCopy     = time.Second
+	slowCopiesFor = time.Minute
+)
+
+// copyIfQuick is like copy, but leaves a slow copy to repair, which continues it.
+func (c *copier) copyIfQuick(ctx context.Context, job task.JobID, files []task.File) (keeper task.NodeID, problem string, err error) {
+	if c.Clock.Awake() < time.Duration(c.slowUntil.Load()) {
+		return "", "", nil
+	}
+	quick, cancel := transport.WithTimeout(ctx, c.Clock, quickCopy)
+	defer cancel()
+	keeper, problem, err = c.copy(quick, job, files)
+	if keeper == "" && quick.Err() != nil && ctx.Err() == nil {
+		c.slowUntil.Store(int64(c.Clock.Awake() + slowCopiesFor))
+		return "", "", nil
+	}
+	return keeper, problem, err
 }
 
 // askToKeep asks a machine to download files and waits without a timeout. It gives up when the leader reports the machine as away, because a

@@ -5,6 +5,7 @@
 //	Service    assembles the parts, and serves the API and other machines
 //	Attempts   fills the directory of an attempt, and saves its results
 //	fetcher    gets files from other machines
+//	sources    finds who has a file, and avoids machines that were slow
 //	sender     sends files to a few machines at a time
 //	copier     makes second copies, and replaces lost ones
 //	offers     lists the local input files that this machine's owner lets other machines read
@@ -35,6 +36,7 @@
 // # Decisions
 //
 //   - A slot stays taken while results are copied. Otherwise a fast machine on slow Wi-Fi would pile up results that have one copy.
+//     The exception is the home of a job, if it must stay awake anyway (Attempts.mayCopyLater).
 //   - A machine without room gives the shard back at once. Only that machine knows what it has, and how much cache it can drop.
 //   - The send buffer follows the speed of the connection (transport/pace.go). A fixed small one would be too large for several transfers
 //     on a slow link.

@@ -10,7 +10,6 @@ import (
 	"iter"
 	"math/rand/v2"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
@@ -62,6 +61,7 @@ type fetcher struct {
 	extra  *semaphore.Weighted // see maxExtraBundles
 	memory *memory
 
+	sources  sources
 	received traffic  // from other machines
 	arriving sync.Map // the size so far of each file that is being written: task.Sum to *atomic.Int64
 }
@@ -90,9 +90,7 @@ func (f *fetcher) fetch(ctx context.Context, files []task.File, m *meter, h *hel
 		if check {
 			f.survey(ctx, f.Others(), transport.HaveRequest{Sums: task.Sums(files), Check: true}, nil)
 		}
-		found := f.survey(ctx, f.Others(), transport.HaveRequest{Sums: task.Sums(files)}, func(h holdings) bool {
-			return slices.ContainsFunc(h.of(first), func(id task.NodeID) bool { return !busy[id] })
-		})
+		found := f.sources.find(ctx, files, busy)
 		senders, err := found.of(first), errUnavailable
 		for _, i := range rand.Perm(len(senders)) {
 			id := senders[i]
@@ -292,7 +290,7 @@ func (f *fetcher) versionAt(ctx context.Context, home task.NodeID, q *transport.
 type stream struct {
 	io.ReadCloser
 	meter      *meter
-	received   *traffic // nil if the file comes from this machine
+	received   *traffic // nil if the download is not measured
 	alive, end func()
 }
 
@@ -325,9 +323,15 @@ func (f *fetcher) open(ctx context.Context, id task.NodeID, o *fileRequest, m *m
 	}
 	ctx, alive, cancel := f.untilStalled(ctx, o)
 	s := &stream{meter: m, alive: alive, end: func() { cancel(); leave() }}
-	if id != f.Self {
+	if id != f.Self && !o.Now { // a user who reads slowly says nothing about the link
 		s.received = &f.received
-		context.AfterFunc(ctx, f.received.begin())
+		before, ended := f.received.read(), f.received.begin()
+		s.end = func() {
+			ended()
+			f.sources.note(id, f.received.read().since(before))
+			cancel()
+			leave()
+		}
 	}
 	var err error
 	if s.ReadCloser, err = f.post(ctx, id, o); err != nil {

@@ -45,19 +45,26 @@ func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, b workspace
 	if err := errors.Join(adding.Wait(), a.store.Sync()); err != nil {
 		return err
 	}
+	makeCopy := a.copier.copy
+	if a.mayCopyLater(w, b) {
+		makeCopy = a.copier.copyIfQuick
+	}
 	err := a.cluster.retryWithoutLeader(ctx, func() error {
 		q := &transport.ResultsRequest{Files: results, Keepers: []task.NodeID{a.cluster.Self}, Final: b.Final, Failed: b.Failed, LeftOut: b.LeftOut}
 		if b.Failed {
 			return a.record(ctx, w, q)
 		}
 		// Request the second copy again on each retry. The other machine protects the files from deletion only for some minutes.
-		keeper, problem, err := a.copier.copy(ctx, w.Ref.Job, results)
+		keeper, problem, err := makeCopy(ctx, w.Ref.Job, results)
 		if err != nil {
 			return err
 		}
 		if keeper != "" {
 			q.Keepers = append(q.Keepers, keeper)
-		} else if problem != "" {
+		} else {
+			defer a.copier.single.Store(true) // repair copies only files that are recorded
+		}
+		if problem != "" {
 			a.cluster.Log.Warn("cannot make a second copy of the results; will retry", "job", w.Ref.Job, "shard", w.Ref.Shard, "reason", problem)
 		}
 		if b.Final && keeper != "" {
@@ -72,6 +79,16 @@ func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, b workspace
 		return context.Cause(ctx)
 	}
 	return err
+}
+
+// largeResults is the size from which a second copy may delay a job.
+const largeResults = 1 << 20
+
+// mayCopyLater reports whether results need not wait for a slow second copy, because they are where their owner wants them. Files that a
+// task saves in order to resume always wait: they are meant for another machine.
+func (a *Attempts) mayCopyLater(w *workspace.Workspace, b workspace.FileSet) bool {
+	finished := b.Final || b.Record != nil
+	return finished && w.Anchor == a.cluster.Self && task.TotalSize(b.Files) >= largeResults
 }
 
 // add puts a result file into the store, and sets the checksum and size in f. It removes a date that the cluster cannot store.

@@ -119,3 +119,43 @@ func TestFailedTaskMayLeaveNoFile(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyLargeResultsOnTheAnchorDoNotWaitForASlowCopy(t *testing.T) {
+	onLAN(t, "ab", func(t *testing.T, l *lan) {
+		a := l.machines["a"]
+		go a.Run(t.Context())
+		time.Sleep(61 * time.Second) // wait until the first periodic check has run
+		for i, c := range []struct {
+			anchor  task.NodeID
+			content string
+			resumes bool
+			keepers int
+			most    time.Duration
+		}{
+			{"a", film + "0", false, 1, quickCopy},
+			{"a", film, false, 1, 0},
+			{"a", "small", false, 2, time.Minute},
+			{"a", film + "3", true, 2, time.Minute},
+			{"b", film + "4", false, 2, time.Minute},
+		} {
+			keepers, began := 0, time.Now()
+			l.recorded = func(q *transport.ResultsRequest) { keepers = len(q.Keepers) }
+			w := &workspace.Workspace{Dir: t.TempDir(), Results: []string{"*"}, Anchor: c.anchor}
+			check(t, os.WriteFile(filepath.Join(w.Dir, "out"), []byte(c.content), 0o600))
+			if c.resumes {
+				check(t, w.SaveNow(t.Context(), a.Attempts, []string{"out"}))
+			} else {
+				check(t, w.SaveAll(t.Context(), a.Attempts))
+			}
+			if took := time.Since(began); keepers != c.keepers || took > c.most {
+				t.Errorf("case %d: %d copies after %v", i, keepers, took)
+			}
+			if c.anchor == "b" && (w.Sent.Bytes != int64(len(c.content)) || !near(w.Sent.Rate, rate)) {
+				t.Errorf("sent %+v", w.Sent)
+			}
+		}
+		if time.Sleep(70 * time.Second); len(l.copies()) != 2 {
+			t.Errorf("later: copies on %v", l.copies())
+		}
+	})
+}

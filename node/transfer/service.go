@@ -67,7 +67,7 @@ func Open(cfg Config) (*Service, error) {
 	}}
 	sender := &sender{cluster: c, store: store, offers: offers, sent: traffic{clock: cfg.Clock}, sending: map[*outgoing]bool{}}
 	fetcher := &fetcher{cluster: c, store: store, sender: sender, web: web, slots: make(chan struct{}, maxLargeTransfers),
-		extra: semaphore.NewWeighted(maxExtraBundles), memory: newMemory(c, store), received: traffic{clock: cfg.Clock}}
+		extra: semaphore.NewWeighted(maxExtraBundles), memory: newMemory(c, store), sources: sources{cluster: c}, received: traffic{clock: cfg.Clock}}
 	copier := &copier{cluster: c, store: store, fetcher: fetcher}
 	return &Service{Attempts: &Attempts{c, store, fetcher, copier}, Handler: sender, cluster: c, store: store, offers: offers, fetcher: fetcher, copier: copier}, nil
 }

@@ -88,6 +88,9 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 	r.params = task.ParamVars(spec.Params)
 	if spec.Travels(stage) {
 		r.Workspace, r.Boot = &workspace.Workspace{Ref: a.Ref(), Fence: a.Fence, Dir: dir}, sysclock.BootID()
+		if spec.Home.Offer != "" || spec.HasReader() {
+			r.Workspace.Anchor = spec.Home.Node
+		}
 	}
 	if stage.ItemsTravel() && strings.HasPrefix(a.Item, "-") { // programs would mistake the file name for a flag
 		r.Info.Item = "./" + a.Item

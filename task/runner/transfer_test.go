@@ -124,3 +124,16 @@ func TestRestartedNodeSavesResultsUnlessTheMachineRebooted(t *testing.T) {
 		t.Errorf("after a restart of the machine: %+v", o)
 	}
 }
+
+func TestOnlyAHomeThatMustStayAwakeIsAnAnchor(t *testing.T) {
+	for _, c := range []struct {
+		spec  *task.Spec
+		offer task.Sum
+		want  task.NodeID
+	}{{leaving("a", ":"), "", ""}, {leaving("a", ":"), "list", "pc"}, {leaving("a", ":").WithReader(), "", "pc"}} {
+		c.spec.Home = task.Home{Node: "pc", Offer: c.offer}
+		if rec, _, err := newRecord(&task.Assignment{}, c.spec, "", ""); err != nil || rec.Workspace.Anchor != c.want {
+			t.Errorf("%+v: %+v, %v", c, rec, err)
+		}
+	}
+}
