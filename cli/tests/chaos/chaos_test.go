@@ -126,12 +126,13 @@ func (r *chaosRun) storm(seed uint64) {
 	r.playFaults(r.plan.Mixed, always)
 
 	r.await(func() string {
-		if v := r.latest(); v.Level < task.After.Level {
+		if v := r.latest(); v.Level < task.Speeds.Level {
 			return fmt.Sprintf("the cluster has level %d, held back by %v", v.Level, v.HeldBackBy)
 		}
 		return ""
 	})
 	r.submit(chaostest.Follower, dice)
+	keepSubmitting(chaostest.Moving, 7*time.Second)
 	keepSubmitting(chaostest.Cards, 10*time.Second)
 	keepSubmitting(chaostest.List, 30*time.Second)
 	users.Go(func() { r.keepPrinting(storm, seed) })

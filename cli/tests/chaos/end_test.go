@@ -77,6 +77,7 @@ func (r *chaosRun) fetchJobs() {
 	var jobs apitype.JobList
 	r.request("GET", "jobs?limit=10000", nil, &jobs)
 	var results []chaostest.Result
+	movable := map[task.JobID][]apitype.ShardView{}
 	add := func(job task.JobID, name string, content []byte) *chaostest.Result {
 		fence, payload := chaostest.Unsign(content)
 		results = append(results, chaostest.Result{Job: job, Name: name, Fence: fence, Payload: chaostest.SumOf(payload)})
@@ -86,9 +87,13 @@ func (r *chaosRun) fetchJobs() {
 		var files apitype.List[task.ResultView]
 		var shards apitype.List[apitype.ShardView]
 		work := chaostest.Work(j.Name)
-		if j.HasResults {
+		switch {
+		case j.HasResults:
 			r.request("GET", fmt.Sprintf("jobs/%s/results", j.ID), nil, &files)
-		} else if work == chaostest.Steps || work == chaostest.Burst || work == chaostest.List {
+		case work == chaostest.Moving:
+			r.request("GET", fmt.Sprintf("jobs/%s/shards?attempts=1", j.ID), nil, &shards)
+			movable[j.ID] = shards.Items
+		case work == chaostest.Steps || work == chaostest.Burst || work == chaostest.List:
 			r.request("GET", fmt.Sprintf("jobs/%s/shards?limit=%d", j.ID, burstShards), nil, &shards)
 		}
 		for _, f := range files.Items {
@@ -105,7 +110,7 @@ func (r *chaosRun) fetchJobs() {
 			}
 		}
 	}
-	r.record(func(h *chaostest.History) { h.Jobs, h.Results = jobs.Items, results })
+	r.record(func(h *chaostest.History) { h.Jobs, h.Results, h.Movable = jobs.Items, results, movable })
 }
 
 // fetchLedgers returns the digests of all ledgers, once they have the same entries.

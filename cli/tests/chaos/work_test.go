@@ -48,6 +48,14 @@ func newChaosJob(work chaostest.Work, dice *rand.Rand) chaosJob {
 		for i := range shards {
 			j.want[fmt.Sprint("shard", i)] = chaostest.SumOf(nil)
 		}
+	case chaostest.Moving:
+		// The slow machine changes, or the leader would learn to avoid it. per_machine spreads the shards, so that it gets one.
+		const shards = 4
+		j.env = fmt.Sprintf("STEPS: '6', SLOW: %c", 'a'+dice.IntN(shards))
+		j.keys = fmt.Sprintf("on_slow: move\nstages:\n- {name: moving, shards: %d, per_machine: 1, PROGRAM}", shards)
+		for i := range shards {
+			j.want[fmt.Sprint("shard", i)] = chaostest.SumOf(nil)
+		}
 	case chaostest.Files:
 		noise := func(size int) []byte {
 			data := make([]byte, size)

@@ -30,6 +30,9 @@ const (
 	CutOffReaders Count = "outputs of -k whose own node went away"
 	Ahead         Count = "shards handed out ahead of time"
 	SlowLists     Count = "long lists that crossed a slow link in time"
+	Moves         Count = "running tasks moved to a faster machine"
+	SavedMoves    Count = "moved tasks that had a checkpoint"
+	EarlyMoves    Count = "shards moved before their task started"
 	Expiries      Count = "leases expired"
 	Elections     Count = "leaders elected"
 	Events        Count = "audit events compared between machines"
@@ -47,6 +50,7 @@ var floors = []floor{
 	{Attempts, 60, true}, {Checkpoints, 40, true}, {Resumes, 2, true}, {Words, 10, true}, {Items, 20, true}, {Travelled, 6, true},
 	{ShortAttempts, 200, true}, {ListAttempts, 20, true}, {PrintingAttempts, 30, true}, {CardAttempts, 5, true}, {ScheduledRuns, 10, true}, {FollowingRuns, 1, true},
 	{Jobs, 10, false}, {Results, 30, false}, {Expiries, 1, false}, {Elections, 3, false}, {Events, 1000, false}, {Ledgers, 4, false},
+	{Moves, 1, false}, {SavedMoves, 0, false}, {EarlyMoves, 0, false},
 	{WholeOutputs, 6, false}, {NamedGaps, 0, false}, {CutOffReaders, 0, false},
 	{Ahead, 0, false},     // on a busy machine no shard is short enough
 	{SlowLists, 0, false}, // other work, or a second fault, may hold the list up until the link is mended

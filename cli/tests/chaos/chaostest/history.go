@@ -18,6 +18,7 @@ type Work string
 // The values of Work.
 const (
 	Steps     Work = "steps"     // shards that save checkpoints, and add words to a list that they share
+	Moving    Work = "moving"    // like Steps, with on_slow: move; in each job another machine is far slower
 	Files     Work = "files"     // two stages whose inputs and results travel
 	Batches   Work = "batches"   // shards that ask for one item after the other
 	Burst     Work = "burst"     // hundreds of shards that end at once, so that machines get them ahead of time
@@ -37,6 +38,8 @@ const (
 	Slots = 8
 	// ShardsPerCard is how many shards of Cards fit on a machine with a card.
 	ShardsPerCard = 2
+	// WeakMachine takes twice as long as the others for each step, item and file.
+	WeakMachine = "d"
 	// RequestLabel is the label of a job that names the request which submitted it.
 	RequestLabel = "request"
 )
@@ -131,6 +134,7 @@ type History struct {
 	Stuck []string
 
 	Jobs     []apitype.JobView
+	Movable  map[task.JobID][]apitype.ShardView // the shards of Moving, with their attempts
 	Results  []Result
 	Replicas []Replica
 	Left     []string // processes and files that have outlived their attempts or their nodes

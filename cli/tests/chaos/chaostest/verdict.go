@@ -14,6 +14,8 @@ const (
 	NoOldFence    Check = "no result under an old fence"
 	NothingLost   Check = "nothing confirmed is lost"
 	NothingTwice  Check = "nothing happens twice"
+	MovesOnce     Check = "a task moves once, and only if it may"
+	FreeMoves     Check = "a move uses no attempt"
 	RightTime     Check = "no wrong clock starts a run"
 	RightFiles    Check = "result files are right"
 	RightOutput   Check = "output is whole, or the command says so"
@@ -63,6 +65,8 @@ func Judge(h *History) *Verdict {
 	v.checkFollowers(h)
 	events := v.checkReplicas(h.Replicas)
 	v.checkAudit(events)
+	v.checkMoves(h.Lines, events)
+	v.checkMovesAreFree(h)
 	v.checkSucceededStay(events)
 	for _, text := range h.Left {
 		v.violate(NothingLeft, "%s", text)
@@ -95,7 +99,8 @@ func (v *Verdict) Summary() string {
 	for _, n := range v.Faults {
 		faults += n
 	}
-	return fmt.Sprintf("%d faults, %d jobs, %d attempts, %d violations", faults, v.Counts[Jobs], v.Counts[Attempts]+v.Counts[ShortAttempts]+v.Counts[ListAttempts], len(v.Violations))
+	attempts := v.Counts[Attempts] + v.Counts[ShortAttempts] + v.Counts[ListAttempts]
+	return fmt.Sprintf("%d faults, %d jobs, %d attempts, %d moves, %d violations", faults, v.Counts[Jobs], attempts, v.Counts[Moves], len(v.Violations))
 }
 
 // Table returns all counts, one in a line.

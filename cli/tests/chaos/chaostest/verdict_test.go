@@ -79,6 +79,9 @@ func goodHistory() *History {
 		}
 		h.Printouts = append(h.Printouts, Printout{Stdout: "a\nb\n", Want: "a\nb\n"}, Printout{Code: 1, Stderr: "main/1 is missing", Want: "a\n"}, Printout{Code: 6, Want: "a\n"})
 		attempt(Printing, id("p"), "main", "a", 0)
+		attempt(Moving, id("m"), "main", "a", 0)
+		attempt(Moving, id("m"), "main", "b", 0)
+		audit[len(audit)-2].End = task.EndMoved
 		attempt(List, id("l"), "main", "a", 0)
 		attempt(Cards, id("c"), "main", "a", 0)
 		succeed("", "")
@@ -129,6 +132,17 @@ func (h *History) appendEvents(events ...task.Event) {
 	}
 }
 
+// endAll gives all released attempts of a kind of work the same end.
+func (h *History) endAll(work Work, end task.End) {
+	for _, r := range h.Replicas {
+		for i, e := range r.Audit {
+			if e.Kind == task.EventLeaseRelease && Work(e.JobName) == work {
+				r.Audit[i].End = end
+			}
+		}
+	}
+}
+
 func leaseEvent(kind task.EventKind, shards string, fence task.Fence) task.Event {
 	return task.Event{Kind: kind, Shards: shards, Fence: fence}
 }
@@ -141,6 +155,13 @@ func TestEachCheckFindsItsFault(t *testing.T) {
 		doctor func(*History)
 	}{
 		{"nothing is changed", "", func(*History) {}},
+
+		{"a task moves twice", MovesOnce, func(h *History) { h.endAll(Moving, task.EndMoved) }},
+		{"a task moves without on_slow", MovesOnce, func(h *History) { h.endAll(Cards, task.EndMoved) }},
+		{"nothing moves", Enough, func(h *History) { h.endAll(Moving, task.EndExited) }},
+		{"a move counts as a failure", FreeMoves, func(h *History) {
+			h.Movable = map[task.JobID][]apitype.ShardView{"m0": {{Failures: 1, History: []apitype.AttemptView{{State: "moved", Counted: true}}}}}
+		}},
 
 		{"an old holder acts", OneHolder, func(h *History) { h.late(Acts) }},
 		{"it acts for a moment after its machine was frozen", "", func(h *History) { h.thaw("a"); h.late(slices.Repeat([]Verb{Acts}, afterThaw)...) }},

@@ -24,6 +24,18 @@ import (
 // stepTime is the time between two checkpoints, and the time that an item or a file takes.
 const stepTime = 500 * time.Millisecond
 
+// compute takes as long as a step does on this machine.
+func compute() {
+	switch env("NODE") {
+	case os.Getenv("SLOW"):
+		time.Sleep(6 * stepTime)
+	case chaostest.WeakMachine:
+		time.Sleep(2 * stepTime)
+	default:
+		time.Sleep(stepTime)
+	}
+}
+
 // attempt is this process.
 type attempt struct {
 	api   *client.Client
@@ -76,7 +88,7 @@ func (a *attempt) run(ctx context.Context) error {
 		}
 	}()
 	switch work, stage := chaostest.Work(env("JOB_NAME")), env("STAGE"); {
-	case work == chaostest.Steps && stage == "first":
+	case work == chaostest.Steps && stage == "first", work == chaostest.Moving:
 		return a.steps(ctx, done, number(os.Getenv("STEPS")))
 	case work == chaostest.Steps:
 		words, _, err := a.list(ctx)
@@ -118,7 +130,7 @@ func (a *attempt) steps(ctx context.Context, done, total int64) error {
 		return err
 	}
 	for n := done + 1; n <= total; n++ {
-		time.Sleep(stepTime)
+		compute()
 		a.say(chaostest.Saving, "", n)
 		soon, cancel := context.WithTimeout(ctx, 4*stepTime)
 		if _, err := a.api.SaveCheckpoint(soon, strconv.AppendInt(nil, n, 10)); err == nil {
@@ -194,7 +206,7 @@ func (a *attempt) make(name string, payload []byte) error {
 	if err := errors.Join(os.MkdirAll(path.Dir(name), 0o700), os.WriteFile(name, content[:len(content)/2], 0o600)); err != nil {
 		return err
 	}
-	time.Sleep(stepTime)
+	compute()
 	return os.WriteFile(name, content, 0o600)
 }
 
