@@ -158,7 +158,9 @@ func (t *term) view(s *fsm.State) *plan.View {
 	t.sessions.markSilent(s, presence)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return &plan.View{State: s, Now: s.Clock, Led: t.uptime(s), Self: t.cfg.Self, Nodes: presence, Lacks: maps.Clone(t.lacks), OtherLoad: maps.Clone(t.otherLoad),
+	led := t.uptime(s)
+	now := s.Clock.Add(min(led-s.Led, fsm.MaxElapsed))
+	return &plan.View{State: s, Now: now, Led: led, Self: t.cfg.Self, Nodes: presence, Lacks: maps.Clone(t.lacks), OtherLoad: maps.Clone(t.otherLoad),
 		Downloads: t.downloads.current(s)}
 }
 

@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
 	"lanjobs/task"
+	"lanjobs/task/speed"
 )
 
 // mill is a ledger whose machines finish every granted shard at once.
@@ -23,7 +24,7 @@ func newMill(b *testing.B, nodes, slots int) *mill {
 	m := &mill{b: b, s: fsm.New(), slots: slots, memory: plan.NewMemory()}
 	for i := range nodes {
 		id := fmt.Sprintf("n%02d", i)
-		m.apply(&fsm.RegisterNode{Info: task.NodeInfo{ID: task.NodeID(id), Name: id, Slots: slots, CPUs: 8, MemoryMB: 16 << 10}, Incarnation: 1})
+		m.apply(&fsm.RegisterNode{Info: task.NodeInfo{ID: task.NodeID(id), Name: id, Slots: slots, CPUs: 8, MemoryMB: 16 << 10, Level: fsm.Level}, Incarnation: 1})
 	}
 	return m
 }
@@ -114,6 +115,33 @@ func BenchmarkMill(b *testing.B) {
 				}
 			}
 			b.ReportMetric(float64(decided)/b.Elapsed().Seconds(), "decisions/s")
+		})
+	}
+}
+
+// BenchmarkPlaceBySpeed measures one call of Place with 10 machines of different speed, of which only the slowest has free slots.
+func BenchmarkPlaceBySpeed(b *testing.B) {
+	for _, c := range []struct {
+		shards   int
+		weighted bool
+	}{{200, false}, {1_000_000, false}, {1_000_000, true}} {
+		b.Run(fmt.Sprintf("shards=%d/weighted=%v", c.shards, c.weighted), func(b *testing.B) {
+			m, st := newMill(b, 10, 8), simStage("s", c.shards, 300_000)
+			for k := 0; c.weighted && k < c.shards; k++ {
+				st.Weights = append(st.Weights, 1+k%9)
+			}
+			data, _ := json.Marshal(task.Spec{Name: "j", Queue: "default", Retain: task.Day, Stages: []task.StageSpec{st}})
+			m.apply(&fsm.SubmitJob{Job: "j", Spec: data})
+			v := m.view(8)
+			v.Nodes["n09"] = plan.Presence{Heard: true, Quiet: true}
+			m.apply(plan.Place(v)...)
+			for i, n := range m.s.Nodes.All() {
+				a := speed.Attempt{Node: n.Info.ID, Size: 1, Usage: task.Usage{Run: task.Millis(i+1) * task.Second}}
+				m.apply(&fsm.NoteSpeeds{News: m.s.Speeds.LearnAttempt(m.s.Jobs.Get("j").Spec.SpeedKey(0), a, 0)})
+			}
+			for v = m.view(8); b.Loop(); {
+				plan.Place(v)
+			}
 		})
 	}
 }
