@@ -46,12 +46,12 @@ type Build struct{ Source, Exe string }
 
 var builds sync.Map
 
-// buildRelease builds commit $1 in the folder $2. Releases that pin shoutrrr v0.17.0, which can no longer be downloaded, get v0.13.2.
-// That version lacks types.HTTPClientSetter, so its services use their own HTTP client. They were made with Go 1.26, whose encoding/json differs.
+// buildRelease builds commit $1 in the folder $2, with today's Go. It replaces two modules of the releases that were made with Go 1.26:
+//   - shoutrrr v0.17.0 cannot be downloaded everywhere. v0.13.2 lacks types.HTTPClientSetter, so its services use their own HTTP client.
+//   - Their version of go-json-experiment does not compile with Go 1.27.
 const buildRelease = `mkdir "$2"; git archive -o "$2.tar" "$1"; cd "$2"; tar xf "$2.tar"
 if grep -q 'shoutrrr v0.17.0' go.mod; then
-	export GOTOOLCHAIN=go1.26.8
-	go mod edit -require github.com/nicholas-fedor/shoutrrr@v0.13.2
+	go mod edit -require github.com/nicholas-fedor/shoutrrr@v0.13.2 -require github.com/go-json-experiment/json@v1.27.2
 	sed -i 's/types.HTTPClientSetter/interface{ SetHTTPClient(any) }/' node/notify/*.go
 fi
 go build -mod=mod -buildvcs=false -ldflags "-X main.version=$1" -o bin/lanjobs .`
