@@ -59,6 +59,7 @@ var newUses = []Feature{
 	Typed,
 	{Key: "a reader that waits for the output", Level: 6, Used: func(s *Spec) bool { return s.Reader != "" }},
 	CellParts,
+	WaitingHome,
 	MissingCode,
 	{Key: "other in exit_codes", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Retry.ExitCodes) > 0 && st.Retry.ExitCodes[0].From < 0 })},
 	{Key: "a column in shards.weights", Level: 7, Used: inAnyStage(func(st *StageSpec) bool { return st.WeightColumn != "" })},

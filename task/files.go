@@ -88,7 +88,12 @@ type Home struct {
 	Node NodeID `json:"node"`
 	// Offer is the hash of the list of input files that the submitting machine serves to others. It is empty if there are none.
 	Offer Sum `json:"offer,omitempty"`
+	// Waits says that lanjobs run waits there for the results, so nobody was told that the machine may sleep.
+	Waits bool `json:"waits,omitempty" codec:",omitempty" wire:"later"`
 }
+
+// WaitingHome is the feature of Home.Waits. No job is refused for it: below its level, the command leaves it out.
+var WaitingHome = Feature{Key: "a command that waits for the results", Level: 7, Used: func(s *Spec) bool { return s.Home.Waits }}
 
 // BadFileName returns why name is invalid for an input or result file, or "" if it is valid.
 func BadFileName(name string) string {

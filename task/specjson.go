@@ -122,6 +122,7 @@ func (s *Spec) Sum() [sha256.Size]byte {
 func (s *Spec) WorkSum() Sum {
 	plain := s.WithoutDates().WithReader()
 	plain.Source, plain.Home.Node, plain.FromCommand = "", "", false
+	plain.Home.Waits = false
 	sum := plain.Sum()
 	return Sum(hex.EncodeToString(sum[:]))
 }

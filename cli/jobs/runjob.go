@@ -31,7 +31,7 @@ func runJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool
 	case logs.Data:
 		reply, err = submitForReader(ctx, c, *spec)
 	default:
-		reply, err = submitSpec(ctx, c, spec)
+		reply, err = submitForResults(ctx, c, *spec)
 	}
 	if err != nil {
 		return err

@@ -49,6 +49,15 @@ func submitForReader(ctx context.Context, c *command.Call, spec task.Spec) (*api
 	return submitSpec(ctx, c, spec.WithReaderAsLabel())
 }
 
+// submitForResults submits a job whose results this command waits for. Those that are made here then do not wait for a slow second copy.
+func submitForResults(ctx context.Context, c *command.Call, spec task.Spec) (*apitype.SubmitReply, error) {
+	if spec.HasResults() && spec.IdempotencyKey == "" { // with the mark, the same file would count as a different one
+		v, err := c.RecentStatus(ctx)
+		spec.Home.Waits = err == nil && v.Level >= task.WaitingHome.Level
+	}
+	return submitSpec(ctx, c, &spec)
+}
+
 // followOutput copies the output of a job to standard output and shows its progress on standard error. It writes result files into the
 // current folder. embedded means that the node runs inside this process.
 func followOutput(ctx context.Context, c *command.Call, logs *follow.Logs, id task.JobID, spec *task.Spec, embedded bool) ([]apitype.JobView, error) {

@@ -11,6 +11,9 @@ import (
 // minCopySpace is the free disk space in MiB that a machine needs to store backups of other machines' task logs.
 const minCopySpace = 2 << 10
 
+// slowLink is the rate in bytes a second below which a machine keeps copies only if no other can.
+const slowLink = 5 << 20
+
 // LogBackup chooses the machine that backs up another machine's task logs, or returns "" if none can. The argument now is the
 // current backup machine, which is kept unless it is unavailable or refuses the logs. load returns a machine's last reported
 // load.
@@ -54,10 +57,14 @@ func Keepers(s *fsm.State, load func(task.NodeID) task.Load, of task.NodeID, job
 }
 
 // compareKeepers returns a negative number if a is a better backup location than b. A node on the same computer as the source is worst,
-// because both fail together. Laptops are next worst, because they are often offline.
+// because both fail together. Next worst is a machine behind a slow link, for which shards would wait, and then a laptop, which is
+// often offline.
 func compareKeepers(s *fsm.State, load func(task.NodeID) task.Load, source, a, b *fsm.Node) int {
 	rank := func(n *fsm.Node) (r int) {
 		if n.Info.Host != "" && n.Info.Host == source.Info.Host {
+			r += 4
+		}
+		if rate := s.Speeds.Rate(source.Info.ID, n.Info.ID, s.Led); rate > 0 && rate < slowLink {
 			r += 2
 		}
 		if n.Laptop() {

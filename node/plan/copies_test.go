@@ -6,6 +6,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
 	"lanjobs/task"
+	"lanjobs/task/speed"
 )
 
 func TestLogBackup(t *testing.T) {
@@ -51,5 +52,13 @@ func TestLogBackupPrefersHighUptime(t *testing.T) {
 	away(true, 1)
 	if got := plan.LogBackup(b.s, func(id task.NodeID) task.Load { return task.Load{DiskFreeMB: 9000 * len(id)} }, "a", "", false); got != "c" {
 		t.Errorf("%q, which was away for two days", got)
+	}
+}
+
+func TestMachineBehindASlowLinkKeepsCopiesLast(t *testing.T) {
+	h := newHousehold(t, pc, laptop, nas)
+	h.apply(&fsm.NoteSpeeds{News: speed.Book{Links: []speed.Link{{From: "pc", To: "laptop", Rate: 2_500_000}}}})
+	if first := plan.Keepers(h.s, func(task.NodeID) task.Load { return task.Load{} }, "pc", "")[0]; first.Name() != "nas" {
+		t.Errorf("the first keeper is %s", first.Name())
 	}
 }

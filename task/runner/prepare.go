@@ -88,7 +88,7 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 	r.params = task.ParamVars(spec.Params)
 	if spec.Travels(stage) {
 		r.Workspace, r.Boot = &workspace.Workspace{Ref: a.Ref(), Fence: a.Fence, Dir: dir}, sysclock.BootID()
-		if spec.Home.Offer != "" || spec.HasReader() {
+		if spec.Home.Offer != "" || spec.Home.Waits || spec.HasReader() {
 			r.Workspace.Anchor = spec.Home.Node
 		}
 	}

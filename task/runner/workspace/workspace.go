@@ -65,7 +65,7 @@ type Workspace struct {
 	Facts bool `json:",omitempty"`
 	// ReadOnly names an input that lost its write permission because the disk had no room for a copy. The Carrier sets it in Fetch.
 	ReadOnly string `json:",omitempty"`
-	// Anchor is the machine on which the job was submitted, if that must stay awake anyway: it has the originals, or reads the output.
+	// Anchor is the machine on which the job was submitted, if that must stay awake anyway: it has the originals, or lanjobs run waits there.
 	Anchor task.NodeID `json:",omitempty"`
 	// Fetched and Sent measure the transfers of the inputs, and of the results after the task's end. The Carrier sets them.
 	Fetched task.Transfer `json:",omitzero"`
