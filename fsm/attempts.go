@@ -120,6 +120,7 @@ func (c *Report) acceptLateSuccess(s *State, ref task.ShardRef, r *task.Report) 
 		return false
 	}
 	e.dequeue()
+	e.addUsage(r.Usage, r.Outcome)
 	e.succeed(outputs)
 	e.emit(task.EventShardState, task.Event{From: "pending", To: "succeeded", Reason: "finished while its machine was away"})
 	e.endIfDone()

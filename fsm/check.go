@@ -173,6 +173,8 @@ func (c *checker) shard(j *Job, i, k int, sh *Shard) string {
 	switch taken := sh.extra().Taken; {
 	case taken != nil && (!sh.State.Leased() || sh.Extra.Pace == nil || taken.Hand < r.Start || taken.Hand >= r.End):
 		return "the item in hand is not one of a running shard"
+	case sh.extra().Range != nil && !covers(j.Span(i), r):
+		return "the shard's range is not a part of its stage's"
 	case sh.Fence > s.Cluster.newestFence():
 		return "the shard's fence was never issued"
 	case sh.Fence != 0 && (sh.Node < 0 || int(sh.Node) >= len(s.Nodes.list)):
@@ -195,6 +197,11 @@ func (c *checker) shard(j *Job, i, k int, sh *Shard) string {
 		return "the shard's lease lasts longer than its TTL"
 	}
 	return ""
+}
+
+// covers reports whether a range is a part of a span, which may be nil.
+func covers(span *task.RangeSpec, r task.ShardRange) bool {
+	return span != nil && span.Start <= r.Start && r.Start < r.End && r.End <= span.End
 }
 
 // index rebuilds the indexes from the records and compares them with the current ones.
@@ -239,15 +246,32 @@ func (c *checker) index() error {
 			same("queue of job "+string(j.ID), j.queue, s.Queues.Get(want.queue.Name))
 			same("readiness of job "+string(j.ID), j.queue.ready.Has(j.Priority, j.Seq), want.queue.ready.Has(j.Priority, j.Seq))
 		}
-		same("memory use of job "+string(j.ID), [2]int64{j.weight, j.size()}, [2]int64{want.weight, want.size()})
+		same("memory use of job "+string(j.ID), [3]int64{j.weight, j.kvWeight, j.size()}, [3]int64{want.weight, want.kvWeight, want.size()})
 		for i := range j.Stages {
 			st, other := &j.Stages[i], &want.Stages[i]
 			same("shard counts of job "+string(j.ID), st.Counts, other.Counts)
 			same("delayed retries of job "+string(j.ID), st.Waits, other.Waits)
+			same("lost items of job "+string(j.ID), st.lostItems, other.lostItems)
+			same("restarted shards of job "+string(j.ID), st.restarts, other.restarts)
+			same("results of job "+string(j.ID), st.results.equal(&other.results), true)
 			for k := 0; st.State == task.StageOpen && k < st.Len(); k++ {
 				same("ready shards of job "+string(j.ID), st.ready.Has(k), other.ready.Has(k))
 			}
 		}
 	}
 	return errors.Join(c.faults...)
+}
+
+// equal reports whether two indexes have the same entries.
+func (ix *resultIndex) equal(other *resultIndex) bool {
+	for _, name := range ix.names() {
+		differs := func(v resultVersion) bool {
+			theirs := other.version(task.File{Name: name, Sum: v.sum})
+			return theirs == nil || !slices.Equal(v.shards, theirs.shards)
+		}
+		if len(ix.byName[name]) != len(other.byName[name]) || slices.ContainsFunc(ix.byName[name], differs) {
+			return false
+		}
+	}
+	return len(ix.byName) == len(other.byName) && ix.total == other.total && ix.failed == other.failed
 }

@@ -164,6 +164,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.upgrade()
 	later.tokens()
 	later.removal()
+	later.speeds()
 	later.wake()
 	later.bound(apply)
 	var log []byte

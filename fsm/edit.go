@@ -88,14 +88,29 @@ func (e shardEdit) change(f func(*Extra)) {
 	f(&x)
 	e.countExtra(e.sh.Extra, -1)
 	e.countExtra(&x, 1)
+	if !e.j.State.Final() {
+		e.st.results.update(e.k, e.sh.extra(), &x)
+	}
 	e.sh.Extra = &x
 }
 
 // move changes the shard's state and the stage's counts.
 func (e shardEdit) move(to task.ShardState) {
-	e.st.Counts[e.sh.State]--
-	e.st.Counts[to]++
+	e.count(-1)
 	e.sh.State = to
+	e.count(1)
+}
+
+// count adds the shard to the counts of its stage (1), or takes it out (-1). What it reads must not change while the shard is in that state.
+func (e shardEdit) count(by int32) {
+	e.st.Counts[e.sh.State] += by
+	switch state := e.sh.State; {
+	case state == task.ShardFailed || state == task.ShardCancelled:
+		r, _ := e.j.RangeOf(e.i, e.k)
+		e.st.lostItems += int64(by) * r.Len()
+	case state == task.ShardPending && e.sh.touched():
+		e.st.restarts += by
+	}
 }
 
 // enqueue marks a pending shard as ready to run, or starts a timer if its retry delay has not passed. Its stage must have
@@ -165,6 +180,9 @@ func (e jobEdit) setState(to task.JobState, reason string) {
 	}
 	from := e.j.State
 	e.j.State = to
+	if from.Final() != to.Final() {
+		e.j.indexResults()
+	}
 	e.emit(task.EventJobState, task.Event{From: string(from), To: string(to), Reason: reason})
 }
 
@@ -185,10 +203,12 @@ func (e jobEdit) index() {
 		e.begin()
 		e.s.Jobs.watch(e.j)
 	}
-	e.j.weight, e.j.extras = 0, 0
+	e.j.weight, e.j.kvWeight, e.j.extras = 0, 0, 0
 	for i := range e.j.KV {
-		e.addWeight(e.j.KV[i].weight())
+		e.j.kvWeight += e.j.KV[i].weight()
 	}
+	e.addWeight(e.j.kvWeight)
+	e.j.indexResults()
 	for i := range e.j.Stages {
 		e.stage(i).index()
 	}
@@ -199,13 +219,16 @@ func (e stageEdit) index() {
 	e.s.Jobs.shards += e.st.Len()
 	e.addWeight(e.st.weight())
 	e.st.Waits, e.st.Counts, e.st.ready = 0, [task.ShardStates]int32{}, nil
-	e.j.measure(e.i)
+	e.st.lostItems, e.st.restarts = 0, 0
+	if e.st.State != task.StageWaiting {
+		e.j.measure(e.i)
+	}
 	if e.st.State == task.StageOpen {
 		e.st.ready = ready.NewSet(e.st.Len(), e.st.sized().order)
 	}
 	for k := range e.st.Len() {
 		sh := e.st.At(k)
-		e.st.Counts[sh.State]++
+		shardEdit{e, k, sh}.count(1)
 		e.countExtra(sh.Extra, 1)
 		switch {
 		case sh.State.Leased():

@@ -267,6 +267,15 @@ func (j *Job) Tally(stage int, now task.Instant) (t Tally) {
 	return t
 }
 
+// lostWork returns how much of a stage has failed or was cancelled, and its total. It counts like Tally, but reads no shard.
+func (j *Job) lostWork(stage int) (lost, total int64) {
+	st := &j.Stages[stage]
+	if span := j.Span(stage); span != nil && j.Batched(stage) {
+		return st.lostItems, span.End - span.Start
+	}
+	return int64(st.Counts[task.ShardFailed] + st.Counts[task.ShardCancelled]), int64(st.Len())
+}
+
 // Accepted returns the results of a shard that has succeeded, or those of the finished items of a batch that still runs.
 func (sh *Shard) Accepted() []task.File {
 	if sh.State.Leased() {

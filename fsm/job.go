@@ -41,6 +41,7 @@ type Job struct {
 	Stages                    []Stage
 	KV                        []StateKey // the job's key-value store, sorted by key
 	kvVersion                 uint64
+	kvWeight                  int64 // bytes of KV
 	extras                    int   // number of shards that have an Extra
 	weight                    int64 // approximate memory use of the job's variable-size data, in bytes
 }
@@ -71,7 +72,12 @@ type Stage struct {
 	Setups []Setup // how the setup script has fared on each machine; replaced by a copy on every change; level 4
 	Shares []Share // what each machine has done; level 7
 	Moves  int32   // how often an attempt was asked to move; level 7
-	sizes  *sizes  // not stored in snapshots; may be nil
+
+	// The following fields are not stored in snapshots.
+	sizes     *sizes // may be nil
+	results   resultIndex
+	lostItems int64 // the lengths of the ranges of the failed and cancelled shards
+	restarts  int32 // number of pending shards of which an attempt has started
 }
 
 // Shard is the record of one shard, kept small: there may be a million.
@@ -346,13 +352,8 @@ func (j *Job) holdsKey(led task.Millis) bool {
 func (j *Job) untouched() bool {
 	for i := range j.Stages {
 		st := &j.Stages[i]
-		if int(st.Counts[task.ShardPending]) != st.Len() {
+		if int(st.Counts[task.ShardPending]) != st.Len() || st.restarts > 0 {
 			return false
-		}
-		for k := range st.Len() {
-			if st.At(k).touched() {
-				return false
-			}
 		}
 	}
 	return true
@@ -370,7 +371,7 @@ func (j *Job) shardCount() (n int) {
 func (j *Job) fork(epoch uint64) *Job {
 	f := *j
 	f.epoch = epoch
-	f.Stages = slices.Clone(j.Stages)
+	f.Stages, f.KV = slices.Clone(j.Stages), slices.Clone(j.KV)
 	for i := range f.Stages {
 		f.Stages[i].shards = j.Stages[i].shards.Fork()
 		f.Stages[i].Shares = slices.Clone(j.Stages[i].Shares)

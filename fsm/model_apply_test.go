@@ -119,6 +119,13 @@ func (m *model) apply(c Command) (ok bool, answer string) {
 		return true, ""
 	case *PutState:
 		return m.putState(c)
+	case *MoveShard:
+		return m.moveShard(c), ""
+	case *NoteSpeeds:
+		for _, machine := range c.News.Machines {
+			m.probes[machine.Node] = machine.Probe
+		}
+		return true, ""
 	case *SetUpgrade:
 		return m.upgrade.set(c, m.nodes), ""
 	case *StepUpgrade:
@@ -449,6 +456,9 @@ func (m *model) retry(c *RetryJob) bool {
 				sh.fails, sh.losses, sh.defers = 0, 0, 0
 			}
 		}
+		if cl != "open" && st.count((*mShard).isDone) == 0 {
+			st.shares = nil
+		}
 	}
 	m.failGone(c.Job)
 	m.progress(c.Job)
@@ -531,6 +541,7 @@ func (m *model) report(c *Report) (bool, string) {
 			codes[i] = "invalid"
 		case sh != nil && sh.leased() && sh.fence == r.Fence && sh.node == c.Node:
 			m.end(ref, sh, r.Outcome)
+			m.addUsage(c.Node, r)
 			if r.Outcome.End == task.EndUnmet {
 				m.unstart(m.jobs[r.Job])
 			}
@@ -544,6 +555,7 @@ func (m *model) report(c *Report) (bool, string) {
 		case sh != nil && sh.reported[r.Fence] == c.Node:
 		case sh != nil && sh.state == "pending" && sh.fence == r.Fence && r.Outcome.End == task.EndExited && r.Outcome.ExitCode == 0 && m.pinned(ref) == c.Node:
 			sh.state, sh.due, sh.data = "done", 0, ""
+			m.addUsage(c.Node, r)
 			sh.reported[r.Fence] = c.Node
 			for _, kv := range r.Outputs {
 				sh.put(kv)

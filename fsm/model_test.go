@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -29,6 +30,7 @@ type model struct {
 	keys      map[string]mProof
 	clients   map[string]mClient
 	upgrade   mUpgrade
+	probes    map[task.NodeID]task.Probe
 	audited   int // refusals of stale tokens that the audit log must show
 }
 
@@ -97,9 +99,11 @@ type mStage struct {
 	away      int // number of shards left out because their machines were offline
 	items     []string
 	pins      []task.NodeID
+	shares    map[task.NodeID]Share
 }
 
 type mShard struct {
+	move                         Move
 	state                        string // pending, assigned, running, done, dead, cancelled
 	fence                        task.Fence
 	node                         task.NodeID
@@ -123,7 +127,8 @@ type mShard struct {
 
 func newModel() *model {
 	return &model{nodes: map[task.NodeID]*mNode{}, joins: map[string]*mJoin{}, jobs: map[task.JobID]*mJob{}, byReq: map[task.RequestID]task.JobID{},
-		queues: map[string]*mQueue{task.DefaultQueue: {}}, schedules: map[string]*mSchedule{}, did: map[task.RequestID]mAct{}, keys: map[string]mProof{}, clients: map[string]mClient{}}
+		queues: map[string]*mQueue{task.DefaultQueue: {}}, schedules: map[string]*mSchedule{}, did: map[task.RequestID]mAct{}, keys: map[string]mProof{}, clients: map[string]mClient{},
+		probes: map[task.NodeID]task.Probe{}}
 }
 
 func (m *model) advance(b *Entry) {
@@ -273,7 +278,7 @@ func (m *model) end(ref task.ShardRef, sh *mShard, o task.Outcome) {
 		}
 	case task.VerdictReassign, task.VerdictCancelled:
 		ranOn := o.End == task.EndShutdown && o.RunMillis > 0
-		if o.End != task.EndDrained && o.End != task.EndShutdown || ranOn && sh.seq == 0 {
+		if o.End != task.EndDrained && o.End != task.EndMoved && o.End != task.EndShutdown || ranOn && sh.seq == 0 {
 			sh.losses++
 			if sh.losses >= p.LeaseLosses {
 				sh.state = "dead"
@@ -350,7 +355,7 @@ func (m *model) compare(s *State) error {
 	if len(s.Nodes.All()) != len(m.nodes) || len(s.Jobs.at) != len(m.jobs) {
 		return fmt.Errorf("%d nodes, %d jobs, model %d, %d", len(s.Nodes.All()), len(s.Jobs.at), len(m.nodes), len(m.jobs))
 	}
-	if err := m.compareMore(s); err != nil {
+	if err := cmp.Or(m.compareMore(s), m.compareProbes(s)); err != nil {
 		return err
 	}
 	for id, j := range m.jobs {
@@ -384,6 +389,9 @@ func (m *mJob) compare(j *Job) error {
 		if st := &m.stages[i]; j.Stages[i].Len() != len(st.shards) || j.Stages[i].Stopping != st.stopping {
 			return fmt.Errorf("stage %d has %d shards, stopping %v, model %d, %v", i, j.Stages[i].Len(), j.Stages[i].Stopping, len(st.shards), st.stopping)
 		}
+		if err := m.stages[i].compareShares(&j.Stages[i]); err != nil {
+			return fmt.Errorf("stage %d: %w", i, err)
+		}
 		for k, sh := range m.stages[i].shards {
 			if err := m.compareShard(j, i, k); err != nil {
 				return fmt.Errorf("stage %d shard %d: %w", i, k, err)
@@ -400,6 +408,9 @@ func (m *mShard) compare(sh *Shard) error {
 	states := [...]string{"pending", "assigned", "running", "done", "dead", "cancelled"}
 	if states[sh.State] != m.state || sh.Fence != m.fence || sh.Due != m.due || int(sh.Tries) != m.tries || int(sh.Fails) != m.fails || int(sh.Losses) != m.losses || int(sh.Defers) != m.defers {
 		return fmt.Errorf("%+v, model %+v", sh, m)
+	}
+	if sh.Move() != m.move {
+		return fmt.Errorf("move %+v, model %+v", sh.Move(), m.move)
 	}
 	var cp task.Checkpoint
 	if c := sh.Checkpoint(); c != nil {

@@ -26,6 +26,9 @@ func (c *MoveShard) apply(s *State) Result {
 		return refuse(task.ErrConflict, "", "the shard cannot move because its lease has ended")
 	}
 	e := s.editLeased(l)
+	if e.spec.Broadcast {
+		return refuse(task.ErrConflict, "", "the shard of a broadcast cannot move to another machine")
+	}
 	move := e.sh.Move()
 	if move.Stopped == c.Fence || move.Asked == c.Fence && !c.Stop {
 		return Result{Existed: true}

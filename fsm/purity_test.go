@@ -23,6 +23,7 @@ var allowedImports = map[string]string{
 	"encoding/json":             "specs, as the job file gave them",
 	"errors":                    "sentinels",
 	"fmt":                       "messages for people; it prints maps sorted",
+	"hash/fnv":                  "the key of a stage's speeds",
 	"io":                        "snapshots are streamed",
 	"math":                      "bounds of numbers",
 	"math/bits":                 "the set of ready shards",
@@ -32,6 +33,7 @@ var allowedImports = map[string]string{
 	"strings":                   "copies and comparisons",
 	"unicode/utf8":              "texts are cut between characters",
 	"lanjobs/task":              "the words and the pure rules",
+	"lanjobs/task/speed":        "the stored speeds; Apply only replaces entries, and computes nothing with their numbers",
 	"lanjobs/task/wire":         "the binary form",
 	"lanjobs/task/text/clip":    "long texts are cut; held to the same rules",
 	"lanjobs/task/text/wording": "counts in messages; held to the same rules",
@@ -41,10 +43,11 @@ var allowedImports = map[string]string{
 
 // allowedMapRanges are the functions that may range over a map, each with why the order does not matter.
 var allowedMapRanges = map[string]string{
-	"Leases.Each":    "says so; the leader's, not Apply's",
-	"Leases.Lapsed":  "sorts what it gathers; the leader's, not Apply's",
-	"Leases.tighten": "takes the least",
-	"specs.index":    "adds up",
+	"Leases.Each":       "says so; the leader's, not Apply's",
+	"Leases.Lapsed":     "sorts what it gathers; the leader's, not Apply's",
+	"Leases.tighten":    "takes the least",
+	"resultIndex.names": "sorts what it gathers",
+	"specs.index":       "adds up",
 }
 
 func TestTheLedgerIsPure(t *testing.T) {
@@ -59,6 +62,9 @@ func TestTheLedgerIsPure(t *testing.T) {
 				checkDecl(t, fset, d, info, ranged)
 			}
 		}
+	}
+	for _, f := range parse(t, fset, "../task/speed") {
+		checkImports(t, fset, f, allowedImports)
 	}
 	for name := range allowedMapRanges {
 		if !ranged[name] {

@@ -74,10 +74,7 @@ func (e shardEdit) putFailed(files []task.File) *task.Problem {
 	if len(files)+len(old) == 0 {
 		return nil
 	}
-	total := len(files) - len(old)
-	for k := range e.st.Len() {
-		total += len(e.st.At(k).extra().Failed)
-	}
+	total := e.st.results.failed + len(files) - len(old)
 	if len(e.spec.Results) == 0 || len(files) > task.MaxResults || total > task.MaxFiles {
 		return problemf(task.ErrTooLarge, "", "a stage with results keeps up to %d files of failed tasks, and %d for each shard", task.MaxFiles, task.MaxResults)
 	}
@@ -105,14 +102,8 @@ func (e shardEdit) checkResults(files []task.File) *task.Problem {
 		}
 		files = mergeFiles(finished, files)
 	}
-	total := len(files)
-	for k := range e.st.Len() {
-		if k == e.k {
-			continue
-		}
-		x := e.st.At(k).extra()
-		total += len(x.finished().Results) + max(len(x.Saved), len(x.Results))
-		for _, theirs := range [][]task.File{x.finished().Results, x.Saved, x.Results} {
+	if k := e.st.results.firstConflict(e.k, files); k >= 0 {
+		for _, theirs := range e.st.At(k).extra().resultLists() {
 			for _, other := range theirs {
 				if own, found := FindFile(files, other.Name); found && own.Sum != other.Sum {
 					return problemf(task.ErrConflict, "", "shard %s/%d wrote the result file %s, and so did %s/%d, with different content. %s",
@@ -121,6 +112,7 @@ func (e shardEdit) checkResults(files []task.File) *task.Problem {
 			}
 		}
 	}
+	total := e.st.results.total - e.sh.extra().resultCount() + len(files)
 	if len(files) > task.MaxResults || total > task.MaxFiles {
 		return problemf(task.ErrTooLarge, "", "a shard may have %d results, and a stage %d; put them into an archive", task.MaxResults, task.MaxFiles)
 	}
@@ -131,12 +123,45 @@ func validFile(f task.File) bool {
 	return task.BadFileName(f.Name) == "" && f.Size >= 0 && f.Size <= task.MaxFileSize && (f.Sum == "" || f.Sum.Valid())
 }
 
-// mergeFiles returns the files of all lists, sorted by name. Of files with the same name, the last one stays.
-func mergeFiles(lists ...[]task.File) []task.File {
-	var all []task.File = slices.Concat(lists...)
-	slices.Reverse(all)
-	slices.SortStableFunc(all, func(a, b task.File) int { return strings.Compare(a.Name, b.Name) })
-	return slices.CompactFunc(all, func(a, b task.File) bool { return a.Name == b.Name })
+// mergeFiles returns the files of all lists, sorted by name. Of files with the same name, the last one stays. The result may be one of the
+// lists, so the caller must not modify it.
+func mergeFiles(lists ...[]task.File) (all []task.File) {
+	for _, list := range lists {
+		if len(list) > 0 {
+			all = mergeSorted(all, sortedFiles(list))
+		}
+	}
+	return all
+}
+
+// sortedFiles returns a list sorted by name, with only the last file of each name. It copies the list only if that changes it.
+func sortedFiles(files []task.File) []task.File {
+	for i := 1; i < len(files); i++ {
+		if files[i-1].Name >= files[i].Name {
+			files = slices.Clone(files)
+			slices.Reverse(files)
+			slices.SortStableFunc(files, task.ByName)
+			return slices.CompactFunc(files, func(a, b task.File) bool { return a.Name == b.Name })
+		}
+	}
+	return files
+}
+
+// mergeSorted merges two results of sortedFiles, and modifies neither. A later file replaces an earlier one of its name.
+func mergeSorted(earlier, later []task.File) []task.File {
+	if len(earlier) == 0 {
+		return later
+	}
+	all := make([]task.File, 0, len(earlier)+len(later))
+	for _, f := range later {
+		at, found := slices.BinarySearchFunc(earlier, f, task.ByName)
+		all = append(append(all, earlier[:at]...), f)
+		if found {
+			at++
+		}
+		earlier = earlier[at:]
+	}
+	return append(all, earlier...)
 }
 
 // FindFile looks for a name among files that are sorted by name.
@@ -182,7 +207,7 @@ func (j *Job) hasFileFacts() bool {
 // that it saved. It returns nil if no attempt has ended yet.
 func (sh *Shard) FailedFiles() []task.File {
 	if x := sh.extra(); sh.State != task.ShardSucceeded && len(x.History) > 0 {
-		return mergeFiles(x.Saved, x.Failed)
+		return slices.Clone(mergeFiles(x.Saved, x.Failed))
 	}
 	return nil
 }

@@ -216,7 +216,10 @@ func (c *RetryJob) reset(e stageEdit, extent retryExtent, chosen []int) {
 		}
 		return
 	}
-	e.st.Broken, e.st.ready, e.st.Reason = false, nil, ""
+	if int(e.st.Counts[task.ShardPending]) == e.st.Len() {
+		e.dropShares()
+	}
+	e.st.Broken, e.st.ready, e.st.sizes, e.st.Reason = false, nil, nil, ""
 	e.setState(task.StageWaiting, "retry")
 }
 

@@ -32,7 +32,7 @@ func (j *Job) measure(stage int) {
 	if from := j.Spec.Stage(spec.FilesFrom); from >= 0 {
 		z.shared += task.TotalSize(j.Stages[from].Results())
 	}
-	if column := slices.Index(spec.Columns, spec.WeightColumn); column >= 0 && spec.Size == 0 {
+	if column := slices.Index(spec.Columns, spec.WeightColumn); spec.WeightColumn != "" && column >= 0 && spec.Size == 0 {
 		z.weights = task.Map(j.Items(stage), func(row string) int { return weightIn(row, column) })
 		z.order = ready.ByWeight(z.weights)
 	}

@@ -66,6 +66,12 @@ func (e shardEdit) addUsage(u task.Usage, o task.Outcome) {
 	s.Ended = e.s.Clock
 }
 
+// dropShares forgets the attempts of a stage that starts over, so that its shards do not count twice.
+func (e stageEdit) dropShares() {
+	e.addWeight(-int64(len(e.st.Shares)) * shareWeight)
+	e.st.Shares = nil
+}
+
 // storesSpeeds reports whether the job has something that needs task.Speeds.
 func (j *Job) storesSpeeds() bool {
 	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return len(st.Shares) > 0 || st.Moves > 0 })

@@ -133,8 +133,7 @@ func (e stageEdit) failFast() {
 	if !e.spec.Success.FailFast || e.st.State != task.StageOpen || e.st.Stopping || e.j.Stops(e.i) {
 		return
 	}
-	work := e.j.Tally(e.i, e.s.Clock)
-	n, lost := work.Total, work.In[task.ShardFailed]+work.In[task.ShardCancelled]
+	lost, n := e.j.lostWork(e.i)
 	need := e.spec.Success.Needed(n)
 	if n-lost < need {
 		e.st.Stopping = true

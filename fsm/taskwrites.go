@@ -144,24 +144,20 @@ func (c *PutState) apply(s *State) Result {
 		return Result{Version: old.Version, Err: problemf(task.ErrConflict, "", "key %q has version %d, not %d", c.Key, old.Version, *c.IfVersion)}
 	}
 	entry := StateKey{Key: c.Key, Version: j.kvVersion + 1, Value: bytes.Clone(c.Value)}
-	var kv []StateKey = slices.Clone(j.KV)
-	if found {
-		kv[i] = entry
-	} else {
-		kv = slices.Insert(kv, i, entry)
-	}
-	size := int64(0)
-	for k := range kv {
-		size += kv[k].weight()
-	}
-	if size > task.MaxJobStateBytes || len(kv) > maxStateKeys {
+	heavier := entry.weight() - old.weight()
+	if j.kvWeight+heavier > task.MaxJobStateBytes || !found && len(j.KV) >= maxStateKeys {
 		return refuse(task.ErrTooLarge, "", "a job may store at most %d keys with %d bytes together", maxStateKeys, task.MaxJobStateBytes)
 	}
-	heavier := entry.weight() - old.weight()
 	if problem := s.full(heavier); problem != nil {
 		return Result{Err: problem}
 	}
-	j.KV, j.kvVersion = kv, entry.Version
+	if found { // no snapshot shares the list, because Job.fork copies it
+		j.KV[i] = entry
+	} else {
+		j.KV = slices.Insert(j.KV, i, entry)
+	}
+	j.kvVersion = entry.Version
+	j.kvWeight += heavier
 	e.addWeight(heavier)
 	e.remember(c.RequestID, entry.Version)
 	e.emit(task.EventState, task.Event{Reason: c.Key, Seq: entry.Version, Bytes: len(c.Value)})

@@ -66,7 +66,12 @@ func (e jobEdit) update(spec *Spec) {
 	e.s.specs.drop(e.j.Spec)
 	e.j.Spec = spec
 	for i := range e.j.Stages {
-		if e.j.Stages[i].State == task.StageOpen {
+		st := &e.j.Stages[i]
+		if st.State != task.StageWaiting {
+			e.j.measure(i) // the files may have other sizes
+		}
+		if st.State == task.StageOpen {
+			st.ready = st.ready.InOrder(st.sized().order)
 			e.stage(i).setSetups(nil) // machines on which the old setup script failed try the new one
 		}
 	}

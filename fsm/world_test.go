@@ -129,6 +129,9 @@ var kinds = []struct {
 
 // command returns a random command.
 func (w *world) command() Command {
+	if w.upgraded && w.one(10) {
+		return w.speed()
+	}
 	total := 0
 	for _, k := range kinds {
 		total += k.weight
@@ -184,6 +187,9 @@ func (w *world) submit() Command {
 		if w.upgraded && w.one(2) {
 			st.Lease = task.DefaultLease(task.Minute)
 			st.Lease.Auto = true
+		}
+		if w.upgraded && !w.one(3) {
+			st.OnSlow = task.OnSlowMove
 		}
 		st.Retry.Attempts, st.Retry.LeaseLosses = 1+w.Intn(3), 1+w.Intn(3)
 		st.Retry.Initial = task.Millis(w.Intn(3)) * 4 * task.Second
@@ -263,6 +269,9 @@ func (w *world) report() Command {
 			task.Outcome{End: task.EndShutdown, RunMillis: 5}, task.Outcome{End: task.EndShutdown, RunMillis: 5}, task.Outcome{End: task.EndShutdown}, task.Outcome{End: task.EndGuardDied})
 		if w.one(3) {
 			r.Outputs = []task.KV{{Name: pick(w, "a", "b"), Value: pick(w, "v", "x\n\ny\r\nz\n", "", "1\n2")}, {Name: "c", Value: "w"}}
+		}
+		if w.upgraded {
+			w.measure(&r)
 		}
 		c.Reports = append(c.Reports, r)
 	}
@@ -412,7 +421,7 @@ func (w *world) learn(b *Entry, results []Result) {
 			if c.RequestID != "" {
 				w.past = append(w.past, c)
 			}
-		case *CancelJob, *RetryJob, *SetJob, *SetQueue, *Cursor:
+		case *CancelJob, *RetryJob, *SetJob, *SetQueue, *Cursor, *MoveShard:
 			w.past = append(w.past, c)
 		}
 	}

@@ -49,7 +49,7 @@ func (w *world) yieldCommand() Command {
 // The model: a lease is frozen if the last current report of its own node says so, and works for all other time.
 func TestRandomHistoriesCountFrozenTime(t *testing.T) {
 	freezes := 0
-	for seed := range int64(4) {
+	for seed := range int64(8) {
 		m := newMachine(t, seeded(seed))
 		m.upgraded = true
 		frozen, idle := map[task.Fence]bool{}, map[task.Fence]task.Millis{}

@@ -90,3 +90,40 @@ func TestHeapPopsInOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestNextGoesByNumberInEveryOrder(t *testing.T) {
+	r, has := rand.New(rand.NewPCG(1, 0)), make([]bool, 200)
+	s := NewSet(100, ByWeight(r.Perm(100)))
+	s.Grow(len(has))
+	for i := range 2000 {
+		k, from := r.IntN(len(has)), r.IntN(len(has))
+		has[k] = r.IntN(8) == 0
+		if has[k] {
+			s.Add(k)
+		} else {
+			s.Remove(k)
+		}
+		if i%500 == 499 {
+			s = s.InOrder(ByWeight(r.Perm(100)))
+		}
+		want := slices.Index(has[from:], true)
+		if want >= 0 {
+			want += from
+		}
+		if got := s.Next(from); got != want {
+			t.Fatalf("step %d: Next(%d) = %d, want %d", i, from, got, want)
+		}
+	}
+}
+
+func BenchmarkNextInAnOrderedSet(b *testing.B) {
+	const n = 20_000
+	s := NewSet(n, ByWeight(rand.Perm(n)))
+	s.Fill(n)
+	for k := range n - 1 {
+		s.Remove(k)
+	}
+	for b.Loop() {
+		s.Next(0)
+	}
+}

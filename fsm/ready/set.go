@@ -12,10 +12,28 @@ type Set struct {
 	n     int
 	low   int // all bitmap words below this index are zero
 	order *Order
+	// byNumber has the same shards without the order, for Next. It is nil if there is no order.
+	byNumber *Set
 }
 
 // NewSet returns an empty set for n shards. With a nil order, shards are ordered by number.
-func NewSet(n int, order *Order) *Set { return &Set{words: make([]uint64, (n+63)/64), order: order} }
+func NewSet(n int, order *Order) *Set {
+	s := &Set{words: make([]uint64, (n+63)/64), order: order}
+	if order != nil {
+		s.byNumber = NewSet(n, nil)
+		s.Grow(len(order.rank)) // a damaged snapshot may have fewer shards than its order
+	}
+	return s
+}
+
+// InOrder returns a set of the same shards with another order.
+func (s *Set) InOrder(order *Order) *Set {
+	out := NewSet(len(s.words)*64, order)
+	for k := s.Next(0); k >= 0; k = s.Next(k + 1) {
+		out.Add(k)
+	}
+	return out
+}
 
 // Fill puts shards 0 … n-1 into an empty set.
 func (s *Set) Fill(n int) {
@@ -26,12 +44,18 @@ func (s *Set) Fill(n int) {
 		s.words[len(s.words)-1] = 1<<r - 1
 	}
 	s.n, s.low = n, 0
+	if s.byNumber != nil {
+		s.byNumber.Fill(n)
+	}
 }
 
 // Grow makes room for n shards.
 func (s *Set) Grow(n int) {
 	for len(s.words) < (n+63)/64 {
 		s.words = append(s.words, 0)
+	}
+	if s.byNumber != nil {
+		s.byNumber.Grow(n)
 	}
 }
 
@@ -46,6 +70,9 @@ func (s *Set) Has(shard int) bool {
 
 // Add puts a shard into the set.
 func (s *Set) Add(shard int) {
+	if s.byNumber != nil {
+		s.byNumber.Add(shard)
+	}
 	if !s.Has(shard) {
 		i := s.order.rankOf(shard)
 		s.words[i/64] |= 1 << (i % 64)
@@ -56,6 +83,9 @@ func (s *Set) Add(shard int) {
 
 // Remove takes a shard out of the set.
 func (s *Set) Remove(shard int) {
+	if s.byNumber != nil {
+		s.byNumber.Remove(shard)
+	}
 	if s.Has(shard) {
 		i := s.order.rankOf(shard)
 		s.words[i/64] &^= 1 << (i % 64)
@@ -80,17 +110,7 @@ func (s *Set) From(position int) (shard, next int) {
 }
 
 // Next returns the lowest shard number in the set that is at least from, or -1.
-func (s *Set) Next(from int) int {
-	if s.order == nil {
-		return s.bit(from)
-	}
-	for k := max(from, 0); s.n > 0 && k < len(s.words)*64; k++ {
-		if s.Has(k) {
-			return k
-		}
-	}
-	return -1
-}
+func (s *Set) Next(from int) int { return cmp.Or(s.byNumber, s).bit(from) }
 
 // bit returns the first set bit at or after a position, or -1.
 func (s *Set) bit(from int) int {

@@ -33,37 +33,35 @@ func inputsOf(j *fsm.Job, stage, shard int, item *int64) (inputs []transport.Fil
 	submitted := func(f task.File) {
 		byName[f.Name] = transport.FileInput{File: f, Keepers: []task.NodeID{j.Spec.Home.Node}}
 	}
-	left := func(i, k int, files ...task.File) {
-		for _, f := range files {
-			byName[f.Name] = transport.FileInput{File: f, Keepers: j.Shard(i, k).Extra.Keepers, Shard: fmt.Sprintf("%s/%s/%d", j.ID, j.Spec.Stages[i].Name, k), Saved: i == stage}
-		}
+	left := func(i, k int, f task.File) {
+		byName[f.Name] = transport.FileInput{File: f, Keepers: j.Shard(i, k).Extra.Keepers, Shard: fmt.Sprintf("%s/%s/%d", j.ID, j.Spec.Stages[i].Name, k), Saved: i == stage}
 	}
 	items := itemsAtStart(j, stage, shard)
 	if item != nil {
 		items = task.ShardRange{Start: *item, End: *item + 1}
 	}
-	for _, f := range slices.Concat(j.Spec.Files, spec.Files) {
-		if f.Sum != "" && item == nil {
-			submitted(f)
+	if item == nil {
+		for _, f := range slices.Concat(j.Spec.Files, spec.Files) {
+			if f.Sum != "" {
+				submitted(f)
+			}
 		}
 	}
 	for at := max(items.Start, 0); at < min(items.End, int64(len(spec.ItemFiles))); at++ {
 		submitted(spec.ItemFiles[at])
 	}
 	if i := j.Spec.Stage(spec.FilesFrom); i >= 0 && item == nil {
-		for k := range j.Stages[i].Len() {
-			left(i, k, j.Shard(i, k).Results()...)
-		}
+		j.Stages[i].EachResult(func(k int, f task.File) { left(i, k, f) })
 	}
 	for i, at := j.Spec.Stage(spec.ItemsFrom()), items.Start; i >= 0 && at < items.End; at++ {
-		for k := range j.Stages[i].Len() {
-			if f, found := fsm.FindFile(j.Shard(i, k).Results(), j.ItemAt(stage, at)); found {
-				left(i, k, f)
-			}
+		if k, f := j.Stages[i].FindResult(j.ItemAt(stage, at)); k >= 0 {
+			left(i, k, f)
 		}
 	}
 	if x := j.Shard(stage, shard).Extra; x != nil && item == nil {
-		left(stage, shard, x.Saved...)
+		for _, f := range x.Saved {
+			left(stage, shard, f)
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		inputs = append(inputs, byName[name])

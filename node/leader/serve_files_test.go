@@ -1,0 +1,67 @@
+package leader
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+// jobWithResults returns a job whose first stage has succeeded, each shard with one named result. The second stage has a shard for each
+// result, and the third gets them all.
+func jobWithResults(t testing.TB, names ...string) *fsm.Job {
+	s := fsm.New()
+	apply := func(c fsm.Command) fsm.Result {
+		r, _ := s.ApplyEntry(s.Index+1, &fsm.Entry{Commands: []fsm.Command{c}})
+		if r[0].Err != nil {
+			t.Fatal(r[0].Err)
+		}
+		return r[0]
+	}
+	stages := []task.StageSpec{{Name: "split", Shards: len(names), Results: []string{"*"}},
+		{Name: "each", Needs: []string{"split"}, ShardsFrom: "split"}, {Name: "all", Needs: []string{"split"}, Shards: 1, FilesFrom: "split"}}
+	for i := range stages {
+		stages[i].When, stages[i].Lease, stages[i].Retry = task.WhenSuccess, task.DefaultLease(task.DefaultTTL), task.DefaultRetry()
+	}
+	spec, _ := json.Marshal(task.Spec{Stages: stages})
+	apply(&fsm.RegisterNode{Info: task.NodeInfo{ID: "a", Slots: 1, Level: fsm.Level}, Incarnation: 1})
+	apply(&fsm.SubmitJob{Job: "j", RequestID: "r", Spec: spec})
+	for k, name := range names {
+		fence := apply(&fsm.Grant{Node: "a", Incarnation: 1, Job: "j", Shards: []int{k}}).Fences[0]
+		files := []task.File{{Name: name, Sum: task.Sum(strings.Repeat("1", 64))}}
+		apply(&fsm.PutResults{Ref: task.ShardRef{Job: "j", Shard: k}, Fence: fence, Files: files, Final: true, Keepers: []task.NodeID{task.NodeID(fmt.Sprint("n", k))}})
+		apply(&fsm.Report{Node: "a", Reports: []task.Report{{Job: "j", Shard: k, Fence: fence, Outcome: task.Outcome{End: task.EndExited}}}})
+	}
+	return s.Jobs.Get("j")
+}
+
+func TestAnInputComesFromTheLastShardThatLeftIt(t *testing.T) {
+	j, a, b := jobWithResults(t, "b", "a", "b"), "a j/split/1 [n1]", "b j/split/2 [n2]"
+	check := func(inputs []transport.FileInput, want ...string) {
+		t.Helper()
+		got := task.Map(inputs, func(in transport.FileInput) string { return fmt.Sprint(in.File.Name, " ", in.Shard, " ", in.Keepers) })
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	check(inputsOf(j, 1, 0, nil), a)
+	check(inputsOf(j, 1, 0, new(int64(1))), b)
+	check(inputsOf(j, 1, 0, new(int64(2))))
+	check(inputsOf(j, 2, 0, nil), a, b)
+}
+
+func BenchmarkInputsOfOneShard(b *testing.B) {
+	var names []string
+	for i := range task.MaxFiles {
+		names = append(names, fmt.Sprint(i))
+	}
+	j := jobWithResults(b, names...)
+	for b.Loop() {
+		inputsOf(j, 1, 0, nil)
+	}
+}
