@@ -51,7 +51,7 @@ func submitForReader(ctx context.Context, c *command.Call, spec task.Spec) (*api
 
 // submitForResults submits a job whose results this command waits for. Those that are made here then do not wait for a slow second copy.
 func submitForResults(ctx context.Context, c *command.Call, spec task.Spec) (*apitype.SubmitReply, error) {
-	if spec.HasResults() && spec.IdempotencyKey == "" { // with the mark, the same file would count as a different one
+	if spec.HasResults() {
 		v, err := c.RecentStatus(ctx)
 		spec.Home.Waits = err == nil && v.Level >= task.WaitingHome.Level
 	}

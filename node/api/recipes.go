@@ -84,6 +84,6 @@ func withValues(stored *task.Spec, values map[string]transport.ParamValue) (*tas
 	if job.Spec == nil {
 		return nil, jobFileError(faults)
 	}
-	job.Spec.Home = task.Home{Node: stored.Home.Node, Offer: stored.Home.Offer}
+	job.Spec.Home = stored.Home
 	return job.Spec, nil
 }

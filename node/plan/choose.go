@@ -81,7 +81,8 @@ func clearlyLess(a, b float64) bool { return min(1.1*a+0.1, 1.02*a+1) < b }
 // isOutrunBy reports whether another machine is clearly faster, and would finish sooner in spite of its other work. So equal machines
 // never wait for each other. placement.prefer counts for more than speed.
 func (f *finish) isOutrunBy(other finish) bool {
-	return other.end < f.end && other.prefers >= f.prefers && clearlyLess(other.takes(), f.takes())
+	risk := 0.05 * (f.takes() - other.takes()) // a tie goes to the faster machine, where a wrong estimate costs less
+	return other.end < f.end+risk && other.prefers >= f.prefers && clearlyLess(other.takes(), f.takes())
 }
 
 // staleAfter is the age from which a machine may show that it is no longer as slow as it was.
