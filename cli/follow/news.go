@@ -179,6 +179,9 @@ func (n *news) granted(e task.Event) {
 		shard, text := strconv.Itoa(k.Shard), "again on "+e.NodeName
 		if l.node != e.NodeName {
 			text = fmt.Sprintf("moved %s → %s: %s", l.node, e.NodeName, l.reason)
+			if l.end == task.EndMoved {
+				text = fmt.Sprintf("moved %s → %s, which will finish it sooner", l.node, e.NodeName)
+			}
 			// The "moved" message replaces the "ended" message of the same shard, if that is not printed yet.
 			n.drop(endedOn(e, shard, l))
 		}

@@ -44,7 +44,7 @@ func TestShortShardsShareLogEntries(t *testing.T) {
 		c.read(func(s *fsm.State) { before = s.Index })
 		c.untilDone(c.submit("j1", quickStage(quick, 3000)), time.Minute)
 		c.read(func(s *fsm.State) {
-			if n := s.Index - before; n > 3000/3 { // most are those of the leader's machine, which gets nothing ahead
+			if n := s.Index - before; n > 3000/3 {
 				t.Errorf("3000 shards took %d entries", n)
 			}
 		})

@@ -15,7 +15,7 @@ func TestOneMachineRunsAJob(t *testing.T) {
 	})
 }
 
-// The leader's machine gets work only while the others are full, and keeps one slot free.
+// The leader's machine gets work only while the others are full, and then uses all its slots.
 func TestLeaderWorksOnlyWhenOthersAreFull(t *testing.T) {
 	run(t, 3, func(c *cluster) {
 		for shards, works := range map[int]bool{4: false, 12: true} { // the others have two slots each
@@ -27,7 +27,7 @@ func TestLeaderWorksOnlyWhenOthersAreFull(t *testing.T) {
 				most = max(most, held)
 				return c.state(id).Final()
 			})
-			if want := map[bool]int{true: 1}[works]; most != want {
+			if want := map[bool]int{true: 2}[works]; most != want {
 				t.Errorf("%d shards: the leader ran %d at once, not %d", shards, most, want)
 			}
 		}

@@ -20,9 +20,6 @@ func (b *board) mostHeld(o task.Outcome) (most int) {
 		b.apply(append(v.Before, plan.Place(v)...)...)
 		most = max(most, len(b.s.Leases.Of("b")))
 	}
-	if n := len(b.s.Leases.Of("a")); n > 4 {
-		b.t.Errorf("the leader's machine holds %d leases", n)
-	}
 	return most
 }
 

@@ -20,8 +20,8 @@ var bootFiles = []string{"lanjobs/node/observe/history.go"}
 var bootTypes = map[string][]string{
 	"lanjobs/task":              {"Deadlines", "Turn", "waiter"},
 	"lanjobs/task/runner":       {"attempt", "target", "Held", "record", "deadlineNotes"},
-	"lanjobs/task/runner/guard": {"attempt", "stopping", "freezeState", "Message", "guard"}, // a Message never leaves its machine
-	"lanjobs/node/worker":       {"attempt", "stopping", "lease", "shortLease", "renewal", "extension", "nextCheck", "gapWatch", "yieldState"},
+	"lanjobs/task/runner/guard": {"attempt", "stopping", "freezeState", "Message", "guard", "meter"}, // a Message never leaves its machine
+	"lanjobs/node/worker":       {"attempt", "stopping", "lease", "shortLease", "renewal", "extension", "nextCheck", "gapWatch", "yieldState", "session"},
 }
 
 func TestBootClocksStayOnTheirMachine(t *testing.T) {
