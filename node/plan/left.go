@@ -186,7 +186,8 @@ func play(lanes []*lane, sample []piece, count int) (end float64) {
 }
 
 // Alone returns the machine that would have run a successful job soonest by itself, and in how many seconds. A stage that a machine cannot
-// run, or that is not timed, counts as long as it took. best is "" if the machines shared no timed stage, or stages ran side by side.
+// run, or that is not timed, counts as long as it took. best is "" if the machines shared no timed stage, if stages ran side by side, or if a
+// user has run a part of the job again.
 func (l *Left) Alone(j *fsm.Job) (best task.NodeID, seconds float64) {
 	totals, able := map[task.NodeID]float64{}, map[task.NodeID]bool{}
 	var ended task.Instant
@@ -195,7 +196,11 @@ func (l *Left) Alone(j *fsm.Job) (best task.NodeID, seconds float64) {
 		if len(st.Shares) == 0 {
 			continue
 		}
-		if st.Opened < ended || !l.covers(j, i) {
+		follows := ended == 0 || st.Opened == ended
+		retried := slices.ContainsFunc(sampleOf(st, task.ShardSucceeded), func(x piece) bool {
+			return st.At(x.shard).Tries > 0 && st.At(x.shard).Granted < st.Opened
+		})
+		if !follows || retried || !l.covers(j, i) {
 			return "", 0
 		}
 		for _, s := range st.Shares {

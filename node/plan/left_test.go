@@ -4,6 +4,7 @@ import (
 	"math"
 	"testing"
 
+	"lanjobs/fsm"
 	"lanjobs/node/plan"
 	"lanjobs/task"
 )
@@ -34,6 +35,11 @@ func TestAloneIsCloseToTheBestMachine(t *testing.T) {
 	best, got := plan.NewLeft(h.view()).Alone(h.s.Jobs.Get(c.id))
 	if want := h.bestAlone(job); best != "pc" || math.Abs(got-want) > 0.12*want {
 		t.Errorf("%s needs %.1f s, want pc and %.1f", best, got, want)
+	}
+	h.commit(&fsm.RetryJob{Job: c.id, Stage: "s", Shards: []task.Range{{}}, All: true})
+	h.pass(task.Minute)
+	if best, _ := plan.NewLeft(h.view()).Alone(h.s.Jobs.Get(c.id)); best != "" {
+		t.Errorf("the retry of one shard is compared with all on %s", best)
 	}
 	c = h.begin(equalShards(1, 10))
 	h.await(c)
