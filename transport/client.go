@@ -215,6 +215,8 @@ func (c *Client) newPool(dropped context.Context, to task.NodeID) *http.Transpor
 		DisableCompression: true,
 	}
 	web.Protocols.SetUnencryptedHTTP2(true) // the connection is encrypted and authenticated already
+	// Neither progress nor a ping gets through in the middle of a frame. The default of 1 MiB would make a slow link look dead.
+	web.HTTP2.MaxReadFrameSize = 16 << 10
 	return web
 }
 
