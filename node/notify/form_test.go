@@ -34,10 +34,7 @@ func deliver(t *testing.T, pasted string, n task.Notification, output string) (g
 			body, _ := io.ReadAll(r.Body)
 			got.body = string(body)
 		}
-		if r.URL.Host == "hooks.slack.com" {
-			return answer(200, "ok")(r)
-		}
-		return answer(200, `{"ok":true}`)(r)
+		return accept(r)
 	})
 	if err := s.Notify(t.Context(), task.Channel{URL: task.SecretURL(pasted)}, n); err != nil {
 		t.Fatalf("%s: %v", pasted, err)

@@ -50,6 +50,13 @@ func (p *postbox) talk(conn net.Conn) {
 			}
 		case command == "AUTH PLAIN "+encode("\x00anna\x00s3cret") && strings.Contains(p.mechanisms, "PLAIN"):
 			reply = "235 ok"
+		case command == "AUTH XOAUTH2 "+encode("user=anna\x01auth=Bearer s3cret\x01\x01"):
+			reply = "235 ok"
+		case strings.HasPrefix(command, "AUTH XOAUTH2 "):
+			reply = "501 the answer must be empty"
+			if ask("334 "+encode(`{"status":"401"}`)) == "" {
+				reply = "535 expired"
+			}
 		case word == "AUTH":
 			reply = "535 not accepted: " + command
 		case word == "MAIL" && begun:
@@ -118,6 +125,39 @@ func TestMailLogin(t *testing.T) {
 		if got := said(t, realSender(""), "smtp://anna:wrongword"+rest, aTest); !strings.Contains(got, "535") || !strings.HasSuffix(got, hidden+" ") {
 			t.Errorf("%s: a wrong password gives %q", mechanisms, got)
 		}
+	}
+}
+
+func TestMailURLChoosesTheMechanism(t *testing.T) {
+	rest := "@" + serve(t, (&postbox{mechanisms: "PLAIN XOAUTH2"}).talk) + "?to=anna@example.org&requirestarttls=no"
+	expect(t, realSender(""), "smtp://anna:s3cret"+rest+"&auth=OAuth2", aTest, "")
+	expect(t, realSender(""), "smtp://anna:wrongword"+rest+"&auth=oauth2", aTest, "535 expired")
+	expect(t, realSender(""), "smtp://anna:wrongword"+rest+"&auth=none", aTest, "")
+	expect(t, realSender(""), "smtp://anna:s3cret"+rest+"&auth=login", aTest, "535") // PLAIN would succeed
+}
+
+func TestMailAddresses(t *testing.T) {
+	p := &postbox{}
+	expect(t, realSender(""), "smtp://"+serve(t, p.talk)+"?requirestarttls=no&from=nas+jobs&to=root,a+b@x.org,%20c%2Bd@x.org", aTest, "")
+	to, mails := p.received()
+	if !slices.Equal(to, []string{"root", "a+b@x.org", "c+d@x.org"}) {
+		t.Fatalf("mails went to %q", to)
+	}
+	if from := mails[0].Header.Get("From"); from != "nas+jobs" {
+		t.Errorf("the mail is from %q", from)
+	}
+}
+
+func TestMailOptions(t *testing.T) {
+	pasted := "smtp://" + serve(t, (&postbox{}).talk) + "?requirestarttls=no&to=a@x.org&"
+	for _, option := range []string{"Subject=a", "title=a", "timeout=5s", "clienthost=auto", "encryption=None", "starttls=no", "useStartTLS=no", "skiptlsverify=yes"} {
+		expect(t, realSender(""), pasted+option, aTest, "")
+	}
+	for _, key := range []string{"clientid", "clientsecret", "refreshtoken", "tokenurl", "scopes", "colour"} {
+		expect(t, realSender(""), pasted+key+"=s3cret", aTest, "does not support")
+	}
+	for _, option := range []string{"auth=magic", "usehtml=perhaps", "from="} {
+		expect(t, realSender(""), pasted+option, aTest, "this URL is not accepted")
 	}
 }
 

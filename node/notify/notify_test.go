@@ -33,6 +33,19 @@ func answer(code int, body string) trip {
 	}
 }
 
+// accept answers as the service of the request does after a success.
+func accept(r *http.Request) (*http.Response, error) {
+	switch {
+	case r.URL.Host == "hooks.slack.com":
+		return answer(200, "ok")(r)
+	case r.URL.Host == "api.pushover.net":
+		return answer(200, `{"status":1}`)(r)
+	case strings.HasPrefix(r.URL.Path, "/_matrix/"):
+		return answer(200, `{"room_id":"!a:nas","event_id":"$1"}`)(r)
+	}
+	return answer(200, `{"ok":true}`)(r)
+}
+
 func sender(api, services trip) *Sender {
 	s := New(Config{API: api, Clock: sysclock.New(), Zone: time.UTC})
 	s.web.Transport, s.trusting.Transport = services, services
@@ -49,7 +62,7 @@ var channels = map[string]string{
 	"ntfy":       "https://ntfy.sh/s3cretTopic",
 	"own ntfy":   "ntfy://s3cretUser:s3cret%40pass@ntfy.example.org/s3cretTopic",
 	"slack":      "https://hooks.slack.com/services/TS3CRET001/BS3CRET002/s3cretABCDEFGHIJKLMNOPQR",
-	"discord":    "https://discord.com/api/webhooks/s3cret1/s3cretToken",
+	"discord":    "https://discord.com/api/webhooks/693853386302554172/s3cretToken",
 	"telegram":   "https://api.telegram.org/bot110201543:AAs3cretTqTZdXAdQ0ij3ep6nCcYz2n5PbE4/sendMessage?chat_id=s3cret",
 	"googlechat": "https://chat.googleapis.com/v1/spaces/s3cret/messages?key=s3cretKey&token=s3cretToken",
 	"pushover":   "pushover://shoutrrr:s3cretToken@s3cretUser",
@@ -67,11 +80,7 @@ func TestEveryChannelGetsTheMessage(t *testing.T) {
 		s := sender(answer(404, "{}"), func(r *http.Request) (*http.Response, error) {
 			text, _ := httputil.DumpRequest(r, true)
 			asked = string(text)
-			reply := `{"ok":true}`
-			if kind == "slack" {
-				reply = "ok"
-			}
-			return answer(200, reply)(r)
+			return accept(r)
 		})
 		if err := s.Notify(t.Context(), task.Channel{URL: task.SecretURL(pasted)}, backupFailed); err != nil {
 			t.Errorf("%s: %v", kind, err)

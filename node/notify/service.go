@@ -75,6 +75,9 @@ func (s *Sender) serviceExchange(ctx context.Context, pasted string, to *url.URL
 			e.web = s.trusting
 		}
 	}
+	if isOn(to, "skiptlsverify", false) { // the library's common name for that option
+		e.web = s.trusting
+	}
 	return e
 }
 

@@ -67,7 +67,7 @@ func TestGotifyPriority(t *testing.T) {
 		n     task.Notification
 		want  string
 	}{{"", aTest, "5"}, {"?priority=2", aTest, "2"}, {"", backupFailed, "8"}, {"?Priority=10", backupFailed, "10"}} {
-		if got := deliver(t, channels["gotify"]+c.query, c.n, "").body; !strings.Contains(got, `"priority": `+c.want+",") {
+		if got := deliver(t, channels["gotify"]+c.query, c.n, "").body; !strings.Contains(got, `"priority":`+c.want+",") {
 			t.Errorf("%q, %s: want priority %s in %s", c.query, c.n.Kind, c.want, got)
 		}
 	}
@@ -93,6 +93,9 @@ func TestServersOfOnesOwnNetwork(t *testing.T) {
 		"gotify://PLAIN/AzyoeNS.D4iJLVa?disabletls=yes":          "",
 		"gotify://SIGNED/AzyoeNS.D4iJLVa":                        "?insecureskipverify=yes",
 		"gotify://SIGNED/AzyoeNS.D4iJLVa?insecureskipverify=yes": "",
+		"ntfy://SIGNED/topic?skiptlsverify=yes":                  "",
+		"mattermost://SIGNED/token?skiptlsverify=yes":            "",
+		"mattermost://SIGNED/token?skiptlsverify=no":             "not trusted",
 		"https://PLAIN/hook":                                     "Write http://",
 		"https://SIGNED/hook?insecureskipverify=yes":             "install it",
 	} {

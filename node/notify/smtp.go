@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/smtp"
 	"net/textproto"
@@ -14,29 +15,51 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/nicholas-fedor/shoutrrr/pkg/format"
 	mailconfig "github.com/nicholas-fedor/shoutrrr/pkg/services/email/smtp"
 )
 
 // mailServer holds the settings of a mail channel.
 type mailServer struct {
 	*mailconfig.Config
-	login  bool   // the URL asks for AUTH LOGIN, which the library does not know
 	secret string // the notification URL, which must not appear in errors
 }
 
-// newMailServer lets the library parse a mail URL, so that its options mean what the library's documentation says.
+// mailOptions lists the options that a mail URL may have after mailURL. The library has more, which only its own sender implements.
+var mailOptions = []string{
+	"auth", "clienthost", "encryption", "from", "fromname", "requirestarttls", "skiptlsverify", "starttls", "to", "usehtml", "usestarttls",
+}
+
+// idleMailOptions have no effect. They are accepted because stored channels may have them.
+var idleMailOptions = []string{"subject", "timeout", "title"}
+
+// newMailServer reads a URL that mailURL has returned. The library parses only the values of the options. Its parser for whole URLs refuses
+// an address without a domain, such as root, which a relay in one's own network takes.
 func newMailServer(pasted string, to *url.URL) (*mailServer, error) {
-	query, known := to.Query(), *to
-	login := strings.EqualFold(query.Get("auth"), "login")
-	if login {
-		query.Set("auth", "Plain")
+	port, err := strconv.ParseUint(to.Port(), 10, 16)
+	if err != nil {
+		return nil, invalid("the port of this URL is above 65535.", "")
 	}
-	known.RawQuery = query.Encode()
-	var parsed mailconfig.Service
-	if err := parsed.Initialize(&known, nil); err != nil {
-		return nil, notAccepted(err, pasted)
+	c := &mailconfig.Config{Host: to.Hostname(), Port: uint16(port), Username: to.User.Username(),
+		Auth: mailconfig.AuthUnknown, Encryption: mailconfig.EncAuto, UseStartTLS: true, ClientHost: "localhost"}
+	c.Password, _ = to.User.Password()
+	query, fields := to.Query(), format.NewPropKeyResolver(c)
+	for _, key := range slices.Sorted(maps.Keys(query)) {
+		if !slices.Contains(mailOptions, key) && !slices.Contains(idleMailOptions, key) { // the key may be a part of a secret, so it is not shown
+			return nil, invalid("this URL has a mail option that lanjobs does not support.", "Use only "+strings.Join(mailOptions, ", ")+".")
+		}
+		value := query.Get(key)
+		if key == "from" || key == "to" {
+			value = strings.ReplaceAll(value, " ", "+") // the plus sign of anna+lan@example.org was decoded as a space
+		}
+		if err := fields.Set(key, value); err != nil {
+			return nil, notAccepted(fmt.Errorf("%s: %w", key, err), pasted)
+		}
 	}
-	return &mailServer{Config: parsed.Config, login: login, secret: pasted}, nil
+	if c.FromAddress == "" {
+		return nil, notAccepted(mailconfig.ErrFromAddressMissing, pasted)
+	}
+	return &mailServer{Config: c, secret: pasted}, nil
 }
 
 // mailSession is a connection to a mail server that is ready for mails.
@@ -102,7 +125,7 @@ func (m *mailServer) logIn(ctx context.Context, c *smtp.Client) error {
 	_, encrypted := c.TLSConnectionState()
 	auth := smtp.PlainAuth("", m.Username, m.Password, m.Host)
 	switch {
-	case m.Auth == mailconfig.AuthNone:
+	case m.Auth == mailconfig.AuthNone, m.Auth == mailconfig.AuthUnknown && m.Username == "":
 		return nil
 	case m.Auth == mailconfig.AuthCRAMMD5:
 		auth = smtp.CRAMMD5Auth(m.Username, m.Password)
@@ -110,7 +133,7 @@ func (m *mailServer) logIn(ctx context.Context, c *smtp.Client) error {
 		auth = bearerAuth{user: m.Username, token: m.Password}
 	case !encrypted && !slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, m.Host):
 		return invalid("the password is not sent to "+m.Host+" without encryption.", "Turn on TLS in the server, or leave the user and the password out of the URL.")
-	case m.login || slices.Contains(offered, "LOGIN") && !slices.Contains(offered, "PLAIN"):
+	case m.Auth == mailconfig.AuthLogin, slices.Contains(offered, "LOGIN") && !slices.Contains(offered, "PLAIN"):
 		auth = &loginAuth{answers: []string{m.Username, m.Password}}
 	}
 	if err := c.Auth(auth); err != nil {
