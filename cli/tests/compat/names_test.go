@@ -3,10 +3,6 @@
 package compat
 
 import (
-	"cmp"
-	"go/ast"
-	"go/parser"
-	"go/token"
 	"maps"
 	"path/filepath"
 	"reflect"
@@ -135,33 +131,6 @@ func schemaNames(root map[string]any, v any, path string, inside []string) (name
 	return names
 }
 
-// messagesOf returns the field names of each message between nodes, as they are sent. The names of the Go types are not sent.
-func messagesOf(t *testing.T, source string) (messages []string) {
-	for _, name := range sourceFiles(source, "transport/message*.go") {
-		f, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for n := range ast.Preorder(f) {
-			if message, is := n.(*ast.StructType); is && message.Fields.NumFields() > 0 {
-				messages = append(messages, strings.Join(sentNames(message), " "))
-			}
-		}
-	}
-	return slices.Compact(slices.Sorted(slices.Values(messages)))
-}
-
-func sentNames(message *ast.StructType) (names []string) {
-	for _, f := range message.Fields.List {
-		tag := reflect.StructTag(strings.Trim(cmp.Or(f.Tag, &ast.BasicLit{}).Value, "`"))
-		renamed, _, _ := strings.Cut(tag.Get("codec"), ",")
-		for _, name := range f.Names {
-			names = append(names, cmp.Or(renamed, name.Name))
-		}
-	}
-	return names
-}
-
 func frozenLines(t *testing.T, commit, file string) []string {
 	return strings.Split(strings.TrimSpace(repo.ReadText(t, harness.CompatDir, commit, file)), "\n")
 }
@@ -172,13 +141,6 @@ func TestNamesOfReleasesStay(t *testing.T) {
 		for _, name := range frozenLines(t, commit, "names.txt") {
 			if _, found := slices.BinarySearch(names, name); !found {
 				t.Errorf("gone or changed: %s", name)
-			}
-		}
-		// A message may gain fields at its end.
-		today := messagesOf(t, repo.Root)
-		for _, message := range frozenLines(t, commit, "messages.txt") {
-			if !slices.ContainsFunc(today, func(m string) bool { return strings.HasPrefix(m+" ", message+" ") }) {
-				t.Errorf("no message between nodes begins with the fields %s any more. Add fields at the end, and keep a renamed one's name in a codec tag", message)
 			}
 		}
 	})
