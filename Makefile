@@ -20,7 +20,7 @@ BESIDE  ?= 5
 ROUNDS  ?= 1
 export CGO_ENABLED ?= 0
 # An older Go fetches this version by itself. To use the installed one: make GOTOOLCHAIN=local
-export GOTOOLCHAIN = go1.27.3
+export GOTOOLCHAIN := $(shell sed -n 's/^toolchain //p' go.mod)
 # The program needs this flag. All targets get it, so that they share what was compiled.
 export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.

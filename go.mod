@@ -2,6 +2,8 @@ module lanjobs
 
 go 1.27.0
 
+toolchain go1.27.3
+
 exclude github.com/hashicorp/raft-boltdb/v2 v2.3.1
 
 require (

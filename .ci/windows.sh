@@ -3,6 +3,8 @@
 # It needs no Windows and no screen. Arguments go to the test of the program, as in: .ci/windows.sh -v -run TestWineRunsAService
 set -euo pipefail
 cd "$(dirname "$0")/.."
+GOTOOLCHAIN=$(sed -n 's/^toolchain //p' go.mod) # as in the Makefile
+export GOTOOLCHAIN
 
 need=()
 command -v wine >/dev/null || need+=(wine wine64)

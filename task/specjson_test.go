@@ -34,6 +34,16 @@ func TestSpecJSONIsThatOfTheStandardLibrary(t *testing.T) {
 	})
 }
 
+// Sums of specs are stored and compared between versions, so another Go must not escape texts in another way.
+func TestCanonicalJSONKeepsItsEscapes(t *testing.T) {
+	const text = "\"\\<>&\b\f\n\r\t\x00\x1b\u2028\u2029/é\x7f\ufffd"
+	const want = `"\"\\\u003c\u003e\u0026\b\f\n\r\t\u0000\u001b\u2028\u2029` + "/é\x7f\ufffd\""
+	got, err := (&Spec{Source: text, Stages: []StageSpec{{Items: []string{text}}}}).CanonicalJSON()
+	if err != nil || strings.Count(string(got), want) != 2 {
+		t.Errorf("%s lacks %s: %v", got, want, err)
+	}
+}
+
 func decodesLikeTheStandardLibrary(t rapid.TB, text string) {
 	want := new(Spec)
 	wantErr := json.Unmarshal([]byte(text), want)

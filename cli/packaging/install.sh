@@ -44,7 +44,7 @@ if [ "$action" = uninstall ]; then
 	exit
 fi
 
-[ -e bin/lanjobs ] || fail "Go is not in PATH, and bin/lanjobs is not built. With Go 1.26, and without sudo, first type: make build"
+[ -e bin/lanjobs ] || fail "Go is not in PATH, and bin/lanjobs is not built. With Go 1.27, and without sudo, first type: make build"
 export LANJOBS_DATA_DIR=bin/none # so that no newer program that an upgrade has left in a data folder answers instead
 version=$(bin/lanjobs version -o name) || fail "bin/lanjobs does not run on this machine. For other systems: make dist"
 umask 022
