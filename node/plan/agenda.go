@@ -146,7 +146,7 @@ func (a *agenda) cpuShare(o *outlook) float64 {
 // following one of its own stage. Work that is not timed may be over in a moment, so it does not wait long for other stages.
 func (a *agenda) nextSlot(o *outlook, need *claim) (position int, free float64) {
 	m := o.on
-	if m.quiet {
+	if m.quiet && m.free == 0 {
 		return freeSlot, unknown
 	}
 	enough := m.enough(need)

@@ -14,11 +14,6 @@ func Explain(v *View, job task.JobID, stage, shard int) []Reason {
 	if j == nil || j.Shard(stage, shard) == nil {
 		return nil
 	}
-	if v.Memory == nil {
-		known := *v
-		known.Memory = NewMemory()
-		v = &known
-	}
 	p := newPlacer(v)
 	if kind := p.forAll(j, stage, shard); kind != "" {
 		return []Reason{{Kind: kind}}

@@ -109,3 +109,37 @@ func TestNothingMovesBackAndForth(t *testing.T) {
 		t.Errorf("only %d moves", moves)
 	}
 }
+
+// The API asks without the leader's Memory, and on a member that hears no heartbeats.
+func TestEstimatesCanBeReadAtAnyTime(t *testing.T) {
+	kinds := []func(*task.Spec){
+		moving,
+		func(s *task.Spec) { s.Stages[0].Resources.MilliCPU = 1500 },
+		func(s *task.Spec) { s.Stages[0].Resources.MemoryMB, s.Priority = 100, 70 },
+		func(s *task.Spec) { s.Stages[0].PerMachine, s.Stages[0].Parallelism = 1, 2 },
+	}
+	for seed := range uint64(40) {
+		r := rand.New(rand.NewPCG(seed, 2))
+		h := newHousehold(t, append(randomHousehold(r), nas)...)
+		jobs := task.Map(kinds, func(kind func(*task.Spec)) *chore { return h.begin(randomFiles(r, 0.9).with(kind)) })
+		for range 10 {
+			h.pass(task.Millis(r.IntN(30_000)))
+			v := h.view()
+			v.Memory, v.Stranger = nil, r.IntN(2) == 0
+			for _, job := range jobs {
+				j := h.s.Jobs.Get(job.id)
+				times := task.Map(plan.MissedGains(v, j), func(g plan.Gain) float64 { return g.Seconds })
+				for _, reason := range plan.Explain(v, j.ID, 0, len(job.seconds)-1) {
+					times = append(times, reason.Slower.Needs, reason.Slower.FreeIn)
+				}
+				if left, ok := plan.NewLeft(v).Stage(j, 0, nil); ok {
+					times = append(times, left)
+				}
+				if slices.ContainsFunc(times, func(s float64) bool { return !(s >= 0 && s < 1e6) }) {
+					t.Fatalf("seed %d, job %s: %v", seed, j.ID, times)
+				}
+			}
+		}
+		task.Map(jobs, h.await)
+	}
+}

@@ -71,6 +71,11 @@ type placer struct {
 }
 
 func newPlacer(v *View) *placer {
+	if v.Memory == nil { // only the leader's writer has one
+		known := *v
+		known.Memory = NewMemory()
+		v = &known
+	}
 	p := &placer{View: v, members: v.members(), fits: map[fitKey]*fit{}, queues: map[string]*queue{}}
 	p.speeds, p.forecasts = v.knownSpeeds(), map[stageKey]*forecast{}
 	for _, m := range p.members {
