@@ -188,13 +188,50 @@ func (j *Job) leftNoFiles() bool {
 
 // makeRoom deletes finished jobs until the ledger has room for running work again, and returns their ids.
 func (s *State) makeRoom() (deleted []task.JobID) {
-	jobs, _ := s.givingWay(s.Size()-forNewJobs(s.bound), nil)
+	excess := s.Size() - forNewJobs(s.bound)
+	jobs, _ := s.givingWay(excess, nil)
+	if len(jobs) > 1 && s.Nodes.allHave(sparing) {
+		jobs = onlyNeeded(jobs, excess)
+	}
 	for _, j := range jobs {
 		s.deleteEarly(j)
 		jobEdit{s, j}.emit(task.EventJobCollect, task.Event{Reason: "the ledger is full"})
 		deleted = append(deleted, j.ID)
 	}
 	return deleted
+}
+
+// sparing is the level from which makeRoom uses onlyNeeded.
+var sparing = task.Feature{Level: 7}
+
+// onlyNeeded leaves out each job without which the others still free so many bytes. It spares small jobs first, so that many stay, and
+// among equal ones the last.
+func onlyNeeded(jobs []*Job, bytes int64) []*Job {
+	going := map[*Spec]int{}
+	frees := func(j *Job) int64 {
+		if going[j.Spec] == j.Spec.users { // a spec goes only with all its users
+			return j.size() + j.Spec.size
+		}
+		return j.size()
+	}
+	surplus := -bytes
+	for _, j := range jobs {
+		going[j.Spec]++
+		surplus += frees(j)
+	}
+	spared := map[*Job]bool{}
+	bySize := make([]*Job, len(jobs))
+	copy(bySize, jobs)
+	slices.Reverse(bySize)
+	slices.SortStableFunc(bySize, func(a, b *Job) int { return cmp.Compare(frees(a), frees(b)) })
+	for _, j := range bySize {
+		if size := frees(j); size <= surplus {
+			surplus -= size
+			going[j.Spec]--
+			spared[j] = true
+		}
+	}
+	return slices.DeleteFunc(jobs, func(j *Job) bool { return spared[j] })
 }
 
 // roomHint tells a person how to make room. It names the largest jobs, those that have ended first.

@@ -63,6 +63,38 @@ func TestOldFinishedJobsGiveWayOrTheSubmitIsRefused(t *testing.T) {
 	l.wantJobs("j1 j2 j4")
 }
 
+func TestOnlyNeededJobsGiveWay(t *testing.T) {
+	for _, c := range []struct {
+		level, shards int
+		deleted       string
+	}{
+		{Level, 20_000, "[j1]"},
+		{Level, 48_000, "[j3]"},
+		{Level, 60_000, "[j1 j3]"},
+		{Level, 80_000, "[j1 j2 j3]"},
+		{6, 48_000, "[j1 j2 j3]"},
+	} {
+		l := newLedger(t)
+		l.ok(0, nodeAt("b", 1, c.level), newest("a"))
+		for i, shards := range []int{15_000, 15_000, 45_000} {
+			id := fmt.Sprint("j", i+1)
+			l.ok(task.Second, submit(id, stage("main", shards)), &CancelJob{Job: task.JobID(id)})
+		}
+		if r := l.bounded(testBound, submit("j4", stage("main", c.shards))); fmt.Sprint(r.Deleted) != c.deleted || l.s.Size() > forNewJobs(testBound) {
+			t.Errorf("%+v: %+v, and the ledger has %d bytes", c, r, l.s.Size())
+		}
+	}
+}
+
+func TestJobsThatShareAListGiveWayTogether(t *testing.T) {
+	l, first, second := newLedger(t), submit("j2", batchStage(70_000, 5000)), submit("j3", stage("main", 1))
+	second.Spec, second.Digest = first.Spec, first.Digest
+	l.ok(0, newest("a"), submit("j1", stage("main", 15_000)), first, second)
+	l.ok(0, &CancelJob{Job: "j1"}, &CancelJob{Job: "j2"}, &CancelJob{Job: "j3"})
+	l.bounded(l.s.Size(), submit("j4", stage("main", 20_000)))
+	l.wantJobs("j1 j4")
+}
+
 func TestUnfetchedResultsNeverGiveWay(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, nodeAt("a", 1, Level), wideJob("j1", func(st *task.StageSpec) { st.Results = []string{"*"} }), wideJob("j2"), wideJob("j3"))

@@ -1,6 +1,10 @@
 package fsm
 
-import "lanjobs/task"
+import (
+	"slices"
+
+	"lanjobs/task"
+)
 
 // Level is the feature level of this binary. Raise it in a release that adds a command, a stored field or a row of task.Features, or that
 // changes what a command does.
@@ -84,4 +88,10 @@ func (ns *Nodes) Lacking(f task.Feature) *task.Problem {
 		}
 	}
 	return f.Lacking(started)
+}
+
+// allHave reports whether there are members, and all have a feature. Unlike Level, it gives the same answer in every version.
+func (ns *Nodes) allHave(f task.Feature) bool {
+	started := func(n *Node) bool { return n.Gone == "" && n.Incarnation > 0 }
+	return slices.ContainsFunc(ns.list, started) && ns.Level() >= f.Level
 }
