@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
 	"lanjobs/cli/follow"
 	"lanjobs/cli/reach"
+	"lanjobs/cli/run"
 	"lanjobs/cli/travel"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
@@ -241,12 +243,17 @@ func runRetry(ctx context.Context, c *command.Call) error {
 func endRetry(ctx context.Context, c *command.Call, j *apitype.JobView, from reach.Cursor) error {
 	var lacks error
 	if fetchesResults(c, j) {
-		results := &travel.Results{Call: c, Job: j.ID, Into: c.Input.Dir, Force: c.Flags.Bool("force"), Own: c.Flags.Bool("update")}
+		required := c.Flags.Bool("force") || startedByRun(ctx, c, j)
+		results := &travel.Results{Call: c, Job: j.ID, Keep: !required, Into: c.Input.Dir, Force: c.Flags.Bool("force"), Own: c.Flags.Bool("update")}
 		ended, err := fetchUntilEnd(ctx, c, results, from)
 		if err != nil {
 			return err
 		}
 		j, lacks = ended, results.Finish(ctx)
+		if lacks != nil && !required && ctx.Err() == nil {
+			c.Screen.Say("lanjobs: not all results were fetched: %v\n%sTo fetch the rest: lanjobs get %s, with --force or --into DIR", lacks, exit.Indent, j.ID)
+			lacks = nil
+		}
 	} else {
 		ended, err := follow.Jobs(ctx, c.API, []task.JobID{j.ID}, from, follow.Progress(c.Screen))
 		if err != nil {
@@ -261,6 +268,12 @@ func endRetry(ctx context.Context, c *command.Call, j *apitype.JobView, from rea
 		c.Screen.Say("lanjobs: to print its whole output in order: lanjobs logs %s -k", j.ID)
 	}
 	return cmp.Or(lacks, outcome(c, []apitype.JobView{*j}, true))
+}
+
+// startedByRun reports whether a job is known to come from lanjobs run, which must deliver its results. After submit, that is up to get.
+func startedByRun(ctx context.Context, c *command.Call, j *apitype.JobView) bool {
+	spec, err := storedSpec(ctx, c, j.ID)
+	return err == nil && (run.IsTyped(spec) || spec.Home.Waits || spec.HasReader())
 }
 
 // fetchesResults reports whether a retry copies the results of its job into the current folder, as lanjobs run does. Nobody has started

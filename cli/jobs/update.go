@@ -34,13 +34,18 @@ type update struct {
 	notes     []string          // what the person should know about spec
 }
 
+func storedSpec(ctx context.Context, c *command.Call, job task.JobID) (*task.Spec, error) {
+	spec := &task.Spec{}
+	return spec, c.API.Get(ctx, Jobs.PathOf(string(job), "spec"), url.Values{"format": {"json"}}, spec)
+}
+
 // findUpdate reads the corrected job from a job file. If file is empty, it looks where the job came from.
 func findUpdate(ctx context.Context, c *command.Call, j *apitype.JobView, file string, values map[string]string) (u *update, err error) {
-	u = &update{call: c, job: j, values: values, old: &task.Spec{}}
+	u = &update{call: c, job: j, values: values}
 	if u.set, err = setPairs(c); err != nil {
 		return nil, err
 	}
-	if err := c.API.Get(ctx, Jobs.PathOf(string(j.ID), "spec"), url.Values{"format": {"json"}}, u.old); err != nil {
+	if u.old, err = storedSpec(ctx, c, j.ID); err != nil {
 		return nil, err
 	}
 	switch {

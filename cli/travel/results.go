@@ -30,6 +30,7 @@ type Results struct {
 	Into  string
 	Force bool // overwrite existing files that have other content
 	Own   bool // the user's own job is trusted: writes may follow symbolic links out of the folder
+	Keep  bool // do not mark the results as fetched, so that the cluster keeps them for a later get
 	// Failed selects the files of failed tasks instead of the results. Each shard's go into a folder of their own: see FailedDir.
 	Failed bool
 	// Rescue is a fallback folder for results that cannot be written to r.Into. It is set if the node stops when this command exits.
@@ -92,7 +93,7 @@ func (r *Results) Finish(ctx context.Context) error {
 	if r.sayLeftOut(); !r.Failed && before.Ended != nil && before.State != task.JobSucceeded {
 		r.offerFailed(ctx)
 	}
-	if err != nil || len(r.Query) > 0 || r.Failed || before.Ended == nil {
+	if err != nil || len(r.Query) > 0 || r.Failed || r.Keep || before.Ended == nil {
 		return err
 	}
 	// Mark the results as fetched, unless the job was retried meanwhile and may have new ones. If a request fails, the cluster
