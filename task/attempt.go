@@ -63,7 +63,8 @@ type Outcome struct {
 	RunMillis Millis `json:"run_millis,omitempty"`
 	// Wait is the delay that the task requested when it postponed its shard. 0 means the retry policy's initial delay.
 	Wait Millis `json:"wait,omitempty"`
-	// Lacks is what the machine lacked. If it is set, the shard goes to another machine and the attempt does not count.
+	// Lacks is what the machine lacked. If it is set, the shard goes to another machine and the attempt does not count. A node sets it
+	// whenever it sees its machine at fault, and the leader clears it when no machine is left that could do better.
 	Lacks Need `json:"lacks,omitzero"`
 }
 

@@ -8,8 +8,8 @@ var Lacking = Feature{Level: 6}
 // Need is something that a shard needs on its machine.
 type Need struct {
 	Kind NeedKind `json:"kind"`
-	// Name is written as in the job file, except that the path of a file has its item filled in. It is empty for NeedRuntime, and for a
-	// program that only an exit code tells of.
+	// Name is written as in the job file, except that the path of a file has its item filled in. It is empty for the kinds of which a machine has
+	// only one, and for a program that only an exit code tells of.
 	Name string `json:"name,omitempty"`
 }
 
@@ -24,6 +24,9 @@ const (
 	NeedUser    NeedKind = "user"
 	NeedShell   NeedKind = "shell"
 	NeedRuntime NeedKind = "runtime" // docker or podman
+	NeedMemory  NeedKind = "memory"  // the machine has run out of it, not the task's own limit
+	NeedDisk    NeedKind = "disk"    // room on the data disk
+	NeedSystem  NeedKind = "system"  // processes, open files or something else of the operating system
 )
 
 // MachineNeeds returns what all shards of a stage need on a machine.
