@@ -186,7 +186,6 @@ func (c *computer) audit() (events []task.Event) {
 
 // finalHistory returns the history with the lines of the tasks, and the panics in the logs of nodes and guards.
 func (r *chaosRun) finalHistory() *chaostest.History {
-	r.Ledger.Mark(r.T)
 	r.mu.Lock()
 	h := r.history
 	r.mu.Unlock()
@@ -214,11 +213,9 @@ func (r *chaosRun) keepLogs(seed uint64, h *chaostest.History) string {
 		r.T.Fatal(err)
 	}
 	var story strings.Builder
-	r.Ledger.Mu.Lock()
-	for _, e := range r.Ledger.Lines {
+	for _, e := range r.Ledger.Lines() {
 		fmt.Fprintf(&story, "%s %s %s/%d fence %d on %s: %s\n", e.At.Format("15:04:05.000"), e.Event, e.Job, e.Shard, e.Fence, e.Node, e.Note)
 	}
-	r.Ledger.Mu.Unlock()
 	r.Write(filepath.Join(dir, "tasks-and-faults.txt"), story.String())
 	history, _ := json.Marshal(h) // it has only plain values
 	r.Write(filepath.Join(dir, "history.json"), string(history))

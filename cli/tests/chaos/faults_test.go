@@ -109,7 +109,7 @@ func (r *chaosRun) strike(step chaostest.Step) (missing string) {
 
 // beginBurst submits a job of very short shards, and gives it the time to get up to speed.
 func (s *strike) beginBurst() {
-	from := s.Ledger.Mark(s.T)
+	from := s.Ledger.Mark()
 	s.submit(chaostest.Burst, s.dice)
 	s.within(3*time.Second, func() bool {
 		return len(slices.DeleteFunc(s.lines(from), func(l chaostest.Line) bool { return l.Work != chaostest.Burst || l.Verb != chaostest.Starts })) > burstShards/5
@@ -189,7 +189,7 @@ func (s *strike) leads(c *computer) bool {
 // other fault may keep the cluster from deciding.
 func (s *strike) hold() bool {
 	if c := s.victims[0]; s.Long && len(s.victims) == 1 {
-		now := s.Ledger.Mark(s.T)
+		now := s.Ledger.Mark()
 		before := slices.DeleteFunc(s.lines(0)[:now], func(l chaostest.Line) bool {
 			return l.Machine != c.Name || l.Verb != chaostest.Acts || l.Work == chaostest.Burst || time.Since(l.At) > 2*time.Second
 		})

@@ -91,9 +91,7 @@ func (r *chaosRun) say(verb chaostest.Verb, machine string, fault chaostest.Faul
 
 // lines returns what was said from a position on.
 func (r *chaosRun) lines(from int) []chaostest.Line {
-	r.Ledger.Mu.Lock()
-	defer r.Ledger.Mu.Unlock()
-	return task.Map(r.Ledger.Lines[from:], func(e harness.Entry) chaostest.Line {
+	return task.Map(r.Ledger.Lines()[from:], func(e harness.Entry) chaostest.Line {
 		l := chaostest.Line{At: e.At, Verb: chaostest.Verb(e.Event), Shard: e.Shard, Fence: task.Fence(e.Fence), Machine: e.Node}
 		if job := strings.Split(e.Job, "/"); len(job) == 3 {
 			l.Work, l.Job, l.Stage = chaostest.Work(job[0]), task.JobID(job[1]), job[2]

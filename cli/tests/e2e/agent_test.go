@@ -105,7 +105,7 @@ func TestProcAgentAndGuardFrozen(t *testing.T) {
 	l.Signal(syscall.SIGSTOP, guard, on.PID())
 	starts := l.Starts("asleep", 2, 60*time.Second)
 	old := starts[0].Exec
-	thawed := l.Ledger.Mark(t)
+	thawed := l.Ledger.Mark()
 	l.Signal(syscall.SIGCONT, guard, on.PID())
 	l.WaitFor(10*time.Second, "the old task is dead", func() bool { return len(on.Tasks()) == 0 })
 	l.Ledger.SoonDead(t, thawed, "asleep", old)

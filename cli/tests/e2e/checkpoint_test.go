@@ -98,7 +98,7 @@ func TestProcStaleSaves(t *testing.T) {
 	on.Freeze()
 	found, _ := strconv.Atoi(l.Starts("stale", 2, 60*time.Second)[1].Note)
 	renewedFor(l, l.Others(on)[0], id, 2, harness.ShortLease.Milliseconds())
-	thawed := l.Ledger.Mark(t)
+	thawed := l.Ledger.Mark()
 	on.Thaw()
 	l.WaitFor(10*time.Second, "the old command is dead", func() bool { return len(on.Tasks()) == 0 })
 	l.Ledger.SoonDead(t, thawed, "stale", first.Exec)

@@ -63,7 +63,7 @@ func dead(l *harness.Lab, n *harness.Member, job string) (end int) {
 	if left := n.Tasks(); len(left) > 0 {
 		l.T.Errorf("%s: processes %v are left", job, left)
 	}
-	return l.Ledger.Mark(l.T)
+	return l.Ledger.Mark()
 }
 
 // TestProcLeftoverChild: an attempt ends with its command, even if a child keeps its pipes open.

@@ -3,7 +3,6 @@
 package harness
 
 import (
-	"bufio"
 	"fmt"
 	"os"
 	"slices"
@@ -18,12 +17,14 @@ import (
 // ledger collects one short line per event from tasks, through a FIFO outside the cluster. It adds the time itself, so that only one clock
 // counts. A line is short enough for a pipe to take it in one piece.
 type ledger struct {
-	Path  string
-	Pipe  *os.File
-	done  chan struct{}
-	Mu    sync.Mutex
-	Lines []Entry
-	marks int
+	Path string
+	Pipe *os.File
+	done chan struct{}
+	raw  syscall.RawConn
+
+	mu    sync.Mutex
+	lines []Entry // only grows
+	rest  string  // the beginning of a line
 }
 
 // Entry is one line that a task has written to the test's ledger. Its fields are named after the task's environment variables.
@@ -50,34 +51,68 @@ func openLedger(t *testing.T, path string) *ledger {
 		t.Fatal(err)
 	}
 	// Opened for reading and writing, so that no task has to wait for a reader and there is no end of file.
-	pipe, err := os.OpenFile(path, os.O_RDWR, 0)
+	pipe, err := os.OpenFile(path, os.O_RDWR|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := &ledger{Path: path, Pipe: pipe, done: make(chan struct{})}
+	raw, err := pipe.SyscallConn()
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := &ledger{Path: path, Pipe: pipe, raw: raw, done: make(chan struct{})}
 	go l.collect()
 	return l
 }
 
+// collect reads lines as they come, so that their times are right and no task waits.
 func (l *ledger) collect() {
 	defer close(l.done)
-	for lines := bufio.NewScanner(l.Pipe); lines.Scan(); {
-		f := strings.SplitN(lines.Text(), " ", 9)
-		if len(f) < 8 {
-			continue
+	_ = l.raw.Read(func(fd uintptr) (done bool) {
+		l.drain(fd)
+		return false
+	})
+}
+
+// Lines returns all lines that were written before the call, however far collect lags behind.
+func (l *ledger) Lines() []Entry {
+	_ = l.raw.Control(l.drain) // fails only after close
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Clip(l.lines)
+}
+
+// drain reads until the pipe is empty.
+func (l *ledger) drain(fd uintptr) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var buf [4096]byte
+	for {
+		n, _ := syscall.Read(int(fd), buf[:])
+		if n <= 0 {
+			return
 		}
-		e := Entry{At: time.Now(), Event: f[0], Job: f[1], Exec: f[2], Node: f[6]}
-		e.Fence, _ = strconv.ParseUint(f[3], 10, 64)
-		e.Shard, _ = strconv.Atoi(f[4])
-		e.Attempt, _ = strconv.Atoi(f[5])
-		e.PID, _ = strconv.Atoi(f[7])
-		if len(f) == 9 {
-			e.Note = f[8]
+		lines := strings.Split(l.rest+string(buf[:n]), "\n")
+		l.rest = lines[len(lines)-1]
+		for _, line := range lines[:len(lines)-1] {
+			l.add(line)
 		}
-		l.Mu.Lock()
-		l.Lines = append(l.Lines, e)
-		l.Mu.Unlock()
 	}
+}
+
+func (l *ledger) add(line string) {
+	f := strings.SplitN(strings.TrimSuffix(line, "\r"), " ", 9)
+	if len(f) < 8 {
+		return
+	}
+	e := Entry{At: time.Now(), Event: f[0], Job: f[1], Exec: f[2], Node: f[6]}
+	e.Fence, _ = strconv.ParseUint(f[3], 10, 64)
+	e.Shard, _ = strconv.Atoi(f[4])
+	e.Attempt, _ = strconv.Atoi(f[5])
+	e.PID, _ = strconv.Atoi(f[7])
+	if len(f) == 9 {
+		e.Note = f[8]
+	}
+	l.lines = append(l.lines, e)
 }
 
 func (l *ledger) close() {
@@ -87,10 +122,8 @@ func (l *ledger) close() {
 
 // Of returns the lines of a job with one of the events, or all its lines.
 func (l *ledger) Of(job string, events ...string) []Entry {
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
 	var out []Entry
-	for _, e := range l.Lines {
+	for _, e := range l.Lines() {
 		if e.Job == job && (len(events) == 0 || slices.Contains(events, e.Event)) {
 			out = append(out, e)
 		}
@@ -100,36 +133,13 @@ func (l *ledger) Of(job string, events ...string) []Entry {
 
 func (l *ledger) Count(job, event string) int { return len(l.Of(job, event)) }
 
-// Mark returns the current position in the log that all tasks of a test share. It sends a line of its own through that log's pipe and
-// waits for it, so that no earlier line is still on its way.
-func (l *ledger) Mark(t *testing.T) (place int) {
-	t.Helper()
-	l.Mu.Lock()
-	l.marks++
-	name := fmt.Sprintf("mark-%d", l.marks)
-	l.Mu.Unlock()
-	if _, err := fmt.Fprintf(l.Pipe, "mark %s - 0 0 0 - 0\n", name); err != nil {
-		t.Fatal(err)
-	}
-	for end := time.Now().Add(Patience); ; time.Sleep(time.Millisecond) {
-		l.Mu.Lock()
-		place = slices.IndexFunc(l.Lines, func(e Entry) bool { return e.Job == name })
-		l.Mu.Unlock()
-		if place >= 0 {
-			return place
-		}
-		if time.Now().After(end) {
-			t.Fatalf("not within %s: a line of the test's own comes through the ledger", Patience)
-		}
-	}
-}
+// Mark returns the current position in the log that all tasks of a test share.
+func (l *ledger) Mark() int { return len(l.Lines()) }
 
 // Since returns the lines that a job's tasks wrote after a position returned by mark.
 func (l *ledger) Since(mark int, job string) []Entry {
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
 	var out []Entry
-	for _, e := range l.Lines[mark:] {
+	for _, e := range l.Lines()[mark:] {
 		if e.Job == job {
 			out = append(out, e)
 		}
@@ -154,18 +164,17 @@ func (l *ledger) SoonDead(t *testing.T, mark int, job, exec string) {
 
 // text formats the tasks' lines for the report of a failed test. It omits "tick" and "saved" lines unless a pause follows them.
 func (l *ledger) text() string {
-	l.Mu.Lock()
-	defer l.Mu.Unlock()
+	lines := l.Lines()
 	var b strings.Builder
 	dull := func(e Entry) bool { return e.Event == "tick" || e.Event == "saved" }
 	next := map[string]Entry{} // the next line of the same execution and kind
-	shown := make([]bool, len(l.Lines))
-	for i, e := range slices.Backward(l.Lines) {
+	shown := make([]bool, len(lines))
+	for i, e := range slices.Backward(lines) {
 		n, more := next[e.Exec+e.Event]
 		shown[i] = !dull(e) || !more || n.At.Sub(e.At) > time.Second
 		next[e.Exec+e.Event] = e
 	}
-	for i, e := range l.Lines {
+	for i, e := range lines {
 		if !shown[i] {
 			continue
 		}

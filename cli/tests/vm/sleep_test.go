@@ -68,7 +68,7 @@ func (c *vmCluster) killsATaskThatSleptPastItsLease() {
 	if expired := c.Events(c.a, job.id, "lease.expire"); len(expired) != 1 || starts[1].Node == "pc" || starts[1].Note != "1" {
 		c.T.Errorf("want one expired lease, and a start elsewhere from checkpoint 1: %+v, %+v", expired, starts)
 	}
-	asleep := c.Ledger.Mark(c.T)
+	asleep := c.Ledger.Mark()
 	c.pc.wake()
 	c.pc.await("the old task is gone", func() bool { _, code := c.pc.try("kill -0 " + strconv.Itoa(starts[0].PID)); return code != 0 })
 	c.Ledger.SoonDead(c.T, asleep, job.name, starts[0].Exec)
