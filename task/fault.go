@@ -3,18 +3,18 @@ package task
 // Faults is the feature that a machine's failure uses no attempt, whatever the machine has lacked.
 var Faults = Feature{Level: 7}
 
-// Fault says whether the task or its machine has failed.
-type Fault string
+// Blame says whether the task or its machine has failed.
+type Blame string
 
-// The values of Fault.
+// The values of Blame.
 const (
-	NoFault      Fault = ""        // the attempt has succeeded, was put off, or was stopped on purpose
-	TaskFault    Fault = "task"    // counts toward retry.attempts
-	MachineFault Fault = "machine" // the machine has lacked something, or was lost
+	NoFault      Blame = ""        // the attempt has succeeded, was put off, or was stopped on purpose
+	TaskFault    Blame = "task"    // counts toward retry.attempts
+	MachineFault Blame = "machine" // the machine has lacked something, or was lost
 )
 
 // Fault returns whose fault the end of an attempt is.
-func (p RetryPolicy) Fault(o Outcome) Fault {
+func (p RetryPolicy) Fault(o Outcome) Blame {
 	switch p.Judge(o) {
 	case VerdictRetry, VerdictElsewhere, VerdictPermanent:
 		return TaskFault
