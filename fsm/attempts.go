@@ -49,6 +49,7 @@ func (c *Report) accept(s *State, r *task.Report) *task.Problem {
 			return problem
 		}
 	}
+	e.addFault(o)
 	e.addUsage(r.Usage, o)
 	e.endAttempt(o, outputs)
 	return nil

@@ -69,9 +69,10 @@ type Stage struct {
 	shards   cow.Array[Shard]
 	ready    *ready.Set // the shards that may start now; not stored in snapshots
 
-	Setups []Setup // how the setup script has fared on each machine; replaced by a copy on every change; level 4
-	Shares []Share // what each machine has done; level 7
-	Moves  int32   // how often an attempt was asked to move; level 7
+	Setups []Setup  // how the setup script has fared on each machine; replaced by a copy on every change; level 4
+	Shares []Share  // what each machine has done; level 7
+	Faults []Faults // what has failed on each machine; replaced by a copy on every change; level 7
+	Moves  int32    // how often an attempt was asked to move; level 7
 
 	// The following fields are not stored in snapshots.
 	sizes     *sizes // may be nil

@@ -98,7 +98,7 @@ func (st *Stage) weight() (n int64) {
 	for _, item := range st.Items {
 		n += int64(len(item)) + 16
 	}
-	return n + int64(len(st.Pins))*16 + setupsWeight(st.Setups) + int64(len(st.Shares))*shareWeight
+	return n + int64(len(st.Pins))*16 + setupsWeight(st.Setups) + int64(len(st.Shares))*shareWeight + int64(len(st.Faults))*faultsWeight
 }
 
 func (sp *Spec) weight() int64 { return int64(len(sp.JSON) + len(sp.Digest)) }

@@ -316,7 +316,7 @@ func (st *Stage) Code(c *wire.Codec) {
 	if c.Fields(&st.State, &st.Broken, &st.Stopping, &st.Reason, &st.Items, &st.Pins, &st.Opened); c.Reading && st.State > task.StageCancelled {
 		c.Fail()
 	}
-	withShares := c.Reading || len(st.Shares) > 0 || st.Moves > 0
+	withShares := c.Reading || st.measured()
 	if withShares || len(st.Setups) > 0 || st.Asked {
 		c.Fields(&st.Setups)
 	}
@@ -324,7 +324,7 @@ func (st *Stage) Code(c *wire.Codec) {
 		c.Fields(&st.Asked)
 	}
 	if withShares {
-		c.Fields(&st.Shares, &st.Moves)
+		c.Fields(&st.Shares, &st.Moves, &st.Faults)
 	}
 }
 

@@ -28,6 +28,7 @@ type Share struct {
 	Run, CPU, Transfer task.Millis
 	PeakMB             int          // of the largest attempt
 	Ended              task.Instant // of the last one
+	SumMB              int64        // the sum of the peaks of those that succeeded
 }
 
 // shareWeight is the number of bytes counted for a Share.
@@ -58,6 +59,7 @@ func (e shardEdit) addUsage(u task.Usage, o task.Outcome) {
 	s := &e.st.Shares[e.st.shareAt(node)]
 	if e.spec.Retry.Judge(o) == task.VerdictSucceeded {
 		s.Succeeded++
+		s.SumMB += int64(max(u.PeakMB, 0))
 	}
 	s.Run += clampDuration(u.Run)
 	s.CPU += clampDuration(u.CPU)
@@ -69,10 +71,13 @@ func (e shardEdit) addUsage(u task.Usage, o task.Outcome) {
 // dropShares forgets the attempts of a stage that starts over, so that its shards do not count twice.
 func (e stageEdit) dropShares() {
 	e.addWeight(-int64(len(e.st.Shares)) * shareWeight)
+	e.setFaults(without(e.st.Faults, func(f Faults) bool { return e.st.ShareOf(f.Node).Succeeded > 0 })) // or it would seem to have only failed
 	e.st.Shares = nil
 }
 
 // storesSpeeds reports whether the job has something that needs task.Speeds.
 func (j *Job) storesSpeeds() bool {
-	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return len(st.Shares) > 0 || st.Moves > 0 })
+	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return st.measured() })
 }
+
+func (st *Stage) measured() bool { return len(st.Shares)+len(st.Faults) > 0 || st.Moves > 0 }

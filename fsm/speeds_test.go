@@ -58,8 +58,9 @@ func (m *model) addUsage(node task.NodeID, r task.Report) {
 	s := st.shares[node]
 	if st.shards[r.Shard].state == "done" {
 		s.Succeeded++
+		s.SumMB += int64(u.PeakMB)
 	}
-	st.shares[node] = Share{node, s.Succeeded, s.Run + u.Run, s.CPU + u.CPU, s.Transfer + u.Fetch.Took + u.Save.Took, max(s.PeakMB, u.PeakMB), m.clock}
+	st.shares[node] = Share{node, s.Succeeded, s.Run + u.Run, s.CPU + u.CPU, s.Transfer + u.Fetch.Took + u.Save.Took, max(s.PeakMB, u.PeakMB), m.clock, s.SumMB}
 }
 
 func (m *mStage) compareShares(st *Stage) error {
@@ -89,6 +90,10 @@ func (w laterWork) speeds() {
 	}
 	w.must(&MoveShard{Fence: l.Fence, Stop: true}, measured(moved(l), someUsage))
 	w.must(measured(exitOf(w.lease("jspeeds", 0), 0), someUsage), &MoveShard{Fence: w.lease("jspeeds", 1).Fence})
+	w.must(submit("jfaults", stage("main", 2)))
+	killed := exitOf(w.lease("jfaults", 0), 137)
+	killed.Reports[0].Outcome.Lacks = task.Need{Kind: task.NeedMemory}
+	w.must(killed, exitOf(w.lease("jfaults", 1), 1))
 }
 
 func TestSharesCountEachMeasuredAttemptOnce(t *testing.T) {
@@ -98,7 +103,7 @@ func TestSharesCountEachMeasuredAttemptOnce(t *testing.T) {
 	l.ok(1, first, first)
 	frozen, digest := l.s.Snapshot(), l.s.Digest()
 	l.ok(1, measured(exit("j1", 0, 1, l.one("j1", 0, 1), 1), task.Usage{Run: 100, CPU: -5, PeakMB: 10}))
-	want := []Share{{Node: "a", Succeeded: 1, Run: 1000, CPU: 700, Transfer: 23, PeakMB: 30, Ended: l.s.Clock}}
+	want := []Share{{Node: "a", Succeeded: 1, Run: 1000, CPU: 700, Transfer: 23, PeakMB: 30, Ended: l.s.Clock, SumMB: 30}}
 	l.ok(1, exitOf(l.s.Leases.Get(l.at("j1", "b", 2)), 0), measured(exit("j1", 0, 3, 99, 0), someUsage)) // not measured, and stale
 	st := &reread(t, l.s).Jobs.Get("j1").Stages[0]
 	if !slices.Equal(st.Shares, want) || st.ShareOf("a") != want[0] || st.ShareOf("b") != (Share{}) {

@@ -105,6 +105,6 @@ const slowFailure = 5 * task.Minute
 
 // unsettled reports whether an attempt may have failed because its machine had just woken. wait is the time until the machine has settled.
 func (e shardEdit) unsettled() (wait task.Millis, is bool) {
-	settled, took := e.node().Wake.Settled, e.sh.Ended.Sub(e.sh.Granted)
+	settled, took := e.node().Wake.Settled, e.s.Clock.Sub(e.sh.Granted)
 	return max(settled-e.s.Led, 0), settled > 0 && e.s.Led-took < settled && e.s.Led < settled+slowFailure
 }

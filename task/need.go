@@ -26,6 +26,7 @@ const (
 	NeedRuntime NeedKind = "runtime" // docker or podman
 	NeedMemory  NeedKind = "memory"  // the machine has run out of it, not the task's own limit
 	NeedDisk    NeedKind = "disk"    // room on the data disk
+	NeedStart   NeedKind = "start"   // whatever else the command needs to start, such as a right; the message says what
 	NeedSystem  NeedKind = "system"  // processes, open files or something else of the operating system
 )
 

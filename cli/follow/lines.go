@@ -72,7 +72,7 @@ func (l *lines) update(jobs []apitype.JobView) {
 	}
 }
 
-// tell prints the news, why jobs wait, and which machines do not answer.
+// tell prints the news, why jobs wait, and which machines fail or do not answer.
 func (l *lines) tell(jobs []apitype.JobView) {
 	l.stuck, l.many = false, len(jobs) > 1
 	l.flush()
@@ -81,7 +81,7 @@ func (l *lines) tell(jobs []apitype.JobView) {
 		if text := l.waits.update(j, l.screen.Clock.Awake()); text != "" {
 			l.line(jobPrefix(jobs, j) + text)
 		}
-		for _, text := range l.absences.due(j, l.screen.Clock.Awake()) {
+		for _, text := range append(l.faults.due(j), l.absences.due(j, l.screen.Clock.Awake())...) {
 			l.line(jobPrefix(jobs, j) + text)
 		}
 	}

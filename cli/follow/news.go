@@ -19,6 +19,7 @@ type news struct {
 	lost        map[ShardKey]lostLease // the last failed or lost attempt of each shard that has not restarted yet
 	checkpoints map[ShardKey]uint64    // the number of each shard's latest checkpoint
 	absences    absences
+	faults      faults
 	notes       []note
 	list        shardLister // nil if shards are named by their numbers only
 	items       items
@@ -59,7 +60,7 @@ func (l lostLease) cause(kind string) string {
 const newsLimit = 10_000
 
 func newNews() *news {
-	return &news{lost: map[ShardKey]lostLease{}, checkpoints: map[ShardKey]uint64{}, absences: absences{}}
+	return &news{lost: map[ShardKey]lostLease{}, checkpoints: map[ShardKey]uint64{}, absences: absences{}, faults: faults{}}
 }
 
 // take returns the sentences that wait to be printed.
@@ -144,7 +145,7 @@ func noteOn(e task.Event, shards, text string) note {
 }
 
 func (n *news) released(e task.Event) {
-	if e.End == task.EndUnstarted {
+	if e.End == task.EndUnstarted || n.faults.note(e) {
 		return
 	}
 	succeeded, l := e.To == task.ShardSucceeded.String(), lostLease{e.NodeName, screen.OneLine(e.Reason), e.End}

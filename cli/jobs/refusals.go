@@ -86,6 +86,8 @@ func (r *refusals) describe(e task.Event) (what, hint string) {
 		return fmt.Sprintf("%s does not find a program of the command (%s)", e.NodeName, reason), programHint
 	case need.Kind == task.NeedProgram && (e.End != task.EndUnmet || slices.Contains(st.Programs, need.Name)):
 		return fmt.Sprintf("%s does not have the program %s", e.NodeName, name), programHint
+	case e.End != task.EndUnmet: // the job's progress tells of other failures of a machine
+		return "", ""
 	case need.Kind == task.NeedRuntime:
 		return fmt.Sprintf("%s cannot run images (%s)", e.NodeName, reason), "To see what to do, run there: lanjobs doctor"
 	case need.Kind != task.NeedFolder || !slices.Contains(st.MachineNeeds(), need):

@@ -106,6 +106,9 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 	a.Fact("key", j.Key)
 	a.Fact("values", task.ShowParams(j.Params))
 	a.Fact("labels", screen.LabelText(j.Labels))
+	for _, f := range j.Faults {
+		a.Fact("machine", screen.OneLine(f.Text()))
+	}
 	a.Fact("reason", j.Reason)
 	if note := jobNote(j); note != j.Reason {
 		a.Fact("note", note)

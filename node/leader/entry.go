@@ -111,9 +111,6 @@ func (t *term) decide(s *fsm.State, d *draft, now task.Instant) {
 		case *fsm.Report:
 			p := presence[c.Node]
 			p.Ending += len(c.Reports)
-			if slices.ContainsFunc(c.Reports, func(r task.Report) bool { return r.Outcome.End == task.EndSetupFailed }) {
-				p.Want = 0 // until the ledger knows of the failure, the machine could get more shards of that stage
-			}
 			presence[c.Node] = p
 			d.orders = d.orders || mayStopOthers(s, c)
 		}

@@ -214,7 +214,7 @@ func (t *term) due(s *fsm.State) (task.Instant, bool) {
 	if d, has := plan.NextDrain(s, s.Clock); has && (!ok || d < at) {
 		at, ok = d, true
 	}
-	if d, has := t.memory.SetupDue(); has && (!ok || d < at) {
+	if d, has := t.memory.HoldEnds(); has && (!ok || d < at) {
 		at, ok = d, true
 	}
 	return at, ok

@@ -101,7 +101,8 @@ func (p *placer) mayGoAhead(j *fsm.Job, stage int, m *member) bool {
 	if q.Max > 0 || q.PerMachine > 0 || q.Balance.Fixed() || j.Span(stage) != nil || !j.Spec.MayWait(st) || len(p.aheadOf(j, stage)) > 0 {
 		return false
 	}
-	return slices.ContainsFunc(p.machinesFor(j, stage).candidates, func(c candidate) bool { return c.member == m })
+	f := p.machinesFor(j, stage)
+	return m.limitedBy(&f.need) == "" && slices.ContainsFunc(f.candidates, func(c candidate) bool { return c.member == m })
 }
 
 // eachPlaced calls f with the shards of a stage that this call of Place has given to each machine.

@@ -71,8 +71,8 @@ func (m *member) limitedBy(need *claim) Kind {
 	case l == nil:
 	case m.atLimit(l):
 		return KindPerMachine
-	case m.atStageLimit(l.stage):
-		return KindStageLimit
+	case m.stageLimitedBy(l.stage) != "":
+		return m.stageLimitedBy(l.stage)
 	case m.choose(l.asks, nil).missing > 0:
 		return KindGPUBusy
 	case len(l.ahead) > 0 && m.choose(l.asks, l.ahead).missing > 0:
@@ -170,6 +170,7 @@ func (m *member) take(l *limits) (indexes []int) {
 	if l.stage != nil {
 		running := m.inStage(l.stage.key)
 		m.stages[l.stage.key] = running + 1
+		m.usedMB += l.stage.rations[m.at].needMB
 	}
 	for _, i := range m.choose(l.asks, l.ahead).at {
 		card := &m.cards[i]

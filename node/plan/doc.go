@@ -12,6 +12,9 @@
 //  2. When would each finish it? forecast.go adds up waiting, transfer and run time, from package speed and each machine's agenda.go.
 //  3. Which one takes it? choose.go drops the machines that another outruns, and balance.go chooses among the rest.
 //
+// faults.go decides whether a failure is the machine's, and holds.go then keeps the stage from that machine. suspects.go does so after
+// failures that do not name their cause. crowd.go learns how many tasks fit a machine's memory.
+//
 // line.go and keep.go keep room for large stages, which would otherwise starve. ahead.go gives full machines a supply of very short
 // shards. Learn turns measurements into estimates, and Move takes shards back from slow machines. Explain takes the same three steps to
 // say why a shard does not run.

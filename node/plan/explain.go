@@ -98,20 +98,20 @@ func (p *placer) perMachine(c *cursor, judge func(*member) Kind) []Reason {
 	out := make([]Reason, len(p.members))
 	for i, m := range p.members {
 		r := Reason{Node: m.id, Kind: p.judgeStage(queue, spec, c.fit, m), Held: m.held, Slots: m.info.Slots}
-		r.Setup = p.failedSetup(c.job, c.stage, m.id)
-		lack := cmp.Or(p.Lacks.of(spec, m.id), p.lackedForShard(c.job, c.stage, m.id))
-		switch {
-		case r.Kind != "":
-		case r.Setup != nil:
-			r.Kind = KindSetup
-		case lack != nil:
-			r.Kind = KindLacks
-		default:
+		if submitted := len(c.job.Stages) > 0; submitted && r.Kind == "" {
+			r.Hold = p.holdOn(c.job, c.stage, m.id)
+			r.Kind = r.Hold.kind
+		}
+		if r.Kind == "" {
 			r.Kind = judge(m)
 		}
 		switch r.Kind {
+		case KindCrowded:
+			r.Lack = p.Lacks[stageLack(c.job, c.stage, m.id, lackCrowded)]
+		case KindMemory:
+			r.NeedMB = m.memoryNeed(c.job, c.stage)
 		case KindLacks:
-			if lack != nil {
+			if lack := p.Lacks.of(spec, m.id); lack != nil {
 				r.Lack = *lack
 			}
 			if spec.Image == "" && lacksShell(c.fit.shell, m.info) {

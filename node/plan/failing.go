@@ -12,7 +12,6 @@ import (
 // Limits for finding machines on which attempts fail although they succeed elsewhere.
 const (
 	failingOf      = 20       // how many of a machine's most recent attempts are considered
-	failingMin     = 5        // minimum number of failures before a machine is reported
 	failingSpan    = task.Day // attempts older than this are ignored
 	failingScanned = 200_000  // maximum number of jobs and shards that one scan reads
 	failingSlice   = 4_000    // jobs and shards read per step, so that the ledger is locked for less than a millisecond
@@ -22,7 +21,7 @@ const (
 type Failing struct{ Failed, Of int }
 
 // Flagged reports whether so many attempts failed only on this machine that the machine is probably faulty.
-func (f Failing) Flagged() bool { return f.Failed >= failingMin && 2*f.Failed >= f.Of }
+func (f Failing) Flagged() bool { return f.Failed >= minFailures && 2*f.Failed >= f.Of }
 
 func (f Failing) String() string {
 	return fmt.Sprintf("%d of its last %d attempts failed and then succeeded elsewhere", f.Failed, f.Of)
@@ -119,6 +118,8 @@ func noteShard(s *fsm.State, newest map[task.NodeID][]ending, sh *fsm.Shard) {
 		if a.Counted && left > 0 {
 			note(a.Node, a.Ended, blames)
 			left--
+		} else if a.Outcome.Lacks.Kind == task.NeedStart {
+			note(a.Node, a.Ended, blames)
 		}
 	}
 }

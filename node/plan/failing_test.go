@@ -40,12 +40,12 @@ func TestAMachineThatFailsWhereOthersSucceedIsFlagged(t *testing.T) {
 	want("bad", 0, 4, false) // no shard has succeeded on another machine yet
 	for i := range 4 {
 		b.attempt("good", i, works)
+		want("bad", i+1, 4, i+1 >= 3)
 	}
-	want("bad", 4, 4, false)
 	b.attempt("bad", 4, works)
 	b.attempt("bad", 5, fails)
 	b.attempt("bad", 5, works) // the shard finally succeeds on the same machine
-	want("bad", 4, 7, false)
+	want("bad", 4, 7, true)
 	b.attempt("bad", 6, fails)
 	b.attempt("good", 6, works)
 	want("bad", 5, 8, true)

@@ -66,17 +66,13 @@ func (p *placer) fitOfStage(j *fsm.Job, stage int) *fit {
 	return p.inLine(f, j, stage)
 }
 
-// machinesFor returns the machines that can run a stage of a job now. It leaves out those on which the stage's setup script has failed,
-// and those that have lacked something for one of its shards.
+// machinesFor returns the machines that can run a stage of a job now. It leaves out those that are held back (holds.go).
 func (p *placer) machinesFor(j *fsm.Job, stage int) *fit {
 	spec := &j.Spec.Stages[stage]
-	barred := func(m *member) bool {
-		return p.failedSetup(j, stage, m.id) != nil || p.lackedForShard(j, stage, m.id) != nil
+	if members := p.notHeld(j, stage); len(members) < len(p.members) {
+		return p.limited(p.fitting(j.Queue(), spec, members), j, stage)
 	}
-	if len(j.Stages[stage].Setups)+len(p.Lacks) == 0 || !slices.ContainsFunc(p.members, barred) {
-		return p.fitOf(j.Queue(), spec).limited(j, stage)
-	}
-	return p.fitting(j.Queue(), spec, slices.DeleteFunc(slices.Clone(p.members), barred)).limited(j, stage)
+	return p.limited(p.fitOf(j.Queue(), spec), j, stage)
 }
 
 // runsAnywhere reports whether every member may run a stage.

@@ -33,7 +33,7 @@ func (p *placer) keepRoom(w *waiter, ahead []*waiter) {
 	for _, m := range p.destinations(w, f) {
 		var cards choice
 		if l := w.need.limits; l != nil {
-			if cards = m.choose(l.asks, ahead); cards.missing >= never || m.atLimit(l) || m.atStageLimit(l.stage) {
+			if cards = m.choose(l.asks, ahead); cards.missing >= never || m.atLimit(l) || m.stageLimitedBy(l.stage) != "" {
 				continue
 			}
 		}

@@ -17,15 +17,25 @@ const LackFor = 30 * time.Second
 // replicated, so a new leader starts with an empty map.
 type Lacks map[lackKey]Lack
 
-// lackKey names one of task.StageSpec.MachineNeeds. For what only single shards need, it has a stage and no name instead.
+// lackKey names one of task.StageSpec.MachineNeeds. For what only single shards need, it has a stage and a reason instead.
 type lackKey struct {
-	node  task.NodeID
-	what  task.Need
-	stage stageKey
+	node   task.NodeID
+	what   task.Need
+	stage  stageKey
+	reason lackReason
 }
 
-func stageLack(j *fsm.Job, stage int, node task.NodeID, kind task.NeedKind) lackKey {
-	return lackKey{node, task.Need{Kind: kind}, stageKey{j.ID, stage}}
+// lackReason says how an attempt of a stage has ended for a lack.
+type lackReason uint8
+
+const (
+	lackUnmet   lackReason = iota // the machine has given it back
+	lackFailed                    // it has failed, so better machines get the stage
+	lackCrowded                   // it has failed, so the machine runs fewer at once
+)
+
+func stageLack(j *fsm.Job, stage int, node task.NodeID, reason lackReason) lackKey {
+	return lackKey{node: node, stage: stageKey{j.ID, stage}, reason: reason}
 }
 
 // Lack records that something is missing on a node.
@@ -33,8 +43,11 @@ type Lack struct {
 	Until   time.Duration // when this record expires, on the leader's monotonic clock
 	What    task.Need
 	Message string // the node's error text
+	Failed  bool   // an attempt has failed for it; otherwise it was given back
 
-	shard int // the shard whose exit code has told of it (missing.go)
+	shard  int // whose attempt has failed
+	most   int // lackCrowded: how many tasks of the stage the machine may run
+	peakMB int // lackCrowded: the largest task that was killed for memory
 }
 
 // Note records that an attempt of a stage could not start on a node. If it is not known what was missing, everything that the stage needs
@@ -46,30 +59,6 @@ func (l Lacks) Note(node task.NodeID, spec *task.StageSpec, o task.Outcome, awak
 	}
 	for _, what := range missing {
 		l[lackKey{node: node, what: what}] = Lack{Until: awake + LackFor, What: what, Message: cmp.Or(o.Message, what.String())}
-	}
-}
-
-// NoteReport records what the attempts of a report have lacked. It also decides which of those with the exit code for a missing program
-// go to another machine without using an attempt, and only these keep Outcome.Lacks.
-func (v *View) NoteReport(report *fsm.Report, awake time.Duration) {
-	for i := range report.Reports {
-		r := &report.Reports[i]
-		o, l := &r.Outcome, v.State.Leases.Get(r.Fence)
-		if l == nil || l.Node != report.Node || o.End == task.EndExited && o.ExitCode == 0 {
-			continue
-		}
-		j, stage := v.State.Jobs.BySeq(l.Seq), l.Ref.Stage
-		switch spec := &j.Spec.Stages[stage]; {
-		case o.End == task.EndUnmet && (o.Lacks.Kind == task.NeedFile || len(spec.MachineNeeds()) == 0): // Note would record nothing
-			v.Lacks[stageLack(j, stage, l.Node, task.NeedFile)] = Lack{Until: awake + LackFor, What: o.Lacks, Message: o.Message}
-		case o.End == task.EndUnmet:
-			v.Lacks.Note(l.Node, spec, *o, awake)
-		case spec.Retry.SaysMissing(*o) && v.othersMayTry(j, l):
-			o.Lacks.Kind = task.NeedProgram
-			v.Lacks[stageLack(j, stage, l.Node, task.NeedProgram)] = Lack{awake + MissingFor, o.Lacks, cmp.Or(o.Message, o.String()), l.Ref.Shard}
-		default:
-			o.Lacks = task.Need{}
-		}
 	}
 }
 
@@ -95,6 +84,25 @@ func (l Lacks) Expire(awake time.Duration) {
 	maps.DeleteFunc(l, func(_ lackKey, lack Lack) bool { return lack.Until <= awake })
 }
 
+// Acquit deletes the records about stages that have ended, and those whose shard has failed wherever it ran. A machine stays limited in a
+// stage without any success, or each round of oversized tasks would exhaust it again.
+func (l Lacks) Acquit(s *fsm.State) {
+	maps.DeleteFunc(l, func(key lackKey, lack Lack) bool {
+		if key.stage == (stageKey{}) {
+			return false
+		}
+		j := s.Jobs.Get(key.stage.job)
+		if j == nil || j.Stages[key.stage.stage].State.Done() {
+			return true
+		}
+		if key.reason == lackUnmet || key.reason == lackCrowded && j.Stages[key.stage.stage].Counts[task.ShardSucceeded] == 0 {
+			return false
+		}
+		sh := j.Shard(key.stage.stage, lack.shard)
+		return sh == nil || sh.State == task.ShardFailed
+	})
+}
+
 // of returns what a node lacks of the things that all shards of a stage need, or nil.
 func (l Lacks) of(spec *task.StageSpec, node task.NodeID) *Lack {
 	if len(l) == 0 {
@@ -113,12 +121,4 @@ func (l Lacks) get(key lackKey) *Lack {
 		return new(lack)
 	}
 	return nil
-}
-
-// lackedForShard returns why a machine gets no shard of a stage now, after it has lacked something for one of them. Otherwise it returns nil.
-func (v *View) lackedForShard(j *fsm.Job, stage int, node task.NodeID) *Lack {
-	if len(v.Lacks) == 0 {
-		return nil
-	}
-	return cmp.Or(v.Lacks.get(stageLack(j, stage, node, task.NeedFile)), v.missedProgram(j, stage, node))
 }

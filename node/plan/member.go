@@ -31,6 +31,7 @@ type member struct {
 	cardsRead bool
 	queues    map[*fsm.Queue]int
 	stages    map[stageKey]int
+	usedMB    int // what the tasks of these stages are expected to use (crowd.go)
 }
 
 // members returns the machines in the order of their first registration, which is the same on every leader.
@@ -89,7 +90,7 @@ func (v *View) initMember(m *member, n *fsm.Node) {
 	m.held = len(v.State.Leases.Of(m.id)) - p.Ending
 	m.slot = 1 / float64(max(m.info.Slots, 1))
 	m.full = float64(m.held) * m.slot
-	if m.unavailable == "" {
+	if m.unavailable == "" && !m.reportsFailure() {
 		m.free = max(min(p.Want, n.Info.Slots-m.held), 0)
 	}
 }

@@ -7,20 +7,60 @@ import (
 	"lanjobs/fsm"
 )
 
-// stageLimit is the per_machine of one stage of one job.
+// stageLimit says how many shards of one stage of one job each machine may run at once.
 type stageLimit struct {
-	key  stageKey
-	most int
+	key     stageKey
+	rations []ration // by member.at
 }
 
-// limited returns f with the per_machine of a stage. It leaves f unchanged, because jobs with the same spec share it.
-func (f *fit) limited(j *fsm.Job, stage int) *fit {
-	most := j.Spec.Stages[stage].PerMachine
-	if most == 0 {
+// ration is the limit of a stage on one machine. The zero value means that there is none.
+type ration struct {
+	most   int
+	kind   Kind // the reason for most
+	needMB int  // see memoryNeed
+	// starving means that the first shard need not fit beside other stages. They could fill the memory for ever.
+	starving bool
+}
+
+// rationOf returns the tightest of per_machine and the limits that were learned from attempts.
+func (m *member) rationOf(j *fsm.Job, stage int) (r ration) {
+	st, spec := &j.Stages[stage], &j.Spec.Stages[stage]
+	limit := func(most int, kind Kind) {
+		if most > 0 && (r.most == 0 || most <= r.most) {
+			r.most, r.kind = most, kind
+		}
+	}
+	limit(spec.PerMachine, KindStageLimit)
+	crowded := m.view.Lacks.get(stageLack(j, stage, m.id, lackCrowded))
+	if crowded != nil {
+		limit(crowded.most, KindCrowded)
+	}
+	if _, is := m.view.suspect(j, stage, m.id); is {
+		limit(1, KindOnTrial)
+	}
+	if spec.Resources.MemoryMB == 0 { // the job file knows better
+		r.needMB = m.memoryNeed(j, stage)
+		r.starving = r.needMB > 0 && st.Active() == 0 && crowded == nil
+	}
+	return r
+}
+
+// limited returns f with the rations of a stage. It leaves f unchanged, because jobs with the same spec share it.
+func (p *placer) limited(f *fit, j *fsm.Job, stage int) *fit {
+	var rations []ration
+	for _, m := range p.members {
+		if r := m.rationOf(j, stage); r != (ration{}) {
+			if rations == nil {
+				rations = make([]ration, len(p.State.Nodes.All()))
+			}
+			rations[m.at] = r
+		}
+	}
+	if rations == nil {
 		return f
 	}
 	l := *cmp.Or(f.need.limits, &limits{})
-	l.stage = &stageLimit{stageKey{j.ID, stage}, most}
+	l.stage = &stageLimit{stageKey{j.ID, stage}, rations}
 	return f.with(&l)
 }
 
@@ -31,8 +71,19 @@ func (f *fit) with(l *limits) *fit {
 	return &own
 }
 
-// atStageLimit reports whether the machine runs as many shards of a stage as one machine may. l may be nil.
-func (m *member) atStageLimit(l *stageLimit) bool { return l != nil && m.inStage(l.key) >= l.most }
+// stageLimitedBy returns why the machine may run no further shard of a stage now, or "" if it may. l may be nil.
+func (m *member) stageLimitedBy(l *stageLimit) Kind {
+	if l == nil {
+		return ""
+	}
+	switch r, running := l.rations[m.at], m.inStage(l.key); {
+	case r.most > 0 && running >= r.most:
+		return r.kind
+	case r.starving && running == 0, m.memoryFits(r.needMB):
+		return ""
+	}
+	return KindMemory
+}
 
 // inStage returns how many shards of a stage the machine runs, with those being assigned now.
 func (m *member) inStage(key stageKey) int {
@@ -42,6 +93,7 @@ func (m *member) inStage(key stageKey) int {
 		for _, l := range m.view.State.Leases.Of(m.id) {
 			if !slices.Contains(ending, l.Fence) {
 				m.stages[stageKey{l.Ref.Job, l.Ref.Stage}]++
+				m.usedMB += m.memoryNeed(m.view.State.Jobs.BySeq(l.Seq), l.Ref.Stage)
 			}
 		}
 	}

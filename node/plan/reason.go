@@ -1,9 +1,6 @@
 package plan
 
-import (
-	"lanjobs/fsm"
-	"lanjobs/task"
-)
+import "lanjobs/task"
 
 // Kind is a reason why a shard does not run.
 type Kind string
@@ -24,6 +21,7 @@ const (
 	KindUnheard    Kind = "unheard"   // the machine has not contacted the current leader yet
 	KindLacks      Kind = "lacks"     // something that the stage needs was recently missing on the machine
 	KindSetup      Kind = "setup"     // the stage's setup script has failed on the machine
+	KindSuspect    Kind = "suspect"   // the machine has only failed in the stage
 	KindLeads      Kind = "leads"     // the machine is the leader, which gets work last
 	KindSlower     Kind = "slower"    // a busy machine would finish the shard sooner
 	KindPinned     Kind = "pinned"    // the stage has one shard per machine, and this shard is for another machine
@@ -36,6 +34,9 @@ const (
 	KindKept       Kind = "kept"        // other room on the machine, or the last place in the queue, is kept for a job that goes first
 	KindPerMachine Kind = "per_machine" // the machine runs as many shards of the queue as one machine may
 	KindStageLimit Kind = "stage_limit" // the same for the stage's per_machine
+	KindOnTrial    Kind = "on_trial"    // the machine has only failed in the stage, and already runs one more shard
+	KindCrowded    Kind = "crowded"     // the machine has run out of something when it ran more shards of the stage
+	KindMemory     Kind = "memory"      // the memory that the stage's tasks have used does not fit beside the running tasks
 	KindAsked      Kind = "not_asked"   // the machine has capacity, but is not asking for work at the moment
 	KindOther      Kind = "other"       // another machine is a better choice
 )
@@ -61,9 +62,9 @@ type Reason struct {
 	Kind        Kind
 	Held, Slots int         // how many slots of the machine are taken, and how many it has
 	Owner       task.NodeID // the machine that the shard is reserved for, if any
-	Lack        Lack        // KindLacks: what was missing on the machine
+	Hold                    // Lack is set for KindCrowded too
+	NeedMB      int         // KindMemory: what a task of the stage uses
 	Shell       string      // KindLacks: the shell for which the script was written, if the machine lacks it
-	Setup       *fsm.Setup  // KindSetup: how the script has failed
 	KeptFor     task.JobID  // KindGPUKept and KindKept: the job that goes first
 	Keeps       bool        // the machine keeps room for this shard; on the others, smaller tasks may overtake it
 	Slower      Slower      // KindSlower: the estimates

@@ -11,7 +11,7 @@ import (
 //
 //  1. machines on which the shard has neither failed nor lost its lease
 //  2. machines on which it has not failed
-//  3. all machines, except those that mustAvoid forbids while another one fits
+//  3. all machines, except suspects and those that mustAvoid forbids while another one fits
 func (c *cursor) forRetry(all *fit, history []task.AttemptRecord) *fit {
 	if clean := all.without(history); clean.anyRoom() {
 		return clean
@@ -21,7 +21,16 @@ func (c *cursor) forRetry(all *fit, history []task.AttemptRecord) *fit {
 		return unfailed
 	}
 	return all.excluding(func(node task.NodeID) bool {
-		return len(unfailed.candidates) > 0 && mustAvoid(c.job, c.stage, history, node)
+		onTrial := failures(history, node) > 0 && all.onTrial(node)
+		return len(unfailed.candidates) > 0 && (onTrial || mustAvoid(c.job, c.stage, history, node))
+	})
+}
+
+// onTrial reports whether a machine is a suspect that may run one shard at a time.
+func (f *fit) onTrial(node task.NodeID) bool {
+	l := f.need.limits
+	return l != nil && l.stage != nil && slices.ContainsFunc(f.candidates, func(m candidate) bool {
+		return m.id == node && l.stage.rations[m.at].kind == KindOnTrial
 	})
 }
 
@@ -40,18 +49,18 @@ func mustAvoid(j *fsm.Job, stage int, history []task.AttemptRecord, node task.No
 func troubled(history []task.AttemptRecord, node task.NodeID) bool {
 	return slices.ContainsFunc(history, func(a task.AttemptRecord) bool {
 		end := a.Outcome.End
-		return a.Node == node && (a.Counted || lackedForItself(a) || end == task.EndNoRoom || end == task.EndLeaseLost || end == task.EndLeaseExpired || end == task.EndNotConfirmed || end.Crashed())
+		return a.Node == node && (a.Counted || rulesOut(a) || machineFailed(a) || end == task.EndNoRoom || end.MachineLost())
 	})
 }
 
-// failures counts a shard's failed attempts on a node. A lack of disk space, a file or a program counts twice, so that the shard waits for
+// failures counts a shard's failed attempts on a node. A lasting lack counts twice, so that the shard waits for
 // another machine.
 func failures(history []task.AttemptRecord, node task.NodeID) int {
 	n := 0
 	for _, a := range history {
 		if a.Counted && a.Node == node {
 			n++
-		} else if (a.Outcome.End == task.EndNoRoom || lackedForItself(a)) && a.Node == node {
+		} else if (a.Outcome.End == task.EndNoRoom || rulesOut(a)) && a.Node == node {
 			n += 2
 		}
 	}

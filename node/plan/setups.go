@@ -10,9 +10,6 @@ import (
 // failedSetup returns the failure of a setup script for which a machine gets no shard of a stage now, or nil. A machine that has used up
 // its tries gets another only if the script works elsewhere. Otherwise slow failures could take turns for ever.
 func (v *View) failedSetup(j *fsm.Job, stage int, node task.NodeID) *fsm.Setup {
-	if stage >= len(j.Stages) {
-		return nil
-	}
 	st := &j.Stages[stage]
 	if s := st.SetupOn(node); s != nil && (s.Due > v.Now || s.Spent(&j.Spec.Stages[stage]) && !st.SetupWorks()) {
 		return s
@@ -20,15 +17,10 @@ func (v *View) failedSetup(j *fsm.Job, stage int, node task.NodeID) *fsm.Setup {
 	return nil
 }
 
-// watchSetups notes when a machine may try the setup script of the cursor's stage again. If no machine is left to try it, the stage ends.
+// watchSetups ends the cursor's stage if no machine is left to try its setup script.
 // Machines that are away do not count, or one closed laptop would make a job with a mistake in its script wait for days.
 func (p *placer) watchSetups(c *cursor) {
 	st, spec := &c.job.Stages[c.stage], c.spec()
-	for i := range st.Setups {
-		if due := st.Setups[i].Due; due > p.Now && (p.Memory.setupDue == 0 || due < p.Memory.setupDue) {
-			p.Memory.setupDue = due
-		}
-	}
 	mayTry := func(m *member) bool {
 		kind, s := p.judgeStage(c.job.Queue(), spec, c.fit, m), st.SetupOn(m.id)
 		return (kind == "" || kind == KindUnheard) && (s == nil || !s.Spent(spec))
@@ -37,6 +29,3 @@ func (p *placer) watchSetups(c *cursor) {
 		p.hopeless = append(p.hopeless, &fsm.ExpireJob{Job: c.job.ID, SetupOf: spec.Name})
 	}
 }
-
-// SetupDue returns when the leader must call Place again, because a machine may then retry a setup script.
-func (m *Memory) SetupDue() (at task.Instant, ok bool) { return m.setupDue, m.setupDue != 0 }

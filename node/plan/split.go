@@ -74,7 +74,7 @@ func (p *placer) idleFor(j *fsm.Job, stage int) int {
 	if j.Paused || j.Stops(stage) || st.Stopping || q.Room() <= 0 || j.NextReady(stage, 0) >= 0 {
 		return 0
 	}
-	f, room := p.fitOf(j.Queue(), spec).limited(j, stage), 0
+	f, room := p.machinesFor(j, stage), 0
 	for _, m := range f.candidates {
 		switch {
 		case !m.room(&f.need):

@@ -37,8 +37,8 @@ type Memory struct {
 	scan   scan
 	turns  map[string]int   // for each round-robin queue, the index of the node whose turn is next
 	looked map[stageKey]int // for each stage, where the next call of Place continues its search for shards
-	// setupDue is the earliest time at which a machine may retry a setup script, or 0.
-	setupDue task.Instant
+	// holdEnds is the earliest time at which a Hold ends, or 0.
+	holdEnds task.Instant
 	// served says when each stage of the line last ran a shard.
 	served map[stageKey]task.Instant
 	// waiting says since when each stage has left a slot free for a busy machine. holdsBack is true if one did so in the last call.
@@ -62,8 +62,8 @@ func NewMemory() *Memory {
 
 // tidy forgets what has passed.
 func (m *Memory) tidy(v *View) {
-	if m.setupDue <= v.Now {
-		m.setupDue = 0
+	if m.holdEnds <= v.Now {
+		m.holdEnds = 0
 	}
 	if len(m.served)+len(m.waiting) < m.sweepAt {
 		return

@@ -48,7 +48,7 @@ func (m machine) takes() bool {
 // able reports whether a machine can run the shard, now or as soon as it has a free slot.
 func (m machine) able() bool {
 	switch m.kind {
-	case plan.KindRequire, plan.KindRefuses, plan.KindNoGPU, plan.KindTooSmall, plan.KindUnborn, plan.KindSilent, plan.KindAsleep, plan.KindUnstable, plan.KindDisk, plan.KindDraining, plan.KindLacks, plan.KindSetup:
+	case plan.KindRequire, plan.KindRefuses, plan.KindNoGPU, plan.KindTooSmall, plan.KindUnborn, plan.KindSilent, plan.KindAsleep, plan.KindUnstable, plan.KindDisk, plan.KindDraining, plan.KindLacks, plan.KindSetup, plan.KindSuspect:
 		return false
 	}
 	return true
@@ -155,12 +155,20 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindUnheard:
 		m.why = "has not contacted the new leader yet"
 	case plan.KindLacks:
-		m.why, m.fix = "cannot start it: "+r.Lack.Message, lackFix(r.Lack.What, spec, m.name)
+		m.why, m.fix = heldFor(r.Lack, m.name)
 		if r.Shell != "" {
 			m.why, m.fix = "has no "+r.Shell+", for which the script is written", "install "+r.Shell+" and run lanjobs restart there, or set the key shell"
 		}
 	case plan.KindSetup:
 		m.why, m.fix = failedSetup(r.Setup, spec), setupFix(spec)
+	case plan.KindSuspect:
+		m.why, m.fix = fmt.Sprintf("has only failed in this stage (%s), so other machines get its shards", wording.Count(r.Failed, "attempt")), suspectFix(m.name)
+	case plan.KindOnTrial:
+		m.why = "has only failed in this stage, so it runs one shard at a time until one succeeds"
+	case plan.KindCrowded:
+		m.why, m.fix = "runs fewer of these tasks at once after a failure: "+r.Lack.Message, lackFix(r.Lack.What, m.name)
+	case plan.KindMemory:
+		m.why, m.fix = fmt.Sprintf("has no memory for another task of about %d MiB", r.NeedMB), "wait, or state the need in resources.memory"
 	case plan.KindSlower:
 		m.why = e.slower(r.Slower)
 	case plan.KindPinned:
@@ -173,22 +181,6 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 		m.why, m.fix = "is full "+slots, "wait, or let it run more at once: lanjobs restart --slots N on "+m.name
 	}
 	return m
-}
-
-// lackFix says what to do about something that a machine lacks.
-func lackFix(what task.Need, spec *task.StageSpec, machine string) string {
-	fix, again := "mount or install it there", plan.LackFor
-	switch {
-	case what.Kind == task.NeedRuntime:
-		fix = "lanjobs doctor on " + machine + " says what to do"
-	case what.Kind == "":
-		fix = "mend that there"
-	case what.Kind == task.NeedFile:
-		fix = "copy the file there, or send it with the job"
-	case what.Kind == task.NeedProgram && !slices.Contains(spec.Programs, what.Name):
-		fix, again = "install it there", plan.MissingFor
-	}
-	return fix + "; the machine is checked again within " + duration.Long(again.Seconds())
 }
 
 // keeps explains that a machine keeps something for another job.

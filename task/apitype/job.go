@@ -81,7 +81,21 @@ type JobView struct {
 	Machines []ShareView  `json:"machines,omitempty"`
 	Speedup  *SpeedupView `json:"speedup,omitempty"`
 	MoveHint string       `json:"move_hint,omitempty"` // what on_slow: move would save now
+	Faults   []FaultView  `json:"faults,omitempty"`
 }
+
+// FaultView names a machine that has failed tasks of a job.
+type FaultView struct {
+	Stage    string      `json:"stage"`
+	Node     task.NodeID `json:"node"`
+	NodeName string      `json:"node_name"`
+	Lacks    task.Need   `json:"lacks,omitzero"` // if the cause is known
+	Why      string      `json:"why"`            // follows the machine's name
+	Fix      string      `json:"fix"`
+}
+
+// Text is the fault in one line.
+func (f FaultView) Text() string { return f.NodeName + " " + f.Why + "; " + f.Fix }
 
 // Work returns the counts that people want to see: of items if shards have several, and otherwise of shards.
 func (j *JobView) Work() Counts { return *cmp.Or(j.Items, &j.Shards) }
@@ -186,7 +200,8 @@ type AttemptView struct {
 	Execution task.ExecutionID `json:"execution_id"`
 	State     string           `json:"state"` // assigned, running, succeeded, or how it ended
 	Counted   bool             `json:"counted"`
-	Seconds   float64          `json:"seconds"` // how long the attempt held its lease
+	Fault     task.Blame       `json:"fault,omitempty"` // whether the task or the machine has failed
+	Seconds   float64          `json:"seconds"`         // how long the attempt held its lease
 	ExitCode  *int             `json:"exit_code,omitempty"`
 	Reason    string           `json:"reason,omitempty"`
 	Tail      string           `json:"tail,omitempty"`

@@ -58,7 +58,7 @@ func (v *View) JobDetails(j *fsm.Job) apitype.JobView {
 	out.Followers = v.allFollowers(j)
 	addRunTimes(&out, j)
 	out.Machines, out.Speedup = v.sharesOf(j, out.Shards.Succeeded), v.speedupOf(j)
-	out.MoveHint = v.Why().MoveHint(j)
+	out.MoveHint, out.Faults = v.Why().MoveHint(j), v.Why().Faults(j)
 	return out
 }
 

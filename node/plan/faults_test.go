@@ -25,12 +25,13 @@ type listBoard struct {
 	away    task.NodeID // its disk does not work for now
 	outcome func(node task.NodeID, shard int) task.Outcome
 	ran     map[task.NodeID][]int
+	peakMB  func(shard int) int // nil if attempts are not measured
 }
 
 const listShards = 60
 
 func newListBoard(t *testing.T, outcome func(task.NodeID, int) task.Outcome, ids ...string) *listBoard {
-	nodes := task.Map(ids, func(id string) task.NodeInfo { n := info(id); n.Level = fsm.Level; return n })
+	nodes := task.Map(ids, func(id string) task.NodeInfo { n := info(id); n.Level, n.MemoryMB = fsm.Level, memoryMB[id]; return n })
 	b := &listBoard{board: newBoard(t, nodes...), memory: plan.NewMemory(), lacks: plan.Lacks{}, outcome: outcome, ran: map[task.NodeID][]int{}}
 	st := task.StageSpec{Name: "main", Shards: listShards, When: task.WhenSuccess, Run: "x", Lease: task.DefaultLease(task.DefaultTTL), Retry: task.DefaultRetry()}
 	st.Retry.Attempts, st.Retry.ExitCodes = 1, task.ExitCodes{{From: task.NotFound, To: task.NotFound, Means: task.ExitMissing}}
@@ -60,9 +61,11 @@ func (b *listBoard) run(d time.Duration) (failed []int, succeeded int) {
 				b.ran[l.Node] = append(b.ran[l.Node], l.Ref.Shard)
 				report.Reports = append(report.Reports, task.Report{Job: "j", Shard: l.Ref.Shard, Fence: l.Fence, Outcome: b.outcome(l.Node, l.Ref.Shard)})
 			}
+			b.measure(n, report.Reports)
 			b.view().NoteReport(report, b.awake)
 			b.apply(report)
 		}
+		b.lead(task.Second)
 	}
 	for k := range listShards {
 		switch b.s.Jobs.Get("j").Shard(0, k).State {
@@ -74,6 +77,27 @@ func (b *listBoard) run(d time.Duration) (failed []int, succeeded int) {
 	}
 	return failed, succeeded
 }
+
+// measure adds the usage to the reports of tasks that ran together, and kills the largest until the rest fit the machine's memory.
+func (b *listBoard) measure(n *fsm.Node, reports []task.Report) {
+	if b.peakMB == nil {
+		return
+	}
+	slices.SortStableFunc(reports, func(x, y task.Report) int { return b.peakMB(x.Shard) - b.peakMB(y.Shard) })
+	free := n.Info.MemoryMB
+	for i := range reports {
+		r := &reports[i]
+		r.Usage = task.Usage{Run: task.Second, PeakMB: min(b.peakMB(r.Shard), free), Crowd: 100 * len(reports)}
+		if r.Usage.PeakMB < b.peakMB(r.Shard) {
+			r.Outcome = task.Outcome{End: task.EndOutOfMemory, Signal: 9, Lacks: task.Need{Kind: task.NeedMemory}}
+		} else {
+			free -= r.Usage.PeakMB
+		}
+	}
+}
+
+// memoryMB has the machines that tests of memory use.
+var memoryMB = map[string]int{"nas": 1000, "mini": 4000, "pc": 16000}
 
 func missingIf(lacks func(node task.NodeID, shard int) bool) func(task.NodeID, int) task.Outcome {
 	return func(node task.NodeID, shard int) task.Outcome {
@@ -188,5 +212,51 @@ func TestMachineThatCannotStartAStageIsAvoided(t *testing.T) {
 	}, "a", "b")
 	if failed, succeeded := b.run(plan.LackFor); len(failed) > 0 || succeeded != listShards || len(b.ran["b"]) > 4 {
 		t.Errorf("%d succeeded, %v failed, and b was tried %d times", succeeded, failed, len(b.ran["b"]))
+	}
+}
+
+// Whatever the cause, the list succeeds if one machine works, and fails soon if none does. A machine may try fewer tasks at once first.
+func TestMachinesFailureUsesNoAttempt(t *testing.T) {
+	ids := []string{"a", "b", "c"}
+	for _, failure := range []task.Outcome{
+		{End: task.EndStartFailed, Message: "exec format error"},
+		{End: task.EndStartFailed, Lacks: task.Need{Kind: task.NeedFolder, Name: "/share"}},
+		{End: task.EndSignal, Signal: 15, Lacks: task.Need{Kind: task.NeedRuntime}},
+		{End: task.EndOutOfMemory, Lacks: task.Need{Kind: task.NeedMemory}},
+		{End: task.EndExited, ExitCode: 1, Lacks: task.Need{Kind: task.NeedDisk}},
+	} {
+		const all = 0b111
+		for broken := 1; broken <= all; broken++ {
+			b := newListBoard(t, func(node task.NodeID, _ int) task.Outcome {
+				if broken>>slices.Index(ids, string(node))&1 != 0 {
+					return failure
+				}
+				return worked
+			}, ids...)
+			failed, succeeded := b.run(5 * time.Minute)
+			if broken == all && len(failed) != listShards || broken != all && (succeeded != listShards || b.attempts() > listShards+2*(4+3+2+1)) {
+				t.Errorf("%+v on %03b: %d failed and %d succeeded in %d attempts", failure, broken, len(failed), succeeded, b.attempts())
+			}
+		}
+	}
+}
+
+func (b *listBoard) attempts() (n int) {
+	for _, shards := range b.ran {
+		n += len(shards)
+	}
+	return n
+}
+
+func TestOnlyMachineTriesAgainAfterItsEngineHasRestarted(t *testing.T) {
+	var b *listBoard
+	b = newListBoard(t, func(task.NodeID, int) task.Outcome {
+		if b.awake < 10*time.Second {
+			return task.Outcome{End: task.EndSignal, Signal: 15, Lacks: task.Need{Kind: task.NeedRuntime}}
+		}
+		return worked
+	}, "a")
+	if failed, succeeded := b.run(time.Minute); succeeded != listShards {
+		t.Errorf("%d succeeded, %v failed", succeeded, failed)
 	}
 }

@@ -1,0 +1,21 @@
+package follow
+
+import (
+	"testing"
+
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+)
+
+func TestFailingMachineIsToldOnce(t *testing.T) {
+	n, memory := newNews(), task.Need{Kind: task.NeedMemory}
+	job := &apitype.JobView{ID: "j", Faults: []apitype.FaultView{{Node: "nas", Lacks: memory}, {Node: "mini"}}}
+	var told []string
+	for _, shard := range []string{"0", "1", "2"} {
+		n.event(task.Event{Kind: task.EventLeaseRelease, Job: "j", Shards: shard, Node: "nas", End: task.EndOutOfMemory, Lacks: memory})
+		told = append(append(told, n.take()...), n.faults.due(job)...)
+	}
+	if len(told) != len(job.Faults) {
+		t.Errorf("%q", told)
+	}
+}

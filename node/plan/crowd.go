@@ -1,0 +1,59 @@
+package plan
+
+import (
+	"time"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+)
+
+// This file learns how many tasks of a stage fit a machine at once: from the memory of those that succeed, and from those that fail because
+// the machine has run out of something.
+
+// noteCrowd lets a machine that has run out of something run fewer tasks of a stage than it did.
+func (v *View) noteCrowd(j *fsm.Job, l *fsm.Lease, u task.Usage, lack Lack, awake time.Duration) {
+	key := stageLack(j, l.Ref.Stage, l.Node, lackCrowded)
+	lack.most = max(v.running(j, l.Ref.Stage, l.Node, 0)-1, 1)
+	if lack.What.Kind == task.NeedMemory {
+		lack.peakMB = u.PeakMB
+	} else {
+		lack.most = (lack.most + 1) / 2 // nothing says how much one task needs
+	}
+	if old := v.Lacks.get(key); old != nil {
+		lack.most, lack.peakMB = min(lack.most, old.most), max(lack.peakMB, old.peakMB)
+	}
+	// The limit ends, because the cause may have been one large item or another program. Finding out costs a small part of the work.
+	lack.Until = max(lack.Until, awake+10*u.Run.Duration())
+	v.Lacks[key] = lack
+}
+
+// memoryNeed returns how many MiB a task of a stage is expected to use on a machine. It is 0 if that is unknown, or too little to matter.
+func (m *member) memoryNeed(j *fsm.Job, stage int) int {
+	need := usualPeak(&j.Stages[stage], m.id)
+	if lack := m.view.Lacks.get(stageLack(j, stage, m.id, lackCrowded)); lack != nil {
+		need = max(need, lack.peakMB)
+	}
+	if m.info.MemoryMB == 0 || need < m.info.MemoryMB/max(4*m.info.Slots, 1) {
+		return 0
+	}
+	return need
+}
+
+// usualPeak returns the mean peak memory of a stage's successful attempts. A machine's own go first: many programs use more with more cores.
+func usualPeak(st *fsm.Stage, node task.NodeID) int {
+	var sum, count int64
+	for _, s := range st.Shares {
+		if s.Node == node && s.Succeeded > 0 {
+			return int(s.SumMB / int64(s.Succeeded))
+		}
+		sum += s.SumMB
+		count += int64(s.Succeeded)
+	}
+	return int(sum / max(count, 1))
+}
+
+// memoryFits reports whether the machine has memory for one more task. A task that would be alone may always try, since the need is an
+// estimate.
+func (m *member) memoryFits(needMB int) bool {
+	return needMB == 0 || m.usedMB == 0 || m.usedMB+needMB <= m.usable(memory, m.info.MemoryMB)
+}

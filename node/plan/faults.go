@@ -1,0 +1,136 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+)
+
+// This file decides whose fault the end of an attempt is. See "a machine's failure uses no attempt" in docs/RULES.md.
+//
+// A node cannot tell whether it lacks a program or the shard names one that does not exist, nor whether it is too small or the task too
+// large for any machine. So a shard tries each machine that may run it, and only the last of these attempts is the task's fault.
+
+// MissingFor is how long a machine that has failed an attempt is left out of the stage. Somebody may fix it meanwhile.
+const MissingFor = 10 * time.Minute
+
+// maxPassing is how often in a row a shard is repeated for free after a failure that may pass by itself.
+const maxPassing = 5
+
+// NoteReport decides whose fault each attempt of a report is. Those of the machine keep Outcome.Lacks, and the machine is held back.
+func (v *View) NoteReport(report *fsm.Report, awake time.Duration) {
+	for i := range report.Reports {
+		r := &report.Reports[i]
+		o, l := &r.Outcome, v.State.Leases.Get(r.Fence)
+		if l == nil || l.Node != report.Node || o.End == task.EndExited && o.ExitCode == 0 {
+			continue
+		}
+		j, stage := v.State.Jobs.BySeq(l.Seq), l.Ref.Stage
+		switch spec := &j.Spec.Stages[stage]; {
+		case o.End != task.EndUnmet:
+			v.blame(j, l, r, awake)
+		case o.Lacks.Kind == task.NeedFile || len(spec.MachineNeeds()) == 0: // Note would record nothing
+			v.Lacks[stageLack(j, stage, l.Node, lackUnmet)] = Lack{Until: awake + LackFor, What: o.Lacks, Message: o.Message}
+		default:
+			v.Lacks.Note(l.Node, spec, *o, awake)
+		}
+	}
+}
+
+// blame makes a failed attempt the machine's fault if the machine may be the cause and another try can do better. Outcome.Wait is set if
+// that try may be on the same machine.
+func (v *View) blame(j *fsm.Job, l *fsm.Lease, r *task.Report, awake time.Duration) {
+	o, stage := &r.Outcome, l.Ref.Stage
+	o.Lacks = v.possibleLack(j.Spec.Stages[stage].Retry, *o)
+	if o.Lacks == (task.Need{}) {
+		return
+	}
+	lack := Lack{Until: awake + MissingFor, What: o.Lacks, Message: cmp.Or(o.Message, o.String()), Failed: true, shard: l.Ref.Shard}
+	held, sh := stageLack(j, stage, l.Node, lackFailed), j.Shard(stage, l.Ref.Shard)
+	kind, passed := o.Lacks.Kind, passingInARow(sh)
+	usedUp := kind == task.NeedMemory || kind == task.NeedDisk || kind == task.NeedSystem
+	if usedUp {
+		v.noteCrowd(j, l, r.Usage, lack, awake)
+	}
+	switch {
+	case passed < maxPassing && usedUp && v.hadCompany(l, r.Usage):
+		o.Wait = task.Second << passed
+	case passed < maxPassing && kind == task.NeedRuntime:
+		o.Wait = 2 * task.Second << passed
+		lack.Until = awake + LackFor
+		v.Lacks[held] = lack
+	case v.othersMayTry(j, l):
+		v.Lacks[held] = lack
+	default:
+		o.Lacks = task.Need{}
+	}
+}
+
+// possibleLack returns what the machine of an attempt may have lacked, or the zero Need if nothing points to the machine.
+func (v *View) possibleLack(policy task.RetryPolicy, o task.Outcome) task.Need {
+	reported := o.Lacks
+	o.Lacks = task.Need{}
+	known := policy.Fault(o) == task.TaskFault && v.State.Nodes.Level() >= task.Faults.Level
+	switch {
+	case known && reported.Kind != "":
+		return reported
+	case policy.SaysMissing(o):
+		return task.Need{Kind: task.NeedProgram, Name: reported.Name}
+	case known && o.End == task.EndStartFailed: // nothing has run, so nothing runs twice
+		return task.Need{Kind: task.NeedStart}
+	}
+	return task.Need{}
+}
+
+// hadCompany reports whether other tasks have shared the machine with an attempt.
+func (v *View) hadCompany(l *fsm.Lease, u task.Usage) bool {
+	const alone = 100
+	return u.Crowd > alone || len(v.State.Leases.Of(l.Node)) > 1
+}
+
+// passingInARow counts the failures that might have passed, since the last attempt of a shard that counted.
+func passingInARow(sh *fsm.Shard) (n int) {
+	if forgetful(sh) {
+		return maxPassing
+	}
+	for _, a := range slices.Backward(sh.History()) {
+		if a.Counted {
+			break
+		}
+		if machineFailed(a) && a.Outcome.Wait > 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// forgetful reports whether a shard has had more attempts than a history holds. It could then go round the machines for ever.
+func forgetful(sh *fsm.Shard) bool { return sh.Tries > task.MaxHistory }
+
+// othersMayTry reports whether the shard of a lease has another machine left that is not ruled out.
+func (v *View) othersMayTry(j *fsm.Job, l *fsm.Lease) bool {
+	stage, sh := l.Ref.Stage, j.Shard(l.Ref.Stage, l.Ref.Shard)
+	if j.Spec.Stages[stage].Broadcast {
+		return false
+	}
+	return slices.ContainsFunc(v.members(), func(m *member) bool {
+		ruledOut := func(a task.AttemptRecord) bool { return a.Node == m.id && rulesOut(a) }
+		if m.id == l.Node || slices.ContainsFunc(sh.History(), ruledOut) || Broken(&j.Stages[stage], m.id) {
+			return false
+		}
+		return v.canWork(j, stage, m) && !forgetful(sh) || v.worthWaitingFor(j, stage, m, l.Node)
+	})
+}
+
+// machineFailed reports whether blame has made an attempt the machine's fault.
+func machineFailed(a task.AttemptRecord) bool {
+	return a.Outcome.Lacks.Kind != "" && a.Outcome.End != task.EndUnmet
+}
+
+// rulesOut reports whether an attempt has shown that its machine cannot run this shard. It may still run others of the stage.
+func rulesOut(a task.AttemptRecord) bool {
+	return a.Outcome.Lacks.Kind == task.NeedFile || machineFailed(a) && a.Outcome.Wait == 0
+}

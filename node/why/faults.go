@@ -1,0 +1,70 @@
+package why
+
+import (
+	"fmt"
+
+	"lanjobs/fsm"
+	"lanjobs/node/plan"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/duration"
+	"lanjobs/task/text/wording"
+)
+
+// Faults names the machines that have failed a job, each once for a stage and a cause.
+func (e *Explainer) Faults(j *fsm.Job) (out []apitype.FaultView) {
+	for i := range j.Stages {
+		st, spec := &j.Stages[i], &j.Spec.Stages[i]
+		add := func(node task.NodeID, lacks task.Need, why, fix string) {
+			out = append(out, apitype.FaultView{Stage: spec.Name, Node: node, NodeName: e.Nodes.NameOf(node), Lacks: lacks, Why: why, Fix: fix})
+		}
+		for _, f := range st.Faults {
+			name := e.Nodes.NameOf(f.Node)
+			if o := f.Lacked; o.Lacks.Kind != "" {
+				add(f.Node, o.Lacks, fmt.Sprintf("has failed a task, which uses no attempt (%s)", o.Full()), lackFix(o.Lacks, name))
+			}
+			if plan.FailsAlone(st, f.Node) && !spec.Broadcast {
+				add(f.Node, task.Need{}, fmt.Sprintf("has only failed (%s), while the same command works on other machines", wording.Count(f.OfTask, "attempt")),
+					suspectFix(name)+"; to run failed shards elsewhere: lanjobs retry "+string(j.ID))
+			}
+		}
+		for k := range st.Setups {
+			if s := &st.Setups[k]; s.Fails > 0 && st.SetupWorks() {
+				add(s.Node, task.Need{}, failedSetup(s, spec), setupFix(spec))
+			}
+		}
+	}
+	return out
+}
+
+func suspectFix(machine string) string {
+	return "if its output shows that a module or program is missing, install that on " + machine
+}
+
+// heldFor explains that a machine gets no shard because it has lacked something.
+func heldFor(lack plan.Lack, machine string) (why, fix string) {
+	why, again := "cannot start it: ", plan.LackFor
+	if lack.Failed {
+		why, again = "cannot run it: ", plan.MissingFor
+	}
+	return why + lack.Message, lackFix(lack.What, machine) + "; the machine is checked again within " + duration.Long(again.Seconds())
+}
+
+// lackFix says what to do about something that a machine lacks.
+func lackFix(what task.Need, machine string) string {
+	switch what.Kind {
+	case task.NeedRuntime:
+		return "lanjobs doctor on " + machine + " says what to do"
+	case task.NeedFile:
+		return "copy the file there, or send it with the job"
+	case task.NeedMemory:
+		return "it runs fewer of these tasks now; to avoid this from the start, set resources.memory"
+	case task.NeedDisk:
+		return "free disk space on " + machine + ", or set resources.disk"
+	case task.NeedSystem:
+		return "raise the system's limit, or run fewer tasks at once: lanjobs restart --slots N on " + machine
+	case task.NeedStart, "":
+		return "fix that on " + machine
+	}
+	return "mount or install it there"
+}
