@@ -9,6 +9,7 @@ import (
 	"github.com/shirou/gopsutil/v4/mem"
 
 	"lanjobs/task"
+	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/system/power"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -83,9 +84,7 @@ func (h *Host) Info() task.NodeInfo {
 func (h *Host) readAbout() task.NodeInfo {
 	i := task.NodeInfo{OS: runtime.GOOS, Arch: runtime.GOARCH, CPUs: runtime.NumCPU(), Host: identity.MachineFingerprint()}
 	i.Laptop = h.readBattery().has
-	if v, err := mem.VirtualMemory(); err == nil {
-		i.MemoryMB = int(v.Total >> 20)
-	}
+	i.MemoryMB, _ = memoryMB()
 	for _, s := range shells {
 		_, err := exec.LookPath(s)
 		if err != nil && s == "pwsh" { // Windows PowerShell can be used if pwsh is not installed
@@ -98,15 +97,23 @@ func (h *Host) readAbout() task.NodeInfo {
 	return i
 }
 
+// memoryMB returns the total and the available memory, within the limits of the node's control group. Both are 0 if they are unknown.
+func memoryMB() (total, available int) {
+	v, err := mem.VirtualMemory()
+	if err != nil {
+		return 0, 0
+	}
+	all, left := cgroup.LimitMemory(v.Total, v.Available)
+	return int(all >> 20), int(left >> 20)
+}
+
 // Load returns how fast the machine is, and how busy it was since the previous reading.
 func (h *Host) Load() task.Load {
 	core := h.core.speed(h.clock.Awake())
 	h.mu.Lock()
 	l := h.load.get(h.clock.Awake(), loadEvery, func() task.Load {
 		l := task.Load{CPU: h.cpu.busy()}
-		if v, err := mem.VirtualMemory(); err == nil {
-			l.MemFreeMB = int(v.Available >> 20)
-		}
+		_, l.MemFreeMB = memoryMB()
 		return l
 	})
 	if core > 0 {

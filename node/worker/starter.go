@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/runner"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 )
@@ -122,7 +123,7 @@ func (s *starter) failed(a *attempt, err error) {
 		return
 	}
 	s.cfg.Log.Warn("attempt not started", attrs(&a.Assignment, "error", err)...)
-	o := task.Outcome{End: task.EndStartFailed, Message: err.Error()}
+	o := task.Outcome{End: task.EndStartFailed, Message: err.Error(), Lacks: runner.LackOf(err)}
 	if errors.Is(err, errBadSpec) {
 		o.End = task.EndUnmet // the shard goes to another machine and loses no attempt
 	}

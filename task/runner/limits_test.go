@@ -29,8 +29,8 @@ func TestOutOfMemoryNamesTheLimit(t *testing.T) {
 	if v := task.DefaultRetry().Judge(o); v != task.VerdictRetry {
 		t.Errorf("verdict %v", v)
 	}
-	// A task that exits with 0 has succeeded, even if the kernel killed one of its processes.
-	if o := outcomeOf(&guard.Exit{OOM: true, MemoryMB: 4096}); o.End != task.EndExited || o.ExitCode != 0 || o.Message == "" {
+	// A task that exits with 0 has failed if the kernel killed one of its processes.
+	if o := outcomeOf(&guard.Exit{OOM: true, MemoryMB: 4096}); o.End != task.EndOutOfMemory || o.Lacks != (task.Need{}) {
 		t.Errorf("%+v", o)
 	}
 	if o := outcomeOf(&guard.Exit{Code: 137, OOM: true, MemoryMB: 64}); o.End != task.EndOutOfMemory || o.ExitCode != 137 {

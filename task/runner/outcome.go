@@ -25,7 +25,7 @@ func outcomeOf(e *guard.Exit) task.Outcome {
 	case e.NoSlot:
 		return task.NoSlot()
 	case e.StartError != "":
-		o.End, o.Message = task.EndStartFailed, e.StartError
+		o.End, o.Message, o.Lacks = task.EndStartFailed, e.StartError, e.Lacks
 	case e.GuardDied:
 		o.End = task.EndGuardDied
 	case e.Reason == task.StopStalled && e.Limit > 0:
@@ -40,23 +40,45 @@ func outcomeOf(e *guard.Exit) task.Outcome {
 		o.End, o.Message = task.EndTimeout, "the job allows "+duration.Format(e.Limit)+" (timeout)"
 	case e.Reason != "":
 		o.End, o.Message = e.Reason.End(), task.StoppedMessage(e.Reason)
-	case e.OOM && e.MemoryMB > 0 && (e.Signal != 0 || e.Code != 0):
+	case e.OOM && e.MemoryMB > 0:
 		o.End, o.Message = task.EndOutOfMemory, "out of memory: limit "+memorySize(e.MemoryMB)
 	case e.Signal != 0 && e.OOM:
 		o.End, o.Message = task.EndOutOfMemory, fmt.Sprintf("killed by signal %d (out of memory)", e.Signal)
+	case e.OOM && e.Code == 0: // the other programs of a pipeline have seen a normal end of their input
+		o.End, o.Message = task.EndOutOfMemory, childKilled
 	case e.Signal != 0:
 		o.End, o.Message = task.EndSignal, task.SignalMessage(e.Signal)
 	default:
 		o.End = task.EndExited
 		if e.OOM {
-			o.Message = "the kernel killed one of its processes: out of memory"
+			o.Message = childKilled
 		}
+	}
+	if e.MachineOOM && e.Reason == "" {
+		o.Lacks = task.Need{Kind: task.NeedMemory}
 	}
 	if len(e.Survivors) > 0 {
 		o.Message = strings.TrimPrefix(fmt.Sprintf("%s; processes that survived SIGKILL: %v", o.Message, e.Survivors), "; ")
 	}
 	o.Message = task.OneLine(o.Message)
 	return o
+}
+
+const childKilled = "the kernel killed one of its processes: out of memory"
+
+// errGuard means that the guard cannot be started or reached.
+var errGuard = errors.New("guard")
+
+// LackOf returns what the machine has lacked if Start has failed with err. It is zero if err shows no fault of the machine.
+func LackOf(err error) task.Need {
+	fault := preflight.Fault(err, "", "")
+	switch {
+	case fault != nil && fault.Lacks.Kind == task.NeedFolder: // Start returns only the errors of the node's own folder
+		return task.Need{Kind: task.NeedDisk}
+	case fault != nil, errors.Is(err, errGuard):
+		return task.Need{Kind: task.NeedSystem}
+	}
+	return task.Need{}
 }
 
 // stallHint is the hint in the error message of a stalled task: a pipe may have buffered the task's output.
@@ -155,7 +177,7 @@ func (a *attempt) notStarted(err error) *task.Outcome {
 		return &task.Outcome{End: task.EndUnmet, Message: task.OneLine(bad.Text), Lacks: bad.Lacks}
 	}
 	o := outcomeOf(&guard.Exit{Code: bad.Code, StartError: cmp.Or(bad.Text, "the command cannot be started")})
-	if a.record.ExitCodes.Meaning(bad.Code) == task.ExitMissing {
+	if bad.OfMachine || a.record.ExitCodes.Meaning(bad.Code) == task.ExitMissing {
 		o.Lacks = bad.Lacks // the leader decides whether the attempt counts
 	}
 	return &o

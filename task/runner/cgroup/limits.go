@@ -39,3 +39,9 @@ func (b Base) String() string {
 	}
 	return fmt.Sprintf("%s: %s only", limitsEnforced, strings.Join(b.Controllers, ", "))
 }
+
+// KillCounter is a file in which Linux counts the processes that it has killed for lack of memory.
+type KillCounter string
+
+// MachineKills counts the kills of the whole machine.
+const MachineKills KillCounter = "/proc/vmstat"

@@ -55,16 +55,6 @@ func (p *Pool) makeLimited(l Limits) (*Group, error) {
 	return s, nil
 }
 
-// OomKilled returns how many processes the kernel killed because the group reached its memory limit.
-func (s *Group) OomKilled() int {
-	fields := words(filepath.Join(s.dir, "memory.events"))
-	if i := slices.Index(fields, "oom_kill"); i >= 0 && i+1 < len(fields) {
-		n, _ := strconv.Atoi(fields[i+1])
-		return n
-	}
-	return 0
-}
-
 func (s *Group) limit(l Limits) error {
 	set := func(file, value string, must bool) error {
 		err := write(s.dir, file, value)

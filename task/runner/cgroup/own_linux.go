@@ -53,17 +53,25 @@ func (m membership) find(controller string) (mount, below string) {
 	return "", ""
 }
 
+// path returns the folders of the process's group and of its parents, the outermost first.
+func (m membership) path(controller string) (dirs []string) {
+	dir, below := m.find(controller)
+	if dir == "" {
+		return nil
+	}
+	for step := range strings.SplitSeq(strings.TrimSuffix(below, "/"), "/") {
+		dir = filepath.Join(dir, step)
+		dirs = append(dirs, dir)
+	}
+	return dirs
+}
+
 // LimitCPU lowers a number of cores, in thousandths, to the CPU quotas of this process's control group and its parents.
 func LimitCPU(milliCPU int) int { return ownMembership().limitCPU(milliCPU) }
 
 func (m membership) limitCPU(milliCPU int) int {
 	for controller, names := range map[string][]string{unified: {"cpu.max"}, "cpu": {"cpu.cfs_quota_us", "cpu.cfs_period_us"}} {
-		dir, below := m.find(controller)
-		if dir == "" {
-			continue
-		}
-		for step := range strings.SplitSeq(below, "/") {
-			dir = filepath.Join(dir, step)
+		for _, dir := range m.path(controller) {
 			if quota, ok := readQuota(dir, names); ok {
 				milliCPU = int(min(int64(milliCPU), quota))
 			}

@@ -24,6 +24,13 @@ func (p *Pool) Take(Limits) (*Group, error) { return nil, nil }
 func (p *Pool) Put(*Group)   {}
 func (p *Pool) Close(func()) {}
 
-func (s *Group) OomKilled() int { return 0 }
+func (s *Group) Kills() KillCounter { return "" }
+
+func KillsAround(string) KillCounter { return "" }
+
+func (KillCounter) Count() uint64       { return 0 }
+func (KillCounter) ReachedLimitMB() int { return 0 }
+
+func LimitMemory(total, available uint64) (uint64, uint64) { return total, available }
 
 func Remove(string, func()) {}

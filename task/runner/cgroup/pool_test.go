@@ -53,13 +53,13 @@ func TestLimitsAsWritten(t *testing.T) {
 func TestCountOfMemoryKills(t *testing.T) {
 	dir := t.TempDir()
 	s := &Group{dir: dir}
-	if s.OomKilled() != 0 {
+	if s.Kills().Count() != 0 {
 		t.Error("kills without a count")
 	}
 	if err := os.WriteFile(filepath.Join(dir, "memory.events"), []byte("low 0\nhigh 1\nmax 7\noom 2\noom_kill 3\noom_group_kill 1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if n := s.OomKilled(); n != 3 {
+	if n := s.Kills().Count(); n != 3 {
 		t.Errorf("%d kills", n)
 	}
 }

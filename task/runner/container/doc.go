@@ -17,5 +17,7 @@
 //	node, guard or both are killed   the task ends as it does without a container; if the guard dies, the kernel kills the stand-in
 //	the lease ends during the start  no stand-in comes, so init exits: when its socket is removed, the node is gone, or after startPatience
 //	the runtime hangs                nothing starts, and each call but a pull has a time limit; running tasks are still stopped in time
+//	the runtime restarts             it stops its containers; init notes that (Fate), so that the task gets no blame
+//	memory runs out                  if the kernel kills one process, init ends the container, and notes whose limit it was
 //	the runtime keeps a container    it has no process; Runtimes.Sweep removes it
 package container

@@ -80,7 +80,7 @@ func (rs *Runtimes) Provide(ctx context.Context, o *Order) (Image, error) {
 	args := first.pullArgs(o)
 	return rs.pulls.do(ctx, first.Name+"\x00"+strings.Join(args, "\x00"), o.pull.Store, func(ctx context.Context, said *lastWords) (Image, error) {
 		if _, err := first.call(ctx, o.Limit, said, args...); err != nil {
-			return Image{}, fmt.Errorf("cannot pull image %s%s: %w", o.Name, other, err)
+			return Image{}, rs.blame(ctx, first, fmt.Errorf("cannot pull image %s%s: %w", o.Name, other, err))
 		}
 		return first.inspect(ctx, &Order{Name: args[len(args)-1]})
 	})

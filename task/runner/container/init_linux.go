@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"lanjobs/task"
+	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/process"
@@ -28,6 +29,7 @@ const (
 	startPatience = time.Minute
 	waitPoll      = 50 * time.Millisecond
 	orderTimeout  = 5 * time.Second // from a connection to its first byte
+	memoryPoll    = time.Second
 )
 
 // containerInit is process 1 of a container. When it exits, the kernel kills all others.
@@ -41,6 +43,8 @@ type containerInit struct {
 	home    string             // the home folder that init has made, if any
 	pid     int                // of the command, once it was started
 	frozen  bool
+	kills   cgroup.KillCounter // "" unless the container has its own
+	fate    Fate
 }
 
 // InitMain runs init. It returns only if no command was started.
@@ -58,10 +62,27 @@ func InitMain(socket string) int {
 	}
 	go in.accept(l)
 	in.awaitStart(caught)
-	for s := range caught {
-		process.SignalGroup(in.pid, s.(syscall.Signal))
+	for {
+		select {
+		case s := <-caught:
+			in.passOn(s.(syscall.Signal))
+		case <-in.clock.After(memoryPoll):
+			if in.kills.Count() > 0 { // the other processes might wait for the victim for ever
+				signalOthers(syscall.SIGKILL)
+			}
+		}
 	}
-	return 0
+}
+
+// passOn gives the command a signal from the runtime. Those of lanjobs come through the stand-in instead.
+func (in *containerInit) passOn(s syscall.Signal) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if s == syscall.SIGTERM || s == syscall.SIGINT || s == syscall.SIGQUIT { // an image can choose its stop signal
+		in.fate.Stopped = true
+		in.noteFate() // SIGKILL may follow
+	}
+	process.SignalGroup(in.pid, s)
 }
 
 // awaitStart returns when the command runs. It ends the container if the node has given up the attempt, or seems dead.
@@ -76,6 +97,7 @@ func (in *containerInit) awaitStart(caught <-chan os.Signal) {
 			waited += waitPoll
 		}
 		if !started && (err != nil || orphaned || waited > startPatience || len(caught) > 0) {
+			in.fate.Stopped = len(caught) > 0
 			in.end(nil, ending{})
 		}
 		in.mu.Unlock()
@@ -142,6 +164,9 @@ func (in *containerInit) prepare(conn net.Conn) {
 	in.mu.Lock()
 	if in.home = home; err == nil && in.program == nil {
 		in.command, in.program = c, program
+		if kills := cgroup.KillsAround(""); c.OwnGroup && kills != cgroup.MachineKills && kills.Count() == 0 {
+			in.kills = kills
+		}
 	}
 	in.mu.Unlock()
 	_ = json.NewEncoder(conn).Encode(answer) // without the answer, no stand-in comes
@@ -265,11 +290,32 @@ func (in *containerInit) end(conn net.Conn, e ending) {
 	for _, dir := range in.command.Private {
 		giveBack(dir)
 	}
+	if in.countKills(); in.fate.OutOfMemory { // the exit code of a pipeline would hide it
+		e = ending{Signal: int(syscall.SIGKILL)}
+	}
+	in.noteFate()
 	in.noteUsed()
 	if conn != nil {
 		_ = json.NewEncoder(conn).Encode(e) // fails if the stand-in was killed
 	}
 	os.Exit(0)
+}
+
+// countKills records whether the kernel has killed a process of the container for lack of memory.
+func (in *containerInit) countKills() {
+	in.fate.Counted = in.kills != ""
+	if in.kills.Count() == 0 {
+		return
+	}
+	var usage unix.Rusage
+	_ = unix.Getrusage(unix.RUSAGE_CHILDREN, &usage) // fails only for invalid arguments
+	in.fate.OutOfMemory, in.fate.LimitMB, in.fate.PeakMB = true, in.kills.ReachedLimitMB(), int(usage.Maxrss>>10)
+}
+
+// noteFate writes the file that FateOf reads.
+func (in *containerInit) noteFate() {
+	text, _ := json.Marshal(in.fate)                   // cannot fail: Fate has only plain fields
+	_ = os.WriteFile(fateFile(in.socket), text, 0o644) // fails if the node has given up the attempt
 }
 
 // noteUsed writes the file that Used reads.

@@ -32,10 +32,11 @@ const maxAnswer = 1 << 20
 
 // Command tells init what to run. It travels through the socket, so the runtime never sees the variables of a job.
 type Command struct {
-	Request *preflight.Request
-	User    string   // the name of the node's user, whom the image does not know
-	Nice    bool     // run with a lower priority
-	Private []string // folders whose files must belong to the user of the node in the end
+	Request  *preflight.Request
+	User     string   // the name of the node's user, whom the image does not know
+	Nice     bool     // run with a lower priority
+	Private  []string // folders whose files must belong to the user of the node in the end
+	OwnGroup bool     // the runtime gives the container a control group for its memory
 }
 
 type prepared struct {

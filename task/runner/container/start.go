@@ -18,6 +18,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/preflight"
+	"lanjobs/task/share"
 	"lanjobs/task/system/bell"
 )
 
@@ -51,8 +52,10 @@ func (rs *Runtimes) Start(ctx context.Context, s *Spec) (*Ref, error) {
 	groups, _ := os.Getgroups() // fails only on Windows
 	args := r.runArgs(s, account{os.Getuid(), os.Getgid(), groups}, "--name="+rs.containerName(s.Execution), "--label="+ownerLabel+"="+rs.owner())
 	if _, err := r.call(ctx, startTimeout, nil, args...); err != nil {
-		rs.doubt(r)
-		return nil, fmt.Errorf("%s cannot start the container: %w", r.Name, err)
+		if cause := r.squashed(err, s.Mounts, share.MountOf); cause != nil {
+			return nil, cause
+		}
+		return nil, rs.blame(ctx, r, fmt.Errorf("%s cannot start the container: %w", r.Name, err))
 	}
 	conn, err := rs.reach(ctx, s)
 	if err != nil {
@@ -62,6 +65,8 @@ func (rs *Runtimes) Start(ctx context.Context, s *Spec) (*Ref, error) {
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	_ = conn.SetDeadline(rs.Clock.Wall().Add(answerTimeout)) // fails only on a closed connection
 	s.Command.Request.Commands = commandsDir
+	groupMode, _ := task.ImageFlag(s.Args, "--cgroups")
+	s.Command.OwnGroup = r.memory && groupMode != "disabled"
 	var answer prepared
 	if _, err = conn.Write([]byte{byte(opPrepare)}); err == nil {
 		err = json.NewEncoder(conn).Encode(s.Command)
@@ -70,6 +75,8 @@ func (rs *Runtimes) Start(ctx context.Context, s *Spec) (*Ref, error) {
 		err = json.NewDecoder(io.LimitReader(conn, maxAnswer)).Decode(&answer)
 	}
 	switch {
+	case err != nil && FateOf(s.Socket).Stopped:
+		return nil, r.stopped(err)
 	case err != nil:
 		return nil, fmt.Errorf("lanjobs in the container does not answer: %w", err)
 	case answer.Refusal != "":
@@ -91,6 +98,8 @@ func (rs *Runtimes) reach(ctx context.Context, s *Spec) (net.Conn, error) {
 		switch {
 		case err == nil:
 			return conn, nil
+		case FateOf(s.Socket).Stopped:
+			return nil, s.Image.runtime.stopped(err)
 		case !bell.Sleep(ctx, rs.Clock, wait.Next()):
 			return nil, ctx.Err()
 		case rs.Clock.Awake()-begin < answerTimeout:

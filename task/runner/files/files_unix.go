@@ -16,6 +16,11 @@ func OwnedByUs(info fs.FileInfo) bool {
 	return ok && int(st.Uid) == os.Getuid()
 }
 
+// SameOwner reports whether two files belong to the same user.
+func SameOwner(a, b fs.FileInfo) bool {
+	return a.Sys().(*syscall.Stat_t).Uid == b.Sys().(*syscall.Stat_t).Uid
+}
+
 // MayExecute reports whether the effective user of this process may execute a file or enter a directory.
 func MayExecute(path string) bool {
 	err := unix.Faccessat(unix.AT_FDCWD, path, unix.X_OK, unix.AT_EACCESS)

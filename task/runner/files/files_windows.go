@@ -9,6 +9,9 @@ import (
 // OwnedByUs returns true: on Windows each user has a temporary folder of their own.
 func OwnedByUs(fs.FileInfo) bool { return true }
 
+// SameOwner returns true, like OwnedByUs.
+func SameOwner(_, _ fs.FileInfo) bool { return true }
+
 // MayExecute returns true: on Windows the extension decides whether a file is a program.
 func MayExecute(string) bool { return true }
 

@@ -271,6 +271,7 @@ func (g *guard) exitOf(a *attempt) *Exit {
 	}
 	silent := a.output == nil || a.output.Empty()
 	now := g.clock.Boot()
+	memory := g.outOfMemory(a)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	rec := a.status
@@ -290,11 +291,8 @@ func (g *guard) exitOf(a *attempt) *Exit {
 	if rec.Reason == "" && rec.Signal == 9 && now >= a.deadlines.Kill {
 		rec.Reason = task.StopLeaseLost // the node killed the task at its deadline before the guard process did
 	}
-	if rec.Reason == "" && (rec.Signal == 9 || rec.Code == 128+9) {
-		rec.OOM = g.oom.risen()
-	}
-	if a.group != nil && a.group.Limits.MemoryMB > 0 && rec.Reason == "" && a.group.OomKilled() > 0 {
-		rec.OOM, rec.MemoryMB = true, a.group.Limits.MemoryMB
+	if rec.Reason == "" {
+		rec.OOM, rec.MachineOOM, rec.MemoryMB = memory.killed, memory.ofMachine, memory.limitMB
 	}
 	a.child.release()
 	g.cgroup.Put(a.group)

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/windows"
 
+	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/process"
 )
 
@@ -157,6 +158,9 @@ func (g *guard) killProcesses(a *attempt, _, _ bool) (left []int) {
 }
 
 func startFailure(err error, l *Launch) Exit {
+	if bad := preflight.Fault(err, l.Path, l.Dir); bad != nil {
+		return Exit{Code: bad.Code, StartError: bad.Text, Lacks: bad.Lacks}
+	}
 	code := 126
 	if errors.Is(err, windows.ERROR_FILE_NOT_FOUND) || errors.Is(err, windows.ERROR_PATH_NOT_FOUND) {
 		code = 127
@@ -170,4 +174,6 @@ func readNow(uintptr, []byte) int { return 0 }
 // reapOrphans does nothing: on Windows an ended process needs no parent.
 func (*guard) reapOrphans() {}
 
-func oomKills() (uint64, bool) { return 0, false }
+func usableMemory() int64 { return 0 }
+
+func hasEnded(int) bool { return false }

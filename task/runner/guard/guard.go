@@ -30,6 +30,7 @@ type guard struct {
 	log    *slog.Logger
 	null   *os.File
 	cgroup *cgroup.Pool // nil if control groups are not available
+	memory memoryWatch
 
 	forking chan struct{} // has an element for each fork in progress, which occupies a thread; when it is full, the next fork waits
 	changed chan struct{} // signals that the guard process may have become idle
@@ -45,7 +46,6 @@ type guard struct {
 	journal  *JournalWriter
 	node     nodeConn
 	closing  bool // the guard process has received SIGTERM and starts no more tasks
-	oom      memoryKills
 	slots    task.SlotQueue
 	crowd    crowd
 }
@@ -86,6 +86,7 @@ func runGuard(c Config, log *slog.Logger) error {
 		return err
 	}
 	g.catchSignals()
+	g.memory.open(c.CgroupBase)
 	hello := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid(), Freezes: true, HasSlotQueue: true}
 	if c.Cgroups {
 		if g.cgroup = cgroup.Open(c.CgroupBase, c.Id); g.cgroup != nil {

@@ -107,7 +107,9 @@ type Exit struct {
 	Reason     task.StopReason `json:"reason,omitempty"`      // why lanjobs stopped the command; "" if it exited by itself
 	Began      bool            `json:"began,omitempty"`       // the process was started; Code and Signal say how it ended
 	StartError string          `json:"start_error,omitempty"` // why the command could not be started; Code is 126 or 127
-	OOM        bool            `json:"oom,omitempty"`         // the kernel killed the command for lack of memory
+	OOM        bool            `json:"oom,omitempty"`         // the kernel killed one of its processes for lack of memory
+	MachineOOM bool            `json:"machine_oom,omitempty"` // the cause of OOM was the machine, and no limit of the task
+	Lacks      task.Need       `json:"lacks,omitzero"`        // set with StartError if the machine is at fault
 	RunMillis  task.Millis     `json:"run_millis,omitempty"`
 	Survivors  []int           `json:"survivors,omitempty"` // pids of processes that survived SIGKILL
 	GuardDied  bool            `json:"guard_died,omitempty"`
@@ -128,7 +130,9 @@ type Usage struct {
 }
 
 // Succeeded reports whether the command has ended by itself with exit code 0.
-func (e *Exit) Succeeded() bool { return e.Began && e.Code == 0 && e.Signal == 0 && e.Reason == "" }
+func (e *Exit) Succeeded() bool {
+	return e.Began && e.Code == 0 && e.Signal == 0 && e.Reason == "" && !e.OOM
+}
 
 // maxFrame bounds the size of one message. Real messages are far smaller.
 const maxFrame = 32 << 20

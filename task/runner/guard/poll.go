@@ -3,7 +3,6 @@ package guard
 import (
 	"context"
 	"runtime/debug"
-	"sync"
 	"time"
 
 	"lanjobs/task"
@@ -21,7 +20,6 @@ const (
 	// dead within 250 ms.
 	pollGap   = time.Second
 	thawGrace = 50 * time.Millisecond
-	oomSample = 10 // number of deadline checks between two reads of the kernel's out-of-memory kill counter
 )
 
 // shrinkAfter is how long the guard is without tasks before it gives its spare memory back.
@@ -45,12 +43,11 @@ func (g *guard) watchWhileBusy(ctx context.Context) {
 
 // watch stops tasks at their deadlines and reaps their orphans, until no task runs.
 func (g *guard) watch(ctx context.Context) {
-	g.oom.sample()
-	g.oom.sample() // read the counter twice, so that an old out-of-memory kill is not blamed for a new failure
+	g.memory.reset() // nobody has noted the times of the kills meanwhile
 	timer := g.clock.NewTimer(pollShortest)
 	defer timer.Stop()
 	last, seen := g.clock.Boot(), g.clock.Awake()
-	ticked, ticks := last, 0
+	ticked := last
 	for {
 		select {
 		case <-ctx.Done():
@@ -71,9 +68,6 @@ func (g *guard) watch(ctx context.Context) {
 		seen = awake
 		if now.Sub(ticked) >= pollInterval {
 			ticked = now
-			if ticks++; ticks%oomSample == 0 {
-				g.oom.sample()
-			}
 			bell.Wake(g.stale)
 		}
 		next, running := g.enforce(now, awake)
@@ -130,30 +124,9 @@ func (g *guard) flushAndSample(ctx context.Context) {
 		for _, w := range open {
 			w.FlushStale()
 		}
+		g.watchMemory()
 		g.sampleDue()
 	}
-}
-
-// memoryKills notices when the kernel kills processes for lack of memory. If a command died by SIGKILL while the count rose, it was very
-// likely one of them.
-type memoryKills struct {
-	mu     sync.Mutex
-	counts [2]uint64 // the last two readings of the kernel's out-of-memory kill counter, oldest first
-}
-
-func (m *memoryKills) sample() {
-	if n, ok := oomKills(); ok {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		m.counts[0], m.counts[1] = m.counts[1], n
-	}
-}
-
-func (m *memoryKills) risen() bool {
-	n, ok := oomKills()
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return ok && n > m.counts[0]
 }
 
 // heardFrom records that the task has printed something.

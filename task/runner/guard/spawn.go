@@ -97,6 +97,7 @@ func (g *guard) registerChild(a *attempt, c child) {
 	defer g.mu.Unlock()
 	a.child, a.pid = c, c.pid
 	a.began, a.heard = g.clock.Boot(), g.clock.Awake()
+	a.meter.began = a.heard
 	if a.launch.Timeout > 0 {
 		a.timeoutAt = a.began.Add(a.launch.Timeout.Duration())
 	}

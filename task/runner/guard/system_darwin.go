@@ -11,7 +11,9 @@ func becomeReaper() error { return nil }
 
 func normalOOMScore() error { return nil }
 
-func oomKills() (uint64, bool) { return 0, false }
+func usableMemory() int64 { return 0 }
+
+func hasEnded(int) bool { return false }
 
 func commandAttr(_ *cgroup.Group, u *users.User) *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setsid: true, Credential: u.Credential()}

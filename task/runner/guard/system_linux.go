@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"errors"
 	"os"
 	"runtime"
 	"strconv"
@@ -72,20 +73,16 @@ func normalOOMScore() error {
 	return os.WriteFile(path, []byte("0"), 0o600)
 }
 
-// oomKills returns how many processes the kernel has killed for lack of memory since it started, including those in control groups.
-func oomKills() (uint64, bool) {
-	b, err := os.ReadFile("/proc/vmstat")
-	if err != nil {
-		return 0, false
-	}
-	_, rest, found := strings.Cut(string(b), "\noom_kill ")
-	if !found {
-		return 0, false
-	}
-	line, _, _ := strings.Cut(rest, "\n")
-	n, err := strconv.ParseUint(strings.TrimSpace(line), 10, 64)
-	return n, err == nil
+// usableMemory returns how many bytes the guard and its tasks may use.
+func usableMemory() int64 {
+	var info unix.Sysinfo_t
+	_ = unix.Sysinfo(&info) // fails only for an invalid address
+	total, _ := cgroup.LimitMemory(uint64(info.Totalram)*uint64(info.Unit), 0)
+	return int64(total)
 }
+
+// hasEnded reports whether a process is gone. Unlike a read in /proc, it cannot block.
+func hasEnded(pid int) bool { return errors.Is(unix.Kill(pid, 0), unix.ESRCH) }
 
 // commandAttr gives a command its own session and process group. The kernel kills the command if the guard process dies, or the thread
 // that has started it. So no goroutine of the guard may end while it is locked to its thread.

@@ -24,6 +24,11 @@ type meter struct {
 	most       process.Use
 	sampled    bool
 	nextSample task.Boot
+
+	// These tell whether a kill for lack of memory has hit the attempt (memory.go).
+	began          time.Duration // by Clock.Awake
+	commandIsLarge bool          // in the last sample, the attempt was one large process
+	largestChild   int           // the pid of the largest process of a large attempt, unless that is the command
 }
 
 func (m *meter) note(u process.Use) {
@@ -55,6 +60,11 @@ func (g *guard) sample(a *attempt) {
 	if a.alive() && use != (process.Use{}) { // after the end, its control group may belong to another attempt
 		a.meter.note(use)
 		a.meter.sampled = true
+		large := use.Memory >= g.memory.large
+		a.meter.commandIsLarge = large && use.Processes == 1
+		if large && use.Largest != a.pid && a.launch.Container == nil {
+			a.meter.largestChild = use.Largest
+		}
 	}
 }
 

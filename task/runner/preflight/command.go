@@ -25,6 +25,8 @@ type StartError struct {
 	Unmet bool
 	// Lacks is what is missing, if that is known.
 	Lacks task.Need
+	// OfMachine means that the machine has failed, and not the job. See MachineFailed.
+	OfMachine bool
 
 	found   bool // the program exists but is not executable
 	missing bool // a directory or the path of a program does not exist; its disk may not be mounted yet
@@ -44,6 +46,9 @@ func cannotStart(code int, format string, args ...any) error {
 
 // ExecError explains why the kernel has refused to start a program in a directory.
 func ExecError(err error, path, dir string) *StartError {
+	if bad := Fault(err, path, dir); bad != nil {
+		return bad
+	}
 	switch {
 	case errors.Is(err, syscall.ENOENT):
 		return &StartError{Code: 127, Text: fmt.Sprintf("%s: the program, or the interpreter in its #! line, does not exist (a Windows line end after the interpreter has the same effect)", path)}
@@ -121,7 +126,7 @@ func (s *Request) itemExists(dir string) bool {
 		_, err := os.Lstat(place)
 		return err
 	})
-	return err == nil || errors.Is(err, errNoAnswer)
+	return err == nil || Fault(err, "", "") != nil
 }
 
 // lookProgram finds a program with the rights of the command's user. It fails if the file system does not answer in time.
@@ -140,8 +145,12 @@ func (s *Request) lookProgram(name string, v *vars, dir string) (string, error) 
 		path, err := searchPath(name, where, v)
 		return []byte(path), err
 	})
-	if errors.Is(err, errNoAnswer) {
-		return "", s.noAnswer("program " + place)
+	if Fault(err, "", "") != nil {
+		folder := "${PATH}"
+		if isPath(name) {
+			folder = filepath.Dir(place)
+		}
+		return "", Fault(err, "program "+place+" on "+s.Node, folder)
 	}
 	return string(found), err
 }
@@ -157,7 +166,7 @@ func searchPath(name, path string, v *vars) (string, error) {
 		if err == nil {
 			return found, nil
 		}
-		if e, ok := errors.AsType[*StartError](err); ok && e.found {
+		if e, ok := errors.AsType[*StartError](err); ok && (e.found || e.OfMachine) {
 			denied = err
 		}
 	}
@@ -207,7 +216,9 @@ func shortPath(path string) string {
 func executable(path, name string, v *vars) (string, error) {
 	for _, suffix := range programSuffixes(path, v) {
 		info, err := os.Stat(path + suffix)
-		switch {
+		switch fault := Fault(err, path, filepath.Dir(path)); {
+		case fault != nil:
+			return "", fault
 		case errors.Is(err, fs.ErrNotExist):
 		case err != nil:
 			return "", cannotStart(126, "%s: %v", name, files.Reason(err))

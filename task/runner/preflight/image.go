@@ -35,7 +35,7 @@ func (s *Request) contained(v *vars, dir string) (*Contained, error) {
 	c.Rest = &Request{Node: "image " + st.Image, Dir: dir, Script: s.Script, Own: s.Own, Item: s.Item, Items: s.Items, SetupDir: s.SetupDir,
 		Stage: task.StageSpec{Image: st.Image, Run: st.Run, Command: st.Command, Shell: st.Shell, Env: st.Env, Columns: st.Columns, NewVars: st.NewVars}}
 	if err := s.passEnvFiles(c.Rest); err != nil {
-		return nil, cannotStart(126, "%v", err)
+		return nil, asStartError(err)
 	}
 	machine, err := (&Request{Base: s.Base}).environment(nil) // the ~/ in a machine variable means the home folder on the machine
 	if err != nil {

@@ -79,6 +79,8 @@ var (
 func (s *OtherUsers) SetUp(ctx context.Context, u *users.User, x task.ExecutionID, what *Request) (*Program, error) {
 	a, err := s.ask(ctx, u, &helperRequest{X: x, Setup: what}, s.Clock.After(setUpTimeout))
 	switch {
+	case errors.Is(err, errHelperExited), errors.Is(err, errHelperTimeout), Fault(err, "", "") != nil:
+		return nil, MachineFailed(task.Need{Kind: task.NeedSystem}, "user %s: %v", u.Name, err)
 	case err != nil:
 		return nil, cannotStart(126, "user %s: %v", u.Name, err)
 	case a.Error != nil:
@@ -284,8 +286,8 @@ func serve(q *helperRequest, ask asker) *helperResponse {
 	} else {
 		err = files.ClearDir(q.Clear)
 	}
-	if err != nil && !errors.As(err, &a.Error) {
-		a.Error = &StartError{Code: 126, Text: err.Error()}
+	if err != nil {
+		a.Error = asStartError(err)
 	}
 	return a
 }

@@ -1,24 +1,17 @@
 package preflight
 
 import (
-	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
-	"runtime"
 	"strings"
-	"syscall"
 
 	"lanjobs/task"
 	"lanjobs/task/listed"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/share"
-	"lanjobs/task/text/names"
 )
 
 // Request holds what Run needs to prepare a command. Run accesses only places that the user of the command can name or write to, so it runs
@@ -105,7 +98,7 @@ func (s *Request) find() (*Program, error) {
 	if err := s.checkListed(dir); err != nil {
 		return nil, err
 	}
-	if err := writeFiles(dir, s.Files, s.sharedSuffix(dir)); err != nil {
+	if err := s.writeFiles(dir); err != nil {
 		return nil, err
 	}
 	if s.Stage.Image != "" {
@@ -142,7 +135,7 @@ func (s *Request) checkedEnvironment() (*vars, error) {
 		v, err = s.withEnvFiles(v)
 	}
 	if err != nil {
-		return nil, cannotStart(126, "%v", err)
+		return nil, asStartError(err)
 	}
 	return v, s.checkPaths(v, true)
 }
@@ -157,10 +150,6 @@ func (s *Request) spelled(dir, item string) string {
 		return item
 	}
 	return string(spelled)
-}
-
-func (s *Request) noAnswer(what string) error {
-	return cannotStart(126, "%s on %s did not answer within %s (is it on a network share that is offline?)", what, s.Node, accessTimeout)
 }
 
 // check runs a file system operation with a timeout and returns its error.
@@ -187,11 +176,11 @@ func (s *Request) workdir(v *vars) (string, error) {
 		return "", cannotStart(126, "workdir %q is not an absolute path", dir)
 	}
 	err = s.check("workdir "+dir, func() error { return enterable(dir) })
-	switch {
-	case errors.Is(err, errNoAnswer):
-		return "", s.noAnswer("workdir " + dir)
-	case err != nil && s.Stage.MissingWorkdir != "":
+	switch fault := Fault(err, "workdir "+dir+" on "+s.Node, s.Stage.Workdir); {
+	case err != nil && s.Stage.MissingWorkdir != "" && !errors.Is(err, errNoAnswer):
 		return s.withoutWorkdir(err)
+	case fault != nil:
+		return "", fault
 	case errors.Is(err, fs.ErrNotExist):
 		return "", &StartError{Code: 126, Text: fmt.Sprintf(`no such directory %s on %s (to run in an empty directory, set workdir to "")`, dir, s.Node),
 			Lacks: task.Need{Kind: task.NeedFolder, Name: s.Stage.Workdir}, missing: true}
@@ -209,88 +198,12 @@ func enterable(dir string) error {
 	case !info.IsDir():
 		return errors.New("not a directory")
 	case !files.MayExecute(dir):
+		if _, err := os.Stat(dir + "/."); Fault(err, "", "") != nil { // the first answer has come from a cache
+			return err
+		}
 		return errors.New("permission denied (directory cannot be entered)")
 	}
 	return nil
-}
-
-// writeFiles writes the job's files into the working directory. No file name or link can lead outside it. If other shards may share the
-// directory, each file is written atomically, and an identical existing file is kept.
-func writeFiles(dir string, given []task.File, suffix string) error {
-	if len(given) == 0 {
-		return nil
-	}
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return cannotStart(126, "workdir %s: %v", dir, files.Reason(err))
-	}
-	defer func() { _ = root.Close() }()
-	for _, f := range given {
-		if err := writeFile(root, f, suffix); err != nil {
-			return cannotStart(126, "file %s of the job: %v", f.Name, err)
-		}
-	}
-	return nil
-}
-
-// sharedSuffix returns the extension of temporary files in a shared working directory, or "" for the attempt's private directory.
-func (s *Request) sharedSuffix(dir string) string {
-	if dir == s.Dir {
-		return ""
-	}
-	return "." + filepath.Base(s.Dir) + files.Unfinished
-}
-
-func writeFile(root *os.Root, f task.File, suffix string) error {
-	if err := names.Storable(runtime.GOOS, f.Name); err != nil {
-		return err
-	}
-	mode := cmp.Or(fs.FileMode(f.Mode).Perm(), 0o644)
-	if parent := path.Dir(f.Name); parent != "." {
-		if err := root.MkdirAll(parent, 0o755); err != nil {
-			return err
-		}
-	}
-	name := f.Name + suffix
-	if suffix != "" && hasFile(root, f, mode) {
-		return nil
-	}
-	// Always create a new file. In a folder that everybody can write to, an existing file could belong to another user, who could then
-	// change what this command runs.
-	create := func() (*os.File, error) { return root.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode) }
-	out, err := create()
-	if errors.Is(err, fs.ErrExist) {
-		if err := root.Remove(name); err != nil {
-			return err
-		}
-		out, err = create()
-	}
-	if err != nil {
-		return err
-	}
-	_, err = out.Write(f.Data)
-	if err := errors.Join(err, out.Chmod(mode), out.Close()); err != nil { // Chmod restores permissions that the umask removed
-		return err
-	}
-	if suffix == "" {
-		return root.Chtimes(name, f.Date(), f.Date())
-	}
-	return root.Rename(name, f.Name)
-}
-
-// hasFile reports whether the file exists with the same content, mode and owner.
-func hasFile(root *os.Root, f task.File, mode fs.FileMode) bool {
-	have, err := root.OpenFile(f.Name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
-	if err != nil {
-		return false
-	}
-	defer have.Close()
-	info, err := have.Stat()
-	if err != nil || !info.Mode().IsRegular() || info.Mode().Perm() != mode || !files.OwnedByUs(info) || info.Size() != int64(len(f.Data)) {
-		return false
-	}
-	data, err := io.ReadAll(io.LimitReader(have, int64(len(f.Data))+1))
-	return err == nil && bytes.Equal(data, f.Data)
 }
 
 // noZeroBytes returns an error if an argument or variable contains a zero byte: the kernel would cut the text there.

@@ -6,4 +6,7 @@ import "time"
 type Use struct {
 	CPU    time.Duration // user and system time
 	Memory int64         // bytes
+
+	Processes int // how many they are, if that is known
+	Largest   int // the pid of the one with the most memory, if that is known
 }

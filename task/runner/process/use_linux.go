@@ -11,7 +11,7 @@ import (
 // count only for the process that has the most, because they are usually the same libraries.
 func UseOf(pids []int) (u Use) {
 	const tick = 10 * time.Millisecond // USER_HZ is 100
-	var private, mapped int64
+	var private, mapped, most int64
 	for _, pid := range pids {
 		dir := "/proc/" + strconv.Itoa(pid)
 		stat := readText(dir + "/stat")
@@ -21,6 +21,10 @@ func UseOf(pids []int) (u Use) {
 		if pages := numbers(readText(dir + "/statm")); len(pages) > 2 { // size, resident, shared
 			private += pages[1] - pages[2]
 			mapped = max(mapped, pages[2])
+			u.Processes++
+			if pages[1] > most {
+				most, u.Largest = pages[1], pid
+			}
 		}
 	}
 	u.Memory = (private + mapped) * int64(os.Getpagesize())

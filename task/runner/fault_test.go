@@ -1,0 +1,79 @@
+//go:build linux
+
+package runner
+
+import (
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"lanjobs/task"
+	"lanjobs/task/runner/cgroup"
+)
+
+// smallBench has a runner whose guard and tasks share 300 MiB.
+func smallBench(t *testing.T) *bench {
+	dir, err := os.MkdirTemp(filepath.Dir(string(cgroup.KillsAround(""))), "small")
+	if err == nil {
+		t.Cleanup(func() { until(t, "the group is empty", func() bool { return unix.Rmdir(dir) == nil }) })
+		err = os.WriteFile(dir+"/memory.limit_in_bytes", []byte("300M"), 0)
+	}
+	if err == nil {
+		err = os.WriteFile(dir+"/memory.swappiness", []byte("0"), 0)
+	}
+	if err != nil {
+		t.Skipf("needs root and the memory controller of cgroup v1: %v", err)
+	}
+	exe := filepath.Join(t.TempDir(), "lanjobs")
+	syscall.ForkLock.RLock() // a child that inherits the open file would keep it from being executed
+	err = os.WriteFile(exe, []byte("#!/bin/sh\necho $$ > "+dir+"/cgroup.procs; exec "+self(t)+` "$@"`), 0o700)
+	syscall.ForkLock.RUnlock()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return newBench(t, func(c *Config) { c.Exe, c.NoCgroups = exe, true })
+}
+
+func TestKillForTheMemoryOfTheMachineIsItsFault(t *testing.T) {
+	t.Parallel()
+	b := smallBench(t)
+	const greedy = "dd if=/dev/zero bs=500M count=1"
+	for _, c := range []struct {
+		script string
+		end    task.End
+		lacks  task.NeedKind
+	}{
+		{"exec " + greedy, task.EndOutOfMemory, task.NeedMemory},
+		{"kill -9 $$", "", ""}, // its end depends on the kills of other tests
+		{greedy + "; echo done", task.EndExited, task.NeedMemory},
+		{"exit 137", task.EndExited, ""},
+		{greedy + " | wc -c", task.EndOutOfMemory, task.NeedMemory},
+		{"dd if=/dev/zero bs=64M count=1 | wc -c", task.EndExited, ""},
+	} {
+		_, e := b.run(script(c.script))
+		if o := e.Outcome; c.end != "" && o.End != c.end || o.Lacks.Kind != c.lacks || c.lacks != "" && e.Usage.PeakMB < 100 {
+			t.Errorf("%s: %#v, peak %d MiB", c.script, o, e.Usage.PeakMB)
+		}
+	}
+}
+
+func TestGuardWithoutFileDescriptorsIsAFaultOfTheMachine(t *testing.T) {
+	t.Parallel()
+	b := newBench(t)
+	b.run(command("true"))
+	pid := guardPids(b.cfg.Dir)[0]
+	var before unix.Rlimit
+	if err := unix.Prlimit(pid, unix.RLIMIT_NOFILE, nil, &before); err != nil {
+		t.Fatal(err)
+	}
+	if err := unix.Prlimit(pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Max: before.Max}, nil); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = unix.Prlimit(pid, unix.RLIMIT_NOFILE, &before, nil) }()
+	if _, e := b.run(command("true")); e.Outcome.End != task.EndStartFailed || e.Outcome.Lacks.Kind != task.NeedSystem {
+		t.Errorf("%#v", e.Outcome)
+	}
+}

@@ -1,0 +1,189 @@
+package guard
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"lanjobs/task/runner/cgroup"
+)
+
+// This file finds the attempts of which the kernel has killed a process for lack of memory.
+//
+// Only an attempt with limits has a counter of its own. The others share one, and only root may read whom the kernel has killed. So each kill
+// is matched with at most one attempt that has lost a process at that time.
+
+const (
+	// killSpan is the longest time between a kill and the end of its victim, which first has to free its memory.
+	killSpan = 2 * time.Second
+	// A process is large if it has 1/largeShare of the memory, and at least largeBytes. The kernel kills the largest one.
+	largeShare = 64
+	largeBytes = 32 << 20
+	// maxKills bounds memoryKills.open. The oldest kills are dropped.
+	maxKills = 1024
+)
+
+// memoryKills follows one counter of kills.
+type memoryKills struct {
+	counter cgroup.KillCounter
+
+	mu    sync.Mutex
+	count uint64
+	open  []memoryKill // the kills that no attempt has claimed
+}
+
+type memoryKill struct {
+	seen    time.Duration // by Clock.Awake
+	suspect *attempt      // the first attempt that has lost a large child since, if any
+}
+
+// explains reports whether the kill may be why an attempt has just lost a process.
+func (k memoryKill) explains(a *attempt, now time.Duration) bool {
+	return k.seen >= a.meter.began && now <= k.seen+killSpan
+}
+
+// reset forgets all kills so far.
+func (m *memoryKills) reset() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.count, m.open = m.counter.Count(), nil
+}
+
+// look records the kills since the last call.
+func (m *memoryKills) look(now time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for n := m.counter.Count(); m.count < n; m.count++ {
+		m.open = append(m.open[max(len(m.open)+1-maxKills, 0):], memoryKill{seen: now})
+	}
+}
+
+// suspect records that an attempt may have lost a child just now, and reports whether it is the suspect of a kill.
+func (m *memoryKills) suspect(a *attempt, now time.Duration) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if slices.ContainsFunc(m.open, func(k memoryKill) bool { return k.suspect == a }) {
+		return true
+	}
+	at := slices.IndexFunc(m.open, func(k memoryKill) bool { return k.suspect == nil && k.explains(a, now) })
+	if at >= 0 {
+		m.open[at].suspect = a
+	}
+	return at >= 0
+}
+
+// claim removes the kill of which an attempt is the suspect, and reports whether there was one.
+func (m *memoryKills) claim(a *attempt) bool {
+	return m.remove(func(k memoryKill) bool { return k.suspect == a })
+}
+
+// claimKilled is like claim for an attempt that has died by SIGKILL. That is better evidence, so it may clear another suspect.
+func (m *memoryKills) claimKilled(a *attempt, now time.Duration) bool {
+	m.suspect(a, now)
+	return m.claim(a) || m.remove(func(k memoryKill) bool { return k.explains(a, now) })
+}
+
+func (m *memoryKills) remove(matches func(memoryKill) bool) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	at := slices.IndexFunc(m.open, matches)
+	if at >= 0 {
+		m.open = slices.Delete(m.open, at, at+1)
+	}
+	return at >= 0
+}
+
+// memoryWatch has the counters of a guard.
+type memoryWatch struct {
+	tasks   memoryKills // of the control group around the guard
+	machine memoryKills // for processes outside that group, such as those of containers
+	large   int64       // the bytes from which a process is large
+}
+
+func (w *memoryWatch) open(base string) {
+	w.tasks.counter, w.machine.counter = cgroup.KillsAround(base), cgroup.MachineKills
+	w.large = max(usableMemory()/largeShare, largeBytes)
+	w.reset()
+}
+
+func (w *memoryWatch) reset() {
+	w.tasks.reset()
+	w.machine.reset()
+}
+
+func (w *memoryWatch) look(now time.Duration) {
+	w.tasks.look(now)
+	w.machine.look(now)
+}
+
+// watchMemory records new kills, and the attempts whose large child has ended after one.
+func (g *guard) watchMemory() {
+	var bereft []*attempt
+	g.mu.Lock()
+	for _, a := range g.children.mains {
+		if pid := a.meter.largestChild; pid != 0 && hasEnded(pid) {
+			a.meter.largestChild = 0
+			bereft = append(bereft, a)
+		}
+	}
+	g.mu.Unlock()
+	now := g.clock.Awake()
+	g.memory.look(now)
+	for _, a := range bereft {
+		g.memory.tasks.suspect(a, now)
+	}
+}
+
+// memoryEnd says whether the kernel has killed a process of an attempt. See Exit for the fields.
+type memoryEnd struct {
+	killed, ofMachine bool
+	limitMB           int
+}
+
+// outOfMemory judges an attempt that has ended.
+func (g *guard) outOfMemory(a *attempt) memoryEnd {
+	g.mu.Lock()
+	status, stopped, m := a.status, a.stop.reason != "", a.meter
+	g.mu.Unlock()
+	w, now := &g.memory, g.clock.Awake()
+	switch {
+	case a.pid == 0 || stopped:
+		return memoryEnd{}
+	case a.group != nil && a.group.Limits.MemoryMB > 0:
+		return w.judgeLimited(a, now)
+	case status.Signal == 9 || status.Code == 128+9:
+		return w.judgeKilled(a, now)
+	case a.launch.Container != nil || m.most.Memory < w.large:
+		return memoryEnd{}
+	case m.commandIsLarge && status.Code == 0: // it has no child, or has dealt with its death
+		return memoryEnd{}
+	}
+	// The exit code may hide the death of a child, as that of a pipeline does.
+	if w.look(now); !w.tasks.suspect(a, now) {
+		return memoryEnd{}
+	}
+	<-g.clock.After(killSpan) // an attempt that was visibly killed may still claim the kill
+	killed := w.tasks.claim(a)
+	return memoryEnd{killed: killed, ofMachine: killed}
+}
+
+// judgeLimited judges an attempt that has its own counter.
+func (w *memoryWatch) judgeLimited(a *attempt, now time.Duration) memoryEnd {
+	own := a.group.Kills()
+	if own.Count() == 0 {
+		return memoryEnd{}
+	}
+	for range own.Count() { // the shared counters have them too
+		w.judgeKilled(a, now)
+	}
+	limit := own.ReachedLimitMB()
+	return memoryEnd{killed: true, ofMachine: limit == 0, limitMB: limit}
+}
+
+// judgeKilled judges an attempt that has died by SIGKILL. A kill outside the guard's group is no fault of the machine: the task has set itself
+// a limit, for example with systemd-run. The node knows more about containers.
+func (w *memoryWatch) judgeKilled(a *attempt, now time.Duration) memoryEnd {
+	w.look(now)
+	inside, anywhere := w.tasks.claimKilled(a, now), w.machine.claimKilled(a, now)
+	return memoryEnd{killed: inside || anywhere, ofMachine: inside}
+}

@@ -1,0 +1,42 @@
+package preflight
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"syscall"
+
+	"lanjobs/task"
+	"lanjobs/task/runner/files"
+)
+
+// MachineFailed returns the error for a start that has failed through a fault of this machine. Unlike Unmet, it does not make the shard wait
+// without a limit.
+func MachineFailed(what task.Need, format string, args ...any) *StartError {
+	return &StartError{Code: 126, OfMachine: true, Lacks: what, Text: fmt.Sprintf(format, args...)}
+}
+
+// Fault returns nil unless err, from an access to what, shows a fault of this machine. folder names the place if its file system has failed.
+func Fault(err error, what, folder string) *StartError {
+	errno, _ := errors.AsType[syscall.Errno](err)
+	place := task.Need{Kind: task.NeedFolder, Name: folder}
+	switch {
+	case errors.Is(err, errNoAnswer):
+		return MachineFailed(place, "%s did not answer within %s (is it on a network share that is offline?)", what, accessTimeout)
+	case slices.Contains(offlineErrors, errno):
+		return MachineFailed(place, "%s: %v (is its network share or disk offline? Mount it again)", what, errno)
+	case slices.Contains(unwritableErrors, errno):
+		return MachineFailed(place, "%s: %v", what, files.Reason(err))
+	case slices.Contains(exhaustedErrors, errno):
+		return MachineFailed(task.Need{Kind: task.NeedSystem}, "%s: %v (the machine is out of processes, open files or memory)", what, errno)
+	}
+	return nil
+}
+
+// asStartError returns err if it is a *StartError, and otherwise blames the job.
+func asStartError(err error) *StartError {
+	if bad, ok := errors.AsType[*StartError](err); ok {
+		return bad
+	}
+	return &StartError{Code: 126, Text: err.Error()}
+}
