@@ -12,6 +12,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/reach"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/selftest"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/wording"
@@ -24,11 +25,14 @@ func doctorCommand() *command.Command {
 		Long: `Checks disk, sleep settings, clock, ports, voters and more, and gives advice for each problem. With --all, every machine checks
 itself and its connections. Some checks need a running node. The exit code is 1 if a finding is bad. --fix makes safe repairs on
 this machine: it closes the data folder to other users, takes the program out of quarantine on macOS, and opens the Windows
-firewall (as administrator).`,
+firewall (as administrator).
+--test runs a small job on every machine instead: it sends a file, runs a task, saves a checkpoint, fetches a result and cancels a
+task. Its table has no secrets, so you can paste it into a bug report. The exit code is 1 if a machine fails or none passes.`,
 		Flags: []command.Flag{
 			{Name: "node", Usage: "check machine `NODE`"},
 			{Name: "all", Value: false, Usage: "check every machine"},
 			{Name: "fix", Value: false, Usage: "make safe repairs on this machine"},
+			{Name: "test", Value: false, Usage: "run a test job on every machine, or on that of --node"},
 		},
 		Run: runDoctor,
 	}
@@ -42,6 +46,10 @@ func runDoctor(ctx context.Context, c *command.Call) error {
 	switch {
 	case one != "" && all:
 		return c.Usage("--node and --all cannot be used together.")
+	case c.Flags.Bool("test") && fix:
+		return c.Usage("--test and --fix cannot be used together.")
+	case c.Flags.Bool("test"):
+		return runTest(ctx, c, one)
 	case fix && (one != "" || all):
 		return c.Usage("--fix repairs only this machine. To repair another one, run lanjobs doctor --fix on it.")
 	}
@@ -67,6 +75,17 @@ func runDoctor(ctx context.Context, c *command.Call) error {
 		code = exit.Unreachable
 	}
 	return cmp.Or(c.Screen.Show(a), exit.Silently(code))
+}
+
+// runTest tests the machine of a name, or all if the name is empty.
+func runTest(ctx context.Context, c *command.Call, name string) error {
+	var only apitype.NodeView
+	if name != "" {
+		if err := c.API.Get(ctx, nodes.PathOf(name), nil, &only); err != nil {
+			return err
+		}
+	}
+	return selftest.Run(ctx, c, only.ID)
 }
 
 // examine runs the checks of `lanjobs doctor` on the chosen machines. If no node runs here, it checks this machine directly.

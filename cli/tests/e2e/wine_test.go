@@ -172,6 +172,7 @@ func TestWineIsAMemberBesideLinux(t *testing.T) {
 	p.write("token", l.Must(nas, "token", "create", "-q"))
 	p.want(0, "home", "join", nas.Peer, "--token-file", "token", "--node-name", "pc", "--listen", fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t)))
 	bothReady()
+	p.want(0, "2 passed", "doctor", "--test")
 
 	film := l.RandomFile("to pc.mov", 300_000)
 	l.Must(nas, "run", "--on", "pc", "--each", "*.mov", "--results", "{/.}.mp4", "--", "cmd", "/c", "copy", "/b", "{}", "./{/.}.mp4")
