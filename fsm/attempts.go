@@ -51,7 +51,7 @@ func (c *Report) accept(s *State, r *task.Report) *task.Problem {
 	}
 	e.addFault(o)
 	e.addUsage(r.Usage, o)
-	e.endAttempt(o, outputs)
+	e.endAttempt(o, &produced{outputs, r.Printed})
 	return nil
 }
 
@@ -129,9 +129,15 @@ func (c *Report) acceptLateSuccess(s *State, ref task.ShardRef, r *task.Report) 
 	return true
 }
 
-// endAttempt releases a shard's lease and decides whether the shard succeeds, fails or is retried. On success, non-empty outputs replace the
-// shard's outputs.
-func (e shardEdit) endAttempt(o task.Outcome, outputs []task.KV) {
+// produced is what a worker has reported about an attempt besides its outcome.
+type produced struct {
+	outputs []task.KV // on success, they replace the shard's outputs unless they are empty
+	printed *task.Printed
+}
+
+// endAttempt releases a shard's lease and decides whether the shard succeeds, fails or is retried. made is nil without a report.
+func (e shardEdit) endAttempt(o task.Outcome, made *produced) {
+	made = cmp.Or(made, &produced{})
 	expiry := e.sh.Due
 	e.releaseLease()
 	e.sh.Ended = e.s.Clock
@@ -141,10 +147,10 @@ func (e shardEdit) endAttempt(o task.Outcome, outputs []task.KV) {
 		if o.ExitCode != 0 { // record a success with a nonzero exit code, so that users see it
 			e.record(o, false)
 		}
-		e.succeed(outputs)
+		e.succeed(made.outputs)
 	} else {
 		e = e.withRoom()
-		e.keepFinished(o.End, verdict)
+		e.keepFinished(o.End, verdict, made.printed)
 		e.fail(o, verdict)
 	}
 	e.s.audit.releases.add(e, o, expiry)
@@ -154,6 +160,7 @@ func (e shardEdit) endAttempt(o task.Outcome, outputs []task.KV) {
 	case task.ShardFailed:
 		e.emit(task.EventShardState, task.Event{From: "running", To: "failed", Reason: e.deadReason(o, verdict)})
 		e.failFast()
+		e.stopIfAllFail()
 	}
 	if e.sh.State.Done() {
 		e.endIfDone()
@@ -232,6 +239,9 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 			wait = left
 			break
 		}
+		if wait = e.untilSampleRetries(); wait > 0 {
+			break
+		}
 		if e.halve() {
 			break
 		}
@@ -275,7 +285,7 @@ func (e shardEdit) record(o task.Outcome, counted bool) {
 		if n := len(h); n > 0 && repeats(&h[n-1], &r) {
 			h = h[:n-1] // keep only the latest failure to start, so that repeats do not evict real attempts from the history
 		}
-		x.History = appendBounded(h, r, keep)
+		x.History = e.appendAttempt(h, r, keep)
 		x.endAttempt()
 	})
 	e.pauseIfFull()

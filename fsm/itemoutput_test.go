@@ -53,3 +53,51 @@ func TestLogsThatCountHaveEachItemOnce(t *testing.T) {
 		}
 	}
 }
+
+// failSecondItem returns a ledger in which a batch of run -k has finished one item, and the report of its failure at the next.
+func failSecondItem(t *testing.T, level int) (*ledger, *Report) {
+	l, spec := newLedger(t), batchStage(4, 4)
+	spec.Retry.Attempts = 2 * task.MaxHistory
+	job := submit("j1", spec)
+	job.Spec = append([]byte(`{"reader":"in_order",`), job.Spec[1:]...)
+	l.ok(0, newest("a"), nodeAt("b", 1, level), job)
+	fence := l.one("j1", 0, 0)
+	l.ok(1, next(0, 0, fence, 0), next(0, 0, fence, 1))
+	report := exit("j1", 0, 0, fence, 1)
+	report.Reports[0].Printed = &task.Printed{Hand: 1, Bytes: 2}
+	return l, report
+}
+
+func TestFinishedItemsStayIfTheLogHasOnlyThem(t *testing.T) {
+	for end, want := range map[task.End]task.ShardState{task.EndExited: task.ShardSucceeded, task.EndDeferred: task.ShardSucceeded,
+		task.EndBadResults: task.ShardSucceeded, task.EndLeaseLost: task.ShardPending} {
+		l, report := failSecondItem(t, Level)
+		report.Reports[0].Outcome.End = end
+		if l.ok(1, report); l.shard("j1", 0, 1).State != want {
+			t.Errorf("after %s, the finished item is %s", end, l.shard("j1", 0, 1).State)
+		}
+	}
+	l, report := failSecondItem(t, Level)
+	report.Reports[0].Printed.Hand = 0 // the node has missed the leader's last answer
+	if l.ok(1, report); l.shard("j1", 0, 1).State != task.ShardPending {
+		t.Error("the output of other items counts for the finished one")
+	}
+	l, report = failSecondItem(t, 6)
+	if results, _ := l.do(1, report); results[0].Err == nil {
+		t.Error("a report is accepted that an old member would apply differently")
+	}
+}
+
+func TestTheAttemptThatPrintedFinishedItemsIsNotForgotten(t *testing.T) {
+	l, report := failSecondItem(t, Level)
+	l.ok(1, report)
+	for range task.MaxHistory + 5 {
+		for l.s.Jobs.Get("j1").NextReady(0, 0) != 0 {
+			l.ok(MaxElapsed)
+		}
+		l.ok(1, exit("j1", 0, 0, l.one("j1", 0, 0), 1))
+	}
+	if h := l.shard("j1", 0, 0).History(); len(h) != task.MaxHistory+1 || h[0].Fence != l.shard("j1", 0, 1).Fence {
+		t.Errorf("the history has %d attempts, from number %d", len(h), h[0].Number)
+	}
+}

@@ -129,7 +129,7 @@ func (e shardEdit) leftItems() bool {
 
 // keepFinished moves the items that an unsuccessful attempt has finished into a new shard, which has succeeded. The shard itself starts
 // at the item in hand from now on, and its earlier failures, which were not about that item, no longer count.
-func (e shardEdit) keepFinished(end task.End, verdict task.Verdict) {
+func (e shardEdit) keepFinished(end task.End, verdict task.Verdict, printed *task.Printed) {
 	r, _ := e.j.RangeOf(e.i, e.k)
 	x := e.sh.extra()
 	switch {
@@ -141,13 +141,17 @@ func (e shardEdit) keepFinished(end task.End, verdict task.Verdict) {
 	}
 	done := e.divide(task.ShardRange{Start: x.Taken.Hand, End: r.End}, task.ShardRange{Start: r.Start, End: x.Taken.Hand})
 	e.sh.Fails, e.sh.Losses, e.sh.Defers = 0, 0, 0
-	if e.printsAgain(end, verdict) {
+	if printed != nil && printed.Hand != x.Taken.Hand { // the node has missed the answer to its last Next
+		printed = nil
+	}
+	if e.printsAgain(end, verdict, printed != nil) {
 		done.enqueue()
 		return
 	}
 	done.sh.Fence, done.sh.Node, done.sh.Granted, done.sh.Ended = e.sh.Fence, e.sh.Node, e.sh.Granted, e.sh.Ended
 	done.change(func(d *Extra) {
 		d.Results, d.Outputs, d.Keepers, d.DoneIn = x.Taken.Results, x.Taken.Outputs, x.Keepers, new(e.k)
+		d.Printed = printed
 	})
 	done.move(task.ShardSucceeded)
 	done.emit(task.EventShardState, task.Event{From: "running", To: "succeeded", Reason: "finished in shard " + itoa(e.k)})
@@ -155,24 +159,31 @@ func (e shardEdit) keepFinished(end task.End, verdict task.Verdict) {
 
 // printsAgain reports whether the finished items of an unsuccessful attempt must run again, because their output is the job's result and
 // the log does not have exactly that. A killed program takes its buffer with it, and what the item in hand has printed would appear twice.
-func (e shardEdit) printsAgain(end task.End, verdict task.Verdict) bool {
+func (e shardEdit) printsAgain(end task.End, verdict task.Verdict, outputKnown bool) bool {
 	if e.j.Spec.Reader != task.ReaderInOrder || e.j.Stops(e.i) || e.st.Stopping {
 		return false
 	}
 	counted := verdict == task.VerdictRetry || verdict == task.VerdictElsewhere
 	itemDies := verdict == task.VerdictPermanent || counted && e.spec.Retry.Attempts <= 1
-	return !itemDies || !end.ByItself()
+	return !end.ByItself() || !itemDies && !outputKnown
 }
 
-// halve divides a failed shard that got all its items at once, and reports whether it did. Nobody knows which item is to blame until one
-// is alone.
-func (e shardEdit) halve() bool {
-	r, _ := e.j.RangeOf(e.i, e.k)
-	if e.sh.extra().Taken != nil || !e.spec.TakesAllItems() || !e.handOver(r.Start+(r.Len()+1)/2) {
-		return false
+// appendAttempt returns a history with one more attempt, and without the oldest beyond a limit. With output in order, an attempt that has
+// finished items stays, because readers find their output through it.
+func (e shardEdit) appendAttempt(history []task.AttemptRecord, r task.AttemptRecord, limit int) []task.AttemptRecord {
+	newest := appendBounded(history, r, limit)
+	dropped := history[:len(history)+1-len(newest)]
+	printsItems := e.st.Asked && e.j.Spec.Reader == task.ReaderInOrder
+	if len(dropped) == 0 || !printsItems {
+		return newest
 	}
-	e.change(func(x *Extra) { x.Saved, x.Outputs = nil, nil }) // they may be of either half
-	return true
+	needed := map[task.Fence]bool{}
+	for k := e.k + 1; k < e.st.Len(); k++ {
+		if sh := e.st.At(k); sh.Printed() != nil && *sh.DoneIn() == e.k {
+			needed[sh.Fence] = true
+		}
+	}
+	return slices.Concat(without(dropped, func(a task.AttemptRecord) bool { return !needed[a.Fence] }), newest)
 }
 
 // isolate leaves a shard with only the item in hand, so that the others need not share its fate.
@@ -303,6 +314,30 @@ func (j *Job) NowWith(stage, shard int, name string) int {
 
 // DoneIn returns the shard whose attempt finished the items of this one, or nil if this shard has done its work itself.
 func (sh *Shard) DoneIn() *int { return sh.extra().DoneIn }
+
+// Printed returns which output of the attempt in DoneIn belongs to this shard, or nil if that is unknown.
+func (sh *Shard) Printed() *task.Printed {
+	if sh.DoneIn() == nil {
+		return nil
+	}
+	return sh.Extra.Printed
+}
+
+// batchLevel returns the level that a job needs for Stage.GaveUp and Extra.Printed, or 0.
+func (j *Job) batchLevel() (level int) {
+	for i := range j.Stages {
+		st := &j.Stages[i]
+		if st.GaveUp {
+			level = max(level, sampling.Level)
+		}
+		for k := 0; st.Asked && k < st.Len(); k++ {
+			if st.At(k).Printed() != nil {
+				level = max(level, task.ItemOutput.Level)
+			}
+		}
+	}
+	return level
+}
 
 // usesPositions reports whether a stage of the job stores something that needs task.NextItem.
 func (j *Job) usesPositions() bool {

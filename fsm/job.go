@@ -73,6 +73,7 @@ type Stage struct {
 	Shares []Share  // what each machine has done; level 7
 	Faults []Faults // what has failed on each machine; replaced by a copy on every change; level 7
 	Moves  int32    // how often an attempt was asked to move; level 7
+	GaveUp bool     // it was stopped because a sample of its items had failed, which happens once for each spec; level 7
 
 	// The following fields are not stored in snapshots.
 	sizes     *sizes // may be nil
@@ -123,6 +124,7 @@ type Extra struct {
 	GPUs       []task.GPU      `wire:"later"` // the cards of the current attempt, as they were described when it was granted
 	FrozenTime *FrozenTime     `wire:"later"` // nil if the shard was never frozen
 	Move       *Move           `wire:"later"` // nil if the shard was never asked to move
+	Printed    *task.Printed   `wire:"later"` // see Shard.Printed
 }
 
 // write records a task's accepted request to set an output or a key. A duplicate of the request gets the same version number in

@@ -8,6 +8,9 @@ import (
 
 // Needs returns the level that the command needs.
 func (c *Report) Needs() task.Feature {
+	if slices.ContainsFunc(c.Reports, func(r task.Report) bool { return r.Printed != nil }) {
+		return task.ItemOutput
+	}
 	if slices.ContainsFunc(c.Reports, func(r task.Report) bool { return r.Usage != task.Usage{} || r.Outcome.End == task.EndMoved }) {
 		return task.Speeds
 	}

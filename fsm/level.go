@@ -48,6 +48,7 @@ func (s *State) NeededLevel() int {
 		if level < task.Lacking.Level && j.storesLacks() {
 			level = task.Lacking.Level
 		}
+		level = max(level, j.batchLevel())
 		if j.storesSpeeds() {
 			level = max(level, task.Speeds.Level)
 		}

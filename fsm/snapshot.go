@@ -316,7 +316,7 @@ func (st *Stage) Code(c *wire.Codec) {
 	if c.Fields(&st.State, &st.Broken, &st.Stopping, &st.Reason, &st.Items, &st.Pins, &st.Opened); c.Reading && st.State > task.StageCancelled {
 		c.Fail()
 	}
-	withShares := c.Reading || st.measured()
+	withShares := c.Reading || st.measured() || st.GaveUp
 	if withShares || len(st.Setups) > 0 || st.Asked {
 		c.Fields(&st.Setups)
 	}
@@ -325,6 +325,9 @@ func (st *Stage) Code(c *wire.Codec) {
 	}
 	if withShares {
 		c.Fields(&st.Shares, &st.Moves, &st.Faults)
+	}
+	if c.Reading || st.GaveUp {
+		c.Fields(&st.GaveUp)
 	}
 }
 

@@ -68,6 +68,7 @@ func (e jobEdit) update(spec *Spec) {
 	for i := range e.j.Stages {
 		st := &e.j.Stages[i]
 		e.stage(i).setFaults(nil) // they were those of another command
+		st.GaveUp = false
 		if st.State != task.StageWaiting {
 			e.j.measure(i) // the files may have other sizes
 		}

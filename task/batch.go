@@ -11,6 +11,16 @@ import (
 // NextItem is the feature of taking items or numbers one by one.
 var NextItem = Feature{Key: "lanjobs task next", Level: 4}
 
+// ItemOutput is the feature of Printed.
+var ItemOutput = Feature{Level: 7}
+
+// Printed says which part of a failed attempt's standard output is the complete output of its finished items.
+type Printed struct {
+	Hand  int64 `json:"hand"`           // the position of the item in hand
+	Bytes int64 `json:"bytes"`          // the finished items have printed so many bytes
+	More  bool  `json:"more,omitempty"` // output of the item in hand follows them
+}
+
 // ItemsVar stands in a command for all items of a batch, each as an argument of its own.
 const ItemsVar = "LANJOBS_ITEMS"
 

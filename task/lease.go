@@ -172,6 +172,7 @@ type Report struct {
 	Shard   int
 	Fence   Fence `json:"Token"`
 	Outcome Outcome
-	Outputs []KV  // values for later stages; on success, added to those that the task stored while running
-	Usage   Usage `json:",omitzero"` // level 7
+	Outputs []KV     // values for later stages; on success, added to those that the task stored while running
+	Usage   Usage    `json:",omitzero"`  // level 7
+	Printed *Printed `json:",omitempty"` // of a failed batch with output in order; nil if it is unknown. Level 7
 }

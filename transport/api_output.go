@@ -41,6 +41,8 @@ type OutputRecord struct {
 	Replaced bool   `json:"replaced,omitempty" codec:",omitempty"` // no shard will name this attempt
 	Note     string `json:"note,omitempty" codec:",omitempty"`     // for people: that the output comes from a copy, or which job has done a skipped shard
 	DoneIn   *int   `json:"done_in,omitempty" codec:",omitempty"`  // as in BatchView; the attempt is one of that shard
+	// Printed is set if only the first Printed.Bytes of the attempt's standard output count. With CauseItemInHand, the reader has got more.
+	Printed *task.Printed `json:"printed,omitempty" codec:",omitempty"`
 }
 
 // OutputKind is the type of an OutputRecord.

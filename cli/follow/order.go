@@ -109,7 +109,9 @@ func (p *orderedPrinter) endShard(ctx context.Context, rec *recording, end *tran
 		return nil
 	}
 	p.losses.addGaps(&rec.trace, end)
-	if end.Cause != transport.CauseItemInHand || len(rec.tracks[0]) > 0 {
+	if end.Printed != nil && p.streams[0] == "stdout" && p.Query.Times == "" && p.Query.Tail == 0 {
+		rec.tracks[0] = p.spool.truncate(rec.tracks[0], end.Printed.Bytes)
+	} else if end.Cause != transport.CauseItemInHand || len(rec.tracks[0]) > 0 {
 		p.losses.addDoubt(end)
 	}
 	if !rec.printed {

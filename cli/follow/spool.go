@@ -84,6 +84,21 @@ func (p spooled) copyTo(w io.Writer, buffer []byte) error {
 	return nil
 }
 
+// truncate returns the first n bytes of a stream, and frees the rest.
+func (s *spool) truncate(p spooled, n int64) (head spooled) {
+	for _, e := range p {
+		cut := min(e.from+n, e.to)
+		if cut > e.from {
+			head = append(head, extent{e.file, e.from, cut})
+		}
+		if cut < e.to {
+			s.free(spooled{{e.file, cut, e.to}})
+		}
+		n -= cut - e.from
+	}
+	return head
+}
+
 // free gives up the space of a stream.
 func (s *spool) free(p spooled) {
 	s.mu.Lock()

@@ -153,7 +153,7 @@ func (o *jobOutput) flaw(r *transport.OutputRecord) string {
 		return "has not succeeded: its state is " + r.State
 	case r.Cause == transport.CauseSkipped:
 		return "did not run, because " + r.Note
-	case r.DoneIn != nil:
+	case r.DoneIn != nil && (r.Printed == nil || r.Cause != ""):
 		return "was finished by an attempt that then failed or moved, so its log may end with a part of another item"
 	case r.Cause != "":
 		return "saved checkpoints and had several attempts, so the last one may have printed only the end"

@@ -51,6 +51,9 @@ func lowerReports(reports []task.Report, level int) {
 		if level < task.Speeds.Level {
 			reports[i].Usage = task.Usage{}
 		}
+		if level < task.ItemOutput.Level {
+			reports[i].Printed = nil
+		}
 		if level < task.Lacking.Level {
 			reports[i].Outcome.Lacks = task.Need{} // the message says it too
 		}

@@ -233,6 +233,7 @@ func (l *leases) report(e *runner.Exit) (r task.Report, turn time.Duration) {
 	r = endReport(&e.Assignment, e.Outcome)
 	r.Outputs = e.Outputs
 	r.Usage = e.Usage
+	r.Printed = e.Printed
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	a := l.attempts[r.Fence]

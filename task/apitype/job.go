@@ -180,6 +180,8 @@ type BatchView struct {
 	Done  int64 `json:"done"` // how many of them are finished
 	// DoneIn is set if the shard has no attempt of its own. It is the shard whose attempt finished these items before it failed or moved.
 	DoneIn *int `json:"done_in,omitempty"`
+	// Printed says which standard output of that attempt belongs to these items, if that is known.
+	Printed *task.Printed `json:"printed,omitempty"`
 }
 
 // LeaseView describes a shard that is currently leased to a machine.

@@ -41,8 +41,9 @@ type attempt struct {
 	outcome     *task.Outcome // set if the attempt ended before it was sent to the guard process
 	abort       func()        // cancels the transfer of the attempt's files, or its wait for the setup; may be nil
 	endpoint    *endpoint.Endpoint
-	setupRun    *attempt      // the run of the setup script that this attempt has started, if any
-	dealer      *batch.Dealer // set with endpoint
+	setupRun    *attempt             // the run of the setup script that this attempt has started, if any
+	dealer      *batch.Dealer        // set with endpoint
+	counted     func(*guard.Message) // takes the answer to guard.OpCount; may be nil
 }
 
 // handOverTimeout is how long the guard process may take to start an attempt. After that, the attempt's deadlines are no longer extended.

@@ -97,6 +97,9 @@ func (r *Runner) exitOf(a *attempt) Exit {
 			o.Message = task.OneLine("a program in the script was not found in image " + a.record.Image)
 		}
 	}
+	if exit.Stdout != nil && out.Outcome.End.ByItself() && !a.succeeded(out.Outcome) {
+		out.Printed = dealer.Printed(*exit.Stdout, exit.Code, exit.Signal)
+	}
 	if wantsTail(out.Outcome) {
 		out.Outcome.Tail = r.cfg.Logs.Tail(a.x, task.MaxTailBytes)
 	}

@@ -2,12 +2,15 @@ package runner
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/batch"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/task/share"
@@ -20,7 +23,9 @@ func (r *Runner) newDealer(a *attempt, resumed bool) *batch.Dealer {
 		Ask: func(ctx context.Context, step task.Step) (task.Handout, error) {
 			return r.cfg.Backend.Next(ctx, &a.assignment, step)
 		},
-		Outputs: func() ([]task.KV, error) { return readOutputs(p.Output) },
+		Written:    func(position int64) (int64, bool) { return r.written(a, position) },
+		ReadScript: func(name string) string { return r.readScript(rec, name) },
+		Outputs:    func() ([]task.KV, error) { return readOutputs(p.Output) },
 		ItemVars: func(item string) []task.KV {
 			return preflight.ItemVars(&task.StageSpec{Columns: rec.Columns, NewVars: rec.Batch.NewVars}, item)
 		},
@@ -34,6 +39,51 @@ func (r *Runner) newDealer(a *attempt, resumed bool) *batch.Dealer {
 			}
 			return item
 		}})
+}
+
+// countTimeout ends the wait for an answer that was lost with the connection to the guard.
+const countTimeout = time.Minute
+
+// written asks the guard how much standard output a task has written, while the task waits for the item at a position.
+func (r *Runner) written(a *attempt, position int64) (bytes int64, known bool) {
+	r.mu.Lock()
+	if a.ended || a.link == nil || !a.link.hello.Counts {
+		r.mu.Unlock()
+		return 0, false
+	}
+	answer, over := make(chan int64, 1), a.over.Changed()
+	a.counted = func(m *guard.Message) {
+		if m.From == position {
+			a.counted = nil
+			answer <- m.Bytes
+		}
+	}
+	a.send(guard.Message{Op: guard.OpCount, From: position})
+	r.mu.Unlock()
+	select {
+	case bytes = <-answer:
+		return bytes, true
+	case <-over:
+	case <-r.ctx.Done():
+	case <-r.clock.After(countTimeout):
+	}
+	return 0, false
+}
+
+// readScript returns the text of a file that the command names, or "" if it cannot be read.
+func (r *Runner) readScript(rec *record, name string) string {
+	if rec.Owner != (files.Owner{}) || rec.Image != "" { // root must not look into the folders of others, and an image has its own files
+		return ""
+	}
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(rec.Info.Workdir, name)
+	}
+	read := func() ([]byte, error) { return files.ReadRegular(name, batch.MaxScriptBytes) }
+	text, err := r.preparer.probes.Ask(r.ctx, r.clock, "script "+name, read) // a share may hang
+	if err != nil {
+		return ""
+	}
+	return string(text)
 }
 
 // addItems tells the setup about the items of a batch that become arguments.

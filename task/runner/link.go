@@ -125,6 +125,10 @@ func (r *Runner) handle(l *link, m *guard.Message) {
 	switch m.Op {
 	case guard.OpStarted:
 		a.started, a.pid, a.pidHeard = true, m.Pid, r.clock.Boot()
+	case guard.OpCount:
+		if a.counted != nil {
+			a.counted(m)
+		}
 	case guard.OpExit:
 		if m.Exit != nil {
 			r.endLocked(a, m.Exit)

@@ -82,7 +82,7 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 		return nil, nil, fmt.Errorf("assignment %s: job has no stage %d: %w", a.Execution(), a.Stage, task.ErrInvalid)
 	}
 	stage := &spec.Stages[a.Stage]
-	r := &record{Assignment: *a, StallTimeout: stage.StallTimeout, ExitCodes: stage.Retry.ExitCodes, HasReader: spec.HasReader(), Batch: batch.StageOf(stage), Columns: stage.Columns, Image: stage.Image,
+	r := &record{Assignment: *a, StallTimeout: stage.StallTimeout, ExitCodes: stage.Retry.ExitCodes, HasReader: spec.HasReader(), Batch: batch.StageOf(stage, spec.Reader), Columns: stage.Columns, Image: stage.Image,
 		Info: client.TaskInfo{JobID: a.Job, JobName: spec.Name, Stage: stage.Name, Shard: a.Shard, Shards: a.Of, Item: a.Item, Range: a.Range, Attempt: a.Attempt,
 			ExecutionID: a.Execution(), Fence: a.Fence, Node: node, Queue: spec.Queue, AfterJobID: a.After, Dir: dir}}
 	r.params = task.ParamVars(spec.Params)
@@ -203,7 +203,7 @@ func (pr *preparer) request(rec *record, u *users.User, stage *task.StageSpec) *
 
 func launchOf(found *preflight.Program, u *users.User, p files.Paths, stage *task.StageSpec, rec *record) *guard.Launch {
 	return &guard.Launch{User: u, Path: found.Path, Args: found.Args, Env: found.Env, Dir: found.Dir, Mark: files.MarkName + "=" + p.Dir, StopFile: p.Stop,
-		Timeout: stage.Timeout, StopGrace: stage.Lease.StopGrace, StallTimeout: stage.StallTimeout, HasReader: rec.HasReader, KeepOutputMB: stage.KeepOutputMB,
+		Timeout: stage.Timeout, StopGrace: stage.Lease.StopGrace, StallTimeout: stage.StallTimeout, HasReader: rec.HasReader, CountsStdout: rec.Batch.InOrder, KeepOutputMB: stage.KeepOutputMB,
 		Limits: cgroup.Limits{MilliCPU: stage.Resources.MilliCPU, MemoryMB: stage.Resources.MemoryMB}, Granted: rec.Assignment.Granted}
 }
 

@@ -327,6 +327,8 @@ type Exit struct {
 	Silent     bool      // the task is known to have printed nothing
 	HasReader  bool      // see task.Spec.HasReader
 	NoSlot     bool      // the attempt has waited in the slot queue, and was not started
+
+	Printed *task.Printed // see task.Report
 }
 
 // Held is an attempt that the runner found after a restart of the node.

@@ -36,8 +36,11 @@ func (c *Codec) report(r *task.Report) {
 	Unsigned(c, &r.Fence)
 	c.Record(func() { c.outcome(&r.Outcome) })
 	c.Fields(&r.Outputs)
-	if c.Reading && !c.recordEnded() || r.Usage != (task.Usage{}) {
+	if c.Reading && !c.recordEnded() || r.Usage != (task.Usage{}) || r.Printed != nil {
 		c.Record(func() { c.usage(&r.Usage) })
+	}
+	if c.Reading && !c.recordEnded() || r.Printed != nil {
+		c.Fields(&r.Printed)
 	}
 }
 

@@ -115,6 +115,17 @@ func (p *pager) withEarlierAttempts(j Job, shards []turn) (turns []turn) {
 
 func (p *pager) inListOrder() bool { return p.q.InOrder || p.q.Follow }
 
+// cuts reports whether the stream can leave out what an item in hand has printed. With Follow, it has sent that before the attempt fails.
+func (p *pager) cuts() bool { return !p.q.Follow && p.q.Times == "" && p.q.Streams[0] != "" }
+
+// cutAt removes what a piece has from an offset of its stream on.
+func (p *Piece) cutAt(offset int64) {
+	if surplus := p.Next - offset; surplus > 0 {
+		p.Data = p.Data[:max(int64(len(p.Data))-surplus, int64(p.GapAt))]
+		p.Done = true
+	}
+}
+
 // turnOf decides which attempt counts for a shard, and whether its output is certain to be that of the shard's work.
 func (p *pager) turnOf(j Job, r ranked) turn {
 	sh := j.Shard(r.stage, r.shard)
@@ -132,7 +143,10 @@ func (p *pager) turnOf(j Job, r ranked) turn {
 		case t.attempt.State != task.ShardFailed.String() && !task.End(t.attempt.State).ByItself():
 			t.end.Cause = transport.CauseBuffered
 		case holder.Fence != sh.Fence || !Ended(holder.State):
-			t.end.Cause = transport.CauseItemInHand
+			t.end.Printed = sh.Printed
+			if sh.Printed == nil || sh.Printed.More && !p.cuts() {
+				t.end.Cause = transport.CauseItemInHand
+			}
 		}
 	default:
 		for _, a := range sh.Attempts {

@@ -185,6 +185,9 @@ func (p *pager) oneByOne(ctx context.Context) error {
 	for _, t := range turns {
 		if len(opened) > 0 && opened[0].Fence == t.attempt.Fence {
 			o := opened[0]
+			if s := slices.Index(p.q.Streams, "stdout"); s >= 0 && t.end.Printed != nil && p.cuts() {
+				pieces[0][s].cutAt(t.end.Printed.Bytes)
+			}
 			if !p.take(o, pieces[0], p.q.GiveUp) {
 				p.Open, p.page.Blocked, p.page.More = []reading{o.reading}, o.stuck, !o.stuck
 				return nil

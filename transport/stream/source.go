@@ -47,6 +47,7 @@ type Shard struct {
 	Place       int64      // of its work in the list or range
 	Fence       task.Fence // of its last attempt, or of the one that has finished its items
 	DoneIn      *int       // see apitype.BatchView
+	Printed     *task.Printed
 	Skipped     task.JobID
 	Batched     bool // an attempt may count for its finished items, although it has not succeeded
 	Checkpoints bool
@@ -65,7 +66,7 @@ type Attempt struct {
 func ShardOf(v *apitype.ShardView) Shard {
 	s := Shard{State: v.State, Place: int64(v.Shard), Fence: v.Fence, Skipped: v.Skipped, Batched: v.Batch != nil, Checkpoints: v.CheckpointSeq > 0}
 	if v.Batch != nil {
-		s.Place, s.DoneIn = v.Batch.Start, v.Batch.DoneIn
+		s.Place, s.DoneIn, s.Printed = v.Batch.Start, v.Batch.DoneIn, v.Batch.Printed
 	} else if v.Range != nil {
 		s.Place = v.Range.Start
 	}

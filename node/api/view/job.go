@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -31,7 +32,7 @@ func (v *View) JobView(j *fsm.Job) apitype.JobView {
 			out.Reason = st.Reason
 		}
 		if out.Reason == "" {
-			out.Reason = v.Why().SetupReason(j, i)
+			out.Reason = cmp.Or(v.Why().SetupReason(j, i), v.Why().GaveUpReason(j, i))
 		}
 		if j.Stages[i].State != task.StageSkipped {
 			addCounts(&out.Shards, out.Stages[i].Shards)

@@ -22,13 +22,20 @@ type Stage struct {
 	MustAsk bool `json:",omitempty"` // the task has no other way to learn its items
 	Travel  bool `json:",omitempty"` // each item is a file that must be fetched
 
+	InOrder bool   `json:",omitempty"` // the output of each item must be printed exactly once
+	Script  script `json:",omitzero"`  // only with InOrder
+
 	NewVars []string `json:",omitempty"` // as in the spec; they say which parts of cells each item has
 }
 
 // StageOf returns the Stage for a spec.
-func StageOf(s *task.StageSpec) Stage {
+func StageOf(s *task.StageSpec, reader task.Reader) Stage {
 	asks := s.Size > 0 && !s.TakesAllItems()
-	return Stage{List: s.Size > 0, MustAsk: asks, Travel: asks && s.ItemsTravel(), NewVars: s.NewVars}
+	stage := Stage{List: s.Size > 0, MustAsk: asks, Travel: asks && s.ItemsTravel(), NewVars: s.NewVars}
+	if reader == task.ReaderInOrder && (s.Size > 0 || s.Range != nil) {
+		stage.InOrder, stage.Script = true, scriptOf(s)
+	}
+	return stage
 }
 
 // Config connects a Dealer to its attempt.
@@ -43,6 +50,9 @@ type Config struct {
 	ItemVars  func(item string) []task.KV
 	Spelled   func(item string) string // the name that a file of a shared folder has on this machine
 	Resumed   bool                     // the node has restarted since the task started
+
+	Written    func(position int64) (bytes int64, known bool) // how much standard output the task has written before an item
+	ReadScript func(name string) string
 }
 
 // Dealer hands out the items of one attempt.
@@ -60,8 +70,9 @@ type hand struct {
 	Item     string
 	Request  task.RequestID // the last that asked for Item
 	Fetched  bool
-	Borrowed bool // the item's file is in the directory for this item alone
-	Received bool // the task has got the answer
+	Borrowed bool     // the item's file is in the directory for this item alone
+	Received bool     // the task has got the answer
+	Stdout   printing `json:",omitzero"`
 	// Trouble is why the task's last request failed.
 	Trouble *task.Outcome
 }
@@ -168,7 +179,10 @@ func (d *Dealer) advance(ctx context.Context) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	d.hand = hand{Holds: true, Position: step.Position, End: got.Range.End, Item: got.Item}
+	d.hand = hand{Holds: true, Position: step.Position, End: got.Range.End, Item: got.Item, Stdout: d.Stdout}
+	if d.cfg.InOrder {
+		d.measure()
+	}
 	d.tellWorkspace()
 	return true, nil
 }

@@ -34,7 +34,8 @@ type attempt struct {
 	survivors []int
 	leftover  []string // programs that still ran after the command had ended by itself
 	output    *output.Writer
-	pipes     [2]*os.File // the task's stdout and stderr, once goroutines read them
+	pipes     [2]*os.File  // the task's stdout and stderr, once goroutines read them
+	stdout    *countedPipe // nil without Launch.CountsStdout
 	child     child
 	group     *cgroup.Group
 	meter     meter
@@ -277,6 +278,9 @@ func (g *guard) exitOf(a *attempt) *Exit {
 	rec := a.status
 	rec.Reason, rec.Survivors, rec.NoSlot = a.stop.reason, a.survivors, a.noSlot
 	rec.Silent, rec.Log = silent, log
+	if a.stdout != nil && a.output != nil && !a.output.Damaged() {
+		rec.Stdout = a.stdout.total()
+	}
 	if a.began != 0 {
 		rec.Began, rec.RunMillis = true, task.MillisOf(a.ran(now))
 		rec.Usage = a.usage()

@@ -86,6 +86,8 @@ func (g *guard) handle(from *Outbox, m *Message) {
 		a.heard = g.clock.Awake()
 	case m.Op == OpItem && a.timeoutAt != 0:
 		g.restartTimeout(a)
+	case m.Op == OpCount && a.stdout != nil:
+		go g.answerCount(a, m.From)
 	case m.Op == OpFreeze:
 		g.freeze(a)
 	case m.Op == OpThaw && !a.stop.killing:
@@ -109,6 +111,9 @@ func (g *guard) notify(messages ...*Message) {
 // take registers a new attempt. The caller holds mu.
 func (g *guard) take(m *Message) {
 	a := &attempt{x: m.X, launch: *m.Launch, record: m.Blob, deadlines: *m.Deadlines}
+	if a.launch.CountsStdout {
+		a.stdout = &countedPipe{clock: g.clock, opened: make(chan struct{})}
+	}
 	g.held[a.x] = a
 	g.running++
 	if !g.watching { // start the loop that checks deadlines, unless it is running

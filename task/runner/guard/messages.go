@@ -12,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/container"
+	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/users"
 )
 
@@ -27,6 +28,7 @@ const (
 	OpList   op = "list"   // node → guard: send me all attempts
 	OpAlive  op = "alive"  // node → guard: the task reported progress or saved a checkpoint
 	OpItem   op = "item"   // node → guard: the task has begun another item, so its timeout starts again
+	OpCount  op = "count"  // node → guard, and back with Bytes: how much standard output precedes the item at position From
 	OpKeep   op = "keep"   // node → guard: a reader needs all output of this stream from this offset on
 	OpFreeze op = "freeze" // node → guard: stop the attempt's processes where they are
 	OpThaw   op = "thaw"   // node → guard: let them go on
@@ -53,6 +55,7 @@ type Message struct {
 	Hello     *Hello           `json:"hello,omitempty"`
 	Stream    string           `json:"stream,omitempty"`
 	From      int64            `json:"from,omitempty"`
+	Bytes     int64            `json:"bytes,omitempty"`
 	Ran       task.Millis      `json:"ran,omitempty"`       // how long the command has run, without frozen time
 	FrozenAt  task.Boot        `json:"frozen_at,omitempty"` // 0 if it is not frozen
 	Blob      []byte           `json:"-"`
@@ -76,6 +79,8 @@ type Launch struct {
 	User *users.User `json:"user,omitempty"`
 	// HasReader means that a reader is coming that needs all output.
 	HasReader bool `json:"has_reader,omitempty"`
+	// CountsStdout enables OpCount and Exit.Stdout.
+	CountsStdout bool `json:"counts_stdout,omitempty"`
 	// KeepOutputMB is how much output the log keeps; 0 means task.MaxLogBytes.
 	KeepOutputMB int `json:"keep_output_mb,omitempty"`
 	// ReturnsLog lets the guard put a short log into Exit.Log instead of a file.
@@ -96,6 +101,8 @@ type Hello struct {
 	Cgroup string `json:"cgroup,omitempty"`
 	// Freezes means that the guard knows OpFreeze.
 	Freezes bool `json:"freezes,omitempty"`
+	// Counts means that the guard knows OpCount.
+	Counts bool `json:"counts,omitempty"`
 	// HasSlotQueue means that the guard knows Launch.Turn.
 	HasSlotQueue bool `json:"has_line,omitempty"`
 }
@@ -119,6 +126,7 @@ type Exit struct {
 	NoSlot     bool            `json:"no_slot,omitempty"`   // the command was not started, because it waited too long for a slot
 	Log        []byte          `json:"log,omitempty"`       // the whole log, which then has no file; see Launch.ReturnsLog
 	Usage      Usage           `json:"usage,omitzero"`      // zero from a guard before level 7
+	Stdout     *output.Count   `json:"stdout,omitempty"`    // nil if it was not counted, or the log is damaged
 }
 
 // Usage is the part of task.Usage that the guard measures.

@@ -58,15 +58,24 @@ func (g *guard) limitReading(a *attempt) {
 // read copies a pipe into the log until its other end is closed or the attempt has ended.
 func (g *guard) read(a *attempt, f *os.File, s output.Stream, p part) {
 	buf := readBuffers.Get().(*[]byte)
+	var from io.Reader = f
+	if s == output.StreamOut && a.stdout != nil {
+		from = a.stdout.open(f)
+	}
 	for {
-		n, err := f.Read(*buf)
+		n, err := from.Read(*buf)
 		if n > 0 {
 			g.heardFrom(a)
 			g.awaitReader(a, a.output)
 			a.output.Append(s, (*buf)[:n])
 		}
 		if errors.Is(err, os.ErrDeadlineExceeded) {
-			drain(f, *buf, func(b []byte) { a.output.Append(s, b) })
+			drain(f, *buf, func(b []byte) {
+				if counted, is := from.(*countedPipe); is {
+					counted.add(b)
+				}
+				a.output.Append(s, b)
+			})
 		}
 		if err != nil {
 			if !errors.Is(err, io.EOF) && !errors.Is(err, os.ErrDeadlineExceeded) {

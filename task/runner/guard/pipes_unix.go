@@ -41,6 +41,9 @@ func (g *guard) firstOutput(a *attempt) (open [2]*os.File) {
 	defer readBuffers.Put(buf)
 	pipes := []unix.PollFd{{Fd: int32(a.child.pipes[0]), Events: unix.POLLIN}, {Fd: int32(a.child.pipes[1]), Events: unix.POLLIN}}
 	until, total := g.clock.Awake()+firstTime, 0
+	if a.stdout != nil {
+		total = firstBytes // every byte must pass the countedPipe
+	}
 	for (pipes[0].Fd != closed || pipes[1].Fd != closed) && total < firstBytes {
 		left := until - g.clock.Awake()
 		ready, err := unix.Poll(pipes, int(max(left.Milliseconds(), 0)))

@@ -31,3 +31,5 @@ func makePipe() (ends [2]int, err error) {
 	}
 	return ends, err
 }
+
+const fionread = 0x4004667f // _IOR('f', 127, int)

@@ -98,3 +98,5 @@ func makePipe() (ends [2]int, err error) {
 	err = syscall.Pipe2(ends[:], syscall.O_CLOEXEC)
 	return ends, err
 }
+
+const fionread = unix.TIOCINQ

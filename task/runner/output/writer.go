@@ -143,6 +143,13 @@ func (w *Writer) Empty() bool {
 	return w.offsets[streamBoth] == 0
 }
 
+// Damaged reports whether some output may be missing.
+func (w *Writer) Damaged() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.damaged
+}
+
 // MarkCut records that output may be missing, so that the log is not marked as complete.
 func (w *Writer) MarkCut() {
 	w.mu.Lock()
