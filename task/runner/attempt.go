@@ -99,7 +99,7 @@ func (r *Runner) start(a *task.Assignment, spec *task.Spec, d task.Deadlines, tu
 // beginOrEnd prepares an attempt after Start has returned. An error ends the attempt.
 func (r *Runner) beginOrEnd(p preparation) {
 	if err := p.begin(); err != nil {
-		r.end(p.attempt, &guard.Exit{Code: 126, StartError: err.Error()})
+		r.end(p.attempt, &guard.Exit{Code: 126, StartError: err.Error(), Lacks: LackOf(err)})
 	}
 }
 
@@ -186,7 +186,7 @@ func (r *Runner) handOver(a *attempt, what *guard.Launch, e *endpoint.Endpoint) 
 	}
 	l, err := r.guard(a.record.diskCache)
 	if err != nil {
-		return fmt.Errorf("guard: %w", err)
+		return fmt.Errorf("%w: %w", errGuard, err)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -198,7 +198,7 @@ func (r *Runner) handOver(a *attempt, what *guard.Launch, e *endpoint.Endpoint) 
 		return nil
 	}
 	if err := l.out.Send(&guard.Message{Op: guard.OpStart, X: a.x, Deadlines: &a.deadlines, Launch: what, Blob: blob}); err != nil {
-		return fmt.Errorf("guard: %w", err)
+		return fmt.Errorf("%w: %w", errGuard, err)
 	}
 	a.link, a.handed, a.endpoint = l, r.clock.Boot(), e
 	bell.Wake(r.backstop.wake)

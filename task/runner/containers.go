@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -127,7 +128,35 @@ func blameMachine(ctx context.Context, err error) error {
 	if _, ofJob := errors.AsType[*preflight.StartError](err); ofJob || ctx.Err() != nil {
 		return err
 	}
-	return workspace.End(task.EndSetupFailed, 0, "%v", err)
+	failed := task.Outcome{End: task.EndSetupFailed, Message: task.OneLine(err.Error())}
+	if errors.Is(err, container.ErrStopped) {
+		failed.Lacks = task.Need{Kind: task.NeedRuntime}
+	}
+	return &workspace.Ended{Outcome: failed}
+}
+
+// addFate corrects the exit of a stand-in by what has happened to its container, which must not have been dismissed yet. It reports whether
+// the runtime has ended the container.
+func (c *containers) addFate(rec *record, e *guard.Exit) (byRuntime bool) {
+	if rec.Image == "" || !e.Began || e.Reason != "" {
+		return false
+	}
+	fate := container.FateOf(c.initSocket(rec.execution()))
+	switch {
+	case fate.Counted || fate.Stopped:
+		e.OOM, e.MemoryMB, e.Usage.PeakMB = fate.OutOfMemory, fate.LimitMB, max(e.Usage.PeakMB, fate.PeakMB)
+	case e.OOM: // init could not count, or was the victim
+		e.MemoryMB = rec.MemoryMB
+	}
+	e.MachineOOM = e.OOM && e.MemoryMB == 0
+	return !e.OOM && (fate.Stopped || fate.Killed && e.Signal == 9)
+}
+
+// blameRuntime marks the failure of a task whose container was ended by its runtime.
+func blameRuntime(rec *record, o task.Outcome) task.Outcome {
+	o.Lacks = task.Need{Kind: task.NeedRuntime}
+	o.Message = cmp.Or(rec.Engine, "Docker or Podman") + " stopped the container; it may have been restarted or upgraded"
+	return o
 }
 
 func makeSharedFolders(p files.Paths) error {
@@ -165,7 +194,7 @@ func (c *containers) start(ctx context.Context, rec *record, stage *task.StageSp
 	if err != nil {
 		return blameMachine(ctx, err)
 	}
-	rec.InitPid = ref.Pid
+	rec.InitPid, rec.Engine, rec.MemoryMB = ref.Pid, rec.image.Engine(), l.Limits.MemoryMB
 	l.Container, l.Path, l.Args, l.Env, l.Dir, l.Limits = ref, r.cfg.Exe, ref.StandInArgs(r.cfg.Exe), []string{l.Mark}, "/", cgroup.Limits{}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -39,7 +40,7 @@ func TestContainers(t *testing.T) {
 		"surroundings": containerSurroundings, "exits": containerExits, "stops": containerStops, "freeze": containerFreeze, "restart": containerRestart,
 		"killed node": containerOfKilledNode, "killed guard": containerOfKilledGuard, "late start": containerStartsLate,
 		"late start without node": containerStartsAfterItsNodeWasKilled, "setup": containerSetup,
-		"pull": containerPull, "leftovers": containerLeftovers, "load": containerLoad,
+		"pull": containerPull, "leftovers": containerLeftovers, "load": containerLoad, "engine stops": containerStoppedByItsEngine, "memory": containerOutOfMemory,
 	} {
 		t.Run(name, func(t *testing.T) { t.Parallel(); test(t, podman) })
 	}
@@ -148,7 +149,7 @@ func containerExits(t *testing.T, _ *podmantest.Podman) {
 		{inImage(script("true"), "--pid=host"), task.Outcome{End: task.EndSetupFailed, Message: "process 1"}},
 	} {
 		_, e := b.run(c.spec)
-		if o := e.Outcome; o.End != c.want.End || o.ExitCode != c.want.ExitCode || o.Signal != c.want.Signal || !strings.Contains(o.Message, c.want.Message) {
+		if o := e.Outcome; o.End != c.want.End || o.ExitCode != c.want.ExitCode || o.Signal != c.want.Signal || o.Lacks.Kind == task.NeedRuntime || !strings.Contains(o.Message, c.want.Message) {
 			t.Errorf("%+v, want %+v", o, c.want)
 		}
 	}
@@ -180,6 +181,29 @@ func containerStops(t *testing.T, _ *podmantest.Podman) {
 	s.Stages[0].Timeout = 300 // less than the start of a container takes
 	if _, e := b.run(s); e.Outcome.End != task.EndTimeout || p.hidden() != "" {
 		t.Errorf("%+v, left %q", e.Outcome, p.hidden())
+	}
+}
+
+func containerStoppedByItsEngine(t *testing.T, podman *podmantest.Podman) {
+	p, b := newPlaceToMount(t), newBench(t)
+	x := b.start(p.contained("sleep 600"), far())
+	pid, _ := strconv.Atoi(strings.TrimSpace(podman.Must("inspect", "--format={{.State.Pid}}", ownContainer(t, podman, x, p))))
+	if pid <= 1 {
+		t.Fatal("the container has no process")
+	}
+	p.signal(pid, syscall.SIGTERM)
+	if o := b.exit(x).Outcome; o.Lacks.Kind != task.NeedRuntime || !strings.Contains(o.Message, "Podman") {
+		t.Errorf("%#v", o)
+	}
+}
+
+func containerOutOfMemory(t *testing.T, podman *podmantest.Podman) {
+	if !strings.Contains(podman.Must("info", "--format={{.Host.CgroupControllers}}"), "memory") {
+		t.Skip("podman cannot limit memory here")
+	}
+	_, e := newBench(t).run(withResources(inImage(script("busybox dd if=/dev/zero bs=200M count=1 | cat > /dev/null")), task.Resources{MemoryMB: 96}))
+	if o := e.Outcome; o.End != task.EndOutOfMemory || o.Lacks != (task.Need{}) || !strings.Contains(o.Message, "96 MiB") {
+		t.Errorf("%#v", o)
 	}
 }
 

@@ -61,11 +61,15 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	} else {
 		socket.Close()
 	}
+	byRuntime := r.containers.addFate(a.record, &exit)
 	usage := r.usageOf(a, &exit)
 	if a.record.Image != "" {
 		_ = r.containers.dismiss(a.x) // the cleaner repeats this, and reports an error
 	}
 	out := Exit{Assignment: a.assignment, Silent: exit.Silent, HasReader: a.record.HasReader, NoSlot: exit.NoSlot, Outcome: outcomeOf(&exit), Usage: usage}
+	if a.succeeded(out.Outcome) { // the job may accept the exit code of a killed program
+		out.Outcome.Lacks = task.Need{}
+	}
 	if a.outcome != nil {
 		out.Outcome = *a.outcome
 	}
@@ -90,6 +94,9 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	}
 	if a.succeeded(out.Outcome) && a.hasResults() {
 		out.Outcome = r.saveResults(a, out.Outcome)
+	}
+	if byRuntime && a.failed(out.Outcome) {
+		out.Outcome = blameRuntime(a.record, out.Outcome)
 	}
 	if o := &out.Outcome; o.End == task.EndExited && o.ExitCode == preflight.NotFound && o.Message == "" && a.record.ExitCodes.Meaning(preflight.NotFound) != task.ExitOK {
 		o.Message = task.OneLine(preflight.NotFoundIn(r.cfg.NodeName, strings.TrimPrefix(a.record.Path, r.preparer.commands+string(filepath.ListSeparator))))

@@ -60,6 +60,9 @@ type record struct {
 	diskCache diskCache       // set if the attempt is prepared for the slot queue
 	// InitPid is the first process of the container, whose child the command is.
 	InitPid int `json:",omitempty"`
+	// Engine names the runtime of the container, and MemoryMB is the limit that it was asked for.
+	Engine   string `json:",omitempty"`
+	MemoryMB int    `json:",omitempty"`
 }
 
 func (r *record) paths(cfg *Config) files.Paths {

@@ -232,7 +232,11 @@ func (s *setups) make(ctx context.Context, o *setupOrder) (log string, err error
 		if _, ended := errors.AsType[*workspace.Ended](err); ended || errors.Is(err, task.ErrStaleFence) || ctx.Err() != nil {
 			return "", err
 		}
-		return "", workspace.End(task.EndSetupFailed, 0, "%v", err)
+		failed := task.Outcome{End: task.EndSetupFailed, Message: task.OneLine(err.Error())}
+		if bad, ok := errors.AsType[*preflight.StartError](err); ok && (bad.OfMachine || bad.Unmet) {
+			failed.Lacks = bad.Lacks
+		}
+		return "", &workspace.Ended{Outcome: failed}
 	}
 	if !s.await(r.ctx, run) { // after a stop of the attempt, too, the lock is held until the script's processes are gone
 		return "", errClosed
@@ -313,6 +317,7 @@ func (s *setups) judge(run *attempt) error {
 		exit.Reason = run.stop
 	}
 	r.mu.Unlock()
+	byRuntime := r.containers.addFate(run.record, &exit)
 	o := outcomeOf(&exit)
 	switch {
 	case exit.Reason == task.StopTimeout:
@@ -321,12 +326,14 @@ func (s *setups) judge(run *attempt) error {
 		return &workspace.Ended{Outcome: task.Outcome{End: exit.Reason.End(), Message: task.StoppedMessage(exit.Reason)}}
 	case exit.GuardDied:
 		return &workspace.Ended{Outcome: o}
+	case byRuntime:
+		o = blameRuntime(run.record, o)
 	case o.End == task.EndExited && o.ExitCode == 0:
 		return nil
 	default:
 		o.Message = o.String() + o.Detail()
 	}
-	return &workspace.Ended{Outcome: task.Outcome{End: task.EndSetupFailed, Message: task.OneLine(o.Message),
+	return &workspace.Ended{Outcome: task.Outcome{End: task.EndSetupFailed, Message: task.OneLine(o.Message), Lacks: o.Lacks,
 		Tail: r.cfg.Logs.Tail(run.x, task.MaxTailBytes)}}
 }
 
