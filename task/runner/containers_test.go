@@ -241,8 +241,11 @@ func containerRestart(t *testing.T, _ *podmantest.Podman) {
 }
 
 // nodeToLose returns a runner that the test closes while its task runs.
-func (p *place) nodeToLose() *bench {
+func (p *place) nodeToLose(change ...func(*Config)) *bench {
 	b := &bench{tb: p.t, cfg: Config{Dir: p.dir, Exe: self(p.t), Backend: &fakeBackend{}}, onExit: func(Exit) {}}
+	for _, f := range change {
+		f(&b.cfg)
+	}
 	b.open()
 	return b
 }

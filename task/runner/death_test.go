@@ -391,7 +391,47 @@ func TestGuardKilled(t *testing.T) {
 	until(t, "journal of the dead guard gone", func() bool { f, _ := filepath.Glob(files.GuardDir(p.dir) + "/*.journal"); return len(f) == 1 })
 }
 
-// The node and its guard process are both killed. After the node has restarted, none of the old processes runs.
+// watcher returns the parent of the guard.
+func (p *place) watcher() int {
+	p.t.Helper()
+	guard := p.guard()
+	procs, _ := process.List()
+	for _, proc := range procs {
+		if proc.PID == guard && strings.HasSuffix(content("/proc/"+itoa(proc.PPID)+"/cmdline"), "task-watcher\x00") {
+			return proc.PPID
+		}
+	}
+	p.t.Fatal("the guard has no watcher")
+	return 0
+}
+
+func TestNoProcessOutlivesNodeAndGuard(t *testing.T) {
+	needPrograms(t, "setsid", "timeout")
+	t.Parallel()
+	bothWays(t, func(t *testing.T, change func(*Config)) {
+		p := newPlace(t)
+		b := p.nodeToLose(change)
+		b.start(p.spec(`stay='trap "" HUP TERM; echo $$ > "$0"; exec sleep 300'
+setsid sh -c "$stay" "$OUT/setsid" &
+(setsid env -i /bin/sh -c "$stay" "$OUT/daemon" &)
+timeout 300 sh -c "$stay" "$OUT/timeout" | sh -c "$stay" "$OUT/pipe"`), far())
+		pids := task.Map([]string{"setsid", "daemon", "timeout", "pipe"}, p.wait)
+		watcher := p.watcher()
+		if line := content("/proc/" + itoa(watcher) + "/cmdline"); strings.Contains(strings.ToLower(line), "lanjobs") || strings.Contains(line, self(t)) {
+			t.Errorf("a kill by name would hit the watcher: %q", line)
+		}
+		if err := b.r.Close(); err != nil {
+			t.Fatal(err)
+		}
+		p.signal(watcher, syscall.SIGTERM)
+		p.signal(-p.guard(), syscall.SIGKILL)
+		for _, pid := range append(pids, itoa(watcher)) {
+			until(t, "process "+pid+" has ended", func() bool { return content("/proc/"+pid+"/cmdline") == "" })
+		}
+	})
+}
+
+// The node, its guard and the watcher are all killed. After the node has restarted, none of the old processes runs.
 func TestNodeAndGuardKilled(t *testing.T) {
 	needPrograms(t, "setsid")
 	t.Parallel()
@@ -400,6 +440,7 @@ func TestNodeAndGuardKilled(t *testing.T) {
 	x := a.start(first(), p.stamps(`setsid sleep 300 & `), far())
 	p.wait("stamps")
 	a.kill()
+	p.signal(p.watcher(), syscall.SIGKILL)
 	p.signal(p.guard(), syscall.SIGKILL)
 	a = newAgent(t, p.dir)
 	p.nothing()
@@ -424,6 +465,7 @@ func TestJournalLost(t *testing.T) {
 	a.start(first(), p.stamps(`setsid sleep 300 & `), far())
 	p.wait("stamps")
 	a.kill()
+	p.signal(p.watcher(), syscall.SIGKILL)
 	p.signal(p.guard(), syscall.SIGKILL)
 	journals, _ := filepath.Glob(files.GuardDir(p.dir) + "/*.journal")
 	for _, path := range journals {

@@ -43,11 +43,11 @@
 //	guard frozen and   the restarted node reads the deadlines from disk, and kills tasks that are past theirs before it asks the guard.
 //	node killed
 //	both frozen, sleep all tasks with an expired lease are dead within 250 ms of the wake-up: the boot clock includes sleep.
-//	both killed        the next Open kills the remaining processes, by control group or by the mark in their environment, and reports the
-//	                   attempts as ended.
+//	both killed        the guard's parent kills all tasks (package watcher). The next Open kills any that remain, by control group or by the
+//	                   mark in their environment, and reports the attempts as ended.
 //	upgrade            a new binary starts its own guard; the old one finishes its tasks and exits.
 //	a share hangs      if a directory, program or env file is on a network share that hangs, attempts that need it wait 10 s. Then they end
-//	                   as unmet, or as start_failed if the stage does not list it as a need. Repeated attempts block only one thread.
+//	                   as unmet, or as start_failed with Outcome.Lacks if the stage does not list it. Repeated attempts block only one thread.
 //	hung task          with stall_timeout the guard stops a task that was silent for that time, even without a node.
 //	slow reader        if a reader needs all output, the task is paused while its log is full. A reader that is silent for 30 s is gone.
 //	disk full          output is dropped and the log says so; Start fails; running tasks keep running.

@@ -50,21 +50,26 @@ type Group struct {
 	Limits Limits
 }
 
-// Open creates the control group of a guard process below base, or below this process's own group if base is "". It returns nil
-// if the system has no cgroup v2 or does not allow its use.
-func Open(base, id string) *Pool {
+// DirOf returns the control group that Open creates, or "" if the system has no cgroup v2.
+func DirOf(base, id string) string {
 	if base == "" {
 		own, ok := ownCgroup()
 		if !ok {
-			return nil
+			return ""
 		}
 		base = own
 	}
-	p := &Pool{Dir: filepath.Join(base, cgroupPrefix+id)}
-	if !p.make() {
+	return filepath.Join(base, cgroupPrefix+id)
+}
+
+// Open creates the control group of a guard process below base, or below this process's own group if base is "". It returns nil
+// if the system has no cgroup v2 or does not allow its use.
+func Open(base, id string) *Pool {
+	p := &Pool{Dir: DirOf(base, id)}
+	if p.Dir == "" || !p.make() {
 		return nil
 	}
-	p.limited = len(intersect(limitControllers, words(filepath.Join(base, "cgroup.subtree_control")))) > 0
+	p.limited = len(intersect(limitControllers, words(filepath.Join(filepath.Dir(p.Dir), "cgroup.subtree_control")))) > 0
 	group := p.get()
 	if group == nil || !group.works() {
 		p.Put(group)
@@ -237,6 +242,13 @@ func (s *Group) Kill() {
 	if s != nil {
 		s.killed.Store(true)
 		_ = write(s.dir, "cgroup.kill", "1")
+	}
+}
+
+// KillAll kills all processes in the control groups of a guard process.
+func KillAll(dir string) {
+	if strings.HasPrefix(filepath.Base(dir), cgroupPrefix) {
+		_, _ = write(dir, "cgroup.kill", "1"), write(dir+limitedSuffix, "cgroup.kill", "1") // either may not exist
 	}
 }
 

@@ -17,6 +17,8 @@ func OpenBase() Base { return Base{Why: runtime.GOOS + task.HasNoCgroups} }
 
 func (b Base) RemoveDead() {}
 
+func DirOf(_, _ string) string { return "" }
+
 func Open(_, _ string) *Pool { return nil }
 
 func (p *Pool) Take(Limits) (*Group, error) { return nil, nil }

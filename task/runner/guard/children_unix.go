@@ -216,7 +216,13 @@ func (g *guard) search(a *attempt, wide bool) (found, procs []process.Info, clai
 		Marked:  func(pid int) bool { return process.HasMark(pid, a.launch.Mark) },
 		Claimed: func(p process.Info) bool { return claim(p) != "" },
 	}
-	return process.Find(procs, q), procs, claim, nil
+	found = process.Find(procs, q)
+	for _, p := range g.roster.Members(a.launch.Mark, procs) {
+		if !slices.Contains(found, p) {
+			found = append(found, p)
+		}
+	}
+	return found, procs, claim, nil
 }
 
 // orphanOwners returns a function that finds the attempt of an orphaned process from its environment. A process can forge its environment,

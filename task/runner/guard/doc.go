@@ -32,9 +32,10 @@
 // # When something fails
 //
 //	the node dies or hangs   tasks keep running; each is stopped at its own deadline
-//	the guard dies           the kernel kills the commands, and the node kills the processes that they started
+//	the guard dies           its parent kills all processes of the tasks (package watcher), and so does the node
 //	                         output of the last 100 ms may be lost, if it was the first of its task
-//	both die                 the kernel kills the commands; the processes that they started run on until the node starts again
+//	both die                 the watcher still kills them
+//	memory runs out          the attempt of which the kernel has killed a process fails, and says whose limit it was (memory.go)
 //	the machine sleeps       deadlines include sleep: tasks past their deadline are killed within 250 ms of waking
 //	the reader is slow       the task blocks on its pipe; it is still stopped in time, and its end is reported at once
 //	a disk hangs             no task starts, because the journal must have it first; running tasks are still stopped in time

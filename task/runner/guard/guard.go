@@ -18,6 +18,7 @@ import (
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/runner/watcher"
 	"lanjobs/task/system/sysclock"
 )
 
@@ -31,6 +32,7 @@ type guard struct {
 	null   *os.File
 	cgroup *cgroup.Pool // nil if control groups are not available
 	memory memoryWatch
+	roster *watcher.Roster // nil if the guard can adopt orphans
 
 	forking chan struct{} // has an element for each fork in progress, which occupies a thread; when it is full, the next fork waits
 	changed chan struct{} // signals that the guard process may have become idle
@@ -75,8 +77,12 @@ func (c Config) Args() []string {
 }
 
 func runGuard(c Config, log *slog.Logger) error {
+	roster, err := watcher.Ensure(files.GuardDir(c.Dir), cgroup.DirOf(c.CgroupBase, c.Id))
+	if err != nil {
+		log.Warn("cannot start the watcher; tasks may outlive a kill of both node and guard", "error", err)
+	}
 	g := &guard{
-		cfg: c, clock: sysclock.New(), log: log,
+		cfg: c, roster: roster, clock: sysclock.New(), log: log,
 		forking: make(chan struct{}, max(4, 2*runtime.NumCPU())),
 		changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stale: make(chan struct{}, 1),
 		held: map[task.ExecutionID]*attempt{}, children: newChildren(),
@@ -177,6 +183,10 @@ const Command = "guard"
 
 // Main runs the guard's process and returns its exit code. The node starts it, and waits for "ready" on its standard output.
 func Main(args []string) int {
+	if watcher.MustSweep() {
+		watcher.Sweep(sysclock.New())
+		return 1
+	}
 	var c Config
 	flags := flag.NewFlagSet("guard", flag.ContinueOnError)
 	flags.StringVar(&c.Dir, "dir", "", "the runner's folder")

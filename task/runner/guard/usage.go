@@ -50,6 +50,9 @@ func (g *guard) sampleDue() {
 	for _, a := range due {
 		g.sample(a)
 	}
+	if len(due) > 0 {
+		g.roster.Follow()
+	}
 }
 
 // sample records what the processes of a started attempt use now.

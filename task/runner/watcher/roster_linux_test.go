@@ -1,0 +1,49 @@
+package watcher
+
+import (
+	"bufio"
+	"io"
+	"os"
+	"os/exec"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// The roster is for macOS, but works on Linux too.
+func TestRosterFindsOrphansWithoutTheirEnvironment(t *testing.T) {
+	if _, err := exec.LookPath("setsid"); err != nil {
+		t.Skip(err)
+	}
+	fd, err := namelessFile(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := os.NewFile(uintptr(fd), "roster")
+	defer file.Close()
+	out, in, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer out.Close()
+	cmd := exec.Command("sh", "-c", `setsid sh -c 'echo; exec sleep 300' & sleep 300 | cat`)
+	cmd.Stdout, cmd.SysProcAttr = in, &syscall.SysProcAttr{Setsid: true}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	_, _ = in.Close(), out.SetReadDeadline(time.Now().Add(time.Minute))
+	ofGuard := newRoster(file)
+	ofGuard.Add("MARK=hidden", cmd.Process.Pid)
+	ofGuard.Add("MARK=ended", 1<<30)
+	_, _ = bufio.NewReader(out).ReadString('\n')
+	ofGuard.Follow()
+	ofGuard.Remove("MARK=ended")
+	_, _ = cmd.Process.Kill(), cmd.Wait()
+
+	ofWatcher := newRoster(file)
+	for ofWatcher.load(); ofWatcher.killAll(); {
+	}
+	if _, err := io.ReadAll(out); err != nil {
+		t.Errorf("a process still has the pipe: %v", err)
+	}
+}
