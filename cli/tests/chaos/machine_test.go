@@ -144,6 +144,7 @@ type processRole int
 const (
 	ofNode processRole = iota // also its launcher
 	ofGuard
+	ofWatcher
 	ofTask
 )
 
@@ -155,7 +156,9 @@ func (c *computer) processes(roles ...processRole) (found []harness.Process) {
 			line, _ := os.ReadFile("/proc/" + pid + "/cmdline")
 			p, role := harness.Process{Words: strings.Split(strings.TrimRight(string(line), "\x00"), "\x00")}, ofTask
 			p.PID, _ = strconv.Atoi(pid)
-			if slices.Contains(p.Words[1:], "guard") {
+			if slices.Contains(p.Words, "task-watcher") || strings.HasPrefix(p.Words[0], "/proc/self/fd/") {
+				role = ofWatcher
+			} else if slices.Contains(p.Words[1:], "guard") {
 				role = ofGuard
 			} else if slices.Contains(p.Words, "--data-dir") {
 				role = ofNode

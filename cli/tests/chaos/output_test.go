@@ -22,11 +22,11 @@ type printedJob struct {
 	want    string
 }
 
-// printingLines are the ends of the lines that keepPrinting types.
+// printingLines are the ends of the lines that keepPrinting types. sed holds its output back until its buffer is full.
 var printingLines = [][]string{
-	{"--", "WORK", "{}"},
-	{"--size", "3", "--", "WORK", "{+}"},
-	{"--size", "6", "--", "WORK", chaostest.AsksForItems},
+	{"--", "bash", "-o", "pipefail", "-c", `"$0" "$1" | sed 's/^/> /'`, "WORK", "{}"},
+	{"--size", "3", "--", "bash", "-o", "pipefail", "-c", `"$0" "$@" | sed 's/^/> /'`, "WORK", "{+}"},
+	{"--size", "6", "--", "bash", "-o", "pipefail", "-c", `"$0" | sed 's/^/> /' # with task next`, "WORK"},
 }
 
 // keepPrinting runs one list after the other with -k, at any machine, until storm is done.

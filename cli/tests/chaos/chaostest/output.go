@@ -16,9 +16,6 @@ type Printout struct {
 	Want           string // what the same list prints without lanjobs
 }
 
-// AsksForItems is the argument with which the work takes its items one by one.
-const AsksForItems = "task next"
-
 // Printed returns what the work prints for an item. Some items print nothing, and some more than a pipe holds.
 func Printed(item string) string {
 	var b strings.Builder
