@@ -102,7 +102,7 @@ func (h *Host) NoSecondNode(ctx context.Context) error {
 }
 
 // reportStart tells the user that a node was started, and how to make it start at boot.
-func (h *Host) reportStart(v *apitype.ClusterView, byService bool) {
+func (h *Host) reportStart(ctx context.Context, v *apitype.ClusterView, byService bool) {
 	what := `"this machine only", no network`
 	if v.Name != "" {
 		what = fmt.Sprintf("member of %q", v.Name)
@@ -112,7 +112,11 @@ func (h *Host) reportStart(v *apitype.ClusterView, byService bool) {
 		return
 	}
 	h.Screen.Say("lanjobs: started a node in the background (%s; log: %s).", what, logFile(h.Reach.DataDir()))
-	h.Screen.Say("%sIt does not survive a restart of this machine. To keep it: %s", exit.Indent, h.Reach.InstallCommand())
+	limit := "It does not survive a restart of this machine"
+	if kills := h.Services.KillsAtLogout; kills != nil && kills(ctx, h.Reach.Machine.User) {
+		limit = "It ends with its tasks when you log out, because logind has KillUserProcesses here"
+	}
+	h.Screen.Say("%s%s. To keep it: %s", exit.Indent, limit, h.Reach.InstallCommand())
 	if v.Name != "" {
 		h.WarnOfMac()
 	}
@@ -184,7 +188,7 @@ func (h *Host) Start(ctx context.Context, flags, previous []string) (*apitype.Cl
 		if v = cl.Status(ctx); v == nil {
 			return false, failed
 		}
-		h.reportStart(v, byService)
+		h.reportStart(ctx, v, byService)
 		return true, nil
 	})
 	if err == late {

@@ -76,6 +76,8 @@ type Services struct {
 	Manager  func(user bool) (service.Manager, error)
 	Programs func(user bool, home string) string           // returns the folder into which to install lanjobs
 	Account  func(name string) (owner *Account, err error) // looks up a user; "" means the current user
+	// KillsAtLogout, if not nil, reports whether a node in the background would end with the login of its user.
+	KillsAtLogout func(ctx context.Context, user string) bool
 }
 
 type Account struct {
@@ -86,9 +88,10 @@ type Account struct {
 // SystemServices returns the service managers of this machine.
 func SystemServices() Services {
 	return Services{
-		Manager:  func(user bool) (service.Manager, error) { return service.New(service.System{}, runtime.GOOS, user) },
-		Programs: programFolder,
-		Account:  findAccount,
+		Manager:       func(user bool) (service.Manager, error) { return service.New(service.System{}, runtime.GOOS, user) },
+		Programs:      programFolder,
+		Account:       findAccount,
+		KillsAtLogout: func(ctx context.Context, user string) bool { return service.KillsAtLogout(ctx, service.System{}, user) },
 	}
 }
 
