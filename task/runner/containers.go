@@ -135,6 +135,16 @@ func blameMachine(ctx context.Context, err error) error {
 	return &workspace.Ended{Outcome: failed}
 }
 
+// excuseSetup keeps a restart of the runtime from using a try of the setup, of which a typed command has only one. Below the level of
+// task.Faults, a failed start would use an attempt instead.
+func (c *containers) excuseSetup(o task.Outcome) task.Outcome {
+	interrupted := o.End == task.EndSetupFailed && o.Lacks.Kind == task.NeedRuntime
+	if level := c.runner.cfg.Level; interrupted && level != nil && level() >= task.Faults.Level {
+		o.End, o.ExitCode = task.EndStartFailed, 126
+	}
+	return o
+}
+
 // addFate corrects the exit of a stand-in by what has happened to its container, which must not have been dismissed yet. It reports whether
 // the runtime has ended the container.
 func (c *containers) addFate(rec *record, e *guard.Exit) (byRuntime bool) {

@@ -404,6 +404,23 @@ func TestRunAsRefusesImages(t *testing.T) {
 	}
 }
 
+func TestEngineThatRestartsDuringAPullUsesNoTryOfTheSetup(t *testing.T) {
+	dir := t.TempDir()
+	const docker = `[ $1 != info ] || exec echo '{"ServerVersion": "28"}'; echo error during connect: EOF >&2; exit 1`
+	for name, text := range map[string]string{"docker": docker, "podman": "exit 1"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+text), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	for level, want := range map[int]task.End{task.Faults.Level - 1: task.EndSetupFailed, task.Faults.Level: task.EndStartFailed} {
+		_, e := newBench(t, func(c *Config) { c.Level = func() int { return level } }).run(inImage(script("true")))
+		if o := e.Outcome; o.End != want || o.Lacks.Kind != task.NeedRuntime || !strings.HasPrefix(o.Message, "Docker") {
+			t.Errorf("level %d: %#v", level, o)
+		}
+	}
+}
+
 func TestNodeWithoutImagesCallsNoRuntime(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"docker", "podman"} {

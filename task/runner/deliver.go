@@ -71,7 +71,7 @@ func (r *Runner) exitOf(a *attempt) Exit {
 		out.Outcome.Lacks = task.Need{}
 	}
 	if a.outcome != nil {
-		out.Outcome = *a.outcome
+		out.Outcome = r.containers.excuseSetup(*a.outcome)
 	}
 	if out.Outcome.End == task.EndMoved && !exit.Began {
 		// Leave an empty log. Without one, readers would report that the attempt's output is lost.
