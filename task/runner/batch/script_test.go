@@ -11,7 +11,7 @@ func TestWhichScriptsArePlainLoops(t *testing.T) {
 	for want, texts := range map[script][]string{
 		{PlainLoop: true}: {loop, loop + " >> log 2>&1 # all\n", "serve &\n" + loop + "\nkill $!\necho 'all done'\n", `trap 'rm -f "$t"' EXIT; ` + loop,
 			"for i in 1; do :; done\nwhile :\ndo\n f=`lanjobs task next` || break\n for i in 1; do :; done\ndone"},
-		{}: {loop + " | sort", loop + " > t; cat t", loop + "; echo $all", loop + "; for f in $all; do echo $f; done", "all=$(" + loop + ")",
+		{}: {loop + " | sort", "while f=$(lanjobs task next); do work $f & done", loop + " > t; cat t", loop + "; echo $all", loop + "; for f in $all; do echo $f; done", "all=$(" + loop + ")",
 			"exec > >(sort); " + loop, "trap 'cat t' EXIT; " + loop, "print while $_ = `lanjobs task next`", "./a.sh | sort", "python3 a.py"},
 		{File: "./a.sh"}: {"./a.sh", "bash -e ./a.sh x\n"},
 	} {
