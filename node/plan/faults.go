@@ -75,12 +75,10 @@ func (v *View) possibleLack(policy task.RetryPolicy, o task.Outcome) task.Need {
 	o.Lacks = task.Need{}
 	known := policy.Fault(o) == task.TaskFault && v.State.Nodes.Level() >= task.Faults.Level
 	switch {
-	case known && reported.Kind != "":
-		return reported
 	case policy.SaysMissing(o):
 		return task.Need{Kind: task.NeedProgram, Name: reported.Name}
-	case known && o.End == task.EndStartFailed: // nothing has run, so nothing runs twice
-		return task.Need{Kind: task.NeedStart}
+	case known:
+		return reported
 	}
 	return task.Need{}
 }

@@ -219,7 +219,7 @@ func TestMachineThatCannotStartAStageIsAvoided(t *testing.T) {
 func TestMachinesFailureUsesNoAttempt(t *testing.T) {
 	ids := []string{"a", "b", "c"}
 	for _, failure := range []task.Outcome{
-		{End: task.EndStartFailed, Message: "exec format error"},
+		{End: task.EndStartFailed, Lacks: task.Need{Kind: task.NeedStart}},
 		{End: task.EndStartFailed, Lacks: task.Need{Kind: task.NeedFolder, Name: "/share"}},
 		{End: task.EndSignal, Signal: 15, Lacks: task.Need{Kind: task.NeedRuntime}},
 		{End: task.EndOutOfMemory, Lacks: task.Need{Kind: task.NeedMemory}},

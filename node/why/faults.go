@@ -20,7 +20,9 @@ func (e *Explainer) Faults(j *fsm.Job) (out []apitype.FaultView) {
 		}
 		for _, f := range st.Faults {
 			name := e.Nodes.NameOf(f.Node)
-			if o := f.Lacked; o.Lacks.Kind != "" {
+			o := f.Lacked
+			mayBeMistyped := (o.Lacks.Kind == task.NeedStart || o.Lacks.Kind == task.NeedProgram) && st.Counts[task.ShardSucceeded] == 0
+			if o.Lacks.Kind != "" && !mayBeMistyped {
 				add(f.Node, o.Lacks, fmt.Sprintf("has failed a task, which uses no attempt (%s)", o.Full()), lackFix(o.Lacks, name))
 			}
 			if plan.FailsAlone(st, f.Node) && !spec.Broadcast {

@@ -25,7 +25,7 @@ func outcomeOf(e *guard.Exit) task.Outcome {
 	case e.NoSlot:
 		return task.NoSlot()
 	case e.StartError != "":
-		o.End, o.Message, o.Lacks = task.EndStartFailed, e.StartError, e.Lacks
+		o.End, o.Message, o.Lacks = task.EndStartFailed, e.StartError, cmp.Or(e.Lacks, task.Need{Kind: task.NeedStart}) // nothing has run twice if another machine tries
 	case e.GuardDied:
 		o.End = task.EndGuardDied
 	case e.Reason == task.StopStalled && e.Limit > 0:
@@ -179,6 +179,8 @@ func (a *attempt) notStarted(err error) *task.Outcome {
 	o := outcomeOf(&guard.Exit{Code: bad.Code, StartError: cmp.Or(bad.Text, "the command cannot be started")})
 	if bad.OfMachine || a.record.ExitCodes.Meaning(bad.Code) == task.ExitMissing {
 		o.Lacks = bad.Lacks // the leader decides whether the attempt counts
+	} else if bad.Lacks.Kind == task.NeedFolder {
+		o.Lacks = task.Need{} // missing_workdir: fail
 	}
 	return &o
 }

@@ -221,6 +221,10 @@ func TestStartFailures(t *testing.T) {
 			if o.End != task.EndStartFailed || o.ExitCode != c.code || !strings.Contains(o.Message, c.want) {
 				t.Errorf("outcome %+v, want %d … %s", o, c.code, c.want)
 			}
+			if counts := c.name == "no directory"; counts != (o.Lacks == task.Need{}) { // missing_workdir: fail
+				t.Errorf("lacks %+v", o.Lacks)
+			}
+			o.Lacks = task.Need{} // as on the last machine
 			if v := task.DefaultRetry().Judge(o); v != task.VerdictElsewhere {
 				t.Errorf("verdict %v", v)
 			}
