@@ -10,7 +10,11 @@ var NewVars = []string{"LANJOBS_ITEM_ROOT", "LANJOBS_RANGE_LAST"}
 // ItemVars returns LANJOBS_ITEM and the variables that hold its parts, as a path and as a row. A column called name or dir takes over
 // that variable. separators has the characters that divide a path on the machine.
 func (s *StageSpec) ItemVars(item, separators string) []KV {
-	return append(slices.DeleteFunc(pathVars(item, separators), func(kv KV) bool { return s.HasColumnVar(kv.Name) }), s.RowVars(item, separators)...)
+	vars := slices.DeleteFunc(pathVars(item, separators), func(kv KV) bool { return s.HasColumnVar(kv.Name) })
+	if item == "" && s.Size > 0 { // a batch has no single row, and a script must not take that for an empty cell
+		return vars
+	}
+	return append(vars, s.RowVars(item, separators)...)
 }
 
 func pathVars(item, separators string) []KV {

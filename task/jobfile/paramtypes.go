@@ -56,8 +56,8 @@ func parseValue(t task.ParamType, text string) (string, *badValue) {
 	unsigned := strings.TrimPrefix(text, "-")
 	switch t {
 	case task.ParamNumber:
-		if _, ok := decimal(unsigned); !ok {
-			return "", &badValue{"is not a number", "write digits with at most one point, such as 23 or -0.5"}
+		if !isNumber(text) {
+			return "", &badValue{"is not a number", "write it as 23, -0.5 or 1e-3"}
 		}
 	case task.ParamInteger:
 		if _, ok := bigInteger(unsigned); !ok {
@@ -84,6 +84,14 @@ func parseValue(t task.ParamType, text string) (string, *badValue) {
 		return resultName(text)
 	}
 	return text, nil
+}
+
+// isNumber reports whether a text is a finite decimal number. It refuses a leading zero, as in 010, which some programs read as octal.
+func isNumber(text string) bool {
+	_, err := strconv.ParseFloat(text, 64)
+	digits := strings.TrimLeft(text, "+-")
+	octal := strings.HasPrefix(digits, "0") && duration.Digits(digits) > 1
+	return err == nil && !octal && strings.Trim(text, "0123456789.eE+-") == ""
 }
 
 // resultName returns the name of a result as a task gets it.

@@ -9,6 +9,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/itemlist"
 	"lanjobs/task/shell"
+	"lanjobs/task/validate"
 )
 
 // readTable returns the rows of shards.csv, and gives the stage its columns.
@@ -29,6 +30,9 @@ func (l *loader) readTable(s *scope, st *task.StageSpec, name string) []string {
 	}
 	if note := table.HeaderNote(); note != "" && l.places[join(s.path, "shards.header")] == nil {
 		s.headerNote = name + ": " + note
+	}
+	if s.values["shards.size"] != nil { // a script that the job does not carry may read them
+		l.leftOut = append(l.leftOut, validate.NoCellsInBatch)
 	}
 	for _, note := range append(slices.Clone(table.Notes), table.Renamed) {
 		if note != "" {

@@ -107,9 +107,9 @@ func (x *expansion) markWords() (words []string, atHome []bool, err error) {
 			})
 			switch size += len(text); {
 			case !fits:
-				return nil, nil, fmt.Errorf("argument %d of the command is too long: it has more than %d KiB, which is too much to pass to a program", i, maxWord>>10)
+				return nil, nil, fmt.Errorf("argument %d of the command is too long: it has more than %d KiB, which is %w", i, maxWord>>10, errTooLong)
 			case size > maxWords:
-				return nil, nil, fmt.Errorf("the arguments of the command are too long: they have more than %d MiB, which is too much to pass to a program", maxWords>>20)
+				return nil, nil, fmt.Errorf("the arguments of the command are too long: they have more than %d MiB, which is %w", maxWords>>20, errTooLong)
 			case hasMark(text):
 				return nil, nil, fmt.Errorf("argument %d of the command contains a zero byte", i)
 			}

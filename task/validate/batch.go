@@ -15,6 +15,10 @@ var (
 	allItems = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|[^$])(\$\{?|\$env:|%)` + task.ItemsVar + `\b`) })
 )
 
+// NoCellsInBatch says how a task with several rows gets their cells.
+const NoCellsInBatch = "with size, a shard has several rows, so the variables of the columns are not set. " +
+	"{+} and lanjobs task next give each row as a line of CSV: split it there, or remove size"
+
 // batch checks shards.size for a list, and that the work uses the items in a way that fits it.
 func (c *checker) batch(s *task.StageSpec) {
 	uses := func(variable *regexp.Regexp) (key string) {
@@ -41,6 +45,8 @@ func (c *checker) batch(s *task.StageSpec) {
 		c.fault("shard_key and shards.weights need one shard per item; remove size", "", "shards.size")
 	case all != "" && (all != "command" || !s.TakesAllItems()):
 		c.fault("only ${LANJOBS_ITEMS} in command becomes the items of a shard", "in a script, write: while f=$(lanjobs task next); do …; done", all)
+	case uses(oneItem()) != "" && len(s.Columns) > 0:
+		c.fault(NoCellsInBatch, "", uses(oneItem()))
 	case uses(oneItem()) != "":
 		c.fault("a shard has several items: use {+} or lanjobs task next, not {} or ${LANJOBS_ITEM}", "in a job file, {+} is ${LANJOBS_ITEMS} in command", uses(oneItem()))
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/shell"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/typo"
 )
@@ -34,6 +35,7 @@ func (c *checker) shards(s *task.StageSpec) {
 	for i, v := range s.Items {
 		c.argument("shards.items", i, v)
 	}
+	c.itemLengths(s)
 	c.span(s)
 	c.batch(s)
 	c.table(s)
@@ -218,4 +220,24 @@ func suggestVariable(name string) string {
 		return "write ${" + w + "}"
 	}
 	return "one of ${" + strings.Join(task.ShardKeyVars, "}, ${") + "}"
+}
+
+// itemLengths checks that the tasks of a list can be started. To be quick for a million items, it tries the longest and the very long ones.
+func (c *checker) itemLengths(s *task.StageSpec) {
+	const veryLong = task.MaxArgument / 8
+	longest := 0
+	for i, item := range s.Items {
+		if len(item) > len(s.Items[longest]) {
+			longest = i
+		}
+	}
+	for i, item := range s.Items {
+		if i != longest && len(item) < veryLong || len(item) > task.MaxArgument { // checker.argument reports the latter
+			continue
+		}
+		if err := shell.CheckLength(s, item); err != nil && shell.CheckLength(s, "") == nil {
+			c.fault(fmt.Sprintf("item %d has %d bytes: %v. Put it into a file, and list the name of that file", i+1, len(item), err), "", fmt.Sprintf("shards.items[%d]", i), "shards")
+			return
+		}
+	}
 }

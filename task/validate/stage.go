@@ -12,9 +12,6 @@ import (
 	"lanjobs/task/text/names"
 )
 
-// maxArgument is the longest argument or environment variable that Linux can pass to a program, not counting the final NUL.
-const maxArgument = 128<<10 - 1
-
 const (
 	minExitCode  = -1 << 31 // Windows has negative exit codes, and codes above 255
 	maxExitCode  = 1<<31 - 1
@@ -105,8 +102,8 @@ func (c *checker) argument(field string, i int, v string) {
 	at := func() string { return fmt.Sprintf("%s[%d]", field, i) }
 	if bad := names.Unfit(v); bad != "" {
 		c.fault(at()+" "+bad, "", at())
-	} else if len(v) > maxArgument {
-		c.fault(fmt.Sprintf("%s is longer than %d bytes, the limit of Linux", at(), maxArgument), "put it into a file", at())
+	} else if len(v) > task.MaxArgument {
+		c.fault(fmt.Sprintf("%s is longer than %d bytes, the limit of Linux", at(), task.MaxArgument), "put it into a file", at())
 	}
 }
 
@@ -143,8 +140,8 @@ func BadVariable(name, value string) string {
 		return fmt.Sprintf("%s: LANJOBS and LANJOBS_… are set by lanjobs itself", names.Quote(name))
 	case names.Unfit(value) != "":
 		return fmt.Sprintf("%s %s", names.Quote(name), names.Unfit(value))
-	case len(name)+1+len(value) > maxArgument:
-		return fmt.Sprintf("%s is longer than %d bytes, the limit of Linux", names.Quote(name), maxArgument)
+	case len(name)+1+len(value) > task.MaxArgument:
+		return fmt.Sprintf("%s is longer than %d bytes, the limit of Linux", names.Quote(name), task.MaxArgument)
 	}
 	return ""
 }
