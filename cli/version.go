@@ -55,12 +55,15 @@ func clusterLevel(ctx context.Context, c *command.Call, v *versionView) (lines [
 		return nil
 	}
 	v.Node, v.Cluster, v.ClusterLevel, v.HeldBackBy = s.Version, s.Name, s.Level, s.HeldBackBy
+	if len(s.Nodes) == 0 { // the node has just started, and does not know the level yet
+		v.ClusterLevel = 0
+	}
 	if version.Compare(s.Version, c.Host.Version) > 0 {
 		lines = append(lines, fmt.Sprintf("the local node runs the newer version %s; see: lanjobs help upgrade", s.Version))
 	} else if s.Version != c.Host.Version {
 		lines = append(lines, fmt.Sprintf("the local node runs version %s; restart it to run %s", s.Version, c.Host.Version))
 	}
-	if s.Name != "" && s.Level > 0 {
+	if s.Name != "" && v.ClusterLevel > 0 {
 		lines = append(lines, fmt.Sprintf("cluster %s uses feature level %d; this program supports up to level %d", s.Name, s.Level, v.Level))
 	}
 	if s.LevelSentence != "" {

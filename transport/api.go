@@ -30,6 +30,7 @@ import (
 //   - Events come oldest first, and tail=N selects the newest N. kind=lease selects all lease events, and job may be JOB/STAGE/SHARDS.
 //     A stream without from, after or since has only new events.
 //   - consistency=stale lets a member answer from its own copy of the cluster's state.
+//   - consistency=leader accepts only the leader's answer, and waits for a leader as a write does.
 //
 // Without a leader, a member answers reads from its own copy and sets HeaderStale. It then never answers "not found". Writes wait for a
 // leader as long as HeaderWait allows. If a response is lost, repeat the request with the same HeaderRequestID. A different action with

@@ -76,7 +76,7 @@ func runTokenCreate(ctx context.Context, c *command.Call) error {
 		}
 		verb, whom = "login", "login"
 	}
-	v, err := c.Status(ctx)
+	v, err := c.RecentStatus(ctx)
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	urfave "github.com/urfave/cli/v2"
 
@@ -78,14 +77,8 @@ type Call struct {
 	API     *reach.Client // sends requests to the local node, or to the cluster of a login
 	Host    *host.Host
 
-	recent recentStatus
-}
-
-// recentStatus is the last answer that RecentStatus has got.
-type recentStatus struct {
-	view *apitype.ClusterView
-	from *reach.Client
-	at   time.Duration
+	recent   recentStatus
+	noLeader error // why a wait for the leader has failed; a command waits only once
 }
 
 func NewCall(w *World, cmd *Command, path string) *Call {
@@ -142,16 +135,6 @@ func (c *Call) Usage(format string, args ...any) error { return exit.Usage(c.Pat
 // Status requests the status of the cluster.
 func (c *Call) Status(ctx context.Context) (*apitype.ClusterView, error) {
 	return c.Reach.Connect(ctx, c.API)
-}
-
-// RecentStatus is like Status, but repeats an answer of the last second. The steps that prepare a job then share one request.
-func (c *Call) RecentStatus(ctx context.Context) (*apitype.ClusterView, error) {
-	if r := c.recent; r.view != nil && r.from == c.API && c.Clock.Awake()-r.at < time.Second {
-		return r.view, nil
-	}
-	v, err := c.Status(ctx)
-	c.recent = recentStatus{v, c.API, c.Clock.Awake()}
-	return v, err
 }
 
 // UseLocalNode makes c.API send requests only to the local node, never through a login. It returns the status of the cluster.

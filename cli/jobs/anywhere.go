@@ -18,7 +18,7 @@ type surroundings struct {
 }
 
 func lookAround(ctx context.Context, c *command.Call) surroundings {
-	v, err := c.Reach.ConnectHere(ctx, c.Reach.ClientHere())
+	v, err := c.StatusHere(ctx)
 	if err != nil {
 		return surroundings{several: len(c.Reach.Logins().Names()) > 0}
 	}

@@ -61,7 +61,7 @@ func loadOptions(ctx context.Context, c *command.Call, dir string, set map[strin
 // first use. It finds nothing if no node runs.
 func machineVar(ctx context.Context, c *command.Call) func(string) (string, bool) {
 	self := sync.OnceValue(func() *task.NodeInfo {
-		v, err := c.Reach.ConnectHere(ctx, c.Reach.ClientHere())
+		v, err := c.StatusHere(ctx)
 		if err != nil {
 			return &task.NodeInfo{}
 		}

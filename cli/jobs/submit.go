@@ -86,7 +86,7 @@ func runSubmit(ctx context.Context, c *command.Call) error {
 // submit uploads the files of jobs and submits the jobs. It prints the accepted ones even if others are refused. files names the job file
 // of each spec.
 func submit(ctx context.Context, c *command.Call, specs []*task.Spec, files []string) error {
-	if err := c.Host.ConnectOrStart(ctx, c.API, c.Flags.Bool("no-start")); err != nil {
+	if err := connectToLeader(ctx, c); err != nil {
 		return err
 	}
 	if err := checkLevel(ctx, c, specs...); err != nil {
@@ -118,6 +118,19 @@ func submit(ctx context.Context, c *command.Call, specs []*task.Spec, files []st
 		return nil
 	}
 	return waitForEnd(ctx, c, task.Map(replies, func(r *apitype.SubmitReply) task.JobID { return r.ID }), reach.Cursor{})
+}
+
+// connectToLeader starts the node if need be, and waits until the cluster has a leader. What the command reads next is then up to date.
+func connectToLeader(ctx context.Context, c *command.Call) error {
+	_, err := c.RecentStatus(ctx)
+	if !errors.Is(err, transport.ErrNoNode) {
+		return err
+	}
+	if err := c.Host.ConnectOrStart(ctx, c.API, c.Flags.Bool("no-start")); err != nil {
+		return err
+	}
+	_, err = c.RecentStatus(ctx)
+	return err
 }
 
 // checkLevel returns an error if a job uses a feature that some machines of the cluster lack. The leader checks this too, but only after

@@ -91,10 +91,12 @@ func (u *update) prepare(ctx context.Context) (json.RawMessage, error) {
 	if why := u.old.CannotBecome(u.spec); why != "" {
 		return nil, task.UpdateRefused(u.job.ID, why)
 	}
-	if v, err := u.call.Status(ctx); err == nil {
-		if p := task.Update.Lacking(v.Oldest()); p != nil {
-			return nil, p
-		}
+	v, err := u.call.RecentStatus(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if p := task.Update.Lacking(v.Oldest()); p != nil {
+		return nil, p
 	}
 	if !u.stored {
 		if err := travel.Send(ctx, u.call, u.spec); err != nil {

@@ -162,7 +162,7 @@ func storedSchedules(ctx context.Context, c *command.Call, f *jobFile) map[strin
 		if !o.Scheduled || o.Name == "" {
 			continue
 		}
-		if !c.Opt.DryRun && c.Host.ConnectOrStart(ctx, c.API, c.Flags.Bool("no-start")) != nil {
+		if !c.Opt.DryRun && connectToLeader(ctx, c) != nil {
 			break // the submit reports it
 		}
 		if old := new(task.Spec); c.API.Get(ctx, schedules.PathOf(o.Name, "spec"), url.Values{"format": {"json"}}, old) == nil && old.Name == o.Name {

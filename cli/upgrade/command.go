@@ -55,6 +55,9 @@ func run(ctx context.Context, c *command.Call) error {
 		return c.Usage("--healthy-for must be from 1s to 1h.")
 	}
 	cluster, err := c.Status(ctx)
+	if err == nil && (len(c.Args) > 0 || tooOld(cluster) != nil) { // only looking needs no leader
+		cluster, err = c.RecentStatus(ctx)
+	}
 	if err != nil {
 		return err
 	}

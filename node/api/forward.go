@@ -113,6 +113,8 @@ func (a *API) read(ctx context.Context, q *request, h handler) (*reply, error) {
 	switch {
 	case st.Leads:
 		return a.runLocally(ctx, q, h)
+	case q.current:
+		return a.write(ctx, q, h) // waits for a leader, and wakes the voters
 	case q.forwarded && a.views.WaitsForVoter(): // that may take minutes, and no other member knows why or has a newer copy
 		q.view.Leaderless = true
 		return a.readCopy(ctx, q, h, st)
@@ -139,6 +141,12 @@ func (a *API) read(ctx context.Context, q *request, h handler) (*reply, error) {
 
 // readCopy runs a read request on this member's copy of the ledger. It adds a header that says how stale the copy may be.
 func (a *API) readCopy(ctx context.Context, q *request, h handler, st view.Standing) (*reply, error) {
+	// Without a snapshot, the ledger is empty from the start until a leader confirms the log. That does not mean that there are no jobs.
+	empty := false
+	a.cfg.Ledger.Read(func(s *fsm.State) { empty = s.Index == 0 })
+	if path := q.http.URL.Path; empty && path != "/v1/status" && path != "/v1/events" { // events come from the audit log
+		return nil, a.views.NoLeader()
+	}
 	q.view.Silence = max(st.Silence, time.Millisecond)
 	if st.Fresh {
 		a.cfg.Ledger.Read(func(s *fsm.State) {

@@ -43,3 +43,23 @@ func TestTheOnlyVoterIsNamed(t *testing.T) {
 	}
 	c.ask("DELETE", "/v1/jobs/x", "", transport.HeaderWait, "0").problem(503, "no_leader", "mini-1 silent 2s")
 }
+
+func TestEmptyLedgerAfterAStartIsNoAnswer(t *testing.T) {
+	c := bare(t)
+	c.standing = view.Standing{Silence: time.Second, Fresh: true, Copy: true}
+	c.get("/v1/status").ok(nil)
+	for _, path := range []string{"/v1/jobs", "/v1/schedules", "/v1/nodes?consistency=stale"} {
+		c.get(path).problem(503, "no_leader")
+	}
+}
+
+func TestReadThatAsksForTheLeaderGetsNoCopy(t *testing.T) {
+	c := newCluster(t)
+	c.get("/v1/status?consistency=leader").ok(nil)
+	c.api.views.Self = "n2"
+	c.members = []view.Member{{ID: "n1", Role: view.RoleVoter, Away: time.Minute}, {ID: "n2", Role: view.RoleStandby}}
+	for _, hasCopy := range []bool{true, false} {
+		c.standing = view.Standing{Silence: time.Minute, Copy: hasCopy}
+		c.get("/v1/status?consistency=leader").problem(503, "no_leader")
+	}
+}

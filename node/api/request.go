@@ -30,6 +30,7 @@ type request struct {
 	wait    time.Duration  // how long a write may wait for a leader
 	hold    time.Duration  // how long the leader may wait for a task's output, or for another service
 	stale   bool           // the client accepts a response from this member's copy of the ledger
+	current bool           // the client accepts only the leader's response
 	view    view.Options
 	arrived time.Time     // when the request arrived, by this machine's wall clock
 	form    *form.Form    // set if the body of a submit request has values beside its job
@@ -53,7 +54,8 @@ func (a *API) accept(w http.ResponseWriter, r *http.Request, rt *route, c Caller
 	}
 	q.checkParams(rt.params)
 	q.checkHeaders()
-	q.stale = q.choice("consistency", "default", "stale") == "stale"
+	consistency := q.choice("consistency", "default", "stale", "leader")
+	q.stale, q.current = consistency == "stale", consistency == "leader"
 	if rt.where == commit || rt.where == here && r.Method != http.MethodGet && r.Method != http.MethodHead {
 		q.parseWriteHeaders(a.cfg.NewID)
 	}

@@ -38,7 +38,7 @@ func (a *API) status(_ context.Context, q *request) (any, error) {
 // as stop and leave begin with this request. It cannot answer clients, because only a ledger says whether they still have access.
 func (a *API) readStatus(ctx context.Context, q *request) (*reply, error) {
 	rep, err := a.read(ctx, q, a.status)
-	if st := a.cfg.Ledger.Standing(); !st.Copy && q.Client == "" && (st.Out || errors.Is(err, task.ErrNoLeader)) {
+	if st := a.cfg.Ledger.Standing(); !st.Copy && q.Client == "" && !q.current && (st.Out || errors.Is(err, task.ErrNoLeader)) {
 		q.view.Leaderless = true
 		return a.runLocally(ctx, q, a.status)
 	}

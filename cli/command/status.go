@@ -1,0 +1,63 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"time"
+
+	"lanjobs/cli/reach"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+)
+
+// recentStatus is the last answer that RecentStatus has got.
+type recentStatus struct {
+	view *apitype.ClusterView
+	from *reach.Client
+	at   time.Duration
+}
+
+// RecentStatus returns the status for a command that decides by it what to store. It waits for a leader, because the copy of a node that
+// has just started is old or empty. It repeats an answer of the last second, so that the steps that prepare a job share one request.
+func (c *Call) RecentStatus(ctx context.Context) (*apitype.ClusterView, error) {
+	if r := c.recent; r.view != nil && r.from == c.API && c.Clock.Awake()-r.at < time.Second {
+		return r.view, nil
+	}
+	v, err := c.leaderStatus(ctx, c.API, c.Reach.Connect)
+	c.recent = recentStatus{v, c.API, c.Clock.Awake()}
+	return v, err
+}
+
+// StatusHere is like RecentStatus, but asks the local node and never a login. With --local it needs no leader.
+func (c *Call) StatusHere(ctx context.Context) (*apitype.ClusterView, error) {
+	if c.Flags.Bool("local") {
+		return c.Reach.ConnectHere(ctx, c.Reach.ClientHere())
+	}
+	return c.leaderStatus(ctx, c.Reach.ClientHere(), c.Reach.ConnectHere)
+}
+
+func (c *Call) leaderStatus(ctx context.Context, cl *reach.Client, ask func(context.Context, *reach.Client) (*apitype.ClusterView, error)) (*apitype.ClusterView, error) {
+	if c.noLeader != nil {
+		return nil, c.noLeader
+	}
+	v, err := ask(ctx, cl)
+	if err != nil || v.Broken {
+		return v, err
+	}
+	fromLeader := v.Health != apitype.NoLeader && v.StaleSeconds == 0
+	if len(v.Nodes) > 0 && (fromLeader || c.Opt.DryRun) {
+		return v, nil
+	}
+	v = &apitype.ClusterView{}
+	err = cl.Write(ctx, reach.Request{Method: http.MethodGet, Path: "/v1/status", Query: url.Values{"consistency": {"leader"}}}, v)
+	switch {
+	case errors.Is(err, task.ErrInvalid): // an earlier version has answered
+		return ask(ctx, cl)
+	case err != nil:
+		c.noLeader = err
+		return nil, err
+	}
+	return v, nil
+}
