@@ -47,6 +47,7 @@ var Features = []Feature{
 	{Key: "setup_files", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return st.SetupFiles != nil })},
 	Parameters,
 	{Key: "on_slow", Level: 7, Used: inAnyStage(func(st *StageSpec) bool { return st.OnSlow != "" })},
+	Preferring,
 }
 
 // newUses lists features that have no key or word of their own. Their Key describes them.

@@ -35,7 +35,7 @@ func loadFile(ctx context.Context, c *command.Call, f *jobFile, set, values map[
 		stored := storedSchedules(ctx, c, f)
 		options.Earlier = func(name string) *task.Spec { return stored[name] }
 	}
-	if bytes.Contains(f.text, []byte("same_files")) || set["placement.same_files"] != "" { // other jobs need no request for it
+	if bytes.Contains(f.text, []byte("same_files")) || set["placement.same_files"]+set["placement.prefer_same_files"] != "" { // other jobs need no request for it
 		options.Home = here().node
 	}
 	jobs, faults := jobfile.LoadAll(f.name, f.text, options)

@@ -81,7 +81,12 @@ func places(o *options, s *surroundings, st *task.StageSpec) (out []string) {
 		case o.here && kind != sameFolder:
 			way = "no work, because of --here"
 		case kind != sameFolder && kind != noFolder && listed.Compares(st):
-			way += ", if the files that the line names are the same"
+			if st.SameFiles == nil || len(st.SameFiles.Paths) > 0 {
+				way += ", if the files that the line names are the same"
+			}
+			if st.PrefersFiles() {
+				way += ", unless another machine's copy differs less from this one"
+			}
 		}
 		out = append(out, "on "+andList(who)+": "+way)
 	}

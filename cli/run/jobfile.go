@@ -49,9 +49,10 @@ type shards struct {
 }
 
 type placement struct {
-	Require   []string `json:"require,omitempty"`
-	Programs  []string `json:"programs,omitempty"`
-	SameFiles []string `json:"same_files,omitempty"`
+	Require         []string `json:"require,omitempty"`
+	Programs        []string `json:"programs,omitempty"`
+	SameFiles       []string `json:"same_files,omitempty"`
+	PreferSameFiles []string `json:"prefer_same_files,omitempty"`
 }
 
 type resources struct {

@@ -24,6 +24,7 @@ import (
 type surroundings struct {
 	usesFolder bool     // the command, or most of the list, names something in the current folder
 	files      []string // the files and folders that the command names without a placeholder
+	preferred  []string // the paths that only choose between machines (prefer.go)
 
 	level    int       // of the cluster; 0 if no node answers
 	members  int       // how many machines the cluster has
@@ -77,6 +78,7 @@ func lookAround(ctx context.Context, c *command.Call, o *options, l *list) (*sur
 	}
 	if filepath.IsAbs(o.folder()) {
 		s.compareFolders(ctx, c, o.folder(), o.here)
+		s.findPreferred(ctx, c, o, l)
 	}
 	return s, nil
 }

@@ -39,7 +39,9 @@ func (o *options) requirements() []string {
 
 // place decides which machines may run the command, and what those do that lack something.
 func (f *file) place(o *options, l *list, s *surroundings) error {
-	f.Placement.SameFiles = f.filesToCompare(o, l, s)
+	compared := f.filesToCompare(o, l, s)
+	f.Placement.SameFiles = slices.DeleteFunc(compared, func(path string) bool { return slices.Contains(s.preferred, path) })
+	f.Placement.PreferSameFiles = s.preferred
 	if program := f.Command[0]; o.repeat.hasList() && !o.detach && f.Setup+f.Image == "" && !strings.ContainsAny(program, `/\$~ |<>;&`) {
 		f.Placement.Programs = []string{program} // not with --detach: if no machine has it, lanjobs run must end the job
 	}

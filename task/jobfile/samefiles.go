@@ -14,13 +14,21 @@ import (
 	"lanjobs/task/validate"
 )
 
-const sameFilesKey = "placement.same_files"
+const (
+	sameFilesKey = "placement.same_files"
+	preferredKey = "placement.prefer_same_files"
+)
 
-// addSameFiles gives each stage the fingerprints of the files that placement.same_files names on this machine.
+// addSameFiles gives each stage the fingerprints of the files that these two keys name on this machine.
 func (l *loader) addSameFiles(spec *task.Spec, f *file) {
 	for i, s := range f.stages {
 		st := &spec.Stages[i]
-		paths := l.samePaths(s, slices.Concat(spec.Files, st.Files))
+		sent := slices.Concat(spec.Files, st.Files)
+		required, preferred := l.samePaths(s, sameFilesKey, sent), l.samePaths(s, preferredKey, sent)
+		if len(preferred) > 0 && st.Broadcast {
+			l.refuse(l.owner(s, preferredKey), preferredKey+" has no effect with broadcast, which runs on every machine", "write same_files")
+		}
+		paths := slices.Concat(required, preferred)
 		if len(paths) == 0 || len(l.all) > 0 {
 			continue
 		}
@@ -34,12 +42,15 @@ func (l *loader) addSameFiles(spec *task.Spec, f *file) {
 		if st.ShardsFrom != "" && slices.ContainsFunc(paths, hasVars) {
 			l.leftOut = append(l.leftOut, fmt.Sprintf("the files of the items of stage %s are not compared, because the items are not known yet", st.Name))
 		}
-		switch found, err := listed.Find(st, dir, paths); {
-		case err != nil:
+		found, err := listed.Find(st, dir, required)
+		files, trees, errPreferred := listed.FindPreferred(st, dir, preferred)
+		prefers := len(files)+len(trees) > 0
+		switch {
+		case err != nil, errPreferred != nil:
 			l.keepAtHome(st)
-		case len(found) == 0:
-		case l.o.allows(task.Comparing):
-			st.SameFiles = &task.SameFiles{Home: l.o.Home, Sharing: some(l.o.Sharing), Paths: found}
+		case len(found) == 0 && !prefers:
+		case l.o.allows(task.Comparing), prefers:
+			st.SameFiles = &task.SameFiles{Home: l.o.Home, Sharing: some(l.o.Sharing), Paths: found, Preferred: files, Trees: trees}
 		default:
 			l.compareAsReleased(spec, st, found)
 		}
@@ -47,19 +58,21 @@ func (l *loader) addSameFiles(spec *task.Spec, f *file) {
 }
 
 // samePaths checks the paths of a stage, and returns each once. It leaves out those of the files that are sent, which every machine gets.
-func (l *loader) samePaths(s *scope, sent []task.File) (paths []string) {
+func (l *loader) samePaths(s *scope, key string, sent []task.File) (paths []string) {
 	seen := map[string]bool{}
 	for _, f := range sent {
 		seen[f.Name] = true
 	}
-	for i, p := range get(s, sameFilesKey, []string(nil)) {
-		at := l.owner(s, fmt.Sprintf("%s[%d]", sameFilesKey, i))
+	for i, p := range get(s, key, []string(nil)) {
+		at := l.owner(s, fmt.Sprintf("%s[%d]", key, i))
 		switch others := slices.DeleteFunc(task.VarsIn(p), task.IsItemVar); {
 		case l.blamed(at):
 		case len(others) > 0:
-			l.refuse(at, fmt.Sprintf("%s: %s uses ${%s}, which is no variable of the item", sameFilesKey, names.Quote(p), others[0]), "write a path relative to workdir, or an absolute one")
+			l.refuse(at, fmt.Sprintf("%s: %s uses ${%s}, which is no variable of the item", key, names.Quote(p), others[0]), "write a path relative to workdir, or an absolute one")
+		case key == preferredKey && listed.IsTree(p) && hasVars(p):
+			l.refuse(at, fmt.Sprintf("%s: %s has both a variable and **", key, names.Quote(p)), "remove /**")
 		case l.o.FS == nil, l.o.Posted:
-			l.refuse(at, fmt.Sprintf("%s: %s can be read only on the machine that submits the job", sameFilesKey, names.Quote(p)), "use lanjobs submit")
+			l.refuse(at, fmt.Sprintf("%s: %s can be read only on the machine that submits the job", key, names.Quote(p)), "use lanjobs submit")
 		case !seen[p] && !seen[path.Clean(p)]:
 			paths, seen[p] = append(paths, p), true
 		}

@@ -181,6 +181,8 @@ var schema = []key{
 				also: []string{"binaries", "tools", "commands"}},
 			{name: "same_files", kind: kindTexts, in: inSub, def: "[]", doc: "files that the machine must have as they are here at the submit; may use ${LANJOBS_ITEM}",
 				like: `same_files: [score.py, "${LANJOBS_ITEM}"]`},
+			{name: "prefer_same_files", kind: kindTexts, in: inSub, def: "[]", doc: "like same_files, but optional: only the machines that differ least are used; DIR/** is a whole project",
+				like: `prefer_same_files: [score.py, "**"]`},
 		}},
 	{name: "resources", kind: kindMap, in: inWork, doc: "what to reserve for each attempt; by default a part of each machine stays free", like: "resources: {cpu: 1, memory: 4Gi}",
 		also: []string{"limits", "requests"}, sub: resourceKeys},

@@ -102,7 +102,7 @@ func addNewVars(spec *task.Spec, f *file) {
 			}
 		}
 		if len(st.Columns) > 0 {
-			compared := get(f.stages[i], "placement.same_files", []string(nil))
+			compared := slices.Concat(get(f.stages[i], sameFilesKey, []string(nil)), get(f.stages[i], preferredKey, []string(nil)))
 			st.NewVars = append(st.NewVars, st.PartVarsIn(slices.Concat(texts, compared, st.Paths)...)...)
 		}
 	}

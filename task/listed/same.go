@@ -22,7 +22,15 @@ func (f File) Matches(have Print) bool {
 func Compares(st *task.StageSpec) bool { return st.SameFiles != nil || Has(st.Env) }
 
 // Wanted returns the files that a machine must have for some items of a stage. first is the place of the first of them in the list.
-func Wanted(st *task.StageSpec, machine string, first int, items []string) (files []File) {
+func Wanted(st *task.StageSpec, machine string, first int, items []string) []File {
+	if st.SameFiles == nil {
+		return pick(st, nil, machine, first, items)
+	}
+	return pick(st, st.SameFiles.Paths, machine, first, items)
+}
+
+// pick returns the files that some of the paths in st.SameFiles stand for, or those of a stage in the released form.
+func pick(st *task.StageSpec, paths []task.SamePath, machine string, first int, items []string) (files []File) {
 	seen := map[string]bool{}
 	want := func(name string, p Print) {
 		if p != "" && p != Unknown && !seen[name] {
@@ -38,7 +46,7 @@ func Wanted(st *task.StageSpec, machine string, first int, items []string) (file
 	}
 	// Tasks may change the shared folder while the job runs. A machine that shares it therefore compares only what belongs to its own items.
 	sharing := slices.Contains(st.SameFiles.Sharing, machine)
-	for _, path := range st.SameFiles.Paths {
+	for _, path := range paths {
 		if !usesItem(path.Path) {
 			if !sharing || filepath.IsAbs(path.Path) {
 				want(fill(path.Path, nil), printAt(path, 0))
@@ -68,7 +76,7 @@ func printAt(p task.SamePath, place int) Print {
 	return Print(p.Prints[place*printSize : (place+1)*printSize])
 }
 
-func usesItem(path string) bool { return slices.ContainsFunc(task.VarsIn(path), task.IsItemVar) }
+func usesItem(path string) bool { return task.SamePath{Path: path}.UsesItem() }
 
 func itemVars(st *task.StageSpec, item string) []task.KV {
 	return st.ItemVars(item, "/"+string(filepath.Separator))

@@ -114,6 +114,7 @@ type preparer struct {
 	commands string    // folder in which commands find `lanjobs`
 	probes   preflight.Probes
 	others   *preflight.OtherUsers
+	compared comparedStages
 
 	containers *containers
 }
@@ -173,7 +174,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	if err := chownFiles(u, p, script); err != nil {
 		return nil, err
 	}
-	found, err := pr.setUp(ctx, rec, u, s)
+	found, err := pr.setUpComparing(ctx, rec, u, s, stage)
 	if err != nil {
 		return nil, err
 	}

@@ -18,14 +18,18 @@ func (c *Codec) assignment(a *task.Assignment) {
 	Signed(c, &a.Granted)
 	text(c, &a.Item)
 	c.int(&a.Of)
-	if c.Fields(&a.Range, &a.Vars); c.Reading || len(a.Items)+len(a.GPUs) > 0 || a.After != "" {
+	all := c.Reading || a.Leeway != task.Leeway{}
+	if c.Fields(&a.Range, &a.Vars); all || len(a.Items)+len(a.GPUs) > 0 || a.After != "" {
 		c.Fields(&a.Items)
 	}
-	if c.Reading || len(a.GPUs) > 0 || a.After != "" {
+	if all || len(a.GPUs) > 0 || a.After != "" {
 		c.Fields(&a.GPUs)
 	}
-	if c.Reading || a.After != "" {
+	if all || a.After != "" {
 		c.Fields(&a.After)
+	}
+	if c.Reading && !c.recordEnded() || a.Leeway != (task.Leeway{}) {
+		c.Fields(&a.Leeway)
 	}
 }
 

@@ -25,5 +25,5 @@ func (s *Request) checkListed(dir string) error {
 			return Unmet(need, "%s is not the file that was listed", what)
 		}
 	}
-	return nil
+	return s.checkPreferred(dir)
 }

@@ -41,6 +41,8 @@ type Request struct {
 	// an error must name, so that a released leader avoids this machine for a while.
 	Listed   []listed.File `json:"listed,omitempty"`
 	ListedIn string        `json:"listed_in,omitempty"`
+	// Preferred has the files that this machine should have.
+	Preferred listed.Preference `json:"preferred,omitzero"`
 
 	// MachineVars are those of Base that are machine variables.
 	MachineVars []task.KV `json:"-"`

@@ -1,0 +1,56 @@
+package listed
+
+import (
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"lanjobs/task"
+)
+
+// WholeTree ends a path of placement.prefer_same_files that stands for all files in and below a folder.
+const WholeTree = "**"
+
+// IsTree reports whether a path stands for a whole tree.
+func IsTree(p string) bool { return path.Base(p) == WholeTree }
+
+// FindPreferred is like Find, for the paths of placement.prefer_same_files.
+func FindPreferred(st *task.StageSpec, dir string, paths []string) (files, trees []task.SamePath, err error) {
+	for _, p := range paths {
+		top := path.Dir(p)
+		if IsTree(p) && (dir != "" || filepath.IsAbs(top)) && isTreeTop(Path(dir, top)) {
+			trees = append(trees, task.SamePath{Path: top, Prints: string(OfTree(Path(dir, top), time.Time{}))})
+		}
+	}
+	files, err = Find(st, dir, slices.DeleteFunc(slices.Clone(paths), IsTree))
+	return files, trees, err
+}
+
+func isTreeTop(top string) bool {
+	info, err := os.Stat(top)
+	return err == nil && info.IsDir() && !isDevice(top)
+}
+
+// Preference is what a machine should have for a shard.
+type Preference struct {
+	Files  []File      `json:"files,omitempty"`
+	Trees  []File      `json:"trees,omitempty"`
+	Leeway task.Leeway `json:"leeway"`
+}
+
+// Preferred is like Wanted, for a stage with placement.prefer_same_files.
+func Preferred(st *task.StageSpec, machine string, first int, items []string) Preference {
+	return Preference{Files: pick(st, st.SameFiles.Preferred, machine, first, items), Trees: pick(st, st.SameFiles.Trees, machine, first, items)}
+}
+
+// Distance returns the distance of a machine on which so many of the files and trees differ. One named file outweighs all trees.
+func (p *Preference) Distance(files, trees int) task.Distance {
+	return task.Distance(files*(len(p.Trees)+1) + trees)
+}
+
+// SameTree reports whether a folder has a fingerprint, or has only gained files since some time.
+func SameTree(top string, want Print, since time.Time) bool {
+	return isTreeTop(top) && (OfTree(top, time.Time{}) == want || OfTree(top, since) == want)
+}
