@@ -22,6 +22,8 @@ import (
 
 // fakeAPI is the API of a cluster. Tests set its state. It schedules nothing.
 type fakeAPI struct {
+	justStarted bool // the status is empty until a request waits for the leader
+
 	process   transport.ProcessView
 	doctors   []*apitype.DoctorView
 	t         *testing.T
@@ -192,6 +194,9 @@ func (f *fakeAPI) status(w http.ResponseWriter, r *http.Request) {
 		}
 		if !f.leader {
 			v.Health, v.Leader, v.LeaderName, v.StaleSeconds = "no_leader", "", "", 12
+		}
+		if f.justStarted = f.justStarted && r.FormValue("consistency") != "leader"; f.justStarted {
+			v.Health, v.Nodes, v.Level = "no_leader", nil, 0
 		}
 		return v
 	})(w, r)

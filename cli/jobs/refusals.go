@@ -25,11 +25,12 @@ const (
 
 // refusals watches for machines that do not take the shards of a typed command, because they lack something that it needs.
 type refusals struct {
-	call  *command.Call
-	stage *task.StageSpec
-	by    map[string]bool // the names of the machines whose latest attempt was refused
-	told  []refusal
-	err   error // set if the job was cancelled because no machine is left
+	call   *command.Call
+	stage  *task.StageSpec
+	by     map[string]bool // the names of the machines whose latest attempt was refused
+	told   []refusal
+	copies otherCopies
+	err    error // set if the job was cancelled because no machine is left
 }
 
 // refusal is what the user has been told of a machine.
@@ -44,6 +45,10 @@ type refusal struct {
 func (r *refusals) note(ctx context.Context, e task.Event) bool {
 	if !r.call.Dash || e.End == "" || e.End == task.EndUnstarted {
 		return false
+	}
+	if r.copies.note(r.call, e) {
+		r.by[e.NodeName] = false
+		return true
 	}
 	what, hint := r.describe(e)
 	// After an exit code, the cluster itself fails the shard once it has tried all machines.

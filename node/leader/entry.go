@@ -223,7 +223,9 @@ func (t *term) deliver(d *draft, results []fsm.Result) {
 			for _, fence := range results[i].Fences {
 				if l := s.Leases.Get(fence); l != nil {
 					spec := s.Jobs.BySeq(l.Seq).Spec
-					granted[g.Node] = append(granted[g.Node], assignment(s, l))
+					a := assignment(s, l)
+					a.Leeway = t.lacks.Leeway(s.Jobs.BySeq(l.Seq), l)
+					granted[g.Node] = append(granted[g.Node], a)
 					specs[spec.Digest] = spec.JSON
 				}
 			}

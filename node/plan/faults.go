@@ -32,6 +32,8 @@ func (v *View) NoteReport(report *fsm.Report, awake time.Duration) {
 		switch spec := &j.Spec.Stages[stage]; {
 		case o.End != task.EndUnmet:
 			v.blame(j, l, r, awake)
+		case o.Lacks.Kind == task.NeedPreferred:
+			v.Lacks.noteDistance(j, l, o)
 		case o.Lacks.Kind == task.NeedFile || len(spec.MachineNeeds()) == 0: // Note would record nothing
 			v.Lacks[stageLack(j, stage, l.Node, lackUnmet)] = Lack{Until: awake + LackFor, What: o.Lacks, Message: o.Message}
 		default:
@@ -62,7 +64,7 @@ func (v *View) blame(j *fsm.Job, l *fsm.Lease, r *task.Report, awake time.Durati
 		o.Wait = 2 * task.Second << passed
 		lack.Until = awake + LackFor
 		v.Lacks[held] = lack
-	case v.othersMayTry(j, l):
+	case v.othersMayTry(j, l), v.fartherMayTry(j, l, o.Lacks):
 		v.Lacks[held] = lack
 	default:
 		o.Lacks = task.Need{}

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"slices"
 
 	"lanjobs/fsm"
@@ -42,7 +43,7 @@ func (v *View) cannotStart(j *fsm.Job, stage int, node task.NodeID) Hold {
 	if s := v.failedSetup(j, stage, node); s != nil {
 		return Hold{kind: KindSetup, until: s.Due, Setup: s}
 	}
-	if lack := v.Lacks.get(stageLack(j, stage, node, lackUnmet)); lack != nil {
+	if lack := cmp.Or(v.Lacks.get(stageLack(j, stage, node, lackUnmet)), v.outdone(j, stage, wholeStage, node)); lack != nil {
 		return Hold{kind: KindLacks, Lack: *lack}
 	}
 	return Hold{}

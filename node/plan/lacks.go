@@ -23,15 +23,17 @@ type lackKey struct {
 	what   task.Need
 	stage  stageKey
 	reason lackReason
+	files  filesKey // for lackPreferred
 }
 
 // lackReason says how an attempt of a stage has ended for a lack.
 type lackReason uint8
 
 const (
-	lackUnmet   lackReason = iota // the machine has given it back
-	lackFailed                    // it has failed, so better machines get the stage
-	lackCrowded                   // it has failed, so the machine runs fewer at once
+	lackUnmet     lackReason = iota // the machine has given it back
+	lackFailed                      // it has failed, so better machines get the stage
+	lackCrowded                     // it has failed, so the machine runs fewer at once
+	lackPreferred                   // the machine has given it back, because it has other files than the preferred ones
 )
 
 func stageLack(j *fsm.Job, stage int, node task.NodeID, reason lackReason) lackKey {
@@ -94,6 +96,9 @@ func (l Lacks) Acquit(s *fsm.State) {
 		j := s.Jobs.Get(key.stage.job)
 		if j == nil || j.Stages[key.stage.stage].State.Done() {
 			return true
+		}
+		if key.reason == lackPreferred {
+			return key.files.outdated(j, key.stage.stage)
 		}
 		if key.reason == lackUnmet || key.reason == lackCrowded && j.Stages[key.stage.stage].Counts[task.ShardSucceeded] == 0 {
 			return false

@@ -66,3 +66,20 @@ func TestShardRunsOnlyWithTheSameFiles(t *testing.T) {
 		t.Errorf("a batch lacks %q", got)
 	}
 }
+
+func TestPreferredFilesAreComparedUntilATaskStarts(t *testing.T) {
+	b := newBench(t)
+	spec := job(func(s *task.StageSpec) {
+		s.Run, s.Workdir, s.SameFiles = "true", t.TempDir(), &task.SameFiles{Home: "elsewhere", Preferred: []task.SamePath{{Path: "log", Prints: "AAAA"}}}
+	})
+	for _, c := range []struct {
+		digest       string
+		leeway, want task.Distance
+	}{{"first", 0, 1}, {"first", 1, 0}, {"first", 0, 0}, {"updated", 0, 1}} {
+		a := b.assignment()
+		a.SpecDigest, a.Leeway.Distance = c.digest, c.leeway
+		if o := b.exit(b.startAs(a, spec, far())).Outcome; o.Lacks.Distance() != c.want {
+			t.Errorf("%+v: %+v", c, o)
+		}
+	}
+}

@@ -27,7 +27,7 @@ import (
 // purpose stands in testdata/compat/lines/differences.txt. LANJOBS_FIRST_SEED and LANJOBS_SEEDS choose other generated lines.
 func TestProcLinesKeepTheirMeaning(t *testing.T) {
 	t.Parallel()
-	harness.NeedPrograms(t, "bash", "jq", "perl", "/usr/bin/python3", "flock")
+	harness.NeedPrograms(t, "bash", "jq", "perl", "/usr/bin/python3", "flock", "unshare")
 	commits := harness.Releases(t)
 	generated, usualSeeds := generatedLines(commits)
 	lines := append(linesOfReleases(t, commits), generated...)
@@ -112,6 +112,7 @@ func resultsOf(t *testing.T, name, exe string, lines []shellLine) map[string]lin
 		l := harness.NewLab(t)
 		l.Exe = exe
 		env := serveWithStandIns(l)
+		serveForLogin(t, l)
 		var group errgroup.Group
 		group.SetLimit(6)
 		for i, line := range lines {
@@ -153,6 +154,14 @@ func serveWithStandIns(l *harness.Lab) []string {
 		l.T.Fatalf("tasks would run %s, and not its stand-in", path)
 	}
 	return append(env, "LANJOBS_DATA_DIR="+n.Dir)
+}
+
+// serveForLogin starts a second cluster of one machine, and adds the program on-laptop, which uses that cluster.
+func serveForLogin(t *testing.T, l *harness.Lab) {
+	other := harness.NewLab(t)
+	other.Exe = l.Exe
+	other.Found("server")
+	writeOnLaptop(other, filepath.Join(l.Dir, "bin"))
 }
 
 // resultOf runs a line in a new folder. In the result, that folder is called /FOLDER and the folder of the lab /LAB.

@@ -1,0 +1,30 @@
+package jobs
+
+import (
+	"slices"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/screen"
+	"lanjobs/task"
+)
+
+// otherCopies lists the machines whose files are known to differ from those of placement.prefer_same_files.
+type otherCopies []string
+
+// note reports whether a machine has given a shard back for such files, and says so once for each machine.
+func (told *otherCopies) note(c *command.Call, e task.Event) bool {
+	if e.Lacks.Kind != task.NeedPreferred {
+		return false
+	}
+	if slices.Contains(*told, e.NodeName) {
+		return true
+	}
+	c.Screen.Say("lanjobs: note: %s: %s.", e.NodeName, strings.TrimPrefix(screen.OneLine(e.Reason), "given back: "))
+	if len(*told) == 0 {
+		c.Screen.Say("%sThe machines that differ least do the work, with their own files. If the command needs yours, send them: --files .", exit.Indent)
+	}
+	*told = append(*told, e.NodeName)
+	return true
+}

@@ -1,0 +1,126 @@
+package plan
+
+import (
+	"math"
+	"slices"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+)
+
+// This file handles placement.prefer_same_files. A machine whose files differ gives its shard back, and says by how much. It gets no work
+// while another machine may be closer. Otherwise it gets the work at once, with leeway for that distance.
+
+// filesKey names what a distance was measured for.
+type filesKey struct {
+	digest string // of the spec, because an update brings other files
+	shard  int    // wholeStage unless the files depend on the item
+}
+
+const wholeStage = -1
+
+func distanceKey(j *fsm.Job, stage, shard int, node task.NodeID) lackKey {
+	if !j.Spec.Stages[stage].PrefersByItem() {
+		shard = wholeStage
+	}
+	key := stageLack(j, stage, node, lackPreferred)
+	key.files = filesKey{j.Spec.Digest, shard}
+	return key
+}
+
+// noteDistance records how much the files of a machine differ. The record lasts until its shard or stage ends.
+func (l Lacks) noteDistance(j *fsm.Job, lease *fsm.Lease, o *task.Outcome) {
+	l[distanceKey(j, lease.Ref.Stage, lease.Ref.Shard, lease.Node)] = Lack{Until: math.MaxInt64, What: o.Lacks, Message: o.Message}
+}
+
+func (k filesKey) outdated(j *fsm.Job, stage int) bool {
+	if k.digest != j.Spec.Digest || k.shard == wholeStage {
+		return k.digest != j.Spec.Digest
+	}
+	sh := j.Shard(stage, k.shard)
+	return sh == nil || sh.State.Done()
+}
+
+// Leeway returns how the files may differ for a lease that Place has just granted.
+func (l Lacks) Leeway(j *fsm.Job, lease *fsm.Lease) task.Leeway {
+	if !j.Spec.Stages[lease.Ref.Stage].PrefersFiles() {
+		return task.Leeway{}
+	}
+	return task.Leeway{Distance: l[distanceKey(j, lease.Ref.Stage, lease.Ref.Shard, lease.Node)].What.Distance(), Since: j.Submitted}
+}
+
+// outdone returns how the files of a machine differ, if it must leave a shard or the wholeStage to one that may be closer. Otherwise it
+// returns nil. A machine that has given nothing back counts as having the same files.
+func (v *View) outdone(j *fsm.Job, stage, shard int, node task.NodeID) *Lack {
+	if !j.Spec.Stages[stage].PrefersFiles() {
+		return nil
+	}
+	own := v.Lacks.get(distanceKey(j, stage, shard, node))
+	closer := func(m *member) bool {
+		return v.Lacks[distanceKey(j, stage, shard, m.id)].What.Distance() < own.What.Distance() && v.competes(j, stage, m)
+	}
+	if own != nil && slices.ContainsFunc(v.members(), closer) {
+		return own
+	}
+	return nil
+}
+
+// closest returns the machines that need not leave the cursor's shard to one with closer files.
+func (c *cursor) closest() *fit {
+	if len(c.fit.candidates) == 0 || !c.spec().PrefersByItem() {
+		return c.fit
+	}
+	v := c.fit.candidates[0].view
+	return c.fit.excluding(func(node task.NodeID) bool { return v.outdone(c.job, c.stage, c.shard, node) != nil })
+}
+
+// competes reports whether the work of a stage waits for a machine with closer files. One that is away counts only if its files are known
+// to be good. Otherwise one closed laptop would stop every job.
+func (v *View) competes(j *fsm.Job, stage int, m *member) bool {
+	spec, st := &j.Spec.Stages[stage], &j.Stages[stage]
+	if m.info.Slots == 0 || v.failedSetup(j, stage, m.id) != nil || v.Lacks.get(stageLack(j, stage, m.id, lackUnmet)) != nil {
+		return false
+	}
+	// With files by item, holdOn takes the farther machines for better off. Each would then wait for the other.
+	if failed := v.Lacks.get(stageLack(j, stage, m.id, lackFailed)); failed != nil && (spec.PrefersByItem() || givesWay(st, m.id, failed.What)) {
+		return false
+	}
+	switch v.judgeStage(j.Queue(), spec, v.fitting(j.Queue(), spec, nil), m) {
+	case "", KindUnheard:
+		return true
+	case KindAsleep, KindSilent, KindUnstable, KindDisk:
+		return m.info.Name == spec.SameFiles.Home || slices.Contains(spec.SameFiles.Sharing, m.info.Name) || v.hasBegun(j, stage, m.id)
+	case KindDraining, KindYields, KindLacks:
+		return v.hasBegun(j, stage, m.id)
+	}
+	return false
+}
+
+// givesWay reports whether a failure shows that a machine cannot run a stage at all, so that its files do not matter.
+func givesWay(st *fsm.Stage, node task.NodeID, lacked task.Need) bool {
+	return lacked.Kind == task.NeedProgram && st.ShareOf(node).Succeeded == 0
+}
+
+// fartherMayTry reports whether the machine of a failed attempt gives way to one that has left the stage to it.
+func (v *View) fartherMayTry(j *fsm.Job, l *fsm.Lease, lacked task.Need) bool {
+	stage, sh := l.Ref.Stage, j.Shard(l.Ref.Stage, l.Ref.Shard)
+	mayTry := func(m *member) bool {
+		ruledOut := func(a task.AttemptRecord) bool { return a.Node == m.id && rulesOut(a) }
+		return m.id != l.Node && v.outdone(j, stage, wholeStage, m.id) != nil && v.competes(j, stage, m) && !slices.ContainsFunc(sh.History(), ruledOut)
+	}
+	return givesWay(&j.Stages[stage], l.Node, lacked) && !forgetful(sh) && slices.ContainsFunc(v.members(), mayTry)
+}
+
+// hasBegun reports whether a machine has started a task of a stage.
+func (v *View) hasBegun(j *fsm.Job, stage int, node task.NodeID) bool {
+	st := &j.Stages[stage]
+	started := func(a task.AttemptRecord) bool {
+		end := a.Outcome.End
+		return a.Node == node && !end.GivenBack() && end != task.EndNotConfirmed && end != task.EndUnstarted
+	}
+	begun := st.ShareOf(node).Succeeded > 0 || v.running(j, stage, node, 0) > 0
+	for k := 0; !begun && k < min(st.Len(), maxSuccessLooks); k++ {
+		begun = slices.ContainsFunc(st.At(k).History(), started)
+	}
+	return begun
+}
