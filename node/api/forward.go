@@ -184,7 +184,7 @@ func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) 
 		}
 		if a.cfg.NeedLeader != nil && a.cfg.NeedLeader() {
 			transport.Progress(ctx) // a command then waits for as long as the voters have tries left
-		} else if q.http.Header.Get(transport.HeaderWait) == "" && a.views.OnlyVoterOff() {
+		} else if a.givesUpAtOnce(q) {
 			p := a.views.NoLeader()
 			p.Retryable = false
 			return nil, p
@@ -197,6 +197,14 @@ func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) 
 		}
 		return nil, a.views.NoLeader()
 	}
+}
+
+// givesUpAtOnce reports whether a request does not wait for a leader, because the only voter is off. In its first minute a node cannot
+// tell: its own network may still be starting.
+func (a *API) givesUpAtOnce(q *request) bool {
+	st := a.cfg.Ledger.Standing()
+	justStarted := st.Fresh && st.Silence < time.Minute
+	return q.http.Header.Get(transport.HeaderWait) == "" && !justStarted && a.views.OnlyVoterOff()
 }
 
 // electionPause returns how long a request that has found no leader for some time waits before its next try. The pause is a small part of

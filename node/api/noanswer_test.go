@@ -1,6 +1,7 @@
 package api
 
 import (
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -61,5 +62,11 @@ func TestReadThatAsksForTheLeaderGetsNoCopy(t *testing.T) {
 	for _, hasCopy := range []bool{true, false} {
 		c.standing = view.Standing{Silence: time.Minute, Copy: hasCopy}
 		c.get("/v1/status?consistency=leader").problem(503, "no_leader")
+	}
+	for _, fresh := range []bool{true, false} {
+		c.standing = view.Standing{Silence: 20 * time.Second, Fresh: fresh, Copy: true}
+		if c.api.givesUpAtOnce(&request{http: &http.Request{}}) == fresh {
+			t.Errorf("only a node that has just started waits for the only voter; just started: %t", fresh)
+		}
 	}
 }

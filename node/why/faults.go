@@ -45,6 +45,9 @@ func suspectFix(machine string) string {
 
 // heldFor explains that a machine gets no shard because it has lacked something.
 func heldFor(lack plan.Lack, machine string) (why, fix string) {
+	if lack.What.Kind == task.NeedPreferred {
+		return "leaves it to a machine whose files may differ less: " + lack.Message, "copy the files there and start the job again, or send them with the job"
+	}
 	why, again := "cannot start it: ", plan.LackFor
 	if lack.Failed {
 		why, again = "cannot run it: ", plan.MissingFor

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"lanjobs/cli/tests/harness"
 )
@@ -86,4 +87,24 @@ retry() { lanjobs $1 j.yaml $2 >&2; lanjobs retry j$$ --wait >&2; echo $?; }; `
 		{`retry submit --wait; cat a; lanjobs show j$$ -o json | grep '"fetched"' || echo kept`, "0\nnew\nkept\n", ""},
 		{`echo old > a; retry run; cat a`, "7\nold\n", "a: a different file"},
 	})
+}
+
+func TestProcAnOldCopyLeavesTheWorkToOthers(t *testing.T) {
+	t.Parallel()
+	m := machinesApart(t)
+	writeOnLaptop(m.Lab, m.Dir)
+	project := func(rate string) fstest.MapFS {
+		return fstest.MapFS{"main.sh": {Data: []byte(". ./lib")}, "lib": {Data: []byte("echo " + rate + "\n")}}
+	}
+	onLaptop := "mkdir laptop; cp lib laptop; " + m.Dir + "/on-laptop "
+	for _, line := range []string{
+		"seq 6 | lanjobs run --lines - -k -- sh main.sh",
+		// No machine has the same ".", and lib must choose all the same.
+		"lanjobs logs -f $(" + onLaptop + "lanjobs run --detach --shards 6 -- grep . lib)",
+	} {
+		c := typeLine(m.Lab, m.Nodes[0], m.folder(t, project("new"), project("old")), line)
+		if err := c.Wait(); err != nil || strings.Count(c.out.String(), "new") != 6 {
+			t.Errorf("%s\nprinted %q: %v\n%s", line, &c.out, err, &c.diag)
+		}
+	}
 }
