@@ -50,7 +50,7 @@ func TestEmptyLedgerAfterAStartIsNoAnswer(t *testing.T) {
 	c.standing = view.Standing{Silence: time.Second, Fresh: true, Copy: true}
 	c.get("/v1/status").ok(nil)
 	for _, path := range []string{"/v1/jobs", "/v1/schedules", "/v1/nodes?consistency=stale"} {
-		c.get(path).problem(503, "no_leader")
+		c.get(path).problem(503, "no_leader", "")
 	}
 }
 
@@ -61,7 +61,7 @@ func TestReadThatAsksForTheLeaderGetsNoCopy(t *testing.T) {
 	c.members = []view.Member{{ID: "n1", Role: view.RoleVoter, Away: time.Minute}, {ID: "n2", Role: view.RoleStandby}}
 	for _, hasCopy := range []bool{true, false} {
 		c.standing = view.Standing{Silence: time.Minute, Copy: hasCopy}
-		c.get("/v1/status?consistency=leader").problem(503, "no_leader")
+		c.get("/v1/status?consistency=leader").problem(503, "no_leader", "")
 	}
 	for _, fresh := range []bool{true, false} {
 		c.standing = view.Standing{Silence: 20 * time.Second, Fresh: fresh, Copy: true}
