@@ -85,11 +85,13 @@ func (v *View) competes(j *fsm.Job, stage int, m *member) bool {
 	if failed := v.Lacks.get(stageLack(j, stage, m.id, lackFailed)); failed != nil && (spec.PrefersByItem() || givesWay(st, m.id, failed.What)) {
 		return false
 	}
+	hasOriginals := m.info.Name == spec.SameFiles.Home || slices.Contains(spec.SameFiles.Sharing, m.info.Name)
 	switch v.judgeStage(j.Queue(), spec, v.fitting(j.Queue(), spec, nil), m) {
 	case "", KindUnheard:
-		return true
+		justLeft := m.quiet && len(v.State.Leases.Of(m.id)) == 0 // it counts as online for another minute
+		return !justLeft || hasOriginals || v.hasBegun(j, stage, m.id)
 	case KindAsleep, KindSilent, KindUnstable, KindDisk:
-		return m.info.Name == spec.SameFiles.Home || slices.Contains(spec.SameFiles.Sharing, m.info.Name) || v.hasBegun(j, stage, m.id)
+		return hasOriginals || v.hasBegun(j, stage, m.id)
 	case KindDraining, KindYields, KindLacks:
 		return v.hasBegun(j, stage, m.id)
 	}

@@ -15,6 +15,7 @@ type copiesCase struct {
 	path, home string
 	distance   func(node task.NodeID, shard int) task.Distance
 	away       task.NodeID
+	quiet      task.NodeID
 	awayFrom   int // the round
 	fails      map[task.NodeID]task.Outcome
 
@@ -41,7 +42,9 @@ func (c copiesCase) play(t *testing.T) (on map[int]task.NodeID, ended bool) {
 		if round == c.awayFrom {
 			b.away = c.away
 		}
-		b.apply(plan.Place(b.view())...)
+		v := b.view()
+		v.Nodes[c.quiet] = plan.Presence{Heard: true, Quiet: true}
+		b.apply(plan.Place(v)...)
 		for _, n := range nodes {
 			report := &fsm.Report{Node: n.ID}
 			for _, l := range b.s.Leases.Of(n.ID) {
@@ -67,6 +70,7 @@ func TestPreferredFilesOnlyChooseBetweenMachines(t *testing.T) {
 		"none has":                    {distance: distances(1, 1, 1), workers: "abc"},
 		"two are closer":              {distance: distances(1, 3, 1), workers: "ac"},
 		"an unknown one is away":      {distance: distances(1, 2, 0), away: "c", workers: "a"},
+		"one has just stopped":        {distance: distances(1, 2, 0), quiet: "c", workers: "a"},
 		"the submitting one is away":  {distance: distances(1, 1, 0), away: "c", home: "c", waits: true},
 		"the closest goes away":       {distance: distances(1, 1, 0), away: "c", awayFrom: 3, workers: "c", waits: true},
 		"an equal one goes away":      {distance: distances(1, 2, 1), away: "c", awayFrom: 3, workers: "ac"},
