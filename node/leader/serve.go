@@ -215,6 +215,7 @@ func (c *calls) report(ctx context.Context, from task.NodeID, q *transport.Repor
 		return &transport.ReportReply{}, nil
 	}
 	c.sessions.noteWork(from, q.Reports)
+	c.sessions.expectPoll(from)
 	if q.Yields {
 		c.sessions.dismiss(from) // a poll from before the machine began to yield would get the reported shards again
 	}

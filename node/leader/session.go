@@ -22,7 +22,7 @@ type poll struct {
 type session struct {
 	poll   *poll
 	heard  time.Duration // when the node's last heartbeat arrived
-	polled time.Duration // when the node's last request for work ended
+	polled time.Duration // when the node's last request for work ended, or it last freed a slot
 	worked time.Duration // when the node last reported the end of a task; 0 if it has not
 	ever   bool          // true once this leader has received a heartbeat from the node
 	load   task.Load
@@ -71,6 +71,13 @@ func (s *sessions) touch(id task.NodeID, load task.Load) {
 	defer s.mu.Unlock()
 	n := s.session(id)
 	n.heard, n.load, n.ever = s.cfg.Clock.Awake(), load, true
+}
+
+// expectPoll records that a node has freed a slot. It must not seem gone in the moment before it asks for work.
+func (s *sessions) expectPoll(id task.NodeID) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.session(id).polled = s.cfg.Clock.Awake()
 }
 
 // session returns a node's session, and creates it if necessary. The caller must hold s.mu.
