@@ -39,9 +39,10 @@ type Parts struct {
 	Clock       task.Clock
 	Log         *slog.Logger
 	Caller      transport.Caller
-	Streams     *raftnet.Layer       // carries the requests of Raft
-	Members     func() []task.NodeID // returns all known members, which can be asked who the leader is
-	Answering   func() []task.NodeID // returns the members that are probably reachable
+	Streams     *raftnet.Layer         // carries the requests of Raft
+	Members     func() []task.NodeID   // returns all known members, which can be asked who the leader is
+	Answering   func() []task.NodeID   // returns the members that are probably reachable
+	Blocked     func(task.NodeID) bool // optional; reports whether a member accepts no incoming connections
 	NewJobID    func() task.JobID
 	Era         time.Time         // a wall clock that shows an earlier date is treated as wrong
 	Out         func() error      // optional; returns an error once this node is excluded from its cluster
@@ -130,7 +131,7 @@ func NewCore(p Parts) (_ *Core, err error) {
 	if err != nil {
 		return nil, err
 	}
-	c.Voters = voters.New(voters.Config{Self: p.Self, Clock: p.Clock, Log: p.Log, Raft: c.Raft, Ledger: c.Ledger, Caller: p.Caller, HandOver: c.handOverTo, Lagging: c.Lagging, WriteTime: p.Disk.WriteTime})
+	c.Voters = voters.New(voters.Config{Self: p.Self, Clock: p.Clock, Log: p.Log, Raft: c.Raft, Ledger: c.Ledger, Caller: p.Caller, HandOver: c.handOverTo, Lagging: c.Lagging, Blocked: c.blocked, WriteTime: p.Disk.WriteTime})
 	c.digests = &consensus.Digests{Ledger: c.Ledger, Caller: p.Caller, Clock: p.Clock, Log: p.Log, Diverged: p.Diverged, Others: c.othersWithLog}
 	c.sleeper, c.waker = wake.NewSleeper(c.wakeConfig()), wake.NewCaller(c.wakeConfig())
 	c.clocks = &memberClocks{clock: p.Clock, steady: c.sleeper.Clocks, caller: p.Caller, members: c.others, seen: map[task.NodeID]clockSeen{}}

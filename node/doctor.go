@@ -150,6 +150,11 @@ func (m backend) checkPeer(ctx context.Context, id task.NodeID, peer doctor.Peer
 	peer.Name, peer.Away = m.net.Name(id), m.net.Away(id)
 	if info, ok := m.net.Book.Peer(id); ok {
 		peer.Version = cmp.Or(info.Version, peer.Version)
+		for _, text := range info.Addrs {
+			if addr, err := netip.ParseAddrPort(text); err == nil {
+				peer.Port = int(addr.Port())
+			}
+		}
 	}
 	var warm transport.PingReply // connect first, so that the handshake does not distort the clock comparison
 	if warm, peer.Err = transport.Ping(ctx, m.net.Caller, id); peer.Err != nil {
@@ -160,9 +165,10 @@ func (m backend) checkPeer(ctx context.Context, id task.NodeID, peer doctor.Peer
 		peer.Ahead, peer.HasClock = shown.Sub(m.cfg.Clock.Wall()), true
 	}
 	peer.Disk = warm.Disk
+	peer.Blocked = m.net.NeedsDetour(id) && !anyAnswered(m.net.Dialer.Probe(ctx, id))
 	var back transport.ProbeReply
 	if m.net.Caller.Call(ctx, id, transport.MethodProbe, &transport.ProbeRequest{}, &back) == nil {
-		peer.Disk = back.Disk
+		peer.Disk, peer.Detour = back.Disk, back.Detour
 		peer.Probed, peer.BackSent, peer.BackGot = true, back.Sent, back.Got
 		for _, a := range back.TCP {
 			if a.Err == "" {
@@ -176,6 +182,10 @@ func (m backend) checkPeer(ctx context.Context, id task.NodeID, peer doctor.Peer
 	return peer
 }
 
+func anyAnswered(tried []transport.AddrError) bool {
+	return slices.ContainsFunc(tried, func(a transport.AddrError) bool { return a.Err == nil })
+}
+
 // answerProbe handles the doctor's connection test. It connects back to the caller at each of the caller's known addresses.
 func (m backend) answerProbe(ctx context.Context, from task.NodeID, _ *transport.ProbeRequest) (*transport.ProbeReply, error) {
 	r := &transport.ProbeReply{}
@@ -184,7 +194,9 @@ func (m backend) answerProbe(ctx context.Context, from task.NodeID, _ *transport
 	if !m.net.Joined() {
 		return r, nil
 	}
-	for _, a := range m.net.Dialer.Probe(ctx, from) {
+	tried := m.net.Dialer.Probe(ctx, from)
+	r.Detour = !anyAnswered(tried) && m.net.HasDetour(from)
+	for _, a := range tried {
 		probed := transport.ProbedAddr{Addr: a.Addr}
 		if op, ok := errors.AsType[*net.OpError](a.Err); ok {
 			probed.Err = op.Err.Error() // omit the address, which the doctor's report already shows

@@ -137,7 +137,7 @@ func (m *machine) openCore(ctx context.Context, incarnation uint64, audit *obser
 	m.logs = &logs{self: m.identity.NodeID, own: &output.Folder{Dir: files.LogDir(dir)}, copies: filepath.Join(dir, "copies"),
 		folders: map[task.NodeID]*output.Folder{}, clock: m.cfg.Clock, log: m.cfg.Log}
 	m.core, err = NewCore(Parts{
-		Self: m.identity.NodeID, Info: m.info, Incarnation: incarnation, Clock: m.cfg.Clock, Log: m.cfg.Log, Caller: m.net.Caller, Streams: m.net.Layer, Members: m.net.Members, Answering: m.net.Answering,
+		Self: m.identity.NodeID, Info: m.info, Incarnation: incarnation, Clock: m.cfg.Clock, Log: m.cfg.Log, Caller: m.net.Caller, Streams: m.net.Layer, Members: m.net.Members, Answering: m.net.Answering, Blocked: m.net.NeedsDetour,
 		NewJobID: newJobID, Era: era, Out: m.status.exclusion, Local: backend{m}, Disk: m.disk, Metrics: m.metrics, OpenRaft: m.openRaft, Diverged: m.diverged, Broken: m.broken,
 		Wake:     m.openWaking(),
 		Events:   EventSink{Append: m.events(audit), Sync: audit.Sync, Restored: audit.Jumped},

@@ -102,15 +102,18 @@ func (c *Core) stepDown(ctx context.Context) {
 	}
 }
 
-// awaitSuccessor pings the other machines that have a copy of the ledger. It returns true when one answers, and false when ctx ends.
+// awaitSuccessor pings the other machines that could vote. It returns true when one answers, and false when ctx ends.
 func (c *Core) awaitSuccessor(ctx context.Context) bool {
-	for len(transport.PingAll(ctx, c.parts.Caller, c.parts.Clock, time.Second, c.othersWithLog())) == 0 {
+	for len(transport.PingAll(ctx, c.parts.Caller, c.parts.Clock, time.Second, slices.DeleteFunc(c.othersWithLog(), c.blocked))) == 0 {
 		if !bell.Sleep(ctx, c.parts.Clock, successorRetry) {
 			return false
 		}
 	}
 	return true
 }
+
+// blocked reports whether a member accepts no incoming connections, and therefore gets no vote.
+func (c *Core) blocked(id task.NodeID) bool { return c.parts.Blocked != nil && c.parts.Blocked(id) }
 
 // alone reports whether the cluster has no other member.
 func (c *Core) alone() (alone bool) {

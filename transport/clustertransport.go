@@ -69,7 +69,7 @@ func (d *clusterTransport) dial(ctx context.Context, _, _ string) (net.Conn, err
 	d.mu.Lock()
 	addrs := slices.Clone(d.addrs)
 	d.mu.Unlock()
-	conn, addr, err := dialFirst(ctx, d.clock, addrs, d.dialOne)
+	conn, addr, err := DialFirst(ctx, d.clock, addrs, d.dialOne)
 	if failed, ok := errors.AsType[*DialError](err); ok {
 		return nil, d.unreachableError(failed.Tried)
 	} else if err != nil {

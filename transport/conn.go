@@ -19,6 +19,7 @@ type link struct {
 	in     io.Reader // reads from the connection, beginning with the bytes at which the Mux has looked
 	out    io.Writer // writes to the connection, and limits the send buffer if it may carry large files
 	closed atomic.Bool
+	detour bool // this node has opened the connection, and serves it (Mux.ServeDetour)
 
 	// The handshake sets at most one of these fields before it hands the connection to another goroutine.
 	node   task.NodeID
@@ -64,6 +65,9 @@ type ConnSet struct {
 	mu   sync.Mutex
 	open []peerLink // oldest first; closed connections stay in the list until the next one is added
 }
+
+// NewConnSet returns a set with limits, for connections whose Close does not block.
+func NewConnSet(limit, perPeer int) *ConnSet { return &ConnSet{max: limit, perPeer: perPeer} }
 
 type peerLink struct {
 	*link

@@ -36,7 +36,7 @@ func TestClosedConnectionsLeaveRoomInASet(t *testing.T) {
 func TestDialFirstClosesTheSlowerConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		conns := map[string]net.Conn{"a": pipeEnd(), "b": pipeEnd()}
-		_, addr, err := dialFirst(t.Context(), afterClock{}, []string{"a", "b"}, func(_ context.Context, addr string) (net.Conn, error) {
+		_, addr, err := DialFirst(t.Context(), afterClock{}, []string{"a", "b"}, func(_ context.Context, addr string) (net.Conn, error) {
 			time.Sleep(time.Second)
 			return conns[addr], nil
 		})

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -60,6 +61,7 @@ type Dialer struct {
 	// Refused is called when either side refuses a connection: the wrong node answered, or this node was removed. It may be nil and must
 	// return quickly.
 	Refused func(*Refusal)
+	Detour  Detour // optional
 	Clock   task.Clock
 }
 
@@ -69,12 +71,29 @@ func (d *Dialer) To(alpn string) func(ctx context.Context, id task.NodeID) (net.
 }
 
 // Dial opens a connection to a node. It tries all known addresses with staggered starts and uses the first at which that node authenticates.
-// If all fail, it returns a *DialError that wraps the error of each address.
+// If all fail and there is no detour, it returns a *DialError that wraps the error of each address.
 func (d *Dialer) Dial(ctx context.Context, id task.NodeID, alpn string) (net.Conn, error) {
+	return d.dialAnyWay(ctx, id, alpn, d.Book.Lookup(id))
+}
+
+// DialDirect is like Dial, but takes no detour.
+func (d *Dialer) DialDirect(ctx context.Context, id task.NodeID, alpn string) (net.Conn, error) {
+	return d.dialAddrs(ctx, id, alpn, d.Book.Lookup(id))
+}
+
+func (d *Dialer) dialAnyWay(ctx context.Context, id task.NodeID, alpn string, addrs []string) (net.Conn, error) {
+	direct := func(ctx context.Context) (net.Conn, error) { return d.dialAddrs(ctx, id, alpn, addrs) }
+	if d.Detour == nil || d.Trust.removed(id) {
+		return direct(ctx)
+	}
+	return d.Detour.Dial(ctx, id, alpn, direct)
+}
+
+func (d *Dialer) dialAddrs(ctx context.Context, id task.NodeID, alpn string, addrs []string) (net.Conn, error) {
 	if d.Trust.removed(id) {
 		return nil, &DialError{Tried: []AddrError{{Err: &Refusal{By: d.Trust.Self(), To: id, Reason: ErrRemoved}}}}
 	}
-	conn, _, err := dialFirst(ctx, d.Clock, d.Book.Lookup(id), func(ctx context.Context, addr string) (net.Conn, error) {
+	conn, _, err := DialFirst(ctx, d.Clock, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
 		return d.dialOne(ctx, addr, id, alpn)
 	})
 	return conn, err
@@ -93,11 +112,16 @@ func (d *Dialer) dialOne(ctx context.Context, addr string, want task.NodeID, alp
 	if err != nil {
 		return nil, cmp.Or(context.Cause(ctx), err)
 	}
+	return d.secure(ctx, raw, want, alpn, answered)
+}
+
+// secure makes the handshake on a new connection. It calls answered when only the peer's verdict is missing.
+func (d *Dialer) secure(ctx context.Context, raw net.Conn, want task.NodeID, alpn string, answered func()) (net.Conn, error) {
 	var found task.NodeID
 	l := newLink(raw, "")
 	l.out = paced(raw, d.Clock)
 	conn := tls.Client(l, d.Trust.clientConfig(alpn, want, &found))
-	err = Handshake(ctx, l, func() error {
+	err := Handshake(ctx, l, func() error {
 		if err := conn.Handshake(); err != nil {
 			if code := refusalCode(err); code != unknownReason {
 				return &Refusal{By: d.Trust.Self(), To: found, Reason: refusals[code], Detail: err.Error()}
@@ -202,9 +226,15 @@ func (s GossipStreams) DialAddr(ctx context.Context, addr string) (net.Conn, err
 	return s.dialer.DialAddr(ctx, addr, ALPNGossip)
 }
 
-// dialFirst dials several addresses and returns the first connection that opens, with its address. Each dial starts dialStagger after the
+// DialMember opens a gossip stream to a member, at an address that it has announced or by any other way.
+func (s GossipStreams) DialMember(ctx context.Context, id task.NodeID, addr string) (net.Conn, error) {
+	others := slices.DeleteFunc(slices.Clone(s.dialer.Book.Lookup(id)), func(a string) bool { return a == addr })
+	return s.dialer.dialAnyWay(ctx, id, ALPNGossip, append([]string{addr}, others...))
+}
+
+// DialFirst dials several addresses and returns the first connection that opens, with its address. Each dial starts dialStagger after the
 // previous one, or as soon as one fails. The error is a *DialError or the cause of ctx.
-func dialFirst(ctx context.Context, clock task.Clock, addrs []string, dial NetDial) (net.Conn, string, error) {
+func DialFirst(ctx context.Context, clock task.Clock, addrs []string, dial NetDial) (net.Conn, string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type result struct {

@@ -8,7 +8,8 @@
 //   - Anonymous callers, clients and members have separate limits, so one group cannot crowd out another.
 //   - A panic while serving a connection or request ends only that connection or request.
 //
-// Its sub-packages handle keys and certificates (identity), addresses (discovery), admission (join) and Raft's streams (raftnet).
+// Its sub-packages handle keys and certificates (identity), addresses (discovery), admission (join), Raft's streams (raftnet) and members
+// without an open port (relay).
 //
 // Calls are MessagePack with field names, and unknown fields are skipped. The long lists between worker and leader use task/wire inside the
 // message, because the names of the fields would be most of the work.

@@ -17,7 +17,7 @@ func (d *Dialer) Knock(ctx context.Context, id task.NodeID, host string) error {
 	if near := slices.DeleteFunc(slices.Clone(addrs), func(addr string) bool { return Host(addr) != host }); len(near) > 0 {
 		addrs = near
 	}
-	conn, _, err := dialFirst(ctx, d.Clock, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
+	conn, _, err := DialFirst(ctx, d.Clock, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
 		return d.dialOne(ctx, addr, id, ALPNRPC)
 	})
 	if err == nil {

@@ -156,7 +156,7 @@ func (m *Mux) receive(ctx context.Context, l *link, source string) {
 		plain, err := peekPlain(l)
 		switch {
 		case err != nil:
-		case plain:
+		case plain && !l.detour:
 			to, conn, err = m.acceptPlain(l, source)
 		default:
 			to, conn, err = m.handshake(tls.Server(l, m.tls), l, source)
@@ -177,6 +177,9 @@ func (m *Mux) handshake(conn *tls.Conn, l *link, source string) (*ConnQueue, net
 	}
 	state := conn.ConnectionState()
 	to, web := m.listener(state)
+	if l.detour && (web || state.NegotiatedProtocol == ALPNRelay) {
+		return nil, nil, errNotOnDetour
+	}
 	err := m.authenticate(l, state.PeerCertificates, web, source)
 	if err == nil && (to == nil || to.closed.Err() != nil) {
 		err = ErrNotRunning

@@ -15,6 +15,7 @@ const (
 	ALPNGossip = "lanjobs-gossip/1"
 	ALPNRPC    = "lanjobs-rpc/1"   // calls between nodes, over HTTP/2
 	ALPNFiles  = "lanjobs-files/1" // file transfers between nodes, over HTTP/1.1
+	ALPNRelay  = "lanjobs-relay/1" // reaches nodes that accept no incoming connections
 	alpnHTTP2  = "h2"              // the HTTP API, the dashboard and join requests
 	alpnHTTP1  = "http/1.1"
 )
@@ -81,7 +82,7 @@ func (t *Trust) serverConfig(names HostNames) *tls.Config {
 		MinVersion: tls.VersionTLS13,
 		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 			c := t.baseConfig()
-			for _, alpn := range []string{ALPNRaft, ALPNGossip, ALPNRPC, ALPNFiles} {
+			for _, alpn := range []string{ALPNRaft, ALPNGossip, ALPNRPC, ALPNFiles, ALPNRelay} {
 				if slices.Contains(hello.SupportedProtos, alpn) {
 					c.NextProtos, c.ClientAuth = []string{alpn}, tls.RequireAnyClientCert
 					return c, nil

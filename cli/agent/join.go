@@ -115,7 +115,11 @@ func reportJoined(ctx context.Context, c *command.Call, cluster string) error {
 	if err != nil {
 		return err
 	}
-	return c.Screen.Done(v, []string{cluster}, "✓ joined %q as %s", cluster, joinedAs(v, c.Flags.Bool("worker")))
+	text := joinedAs(v, c.Flags.Bool("worker"))
+	if n := reach.Self(v); n.Incoming == apitype.IncomingBlocked && !c.Flags.Bool("worker") {
+		text += "\n" + n.BlockedText()
+	}
+	return c.Screen.Done(v, []string{cluster}, "✓ joined %q as %s", cluster, text)
 }
 
 // joinAsNew makes this machine a new member, by a token or else by a code. It calls leaveOld once the machine is sure to be admitted.
@@ -198,6 +202,12 @@ func awaitMember(ctx context.Context, c *command.Call) (v *apitype.ClusterView, 
 		return v.Health != apitype.NoLeader && (reach.Self(v).State == apitype.NodeReady || reach.Self(v).State == task.NodeYielding), nil
 	})
 	if err == nil && !c.Flags.Bool("worker") {
+		_ = poll(ctx, c, portTimeout, nil, func(cl *reach.Client) (bool, error) {
+			if reach.Self(v).Incoming == apitype.IncomingUnknown {
+				v = cmp.Or(cl.Status(ctx), v)
+			}
+			return reach.Self(v).Incoming != apitype.IncomingUnknown, nil
+		})
 		// Wait for this machine's final role: the leader first adds it to Raft as a non-voter, and then as a voter if one is needed.
 		_ = poll(ctx, c, roleTimeout, nil, func(cl *reach.Client) (bool, error) {
 			v = cmp.Or(cl.Status(ctx), v)
@@ -207,13 +217,19 @@ func awaitMember(ctx context.Context, c *command.Call) (v *apitype.ClusterView, 
 	return v, err
 }
 
+// portTimeout is how long join waits until the leader knows whether this machine accepts incoming connections.
+const portTimeout = 20 * time.Second
+
 // roleTimeout is how long join waits until the leader has decided whether this machine votes.
 const roleTimeout = 4 * time.Second
 
 // hasRole reports whether the leader has finished promoting this newly joined machine.
 func hasRole(v *apitype.ClusterView) bool {
 	role := reach.Self(v).Role
-	return role == "voter" || role == "leader" || role == "standby" && (v.Voters >= 3 || len(v.Nodes) < 3)
+	blocked := func(n apitype.NodeView) bool { return n.Incoming == apitype.IncomingBlocked }
+	candidates := slices.DeleteFunc(slices.Clone(v.Nodes), blocked)
+	getsNoVote := v.Voters >= 3 || len(candidates) < 3 || reach.Self(v).Incoming == apitype.IncomingBlocked
+	return role == "voter" || role == "leader" || role == "standby" && getsNoVote
 }
 
 // joinedAs describes the name and role of a machine that has just joined. worker is the value of --worker.
@@ -221,6 +237,7 @@ func joinedAs(v *apitype.ClusterView, worker bool) string {
 	n := reach.Self(v)
 	text := n.Name + ", " + n.Role
 	switch {
+	case n.Incoming == apitype.IncomingBlocked:
 	case n.Role == "worker" && !worker:
 		text += " for now, may become a voter"
 	case n.Role == "standby":

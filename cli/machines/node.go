@@ -143,6 +143,7 @@ func nodeAnswer(c *command.Call, n *apitype.NodeView) screen.Answer {
 	ruleFacts(&a, n.Rules)
 	yieldFacts(&a, n)
 	a.Fact("note", sleepNote(*n, c.Clock.Wall()))
+	a.Fact("open port", n.IncomingFix)
 	a.Fact("refused", n.Refusal)
 	return a
 }
@@ -264,6 +265,9 @@ func setRole(ctx context.Context, c *command.Call, role, text string) error {
 	n, err := actOnNode(ctx, c, "role", transport.RoleBody{Role: role})
 	if err != nil {
 		return err
+	}
+	if role == "voter" && n.Incoming == apitype.IncomingBlocked {
+		return nodes.Done(c, n, "%s is preferred as a voter, once its port is open. %s", n.Name, n.BlockedText())
 	}
 	return nodes.Done(c, n, text, n.Name, n.Role)
 }

@@ -38,6 +38,18 @@ func TestLaggingVoterDoesNotCountAsASpare(t *testing.T) {
 	}
 }
 
+func TestStatusSaysHowToOpenABlockedPort(t *testing.T) {
+	l := threeVoters(t)
+	l.members[2].Incoming, l.members[2].Addresses = apitype.IncomingBlocked, []string{"10.0.0.3:7500"}
+	var v apitype.ClusterView
+	l.get("/v1/status").ok(&v)
+	for _, n := range v.Nodes {
+		if blocked := n.Name == "nas"; blocked != strings.HasPrefix(n.IncomingFix, "On nas: sudo ufw allow 7500") {
+			t.Errorf("%s: %q", n.Name, n.IncomingFix)
+		}
+	}
+}
+
 func TestElectedLeaderSaysWhichVoterItWaitsFor(t *testing.T) {
 	l := threeVoters(t)
 	l.members[1].Away, l.standing = time.Minute, view.Standing{Leader: "n1", Copy: true}

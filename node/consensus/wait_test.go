@@ -163,3 +163,22 @@ func highestTerm(l *lab) (term uint64) {
 	}
 	return term
 }
+
+// The transport answers heartbeats in the place of followers behind a slow link. VerifyLeader must not take that for a refusal.
+func TestVerifyingALeaderOnSlowLinksKeepsIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLab(t, true, "a", "b", "c")
+		defer l.close()
+		l.bootstrap("a", "b", "c")
+		l.start("a", "b", "c")
+		a := l.leadBy("a")
+		l.net.Delay("a", "b", 100*time.Millisecond)
+		l.net.Delay("a", "c", 100*time.Millisecond)
+		for range 20 {
+			a.mustApply("x")
+			if err := a.raft.VerifyLeader().Error(); err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
+}

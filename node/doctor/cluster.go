@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"lanjobs/task/apitype"
+	"lanjobs/task/system/firewall"
 	"lanjobs/task/text/wording"
 )
 
@@ -75,33 +76,45 @@ func ports(f *Facts) apitype.Finding {
 	if !n.Member {
 		return ok("this machine only: nothing listens on the network")
 	}
-	var tcp, udp, fixes, fine []string
+	var tcp, blocked, udp, fixes, fine []string
+	here := firewall.Advice(n.Name, f.OS, n.Port)
 	for _, p := range n.Peers {
+		there := firewall.Advice(p.Name, cmp.Or(p.OS, f.OS), cmp.Or(p.Port, n.Port))
+		if p.Blocked {
+			blocked, fixes = append(blocked, p.Name), append(fixes, there)
+		}
 		switch {
 		case (p.Away > 0 || p.Down) && p.Err != nil: // the network check reports machines that are away
 		case p.Err != nil:
 			tcp = append(tcp, fmt.Sprintf("%s cannot be reached from this machine: %v", p.Name, p.Err))
+			fixes = append(fixes, there)
+		case p.Detour:
+			blocked, fixes = append(blocked, n.Name), append(fixes, here)
 		case p.Probed && p.Reached == 0 && len(p.Failed) > 0:
 			tcp = append(tcp, fmt.Sprintf("%s cannot reach %s (%s)", p.Name, p.Failed[0].Addr, p.Failed[0].Why))
+			fixes = append(fixes, here)
+		case p.Blocked:
 		case p.Got == 0 && p.BackGot > 0: // a firewall allows replies but blocks incoming requests
 			udp = append(udp, "into "+p.Name)
-			fixes = append(fixes, fmt.Sprintf("On %s: %s", p.Name, openPort(cmp.Or(p.OS, f.OS), n.Port)))
+			fixes = append(fixes, there)
 		case p.Got == 0:
 			udp = append(udp, fmt.Sprintf("between %s and %s", n.Name, p.Name))
-			fixes = append(fixes, fmt.Sprintf("On %s and %s: %s", n.Name, p.Name, openPort(f.OS, n.Port)))
+			fixes = append(fixes, here, there)
 		case p.BackSent > 0 && p.BackGot == 0:
 			udp = append(udp, fmt.Sprintf("into %s from %s", n.Name, p.Name))
-			fixes = append(fixes, fmt.Sprintf("On %s: %s", n.Name, openPort(f.OS, n.Port)))
+			fixes = append(fixes, here)
 		case p.Probed:
 			fine = append(fine, p.Name)
 		}
 	}
+	fix := strings.Join(distinct(fixes), " · ")
 	switch {
 	case len(tcp) > 0:
-		return bad(strings.Join(tcp, "; "), openPort(f.OS, n.Port))
+		return bad(strings.Join(tcp, "; "), fix)
+	case len(blocked) > 0:
+		return warn("a firewall or NAT blocks incoming connections to "+andList(distinct(blocked))+"; such a machine runs jobs, but cannot vote", fix)
 	case len(udp) > 0:
-		return warn(fmt.Sprintf("%d/udp is blocked %s; the cluster still works over TCP, but changes are noticed later", n.Port, strings.Join(udp, ", ")),
-			strings.Join(slices.Compact(fixes), ". "))
+		return warn(fmt.Sprintf("%d/udp is blocked %s; the cluster still works over TCP, but changes are noticed later", n.Port, strings.Join(udp, ", ")), fix)
 	case len(fine) > 0:
 		return ok(fmt.Sprintf("%d/tcp and %d/udp reachable both ways: %s", n.Port, n.Port, strings.Join(fine, ", ")))
 	case len(n.Peers) == 0:
@@ -110,13 +123,7 @@ func ports(f *Facts) apitype.Finding {
 	return unknown("the ports cannot be tested, because no other machine answers")
 }
 
-// openPort returns instructions for opening the cluster port in a firewall.
-func openPort(goos string, port int) string {
-	return byOS(goos,
-		fmt.Sprintf("sudo ufw allow %d   or: sudo firewall-cmd --permanent --add-port=%d/tcp --add-port=%d/udp && sudo firewall-cmd --reload", port, port, port),
-		"System Settings > Network > Firewall: allow lanjobs; and Privacy & Security > Local Network",
-		"As administrator: lanjobs doctor --fix")
-}
+func distinct(texts []string) []string { return slices.Compact(slices.Sorted(slices.Values(texts))) }
 
 // byOS returns the text for an operating system. Unknown systems get the text for Linux.
 func byOS(goos, linux, darwin, windows string) string {

@@ -94,10 +94,12 @@ func TestFindings(t *testing.T) {
 		{"clock", func(f *Facts) { f.Node.Peers[0].Ahead = 31 * time.Second }, apitype.LevelWarn, "nas is 31s ahead of mini-1", ""},
 		{"clock", func(f *Facts) { f.Node.Peers[0].HasClock, f.Node.Peers[1].HasClock = false, false }, apitype.LevelUnknown, "reported its time", ""},
 		{"ports", nil, apitype.LevelOK, "7420/tcp and 7420/udp reachable both ways: nas, pc-win", ""},
-		{"ports", func(f *Facts) { f.Node.Peers[1].Err = errors.New("i/o timeout") }, apitype.LevelBad, "pc-win cannot be reached from this machine: i/o timeout", "ufw allow 7420"},
+		{"ports", func(f *Facts) { f.Node.Peers[1].Err = errors.New("i/o timeout") }, apitype.LevelBad, "pc-win cannot be reached from this machine: i/o timeout", "On pc-win: "},
+		{"ports", func(f *Facts) { f.Node.Peers[0].Blocked, f.Node.Peers[0].Port = true, 7500 }, apitype.LevelWarn, "incoming connections to nas;", "On nas: sudo ufw allow 7500"},
+		{"ports", func(f *Facts) { f.Node.Peers[0].Detour, f.Node.Peers[1].Detour = true, true }, apitype.LevelWarn, "incoming connections to mini-1;", "On mini-1: sudo ufw"},
 		{"ports", func(f *Facts) {
 			f.Node.Peers[1].Reached, f.Node.Peers[1].Failed = 0, []Failed{{"192.168.1.5:7420", "i/o timeout"}}
-		}, apitype.LevelBad, "pc-win cannot reach 192.168.1.5:7420 (i/o timeout)", "ufw"},
+		}, apitype.LevelBad, "pc-win cannot reach 192.168.1.5:7420 (i/o timeout)", "On mini-1: sudo ufw"},
 		{"ports", func(f *Facts) { f.OS, f.Node.Peers[1].BackGot = "windows", 0 }, apitype.LevelWarn, "7420/udp is blocked into mini-1 from pc-win", "On mini-1: As administrator: lanjobs doctor --fix"},
 		{"ports", func(f *Facts) { f.Node.Peers[0].OS, f.Node.Peers[0].Got = "windows", 0 }, apitype.LevelWarn, "7420/udp is blocked into nas", "On nas: As administrator"},
 		{"ports", func(f *Facts) { // the peer's reply timed out, because it was waiting for UDP packets

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"runtime"
+	"slices"
 	"time"
 
 	"lanjobs/fsm"
@@ -122,6 +123,9 @@ func (j *joiner) join(ctx context.Context, token string) (cluster string, err er
 	s := local.Settings{Listen: j.cfg.Listen, Worker: j.worker, Rules: j.cfg.Rules.Over(rules)}
 	for _, m := range reply.Members {
 		s.Seeds = append(s.Seeds, m.Addrs...)
+	}
+	if _, typed, err := join.PeerAddr(j.conf.Peer); err == nil && !slices.Contains(s.Seeds, typed) {
+		s.Seeds = append(s.Seeds, typed) // a machine behind a firewall hears no broadcasts, but a name leads it to a new address
 	}
 	return reply.Cluster.Name, local.ReplaceNode(j.cfg.DataDir, j.self, s, func(store *local.Store) error {
 		for _, m := range reply.Members {

@@ -18,6 +18,7 @@ import (
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/raftnet"
+	"lanjobs/transport/relay"
 )
 
 // Config configures a Network. Its callbacks may be called before the ledger is open.
@@ -59,6 +60,7 @@ type Network struct {
 
 	cfg      Config
 	mux      *transport.Mux
+	relay    *relay.Relay
 	raft     net.Listener
 	keys     *keyKeeper
 	presence presence
@@ -122,6 +124,11 @@ func (n *Network) listen() error {
 	n.mux = transport.NewMux(transport.MuxConfig{Listener: tcp, Trust: n.Trust, Names: names, Limits: transport.DefaultMuxLimits(), Clock: cfg.Clock, Log: cfg.Log})
 	n.Dialer = &transport.Dialer{Trust: n.Trust, Book: n.Book, Net: n.dials.watch(transport.DialTCP), Refused: n.refused, Clock: cfg.Clock}
 	n.raft = n.mux.Open(transport.ALPNRaft)
+	n.relay = relay.New(relay.Config{Dialer: n.Dialer, Mux: n.mux, Others: n.linePeers, Clock: cfg.Clock, Log: cfg.Log,
+		Alive:    func(id task.NodeID) bool { return n.Gossip.Alive(id) },
+		Datagram: func(data []byte, from net.Addr) { n.Gossip.Receive(data, from) }})
+	n.Dialer.Detour = n.relay
+	streams := transport.NewGossipStreams(n.mux, n.Dialer)
 	n.Gossip, err = discovery.NewGossip(discovery.Config{
 		Self: cfg.Self.NodeID, Cluster: c.ID, Key: c.GossipKey, SearchKey: c.SearchKey,
 		NextSession: func() (identity.Session, error) {
@@ -132,11 +139,12 @@ func (n *Network) listen() error {
 			i := cfg.About()
 			return discovery.About{Name: i.Name, Version: i.Version, Level: i.Level, Voter: i.Voter, Generation: c.Generation}
 		},
-		Listen: cfg.Listen, UDP: udp, Streams: transport.NewGossipStreams(n.mux, n.Dialer), Book: n.Book,
+		Listen: cfg.Listen, UDP: udp, Streams: streams, Detours: gossipDetours{streams, n.relay}, Book: n.Book,
 		Announce: n.announcement,
 		Seeds:    func() []string { return cfg.Seeds }, Gone: n.Removed, Interfaces: discovery.SystemInterfaces, Toward: discovery.LocalToward,
 		Changed: func(id task.NodeID, alive bool) {
 			n.presence.note(id, alive)
+			n.relay.Recheck(id)
 			cfg.Changed()
 		},
 		Clock: cfg.Clock, Log: cfg.Log,
@@ -156,7 +164,7 @@ func (n *Network) announcement() discovery.Announcement {
 
 // Parts returns the background loops that serve the network. A node runs them while it is a member of a cluster. Each returns when its context ends.
 func (n *Network) Parts(s transport.Services) []func(context.Context) error {
-	return []func(context.Context) error{n.mux.Run, n.Gossip.Run, n.fetchKeys, n.watchConnections,
+	return []func(context.Context) error{n.mux.Run, n.relay.Run, n.Gossip.Run, n.fetchKeys, n.watchConnections,
 		func(context.Context) error { return n.Layer.Serve(n.raft) },
 		func(ctx context.Context) error { <-ctx.Done(); return n.raft.Close() },
 		func(ctx context.Context) error { return transport.Serve(ctx, n.mux, s) }}

@@ -52,6 +52,7 @@ func (n *Network) Renew() {
 func (n *Network) reconnect(id task.NodeID) {
 	n.Layer.DropPeer(id)
 	n.Caller.DropPeer(id)
+	n.relay.Recheck(id)
 	if n.Removed(id) {
 		n.Trust.CloseNode(id) // connections are still open if this node learned of the peer's removal from a snapshot
 	}

@@ -23,6 +23,8 @@ type seat struct {
 	AwayMs       task.Millis // time since the machine last answered
 	Asleep       bool        // the machine has announced that it sleeps
 	JustReturned bool        // the machine was unreachable within the last minute, so it gets no vote yet
+	Blocked      bool        // the machine accepts no incoming connections, so it gets no vote
+	BlockedMs    task.Millis // for how long
 
 	Seat     fsm.NodeAction // set if a user has promoted or demoted the machine
 	Presence float64        // the fraction of the last weeks in which the machine was online
@@ -56,6 +58,8 @@ const (
 
 const (
 	maxLogs = 9 // at most this many machines keep a Raft log; the rest are plain workers
+	// maxBlockedLogs leaves room for five machines that can vote.
+	maxBlockedLogs = maxLogs - 5
 	// voteGrace is how long an unreachable voter keeps its vote, and how long it must be reachable again to regain it. The delay
 	// keeps an unreliable network from changing the voters often.
 	voteGrace = task.Minute
@@ -133,7 +137,7 @@ func giveLead(seats []seat) seatChange {
 
 // chooseVoters returns the machines that should vote, best first. It chooses an odd number, and only machines that are awake.
 func chooseVoters(seats []seat) []seat {
-	eligible := where(seats, func(s seat) bool { return s.Eligible && s.Seat != fsm.NodeDemote && s.awake() })
+	eligible := where(seats, func(s seat) bool { return s.Eligible && s.Seat != fsm.NodeDemote && s.awake() && !s.shutOut() })
 	machines := len(where(eligible, func(s seat) bool { return s.Member || s.Reached }))
 	fit := where(eligible, func(s seat) bool { return s.Member && (s.Voter || s.promotable()) })
 	alone := wantVoters(machines) == 1
@@ -187,6 +191,10 @@ func (s seat) answers() bool { return s.Self || s.Reached }
 // awake reports whether a machine is online. A machine that has been unreachable for less than a minute still counts.
 func (s seat) awake() bool { return s.Self || !s.Asleep && (s.Reached || s.AwayMs < voteGrace) }
 
+// shutOut reports whether a machine must not vote because its port is blocked. Two such voters could not reach each other after the third
+// has failed. A voter keeps its vote for a minute, since it works through detours meanwhile.
+func (s seat) shutOut() bool { return s.Blocked && (!s.Voter || s.BlockedMs >= voteGrace) }
+
 // promotable reports whether a non-voting Raft member could become a voter now.
 func (s seat) promotable() bool {
 	return s.Member && !s.Voter && s.Eligible && s.Reached && s.CaughtUp && !s.JustReturned
@@ -195,7 +203,9 @@ func (s seat) promotable() bool {
 // addSeat returns the change that adds a reachable machine to Raft as a stand-by (a non-voter).
 func addSeat(seats []seat) seatChange {
 	logs := len(where(seats, func(s seat) bool { return s.Member }))
-	return first(seatAdd, seats, func(s seat) bool { return s.Eligible && !s.Member && s.Reached && logs < maxLogs })
+	blocked := len(where(seats, func(s seat) bool { return s.Member && s.Blocked }))
+	hasRoom := func(s seat) bool { return logs < maxLogs && (!s.Blocked || blocked < maxBlockedLogs) }
+	return first(seatAdd, seats, func(s seat) bool { return s.Eligible && !s.Member && s.Reached && hasRoom(s) })
 }
 
 // demoteSeat returns the change that demotes the lowest-scoring voter that is not needed, provided that a majority of the other

@@ -300,3 +300,40 @@ func TestNoStepLosesTheQuorum(t *testing.T) {
 		}
 	}
 }
+
+func TestBlockedMachinesDoNotVote(t *testing.T) {
+	for name, c := range map[string]struct {
+		machines        int
+		voters, blocked string
+		since           task.Millis
+		want            string
+	}{
+		"it is not promoted":        {4, "a", "b", 0, "acd"},
+		"two others are too few":    {3, "a", "b", 0, "a"},
+		"a voter has a minute":      {4, "abc", "b", voteGrace - 1, "abc"},
+		"a voter is replaced":       {4, "abc", "b", voteGrace, "acd"},
+		"the only voter hands over": {2, "a", "a", voteGrace, "b"},
+		"somebody must vote":        {2, "a", "ab", voteGrace, "a"},
+	} {
+		ss := seats(c.machines, func(_ int, s *seat) {
+			s.Voter = strings.Contains(c.voters, string(s.ID))
+			if strings.Contains(c.blocked, string(s.ID)) {
+				s.Blocked, s.BlockedMs, s.Seat = true, c.since, fsm.NodePromote
+			}
+		})
+		play(t, ss)
+		got := ""
+		for _, s := range where(ss, func(s seat) bool { return s.Voter }) {
+			got += string(s.ID)
+		}
+		if got != c.want {
+			t.Errorf("%s: %s vote, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestBlockedMachinesLeaveRoomForVoters(t *testing.T) {
+	if got := play(t, seats(15, func(i int, s *seat) { s.Member, s.Blocked = i == 0, i > 0 && i < 9 })); got != 5 {
+		t.Errorf("%d voters", got)
+	}
+}

@@ -52,6 +52,8 @@ type Config struct {
 	Caller transport.Caller
 	// Lagging returns the members whose logs are not up to date.
 	Lagging func() map[task.NodeID]raftnet.Lag
+	// Blocked reports whether a member accepts no incoming connections.
+	Blocked func(task.NodeID) bool
 	// WriteTime returns how long a write of this node's Raft log usually takes.
 	WriteTime func() time.Duration
 	// HandOver transfers leadership to a voter.
@@ -204,13 +206,14 @@ type term struct {
 	leaving leaving
 	missed  map[task.NodeID]bool          // the machines that did not answer the last ping; used only by run's goroutine
 	silent  map[task.NodeID]time.Duration // when each machine last failed to answer; used only by run's goroutine
+	blocked map[task.NodeID]time.Duration // since when each machine's port has been blocked; used only by run's goroutine
 	turns   chan *turn
 	over    chan struct{} // closed when this node stops being the leader
 }
 
 func newTerm(self task.NodeID, clock task.Clock, log *slog.Logger) *term {
 	return &term{self: self, clock: clock, log: log, since: clock.Awake(), missed: map[task.NodeID]bool{}, silent: map[task.NodeID]time.Duration{},
-		turns: make(chan *turn), over: make(chan struct{})}
+		blocked: map[task.NodeID]time.Duration{}, turns: make(chan *turn), over: make(chan struct{})}
 }
 
 // turn is a queued membership change. Such changes run one at a time.
@@ -255,8 +258,20 @@ func (t *term) watch(ctx context.Context, skip skipFunc) []seat {
 		since, wasSilent := t.silent[s.ID]
 		s.JustReturned = wasSilent && now-since < voteGrace.Duration()
 		s.Asleep = s.Asleep || t.leaving.has(s.ID, now)
+		s.BlockedMs = t.blockedFor(*s, now)
 	}
 	return seats
+}
+
+func (t *term) blockedFor(s seat, now time.Duration) task.Millis {
+	if !s.Blocked {
+		delete(t.blocked, s.ID)
+		return 0
+	}
+	if _, known := t.blocked[s.ID]; !known {
+		t.blocked[s.ID] = now
+	}
+	return task.MillisOf(now - t.blocked[s.ID])
 }
 
 // skipFunc reports whether a machine is not worth a ping. online is what the ledger says about it.
@@ -339,6 +354,10 @@ func (t *term) planRemoval(ctx context.Context, id task.NodeID, how removal) (se
 // refusal returns the error, with advice, for a machine that cannot be removed now.
 func (t *term) refusal(seats []seat, id task.NodeID, why stayReason) error {
 	name := t.name(id)
+	if blocked := where(seats, func(s seat) bool { return s.Blocked && s.Reached && s.ID != id }); why == stayOnlyVote && len(blocked) > 0 {
+		return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s cannot be removed: it has the only vote, and %s cannot vote, because it accepts no incoming connections", name, t.name(blocked[0].ID)),
+			"lanjobs status says how to open its port. To dissolve the cluster instead, run on its last voter: lanjobs leave --force")
+	}
 	if why == stayOnlyVote {
 		return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s cannot be removed: %s", name, why),
 			"Wake another machine and wait until lanjobs status shows it ready. To dissolve the cluster instead, run on its last voter: lanjobs leave --force")

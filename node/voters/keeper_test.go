@@ -143,3 +143,15 @@ func TestANewMachineVotesAtOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestBlockedVoterLosesItsVoteAfterAMinute(t *testing.T) {
+	ss := seats(4, func(i int, s *seat) { s.Voter, s.Blocked = i < 3, i == 1 })
+	keep(t, ss, works, func(_ *Keeper, steps func() []seatChange) {
+		if time.Sleep(50 * time.Second); len(steps()) > 0 {
+			t.Errorf("too early: %v", steps())
+		}
+		if time.Sleep(20 * time.Second); !slices.Contains(steps(), seatChange{seatDemote, "b"}) {
+			t.Errorf("steps: %v", steps())
+		}
+	})
+}

@@ -55,6 +55,7 @@ func (k *Keeper) look(ctx context.Context, skip skipFunc, started time.Duration,
 			answered[s.ID] = now
 		}
 		s.AwayMs = task.MillisOf(now - max(started, answered[s.ID]))
+		s.Blocked = k.Blocked(s.ID) // after the ping, which may be the first to take a detour
 		out = append(out, *s)
 	}
 	return out

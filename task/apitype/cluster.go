@@ -63,6 +63,26 @@ type NodeView struct {
 	// Speed is nil until the machine was measured.
 	Speed *SpeedView `json:"speed,omitempty"`
 	Links []LinkView `json:"links,omitempty"`
+	// Incoming says whether the machine accepts connections: open, blocked or unknown. It is empty if the machine does not answer.
+	Incoming string `json:"incoming,omitempty"`
+	// IncomingFix says what to type on which machine, if Incoming is blocked.
+	IncomingFix string `json:"incoming_fix,omitempty"`
+}
+
+// The values of NodeView.Incoming.
+const (
+	IncomingOpen    = "open"
+	IncomingBlocked = "blocked" // the machine works through the connections that it opens itself, and gets no vote
+	IncomingUnknown = "unknown"
+)
+
+// BlockedText says what follows from IncomingBlocked, and how to change that.
+func (n NodeView) BlockedText() string {
+	vote := "cannot vote"
+	if n.Role == "voter" || n.Role == "leader" {
+		vote = "gives up its vote if another machine can take over"
+	}
+	return n.Name + " accepts no incoming connections: it runs jobs, but " + vote + ". To change that, open its firewall (a container needs --network host). " + n.IncomingFix
 }
 
 // Absence describes a machine that does not answer and still holds shards. They cannot run elsewhere before their leases end, because the

@@ -41,8 +41,9 @@ type Config struct {
 	Listen      netip.AddrPort // if the IP address is not a wildcard, it is the only one announced
 	UDP         net.PacketConn // Run closes the socket when it returns
 	Streams     StreamSource   // Run closes the listener when it returns
+	Detours     Detours        // optional
 	Book        *Book
-	// Seeds returns the addresses to try while no node in the address book responds.
+	// Seeds returns the addresses or host names, with ports, to try while no node in the address book responds.
 	Seeds func() []string
 	// Gone, if not nil, reports whether a node was removed from the cluster. Gossip does not dial such a node and deletes its addresses.
 	Gone func(id task.NodeID) bool

@@ -6,6 +6,7 @@
 //
 //   - If the machine has no network, gossip waits for one. The address book keeps the last known addresses.
 //   - Where a firewall blocks UDP, gossip goes on over TCP, more slowly.
+//   - Datagrams and streams for a member that accepts no incoming connections take a detour (detour.go).
 //   - The memory, connections and answers that an unauthenticated sender can cause are limited.
 //
 // # Addresses

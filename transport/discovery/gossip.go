@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
+	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
 
@@ -29,6 +30,7 @@ type Gossip struct {
 	known     dialGroup // connects to nodes of the address book
 	unproven  dialGroup // connects to machines that are known only from a datagram
 	timing    gossipTiming
+	packets   transport.RateLimit
 
 	// Only the goroutine of Run uses these fields.
 	verifier *addrVerifier
@@ -59,6 +61,7 @@ func NewGossip(cfg Config) (*Gossip, error) {
 	return &Gossip{
 		Config:    cfg,
 		keyring:   keyring,
+		packets:   transport.RateLimit{Max: maxPacketRate, Period: time.Second, Clock: cfg.Clock},
 		gate:      newGossipGate(cfg.Book, cfg.Clock),
 		hasEvents: make(chan struct{}, 1),
 		wake:      make(chan struct{}, 1),

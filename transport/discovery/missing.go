@@ -128,6 +128,19 @@ func (g *Gossip) dialSearcher(m missingMember) {
 	case g.search.called.allow(m.Node, g.Clock.Awake(), callWait):
 		g.Log.Debug("a member is searching the local network", "node", m.Node, "session", m.Session, "addrs", m.Addrs)
 		g.dialPeer(&g.unproven, m.Node, addrStrings(m.Addrs))
+		g.queryBack(m)
+	}
+}
+
+// queryBack tells a searching member where this node is, in case that member cannot be dialled. Some firewalls, such as that of Windows,
+// let in the answers to a broadcast.
+func (g *Gossip) queryBack(m missingMember) {
+	if len(m.Addrs) == 0 {
+		return
+	}
+	query := g.search.seal.query(missingMember{g.Self, g.Session(), g.current()})
+	if _, err := g.UDP.WriteTo(query, net.UDPAddrFromAddrPort(m.Addrs[0])); err != nil {
+		g.Log.Debug("cannot answer a member's search", "node", m.Node, "error", err)
 	}
 }
 

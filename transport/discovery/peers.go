@@ -2,6 +2,9 @@ package discovery
 
 import (
 	"context"
+	"iter"
+	"net"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -9,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"lanjobs/task"
+	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
 
@@ -84,7 +88,8 @@ func (g *Gossip) enter(ctx context.Context, id task.NodeID, p Peer) {
 		return
 	}
 	old, _ := g.Book.Peer(id)
-	if len(old.Addrs) > 0 && !slices.Equal(old.Addrs, p.Addrs) && !g.answersAt(ctx, id, p.Addrs) {
+	moved := len(old.Addrs) > 0 && !slices.Equal(old.Addrs, p.Addrs)
+	if moved && !g.blocked(id) && !g.answersAt(ctx, id, p.Addrs) {
 		return
 	}
 	if g.Book.Update(id, p) {
@@ -227,17 +232,45 @@ func (g *Gossip) dialPeer(group *dialGroup, id task.NodeID, addrs []string) {
 	}
 	started := group.TryGo(func() error {
 		defer group.busy.Delete(id)
-		for _, addr := range addrs {
+		if s.joinByDetour(id, addrs) {
+			return nil
+		}
+		for addr := range s.resolved(addrs) {
 			if slices.Contains(own, addr) {
 				continue // this machine now has the peer's old address
 			}
 			if n, err := s.list.Join([]string{addr}); n > 0 && err == nil {
-				break
+				return nil
 			}
 		}
+		s.joinByDetour(id, addrs) // a member that has just started may have opened its lines meanwhile
 		return nil
 	})
 	if !started {
 		group.busy.Delete(id)
 	}
+}
+
+// resolved yields addresses, and for each host name among them the addresses that it has now. memberlist's own look-up cannot be cancelled.
+func (s *gossipSession) resolved(addrs []string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for _, addr := range addrs {
+			for _, found := range s.lookUp(addr) {
+				if !yield(found) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (s *gossipSession) lookUp(addr string) []string {
+	if _, err := netip.ParseAddrPort(addr); err == nil {
+		return []string{addr}
+	}
+	ctx, cancel := transport.WithTimeout(s.ended, s.gossip.Clock, gossipDialTimeout)
+	defer cancel()
+	host, port, _ := net.SplitHostPort(addr)
+	ips, _ := net.DefaultResolver.LookupHost(ctx, host) // an unknown name is like an address that does not answer
+	return task.Map(ips[:min(len(ips), MaxAddrs)], func(ip string) string { return net.JoinHostPort(ip, port) })
 }

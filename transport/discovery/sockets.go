@@ -37,7 +37,6 @@ const maxPacketRate = 1000
 // readPackets reads the UDP socket until it is closed. It passes gossip to the current memberlist, and search queries to Run.
 func (g *Gossip) readPackets(ctx context.Context) {
 	buf := make([]byte, 65536)
-	limit := transport.RateLimit{Max: maxPacketRate, Period: time.Second, Clock: g.Clock}
 	for failed := 0; ; {
 		n, from, err := g.UDP.ReadFrom(buf)
 		if err != nil {
@@ -51,15 +50,20 @@ func (g *Gossip) readPackets(ctx context.Context) {
 			g.search.take(buf[:n], from)
 			continue
 		}
-		s := g.running.Load()
-		packet, ok := g.keyring.open(buf[:n])
-		if s == nil || !ok || !allowedPacket(packet) {
-			continue
-		}
-		if ok, _ := limit.Allow(); ok {
-			// memberlist measures round trips with the system clock, so the timestamp must come from that clock too.
-			trySend(s.packets, &memberlist.Packet{Buf: packet, From: from, Timestamp: time.Now()})
-		}
+		g.Receive(buf[:n], from)
+	}
+}
+
+// Receive decrypts a gossip datagram and passes it to the current memberlist. It does not block.
+func (g *Gossip) Receive(data []byte, from net.Addr) {
+	s := g.running.Load()
+	packet, ok := g.keyring.open(data)
+	if s == nil || !ok || !allowedPacket(packet) {
+		return
+	}
+	if ok, _ := g.packets.Allow(); ok {
+		// memberlist measures round trips with the system clock, so the timestamp must come from that clock too.
+		trySend(s.packets, &memberlist.Packet{Buf: packet, From: from, Timestamp: time.Now()})
 	}
 }
 
@@ -105,13 +109,22 @@ func (s *gossipSession) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 	return s.advertise.Addr().AsSlice(), int(s.advertise.Port()), nil
 }
 
-// WriteTo encrypts and sends a gossip datagram.
+// WriteTo implements memberlist.Transport.
 func (s *gossipSession) WriteTo(b []byte, addr string) (time.Time, error) {
-	to, err := netip.ParseAddrPort(addr)
-	if err != nil {
-		return time.Time{}, fmt.Errorf("send a gossip packet to %q: %w", addr, err)
+	return s.WriteToAddress(b, memberlist.Address{Addr: addr})
+}
+
+// WriteToAddress encrypts and sends a gossip datagram.
+func (s *gossipSession) WriteToAddress(b []byte, a memberlist.Address) (time.Time, error) {
+	sealed := s.gossip.keyring.seal(b)
+	if id, ok := s.gossip.detourTo(a); ok && s.gossip.Detours.SendDatagram(id, sealed) {
+		return time.Now(), nil
 	}
-	_, err = s.gossip.UDP.WriteTo(s.gossip.keyring.seal(b), net.UDPAddrFromAddrPort(to))
+	to, err := netip.ParseAddrPort(a.Addr)
+	if err != nil {
+		return time.Time{}, fmt.Errorf("send a gossip packet to %q: %w", a.Addr, err)
+	}
+	_, err = s.gossip.UDP.WriteTo(sealed, net.UDPAddrFromAddrPort(to))
 	return time.Now(), err
 }
 
@@ -121,11 +134,16 @@ func (s *gossipSession) PacketCh() <-chan *memberlist.Packet { return s.packets 
 // StreamCh returns the channel of incoming gossip streams.
 func (s *gossipSession) StreamCh() <-chan net.Conn { return s.conns }
 
-// DialTimeout opens a gossip stream to an address.
+// DialTimeout implements memberlist.Transport.
 func (s *gossipSession) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
+	return s.DialAddressTimeout(memberlist.Address{Addr: addr}, timeout)
+}
+
+// DialAddressTimeout opens a gossip stream.
+func (s *gossipSession) DialAddressTimeout(a memberlist.Address, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := transport.WithTimeout(s.ended, s.gossip.Clock, min(timeout, gossipDialTimeout))
 	defer cancel()
-	conn, err := s.gossip.Streams.DialAddr(ctx, addr)
+	conn, err := s.gossip.dialStream(ctx, a)
 	if err != nil {
 		return nil, err
 	}

@@ -31,7 +31,7 @@ func (t *Transport) heartbeat(id raft.ServerID, target raft.ServerAddress, req *
 		case <-late.C():
 			if p.excused(clock.Awake()) {
 				p.swapBeat(b)
-				*resp = raft.AppendEntriesResponse{Term: req.Term}
+				*resp = raft.AppendEntriesResponse{Term: req.Term, Success: true} // a refusal during VerifyLeader would depose the leader
 				return nil
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -164,7 +165,8 @@ func (l *Lab) Start() {
 	}
 	l.WaitFor(60*time.Second, "all have joined, three vote", func() bool {
 		v := l.Status(first)
-		return (len(l.Nodes) < 3 || v.Voters >= 3) && l.Ready(v) == len(l.Nodes) // of two machines, only one votes
+		mayVote := slices.DeleteFunc(slices.Clone(v.Nodes), func(n apitype.NodeView) bool { return n.Incoming == apitype.IncomingBlocked })
+		return (len(mayVote) < 3 || v.Voters >= 3) && l.Ready(v) == len(l.Nodes) // of two machines, only one votes
 	})
 }
 

@@ -97,9 +97,7 @@ func (w *Network) Filter(n *Member, chains ...string) {
 	w.Must("ip", "netns", "exec", n.Space, "nft", rules)
 }
 
-func (w *Network) Heal(n *Member) {
-	w.Must("ip", "netns", "exec", n.Space, "nft", "flush ruleset")
-}
+func (w *Network) Heal(n *Member) { w.removeTable(n, "cut") }
 
 func (w *Network) Must(words ...string) {
 	w.Lab.T.Helper()

@@ -39,7 +39,7 @@ func (v *View) ClusterView() apitype.ClusterView {
 		out.StaleSeconds = v.Silence.Seconds()
 	}
 	v.levels(&out)
-	out.Notices = slices.Concat(task.Map(absences, func(a apitype.Absence) string { return a.Text + "." }), v.warnings(), v.missedRuns(), v.cannotStart())
+	out.Notices = slices.Concat(task.Map(absences, func(a apitype.Absence) string { return a.Text + "." }), v.warnings(), v.missedRuns(), v.cannotStart(), v.blockedNotices(out.Nodes))
 	for _, a := range v.Alerts.List {
 		if a.Open() && a.AckedBy == "" && a.Severity.AtLeast(task.SeverityLow) {
 			out.Alerts = append(out.Alerts, a.Alert)
@@ -53,7 +53,6 @@ func (v *View) ClusterView() apitype.ClusterView {
 func (v *View) health(machines, copies int) (health, sentence string) {
 	e := v.voters
 	awake := len(slices.DeleteFunc(v.Nodes.Members(), v.away))
-	mayVote := len(slices.DeleteFunc(v.Nodes.Members(), func(n *fsm.Node) bool { return !n.Info.Voter || n.Care.Seat == fsm.NodeDemote }))
 	broken := slices.IndexFunc(v.Alerts.List, func(a *fsm.Alert) bool { return a.Open() && a.Rule == alerts.LedgerBroken })
 	switch {
 	case v.leader == "" && v.out: // a removed machine is not told about elections
@@ -64,10 +63,10 @@ func (v *View) health(machines, copies int) (health, sentence string) {
 		return apitype.Degraded, v.Alerts.List[broken].Subject.Name() + " cannot read the cluster's state"
 	case v.Cluster.ID == "" || machines <= 1 && e.voters <= 1:
 		return apitype.Healthy, "1 voter: this machine only"
-	case e.voters == 1 && machines == 2:
+	case e.voters == 1 && machines == 2 && !slices.ContainsFunc(v.Nodes.Members(), v.blocked):
 		return apitype.Healthy, "2 machines, not yet fault tolerant: " + v.Nodes.NameOf(v.leader) + " decides alone until a third one joins"
-	case e.voters == 1 && mayVote < 3:
-		return apitype.Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only %d may vote (the others are demoted or joined with --worker)", machines, mayVote)
+	case e.voters == 1 && v.fewVoters() != "":
+		return apitype.Healthy, v.fewVoters()
 	case e.voters == 1 && awake < 3:
 		return apitype.Healthy, fmt.Sprintf("%d of %d machines are awake: 1 of them votes; %s of the state", awake, machines, wording.Plural(copies, "copy", "copies"))
 	case e.voters == 1:

@@ -42,6 +42,7 @@ type Member struct {
 	Away      time.Duration // how long the machine has not answered; 0 while it answers
 	Refusal   string        // why the machine refused the last connection
 	Disk      task.DiskTrouble
+	Incoming  string // see apitype.NodeView
 	Behind    uint64 // how many log entries the machine lacks, if it lags; only the leader knows
 }
 

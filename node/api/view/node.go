@@ -48,6 +48,7 @@ func (v *View) NodeView(n *fsm.Node) apitype.NodeView {
 	out.Rules, out.GPUs = RulesOf(&n.Info), v.gpuViews(n)
 	out.Yield = v.yieldView(n)
 	out.Speed, out.Links = v.speedOf(n), v.linksOf(id)
+	v.noteIncoming(&out, n)
 	v.noteWake(&out, n)
 	v.noteUpgrade(&out, n)
 	return out

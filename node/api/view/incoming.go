@@ -1,0 +1,72 @@
+package view
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+
+	"lanjobs/fsm"
+	"lanjobs/task/apitype"
+	"lanjobs/task/system/firewall"
+	"lanjobs/transport"
+)
+
+// blocked reports whether a machine accepted no incoming connections when it last answered.
+func (v *View) blocked(n *fsm.Node) bool {
+	return v.members[n.Info.ID].Incoming == apitype.IncomingBlocked
+}
+
+// wantsVote reports whether the users let a machine vote.
+func wantsVote(n *fsm.Node) bool { return n.Info.Voter && n.Care.Seat != fsm.NodeDemote }
+
+// noteIncoming adds whether a machine accepts incoming connections.
+func (v *View) noteIncoming(out *apitype.NodeView, n *fsm.Node) {
+	if v.away(n) {
+		return
+	}
+	out.Incoming = v.members[n.Info.ID].Incoming
+	if !v.blocked(n) {
+		return
+	}
+	port := transport.DefaultPort
+	if len(out.Addresses) > 0 {
+		if addr, err := netip.ParseAddrPort(out.Addresses[0]); err == nil {
+			port = int(addr.Port())
+		}
+	}
+	out.IncomingFix = firewall.Advice(n.Name(), n.Info.OS, port)
+	out.Note = strings.TrimPrefix(out.Note+"; no incoming connections", "; ")
+}
+
+// blockedNotices returns a notice for each machine that only its blocked port keeps from voting.
+func (v *View) blockedNotices(nodes []apitype.NodeView) (out []string) {
+	for _, n := range nodes {
+		if n.Incoming == apitype.IncomingBlocked && wantsVote(v.Nodes.Get(n.ID)) && len(out) < MaxNamed {
+			out = append(out, n.BlockedText()+" · or leave it so: lanjobs node demote "+n.Name)
+		}
+	}
+	return out
+}
+
+// fewVoters explains why a cluster has only one voter. It returns "" if three machines may vote.
+func (v *View) fewVoters() string {
+	machines, wanted, able := v.Nodes.Members(), 0, 0
+	for _, n := range machines {
+		if wantsVote(n) {
+			wanted++
+			if !v.blocked(n) {
+				able++
+			}
+		}
+	}
+	others := "are demoted or joined with --worker"
+	switch {
+	case able >= 3:
+		return ""
+	case wanted == len(machines):
+		others = "accept no incoming connections"
+	case able < wanted:
+		others = "accept no incoming connections, " + others
+	}
+	return fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only %d may vote (the others %s)", len(machines), able, others)
+}

@@ -1,0 +1,51 @@
+package discovery
+
+import (
+	"context"
+	"net"
+	"strings"
+
+	"github.com/hashicorp/memberlist"
+
+	"lanjobs/task"
+)
+
+// Detours reaches the members whose addresses lead nowhere, because of a firewall or NAT.
+type Detours interface {
+	// DialMember opens a gossip stream to a member, at an address that it has announced or by any other way.
+	DialMember(ctx context.Context, id task.NodeID, addr string) (net.Conn, error)
+	// SendDatagram sends a datagram if the member needs a detour, and reports whether it did. The member passes it to Gossip.Receive.
+	SendDatagram(id task.NodeID, data []byte) bool
+	// HasDetour reports whether a detour to a member is known.
+	HasDetour(id task.NodeID) bool
+	// Blocked reports whether a member runs and cannot be dialled.
+	Blocked(id task.NodeID) bool
+}
+
+var _ memberlist.NodeAwareTransport = (*gossipSession)(nil)
+
+// detourTo returns the member that memberlist wants to reach, and whether a detour could lead to it.
+func (g *Gossip) detourTo(a memberlist.Address) (task.NodeID, bool) {
+	name, _, _ := strings.Cut(a.Name, "/")
+	id := task.NodeID(name)
+	return id, g.Detours != nil && id != "" && id != g.Self
+}
+
+func (g *Gossip) dialStream(ctx context.Context, a memberlist.Address) (net.Conn, error) {
+	if id, ok := g.detourTo(a); ok {
+		return g.Detours.DialMember(ctx, id, a.Addr)
+	}
+	return g.Streams.DialAddr(ctx, a.Addr)
+}
+
+// joinByDetour joins gossip through a member to which a detour leads, and reports whether that has worked.
+func (s *gossipSession) joinByDetour(id task.NodeID, addrs []string) bool {
+	if d := s.gossip.Detours; d == nil || len(addrs) == 0 || id == s.gossip.Self || !d.HasDetour(id) {
+		return false
+	}
+	n, _ := s.list.Join([]string{string(id) + "/" + addrs[0]}) // memberlist passes the part before the slash to dialStream
+	return n > 0
+}
+
+// blocked reports whether a member cannot prove any address. A wrong one does no harm then, because nobody reaches the member by it.
+func (g *Gossip) blocked(id task.NodeID) bool { return g.Detours != nil && g.Detours.Blocked(id) }

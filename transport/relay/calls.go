@@ -1,0 +1,67 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"net"
+	"sync"
+
+	"lanjobs/task"
+	"lanjobs/transport"
+)
+
+var errNoLine = errors.New("the member has no connection to this node")
+
+// ticket names one call. It need not be secret, because only the member that was called can answer it.
+type ticket struct {
+	member task.NodeID
+	number uint64
+}
+
+// calls has the dials that wait for a callback.
+type calls struct {
+	waiting sync.Map // a pendingCall for each ticket
+}
+
+type pendingCall struct {
+	answer chan<- net.Conn
+	over   <-chan struct{}
+}
+
+// answer hands a callback to the dial that waits for it, or closes it.
+func (c *calls) answer(t ticket, raw net.Conn) {
+	if p, ok := c.waiting.Load(t); ok {
+		select {
+		case p.(pendingCall).answer <- raw:
+			return
+		case <-p.(pendingCall).over:
+		}
+	}
+	_ = raw.Close()
+}
+
+// call asks a member to call back, and returns that bare connection. It asks again if the member replaces its line meanwhile.
+func (r *Relay) call(ctx context.Context, id task.NodeID) (net.Conn, error) {
+	ctx, cancel := transport.WithTimeout(ctx, r.cfg.Clock, transport.HandshakeTimeout)
+	defer cancel()
+	t, answer := ticket{id, rand.Uint64()}, make(chan net.Conn)
+	r.calls.waiting.Store(t, pendingCall{answer, ctx.Done()})
+	defer r.calls.waiting.Delete(t)
+	var asked *line
+	for {
+		l := r.routes.get(id).in
+		if l == nil || l == asked {
+			return nil, errNoLine
+		}
+		l.send(ctx, message{Kind: kindCall, Ticket: t.number})
+		select {
+		case raw := <-answer:
+			return raw, nil
+		case <-l.ended:
+			asked = l
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
+}

@@ -1,0 +1,144 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/system/bell"
+	"lanjobs/transport"
+)
+
+const (
+	// headStart is how long only the direct way is tried, unless it fails or has failed before.
+	headStart = time.Second
+	// detourTimeout limits a dial to a member that needs a detour. A detour has up to three handshakes.
+	detourTimeout = 2 * transport.HandshakeTimeout
+	// maxDetours is how many detours one dial tries.
+	maxDetours = 3
+)
+
+// Dial implements transport.Detour. If all ways fail, it returns the member's refusal or else the error of the direct way.
+func (r *Relay) Dial(ctx context.Context, id task.NodeID, alpn string, direct func(context.Context) (net.Conn, error)) (net.Conn, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var other net.Conn
+	var otherErr error
+	failed, done := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(done)
+		if other, otherErr = r.dialBeside(ctx, id, alpn, failed); answered(id, otherErr) {
+			cancel()
+		}
+	}()
+	conn, err := direct(ctx)
+	if answered(id, err) {
+		cancel()
+		if <-done; other != nil {
+			hangUp(other)
+		}
+		if r.routes.movePort(id, Open, Unknown, Doubtful, Blocked) {
+			r.seen(id)
+		}
+		return conn, err
+	}
+	close(failed)
+	if <-done; answered(id, otherErr) {
+		if r.routes.movePort(id, Doubtful, Unknown, Open) {
+			r.Recheck(id)
+		}
+		return other, otherErr
+	}
+	if r.routes.movePort(id, Unknown, Open) {
+		r.Recheck(id)
+	}
+	return nil, err
+}
+
+// answered reports whether a dial has reached the member, even if the member has refused it.
+func answered(id task.NodeID, err error) bool {
+	refusal, refused := errors.AsType[*transport.Refusal](err)
+	return err == nil || refused && refusal.By == id
+}
+
+// dialBeside tries the detours beside a direct dial. While that dial lasts, it also waits for a member that is just opening its line.
+func (r *Relay) dialBeside(ctx context.Context, id task.NodeID, alpn string, directFailed <-chan struct{}) (net.Conn, error) {
+	wait, limit := headStart, transport.DialTimeout // a dial to a machine that has just vanished takes no longer than without detours
+	if r.Port(id).NeedsDetour() {
+		wait, limit = 0, detourTimeout
+	}
+	ctx, cancel := transport.WithTimeout(ctx, r.cfg.Clock, limit)
+	defer cancel()
+	bell.WaitFor(ctx, r.cfg.Clock, wait, directFailed)
+	for ctx.Err() == nil {
+		changed := r.routes.changed.Changed()
+		if had := r.routes.get(id).in; r.HasDetour(id) {
+			conn, err := r.dialDetour(ctx, id, alpn)
+			if err == nil || r.routes.get(id).in == had {
+				return conn, err
+			}
+			continue
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		case <-directFailed:
+			return nil, errNoLine
+		}
+	}
+	return nil, context.Cause(ctx)
+}
+
+// detours returns whom to ask for a connection to a member, the best first: the member itself, and then relays.
+func (r *Relay) detours(id task.NodeID) []task.NodeID {
+	var best, silent []task.NodeID
+	if r.routes.get(id).in != nil {
+		best = append(best, id)
+	}
+	for _, via := range r.routes.where(func(via route) bool { return via.port != Blocked && slices.Contains(via.report.Lines, id) }) {
+		if r.cfg.Alive(via) {
+			best = append(best, via)
+		} else {
+			silent = append(silent, via)
+		}
+	}
+	best = append(best, silent...)
+	return best[:min(len(best), maxDetours)]
+}
+
+func (r *Relay) dialDetour(ctx context.Context, id task.NodeID, alpn string) (net.Conn, error) {
+	ways := task.Map(r.detours(id), func(via task.NodeID) string { return string(via) })
+	conn, _, err := transport.DialFirst(ctx, r.cfg.Clock, ways, func(ctx context.Context, via string) (net.Conn, error) {
+		raw, err := r.connect(ctx, task.NodeID(via), id)
+		if err != nil {
+			return nil, err
+		}
+		return r.cfg.Dialer.DialOver(ctx, raw, id, alpn)
+	})
+	return conn, err
+}
+
+// connect returns a bare connection to a member, which then waits for a TLS handshake.
+func (r *Relay) connect(ctx context.Context, via, to task.NodeID) (net.Conn, error) {
+	if via == to {
+		return r.call(ctx, to)
+	}
+	conn, err := r.open(ctx, via, message{Kind: kindConnect, Node: to})
+	if err != nil {
+		return nil, err
+	}
+	raw := r.viaRelay.Track(transport.Bare(conn), to)
+	return raw, transport.Handshake(ctx, raw, func() error { return transport.ReadVerdict(conn, via, r.cfg.Dialer.Trust.Self()) })
+}
+
+// open dials a member directly, and sends the message that says what the connection is for.
+func (r *Relay) open(ctx context.Context, id task.NodeID, first message) (net.Conn, error) {
+	conn, err := r.cfg.Dialer.DialDirect(ctx, id, transport.ALPNRelay)
+	if err != nil {
+		return nil, err
+	}
+	return conn, transport.Handshake(ctx, transport.Bare(conn), func() error { return first.write(conn) })
+}

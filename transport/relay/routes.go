@@ -1,0 +1,112 @@
+package relay
+
+import (
+	"maps"
+	"slices"
+	"sync"
+
+	"lanjobs/task"
+	"lanjobs/task/system/bell"
+)
+
+// Port is what this node knows about the cluster port of a member.
+type Port uint8
+
+// The states of a port.
+const (
+	Unknown Port = iota
+	Open
+	Doubtful // a detour was quicker than the direct way, which is now being checked
+	Blocked  // the member has answered on a detour, and then not at its addresses
+)
+
+// NeedsDetour reports whether the direct way probably fails.
+func (p Port) NeedsDetour() bool { return p == Doubtful || p == Blocked }
+
+// route has the ways to one member.
+type route struct {
+	port   Port
+	in     *line   // the member's line to this node, or nil
+	out    *line   // this node's line to the member, or nil
+	report message // the latest kindReport on out
+}
+
+// routes is the table of all ways. The zero value is empty.
+type routes struct {
+	changed bell.Bell
+
+	mu sync.Mutex
+	to map[task.NodeID]route
+}
+
+func (t *routes) get(id task.NodeID) route {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.to[id]
+}
+
+// update changes a route, and returns what it was before.
+func (t *routes) update(id task.NodeID, change func(*route)) (old route) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.to == nil {
+		t.to = map[task.NodeID]route{}
+	}
+	old = t.to[id]
+	now := old
+	change(&now)
+	t.to[id] = now
+	t.changed.Ring()
+	return old
+}
+
+// movePort sets the state of a port if it is one of from, and reports whether it was.
+func (t *routes) movePort(id task.NodeID, to Port, from ...Port) (moved bool) {
+	if !slices.Contains(from, t.get(id).port) {
+		return false // most dials change nothing, and should wake nobody
+	}
+	t.update(id, func(r *route) {
+		if moved = slices.Contains(from, r.port); moved {
+			r.port = to
+		}
+	})
+	return moved
+}
+
+// forget drops the route to a former member, and closes its lines.
+func (t *routes) forget(id task.NodeID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, l := range []*line{t.to[id].in, t.to[id].out} {
+		if l != nil {
+			l.close()
+		}
+	}
+	delete(t.to, id)
+	t.changed.Ring()
+}
+
+// where returns the sorted members whose routes match.
+func (t *routes) where(match func(route) bool) []task.NodeID {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(t.to)), func(id task.NodeID) bool { return !match(t.to[id]) })
+}
+
+// ownPort returns what the others say about this node's port. It is blocked if none of them can dial it.
+func (t *routes) ownPort() Port {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	port := Unknown
+	for _, r := range t.to {
+		switch {
+		case r.report.Blocked:
+			port = Blocked
+		case r.in != nil && r.out != nil:
+			return Open
+		case r.in != nil && port == Unknown: // this member sends no reports, and its line may be older than a firewall
+			port = Open
+		}
+	}
+	return port
+}
