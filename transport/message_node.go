@@ -78,8 +78,8 @@ type ProbeRequest struct{}
 type ProbeReply struct {
 	TCP       []ProbedAddr
 	Disk      task.DiskTrouble // the result of a disk check made for this request
-	Detour    bool             `codec:",omitempty"` // no address has answered, but a detour leads to the caller
 	Sent, Got int              // UDP pings sent to the caller, and responses received; both 0 if gossip does not know the caller
+	Detour    bool             `codec:",omitempty"` // no address has answered, but a detour leads to the caller
 }
 
 // ProbedAddr is the result of dialling one of the caller's addresses. Err is empty on success.
