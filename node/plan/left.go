@@ -55,6 +55,9 @@ func (l *Left) atOnce(j *fsm.Job, stage int) int {
 func (l *Left) width(j *fsm.Job, stage int, m *member) int {
 	spec, most := &j.Spec.Stages[stage], min(m.info.Slots, l.atOnce(j, stage))
 	most = min(most, cmp.Or(spec.PerMachine, most), cmp.Or(l.p.State.Queues.Get(j.Queue()).PerMachine, most))
+	if need := m.rationOf(j, stage).needMB; need > 0 {
+		most = min(most, max(m.usable(memory, m.info.MemoryMB)/need, 1))
+	}
 	if spec.Resources.Ordinary() {
 		return most
 	}

@@ -23,7 +23,7 @@ func (e *Explainer) Faults(j *fsm.Job) (out []apitype.FaultView) {
 			o := f.Lacked
 			mayBeMistyped := (o.Lacks.Kind == task.NeedStart || o.Lacks.Kind == task.NeedProgram) && st.Counts[task.ShardSucceeded] == 0
 			if o.Lacks.Kind != "" && !mayBeMistyped {
-				add(f.Node, o.Lacks, fmt.Sprintf("has failed a task, which uses no attempt (%s)", o.Full()), lackFix(o.Lacks, name))
+				add(f.Node, o.Lacks, "has failed a task, which uses no attempt: "+o.Full(), lackFix(o.Lacks, name))
 			}
 			if plan.FailsAlone(st, f.Node) && !spec.Broadcast {
 				add(f.Node, task.Need{}, fmt.Sprintf("has only failed (%s), while the same command works on other machines", wording.Count(f.OfTask, "attempt")),
