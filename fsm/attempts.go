@@ -262,8 +262,8 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 		to = task.ShardFailed
 	}
 	e.record(o, counted)
-	if e.sh.Extra.Results != nil {
-		e.change(func(x *Extra) { x.Results = nil })
+	if e.sh.Extra.Results != nil || e.sh.Extra.Delivered != nil {
+		e.change(func(x *Extra) { x.Results, x.Delivered = nil, nil })
 	}
 	e.move(to)
 	e.sh.Due = 0

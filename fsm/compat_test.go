@@ -165,6 +165,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.tokens()
 	later.removal()
 	later.speeds()
+	later.deliveries()
 	later.wake()
 	later.bound(apply)
 	var log []byte

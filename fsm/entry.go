@@ -110,6 +110,7 @@ var commands = [...]Command{
 	51: &NodeWoke{},
 	52: &NoteSpeeds{},
 	53: &MoveShard{},
+	54: &Deliver{},
 }
 
 // numbers maps each command type to its index in commands.

@@ -152,6 +152,7 @@ func (e shardEdit) keepFinished(end task.End, verdict task.Verdict, printed *tas
 	done.change(func(d *Extra) {
 		d.Results, d.Outputs, d.Keepers, d.DoneIn = x.Taken.Results, x.Taken.Outputs, x.Keepers, new(e.k)
 		d.Printed = printed
+		d.Delivered = x.Delivered
 	})
 	done.move(task.ShardSucceeded)
 	done.emit(task.EventShardState, task.Event{From: "running", To: "succeeded", Reason: "finished in shard " + itoa(e.k)})

@@ -125,6 +125,7 @@ type Extra struct {
 	FrozenTime *FrozenTime     `wire:"later"` // nil if the shard was never frozen
 	Move       *Move           `wire:"later"` // nil if the shard was never asked to move
 	Printed    *task.Printed   `wire:"later"` // see Shard.Printed
+	Delivered  []Delivery      `wire:"later"` // where the results of Shard.Accepted went
 }
 
 // write records a task's accepted request to set an output or a key. A duplicate of the request gets the same version number in

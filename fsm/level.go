@@ -49,6 +49,9 @@ func (s *State) NeededLevel() int {
 			level = task.Lacking.Level
 		}
 		level = max(level, j.batchLevel())
+		if level < task.Delivering.Level && j.storesDeliveries() {
+			level = task.Delivering.Level
+		}
 		if j.storesSpeeds() {
 			level = max(level, task.Speeds.Level)
 		}

@@ -185,6 +185,9 @@ func (x *Extra) filesWeight() int64 {
 	for _, o := range x.LeftOut {
 		n += int64(len(o.Name)+len(o.Why)) + 32
 	}
+	for _, d := range x.Delivered {
+		n += d.weight()
+	}
 	return n
 }
 
@@ -234,49 +237,6 @@ func (st *Stage) Results() []task.File {
 
 // hasUnfetchedResults reports whether the job may have results that nobody has fetched.
 func (j *Job) hasUnfetchedResults() bool { return !j.Fetched && j.Spec.HasResults() }
-
-// EachNeeded calls f with the checksum of each file that machines must not delete. It may repeat a checksum. See "needed files stay" in
-// docs/RULES.md. The files of failed tasks are not needed: a half-written film must not take the space of other work for weeks.
-func (s *State) EachNeeded(f func(task.Sum)) {
-	each := func(files []task.File) {
-		for i := range files {
-			f(files[i].Sum)
-		}
-	}
-	for _, p := range s.Cluster.Upgrade.Programs {
-		f(p.Sum)
-	}
-	for _, sc := range s.Schedules.All() {
-		each(sc.Spec.StoredFiles())
-	}
-	for j := range s.Jobs.Each {
-		f(j.Spec.Home.Offer)
-		if !j.State.Final() {
-			each(j.Spec.StoredFiles())
-		}
-		// Keep the intermediate results of a failed job for a retry, because computing them again may take hours.
-		mayGoOn := j.State != task.JobSucceeded && j.State != task.JobCancelled
-		for i := range j.Stages {
-			if len(j.Spec.Stages[i].Results) == 0 {
-				continue
-			}
-			wanted := !j.Fetched
-			if j.Spec.HandsOn(i) {
-				wanted = mayGoOn
-			}
-			for k := range j.Stages[i].Len() {
-				x := j.Stages[i].At(k).extra()
-				if wanted {
-					each(x.Results)
-				}
-				if mayGoOn {
-					each(x.Saved)
-					each(x.finished().Results)
-				}
-			}
-		}
-	}
-}
 
 // noRoomWait is how long a shard waits after every machine has lacked the disk space for its files.
 const noRoomWait = 30 * task.Second

@@ -246,6 +246,7 @@ func (e stageEdit) resetShard(k int, fromStart bool) {
 				x.Checkpoint, x.CheckpointAt, x.CheckpointBy, x.Outputs, x.SkippedBy = task.Checkpoint{}, 0, 0, nil, ""
 				x.Saved, x.Results, x.Keepers, x.Failed, x.LeftOut, x.DoneIn = nil, nil, nil, nil, nil, nil
 				x.Printed = nil
+				x.Delivered = nil
 			}
 		})
 	}

@@ -381,9 +381,26 @@ func (c *Core) watchDisk(ctx context.Context) error {
 			c.parts.Log.Info("this machine's disk works again")
 			return
 		}
-		c.parts.Log.Error("this machine's disk "+t.String()+": it neither leads nor takes work", "help", t.Cure())
+		c.parts.Log.Error("this machine's disk "+t.String()+": it takes no work", "help", t.Cure())
+		if t == task.DiskFull && !c.parts.Disk.Late() {
+			c.handOverForRoom(ctx)
+		}
 	})
 	return nil
+}
+
+// handOverForRoom passes leadership to a voter whose disk works. Without one, this node leads on, so that jobs can be cancelled and removed.
+func (c *Core) handOverForRoom(ctx context.Context) {
+	if !c.Raft.Leads() {
+		return
+	}
+	ctx, cancel := transport.WithTimeout(ctx, c.parts.Clock, 10*time.Second)
+	defer cancel()
+	for id, r := range transport.PingAll(ctx, c.parts.Caller, c.parts.Clock, 2*time.Second, c.Raft.OtherVoters()) {
+		if r != nil && r.Disk == "" && c.handOverTo(ctx, id) == nil {
+			return
+		}
+	}
 }
 
 // load returns this machine's current load, which heartbeats report to the leader.

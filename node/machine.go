@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -96,6 +97,12 @@ func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine
 	m = &machine{cfg: cfg, status: newStatus(cfg.Log), life: newLifecycle(cfg.Clock)}
 	m.folder.Dir, m.folder.Needs = cfg.DataDir, local.StoreFile
 	m.disk = disk.NewMonitor(cfg.Clock, m.folder.Try)
+	m.folder.Reserve = &disk.Reserve{Path: filepath.Join(cfg.DataDir, disk.ReserveFile)}
+	m.disk.Reserve = m.folder.Reserve
+	m.onClose(m.folder.Reserve.Close)
+	if !again {
+		m.folder.RoomToStart()
+	}
 	m.disk.Reopen = func() { m.life.end(0, outcome{restart: true}) }
 	m.host = host.New(cfg.Clock, m.folder.Free)
 	defer func() {

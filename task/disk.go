@@ -11,6 +11,9 @@ const (
 	DiskFull     DiskTrouble = "full"
 )
 
+// FullDisk is the number of free bytes below which a disk counts as full.
+const FullDisk = 1 << 20
+
 // EndsLeases reports whether the machine's tasks must move to other machines. A full disk does not require that, since tasks may write
 // nothing.
 func (d DiskTrouble) EndsLeases() bool { return d != "" && d != DiskFull }

@@ -220,4 +220,23 @@ type ResultView struct {
 	Copies   []string `json:"copies,omitempty"` // the reachable machines that store the file; set only if the query has copies=1
 	// LeftOut has some of the files and folders that the stage's patterns left out. Only the first result of a shard has it.
 	LeftOut []Omission `json:"left_out,omitempty"`
+	// DeliveredTo says where the file was first downloaded to. Machines may then delete it when they need its space.
+	DeliveredTo string `json:"delivered_to,omitempty"`
 }
+
+// Delivering is the feature that the ledger knows which results their owner has downloaded.
+var Delivering = Feature{Key: "marking results as delivered", Level: 7}
+
+// MaxDelivered is how many results one request may mark as delivered.
+const MaxDelivered = 500
+
+// ResultRef identifies a result of a job.
+type ResultRef struct {
+	Stage string `json:"stage"`
+	Shard int    `json:"shard"`
+	Name  string `json:"name"`
+	Sum   Sum    `json:"sha256"`
+}
+
+// WaitingForRoom begins the progress text of an attempt that waits for disk space.
+const WaitingForRoom = "waiting for disk space on "

@@ -67,6 +67,19 @@ type NeededRequest struct {
 	Sure bool
 }
 
+// NeededReply says which of the files that a machine has asked for have a use.
+type NeededReply struct {
+	Sums      []task.Sum                // these stay while there is room
+	Spare     []task.Sum                // recorded results that may go when their space is needed, even if they are among Sums
+	Unfetched map[task.JobID][]task.Sum // results that become spare when their owner downloads them
+}
+
+// DeliveredBody is the body of POST /v1/jobs/{ref}/results/delivered.
+type DeliveredBody struct {
+	To      string           `json:"to"` // where the files are now, for people
+	Results []task.ResultRef `json:"results"`
+}
+
 // HaveRequest asks which files a machine has.
 type HaveRequest struct {
 	Sums    []task.Sum
@@ -74,7 +87,7 @@ type HaveRequest struct {
 	Promise bool // protect the files from deletion for some minutes, because a job will need them
 }
 
-// SumsReply lists the checksums of the files that are needed or stored, depending on the request.
+// SumsReply lists the checksums of the files that a machine stores.
 type SumsReply struct{ Sums []task.Sum }
 
 // OriginalRequest identifies an input file on the machine on which its job was submitted.

@@ -193,7 +193,7 @@ func showResults(ctx context.Context, c *command.Call, j *apitype.JobView, ref t
 	a := screen.Answer{Value: list, Table: screen.NewTable("FILE", "SIZE", "SHARD", "COPIES")}
 	for _, v := range list.Items {
 		a.Add(v.Name, task.ShowFile(v.Name), task.Bytes(v.Size), fmt.Sprintf("%s/%d", v.Stage, v.Shard),
-			cmp.Or(strings.Join(v.Copies, ", "), "not on any reachable machine"))
+			cmp.Or(strings.Join(v.Copies, ", "), screen.Optional("delivered to %s", screen.OneLine(v.DeliveredTo)), "not on any reachable machine"))
 	}
 	return c.Screen.Show(a)
 }
@@ -208,10 +208,16 @@ func resultsText(ctx context.Context, c *command.Call, j *apitype.JobView) strin
 		return ""
 	}
 	var withCopies [3]int
+	onlyDelivered := 0
 	for _, v := range list.Items {
-		withCopies[min(len(v.Copies), 2)]++
+		if v.DeliveredTo != "" && len(v.Copies) == 0 {
+			onlyDelivered++
+		} else {
+			withCopies[min(len(v.Copies), 2)]++
+		}
 	}
 	text := countResults(list.Items)
+	text += screen.Optional(", %d only where they were delivered", onlyDelivered)
 	text += screen.Optional(", %d not on any reachable machine", withCopies[0])
 	text += screen.Optional(", %d on one machine only", withCopies[1])
 	return text + ": lanjobs get " + string(j.ID)

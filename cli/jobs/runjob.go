@@ -16,6 +16,11 @@ func runJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool
 	if err := checkLevel(ctx, c, spec); err != nil {
 		return err
 	}
+	if !embedded { // without a node, results that cannot be written are saved beside the data folder
+		if err := travel.CheckWritable(spec, resultsDir(c, spec)); err != nil {
+			return err
+		}
+	}
 	if err := travel.Send(ctx, c, spec); err != nil {
 		return err
 	}

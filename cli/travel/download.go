@@ -1,6 +1,7 @@
 package travel
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,7 +70,31 @@ func (r *Results) download(ctx context.Context, v task.ResultView, into string) 
 	if _, err := root.Lstat(name); err == nil && !r.Force {
 		return false, errors.Join(errDiffers, root.Remove(part))
 	}
-	return true, root.Rename(part, name)
+	if err := root.Rename(part, name); err != nil {
+		_ = root.Remove(part)
+		return false, refusedName(name, err)
+	}
+	return true, nil
+}
+
+// refusedName explains why a complete file could not get its name.
+func refusedName(name string, err error) error {
+	if rule := names.Storable("windows", name); rule != nil {
+		return &nameError{fmt.Errorf("the disk refuses this name; exFAT, NTFS and many shares follow the rule that %w", rule)}
+	}
+	return &nameError{fmt.Errorf("the file cannot get its name: %w", cmp.Or(errors.Unwrap(err), err))}
+}
+
+// nameError means that a folder does not take a file under its name. Another download would not help.
+type nameError struct{ error }
+
+func (e *nameError) Unwrap() error { return e.error }
+
+// isFolderError reports whether a download has failed because of the folder into which it writes.
+func isFolderError(err error) bool {
+	_, onDisk := errors.AsType[*fs.PathError](err)
+	_, refused := errors.AsType[*nameError](err)
+	return onDisk || refused
 }
 
 // haveFile reports whether the folder already contains the file. It returns errDiffers if a file of that name has other content, unless
@@ -88,6 +113,7 @@ func (r *Results) haveFile(ctx context.Context, root *os.Root, name string, f ta
 		}
 		defer file.Close()
 		if sum, _, err := filestore.Measure(ctx, file); err != nil || sum == f.Sum {
+			_ = file.Sync() // the cluster may delete its copies next; Windows cannot sync a file that is only read
 			return err == nil && !(r.Force && r.differsInFacts(info, f)), err
 		}
 	}

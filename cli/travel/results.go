@@ -39,6 +39,9 @@ type Results struct {
 	// Done lists the results that have been copied so far.
 	Done []task.ResultView
 
+	unconfirmed deliveries
+	again       sync.Map // the names of the results whose download has failed for a reason that may pass
+
 	mu     sync.Mutex
 	copied sync.Map // the checksum of each copied result, by file name
 }
@@ -67,18 +70,30 @@ func (r *Results) list(ctx context.Context, failed bool) ([]task.ResultView, err
 	return list.Items, err
 }
 
-// Follow copies results as they appear, until stop is called. It shows errors; Finish tries those files again.
+// tryAgainEvery is after how many seconds Follow repeats the downloads that have failed. The job may be waiting for their space.
+const tryAgainEvery = 15
+
+// Follow copies results as they appear, until stop is called. It shows each error once; Finish tries those files again.
 func (r *Results) Follow(ctx context.Context) (stop func()) {
 	return reach.Background(ctx, func(ctx context.Context) {
-		tried := map[string]bool{}
-		for succeeded := 0; bell.Sleep(ctx, r.Call.Clock, time.Second); {
+		tried, failed := map[string]bool{}, false
+		for succeeded, second := 0, 1; bell.Sleep(ctx, r.Call.Clock, time.Second); second++ {
 			var j apitype.JobView
 			if r.Call.API.Get(ctx, r.path(), nil, &j) == nil && j.Work().Succeeded != succeeded {
 				succeeded = j.Work().Succeeded
 				if err := r.copyNew(ctx, tried); err != nil && ctx.Err() == nil {
 					r.Call.Screen.Say("lanjobs: %v", err)
+					failed = true
 				}
 			}
+			if failed && second%tryAgainEvery == 0 {
+				for name := range r.again.Range {
+					delete(tried, name.(string))
+				}
+				r.again.Clear()
+				failed = r.copyNew(ctx, tried) != nil
+			}
+			r.confirm(ctx)
 		}
 	})
 }
@@ -140,6 +155,7 @@ func (r *Results) copyNew(ctx context.Context, tried map[string]bool) error {
 	if err != nil {
 		return err
 	}
+	defer r.confirm(ctx)
 	var downloads errgroup.Group
 	downloads.SetLimit(parallelTransfers)
 	errs, first := make([]error, len(list)), map[string]task.ResultView{}
@@ -171,6 +187,9 @@ func (r *Results) failure(ctx context.Context, results []task.ResultView, errs [
 	}
 	var texts []string
 	hint := task.Explain(first).Hint
+	if isFolderError(first) {
+		hint = r.elsewhere()
+	}
 	for i, v := range results {
 		if errs[i] == nil {
 			continue
@@ -178,12 +197,21 @@ func (r *Results) failure(ctx context.Context, results []task.ResultView, errs [
 		texts = append(texts, task.ShowFile(r.NameOf(v))+": "+errs[i].Error())
 		if r.Rescue != "" {
 			hint = "These results are in " + r.Rescue
-			if _, err := r.download(ctx, v, filepath.Join(r.Rescue, v.Stage)); err != nil {
+			if _, err := r.deliver(ctx, v, filepath.Join(r.Rescue, v.Stage)); err != nil {
 				texts[len(texts)-1] += " The file could not be saved elsewhere either: " + err.Error()
 			}
 		}
 	}
 	return &exit.Error{Code: exit.Code(first), Detail: wording.FirstFew(texts, 10, "\n"+exit.Indent), Hint: hint}
+}
+
+// elsewhere returns the hint for results that the folder does not take.
+func (r *Results) elsewhere() string {
+	hint := fmt.Sprintf("Into another folder: lanjobs get %s --into DIR", r.Job)
+	if r.Failed {
+		hint += " --failed"
+	}
+	return hint
 }
 
 // copyOne downloads a result file and prints its name, unless this command has already downloaded it.
@@ -192,14 +220,13 @@ func (r *Results) copyOne(ctx context.Context, v task.ResultView) error {
 	if sum, _ := r.copied.Load(name); sum == v.Sum {
 		return nil
 	}
-	fresh, err := r.download(ctx, v, r.Into)
+	fresh, err := r.deliver(ctx, v, r.Into)
 	if errors.Is(err, errDiffers) {
-		hint := fmt.Sprintf("Into another folder: lanjobs get %s --into DIR", r.Job)
-		if r.Failed {
-			hint += " --failed"
-		}
-		return task.NewProblem(task.ErrConflict, err.Error(), hint)
+		return task.NewProblem(task.ErrConflict, err.Error(), r.elsewhere())
 	} else if err != nil {
+		if _, lasting := errors.AsType[*nameError](err); !lasting && v.DeliveredTo == "" && r.Rescue == "" {
+			r.again.Store(name, true)
+		}
 		return err
 	}
 	r.mu.Lock()

@@ -120,7 +120,8 @@ func (h *fileHandlers) list(ctx context.Context, q *request) (any, error) {
 				}
 				for _, f := range files {
 					if name == "" || f.Name == name {
-						sums, out.Items = append(sums, f.Sum), append(out.Items, task.ResultView{File: f, Stage: st.Name, Shard: k, NodeName: madeOn(v, sh), LeftOut: leftOut})
+						sums, out.Items = append(sums, f.Sum), append(out.Items, task.ResultView{File: f, Stage: st.Name, Shard: k, NodeName: madeOn(v, sh), LeftOut: leftOut,
+							DeliveredTo: sh.DeliveredTo(f.Name)})
 					}
 					leftOut = nil
 				}
@@ -135,6 +136,17 @@ func (h *fileHandlers) list(ctx context.Context, q *request) (any, error) {
 		}
 	}
 	return out, err
+}
+
+// delivered answers POST /v1/jobs/{ref}/results/delivered.
+func (h *jobHandlers) delivered(ctx context.Context, q *request, b transport.DeliveredBody) (any, error) {
+	return h.change(ctx, q, func(j *fsm.Job) (fsm.Command, error) {
+		c := &fsm.Deliver{Job: j.ID, To: b.To, Results: b.Results}
+		if problem := c.Check(); problem != nil {
+			return nil, problem
+		}
+		return c, nil
+	})
 }
 
 // madeOn returns the name of the machine on which a shard has succeeded, or on which its last attempt has ended.
@@ -183,6 +195,9 @@ func (h *fileHandlers) open(ctx context.Context, q *request, r *task.ResultView)
 	if errors.Is(err, task.ErrNotFound) && q.flag("failed") {
 		return nil, task.NewProblem(err, fmt.Sprintf("no reachable machine has this file; it was made on %s, which keeps the files of failed tasks only as cache.", r.NodeName),
 			"If that machine sleeps: lanjobs node wake "+r.NodeName)
+	} else if errors.Is(err, task.ErrNotFound) && r.DeliveredTo != "" {
+		return nil, task.NewProblem(err, fmt.Sprintf("it was delivered to %s, and no reachable machine has a copy any more.", task.OneLine(r.DeliveredTo)),
+			fmt.Sprintf("Copy it from there, or make it again: lanjobs retry %s/%s/%d", q.ref, r.Stage, r.Shard))
 	} else if errors.Is(err, task.ErrNotFound) {
 		return nil, task.NewProblem(err, fmt.Sprintf("no reachable machine has this result file; it was made on %s.", r.NodeName),
 			fmt.Sprintf("Wake the machines that sleep, or make it again: lanjobs retry %s/%s/%d", q.ref, r.Stage, r.Shard))

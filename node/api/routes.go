@@ -157,6 +157,8 @@ func (a *API) routes() []route {
 			doc: "Downloads a result file, and supports the Range header. With check=1, all machines first verify their copies. With failed=1, downloads a file of a failed task."},
 		{pattern: "POST /v1/jobs/{ref}/results/fetched", where: commit, role: fsm.RoleOperator, body: maxBody, handle: jobs.act(fsm.JobFetched), check: noFields,
 			returns: one[apitype.JobView](), doc: "Allows the cluster to delete the results of a job that has ended."},
+		{pattern: "POST /v1/jobs/{ref}/results/delivered", where: commit, role: fsm.RoleOperator, body: maxFilesBody, handle: withBody(jobs.delivered),
+			takes: one[transport.DeliveredBody](), returns: one[apitype.JobView](), doc: "Says that up to 500 results are safe elsewhere, so that machines may delete them when they need the space. Results that the job no longer has are skipped."},
 		{pattern: "POST /v1/jobs/{ref}/seen", where: commit, role: fsm.RoleOperator, body: maxBody, handle: jobs.act(fsm.JobSeen), check: noFields,
 			returns: one[apitype.JobView](), doc: "Says that the user knows of a job's failure, so that it raises no alert."},
 		{pattern: "POST /v1/files/missing", where: here, role: fsm.RoleOperator, body: maxFilesBody, handle: withBody(files.missing),

@@ -39,6 +39,8 @@ type Monitor struct {
 	// Reopen is called, possibly several times, when test writes succeed but Raft's store still fails. The disk may have been unplugged and
 	// reconnected, so the store must be opened again.
 	Reopen func()
+	// Reserve lets Raft's log grow on a full disk. It may be nil.
+	Reserve *Reserve
 
 	wake chan struct{} // makes Run check the disk at once
 
@@ -125,7 +127,9 @@ func (m *Monitor) Late() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	timeout := time.Duration(max(m.Tempo, 1) * float64(leaderTimeout))
-	return m.troubleLocked() != "" || m.log.late(timeout) || m.try.late(timeout)
+	trouble := m.troubleLocked()
+	writable := trouble == "" || trouble == task.DiskFull && !m.Reserve.empty()
+	return !writable || m.log.late(timeout) || m.try.late(timeout)
 }
 
 // Start calls begin, which starts a task, and tests the disk if that fails. The worker can then see from Trouble that the disk
@@ -152,7 +156,7 @@ func (m *Monitor) Record(write func() error) error {
 		bell.Wake(m.wake)
 	}
 	began := m.Clock.Awake()
-	err := write()
+	err := m.Reserve.Spend(write)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.log.writes--

@@ -4,7 +4,8 @@
 // Raft or leases. Its callers react as follows:
 //
 //   - If a write hangs, a leader steps down after 2 s, and a worker stops renewing its leases after 10 s.
-//   - If writes fail or the disk is full, both happen at once. The node resumes when a test write succeeds.
+//   - If writes fail, both happen at once. The node resumes when a test write succeeds.
+//   - If the disk is full, the node takes no work, and the ledger lives on its Reserve. A leader hands over if another voter has room.
 //   - If the disk is nearly full, the node's status shows a warning.
 //
 // A leader or candidate whose disk hangs must stop sending, because its heartbeats would prevent an election. A disk that has been idle for

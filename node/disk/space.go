@@ -23,7 +23,7 @@ import (
 const (
 	spaceEvery = 10 * time.Second
 	spaceLow   = 64 << 20
-	spaceNone  = 1 << 20
+	spaceNone  = task.FullDisk
 )
 
 // Folder tests and measures the disk that holds a data folder.
@@ -31,6 +31,8 @@ type Folder struct {
 	Dir string
 	// Needs names a file that must exist in the folder. If it is missing, the disk was probably unplugged.
 	Needs string
+	// Reserve may be nil. Each measurement of the free space fills it.
+	Reserve *Reserve
 
 	asking atomic.Bool
 	free   atomic.Uint64 // free bytes on the disk, or 0 before the first measurement
@@ -66,10 +68,25 @@ func (f *Folder) Free() uint64 {
 			defer f.asking.Store(false)
 			if u, err := gopsutil.Usage(f.Dir); err == nil {
 				f.free.Store(max(u.Free, 1))
+				if f.Reserve != nil {
+					f.Reserve.Fill(int64(u.Free), int64(u.Total))
+				}
 			}
 		}()
 	}
 	return f.free.Load()
+}
+
+// InDanger reports whether the disk is full and half of the reserve is spent. Like Free, it starts a new measurement.
+func (f *Folder) InDanger() bool {
+	return f.Free() < spaceNone && f.Reserve.size.Load() < f.Reserve.goal.Load()/2
+}
+
+// RoomToStart frees a part of the reserve if the disk is full, because a node writes several files when it starts.
+func (f *Folder) RoomToStart() {
+	if u, err := gopsutil.Usage(f.Dir); err == nil && u.Free < spaceNone/2 {
+		f.Reserve.release(spaceNone / 2)
+	}
 }
 
 // WatchSpace checks the free disk space until ctx ends. It calls warn with a message if the disk is nearly full, and otherwise with "".
@@ -81,7 +98,7 @@ func (f *Folder) WatchSpace(ctx context.Context, m *Monitor, warn func(text stri
 		case free < spaceNone:
 			m.setTrouble(task.DiskFull)
 		case free < spaceLow:
-			text = fmt.Sprintf("The disk that holds %s has only %d MB left. When the disk is full, this machine neither leads nor takes work.", f.Dir, free>>20)
+			text = fmt.Sprintf("The disk that holds %s has only %d MB left. When the disk is full, this machine takes no work.", f.Dir, free>>20)
 		}
 		warn(text)
 		if !bell.Sleep(ctx, m.Clock, spaceEvery) {
@@ -96,7 +113,7 @@ func (f *Folder) Describe(t task.DiskTrouble) string {
 		return ""
 	}
 	cure := t.Cure()
-	return fmt.Sprintf("The disk that holds %s %s: this machine neither leads nor takes work. %s.", f.Dir, t, strings.ToUpper(cure[:1])+cure[1:])
+	return fmt.Sprintf("The disk that holds %s %s: this machine takes no work. %s.", f.Dir, t, strings.ToUpper(cure[:1])+cure[1:])
 }
 
 // MeasureSync returns how long small synced writes take in a folder, sorted.

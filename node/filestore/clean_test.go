@@ -43,16 +43,16 @@ func TestCleanUpKeepsWhatIsNeeded(t *testing.T) {
 			}
 		}
 		s = open(t, Config{Clock: clock, Space: func() (int64, int64, error) { return random.Int64N(10), 100, nil },
-			Needed: func(_ context.Context, sums []task.Sum, sure bool) ([]task.Sum, error) {
+			Needed: func(_ context.Context, sums []task.Sum, sure bool) (Uses, error) {
 				if random.IntN(8) == 0 {
-					return nil, task.ErrNoLeader
+					return Uses{}, task.ErrNoLeader
 				}
 				replaced := !sure && random.IntN(2) == 0
 				sums = slices.DeleteFunc(sums, func(sum task.Sum) bool { return replaced || !needed[sum] })
 				for range random.IntN(6) {
 					act()
 				}
-				return sums, nil
+				return Uses{Needed: sums}, nil
 			}})
 		for step := range 100 {
 			if act(); random.IntN(20) == 0 {
@@ -78,11 +78,11 @@ func TestCacheEvictsOldestFirst(t *testing.T) {
 	var s *Store
 	clock, commits := &handClock{}, 0
 	s = open(t, Config{Clock: clock, Cache: 2, Space: func() (int64, int64, error) { return 20 - task.TotalSize(s.List()), 20, nil },
-		Needed: func(_ context.Context, _ []task.Sum, sure bool) ([]task.Sum, error) {
+		Needed: func(_ context.Context, _ []task.Sum, sure bool) (Uses, error) {
 			if sure {
 				commits++
 			}
-			return []task.Sum{SumOfText("a")}, nil
+			return Uses{Needed: []task.Sum{SumOfText("a")}}, nil
 		}})
 	want := func(contents string) {
 		t.Helper()
@@ -113,4 +113,27 @@ func TestCacheEvictsOldestFirst(t *testing.T) {
 		t.Error("a file may take the reserve")
 	}
 	want("a")
+}
+
+func TestDeliveredResultGoesOnlyForRoom(t *testing.T) {
+	var s *Store
+	clock, delivered := &handClock{}, []task.Sum{SumOfText("a")}
+	s = open(t, Config{Clock: clock, Space: func() (int64, int64, error) { return 20 - s.Size(), 20, nil },
+		Needed: func(context.Context, []task.Sum, bool) (Uses, error) {
+			return Uses{Needed: delivered, Spare: delivered}, nil
+		}})
+	check(t, put(s, "a", 1))
+	clock.now += 2 * cacheFor
+	if check(t, s.Clean(t.Context())); s.Size() != 1 {
+		t.Fatal("it is gone although there is room")
+	}
+	check(t, put(s, "unrecorded", 10))
+	s.Expect(delivered[0], SumOfText("unrecorded"))
+	if s.MakeRoom(t.Context(), 19) == nil || s.Size() != 11 {
+		t.Fatal("the leader's answer says nothing about a file that is expected since the question")
+	}
+	clock.now += time.Second
+	if s.MakeRoom(t.Context(), 19) == nil || s.Size() != 10 {
+		t.Fatalf("want only the unrecorded file, have %v", s.List())
+	}
 }

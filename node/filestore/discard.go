@@ -45,11 +45,11 @@ func (s *Store) Discard(sum task.Sum, asked time.Duration) (again time.Duration)
 		}
 	})
 	s.remove(sum, func(e *entry) bool {
-		switch {
+		switch promised := max(e.promised, e.expected); {
 		case e.pins > 0 || slices.ContainsFunc(e.claims, func(c claim) bool { return c.until > asked }):
 			again = discardAgain
-		case e.promised > asked: // above all, the leader's answer says nothing about what was promised after the question
-			again = max(e.promised-PromiseFor+discardAgain-asked, 0)
+		case promised > asked: // above all, the leader's answer says nothing about what was promised after the question
+			again = max(promised-PromiseFor+discardAgain-asked, 0)
 		}
 		return again == 0 && (e.whole || e.size > 0)
 	})

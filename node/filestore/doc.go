@@ -12,6 +12,7 @@
 //
 //   - A file is deleted only after the leader has committed an entry and then said that nobody needs it. A file that is about to enter the
 //     ledger is promised for ten minutes, which covers the time until its command is committed.
+//   - A delivered result is spare: it goes when its space is needed, also within those ten minutes, and stays otherwise.
 //   - The files of a removed job go at once, unless a client has claimed them for a job that it has not submitted yet. A client whose
 //     claim has expired, or was lost in a restart, sends the files again after its submit.
 //   - Received data is synced every 16 MiB, so that Raft's own sync never waits behind gigabytes.

@@ -22,17 +22,25 @@ type Config struct {
 	Clock task.Clock
 	// Needed asks the leader which of the given files the cluster still needs. If sure is set, the answer reflects every change that was
 	// committed before the call.
-	Needed func(ctx context.Context, sums []task.Sum, sure bool) ([]task.Sum, error)
+	Needed func(ctx context.Context, sums []task.Sum, sure bool) (Uses, error)
 	// Space returns the free and total bytes of the disk. If it is nil, the store asks the operating system.
 	Space func() (free, total int64, err error)
 }
 
+// Uses is what the leader says about some files.
+type Uses struct {
+	Needed []task.Sum // these stay, unless they are spare too
+	Spare  []task.Sum // recorded results that may go when their space is needed
+}
+
 // Store is a folder of files named by their checksums. It keeps its index in memory, so that an idle disk can spin down.
 type Store struct {
-	cfg Config
+	cfg      Config
+	evicting chan struct{} // held by MakeRoom, so that several callers do not each delete files for the same shortage
 
 	mu      sync.Mutex
 	entries map[task.Sum]*entry
+	size    int64 // of all entries
 }
 
 // entry is the index record of a file that is stored, partly received, or expected to arrive.
@@ -43,6 +51,7 @@ type entry struct {
 	pins     int           // a reference count; the file is not cleaned up while it is above 0
 	used     time.Duration // when the file was last used, by Clock.Awake
 	promised time.Duration // the file is not deleted before this time
+	expected time.Duration // nor before this time, unless it is spare
 	claims   []claim
 }
 
@@ -66,13 +75,14 @@ func Open(cfg Config) (*Store, error) {
 		return nil, err
 	}
 	list, err := os.ReadDir(cfg.Dir)
-	s, now := &Store{cfg: cfg, entries: map[task.Sum]*entry{}}, cfg.Clock.Awake()
+	s, now := &Store{cfg: cfg, evicting: make(chan struct{}, 1), entries: map[task.Sum]*entry{}}, cfg.Clock.Awake()
 	for _, file := range list {
 		name, part := strings.CutSuffix(file.Name(), partSuffix)
 		if info, err := file.Info(); err == nil && task.Sum(name).Valid() && s.entries[task.Sum(name)] == nil {
 			// Reservations are lost in a restart, so protect every file from deletion for a while. Also mark the file as long
 			// unused, or files would never expire on a machine that restarts every day.
-			s.entries[task.Sum(name)] = &entry{size: info.Size(), whole: !part, used: now - cacheFor, promised: now + PromiseFor}
+			s.entries[task.Sum(name)] = &entry{size: info.Size(), whole: !part, used: now - cacheFor, expected: now + PromiseFor}
+			s.size += info.Size()
 		}
 	}
 	return s, err
@@ -89,9 +99,19 @@ func (s *Store) update(sum task.Sum, change func(*entry)) {
 		e = &entry{}
 		s.entries[sum] = e
 	}
-	if change(e); e.size == 0 && !e.whole && !e.writing && e.pins == 0 {
+	s.size -= e.size
+	change(e)
+	s.size += e.size
+	if e.size == 0 && !e.whole && !e.writing && e.pins == 0 {
 		delete(s.entries, sum)
 	}
+}
+
+// Size returns the bytes of all files in the store.
+func (s *Store) Size() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.size
 }
 
 // Arrived returns how many bytes of a file the store has, and whether the file is complete. It does not access the disk.
@@ -211,6 +231,15 @@ func (s *Store) Promise(sums ...task.Sum) {
 	now := s.cfg.Clock.Awake()
 	for _, sum := range sums {
 		s.update(sum, func(e *entry) { e.used, e.promised = now, now+PromiseFor })
+	}
+}
+
+// Expect is Promise for results. It does not hold against a lack of space once the leader calls a file spare, which shows that the ledger
+// has recorded it. Otherwise the results of the last ten minutes would have to fit on the disk.
+func (s *Store) Expect(sums ...task.Sum) {
+	now := s.cfg.Clock.Awake()
+	for _, sum := range sums {
+		s.update(sum, func(e *entry) { e.used, e.expected = now, now+PromiseFor })
 	}
 }
 

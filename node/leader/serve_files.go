@@ -105,24 +105,46 @@ func (c *calls) keepers(_ context.Context, from task.NodeID, q *transport.Keeper
 }
 
 // needed tells a node which of its stored files it must keep, because jobs still need them.
-func (c *calls) needed(ctx context.Context, from task.NodeID, q *transport.NeededRequest) (*transport.SumsReply, error) {
+func (c *calls) needed(ctx context.Context, from task.NodeID, q *transport.NeededRequest) (*transport.NeededReply, error) {
 	if q.Sure { // commit a no-op to prove that this node is still the leader
 		if _, err := c.commit(ctx, &fsm.Report{Node: from}); err != nil {
 			return nil, err
 		}
 	}
-	asked, reply := map[task.Sum]bool{}, &transport.SumsReply{}
-	for _, sum := range q.Sums {
-		asked[sum] = true
-	}
-	c.cfg.Log.Read(func(s *fsm.State) {
-		s.EachNeeded(func(sum task.Sum) {
-			if asked[sum] {
-				asked[sum], reply.Sums = false, append(reply.Sums, sum)
-			}
-		})
-	})
+	var reply *transport.NeededReply
+	c.cfg.Log.Read(func(s *fsm.State) { reply = usesOf(s, q.Sums) })
 	return reply, nil
+}
+
+// usesOf sorts files by their highest use.
+func usesOf(s *fsm.State, sums []task.Sum) *transport.NeededReply {
+	type user struct {
+		use fsm.FileUse
+		job task.JobID
+	}
+	highest := make(map[task.Sum]user, len(sums))
+	for _, sum := range sums {
+		highest[sum] = user{}
+	}
+	s.EachUse(func(sum task.Sum, use fsm.FileUse, job task.JobID) {
+		if old, asked := highest[sum]; asked && use > old.use {
+			highest[sum] = user{use, job}
+		}
+	})
+	reply, delivers := &transport.NeededReply{Unfetched: map[task.JobID][]task.Sum{}}, s.Nodes.Level() >= task.Delivering.Level
+	for _, sum := range sums {
+		u := highest[sum]
+		if u.use > fsm.UseOver {
+			reply.Sums = append(reply.Sums, sum)
+		}
+		if u.use == fsm.UseOver || u.use == fsm.UseDelivered {
+			reply.Spare = append(reply.Spare, sum)
+		}
+		if u.use == fsm.UseUnfetched && delivers {
+			reply.Unfetched[u.job] = append(reply.Unfetched[u.job], sum)
+		}
+	}
+	return reply
 }
 
 // mayLeave fails if an unfinished job reads its input files from the node.

@@ -34,6 +34,9 @@ func CheckStart(c Config) error {
 	if err := MakeFolder(c.DataDir); err != nil {
 		return err
 	}
+	if err := checkFileSystem(c.DataDir); err != nil {
+		return err
+	}
 	if err := c.CheckUsers(c.Rules); err != nil {
 		return err
 	}

@@ -37,6 +37,9 @@ func Explain(dir string, err, fallback error) error {
 
 // StartProblem converts an error from starting a node into a *task.Problem with advice.
 func StartProblem(dir string, err error) error {
+	if unfit := checkFileSystem(dir); unfit != nil {
+		return unfit
+	}
 	return Explain(dir, err, task.NewProblem(task.ErrConflict, fmt.Sprintf("the node in %s cannot start: %v", dir, err),
 		"lanjobs doctor checks the folder and its disk. "+UseNewFolder))
 }

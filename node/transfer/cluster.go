@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"lanjobs/node/filestore"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"
@@ -48,15 +49,23 @@ func (c *cluster) pause(ctx context.Context, d time.Duration) bool {
 }
 
 // needed asks the leader which of the given files the cluster still needs.
-func (c *cluster) needed(ctx context.Context, sums []task.Sum, sure bool) (needed []task.Sum, err error) {
+func (c *cluster) needed(ctx context.Context, sums []task.Sum, sure bool) (uses filestore.Uses, err error) {
+	err = c.askUses(ctx, sums, sure, func(r *transport.NeededReply) {
+		uses.Needed, uses.Spare = append(uses.Needed, r.Sums...), append(uses.Spare, r.Spare...)
+	})
+	return uses, err
+}
+
+// askUses asks the leader about some files at a time.
+func (c *cluster) askUses(ctx context.Context, sums []task.Sum, sure bool, each func(*transport.NeededReply)) error {
 	for some := range slices.Chunk(sums, maxAsked) {
-		var reply transport.SumsReply
+		var reply transport.NeededReply
 		if err := c.askLeader(ctx, transport.MethodNeeded, &transport.NeededRequest{Sums: some, Sure: sure}, &reply); err != nil {
-			return nil, err
+			return err
 		}
-		needed = append(needed, reply.Sums...)
+		each(&reply)
 	}
-	return needed, nil
+	return nil
 }
 
 func (c *cluster) keepers(ctx context.Context, job task.JobID) ([]transport.Keeper, error) {

@@ -44,12 +44,14 @@ type lan struct {
 	progress  []string
 	downloads map[task.Fence][]task.Download
 	move      bool
+	delivered map[task.Sum]bool // has all recorded results, after smallDisks
 }
 
 type machine struct {
 	*Service
 	dir  string
 	full atomic.Bool
+	size atomic.Int64 // of the disk, if only the store is to use it
 }
 
 func check(t *testing.T, err error) {
@@ -81,6 +83,9 @@ func (l *lan) add(id task.NodeID) {
 	space := func() (int64, int64, error) {
 		if m.full.Load() {
 			return 0, 1e9, nil
+		}
+		if size := m.size.Load(); size > 0 {
+			return size - m.store.Size(), size, nil
 		}
 		return 1e9, 1e9, nil
 	}
@@ -134,7 +139,19 @@ func (l *lan) lead(from task.NodeID, others []task.NodeID, request, reply any) e
 	case *transport.FileInputsRequest:
 		*reply.(*transport.FileInputsReply) = l.inputs
 	case *transport.NeededRequest:
-		reply.(*transport.SumsReply).Sums = q.Sums
+		r := reply.(*transport.NeededReply)
+		r.Unfetched = map[task.JobID][]task.Sum{}
+		for _, sum := range q.Sums {
+			delivered, isResult := l.delivered[sum]
+			if isResult || l.delivered == nil {
+				r.Sums = append(r.Sums, sum)
+			}
+			if delivered {
+				r.Spare = append(r.Spare, sum)
+			} else if isResult {
+				r.Unfetched["j1"] = append(r.Unfetched["j1"], sum)
+			}
+		}
 	case *transport.ProgressRequest:
 		l.progress = append(l.progress, q.Text)
 		if q.Download != nil {

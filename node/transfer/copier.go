@@ -23,6 +23,7 @@ type copier struct {
 	*cluster
 	store     *filestore.Store
 	fetcher   *fetcher
+	room      *Room
 	single    atomic.Bool  // set when a file may lack its second copy
 	slowUntil atomic.Int64 // until this time of Clock.Awake, copyIfQuick does not try
 }
@@ -106,10 +107,15 @@ func (c *copier) askToKeep(ctx context.Context, id task.NodeID, files []task.Fil
 func (c *copier) keep(ctx context.Context, _ task.NodeID, q *transport.FilesBody) (*transport.Ack, error) {
 	sums := task.Sums(q.Files)
 	defer c.store.Pin(sums...)()
+	release, err := c.room.bookCopy(ctx, q.Files)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	if err := c.fetcher.fetch(ctx, q.Files, &meter{}, nil); err != nil {
 		return nil, err
 	}
-	c.store.Promise(sums...)
+	c.store.Expect(sums...)
 	return &transport.Ack{}, c.store.Sync()
 }
 
@@ -120,11 +126,12 @@ func (c *copier) onlyHere(ctx context.Context) (single []task.File, err error) {
 		return nil, nil
 	}
 	for files := range slices.Chunk(c.store.List(), maxAsked) {
-		sums, err := c.needed(ctx, task.Sums(files), false)
+		uses, err := c.needed(ctx, task.Sums(files), false)
 		if err != nil {
 			return nil, err
 		}
-		if len(sums) > 0 {
+		spare := setOf(uses.Spare)
+		if sums := slices.DeleteFunc(uses.Needed, func(sum task.Sum) bool { return spare[sum] }); len(sums) > 0 {
 			needed, found := setOf(sums), c.survey(ctx, c.Others(), transport.HaveRequest{Sums: sums}, nil)
 			single = append(single, only(files, func(f task.File) bool { return needed[f.Sum] && len(found.of(f.Sum)) == 0 && c.store.Has(ctx, f.Sum) })...)
 		}

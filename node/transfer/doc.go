@@ -4,6 +4,7 @@
 //
 //	Service    assembles the parts, and serves the API and other machines
 //	Attempts   fills the directory of an attempt, and saves its results
+//	Room       shares the free disk space among attempts and copies
 //	fetcher    gets files from other machines
 //	sources    finds who has a file, and avoids machines that were slow
 //	sender     sends files to a few machines at a time
@@ -16,6 +17,7 @@
 //	wrong checksum                             the download is deleted, and all machines check their copies
 //	no machine that answers has the file       the shard is released without using up an attempt, and tried again after 30 s
 //	an input file changes while it is read     the shard is released and tried again after a minute
+//	unfetched results fill the disk            attempts wait, and say what to type
 //	disk full, or a forbidden file name        the shard goes to another machine
 //	no other machine takes the second copy     one copy is enough for now; the copier tries again every minute
 //	the lease is lost while results are saved  the ledger refuses the results, and the files are cleaned up later
@@ -37,7 +39,8 @@
 //
 //   - A slot stays taken while results are copied. Otherwise a fast machine on slow Wi-Fi would pile up results that have one copy.
 //     The exception is the home of a job, if it must stay awake anyway (Attempts.mayCopyLater).
-//   - A machine without room gives the shard back at once. Only that machine knows what it has, and how much cache it can drop.
+//   - A machine without room gives the shard back, after a short wait if room is likely to come. Only that machine knows what it has, and
+//     how much cache it can drop.
 //   - The send buffer follows the speed of the connection (transport/pace.go). A fixed small one would be too large for several transfers
 //     on a slow link.
 package transfer

@@ -30,6 +30,7 @@ type Attempts struct {
 	store   *filestore.Store
 	fetcher *fetcher
 	copier  *copier
+	room    *Room
 }
 
 // Fetch downloads an attempt's input files into its working directory.
@@ -56,7 +57,10 @@ func (a *Attempts) Fetch(ctx context.Context, w *workspace.Workspace) error {
 			return transport.FileInput{File: f, Keepers: []task.NodeID{plan.Home.Node}}
 		})
 	}
-	err = a.fill(ctx, w, &plan, m)
+	if err = a.makeRoom(ctx, w, plan.Inputs, m); err == nil {
+		err = a.fill(ctx, w, &plan, m)
+		a.room.placed(w.Fence)
+	}
 	if m.remote.Load() {
 		w.Fetched = measured(m.received.Load())
 	}
@@ -65,9 +69,27 @@ func (a *Attempts) Fetch(ctx context.Context, w *workspace.Workspace) error {
 	}
 	if failed, is := errors.AsType[*fileError](err); is && ctx.Err() == nil {
 		i := slices.IndexFunc(plan.Inputs, func(in transport.FileInput) bool { return in.Name == failed.file.Name })
+		a.room.noteRefusal(w.Fence, failed.err)
 		return a.explain(ctx, plan.Inputs[i], failed.err)
 	}
 	return errors.Join(err, context.Cause(ctx))
+}
+
+// makeRoom waits until the disk has room for the inputs, and for what the task is expected to write.
+func (a *Attempts) makeRoom(ctx context.Context, w *workspace.Workspace, inputs []transport.FileInput, m *meter) error {
+	var size int64
+	for _, in := range inputs {
+		arrived, _ := a.store.Arrived(in.Sum)
+		size += in.Size - arrived
+		if in.Sum != "" && in.Size < linkFrom {
+			size += in.Size // the task's copy
+		}
+	}
+	if w.Only != nil || w.OnlyItem != nil {
+		a.room.awaitDelivery(ctx, size, m)
+		return nil
+	}
+	return a.room.admit(ctx, w, size, m)
 }
 
 func (a *Attempts) fill(ctx context.Context, w *workspace.Workspace, plan *transport.FileInputsReply, m *meter) error {

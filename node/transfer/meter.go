@@ -56,6 +56,13 @@ func (m *meter) begin(verb string, files []task.File, missing int64) {
 	m.what, m.size, m.end = verb+task.ShowFiles(files), task.TotalSize(files), m.moved.Load()+missing
 }
 
+// say replaces the progress message until the next transfer begins.
+func (m *meter) say(text string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.what, m.size = text, 0
+}
+
 // text returns a progress message for the user. elapsed is the time since the previous call.
 func (m *meter) text(elapsed time.Duration) string {
 	m.mu.Lock()

@@ -177,11 +177,11 @@ func (o *offers) clean(ctx context.Context) error {
 	}
 	o.mu.Unlock()
 	for _, sure := range []bool{false, true} {
-		needed, err := o.needed(ctx, old, sure)
+		uses, err := o.needed(ctx, old, sure)
 		if err != nil {
 			return err
 		}
-		old = slices.DeleteFunc(old, func(id task.Sum) bool { return slices.Contains(needed, id) })
+		old = slices.DeleteFunc(old, func(id task.Sum) bool { return slices.Contains(uses.Needed, id) })
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()

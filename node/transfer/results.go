@@ -22,10 +22,12 @@ func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, b workspace
 	m, measured := &meter{}, a.fetcher.sender.sent.measure()
 	ctx, done := a.watch(ctx, w, m, nil)
 	defer done()
+	if !b.Failed && (!b.Final || !w.Own()) { // the store copies these files
+		a.room.awaitDelivery(ctx, task.TotalSize(results), m)
+	}
 	m.begin(task.Saving, results, 0)
 	unpins := make([]func(), len(results))
 	defer func() {
-		a.store.Promise(task.Sums(results)...)
 		for _, unpin := range unpins {
 			if unpin != nil {
 				unpin()
@@ -43,6 +45,7 @@ func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, b workspace
 		})
 	}
 	if err := errors.Join(adding.Wait(), a.store.Sync()); err != nil {
+		a.room.noteRefusal(w.Fence, err)
 		return err
 	}
 	makeCopy := a.copier.copy
@@ -75,6 +78,14 @@ func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, b workspace
 		}
 		return a.record(ctx, w, q)
 	})
+	switch {
+	case b.Failed: // these files are cache from the start
+	case err == nil:
+		a.store.Expect(task.Sums(results)...)
+		a.room.saved(w.Fence, b)
+	default: // the leader may still record them
+		a.store.Promise(task.Sums(results)...)
+	}
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
 	}

@@ -40,6 +40,7 @@ type Config struct {
 // Service handles all file transfers from and to this machine.
 type Service struct {
 	Attempts *Attempts
+	Room     *Room
 	Handler  http.Handler // serves files to other machines
 
 	cluster *cluster
@@ -68,8 +69,9 @@ func Open(cfg Config) (*Service, error) {
 	sender := &sender{cluster: c, store: store, offers: offers, sent: traffic{clock: cfg.Clock}, sending: map[*outgoing]bool{}}
 	fetcher := &fetcher{cluster: c, store: store, sender: sender, web: web, slots: make(chan struct{}, maxLargeTransfers),
 		extra: semaphore.NewWeighted(maxExtraBundles), memory: newMemory(c, store), sources: sources{cluster: c}, received: traffic{clock: cfg.Clock}}
-	copier := &copier{cluster: c, store: store, fetcher: fetcher}
-	return &Service{Attempts: &Attempts{c, store, fetcher, copier}, Handler: sender, cluster: c, store: store, offers: offers, fetcher: fetcher, copier: copier}, nil
+	room := newRoom(c, store)
+	copier := &copier{room: room, cluster: c, store: store, fetcher: fetcher}
+	return &Service{Attempts: &Attempts{c, store, fetcher, copier, room}, Room: room, Handler: sender, cluster: c, store: store, offers: offers, fetcher: fetcher, copier: copier}, nil
 }
 
 // Run replaces lost copies of files and deletes unneeded files until ctx ends. It does so every hour, and within a minute if a file lacks its

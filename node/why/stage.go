@@ -281,6 +281,8 @@ func (s *Stage) explainLeased(sh *fsm.Shard) string {
 		return fmt.Sprintf("assigned to %s %s ago and not confirmed: will be reassigned in %s", name, duration.Long(held.Seconds()), left)
 	case s.members.Silent(n) || sh.State == task.ShardRunning && held > 3*s.spec.Lease.HeartbeatFor(sh.Due.Sub(sh.Renewed)):
 		return fmt.Sprintf("%s has not renewed its lease for %s: another machine takes over in %s", name, duration.Long(held.Seconds()), left)
+	case s.Progress != nil && strings.HasPrefix(s.Progress(sh.Fence), task.WaitingForRoom):
+		return s.Progress(sh.Fence)
 	case sh.Fails > 0:
 		return fmt.Sprintf("runs again after %s%s", s.Last(sh), s.attemptsUsed(sh))
 	}

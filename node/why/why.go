@@ -30,6 +30,8 @@ type Explainer struct {
 	// Unheard has the time since the last contact with each machine that does not answer, even if the ledger does not know that yet.
 	Unheard    map[task.NodeID]time.Duration
 	Leaderless bool // the cluster has no leader, so no lease ends
+	// Progress returns the progress text of an attempt. It may be nil.
+	Progress func(task.Fence) string
 
 	plan     *plan.View
 	members  Members

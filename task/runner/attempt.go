@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"lanjobs/task"
@@ -44,6 +45,7 @@ type attempt struct {
 	setupRun    *attempt             // the run of the setup script that this attempt has started, if any
 	dealer      *batch.Dealer        // set with endpoint
 	counted     func(*guard.Message) // takes the answer to guard.OpCount; may be nil
+	filledDisk  atomic.Bool          // the node has killed the task to save the space of the ledger
 }
 
 // handOverTimeout is how long the guard process may take to start an attempt. After that, the attempt's deadlines are no longer extended.
@@ -115,12 +117,16 @@ func (r *Runner) admit(a *attempt) error {
 		return fmt.Errorf("execution %s was already started: %w", a.x, task.ErrConflict)
 	}
 	r.attempts[a.x] = a
+	bell.Wake(r.space.wake)
 	return nil
 }
 
 // begin prepares an attempt, opens its endpoint and sends it to the guard. If the job is wrong or this machine lacks something, the attempt
 // ends. begin returns all other errors.
 func (r *Runner) begin(ctx context.Context, a *attempt, stage *task.StageSpec, files []task.File, cp *task.Checkpoint) error {
+	if a.record.Workspace != nil {
+		r.space.awaitCleanUp(ctx)
+	}
 	// A node that has lost its ledger counts fences from 1 again, and an old short log would hide the new one.
 	if err := r.cfg.Logs.Drop(a.assignment.Fence); err != nil {
 		r.log.Warn("cannot look for an old log of the attempt", "execution", a.x, "error", err)

@@ -56,6 +56,9 @@ func (c *cleaner) clean(ctx context.Context, forgotten []task.ExecutionID) {
 	}
 	for _, x := range forgotten {
 		c.remove(ctx, x, has)
+		if c.cfg.Room != nil {
+			c.cfg.Room.Release(x.Fence())
+		}
 	}
 	c.removeOldLogs()
 }

@@ -113,7 +113,8 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	if o, w := &out.Outcome, a.record.Workspace; w != nil && w.ReadOnly != "" && a.failed(*o) && o.Message == "" {
 		o.Message = task.OneLine(fmt.Sprintf("%s was read-only, because %s had no room for a copy of it", task.ShowFile(w.ReadOnly), r.cfg.NodeName))
 	}
-	if a.hasResults() && a.failed(out.Outcome) {
+	overflowed := r.space.judge(a, &out.Outcome) // its files would keep the disk full
+	if a.hasResults() && a.failed(out.Outcome) && !overflowed {
 		out.Outcome = r.saveFailed(a, out.Outcome)
 	}
 	if a.failed(out.Outcome) || out.Outcome.End != task.EndExited {

@@ -39,6 +39,9 @@ type Config struct {
 	Log      *slog.Logger
 	Backend  endpoint.Backend  // answers the requests of tasks
 	Carrier  workspace.Carrier // transfers the input and result files of tasks
+	// Room may be nil. With it, LedgerInDanger reports whether the ledger is running out of the space that was set aside for it.
+	Room           Room
+	LedgerInDanger func() bool
 	// GuardIdle is how long a guard process without tasks waits for a node before it exits; 1 minute if 0.
 	GuardIdle time.Duration
 	// RunAs is the user of tasks whose job names none; "" = the node's own. Jobs may name the users in AllowUsers. users.Check says whether
@@ -93,6 +96,7 @@ type Runner struct {
 	setups     setups
 	containers containers
 	backstop   backstop
+	space      spaceWatch
 	unprepared bell.Queue[preparation] // the worker bounds their number
 	ended      bell.Queue[*attempt]    // ended attempts that have not been passed to the worker yet
 	exits      chan Exit
@@ -140,6 +144,7 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 		r.cleaner.clean(ctx, xs)
 	}
 	r.unprepared.Handle = func(all []preparation) { r.prepareInOrder(ctx, all) }
+	r.space = spaceWatch{runner: r, wake: make(chan struct{}, 1)}
 	r.setups.init(r)
 	r.containers.init(r)
 	opening, opened := context.WithCancel(ctx)
@@ -151,6 +156,9 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 	r.wg.Go(func() { EndOverdue(opening, cfg.Dir, r.clock, r.log) })
 	if err := r.open(); err != nil {
 		return nil, errors.Join(err, r.Close())
+	}
+	if cfg.Room != nil {
+		r.wg.Go(func() { r.space.run(ctx) })
 	}
 	return r, nil
 }

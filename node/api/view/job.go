@@ -111,7 +111,7 @@ func transfer(v *View, j *fsm.Job) (text string) {
 		if l.Seq != j.Seq || text != "" && l.Fence > oldest || v.away(v.Nodes.Get(l.Node)) {
 			return
 		}
-		if p := v.progress(l.Fence); task.IsTransfer(p) || strings.HasPrefix(p, task.SettingUp) {
+		if p := v.progress(l.Fence); task.IsTransfer(p) || strings.HasPrefix(p, task.SettingUp) || strings.HasPrefix(p, task.WaitingForRoom) {
 			text, oldest = p, l.Fence
 		}
 	})

@@ -115,6 +115,7 @@ func (v *View) Why() *why.Explainer {
 		}
 		v.explains = why.New(known, v)
 		v.explains.Unheard, v.explains.Leaderless = v.unheard(), v.Leaderless
+		v.explains.Progress = v.progress
 	}
 	return v.explains
 }

@@ -1,0 +1,114 @@
+package travel
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"lanjobs/cli/reach"
+	"lanjobs/task"
+	"lanjobs/task/system/fsync"
+	"lanjobs/task/text/clip"
+	"lanjobs/transport"
+)
+
+// confirmEvery is how often the cluster hears of deliveries while a long list is copied.
+const confirmEvery = time.Second
+
+// deliveries holds the copied results of which the cluster has not heard yet.
+type deliveries struct {
+	mu       sync.Mutex
+	byFolder map[string][]task.ResultRef
+	next     time.Duration // by Clock.Awake
+}
+
+func (d *deliveries) add(folder string, refs ...task.ResultRef) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.byFolder == nil {
+		d.byFolder = map[string][]task.ResultRef{}
+	}
+	d.byFolder[folder] = append(d.byFolder[folder], refs...)
+}
+
+// due reports true once in each confirmEvery.
+func (d *deliveries) due(now time.Duration) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if now < d.next {
+		return false
+	}
+	d.next = now + confirmEvery
+	return true
+}
+
+func (d *deliveries) take() (all map[string][]task.ResultRef) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	all, d.byFolder = d.byFolder, nil
+	return all
+}
+
+// deliver is download, and notes the result for confirm.
+func (r *Results) deliver(ctx context.Context, v task.ResultView, into string) (fresh bool, err error) {
+	if fresh, err = r.download(ctx, v, into); err != nil || r.Failed || v.DeliveredTo != "" {
+		return fresh, err
+	}
+	r.unconfirmed.add(into, task.ResultRef{Stage: v.Stage, Shard: v.Shard, Name: v.Name, Sum: v.Sum})
+	if r.unconfirmed.due(r.Call.Clock.Awake()) {
+		r.confirm(ctx)
+	}
+	return fresh, nil
+}
+
+// confirm tells the cluster which results it may delete when it needs their space. If that fails, the next call tries again. An older
+// cluster refuses, and so does any cluster for a viewer; it then just keeps the files.
+func (r *Results) confirm(ctx context.Context) {
+	for folder, all := range r.unconfirmed.take() {
+		for some := range slices.Chunk(all, task.MaxDelivered) {
+			if syncNames(folder, some) != nil {
+				continue
+			}
+			body := transport.DeliveredBody{To: placeOf(folder), Results: some}
+			err := r.Call.API.Try(ctx, reach.Request{Method: http.MethodPost, Path: r.path() + "/results/delivered", Body: body}, nil)
+			if err != nil && !isRefusal(err) {
+				r.unconfirmed.add(folder, some...)
+			}
+		}
+	}
+}
+
+func isRefusal(err error) bool {
+	return slices.ContainsFunc([]error{task.ErrNotFound, task.ErrNotAllowed, task.ErrInvalid, task.ErrConflict}, func(kind error) bool { return errors.Is(err, kind) })
+}
+
+// syncNames makes the names of results survive a power cut, with those of their folders. download has synced the contents.
+func syncNames(folder string, results []task.ResultRef) error {
+	dirs := map[string]bool{filepath.Dir(folder): true}
+	for _, v := range results {
+		for dir := filepath.Dir(filepath.Join(folder, v.Name)); !dirs[dir]; dir = filepath.Dir(dir) {
+			dirs[dir] = true
+		}
+	}
+	for dir := range dirs {
+		// Other errors mean that the folder cannot be synced at all, as on some shares, or that its owner has moved it.
+		if err := fsync.Dir(dir); errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ENOSPC) {
+			return err
+		}
+	}
+	return nil
+}
+
+// placeOf names a folder of this machine for people on other machines.
+func placeOf(folder string) string {
+	if host, err := os.Hostname(); err == nil {
+		folder += " on " + host
+	}
+	return clip.ValidBytes(folder, task.MaxMessageLength)
+}

@@ -1,0 +1,83 @@
+package fsm
+
+import "lanjobs/task"
+
+// FileUse says why machines keep a file. If a file has several uses, the highest counts.
+type FileUse uint8
+
+// The values of FileUse.
+const (
+	UseOver      FileUse = iota + 1 // a result that nobody needs any more
+	UseDelivered                    // a result that its owner has; it stays while there is room
+	UseUnfetched                    // a result that waits for its owner
+	UseWork                         // a task, a schedule or an upgrade needs the file
+)
+
+// EachNeeded calls f with the checksum of each file that machines keep while they have room. It may repeat a checksum.
+func (s *State) EachNeeded(f func(task.Sum)) {
+	s.EachUse(func(sum task.Sum, use FileUse, _ task.JobID) {
+		if use > UseOver {
+			f(sum)
+		}
+	})
+}
+
+// EachUse calls f for each use of a file, with the job if the file is a result. See "needed files stay" in docs/RULES.md. The files of
+// failed tasks have no use: a half-written video must not take the space of other work for weeks.
+func (s *State) EachUse(f func(task.Sum, FileUse, task.JobID)) {
+	inputs := func(files []task.File) {
+		for i := range files {
+			f(files[i].Sum, UseWork, "")
+		}
+	}
+	for _, p := range s.Cluster.Upgrade.Programs {
+		f(p.Sum, UseWork, "")
+	}
+	for _, sc := range s.Schedules.All() {
+		inputs(sc.Spec.StoredFiles())
+	}
+	for j := range s.Jobs.Each {
+		f(j.Spec.Home.Offer, UseWork, "")
+		if !j.State.Final() {
+			inputs(j.Spec.StoredFiles())
+		}
+		for i := range j.Stages {
+			if len(j.Spec.Stages[i].Results) > 0 {
+				j.eachUse(i, f)
+			}
+		}
+	}
+}
+
+// eachUse is EachUse for the results of one stage.
+func (j *Job) eachUse(stage int, f func(task.Sum, FileUse, task.JobID)) {
+	// Keep the intermediate results of a failed job for a retry, because computing them again may take hours.
+	intermediate := UseWork
+	if j.State == task.JobSucceeded || j.State == task.JobCancelled {
+		intermediate = UseOver
+	}
+	feedsLaterStage := j.Spec.HandsOn(stage)
+	useOf := func(sh *Shard, name string) FileUse {
+		switch {
+		case feedsLaterStage:
+			return intermediate
+		case j.Fetched:
+			return UseOver
+		case sh.DeliveredTo(name) != "":
+			return UseDelivered
+		}
+		return UseUnfetched
+	}
+	for k := range j.Stages[stage].Len() {
+		sh := j.Stages[stage].At(k)
+		x := sh.extra()
+		for _, file := range x.Saved {
+			f(file.Sum, intermediate, j.ID)
+		}
+		for _, results := range [][]task.File{x.Results, x.finished().Results} {
+			for _, file := range results {
+				f(file.Sum, useOf(sh, file.Name), j.ID)
+			}
+		}
+	}
+}
