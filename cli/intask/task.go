@@ -47,6 +47,7 @@ func Group() *command.Command {
 			Run: inTask(taskGuard), Flags: []command.Flag{need}},
 		{Name: "defer", Operands: "TIME", Min: 1, Max: 1, Short: "postpone this shard; it runs again after TIME, such as 10m", Run: inTask(taskDefer)},
 		selfTestCommand(),
+		videoCommand(),
 		{Name: "state", Short: "read and write values shared by the job's tasks", Commands: []*command.Command{
 			{Name: "get", Operands: "KEY", Min: 1, Max: 1, Takes: command.TakesOutput, Short: "print a value; -o json: with its version", Run: inTask(taskStateGet)},
 			{Name: "put", Operands: "KEY [VALUE]", Min: 1, Max: 2, Short: "write a value, from standard input if not given; prints its version", Run: inTask(taskStatePut),

@@ -154,7 +154,7 @@ func checkLevel(ctx context.Context, c *command.Call, specs ...*task.Spec) error
 }
 
 func newestFeature(specs []*task.Spec) task.Feature {
-	return slices.MaxFunc(task.Map(specs, (*task.Spec).Newest), func(a, b task.Feature) int { return a.Level - b.Level })
+	return slices.MaxFunc(task.Map(specs, recipe.Needs), func(a, b task.Feature) int { return a.Level - b.Level })
 }
 
 // loadAll reads and checks all files, and reports the errors of all files at once. files has the name of the file of each job.

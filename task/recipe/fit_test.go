@@ -2,6 +2,8 @@ package recipe
 
 import (
 	"io/fs"
+	"reflect"
+	"strings"
 	"testing"
 	"testing/fstest"
 
@@ -33,9 +35,40 @@ func TestFitRemovesOnlyTheHintsOfRecipes(t *testing.T) {
 			spec := load(text, c.set)
 			spec.BuiltIn = c.builtIn
 			Fit(spec, c.level)
+			if v.Name == "video" {
+				c.want = 7 // no machine of level 6 can run it
+			}
 			if job, file := spec.Newest().Level, load([]byte(spec.Source), nil).Newest().Level; job != c.want || file != c.want {
 				t.Errorf("%s, %+v: the job needs level %d, and its file %d", v.Name, c, job, file)
 			}
+		}
+	}
+}
+
+func TestFilmIsTheReleasedJobAtLevel6(t *testing.T) {
+	disk := fstest.MapFS{"a [1].mkv": {Data: []byte("x")}, "more": {Data: []byte("y")}}
+	released, _ := files.ReadFile("files/level6/film.yaml")
+	today, _ := Text("film")
+	if !reflect.DeepEqual(Describe(today).Params, Describe(released).Params) {
+		t.Error("film has other parameters than it was released with")
+	}
+	for _, set := range []map[string]string{nil, {"name": "video", "env.A": "b", "stages.encode.timeout": "1h", "files": "more", "schedule.cron": "0 3 * * *"}} {
+		load := func(text []byte) *task.Spec {
+			spec, faults := jobfile.Load("film", text, jobfile.Options{Dir: "/", FS: func(string) fs.FS { return disk }, Set: set,
+				Values: map[string]string{"input": "a [1].mkv", "crf": "30", "output": "x/b.mp4"}})
+			if spec == nil {
+				t.Fatal(faults)
+			}
+			spec.BuiltIn, spec.Description = true, ""
+			return spec
+		}
+		got := load(today)
+		if Fit(got, 6); !reflect.DeepEqual(got, load(released)) || Needs(got).Level != 6 {
+			t.Errorf("with --set %v, film is not the released job. It needs %s", set, Needs(got).Key)
+		}
+		copied := load(today)
+		if copied.BuiltIn = false; !strings.Contains(Needs(copied).Key, "video") {
+			t.Errorf("a copy needs %s", Needs(copied).Key)
 		}
 	}
 }

@@ -28,8 +28,29 @@ func Text(name string) ([]byte, bool) {
 	if !slices.Contains(Names(), name) {
 		return nil, false
 	}
-	text, err := files.ReadFile("files/" + name + ".yaml")
+	text, err := expand(name+".yaml", "")
 	return text, err == nil
+}
+
+// expand returns a file with an indent before each line. It replaces a line "#include NAME" with that file, indented like the line.
+func expand(name, indent string) (text []byte, err error) {
+	content, err := files.ReadFile("files/" + name)
+	for line := range strings.Lines(string(content)) {
+		before, other, includes := strings.Cut(line, "#include ")
+		switch {
+		case includes:
+			included, err := expand(strings.TrimSpace(other), indent+before)
+			if err != nil {
+				return nil, err
+			}
+			text = append(text, included...)
+		case strings.TrimSpace(line) == "":
+			text = append(text, line...)
+		default:
+			text = append(text, indent+line...)
+		}
+	}
+	return text, err
 }
 
 // NotFound returns the error for a name that no recipe has.

@@ -73,8 +73,8 @@ func TestProcFilmKeepsTheBrightnessOfHDR(t *testing.T) {
 func TestProcFilmRefusesBeforeItEncodes(t *testing.T) {
 	t.Parallel()
 	for _, s := range []source{
-		{name: "text", in: "in.mp4", out: "out.mp4", says: "is no film", script: `echo hello >"$1"`},
-		{name: "sound with cover art", in: "in.mp3", out: "out.mkv", says: "no moving picture",
+		{name: "text", in: "in.mp4", out: "out.mp4", says: "is no video", script: `echo hello >"$1"`},
+		{name: "sound with cover art", in: "in.mp3", out: "out.mkv", says: "no video stream",
 			script: `ff $(tone 1) $(pic 0.04) -map 0 -map 1 -c:v mjpeg -disposition:v attached_pic "$1"`},
 		{name: "an unknown kind of result", in: "in.mkv", out: "out.avi", says: "output=NAME.mkv", script: `ff $(pic 1) "$1"`},
 		{name: "a crf that the encoder would lower", in: "in.mkv", out: "out.mkv", values: "crf=60", says: "at most 51", script: `ff $(pic 1) "$1"`},
@@ -87,33 +87,30 @@ func TestProcFilmRefusesBeforeItEncodes(t *testing.T) {
 	}
 }
 
-// Each case breaks a copy of the recipe, as a faulty ffmpeg or a user's edit could.
+// Each case makes ffmpeg faulty in one stage.
 func TestProcFilmNoticesAWrongResult(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ name, old, new, stage, says string }{
-		{"a part lacks a frame", ",split=3", ",select=n-5,split=3", "encode/", "does not have its 25 frames"},
-		{"a part has no frame", ",split=3", ",select=0,split=3", "encode/", "does not have its 25 frames"},
-		{"a part is late", `"duration %.6f\n", begins[part]`, `"duration %.6f\n", 0.02 + begins[part]`, "join/", "frame 26 is at"},
-		{"the picture is late", "-itsoffset $first", "-itsoffset 0.2", "join/", "stream 1 ends at"},
-		{"the chapters are missing", "$(planned options)", "$(planned options) -map_chapters -1", "join/", "chapters"},
-		{"the shape is wrong", "$(planned options)", "$(planned options) -aspect 2", "join/", "its picture is"},
+	for _, c := range []struct{ name, fault, stage, says string }{
+		{"a part lacks a frame", `swap ,split ,select=n-5,split`, "encode", "does not have its 25 frames"},
+		{"a part has no frame", `swap ,split ,select=0,split`, "encode", "does not have its 25 frames"},
+		{"a part is late", `sed -i 's/duration 1.00/duration 1.02/' _video/part/list`, "join", "frame 26 is at"},
+		{"the picture is late", `swap concat 'concat -itsoffset 0.2'`, "join", "stream 1 ends at"},
+		{"the chapters are missing", `swap matroska 'matroska -map_chapters -1'`, "join", "chapters"},
+		{"the shape is wrong", `swap matroska 'matroska -aspect 2'`, "join", "its picture is"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := source{in: "in.mkv", out: "out.mkv", says: c.says, script: `ff $(pic 2) $(tone 2) -i chapters -map_chapters 2 $h264 -c:a ac3 "$1"`}
 			d := filmDesk(t, s)
-			recipe := edited(t, d.Must("recipe", "show", "film"), c.old, c.new, "attempts: 2", "attempts: 1")
-			if err := os.WriteFile(d.Path("mine.yaml"), []byte(recipe), 0o644); err != nil {
-				t.Fatal(err)
-			}
-			s.mustFail(t, d, "mine.yaml", c.stage)
+			path := pathWith(t, `[ $LANJOBS_STAGE != `+c.stage+` ] || `+c.fault+`; exec $real "$@"`, "ffmpeg")
+			s.mustFail(t, d, "film", c.stage+"/", "--set", path, "--set", "retry.attempts=1")
 		})
 	}
 }
 
 // mustFail runs a job file. It must leave no result, and a stage must print what the source says.
-func (s source) mustFail(t *testing.T, d *harness.Desk, file, stage string) {
+func (s source) mustFail(t *testing.T, d *harness.Desk, file, stage string, flags ...string) {
 	t.Helper()
-	out, diag, code := d.Try(append([]string{"run", file}, s.line()...)...)
+	out, diag, code := d.Try(slices.Concat([]string{"run", file}, s.line(), flags)...)
 	said := regexp.MustCompile(regexp.QuoteMeta(stage) + ".*" + regexp.QuoteMeta(s.says)).MatchString(out + diag)
 	if _, err := os.Stat(d.Path(s.out)); code != 1 || !said || err == nil {
 		t.Errorf("exit %d, want 1, no result, and %q from %s\n%s%s", code, s.says, stage, out, diag)

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -22,18 +23,28 @@ import (
 // longFilm has parts enough for several machines.
 var longFilm = source{in: "in.mkv", out: "out.mp4", script: `ff $(pic 12) $(tone 12) $h264 -x264-params open-gop=1 -c:a aac "$1"`}
 
-// withFFmpeg gives a machine a script as its ffmpeg. The script finds the real one as $real.
+// pathWith returns env.PATH=… with a script in the place of some programs. The script finds the real one as $real, and "swap OLD NEW" runs
+// that with other arguments.
+func pathWith(t *testing.T, script string, programs ...string) string {
+	t.Helper()
+	const swap = `line="$*"; swap() { set -f; exec $real $(printf %s "$line" | sed "s/$1/$2/"); }`
+	dir := t.TempDir()
+	for _, name := range programs {
+		real, err := exec.LookPath(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\nreal="+real+"\n"+swap+"\n"+script+"\n"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return "env.PATH=" + dir + ":" + os.Getenv("PATH")
+}
+
+// withFFmpeg gives a machine a script as its ffmpeg.
 func withFFmpeg(l *harness.Lab, n *harness.Member, script string) {
 	l.T.Helper()
-	real, err := exec.LookPath("ffmpeg")
-	if err != nil {
-		l.T.Fatal(err)
-	}
-	dir := l.T.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "ffmpeg"), []byte("#!/bin/sh\nreal="+real+"\n"+script+"\n"), 0o755); err != nil {
-		l.T.Fatal(err)
-	}
-	l.Must(n, "node", "label", n.Name, "env.PATH="+dir+":"+os.Getenv("PATH"))
+	l.Must(n, "node", "label", n.Name, pathWith(l.T, script, "ffmpeg"))
 }
 
 func filmLab(t *testing.T, s source, machines ...string) *harness.Lab {
@@ -74,7 +85,8 @@ func TestProcFilmLosesOnlyThePartsOfALostMachine(t *testing.T) {
 	home := l.Others(lost)[0]
 	// The machine that will lose power encodes one part and then blocks. The other machines wait until it is off.
 	for _, n := range l.Nodes {
-		withFFmpeg(l, n, fmt.Sprintf(`[ $LANJOBS_STAGE != encode ] || { [ $LANJOBS_NODE = %s ] && mkdir %s/first; } || until [ -e %s ]; do sleep 0.1; done
+		withFFmpeg(l, n, fmt.Sprintf(`case "$*" in *_video/part/*.mp4*) ;; *) exec $real "$@"; esac
+			{ [ $LANJOBS_NODE = %s ] && mkdir %s/first; } || until [ -e %s ]; do sleep 0.1; done
 			exec $real "$@"`, lost.Name, l.Dir, l.Gate("off")))
 	}
 	file := l.JobFile("mine", edited(t, l.Must(home, "recipe", "show", "film"), "lease: {ttl: auto}", harness.Lease(harness.ShortLease)))
@@ -121,8 +133,8 @@ func TestProcFilmCutsForItsMachines(t *testing.T) {
 	var lengths []int
 	for _, sh := range l.Shards(a, "film") {
 		if cells := task.SplitRow(sh.Item); sh.Stage == "encode" {
-			var first, last int
-			if _, err := fmt.Sscanf(cells[len(cells)-1], "frames %d-%d", &first, &last); err != nil {
+			var n, first, last int
+			if _, err := fmt.Sscanf(cells[0], "part %d (frames %d-%d)", &n, &first, &last); err != nil {
 				t.Fatal(sh.Item, err)
 			}
 			lengths = append(lengths, last-first+1)
@@ -134,12 +146,17 @@ func TestProcFilmCutsForItsMachines(t *testing.T) {
 	}
 }
 
-// LANJOBS_OTHER_FFMPEG names the folder of another version of ffmpeg and ffprobe.
-func TestProcFilmFromTwoVersionsOfFFmpeg(t *testing.T) {
+// otherFFmpeg returns the folder of another version of ffmpeg and ffprobe.
+func otherFFmpeg(t *testing.T) string {
 	other := os.Getenv("LANJOBS_OTHER_FFMPEG")
 	if other == "" {
 		t.Skip("needs LANJOBS_OTHER_FFMPEG")
 	}
+	return other
+}
+
+func TestProcFilmFromTwoVersionsOfFFmpeg(t *testing.T) {
+	other := otherFFmpeg(t)
 	for _, s := range sources {
 		t.Run(s.name, func(t *testing.T) {
 			l := filmLab(t, s, "a", "b")
@@ -152,7 +169,7 @@ func TestProcFilmFromTwoVersionsOfFFmpeg(t *testing.T) {
 	}
 }
 
-// The PC has no sh. Its ffmpeg.exe passes the arguments that Windows has given it to the ffmpeg of Linux.
+// The PC has no sh. Its ffmpeg.exe and ffprobe.exe pass the arguments that Windows has given them to the programs of Linux.
 func TestWineEncodesThePartsOfAFilm(t *testing.T) {
 	harness.NeedPrograms(t, "ffmpeg", "ffprobe")
 	p, l := newPC(t), harness.NewLab(t)
@@ -160,17 +177,23 @@ func TestWineEncodesThePartsOfAFilm(t *testing.T) {
 	nas := l.Nodes[0]
 	longFilm.make(t, l.Dir)
 	output(t, "", "env", "GOOS=windows", "GOARCH=amd64", "go", "build", "-o", filepath.Join(p.dir, "ffmpeg.exe"), "./testdata/relay")
+	output(t, p.dir, "cp", "ffmpeg.exe", "ffprobe.exe")
 	relay := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var call []string
 		if err := json.NewDecoder(r.Body).Decode(&call); err != nil || r.URL.Path == "/lacking" {
 			http.Error(w, "Unknown encoder", http.StatusNotImplemented)
 			return
 		}
-		cmd := exec.Command("ffmpeg", call[1:]...)
+		cmd := exec.Command(call[1], call[2:]...)
 		cmd.Dir = filepath.Join(os.Getenv("WINEPREFIX"), "drive_c", strings.ReplaceAll(strings.TrimPrefix(call[0], "C:"), `\`, "/"))
-		if out, err := cmd.CombinedOutput(); err != nil {
-			http.Error(w, fmt.Sprintf("%s%v", out, err), http.StatusInternalServerError)
+		var messages bytes.Buffer
+		cmd.Stderr = &messages
+		out, err := cmd.Output()
+		w.Header().Set("Output-Bytes", fmt.Sprint(len(out)))
+		if err != nil {
+			w.WriteHeader(http.StatusInternalServerError)
 		}
+		_, _ = w.Write(append(out, messages.Bytes()...))
 	}))
 	defer relay.Close()
 	p.write("token", l.Must(nas, "token", "create", "-q"))
@@ -178,7 +201,7 @@ func TestWineEncodesThePartsOfAFilm(t *testing.T) {
 	l.WaitFor(harness.Patience, "both machines are ready", func() bool { return l.Ready(l.Status(nas)) == 2 })
 
 	l.Must(nas, "node", "label", "pc", "env.PATH="+strings.TrimSuffix(p.data, `\data`), "env.RELAY="+relay.URL)
-	encode(l, nas, task.JobSucceeded, longFilm.line()...)
+	encode(l, nas, task.JobSucceeded, append(longFilm.line(), "--set", "stages.plan.placement.require=node=pc", "--set", "stages.join.placement.require=node=pc")...)
 	if parts := partsOn(l, nas); parts["pc succeeded"] == 0 || parts["pc succeeded"]+parts["nas succeeded"] != 12 {
 		t.Errorf("want some of 12 parts on the PC: %v", parts)
 	}

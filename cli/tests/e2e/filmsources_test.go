@@ -93,7 +93,7 @@ var sources = []source{
 		script: `ff -itsoffset 0.6 $(pic 4) $(tone 4) $vfr $h264 -c:a mp2 -muxdelay 0 "$1"`},
 	{name: "TV: bad reception", in: "in.ts", out: "out.mkv",
 		script: `ff $(pic 5) $h264 -bf 0 whole.ts; { head -c 37600 whole.ts; tail -c +41361 whole.ts; } >"$1"`},
-	{name: "TV: two programs", in: "in.ts", out: "out.ts", says: "Only the first picture",
+	{name: "TV: two programs", in: "in.ts", out: "out.ts", says: "Only the first video stream",
 		script: `ff $(pic 3) $(tone 3) -map 0 -map 1 -map 0 -map 1 -c:v mpeg2video -q:v 2 -c:a mp2 -program st=0:st=1 -program st=2:st=3 "$1"`},
 	{name: "an old AVI without times", in: "in.avi", out: "out.mkv", script: `ff $(pic 4) $(tone 4) -c:v mpeg4 -q:v 2 -bf 2 -c:a mp2 "$1"`},
 	{name: "into AV1", in: "in.mp4", out: "out.mkv", values: "codec=libsvtav1 crf=2", direct: "-c:v:0 libsvtav1 -preset 12 -crf 2", script: `ff $(pic 2) $h264 "$1"`},

@@ -40,7 +40,7 @@ func (c *vmCluster) transcodesThroughASleepAndAPoweroff() {
 	}
 
 	c.me("touch " + ticket)
-	recipe := strings.Replace(c.Must(c.a, "recipe", "show", "film"), "command: [ffmpeg,", fmt.Sprintf("command: [sh, -c, %q, sh,", wait+`exec ffmpeg "$@"`), 1)
+	recipe := strings.Replace(c.Must(c.a, "recipe", "show", "film"), "[lanjobs, task, video, encode]", fmt.Sprintf("[sh, -c, %q]", wait+"exec lanjobs task video encode"), 1)
 	id := c.Must(c.a, "submit", "-q", c.JobFile("mine", recipe), in, "part=3s", "--set", "lease.ttl=5m")
 	waitsOnPC(1)
 	c.me("touch " + ticket)

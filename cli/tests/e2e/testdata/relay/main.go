@@ -8,6 +8,9 @@ import (
 	"log"
 	"net/http"
 	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
 )
 
 func main() {
@@ -15,7 +18,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	call, err := json.Marshal(append([]string{dir}, os.Args[1:]...))
+	call, err := json.Marshal(append([]string{dir, strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe")}, os.Args[1:]...))
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -23,6 +26,8 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
+	size, _ := strconv.ParseInt(answer.Header.Get("Output-Bytes"), 10, 64)
+	_, _ = io.CopyN(os.Stdout, answer.Body, size)
 	_, _ = io.Copy(os.Stderr, answer.Body)
 	if answer.StatusCode != http.StatusOK {
 		os.Exit(-1129203192) // AVERROR_ENCODER_NOT_FOUND: ffmpeg ends with its negative error codes

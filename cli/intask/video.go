@@ -1,0 +1,177 @@
+package intask
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+	taskclient "lanjobs/task/client"
+	"lanjobs/task/video"
+)
+
+// Users' copies of the recipe name these files, so they never change.
+const (
+	videoDir = "_video"
+	planFile = "plan.json"
+)
+
+func videoCommand() *command.Command {
+	return &command.Command{Name: "video", Operands: "plan|encode|join", Min: 1, Max: 1, Short: "do one stage of the recipe video", Run: inTask(taskVideo),
+		Long: `It reads the parameters of its job. To see them: lanjobs recipe show video`}
+}
+
+// videoStage is one task of the recipe video or film.
+type videoStage struct {
+	*command.Call
+	client *taskclient.Client
+	work   *video.Workspace
+}
+
+func taskVideo(ctx context.Context, c *command.Call, t *taskclient.Client) error {
+	v := videoStage{c, t, &video.Workspace{Dir: videoDir, Machine: c.Machine.Getenv("LANJOBS_NODE"),
+		Say: func(line string) { c.Screen.Say("%s", line) },
+		Progress: func(frames, total int) {
+			_ = t.Progress(ctx, fmt.Sprintf("%d/%d", frames, total), "frames") // the work goes on without it
+		}}}
+	stage := map[string]func(context.Context) error{"plan": v.plan, "encode": v.encode, "join": v.join}[c.Args[0]]
+	if stage == nil {
+		return c.Usage("unknown stage %q. Use plan, encode or join.", c.Args[0])
+	}
+	err := stage(ctx)
+	if err == nil || ctx.Err() != nil {
+		return err
+	}
+	code := exit.Bad
+	if _, refused := errors.AsType[video.Refusal](err); refused {
+		code = task.DataError
+	}
+	return &exit.Error{Code: code, Bare: true, Detail: err.Error(), Cause: err}
+}
+
+func (v videoStage) param(name string) string { return v.Machine.Getenv(task.ParamVar(name)) }
+
+// settings reads the parameters. One that the job lacks has the value with which the recipe film was released.
+func (v videoStage) settings() (s video.Settings, err error) {
+	number := func(name, otherwise string) float64 {
+		n, bad := strconv.ParseFloat(cmp.Or(v.param(name), otherwise), 64)
+		if bad != nil {
+			err = video.Refusal(fmt.Sprintf("%s=%s is no number.", name, v.param(name)))
+		}
+		return n
+	}
+	s = video.Settings{
+		Input: v.param("input__name"), Output: v.param("output"),
+		Codec: cmp.Or(v.param("codec"), "h264"), CRF: number("crf", "23"), Preset: cmp.Or(v.param("preset"), "medium"),
+		Resolution: int(number("resolution", "0")), Deinterlace: v.param("deinterlace"), Filter: v.param("filter"), Options: v.param("options"),
+		PartSeconds: number("part__seconds", "0"), Careful: v.param("careful") == "true",
+		Compatible: v.param("compatible") == "true", AllowIncomplete: v.param("allow_incomplete") != "false",
+	}
+	return s, err
+}
+
+func (v videoStage) plan(ctx context.Context) error {
+	settings, err := v.settings()
+	if err != nil {
+		return err
+	}
+	if err := v.work.Take(v.param("input")); err != nil {
+		return err
+	}
+	plan, err := v.work.Plan(ctx, settings, readyMachines(ctx))
+	if err != nil {
+		_ = os.Remove(v.work.Original()) // or lanjobs would keep it as a file of a failed task
+		return err
+	}
+	for _, note := range plan.Notes {
+		v.work.Say(note)
+	}
+	var rows []string
+	for n, part := range plan.Parts {
+		rows = append(rows, fmt.Sprintf("part %d (frames %d-%d),%d", n, part.First+1, part.First+part.Frames, part.Frames))
+	}
+	return errors.Join(
+		v.Screen.Print(fmt.Sprintf("Frames: %d. Parts: %d.", plan.Frames, len(plan.Parts))),
+		plan.Save(path.Join(videoDir, planFile)),
+		os.Chmod(v.work.Original(), 0o444), // lanjobs then links a large video into each task, and does not copy it
+		v.client.Output(ctx, "parts", strings.Join(rows, "\n")))
+}
+
+// readyMachines asks the cluster who can encode. The user of a task may not be allowed to ask, so without an answer it guesses.
+func readyMachines(ctx context.Context) (m video.Machines) {
+	const perMachine = 3 // as in the recipe
+	var list apitype.List[apitype.NodeView]
+	text, _ := exec.CommandContext(ctx, "lanjobs", "node", "ls", "-o", "json", "--timeout", "5s").Output()
+	_ = json.Unmarshal(text, &list)
+	for _, n := range list.Items {
+		if n.State == apitype.NodeReady && n.Slots > 0 {
+			m.Count++
+			m.Slots += min(n.Slots, perMachine)
+		}
+	}
+	return cmp.Or(m, video.Machines{Count: 4, Slots: 8})
+}
+
+// load reads the plan in a folder, and gives it what retry --update has changed.
+func (v videoStage) load(dir string) (*video.Plan, error) {
+	settings, err := v.settings()
+	if err != nil {
+		return nil, err
+	}
+	plan, err := video.Load(path.Join(dir, planFile))
+	if err == nil && !plan.Update(settings) {
+		return nil, video.Refusal("The parts were planned with other values. Only crf and the name of the result can still change. Start a new job.")
+	}
+	return plan, err
+}
+
+func (v videoStage) encode(ctx context.Context) error {
+	plan, err := v.load(videoDir)
+	if err != nil {
+		return err
+	}
+	n, err := strconv.Atoi(v.Machine.Getenv("LANJOBS_SHARD"))
+	if err != nil || n < 0 || n >= len(plan.Parts) {
+		return video.Refusal("The plan has no part for this shard. Compare the job file with: lanjobs recipe show video")
+	}
+	if err := v.work.Encode(ctx, plan, n); err != nil || n > 0 {
+		return err
+	}
+	return plan.Save(path.Join(v.work.PartsDir(), planFile)) // join gets the files of only one stage
+}
+
+func (v videoStage) join(ctx context.Context) error {
+	plan, err := v.load(v.work.PartsDir())
+	if err != nil {
+		return err
+	}
+	if err := v.work.Take(v.param("input")); err != nil {
+		return err
+	}
+	if err := v.work.Restore(ctx, plan); err != nil {
+		return err
+	}
+	outcome, err := v.work.Join(ctx, plan)
+	if err != nil {
+		return err
+	}
+	v.work.Say(plan.Input + ": " + outcome.Sizes() + ".")
+	for _, note := range outcome.Notes {
+		v.work.Say(note)
+	}
+	if err := os.MkdirAll(filepath.Dir(plan.Output), 0o777); err != nil {
+		return err
+	}
+	return os.Rename(v.work.Result(), plan.Output)
+}

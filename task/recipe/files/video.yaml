@@ -1,0 +1,19 @@
+# Encodes a video in parts. Audio, subtitles, chapters and metadata come from the original. It needs ffmpeg 5.1 or later.
+name: video
+description: Convert a video on all machines, for phones, Macs and browsers
+params:
+  input: {type: file, help: the video to convert}
+  output: {type: result, default: "${LANJOBS_PARAM_INPUT__STEM}-small.mp4", help: "the result: .mp4, .mov, .mkv or .ts"}
+  resolution: {type: integer, default: "", min: 16, max: 16384, help: "the shorter side in pixels, such as 1080 or 720; a video is never enlarged"}
+  codec: {default: auto, choices: [auto, h264, hevc, av1, libx264, libx265, libsvtav1], help: "auto is h264, or hevc for HDR and other 10-bit video"}
+  crf: {type: number, default: 23, min: 0, max: 63, help: a lower number gives better quality and a larger file}
+  preset: {default: medium, choices: [ultrafast, superfast, veryfast, faster, fast, medium, slow, slower, veryslow], help: a slower one gives a smaller file}
+  deinterlace: {default: auto, choices: [auto, "true", "false"], help: remove the comb lines of TV and camcorders; auto does it if the video is marked as interlaced}
+  filter: {default: "", help: "an ffmpeg video filter, such as hqdn3d or crop=1920:800; it must keep the frame rate"}
+  options: {default: "", help: "more ffmpeg options for the video encoder, such as -tune film"}
+  compatible: {type: boolean, default: true, help: "convert colours and audio that many players refuse, to 4:2:0 and AAC"}
+  allow_incomplete: {type: boolean, default: false, help: convert a file although its end is missing}
+  careful: {type: boolean, default: false, help: decode the whole video first to count its frames; for a damaged file}
+  part: {type: duration, default: "", help: the length of a part; by default it follows from the video and the machines}
+
+#include video-stages.yml

@@ -1,0 +1,13 @@
+// Package video converts a video in parts, so that several machines can share the work. It needs ffmpeg and ffprobe 5.1 or later, and knows
+// nothing of jobs or clusters.
+//
+// A Workspace is a folder with the original. A conversion has three steps, which may run in one workspace or on different machines:
+//
+//	Plan    rehearses the result, lists the frames, and chooses the cuts
+//	Encode  makes one part: it seeks in the whole video, a little early, and keeps the frames between its cuts
+//	Join    puts the parts together with the other streams of the original, and compares the result with the original
+//
+// Only methods of Workspace and planner run programs. The decisions are functions of what ffprobe has said.
+//
+// A Refusal means that no machine can do the work. After any other error, a machine with another ffmpeg may succeed.
+package video

@@ -1,0 +1,149 @@
+package video
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+)
+
+// Outcome describes a finished conversion.
+type Outcome struct {
+	Before, After int64    // the bytes of the original and of the result
+	Notes         []string // those of the plan, and later ones
+}
+
+// Restore does to a fresh copy of the original what Plan has done to its own. Join needs that in another workspace than that of Plan.
+func (w *Workspace) Restore(ctx context.Context, p *Plan) error {
+	if p.Repair == "" {
+		return nil
+	}
+	return w.repair(ctx, p.Repair)
+}
+
+// Join makes the file Result from the parts and the original, and checks it.
+func (w *Workspace) Join(ctx context.Context, p *Plan) (*Outcome, error) {
+	src, err := w.read(ctx, p.Input)
+	if err != nil {
+		return nil, w.cannot("read the original", errors.New(err.Error())) // no Refusal, because the machine of the plan has read it
+	}
+	if p.Repair != "" && src.checksumOfTimes() != p.Repaired {
+		return nil, fmt.Errorf("ffmpeg on %s closes the jumps in another way than the one that has planned the parts", w.Machine)
+	}
+	out := &Outcome{Before: p.Size, Notes: slices.Clone(p.Notes)}
+	var hvc1 bool
+	if p.Picture.Codec == x265.codec && p.Container.isQuickTime() {
+		if hvc1, err = w.unifyHeaders(ctx, p); err != nil {
+			return nil, err
+		}
+		if !hvc1 {
+			out.Notes = append(out.Notes, "Warning: Apple's players may refuse "+p.Output+", because its parts have different HEVC headers. "+
+				"Install the same ffmpeg on all machines, or make one part: part=24h")
+		}
+	}
+	lists := make([]frameList, len(p.Parts))
+	for n := range lists {
+		if lists[n], err = readFrameList(w.timesFile(n)); err != nil {
+			return nil, err
+		}
+	}
+	line := newTimeline(lists, p.Offset, src.Format.Start)
+	if err := w.mux(ctx, p, src, line, hvc1); err != nil {
+		return nil, w.cannot("join the parts", err)
+	}
+	result, err := w.readResult(ctx)
+	if err != nil {
+		return nil, w.cannot("read the result", err)
+	}
+	if err := p.check(src, result, line); err != nil {
+		return nil, fmt.Errorf("the result differs from %s: %w", p.Input, err)
+	}
+	if out.After = result.Format.Size; out.After > out.Before {
+		out.Notes = append(out.Notes, "Warning: "+p.Output+" is larger than the original. For a smaller file, raise crf= or choose another codec=")
+	}
+	return out, nil
+}
+
+// Sizes returns a text such as "48 MB became 19 MB".
+func (o *Outcome) Sizes() string { return task.Bytes(o.Before) + " became " + task.Bytes(o.After) }
+
+func (w *Workspace) readResult(ctx context.Context) (s *source, err error) {
+	s = new(source)
+	if s.media, err = w.inspect(ctx, w.Result()); err != nil {
+		return nil, err
+	}
+	s.main, _ = s.mainVideo() // without one, the check fails
+	s.listing, err = w.listPackets(ctx, w.Result(), s.main.Index)
+	return s, err
+}
+
+// unifyHeaders reports whether all parts have the same HEVC headers. The tag hvc1, which Apple's players need, promises that. For a
+// compatible result, it first encodes those parts again that another version of the encoder has made.
+func (w *Workspace) unifyHeaders(ctx context.Context, p *Plan) (_ bool, err error) {
+	headers := make([]string, len(p.Parts))
+	for n := range headers {
+		if headers[n], err = hevcHeaders(w.partFile(n)); err != nil {
+			return false, err
+		}
+	}
+	alike := func() bool { return len(slices.Compact(slices.Clone(headers))) == 1 }
+	if alike() || !p.Compatible {
+		return alike(), nil
+	}
+	w.Say("The parts have different HEVC headers, which Apple's players refuse. So " + w.Machine + " encodes some again. " +
+		"To save that time, install the same ffmpeg on all machines, or add compatible=false")
+	var own string
+	for n, has := range slices.Backward(headers) { // the last part is the shortest
+		if has == own {
+			continue
+		}
+		if err := errors.Join(os.Remove(w.partFile(n)), os.Remove(w.timesFile(n))); err != nil { // they may be links to stored files
+			return false, err
+		}
+		if err := w.Encode(ctx, p, n); err != nil {
+			return false, err
+		}
+		made, err := hevcHeaders(w.partFile(n))
+		if err != nil || own != "" && made != own { // the video itself changes, for example in its shape
+			return false, err
+		}
+		own = made
+	}
+	return true, nil
+}
+
+// mux writes the result.
+func (w *Workspace) mux(ctx context.Context, p *Plan, src *source, line *timeline, hvc1 bool) error {
+	list := w.PartsDir() + "/list"
+	if err := os.WriteFile(list, []byte(line.concatList()), 0o666); err != nil {
+		return err
+	}
+	options := slices.Concat(p.Muxing, p.fileOptions(src.media))
+	for _, k := range p.Kept {
+		if k.Way != wayCover {
+			continue
+		}
+		cover := w.file(fmt.Sprint("cover-", k.Stream))
+		if _, err := w.ffmpeg(ctx, w.input(), words("-map 0:%d -c copy -f image2", k.Stream), []string{cover}); err != nil {
+			return err
+		}
+		options = append(options, "-attach", cover)
+	}
+	// MP4 stores durations in the order of decoding. So after a pause, a frame of a part could last beyond the end of the video.
+	duration := fmt.Sprintf("if(gt(PTS*TB,%f-0.0005),%f/TB,min(DURATION,%[1]f/TB-PTS))", line.last, line.lasts)
+	filter := "setts=pts=PTS:dts=DTS:duration=" + strings.ReplaceAll(duration, ",", `\,`)
+	if hvc1 { // with this tag, the headers are only in the index
+		filter = "filter_units=remove_types=32-34," + filter
+		options = append(options, words("-tag:%d hvc1", p.place())...)
+	}
+	_, err := w.ffmpeg(ctx, words("-copyts -itsoffset %f", line.shift), w.input(), words("-itsoffset %f -f concat -i", line.begins[0]), []string{list},
+		words("-c copy -bsf:%d %s", p.place(), filter), options, []string{w.Result()})
+	if err == nil && p.OwnTags {
+		return keepOneDate(w.Result())
+	}
+	return err
+}

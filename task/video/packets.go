@@ -1,0 +1,91 @@
+package video
+
+import (
+	"context"
+	"fmt"
+	"hash/crc32"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// packet is a packet of the main video stream.
+type packet struct {
+	pts            int64   // in units of the time base; valid if hasTime
+	shown, decoded float64 // in seconds; NaN if the file does not say
+	key, hidden    bool
+}
+
+func (p packet) hasTime() bool { return !math.IsNaN(p.shown) }
+
+// track sums up the packets of a stream. Some audio streams have millions.
+type track struct {
+	packets int
+	times   []float64 // of the packets with content; an empty one only ends a subtitle
+	end     float64
+	// jumps is true if the time goes back, or forward by more than 10 s. These are ffmpeg's limits.
+	jumps      bool
+	clock      float64
+	clockIsSet bool
+}
+
+// listing has the packets of a file.
+type listing struct {
+	video  []packet
+	tracks map[int]track
+	damage string // ffprobe's warnings and errors
+}
+
+func (w *Workspace) listPackets(ctx context.Context, file string, video int) (l *listing, err error) {
+	l = &listing{tracks: map[int]track{}}
+	options := words("-v level+warning -of csv=p=0 -show_entries packet=stream_index,pts,pts_time,dts_time,duration_time,size,flags")
+	l.damage, err = run(ctx, "ffprobe", slices.Concat(lookFar, options, []string{file}), func(line string) { l.add(line, video) })
+	return l, err
+}
+
+// add reads a line of listPackets.
+func (l *listing) add(line string, video int) {
+	cells := strings.Split(line, ",")
+	index, err := strconv.Atoi(cells[0])
+	if err != nil || len(cells) < 7 {
+		return // side data has lines of its own
+	}
+	p := packet{shown: number(cells[2]), decoded: number(cells[3]), key: strings.Contains(cells[6], "K"), hidden: strings.Contains(cells[6], "D")}
+	p.pts, _ = strconv.ParseInt(cells[1], 10, 64) // hasTime tells
+	if index == video {
+		l.video = append(l.video, p)
+	}
+	t := l.tracks[index]
+	t.packets++
+	t.end = max(t.end, known(p.shown, p.decoded, 0)+known(number(cells[4]), 0))
+	if p.hasTime() && number(cells[5]) > 2 {
+		t.times = append(t.times, p.shown)
+	}
+	if !math.IsNaN(p.decoded) {
+		t.jumps = t.jumps || t.clockIsSet && (p.decoded < t.clock-0.1 || p.decoded > t.clock+10)
+		t.clock, t.clockIsSet = p.decoded, true
+	}
+	l.tracks[index] = t
+}
+
+// number returns NaN for ffprobe's N/A.
+func number(text string) float64 {
+	if n, err := strconv.ParseFloat(text, 64); err == nil {
+		return n
+	}
+	return math.NaN()
+}
+
+// known returns the first value that is not NaN, if there is one.
+func known(values ...float64) float64 {
+	return values[max(slices.IndexFunc(values, func(v float64) bool { return !math.IsNaN(v) }), 0)]
+}
+
+func (l *listing) checksumOfTimes() uint32 {
+	sum := crc32.NewIEEE()
+	for _, p := range l.video {
+		fmt.Fprintln(sum, p.pts)
+	}
+	return sum.Sum32()
+}

@@ -1,0 +1,159 @@
+package video
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+)
+
+// planVersion must rise with each change that an earlier lanjobs would misread: during an upgrade, two versions share one plan.
+const planVersion = 1
+
+// Plan has all decisions about a video. Encode and Join need nothing else but the original.
+type Plan struct {
+	Version int
+	Input   string // the name of the original
+	Asked   Settings
+	Size    int64 // its bytes
+
+	Repair   container // if set, the original needs Workspace.repair
+	Repaired uint32    // the checksum of its times after that
+
+	Stream   int // the index of the stream to encode
+	TimeBase ratio
+	Offset   float64
+	MayCrop  bool // the container can name edges to cut off
+
+	// The filters, in their order. Each may be empty.
+	Steady string // hides a change of size, at which ffmpeg would restart Filter and lose the frames in it
+	Crop   string
+	Filter string // the deinterlacer and the user's filter; they also get the frames around a part
+	Finish string // makes the size and the pixels of the result
+
+	Encoding []string // the output options for a part
+	Muxing   []string // and those for the streams of the result
+	Picture  picture  // what the result must have
+	Frames   int
+	Parts    []Part
+	layout
+}
+
+// planner has what is known while a plan is made.
+type planner struct {
+	Plan
+	w   *Workspace
+	src *source
+
+	encoder    encoder
+	first      stream // the first frame, encoded
+	fieldOrder string // set if the result is interlaced
+}
+
+// Plan decides how to convert the original. It may replace the original with a repaired copy, which Encode then needs.
+func (w *Workspace) Plan(ctx context.Context, s Settings, m Machines) (_ *Plan, err error) {
+	p := &planner{w: w}
+	p.Version, p.Asked, p.Input, p.Compatible = planVersion, s, s.Input, s.Compatible
+	if p.Output, p.Container, err = s.result(); err != nil {
+		return nil, err
+	}
+	for _, step := range []func(context.Context) error{p.readSource, p.planPicture, p.planContainer} {
+		if err := step(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return &p.Plan, p.planParts(ctx, m)
+}
+
+func (p *planner) readSource(ctx context.Context) (err error) {
+	if p.src, err = p.w.read(ctx, p.Input); err != nil {
+		return err
+	}
+	p.Size, p.Repair = p.src.Format.Size, p.src.repairAs()
+	if p.Repair != "" {
+		p.note("The times in %s jump. The jumps are closed.", p.Input)
+		streams := len(p.src.Streams)
+		if err := p.w.repair(ctx, p.Repair); err != nil {
+			return err
+		}
+		if p.src, err = p.w.read(ctx, p.Input); err != nil {
+			return err
+		}
+		if len(p.src.Streams) != streams {
+			p.note("Streams of an unknown kind are left out.")
+		}
+		p.Repaired = p.src.checksumOfTimes()
+	}
+	p.Stream, p.TimeBase, p.Offset, p.MayCrop = p.src.main.Index, p.src.main.TimeBase, p.src.offset(), p.src.isIndexed()
+	if has, promised, incomplete := p.src.shortfall(); incomplete {
+		return p.incomplete(has, promised)
+	}
+	return nil
+}
+
+func (p *planner) incomplete(has, promised float64) error {
+	text := fmt.Sprintf("%s is incomplete: it ends after %.1f of %.1f seconds.", p.Input, has, promised)
+	if !p.Asked.AllowIncomplete {
+		return refuse("%s If it is still being copied, wait. To convert what is there, add allow_incomplete=true", text)
+	}
+	p.note("Warning: %s The result lacks the rest.", text)
+	return nil
+}
+
+func (p *planner) noFrame() error { return refuse("%s has no frame that ffmpeg can decode.", p.Input) }
+
+func (p *planner) planParts(ctx context.Context, m Machines) error {
+	times, err := p.listFrames(ctx)
+	if err != nil {
+		return err
+	}
+	c := newCutter(p.src, times)
+	if p.Filter != "" {
+		c.lead = leadFrames
+	}
+	parts, longer := c.cut(m, p.Asked.PartSeconds)
+	if len(parts) > 1 { // a single part does not seek, so it saves this look
+		c.gradualKeys, err = p.hasGradualKeys(ctx)
+		parts, _ = c.cut(m, p.Asked.PartSeconds)
+	}
+	if longer {
+		p.w.Say(fmt.Sprintf("A video can have %d parts at most, so some are longer than you have asked for.", maxParts))
+	}
+	p.Frames, p.Parts = len(times), parts
+	return err
+}
+
+// Update applies settings that have changed since the plan was made, and reports whether it could apply all. Only the quality and the name
+// of the result can still change.
+func (p *Plan) Update(s Settings) bool {
+	if i := slices.Index(p.Encoding, "-crf:v"); i >= 0 {
+		p.Encoding[i+1], p.Asked.CRF = fmt.Sprint(s.CRF), s.CRF
+	}
+	if name, c, err := s.result(); err == nil && c == p.Container {
+		p.Output, p.Asked.Output = name, s.Output
+	}
+	return p.Asked == s
+}
+
+// Save writes a plan to a file.
+func (p *Plan) Save(file string) error {
+	text, err := json.Marshal(p)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, text, 0o666)
+}
+
+// Load reads what Save has written.
+func Load(file string) (*Plan, error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	p := new(Plan)
+	if err := json.Unmarshal(text, p); err != nil || p.Version > planVersion {
+		return nil, fmt.Errorf("this lanjobs cannot read the plan %s. Upgrade this machine: lanjobs help upgrade", file)
+	}
+	return p, nil
+}
