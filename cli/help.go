@@ -65,7 +65,7 @@ func helpOn(cmd *command.Command, path string) string {
 }
 
 func rootHelp(b *strings.Builder, root *command.Command) {
-	b.WriteString("First steps: lanjobs run film FILM · lanjobs run -- COMMAND · lanjobs status\n")
+	b.WriteString("First steps: lanjobs run video FILE · lanjobs run -- COMMAND · lanjobs status\n")
 	for _, s := range sections {
 		fmt.Fprintf(b, "\n%s\n", s.title)
 		for _, name := range s.names {

@@ -22,7 +22,7 @@ func RecipeGroup() *command.Command {
 			Long: `To run one: lanjobs run RECIPE VALUE… Its parameters: lanjobs run RECIPE --help`},
 		{Name: "show", Operands: "RECIPE", Min: 1, Max: 1, Short: "print the job file of a recipe", Run: runRecipeShow,
 			Long: `A recipe is an ordinary job file. To change one, save it, edit it and run the file:
-  lanjobs recipe show film > mine.yaml`},
+  lanjobs recipe show video > mine.yaml`},
 	}}
 }
 

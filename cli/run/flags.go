@@ -12,7 +12,7 @@ var Examples = []string{
 	`lanjobs run --lines urls.txt -k -- curl -sI {} > heads.txt`,
 	`lanjobs run --each '*.mov' --results '*.mp4' -- ffmpeg -i {} {/.}.mp4`,
 	`lanjobs run job.yaml`,
-	`lanjobs run film holiday.mkv crf=28`,
+	`lanjobs run video holiday.mkv crf=28`,
 }
 
 // Help explains the command.
@@ -27,7 +27,7 @@ it names. With --files or --results it runs in a private folder on any machine.
 A line on standard error tells you if a machine will work in another folder.
 
 Values follow a job file or a recipe (lanjobs recipe ls). To list those that
-it takes: lanjobs run film --help
+it takes: lanjobs run video --help
 
 The exit code is 0 if the job succeeds. Ctrl-C leaves the job running in the
 cluster. If no node runs here, the job runs in this process and Ctrl-C stops it.`
