@@ -52,9 +52,8 @@ func (l *layout) place() int {
 
 // waysFor returns the ways to try for a stream, the best first.
 func (l *layout) waysFor(s stream) []string {
-	playsEverywhere := s.Codec == "aac" || s.Codec == "mp3"
 	switch {
-	case s.Kind == kindAudio && l.Compatible && l.Container == mp4 && !playsEverywhere:
+	case s.Kind == kindAudio && l.Compatible && l.Container == mp4 && s.Codec != "aac":
 		return []string{"aac"}
 	case s.Kind == kindAudio:
 		return []string{wayCopy, "aac"}
@@ -103,7 +102,7 @@ func (l *layout) keep(s stream, try trial) (bool, error) {
 		case i > 0:
 			l.note("%s cannot hold %s. It is converted to %s.", l.Output, s, way)
 		case way != wayCopy:
-			l.note("Many players refuse %s. It is converted to %s; to keep it, add compatible=false", s, way)
+			l.note("Not all players take %s. It is converted to %s; to keep it, add compatible=false", s, way)
 		case s.Kind == kindVideo && !s.isCover():
 			l.note("Only the first video stream is encoded; %s is copied.", s)
 		}
