@@ -59,6 +59,7 @@ func templateFuncs(static map[string]string) template.FuncMap {
 		"jobTime":   jobTime,
 		"shardTime": shardTime,
 		"shardNote": shardNote,
+		"noteBelow": noteBelow,
 		"lastLines": lastLines,
 		"waiting":   func(n apitype.Counts) int { return n.Pending + n.Waiting },
 		"bytes":     task.Bytes,

@@ -47,6 +47,15 @@ func progressOf(s *apitype.ShardView) string {
 	return s.Progress
 }
 
+// noteBelow is like shardNote, but does not repeat the reason for which the shard in the row above waits.
+func noteBelow(above string, s *apitype.ShardView) string {
+	waits := s.State == task.ShardPending.String() || s.State == "waiting"
+	if note := shardNote(s); !waits || note == "" || note != above {
+		return note
+	}
+	return "as above"
+}
+
 // shardNote says in a table what the other columns do not: how far a shard is, why it waits, or what went wrong.
 func shardNote(s *apitype.ShardView) string {
 	attempt, why := "", cmp.Or(s.Why, s.Last)

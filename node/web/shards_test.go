@@ -63,3 +63,10 @@ func TestEventsNameItems(t *testing.T) {
 	}}), "/events")
 	lacks(t, page, "nas lost in/broken.mov (main/2)", "pc got in/take 4.mov and 3 more (main/4-6,9)")
 }
+
+func TestWaitingShardsDoNotRepeatTheirReason(t *testing.T) {
+	s := &apitype.ShardView{State: "pending", Why: "a is full"}
+	if noteBelow("b is full", s) != s.Why || noteBelow(s.Why, s) == s.Why {
+		t.Error("want the reason only where it differs from the one above")
+	}
+}
