@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 )
 
@@ -20,34 +21,27 @@ func (w *Workspace) Encode(ctx context.Context, p *Plan, n int) error {
 	if err := os.MkdirAll(w.PartsDir(), 0o777); err != nil {
 		return err
 	}
-	part := p.Parts[n]
-	in, filter := words("-max_error_rate 1 -copyts -itsoffset %f -noaccurate_seek -seek_timestamp 1", p.Offset), p.filterOf(part)
-	if part.Seek != nil {
-		in = append(in, words("-ss %.3f", *part.Seek)...)
+	// Only its log shows whether this ffmpeg needs ignoreCrop. Asking first costs time, so that is done only if the plan knows of edges.
+	var log string
+	if p.Crop != "" {
+		log, _ = w.ffmpeg(ctx, words("-v info -nofind_stream_info -i"), []string{w.Original()}) // without an output, it always fails
 	}
-	if p.Steady != "" {
-		in = append(in, "-reinit_filter", "0")
+	crops := showsCrop(log)
+	log, err := w.encodePart(ctx, p, n, crops)
+	if !crops && showsCrop(log) {
+		log, err = w.encodePart(ctx, p, n, true)
 	}
-	crops, err := w.cropsByItself(ctx, p)
-	if err != nil {
-		return err
+	complaints := regexp.MustCompile(`.*\[(error|fatal)\].*`).FindAllString(log, -1)
+	if isFailure(err) && len(complaints) > 0 {
+		err = failure(lastLines(complaints))
 	}
-	if crops {
-		in = append(in, ignoreCrop...)
-	}
-	if crops || p.Crop != "" { // an ffmpeg that sees the edges also computes another shape for the pixels
-		filter = chain(filter, shapeFilter(p.Picture.Shape))
-	}
-	messages, err := w.ffmpegWithProgress(ctx, part.Frames, in, w.input(),
-		[]string{"-filter_complex", fmt.Sprintf("[0:%d]%s,split[_part][_times]", p.Stream, filter)},
-		words("-map [_part] -fps_mode passthrough -enc_time_base %s -map_chapters -1 -map_metadata -1 -use_editlist 0", p.TimeBase),
-		p.Encoding, []string{w.partFile(n), "-map", "[_times]"}, frameListOptions(p.TimeBase, w.timesFile(n)))
 	if err != nil {
 		return w.cannot(fmt.Sprintf("encode part %d", n), err)
 	}
-	if messages != "" {
-		w.Say(firstLines(messages))
+	if len(complaints) > 0 {
+		w.Say(firstLines(strings.ReplaceAll(strings.Join(complaints, "\n"), "[error] ", "")))
 	}
+	part := p.Parts[n]
 	list, err := readFrameList(w.timesFile(n))
 	if err != nil || len(list.pts) == part.Frames {
 		return err
@@ -59,14 +53,26 @@ func (w *Workspace) Encode(ctx context.Context, p *Plan, n int) error {
 	return fmt.Errorf("part %d does not have its %d frames, but %d. %s", n, part.Frames, len(list.pts), advice)
 }
 
-// cropsByItself reports whether this machine's ffmpeg needs ignoreCrop for the original.
-func (w *Workspace) cropsByItself(ctx context.Context, p *Plan) (bool, error) {
-	if !p.MayCrop {
-		return false, nil
+func showsCrop(log string) bool { return matches(`(?i)frame cropping: (\[info\] )?\d+/\d+/`, log) }
+
+// encodePart runs ffmpeg, and returns its log. crops says that it would cut off the container's edges by itself.
+func (w *Workspace) encodePart(ctx context.Context, p *Plan, n int, crops bool) (string, error) {
+	part := p.Parts[n]
+	in, filter := words("-max_error_rate 1 -copyts -itsoffset %f -noaccurate_seek -seek_timestamp 1", p.Offset), p.filterOf(part)
+	if part.Seek != nil {
+		in = append(in, words("-ss %.3f", *part.Seek)...)
 	}
-	messages, err := w.ffmpeg(ctx, words("-v info -nofind_stream_info -i"), []string{w.Original()})
-	if isFailure(err) { // without an output, ffmpeg describes the input and fails
-		err = nil
+	if p.Steady != "" {
+		in = append(in, "-reinit_filter", "0")
 	}
-	return strings.Contains(strings.ToLower(messages), "  frame cropping: "), err
+	if crops {
+		in = append(in, ignoreCrop...)
+	}
+	if crops || p.Crop != "" { // an ffmpeg that sees the edges also computes another shape for the pixels
+		filter = chain(filter, shapeFilter(p.Picture.Shape))
+	}
+	return w.ffmpegWithProgress(ctx, part.Frames, words("-v level+info -nostats -hide_banner"), in, w.input(),
+		[]string{"-filter_complex", fmt.Sprintf("[0:%d]%s,split[_part][_times]", p.Stream, filter)},
+		words("-map [_part] -fps_mode passthrough -enc_time_base %s -map_chapters -1 -map_metadata -1 -use_editlist 0", p.TimeBase),
+		p.Encoding, []string{w.partFile(n), "-map", "[_times]"}, frameListOptions(p.TimeBase, w.timesFile(n)))
 }

@@ -24,7 +24,6 @@ type Plan struct {
 	Stream   int // the index of the stream to encode
 	TimeBase ratio
 	Offset   float64
-	MayCrop  bool // the container can name edges to cut off
 
 	// The filters, in their order. Each may be empty.
 	Steady string // hides a change of size, at which ffmpeg would restart Filter and lose the frames in it
@@ -85,7 +84,7 @@ func (p *planner) readSource(ctx context.Context) (err error) {
 		}
 		p.Repaired = p.src.checksumOfTimes()
 	}
-	p.Stream, p.TimeBase, p.Offset, p.MayCrop = p.src.main.Index, p.src.main.TimeBase, p.src.offset(), p.src.isIndexed()
+	p.Stream, p.TimeBase, p.Offset = p.src.main.Index, p.src.main.TimeBase, p.src.offset()
 	if has, promised, incomplete := p.src.shortfall(); incomplete {
 		return p.incomplete(has, promised)
 	}

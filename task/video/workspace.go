@@ -104,8 +104,7 @@ func run(ctx context.Context, program string, args []string, each func(line stri
 	if err == nil || ctx.Err() != nil {
 		return text, ctx.Err()
 	}
-	lines := strings.Split(text, "\n")
-	last := strings.Join(lines[max(len(lines)-8, 0):], "\n")
+	last := lastLines(strings.Split(text, "\n"))
 	machineIsAtFault := text == "" || cmd.ProcessState.ExitCode() == 127 || strings.Contains(text, "No space left")
 	if machineIsAtFault || !cmd.ProcessState.Exited() {
 		return text, fmt.Errorf("%s: %w %s", program, err, last)
@@ -119,6 +118,8 @@ func output(ctx context.Context, program string, args ...[]string) (string, erro
 	_, err := run(ctx, program, slices.Concat(words("-v error"), slices.Concat(args...)), func(line string) { text.WriteString(line + "\n") })
 	return text.String(), err
 }
+
+func lastLines(lines []string) string { return strings.Join(lines[max(len(lines)-8, 0):], "\n") }
 
 // firstLines shortens the messages of a program.
 func firstLines(messages string) string {
