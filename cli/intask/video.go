@@ -40,11 +40,11 @@ type videoStage struct {
 }
 
 func taskVideo(ctx context.Context, c *command.Call, t *taskclient.Client) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	v := videoStage{c, t, &video.Workspace{Dir: videoDir, Machine: c.Machine.Getenv("LANJOBS_NODE"),
-		Say: func(line string) { c.Screen.Say("%s", line) },
-		Progress: func(frames, total int) {
-			_ = t.Progress(ctx, fmt.Sprintf("%d/%d", frames, total), "frames") // the work goes on without it
-		}}}
+		Say:      func(line string) { c.Screen.Say("%s", line) },
+		Progress: progressReporter(ctx, t)}}
 	stage := map[string]func(context.Context) error{"plan": v.plan, "encode": v.encode, "join": v.join}[c.Args[0]]
 	if stage == nil {
 		return c.Usage("unknown stage %q. Use plan, encode or join.", c.Args[0])
@@ -58,6 +58,28 @@ func taskVideo(ctx context.Context, c *command.Call, t *taskclient.Client) error
 		code = task.DataError
 	}
 	return &exit.Error{Code: code, Bare: true, Detail: err.Error(), Cause: err}
+}
+
+// progressReporter returns a function that never waits, so that ffmpeg goes on while the cluster has no leader.
+func progressReporter(ctx context.Context, t *taskclient.Client) func(frames, total int) {
+	latest := make(chan string, 1) // newer progress replaces what waits here
+	go func() {
+		for {
+			select {
+			case done := <-latest:
+				_ = t.Progress(ctx, done, "frames") // the work goes on without it
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return func(frames, total int) {
+		select {
+		case <-latest:
+		default:
+		}
+		latest <- fmt.Sprintf("%d/%d", frames, total)
+	}
 }
 
 func (v videoStage) param(name string) string { return v.Machine.Getenv(task.ParamVar(name)) }
