@@ -145,7 +145,7 @@ func (e shardEdit) endAttempt(o task.Outcome, made *produced) {
 	verdict := e.spec.Retry.Judge(o)
 	if verdict == task.VerdictSucceeded {
 		if o.ExitCode != 0 { // record a success with a nonzero exit code, so that users see it
-			e.record(o, false)
+			e.recordSuccess(o)
 		}
 		e.succeed(made.outputs)
 	} else {
@@ -169,6 +169,18 @@ func (e shardEdit) endAttempt(o task.Outcome, made *produced) {
 		e.unstart()
 	}
 	e.refreshReady()
+}
+
+// itemsSurviveOK is the feature that a batch which succeeds with a nonzero exit code keeps what its finished items have produced.
+var itemsSurviveOK = task.Feature{Level: 7}
+
+// recordSuccess is like record, but leaves the finished items for succeed.
+func (e shardEdit) recordSuccess(o task.Outcome) {
+	taken := e.sh.extra().Taken
+	e.record(o, false)
+	if e.s.Nodes.allHave(itemsSurviveOK) {
+		e.change(func(x *Extra) { x.Taken = taken })
+	}
 }
 
 // succeed marks the shard as succeeded and records its deduplication key, so that later shards with the same key are skipped.

@@ -196,3 +196,13 @@ func TestOnlyANewClusterStoresPositions(t *testing.T) {
 		}
 	}
 }
+
+func TestBatchThatSucceedsWithANonzeroCodeKeepsItsResults(t *testing.T) {
+	st := batchStage(2, 2)
+	st.Retry.ExitCodes = task.ExitCodes{{From: 1, To: 1, Means: task.ExitOK}}
+	l, fence := startBatch(t, st, 0)
+	l.ok(1, next(0, 0, fence, 1, file("out", "1")), exit("j1", 0, 0, fence, 1))
+	if sh := l.s.Jobs.Get("j1").Shard(0, 0); sh.State != task.ShardSucceeded || len(sh.Results()) != 1 || len(sh.History()) != 1 {
+		t.Errorf("%s with the results %v and the history %v", sh.State, sh.Results(), sh.History())
+	}
+}
