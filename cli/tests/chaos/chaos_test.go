@@ -42,6 +42,9 @@ func TestChaos(t *testing.T) {
 		if judged < seeds {
 			t.Error("some seeds were interrupted, or could not start; go test -v also says why a seed was skipped")
 		}
+		for _, v := range total.Shortfalls(int(judged)) {
+			t.Error(v)
+		}
 		if len(total.Violations) > 0 {
 			t.Fail()
 		}
@@ -75,7 +78,7 @@ func needChaos(t *testing.T) context.Context {
 	if os.Geteuid() != 0 {
 		t.Fatal("make chaos needs root, for network namespaces, disks and control groups")
 	}
-	for _, tool := range []string{"ip", "tc", "nft", "nsenter", "unshare", "setsid", "mkfs.ext4", "fsfreeze", "git"} {
+	for _, tool := range []string{"ip", "tc", "nft", "nsenter", "unshare", "setsid", "mkfs.ext4", "fsfreeze", "fallocate", "git"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Fatalf("make chaos needs the program %s", tool)
 		}
@@ -131,9 +134,12 @@ func (r *chaosRun) storm(seed uint64) {
 		}
 		return ""
 	})
+	r.joinFirewalled()
 	r.submit(chaostest.Follower, dice)
 	keepSubmitting(chaostest.Moving, 7*time.Second)
 	keepSubmitting(chaostest.Cards, 10*time.Second)
+	keepSubmitting(chaostest.Hungry, 15*time.Second)
+	keepSubmitting(chaostest.Picky, 20*time.Second)
 	keepSubmitting(chaostest.List, 30*time.Second)
 	users.Go(func() { r.keepPrinting(storm, seed) })
 	r.playFaults(r.plan.Main, always)

@@ -77,7 +77,7 @@ func (r *chaosRun) fetchJobs() {
 	var jobs apitype.JobList
 	r.request("GET", "jobs?limit=10000", nil, &jobs)
 	var results []chaostest.Result
-	movable := map[task.JobID][]apitype.ShardView{}
+	histories := map[task.JobID][]apitype.ShardView{}
 	add := func(job task.JobID, name string, content []byte) *chaostest.Result {
 		fence, payload := chaostest.Unsign(content)
 		results = append(results, chaostest.Result{Job: job, Name: name, Fence: fence, Payload: chaostest.SumOf(payload)})
@@ -90,9 +90,9 @@ func (r *chaosRun) fetchJobs() {
 		switch {
 		case j.HasResults:
 			r.request("GET", fmt.Sprintf("jobs/%s/results", j.ID), nil, &files)
-		case work == chaostest.Moving:
+		case work == chaostest.Moving || work == chaostest.Hungry:
 			r.request("GET", fmt.Sprintf("jobs/%s/shards?attempts=1", j.ID), nil, &shards)
-			movable[j.ID] = shards.Items
+			histories[j.ID] = shards.Items
 		case work == chaostest.Steps || work == chaostest.Burst || work == chaostest.List:
 			r.request("GET", fmt.Sprintf("jobs/%s/shards?limit=%d", j.ID, burstShards), nil, &shards)
 		}
@@ -110,7 +110,7 @@ func (r *chaosRun) fetchJobs() {
 			}
 		}
 	}
-	r.record(func(h *chaostest.History) { h.Jobs, h.Results, h.Movable = jobs.Items, results, movable })
+	r.record(func(h *chaostest.History) { h.Jobs, h.Results, h.Shards = jobs.Items, results, histories })
 }
 
 // fetchLedgers returns the digests of all ledgers, once they have the same entries.

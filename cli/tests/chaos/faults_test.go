@@ -340,29 +340,7 @@ func (s *strike) replace(c *computer) bool {
 		return false
 	}
 	s.stop(c, syscall.SIGTERM, ofNode) // unless it has heard of its removal, and has ended
-	return s.await(func() string {
-		var token transport.TokenView
-		if c.ended() && s.removeNamesake(c) && s.request("POST", "tokens", transport.TokenBody{Uses: 1, TTLSeconds: 3600}, &token) {
-			peer := s.door()
-			s.mu.Lock()
-			at := netip.AddrPortFrom(peer.addr, uint16(s.Port))
-			s.mu.Unlock()
-			c.Spawn("join", at.String(), "--replace", "--foreground", "--token", token.Token, "--node-name", c.Name, "--listen", c.Listen)
-		}
-		if v := s.statusAt(c); v.Self == old.ID || v.LeaderName == "" || v.ID != s.latest().ID {
-			return c.Name + " has not joined again: " + harness.LastLines(c.Text(), 3)
-		}
-		return ""
-	})
-}
-
-// removeNamesake removes the member that a join has left behind whose answer was lost, as the error of the next join says. It reports
-// whether the run goes on.
-func (s *strike) removeNamesake(c *computer) bool {
-	var nodes apitype.List[apitype.NodeView]
-	s.request("GET", "nodes", nil, &nodes)
-	i := slices.IndexFunc(nodes.Items, func(n apitype.NodeView) bool { return n.Name == c.Name && n.State != apitype.NodeLeft })
-	return i < 0 || s.request("DELETE", "nodes/"+string(nodes.Items[i].ID), nil, nil)
+	return s.join(c, old.ID)
 }
 
 // upgradeBeside runs lanjobs upgrade, and plays steps from the first machine's restart on. A fault during a machine's trial rightly stops the

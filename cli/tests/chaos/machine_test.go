@@ -10,20 +10,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net"
 	"net/http"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"lanjobs/cli/tests/chaos/chaostest"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/transport"
 )
@@ -36,16 +35,19 @@ type computer struct {
 	enter []string // runs a command in its network namespace
 	tools string   // a folder at the start of its PATH
 	group string
-	image string // the file with its disk
+	limit []string // runs a command within its memory limit, if it has one
+	image string   // the file with its disk
 	addr  netip.Addr
 }
+
+const diskSize = "400M"
 
 // newComputer adds a computer that is switched on. disks is a folder in memory.
 func newComputer(w *harness.Network, name, disks string) *computer {
 	l := w.Lab
 	c := &computer{Member: w.Host(name), net: w, image: filepath.Join(disks, name)}
 	c.enter, c.tools, c.addr = c.Wrap, c.Dir+".bin", w.Addr(w.Hosts)
-	if w.Hosts%2 == 0 { // ip netns exec hides the control groups from a node, and nsenter does not
+	if w.Hosts%2 == 0 || name == chaostest.SmallMachine { // ip netns exec hides the control groups from a node, and nsenter does not
 		c.enter = []string{"nsenter", "--net=/run/netns/" + c.Space}
 	}
 	groups := "/sys/fs/cgroup/unified"
@@ -56,7 +58,14 @@ func newComputer(w *harness.Network, name, disks string) *computer {
 	l.T.Cleanup(c.discard)
 	c.check(os.Mkdir(c.group, 0o755), os.Mkdir(filepath.Join(c.group, "lanjobs-node"), 0o755), os.Mkdir(c.Dir, 0o700), os.Mkdir(c.tools, 0o700),
 		os.WriteFile(c.clockFile(), make([]byte, 16), 0o600))
-	w.Must("mkfs.ext4", "-q", "-b", "4096", "-m", "0", "-N", "16384", "-J", "size=8", c.image, "400M")
+	w.Must("mkfs.ext4", "-q", "-b", "4096", "-m", "0", "-N", "16384", "-J", "size=8", c.image, diskSize)
+	if name == chaostest.SmallMachine {
+		memory, err := l.LimitMemory(c.Space, chaostest.SmallMiB)
+		if err != nil {
+			l.T.Fatalf("make chaos needs the memory controller of cgroup v1 or v2: %v", err)
+		}
+		c.limit = memory.Enter()
+	}
 	c.boot(time.Duration(w.Hosts) * 1000 * time.Hour)
 	return c
 }
@@ -70,13 +79,17 @@ func (c *computer) check(errs ...error) {
 
 // boot mounts the disk and connects the network. The next node gets a new boot id, and a boot clock that begins at uptime.
 func (c *computer) boot(uptime time.Duration) {
+	if c.limit != nil { // the disk is in memory, which would count toward the limit of the first process that writes to it
+		c.net.Must("fallocate", "-l", diskSize, c.image)
+	}
 	c.net.Must("mount", "-o", "loop", c.image, c.Dir)
 	c.link("up")
 	var now unix.Timespec
 	id := c.Dir + ".boot"
 	c.check(os.Chmod(c.Dir, 0o700), unix.ClockGettime(unix.CLOCK_BOOTTIME, &now), os.WriteFile(id, []byte(rand.Text()), 0o600))
 	c.Wrap = slices.Concat(
-		[]string{"sh", "-ec", `echo $$ > "$0"; exec "$@"`, filepath.Join(c.group, "lanjobs-node", "cgroup.procs")},
+		harness.EnterGroup(filepath.Join(c.group, "lanjobs-node")),
+		c.limit,
 		c.enter,
 		[]string{"unshare", "--mount", "--time", "--boottime", fmt.Sprint(int64(uptime.Seconds()) - int64(now.Sec))},
 		[]string{"sh", "-ec", `mount --bind "$0" /proc/sys/kernel/random/boot_id; exec "$@"`, id},
@@ -116,7 +129,7 @@ func (c *computer) discard() {
 		harness.Pause(20 * time.Millisecond)
 	}
 	_ = syscall.Unmount(c.Dir, syscall.MNT_DETACH)
-	for _, group := range slices.Backward(c.groups()) {
+	for _, group := range slices.Backward(harness.GroupsIn(c.group)) {
 		for try := 0; errors.Is(syscall.Rmdir(group), syscall.EBUSY) && try < 100; try++ { // a process may still be on its way out
 			harness.Pause(20 * time.Millisecond)
 		}
@@ -125,17 +138,6 @@ func (c *computer) discard() {
 
 func (c *computer) control(file, value string) {
 	c.check(os.WriteFile(filepath.Join(c.group, file), []byte(value), 0))
-}
-
-// groups returns the computer's control group, and those that lanjobs has made in it.
-func (c *computer) groups() (dirs []string) {
-	_ = filepath.WalkDir(c.group, func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.IsDir() {
-			dirs = append(dirs, path)
-		}
-		return nil
-	})
-	return dirs
 }
 
 // processRole says what a process of a computer belongs to.
@@ -150,12 +152,10 @@ const (
 
 // processes returns the processes with one of the roles, or all.
 func (c *computer) processes(roles ...processRole) (found []harness.Process) {
-	for _, group := range c.groups() {
-		pids, _ := os.ReadFile(filepath.Join(group, "cgroup.procs")) // the group of an attempt may be gone
-		for pid := range strings.FieldsSeq(string(pids)) {
-			line, _ := os.ReadFile("/proc/" + pid + "/cmdline")
-			p, role := harness.Process{Words: strings.Split(strings.TrimRight(string(line), "\x00"), "\x00")}, ofTask
-			p.PID, _ = strconv.Atoi(pid)
+	for _, group := range harness.GroupsIn(c.group) {
+		for _, pid := range harness.GroupPIDs(group) {
+			line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
+			p, role := harness.Process{PID: pid, Words: strings.Split(strings.TrimRight(string(line), "\x00"), "\x00")}, ofTask
 			if slices.Contains(p.Words, "task-watcher") || strings.HasPrefix(p.Words[0], "/proc/self/fd/") {
 				role = ofWatcher
 			} else if slices.Contains(p.Words[1:], "guard") {
@@ -180,7 +180,7 @@ func (c *computer) send(sig syscall.Signal, roles ...processRole) (pids []int) {
 	return pids
 }
 
-// ended reports whether the command that was started last has ended.
+// ended reports whether the command that was started last has ended, or none was started.
 func (c *computer) ended() bool {
 	c.Mu.Lock()
 	defer c.Mu.Unlock()
@@ -188,7 +188,7 @@ func (c *computer) ended() bool {
 	case <-c.Gone:
 		return true
 	default:
-		return false
+		return c.Cmd == nil
 	}
 }
 

@@ -53,10 +53,14 @@ func newChaosRun(ctx context.Context, t *testing.T, programs chaosPrograms, plan
 	w.Must("mkdir", disks)
 	w.Must("mount", "-t", "tmpfs", "-o", "size=4g", "tmpfs", disks)
 	t.Cleanup(func() { _ = syscall.Unmount(disks, syscall.MNT_DETACH) })
-	for i := range plan.Machines {
-		c := newComputer(w, string(rune('a'+i)), disks)
-		c.Exe, c.Flags = programs.release, []string{"--slots", strconv.Itoa(chaostest.Slots)}
+	add := func(name, exe string) *computer {
+		c := newComputer(w, name, disks)
+		c.Exe, c.Flags = exe, []string{"--slots", strconv.Itoa(chaostest.Slots)}
 		r.computers = append(r.computers, c)
+		return c
+	}
+	for i := range chaostest.OpenMachines {
+		add(string(rune('a'+i)), programs.release)
 	}
 	for _, c := range r.computers[:2] {
 		c.check(os.WriteFile(filepath.Join(c.tools, "nvidia-smi"), []byte("#!/bin/sh\necho 0, GPU-"+c.Name+", Stand-in, 8192\n"), 0o700))
@@ -64,6 +68,9 @@ func newChaosRun(ctx context.Context, t *testing.T, programs chaosPrograms, plan
 	l.Exe = programs.release
 	l.Start()
 	l.Exe = programs.today
+	late := add(chaostest.FirewalledMachine, programs.today)
+	w.Firewall(late.Member, harness.Drop)
+	r.taken[late] = true // until it has joined
 	return r
 }
 
@@ -218,6 +225,9 @@ func (r *chaosRun) administer() {
 			}
 			r.mu.Unlock()
 			for _, n := range v.Nodes {
+				if n.Name == chaostest.FirewalledMachine && (n.Role == "voter" || n.Role == "leader") {
+					r.say(chaostest.Votes, n.Name, "")
+				}
 				if n.State == apitype.NodeUnstable {
 					c.ask(r.over, apiCall{method: "POST", path: "nodes/" + n.Name + "/clear"}, 10*time.Second)
 				}

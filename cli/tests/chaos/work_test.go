@@ -72,8 +72,11 @@ func newChaosJob(work chaostest.Work, dice *rand.Rand) chaosJob {
 		for i := range parts {
 			j.files[fmt.Sprintf("key/%02d", i)] = key[i*size:][:size]
 		}
-		j.keys = "files: [key]\nstages:\n- {name: first, shards: {files: ['in/*']}, results: ['mid/*'], PROGRAM}\n" +
-			"- {name: second, shards: {from: first}, results: ['out/*'], PROGRAM}"
+		// In two of three jobs, the results of the first stage are meant to cross the firewall.
+		const inside, outside = "prefer: [node=" + chaostest.FirewalledMachine + "]", "require: [node!=" + chaostest.FirewalledMachine + "]"
+		places := harness.AnyOf(dice, [2]string{}, [2]string{inside, outside}, [2]string{outside, inside})
+		j.keys = fmt.Sprintf("files: [key]\nstages:\n- {name: first, shards: {files: ['in/*']}, results: ['mid/*'], placement: {%s}, PROGRAM}\n"+
+			"- {name: second, shards: {from: first}, results: ['out/*'], placement: {%s}, PROGRAM}", places[0], places[1])
 		for i := range 1 + dice.IntN(3) {
 			input := noise(dice.IntN(harness.AnyOf(dice, 1<<10, 1<<20)))
 			j.files[fmt.Sprint("in/", i)], j.want[fmt.Sprint("out/", i)] = input, chaostest.SumOf(chaostest.Mix(chaostest.Mix(input, key), key))
@@ -98,6 +101,10 @@ func newChaosJob(work chaostest.Work, dice *rand.Rand) chaosJob {
 			j.want[fmt.Sprint("shard", i)] = chaostest.SumOf([]byte(chaostest.SumOf(line))) // the output of a shard is the checksum of its line
 		}
 		j.keys, j.files = "shards: {lines: list.txt}\nPROGRAM", map[string][]byte{"list.txt": list}
+	case chaostest.Hungry: // per_machine spreads the shards, so that each machine gets some
+		j.keys = "shards: 8\nper_machine: 1\nPROGRAM"
+	case chaostest.Picky:
+		j.keys = "shards: 30\nper_machine: 3\nPROGRAM"
 	case chaostest.Cards:
 		j.keys = fmt.Sprintf("shards: 5\nresources: {gpu: %g}\nPROGRAM", 1.0/chaostest.ShardsPerCard)
 	case chaostest.Scheduled:

@@ -25,6 +25,8 @@ const (
 	List      Work = "list"      // shards with the lines of a list that is committed in parts
 	Printing  Work = "printing"  // lists and batches whose output somebody waits for, with run -k
 	Cards     Work = "cards"     // shards that need half of a graphics card
+	Hungry    Work = "hungry"    // shards that need more memory than SmallMachine has
+	Picky     Work = "picky"     // shards that fail at once on BrokenMachine
 	Scheduled Work = "scheduled" // a schedule with a run every Period
 	Follower  Work = "follower"  // a schedule with a run after each job of Cards
 )
@@ -38,8 +40,6 @@ const (
 	Slots = 8
 	// ShardsPerCard is how many shards of Cards fit on a machine with a card.
 	ShardsPerCard = 2
-	// WeakMachine takes twice as long as the others for each step, item and file.
-	WeakMachine = "d"
 	// RequestLabel is the label of a job that names the request which submitted it.
 	RequestLabel = "request"
 )
@@ -60,6 +60,9 @@ const (
 	Finishing Verb = "finishing" // the item whose result is Name
 	Finished  Verb = "finished"  // the item whose result is Name
 	Reads     Verb = "reads"     // it got the result Name of the stage before, which fence N has made
+	Grows     Verb = "grows"     // it begins to use more memory than its machine has
+	Survives  Verb = "survives"  // the kernel has not killed it for that
+	Fails     Verb = "fails"     // it exits with code 1, because its machine is broken
 	RunsAt    Verb = "runs-at"   // it is the run for the Unix time N
 	RunsAfter Verb = "runs-after"
 )
@@ -70,6 +73,7 @@ const (
 	Applied  Verb = "applied"   // the fault Name has done its harm, and is undone
 	Thaws    Verb = "thaws"     // all processes of Machine were frozen, and go on now
 	CaughtUp Verb = "caught-up" // Machine has got a long list while its link was slow
+	Votes    Verb = "votes"     // a status lists Machine, which is firewalled, as a voter
 	Calm     Verb = "calm"      // the last fault is over
 )
 
@@ -134,7 +138,7 @@ type History struct {
 	Stuck []string
 
 	Jobs     []apitype.JobView
-	Movable  map[task.JobID][]apitype.ShardView // the shards of Moving, with their attempts
+	Shards   map[task.JobID][]apitype.ShardView // the shards of Moving and Hungry, with their attempts
 	Results  []Result
 	Replicas []Replica
 	Left     []string // processes and files that have outlived their attempts or their nodes

@@ -38,18 +38,20 @@ func (v *Verdict) checkMoves(lines []Line, events []task.Event) {
 	}
 }
 
-// checkMovesAreFree checks that each failure of a shard comes from an attempt that did not move.
-func (v *Verdict) checkMovesAreFree(h *History) {
-	for job, shards := range h.Movable {
+// checkFreeAttempts checks that no shard has used an attempt for a move, or for a failure of its machine.
+func (v *Verdict) checkFreeAttempts(h *History) {
+	for job, shards := range h.Shards {
 		for _, s := range shards {
-			failed := 0
+			failed, check := 0, FreeFailures
 			for _, a := range s.History {
-				if a.Counted && task.End(a.State) != task.EndMoved {
+				if task.End(a.State) == task.EndMoved {
+					check = FreeMoves
+				} else if a.Counted && a.Fault != task.MachineFault {
 					failed++
 				}
 			}
 			if s.Failures > failed {
-				v.violate(FreeMoves, "%s has used %d attempts, but %d have failed", shardID{job, s.Stage, s.Shard}, s.Failures, failed)
+				v.violate(check, "%s has used %d attempts, but its task has failed %d times", shardID{job, s.Stage, s.Shard}, s.Failures, failed)
 			}
 		}
 	}

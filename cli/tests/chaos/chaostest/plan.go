@@ -59,9 +59,11 @@ type Step struct {
 	Seed   uint64        // for the fault's own choices
 }
 
+// OpenMachines is how many machines start with the last release. FirewalledMachine comes after them.
+const OpenMachines = 4
+
 // Plan is what a seed chooses. The steps of each phase are played in order, two at a time.
 type Plan struct {
-	Machines  int
 	Replaced  int    // the number of the machine that Replace hits
 	Mixed     []Step // while the machines change from the last release to today's program
 	Main      []Step
@@ -80,12 +82,11 @@ func NewPlan(seed uint64) Plan {
 		return Step{Fault: f, Leader: r.IntN(3) == 0, Long: slices.Contains(long, f) || r.IntN(4) == 0, Burst: slices.Contains(bursts, f),
 			Hold: time.Duration(100+r.IntN(1500)) * time.Millisecond, Seed: r.Uint64()}
 	}
-	p := Plan{Machines: 4 + r.IntN(3)/2}
-	p.Replaced = r.IntN(p.Machines)
-	for range p.Machines {
+	p := Plan{Replaced: r.IntN(OpenMachines + 1)}
+	for range OpenMachines {
 		p.Mixed = append(p.Mixed, step(Restart))
 	}
-	p.Mixed = slices.Insert(p.Mixed, 1+r.IntN(p.Machines-1), step(oneOf(Cut, CutIn, CutOut)))
+	p.Mixed = slices.Insert(p.Mixed, 1+r.IntN(OpenMachines-1), step(oneOf(Cut, CutIn, CutOut)))
 	for _, i := range r.Perm(len(shuffled)) {
 		if f := shuffled[i]; len(p.Upgrading) < len(shuffled)/2 && !slices.Contains(notDuringUpgrade, f) {
 			p.Upgrading = append(p.Upgrading, step(f))
@@ -93,7 +94,7 @@ func NewPlan(seed uint64) Plan {
 			p.Main = append(p.Main, step(f))
 		}
 	}
-	for range 30 {
+	for range 150 {
 		p.Spare = append(p.Spare, step(oneOf(Cut, FreezeMachine, KillGuard, NewAddress, Drain)))
 	}
 	return p

@@ -23,8 +23,8 @@ func TestASeedChoosesTheOrderOfAllFaults(t *testing.T) {
 				t.Errorf("seed %d lacks %s", seed, f)
 			}
 		}
-		if restarts := slices.DeleteFunc(planned, func(f Fault) bool { return f != Restart }); len(restarts) != p.Machines {
-			t.Errorf("seed %d restarts %d of %d machines", seed, len(restarts), p.Machines)
+		if restarts := slices.DeleteFunc(planned, func(f Fault) bool { return f != Restart }); len(restarts) != OpenMachines {
+			t.Errorf("seed %d restarts %d of %d machines", seed, len(restarts), OpenMachines)
 		}
 		if slices.ContainsFunc(p.Upgrading, func(s Step) bool { return slices.Contains(notDuringUpgrade, s.Fault) }) {
 			t.Errorf("seed %d plays %s beside the upgrade", seed, faultsOf(p.Upgrading))

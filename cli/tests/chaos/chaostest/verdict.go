@@ -16,6 +16,9 @@ const (
 	NothingTwice  Check = "nothing happens twice"
 	MovesOnce     Check = "a task moves once, and only if it may"
 	FreeMoves     Check = "a move uses no attempt"
+	FreeFailures  Check = "a machine's failure uses no attempt"
+	BoundedShare  Check = "a broken machine gets a bounded share"
+	NoBlockedVote Check = "a firewalled machine never votes"
 	RightTime     Check = "no wrong clock starts a run"
 	RightFiles    Check = "result files are right"
 	RightOutput   Check = "output is whole, or the command says so"
@@ -55,6 +58,7 @@ func Judge(h *History) *Verdict {
 	v.checkCheckpoints(h.Lines)
 	v.checkLists(h.Lines)
 	v.checkItems(h.Lines)
+	v.checkMachineLines(h.Lines)
 	v.checkPrintouts(h.Printouts)
 	if len(h.Stuck) > 0 {
 		return v
@@ -66,7 +70,8 @@ func Judge(h *History) *Verdict {
 	events := v.checkReplicas(h.Replicas)
 	v.checkAudit(events)
 	v.checkMoves(h.Lines, events)
-	v.checkMovesAreFree(h)
+	v.checkFreeAttempts(h)
+	v.checkBadMachines(events)
 	v.checkSucceededStay(events)
 	for _, text := range h.Left {
 		v.violate(NothingLeft, "%s", text)

@@ -67,9 +67,10 @@ func goodHistory() *History {
 		say(Finished, "out/item", 0)
 		succeed("out/item", "item")
 
-		attempt(Files, id("f"), "first", "a", 0)
+		ends := []string{"a", FirewalledMachine}
+		attempt(Files, id("f"), "first", ends[i%2], 0)
 		say(Makes, "mid/0", 0)
-		attempt(Files, id("f"), "second", "b", 0)
+		attempt(Files, id("f"), "second", ends[1-i%2], 0)
 		say(Reads, "mid/0", int64(fence-1))
 		say(Makes, "out/0", 0)
 		succeed("out/0", "mixed")
@@ -82,6 +83,10 @@ func goodHistory() *History {
 		attempt(Moving, id("m"), "main", "a", 0)
 		attempt(Moving, id("m"), "main", "b", 0)
 		audit[len(audit)-2].End = task.EndMoved
+		attempt(Hungry, id("h"), "main", SmallMachine, 0)
+		say(Grows, "", 0)
+		attempt(Picky, id("y"), "main", BrokenMachine, 0)
+		say(Fails, "", 0)
 		attempt(List, id("l"), "main", "a", 0)
 		attempt(Cards, id("c"), "main", "a", 0)
 		succeed("", "")
@@ -96,7 +101,7 @@ func goodHistory() *History {
 		h.Lines = append(h.Lines, Line{Verb: Applied, Name: string(f)})
 	}
 	h.Lines = append(h.Lines, Line{Verb: Calm})
-	for _, name := range []string{"a", "b", "c", "d"} {
+	for _, name := range []string{"a", "b", "c", "d", "e"} {
 		h.Replicas = append(h.Replicas, Replica{Machine: name, Index: uint64(len(audit)), Digest: "same", Audit: slices.Clone(audit)})
 	}
 	return h
@@ -158,9 +163,20 @@ func TestEachCheckFindsItsFault(t *testing.T) {
 
 		{"a task moves twice", MovesOnce, func(h *History) { h.endAll(Moving, task.EndMoved) }},
 		{"a task moves without on_slow", MovesOnce, func(h *History) { h.endAll(Cards, task.EndMoved) }},
-		{"nothing moves", Enough, func(h *History) { h.endAll(Moving, task.EndExited) }},
+		{"nothing moves, by chance", "", func(h *History) { h.endAll(Moving, task.EndExited) }},
 		{"a move counts as a failure", FreeMoves, func(h *History) {
-			h.Movable = map[task.JobID][]apitype.ShardView{"m0": {{Failures: 1, History: []apitype.AttemptView{{State: "moved", Counted: true}}}}}
+			h.Shards = map[task.JobID][]apitype.ShardView{"m0": {{Failures: 1, History: []apitype.AttemptView{{State: "moved", Counted: true}}}}}
+		}},
+
+		{"a machine's failure counts", FreeFailures, func(h *History) {
+			h.Shards = map[task.JobID][]apitype.ShardView{"h0": {{Failures: 1, History: []apitype.AttemptView{{Fault: task.MachineFault, Counted: true}}}}}
+		}},
+		{"the small machine has no limit", Enough, func(h *History) { h.line(Grows, 0).Verb = Survives }},
+		{"the firewalled machine votes", NoBlockedVote, func(h *History) { h.Lines = append(h.Lines, Line{Verb: Votes}) }},
+		{"it does no work", Enough, func(h *History) {
+			for i := range h.Lines {
+				h.Lines[i].Machine = "a"
+			}
 		}},
 
 		{"an old holder acts", OneHolder, func(h *History) { h.late(Acts) }},
@@ -259,11 +275,22 @@ func TestFaultsGoOnUntilEachKindOfWorkWasDone(t *testing.T) {
 	if !WorkedEnough(goodHistory().Lines) {
 		t.Error("the good history has too little work")
 	}
-	for _, verb := range []Verb{Starts, Saved, Added, Finished, Reads, RunsAt, RunsAfter} {
+	for _, verb := range []Verb{Starts, Saved, Added, Finished, Reads, RunsAt, RunsAfter, Grows, Fails} {
 		h := goodHistory()
 		if h.drop(verb); WorkedEnough(h.Lines) {
 			t.Errorf("no line says %s, and that is enough", verb)
 		}
+	}
+}
+
+func TestOnlyManySeedsMustHaveWhatDependsOnTiming(t *testing.T) {
+	total := NewVerdict()
+	for _, f := range floors {
+		total.Counts[f.count] = f.least
+	}
+	total.Counts[Moves] = 0
+	if few, many := total.Shortfalls(manySeeds-1), total.Shortfalls(manySeeds); len(few) != 0 || len(many) != 1 {
+		t.Errorf("without a move, few seeds have %q, and many have %q", few, many)
 	}
 }
 

@@ -102,6 +102,10 @@ func (a *attempt) run(ctx context.Context) error {
 		return a.batch(ctx)
 	case work == chaostest.Printing:
 		return a.print(ctx)
+	case work == chaostest.Hungry:
+		return a.hungry()
+	case work == chaostest.Picky:
+		return a.picky()
 	case work == chaostest.Burst:
 		a.say(chaostest.Makes, "shard"+env("SHARD"), 0)
 	case work == chaostest.List:
