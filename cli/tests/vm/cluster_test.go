@@ -47,11 +47,11 @@ func (c *vmCluster) form(others []string) {
 	c.pcJoins()
 }
 
-// pcJoins makes pc a member, with a system service.
-func (c *vmCluster) pcJoins() {
+// pcJoins makes pc a member, with a system service. It returns what the commands print.
+func (c *vmCluster) pcJoins() string {
 	c.T.Helper()
 	token := c.Must(c.a, "token", "create", "-q")
-	c.me(fmt.Sprintf("echo %s | lanjobs join %s --token-file -; sudo lanjobs service install", token, c.a.Peer))
+	return c.me(fmt.Sprintf("echo %s | lanjobs join %s --token-file -; sudo lanjobs service install", token, c.a.Peer))
 }
 
 const (

@@ -31,6 +31,16 @@ var doctorSteps = []vmStep{
 	{"doctor/firewalld", (*vmCluster).curesFirewalld},
 }
 
+var selfTestSteps = []vmStep{{"doctor/test", (*vmCluster).passesTheSelfTest}}
+
+// passesTheSelfTest types lanjobs doctor --test on pc and on another machine. No remark may follow the table.
+func (c *vmCluster) passesTheSelfTest() {
+	c.T.Helper()
+	const passed = "ok\n3 passed, 0 failed, 0 skipped"
+	c.contains(c.me("lanjobs doctor --test"), passed)
+	c.contains(c.Must(c.a, "doctor", "--test"), passed)
+}
+
 // finding runs lanjobs doctor on pc until the result of a check is as wanted.
 func (c *vmCluster) finding(check, what string, wanted func(apitype.Finding) bool) (f apitype.Finding) {
 	c.T.Helper()
