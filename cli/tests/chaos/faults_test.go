@@ -70,9 +70,10 @@ func (r *chaosRun) playFaults(steps []chaostest.Step, more func() bool) {
 	for range 2 {
 		lanes.Go(func() {
 			for step := range queue {
-				if more() {
-					r.await(func() string { return r.strike(step) })
+				if r.over.Err() != nil || !more() {
+					return
 				}
+				r.await(func() string { return r.strike(step) })
 			}
 		})
 	}
