@@ -26,7 +26,7 @@ export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
 build dist cross lint test race sim: export GOGC ?= 400
 
-.PHONY: help build install uninstall dist test race sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm blender compare bench bench-files bench-film bench-unequal mutants release-check clean
+.PHONY: help build install uninstall dist test race sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm blender compare bench bench-files bench-film bench-pipe bench-unequal mutants release-check clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -102,6 +102,9 @@ bench-files: ## file transfers beside rsync, scp and cp (as root; needs rsync, s
 
 bench-film: ## the recipe film on two machines beside one ffmpeg (as root; about ten minutes; a shorter film: LENGTH=20)
 	LANJOBS_FILM_SECONDS=$(LENGTH) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestFilmSpeed -timeout 1h
+
+bench-pipe: ## run --pipe beside GNU parallel, and its memory (as root; needs 25 GB; one part: RUN=gzip or memory)
+	$(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestPipe/$(RUN)' -timeout 1h
 
 bench-unequal: ## machines of different speed (as root; needs ffmpeg and parallel; a part: RUN=scenes, film/three or link; less work: SCALE=0.1)
 	LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestUnequal/$(RUN)' -parallel 5 -timeout 1h

@@ -23,6 +23,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/task"
 	"lanjobs/task/runner"
+	"lanjobs/task/runner/feed"
 	"lanjobs/task/system/power"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"
@@ -39,6 +40,9 @@ func MainWithClock(args []string, version string, clock task.Clock) int {
 	if len(args) > 1 && args[1] == "guard" {
 		power.WithholdAlarmRight()
 		return runner.GuardMain(args[2:])
+	}
+	if len(args) > 1 && args[1] == feed.Command {
+		return feed.Main(args[2:])
 	}
 	if len(args) > 1 && args[1] == power.NoticesCommand {
 		return power.NoticesMain()

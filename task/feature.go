@@ -48,6 +48,7 @@ var Features = []Feature{
 	Parameters,
 	{Key: "on_slow", Level: 7, Used: inAnyStage(func(st *StageSpec) bool { return st.OnSlow != "" })},
 	Preferring,
+	Piping,
 }
 
 // newUses lists features that have no key or word of their own. Their Key describes them.

@@ -27,6 +27,15 @@ type Input struct {
 	TTY    bool                                  // standard input is a terminal
 	Dir    string                                // the working directory; empty if it is unknown
 	Secret func(context.Context) ([]byte, error) // reads a line from the terminal without showing it
+
+	RemoveSaved func() // set if standard input was saved in temporary files
+}
+
+// DropSaved removes the temporary files with standard input, if there are any.
+func (in *Input) DropSaved() {
+	if in.RemoveSaved != nil {
+		in.RemoveSaved()
+	}
 }
 
 // Line reads a line of standard input.

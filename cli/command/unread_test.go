@@ -15,8 +15,8 @@ func TestHasUnreadNeitherBlocksNorReads(t *testing.T) {
 	}
 	defer r.Close()
 	in := &Input{Stdin: r}
-	if in.HasUnread() {
-		t.Error("an idle pipe has data")
+	if !in.HasUnread() {
+		t.Error("a slow writer is not seen")
 	}
 	if _, err := w.WriteString("a\n"); err != nil || !in.HasUnread() {
 		t.Errorf("the data is not seen: %v", err)

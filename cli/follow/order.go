@@ -29,6 +29,7 @@ type recording struct {
 	trace
 	tracks    [2]spooled // for each stream
 	succeeded bool
+	end       *transport.OutputRecord // of its shard; only for Logs.Records
 }
 
 // maxDue is how many shards may wait to be written while a job runs.
@@ -43,7 +44,11 @@ func newOrderedPrinter(ctx context.Context, l *Logs, q stream.Query, fail func(e
 	go func() {
 		defer close(p.written)
 		defer p.spool.close()
-		p.writeDue(ctx, fail)
+		if l.Records {
+			p.writeRecords(ctx, q.Follow, fail)
+		} else {
+			p.writeDue(ctx, fail)
+		}
 	}()
 	return p
 }
@@ -104,7 +109,13 @@ func (p *orderedPrinter) endShard(ctx context.Context, rec *recording, end *tran
 	if p.NeedsSuccess && !succeeded && end.State != task.StageSkipped.String() {
 		p.losses.add(&transport.OutputRecord{Stage: end.Stage, Shard: end.Shard, State: end.State, Cause: causeNoSuccess})
 	}
+	if p.Records {
+		rec.end = new(*end)
+	}
 	if !succeeded && end.State != task.ShardFailed.String() {
+		if p.Records {
+			return p.release(ctx, rec)
+		}
 		p.free(rec)
 		return nil
 	}
@@ -114,9 +125,14 @@ func (p *orderedPrinter) endShard(ctx context.Context, rec *recording, end *tran
 	} else if end.Cause != transport.CauseItemInHand || len(rec.tracks[0]) > 0 {
 		p.losses.addDoubt(end)
 	}
-	if !rec.printed {
+	if !rec.printed && !p.Records {
 		return nil
 	}
+	return p.release(ctx, rec)
+}
+
+// release passes a shard to the goroutine that writes.
+func (p *orderedPrinter) release(ctx context.Context, rec *recording) error {
 	select {
 	case p.due <- rec:
 		return nil

@@ -84,6 +84,14 @@ func (p spooled) copyTo(w io.Writer, buffer []byte) error {
 	return nil
 }
 
+func (p spooled) reader() io.Reader {
+	parts := make([]io.Reader, len(p))
+	for i, e := range p {
+		parts[i] = io.NewSectionReader(e.file, e.from, e.to-e.from)
+	}
+	return io.MultiReader(parts...)
+}
+
 // truncate returns the first n bytes of a stream, and frees the rest.
 func (s *spool) truncate(p spooled, n int64) (head spooled) {
 	for _, e := range p {

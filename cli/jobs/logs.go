@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/follow"
+	"lanjobs/cli/run"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
@@ -32,6 +33,7 @@ The exit code is then 1 if the output can be data: it has no prefixes, and goes 
 		Flags: []command.Flag{
 			{Name: "follow", Value: false, Short: "f", Usage: "follow the output until the job has ended"},
 			{Name: "keep-order", Value: false, Short: "k", Usage: "print what run -k prints: each shard whole, in the order of the list"},
+			run.RecordsFlag,
 			{Name: "tail", Value: 0, Usage: "show only the last `N` lines of each attempt"},
 			{Name: "since", Value: time.Duration(0), Usage: "show only attempts that began within the last `TIME`"},
 			{Name: "stderr", Value: false, Usage: "show only standard error"},
@@ -46,6 +48,9 @@ func runLogs(ctx context.Context, c *command.Call) error {
 	job, ref, err := findJob(ctx, c, c.Args[0])
 	if err != nil {
 		return err
+	}
+	if printsRecords(c) && (ref.Attempt != 0 || slices.ContainsFunc([]string{"grep", "since", "stderr"}, c.Flags.IsSet)) {
+		return c.Usage("-o json prints every item with both its streams, so it cannot be used with --grep, --since, --stderr or #K.")
 	}
 	if text := c.Flags.String("grep"); text != "" {
 		return searchLogs(ctx, c, job, ref, text)
@@ -65,7 +70,7 @@ func runLogs(ctx context.Context, c *command.Call) error {
 		if jobs, err = logs.Follow(ctx, job.ID, follow.Silent(c.Screen)); err == nil {
 			reportEnd(ctx, c, &jobs[0])
 		}
-	} else if err = logs.Copy(ctx, job.ID); err == nil && logs.Attempts == 0 {
+	} else if err = logs.Copy(ctx, job.ID); err == nil && logs.Attempts == 0 && (!logs.Records || len(ref.Shards) > 0) {
 		err = explainNoAttempt(ctx, c, job, ref, single)
 	}
 	if err != nil {
@@ -83,9 +88,9 @@ func inOrder(c *command.Call) *follow.Logs {
 func logsOf(c *command.Call, job *apitype.JobView, ref task.Ref) (logs *follow.Logs, single *follow.ShardKey) {
 	single, stdout := singleShard(job, ref), &follow.Sink{Out: c.Screen.Stdout, TTY: c.Screen.OutTTY}
 	logs = &follow.Logs{API: c.API, Screen: c.Screen, Sinks: map[string]*follow.Sink{"": stdout}, Prefix: single == nil}
-	if c.Flags.Bool("keep-order") {
+	if keepsOrder(c) {
 		logs = inOrder(c)
-		logs.NeedsSuccess = true
+		logs.Records, logs.NeedsSuccess = printsRecords(c), !printsRecords(c) // a record states its failure
 	}
 	if c.Flags.Bool("stderr") {
 		logs.Sinks = map[string]*follow.Sink{"stderr": stdout}

@@ -35,6 +35,7 @@ func runRun(ctx context.Context, c *command.Call) error {
 	if detach && c.Flags.Bool("keep-order") {
 		return c.Usage("--keep-order and --detach cannot be used together: --detach prints no output.")
 	}
+	defer c.Input.DropSaved()
 	spec, err := runSpec(ctx, c)
 	if errors.Is(err, run.ErrNothingLeft) {
 		return nil

@@ -41,6 +41,7 @@ func runJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool
 	if err != nil {
 		return err
 	}
+	c.Input.DropSaved()
 	sayDeleted(c, reply)
 	note := submittedNote(reply)
 	if embedded {

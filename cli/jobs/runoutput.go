@@ -16,14 +16,22 @@ import (
 	"lanjobs/task/apitype"
 )
 
+// keepsOrder reports whether each shard's output is printed whole and in order. Only then do the bytes of a pipeline survive a lost machine.
+func keepsOrder(c *command.Call) bool {
+	inPipeline := c.Flags.Bool("pipe") || c.Flags.Bool("stdin") && !c.Screen.OutTTY
+	return c.Flags.Bool("keep-order") || printsRecords(c) || inPipeline
+}
+
+func printsRecords(c *command.Call) bool { return c.Screen.Format == "json" }
+
 // outputOf returns what prints the output of a job for lanjobs run.
 func outputOf(c *command.Call, spec *task.Spec) *follow.Logs {
 	if c.Screen.ErrTTY {
 		c.Screen.StatusLine() // before the sinks take the streams of the screen
 	}
-	if c.Flags.Bool("keep-order") {
+	if keepsOrder(c) {
 		logs := inOrder(c)
-		logs.Data = true
+		logs.Data, logs.Records = true, printsRecords(c)
 		return logs
 	}
 	several := len(spec.Stages) > 1 || spec.Stages[0].Shards > 1 || spec.Stages[0].Size > 0 || spec.Stages[0].Broadcast
@@ -36,8 +44,11 @@ func outputOf(c *command.Call, spec *task.Spec) *follow.Logs {
 // submitForReader submits a job whose output this command reads. A task can fill its log before the first request for it arrives, so the
 // submit must say that a reader is coming.
 func submitForReader(ctx context.Context, c *command.Call, spec task.Spec) (*apitype.SubmitReply, error) {
+	if v, err := c.RecentStatus(ctx); err == nil && printsRecords(c) && v.Level < follow.RecordsLevel {
+		return nil, follow.ErrNoRecords
+	}
 	spec.Reader = task.ReaderLive
-	if c.Flags.Bool("keep-order") {
+	if keepsOrder(c) {
 		spec.Reader = task.ReaderInOrder
 	}
 	if v, err := c.RecentStatus(ctx); err == nil && v.Level >= spec.Newest().Level {

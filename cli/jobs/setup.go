@@ -25,7 +25,7 @@ func setupOutputs(reasons []transport.WhyView) (lines []string) {
 // attempts that count.
 func sayFailedSetups(ctx context.Context, c *command.Call, spec *task.Spec, job *apitype.JobView) {
 	var l apitype.List[transport.WhyView]
-	if !c.Flags.Bool("keep-order") || !spec.HasSetup() || job.State != task.JobFailed || c.API.Get(ctx, Jobs.PathOf(string(job.ID), "why"), nil, &l) != nil {
+	if !keepsOrder(c) || !spec.HasSetup() || job.State != task.JobFailed || c.API.Get(ctx, Jobs.PathOf(string(job.ID), "why"), nil, &l) != nil {
 		return // the report of the failure names the command that shows it
 	}
 	for _, line := range setupOutputs(l.Items) {

@@ -174,7 +174,7 @@ func (u *update) fromCommand(ctx context.Context) error {
 	if gone := slices.DeleteFunc(slices.Clone(u.old.Files), isHere); 2*len(gone) > len(u.old.Files) {
 		return u.notHere(gone)
 	}
-	if gone := slices.DeleteFunc(slices.Clone(u.old.Stages[0].ItemFiles), isHere); len(gone) > 0 {
+	if gone := slices.DeleteFunc(slices.Clone(u.old.Stages[0].ItemFiles), isHere); len(gone) > 0 && !u.old.Stages[0].HasBlocks() {
 		return u.notHere(gone)
 	}
 	if why := run.OtherList(ctx, c, u.old); why != "" {

@@ -65,6 +65,7 @@ func Again(ctx context.Context, c *command.Call, old *task.Spec, load jobfile.Op
 	if err != nil {
 		return job, err
 	}
+	inputOf(st).attach(job.Spec)
 	if now := &job.Spec.Stages[len(job.Spec.Stages)-1]; listed.Compares(st) && !listed.Compares(now) { // this machine lacks the files, so the earlier fingerprints stay
 		now.SameFiles, now.Paths = st.SameFiles, st.Paths
 		now.Env = append(now.Env, slices.DeleteFunc(slices.Clone(st.Env), func(kv task.KV) bool { return !listed.Has([]task.KV{kv}) })...)

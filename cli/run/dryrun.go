@@ -19,7 +19,7 @@ const shownCommands = 10
 // describe returns the text of --dry-run: comments on where the job would run and what would travel, and then its first commands.
 func describe(o *options, s *surroundings, spec *task.Spec) string {
 	st := &spec.Stages[len(spec.Stages)-1]
-	lines := []string{fmt.Sprintf("# %s would run %s. Nothing was submitted.", spec.Name, howOften(st))}
+	lines := []string{fmt.Sprintf("# %s would run %s. Nothing was submitted.", spec.Name, howOften(o, st))}
 	for _, where := range places(o, s, st) {
 		lines = append(lines, "# "+where)
 	}
@@ -39,8 +39,10 @@ func describe(o *options, s *surroundings, spec *task.Spec) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-func howOften(st *task.StageSpec) string {
+func howOften(o *options, st *task.StageSpec) string {
 	switch {
+	case o.repeat == eachBlock:
+		return "for each block of standard input"
 	case st.Broadcast:
 		return "once on each machine"
 	case st.ShardsFrom != "":
@@ -102,7 +104,9 @@ func sent(spec *task.Spec, st *task.StageSpec) string {
 		}
 		parts = append(parts, fmt.Sprintf("%s (%s) to each machine", wording.FirstFew(task.Map(files, func(f task.File) string { return task.ShowFile(f.Name) }), 10, ", "), task.Bytes(size)))
 	}
-	if n := len(st.ItemFiles); n > 0 {
+	if st.HasBlocks() {
+		parts = append(parts, "standard input")
+	} else if n := len(st.ItemFiles); n > 0 {
 		parts = append(parts, fmt.Sprintf("%s (%s), each to its shard", wording.Count(n, "file"), task.Bytes(task.TotalSize(st.ItemFiles))))
 	}
 	if len(parts) == 0 {

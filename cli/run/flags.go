@@ -44,6 +44,10 @@ var Flags = []command.Flag{
 	{Name: "colsep", Usage: `columns are separated by ` + "`TEXT`" + `, such as : or \t; ' ' means any blanks`},
 	{Name: "size", Value: 0, Min: 1, Max: task.MaxShards, Usage: "give each shard `N` items, as the arguments {+}"},
 
+	{Group: "Standard input", Name: "stdin", Value: false, Usage: "give all of it to one command"},
+	{Name: "pipe", Value: false, Usage: "give each shard a block of its lines; implies -k"},
+	{Name: "block", Usage: "make blocks of `SIZE` (default: 10M)"},
+
 	{Group: "Files", Name: "files", Value: []string(nil), Names: true, Usage: "send a folder, or the files that match `GLOB`"},
 	{Name: "results", Value: []string(nil), Usage: "fetch the files that match `GLOB` when a shard is done"},
 	{Name: "optional-results", Value: []string(nil), Usage: "like --results, but `GLOB` need not match a file"},
@@ -63,13 +67,17 @@ var Flags = []command.Flag{
 	{Name: "gpu-memory", Usage: "reserve `SIZE` of one graphics card, such as 6Gi"},
 
 	{Group: "The job", Name: "keep-order", Short: "k", Value: false, Usage: "print each shard's output whole and in order, without a prefix"},
+	RecordsFlag,
 	{Name: "jobs", Short: "j", Value: 0, Usage: "run at most `N` shards at once, on all machines together"},
 	{Name: "set", Value: []string(nil), Usage: "set a `KEY=VALUE` of a job file: timeout=1h, retry.attempts=3, resources.cpu=4, env.NAME=VALUE. env.NAME alone passes on your own variable"},
 	{Name: "name", Usage: "call the job `NAME` (default: the program's name)"},
 	{Name: "detach", Value: false, Usage: "submit the job and do not wait"},
 }
 
-var forJobFiles = []string{"force", "local", "keep-order", "set", "detach"}
+// RecordsFlag is -o for the commands that print the output of tasks. It ignores LANJOBS_FORMAT, which scripts set for other commands.
+var RecordsFlag = command.Flag{Name: "output", Short: "o", Choices: []string{"text", "json"}, Usage: "`FORMAT` json: one line for each item, with its state and output"}
+
+var forJobFiles = []string{"output", "force", "local", "keep-order", "set", "detach"}
 
 // Instead tells people who type a flag of another tool how to write it here.
 var Instead = map[string]string{

@@ -77,10 +77,10 @@ func noListHint(o *options) string {
 }
 
 func stdinHint(in *command.Input, o *options) string {
-	if slices.Contains(o.sources, stdin) || !in.HasUnread() {
+	if slices.Contains(o.sources, stdin) || o.repeat.hasBlocks() || !in.HasUnread() {
 		return ""
 	}
-	return "standard input is not passed on to the command. To run it for each line, add --lines -; to send data, save it in a file and add --files FILE."
+	return "standard input is not passed on to the command. To pass it on, add --stdin; to split it into blocks, --pipe; to run the command for each line, --lines -."
 }
 
 // unsentHint is for lines or cells that name files, if the command runs in a private folder that lacks them.

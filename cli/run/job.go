@@ -46,10 +46,18 @@ func Job(ctx context.Context, c *command.Call, load jobfile.Options) (*task.Spec
 		}
 	}
 	load.List = l.forLoader()
+	var piped *input
+	if o.repeat.hasBlocks() {
+		if piped, err = saveInput(ctx, c, o, s); err != nil {
+			return nil, err
+		}
+		load.List = piped.list()
+	}
 	job, err := loadFile(c, f, s.loadOptions(load))
 	if err != nil {
 		return nil, err
 	}
+	piped.attach(job.Spec)
 	say(c, notes, job.LeftOut, job.Meanings, hints(c, o, l, s, job.Spec))
 	if notice := f.notice(o, s); notice != "" {
 		c.Screen.Say("lanjobs: %s", notice)

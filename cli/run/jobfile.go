@@ -20,6 +20,7 @@ import (
 type file struct {
 	Name            string                   `json:"name"`
 	Command         []string                 `json:"command"`
+	Stdin           string                   `json:"stdin,omitempty"`
 	Setup           string                   `json:"setup,omitempty"`
 	SetupFiles      []string                 `json:"setup_files,omitempty"`
 	Image           string                   `json:"image,omitempty"`
@@ -88,6 +89,9 @@ func newFile(o *options, l *list, s *surroundings) (*file, []string, error) {
 	}
 	if o.repeat == nTimes || o.repeat == once && !o.sets("shards", "shards.range", "shards.items", "shards.files") {
 		f.Parallelism = min(f.Parallelism, max(o.count, 1))
+	}
+	if o.repeat.hasBlocks() {
+		f.Stdin, f.Shards.Lines = "item", stdin
 	}
 	notes, err := f.fill(o, l)
 	if err != nil {

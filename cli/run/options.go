@@ -25,6 +25,8 @@ const (
 	eachLine    repeat = "lines"
 	eachRow     repeat = "csv"
 	eachMachine repeat = "all"
+	eachBlock   repeat = "pipe"
+	wholeInput  repeat = "stdin"
 )
 
 func (r repeat) hasList() bool { return r == eachFile || r == eachLine || r == eachRow }
@@ -43,6 +45,7 @@ type options struct {
 	null    bool
 	table   itemlist.TableOptions
 	size    int
+	block   string
 
 	files, results, optionalResults, setupFiles []string
 	skipExisting, force                         bool
@@ -70,9 +73,10 @@ var listKeys = map[string][]string{
 	"files": {"files"}, "results": {"results"}, "optional_results": {"optional-results"}, "setup_files": {"setup-files"},
 	"placement.require": {"require", "on", "here"}, "placement": {"require", "on", "here"}, "resources": {"gpu", "gpu-memory"},
 	"shards": listFlags, "shards.files": listFlags, "shards.items": listFlags, "shards.range": listFlags, "shards.header": {"no-header"},
+	"stdin": {"pipe", "stdin"},
 }
 
-var listFlags = []string{"shards", "each", "lines", "csv"}
+var listFlags = []string{"shards", "each", "lines", "csv", "pipe", "stdin"}
 
 // takeKeys turns the keys of --set that a flag stands for into that flag, and returns the others.
 func takeKeys(c *command.Call, set map[string]string) (map[string]string, error) {
@@ -107,7 +111,7 @@ func readOptions(c *command.Call, set map[string]string) (*options, error) {
 	f := c.Flags
 	o := &options{
 		words: c.After, dir: c.Input.Dir, set: set,
-		count: f.Int("shards"), null: f.Bool("null"), size: f.Int("size"),
+		count: f.Int("shards"), null: f.Bool("null"), size: f.Int("size"), block: f.String("block"),
 		table: itemlist.TableOptions{NoHeader: f.Bool("no-header") || set["shards.header"] == "false", Separator: f.String("colsep")},
 		files: f.StringSlice("files"), results: f.StringSlice("results"), optionalResults: f.StringSlice("optional-results"), setupFiles: f.StringSlice("setup-files"),
 		skipExisting: f.Bool("skip-existing"), force: f.Bool("force"),
@@ -116,9 +120,9 @@ func readOptions(c *command.Call, set map[string]string) (*options, error) {
 		name: f.String("name"), setup: f.String("setup"), image: f.String("image"), gpu: f.String("gpu"), gpuMemory: f.String("gpu-memory"),
 		jobs: f.Int("jobs"), keepOrder: f.Bool("keep-order"), detach: f.Bool("detach"),
 	}
-	for _, r := range []repeat{nTimes, eachFile, eachLine, eachRow, eachMachine} {
+	for _, r := range []repeat{nTimes, eachFile, eachLine, eachRow, eachMachine, eachBlock, wholeInput} {
 		switch {
-		case !f.IsSet(string(r)), r == eachMachine && !f.Bool("all"):
+		case !f.IsSet(string(r)), (r == eachMachine || r.hasBlocks()) && !f.Bool(string(r)):
 		case o.repeat != once:
 			return nil, fmt.Errorf("--%s and --%s cannot be used together: each of them says which shards the job has", r, o.repeat)
 		default:
@@ -167,6 +171,9 @@ func (o *options) checkWords() error {
 }
 
 func (o *options) checkList() error {
+	if _, err := o.blockSize(); err != nil {
+		return err
+	}
 	piped := slices.Contains(o.sources, stdin)
 	switch {
 	case slices.Contains(o.sources, ""):

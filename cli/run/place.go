@@ -56,7 +56,7 @@ func (f *file) place(o *options, l *list, s *surroundings) error {
 		f.Placement.Require = append(f.Placement.Require, "node in ("+strings.Join(sharing, ",")+")")
 	}
 	f.chooseFolder(o, s)
-	repeats := o.repeat.hasList() || o.count > 1
+	repeats := o.repeat.hasList() || o.repeat == eachBlock || o.count > 1
 	// A script may have done some work before it misses a program, and a single one is not started twice for that.
 	isScript := strings.ContainsAny(f.Command[0], `/\`) || shell.IsInterpreter(f.Command[0])
 	if s.level >= task.MissingCode.Level && len(s.machines) > 1 && !f.Broadcast && (repeats || !isScript) {
@@ -72,7 +72,7 @@ func (f *file) place(o *options, l *list, s *surroundings) error {
 // chooseFolder decides what a machine does that lacks the current folder. A command that needs the folder goes to another machine. --all,
 // and a list that names nothing in the folder, are meant for all machines, which then use an empty one.
 func (f *file) chooseFolder(o *options, s *surroundings) {
-	anywhere := !o.here && (f.Broadcast || (o.repeat == eachLine || o.repeat == eachRow) && !s.usesFolder)
+	anywhere := !o.here && (f.Broadcast || (o.repeat == eachLine || o.repeat == eachRow || o.repeat == eachBlock) && !s.usesFolder)
 	switch {
 	case !o.inCurrentFolder():
 	case anywhere && s.level >= workdirLevel:

@@ -139,7 +139,7 @@ func (a *API) routes() []route {
 			returns: many[apitype.RecipeView](), doc: "Lists the job files that are built into this member's program, with their parameters."},
 		{pattern: "GET /v1/recipes/{ref}", where: here, role: fsm.RoleViewer, handle: getRecipe,
 			returns: one[apitype.RecipeView](), doc: "Shows one recipe."},
-		{pattern: "GET /v1/jobs/{ref}/shards", where: fresh, role: fsm.RoleViewer, params: "stage shards state attempts why" + page, handle: shards.list,
+		{pattern: "GET /v1/jobs/{ref}/shards", where: fresh, role: fsm.RoleViewer, params: "stage shards state attempts why items" + page, handle: shards.list,
 			returns: many[apitype.ShardView](), doc: "Lists the job's shards."},
 		{pattern: "GET /v1/jobs/{ref}/shards/{stage}/{n}", where: fresh, role: fsm.RoleViewer, handle: shards.get,
 			returns: one[apitype.ShardView](), doc: "Returns {returns} with the shard's attempts and the reason why it is not running."},

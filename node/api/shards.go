@@ -52,7 +52,7 @@ func (q *request) shardNumber() int {
 // list answers GET /v1/jobs/{ref}/shards. A page ends early when its shards are large.
 func (h *shardHandlers) list(_ context.Context, q *request) (any, error) {
 	selected, states, attempts, explain, limit := q.selection(), q.list("state", shardStates), q.flag("attempts"), q.flag("why"), q.page()
-	last := task.ShardRef{Shard: -1}
+	withItems, last := q.flag("items"), task.ShardRef{Shard: -1}
 	q.cursor("%d.%d", &last.Stage, &last.Shard)
 	return h.find(q, func(v *view.View, j *fsm.Job) (any, error) {
 		out, bytes := newList[apitype.ShardView](v, "ShardList"), 0
@@ -71,6 +71,9 @@ func (h *shardHandlers) list(_ context.Context, q *request) (any, error) {
 			shard := v.ShardView(j, i, k, attempts)
 			if explain {
 				shard.Why, _ = reasons.Shard(k)
+			}
+			if withItems {
+				bytes += view.AddItems(&shard, j, i)
 			}
 			out.Items, last.Stage, last.Shard = append(out.Items, shard), i, k
 			bytes += view.ShardSize(&shard)

@@ -41,6 +41,12 @@ func space(dir string) (free, total int64, err error) {
 	return int64(u.Free), int64(u.Total), nil
 }
 
+// RoomIn returns how many bytes a store in a folder would still take. It may be negative.
+func RoomIn(dir string) (int64, error) {
+	free, total, err := space(dir)
+	return free - reserve(total), err
+}
+
 // leastFloor is the space that tasks leave free on a disk that other programs have filled.
 const leastFloor = 64 << 20
 

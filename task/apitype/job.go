@@ -171,6 +171,9 @@ type ShardView struct {
 	Skipped       task.JobID       `json:"skipped,omitempty"` // if the shard was skipped: the earlier job in which its shard_key succeeded
 	// Batch is set if the shard has several items. Item is then the one in hand, or else the first.
 	Batch *BatchView `json:"batch,omitempty"`
+	// With items=1, a batch lists all its items, and a shard of a table names the cells of its rows.
+	ItemList []string `json:"item_list,omitempty"`
+	Columns  []string `json:"columns,omitempty"`
 }
 
 // BatchView describes a shard that works through several items, or through its range with lanjobs task next.

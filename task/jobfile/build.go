@@ -148,6 +148,7 @@ func (l *loader) stageSpec(s *scope, set []task.KV) task.StageSpec {
 		StallTimeout: get(s, "stall_timeout", task.Millis(0)),
 		OnSleep:      onSleep(s),
 		OnYield:      onYield(s),
+		ItemIsStdin:  get(s, "stdin", "") == "item",
 		OnSlow:       onSlow(s),
 		Lease:        lease,
 		Retry:        l.retry(s),

@@ -131,6 +131,8 @@ var schema = []key{
 	{name: "results", kind: kindTexts, in: inWork, def: "[]", doc: "globs of files that are kept after a success, for later stages and lanjobs get; each must match",
 		like: `results: ["out/*"]`, also: []string{"artifacts", "outputs", "output_files", "transfer_output_files"}},
 	{name: "optional_results", kind: kindTexts, in: inWork, def: "[]", doc: "like results, but these globs need not match a file", like: `optional_results: ["out/*.srt"]`},
+	{name: "stdin", kind: kindWord, in: inWork, def: "none", words: []string{"none", "item"},
+		doc: "the task's standard input: none = empty; item = the file that the shard's item names", like: "stdin: item"},
 	{name: "workdir", kind: kindText, in: inWork, def: `""`, doc: `an absolute path or ~/PATH that exists on the machine; ${X} is its label env.X; "" = a new private directory`,
 		like: "workdir: /mnt/nas/video", also: []string{"working_dir", "working_directory", "cwd", "chdir", "dir"}},
 	{name: "missing_workdir", kind: kindWord, in: inWork, def: "fail", words: []string{"fail", "elsewhere", "private"},

@@ -32,6 +32,7 @@ var trialsByKey = map[string]keyTrial{
 	"key_window":                  {beside: "idempotency_key: a"},
 	"missing_workdir":             {beside: "workdir: /a"},
 	"name":                        {one: "c", other: "d"},
+	"stdin":                       {beside: "shards: {items: [a]}"},
 	"parallelism":                 {beside: "shards: 5"},
 	"params.p.choices":            {"[a, b]", "[a, c]", "params: {p: {default: a}}"},
 	"params.p.help":               {beside: "params: {p: {default: a}}"},

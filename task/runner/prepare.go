@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -163,6 +164,9 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	s.Own = slices.Concat(s.Own, task.GPUVars(rec.Assignment.GPUs), rec.params)
 	if made.dir != "" {
 		s.Own = append(s.Own, task.KV{Name: task.SetupDirVar, Value: made.dir})
+	}
+	if stage.HasBlocks() {
+		s.Block = filepath.Join(p.Dir, s.Item)
 	}
 	addItems(s, &rec.Assignment, stage)
 	addListed(s, &rec.Assignment, stage)

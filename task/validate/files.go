@@ -72,9 +72,9 @@ func (c *checker) travel(spec *task.Spec, i int) {
 	switch {
 	case len(s.Results) > 0:
 		c.fault("results and workdir cannot be used together", hint, "results", "optional_results", "workdir")
-	case s.FilesFrom != "" || s.ItemsTravel():
+	case s.FilesFrom != "" || s.ItemsTravel() && !s.HasBlocks():
 		c.fault("a stage with workdir cannot get the results of another stage", hint, "files.from", "shards.from", "workdir")
-	case spec.Travels(s):
+	case task.TotalSize(s.Files)+task.TotalSize(spec.Files) > 0:
 		c.fault(fmt.Sprintf("files that are sent into a workdir can have at most %d KiB in total", task.MaxFilesBytes>>10), "copy larger files into the workdir yourself, or remove workdir", "files", "workdir")
 	}
 }

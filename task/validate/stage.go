@@ -48,6 +48,9 @@ func (c *checker) stageSpec(s *task.StageSpec) {
 	if s.OnSlow != "" && s.OnSlow != task.OnSlowKeep && s.OnSlow != task.OnSlowMove {
 		c.fault(fmt.Sprintf("on_slow %s is not known", names.Quote(string(s.OnSlow))), "one of keep, move", "on_slow")
 	}
+	if hasItem := len(s.Items) > 0 || s.ShardsFrom != ""; s.ItemIsStdin && (!hasItem || s.Size > 0 || len(s.Columns) > 0) {
+		c.fault("stdin: item needs one file for each shard", "write shards: {files: [GLOB]}, without size", "stdin")
+	}
 	switch s.OnSleep {
 	case "", task.OnSleepRelease, task.OnSleepKeep, task.OnSleepFinish:
 	default:

@@ -55,6 +55,19 @@ func (v *View) ShardView(j *fsm.Job, i, k int, attempts bool) apitype.ShardView 
 	return out
 }
 
+// AddItems sets the columns of a shard and the items of a batch, and returns the size of these items.
+func AddItems(shard *apitype.ShardView, j *fsm.Job, stage int) (bytes int) {
+	spec := &j.Spec.Stages[stage]
+	shard.Columns = slices.Clone(spec.Columns)
+	if b := shard.Batch; b != nil && spec.Size > 0 {
+		shard.ItemList = slices.Clone(j.Items(stage)[b.Start : b.Start+b.Items])
+	}
+	for _, item := range shard.ItemList {
+		bytes += len(item)
+	}
+	return bytes
+}
+
 // Additional shard states that only the API shows. In the ledger, these shards are pending.
 const (
 	StateBackoff = "backoff"

@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,6 +11,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/listed"
+	"lanjobs/task/runner/feed"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/share"
 )
@@ -28,6 +30,8 @@ type Request struct {
 	Item     string         `json:"item,omitempty"`
 
 	Items []string `json:"items,omitempty"` // set instead of Item if the command gets several as arguments
+
+	Block string `json:"block,omitempty"` // the path of the item, if that is a block of standard input
 
 	// SetupDir is the folder of the stage's setup script, if it has one.
 	SetupDir string `json:"setup_dir,omitempty"`
@@ -117,6 +121,12 @@ func (s *Request) program(v *vars, dir string) (*Program, error) {
 	path, args, err := s.command(v, dir)
 	if err != nil {
 		return nil, err
+	}
+	if s.Stage.ItemIsStdin && s.Item != "" { // a setup script has no item
+		args = feed.Args(cmp.Or(s.Block, s.Item), s.Block != "", path, args)
+		if path, err = s.lookProgram(filepath.Join(s.Commands, "lanjobs"), v, dir); err != nil {
+			return nil, err
+		}
 	}
 	p := &Program{Path: path, Args: args, Env: v.environ(), Dir: dir, Item: s.Item}
 	return p, noZeroBytes(p)

@@ -1,0 +1,185 @@
+package follow
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"unicode"
+	"unicode/utf8"
+
+	"lanjobs/cli/reach"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/system/bell"
+	"lanjobs/transport"
+	"lanjobs/transport/stream"
+)
+
+// Record is the JSON line of one item. The fields stdout and stderr follow it; they may be too large for memory.
+type Record struct {
+	Job      task.JobID        `json:"job"`
+	Stage    string            `json:"stage"`
+	Shard    int               `json:"shard"`
+	Item     string            `json:"item"`
+	Cells    map[string]string `json:"cells,omitempty"`
+	Range    *task.ShardRange  `json:"range,omitempty"`
+	Batch    int               `json:"batch,omitempty"` // how many items share the attempt; the first has all its output
+	State    string            `json:"state"`
+	ExitCode *int              `json:"exit_code"`
+	Reason   string            `json:"reason,omitempty"` // how an attempt without success has ended
+	NodeName string            `json:"node_name"`
+	Seconds  float64           `json:"seconds"`
+	// Incomplete says why the output may not be all that the task has printed.
+	Incomplete string `json:"incomplete,omitempty"`
+}
+
+// writeRecords is like writeDue, for Logs.Records.
+func (p *orderedPrinter) writeRecords(ctx context.Context, follows bool, fail func(error)) {
+	w := &recordWriter{Logs: p.Logs, follows: follows, out: bufio.NewWriterSize(p.Sinks["stdout"].Out, 64<<10), in: bufio.NewReaderSize(nil, 64<<10)}
+	for rec := range p.due {
+		if ctx.Err() == nil {
+			if err := w.write(ctx, rec); err != nil {
+				fail(err)
+			}
+		}
+		p.free(rec)
+	}
+}
+
+type recordWriter struct {
+	*Logs
+	follows bool // wait for a leader as long as the job does
+	out     *bufio.Writer
+	in      *bufio.Reader
+	shards  []apitype.ShardView // the last page that was requested
+}
+
+// shard describes the shard that a record ends. It requests the following ones too.
+func (w *recordWriter) shard(ctx context.Context, end *transport.OutputRecord) (*apitype.ShardView, error) {
+	for i := range w.shards {
+		if v := &w.shards[i]; v.Stage == end.Stage && v.Shard == end.Shard && v.State == end.State && v.Fence >= end.Fence {
+			return v, nil
+		}
+	}
+	var page apitype.List[apitype.ShardView]
+	q := url.Values{"stage": {end.Stage}, "shards": {fmt.Sprintf("%d-%d", end.Shard, end.Shard+itemPage-1)}, "attempts": {"1"}, "items": {"1"}, "consistency": {"leader"}}
+	for {
+		err := w.API.Write(ctx, reach.Request{Method: http.MethodGet, Path: jobPath(w.job) + "/shards", Query: q}, &page)
+		switch {
+		case err != nil && w.follows && w.API.Retryable(err) && bell.Sleep(ctx, w.API.Clock, maxPoll):
+			continue
+		case errors.Is(err, task.ErrInvalid):
+			return nil, ErrNoRecords
+		case err != nil || len(page.Items) == 0:
+			return nil, cmp.Or(err, fmt.Errorf("shard %s has gone, because an earlier stage runs again", end.Name()))
+		}
+		w.shards = page.Items
+		return &w.shards[0], nil
+	}
+}
+
+// RecordsLevel is the level from which nodes can describe items for Logs.Records. Earlier ones cause ErrNoRecords.
+const RecordsLevel = 7
+
+var ErrNoRecords = task.NewProblem(task.ErrConflict, "-o json needs this version of lanjobs on every machine", "See: lanjobs help upgrade")
+
+// write writes the lines of one shard.
+func (w *recordWriter) write(ctx context.Context, rec *recording) error {
+	v, err := w.shard(ctx, rec.end)
+	if err != nil {
+		return err
+	}
+	r, items, tracks := recordOf(w.job, v, rec), v.ItemList, rec.tracks
+	if len(items) == 0 {
+		items = []string{v.Item}
+	}
+	for _, r.Item = range items {
+		r.Cells = cellsOf(v.Columns, r.Item)
+		head, _ := json.Marshal(r) // cannot fail: it has only text and finite numbers
+		w.out.Write(head[:len(head)-len("}")])
+		if err := cmp.Or(w.field("stdout", tracks[0]), w.field("stderr", tracks[1])); err != nil {
+			return &writeError{err}
+		}
+		w.out.WriteString("}\n")
+		tracks = [2]spooled{}
+	}
+	if err := w.out.Flush(); err != nil { // it also reports the errors of the writes before
+		return &writeError{err}
+	}
+	return nil
+}
+
+func recordOf(job task.JobID, v *apitype.ShardView, rec *recording) Record {
+	end := rec.end
+	r := Record{Job: job, Stage: v.Stage, Shard: v.Shard, Range: v.Range, Batch: len(v.ItemList), State: end.State, NodeName: cmp.Or(v.NodeName, v.PinnedName)}
+	for _, a := range v.History {
+		if a.Fence == end.Fence {
+			r.ExitCode, r.Reason, r.NodeName, r.Seconds = a.ExitCode, a.Reason, a.NodeName, a.Seconds
+		}
+	}
+	if end.State == task.ShardSucceeded.String() {
+		r.ExitCode, r.Reason = cmp.Or(r.ExitCode, new(0)), ""
+	}
+	var lost losses
+	lost.addGaps(&rec.trace, end)
+	if end.Cause != "" && end.Cause != transport.CauseItemInHand {
+		lost.add(end)
+	}
+	if len(lost.found) > 0 {
+		r.Incomplete = cmp.Or(stream.Explain(&lost.found[0]), string(lost.found[0].Cause))
+	}
+	return r
+}
+
+func cellsOf(columns []string, row string) map[string]string {
+	cells := map[string]string{}
+	for i, cell := range task.SplitRow(row) {
+		if i < len(columns) {
+			cells[columns[i]] = cell
+		}
+	}
+	return cells
+}
+
+// field writes a stream as a JSON string. Unless it is UTF-8, its exact bytes follow in a second field.
+func (w *recordWriter) field(name string, data spooled) error {
+	fmt.Fprintf(w.out, `,"%s":"`, name)
+	w.in.Reset(data.reader())
+	valid, err := escapeJSON(w.out, w.in)
+	if err == nil && !valid {
+		fmt.Fprintf(w.out, `","%s_base64":"`, name)
+		encoder := base64.NewEncoder(base64.StdEncoding, w.out)
+		_, err = io.Copy(encoder, data.reader())
+		err = cmp.Or(err, encoder.Close())
+	}
+	return cmp.Or(err, w.out.WriteByte('"'))
+}
+
+// escapeJSON writes the inside of a JSON string, with U+FFFD for each byte that is not UTF-8. It also escapes all that a terminal would obey,
+// or that Python takes for the end of a line.
+func escapeJSON(out *bufio.Writer, in io.RuneReader) (valid bool, _ error) {
+	for valid = true; ; {
+		switch r, size, err := in.ReadRune(); {
+		case err == io.EOF:
+			return valid, nil
+		case err != nil:
+			return false, err
+		case r == '\n':
+			out.WriteString(`\n`)
+		case r == '"', r == '\\':
+			out.WriteString(`\` + string(r))
+		case unicode.IsControl(r), r == '\u2028', r == '\u2029':
+			fmt.Fprintf(out, `\u%04x`, r)
+		default:
+			valid = valid && (r != utf8.RuneError || size > 1)
+			out.WriteRune(r)
+		}
+	}
+}
