@@ -1,0 +1,86 @@
+package folder
+
+import "slices"
+
+// Action is what a run does with an item.
+type Action int
+
+// The values of Action.
+const (
+	Keep     Action = iota // its results are up to date
+	Adopt                  // no record has its results, but they are as new as the source
+	Start                  // it runs
+	Continue               // the job of an earlier run has it
+	Wait                   // it is still being written
+	Skip                   // it has failed, and nothing has changed
+	Refuse                 // it cannot run until the user does something
+	LeaveOut               // it is the result of another item, or is gone
+)
+
+// facts is what the record and the files say about an item.
+type facts struct {
+	state                state
+	sameSource, sameWork bool // as in the record
+	hasJob               bool
+	passed               bool // this work in place has led to the source's content
+	complete             bool // all results exist
+	results              []found
+}
+
+// found is the place of a result.
+type found struct {
+	content
+	shown  string
+	origin origin
+	other  string // the source that has taken it
+	fresh  bool   // it is as new as the source
+}
+
+// decide returns what happens to an item, and why. It is pure.
+func decide(x facts, force, retryFailed bool) (Action, string) {
+	same := x.sameSource && x.sameWork
+	unrecorded := x.state == stateNew || x.state == stateFailed && same // lanjobs retry may have fetched the results
+	adoptable := x.complete && !slices.ContainsFunc(x.results, func(r found) bool { return r.origin != foreign || !r.fresh })
+	switch {
+	case same && x.hasJob:
+		return Continue, "an earlier run has started it"
+	case same && x.state == stateDone && x.complete, x.passed:
+		return Keep, ""
+	case unrecorded && adoptable:
+		return Adopt, ""
+	case same && x.state == stateFailed && !retryFailed:
+		return Skip, "it has failed before"
+	}
+	for _, r := range x.results {
+		if why := r.obstacle(force); why != "" {
+			return Refuse, why
+		}
+	}
+	switch {
+	case x.state == stateNew:
+		return Start, "it is new"
+	case !x.sameSource:
+		return Start, "it has changed"
+	case !x.sameWork:
+		return Start, "the command, a parameter or a sent file has changed"
+	case x.state == stateFailed:
+		return Start, "it has failed before"
+	}
+	return Start, "a result is missing"
+}
+
+// obstacle returns why a result may not take its place, or "".
+func (r found) obstacle(force bool) string {
+	switch {
+	case r.origin == taken:
+		return r.shown + " is the result of " + r.other + ". Rename one of the two sources"
+	case force:
+	case r.origin == theSource:
+		return "its result would replace it. To allow that, add --force"
+	case r.origin == edited:
+		return r.shown + " is out of date, but somebody has changed it. Move it away, or add --force"
+	case r.origin == foreign:
+		return r.shown + " is in the way, and --sync has not made it. Move it away, or add --force"
+	}
+	return ""
+}

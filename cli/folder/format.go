@@ -1,0 +1,117 @@
+package folder
+
+import (
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"strconv"
+	"strings"
+
+	"lanjobs/task"
+)
+
+// A record is a text file: a header with the version, and then one line for each entry. A later line replaces an earlier one for the same
+// path. Each line begins with the CRC-32 of its rest, and tabs separate its fields. Paths are relative to the folder of the results, and are
+// quoted as in Go, because JSON cannot hold every file name. Later releases must read this format (testdata/record-1).
+const (
+	header  = "lanjobs sync record "
+	version = 1
+)
+
+type state string
+
+const (
+	stateNew    state = "new"    // no job has had the source
+	stateSent   state = "sent"   // a job has or had it, and not all results have arrived
+	stateDone   state = "done"   // all results have arrived
+	stateFailed state = "failed" // its task has failed
+	stateShared state = "shared" // no source, but a file that all tasks get; the entry saves reading it
+	stateFolder state = "folder" // no source, but a folder of sources; note has its inode
+)
+
+// content is a file with what it held at some time. Its sum is empty if it was not read.
+type content struct {
+	path string
+	Stamp
+	sum task.Sum
+}
+
+// entry is what a record knows about one source.
+type entry struct {
+	content
+	state   state
+	work    string     // see Line.Work
+	job     task.JobID // the job whose results are awaited
+	note    string     // the digest of the obstacle that was last reported
+	passed  []string   // after work in place: each work that has led to the new content
+	results []content
+	former  []content // earlier results that may still be in the folder
+}
+
+func (e *entry) key() string {
+	if e.state == stateShared || e.state == stateFolder {
+		return e.path + "\x00"
+	}
+	return e.path
+}
+
+func (e *entry) made() []content { return slices.Concat(e.results, e.former) }
+
+// inPlace returns the result that replaces the source.
+func (e *entry) inPlace() (content, bool) {
+	i := slices.IndexFunc(e.results, func(r content) bool { return r.path == e.path })
+	if i < 0 {
+		return content{}, false
+	}
+	return e.results[i], true
+}
+
+// The number of fields before the first content of a line, and of each content.
+const headFields, contentFields = 6, 5
+
+func (e *entry) appendLine(out []byte) []byte {
+	line := fmt.Appendf(nil, "%s\t%s\t%s\t%s\t%s\t%d", e.state, e.work, e.job, e.note, strings.Join(e.passed, ","), len(e.results))
+	for _, c := range slices.Concat([]content{e.content}, e.results, e.former) {
+		line = fmt.Appendf(line, "\t%q\t%s\t%d\t%d\t%d", c.path, c.sum, c.Size, c.Modified, c.Touched)
+	}
+	return fmt.Appendf(out, "%08x\t%s\n", crc32.ChecksumIEEE(line), line)
+}
+
+// parseLine returns nil for a damaged line.
+func parseLine(line []byte) *entry {
+	check, rest, _ := strings.Cut(string(line), "\t")
+	sum, err := strconv.ParseUint(check, 16, 32)
+	if err != nil || uint32(sum) != crc32.ChecksumIEEE(line[len(line)-len(rest):]) {
+		return nil
+	}
+	fields := slices.AppendSeq(make([]string, 0, headFields+2*contentFields), strings.SplitSeq(rest, "\t"))
+	if len(fields) <= headFields || (len(fields)-headFields)%contentFields != 0 {
+		return nil
+	}
+	valid := true
+	number := func(text string) int64 {
+		n, err := strconv.ParseInt(text, 10, 64)
+		valid = valid && err == nil
+		return n
+	}
+	parse := func(f []string) content {
+		path, err := strconv.Unquote(f[0])
+		valid = valid && err == nil
+		return content{path, Stamp{number(f[2]), number(f[3]), number(f[4])}, task.Sum(f[1])}
+	}
+	e := &entry{content: parse(fields[headFields:]), state: state(fields[0]), work: fields[1], job: task.JobID(fields[2]), note: fields[3]}
+	if fields[4] != "" {
+		e.passed = strings.Split(fields[4], ",")
+	}
+	for f := range slices.Chunk(fields[headFields+contentFields:], contentFields) {
+		if int64(len(e.results)) < number(fields[5]) {
+			e.results = append(e.results, parse(f))
+		} else {
+			e.former = append(e.former, parse(f))
+		}
+	}
+	if !valid {
+		return nil
+	}
+	return e
+}

@@ -1,0 +1,128 @@
+package folder
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"syscall"
+
+	"lanjobs/task"
+	"lanjobs/task/system/fsync"
+)
+
+// record holds the entries of one line.
+type record struct {
+	path    string
+	entries map[string]*entry
+	unsaved []*entry
+	lines   int  // in the file
+	damaged int  // lines that could not be read
+	intact  bool // the file exists, and lines can be appended to it
+}
+
+func readRecord(path string) (*record, error) {
+	r := &record{path: path, entries: map[string]*entry{}}
+	file, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return r, nil
+	} else if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	for in := bufio.NewReaderSize(file, 64<<10); ; r.lines++ {
+		line, err := in.ReadBytes('\n')
+		if err == io.EOF { // a last line without its end was cut off before anything relied on it
+			if r.lines == 0 {
+				r.damaged++
+			}
+			r.intact = len(line) == 0 && r.damaged == 0
+			return r, nil
+		} else if err != nil {
+			return nil, err
+		}
+		line = bytes.TrimRight(line, "\r\n")
+		if rest, isHeader := bytes.CutPrefix(line, []byte(header)); isHeader {
+			if n, _ := strconv.Atoi(string(rest)); n > version {
+				return nil, task.NewProblem(task.ErrConflict, path+" was written by a later version of lanjobs.", "Upgrade this machine: lanjobs help upgrade")
+			}
+		} else if e := parseLine(line); e != nil {
+			r.entries[e.key()] = e
+		} else {
+			r.damaged++
+		}
+	}
+}
+
+// get returns a copy of the entry of a source.
+func (r *record) get(path string) entry {
+	if e := r.entries[path]; e != nil {
+		return *e
+	}
+	return entry{content: content{path: path}, state: stateNew}
+}
+
+func (r *record) put(e entry) {
+	r.entries[e.key()] = &e
+	r.unsaved = append(r.unsaved, &e)
+}
+
+// save makes all entries survive a power cut. It writes the file anew when a third of its lines are outdated.
+func (r *record) save() (err error) {
+	switch {
+	case len(r.unsaved) == 0 && r.damaged == 0:
+		return nil
+	case r.intact && r.lines+len(r.unsaved) < len(r.entries)*3/2+100:
+		err = writeEntries(r.path, os.O_APPEND, "", r.unsaved)
+		r.lines += len(r.unsaved)
+	default:
+		err = r.rewrite()
+	}
+	if r.intact = err == nil; err != nil {
+		return fmt.Errorf("cannot write the record of --sync: %w", err)
+	}
+	r.unsaved, r.damaged = nil, 0
+	return nil
+}
+
+func (r *record) rewrite() error {
+	all := task.Map(slices.Sorted(maps.Keys(r.entries)), func(key string) *entry { return r.entries[key] })
+	if err := writeEntries(r.path+".new", os.O_CREATE|os.O_TRUNC, fmt.Sprint(header, version, "\n"), all); err != nil {
+		return err
+	}
+	if err := os.Rename(r.path+".new", r.path); err != nil {
+		return err
+	}
+	r.lines = len(all)
+	dir := filepath.Dir(r.path)
+	return errors.Join(SyncDir(dir), SyncDir(filepath.Dir(dir)))
+}
+
+func writeEntries(path string, flags int, first string, entries []*entry) error {
+	file, err := os.OpenFile(path, os.O_WRONLY|flags, 0o666)
+	if err != nil {
+		return err
+	}
+	out := bufio.NewWriterSize(file, 64<<10)
+	_, _ = out.WriteString(first) // Flush returns the errors
+	for _, e := range entries {
+		_, _ = out.Write(e.appendLine(out.AvailableBuffer()))
+	}
+	return errors.Join(out.Flush(), file.Sync(), file.Close())
+}
+
+// SyncDir makes the names in a user's folder survive a power cut. It is no error if the folder cannot be synced at all, as on some shares, or
+// if its owner has moved it.
+func SyncDir(dir string) error {
+	if err := fsync.Dir(dir); errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ENOSPC) {
+		return err
+	}
+	return nil
+}
