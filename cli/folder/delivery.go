@@ -35,6 +35,14 @@ func (d *Delivery) awaited(item string) (entry, bool) {
 	return e, e.job != ""
 }
 
+// Awaits reports whether the results of an item are still wanted.
+func (d *Delivery) Awaits(item string) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	_, wanted := d.awaited(item)
+	return wanted
+}
+
 // isAsSent reports whether a source is what its job got, or has been replaced by its own result.
 func (f *Folder) isAsSent(ctx context.Context, e *entry) bool {
 	if stamp, err := StampOf(f.abs(e.path)); err != nil || stamp == e.Stamp {
@@ -130,7 +138,7 @@ func (d *Delivery) Arrived(items []string) error {
 		if result, is := e.inPlace(); is {
 			e.content = result // it has no date, so the next run reads the file once
 		}
-		e.state, e.job = stateDone, ""
+		e.state, e.job, e.results = stateDone, "", task.Map(e.results, f.mark)
 		f.record.put(e)
 		f.made[e.path] = true
 		for _, r := range e.results {

@@ -71,30 +71,59 @@ func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
 // lookers is how many files are checked at once. On a share, each check waits for the network.
 const lookers = 8
 
-// findCurrent reports for each item whether it is as the record says, with all its results. It reads no file.
+// findCurrent reports for each item whether it is as the record says, with all its results. It reads no source.
 func (f *Folder) findCurrent(ctx context.Context, line Line) []bool {
 	entries := task.Map(line.Items, func(item Item) *entry { return f.record.entries[f.rel(item.Path)] })
-	current := make([]bool, len(entries))
+	current, touched := make([]bool, len(entries)), make([]bool, len(entries))
 	var all sync.WaitGroup
 	for n := range lookers {
 		all.Go(func() {
 			for i := n * len(entries) / lookers; i < (n+1)*len(entries)/lookers && ctx.Err() == nil; i++ {
 				if e := entries[i]; e != nil && e.state == stateDone && e.work == line.Work {
 					stamp, err := StampOf(line.Items[i].Path)
-					current[i] = err == nil && stamp.Same(e.Stamp) && f.exist(e.results)
+					current[i] = err == nil && stamp.Same(e.Stamp)
+					touched[i] = current[i] && slices.ContainsFunc(e.results, func(r content) bool { return r.Touched == 0 || f.mark(r) != r })
 				}
 			}
 		})
 	}
 	all.Wait()
+	for i := range entries {
+		if !touched[i] {
+			continue
+		}
+		e := *entries[i]
+		e.results = task.Map(e.results, f.mark)
+		if current[i] = f.exist(ctx, e.results); current[i] {
+			f.record.put(e)
+		}
+	}
 	return current
 }
 
-func (f *Folder) exist(results []content) bool {
-	return !slices.ContainsFunc(results, func(r content) bool {
-		_, err := StampOf(f.abs(r.path))
-		return err != nil
-	})
+// mark sets Touched of a result to a number that any change alters, or to 0 if it is missing. While that stays, it needs no closer look.
+func (f *Folder) mark(r content) content {
+	r.Touched = 0
+	if stamp, err := StampOf(f.abs(r.path)); err == nil {
+		r.Touched = stamp.Touched + stamp.Modified + stamp.Size
+	}
+	return r
+}
+
+// exist reports whether results are there. The user may have edited them, but no other line or source may have replaced them.
+func (f *Folder) exist(ctx context.Context, results []content) bool {
+	for _, r := range results {
+		if f.isGone(r.path) {
+			return false
+		}
+		replaces := func(c content) bool { return c.path == r.path && c.sum != r.sum && hasSum(ctx, f.abs(r.path), c.sum) }
+		for _, other := range f.loadOwners().byResult[r.path] {
+			if other.path != r.path && slices.ContainsFunc(other.made(), replaces) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // look gathers the facts about an item, and decides.
@@ -122,7 +151,7 @@ func (f *Folder) look(ctx context.Context, line Line, item Item) *Step {
 		}
 	}
 	if x.complete = complete; e.state == stateDone {
-		x.complete = f.exist(e.results)
+		x.complete = f.exist(ctx, e.results)
 	}
 	for _, path := range paths {
 		r := f.find(ctx, e.path, path)
@@ -167,7 +196,13 @@ func unsendable(item Item) string {
 
 // separate leaves out the items that are results of others, and lets only one item have each result.
 func (f *Folder) separate(p *Plan) {
-	isResult := map[string]bool{}
+	if len(p.Steps) == 0 {
+		return
+	}
+	isItem, isResult := map[string]bool{}, map[string]bool{}
+	for _, item := range p.line.Items {
+		isItem[f.rel(item.Path)] = true
+	}
 	for _, s := range p.Steps {
 		for _, r := range s.results {
 			if r.origin != absent && r.origin != theSource {
@@ -177,7 +212,10 @@ func (f *Folder) separate(p *Plan) {
 	}
 	first := map[string]*Step{}
 	for _, s := range p.Steps {
-		if isResult[s.source.path] {
+		// The results of other lines count too, or two lines in one folder would feed each other for ever.
+		if slices.ContainsFunc(f.owners.byResult[s.source.path], func(e *entry) bool { return e.path != s.source.path && isItem[e.path] }) {
+			s.Action, s.Why = LeaveOut, ""
+		} else if isResult[s.source.path] {
 			s.Action, s.Why = LeaveOut, "it has the name of another item's result"
 		}
 		for _, r := range s.results {

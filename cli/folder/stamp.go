@@ -17,7 +17,7 @@ type Stamp struct {
 	Size     int64
 	Modified int64 // nanoseconds since 1970
 	// Touched is the time of the last change of any kind, which no program can set back. It is 0 on Windows. A restored backup changes it
-	// too, so it counts only while a job runs.
+	// too, so it never outdates a result that has arrived.
 	Touched int64
 }
 

@@ -245,6 +245,10 @@ func endRetry(ctx context.Context, c *command.Call, j *apitype.JobView, from rea
 	if fetchesResults(c, j) {
 		required := c.Flags.Bool("force") || startedByRun(ctx, c, j)
 		results := &travel.Results{Call: c, Job: j.ID, Keep: !required, Into: c.Input.Dir, Force: c.Flags.Bool("force"), Own: c.Flags.Bool("update")}
+		var err error
+		if results.Gate, err = travel.SourcesOf(ctx, c, j.ID, results.Into, c.Clock.Wall()); err != nil {
+			return err
+		}
 		ended, err := fetchUntilEnd(ctx, c, results, from)
 		if err != nil {
 			return err

@@ -33,8 +33,8 @@ const (
 	embeddedGrace = 5 * time.Minute // longer than any sensible stop_grace; a second Ctrl-C ends the wait
 )
 
-// runEmbedded runs a job in this process, on a node that is its own cluster and opens no port.
-func runEmbedded(ctx context.Context, c *command.Call, spec *task.Spec) error {
+// runEmbedded calls work with a node in this process, which is its own cluster and opens no port.
+func runEmbedded(ctx context.Context, c *command.Call, work func(ctx context.Context, embedded bool) error) error {
 	dir, unlock, err := embeddedDir(c)
 	if err != nil {
 		return err
@@ -67,7 +67,7 @@ func runEmbedded(ctx context.Context, c *command.Call, spec *task.Spec) error {
 	if err := cancelLeftovers(ctx, c); err != nil {
 		return err
 	}
-	return runJob(ctx, c, spec, true)
+	return work(ctx, true)
 }
 
 // embeddedDir returns a data folder that no other run uses: <data-dir>-run, <data-dir>-run-2 and so on.

@@ -31,6 +31,9 @@ func loadFile(ctx context.Context, c *command.Call, f *jobFile, set, values map[
 	here := sync.OnceValue(func() surroundings { return lookAround(ctx, c) })
 	options := loadOptions(ctx, c, f.dir, set)
 	options.Values = values
+	if f.adjust != nil {
+		f.adjust(&options)
+	}
 	if c.Command.Name == "submit" {
 		stored := storedSchedules(ctx, c, f)
 		options.Earlier = func(name string) *task.Spec { return stored[name] }

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
@@ -53,6 +54,11 @@ func runGet(ctx context.Context, c *command.Call) error {
 		return explainOldNode(ctx, c, showResults(ctx, c, j, ref))
 	}
 	r := &travel.Results{Call: c, Job: j.ID, Query: shardQuery(ref), Into: c.Input.Path(cmp.Or(c.Flags.String("into"), ".")), Force: c.Flags.Bool("force"), Failed: failed}
+	if !failed {
+		if r.Gate, err = travel.SourcesOf(ctx, c, j.ID, r.Into, time.Time{}); err != nil {
+			return err
+		}
+	}
 	if c.Opt.Wait && !j.State.Final() {
 		from, err := reach.Newest(ctx, c.API)
 		if err != nil {

@@ -25,6 +25,8 @@ type jobFile struct {
 	isRecipe bool
 	params   []task.ParamDef
 	err      error // why it cannot be read
+	// adjust, if set, changes how the file is loaded.
+	adjust func(*jobfile.Options)
 }
 
 // readJobFile reads a job file. If there is no file of that name, it looks for a recipe.

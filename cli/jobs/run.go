@@ -36,6 +36,9 @@ func runRun(ctx context.Context, c *command.Call) error {
 		return c.Usage("--keep-order and --detach cannot be used together: --detach prints no output.")
 	}
 	defer c.Input.DropSaved()
+	if c.Flags.Bool("sync") {
+		return runSync(ctx, c)
+	}
 	spec, err := runSpec(ctx, c)
 	if errors.Is(err, run.ErrNothingLeft) {
 		return nil
@@ -54,13 +57,18 @@ func runRun(ctx context.Context, c *command.Call) error {
 	case detach:
 		return submit(ctx, c, []*task.Spec{spec}, nil)
 	}
+	return withNode(ctx, c, func(ctx context.Context, embedded bool) error { return runJob(ctx, c, spec, embedded) })
+}
+
+// withNode calls work when c.API leads to a node. That runs in this process if there is no other, or with --local.
+func withNode(ctx context.Context, c *command.Call, work func(ctx context.Context, embedded bool) error) error {
 	if catch := c.Host.CatchBrokenPipes; catch != nil { // so that this command can stop its job, or say that it keeps running
 		defer catch()()
 	}
-	if !local {
+	if !c.Flags.Bool("local") {
 		switch _, err := c.RecentStatus(ctx); {
 		case err == nil:
-			return runJob(ctx, c, spec, false)
+			return work(ctx, false)
 		case !errors.Is(err, transport.ErrNoNode):
 			return err
 		case c.Reach.Cluster != "":
@@ -72,31 +80,45 @@ func runRun(ctx context.Context, c *command.Call) error {
 			c.Screen.Say("lanjobs: the node of this machine does not run (start it: lanjobs restart); this job runs in this process.")
 		}
 	}
-	return runEmbedded(ctx, c, spec)
+	return runEmbedded(ctx, c, work)
+}
+
+// checkRunOperands returns an error unless the line has either a job file or a command.
+func checkRunOperands(c *command.Call) error {
+	switch {
+	case c.Dash && len(c.Args) > 0 && c.Flags.IsSet("results"):
+		return c.Usage("%q belongs to no flag. Put the pattern of --results in quotes, so that the shell leaves it alone: --results '*.txt'", c.Args[0])
+	case c.Dash && len(c.Args) > 0:
+		return c.Usage("%q and a command after \"--\" cannot be used together.", c.Args[0])
+	case c.Dash && len(c.After) == 0:
+		return c.Usage("no command after \"--\".")
+	case !c.Dash && len(c.Args) == 0:
+		return c.Usage("nothing to run: give a job file, or a command after `--`. Usage: %s", command.UsageLine(c.Command, c.Path))
+	}
+	return nil
 }
 
 // runSpec returns the job that the command line describes.
 func runSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
-	switch {
-	case c.Dash && len(c.Args) > 0 && c.Flags.IsSet("results"):
-		return nil, c.Usage("%q belongs to no flag. Put the pattern of --results in quotes, so that the shell leaves it alone: --results '*.txt'", c.Args[0])
-	case c.Dash && len(c.Args) > 0:
-		return nil, c.Usage("%q and a command after \"--\" cannot be used together.", c.Args[0])
-	case c.Dash && len(c.After) == 0:
-		return nil, c.Usage("no command after \"--\".")
-	case c.Dash:
+	if err := checkRunOperands(c); err != nil {
+		return nil, err
+	}
+	if c.Dash {
 		set, err := setPairs(c)
 		if err != nil {
 			return nil, err
 		}
 		return run.Job(ctx, c, loadOptions(ctx, c, c.Input.Dir, set))
-	case len(c.Args) == 0:
-		return nil, c.Usage("nothing to run: give a job file, or a command after `--`. Usage: %s", command.UsageLine(c.Command, c.Path))
 	}
 	given, err := readOperands(ctx, c, false)
 	if err = cmp.Or(err, run.RefuseCommandFlags(c)); err != nil {
 		return nil, err
 	}
+	return loadOne(ctx, c, given)
+}
+
+// loadOne loads a job file that must have one job.
+func loadOne(ctx context.Context, c *command.Call, given *operands) (*task.Spec, error) {
 	specs, _, err := loadAll(ctx, c, given)
 	if err != nil {
 		return nil, suggestCommand(c, &given.files[0], err)
@@ -120,8 +142,11 @@ func runSpec(ctx context.Context, c *command.Call) (*task.Spec, error) {
 func noteIdleFlags(c *command.Call, spec *task.Spec) {
 	switch {
 	case !spec.HasResults():
-		c.NoEffect("on a job without results", "force")
+		c.NoEffect("on a job without results", "force", "into")
 	case c.Flags.Bool("detach"):
+		if !c.Flags.Bool("skip-existing") {
+			c.NoEffect("with --detach, which fetches no results; give it to lanjobs get", "into")
+		}
 		c.NoEffect("with --detach, which fetches no results; give it to lanjobs get", "force")
 	}
 	if c.Flags.Bool("local") {

@@ -2,6 +2,8 @@ package jobs
 
 import (
 	"context"
+	"path/filepath"
+	"time"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/follow"
@@ -13,46 +15,35 @@ import (
 
 // runJob submits a job and shows its output until it ends. embedded is true if the node runs in this process; then Ctrl-C stops the job.
 func runJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool) error {
-	if err := checkLevel(ctx, c, spec); err != nil {
+	results := &travel.Results{Call: c, Into: resultsDir(c, spec), Force: c.Flags.Bool("force"), Own: true}
+	results.Gate = travel.WatchSources(c, spec, results.Into)
+	if err := sendJob(ctx, c, spec, embedded); err != nil {
 		return err
 	}
-	if !embedded { // without a node, results that cannot be written are saved beside the data folder
-		if err := travel.CheckWritable(spec, resultsDir(c, spec)); err != nil {
-			return err
-		}
-	}
-	if err := travel.Send(ctx, c, spec); err != nil {
-		return err
-	}
-	travel.AddDates(ctx, c, spec)
 	logs := outputOf(c, spec)
 	var reply *apitype.SubmitReply
 	var err error
 	if !embedded {
 		reply = twinToFollow(ctx, c, spec)
 	}
-	switch {
-	case reply != nil:
-	case logs.Data:
-		reply, err = submitForReader(ctx, c, *spec)
-	default:
-		reply, err = submitForResults(ctx, c, *spec)
+	if reply == nil {
+		reply, err = startJob(ctx, c, logs, spec, embedded)
+	} else if spec.HasResults() {
+		results.Gate, err = travel.SourcesOf(ctx, c, reply.ID, results.Into, time.Time{})
 	}
 	if err != nil {
 		return err
 	}
 	c.Input.DropSaved()
-	sayDeleted(c, reply)
-	note := submittedNote(reply)
-	if embedded {
-		note = screen.Optional("lanjobs: %s.", reply.Note)
+	if results.Job = reply.ID; embedded {
+		results.Rescue = filepath.Join(c.Reach.DataDir()+"-results", string(reply.ID))
 	}
-	if note != "" {
-		c.Screen.Say("%s", note)
-	}
-	jobs, err := followOutput(ctx, c, logs, reply.ID, spec, embedded)
+	jobs, err := followOutput(ctx, c, logs, spec, results)
 	if err != nil {
-		return leaveJob(ctx, c, reply, jobs, err, embedded)
+		return leaveJob(ctx, c, reply.ID, spec, jobs, err, embedded)
+	}
+	if spec.HasResults() && len(results.Done) == 0 && jobs[0].State == task.JobSucceeded {
+		c.Screen.Say("lanjobs: no file was fetched. %s", whyNoFile(spec))
 	}
 	if !embedded {
 		markSeen(ctx, c, &jobs[0])
@@ -69,4 +60,42 @@ func runJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool
 		c.Screen.Say("%s", follow.Summary(j))
 	}
 	return outcome(c, jobs, !embedded)
+}
+
+// sendJob checks that a job can run and deliver, and sends its files.
+func sendJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool) error {
+	if err := checkLevel(ctx, c, spec); err != nil {
+		return err
+	}
+	if !embedded { // without a node, results that cannot be written are saved beside the data folder
+		if err := travel.CheckWritable(spec, resultsDir(c, spec)); err != nil {
+			return err
+		}
+	}
+	if err := travel.Send(ctx, c, spec); err != nil {
+		return err
+	}
+	travel.AddDates(ctx, c, spec)
+	return nil
+}
+
+// startJob submits a job whose files were sent.
+func startJob(ctx context.Context, c *command.Call, logs *follow.Logs, spec *task.Spec, embedded bool) (*apitype.SubmitReply, error) {
+	submit := submitForResults
+	if logs.Data {
+		submit = submitForReader
+	}
+	reply, err := submit(ctx, c, *spec)
+	if err != nil {
+		return nil, err
+	}
+	sayDeleted(c, reply)
+	note := submittedNote(reply)
+	if embedded {
+		note = screen.Optional("lanjobs: %s.", reply.Note)
+	}
+	if note != "" {
+		c.Screen.Say("%s", note)
+	}
+	return reply, nil
 }

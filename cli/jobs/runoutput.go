@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"syscall"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/follow"
+	"lanjobs/cli/screen"
 	"lanjobs/cli/travel"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
@@ -62,16 +62,20 @@ func submitForReader(ctx context.Context, c *command.Call, spec task.Spec) (*api
 
 // submitForResults submits a job whose results this command waits for. Those that are made here then do not wait for a slow second copy.
 func submitForResults(ctx context.Context, c *command.Call, spec task.Spec) (*apitype.SubmitReply, error) {
-	if spec.HasResults() {
+	if spec.HasResults() && !c.Flags.Bool("upload") {
 		v, err := c.RecentStatus(ctx)
 		spec.Home.Waits = err == nil && v.Level >= task.WaitingHome.Level
 	}
 	return submitSpec(ctx, c, &spec)
 }
 
-// followOutput copies the output of a job to standard output and shows its progress on standard error. It writes result files into the
-// current folder. embedded means that the node runs inside this process.
-func followOutput(ctx context.Context, c *command.Call, logs *follow.Logs, id task.JobID, spec *task.Spec, embedded bool) ([]apitype.JobView, error) {
+// followOutput copies the output of a job to standard output and shows its progress on standard error. results names the job, and
+// copies its result files.
+func followOutput(ctx context.Context, c *command.Call, logs *follow.Logs, spec *task.Spec, results *travel.Results) ([]apitype.JobView, error) {
+	id := results.Job
+	if c.Flags.Bool("upload") && spec.Dir != "" { // the spec of an earlier run has no folder
+		travel.AwaitCopy(ctx, c, []*task.Spec{spec})
+	}
 	refused := &refusals{call: c, stage: &spec.Stages[0], by: map[string]bool{}}
 	progress := follow.Except(follow.Brief(c.Screen), func(e task.Event) bool { return refused.note(ctx, e) })
 	progress = follow.WithMoveHint(progress, func(hint string) { c.Screen.Say("lanjobs: note: %s", hint) })
@@ -79,39 +83,33 @@ func followOutput(ctx context.Context, c *command.Call, logs *follow.Logs, id ta
 		jobs, err := logs.Follow(ctx, id, progress)
 		return jobs, cmp.Or(err, refused.err)
 	}
-	results := &travel.Results{Call: c, Job: id, Into: resultsDir(c, spec), Force: c.Flags.Bool("force"), Own: true}
-	if embedded {
-		results.Rescue = filepath.Join(c.Reach.DataDir()+"-results", string(id))
-	}
 	stop := results.Follow(ctx)
 	jobs, err := logs.Follow(ctx, id, progress)
 	if stop(); err != nil {
 		return jobs, err
 	}
-	if err = results.Finish(ctx); err == nil && len(results.Done) == 0 && jobs[0].State == task.JobSucceeded {
-		c.Screen.Say("lanjobs: no file was fetched. %s", whyNoFile(spec))
-	}
-	return jobs, cmp.Or(err, refused.err)
+	return jobs, cmp.Or(results.Finish(ctx), refused.err)
 }
 
 // brokenPipe is the exit code that a shell reports for a program that SIGPIPE has ended.
 const brokenPipe = 128 + 13
 
 // leaveJob returns the error of a run that err has ended early. It stops the job if its node runs in this process.
-func leaveJob(ctx context.Context, c *command.Call, job *apitype.SubmitReply, last []apitype.JobView, err error, embedded bool) error {
+func leaveJob(ctx context.Context, c *command.Call, id task.JobID, spec *task.Spec, last []apitype.JobView, err error, embedded bool) error {
 	ended, unwritten := len(last) > 0 && last[0].State.Final(), follow.CannotWrite(err)
 	if ctx.Err() == nil && !unwritten {
 		return err
 	}
-	fate, hint := "job "+string(job.ID)+" keeps running", "stop it: lanjobs cancel "+string(job.ID)
+	fate, hint := "job "+string(id)+" keeps running", "stop it: lanjobs cancel "+string(id)
 	switch {
 	case ended:
-		fate, hint = job.Name+" has ended, but not all of its output or results were written", ""
+		fate, hint = spec.Name+" has ended, but not all of its output or results were written", ""
 	case embedded:
-		stopJob(ctx, c, job.ID)
-		fate, hint = job.Name+" was stopped", ""
+		stopJob(ctx, c, id)
+		fate, hint = spec.Name+" was stopped", ""
 	case !unwritten:
-		return stoppedWaiting(ctx, c, []task.JobID{job.ID}, err)
+		sayWhatStays(c, id, spec)
+		return stoppedWaiting(ctx, c, []task.JobID{id}, err)
 	}
 	switch {
 	case !unwritten:
@@ -122,4 +120,20 @@ func leaveJob(ctx context.Context, c *command.Call, job *apitype.SubmitReply, la
 		return exit.Silently(brokenPipe)
 	}
 	return &exit.Error{Code: brokenPipe, Detail: "the reader of the output has closed the pipe; " + fate + ".", Hint: hint}
+}
+
+// sayWhatStays says what a job that keeps running still needs from this machine.
+func sayWhatStays(c *command.Call, id task.JobID, spec *task.Spec) {
+	switch {
+	case spec.Home.Offer != "":
+		c.Screen.Say("lanjobs: the job reads its files from this machine, and stands still while that sleeps or is off. To send all files first: lanjobs run --upload")
+	case len(spec.StoredFiles()) > 0 && !c.Flags.Bool("upload") && !c.Reach.UsesLogin():
+		c.Screen.Say("lanjobs: the job's files may be only on this machine, so keep it awake. To copy them to another one first: lanjobs run --upload")
+	}
+	switch into := c.Flags.String("into"); {
+	case c.Flags.Bool("sync"):
+		c.Screen.Say("lanjobs: to fetch the results and do the rest, type the same line again.")
+	case spec.HasResults():
+		c.Screen.Say("lanjobs: to fetch the results: lanjobs get %s --wait%s", id, screen.Optional(" --into %s", task.ShowFile(cmp.Or(spec.Into, into))))
+	}
 }

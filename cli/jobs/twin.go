@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/travel"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )
@@ -24,15 +25,27 @@ func twinToFollow(ctx context.Context, c *command.Call, spec *task.Spec) *apityp
 	if spec.IdempotencyKey != "" || c.API.Get(ctx, Jobs.Path, query, &jobs) != nil { // the submit reports what is wrong with the node
 		return nil
 	}
+	shared, all := 0, len(spec.Stages[0].Items)
 	i := slices.IndexFunc(jobs.Items, func(j apitype.JobView) bool {
-		return !j.State.Final() && sameSize(&j, spec) && doesTheSame(ctx, c, &j, spec)
+		switch {
+		case j.State.Final():
+			return false
+		case sameSize(&j, spec) && doesTheSame(ctx, c, &j, spec):
+			shared = all
+			return true
+		}
+		shared = sharedItems(ctx, c, &j, spec)
+		return shared > 0
 	})
 	if i < 0 {
 		return nil
 	}
 	twin := &jobs.Items[i]
 	state := fmt.Sprintf("lanjobs: the same job is still %s as %s (%d/%d done).", twin.State, twin.ID, twin.Work().Succeeded, twin.Work().Total)
-	if !c.Input.TTY || !c.Screen.ErrTTY {
+	if shared < all {
+		state += fmt.Sprintf(" It has %d of these %d items.", shared, all)
+	}
+	if shared < all || !c.Input.TTY || !c.Screen.ErrTTY {
 		c.Screen.Say("%s This one runs as well. To stop the other: lanjobs cancel %s", state, twin.ID)
 		return nil
 	}
@@ -69,6 +82,49 @@ func doesTheSame(ctx context.Context, c *command.Call, j *apitype.JobView, spec 
 		sum.Work = theirs.WorkSum()
 	}
 	return err == nil && sum.Work == spec.WorkSum()
+}
+
+// sharedItems counts the items of a spec from which a job makes the same results. The list of a line changes when files arrive, and with
+// --skip-existing when results do.
+func sharedItems(ctx context.Context, c *command.Call, j *apitype.JobView, spec *task.Spec) (n int) {
+	if len(spec.Stages) != 1 || len(j.Stages) != 1 || !spec.HasResults() || !j.HasResults {
+		return 0
+	}
+	theirs := &task.Spec{}
+	if c.API.Get(ctx, Jobs.PathOf(string(j.ID), "spec"), url.Values{"format": {"json"}}, theirs) != nil || sumWithoutList(*theirs) != sumWithoutList(*spec) {
+		return 0
+	}
+	if theirs.Home.Offer != "" && !travel.IsOfferedFrom(theirs, spec.Dir) {
+		return 0
+	}
+	has := itemsOf(&theirs.Stages[0])
+	for item, ours := range itemsOf(&spec.Stages[0]) {
+		if f, found := has[item]; found && f.Size == ours.Size && (f.Sum == "" || ours.Sum == "" || f.Sum == ours.Sum) {
+			n++
+		}
+	}
+	return n
+}
+
+// itemsOf returns the items of a stage, with their files if these are sent.
+func itemsOf(st *task.StageSpec) map[string]task.File {
+	items := map[string]task.File{}
+	for _, item := range st.Items {
+		items[item] = task.File{}
+	}
+	for _, f := range st.ItemFiles {
+		items[f.Name] = f
+	}
+	return items
+}
+
+// sumWithoutList is WorkSum without what follows from the list, and from the machines that are awake.
+func sumWithoutList(spec task.Spec) task.Sum {
+	st := spec.Stages[0]
+	st.Items, st.ItemFiles, st.SameFiles = nil, nil, nil
+	st.Shards, st.Parallelism, st.Lease = 0, 0, task.LeaseTerms{}
+	spec.Home, spec.Stages = task.Home{}, []task.StageSpec{st}
+	return spec.WorkSum()
 }
 
 // mayHaveLongList reports whether the spec of a job may be too large to download for a mere hint.

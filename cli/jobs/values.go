@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/run"
 	"lanjobs/cli/travel"
 	"lanjobs/task"
 	"lanjobs/task/glob"
@@ -83,6 +84,9 @@ func placeResults(c *command.Call, params []task.ParamDef, values map[string]str
 		} else if fetches {
 			dir, values[p.Name] = filepath.Dir(full), filepath.Base(full)
 		}
+		if dir != "" && c.Flags.IsSet("into") {
+			return "", c.Usage("--into and %s both name a folder for the results. Remove --into, or give %[1]s only a name.", p.Name)
+		}
 		if first != "" && dir != into {
 			return "", c.Usage("%s and %s name different folders, but all results of a job arrive in one. Put both below the current folder.", first, p.Name)
 		}
@@ -148,7 +152,7 @@ func resultsDir(c *command.Call, spec *task.Spec) string {
 	if spec.Into != "" {
 		return spec.Into
 	}
-	return c.Input.Dir
+	return run.Into(c)
 }
 
 // storedSchedules returns the schedules that the jobs with parameters in a file would replace, by name. They keep the values that are not

@@ -41,7 +41,7 @@ func Job(ctx context.Context, c *command.Call, load jobfile.Options) (*task.Spec
 		return nil, c.Usage("%v", err)
 	}
 	if o.skipExisting {
-		if err := skipExisting(c, f, l); err != nil {
+		if err := skipExisting(c, f, l, o.into); err != nil {
 			return nil, err
 		}
 	}

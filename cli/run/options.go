@@ -38,6 +38,7 @@ const stdin = "-"
 type options struct {
 	words []string // the command
 	dir   string   // the current folder
+	into  string   // the folder for the results
 
 	repeat  repeat
 	sources []string // the values of the list's flag
@@ -110,7 +111,7 @@ func readOptions(c *command.Call, set map[string]string) (*options, error) {
 	}
 	f := c.Flags
 	o := &options{
-		words: c.After, dir: c.Input.Dir, set: set,
+		words: c.After, dir: c.Input.Dir, into: Into(c), set: set,
 		count: f.Int("shards"), null: f.Bool("null"), size: f.Int("size"), block: f.String("block"),
 		table: itemlist.TableOptions{NoHeader: f.Bool("no-header") || set["shards.header"] == "false", Separator: f.String("colsep")},
 		files: f.StringSlice("files"), results: f.StringSlice("results"), optionalResults: f.StringSlice("optional-results"), setupFiles: f.StringSlice("setup-files"),

@@ -1,10 +1,12 @@
 package run
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +20,11 @@ import (
 )
 
 // This file works out which result files belong to which item.
+
+// Into returns the folder that --into names, or else the current one.
+func Into(c *command.Call) string {
+	return filepath.Clean(c.Input.Path(cmp.Or(c.Flags.String("into"), ".")))
+}
 
 // stage returns as much of the job's stage as the variables of an item depend on.
 func (f *file) stage(l *list) *task.StageSpec {
@@ -56,8 +63,8 @@ func patternFor(st *task.StageSpec, pattern, item string) string {
 	return path.Clean(pattern)
 }
 
-// skipExisting removes the items from a list whose results are all in the current folder. It returns ErrNothingLeft if none is left.
-func skipExisting(c *command.Call, f *file, l *list) error {
+// skipExisting removes the items from a list whose results are all in a folder, and those that are such results. It returns ErrNothingLeft if none is left.
+func skipExisting(c *command.Call, f *file, l *list, into string) error {
 	if len(l.Items) == 0 {
 		return c.Usage("--skip-existing cannot look for results, because only a machine of the cluster can list the files in %s.", f.Workdir)
 	}
@@ -74,9 +81,11 @@ func skipExisting(c *command.Call, f *file, l *list) error {
 		patterns = append(patterns, own...)
 	}
 	var left, stale []string
-	st := f.stage(l)
+	finder, isResult := newFinder(into, f.stage(l), patterns), map[string]bool{}
+	pathOf := func(name string) string { return filepath.Clean(c.Input.Path(name)) }
 	for _, item := range l.Items {
-		made, done := oldestResult(os.DirFS(c.Input.Dir), item, task.Map(patterns, func(p string) string { return patternFor(st, p, item) }))
+		found, _ := finder.find(item)
+		made, done := oldestResult(into, pathOf(item), found, isResult)
 		if !done {
 			left = append(left, item)
 			continue
@@ -87,8 +96,18 @@ func skipExisting(c *command.Call, f *file, l *list) error {
 			}
 		}
 	}
-	if skipped := len(l.Items) - len(left); skipped > 0 {
-		c.Screen.Say("lanjobs: skipping %d of %s: their results exist.", skipped, wording.Count(len(l.Items), "item"))
+	var results []string
+	left = slices.DeleteFunc(left, func(item string) bool {
+		if isResult[pathOf(item)] {
+			results = append(results, task.ShowFile(item))
+		}
+		return isResult[pathOf(item)]
+	})
+	if len(results) > 0 {
+		c.Screen.Say("lanjobs: note: left out, as results of other items: %s.", wording.FirstFew(results, 5, ", "))
+	}
+	if skipped := len(l.Items) - len(results) - len(left); skipped > 0 {
+		c.Screen.Say("lanjobs: skipping %d of %s: their results exist.", skipped, wording.Count(len(l.Items)-len(results), "item"))
 	}
 	if len(stale) > 0 {
 		c.Screen.Say("lanjobs: note: skipped, although newer than their results: %s. To run them again, delete those results.", wording.FirstFew(stale, 10, ", "))
@@ -99,25 +118,24 @@ func skipExisting(c *command.Call, f *file, l *list) error {
 	return nil
 }
 
-// oldestResult reports whether each pattern matches a file other than the item itself, and returns the earliest date of these files.
-func oldestResult(dir fs.FS, item string, patterns []string) (oldest time.Time, done bool) {
-	for _, pattern := range patterns {
-		done = false
-		for _, one := range glob.Alternatives(pattern) {
-			found, _ := glob.Files(dir, one, new(0)) // what cannot be read is made again
-			for _, name := range found {
-				info, err := fs.Stat(dir, name)
-				if err != nil || name == path.Clean(item) {
-					continue
-				}
-				if done = true; oldest.IsZero() || info.ModTime().Before(oldest) {
-					oldest = info.ModTime()
-				}
+// oldestResult reports whether each pattern has found a file other than the item itself, and returns the earliest date of these files. It adds
+// their paths to isResult.
+func oldestResult(dir, item string, found [][]string, isResult map[string]bool) (oldest time.Time, done bool) {
+	done = true
+	for _, names := range found {
+		exists := false
+		for _, name := range names {
+			result := filepath.Join(dir, name)
+			info, err := os.Stat(result)
+			if err != nil || result == item {
+				continue
+			}
+			exists, isResult[result] = true, true
+			if oldest.IsZero() || info.ModTime().Before(oldest) {
+				oldest = info.ModTime()
 			}
 		}
-		if !done {
-			break
-		}
+		done = done && exists
 	}
 	return oldest, done
 }

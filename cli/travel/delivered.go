@@ -8,12 +8,11 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
+	"lanjobs/cli/folder"
 	"lanjobs/cli/reach"
 	"lanjobs/task"
-	"lanjobs/task/system/fsync"
 	"lanjobs/task/text/clip"
 	"lanjobs/transport"
 )
@@ -89,16 +88,15 @@ func isRefusal(err error) bool {
 }
 
 // syncNames makes the names of results survive a power cut, with those of their folders. download has synced the contents.
-func syncNames(folder string, results []task.ResultRef) error {
-	dirs := map[string]bool{filepath.Dir(folder): true}
+func syncNames(into string, results []task.ResultRef) error {
+	dirs := map[string]bool{filepath.Dir(into): true}
 	for _, v := range results {
-		for dir := filepath.Dir(filepath.Join(folder, v.Name)); !dirs[dir]; dir = filepath.Dir(dir) {
+		for dir := filepath.Dir(filepath.Join(into, v.Name)); !dirs[dir]; dir = filepath.Dir(dir) {
 			dirs[dir] = true
 		}
 	}
 	for dir := range dirs {
-		// Other errors mean that the folder cannot be synced at all, as on some shares, or that its owner has moved it.
-		if err := fsync.Dir(dir); errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ENOSPC) {
+		if err := folder.SyncDir(dir); err != nil {
 			return err
 		}
 	}

@@ -26,7 +26,7 @@ var errDiffers = task.NewProblem(task.ErrConflict, "a different file of this nam
 // download writes a result file into a folder and reports whether the file is new. The file gets its final name only after its checksum is
 // verified. A name cannot escape the folder, and a symbolic link can do so only if r.Own is set.
 func (r *Results) download(ctx context.Context, v task.ResultView, into string) (fresh bool, err error) {
-	name := r.NameOf(v)
+	name, gated := r.NameOf(v), r.Gate != nil && into == r.Into
 	if err := names.Storable(r.Call.Machine.GOOS, name); err != nil {
 		return false, err
 	}
@@ -69,6 +69,11 @@ func (r *Results) download(ctx context.Context, v task.ResultView, into string) 
 	defer r.mu.Unlock()
 	if _, err := root.Lstat(name); err == nil && !r.Force {
 		return false, errors.Join(errDiffers, root.Remove(part))
+	}
+	if gated {
+		if err := r.Gate.Admit(ctx, v); err != nil {
+			return false, errors.Join(err, root.Remove(part))
+		}
 	}
 	if err := root.Rename(part, name); err != nil {
 		_ = root.Remove(part)

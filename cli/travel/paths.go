@@ -1,9 +1,12 @@
 package travel
 
 import (
+	"encoding/json"
 	"path/filepath"
 
+	"lanjobs/node/filestore"
 	"lanjobs/task"
+	"lanjobs/transport"
 )
 
 // PathOf returns where this command finds an input file of a job, or "" if only the cluster has it.
@@ -12,4 +15,14 @@ func PathOf(spec *task.Spec, name string) string {
 		return from
 	}
 	return filepath.Join(spec.Dir, name)
+}
+
+// IsOfferedFrom reports whether the shards of a stored job read their files from a folder. An offer is named after its checksum.
+func IsOfferedFrom(spec *task.Spec, dir string) bool {
+	offer := transport.OfferBody{Dir: dir}
+	for _, st := range spec.Stages {
+		offer.Names = append(offer.Names, task.Map(st.ItemFiles, func(f task.File) string { return f.Name })...)
+	}
+	text, err := json.Marshal(offer)
+	return err == nil && filestore.SumOfText(string(text)) == spec.Home.Offer
 }

@@ -35,6 +35,7 @@ type Results struct {
 	Failed bool
 	// Rescue is a fallback folder for results that cannot be written to r.Into. It is set if the node stops when this command exits.
 	Rescue string
+	Gate   Gate // may be nil
 
 	// Done lists the results that have been copied so far.
 	Done []task.ResultView
@@ -152,6 +153,9 @@ func (r *Results) offerFailed(ctx context.Context) {
 // copyNew copies the results whose names are not in tried. One that fails does not stop the others.
 func (r *Results) copyNew(ctx context.Context, tried map[string]bool) error {
 	list, err := r.list(ctx, r.Failed)
+	if err == nil && r.Gate != nil {
+		list, err = r.Gate.Choose(ctx, list)
+	}
 	if err != nil {
 		return err
 	}
@@ -173,8 +177,8 @@ func (r *Results) copyNew(ctx context.Context, tried map[string]bool) error {
 		}
 	}
 	_ = downloads.Wait()
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
+	if err := cmp.Or(context.Cause(ctx), r.tellGate(list)); err != nil {
+		return err
 	}
 	return r.failure(ctx, list, errs)
 }
@@ -221,10 +225,15 @@ func (r *Results) copyOne(ctx context.Context, v task.ResultView) error {
 		return nil
 	}
 	fresh, err := r.deliver(ctx, v, r.Into)
-	if errors.Is(err, errDiffers) {
+	switch _, lasting := errors.AsType[*nameError](err); {
+	case errors.Is(err, ErrUnwanted):
+		return nil
+	case errors.Is(err, errDiffers), errors.Is(err, errSourceChanged):
 		return task.NewProblem(task.ErrConflict, err.Error(), r.elsewhere())
-	} else if err != nil {
-		if _, lasting := errors.AsType[*nameError](err); !lasting && v.DeliveredTo == "" && r.Rescue == "" {
+	case lasting && r.Gate != nil:
+		return r.Gate.Refused(ctx, v, err)
+	case err != nil:
+		if !lasting && v.DeliveredTo == "" && r.Rescue == "" {
 			r.again.Store(name, true)
 		}
 		return err

@@ -166,6 +166,9 @@ func (l *loader) items(s *scope, st *task.StageSpec) []string {
 	if len(patterns) == 0 && !l.blamed(join(s.path, "shards")) {
 		l.refuse(join(s.path, "shards.files"), "shards.files is empty", "")
 	}
+	if l.o.Survey != nil {
+		return l.survey(s, patterns)
+	}
 	return l.expand(s, "shards.files", l.o.Dir, patterns)
 }
 

@@ -32,6 +32,8 @@ func addFiles(l *loader, spec *task.Spec, f *file) {
 		case st.Workdir != "" || len(relative) == 0:
 		case len(relative) < len(patterns):
 			l.refuse(join(s.path, "shards.files"), "shards.files has both relative and absolute patterns", "relative files are sent, absolute ones must be on every machine; use a stage for each kind")
+		case l.o.Survey != nil:
+			st.ItemFiles = task.Map(st.Items, func(name string) task.File { return task.File{Name: name, Mode: 0o644} })
 		default:
 			st.ItemFiles = describe(l, join(s.path, "shards.files"), st.Items)
 		}

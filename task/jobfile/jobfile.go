@@ -29,6 +29,8 @@ type Options struct {
 	// List, if set, is what the caller has read for shards.lines, shards.csv or shards.files, for example from a pipe. The key's value
 	// is then only a name for it.
 	List *itemlist.List
+	// Survey, if set, gets the matches of shards.files instead of the job.
+	Survey *Survey
 	// Ignored says what git ignores in a folder that is sent whole. It gets an absolute path, and may be nil.
 	Ignored glob.Ignored
 	// Set has the values of --set (see ParseSet), which replace those in the file. Spec.Source has them too, apart from the variables.

@@ -1,0 +1,135 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/folder"
+	"lanjobs/cli/run"
+	"lanjobs/cli/screen"
+	"lanjobs/task"
+	"lanjobs/task/itemlist"
+	"lanjobs/task/jobfile"
+	"lanjobs/task/text/wording"
+)
+
+// runSync is lanjobs run --sync.
+func runSync(ctx context.Context, c *command.Call) error {
+	sum, err := syncLine(ctx, c, true)
+	if err == nil && sum.NewlyFailed > 0 {
+		return exit.Silently(exit.Bad)
+	}
+	return err
+}
+
+// syncLine brings the results of a line up to date. A failed file is no error.
+func syncLine(ctx context.Context, c *command.Call, retryFailed bool) (sum folder.Summary, err error) {
+	s, err := readSeries(ctx, c)
+	if err != nil {
+		return sum, err
+	}
+	f, err := folder.Open(ctx, folder.Config{Dir: s.ResultDir(), Key: s.Key(), Force: c.Flags.Bool("force"), RetryFailed: retryFailed,
+		DryRun: c.Opt.DryRun || len(s.Files) == 0, Clock: c.Clock, Say: c.Screen.Say})
+	if err != nil {
+		return sum, err
+	}
+	defer f.Close()
+	for _, dir := range s.SourceDirs() {
+		if err := f.CheckMounted(dir); err != nil {
+			return sum, err
+		}
+	}
+	if len(s.Files) == 0 {
+		c.Screen.Say("lanjobs: nothing to do: no file matches %s.", strings.Join(s.Patterns, " or "))
+		return sum, nil
+	}
+	line, err := s.Line(ctx, f)
+	if err != nil {
+		return sum, err
+	}
+	plan, err := f.Plan(ctx, line)
+	if err != nil {
+		return sum, err
+	}
+	if c.Opt.DryRun {
+		return sum, c.Screen.Write(c.Screen.Out().Text(describePlan(s.Outline.Name, plan)))
+	}
+	work := func(ctx context.Context, embedded bool) (err error) {
+		sum, err = f.Run(ctx, plan, &syncRunner{call: c, series: s, folder: f, embedded: embedded}, s.PerJob())
+		return err
+	}
+	if len(plan.With(folder.Start, folder.Continue)) == 0 { // this needs no node
+		err = work(ctx, false)
+	} else {
+		err = withNode(ctx, c, work)
+	}
+	if err == nil {
+		c.Screen.Say("lanjobs: %s up to date%s%s%s.", wording.Count(sum.Done, "file"), screen.Optional(" (%d made now)", sum.Made),
+			screen.Optional(", %d waiting", sum.Waiting), screen.Optional(", %d failed", sum.Failed))
+	}
+	return sum, err
+}
+
+// readSeries reads and checks a line with --sync.
+func readSeries(ctx context.Context, c *command.Call) (s *run.Series, err error) {
+	switch {
+	case c.Flags.Bool("detach"):
+		return nil, c.Usage("--sync and --detach cannot be used together: --sync fetches the results. You can press Ctrl-C, and type the line again later.")
+	case c.Flags.Bool("skip-existing"):
+		return nil, c.Usage("--sync and --skip-existing cannot be used together: --sync already skips what is up to date.")
+	}
+	set, err := setPairs(c)
+	if err = cmp.Or(checkRunOperands(c), err); err != nil {
+		return nil, err
+	}
+	if c.Dash {
+		s, err = run.TypedSeries(ctx, c, loadOptions(ctx, c, c.Input.Dir, set))
+	} else {
+		s, err = fileSeries(ctx, c, set)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s, s.Check(c)
+}
+
+func fileSeries(ctx context.Context, c *command.Call, set map[string]string) (*run.Series, error) {
+	given, err := readOperands(ctx, c, false)
+	if err = cmp.Or(err, run.RefuseCommandFlags(c)); err != nil {
+		return nil, err
+	}
+	s, file := &run.Series{}, &given.files[0]
+	file.adjust = func(o *jobfile.Options) { o.Survey = &s.Survey }
+	if s.Outline, err = loadOne(ctx, c, given); err != nil {
+		return nil, err
+	}
+	s.Into = resultsDir(c, s.Outline)
+	s.Load = func(items []string) (*task.Spec, error) {
+		file.adjust = func(o *jobfile.Options) { o.List = &itemlist.List{Items: items} }
+		jobs, faults := loadFile(ctx, c, file, set, given.valuesFor(0))
+		if len(faults) > 0 {
+			return nil, &exit.Error{Code: exit.BadUsage, Bare: true, Detail: renderFaults(c, file, faults), Cause: task.ErrInvalid}
+		}
+		jobs[0].Spec.Into = s.Outline.Into
+		return jobs[0].Spec, nil
+	}
+	return s, nil
+}
+
+// describePlan returns the text of --dry-run.
+func describePlan(name string, p *folder.Plan) string {
+	verbs := map[folder.Action]string{folder.Start: "run", folder.Continue: "continue", folder.Wait: "wait for", folder.Skip: "skip",
+		folder.Refuse: "cannot run", folder.LeaveOut: "leave out"}
+	text := fmt.Appendf(nil, "# %s would run for %s; %d up to date. Nothing was submitted.\n", name,
+		wording.Count(len(p.With(folder.Start, folder.Continue)), "file"), p.Current+len(p.With(folder.Keep, folder.Adopt)))
+	for _, s := range p.Steps {
+		if s.Why != "" {
+			text = fmt.Appendf(text, "%s %s: %s\n", verbs[s.Action], task.ShowFile(s.Name), s.Why)
+		}
+	}
+	return string(text)
+}

@@ -1,0 +1,199 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"path/filepath"
+	"slices"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/folder"
+	"lanjobs/cli/follow"
+	"lanjobs/cli/run"
+	"lanjobs/cli/screen"
+	"lanjobs/cli/travel"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+)
+
+// syncRunner implements folder.Runner with jobs that have one shard for each file.
+type syncRunner struct {
+	call     *command.Call
+	series   *run.Series
+	folder   *folder.Folder
+	embedded bool
+
+	// The job that was submitted last.
+	job  task.JobID
+	spec *task.Spec
+	logs *follow.Logs
+}
+
+// Submit implements folder.Runner.
+func (r *syncRunner) Submit(ctx context.Context, items []string) (job task.JobID, work string, err error) {
+	if r.spec, err = r.series.Load(items); err != nil {
+		return "", "", err
+	}
+	if work, err = r.series.Work(ctx, r.folder, r.spec); err != nil {
+		return "", "", err
+	}
+	if err := sendJob(ctx, r.call, r.spec, r.embedded); err != nil {
+		return "", "", err
+	}
+	r.logs = outputOf(r.call, r.spec)
+	reply, err := startJob(ctx, r.call, r.logs, r.spec, r.embedded)
+	if err != nil {
+		return "", "", err
+	}
+	r.job = reply.ID
+	return r.job, work, nil
+}
+
+// Cancel implements folder.Runner.
+func (r *syncRunner) Cancel(ctx context.Context, job task.JobID) {
+	c, path := r.call, Jobs.PathOf(string(job))
+	var j apitype.JobView
+	runs := c.API.Get(ctx, path, nil, &j) == nil && !j.State.Final() && j.Name == r.series.Outline.Name
+	if runs && c.API.Delete(ctx, path, url.Values{"reason": {"its command or its files have changed"}}, nil) == nil {
+		c.Screen.Say("lanjobs: cancelled %s of an earlier run, because its results would be out of date.", job)
+	}
+}
+
+// Collect implements folder.Runner.
+func (r *syncRunner) Collect(ctx context.Context, job task.JobID, d *folder.Delivery) error {
+	c, spec, logs, earlier := r.call, r.spec, r.logs, job != r.job
+	if earlier {
+		spec = &task.Spec{}
+		if err := c.API.Get(ctx, Jobs.PathOf(string(job), "spec"), url.Values{"format": {"json"}}, spec); errors.Is(err, task.ErrNotFound) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		c.Screen.Say("lanjobs: continuing with job %s of an earlier run.", job)
+		logs = outputOf(c, spec)
+	}
+	gate := newSyncGate(d, spec, r.series)
+	results := &travel.Results{Call: c, Job: job, Into: r.series.Into, Force: true, Own: true, Gate: gate}
+	jobs, err := followOutput(ctx, c, logs, spec, results)
+	if ctx.Err() != nil || follow.CannotWrite(err) || len(jobs) == 0 || !jobs[0].State.Final() {
+		return leaveJob(ctx, c, job, spec, jobs, cmp.Or(err, context.Cause(ctx)), r.embedded)
+	}
+	j := &jobs[0]
+	if failed := gate.endShards(ctx, c, j, r.embedded); failed != nil {
+		return failed
+	}
+	if !r.embedded {
+		markSeen(ctx, c, j)
+	}
+	sayFailedSetups(ctx, c, spec, j)
+	switch {
+	case earlier && err != nil: // those files run again
+		c.Screen.Say("lanjobs: %v", err)
+	case earlier:
+	case err != nil:
+		return err
+	case gate.unfinished: // the job was cancelled or gave up, so the next one must not start
+		return cmp.Or(outcome(c, jobs, !r.embedded), exit.Silently(exit.Bad))
+	default:
+		return logs.Lost(ctx)
+	}
+	return nil
+}
+
+// syncGate implements travel.Gate. It tells a folder.Delivery whose results arrive.
+type syncGate struct {
+	delivery   *folder.Delivery
+	stage      *task.StageSpec
+	into       string
+	sent       map[string]bool // the paths of the files that all shards get; they are no results, even if they come back
+	hasResults map[string]bool // by item
+	unfinished bool            // the job has ended without trying all shards
+}
+
+func newSyncGate(d *folder.Delivery, spec *task.Spec, s *run.Series) *syncGate {
+	g := &syncGate{delivery: d, stage: &spec.Stages[len(spec.Stages)-1], into: s.Into, sent: map[string]bool{}, hasResults: map[string]bool{}}
+	for _, f := range slices.Concat(spec.Files, g.stage.Files) {
+		g.sent[s.PathOf(f.Name)] = true
+	}
+	return g
+}
+
+func (g *syncGate) itemOf(shard int) string {
+	if shard >= len(g.stage.Items) {
+		return ""
+	}
+	return g.stage.Items[shard]
+}
+
+func (g *syncGate) result(v task.ResultView) folder.Result {
+	return folder.Result{Path: filepath.Join(g.into, v.Name), Size: v.Size, Sum: v.Sum}
+}
+
+// Choose implements travel.Gate.
+func (g *syncGate) Choose(ctx context.Context, results []task.ResultView) ([]task.ResultView, error) {
+	unwanted := func(v task.ResultView) bool { return !g.delivery.Awaits(g.itemOf(v.Shard)) || g.sent[g.result(v).Path] }
+	results = slices.DeleteFunc(results, unwanted)
+	byItem := map[string][]folder.Result{}
+	for _, v := range results {
+		item := g.itemOf(v.Shard)
+		byItem[item], g.hasResults[item] = append(byItem[item], g.result(v)), true
+	}
+	err := g.delivery.Expect(ctx, byItem)
+	return slices.DeleteFunc(results, unwanted), err
+}
+
+// Admit implements travel.Gate.
+func (g *syncGate) Admit(ctx context.Context, v task.ResultView) error {
+	if !g.delivery.Admit(ctx, g.itemOf(v.Shard), g.result(v)) {
+		return travel.ErrUnwanted
+	}
+	return nil
+}
+
+// Copied implements travel.Gate.
+func (g *syncGate) Copied(done, missing []task.ResultView) error {
+	lacks := map[int]bool{}
+	for _, v := range missing {
+		lacks[v.Shard] = true
+	}
+	done = slices.DeleteFunc(done, func(v task.ResultView) bool { return lacks[v.Shard] })
+	return g.delivery.Arrived(task.Map(done, func(v task.ResultView) string { return g.itemOf(v.Shard) }))
+}
+
+// Refused implements travel.Gate. One bad name must not stop the other jobs.
+func (g *syncGate) Refused(ctx context.Context, v task.ResultView, err error) error {
+	g.delivery.Failed(ctx, g.itemOf(v.Shard), fmt.Sprintf("%s: %v", task.ShowFile(v.Name), err))
+	return nil
+}
+
+// endShards records the items of a finished job that have failed, and those that have succeeded without a result.
+func (g *syncGate) endShards(ctx context.Context, c *command.Call, j *apitype.JobView, embedded bool) error {
+	var list apitype.List[task.ResultView]
+	err := c.API.Get(ctx, Jobs.PathOf(string(j.ID), "results"), nil, &list) // a list that could not be fetched must not pass for an empty one
+	if err == nil {
+		_, err = g.Choose(ctx, list.Items)
+	}
+	if err != nil {
+		return err
+	}
+	empty := map[string][]folder.Result{}
+	err = eachShard(ctx, c, j.ID, task.Ref{Stage: g.stage.Name}, "", func(v apitype.ShardView) error {
+		switch item := g.itemOf(v.Shard); {
+		case v.State == task.ShardFailed.String() && embedded:
+			g.delivery.Failed(ctx, item, screen.OneLine(v.Last))
+		case v.State == task.ShardFailed.String():
+			g.delivery.Failed(ctx, item, fmt.Sprintf("%s (lanjobs logs %s/%s/%d)", screen.OneLine(v.Last), j.ID, v.Stage, v.Shard))
+		case v.State != task.ShardSucceeded.String():
+			g.unfinished = true
+		case !g.hasResults[item]:
+			empty[item] = nil
+		}
+		return nil
+	})
+	return cmp.Or(err, g.delivery.Expect(ctx, empty), g.delivery.Arrived(slices.Collect(maps.Keys(empty))))
+}

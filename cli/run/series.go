@@ -1,0 +1,198 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/folder"
+	"lanjobs/cli/travel"
+	"lanjobs/task"
+	"lanjobs/task/glob"
+	"lanjobs/task/itemlist"
+	"lanjobs/task/jobfile"
+)
+
+// Series is a line with --sync: all its files, and a job for any part of them.
+type Series struct {
+	jobfile.Survey
+	Outline *task.Spec // the job, with a stand-in for the items
+	Load    func(items []string) (*task.Spec, error)
+	Into    string // the folder in which the names of results start
+}
+
+// TypedSeries is Job for a line with --sync.
+func TypedSeries(ctx context.Context, c *command.Call, load jobfile.Options) (*Series, error) {
+	o, err := readOptions(c, load.Set)
+	if err != nil {
+		return nil, c.Usage("%v", err)
+	}
+	if o.repeat != eachFile || !o.hasResults() || o.folder() != "" {
+		return nil, c.Usage("--sync needs files and their results, without --workdir, as in: --each 'in/*.mov' --results 'out/{/.}.mkv'. For other lists, use --skip-existing")
+	}
+	series := &Series{Into: o.into}
+	load.Set, load.Survey = o.set, &series.Survey
+	l, err := readList(ctx, c, o, load)
+	if err != nil {
+		return nil, err
+	}
+	if l.patterns == nil {
+		series.Files = l.Items
+	}
+	s, err := lookAround(ctx, c, o, l)
+	if err != nil {
+		return nil, err
+	}
+	f, notes, err := newFile(o, l, s)
+	if err != nil {
+		return nil, c.Usage("%v", err)
+	}
+	load.List = &itemlist.List{Items: []string{jobfile.StandIn}}
+	job, err := loadFile(c, f, s.loadOptions(load))
+	if err != nil {
+		return nil, err
+	}
+	say(c, l.Notes, notes, job.LeftOut, job.Meanings)
+	hinted := false
+	series.Outline = job.Spec
+	series.Load = func(items []string) (*task.Spec, error) {
+		l.Items = items
+		load.Survey, load.List = nil, l.forLoader()
+		job, err := loadFile(c, f, s.loadOptions(load))
+		if err == nil && !hinted {
+			say(c, hints(c, o, l, s, job.Spec))
+			hinted = true
+		}
+		return job.Spec, err
+	}
+	return series, nil
+}
+
+// Stage returns the stage that has the files.
+func (s *Series) Stage() *task.StageSpec { return &s.Outline.Stages[len(s.Outline.Stages)-1] }
+
+// Check returns an error if a part of the files would not get the same results as all of them together.
+func (s *Series) Check(c *command.Call) error {
+	st := s.Stage()
+	if !slices.Equal(st.Items, []string{jobfile.StandIn}) || len(st.Results) == 0 {
+		return c.Usage("--sync needs a job whose last stage has shards.files and results, and no workdir.")
+	}
+	for i, earlier := range s.Outline.Stages[:len(s.Outline.Stages)-1] {
+		if len(earlier.Items) > 0 || len(earlier.Results) > 0 && !s.Outline.HandsOn(i) {
+			return c.Usage("with --sync, only the last stage may have a list or final results, but %s has. Make it a job of its own.", earlier.Name)
+		}
+	}
+	switch {
+	case st.Size > 0:
+		return c.Usage("--sync needs one shard for each file, to know whose results arrive. Remove --size or shards.size")
+	case st.ShardKey != "" || s.Outline.IdempotencyKey != "":
+		return c.Usage("--sync decides itself which files run. Remove shard_key and idempotency_key")
+	case strings.Contains(strings.Join(slices.Concat(st.Results, st.Command), " "), shardVar):
+		return c.Usage("with --sync, the number of a shard differs from run to run. Name the results after their files: write {/.} instead of {#}")
+	}
+	for _, dir := range s.SourceDirs() {
+		if _, err := os.Stat(dir); err != nil {
+			return c.Usage("there is no folder %s. Is its disk mounted?", task.ShowFile(dir))
+		}
+	}
+	return nil
+}
+
+// PathOf returns where this machine has a source.
+func (s *Series) PathOf(name string) string {
+	if !filepath.IsAbs(name) {
+		name = travel.PathOf(s.Outline, name)
+	}
+	return filepath.Clean(name)
+}
+
+// SourceDirs returns the folders in which the patterns start.
+func (s *Series) SourceDirs() (dirs []string) {
+	for _, pattern := range s.Patterns {
+		all := task.Map(glob.Alternatives(pattern), func(one string) string { return s.PathOf(glob.Dir(one)) })
+		if _, err := os.Stat(all[0]); err == nil || len(all) == 1 {
+			dirs = append(dirs, all[0])
+		} else {
+			dirs = append(dirs, all[1:]...)
+		}
+	}
+	slices.Sort(dirs)
+	return slices.Compact(dirs)
+}
+
+// ResultDir returns the deepest folder that contains all results.
+func (s *Series) ResultDir() string {
+	common := ""
+	for _, pattern := range s.Stage().Results {
+		dir := glob.Dir(pattern[:strings.IndexAny(pattern+"$", "${")])
+		common = cmp.Or(common, dir)
+		for common != path.Dir(common) && !strings.HasPrefix(dir+"/", common+"/") {
+			common = path.Dir(common)
+		}
+	}
+	return filepath.Join(s.Into, common)
+}
+
+var unbracedItemVar = lazy(`\$(LANJOBS_ITEM\w*)`)
+
+// ownPatterns returns the patterns for the results of one item. all is false if some results cannot be named before the work.
+func (s *Series) ownPatterns(files []string) (patterns []string, all bool) {
+	st := s.Stage()
+	script := strings.ReplaceAll(unbracedItemVar().ReplaceAllString(st.Run, "$${$1}"), `"`, "")
+	f := &file{Command: slices.Concat(st.Command, task.Map(token().FindAllString(script, -1), bare))}
+	sample := &list{List: itemlist.List{Items: []string{jobfile.StandIn}}}
+	if len(files) > 0 {
+		sample.Items = files[:1]
+	}
+	required := st.RequiredResults()
+	if len(required) == 0 {
+		required = st.Results
+	}
+	all = true
+	for _, pattern := range required {
+		own := f.resultsOfOneItem(sample, pattern)
+		patterns, all = append(patterns, own...), all && len(own) > 0
+	}
+	slices.Sort(patterns)
+	return slices.Compact(patterns), all
+}
+
+// Key returns folder.Config.Key. Stored records are named after it, so it must stay as it is.
+func (s *Series) Key() string {
+	own, _ := s.ownPatterns(nil)
+	return fmt.Sprintf("%s %q %q", s.Outline.Name, s.Stage().Results, own)
+}
+
+// PerJob returns how many files one job gets, so that its results stay below task.MaxFiles. A wildcard is taken for 100 results.
+func (s *Series) PerJob() int {
+	patterns, all := s.ownPatterns(s.Files)
+	if !all || strings.ContainsAny(strings.Join(patterns, ""), "*?[") {
+		return task.MaxFiles / 100
+	}
+	return task.MaxFiles / max(len(patterns), 10)
+}
+
+// Line returns what package folder must know about the line.
+func (s *Series) Line(ctx context.Context, f *folder.Folder) (line folder.Line, err error) {
+	line.Items = task.Map(s.Files, func(name string) folder.Item { return folder.Item{Name: name, Path: s.PathOf(name)} })
+	line.Results = s.results()
+	line.Work, err = s.Work(ctx, f, s.Outline)
+	return line, err
+}
+
+// results returns folder.Line.Results.
+func (s *Series) results() func(item string) ([]string, bool) {
+	patterns, all := s.ownPatterns(s.Files)
+	finder := newFinder(s.Into, s.Stage(), patterns)
+	return func(item string) ([]string, bool) {
+		found, missing := finder.find(item)
+		complete := all && !slices.ContainsFunc(found, func(names []string) bool { return len(names) == 0 })
+		return task.Map(append(missing, slices.Concat(found...)...), func(name string) string { return filepath.Join(s.Into, name) }), complete
+	}
+}

@@ -1,0 +1,85 @@
+package run
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/folder"
+	"lanjobs/cli/travel"
+	"lanjobs/node/filestore"
+	"lanjobs/task"
+	"lanjobs/task/glob"
+	"lanjobs/task/listed"
+)
+
+// Work returns folder.Line.Work for a job of the series. It removes the record and the results from the files that the job sends, as with
+// --files . each run would otherwise outdate its own results.
+func (s *Series) Work(ctx context.Context, f *folder.Folder, spec *task.Spec) (string, error) {
+	lists := []*[]task.File{&spec.Files}
+	for i := range spec.Stages {
+		lists = append(lists, &spec.Stages[i].Files)
+	}
+	expected := s.expectedAmong(spec)
+	for _, files := range lists {
+		*files = slices.DeleteFunc(*files, func(file task.File) bool {
+			path := s.PathOf(file.Name)
+			return strings.Contains("/"+file.Name, "/.lanjobs-") || expected[path] || f.Made(path)
+		})
+	}
+	return WorkOf(ctx, f, spec)
+}
+
+// expectedAmong returns the paths of the items' results, also of those in place, if a job may send some of them to all shards.
+func (s *Series) expectedAmong(spec *task.Spec) map[string]bool {
+	sent := slices.Concat(spec.Files, spec.Stages[len(spec.Stages)-1].Files)
+	if !slices.ContainsFunc(sent, func(f task.File) bool { return strings.HasPrefix(s.PathOf(f.Name), s.ResultDir()) }) {
+		return nil
+	}
+	expected, results := map[string]bool{}, s.results()
+	for _, item := range s.Files {
+		paths, _ := results(item)
+		if slices.ContainsFunc(s.Stage().Results, func(pattern string) bool { return glob.Match(pattern, item) }) && len(paths) == 0 {
+			paths = []string{s.PathOf(item)}
+		}
+		for _, path := range paths {
+			expected[path] = true
+		}
+	}
+	return expected
+}
+
+// WorkOf returns the digest of all that the results of a job depend on, besides its items. Where and how fast it runs does not count. Records
+// store the digest, so for the same job it must stay the same in later releases.
+func WorkOf(ctx context.Context, f *folder.Folder, spec *task.Spec) (digest string, err error) {
+	var text strings.Builder
+	add := func(kind string, values ...string) { fmt.Fprintf(&text, "%s %q\n", kind, values) }
+	files := slices.Clone(spec.Files)
+	for _, p := range spec.Params {
+		add("param", p.Name, p.Value)
+	}
+	for _, st := range spec.Stages {
+		add("stage", st.Run, st.Shell, st.Setup, st.Image, st.Workdir, st.FilesFrom)
+		add("command", st.Command...)
+		add("image_args", st.ImageArgs...)
+		add("env_files", st.EnvFiles...)
+		add("results", st.Results...)
+		for _, kv := range st.Env {
+			if !listed.Has([]task.KV{kv}) {
+				add("env", kv.Name, kv.Value)
+			}
+		}
+		files = append(files, st.Files...)
+	}
+	for _, file := range files {
+		sum := filestore.SumOfText(string(file.Data))
+		if file.Size > 0 {
+			if sum, err = f.SharedSum(ctx, travel.PathOf(spec, file.Name)); err != nil {
+				return "", err
+			}
+		}
+		add("file", file.Name, string(sum))
+	}
+	return folder.Digest(text.String()), nil
+}

@@ -1,0 +1,65 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"fmt"
+	"testing"
+
+	"lanjobs/cli/tests/harness"
+)
+
+// The law of --sync is tested in package folder. These scripts prove that lines, jobs and deliveries fit to it.
+func TestProcFolders(t *testing.T) {
+	t.Parallel()
+	l := harness.NewLab(t)
+	l.Add("a", fmt.Sprintf("127.0.0.1:%d", l.Port)).Wrap = []string{"sh", "-c", `exec "$@" --slots 16`, "sh"}
+	l.Start()
+	// A task that runs $hold says that it has begun, and waits for the file go.
+	const prepare = `set +o pipefail; mkdir in; echo a > in/a.txt; echo b > in/b.txt
+		hold="touch $PWD/began; until [ -e $PWD/go ]; do sleep 0.05; done"
+		await() { until [ -e "$1" ]; do sleep 0.05; done; }
+		`
+	for name, test := range map[string]struct{ script, want string }{
+		"typed": {`line() { lanjobs run --name typed --sync --into there --each 'in/*' --results 'out/*' "$@" -- sh -c 'grep -v bad {} > out/{/}'; }
+			echo bad > in/c.txt; echo odd > 'in/-x [1] {a,b}.txt'; echo 1 > "$(printf 'in/\377')"
+			line; echo $?; rm in/c.txt "$(printf 'in/\377')"; echo new > in/a.txt
+			line --dry-run | grep -v '^#'; line; cat there/out/a.txt there/out/-x*
+			line --dry-run --set env.A=1 | grep -c 'command'; line --dry-run --set timeout=5m | grep -c '^run'
+			mv in away; line 2>&1 | grep -c mounted; mkdir in; line 2>&1 | grep -c mounted`,
+			"1\nrun in/a.txt: it has changed\nnew\nodd\n3\n0\n1\n1\n"},
+		"job file": {`mkdir job; echo 1 > job/head; printf '%s\n' 'name: file' 'params: {from: {type: folder}}' 'files: [head]' 'shards: {files: ["${LANJOBS_PARAM_FROM}/*"]}' \
+				'results: ["out/*"]' 'run: mkdir -p out; cat head "$LANJOBS_ITEM" > "out/$LANJOBS_ITEM_NAME"' > job/job.yaml
+			line() { lanjobs run --sync --upload "$@" job/job.yaml in; }
+			mkdir out; echo adopted > out/b.txt; line; cat out/*
+			line --dry-run | grep -c '^run'; echo 2 > job/head; line --dry-run | grep -c '^run'`,
+			"1\na\nadopted\n0\n2\n"},
+		"whole folder": {`line() { lanjobs run --sync --local --files . --each 'in/*.txt' --results '{.}-small.txt' "$@" -- cp {} {.}-small.txt; }
+			line; line --dry-run | grep -c '^run'; ls in | wc -l`,
+			"0\n4\n"},
+		"interrupted": {`set -- run --name again --sync --force --each 'in/*' --results {} -- sh -c "grep -q a {} || { $hold; }; echo more >> {}"
+			env lanjobs "$@" 2> said & until grep -q more in/a.txt; do sleep 0.05; done; kill $!; wait
+			grep -c 'run --upload' said; touch go; lanjobs "$@"; cat in/*; lanjobs ls | grep -c ^again`,
+			"1\na\nmore\nb\nmore\n1\n"},
+		"results are no items": {`for i in 1 2; do lanjobs run --skip-existing --each 'in/*.txt' --results '{.}-small.txt' -- cp {} {.}-small.txt; done; ls in | wc -l`,
+			"4\n"},
+		"changed source": {`lanjobs run --name changed --each in/a.txt --results 'out/*' -- sh -c "$hold; cp {} out/" 2> said &
+			await began; echo better > in/a.txt; touch go; wait; grep -c 'a.txt has changed' said`,
+			"1\n"},
+		"changed in place": {`lanjobs run --name place --force --each in/a.txt --results {} -- sh -c "$hold; echo more >> {}" &
+			await began; echo better > in/a.txt; touch go; wait $! || echo refused; lanjobs get place --force || cat in/a.txt`,
+			"refused\nbetter\n"},
+		"twin": {`line() { lanjobs run --name twin --skip-existing --each 'in/*' --results 'out/{/}' -- sh -c "grep -q a {} || { $hold; }; cp {} out/"; }
+			line & await out/a.txt; line 2> said & until [ $(lanjobs ls | grep -c ^twin) = 2 ]; do sleep 0.05; done
+			touch go; wait; grep -c 'same job is still' said`,
+			"1\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := typeLine(l, l.Nodes[0], t.TempDir(), prepare+test.script)
+			if err := c.Wait(); err != nil || c.out.String() != test.want {
+				t.Errorf("printed %q, want %q: %v\n%s", &c.out, test.want, err, &c.diag)
+			}
+		})
+	}
+}
