@@ -12,12 +12,14 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	taskclient "lanjobs/task/client"
+	"lanjobs/task/recipe"
 	"lanjobs/task/video"
 )
 
@@ -28,7 +30,7 @@ const (
 )
 
 func videoCommand() *command.Command {
-	return &command.Command{Name: "video", Operands: "plan|encode|join", Min: 1, Max: 1, Short: "do one stage of the recipe video", Run: inTask(taskVideo),
+	return &command.Command{Name: "video", Operands: "plan|encode|join|convert", Min: 1, Max: 1, Short: "do one stage of the recipe video", Run: inTask(taskVideo),
 		Long: `It reads the parameters of its job. To see them: lanjobs recipe show video`}
 }
 
@@ -45,9 +47,9 @@ func taskVideo(ctx context.Context, c *command.Call, t *taskclient.Client) error
 	v := videoStage{c, t, &video.Workspace{Dir: videoDir, Machine: c.Machine.Getenv("LANJOBS_NODE"),
 		Say:      func(line string) { c.Screen.Say("%s", line) },
 		Progress: progressReporter(ctx, t)}}
-	stage := map[string]func(context.Context) error{"plan": v.plan, "encode": v.encode, "join": v.join}[c.Args[0]]
+	stage := map[string]func(context.Context) error{"plan": v.plan, "encode": v.encode, "join": v.join, "convert": v.convert}[c.Args[0]]
 	if stage == nil {
-		return c.Usage("unknown stage %q. Use plan, encode or join.", c.Args[0])
+		return c.Usage("unknown stage %q. Use plan, encode, join or convert.", c.Args[0])
 	}
 	err := stage(ctx)
 	if err == nil || ctx.Err() != nil {
@@ -100,7 +102,28 @@ func (v videoStage) settings() (s video.Settings, err error) {
 		PartSeconds: number("part__seconds", "0"), Careful: v.param("careful") == "true",
 		Compatible: v.param("compatible") == "true", AllowIncomplete: v.param("allow_incomplete") != "false",
 	}
+	if naming := v.Machine.Getenv(recipe.NamingVar); naming != "" {
+		s.Input, s.InFolder = path.Clean(v.input()), true
+		s.Output = recipe.ResultName(v.param("input"), s.Output, s.Input, naming == recipe.ByName)
+	}
 	return s, err
+}
+
+// input returns the path of the video in the task's folder.
+func (v videoStage) input() string {
+	if v.Machine.Getenv(recipe.NamingVar) != "" {
+		return v.Machine.Getenv("LANJOBS_ITEM")
+	}
+	return v.param("input")
+}
+
+// take moves the video into the workspace, and returns its date.
+func (v videoStage) take() (time.Time, error) {
+	info, err := os.Stat(v.input())
+	if err != nil {
+		return time.Time{}, err
+	}
+	return info.ModTime(), v.work.Take(v.input())
 }
 
 func (v videoStage) plan(ctx context.Context) error {
@@ -108,7 +131,7 @@ func (v videoStage) plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := v.work.Take(v.param("input")); err != nil {
+	if _, err := v.take(); err != nil {
 		return err
 	}
 	plan, err := v.work.Plan(ctx, settings, readyMachines(ctx))
@@ -152,8 +175,15 @@ func (v videoStage) load(dir string) (*video.Plan, error) {
 		return nil, err
 	}
 	plan, err := video.Load(path.Join(dir, planFile))
-	if err == nil && !plan.Update(settings) {
-		return nil, video.Refusal("The parts were planned with other values. Only crf and the name of the result can still change. Start a new job.")
+	if err != nil {
+		return nil, err
+	}
+	if plan.Asked.InFolder { // the item of this task may be a part
+		settings.Input, settings.Output, settings.InFolder = plan.Asked.Input, plan.Asked.Output, true
+	}
+	late, err := plan.Update(settings)
+	if late {
+		v.work.Say("The parts are planned, so preset, part and careful keep their earlier values. To change them, add --all to the retry.")
 	}
 	return plan, err
 }
@@ -178,7 +208,8 @@ func (v videoStage) join(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := v.work.Take(v.param("input")); err != nil {
+	date, err := v.take()
+	if err != nil {
 		return err
 	}
 	if err := v.work.Restore(ctx, plan); err != nil {
@@ -188,12 +219,39 @@ func (v videoStage) join(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	v.work.Say(plan.Input + ": " + outcome.Sizes() + ".")
+	return v.finish(plan.Asked, plan.Output, outcome, date)
+}
+
+// convert does all the work for a short video of a folder.
+func (v videoStage) convert(ctx context.Context) error {
+	settings, err := v.settings()
+	if err != nil {
+		return err
+	}
+	date, err := v.take()
+	if err != nil {
+		return err
+	}
+	name, outcome, err := v.work.Convert(ctx, settings)
+	if err != nil {
+		return err
+	}
+	return v.finish(settings, name, outcome, date)
+}
+
+// finish gives the result its name. In a folder, it also gets the date of the original.
+func (v videoStage) finish(s video.Settings, name string, outcome *video.Outcome, date time.Time) error {
+	if s.InFolder {
+		if err := os.Chtimes(v.work.Result(), time.Time{}, date); err != nil {
+			return err
+		}
+	}
+	v.work.Say(s.Input + ": " + outcome.Sizes() + ".")
 	for _, note := range outcome.Notes {
 		v.work.Say(note)
 	}
-	if err := os.MkdirAll(filepath.Dir(plan.Output), 0o777); err != nil {
+	if err := os.MkdirAll(filepath.Dir(name), 0o777); err != nil {
 		return err
 	}
-	return os.Rename(v.work.Result(), plan.Output)
+	return os.Rename(v.work.Result(), name)
 }

@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/recipe"
 )
 
 // The fields of the form for a new job. All but fieldRequest are those of POST /v1/jobs.
@@ -59,6 +60,10 @@ type formField struct {
 	Kept    string // the name of the file or folder that an earlier job had
 	Dropped bool   // the person wants the default instead of Kept
 	Faults  []string
+
+	Label    string // replaces the name
+	Folded   bool
+	OrFolder bool // a second field takes a folder instead of the file
 }
 
 // IsUpload reports whether the field takes a file or folder.
@@ -133,26 +138,28 @@ func newJob(v *visit) any {
 // loadForm returns the form that has some values in its fields.
 func (v *visit) loadForm(values url.Values) *jobForm {
 	f := &jobForm{Recipe: values.Get(fieldRecipe), Text: values.Get(fieldJob)}
-	var recipe apitype.RecipeView
+	isVideo := f.Recipe == recipe.VideoName
+	var view apitype.RecipeView
 	switch from := values.Get(fieldFrom); {
 	case f.Recipe != "":
-		recipe = get[apitype.RecipeView](v, "/v1/recipes/"+url.PathEscape(f.Recipe), nil)
-		v.Title = "New job: " + recipe.Name
+		view = get[apitype.RecipeView](v, "/v1/recipes/"+url.PathEscape(f.Recipe), nil)
+		v.Title = "New job: " + view.Name
 	case from != "":
 		f.From = new(get[apitype.JobView](v, "/v1/jobs/"+url.PathEscape(from), nil))
 		spec := get[task.Spec](v, "/v1/jobs/"+string(f.From.ID)+"/spec", url.Values{"format": {"json"}, "no_items": {"1"}})
+		isVideo = recipe.TakesFolder([]byte(spec.Source))
 		f.Editable = !spec.FromCommand && strings.Contains(spec.Source, "\n") // earlier releases wrote a typed command as one line of JSON
 		if v.Title = "New job like " + f.From.Name; len(f.From.Params) > 0 {
-			recipe = get[apitype.RecipeView](v, "/v1/jobs/"+string(f.From.ID)+"/params", nil)
+			view = get[apitype.RecipeView](v, "/v1/jobs/"+string(f.From.ID)+"/params", nil)
 		}
 	default:
-		recipe.Params = jobfile.ParamDefs([]byte(f.Text))
+		view.Params = jobfile.ParamDefs([]byte(f.Text))
 	}
-	f.Description = recipe.Description
-	for _, def := range recipe.Params {
+	f.Description = view.Description
+	for _, def := range view.Params {
 		p := &formField{ParamDef: def}
-		if i := slices.IndexFunc(recipe.Values, func(old task.Param) bool { return old.Name == def.Name && old.Given }); i >= 0 {
-			p.Value = recipe.Values[i].Shown()
+		if i := slices.IndexFunc(view.Values, func(old task.Param) bool { return old.Name == def.Name && old.Type == def.Type && old.Given }); i >= 0 {
+			p.Value = view.Values[i].Shown()
 		}
 		typed, isTyped := values[task.ParamField+def.Name]
 		switch {
@@ -162,6 +169,9 @@ func (v *visit) loadForm(values url.Values) *jobForm {
 			p.Value = typed[0]
 		}
 		f.Fields = append(f.Fields, p)
+	}
+	if isVideo {
+		f.useVideoWords()
 	}
 	return f
 }

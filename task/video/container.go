@@ -12,11 +12,12 @@ import (
 func (p *planner) planContainer(ctx context.Context) error {
 	before := p.layout
 	err := p.rehearseContainer(ctx)
-	if _, needsMKV := errors.AsType[Refusal](err); !needsMKV || !p.Compatible || !p.Asked.hasDefaultName(".mp4") {
+	mayRename := p.Asked.InFolder || p.Compatible && p.Asked.hasDefaultName(".mp4")
+	if _, needsMKV := errors.AsType[Refusal](err); !needsMKV || !mayRename {
 		return err
 	}
 	p.layout = before
-	p.Output, p.Container = stem(p.Output)+".mkv", mkv
+	p.Output, p.Container = strings.TrimSuffix(p.Output, ".mp4")+".mkv", mkv
 	p.note("MP4 cannot hold the audio or the subtitles of %s, so the result is %s.", p.Input, p.Output)
 	return p.rehearseContainer(ctx)
 }
@@ -28,7 +29,7 @@ func (p *planner) rehearseContainer(ctx context.Context) error {
 		return err
 	}
 	// Phones save the place and the camera in tags of their own. With such tags, MP4 has no room for cover art.
-	losesTags := slices.ContainsFunc(p.src.lostIn(got), func(name string) bool { return strings.HasPrefix(name, "tag ") })
+	losesTags := slices.ContainsFunc(p.src.lostIn(got), isTag)
 	if losesTags && p.Container.isQuickTime() && !slices.ContainsFunc(p.src.Streams, stream.isCover) {
 		p.OwnTags = true
 		if got, err = p.tryPicture(ctx); err != nil {
@@ -39,7 +40,7 @@ func (p *planner) rehearseContainer(ctx context.Context) error {
 	p.announce("the file", wholeFile, p.src.lostIn(got))
 	p.announce("the video stream", p.Stream, p.src.main.lostIn(got.Streams[0]))
 	err = p.chooseStreams(p.src, func(s stream, way string) (*stream, error) { return p.tryStream(ctx, s, way) })
-	p.Muxing = p.streamOptions()
+	p.Muxing = p.streamOptions("1:0")
 	return err
 }
 
@@ -80,8 +81,8 @@ func (p *planner) tryStream(ctx context.Context, s stream, way string) (*stream,
 	return &m.Streams[1], nil
 }
 
-// streamOptions returns the output options for the streams of the result. Input 0 is the original, and input 1 has the parts.
-func (p *planner) streamOptions() (list []string) {
+// streamOptions returns the output options for the streams of the result. Input 0 is the original, and video names the stream with the frames.
+func (p *planner) streamOptions(video string) (list []string) {
 	add := func(format string, args ...any) { list = append(list, words(format, args...)...) }
 	for place, k := range p.Kept {
 		s := p.src.Streams[k.Stream]
@@ -91,7 +92,7 @@ func (p *planner) streamOptions() (list []string) {
 			list = append(list, coverOptions(s, place)...)
 			continue
 		case wayParts:
-			add("-map 1:0 -metadata:s:%d encoder=%s", place, p.encoder.name)
+			add("-map %s -metadata:s:%d encoder=%s", video, place, p.encoder.name)
 			if p.fieldOrder != "" {
 				add("-field_order:%d %s", place, p.fieldOrder)
 			}

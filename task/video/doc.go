@@ -7,6 +7,8 @@
 //	Encode  makes one part: it seeks in the whole video, a little early, and keeps the frames between its cuts
 //	Join    puts the parts together with the other streams of the original, and compares the result with the original
 //
+// Convert does all that for a short video, which is not worth cutting.
+//
 // Only methods of Workspace and planner run programs. The decisions are functions of what ffprobe has said.
 //
 // A Refusal means that no machine can do the work. After any other error, a machine with another ffmpeg may succeed.

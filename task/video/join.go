@@ -34,14 +34,13 @@ func (w *Workspace) Join(ctx context.Context, p *Plan) (*Outcome, error) {
 	if p.Repair != "" && src.checksumOfTimes() != p.Repaired {
 		return nil, fmt.Errorf("ffmpeg on %s closes the jumps in another way than the one that has planned the parts", w.Machine)
 	}
-	out := &Outcome{Before: p.Size, Notes: slices.Clone(p.Notes)}
 	var hvc1 bool
 	if p.Picture.Codec == x265.codec && p.Container.isQuickTime() {
 		if hvc1, err = w.unifyHeaders(ctx, p); err != nil {
 			return nil, err
 		}
 		if !hvc1 {
-			out.Notes = append(out.Notes, "Warning: Apple's players may refuse "+p.Output+", because its parts have different HEVC headers. "+
+			p.Notes = append(p.Notes, "Warning: Apple's players may refuse "+p.Output+", because its parts have different HEVC headers. "+
 				"Install the same ffmpeg on all machines, or make one part: part=24h")
 		}
 	}
@@ -62,10 +61,15 @@ func (w *Workspace) Join(ctx context.Context, p *Plan) (*Outcome, error) {
 	if err := p.check(src, result, line); err != nil {
 		return nil, fmt.Errorf("the result differs from %s: %w", p.Input, err)
 	}
-	if out.After = result.Format.Size; out.After > out.Before {
+	return p.outcome(result), nil
+}
+
+func (p *Plan) outcome(result *source) *Outcome {
+	out := &Outcome{Before: p.Size, After: result.Format.Size, Notes: slices.Clone(p.Notes)}
+	if out.After > out.Before {
 		out.Notes = append(out.Notes, "Warning: "+p.Output+" is larger than the original. For a smaller file, raise crf= or choose another codec=")
 	}
-	return out, nil
+	return out
 }
 
 // Sizes returns a text such as "48 MB became 19 MB".
@@ -133,6 +137,16 @@ func (w *Workspace) mux(ctx context.Context, p *Plan, src *source, line *timelin
 		}
 		options = append(options, "-attach", cover)
 	}
+	_, err := w.ffmpeg(ctx, words("-copyts -itsoffset %f", line.shift), w.input(), words("-itsoffset %f -f concat -i", line.begins[0]), []string{list},
+		words("-c copy"), p.packetOptions(line, hvc1), options, []string{w.Result()})
+	if err == nil && p.OwnTags {
+		return keepOneDate(w.Result())
+	}
+	return err
+}
+
+// packetOptions returns the output options that finish the encoded packets.
+func (p *Plan) packetOptions(line *timeline, hvc1 bool) (options []string) {
 	// MP4 stores durations in the order of decoding. So after a pause, a frame of a part could last beyond the end of the video.
 	duration := fmt.Sprintf("if(gt(PTS*TB,%f-0.0005),%f/TB,min(DURATION,%[1]f/TB-PTS))", line.last, line.lasts)
 	filter := "setts=pts=PTS:dts=DTS:duration=" + strings.ReplaceAll(duration, ",", `\,`)
@@ -140,10 +154,5 @@ func (w *Workspace) mux(ctx context.Context, p *Plan, src *source, line *timelin
 		filter = "filter_units=remove_types=32-34," + filter
 		options = append(options, words("-tag:%d hvc1", p.place())...)
 	}
-	_, err := w.ffmpeg(ctx, words("-copyts -itsoffset %f", line.shift), w.input(), words("-itsoffset %f -f concat -i", line.begins[0]), []string{list},
-		words("-c copy -bsf:%d %s", p.place(), filter), options, []string{w.Result()})
-	if err == nil && p.OwnTags {
-		return keepOneDate(w.Result())
-	}
-	return err
+	return append(options, words("-bsf:%d %s", p.place(), filter)...)
 }

@@ -15,20 +15,27 @@ import (
 
 // readIndex returns the box moov of an MP4 file, and where it begins.
 func readIndex(f io.ReaderAt) (box []byte, at int64, err error) {
+	at, size, err := findIndex(f)
+	if err == nil {
+		box, err = io.ReadAll(io.NewSectionReader(f, at, size))
+	}
+	return box, at, err
+}
+
+func findIndex(f io.ReaderAt) (at, size int64, err error) {
 	for head := make([]byte, 16); ; {
 		if _, err := f.ReadAt(head, at); err != nil {
-			return nil, 0, fmt.Errorf("cannot find the index of an MP4 file: %w", err)
+			return 0, 0, fmt.Errorf("cannot find the index of an MP4 file: %w", err)
 		}
-		size := int64(binary.BigEndian.Uint32(head))
+		size = int64(binary.BigEndian.Uint32(head))
 		if size == 1 {
 			size = int64(binary.BigEndian.Uint64(head[8:]))
 		}
 		if size < 8 {
-			return nil, 0, errors.New("an MP4 file has no index")
+			return 0, 0, errors.New("an MP4 file has no index")
 		}
 		if string(head[4:8]) == "moov" {
-			box, err = io.ReadAll(io.NewSectionReader(f, at, size))
-			return box, at, err
+			return at, size, nil
 		}
 		at += size
 	}

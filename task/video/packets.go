@@ -14,6 +14,7 @@ import (
 type packet struct {
 	pts            int64   // in units of the time base; valid if hasTime
 	shown, decoded float64 // in seconds; NaN if the file does not say
+	lasts          float64
 	key, hidden    bool
 }
 
@@ -37,9 +38,11 @@ type listing struct {
 	damage string // ffprobe's warnings and errors
 }
 
+const packetEntries = "stream_index,pts,pts_time,dts_time,duration_time,size,flags"
+
 func (w *Workspace) listPackets(ctx context.Context, file string, video int) (l *listing, err error) {
 	l = &listing{tracks: map[int]track{}}
-	options := words("-v level+warning -of csv=p=0 -show_entries packet=stream_index,pts,pts_time,dts_time,duration_time,size,flags")
+	options := words("-v level+warning -of csv=p=0 -show_entries packet=%s", packetEntries)
 	l.damage, err = run(ctx, "ffprobe", slices.Concat(lookFar, options, []string{file}), func(line string) { l.add(line, video) })
 	return l, err
 }
@@ -53,12 +56,13 @@ func (l *listing) add(line string, video int) {
 	}
 	p := packet{shown: number(cells[2]), decoded: number(cells[3]), key: strings.Contains(cells[6], "K"), hidden: strings.Contains(cells[6], "D")}
 	p.pts, _ = strconv.ParseInt(cells[1], 10, 64) // hasTime tells
+	p.lasts = known(number(cells[4]), 0)
 	if index == video {
 		l.video = append(l.video, p)
 	}
 	t := l.tracks[index]
 	t.packets++
-	t.end = max(t.end, known(p.shown, p.decoded, 0)+known(number(cells[4]), 0))
+	t.end = max(t.end, known(p.shown, p.decoded, 0)+p.lasts)
 	if p.hasTime() && number(cells[5]) > 2 {
 		t.times = append(t.times, p.shown)
 	}

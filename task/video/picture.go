@@ -20,7 +20,14 @@ func (p *planner) planPicture(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := p.chooseEncoding(ctx, s, first.SideData); err != nil {
+	extra, err := parseOptions(p.Asked.Options)
+	if err != nil {
+		return err
+	}
+	if err := p.chooseEncoding(s, extra, first.SideData); err != nil {
+		return err
+	}
+	if err := p.checkEncoder(ctx, extra); err != nil {
 		return err
 	}
 	if err := p.rehearsePicture(ctx); err != nil {
@@ -70,11 +77,7 @@ func (p *planner) chooseFilters(ctx context.Context, first frame) (s sample, err
 }
 
 // chooseEncoding sets the encoder, its options and the pixels that it gets.
-func (p *planner) chooseEncoding(ctx context.Context, s sample, hdr []sideData) error {
-	extra, err := parseOptions(p.Asked.Options)
-	if err != nil {
-		return err
-	}
+func (p *planner) chooseEncoding(s sample, extra []option, hdr []sideData) (err error) {
 	main, chosen := p.src.main, pixels(valueOf(extra, "-pix_fmt"))
 	deep := cmp.Or(chosen, s.pixels).isDeep()
 	if p.encoder, err = chooseEncoder(&p.Asked, deep); err != nil {
@@ -87,7 +90,11 @@ func (p *planner) chooseEncoding(ctx context.Context, s sample, hdr []sideData) 
 		hdr = nil // the user's filter has made an ordinary video of it
 	}
 	p.Encoding = p.encoder.options(&p.Asked, extra, hdr)
+	return nil
+}
 
+// checkEncoder returns an error if this ffmpeg lacks the encoder or one of the user's options.
+func (p *planner) checkEncoder(ctx context.Context, extra []option) error {
 	list, err := output(ctx, "ffmpeg", words("-encoders"))
 	switch {
 	case err != nil:
@@ -157,11 +164,18 @@ func pictureNotes(e encoder, from, to pixels, original, encoded frame) (notes []
 	} else if e == x264 && to.isDeep() {
 		notes = append(notes, "Many players refuse 10-bit H.264. For HEVC, add codec=libx265")
 	}
+	for _, name := range lostSideData(original, encoded) {
+		notes = append(notes, fmt.Sprintf("%s does not keep this data of the video stream: %s.", e.name, name))
+	}
+	return notes
+}
+
+func lostSideData(original, encoded frame) (names []string) {
 	for _, name := range []string{"Dolby Vision", "HDR10+", "Closed Captions", "Spherical"} {
 		_, had := findSideData(original.SideData, name)
 		if _, has := findSideData(encoded.SideData, name); had && !has {
-			notes = append(notes, fmt.Sprintf("%s does not keep this data of the video stream: %s.", e.name, name))
+			names = append(names, name)
 		}
 	}
-	return notes
+	return names
 }

@@ -50,11 +50,17 @@ type planner struct {
 	fieldOrder string // set if the result is interlaced
 }
 
-// Plan decides how to convert the original. It may replace the original with a repaired copy, which Encode then needs.
-func (w *Workspace) Plan(ctx context.Context, s Settings, m Machines) (_ *Plan, err error) {
-	p := &planner{w: w}
+func (w *Workspace) newPlanner(s Settings) (p *planner, err error) {
+	p = &planner{w: w}
 	p.Version, p.Asked, p.Input, p.Compatible = planVersion, s, s.Input, s.Compatible
-	if p.Output, p.Container, err = s.result(); err != nil {
+	p.Output, p.Container, err = s.result()
+	return p, err
+}
+
+// Plan decides how to convert the original. It may replace the original with a repaired copy, which Encode then needs.
+func (w *Workspace) Plan(ctx context.Context, s Settings, m Machines) (*Plan, error) {
+	p, err := w.newPlanner(s)
+	if err != nil {
 		return nil, err
 	}
 	for _, step := range []func(context.Context) error{p.readSource, p.planPicture, p.planContainer} {
@@ -123,16 +129,22 @@ func (p *planner) planParts(ctx context.Context, m Machines) error {
 	return err
 }
 
-// Update applies settings that have changed since the plan was made, and reports whether it could apply all. Only the quality and the name
-// of the result can still change.
-func (p *Plan) Update(s Settings) bool {
+// Update applies the quality and the names, which may have changed since the plan was made. late reports a change that comes too late, but
+// without which the result is still the video that the user wants. Any other change is refused.
+func (p *Plan) Update(s Settings) (late bool, err error) {
+	p.Input, p.Asked.Input = s.Input, s.Input
 	if i := slices.Index(p.Encoding, "-crf:v"); i >= 0 {
 		p.Encoding[i+1], p.Asked.CRF = fmt.Sprint(s.CRF), s.CRF
 	}
 	if name, c, err := s.result(); err == nil && c == p.Container {
 		p.Output, p.Asked.Output = name, s.Output
 	}
-	return p.Asked == s
+	late = p.Asked != s
+	s.Preset, s.PartSeconds, s.Careful = p.Asked.Preset, p.Asked.PartSeconds, p.Asked.Careful
+	if p.Asked != s {
+		return false, refuse("The parts were planned with other values. Only crf and the name of the result can still change. Start a new job.")
+	}
+	return late, nil
 }
 
 // Save writes a plan to a file.

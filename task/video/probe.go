@@ -47,6 +47,7 @@ type stream struct {
 	Frames      int64  `json:"nb_frames,string"`
 	Reordered   int    `json:"has_b_frames"`
 	Chroma      string `json:"chroma_location"`
+	FieldOrder  string `json:"field_order"`
 	Disposition map[string]int
 	Tags        map[string]string
 	SideData    []sideData `json:"side_data_list"`

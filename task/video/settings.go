@@ -21,6 +21,7 @@ type Settings struct {
 	Compatible      bool // prefer what most players take over what the original has
 	Careful         bool // count the frames by decoding them
 	AllowIncomplete bool
+	InFolder        bool // the video is one of a folder, so the user has not named its result
 }
 
 // Refusal is an error that every machine would have.

@@ -130,6 +130,14 @@ type openFile struct {
 	unread []*entry
 }
 
+// ReadAt implements io.ReaderAt, for the header of a video.
+func (f *openFile) ReadAt(p []byte, at int64) (int, error) {
+	if file, can := f.ReadCloser.(io.ReaderAt); can {
+		return file.ReadAt(p, at)
+	}
+	return 0, errors.ErrUnsupported
+}
+
 func (f *openFile) Stat() (fs.FileInfo, error) { return f.entry, nil }
 
 func (f *openFile) ReadDir(n int) ([]fs.DirEntry, error) {

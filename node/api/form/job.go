@@ -64,11 +64,7 @@ func (f *Form) Load() (jobfile.Job, []task.Fault) {
 	if len(faults) > 0 {
 		return jobfile.Job{}, faults
 	}
-	options := jobfile.Options{Dir: postedDir, Posted: true, FS: f.open, Resolve: f.resolve, Values: values}
-	if f.earlier != nil {
-		f.followEarlier(&options)
-	}
-	job, faults := jobfile.LoadJob("job.yaml", f.job, options)
+	job, faults := f.loadWith(values)
 	if job.Spec == nil {
 		return job, faults
 	}
@@ -94,6 +90,17 @@ func (f *Form) Load() (jobfile.Job, []task.Fault) {
 		job.Spec.Notify = cmp.Or(job.Spec.Notify, f.earlier.Notify)
 	}
 	return job, nil
+}
+
+func (f *Form) loadWith(values map[string]string) (jobfile.Job, []task.Fault) {
+	if f.isLibrary() {
+		return f.loadLibrary(values)
+	}
+	options := jobfile.Options{Dir: postedDir, Posted: true, FS: f.open, Resolve: f.resolve, Values: values}
+	if f.earlier != nil {
+		f.followEarlier(&options)
+	}
+	return jobfile.LoadJob("job.yaml", f.job, options)
 }
 
 // Stored divides the files that the loaded spec names by their checksums into the posted ones and those of the earlier job.

@@ -136,6 +136,9 @@ func (f *Form) allValues() (values map[string]string, faults []task.Fault) {
 		say := func(what, advice string) {
 			faults = append(faults, task.Fault{Path: field, Message: p.Name + " " + what, Suggestion: advice})
 		}
+		if p.Name == recipe.Input && f.isLibrary() {
+			p.Type = task.ParamFolder
+		}
 		top, _, _ := strings.Cut(files[0], "/")
 		switch {
 		case !p.Type.Sent():

@@ -20,9 +20,10 @@ document.ondrop = async (e) => {
   e.preventDefault(); // the browser would open the file, and the form would be lost
   const fields = [...document.querySelectorAll('[type=file]')];
   const takes = (f) => f.multiple || entries.length === 1 && entries[0].isDirectory === f.webkitdirectory;
-  const field = e.target.closest('.field')?.querySelector('[type=file]') ?? fields.find(takes) ?? fields[0];
+  const under = [...e.target.closest('.field')?.querySelectorAll('[type=file]') ?? []];
+  const field = under.find(takes) ?? under[0] ?? fields.find(takes) ?? fields[0];
   if (!field || field.closest('[inert]')) return;
-  const fault = document.getElementById('fault-' + field.id), list = new DataTransfer();
+  const fault = field.closest('.field').querySelector('.fault'), list = new DataTransfer();
   try {
     if (!takes(field)) throw new Error(`This field takes one ${field.webkitdirectory ? 'folder' : 'file'}.`);
     for (const entry of entries) await collect(entry, list);

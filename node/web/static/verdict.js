@@ -20,6 +20,7 @@ const showFields = (page) => {
   for (const fault of fields.querySelectorAll('.fault')) {
     byID(fault.id.replace('fault-', '')).ariaInvalid = String(fault.hasChildNodes());
     byID(fault.id).replaceWith(fault);
+    if (fault.hasChildNodes()) fault.closest('details')?.setAttribute('open', '');
   }
 };
 

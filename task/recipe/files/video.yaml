@@ -1,9 +1,9 @@
 # Encodes a video in parts. Audio, subtitles, chapters and metadata come from the original. It needs ffmpeg 5.1 or later.
 name: video
-description: Convert a video on all machines, for phones, Macs and browsers
+description: Convert a video or a folder, for phones, Macs and browsers
 params:
-  input: {type: file, help: the video to convert}
-  output: {type: result, default: "${LANJOBS_PARAM_INPUT__STEM}-small.mp4", help: "the result: .mp4, .mov, .mkv or .ts"}
+  input: {type: file, help: "the video to convert, or a folder of videos"}
+  output: {type: result, default: "${LANJOBS_PARAM_INPUT__STEM}-small.mp4", help: "the result: .mp4, .mov, .mkv or .ts; for a folder of videos, a folder"}
   resolution: {type: integer, default: "", min: 16, max: 16384, help: "the shorter side in pixels, such as 1080 or 720; a video is never enlarged"}
   codec: {default: auto, choices: [auto, h264, hevc, av1, libx264, libx265, libsvtav1], help: "auto is h264, or hevc for HDR and other 10-bit video"}
   crf: {type: number, default: 23, min: 0, max: 63, help: a lower number gives better quality and a larger file}

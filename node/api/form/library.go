@@ -1,0 +1,43 @@
+package form
+
+import (
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/jobfile"
+	"lanjobs/task/recipe"
+)
+
+// isLibrary reports whether the recipe video has got a folder.
+func (f *Form) isLibrary() bool {
+	inFolder := func(name string) bool { return strings.Contains(name, "/") }
+	return recipe.TakesFolder(f.job) && slices.ContainsFunc(f.posted[recipe.Input], inFolder)
+}
+
+// loadLibrary returns the job for the videos of a posted folder.
+func (f *Form) loadLibrary(values map[string]string) (jobfile.Job, []task.Fault) {
+	dir := values[recipe.Input]
+	if f.earlier != nil {
+		for _, p := range f.earlier.Params {
+			if _, again := values[p.Name]; p.Given && !again && !slices.Contains(f.cleared, p.Name) {
+				values[p.Name] = p.Value
+			}
+		}
+	}
+	library, faults := recipe.NewLibrary(dir, values, nil)
+	if library == nil {
+		return jobfile.Job{}, faults
+	}
+	videos, notes, err := recipe.FindVideos(f.given, dir, func(dir string) bool { return dir == library.Output })
+	if err != nil {
+		notes = []string{err.Error()}
+	}
+	if len(videos) == 0 {
+		return jobfile.Job{}, []task.Fault{{Path: task.ParamField + recipe.Input, Message: task.ShowFile(dir) + " has no videos", Suggestion: strings.Join(notes, "; ")}}
+	}
+	library.MarkLong(f.given, videos)
+	spec := library.Job(videos)
+	spec.Origins = map[string]string{dir: givenDir + "/" + dir}
+	return jobfile.Job{Spec: spec, LeftOut: notes}, nil
+}

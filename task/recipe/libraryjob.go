@@ -1,0 +1,162 @@
+package recipe
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/glob"
+	"lanjobs/task/jobfile"
+)
+
+// NamingVar tells a task that its video is one of a folder, and what of the video's name the result keeps: ByStem or ByName.
+const (
+	NamingVar = "VIDEO_NAMING"
+	ByStem    = "stem"
+	ByName    = "name"
+)
+
+// Library makes the jobs for a folder of videos out of the stages for one video. A job file cannot say that: a stage gets all files of an
+// earlier one, so each long video needs stages of its own.
+type Library struct {
+	one           *task.Spec
+	Input, Output string // the two folders, as tasks see them
+}
+
+// NewLibrary checks the values of the recipe video and those of --set. dir is the folder with the videos.
+func NewLibrary(dir string, values, set map[string]string) (*Library, []task.Fault) {
+	text, _ := Text(VideoName)
+	values = maps.Clone(values)
+	values[Input] = "files/video.yaml" // any file can stand in for a video
+	if _, given := values[Output]; !given {
+		values[Output] = strings.TrimLeft(path.Base(dir)+"-small", ".-")
+	}
+	one, faults := jobfile.Load(VideoName, text, jobfile.Options{Dir: "/", FS: func(string) fs.FS { return files }, Values: values, Set: set})
+	if one == nil {
+		return nil, faults
+	}
+	l := &Library{one: one, Input: dir, Output: path.Clean(values[Output])}
+	if slices.Contains(videoExtensions, strings.ToLower(path.Ext(l.Output))) {
+		return nil, []task.Fault{{Path: task.ParamField + Output, Message: "the input is a folder, so output must name a folder too", Suggestion: "write output=Small"}}
+	}
+	one.Params[0] = task.Param{Name: Input, Type: task.ParamFolder, Value: dir, Given: true}
+	one.Origins, one.BuiltIn = nil, true
+	return l, nil
+}
+
+// MarkLong reads the headers of the videos that are to be converted, and sets Video.Long.
+func (l *Library) MarkLong(fsys fs.FS, videos []Video) {
+	text, _ := task.Lookup(task.ParamVars(l.one.Params))(task.ParamVar("part__seconds"))
+	part, _ := strconv.ParseFloat(text, 64) // 0 if there is none
+	markLong(fsys, videos, part)
+}
+
+// Results returns the two names that the result of a video may have.
+func (l *Library) Results(v Video) []string {
+	name := ResultName(l.Input, l.Output, v.Name, v.Namesake)
+	return []string{name, strings.TrimSuffix(name, ".mp4") + ".mkv"}
+}
+
+// Look returns the values that decide what a result looks like. It leaves out empty ones, so that a new parameter outdates no result.
+func (l *Library) Look() []task.Param {
+	return slices.DeleteFunc(slices.Clone(l.one.Params), func(p task.Param) bool {
+		return p.Value == "" || slices.Contains([]string{Input, Output, "part", "careful", "allow_incomplete"}, p.Name)
+	})
+}
+
+// maxCut is how many videos a job has the stages to cut.
+const maxCut = (task.MaxStages - 2) / 3
+
+// Job returns the job for some videos. If too many are long, it cuts the largest; the others then keep all machines busy.
+func (l *Library) Job(videos []Video) *task.Spec {
+	spec, cut := *l.one, 0
+	spec.Stages = nil
+	whole := map[bool][]Video{}
+	for _, v := range slices.SortedStableFunc(slices.Values(videos), func(a, b Video) int { return cmp.Compare(b.Size, a.Size) }) {
+		if v.Long && cut < maxCut {
+			cut++
+			spec.Stages = append(spec.Stages, l.stagesFor(v, cut)...)
+		} else {
+			whole[v.Namesake] = append(whole[v.Namesake], v)
+		}
+	}
+	spec.Stages = slices.Concat(spec.Stages, l.wholeStage("convert", whole[false]), l.wholeStage("convert-2", whole[true]))
+	return &spec
+}
+
+// stagesFor returns the three stages of the nth long video.
+func (l *Library) stagesFor(v Video, n int) []task.StageSpec {
+	plan, encode, join := withItems(l.one.Stages[0], v), l.one.Stages[1], withItems(l.one.Stages[2], v)
+	if n > 1 {
+		for _, st := range []*task.StageSpec{&plan, &encode, &join} {
+			st.Name += fmt.Sprint("-", n)
+		}
+	}
+	encode.Needs, encode.FilesFrom, encode.ShardsFrom = []string{plan.Name}, plan.Name, plan.Name+path.Ext(encode.ShardsFrom)
+	join.Needs, join.FilesFrom = []string{encode.Name}, encode.Name
+	join.Results, join.OptionalResults = l.patterns(), nil
+	return []task.StageSpec{plan, encode, join}
+}
+
+// wholeStage returns the stage that converts each of some videos on one machine, if there are any. It has the keys of the stage encode.
+func (l *Library) wholeStage(name string, videos []Video) []task.StageSpec {
+	if len(videos) == 0 {
+		return nil
+	}
+	slices.SortFunc(videos, func(a, b Video) int { return task.ByName(a.File, b.File) })
+	st := withItems(l.one.Stages[1], videos...)
+	st.Name, st.Command, st.Results = name, []string{"lanjobs", "task", "video", "convert"}, l.patterns()
+	st.Needs, st.FilesFrom, st.ShardsFrom, st.Columns, st.WeightColumn = nil, "", "", nil, ""
+	st.Programs, st.Success.FailFast = l.one.Stages[0].Programs, false
+	return []task.StageSpec{st}
+}
+
+// withItems gives a stage one shard for each video. All or none of them must be namesakes.
+func withItems(st task.StageSpec, videos ...Video) task.StageSpec {
+	st.Files, st.Shards = nil, len(videos)
+	st.ItemFiles = task.Map(videos, func(v Video) task.File { return v.File })
+	st.Items = task.Map(videos, func(v Video) string { return v.Name })
+	naming := task.KV{Name: NamingVar, Value: ByStem}
+	if videos[0].Namesake {
+		naming.Value = ByName
+	}
+	st.Env = append(slices.Clone(st.Env), naming)
+	slices.SortFunc(st.Env, func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })
+	return st
+}
+
+func (l *Library) patterns() []string {
+	return []string{strings.NewReplacer("$", "[$]", "{", `\{`, "~", "[~]").Replace(glob.Escape(l.Output)) + "/**"}
+}
+
+// Rounds divides videos into jobs that run one after the other. A job keeps the original and the parts of a long video on the data disks
+// until it ends, so each has only one. maxBytes limits the short ones of a job, for a command that must upload them.
+func Rounds(videos []Video, maxBytes int64) (rounds [][]Video) {
+	const maxShort = task.MaxFiles / 4 // also keeps the job below task.MaxSpecBytes
+	var long []Video
+	var bytes int64
+	for _, v := range videos {
+		last := len(rounds) - 1
+		switch {
+		case v.Long:
+			long = append(long, v)
+		case last < 0 || len(rounds[last]) == maxShort || v.Size > maxBytes-bytes:
+			rounds, bytes = append(rounds, []Video{v}), v.Size
+		default:
+			rounds[last], bytes = append(rounds[last], v), bytes+v.Size
+		}
+	}
+	for i, v := range long {
+		if i == len(rounds) {
+			rounds = append(rounds, nil)
+		}
+		rounds[i] = append(rounds[i], v)
+	}
+	return rounds
+}
