@@ -132,7 +132,7 @@ func withItems(st task.StageSpec, videos ...Video) task.StageSpec {
 }
 
 func (l *Library) patterns() []string {
-	return []string{strings.NewReplacer("$", "[$]", "{", `\{`, "~", "[~]").Replace(glob.Escape(l.Output)) + "/**"}
+	return []string{path.Join(strings.NewReplacer("$", "[$]", "{", `\{`, "~", "[~]").Replace(glob.Escape(l.Output)), "**")}
 }
 
 // Rounds divides videos into jobs that run one after the other. A job keeps the original and the parts of a long video on the data disks

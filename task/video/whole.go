@@ -159,8 +159,14 @@ func expectInMP4(s stream, way string) (*stream, error) {
 }
 
 func (p *planner) encodeDirectly(ctx context.Context, line *timeline) error {
+	// MP4 doubles the ticks of a second up to 10,000. If the encoder has others, ffmpeg 5 gives the last frame a wrong duration.
+	_, below, _ := strings.Cut(string(p.TimeBase), "/")
+	ticks := max(int(number(below)), 1)
+	for ticks < 10_000 {
+		ticks *= 2
+	}
 	complaints, err := p.w.ffmpegWithProgress(ctx, p.Frames, words("-copyts -itsoffset %f", line.shift), p.w.input(),
-		p.streamOptions(fmt.Sprint("0:", p.Stream)), []string{"-vf", p.filterOfRehearsal()}, words("-fps_mode passthrough -enc_time_base:v %s", p.TimeBase),
+		p.streamOptions(fmt.Sprint("0:", p.Stream)), []string{"-vf", p.filterOfRehearsal()}, words("-fps_mode passthrough -enc_time_base:v 1/%d", ticks),
 		p.Encoding, p.packetOptions(line, p.encoder == x265), p.fileOptions(p.src.media), []string{p.w.Result()})
 	switch {
 	case err != nil:

@@ -1,0 +1,48 @@
+package recipe
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/glob"
+	"lanjobs/task/validate"
+)
+
+func someVideos(n int) (videos []Video) {
+	for i := range n {
+		videos = append(videos, Video{File: task.File{Name: fmt.Sprintf("V/%d.mov", i), Size: 10}, Long: i%2 == 0, Namesake: i%3 == 0})
+	}
+	return videos
+}
+
+func TestOneJobHasEachVideoOnce(t *testing.T) {
+	for _, output := range []string{"Small", ".", "-a [b] {c,d} ${E} ~*"} {
+		l, faults := NewLibrary("V", map[string]string{Output: output}, nil)
+		if l == nil {
+			t.Fatal(faults)
+		}
+		spec, made := l.Job(someVideos(100)), 0
+		for i, st := range spec.Stages {
+			if spec.HandsOn(i) {
+				continue
+			}
+			made += len(st.Items)
+			if name := l.Results(Video{File: st.ItemFiles[0]})[0]; !glob.Match(st.Results[0], name) || st.Success.FailFast {
+				t.Fatalf("%s: %q does not match %s, or one failure stops all", st.Name, st.Results, name)
+			}
+		}
+		if faults := validate.Spec(spec, time.Time{}); made != 100 || len(faults) > 0 || !IsLibrary(spec) {
+			t.Errorf("%d results, %v", made, faults)
+		}
+	}
+}
+
+func TestARoundHasOneLongVideoAndFewBytes(t *testing.T) {
+	got := task.Map(Rounds(someVideos(7), 25), func(round []Video) int { return len(round) })
+	if !slices.Equal(got, []int{3, 2, 1, 1}) {
+		t.Error(got)
+	}
+}
