@@ -167,3 +167,15 @@ func TestRecipeRunsWithoutItsHintsAtLevel6(t *testing.T) {
 		}
 	}
 }
+
+func TestRecipeVideoTakesAPostedFolder(t *testing.T) {
+	c := currentCluster(t)
+	c.withStore(1 << 30)
+	const hour = "\x1a\x45\xdf\xa3\x44\x89\x88\x41\x4b\x77\x40" // the header of an MKV file
+	photo := field{"param.input", "V/a.jpg", "p"}
+	_, spec := c.postValues(value("recipe", "video"), photo, field{"param.input", "V/sub/a.mov", "x"}, field{"param.input", "V/long.mkv", hour})
+	if st := spec.Stages[len(spec.Stages)-1]; len(spec.Stages) != 4 || st.Shards != 1 || st.ItemFiles[0].Sum != filestore.SumOfText("x") || st.Results[0] != "V-small/**" {
+		t.Errorf("%+v", spec.Stages)
+	}
+	c.post("", value("recipe", "video"), photo).problem(400, "invalid", "has no videos")
+}

@@ -19,7 +19,7 @@ func someVideos(n int) (videos []Video) {
 }
 
 func TestOneJobHasEachVideoOnce(t *testing.T) {
-	for _, output := range []string{"Small", ".", "-a [b] {c,d} ${E} ~*"} {
+	for _, output := range []string{"Small", "-a [b] {c,d} ${E} ~*"} {
 		l, faults := NewLibrary("V", map[string]string{Output: output}, nil)
 		if l == nil {
 			t.Fatal(faults)

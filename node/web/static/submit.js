@@ -38,9 +38,6 @@ form.onsubmit = async (e) => {
   if (job) location = job;
   else (form.querySelector('[aria-invalid=true]') ?? e.submitter)?.focus();
 };
-form.oninput = ({target}) => {
-  form.elements.request.value = crypto.randomUUID(); // the same id would make the same job
-  if (target.type !== 'file') return;
-  for (const other of target.closest('.field').querySelectorAll('[type=file]')) if (other !== target) other.value = ''; // a file or a folder
-};
+// The same request id makes the same job, so a changed form needs a new one.
+form.oninput = () => form.elements.request.value = crypto.randomUUID();
 onbeforeunload = (e) => { if (sending) e.preventDefault(); };
