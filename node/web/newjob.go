@@ -215,6 +215,9 @@ func (f *jobForm) blame(refusal *task.Problem, valuesOnly bool) {
 		switch aboutContent := i >= 0 && f.Fields[i].IsUpload() || i < 0 && strings.Contains(fault.Path, "shards"); {
 		case valuesOnly && aboutContent:
 		case i >= 0:
+			if f.Fields[i].OrFolder && strings.HasPrefix(fault.Suggestion, "add ") { // that advice is for a command line
+				fault = task.Fault{Message: "Choose a video or a folder."}
+			}
 			f.Fields[i].Faults, atFields = append(f.Fields[i].Faults, joinFacts(fault.Message, fault.Suggestion)), true
 		default:
 			p.Faults = append(p.Faults, fault)

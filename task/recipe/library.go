@@ -98,7 +98,7 @@ func FindVideos(fsys fs.FS, dir string, hasResults func(dir string) bool) (video
 		}
 	}
 	if len(others) > 0 {
-		notes = append(notes, "left out, because they are no videos: "+showByKind(others))
+		notes = append(notes, "left out, not videos: "+showByKind(others))
 	}
 	if len(hidden) > 0 {
 		notes = append(notes, "left out, because they are hidden: "+wording.FirstFew(hidden, 3, ", "))

@@ -34,7 +34,8 @@ func NewLibrary(dir string, values, set map[string]string) (*Library, []task.Fau
 	text, _ := Text(VideoName)
 	values = maps.Clone(values)
 	values[Input] = "files/video.yaml" // any file can stand in for a video
-	if _, given := values[Output]; !given {
+	_, named := values[Output]
+	if !named {
 		values[Output] = strings.TrimLeft(path.Base(dir)+"-small", ".-")
 	}
 	one, faults := jobfile.Load(VideoName, text, jobfile.Options{Dir: "/", FS: func(string) fs.FS { return files }, Values: values, Set: set})
@@ -46,6 +47,7 @@ func NewLibrary(dir string, values, set map[string]string) (*Library, []task.Fau
 		return nil, []task.Fault{{Path: task.ParamField + Output, Message: "the input is a folder, so output must name a folder too", Suggestion: "write output=Small"}}
 	}
 	one.Params[0] = task.Param{Name: Input, Type: task.ParamFolder, Value: dir, Given: true}
+	one.Params[1].Given = named
 	one.Origins, one.BuiltIn = nil, true
 	return l, nil
 }
@@ -57,17 +59,24 @@ func (l *Library) MarkLong(fsys fs.FS, videos []Video) {
 	markLong(fsys, videos, part)
 }
 
-// Results returns the two names that the result of a video may have.
-func (l *Library) Results(v Video) []string {
+// ResultNames returns the two names that the result of a video may have.
+func (l *Library) ResultNames(v Video) []string {
 	name := ResultName(l.Input, l.Output, v.Name, v.Namesake)
 	return []string{name, strings.TrimSuffix(name, ".mp4") + ".mkv"}
 }
 
-// Look returns the values that decide what a result looks like. It leaves out empty ones, so that a new parameter outdates no result.
-func (l *Library) Look() []task.Param {
-	return slices.DeleteFunc(slices.Clone(l.one.Params), func(p task.Param) bool {
-		return p.Value == "" || slices.Contains([]string{Input, Output, "part", "careful", "allow_incomplete"}, p.Name)
-	})
+// Look returns the values that decide what a result looks like. Records of --sync depend on this text, so it leaves out the defaults: a
+// release with a new parameter must not convert a library again.
+func (l *Library) Look() string {
+	text, _ := Text(VideoName)
+	var values []string
+	for i, def := range jobfile.ParamDefs(text) {
+		if p := l.one.Params[i]; p.Value != def.Default && !slices.Contains([]string{Input, Output, "part", "careful", "allow_incomplete"}, p.Name) {
+			values = append(values, p.Name+"="+p.Value)
+		}
+	}
+	slices.Sort(values)
+	return strings.Join(values, "\x00")
 }
 
 // maxCut is how many videos a job has the stages to cut.
@@ -136,7 +145,7 @@ func (l *Library) patterns() []string {
 }
 
 // Rounds divides videos into jobs that run one after the other. A job keeps the original and the parts of a long video on the data disks
-// until it ends, so each has only one. maxBytes limits the short ones of a job, for a command that must upload them.
+// until it succeeds, so each gets its own. maxBytes limits the short ones of a job, for a command that must upload them.
 func Rounds(videos []Video, maxBytes int64) (rounds [][]Video) {
 	const maxShort = task.MaxFiles / 4 // also keeps the job below task.MaxSpecBytes
 	var long []Video
@@ -152,11 +161,5 @@ func Rounds(videos []Video, maxBytes int64) (rounds [][]Video) {
 			rounds[last], bytes = append(rounds[last], v), bytes+v.Size
 		}
 	}
-	for i, v := range long {
-		if i == len(rounds) {
-			rounds = append(rounds, nil)
-		}
-		rounds[i] = append(rounds[i], v)
-	}
-	return rounds
+	return slices.AppendSeq(rounds, slices.Chunk(long, 1))
 }

@@ -30,7 +30,7 @@ func TestOneJobHasEachVideoOnce(t *testing.T) {
 				continue
 			}
 			made += len(st.Items)
-			if name := l.Results(Video{File: st.ItemFiles[0]})[0]; !glob.Match(st.Results[0], name) || st.Success.FailFast {
+			if name := l.ResultNames(Video{File: st.ItemFiles[0]})[0]; !glob.Match(st.Results[0], name) || st.Success.FailFast {
 				t.Fatalf("%s: %q does not match %s, or one failure stops all", st.Name, st.Results, name)
 			}
 		}
@@ -40,9 +40,17 @@ func TestOneJobHasEachVideoOnce(t *testing.T) {
 	}
 }
 
-func TestARoundHasOneLongVideoAndFewBytes(t *testing.T) {
+func TestARoundHasOneLongVideoOrFewBytes(t *testing.T) {
 	got := task.Map(Rounds(someVideos(7), 25), func(round []Video) int { return len(round) })
-	if !slices.Equal(got, []int{3, 2, 1, 1}) {
+	if !slices.Equal(got, []int{2, 1, 1, 1, 1, 1}) {
 		t.Error(got)
+	}
+}
+
+// Another text would convert every library again.
+func TestLookHasOnlyValuesThatChangeAResult(t *testing.T) {
+	l, _ := NewLibrary("V", map[string]string{Output: "S", "resolution": "720", "crf": "30", "preset": "medium", "careful": "true"}, nil)
+	if got := l.Look(); got != "crf=30\x00resolution=720" {
+		t.Errorf("%q", got)
 	}
 }

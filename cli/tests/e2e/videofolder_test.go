@@ -24,7 +24,7 @@ func TestProcVideoKeepsAFolderConverted(t *testing.T) {
 			}
 		}
 	}
-	run(1, "crf=10", "4 videos, ", " became ", "2 failed", "no videos: V/a.jpg", "half.mkv is incomplete")
+	run(1, "crf=10", "4 videos, ", " became ", "2 failed", "not videos: V/a.jpg", "half.mkv is incomplete")
 	long := source{in: "V/sub/-long [$1] %d.mkv", out: "V/Small/sub/-long [$1] %d.mp4"}
 	long.sameAsDirect(t, d.Home)
 	for _, name := range []string{long.out, "V/Small/a.mov.mp4", "V/Small/sub/disc.mkv"} {

@@ -1,0 +1,213 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/folder"
+	"lanjobs/cli/run"
+	"lanjobs/cli/screen"
+	"lanjobs/task"
+	"lanjobs/task/glob"
+	"lanjobs/task/jobfile"
+	"lanjobs/task/recipe"
+	"lanjobs/task/text/wording"
+)
+
+// library is a folder of videos on this machine, which the recipe video converts. It implements run.Collection.
+type library struct {
+	*recipe.Library
+	dir, into string // the folders in which the names of videos and of results start
+	names     []string
+	videos    map[string]recipe.Video
+	jobBytes  int64 // see recipe.Rounds
+	oneJob    bool
+}
+
+// uploadBytes is how many bytes of short videos a job gets from a login, which must upload them to a data disk.
+const uploadBytes = 1e9
+
+// libraryDir returns the folder that a line gives to the recipe video, or "".
+func (o *operands) libraryDir(c *command.Call) string {
+	values := maps.Clone(o.values)
+	expandHomes(c, o.params(), values)
+	if len(o.files) != 1 || !recipe.TakesFolder(o.files[0].text) || values[recipe.Input] == "" {
+		return ""
+	}
+	dir, _ := absolute(c.Input.Dir, values[recipe.Input]) // loading the recipe reports a path that leads nowhere
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+		return ""
+	}
+	return dir
+}
+
+// syncs reports whether a line of run works with --sync. A folder of videos does so without the flag.
+func syncs(ctx context.Context, c *command.Call) bool {
+	if c.Flags.Bool("sync") || c.Flags.Bool("detach") || len(c.Args) < 2 || c.Args[0] != recipe.VideoName {
+		return c.Flags.Bool("sync")
+	}
+	given, err := readOperands(ctx, c, false)
+	return err == nil && given.libraryDir(c) != ""
+}
+
+// readLibrary checks the values of a line with a folder of videos, and lists them. fetches says that this command gets the results.
+func readLibrary(c *command.Call, given *operands, set map[string]string, fetches bool) (*library, error) {
+	source, values := given.libraryDir(c), given.values
+	expandHomes(c, given.params(), values)
+	if output := values[recipe.Output]; output != "" && fetches && filepath.Clean(c.Input.Path(output)) == c.Input.Dir {
+		return nil, c.Usage("output must be a folder of its own, not the current one. Write output=Small")
+	}
+	into, err := placeResults(c, given.params(), values, fetches)
+	if err != nil {
+		return nil, err
+	}
+	l := &library{dir: filepath.Dir(source), into: cmp.Or(into, run.Into(c)), videos: map[string]recipe.Video{}, jobBytes: math.MaxInt64,
+		oneJob: c.Flags.Bool("upload")}
+	if c.Reach.UsesLogin() {
+		l.jobBytes = uploadBytes
+	}
+	name, _ := filepath.Rel(l.dir, source) // it is "." for a whole drive
+	var faults []task.Fault
+	if l.Library, faults = recipe.NewLibrary(name, values, set); faults != nil {
+		return nil, badJobFile(renderFaults(c, &given.files[0], faults))
+	}
+	if _, err := os.Stat(into); into != "" && err != nil {
+		return nil, c.Usage("there is no folder %s for the results. Is its disk mounted?", task.ShowFile(into))
+	}
+	if l.isOutput(name) {
+		return nil, c.Usage("output is the folder with the videos, so results could replace their originals. Write output=%s", task.ShowFile(filepath.Join(values[recipe.Input], "Small")))
+	}
+	return l, l.list(c)
+}
+
+func (l *library) isOutput(dir string) bool {
+	a, errA := os.Stat(filepath.Join(l.dir, dir))
+	b, errB := os.Stat(l.Dir())
+	return errA == nil && errB == nil && os.SameFile(a, b)
+}
+
+func (l *library) list(c *command.Call) error {
+	videos, notes, err := recipe.FindVideos(os.DirFS(l.dir), l.Input, func(dir string) bool {
+		if l.isOutput(dir) {
+			return true
+		}
+		converted := folder.HasRecord(filepath.Join(l.dir, dir), l.Key()) // two lines would otherwise convert each other's results for ever
+		if converted {
+			c.Screen.Say("lanjobs: left out, because it has converted videos: %s", task.ShowFile(dir))
+		}
+		return converted
+	})
+	for _, note := range notes {
+		c.Screen.Say("lanjobs: %s", note)
+	}
+	for _, v := range videos {
+		l.names, l.videos[v.Name] = append(l.names, v.Name), v
+	}
+	return err
+}
+
+func (l *library) find(names []string) []recipe.Video {
+	return task.Map(names, func(name string) recipe.Video { return l.videos[name] })
+}
+
+func (l *library) job(videos []recipe.Video) *task.Spec {
+	spec := l.Job(videos)
+	spec.Dir = l.dir
+	return spec
+}
+
+// libraryJob returns one job for all videos, for a command that does not fetch the results.
+func libraryJob(c *command.Call, given *operands, set map[string]string) (*task.Spec, error) {
+	l, err := readLibrary(c, given, set, false)
+	if err != nil {
+		return nil, err
+	}
+	if len(l.names) == 0 {
+		return nil, c.Usage("%s has no videos.", task.ShowFile(l.Input))
+	}
+	c.Screen.Say("lanjobs: note: this job converts all videos. To convert only new and changed ones, use lanjobs run without --detach.")
+	videos := l.find(l.names)
+	l.MarkLong(os.DirFS(l.dir), videos)
+	return l.job(videos), nil
+}
+
+// librarySeries is fileSeries for a folder of videos.
+func librarySeries(c *command.Call, given *operands, set map[string]string) (*run.Series, error) {
+	l, err := readLibrary(c, given, set, true)
+	if err != nil {
+		return nil, err
+	}
+	s := &run.Series{Collection: l, Into: l.into, Outline: l.job([]recipe.Video{{File: task.File{Name: jobfile.StandIn}}})}
+	s.Files, s.Patterns = l.names, []string{glob.Escape(l.Input) + "/**"}
+	s.Load = func(names []string) (*task.Spec, error) {
+		videos := l.find(names)
+		for i, v := range videos { // a copy may have ended since the list was made
+			info, err := os.Stat(s.PathOf(v.Name))
+			if err != nil {
+				return nil, err
+			}
+			videos[i].Size = info.Size()
+		}
+		spec := l.job(videos)
+		spec.Into = l.into
+		return spec, nil
+	}
+	if s.Outline.Schedule != nil {
+		return nil, c.Usage("to keep a folder converted, write --schedule WHEN instead of --set schedule.…")
+	}
+	return s, nil
+}
+
+// Dir implements run.Collection.
+func (l *library) Dir() string { return filepath.Join(l.into, l.Output) }
+
+// Key implements run.Collection.
+func (l *library) Key() string { return recipe.VideoName }
+
+// Work implements run.Collection.
+func (l *library) Work() string { return folder.Digest(l.Look()) }
+
+// Results implements run.Collection.
+func (l *library) Results(name string) (paths []string, complete bool) {
+	paths = task.Map(l.ResultNames(l.videos[name]), func(result string) string { return filepath.Join(l.into, result) })
+	for _, path := range paths {
+		if _, err := os.Stat(path); err == nil {
+			return []string{path}, true
+		}
+	}
+	return paths[:1], false
+}
+
+// Divide implements run.Collection.
+func (l *library) Divide(names []string) (jobs [][]string) {
+	videos := l.find(names)
+	l.MarkLong(os.DirFS(l.dir), videos)
+	for _, v := range videos {
+		l.videos[v.Name] = v
+	}
+	if l.oneJob { // this machine may go to sleep
+		return [][]string{names}
+	}
+	for _, round := range recipe.Rounds(videos, l.jobBytes) {
+		jobs = append(jobs, task.Map(round, func(v recipe.Video) string { return v.Name }))
+	}
+	return jobs
+}
+
+// Summary implements run.Collection.
+func (l *library) Summary(sum folder.Summary) string {
+	rest := screen.Optional(", %d failed", sum.Failed) + screen.Optional(", %d waiting", sum.Waiting) + screen.Optional(", %d up to date", sum.Done-sum.Made)
+	switch {
+	case len(l.names) == 0:
+		return "nothing to do: " + task.ShowFile(l.Input) + " has no videos"
+	case sum.Made == 0:
+		return "no video was converted" + rest
+	}
+	return fmt.Sprintf("%s, %s became %s%s", wording.Count(sum.Made, "video"), task.Bytes(sum.SourceBytes), task.Bytes(sum.ResultBytes), rest)
+}
