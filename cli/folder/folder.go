@@ -59,6 +59,12 @@ func Open(ctx context.Context, cfg Config) (f *Folder, err error) {
 	return f, nil
 }
 
+// HasRecord reports whether a line with this key has written results into a folder.
+func HasRecord(dir, key string) bool {
+	_, err := os.Stat(filepath.Join(dir, RecordDir, Digest(key)+recordSuffix))
+	return err == nil
+}
+
 func (f *Folder) lock(ctx context.Context, path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 		return err

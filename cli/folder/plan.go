@@ -25,6 +25,8 @@ type Line struct {
 	Items []Item
 	// Results returns the paths of an item's results as far as they are known before the work, and whether all of them exist.
 	Results func(item string) (paths []string, complete bool)
+	// Divide, if set, chooses which of the items that run share a job.
+	Divide func(items []string) [][]string
 }
 
 // Step is what happens to one item.

@@ -29,6 +29,8 @@ type Summary struct {
 	Failed      int
 	NewlyFailed int // those of Failed that this run has reported
 	Jobs        int // started or continued
+
+	SourceBytes, ResultBytes int64 // of the files of Made
 }
 
 // Idle reports whether the run had nothing to do and nothing to report.
@@ -52,15 +54,30 @@ func (f *Folder) Run(ctx context.Context, p *Plan, runner Runner, perJob int) (S
 		err = cmp.Or(f.save(), context.Cause(ctx))
 	}
 	steps := p.With(Start)
-	if len(steps) > perJob {
-		f.Say("lanjobs: %d files run in %d jobs, one after the other.", len(steps), (len(steps)+perJob-1)/perJob)
+	jobs := p.line.jobs(steps, perJob)
+	if len(jobs) > 1 {
+		f.Say("lanjobs: %d files run in %d jobs, one after the other.", len(steps), len(jobs))
 	}
-	for some := range slices.Chunk(steps, perJob) {
+	for _, some := range jobs {
 		if err == nil {
 			err = r.start(ctx, some)
 		}
 	}
 	return r.report(p), err
+}
+
+// jobs divides the steps that run into jobs.
+func (l *Line) jobs(steps []*Step, perJob int) [][]*Step {
+	if l.Divide == nil {
+		return slices.Collect(slices.Chunk(steps, perJob))
+	}
+	byName := map[string]*Step{}
+	for _, s := range steps {
+		byName[s.Name] = s
+	}
+	return task.Map(l.Divide(slices.Sorted(maps.Keys(byName))), func(names []string) []*Step {
+		return task.Map(names, func(name string) *Step { return byName[name] })
+	})
 }
 
 // continueJobs ends the jobs of earlier runs, and then renews the plan.
@@ -176,6 +193,13 @@ const shownFiles = 20
 // report counts the items, and names those that are not done.
 func (r *pass) report(p *Plan) Summary {
 	sum := Summary{Done: p.Current, Made: len(r.made), Jobs: r.jobs}
+	for path := range r.made {
+		e := r.record.get(path)
+		sum.SourceBytes += e.Size
+		for _, result := range e.results {
+			sum.ResultBytes += result.Size
+		}
+	}
 	named := map[string]int{}
 	name := func(s *Step, verb, why string) {
 		if named[verb]++; named[verb] <= shownFiles {

@@ -36,7 +36,7 @@ func runRun(ctx context.Context, c *command.Call) error {
 		return c.Usage("--keep-order and --detach cannot be used together: --detach prints no output.")
 	}
 	defer c.Input.DropSaved()
-	if c.Flags.Bool("sync") {
+	if syncs(ctx, c) {
 		return runSync(ctx, c)
 	}
 	spec, err := runSpec(ctx, c)

@@ -14,6 +14,7 @@ import (
 	"lanjobs/cli/travel"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/recipe"
 )
 
 // keepsOrder reports whether each shard's output is printed whole and in order. Only then do the bytes of a pipeline survive a lost machine.
@@ -131,7 +132,7 @@ func sayWhatStays(c *command.Call, id task.JobID, spec *task.Spec) {
 		c.Screen.Say("lanjobs: the job's files may be only on this machine, so keep it awake. To copy them to another one first: lanjobs run --upload")
 	}
 	switch into := c.Flags.String("into"); {
-	case c.Flags.Bool("sync"):
+	case c.Flags.Bool("sync"), recipe.IsLibrary(spec):
 		c.Screen.Say("lanjobs: to fetch the results and do the rest, type the same line again.")
 	case spec.HasResults():
 		c.Screen.Say("lanjobs: to fetch the results: lanjobs get %s --wait%s", id, screen.Optional(" --into %s", task.ShowFile(cmp.Or(spec.Into, into))))

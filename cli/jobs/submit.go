@@ -163,6 +163,10 @@ func loadAll(ctx context.Context, c *command.Call, given *operands) (specs []*ta
 	if err != nil {
 		return nil, nil, err
 	}
+	if given.libraryDir(c) != "" {
+		spec, err := libraryJob(c, given, set)
+		return []*task.Spec{spec}, []string{given.files[0].name}, err
+	}
 	expandHomes(c, given.params(), given.values)
 	typed := maps.Clone(given.values)
 	into, err := placeResults(c, given.params(), given.values, c.Command.Name == "run" && !c.Flags.Bool("detach"))

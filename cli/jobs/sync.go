@@ -43,7 +43,7 @@ func syncLine(ctx context.Context, c *command.Call, retryFailed bool) (sum folde
 			return sum, err
 		}
 	}
-	if len(s.Files) == 0 {
+	if len(s.Files) == 0 && s.Collection == nil {
 		c.Screen.Say("lanjobs: nothing to do: no file matches %s.", strings.Join(s.Patterns, " or "))
 		return sum, nil
 	}
@@ -67,7 +67,9 @@ func syncLine(ctx context.Context, c *command.Call, retryFailed bool) (sum folde
 	} else {
 		err = withNode(ctx, c, work)
 	}
-	if err == nil {
+	if err == nil && s.Collection != nil {
+		c.Screen.Say("lanjobs: %s.", s.Collection.Summary(sum))
+	} else if err == nil {
 		c.Screen.Say("lanjobs: %s up to date%s%s%s.", wording.Count(sum.Done, "file"), screen.Optional(" (%d made now)", sum.Made),
 			screen.Optional(", %d waiting", sum.Waiting), screen.Optional(", %d failed", sum.Failed))
 	}
@@ -101,6 +103,9 @@ func fileSeries(ctx context.Context, c *command.Call, set map[string]string) (*r
 	given, err := readOperands(ctx, c, false)
 	if err = cmp.Or(err, run.RefuseCommandFlags(c)); err != nil {
 		return nil, err
+	}
+	if given.libraryDir(c) != "" {
+		return librarySeries(c, given, set)
 	}
 	s, file := &run.Series{}, &given.files[0]
 	file.adjust = func(o *jobfile.Options) { o.Survey = &s.Survey }

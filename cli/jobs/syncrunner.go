@@ -108,39 +108,51 @@ func (r *syncRunner) Collect(ctx context.Context, job task.JobID, d *folder.Deli
 // syncGate implements travel.Gate. It tells a folder.Delivery whose results arrive.
 type syncGate struct {
 	delivery   *folder.Delivery
-	stage      *task.StageSpec
-	into       string
+	spec       *task.Spec
+	series     *run.Series
 	sent       map[string]bool // the paths of the files that all shards get; they are no results, even if they come back
 	hasResults map[string]bool // by item
 	unfinished bool            // the job has ended without trying all shards
 }
 
 func newSyncGate(d *folder.Delivery, spec *task.Spec, s *run.Series) *syncGate {
-	g := &syncGate{delivery: d, stage: &spec.Stages[len(spec.Stages)-1], into: s.Into, sent: map[string]bool{}, hasResults: map[string]bool{}}
-	for _, f := range slices.Concat(spec.Files, g.stage.Files) {
+	g := &syncGate{delivery: d, spec: spec, series: s, sent: map[string]bool{}, hasResults: map[string]bool{}}
+	for _, f := range slices.Concat(spec.Files, spec.Stages[len(spec.Stages)-1].Files) {
 		g.sent[s.PathOf(f.Name)] = true
 	}
 	return g
 }
 
-func (g *syncGate) itemOf(shard int) string {
-	if shard >= len(g.stage.Items) {
+// itemOf returns the file on which a shard works, or "".
+func (g *syncGate) itemOf(stage string, shard int) string {
+	i := g.spec.Stage(stage)
+	if i < 0 {
 		return ""
 	}
-	return g.stage.Items[shard]
+	st := &g.spec.Stages[i]
+	if shard < len(st.Items) {
+		return st.Items[shard]
+	}
+	return g.itemOf(st.FilesFrom, 0) // the shard is a part of that stage's file
 }
 
 func (g *syncGate) result(v task.ResultView) folder.Result {
-	return folder.Result{Path: filepath.Join(g.into, v.Name), Size: v.Size, Sum: v.Sum}
+	return folder.Result{Path: filepath.Join(g.series.Into, v.Name), Size: v.Size, Sum: v.Sum}
 }
 
 // Choose implements travel.Gate.
 func (g *syncGate) Choose(ctx context.Context, results []task.ResultView) ([]task.ResultView, error) {
-	unwanted := func(v task.ResultView) bool { return !g.delivery.Awaits(g.itemOf(v.Shard)) || g.sent[g.result(v).Path] }
+	unwanted := func(v task.ResultView) bool {
+		return !g.delivery.Awaits(g.itemOf(v.Stage, v.Shard)) || g.sent[g.result(v).Path]
+	}
 	results = slices.DeleteFunc(results, unwanted)
 	byItem := map[string][]folder.Result{}
-	for _, v := range results {
-		item := g.itemOf(v.Shard)
+	for i, v := range results {
+		item := g.itemOf(v.Stage, v.Shard)
+		if g.series.Collection != nil { // on a full disk, a task gets a link to its file, without the date
+			source, _ := folder.StampOf(g.series.PathOf(item))
+			results[i].Modified = source.Modified
+		}
 		byItem[item], g.hasResults[item] = append(byItem[item], g.result(v)), true
 	}
 	err := g.delivery.Expect(ctx, byItem)
@@ -149,7 +161,7 @@ func (g *syncGate) Choose(ctx context.Context, results []task.ResultView) ([]tas
 
 // Admit implements travel.Gate.
 func (g *syncGate) Admit(ctx context.Context, v task.ResultView) error {
-	if !g.delivery.Admit(ctx, g.itemOf(v.Shard), g.result(v)) {
+	if !g.delivery.Admit(ctx, g.itemOf(v.Stage, v.Shard), g.result(v)) {
 		return travel.ErrUnwanted
 	}
 	return nil
@@ -157,17 +169,17 @@ func (g *syncGate) Admit(ctx context.Context, v task.ResultView) error {
 
 // Copied implements travel.Gate.
 func (g *syncGate) Copied(done, missing []task.ResultView) error {
-	lacks := map[int]bool{}
+	lacks := map[string]bool{}
 	for _, v := range missing {
-		lacks[v.Shard] = true
+		lacks[g.itemOf(v.Stage, v.Shard)] = true
 	}
-	done = slices.DeleteFunc(done, func(v task.ResultView) bool { return lacks[v.Shard] })
-	return g.delivery.Arrived(task.Map(done, func(v task.ResultView) string { return g.itemOf(v.Shard) }))
+	done = slices.DeleteFunc(done, func(v task.ResultView) bool { return lacks[g.itemOf(v.Stage, v.Shard)] })
+	return g.delivery.Arrived(task.Map(done, func(v task.ResultView) string { return g.itemOf(v.Stage, v.Shard) }))
 }
 
 // Refused implements travel.Gate. One bad name must not stop the other jobs.
 func (g *syncGate) Refused(ctx context.Context, v task.ResultView, err error) error {
-	g.delivery.Failed(ctx, g.itemOf(v.Shard), fmt.Sprintf("%s: %v", task.ShowFile(v.Name), err))
+	g.delivery.Failed(ctx, g.itemOf(v.Stage, v.Shard), fmt.Sprintf("%s: %v", task.ShowFile(v.Name), err))
 	return nil
 }
 
@@ -182,18 +194,20 @@ func (g *syncGate) endShards(ctx context.Context, c *command.Call, j *apitype.Jo
 		return err
 	}
 	empty := map[string][]folder.Result{}
-	err = eachShard(ctx, c, j.ID, task.Ref{Stage: g.stage.Name}, "", func(v apitype.ShardView) error {
-		switch item := g.itemOf(v.Shard); {
+	var untried []string
+	err = eachShard(ctx, c, j.ID, task.Ref{}, "", func(v apitype.ShardView) error {
+		switch item := g.itemOf(v.Stage, v.Shard); {
 		case v.State == task.ShardFailed.String() && embedded:
 			g.delivery.Failed(ctx, item, screen.OneLine(v.Last))
 		case v.State == task.ShardFailed.String():
 			g.delivery.Failed(ctx, item, fmt.Sprintf("%s (lanjobs logs %s/%s/%d)", screen.OneLine(v.Last), j.ID, v.Stage, v.Shard))
 		case v.State != task.ShardSucceeded.String():
-			g.unfinished = true
-		case !g.hasResults[item]:
+			untried = append(untried, item)
+		case !g.hasResults[item] && g.series.Collection == nil:
 			empty[item] = nil
 		}
 		return nil
 	})
+	g.unfinished = j.State == task.JobCancelled || slices.ContainsFunc(untried, g.delivery.Awaits) // a file that has failed skips its later stages
 	return cmp.Or(err, g.delivery.Expect(ctx, empty), g.delivery.Arrived(slices.Collect(maps.Keys(empty))))
 }

@@ -102,6 +102,9 @@ func hasJob(dir fs.FS, file, name string) bool {
 // fromFile reads the corrected job from a job file. The job keeps what it got from --set.
 func (u *update) fromFile(ctx context.Context, file string) error {
 	c := u.call
+	if recipe.IsLibrary(u.old) {
+		return c.Usage("a job for a folder of videos cannot be updated. Nothing was changed. Type its line again, with the new values: lanjobs run video FOLDER …")
+	}
 	f := readJobFile(ctx, c.Input, file)
 	if f.err != nil {
 		return cmp.Or(context.Cause(ctx), badJobFile(unreadable(file, f.err)))

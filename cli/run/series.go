@@ -25,6 +25,18 @@ type Series struct {
 	Outline *task.Spec // the job, with a stand-in for the items
 	Load    func(items []string) (*task.Spec, error)
 	Into    string // the folder in which the names of results start
+	// Collection is set if Outline does not describe all jobs.
+	Collection Collection
+}
+
+// Collection is a folder that a recipe knows itself. Each file has one result, with the date of the file, and may pass through several stages.
+type Collection interface {
+	Dir() string // as in folder.Config
+	Key() string
+	Work() string // as in folder.Line
+	Results(item string) (paths []string, complete bool)
+	Divide(items []string) [][]string
+	Summary(folder.Summary) string
 }
 
 // TypedSeries is Job for a line with --sync.
@@ -128,6 +140,9 @@ func (s *Series) SourceDirs() (dirs []string) {
 
 // ResultDir returns the deepest folder that contains all results.
 func (s *Series) ResultDir() string {
+	if s.Collection != nil {
+		return s.Collection.Dir()
+	}
 	common := ""
 	for _, pattern := range s.Stage().Results {
 		dir := glob.Dir(pattern[:strings.IndexAny(pattern+"$", "${")])
@@ -182,6 +197,9 @@ func (s *Series) PerJob() int {
 func (s *Series) Line(ctx context.Context, f *folder.Folder) (line folder.Line, err error) {
 	line.Items = task.Map(s.Files, func(name string) folder.Item { return folder.Item{Name: name, Path: s.PathOf(name)} })
 	line.Results = s.results()
+	if s.Collection != nil {
+		line.Results, line.Divide = s.Collection.Results, s.Collection.Divide
+	}
 	line.Work, err = s.Work(ctx, f, s.Outline)
 	return line, err
 }

@@ -17,6 +17,9 @@ import (
 // Work returns folder.Line.Work for a job of the series. It removes the record and the results from the files that the job sends, as with
 // --files . each run would otherwise outdate its own results.
 func (s *Series) Work(ctx context.Context, f *folder.Folder, spec *task.Spec) (string, error) {
+	if s.Collection != nil {
+		return s.Collection.Work(), nil
+	}
 	lists := []*[]task.File{&spec.Files}
 	for i := range spec.Stages {
 		lists = append(lists, &spec.Stages[i].Files)
