@@ -180,6 +180,9 @@ func (s *Series) ownPatterns(files []string) (patterns []string, all bool) {
 
 // Key returns folder.Config.Key. Stored records are named after it, so it must stay as it is.
 func (s *Series) Key() string {
+	if s.Collection != nil {
+		return s.Collection.Key()
+	}
 	own, _ := s.ownPatterns(nil)
 	return fmt.Sprintf("%s %q %q", s.Outline.Name, s.Stage().Results, own)
 }
