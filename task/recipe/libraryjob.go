@@ -123,6 +123,14 @@ func (l *Library) wholeStage(name string, videos []Video) []task.StageSpec {
 	st.Name, st.Command, st.Results = name, []string{"lanjobs", "task", "video", "convert"}, l.patterns()
 	st.Needs, st.FilesFrom, st.ShardsFrom, st.Columns, st.WeightColumn = nil, "", "", nil, ""
 	st.Programs, st.Success.FailFast = l.one.Stages[0].Programs, false
+	// No plan has shown that a clip is good, so its failure must not be held against the machine. It gets one more attempt instead.
+	st.Retry.Attempts++
+	st.Retry.ExitCodes = task.Map(st.Retry.ExitCodes, func(r task.ExitRule) task.ExitRule {
+		if r.Means == task.ExitMissing {
+			r.Means = task.ExitElsewhere
+		}
+		return r
+	})
 	return []task.StageSpec{st}
 }
 

@@ -34,6 +34,9 @@ func TestOneJobHasEachVideoOnce(t *testing.T) {
 				t.Fatalf("%s: %q does not match %s, or one failure stops all", st.Name, st.Results, name)
 			}
 		}
+		if spec.Stages[spec.Stage("convert")].Retry.ExitCodes.HasMissing() {
+			t.Error("a bad clip would count as a fault of its machine")
+		}
 		if faults := validate.Spec(spec, time.Time{}); made != 100 || len(faults) > 0 || !IsLibrary(spec) {
 			t.Errorf("%d results, %v", made, faults)
 		}
