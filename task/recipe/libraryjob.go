@@ -124,7 +124,10 @@ func (l *Library) wholeStage(name string, videos []Video) []task.StageSpec {
 	st.Needs, st.FilesFrom, st.ShardsFrom, st.Columns, st.WeightColumn = nil, "", "", nil, ""
 	st.Programs, st.Success.FailFast = l.one.Stages[0].Programs, false
 	// No plan has shown that a clip is good, so its failure must not be held against the machine. It gets one more attempt instead.
-	st.Retry.Attempts++
+	set := slices.Collect(maps.Keys(jobfile.SetKeys(l.one.Source)))
+	if !slices.ContainsFunc(set, func(key string) bool { return strings.Contains(key, "retry") }) {
+		st.Retry.Attempts++
+	}
 	st.Retry.ExitCodes = task.Map(st.Retry.ExitCodes, func(r task.ExitRule) task.ExitRule {
 		if r.Means == task.ExitMissing {
 			r.Means = task.ExitElsewhere
