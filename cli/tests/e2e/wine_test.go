@@ -121,6 +121,9 @@ func TestWineRunsTypedCommands(t *testing.T) {
 	if out, diag, code := p.try("3\r\nGröße\r\n1\r\n", "run", "--lines", "-", "-k", "--", "cmd", "/c", "echo", "{#}:{}"); out != "0:3\r\n1:Größe\r\n2:1\r\n" || code != 0 {
 		t.Errorf("a list: exit %d\n%s%s", code, out, diag)
 	}
+	if out, diag, code := p.try("a1\r\nb2\r\na3\r\n", "run", "--pipe", "--block", "8", "--", "find", "a"); out != "a1\r\na3\r\n" || code != 0 {
+		t.Errorf("a pipe: exit %d\n%s%s", code, out, diag)
+	}
 	p.write("in/a b.mov", "first")
 	p.write("in/R&D 日本.mov", "second")
 	p.want(0, "2/2", "run", "--each", `.\in\*.mov`, "--results", "{/.}.mp4", "--", "cmd", "/c", "copy", "{}", "./{/.}.mp4")
@@ -143,7 +146,7 @@ exit %errorlevel%`)))
 	for _, name := range []string{"a", "b", "c"} {
 		p.write("in/"+name+".wav", name+"\r\n")
 	}
-	p.want(0, "3/3", "run", p.write("batch.yaml", cmdJob("batch", `shards: {files: ["in/*.wav"], size: 3}
+	p.want(0, "3/3", "run", "-k", p.write("batch.yaml", cmdJob("batch", `shards: {files: ["in/*.wav"], size: 3}
 results: ["*.txt"]
 setup: |
   mkdir "%LANJOBS_SETUP_DIR%\bin"
