@@ -44,12 +44,11 @@ func (c *vmCluster) mountSamba(options string) string {
 func (c *vmCluster) worksIn(share string) {
 	c.T.Helper()
 	c.me("cd " + share + "; echo one >'a b.in'; echo two >c.in; lanjobs run --each '*.in' --results '{.}.out' -- cp {} {.}.out")
-	c.Write(filepath.Join(c.Dir, "show.sh"), "cat *.out; wc -c <large")
-	c.RandomFile("large", 100_000)
+	c.Write(filepath.Join(c.Dir, "show.sh"), "cat *.out")
 	c.Write(filepath.Join(c.Dir, "show.yaml"),
-		"name: show\nplacement: {require: [node=pc]}\nretry: {attempts: 1}\nfiles: [show.sh, large]\nrun: sh show.sh\nworkdir: "+share)
-	c.contains(c.Must(c.a, "run", "show.yaml"), "one", "two", "100000")
-	if left := c.pc.root("ls -Am /srv/share"); left != "a b.in, a b.out, c.in, c.out, large, show.sh" {
+		"name: show\nplacement: {require: [node=pc]}\nretry: {attempts: 1}\nfiles: [show.sh]\nrun: sh show.sh\nworkdir: "+share)
+	c.contains(c.Must(c.a, "run", "show.yaml"), "one", "two")
+	if left := c.pc.root("ls -Am /srv/share"); left != "a b.in, a b.out, c.in, c.out, show.sh" {
 		c.T.Errorf("the share has: %s", left)
 	}
 }

@@ -29,8 +29,8 @@ type vmPart struct {
 func vmParts(rounds int) []vmPart {
 	return []vmPart{
 		{[]string{"a"}, goingAwaySteps(rounds)},
-		{[]string{"a"}, slices.Concat(autoWakeSteps, storySteps)},                                  // the story cannot be undone
-		{[]string{"a", "b"}, slices.Concat(selfTestSteps, firewallSteps, shareSteps, dockerSteps)}, // the servers stay on
+		{[]string{"a"}, slices.Concat(autoWakeSteps, storySteps)},                                               // the story cannot be undone
+		{[]string{"a", "b"}, slices.Concat(selfTestSteps, firewallSteps, memorySteps, shareSteps, dockerSteps)}, // the servers stay on
 		// The steps that install newer programs cannot be undone, so they come last.
 		{[]string{"a", "b"}, slices.Concat(doctorSteps, awakeSteps, sleepSteps, wakeSteps, serviceSteps, joinSteps, transcodeSteps, upgradeSteps)},
 	}
