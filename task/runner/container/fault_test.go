@@ -36,3 +36,10 @@ func TestFolderThatKeepsRootOutIsExplained(t *testing.T) {
 		}
 	}
 }
+
+func TestImageIsNotPulledBecauseTheEngineWasRestarting(t *testing.T) {
+	f := newFakes(t, `touch "$0.has"; [ $1 != image ] || [ -e "$0.back" ] || { touch "$0.back"; exit 1; }; `+working, "exit 1")
+	if id, calls := f.provide("mine"), f.calls(); strings.Contains(calls, "pull") {
+		t.Errorf("%s after\n%s", id, calls)
+	}
+}

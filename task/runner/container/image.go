@@ -50,12 +50,17 @@ func (rs *Runtimes) Provide(ctx context.Context, o *Order) (Image, error) {
 	for _, name := range rs.inOrderFor(o.Name) {
 		r, err := rs.get(ctx, name)
 		if err == nil && !fresh {
-			if image, missing := r.find(ctx, o); missing == nil {
+			image, missing := r.find(ctx, o)
+			if missing != nil {
+				rs.doubt(r) // it answers in the same way whether it lacks the image or has stopped working
+				if r, err = rs.get(ctx, name); err == nil {
+					image, missing = r.find(ctx, o) // it may have been restarting, and an image that was built here cannot be pulled
+				}
+			}
+			if missing == nil {
 				rs.noteHolder(o.Name, name)
 				return image, nil
 			}
-			rs.doubt(r) // it answers in the same way whether it lacks the image or has stopped working
-			r, err = rs.get(ctx, name)
 		}
 		if err != nil {
 			if faults = append(faults, name+": "+err.Error()); !errors.Is(err, errNotInstalled) {
