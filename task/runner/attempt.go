@@ -44,7 +44,7 @@ type attempt struct {
 	endpoint    *endpoint.Endpoint
 	setupRun    *attempt             // the run of the setup script that this attempt has started, if any
 	dealer      *batch.Dealer        // set with endpoint
-	counted     func(*guard.Message) // takes the answer to guard.OpCount; may be nil
+	answered    func(*guard.Message) // takes the answer to askGuard; may be nil
 	filledDisk  atomic.Bool          // the node has killed the task to save the space of the ledger
 }
 

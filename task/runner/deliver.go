@@ -17,7 +17,7 @@ import (
 	"lanjobs/task/system/bell"
 )
 
-// deliver sends the Exit of each ended attempt to the reader of Exits. An attempt that saves results does not delay the others.
+// deliver sends the Exit of each ended attempt to the reader of Exits. An attempt that saves results or reads a share does not delay the others.
 func (r *Runner) deliver(ended []*attempt) {
 	if err := r.cfg.Logs.Flush(); err != nil {
 		r.log.Warn("cannot store the output of tasks", "error", err)
@@ -33,7 +33,7 @@ func (r *Runner) deliver(ended []*attempt) {
 	for _, a := range ended {
 		switch {
 		case r.ctx.Err() != nil:
-		case a.hasResults():
+		case a.hasResults(), r.failedInWorkdir(a):
 			r.wg.Go(func() { send(a) })
 		default:
 			send(a)
@@ -98,6 +98,11 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	if byRuntime && a.failed(out.Outcome) {
 		out.Outcome = blameRuntime(a.record, out.Outcome)
 	}
+	if out.Outcome.Lacks == (task.Need{}) && a.failed(out.Outcome) && r.failedInWorkdir(a) {
+		if lost := r.preparer.probes.LostWorkdir(r.ctx, r.clock, a.record.Info.Workdir, r.cfg.NodeName); lost != nil {
+			out.Outcome.Lacks, out.Outcome.Message = lost.Lacks, task.OneLine(lost.Text)
+		}
+	}
 	if o := &out.Outcome; o.End == task.EndExited && o.ExitCode == preflight.NotFound && o.Message == "" && a.record.ExitCodes.Meaning(preflight.NotFound) != task.ExitOK {
 		o.Message = task.OneLine(preflight.NotFoundIn(r.cfg.NodeName, strings.TrimPrefix(a.record.Path, r.preparer.commands+string(filepath.ListSeparator))))
 		if a.record.Image != "" {
@@ -133,6 +138,13 @@ func (a *attempt) failed(o task.Outcome) bool {
 	}
 	meaning := a.record.ExitCodes.Meaning(o.ExitCode)
 	return meaning != task.ExitOK && meaning != task.ExitLater
+}
+
+// failedInWorkdir reports whether the command of an ended attempt has failed in a folder that may be on a network share.
+func (r *Runner) failedInWorkdir(a *attempt) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return a.exit.Began && a.record.Image == "" && a.record.Info.Workdir != a.record.Info.Dir && a.failed(outcomeOf(a.exit))
 }
 
 // saveFailed saves the files of a failed task for `lanjobs get --failed`. It returns the outcome, whose message says if files are missing.

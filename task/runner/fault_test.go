@@ -58,6 +58,13 @@ func TestKillForTheMemoryOfTheMachineIsItsFault(t *testing.T) {
 			t.Errorf("%s: %#v, peak %d MiB", c.script, o, e.Usage.PeakMB)
 		}
 	}
+	// The loop ignores the death of its program, which has filled its memory through small pages.
+	x := b.startBatch(func(s *task.StageSpec) {
+		s.Run = eachItem(`case $f in */1*) head -c 500M /dev/zero | tail | wc -c;; esac`)
+	})
+	if o := b.exit(x).Outcome; o.End != task.EndOutOfMemory || o.Lacks.Kind != task.NeedMemory || len(b.backend.steps) != 2 {
+		t.Errorf("a batch: %#v after the items %v", o, b.backend.steps)
+	}
 }
 
 func TestGuardWithoutFileDescriptorsIsAFaultOfTheMachine(t *testing.T) {

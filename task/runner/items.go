@@ -23,7 +23,14 @@ func (r *Runner) newDealer(a *attempt, resumed bool) *batch.Dealer {
 		Ask: func(ctx context.Context, step task.Step) (task.Handout, error) {
 			return r.cfg.Backend.Next(ctx, &a.assignment, step)
 		},
-		Written:    func(position int64) (int64, bool) { return r.written(a, position) },
+		Written: func(position int64) (int64, bool) {
+			m, known := r.askGuard(a, guard.Message{Op: guard.OpCount, From: position})
+			return m.Bytes, known
+		},
+		Killed: func(position int64) bool {
+			m, _ := r.askGuard(a, guard.Message{Op: guard.OpKilled, From: position})
+			return m.OOM
+		},
 		ReadScript: func(name string) string { return r.readScript(rec, name) },
 		Outputs:    func() ([]task.KV, error) { return readOutputs(p.Output) },
 		ItemVars: func(item string) []task.KV {
@@ -41,33 +48,33 @@ func (r *Runner) newDealer(a *attempt, resumed bool) *batch.Dealer {
 		}})
 }
 
-// countTimeout ends the wait for an answer that was lost with the connection to the guard.
-const countTimeout = time.Minute
+// answerTimeout ends the wait for an answer that was lost with the connection to the guard.
+const answerTimeout = time.Minute
 
-// written asks the guard how much standard output a task has written, while the task waits for the item at a position.
-func (r *Runner) written(a *attempt, position int64) (bytes int64, known bool) {
+// askGuard asks the guard about an item, while the task waits for its next one.
+func (r *Runner) askGuard(a *attempt, question guard.Message) (_ guard.Message, answered bool) {
 	r.mu.Lock()
-	if a.ended || a.link == nil || !a.link.hello.Counts {
+	if a.ended || a.link == nil || !a.link.hello.Answers(question.Op) {
 		r.mu.Unlock()
-		return 0, false
+		return guard.Message{}, false
 	}
-	answer, over := make(chan int64, 1), a.over.Changed()
-	a.counted = func(m *guard.Message) {
-		if m.From == position {
-			a.counted = nil
-			answer <- m.Bytes
+	answer, over := make(chan guard.Message, 1), a.over.Changed()
+	a.answered = func(m *guard.Message) {
+		if m.Op == question.Op && m.From == question.From {
+			a.answered = nil
+			answer <- *m
 		}
 	}
-	a.send(guard.Message{Op: guard.OpCount, From: position})
+	a.send(question)
 	r.mu.Unlock()
 	select {
-	case bytes = <-answer:
-		return bytes, true
+	case m := <-answer:
+		return m, true
 	case <-over:
 	case <-r.ctx.Done():
-	case <-r.clock.After(countTimeout):
+	case <-r.clock.After(answerTimeout):
 	}
-	return 0, false
+	return guard.Message{}, false
 }
 
 // readScript returns the text of a file that the command names, or "" if it cannot be read.

@@ -125,9 +125,9 @@ func (r *Runner) handle(l *link, m *guard.Message) {
 	switch m.Op {
 	case guard.OpStarted:
 		a.started, a.pid, a.pidHeard = true, m.Pid, r.clock.Boot()
-	case guard.OpCount:
-		if a.counted != nil {
-			a.counted(m)
+	case guard.OpCount, guard.OpKilled:
+		if a.answered != nil {
+			a.answered(m)
 		}
 	case guard.OpExit:
 		if m.Exit != nil {

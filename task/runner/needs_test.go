@@ -3,6 +3,7 @@
 package runner
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -174,5 +175,31 @@ func TestMissingFolderIsWaitedForAfterABoot(t *testing.T) {
 		if _, e := b.run(command("no-such-program")); e.Outcome.End != task.EndStartFailed {
 			t.Errorf("a program that is nowhere: %+v", e.Outcome)
 		}
+	}
+}
+
+func TestShareThatFailsDuringATaskIsAFaultOfTheMachine(t *testing.T) {
+	t.Parallel()
+	clock := quickBound{sysclock.New(), make(chan time.Time)}
+	b := newBench(t, func(c *Config) { c.Clock = clock })
+	share := filepath.Join(t.TempDir(), "share")
+	if err := os.Mkdir(share, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	onShare := func(script string) *task.Spec {
+		return job(func(s *task.StageSpec) { s.Run, s.Workdir = script, share })
+	}
+	if _, e := b.run(onShare("exit 1")); e.Outcome.Lacks != (task.Need{}) {
+		t.Errorf("on a share that works: %#v", e.Outcome)
+	}
+	x := b.start(onShare("cd ..; rmdir share; mkfifo share; exit 1"), far()) // opening a named pipe blocks
+	b.until("the task has ended", func() bool { return b.r.untilEnd(x) == nil })
+	b.run(command("true")) // other attempts do not wait
+	clock.passed <- time.Time{}
+	if o := b.exit(x).Outcome; o.ExitCode != 1 || o.Lacks != (task.Need{Kind: task.NeedFolder, Name: share}) {
+		t.Errorf("%#v", o)
+	}
+	if fd, err := syscall.Open(share, syscall.O_WRONLY, 0); err == nil {
+		_ = syscall.Close(fd)
 	}
 }

@@ -52,6 +52,7 @@ type Config struct {
 	Resumed   bool                     // the node has restarted since the task started
 
 	Written    func(position int64) (bytes int64, known bool) // how much standard output the task has written before an item
+	Killed     func(position int64) bool                      // the kernel has killed a process of an item for lack of memory
 	ReadScript func(name string) string
 }
 
@@ -150,6 +151,9 @@ func (d *Dealer) advance(ctx context.Context) (more bool, err error) {
 	step := task.Step{Position: d.cfg.Range.Start}
 	if d.Holds {
 		if step.Position = d.Position + 1; step.Position >= d.End {
+			return false, nil
+		}
+		if d.cfg.Killed(d.Position) { // the attempt ends as out of memory, with this item in hand
 			return false, nil
 		}
 		if step.Outputs, err = d.cfg.Outputs(); err != nil {

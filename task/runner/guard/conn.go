@@ -88,6 +88,8 @@ func (g *guard) handle(from *Outbox, m *Message) {
 		g.restartTimeout(a)
 	case m.Op == OpCount && a.stdout != nil:
 		go g.answerCount(a, m.From)
+	case m.Op == OpKilled:
+		go g.answerKilled(a, m.From)
 	case m.Op == OpFreeze:
 		g.freeze(a)
 	case m.Op == OpThaw && !a.stop.killing:

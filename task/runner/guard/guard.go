@@ -93,7 +93,7 @@ func runGuard(c Config, log *slog.Logger) error {
 	}
 	g.catchSignals()
 	g.memory.open(c.CgroupBase)
-	hello := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid(), Freezes: true, Counts: true, HasSlotQueue: true}
+	hello := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid(), Freezes: true, Counts: true, FindsKills: true, HasSlotQueue: true}
 	if c.Cgroups {
 		if g.cgroup = cgroup.Open(c.CgroupBase, c.Id); g.cgroup != nil {
 			hello.Cgroup = g.cgroup.Dir

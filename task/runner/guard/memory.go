@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"time"
@@ -149,6 +150,8 @@ func (g *guard) outOfMemory(a *attempt) memoryEnd {
 	switch {
 	case a.pid == 0 || stopped:
 		return memoryEnd{}
+	case m.lostItem.killed:
+		return m.lostItem
 	case a.group != nil && a.group.Limits.MemoryMB > 0:
 		return w.judgeLimited(a, now)
 	case status.Signal == 9 || status.Code == 128+9:
@@ -158,7 +161,42 @@ func (g *guard) outOfMemory(a *attempt) memoryEnd {
 	case m.commandIsLarge && status.Code == 0: // it has no child, or has dealt with its death
 		return memoryEnd{}
 	}
-	// The exit code may hide the death of a child, as that of a pipeline does.
+	return g.judgeChildren(a)
+}
+
+// answerKilled answers OpKilled. A shell loop asks for its next item although the program for the last one was killed.
+func (g *guard) answerKilled(a *attempt, position int64) {
+	end := g.judgeItem(a)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	a.meter.lostItem = cmp.Or(a.meter.lostItem, end)
+	g.notify(&Message{Op: OpKilled, X: a.x, From: position, OOM: a.meter.lostItem.killed})
+}
+
+// judgeItem is outOfMemory for a running batch that has finished an item.
+func (g *guard) judgeItem(a *attempt) memoryEnd {
+	g.mu.Lock()
+	alive, m := a.alive(), a.meter
+	g.mu.Unlock()
+	switch {
+	case !alive || a.launch.Container != nil:
+		return memoryEnd{}
+	case a.group != nil && a.group.Limits.MemoryMB > 0:
+		return g.memory.judgeLimited(a, g.clock.Awake())
+	}
+	reaped := a.currentUse().Reaped // the victim may have lived between two samples
+	g.mu.Lock()
+	a.meter.reaped = reaped
+	g.mu.Unlock()
+	if m.commandIsLarge || max(m.most.Memory, reaped-m.reaped) < g.memory.large {
+		return memoryEnd{}
+	}
+	return g.judgeChildren(a)
+}
+
+// judgeChildren judges a large attempt that may hide the death of a child, as the exit code of a pipeline does.
+func (g *guard) judgeChildren(a *attempt) memoryEnd {
+	w, now := &g.memory, g.clock.Awake()
 	if w.look(now); !w.tasks.suspect(a, now) {
 		return memoryEnd{}
 	}

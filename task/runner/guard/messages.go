@@ -29,6 +29,7 @@ const (
 	OpAlive  op = "alive"  // node → guard: the task reported progress or saved a checkpoint
 	OpItem   op = "item"   // node → guard: the task has begun another item, so its timeout starts again
 	OpCount  op = "count"  // node → guard, and back with Bytes: how much standard output precedes the item at position From
+	OpKilled op = "killed" // node → guard, and back with OOM: has the kernel killed a process of the item at position From?
 	OpKeep   op = "keep"   // node → guard: a reader needs all output of this stream from this offset on
 	OpFreeze op = "freeze" // node → guard: stop the attempt's processes where they are
 	OpThaw   op = "thaw"   // node → guard: let them go on
@@ -56,6 +57,7 @@ type Message struct {
 	Stream    string           `json:"stream,omitempty"`
 	From      int64            `json:"from,omitempty"`
 	Bytes     int64            `json:"bytes,omitempty"`
+	OOM       bool             `json:"oom,omitempty"`
 	Ran       task.Millis      `json:"ran,omitempty"`       // how long the command has run, without frozen time
 	FrozenAt  task.Boot        `json:"frozen_at,omitempty"` // 0 if it is not frozen
 	Blob      []byte           `json:"-"`
@@ -103,8 +105,15 @@ type Hello struct {
 	Freezes bool `json:"freezes,omitempty"`
 	// Counts means that the guard knows OpCount.
 	Counts bool `json:"counts,omitempty"`
+	// FindsKills means that the guard knows OpKilled.
+	FindsKills bool `json:"finds_kills,omitempty"`
 	// HasSlotQueue means that the guard knows Launch.Turn.
 	HasSlotQueue bool `json:"has_line,omitempty"`
+}
+
+// Answers reports whether the guard answers a question about an item.
+func (h *Hello) Answers(question op) bool {
+	return question == OpCount && h.Counts || question == OpKilled && h.FindsKills
 }
 
 // Exit says how a command ended. The guard process stores it on disk.

@@ -29,6 +29,8 @@ type meter struct {
 	began          time.Duration // by Clock.Awake
 	commandIsLarge bool          // in the last sample, the attempt was one large process
 	largestChild   int           // the pid of the largest process of a large attempt, unless that is the command
+	reaped         int64         // process.Use.Reaped at the end of the last item
+	lostItem       memoryEnd     // set if a kill has hit an item of a batch
 }
 
 func (m *meter) note(u process.Use) {

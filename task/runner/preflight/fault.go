@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -29,6 +30,18 @@ func Fault(err error, what, folder string) *StartError {
 		return MachineFailed(place, "%s: %v", what, files.Reason(err))
 	case slices.Contains(exhaustedErrors, errno):
 		return MachineFailed(task.Need{Kind: task.NeedSystem}, "%s: %v (the machine is out of processes, open files or memory)", what, errno)
+	}
+	return nil
+}
+
+// LostWorkdir returns nil unless the file system of a folder hangs or has failed.
+func (ps *Probes) LostWorkdir(ctx context.Context, clock task.Clock, dir, node string) *StartError {
+	_, err := ps.Ask(ctx, clock, "read "+dir, func() ([]byte, error) { return nil, readableDir(dir) })
+	if errors.Is(err, errTooManyHang) { // it was not read at all
+		return nil
+	}
+	if fault := Fault(err, "workdir "+dir+" on "+node, dir); fault != nil && fault.Lacks.Kind == task.NeedFolder {
+		return fault
 	}
 	return nil
 }

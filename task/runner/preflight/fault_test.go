@@ -7,6 +7,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"lanjobs/task"
 )
@@ -56,5 +57,30 @@ func TestFilesReachAWorkdirThatRefusesChmod(t *testing.T) {
 		if (err != nil) != (refusal == syscall.EIO) || len(left) != 2 || !os.SameFile(first, info) {
 			t.Errorf("%v: %v, left %v", refusal, err, left)
 		}
+	}
+}
+
+// hastyClock lets each wait pass at once.
+type hastyClock struct {
+	task.Clock
+	now time.Duration
+}
+
+func (c *hastyClock) Awake() time.Duration { return c.now }
+
+func (c *hastyClock) After(d time.Duration) <-chan time.Time {
+	c.now += d
+	return time.After(0)
+}
+
+func TestShareIsWaitedForOnlyAMinute(t *testing.T) {
+	var probes Probes
+	clock, never := &hastyClock{}, make(chan struct{})
+	defer close(never)
+	for clock.now < time.Hour && probes.Stuck(clock, "share") == nil {
+		_, _ = probes.Ask(t.Context(), clock, "share", func() ([]byte, error) { <-never; return nil, nil })
+	}
+	if clock.now != time.Minute || probes.Stuck(clock, "other") != nil {
+		t.Errorf("waited for %s", clock.now)
 	}
 }

@@ -108,7 +108,10 @@ const accessTimeout = 10 * time.Second
 // maxHung limits the number of file system operations that have timed out but not returned. Each of them blocks a thread.
 const maxHung = 32
 
-var errNoAnswer = errors.New("the file system does not answer")
+var (
+	errNoAnswer    = errors.New("the file system does not answer")
+	errTooManyHang = fmt.Errorf("%w: %d other file operations are already blocked", errNoAnswer, maxHung)
+)
 
 // asker runs a file system operation and waits for up to accessTimeout. After a timeout the operation continues in the background.
 // Concurrent operations with the same description share one result.
@@ -123,16 +126,17 @@ type Probes struct {
 }
 
 type probe struct {
-	done chan struct{} // closed when data and err are set
-	data []byte
-	err  error
-	hung bool
+	done  chan struct{} // closed when data and err are set
+	data  []byte
+	err   error
+	hung  bool
+	began time.Duration // by Clock.Awake
 }
 
 func (ps *Probes) Ask(ctx context.Context, clock task.Clock, what string, access func() ([]byte, error)) ([]byte, error) {
-	p := ps.begin(what, access)
+	p := ps.begin(what, clock.Awake(), access)
 	if p == nil {
-		return nil, fmt.Errorf("%w: %d other file operations are already blocked", errNoAnswer, maxHung)
+		return nil, errTooManyHang
 	}
 	select {
 	case <-p.done:
@@ -145,8 +149,22 @@ func (ps *Probes) Ask(ctx context.Context, clock task.Clock, what string, access
 	}
 }
 
+// stuckAfter is longer than the disks of a file server need to spin up.
+const stuckAfter = time.Minute
+
+// Stuck returns the error of a timeout if an operation has hung for so long that another wait is pointless. Each shard of a long list would
+// otherwise need accessTimeout on each machine to fail.
+func (ps *Probes) Stuck(clock task.Clock, what string) error {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	if p := ps.open[what]; p != nil && p.hung && clock.Awake()-p.began >= stuckAfter {
+		return errNoAnswer
+	}
+	return nil
+}
+
 // begin starts a file system operation, or returns the running one with the same name. It returns nil if too many operations hang.
-func (ps *Probes) begin(what string, access func() ([]byte, error)) *probe {
+func (ps *Probes) begin(what string, now time.Duration, access func() ([]byte, error)) *probe {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	if p := ps.open[what]; p != nil {
@@ -158,7 +176,7 @@ func (ps *Probes) begin(what string, access func() ([]byte, error)) *probe {
 	if ps.open == nil {
 		ps.open = map[string]*probe{}
 	}
-	p := &probe{done: make(chan struct{})}
+	p := &probe{done: make(chan struct{}), began: now}
 	ps.open[what] = p
 	go func() { // the node never waits for this goroutine, because it may hang forever
 		p.data, p.err = access()

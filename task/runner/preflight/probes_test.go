@@ -12,7 +12,7 @@ func TestHangingFileOperationsAreLimited(t *testing.T) {
 	never := make(chan struct{})
 	wait := func() ([]byte, error) { <-never; return nil, nil }
 	for i := range maxHung {
-		if ps.begin(strconv.Itoa(i), wait) == nil || ps.begin("more "+strconv.Itoa(i), wait) == nil {
+		if ps.begin(strconv.Itoa(i), 0, wait) == nil || ps.begin("more "+strconv.Itoa(i), wait) == nil {
 			t.Fatalf("question %d is refused", i)
 		}
 	}
@@ -21,17 +21,17 @@ func TestHangingFileOperationsAreLimited(t *testing.T) {
 			ps.hang(strconv.Itoa(i), ps.open[strconv.Itoa(i)])
 		}
 	}
-	if ps.begin("one more", wait) != nil {
+	if ps.begin("one more", 0, wait) != nil {
 		t.Error("one more than allowed is asked")
 	}
-	if ps.begin("0", wait) == nil {
+	if ps.begin("0", 0, wait) == nil {
 		t.Error("who asks the same may wait with the others")
 	}
-	last := ps.begin("0", wait)
+	last := ps.begin("0", 0, wait)
 	close(never)
 	<-last.done
 	until(t, "all have an answer", func() bool { ps.mu.Lock(); defer ps.mu.Unlock(); return len(ps.open) == 0 })
-	if ps.hung != 0 || ps.begin("after it", wait) == nil {
+	if ps.hung != 0 || ps.begin("after it", 0, wait) == nil {
 		t.Errorf("after all answers %d hang", ps.hung)
 	}
 }

@@ -17,6 +17,7 @@ func UseOf(pids []int) (u Use) {
 		stat := readText(dir + "/stat")
 		if fields := numbers(stat[strings.LastIndexByte(stat, ')')+1:]); len(fields) > 14 {
 			u.CPU += time.Duration(fields[11]+fields[12]+fields[13]+fields[14]) * tick // utime, stime, cutime, cstime
+			u.Reaped += fields[8] * int64(os.Getpagesize())                            // cminflt
 		}
 		if pages := numbers(readText(dir + "/statm")); len(pages) > 2 { // size, resident, shared
 			private += pages[1] - pages[2]
