@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"lanjobs/task"
@@ -15,6 +16,15 @@ type Faults struct {
 	Longest     task.Millis  // how long the longest of these held its lease
 
 	Lacked task.Outcome // the last attempt for which the machine has lacked something, without its output
+
+	Streak Streak
+}
+
+// Streak sums up the shards that have failed on a machine since its last success. Only a shard's first failure counts, because
+// one bad item can cause many of them.
+type Streak struct {
+	Shards int
+	Since  task.Instant // when the first of them ended
 }
 
 // faultsWeight is the number of bytes counted for a Faults.
@@ -34,6 +44,9 @@ func (st *Stage) faultsAt(node task.NodeID) int {
 
 // addFault adds an attempt that ends now to the Faults of its machine, if it has failed in a way that may be due to that machine.
 func (e shardEdit) addFault(o task.Outcome) {
+	if len(e.st.Faults) > 0 && (e.spec.Retry.Judge(o) == task.VerdictSucceeded || e.finishedAnItem()) {
+		e.endStreak()
+	}
 	fault := e.spec.Retry.Fault(o)
 	if fault == task.NoFault || o.End.Interrupted() || !e.s.Nodes.allHave(task.Faults) {
 		return
@@ -53,9 +66,27 @@ func (e shardEdit) addFault(o task.Outcome) {
 		}
 		f.OfTask++
 		f.Last, f.Longest = e.s.Clock, max(f.Longest, e.s.Clock.Sub(e.sh.Granted))
+		if !slices.ContainsFunc(e.sh.History(), e.taskFailed) {
+			f.Streak = Streak{Shards: f.Streak.Shards + 1, Since: cmp.Or(f.Streak.Since, e.s.Clock)}
+		}
 	}
+	e.putFaults(f)
+}
+
+func (e shardEdit) taskFailed(a task.AttemptRecord) bool {
+	return e.spec.Retry.Fault(a.Outcome) == task.TaskFault
+}
+
+func (e shardEdit) endStreak() {
+	if f := e.st.FaultsOn(e.node().Info.ID); f.Streak.Shards > 0 {
+		f.Streak = Streak{}
+		e.putFaults(f)
+	}
+}
+
+func (e stageEdit) putFaults(f Faults) {
 	list := slices.Clone(e.st.Faults)
-	if i := e.st.faultsAt(node); i >= 0 {
+	if i := e.st.faultsAt(f.Node); i >= 0 {
 		list[i] = f
 	} else {
 		list = append(list, f)

@@ -66,6 +66,9 @@ func (v *View) blame(j *fsm.Job, l *fsm.Lease, r *task.Report, awake time.Durati
 		v.Lacks[held] = lack
 	case v.othersMayTry(j, l), v.fartherMayTry(j, l, o.Lacks):
 		v.Lacks[held] = lack
+	case passed < maxPassing && kind == task.NeedFolder && j.Stages[stage].ShareOf(l.Node).Succeeded > 0:
+		o.Wait = 10 * task.Second << passed // the share has worked, so its server may be restarting
+		v.Lacks[held] = lack
 	default:
 		o.Lacks = task.Need{}
 	}

@@ -260,3 +260,19 @@ func TestOnlyMachineTriesAgainAfterItsEngineHasRestarted(t *testing.T) {
 		t.Errorf("%d succeeded, %v failed", succeeded, failed)
 	}
 }
+
+func TestListOutlastsARestartOfItsFileServer(t *testing.T) {
+	for outage, want := range map[time.Duration]task.JobState{3 * time.Minute: task.JobSucceeded, time.Hour: task.JobFailed} {
+		var b *listBoard
+		b = newListBoard(t, func(task.NodeID, int) task.Outcome {
+			if b.awake > 0 && b.awake < outage {
+				return task.Outcome{End: task.EndStartFailed, Lacks: task.Need{Kind: task.NeedFolder, Name: "/share"}}
+			}
+			return worked
+		}, "a", "b")
+		b.peakMB = func(int) int { return 0 }
+		if failed, succeeded := b.run(7 * time.Minute); b.s.Jobs.Get("j").State != want {
+			t.Errorf("outage of %s: %d succeeded, %v failed", outage, succeeded, failed)
+		}
+	}
+}

@@ -17,7 +17,7 @@ type Hold struct {
 
 	Lack   Lack       // KindLacks: what was missing on the machine
 	Setup  *fsm.Setup // KindSetup: how the script has failed
-	Failed int        // KindSuspect: how many attempts have failed
+	Failed int        // KindSuspect, KindStreak: how many attempts have failed
 }
 
 // holdOn returns why a machine gets no shard of a stage now.
@@ -27,13 +27,17 @@ func (v *View) holdOn(j *fsm.Job, stage int, node task.NodeID) Hold {
 	}
 	failed := func(node task.NodeID) *Lack { return v.Lacks.get(stageLack(j, stage, node, lackFailed)) }
 	better := func(m *member) bool {
-		return failed(m.id) == nil && !Broken(&j.Stages[stage], m.id) && (v.canWork(j, stage, m) || v.worthWaitingFor(j, stage, m, node))
+		return failed(m.id) == nil && !keepsFailing(&j.Stages[stage], m.id) && (v.canWork(j, stage, m) || v.worthWaitingFor(j, stage, m, node))
 	}
 	if lack := failed(node); lack != nil && !j.Spec.Stages[stage].Broadcast && slices.ContainsFunc(v.members(), better) {
 		return Hold{kind: KindLacks, Lack: *lack}
 	}
 	if until, is := v.suspect(j, stage, node); is && until > v.Now {
-		return Hold{kind: KindSuspect, until: until, Failed: j.Stages[stage].FaultsOn(node).OfTask}
+		f := j.Stages[stage].FaultsOn(node)
+		if onlyFailed(&j.Stages[stage], node) {
+			return Hold{kind: KindSuspect, until: until, Failed: f.OfTask}
+		}
+		return Hold{kind: KindStreak, until: until, Failed: f.Streak.Shards}
 	}
 	return Hold{}
 }
@@ -73,7 +77,8 @@ func (m *member) reportsFailure() bool {
 		if l == nil || r.Outcome.End == task.EndExited && r.Outcome.ExitCode == 0 {
 			return false
 		}
-		unproven := m.view.State.Jobs.BySeq(l.Seq).Stages[l.Ref.Stage].ShareOf(m.id).Succeeded == 0
+		st := &m.view.State.Jobs.BySeq(l.Seq).Stages[l.Ref.Stage]
+		unproven := st.ShareOf(m.id).Succeeded == 0 || onStreak(st, m.id)
 		return r.Outcome.End == task.EndSetupFailed || unproven && !r.Outcome.End.Interrupted()
 	}
 	return slices.ContainsFunc(m.view.Before, func(c fsm.Command) bool {

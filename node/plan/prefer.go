@@ -98,6 +98,34 @@ func (v *View) competes(j *fsm.Job, stage int, m *member) bool {
 	return false
 }
 
+// idleForFiles reports whether, and since when, each machine that has succeeded in a stage runs nothing of it and has given work back for
+// its files. That work may wait for a Broken machine. It must get its try there, because other files could give a wrong result.
+func (v *View) idleForFiles(j *fsm.Job, stage int) (since task.Instant, is bool) {
+	if !j.Spec.Stages[stage].PrefersFiles() {
+		return 0, false
+	}
+	for _, s := range j.Stages[stage].Shares {
+		if s.Succeeded == 0 {
+			continue
+		}
+		if v.running(j, stage, s.Node, 0) > 0 || !v.leavesWork(j, stage, s.Node) {
+			return 0, false
+		}
+		since = max(since, s.Ended)
+	}
+	return since, true
+}
+
+// leavesWork reports whether a machine leaves any shard of a stage to one with closer files.
+func (v *View) leavesWork(j *fsm.Job, stage int, node task.NodeID) bool {
+	for key := range v.Lacks {
+		if key == distanceKey(j, stage, key.files.shard, node) && v.outdone(j, stage, key.files.shard, node) != nil {
+			return true
+		}
+	}
+	return false
+}
+
 // givesWay reports whether a failure shows that a machine cannot run a stage at all, so that its files do not matter.
 func givesWay(st *fsm.Stage, node task.NodeID, lacked task.Need) bool {
 	return lacked.Kind == task.NeedProgram && st.ShareOf(node).Succeeded == 0

@@ -16,7 +16,8 @@ type copiesCase struct {
 	distance   func(node task.NodeID, shard int) task.Distance
 	away       task.NodeID
 	quiet      task.NodeID
-	awayFrom   int // the round
+	awayFrom   int         // the round
+	round      task.Millis // how long a round takes
 	fails      map[task.NodeID]task.Outcome
 
 	workers string // the machines on which shards succeed
@@ -29,7 +30,7 @@ func distances(a, b, c task.Distance) func(task.NodeID, int) task.Distance {
 	}
 }
 
-// play runs the job without any time passing. It returns where each shard has succeeded, and whether the job has ended.
+// play runs the job. It returns where each shard has succeeded, and whether the job has ended.
 func (c copiesCase) play(t *testing.T) (on map[int]task.NodeID, ended bool) {
 	nodes := task.Map([]string{"a", "b", "c"}, func(id string) task.NodeInfo { n := info(id); n.Level, n.Name = fsm.Level, id; return n })
 	b := &listBoard{board: newBoard(t, nodes...), memory: plan.NewMemory(), lacks: plan.Lacks{}}
@@ -41,6 +42,9 @@ func (c copiesCase) play(t *testing.T) (on map[int]task.NodeID, ended bool) {
 	for round := range 2 * listShards {
 		if round == c.awayFrom {
 			b.away = c.away
+		}
+		if c.round > 0 {
+			b.lead(c.round)
 		}
 		v := b.view()
 		v.Nodes[c.quiet] = plan.Presence{Heard: true, Quiet: true}
@@ -100,5 +104,17 @@ func TestEachItemGoesToTheMachineWithItsPreferredFile(t *testing.T) {
 		if want := owners[shard%len(owners)]; on[shard] == "" || want != "" && on[shard] != want {
 			t.Errorf("shard %d ran on %q, want %q", shard, on[shard], want)
 		}
+	}
+}
+
+func TestItemsDoNotWaitLongForABrokenMachineWithTheirPreferredFile(t *testing.T) {
+	on, ended := copiesCase{round: task.Second, path: "${LANJOBS_ITEM}", fails: map[task.NodeID]task.Outcome{"c": plainFailure}, distance: func(node task.NodeID, shard int) task.Distance {
+		if (node == "c") == (shard%2 == 0) {
+			return 0
+		}
+		return 1
+	}}.play(t)
+	if !ended || len(on) != listShards/2 {
+		t.Errorf("%d shards have succeeded; ended: %t", len(on), ended)
 	}
 }

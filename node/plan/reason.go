@@ -22,6 +22,7 @@ const (
 	KindLacks      Kind = "lacks"     // something that the stage needs was recently missing on the machine
 	KindSetup      Kind = "setup"     // the stage's setup script has failed on the machine
 	KindSuspect    Kind = "suspect"   // the machine has only failed in the stage
+	KindStreak     Kind = "streak"    // the machine has succeeded in the stage, and then failed several shards in a row
 	KindLeads      Kind = "leads"     // the machine is the leader, which gets work last
 	KindSlower     Kind = "slower"    // a busy machine would finish the shard sooner
 	KindPinned     Kind = "pinned"    // the stage has one shard per machine, and this shard is for another machine
@@ -34,7 +35,7 @@ const (
 	KindKept       Kind = "kept"        // other room on the machine, or the last place in the queue, is kept for a job that goes first
 	KindPerMachine Kind = "per_machine" // the machine runs as many shards of the queue as one machine may
 	KindStageLimit Kind = "stage_limit" // the same for the stage's per_machine
-	KindOnTrial    Kind = "on_trial"    // the machine has only failed in the stage, and already runs one more shard
+	KindOnTrial    Kind = "on_trial"    // the machine keeps failing in the stage, and already runs one more shard
 	KindCrowded    Kind = "crowded"     // the machine has run out of something when it ran more shards of the stage
 	KindMemory     Kind = "memory"      // the memory that the stage's tasks have used does not fit beside the running tasks
 	KindAsked      Kind = "not_asked"   // the machine has capacity, but is not asking for work at the moment

@@ -17,6 +17,8 @@ const (
 	doubtFor = 30 * task.Second
 	// witnessWait is how long machines that are full of other work have to start the stage. A job that works nowhere must fail soon.
 	witnessWait = task.Minute
+	// unlikely is the probability below which failures are no longer taken for chance.
+	unlikely = 0.01
 )
 
 // onlyFailed reports whether tasks of a stage have failed on a machine, and none has succeeded there.
@@ -37,8 +39,12 @@ func Broken(st *fsm.Stage, node task.NodeID) bool {
 	if succeeded == 0 || here < minFailures || !onlyFailed(st, node) {
 		return false
 	}
-	const unlikely = 0.01
 	return math.Pow(float64(failed)/float64(failed+succeeded), float64(here)) < unlikely
+}
+
+// keepsFailing reports whether a machine would probably fail the shards that another leaves to it.
+func keepsFailing(st *fsm.Stage, node task.NodeID) bool {
+	return Broken(st, node) || StoppedWorking(st, node)
 }
 
 // FailsAlone reports whether a machine is worth naming: it is Broken, or the stage has ended with failures on it alone.
@@ -47,22 +53,27 @@ func FailsAlone(st *fsm.Stage, node task.NodeID) bool {
 	return Broken(st, node) || alone && onlyFailed(st, node) && st.FaultsOn(node).OfTask > 1
 }
 
-// suspect reports whether a machine has only failed in a stage while another may do better. It then gets nothing before until, and from
+// suspect reports whether a machine keeps failing in a stage while another may do better. It then gets nothing before until, and from
 // then on one shard at a time.
 func (v *View) suspect(j *fsm.Job, stage int, node task.NodeID) (until task.Instant, is bool) {
 	st := &j.Stages[stage]
 	f := st.FaultsOn(node)
+	if onStreak(st, node) {
+		return v.pauseAfterStreak(j, stage, node)
+	}
 	if !onlyFailed(st, node) || j.Spec.Stages[stage].Broadcast {
 		return 0, false
 	}
-	// A task that has got well beyond the point of the failures speaks for the machine, long before it succeeds.
-	if healthy := v.running(j, stage, node, 2*f.Longest+5*task.Second); 2*healthy >= f.OfTask {
+	if healthy := v.running(j, stage, node, outlasting(f)); 2*healthy >= f.OfTask {
 		return 0, false
 	}
 	// Each further try may cost an item, so they become rarer.
 	nextTry := f.Last.Add(max(task.MillisOf(MissingFor), 3*f.Last.Sub(f.First)))
 	switch w := v.bestWitness(j, stage); {
 	case w == witnessWorks && Broken(st, node):
+		if since, is := v.idleForFiles(j, stage); is {
+			return min(nextTry, since.Add(doubtFor)), true
+		}
 		return nextTry, true
 	case w == noWitness, v.State.Queues.Get(j.Queue()).Balance.Fixed():
 		return 0, false
@@ -80,6 +91,9 @@ func (v *View) suspect(j *fsm.Job, stage int, node task.NodeID) (until task.Inst
 	return nextTry, true
 }
 
+// outlasting returns the age at which a task is well beyond the point of the failures. It speaks for its machine long before it succeeds.
+func outlasting(f fsm.Faults) task.Millis { return 2*f.Longest + 5*task.Second }
+
 // witness says how far a machine is from showing that a stage works.
 type witness uint8
 
@@ -96,7 +110,7 @@ func (v *View) bestWitness(j *fsm.Job, stage int) (best witness) {
 		switch {
 		case st.ShareOf(m.id).Succeeded > 0:
 			return witnessWorks
-		case onlyFailed(st, m.id), !v.canWork(j, stage, m), v.Lacks.get(stageLack(j, stage, m.id, lackFailed)) != nil:
+		case onlyFailed(st, m.id), !v.mayTry(j, stage, m):
 		case v.running(j, stage, m.id, 0) > 0:
 			best = max(best, witnessTrying)
 		default:
@@ -104,6 +118,11 @@ func (v *View) bestWitness(j *fsm.Job, stage int) (best witness) {
 		}
 	}
 	return best
+}
+
+// mayTry reports whether a machine can work on a stage and has not lacked anything for it.
+func (v *View) mayTry(j *fsm.Job, stage int, m *member) bool {
+	return v.canWork(j, stage, m) && v.Lacks.get(stageLack(j, stage, m.id, lackFailed)) == nil
 }
 
 // running counts the leases of a stage that a machine has held for at least some time.

@@ -29,6 +29,10 @@ func (e *Explainer) Faults(j *fsm.Job) (out []apitype.FaultView) {
 				add(f.Node, task.Need{}, fmt.Sprintf("has only failed (%s), while the same command works on other machines", wording.Count(f.OfTask, "attempt")),
 					suspectFix(name)+"; to run failed shards elsewhere: lanjobs retry "+string(j.ID))
 			}
+			if plan.StoppedWorking(st, f.Node) {
+				add(f.Node, task.Need{}, failedInARow(f.Streak.Shards)+", while others succeed on other machines",
+					streakFix(name)+"; to run failed shards again: lanjobs retry "+string(j.ID))
+			}
 		}
 		for k := range st.Setups {
 			if s := &st.Setups[k]; s.Fails > 0 && st.SetupWorks() {
@@ -41,6 +45,14 @@ func (e *Explainer) Faults(j *fsm.Job) (out []apitype.FaultView) {
 
 func suspectFix(machine string) string {
 	return "if its output shows that a module or program is missing, install that on " + machine
+}
+
+func failedInARow(shards int) string {
+	return "has failed " + wording.Count(shards, "shard") + " in a row"
+}
+
+func streakFix(machine string) string {
+	return "if their output shows that a disk, share or device has failed, fix that on " + machine
 }
 
 // heldFor explains that a machine gets no shard because it has lacked something.
@@ -63,7 +75,7 @@ func lackFix(what task.Need, machine string) string {
 	case task.NeedFile:
 		return "copy the file there, or send it with the job"
 	case task.NeedMemory:
-		return "it runs fewer of these tasks now; to avoid this from the start, set resources.memory"
+		return "to start only tasks that fit into the memory of " + machine + ", set resources.memory"
 	case task.NeedDisk:
 		return "free disk space on " + machine + ", or set resources.disk"
 	case task.NeedSystem:

@@ -48,7 +48,7 @@ func (m machine) takes() bool {
 // able reports whether a machine can run the shard, now or as soon as it has a free slot.
 func (m machine) able() bool {
 	switch m.kind {
-	case plan.KindRequire, plan.KindRefuses, plan.KindNoGPU, plan.KindTooSmall, plan.KindUnborn, plan.KindSilent, plan.KindAsleep, plan.KindUnstable, plan.KindDisk, plan.KindDraining, plan.KindLacks, plan.KindSetup, plan.KindSuspect:
+	case plan.KindRequire, plan.KindRefuses, plan.KindNoGPU, plan.KindTooSmall, plan.KindUnborn, plan.KindSilent, plan.KindAsleep, plan.KindUnstable, plan.KindDisk, plan.KindDraining, plan.KindLacks, plan.KindSetup, plan.KindSuspect, plan.KindStreak:
 		return false
 	}
 	return true
@@ -163,8 +163,10 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 		m.why, m.fix = failedSetup(r.Setup, spec), setupFix(spec)
 	case plan.KindSuspect:
 		m.why, m.fix = fmt.Sprintf("has only failed in this stage (%s), so other machines get its shards", wording.Count(r.Failed, "attempt")), suspectFix(m.name)
+	case plan.KindStreak:
+		m.why, m.fix = failedInARow(r.Failed)+", so other machines get the next ones", streakFix(m.name)
 	case plan.KindOnTrial:
-		m.why = "has only failed in this stage, so it runs one shard at a time until one succeeds"
+		m.why = "keeps failing in this stage, so it runs one shard at a time until one succeeds"
 	case plan.KindCrowded:
 		m.why, m.fix = "runs fewer of these tasks at once after a failure: "+r.Lack.Message, lackFix(r.Lack.What, m.name)
 	case plan.KindMemory:
