@@ -12,7 +12,7 @@ func TestHangingFileOperationsAreLimited(t *testing.T) {
 	never := make(chan struct{})
 	wait := func() ([]byte, error) { <-never; return nil, nil }
 	for i := range maxHung {
-		if ps.begin(strconv.Itoa(i), 0, wait) == nil || ps.begin("more "+strconv.Itoa(i), wait) == nil {
+		if ps.begin(strconv.Itoa(i), 0, wait) == nil || ps.begin("more "+strconv.Itoa(i), 0, wait) == nil {
 			t.Fatalf("question %d is refused", i)
 		}
 	}
