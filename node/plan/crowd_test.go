@@ -60,3 +60,17 @@ func TestOneOversizedTaskDoesNotSlowDownTheRest(t *testing.T) {
 		t.Errorf("%d succeeded, %v failed", succeeded, failed)
 	}
 }
+
+// The video recipe reports each failure of ffmpeg with such an exit code.
+func TestLackOfMemoryOutweighsAnExitCodeThatMeansMissing(t *testing.T) {
+	var b *listBoard
+	b = newListBoard(t, func(node task.NodeID, _ int) task.Outcome {
+		if len(b.s.Leases.Of(node)) > 1 {
+			return task.Outcome{End: task.EndExited, ExitCode: task.NotFound, Lacks: task.Need{Kind: task.NeedMemory}}
+		}
+		return worked
+	}, "nas")
+	if failed, succeeded := b.run(2 * time.Minute); succeeded != listShards {
+		t.Errorf("%d succeeded, %v failed", succeeded, failed)
+	}
+}

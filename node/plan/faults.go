@@ -80,6 +80,8 @@ func (v *View) possibleLack(policy task.RetryPolicy, o task.Outcome) task.Need {
 	o.Lacks = task.Need{}
 	known := policy.Fault(o) == task.TaskFault && v.State.Nodes.Level() >= task.Faults.Level
 	switch {
+	case known && o.End == task.EndExited && reported.Kind != "": // the node knows more than an exit code says
+		return reported
 	case policy.SaysMissing(o):
 		return task.Need{Kind: task.NeedProgram, Name: reported.Name}
 	case known:
