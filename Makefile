@@ -26,7 +26,7 @@ export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
 build dist cross lint test race sim: export GOGC ?= 400
 
-.PHONY: help build install uninstall dist test race sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm blender compare bench bench-files bench-film bench-clips bench-pipe bench-unequal mutants release-check clean
+.PHONY: help build install uninstall dist test race sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm blender compare bench bench-files bench-film bench-clips bench-pipe bench-sync bench-unequal mutants release-check clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -108,6 +108,9 @@ bench-pipe: ## run --pipe beside GNU parallel, and its memory (as root; needs 25
 
 bench-clips: ## a folder of 100 clips on two machines beside a shell loop (as root; about nine minutes; a shorter loop: LOOP=15)
 	LANJOBS_LOOP_CLIPS=$(LOOP) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestClipsSpeed -timeout 1h
+
+bench-sync: ## run --sync with 100,000 files, beside find (as root; one part: RUN=unchanged or first)
+	$(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestSync/$(RUN)' -timeout 1h
 
 bench-unequal: ## machines of different speed (as root; needs ffmpeg and parallel; a part: RUN=scenes, film/three or link; less work: SCALE=0.1)
 	LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestUnequal/$(RUN)' -parallel 5 -timeout 1h

@@ -1,6 +1,10 @@
 package folder
 
-import "slices"
+import (
+	"slices"
+
+	"lanjobs/task"
+)
 
 // Action is what a run does with an item.
 type Action int
@@ -30,7 +34,7 @@ type facts struct {
 // found is the place of a result.
 type found struct {
 	content
-	shown  string
+	dir    string // where the paths start
 	origin origin
 	other  string // the source that has taken it
 	fresh  bool   // it is as new as the source
@@ -71,16 +75,17 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 
 // obstacle returns why a result may not take its place, or "".
 func (r found) obstacle(force bool) string {
+	show := func(path string) string { return task.ShowFile(pathIn(r.dir, path)) }
 	switch {
 	case r.origin == taken:
-		return r.shown + " is the result of " + r.other + ". Rename one of the two sources"
+		return show(r.path) + " is the result of " + show(r.other) + ". Rename one of the two sources"
 	case force:
 	case r.origin == theSource:
 		return "its result would replace it. To allow that, add --force"
 	case r.origin == edited:
-		return r.shown + " is out of date, but somebody has changed it. Move it away, or add --force"
+		return show(r.path) + " is out of date, but somebody has changed it. Move it away, or add --force"
 	case r.origin == foreign:
-		return r.shown + " is in the way, and --sync has not made it. Move it away, or add --force"
+		return show(r.path) + " is in the way, and --sync has not made it. Move it away, or add --force"
 	}
 	return ""
 }

@@ -34,15 +34,16 @@ type Config struct {
 // Folder is a folder of results, locked for one line.
 type Folder struct {
 	Config
-	record *record
-	unlock func()
-	dirs   map[string]string // the results of rel, by folder
-	owners *owners           // nil until it is needed
+	record  *record
+	unlock  func()
+	dirs    map[string]string      // the results of rel, by folder
+	owners  *owners                // nil until it is needed
+	writing func() map[string]bool // openForWriting
 }
 
 // Open reads the record of a line. It waits while another run of that line uses the folder.
 func Open(ctx context.Context, cfg Config) (f *Folder, err error) {
-	f = &Folder{Config: cfg, unlock: func() {}, dirs: map[string]string{}}
+	f = &Folder{Config: cfg, unlock: func() {}, dirs: map[string]string{}, writing: openForWriting}
 	base := filepath.Join(cfg.Dir, RecordDir, Digest(cfg.Key))
 	if !cfg.DryRun {
 		if err := f.lock(ctx, base+".lock"); err != nil {
@@ -115,11 +116,13 @@ func (f *Folder) rel(path string) string {
 	return prefix + name
 }
 
-func (f *Folder) abs(path string) string {
+func (f *Folder) abs(path string) string { return pathIn(f.Dir, path) }
+
+func pathIn(dir, path string) string {
 	if filepath.IsAbs(path) {
 		return filepath.Clean(path)
 	}
-	return filepath.Join(f.Dir, path)
+	return filepath.Join(dir, path)
 }
 
 // SharedSum returns the checksum of a file that all tasks get. It reads the file only if that has changed.

@@ -66,6 +66,10 @@ func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
 		}
 	}
 	f.separate(p)
+	if f.record.damaged > 0 && slices.ContainsFunc(p.With(Start), (*Step).inPlace) {
+		return nil, task.NewProblem(task.ErrConflict, "the record is damaged, so files may be changed in place a second time. Nothing was started.",
+			"Restore it from a backup, or run all files again: delete "+task.ShowFile(f.record.path))
+	}
 	f.settle(ctx, p)
 	return p, context.Cause(ctx)
 }
@@ -170,18 +174,11 @@ func (f *Folder) look(ctx context.Context, line Line, item Item) *Step {
 }
 
 func (f *Folder) find(ctx context.Context, source, result string) found {
-	r := found{content: content{path: result}}
+	r := found{content: content{path: result}, dir: f.Dir}
 	r.Stamp, _ = StampOf(f.abs(result))
-	if r.origin, r.other = f.originOf(ctx, source, result); r.origin != absent {
-		r.shown = f.show(result)
-	}
-	if r.origin == taken {
-		r.other = f.show(r.other)
-	}
+	r.origin, r.other = f.originOf(ctx, source, result)
 	return r
 }
-
-func (f *Folder) show(path string) string { return task.ShowFile(f.abs(path)) }
 
 // unsendable returns why a job cannot have an item, or "". One such file must not stop the others.
 func unsendable(item Item) string {
@@ -227,7 +224,8 @@ func (f *Folder) separate(p *Plan) {
 			case other == nil || other == s || shared:
 				first[r.path] = s
 			default:
-				s.Action, s.Why = Refuse, found{origin: taken, shown: f.show(r.path), other: f.show(other.source.path)}.obstacle(f.Force)
+				r.origin, r.other = taken, other.source.path
+				s.Action, s.Why = Refuse, r.obstacle(f.Force)
 			}
 		}
 	}
@@ -240,7 +238,7 @@ func (f *Folder) settle(ctx context.Context, p *Plan) {
 	if len(steps) == 0 || !f.DryRun && !bell.Sleep(ctx, f.Clock, dateStep) {
 		return
 	}
-	open := openForWriting()
+	open := f.writing()
 	openNames := map[string]bool{}
 	for path := range open {
 		openNames[filepath.Base(path)] = true
@@ -256,6 +254,10 @@ func (f *Folder) settle(ctx context.Context, p *Plan) {
 		}
 		s.checkAgain()
 	}
+}
+
+func (s *Step) inPlace() bool {
+	return slices.ContainsFunc(s.results, func(r found) bool { return r.origin == theSource })
 }
 
 func (s *Step) wait() { s.Action, s.Why = Wait, "it is still being written" }

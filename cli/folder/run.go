@@ -123,7 +123,8 @@ func (r *pass) note(p *Plan) {
 		}
 		e.content, e.state, e.work, e.job, e.note = s.source, stateDone, p.line.Work, "", ""
 		if passed := r.owners.passed[e.sum]; s.Action == Adopt {
-			e.results = task.Map(s.results, func(r found) content { return r.content })
+			e.results = task.Map(s.results, func(there found) content { return r.mark(there.content) })
+			s.results = nil // a whole library may be adopted at once
 		} else if slices.Contains(passed, e.work) {
 			e.results = slices.DeleteFunc(slices.Clone(e.results), func(c content) bool { return c.path == e.path || r.isGone(c.path) })
 			e.results, e.passed = append(e.results, e.content), sortedSet(passed)

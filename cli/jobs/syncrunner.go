@@ -59,8 +59,8 @@ func (r *syncRunner) Cancel(ctx context.Context, job task.JobID) {
 	c, path := r.call, Jobs.PathOf(string(job))
 	var j apitype.JobView
 	runs := c.API.Get(ctx, path, nil, &j) == nil && !j.State.Final() && j.Name == r.series.Outline.Name
-	if runs && c.API.Delete(ctx, path, url.Values{"reason": {"its command or its files have changed"}}, nil) == nil {
-		c.Screen.Say("lanjobs: cancelled %s of an earlier run, because its results would be out of date.", job)
+	if runs && c.API.Delete(ctx, path, url.Values{"reason": {"a later run of --sync replaces it"}}, nil) == nil {
+		c.Screen.Say("lanjobs: cancelled %s of an earlier run; a new job replaces it.", job)
 	}
 }
 
@@ -74,7 +74,12 @@ func (r *syncRunner) Collect(ctx context.Context, job task.JobID, d *folder.Deli
 		} else if err != nil {
 			return err
 		}
-		c.Screen.Say("lanjobs: continuing with job %s of an earlier run.", job)
+		var j apitype.JobView
+		if c.API.Get(ctx, Jobs.PathOf(string(job)), nil, &j) == nil && j.State == task.JobPending { // this line may correct where it runs
+			r.Cancel(ctx, job)
+			return nil
+		}
+		c.Screen.Say("lanjobs: continuing with job %s, which has the settings of an earlier run.", job)
 		logs = outputOf(c, spec)
 	}
 	gate := newSyncGate(d, spec, r.series)

@@ -28,16 +28,24 @@ func (s *Series) Work(ctx context.Context, f *folder.Folder, spec *task.Spec) (s
 	for _, files := range lists {
 		*files = slices.DeleteFunc(*files, func(file task.File) bool {
 			path := s.PathOf(file.Name)
-			return strings.Contains("/"+file.Name, "/.lanjobs-") || expected[path] || f.Made(path)
+			return strings.Contains("/"+file.Name, "/.lanjobs-") || expected[path] || s.mayBeResult(file) && f.Made(path)
 		})
 	}
 	return WorkOf(ctx, f, spec)
 }
 
+// mayBeResult reports whether a sent file has the folder and the ending of a result. It spares most lines a look at all their results.
+func (s *Series) mayBeResult(f task.File) bool {
+	endsAlike := func(pattern string) bool {
+		return strings.HasSuffix(f.Name, pattern[strings.LastIndexAny(pattern, `*?]}\/`)+1:])
+	}
+	return strings.HasPrefix(s.PathOf(f.Name), s.ResultDir()) && slices.ContainsFunc(s.Stage().Results, endsAlike)
+}
+
 // expectedAmong returns the paths of the items' results, also of those in place, if a job may send some of them to all shards.
 func (s *Series) expectedAmong(spec *task.Spec) map[string]bool {
 	sent := slices.Concat(spec.Files, spec.Stages[len(spec.Stages)-1].Files)
-	if !slices.ContainsFunc(sent, func(f task.File) bool { return strings.HasPrefix(s.PathOf(f.Name), s.ResultDir()) }) {
+	if !slices.ContainsFunc(sent, s.mayBeResult) {
 		return nil
 	}
 	expected, results := map[string]bool{}, s.results()
