@@ -15,7 +15,7 @@ import (
 // TestSync prints the rows of `make bench-sync`. It fails for wrong results, but never because of a number.
 func TestSync(t *testing.T) {
 	harness.NeedPrograms(t, "time")
-	const line = `env time -f %M -o peak lanjobs run --sync --each 'in/**/*.jpg' --results 'out/{}' -- cp {} out/{} 2>said`
+	const line = `env -u GOGC time -f %M -o peak lanjobs run --sync --each 'in/**/*.jpg' --results 'out/{}' -- cp {} out/{} 2>said`
 	library := func(t *testing.T, thousands int) speedLab {
 		l, w := harness.LAN(t)
 		w.Host("a")
@@ -37,6 +37,8 @@ func TestSync(t *testing.T) {
 			s.at("a", `grep -q '100,\?000 files up to date\.' said`)
 		}
 		fmt.Printf("| check 100,000 unchanged files | %.2f s, %.1f times find | %s kB |\n", median(ours).Seconds(), median(ours).Seconds()/median(theirs).Seconds(), peak(s))
+		took = s.at("a", "echo new >in/new.jpg; "+line)
+		fmt.Printf("| the same with one new file | %.1f s | %s kB |\n", took.Seconds(), peak(s))
 	})
 	t.Run("first", func(t *testing.T) {
 		s := library(t, 21)
