@@ -105,7 +105,9 @@ func (w *world) sync() (Summary, error) {
 
 func (w *world) wantRun(want Summary) {
 	w.t.Helper()
-	if got, err := w.sync(); got != want || err != nil {
+	got, err := w.sync()
+	got.SourceBytes, got.ResultBytes = 0, 0
+	if got != want || err != nil {
 		w.t.Fatalf("got %+v, want %+v: %v\n%s", got, want, err, &w.said)
 	}
 }

@@ -50,19 +50,26 @@ func WatchSources(c *command.Call, spec *task.Spec, into string) *Sources {
 func SourcesOf(ctx context.Context, c *command.Call, job task.JobID, into string, retried time.Time) (Gate, error) {
 	path, spec := "/v1/jobs/"+url.PathEscape(string(job)), &task.Spec{}
 	var j apitype.JobView
+	asked := c.Clock.Wall()
 	if err := c.API.Get(ctx, path, nil, &j); err != nil {
 		return nil, err
 	}
-	submitted := c.Clock.Wall().Add(-time.Duration(j.AgeSeconds * float64(time.Second))) // the leader's clock may differ
+	submitted, age := j.Submitted, time.Duration(j.AgeSeconds*float64(time.Second))
+	if answered, now := submitted.Add(age), c.Clock.Wall(); answered.Before(asked) || answered.After(now) { // the leader's clock differs
+		submitted = now.Add(-age)
+	}
 	if err := c.API.Get(ctx, path+"/spec", url.Values{"format": {"json"}}, spec); isRefusal(err) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
 	spec.Dir = into
-	touched := func(ctx context.Context, _ string, now folder.Stamp, v task.ResultView) bool {
+	s, isHome := &Sources{call: c, spec: spec, into: into}, IsOfferedFrom(spec, into)
+	s.touched = func(ctx context.Context, name string, now folder.Stamp, v task.ResultView) bool {
 		written := time.Unix(0, cmp.Or(now.Touched, now.Modified))
-		if !written.After(submitted) {
+		f := s.files[name]
+		resized := isHome && now.Size != f.Size+int64(len(f.Data))
+		if !resized && !written.After(submitted) {
 			return false
 		}
 		var shard apitype.ShardView
@@ -70,7 +77,7 @@ func SourcesOf(ctx context.Context, c *command.Call, job task.JobID, into string
 		readAgain := beforeRetry && c.API.Get(ctx, fmt.Sprintf("%s/shards/%s/%d", path, v.Stage, v.Shard), nil, &shard) == nil && shard.Attempt > 1
 		return !readAgain
 	}
-	return &Sources{call: c, spec: spec, into: into, touched: touched}, nil
+	return s, nil
 }
 
 func lastPart(name string) string { return strings.ToLower(filepath.Base(name)) }
