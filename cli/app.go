@@ -28,6 +28,9 @@ func dispatch(ctx context.Context, w *command.World, words []string, do runFunc)
 	if len(words) > 0 && words[0] == "--version" {
 		return write(w, "lanjobs "+w.Host.Version+"\n")
 	}
+	if slices.Equal(words, task.LauncherCommand[1:]) {
+		return jobs.Launch(ctx, w, func(ctx context.Context, line []string) error { return dispatch(ctx, w, line, do) })
+	}
 	cmd, path, rest := find(words)
 	sorted, help, err := cmd.Sort(rest)
 	if !help && cmd.Default != "" && (len(rest) == 0 || command.IsFlag(rest[0])) {
@@ -57,7 +60,10 @@ func dispatch(ctx context.Context, w *command.World, words []string, do runFunc)
 	for _, note := range notes {
 		w.Screen.Say("lanjobs: note: %s", note)
 	}
-	root := parser(w, tree(), "lanjobs", strings.Fields(path)[1:], do)
+	root := parser(w, tree(), "lanjobs", strings.Fields(path)[1:], func(ctx context.Context, c *command.Call) error {
+		c.Words = sorted
+		return do(ctx, c)
+	})
 	app := &urfave.App{
 		Name: root.Name, Flags: root.Flags, Commands: root.Subcommands, Action: root.Action, OnUsageError: root.OnUsageError, HideHelp: true,
 		DisableSliceFlagSeparator: true,                            // do not split flag values at commas

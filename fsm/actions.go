@@ -220,6 +220,7 @@ func (c *ExpireJob) apply(s *State) Result {
 func (e jobEdit) cancel(kind task.EventKind, reason, by string, grace task.Millis) {
 	j := e.j
 	j.Cancelling, j.CancelGrace, j.CancelReason = true, grace, reason
+	e.noteStop()
 	e.emit(kind, task.Event{Reason: reason, By: by})
 	j.Closing = j.unfinished(true) && (j.Expired || j.State != task.JobPending && j.unfinished(false))
 	if j.Closing {

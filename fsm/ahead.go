@@ -33,21 +33,24 @@ func (c *GiveBack) apply(s *State) Result {
 	return Result{}
 }
 
-// room returns how many leases the node may hold after the grant.
-func (c *Grant) room(n *Node) int {
-	if c.Ahead {
-		return n.Info.Slots + task.MaxAhead(n.Info.Slots)
+// hasRoom reports whether the node may hold one more lease of a stage.
+func (c *Grant) hasRoom(e stageEdit, n *Node) bool {
+	switch {
+	case e.spec.Resources.NoSlot:
+		return e.s.Leases.Booked(c.Node).Slotless < task.MaxSlotless
+	case c.Ahead:
+		return e.s.Leases.InSlots(c.Node) < n.Info.Slots+task.MaxAhead(n.Info.Slots)
 	}
-	return n.Info.Slots
+	return e.s.Leases.InSlots(c.Node) < n.Info.Slots
 }
 
 // AtWork returns how many attempts a node runs, without those that can only be waiting for a slot.
 func (s *State) AtWork(n *Node) int {
 	leases, started := s.Leases.Of(n.Info.ID), 0
 	for _, l := range leases {
-		if s.Jobs.BySeq(l.Seq).Shard(l.Ref.Stage, l.Ref.Shard).State == task.ShardRunning {
+		if !l.NoSlot && s.Jobs.BySeq(l.Seq).Shard(l.Ref.Stage, l.Ref.Shard).State == task.ShardRunning {
 			started++
 		}
 	}
-	return min(len(leases), max(started, n.Info.Slots))
+	return min(len(leases), max(started, n.Info.Slots)+s.Leases.Booked(n.Info.ID).Slotless)
 }

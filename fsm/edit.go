@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"lanjobs/fsm/ready"
 	"lanjobs/task"
 )
@@ -136,15 +138,15 @@ func (e shardEdit) dequeue() {
 // indexLease adds the shard's lease to the index of active leases.
 func (e shardEdit) indexLease() {
 	ref := task.ShardRef{Job: e.j.ID, Stage: e.i, Shard: e.k}
-	e.s.Leases.add(&Lease{Ref: ref, Seq: e.j.Seq, Fence: e.sh.Fence, Node: e.node().Info.ID, Due: e.sh.Due}, e.spec.Resources)
-	e.j.queue.Active++
+	e.s.Leases.add(&Lease{Ref: ref, Seq: e.j.Seq, Fence: e.sh.Fence, Node: e.node().Info.ID, Due: e.sh.Due, NoSlot: e.spec.Resources.NoSlot}, e.spec.Resources)
+	e.j.queue.Active += e.j.placesInQueue()
 }
 
 // releaseLease ends the shard's lease.
 func (e shardEdit) releaseLease() {
 	e.thaw()
 	e.s.Leases.remove(e.s.Leases.Get(e.sh.Fence), e.spec.Resources)
-	e.j.queue.Active--
+	e.j.queue.Active -= e.j.placesInQueue()
 }
 
 // refreshReady adds the job to its queue's ready jobs if it has a shard that can start, and otherwise removes it.
@@ -157,6 +159,10 @@ func (e jobEdit) refreshReady() {
 // begin adds the job to the counts of unfinished jobs.
 func (e jobEdit) begin() {
 	e.s.Jobs.live++
+	if e.j.Spec.HasSlotless() {
+		i, _ := slices.BinarySearch(e.s.Jobs.slotless, e.j.Seq)
+		e.s.Jobs.slotless = slices.Insert(e.s.Jobs.slotless, i, e.j.Seq)
+	}
 	e.j.queue.users++
 	if e.j.Schedule != "" {
 		e.s.Schedules.begin(e.j)
@@ -166,6 +172,10 @@ func (e jobEdit) begin() {
 // finish removes the job from the counts of unfinished jobs.
 func (e jobEdit) finish() {
 	e.s.Jobs.live--
+	if i, found := slices.BinarySearch(e.s.Jobs.slotless, e.j.Seq); found {
+		e.s.Jobs.slotless = slices.Delete(e.s.Jobs.slotless, i, i+1)
+	}
+	e.noteStop()
 	e.j.queue.users--
 	if e.j.Schedule != "" {
 		e.s.Schedules.finish(e.j)

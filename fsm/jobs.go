@@ -18,6 +18,8 @@ type Jobs struct {
 	stages    int          // number of stages of all jobs
 	extras    int          // number of shards that have an Extra
 	weight    int64        // approximate memory use of all jobs, in bytes
+
+	slotless []int // sorted sequence numbers of the unfinished jobs with a stage that needs no slot
 }
 
 // Limits on the sequence numbers of jobs, which must fit a 32-bit int.
@@ -61,6 +63,9 @@ func (js *Jobs) Len() int { return len(js.at) }
 
 // Live returns the number of jobs that have not ended.
 func (js *Jobs) Live() int { return js.live }
+
+// Slotless returns the sequence numbers of the unfinished jobs with a stage that needs no slot, the oldest first.
+func (js *Jobs) Slotless() []int { return js.slotless }
 
 // NextExpiry returns the earliest time at which a job exceeds its time limit, in cluster uptime (State.Led).
 func (js *Jobs) NextExpiry() (at task.Millis, ok bool) {

@@ -21,6 +21,8 @@ type Lease struct {
 	Fence task.Fence
 	Node  task.NodeID
 	Due   task.Instant
+
+	NoSlot bool // the attempt takes no slot
 }
 
 // nodeLeases holds one node's leases and the resources that they reserve.
@@ -33,6 +35,7 @@ type nodeLeases struct {
 type Booked struct {
 	MilliCPU, MemoryMB, DiskMB int
 	Big                        int // number of leases that reserve more than the default resources
+	Slotless                   int // number of leases that take no slot
 }
 
 // Get returns the lease with the given fence, or nil if it has ended.
@@ -55,6 +58,9 @@ func (ls *Leases) Of(id task.NodeID) []*Lease {
 	}
 	return nil
 }
+
+// InSlots returns how many leases of a node take a slot.
+func (ls *Leases) InSlots(id task.NodeID) int { return len(ls.Of(id)) - ls.Booked(id).Slotless }
 
 // Booked returns the resources reserved by a node's leases.
 func (ls *Leases) Booked(id task.NodeID) Booked {
@@ -129,6 +135,9 @@ func (h *nodeLeases) find(t task.Fence) (int, bool) {
 func (b *Booked) add(r task.Resources, sign int) {
 	if !r.Ordinary() {
 		b.Big += sign
+	}
+	if r.NoSlot {
+		b.Slotless += sign
 	}
 	r = r.Booked()
 	b.MilliCPU += sign * r.MilliCPU
@@ -209,7 +218,7 @@ func (c *Grant) apply(s *State) Result {
 // fits reports whether the node may run the shard, and both the node and the job's queue have a free slot.
 func (c *Grant) fits(e stageEdit, n *Node, shard int) bool {
 	pin := e.j.PinnedTo(c.Stage, shard)
-	return len(e.s.Leases.Of(c.Node)) < c.room(n) && e.j.queue.Room() > 0 && e.s.roomOn(e.j.queue, c.Node) && (pin == "" || pin == c.Node)
+	return c.hasRoom(e, n) && e.j.queue.Room() > 0 && e.s.roomOn(e.j.queue, c.Node) && (pin == "" || pin == c.Node)
 }
 
 func (e shardEdit) grant(place int32, fence task.Fence, cards []task.GPU) {

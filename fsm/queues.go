@@ -102,8 +102,8 @@ func (q *Queue) Room() int {
 // RunningOn returns how many shards of a queue are leased to a node. The leases with the fences in without do not count.
 func (s *State) RunningOn(q *Queue, id task.NodeID, without ...task.Fence) (n int) {
 	for _, l := range s.Leases.Of(id) {
-		if s.Jobs.BySeq(l.Seq).queue == q && !slices.Contains(without, l.Fence) {
-			n++
+		if j := s.Jobs.BySeq(l.Seq); j.queue == q && !slices.Contains(without, l.Fence) {
+			n += j.placesInQueue()
 		}
 	}
 	return n

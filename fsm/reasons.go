@@ -86,3 +86,5 @@ func wereAway(names []string) string {
 }
 
 const itemsLeft = "the task ended before it had taken all its items"
+
+func cancelWithRun(run task.JobID) string { return "its scheduled run " + string(run) + " was stopped" }

@@ -54,6 +54,7 @@ type Schedules struct {
 	// The following fields are not stored in snapshots.
 	runs    map[string][]int // sorted sequence numbers of each schedule's unfinished jobs
 	ended   []string         // names of the schedules whose job was ended by the current command
+	stopped []task.JobID     // the launchers that the current command has cancelled or ended
 	changes uint64
 
 	followers map[string][]string // sorted names of the schedules that run after each job name

@@ -44,9 +44,13 @@ func (e jobEdit) end() {
 	}
 	e.j.Ended, e.j.EndedLed, e.j.Closing = e.s.Wall, e.s.Led, false
 	e.setState(state, e.j.CancelReason)
-	e.s.Alerts.jobEnded(e.j, e.s.Led)
-	e.notifyEnd()
-	e.s.Schedules.noteEnd(e.j)
+	if e.j.Spec.Parent.Job == "" { // the launcher reports the failure of its child
+		e.s.Alerts.jobEnded(e.j, e.s.Led)
+	}
+	if !e.j.Idle() {
+		e.notifyEnd()
+		e.s.Schedules.noteEnd(e.j)
+	}
 	if state == task.JobSucceeded {
 		e.s.Schedules.succeeded(e.j)
 	}

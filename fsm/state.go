@@ -93,6 +93,7 @@ func (s *State) ApplyEntry(index uint64, entry *Entry) ([]Result, []task.Event) 
 		}
 		s.startWaitingRuns()
 		s.startFollowers()
+		s.tidyLaunchers()
 		if s.bound > 0 && s.Size() > before {
 			results[i].Deleted = s.makeRoom()
 		}

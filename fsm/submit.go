@@ -65,6 +65,9 @@ func (c *SubmitJob) apply(s *State) Result {
 	if problem := cmp.Or(problem, s.room(spec)); problem != nil {
 		return Result{Err: problem}
 	}
+	if problem := s.addChild(spec.Parent, c.Job); problem != nil {
+		return Result{Err: problem}
+	}
 	j := &Job{ID: c.Job, Spec: spec, queue: queue, Request: c.RequestID, By: clipText(c.By)}
 	s.addJob(j)
 	return Result{Job: j.ID}
@@ -137,7 +140,7 @@ func (s *State) Preview(c *SubmitJob) *Job {
 		return nil
 	}
 	spec, problem := s.specs.intern(string(c.Spec), c.Digest)
-	if problem != nil || spec.Schedule != nil || spec.IdempotencyKey != "" {
+	if problem != nil || spec.Schedule != nil || spec.IdempotencyKey != "" || spec.Parent.Job != "" {
 		return nil
 	}
 	queue, problem := s.Queues.forSpec(spec)

@@ -40,6 +40,7 @@ type Fault struct {
 	Excerpt    string `json:"excerpt,omitempty"` // the line of the job file that has the error
 	Width      int    `json:"width,omitempty"`   // how many runes to underline
 	Suggestion string `json:"suggestion,omitempty"`
+	NoItems    bool   `json:"-"` // the fault is only that a list is empty now
 }
 
 func (p *Problem) Error() string { return p.Detail }

@@ -49,6 +49,7 @@ var Features = []Feature{
 	{Key: "on_slow", Level: 7, Used: inAnyStage(func(st *StageSpec) bool { return st.OnSlow != "" })},
 	Preferring,
 	Piping,
+	{Key: "resources.slot", Level: 7, Used: (*Spec).HasSlotless},
 }
 
 // newUses lists features that have no key or word of their own. Their Key describes them.
@@ -61,6 +62,7 @@ var newUses = []Feature{
 	Typed,
 	{Key: "a reader that waits for the output", Level: 6, Used: func(s *Spec) bool { return s.Reader != "" }},
 	CellParts,
+	ScheduledLine,
 	WaitingHome,
 	MissingCode,
 	{Key: "other in exit_codes", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Retry.ExitCodes) > 0 && st.Retry.ExitCodes[0].From < 0 })},

@@ -29,6 +29,9 @@ type Spec struct {
 	FromCommand bool   `json:"from_command,omitempty"` // the job was typed after "run --"
 	Reader      Reader `json:"reader,omitempty"`       // set by the submit of a command that waits for the output; see HasReader
 
+	Line   string `json:"line,omitempty"` // the command line that made the schedule, for display
+	Parent Parent `json:"parent,omitzero"`
+
 	Params []Param `json:"params,omitempty"` // in the order of the job file
 	// Origins has the paths of the input files and folders that are not in Dir, by their names in the job. Like Dir, it is not stored.
 	Origins map[string]string `json:"-"`

@@ -149,6 +149,8 @@ type Assignment struct {
 	After JobID `json:",omitempty"`
 	// Leeway is set if the stage has placement.prefer_same_files.
 	Leeway Leeway `json:",omitzero"`
+	// NoSlot repeats Resources.NoSlot, because a worker assigns slots before it has the spec.
+	NoSlot bool `json:",omitempty"`
 }
 
 // Leeway says how the files of a machine may differ from the preferred ones.

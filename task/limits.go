@@ -36,6 +36,7 @@ const (
 	MaxDefers           = 100
 	MaxMessageLength    = 512
 	MaxSlots            = 1024
+	MaxSlotless         = 64 // attempts without a slot on one machine; further ones wait
 )
 
 // DefaultMilliCPU, one processor, is reserved for each attempt of a stage that requests no CPU.

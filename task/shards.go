@@ -49,11 +49,13 @@ type Resources struct {
 	// MilliGPU is a part of one graphics card in thousandths, or a number of whole cards. GPUMemoryMB asks for a part by its size instead.
 	MilliGPU    int `json:"milli_gpu,omitempty"`
 	GPUMemoryMB int `json:"gpu_memory_mb,omitempty"`
+	// NoSlot lets an attempt run beside those that fill the slots of its machine.
+	NoSlot bool `json:"no_slot,omitempty"`
 }
 
-// Booked returns the resources to reserve for an attempt. If r requests no CPU, one processor is reserved.
+// Booked returns the resources to reserve for an attempt. If r requests no CPU, one processor is reserved with the slot.
 func (r Resources) Booked() Resources {
-	if r.MilliCPU <= 0 {
+	if r.MilliCPU <= 0 && !r.NoSlot {
 		r.MilliCPU = DefaultMilliCPU
 	}
 	return r

@@ -122,7 +122,7 @@ func (s *Spec) Sum() [sha256.Size]byte {
 func (s *Spec) WorkSum() Sum {
 	plain := s.WithoutDates().WithReader()
 	plain.Source, plain.Home.Node, plain.FromCommand = "", "", false
-	plain.Home.Waits = false
+	plain.Home.Waits, plain.Parent = false, Parent{}
 	plain.Stages = Map(plain.Stages, StageSpec.withoutTrees)
 	sum := plain.Sum()
 	return Sum(hex.EncodeToString(sum[:]))

@@ -63,6 +63,7 @@ func (cmd *Command) Names() (names []string) {
 type Call struct {
 	Command *Command
 	Path    string   // the full name of the command, such as "lanjobs node drain"
+	Words   []string // the flags and operands, as Command.Sort returns them
 	Args    []string // the operands on the command line
 	After   []string // the words after "--", if Command.Line is set
 	Dash    bool     // the command line contains "--"

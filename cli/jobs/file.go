@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	yaml "go.yaml.in/yaml/v4"
 
@@ -172,18 +171,4 @@ func notInFile(spec *task.Spec) (out []string) {
 		out = append(out, "the job was submitted with "+strings.Join(set, " ")+". To see the values, add -o json")
 	}
 	return out
-}
-
-// localZone returns this machine's time zone with its IANA name, such as Europe/Berlin. It returns nil if the name is unknown.
-func localZone() *time.Location {
-	name, given := os.LookupEnv("TZ")
-	if !given {
-		link, _ := os.Readlink("/etc/localtime")
-		_, name, _ = strings.Cut(link, "zoneinfo/")
-	}
-	if name == "" {
-		return nil
-	}
-	zone, _ := time.LoadLocation(strings.TrimPrefix(name, ":"))
-	return zone
 }

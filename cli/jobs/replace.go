@@ -54,7 +54,7 @@ func findReplaced(ctx context.Context, c *command.Call, spec *task.Spec) (text, 
 		return "", "", nil
 	}
 	var reverted []string
-	if err == nil {
+	if err == nil && spec.Line == "" { // a line has all its values
 		reverted, err = keepSetValues(ctx, c, old, spec)
 	}
 	changes := changedKeys(old, spec)

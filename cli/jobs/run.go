@@ -28,6 +28,9 @@ func runCommand() *command.Command {
 }
 
 func runRun(ctx context.Context, c *command.Call) error {
+	if c.Flags.IsSet("schedule") {
+		return scheduleLine(ctx, c)
+	}
 	local, detach := c.Flags.Bool("local"), c.Flags.Bool("detach")
 	if local && detach {
 		return c.Usage("--local and --detach cannot be used together: a --local job stops when this command exits.")
@@ -46,6 +49,7 @@ func runRun(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	noteIdleFlags(c, spec)
+	noteFixedSchedule(c, spec)
 	if !detach {
 		noteResults(c, spec)
 	}
@@ -71,7 +75,7 @@ func withNode(ctx context.Context, c *command.Call, work func(ctx context.Contex
 			return work(ctx, false)
 		case !errors.Is(err, transport.ErrNoNode):
 			return err
-		case c.Reach.Cluster != "":
+		case c.Reach.Cluster != "", launcherOf(ctx) != nil:
 			return err // never run a job locally that was meant for a cluster
 		}
 		if other := c.Reach.OtherNode(); other != nil {
@@ -125,6 +129,9 @@ func loadOne(ctx context.Context, c *command.Call, given *operands) (*task.Spec,
 	}
 	if len(specs) > 1 {
 		return nil, c.Usage("%s has %d jobs, but lanjobs run accepts only one. To run all of them: lanjobs submit %s --wait", c.Args[0], len(specs), c.Args[0])
+	}
+	if specs[0].Schedule != nil && c.Flags.IsSet("schedule") {
+		return nil, c.Usage("%s has a schedule of its own. Remove that key, or type: lanjobs submit %[1]s", c.Args[0])
 	}
 	if specs[0].Schedule != nil {
 		c.Screen.Say("lanjobs: ignoring the schedule in %s; the job runs once, now.", c.Args[0])

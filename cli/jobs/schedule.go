@@ -13,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/runner/permit"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/duration"
 	"lanjobs/transport"
@@ -27,7 +28,8 @@ var schedules = command.Kind[apitype.ScheduleView]{Path: "/v1/schedules", List: 
 func scheduleGroup() *command.Command {
 	return &command.Command{Name: "schedule", Short: "manage jobs that run at set times or after other jobs", Commands: []*command.Command{
 		{Name: "ls", Short: "list schedules", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch | command.TakesSelector, Run: schedules.Ls,
-			Long: `A schedule is made by a job file with the key schedule: lanjobs submit nightly.yaml. Submitting a file of the same name changes it.
+			Long: `A schedule is made by lanjobs run --schedule, or by a job file with the key schedule: lanjobs submit nightly.yaml.
+Submitting a file of the same name changes it.
   lanjobs schedule ls -l team=media`},
 		{Name: "show", Operands: "SCHEDULE", Min: 1, Max: 1, Short: "show a schedule with its next and last runs",
 			Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: runScheduleShow,
@@ -58,7 +60,7 @@ A schedule with "after" runs for the latest success of the other job.`},
 				return fmt.Sprintf("the missed runs of %s are acknowledged; lanjobs status will show only new ones.", s.Name)
 			}))},
 		{Name: "rm", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "remove schedules; their jobs stay",
-			Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: schedules.Each("Remove", schedules.Remove("%s is removed; its jobs stay"))},
+			Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: schedules.Each("Remove", removeSchedule)},
 	}}
 }
 
@@ -98,6 +100,10 @@ var overlapWords = map[task.Overlap]string{
 func scheduleAnswer(c *command.Call, s *apitype.ScheduleView) screen.Answer {
 	now := c.Clock.Wall()
 	a := screen.Answer{Value: s, Names: []string{s.Name}, Head: []string{fmt.Sprintf("%s   %s", s.Name, s.State)}, Gap: true}
+	a.Fact("line", s.Line)
+	a.Fact("machine", s.Machine)
+	a.Fact("folder", s.Folder)
+	a.Fact("files", filesText(s))
 	a.Fact("when", s.When)
 	a.Fact("overlap", fmt.Sprintf("%s: %s", s.Schedule.Overlap, overlapWords[s.Schedule.Overlap]))
 	missed := string(s.Schedule.Missed)
@@ -135,6 +141,9 @@ func scheduleAnswer(c *command.Call, s *apitype.ScheduleView) screen.Answer {
 		if r.Started != nil && r.Ended != nil {
 			took = duration.Long(r.Ended.Sub(*r.Started).Seconds())
 		}
+		if r.Idle {
+			took += " (nothing to do)"
+		}
 		runs.Add(r.ID, screen.State(string(r.State)), cmp.Or(r.After, "-"), c.Screen.Stamp(r.ScheduledFor), c.Screen.Stamp(r.Started), took)
 	}
 	if s.Schedule.After == "" {
@@ -145,6 +154,25 @@ func scheduleAnswer(c *command.Call, s *apitype.ScheduleView) screen.Answer {
 	}
 	a.Table, a.More = next, []screen.Table{runs}
 	return a
+}
+
+func filesText(s *apitype.ScheduleView) string {
+	if s.Files == nil {
+		return ""
+	}
+	text := fmt.Sprintf("%d done, %d waiting, %d failed", s.Files.Done, s.Files.Waiting, s.Files.Failed)
+	if s.Files.Failed > 0 {
+		text += "; to try those again: lanjobs schedule trigger " + s.Name
+	}
+	return text
+}
+
+func removeSchedule(ctx context.Context, c *command.Call, s *apitype.ScheduleView) (*apitype.ScheduleView, string, error) {
+	s, text, err := schedules.Remove("%s is removed; its jobs stay")(ctx, c, s)
+	if err == nil && s.Machine != "" && !c.Reach.UsesLogin() {
+		err = permit.Revoke(c.Reach.DataDir(), s.Name)
+	}
+	return s, text, err
 }
 
 func resumedText(s *apitype.ScheduleView) string {

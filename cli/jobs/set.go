@@ -1,7 +1,10 @@
 package jobs
 
 import (
+	"maps"
+
 	"lanjobs/cli/command"
+	"lanjobs/cli/run"
 	"lanjobs/task/jobfile"
 )
 
@@ -15,6 +18,9 @@ func setPairs(c *command.Call) (map[string]string, error) {
 		if value, given := set[same.key]; given && c.Flags.IsSet(same.flag) && value != c.Flags.String(same.flag) {
 			return nil, c.Usage("--set %s and --%s cannot be used together: both set %[1]s.", same.key, same.flag)
 		}
+	}
+	if c.Flags.IsSet("schedule") { // these keys are then not for the job
+		maps.DeleteFunc(set, func(key, _ string) bool { return run.IsScheduleKey(key) })
 	}
 	return set, nil
 }

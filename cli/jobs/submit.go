@@ -227,7 +227,7 @@ func submitSpec(ctx context.Context, c *command.Call, spec *task.Spec) (*apitype
 }
 
 func postSpec(ctx context.Context, c *command.Call, spec *task.Spec) (*apitype.SubmitReply, error) {
-	body, err := json.Marshal(spec)
+	body, err := json.Marshal(launcherOf(ctx).child(spec))
 	if err != nil {
 		return nil, err
 	}

@@ -74,6 +74,7 @@ var Flags = []command.Flag{
 	{Name: "jobs", Short: "j", Value: 0, Usage: "run at most `N` shards at once, on all machines together"},
 	{Name: "set", Value: []string(nil), Usage: "set a `KEY=VALUE` of a job file: timeout=1h, retry.attempts=3, resources.cpu=4, env.NAME=VALUE. env.NAME alone passes on your own variable"},
 	{Name: "name", Usage: "call the job `NAME` (default: the program's name)"},
+	{Name: "schedule", Usage: "repeat this line here at the times `WHEN`: '0 3 * * *', @daily, or 5m"},
 	{Name: "detach", Value: false, Usage: "submit the job and do not wait"},
 }
 
@@ -87,6 +88,8 @@ var Instead = map[string]string{
 	"retries":  "Write: --set retry.attempts=3",
 	"retry":    "Write: --set retry.attempts=3",
 	"attempts": "Write: --set retry.attempts=3",
+	"cron":     "Write: --schedule '0 3 * * *'",
+	"every":    "Write: --schedule 5m",
 	"halt":     "To stop at the first failure, write: --set success.fail_fast=true",
 	"cpu":      "Write: --set resources.cpu=4",
 	"cpus":     "Write: --set resources.cpu=4",
@@ -108,7 +111,7 @@ var Instead = map[string]string{
 // RefuseCommandFlags returns an error if a line with a job file has a flag that only a typed command can use.
 func RefuseCommandFlags(c *command.Call) error {
 	for _, f := range Flags {
-		if c.Flags.IsSet(f.Name) && !slices.Contains(forJobFiles, f.Name) {
+		if c.Flags.IsSet(f.Name) && !slices.Contains(forJobFiles, f.Name) && !isForSchedule(c, f.Name) {
 			return c.Usage("--%s only applies to a command after \"--\". For a job file, write the key into the file or add --set KEY=VALUE: lanjobs help job.yaml", f.Name)
 		}
 	}

@@ -93,7 +93,7 @@ func takeKeys(c *command.Call, set map[string]string) (map[string]string, error)
 			return nil, fmt.Errorf(`--set %s and a command after "--" cannot be used together`, key)
 		}
 		if strings.HasPrefix(key+".", "schedule.") && !c.Flags.Bool("detach") {
-			return nil, fmt.Errorf("--set %s makes a schedule, which has no output to wait for. Add --detach", key)
+			return nil, fmt.Errorf("--set %s makes a schedule, which has no output to wait for. Add --detach. To repeat the line on this machine, as cron does, write --schedule WHEN instead", key)
 		}
 		meansNoFlag := set[key] == "0" || set[key] == "" && key != "workdir"
 		if flag != "" && !meansNoFlag && c.Flags.Set(flag, set[key]) == nil { // package jobfile explains any other value

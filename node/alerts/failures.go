@@ -58,7 +58,7 @@ func (l *scan) unmended() (out []fsm.FailedJob) {
 	for _, j := range l.finished {
 		switch {
 		case j.State != task.JobFailed && j.State != task.JobExpired:
-		case !j.Seen:
+		case !j.Seen && j.Spec.Parent.Job == "": // a launcher fails with its child, and one alert is enough
 			failed, names[j.Spec.Name] = append(failed, j), true
 		}
 	}

@@ -41,7 +41,7 @@ func jobSlow(l *scan) {
 // usual returns the longest run time among the recent successful runs of the same schedule or job file, and the number of these runs.
 func (l *scan) usual(j *fsm.Job) (longest task.Millis, runs int) {
 	count := func(old *fsm.Job) {
-		if old != nil && old.State == task.JobSucceeded {
+		if old != nil && old.State == task.JobSucceeded && !old.Idle() {
 			longest, runs = max(longest, old.EndedLed-old.StartedLed), runs+1
 		}
 	}

@@ -73,7 +73,7 @@ func (h *scheduleHandlers) remove(ctx context.Context, q *request) (any, error) 
 // from the request id, so that a retry does not start a second job.
 func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b transport.TriggerBody) (any, error) {
 	c := &fsm.FireSchedule{Name: q.ref, Job: triggeredJobID(q.id), Due: q.arrived.UnixMilli(), Manual: true, By: q.By, RequestID: q.id}
-	c.Nominal = "manual " + time.UnixMilli(c.Due).UTC().Format(time.RFC3339)
+	c.Nominal = view.ManualRun + time.UnixMilli(c.Due).UTC().Format(time.RFC3339)
 	var stored *task.Spec
 	err := h.inspect(q, func(v *view.View, s *fsm.Schedule) error {
 		stored = &s.Spec.Spec

@@ -59,6 +59,7 @@ func (p *placer) agendaOf(m *member) *agenda {
 		j := p.State.Jobs.BySeq(l.Seq)
 		o := p.forecastOf(j, l.Ref.Stage).outlooks[m.at]
 		switch {
+		case l.NoSlot: // its end frees no slot
 		case slices.Contains(ending, l.Fence):
 			if !j.Spec.Stages[l.Ref.Stage].Resources.Ordinary() { // its resources are free only after the next entry
 				a.slots = append(a.slots, slot{stage: o.forecast})

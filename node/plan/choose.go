@@ -128,7 +128,10 @@ func (p *placer) usefulForecast(c *cursor) *forecast {
 
 // goesBySpeed reports whether estimates may choose the machines of the cursor's stage.
 func (c *cursor) goesBySpeed() bool {
-	return !c.spec().Broadcast && !c.queue.Balance.Fixed() && c.queue.Balance != task.BalanceRoundRobin
+	if c.spec().Broadcast || c.spec().Resources.NoSlot {
+		return false
+	}
+	return !c.queue.Balance.Fixed() && c.queue.Balance != task.BalanceRoundRobin
 }
 
 // machinesAreAlike reports whether all machines have about the same speed, and no transfer is known to take time.

@@ -47,15 +47,15 @@ func Fits(v *View, queue string, spec *task.StageSpec) []Reason {
 func (f *fit) judgeRoom(m *member) Kind {
 	first, leader := f.splitOffLeader()
 	switch {
-	case m.held >= m.info.Slots:
+	case m.isFull(&f.need):
 		return KindFull
 	case m.limitedBy(&f.need) != "":
 		return m.limitedBy(&f.need)
 	case m == leader && !first.full():
 		return KindLeads
-	case m.free > 0 && !m.room(&f.need):
+	case m.accepts(&f.need) && !m.room(&f.need):
 		return KindResources
-	case m.free <= 0:
+	case !m.accepts(&f.need):
 		return KindAsked
 	}
 	return ""
@@ -98,6 +98,9 @@ func (p *placer) perMachine(c *cursor, judge func(*member) Kind) []Reason {
 	out := make([]Reason, len(p.members))
 	for i, m := range p.members {
 		r := Reason{Node: m.id, Kind: p.judgeStage(queue, spec, c.fit, m), Held: m.held, Slots: m.info.Slots}
+		if c.fit.need.noSlot {
+			r.Held, r.Slots = m.slotless, task.MaxSlotless
+		}
 		if submitted := len(c.job.Stages) > 0; submitted && r.Kind == "" {
 			r.Hold = p.holdOn(c.job, c.stage, m.id)
 			r.Kind = r.Hold.kind
@@ -144,11 +147,11 @@ func (p *placer) judgeShard(c *cursor, m *member, decided verdict) Kind {
 		return ""
 	case c.spec().Broadcast && c.job.PinnedTo(c.stage, c.shard) != m.id:
 		return KindPinned
-	case m.held >= m.info.Slots:
+	case m.isFull(&c.fit.need):
 		return KindFull
 	case m.limitedBy(&c.fit.need) != "":
 		return m.limitedBy(&c.fit.need)
-	case m.free > 0 && !m.enough(&c.fit.need):
+	case m.accepts(&c.fit.need) && !m.enough(&c.fit.need):
 		return KindResources
 	case troubled(c.history(), m.id):
 		return KindFailed
@@ -158,7 +161,7 @@ func (p *placer) judgeShard(c *cursor, m *member, decided verdict) Kind {
 		return KindLeads
 	case ownerOf(c) != nil && ownerOf(c) != m:
 		return KindBelongs
-	case m.free <= 0:
+	case !m.accepts(&c.fit.need):
 		return KindAsked
 	}
 	return KindOther

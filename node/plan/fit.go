@@ -140,7 +140,7 @@ func (f *fit) excluding(excluded func(task.NodeID) bool) *fit {
 
 // full reports whether no machine has the capacity for one more attempt. Machines that have stopped asking for work count as full.
 func (f *fit) full() bool {
-	return !slices.ContainsFunc(f.candidates, func(m candidate) bool { return !m.quiet && m.held < m.info.Slots && m.enough(&f.need) })
+	return !slices.ContainsFunc(f.candidates, func(m candidate) bool { return !m.quiet && !m.isFull(&f.need) && m.enough(&f.need) })
 }
 
 // anyRoom reports whether some machine can take one more attempt now.

@@ -154,7 +154,7 @@ func (m *member) delays(need *claim) *waiter {
 		if w.kept.on != m {
 			continue
 		}
-		if slots -= w.kept.slots; w.kept.slots > 0 && slots <= 0 {
+		if slots -= w.kept.slots; w.kept.slots > 0 && slots <= 0 && !need.noSlot {
 			return w
 		}
 		contested := claim{amounts: m.demand(w.need, need.big), statesCPU: true}

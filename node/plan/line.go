@@ -98,7 +98,7 @@ func (p *placer) joinLine(j *fsm.Job, stage int) {
 		return
 	}
 	f := p.machinesFor(j, stage)
-	slotIsEnough := slices.ContainsFunc(f.candidates, func(m candidate) bool { return m.claimed.big == 0 })
+	slotIsEnough := f.need.noSlot || slices.ContainsFunc(f.candidates, func(m candidate) bool { return m.claimed.big == 0 })
 	if len(f.candidates) == 0 || slotIsEnough && !asksForRoom(&j.Spec.Stages[stage]) {
 		return
 	}

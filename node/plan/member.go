@@ -15,6 +15,8 @@ type member struct {
 	quiet       bool    // true if the machine has not asked for work recently
 	free        int     // number of shards that the machine can still accept
 	held        int     // slots used by existing leases and by the shards being assigned now
+	slotless    int     // the same for the attempts that take no slot
+	asks        bool    // the machine accepts shards now, if it has room
 	slot        float64 // the fraction of the machine that one slot represents
 	full        float64 // the fraction of the machine's slots that are in use
 	claimed     claim
@@ -87,27 +89,33 @@ func (v *View) initMember(m *member, n *fsm.Node) {
 		m.booked[memory] += card.MachineMemory(card.Booked)
 	}
 	m.claimed = claim{amounts: m.booked, big: b.Big}
-	m.held = len(v.State.Leases.Of(m.id)) - p.Ending
+	m.slotless = b.Slotless
+	m.held = v.State.Leases.InSlots(m.id) - p.Ending + m.endingSlotless()
 	m.slot = 1 / float64(max(m.info.Slots, 1))
 	m.full = float64(m.held) * m.slot
 	if m.unavailable == "" && !m.reportsFailure() {
 		m.free = max(min(p.Want, n.Info.Slots-m.held), 0)
+		m.asks = p.Want > 0
 	}
 }
 
 // give reserves a slot and resources for one attempt. data is the result of AssignmentBytes.
 func (m *member) give(need *claim, data int) {
-	m.free--
-	m.held++
+	if need.noSlot {
+		m.slotless++
+	} else {
+		m.free--
+		m.held++
+	}
 	m.full += m.slot
 	m.claimed.add(need)
 	m.granted = append(m.granted, m.uses(need))
 	if m.bytes += data; m.bytes >= MaxPollBytes {
-		m.free = 0 // the response is full, so further shards wait for the machine's next poll
+		m.free, m.asks = 0, false // the response is full, so further shards wait for the machine's next poll
 	}
 }
 
 // room reports whether a machine has a free slot and enough resources for one more attempt.
 func (m *member) room(need *claim) bool {
-	return m.free > 0 && (m.plain(need) || m.enough(need))
+	return m.accepts(need) && (m.plain(need) || m.enough(need))
 }

@@ -36,6 +36,7 @@ func AssignmentBytes(j *fsm.Job, stage, shard int) (n int) {
 func Place(v *View) []fsm.Command {
 	p := newPlacer(v)
 	v.Memory.tidy(v)
+	p.placeSlotless()
 	if p.free > 0 {
 		p.scan()
 		p.placeComing(v.Coming)
@@ -61,6 +62,8 @@ type placer struct {
 	sharing ready.Heap[*cursor]
 	out     []*fsm.Grant
 	line    []*waiter // the stages that wait for more than a slot; nil until the first stage is placed (line.go)
+
+	slotless bool // the current pass places the stages that need no slot
 
 	speeds    speed.Book
 	forecasts map[stageKey]*forecast
@@ -105,6 +108,9 @@ func (p *placer) grantOne(c *cursor) bool {
 func (p *placer) beginStage(c *cursor) {
 	c.begun, c.left, c.misses, c.work, c.grants = true, c.job.Grantable(c.stage), 0, 0, nil
 	c.forecast, c.booked = nil, nil
+	if c.spec().Resources.NoSlot != p.slotless {
+		c.left = 0
+	}
 	if c.left > 0 {
 		c.fit = p.fitOfStage(c.job, c.stage)
 		p.watchSetups(c)

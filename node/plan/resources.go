@@ -36,7 +36,8 @@ var resourceNames = [...]string{cpu: "cpu", memory: "memory", disk: "disk"}
 // without big attempts is limited only by its slots.
 type claim struct {
 	amounts   amounts
-	big       int     // number of attempts that need more than the default resources
+	big       int // number of attempts that need more than the default resources
+	noSlot    bool
 	statesCPU bool    // true if the job file sets resources.cpu
 	limits    *limits // nil if the attempt needs no card, its queue has no limit per machine, and it is behind nobody in the line
 }
@@ -44,7 +45,7 @@ type claim struct {
 // claimOf returns the resources that one attempt of a stage reserves.
 func claimOf(spec *task.StageSpec) claim {
 	r := spec.Resources.Booked()
-	c := claim{amounts: amounts{r.MilliCPU, r.MemoryMB, r.DiskMB}, statesCPU: spec.Resources.MilliCPU > 0}
+	c := claim{amounts: amounts{r.MilliCPU, r.MemoryMB, r.DiskMB}, statesCPU: spec.Resources.MilliCPU > 0, noSlot: r.NoSlot}
 	if !spec.Resources.Ordinary() {
 		c.big = 1
 	}

@@ -42,6 +42,7 @@ var actions = []action{
 	{path: "/schedules/{ref}/trigger", api: "POST /v1/schedules/{ref}/trigger", done: "A run has started."},
 	{path: "/schedules/{ref}/pause", api: "POST /v1/schedules/{ref}/pause", done: "The schedule is paused."},
 	{path: "/schedules/{ref}/resume", api: "POST /v1/schedules/{ref}/resume", done: "The schedule is active again."},
+	{path: "/schedules/{ref}/remove", api: "DELETE /v1/schedules/{ref}", done: "The schedule is deleted. Its jobs and files stay."},
 	{path: "/queues/{ref}/pause", api: "POST /v1/queues/{ref}/pause", done: "No more shards of this queue start until you resume it."},
 	{path: "/queues/{ref}/resume", api: "POST /v1/queues/{ref}/resume", done: "The queue is resumed."},
 	{path: "/machines/{ref}/drain", api: "POST /v1/nodes/{ref}/drain", body: drainBody, done: "The machine gets no new work. Running tasks have an hour to finish; then they move to other machines."},

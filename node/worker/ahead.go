@@ -27,7 +27,7 @@ func (l *leases) stuck(now task.Boot) (ends []task.Report) {
 	if l.counts.queued == 0 || l.counts.busy < l.slots {
 		return nil
 	}
-	for _, a := range l.where(func(a *attempt) bool { return a.phase == phaseQueued && a.Attempt == 1 && now >= a.noSlot }) {
+	for _, a := range l.where(func(a *attempt) bool { return a.phase == phaseQueued && !a.NoSlot && a.Attempt == 1 && now >= a.noSlot }) {
 		l.endUnstarted(a)
 		ends = append(ends, endReport(&a.Assignment, task.NoSlot()))
 	}

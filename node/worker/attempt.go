@@ -85,7 +85,9 @@ func (a *attempt) live() bool { return a.phase == phaseStarting || a.phase == ph
 func (a *attempt) over() bool { return a.gone || a.phase == phaseEnded }
 
 // takesSlot reports whether the attempt fills one of the node's slots.
-func (a *attempt) takesSlot() bool { return a.phase != phaseQueued && a.phase != phaseEnded }
+func (a *attempt) takesSlot() bool {
+	return !a.NoSlot && a.phase != phaseQueued && a.phase != phaseEnded
+}
 
 // renewable reports whether the attempt's lease may be renewed. The lease of a stopping task is renewed until its process exits, so that
 // the leader still accepts its last checkpoint and its report.

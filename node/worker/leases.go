@@ -32,6 +32,7 @@ type leases struct {
 // counts caches the numbers of attempts by state. Counting them at each start and end would be too slow.
 type counts struct {
 	queued    int // attempts that wait for a slot
+	slotless  int // attempts that need no slot, and that the starter has not seen yet
 	busy      int // attempts that occupy a slot, or wait for one in the guard's slot queue
 	enqueued  int // those of them that are in the slot queue, waiting or running
 	live      int // attempts that are starting or running
@@ -113,15 +114,17 @@ func (l *leases) count(a *attempt, by int) {
 	}
 	switch {
 	case a.gone:
+	case a.phase == phaseQueued && a.NoSlot:
+		l.counts.slotless += by
 	case a.phase == phaseQueued:
 		l.counts.queued += by
 	case a.live():
-		l.counts.busy += by
 		l.counts.live += by
 		if a.onSleep == task.OnSleepFinish {
 			l.counts.finishing += by
 		}
-	case a.takesSlot():
+	}
+	if !a.gone && a.takesSlot() {
 		l.counts.busy += by
 	}
 }
@@ -200,7 +203,7 @@ func (l *leases) admit(as []task.Assignment, sent, now task.Boot, known func(tas
 			declined = append(declined, endReport(&a, o))
 			continue
 		}
-		if l.counts.queued+max(l.counts.busy-l.slots, 0) >= l.slots+task.MaxAhead(l.slots) {
+		if !a.NoSlot && l.counts.queued+max(l.counts.busy-l.slots, 0) >= l.slots+task.MaxAhead(l.slots) {
 			left++
 			continue
 		}

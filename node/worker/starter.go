@@ -179,8 +179,14 @@ func (s starts) takeQueued(specOf func(*attempt) *task.Spec) (out []*attempt) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	width := func() int { return l.slots - (l.counts.busy - l.counts.enqueued) }
+	if l.counts.slotless > 0 {
+		out = l.where(func(a *attempt) bool { return a.phase == phaseQueued && a.NoSlot })
+		for _, a := range out {
+			l.setPhase(a, phasePreparing)
+		}
+	}
 	if l.counts.queued == 0 || width() <= 0 {
-		return nil
+		return out
 	}
 	crowded := l.counts.queued+l.counts.busy > l.slots
 	for _, a := range l.where(func(a *attempt) bool { return a.phase == phaseQueued }) {

@@ -206,6 +206,12 @@ type ScheduleView struct {
 	Skipped uint64          `json:"skipped"` // runs that were skipped because the previous run was still going
 	Note    string          `json:"note,omitempty"`
 	Wakes   []RunWake       `json:"wakes,omitempty"` // the machines that wake for the next run, or are needed and do not
+
+	// Line is the command line that made the schedule. Like a job file it may hold a password, so viewers do not get it.
+	Line    string           `json:"line,omitempty"`
+	Machine string           `json:"machine,omitempty"` // set if a line runs on one machine
+	Folder  string           `json:"folder,omitempty"`  // in which the line runs
+	Files   *task.FileCounts `json:"files,omitempty"`   // of a line with --sync, as its latest run has found them
 }
 
 // ShownSchedule is the JSON of a Schedule with its former fields, which package legacy fills in and reads.
@@ -234,7 +240,9 @@ type RunView struct {
 	ScheduledFor *time.Time    `json:"scheduled_for,omitempty"`
 	Started      *time.Time    `json:"started,omitempty"`
 	Ended        *time.Time    `json:"ended,omitempty"`
-	After        task.JobID    `json:"after,omitempty"` // the job whose success has started the run
+	After        task.JobID    `json:"after,omitempty"`  // the job whose success has started the run
+	Idle         bool          `json:"idle,omitempty"`   // the run had nothing to do
+	Manual       bool          `json:"manual,omitempty"` // a person has triggered the run
 }
 
 type QueueView struct {

@@ -143,6 +143,7 @@ func (l *loader) stageSpec(s *scope, set []task.KV) task.StageSpec {
 			MilliCPU: get(s, "resources.cpu", 0), // 0 reserves one processor and enforces no limit
 			MemoryMB: get(s, "resources.memory", 0),
 			DiskMB:   get(s, "resources.disk", 0),
+			NoSlot:   !get(s, "resources.slot", true),
 		},
 		Timeout:      get(s, "timeout", task.Millis(0)),
 		StallTimeout: get(s, "stall_timeout", task.Millis(0)),

@@ -296,4 +296,5 @@ var resourceKeys = []key{
 	{name: "gpu", kind: kindGPU, in: inSub, def: "0", doc: "graphics cards to reserve: 1, 2, or 0.25 for a quarter of one; 0 = none", like: "gpu: 1", also: []string{"gpus", "num_gpus", "nvidia.com/gpu", "amd.com/gpu"}},
 	{name: "gpu_memory", kind: kindSize, in: inSub, def: "0", doc: "instead of gpu: reserve this much of one card, such as 6Gi", like: "gpu_memory: 6Gi", also: []string{"vram", "gpu_mem", "gpumem"}},
 	{name: "disk", kind: kindSize, in: inSub, def: "0", doc: "disk space to reserve, such as 20Gi; 0 = none", like: "disk: 20Gi", also: []string{"storage", "ephemeral-storage"}},
+	{name: "slot", kind: kindBool, in: inSub, def: "true", doc: "false = start even if all slots are busy, as cron does, and take none", like: "slot: false"},
 }

@@ -131,7 +131,7 @@ func (r *Runner) begin(ctx context.Context, a *attempt, stage *task.StageSpec, f
 	if err := r.cfg.Logs.Drop(a.assignment.Fence); err != nil {
 		r.log.Warn("cannot look for an old log of the attempt", "execution", a.x, "error", err)
 	}
-	u, err := r.preparer.userFor(stage)
+	u, err := r.preparer.userFor(a.record, stage)
 	if err != nil {
 		return r.abandon(a, err)
 	}

@@ -20,6 +20,7 @@ import (
 	"lanjobs/task/runner/container"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
+	"lanjobs/task/runner/permit"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/setupcache"
 	"lanjobs/task/runner/users"
@@ -43,7 +44,8 @@ type record struct {
 	HasReader bool           `json:",omitempty"` // see task.Spec.HasReader
 	Owner     files.Owner    `json:",omitzero"`  // the user that the task runs as, if not the node's own
 
-	Enqueued bool `json:"InLine,omitempty"` // the attempt was passed to Enqueue
+	permitted bool // the task runs as the node's user in spite of --run-as; see package permit
+	Enqueued  bool `json:"InLine,omitempty"` // the attempt was passed to Enqueue
 
 	Lacked  string   `json:",omitempty"` // the stage's workdir, if the task runs in its private directory instead
 	Columns []string `json:",omitempty"` // of the stage's table
@@ -108,6 +110,13 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 	return r, stage, nil
 }
 
+// checkPermit lets a launcher run as the owner who has typed it. It then gets no variables from labels, which any operator can set.
+func (r *record) checkPermit(cfg *Config, spec *task.Spec) {
+	if cfg.RunAs != "" && permit.Has(cfg.NodeDir, spec) {
+		r.permitted, r.Assignment.Vars = true, nil
+	}
+}
+
 // preparer creates everything that an attempt needs before its guard process can start it.
 type preparer struct {
 	cfg      *Config
@@ -122,9 +131,9 @@ type preparer struct {
 
 // userFor returns the user that an attempt runs as, or nil for the node's own. If this machine does not allow that user, the error is a
 // *preflight.StartError.
-func (pr *preparer) userFor(stage *task.StageSpec) (*users.User, error) {
+func (pr *preparer) userFor(rec *record, stage *task.StageSpec) (*users.User, error) {
 	name := cmp.Or(stage.User, pr.cfg.RunAs)
-	if name == "" {
+	if name == "" || rec.permitted {
 		return nil, nil
 	}
 	need := task.Need{Kind: task.NeedUser, Name: name}

@@ -3,6 +3,7 @@ package view
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"lanjobs/fsm"
@@ -22,6 +23,9 @@ const (
 	ScheduleInvalid = "invalid" // this machine does not know the schedule's time zone
 )
 
+// ManualRun begins the name of a run that a person has triggered.
+const ManualRun = "manual "
+
 // ScheduleView returns a schedule with its next n runs. This machine computes them; the leader decides when the schedule really runs.
 func (v *View) ScheduleView(s *fsm.Schedule, n int) apitype.ScheduleView {
 	spec := *s.Spec.Schedule
@@ -30,6 +34,7 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) apitype.ScheduleView {
 		Labels: slices.Clone(s.Spec.Labels), Created: time.UnixMilli(s.Created).UTC(), By: s.By, Next: []apitype.OccurrenceView{}, Runs: []apitype.RunView{},
 		Fired: s.Fired, Missed: s.Missed, Skipped: s.Skipped, Params: slices.Clone(s.Spec.Params)}
 	out.Schedule.Paused = s.Paused
+	v.addLine(&out, s)
 	zone := time.UTC
 	c, err := schedule.Compile(spec, s.Name, time.UnixMilli(s.Created))
 	if err == nil {
@@ -64,7 +69,8 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) apitype.ScheduleView {
 	}
 	for _, id := range slices.Backward(s.Recent) {
 		if j := v.Jobs.Get(id); j != nil {
-			out.Runs = append(out.Runs, apitype.RunView{ID: j.ID, State: j.State, ScheduledFor: WallTime(j.ScheduledFor), Started: WallTime(j.Started), Ended: WallTime(j.Ended), After: j.After})
+			out.Runs = append(out.Runs, apitype.RunView{ID: j.ID, State: j.State, ScheduledFor: WallTime(j.ScheduledFor), Started: WallTime(j.Started), Ended: WallTime(j.Ended), After: j.After,
+				Idle: j.Idle(), Manual: strings.HasPrefix(j.Nominal, ManualRun)})
 		}
 	}
 	return out

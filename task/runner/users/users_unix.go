@@ -3,9 +3,11 @@
 package users
 
 import (
+	"context"
 	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"os/user"
 	"path/filepath"
 	"slices"
@@ -91,4 +93,16 @@ func firstParent(dir string, is func(fs.FileInfo) bool) string {
 		return dir
 	}
 	return ""
+}
+
+// CanUse reports whether the user may enter a folder, and with write also change it. A process of that user finds out, so that access
+// lists and network shares count. If none can be started, the answer is true.
+func (u *User) CanUse(ctx context.Context, dir string, write bool) bool {
+	script := `cd "$0"`
+	if write {
+		script += " && test -r . && test -w ."
+	}
+	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", script, dir)
+	cmd.Dir, cmd.Env, cmd.SysProcAttr = "/", []string{}, &syscall.SysProcAttr{Credential: u.Credential()}
+	return cmd.Run() == nil || cmd.ProcessState == nil
 }

@@ -1,0 +1,128 @@
+package jobs
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+	taskclient "lanjobs/task/client"
+)
+
+const (
+	// argumentsVar has the arguments of a launcher's line as JSON. In its command, other users could read the passwords among them.
+	argumentsVar = "SCHEDULED_LINE"
+	// failedKey is set in the key-value store of a launcher whose line has failed. A further attempt then comes from lanjobs retry.
+	failedKey = "failed"
+)
+
+// launcher is the task that repeats a scheduled line (task/launcher.go). A nil launcher stands for a line that a person has typed.
+type launcher struct {
+	task     *taskclient.Client
+	schedule string
+	parent   task.Parent
+	earlier  task.JobID // the job that an interrupted attempt has left
+	retried  bool
+}
+
+type launcherKey struct{}
+
+// launcherOf returns the launcher that runs the command, or nil.
+func launcherOf(ctx context.Context) *launcher {
+	l, _ := ctx.Value(launcherKey{}).(*launcher)
+	return l
+}
+
+// Launch implements task.LauncherCommand. dispatch runs a command line.
+func Launch(ctx context.Context, w *command.World, dispatch func(context.Context, []string) error) error {
+	t, err := taskclient.New(w.Machine.Getenv, w.Clock)
+	if err != nil {
+		return err
+	}
+	defer t.Close()
+	const again = "Type its line on this machine again, as the owner of the node: lanjobs run --schedule …"
+	var arguments []string
+	if json.Unmarshal([]byte(w.Machine.Getenv(argumentsVar)), &arguments) != nil {
+		return &exit.Error{Code: exit.BadUsage, Detail: "this schedule has no line to repeat.", Hint: again}
+	}
+	if w.Machine.Getenv("LANJOBS_NODE_DIR") == "" {
+		return &exit.Error{Code: exit.NotAllowed, Detail: "this schedule runs as the user of --run-as, who may not submit jobs.", Hint: again}
+	}
+	l, err := newLauncher(ctx, t)
+	if err != nil {
+		return err
+	}
+	err = dispatch(context.WithValue(ctx, launcherKey{}, l), append([]string{"run"}, arguments...))
+	if exit.Code(err) == exit.Bad {
+		_, _ = t.StatePut(ctx, failedKey, []byte("true"), nil) // without it, a retry only reports the same failure
+	}
+	return err
+}
+
+func newLauncher(ctx context.Context, t *taskclient.Client) (*launcher, error) {
+	info, err := t.Info(ctx)
+	if err != nil {
+		return nil, err
+	}
+	child, submitted, err := t.StateGet(ctx, task.ChildKey)
+	if err != nil && !errors.Is(err, task.ErrNotFound) {
+		return nil, err
+	}
+	_, failed, err := t.StateGet(ctx, failedKey)
+	if err != nil && !errors.Is(err, task.ErrNotFound) {
+		return nil, err
+	}
+	l := &launcher{task: t, schedule: info.JobName, parent: task.Parent{Job: info.JobID, Fence: info.Fence}, retried: failed > 0}
+	if submitted > failed {
+		l.earlier = task.JobID(child)
+	}
+	return l, nil
+}
+
+// child returns a spec as the launcher submits it.
+func (l *launcher) child(spec *task.Spec) *task.Spec {
+	if l == nil {
+		return spec
+	}
+	child := *spec
+	child.Parent = l.parent
+	child.IdempotencyKey = ""     // as in every schedule, each run is a job of its own
+	if child.Name == l.schedule { // a schedule with "after" would run twice
+		child.Name = child.Name[:min(len(child.Name), 50)] + "-work"
+	}
+	return &child
+}
+
+// resume returns the job of an interrupted attempt if it does what spec says, so that no item runs twice. Otherwise it returns nil, and
+// the ledger cancels that job when the next one is submitted.
+func (l *launcher) resume(ctx context.Context, c *command.Call, spec *task.Spec) *apitype.SubmitReply {
+	if l == nil || l.earlier == "" {
+		return nil
+	}
+	j, err := Jobs.Get(ctx, c, string(l.earlier))
+	if err != nil || j.State == task.JobCancelled || !doesTheSame(ctx, c, j, l.child(spec)) {
+		return nil
+	}
+	c.Screen.Say("lanjobs: this run was interrupted; it goes on with its job %s.", j.ID)
+	return &apitype.SubmitReply{ID: j.ID, Name: j.Name}
+}
+
+// retriesFailed reports whether a person has asked for this run, so that files that have failed are tried again.
+func (l *launcher) retriesFailed(ctx context.Context, c *command.Call) bool {
+	if l == nil || l.retried {
+		return true
+	}
+	s, err := schedules.Get(ctx, c, l.schedule)
+	return err == nil && slices.ContainsFunc(s.Runs, func(r apitype.RunView) bool { return r.ID == l.parent.Job && r.Manual })
+}
+
+// count stores the counts that schedule show prints.
+func (l *launcher) count(ctx context.Context, n task.FileCounts) {
+	if text, err := json.Marshal(n); l != nil && err == nil {
+		_, _ = l.task.StatePut(ctx, task.CountsKey, text, nil) // the work matters more than its display
+	}
+}

@@ -1,0 +1,107 @@
+package fsm
+
+import (
+	"slices"
+
+	"lanjobs/task"
+)
+
+// This file ties child jobs to their launcher (task/launcher.go). The ledger does so and not the launcher's process, because that
+// machine may be switched off at any moment.
+
+// placesInQueue returns how much a lease of the job counts for the limits of its queue. A launcher that took the last place would wait
+// for its child for ever.
+func (j *Job) placesInQueue() int {
+	if j.Spec.IsLauncher() {
+		return 0
+	}
+	return 1
+}
+
+// Idle reports whether the job is a launcher that has found nothing to do.
+func (j *Job) Idle() bool {
+	_, hasChild := j.stateAt(task.ChildKey)
+	return j.State == task.JobSucceeded && j.Spec.IsLauncher() && !hasChild
+}
+
+// Children returns the jobs that a launcher has submitted, the newest first.
+func (js *Jobs) Children(launcher *Job) (out []*Job) {
+	if _, hasChild := launcher.stateAt(task.ChildKey); !hasChild {
+		return nil
+	}
+	js.NewestFirst(func(j *Job) bool {
+		if j.Spec.Parent.Job == launcher.ID {
+			out = append(out, j)
+		}
+		return j.Seq > launcher.Seq
+	})
+	return out
+}
+
+// addChild notes a new job in its launcher, if it has one, where a later attempt finds it. It cancels what earlier attempts have left,
+// so that no item runs in two jobs.
+func (s *State) addChild(parent task.Parent, child task.JobID) *task.Problem {
+	if parent == (task.Parent{}) {
+		return nil
+	}
+	j := s.Jobs.Get(parent.Job)
+	if j == nil || j.Cancelling || !j.Spec.IsLauncher() {
+		return problemf(task.ErrConflict, "", "the job belongs to the scheduled run %s, which is not running", clipID(parent.Job))
+	}
+	note := PutState{Ref: task.ShardRef{Job: j.ID}, Fence: parent.Fence, Key: task.ChildKey, Value: []byte(child)}
+	if problem := note.apply(s).Err; problem != nil {
+		return problem
+	}
+	s.cancelChildren(j, parent.Fence)
+	return nil
+}
+
+// cancelChildren cancels the unfinished children of a launcher, except those of one attempt.
+func (s *State) cancelChildren(launcher *Job, except task.Fence) {
+	var children []*Job = s.Jobs.Children(launcher)
+	for _, j := range children {
+		if !j.State.Final() && !j.Cancelling && j.Spec.Parent.Fence != except {
+			s.edit(j.Seq).cancel(task.EventJobCancel, cancelWithRun(launcher.ID), "", launcher.CancelGrace)
+			s.Schedules.changes++ // the leader then tells the workers
+		}
+	}
+}
+
+// noteStop remembers a launcher that is cancelled or ends, for tidyLaunchers.
+func (e jobEdit) noteStop() {
+	if e.j.Spec.IsLauncher() {
+		e.s.Schedules.stopped = append(e.s.Schedules.stopped, e.j.ID)
+	}
+}
+
+// tidyLaunchers cleans up after the launchers that the command just applied has cancelled or ended.
+func (s *State) tidyLaunchers() {
+	for i := 0; i < len(s.Schedules.stopped); i++ { // the list grows if a child is a launcher too
+		switch j := s.Jobs.Get(s.Schedules.stopped[i]); {
+		case j == nil:
+		case j.Idle():
+			s.dropIdleRuns(j)
+		default:
+			s.cancelChildren(j, 0)
+		}
+	}
+	s.Schedules.stopped = nil
+}
+
+// dropIdleRuns deletes the other idle runs of a schedule, so that they do not push real runs out of its history.
+func (s *State) dropIdleRuns(latest *Job) {
+	i, found := s.Schedules.find(latest.Schedule)
+	if !found {
+		return
+	}
+	sc := s.Schedules.write(i)
+	sc.Recent = slices.DeleteFunc(slices.Clone(sc.Recent), func(id task.JobID) bool {
+		j := s.Jobs.Get(id)
+		if j == nil || id == latest.ID || !j.Idle() {
+			return false
+		}
+		s.deleteEarly(j)
+		jobEdit{s, j}.emit(task.EventJobCollect, task.Event{Reason: "nothing to do"})
+		return true
+	})
+}

@@ -1,0 +1,47 @@
+package view
+
+import (
+	"encoding/json"
+	"slices"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+)
+
+// addLine adds the facts of a schedule that lanjobs run --schedule has made.
+func (v *View) addLine(out *apitype.ScheduleView, s *fsm.Schedule) {
+	if s.Spec.Line == "" && !s.Spec.IsLauncher() {
+		return
+	}
+	st := &s.Spec.Stages[0]
+	if v.Commands {
+		out.Line, out.Folder = s.Spec.Line, st.Workdir
+	}
+	for _, r := range st.Require {
+		if r.Label == "node" && len(r.Values) == 1 && r.Accepts(r.Values[0], true) {
+			out.Machine = r.Values[0]
+		}
+	}
+	for _, id := range slices.Backward(s.Recent) {
+		if run := v.Jobs.Get(id); out.Files == nil && run != nil && run.Spec == s.Spec {
+			out.Files = v.fileCounts(run)
+		}
+	}
+}
+
+// fileCounts returns the counts that a launcher has stored, with what its child has done since. It is nil if there are none.
+func (v *View) fileCounts(run *fsm.Job) *task.FileCounts {
+	var n task.FileCounts
+	text, counted := run.StateValue(task.CountsKey)
+	if json.Unmarshal(text, &n) != nil {
+		return nil
+	}
+	id, submitted := run.StateValue(task.ChildKey)
+	if child := v.Jobs.Get(task.JobID(id)); child != nil && submitted > counted && len(child.Stages) == 1 {
+		work := child.Tally(0, v.State.Clock)
+		done, failed := int(work.In[task.ShardSucceeded]), int(work.In[task.ShardFailed])
+		n = task.FileCounts{Done: n.Done + done, Waiting: max(n.Waiting-done-failed, 0), Failed: n.Failed + failed}
+	}
+	return &n
+}

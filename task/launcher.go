@@ -1,0 +1,41 @@
+package task
+
+import "slices"
+
+// A launcher is the job of a line with --schedule whose list or files must be read anew for each run. Its only task repeats the line on
+// the machine where it was typed: it submits the work as child jobs, and writes their results into the folder.
+
+// ScheduledLine is the feature of lanjobs run --schedule.
+var ScheduledLine = Feature{Key: "--schedule", Level: 7, Used: func(s *Spec) bool { return s.Line != "" || s.Parent != Parent{} }}
+
+// LauncherCommand is the command of a launcher.
+var LauncherCommand = []string{"lanjobs", "task", "launch"}
+
+// The keys in the key-value store of a launcher.
+const (
+	ChildKey  = "child" // the id of the latest child job; the ledger writes it
+	CountsKey = "files" // FileCounts as JSON
+)
+
+// Parent names the attempt of a launcher that has submitted a job.
+type Parent struct {
+	Job   JobID `json:"job"`
+	Fence Fence `json:"fence"`
+}
+
+// FileCounts says how far the source files of a folder are.
+type FileCounts struct {
+	Done    int `json:"done"`
+	Waiting int `json:"waiting"`
+	Failed  int `json:"failed"`
+}
+
+// IsLauncher reports whether the job is a launcher.
+func (s *Spec) IsLauncher() bool {
+	return len(s.Stages) == 1 && s.Stages[0].Resources.NoSlot && slices.Equal(s.Stages[0].Command, LauncherCommand)
+}
+
+// HasSlotless reports whether a stage of the job needs no slot.
+func (s *Spec) HasSlotless() bool {
+	return inAnyStage(func(st *StageSpec) bool { return st.Resources.NoSlot })(s)
+}
