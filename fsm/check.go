@@ -187,7 +187,7 @@ func (c *checker) shard(j *Job, i, k int, sh *Shard) string {
 	}
 	l, pin := s.Leases.Get(sh.Fence), j.PinnedTo(i, k)
 	switch {
-	case l == nil || *l != Lease{task.ShardRef{Job: j.ID, Stage: i, Shard: k}, j.Seq, sh.Fence, s.Nodes.At(sh.Node).Info.ID, sh.Due}:
+	case l == nil || *l != Lease{task.ShardRef{Job: j.ID, Stage: i, Shard: k}, j.Seq, sh.Fence, s.Nodes.At(sh.Node).Info.ID, sh.Due, j.Spec.Stages[i].Resources.NoSlot}:
 		return "the shard's record does not match the lease index"
 	case pin != "" && pin != l.Node:
 		return "the shard is pinned to one node but runs on another"
@@ -220,6 +220,7 @@ func (c *checker) index() error {
 	same("bytes", s.weight(), fresh.weight())
 	same("size", s.Size(), fresh.Size())
 	same("live jobs", s.Jobs.live, fresh.Jobs.live)
+	same("jobs without slots", slices.Equal(s.Jobs.slotless, fresh.Jobs.slotless), true)
 	same("shards", s.Jobs.shards, fresh.Jobs.shards)
 	same("jobs", len(s.Jobs.at), len(fresh.Jobs.at))
 	same("keys", len(s.Keys.at), len(fresh.Keys.at))

@@ -166,6 +166,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.removal()
 	later.speeds()
 	later.deliveries()
+	later.launcher()
 	later.wake()
 	later.bound(apply)
 	var log []byte

@@ -56,7 +56,7 @@ func loadFile(ctx context.Context, c *command.Call, f *jobFile, set, values map[
 func loadOptions(ctx context.Context, c *command.Call, dir string, set map[string]string) jobfile.Options {
 	ignored := func(folder string) ([]string, bool, error) { return gitIgnored(ctx, folder) }
 	return jobfile.Options{Dir: dir, FS: os.DirFS, Ignored: ignored, Set: set, ValuesDir: c.Input.Dir, Resolve: resolveValue,
-		MachineVar: machineVar(ctx, c), Now: c.Clock.Wall(), Zone: localZone()}
+		MachineVar: machineVar(ctx, c), Now: c.Clock.Wall(), Zone: localZone(), Repeated: c.Flags.IsSet("schedule") || launcherOf(ctx) != nil}
 }
 
 // machineVar returns a function that looks up a variable in the local node's env.NAME labels. The function queries the node on

@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
+	"lanjobs/cli/folder"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	taskclient "lanjobs/task/client"
@@ -120,9 +121,31 @@ func (l *launcher) retriesFailed(ctx context.Context, c *command.Call) bool {
 	return err == nil && slices.ContainsFunc(s.Runs, func(r apitype.RunView) bool { return r.ID == l.parent.Job && r.Manual })
 }
 
+// notePlan stores the counts of a folder before its work.
+func (l *launcher) notePlan(ctx context.Context, p *folder.Plan) {
+	if l == nil {
+		return
+	}
+	if due := len(p.With(folder.Start, folder.Continue)); due > 0 {
+		l.count(ctx, task.FileCounts{Done: p.Current + len(p.With(folder.Keep, folder.Adopt)), Waiting: due + len(p.With(folder.Wait)),
+			Failed: len(p.With(folder.Skip, folder.Refuse))})
+	}
+}
+
+// noteSummary stores the counts of a folder after its work.
+func (l *launcher) noteSummary(ctx context.Context, sum folder.Summary) {
+	if l == nil {
+		return
+	}
+	if sum.Made > 0 { // the run is not idle, even if these results come from the job of another run
+		_, _ = l.task.StatePut(ctx, task.ChildKey, nil, new(uint64(0)))
+	}
+	l.count(ctx, task.FileCounts{Done: sum.Done, Waiting: sum.Waiting, Failed: sum.Failed})
+}
+
 // count stores the counts that schedule show prints.
 func (l *launcher) count(ctx context.Context, n task.FileCounts) {
-	if text, err := json.Marshal(n); l != nil && err == nil {
+	if text, err := json.Marshal(n); err == nil {
 		_, _ = l.task.StatePut(ctx, task.CountsKey, text, nil) // the work matters more than its display
 	}
 }

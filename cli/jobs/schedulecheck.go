@@ -63,13 +63,25 @@ func tryLine(ctx context.Context, c *command.Call) error {
 	if err := c.Flags.Set("detach", "false"); err != nil {
 		return err
 	}
-	spec, err := runSpec(ctx, c)
+	spec, err := outlineOf(ctx, c)
 	if errors.Is(err, run.ErrNothingLeft) {
 		return nil
 	} else if err != nil {
 		return err
 	}
 	return travel.CheckWritable(spec, resultsDir(c, spec))
+}
+
+// outlineOf returns the job of a line, in which a stand-in may replace the items.
+func outlineOf(ctx context.Context, c *command.Call) (*task.Spec, error) {
+	if !c.Flags.Bool("sync") {
+		return runSpec(ctx, c)
+	}
+	s, err := readSeries(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return s.Outline, nil
 }
 
 // checkFolder refuses a schedule whose task cannot start in its folder on this machine.

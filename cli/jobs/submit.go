@@ -16,6 +16,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/reach"
+	"lanjobs/cli/run"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/travel"
 	"lanjobs/task"
@@ -183,6 +184,9 @@ func loadAll(ctx context.Context, c *command.Call, given *operands) (specs []*ta
 			continue
 		}
 		jobs, faults := loadFile(ctx, c, &f, set, given.valuesFor(i))
+		if jobfile.OnlyEmpty(faults) {
+			return nil, nil, run.ErrNothingLeft
+		}
 		if len(faults) > 0 {
 			texts = append(texts, renderFaults(c, &f, faults))
 		}

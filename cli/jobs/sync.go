@@ -19,7 +19,10 @@ import (
 
 // runSync is lanjobs run --sync.
 func runSync(ctx context.Context, c *command.Call) error {
-	sum, err := syncLine(ctx, c, true)
+	sum, err := syncLine(ctx, c, launcherOf(ctx).retriesFailed(ctx, c))
+	if err == nil {
+		launcherOf(ctx).noteSummary(ctx, sum)
+	}
 	if err == nil && sum.NewlyFailed > 0 {
 		return exit.Silently(exit.Bad)
 	}
@@ -58,6 +61,7 @@ func syncLine(ctx context.Context, c *command.Call, retryFailed bool) (sum folde
 	if c.Opt.DryRun {
 		return sum, c.Screen.Write(c.Screen.Out().Text(describePlan(s.Outline.Name, plan)))
 	}
+	launcherOf(ctx).notePlan(ctx, plan)
 	work := func(ctx context.Context, embedded bool) (err error) {
 		sum, err = f.Run(ctx, plan, &syncRunner{call: c, series: s, folder: f, embedded: embedded}, s.PerJob())
 		return err

@@ -13,7 +13,7 @@ import (
 	"lanjobs/task/jobfile"
 )
 
-// ErrNothingLeft means that --skip-existing has skipped all items.
+// ErrNothingLeft means that --skip-existing has skipped all items, or that the list of a scheduled line is empty.
 var ErrNothingLeft = errors.New("all results exist")
 
 // Job returns the job of a line with a command after "--", and says what was chosen for the person. With --dry-run it prints what the job
@@ -40,7 +40,7 @@ func Job(ctx context.Context, c *command.Call, load jobfile.Options) (*task.Spec
 	if err := f.checkResults(os.DirFS(o.dir), l); err != nil {
 		return nil, c.Usage("%v", err)
 	}
-	if o.skipExisting {
+	if o.skipExisting && !l.empty {
 		if err := skipExisting(c, f, l, o.into); err != nil {
 			return nil, err
 		}
@@ -90,6 +90,9 @@ func loadFile(c *command.Call, f *file, load jobfile.Options) (jobfile.Job, erro
 // loadText loads the job file of a typed command. Its errors have no lines and columns, because the person has never seen that file.
 func loadText(c *command.Call, text []byte, load jobfile.Options) (jobfile.Job, error) {
 	job, faults := jobfile.LoadJob("run", text, load)
+	if jobfile.OnlyEmpty(faults) {
+		return job, ErrNothingLeft
+	}
 	if len(faults) > 0 {
 		return job, c.Usage("%s", strings.Join(task.Map(faults, explain), "\n"+exit.Indent))
 	}

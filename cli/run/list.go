@@ -26,6 +26,7 @@ type list struct {
 	name string // what messages call the list
 	// patterns are set if --each has found the files itself. Items is then empty if only a machine of the cluster can list them.
 	patterns []string
+	empty    bool // the patterns of a scheduled line match nothing now
 }
 
 func (l *list) isTable() bool { return len(l.Columns) > 0 }
@@ -62,6 +63,9 @@ func readList(ctx context.Context, c *command.Call, o *options, load jobfile.Opt
 		}
 	}
 	read, err := command.Parse(ctx, c.Input, o.sources[0], o.parseList)
+	if load.Repeated && itemlist.IsEmpty(err) {
+		return nil, ErrNothingLeft
+	}
 	if bad, ok := errors.AsType[*itemlist.Error](err); ok {
 		return nil, l.refuse(bad.What, bad.Advice)
 	}
@@ -117,6 +121,9 @@ func findFiles(c *command.Call, o *options, load jobfile.Options) (*list, error)
 	}
 	for some := range slices.Chunk(l.patterns, maxPatterns) { // a shell may have made more names than a job file can hold
 		job, err := loadFile(c, &file{Name: "list", Command: []string{"true"}, Workdir: o.folder(), Shards: shards{Files: some}, Retry: retry{1}}, onlyEnv(load))
+		if l.empty = errors.Is(err, ErrNothingLeft) && len(l.Items) == 0; errors.Is(err, ErrNothingLeft) {
+			continue // the rest of the line must still be checked
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -40,6 +40,16 @@ type Error struct{ What, Advice string }
 
 func (e *Error) Error() string { return e.What }
 
+// The errors for an empty list.
+var (
+	errNoLines = &Error{What: "has no lines"}
+	errNoItems = &Error{What: "has no items"}
+	errNoRows  = &Error{What: "has no rows"}
+)
+
+// IsEmpty reports whether an error says that a list is empty.
+func IsEmpty(err error) bool { return err == errNoLines || err == errNoItems || err == errNoRows }
+
 // Format is the way in which a text holds its items.
 type Format int
 
@@ -117,7 +127,7 @@ func decode(data []byte, advice string) (string, error) {
 
 func splitLines(text string, keepBlank bool) (*List, error) {
 	if strings.TrimSpace(text) == "" {
-		return nil, &Error{What: "has no lines"}
+		return nil, errNoLines
 	}
 	list := &List{}
 	for n, line := range plaintext.Lines(text) {
@@ -135,7 +145,7 @@ func splitLines(text string, keepBlank bool) (*List, error) {
 		}
 	}
 	if len(list.Items) == 0 {
-		return nil, &Error{What: "has no lines"}
+		return nil, errNoLines
 	}
 	return list, nil
 }
@@ -145,7 +155,7 @@ func splitAtZeros(text string) (*List, error) {
 	case len(text) > task.MaxListBytes:
 		return nil, errTooLarge
 	case strings.Trim(text, "\x00") == "":
-		return nil, &Error{What: "has no items"}
+		return nil, errNoItems
 	case !strings.Contains(text, "\x00") && strings.HasSuffix(text, "\n"):
 		return nil, &Error{"has lines, but no zero byte", "remove --null, or make the list with find -print0"}
 	}

@@ -139,7 +139,7 @@ func (t table) list() (*List, error) {
 		return nil, err
 	}
 	if len(header.cells) == 0 {
-		return nil, &Error{What: "has no rows"}
+		return nil, errNoRows
 	}
 	filled, err := t.filledColumns(header)
 	if err != nil {

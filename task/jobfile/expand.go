@@ -80,7 +80,12 @@ func (l *loader) expand(s *scope, field, base string, patterns []string) []strin
 	}
 	slices.Sort(out)
 	for _, i := range unmatched {
-		if !isOtherSpelling(omitted[i], out) {
+		switch {
+		case field == "shards.files" && l.o.Repeated && l.mayMatchLater(base, patterns[i]):
+			if len(out) == 0 {
+				l.refuseEmpty(pathOf(i))
+			}
+		case !isOtherSpelling(omitted[i], out):
 			say(i, "matches no file"+andLeftOut(task.StillOmitted(omitted[i], out)), whereLooked(base, patterns[i]))
 		}
 	}
@@ -191,6 +196,10 @@ func (l *loader) readList(s *scope, key, name string, read func(io.Reader) (*ite
 	}
 	defer f.Close()
 	list, err := read(f)
+	if l.o.Repeated && itemlist.IsEmpty(err) {
+		l.refuseEmpty(join(s.path, key))
+		return &itemlist.List{}
+	}
 	if bad, ok := errors.AsType[*itemlist.Error](err); ok {
 		return say(bad.What, bad.Advice)
 	} else if err != nil {

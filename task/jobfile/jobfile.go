@@ -31,6 +31,9 @@ type Options struct {
 	List *itemlist.List
 	// Survey, if set, gets the matches of shards.files instead of the job.
 	Survey *Survey
+	// Repeated says that the list is read again for each run. A pattern of shards.files then need not match if its folder exists, and the
+	// fault of an empty list has NoItems.
+	Repeated bool
 	// Ignored says what git ignores in a folder that is sent whole. It gets an absolute path, and may be nil.
 	Ignored glob.Ignored
 	// Set has the values of --set (see ParseSet), which replace those in the file. Spec.Source has them too, apart from the variables.

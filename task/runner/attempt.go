@@ -66,6 +66,7 @@ func (r *Runner) start(a *task.Assignment, spec *task.Spec, d task.Deadlines, tu
 		return err
 	}
 	rec.Enqueued = turn != nil
+	rec.checkPermit(r.preparer.cfg, spec)
 	at := &attempt{x: x, record: rec, assignment: *a, deadlines: d, turn: turn}
 	ctx, cancel := r.ctx, func() {}
 	if rec.Workspace != nil || stage.SetsUp() {

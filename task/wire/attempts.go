@@ -18,7 +18,7 @@ func (c *Codec) assignment(a *task.Assignment) {
 	Signed(c, &a.Granted)
 	text(c, &a.Item)
 	c.int(&a.Of)
-	all := c.Reading || a.Leeway != task.Leeway{}
+	all := c.Reading || a.Leeway != task.Leeway{} || a.NoSlot
 	if c.Fields(&a.Range, &a.Vars); all || len(a.Items)+len(a.GPUs) > 0 || a.After != "" {
 		c.Fields(&a.Items)
 	}
@@ -28,8 +28,8 @@ func (c *Codec) assignment(a *task.Assignment) {
 	if all || a.After != "" {
 		c.Fields(&a.After)
 	}
-	if c.Reading && !c.recordEnded() || a.Leeway != (task.Leeway{}) {
-		c.Fields(&a.Leeway)
+	if c.Reading && !c.recordEnded() || a.Leeway != (task.Leeway{}) || a.NoSlot {
+		c.Fields(&a.Leeway, &a.NoSlot)
 	}
 }
 

@@ -30,15 +30,20 @@ func (v *View) addLine(out *apitype.ScheduleView, s *fsm.Schedule) {
 	}
 }
 
-// fileCounts returns the counts that a launcher has stored, with what its child has done since. It is nil if there are none.
+// fileCounts returns the counts that a launcher has stored, with what its children have done since. It is nil if there are none.
 func (v *View) fileCounts(run *fsm.Job) *task.FileCounts {
 	var n task.FileCounts
 	text, counted := run.StateValue(task.CountsKey)
 	if json.Unmarshal(text, &n) != nil {
 		return nil
 	}
-	id, submitted := run.StateValue(task.ChildKey)
-	if child := v.Jobs.Get(task.JobID(id)); child != nil && submitted > counted && len(child.Stages) == 1 {
+	if _, submitted := run.StateValue(task.ChildKey); submitted < counted {
+		return &n
+	}
+	for _, child := range v.Jobs.Children(run) {
+		if child.Spec.Parent.Fence != run.Shard(0, 0).Fence || len(child.Stages) > 1 {
+			continue
+		}
 		work := child.Tally(0, v.State.Clock)
 		done, failed := int(work.In[task.ShardSucceeded]), int(work.In[task.ShardFailed])
 		n = task.FileCounts{Done: n.Done + done, Waiting: max(n.Waiting-done-failed, 0), Failed: n.Failed + failed}

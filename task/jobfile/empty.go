@@ -1,0 +1,32 @@
+package jobfile
+
+import (
+	"io/fs"
+	"slices"
+
+	"lanjobs/task"
+	"lanjobs/task/glob"
+)
+
+// OnlyEmpty reports whether all that is wrong with a job is that its list is empty now. See Options.Repeated.
+func OnlyEmpty(faults []task.Fault) bool {
+	return len(faults) > 0 && !slices.ContainsFunc(faults, func(f task.Fault) bool { return !f.NoItems })
+}
+
+func (l *loader) refuseEmpty(path string) {
+	before := len(l.faults.all)
+	if l.refuse(path, "the list is empty", ""); len(l.faults.all) > before {
+		l.faults.all[before].NoItems = true
+	}
+}
+
+// mayMatchLater reports whether the folder exists in which a pattern starts. If not, the name is mistyped or a disk is not mounted.
+func (l *loader) mayMatchLater(base, pattern string) bool {
+	return slices.ContainsFunc(glob.Alternatives(pattern), func(one string) bool {
+		fsys, rest, _, err := l.disk.root(base, one)
+		if err == nil {
+			_, err = fs.Stat(fsys, glob.Dir(rest))
+		}
+		return err == nil
+	})
+}
