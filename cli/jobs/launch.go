@@ -98,14 +98,13 @@ func (l *launcher) child(spec *task.Spec) *task.Spec {
 	return &child
 }
 
-// resume returns the job of an interrupted attempt if it does what spec says, so that no item runs twice. Otherwise it returns nil, and
-// the ledger cancels that job when the next one is submitted.
-func (l *launcher) resume(ctx context.Context, c *command.Call, spec *task.Spec) *apitype.SubmitReply {
+// resume returns the job of an interrupted attempt, or nil. A run keeps the list with which it began, so that no item runs twice.
+func (l *launcher) resume(ctx context.Context, c *command.Call) *apitype.SubmitReply {
 	if l == nil || l.earlier == "" {
 		return nil
 	}
 	j, err := Jobs.Get(ctx, c, string(l.earlier))
-	if err != nil || j.State == task.JobCancelled || !doesTheSame(ctx, c, j, l.child(spec)) {
+	if err != nil || j.State == task.JobCancelled {
 		return nil
 	}
 	c.Screen.Say("lanjobs: this run was interrupted; it goes on with its job %s.", j.ID)

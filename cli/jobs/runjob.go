@@ -23,7 +23,7 @@ func runJob(ctx context.Context, c *command.Call, spec *task.Spec, embedded bool
 	logs := outputOf(c, spec)
 	var reply *apitype.SubmitReply
 	var err error
-	if reply = launcherOf(ctx).resume(ctx, c, spec); reply == nil && !embedded {
+	if reply = launcherOf(ctx).resume(ctx, c); reply == nil && !embedded {
 		reply = twinToFollow(ctx, c, spec)
 	}
 	if reply == nil {

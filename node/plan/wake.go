@@ -138,10 +138,10 @@ func (w *Waking) couldStart(awake []*fsm.Node, asleep *fsm.Node) (shards int) {
 		if slices.Contains(awake, m.node) {
 			m.assumeIdle()
 		} else if m.node == asleep {
-			m.unavailable, m.free = KindAsleep, 0
+			m.unavailable, m.free, m.asks = KindAsleep, 0, false
 		}
 		if m.unavailable == "" || m.unavailable == KindUnheard {
-			m.unavailable, m.free = "", max(m.info.Slots-m.held, 0)
+			m.unavailable, m.free, m.asks = "", max(m.info.Slots-m.held, 0), true
 			p.free += m.free
 		}
 	}
