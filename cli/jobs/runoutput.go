@@ -108,6 +108,8 @@ func leaveJob(ctx context.Context, c *command.Call, id task.JobID, spec *task.Sp
 	case embedded:
 		stopJob(ctx, c, id)
 		fate, hint = spec.Name+" was stopped", ""
+	case launcherOf(ctx) != nil:
+		fate, hint = "this run was stopped; job "+string(id)+" goes on only if the run does", ""
 	case !unwritten:
 		sayWhatStays(c, id, spec)
 		return stoppedWaiting(ctx, c, []task.JobID{id}, err)

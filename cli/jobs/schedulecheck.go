@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -114,10 +115,21 @@ func (s *scheduledLine) checkFolder(ctx context.Context, spec *task.Spec) error 
 	return nil
 }
 
+// noteMissingProgram warns of a mistyped program. That is no error, because the node has its own PATH.
+func (s *scheduledLine) noteMissingProgram(spec *task.Spec) {
+	st := &spec.Stages[0]
+	if !s.isDirect() || s.shape.NamesMachines || st.Setup+st.Image != "" {
+		return
+	}
+	if _, err := exec.LookPath(st.Command[0]); err != nil {
+		s.c.Screen.Say("lanjobs: note: there is no program %q here, so the runs will probably fail.", st.Command[0])
+	}
+}
+
 // inTermsOfFlag lets an error about the times name the flag that the person has typed.
 func inTermsOfFlag(err error) error {
 	if e, is := errors.AsType[*exit.Error](err); is {
-		e.Detail = strings.NewReplacer("--set schedule.cron=", "--schedule ", "--set schedule.every=", "--schedule ", "--set 'schedule.cron=", "--schedule '").Replace(e.Detail)
+		e.Detail = strings.NewReplacer("--set schedule.cron=", "--schedule ", "--set schedule.every=", "--schedule ").Replace(e.Detail)
 	}
 	return err
 }

@@ -49,6 +49,7 @@ func scheduleLine(ctx context.Context, c *command.Call) error {
 	if err := s.checkFolder(ctx, spec); err != nil {
 		return err
 	}
+	s.noteMissingProgram(spec)
 	spec.Line = s.line.String()
 	if c.Opt.DryRun {
 		c.Screen.Say("lanjobs: the schedule %s would run %s. Nothing was submitted.", spec.Name, schedule.Describe(*spec.Schedule))

@@ -145,6 +145,7 @@ func (w *Waking) couldStart(awake []*fsm.Node, asleep *fsm.Node) (shards int) {
 			p.free += m.free
 		}
 	}
+	p.placeSlotless()
 	p.scan()
 	for _, g := range p.out {
 		if !w.starved(w.State.Jobs.Get(g.Job)) {

@@ -3,6 +3,7 @@ package jobfile
 import (
 	"io/fs"
 	"slices"
+	"strings"
 
 	"lanjobs/task"
 	"lanjobs/task/glob"
@@ -15,14 +16,14 @@ func OnlyEmpty(faults []task.Fault) bool {
 
 func (l *loader) refuseEmpty(path string) {
 	before := len(l.faults.all)
-	if l.refuse(path, "the list is empty", ""); len(l.faults.all) > before {
+	if l.refuse(path, "the list is empty now, which a schedule allows", ""); len(l.faults.all) > before {
 		l.faults.all[before].NoItems = true
 	}
 }
 
-// mayMatchLater reports whether the folder exists in which a pattern starts. If not, the name is mistyped or a disk is not mounted.
+// mayMatchLater reports whether a pattern has a wildcard and its folder exists. If not, the name is mistyped or a disk is not mounted.
 func (l *loader) mayMatchLater(base, pattern string) bool {
-	return slices.ContainsFunc(glob.Alternatives(pattern), func(one string) bool {
+	return strings.ContainsAny(pattern, "*?[{") && slices.ContainsFunc(glob.Alternatives(pattern), func(one string) bool {
 		fsys, rest, _, err := l.disk.root(base, one)
 		if err == nil {
 			_, err = fs.Stat(fsys, glob.Dir(rest))
