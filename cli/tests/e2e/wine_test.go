@@ -217,9 +217,9 @@ func TestWineRunsAService(t *testing.T) {
 
 	// The service repeats a scheduled line in this folder.
 	p.want(0, "is scheduled", "run", "--schedule", "@yearly", "--name", "copy", "--each", "*.in", "--results", "{/.}.out", "--", "cmd", "/c", "copy", "{}", "./{/.}.out")
-	p.write("late.in", "text")
+	p.write("new file.in", "text")
 	p.want(0, "", "schedule", "trigger", "copy", "--wait")
-	p.has("late.out", "text")
+	p.has("new file.out", "text")
 
 	// A job outlives a freeze, a new installation and an upgrade.
 	p.write("wait.yaml", cmdJob("wait", "on_yield: freeze\nenv: {GATE: '"+p.data+".gate'}", `echo attempt %LANJOBS_ATTEMPT% waits
