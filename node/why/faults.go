@@ -21,7 +21,8 @@ func (e *Explainer) Faults(j *fsm.Job) (out []apitype.FaultView) {
 		for _, f := range st.Faults {
 			name := e.Nodes.NameOf(f.Node)
 			o := f.Lacked
-			mayBeMistyped := (o.Lacks.Kind == task.NeedStart || o.Lacks.Kind == task.NeedProgram) && st.Counts[task.ShardSucceeded] == 0
+			worksOnlyElsewhere := st.Counts[task.ShardSucceeded] > 0 && st.ShareOf(f.Node).Succeeded == 0
+			mayBeMistyped := (o.Lacks.Kind == task.NeedStart || o.Lacks.Kind == task.NeedProgram) && !worksOnlyElsewhere
 			if o.Lacks.Kind != "" && !mayBeMistyped {
 				add(f.Node, o.Lacks, "has failed a task, which uses no attempt: "+o.Full(), lackFix(o.Lacks, name))
 			}
