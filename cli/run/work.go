@@ -73,6 +73,9 @@ func WorkOf(ctx context.Context, f *folder.Folder, spec *task.Spec) (digest stri
 	for _, st := range spec.Stages {
 		add("stage", st.Run, st.Shell, st.Setup, st.Image, st.Workdir, st.FilesFrom)
 		add("command", st.Command...)
+		if st.ItemIsStdin {
+			add("stdin")
+		}
 		add("image_args", st.ImageArgs...)
 		add("env_files", st.EnvFiles...)
 		add("results", st.Results...)
