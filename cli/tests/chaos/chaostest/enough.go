@@ -43,6 +43,7 @@ const (
 	SavedMoves    Count = "moved tasks that had a checkpoint"
 	EarlyMoves    Count = "shards moved before their task started"
 	FreeKills     Count = "kills for lack of memory that used no attempt"
+	StalledActs   Count = "late acts of tasks while their machine was out of memory"
 	Spared        Count = "shards kept from the broken machine"
 	Expiries      Count = "leases expired"
 	Elections     Count = "leaders elected"
@@ -79,7 +80,7 @@ var floors = []floor{
 	{Ledgers, OpenMachines + 1, planning},
 	{Expiries, 10, summing}, {FreeKills, 10, summing}, {Spared, 10, summing},
 	{Moves, 10, summing}, {SavedMoves, 0, summing}, {EarlyMoves, 0, summing},
-	{WholeOutputs, 60, summing}, {NamedGaps, 0, summing}, {CutOffReaders, 0, summing},
+	{WholeOutputs, 60, summing}, {NamedGaps, 0, summing}, {CutOffReaders, 0, summing}, {StalledActs, 0, summing},
 	{Ahead, 0, summing},     // on a busy machine no shard is short enough
 	{SlowLists, 0, summing}, // other work, or a second fault, may hold the list up until the link is mended
 }
