@@ -241,6 +241,9 @@ func (a *Attempts) describeMissing(ctx context.Context, in transport.FileInput) 
 		}
 		had = append(had, k.Name)
 	}
+	if in.Sum == "" { // an original that is gone gives errUnreadable
+		return "could not be fetched, because " + strings.Join(had, " or ") + " did not answer in time"
+	}
 	hint := "Submit the job file again"
 	if in.Saved {
 		hint = "To restart the shard without the file: lanjobs retry " + in.Shard + " --from-start"
