@@ -19,7 +19,8 @@ type exhaustion struct{ began, lastSeen time.Time }
 
 // stallsGuard reports whether the kernel may be holding up the guard, as it does every process that asks for memory. Usually it kills at once.
 func (e exhaustion) stallsGuard(now time.Time) bool {
-	return e.lastSeen.Sub(e.began) > time.Second && now.Sub(e.lastSeen) < 2*time.Second
+	lasted := e.lastSeen.Sub(e.began)
+	return lasted > time.Second && now.Sub(e.lastSeen) < lasted // the task itself may be held up before its death
 }
 
 // checkHolders checks that no attempt acts once a later one of its shard has begun, and that nothing is confirmed that it sends then.

@@ -10,7 +10,7 @@ func TestLateActIsAllowedOnlyWhileMemoryIsExhausted(t *testing.T) {
 		machine         string
 		killedAt, actAt int64
 		violations      int
-	}{{SmallMachine, 5, 6, 0}, {SmallMachine, 5, 8, 1}, {SmallMachine, 1, 2, 1}, {BrokenMachine, 5, 6, 1}} {
+	}{{SmallMachine, 5, 6, 0}, {SmallMachine, 5, 10, 1}, {SmallMachine, 1, 2, 1}, {BrokenMachine, 5, 6, 1}} {
 		v := NewVerdict()
 		v.checkHolders([]Line{
 			{At: time.Unix(0, 0), Verb: Grows, Shard: 9, Fence: 1, Machine: SmallMachine},
