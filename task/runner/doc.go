@@ -57,7 +57,7 @@
 //
 // # What a command gets
 //
-// An empty stdin, a lower priority than the node, default signal handlers, a session of its own, and exactly the environment that package
+// An empty stdin (but see package feed), a lower priority than the node, default signal handlers, a session of its own, and exactly the environment that package
 // setup describes. `run` is written to a file and passed to `sh -e` or the shell of the stage. `command` is started without a shell: its
 // arguments arrive byte for byte, after ${NAME} was replaced where NAME is a variable of the task. Its resources are limited if the job
 // states them and the machine supports it (package cgroup). When the first process of the command ends, the attempt ends and its remaining
