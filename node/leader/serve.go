@@ -76,6 +76,7 @@ func (c *calls) register(ctx context.Context, from task.NodeID, q *transport.Reg
 	}
 	c.withholdGPUs(&q.Info)
 	c.sessions.touch(from, q.Load) // record the heartbeat first, or the node would be marked offline right after registering
+	c.sessions.expectPoll(from)
 	if err := c.noteWaking(ctx, from, q); err != nil {
 		return nil, err
 	}

@@ -22,7 +22,7 @@ type poll struct {
 type session struct {
 	poll   *poll
 	heard  time.Duration // when the node's last heartbeat arrived
-	polled time.Duration // when the node's last request for work ended, or it last freed a slot
+	polled time.Duration // when the node's last request for work ended, or it last registered or freed a slot
 	worked time.Duration // when the node last reported the end of a task; 0 if it has not
 	ever   bool          // true once this leader has received a heartbeat from the node
 	load   task.Load
@@ -73,7 +73,7 @@ func (s *sessions) touch(id task.NodeID, load task.Load) {
 	n.heard, n.load, n.ever = s.cfg.Clock.Awake(), load, true
 }
 
-// expectPoll records that a node has freed a slot. It must not seem gone in the moment before it asks for work.
+// expectPoll records that a node has registered or freed a slot. It must not seem gone in the moment before it asks for work.
 func (s *sessions) expectPoll(id task.NodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -194,6 +194,8 @@ func (s *sessions) offers() (map[task.NodeID]plan.Presence, map[task.NodeID]*pol
 		if n.poll != nil && !n.poll.granting {
 			p.Want = n.poll.want
 			polls[id] = n.poll
+		} else {
+			p.Returning = n.poll != nil || s.cfg.Clock.Awake() < max(n.polled, s.started)+plan.QuietAfter
 		}
 		out[id] = p
 	}
@@ -212,6 +214,7 @@ func (s *sessions) markSilent(st *fsm.State, presence map[task.NodeID]plan.Prese
 		p.Silent = now-s.lastHeard(id) >= plan.RegistrationTTL.Duration()
 		if !p.Heard {
 			p.Quiet = now-s.started >= plan.QuietAfter
+			p.Returning = !p.Quiet
 		}
 		presence[id] = p
 	}

@@ -16,6 +16,8 @@ type verdict struct {
 	wait *finish
 	// later means that only the leader's machine could take it now, but another is about to ask for work.
 	later bool
+	// awaited has the preferred machines for whose next request the shard waits (awaited.go).
+	awaited []*member
 	// overruled means that the shard starts although a busy machine would finish it sooner.
 	overruled bool
 }
@@ -26,10 +28,18 @@ func (p *placer) decide(c *cursor) verdict {
 	if !may.anyRoom() {
 		return verdict{}
 	}
+	var v verdict
 	if c.forecast == nil {
-		return p.balance(c, may)
+		v = p.balance(c, may)
+	} else {
+		v = p.choose(c, may, p.finishes(c, may))
 	}
-	return p.choose(c, may, p.finishes(c, may))
+	if v.start != nil {
+		if machines := c.awaited(may, v.start); len(machines) > 0 {
+			return verdict{awaited: machines}
+		}
+	}
+	return v
 }
 
 // finishes returns when each machine would finish the current shard. The result is valid until the next call.
@@ -162,5 +172,5 @@ func (c *cursor) hasPlenty(f *forecast, shard int) bool {
 			slowest = max(slowest, takes+slots*o.transfer(shard))
 		}
 	}
-	return float64(min(c.left, c.queue.room))/perSecond > 2*slowest
+	return float64(c.startable())/perSecond > 2*slowest
 }

@@ -168,6 +168,7 @@ func TestExplainAndPlaceAgree(t *testing.T) {
 		for id := range v.Nodes {
 			p := v.Nodes[id]
 			p.Want = r.Intn(3)
+			p.Returning = p.Want == 0
 			v.Nodes[id] = p
 		}
 		j := b.s.Jobs.Get("x1")

@@ -41,7 +41,7 @@ func Place(v *View) []fsm.Command {
 		p.scan()
 		p.placeComing(v.Coming)
 	}
-	v.Memory.holdsBack = p.booked > 0
+	v.Memory.holdsBack = p.booked > 0 || p.awaits
 	p.learnPace()
 	p.out = append(p.out, p.handAhead()...)
 	out := make([]fsm.Command, len(p.out))
@@ -67,7 +67,8 @@ type placer struct {
 
 	speeds    speed.Book
 	forecasts map[stageKey]*forecast
-	booked    int // how many shards wait for a busy machine although a slot is free
+	booked    int  // how many shards wait for a busy machine although a slot is free
+	awaits    bool // a shard waits for the next request of a preferred machine
 	scratch   []finish
 
 	hopeless []fsm.Command // each ends a stage whose setup script works on no machine
@@ -89,10 +90,7 @@ func newPlacer(v *View) *placer {
 
 // grantOne grants or books one more shard of a job. It returns false if no machine can take any of the job's shards.
 func (p *placer) grantOne(c *cursor) bool {
-	if c.queue.room <= 0 {
-		return false
-	}
-	for ; c.stage < len(c.job.Stages); c.stage++ {
+	for ; c.queue.room > 0 && c.stage < len(c.job.Stages); c.stage++ {
 		if !c.begun {
 			p.beginStage(c)
 		}
@@ -157,6 +155,9 @@ func (p *placer) grantOf(c *cursor) bool {
 			return true
 		case v.wait != nil:
 			return p.book(c, v.wait.candidate, next)
+		case len(v.awaited) > 0:
+			p.await(c, v.awaited)
+			return false
 		case v.later && fresh:
 			return false
 		}
@@ -181,7 +182,7 @@ func (p *placer) book(c *cursor, m candidate, shard int) bool {
 		w.kept = keptRoom{} // the stage does not want that room
 	}
 	// If a limit lets only the booked shards run, one of them on a slow machine would hold up all that follow.
-	limited := c.job.Stages[c.stage].Active()+len(c.grants) == 0 && len(c.booked) >= min(c.left, c.queue.room)
+	limited := c.job.Stages[c.stage].Active()+len(c.grants) == 0 && len(c.booked) >= c.startable()
 	return p.booked <= maxBooked && !limited
 }
 

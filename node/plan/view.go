@@ -80,7 +80,7 @@ func (m *Memory) tidy(v *View) {
 // ReviewEvery is how often the leader calls Move, and Place while it HoldsBack. Estimates go wrong without any event.
 const ReviewEvery = 250 * time.Millisecond
 
-// HoldsBack reports whether Place has left a slot free because of an estimate.
+// HoldsBack reports whether Place has left a slot free because of an estimate, or for a preferred machine.
 func (m *Memory) HoldsBack() bool { return m.holdsBack }
 
 // More reports whether Place stopped before it had checked all ready shards. If so, the leader should call Place again soon.
@@ -93,10 +93,12 @@ type Presence struct {
 	Silent bool // true if the node's heartbeats have timed out
 	Quiet  bool // true if the node has not asked for work recently
 	Heard  bool // true if the node has contacted the current leader
-	Load   task.Load
+	// Returning is true if the node has no open request for work, but its next one is expected. That lasts for at most QuietAfter.
+	Returning bool
+	Load      task.Load
 }
 
-// QuietAfter is how long the leader waits for a machine with free slots to ask for work, before it runs the shards itself. Without this limit,
+// QuietAfter is how long the leader waits for a machine with free slots to ask for work, before a worse choice gets the shards. Without this limit,
 // a machine that was switched off would delay work until its heartbeats time out.
 const QuietAfter = 5 * time.Second
 

@@ -1,0 +1,55 @@
+package plan
+
+import (
+	"slices"
+
+	"lanjobs/task"
+)
+
+// This file keeps shards for the machines of placement.prefer. A machine gets work only in reply to its request, and each reply is followed
+// by a moment without one. A shard that becomes ready just then must not go to a less preferred machine.
+
+// awaited returns the machines that are preferred to the chosen one and are about to ask for work. It returns none if more shards are ready
+// than these have slots for, so that the chosen machine stays busy.
+func (c *cursor) awaited(may *fit, chosen *member) (machines []*member) {
+	if len(c.spec().Prefer) == 0 || c.queue.Balance.Fixed() {
+		return nil
+	}
+	slots, toBeat := 0, prefers(c.spec(), chosen)
+	for _, m := range slices.Concat(may.candidates, may.expected) {
+		if m.returning && m.prefers > toBeat && !m.accepts(&may.need) && m.enough(&may.need) {
+			machines = append(machines, m.member)
+			slots += m.unpromised(&may.need)
+		}
+	}
+	if c.startable() > slots {
+		return nil
+	}
+	return machines
+}
+
+// startable returns how many more shards of the stage its own limit and that of its queue let start.
+func (c *cursor) startable() int { return min(c.left, c.queue.room) }
+
+// unpromised returns for how many more attempts a machine has slots, beside the shards that await it.
+func (m *member) unpromised(need *claim) int {
+	if need.noSlot {
+		return task.MaxSlotless - m.slotless
+	}
+	return max(m.info.Slots-m.held-m.promised, 0)
+}
+
+// await keeps the ready shards of a stage for some machines. Later jobs can count neither on those slots nor on that room in the queue.
+func (p *placer) await(c *cursor, machines []*member) {
+	shards := c.startable()
+	c.queue.room -= shards
+	p.awaits = true
+	if c.fit.need.noSlot {
+		return
+	}
+	for _, m := range machines {
+		n := min(shards, m.unpromised(&c.fit.need))
+		m.promised += n
+		shards -= n
+	}
+}
