@@ -186,12 +186,7 @@ func (c *vmCluster) runOnPC(ttl time.Duration, keys, script string) vmJob {
 	c.T.Helper()
 	c.jobs++
 	job := vmJob{name: fmt.Sprintf("job%d", c.jobs)}
-	// A shard does not wait for a preferred machine that is between two polls, which takes an emulated CPU long. So the others are closed until the start.
-	for _, n := range c.Nodes {
-		c.Must(c.a, "node", "label", n.Name, "closed=true")
-		defer c.Must(c.a, "node", "label", n.Name, "closed-")
-	}
-	job.id = c.Submit(c.a, c.File(job.name, harness.Lease(ttl)+"\nplacement: {require: [closed!=true], prefer: [node=pc]}\n"+keys, script))
+	job.id = c.Submit(c.a, c.File(job.name, harness.Lease(ttl)+"\nplacement: {prefer: [node=pc]}\n"+keys, script))
 	if on := c.Starts(job.name, 1, vmPatience)[0].Node; on != "pc" {
 		c.T.Fatalf("%s has started on %s", job.name, on)
 	}
