@@ -207,8 +207,8 @@ func (c *steppingClock) Awake() time.Duration {
 }
 
 func TestASlowDiskIsMeasuredWithFewerWrites(t *testing.T) {
-	clock := &steppingClock{step: 300 * time.Millisecond}
-	took, err := measureFor(t.TempDir(), clock, syncTimeout/3)
+	clock := &steppingClock{Clock: sysclock.New(), step: 300 * time.Millisecond}
+	took, err := measureWithin(t.TempDir(), clock, syncTimeout)
 	if err != nil || len(took) == 0 || clock.now >= syncTimeout {
 		t.Errorf("%d writes in %s: %v", len(took), clock.now, err)
 	}

@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -81,7 +80,7 @@ func lookDisk(w Where) Disk {
 	return d
 }
 
-// syncTimeout is the timeout for measuring the disk's speed.
+// syncTimeout is when a disk counts as hanging. disk.MeasureSync ends well before that on one that is only slow.
 const syncTimeout = 12 * time.Second
 
 var errNoAnswer = errors.New("the disk does not answer")
@@ -95,7 +94,7 @@ func measureWithin(dir string, clock task.Clock, timeout time.Duration) ([]time.
 	}
 	done := make(chan result, 1)
 	go func() {
-		took, err := measureFor(dir, clock, timeout/3)
+		took, err := disk.MeasureSync(dir, clock, syncs)
 		done <- result{took, err}
 	}()
 	timer := clock.NewTimer(timeout)
@@ -106,21 +105,6 @@ func measureWithin(dir string, clock task.Clock, timeout time.Duration) ([]time.
 	case <-timer.C():
 		return nil, errNoAnswer
 	}
-}
-
-// measureFor returns the sorted durations of synced writes. It makes fewer of them after limit, so that a slow disk is not taken for one
-// that hangs.
-func measureFor(dir string, clock task.Clock, limit time.Duration) (took []time.Duration, err error) {
-	const atOnce = 5
-	for end := clock.Awake() + limit; len(took) < syncs && clock.Awake() < end; {
-		more, err := disk.MeasureSync(dir, clock, atOnce)
-		if err != nil {
-			return nil, err
-		}
-		took = append(took, more...)
-	}
-	slices.Sort(took)
-	return took, nil
 }
 
 // System implements Host for the real machine.
