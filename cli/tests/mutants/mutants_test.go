@@ -77,6 +77,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 
 // TestMutantsAreCaught changes nothing in the tree: the go command reads the broken file through an overlay.
 func TestMutantsAreCaught(t *testing.T) {
+	t.Setenv("RAPID_NOFAILFILE", "true") // or each failure of a property test leaves a file in testdata
 	all := repo.Laws(t)
 	for _, m := range mutants {
 		t.Run(m.law+"/"+m.function, func(t *testing.T) {
