@@ -19,6 +19,7 @@ import (
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/process"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/system/systemtest"
 )
 
 // place holds the folders of a test that kills node processes: one for the runner, and one for files that tasks write.
@@ -29,7 +30,7 @@ type place struct {
 
 func newPlace(t *testing.T) *place {
 	t.Helper()
-	dir := shortDir(t)
+	dir := systemtest.SocketDir(t)
 	p := &place{t: t, dir: filepath.Join(dir, "run"), out: filepath.Join(dir, "out")}
 	for _, d := range []string{p.dir, p.out} {
 		if err := os.Mkdir(d, 0o755); err != nil {
@@ -496,7 +497,7 @@ func copyOf(t *testing.T, path, dir string) string {
 // While the binary is being replaced, no new guard can start. Tasks then start under the existing guard.
 func TestStartWhileTheBinaryIsReplaced(t *testing.T) {
 	t.Parallel()
-	b := newBench(t, func(c *Config) { c.Exe = copyOf(t, c.Exe, shortDir(t)) })
+	b := newBench(t, func(c *Config) { c.Exe = copyOf(t, c.Exe, systemtest.SocketDir(t)) })
 	b.run(command("true"))
 	if err := replaceFile(b.cfg.Exe); err != nil {
 		t.Fatal(err)

@@ -24,6 +24,7 @@ import (
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/system/systemtest"
 )
 
 // The test binary also acts as the guard process, as a node, and as the programs that tasks run.
@@ -108,28 +109,13 @@ func newestLevel() int { return output.Packs.Level }
 func newBench(tb testing.TB, change ...func(*Config)) *bench {
 	tb.Helper()
 	b := &bench{tb: tb, backend: &fakeBackend{}, ended: map[task.ExecutionID]Exit{}, news: make(chan struct{}, 1), fences: 1000}
-	b.cfg = Config{Dir: shortDir(tb), Exe: self(tb), DisksReady: -1, NodeName: "nas", Backend: b.backend, Log: testLog(tb), Level: newestLevel}
+	b.cfg = Config{Dir: systemtest.SocketDir(tb), Exe: self(tb), DisksReady: -1, NodeName: "nas", Backend: b.backend, Log: testLog(tb), Level: newestLevel}
 	for _, f := range change {
 		f(&b.cfg)
 	}
 	b.open()
 	tb.Cleanup(b.close)
 	return b
-}
-
-// shortDir returns a temporary folder whose path is short enough for Unix sockets.
-func shortDir(tb testing.TB) string {
-	tb.Helper()
-	dir, err := os.MkdirTemp("", "lj")
-	if err != nil {
-		tb.Fatal(err)
-	}
-	tb.Cleanup(func() {
-		if err := os.RemoveAll(dir); err != nil {
-			tb.Error(err)
-		}
-	})
-	return dir
 }
 
 func testLog(tb testing.TB) *slog.Logger {

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/system/systemtest"
 )
 
 func (f *fakeBackend) Next(_ context.Context, _ *task.Assignment, step task.Step) (task.Handout, error) {
@@ -107,7 +108,7 @@ func TestBatchThatIsToldToStopFinishesItsItemAndMoves(t *testing.T) {
 
 // forEveryUser returns a copy of a program that other users may run.
 func forEveryUser(t *testing.T, exe string) string {
-	dir := shortDir(t)
+	dir := systemtest.SocketDir(t)
 	// cp writes the file, because a process that another test forks meanwhile would inherit it open, and then it could not be started.
 	if err := errors.Join(os.Chmod(dir, 0o755), exec.Command("cp", exe, dir+"/lanjobs").Run(), os.Chmod(dir+"/lanjobs", 0o755)); err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/system/systemtest"
 )
 
 // setupBench counts how often setup scripts begin. Each adds a line to $RUNS, and can wait for the file $GO.
@@ -22,7 +23,7 @@ type setupBench struct {
 }
 
 func newSetupBench(t *testing.T, change ...func(*Config)) setupBench {
-	b := setupBench{newBench(t, change...), shortDir(t)}
+	b := setupBench{newBench(t, change...), systemtest.SocketDir(t)}
 	if err := os.Chmod(b.dir, 0o777); err != nil {
 		t.Fatal(err)
 	}

@@ -16,6 +16,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/users"
+	"lanjobs/task/system/systemtest"
 )
 
 // asRoot skips the test unless it runs as root. It returns two users that every Linux system has.
@@ -206,7 +207,7 @@ func TestEndpointKeepsItsOwnerAfterARestart(t *testing.T) {
 func TestUsersAreCheckedBeforeTheNodeStarts(t *testing.T) {
 	t.Parallel()
 	nobody, _ := asRoot(t)
-	open := shortDir(t)
+	open := systemtest.SocketDir(t)
 	if err := os.Chmod(open, 0o711); err != nil {
 		t.Fatal(err)
 	}

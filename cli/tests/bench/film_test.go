@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/tests/harness"
+	"lanjobs/task/system/systemtest"
 )
 
 // TestFilmSpeed prints the table of `make bench-film`: the recipe on two machines with one CPU each, beside one ffmpeg on one of
@@ -45,7 +46,7 @@ func TestFilmSpeed(t *testing.T) {
 
 // twoMachinesAndAVideo makes in.mp4, and two machines with one CPU each. It does not start them.
 func twoMachinesAndAVideo(t *testing.T, seconds string) speedLab {
-	harness.NeedPrograms(t, "ffmpeg", "ffprobe", "taskset")
+	systemtest.NeedPrograms(t, "ffmpeg", "ffprobe", "taskset")
 	l, w := harness.LAN(t)
 	for processor, name := range []string{"a", "b"} {
 		n := w.Host(name)

@@ -10,11 +10,12 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
+	"lanjobs/task/system/systemtest"
 )
 
 // TestPipe prints the rows of `make bench-pipe`. It fails for wrong output, but never because of a number.
 func TestPipe(t *testing.T) {
-	harness.NeedPrograms(t, "parallel", "gzip", "time", "go")
+	systemtest.NeedPrograms(t, "parallel", "gzip", "time", "go")
 	oneNode := func(t *testing.T) speedLab {
 		l, w := harness.LAN(t)
 		w.Host("a")

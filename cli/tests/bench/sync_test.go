@@ -10,11 +10,12 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
+	"lanjobs/task/system/systemtest"
 )
 
 // TestSync prints the rows of `make bench-sync`. It fails for wrong results, but never because of a number.
 func TestSync(t *testing.T) {
-	harness.NeedPrograms(t, "time")
+	systemtest.NeedPrograms(t, "time")
 	const line = `env -u GOGC time -f %M -o peak lanjobs run --sync --each 'in/**/*.jpg' --results 'out/{}' -- cp {} out/{} 2>said`
 	library := func(t *testing.T, thousands int) speedLab {
 		l, w := harness.LAN(t)

@@ -16,6 +16,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/runner/container/podmantest"
+	"lanjobs/task/system/systemtest"
 )
 
 // These tests cause a fault, follow the fix that lanjobs doctor names, and see the check pass. The fixes that need systemd are in make vm.
@@ -174,7 +175,7 @@ func TestNetDoctorCuresTheQuorum(t *testing.T) {
 func TestNetDoctorCuresAVoterThatLags(t *testing.T) {
 	t.Parallel()
 	l, w := harness.LAN(t)
-	harness.NeedPrograms(t, "tc")
+	systemtest.NeedPrograms(t, "tc")
 	w.Cluster()
 	a := l.Leader()
 	slow := l.Others(a)[0]

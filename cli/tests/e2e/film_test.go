@@ -10,12 +10,13 @@ import (
 	"testing"
 
 	"lanjobs/cli/tests/harness"
+	"lanjobs/task/system/systemtest"
 )
 
 // filmDesk returns a machine without a node, on which a video lies.
 func filmDesk(t *testing.T, s source) *harness.Desk {
 	t.Helper()
-	harness.NeedPrograms(t, "ffmpeg", "ffprobe")
+	systemtest.NeedPrograms(t, "ffmpeg", "ffprobe")
 	t.Parallel()
 	d := harness.NewDesk(t, "lanjobs")
 	s.make(t, d.Home)

@@ -18,6 +18,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest"
 )
 
 // longFilm has parts enough for several machines.
@@ -49,7 +50,7 @@ func withFFmpeg(l *harness.Lab, n *harness.Member, script string) {
 
 func filmLab(t *testing.T, s source, machines ...string) *harness.Lab {
 	t.Helper()
-	harness.NeedPrograms(t, "ffmpeg", "ffprobe")
+	systemtest.NeedPrograms(t, "ffmpeg", "ffprobe")
 	t.Parallel()
 	l := harness.NewLab(t)
 	l.Found(machines...)
@@ -171,7 +172,7 @@ func TestProcFilmFromTwoVersionsOfFFmpeg(t *testing.T) {
 
 // The PC has no sh. Its ffmpeg.exe and ffprobe.exe pass the arguments that Windows has given them to the programs of Linux.
 func TestWineEncodesThePartsOfAFilm(t *testing.T) {
-	harness.NeedPrograms(t, "ffmpeg", "ffprobe")
+	systemtest.NeedPrograms(t, "ffmpeg", "ffprobe")
 	p, l := newPC(t), harness.NewLab(t)
 	l.Found("nas")
 	nas := l.Nodes[0]

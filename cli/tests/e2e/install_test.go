@@ -19,6 +19,7 @@ import (
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/system/systemtest"
 )
 
 // terminal runs lines as a person types them, in the folder of a test.
@@ -43,7 +44,7 @@ func (s *terminal) typed(line string) string {
 // clone clones the commit that is checked out from a git URL into the folder src, and returns its short hash.
 func (s *terminal) clone() (commit string) {
 	s.T.Helper()
-	harness.NeedPrograms(s.T, "git", "make")
+	systemtest.NeedPrograms(s.T, "git", "make")
 	checkout, err := filepath.Abs(repo.Root)
 	if err != nil {
 		s.T.Fatal(err)
@@ -86,7 +87,7 @@ func TestProcInstallFromGit(t *testing.T) {
 			t.Errorf("%s lacks %q", file, has)
 		}
 	}
-	harness.NeedPrograms(t, "ps")
+	systemtest.NeedPrograms(t, "ps")
 	const uninstall = `make -s -C away uninstall PREFIX="$PWD/my programs"`
 	s.typed(`echo '{name: first, run: exit 0}' | lanjobs submit -`)
 	if said := s.typed("! " + uninstall); !strings.Contains(said, "lanjobs stop") {
@@ -119,7 +120,7 @@ func TestProcInstallPackages(t *testing.T) {
 	} {
 		t.Run(m.program, func(t *testing.T) {
 			t.Parallel()
-			harness.NeedPrograms(t, m.program)
+			systemtest.NeedPrograms(t, m.program)
 			machine, home := emptyMachine(t, "DIST="+filepath.Join(s.Dir, "dist"))
 			m.keepsWork(machine, home, commit)
 		})

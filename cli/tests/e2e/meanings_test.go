@@ -21,13 +21,14 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/cli/tests/harness"
+	"lanjobs/task/system/systemtest"
 )
 
 // A line keeps its meaning: it prints the same, leaves the same files and has the same exit code as with each release. What differs on
 // purpose stands in testdata/compat/lines/differences.txt. LANJOBS_FIRST_SEED and LANJOBS_SEEDS choose other generated lines.
 func TestProcLinesKeepTheirMeaning(t *testing.T) {
 	t.Parallel()
-	harness.NeedPrograms(t, "bash", "jq", "perl", "/usr/bin/python3", "flock", "unshare")
+	systemtest.NeedPrograms(t, "bash", "jq", "perl", "/usr/bin/python3", "flock", "unshare")
 	commits := harness.Releases(t)
 	generated, usualSeeds := generatedLines(commits)
 	lines := append(linesOfReleases(t, commits), generated...)

@@ -14,6 +14,7 @@ import (
 	"lanjobs/cli/follow"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
+	"lanjobs/task/system/systemtest"
 )
 
 // inShell returns what a script prints in the lab's folder. Its lanjobs uses a member, and keeps temporary files in ./tmp.
@@ -29,7 +30,7 @@ func inShell(l *harness.Lab, n *harness.Member, script string) string {
 
 func TestProcPipesGiveTheBytesOfADirectRun(t *testing.T) {
 	t.Parallel()
-	harness.NeedPrograms(t, "parallel")
+	systemtest.NeedPrograms(t, "parallel")
 	l := harness.Cluster(t)
 	l.RandomFile("in", 1_000_000)
 	for ours, theirs := range map[string]string{
@@ -71,7 +72,7 @@ func TestProcPipeSurvivesALostMachine(t *testing.T) {
 
 func TestProcEachItemHasARecord(t *testing.T) {
 	t.Parallel()
-	harness.NeedPrograms(t, "python3")
+	systemtest.NeedPrograms(t, "python3")
 	l := harness.Cluster(t)
 	b := l.Node("b")
 	example := regexp.MustCompile("(?s)```python\n(.*?)```\\s+```text\n(.*?)```").FindStringSubmatch(repo.ReadText(t, repo.Root, "docs/guides/pipes.md"))

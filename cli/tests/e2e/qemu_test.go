@@ -17,6 +17,7 @@ import (
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/system/systemtest"
 )
 
 // emulators lets the kernel start ARM programs with qemu. A node needs that, because it and its tasks start lanjobs again. Since Linux 6.7,
@@ -29,7 +30,7 @@ const emulators = `
 // TestARMCluster runs a cluster of a 32-bit ARM machine, a 64-bit one and this machine. It is slow, so make arm runs it. It needs a machine
 // that is otherwise idle: an emulated node that gets a twentieth of a CPU exceeds transport.DialTimeout.
 func TestARMCluster(t *testing.T) {
-	harness.NeedPrograms(t, "qemu-arm-static", "qemu-aarch64-static")
+	systemtest.NeedPrograms(t, "qemu-arm-static", "qemu-aarch64-static")
 	l := harness.NewLab(t)
 	b := harness.NewBox(t, []string{"--user", "--mount"}, emulators, l.Dir)
 	for i, arch := range []string{"arm", "arm64"} {

@@ -11,6 +11,7 @@ import (
 	"testing/fstest"
 
 	"lanjobs/cli/tests/harness"
+	"lanjobs/task/system/systemtest"
 )
 
 // writeOnLaptop writes the program on-laptop into a folder. It runs a command through a login, and shows it ./laptop in place of the
@@ -47,7 +48,7 @@ func checkScripts(l *harness.Lab, prelude string, cases []scriptCase) {
 
 func TestProcAWordThatMayBeNoPathCancelsNoJob(t *testing.T) {
 	t.Parallel()
-	harness.NeedPrograms(t, "unshare")
+	systemtest.NeedPrograms(t, "unshare")
 	for _, machines := range []string{"a", "a b"} {
 		t.Run(machines, func(t *testing.T) {
 			t.Parallel()

@@ -19,6 +19,7 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/system/power"
+	"lanjobs/task/system/systemtest"
 )
 
 // TestNetTutorial follows docs/tutorial.md on three new machines. The words after a block's backticks say what the block is:
@@ -117,7 +118,7 @@ type userTerminal struct {
 
 func newUserTerminal(w *harness.Network, name string) userTerminal {
 	t, n := w.Lab.T, w.Host(name)
-	harness.NeedPrograms(t, "curl", "gzip", "setpriv")
+	systemtest.NeedPrograms(t, "curl", "gzip", "setpriv")
 	homes, user := n.Dir, fmt.Sprint(unprivileged)
 	n.Dir = homes + "/me/.local/share/lanjobs"
 	n.Log = n.Dir + "/node.log"

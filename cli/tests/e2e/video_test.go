@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest"
 )
 
 // convert runs a recipe, which must succeed and print what the source says. It returns all that was printed.
@@ -116,7 +117,7 @@ func TestProcVideoPartsReportTheirProgress(t *testing.T) {
 
 // The job is the released recipe, so this also shows that users' copies of it work on today's nodes.
 func TestProcFilmRunsDuringAnUpgrade(t *testing.T) {
-	harness.NeedPrograms(t, "ffmpeg", "ffprobe")
+	systemtest.NeedPrograms(t, "ffmpeg", "ffprobe")
 	t.Parallel()
 	s, l := source{in: "in.mkv", out: "out.mkv", script: `ff $(pic 2) $h264 "$1"`}, harness.NewLab(t)
 	old := l.Add("old", fmt.Sprintf("127.0.0.1:%d", l.Port))

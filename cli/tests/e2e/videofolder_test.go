@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest"
 )
 
 func TestProcVideoKeepsAFolderConverted(t *testing.T) {
@@ -65,7 +65,7 @@ func TestProcVideoChecksAClipToo(t *testing.T) {
 }
 
 func TestProcVideoOnAScheduleConvertsWhatArrives(t *testing.T) {
-	harness.NeedPrograms(t, "ffmpeg", "ffprobe")
+	systemtest.NeedPrograms(t, "ffmpeg", "ffprobe")
 	l := newScheduleLab(t)
 	name := l.schedule("video", "in", "output=Small", "preset=veryfast", "crf=10")
 	for i, stem := range []string{"first", "second"} {

@@ -55,13 +55,3 @@ func NewBox(t *testing.T, namespaces []string, script string, args ...string) *b
 	}
 	return &box{t, append(entry, "--target", pid)}
 }
-
-// NeedPrograms skips a test unless some programs are installed.
-func NeedPrograms(t *testing.T, programs ...string) {
-	t.Helper()
-	for _, p := range programs {
-		if _, err := exec.LookPath(p); err != nil {
-			t.Skipf("needs %s", p)
-		}
-	}
-}
