@@ -26,7 +26,6 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/text/names"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 )
@@ -113,7 +112,7 @@ func newBench(t *testing.T) *bench {
 		Input:  command.Input{Stdin: strings.NewReader(""), Dir: dir},
 		Machine: client.Machine{
 			ConfigDir: func() (string, error) { return "", os.ErrNotExist },
-			GOOS:      "linux", User: "anna", Getenv: env,
+			GOOS:      "linux", User: "anna", HostName: "laptop", Getenv: env,
 			Root:    func() bool { return b.root },
 			DataDir: func() string { return b.w.Host.Nodes.Config().DataDir },
 			Nodes:   func() []local.Node { return b.local },
@@ -248,8 +247,7 @@ func (b *bench) says(which ...string) {
 	if b.said[key]++; b.said[key] > 1 {
 		key += fmt.Sprintf(" (%d)", b.said[key])
 	}
-	host, _ := os.Hostname()
-	same := strings.NewReplacer(b.w.Input.Dir, "DIR", filepath.Dir(b.w.Input.Dir), "TMP", "@"+names.Clean(host), "@HOST")
+	same := strings.NewReplacer(b.w.Input.Dir, "DIR", filepath.Dir(b.w.Input.Dir), "TMP")
 	said(b.t, asOnUnix(same.Replace(key)), asOnUnix(same.Replace(b.transcript())))
 }
 

@@ -112,6 +112,7 @@ func thisMachine(version string, clock task.Clock) *command.World {
 		return transport.ClusterTransport(a, transport.DialTCP, w.Clock)
 	}
 	w.Input.Dir, _ = os.Getwd()
+	w.Machine.HostName, _ = os.Hostname()
 	w.Host.Exe, _ = os.Executable()
 	w.Machine.Program = cmp.Or(os.Getenv(installedVariable), w.Host.Exe)
 	if u, err := user.Current(); err == nil {

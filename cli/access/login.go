@@ -102,13 +102,12 @@ func runLogin(ctx context.Context, c *command.Call) error {
 }
 
 func loginConfig(c *command.Call, peer, token, user, role string) join.LoginConfig {
-	return join.LoginConfig{Peer: peer, Token: token, Name: clientName(user), Role: role, Net: transport.DialTCP, Clock: c.Clock,
+	return join.LoginConfig{Peer: peer, Token: token, Name: clientName(user, c.Machine.HostName), Role: role, Net: transport.DialTCP, Clock: c.Clock,
 		HasRoute: func(a netip.AddrPort) bool { _, ok := discovery.LocalToward(a); return ok }}
 }
 
 // clientName is the name of this client in lists and in the audit log: anna@laptop.
-func clientName(user string) string {
-	host, _ := os.Hostname()
+func clientName(user, host string) string {
 	user = strings.Map(func(r rune) rune { // user names on Windows may contain spaces
 		if join.InvalidInName(r) {
 			return '-'

@@ -26,6 +26,7 @@ import (
 // Machine describes the computer on which a command runs, and how its user reaches nodes and clusters.
 type Machine struct {
 	GOOS, User  string
+	HostName    string
 	Program     string // the path of the program that the user has typed
 	Root        func() bool
 	Getenv      func(string) string

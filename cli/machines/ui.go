@@ -104,8 +104,7 @@ func openDashboard(ctx context.Context, c *command.Call, name, link string, port
 	}
 	fmt.Fprintf(c.Screen.Stdout, "The dashboard of %s %s. Open this link within a minute:\n%s\n", name, how, link)
 	if remote {
-		host, _ := os.Hostname()
-		c.Screen.Say("First forward the port. On your own machine, run: ssh -L %d:127.0.0.1:%d %s", port, port, cmp.Or(host, "HOST"))
+		c.Screen.Say("First forward the port. On your own machine, run: ssh -L %d:127.0.0.1:%d %s", port, port, cmp.Or(c.Machine.HostName, "HOST"))
 	}
 }
 
