@@ -138,6 +138,11 @@ func (e *Explainer) Failure(j *fsm.Job) string {
 	if j.State == task.JobExpired {
 		return "was stopped: " + cmp.Or(j.CancelReason, "out of time")
 	}
+	for _, child := range e.Jobs.Children(j) { // a launcher only passes the failure on, so its own machine is not to blame
+		if child.State == task.JobFailed && child.Spec.Parent.Fence == j.Shard(0, 0).Fence {
+			return e.Failure(child)
+		}
+	}
 	for i := range j.Stages {
 		st, name := &j.Stages[i], j.Spec.Stages[i].Name
 		failed := int(st.Counts[task.ShardFailed])
