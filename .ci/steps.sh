@@ -63,11 +63,14 @@ step-scripts() { # actionlint, shellcheck and ruff
 	"$conda_bin/ruff" check --no-cache --target-version py310 --select E9,F task/recipe/files
 }
 
-step-test() { # the README's make test, with a TMPDIR that is long and behind a link, as on a Mac
-	local folder=var/folders/zz/zyxvpxvq6csfxvn_n0000000000000/T
-	mkdir -p "$work/private/$folder"
+step-test() { # the README's make test, with a Mac's long and linked TMPDIR, Ubuntu's umask, and a space in the path
+	local folder=var/folders/zz/zyxvpxvq6csfxvn_n0000000000000/T checkout="$work/My Projects/lanjobs"
+	mkdir -p "$work/private/$folder" "$checkout"
 	ln -sfn private/var "$work/var"
-	TMPDIR=$work/$folder/ make test
+	umask 002
+	cp -R . "$checkout"
+	chmod -R g+w "$checkout"
+	TMPDIR=$work/$folder/ make -C "$checkout" test
 }
 
 step-readme() { # the README's first job

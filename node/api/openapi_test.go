@@ -237,11 +237,12 @@ func TestOpenAPIDescribesTheAnswers(t *testing.T) {
 
 	compiler := jsonschema.NewCompiler()
 	doc, _ := jsonschema.UnmarshalJSON(bytes.NewReader(text))
-	if err := compiler.AddResource("api", doc); err != nil {
+	const url = "mem:///openapi.json" // a relative name is not found again if the path of the checkout has a space
+	if err := compiler.AddResource(url, doc); err != nil {
 		t.Fatal(err)
 	}
 	for path := range strings.FieldsSeq("status jobs jobs/{ref} jobs/{ref}/shards jobs/{ref}/timeline jobs/{ref}/why dead nodes queues events rules whoami") {
-		schema, err := compiler.Compile("api#/paths/~1v1~1" + strings.ReplaceAll(path, "/", "~1") + "/get/responses/2XX/content/application~1json/schema")
+		schema, err := compiler.Compile(url + "#/paths/~1v1~1" + strings.ReplaceAll(path, "/", "~1") + "/get/responses/2XX/content/application~1json/schema")
 		if err == nil {
 			var answer any
 			c.get("/v1/" + strings.Replace(path, "{ref}", "transcode", 1)).ok(&answer)

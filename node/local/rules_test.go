@@ -165,13 +165,14 @@ func TestOtherUsersReachOnlyTheRunnerFolder(t *testing.T) {
 	}
 	dir := t.TempDir()
 	for _, name := range []string{"raft", "runner", "audit"} {
-		if err := os.Mkdir(filepath.Join(dir, name), 0o755); err != nil {
+		path := filepath.Join(dir, name)
+		if err := errors.Join(os.Mkdir(path, 0o755), os.Chmod(path, 0o755)); err != nil { // whatever the umask
 			t.Fatal(err)
 		}
 	}
 	outside := filepath.Join(t.TempDir(), "outside")
 	for _, path := range []string{filepath.Join(dir, "node.key"), outside} {
-		if err := os.WriteFile(path, nil, 0o644); err != nil {
+		if err := errors.Join(os.WriteFile(path, nil, 0o644), os.Chmod(path, 0o644)); err != nil {
 			t.Fatal(err)
 		}
 	}

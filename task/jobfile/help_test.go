@@ -19,10 +19,11 @@ func TestJSONSchemaAgreesWithTheParser(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := jsonschema.NewCompiler()
-	if err := c.AddResource("job.schema.json", doc); err != nil {
+	const url = "mem:///job.schema.json" // a relative name is not found again if the path of the checkout has a space
+	if err := c.AddResource(url, doc); err != nil {
 		t.Fatal(err)
 	}
-	schema, err := c.Compile("job.schema.json")
+	schema, err := c.Compile(url)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -218,7 +218,7 @@ func TestJobFilesOfReleasesMeanTheSame(t *testing.T) {
 		if commit == legacy.Commit {
 			skip = append(skip, changedDefaults...)
 		}
-		d.Cwd = filepath.Join(harness.CompatDir, commit, "jobs")
+		d.Cwd = frozenJobs(t, commit)
 		specs := decodeJSON(t, repo.ReadText(t, harness.CompatDir, commit, "specs.json")).(map[string]any)
 		for _, file := range slices.Sorted(maps.Keys(specs)) {
 			for _, difference := range missing(specs[file], decodeJSON(t, d.Must("submit", "--dry-run", "-o", "json", file)), "", skip) {
@@ -226,6 +226,20 @@ func TestJobFilesOfReleasesMeanTheSame(t *testing.T) {
 			}
 		}
 	})
+}
+
+// frozenJobs returns a copy of a release's folder of jobs, with the file modes that its specs record. In a checkout they depend on the umask.
+func frozenJobs(t *testing.T, commit string) (dir string) {
+	dir = filepath.Join(t.TempDir(), "jobs")
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join(harness.CompatDir, commit, "jobs"))); err != nil {
+		t.Fatal(err)
+	}
+	for file := range filesIn(t, dir) {
+		if err := os.Chmod(filepath.Join(dir, file), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
 }
 
 // filesIn returns the content of every file in a folder.
