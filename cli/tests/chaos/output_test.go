@@ -72,7 +72,7 @@ func (r *chaosRun) read(c *computer, job printedJob, stdin string, args ...strin
 	// With --cluster, run does not start a node of its own if that of the machine is down.
 	cmd := exec.CommandContext(r.over, r.programs.today, append([]string{"--data-dir", c.Dir, "--cluster", r.latest().Name, "--timeout", (3 * harness.Patience).String()}, args...)...)
 	var out, diag strings.Builder
-	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = r.Dir, strings.NewReader(stdin), &out, &diag
+	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = r.Dir, harness.Stdin(stdin), &out, &diag
 	if _ = cmd.Run(); r.over.Err() == nil { // the verdict reads the exit code
 		p := chaostest.Printout{Command: fmt.Sprintf("%s for %s on %s", args[0], job.request, c.Name), Code: cmd.ProcessState.ExitCode(),
 			Stdout: out.String(), Stderr: diag.String(), Want: job.want}

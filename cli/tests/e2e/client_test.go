@@ -42,7 +42,7 @@ func (p *person) command(ctx context.Context, stdin string, args ...string) *exe
 		}
 	}
 	cmd.Env = append(cmd.Env, "XDG_CONFIG_HOME="+filepath.Join(p.dir, "config"), "XDG_DATA_HOME="+filepath.Join(p.dir, "data"), "NO_COLOR=1", "LANJOBS_NODES_DIR="+p.dir)
-	cmd.Dir, cmd.Stdin = p.lab.Dir, strings.NewReader(stdin)
+	cmd.Dir, cmd.Stdin = p.lab.Dir, harness.Stdin(stdin)
 	return cmd
 }
 

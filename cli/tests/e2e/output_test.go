@@ -25,7 +25,11 @@ func TestProcOutputIsData(t *testing.T) {
 	for _, where := range []string{"--on=c", "--local"} {
 		out, diag, code := l.CLI(l.Node("b"), "", "run", where, "--", "sh", "-c", "cat dump & cat dump >&2; wait")
 		if code != 0 || out != string(want) || diag != string(want) {
-			t.Errorf("%s: exit %d, %d and %d of %d bytes; %q", where, code, len(out), len(diag), len(want), diag[max(len(diag)-400, 0):])
+			same := 0
+			for same < min(len(diag), len(want)) && diag[same] == want[same] {
+				same++
+			}
+			t.Errorf("%s: exit %d, %d and %d of %d bytes; stderr differs after %d: %.400q", where, code, len(out), len(diag), len(want), same, diag[same:])
 		}
 	}
 	out, diag, code := l.CLI(l.Node("b"), "", "logs", "sh")

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -186,7 +187,7 @@ func (l *Lab) CLI(n *Member, stdin string, args ...string) (stdout, stderr strin
 	defer cancel()
 	cmd := exec.CommandContext(ctx, l.Exe, args...)
 	cmd.Env = append(os.Environ(), "LANJOBS_DATA_DIR="+n.Dir, "NO_COLOR=1")
-	cmd.Dir, cmd.Stdin = l.Dir, strings.NewReader(stdin)
+	cmd.Dir, cmd.Stdin = l.Dir, Stdin(stdin)
 	var out, diag bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &diag
 	err := cmd.Run()
@@ -272,3 +273,12 @@ func (l *Lab) NodeView(asked *Member, name string) (v apitype.NodeView) {
 }
 
 func ShellQuote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
+
+// Stdin returns the standard input for a command: the null device if text is empty. An empty pipe may still be open when the command
+// looks at it, which then notes that it has unread input.
+func Stdin(text string) io.Reader {
+	if text == "" {
+		return nil
+	}
+	return strings.NewReader(text)
+}
