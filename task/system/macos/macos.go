@@ -26,13 +26,13 @@ func FullDiskAccess(program string) string {
 	return "Add " + cmp.Or(os.Getenv(ResponsibleVariable), program) + " in System Settings > Privacy & Security > Full Disk Access, also after you replace that file, then: lanjobs restart"
 }
 
-// ExplainProtected adds the setting of macOS to the message of a failure, if the message or the task's last output shows EPERM. It has to
+// ExplainProtected adds the setting of macOS to the message of a failure, if the message or the task's last output shows EPERM or EDEADLK. It has to
 // search the text, because a task's programs report the error in no other way.
 func ExplainProtected(goos, program, message, output string) string {
-	if goos != "darwin" || !strings.Contains(strings.ToLower(message+"\n"+output), "operation not permitted") {
+	hint := hintFor(program, strings.ToLower(message+"\n"+output))
+	if goos != "darwin" || hint == "" {
 		return message
 	}
-	hint := "macOS may protect a folder. " + FullDiskAccess(program)
 	if message == "" {
 		return task.OneLine(hint)
 	}
@@ -41,3 +41,17 @@ func ExplainProtected(goos, program, message, output string) string {
 	}
 	return task.OneLine(message + "; " + hint)
 }
+
+func hintFor(program, text string) string {
+	switch {
+	case strings.Contains(text, "operation not permitted"):
+		return "macOS may protect a folder. " + FullDiskAccess(program)
+	case strings.Contains(text, "resource deadlock avoided"):
+		return "a file may be only in iCloud. " + CloudFix
+	}
+	return ""
+}
+
+// CloudFix says how to let the node download a file that is only in iCloud. A service gets EDEADLK for it (getiopolicy_np(3)), unless its
+// property list has MaterializeDatalessFiles. That of 0.6.0 and earlier lacks the key.
+const CloudFix = "To let the service download such files, install it again: lanjobs service install"

@@ -8,6 +8,16 @@ import (
 	"lanjobs/task"
 )
 
+func TestFileThatIsOnlyInICloudIsExplained(t *testing.T) {
+	const output = "cat: a.mov: Resource deadlock avoided"
+	if got := ExplainProtected("darwin", "lanjobs", "exit 1", output); !strings.HasSuffix(got, CloudFix) {
+		t.Errorf("%q", got)
+	}
+	if got := ExplainProtected("linux", "lanjobs", "exit 1", output); got != "exit 1" {
+		t.Errorf("%q", got)
+	}
+}
+
 func TestExplainProtected(t *testing.T) {
 	const program = "/usr/local/bin/lanjobs"
 	for _, c := range []struct {
