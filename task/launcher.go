@@ -28,6 +28,9 @@ type FileCounts struct {
 	Done    int `json:"done"`
 	Waiting int `json:"waiting"`
 	Failed  int `json:"failed"`
+	// Replaced counts the files that are kept in .lanjobs-replaced, because results have taken their places.
+	Replaced      int   `json:"replaced,omitempty"`
+	ReplacedBytes int64 `json:"replaced_bytes,omitempty"`
 }
 
 // IsLauncher reports whether the job is a launcher.

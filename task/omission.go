@@ -27,6 +27,8 @@ const (
 	OmitSpecial    OmitReason = "special"     // a pipe, socket or device
 	OmitBraces     OmitReason = "braces"      // it matches a list in braces, but other files have those braces in their names
 
+	OmitClosed OmitReason = "closed" // a folder of the user's that cannot be read; it occurs only in a glob.Search
+
 	// These occur only in a folder that is sent whole.
 	OmitIgnored      OmitReason = "ignored"       // git ignores it
 	OmitHiddenFolder OmitReason = "hidden_folder" // a folder outside a git checkout whose name begins with a dot
@@ -43,6 +45,7 @@ var omitTexts = map[OmitReason]string{
 	OmitBrokenLink: "broken link",
 	OmitLoop:       "link to a folder that contains it",
 	OmitUnreadable: "cannot be opened",
+	OmitClosed:     "cannot be read",
 	OmitSpecial:    "not a regular file",
 	OmitBraces:     "a name has the braces of the pattern, so they are no list; add a pattern without them",
 
@@ -81,4 +84,17 @@ func StillOmitted(all []Omission, found []string) []Omission {
 	})
 	slices.SortStableFunc(all, func(a, b Omission) int { return strings.Compare(a.Name, b.Name) })
 	return slices.CompactFunc(all, func(a, b Omission) bool { return a.Name == b.Name })
+}
+
+// CutClosed divides omissions into the sorted names of those with OmitClosed, and the others.
+func CutClosed(all []Omission) (closed []string, others []Omission) {
+	for _, o := range all {
+		if o.Why == OmitClosed {
+			closed = append(closed, o.Name)
+		} else {
+			others = append(others, o)
+		}
+	}
+	slices.Sort(closed)
+	return slices.Compact(closed), others
 }

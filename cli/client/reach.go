@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -71,6 +72,14 @@ func (r *Reach) ClientHere() *Client {
 
 func (r *Reach) localDir() string {
 	return cmp.Or(r.Folder, r.Machine.Getenv("LANJOBS_NODE_DIR"), r.DataDir())
+}
+
+// OwnDir returns a folder in which commands may keep small notes about this machine: that of its node, or else that of lanjobs run.
+func (r *Reach) OwnDir() string {
+	if _, exists := NodeIn(r.localDir()); exists {
+		return r.localDir()
+	}
+	return filepath.Clean(r.DataDir()) + "-run"
 }
 
 // Prober returns a client for polling the node that uses dataDir. The client prints no notices and adds no advice to errors.

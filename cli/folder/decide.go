@@ -1,6 +1,7 @@
 package folder
 
 import (
+	"path"
 	"slices"
 
 	"lanjobs/task"
@@ -35,6 +36,7 @@ type facts struct {
 type found struct {
 	content
 	dir    string // where the paths start
+	source string
 	origin origin
 	other  string // the source that has taken it
 	fresh  bool   // it is as new as the source
@@ -75,8 +77,10 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 
 // obstacle returns why a result may not take its place, or "".
 func (r found) obstacle(force bool) string {
-	show := func(path string) string { return task.ShowFile(pathIn(r.dir, path)) }
+	show := func(name string) string { return task.ShowFile(pathIn(r.dir, name)) }
 	switch {
+	case r.origin == taken && path.Base(r.other) == path.Base(r.source):
+		return show(r.path) + " is the result of " + show(r.other) + ". Rename one of the two sources, or move the result away if that one is an old copy"
 	case r.origin == taken:
 		return show(r.path) + " is the result of " + show(r.other) + ". Rename one of the two sources"
 	case force:

@@ -1,7 +1,9 @@
 package folder
 
 import (
+	"cmp"
 	"context"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -19,10 +21,18 @@ type Result struct {
 // Delivery takes the results of one job. For each item, call Expect, then Admit before each result gets its name, and then Arrived. Items that
 // the run does not await are ignored. It is safe for concurrent use.
 type Delivery struct {
-	mu       sync.Mutex
-	pass     *pass
-	steps    map[string]*Step
-	expected map[string]bool
+	mu        sync.Mutex
+	pass      *pass
+	steps     map[string]*Step
+	expected  map[string]*expectation
+	postponed map[string]error // why the results of an item could not be written
+}
+
+// expectation is what Expect has learnt about an item.
+type expectation struct {
+	results []content
+	// doubtful means that the user may not be aware that a result replaces the source, or that the job may not have got its last edit.
+	doubtful bool
 }
 
 // awaited returns the entry of an item whose results are still wanted.
@@ -45,11 +55,22 @@ func (d *Delivery) Awaits(item string) bool {
 
 // isAsSent reports whether a source is what its job got, or has been replaced by its own result.
 func (f *Folder) isAsSent(ctx context.Context, e *entry) bool {
-	if stamp, err := StampOf(f.abs(e.path)); err != nil || stamp == e.Stamp {
-		return err == nil
+	source, err := f.sourceAt(e.path)
+	switch {
+	case err != nil:
+		return false
+	case source.Stamp == e.Stamp, e.isReplacedByResult(ctx, source):
+		return true
+	case e.sum == "" || source.Size != e.Size || source.checksum(ctx) == "":
+		return source.Same(e.Stamp)
 	}
-	result, _ := e.inPlace()
-	return slices.Contains(e.passed, e.work) && hasSum(ctx, f.abs(e.path), result.sum)
+	return source.has(ctx, e.content)
+}
+
+// isReplacedByResult reports whether the work of an entry has been delivered in place.
+func (e *entry) isReplacedByResult(ctx context.Context, source *file) bool {
+	result, inPlace := e.inPlace()
+	return inPlace && slices.Contains(e.passed, e.work) && source.has(ctx, result)
 }
 
 // check is awaited, and gives up an item whose source has changed.
@@ -58,94 +79,203 @@ func (d *Delivery) check(ctx context.Context, item string) (entry, bool) {
 	if !wanted || d.pass.isAsSent(ctx, &e) {
 		return e, wanted
 	}
-	if s := d.steps[item]; ctx.Err() == nil {
-		s.Action, s.Why = Wait, "it changed during its job"
-		if d.pass.isGone(e.path) {
-			s.Action, s.Why = LeaveOut, "it was removed during its job"
-		}
-		delete(d.steps, item)
-	}
+	d.giveUp(ctx, item)
 	return e, false
+}
+
+// giveUp leaves an item for the next run, because its source is not what the job got.
+func (d *Delivery) giveUp(ctx context.Context, item string) {
+	if ctx.Err() != nil { // the source was not read to its end
+		return
+	}
+	s := d.steps[item]
+	s.Action, s.Why = Wait, "it changed during its job"
+	if d.pass.isGone(s.source.path) {
+		s.Action, s.Why = LeaveOut, "it was removed during its job"
+	}
+	delete(d.steps, item)
+	delete(d.postponed, item)
+}
+
+// giveUpUnseen is giveUp for a change that left the stamp as it was. A later run could not see it, so the record must forget the job.
+func (d *Delivery) giveUpUnseen(ctx context.Context, item string, e entry) {
+	if ctx.Err() == nil {
+		e.forgetContent()
+		e.job, e.passed = "", nil
+		d.pass.record.put(e)
+	}
+	d.giveUp(ctx, item)
 }
 
 // Expect records all results of some items before they arrive. After a power cut, they could otherwise not be told from the user's files.
 func (d *Delivery) Expect(ctx context.Context, results map[string][]Result) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	f := d.pass
 	for item, files := range results {
-		e, wanted := d.awaited(item)
-		if !wanted || d.expected[item] {
-			continue
+		if d.expected[item] == nil {
+			d.expect(ctx, item, files)
 		}
-		if e.sum == "" {
-			e.sum = SumOf(ctx, f.abs(e.path))
-		}
-		if _, wanted := d.check(ctx, item); !wanted || ctx.Err() != nil {
-			continue
-		}
-		e.former, e.results, e.passed = e.made(), nil, nil
-		for _, file := range files {
-			if path := f.rel(file.Path); path != e.path || file.Sum != e.sum { // an input that comes back as it was is no result
-				e.results = append(e.results, content{path: path, Stamp: Stamp{Size: file.Size}, sum: file.Sum})
-			}
-		}
-		if _, is := e.inPlace(); is {
-			e.passed = sortedSet(f.owners.passed[e.sum], []string{e.work})
-		}
-		f.record.put(e)
-		d.expected[item] = true
 	}
-	return f.save()
+	return d.pass.save()
 }
 
-// Admit reports whether a result may take its place now, even if a file is there.
-func (d *Delivery) Admit(ctx context.Context, item string, file Result) bool {
+func (d *Delivery) expect(ctx context.Context, item string, files []Result) {
+	f := d.pass
+	e, wanted := d.awaited(item)
+	if !wanted {
+		return
+	}
+	source, _ := f.fileAt(e.path) // check reports one that is gone
+	sum := source.checksum(ctx)
+	if _, wanted := d.check(ctx, item); !wanted || ctx.Err() != nil {
+		return
+	}
+	x := &expectation{doubtful: e.sum == "" && source.Stamp != e.Stamp}
+	switch {
+	case e.isReplacedByResult(ctx, source):
+	case e.sum == "" || sum == "": // it was too large to read before the job, or cannot be read now
+		e.forgetContent()
+		e.sum = sum
+	case e.sum != sum:
+		d.giveUpUnseen(ctx, item, e)
+		return
+	}
+	for _, file := range files {
+		result := content{path: f.rel(file.Path), Stamp: Stamp{Size: file.Size}, sum: file.Sum}
+		inPlace := f.paths.same(result.path, e.path)
+		if inPlace && result.sum == e.sum { // an input that comes back as it was is no result
+			continue
+		}
+		if inPlace && result.path != e.path {
+			result.path, x.doubtful = e.path, true
+		}
+		x.results = append(x.results, result)
+	}
+	if _, inPlace := e.inPlace(); inPlace {
+		e.former, e.results = withoutAny(e.made(), x.results), nil
+	}
+	e.results = slices.Concat(x.results, withoutAny(e.results, x.results))
+	e.passed = sortedSet(e.passed, f.owners.passed[e.sum], []string{e.work})
+	if _, inPlace := e.inPlace(); !inPlace {
+		e.passed = nil
+	}
+	f.record.put(e)
+	d.expected[item] = x
+}
+
+// withoutAny returns the contents that are not among some others.
+func withoutAny(all, others []content) []content {
+	isOther := map[content]bool{}
+	for _, c := range others {
+		isOther[content{path: c.path, sum: c.sum}] = true
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(c content) bool { return isOther[content{path: c.path, sum: c.sum}] })
+}
+
+// Admit reports whether a result may take its place now. If a file is there that could not be made again, Admit has moved it to ReplacedDir.
+// If that fails, it returns a KeepError.
+func (d *Delivery) Admit(ctx context.Context, item string, result Result) (bool, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	f := d.pass
 	e, wanted := d.check(ctx, item)
-	if !wanted || !d.expected[item] {
-		return false
+	if !wanted || d.expected[item] == nil {
+		return false, nil
 	}
-	there := d.pass.find(ctx, e.path, d.pass.rel(file.Path))
-	why := there.obstacle(d.pass.Force)
-	if why == "" || there.Size == file.Size && hasSum(ctx, file.Path, file.Sum) {
-		return ctx.Err() == nil
+	path := f.rel(result.Path)
+	there := f.find(ctx, e.path, path)
+	obstacle := there.obstacle(f.Force)
+	var precious bool
+	switch {
+	case there.Size == result.Size && hasSum(ctx, result.Path, result.Sum):
+	case obstacle != "":
+		d.fail(ctx, item, e, obstacle)
+		return false, nil
+	case there.origin != theSource:
+		precious = !f.canMakeAgain(ctx, &e, path)
+	case !hasSum(ctx, result.Path, e.sum): // an edit may have kept the stamp
+		d.giveUpUnseen(ctx, item, e)
+		return false, nil
+	default:
+		precious = d.expected[item].doubtful
 	}
-	d.fail(ctx, e, why)
-	return false
+	if ctx.Err() != nil {
+		return false, nil
+	}
+	if precious {
+		if err := f.keep(result.Path); err != nil {
+			return false, err
+		}
+	}
+	f.owners.byResult.add(path, f.record.entries[e.path])
+	return true, nil
+}
+
+// keep moves the file at a path to ReplacedDir, if there is one. A folder stays, and keeps the result from getting its name.
+func (r *pass) keep(path string) error {
+	info, err := os.Lstat(path)
+	keepsNone := r.KeepFor != nil && *r.KeepFor == 0
+	if err != nil || info.IsDir() || keepsNone {
+		return nil
+	}
+	kept, err := r.Replaced().Keep(path)
+	if err != nil {
+		return err
+	}
+	r.kept++
+	if r.kept <= shownFiles {
+		r.Say("lanjobs: a new result replaces %s; the earlier file is kept as %s", task.ShowFile(r.rel(path)), task.ShowFile(kept))
+	}
+	return nil
 }
 
 // Arrived records that all results of some items have their names.
 func (d *Delivery) Arrived(items []string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	f, synced := d.pass, map[string]bool{}
+	f := d.pass
+	synced := map[string]bool{}
 	for _, item := range items {
 		e, wanted := d.awaited(item)
-		if !wanted || !d.expected[item] {
+		if !wanted || d.expected[item] == nil {
 			continue
 		}
-		for _, r := range e.results { // or a power cut could bring back the former result
-			if dir := filepath.Dir(f.abs(r.path)); !synced[dir] {
-				if err := SyncDir(dir); err != nil {
-					return err
-				}
-				synced[dir] = true
+		results := d.expected[item].results
+		isNew := map[string]bool{}
+		for _, r := range results {
+			isNew[r.path] = true
+			dir := filepath.Dir(f.abs(r.path))
+			if synced[dir] {
+				continue
 			}
-			e.former = slices.DeleteFunc(slices.Clone(e.former), func(old content) bool { return old.path == r.path })
+			if err := SyncDir(dir); err != nil { // or a power cut could bring back the former result
+				return err
+			}
+			synced[dir] = true
 		}
-		if result, is := e.inPlace(); is {
-			e.content = result // it has no date, so the next run reads the file once
+		e.former = slices.DeleteFunc(e.made(), func(old content) bool { return isNew[old.path] })
+		e.results = task.Map(results, f.mark)
+		if result, inPlace := e.inPlace(); inPlace {
+			e.content = content{path: e.path, Stamp: Stamp{Size: result.Size}, sum: result.sum} // without a date, so the next run reads it once
 		}
-		e.state, e.job, e.results = stateDone, "", task.Map(e.results, f.mark)
+		e.state, e.job, e.note = stateDone, "", ""
 		f.record.put(e)
 		f.made[e.path] = true
+		delete(d.postponed, item)
 		for _, r := range e.results {
-			f.owners.byResult[r.path] = append(f.owners.byResult[r.path], f.record.entries[e.path])
+			f.owners.byResult.add(r.path, f.record.entries[e.path])
 		}
 	}
 	return f.save()
+}
+
+// Postpone notes that a result of an item could not be written. Unless it arrives after all, the next run tries only the delivery again.
+func (d *Delivery) Postpone(item string, why error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if _, wanted := d.awaited(item); wanted {
+		d.postponed[item] = why
+	}
 }
 
 // Failed records that an item has failed.
@@ -153,14 +283,37 @@ func (d *Delivery) Failed(ctx context.Context, item, why string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if e, wanted := d.check(ctx, item); wanted {
-		d.fail(ctx, e, why)
+		d.fail(ctx, item, e, why)
 	}
 }
 
-func (d *Delivery) fail(ctx context.Context, e entry, why string) {
-	if ctx.Err() == nil {
-		e.state, e.job = stateFailed, ""
-		d.pass.record.put(e)
-		d.pass.failed[e.path] = why
+func (d *Delivery) fail(ctx context.Context, item string, e entry, why string) {
+	if ctx.Err() != nil {
+		return
 	}
+	e.state, e.job = stateFailed, ""
+	d.pass.record.put(e)
+	d.pass.failed[e.path] = why
+	delete(d.postponed, item)
+}
+
+// finish ends the delivery of a job that has ended. Only the postponed items stay with the job. It returns an error if the disk is full.
+func (d *Delivery) finish(steps []*Step) (full error) {
+	f := d.pass
+	for _, s := range steps {
+		e := f.record.get(s.source.path)
+		why := d.postponed[s.Name]
+		switch {
+		case why != nil:
+			f.undelivered[e.path] = true
+			f.failOnce(e, why.Error()+". The result is ready, and the next run only fetches it", "")
+		case e.job != "":
+			e.job = ""
+			f.record.put(e)
+		}
+		if IsFull(why) {
+			full = cmp.Or(full, why)
+		}
+	}
+	return full
 }

@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 
 	"lanjobs/cli/system"
 	"lanjobs/task"
+	"lanjobs/task/share"
 	"lanjobs/task/system/bell"
 )
 
@@ -22,51 +23,85 @@ const recordSuffix = ".record"
 
 // Config says which folder is kept up to date, and how. All paths that this package takes are absolute and clean.
 type Config struct {
-	Dir         string // contains all results
-	Key         string // tells the line from others that write into Dir; it stays the same when the command is corrected
-	Force       bool   // results may replace their sources, and files that lanjobs has not made
-	RetryFailed bool   // failed items run again, and are reported again
-	DryRun      bool   // nothing is written
+	Dir string // contains all results
+	Key string // tells the line from others that write into Dir; it stays the same when the command is corrected
+	// FormerKey, if set, is a key under which the line may have run before. It takes over the entries of that record, and shares its lock.
+	FormerKey   string
+	Memory      string         // a folder of this machine, in which it remembers the disks of sources and results
+	KeepFor     *time.Duration // how long replaced files are kept; nil means until the user deletes them
+	Force       bool           // results may replace their sources, and files that lanjobs has not made
+	RetryFailed bool           // failed items run again, and are reported again
+	DryRun      bool           // nothing is written
 	Clock       task.Clock
 	Say         func(format string, args ...any)
+
+	mountOf func(dir string) share.Mount // for tests
 }
 
 // Folder is a folder of results, locked for one line.
 type Folder struct {
 	Config
-	record  *record
-	unlock  func()
-	dirs    map[string]string      // the results of rel, by folder
-	owners  *owners                // nil until it is needed
-	writing func() map[string]bool // openForWriting
+	record       *record
+	formerRecord string // the path of the record of FormerKey
+	unlocks      []func()
+	mounts       mounts
+	paths        *spellings
+	dirs         map[string]string      // the results of rel, by folder
+	sources      map[string]*file       // the results of sourceAt
+	owners       *owners                // nil until it is needed
+	readAhead    readAhead              // readAheadBytes
+	writing      func() map[string]bool // openForWriting
 }
 
 // Open reads the record of a line. It waits while another run of that line uses the folder.
-func Open(ctx context.Context, cfg Config) (f *Folder, err error) {
-	f = &Folder{Config: cfg, unlock: func() {}, dirs: map[string]string{}, writing: openForWriting}
-	base := filepath.Join(cfg.Dir, RecordDir, Digest(cfg.Key))
-	if !cfg.DryRun {
-		if err := f.lock(ctx, base+".lock"); err != nil {
-			return nil, fmt.Errorf("cannot keep the record of --sync in %s: %w", cfg.Dir, err)
-		}
+func Open(ctx context.Context, cfg Config) (*Folder, error) {
+	f := &Folder{Config: cfg, mounts: mounts{cfg.Memory, share.MountOf}, paths: newSpellings(cfg.Dir), dirs: map[string]string{},
+		sources: map[string]*file{}, readAhead: readAheadBytes, writing: openForWriting}
+	if cfg.mountOf != nil {
+		f.mounts.mountOf = cfg.mountOf
 	}
-	if f.record, err = readRecord(base + recordSuffix); err != nil {
+	if err := f.open(ctx); err != nil {
 		f.Close()
 		return nil, err
-	}
-	if f.record.damaged > 0 {
-		f.Say("lanjobs: note: %s is damaged. Results that it no longer lists count as done if they are newer than their sources.", f.record.path)
 	}
 	return f, nil
 }
 
+func (f *Folder) open(ctx context.Context) (err error) {
+	if err := f.checkResultDisk(); err != nil {
+		return err
+	}
+	keys := []string{f.Key}
+	if f.FormerKey != "" && f.FormerKey != f.Key {
+		keys = append(keys, f.FormerKey)
+		f.formerRecord = recordBase(f.Dir, f.FormerKey) + recordSuffix
+	}
+	slices.Sort(keys) // or two runs could each wait for the other's lock
+	for _, key := range keys {
+		if err := f.lock(ctx, recordBase(f.Dir, key)+".lock"); err != nil {
+			return fmt.Errorf("cannot keep the record of --sync in %s: %w", f.Dir, err)
+		}
+	}
+	f.rememberDisk(f.Dir)
+	f.record, err = readRecord(recordBase(f.Dir, f.Key) + recordSuffix)
+	if err == nil && f.record.damaged > 0 {
+		f.Say("lanjobs: note: %s is damaged. Results that it no longer lists count as done if they are newer than their sources.", f.record.path)
+	}
+	return err
+}
+
+func recordBase(dir, key string) string { return filepath.Join(dir, RecordDir, Digest(key)) }
+
 // HasRecord reports whether a line with this key has written results into a folder.
 func HasRecord(dir, key string) bool {
-	_, err := os.Stat(filepath.Join(dir, RecordDir, Digest(key)+recordSuffix))
+	_, err := os.Stat(recordBase(dir, key) + recordSuffix)
 	return err == nil
 }
 
 func (f *Folder) lock(ctx context.Context, path string) error {
+	if f.DryRun {
+		return nil
+	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 		return err
 	}
@@ -81,7 +116,7 @@ func (f *Folder) lock(ctx context.Context, path string) error {
 		case err != nil:
 			return err
 		case free:
-			f.unlock = unlock
+			f.unlocks = append(f.unlocks, unlock)
 			return nil
 		case first:
 			f.Say("lanjobs: another lanjobs run --sync is making these results in %s; waiting for it to end …", f.Dir)
@@ -92,8 +127,16 @@ func (f *Folder) lock(ctx context.Context, path string) error {
 	}
 }
 
-// Close releases the lock.
-func (f *Folder) Close() { f.unlock() }
+// Close releases the locks.
+func (f *Folder) Close() {
+	for _, unlock := range f.unlocks {
+		unlock()
+	}
+	f.unlocks = nil
+}
+
+// Replaced returns the files whose places results have taken.
+func (f *Folder) Replaced() Replaced { return Replaced{Dir: f.Dir, Clock: f.Clock} }
 
 func (f *Folder) save() error {
 	if f.DryRun {
@@ -105,15 +148,23 @@ func (f *Folder) save() error {
 // rel returns a path as the record has it. So sources and results can move together.
 func (f *Folder) rel(path string) string {
 	dir, name := filepath.Split(path)
+	return f.prefixOf(dir) + name
+}
+
+// prefixOf returns how the record's paths of the files in a folder begin.
+func (f *Folder) prefixOf(dir string) string {
 	prefix, known := f.dirs[dir]
-	if !known {
-		prefix = filepath.ToSlash(dir) // on another drive
-		if rel, err := filepath.Rel(f.Dir, dir); err == nil {
-			prefix = strings.TrimPrefix(filepath.ToSlash(rel)+"/", "./")
-		}
-		f.dirs[dir] = prefix
+	if known {
+		return prefix
 	}
-	return prefix + name
+	rel, err := filepath.Rel(f.Dir, dir)
+	if err != nil { // it is on another drive
+		rel = dir
+	}
+	prefix = strings.TrimSuffix(filepath.ToSlash(rel), "/") + "/"
+	prefix = strings.TrimPrefix(prefix, "./")
+	f.dirs[dir] = prefix
+	return prefix
 }
 
 func (f *Folder) abs(path string) string { return pathIn(f.Dir, path) }
@@ -140,24 +191,4 @@ func (f *Folder) SharedSum(ctx context.Context, path string) (task.Sum, error) {
 		f.record.put(e)
 	}
 	return e.sum, nil
-}
-
-// CheckMounted returns an error if a folder of sources is empty, and is not the folder that had files before.
-func (f *Folder) CheckMounted(dir string) error {
-	file, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	names, _ := file.Readdirnames(1)
-	e := entry{content: content{path: f.rel(dir)}, state: stateFolder, note: strconv.FormatUint(inodeOf(dir), 10)}
-	switch old := f.record.entries[e.key()]; {
-	case old != nil && old.note == e.note:
-	case len(names) > 0:
-		f.record.put(e)
-	case old != nil:
-		return task.NewProblem(task.ErrNotFound, task.ShowFile(dir)+" is empty, and is not the folder that had the sources. Is its disk mounted?",
-			"If you have recreated the folder, put any file into it.")
-	}
-	return nil
 }

@@ -26,7 +26,8 @@ const (
 	stateDone   state = "done"   // all results have arrived
 	stateFailed state = "failed" // its task has failed
 	stateShared state = "shared" // no source, but a file that all tasks get; the entry saves reading it
-	stateFolder state = "folder" // no source, but a folder of sources; note has its inode
+	stateFolder state = "folder" // no source, but a folder of sources; note has its inode, and work that of its parent
+	stateWork   state = "work"   // no source: the path is a Line.Work, and note its Line.Unnamed
 )
 
 // content is a file with what it held at some time. Its sum is empty if it was not read.
@@ -36,6 +37,9 @@ type content struct {
 	sum task.Sum
 }
 
+// wasAdopted reports whether a result was found in the folder. One that a job has delivered is recorded with a checksum, and without a date.
+func (c content) wasAdopted() bool { return c.sum == "" || c.Modified != 0 }
+
 // entry is what a record knows about one source.
 type entry struct {
 	content
@@ -44,15 +48,31 @@ type entry struct {
 	job     task.JobID // the job whose results are awaited
 	note    string     // the digest of the obstacle that was last reported
 	passed  []string   // after work in place: each work that has led to the new content
-	results []content
-	former  []content // earlier results that may still be in the folder
+	results []content  // adopted, or made from the content that has the entry's checksum
+	former  []content  // results of an earlier content that may still be in the folder
+}
+
+func (e *entry) isSource() bool {
+	return e.state != stateShared && e.state != stateFolder && e.state != stateWork
+}
+
+// isBlank reports whether an entry says nothing. Such a line removes an earlier one.
+func (e *entry) isBlank() bool {
+	return e.state == stateNew && e.note == "" && len(e.results)+len(e.former) == 0
 }
 
 func (e *entry) key() string {
-	if e.state == stateShared || e.state == stateFolder {
+	if !e.isSource() {
 		return e.path + "\x00"
 	}
 	return e.path
+}
+
+// forgetContent makes an entry say that its results come from an unknown content.
+func (e *entry) forgetContent() {
+	e.former = e.made()
+	e.results = nil
+	e.sum = ""
 }
 
 func (e *entry) made() []content { return slices.Concat(e.results, e.former) }

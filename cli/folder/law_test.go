@@ -4,51 +4,56 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 )
 
-// story plays random events, also in the middle of runs, and knows what the user has written.
-type story struct {
-	*world
-	rand    *rand.Rand
-	inPlace bool
-	sources map[string]string
-	edits   map[string]string
+func TestOneMoreRunEqualsAFreshRun(t *testing.T) {
+	eachStory(t, (*story).playForResults)
 }
 
-func (s *story) event() {
-	name := fmt.Sprintf("%c.src", 'a'+s.rand.IntN(5))
-	result := s.resultsOf(name)[s.rand.IntN(len(s.results))]
-	s.writes++
-	text := fmt.Sprintf("%05d", s.writes)
-	put := func(text string) { // the clock is wrong by years, in either direction
-		s.sources[name] = text
-		s.writeAt(name, text, time.Unix(s.rand.Int64N(20)*1e8+2*s.writes, 0))
+func TestNoRunDestroysWhatItCannotMakeAgain(t *testing.T) {
+	eachStory(t, (*story).playForLosses)
+}
+
+func TestMovingRunsNothingAndRefusesNothing(t *testing.T) {
+	eachStory(t, (*story).playMoves)
+}
+
+// seeds returns how many stories a test plays.
+func seeds(usual int) int {
+	n, _ := strconv.Atoi(os.Getenv("LANJOBS_SEEDS"))
+	return cmp.Or(n, usual)
+}
+
+func eachStory(t *testing.T, play func(*story)) {
+	for seed := range seeds(60) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			play(newStory(t, seed, t.TempDir()))
+		})
 	}
-	switch n := s.rand.IntN(12); {
-	case n < 4:
-		put(text)
-	case n < 6: // a copy begins or continues
-		put(s.sources[name] + text)
-	case n == 6:
-		put("bad" + text)
-	case n == 7:
-		delete(s.sources, name)
-		_ = os.Remove(s.path(name))
-	case n == 8:
-		clear(s.jobs)
-	case s.inPlace || s.read(result) == "":
-	case n == 9:
-		s.edits[result] = "edit" + text
-		s.write(result, s.edits[result])
-	default:
-		delete(s.edits, result)
-		s.must(os.Remove(s.path(result)))
+}
+
+// troubledRuns lets things happen between and during some runs.
+func (s *story) troubledRuns(n int) {
+	for range n {
+		for range s.rand.IntN(5) {
+			s.event()
+		}
+		if s.rand.IntN(3) == 0 {
+			s.relocate()
+		}
+		if s.layout != inPlace && s.rand.IntN(4) == 0 {
+			s.work = fmt.Sprint("w", s.rand.IntN(2))
+		}
+		s.cfg.RetryFailed = s.rand.IntN(2) == 0
+		s.troubledRun()
 	}
 }
 
@@ -56,14 +61,26 @@ func (s *story) event() {
 func (s *story) troubledRun() {
 	var cut error
 	var onDisk string
-	s.asleep = s.event
+	s.lookAtTheDisks()
+	event := func() {
+		s.checkNothingIsLost()
+		s.event()
+		s.lookAtTheDisks()
+	}
+	s.asleep = event
+	s.refuses = func(string) error {
+		if s.rand.IntN(16) == 0 {
+			return os.ErrPermission
+		}
+		return nil
+	}
 	s.between = func() error {
 		if cut != nil {
 			return cut
 		}
 		switch n := s.rand.IntN(16); {
 		case n < 3:
-			s.event()
+			event()
 		case n == 3:
 			return errors.New("Ctrl-C")
 		case n == 4:
@@ -71,61 +88,153 @@ func (s *story) troubledRun() {
 		}
 		return cut
 	}
-	if _, _ = s.sync(); cut != nil { // nothing later has reached the disk, except for half a line
+	s.tell("runs %s", s.work)
+	_, _ = s.sync()
+	s.checkNothingIsLost()
+	if cut != nil { // nothing later has reached the disk, except for half a line
 		s.write(s.recordName(), cmp.Or(onDisk, header+"1\n")+"1234abcd\tdone\tw")
 	}
-	s.asleep, s.between = func() {}, func() error { return nil }
+	s.asleep, s.between, s.refuses = func() {}, func() error { return nil }, func(string) error { return nil }
 }
 
-func TestOneMoreRunEqualsAFreshRun(t *testing.T) {
-	seeds, _ := strconv.Atoi(os.Getenv("LANJOBS_SEEDS"))
-	for seed := range cmp.Or(seeds, 90) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Parallel()
-			results := [][]string{{"%.out", "%.log"}, {"%-small.src"}, {"%.src"}}[seed%3]
-			s := &story{newWorld(t, results...), rand.New(rand.NewPCG(uint64(seed), 0)), seed%3 == 2, map[string]string{}, map[string]string{}}
-			s.cfg.Force = s.inPlace
-			s.placed = func(name, text string) {
-				if source, is := s.sources[name]; s.edits[name] != "" || is && text != "w("+source+")" {
-					t.Fatalf("%q replaces the user's %s, which has %q", text, name, s.read(name))
-				}
-			}
-			for range 8 {
-				for range s.rand.IntN(5) {
-					s.event()
-				}
-				if !s.inPlace && s.rand.IntN(4) == 0 {
-					s.work = fmt.Sprint("w", s.rand.IntN(2))
-				}
-				s.cfg.RetryFailed = s.rand.IntN(2) == 0
-				s.troubledRun()
-			}
-			s.checkLaw()
-		})
-	}
+func (s *story) playForResults() {
+	s.troubledRuns(8)
+	s.checkResults()
 }
 
-func (s *story) checkLaw() {
-	for name, text := range s.edits { // the user moves them away, as the message says
-		s.wantFile(name, text)
-		s.must(os.Remove(s.path(name)))
+func (s *story) playForLosses() {
+	s.existing = map[string]bool{}
+	s.large = s.rand.IntN(2) == 0
+	s.troubledRuns(8)
+}
+
+// lookAtTheDisks notes all texts in the library, if the story checks for losses. Its old copies do not count: people throw them away.
+func (s *story) lookAtTheDisks() {
+	if s.existing == nil {
+		return
 	}
-	clear(s.edits)
-	s.cfg.RetryFailed = true
-	_, err := s.sync()
-	s.must(err)
-	var want Summary
-	for name, text := range s.sources {
-		if strings.Contains(text, "bad") {
-			want.Failed++
-			s.wantFile(name, text)
-			continue
+	s.existing = map[string]bool{}
+	for _, dir := range []string{s.in, s.cfg.Dir} {
+		for _, text := range contentsIn(withoutLinks(dir)) {
+			s.existing[text] = true
 		}
-		want.Done++
+	}
+}
+
+// checkNothingIsLost fails if a text is gone since the last look. A run may only destroy a source that it was told to change in place, or
+// a result of its own whose source is still there.
+func (s *story) checkNothingIsLost() {
+	before := s.existing
+	paths, _ := filepath.Glob(s.path("*.src"))
+	s.lookAtTheDisks()
+	for text := range before {
+		_, source, _ := strings.Cut(strings.TrimSuffix(text, ")"), "(")
+		canBeMadeAgain := s.delivered[text] && slices.ContainsFunc(paths, func(path string) bool { return s.read(filepath.Base(path)) == source })
+		askedFor := s.layout == inPlace && s.existing[s.work+"("+text+")"]
+		if !s.existing[text] && !canBeMadeAgain && !askedFor {
+			s.t.Fatalf("%q is lost\n%s%s", text, &s.said, s.read(s.recordName()))
+		}
+	}
+}
+
+func (s *story) playMoves() {
+	for range 3 {
+		s.troubledRuns(2)
+		s.moveAwayFiles("edit")
+		s.moveAwayRivals()
+		before := s.calmRun()
+		if before.Failed > len(s.badSources())+s.twins() { // a file of the user's is in the way
+			s.moveAwayFiles("mine")
+			before = s.calmRun()
+		}
+		for range 1 + s.rand.IntN(3) {
+			s.relocate()
+		}
+		started := s.started
+		after := s.calmRun()
+		retried := len(s.badSources())
+		sameFiles := after.Done+after.Failed == before.Done+before.Failed // new dates may let it adopt a result for one that has failed
+		if s.started-started > retried || after.Made > 0 || after.Failed > before.Failed || !sameFiles {
+			s.t.Fatalf("before: %+v\nafter: %+v\n%s%s", before, after, &s.said, s.read(s.recordName()))
+		}
+	}
+}
+
+// calmRun is a typed run during which nothing happens.
+func (s *story) calmRun() Summary {
+	s.cfg.RetryFailed = true
+	s.tell("runs %s calmly", s.work)
+	sum, err := s.sync()
+	s.must(err)
+	return sum
+}
+
+// moveAwayFiles removes the user's own files from among the results, as a message advises.
+func (s *story) moveAwayFiles(kind string) {
+	for name, text := range contentsIn(withoutLinks(s.cfg.Dir)) {
+		if strings.HasPrefix(text, kind) && !isKept(name) {
+			s.tell("moves %s away", name)
+			s.remove(name)
+		}
+	}
+}
+
+var rivalNote = regexp.MustCompile(`([^/\\ ]+?)['"]? is the result of .* old copy`)
+
+// moveAwayRivals follows the advice for a copy of the library in which most files have changed since. That looks like a second library.
+func (s *story) moveAwayRivals() {
+	if !s.hasOldCopies {
+		return
+	}
+	for range s.results {
+		before := s.said.Len()
+		s.calmRun()
+		for _, match := range rivalNote.FindAllStringSubmatch(s.said.String()[before:], -1) {
+			s.tell("moves %s away", match[1])
+			s.remove(match[1])
+		}
+	}
+}
+
+func (s *story) badSources() []string {
+	return slices.DeleteFunc(s.sources(), func(name string) bool { return !strings.Contains(s.read(name), "bad") })
+}
+
+// twins returns 1 if two sources have the same result, and otherwise 0.
+func (s *story) twins() int {
+	if s.ignoresCase && s.read("Scan.1.src") != "" && s.read("scan.2.src") != "" {
+		return 1
+	}
+	return 0
+}
+
+// checkResults fails unless one run gives each source the results of a fresh run, and a further run does nothing.
+func (s *story) checkResults() {
+	s.moveAwayFiles("edit")
+	s.moveAwayFiles("mine")
+	s.moveAwayRivals()
+	if s.twins() > 0 {
+		if sum := s.calmRun(); sum.Failed == 0 {
+			s.t.Fatalf("two sources have one result: %+v\n%s", sum, &s.said)
+		}
+		s.remove("scan.2.src")
+	}
+	want := map[string]string{}
+	for _, name := range s.sources() {
+		want[name] = s.work + "(" + s.read(name) + ")"
+		if s.layout == inPlace && s.delivered[s.read(name)] {
+			want[name] = s.read(name)
+		}
+	}
+	bad := s.badSources()
+	s.calmRun()
+	for name, text := range want {
 		for _, result := range s.resultsOf(name) {
-			s.wantFile(result, s.work+"("+text+")")
+			if !slices.Contains(bad, name) {
+				s.wantFile(result, text)
+			}
 		}
 	}
 	s.cfg.RetryFailed = false
-	s.wantRun(want)
+	s.wantRun(Summary{Done: len(want) - len(bad), Failed: len(bad)})
 }

@@ -14,45 +14,82 @@ import (
 
 // owners says where the files of a folder come from, by the records of all its lines. A run with nothing to do does not need it.
 type owners struct {
-	byResult map[string][]*entry
+	byResult byFile[*entry]
 	passed   map[task.Sum][]string // the work in place that has led to a content
+	unnamed  map[string]string     // Line.Unnamed, by Line.Work
+	others   []*record             // of the other lines
 }
 
 func (f *Folder) loadOwners() *owners {
-	if f.owners != nil {
-		return f.owners
+	if f.owners == nil {
+		f.indexOwners(f.otherRecords())
 	}
-	f.owners = &owners{byResult: map[string][]*entry{}, passed: map[task.Sum][]string{}}
-	f.owners.add(f.record)
+	return f.owners
+}
+
+func (f *Folder) otherRecords() (others []*record) {
 	dir := filepath.Dir(f.record.path)
 	list, _ := os.ReadDir(dir) // without a record, a file counts as the user's, which is safe
 	for _, file := range list {
-		if path := filepath.Join(dir, file.Name()); path != f.record.path && strings.HasSuffix(path, recordSuffix) {
-			if other, err := readRecord(path); err == nil {
-				f.owners.add(other)
-			}
+		path := filepath.Join(dir, file.Name())
+		if path == f.record.path || !strings.HasSuffix(path, recordSuffix) {
+			continue
+		}
+		if other, err := readRecord(path); err == nil {
+			others = append(others, other)
 		}
 	}
-	return f.owners
+	return others
+}
+
+func (f *Folder) indexOwners(others []*record) {
+	f.owners = &owners{byResult: newByFile[*entry](f.paths), passed: map[task.Sum][]string{}, unnamed: map[string]string{}, others: others}
+	f.owners.add(f.record)
+	for _, other := range others {
+		f.owners.add(other)
+	}
 }
 
 func (o *owners) add(r *record) {
 	for _, e := range r.entries {
 		for _, made := range e.made() {
-			o.byResult[made.path] = append(o.byResult[made.path], e)
+			o.byResult.add(made.path, e)
 		}
 		if made, is := e.inPlace(); is {
 			o.passed[made.sum] = append(o.passed[made.sum], e.passed...)
 		}
+		if e.state == stateWork {
+			o.unnamed[e.path] = e.note
+		}
 	}
+}
+
+// isWorkOf reports whether the work of an entry is that of a line, perhaps under other names of its folders.
+func (o *owners) isWorkOf(line *Line, work string) bool {
+	return work == line.Work || line.Unnamed != "" && o.unnamed[work] == line.Unnamed
+}
+
+// hasPassed reports whether the work of a line has led to a content in place.
+func (o *owners) hasPassed(line *Line, sum task.Sum) bool {
+	return slices.ContainsFunc(o.passed[sum], func(work string) bool { return o.isWorkOf(line, work) })
+}
+
+// at returns those of some contents that were at a path.
+func (f *Folder) at(path string, all []content) (there []content) {
+	for _, c := range all {
+		if f.paths.same(c.path, path) {
+			there = append(there, c)
+		}
+	}
+	return there
 }
 
 // Made reports whether this line has made a file from another one.
 func (f *Folder) Made(path string) bool {
 	path = f.rel(path)
-	return slices.ContainsFunc(f.loadOwners().byResult[path], func(e *entry) bool {
+	return slices.ContainsFunc(f.loadOwners().byResult.find(path), func(e *entry) bool {
 		own := f.record.get(e.path)
-		return e.path != path && slices.ContainsFunc(own.made(), func(c content) bool { return c.path == path })
+		return !f.paths.same(e.path, path) && len(f.at(path, own.made())) > 0
 	})
 }
 
@@ -61,8 +98,8 @@ type origin int
 
 const (
 	absent    origin = iota
-	ours             // lanjobs made it from this source, or from one that is gone, and nobody has changed it
-	edited           // lanjobs made it, and somebody has changed it
+	ours             // it is the result of this source, or of one that is gone, and nobody has changed it
+	edited           // it was a result, and somebody has changed it
 	foreign          // no record has it
 	taken            // it is the result of another source
 	theSource        // the work is in place
@@ -70,23 +107,18 @@ const (
 
 // originOf looks at the path of a result of a source. If the result is taken, it also returns the other source.
 func (f *Folder) originOf(ctx context.Context, source, result string) (origin, string) {
-	stamp, err := StampOf(f.abs(result))
-	switch {
-	case result == source:
+	if f.paths.same(result, source) {
 		return theSource, ""
-	case err != nil:
+	}
+	file, err := f.fileAt(result)
+	if err != nil {
 		return absent, ""
 	}
 	found, other := foreign, ""
-	for _, e := range f.owners.byResult[result] {
-		unchanged := slices.ContainsFunc(e.made(), func(c content) bool {
-			if c.path != result || c.Size != stamp.Size {
-				return false
-			}
-			return c.sum == "" && c.Same(stamp) || hasSum(ctx, f.abs(result), c.sum) // an edit may keep a coarse date
-		})
+	for _, e := range f.owners.byResult.find(result) {
+		unchanged := slices.ContainsFunc(f.at(result, e.made()), func(c content) bool { return file.mayHave(ctx, c) })
 		switch {
-		case unchanged && e.path == source:
+		case unchanged && f.paths.same(e.path, source):
 			return ours, ""
 		case unchanged && f.isGone(e.path):
 			found = ours
@@ -100,6 +132,20 @@ func (f *Folder) originOf(ctx context.Context, source, result string) (origin, s
 		return taken, other
 	}
 	return found, ""
+}
+
+// canMakeAgain reports whether lanjobs has made the file at the path of a result from the content that the source of an entry has now.
+func (f *Folder) canMakeAgain(ctx context.Context, e *entry, result string) bool {
+	file, err := f.fileAt(result)
+	if err != nil || e.sum == "" {
+		return false
+	}
+	isThatFile := func(c content) bool { return !c.wasAdopted() && file.has(ctx, c) }
+	madeIt := func(owner *entry) bool {
+		_, inPlace := owner.inPlace() // its source is not what the results were made from
+		return owner.sum == e.sum && !inPlace && slices.ContainsFunc(f.at(result, owner.results), isThatFile)
+	}
+	return slices.ContainsFunc(f.owners.byResult.find(result), madeIt) && file.isUnchanged()
 }
 
 func (f *Folder) isGone(path string) bool {

@@ -3,13 +3,14 @@ package folder
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/runner/files"
 	"lanjobs/task/system/bell"
 )
 
@@ -21,12 +22,21 @@ type Item struct {
 
 // Line is the work that a folder should reflect.
 type Line struct {
-	Work  string // the Digest of all that results depend on, besides their sources
-	Items []Item
+	Work string // the Digest of all that results depend on, besides their sources
+	// Unnamed is like Work, but without the names of the folders of sources and results. It may be empty.
+	Unnamed    string
+	Dirs       []string // the folders in which the search for items starts
+	Items      []Item
+	Unreadable []Item // the files and folders among the sources that could not be searched
 	// Results returns the paths of an item's results as far as they are known before the work, and whether all of them exist.
 	Results func(item string) (paths []string, complete bool)
 	// Divide, if set, chooses which of the items that run share a job.
 	Divide func(items []string) [][]string
+}
+
+func (f *Folder) expectedResults(line *Line, item Item) (paths []string, complete bool) {
+	paths, complete = line.Results(item.Name)
+	return task.Map(paths, f.rel), complete
 }
 
 // Step is what happens to one item.
@@ -53,19 +63,25 @@ func (p *Plan) With(actions ...Action) []*Step {
 
 // Plan decides what happens to each item.
 func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
-	p := &Plan{line: line}
 	f.owners = nil
-	for i, current := range f.findCurrent(ctx, line) {
-		switch item := line.Items[i]; {
-		case ctx.Err() != nil:
-			return nil, context.Cause(ctx)
-		case current:
-			p.Current++
-		default:
-			p.Steps = append(p.Steps, f.look(ctx, line, item))
-		}
+	pending := f.withoutCurrent(ctx, line.Work, line.Items)
+	if len(pending) > 0 && f.followMoves(ctx, &line, pending) {
+		pending = f.withoutCurrent(ctx, line.Work, pending)
 	}
+	p := &Plan{Current: len(line.Items) - len(pending), line: line}
+	for _, item := range pending {
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
+		p.Steps = append(p.Steps, f.look(ctx, &line, item))
+	}
+	clear(f.sources) // they were read before they had settled
 	f.separate(p)
+	f.refuseUndeliverable(p)
+	for _, item := range line.Unreadable {
+		why := "it cannot be read. Give this user access, or leave it out"
+		p.Steps = append(p.Steps, &Step{Item: item, Action: Refuse, Why: why, source: content{path: f.rel(item.Path)}})
+	}
 	if f.record.damaged > 0 && slices.ContainsFunc(p.With(Start), (*Step).inPlace) {
 		return nil, task.NewProblem(task.ErrConflict, "the record is damaged, so files may be changed in place a second time. Nothing was started.",
 			"Restore it from a backup, or run all files again: delete "+task.ShowFile(f.record.path))
@@ -74,123 +90,95 @@ func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
 	return p, context.Cause(ctx)
 }
 
-// lookers is how many files are checked at once. On a share, each check waits for the network.
-const lookers = 8
-
-// findCurrent reports for each item whether it is as the record says, with all its results. It reads no source.
-func (f *Folder) findCurrent(ctx context.Context, line Line) []bool {
-	entries := task.Map(line.Items, func(item Item) *entry { return f.record.entries[f.rel(item.Path)] })
-	current, touched := make([]bool, len(entries)), make([]bool, len(entries))
-	var all sync.WaitGroup
-	for n := range lookers {
-		all.Go(func() {
-			for i := n * len(entries) / lookers; i < (n+1)*len(entries)/lookers && ctx.Err() == nil; i++ {
-				if e := entries[i]; e != nil && e.state == stateDone && e.work == line.Work {
-					stamp, err := StampOf(line.Items[i].Path)
-					current[i] = err == nil && stamp.Same(e.Stamp)
-					touched[i] = current[i] && slices.ContainsFunc(e.results, func(r content) bool { return r.Touched == 0 || f.mark(r) != r })
-				}
-			}
-		})
-	}
-	all.Wait()
-	for i := range entries {
-		if !touched[i] {
-			continue
-		}
-		e := *entries[i]
-		e.results = task.Map(e.results, f.mark)
-		if current[i] = f.exist(ctx, e.results); current[i] {
-			f.record.put(e)
-		}
-	}
-	return current
-}
-
-// mark sets Touched of a result to a number that any change alters, or to 0 if it is missing. While that stays, it needs no closer look.
-func (f *Folder) mark(r content) content {
-	r.Touched = 0
-	if stamp, err := StampOf(f.abs(r.path)); err == nil {
-		r.Touched = stamp.Touched + stamp.Modified + stamp.Size
-	}
-	return r
-}
-
-// exist reports whether results are there. The user may have edited them, but no other line or source may have replaced them.
-func (f *Folder) exist(ctx context.Context, results []content) bool {
-	for _, r := range results {
-		if f.isGone(r.path) {
-			return false
-		}
-		replaces := func(c content) bool { return c.path == r.path && c.sum != r.sum && hasSum(ctx, f.abs(r.path), c.sum) }
-		for _, other := range f.loadOwners().byResult[r.path] {
-			if other.path != r.path && slices.ContainsFunc(other.made(), replaces) {
-				return false
-			}
-		}
-	}
-	return true
-}
-
 // look gathers the facts about an item, and decides.
-func (f *Folder) look(ctx context.Context, line Line, item Item) *Step {
-	stamp, err := StampOf(item.Path)
-	s := &Step{Item: item, Action: LeaveOut, source: content{path: f.rel(item.Path), Stamp: stamp}}
-	if f.Made(item.Path) || errors.Is(err, fs.ErrNotExist) {
+func (f *Folder) look(ctx context.Context, line *Line, item Item) *Step {
+	path := f.rel(item.Path)
+	source, err := f.sourceAt(path)
+	s := &Step{Item: item, Action: LeaveOut, source: content{path: path, Stamp: source.Stamp}}
+	if f.Made(item.Path) || isKept(path) || errors.Is(err, fs.ErrNotExist) {
 		return s
 	}
-	e := f.record.get(s.source.path)
-	onlyDateDiffers := e.sum != "" && e.Size == stamp.Size && !e.Same(stamp)
+	e := f.record.get(path)
+	onlyDateDiffers := e.sum != "" && e.Size == source.Size && !e.Same(source.Stamp)
 	if onlyDateDiffers || len(f.owners.passed) > 0 {
-		s.source.sum = SumOf(ctx, item.Path)
+		s.source.sum = source.checksum(ctx)
 	}
-	x := facts{state: e.state, sameWork: e.work == line.Work, hasJob: e.job != "", passed: slices.Contains(f.owners.passed[s.source.sum], line.Work)}
-	x.sameSource = e.Same(stamp) || e.sum != "" && e.sum == s.source.sum
-	if x.hasJob || e.state == stateFailed { // chmod may be the fix
+	x := facts{state: e.state, hasJob: e.job != ""}
+	x.sameWork = f.owners.isWorkOf(line, e.work)
+	x.passed = f.owners.hasPassed(line, s.source.sum)
+	switch {
+	case x.hasJob:
 		x.sameSource = f.isAsSent(ctx, &e)
+	case e.state == stateFailed: // any change may be the fix, even chmod
+		x.sameSource = e.Stamp == source.Stamp || e.isReplacedByResult(ctx, source)
+	default:
+		x.sameSource = e.Same(source.Stamp) || e.sum != "" && e.sum == s.source.sum
 	}
-	paths, complete := line.Results(item.Name)
-	paths = task.Map(paths, f.rel)
+	paths, complete := f.expectedResults(line, item)
 	for _, r := range e.results {
 		if x.sameWork && !slices.Contains(paths, r.path) {
 			paths = append(paths, r.path)
 		}
 	}
-	if x.complete = complete; e.state == stateDone {
+	x.complete = complete
+	if e.state == stateDone {
 		x.complete = f.exist(ctx, e.results)
 	}
 	for _, path := range paths {
 		r := f.find(ctx, e.path, path)
-		r.fresh = r.notBefore(stamp)
+		r.fresh = r.notBefore(source.Stamp)
 		x.results = append(x.results, r)
 	}
 	s.results = x.results
-	if s.Action, s.Why = decide(x, f.Force, f.RetryFailed); s.Action == Start {
-		if why := unsendable(item); why != "" {
-			s.Action, s.Why = Refuse, why
-		}
-	}
+	s.Action, s.Why = decide(x, f.Force, f.RetryFailed)
+	s.checkSendable()
 	return s
 }
 
 func (f *Folder) find(ctx context.Context, source, result string) found {
-	r := found{content: content{path: result}, dir: f.Dir}
+	r := found{content: content{path: result}, dir: f.Dir, source: source}
 	r.Stamp, _ = StampOf(f.abs(result))
 	r.origin, r.other = f.originOf(ctx, source, result)
 	return r
 }
 
-// unsendable returns why a job cannot have an item, or "". One such file must not stop the others.
-func unsendable(item Item) string {
-	if why := task.BadFileName(filepath.ToSlash(item.Name)); why != "" && !filepath.IsAbs(item.Name) {
-		return "its name " + why + ". Rename it"
+// checkSendable changes the action if a job cannot have the item. One such file must not stop the others.
+func (s *Step) checkSendable() {
+	if s.Action != Start {
+		return
 	}
-	file, err := os.Open(item.Path)
-	if err != nil {
-		return "it cannot be read: " + errors.Unwrap(err).Error()
+	if why := task.BadFileName(filepath.ToSlash(s.Name)); why != "" && !filepath.IsAbs(s.Name) {
+		s.Action, s.Why = Refuse, "its name "+why+". Rename it"
+		return
 	}
-	_ = file.Close()
-	return ""
+	switch source, err := os.Open(s.Path); {
+	case err == nil:
+		_ = source.Close()
+	case isHeldOpen(err):
+		s.Action, s.Why = Wait, "another program has it open"
+	default:
+		s.Action, s.Why = Refuse, "it cannot be read: "+errors.Unwrap(err).Error()
+	}
+}
+
+// refuseUndeliverable spares the work for results that their folder would not take.
+func (f *Folder) refuseUndeliverable(p *Plan) {
+	if f.DryRun {
+		return
+	}
+	errs := map[string]error{}
+	for _, s := range p.With(Start) {
+		for _, r := range s.results {
+			dir := filepath.Dir(f.abs(r.path))
+			if _, tried := errs[dir]; !tried {
+				errs[dir] = TryWriting(dir)
+			}
+			if isReadOnly(errs[dir]) {
+				s.Action = Refuse
+				s.Why = fmt.Sprintf("its result cannot be written into %s: %v. Make that folder writable", task.ShowFile(dir), files.Reason(errs[dir]))
+			}
+		}
+	}
 }
 
 // separate leaves out the items that are results of others, and lets only one item have each result.
@@ -198,35 +186,42 @@ func (f *Folder) separate(p *Plan) {
 	if len(p.Steps) == 0 {
 		return
 	}
-	isItem, isResult := map[string]bool{}, map[string]bool{}
-	for _, item := range p.line.Items {
-		isItem[f.rel(item.Path)] = true
-	}
+	isItem := f.itemPaths(&p.line)
+	expectedBy := newByFile[*Step](f.paths) // only the results that exist
 	for _, s := range p.Steps {
 		for _, r := range s.results {
 			if r.origin != absent && r.origin != theSource {
-				isResult[r.path] = true
+				expectedBy.add(r.path, s)
 			}
 		}
 	}
-	first := map[string]*Step{}
+	claimed := newByFile[*Step](f.paths)
 	for _, s := range p.Steps {
 		// The results of other lines count too, or two lines in one folder would feed each other for ever.
-		if slices.ContainsFunc(f.owners.byResult[s.source.path], func(e *entry) bool { return e.path != s.source.path && isItem[e.path] }) {
+		isOtherItem := func(e *entry) bool { return e.path != s.source.path && isItem[e.path] }
+		if slices.ContainsFunc(f.owners.byResult.find(s.source.path), isOtherItem) {
 			s.Action, s.Why = LeaveOut, ""
-		} else if isResult[s.source.path] {
+		} else if len(expectedBy.find(s.source.path)) > 0 {
 			s.Action, s.Why = LeaveOut, "it has the name of another item's result"
 		}
-		for _, r := range s.results {
-			shared := slices.ContainsFunc(f.record.get(s.source.path).results, func(c content) bool { return c.path == r.path })
-			switch other := first[r.path]; {
-			case s.Action != Start && s.Action != Adopt:
-			case other == nil || other == s || shared:
-				first[r.path] = s
-			default:
-				r.origin, r.other = taken, other.source.path
-				s.Action, s.Why = Refuse, r.obstacle(f.Force)
-			}
+		f.claimResults(s, claimed)
+	}
+}
+
+// claimResults refuses a step if an earlier one has claimed one of its results, unless the two have shared that result before.
+func (f *Folder) claimResults(s *Step, claimed byFile[*Step]) {
+	had := f.record.get(s.source.path).results
+	for _, r := range s.results {
+		if s.Action != Start && s.Action != Adopt {
+			return
+		}
+		others := claimed.find(r.path)
+		switch {
+		case len(others) == 0:
+			claimed.add(r.path, s)
+		case others[0] != s && len(f.at(r.path, had)) == 0:
+			r.origin, r.other = taken, others[0].source.path
+			s.Action, s.Why = Refuse, r.obstacle(f.Force)
 		}
 	}
 }
@@ -267,7 +262,9 @@ func (s *Step) checkAgain() {
 	switch stamp, err := StampOf(s.Path); {
 	case errors.Is(err, fs.ErrNotExist):
 		s.Action, s.Why = LeaveOut, ""
-	case stamp != s.source.Stamp:
+	case !stamp.Same(s.source.Stamp):
 		s.wait()
+	case stamp != s.source.Stamp && s.Action != Keep: // it was touched, so its checksum may be out of date
+		s.source = content{path: s.source.path, Stamp: stamp}
 	}
 }

@@ -54,7 +54,7 @@ func readRecord(path string) (*record, error) {
 				return nil, task.NewProblem(task.ErrConflict, path+" was written by a later version of lanjobs.", "Upgrade this machine: lanjobs help upgrade")
 			}
 		} else if e := parseLine(line); e != nil {
-			r.entries[e.key()] = e
+			r.hold(e)
 		} else {
 			r.damaged++
 		}
@@ -69,10 +69,21 @@ func (r *record) get(path string) entry {
 	return entry{content: content{path: path}, state: stateNew}
 }
 
+func (r *record) hold(e *entry) {
+	if e.isBlank() {
+		delete(r.entries, e.key())
+	} else {
+		r.entries[e.key()] = e
+	}
+}
+
 func (r *record) put(e entry) {
-	r.entries[e.key()] = &e
+	r.hold(&e)
 	r.unsaved = append(r.unsaved, &e)
 }
+
+// remove forgets a source.
+func (r *record) remove(path string) { r.put(entry{content: content{path: path}, state: stateNew}) }
 
 // save makes all entries survive a power cut. It rewrites the file when a third of its lines are outdated.
 func (r *record) save() (err error) {
@@ -95,6 +106,7 @@ func (r *record) save() (err error) {
 func (r *record) rewrite() error {
 	all := task.Map(slices.Sorted(maps.Keys(r.entries)), func(key string) *entry { return r.entries[key] })
 	if err := writeEntries(r.path+".new", os.O_CREATE|os.O_TRUNC, fmt.Sprint(header, version, "\n"), all); err != nil {
+		_ = os.Remove(r.path + ".new") // the disk may be full
 		return err
 	}
 	if err := os.Rename(r.path+".new", r.path); err != nil {

@@ -7,63 +7,68 @@ import (
 	"maps"
 	"slices"
 
+	"lanjobs/cli/exit"
 	"lanjobs/task"
 )
 
 // Runner does the work.
 type Runner interface {
+	// MaxBytes returns how large the sources of one job may be together, if it is for some of these items.
+	MaxBytes(ctx context.Context, items []string) int64
 	// Submit starts a job for some items. work is Line.Work as it is now.
 	Submit(ctx context.Context, items []string) (job task.JobID, work string, err error)
 	// Collect hands the results and failures of a job to d, until the job has ended. For the job of an earlier run, it is no error if the job
-	// or its results are gone.
+	// or its results are gone. Results that were postponed are no error either.
 	Collect(ctx context.Context, job task.JobID, d *Delivery) error
 	// Cancel stops a job whose results are out of date, if it still runs.
 	Cancel(ctx context.Context, job task.JobID)
 }
 
-// Summary counts the files of a folder after a run.
-type Summary struct {
-	Done        int // up to date
-	Made        int // those of Done whose results this run has delivered
-	Waiting     int // left for a later run
-	Failed      int
-	NewlyFailed int // those of Failed that this run has reported
-	Jobs        int // started or continued
-
-	SourceBytes, ResultBytes int64 // of the files of Made
-}
-
-// Idle reports whether the run had nothing to do and nothing to report.
-func (s Summary) Idle() bool { return s.Jobs == 0 && s.NewlyFailed == 0 }
-
 // pass is one run over a folder.
 type pass struct {
 	*Folder
-	runner Runner
-	jobs   int
-	made   map[string]bool
-	failed map[string]string // the failures to report, by source
+	runner      Runner
+	jobs        int
+	kept        int               // files that it has moved to ReplacedDir
+	made        map[string]bool   // by source
+	undelivered map[string]bool   // the sources whose results wait in their jobs
+	failed      map[string]string // the failures to report, by source
 }
 
 // Run carries out a plan, in jobs of at most perJob items. The summary is valid also with an error. A failed item is no error.
 func (f *Folder) Run(ctx context.Context, p *Plan, runner Runner, perJob int) (Summary, error) {
-	r := &pass{Folder: f, runner: runner, made: map[string]bool{}, failed: map[string]string{}}
+	r := &pass{Folder: f, runner: runner, made: map[string]bool{}, undelivered: map[string]bool{}, failed: map[string]string{}}
 	err := r.continueJobs(ctx, p)
 	if err == nil {
-		r.note(p)
+		r.note(ctx, p)
 		err = cmp.Or(f.save(), context.Cause(ctx))
 	}
 	steps := p.With(Start)
 	jobs := p.line.jobs(steps, perJob)
-	if len(jobs) > 1 {
+	if len(jobs) > 1 && err == nil {
 		f.Say("lanjobs: %d files run in %d jobs, one after the other.", len(steps), len(jobs))
 	}
 	for _, some := range jobs {
 		if err == nil {
-			err = r.start(ctx, some)
+			err = r.startAll(ctx, some)
 		}
 	}
 	return r.report(p), err
+}
+
+// Expire deletes the replaced files that have been kept for KeepFor, and says so.
+func (f *Folder) Expire() {
+	if f.KeepFor == nil {
+		return
+	}
+	replaced := f.Replaced()
+	deleted, err := replaced.Expire(*f.KeepFor)
+	if deleted.Files > 0 {
+		f.Say("lanjobs: --keep-replaced has deleted %s from %s", deleted, task.ShowFile(replaced.Path()))
+	}
+	if err != nil {
+		f.Say("lanjobs: note: --keep-replaced cannot delete all expired files: %v", err)
+	}
 }
 
 // jobs divides the steps that run into jobs.
@@ -110,27 +115,69 @@ func (r *pass) continueJobs(ctx context.Context, p *Plan) error {
 }
 
 // note records the decisions that need no job.
-func (r *pass) note(p *Plan) {
+func (r *pass) note(ctx context.Context, p *Plan) {
+	r.noteWork(&p.line)
+	left := r.readAhead
 	for _, s := range p.With(Keep, Adopt, Refuse) {
 		e := r.record.get(s.source.path)
-		if s.Action == Refuse {
-			note := Digest(fmt.Sprint(s.Why, s.source.Size, s.source.Modified, p.line.Work))
-			if e.note != note || r.RetryFailed {
-				r.failed[e.path], e.note = s.Why, note
-				r.record.put(e)
-			}
+		switch s.Action {
+		case Refuse:
+			r.failOnce(e, s.Why, fmt.Sprint(s.source.Size, s.source.Modified, p.line.Work))
 			continue
+		case Adopt:
+			r.adopt(ctx, &e, s, &left)
+		default:
+			r.confirm(&e, s, &p.line)
 		}
-		e.content, e.state, e.work, e.job, e.note = s.source, stateDone, p.line.Work, "", ""
-		if passed := r.owners.passed[e.sum]; s.Action == Adopt {
-			e.results = task.Map(s.results, func(there found) content { return r.mark(there.content) })
-			s.results = nil // a whole library may be adopted at once
-		} else if slices.Contains(passed, e.work) {
-			e.results = slices.DeleteFunc(slices.Clone(e.results), func(c content) bool { return c.path == e.path || r.isGone(c.path) })
-			e.results, e.passed = append(e.results, e.content), sortedSet(passed)
-		}
+		e.state, e.work, e.job, e.note = stateDone, p.line.Work, "", ""
 		r.record.put(e)
 	}
+}
+
+// noteWork lets a later run know the work of this one under other names of its folders.
+func (r *pass) noteWork(line *Line) {
+	e := entry{content: content{path: line.Work}, state: stateWork, note: line.Unnamed}
+	if old := r.record.entries[e.key()]; line.Unnamed != "" && (old == nil || old.note != e.note) {
+		r.record.put(e)
+	}
+}
+
+// failOnce reports a failure that needs no job to be found. A scheduled run does so again only if the reason or the circumstances are new.
+func (r *pass) failOnce(e entry, why, circumstances string) {
+	note := Digest(why + circumstances)
+	if e.note == note && !r.RetryFailed {
+		return
+	}
+	r.failed[e.path] = why
+	e.note = note
+	r.record.put(e)
+}
+
+// adopt makes the files that a step has found the results of an entry.
+func (r *pass) adopt(ctx context.Context, e *entry, s *Step, left *readAhead) {
+	e.content = s.source
+	if e.sum == "" {
+		e.sum = left.sumOf(ctx, s.Path, e.Size)
+	}
+	e.results = task.Map(s.results, func(there found) content {
+		if there.Modified != 0 { // see wasAdopted
+			there.sum = left.sumOf(ctx, r.abs(there.path), there.Size)
+		}
+		return r.mark(there.content)
+	})
+	s.results = nil // a whole library may be adopted at once
+}
+
+// confirm gives an entry the present stamp of a source whose results are up to date.
+func (r *pass) confirm(e *entry, s *Step, line *Line) {
+	if !r.owners.hasPassed(line, s.source.sum) {
+		e.Stamp = s.source.Stamp
+		return
+	}
+	e.content = s.source
+	e.results = slices.DeleteFunc(slices.Clone(e.results), func(c content) bool { return c.path == e.path || r.isGone(c.path) })
+	e.results = append(e.results, e.content)
+	e.passed = sortedSet(r.owners.passed[e.sum])
 }
 
 func sortedSet(lists ...[]string) []string {
@@ -141,93 +188,122 @@ func sortedSet(lists ...[]string) []string {
 func stillReady(steps []*Step) []*Step {
 	for _, s := range steps {
 		s.checkAgain()
+		s.checkSendable()
 	}
 	return (&Plan{Steps: steps}).With(Start)
 }
 
-// start runs one job.
-func (r *pass) start(ctx context.Context, steps []*Step) error {
-	if steps = stillReady(steps); len(steps) == 0 {
+func namesOf(steps []*Step) []string { return task.Map(steps, func(s *Step) string { return s.Name }) }
+
+// startAll runs some steps in one job, or in several if their sources are too large for one.
+func (r *pass) startAll(ctx context.Context, steps []*Step) error {
+	steps = r.readyAmong(steps)
+	if len(steps) == 0 {
 		return nil
 	}
-	job, work, err := r.runner.Submit(ctx, task.Map(steps, func(s *Step) string { return s.Name }))
-	if err != nil {
-		if rest := stillReady(steps); len(rest) < len(steps) && ctx.Err() == nil { // a source has changed during its upload
-			return r.start(ctx, rest)
+	maxBytes := r.runner.MaxBytes(ctx, namesOf(steps))
+	for len(steps) > 0 {
+		n, left := 1, maxBytes-steps[0].source.Size
+		for ; n < len(steps) && steps[n].source.Size <= left; n++ {
+			left -= steps[n].source.Size
 		}
-		return err
+		if err := r.start(ctx, steps[:n]); err != nil {
+			return err
+		}
+		steps = r.readyAmong(steps[n:])
 	}
+	return nil
+}
+
+// readyAmong is stillReady, and reports the steps that have been refused.
+func (r *pass) readyAmong(steps []*Step) []*Step {
+	ready := stillReady(steps)
 	for _, s := range steps {
-		old := r.record.get(s.source.path)
-		e := entry{content: content{path: old.path, Stamp: s.source.Stamp}, state: stateSent, work: work, job: job, former: old.made()}
-		if passed := r.owners.passed[s.source.sum]; len(passed) > 0 { // this must outlast a job that fails
-			e.results, e.passed = []content{s.source}, sortedSet(passed)
+		if s.Action == Refuse {
+			r.failed[s.source.path] = s.Why
 		}
+	}
+	return ready
+}
+
+// start runs one job.
+func (r *pass) start(ctx context.Context, steps []*Step) error {
+	left := r.readAhead
+	sent := task.Map(steps, func(s *Step) entry { return r.toSend(ctx, s, &left) })
+	job, work, err := r.runner.Submit(ctx, namesOf(steps))
+	if err != nil {
+		return r.startRest(ctx, steps, err)
+	}
+	for _, e := range sent {
+		e.work, e.job = work, job
 		r.record.put(e)
 		delete(r.failed, e.path)
 	}
 	if err := r.save(); err != nil {
+		r.runner.Cancel(ctx, job) // no run would know that it awaits these results
 		return err
 	}
 	return r.collect(ctx, job, steps)
 }
 
+// startRest tries a job again without the sources that have changed during its upload. If none has, it returns the error of the submit.
+func (r *pass) startRest(ctx context.Context, steps []*Step, err error) error {
+	rest := r.readyAmong(steps)
+	switch {
+	case len(rest) == len(steps) || ctx.Err() != nil:
+		return err
+	case len(rest) == 0:
+		return nil
+	}
+	return r.start(ctx, rest)
+}
+
+// toSend returns the entry of a step whose job is about to start. Its checksum tells later whether a source that was touched has changed.
+func (r *pass) toSend(ctx context.Context, s *Step, left *readAhead) entry {
+	e := r.record.get(s.source.path)
+	sum := left.sumOf(ctx, s.Path, s.source.Size)
+	switch {
+	case sum != "":
+	case s.source.sum != "":
+		sum = s.source.sum
+	case s.inPlace():
+		sum = SumOf(ctx, s.Path)
+	case e.Same(s.source.Stamp):
+		sum = e.sum // Expect checks it
+	}
+	if _, inPlace := e.inPlace(); inPlace || sum != e.sum || slices.ContainsFunc(e.results, content.wasAdopted) {
+		e.forgetContent()
+	}
+	e.content = content{path: e.path, Stamp: s.source.Stamp, sum: sum}
+	e.state, e.note, e.passed = stateSent, "", nil
+	if passed := r.owners.passed[sum]; len(passed) > 0 { // this must outlast a job that fails
+		e.former, e.results = e.made(), []content{e.content}
+		e.passed = sortedSet(passed)
+	}
+	return e
+}
+
 func (r *pass) collect(ctx context.Context, job task.JobID, steps []*Step) error {
 	r.jobs++
-	d := &Delivery{pass: r, steps: map[string]*Step{}, expected: map[string]bool{}}
+	d := &Delivery{pass: r, steps: map[string]*Step{}, expected: map[string]*expectation{}, postponed: map[string]error{}}
 	for _, s := range steps {
 		d.steps[s.Name] = s
 	}
-	err := cmp.Or(r.runner.Collect(ctx, job, d), context.Cause(ctx))
-	for _, s := range steps {
-		if e := r.record.get(s.source.path); err == nil && e.job != "" {
-			e.job = ""
-			r.record.put(e)
-		}
+	if err := cmp.Or(r.runner.Collect(ctx, job, d), context.Cause(ctx)); err != nil {
+		return err
 	}
-	return cmp.Or(err, r.save())
+	full := d.finish(steps)
+	saveErr := r.save()
+	if full != nil { // further jobs would fill the disks of the cluster too
+		return &exit.Error{Code: exit.Bad, Detail: "the disk of " + task.ShowFile(r.Dir) + " is full. The cluster keeps the results that are ready.", Hint: r.roomHint()}
+	}
+	return saveErr
 }
 
-// shownFiles is how many files of each kind a run names.
-const shownFiles = 20
-
-// report counts the items, and names those that are not done.
-func (r *pass) report(p *Plan) Summary {
-	sum := Summary{Done: p.Current, Made: len(r.made), Jobs: r.jobs}
-	for path := range r.made {
-		e := r.record.get(path)
-		sum.SourceBytes += e.Size
-		for _, result := range e.results {
-			sum.ResultBytes += result.Size
-		}
+func (r *pass) roomHint() string {
+	hint := "Make room, and run the command again: it fetches them, and does the rest."
+	if kept := r.Replaced().Count(); kept.Files > 0 {
+		hint += fmt.Sprintf(" %s has %s.", task.ShowFile(r.Replaced().Path()), kept)
 	}
-	named := map[string]int{}
-	name := func(s *Step, verb, why string) {
-		if named[verb]++; named[verb] <= shownFiles {
-			r.Say("lanjobs: %s %s: %s.", task.ShowFile(s.Name), verb, why)
-		} else if named[verb] == shownFiles+1 {
-			r.Say("lanjobs: there are more such files. To list all, add --dry-run")
-		}
-	}
-	for _, s := range p.Steps {
-		switch why, isNew := r.failed[s.source.path]; {
-		case s.Action == LeaveOut && s.Why != "":
-			name(s, "is left out", s.Why)
-		case s.Action == LeaveOut:
-		case s.Action == Wait:
-			sum.Waiting++
-			name(s, "waits for the next run", s.Why)
-		case isNew:
-			sum.Failed++
-			sum.NewlyFailed++
-			name(s, "failed", why)
-		case s.Action == Skip, s.Action == Refuse:
-			sum.Failed++
-		case s.Action == Keep, s.Action == Adopt, r.made[s.source.path]:
-			sum.Done++
-		default:
-			sum.Waiting++
-		}
-	}
-	return sum
+	return hint
 }

@@ -16,23 +16,26 @@ const dateStep = 2 * time.Second
 type Stamp struct {
 	Size     int64
 	Modified int64 // nanoseconds since 1970
-	// Touched is the time of the last change of any kind, which no program can set back. It is 0 on Windows. A restored backup changes it
-	// too, so it never outdates a result that has arrived.
+	// Touched is the time of the last change of any kind, which no program can set back. It is 0 on Windows. chmod, a new link or an
+	// attribute changes it too, so it is only a reason to compare the content.
 	Touched int64
 }
 
 // Same reports whether size and date are equal.
 func (s Stamp) Same(other Stamp) bool { return s.Size == other.Size && s.Modified == other.Modified }
 
-// notBefore reports whether a result is as new as its source. Its disk may have rounded down a date that it took from the source.
-func (s Stamp) notBefore(source Stamp) bool {
+// dateStep returns the coarsest step to which a disk may have rounded the date.
+func (s Stamp) dateStep() time.Duration {
 	for _, step := range []time.Duration{dateStep, time.Second, 10 * time.Millisecond, time.Microsecond, 100} {
 		if s.Modified%int64(step) == 0 {
-			return s.Modified+int64(step) > source.Modified
+			return step
 		}
 	}
-	return s.Modified >= source.Modified
+	return time.Nanosecond
 }
+
+// notBefore reports whether a result is as new as its source. Its disk may have rounded down a date that it took from the source.
+func (s Stamp) notBefore(source Stamp) bool { return s.Modified+int64(s.dateStep()) > source.Modified }
 
 // SumOf returns the checksum of a file, or "" if it cannot be read.
 func SumOf(ctx context.Context, path string) task.Sum {

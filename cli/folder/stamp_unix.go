@@ -3,11 +3,28 @@
 package folder
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
 )
+
+const (
+	errOtherDisk = unix.EXDEV // of a rename from one disk to another
+	errFull      = unix.ENOSPC
+)
+
+// IsFull reports whether an error means that a disk has no room left for this user.
+func IsFull(err error) bool { return errors.Is(err, errFull) || errors.Is(err, unix.EDQUOT) }
+
+// isReadOnly reports whether an error means that this user may not write somewhere.
+func isReadOnly(err error) bool {
+	return errors.Is(err, os.ErrPermission) || errors.Is(err, unix.EROFS)
+}
+
+// isHeldOpen reports false: no program can keep others from reading a file.
+func isHeldOpen(error) bool { return false }
 
 func stat(path string) (st unix.Stat_t, err error) {
 	for {

@@ -4,8 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"maps"
+	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,18 +23,29 @@ type world struct {
 	task.Clock
 	t       *testing.T
 	cfg     Config
+	in      string // the folder of the sources; at first that of the results
 	work    string
 	results []string // with % for the stem of a source
 	jobs    map[task.JobID]*fakeJob
 	started int   // items
 	writes  int64 // each write gets another date
 	said    strings.Builder
+	now     time.Time
 	// seesWriters turns on the search for open files, which is slow.
 	seesWriters bool
 	// between is called between any two steps of a job. An error ends the run.
 	between func() error
 	asleep  func()
 	placed  func(name, text string)
+	// refuses returns why a result cannot be written, or nil.
+	refuses     func(name string) error
+	maxBytes    int64
+	afterChange func() // of a file
+	// large makes all files count as too large to be read only for their checksums.
+	large   bool
+	unnamed string
+	// resultsInDir puts results into cfg.Dir also if their names are those of sources.
+	resultsInDir bool
 }
 
 type fakeJob struct {
@@ -41,8 +56,9 @@ type fakeJob struct {
 
 func newWorld(t *testing.T, results ...string) *world {
 	w := &world{t: t, work: "w", results: results, jobs: map[task.JobID]*fakeJob{},
-		between: func() error { return nil }, asleep: func() {}, placed: func(_, _ string) {}}
-	w.cfg = Config{Dir: t.TempDir(), Clock: w, Say: func(format string, args ...any) { fmt.Fprintf(&w.said, format+"\n", args...) }}
+		between: func() error { return nil }, asleep: func() {}, placed: func(_, _ string) {},
+		refuses: func(string) error { return nil }, afterChange: func() {}, maxBytes: math.MaxInt64, in: t.TempDir(), now: time.Now()}
+	w.cfg = Config{Dir: w.in, Memory: t.TempDir(), Clock: w, Say: func(format string, args ...any) { fmt.Fprintf(&w.said, format+"\n", args...) }}
 	return w
 }
 
@@ -51,6 +67,8 @@ func (w *world) After(time.Duration) <-chan time.Time {
 	return time.After(0)
 }
 
+func (w *world) Wall() time.Time { return w.now }
+
 func (w *world) must(err error) {
 	w.t.Helper()
 	if err != nil {
@@ -58,7 +76,53 @@ func (w *world) must(err error) {
 	}
 }
 
-func (w *world) path(name string) string { return filepath.Join(w.cfg.Dir, name) }
+// path returns where a source is, or any other file of the results.
+func (w *world) path(name string) string {
+	if strings.HasSuffix(name, ".src") && !strings.HasPrefix(name, ReplacedDir) {
+		return filepath.Join(w.in, name)
+	}
+	return filepath.Join(w.cfg.Dir, name)
+}
+
+func (w *world) resultPath(name string) string {
+	if w.resultsInDir {
+		return filepath.Join(w.cfg.Dir, name)
+	}
+	return w.path(name)
+}
+
+// apart gives the sources and the results a folder each, and returns the one that has both.
+func (w *world) apart() string {
+	top := w.in
+	w.in, w.cfg.Dir = filepath.Join(top, "in"), filepath.Join(top, "out")
+	w.must(errors.Join(os.Mkdir(w.in, 0o777), os.Mkdir(w.cfg.Dir, 0o777)))
+	return top
+}
+
+// contentsIn returns the text of each file in and below a folder, by its path there. It leaves out the records.
+func contentsIn(dir string) map[string]string {
+	all := map[string]string{}
+	_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
+		if err == nil && e.Name() == RecordDir {
+			return fs.SkipDir
+		}
+		if err == nil && e.Type().IsRegular() {
+			text, _ := os.ReadFile(filepath.Join(dir, name))
+			all[name] = string(text)
+		}
+		return nil
+	})
+	return all
+}
+
+// wantKept checks the texts of all files in ReplacedDir.
+func (w *world) wantKept(want ...string) {
+	w.t.Helper()
+	got := slices.Sorted(maps.Values(contentsIn(w.path(ReplacedDir))))
+	if !slices.Equal(got, want) {
+		w.t.Fatalf("%q are kept, want %q\n%s", got, want, &w.said)
+	}
+}
 
 func (w *world) recordName() string { return RecordDir + "/" + Digest(w.cfg.Key) + recordSuffix }
 
@@ -73,7 +137,15 @@ func (w *world) write(name, text string) {
 }
 
 func (w *world) writeAt(name, text string, date time.Time) {
-	w.must(errors.Join(os.WriteFile(w.path(name), []byte(text), 0o666), os.Chtimes(w.path(name), date, date)))
+	next := w.path(name) + ".saving" // as editors and downloads do, so that hard links keep their content
+	w.must(errors.Join(os.WriteFile(next, []byte(text), 0o666), os.Chtimes(next, date, date), os.Rename(next, w.path(name))))
+	w.afterChange()
+}
+
+// remove deletes a file, if there is one.
+func (w *world) remove(name string) {
+	w.must(os.RemoveAll(w.path(name)))
+	w.afterChange()
 }
 
 func (w *world) resultsOf(item string) []string {
@@ -84,17 +156,26 @@ func (w *world) resultsOf(item string) []string {
 // sync is one run over the files *.src.
 func (w *world) sync() (Summary, error) {
 	f, err := Open(w.t.Context(), w.cfg)
-	w.must(err)
+	if err != nil {
+		return Summary{}, err
+	}
 	defer f.Close()
+	if err := f.CheckMounted(w.in); err != nil {
+		return Summary{}, err
+	}
+	f.Expire()
+	if w.large {
+		f.readAhead = 0
+	}
 	if !w.seesWriters {
 		f.writing = func() map[string]bool { return nil }
 	}
-	line := Line{Work: w.work, Results: func(item string) ([]string, bool) {
+	line := Line{Work: w.work, Unnamed: w.unnamed, Dirs: []string{w.in}, Results: func(item string) ([]string, bool) {
 		complete := true
 		for _, name := range w.resultsOf(item) {
 			complete = complete && w.read(name) != ""
 		}
-		return task.Map(w.resultsOf(item), w.path), complete
+		return task.Map(w.resultsOf(item), w.resultPath), complete
 	}}
 	paths, _ := filepath.Glob(w.path("*.src"))
 	line.Items = task.Map(paths, func(path string) Item { return Item{filepath.Base(path), path} })
@@ -106,9 +187,9 @@ func (w *world) sync() (Summary, error) {
 func (w *world) wantRun(want Summary) {
 	w.t.Helper()
 	got, err := w.sync()
-	got.SourceBytes, got.ResultBytes = 0, 0
+	got.SourceBytes, got.ResultBytes, got.Replaced = 0, 0, Amount{}
 	if got != want || err != nil {
-		w.t.Fatalf("got %+v, want %+v: %v\n%s", got, want, err, &w.said)
+		w.t.Fatalf("got %+v, want %+v: %v\n%s%s", got, want, err, &w.said, w.read(w.recordName()))
 	}
 }
 
@@ -118,6 +199,8 @@ func (w *world) wantFile(name, want string) {
 		w.t.Fatalf("%s has %q, want %q\n%s%s", name, got, want, &w.said, w.read(w.recordName()))
 	}
 }
+
+func (w *world) MaxBytes(context.Context, []string) int64 { return w.maxBytes }
 
 func (w *world) Submit(_ context.Context, items []string) (task.JobID, string, error) {
 	w.started += len(items)
@@ -148,17 +231,38 @@ func (w *world) Collect(ctx context.Context, id task.JobID, d *Delivery) (err er
 			continue
 		}
 		text := j.work + "(" + j.read[item] + ")"
-		result := func(name string) Result { return Result{w.path(name), int64(len(text)), filestore.SumOfText(text)} }
-		step(func() { w.must(d.Expect(ctx, map[string][]Result{item: task.Map(w.resultsOf(item), result)})) })
-		for _, name := range w.resultsOf(item) {
-			step(func() {
-				if w.read(name) != text && d.Admit(ctx, item, result(name)) {
-					w.placed(name, text)
-					w.write(name, text)
-				}
-			})
+		result := func(name string) Result {
+			return Result{w.resultPath(name), int64(len(text)), filestore.SumOfText(text)}
 		}
-		step(func() { w.must(d.Arrived([]string{item})) })
+		step(func() { w.must(d.Expect(ctx, map[string][]Result{item: task.Map(w.resultsOf(item), result)})) })
+		complete := true
+		for _, name := range w.resultsOf(item) {
+			step(func() { complete = w.deliver(ctx, d, item, result(name), text) && complete })
+		}
+		if complete {
+			step(func() { w.must(d.Arrived([]string{item})) })
+		}
 	}
 	return err
+}
+
+// deliver does what package transfer does with a result, and reports whether it is in the folder now.
+func (w *world) deliver(ctx context.Context, d *Delivery, item string, result Result, text string) bool {
+	name := filepath.Base(result.Path)
+	if w.read(name) == text {
+		return d.Awaits(item)
+	}
+	admitted, err := false, w.refuses(name)
+	if err == nil {
+		admitted, err = d.Admit(ctx, item, result)
+		w.afterChange()
+	}
+	if err != nil {
+		d.Postpone(item, err)
+	}
+	if admitted {
+		w.placed(name, text)
+		w.write(name, text)
+	}
+	return admitted
 }

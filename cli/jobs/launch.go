@@ -9,6 +9,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/folder"
+	"lanjobs/cli/run"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	taskclient "lanjobs/task/client"
@@ -120,14 +121,22 @@ func (l *launcher) retriesFailed(ctx context.Context, c *command.Call) bool {
 	return err == nil && slices.ContainsFunc(s.Runs, func(r apitype.RunView) bool { return r.ID == l.parent.Job && r.Manual })
 }
 
+// givenName returns the --name of a scheduled command, or "". The arguments of its launcher lack that flag, because it names the schedule.
+func (l *launcher) givenName(c *command.Call) string {
+	if l == nil || !c.Dash || run.LineOf(c).HasNamed(l.schedule) {
+		return ""
+	}
+	return l.schedule
+}
+
 // notePlan stores the counts of a folder before its work.
-func (l *launcher) notePlan(ctx context.Context, p *folder.Plan) {
+func (l *launcher) notePlan(ctx context.Context, f *folder.Folder, p *folder.Plan) {
 	if l == nil {
 		return
 	}
 	if due := len(p.With(folder.Start, folder.Continue)); due > 0 {
 		l.count(ctx, task.FileCounts{Done: p.Current + len(p.With(folder.Keep, folder.Adopt)), Waiting: due + len(p.With(folder.Wait)),
-			Failed: len(p.With(folder.Skip, folder.Refuse))})
+			Failed: len(p.With(folder.Skip, folder.Refuse))}, f.Replaced().Count())
 	}
 }
 
@@ -139,11 +148,12 @@ func (l *launcher) noteSummary(ctx context.Context, sum folder.Summary) {
 	if sum.Made > 0 { // the run is not idle, even if these results come from the job of another run
 		_, _ = l.task.StatePut(ctx, task.ChildKey, nil, new(uint64(0)))
 	}
-	l.count(ctx, task.FileCounts{Done: sum.Done, Waiting: sum.Waiting, Failed: sum.Failed})
+	l.count(ctx, task.FileCounts{Done: sum.Done, Waiting: sum.Waiting, Failed: sum.Failed}, sum.Replaced)
 }
 
 // count stores the counts that schedule show prints.
-func (l *launcher) count(ctx context.Context, n task.FileCounts) {
+func (l *launcher) count(ctx context.Context, n task.FileCounts, replaced folder.Amount) {
+	n.Replaced, n.ReplacedBytes = replaced.Files, replaced.Bytes
 	if text, err := json.Marshal(n); err == nil {
 		_, _ = l.task.StatePut(ctx, task.CountsKey, text, nil) // the work matters more than its display
 	}

@@ -5,9 +5,10 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math"
 	"os"
+	"path"
 	"path/filepath"
+	"strings"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/folder"
@@ -26,12 +27,9 @@ type library struct {
 	dir, into string // the folders in which the names of videos and of results start
 	names     []string
 	videos    map[string]recipe.Video
-	jobBytes  int64 // see recipe.Rounds
+	closed    []string // see recipe.Findings
 	oneJob    bool
 }
-
-// uploadBytes is how many bytes of short videos a job gets from a login, which must upload them to a data disk.
-const uploadBytes = 1e9
 
 // libraryDir returns the folder that a line gives to the recipe video, or "".
 func (o *operands) libraryDir(c *command.Call) string {
@@ -67,11 +65,7 @@ func readLibrary(c *command.Call, given *operands, set map[string]string, fetche
 	if err != nil {
 		return nil, err
 	}
-	l := &library{dir: filepath.Dir(source), into: cmp.Or(into, run.Into(c)), videos: map[string]recipe.Video{}, jobBytes: math.MaxInt64,
-		oneJob: c.Flags.Bool("upload")}
-	if c.Reach.UsesLogin() {
-		l.jobBytes = uploadBytes
-	}
+	l := &library{dir: filepath.Dir(source), into: cmp.Or(into, run.Into(c)), videos: map[string]recipe.Video{}, oneJob: c.Flags.Bool("upload")}
 	name, _ := filepath.Rel(l.dir, source) // it is "." for a whole drive
 	var faults []task.Fault
 	if l.Library, faults = recipe.NewLibrary(name, values, set); faults != nil {
@@ -87,13 +81,11 @@ func readLibrary(c *command.Call, given *operands, set map[string]string, fetche
 }
 
 func (l *library) isOutput(dir string) bool {
-	a, errA := os.Stat(filepath.Join(l.dir, dir))
-	b, errB := os.Stat(l.Dir())
-	return errA == nil && errB == nil && os.SameFile(a, b)
+	return folder.SameFile(filepath.Join(l.dir, dir), l.Dir())
 }
 
 func (l *library) list(c *command.Call) error {
-	videos, notes, err := recipe.FindVideos(os.DirFS(l.dir), l.Input, func(dir string) bool {
+	found, err := l.FindVideos(os.DirFS(l.dir), func(dir string) bool {
 		if l.isOutput(dir) {
 			return true
 		}
@@ -103,12 +95,14 @@ func (l *library) list(c *command.Call) error {
 		}
 		return converted
 	})
-	for _, note := range notes {
+	for _, note := range found.Notes {
 		c.Screen.Say("lanjobs: %s", note)
 	}
-	for _, v := range videos {
-		l.names, l.videos[v.Name] = append(l.names, v.Name), v
+	for _, v := range found.Videos {
+		l.names = append(l.names, v.Name)
+		l.videos[v.Name] = v
 	}
+	l.closed = found.Closed
 	return err
 }
 
@@ -128,6 +122,10 @@ func libraryJob(c *command.Call, given *operands, set map[string]string) (*task.
 	if err != nil {
 		return nil, err
 	}
+	if len(l.closed) > 0 { // nobody reads the summary of this job
+		return nil, c.Usage("%s cannot be read, and may have videos. Give this user access, or add exclude=%s", task.ShowFile(l.closed[0]),
+			task.ShowFile(filepath.Base(l.closed[0])))
+	}
 	if len(l.names) == 0 {
 		return nil, c.Usage("%s has no videos.", task.ShowFile(l.Input))
 	}
@@ -144,7 +142,7 @@ func librarySeries(c *command.Call, given *operands, set map[string]string) (*ru
 		return nil, err
 	}
 	s := &run.Series{Collection: l, Into: l.into, Outline: l.job([]recipe.Video{{File: task.File{Name: jobfile.StandIn}}})}
-	s.Files, s.Patterns = l.names, []string{glob.Escape(l.Input) + "/**"}
+	s.Survey = jobfile.Survey{Patterns: []string{glob.Escape(l.Input) + "/**"}, Files: l.names, Closed: l.closed}
 	s.Load = func(names []string) (*task.Spec, error) {
 		videos := l.find(names)
 		for i, v := range videos { // a copy may have ended since the list was made
@@ -184,6 +182,11 @@ func (l *library) Results(name string) (paths []string, complete bool) {
 	return paths[:1], false
 }
 
+// ResultName implements run.Collection.
+func (l *library) ResultName(job *task.Spec, name string) string {
+	return path.Join(l.Output, strings.TrimPrefix(name, recipe.OutputOf(job)+"/"))
+}
+
 // Divide implements run.Collection.
 func (l *library) Divide(names []string) (jobs [][]string) {
 	videos := l.find(names)
@@ -194,7 +197,7 @@ func (l *library) Divide(names []string) (jobs [][]string) {
 	if l.oneJob { // this machine may go to sleep
 		return [][]string{names}
 	}
-	for _, round := range recipe.Rounds(videos, l.jobBytes) {
+	for _, round := range recipe.Rounds(videos) {
 		jobs = append(jobs, task.Map(round, func(v recipe.Video) string { return v.Name }))
 	}
 	return jobs
@@ -204,7 +207,7 @@ func (l *library) Divide(names []string) (jobs [][]string) {
 func (l *library) Summary(sum folder.Summary) string {
 	rest := screen.Optional(", %d failed", sum.Failed) + screen.Optional(", %d waiting", sum.Waiting) + screen.Optional(", %d up to date", sum.Done-sum.Made)
 	switch {
-	case len(l.names) == 0:
+	case len(l.names)+len(l.closed) == 0:
 		return "nothing to do: " + task.ShowFile(l.Input) + " has no videos"
 	case sum.Made == 0:
 		return "no video was converted" + rest

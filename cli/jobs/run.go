@@ -42,6 +42,7 @@ func runRun(ctx context.Context, c *command.Call) error {
 	if syncs(ctx, c) {
 		return runSync(ctx, c)
 	}
+	c.NoEffect(withoutSync, "keep-replaced")
 	spec, err := runSpec(ctx, c)
 	if errors.Is(err, run.ErrNothingLeft) {
 		return nil
@@ -63,6 +64,9 @@ func runRun(ctx context.Context, c *command.Call) error {
 	}
 	return withNode(ctx, c, func(ctx context.Context, embedded bool) error { return runJob(ctx, c, spec, embedded) })
 }
+
+// withoutSync is why --keep-replaced does nothing on most lines.
+const withoutSync = "without --sync or a folder of videos"
 
 // withNode calls work when c.API leads to a node. That runs in this process if there is no other, or with --local.
 func withNode(ctx context.Context, c *command.Call, work func(ctx context.Context, embedded bool) error) error {

@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
+	"lanjobs/cli/folder"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
@@ -104,6 +105,7 @@ func scheduleAnswer(c *command.Call, s *apitype.ScheduleView) screen.Answer {
 	a.Fact("machine", s.Machine)
 	a.Fact("folder", s.Folder)
 	a.Fact("files", filesText(s))
+	a.Fact("replaced", replacedText(s.Files))
 	a.Fact("when", s.When)
 	a.Fact("overlap", fmt.Sprintf("%s: %s", s.Schedule.Overlap, overlapWords[s.Schedule.Overlap]))
 	missed := string(s.Schedule.Missed)
@@ -165,6 +167,13 @@ func filesText(s *apitype.ScheduleView) string {
 		text += "; to try those again: lanjobs schedule trigger " + s.Name
 	}
 	return text
+}
+
+func replacedText(n *task.FileCounts) string {
+	if n == nil || n.Replaced == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s kept in %s beside the results", folder.Amount{Files: n.Replaced, Bytes: n.ReplacedBytes}, folder.ReplacedDir)
 }
 
 func removeSchedule(ctx context.Context, c *command.Call, s *apitype.ScheduleView) (*apitype.ScheduleView, string, error) {

@@ -73,6 +73,7 @@ func tryLine(ctx context.Context, c *command.Call) error {
 // outlineOf returns the job of a line, in which a stand-in may replace the items.
 func outlineOf(ctx context.Context, c *command.Call) (*task.Spec, error) {
 	if !syncs(ctx, c) {
+		c.NoEffect(withoutSync, "keep-replaced")
 		return runSpec(ctx, c)
 	}
 	s, err := readSeries(ctx, c)

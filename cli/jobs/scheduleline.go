@@ -154,7 +154,7 @@ func (s *scheduledLine) commandJob(ctx context.Context) (*task.Spec, error) {
 	if c.Flags.Bool("sync") || c.Flags.IsSet("into") {
 		return nil, c.Usage("--sync and --into need results, as in: --each 'in/*.mov' --results 'out/{/.}.mkv'")
 	}
-	c.NoEffect("on a single scheduled command", "force", "keep-order")
+	c.NoEffect("on a single scheduled command", "force", "keep-order", "keep-replaced")
 	c.NoEffect("on the runs of a single scheduled command; write --set timeout=TIME", "timeout")
 	maps.Copy(set, s.set)
 	maps.Copy(set, s.when)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
@@ -35,8 +36,12 @@ func syncLine(ctx context.Context, c *command.Call, retryFailed bool) (sum folde
 	if err != nil {
 		return sum, err
 	}
-	f, err := folder.Open(ctx, folder.Config{Dir: s.ResultDir(), Key: s.Key(), Force: c.Flags.Bool("force"), RetryFailed: retryFailed,
-		DryRun: c.Opt.DryRun || len(s.Files) == 0, Clock: c.Clock, Say: c.Screen.Say})
+	cfg, err := folderConfig(ctx, c, s)
+	if err != nil {
+		return sum, err
+	}
+	cfg.RetryFailed = retryFailed
+	f, err := folder.Open(ctx, cfg)
 	if err != nil {
 		return sum, err
 	}
@@ -46,7 +51,12 @@ func syncLine(ctx context.Context, c *command.Call, retryFailed bool) (sum folde
 			return sum, err
 		}
 	}
-	if len(s.Files) == 0 && s.Collection == nil {
+	if !c.Opt.DryRun {
+		f.Expire() // before the work, whose results may need the space
+	}
+	if s.IsEmpty() && s.Collection == nil {
+		sum.Replaced = f.Replaced().Count()
+		sayReplaced(c, f, sum.Replaced)
 		c.Screen.Say("lanjobs: nothing to do: no file matches %s.", strings.Join(s.Patterns, " or "))
 		return sum, nil
 	}
@@ -61,7 +71,7 @@ func syncLine(ctx context.Context, c *command.Call, retryFailed bool) (sum folde
 	if c.Opt.DryRun {
 		return sum, c.Screen.Write(c.Screen.Out().Text(describePlan(s.Outline.Name, plan)))
 	}
-	launcherOf(ctx).notePlan(ctx, plan)
+	launcherOf(ctx).notePlan(ctx, f, plan)
 	work := func(ctx context.Context, embedded bool) (err error) {
 		sum, err = f.Run(ctx, plan, &syncRunner{call: c, series: s, folder: f, embedded: embedded}, s.PerJob())
 		return err
@@ -71,13 +81,56 @@ func syncLine(ctx context.Context, c *command.Call, retryFailed bool) (sum folde
 	} else {
 		err = withNode(ctx, c, work)
 	}
-	if err == nil && s.Collection != nil {
+	if err != nil {
+		return sum, err
+	}
+	sayReplaced(c, f, sum.Replaced) // before the summary, which scripts read as the last line
+	if s.Collection != nil {
 		c.Screen.Say("lanjobs: %s.", s.Collection.Summary(sum))
-	} else if err == nil {
+	} else {
 		c.Screen.Say("lanjobs: %s up to date%s%s%s.", wording.Count(sum.Done, "file"), screen.Optional(" (%d made now)", sum.Made),
 			screen.Optional(", %d waiting", sum.Waiting), screen.Optional(", %d failed", sum.Failed))
 	}
-	return sum, err
+	return sum, nil
+}
+
+// folderConfig returns how the folder of a line is kept.
+func folderConfig(ctx context.Context, c *command.Call, s *run.Series) (cfg folder.Config, err error) {
+	cfg = folder.Config{Dir: s.ResultDir(), Key: s.Key(), Memory: c.Reach.OwnDir(), Force: c.Flags.Bool("force"), Clock: c.Clock, Say: c.Screen.Say}
+	if name := launcherOf(ctx).givenName(c); name != "" { // it may have been typed with the name or without, and 0.6.0 has scheduled it without
+		cfg.Key, cfg.FormerKey = s.KeyFor(name), s.Key()
+	}
+	cfg.DryRun = c.Opt.DryRun || s.IsEmpty() && !folder.HasRecord(cfg.Dir, cfg.Key) // a line without sources creates no folder
+	cfg.KeepFor, err = keepReplaced(c)
+	return cfg, err
+}
+
+// keepReplaced returns the value of --keep-replaced, or nil.
+func keepReplaced(c *command.Call) (*time.Duration, error) {
+	if !c.Flags.IsSet("keep-replaced") {
+		return nil, nil
+	}
+	text := c.Flags.String("keep-replaced")
+	keep, err := command.ParseDuration(text)
+	if err != nil {
+		return nil, c.Usage("--keep-replaced %q is no length of time. Write 30d for 30 days, or 0 to keep no replaced file.", text)
+	}
+	mayMeanMonths := strings.HasSuffix(text, "m") && keep > 0 && keep < time.Hour
+	if mayMeanMonths {
+		return nil, c.Usage("--keep-replaced %s would delete files after minutes. For months, write %dd; for minutes, write %ds", text, keep/time.Minute*30, keep/time.Second)
+	}
+	return &keep, nil
+}
+
+func sayReplaced(c *command.Call, f *folder.Folder, kept folder.Amount) {
+	if kept.Files == 0 {
+		return
+	}
+	fate := "Delete what you do not need, or add --keep-replaced 30d"
+	if f.KeepFor != nil {
+		fate = "They expire after " + c.Flags.String("keep-replaced") + "."
+	}
+	c.Screen.Say("lanjobs: %s keeps %s that results have replaced. %s", task.ShowFile(f.Replaced().Path()), kept, fate)
 }
 
 // readSeries reads and checks a line with --sync.
@@ -89,7 +142,8 @@ func readSeries(ctx context.Context, c *command.Call) (s *run.Series, err error)
 		return nil, c.Usage("--sync and --skip-existing cannot be used together: --sync already skips what is up to date.")
 	}
 	set, err := setPairs(c)
-	if err = cmp.Or(checkRunOperands(c), err); err != nil {
+	_, badTime := keepReplaced(c)
+	if err = cmp.Or(checkRunOperands(c), err, badTime); err != nil {
 		return nil, err
 	}
 	if c.Dash {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/folder"
 	"lanjobs/cli/run"
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
@@ -105,7 +106,8 @@ func checkResults(c *command.Call, spec *task.Spec, typed map[string]string) err
 		if result.Type != task.ParamResult || result.Value == "" {
 			continue
 		}
-		there, err := os.Stat(filepath.Join(resultsDir(c, spec), result.Value))
+		target := filepath.Join(resultsDir(c, spec), result.Value)
+		there, err := os.Stat(target)
 		isFolder := err == nil && there.IsDir() || strings.HasSuffix(typed[result.Name], "/")
 		if isFolder && makesFile(spec, result.Value) {
 			return c.Usage("%s names a folder, but the job makes one file. Add its name, as in %[1]s=%s", result.Name,
@@ -115,7 +117,7 @@ func checkResults(c *command.Call, spec *task.Spec, typed map[string]string) err
 			if err != nil || p.Type != task.ParamFile || p.Value == "" {
 				continue
 			}
-			if original, err := os.Stat(transfer.PathOf(spec, p.Value)); err == nil && os.SameFile(there, original) { // with --force the original would be lost
+			if folder.SameFile(target, transfer.PathOf(spec, p.Value)) { // with --force the original would be lost
 				return c.Usage("%s is the same file as %s. Give %[1]s another value.", result.Name, p.Name)
 			}
 		}

@@ -53,6 +53,7 @@ var Flags = []command.Flag{
 	{Name: "optional-results", Value: []string(nil), Usage: "like --results, but `GLOB` need not match a file"},
 	{Name: "skip-existing", Value: false, Usage: "leave out the items whose results are already here"},
 	{Name: "sync", Value: false, Usage: "run only the files whose results are missing or out of date"},
+	{Name: "keep-replaced", Usage: "with --sync, delete the files in .lanjobs-replaced after `TIME`, such as 30d; 0 keeps none (default: never)"},
 	{Name: "into", Usage: "write the results into `DIR`"},
 	{Name: "upload", Value: false, Usage: "send all files now, so that this machine may sleep"},
 	{Name: "force", Value: false, Usage: "let results overwrite files that differ"},
@@ -81,7 +82,7 @@ var Flags = []command.Flag{
 // RecordsFlag is -o for the commands that print the output of tasks. It ignores LANJOBS_FORMAT, which scripts set for other commands.
 var RecordsFlag = command.Flag{Name: "output", Short: "o", Choices: []string{"text", "json"}, Usage: "`FORMAT` json: one line for each item, with its state and output"}
 
-var forJobFiles = []string{"sync", "into", "upload", "output", "force", "local", "keep-order", "set", "detach"}
+var forJobFiles = []string{"sync", "keep-replaced", "into", "upload", "output", "force", "local", "keep-order", "set", "detach"}
 
 // Instead tells people who type a flag of another tool how to write it here.
 var Instead = map[string]string{

@@ -2,6 +2,7 @@ package run
 
 import (
 	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"path/filepath"
@@ -59,11 +60,24 @@ func (l Line) String() string {
 
 // Name returns the name of a schedule without --name. Only the same line, typed in the same place, has the same name.
 func (l Line) Name(machine, dir string) string {
-	program := filepath.Base(l.operands[slices.Index(l.operands, "--")+1])
-	name := names.Clean(strings.TrimSuffix(program, filepath.Ext(program)))
 	flags := slices.SortedStableFunc(slices.Values(l.flags), func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", machine, dir, flags, l.operands))
-	return fmt.Sprintf("%.30s-%x", name, sum[:4])
+	return l.namePrefix() + hex.EncodeToString(sum[:nameBytes])
+}
+
+// nameBytes is how much of a line's checksum its name has.
+const nameBytes = 4
+
+func (l Line) namePrefix() string {
+	program := filepath.Base(l.operands[slices.Index(l.operands, "--")+1])
+	return fmt.Sprintf("%.30s-", names.Clean(strings.TrimSuffix(program, filepath.Ext(program))))
+}
+
+// HasNamed reports whether the name of a schedule comes from Name, and not from --name.
+func (l Line) HasNamed(schedule string) bool {
+	digits, found := strings.CutPrefix(schedule, l.namePrefix())
+	sum, err := hex.DecodeString(digits)
+	return found && err == nil && len(sum) == nameBytes
 }
 
 // ForLauncher returns the arguments of each run as JSON, with some further flags. set has the values of --set. The text has no $, so

@@ -37,6 +37,8 @@ type Collection interface {
 	Results(item string) (paths []string, complete bool)
 	Divide(items []string) [][]string
 	Summary(folder.Summary) string
+	// ResultName returns the name that a result of an earlier job has now. The folder of the results may have moved since.
+	ResultName(job *task.Spec, name string) string
 }
 
 // TypedSeries is Job for a line with --sync.
@@ -85,6 +87,9 @@ func TypedSeries(ctx context.Context, c *command.Call, load jobfile.Options) (*S
 	}
 	return series, nil
 }
+
+// IsEmpty reports whether the line has no sources now.
+func (s *Series) IsEmpty() bool { return len(s.Files)+len(s.Closed) == 0 }
 
 // Stage returns the stage that has the files.
 func (s *Series) Stage() *task.StageSpec { return &s.Outline.Stages[len(s.Outline.Stages)-1] }
@@ -143,6 +148,11 @@ func (s *Series) ResultDir() string {
 	if s.Collection != nil {
 		return s.Collection.Dir()
 	}
+	return filepath.Join(s.Into, s.resultDirName())
+}
+
+// resultDirName is ResultDir as the patterns of the results name it.
+func (s *Series) resultDirName() string {
 	common := ""
 	for _, pattern := range s.Stage().Results {
 		dir := glob.Dir(pattern[:strings.IndexAny(pattern+"$", "${")])
@@ -151,7 +161,7 @@ func (s *Series) ResultDir() string {
 			common = path.Dir(common)
 		}
 	}
-	return filepath.Join(s.Into, common)
+	return common
 }
 
 var unbracedItemVar = lazy(`\$(LANJOBS_ITEM\w*)`)
@@ -179,12 +189,15 @@ func (s *Series) ownPatterns(files []string) (patterns []string, all bool) {
 }
 
 // Key returns folder.Config.Key. Stored records are named after it, so it must stay as it is.
-func (s *Series) Key() string {
+func (s *Series) Key() string { return s.KeyFor(s.Outline.Name) }
+
+// KeyFor returns the Key that the line has with --name.
+func (s *Series) KeyFor(name string) string {
 	if s.Collection != nil {
 		return s.Collection.Key()
 	}
 	own, _ := s.ownPatterns(nil)
-	return fmt.Sprintf("%s %q %q", s.Outline.Name, s.Stage().Results, own)
+	return fmt.Sprintf("%s %q %q", name, s.Stage().Results, own)
 }
 
 // PerJob returns how many files one job gets, so that its results stay below task.MaxFiles. A wildcard is taken for 100 results.
@@ -198,12 +211,20 @@ func (s *Series) PerJob() int {
 
 // Line returns what package folder must know about the line.
 func (s *Series) Line(ctx context.Context, f *folder.Folder) (line folder.Line, err error) {
-	line.Items = task.Map(s.Files, func(name string) folder.Item { return folder.Item{Name: name, Path: s.PathOf(name)} })
-	line.Results = s.results()
+	item := func(name string) folder.Item { return folder.Item{Name: name, Path: s.PathOf(name)} }
+	line.Items = task.Map(s.Files, item)
+	line.Unreadable = task.Map(s.Closed, item)
+	line.Dirs = s.SourceDirs()
+	line.Work, err = s.Work(ctx, f, s.Outline)
+	if err != nil {
+		return line, err
+	}
 	if s.Collection != nil {
 		line.Results, line.Divide = s.Collection.Results, s.Collection.Divide
+		return line, nil
 	}
-	line.Work, err = s.Work(ctx, f, s.Outline)
+	line.Results = s.results()
+	line.Unnamed, err = WorkOf(ctx, f, s.withoutFolderNames())
 	return line, err
 }
 

@@ -39,7 +39,8 @@ func (s *Series) mayBeResult(f task.File) bool {
 	endsAlike := func(pattern string) bool {
 		return strings.HasSuffix(f.Name, pattern[strings.LastIndexAny(pattern, `*?]}\/`)+1:])
 	}
-	return strings.HasPrefix(s.PathOf(f.Name), s.ResultDir()) && slices.ContainsFunc(s.Stage().Results, endsAlike)
+	inResultDir := strings.HasPrefix(folder.Fold(s.PathOf(f.Name)), folder.Fold(s.ResultDir()))
+	return inResultDir && slices.ContainsFunc(s.Stage().Results, endsAlike)
 }
 
 // expectedAmong returns the paths of the items' results, also of those in place, if a job may send some of them to all shards.

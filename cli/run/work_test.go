@@ -1,11 +1,36 @@
 package run
 
 import (
+	"strings"
 	"testing"
 
 	"lanjobs/cli/folder"
 	"lanjobs/task"
 )
+
+func TestOnlyTheNameOfAFolderIsLeftOutOfTheWork(t *testing.T) {
+	unnamed := func(in, out, script string) string {
+		script = strings.NewReplacer("IN", in, "OUT", out).Replace(script)
+		s := &Series{Outline: &task.Spec{Params: []task.Param{{Name: "from", Type: task.ParamFolder, Value: in}},
+			Stages: []task.StageSpec{{Run: script, Results: []string{out + "/*.txt"}}}}}
+		s.Patterns = []string{in + "/**"}
+		digest, err := WorkOf(t.Context(), nil, s.withoutFolderNames())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return digest
+	}
+	for script, same := range map[string]bool{
+		`mkdir -p OUT; ocr "$LANJOBS_ITEM" >"./OUT/${LANJOBS_ITEM#IN/}.txt"`: true,
+		`ocr --to=OUT/a.txt`:              true,
+		`ocr -l OUT >OUT/a.txt`:           false,
+		`ocr /models/OUT/best >OUT/a.txt`: false,
+	} {
+		if got := unnamed("scans", "deu", script) == unnamed("disk 2/in", "disk 2/in/fra", script); got != same {
+			t.Errorf("%s is the same work in other folders: %t", script, got)
+		}
+	}
+}
 
 // Records store both digests. If one of them changed, an upgrade would make all results of all users again.
 func TestDigestsOfALineAreFrozen(t *testing.T) {

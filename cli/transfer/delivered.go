@@ -69,7 +69,7 @@ func (r *Results) deliver(ctx context.Context, v apitype.ResultView, into string
 func (r *Results) confirm(ctx context.Context) {
 	for folder, all := range r.unconfirmed.take() {
 		for some := range slices.Chunk(all, task.MaxDelivered) {
-			if syncNames(folder, some) != nil {
+			if r.syncNames(folder, some) != nil {
 				continue
 			}
 			body := apitype.DeliveredBody{To: placeOf(folder), Results: some}
@@ -86,10 +86,11 @@ func isRefusal(err error) bool {
 }
 
 // syncNames makes the names of results survive a power cut, with those of their folders. download has synced the contents.
-func syncNames(into string, results []task.ResultRef) error {
+func (r *Results) syncNames(into string, results []task.ResultRef) error {
 	dirs := map[string]bool{filepath.Dir(into): true}
 	for _, v := range results {
-		for dir := filepath.Dir(filepath.Join(into, v.Name)); !dirs[dir]; dir = filepath.Dir(dir) {
+		name := r.NameOf(apitype.ResultView{File: task.File{Name: v.Name}})
+		for dir := filepath.Dir(filepath.Join(into, name)); !dirs[dir]; dir = filepath.Dir(dir) {
 			dirs[dir] = true
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"lanjobs/cli/client"
+	"lanjobs/cli/folder"
 	"lanjobs/node/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
@@ -53,7 +54,9 @@ func (r *Results) download(ctx context.Context, v apitype.ResultView, into strin
 			break
 		}
 		wrong := errors.Is(err, filestore.ErrWrongSum)
-		if info, failed := root.Stat(part); wrong || failed == nil && info.Size() == 0 {
+		info, failed := root.Stat(part)
+		empty := failed == nil && info.Size() == 0
+		if wrong || empty || folder.IsFull(err) { // smaller results and the record of --sync may fit without it
 			_ = root.Remove(part)
 		}
 		if again := wrong && !check || r.Call.API.Retryable(err); !again || try == maxTries || !bell.Sleep(ctx, r.Call.Clock, time.Second) {
@@ -71,6 +74,9 @@ func (r *Results) download(ctx context.Context, v apitype.ResultView, into strin
 	}
 	if gated {
 		if err := r.Gate.Admit(ctx, v); err != nil {
+			if _, unmoved := errors.AsType[*folder.KeepError](err); unmoved {
+				err = &nameError{err, false}
+			}
 			return false, errors.Join(err, root.Remove(part))
 		}
 	}
@@ -84,13 +90,16 @@ func (r *Results) download(ctx context.Context, v apitype.ResultView, into strin
 // refusedName explains why a complete file could not get its name.
 func refusedName(name string, err error) error {
 	if rule := names.Storable("windows", name); rule != nil {
-		return &nameError{fmt.Errorf("the disk refuses this name; exFAT, NTFS and many shares follow the rule that %w", rule)}
+		return &nameError{fmt.Errorf("the disk refuses this name; exFAT, NTFS and many shares follow the rule that %w", rule), true}
 	}
-	return &nameError{fmt.Errorf("the file cannot get its name: %w", cmp.Or(errors.Unwrap(err), err))}
+	return &nameError{fmt.Errorf("the file cannot get its name: %w", cmp.Or(errors.Unwrap(err), err)), false}
 }
 
-// nameError means that a folder does not take a file under its name. Another download would not help.
-type nameError struct{ error }
+// nameError means that a folder does not take a file under its name. Another download would not help now.
+type nameError struct {
+	error
+	forGood bool // the name is the reason, and not a file that has it
+}
 
 func (e *nameError) Unwrap() error { return e.error }
 

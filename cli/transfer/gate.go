@@ -13,14 +13,19 @@ type Gate interface {
 	Choose(ctx context.Context, results []apitype.ResultView) ([]apitype.ResultView, error)
 	// Admit is called just before a result gets its name. An error keeps the file that is there.
 	Admit(ctx context.Context, v apitype.ResultView) error
-	// Refused is called if the folder does not take the name of a result. It returns the error to report, if any.
-	Refused(ctx context.Context, v apitype.ResultView, err error) error
+	// Refused is called if the folder does not take a result. forGood means that it never will, under that name. Refused returns the error
+	// to report, if any.
+	Refused(ctx context.Context, v apitype.ResultView, err error, forGood bool) error
 	// Copied is called after the downloads, with the chosen results that are in the folder now and those that are not.
 	Copied(done, missing []apitype.ResultView) error
 }
 
 // ErrUnwanted is the answer of Gate.Admit that drops a result without an error.
 var ErrUnwanted = errors.New("the result is not wanted")
+
+// ErrPostponed is wrapped by an answer of Gate.Refused if the gate reports the error itself at the end. The cluster keeps the result. The
+// error of Results.Finish wraps it if nothing else has failed.
+var ErrPostponed = errors.New("the delivery is postponed")
 
 // tellGate calls Gate.Copied.
 func (r *Results) tellGate(chosen []apitype.ResultView) error {

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -36,6 +37,8 @@ type Results struct {
 	// Rescue is a fallback folder for results that cannot be written to r.Into. It is set if the node stops when this command exits.
 	Rescue string
 	Gate   Gate // may be nil
+	// Rename, if set, returns the name of a result in Into. The folder that the job names may have moved since.
+	Rename func(name string) string
 
 	// Done lists the results that have been copied so far.
 	Done []apitype.ResultView
@@ -54,6 +57,9 @@ const FailedDir = "failed"
 func (r *Results) NameOf(v apitype.ResultView) string {
 	if r.Failed {
 		return fmt.Sprintf("%s/%s/%d/%s", FailedDir, v.Stage, v.Shard, v.Name)
+	}
+	if r.Rename != nil {
+		return r.Rename(v.Name)
 	}
 	return v.Name
 }
@@ -202,7 +208,12 @@ func (r *Results) failure(ctx context.Context, results []apitype.ResultView, err
 			}
 		}
 	}
-	return &exit.Error{Code: exit.Code(first), Detail: wording.FirstFew(texts, 10, "\n"+exit.Indent), Hint: hint}
+	all := &exit.Error{Code: exit.Code(first), Detail: wording.FirstFew(texts, 10, "\n"+exit.Indent), Hint: hint}
+	isOther := func(err error) bool { return err != nil && !errors.Is(err, ErrPostponed) }
+	if !slices.ContainsFunc(errs, isOther) {
+		all.Cause = ErrPostponed
+	}
+	return all
 }
 
 // elsewhere returns the hint for results that the folder does not take.
@@ -221,18 +232,8 @@ func (r *Results) copyOne(ctx context.Context, v apitype.ResultView) error {
 		return nil
 	}
 	fresh, err := r.deliver(ctx, v, r.Into)
-	switch _, lasting := errors.AsType[*nameError](err); {
-	case errors.Is(err, ErrUnwanted):
-		return nil
-	case errors.Is(err, errDiffers), errors.Is(err, errSourceChanged):
-		return task.NewProblem(task.ErrConflict, err.Error(), r.elsewhere())
-	case lasting && r.Gate != nil:
-		return r.Gate.Refused(ctx, v, err)
-	case err != nil:
-		if !lasting && v.DeliveredTo == "" && r.Rescue == "" {
-			r.again.Store(name, true)
-		}
-		return err
+	if err != nil {
+		return r.notCopied(ctx, v, err)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -241,4 +242,22 @@ func (r *Results) copyOne(ctx context.Context, v apitype.ResultView) error {
 		r.Call.Screen.Say("%s %s   from %s, %s", r.Call.Clock.Wall().Local().Format(time.TimeOnly), task.ShowFile(name), v.NodeName, task.Bytes(v.Size))
 	}
 	return nil
+}
+
+// notCopied returns the error to report for a download that has failed, and notes whether to repeat it while the job runs.
+func (r *Results) notCopied(ctx context.Context, v apitype.ResultView, err error) error {
+	switch {
+	case errors.Is(err, ErrUnwanted):
+		return nil
+	case errors.Is(err, errDiffers), errors.Is(err, errSourceChanged):
+		return task.NewProblem(task.ErrConflict, err.Error(), r.elsewhere())
+	}
+	refusal, nameRefused := errors.AsType[*nameError](err)
+	if !nameRefused && v.DeliveredTo == "" && r.Rescue == "" {
+		r.again.Store(r.NameOf(v), true)
+	}
+	if r.Gate != nil && isFolderError(err) {
+		return r.Gate.Refused(ctx, v, err, nameRefused && refusal.forGood)
+	}
+	return err
 }

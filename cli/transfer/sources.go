@@ -3,9 +3,7 @@ package transfer
 import (
 	"cmp"
 	"context"
-	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"lanjobs/cli/command"
@@ -15,7 +13,7 @@ import (
 	"lanjobs/task/apitype"
 )
 
-// Sources is a Gate that compares the input files of a job with what was sent. It names an item that has changed, and lets no result replace
+// Sources is a Gate that compares the input files of a job with what was sent. It names an item that has changed, and lets no result destroy
 // content that the job never got.
 type Sources struct {
 	call   *command.Call
@@ -24,9 +22,19 @@ type Sources struct {
 	inputs map[string][]string  // names, by their last part in lower case
 	files  map[string]task.File // by name
 	seen   map[string]bool      // the items that Choose has compared
-	// touched reports whether an input may have changed since the shard of a result got it.
-	touched func(ctx context.Context, name string, now folder.Stamp, v apitype.ResultView) bool
+	kept   int                  // the inputs that Admit has moved to folder.ReplacedDir
+	// byStamp says what the stamp of an input shows about the time since the shard of a result got it.
+	byStamp func(ctx context.Context, name string, now folder.Stamp, v apitype.ResultView) change
 }
+
+// change says whether an input still has the content that a job got.
+type change int
+
+const (
+	unchanged change = iota
+	touched          // it may have been edited, but chmod, a new link or a copy looks the same
+	changed
+)
 
 // WatchSources notes how the inputs of a job are now. Call it before Send.
 func WatchSources(c *command.Call, spec *task.Spec, into string) *Sources {
@@ -36,14 +44,20 @@ func WatchSources(c *command.Call, spec *task.Spec, into string) *Sources {
 			before[f.Name], _ = folder.StampOf(PathOf(spec, f.Name)) // Send reports a missing file
 		}
 	}
-	touched := func(_ context.Context, name string, now folder.Stamp, _ apitype.ResultView) bool {
-		return !now.Same(before[name])
+	byStamp := func(_ context.Context, name string, now folder.Stamp, _ apitype.ResultView) change {
+		switch {
+		case now == before[name]:
+			return unchanged
+		case now.Same(before[name]):
+			return touched
+		}
+		return changed
 	}
-	return &Sources{call: c, spec: spec, into: into, touched: touched}
+	return &Sources{call: c, spec: spec, into: into, byStamp: byStamp}
 }
 
 // SourcesOf returns the Gate for a job that an earlier command has submitted, or nil if the user may not see its files. The cluster does not
-// store which content a shard has read, so a file counts as changed if it was written after the submit. retried is when this command retried
+// store which content a shard has read, so the dates of a file are compared with the submit. retried is when this command retried
 // the job, or zero.
 func SourcesOf(ctx context.Context, c *command.Call, job task.JobID, into string, retried time.Time) (Gate, error) {
 	asked := c.Clock.Wall()
@@ -63,25 +77,33 @@ func SourcesOf(ctx context.Context, c *command.Call, job task.JobID, into string
 	}
 	spec.Dir = into
 	s, isHome := &Sources{call: c, spec: spec, into: into}, IsOfferedFrom(spec, into)
-	s.touched = func(ctx context.Context, name string, now folder.Stamp, v apitype.ResultView) bool {
-		written := time.Unix(0, cmp.Or(now.Touched, now.Modified))
+	s.byStamp = func(ctx context.Context, name string, now folder.Stamp, v apitype.ResultView) change {
 		f := s.files[name]
-		resized := isHome && now.Size != f.Size+int64(len(f.Data))
-		if !resized && !written.After(submitted) {
-			return false
+		resized := now.Size != f.Size+int64(len(f.Data))
+		lastTouch := time.Unix(0, cmp.Or(now.Touched, now.Modified))
+		if !lastTouch.After(submitted) && !(isHome && resized) {
+			return unchanged
 		}
-		beforeRetry := written.Before(retried) && v.DeliveredTo == "" && spec.Home.Offer != ""
-		if !beforeRetry {
-			return true
+		beforeRetry := lastTouch.Before(retried) && v.DeliveredTo == "" && spec.Home.Offer != ""
+		if beforeRetry && ranAgain(ctx, c, job, v) {
+			return unchanged
 		}
-		shard, err := c.API.Read(ctx, apitype.GetShard.At(job, v.Stage, v.Shard))
-		readAgain := err == nil && shard.Attempt > 1
-		return !readAgain
+		written := isHome && time.Unix(0, now.Modified).After(submitted) // a copy elsewhere has the date at which it was made
+		if resized || written {
+			return changed
+		}
+		return touched
 	}
 	return s, nil
 }
 
-func lastPart(name string) string { return strings.ToLower(filepath.Base(name)) }
+// ranAgain reports whether the shard of a result has had more than one attempt, each of which has read its file anew.
+func ranAgain(ctx context.Context, c *command.Call, job task.JobID, v apitype.ResultView) bool {
+	shard, err := c.API.Read(ctx, apitype.GetShard.At(job, v.Stage, v.Shard))
+	return err == nil && shard.Attempt > 1
+}
+
+func lastPart(name string) string { return folder.Fold(filepath.Base(name)) }
 
 func (s *Sources) index() {
 	s.inputs, s.files, s.seen = map[string][]string{}, map[string]task.File{}, map[string]bool{}
@@ -91,15 +113,23 @@ func (s *Sources) index() {
 	}
 }
 
-func (s *Sources) changed(ctx context.Context, name string, v apitype.ResultView) bool {
+// compare goes by the checksum of an input whose stamp has changed, if the job has one.
+func (s *Sources) compare(ctx context.Context, name string, v apitype.ResultView) change {
 	f, path := s.files[name], PathOf(s.spec, name)
-	if now, err := folder.StampOf(path); err != nil || !s.touched(ctx, name, now, v) {
-		return false
+	now, err := folder.StampOf(path)
+	if err != nil {
+		return unchanged
 	}
 	if len(f.Data) > 0 {
 		f.Sum = filestore.SumOfText(string(f.Data))
 	}
-	return f.Sum == "" || folder.SumOf(ctx, path) != f.Sum
+	switch seen := s.byStamp(ctx, name, now, v); {
+	case seen == unchanged || f.Sum == "":
+		return seen
+	case folder.SumOf(ctx, path) == f.Sum:
+		return unchanged
+	}
+	return changed
 }
 
 // Choose implements Gate. It wants all results.
@@ -114,7 +144,7 @@ func (s *Sources) Choose(ctx context.Context, results []apitype.ResultView) ([]a
 	}
 	for _, v := range results {
 		for _, name := range s.sourcesOf(v) {
-			if !s.seen[name] && s.changed(ctx, name, v) {
+			if !s.seen[name] && s.compare(ctx, name, v) == changed {
 				s.call.Screen.Say("lanjobs: note: %s has changed since the job was submitted, so %s may be out of date. To make it again, delete it and run the command again.",
 					task.ShowFile(task.WithoutParamsDir(name)), task.ShowFile(v.Name))
 			}
@@ -146,13 +176,26 @@ var errSourceChanged = task.NewProblem(task.ErrConflict, "this input has changed
 // Admit implements Gate.
 func (s *Sources) Admit(ctx context.Context, v apitype.ResultView) error {
 	target := filepath.Join(s.into, v.Name)
+	worst := unchanged
 	for _, name := range s.inputs[lastPart(v.Name)] {
-		there, errThere := os.Stat(target)
-		input, errInput := os.Stat(PathOf(s.spec, name))
-		isInput := errThere == nil && errInput == nil && os.SameFile(there, input)
-		if isInput && s.changed(ctx, name, v) && folder.SumOf(ctx, target) != v.Sum {
-			return errSourceChanged
+		if folder.SameFile(target, PathOf(s.spec, name)) {
+			worst = max(worst, s.compare(ctx, name, v))
 		}
+	}
+	switch {
+	case worst == unchanged || folder.SumOf(ctx, target) == v.Sum:
+		return nil
+	case worst == changed:
+		return errSourceChanged
+	}
+	kept, err := folder.Replaced{Dir: s.into, Clock: s.call.Clock}.Keep(target)
+	if err != nil {
+		return err
+	}
+	s.kept++
+	if s.kept == 1 {
+		s.call.Screen.Say("lanjobs: note: %s was touched or copied after the submit, so the job may not have got this content. It is kept as %s, and so is each further such file.",
+			task.ShowFile(v.Name), task.ShowFile(kept))
 	}
 	return nil
 }
@@ -161,4 +204,4 @@ func (s *Sources) Admit(ctx context.Context, v apitype.ResultView) error {
 func (*Sources) Copied(_, _ []apitype.ResultView) error { return nil }
 
 // Refused implements Gate.
-func (*Sources) Refused(_ context.Context, _ apitype.ResultView, err error) error { return err }
+func (*Sources) Refused(_ context.Context, _ apitype.ResultView, err error, _ bool) error { return err }

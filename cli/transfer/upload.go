@@ -18,6 +18,7 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
 	"lanjobs/node/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
@@ -67,8 +68,12 @@ func Send(ctx context.Context, c *command.Call, spec *task.Spec) error {
 		if err == nil {
 			spec.Home.Node, spec.Home.Offer = home.Node, home.Offer // Home.Waits stays
 		}
-		if all = errors.Is(err, task.ErrNotAllowed); err != nil && !all {
+		all = errors.Is(err, task.ErrNotAllowed)
+		if err != nil && !all {
 			return err
+		}
+		if all {
+			noteUnreadable(c, err)
 		}
 	}
 	if all {
@@ -80,6 +85,28 @@ func Send(ctx context.Context, c *command.Call, spec *task.Spec) error {
 	node, err := upload(transport.WithClaim(ctx, transport.Claim{ID: claimID()}), c, spec)
 	spec.Home.Node = node
 	return err
+}
+
+// noteUnreadable says why the node has refused an offer. With a login that is no news.
+func noteUnreadable(c *command.Call, refusal error) {
+	if c.Reach.UsesLogin() {
+		return
+	}
+	c.Screen.Say("lanjobs: note: the files of the shards are copied to the data disk first, because %s", exit.Sentence(refusal.Error()))
+	if hint := task.Explain(refusal).Hint; hint != "" {
+		c.Screen.Say("%s%s", exit.Indent, hint)
+	}
+}
+
+// IsReadInPlace reports whether the node could read some files for the shards of a job where they are, so that they need no upload.
+func IsReadInPlace(ctx context.Context, c *command.Call, spec *task.Spec, names []string) bool {
+	for _, name := range names {
+		if _, elsewhere := spec.Origin(name); elsewhere {
+			return false
+		}
+	}
+	_, err := c.API.Write(ctx, apitype.OfferFiles.With(apitype.OfferBody{Dir: spec.Dir, Names: names}), client.Limit(noLimit))
+	return !errors.Is(err, task.ErrNotAllowed) // Send reports other errors
 }
 
 // claimID tells this command's claims on files from those of other commands.
@@ -134,12 +161,12 @@ func computeSum(ctx context.Context, spec *task.Spec, f *task.File) error {
 		return err
 	}
 	if f.Sum = sum; size != f.Size {
-		return changed(*f)
+		return changedWhileRead(*f)
 	}
 	return nil
 }
 
-func changed(f task.File) error {
+func changedWhileRead(f task.File) error {
 	return task.NewProblem(task.ErrInvalid, task.ShowFile(f.Name)+" changed while it was being read; nothing was submitted.", "Is another program still writing the file?")
 }
 
@@ -193,7 +220,7 @@ func put(ctx context.Context, c *command.Call, spec *task.Spec, f task.File, fro
 		return resp.Body.Close()
 	}
 	if info, failed := file.Stat(); errors.Is(err, task.ErrInvalid) || failed == nil && info.Size() != f.Size {
-		return changed(f)
+		return changedWhileRead(f)
 	}
 	return err
 }

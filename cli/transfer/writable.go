@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -10,6 +9,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/exit"
+	"lanjobs/cli/folder"
 	"lanjobs/task"
 	"lanjobs/task/glob"
 	"lanjobs/task/runner/files"
@@ -24,7 +24,7 @@ func CheckWritable(spec *task.Spec, into string) error {
 			}
 			fixed, _, hasVariable := strings.Cut(pattern, "$")
 			dir := filepath.Join(into, glob.Dir(fixed))
-			err := tryFolder(dir)
+			err := folder.TryWriting(dir)
 			mayGoDeeper := hasVariable || strings.Contains(pattern, "**") || filepath.Join(into, filepath.Dir(pattern)) != dir
 			if err != nil && !(mayGoDeeper && hasSubfolder(dir)) {
 				return &exit.Error{Code: exit.Code(err), Detail: fmt.Sprintf("cannot write the results into %s: %v. Nothing was started.", dir, files.Reason(err)),
@@ -33,20 +33,6 @@ func CheckWritable(spec *task.Spec, into string) error {
 		}
 	}
 	return nil
-}
-
-// tryFolder creates and removes a file in a folder, or in its nearest parent that exists.
-func tryFolder(dir string) error {
-	file, err := os.CreateTemp(dir, ".lanjobs-*.part")
-	if parent := filepath.Dir(dir); err != nil && parent != dir {
-		if _, missing := os.Lstat(dir); errors.Is(missing, fs.ErrNotExist) {
-			return tryFolder(parent)
-		}
-	}
-	if err == nil {
-		_, _ = file.Close(), os.Remove(file.Name())
-	}
-	return err
 }
 
 func hasSubfolder(dir string) bool {

@@ -85,7 +85,7 @@ func (o *offers) add(list apitype.OfferBody) (task.Sum, error) {
 	for _, name := range list.Names {
 		file, _, err := openOriginal(list.Dir, name)
 		if err != nil {
-			return "", task.NewProblem(task.ErrNotAllowed, "the node cannot read the file: "+err.Error(), "")
+			return "", task.NewProblem(task.ErrNotAllowed, "the node cannot read the file: "+err.Error(), accessHint(err))
 		}
 		_ = file.Close()
 	}
@@ -104,6 +104,21 @@ func (o *offers) add(list apitype.OfferBody) (task.Sum, error) {
 	}
 	_, err = file.Write(text)
 	return id, errors.Join(err, file.Sync(), file.Close(), fsync.Dir(o.dir))
+}
+
+// accessHint says how to let the node read a file that its owner's commands can read.
+func accessHint(err error) string {
+	if runtime.GOOS == "darwin" && errors.Is(err, syscall.EPERM) {
+		program, _ := os.Executable()
+		return macos.FullDiskAccess(program)
+	}
+	if runtime.GOOS == "darwin" && errors.Is(err, syscall.EDEADLK) {
+		return macos.CloudFix
+	}
+	if errors.Is(err, os.ErrPermission) {
+		return "Give the node's user access to that folder. After a change of its groups: lanjobs restart"
+	}
+	return ""
 }
 
 // open opens a local input file for another machine, after checking that the owner has submitted that file.

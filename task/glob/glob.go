@@ -29,6 +29,7 @@ type globber struct {
 	Matches
 	fsys    fs.FS
 	visited *int
+	search  *Search                  // nil for Find
 	deepEnd bool                     // ** is the pattern's last part or the one before, so a folder that matches is searched too
 	above   map[string][]fs.FileInfo // the results of withParents, by folder
 	probing bool                     // this is a probe: it ends at the first match
@@ -38,12 +39,26 @@ type globber struct {
 // Find returns the regular files that match a pattern, including symbolic links to such files. visited counts the directory entries
 // that were read.
 func Find(fsys fs.FS, pattern string, visited *int) (Matches, error) {
+	return find(fsys, pattern, visited, nil)
+}
+
+// Search is for a caller that works on each file alone, so that a folder that cannot be read need not stop it.
+type Search struct {
+	Skip func(dir string) bool // if set, it names the folders that ** does not enter
+}
+
+// Find is like the function Find, but leaves out what it cannot read, as task.OmitClosed.
+func (s Search) Find(fsys fs.FS, pattern string, visited *int) (Matches, error) {
+	return find(fsys, pattern, visited, &s)
+}
+
+func find(fsys fs.FS, pattern string, visited *int, search *Search) (Matches, error) {
 	if err := Check(pattern); err != nil {
 		return Matches{}, err
 	}
 	// Collapse **/** to **, which matches the same files faster.
 	parts := slices.CompactFunc(strings.Split(pattern, "/"), func(a, b string) bool { return a == "**" && b == "**" })
-	g := &globber{fsys: fsys, visited: visited, deepEnd: slices.Contains(parts[max(len(parts)-2, 0):], "**"), above: map[string][]fs.FileInfo{}}
+	g := &globber{fsys: fsys, visited: visited, search: search, deepEnd: slices.Contains(parts[max(len(parts)-2, 0):], "**"), above: map[string][]fs.FileInfo{}}
 	err := g.match(".", parts)
 	return g.Matches, explainDenied(err)
 }
@@ -103,6 +118,8 @@ func (g *globber) step(name string, rest []string, e fs.DirEntry) error {
 	case e == nil && errors.Is(err, fs.ErrNotExist):
 	case isBroken(err):
 		g.omit(name, task.OmitBrokenLink)
+	case err != nil && last && e != nil && g.search != nil:
+		g.omit(name, task.OmitClosed)
 	case err != nil && (last || e == nil):
 		return err
 	case err != nil:
@@ -137,13 +154,18 @@ func (g *globber) kindOf(name string, e fs.DirEntry) (fs.FileMode, error) {
 	return info.Mode().Type(), nil
 }
 
-// unlessSystem returns the error of searching a folder, unless that is a closed folder of the system.
+// unlessSystem returns the error of searching a folder, unless that is a closed folder of the system, or a Search can go on without it.
 func (g *globber) unlessSystem(dir string, err error) error {
-	if errors.Is(err, fs.ErrPermission) && slices.Contains(systemFolders, path.Base(dir)) {
+	_, unreadable := errors.AsType[*fs.PathError](err)
+	switch {
+	case errors.Is(err, fs.ErrPermission) && isSystemFolder(dir):
 		g.omit(dir, task.OmitUnreadable)
-		return nil
+	case unreadable && g.search != nil:
+		g.omit(dir, task.OmitClosed)
+	default:
+		return err
 	}
-	return err
+	return nil
 }
 
 // deep matches the rest of the pattern in a directory and in all directories below it.
@@ -188,6 +210,9 @@ func (g *globber) descend(name string, rest []string, e fs.DirEntry) error {
 			g.omit(name, task.OmitLoop)
 			return nil
 		}
+	}
+	if g.search != nil && g.search.Skip != nil && g.search.Skip(name) {
+		return nil
 	}
 	return g.unlessSystem(name, g.deep(name, rest))
 }

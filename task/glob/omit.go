@@ -52,9 +52,14 @@ func isLitter(name string) bool {
 	return slices.ContainsFunc(litter, func(start string) bool { return strings.HasPrefix(name, start) })
 }
 
-// systemFolders are at the top of a disk or share, and closed to ordinary users. A pattern may leave them out. Any other folder that cannot
-// be read is an error, because it may hold files that the job needs.
-var systemFolders = []string{"lost+found", "System Volume Information", "$RECYCLE.BIN", "$Recycle.Bin", "#recycle", "@eaDir"}
+// systemFolders belong to a disk, a NAS or macOS, and may be closed to ordinary users. A pattern may leave them out. Any other folder that
+// cannot be read is an error, because it may hold files that the job needs.
+var systemFolders = []string{"lost+found", "System Volume Information", "$RECYCLE.BIN", "$Recycle.Bin", "#recycle", "#snapshot", "@eaDir", "@Recycle",
+	"@Recently-Snapshot", "@sharesnap", "@tmp", "Network Trash Folder", "Temporary Items", "Movies/TV", "Music/Music", "Photos Library.photoslibrary"}
+
+func isSystemFolder(dir string) bool {
+	return slices.ContainsFunc(systemFolders, func(name string) bool { return strings.HasSuffix("/"+dir, "/"+name) })
+}
 
 // isBroken reports whether the error of following a link means that the link leads nowhere.
 func isBroken(err error) bool {

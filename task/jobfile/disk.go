@@ -43,12 +43,14 @@ func (s *source) root(base, name string) (fs.FS, string, string, error) {
 }
 
 // find returns the files that a pattern without lists matches.
-func (s *source) find(base, p string) (glob.Matches, error) {
+func (s *source) find(base, p string) (glob.Matches, error) { return s.findWith(glob.Find, base, p) }
+
+func (s *source) findWith(find func(fs.FS, string, *int) (glob.Matches, error), base, p string) (glob.Matches, error) {
 	fsys, pattern, prefix, err := s.root(base, p)
 	if err != nil {
 		return glob.Matches{}, err
 	}
-	matches, err := glob.Find(fsys, pattern, &s.visited)
+	matches, err := find(fsys, pattern, &s.visited)
 	return withPrefix(prefix, matches), err
 }
 

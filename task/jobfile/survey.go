@@ -13,6 +13,7 @@ import (
 type Survey struct {
 	Patterns []string
 	Files    []string // sorted; their names are not checked
+	Closed   []string // the folders that may have further files, but cannot be read
 }
 
 // StandIn is the item of a job that is loaded for a Survey.
@@ -22,7 +23,9 @@ const StandIn = "FILE"
 func (m *matcher) survey(v *Survey, s *scope, patterns []string) []string {
 	var omitted []task.Omission
 	for _, p := range patterns {
-		found, err := findAny(p, func(one string) (glob.Matches, error) { return m.folder.disk.find(m.folder.dir, one) })
+		found, err := findAny(p, func(one string) (glob.Matches, error) {
+			return m.folder.disk.findWith(glob.Search{}.Find, m.folder.dir, one)
+		})
 		if err != nil || len(found.Files) == 0 && !strings.ContainsAny(p, "*?[{") {
 			return m.expand(s, "shards.files", m.folder.dir, patterns) // it explains the error
 		}
@@ -30,6 +33,10 @@ func (m *matcher) survey(v *Survey, s *scope, patterns []string) []string {
 	}
 	slices.Sort(v.Files)
 	v.Files = slices.Compact(v.Files)
+	closed, omitted := task.CutClosed(omitted)
+	v.Closed = append(v.Closed, closed...)
+	slices.Sort(v.Closed)
+	v.Closed = slices.Compact(v.Closed)
 	m.remarks.addOmissions(omitted, v.Files)
 	return []string{StandIn}
 }

@@ -2,6 +2,8 @@ package recipe
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -22,10 +24,13 @@ const (
 	Output    = "output"
 )
 
+// releasedVideo has the SHA-256 of the recipe video of each earlier release. People have copies of these, and stored jobs have their text.
+var releasedVideo = []string{"69e580d27419eba218f4b81a9be2ba50d135ce363a0f974039554bccc4005b0b"} // 0.6.0
+
 // TakesFolder reports whether the parameter Input of a job file may be a folder of videos.
 func TakesFolder(text []byte) bool {
 	own, _ := Text(VideoName)
-	return bytes.Equal(text, own)
+	return bytes.Equal(text, own) || slices.Contains(releasedVideo, fmt.Sprintf("%x", sha256.Sum256(text)))
 }
 
 // IsLibrary reports whether a job converts a folder of videos.
@@ -56,58 +61,85 @@ var (
 	systemFolders = []string{"@eaDir", "@Recycle", "@Recently-Snapshot", "#recycle", "#snapshot", "$RECYCLE.BIN"}
 )
 
-// FindVideos returns the videos in and below a folder, and notes about the other files. It ignores the folders that have results.
-func FindVideos(fsys fs.FS, dir string, hasResults func(dir string) bool) (videos []Video, notes []string, err error) {
-	found, err := glob.Find(fsys, path.Join(glob.Escape(dir), "**"), new(0))
-	if err != nil {
-		return nil, nil, err
-	}
-	ignored := map[string]bool{}
-	isIgnored := func(name string) bool {
-		for above := path.Dir(name); above != dir && above != "."; above = path.Dir(above) {
-			if _, known := ignored[above]; !known {
-				ignored[above] = slices.Contains(systemFolders, path.Base(above)) || hasResults(above)
-			}
-			if ignored[above] {
-				return true
-			}
+// Findings are the videos of a library, and what else its folder has.
+type Findings struct {
+	Videos []Video
+	Closed []string // the files and folders that cannot be read
+	Notes  []string // about the other files
+}
+
+// FindVideos returns the videos in and below the folder Input. It ignores the folders that have results.
+func (l *Library) FindVideos(fsys fs.FS, hasResults func(dir string) bool) (Findings, error) {
+	excluded := readExclusions(l.Input, l.exclude)
+	var system []string
+	skips := func(dir string) bool {
+		if slices.Contains(systemFolders, path.Base(dir)) {
+			system = append(system, task.ShowFile(dir))
+			return true
 		}
-		return strings.HasPrefix(path.Base(name), "._")
+		return excluded.has(dir) || hasResults(dir)
 	}
-	var others, hidden []string
-	slices.Sort(found.Files)
-	for _, name := range slices.DeleteFunc(found.Files, isIgnored) {
+	matches, err := glob.Search{Skip: skips}.Find(fsys, path.Join(glob.Escape(l.Input), "**"), new(0))
+	if err != nil {
+		return Findings{}, err
+	}
+	isIgnored := func(name string) bool { return strings.HasPrefix(path.Base(name), "._") || excluded.has(name) }
+	omitted := slices.DeleteFunc(matches.LeftOut, func(o task.Omission) bool { return isIgnored(o.Name) })
+	var found Findings
+	found.Closed, omitted = task.CutClosed(omitted)
+	slices.Sort(matches.Files)
+	found.addFiles(fsys, slices.DeleteFunc(matches.Files, isIgnored))
+	found.noteOmissions(omitted)
+	if len(system) > 0 {
+		found.Notes = append(found.Notes, "left out, because they belong to the system or a NAS: "+wording.FirstFew(system, 3, ", "))
+	}
+	found.Notes = slices.Concat(found.Notes, excluded.notes(), bundleNotes(l.Input, found.Videos))
+	markNamesakes(found.Videos)
+	return found, nil
+}
+
+func (f *Findings) addFiles(fsys fs.FS, names []string) {
+	var others []string
+	for _, name := range names {
 		if !slices.Contains(videoExtensions, strings.ToLower(path.Ext(name))) {
 			others = append(others, name)
-		} else if bad := task.BadFileName(name); bad != "" {
-			notes = append(notes, fmt.Sprintf("left out: the name %s %s; rename it", task.ShowFile(name), bad))
-		} else if info, err := fs.Stat(fsys, name); err != nil {
-			notes = append(notes, "left out: "+err.Error())
-		} else { // a task would get a large read-only file as a link, without its date
-			videos = append(videos, Video{File: task.File{Name: name, Mode: uint32(info.Mode().Perm()) | 0o200, Size: info.Size()}})
+			continue
 		}
-	}
-	var omitted []task.Omission
-	for _, o := range task.StillOmitted(found.LeftOut, nil) {
-		switch {
-		case isIgnored(o.Name), o.Why == task.OmitFolder, strings.HasPrefix(path.Base(o.Name), ".lanjobs"):
-		case o.Why == task.OmitHidden:
-			hidden = append(hidden, task.ShowFile(o.Name))
-		default:
-			omitted = append(omitted, o)
+		if bad := task.BadFileName(name); bad != "" {
+			f.Notes = append(f.Notes, fmt.Sprintf("left out: the name %s %s; rename it", task.ShowFile(name), bad))
+			continue
+		}
+		switch info, err := fs.Stat(fsys, name); {
+		case errors.Is(err, fs.ErrNotExist):
+		case err != nil:
+			f.Closed = append(f.Closed, name)
+		default: // a task would get a large read-only file as a link, without its date
+			f.Videos = append(f.Videos, Video{File: task.File{Name: name, Mode: uint32(info.Mode().Perm()) | 0o200, Size: info.Size()}})
 		}
 	}
 	if len(others) > 0 {
-		notes = append(notes, "left out, not videos: "+showByKind(others))
+		f.Notes = append(f.Notes, "left out, not videos: "+showByKind(others))
+	}
+}
+
+func (f *Findings) noteOmissions(all []task.Omission) {
+	var hidden []string
+	var others []task.Omission
+	for _, o := range task.StillOmitted(all, nil) {
+		switch {
+		case o.Why == task.OmitFolder, strings.HasPrefix(path.Base(o.Name), ".lanjobs"):
+		case o.Why == task.OmitHidden:
+			hidden = append(hidden, task.ShowFile(o.Name))
+		default:
+			others = append(others, o)
+		}
 	}
 	if len(hidden) > 0 {
-		notes = append(notes, "left out, because they are hidden: "+wording.FirstFew(hidden, 3, ", "))
+		f.Notes = append(f.Notes, "left out, because they are hidden: "+wording.FirstFew(hidden, 3, ", "))
 	}
-	for _, text := range task.ShowOmissions(omitted) {
-		notes = append(notes, "left out: "+text)
+	for _, text := range task.ShowOmissions(others) {
+		f.Notes = append(f.Notes, "left out: "+text)
 	}
-	markNamesakes(videos)
-	return videos, notes, nil
 }
 
 // showByKind names a few files of each extension, so that thousands of photos do not hide a video of an unknown kind.

@@ -14,12 +14,13 @@ func TestEachVideoOfAFolderHasItsOwnResult(t *testing.T) {
 	for _, name := range strings.Fields("A.MOV a.mp4 a.mp4.mkv b.avi b.jpg b.srt ._b.avi .c.mov sub/b.MTS @eaDir/b/film.mp4 Small/b.mp4 bad\xff.mov") {
 		disk["V[1]/"+name] = &fstest.MapFile{}
 	}
-	videos, notes, err := FindVideos(disk, "V[1]", func(dir string) bool { return dir == "V[1]/Small" })
+	found, err := (&Library{Input: "V[1]"}).FindVideos(disk, func(dir string) bool { return dir == "V[1]/Small" })
+	videos, notes := found.Videos, found.Notes
 	got := task.Map(videos, func(v Video) string { return ResultName("V[1]", "S", v.Name, v.Namesake) })
 	if err != nil || !slices.Equal(got, strings.Fields("S/A.MOV.mp4 S/a.mp4.mp4 S/a.mp4.mkv.mp4 S/b.mp4 S/sub/b.mp4")) {
 		t.Errorf("%q, %v", got, err)
 	}
-	for name, want := range map[string]bool{"b.jpg": true, "b.srt": true, ".c.mov": true, "bad": true, "._b": false, "Small": false, "sub": false} {
+	for name, want := range map[string]bool{"b.jpg": true, "b.srt": true, ".c.mov": true, "bad": true, "@eaDir": true, "._b": false, "Small": false, "sub": false} {
 		if strings.Contains(strings.Join(notes, "\n"), name) != want {
 			t.Errorf("%s is named: %v, in %q", name, !want, notes)
 		}

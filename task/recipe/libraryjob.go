@@ -27,6 +27,7 @@ const (
 type Library struct {
 	one           *task.Spec
 	Input, Output string // the two folders, as tasks see them
+	exclude       string
 }
 
 // NewLibrary checks the values of the recipe video and those of --set. dir is the folder with the videos.
@@ -42,7 +43,7 @@ func NewLibrary(dir string, values, set map[string]string) (*Library, []task.Fau
 	if one == nil {
 		return nil, faults
 	}
-	l := &Library{one: one, Input: dir, Output: path.Clean(values[Output])}
+	l := &Library{one: one, Input: dir, Output: path.Clean(values[Output]), exclude: values[Exclude]}
 	if slices.Contains(videoExtensions, strings.ToLower(path.Ext(l.Output))) {
 		return nil, []task.Fault{{Path: task.ParamField + Output, Message: "the input is a folder, so output must name a folder too", Suggestion: "write output=Small"}}
 	}
@@ -65,13 +66,19 @@ func (l *Library) ResultNames(v Video) []string {
 	return []string{name, strings.TrimSuffix(name, ".mp4") + ".mkv"}
 }
 
+// OutputOf returns the folder of the results in a job for a library.
+func OutputOf(spec *task.Spec) string {
+	value, _ := task.Lookup(task.ParamVars(spec.Params))(task.ParamVar(Output))
+	return path.Clean(value)
+}
+
 // Look returns the values that decide what a result looks like. Records of --sync depend on this text, so it leaves out the defaults: a
 // release with a new parameter must not convert a library again.
 func (l *Library) Look() string {
 	text, _ := Text(VideoName)
 	var values []string
 	for i, def := range jobfile.ParamDefs(text) {
-		if p := l.one.Params[i]; p.Value != def.Default && !slices.Contains([]string{Input, Output, "part", "careful", "allow_incomplete"}, p.Name) {
+		if p := l.one.Params[i]; p.Value != def.Default && !slices.Contains([]string{Input, Output, Exclude, "part", "careful", "allow_incomplete"}, p.Name) {
 			values = append(values, p.Name+"="+p.Value)
 		}
 	}
@@ -156,21 +163,16 @@ func (l *Library) patterns() []string {
 }
 
 // Rounds divides videos into jobs that run one after the other. A job keeps the original and the parts of a long video on the data disks
-// until it succeeds, so each gets its own. maxBytes limits the short ones of a job, for a command that must upload them.
-func Rounds(videos []Video, maxBytes int64) (rounds [][]Video) {
+// until it succeeds, so each gets its own.
+func Rounds(videos []Video) [][]Video {
 	const maxShort = task.MaxFiles / 4 // also keeps the job below task.MaxSpecBytes
-	var long []Video
-	var bytes int64
+	var short, long []Video
 	for _, v := range videos {
-		last := len(rounds) - 1
-		switch {
-		case v.Long:
+		if v.Long {
 			long = append(long, v)
-		case last < 0 || len(rounds[last]) == maxShort || v.Size > maxBytes-bytes:
-			rounds, bytes = append(rounds, []Video{v}), v.Size
-		default:
-			rounds[last], bytes = append(rounds[last], v), bytes+v.Size
+		} else {
+			short = append(short, v)
 		}
 	}
-	return slices.AppendSeq(rounds, slices.Chunk(long, 1))
+	return slices.AppendSeq(slices.Collect(slices.Chunk(short, maxShort)), slices.Chunk(long, 1))
 }

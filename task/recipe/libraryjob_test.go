@@ -43,16 +43,16 @@ func TestOneJobHasEachVideoOnce(t *testing.T) {
 	}
 }
 
-func TestARoundHasOneLongVideoOrFewBytes(t *testing.T) {
-	got := task.Map(Rounds(someVideos(7), 25), func(round []Video) int { return len(round) })
-	if !slices.Equal(got, []int{2, 1, 1, 1, 1, 1}) {
+func TestARoundHasOneLongVideoOrAllShortOnes(t *testing.T) {
+	got := task.Map(Rounds(someVideos(7)), func(round []Video) int { return len(round) })
+	if !slices.Equal(got, []int{3, 1, 1, 1, 1}) {
 		t.Error(got)
 	}
 }
 
 // Another text would convert every library again.
 func TestLookHasOnlyValuesThatChangeAResult(t *testing.T) {
-	l, _ := NewLibrary("V", map[string]string{Output: "S", "resolution": "720", "crf": "30", "preset": "medium", "careful": "true"}, nil)
+	l, _ := NewLibrary("V", map[string]string{Output: "S", "resolution": "720", "crf": "30", "preset": "medium", "careful": "true", Exclude: "Raw"}, nil)
 	if got := l.Look(); got != "crf=30\x00resolution=720" {
 		t.Errorf("%q", got)
 	}

@@ -49,6 +49,23 @@ func TestProcFolders(t *testing.T) {
 		"changed in place": {`lanjobs run --name place --force --each in/a.txt --results {} -- sh -c "$hold; echo more >> {}" &
 			await began; echo better > in/a.txt; touch go; wait $! || echo refused; lanjobs get place --force || cat in/a.txt`,
 			"refused\nbetter\n"},
+		"name used again": {`line() { lanjobs run --name reuse --sync --each 'in/*' --results 'out/{/}' "$@" -- cp {} out/{/}; }
+			line; rm in/a.txt; echo second > in/a.txt; line 2>&1 | grep -c 'keeps 1 file (2 B)'; cat out/a.txt out/.lanjobs-replaced/*/a.txt
+			for time in 6m soon; do line --keep-replaced $time 2>/dev/null; echo $?; done
+			echo third > in/a.txt; line --keep-replaced 0; ls -A out`,
+			"1\nsecond\na\n2\n2\n.lanjobs-sync\na.txt\nb.txt\n"},
+		"moved": {`line() { lanjobs run --name moved --sync --each "$1/*" --results "$2/{/}" -- sh -c "echo >> $PWD/ran; cp {} $2/{/}"; }
+			line in out; cp -r in copy; mkdir disk; mv out disk/text; line copy disk/text; echo $?; wc -l < ran`,
+			"0\n2\n"},
+		"touched in its job": {`lanjobs run --name touched --sync --each in/a.txt --results 'out/{/}' -- sh -c "$hold; cp {} out/{/}" &
+			await began; chmod 600 in/a.txt; ln in/a.txt link; touch go; wait; cat out/a.txt`,
+			"a\n"},
+		"touched in place": {`lanjobs run --name backup --detach --each 'in/*' --results {} -- sh -c 'echo more >> {}' > /dev/null; lanjobs wait backup > /dev/null
+			cp -al in links; lanjobs get backup --force > /dev/null; cat in/a.txt .lanjobs-replaced/*/in/a.txt`,
+			"a\nmore\na\n"},
+		"blocked result": {`line() { lanjobs run --name blocked --sync --force --each 'in/*' --results 'out/{/}' -- sh -c "echo >> $PWD/ran; cp {} out/{/}"; }
+			mkdir -p out/a.txt/folder; line; echo $?; line; echo $?; rm -r out/a.txt; line; cat out/*; wc -l < ran`,
+			"1\n1\na\nb\n2\n"},
 		"twin": {`line() { lanjobs run --name twin --skip-existing --each 'in/*' --results 'out/{/}' -- sh -c "grep -q a {} || { $hold; }; cp {} out/"; }
 			line & await out/a.txt; line 2> said & until [ $(lanjobs ls | grep -c ^twin) = 2 ]; do sleep 0.05; done
 			touch go; wait; grep -c 'same job is still' said`,

@@ -29,7 +29,8 @@ func (f *Form) loadLibrary(values map[string]string) (jobfile.Job, []task.Fault)
 	if library == nil {
 		return jobfile.Job{}, faults
 	}
-	videos, notes, err := recipe.FindVideos(f.given, dir, func(dir string) bool { return dir == library.Output })
+	found, err := library.FindVideos(f.given, func(dir string) bool { return dir == library.Output })
+	videos, notes := found.Videos, found.Notes
 	if err != nil {
 		notes = []string{err.Error()}
 	}

@@ -46,7 +46,9 @@ func (v *View) fileCounts(run *fsm.Job) *task.FileCounts {
 		}
 		work := child.Tally(0, v.State.Clock)
 		done, failed := int(work.In[task.ShardSucceeded]), int(work.In[task.ShardFailed])
-		n = task.FileCounts{Done: n.Done + done, Waiting: max(n.Waiting-done-failed, 0), Failed: n.Failed + failed}
+		n.Done += done
+		n.Failed += failed
+		n.Waiting = max(n.Waiting-done-failed, 0)
 	}
 	return &n
 }

@@ -15,5 +15,6 @@ params:
   allow_incomplete: {type: boolean, default: false, help: convert a file although its end is missing}
   careful: {type: boolean, default: false, help: decode the whole video first to count its frames; for a damaged file}
   part: {type: duration, default: "", help: the length of a part; by default it follows from the video and the machines}
+  exclude: {default: "", help: "files and folders to leave out of a folder of videos, such as Raw,*.fcpbundle"}
 
 #include video-stages.yml

@@ -1,0 +1,105 @@
+package folder
+
+import (
+	"io/fs"
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+// duringTheJob lets something happen once, after the task has read its source.
+func (w *world) duringTheJob(happen func()) {
+	steps := 0
+	w.between = func() error {
+		steps++
+		if steps == 2 {
+			happen()
+		}
+		return nil
+	}
+}
+
+func TestSourceThatIsTouchedDuringItsJobGetsItsResult(t *testing.T) {
+	for _, result := range []string{"%.out", "%.src"} {
+		for _, large := range []bool{false, true} {
+			w := newWorld(t, result)
+			w.large, w.cfg.Force = large, true
+			w.writeAt("a.src", "1", time.Unix(5e8, 0))
+			w.duringTheJob(func() { w.writeAt("a.src", "1", time.Unix(5e8, 0)) })
+			w.wantRun(oneMade)
+			w.wantRun(Summary{Done: 1})
+			w.wantKept()
+		}
+	}
+}
+
+func TestEditThatKeepsSizeAndDateIsNoticedDuringTheJob(t *testing.T) {
+	for result, large := range map[string]bool{"%.out": false, "%.src": true} {
+		w := newWorld(t, result)
+		w.large, w.cfg.Force = large, true
+		w.writeAt("a.src", "1", time.Unix(5e8, 0))
+		w.duringTheJob(func() { w.writeAt("a.src", "2", time.Unix(5e8, 0)) })
+		w.wantRun(Summary{Waiting: 1, Jobs: 1})
+		w.wantRun(oneMade)
+		w.wantFile(w.resultsOf("a.src")[0], "w(2)")
+	}
+}
+
+func TestResultThatCannotBeWrittenFailsAloneAndIsNotMadeAgain(t *testing.T) {
+	w := newWorld(t, "%.out")
+	for _, name := range []string{"a", "b", "c"} {
+		w.write(name+".src", name)
+	}
+	w.refuses = func(name string) error {
+		if name == "a.out" {
+			return fs.ErrPermission
+		}
+		return nil
+	}
+	w.wantRun(Summary{Done: 2, Made: 2, Failed: 1, NewlyFailed: 1, Jobs: 2})
+	w.wantRun(Summary{Done: 2, Failed: 1, Jobs: 1})
+	w.refuses = func(string) error { return nil }
+	if w.wantRun(Summary{Done: 3, Made: 1, Jobs: 1}); w.started != 3 {
+		t.Errorf("%d items were started", w.started)
+	}
+}
+
+func TestFullDiskKeepsTheJobAndStartsNoOther(t *testing.T) {
+	w := newWorld(t, "%.out")
+	for _, name := range []string{"a", "b", "c"} {
+		w.write(name+".src", name)
+	}
+	w.refuses = func(string) error { return errFull }
+	for range 2 {
+		if _, err := w.sync(); err == nil || !strings.Contains(err.Error(), "is full") || w.started != 2 {
+			t.Fatalf("%d items were started: %v", w.started, err)
+		}
+	}
+	w.refuses = func(string) error { return nil }
+	if w.wantRun(Summary{Done: 3, Made: 3, Jobs: 2}); w.started != 3 {
+		t.Errorf("%d items were started", w.started)
+	}
+}
+
+func TestSourcesThatMustBeUploadedGetSeveralJobs(t *testing.T) {
+	w := newWorld(t, "%.out")
+	w.maxBytes = 3
+	w.write("a.src", "12345")
+	w.write("b.src", "1")
+	w.wantRun(Summary{Done: 2, Made: 2, Jobs: 2})
+}
+
+func TestKeptFileIsNoSource(t *testing.T) {
+	w := syncedWorld(t, "%.out")
+	w.must(os.MkdirAll(w.path(ReplacedDir), 0o777))
+	w.write(ReplacedDir+"/b.src", "1")
+	f, err := Open(t.Context(), w.cfg)
+	w.must(err)
+	defer f.Close()
+	none := func(string) ([]string, bool) { return nil, false }
+	plan, err := f.Plan(t.Context(), Line{Items: []Item{{"b.src", w.path(ReplacedDir + "/b.src")}}, Results: none})
+	if err != nil || len(plan.With(LeaveOut)) != 1 {
+		t.Errorf("%+v, %v", plan.Steps[0], err)
+	}
+}

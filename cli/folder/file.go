@@ -1,0 +1,101 @@
+package folder
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"lanjobs/task"
+)
+
+// file is a file on the disk that is compared with recorded contents. It is read at most once, and only if a size is equal.
+type file struct {
+	path string // absolute
+	Stamp
+	sum  task.Sum // "" if it cannot be read
+	read bool
+}
+
+func (f *Folder) fileAt(path string) (*file, error) {
+	path = f.abs(path)
+	stamp, err := StampOf(path)
+	return &file{path: path, Stamp: stamp}, err
+}
+
+// sourceAt is fileAt for a source, which may be a long video. A run reads it again only if its stamp has changed.
+func (f *Folder) sourceAt(path string) (*file, error) {
+	now, err := f.fileAt(path)
+	if err != nil {
+		return now, err
+	}
+	if known := f.sources[path]; known != nil && known.Stamp == now.Stamp {
+		return known, nil
+	}
+	f.sources[path] = now
+	return now, nil
+}
+
+func (f *file) checksum(ctx context.Context) task.Sum {
+	if !f.read {
+		f.sum = SumOf(ctx, f.path)
+		f.read = true
+	}
+	return f.sum
+}
+
+// has reports whether the file is known to have a content.
+func (f *file) has(ctx context.Context, c content) bool {
+	return c.sum != "" && c.Size == f.Size && c.sum == f.checksum(ctx)
+}
+
+// mayHave is has, but the size decides if the content has no checksum, or the file cannot be read. The date would not do: a copy has
+// another one, and an edit may keep a coarse one.
+func (f *file) mayHave(ctx context.Context, c content) bool {
+	if c.Size != f.Size {
+		return false
+	}
+	return c.sum == "" || f.checksum(ctx) == "" || f.sum == c.sum
+}
+
+// isUnchanged reports whether nobody has touched the file since the first look at it.
+func (f *file) isUnchanged() bool {
+	now, err := StampOf(f.path)
+	return err == nil && now == f.Stamp
+}
+
+// A checksum lets a later run know a file whose date has changed. Reading a whole library for that would delay the work for hours, so a run
+// reads only so much before each job, and as much for the files that it adopts. A small file counts for the time that a disk needs to find it.
+const (
+	readAheadBytes = 256 << 20
+	bytesPerSeek   = 64 << 10
+)
+
+// readAhead is what is left of readAheadBytes.
+type readAhead int64
+
+// sumOf returns the checksum of a file, or "" if it is too large for what is left.
+func (left *readAhead) sumOf(ctx context.Context, path string, size int64) task.Sum {
+	cost := readAhead(max(size, bytesPerSeek))
+	if cost > *left {
+		return ""
+	}
+	*left -= cost
+	return SumOf(ctx, path)
+}
+
+// TryWriting creates and removes a file in a folder, or in its nearest parent that exists.
+func TryWriting(dir string) error {
+	probe, err := os.CreateTemp(dir, ".lanjobs-*.part")
+	if err == nil {
+		_ = probe.Close()
+		_ = os.Remove(probe.Name())
+		return nil
+	}
+	_, missing := os.Lstat(dir)
+	if parent := filepath.Dir(dir); parent != dir && errors.Is(missing, fs.ErrNotExist) {
+		return TryWriting(parent)
+	}
+	return err
+}

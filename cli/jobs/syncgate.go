@@ -1,0 +1,143 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/folder"
+	"lanjobs/cli/run"
+	"lanjobs/cli/screen"
+	"lanjobs/cli/transfer"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/runner/files"
+)
+
+// syncGate implements transfer.Gate. It tells a folder.Delivery whose results arrive.
+type syncGate struct {
+	delivery   *folder.Delivery
+	spec       *task.Spec
+	series     *run.Series
+	sent       map[string]bool // the paths of the files that all shards get; they are no results, even if they come back
+	hasResults map[string]bool // by item
+	unfinished bool            // the job has ended without trying all shards
+}
+
+func newSyncGate(d *folder.Delivery, spec *task.Spec, s *run.Series) *syncGate {
+	g := &syncGate{delivery: d, spec: spec, series: s, sent: map[string]bool{}, hasResults: map[string]bool{}}
+	for _, f := range slices.Concat(spec.Files, spec.Stages[len(spec.Stages)-1].Files) {
+		g.sent[s.PathOf(f.Name)] = true
+	}
+	return g
+}
+
+// itemOf returns the file on which a shard works, or "".
+func (g *syncGate) itemOf(stage string, shard int) string {
+	i := g.spec.Stage(stage)
+	if i < 0 {
+		return ""
+	}
+	st := &g.spec.Stages[i]
+	if shard < len(st.Items) {
+		return st.Items[shard]
+	}
+	return g.itemOf(st.FilesFrom, 0) // the shard is a part of that stage's file
+}
+
+// nameOf implements transfer.Results.Rename.
+func (g *syncGate) nameOf(result string) string {
+	if g.series.Collection == nil { // another folder would be another line
+		return result
+	}
+	return g.series.Collection.ResultName(g.spec, result)
+}
+
+func (g *syncGate) result(v apitype.ResultView) folder.Result {
+	return folder.Result{Path: filepath.Join(g.series.Into, g.nameOf(v.Name)), Size: v.Size, Sum: v.Sum}
+}
+
+// Choose implements transfer.Gate.
+func (g *syncGate) Choose(ctx context.Context, results []apitype.ResultView) ([]apitype.ResultView, error) {
+	unwanted := func(v apitype.ResultView) bool {
+		return !g.delivery.Awaits(g.itemOf(v.Stage, v.Shard)) || g.sent[g.result(v).Path]
+	}
+	results = slices.DeleteFunc(results, unwanted)
+	byItem := map[string][]folder.Result{}
+	for i, v := range results {
+		item := g.itemOf(v.Stage, v.Shard)
+		if g.series.Collection != nil { // on a full disk, a task gets a link to its file, without the date
+			source, _ := folder.StampOf(g.series.PathOf(item))
+			results[i].Modified = source.Modified
+		}
+		byItem[item], g.hasResults[item] = append(byItem[item], g.result(v)), true
+	}
+	err := g.delivery.Expect(ctx, byItem)
+	return slices.DeleteFunc(results, unwanted), err
+}
+
+// Admit implements transfer.Gate.
+func (g *syncGate) Admit(ctx context.Context, v apitype.ResultView) error {
+	admitted, err := g.delivery.Admit(ctx, g.itemOf(v.Stage, v.Shard), g.result(v))
+	if !admitted && err == nil {
+		return transfer.ErrUnwanted
+	}
+	return err
+}
+
+// Copied implements transfer.Gate.
+func (g *syncGate) Copied(done, missing []apitype.ResultView) error {
+	lacks := map[string]bool{}
+	for _, v := range missing {
+		lacks[g.itemOf(v.Stage, v.Shard)] = true
+	}
+	done = slices.DeleteFunc(done, func(v apitype.ResultView) bool { return lacks[g.itemOf(v.Stage, v.Shard)] })
+	return g.delivery.Arrived(task.Map(done, func(v apitype.ResultView) string { return g.itemOf(v.Stage, v.Shard) }))
+}
+
+// Refused implements transfer.Gate. One result that cannot be written must not stop the other jobs.
+func (g *syncGate) Refused(ctx context.Context, v apitype.ResultView, err error, forGood bool) error {
+	item, name := g.itemOf(v.Stage, v.Shard), task.ShowFile(g.nameOf(v.Name))
+	if forGood {
+		g.delivery.Failed(ctx, item, fmt.Sprintf("%s: %v", name, err))
+		return nil
+	}
+	if _, onDisk := err.(*fs.PathError); onDisk { // its path is that of a temporary file
+		err = files.Reason(err)
+	}
+	g.delivery.Postpone(item, fmt.Errorf("%s cannot be written: %w", name, err))
+	return fmt.Errorf("%w: %w", transfer.ErrPostponed, err)
+}
+
+// endShards records the items of a finished job that have failed, and those that have succeeded without a result.
+func (g *syncGate) endShards(ctx context.Context, c *command.Call, j *apitype.JobView, embedded bool) error {
+	list, err := c.API.Read(ctx, apitype.ListResults.At(j.ID)) // a list that could not be fetched must not pass for an empty one
+	if err == nil {
+		_, err = g.Choose(ctx, list.Items)
+	}
+	if err != nil {
+		return err
+	}
+	empty := map[string][]folder.Result{}
+	var untried []string
+	err = eachShard(ctx, c, j.ID, task.Ref{}, "", func(v apitype.ShardView) error {
+		switch item := g.itemOf(v.Stage, v.Shard); {
+		case v.State == task.ShardFailed.String() && embedded:
+			g.delivery.Failed(ctx, item, screen.OneLine(v.Last))
+		case v.State == task.ShardFailed.String():
+			g.delivery.Failed(ctx, item, fmt.Sprintf("%s (lanjobs logs %s/%s/%d)", screen.OneLine(v.Last), j.ID, v.Stage, v.Shard))
+		case v.State != task.ShardSucceeded.String():
+			untried = append(untried, item)
+		case !g.hasResults[item] && g.series.Collection == nil:
+			empty[item] = nil
+		}
+		return nil
+	})
+	g.unfinished = j.State == task.JobCancelled || slices.ContainsFunc(untried, g.delivery.Awaits) // a file that has failed skips its later stages
+	return cmp.Or(err, g.delivery.Expect(ctx, empty), g.delivery.Arrived(slices.Collect(maps.Keys(empty))))
+}
