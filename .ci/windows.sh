@@ -17,7 +17,7 @@ fi
 
 work=$(mktemp -d)
 export WINEPREFIX="$work/wine" WINEDEBUG=-all WINEDLLOVERRIDES="mscoree,mshtml=" LC_ALL=C.UTF-8 CGO_ENABLED=0
-export LANJOBS_WINDOWS_EXE="$work/lanjobs.exe" LANJOBS_WINDOWS_NEXT="$work/next/lanjobs.exe"
+export LANJOBS_WINDOWS_EXE="$work/lanjobs.exe" LANJOBS_WINDOWS_NEXT="$work/next/lanjobs.exe" LANJOBS_WINDOWS_HOLD="$work/hold.exe"
 trap 'wineserver -k || true; rm -rf "$work"' EXIT
 # The server must stay: a test that started it again would wait for the pipes that it inherits. Its umask decides the access lists of new
 # folders, and lanjobs refuses a data folder that others can read. The first program fills the prefix, and services get a PATH only from
@@ -41,6 +41,7 @@ fi
 
 GOOS=windows GOARCH=amd64 go build -ldflags '-s -w' -o "$LANJOBS_WINDOWS_EXE" .
 GOOS=windows GOARCH=amd64 go build -ldflags '-s -w -X main.version=90.0.0' -o "$LANJOBS_WINDOWS_NEXT" .
+x86_64-w64-mingw32-gcc -O1 -o "$LANJOBS_WINDOWS_HOLD" testdata/wine/hold/hold.c
 "${GO:-go}" test -vet=off -tags e2e ./cli/tests/e2e -count=1 -parallel 8 -run TestWine "$@"
 [ $# -eq 0 ] || exit 0
 
@@ -48,4 +49,5 @@ export GOOS=windows GOARCH=amd64
 "${GO:-go}" test -vet=off -exec wine -count=1 ./task ./task/apitype ./task/text/typo ./task/system/localsock ./task/runner/others ./transport/pake ./cli/system
 "${GO:-go}" test -vet=off -exec wine -count=1 -run 'Refused|YAML|Invisible|ClockChanges' ./task/jobfile ./task/schedule ./task/validate
 "${GO:-go}" test -vet=off -exec wine -count=1 -run 'CmdScripts|AReaderKeeps|IsBeingRead|HasItsFileOpen|WindowsShutsDown|Suspended' ./task/runner/{preflight,output,files,guard} ./cli/service ./transport/identity
+LANJOBS_SEEDS=9 "${GO:-go}" test -vet=off -exec wine -count=1 -skip BehindALink ./cli/folder
 # PowerShell does not run under wine, and its access lists and logons are not those of Windows: see docs/internals/manual-tests.md.

@@ -24,10 +24,13 @@ func (f *Folder) fileAt(path string) (*file, error) {
 	return &file{path: path, Stamp: stamp}, err
 }
 
-// sourceAt is fileAt for a source, which may be a long video. A run reads it again only if its stamp has changed.
+// smallFile is the size up to which reading a file takes hardly longer than looking at its date.
+const smallFile = 1 << 20
+
+// sourceAt is fileAt for a source, which may be a long video. A run reads a large one again only if its stamp has changed.
 func (f *Folder) sourceAt(path string) (*file, error) {
 	now, err := f.fileAt(path)
-	if err != nil {
+	if err != nil || now.Size <= smallFile {
 		return now, err
 	}
 	if known := f.sources[path]; known != nil && known.Stamp == now.Stamp {

@@ -1,6 +1,7 @@
 package folder
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -11,39 +12,39 @@ import (
 // This file finds the entries of sources that have another path than in the record, because they or their results were moved, copied,
 // linked or mounted elsewhere. It changes only the record. A source is known by its content.
 
-// mover holds what followMoves and followFiles (takeover.go) have to know.
+// mover holds what followDir and followFiles (takeover.go) have to know.
 type mover struct {
 	*Folder
 	line    *Line
 	pending []Item          // the items that are not up to date by the record
 	isItem  map[string]bool // by their paths in the record
-	before  []*entry        // the entries before followFiles; two files may have swapped their names
 	changed bool            // an entry has got another path
 }
 
-// followMoves gives the pending items the entries that they had under other paths. It reports whether it has found any.
-func (f *Folder) followMoves(ctx context.Context, line *Line, pending []Item) bool {
+// followMoves gives the pending items the entries that they had under other paths. It returns those that are still not up to date.
+func (f *Folder) followMoves(ctx context.Context, line *Line, pending []Item) []Item {
+	if len(pending) == 0 {
+		return nil
+	}
 	m := &mover{Folder: f, line: line, pending: pending, isItem: f.itemPaths(line)}
-	f.loadOwners()
 	for _, from := range m.formerDirs() {
 		for _, dir := range line.Dirs {
 			m.followDir(ctx, from, f.prefixOf(dir))
 		}
 	}
-	dirsMoved := m.reindex()
-	m.before = slices.Collect(maps.Values(f.record.entries))
+	m.lookAgain(ctx)
 	m.followFiles(ctx)
-	return m.reindex() || dirsMoved
+	m.lookAgain(ctx)
+	return m.pending
 }
 
-// reindex brings the owners up to date, and reports whether that was needed.
-func (m *mover) reindex() bool {
-	if !m.changed {
-		return false
+// lookAgain sorts out the items that have become up to date.
+func (m *mover) lookAgain(ctx context.Context) {
+	if m.changed {
+		m.owners = nil
+		m.pending = m.withoutCurrent(ctx, m.line.Work, m.pending)
 	}
 	m.changed = false
-	m.indexOwners(m.owners.others)
-	return true
 }
 
 func (f *Folder) itemPaths(line *Line) map[string]bool {
@@ -76,9 +77,6 @@ const (
 	sameSize          // the dates differ, and the entry has no checksum
 	alike
 )
-
-// smallFile is the size up to which reading a file takes hardly longer than looking at its date.
-const smallFile = 1 << 20
 
 // compare takes a large file of equal size and date for the source, as every run does. Otherwise it needs the checksum.
 func compare(ctx context.Context, e *entry, source *file) likeness {
@@ -121,7 +119,7 @@ func (v evidence) showsAMove() bool {
 // copy of a library is a changed source, and not a rival of its original. from and to are prefixes of paths in the record.
 func (m *mover) followDir(ctx context.Context, from, to string) {
 	seen := evidence{sizes: map[int64]bool{}}
-	likenesses := map[string]likeness{}
+	stamps, doubtful := map[string]Stamp{}, map[string]Stamp{} // of the files that are alike, and of those that have the same size
 	for _, item := range m.pending {
 		path := m.rel(item.Path)
 		below, isBelow := cutDir(path, to)
@@ -133,11 +131,14 @@ func (m *mover) followDir(ctx context.Context, from, to string) {
 		if err != nil {
 			continue
 		}
-		likenesses[path] = compare(ctx, e, source)
-		switch {
-		case likenesses[path] == sameSize:
+		switch like := compare(ctx, e, source); {
+		case like == sameSize:
+			doubtful[path] = source.Stamp
 			seen.sizes[source.Size] = true
-		case likenesses[path] == alike, m.isCopyOf(ctx, source, e.path):
+		case like == alike:
+			stamps[path] = source.Stamp
+			seen.alike++
+		case m.isCopyOf(ctx, source, e.path):
 			seen.alike++
 		default:
 			seen.unlike++
@@ -145,6 +146,9 @@ func (m *mover) followDir(ctx context.Context, from, to string) {
 	}
 	if !seen.showsAMove() {
 		return
+	}
+	if seen.sizesAgree() {
+		maps.Copy(stamps, doubtful)
 	}
 	for _, e := range slices.Collect(maps.Values(m.record.entries)) {
 		below, isBelow := cutDir(e.path, from)
@@ -154,9 +158,7 @@ func (m *mover) followDir(ctx context.Context, from, to string) {
 		}
 		moved := *e
 		moved.path = path
-		if likenesses[path] == alike || likenesses[path] == sameSize && seen.sizesAgree() {
-			moved.Stamp = m.sources[path].Stamp
-		}
+		moved.Stamp = cmp.Or(stamps[path], e.Stamp)
 		m.record.remove(e.path)
 		m.record.put(moved)
 		m.changed = true

@@ -21,8 +21,13 @@ type owners struct {
 }
 
 func (f *Folder) loadOwners() *owners {
-	if f.owners == nil {
-		f.indexOwners(f.otherRecords())
+	if f.owners != nil {
+		return f.owners
+	}
+	f.owners = &owners{byResult: newByFile[*entry](f.paths), passed: map[task.Sum][]string{}, unnamed: map[string]string{}, others: f.otherRecords()}
+	f.owners.add(f.record)
+	for _, other := range f.owners.others {
+		f.owners.add(other)
 	}
 	return f.owners
 }
@@ -40,14 +45,6 @@ func (f *Folder) otherRecords() (others []*record) {
 		}
 	}
 	return others
-}
-
-func (f *Folder) indexOwners(others []*record) {
-	f.owners = &owners{byResult: newByFile[*entry](f.paths), passed: map[task.Sum][]string{}, unnamed: map[string]string{}, others: others}
-	f.owners.add(f.record)
-	for _, other := range others {
-		f.owners.add(other)
-	}
 }
 
 func (o *owners) add(r *record) {

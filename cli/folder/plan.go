@@ -65,9 +65,7 @@ func (p *Plan) With(actions ...Action) []*Step {
 func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
 	f.owners = nil
 	pending := f.withoutCurrent(ctx, line.Work, line.Items)
-	if len(pending) > 0 && f.followMoves(ctx, &line, pending) {
-		pending = f.withoutCurrent(ctx, line.Work, pending)
-	}
+	pending = f.followMoves(ctx, &line, pending)
 	p := &Plan{Current: len(line.Items) - len(pending), line: line}
 	for _, item := range pending {
 		if ctx.Err() != nil {

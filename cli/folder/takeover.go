@@ -2,6 +2,7 @@ package folder
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"lanjobs/task"
@@ -10,6 +11,15 @@ import (
 // followFiles gives each pending item an entry that has its content and its results, if there is one. That entry may have another path, or
 // belong to another line with the same work. Its results may have been renamed with the source.
 func (m *mover) followFiles(ctx context.Context) {
+	if len(m.pending) == 0 {
+		return
+	}
+	m.loadOwners()
+	before := slices.Collect(maps.Values(m.record.entries)) // two files may have swapped their names
+	hasNoSources := !slices.ContainsFunc(before, (*entry).isSource)
+	if hasNoSources && len(m.owners.others) == 0 {
+		return
+	}
 	var done *finished // it is rarely needed
 	for _, item := range m.pending {
 		own := m.record.get(m.rel(item.Path))
@@ -27,7 +37,7 @@ func (m *mover) followFiles(ctx context.Context) {
 			continue
 		}
 		if done == nil {
-			done = m.indexFinished()
+			done = indexFinished(before)
 		}
 		if !t.complete || !t.fromRenamed(ctx, done, results) {
 			t.claimOutdated(ctx, done, results)
@@ -177,10 +187,10 @@ type finished struct {
 	results map[int64]map[task.Sum]bool // the results of all entries, by size
 }
 
-func (m *mover) indexFinished() *finished {
+func indexFinished(entries []*entry) *finished {
 	done := &finished{byStamp: map[Stamp][]*entry{}, bySum: map[task.Sum][]*entry{}, sizes: map[int64]bool{},
 		results: map[int64]map[task.Sum]bool{}}
-	for _, e := range m.before {
+	for _, e := range entries {
 		for _, r := range e.made() {
 			done.addResult(r)
 		}
