@@ -23,7 +23,7 @@ import (
 	"lanjobs/cli/tests/chaos/chaostest"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
-	"lanjobs/task"
+	"lanjobs/fsm"
 )
 
 // TestChaos plays seeded faults on real nodes with real work, and judges what happened. See package chaostest.
@@ -128,12 +128,7 @@ func (r *chaosRun) storm(seed uint64) {
 	keepSubmitting(chaostest.Batches, 6*time.Second)
 	r.playFaults(r.plan.Mixed, always)
 
-	r.await(func() string {
-		if v := r.latest(); v.Level < task.Speeds.Level {
-			return fmt.Sprintf("the cluster has level %d, held back by %v", v.Level, v.HeldBackBy)
-		}
-		return ""
-	})
+	r.await(r.leftOfRelease)
 	r.joinFirewalled()
 	r.submit(chaostest.Follower, dice)
 	keepSubmitting(chaostest.Moving, 7*time.Second)
@@ -151,6 +146,21 @@ func (r *chaosRun) storm(seed uint64) {
 	users.Wait()
 }
 
+// leftOfRelease says what the cluster still has of the last release, or returns "". The level alone does not tell, because that release may
+// have today's.
+func (r *chaosRun) leftOfRelease() string {
+	v := r.latest()
+	for _, n := range v.Nodes {
+		if n.Version != todayChaosVersion {
+			return fmt.Sprintf("%s runs %s", n.Name, n.Version)
+		}
+	}
+	if v.Level < fsm.Level {
+		return fmt.Sprintf("the cluster has level %d, held back by %v", v.Level, v.HeldBackBy)
+	}
+	return ""
+}
+
 // chaosPrograms are the paths of the programs of a run.
 type chaosPrograms struct {
 	release     string // the last one
@@ -158,12 +168,15 @@ type chaosPrograms struct {
 	work        string
 }
 
-const nextChaosVersion = "999.0.1"
+const (
+	todayChaosVersion = "999.0.0"
+	nextChaosVersion  = "999.0.1"
+)
 
 // buildChaosPrograms builds the programs. overlay replaces files of today's source, as in go build -overlay.
 func buildChaosPrograms(t *testing.T, overlay map[string]string) chaosPrograms {
-	dir, commits := t.TempDir(), harness.Releases(t)
-	p := chaosPrograms{release: harness.Release(t, commits[len(commits)-1]).Exe,
+	dir := t.TempDir()
+	p := chaosPrograms{release: harness.Release(t, harness.Newest(t)).Exe,
 		today: filepath.Join(dir, "today", "lanjobs"), next: filepath.Join(dir, "next", "lanjobs"), work: filepath.Join(dir, "work")}
 	root, err := filepath.Abs(repo.Root)
 	if err != nil {
@@ -181,7 +194,7 @@ func buildChaosPrograms(t *testing.T, overlay map[string]string) chaosPrograms {
 		os.WriteFile(replace[config], []byte(strings.Replace(repo.ReadText(t, config), "func nodeConfig(", "func trueNodeConfig(", 1)), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	for _, b := range []struct{ exe, version, pkg string }{{p.today, "999.0.0", "."}, {p.next, nextChaosVersion, "."}, {p.work, "", "./cli/tests/chaos/work"}} {
+	for _, b := range []struct{ exe, version, pkg string }{{p.today, todayChaosVersion, "."}, {p.next, nextChaosVersion, "."}, {p.work, "", "./cli/tests/chaos/work"}} {
 		cmd := exec.Command("go", "build", "-buildvcs=false", "-overlay", filepath.Join(dir, "overlay.json"), "-ldflags", "-s -w -X main.version="+b.version, "-o", b.exe, b.pkg)
 		cmd.Dir = root
 		if out, err := cmd.CombinedOutput(); err != nil {

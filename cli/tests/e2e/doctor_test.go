@@ -207,8 +207,7 @@ func TestNetDoctorCuresTheAddress(t *testing.T) {
 func TestProcDoctorCuresDifferentVersions(t *testing.T) {
 	t.Parallel()
 	l := harness.NewLab(t)
-	all := harness.Releases(t)
-	old := harness.Release(t, all[len(all)-1])
+	old := harness.Release(t, harness.Newest(t))
 	b := l.Add("b", fmt.Sprintf("127.0.0.2:%d", l.Port))
 	b.Exe = old.Exe
 	l.Start()

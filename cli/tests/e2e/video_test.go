@@ -121,7 +121,7 @@ func TestProcFilmRunsDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
 	s, l := source{in: "in.mkv", out: "out.mkv", script: `ff $(pic 2) $h264 "$1"`}, harness.NewLab(t)
 	old := l.Add("old", fmt.Sprintf("127.0.0.1:%d", l.Port))
-	old.Exe = harness.Release(t, "cb4f54d0").Exe
+	old.Exe = harness.Release(t, harness.NewestBelow(t, task.Speeds.Level)).Exe
 	l.Start()
 	b := addMachine(l, "b", old)
 	l.WaitFor(harness.Patience, "both machines are ready", func() bool { return l.Ready(l.Status(b)) == 2 })

@@ -3,6 +3,10 @@
 package harness
 
 import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,10 +33,54 @@ func Releases(t *testing.T) (commits []string) {
 	return commits
 }
 
-// LeftOut reports whether -short leaves out the program of a commit. It keeps only the newest release, because each has to be built.
-func LeftOut(t *testing.T, commit string) bool {
+// Newest returns the commit of the newest release. Its level may be that of today's program.
+func Newest(t *testing.T) string {
 	all := Releases(t)
-	return testing.Short() && commit != all[len(all)-1]
+	return all[len(all)-1]
+}
+
+// NewestBelow returns the commit of the newest release that has a lower level than the given one.
+func NewestBelow(t *testing.T, level int) string {
+	for _, commit := range slices.Backward(Releases(t)) {
+		if levelOf(t, commit) < level {
+			return commit
+		}
+	}
+	t.Fatalf("no release has a level below %d", level)
+	return ""
+}
+
+// levelOf returns the level that the frozen cluster of a release has reported.
+func levelOf(t *testing.T, commit string) int {
+	var answers struct {
+		Status struct{ Level int }
+	}
+	if err := json.Unmarshal([]byte(repo.ReadText(t, CompatDir, commit, "answers.json")), &answers); err != nil {
+		t.Fatal(err)
+	}
+	return answers.Status.Level
+}
+
+// todaysLevel returns the highest level that has a frozen history. The tests of the ledger, which this package must not import, demand
+// one of today's level.
+func todaysLevel(t *testing.T) (highest int) {
+	folders, err := os.ReadDir(CompatDir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, folder := range folders {
+		var level int
+		if _, err := fmt.Sscanf(folder.Name(), "v%d", &level); err == nil {
+			highest = max(highest, level)
+		}
+	}
+	return highest
+}
+
+// LeftOut reports whether -short leaves out the program of a commit, because each has to be built. It keeps the newest release. It also
+// keeps the newest one of a lower level than today's, or no test would see the level of a cluster rise.
+func LeftOut(t *testing.T, commit string) bool {
+	return testing.Short() && commit != Newest(t) && commit != NewestBelow(t, todaysLevel(t))
 }
 
 // EachCommit runs a test for each commit, side by side.
