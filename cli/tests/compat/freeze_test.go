@@ -34,6 +34,7 @@ func TestFreeze(t *testing.T) {
 		f.jobFiles()
 		f.snapshots()
 		f.cluster()
+		f.syncFolders()
 		f.check(os.CopyFS(final, os.DirFS(f.out)))
 	}
 }

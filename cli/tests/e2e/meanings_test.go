@@ -190,12 +190,23 @@ func resultOf(l *harness.Lab, line shellLine, dir string, env []string) (lineRes
 	return lineResult{cmd.ProcessState.ExitCode(), neutral(inShardOrder(stdout.String())), stderr.String(), changes}, err
 }
 
+// ownFolders are not compared, because no program may rely on what lanjobs keeps there. A record of --sync has job ids and dates, which
+// differ in every run; the tests in cli/tests/compat read the frozen ones. A replaced file is one that earlier releases destroyed, so
+// keeping it takes nothing from a line.
+var ownFolders = []string{".lanjobs-sync", ".lanjobs-replaced"}
+
 // changesIn describes how the files in a folder differ from those that it had.
 func changesIn(dir string, had fstest.MapFS) (changes []string, err error) {
 	gone := maps.Clone(had)
 	err = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
+		if err != nil {
 			return err
+		}
+		if d.IsDir() && slices.Contains(ownFolders, d.Name()) {
+			return fs.SkipDir
+		}
+		if d.IsDir() {
+			return nil
 		}
 		name := strings.TrimPrefix(path, dir+"/")
 		delete(gone, name)
