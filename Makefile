@@ -85,7 +85,7 @@ chaos-mutants: ## break the program on purpose: make chaos must notice
 
 freeze: ## keep the data and the names of each new release in testdata/compat/releases.txt
 	LANJOBS_FREEZE=1 $(GO) test -tags e2e ./cli/tests/compat -run TestFreeze -count=1
-	$(GO) test ./fsm -run SameState -update
+	$(GO) test ./fsm -run 'SameState|NewFields' -update
 
 lint: lint-native vet-cross ## gofmt, vet and staticcheck, with all tags; vet also for macOS and Windows
 

@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	update  = flag.Bool("update", false, "write the compatibility files of the present level, if it has none")
+	update  = flag.Bool("update", false, "write the compatibility files of the present level and of the newest release, if they are missing")
 	further = flag.String("further", "", "with -update: write a further history of the present level, such as -further=-wake")
 )
 

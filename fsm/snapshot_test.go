@@ -47,6 +47,29 @@ type filler struct {
 	n    int
 	spec *Spec
 	used map[string]bool // the rows of notStored that were met
+
+	leavesOut func(reflect.StructField) bool
+	path      []string      // the names of the fields that lead to the current value
+	filled    []filledField // a struct comes before its fields
+}
+
+// filledField is a field that a filler has set.
+type filledField struct {
+	path  string
+	value reflect.Value
+}
+
+func (f *filler) fillField(v reflect.Value, i int) {
+	declared := v.Type().Field(i)
+	name := v.Type().Name() + "." + declared.Name
+	f.used[name] = true
+	if notStored[name] != "" || f.leavesOut(declared) {
+		return
+	}
+	f.path = append(f.path, declared.Name)
+	f.filled = append(f.filled, filledField{path: strings.Join(f.path, "."), value: settable(v, i)})
+	f.fill(settable(v, i), name)
+	f.path = f.path[:len(f.path)-1]
 }
 
 func (f *filler) fill(v reflect.Value, name string) {
@@ -57,10 +80,7 @@ func (f *filler) fill(v reflect.Value, name string) {
 	switch v.Kind() {
 	case reflect.Struct:
 		for i := range v.NumField() {
-			field := v.Type().Name() + "." + v.Type().Field(i).Name
-			if f.used[field] = true; notStored[field] == "" {
-				f.fill(settable(v, i), field)
-			}
+			f.fillField(v, i)
 		}
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
@@ -90,6 +110,7 @@ func (f *filler) fillSpecial(v reflect.Value) bool {
 		*p = f.spec
 	case *parts:
 		p.add("part")
+	case *[]Command: // each command is filled on its own
 	case *task.StageState:
 		*p = task.StageOpen
 	case *task.ShardState:
@@ -104,9 +125,8 @@ func (f *filler) fillSpecial(v reflect.Value) bool {
 		f.fill(reflect.ValueOf(p.Write(0)).Elem(), "")
 		p.Write(0).Node = 1
 	case *cow.Array[keyRecord]:
-		var key keyRecord
-		f.fill(reflect.ValueOf(&key).Elem(), "")
-		p.Push(key)
+		*p = cow.New[keyRecord](1)
+		f.fill(reflect.ValueOf(p.Write(0)).Elem(), "")
 	default:
 		return false
 	}
@@ -165,16 +185,24 @@ func lostFields(want, got reflect.Value, name string) (lost []string) {
 	return lost
 }
 
-// A field that the snapshot forgets is zero after a restart, on all members alike, so not even their digests would differ.
-func TestEveryFieldSurvivesASnapshot(t *testing.T) {
+// filledState returns a state in which every stored field is set, and the filler that has set them.
+func filledState(t *testing.T) (*State, *filler) {
 	text, _ := json.Marshal(task.Spec{Stages: []task.StageSpec{stage("main", 1)}})
 	spec, problem := newSpec(string(text), "digest")
 	if problem != "" {
 		t.Fatal(problem)
 	}
-	want, f := &State{}, &filler{t: t, spec: spec, used: map[string]bool{}}
-	f.fill(reflect.ValueOf(want).Elem(), "")
-	want.Nodes.list = append(want.Nodes.list, want.Nodes.list[0]) // the shard's node is the second
+	s := &State{}
+	none := func(reflect.StructField) bool { return false }
+	f := &filler{t: t, spec: spec, used: map[string]bool{}, leavesOut: none, path: []string{"State"}}
+	f.fill(reflect.ValueOf(s).Elem(), "")
+	s.Nodes.list = append(s.Nodes.list, s.Nodes.list[0]) // the shard's node is the second
+	return s, f
+}
+
+// A field that the snapshot forgets is zero after a restart, on all members alike, so not even their digests would differ.
+func TestEveryFieldSurvivesASnapshot(t *testing.T) {
+	want, f := filledState(t)
 	var data bytes.Buffer
 	if err := want.Snapshot().Write(&data); err != nil {
 		t.Fatal(err)
