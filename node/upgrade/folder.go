@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/rogpeppe/go-internal/robustio"
 
@@ -87,7 +88,16 @@ func (f Folder) Path(sum task.Sum) string {
 	if runtime.GOOS == "windows" {
 		name += ".exe"
 	}
-	return filepath.Join(string(f), string(sum[:16]), name)
+	return filepath.Join(string(f), string(sum[:sumDigits]), name)
+}
+
+// sumDigits is how many digits of its checksum name the folder of a program.
+const sumDigits = 16
+
+// isProgramFolder reports whether Path may have named an entry of the folder.
+func isProgramFolder(e fs.DirEntry) bool {
+	isHex := strings.Trim(e.Name(), "0123456789abcdef") == ""
+	return e.IsDir() && isHex && len(e.Name()) == sumDigits
 }
 
 // Read returns the record. It is empty if there is none, and also after an error.
@@ -151,7 +161,8 @@ func (f Folder) store(ctx context.Context, p task.Program, from io.Reader) error
 	return cmp.Or(os.Rename(part, path), fsync.Dir(dir), fsync.Dir(string(f)), fsync.Dir(filepath.Dir(string(f))))
 }
 
-// sweep deletes all programs but those with the given paths.
+// sweep deletes all programs but those with the given paths. Anything else stays: the user may have chosen a data folder that already had
+// a folder "programs".
 func (f Folder) sweep(keep ...string) error {
 	entries, err := os.ReadDir(string(f))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -159,7 +170,7 @@ func (f Folder) sweep(keep ...string) error {
 	}
 	for _, e := range entries {
 		kept := func(path string) bool { return filepath.Base(filepath.Dir(path)) == e.Name() }
-		if e.IsDir() && !slices.ContainsFunc(keep, kept) {
+		if isProgramFolder(e) && !slices.ContainsFunc(keep, kept) {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(string(f), e.Name())))
 		}
 	}
