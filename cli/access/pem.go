@@ -2,13 +2,17 @@ package access
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"net/url"
+	"os"
 	"path/filepath"
 	"strings"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/screen"
+	"lanjobs/node/local"
 	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
@@ -50,8 +54,15 @@ func writePEM(ctx context.Context, c *command.Call, a *identity.Access, dir stri
 	}
 	ca, cert, key, curlrc := filepath.Join(dir, "ca.pem"), filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem"), filepath.Join(dir, "curlrc")
 	settings := fmt.Sprintf(curlConfig, curlQuote(ca), curlQuote(curlCertPath(cert)), curlQuote(key), curlQuote(anyMember+":"+a.Peer))
-	for _, f := range [][2]string{{ca, a.CACert}, {cert, a.Cert}, {key, a.Key}, {curlrc, settings}} {
-		if err := identity.WriteFile(f[0], []byte(f[1])); err != nil {
+	renews := isLoginTo(a, cert, key)
+	files := []loginFile{
+		{path: ca, text: a.CACert},
+		{path: cert, text: a.Cert, renewed: renews},
+		{path: key, text: a.Key, renewed: renews},
+		{path: curlrc, text: settings},
+	}
+	for _, f := range files {
+		if err := f.save(c); err != nil {
 			return fmt.Errorf("save the login: %w", err)
 		}
 	}
@@ -69,6 +80,46 @@ func writePEM(ctx context.Context, c *command.Call, a *identity.Access, dir stri
 		return c.Screen.Show(screen.Answer{Value: whoView(a), Names: []string{ca, cert, key}})
 	}
 	return c.Screen.Print(strings.Split(text, "\n")...) // Show would wrap the lines
+}
+
+// loginFile is a file that writePEM saves.
+type loginFile struct {
+	path, text string
+	renewed    bool // the present file belongs to an earlier login to the same cluster, which this one succeeds
+}
+
+// save writes the file, and first moves another one of its name aside. A web server's only key is often called key.pem too.
+func (f loginFile) save(c *command.Call) error {
+	if f.isInTheWay() {
+		aside := local.FreePath(func(n int) string { return fmt.Sprintf("%s.old-%d", f.path, n) })
+		if err := os.Rename(f.path, aside); err != nil {
+			return err
+		}
+		c.Screen.Say("lanjobs: note: %s had other content, which is kept as %s.", f.path, filepath.Base(aside))
+	}
+	return identity.WriteFile(f.path, []byte(f.text))
+}
+
+// isInTheWay reports whether writing the file would destroy something. A link that is replaced leaves its target as it is.
+func (f loginFile) isInTheWay() bool {
+	info, err := os.Lstat(f.path)
+	if err != nil || !info.Mode().IsRegular() || f.renewed {
+		return false
+	}
+	present, err := os.ReadFile(f.path)
+	return err != nil || string(present) != f.text
+}
+
+// isLoginTo reports whether two files hold a certificate from the cluster of a login, and its key.
+func isLoginTo(a *identity.Access, certFile, keyFile string) bool {
+	pair, err := tls.LoadX509KeyPair(certFile, keyFile)
+	if err != nil {
+		return false
+	}
+	cluster := x509.NewCertPool()
+	cluster.AppendCertsFromPEM([]byte(a.CACert))
+	_, err = pair.Leaf.Verify(x509.VerifyOptions{Roots: cluster, CurrentTime: pair.Leaf.NotBefore, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+	return err == nil
 }
 
 // addressForCurl returns an address that works with the saved curlrc: the one that the user has typed, if the member's certificate names it.
