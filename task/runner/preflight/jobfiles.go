@@ -20,7 +20,7 @@ import (
 )
 
 // writeFiles writes the job's files into the working directory. No file name or link can lead outside it. If other shards may share the
-// directory, each file is written atomically, and an identical existing file is kept.
+// directory, each file is written atomically, and an identical existing file is kept. A different one is copied into replacedDir first.
 func (s *Request) writeFiles(dir string) error {
 	for _, f := range s.Files {
 		var err error
@@ -81,6 +81,11 @@ func writeFile(dir string, f task.File, suffix string) error {
 	}
 	if isThere() {
 		return nil
+	}
+	if sameContent(root, f) == nil {
+		if err := keepReplaced(root, f, suffix); err != nil {
+			return fmt.Errorf("keep the file that it would replace in %s: %w", replacedDir, err)
+		}
 	}
 	if err := root.Rename(name, f.Name); err != nil && !isThere() { // another machine may have been faster
 		return err
