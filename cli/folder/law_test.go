@@ -98,8 +98,11 @@ func (s *story) troubledRun() {
 }
 
 func (s *story) playForResults() {
-	s.troubledRuns(8)
-	s.checkResults()
+	s.large = s.rand.IntN(2) == 0
+	for _, runs := range []int{1, 2, 4, 1} {
+		s.troubledRuns(runs)
+		s.checkResults()
+	}
 }
 
 func (s *story) playForLosses() {

@@ -58,7 +58,7 @@ func (r Replaced) Keep(path string) (kept string, err error) {
 		err = move(path, kept)
 	}
 	if err != nil {
-		removeEmpty(filepath.Dir(kept), r.Dir)
+		removeEmpty(filepath.Dir(kept), r.Path())
 		return "", &KeepError{Dir: r.Path(), Err: err}
 	}
 	return kept, nil
@@ -209,7 +209,9 @@ func (r Replaced) Expire(after time.Duration) (deleted Amount, err error) {
 		deleted.Files += before.Files - left.Files
 		deleted.Bytes += before.Bytes - left.Bytes
 	}
-	removeEmpty(r.Path(), r.Dir)
+	if deleted.Files > 0 {
+		removeEmpty(r.Path(), r.Dir)
+	}
 	return deleted, err
 }
 

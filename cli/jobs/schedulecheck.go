@@ -17,7 +17,9 @@ import (
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/recipe"
 	"lanjobs/task/runner/users"
+	"lanjobs/task/text/version"
 )
 
 // This file refuses a line with --schedule now, while somebody reads the error, if its runs could not work later.
@@ -81,6 +83,20 @@ func outlineOf(ctx context.Context, c *command.Call) (*task.Spec, error) {
 		return nil, err
 	}
 	return s.Outline, nil
+}
+
+// checkVersion refuses a line that the node of this machine could not read. Its program repeats the line, whatever the other machines have.
+func (s *scheduledLine) checkVersion() error {
+	c := s.c
+	excludes := func(word string) bool { return strings.HasPrefix(word, recipe.Exclude+"=") }
+	isVideo := len(c.Args) > 0 && c.Args[0] == recipe.VideoName
+	needsNewNode := c.Flags.IsSet("keep-replaced") || isVideo && slices.ContainsFunc(c.Args, excludes)
+	isOld := version.Valid(s.self.Version) && version.Compare(s.self.Version, "0.7.0-0") < 0
+	if needsNewNode && isOld {
+		return task.NewProblem(task.ErrConflict, "--keep-replaced and exclude need lanjobs 0.7.0, but the node of this machine has "+s.self.Version+".",
+			"Upgrade it first: lanjobs help upgrade")
+	}
+	return nil
 }
 
 // checkFolder refuses a schedule whose task cannot start in its folder on this machine.

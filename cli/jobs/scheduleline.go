@@ -173,7 +173,7 @@ func (s *scheduledLine) commandJob(ctx context.Context) (*task.Spec, error) {
 // launcherJob checks a line as if it ran now, and returns the schedule that repeats it.
 func (s *scheduledLine) launcherJob(ctx context.Context) (*task.Spec, error) {
 	c := s.c
-	if err := tryLine(ctx, c); err != nil {
+	if err := cmp.Or(s.checkVersion(), tryLine(ctx, c)); err != nil {
 		return nil, err
 	}
 	var more []string

@@ -167,6 +167,9 @@ func loadAll(ctx context.Context, c *command.Call, given *operands) (specs []*ta
 		spec, err := libraryJob(c, given, set)
 		return []*task.Spec{spec}, []string{given.files[0].name}, err
 	}
+	if given.values[recipe.Exclude] != "" && len(given.files) == 1 && recipe.TakesFolder(given.files[0].text) {
+		c.Screen.Say("lanjobs: note: exclude has no effect on a single video.")
+	}
 	expandHomes(c, given.params(), given.values)
 	typed := maps.Clone(given.values)
 	into, err := placeResults(c, given.params(), given.values, c.Command.Name == "run" && !c.Flags.Bool("detach"))
