@@ -17,6 +17,7 @@ type Part struct {
 	From, To      *int64   // its frames have From <= pts < To; nil at the ends of the video
 	Lead          *int64   // the pts from which filters get frames
 	Seek          *float64 // in seconds; nil near the start
+	Span          span     // for messages; empty in the plan of an older lanjobs
 }
 
 const (
@@ -57,6 +58,17 @@ func newCutter(s *source, times []int64) *cutter {
 	return c
 }
 
+// safeKeys returns the key frames from which a part decodes the same frames as a decoder that has begun at the start.
+func (s *source) safeKeys(keys []packet, holes []hole) []packet {
+	return slices.DeleteFunc(keys, func(k packet) bool {
+		at := k.shown - s.Format.Start
+		if s.Format.Name == "avi" { // behind a hole, its index has other times than those that ffmpeg counts
+			return len(holes) > 0 && at >= holes[0].From
+		}
+		return s.isIndexed() && slices.ContainsFunc(holes, func(h hole) bool { return h.From <= at && at < h.To })
+	})
+}
+
 func divideUp(a, b int) int { return (a + b - 1) / b }
 
 // cut returns the parts. longer reports whether maxParts has made some longer than seconds.
@@ -75,7 +87,8 @@ func (c *cutter) cut(m Machines, seconds float64) (parts []Part, longer bool) {
 			to++
 		}
 		lead := max(from-c.lead, 0)
-		parts = append(parts, Part{First: from, Frames: to - from, From: c.before(from), To: c.before(to), Lead: c.before(lead), Seek: c.seek(lead)})
+		parts = append(parts, Part{First: from, Frames: to - from, From: c.before(from), To: c.before(to), Lead: c.before(lead), Seek: c.seek(lead),
+			Span: span{c.secondsTo(from), c.secondsTo(min(to, frames-1))}})
 	}
 	return parts, longer
 }
@@ -108,6 +121,9 @@ func (c *cutter) endBySeconds(from int, seconds float64) int {
 	}
 	return to
 }
+
+// secondsTo returns the seconds from the first frame to another.
+func (c *cutter) secondsTo(frame int) float64 { return float64(c.latest[frame]-c.latest[0]) * c.tick }
 
 // before returns a pts between a frame and the one before it, or nil at the ends of the video.
 func (c *cutter) before(frame int) *int64 {

@@ -9,7 +9,9 @@
 //
 // Convert does all that for a short video, which is not worth cutting.
 //
-// Only methods of Workspace and planner run programs. The decisions are functions of what ffprobe has said.
+// Before any of that, survey looks for damage in the original, with the package framing. A video that lacks a part is refused.
+//
+// Only methods of Workspace and planner run programs. The decisions are functions of what ffprobe and framing have said.
 //
 // A Refusal means that no machine can do the work. After any other error, a machine with another ffmpeg may succeed.
 package video

@@ -2,6 +2,7 @@ package video
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -41,16 +42,50 @@ func (w *Workspace) Encode(ctx context.Context, p *Plan, n int) error {
 	if len(complaints) > 0 {
 		w.Say(firstLines(strings.ReplaceAll(strings.Join(complaints, "\n"), "[error] ", "")))
 	}
-	part := p.Parts[n]
 	list, err := readFrameList(w.timesFile(n))
-	if err != nil || len(list.pts) == part.Frames {
+	switch {
+	case err != nil:
 		return err
+	case len(list.pts) != p.Parts[n].Frames:
+		return p.explainFrames(n, len(list.pts), log)
+	case showsGlitches(log):
+		return appendText(w.timesFile(n), glitchMark)
 	}
+	return nil
+}
+
+// lostFrames is the error of a part whose frames ffmpeg could not all decode, although the plan has seen no damage there.
+type lostFrames struct{ error }
+
+func (e lostFrames) Unwrap() error { return e.error }
+
+// explainFrames returns the error for part n, which has another number of frames than planned. log is that of its ffmpeg.
+func (p *Plan) explainFrames(n, frames int, log string) error {
+	part := p.Parts[n]
 	advice := "If the video is damaged, add careful=true"
 	if p.Filter != "" {
 		advice = "A filter must keep all frames. " + advice
 	}
-	return fmt.Errorf("part %d does not have its %d frames, but %d. %s", n, part.Frames, len(list.pts), advice)
+	err := fmt.Errorf("part %d does not have its %d frames, but %d. %s", n, part.Frames, frames, advice)
+	if frames > part.Frames || !decoderRefuses(log) {
+		return err
+	}
+	step := part.Span.seconds() / float64(part.Frames)
+	lost := float64(part.Frames-frames) * step
+	d := damage{holes: []hole{{span: span{0, lost}}}, step: step, length: p.Parts[len(p.Parts)-1].Span.To}
+	if d.lacksAPart() && !p.Asked.AllowIncomplete && !p.Asked.Careful {
+		err = refuse("%s is incomplete: about %.1f seconds are missing in the part %s. %s careful=true", p.Input, lost, part.Span, adviceIfIncomplete)
+	}
+	return lostFrames{err}
+}
+
+func appendText(file, text string) error {
+	f, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString(text)
+	return errors.Join(err, f.Close())
 }
 
 func showsCrop(log string) bool { return matches(`(?i)frame cropping: (\[info\] )?\d+/\d+/`, log) }

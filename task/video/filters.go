@@ -52,8 +52,8 @@ type sample struct {
 
 // sample returns the first frame behind the filters so far.
 func (p *planner) sample(ctx context.Context) (sample, error) {
-	messages, err := p.w.ffmpeg(ctx, words("-v info"), p.cropOptions(), p.w.input(), []string{"-vf", chain(p.Crop, p.Filter, "showinfo")},
-		words("-map 0:%d -frames:v 1 -f null -", p.Stream))
+	messages, err := p.w.ffmpeg(ctx, words("-v info"), p.damage.decoderOptions(), p.cropOptions(), p.w.input(),
+		[]string{"-vf", chain(p.Crop, p.Filter, "showinfo")}, words("-map 0:%d -frames:v 1 -f null -", p.Stream))
 	if err != nil {
 		return sample{}, p.w.cannot("decode "+p.Input, err)
 	}

@@ -11,10 +11,14 @@ import (
 
 // frameList is the list of decoded frames that ffmpeg writes in the format framecrc.
 type frameList struct {
-	pts   []int64
-	tick  float64 // the seconds of one unit of pts
-	lasts int64   // the duration of the last frame
+	pts      []int64
+	tick     float64 // the seconds of one unit of pts
+	lasts    int64   // the duration of the last frame
+	glitches bool    // it has the line glitchMark
 }
+
+// glitchMark is a line that Encode adds to the list of a part with damaged frames. To an older lanjobs, it is a comment.
+const glitchMark = "#glitches\n"
 
 // frameListOptions returns the output options for a frameList. setts keeps ffmpeg from correcting times that go back.
 func frameListOptions(timeBase ratio, file string) []string {
@@ -27,6 +31,7 @@ func readFrameList(file string) (l frameList, err error) {
 		if base, is := strings.CutPrefix(line, "#tb 0:"); is {
 			l.tick = ratio(strings.TrimSpace(base)).value()
 		}
+		l.glitches = l.glitches || line == glitchMark
 		if strings.HasPrefix(line, "#") {
 			continue
 		}
@@ -39,17 +44,19 @@ func readFrameList(file string) (l frameList, err error) {
 	return l, err
 }
 
-// decode returns the pts of the frames that some input and output options select, and whether the decoder has complained.
-func (p *planner) decode(ctx context.Context, in, out []string) (pts []int64, complains bool, err error) {
+// decode returns the pts of the frames that some input and output options select, and ffmpeg's warnings and errors.
+func (p *planner) decode(ctx context.Context, in, out []string) (pts []int64, log string, err error) {
 	file := p.w.file("decoded")
-	messages, err := p.w.ffmpegWithProgress(ctx, len(p.src.video), words("-copyts -itsoffset %f -skip_loop_filter all", p.Offset), in, p.w.input(),
-		words("-map 0:%d -max_error_rate 1", p.Stream), out, frameListOptions(p.TimeBase, file))
+	log, err = p.w.ffmpegWithProgress(ctx, len(p.src.video), words("-v level+warning -copyts -itsoffset %f -skip_loop_filter all", p.Offset),
+		in, p.w.input(), words("-map 0:%d -max_error_rate 1", p.Stream), out, frameListOptions(p.TimeBase, file))
 	if err != nil {
-		return nil, false, p.w.cannot("decode "+p.Input, err)
+		return nil, "", p.w.cannot("decode "+p.Input, err)
 	}
 	list, err := readFrameList(file)
-	return list.pts, messages != "", err
+	return list.pts, log, err
 }
+
+func hasErrors(log string) bool { return matches(`\[(error|fatal)\]`, log) }
 
 // headFrames is how many frames are decoded to test the packets or a filter.
 const headFrames = 24
@@ -60,7 +67,7 @@ func (p *planner) listFrames(ctx context.Context) ([]int64, error) {
 		return times, err
 	}
 	p.w.Say("Decoding " + p.Input + " once, to count its frames.")
-	times, complains, err := p.decode(ctx, nil, nil)
+	times, log, err := p.decode(ctx, nil, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -70,31 +77,28 @@ func (p *planner) listFrames(ctx context.Context) ([]int64, error) {
 	if !slices.IsSorted(times) {
 		p.note("The times of some frames in %s go back, so the video may stutter there.", p.Input)
 	}
-	// Some programs give a copy its full size first. Its end then has packets, but they are empty.
-	has, promised := float64(slices.Max(times))*p.TimeBase.value(), p.src.tracks[p.Stream].end
-	if complains && p.src.isIndexed() && p.src.packetsAfter(slices.Max(times)) > headFrames/2 {
-		err = p.incomplete(has, promised)
+	if showsGlitches(log) {
+		p.damage.add(p.suspects...)
 	}
-	return times, err
-}
-
-func (s *source) packetsAfter(pts int64) (n int) {
-	for _, k := range s.video {
-		if k.pts > pts && !k.hidden {
-			n++
+	if hasErrors(log) && p.src.isIndexed() {
+		var seconds []float64
+		for _, pts := range slices.Sorted(slices.Values(times)) {
+			seconds = append(seconds, float64(pts)*p.TimeBase.value()-p.Offset)
 		}
+		p.damage.add(p.src.undecodable(seconds)...)
 	}
-	return n
+	return times, nil
 }
 
 // framesFromPackets returns the times of the packets if they can be trusted to be those of the frames, and nil otherwise.
 func (p *planner) framesFromPackets(ctx context.Context) ([]int64, error) {
 	mayTrust := p.src.isIndexed() || p.src.Format.Name == "mpegts" && p.Repair == ""
-	if p.Asked.Careful || !mayTrust {
+	listsLostFrames := p.src.isIndexed() && len(p.damage.holes) > 0
+	if p.Asked.Careful || !mayTrust || listsLostFrames {
 		return nil, nil
 	}
-	head, complains, err := p.decode(ctx, nil, words("-frames:v %d", headFrames))
-	times := p.src.trustedTimes(head, complains)
+	head, log, err := p.decode(ctx, nil, words("-frames:v %d", headFrames))
+	times := p.src.trustedTimes(head, hasErrors(log))
 	if times == nil || !p.src.isRecording() {
 		return times, err
 	}

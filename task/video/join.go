@@ -51,6 +51,7 @@ func (w *Workspace) Join(ctx context.Context, p *Plan) (*Outcome, error) {
 		}
 	}
 	line := newTimeline(lists, p.Offset, src.Format.Start)
+	p.noteGlitches(lists, line)
 	if err := w.mux(ctx, p, src, line, hvc1); err != nil {
 		return nil, w.cannot("join the parts", err)
 	}
@@ -62,6 +63,16 @@ func (w *Workspace) Join(ctx context.Context, p *Plan) (*Outcome, error) {
 		return nil, fmt.Errorf("the result differs from %s: %w", p.Input, err)
 	}
 	return p.outcome(result), nil
+}
+
+// noteGlitches names the first part in which the decoder has found damage that the plan could not see.
+func (p *Plan) noteGlitches(parts []frameList, line *timeline) {
+	n := slices.IndexFunc(parts, func(part frameList) bool { return part.glitches })
+	if n < 0 || p.Damaged {
+		return
+	}
+	ends := append(slices.Clone(line.begins[1:]), line.last+line.lasts)
+	p.note("%s has glitches. The first is in the part %s.", p.Input, span{line.begins[n], ends[n]})
 }
 
 func (p *Plan) outcome(result *source) *Outcome {

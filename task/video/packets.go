@@ -10,11 +10,13 @@ import (
 	"strings"
 )
 
-// packet is a packet of the main video stream.
+// packet is a packet of the main video stream, or a sample of another stream.
 type packet struct {
 	pts            int64   // in units of the time base; valid if hasTime
 	shown, decoded float64 // in seconds; NaN if the file does not say
 	lasts          float64
+	at, size       int64 // in bytes. Without hasPlace, at is that of the packet before
+	hasPlace       bool
 	key, hidden    bool
 }
 
@@ -22,14 +24,18 @@ func (p packet) hasTime() bool { return !math.IsNaN(p.shown) }
 
 // track sums up the packets of a stream. Some audio streams have millions.
 type track struct {
-	packets int
-	times   []float64 // of the packets with content; an empty one only ends a subtitle
-	end     float64
+	packets    int
+	times      []float64 // of the packets with content; an empty one only ends a subtitle
+	samples    []packet  // one for each sampleSeconds, except in the main video stream
+	nextSample float64
+	end        float64
 	// jumps is true if the time goes back, or forward by more than 10 s. These are ffmpeg's limits.
 	jumps      bool
 	clock      float64
 	clockIsSet bool
 }
+
+const sampleSeconds = 0.1
 
 // listing has the packets of a file.
 type listing struct {
@@ -38,7 +44,7 @@ type listing struct {
 	damage string // ffprobe's warnings and errors
 }
 
-const packetEntries = "stream_index,pts,pts_time,dts_time,duration_time,size,flags"
+const packetEntries = "stream_index,pts,pts_time,dts_time,duration_time,size,pos,flags"
 
 func (w *Workspace) listPackets(ctx context.Context, file string, video int) (l *listing, err error) {
 	l = &listing{tracks: map[int]track{}}
@@ -51,19 +57,29 @@ func (w *Workspace) listPackets(ctx context.Context, file string, video int) (l 
 func (l *listing) add(line string, video int) {
 	cells := strings.Split(line, ",")
 	index, err := strconv.Atoi(cells[0])
-	if err != nil || len(cells) < 7 {
+	if err != nil || len(cells) < 8 {
 		return // side data has lines of its own
 	}
-	p := packet{shown: number(cells[2]), decoded: number(cells[3]), key: strings.Contains(cells[6], "K"), hidden: strings.Contains(cells[6], "D")}
+	p := packet{shown: number(cells[2]), decoded: number(cells[3]), key: strings.Contains(cells[7], "K"), hidden: strings.Contains(cells[7], "D")}
 	p.pts, _ = strconv.ParseInt(cells[1], 10, 64) // hasTime tells
 	p.lasts = known(number(cells[4]), 0)
-	if index == video {
-		l.video = append(l.video, p)
-	}
+	p.size = int64(known(number(cells[5]), 0))
+	p.at, err = strconv.ParseInt(cells[6], 10, 64)
+	p.hasPlace = err == nil
 	t := l.tracks[index]
+	switch {
+	case index == video:
+		if !p.hasPlace && len(l.video) > 0 {
+			p.at = l.video[len(l.video)-1].at
+		}
+		l.video = append(l.video, p)
+	case p.shown >= t.nextSample || len(t.samples) == 0:
+		t.samples = append(t.samples, p)
+		t.nextSample = (math.Floor(known(p.shown, 0)/sampleSeconds) + 1) * sampleSeconds
+	}
 	t.packets++
 	t.end = max(t.end, known(p.shown, p.decoded, 0)+p.lasts)
-	if p.hasTime() && number(cells[5]) > 2 {
+	if p.hasTime() && p.size > 2 {
 		t.times = append(t.times, p.shown)
 	}
 	if !math.IsNaN(p.decoded) {

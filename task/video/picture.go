@@ -111,7 +111,7 @@ func (p *planner) checkEncoder(ctx context.Context, extra []option) error {
 func (p *planner) firstFile() string { return p.w.file("first.mp4") }
 
 func (p *planner) encodeFirstFrame(ctx context.Context) (string, error) {
-	return p.w.ffmpeg(ctx, words("-v warning"), p.cropOptions(), p.w.input(), words("-map 0:%d -map_chapters -1 -map_metadata -1 -frames:v 1", p.Stream),
+	return p.w.ffmpeg(ctx, words("-v warning"), p.damage.decoderOptions(), p.cropOptions(), p.w.input(), words("-map 0:%d -map_chapters -1 -map_metadata -1 -frames:v 1", p.Stream),
 		[]string{"-vf", p.filterOfRehearsal()}, p.Encoding, []string{p.firstFile()})
 }
 

@@ -36,6 +36,7 @@ type Plan struct {
 	Picture  picture  // what the result must have
 	Frames   int
 	Parts    []Part
+	Damaged  bool // the notes name damage, so Join need not
 	layout
 }
 
@@ -44,6 +45,9 @@ type planner struct {
 	Plan
 	w   *Workspace
 	src *source
+
+	damage   *damage
+	suspects []hole // they count if the decoder finds damage
 
 	encoder    encoder
 	first      stream // the first frame, encoded
@@ -75,6 +79,13 @@ func (p *planner) readSource(ctx context.Context) (err error) {
 	if p.src, err = p.w.read(ctx, p.Input); err != nil {
 		return err
 	}
+	if p.damage, err = p.w.survey(p.src); err != nil { // before the repair, which removes the signs
+		return err
+	}
+	if err := p.refuseIfIncomplete(); err != nil {
+		return err
+	}
+	p.suspects = p.src.suspectGaps()
 	p.Size, p.Repair = p.src.Format.Size, p.src.repairAs()
 	if p.Repair != "" {
 		p.note("The times in %s jump. The jumps are closed.", p.Input)
@@ -91,19 +102,19 @@ func (p *planner) readSource(ctx context.Context) (err error) {
 		p.Repaired = p.src.checksumOfTimes()
 	}
 	p.Stream, p.TimeBase, p.Offset = p.src.main.Index, p.src.main.TimeBase, p.src.offset()
-	if has, promised, incomplete := p.src.shortfall(); incomplete {
-		return p.incomplete(has, promised)
-	}
 	return nil
 }
 
-func (p *planner) incomplete(has, promised float64) error {
-	text := fmt.Sprintf("%s is incomplete: it ends after %.1f of %.1f seconds.", p.Input, has, promised)
-	if !p.Asked.AllowIncomplete {
-		return refuse("%s If it is still being copied, wait. To convert what is there, add allow_incomplete=true", text)
+// adviceIfIncomplete ends the refusal of an incomplete video.
+const adviceIfIncomplete = "If it is still being copied, wait. To convert what is there, add allow_incomplete=true"
+
+// refuseIfIncomplete judges the damage that is known so far.
+func (p *planner) refuseIfIncomplete() error {
+	missing := p.damage.missing()
+	if missing == "" || p.Asked.AllowIncomplete {
+		return nil
 	}
-	p.note("Warning: %s The result lacks the rest.", text)
-	return nil
+	return refuse("%s is incomplete: %s. %s", p.Input, missing, adviceIfIncomplete)
 }
 
 func (p *planner) noFrame() error { return refuse("%s has no frame that ffmpeg can decode.", p.Input) }
@@ -113,7 +124,13 @@ func (p *planner) planParts(ctx context.Context, m Machines) error {
 	if err != nil {
 		return err
 	}
+	if err := p.refuseIfIncomplete(); err != nil {
+		return err
+	}
+	p.Notes = append(p.Notes, p.damage.notes(p.Input)...)
+	p.Damaged = len(p.damage.holes) > 0 || p.damage.endsEarly
 	c := newCutter(p.src, times)
+	c.keys = p.src.safeKeys(c.keys, p.damage.holes)
 	if p.Filter != "" {
 		c.lead = leadFrames
 	}

@@ -169,6 +169,9 @@ func (m *media) mainVideo() (stream, bool) {
 // isRecording reports whether the file is a stream of packets that may begin and end anywhere, as from TV or a DVD.
 func (m *media) isRecording() bool { return m.Format.Name == "mpegts" || m.Format.Name == "mpeg" }
 
+// isQuickTime reports whether the file is MP4 or MOV.
+func (m *media) isQuickTime() bool { return strings.HasPrefix(m.Format.Name, "mov,") }
+
 // isIndexed reports whether the file is MP4, MOV or MKV.
 func (m *media) isIndexed() bool { return matches(`^(mov|matroska),`, m.Format.Name) }
 

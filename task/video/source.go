@@ -2,17 +2,19 @@ package video
 
 import (
 	"context"
-	"math"
 	"os"
 	"slices"
 	"strings"
+
+	"lanjobs/task/video/framing"
 )
 
 // source is a video with its packets.
 type source struct {
 	*media
 	*listing
-	main stream
+	main    stream
+	framing framing.Report // set by survey
 }
 
 // read reads the original. name is for messages.
@@ -35,7 +37,7 @@ func (w *Workspace) read(ctx context.Context, name string) (*source, error) {
 	if isFailure(err) {
 		return nil, refuse("%s cannot be read to its end: %v", name, err)
 	}
-	return &source{m, packets, main}, err
+	return &source{media: m, listing: packets, main: main}, err
 }
 
 func (s *source) audioAndVideo() []stream {
@@ -79,30 +81,4 @@ func (s *source) offset() float64 {
 		return max(-s.Format.Start, 0) // ffmpeg counts frames without a time from 0
 	}
 	return 0
-}
-
-// shortfall compares the seconds that a file has with those that its header promises. A recording promises nothing.
-func (s *source) shortfall() (has, promised float64, incomplete bool) {
-	promised = s.Format.Duration
-	if s.Format.Name == "avi" { // ffmpeg shortens the duration to fit the size of the file
-		promised = float64(s.main.Frames) * s.main.TimeBase.value()
-	}
-	if s.isRecording() || strings.Contains(s.damage, "Estimating duration") {
-		return 0, 0, false
-	}
-	// A subtitle or a timecode may last beyond the place where the file is cut off.
-	streams, slack := s.audioAndVideo(), 1.0
-	switch {
-	case matches(`ended prematurely|partial file`, s.damage):
-		slack = 0.01
-	case matches(`\[error\]|Packet corrupt`, s.damage):
-	case strings.HasPrefix(s.Format.Name, "mov,") && int64(len(s.video)) >= s.main.Frames:
-		slack = math.Inf(1) // all frames are there, and the last one may last for any time
-	default:
-		streams, slack = s.Streams, max(2, promised/10) // the header of a healthy file may be a little off
-	}
-	for _, st := range streams {
-		has = max(has, s.tracks[st.Index].end-min(s.Format.Start, 0))
-	}
-	return has, promised, has+slack < promised
 }

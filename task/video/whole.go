@@ -24,7 +24,13 @@ func (w *Workspace) convertInSteps(ctx context.Context, s Settings) (string, *Ou
 	if err != nil {
 		return "", nil, err
 	}
-	if err := w.Encode(ctx, p, 0); err != nil {
+	err = w.Encode(ctx, p, 0)
+	_, lost := errors.AsType[lostFrames](err)
+	if lost && !s.Careful && p.Repair == "" { // a plan for a repaired video has decoded it
+		s.Careful = true
+		return w.convertInSteps(ctx, s)
+	}
+	if err != nil {
 		return "", nil, err
 	}
 	out, err := w.Join(ctx, p)
@@ -50,8 +56,11 @@ func (w *Workspace) convertDirectly(ctx context.Context, s Settings) (_ *Outcome
 	if p.src, err = w.readAtOnce(ctx, w.Original()); err != nil {
 		return nil, err
 	}
+	if p.damage, err = w.survey(p.src); err != nil {
+		return nil, err
+	}
 	line := p.src.ordinaryTimeline()
-	if line == nil {
+	if line == nil || !p.damage.isFlawless() {
 		return nil, errUnusual
 	}
 	p.Size, p.Stream, p.TimeBase, p.Frames = p.src.Format.Size, p.src.main.Index, p.src.main.TimeBase, len(line.times)
@@ -83,12 +92,12 @@ func (w *Workspace) readAtOnce(ctx context.Context, file string) (*source, error
 	var all struct {
 		media
 		Packets []struct {
-			Stream      int `json:"stream_index"`
-			PTS         int64
-			Shown       string `json:"pts_time"`
-			Decoded     string `json:"dts_time"`
-			Duration    string `json:"duration_time"`
-			Size, Flags string
+			Stream           int `json:"stream_index"`
+			PTS              int64
+			Shown            string `json:"pts_time"`
+			Decoded          string `json:"dts_time"`
+			Duration         string `json:"duration_time"`
+			Size, Pos, Flags string
 		}
 	}
 	if err := json.Unmarshal(text, &all); err != nil {
@@ -100,12 +109,12 @@ func (w *Workspace) readAtOnce(ctx context.Context, file string) (*source, error
 	}
 	l := &listing{tracks: map[int]track{}, damage: damage}
 	for _, k := range all.Packets {
-		l.add(fmt.Sprintf("%d,%d,%s,%s,%s,%s,%s", k.Stream, k.PTS, k.Shown, k.Decoded, k.Duration, k.Size, k.Flags), main.Index)
+		l.add(fmt.Sprintf("%d,%d,%s,%s,%s,%s,%s,%s", k.Stream, k.PTS, k.Shown, k.Decoded, k.Duration, k.Size, k.Pos, k.Flags), main.Index)
 	}
-	return &source{&all.media, l, main}, nil
+	return &source{media: &all.media, listing: l, main: main}, nil
 }
 
-// ordinaryTimeline returns the timeline of a complete and healthy file whose packets are its frames, and nil for another.
+// ordinaryTimeline returns the timeline of a healthy file whose packets are its frames, and nil for another.
 func (s *source) ordinaryTimeline() *timeline {
 	var times []int64
 	for _, k := range s.video {
@@ -114,8 +123,7 @@ func (s *source) ordinaryTimeline() *timeline {
 		}
 	}
 	slices.Sort(times)
-	_, _, incomplete := s.shortfall()
-	if incomplete || !s.isIndexed() || s.trustedTimes(times[:min(len(times), headFrames)], false) == nil {
+	if !s.isIndexed() || s.trustedTimes(times[:min(len(times), headFrames)], false) == nil {
 		return nil
 	}
 	line := newTimeline([]frameList{{pts: times, tick: s.main.TimeBase.value()}}, 0, s.Format.Start)
