@@ -123,6 +123,9 @@ func (t track) extent(shift float64) (e extent) {
 	return e
 }
 
+// shortAudio is the error for converted audio that ends too soon.
+type shortAudio struct{ error }
+
 // checkPackets compares the end of audio, and the number of packets of audio and subtitles.
 func (k kept) checkPackets(want, got extent) error {
 	// Converted audio has other packets, and a camera's may last a second.
@@ -131,6 +134,8 @@ func (k kept) checkPackets(want, got extent) error {
 		slack, wrongNumber = 0.05, max(want.packets-got.packets, got.packets-want.packets) > 2
 	}
 	switch {
+	case k.isConvertedAudio() && got.end < want.end-slack:
+		return shortAudio{fmt.Errorf("stream %d ends at %.3f s, not at %.3f s", k.Stream, got.end, want.end)}
 	case k.Kind == kindAudio && math.Abs(got.end-want.end) > slack:
 		return fmt.Errorf("stream %d ends at %.3f s, not at %.3f s", k.Stream, got.end, want.end)
 	case wrongNumber && (k.Kind == kindAudio || k.Kind == kindSubtitle):

@@ -53,16 +53,31 @@ func (w *Workspace) Join(ctx context.Context, p *Plan) (*Outcome, error) {
 	line := newTimeline(lists, p.Offset, src.Format.Start)
 	p.noteGlitches(lists, line)
 	if err := w.mux(ctx, p, src, line, hvc1); err != nil {
-		return nil, w.cannot("join the parts", err)
+		return nil, w.cannot("join the parts", p.adviseOnAudio(err))
 	}
 	result, err := w.readResult(ctx)
 	if err != nil {
 		return nil, w.cannot("read the result", err)
 	}
 	if err := p.check(src, result, line); err != nil {
+		err = p.adviseOnAudio(err)
 		return nil, fmt.Errorf("the result differs from %s: %w", p.Input, err)
 	}
 	return p.outcome(result), nil
+}
+
+// adviseOnAudio adds a way out to an error that comes from audio which ffmpeg can decode only in part, such as AMR with pauses.
+func (p *Plan) adviseOnAudio(err error) error {
+	_, isShort := errors.AsType[shortAudio](err)
+	convertsAudio := slices.ContainsFunc(p.Kept, kept.isConvertedAudio)
+	decoderFails := isFailure(err) && decoderRefuses(err.Error())
+	switch {
+	case p.Container == mkv || !convertsAudio || !isShort && !decoderFails:
+		return err
+	case p.Asked.InFolder: // its output names a folder
+		return fmt.Errorf("%w. ffmpeg cannot decode all of the audio. To keep that as it is, convert this video alone, with output=NAME.mkv", err)
+	}
+	return fmt.Errorf("%w. ffmpeg cannot decode all of the audio. To keep that as it is, add output=NAME.mkv", err)
 }
 
 // noteGlitches names the first part in which the decoder has found damage that the plan could not see.

@@ -23,6 +23,8 @@ type kept struct {
 	Kind, Way string
 }
 
+func (k kept) isConvertedAudio() bool { return k.Kind == kindAudio && k.Way != wayCopy }
+
 // layout says what the result holds.
 type layout struct {
 	Output     string // the name of the result

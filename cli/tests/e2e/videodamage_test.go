@@ -154,3 +154,16 @@ func TestProcVideoTakesNoPauseOrPaddingForDamage(t *testing.T) {
 		})
 	}
 }
+
+// ffmpeg cannot decode the frames that AMR has for silence.
+func TestProcVideoSaysHowToKeepAudioThatItCannotDecode(t *testing.T) {
+	s := source{in: "V/in.3gp", out: "out.mp4", values: "part=1h", says: "add output=NAME.mkv", script: `mkdir V
+		perl -e 'print "#!AMR\n", ("\x3c" . "U" x 31) x 60, "\x7c" x 30, "\x44UUUUU", "\x7c" x 5' >in.amr
+		ff $(pic 2 10 128x96) -i in.amr -c:v h263 -c:a copy "$1"`}
+	d := filmDesk(t, s)
+	s.mustFail(t, d, "video", "join/", "--set", "retry.attempts=1")
+	said, _ := runOnFolder(d, false, "--set", "retry.attempts=1")
+	mustMatch(t, said, "convert this video alone, with output=NAME.mkv")
+	s.out, s.says = "out.mkv", " became "
+	s.convert(t, d, "video")
+}
