@@ -75,8 +75,11 @@ func TestProcVideoRefusesAHoleInEachContainer(t *testing.T) {
 	}
 	for _, v := range videos {
 		where := `from 0:0[12]\.\d to 0:0[345]\.\d`
-		if strings.HasPrefix(v.Name(), "end-") {
+		switch {
+		case strings.HasPrefix(v.Name(), "end-"):
 			where = `(from 0:0[34]\.\d to |ends after [34]\.\d of 5)`
+		case v.Name() == "garbage-wmv.wmv": // ffmpeg may stop reading there
+			where = `(from 0:02\.\d to |ends after 2\.\d of 5)`
 		}
 		mustMatch(t, said, regexp.QuoteMeta(v.Name())+" is incomplete: .*"+where+".*add allow_incomplete=true")
 	}
