@@ -117,13 +117,34 @@ func (v videoStage) input() string {
 	return v.param("input")
 }
 
-// take moves the video into the workspace, and returns its date.
+// take puts the video into the workspace, and returns its date. It moves only the task's own copy. In a job file with a workdir, the input
+// is the user's original, and the workspace would delete it.
 func (v videoStage) take() (time.Time, error) {
 	info, err := os.Stat(v.input())
 	if err != nil {
 		return time.Time{}, err
 	}
+	if !isInside(v.input(), v.Machine.Getenv("LANJOBS_DIR")) {
+		return info.ModTime(), v.work.Copy(v.input())
+	}
 	return info.ModTime(), v.work.Take(v.input())
+}
+
+// isInside reports whether a file is in or below a folder, after following the links to its own folder.
+func isInside(file, dir string) bool {
+	wanted, errDir := os.Stat(dir)
+	absolute, errFile := filepath.Abs(file)
+	parent, errLinks := filepath.EvalSymlinks(filepath.Dir(absolute))
+	if errors.Join(errDir, errFile, errLinks) != nil {
+		return false
+	}
+	for below := ""; parent != below; below, parent = parent, filepath.Dir(parent) {
+		info, err := os.Stat(parent)
+		if err == nil && os.SameFile(info, wanted) {
+			return true
+		}
+	}
+	return false
 }
 
 func (v videoStage) plan(ctx context.Context) error {

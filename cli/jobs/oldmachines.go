@@ -8,8 +8,11 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/apitype"
 	"lanjobs/task/listed"
+	"lanjobs/task/recipe"
 	"lanjobs/task/shell"
+	"lanjobs/task/text/version"
 	"lanjobs/task/text/wording"
 )
 
@@ -59,4 +62,22 @@ func noteOldMachines(ctx context.Context, c *command.Call, specs []*task.Spec) {
 		c.Screen.Say("lanjobs: note: a machine with an older lanjobs %s.", text)
 	}
 	c.Screen.Say("%sUpgrade %s. See: lanjobs help upgrade", exit.Indent, cmp.Or(wording.FirstFew(old, 5, ", "), "all machines"))
+}
+
+// isBefore070 reports whether a node has a version up to 0.6.0. Its level does not tell: 0.7.0 has added nothing to the ledger for files.
+func isBefore070(n apitype.NodeView) bool {
+	return version.Valid(n.Version) && version.Compare(n.Version, "0.7.0-0") < 0
+}
+
+// noteUncheckedVideos names the machines that would take a video with a hole for a whole one.
+func noteUncheckedVideos(c *command.Call, v *apitype.ClusterView, specs []*task.Spec) {
+	var old []string
+	for _, n := range v.Nodes {
+		if isBefore070(n) {
+			old = append(old, n.Name)
+		}
+	}
+	if len(old) > 0 && slices.ContainsFunc(specs, recipe.RefusesDamage) {
+		c.Screen.Say("lanjobs: note: a damaged video may pass for a whole one until you upgrade %s. Keep the originals. See: lanjobs help upgrade", wording.FirstFew(old, 5, ", "))
+	}
 }

@@ -19,7 +19,6 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/recipe"
 	"lanjobs/task/runner/users"
-	"lanjobs/task/text/version"
 )
 
 // This file refuses a line with --schedule now, while somebody reads the error, if its runs could not work later.
@@ -91,8 +90,7 @@ func (s *scheduledLine) checkVersion() error {
 	excludes := func(word string) bool { return strings.HasPrefix(word, recipe.Exclude+"=") }
 	isVideo := len(c.Args) > 0 && c.Args[0] == recipe.VideoName
 	needsNewNode := c.Flags.IsSet("keep-replaced") || isVideo && slices.ContainsFunc(c.Args, excludes)
-	isOld := version.Valid(s.self.Version) && version.Compare(s.self.Version, "0.7.0-0") < 0
-	if needsNewNode && isOld {
+	if needsNewNode && isBefore070(s.self) {
 		return task.NewProblem(task.ErrConflict, "--keep-replaced and exclude need lanjobs 0.7.0, but the node of this machine has "+s.self.Version+".",
 			"Upgrade it first: lanjobs help upgrade")
 	}

@@ -150,6 +150,7 @@ func checkLevel(ctx context.Context, c *command.Call, specs ...*task.Spec) error
 	if p := newestFeature(specs).Lacking(v.Oldest()); p != nil {
 		return p
 	}
+	noteUncheckedVideos(c, v, specs)
 	return nil
 }
 

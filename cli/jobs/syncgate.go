@@ -8,6 +8,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/folder"
@@ -127,10 +128,9 @@ func (g *syncGate) endShards(ctx context.Context, c *command.Call, j *apitype.Jo
 	var untried []string
 	err = eachShard(ctx, c, j.ID, task.Ref{}, "", func(v apitype.ShardView) error {
 		switch item := g.itemOf(v.Stage, v.Shard); {
-		case v.State == task.ShardFailed.String() && embedded:
-			g.delivery.Failed(ctx, item, screen.OneLine(v.Last))
+		case v.State == task.ShardFailed.String() && g.delivery.Awaits(item):
+			g.delivery.Failed(ctx, item, g.whyFailed(ctx, c, j.ID, v, embedded))
 		case v.State == task.ShardFailed.String():
-			g.delivery.Failed(ctx, item, fmt.Sprintf("%s (lanjobs logs %s/%s/%d)", screen.OneLine(v.Last), j.ID, v.Stage, v.Shard))
 		case v.State != task.ShardSucceeded.String():
 			untried = append(untried, item)
 		case !g.hasResults[item] && g.series.Collection == nil:
@@ -140,4 +140,32 @@ func (g *syncGate) endShards(ctx context.Context, c *command.Call, j *apitype.Jo
 	})
 	g.unfinished = j.State == task.JobCancelled || slices.ContainsFunc(untried, g.delivery.Awaits) // a file that has failed skips its later stages
 	return cmp.Or(err, g.delivery.Expect(ctx, empty), g.delivery.Arrived(slices.Collect(maps.Keys(empty))))
+}
+
+// whyFailed returns the reason for the line that names a failed file.
+func (g *syncGate) whyFailed(ctx context.Context, c *command.Call, job task.JobID, v apitype.ShardView, embedded bool) string {
+	if g.series.Collection != nil {
+		if refusal := refusalOf(ctx, c, job, v); refusal != "" {
+			return refusal
+		}
+	}
+	if embedded {
+		return screen.OneLine(v.Last)
+	}
+	return fmt.Sprintf("%s (lanjobs logs %s/%s/%d)", screen.OneLine(v.Last), job, v.Stage, v.Shard)
+}
+
+// refusalOf returns why a task of a recipe has refused its file, or "". That is the last line of its output, far above the summary of a run.
+func refusalOf(ctx context.Context, c *command.Call, job task.JobID, v apitype.ShardView) string {
+	shard, err := c.API.Read(ctx, apitype.GetShard.At(job, v.Stage, v.Shard))
+	if err != nil || len(shard.History) == 0 {
+		return ""
+	}
+	last := shard.History[len(shard.History)-1]
+	if last.ExitCode == nil || *last.ExitCode != task.DataError {
+		return ""
+	}
+	tail := strings.TrimSpace(last.Tail)
+	line := tail[strings.LastIndexByte(tail, '\n')+1:]
+	return strings.TrimSuffix(screen.OneLine(line), ".")
 }

@@ -158,7 +158,7 @@ func (d *damage) notes(name string) (notes []string) {
 		notes = append(notes, fmt.Sprintf("%s has glitches near %s.", name, wording.FirstFew(slices.Compact(places), placesToName, ", ")))
 	}
 	if d.mayEndEarly {
-		notes = append(notes, fmt.Sprintf("%s ends with zeros or inside a packet, so it may be cut off. Check that it should end at %s.", name, clockTime(d.length)))
+		notes = append(notes, fmt.Sprintf("%s ends with zeros or inside a packet, so it may be cut off and incomplete. Check that it should end at %s.", name, clockTime(d.length)))
 	}
 	return notes
 }

@@ -41,6 +41,28 @@ func (w *Workspace) Take(file string) error {
 	return os.Rename(file, w.Original())
 }
 
+// Copy is Take for a video that must stay where it is.
+func (w *Workspace) Copy(file string) error {
+	if err := os.MkdirAll(w.Dir, 0o777); err != nil {
+		return err
+	}
+	from, err := os.Open(file)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	to, err := os.CreateTemp(w.Dir, "copy")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(to.Name()) // it is gone after Take
+	_, err = io.Copy(to, from)
+	if err = errors.Join(err, to.Close()); err != nil {
+		return err
+	}
+	return w.Take(to.Name())
+}
+
 // words formats options and splits them at spaces. It is not for text from a user or a file.
 func words(format string, args ...any) []string { return strings.Fields(fmt.Sprintf(format, args...)) }
 

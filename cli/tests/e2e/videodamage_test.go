@@ -83,6 +83,7 @@ func TestProcVideoRefusesAHoleInEachContainer(t *testing.T) {
 		}
 		mustMatch(t, said, regexp.QuoteMeta(v.Name())+" is incomplete: .*"+where+".*add allow_incomplete=true")
 	}
+	mustMatch(t, said, `lanjobs: V/end-avi\.avi failed: .* is incomplete: it ends after`)
 }
 
 // Each case has another sign of its damage.

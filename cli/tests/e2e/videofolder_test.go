@@ -79,3 +79,11 @@ func TestProcVideoOnAScheduleConvertsWhatArrives(t *testing.T) {
 		}
 	}
 }
+
+func TestProcVideoStageInAWorkdirLeavesTheOriginal(t *testing.T) {
+	d := filmDesk(t, source{in: "bad.mp4", script: `echo no video >"$1"`})
+	_, diag, code := d.Try("run", "--", "env", "LANJOBS_PARAM_INPUT=bad.mp4", "LANJOBS_PARAM_OUTPUT=out.mp4", "lanjobs", "task", "video", "plan")
+	if text, _ := os.ReadFile(d.Path("bad.mp4")); code != 1 || !strings.Contains(diag, "exit 65") || string(text) != "no video\n" {
+		t.Errorf("exit %d, and the original has %q\n%s", code, text, diag)
+	}
+}

@@ -12,7 +12,7 @@ params:
   filter: {default: "", help: "an ffmpeg video filter, such as hqdn3d or crop=1920:800; it must keep the frame rate"}
   options: {default: "", help: "more ffmpeg options for the video encoder, such as -tune film"}
   compatible: {type: boolean, default: true, help: "convert colours and audio that many players refuse, to 4:2:0 and AAC"}
-  allow_incomplete: {type: boolean, default: false, help: convert a file although its end is missing}
+  allow_incomplete: {type: boolean, default: false, help: convert a video although a part of it is missing}
   careful: {type: boolean, default: false, help: decode the whole video first to count its frames; for a damaged file}
   part: {type: duration, default: "", help: the length of a part; by default it follows from the video and the machines}
   exclude: {default: "", help: "files and folders to leave out of a folder of videos, such as Raw,*.fcpbundle"}
