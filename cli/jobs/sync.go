@@ -126,7 +126,7 @@ func sayReplaced(c *command.Call, f *folder.Folder, kept folder.Amount) {
 	if kept.Files == 0 {
 		return
 	}
-	fate := "Delete what you do not need, or add --keep-replaced 30d"
+	fate := "They may be your only copies, and stay until you delete them or add --keep-replaced."
 	if f.KeepFor != nil {
 		fate = "They expire after " + c.Flags.String("keep-replaced") + "."
 	}
