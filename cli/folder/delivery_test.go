@@ -90,7 +90,7 @@ func TestSourcesThatMustBeUploadedGetSeveralJobs(t *testing.T) {
 	w.wantRun(Summary{Done: 2, Made: 2, Jobs: 2})
 }
 
-func TestKeptFileIsNoSource(t *testing.T) {
+func TestKeptFileIsASourceOnlyIfTheLineNamesItsFolder(t *testing.T) {
 	w := syncedWorld(t, "%.out")
 	w.must(os.MkdirAll(w.path(ReplacedDir), 0o777))
 	w.write(ReplacedDir+"/b.src", "1")
@@ -98,8 +98,12 @@ func TestKeptFileIsNoSource(t *testing.T) {
 	w.must(err)
 	defer f.Close()
 	none := func(string) ([]string, bool) { return nil, false }
-	plan, err := f.Plan(t.Context(), Line{Items: []Item{{"b.src", w.path(ReplacedDir + "/b.src")}}, Results: none})
-	if err != nil || len(plan.With(LeaveOut)) != 1 {
-		t.Errorf("%+v, %v", plan.Steps[0], err)
+	items := []Item{{"b.src", w.path(ReplacedDir + "/b.src")}}
+	for dir, want := range map[string]Action{w.in: LeaveOut, w.path(ReplacedDir): Start} {
+		plan, err := f.Plan(t.Context(), Line{Dirs: []string{dir}, Items: items, Results: none})
+		w.must(err)
+		if s := plan.Steps[0]; s.Action != want || s.Why == "" {
+			t.Errorf("from %s: %+v", dir, s)
+		}
 	}
 }

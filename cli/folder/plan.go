@@ -93,7 +93,11 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item) *Step {
 	path := f.rel(item.Path)
 	source, err := f.sourceAt(path)
 	s := &Step{Item: item, Action: LeaveOut, source: content{path: path, Stamp: source.Stamp}}
-	if f.Made(item.Path) || isKept(path) || errors.Is(err, fs.ErrNotExist) {
+	if f.Made(item.Path) || errors.Is(err, fs.ErrNotExist) {
+		return s
+	}
+	if isKept(path) && !slices.ContainsFunc(line.Dirs, isKept) {
+		s.Why = "it is an earlier result. To work on it, move it out of " + ReplacedDir
 		return s
 	}
 	e := f.record.get(path)

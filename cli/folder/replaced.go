@@ -252,7 +252,7 @@ func lastArrival(dir string) (last time.Time) {
 	return last
 }
 
-// isKept reports whether a path leads into a ReplacedDir. A list from find has such paths.
+// isKept reports whether a path leads to or into a ReplacedDir. A list from find has such paths, although nobody means them.
 func isKept(path string) bool {
-	return strings.Contains("/"+filepath.ToSlash(path), "/"+ReplacedDir+"/")
+	return strings.Contains("/"+filepath.ToSlash(path)+"/", "/"+ReplacedDir+"/")
 }

@@ -22,6 +22,7 @@ var videoLabels = []task.KV{
 	{Name: "filter", Value: "Filter"},
 	{Name: "options", Value: "Encoder options"},
 	{Name: "part", Value: "Length of a part"},
+	{Name: recipe.Exclude, Value: "Leave out of a folder"},
 }
 
 const plainVideoFields = 4
