@@ -46,6 +46,15 @@ func TestEditThatKeepsSizeAndDateIsNoticedDuringTheJob(t *testing.T) {
 	}
 }
 
+func TestEditIsNoticedIfAWildcardHidesThatTheWorkIsInPlace(t *testing.T) {
+	w := newWorld(t, "%.src")
+	w.large, w.unpredictable, w.cfg.Force = true, true, true
+	w.writeAt("a.src", "1", time.Unix(5e8, 0))
+	w.duringTheJob(func() { w.writeAt("a.src", "2", time.Unix(5e8, 0)) })
+	w.wantRun(Summary{Waiting: 1, Jobs: 1})
+	w.wantFile("a.src", "2")
+}
+
 func TestResultThatCannotBeWrittenFailsAloneAndIsNotMadeAgain(t *testing.T) {
 	w := newWorld(t, "%.out")
 	for _, name := range []string{"a", "b", "c"} {

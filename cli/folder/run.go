@@ -262,11 +262,12 @@ func (r *pass) startRest(ctx context.Context, steps []*Step, err error) error {
 func (r *pass) toSend(ctx context.Context, s *Step, left *readAhead) entry {
 	e := r.record.get(s.source.path)
 	sum := left.sumOf(ctx, s.Path, s.source.Size)
+	mayBeInPlace := s.inPlace() || r.Force && len(s.results) == 0 // a wildcard does not tell which files come back
 	switch {
 	case sum != "":
 	case s.source.sum != "":
 		sum = s.source.sum
-	case s.inPlace():
+	case mayBeInPlace:
 		sum = SumOf(ctx, s.Path)
 	case e.Same(s.source.Stamp):
 		sum = e.sum // Expect checks it

@@ -44,6 +44,8 @@ type world struct {
 	// large makes all files count as too large to be read only for their checksums.
 	large   bool
 	unnamed string
+	// unpredictable means that the line does not tell the names of results, as with a wildcard.
+	unpredictable bool
 	// resultsInDir puts results into cfg.Dir also if their names are those of sources.
 	resultsInDir bool
 }
@@ -171,6 +173,9 @@ func (w *world) sync() (Summary, error) {
 		f.writing = func() map[string]bool { return nil }
 	}
 	line := Line{Work: w.work, Unnamed: w.unnamed, Dirs: []string{w.in}, Results: func(item string) ([]string, bool) {
+		if w.unpredictable {
+			return nil, false
+		}
 		complete := true
 		for _, name := range w.resultsOf(item) {
 			complete = complete && w.read(name) != ""

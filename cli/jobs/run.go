@@ -66,7 +66,7 @@ func runRun(ctx context.Context, c *command.Call) error {
 }
 
 // withoutSync is why --keep-replaced does nothing on most lines.
-const withoutSync = "without --sync or a folder of videos"
+const withoutSync = "here; it needs --sync, or a folder of videos without --detach"
 
 // withNode calls work when c.API leads to a node. That runs in this process if there is no other, or with --local.
 func withNode(ctx context.Context, c *command.Call, work func(ctx context.Context, embedded bool) error) error {
