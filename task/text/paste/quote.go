@@ -1,0 +1,98 @@
+package paste
+
+import (
+	"fmt"
+	"runtime"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Quote returns a word as a person types it on this system.
+func Quote(word string) string {
+	if runtime.GOOS == "windows" {
+		return quoteForWindows(word)
+	}
+	return quoteForUnix(word)
+}
+
+// Join returns the line that has these words, without marks.
+func Join(words []string) string {
+	quoted := make([]string, len(words))
+	for i, word := range words {
+		quoted[i] = Quote(word)
+	}
+	return strings.Join(quoted, " ")
+}
+
+// quoteForUnix returns a word for bash and zsh. The result has only visible characters, so it cannot control a terminal.
+func quoteForUnix(word string) string {
+	zshExpands := strings.HasPrefix(word, "=") // =ls is the path of ls
+	switch {
+	case isPlain(word, "_@%+=:,./-") && !zshExpands:
+		return word
+	case isVisible(word):
+		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	}
+	return "$'" + escape(word) + "'"
+}
+
+// quoteForWindows returns a word that cmd and PowerShell read alike. If there is none, it writes for PowerShell.
+func quoteForWindows(word string) string {
+	switch {
+	case isPlain(word, `_+=:./-\`):
+		return word
+	case !isVisible(word):
+		return `"` + escapeForPowerShell(word) + `"`
+	case strings.ContainsAny(word, "\"$`%“”„") || strings.HasSuffix(word, `\`):
+		return "'" + powerShellQuotes.Replace(word) + "'"
+	}
+	return `"` + word + `"`
+}
+
+// PowerShell also ends a string at a typographic quote.
+var powerShellQuotes = strings.NewReplacer("'", "''", "‘", "‘‘", "’", "’’", "‚", "‚‚", "‛", "‛‛")
+
+// isPlain reports whether a word has only letters, digits and the given signs.
+func isPlain(word, signs string) bool {
+	needsQuotes := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsNumber(r) && !strings.ContainsRune(signs, r)
+	}
+	return word != "" && !strings.ContainsFunc(word, needsQuotes)
+}
+
+// isVisible reports whether a word survives being shown and copied. Terminals copy a tab or a no-break space as a space.
+func isVisible(word string) bool {
+	return utf8.ValidString(word) && !strings.ContainsFunc(word, func(r rune) bool { return !unicode.IsPrint(r) })
+}
+
+// escape returns the inside of $'…'. An interactive shell would look up a ! in its history.
+func escape(word string) string {
+	var out strings.Builder
+	for word != "" {
+		_, size := utf8.DecodeRuneInString(word)
+		char := word[:size]
+		word = word[size:]
+		if isVisible(char) && !strings.ContainsAny(char, `'\!`) {
+			out.WriteString(char)
+			continue
+		}
+		for _, b := range []byte(char) {
+			fmt.Fprintf(&out, `\%03o`, b)
+		}
+	}
+	return out.String()
+}
+
+// escapeForPowerShell returns the inside of "…".
+func escapeForPowerShell(word string) string {
+	var out strings.Builder
+	for _, r := range word {
+		if unicode.IsPrint(r) && !strings.ContainsRune("\"$`“”„", r) {
+			out.WriteRune(r)
+		} else {
+			fmt.Fprintf(&out, "$([char]::ConvertFromUtf32(%d))", r)
+		}
+	}
+	return out.String()
+}
