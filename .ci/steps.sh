@@ -2,32 +2,32 @@
 # The steps of .ci/run. A step is a function that ends at its first failure. It runs tests with make or "$GO", which is cli/tests/strictgo.
 # $work is a temporary folder, and $conda_bin holds the step's programs from conda-forge.
 
-every_change=(lint scripts test readme e2e sim wine chaos vet-cross race-build race programs ffmpeg)
-before_release=(vm race-all mutants wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender chaos-mutants)
+every_change=(lint scripts test readme e2e sim wine chaos vet-cross programs ffmpeg)
+before_release=(vm race mutants wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender chaos-mutants)
 
 # These steps run in the background during the named ones that follow them. They wait more than they work, or use only one CPU.
-declare -A beside=([install]=lint [e2e]='sim wine' [chaos]='vet-cross race-build' [vm]='race-all mutants wine-all sim-all fuzz cross')
+declare -A beside=([install]=lint [e2e]='sim wine' [chaos]='vet-cross programs ffmpeg' [vm]='race mutants wine-units wine-all sim-all fuzz cross')
 
 for_network='git iproute2 nftables util-linux e2fsprogs procps'
 for_tasks='curl python3 procps util-linux podman runc busybox-static'
+for_wine='wine wine64 gcc-mingw-w64-x86-64-win32'
 for_test="$for_tasks git rpm zsh ksh systemd"
 for_e2e="$for_network $for_tasks exfatprogs exfat-fuse ffmpeg gcc libc6-dev chromium npm parallel jq rpm perl time wget openssl zsh tcsh fish python3-requests python3-venv cron faketime"
 declare -A debian=(
 	[scripts]=shellcheck
 	[test]=$for_test
 	[e2e]=$for_e2e
-	[wine]='wine wine64 gcc-mingw-w64-x86-64-win32 ffmpeg'
+	[wine]="$for_wine ffmpeg"
 	[chaos]=$for_network
-	[race-build]='gcc libc6-dev'
-	[race]="$for_tasks gcc libc6-dev"
 	[programs]='exim4-daemon-light prometheus util-linux'
 	[ffmpeg]=ffmpeg
 	[e2e-all]=$for_e2e
 	[ffmpeg-all]=ffmpeg
-	[wine-all]='wine wine64 gcc-mingw-w64-x86-64-win32'
+	[wine-units]=$for_wine
+	[wine-all]=$for_wine
 	[arm]=qemu-user-static
 	[blender]='blender ffmpeg'
-	[race-all]="$for_test gcc libc6-dev"
+	[race]="$for_test gcc libc6-dev"
 	[mutants]=$for_test
 	[chaos-mutants]=$for_network
 	[vm]="$for_network qemu-system-x86 mmdebstrap ffmpeg busybox-static"
@@ -40,6 +40,9 @@ first_seed() { echo $((0x$(git rev-parse 'HEAD^{tree}' | cut -c1-4) * 30)); }
 
 # e2e FLAGS runs the tests with real processes. They wait more than they work, so more of them than there are CPUs run side by side.
 e2e() { "$GO" test -vet=off -tags e2e ./cli/tests/e2e -timeout 40m -parallel 8 -skip '^TestARM' "$@"; }
+
+# left_to_e2e_all prints a pattern of the tests that .ci/skips.txt assigns to that step without a message.
+left_to_e2e_all() { awk '$1 == "e2e-all" && NF == 3 { gsub("/", "$/^", $3); print "^" $3 "$" }' .ci/skips.txt | paste -sd '|'; }
 
 # other_e2e runs the tests that have the tag e2e in any other package, so that a new one cannot be forgotten.
 other_e2e() {
@@ -79,13 +82,13 @@ step-readme() { # the README's first job
 }
 
 step-e2e() { # real processes, network namespaces and a browser, with the newest release and a few videos
-	e2e -short
+	e2e -short -skip "^TestARM|$(left_to_e2e_all)"
 	other_e2e
 }
 
-step-sim() { # 30 seeds of the clusters in virtual time
-	echo "to repeat: make sim SEEDS=30 FIRST=$(first_seed)"
-	nice make sim SEEDS=30 FIRST="$(first_seed)" \
+step-sim() { # three new seeds of the clusters in virtual time
+	echo "to repeat: make sim SEEDS=3 FIRST=$(first_seed)"
+	nice make sim SEEDS=3 FIRST="$(first_seed)" \
 		RUN='Storms|AnyOrder|RandomMoment|Linearizable|LastMachineAwake|LoseTheirVotes|WhateverHappens|PlaceAgree|RandomLeaders|ModelHasOne|LevelOff'
 }
 
@@ -100,17 +103,6 @@ step-chaos() { # one seed of faults on real nodes
 
 step-vet-cross() { # vet for macOS and Windows
 	nice make vet-cross
-}
-
-step-race-build() { # compiles for the step race, while chaos leaves the CPUs idle
-	CGO_ENABLED=1 nice "$GO" build -race ./node ./cli/follow
-}
-
-step-race() { # the race detector, in the packages with the most goroutines
-	export CGO_ENABLED=1 LANJOBS_SEEDS=2
-	export GORACE=atexit_sleep_ms=0 # otherwise each guard process that a test starts sleeps for a second before it exits
-	"$GO" test -vet=off -race ./node/clustertest ./node/api ./node ./fsm -run 'Storms|AnyOrder|RandomMoment|Broken|Concurrent|WhileEntriesAreApplied'
-	"$GO" test -vet=off -race ./task/runner ./node/leader ./node/consensus ./node/transfer ./cli/follow
 }
 
 step-programs() { # real ntfy, Exim, PowerShell and promtool, and a user without root
@@ -138,6 +130,10 @@ step-ffmpeg-all() { # two versions of ffmpeg in one job, with every video
 	LANJOBS_OTHER_FFMPEG=$conda_bin e2e -run FromTwoVersionsOfFFmpeg -parallel 2
 }
 
+step-wine-units() { # the unit tests of the Windows parts under Wine, where they must not skip
+	.ci/windows.sh units
+}
+
 step-wine-all() { # the README's go test ./... for Windows, under Wine
 	.ci/windows.sh all
 }
@@ -150,7 +146,7 @@ step-blender() { # the recipe blender beside a direct render
 	make blender
 }
 
-step-race-all() { # the race detector, in all packages
+step-race() { # the race detector, in all packages
 	make race
 }
 

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Runs the Windows program under Debian's wine: jobs, a service, a cluster with a Linux member, and the unit tests of its Windows parts.
+# Runs the Windows program under Debian's wine: jobs, a service, and a cluster with a Linux member.
 # It needs no Windows and no screen. Arguments go to the test of the program, as in: .ci/windows.sh -v -run TestWineRunsAService
-# ".ci/windows.sh all" runs the README's "go test ./..." for Windows instead. Packages or flags after "all" replace ./...
+# ".ci/windows.sh units" runs the unit tests of the Windows parts instead.
+# ".ci/windows.sh all" runs the README's "go test ./..." for Windows. Packages or flags after "all" replace ./...
 set -euo pipefail
 cd "$(dirname "$0")/.."
 GOTOOLCHAIN=$(sed -n 's/^toolchain //p' go.mod) # as in the Makefile
@@ -39,15 +40,17 @@ if [ "${1:-}" = all ]; then
 	exit
 fi
 
+if [ "${1:-}" = units ]; then
+	export GOOS=windows GOARCH=amd64
+	"${GO:-go}" test -vet=off -exec wine -count=1 ./task ./task/apitype ./task/text/typo ./task/system/localsock ./task/runner/others ./transport/pake ./cli/system
+	"${GO:-go}" test -vet=off -exec wine -count=1 -run 'Refused|YAML|Invisible|ClockChanges' ./task/jobfile ./task/schedule ./task/validate
+	"${GO:-go}" test -vet=off -exec wine -count=1 -run 'CmdScripts|AReaderKeeps|IsBeingRead|HasItsFileOpen|WindowsShutsDown|Suspended' ./task/runner/{preflight,output,files,guard} ./cli/service ./transport/identity
+	LANJOBS_SEEDS=9 "${GO:-go}" test -vet=off -exec wine -count=1 -skip BehindALink ./cli/folder
+	exit
+fi
+
 GOOS=windows GOARCH=amd64 go build -ldflags '-s -w' -o "$LANJOBS_WINDOWS_EXE" .
 GOOS=windows GOARCH=amd64 go build -ldflags '-s -w -X main.version=90.0.0' -o "$LANJOBS_WINDOWS_NEXT" .
 x86_64-w64-mingw32-gcc -O1 -o "$LANJOBS_WINDOWS_HOLD" testdata/wine/hold/hold.c
 "${GO:-go}" test -vet=off -tags e2e ./cli/tests/e2e -count=1 -parallel 8 -run TestWine "$@"
-[ $# -eq 0 ] || exit 0
-
-export GOOS=windows GOARCH=amd64
-"${GO:-go}" test -vet=off -exec wine -count=1 ./task ./task/apitype ./task/text/typo ./task/system/localsock ./task/runner/others ./transport/pake ./cli/system
-"${GO:-go}" test -vet=off -exec wine -count=1 -run 'Refused|YAML|Invisible|ClockChanges' ./task/jobfile ./task/schedule ./task/validate
-"${GO:-go}" test -vet=off -exec wine -count=1 -run 'CmdScripts|AReaderKeeps|IsBeingRead|HasItsFileOpen|WindowsShutsDown|Suspended' ./task/runner/{preflight,output,files,guard} ./cli/service ./transport/identity
-LANJOBS_SEEDS=9 "${GO:-go}" test -vet=off -exec wine -count=1 -skip BehindALink ./cli/folder
 # PowerShell does not run under wine, and its access lists and logons are not those of Windows: see docs/internals/manual-tests.md.

@@ -4,8 +4,6 @@ package harness
 
 import (
 	"encoding/json"
-	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -73,26 +71,9 @@ func LevelOf(t *testing.T, commit string) int {
 	return answers.Status.Level
 }
 
-// todaysLevel returns the highest level that has a frozen history. The tests of the ledger, which this package must not import, demand
-// one of today's level.
-func todaysLevel(t *testing.T) (highest int) {
-	folders, err := os.ReadDir(CompatDir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, folder := range folders {
-		var level int
-		if _, err := fmt.Sscanf(folder.Name(), "v%d", &level); err == nil {
-			highest = max(highest, level)
-		}
-	}
-	return highest
-}
-
-// LeftOut reports whether -short leaves out the program of a commit, because each has to be built. It keeps the newest release. It also
-// keeps the newest one of a lower level than today's, or no test would see the level of a cluster rise.
+// LeftOut reports whether -short leaves out the program of a commit. It keeps only the newest release, because each has to be built.
 func LeftOut(t *testing.T, commit string) bool {
-	return testing.Short() && commit != Newest(t) && commit != NewestBelow(t, todaysLevel(t))
+	return testing.Short() && commit != Newest(t)
 }
 
 // EachCommit runs a test for each commit, side by side.

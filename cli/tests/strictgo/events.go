@@ -25,8 +25,9 @@ func parseIDs(text string) (ids []id) {
 // result is how a test or a package has ended.
 type result struct {
 	id
-	action string // pass, fail or skip
-	output string // only of a skipped test
+	action  string // pass, fail or skip
+	output  string // only of a skipped test
+	seconds float64
 }
 
 // readEvents reads the output of go test -json. It prints the lines of packages and of failed tests, or with verbose those of all tests.
@@ -35,7 +36,10 @@ func readEvents(events io.Reader, out io.Writer, verbose bool) (results []result
 	lines := bufio.NewScanner(events)
 	lines.Buffer(nil, 1<<30)
 	for lines.Scan() {
-		var e struct{ Action, Package, Test, Output string }
+		var e struct {
+			Action, Package, Test, Output string
+			Elapsed                       float64
+		}
 		if json.Unmarshal(lines.Bytes(), &e) != nil {
 			fmt.Fprintln(out, lines.Text())
 			continue
@@ -53,7 +57,7 @@ func readEvents(events io.Reader, out io.Writer, verbose bool) (results []result
 				running[test] = append(running[test], e.Output...)
 			}
 		case "pass", "fail", "skip":
-			r := result{id: test, action: e.Action}
+			r := result{id: test, action: e.Action, seconds: e.Elapsed}
 			if e.Action == "skip" {
 				r.output = string(running[test])
 			} else if e.Action == "fail" && !verbose {
