@@ -63,7 +63,7 @@ func restore(d *harness.Desk, commit string, flags ...string) {
 
 // changing lists the JSON fields whose values depend on when and where they are asked for, or are sentences for people. names.txt checks
 // that they exist.
-var changing = strings.Fields(`index term version level cluster_clock_ms since load addresses next limits cpus slots macs laptop os arch
+var changing = strings.Fields(`index term version level cluster_clock_ms since load addresses next limits cpus slots macs laptop os arch cpu_score storage
 	age_seconds seen_seconds left_seconds oldest_wait_seconds checkpoint_age_seconds note sentence when why alerts`)
 
 // missing returns what an earlier answer has and today's lacks or says differently. Today's may have more fields.
@@ -107,7 +107,13 @@ func answer(d *harness.Desk, command string) string {
 // sameAnswers asks what the frozen node was asked, except the commands in without.
 func sameAnswers(d *harness.Desk, commit string, skip []string, without ...string) {
 	d.T.Helper()
-	answers := decodeJSON(d.T, repo.ReadText(d.T, harness.CompatDir, commit, "answers.json")).(map[string]any)
+	sameAnswersAs(d, filepath.Join(harness.CompatDir, commit, "answers.json"), skip, without...)
+}
+
+// sameAnswersAs is like sameAnswers, for the commands and answers in a file.
+func sameAnswersAs(d *harness.Desk, file string, skip []string, without ...string) {
+	d.T.Helper()
+	answers := decodeJSON(d.T, repo.ReadText(d.T, file)).(map[string]any)
 	for _, command := range slices.Sorted(maps.Keys(answers)) {
 		if slices.Contains(without, command) {
 			continue
@@ -189,7 +195,8 @@ func TestBackupsAndLoginsOfReleasesOpenWhole(t *testing.T) {
 		if commit == legacy.Commit { // it gave the reason of this attempt twice
 			without = append(slices.Clip(without), "show halfway --attempts")
 		}
-		sameAnswers(d, commit, []string{"role"}, without...) // an absent machine has no role in the new Raft cluster yet
+		// An absent machine has no role in the new Raft cluster yet, and a schedule needs the restored machine under its new id.
+		sameAnswers(d, commit, []string{"role", "needs_nodes"}, without...)
 		specs := decodeJSON(t, repo.ReadText(t, harness.CompatDir, commit, "specs.json")).(map[string]any)
 		for name, command := range map[string]string{"failed": "show", "graph": "show", "done": "show", "nightly": "schedule show"} {
 			for _, difference := range missing(specs["frozen-"+name+".yaml"], decodeJSON(t, answer(d, command+" "+name+" --file")), "", []string{"home"}) {

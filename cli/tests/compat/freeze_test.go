@@ -35,6 +35,7 @@ func TestFreeze(t *testing.T) {
 		f.snapshots()
 		f.cluster()
 		f.syncFolders()
+		f.workdirs()
 		f.check(os.CopyFS(final, os.DirFS(f.out)))
 	}
 }

@@ -41,10 +41,10 @@ func scanLine(folder string, flags ...string) syncLine {
 
 // syncFolders lets the release keep some folders up to date, and stores them with the data folder that has their schedules.
 func (f *freezer) syncFolders() {
-	if !slices.Contains(releasesWithSync(f.t), f.commit) {
+	if !slices.Contains(releasesFrom(f.t, firstWithSync), f.commit) {
 		return
 	}
-	root := claimSyncPlace(f.t, f.commit)
+	root := claimPlace(f.t, f.commit)
 	f.check(os.Mkdir(root, 0o755))
 	d := harness.NewDesk(f.t, f.old.Exe)
 	stop := d.Serve("init", "--name", "home", "--node-name", "mini", "--foreground")
@@ -53,9 +53,13 @@ func (f *freezer) syncFolders() {
 		s.mixed(),
 		s.inPlace(),
 		s.named(),
-		s.videos(),
+		s.videos("videos"),
 		s.scheduled("hourly"),
 		s.scheduled("hourly-named", "--name", "letters"),
+	}
+	if slices.Contains(releasesFrom(f.t, firstWithReplaced), f.commit) {
+		lines = append(lines, s.replaced(), s.replacedVideos())
+		lines = append(lines, s.replacedByTwoLines()...)
 	}
 	stop()
 	text, err := json.MarshalIndent(lines, "", " ")
@@ -143,9 +147,9 @@ func (s *syncFreezer) named() syncLine {
 	return line
 }
 
-func (s *syncFreezer) videos() syncLine {
+func (s *syncFreezer) videos(folder string) syncLine {
 	line := syncLine{
-		Folder:    "videos",
+		Folder:    folder,
 		Args:      []string{"run", "video", "Videos", "output=Small"},
 		Made:      []string{"Small/a.mp4", "Small/2019/b.mp4"},
 		NewSource: "Videos/new.mkv",
@@ -166,7 +170,7 @@ func (s *syncFreezer) putClip(name, colour string) {
 	if filepath.Ext(name) == ".mov" {
 		format = "mov"
 	}
-	ffmpeg := exec.Command("ffmpeg", "-v", "error", "-f", "lavfi", "-i", "color="+colour+":size=64x48:rate=10:duration=1", "-c:v", "mpeg4", "-f", format, s.create(name))
+	ffmpeg := exec.Command("ffmpeg", "-v", "error", "-y", "-f", "lavfi", "-i", "color="+colour+":size=64x48:rate=10:duration=1", "-c:v", "mpeg4", "-f", format, s.create(name))
 	out, err := ffmpeg.CombinedOutput()
 	if err != nil {
 		s.t.Fatalf("ffmpeg: %v\n%s", err, out)

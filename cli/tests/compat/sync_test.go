@@ -42,6 +42,10 @@ type syncLine struct {
 	NewSource string `json:"new_source"`
 	NewResult string `json:"new_result"`
 	NewText   string `json:"new_text,omitempty"`
+
+	// If a source has had another content before, the line has kept the earlier ReusedResult in .lanjobs-replaced.
+	ReusedSource string `json:"reused_source,omitempty"`
+	ReusedResult string `json:"reused_result,omitempty"`
 }
 
 // command returns the arguments that run the line once more.
@@ -52,14 +56,15 @@ func (l syncLine) command() []string {
 	return l.Args
 }
 
-func releasesWithSync(t *testing.T) []string {
+// releasesFrom returns a release and all later ones.
+func releasesFrom(t *testing.T, first string) []string {
 	all := harness.Releases(t)
-	return all[slices.Index(all, firstWithSync):]
+	return all[slices.Index(all, first):]
 }
 
 // The lines of a release that were typed with --sync find their work done, in a folder that has moved since.
 func TestSyncedFoldersOfReleasesStayDone(t *testing.T) {
-	harness.EachCommit(t, releasesWithSync(t), func(t *testing.T, commit string) {
+	harness.EachCommit(t, releasesFrom(t, firstWithSync), func(t *testing.T, commit string) {
 		for _, line := range frozenSyncLines(t, commit) {
 			if line.Schedule != "" {
 				continue // TestScheduledLinesOfReleasesStayDone has it
@@ -78,9 +83,9 @@ func TestSyncedFoldersOfReleasesStayDone(t *testing.T) {
 // The schedules that a release has stored find their work done. 0.6.0 left --name out of what it stored, so the record of a named
 // schedule has the name of the program.
 func TestScheduledLinesOfReleasesStayDone(t *testing.T) {
-	harness.EachCommit(t, releasesWithSync(t), func(t *testing.T, commit string) {
+	harness.EachCommit(t, releasesFrom(t, firstWithSync), func(t *testing.T, commit string) {
 		root := unpackSyncFolders(t, commit)
-		systemtest.Symlink(t, root, claimSyncPlace(t, commit)) // a schedule stores the path of its folder
+		systemtest.Symlink(t, root, claimPlace(t, commit)) // a schedule stores the path of its folder
 		for _, line := range frozenSyncLines(t, commit) {
 			if line.Schedule == "" {
 				continue // TestSyncedFoldersOfReleasesStayDone has it
@@ -218,8 +223,13 @@ func frozenSyncLines(t *testing.T, commit string) (lines []syncLine) {
 
 // unpackSyncFolders returns a new folder that has the folder of each line. The files have their frozen dates.
 func unpackSyncFolders(t *testing.T, commit string) (root string) {
+	return unpackWithDates(t, commit, "sync.tar.gz")
+}
+
+// unpackWithDates returns a new folder that has the files of a frozen archive.
+func unpackWithDates(t *testing.T, commit, name string) (root string) {
 	root = t.TempDir()
-	compressed, err := gzip.NewReader(strings.NewReader(repo.ReadText(t, harness.CompatDir, commit, "sync.tar.gz")))
+	compressed, err := gzip.NewReader(strings.NewReader(repo.ReadText(t, harness.CompatDir, commit, name)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -252,10 +262,10 @@ func writeWithDate(path string, from io.Reader, date time.Time) error {
 	return os.Chtimes(path, date, date)
 }
 
-// claimSyncPlace returns the path at which the frozen schedules of a release look for their folders. Nothing is there at first, and the
-// test has the path until it ends. It waits while the tests of another checkout use it.
-func claimSyncPlace(t *testing.T, commit string) (place string) {
-	place = "/tmp/lanjobs-frozen-" + commit
+// claimPlace returns the path at which frozen schedules and jobs look for their folders. Nothing is there at first, and the test has the
+// path until it ends. It waits while the tests of another checkout use it.
+func claimPlace(t *testing.T, name string) (place string) {
+	place = "/tmp/lanjobs-frozen-" + name
 	lock, err := os.Open(place + ".lock") // Linux refuses O_CREAT for a file in /tmp that another user has made
 	if errors.Is(err, fs.ErrNotExist) {
 		lock, err = os.OpenFile(place+".lock", os.O_CREATE|os.O_RDONLY, 0o644)

@@ -1,0 +1,75 @@
+//go:build unix
+
+package compat
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"lanjobs/cli/tests/harness"
+	"lanjobs/cli/tests/repo"
+	"lanjobs/task/system/systemtest"
+)
+
+// The jobs of a release that work in folders of the user go on where they were frozen.
+func TestJobsWithWorkdirsOfReleasesOpenWhole(t *testing.T) {
+	harness.EachCommit(t, releasesFrom(t, firstWithReplaced), func(t *testing.T, commit string) {
+		root := unpackWithDates(t, commit, "workdirs.tar.gz")
+		systemtest.Symlink(t, root, claimWorkdirs(t, commit)) // a job stores the path of its workdir
+		d := harness.NewDesk(t, "lanjobs")
+		d.Cwd = root
+		d.Behind = time.Since(frozenAt(t, commit)) - time.Hour // finished jobs expire
+		unpack(d, commit, "workdirs.zip", "data")
+		d.Serve("serve")
+		sameAnswersAs(d, filepath.Join(harness.CompatDir, commit, "workdirs.json"), nil)
+		checkImportedScheduleRuns(d)
+		checkRetryStartsAtUndoneStage(d)
+		checkWorkdirKeepsReplacedFiles(d)
+	})
+}
+
+// checkImportedScheduleRuns checks that the line of a crontab still has its folder, its environment, its secret and its input.
+func checkImportedScheduleRuns(d *harness.Desk) {
+	const note = "good  night hush 100% from the input\n"
+	schedule := strings.TrimSpace(d.Must("schedule", "ls", "-o", "name"))
+	d.Must("schedule", "trigger", schedule, "--wait")
+	if notes := repo.ReadText(d.T, d.Cwd, "cron/notes"); notes != note+note {
+		d.T.Errorf("the frozen run and today's have written %q, want %q from each", notes, note)
+	}
+}
+
+// checkRetryStartsAtUndoneStage retries a backup whose cleanup has run after the copy had failed.
+func checkRetryStartsAtUndoneStage(d *harness.Desk) {
+	const frozen, retried = "check\nstop\ncopy\nstart\n", "stop\ncopy\nstart\n"
+	putFile(d, "wiki/disk", "")
+	d.Must("retry", "backup", "--wait")
+	if steps := repo.ReadText(d.T, d.Cwd, "wiki/steps"); steps != frozen+retried {
+		d.T.Errorf("the stages have run as %q, want %q", steps, frozen+retried)
+	}
+}
+
+// checkWorkdirKeepsReplacedFiles lets a job replace one more file that the user has edited.
+func checkWorkdirKeepsReplacedFiles(d *harness.Desk) {
+	const sent, edited = "price 30\n", "price 35, edited by hand\n"
+	before := replacedFiles(d.T, d.Cwd)
+	putFile(d, "job/price.sql", sent)
+	putFile(d, "shop/price.sql", edited)
+	if out := d.Must("run", "job/apply.yaml"); out != sent {
+		d.T.Errorf("the job has read %q, want %q", out, sent)
+	}
+	checkKeptOneMore(d.T, before, replacedFiles(d.T, d.Cwd), edited)
+}
+
+// claimWorkdirs returns the path that the frozen workdirs of a release are below.
+func claimWorkdirs(t *testing.T, commit string) string { return claimPlace(t, commit+"-workdirs") }
+
+// putFile writes a file in the current folder of a desk.
+func putFile(d *harness.Desk, name, text string) {
+	d.T.Helper()
+	if err := os.WriteFile(filepath.Join(d.Cwd, name), []byte(text), 0o644); err != nil {
+		d.T.Fatal(err)
+	}
+}
