@@ -173,7 +173,7 @@ func withoutAny(all, others []content) []content {
 }
 
 // Admit reports whether a result may take its place now. If a file is there that could not be made again, Admit has moved it to ReplacedDir.
-// If that fails, it returns a KeepError.
+// If that fails, it returns a replaced.KeepError.
 func (d *Delivery) Admit(ctx context.Context, item string, result Result) (bool, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -9,7 +9,7 @@
 //	decide.go               a pure function of the record and that look: which items run, and why
 //	run.go, summary.go      hand the items to jobs, and count them
 //	delivery.go             notes the results of a job, and says which files they may replace
-//	replaced.go             keeps the replaced files
+//	replaced.go             says which of the replaced files are the line's; package replaced keeps them
 //	file.go, spelling.go    compare files by their content, and paths by the files that they name
 //
 // It keeps three laws (docs/internals/rules.md): one more run equals a fresh run, no command destroys what it cannot make again, and moving

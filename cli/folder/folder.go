@@ -27,6 +27,7 @@ type Config struct {
 	Key string // tells the line from others that write into Dir; it stays the same when the command is corrected
 	// FormerKey, if set, is a key under which the line may have run before. It takes over the entries of that record, and shares its lock.
 	FormerKey   string
+	Sources     []Pattern      // tell the line from others with the same key
 	Memory      string         // a folder of this machine, in which it remembers the disks of sources and results
 	KeepFor     *time.Duration // how long replaced files are kept; nil means until the user deletes them
 	Force       bool           // results may replace their sources, and files that lanjobs has not made
@@ -134,9 +135,6 @@ func (f *Folder) Close() {
 	}
 	f.unlocks = nil
 }
-
-// Replaced returns the files whose places results have taken.
-func (f *Folder) Replaced() Replaced { return Replaced{Dir: f.Dir, Clock: f.Clock} }
 
 func (f *Folder) save() error {
 	if f.DryRun {

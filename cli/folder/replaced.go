@@ -1,258 +1,155 @@
 package folder
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
-	"lanjobs/task"
-	"lanjobs/task/text/wording"
+	"lanjobs/task/glob"
+	"lanjobs/task/replaced"
 )
 
-// ReplacedDir is the folder that keeps the files whose place a result has taken, as ReplacedDir/DATE/PATH. It is apart from RecordDir, which
-// people delete to start afresh.
-const ReplacedDir = ".lanjobs-replaced"
-
-// A machine without a battery for its clock starts in 1970, 2000 or the year of its firmware. The files that it keeps before this year go
-// into the folder undated, or they would expire as soon as the clock is set.
-const (
-	firstTrustedYear = 2020
-	undated          = "undated"
-)
-
-// Replaced is the ReplacedDir of a folder of results.
-type Replaced struct {
-	Dir   string // the folder of the results
-	Clock task.Clock
-}
+// ReplacedDir is the folder that keeps the files whose place a result has taken. It is apart from RecordDir, which people delete to start
+// afresh.
+const ReplacedDir = replaced.DirName
 
 // Amount counts files.
-type Amount struct {
-	Files int
-	Bytes int64
+type Amount = replaced.Amount
+
+// Pattern says where a line looks for sources.
+type Pattern struct {
+	Dir   string
+	Below string // a glob for the paths in Dir
 }
 
-func (a Amount) String() string {
-	return fmt.Sprintf("%s (%s)", wording.Count(a.Files, "file"), task.Bytes(a.Bytes))
+func (p Pattern) matches(path string) bool {
+	name, err := filepath.Rel(p.Dir, path)
+	return err == nil && filepath.IsLocal(name) && glob.Match(p.Below, filepath.ToSlash(name))
+}
+
+// Replaced is the ReplacedDir of a folder, as one line sees it. Other lines, workdirs and lanjobs get may keep files there too.
+//
+// Lines that differ only in their sources have the same key and share a record, such as those for the videos of two cameras. So the owner
+// of a kept file names the key and the sources. If only the sources differ, the line may also have been edited, or its library moved. The
+// record tells these cases apart: it follows a library that moves.
+type Replaced struct {
+	folder *Folder
+	store  replaced.Folder
+}
+
+// Replaced returns the files whose places results have taken.
+func (f *Folder) Replaced() Replaced {
+	return Replaced{folder: f, store: replaced.Folder{Dir: f.Dir, Clock: f.Clock}}
 }
 
 // Path returns where the files are kept.
-func (r Replaced) Path() string { return filepath.Join(r.Dir, ReplacedDir) }
+func (r Replaced) Path() string { return r.store.Path() }
 
-// Keep moves a file of the folder out of the way, and returns its new path. The move survives a power cut.
-func (r Replaced) Keep(path string) (kept string, err error) {
-	name, err := filepath.Rel(r.Dir, path)
-	if err != nil || !filepath.IsLocal(name) {
-		name = filepath.Base(path)
+// Count returns how much is kept, by anybody.
+func (r Replaced) Count() Amount { return r.store.Count() }
+
+// CountOwn returns how much of that this line may let expire.
+func (r Replaced) CountOwn() Amount { return r.store.CountOwn(r.ownTest()) }
+
+// Keep moves a file out of the way, and returns its new path.
+func (r Replaced) Keep(path string) (string, error) {
+	return r.store.Keep(path, replaced.Owner(Digest(r.folder.Key)+"-"+r.sourcesID()))
+}
+
+// Expire deletes the files that this line has kept for at least some time, and returns how much that was.
+func (r Replaced) Expire(after time.Duration) (Amount, error) {
+	return r.store.Expire(after, r.ownTest())
+}
+
+// sourcesID stands for the patterns of the line. It stays the same if sources and results move together.
+func (r Replaced) sourcesID() string {
+	var all []string
+	for _, p := range r.folder.Sources {
+		all = append(all, r.folder.prefixOf(p.Dir)+p.Below)
 	}
-	day := r.freeDay(name)
-	kept = filepath.Join(day, name)
-	err = r.makeDirs(day, filepath.Dir(name))
-	if err == nil {
-		err = move(path, kept)
+	return Digest(fmt.Sprintf("%q", sortedSet(all)))
+}
+
+// ownTest returns a function that reports whether this line has kept a file.
+func (r Replaced) ownTest() func(replaced.File) bool {
+	f := r.folder
+	keyIDs := []string{Digest(f.Key)}
+	if f.FormerKey != "" {
+		keyIDs = append(keyIDs, Digest(f.FormerKey))
 	}
+	ownSources := r.sourcesID()
+	use := sync.OnceValue(f.readUse) // it is rarely needed
+	return func(file replaced.File) bool {
+		key, sources, _ := strings.Cut(string(file.Owner), "-")
+		switch {
+		case file.Owner == replaced.Unknown:
+			return use().mustHaveKept(file.Name)
+		case !slices.Contains(keyIDs, key):
+			return false
+		}
+		return sources == ownSources || use().isOwnResult[file.Name]
+	}
+}
+
+// use is what the records say about the lines that use a folder.
+type use struct {
+	hasOtherKeys    bool
+	hasOtherSources bool // the record has results whose sources this line does not look for
+	// isOwnResult has the results of the record. It is false for one that any such source has had.
+	isOwnResult map[string]bool
+	extensions  map[string]bool // of these results
+}
+
+func (f *Folder) readUse() *use {
+	u := &use{isOwnResult: map[string]bool{}, extensions: map[string]bool{}}
+	u.add(f, f.record)
+	dir := filepath.Dir(f.record.path)
+	list, err := os.ReadDir(dir)
+	u.hasOtherKeys = err != nil
+	for _, file := range list {
+		path := filepath.Join(dir, file.Name())
+		isOtherRecord := strings.HasSuffix(path, recordSuffix) && path != f.record.path && path != f.formerRecord
+		u.hasOtherKeys = u.hasOtherKeys || isOtherRecord
+	}
+	if f.formerRecord != "" {
+		u.addFormer(f)
+	}
+	return u
+}
+
+// addFormer adds what the line has not taken over from its former record.
+func (u *use) addFormer(f *Folder) {
+	former, err := readRecord(f.formerRecord)
 	if err != nil {
-		removeEmpty(filepath.Dir(kept), r.Path())
-		return "", &KeepError{Dir: r.Path(), Err: err}
+		u.hasOtherKeys = true
+		return
 	}
-	return kept, nil
+	u.add(f, former)
 }
 
-// KeepError means that a file has stayed in its place, because it could not be kept.
-type KeepError struct {
-	Dir string
-	Err error
-}
-
-func (e *KeepError) Error() string {
-	return fmt.Sprintf("the file that is there cannot be moved to %s: %v", task.ShowFile(e.Dir), cmp.Or(errors.Unwrap(e.Err), e.Err))
-}
-
-func (e *KeepError) Unwrap() error { return e.Err }
-
-// freeDay returns the first of today's folders DATE, DATE.2, DATE.3 and so on that has no file of a name.
-func (r Replaced) freeDay(name string) string {
-	now := r.Clock.Wall().Local()
-	date := now.Format(time.DateOnly)
-	if now.Year() < firstTrustedYear {
-		date = undated
-	}
-	day := filepath.Join(r.Path(), date)
-	for n := 2; isOccupied(day, name); n++ {
-		day = filepath.Join(r.Path(), fmt.Sprint(date, ".", n))
-	}
-	return day
-}
-
-// isOccupied reports whether a folder has something under a name, or a file in place of one of the name's folders.
-func isOccupied(dir, name string) bool {
-	for above := filepath.Dir(name); above != "."; above = filepath.Dir(above) {
-		info, err := os.Lstat(filepath.Join(dir, above))
-		if err == nil && !info.IsDir() {
-			return true
-		}
-	}
-	return exists(filepath.Join(dir, name))
-}
-
-// makeDirs creates the folder for a kept file. Each part has the mode of its original, so that a private file stays private.
-func (r Replaced) makeDirs(day, name string) error {
-	dir, mode := filepath.Join(day, name), fs.FileMode(0o777)
-	if name != "." {
-		original, err := os.Stat(filepath.Join(r.Dir, name))
-		if err = cmp.Or(err, r.makeDirs(day, filepath.Dir(name))); err != nil {
-			return err
-		}
-		mode = original.Mode().Perm() | 0o700
-	}
-	if exists(dir) {
-		return nil
-	}
-	if err := os.MkdirAll(dir, mode); err != nil {
-		return err
-	}
-	return errors.Join(SyncDir(filepath.Dir(dir)), SyncDir(r.Dir))
-}
-
-// removeEmpty removes a folder and its parents below top, as far as they are empty.
-func removeEmpty(dir, top string) {
-	for ; len(dir) > len(top); dir = filepath.Dir(dir) {
-		info, err := os.Lstat(dir)
-		if err == nil && info.IsDir() {
-			_ = os.Remove(dir) // it fails for a folder with files
+func (u *use) add(f *Folder, r *record) {
+	for _, e := range r.entries {
+		source := f.abs(e.path)
+		isOwn := slices.ContainsFunc(f.Sources, func(p Pattern) bool { return p.matches(source) })
+		for _, result := range e.made() {
+			wasOwn, isListed := u.isOwnResult[result.path]
+			u.isOwnResult[result.path] = isOwn && (wasOwn || !isListed)
+			u.extensions[path.Ext(result.path)] = true
+			u.hasOtherSources = u.hasOtherSources || !isOwn
 		}
 	}
 }
 
-// move renames a file. If a link or a mount puts the two paths on different disks, it copies the file.
-func move(from, to string) error {
-	err := os.Rename(from, to)
-	if err == nil {
-		return SyncDir(filepath.Dir(to))
-	}
-	if !errors.Is(err, errOtherDisk) {
-		return err
-	}
-	err = cmp.Or(copyFile(from, to), SyncDir(filepath.Dir(to)))
-	if err == nil {
-		err = os.Remove(from)
-	}
-	if err != nil && exists(from) {
-		_ = os.Remove(to)
-	}
-	return err
-}
-
-func copyFile(from, to string) error {
-	info, err := os.Stat(from)
-	if err != nil {
-		return err
-	}
-	if !info.Mode().IsRegular() { // opening a pipe would block
-		return errors.New("it is not a regular file")
-	}
-	in, err := os.Open(from)
-	if err != nil {
-		return err
-	}
-	defer in.Close()
-	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, info.Mode().Perm())
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(out, in)
-	if err = cmp.Or(err, out.Sync(), out.Close()); err != nil {
-		return err
-	}
-	_ = os.Chtimes(to, time.Time{}, info.ModTime()) // some shares do not allow it
-	return nil
-}
-
-// Count returns how much is kept.
-func (r Replaced) Count() Amount { return amountIn(r.Path()) }
-
-func amountIn(dir string) (sum Amount) {
-	_ = fs.WalkDir(os.DirFS(dir), ".", func(_ string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() {
-			return nil // what cannot be read is not counted
-		}
-		if info, err := e.Info(); err == nil {
-			sum.Files++
-			sum.Bytes += info.Size()
-		}
-		return nil
-	})
-	return sum
-}
-
-// Expire deletes the files that have been kept for at least some time, and returns how much that was. It leaves alone what people have put
-// beside the folders of the days.
-func (r Replaced) Expire(after time.Duration) (deleted Amount, err error) {
-	days, err := os.ReadDir(r.Path())
-	if errors.Is(err, fs.ErrNotExist) {
-		return deleted, nil
-	}
-	for _, day := range days {
-		if !day.IsDir() || !r.hasExpired(day.Name(), after) {
-			continue
-		}
-		dir := filepath.Join(r.Path(), day.Name())
-		before := amountIn(dir)
-		err = cmp.Or(err, os.RemoveAll(dir))
-		left := amountIn(dir)
-		deleted.Files += before.Files - left.Files
-		deleted.Bytes += before.Bytes - left.Bytes
-	}
-	if deleted.Files > 0 {
-		removeEmpty(r.Path(), r.Dir)
-	}
-	return deleted, err
-}
-
-// hasExpired goes by the name of a day's folder, because dates on the disk change when a library is copied. It counts from when the last file
-// has arrived there.
-func (r Replaced) hasExpired(name string, after time.Duration) bool {
-	date, number, hasNumber := strings.Cut(name, ".")
-	if hasNumber && strings.Trim(number, "0123456789") != "" {
-		return false
-	}
-	day, err := time.ParseInLocation(time.DateOnly, date, time.Local)
-	if err != nil {
-		return date == undated && after == 0
-	}
-	age := func(since time.Time) time.Duration { return r.Clock.Wall().Sub(since) }
-	switch {
-	case after == 0 || age(day.AddDate(0, 0, 1)) >= after:
-		return true
-	case age(day) < after:
-		return false
-	}
-	last := lastArrival(filepath.Join(r.Path(), name))
-	return last.After(day) && age(last) >= after
-}
-
-// lastArrival returns the latest date of the folders in and below one.
-func lastArrival(dir string) (last time.Time) {
-	_ = fs.WalkDir(os.DirFS(dir), ".", func(_ string, e fs.DirEntry, err error) error {
-		if err != nil || !e.IsDir() {
-			return nil
-		}
-		info, err := e.Info()
-		if err == nil && info.ModTime().After(last) {
-			last = info.ModTime()
-		}
-		return nil
-	})
-	return last
+// mustHaveKept reports whether no other line can have kept a file without a known owner. A kind of file that this line does not make shows
+// that there was another one, whose record has been deleted.
+func (u *use) mustHaveKept(name string) bool {
+	return !u.hasOtherKeys && !u.hasOtherSources && u.extensions[path.Ext(name)]
 }
 
 // isKept reports whether a path leads to or into a ReplacedDir. A list from find has such paths, although nobody means them.
-func isKept(path string) bool {
-	return strings.Contains("/"+filepath.ToSlash(path)+"/", "/"+ReplacedDir+"/")
-}
+func isKept(path string) bool { return replaced.Contains(filepath.ToSlash(path)) }

@@ -1,12 +1,17 @@
 package folder
 
 import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"lanjobs/task/replaced"
 )
 
 func TestOnlyWhatCannotBeMadeAgainIsKept(t *testing.T) {
@@ -118,15 +123,176 @@ func TestKeptFilesExpireOnlyIfAsked(t *testing.T) {
 	w.wantKept("sorted by hand")
 }
 
-func TestKeptFileOfAPrivateFolderStaysPrivate(t *testing.T) {
-	w := newWorld(t)
-	w.must(os.MkdirAll(w.path("private/below"), 0o700))
-	w.write("private/below/a", "secret")
-	kept, err := Replaced{Dir: w.cfg.Dir, Clock: w}.Keep(w.path("private/below/a"))
+// keepAsBefore puts a file where 0.7.0 would have kept it today.
+func (w *world) keepAsBefore(name, text string) {
+	day := ReplacedDir + "/" + w.now.Format(time.DateOnly)
+	for n := 2; exists(w.path(day + "/" + name)); n++ {
+		day = fmt.Sprint(ReplacedDir, "/", w.now.Format(time.DateOnly), ".", n)
+	}
+	w.must(os.MkdirAll(w.path(day), 0o777))
+	w.write(day+"/"+name, text)
+}
+
+func TestFileWithoutAKnownLineExpiresOnlyWhereOneLineUsesTheFolder(t *testing.T) {
+	others := map[string]func(other *world){
+		"none":            nil,
+		"another name":    func(other *world) { other.cfg.Key = "other" },
+		"another camera":  func(*world) {},
+		"a former record": func(other *world) { other.cfg.Key = "former" },
+	}
+	for name, prepare := range others {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, "%.out")
+			w.apart()
+			w.cfg.FormerKey = "former"
+			w.write("a.src", "1")
+			w.wantRun(oneMade)
+			w.keepAsBefore("a.out", "of 0.7.0")
+			w.keepAsBefore("a.mp4", "of a line whose record is gone")
+			w.write(ReplacedDir+"/0123456789abcdef-a.out", "of a workdir")
+			want := []string{"of a line whose record is gone", "of a workdir"}
+			if prepare != nil {
+				other := newWorld(t, "%.out")
+				other.cfg.Dir = w.cfg.Dir
+				prepare(other)
+				other.write("b.src", "2")
+				other.wantRun(oneMade)
+				want = append([]string{"of 0.7.0"}, want...)
+			}
+			w.cfg.KeepFor = new(time.Duration(0))
+			w.wantRun(Summary{Done: 1})
+			w.wantKept(want...)
+		})
+	}
+}
+
+func TestScheduledLineExpiresWhatItHasKeptWhenItWasTyped(t *testing.T) {
+	w := newWorld(t, "%.out")
+	w.cfg.Key = "typed"
+	for _, text := range []string{"1", "2"} {
+		w.write("a.src", text)
+		w.wantRun(oneMade)
+	}
+	w.keepAsBefore("a.out", "of 0.7.0")
+	w.cfg.Key, w.cfg.FormerKey, w.cfg.KeepFor = "scheduled", "typed", new(time.Duration(0))
+	w.wantRun(Summary{Done: 1})
+	w.wantKept()
+}
+
+// household is a folder of results that several lines use. Each kept file has a text of its own.
+type household struct {
+	*testing.T
+	rand   *rand.Rand
+	top    string
+	lines  []*world
+	now    time.Time
+	texts  int
+	keeper map[string]*world    // of each text; nil if no line may delete it
+	since  map[string]time.Time // when it was kept
+}
+
+func newHousehold(t *testing.T, seed int) *household {
+	h := &household{T: t, rand: rand.New(rand.NewPCG(uint64(seed), 4)), top: t.TempDir(), now: time.Now(), keeper: map[string]*world{},
+		since: map[string]time.Time{}}
+	for i := range 2 + h.rand.IntN(2) {
+		w := newWorld(t, "%.out")
+		w.cfg.Key = fmt.Sprint("key", h.rand.IntN(2))
+		w.cfg.Dir = filepath.Join(h.top, "out")
+		w.cfg.Force = true
+		w.in = filepath.Join(h.top, fmt.Sprint("in", i))
+		w.must(os.MkdirAll(w.in, 0o777))
+		w.write(fmt.Sprint(i, ".src"), h.newText())
+		h.lines = append(h.lines, w)
+		h.run(w)
+	}
+	return h
+}
+
+func (h *household) newText() string {
+	h.texts++
+	return fmt.Sprintf("%04d", h.texts) // of equal size, so that only a note tells two files apart
+}
+
+func (h *household) kept() []string {
+	return slices.Collect(maps.Values(contentsIn(h.lines[0].path(ReplacedDir))))
+}
+
+// run runs a line, and checks that it has deleted all of its own files that are old enough, and no others.
+func (h *household) run(w *world) {
+	w.now = h.now
+	_, err := w.sync()
 	w.must(err)
-	info, err := os.Stat(filepath.Dir(filepath.Dir(kept)))
-	w.must(err)
-	if w.wantKept("secret"); runtime.GOOS != "windows" && info.Mode().Perm() != 0o700 {
-		t.Errorf("its folder has the mode %v", info.Mode())
+	kept := h.kept()
+	for text, keeper := range h.keeper {
+		age := h.now.Sub(h.since[text])
+		isDue := keeper == w && w.cfg.KeepFor != nil && age >= *w.cfg.KeepFor
+		isOverdue := isDue && (*w.cfg.KeepFor == 0 || age > *w.cfg.KeepFor+25*time.Hour) // the folder of a day expires as a whole
+		switch stays := slices.Contains(kept, text); {
+		case !stays && !isDue, stays && isOverdue:
+			h.Fatalf("%s is still there: %t. It is the line's: %t, and %v old\n%s", text, stays, keeper == w, age, &w.said)
+		case !stays:
+			delete(h.keeper, text)
+		}
+	}
+	for _, text := range kept {
+		if _, isKnown := h.keeper[text]; !isKnown {
+			h.keeper[text], h.since[text] = w, h.now
+		}
+	}
+}
+
+// copyLibrary goes on with a copy that has new dates.
+func (h *household) copyLibrary() {
+	to := h.TempDir()
+	h.lines[0].must(os.CopyFS(to, os.DirFS(h.top)))
+	for _, w := range h.lines {
+		w.in = strings.Replace(w.in, h.top, to, 1)
+		w.cfg.Dir = filepath.Join(to, "out")
+	}
+	h.top = to
+}
+
+func (h *household) step() {
+	i := h.rand.IntN(len(h.lines))
+	w := h.lines[i]
+	w.now = h.now
+	result := fmt.Sprint(i, ".out")
+	switch h.rand.IntN(12) {
+	case 0:
+		h.now = h.now.Add(time.Duration(h.rand.IntN(20*24)) * time.Hour)
+	case 1, 2:
+		w.cfg.KeepFor = []*time.Duration{nil, new(time.Duration(0)), new(7 * 24 * time.Hour)}[h.rand.IntN(3)]
+	case 3:
+		text := "w(" + h.newText() + ")"
+		w.keepAsBefore(result, text)
+		h.keeper[text] = nil
+	case 4: // a workdir, or lanjobs get
+		text := "w(" + h.newText() + ")"
+		w.write("user.out", text)
+		_, err := replaced.Folder{Dir: w.cfg.Dir, Clock: w}.Keep(w.path("user.out"), replaced.User)
+		w.must(err)
+		h.keeper[text] = nil
+	case 5:
+		h.copyLibrary()
+	case 6:
+		w.must(os.Rename(w.in, w.in+"-moved"))
+		w.in += "-moved"
+	case 7:
+		w.work = fmt.Sprint("w", h.rand.IntN(2))
+	default:
+		w.write(fmt.Sprint(i, ".src"), h.newText())
+	}
+	h.run(w)
+}
+
+func TestLineExpiresOnlyItsOwnFiles(t *testing.T) {
+	for seed := range seeds(12) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			h := newHousehold(t, seed)
+			for range 30 {
+				h.step()
+			}
+		})
 	}
 }

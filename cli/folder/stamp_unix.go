@@ -10,10 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const (
-	errOtherDisk = unix.EXDEV // of a rename from one disk to another
-	errFull      = unix.ENOSPC
-)
+const errFull = unix.ENOSPC
 
 // IsFull reports whether an error means that a disk has no room left for this user.
 func IsFull(err error) bool { return errors.Is(err, errFull) || errors.Is(err, unix.EDQUOT) }

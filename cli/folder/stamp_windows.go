@@ -7,10 +7,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-const (
-	errOtherDisk = windows.ERROR_NOT_SAME_DEVICE // of a rename from one disk to another
-	errFull      = windows.ERROR_DISK_FULL
-)
+const errFull = windows.ERROR_DISK_FULL
 
 // IsFull reports whether an error means that a disk has no room left for this user.
 func IsFull(err error) bool {

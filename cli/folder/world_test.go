@@ -157,6 +157,7 @@ func (w *world) resultsOf(item string) []string {
 
 // sync is one run over the files *.src.
 func (w *world) sync() (Summary, error) {
+	w.cfg.Sources = []Pattern{{w.in, "*.src"}}
 	f, err := Open(w.t.Context(), w.cfg)
 	if err != nil {
 		return Summary{}, err
@@ -165,7 +166,6 @@ func (w *world) sync() (Summary, error) {
 	if err := f.CheckMounted(w.in); err != nil {
 		return Summary{}, err
 	}
-	f.Expire()
 	if w.large {
 		f.readAhead = 0
 	}
@@ -186,6 +186,7 @@ func (w *world) sync() (Summary, error) {
 	line.Items = task.Map(paths, func(path string) Item { return Item{filepath.Base(path), path} })
 	plan, err := f.Plan(w.t.Context(), line)
 	w.must(err)
+	f.Expire()
 	return f.Run(w.t.Context(), plan, w, 2)
 }
 

@@ -17,6 +17,7 @@ import (
 	"lanjobs/node/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/replaced"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/names"
 )
@@ -74,7 +75,7 @@ func (r *Results) download(ctx context.Context, v apitype.ResultView, into strin
 	}
 	if gated {
 		if err := r.Gate.Admit(ctx, v); err != nil {
-			if _, unmoved := errors.AsType[*folder.KeepError](err); unmoved {
+			if _, unmoved := errors.AsType[*replaced.KeepError](err); unmoved {
 				err = &nameError{err, false}
 			}
 			return false, errors.Join(err, root.Remove(part))

@@ -11,6 +11,7 @@ import (
 	"lanjobs/node/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/replaced"
 )
 
 // Sources is a Gate that compares the input files of a job with what was sent. It names an item that has changed, and lets no result destroy
@@ -22,7 +23,7 @@ type Sources struct {
 	inputs map[string][]string  // names, by their last part in lower case
 	files  map[string]task.File // by name
 	seen   map[string]bool      // the items that Choose has compared
-	kept   int                  // the inputs that Admit has moved to folder.ReplacedDir
+	kept   int                  // the inputs that Admit has moved to replaced.DirName
 	// byStamp says what the stamp of an input shows about the time since the shard of a result got it.
 	byStamp func(ctx context.Context, name string, now folder.Stamp, v apitype.ResultView) change
 }
@@ -190,7 +191,7 @@ func (s *Sources) Admit(ctx context.Context, v apitype.ResultView) error {
 	case worst == changed:
 		return errSourceChanged
 	}
-	kept, err := folder.Replaced{Dir: s.into, Clock: s.call.Clock}.Keep(target)
+	kept, err := replaced.Folder{Dir: s.into, Clock: s.call.Clock}.Keep(target, replaced.User)
 	if err != nil {
 		return err
 	}

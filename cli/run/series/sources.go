@@ -1,0 +1,48 @@
+package series
+
+import (
+	"path"
+	"path/filepath"
+	"strings"
+
+	"lanjobs/cli/folder"
+	"lanjobs/task/glob"
+)
+
+// Sources returns folder.Config.Sources.
+func (s *Series) Sources() (all []folder.Pattern) {
+	seen := map[folder.Pattern]bool{}
+	for _, pattern := range s.Patterns {
+		for _, one := range glob.Alternatives(pattern) {
+			p := splitPattern(one)
+			if !seen[p] {
+				all = append(all, folder.Pattern{Dir: s.PathOf(p.Dir), Below: p.Below})
+			}
+			seen[p] = true
+		}
+	}
+	return all
+}
+
+// splitPattern divides a pattern at its first wildcard. A plain name comes from a shell or from find, which list other files at each run.
+// So it stands for all files of its kind below its first folder.
+func splitPattern(pattern string) folder.Pattern {
+	dir := glob.Dir(pattern)
+	parts := strings.Split(pattern, "/")
+	for i, part := range parts {
+		if hasWildcard(part) {
+			return folder.Pattern{Dir: dir, Below: strings.Join(parts[i:], "/")}
+		}
+	}
+	if filepath.IsLocal(dir) {
+		dir, _, _ = strings.Cut(dir, "/")
+	}
+	if dir == "." {
+		return folder.Pattern{Dir: dir, Below: "*" + path.Ext(pattern)}
+	}
+	return folder.Pattern{Dir: dir, Below: "**/*" + path.Ext(pattern)}
+}
+
+var escapedWildcards = strings.NewReplacer(`\\`, "", `\*`, "", `\?`, "", `\[`, "")
+
+func hasWildcard(part string) bool { return strings.ContainsAny(escapedWildcards.Replace(part), "*?[") }

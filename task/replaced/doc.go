@@ -1,0 +1,22 @@
+// Package replaced is the only writer of .lanjobs-replaced. That folder keeps the files whose places lanjobs has given to others, and which it
+// could not make again. docs/reference/sync.md describes its layout, which is a stored format.
+//
+//	folder.go    moves a file out of the way of a result
+//	workdir.go   copies a file that a job's file is about to replace
+//	edits.go     holds one copy of a file that the tasks of a stage edit at each run
+//	store.go     gives each kept file its name
+//	owner.go     notes who may let a kept file expire
+//	expire.go    lists, counts and deletes kept files
+//
+// The callers decide which files must be kept, and which ones are theirs. This package knows neither records nor jobs.
+//
+// Each note is an empty folder. So no program that counts or reads the kept files meets one, a note is never half written, and machines that
+// share the disk need no lock.
+//
+// # When something fails
+//
+//	a file cannot be kept     it stays in its place, and the caller must not replace it
+//	a power cut               the file is in its place, or kept, or both. A note without its file means nothing
+//	two writers at once       each claims a name with an operation that only one can win
+//	a note is lost            the file has no known owner, like those that 0.7.0 has kept
+package replaced
