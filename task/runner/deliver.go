@@ -33,7 +33,7 @@ func (r *Runner) deliver(ended []*attempt) {
 	for _, a := range ended {
 		switch {
 		case r.ctx.Err() != nil:
-		case a.hasResults(), r.failedInWorkdir(a):
+		case a.hasResults(), r.failedInWorkdir(a), r.preparer.hasSentFiles(a.x):
 			r.wg.Go(func() { send(a) })
 		default:
 			send(a)
@@ -69,6 +69,7 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	if a.record.Image != "" {
 		_ = r.containers.dismiss(a.x) // the cleaner repeats this, and reports an error
 	}
+	r.preparer.noteEdits(r.ctx, a, exit.Began)
 	out := Exit{Assignment: a.assignment, Silent: exit.Silent, HasReader: a.record.HasReader, NoSlot: exit.NoSlot, Outcome: outcomeOf(&exit), Usage: usage}
 	if a.succeeded(out.Outcome) { // the job may accept the exit code of a killed program
 		out.Outcome.Lacks = task.Need{}

@@ -126,6 +126,7 @@ type preparer struct {
 	probes   preflight.Probes
 	others   *preflight.OtherUsers
 	compared comparedStages
+	sent     sentFiles
 
 	containers *containers
 }
@@ -192,7 +193,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	if err := chownFiles(u, p, script); err != nil {
 		return nil, err
 	}
-	found, err := pr.setUpComparing(ctx, rec, u, s, stage)
+	found, err := pr.setUpWithFiles(ctx, rec, u, s, stage)
 	if err != nil {
 		return nil, err
 	}
@@ -203,7 +204,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 		rec.Lacked = stage.Workdir
 	}
 	launch := launchOf(found, u, p, stage, rec)
-	launch.Preface = made.log
+	launch.Preface = made.log + found.Files.Notes
 	return launch, pr.containers.start(ctx, rec, stage, found, launch)
 }
 

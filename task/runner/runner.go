@@ -24,6 +24,7 @@ import (
 	"lanjobs/task/runner/others"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/preflight"
+	"lanjobs/task/runner/sent"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/system/sysclock"
@@ -58,6 +59,8 @@ type Config struct {
 	Logs *output.Folder
 	// Level returns the level of the cluster, or 0 if it is not known yet. It may be nil.
 	Level func() int
+	// JobsWithWorkdirs returns the stored jobs that have begun, and have a workdir. It may be nil.
+	JobsWithWorkdirs func() []sent.Jobs
 	// NoCgroups disables the use of control groups.
 	NoCgroups bool
 
@@ -133,6 +136,7 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 		exits:    make(chan Exit, 64), // when this channel is full, ended attempts wait in Runner.ended
 		attempts: map[task.ExecutionID]*attempt{}, links: map[string]*link{},
 	}
+	r.preparer.sent.memory.Dir = filepath.Join(cfg.Dir, "sent")
 	r.backstop = backstop{runner: r, notes: newDeadlineNotes(cfg.Dir, cfg.Log), wake: make(chan struct{}, 1)}
 	r.cleaner = cleaner{cfg: &cfg, running: func(x task.ExecutionID) bool { return r.untilEnd(x) != nil }, others: others}
 	r.cleaner.trash.Handle = func(xs []task.ExecutionID) {

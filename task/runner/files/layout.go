@@ -26,6 +26,7 @@ import (
 //	copies/N/X.0 …        copies of the output of node N
 //	guard/ID.journal      the attempts of guard ID; ID.log is its own log
 //	setup/                what the setup scripts of jobs have made; see package setupcache
+//	sent/                 what jobs have put into workdirs; see package sent
 //	bin/lanjobs           a link to this binary, if that has another name
 //	s/                    sockets: X of attempts, g-ID of guards; in another folder if these paths would be too long
 type Paths struct {

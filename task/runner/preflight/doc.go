@@ -13,6 +13,6 @@
 // # Other users
 //
 // If tasks run as other users, the node runs as root. It then never opens a path that such a user can name or write to. A process of that
-// user does this instead (otheruser_unix.go): it reads the job's files before the start, and empties the private directory after the end.
-// Never check a path and then open it as root.
+// user does this instead (otheruser_unix.go): it reads and writes the job's files before the start. After the end, it looks for edits of
+// them in a workdir (replaced.go), and empties the private directory. Never check a path and then open it as root.
 package preflight

@@ -3,7 +3,7 @@ package preflight
 import (
 	"bytes"
 	"cmp"
-	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,65 +13,139 @@ import (
 	"path/filepath"
 	"runtime"
 	"syscall"
+	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/replaced"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/runner/sent"
 	"lanjobs/task/text/names"
 )
 
-// writeFiles writes the job's files into the working directory. No file name or link can lead outside it. If other shards may share the
-// directory, each file is written atomically, and an identical existing file is kept. A different one is copied into replacedDir first.
-func (s *Request) writeFiles(dir string) error {
-	for _, f := range s.Files {
-		var err error
-		if dir == s.Dir {
-			err = writeFile(dir, f, "")
-		} else {
-			suffix := "." + filepath.Base(s.Dir) + files.Unfinished
-			err = s.check(fmt.Sprintf("write %q %q %o %x", dir, f.Name, f.Mode, sha256.Sum256(f.Data)), func() error { return writeFile(dir, f, suffix) })
-		}
-		if err == nil {
-			continue
-		}
-		bad := MachineError(err, fmt.Sprintf("file %s of the job in %s on %s", f.Name, dir, s.Node), s.Stage.Workdir)
-		if bad == nil {
-			return cannotStart(126, "file %s of the job: %v", f.Name, err)
-		}
-		if dir == s.Dir && bad.Lacks.Kind == task.NeedFolder {
-			bad.Lacks = task.Need{Kind: task.NeedDisk}
-		}
-		return bad
-	}
-	return nil
+// PlacedFiles says what has become of a job's files in a workdir.
+type PlacedFiles struct {
+	Written []string `json:"written,omitempty"` // the names whose content was not there yet
+	Notes   string   `json:"notes,omitempty"`   // lines that tell the user where the replaced files are
+	// NeedsHistory means that the command is not ready. Repeat the request with its History.
+	NeedsHistory bool `json:"needs_history,omitempty"`
 }
 
-// writeFile writes one file. suffix is the extension of its temporary name, or "" in the attempt's private directory.
-func writeFile(dir string, f task.File, suffix string) error {
+// explain adds the notes to the error of a task that does not start, and so has no output for them.
+func (p PlacedFiles) explain(err error) error {
+	if bad, ok := errors.AsType[*StartError](err); ok && p.Notes != "" {
+		bad.Text += " (" + task.OneLine(p.Notes) + ")"
+	}
+	return err
+}
+
+// writeFiles writes the job's files into the working directory. No file name or link can lead outside it. If other shards may share the
+// directory, each file is written atomically, and an identical existing file stays. A different one may have to be kept (replaced.go).
+func (s *Request) writeFiles(dir string) (placed PlacedFiles, err error) {
+	for _, f := range s.Files {
+		if dir == s.Dir {
+			err = writePrivate(dir, f)
+		} else {
+			err = s.askToWrite(dir, f, &placed)
+		}
+		if err != nil {
+			return placed, s.writeError(dir, f, err)
+		}
+		if placed.NeedsHistory {
+			break
+		}
+	}
+	return placed, nil
+}
+
+func (s *Request) writeError(dir string, f task.File, err error) error {
+	bad := MachineError(err, fmt.Sprintf("file %s of the job in %s on %s", f.Name, dir, s.Node), s.Stage.Workdir)
+	if bad == nil {
+		return cannotStart(126, "file %s of the job: %v", f.Name, err)
+	}
+	if dir == s.Dir && bad.Lacks.Kind == task.NeedFolder {
+		bad.Lacks = task.Need{Kind: task.NeedDisk}
+	}
+	return bad
+}
+
+// openFor opens a working directory, and creates the folder of a file in it.
+func openFor(dir string, f task.File) (*os.Root, error) {
 	if err := names.Storable(runtime.GOOS, f.Name); err != nil {
-		return err
+		return nil, err
 	}
 	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return nil, err
+	}
+	if parent := path.Dir(f.Name); parent != "." {
+		if err := root.MkdirAll(parent, 0o755); err != nil {
+			return nil, errors.Join(err, root.Close())
+		}
+	}
+	return root, nil
+}
+
+func modeOf(f task.File) fs.FileMode { return cmp.Or(fs.FileMode(f.Mode).Perm(), 0o644) }
+
+// writePrivate writes a file into the attempt's private directory.
+func writePrivate(dir string, f task.File) error {
+	root, err := openFor(dir, f)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = root.Close() }()
-	mode := cmp.Or(fs.FileMode(f.Mode).Perm(), 0o644)
-	if parent := path.Dir(f.Name); parent != "." {
-		if err := root.MkdirAll(parent, 0o755); err != nil {
-			return err
+	return cmp.Or(createFile(root, f.Name, f.Data, modeOf(f)), unlessRefused(root.Chtimes(f.Name, f.Date(), f.Date())))
+}
+
+// write is what writeShared has done.
+type write struct {
+	By           string // the private directory of the attempt; others may share the operation
+	IsNew        bool   // the content was not there
+	Note         string
+	NeedsHistory bool
+}
+
+// askToWrite runs writeShared with a timeout, and adds its result to placed.
+func (s *Request) askToWrite(dir string, f task.File, placed *PlacedFiles) error {
+	what := fmt.Sprintf("write %q %q %o %s %t", dir, f.Name, f.Mode, sent.SumOf(f), s.History != nil)
+	own := *s // the operation may outlast its time limit, and the caller may then change the request
+	text, err := s.Ask(what, func() ([]byte, error) {
+		done, err := own.writeShared(dir, f)
+		if errors.Is(err, errNeedsHistory) {
+			done.NeedsHistory = true
+		} else if err != nil {
+			return nil, err
 		}
-	}
-	if suffix == "" {
-		return cmp.Or(createFile(root, f.Name, f.Data, mode), unlessRefused(root.Chtimes(f.Name, f.Date(), f.Date())))
-	}
-	have := sameContent(root, f)
-	if have != nil && have.Mode().Perm() == mode && files.OwnedByUs(have) {
-		return nil
-	}
-	name := f.Name + suffix
-	defer func() { _ = root.Remove(name) }() // it is gone after the rename
-	if err := createFile(root, name, f.Data, mode); err != nil {
+		done.By = own.Dir
+		return json.Marshal(done)
+	})
+	var done write
+	if err := cmp.Or(err, json.Unmarshal(text, &done)); err != nil {
 		return err
+	}
+	placed.NeedsHistory = done.NeedsHistory
+	if done.IsNew && done.By == s.Dir {
+		placed.Written = append(placed.Written, f.Name)
+		placed.Notes += done.Note
+	}
+	return nil
+}
+
+// writeShared writes a file into a workdir.
+func (s *Request) writeShared(dir string, f task.File) (done write, err error) {
+	root, err := openFor(dir, f)
+	if err != nil {
+		return done, err
+	}
+	defer func() { _ = root.Close() }()
+	have := sameContent(root, f)
+	if have != nil && have.Mode().Perm() == modeOf(f) && files.OwnedByUs(have) {
+		return done, nil
+	}
+	name := f.Name + "." + filepath.Base(s.Dir) + files.Unfinished
+	defer func() { _ = root.Remove(name) }() // it is gone after the rename
+	if err := createFile(root, name, f.Data, modeOf(f)); err != nil {
+		return done, err
 	}
 	// A mount may dictate the owner and mode of all files. Replacing the file then gains nothing, and SMB refuses it while a task has it open.
 	isThere := func() bool {
@@ -80,17 +154,22 @@ func writeFile(dir string, f task.File, suffix string) error {
 		return err == nil && have != nil && have.Mode() == made.Mode() && files.SameOwner(have, made)
 	}
 	if isThere() {
-		return nil
+		return done, nil
 	}
-	if sameContent(root, f) == nil {
-		if err := keepReplaced(root, f, suffix); err != nil {
-			return fmt.Errorf("keep the file that it would replace in %s: %w", replacedDir, err)
-		}
+	have = sameContent(root, f)
+	done.IsNew = have == nil
+	if done.IsNew {
+		done.Note, err = s.keepReplaced(root, f)
+	} else { // it only gets another mode or owner. With a new date, the user's own content would count as written by this job
+		_ = root.Chtimes(name, time.Time{}, have.ModTime()) // some shares do not allow it
+	}
+	if err != nil {
+		return write{}, fmt.Errorf("keep the file that it would replace in %s: %w", replaced.DirName, err)
 	}
 	if err := root.Rename(name, f.Name); err != nil && !isThere() { // another machine may have been faster
-		return err
+		return write{}, err
 	}
-	return nil
+	return done, nil
 }
 
 // createFile always creates a new file. In a folder that everybody can write to, an existing file could belong to another user, who could

@@ -8,11 +8,14 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/listed"
+	"lanjobs/task/replaced"
 	"lanjobs/task/runner/feed"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/runner/sent"
 	"lanjobs/task/share"
 )
 
@@ -48,6 +51,13 @@ type Request struct {
 	// Preferred has the files that this machine should have.
 	Preferred listed.Preference `json:"preferred,omitzero"`
 
+	// Now, Editor and History serve to keep the files in a workdir that Files replace. Without History, Run stops at the first of them.
+	Now     time.Time       `json:"now,omitzero"`
+	Editor  replaced.Editor `json:"editor,omitempty"`
+	History *sent.History   `json:"history,omitempty"`
+	// Ended makes Run prepare nothing. Its result then has only Edits.
+	Ended *Ended `json:"ended,omitempty"`
+
 	// MachineVars are those of Base that are machine variables.
 	MachineVars []task.KV `json:"-"`
 	// EnvFileData has the content of the env files, by path. A container gets this instead of the files.
@@ -64,11 +74,17 @@ type Program struct {
 	Dir  string   `json:"dir"`
 	Item string   `json:"item,omitempty"` // the shard's item, with file names spelled as on this machine
 
+	Files PlacedFiles         `json:"files,omitzero"`
+	Edits map[string]task.Sum `json:"edits,omitempty"` // the job's files that a task has left with another content
+
 	Contained *Contained `json:"-"` // set instead of Path and Args if the stage has an image
 }
 
 // Run prepares the command. The error is a *StartError if the job is wrong or this machine lacks something.
 func (s *Request) Run() (*Program, error) {
+	if s.Ended != nil {
+		return s.findEdits()
+	}
 	p, err := s.find()
 	if bad, ok := errors.AsType[*StartError](err); ok && bad.missing && s.JustBooted {
 		return nil, Unmet(bad.Lacks, "%s. This machine has just started; its disks may not be mounted yet", bad.Text)
@@ -104,9 +120,20 @@ func (s *Request) find() (*Program, error) {
 	if err := s.checkListed(dir); err != nil {
 		return nil, err
 	}
-	if err := s.writeFiles(dir); err != nil {
-		return nil, err
+	placed, err := s.writeFiles(dir)
+	p := &Program{Dir: dir}
+	if err == nil && !placed.NeedsHistory {
+		p, err = s.commandIn(v, dir)
 	}
+	if err != nil {
+		return nil, placed.explain(err)
+	}
+	p.Files = placed
+	return p, nil
+}
+
+// commandIn returns what starts in dir: a container, or a program of this machine.
+func (s *Request) commandIn(v *vars, dir string) (*Program, error) {
 	if s.Stage.Image != "" {
 		c, err := s.contained(v, dir)
 		return &Program{Dir: dir, Item: s.Item, Contained: c}, err
