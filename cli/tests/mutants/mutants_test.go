@@ -77,6 +77,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"a name means a whole file", "node/filestore", "Part.Finish", "return p.grow()"},
 	{"no command destroys what it cannot make again", "cli/folder", "Folder.canMakeAgain", "return true"},
 	{"no command destroys what it cannot make again", "cli/folder", "entry.forgetContent", "return"},
+	{"a line expires only its own files", "cli/folder", "Replaced.ownTest", "return func(replaced.File) bool { return true }"},
 	{"moving changes nothing", "cli/folder", "Folder.followMoves", "return pending"},
 	{"moving changes nothing", "cli/folder", "mounts.missing", "return \"\""},
 	{"one more run equals a fresh run", "cli/folder", "Folder.isAsSent", "return true"},
