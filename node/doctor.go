@@ -37,6 +37,7 @@ const (
 // CheckHere runs the doctor's checks on a machine where no node is running.
 func CheckHere(ctx context.Context, cfg local.Config) *apitype.DoctorView {
 	f := doctor.Look(ctx, whereOf(cfg))
+	f.Foreign, _ = errors.AsType[*task.Problem](local.CheckFolder(cfg.DataDir))
 	f.Unreadable, _ = errors.AsType[*task.Problem](local.CheckReadable(cfg))
 	_, err := identity.Read(cfg.DataDir)
 	f.Stopped = err == nil

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"lanjobs/node/transfer"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/datadir"
 	"lanjobs/transport"
 )
 
@@ -22,7 +22,7 @@ func (m *machine) openFiles() (err error) {
 		store.Cache = *rules.FilesCache
 	}
 	if m.cfg.Embedded { // delete the stored files when `lanjobs run` exits, because nobody can fetch them later
-		m.onClose(func() error { return os.RemoveAll(store.Dir) })
+		m.onClose(func() error { return datadir.Files.Remove(store.Dir) })
 	}
 	cfg := transfer.Config{Self: m.identity.NodeID, Store: store, Clock: m.cfg.Clock, Log: m.cfg.Log,
 		Caller: m.net.Caller, Dial: m.net.DialFiles, Others: m.net.Others, Answering: m.net.Answering, Name: m.net.Name,

@@ -103,6 +103,7 @@ func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine
 	m.disk.Reserve = m.folder.Reserve
 	m.onClose(m.folder.Reserve.Close)
 	if !again {
+		m.saveForeignFiles()
 		m.folder.RoomToStart()
 	}
 	m.disk.Reopen = func() { m.life.end(0, outcome{restart: true}) }

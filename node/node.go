@@ -36,6 +36,9 @@ func Open(ctx context.Context, cfg local.Config) (*Node, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
+	if err := local.CheckFolder(cfg.DataDir); err != nil {
+		return nil, err
+	}
 	m, err := openMachine(ctx, cfg, false)
 	if err != nil {
 		return nil, local.StartProblem(cfg.DataDir, err)

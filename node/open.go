@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -70,6 +71,17 @@ func (m *machine) openFolder() error {
 	m.settings, err = store.Start(m.cfg)
 	m.cfg.Labels = m.settings.Rules.Labels
 	return err
+}
+
+// saveForeignFiles moves the user's files out of the way of this node's, and says so.
+func (m *machine) saveForeignFiles() {
+	saved, err := local.SaveForeignFiles(m.cfg.DataDir)
+	if err != nil {
+		m.cfg.Log.Error("cannot rename a foreign file whose name lanjobs needs", "error", err)
+	}
+	if len(saved) > 0 {
+		m.status.note(aboutForeignFiles, "lanjobs needs the names of some files that it has not written, and has renamed them: "+strings.Join(task.Map(saved, task.ShowFile), ", "))
+	}
 }
 
 // openAudit opens the audit log and starts its writer. It must be called before Raft starts, because replayed entries produce events.

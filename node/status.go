@@ -77,6 +77,7 @@ const (
 	aboutBlocked
 	aboutUDP
 	aboutStore
+	aboutForeignFiles
 	topics
 )
 

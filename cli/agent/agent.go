@@ -10,6 +10,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/host"
+	"lanjobs/node/local"
 	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )
@@ -67,6 +68,9 @@ func leaveStopped(ctx context.Context, c *command.Call, noNode error) error {
 	if !exists {
 		return noNode
 	}
+	if err := local.CheckFolder(c.Reach.DataDir()); err != nil {
+		return err
+	}
 	if err := c.Confirm(ctx, fmt.Sprintf("The local node does not run, so it cannot tell the other members. Move its data (%s, in %s) aside?", client.ClusterName(cluster), c.Reach.DataDir())); err != nil {
 		return err
 	}
@@ -96,8 +100,12 @@ func leaveCluster(ctx context.Context, c *command.Call, force bool) error {
 	})
 }
 
-// mayCreateNode refuses, before anything is stored, a node that this command could not start in the background.
+// mayCreateNode refuses, before anything is stored, a folder with foreign files, and a node that this command could not start in the
+// background.
 func mayCreateNode(c *command.Call) error {
+	if err := local.CheckFolder(c.Reach.DataDir()); err != nil {
+		return err
+	}
 	if c.Flags.Bool("foreground") {
 		return nil
 	}

@@ -106,6 +106,9 @@ func logToFile(c *command.Call, dir string) error {
 	if c.Machine.GOOS != "windows" || upgrade.Launched() {
 		return nil
 	}
+	if err := local.CheckFolder(dir); err != nil {
+		return err
+	}
 	if err := identity.MakeFolder(dir); err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func runServiceInstall(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	cfg.DataDir = spec.DataDir
-	if err := cmp.Or(checkNodeName(c, cfg), checkTaskUsers(c, cfg, who)); err != nil {
+	if err := cmp.Or(local.CheckFolder(cfg.DataDir), checkNodeName(c, cfg), checkTaskUsers(c, cfg, who)); err != nil {
 		return err
 	}
 	spec.Wakes = serviceWakes(ctx, c, m, spec.DataDir)

@@ -225,8 +225,11 @@ func fileSize(name string) int64 {
 }
 
 // MayStart returns an error if root tries to start another user's node. The node's files and tasks would belong to root from then
-// on.
+// on. It also refuses a new folder with foreign files.
 func (h *Host) MayStart(dataDir string) error {
+	if err := local.CheckFolder(dataDir); err != nil {
+		return err
+	}
 	owner, foreign := h.foreignOwner(dataDir)
 	if _, exists := client.NodeIn(dataDir); !exists || !foreign {
 		return nil

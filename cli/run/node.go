@@ -97,7 +97,7 @@ func (e *Executor) runEmbedded(ctx context.Context, work func(context.Context) e
 	return work(ctx)
 }
 
-// embeddedDir returns a data folder that no other run uses: <data-dir>-run, <data-dir>-run-2 and so on.
+// embeddedDir returns a data folder that no other run uses, and that has no foreign files: <data-dir>-run, <data-dir>-run-2 and so on.
 func embeddedDir(c *command.Call) (dir string, unlock func(), err error) {
 	base, err := filepath.Abs(c.Reach.DataDir())
 	if err != nil {
@@ -107,6 +107,9 @@ func embeddedDir(c *command.Call) (dir string, unlock func(), err error) {
 		dir = base + "-run"
 		if i > 1 {
 			dir += "-" + strconv.Itoa(i)
+		}
+		if local.CheckFolder(dir) != nil { // the user has not chosen this name, so take the next one
+			continue
 		}
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return "", nil, err

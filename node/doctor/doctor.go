@@ -25,6 +25,8 @@ type Facts struct {
 
 	// Unreadable says why the cluster's state on this machine cannot be read whole. It is nil if it can.
 	Unreadable *task.Problem
+	// Foreign says why the folder cannot become a data folder. It is nil if it can.
+	Foreign *task.Problem
 
 	// Node is nil if no node runs on this machine.
 	Node *Node
@@ -147,6 +149,9 @@ func Judge(f *Facts) []apitype.Finding {
 		{name: "disks", check: disks, node: true}, {name: "quorum", check: quorum, node: true}, {name: "voters", check: voters, node: true},
 	}
 	var out []apitype.Finding
+	if p := f.Foreign; p != nil {
+		out = append(out, apitype.Finding{Check: "folder", Level: apitype.LevelBad, Text: p.Detail, Fix: p.Hint})
+	}
 	if p := f.Unreadable; p != nil {
 		out = append(out, apitype.Finding{Check: "ledger", Level: apitype.LevelBad, Text: p.Detail, Fix: p.Hint})
 	}

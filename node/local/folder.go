@@ -11,6 +11,7 @@ import (
 	"github.com/rogpeppe/go-internal/robustio"
 
 	"lanjobs/task"
+	"lanjobs/task/datadir"
 	"lanjobs/task/share"
 	"lanjobs/transport/identity"
 )
@@ -73,13 +74,10 @@ func allowTraversal(dataDir string) error {
 	return os.Chmod(dataDir, 0o711)
 }
 
-// nodeFiles lists the files in a data folder that belong to one node.
-var nodeFiles = []string{"identity.json", "node.key", "node.key.next", "ca.key", StoreFile, "raft", "raft.mark", "raft.next", "audit", "runner"}
-
 // SetAside moves the data of a stopped node into a numbered subfolder. The restrictions that the machine's owner has set (Rules)
 // stay, and apply to the next node in this folder.
 func SetAside(dataDir string) error {
-	there := slices.ContainsFunc(nodeFiles, func(name string) bool {
+	there := slices.ContainsFunc(datadir.NodeNames(), func(name string) bool {
 		_, err := os.Lstat(filepath.Join(dataDir, name))
 		return err == nil
 	})
@@ -105,7 +103,7 @@ func moveAside(dataDir string) error {
 	if err := os.Mkdir(aside, 0o700); err != nil {
 		return err
 	}
-	for _, name := range nodeFiles {
+	for _, name := range datadir.NodeNames() {
 		from := filepath.Join(dataDir, name)
 		if _, err := os.Lstat(from); errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -115,7 +113,7 @@ func moveAside(dataDir string) error {
 			return err
 		}
 	}
-	return nil
+	return returnForeignFiles(aside, dataDir)
 }
 
 // FreePath returns the first numbered path that does not exist.

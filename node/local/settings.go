@@ -104,9 +104,9 @@ func StoredRules(dataDir string) (Rules, error) {
 	return s.Rules, err
 }
 
-// StoredSettings reads the settings of a stopped node. It returns the zero value if node.db is missing, damaged or too new.
+// StoredSettings reads the settings of a stopped node. It returns the zero value if node.db is missing, foreign, damaged or too new.
 func StoredSettings(dataDir string) (Settings, error) {
-	if _, err := os.Stat(filepath.Join(dataDir, StoreFile)); err != nil {
+	if _, err := os.Stat(filepath.Join(dataDir, StoreFile)); err != nil || CheckFolder(dataDir) != nil { // Open would write to a foreign file
 		return Settings{}, nil
 	}
 	store, err := Open(dataDir)

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"lanjobs/task/datadir"
 	"lanjobs/task/system/fsync"
 )
 
@@ -37,7 +38,7 @@ func SetAside(dataDir string) (string, error) {
 		err = nil
 	}
 	for _, n := range numbers[:max(0, len(numbers)+1-asideKept)] {
-		err = errors.Join(err, os.RemoveAll(asideDir(dataDir, n)))
+		err = errors.Join(err, datadir.LostRaft.Remove(asideDir(dataDir, n)))
 	}
 	if err = errors.Join(err, fsync.Dir(dataDir)); err != nil {
 		return "", fmt.Errorf("set the raft store aside: %w", err)

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/fsm"
+	"lanjobs/task/datadir"
 	"lanjobs/task/system/fsync"
 	"lanjobs/transport/identity"
 )
@@ -43,7 +44,7 @@ func (c Config) adoptNext() error {
 			return fmt.Errorf("install the raft store of the recovered cluster: %w", err)
 		}
 	}
-	return os.RemoveAll(c.nextDir())
+	return datadir.NextRaft.Remove(c.nextDir())
 }
 
 // replace sets the current Raft store aside, and moves another store and its raft.mark into its place.
@@ -90,7 +91,7 @@ func (s *Stores) checkGeneration() error {
 func WriteNext(c Config, h *History) error {
 	next := c
 	next.DataDir = c.nextDir()
-	err := os.RemoveAll(next.DataDir)
+	err := datadir.NextRaft.Remove(next.DataDir)
 	if err == nil {
 		err = next.write(h)
 	}
@@ -98,7 +99,7 @@ func WriteNext(c Config, h *History) error {
 		err = errors.Join(identity.WriteFile(filepath.Join(next.DataDir, readyFile), strconv.AppendUint(nil, c.Generation, 10)), fsync.Dir(c.DataDir))
 	}
 	if err != nil {
-		return fmt.Errorf("prepare the raft store of the recovered cluster: %w", errors.Join(err, os.RemoveAll(next.DataDir)))
+		return fmt.Errorf("prepare the raft store of the recovered cluster: %w", errors.Join(err, datadir.NextRaft.Remove(next.DataDir)))
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 
 	"lanjobs/node/boltfile"
 	"lanjobs/task"
+	"lanjobs/task/datadir"
 	"lanjobs/transport/raftnet"
 )
 
@@ -187,7 +188,9 @@ func (s *Stores) setDamagedAside(snaps raft.SnapshotStore) error {
 func removeUnfinishedSnapshots(dir string) (err error) {
 	left, _ := fs.Glob(os.DirFS(dir), "*.tmp") // Glob fails only for an invalid pattern
 	for _, name := range left {
-		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
+		if datadir.Snapshots.Has(name) {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
+		}
 	}
 	return err
 }

@@ -16,6 +16,7 @@ import (
 	"lanjobs/node/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/datadir"
 	"lanjobs/task/system/fsync"
 	"lanjobs/task/system/macos"
 	"lanjobs/transport"
@@ -76,7 +77,9 @@ func openOffers(c *cluster, dir string) (*offers, error) {
 	o := &offers{cluster: c, dir: dir, opening: make(chan struct{}, 16), made: map[task.Sum]time.Duration{}}
 	list, err := os.ReadDir(dir)
 	for _, file := range list {
-		o.made[task.Sum(file.Name())] = c.Clock.Awake()
+		if datadir.Offers.Has(file.Name()) {
+			o.made[task.Sum(file.Name())] = c.Clock.Awake()
+		}
 	}
 	return o, err
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/datadir"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/preflight"
@@ -125,7 +126,7 @@ func (c *cleaner) findOld(known func(task.ExecutionID) bool) error {
 	for _, e := range entries {
 		id, _, _ := strings.Cut(e.Name(), ".")
 		x := task.ExecutionID(id)
-		if known(x) {
+		if known(x) || !datadir.Attempts.Has(e.Name()) {
 			continue
 		}
 		if strings.HasSuffix(e.Name(), files.Unfinished) {
@@ -138,14 +139,15 @@ func (c *cleaner) findOld(known func(task.ExecutionID) bool) error {
 	}
 	sockets, err := os.ReadDir(c.cfg.sockets)
 	for _, e := range sockets { // skip the sockets of guard processes ("g-"), which remove their own
-		if !e.IsDir() && !known(task.ExecutionID(e.Name())) && !strings.HasPrefix(e.Name(), "g-") {
+		isOfAttempt := !e.IsDir() && datadir.Sockets.Has(e.Name()) && !strings.HasPrefix(e.Name(), "g-")
+		if isOfAttempt && !known(task.ExecutionID(e.Name())) {
 			_ = os.Remove(filepath.Join(c.cfg.sockets, e.Name()))
 		}
 	}
 	guards, err2 := os.ReadDir(files.GuardDir(c.cfg.Dir))
 	for _, e := range guards { // a guard process without a journal file has exited, so remove its other files
 		id, _, _ := strings.Cut(e.Name(), ".")
-		if _, err := os.Stat(files.JournalPath(c.cfg.Dir, id)); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(files.JournalPath(c.cfg.Dir, id)); errors.Is(err, fs.ErrNotExist) && datadir.Guards.Has(e.Name()) {
 			_ = os.Remove(filepath.Join(files.GuardDir(c.cfg.Dir), e.Name()))
 		}
 	}

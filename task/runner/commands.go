@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"slices"
 
+	"lanjobs/task/datadir"
 	"lanjobs/task/runner/preflight"
 )
 
@@ -27,7 +28,7 @@ func commandsDir(exe, dir string) (string, error) {
 	if to, _ := os.Readlink(link); to == exe { // tasks that outlive a restart of the node use the link at any moment
 		return bin, nil
 	}
-	if err := errors.Join(os.RemoveAll(bin), os.Mkdir(bin, 0o755), os.Chmod(bin, 0o755)); err != nil { // Chmod restores permissions that the umask removed
+	if err := errors.Join(datadir.Commands.Remove(bin), os.MkdirAll(bin, 0o755), os.Chmod(bin, 0o755)); err != nil { // Chmod restores permissions that the umask removed
 		return "", err
 	}
 	switch {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/datadir"
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
@@ -138,7 +139,7 @@ const helloTimeout = 3 * time.Second
 func (g *guards) known() (ids []string, err error) {
 	entries, err := os.ReadDir(files.GuardDir(g.cfg.Dir))
 	for _, e := range entries {
-		if id, ok := strings.CutSuffix(e.Name(), ".journal"); ok {
+		if id, ok := strings.CutSuffix(e.Name(), ".journal"); ok && datadir.Guards.Has(e.Name()) {
 			ids = append(ids, id)
 		}
 	}

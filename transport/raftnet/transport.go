@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/task"
+	"lanjobs/task/datadir"
 	"lanjobs/transport"
 )
 
@@ -80,7 +80,7 @@ func NewTransport(l *Layer) *Transport {
 	t.NetworkTransport = t.listen(&streamLayer{ConnQueue: transport.NewConnQueue(t.closed, nodeAddr(l.Self)), t: t})
 	t.snapshots = t.listen(&streamLayer{ConnQueue: transport.NewConnQueue(t.closed, nodeAddr(l.Self)), t: t, snapshots: true})
 	if l.SpoolDir != "" {
-		_ = os.RemoveAll(l.SpoolDir) // a crash may have left a part of a snapshot; if this fails, the next start tries again
+		_ = datadir.Spool.Remove(l.SpoolDir) // a crash may have left a part of a snapshot; if this fails, the next start tries again
 	}
 	l.running.Store(t)
 	return t

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/datadir"
 	"lanjobs/task/runner/files"
 )
 
@@ -28,7 +29,7 @@ const SmallestLog = 4 << 10
 func RemoveOldest(dir string, keep int64, running func(task.ExecutionID) bool) error {
 	logs := map[string]*keptLog{}
 	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() {
+		if err != nil || e.IsDir() || !datadir.Logs.Has(e.Name()) {
 			return err
 		}
 		info, err := e.Info()
@@ -111,7 +112,7 @@ func (f *Folder) Prune(choose func([]task.Fence) ([]task.Fence, error)) error {
 // findLogs adds the logs that are in a file to found.
 func (f *Folder) findLogs(name string, found map[task.Fence][]string) error {
 	x := task.ExecutionID(strings.TrimPrefix(strings.TrimSuffix(name, filepath.Ext(name)), SetupPrefix))
-	if isOfTask(x) {
+	if isOfTask(x) && datadir.Logs.Has(name) {
 		found[x.Fence()] = append(found[x.Fence()], name)
 	}
 	f.disk.Lock()

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/datadir"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/system/fsync"
@@ -172,7 +173,7 @@ func (c *Cache) Sweep(ctx context.Context) error {
 	var keys []Key
 	for _, e := range entries {
 		k := Key(strings.TrimSuffix(e.Name(), doneSuffix))
-		if _, seen := used[k]; !seen {
+		if _, seen := used[k]; !seen && datadir.Setups.Has(e.Name()) {
 			keys, used[k] = append(keys, k), c.lastUse(k)
 		}
 	}

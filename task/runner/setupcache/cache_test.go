@@ -52,14 +52,17 @@ func (s *shelf) put(k Key) {
 	s.Ready(k)
 }
 
-// after lets time pass and sweeps. It checks which folders are left.
+// keyOf returns the key that repeats one digit.
+func keyOf(digit rune) Key { return Key(strings.Repeat(string(digit), len(Recipe{}.Key()))) }
+
+// after lets time pass and sweeps. It checks which folders are left, by their first digits.
 func (s *shelf) after(d time.Duration, want string) {
 	s.t.Helper()
 	s.clock.now = s.clock.now.Add(d)
 	s.must(s.Sweep(s.t.Context()))
 	entries, err := os.ReadDir(s.Root)
 	s.must(err)
-	left := slices.Compact(task.Map(entries, func(e os.DirEntry) string { return strings.TrimSuffix(e.Name(), doneSuffix) }))
+	left := slices.Compact(task.Map(entries, func(e os.DirEntry) string { return e.Name()[:1] }))
 	if got := strings.Join(left, ""); got != want {
 		s.t.Errorf("left: %q, want %q", got, want)
 	}
@@ -83,17 +86,17 @@ func TestFolderIsReadyOnlyWhileItIsWhole(t *testing.T) {
 
 func TestSweepRemovesOldAndHalfMadeFoldersThatNobodyUses(t *testing.T) {
 	s := newShelf(t)
-	s.put("a")
-	s.put("b")
-	s.put("c")
-	s.begin("h")
-	s.begin("l")
-	unlock, err := s.Lock(t.Context(), "l")
+	s.put(keyOf('a'))
+	s.put(keyOf('b'))
+	s.put(keyOf('c'))
+	s.begin(keyOf('d'))
+	s.begin(keyOf('e'))
+	unlock, err := s.Lock(t.Context(), keyOf('e'))
 	s.must(err)
-	s.after(keepFor/2, "abcl")
+	s.after(keepFor/2, "abce")
 	unlock()
-	s.Ready("b")
-	s.used = []Key{"c"}
+	s.Ready(keyOf('b'))
+	s.used = []Key{keyOf('c')}
 	s.after(keepFor/2+time.Minute, "bc")
 	s.used = nil
 	s.after(keepFor/2, "c")
@@ -102,10 +105,10 @@ func TestSweepRemovesOldAndHalfMadeFoldersThatNobodyUses(t *testing.T) {
 
 func TestSweepKeepsTheNewestFolders(t *testing.T) {
 	s := newShelf(t)
-	for _, k := range "abcdefghij" {
-		s.put(Key(k))
+	for _, k := range "0123456789" {
+		s.put(keyOf(k))
 	}
-	s.after(time.Minute, "abcdefghij")
-	s.Ready("a")
-	s.after(keepAtLeast, "adefghij")
+	s.after(time.Minute, "0123456789")
+	s.Ready(keyOf('0'))
+	s.after(keepAtLeast, "03456789")
 }

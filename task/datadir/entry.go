@@ -1,0 +1,115 @@
+package datadir
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"sync"
+)
+
+// Entry describes the files or folders that lanjobs keeps under one pattern of names.
+type Entry struct {
+	pattern    string // a regular expression for the whole name
+	name       func() *regexp.Regexp
+	shape      shape
+	holds      []*Entry // the content of a folder
+	content    test     // recognises a file; nil if its name must do
+	siblings   []string // what lanjobs has made in the same folder before it writes this entry
+	isReplaced bool     // a node overwrites or deletes it without reading it
+}
+
+type shape int
+
+const (
+	aFile   shape = iota
+	aFolder       // holds only the listed entries
+	aTree         // a file, or a folder with any content
+)
+
+// lazily compiles a regular expression at its first use. Most commands never look at a data folder.
+func lazily(expression string) func() *regexp.Regexp {
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) })
+}
+
+func file(name string) *Entry { return &Entry{pattern: name, name: lazily(`^(?:` + name + `)$`)} }
+
+func tree(name string) *Entry {
+	e := file(name)
+	e.shape = aTree
+	return e
+}
+
+func folder(name string, holds ...*Entry) *Entry {
+	e := file(name)
+	e.shape = aFolder
+	e.holds = holds
+	return e
+}
+
+func (e *Entry) with(content test) *Entry {
+	e.content = content
+	return e
+}
+
+func (e *Entry) beside(siblings ...string) *Entry {
+	e.siblings = siblings
+	return e
+}
+
+func eachBeside(siblings []string, entries ...*Entry) []*Entry {
+	for _, e := range entries {
+		e.beside(siblings...)
+	}
+	return entries
+}
+
+func (e *Entry) replaced() *Entry {
+	e.isReplaced = true
+	return e
+}
+
+// find returns the entry for a name in the folder e, or nil.
+func (e *Entry) find(name string) *Entry {
+	i := slices.IndexFunc(e.holds, func(held *Entry) bool { return held.name().MatchString(name) })
+	if i < 0 {
+		return nil
+	}
+	return e.holds[i]
+}
+
+// Has reports whether lanjobs uses a name in the folder e.
+func (e *Entry) Has(name string) bool { return e.find(name) != nil }
+
+// Remove is like os.RemoveAll for the folder e at a path, but leaves foreign files and the folders that hold them. It follows no link.
+func (e *Entry) Remove(path string) error {
+	info, err := os.Lstat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	case e.hasOtherShape(info.Mode()):
+		return nil
+	case e.shape != aFolder || !info.IsDir():
+		return os.RemoveAll(path)
+	}
+	found, err := os.ReadDir(path)
+	errs := []error{err}
+	for _, f := range found {
+		if held := e.find(f.Name()); held != nil {
+			errs = append(errs, held.Remove(filepath.Join(path, f.Name())))
+		}
+	}
+	if left, _ := os.ReadDir(path); len(left) == 0 {
+		errs = append(errs, os.Remove(path))
+	}
+	return errors.Join(errs...)
+}
+
+// hasOtherShape reports whether a file stands where lanjobs has a folder, or the other way round.
+func (e *Entry) hasOtherShape(mode fs.FileMode) bool {
+	return e.shape == aFolder && mode.IsRegular() || e.shape == aFile && mode.IsDir()
+}
