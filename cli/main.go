@@ -77,11 +77,8 @@ func report(w *command.World, err error) int {
 
 // runCommand runs a command within its --timeout.
 func runCommand(ctx context.Context, c *command.Call) error {
-	if c.Opt.Timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, c.Opt.Timeout, exit.ErrTimedOut)
-		defer cancel()
-	}
+	ctx, stop := c.LimitTime(ctx)
+	defer stop()
 	err := c.ExplainOldNode(ctx, c.Command.Run(ctx, c))
 	if err == nil {
 		c.Reach.RefreshMembers(ctx)
@@ -98,9 +95,11 @@ func thisMachine(version string, hardware host.Hardware) *command.World {
 		Clock: hardware.Clock,
 		Screen: screen.Screen{Stdout: os.Stdout, Stderr: os.Stderr, OutTTY: movesCursor(os.Stdout), ErrTTY: movesCursor(os.Stderr),
 			OutPipe: isPipe(os.Stdout), OutLog: isLog(os.Stdout, os.Stderr),
-			Background: func() bool { return system.InBackground(os.Stderr) },
+			Background: func() bool { return system.InBackground(os.Stderr) || system.InBackground(os.Stdin) },
 			Size:       terminalSize, Getenv: os.Getenv, GOOS: runtime.GOOS},
-		Input: command.Input{Stdin: os.Stdin, TTY: term.IsTerminal(int(os.Stdin.Fd())), Secret: command.ReadSecret},
+		Input: command.Input{Stdin: os.Stdin, TTY: term.IsTerminal(int(os.Stdin.Fd())), Secret: command.ReadSecret,
+			HasTyped:    func() bool { return system.HasTyped(os.Stdin) },
+			ErrTerminal: term.IsTerminal(int(os.Stderr.Fd())), ErrPipe: isPipe(os.Stderr)},
 		Machine: client.Machine{GOOS: runtime.GOOS, Root: system.Privileged, Getenv: os.Getenv, Nodes: local.Nodes, Socket: transport.SocketTransport,
 			DataDir:   func() string { return local.DefaultConfig().DataDir },
 			ConfigDir: os.UserConfigDir, LogIn: join.Login, LogInByCode: join.LoginByCode},

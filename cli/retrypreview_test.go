@@ -47,6 +47,7 @@ func TestRetryAsksAtATerminalBeforeItRepeatsWork(t *testing.T) {
 		t.Run(c.line+"/"+strings.TrimSpace(c.answer), func(t *testing.T) {
 			b := repeatingBench(t, apitype.RetryPreview{Notes: []string{repeatsAlign}})
 			b.w.Input.TTY, b.w.Input.Stdin = c.answer != "", strings.NewReader(c.answer)
+			b.w.Screen.ErrTTY = b.w.Input.TTY
 			b.expect(c.code, strings.Fields(c.line)...)
 			before, _, asked := strings.Cut(b.err.String(), "[y/N]")
 			b.wants("stderr", before, repeatsAlign)

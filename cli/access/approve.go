@@ -41,8 +41,8 @@ func runApprove(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	if !c.Opt.Yes && !c.Input.TTY {
-		return c.Usage("without a terminal, confirm with --yes.") // fail before the one-time code is used up
+	if !c.Opt.Yes && !c.MayAsk() {
+		return c.Usage("%s, confirm with --yes.", c.WhereUnanswered()) // fail before the one-time code is used up
 	}
 	v, err := c.API.Write(ctx, apitype.FindPairing.With(apitype.PairCodeBody{Code: code.String()}))
 	if err != nil {

@@ -83,7 +83,7 @@ func ReadToken(ctx context.Context, c *command.Call) (string, error) {
 		if c.Input.TTY {
 			c.Screen.Say("Token: ")
 		}
-		token = c.Input.Line(ctx)
+		token, _ = c.Input.Line(ctx) // an empty token is refused below
 	case file != "":
 		data, err := c.Input.Small(ctx, file, command.MaxSecret)
 		if err != nil {

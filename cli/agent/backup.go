@@ -142,7 +142,7 @@ func readBackup[T any](ctx context.Context, c *command.Call, name string, read f
 }
 
 func openBackup(ctx context.Context, c *command.Call, name string, file []byte) ([]byte, error) {
-	phrase, err := readPassphrase(ctx, c, "Passphrase: ")
+	phrase, err := readPassphrase(ctx, c, "Passphrase:")
 	if err != nil {
 		return nil, err
 	}
@@ -233,7 +233,7 @@ func runBackupRestore(ctx context.Context, c *command.Call) error {
 // confirmRestore lists the machines and clients that the restored cluster will accept, and asks for confirmation. Only the user knows whether
 // any of them were removed after the backup was made.
 func confirmRestore(ctx context.Context, c *command.Call, plain []byte, how recovery.How) error {
-	if !c.Input.TTY || c.Opt.Yes {
+	if !c.MayAsk() {
 		return nil
 	}
 	v, err := c.Host.Nodes.CheckBackup(plain)
@@ -245,7 +245,7 @@ func confirmRestore(ctx context.Context, c *command.Call, plain []byte, how reco
 	if how.KeepClients && len(v.Clients) > 0 {
 		question += fmt.Sprintf("Clients that keep their access: %s.\n", screen.OrNone(slices.DeleteFunc(v.Clients, out)))
 	}
-	return c.Confirm(ctx, question+"If one of them was removed after the backup, answer n and repeat with --without NAME. Continue?")
+	return c.ConfirmIfAsked(ctx, question+"If one of them was removed after the backup, answer n and repeat with --without NAME. Continue?")
 }
 
 func reportRestored(c *command.Call, v *transport.RestoreView) error {

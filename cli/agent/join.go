@@ -302,7 +302,7 @@ func chooseCluster(ctx context.Context, c *command.Call, found []discovery.Found
 			Detail: "no cluster answers on the local network. If you have none yet, first type \"lanjobs init\" on one machine."}
 	}
 	several := found[0].CA != found[len(found)-1].CA // found is sorted by cluster, so comparing its ends is enough
-	undecided := several || !c.Opt.Yes && !c.Input.TTY
+	undecided := several || !c.Opt.Yes && !c.MayAsk()
 	if undecided || !c.Opt.Yes && !c.Screen.ForPrograms() {
 		if err := showFound(c, found); err != nil {
 			return "", err

@@ -68,14 +68,14 @@ func (p passphrase) surprise() string {
 
 // newPassphrase reads a new passphrase. On a terminal it asks twice.
 func newPassphrase(ctx context.Context, c *command.Call) (passphrase, error) {
-	first, err := readPassphrase(ctx, c, fmt.Sprintf("Passphrase (%d characters or more; whoever has it and the file controls the cluster): ", transport.MinPassphrase))
+	first, err := readPassphrase(ctx, c, fmt.Sprintf("Passphrase (%d characters or more; whoever has it and the file controls the cluster):", transport.MinPassphrase))
 	if err != nil || c.Flags.String("passphrase-file") != "" {
 		return first, err
 	}
 	if err := transport.CheckPassphrase([]byte(first.secret())); err != nil { // reject a weak passphrase before asking to repeat it
 		return nil, err
 	}
-	second, err := readPassphrase(ctx, c, "Again: ")
+	second, err := readPassphrase(ctx, c, "Again:")
 	if err == nil && first.secret() != second.secret() {
 		err = &exit.Error{Code: exit.BadUsage, Detail: "the two passphrases are not the same. Nothing was written."}
 	}
@@ -87,15 +87,13 @@ func newPassphrase(ctx context.Context, c *command.Call) (passphrase, error) {
 func readPassphrase(ctx context.Context, c *command.Call, prompt string) (passphrase, error) {
 	var p passphrase
 	var err error
-	switch name := c.Flags.String("passphrase-file"); {
-	case name != "":
+	if name := c.Flags.String("passphrase-file"); name != "" {
 		p, err = c.Input.Small(ctx, name, command.MaxSecret)
-	case !c.Input.TTY:
-		return nil, c.Usage("without a terminal, the passphrase comes from a file: --passphrase-file FILE.")
-	default:
-		fmt.Fprint(c.Screen.Stderr, prompt)
-		p, err = c.Input.Secret(ctx)
-		fmt.Fprintln(c.Screen.Stderr)
+	} else {
+		p, err = c.AskSecret(ctx, prompt)
+	}
+	if command.IsUnanswered(err) {
+		return nil, c.Usage("%s, the passphrase comes from a file: --passphrase-file FILE.", c.WhereUnanswered())
 	}
 	if err != nil {
 		return nil, c.Usage("the passphrase cannot be read: %v", err)

@@ -75,17 +75,21 @@ func confirmByName(ctx context.Context, c *command.Call, v *apitype.RecoverView)
 		}
 		return nil
 	}
-	if !c.Input.TTY {
-		return c.Usage("without a terminal, confirm with --yes --cluster %s", v.Cluster)
+	unanswered := c.Usage("%s, confirm with --yes --cluster %s", c.WhereUnanswered(), v.Cluster)
+	if !c.MayAsk() {
+		return unanswered
 	}
 	a := recoverAnswer(v)
 	fmt.Fprintln(c.Screen.Stderr, strings.Join(c.Screen.Err().Lines(a.Table), "\n"))
 	for _, line := range a.Foot {
 		c.Screen.Warn("%s", line)
 	}
-	c.Screen.Ask("This machine continues alone. Changes stored only on the lost machines are discarded, even if those machines return.\nType the name of the cluster to continue:")
-	if c.Input.Line(ctx) != v.Cluster {
-		return &exit.Error{Code: exit.Bad, Detail: "nothing was changed."}
+	name, err := c.Ask(ctx, "This machine continues alone. Changes stored only on the lost machines are discarded, even if those machines return.\nType the name of the cluster to continue:")
+	switch {
+	case command.IsUnanswered(err):
+		return unanswered
+	case name != v.Cluster:
+		return command.Declined()
 	}
 	return nil
 }

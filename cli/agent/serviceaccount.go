@@ -78,11 +78,13 @@ func logOnAs(ctx context.Context, c *command.Call, m service.Manager, spec servi
 
 // readPassword asks for the password of the account that a Windows service will run as.
 func readPassword(ctx context.Context, c *command.Call, user string) (string, error) {
-	c.Screen.Say("Password of %s (passed to Windows; lanjobs does not store it): ", user)
-	read := c.Input.Secret
+	read := c.AskSecret
 	if !c.Input.TTY {
-		read = func(ctx context.Context) ([]byte, error) { return c.Input.Read(ctx, "-", command.MaxSecret) }
+		read = func(ctx context.Context, _ string) ([]byte, error) { return c.Input.Read(ctx, "-", command.MaxSecret) }
 	}
-	text, err := read(ctx)
+	text, err := read(ctx, fmt.Sprintf("Password of %s (passed to Windows; lanjobs does not store it):", user))
+	if command.IsUnanswered(err) {
+		return "", c.Usage("%s, pipe the password of %s into this command.", c.WhereUnanswered(), user)
+	}
 	return passphrase(text).secret(), err
 }

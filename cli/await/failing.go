@@ -2,7 +2,6 @@ package await
 
 import (
 	"context"
-	"strings"
 	"sync"
 
 	"lanjobs/cli/command"
@@ -13,7 +12,7 @@ import (
 )
 
 // failureWatch says that nearly all items of a job fail, and offers to stop the job. The job goes on until somebody answers, and the
-// command does not wait for an answer.
+// command does not wait for an answer. --yes leaves out the offer, and stops nothing.
 type failureWatch struct {
 	call     *command.Call
 	embedded bool // the node runs in this process, where no other command reaches it
@@ -46,25 +45,22 @@ func (w *failureWatch) warn(ctx context.Context, j *apitype.JobView) {
 		return
 	}
 	s.Say("%swhy: lanjobs show %s --dead · stop it: lanjobs cancel %[2]s", exit.Indent, id)
-	if w.asked || !w.mayAsk() {
+	if w.asked {
+		return
+	}
+	accepted := w.call.Offer(exit.Indent + "To stop it now, type y and press Enter.")
+	if accepted == nil {
 		return
 	}
 	w.asked = true
-	s.Say("%sTo stop it now, type y and press Enter.", exit.Indent)
-	w.asking.Go(func() { w.cancelIfConfirmed(ctx, id) })
+	w.asking.Go(func() {
+		if accepted(ctx) {
+			w.cancel(ctx, id)
+		}
+	})
 }
 
-// mayAsk reports whether a person can answer. A pager behind a pipe reads the terminal itself.
-func (w *failureWatch) mayAsk() bool {
-	c := w.call
-	return c.Input.TTY && Attended(c.Screen) && !c.Screen.OutPipe
-}
-
-func (w *failureWatch) cancelIfConfirmed(ctx context.Context, id task.JobID) {
-	answer := strings.ToLower(w.call.Input.Line(ctx))
-	if answer != "y" && answer != "yes" {
-		return
-	}
+func (w *failureWatch) cancel(ctx context.Context, id task.JobID) {
 	_, err := w.call.API.Write(ctx, apitype.CancelJob.At(id).Set("reason", "nearly all items failed"))
 	if err != nil && ctx.Err() == nil {
 		w.call.Screen.Say("%s", exit.Explain(err))

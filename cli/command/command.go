@@ -81,6 +81,7 @@ type Call struct {
 	API     *client.Client // sends requests to the local node, or to the cluster of a login
 	Host    *host.Host
 
+	limit    timeLimit
 	recent   recentStatus
 	noLeader error // why a wait for the leader has failed; a command waits only once
 }
@@ -106,6 +107,7 @@ func (c *Call) Read(u *urfave.Context) error {
 	if c.Screen.ErrTTY && !c.Screen.Quiet {
 		c.Reach.Slow = func(text string) { c.Screen.Say("%s", text) }
 	}
+	c.noteIgnoredVariables()
 	c.API = c.Reach.Client()
 	c.API.Stale = sync.OnceFunc(func() {
 		c.Screen.Say("lanjobs: no leader answers, so this information may be out of date. More: lanjobs status")
@@ -146,22 +148,6 @@ func (c *Call) Status(ctx context.Context) (*apitype.ClusterView, error) {
 func (c *Call) UseLocalNode(ctx context.Context) (*apitype.ClusterView, error) {
 	c.API = c.Reach.ClientHere()
 	return c.Reach.ConnectHere(ctx, c.API)
-}
-
-// Confirm asks the user a yes/no question, unless --yes was given. It returns an error if the answer is not yes, or if there is no terminal.
-func (c *Call) Confirm(ctx context.Context, question string) error {
-	if c.Opt.Yes {
-		return nil
-	}
-	if !c.Input.TTY {
-		return c.Usage("%s Without a terminal, confirm with --yes.", question)
-	}
-	c.Screen.Ask("%s [y/N]", question)
-	switch strings.ToLower(c.Input.Line(ctx)) {
-	case "y", "yes":
-		return nil
-	}
-	return &exit.Error{Code: exit.Bad, Detail: "nothing was changed."}
 }
 
 // UsageLine returns a line such as "lanjobs logs [flags] JOB[/STAGE/N[#K]]".

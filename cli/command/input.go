@@ -27,6 +27,10 @@ type Input struct {
 	Dir    string                                // the working directory; empty if it is unknown
 	Secret func(context.Context) ([]byte, error) // reads a line from the terminal without showing it
 
+	HasTyped    func() bool // if not nil, reports whether a read of the terminal would return at once
+	ErrTerminal bool        // standard error, which gets the questions, is a terminal of any kind
+	ErrPipe     bool        // standard error is a pipe, whose reader may show it
+
 	RemoveSaved func() // set if standard input was saved in temporary files
 }
 
@@ -37,15 +41,18 @@ func (in *Input) DropSaved() {
 	}
 }
 
-// Line reads a line of standard input.
-func (in *Input) Line(ctx context.Context) string {
+// Line reads a line of standard input. It returns io.EOF if the input has ended before the line.
+func (in *Input) Line(ctx context.Context) (string, error) {
 	r := bufio.NewReader(io.LimitReader(in.Stdin, MaxSecret))
-	line, _ := interruptible(ctx, func() ([]byte, error) { return r.ReadBytes('\n') })
+	line, err := interruptible(ctx, func() ([]byte, error) { return r.ReadBytes('\n') })
+	if len(line) == 0 {
+		return "", err
+	}
 	if len(line)%2 == 1 && bytes.Contains(line, []byte{0}) {
 		line = append(line, 0) // in little-endian UTF-16, a line feed has a second byte
 	}
 	text, _ := plaintext.Decode(line) // the caller refuses an answer that it does not expect
-	return strings.TrimSpace(text)
+	return strings.TrimSpace(text), nil
 }
 
 // Path returns the absolute path of a file name.

@@ -31,7 +31,7 @@ func getCommand() *command.Command {
   lanjobs get render -n                         only list them, with the machines that have them
   lanjobs get render --failed                   what failed tasks left, into failed/STAGE/N/
 The cluster keeps results until they were fetched, or until the job's "retain" time ends (default 30 days).`,
-		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesDryRun,
+		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesDryRun | command.TakesLenientYes,
 		Flags: []command.Flag{{Name: "into", Usage: "write into `DIR` (default: the current directory)"}, forceFlag,
 			{Name: "failed", Value: false, Usage: "copy the files of failed tasks instead of the results"}},
 		Run: runGet,

@@ -28,7 +28,7 @@ The output of several shards has stage/shard in front of each line, and at a ter
 #K selects an attempt; the default is the newest. After a retry, -k prints the whole table of a job.
 If a part is missing, as when an attempt has printed more than keep_output, standard error says so.
 The exit code is then 1 if the output can be data: it has no prefixes, and goes to a file or pipe that standard error does not share.`,
-		Takes: command.TakesNode,
+		Takes: command.TakesNode | command.TakesLenientYes,
 		Flags: []command.Flag{
 			{Name: "follow", Value: false, Short: "f", Usage: "follow the output until the job has ended"},
 			{Name: "keep-order", Value: false, Short: "k", Usage: "print what run -k prints: each shard whole, in the order of the list"},

@@ -11,7 +11,7 @@ import (
 	"lanjobs/task/apitype"
 )
 
-// announceRetry says which finished work a retry repeats. If there is any, it asks at a terminal; a script goes on.
+// announceRetry says which finished work a retry repeats. If there is any, it asks a person; a script goes on.
 func announceRetry(ctx context.Context, c *command.Call, j *apitype.JobView, body apitype.RetryBody) error {
 	preview, err := previewRetry(ctx, c, j, body)
 	if err != nil {
@@ -24,10 +24,10 @@ func announceRetry(ctx context.Context, c *command.Call, j *apitype.JobView, bod
 	if body.All {
 		return c.Confirm(ctx, fmt.Sprintf("Run all of stage %s of %s %s again, including its finished shards?", body.Stage, j.Name, j.ID))
 	}
-	if len(preview.Notes) == 0 || !c.Input.TTY {
+	if len(preview.Notes) == 0 {
 		return nil
 	}
-	return c.Confirm(ctx, fmt.Sprintf("Retry %s %s?", j.Name, j.ID))
+	return c.ConfirmBriefly(ctx, fmt.Sprintf("Retry %s %s?", j.Name, j.ID), "the retry starts")
 }
 
 // announceRerun is announceRetry for all of a job. It always asks, so a script needs --yes.

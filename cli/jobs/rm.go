@@ -79,13 +79,13 @@ func confirmRm(ctx context.Context, c *command.Call, jobs []*apitype.JobView) er
 	if len(jobs) > 1 {
 		return c.Confirm(ctx, fmt.Sprintf("%sDelete %d jobs with their output and files?", warning, len(jobs)))
 	}
-	if c.Input.TTY && c.Args[0] == j.Name && othersCalled(ctx, c, j) {
+	if c.MayAsk() && c.Args[0] == j.Name && othersCalled(ctx, c, j) {
 		warning += fmt.Sprintf("Several jobs are called %s, and this is the newest. ", j.Name)
 	}
-	if !c.Input.TTY || warning == "" {
+	if warning == "" {
 		return nil
 	}
-	return c.Confirm(ctx, fmt.Sprintf("%sDelete %s %s (%s) with its output and files?", warning, j.Name, j.ID, j.State))
+	return c.ConfirmIfAsked(ctx, fmt.Sprintf("%sDelete %s %s (%s) with its output and files?", warning, j.Name, j.ID, j.State))
 }
 
 func hasUnfetched(j *apitype.JobView) bool {

@@ -42,10 +42,11 @@ func removeOld(ctx context.Context, c *command.Call, age time.Duration) error {
 	}
 	count := len(plan.Deleted)
 	byClock := keptFor(plan, task.KeepClock)
-	if byClock > 0 && c.Input.TTY && !c.Opt.Yes {
+	if byClock > 0 {
 		question := fmt.Sprintf("The cluster's clock says %s, and by that clock %s ended over %s ago. The cluster has run for less time since. Is the date right?",
 			plan.Now.Local().Format("2 January 2006"), wording.Count(byClock, "job"), ageText)
-		body.TrustClock = c.Confirm(ctx, question) == nil
+		answer, _ := c.Ask(ctx, question+" [y/N]") // without an answer, these jobs stay
+		body.TrustClock = command.IsYes(answer)
 	}
 	if body.TrustClock {
 		count += byClock

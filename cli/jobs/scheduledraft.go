@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/client"
+	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/system"
 	"lanjobs/task"
@@ -63,7 +64,7 @@ func (e *scheduleEdit) saveText(ctx context.Context, file string, data []byte) e
 func (e *scheduleEdit) inEditor(ctx context.Context) error {
 	c := e.call
 	editor := system.Editor(c.Machine.Getenv)
-	if editor == "" && !c.Input.TTY {
+	if editor == "" && !c.CanShowProgram() {
 		return c.Usage("there is no terminal for an editor. Say what changes: --schedule WHEN, --set KEY=VALUE or --on NODE")
 	}
 	original, ending, err := e.text()
@@ -100,11 +101,12 @@ func (e *scheduleEdit) editDraft(ctx context.Context, editor, draft string) erro
 		}
 		err = e.saveText(ctx, draft, data)
 		isMistake := exit.Code(err) == exit.BadUsage
-		if !isMistake || !c.Input.TTY {
+		if !isMistake || !c.MayAsk() {
 			return err
 		}
 		c.Screen.Warn("%s", exit.Explain(err))
-		if c.Confirm(ctx, "Edit it again?") != nil {
+		answer, _ := c.Ask(ctx, "Edit it again? [y/N]") // without an answer, the text is kept in its file
+		if !command.IsYes(answer) {
 			return &exit.Error{Code: exit.BadUsage, Detail: "nothing was changed."}
 		}
 	}

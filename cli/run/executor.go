@@ -5,7 +5,6 @@ import (
 	"errors"
 	"sync"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/command"
 	"lanjobs/cli/loader"
 	"lanjobs/cli/run/request"
@@ -63,8 +62,7 @@ func newExecutor(c *command.Call, r *request.Request, l *launcher) *Executor {
 func (e *Executor) Run(ctx context.Context) error {
 	c := e.call
 	defer c.Input.DropSaved()
-	personCanAnswer := c.Input.TTY && await.Attended(c.Screen)
-	if personCanAnswer && !c.Opt.DryRun {
+	if c.AsksPerson() && !c.Opt.DryRun {
 		if err := typed.ConfirmColons(ctx, c, e.request); err != nil {
 			return err
 		}

@@ -16,8 +16,8 @@ import (
 // maxTwins is how many unfinished jobs of the same name run compares with its own.
 const maxTwins = 3
 
-// twinToFollow looks for an equal job that has not ended, as after Ctrl-C, arrow up and Enter. At a terminal it asks whether to follow that
-// job, and returns it if so. Without a terminal it only names the job, because a script may want both.
+// twinToFollow looks for an equal job that has not ended, as after Ctrl-C, arrow up and Enter. It asks a person whether to follow that
+// job, and returns it if so. For a script, and with --yes, it only names the job, because a script may want both.
 func twinToFollow(ctx context.Context, c *command.Call, spec *task.Spec) *apitype.SubmitReply {
 	if spec.IdempotencyKey != "" {
 		return nil
@@ -47,12 +47,12 @@ func twinToFollow(ctx context.Context, c *command.Call, spec *task.Spec) *apityp
 	if shared < all {
 		state += fmt.Sprintf(" It has %d of these %d items.", shared, all)
 	}
-	if shared < all || !c.Input.TTY || !c.Screen.ErrTTY {
+	if shared < all || !c.AsksPerson() {
 		c.Screen.Say("%s This one runs as well. To stop the other: lanjobs cancel %s", state, twin.ID)
 		return nil
 	}
-	c.Screen.Ask("%s Follow it instead of starting another? [Y/n]", state)
-	if strings.HasPrefix(strings.ToLower(c.Input.Line(ctx)), "n") {
+	answer, err := c.AskBriefly(ctx, state+" Follow it instead of starting another? [Y/n]", "n", "this job runs as well")
+	if err == nil && strings.HasPrefix(strings.ToLower(answer), "n") { // after Ctrl-C nothing is submitted
 		return nil
 	}
 	return &apitype.SubmitReply{ID: twin.ID, Name: twin.Name}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/loader"
 	"lanjobs/cli/screen"
@@ -14,7 +15,7 @@ import (
 	"lanjobs/task/jobfile"
 )
 
-// confirmReplace prints which schedules the submitted files replace. On a terminal, it asks for confirmation if a new file runs different
+// confirmReplace prints which schedules the submitted files replace. It asks for confirmation if a new file runs different
 // commands, because two jobs may have the same name by accident. It also asks if a value from --set is lost, or if a line moves its
 // schedule.
 func (s *Submitter) confirmReplace(ctx context.Context, specs []*task.Spec) error {
@@ -32,10 +33,7 @@ func (s *Submitter) confirmReplace(ctx context.Context, specs []*task.Spec) erro
 			c.Screen.Warn("lanjobs: this moves %s %s.\n%sTo change a schedule where it is: lanjobs schedule edit %[1]s", spec.Name, r.move, exit.Indent)
 			r.question = strings.TrimSpace(r.question + " Its runs will work on the files of the new place.")
 		}
-		if r.question == "" || !c.Input.TTY {
-			continue
-		}
-		if err := c.Confirm(ctx, r.question+" Replace it?"); err != nil {
+		if err := r.confirm(ctx, c); err != nil {
 			return err
 		}
 	}
@@ -44,9 +42,21 @@ func (s *Submitter) confirmReplace(ctx context.Context, specs []*task.Spec) erro
 
 // replacement is how a job file would change the schedule of the same name.
 type replacement struct {
-	text     string // empty if there is no such schedule, or no change
-	question string // a reason to ask first, if there is one
-	move     string // see moveOf
+	text      string // empty if there is no such schedule, or no change
+	question  string // a reason to ask first, if there is one
+	move      string // see moveOf
+	otherWork bool   // the schedule runs other commands; only about that has every release asked
+}
+
+func (r replacement) confirm(ctx context.Context, c *command.Call) error {
+	question := r.question + " Replace it?"
+	switch {
+	case r.otherWork:
+		return c.ConfirmIfAsked(ctx, question)
+	case r.question != "":
+		return c.ConfirmBriefly(ctx, question, "the schedule is replaced")
+	}
+	return nil
 }
 
 // findReplaced describes what a spec replaces. It also gives spec the values that the schedule keeps (see loader.Loader.KeepSetValues).
@@ -79,7 +89,8 @@ func (s *Submitter) findReplaced(ctx context.Context, spec *task.Spec) (r replac
 		r.text += ". The file's own value replaces that of an earlier --set " + strings.Join(reverted, " --set ")
 		r.question = "The schedule loses what was given with --set."
 	}
-	if !slices.EqualFunc(old.Stages, spec.Stages, sameWork) {
+	r.otherWork = !slices.EqualFunc(old.Stages, spec.Stages, sameWork)
+	if r.otherWork {
 		r.question = fmt.Sprintf("The existing schedule runs other commands (see lanjobs schedule show %s --file).", spec.Name)
 	}
 	return r, nil

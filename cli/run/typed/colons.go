@@ -30,7 +30,7 @@ func takesColons(words []string) bool {
 }
 
 // ConfirmColons shows the line that was probably meant if a command has such a list, and asks whether to run it as it is typed. It returns
-// an error unless the answer is yes.
+// an error if the answer is no.
 func ConfirmColons(ctx context.Context, c *command.Call, req *request.Request) error {
 	at := slices.IndexFunc(req.Command, startsList)
 	if at < 1 || at == len(req.Command)-1 || takesColons(req.Command[:at]) {
@@ -38,7 +38,7 @@ func ConfirmColons(ctx context.Context, c *command.Call, req *request.Request) e
 	}
 	c.Screen.Warn("lanjobs: %s starts no list here. It and all words after it would be arguments of the command.", req.Command[at])
 	c.Screen.Warn("%sFor a list, write: %s", exit.Indent, meantLine(c, req, at))
-	return c.Confirm(ctx, "Run the command as you have typed it?")
+	return c.ConfirmBriefly(ctx, "Run the command as you have typed it?", "the command runs as it is typed")
 }
 
 // maxRetyped is how many items a suggested line repeats.
