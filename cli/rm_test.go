@@ -7,10 +7,13 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+	"testing/synctest"
+	"time"
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/transport/apitest"
 )
 
 func TestRmAsksBeforeItLosesSomethingUnexpected(t *testing.T) {
@@ -78,6 +81,50 @@ func TestRmTrustsTheClockOnlyIfAPersonDoes(t *testing.T) {
 		if c.code == exit.Done {
 			b.wants("stdout", b.out.String(), "deleted 2 jobs")
 			b.wants("stdout", b.out.String(), "jdated")
+		}
+	}
+}
+
+func TestRmSaysThatMinutesAreNoMonths(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t)
+		b.w.Clock = testClock{}
+		var ages []float64
+		b.api.Reply(apitype.DeleteOldJobs, func(r *http.Request) apitype.OldJobsReply {
+			if !r.URL.Query().Has("dry_run") {
+				ages = append(ages, apitest.BodyOf(apitype.DeleteOldJobs, r).OlderThanSeconds)
+			}
+			return apitype.OldJobsReply{Deleted: []task.JobID{"jold"}, Now: time.Date(2026, 11, 29, 12, 4, 11, 0, time.Local)}
+		})
+		k, _ := b.openTerminal("person")
+		k.typeAfter(time.Hour, "y\n")
+		b.expect(exit.Done, "rm", "--older-than", "1m")
+		for _, part := range []string{"over 1 minute ago", "29 November 2026, 12:03:11", "write 30d"} {
+			b.wants("the question", b.err.String(), part)
+		}
+		b.expect(exit.Done, "rm", "--older-than", "1m", "--yes")
+		b.wants("stdout", b.out.String(), "deleted 1 job that ended over 1m ago")
+		if len(ages) != 2 || int(ages[0]) != 3660 || ages[1] != 60 {
+			t.Errorf("after an hour at the question, and with --yes, the ages are %v seconds", ages)
+		}
+	})
+}
+
+func TestEveryAgeIsExplainedInDays(t *testing.T) {
+	for line, code := range map[string]int{
+		"rm --older-than 30":                        exit.BadUsage,
+		"rm --older-than 1M":                        exit.BadUsage,
+		"logs j --since 30":                         exit.BadUsage,
+		"run --detach --set retain=30 -- true":      exit.BadUsage,
+		"run --detach --set key_window=1mo -- true": exit.BadUsage,
+		"run --detach --set retain=1m -- true":      exit.Done,
+		"submit job.yaml":                           exit.Done,
+	} {
+		b := newBench(t)
+		b.write("job.yaml", "name: j\nrun: echo\nretain: 1m\n")
+		b.expect(code, strings.Fields(line)...)
+		if said := b.err.String(); !strings.Contains(said, "write 30d") || strings.Contains(said, "30m") {
+			t.Errorf("%s: %s", line, said)
 		}
 	}
 }

@@ -41,7 +41,7 @@ Former members rejoin by themselves unless they still have a leader. Do not rest
 soon as it meets the restored one. To test a backup: lanjobs backup show FILE --check. See lanjobs help lost-quorum
 
 A backup does not know who was removed after it was made. So its tokens become invalid, and clients must log in again unless you
-give --keep-clients. Exclude removed machines with --without. On a terminal the command lists the machines and asks first.`,
+give --keep-clients. Exclude removed machines with --without. The command lists the machines and asks a person first.`,
 			Flags: []command.Flag{
 				passphraseFile,
 				{Name: "replace", Value: false, Usage: "replace this machine's existing node; its data is moved aside"},

@@ -160,7 +160,7 @@ func retryCommand() *command.Command {
 		Name: "retry", Operands: "JOB[/STAGE/N] [FILE] [NAME=VALUE…]", Min: 1, Max: -1, Short: "retry failed shards",
 		Long: `Shards continue from their checkpoints, unless --from-start is given.
 A shard that waits for its next attempt starts at once. To recreate the result files of a finished shard, name that shard.
-The stages after a retried shard run again completely; retry says so first, and asks at a terminal.
+The stages after a retried shard run again completely; retry says so first, and gives a person a minute to say no.
 With --keep-finished, a later stage with shards.from runs only its new and changed items. Use it if each shard reads only its own item.
 A retry runs the job as it was submitted. After you have corrected its script or files, add --update. What has succeeded is kept.
 With --wait, the job's result files arrive in the current folder, as with lanjobs run.

@@ -39,7 +39,7 @@ func lsCommand() *command.Command {
 			{Name: "name", Usage: "list only jobs called `NAME`"},
 			{Name: "label", Value: []string(nil), Usage: "list only jobs with `LABEL`: team=media (the same as --selector)"},
 			{Name: "dead", Value: false, Usage: "list permanently failed shards instead of jobs, grouped by their error"},
-			{Name: "since", Usage: "list only jobs submitted within the last `TIME` (90m, 7d), or since a timestamp (2026-11-29T12:00:00Z)"},
+			{Name: "since", Usage: "list only jobs submitted within the last `TIME` (1h, 7d), or since a timestamp (2026-11-29T12:00:00Z)"},
 			{Name: "until", Usage: "list only jobs submitted before `TIME`, written as for --since"},
 			{Name: "limit", Value: 0, Min: 1, Usage: "list only the newest `N` jobs"},
 		},

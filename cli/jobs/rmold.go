@@ -32,7 +32,10 @@ func removeOld(ctx context.Context, c *command.Call, age time.Duration) error {
 		return c.Usage("--older-than needs a time above 0, such as 30d. For all finished jobs, write 1s.")
 	}
 	body := apitype.OldJobsBody{OlderThanSeconds: age.Seconds()}
-	ageText := duration.Format(task.MillisOf(age))
+	if note := duration.MonthsNote(c.FlagText("older-than")); note != "" {
+		c.Screen.Say("lanjobs: note: --older-than %s", note)
+	}
+	inWords := duration.Words(task.MillisOf(age))
 	plan, err := c.API.Write(ctx, apitype.DeleteOldJobs.With(body).Where(url.Values{"dry_run": {"1"}}))
 	if err != nil {
 		if problem := c.API.Unsupported(ctx, task.RemovalByAge); problem != nil {
@@ -40,11 +43,12 @@ func removeOld(ctx context.Context, c *command.Call, age time.Duration) error {
 		}
 		return err
 	}
+	planned := c.Clock.Wall()
 	count := len(plan.Deleted)
 	byClock := keptFor(plan, task.KeepClock)
 	if byClock > 0 {
 		question := fmt.Sprintf("The cluster's clock says %s, and by that clock %s ended over %s ago. The cluster has run for less time since. Is the date right?",
-			plan.Now.Local().Format("2 January 2006"), wording.Count(byClock, "job"), ageText)
+			plan.Now.Local().Format("2 January 2006"), wording.Count(byClock, "job"), inWords)
 		answer, _ := c.Ask(ctx, question+" [y/N]") // without an answer, these jobs stay
 		body.TrustClock = command.IsYes(answer)
 	}
@@ -52,16 +56,21 @@ func removeOld(ctx context.Context, c *command.Call, age time.Duration) error {
 		count += byClock
 	}
 	if count > 0 {
-		question := fmt.Sprintf("Delete %s that ended over %s ago, with all output and files?", wording.Count(count, "job"), ageText)
+		before := plan.Now.Add(-age).Local().Format("2 January 2006, 15:04:05 MST")
+		question := fmt.Sprintf("Delete %s that ended over %s ago (before %s), with all output and files?", wording.Count(count, "job"), inWords, before)
 		if err := c.Confirm(ctx, question); err != nil {
 			return err
+		}
+		if !c.Opt.Yes { // the jobs that have become old while the question waited are not among those that it has counted
+			waited := max(c.Clock.Wall().Sub(planned), 0)
+			body.OlderThanSeconds = min(age+waited, duration.Max.Duration()).Seconds()
 		}
 		plan, err = deleteOld(ctx, c, body)
 		if err != nil {
 			return err
 		}
 	}
-	text := fmt.Sprintf("deleted %s that ended over %s ago", wording.Count(len(plan.Deleted), "job"), ageText)
+	text := fmt.Sprintf("deleted %s that ended over %s ago", wording.Count(len(plan.Deleted), "job"), duration.Format(task.MillisOf(age)))
 	answer := screen.Answer{Value: plan, Names: task.Strings(plan.Deleted), Head: []string{text}}
 	for _, kept := range plan.Kept {
 		why := cmp.Or(keepTexts[kept.Reason], string(kept.Reason))

@@ -28,7 +28,7 @@ import (
 const jobFile = `name: doctor-test
 description: made by lanjobs doctor --test
 priority: 100
-retain: 1m
+retain: 60s
 placement: {require: [%q]}
 resources: {cpu: 0.1}
 retry: {attempts: 2, initial: 5m}

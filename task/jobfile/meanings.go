@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/shell"
+	"lanjobs/task/text/duration"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/plaintext"
 	"lanjobs/task/text/wording"
@@ -23,6 +24,20 @@ func (a adviser) meaningNotes(spec *task.Spec, f *file) (out []string) {
 			if note != "" && !slices.Contains(out, note) { // stages inherit from the top level
 				out = append(out, note)
 			}
+		}
+	}
+	return append(out, a.ageNotes()...)
+}
+
+// ageNotes is for a time to keep something that is written in minutes, and may be meant as months.
+func (a adviser) ageNotes() (out []string) {
+	for _, k := range keysIn(inTop) {
+		written := a.places[k.name]
+		if !k.isAge || written == nil {
+			continue
+		}
+		if note := duration.MonthsNote(written.Value); note != "" {
+			out = append(out, k.name+" "+note)
 		}
 	}
 	return out

@@ -55,6 +55,7 @@ type key struct {
 	sub     []key
 	former  bool   // see withFormer
 	instead string // if set, the key is a common mistake, and this is the advice to show
+	isAge   bool   // a key of kindLength says how long something is kept
 	// orOne is true if a key of kindTexts also takes a single text.
 	orOne bool
 	// meant maps values from other schedulers to the lanjobs value to suggest, such as "forbid" to "skip".
@@ -97,7 +98,7 @@ var schema = []key{
 	{name: "idempotency_key", kind: kindText, in: inTop, def: `""`,
 		doc: "submitting the same key and file again returns the first job; may use variables from env", like: "idempotency_key: invoices-2026-11",
 		also: []string{"dedup_key", "unique_key", "request_id"}},
-	{name: "key_window", kind: kindLength, in: inTop, def: "7d", doc: "how long idempotency_key and shard_key are remembered; 1m-90d",
+	{name: "key_window", kind: kindLength, isAge: true, in: inTop, def: "7d", doc: "how long idempotency_key and shard_key are remembered; 60s-90d",
 		like: "key_window: 7d"},
 	{name: "schedule", kind: kindMap, in: inTop, doc: "when to run: give one of cron, every, at and after; without it the job runs once, now", like: `schedule: {cron: "0 3 * * *"}`,
 		also: []string{"cron", "periodic", "triggers", "on"}, sub: scheduleKeys},
@@ -105,7 +106,7 @@ var schema = []key{
 	{name: "start_within", kind: kindLength, in: inTop, def: "0", doc: "the job expires if nothing has started after this time (not after a retry); 0 = never", like: "start_within: 1h",
 		also: []string{"expires_after", "start_deadline", "queue_timeout"}},
 	{name: "notify", kind: kindText, in: inTop, def: `""`, doc: "channel that gets a message when the job ends: lanjobs alerts channel ls", like: "notify: phone"},
-	{name: "retain", kind: kindLength, in: inTop, def: "30d", doc: "keep a finished job this long; above 10000 jobs, the oldest with the most common name is deleted; 1m-3650d", like: "retain: 30d",
+	{name: "retain", kind: kindLength, isAge: true, in: inTop, def: "30d", doc: "keep a finished job this long; above 10000 jobs, the oldest with the most common name is deleted; 60s-3650d", like: "retain: 30d",
 		also: []string{"ttlSecondsAfterFinished", "retention", "keep"}},
 
 	{name: "run", kind: kindText, in: inWork, doc: "a script, which the shell runs", like: "run: echo hi",

@@ -121,6 +121,9 @@ func (w *walker) scalar(k *key, n *yaml.Node, s, path, field string) any {
 		if err == nil {
 			return v
 		}
+		if k.isAge {
+			return say(err.Error(), duration.SuggestAge(s, err))
+		}
 		return say(err.Error(), duration.Suggest(s, err))
 	case kindWord:
 		if slices.Contains(k.words, s) {

@@ -15,9 +15,9 @@ import (
 const Max = 3650 * task.Day
 
 var units = []struct {
-	name string
-	size task.Millis
-}{{"d", task.Day}, {"h", task.Hour}, {"m", task.Minute}, {"s", task.Second}, {"ms", 1}}
+	name, word string
+	size       task.Millis
+}{{"d", "day", task.Day}, {"h", "hour", task.Hour}, {"m", "minute", task.Minute}, {"s", "second", task.Second}, {"ms", "millisecond", 1}}
 
 // Errors of Parse.
 var (
@@ -144,17 +144,32 @@ var spellings = map[string]string{
 
 // Suggest returns a likely correction for a text that Parse refused with err.
 func Suggest(s string, err error) string {
-	const how = "write it as 250ms, 5s, 5m, 1h30m or 1d"
 	if errors.Is(err, errTooLong) {
 		return "at most " + strconv.Itoa(int(Max/task.Day)) + "d"
 	}
-	text := strings.ToLower(strings.ReplaceAll(strings.TrimSpace(s), " ", ""))
+	text := strings.ReplaceAll(strings.TrimSpace(s), " ", "")
 	if strings.HasPrefix(text, "-") {
 		return "a duration cannot be negative"
 	}
 	if n := Digits(text); n > 0 && n == len(text) {
 		return text + "s or " + text + "m?"
 	}
+	days := inDays(text)
+	meant, isUnderstood := respell(text)
+	switch {
+	case days != "" && isUnderstood: // a capital M
+		return fmt.Sprintf("write %s for months, or %s for minutes", days, meant)
+	case days != "":
+		return "write " + days
+	case isUnderstood:
+		return "write " + meant
+	}
+	return "write it as 250ms, 5s, 5m, 1h30m or 1d"
+}
+
+// respell returns a text such as "90 min" in the form that Parse accepts. It reports false if it does not understand the text.
+func respell(s string) (string, bool) {
+	text := strings.ToLower(strings.ReplaceAll(s, " ", ""))
 	var b strings.Builder
 	for text != "" {
 		n := Digits(text)
@@ -174,15 +189,13 @@ func Suggest(s string, err error) string {
 		}
 		part := exactLength(whole, fraction, unit)
 		if part == "" {
-			return how
+			return "", false
 		}
 		b.WriteString(part)
 		text = rest[l:]
 	}
-	if _, err := Parse(b.String()); err != nil {
-		return how
-	}
-	return "write " + b.String()
+	_, err := Parse(b.String())
+	return b.String(), err == nil
 }
 
 // exactLength formats one number and unit so that Parse accepts it. For example, 1.5h becomes 1h30m. It returns "" if that is impossible.
