@@ -56,10 +56,10 @@ func watched(b *bench) *fakeAlerts {
 		f.channel = &task.Channel{Name: r.PathValue("ref"), URL: task.SecretURL(*body.URL), Min: task.SeverityLow, By: "anna"}
 		return *f.channel
 	})
-	b.api.HandleRaw(apitype.TestChannel.Request, func(w http.ResponseWriter, _ *http.Request) {
+	b.api.HandleRaw(apitype.TestChannel.Request, func(w http.ResponseWriter, r *http.Request) {
 		if f.channel.Last = ago(150 * time.Second); f.refuses {
 			f.channel.Problem = "ntfy.sh answered 403 Forbidden"
-			transport.WriteProblem(w, task.NewProblem(task.ErrConflict, "the test notification was not delivered: "+f.channel.Problem, ""))
+			transport.WriteProblem(w, r, task.NewProblem(task.ErrConflict, "the test notification was not delivered: "+f.channel.Problem, ""))
 			return
 		}
 		_ = json.NewEncoder(w).Encode(f.channel)

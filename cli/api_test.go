@@ -49,8 +49,8 @@ func TestAPICommandFailsWithItsRequest(t *testing.T) {
 	for code, kind := range map[int]error{exit.BadUsage: task.ErrInvalid, exit.NotAllowed: task.ErrNotAllowed, exit.NotFound: task.ErrNotFound,
 		exit.Unreachable: task.ErrNoLeader, exit.Conflict: task.ErrConflict} {
 		path := fmt.Sprintf("/v1/refuse/%d", code)
-		b.api.HandleRaw(apitype.Request{Path: path}, func(w http.ResponseWriter, _ *http.Request) {
-			transport.WriteProblem(w, task.NewProblem(kind, "the reason", "the hint"))
+		b.api.HandleRaw(apitype.Request{Path: path}, func(w http.ResponseWriter, r *http.Request) {
+			transport.WriteProblem(w, r, task.NewProblem(kind, "the reason", "the hint"))
 		})
 		if b.expect(code, "api", path); b.out.String() != "" || !strings.Contains(b.err.String(), "the hint") {
 			t.Errorf("%v: stdout %q, stderr %q", kind, b.out.String(), b.err.String())

@@ -26,6 +26,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 )
@@ -226,6 +227,9 @@ func (b *bench) runCtx(ctx context.Context, args ...string) int {
 	b.err.Reset()
 	b.typed = args
 	b.code = execute(ctx, b.w, append([]string{"lanjobs"}, args...))
+	if printed := b.out.String() + b.err.String(); printed != paste.Plain(printed) {
+		b.t.Errorf("lanjobs %s prints the marks of a command: %+q", strings.Join(args, " "), printed)
+	}
 	return b.code
 }
 

@@ -206,7 +206,7 @@ func (f *fakeAPI) submit(w http.ResponseWriter, r *http.Request) {
 	}()
 	f.Unlock()
 	if err != nil {
-		transport.WriteProblem(w, err)
+		transport.WriteProblem(w, r, err)
 		return
 	}
 	reply(w, out)
@@ -304,7 +304,7 @@ func (f *fakeAPI) log(w http.ResponseWriter, r *http.Request) {
 	}
 	key += "/" + k
 	if j == nil || !j.hasLog(key) {
-		transport.WriteProblem(w, task.NewProblem(task.ErrNotFound, "no output of "+key, ""))
+		transport.WriteProblem(w, r, task.NewProblem(task.ErrNotFound, "no output of "+key, ""))
 		return
 	}
 	text, q := j.logs[key], r.URL.Query()

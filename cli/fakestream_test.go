@@ -23,7 +23,7 @@ import (
 func (f *fakeAPI) stream(w http.ResponseWriter, r *http.Request) {
 	var j *fakeJob
 	if f.change(func() { j = f.find(r.PathValue("ref")) }); j == nil {
-		transport.WriteProblem(w, task.NewProblem(task.ErrNotFound, "no such job", ""))
+		transport.WriteProblem(w, r, task.NewProblem(task.ErrNotFound, "no such job", ""))
 		return
 	}
 	v := r.URL.Query()
@@ -32,7 +32,7 @@ func (f *fakeAPI) stream(w http.ResponseWriter, r *http.Request) {
 	q.Shards, _ = task.ParseRanges(v.Get("shards"))
 	page, err := stream.Next(r.Context(), &fakeSource{api: f, job: j}, q, v.Get("after"))
 	if err != nil {
-		transport.WriteProblem(w, task.Explain(err))
+		transport.WriteProblem(w, r, task.Explain(err))
 		return
 	}
 	reply(w, page)

@@ -16,6 +16,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/text/paste"
 )
 
 func helpCommand() *command.Command {
@@ -35,7 +36,7 @@ func helpCommand() *command.Command {
 				}
 				if text == "" {
 					hint := command.DidYouMean(append(topicNames(), tree().Names()...), word)
-					return c.Usage("there is no help on %q.%s Topics: %s; commands: lanjobs help", word, hint, strings.Join(topicNames(), ", "))
+					return c.Usage("there is no help on %q.%s Topics: %s; commands: %s", word, hint, strings.Join(topicNames(), ", "), paste.Command("lanjobs help"))
 				}
 			}
 			return c.Screen.Write(c.Screen.Out().Text(text))
@@ -203,7 +204,7 @@ func readWithMan(page string) error {
 	program, err := exec.LookPath("man")
 	if err != nil {
 		return &exit.Error{Code: exit.NotFound, Detail: "cannot show the manual page, because man is not installed.",
-			Hint: "All commands: lanjobs help   One command: lanjobs COMMAND --help", Cause: err}
+			Hint: "All commands: " + paste.Command("lanjobs help") + "   One command: " + paste.Command("lanjobs COMMAND --help"), Cause: err}
 	}
 	dir, err := os.MkdirTemp("", "lanjobs-man-")
 	if err != nil {

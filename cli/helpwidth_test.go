@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
+	"lanjobs/task/jobfile"
 )
 
 // A failure means that a command line or a word in the help is too long: shorten it in its source.
@@ -53,6 +55,40 @@ func TestFoldHelp(t *testing.T) {
 	} {
 		if got := foldHelp(c.text); got != c.want {
 			t.Errorf("%s:\n%s\nwant:\n%s", name, got, c.want)
+		}
+	}
+}
+
+// The help has no marks. To keep a command whole, put it in quotes, or on a line of its own.
+func TestHelpBreaksNoCommand(t *testing.T) {
+	var names []string
+	for path := range leaves(tree(), "") {
+		names = append(names, strings.Fields(path)...)
+	}
+	name := `(` + strings.Join(append(names, topicNames()...), "|") + `)\b`
+	const operand = `[-A-Z][-\w]+|[-\w]+([./=][-\w/]+)+`
+	commands := regexp.MustCompile(`(?m)"lanjobs ` + name + `[^"]*"|^  lanjobs ` + name + `( [^ \n]+)*(  |$)|lanjobs ` + name + `( (` + operand + `|` + name + `))*`)
+	check := func(name, source string) {
+		folded := foldHelp(source)
+		for _, found := range commands.FindAllString(source, -1) {
+			command := strings.Join(strings.Fields(found), " ")
+			if !strings.Contains(folded, command) {
+				t.Errorf("the help of %s breaks: %s", name, command)
+			}
+		}
+	}
+	for path, cmd := range leaves(tree(), "") {
+		check(path, cmd.Long)
+		check(path, "  "+strings.Join(cmd.Examples, "\n  "))
+		for _, flag := range cmd.Flags {
+			check(path, "  --"+flag.Name+"  "+flag.Usage)
+		}
+	}
+	check("job.yaml", jobfile.SchemaHelp())
+	for _, name := range topicNames() {
+		source, err := topicFiles.ReadFile("topics/" + name + ".txt")
+		if err == nil { // the other topics are files for programs
+			check(name, string(source))
 		}
 	}
 }

@@ -171,10 +171,10 @@ func (p *printingJob) serveLog(w http.ResponseWriter, r *http.Request) {
 	defer p.api.Unlock()
 	log, from := p.logs[r.PathValue("n")+"/"+r.PathValue("k")], atoi(r.FormValue("from"))
 	if log == nil || log.fault == logDeleted {
-		transport.WriteProblem(w, task.NewProblem(task.ErrNotFound, "nas no longer has it", ""))
+		transport.WriteProblem(w, r, task.NewProblem(task.ErrNotFound, "nas no longer has it", ""))
 		return
 	} else if log.fault == machineOff {
-		transport.WriteProblem(w, task.NewProblem(task.ErrNoLeader, "nas does not answer", ""))
+		transport.WriteProblem(w, r, task.NewProblem(task.ErrNoLeader, "nas does not answer", ""))
 		return
 	}
 	text, h := log.text, w.Header()

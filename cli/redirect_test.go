@@ -48,7 +48,7 @@ func redirected(t *testing.T, attempts int, answer func(attempt int, r *http.Req
 			a = answer(atoi(r.PathValue("k")), r)
 		}
 		if a.err != nil {
-			transport.WriteProblem(w, a.err)
+			transport.WriteProblem(w, r, a.err)
 			return
 		}
 		from := atoi(r.FormValue("from"))

@@ -9,6 +9,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // TestNarrowTables: a narrow terminal shows all text, above all the commands to type.
@@ -17,7 +18,8 @@ func TestNarrowTables(t *testing.T) {
 	home(b)
 	b.api.view.Nodes[0].Name = "laptop-of-the-marketing-department-in-berlin"
 	b.api.why = []apitype.WhyView{
-		{Stage: "main", Shards: "2-99", Node: "laptop-of-the-marketing-department-in-berlin", Why: "does not meet gpu=true", Fix: "if it does: lanjobs node label laptop-of-the-marketing-department-in-berlin gpu=true"},
+		{Stage: "main", Shards: "2-99", Node: "laptop-of-the-marketing-department-in-berlin", Why: "does not meet gpu=true",
+			Fix: "if it does: " + paste.Command("lanjobs node label laptop-of-the-marketing-department-in-berlin gpu=true")},
 		{Stage: "main", Shards: "2-99", Node: "nas", Why: "is full (2/2)"},
 	}
 	b.w.Screen.OutTTY, b.env["NO_COLOR"] = true, "1"
@@ -28,7 +30,8 @@ func TestNarrowTables(t *testing.T) {
 			b.expect(exit.Done, args...)
 			all.WriteString("$ lanjobs " + strings.Join(args, " ") + "      # " + strconv.Itoa(width) + " columns\n" + b.out.String() + "\n")
 			for l := range strings.Lines(b.out.String()) {
-				if utf8.RuneCountInString(strings.TrimSuffix(l, "\n")) > width {
+				isCommand := strings.HasPrefix(l, "    lanjobs ")
+				if !isCommand && utf8.RuneCountInString(strings.TrimSuffix(l, "\n")) > width {
 					t.Errorf("%d columns: %q", width, l)
 				}
 			}
@@ -41,7 +44,7 @@ func TestNarrowTables(t *testing.T) {
 func TestNotesKeepCommands(t *testing.T) {
 	b := newBench(t)
 	note := "lanjobs schedule resume a-rather-long-name"
-	b.api.add(task.Spec{Name: "transcode"}).view.Note = note
+	b.api.add(task.Spec{Name: "transcode"}).view.Note = paste.Line(note)
 	b.w.Screen.OutTTY, b.w.Screen.Size = true, func() (int, int) { return 60, 40 }
 	b.expect(exit.Done, "ls")
 	b.wants("stdout", b.out.String(), note)

@@ -12,6 +12,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/node"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/version"
 )
 
@@ -62,7 +63,7 @@ func clusterLevel(ctx context.Context, c *command.Call, v *versionView) (lines [
 		v.ClusterLevel = 0
 	}
 	if version.Compare(s.Version, c.Host.Version) > 0 {
-		lines = append(lines, fmt.Sprintf("the local node runs the newer version %s; see: lanjobs help upgrade", s.Version))
+		lines = append(lines, fmt.Sprintf("the local node runs the newer version %s; see: %s", s.Version, paste.Command("lanjobs help upgrade")))
 	} else if s.Version != c.Host.Version {
 		lines = append(lines, fmt.Sprintf("the local node runs version %s; restart it to run %s", s.Version, c.Host.Version))
 	}

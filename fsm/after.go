@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // This file starts the schedules that run after another job. The log entry that ends a job also creates these runs, so a change of leader
@@ -65,7 +66,7 @@ func (ss *Schedules) Circle(spec *task.Spec) *task.Problem {
 	if len(names) > maxNamedInCircle {
 		names = append(names[:maxNamedInCircle-2], "…", spec.Name)
 	}
-	return problemf(task.ErrInvalid, "Give one of them a time instead, or remove one: lanjobs schedule rm "+before,
+	return problemf(task.ErrInvalid, "Give one of them a time instead, or remove one: "+paste.Command("lanjobs schedule rm %s", before),
 		"schedule.after makes a circle: %s after %s. Nothing was changed.", spec.Name, strings.Join(names, " after "))
 }
 

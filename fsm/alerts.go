@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // Alerts holds the alerts, their channels and the pending messages. A change replaces a record instead of modifying it, because snapshots
@@ -161,7 +162,7 @@ func (a *Alerts) CanNotify(spec *task.Spec) *task.Problem {
 		return nil
 	}
 	name := clipID(spec.Notify)
-	return task.NewProblem(task.ErrNotFound, "notify: there is no channel "+name+" that takes messages", "Add it: lanjobs alerts channel add "+name+" URL")
+	return task.NewProblem(task.ErrNotFound, "notify: there is no channel "+name+" that takes messages", "Add it: "+paste.Command("lanjobs alerts channel add %s URL", name))
 }
 
 // notifyEnd queues the notification that a job has ended, if the job asks for one. The same log entry ends the job, so a leader change cannot lose
@@ -212,7 +213,7 @@ func (c *SetAlert) apply(s *State) Result {
 		return c.open(s, i)
 	}
 	if !open {
-		return refuse(task.ErrNotFound, "Open alerts: lanjobs alerts", "there is no open alert %s", clipID(cmp.Or(in.ID, in.Rule)))
+		return refuse(task.ErrNotFound, "Open alerts: "+paste.Command("lanjobs alerts"), "there is no open alert %s", clipID(cmp.Or(in.ID, in.Rule)))
 	}
 	event := task.Event{Kind: task.EventAlertClose, Job: a.List[i].Job, Reason: a.List[i].ID + ": " + a.List[i].Text, By: clipText(c.By)}
 	al := *a.List[i]
@@ -309,7 +310,7 @@ func (c *SetChannel) apply(s *State) Result {
 	event := task.Event{Kind: task.EventChannelSet, Reason: clipID(c.Name), By: clipText(c.By)}
 	switch {
 	case c.Remove && !found:
-		return refuse(task.ErrNotFound, "All channels: lanjobs alerts channel ls", "there is no channel %s", event.Reason)
+		return refuse(task.ErrNotFound, "All channels: "+paste.Command("lanjobs alerts channel ls"), "there is no channel %s", event.Reason)
 	case c.Remove:
 		a.Channels = withoutIndex(a.Channels, i)
 		a.Sending = without(a.Sending, func(m *Message) bool { return m.Channel == c.Name })
@@ -383,7 +384,7 @@ func (c *SetSilence) apply(s *State) Result {
 	if c.End {
 		i := slices.IndexFunc(a.Silences, func(si *task.Silence) bool { return si.ID == c.ID })
 		if i < 0 {
-			return refuse(task.ErrNotFound, "All silences: lanjobs alerts", "there is no silence %s", clipID(c.ID))
+			return refuse(task.ErrNotFound, "All silences: "+paste.Command("lanjobs alerts"), "there is no silence %s", clipID(c.ID))
 		}
 		s.emit(task.Event{Kind: task.EventSilenceEnd, Reason: string(a.Silences[i].Only), By: by})
 		a.Silences = withoutIndex(a.Silences, i)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // The ledger's size is about the memory that it takes on a 64-bit machine, once all shards have run. An entry with Entry.Bound keeps the
@@ -256,14 +257,15 @@ func (s *State) roomHint() string {
 	var ways []string
 	describe := func(j *Job) string { return fmt.Sprintf("%s (%s, %s)", j.ID, j.Spec.Name, task.Bytes(sizeOf(j))) }
 	if j := largest[1]; j != nil && j.hasUnfetchedResults() {
-		ways = append(ways, fmt.Sprintf("Nobody has fetched the results of %s: lanjobs get %s, or lanjobs rm %[2]s.", describe(j), j.ID))
+		ways = append(ways, fmt.Sprintf("Nobody has fetched the results of %s: %s, or %s",
+			describe(j), paste.Command("lanjobs get %s", j.ID), paste.Command("lanjobs rm %s", j.ID)))
 	} else if j != nil && sizeOf(j) >= largeJob {
-		ways = append(ways, fmt.Sprintf("Delete the finished job %s: lanjobs rm %s.", describe(j), j.ID))
+		ways = append(ways, fmt.Sprintf("Delete the finished job %s: %s", describe(j), paste.Command("lanjobs rm %s", j.ID)))
 	}
 	if j := largest[0]; j != nil {
-		ways = append(ways, fmt.Sprintf("The largest unfinished job is %s. Wait for it, or: lanjobs cancel %s.", describe(j), j.ID))
+		ways = append(ways, fmt.Sprintf("The largest unfinished job is %s. Wait for it, or: %s", describe(j), paste.Command("lanjobs cancel %s", j.ID)))
 	}
-	return strings.Join(append(ways, "A long list needs less room with --size. Schedules and shard keys take room too: lanjobs schedule ls"), " ")
+	return strings.Join(append(ways, "A long list needs less room with --size. Schedules and shard keys take room too: "+paste.Command("lanjobs schedule ls")), " ")
 }
 
 // pauseIfFull pauses a job whose failed attempts have filled the ledger. Their reports cannot be refused, so only that ends the growth.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // Node is the replicated record of one machine. It does not include the machine's network addresses.
@@ -234,7 +235,7 @@ func (c *RegisterNode) apply(s *State) Result {
 		return refuse(task.ErrInvalid, "", "a node may have at most %d GPUs, of one vendor and each with its own index and id", task.MaxGPUs)
 	}
 	if level := max(c.Info.Level, task.FirstLevel); level < Level && level < s.NeededLevel() {
-		return refuse(task.ErrConflict, "Upgrade it: lanjobs help upgrade", "%s runs lanjobs %s (level %d), which would ignore keys that the cluster's jobs use (level %d)",
+		return refuse(task.ErrConflict, "Upgrade it: "+paste.Command("lanjobs help upgrade"), "%s runs lanjobs %s (level %d), which would ignore keys that the cluster's jobs use (level %d)",
 			clipID(c.Info.Name), clipID(c.Info.Version), level, s.NeededLevel())
 	}
 	if s.Nodes.Get(id) != nil {

@@ -36,6 +36,7 @@ var allowedImports = map[string]string{
 	"lanjobs/task/speed":        "the stored speeds; Apply only replaces entries, and computes nothing with their numbers",
 	"lanjobs/task/wire":         "the binary form",
 	"lanjobs/task/text/clip":    "long texts are cut; held to the same rules",
+	"lanjobs/task/text/paste":   "commands in the hints of refusals; the ledger stores no hint",
 	"lanjobs/task/text/wording": "counts in messages; held to the same rules",
 	"lanjobs/fsm/cow":           "a part of the ledger, held to the same rules",
 	"lanjobs/fsm/ready":         "a part of the ledger, held to the same rules",

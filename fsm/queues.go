@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/fsm/ready"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 	"lanjobs/task/wire"
 )
@@ -88,7 +89,7 @@ func (qs Queues) forSpec(spec *Spec) (*Queue, *task.Problem) {
 		names = append(names, q.Name)
 	}
 	name := clipID(spec.Queue)
-	return nil, task.NewProblem(task.ErrNotFound, "there is no queue "+name+"; there are: "+wording.FirstFew(names, 20, ", "), "Create the queue: lanjobs queue set "+name)
+	return nil, task.NewProblem(task.ErrNotFound, "there is no queue "+name+"; there are: "+wording.FirstFew(names, 20, ", "), "Create the queue: "+paste.Command("lanjobs queue set %s", name))
 }
 
 // Room returns how many more shards the queue may start now. It is 0 if the queue is paused or full.
@@ -234,7 +235,7 @@ func (c *SetQueue) remove(s *State, i int, found bool) Result {
 		return refuse(task.ErrConflict, "", "the queue %s is built in and cannot be removed", c.Name)
 	case s.Queues[i].users > 0:
 		users := wording.Plural(s.Queues[i].users, "unfinished job or schedule uses", "unfinished jobs and schedules use")
-		return refuse(task.ErrConflict, "List them: lanjobs ls --queue "+c.Name+" · lanjobs schedule ls   Cancel or remove them first.", "%s the queue %s", users, c.Name)
+		return refuse(task.ErrConflict, "List them: "+paste.Command("lanjobs ls --queue %s", c.Name)+" · "+paste.Command("lanjobs schedule ls")+"   Cancel or remove them first.", "%s the queue %s", users, c.Name)
 	}
 	s.acts.add(c.RequestID, "", s.Uptime)
 	s.emit(task.Event{Kind: task.EventQueueRemove, Reason: s.Queues[i].Name, By: clipText(c.By)})

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // RetryJob is the command that runs some or all shards of a job again.
@@ -50,7 +51,7 @@ func (c *RetryJob) apply(s *State) Result {
 	if n == 0 && (spec == j.Spec || j.State.Final()) { // an update alone is of use to the shards that have not started
 		hint := ""
 		if j.State.Final() {
-			hint = "To rerun the whole job, including finished shards: lanjobs retry " + string(j.ID) + " --all"
+			hint = "To rerun the whole job, including finished shards: " + paste.Command("lanjobs retry %s --all", j.ID)
 			if spec != j.Spec {
 				hint += " --update"
 			}
@@ -109,13 +110,13 @@ func (c *RetryJob) check(s *State, j *Job) *task.Problem {
 		}
 	}
 	if s.Queues.Get(j.Spec.Queue) == nil {
-		return problemf(task.ErrConflict, "Create the queue: lanjobs queue set "+j.Queue(), "the queue %s of job %s was removed", j.Queue(), j.ID)
+		return problemf(task.ErrConflict, "Create the queue: "+paste.Command("lanjobs queue set %s", j.Queue()), "the queue %s of job %s was removed", j.Queue(), j.ID)
 	}
 	if c.Stage != "" && j.Spec.Stage(c.Stage) < 0 {
 		return problemf(task.ErrNotFound, "", "job %s has no stage %q", j.ID, clipID(c.Stage))
 	}
 	if c.KeepFinished && c.All && c.Stage == "" && len(c.Shards) == 0 {
-		return problemf(task.ErrInvalid, "Name the stage to run again: lanjobs retry "+string(j.ID)+"/STAGE --all --keep-finished",
+		return problemf(task.ErrInvalid, "Name the stage to run again: "+paste.Command("lanjobs retry %s/STAGE --all --keep-finished", j.ID),
 			"a retry of all of job %s cannot keep finished shards", j.ID)
 	}
 	if c.All && !j.State.Final() {

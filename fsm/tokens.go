@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // JoinToken is the hash of a join or login token, with its expiry and remaining uses.
@@ -138,7 +139,7 @@ func (c *AdmitNode) apply(s *State) Result {
 // the Raft log.
 func (c *AdmitNode) Refusal(s *State) *task.Problem {
 	if s.Cluster.ID == "" {
-		return problemf(task.ErrConflict, "Run lanjobs init there first.", "this machine is not part of a cluster")
+		return problemf(task.ErrConflict, "Run "+paste.Command("lanjobs init")+" there first.", "this machine is not part of a cluster")
 	}
 	if !validID(c.Node) || len(c.Name) > maxIDLength || len(c.Key) > maxIDLength {
 		return problemf(task.ErrInvalid, "", "a node needs an id and a name of at most %d bytes", maxIDLength)
@@ -163,9 +164,9 @@ func (c *AdmitNode) Refusal(s *State) *task.Problem {
 	return nil
 }
 
-const (
-	tokenHint       = "On a member: lanjobs token create"
-	newIdentityHint = "Join under a new identity: lanjobs join PEER --replace"
+var (
+	tokenHint       = "On a member: " + paste.Command("lanjobs token create")
+	newIdentityHint = "Join under a new identity: " + paste.Command("lanjobs join PEER --replace")
 )
 
 // Role is what a client may do. Each role includes the ones before it.
@@ -227,7 +228,7 @@ func (c *AdmitClient) apply(s *State) Result {
 // Refusal returns the error that applying the command now would give, or nil. The leader calls it to keep invalid tokens out of
 // the Raft log.
 func (c *AdmitClient) Refusal(s *State) *task.Problem {
-	const hint = "On a member: lanjobs token create --role operator"
+	hint := "On a member: " + paste.Command("lanjobs token create --role operator")
 	if !validID(c.ID) || len(c.Name) > maxIDLength || len(c.Key) == 0 || len(c.Key) > maxIDLength {
 		return problemf(task.ErrInvalid, "", "a client needs an id, a key and a name of at most %d bytes", maxIDLength)
 	}

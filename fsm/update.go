@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // Needs returns the level that the command needs.
@@ -37,7 +38,7 @@ func (c *RetryJob) corrected(s *State, j *Job, data string) (*Spec, *task.Proble
 	}
 	for i := range j.Stages {
 		if key := heldKey(&j.Spec.Stages[i], &spec.Stages[i], j.Stages[i].Active()); key != "" {
-			return nil, problemf(task.ErrConflict, "Wait until they have ended, or stop them: lanjobs cancel "+string(j.ID),
+			return nil, problemf(task.ErrConflict, "Wait until they have ended, or stop them: "+paste.Command("lanjobs cancel %s", j.ID),
 				"%s cannot change while shards of stage %s of job %s are running. Nothing was changed.", key, spec.Stages[i].Name, j.ID)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // Upgrade names the version that all machines should run. It stays after they have it, for machines that join later. Apply never compares
@@ -65,7 +66,7 @@ func (c *SetUpgrade) apply(s *State) Result {
 	case c.Version == "" && old.Version == "":
 		return Result{Existed: true}
 	case c.Version != "" && c.Version != old.Version && c.Replaces != old.Version:
-		return refuse(task.ErrConflict, "See: lanjobs upgrade", "somebody else has just changed the upgrade")
+		return refuse(task.ErrConflict, "See: "+paste.Command("lanjobs upgrade"), "somebody else has just changed the upgrade")
 	}
 	next := Upgrade{}
 	event := task.Event{Kind: task.EventUpgradeCancel, Reason: old.Version, By: clipText(c.By)}

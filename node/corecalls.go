@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -65,7 +66,7 @@ func (c *Core) admits(from task.NodeID, call call) error {
 	if !stranger {
 		return nil
 	}
-	return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("node %s is not a member of %q", from, name), "Join as a new member: lanjobs join MACHINE --replace")
+	return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("node %s is not a member of %q", from, name), "Join as a new member: "+paste.Command("lanjobs join MACHINE --replace"))
 }
 
 // who returns the leader that this node knows.
@@ -76,7 +77,7 @@ func (c *Core) who(context.Context, task.NodeID, *transport.WhoRequest) (*transp
 // ping returns the last index of this node's Raft log. It fails if Raft has stopped.
 func (c *Core) ping(context.Context, task.NodeID, *transport.PingRequest) (*transport.PingReply, error) {
 	if c.Raft.Ended() {
-		return nil, task.NewProblem(task.ErrConflict, "this machine is no longer part of its cluster", "To see why, run on that machine: lanjobs status")
+		return nil, task.NewProblem(task.ErrConflict, "this machine is no longer part of its cluster", "To see why, run on that machine: "+paste.Command("lanjobs status"))
 	}
 	r := &transport.PingReply{Disk: c.parts.Disk.Trouble(), Wall: c.parts.Clock.Wall().UnixMilli(), NoLeader: c.noLeaderAlert.reported()}
 	r.LastIndex, r.Applied, r.Term = c.Raft.Progress()

@@ -13,6 +13,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/node/network"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -183,7 +184,8 @@ func (h *generations) warnDuplicate(id task.NodeID, generation uint64) {
 	own, other := identity.GenerationNumber(h.self.Cluster.Generation), identity.GenerationNumber(generation)
 	text := fmt.Sprintf("Cluster %q exists twice: this machine is in generation %d after a recovery or restore, but %s still runs generation %d with its own leader. The two do not share changes. The older generation's machines stop when they reach this one; restart each of them to join it.", h.self.Cluster.Name, own, h.net.Name(id), other)
 	if own == other {
-		text = fmt.Sprintf("Cluster %q exists twice: %s and this machine were recovered independently of each other (generation %d). The two do not share changes. %s stops when it finds this machine. To add it to this cluster, run lanjobs token create here, and there: lanjobs join MACHINE --replace", h.self.Cluster.Name, h.net.Name(id), own, h.net.Name(id))
+		text = fmt.Sprintf("Cluster %q exists twice: %s and this machine were recovered independently of each other (generation %d). The two do not share changes. %s stops when it finds this machine. To add it to this cluster, run %s here, and there: %s",
+			h.self.Cluster.Name, h.net.Name(id), own, h.net.Name(id), paste.Command("lanjobs token create"), paste.Command("lanjobs join MACHINE --replace"))
 	}
 	h.status.note(aboutGeneration, text)
 }
@@ -194,8 +196,10 @@ func (h *generations) duplicateProblem(id task.NodeID, r *transport.HistoryReply
 	cluster, name := h.self.Cluster.Name, h.net.Name(id)
 	own, other := identity.GenerationNumber(h.self.Cluster.Generation), identity.GenerationNumber(r.Cluster.Generation)
 	what := fmt.Sprintf("Cluster %q exists twice: %s is in generation %d after a recovery or restore, but this machine still ran generation %d with its own leader.", cluster, name, other, own)
-	help := fmt.Sprintf("To keep the cluster of %s, restart this node. It then joins that cluster and archives its own copy of the state. To keep this machine's cluster, stop %s, restart this node, and run on the stopped machine: lanjobs join MACHINE --replace", name, name)
-	again := fmt.Sprintf("To keep the cluster of %s, run here: lanjobs join %s --replace, with a token from lanjobs token create there. To keep this machine's cluster, make that machine join this one instead, then restart this node.", name, name)
+	help := fmt.Sprintf("To keep the cluster of %s, restart this node. It then joins that cluster and archives its own copy of the state. To keep this machine's cluster, stop %s, restart this node, and run on the stopped machine: %s",
+		name, name, paste.Command("lanjobs join MACHINE --replace"))
+	again := fmt.Sprintf("To keep the cluster of %s, run here: %s, with a token from %s there. To keep this machine's cluster, make that machine join this one instead, then restart this node.",
+		name, paste.Command("lanjobs join %s --replace", name), paste.Command("lanjobs token create"))
 	switch {
 	case other == own:
 		what, help = fmt.Sprintf("Cluster %q exists twice: %s and this machine were recovered independently of each other (generation %d).", cluster, name, own), again
@@ -207,7 +211,8 @@ func (h *generations) duplicateProblem(id task.NodeID, r *transport.HistoryReply
 
 // warnNotMember warns that this machine is not a member of the recovered or restored cluster.
 func (h *generations) warnNotMember(id task.NodeID) {
-	text := fmt.Sprintf("Cluster %q was restored from a backup made before this machine joined, so this machine is not a member. The data here is unchanged. To become a member again: lanjobs join MACHINE --replace, with a token from lanjobs token create on %s", h.self.Cluster.Name, h.net.Name(id))
+	text := fmt.Sprintf("Cluster %q was restored from a backup made before this machine joined, so this machine is not a member. The data here is unchanged. To become a member again: %s, with a token from %s on %s",
+		h.self.Cluster.Name, paste.Command("lanjobs join MACHINE --replace"), paste.Command("lanjobs token create"), h.net.Name(id))
 	h.status.note(aboutGeneration, text)
 }
 

@@ -13,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -25,11 +26,11 @@ func (m backend) Backup(ctx context.Context) ([]byte, error) {
 	case cause != nil:
 		return nil, m.noBackup(cause)
 	case m.status.noted(aboutState):
-		return nil, task.NewProblem(task.ErrConflict, "this machine's copy of the cluster's state differs from the leader's: no backup was made.", "Make the backup on the leader. To see which machine leads: lanjobs status")
+		return nil, task.NewProblem(task.ErrConflict, "this machine's copy of the cluster's state differs from the leader's: no backup was made.", "Make the backup on the leader. To see which machine leads: "+paste.Command("lanjobs status"))
 	case !m.core.Raft.HasCopy():
-		return nil, task.NewProblem(task.ErrConflict, "this machine keeps no copy of the cluster's state.", "Make the backup on a voter or a stand-by. To list them: lanjobs status")
+		return nil, task.NewProblem(task.ErrConflict, "this machine keeps no copy of the cluster's state.", "Make the backup on a voter or a stand-by. To list them: "+paste.Command("lanjobs status"))
 	case !m.net.Joined():
-		return nil, task.NewProblem(task.ErrConflict, "this machine belongs to no cluster: only a cluster can be backed up.", "Stop the node and copy "+m.cfg.DataDir+", or create a cluster first: lanjobs init")
+		return nil, task.NewProblem(task.ErrConflict, "this machine belongs to no cluster: only a cluster can be backed up.", "Stop the node and copy "+m.cfg.DataDir+", or create a cluster first: "+paste.Command("lanjobs init"))
 	}
 	if err := m.catchUp(ctx); err != nil {
 		return nil, err
@@ -48,7 +49,7 @@ func (m backend) Backup(ctx context.Context) ([]byte, error) {
 
 func (m backend) noBackup(cause error) error {
 	return task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine cannot read the cluster's state whole (%v): no backup was made.", cause),
-		"Keep your last backup, and make the next one on another machine. For details: lanjobs status")
+		"Keep your last backup, and make the next one on another machine. For details: "+paste.Command("lanjobs status"))
 }
 
 // wholeLedger returns all that this machine knows of the ledger. Raft applies an entry only when a leader says that it is committed, so a
@@ -91,7 +92,7 @@ const backupPause = 20 * time.Millisecond
 // Survey implements api.Machine.
 func (m backend) Survey(ctx context.Context) (*apitype.RecoverView, error) {
 	if !m.net.Joined() {
-		return nil, task.NewProblem(task.ErrConflict, "this machine belongs to no cluster, so there is nothing to recover.", "For details: lanjobs status")
+		return nil, task.NewProblem(task.ErrConflict, "this machine belongs to no cluster, so there is nothing to recover.", "For details: "+paste.Command("lanjobs status"))
 	}
 	var members []apitype.Survivor
 	for _, o := range m.Members() {

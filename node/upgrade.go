@@ -11,6 +11,7 @@ import (
 	"lanjobs/node/upgrade"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/version"
 	"lanjobs/transport"
 )
@@ -99,8 +100,8 @@ func (m *machine) upgradeFindings(restart string) []apitype.Finding {
 		return found
 	}
 	if err := m.upgrades.Obstacle(); err != nil {
-		found = append(found, apitype.Finding{Check: task.UpgradableCheck, Level: apitype.LevelWarn, Text: "lanjobs upgrade would stop here: " + err.Error(),
-			Fix: "Fix that, or upgrade this machine by hand: lanjobs help upgrade"})
+		found = append(found, apitype.Finding{Check: task.UpgradableCheck, Level: apitype.LevelWarn, Text: paste.Command("lanjobs upgrade") + " would stop here: " + err.Error(),
+			Fix: "Fix that, or upgrade this machine by hand: " + paste.Command("lanjobs help upgrade")})
 	}
 	return found
 }
@@ -122,9 +123,9 @@ func (m *machine) programFindings(restart string) []apitype.Finding {
 	case wanted.Failed == m.identity.NodeID && version.Replaces(wanted.Version, m.cfg.Version):
 		found.Level = apitype.LevelWarn
 		found.Text = "the upgrade to " + wanted.Version + " has stopped here: " + wanted.Problem
-		found.Fix = "lanjobs help upgrade"
+		found.Fix = paste.Command("lanjobs help upgrade")
 	case r.Current != nil && r.Current.Version == m.cfg.Version:
-		found.Text = "lanjobs upgrade has put " + m.cfg.Version + " into " + string(folder)
+		found.Text = paste.Command("lanjobs upgrade") + " has put " + m.cfg.Version + " into " + string(folder)
 	default:
 		return nil
 	}

@@ -14,6 +14,7 @@ import (
 	"lanjobs/node/wallclock"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -85,7 +86,7 @@ func clockNote(now time.Time, ahead map[string]time.Duration) string {
 	case near <= len(far):
 		what += ": one of them is wrong"
 	}
-	return what + ". Schedules use the median of all clocks, and leases are not affected. To compare the clocks: lanjobs doctor --all"
+	return what + ". Schedules use the median of all clocks, and leases are not affected. To compare the clocks: " + paste.Command("lanjobs doctor --all")
 }
 
 // eraSeconds returns the Unix time, but no earlier than the fixed date era, in case the clock is wrong. It seeds counters that

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/paste"
 )
 
 // End says how an attempt ended.
@@ -234,7 +235,7 @@ type Input struct {
 
 // OneLine makes a text fit for Outcome.Message: one line of valid UTF-8 that is not too long.
 func OneLine(s string) string {
-	return clip.Bytes(strings.Join(strings.Fields(strings.ToValidUTF8(s, "?")), " "), MaxMessageLength)
+	return clip.Bytes(strings.Join(strings.Fields(strings.ToValidUTF8(paste.Plain(s), "?")), " "), MaxMessageLength)
 }
 
 // LostInRestart reports whether an attempt ended because it was gone when its node started again.

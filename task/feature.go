@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"lanjobs/task/text/paste"
 )
 
 // FirstLevel is the feature level of the first release. A level numbers what a version of lanjobs can do, and a cluster works at the
@@ -134,10 +136,10 @@ func (f Feature) Unsupported(machines []NodeInfo) *Problem {
 	if what == "" {
 		what = "this command"
 	}
-	how := "with lanjobs upgrade FOLDER"
+	how := "with " + paste.Command("lanjobs upgrade FOLDER")
 	if slices.ContainsFunc(machines, func(m NodeInfo) bool { return m.Level < OldestLevel }) {
 		how = "by hand"
 	}
 	return NewProblem(ErrConflict, fmt.Sprintf("%s needs a newer lanjobs (level %d) on every machine, but %s. Nothing was changed.", what, f.Level, strings.Join(versions, ", ")),
-		"Upgrade "+strings.Join(names, ", ")+" "+how+". See: lanjobs help upgrade")
+		"Upgrade "+strings.Join(names, ", ")+" "+how+". See: "+paste.Command("lanjobs help upgrade"))
 }

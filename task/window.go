@@ -1,6 +1,10 @@
 package task
 
-import "fmt"
+import (
+	"fmt"
+
+	"lanjobs/task/text/paste"
+)
 
 // A version mixes with the two releases before it. These constants name the older of the two. Each release moves them, and a test compares
 // them with testdata/compat/releases.txt.
@@ -19,14 +23,14 @@ func TooOld(level int) bool { return level > 0 && level < OldestLevel }
 // node shows no hint.
 func OldMemberProblem(name, version string) *Problem {
 	detail := fmt.Sprintf("%s gets no work, because it last ran lanjobs %s, and this cluster needs %s or later. Its data is unchanged. "+
-		"Copy the new program to %[1]s, and type there: lanjobs restart", name, version, OldestRelease)
-	return NewProblem(ErrConflict, detail, "For a service: sudo ./lanjobs service install · If the machine is gone: lanjobs node rm "+name)
+		"Copy the new program to %s, and type there: %s", name, version, OldestRelease, name, paste.Command("lanjobs restart"))
+	return NewProblem(ErrConflict, detail, "For a service: "+paste.Command("sudo ./lanjobs service install")+" · If the machine is gone: "+paste.Command("lanjobs node rm %s", name))
 }
 
 // OldClusterProblem returns the error for a cluster whose leader is too old for this version. who is the leader or the cluster.
 func OldClusterProblem(who, version string) *Problem {
 	detail := fmt.Sprintf("%s runs lanjobs %s, and this version works only with %s or later.", who, version, OldestRelease)
 	return NewProblem(ErrConflict, detail,
-		"Upgrade the cluster as a whole. First type on every machine: lanjobs stop · Then on each, with the new program: lanjobs restart · "+
-			"For services: lanjobs help upgrade")
+		"Upgrade the cluster as a whole. First type on every machine: "+paste.Command("lanjobs stop")+" · Then on each, with the new program: "+paste.Command("lanjobs restart")+" · "+
+			"For services: "+paste.Command("lanjobs help upgrade"))
 }

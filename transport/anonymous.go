@@ -42,8 +42,8 @@ func anonymousHandler(s Services, log *slog.Logger) http.Handler {
 			mux.Handle(path, h)
 		}
 	}
-	refuse := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		WriteProblem(w, task.NewProblem(task.ErrNotAllowed, "this request needs a client certificate from this cluster.", loginHint))
+	refuse := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		WriteProblem(w, r, task.NewProblem(task.ErrNotAllowed, "this request needs a client certificate from this cluster.", loginHint))
 	})
 	mux.Handle("/v1/", refuse)
 	if s.Web == nil {
@@ -53,7 +53,7 @@ func anonymousHandler(s Services, log *slog.Logger) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		defer RecoverPanic(log, func() {
-			WriteProblem(w, &task.Problem{Code: "internal", Detail: "internal error in lanjobs; see this machine's log for details"})
+			WriteProblem(w, r, &task.Problem{Code: "internal", Detail: "internal error in lanjobs; see this machine's log for details"})
 		})
 		mux.ServeHTTP(w, r)
 	})

@@ -79,6 +79,10 @@ func (c *APIClient) Open(ctx context.Context, r apitype.Request) (*http.Response
 		return nil, fmt.Errorf("%s %s: %w", method, path, err)
 	}
 	req.Header.Set("Accept", "application/json")
+	req.Header.Set(HeaderMarks, MarksEverywhere)
+	if r.Verbatim {
+		req.Header.Set(HeaderMarks, MarksInErrors)
+	}
 	if r.Range != "" {
 		req.Header.Set("Range", r.Range)
 	}

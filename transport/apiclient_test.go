@@ -46,7 +46,7 @@ func TestAPIOverTheSocket(t *testing.T) {
 		body, _ := io.ReadAll(r.Body)
 		switch r.URL.Path {
 		case "/v1/fail":
-			transport.WriteProblem(w, task.NewProblem(task.ErrConflict, "used.", "take another"))
+			transport.WriteProblem(w, r, task.NewProblem(task.ErrConflict, "used.", "take another"))
 		case "/v1/foreign":
 			http.Error(w, "what?", http.StatusBadGateway)
 		case "/v1/half":

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/crypto/scrypt"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // A backup file is encrypted: it holds the key that signs new members, and the environment of every job.
@@ -80,7 +81,7 @@ func badBackup(why string) error {
 
 func newerBackup(h *BackupHead) error {
 	return task.NewProblem(task.ErrConflict, fmt.Sprintf("the backup was made by lanjobs %s in a format that this version does not know: nothing was changed.", h.Version),
-		"Use that version or a newer one: lanjobs help upgrade")
+		"Use that version or a newer one: "+paste.Command("lanjobs help upgrade"))
 }
 
 // CheckPassphrase refuses a passphrase that is too short.

@@ -77,7 +77,7 @@ func (c *Client) Call(ctx context.Context, to task.NodeID, method Method, reques
 func (c *Client) send(ctx context.Context, to task.NodeID, method Method, body []byte) ([]byte, error) {
 	req := (&http.Request{
 		Method: http.MethodPost, URL: &url.URL{Scheme: "http", Host: string(to), Path: pathCalls + string(method)},
-		Header:        http.Header{"Content-Type": {contentTypeMessage}, "User-Agent": {""}},
+		Header:        http.Header{"Content-Type": {contentTypeMessage}, "User-Agent": {""}, HeaderMarks: {MarksInErrors}},
 		ContentLength: int64(len(body)),
 	}).WithContext(ctx)
 	setGeneration(req.Header, c.Generation)

@@ -219,9 +219,9 @@ func TestClientFailsOverToAnotherMember(t *testing.T) {
 		asked[name]++
 	}
 	lost, good := l.station(t, "lost"), l.station(t, "good")
-	serve(lost, func(w http.ResponseWriter, _ *http.Request) {
+	serve(lost, func(w http.ResponseWriter, r *http.Request) {
 		count("lost")
-		transport.WriteProblem(w, task.NewProblem(task.ErrNoLeader, "no leader is known now", ""))
+		transport.WriteProblem(w, r, task.NewProblem(task.ErrNoLeader, "no leader is known now", ""))
 	})
 	serve(good, func(http.ResponseWriter, *http.Request) { count("good") })
 	foreign := newLAN(t, "garage").station(t, "x")

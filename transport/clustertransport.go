@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/identity"
 )
 
@@ -98,14 +99,14 @@ func (d *clusterTransport) dialOne(ctx context.Context, addr string) (net.Conn, 
 func (d *clusterTransport) unreachableError(tried []AddrError) error {
 	var parts []string
 	foreign := len(tried) > 0
-	hint := "Check that this machine is on the cluster's network. If all members have new addresses, log in again: lanjobs login MACHINE"
+	hint := "Check that this machine is on the cluster's network. If all members have new addresses, log in again: " + paste.Command("lanjobs login MACHINE")
 	for _, t := range tried {
 		foreign = foreign && (errors.Is(t.Err, identity.ErrWrongCluster) || errors.Is(t.Err, identity.ErrWrongIdentity))
 		parts = append(parts, t.Addr+" ("+ShortReason(t.Err)+")")
 	}
 	if foreign {
 		return task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("no machine of cluster %q answers: %s.", d.access.ClusterName, strings.Join(parts, ", ")),
-			fmt.Sprintf("If that cluster was created again: lanjobs logout --cluster %s, then log in again.", d.access.ClusterName))
+			fmt.Sprintf("If that cluster was created again: %s, then log in again.", paste.Command("lanjobs logout --cluster %s", d.access.ClusterName)))
 	}
 	return task.NewProblem(task.ErrNoLeader, fmt.Sprintf("cannot reach %q: %s.", d.access.ClusterName, strings.Join(parts, ", ")),
 		strings.TrimSpace(systemHint(runtime.GOOS, tried)+" "+hint))

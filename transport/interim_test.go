@@ -49,7 +49,7 @@ func newSlowChain(t *testing.T, answer func(context.Context) []byte) *slowChain 
 		defer cancel()
 		var reply transport.APIReply
 		if err := peers.Call(ctx, "b", transport.MethodAPI, &transport.APIRequest{}, &reply); err != nil {
-			transport.WriteProblem(w, err)
+			transport.WriteProblem(w, r, err)
 			return
 		}
 		_, _ = w.Write(reply.Body)

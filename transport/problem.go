@@ -38,11 +38,12 @@ var statuses = []codeStatus{
 }
 
 // WriteProblem answers a request with an error (RFC 9457).
-func WriteProblem(w http.ResponseWriter, err error) {
+func WriteProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p := task.Explain(err)
 	w.Header().Set("Content-Type", contentTypeProblem)
 	w.WriteHeader(StatusOf(p))
-	_ = json.NewEncoder(w).Encode(p)
+	text, _ := json.Marshal(p) // cannot fail for a Problem
+	_, _ = w.Write(append(AsAsked(r, StatusOf(p), text), '\n'))
 }
 
 // ReadProblem reads the error of an answer with status 400 or above. It converts other bodies, for example from an unrelated server, into a

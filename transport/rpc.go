@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/identity"
 )
 
@@ -109,7 +110,7 @@ func (s callServer) checkGeneration(w http.ResponseWriter, from task.NodeID, r *
 	if acrossGenerations(method) {
 		return nil
 	}
-	return task.NewProblem(task.ErrConflict, fmt.Sprintf("the cluster was recovered or restored, and the two machines no longer share the same state (%v)", wrong), "lanjobs help lost-quorum")
+	return task.NewProblem(task.ErrConflict, fmt.Sprintf("the cluster was recovered or restored, and the two machines no longer share the same state (%v)", wrong), paste.Command("lanjobs help lost-quorum"))
 }
 
 // setGeneration writes this node's cluster generation into an HTTP header.

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/identity"
 )
 
@@ -162,13 +163,13 @@ func ClientFrom(ctx context.Context) identity.ClientProof {
 	return identity.ClientProof{}
 }
 
-const loginHint = "Get access: lanjobs login MACHINE, or use a token from lanjobs token create --role operator"
+var loginHint = "Get access: " + paste.Command("lanjobs login MACHINE") + ", or use a token from " + paste.Command("lanjobs token create --role operator")
 
 // clientHandler passes requests of clients on to the API. Nodes are refused: they must use the RPC protocol.
 func clientHandler(api http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != pathHealth && ClientFrom(r.Context()).ID == "" {
-			WriteProblem(w, task.NewProblem(task.ErrNotAllowed, "this request needs the certificate of a client, not that of a machine.", loginHint))
+			WriteProblem(w, r, task.NewProblem(task.ErrNotAllowed, "this request needs the certificate of a client, not that of a machine.", loginHint))
 			return
 		}
 		api.ServeHTTP(w, r)
@@ -182,7 +183,7 @@ func (s callServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header()["Date"] = nil // omit the unused Date header to save time
 	reply, err := s.serve(w, r)
 	if err != nil {
-		WriteProblem(w, err)
+		WriteProblem(w, r, err)
 		return
 	}
 	w.Header().Set("Content-Type", contentTypeMessage)

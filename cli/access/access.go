@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -30,7 +31,7 @@ func clientGroup() *command.Command {
 
 var clients = command.Kind[apitype.ClientView]{All: apitype.ListClients,
 	List: "ClientList", Many: "clients", Name: func(k *apitype.ClientView) string { return k.ID },
-	Head: []string{"ID", "NAME", "ROLE", "SINCE", "LET IN BY"}, Row: clientRow, None: "No clients. To add one: lanjobs token create --role operator"}
+	Head: []string{"ID", "NAME", "ROLE", "SINCE", "LET IN BY"}, Row: clientRow, None: "No clients. To add one: " + paste.Command("lanjobs token create --role operator")}
 
 func clientRow(c *command.Call, k *apitype.ClientView) []any {
 	return []any{k.ID, k.Name, k.Role, c.Screen.Stamp(k.Created), cmp.Or(k.By, "-")}
@@ -82,7 +83,7 @@ func runTokenCreate(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	if v.Name == "" {
-		return &exit.Error{Code: exit.Conflict, Detail: "this machine is not in a cluster yet, so there is nothing to join.", Hint: "Create a cluster: lanjobs init"}
+		return &exit.Error{Code: exit.Conflict, Detail: "this machine is not in a cluster yet, so there is nothing to join.", Hint: "Create a cluster: " + paste.Command("lanjobs init")}
 	}
 	if install {
 		return createInstallToken(ctx, c, v, body)
@@ -96,7 +97,7 @@ func runTokenCreate(ctx context.Context, c *command.Call) error {
 	}
 	lines := t.Join
 	if len(lines) == 0 {
-		lines = []string{fmt.Sprintf("lanjobs %s %s --token %s", verb, v.SelfName, t.Token)}
+		lines = []string{paste.Command("lanjobs %s %s --token %s", verb, v.SelfName, t.Token)}
 	}
 	if err := c.Screen.Show(screen.Answer{Value: t, Names: []string{t.ID}, Head: lines[:1]}); err != nil {
 		return err
@@ -109,12 +110,13 @@ func runTokenCreate(ctx context.Context, c *command.Call) error {
 }
 
 func sayValidity(c *command.Call, t *apitype.TokenView, whom string) {
-	c.Screen.Say("The token is valid for %s and %s. It is shown only once. To revoke it: lanjobs token rm %s", duration.Long(t.LeftSeconds), wording.Count(t.UsesLeft, whom), t.ID)
+	c.Screen.Say("The token is valid for %s and %s. It is shown only once. To revoke it: %s",
+		duration.Long(t.LeftSeconds), wording.Count(t.UsesLeft, whom), paste.Command("lanjobs token rm %s", t.ID))
 }
 
 var tokens = command.Kind[apitype.TokenView]{All: apitype.ListTokens,
 	List: "TokenList", Many: "tokens", Name: func(t *apitype.TokenView) string { return t.ID },
-	Head: []string{"ID", "FOR", "LEFT", "USES", "ROLE", "BY"}, Row: tokenRow, None: "No tokens. Make one: lanjobs token create"}
+	Head: []string{"ID", "FOR", "LEFT", "USES", "ROLE", "BY"}, Row: tokenRow, None: "No tokens. Make one: " + paste.Command("lanjobs token create")}
 
 func tokenRow(_ *command.Call, t *apitype.TokenView) []any {
 	what, role := "machine", "voter"

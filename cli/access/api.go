@@ -57,6 +57,7 @@ func runAPI(ctx context.Context, c *command.Call) error {
 // apiRequest builds the request that the command line describes.
 func apiRequest(ctx context.Context, c *command.Call) (r apitype.Request, err error) {
 	r.Method = http.MethodGet
+	r.Verbatim = true
 	if data := c.Flags.String("data"); data != "" {
 		text := []byte(data)
 		if name, isFile := strings.CutPrefix(data, "@"); isFile {

@@ -15,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/identity"
 )
 
@@ -62,14 +63,14 @@ func runApprove(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	if v.Role != "" {
-		return c.Screen.Done(v, []string{v.Name}, "✓ %s may use the cluster as %s. Undo: lanjobs client rm %s", v.Name, v.Role, v.Name)
+		return c.Screen.Done(v, []string{v.Name}, "✓ %s may use the cluster as %s. Undo: %s", v.Name, v.Role, paste.Command("lanjobs client rm %s", v.Name))
 	}
 	in, err := awaitAdmitted(ctx, c, v.Node)
 	switch {
 	case err != nil:
 		return err
 	case in == nil:
-		return c.Screen.Done(v, []string{v.Name}, "✓ %s was approved, but has not joined yet. Check it: lanjobs node ls", v.Name)
+		return c.Screen.Done(v, []string{v.Name}, "✓ %s was approved, but has not joined yet. Check it: %s", v.Name, paste.Command("lanjobs node ls"))
 	}
 	return c.Screen.Done(in, []string{v.Name}, "✓ %s is in.", v.Name)
 }
@@ -78,7 +79,7 @@ func runApprove(ctx context.Context, c *command.Call) error {
 // role, such as admin, or the reverse.
 func decide(c *command.Call, v *apitype.PairingView, code identity.PairCode, role string) (apitype.PairDecision, error) {
 	forPerson := slices.Contains(roles, role)
-	again := fmt.Sprintf("The code is still valid: lanjobs approve %s", code)
+	again := fmt.Sprintf("The code is still valid: %s", paste.Command("lanjobs approve %s", code))
 	switch {
 	case v.Role == "" && forPerson:
 		return apitype.PairDecision{}, c.Usage("%s is a machine that wants to join: --role %s is for people; use worker or voter. %s", v.Name, role, again)
@@ -122,9 +123,9 @@ func listWaiting(ctx context.Context, c *command.Call) error {
 	for _, v := range l.Items {
 		a.Add(v.Name, v.Name, wants(&v), v.OS+"/"+v.Arch, v.Version, v.Address, duration.Long(v.AskedSeconds)+" ago")
 	}
-	a.Foot = []string{"Each of these machines shows a code. To approve one: lanjobs approve CODE"}
+	a.Foot = []string{"Each of these machines shows a code. To approve one: " + paste.Command("lanjobs approve CODE")}
 	if len(l.Items) == 0 {
-		a.Foot = []string{"No machine is waiting for approval. On the new machine, run: lanjobs join MACHINE, or lanjobs login MACHINE"}
+		a.Foot = []string{"No machine is waiting for approval. On the new machine, run: " + paste.Command("lanjobs join MACHINE") + ", or " + paste.Command("lanjobs login MACHINE")}
 	}
 	return c.Screen.Show(a)
 }

@@ -10,6 +10,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/host"
 	"lanjobs/cli/screen"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/plaintext"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
@@ -35,7 +36,7 @@ func ShowCode(c *command.Call, peer, todo string) func(code string, left time.Du
 			found = true
 		}
 		// Show the code even with -q, because the approval needs it.
-		fmt.Fprintf(c.Screen.Stderr, "    lanjobs approve %s\n", code)
+		c.Screen.Warn("    %s", paste.Command("lanjobs approve %s", code))
 		c.Screen.Say("The code works once, within %d minutes. Waiting for approval… (Ctrl-C cancels; nothing has changed yet)", int(left.Round(time.Minute).Minutes()))
 	}
 }
@@ -90,12 +91,12 @@ func ReadToken(ctx context.Context, c *command.Call) (string, error) {
 			return "", c.Usage("%v", err)
 		}
 		if token, err = plaintext.Decode(data); err != nil {
-			return "", c.Usage("%s is not a token file: %v. On a member: lanjobs token create", file, err)
+			return "", c.Usage("%s is not a token file: %v. On a member: %s", file, err, paste.Command("lanjobs token create"))
 		}
 	}
 	token = strings.TrimSpace(token)
 	if token == "" && (file != "" || c.Flags.IsSet("token")) {
-		return "", c.Usage("the token is empty. On a member: lanjobs token create")
+		return "", c.Usage("the token is empty. On a member: %s", paste.Command("lanjobs token create"))
 	}
 	return token, nil
 }

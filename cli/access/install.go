@@ -8,6 +8,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/cli/upgrade"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // installToken is the output of lanjobs token create --install.
@@ -49,10 +50,10 @@ func createInstallToken(ctx context.Context, c *command.Call, cluster *apitype.C
 	}
 	more := ""
 	if len(c.Args) == 0 {
-		more = " For other systems: make dist && lanjobs token create --install dist/"
+		more = " For other systems: " + paste.Command("make dist && lanjobs token create --install dist/")
 	}
 	c.Screen.Say("\n%s has lanjobs for %s, and must be awake.%s", t.Install.Member, strings.Join(t.Install.Systems, ", "), more)
-	c.Screen.Say("Flags of lanjobs join, such as --node-name NAME, go at the end of a line.")
+	c.Screen.Say("Flags of %s, such as --node-name NAME, go at the end of a line.", paste.Command("lanjobs join"))
 	sayValidity(c, &t.TokenView, "machine")
 	return nil
 }

@@ -24,6 +24,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/clip"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -37,7 +38,7 @@ func loginCommand() *command.Command {
 		Name: "login", Operands: "[PEER]", Max: 1, Short: "use a cluster from a machine that is not a member",
 		Takes: command.TakesNode | command.TakesOutput,
 		Long: `PEER is any member: a host name or an address, with :PORT if it is not the usual one. The command shows a code, which somebody types
-on a member: lanjobs approve CODE. With a token of "lanjobs token create --role operator" no code is needed. Viewers can read. Operators
+on a member: "lanjobs approve CODE". With a token of "lanjobs token create --role operator" no code is needed. Viewers can read. Operators
 can also submit and change jobs, schedules and queues, and drain machines. Admins can do everything. If no node runs on this machine,
 commands then use that cluster. Without PEER it lists your logins. The owner of the local node, or root, can give another user of this
 machine a login with --grant.`,
@@ -64,7 +65,7 @@ func runLogin(ctx context.Context, c *command.Call) error {
 	role := c.Flags.String("role")
 	if len(c.Args) == 0 {
 		if c.Flags.String("grant") != "" {
-			return c.Usage("PEER is missing: lanjobs login localhost --grant %s", c.Flags.String("grant"))
+			return c.Usage("PEER is missing: %s", paste.Command("lanjobs login localhost --grant %s", c.Flags.String("grant")))
 		}
 		return listLogins(c)
 	}
@@ -142,7 +143,7 @@ func saveLogin(ctx context.Context, c *command.Call, a *identity.Access) error {
 	if cluster, exists := client.NodeIn(c.Reach.DataDir()); exists {
 		c.Screen.Say("This machine has its own node, in %s, and commands use that node while it runs. To use this login instead: --cluster %s", client.ClusterName(cluster), name)
 	} else {
-		c.Screen.Say("Show the cluster: lanjobs status      Log out: lanjobs logout")
+		c.Screen.Say("Show the cluster: %s      Log out: %s", paste.Command("lanjobs status"), paste.Command("lanjobs logout"))
 	}
 	return nil
 }
@@ -169,7 +170,7 @@ func listLogins(c *command.Call) error {
 		views = append(views, v)
 		a.Add(name, name, v.Cluster, v.As, v.Role, v.Client, v.Addrs[0])
 	}
-	a.Empty = "No logins. To get one: lanjobs login MACHINE"
+	a.Empty = "No logins. To get one: " + paste.Command("lanjobs login MACHINE")
 	a.Value = screen.List("LoginList", 0, views)
 	return c.Screen.Show(a)
 }
@@ -187,7 +188,7 @@ func runLogout(ctx context.Context, c *command.Call) error {
 		if c.Reach.Cluster != "" {
 			what = fmt.Sprintf("you have no login called %q.", c.Reach.Cluster)
 		}
-		return &exit.Error{Code: exit.NotFound, Detail: what, Hint: "Your logins: lanjobs login"}
+		return &exit.Error{Code: exit.NotFound, Detail: what, Hint: "Your logins: " + paste.Command("lanjobs login")}
 	}
 	told := revokeLogin(ctx, c, login.Access)
 	if err := c.Reach.Logins().Forget(filepath.Base(login.Folder)); err != nil {
@@ -196,7 +197,8 @@ func runLogout(ctx context.Context, c *command.Call) error {
 	c.Reach.Forget()
 	if told != nil {
 		c.Screen.Say("lanjobs: the cluster could not be informed (%v).", task.Explain(told).Detail)
-		c.Screen.Say("%sThe key is deleted here; to end the access there too, an admin types: lanjobs client rm %s", exit.Indent, login.Access.ID)
+		c.Screen.Say("%sThe key is deleted here; to end the access there too, an admin types: %s",
+			exit.Indent, paste.Command("lanjobs client rm %s", login.Access.ID))
 	}
 	return c.Screen.Done(nil, nil, "logged out of \"%s\"", login.Access.ClusterName)
 }
@@ -224,14 +226,14 @@ const grantTTL = 60
 // grantLogin creates a login for another user of this machine. Only the owner of the local node may do this.
 func grantLogin(ctx context.Context, c *command.Call, peer, name, role string) error {
 	if c.Machine.GOOS == "windows" {
-		return c.Usage("--grant is not supported on Windows. As that user: lanjobs login localhost --token-file -")
+		return c.Usage("--grant is not supported on Windows. As that user: %s", paste.Command("lanjobs login localhost --token-file -"))
 	}
 	if c.Flags.String("token") != "" || c.Flags.String("token-file") != "" {
 		return c.Usage("--grant needs no token: leave out --token and --token-file.")
 	}
 	host, _, _ := net.SplitHostPort(peer)
 	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-		return c.Usage("--grant works only with the node on this machine: lanjobs login localhost --grant %s", name)
+		return c.Usage("--grant works only with the node on this machine: %s", paste.Command("lanjobs login localhost --grant %s", name))
 	}
 	who, err := user.Lookup(name)
 	if err != nil {
@@ -251,7 +253,7 @@ func grantLogin(ctx context.Context, c *command.Call, peer, name, role string) e
 	}
 	if v.Name == "" {
 		return &exit.Error{Code: exit.Conflict, Detail: "the local node is not in a cluster yet, and has no port that others could use.",
-			Hint: "Create a cluster: lanjobs init --listen 127.0.0.1    (then it is open to this machine only)"}
+			Hint: "Create a cluster: " + paste.Command("lanjobs init --listen 127.0.0.1") + "    (then it is open to this machine only)"}
 	}
 	t, err := c.API.Write(ctx, apitype.CreateToken.With(apitype.TokenBody{Role: role, TTLSeconds: grantTTL, Uses: 1}))
 	if err != nil {
@@ -266,7 +268,8 @@ func grantLogin(ctx context.Context, c *command.Call, peer, name, role string) e
 		_, _ = c.API.Write(ctx, apitype.RemoveClient.At(a.ID)) // revoke the new login, because its private key could not be saved
 		e := &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the login cannot be saved in %s: %v.", who.HomeDir, err), Cause: err}
 		if errors.Is(err, fs.ErrPermission) {
-			e.Code, e.Hint = exit.NotAllowed, fmt.Sprintf("Only root may save a login for another user: sudo lanjobs login localhost --grant %s", name)
+			e.Code, e.Hint = exit.NotAllowed, fmt.Sprintf("Only root may save a login for another user: %s",
+				paste.Command("sudo lanjobs login localhost --grant %s", name))
 		}
 		return e
 	}

@@ -14,6 +14,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/node/local"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -69,8 +70,9 @@ func writePEM(ctx context.Context, c *command.Call, a *identity.Access, dir stri
 			return fmt.Errorf("save the login: %w", err)
 		}
 	}
-	c.Screen.Say("✓ logged in to %q as %s, %s. The key is in %s. To end this access: lanjobs client rm %s", a.ClusterName, a.Name, a.Role, dir, a.ID)
-	text := fmt.Sprintf("curl -K %s %s", shellQuote(c.Machine.GOOS, curlrc), &url.URL{Scheme: "https", Host: addressForCurl(ctx, c, a), Path: apitype.ListJobs.Path})
+	c.Screen.Say("✓ logged in to %q as %s, %s. The key is in %s. To end this access: %s",
+		a.ClusterName, a.Name, a.Role, dir, paste.Command("lanjobs client rm %s", a.ID))
+	text := paste.Command("curl -K %s %s", curlrc, &url.URL{Scheme: "https", Host: addressForCurl(ctx, c, a), Path: apitype.ListJobs.Path})
 	if a.Role == "viewer" {
 		c.Screen.Say("To use the HTTP API (docs/guides/http-api.md): %s", text)
 		c.Screen.Say("For metrics, put this into prometheus.yml. The user that Prometheus runs as must be able to read the files.")
@@ -144,16 +146,4 @@ func curlQuote(value string) string {
 func curlCertPath(path string) string {
 	volume := filepath.VolumeName(path)
 	return volume + strings.NewReplacer(`\`, `\\`, ":", `\:`).Replace(path[len(volume):])
-}
-
-// shellQuote quotes a path for a command that the user will copy.
-func shellQuote(goos, path string) string {
-	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./:"
-	switch {
-	case strings.Trim(path, plain) == "":
-		return path
-	case goos == "windows":
-		return `"` + path + `"`
-	}
-	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 }

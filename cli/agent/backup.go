@@ -17,6 +17,7 @@ import (
 	"lanjobs/node/recovery"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
@@ -38,7 +39,7 @@ log. Any voter or stand-by can make one while the cluster keeps working. In a sc
 			Run: runBackupRestore,
 			Long: `Use this if no machine of the cluster is left. This machine becomes the only voter of the same cluster, in a new generation.
 Former members rejoin by themselves unless they still have a leader. Do not restore while the cluster works: it would stop as
-soon as it meets the restored one. To test a backup: lanjobs backup show FILE --check. See lanjobs help lost-quorum
+soon as it meets the restored one. To test a backup: "lanjobs backup show FILE --check". See "lanjobs help lost-quorum".
 
 A backup does not know who was removed after it was made. So its tokens become invalid, and clients must log in again unless you
 give --keep-clients. Exclude removed machines with --without. The command lists the machines and asks a person first.`,
@@ -78,7 +79,7 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 	}
 	if _, err := c.Host.Nodes.CheckBackup(plain); errors.Is(err, task.ErrInvalid) { // a node of an earlier version may send a part of its state
 		return &exit.Error{Code: exit.Conflict, Detail: "the node sent a backup that cannot be restored: " + task.Explain(err).Detail + " Nothing was written.",
-			Hint: "Make the backup on another machine, or when lanjobs status shows a leader.", Cause: err}
+			Hint: "Make the backup on another machine, or when " + paste.Command("lanjobs status") + " shows a leader.", Cause: err}
 	}
 	if out == "" {
 		out = fmt.Sprintf("%s-%s.backup", head.Cluster, head.Created.Format("20060102-150405"))
@@ -108,7 +109,7 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 	if text := phrase.surprise(); text != "" {
 		c.Screen.Say("%s", text)
 	}
-	c.Screen.Say("Keep the passphrase: without it the backup cannot be opened. Test it: lanjobs backup show %s --check", out)
+	c.Screen.Say("Keep the passphrase: without it the backup cannot be opened. Test it: %s", paste.Command("lanjobs backup show %s --check", out))
 	return nil
 }
 
@@ -253,16 +254,19 @@ func reportRestored(c *command.Call, v *transport.RestoreView) error {
 	if len(v.Machines) > 0 {
 		how := "They rejoin by themselves unless they still have a leader."
 		if task.RetiredLevel(v.Level) {
-			how = "On each of the others, with this version: lanjobs stop, and then lanjobs join " + v.Node + " --replace."
+			how = "On each of the others, with this version: " + paste.Command("lanjobs stop") + ", and then " + paste.Command("lanjobs join %s --replace", v.Node)
 		}
-		fmt.Fprintf(&more, "\nMachines in the backup: %s. %s To add a machine: lanjobs token create.", strings.Join(v.Machines, ", "), how)
-		more.WriteString("\nIf you removed a machine after the backup was made, remove it again now: lanjobs node rm NAME")
+		fmt.Fprintf(&more, "\nMachines in the backup: %s. %s To add a machine: %s",
+			strings.Join(v.Machines, ", "), how, paste.Command("lanjobs token create"))
+		more.WriteString("\nIf you removed a machine after the backup was made, remove it again now: " + paste.Command("lanjobs node rm NAME"))
 	}
 	if len(v.Clients) > 0 {
-		fmt.Fprintf(&more, "\nClients that keep their access: %s. If you removed a client after the backup was made, remove it again now: lanjobs client rm NAME", strings.Join(v.Clients, ", "))
+		fmt.Fprintf(&more, "\nClients that keep their access: %s. If you removed a client after the backup was made, remove it again now: %s",
+			strings.Join(v.Clients, ", "), paste.Command("lanjobs client rm NAME"))
 	}
 	if len(v.Withdrawn) > 0 {
-		fmt.Fprintf(&more, "\nAccess revoked: %s. A client can return with lanjobs login, a machine with lanjobs join MACHINE --replace.", strings.Join(v.Withdrawn, ", "))
+		fmt.Fprintf(&more, "\nAccess revoked: %s. A client can return with %s, a machine with %s",
+			strings.Join(v.Withdrawn, ", "), paste.Command("lanjobs login"), paste.Command("lanjobs join MACHINE --replace"))
 	}
 	return c.Screen.Done(v, []string{v.Cluster}, "✓ \"%s\" is restored on %s from the backup of %s (generation %d, %s).  CA SHA256 %s%s", v.Cluster, v.Node,
 		v.Created.Local().Format("2006-01-02 15:04:05"), v.NewGeneration, wording.Count(v.Jobs, "unfinished job"), v.Fingerprint, more.String())
@@ -278,5 +282,5 @@ func checkStopped(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	return &exit.Error{Code: exit.Conflict, Detail: "a node is already running with the data folder " + c.Reach.DataDir() + ": nothing was changed.",
-		Hint: "Remove it from its cluster (lanjobs leave --force), stop it (lanjobs stop), or use another folder (--data-dir)"}
+		Hint: "Remove it from its cluster (" + paste.Command("lanjobs leave --force") + "), stop it (" + paste.Command("lanjobs stop") + "), or use another folder (--data-dir)"}
 }

@@ -12,6 +12,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/task"
 	"lanjobs/task/system/power"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/validate"
 	"lanjobs/transport/identity"
 )
@@ -94,7 +95,7 @@ func checkGPUs(c *command.Call) error {
 	err := choice.Validate()
 	if err == nil && choice != "" && choice != gpus.Auto && c.Command.Name != "serve" {
 		if found := gpus.Find(context.Background(), gpus.ThisSystem(), choice, c.Clock).Found(); found.Slow {
-			c.Screen.Say("lanjobs: note: nvidia-smi is slow, so --gpus %s was not checked. In a minute, see: lanjobs doctor", choice)
+			c.Screen.Say("lanjobs: note: nvidia-smi is slow, so --gpus %s was not checked. In a minute, see: %s", choice, paste.Command("lanjobs doctor"))
 		} else {
 			err = found.CheckChoice()
 		}

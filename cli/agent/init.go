@@ -16,6 +16,7 @@ import (
 	"lanjobs/cli/host"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -26,7 +27,7 @@ func initCommand() *command.Command {
 		Name: "init", Operands: "[NAME]", Max: 1, Short: "create a cluster with this machine", Takes: command.TakesNode | command.TakesOutput,
 		Long: `NAME is the name of the cluster, "` + defaultCluster + `" if none is given.
 Makes the cluster's certificate authority and opens one port, TCP and UDP. A node that runs "this machine only" keeps
-its jobs. From now on machines may ask to join, and are admitted when you enter the code that they show: lanjobs approve CODE`,
+its jobs. From now on machines may ask to join, and are admitted when you enter the code that they show: "lanjobs approve CODE"`,
 		Flags: append([]command.Flag{
 			{Name: "name", Usage: "`NAME` of the cluster (the same as lanjobs init NAME)"},
 			nameFlag,
@@ -58,7 +59,7 @@ func runInit(ctx context.Context, c *command.Call) error {
 	switch {
 	case err == nil && v.Name != "":
 		return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("this machine is a member of %q already.", v.Name),
-			Hint: "To see the cluster: lanjobs status   To leave it: lanjobs leave"}
+			Hint: "To see the cluster: " + paste.Command("lanjobs status") + "   To leave it: " + paste.Command("lanjobs leave")}
 	case err == nil:
 		return initRunning(ctx, c, name, cfg.Listen)
 	case !errors.Is(err, transport.ErrNoNode):
@@ -87,7 +88,7 @@ func initRunning(ctx context.Context, c *command.Call, name, listen string) erro
 		return c.Usage("--node-name cannot be used, because the running node already has a name.")
 	}
 	if args := append(forward(c, slotsFlag), forward(c, ruleFlags...)...); len(args) > 0 {
-		return c.Usage("the node is already running, and %s can only be set when it starts, as in lanjobs restart %s.", args[0], strings.Join(args, " "))
+		return c.Usage("the node is already running, and %s can only be set when it starts, as in: %s", args[0], paste.Command("lanjobs restart %s", args))
 	}
 	view, err := c.API.Write(ctx, apitype.InitCluster.With(apitype.InitBody{Cluster: name, Listen: listen}))
 	if err != nil {
@@ -108,8 +109,9 @@ func initRunning(ctx context.Context, c *command.Call, name, listen string) erro
 
 func reportCluster(c *command.Call, v *apitype.InitView, listen string) error {
 	return c.Screen.Done(v, []string{v.Cluster}, `Cluster "%s" is ready on %s (TCP and UDP port %s).  CA SHA256 %s
-To add a machine that lacks lanjobs: lanjobs token create --install
-On one that has it: lanjobs join %s`, v.Cluster, v.Node, host.PortOf(listen), v.Fingerprint, joinWord(v))
+To add a machine that lacks lanjobs: %s
+On one that has it: %s`, v.Cluster, v.Node, host.PortOf(listen), v.Fingerprint,
+		paste.Command("lanjobs token create --install"), paste.Command("lanjobs join %s", joinWord(v)))
 }
 
 // joinWord returns the operand for `lanjobs join` on the next machine: this machine's address, or else its node name.

@@ -19,6 +19,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
@@ -31,7 +32,7 @@ func joinCommand() *command.Command {
 		Takes: command.TakesNode | command.TakesOutput | command.TakesYes,
 		Long: `The first machine creates the cluster, with: lanjobs init
 PEER is the name or address of any member, with :PORT if it is not the default. Without PEER, join searches the local network.
-This machine shows a code, which somebody types on a member: lanjobs approve CODE. A token from "lanjobs token create" needs no
+This machine shows a code, which somebody types on a member: "lanjobs approve CODE". A token from "lanjobs token create" needs no
 approval. Other users can see --token in the list of processes, so prefer --token-file. With -o json, the code is printed first,
 as a separate PairingCode object.`,
 		Flags: append([]command.Flag{
@@ -158,7 +159,7 @@ func checkOldNode(ctx context.Context, c *command.Call, peer string) (leaveOld f
 			return nil, alreadyUsed(cluster, 0, peer)
 		}
 		return nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("this machine already has a stopped node, with its data in %s.", c.Reach.DataDir()),
-			Hint: fmt.Sprintf("start it: lanjobs restart · or move its data aside: lanjobs join %s --replace", peer)}
+			Hint: fmt.Sprintf("start it: %s · or move its data aside: %s", paste.Command("lanjobs restart"), paste.Command("lanjobs join %s --replace", peer))}
 	}
 	if err != nil {
 		return nil, err
@@ -181,17 +182,18 @@ func alreadyUsed(cluster string, todo int, peer string) error {
 	}
 	if cluster == "" {
 		e.Detail = "the local node is still in use" + jobs + "."
-		e.Hint = "wait until its jobs end (see lanjobs ls) · or move its data aside: lanjobs join " + peer + " --replace"
+		e.Hint = "wait until its jobs end (see " + paste.Command("lanjobs ls") + ") · or move its data aside: " + paste.Command("lanjobs join %s --replace", peer)
 		return e
 	}
-	e.Detail = fmt.Sprintf("this machine belongs to %q%s. Run lanjobs leave first, or move its data aside: lanjobs join %s --replace", cluster, jobs, peer)
+	e.Detail = fmt.Sprintf("this machine belongs to %q%s. Run %s first, or move its data aside: %s",
+		cluster, jobs, paste.Command("lanjobs leave"), paste.Command("lanjobs join %s --replace", peer))
 	return e
 }
 
 // awaitMember waits until the cluster reports this machine as ready.
 func awaitMember(ctx context.Context, c *command.Call) (v *apitype.ClusterView, err error) {
 	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine was admitted, but is not ready after %s.", joinTimeout),
-		Hint: "The node keeps trying. See: lanjobs status"}
+		Hint: "The node keeps trying. See: " + paste.Command("lanjobs status")}
 	err = poll(ctx, c, joinTimeout, late, func(cl *client.Client) (bool, error) {
 		var err error
 		if v, err = cl.Read(ctx, apitype.GetStatus); err != nil {
@@ -293,13 +295,13 @@ func findPeer(ctx context.Context, c *command.Call, cfg local.Config, token stri
 	return chooseCluster(ctx, c, found)
 }
 
-var noMemberHint = "Name a member: lanjobs join MACHINE. It may be in another network, or a firewall blocks UDP port " + host.DefaultPort + "."
+var noMemberHint = "Name a member: " + paste.Command("lanjobs join MACHINE") + " · It may be in another network, or a firewall blocks UDP port " + host.DefaultPort + "."
 
 // chooseCluster asks whether to join the only cluster that was found. If there are several, it lists them.
 func chooseCluster(ctx context.Context, c *command.Call, found []discovery.Found) (string, error) {
 	if len(found) == 0 {
 		return "", &exit.Error{Code: exit.Unreachable, Hint: noMemberHint,
-			Detail: "no cluster answers on the local network. If you have none yet, first type \"lanjobs init\" on one machine."}
+			Detail: `no cluster answers on the local network. If you have none yet, first type "` + paste.Command("lanjobs init") + `" on one machine.`}
 	}
 	several := found[0].CA != found[len(found)-1].CA // found is sorted by cluster, so comparing its ends is enough
 	undecided := several || !c.Opt.Yes && !c.MayAsk()
@@ -309,7 +311,7 @@ func chooseCluster(ctx context.Context, c *command.Call, found []discovery.Found
 		}
 	}
 	if undecided {
-		return "", c.Usage("name a member of the cluster to join, for example: lanjobs join %s", found[0].Addr)
+		return "", c.Usage("name a member of the cluster to join, for example: %s", paste.Command("lanjobs join %s", found[0].Addr))
 	}
 	return found[0].Addr, c.Confirm(ctx, fmt.Sprintf("Join cluster %q through its member %s (%s)?", found[0].Cluster, found[0].Node, found[0].Addr))
 }

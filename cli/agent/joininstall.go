@@ -19,6 +19,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/power"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/identity"
 )
 
@@ -55,7 +56,7 @@ func joinAndInstall(ctx context.Context, c *command.Call, cfg local.Config, toke
 	}
 	if err := useStaged(c, staged, target); err != nil {
 		return &exit.Error{Code: exit.Bad, Cause: err, Detail: fmt.Sprintf("this machine has joined %q, but its program is not in place: %v.", cluster, err),
-			Hint: "Fix that, and get a new one-line installer: lanjobs token create --install"}
+			Hint: "Fix that, and get a new one-line installer: " + paste.Command("lanjobs token create --install")}
 	}
 	if err := startQuietly(c, func() error { return startNode(ctx, c, cfg, func() error { return nil }) }); err != nil {
 		return err
@@ -106,7 +107,7 @@ func finishInstall(ctx context.Context, c *command.Call, target string) error {
 	}
 	if state := client.Self(v).State; !led || state == "" || state == apitype.NodeLeft {
 		return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("this machine has joined %q before, but cannot reach it.", v.Name),
-			Hint: "See why: lanjobs status   If it was removed, join as a new member: add --replace"}
+			Hint: "See why: " + paste.Command("lanjobs status") + "   If it was removed, join as a new member: add --replace"}
 	}
 	if err := c.Screen.Done(v, []string{v.Name}, "✓ this machine is a member of %q already, as %s. The token was not used, and no setting was changed.", v.Name, v.SelfName); err != nil {
 		return err
@@ -246,7 +247,7 @@ func serviceAdvice(ctx context.Context, c *command.Call) string {
 	case hasManager(ctx, c, false):
 		return "type" + line("sudo "+program+" service install")
 	default:
-		return "add this line with crontab -e, or let your init system run the command" + line("@reboot "+program+" restart")
+		return "add this line with " + paste.Command("crontab -e") + ", or let your init system run the command" + line("@reboot "+program+" restart")
 	}
 }
 
@@ -255,7 +256,7 @@ func typedProgram(c *command.Call) string {
 	if c.Machine.GOOS == "windows" {
 		return "& " + quotedForPowerShell(c.Host.Exe)
 	}
-	return client.ShellWord(c.Host.Exe)
+	return paste.Quote(c.Host.Exe)
 }
 
 func quotedForPowerShell(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }

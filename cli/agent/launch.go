@@ -19,6 +19,7 @@ import (
 	"lanjobs/node/host"
 	"lanjobs/node/local"
 	"lanjobs/node/upgrade"
+	"lanjobs/task/text/paste"
 )
 
 // Launch does what lanjobs serve does, with the program that an upgrade has left in a data folder. It passes args on unread, because that
@@ -67,7 +68,7 @@ const lockWait = 5 * time.Second
 func launch(ctx context.Context, c *command.Call, dataDir string, args []string) error {
 	folder, log := upgrade.FolderIn(dataDir), boundLog(c.Screen.Stderr, dataDir)
 	var unlock func()
-	taken := &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("another lanjobs already runs the node in %s.", dataDir), Hint: "See: lanjobs status"}
+	taken := &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("another lanjobs already runs the node in %s.", dataDir), Hint: "See: " + paste.Command("lanjobs status")}
 	err := client.Poll(ctx, c.Clock, lockWait/100, lockWait, taken, func() (free bool, err error) {
 		unlock, free, err = system.LockFile(folder.LockPath())
 		return free, err

@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -118,7 +119,7 @@ func recoverAnswer(v *apitype.RecoverView) screen.Answer {
 func awaitRecovered(ctx context.Context, c *command.Call, was *apitype.RecoverView) error {
 	v, now := &apitype.ClusterView{}, &apitype.RecoverView{}
 	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("this machine did not become the leader within %s.", recoverTimeout),
-		Hint: "lanjobs status shows its state; its log: " + host.LogName}
+		Hint: paste.Command("lanjobs status") + " shows its state; its log: " + host.LogName}
 	err := poll(ctx, c, recoverTimeout, late, func(cl *client.Client) (bool, error) {
 		v = cl.Status(ctx)
 		if v == nil {
@@ -141,6 +142,7 @@ func awaitRecovered(ctx context.Context, c *command.Call, was *apitype.RecoverVi
 	if err := c.Screen.Done(now, []string{now.Cluster}, "✓ %q is recovered on %s (generation %d)", now.Cluster, v.SelfName, now.Generation); err != nil {
 		return err
 	}
-	c.Screen.Say("Surviving machines rejoin automatically. Remove lost ones: lanjobs node rm NAME. Add new ones: lanjobs token create")
+	c.Screen.Say("Surviving machines rejoin automatically. Remove lost ones: %s · Add new ones: %s",
+		paste.Command("lanjobs node rm NAME"), paste.Command("lanjobs token create"))
 	return nil
 }

@@ -20,6 +20,7 @@ import (
 	"lanjobs/node/upgrade"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/identity"
 )
 
@@ -125,17 +126,19 @@ func warnRoot(c *command.Call, r local.Rules) {
 	if c.Machine.GOOS == "windows" || !c.Machine.Root() || r.RunAs != nil {
 		return
 	}
-	again := strings.Join(append([]string{c.Path}, c.Args...), " ")
+	again := paste.Words(append(strings.Fields(c.Path), c.Args...)...)
 	c.Screen.Say("lanjobs: you are root, so this node runs as root, and so do the tasks that others in the cluster submit.")
 	if user := c.Machine.Getenv("SUDO_USER"); user != "" && user != "root" {
-		c.Screen.Say("%sTo run tasks as %s, undo this (Ctrl-C now, or sudo lanjobs leave later). Then run without sudo: %s", exit.Indent, user, again)
+		c.Screen.Say("%sTo run tasks as %s, undo this (Ctrl-C now, or %s later). Then run without sudo: %s",
+			exit.Indent, user, paste.Command("sudo lanjobs leave"), again)
 		return
 	}
-	c.Screen.Say("%sTo run tasks as another user, undo this (Ctrl-C now, or lanjobs leave later). Then run: %s --run-as USER --data-dir /var/lib/lanjobs", exit.Indent, again)
+	c.Screen.Say("%sTo run tasks as another user, undo this (Ctrl-C now, or %s later). Then run: %s",
+		exit.Indent, paste.Command("lanjobs leave"), paste.Command("%s --run-as USER --data-dir /var/lib/lanjobs", paste.Raw(again)))
 }
 
 func newLogger(c *command.Call, to io.Writer) *slog.Logger {
-	o := &slog.HandlerOptions{}
+	o := &slog.HandlerOptions{ReplaceAttr: paste.PlainAttr}
 	if c.Flags.Bool("debug") {
 		o.Level = slog.LevelDebug
 	}

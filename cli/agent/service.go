@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/service"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // serviceSettings returns the flags that service install passes on to lanjobs serve. They have no environment variables, because a service
@@ -70,7 +71,7 @@ func installedService(ctx context.Context, c *command.Call) (service.Manager, se
 
 func noManager(err error) error {
 	return &exit.Error{Code: exit.NotFound, Detail: err.Error() + ".",
-		Hint: `Make your init system run: lanjobs serve   Until the next reboot, lanjobs submit, init and join also start a node in the background`}
+		Hint: "Make your init system run: " + paste.Command("lanjobs serve") + "   Until the next reboot, " + paste.Command("lanjobs submit") + ", init and join also start a node in the background"}
 }
 
 func needRoot(c *command.Call, user bool) error {
@@ -78,7 +79,7 @@ func needRoot(c *command.Call, user bool) error {
 		return nil
 	}
 	e := &exit.Error{Code: exit.NotAllowed, Detail: "only root may install a service for the whole machine."}
-	e.Hint = "sudo " + c.Path + "   or for you alone, without root: " + c.Path + " --user"
+	e.Hint = paste.Line("sudo "+c.Path) + "   or for you alone, without root: " + paste.Line(c.Path+" --user")
 	if c.Machine.GOOS == "windows" {
 		e.Detail, e.Hint = "only an administrator may manage services.", "Open a terminal with “Run as administrator”, then: "+c.Path
 	}
@@ -100,9 +101,9 @@ func changeableService(ctx context.Context, c *command.Call) (service.Manager, s
 
 func howToInstall(st service.State) string {
 	if st.Manager == "windows" {
-		return "As administrator: lanjobs service install"
+		return "As administrator: " + paste.Command("lanjobs service install")
 	}
-	return "sudo lanjobs service install   or for you alone: lanjobs service install --user"
+	return paste.Command("sudo lanjobs service install") + "   or for you alone: " + paste.Command("lanjobs service install --user")
 }
 
 func runServiceStart(ctx context.Context, c *command.Call) error {
@@ -136,7 +137,7 @@ func runServiceStop(ctx context.Context, c *command.Call) error {
 	if err := m.Stop(ctx); err != nil {
 		return err
 	}
-	return doneService(ctx, c, m, "the service is stopped. It starts again at the next boot, or with: lanjobs service start")
+	return doneService(ctx, c, m, "the service is stopped. It starts again at the next boot, or with: %s", paste.Command("lanjobs service start"))
 }
 
 // dismissService tells the node of a service that it will stay off. launchd and Windows stop a service in the same way for a restart.
@@ -176,7 +177,8 @@ func runServiceUninstall(ctx context.Context, c *command.Call) error {
 	if c.Machine.GOOS == "windows" {
 		closeFirewall(ctx)
 	}
-	return doneService(ctx, c, m, "the service is removed. The data stays in %s, the program in %s. To start the node by hand: lanjobs restart", st.DataDir, st.Exe)
+	return doneService(ctx, c, m, "the service is removed. The data stays in %s, the program in %s. To start the node by hand: %s",
+		st.DataDir, st.Exe, paste.Command("lanjobs restart"))
 }
 
 func foreignUnit(st service.State) error {
@@ -248,11 +250,11 @@ func serviceAnswer(v *ServiceView) screen.Answer {
 	if v.Node != nil {
 		a.Fact("node", fmt.Sprintf("%s, lanjobs %s, process %d", v.Name, v.Node.Version, v.Node.PID))
 		if !v.Node.Service {
-			a.Foot = append(a.Foot, "The running node was started by hand. To run it as the service: lanjobs service start")
+			a.Foot = append(a.Foot, "The running node was started by hand. To run it as the service: "+paste.Command("lanjobs service start"))
 		}
 	}
 	if !v.AtBoot {
-		a.Foot = append(a.Foot, "The node does not start at boot. To change that: lanjobs service install")
+		a.Foot = append(a.Foot, "The node does not start at boot. To change that: "+paste.Command("lanjobs service install"))
 	}
 	if !v.Ours {
 		a.Foot = append(a.Foot, "This service was not installed by lanjobs.")
@@ -267,9 +269,9 @@ func serviceNotAnswering(st service.State, err error) error {
 	}
 	hint := "Its log: " + filepath.Join(st.DataDir, host.LogName)
 	if st.Manager == "systemd" {
-		hint = "Its log: journalctl -n 30 -u lanjobs"
+		hint = "Its log: " + paste.Command("journalctl -n 30 -u lanjobs")
 		if st.OfUser {
-			hint = "Its log: journalctl --user -n 30 -u lanjobs"
+			hint = "Its log: " + paste.Command("journalctl --user -n 30 -u lanjobs")
 		}
 	}
 	return &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the service was started, but its node does not answer (%v).", err), Hint: hint, Cause: err}

@@ -28,6 +28,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/system/power"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -87,7 +88,7 @@ func runServiceInstall(ctx context.Context, c *command.Call) error {
 	if err := moveToService(ctx, c, m, spec, who); err != nil {
 		spec.Undo()
 		if st, _ := m.State(ctx); ran && !st.Installed && c.Reach.Prober(spec.DataDir).Status(ctx) == nil {
-			c.Screen.Say("lanjobs: the node was stopped for the install. To start it again, type as its owner: %s", c.Reach.WithDataDir("lanjobs restart"))
+			c.Screen.Say("lanjobs: the node was stopped for the install. To start it again, type as its owner: %s", c.Reach.WithDataDir(paste.Command("lanjobs restart")))
 		}
 		return err
 	}
@@ -253,23 +254,23 @@ func mayInstall(ctx context.Context, c *command.Call, m service.Manager, user bo
 		return foreignUnit(st)
 	case st.Installed && st.DataDir != "" && st.DataDir != spec.DataDir:
 		return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the service is installed for another data folder, %s.", st.DataDir),
-			Hint: "Remove it first: lanjobs service uninstall   or install that one again: --data-dir " + st.DataDir}
+			Hint: "Remove it first: " + paste.Command("lanjobs service uninstall") + "   or install that one again: --data-dir " + st.DataDir}
 	}
 	if !st.Installed && runsAsService(ctx, c.Reach.Prober(spec.DataDir)) {
-		hint := "Remove it first, as its user: lanjobs service uninstall --user"
+		hint := "Remove it first, as its user: " + paste.Command("lanjobs service uninstall --user")
 		if user {
-			hint = "Remove it first: sudo lanjobs service uninstall"
+			hint = "Remove it first: " + paste.Command("sudo lanjobs service uninstall")
 		}
 		return &exit.Error{Code: exit.Conflict, Detail: "another service already runs the node in " + spec.DataDir + ".", Hint: hint}
 	}
 	if _, exists := client.NodeIn(spec.DataDir); !exists && c.Reach.Folder == "" {
 		if nodes := c.Machine.Nodes(); len(nodes) > 0 { // another user may already run a node; do not add an empty one
-			n, sudo := nodes[0], "sudo "
+			n, sudo := nodes[0], paste.Raw("sudo ")
 			if c.Machine.GOOS == "windows" {
 				sudo = ""
 			}
 			return &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the node of this machine, %s, belongs to user %q, but the service would run as %s, who has no node.", client.NodeName(n), n.Owner, cmp.Or(spec.User, c.Machine.User)),
-				Hint: fmt.Sprintf("Make that node the service: %slanjobs service install --as %s --data-dir %s", sudo, n.Owner, client.ShellWord(n.DataDir))}
+				Hint: "Make that node the service: " + paste.Command("%slanjobs service install --as %s --data-dir %s", sudo, n.Owner, n.DataDir)}
 		}
 	}
 	if c.Machine.GOOS == "windows" || spec.User == "" {
@@ -297,9 +298,9 @@ func reportInstalled(ctx context.Context, c *command.Call, m service.Manager, us
 	if c.Machine.GOOS == "darwin" && user {
 		c.Screen.Say("lanjobs: macOS may block the local network for services of a user: System Settings > Privacy & Security > Local Network.")
 	}
-	undo := "lanjobs service uninstall"
+	undo := paste.Command("lanjobs service uninstall")
 	if !user && c.Machine.GOOS != "windows" {
-		undo = "sudo " + undo
+		undo = paste.Command("sudo lanjobs service uninstall")
 	}
 	return doneService(ctx, c, m, `✓ the service is installed%s: %s runs %s as %s, starting it at boot and after a crash.
 Data: %s   Undo: %s`, ready, st.Manager, spec.Exe, cmp.Or(spec.User, c.Machine.User, "this user"), spec.DataDir, undo)
@@ -454,7 +455,7 @@ func awaitServiceReady(ctx context.Context, c *command.Call) (text string, err e
 	led, err := awaitLeader(ctx, c)
 	switch {
 	case errors.Is(err, task.ErrConflict):
-		return ", but runs no tasks, because the leader's version is too old (see lanjobs status)", nil
+		return ", but runs no tasks, because the leader's version is too old (see " + paste.Command("lanjobs status") + ")", nil
 	case err != nil || led:
 		return " and is ready", err
 	}

@@ -16,6 +16,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -61,7 +62,7 @@ func runStop(ctx context.Context, c *command.Call) error {
 	if err := stopProcess(ctx, c, p, apitype.StopBody{StaysOff: !calledByTask(c)}); err != nil {
 		return err
 	}
-	return c.Screen.Done(p, []string{v.SelfName}, "The node %s has stopped. Start it again: %s", v.SelfName, c.Reach.WithDataDir("lanjobs restart"))
+	return c.Screen.Done(p, []string{v.SelfName}, "The node %s has stopped. Start it again: %s", v.SelfName, c.Reach.WithDataDir(paste.Command("lanjobs restart")))
 }
 
 // calledByTask reports whether a task runs this command. The node then keeps its tasks as for a restart. Otherwise the script would end
@@ -73,7 +74,7 @@ func calledByTask(c *command.Call) bool {
 func runRestart(ctx context.Context, c *command.Call) error {
 	if c.Machine.Getenv("LANJOBS_EXECUTION_ID") != "" {
 		return task.NewProblem(task.ErrConflict, "a task cannot restart its own node like this: the new node would end together with the task.",
-			"Let the node run as a service (sudo lanjobs service install), and restart that service.")
+			"Let the node run as a service ("+paste.Command("sudo lanjobs service install")+"), and restart that service.")
 	}
 	changed, err := changedSettings(ctx, c)
 	if err != nil {
@@ -129,7 +130,7 @@ func runRestart(ctx context.Context, c *command.Call) error {
 	}
 	ready := " and is ready"
 	if !led {
-		ready = ", but knows no leader yet. Check it: lanjobs status"
+		ready = ", but knows no leader yet. Check it: " + paste.Command("lanjobs status")
 	}
 	return c.Screen.Done(v, []string{v.SelfName}, "The node %s runs lanjobs %s%s%s.", v.SelfName, v.Version, was, ready)
 }
@@ -149,11 +150,11 @@ func refuseOldCluster(v *apitype.ClusterView) error {
 func installCommand(c *command.Call, st service.State) string {
 	switch {
 	case st.OfUser:
-		return c.Reach.WithDataDir("lanjobs service install --user")
+		return c.Reach.WithDataDir(paste.Command("lanjobs service install --user"))
 	case c.Machine.GOOS == "windows":
-		return c.Reach.WithDataDir("lanjobs service install")
+		return c.Reach.WithDataDir(paste.Command("lanjobs service install"))
 	}
-	return "sudo lanjobs service install " + command.Join([]string{"--as", cmp.Or(st.User, "root"), "--data-dir", st.DataDir})
+	return paste.Command("sudo lanjobs service install --as %s --data-dir %s", cmp.Or(st.User, "root"), st.DataDir)
 }
 
 // changedSettings checks the settings that were given to lanjobs restart, and returns them as flags for lanjobs serve.
@@ -168,7 +169,7 @@ func changedSettings(ctx context.Context, c *command.Call) ([]string, error) {
 	}
 	if _, st, err := installedService(ctx, c); err == nil && st.Installed && st.DataDir == c.Input.Path(c.Reach.DataDir()) {
 		return nil, task.NewProblem(task.ErrConflict, "lanjobs is installed as a service here, and restart cannot change the settings of a service.",
-			"Install it again with these settings: "+installCommand(c, st)+" "+command.Join(flags))
+			"Install it again with these settings: "+paste.Command("%s %s", paste.Raw(installCommand(c, st)), flags))
 	}
 	return flags, cfg.CheckUsers(cfg.Rules)
 }
@@ -193,20 +194,21 @@ func ownProcess(ctx context.Context, c *command.Call) (*apitype.ProcessView, err
 	if !p.Service {
 		return p, nil
 	}
-	manager, how := "a service manager", "sudo lanjobs service "
+	manager, sudo := "a service manager", paste.Raw("sudo ")
 	_, st, err := installedService(ctx, c)
 	if err == nil && st.Installed {
 		manager = st.Manager
 	}
 	if st.OfUser || c.Machine.GOOS == "windows" {
-		how = "lanjobs service "
+		sudo = ""
 	}
-	hint := "Stop the service: " + how + "stop"
+	hint := "Stop the service: " + paste.Command("%slanjobs service stop", sudo)
 	if c.Command.Name == "restart" {
-		hint = "Install this version and restart the service: " + how + "install"
+		install := paste.Command("%slanjobs service install", sudo)
 		if st.OfUser {
-			hint += " --user"
+			install = paste.Command("lanjobs service install --user")
 		}
+		hint = "Install this version and restart the service: " + install
 	}
 	return nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("the local node runs as the service %s of %s.", service.Name, manager), Hint: hint}
 }

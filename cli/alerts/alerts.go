@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -110,7 +111,8 @@ func runSilence(ctx context.Context, c *command.Call) error {
 			return err
 		}
 		noteUnknown(ctx, c, s.Only)
-		return c.Screen.Done(s, []string{s.ID}, "no messages about %s for %s. Undo: lanjobs alerts silence %s --for 0", s.Only, duration.Exact(length.Seconds()), s.Only)
+		return c.Screen.Done(s, []string{s.ID}, "no messages about %s for %s. Undo: %s",
+			s.Only, duration.Exact(length.Seconds()), paste.Command("lanjobs alerts silence %s --for 0", s.Only))
 	}
 	all, err := c.API.Read(ctx, apitype.ListSilences)
 	if err != nil {
@@ -150,7 +152,7 @@ func runRule(ctx context.Context, c *command.Call) error {
 	changes := body != apitype.RuleBody{}
 	switch {
 	case len(c.Args) == 0 && changes:
-		return c.Usage("name the rule to change. To list the rules: lanjobs alerts rule")
+		return c.Usage("name the rule to change. To list the rules: %s", paste.Command("lanjobs alerts rule"))
 	case len(c.Args) == 0:
 		return rules.Ls(ctx, c)
 	case !changes:

@@ -14,6 +14,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/plaintext"
 )
 
@@ -42,7 +43,7 @@ More services, such as pushover://, gotify:// and matrix://, take the URLs of sh
 var channels = command.Kind[task.Channel]{All: apitype.ListChannels, One: apitype.GetChannel,
 	List: "ChannelList", Many: "channels", Name: func(ch *task.Channel) string { return ch.Name },
 	Head: []string{"CHANNEL", "TO", "GETS", "ABOUT", "LAST", "BY", ""}, Row: channelRow,
-	None: "No channels: alerts are not sent anywhere. Add one: lanjobs alerts channel add phone https://ntfy.sh/TOPIC"}
+	None: "No channels: alerts are not sent anywhere. Add one: " + paste.Command("lanjobs alerts channel add phone https://ntfy.sh/TOPIC")}
 
 func channelRow(c *command.Call, ch *task.Channel) []any {
 	last, gets := "-", "high and low"

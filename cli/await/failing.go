@@ -9,6 +9,7 @@ import (
 	"lanjobs/cli/follow"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // failureWatch says that nearly all items of a job fail, and offers to stop the job. The job goes on until somebody answers, and the
@@ -44,7 +45,7 @@ func (w *failureWatch) warn(ctx context.Context, j *apitype.JobView) {
 		s.Say("%sTo stop it, press Ctrl-C.", exit.Indent)
 		return
 	}
-	s.Say("%swhy: lanjobs show %s --dead · stop it: lanjobs cancel %[2]s", exit.Indent, id)
+	s.Say("%swhy: %s · stop it: %s", exit.Indent, paste.Command("lanjobs show %s --dead", id), paste.Command("lanjobs cancel %s", id))
 	if w.asked {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -29,7 +30,8 @@ func Succeeded(j *apitype.JobView) bool {
 
 // RetryHint says how to run the failed shards of a job again.
 func RetryHint(id task.JobID) string {
-	return fmt.Sprintf("try again: lanjobs retry %s · with a corrected script or files: lanjobs retry %[1]s --update", id)
+	return fmt.Sprintf("try again: %s · with a corrected script or files: %s",
+		paste.Command("lanjobs retry %s", id), paste.Command("lanjobs retry %s --update", id))
 }
 
 // ReportFailure prints that a job has failed and what to do next. The optional text in how says how the job's only shard ended.
@@ -45,9 +47,9 @@ func ReportFailure(c *command.Call, j *apitype.JobView, how string, nodeStays bo
 	switch {
 	case !nodeStays || j.State != task.JobFailed:
 	case j.Shards.Failed > 0:
-		c.Screen.Say("%swhy: lanjobs show %s --dead", exit.Indent, j.ID)
+		c.Screen.Say("%swhy: %s", exit.Indent, paste.Command("lanjobs show %s --dead", j.ID))
 		c.Screen.Say("%s%s", exit.Indent, RetryHint(j.ID))
 	default:
-		c.Screen.Say("%swhy: lanjobs show %s --why", exit.Indent, j.ID)
+		c.Screen.Say("%swhy: %s", exit.Indent, paste.Command("lanjobs show %s --why", j.ID))
 	}
 }

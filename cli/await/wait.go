@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/follow"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // Unfinished returns the ids of the unfinished jobs, or all ids if every job has finished.
@@ -36,7 +37,8 @@ func Jobs(ctx context.Context, c *command.Call, ids []task.JobID, from client.Cu
 // Stopped returns the error of a command that stops waiting while its jobs continue.
 func Stopped(ctx context.Context, c *command.Call, ids []task.JobID, err error) error {
 	id := string(ids[0])
-	next := fmt.Sprintf("follow: lanjobs logs %s -f · its state: lanjobs show %s · stop it: lanjobs cancel %s", id, id, id)
+	next := fmt.Sprintf("follow: %s · its state: %s · stop it: %s",
+		paste.Command("lanjobs logs %s -f", id), paste.Command("lanjobs show %s", id), paste.Command("lanjobs cancel %s", id))
 	subject := "job " + id + " keeps running"
 	if len(ids) > 1 {
 		subject = fmt.Sprintf("%d jobs keep running", len(ids))

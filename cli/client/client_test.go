@@ -35,7 +35,7 @@ func TestWriteOutlastsAnElectionAfterALongTransfer(t *testing.T) {
 					transport.Progress(r.Context())
 				}
 				if tries++; tries <= c.elections {
-					transport.WriteProblem(w, task.NewProblem(task.ErrNoLeader, "an election", ""))
+					transport.WriteProblem(w, r, task.NewProblem(task.ErrNoLeader, "an election", ""))
 					return
 				}
 				_, _ = io.WriteString(w, "{}")

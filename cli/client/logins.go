@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/identity"
 )
 
@@ -31,7 +32,7 @@ func LoginsOf(u *user.User, goos string) (*Logins, error) {
 	root, err := os.OpenRoot(u.HomeDir)
 	if err != nil {
 		return nil, &exit.Error{Code: exit.NotAllowed, Detail: fmt.Sprintf("the home folder of %s cannot be opened (%v).", u.Username, err),
-			Hint: fmt.Sprintf("sudo lanjobs login localhost --grant %s", u.Username), Cause: err}
+			Hint: paste.Command("sudo lanjobs login localhost --grant %s", u.Username), Cause: err}
 	}
 	settings := ".config"
 	if goos == "darwin" {

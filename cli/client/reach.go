@@ -19,6 +19,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
@@ -149,10 +150,11 @@ func (r *Reach) Explain(err error) error {
 	}
 	switch {
 	case errors.Is(err, transport.ErrSocketPermission):
-		dir := ShellWord(r.DataDir())
+		dir := r.DataDir()
 		return &exit.Error{Code: exit.NotAllowed, Cause: transport.ErrSocketPermission,
 			Detail: fmt.Sprintf("the local node belongs to user %q; you are %q (socket: permission denied).", system.OwnerOf(r.DataDir()), r.Machine.User),
-			Hint:   fmt.Sprintf("sudo lanjobs status --data-dir %s   or get your own access: sudo lanjobs login localhost --grant %s --data-dir %s", dir, r.Machine.User, dir)}
+			Hint: fmt.Sprintf("%s   or get your own access: %s",
+				paste.Command("sudo lanjobs status --data-dir %s", dir), paste.Command("sudo lanjobs login localhost --grant %s --data-dir %s", r.Machine.User, dir))}
 	case !errors.Is(err, transport.ErrNoNode):
 		return err
 	case r.Cluster != "" && r.Folder != "":
@@ -160,14 +162,14 @@ func (r *Reach) Explain(err error) error {
 			Hint: "To use a login instead, leave out --data-dir and LANJOBS_DATA_DIR.", Cause: err}
 	case r.Cluster != "":
 		return &exit.Error{Code: exit.NoNode, Detail: fmt.Sprintf("no node is running on this machine, and you have no login called %q.", r.Cluster),
-			Hint: r.loginsHint("Log in: lanjobs login MACHINE"), Cause: err}
+			Hint: r.loginsHint("Log in: " + paste.Command("lanjobs login MACHINE")), Cause: err}
 	}
 	if other := r.OtherNode(); other != nil {
 		return other
 	}
 	if _, exists := NodeIn(r.DataDir()); exists {
 		return &exit.Error{Code: exit.NoNode, Detail: transport.ErrNoNode.Error() + ". A stopped node has its data in " + r.DataDir() + ".",
-			Hint: "start it again: " + r.WithDataDir("lanjobs restart") + " · or install it as a service: " + r.InstallCommand(), Cause: transport.ErrNoNode}
+			Hint: "start it again: " + r.WithDataDir(paste.Command("lanjobs restart")) + " · or install it as a service: " + r.InstallCommand(), Cause: transport.ErrNoNode}
 	}
 	return err
 }
@@ -175,11 +177,11 @@ func (r *Reach) Explain(err error) error {
 // InstallCommand returns the command line that installs the node as a service.
 func (r *Reach) InstallCommand() string {
 	if r.Machine.GOOS == "windows" {
-		return r.WithDataDir("lanjobs service install") + ", as administrator"
+		return r.WithDataDir(paste.Command("lanjobs service install")) + ", as administrator"
 	}
-	install := "sudo lanjobs service install"
+	install := paste.Command("sudo lanjobs service install")
 	if r.Machine.Root() && r.Machine.Getenv("SUDO_USER") != "" { // without --as, the service would run as the user who called sudo
-		install += " --as root"
+		install = paste.Command("sudo lanjobs service install --as root")
 	}
 	return r.Machine.ForSudo(r.WithDataDir(install))
 }
@@ -189,16 +191,17 @@ func (m *Machine) ForSudo(hint string) string {
 	if !strings.HasSuffix(m.Program, "/.local/bin/lanjobs") {
 		return hint
 	}
-	return strings.ReplaceAll(hint, "sudo lanjobs ", "sudo "+ShellWord(m.Program)+" ")
+	return strings.ReplaceAll(hint, "sudo lanjobs ", "sudo "+paste.Quote(m.Program)+" ")
 }
 
-// WithDataDir adds the current --data-dir to a command that a hint suggests. It omits the flag if LANJOBS_DATA_DIR sets the folder, unless the
+// WithDataDir returns a marked command with the current --data-dir. It omits the flag if LANJOBS_DATA_DIR sets the folder, unless the
 // command uses sudo, which clears the environment.
 func (r *Reach) WithDataDir(command string) string {
-	if r.Folder == "" || r.Folder == r.Machine.Getenv("LANJOBS_DATA_DIR") && !strings.HasPrefix(command, "sudo ") {
-		return command
+	isInherited := r.Folder == r.Machine.Getenv("LANJOBS_DATA_DIR") && !strings.HasPrefix(paste.Plain(command), "sudo ")
+	if r.Folder == "" || isInherited {
+		return paste.Line(command)
 	}
-	return command + " --data-dir " + ShellWord(r.DataDir())
+	return paste.Command("%s --data-dir %s", paste.Raw(command), r.DataDir())
 }
 
 func ClusterName(name string) string {
@@ -248,7 +251,7 @@ func (r *Reach) OtherNode() error {
 		e.Code = exit.NoNode
 	}
 	if _, exists := NodeIn(r.DataDir()); exists {
-		e.Hint += "\nYour own node is stopped. To start it as well: lanjobs restart"
+		e.Hint += "\nYour own node is stopped. To start it as well: " + paste.Command("lanjobs restart")
 	}
 	return e
 }
@@ -262,11 +265,11 @@ func NodeName(n local.Node) string {
 
 // howToUse returns a hint with the command by which the current user can reach node n, which has another owner or data folder.
 func (r *Reach) howToUse(n local.Node) string {
-	command := r.Command
-	if command == "lanjobs init" || command == "lanjobs join" { // the node already exists, so suggest status instead
-		command = "lanjobs status"
+	command := paste.Line(r.Command)
+	if r.Command == "lanjobs init" || r.Command == "lanjobs join" { // the node already exists, so suggest status instead
+		command = paste.Command("lanjobs status")
 	}
-	there := command + " --data-dir " + ShellWord(n.DataDir)
+	there := paste.Command("%s --data-dir %s", paste.Raw(command), n.DataDir)
 	switch {
 	case n.Owner == r.Machine.User:
 		return "To use that node: " + there
@@ -275,9 +278,10 @@ func (r *Reach) howToUse(n local.Node) string {
 	case r.Machine.Root() && n.Owner == r.Machine.Getenv("SUDO_USER"):
 		return "Type it without sudo: " + command
 	case r.Machine.Root():
-		return fmt.Sprintf("As that user: sudo -u %s %s", n.Owner, there)
+		return "As that user: " + paste.Command("sudo -u %s %s", n.Owner, paste.Raw(there))
 	}
-	return fmt.Sprintf("Get your own access, once: sudo lanjobs login localhost --grant %s --data-dir %s\nOr use it as root: sudo %s", r.Machine.User, ShellWord(n.DataDir), there)
+	return "Get your own access, once: " + paste.Command("sudo lanjobs login localhost --grant %s --data-dir %s", r.Machine.User, n.DataDir) +
+		"\nOr use it as root: " + paste.Command("sudo %s", paste.Raw(there))
 }
 
 // NoSecondNode returns an error if another node already runs on this machine and --data-dir was not given. Two nodes would compete for
@@ -289,12 +293,4 @@ func (r *Reach) NoSecondNode() error {
 	}
 	e.Hint += "\nTo run a second node anyway: add --data-dir DIR"
 	return e
-}
-
-// ShellWord quotes a path for a shell if it contains spaces, as the default data folder on macOS does.
-func ShellWord(path string) string {
-	if strings.Contains(path, " ") {
-		return `"` + path + `"`
-	}
-	return path
 }

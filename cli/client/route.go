@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -18,6 +17,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -110,13 +110,13 @@ func (r *Reach) TakeLogin(name string) (_ *Login, err error) {
 		name = names[0]
 	case name == "" && len(names) > 1:
 		return nil, &exit.Error{Code: exit.BadUsage, Detail: "you are logged in to " + screen.AndList(names) + ": choose one.",
-			Hint: fmt.Sprintf("--cluster %s, or for this shell: export LANJOBS_CLUSTER=%s", names[0], names[0])}
+			Hint: paste.Command("--cluster %s", names[0]) + ", or for this shell: " + paste.Command("export LANJOBS_CLUSTER=%s", names[0])}
 	case !slices.Contains(names, name):
 		return nil, nil
 	}
 	l := &Login{Folder: book.Folder(name)}
 	if l.Access, err = identity.LoadAccess(l.Folder); err != nil {
-		return nil, &exit.Error{Code: exit.NotAllowed, Detail: err.Error() + ".", Hint: "Log in again: lanjobs login MACHINE", Cause: err}
+		return nil, &exit.Error{Code: exit.NotAllowed, Detail: err.Error() + ".", Hint: "Log in again: " + paste.Command("lanjobs login MACHINE"), Cause: err}
 	}
 	if l.conn, err = r.Machine.Access(l.Access); err != nil {
 		return nil, err

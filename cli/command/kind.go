@@ -8,6 +8,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/screen"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // Kind describes a collection in the API, such as jobs, queues or machines. Its methods implement the commands that list, show and change
@@ -43,7 +44,7 @@ func (k Kind[T]) Ls(ctx context.Context, c *Call) error {
 		}
 		a := k.Answer(c, l.Index, l.Items)
 		if len(c.Opt.Selector) > 0 {
-			a.Empty = fmt.Sprintf("No %s match. To list all: %s", k.Many, c.Path)
+			a.Empty = fmt.Sprintf("No %s match. To list all: %s", k.Many, paste.Line(c.Path))
 		}
 		return a, err
 	})

@@ -8,6 +8,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // SayStrandedSchedules names the schedules that cannot run without a machine, before that machine is taken out of the cluster.
@@ -24,6 +25,7 @@ func (c *Call) SayStrandedSchedules(ctx context.Context, id task.NodeID, name st
 	}
 	if len(names) > 0 {
 		c.Screen.Say("lanjobs: these schedules can run only on %s, and stop without it: %s.", name, strings.Join(names, ", "))
-		c.Screen.Say("         To move one: lanjobs schedule edit %s --on NODE · To remove it: lanjobs schedule rm %[1]s", names[0])
+		c.Screen.Say("         To move one: %s · To remove it: %s",
+			paste.Command("lanjobs schedule edit %s --on NODE", names[0]), paste.Command("lanjobs schedule rm %s", names[0]))
 	}
 }

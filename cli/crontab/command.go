@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/loader"
 	"lanjobs/cli/submit"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/plaintext"
 )
 
@@ -30,7 +31,8 @@ It names the lines that it cannot take, such as @reboot, imports the others, and
 
 func run(ctx context.Context, c *command.Call) error {
 	if c.Machine.GOOS == "windows" {
-		return c.Usage("Windows has no cron. Import the crontab on the machine that runs it, or schedule a command here: lanjobs help schedules")
+		return c.Usage("Windows has no cron. Import the crontab on the machine that runs it, or schedule a command here: %s",
+			paste.Command("lanjobs help schedules"))
 	}
 	owner, err := findOwner(c)
 	if err != nil {
@@ -82,7 +84,7 @@ func read(ctx context.Context, c *command.Call, name string) (string, error) {
 	case len(data) > maxSize:
 		return "", c.Usage("the input is larger than 1 MiB, so it is no crontab.")
 	case len(data) == 0:
-		return "", c.Usage("the crontab is empty. To see yours: crontab -l")
+		return "", c.Usage("the crontab is empty. To see yours: %s", paste.Command("crontab -l"))
 	}
 	text, err := plaintext.Decode(data)
 	if bad, is := errors.AsType[*plaintext.Error](err); is && bad.UTF16 {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"lanjobs/cli/command"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // result says what the import does with a line.
@@ -102,13 +102,14 @@ func (t *target) keep(it *item, m match) {
 	switch {
 	case !m.sameSettings:
 		it.Result = differs
-		it.Notes = []string{fmt.Sprintf("%s has this command with other environment lines. To replace it, import again after: lanjobs schedule rm %[1]s", s.Name)}
+		it.Notes = []string{fmt.Sprintf("%s has this command with other environment lines. To replace it, import again after: %s",
+			s.Name, paste.Command("lanjobs schedule rm %s", s.Name))}
 	case !m.sameTime:
 		edit := []string{"lanjobs", "schedule", "edit", s.Name, "--schedule", it.from.when}
 		if zone := t.zoneOf(it.from); zone != s.Schedule.Timezone {
 			edit = append(edit, "--set", "schedule.timezone="+zone)
 		}
 		it.Result = differs
-		it.Notes = []string{fmt.Sprintf("%s has this command at another time. To have both, import both lines together. To change the time: %s", s.Name, command.Join(edit))}
+		it.Notes = []string{fmt.Sprintf("%s has this command at another time. To have both, import both lines together. To change the time: %s", s.Name, paste.Words(edit...))}
 	}
 }

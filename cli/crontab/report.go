@@ -11,6 +11,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/text/clip"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // report prints what has become of each line, and what to do next.
@@ -25,10 +26,12 @@ func (p plan) report(c *command.Call, t *target) error {
 	}
 	hasNew := slices.ContainsFunc(p.items, func(it *item) bool { return it.Result == created })
 	if hasNew && len(p.earlier) > 0 {
-		c.Screen.Warn("lanjobs: these schedules were imported earlier, and stay: %s. If a new one replaces one of them: lanjobs schedule rm NAME", strings.Join(p.earlier, ", "))
+		c.Screen.Warn("lanjobs: these schedules were imported earlier, and stay: %s. If a new one replaces one of them: %s",
+			strings.Join(p.earlier, ", "), paste.Command("lanjobs schedule rm NAME"))
 	}
 	if running := p.numbers(func(it *item) bool { return it.Schedule != "" && it.State != paused }); running != "" {
-		c.Screen.Warn("lanjobs: the cluster already runs the command of %s. If cron does too, it runs twice. To stop that: crontab -e", running)
+		c.Screen.Warn("lanjobs: the cluster already runs the command of %s. If cron does too, it runs twice. To stop that: %s",
+			running, paste.Command("crontab -e"))
 	}
 	if hasNew {
 		p.explainMail(c)
@@ -84,10 +87,10 @@ func (p plan) explainMail(c *command.Call) {
 		}
 	}
 	c.Screen.Say(`
-lanjobs does not mail the output of a run. To read it: lanjobs logs SCHEDULE
+lanjobs does not mail the output of a run. To read it: %s
 To get a mail when a run fails:
-  lanjobs alerts channel add email 'smtps://USER:PASSWORD@SERVER?to=%s'
-`, address)
+  %s
+`, paste.Command("lanjobs logs SCHEDULE"), paste.Command("lanjobs alerts channel add email %s", "smtps://USER:PASSWORD@SERVER?to="+address))
 }
 
 var mailAddress = lazy(`^[\w.-]+@[\w.-]+$`)
@@ -99,13 +102,13 @@ func (p plan) explainSwitch(c *command.Call, t *target) {
 	if len(schedules) == 0 {
 		return
 	}
-	edit := "crontab -e"
+	edit := paste.Command("crontab -e")
 	if c.Flags.IsSet("user") {
-		edit = "sudo crontab -u " + command.Quote(t.user) + " -e"
+		edit = paste.Command("sudo crontab -u %s -e", t.user)
 	}
 	c.Screen.Say(`The schedules are paused, and cron still runs the lines. Switch over in this order, so that no line runs twice.
 1. Put a # before %s of the crontab:
   %s
 2. Start the schedules:
-  %s`, p.numbers(waits), edit, c.Reach.WithDataDir("lanjobs schedule resume "+strings.Join(schedules, " ")))
+  %s`, p.numbers(waits), edit, c.Reach.WithDataDir(paste.Command("lanjobs schedule resume %s", schedules)))
 }

@@ -21,6 +21,7 @@ import (
 	"lanjobs/cli/system"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -68,10 +69,12 @@ func (t *target) useNode(c *command.Call, node *apitype.NodeView) error {
 	t.machine, t.asksUser = node.Name, usual != t.user
 	switch {
 	case slices.Contains(node.Rules.RefuseQueues, "default"):
-		return c.Usage("the lines would run on %s, which refuses the queue default. To take all queues: lanjobs restart --refuse-queue ''", node.Name)
+		return c.Usage("the lines would run on %s, which refuses the queue default. To take all queues: %s",
+			node.Name, paste.Command("lanjobs restart --refuse-queue ''"))
 	case t.asksUser && !slices.Contains(node.Rules.AllowUsers, t.user):
 		return &exit.Error{Code: exit.NotAllowed, Detail: fmt.Sprintf("cron runs these lines as %s, but %s runs tasks as %s. Nothing was imported.", t.user, node.Name, usual),
-			Hint: fmt.Sprintf("A node that runs as root can let all jobs ask for that user: --allow-user %s, for lanjobs restart or lanjobs service install", t.user)}
+			Hint: fmt.Sprintf("A node that runs as root can let all jobs ask for that user: --allow-user %s, for %s or %s",
+				t.user, paste.Command("lanjobs restart"), paste.Command("lanjobs service install"))}
 	}
 	return nil
 }

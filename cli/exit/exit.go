@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -111,12 +112,12 @@ func Explain(err error) string {
 	}
 	hint := p.Hint
 	if hint == "" && p.Code == "no_leader" {
-		hint = "Try again in a moment; lanjobs status shows which machines respond."
+		hint = "Try again in a moment; " + paste.Command("lanjobs status") + " shows which machines respond."
 	}
 	return withHint("lanjobs: "+Sentence(p.Detail), hint)
 }
 
-const noNodeHint = "run a job here: lanjobs run job.yaml · start a cluster: lanjobs init · join one: lanjobs join MACHINE"
+var noNodeHint = "run a job here: " + paste.Command("lanjobs run job.yaml") + " · start a cluster: " + paste.Command("lanjobs init") + " · join one: " + paste.Command("lanjobs join MACHINE")
 
 func withHint(text, hint string) string {
 	if hint == "" {
@@ -125,10 +126,10 @@ func withHint(text, hint string) string {
 	return text + "\n" + Indent + strings.ReplaceAll(hint, "\n", "\n"+Indent)
 }
 
-// Sentence adds a full stop if a text has none.
+// Sentence adds a full stop if a text has none, unless it ends in a command.
 func Sentence(s string) string {
 	s = strings.TrimRight(s, " \n")
-	if s == "" || strings.ContainsAny(s[len(s)-1:], ".!?:)") {
+	if s == "" || paste.EndsInCommand(s) || strings.ContainsAny(s[len(s)-1:], ".!?:)") {
 		return s
 	}
 	return s + "."

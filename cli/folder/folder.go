@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/share"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/paste"
 )
 
 // RecordDir is the folder beside the results that has one record for each line.
@@ -120,7 +121,7 @@ func (f *Folder) lock(ctx context.Context, path string) error {
 			f.unlocks = append(f.unlocks, unlock)
 			return nil
 		case first:
-			f.Say("lanjobs: another lanjobs run --sync is making these results in %s; waiting for it to end …", f.Dir)
+			f.Say("lanjobs: another %s is making these results in %s; waiting for it to end …", paste.Command("lanjobs run --sync"), f.Dir)
 		}
 		if !bell.Sleep(ctx, f.Clock, time.Second/4) {
 			return context.Cause(ctx)

@@ -16,6 +16,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/system/fsync"
+	"lanjobs/task/text/paste"
 )
 
 // record holds the entries of one line.
@@ -51,7 +52,7 @@ func readRecord(path string) (*record, error) {
 		line = bytes.TrimRight(line, "\r\n")
 		if rest, isHeader := bytes.CutPrefix(line, []byte(header)); isHeader {
 			if n, _ := strconv.Atoi(string(rest)); n > version {
-				return nil, task.NewProblem(task.ErrConflict, path+" was written by a later version of lanjobs.", "Upgrade this machine: lanjobs help upgrade")
+				return nil, task.NewProblem(task.ErrConflict, path+" was written by a later version of lanjobs.", "Upgrade this machine: "+paste.Command("lanjobs help upgrade"))
 			}
 		} else if e := parseLine(line); e != nil {
 			r.hold(e)

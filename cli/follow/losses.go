@@ -10,6 +10,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport/stream"
 )
@@ -59,7 +60,7 @@ func (l *losses) addDoubt(end *apitype.OutputRecord) {
 	}
 }
 
-const resultsHint = "To get large data safely, let the task write a file: lanjobs run --results FILE -- sh -c 'COMMAND > FILE'"
+var resultsHint = "To get large data safely, let the task write a file: " + paste.Command("lanjobs run --results FILE -- sh -c 'COMMAND > FILE'")
 
 // Lost returns an error if output that can be data is incomplete or repeated. Other output is a log, whose faults it only mentions on
 // standard error. Call it after Copy or Follow.
@@ -111,7 +112,7 @@ func (l *Logs) outputError(ctx context.Context) *exit.Error {
 func (l *Logs) explain(ctx context.Context, r *apitype.OutputRecord) (detail, hint string) {
 	job := string(l.job)
 	if r.Cause == causeRetried {
-		return "the output is incomplete: a failed shard was retried after its turn.", "All output: lanjobs logs " + job + " -k"
+		return "the output is incomplete: a failed shard was retried after its turn.", "All output: " + paste.Command("lanjobs logs %s -k", job)
 	}
 	of := "the output of " + l.label(ctx, r)
 	ref := job + "/" + r.Name()
@@ -119,19 +120,19 @@ func (l *Logs) explain(ctx context.Context, r *apitype.OutputRecord) (detail, hi
 	switch r.Cause {
 	case causeRepeated:
 		return of + " is not that of one run: the shard was started again after a part of its output was written.",
-			"Run the job again. What its last attempt printed: lanjobs logs " + ref + " · why it was repeated: lanjobs show " + ref
+			"Run the job again. What its last attempt printed: " + paste.Command("lanjobs logs %s", ref) + " · why it was repeated: " + paste.Command("lanjobs show %s", ref)
 	case causeNoSuccess:
-		return of + " is incomplete: the shard has not succeeded; its state is " + r.State + ".", "Why: lanjobs show " + ref
+		return of + " is incomplete: the shard has not succeeded; its state is " + r.State + ".", "Why: " + paste.Command("lanjobs show %s", ref)
 	case apitype.CauseDropped:
 		if !l.Data {
-			return of + " is incomplete: " + why, "To get all of it, raise keep_output in the job file, or run the job with: lanjobs run … > FILE"
+			return of + " is incomplete: " + why, "To get all of it, raise keep_output in the job file, or run the job with: " + paste.Command("lanjobs run ... > FILE")
 		}
 		return of + " is incomplete: " + why + " The task did not wait for this command: a machine runs an older lanjobs, or this command did not reach it in time.",
-			"Check the versions: lanjobs status. " + resultsHint
+			"Check the versions: " + paste.Command("lanjobs status") + " · " + resultsHint
 	case apitype.CauseCut:
-		return of + " may be incomplete: " + why, "What the machine has stored: lanjobs logs " + ref + " --tail 20 · check its disk: lanjobs doctor"
+		return of + " may be incomplete: " + why, "What the machine has stored: " + paste.Command("lanjobs logs %s --tail 20", ref) + " · check its disk: " + paste.Command("lanjobs doctor")
 	case apitype.CauseBuffered, apitype.CauseResumed:
-		return of + " may be incomplete: " + why, "To run it again: lanjobs retry " + ref + " --from-start --wait · then: lanjobs logs " + job + " -k"
+		return of + " may be incomplete: " + why, "To run it again: " + paste.Command("lanjobs retry %s --from-start --wait", ref) + " · then: " + paste.Command("lanjobs logs %s -k", job)
 	case apitype.CauseNoLog:
 		return of + " is incomplete: " + why, "Run the job again. " + resultsHint
 	}
@@ -139,7 +140,7 @@ func (l *Logs) explain(ctx context.Context, r *apitype.OutputRecord) (detail, hi
 		ref = job + " -k"
 	}
 	if r.Cause == apitype.CauseShortCopy {
-		return of + " may be incomplete: " + why, "When the machine answers again: lanjobs logs " + ref
+		return of + " may be incomplete: " + why, "When the machine answers again: " + paste.Command("lanjobs logs %s", ref)
 	}
-	return of + " is incomplete: " + why, "When the machine answers again: lanjobs logs " + ref
+	return of + " is incomplete: " + why, "When the machine answers again: " + paste.Command("lanjobs logs %s", ref)
 }

@@ -15,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/stream"
 )
 
@@ -83,7 +84,7 @@ func (w *recordWriter) shard(ctx context.Context, end *apitype.OutputRecord) (*a
 // RecordsLevel is the level from which nodes can describe items for Logs.Records. Earlier ones cause ErrNoRecords.
 const RecordsLevel = 7
 
-var ErrNoRecords = task.NewProblem(task.ErrConflict, "-o json needs this version of lanjobs on every machine", "See: lanjobs help upgrade")
+var ErrNoRecords = task.NewProblem(task.ErrConflict, "-o json needs this version of lanjobs on every machine", "See: "+paste.Command("lanjobs help upgrade"))
 
 // write writes the lines of one shard.
 func (w *recordWriter) write(ctx context.Context, rec *recording) error {

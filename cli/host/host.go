@@ -21,6 +21,7 @@ import (
 	"lanjobs/cli/system"
 	"lanjobs/node/local"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -94,7 +95,7 @@ func (h *Host) NoSecondNode(ctx context.Context) error {
 	if !st.Ours || st.DataDir == "" || st.DataDir == h.Reach.DataDir() {
 		return nil
 	}
-	command := h.Reach.Command + " --data-dir " + client.ShellWord(st.DataDir)
+	command := paste.Command("%s --data-dir %s", paste.Raw(h.Reach.Command), st.DataDir)
 	hint := "To use the service's node, as that user: " + command
 	if h.Reach.Machine.Root() && st.User == h.Reach.Machine.Getenv("SUDO_USER") {
 		hint = "To use the service's node, type it without sudo: " + command
@@ -235,7 +236,7 @@ func (h *Host) MayStart(dataDir string) error {
 		return nil
 	}
 	return &exit.Error{Code: exit.NotAllowed, Detail: fmt.Sprintf("the node in %s belongs to %s, and you are root: its tasks would run as root.", dataDir, owner),
-		Hint: fmt.Sprintf("Start it as its owner: sudo -u %s lanjobs restart --data-dir %s", owner, dataDir)}
+		Hint: "Start it as its owner: " + paste.Command("sudo -u %s lanjobs restart --data-dir %s", owner, dataDir)}
 }
 
 // MayCreate returns an error if root tries to create a node in another user's folder. Neither of them could start it afterwards.

@@ -22,6 +22,7 @@ import (
 	"lanjobs/task/jobfile"
 	"lanjobs/task/share"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -88,7 +89,7 @@ func taskCheckpoint(ctx context.Context, c *command.Call, t *taskclient.Client) 
 		return err
 	}
 	if c.Input.TTY {
-		return c.Usage("the checkpoint comes from standard input: echo 5 | %s", c.Path)
+		return c.Usage("the checkpoint comes from standard input: %s", paste.Line("echo 5 | "+c.Path))
 	}
 	data, err := c.Input.Read(ctx, "-", task.MaxCheckpointBytes+1)
 	if err != nil {
@@ -266,7 +267,7 @@ func taskFiles(ctx context.Context, c *command.Call, t *taskclient.Client) error
 	list := strings.Join(share.Composed(found), "\n")
 	if len(jobfile.ListOutput)+len(list) > task.MaxOutputBytes {
 		return &exit.Error{Code: task.DataError, Detail: fmt.Sprintf("the names of %d files in %s take more than %d KiB.", len(found), c.Input.Dir, task.MaxOutputBytes>>10),
-			Hint: "Move finished files away, or run the job once on a machine that has the folder: lanjobs submit FILE, without the key schedule"}
+			Hint: "Move finished files away, or run the job once on a machine that has the folder: " + paste.Command("lanjobs submit FILE") + ", without the key schedule"}
 	}
 	c.Screen.Say("%s in %s", wording.Count(len(found), "file"), c.Input.Dir)
 	return t.Output(ctx, jobfile.ListOutput, list)

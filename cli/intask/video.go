@@ -20,6 +20,7 @@ import (
 	"lanjobs/task/apitype"
 	taskclient "lanjobs/task/client"
 	"lanjobs/task/recipe"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/video"
 )
 
@@ -218,7 +219,7 @@ func (v videoStage) encode(ctx context.Context) error {
 	}
 	n, err := strconv.Atoi(v.Machine.Getenv("LANJOBS_SHARD"))
 	if err != nil || n < 0 || n >= len(plan.Parts) {
-		return video.Refusal("The plan has no part for this shard. Compare the job file with: lanjobs recipe show video")
+		return video.Refusal("The plan has no part for this shard. Compare the job file with: " + paste.Command("lanjobs recipe show video"))
 	}
 	if err := v.work.Encode(ctx, plan, n); err != nil || n > 0 {
 		return err

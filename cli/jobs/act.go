@@ -17,6 +17,7 @@ import (
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -26,7 +27,7 @@ func pauseCommand() *command.Command {
 		Long: `  lanjobs pause score      then: lanjobs resume score
 All runs of a schedule: lanjobs schedule pause NAME. All jobs of a queue: lanjobs queue pause NAME.`,
 		Takes: command.TakesNode | command.TakesOutput, Run: wholeJobs("paused", Jobs.Each("", Jobs.Act(apitype.PauseJob, func(j *apitype.JobView) string {
-			return fmt.Sprintf("%s %s is paused (%d running). Undo: lanjobs resume %s", j.Name, j.ID, j.Shards.Active(), j.ID)
+			return fmt.Sprintf("%s %s is paused (%d running). Undo: %s", j.Name, j.ID, j.Shards.Active(), paste.Command("lanjobs resume %s", j.ID))
 		}))),
 	}
 }
@@ -214,7 +215,8 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	}
 	wholeJob := body.All && ref.Stage == ""
 	if wholeJob && body.KeepFinished {
-		return c.Usage("--all repeats every shard of the job, so --keep-finished can keep none. Name the stage to run again: lanjobs retry %s/STAGE --all --keep-finished", c.Args[0])
+		return c.Usage("--all repeats every shard of the job, so --keep-finished can keep none. Name the stage to run again: %s",
+			paste.Command("lanjobs retry %s/STAGE --all --keep-finished", c.Args[0]))
 	}
 	if wholeJob { // ask before an update uploads its files
 		if err := announceRerun(ctx, c, j, body); err != nil {
@@ -280,7 +282,8 @@ func endRetry(ctx context.Context, c *command.Call, j *apitype.JobView, from cli
 		j, lacks = ended, results.Finish(ctx)
 		mayLack := !required && !c.Flags.Bool("update") // after an update, the file in the folder would pass for the corrected result
 		if lacks != nil && mayLack && ctx.Err() == nil {
-			c.Screen.Say("lanjobs: not all results were fetched: %v\n%sTo fetch the rest: lanjobs get %s, with --force or --into DIR", lacks, exit.Indent, j.ID)
+			c.Screen.Say("lanjobs: not all results were fetched: %v\n%sTo fetch the rest: %s, with --force or --into DIR",
+				lacks, exit.Indent, paste.Command("lanjobs get %s", j.ID))
 			lacks = nil
 		}
 	} else {
@@ -294,7 +297,7 @@ func endRetry(ctx context.Context, c *command.Call, j *apitype.JobView, from cli
 		logs := await.InOrder(c)
 		lacks = cmp.Or(logs.Copy(ctx, j.ID), logs.Lost(ctx), lacks)
 	} else if (&task.Spec{Labels: j.Labels}).HasReader() && await.Succeeded(j) {
-		c.Screen.Say("lanjobs: to print its whole output in order: lanjobs logs %s -k", j.ID)
+		c.Screen.Say("lanjobs: to print its whole output in order: %s", paste.Command("lanjobs logs %s -k", j.ID))
 	}
 	return cmp.Or(lacks, await.Outcome(c, []apitype.JobView{*j}, true))
 }

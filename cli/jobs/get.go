@@ -18,6 +18,7 @@ import (
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -99,7 +100,7 @@ func lastGoodRun(ctx context.Context, c *command.Call, j *apitype.JobView) strin
 		return ""
 	}
 	last := good.Items[0]
-	return fmt.Sprintf("The last run that has succeeded is that of %s: lanjobs get %s", screen.LocalTime(last.Submitted), last.ID)
+	return fmt.Sprintf("The last run that has succeeded is that of %s: %s", screen.LocalTime(last.Submitted), paste.Command("lanjobs get %s", last.ID))
 }
 
 // lacksFailedFiles returns an error if some machines are too old for the cluster to keep the files of failed tasks.
@@ -123,7 +124,8 @@ func reportFetched(ctx context.Context, c *command.Call, j *apitype.JobView, r *
 		c.Screen.Say("lanjobs: %s", hint)
 	}
 	if !j.State.Final() {
-		c.Screen.Say("lanjobs: %d of %s are done. For the rest: lanjobs get %s --wait", j.Shards.Succeeded, wording.Count(j.Shards.Total, "shard"), j.ID)
+		c.Screen.Say("lanjobs: %d of %s are done. For the rest: %s",
+			j.Shards.Succeeded, wording.Count(j.Shards.Total, "shard"), paste.Command("lanjobs get %s --wait", j.ID))
 		return nil
 	}
 	return await.Outcome(c, []apitype.JobView{*j}, true)
@@ -133,9 +135,10 @@ func reportFetched(ctx context.Context, c *command.Call, j *apitype.JobView, r *
 func noResults(ctx context.Context, c *command.Call, j *apitype.JobView) error {
 	if c.Flags.Bool("failed") {
 		e := &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s (%s) has no files of failed tasks.", j.Name, j.State),
-			Hint: fmt.Sprintf("Only files that match results are kept, and only until their shard succeeds. What the tasks printed: lanjobs logs %s", j.ID)}
+			Hint: fmt.Sprintf("Only files that match results are kept, and only until their shard succeeds. What the tasks printed: %s",
+				paste.Command("lanjobs logs %s", j.ID))}
 		if p := lacksFailedFiles(ctx, c); p != nil {
-			e.Detail, e.Hint = e.Detail+" Until all machines are upgraded, only files saved with lanjobs task result are kept.", p.Hint
+			e.Detail, e.Hint = e.Detail+" Until all machines are upgraded, only files saved with "+paste.Command("lanjobs task result")+" are kept.", p.Hint
 		}
 		return e
 	}
@@ -143,17 +146,18 @@ func noResults(ctx context.Context, c *command.Call, j *apitype.JobView) error {
 		e := &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s has ended (%s) and has no matching result files.", j.Name, j.State)}
 		switch {
 		case j.State != task.JobSucceeded && j.Shards.Succeeded == 0:
-			e.Hint = fmt.Sprintf("No shard has succeeded. Why: lanjobs show %s", j.ID)
+			e.Hint = fmt.Sprintf("No shard has succeeded. Why: %s", paste.Command("lanjobs show %s", j.ID))
 		case len(j.Stages) > 1:
-			e.Hint = fmt.Sprintf("To get the results of an earlier stage: lanjobs get %s/STAGE", j.ID)
+			e.Hint = fmt.Sprintf("To get the results of an earlier stage: %s", paste.Command("lanjobs get %s/STAGE", j.ID))
 		default:
-			e.Hint = fmt.Sprintf("These shards have not succeeded, or left none of their optional results. See: lanjobs show %s --shards", j.ID)
+			e.Hint = fmt.Sprintf("These shards have not succeeded, or left none of their optional results. See: %s",
+				paste.Command("lanjobs show %s --shards", j.ID))
 		}
 		e.Hint += screen.Optional("\n%s", lastGoodRun(ctx, c, j))
 		return e
 	}
 	return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s has no results yet: %d of %s are done.", j.Name, j.Shards.Succeeded, wording.Count(j.Shards.Total, "shard")),
-		Hint: fmt.Sprintf("lanjobs get %s --wait", j.ID) + screen.Optional("\n%s", lastGoodRun(ctx, c, j))}
+		Hint: paste.Command("lanjobs get %s --wait", j.ID) + screen.Optional("\n%s", lastGoodRun(ctx, c, j))}
 }
 
 // listResults returns the result files of a job, or the files of its failed tasks, each with the machines that hold a copy.
@@ -204,7 +208,7 @@ func resultsText(ctx context.Context, c *command.Call, j *apitype.JobView) strin
 	text += screen.Optional(", %d only where they were delivered", onlyDelivered)
 	text += screen.Optional(", %d not on any reachable machine", withCopies[0])
 	text += screen.Optional(", %d on one machine only", withCopies[1])
-	return text + ": lanjobs get " + string(j.ID)
+	return text + ": " + paste.Command("lanjobs get %s", j.ID)
 }
 
 func countResults(results []apitype.ResultView) string {

@@ -17,6 +17,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 )
 
 // Commands returns the commands that act on stored jobs, schedules and queues.
@@ -51,7 +52,7 @@ func lsCommand() *command.Command {
 var Jobs = command.Kind[apitype.JobView]{
 	One: apitype.GetJob, List: "JobList", Many: "jobs", Name: func(j *apitype.JobView) string { return string(j.ID) },
 	Head: []string{"JOB", "ID", "STATE", "DONE", "RUN", "WAIT", "DEAD", "AGE", "QUEUE", "PRIORITY", "BY", "LABELS", "NOTE"},
-	Wide: []string{"QUEUE", "PRIORITY", "BY", "LABELS"}, Row: jobRow, None: "No jobs. To submit one: lanjobs submit job.yaml",
+	Wide: []string{"QUEUE", "PRIORITY", "BY", "LABELS"}, Row: jobRow, None: "No jobs. To submit one: " + paste.Command("lanjobs submit job.yaml"),
 }
 
 // findJob parses a reference such as JOB/STAGE/3, fetches the job and checks the stage. If a job has one stage, JOB/3 means its shard 3.
@@ -97,7 +98,7 @@ func runLs(ctx context.Context, c *command.Call) error {
 		})
 		a := Jobs.Answer(c, index, items)
 		if len(q) > 0 {
-			a.Empty = "No jobs match. To list all: lanjobs ls"
+			a.Empty = "No jobs match. To list all: " + paste.Command("lanjobs ls")
 		}
 		return a, err
 	})
@@ -142,7 +143,7 @@ func jobNote(j *apitype.JobView) string {
 	case j.Note != "":
 		return j.Note
 	case j.State == task.JobFailed && j.Shards.Failed > 0:
-		return "lanjobs retry " + string(j.ID)
+		return paste.Command("lanjobs retry %s", j.ID)
 	case j.State == task.JobRunning:
 		return cmp.Or(j.Transfer, follow.TimeLeft(j))
 	}

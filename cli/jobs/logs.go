@@ -17,6 +17,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 )
 
 func logsCommand() *command.Command {
@@ -124,9 +125,9 @@ func explainNoAttempt(ctx context.Context, c *command.Call, job *apitype.JobView
 	case c.Flags.Duration("since") > 0:
 		c.Screen.Say("lanjobs: no attempt of %s began within the time of --since.", c.Args[0])
 	case ref.Attempt != 0:
-		c.Screen.Say("lanjobs: there is no attempt %s. The attempts: lanjobs show %s --attempts", c.Args[0], job.ID)
+		c.Screen.Say("lanjobs: there is no attempt %s. The attempts: %s", c.Args[0], paste.Command("lanjobs show %s --attempts", job.ID))
 	default:
-		c.Screen.Say("lanjobs: nothing of %s has run yet. Why: lanjobs show %s --why", c.Args[0], job.ID)
+		c.Screen.Say("lanjobs: nothing of %s has run yet. Why: %s", c.Args[0], paste.Command("lanjobs show %s --why", job.ID))
 	}
 	return nil
 }
@@ -134,7 +135,8 @@ func explainNoAttempt(ctx context.Context, c *command.Call, job *apitype.JobView
 // searchLogs prints the log lines that contain text, from all selected attempts.
 func searchLogs(ctx context.Context, c *command.Call, job *apitype.JobView, ref task.Ref, text string) error {
 	if slices.ContainsFunc([]string{"follow", "tail", "since", "stderr", "keep-order"}, c.Flags.IsSet) {
-		return c.Usage("--grep cannot be used with --follow, --tail, --since, --stderr or -k. Use a pipe instead: lanjobs logs … | grep TEXT")
+		return c.Usage("--grep cannot be used with --follow, --tail, --since, --stderr or -k. Use a pipe instead: %s",
+			paste.Command("lanjobs logs ... | grep TEXT"))
 	}
 	q := shardQuery(ref)
 	q.Set("q", text)
@@ -163,7 +165,7 @@ func searchLogs(ctx context.Context, c *command.Call, job *apitype.JobView, ref 
 		c.Screen.Say("lanjobs: %s", found.Note)
 	}
 	if found.More {
-		c.Screen.Say("lanjobs: there are more lines. Name a stage or shards: lanjobs logs %s/STAGE/3 --grep …", job.ID)
+		c.Screen.Say("lanjobs: there are more lines. Name a stage or shards: %s", paste.Command("lanjobs logs %s/STAGE/3 --grep ...", job.ID))
 	}
 	switch {
 	case shown > 0:
@@ -225,5 +227,5 @@ func reportEnd(ctx context.Context, c *command.Call, j *apitype.JobView) {
 		return
 	}
 	text := fmt.Sprintf("lanjobs: %s %s %s after %s", j.Name, j.ID, j.State, duration.Long(follow.RunSeconds(j)))
-	c.Screen.Say("%s. Details: lanjobs show %s", text+screen.Optional(": %s", how), j.ID)
+	c.Screen.Say("%s. Details: %s", text+screen.Optional(": %s", how), paste.Command("lanjobs show %s", j.ID))
 }

@@ -12,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -41,7 +42,7 @@ func queueGroup() *command.Command {
 				{Name: "balance", Choices: balances, Usage: "`HOW` to choose a machine for a shard: " + strings.Join(balances, ", ")},
 			}},
 		{Name: "pause", Operands: "QUEUE…", Min: 1, Max: -1, Short: "pause queues; running tasks continue", Takes: command.TakesNode | command.TakesOutput, Run: queues.Each("", queues.Act(apitype.PauseQueue, func(q *apitype.QueueView) string {
-			return fmt.Sprintf("queue %s is paused (%d running). Undo: lanjobs queue resume %s", q.Name, q.Active, q.Name)
+			return fmt.Sprintf("queue %s is paused (%d running). Undo: %s", q.Name, q.Active, paste.Command("lanjobs queue resume %s", q.Name))
 		}))},
 		{Name: "resume", Operands: "QUEUE…", Min: 1, Max: -1, Short: "resume paused queues", Takes: command.TakesNode | command.TakesOutput,
 			Run: queues.Each("", queues.Act(apitype.ResumeQueue, func(q *apitype.QueueView) string { return fmt.Sprintf("queue %s is resumed", q.Name) }))},
@@ -75,7 +76,7 @@ func queueAnswer(_ *command.Call, q *apitype.QueueView) screen.Answer {
 	a.Fact("balance", string(q.Balance))
 	a.Fact("changed by", q.By)
 	a.Fact("note", q.Note)
-	a.Head = append(a.Head, "", "its jobs: lanjobs ls --queue "+q.Name)
+	a.Head = append(a.Head, "", "its jobs: "+paste.Command("lanjobs ls --queue %s", q.Name))
 	return a
 }
 

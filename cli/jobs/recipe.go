@@ -9,6 +9,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task/apitype"
 	"lanjobs/task/recipe"
+	"lanjobs/task/text/paste"
 )
 
 // RecipeGroup returns the commands for recipes.
@@ -29,7 +30,7 @@ func runRecipeLs(_ context.Context, c *command.Call) error {
 	views := recipe.Views()
 	list := apitype.List[apitype.RecipeView]{Kind: "RecipeList", Items: views}
 	a := screen.Answer{Value: list, Table: screen.NewTable("RECIPE", "NEEDS", "DESCRIPTION"), Empty: "No recipes.",
-		Foot: []string{"", "To list a recipe's parameters: lanjobs run RECIPE --help"}}
+		Foot: []string{"", "To list a recipe's parameters: " + paste.Command("lanjobs run RECIPE --help")}}
 	for _, r := range views {
 		a.Names = append(a.Names, r.Name)
 		a.Table.Add(r.Name, strings.Join(loader.RequiredOperands(r.Params), " "), r.Description)

@@ -13,13 +13,14 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
 // keepTexts says for each reason why an old job stays.
 var keepTexts = map[task.KeepReason]string{
 	task.KeepUnfinished: "not finished",
-	task.KeepUnfetched:  "nobody has fetched the results (lanjobs get JOB), or a retry would use them",
+	task.KeepUnfetched:  "nobody has fetched the results (" + paste.Command("lanjobs get JOB") + "), or a retry would use them",
 	task.KeepKey:        "a key still prevents that the work runs twice (key_window)",
 	task.KeepAlert:      "an alert reports the failure",
 	task.KeepLatestRun:  "the latest run of a schedule",

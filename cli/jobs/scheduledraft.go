@@ -8,13 +8,13 @@ import (
 	"path/filepath"
 	"strings"
 
-	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/system"
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/revise"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/plaintext"
 )
 
@@ -46,7 +46,7 @@ func (e *scheduleEdit) saveText(ctx context.Context, file string, data []byte) e
 	case text == original:
 		return e.sayUnchanged()
 	case strings.TrimSpace(text) == "":
-		return e.call.Usage("%s is empty. To remove the schedule: lanjobs schedule rm %s", file, e.stored.Name)
+		return e.call.Usage("%s is empty. To remove the schedule: %s", file, paste.Command("lanjobs schedule rm %s", e.stored.Name))
 	}
 	var spec *task.Spec
 	if e.line != nil {
@@ -85,7 +85,8 @@ func (e *scheduleEdit) inEditor(ctx context.Context) error {
 		_ = os.RemoveAll(dir) // the system empties its temporary folder too
 		return err
 	}
-	c.Screen.Warn("lanjobs: your text is kept. To store it as the whole schedule: lanjobs schedule edit %s --file %s", e.stored.Name, client.ShellWord(draft))
+	c.Screen.Warn("lanjobs: your text is kept. To store it as the whole schedule: %s",
+		paste.Command("lanjobs schedule edit %s --file %s", e.stored.Name, draft))
 	return err
 }
 

@@ -19,6 +19,7 @@ import (
 	"lanjobs/task/jobfile"
 	"lanjobs/task/revise"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 func scheduleEditCommand() *command.Command {
@@ -84,7 +85,8 @@ func changeOfFlags(c *command.Call) (request.Change, error) {
 		return change, c.Usage("%v", err)
 	}
 	if set["schedule.paused"] != "" {
-		return change, c.Usage("an edit neither pauses nor resumes. Type: lanjobs schedule pause %s, or lanjobs schedule resume %[1]s", c.Args[0])
+		return change, c.Usage("an edit neither pauses nor resumes. Type: %s, or %s",
+			paste.Command("lanjobs schedule pause %s", c.Args[0]), paste.Command("lanjobs schedule resume %s", c.Args[0]))
 	}
 	change.Set = set
 	return change, nil
@@ -106,7 +108,7 @@ func checkCluster(ctx context.Context, c *command.Call, on string) error {
 		}
 	}
 	if on != "" && !slices.Contains(machines, on) {
-		return task.NewProblem(task.ErrNotFound, "there is no machine "+names.Quote(on)+". Nothing was changed.", cmp.Or(names.DidYouMean(machines, on), "To list them: lanjobs node ls"))
+		return task.NewProblem(task.ErrNotFound, "there is no machine "+names.Quote(on)+". Nothing was changed.", cmp.Or(names.DidYouMean(machines, on), "To list them: "+paste.Command("lanjobs node ls")))
 	}
 	return nil
 }
@@ -235,7 +237,7 @@ func editedText(s *apitype.ScheduleView, changes []string) string {
 	}
 	switch {
 	case s.State == "paused":
-		return text + ". It is paused until you type: lanjobs schedule resume " + s.Name
+		return text + ". It is paused until you type: " + paste.Command("lanjobs schedule resume %s", s.Name)
 	case s.Note != "":
 		return text + ". Note: " + s.Note
 	case len(s.Next) > 0:

@@ -17,6 +17,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 )
 
 type outputView struct {
@@ -43,7 +44,7 @@ func outputAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, re
 		a.Table.Drop("ITEM")
 	}
 	a.Value = screen.List("OutputList", 0, views)
-	a.Empty = "No outputs. A task registers one with: lanjobs task output NAME VALUE"
+	a.Empty = "No outputs. A task registers one with: " + paste.Command("lanjobs task output NAME VALUE")
 	return a, err
 }
 
@@ -237,7 +238,7 @@ func deadAnswer(ctx context.Context, c *command.Call, q url.Values) (screen.Answ
 	}
 	a := screen.Answer{Value: l, Table: screen.NewTable("JOB", "ID", "STAGE", "DEAD", "SHARDS", "ERROR", "ITEM", "ON", "AGAIN"), Empty: "No failed shards."}
 	if slices.ContainsFunc([]string{"queue", "name", "label", "since", "until"}, q.Has) {
-		a.Empty = "No failed shards match. To list all: lanjobs ls --dead"
+		a.Empty = "No failed shards match. To list all: " + paste.Command("lanjobs ls --dead")
 	}
 	for _, g := range l.Items {
 		a.Table.Add(g.Name, g.Job, g.Stage, screen.Cell{Text: strconv.Itoa(g.Count), Style: screen.Red}, g.Shards, g.Error, deadItems(g), g.Node, g.Retry)
@@ -266,7 +267,7 @@ func deadOfJob(ctx context.Context, c *command.Call, job *apitype.JobView) (scre
 		if len(g.Items) > 0 {
 			text := fmt.Sprintf("items of %s/%s: %q", g.Stage, g.Shards, g.Items)
 			if g.Count > len(g.Items) {
-				text += fmt.Sprintf(" and %d more: lanjobs show %s --shards -o wide", g.Count-len(g.Items), job.ID)
+				text += fmt.Sprintf(" and %d more: %s", g.Count-len(g.Items), paste.Command("lanjobs show %s --shards -o wide", job.ID))
 			}
 			a.Foot = append(a.Foot, "", text)
 		}

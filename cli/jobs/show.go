@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -174,11 +175,12 @@ func timeoutText(seconds float64) string {
 func nextSteps(j *apitype.JobView) []string {
 	switch {
 	case j.State == task.JobFailed && j.Shards.Failed > 0:
-		return []string{"", fmt.Sprintf("why: lanjobs show %s --dead", j.ID), await.RetryHint(j.ID)}
+		return []string{"", fmt.Sprintf("why: %s", paste.Command("lanjobs show %s --dead", j.ID)), await.RetryHint(j.ID)}
 	case !j.State.Final() && j.Shards.Active() == 0:
-		return []string{"", fmt.Sprintf("why it waits: lanjobs show %s --why", j.ID)}
+		return []string{"", fmt.Sprintf("why it waits: %s", paste.Command("lanjobs show %s --why", j.ID))}
 	case !j.State.Final():
-		return []string{"", fmt.Sprintf("its shards: lanjobs show %s --shards · its output: lanjobs logs %s -f", j.ID, j.ID)}
+		return []string{"", fmt.Sprintf("its shards: %s · its output: %s",
+			paste.Command("lanjobs show %s --shards", j.ID), paste.Command("lanjobs logs %s -f", j.ID))}
 	}
 	return nil
 }
@@ -194,7 +196,7 @@ func attemptAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, r
 		}
 		return nil
 	})
-	a := screen.Answer{Value: screen.List("AttemptList", 0, items), Empty: "No attempt yet. Why: lanjobs show " + string(job.ID) + " --why"}
+	a := screen.Answer{Value: screen.List("AttemptList", 0, items), Empty: "No attempt yet. Why: " + paste.Command("lanjobs show %s --why", job.ID)}
 	a.Table = screen.NewTable("SHARD", "ATTEMPT", "NODE", "STATE", "TIME", "FENCE", "COUNTED", "HOW IT ENDED", "ITEM")
 	for i, v := range items {
 		name := fmt.Sprintf("%s/%d#%d", v.Stage, v.Shard, v.Attempt)

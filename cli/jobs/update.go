@@ -21,6 +21,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -130,10 +131,11 @@ func (u *update) report(ctx context.Context, now *apitype.JobView) {
 		c.Screen.Say("lanjobs: note: %s", note)
 	}
 	if n := u.job.Shards.Active(); n > 0 {
-		c.Screen.Say("lanjobs: what runs now (%s) goes on without the update. If it fails: lanjobs retry %s", wording.Count(n, "shard"), now.ID)
+		c.Screen.Say("lanjobs: what runs now (%s) goes on without the update. If it fails: %s",
+			wording.Count(n, "shard"), paste.Command("lanjobs retry %s", now.ID))
 	}
 	if now.HasResults && !fetchesResults(c, now) {
-		c.Screen.Say("lanjobs: to fetch the results: lanjobs get %s --wait", now.ID)
+		c.Screen.Say("lanjobs: to fetch the results: %s", paste.Command("lanjobs get %s --wait", now.ID))
 	}
 	if !u.stored && len(u.spec.StoredFiles()) > 0 {
 		transfer.AwaitCopy(ctx, c, []*task.Spec{u.spec})
@@ -142,14 +144,16 @@ func (u *update) report(ctx context.Context, now *apitype.JobView) {
 
 // unusedCorrection returns a warning if a person has corrected a job, or may have, and retries it without --update. Otherwise it returns "".
 func unusedCorrection(ctx context.Context, c *command.Call, j *apitype.JobView) string {
-	perhaps := fmt.Sprintf("the job runs as it was submitted. To use a corrected script or files: lanjobs retry %s --update", c.Args[0])
+	perhaps := fmt.Sprintf("the job runs as it was submitted. To use a corrected script or files: %s",
+		paste.Command("lanjobs retry %s --update", c.Args[0]))
 	if client.MayHaveLongList(j) {
 		return perhaps
 	}
 	switch u, err := findUpdate(ctx, c, j, "", nil); {
 	case err == nil:
 		if changes := u.changes(ctx); changes != "" {
-			return fmt.Sprintf("%s since the job was submitted, but this retry runs the job as it was.\n%sTo use the correction: lanjobs retry %s --update", changes, exit.Indent, c.Args[0])
+			return fmt.Sprintf("%s since the job was submitted, but this retry runs the job as it was.\n%sTo use the correction: %s",
+				changes, exit.Indent, paste.Command("lanjobs retry %s --update", c.Args[0]))
 		}
 	case exit.Code(err) == exit.BadUsage || exit.Code(err) == exit.Conflict: // the job's files are not here, or have errors
 		return perhaps

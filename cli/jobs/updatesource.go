@@ -24,6 +24,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/recipe"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -42,7 +43,7 @@ func (u *update) fromFileOrSchedule(ctx context.Context) error {
 			return err
 		}
 	}
-	retry := fmt.Sprintf("lanjobs retry %s --update", u.call.Args[0])
+	retry := paste.Command("lanjobs retry %s --update", u.call.Args[0])
 	_, isRecipe := recipe.Text(u.old.Name)
 	switch {
 	case len(files) == 0 && isRecipe && len(u.old.Params) > 0:
@@ -55,7 +56,7 @@ func (u *update) fromFileOrSchedule(ctx context.Context) error {
 	}
 	e := &exit.Error{Code: exit.BadUsage, Detail: fmt.Sprintf("no job file in this folder has the name %s. Nothing was changed.", u.old.Name), Hint: "Name the corrected file: " + retry + " FILE"}
 	if u.old.Source != "" {
-		e.Hint += fmt.Sprintf(" · the file as it was submitted: lanjobs show %s --file", u.job.ID)
+		e.Hint += fmt.Sprintf(" · the file as it was submitted: %s", paste.Command("lanjobs show %s --file", u.job.ID))
 	}
 	return e
 }
@@ -111,7 +112,8 @@ func hasJob(dir fs.FS, file, name string) bool {
 func (u *update) fromFile(ctx context.Context, file string) error {
 	c := u.call
 	if recipe.IsLibrary(u.old) {
-		return c.Usage("a job for a folder of videos cannot be updated. Nothing was changed. Run its command again, with the new values: lanjobs run video FOLDER …")
+		return c.Usage("a job for a folder of videos cannot be updated. Nothing was changed. Run its command again, with the new values: %s",
+			paste.Command("lanjobs run video FOLDER ..."))
 	}
 	f := loader.ReadFile(ctx, c.Input, file)
 	if f.Err != nil {
@@ -145,7 +147,7 @@ func (u *update) fromFile(ctx context.Context, file string) error {
 		}
 	}
 	if u.job.Schedule != "" && u.spec.Schedule != nil {
-		u.notes = append(u.notes, "this changes one run. For the next runs: lanjobs submit "+task.ShowFile(file))
+		u.notes = append(u.notes, "this changes one run. For the next runs: "+paste.Command("lanjobs submit %s", file))
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"lanjobs/task/jobfile"
 	"lanjobs/task/recipe"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // File is a job file or a recipe that a command line names.
@@ -157,12 +158,14 @@ func (l *Loader) unexpected(ctx context.Context, o *Operands, word string) error
 		}
 	}
 	if near := command.Nearest(recipe.Names(), f.Name); near != "" && f.Err != nil {
-		return c.Usage("there is no job file or recipe %q. Did you mean %s? If you mean a command: %s -- %s", f.Name, near, c.Path, strings.Join(o.words, " "))
+		return c.Usage("there is no job file or recipe %q. Did you mean %s? If you mean a command: %s", f.Name, near,
+			paste.Command("%s -- %s", paste.Raw(c.Path), o.words))
 	}
 	if len(o.params()) == 0 {
-		return c.Usage("unexpected operand %q. If you mean a command: %s -- %s", word, c.Path, strings.Join(o.words, " "))
+		return c.Usage("unexpected operand %q. If you mean a command: %s", word, paste.Command("%s -- %s", paste.Raw(c.Path), o.words))
 	}
-	return c.Usage("unexpected operand %q: each required parameter has its value, and the others are written as NAME=VALUE. To list them: %s %s --help", word, c.Path, f.Name)
+	return c.Usage("unexpected operand %q: each required parameter has its value, and the others are written as NAME=VALUE. To list them: %s",
+		word, paste.Command("%s %s --help", paste.Raw(c.Path), f.Name))
 }
 
 // ValuesFor returns the values that a file takes. The first file also gets those that none takes, and reports them.

@@ -16,6 +16,7 @@ import (
 	"lanjobs/cli/selftest"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
@@ -55,7 +56,7 @@ func runDoctor(ctx context.Context, c *command.Call) error {
 	case c.Flags.Bool("test"):
 		return runTest(ctx, c, one)
 	case fix && (one != "" || all):
-		return c.Usage("--fix repairs only this machine. To repair another one, run lanjobs doctor --fix on it.")
+		return c.Usage("--fix repairs only this machine. To repair another one, run %s on it.", paste.Command("lanjobs doctor --fix"))
 	}
 	l, err := examine(ctx, c, one, all)
 	if err != nil {

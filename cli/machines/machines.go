@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -62,7 +63,7 @@ func statusAnswer(c *command.Call, v *apitype.ClusterView) screen.Answer {
 	a.Head = append(a.Head, v.Notices...)
 	for i, al := range v.Alerts {
 		if i == maxAlerts {
-			a.Head = append(a.Head, fmt.Sprintf("%d more problems: lanjobs alerts", len(v.Alerts)-i))
+			a.Head = append(a.Head, fmt.Sprintf("%d more problems: %s", len(v.Alerts)-i, paste.Command("lanjobs alerts")))
 			break
 		}
 		a.Head = append(a.Head, fmt.Sprintf("%s: %s, since %s. %s", al.ID, al.Text, screen.ShortStamp(al.Since.Time(), c.Clock.Wall()), al.Fix))

@@ -17,6 +17,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -55,7 +56,7 @@ whether the machine woke up.`},
 machine replaces the voter that is online least. --auto undoes a promote or demote.`,
 			Flags: []command.Flag{{Name: "auto", Value: false, Usage: "let the leader decide again whether the machine votes"}}},
 		{Name: "demote", Operands: "NODE", Min: 1, Max: 1, Short: "never let a machine vote; it still runs jobs", Takes: command.TakesNode | command.TakesOutput, Run: runNodeDemote,
-			Long: `Use this for machines that are often asleep or away. Undo: lanjobs node promote NODE --auto`},
+			Long: `Use this for machines that are often asleep or away. Undo: "lanjobs node promote NODE --auto"`},
 		{Name: "clear", Operands: "NODE", Min: 1, Max: 1, Short: `let a machine work again after repeated crashes`, Takes: command.TakesNode | command.TakesOutput, Run: runNodeClear},
 	}}
 }
@@ -198,9 +199,9 @@ func runNodeDrain(ctx context.Context, c *command.Call) error {
 		}
 	}
 	if n.Away() && n.Running > 0 {
-		return nodes.Done(c, n, "%s gets no new work. %s Undo: lanjobs node resume %s", n.Name, drainAwayText(n), n.Name)
+		return nodes.Done(c, n, "%s gets no new work. %s Undo: %s", n.Name, drainAwayText(n), paste.Command("lanjobs node resume %s", n.Name))
 	}
-	return nodes.Done(c, n, "%s gets no new work; %s. Undo: lanjobs node resume %s", n.Name, drainText(n, deadline), n.Name)
+	return nodes.Done(c, n, "%s gets no new work; %s. Undo: %s", n.Name, drainText(n, deadline), paste.Command("lanjobs node resume %s", n.Name))
 }
 
 // drainAwayText says that draining does not move the work of a machine that does not answer.
@@ -234,11 +235,11 @@ func runNodeResume(ctx context.Context, c *command.Call) error {
 func resumeText(n *apitype.NodeView) string {
 	switch n.State {
 	case apitype.NodeDraining:
-		return " is still draining: lanjobs node resume " + n.Name
+		return " is still draining: " + paste.Command("lanjobs node resume %s", n.Name)
 	case task.NodeYielding:
-		return " " + n.Yield.Text + ". To let it work now: lanjobs node resume " + n.Name
+		return " " + n.Yield.Text + ". To let it work now: " + paste.Command("lanjobs node resume %s", n.Name)
 	case apitype.NodeUnstable:
-		return " no longer drains, but has crashed too often: lanjobs node clear " + n.Name
+		return " no longer drains, but has crashed too often: " + paste.Command("lanjobs node clear %s", n.Name)
 	case apitype.NodeSilent, apitype.NodeAsleep:
 		return " takes work again when it is back"
 	}
@@ -276,7 +277,8 @@ func runNodeClear(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	return nodes.Done(c, n, "%s%s. Its crash count is reset. To see what it ran when it crashed: lanjobs events --node %s", n.Name, resumeText(n), n.Name)
+	return nodes.Done(c, n, "%s%s. Its crash count is reset. To see what it ran when it crashed: %s",
+		n.Name, resumeText(n), paste.Command("lanjobs events --node %s", n.Name))
 }
 
 // actOnNode requests an action on the named machine, or with --self on this machine.
@@ -338,7 +340,7 @@ func runNodeRm(ctx context.Context, c *command.Call) error {
 	}
 	question := fmt.Sprintf("Remove %s (%s, %s) permanently? It can come back only by joining again.", n.Name, n.Role, n.State)
 	if n.State == apitype.NodeReady || n.State == task.NodeYielding {
-		question = fmt.Sprintf("%s is running. It is safer to run \"lanjobs leave\" on it. Remove it anyway?", n.Name)
+		question = fmt.Sprintf(`%s is running. It is safer to run "%s" on it. Remove it anyway?`, n.Name, paste.Command("lanjobs leave"))
 	}
 	c.SayStrandedSchedules(ctx, n.ID, n.Name)
 	if err := c.Confirm(ctx, question); err != nil {
@@ -373,5 +375,6 @@ func runNodeWake(ctx context.Context, c *command.Call) error {
 	if len(silent) > 0 {
 		c.Screen.Say("No packets were sent from %s, which did not respond.", strings.Join(silent, ", "))
 	}
-	return c.Screen.Done(v, []string{v.Node.Name}, "Wake-on-LAN packets for %s were sent from %s. To see whether it woke up: lanjobs status", v.Node.Name, strings.Join(senders, ", "))
+	return c.Screen.Done(v, []string{v.Node.Name}, "Wake-on-LAN packets for %s were sent from %s. To see whether it woke up: %s",
+		v.Node.Name, strings.Join(senders, ", "), paste.Command("lanjobs status"))
 }

@@ -25,6 +25,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/node/web"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 func uiCommand() *command.Command {
@@ -84,7 +85,7 @@ func runUI(ctx context.Context, c *command.Call) error {
 }
 
 func serveUI(ctx context.Context, c *command.Call, l net.Listener, door *web.Door) error {
-	log := slog.New(slog.NewTextHandler(c.Screen.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	log := slog.New(slog.NewTextHandler(c.Screen.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn, ReplaceAttr: paste.PlainAttr}))
 	site := web.New(web.Config{API: c.Reach, Clock: c.Clock, Log: log})
 	server := &http.Server{Handler: door.Guard(site), ConnContext: door.ConnContext, ReadHeaderTimeout: 10 * time.Second, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelWarn)}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
@@ -104,7 +105,8 @@ func openDashboard(ctx context.Context, c *command.Call, name, link string, port
 	}
 	fmt.Fprintf(c.Screen.Stdout, "The dashboard of %s %s. Open this link within a minute:\n%s\n", name, how, link)
 	if remote {
-		c.Screen.Say("First forward the port. On your own machine, run: ssh -L %d:127.0.0.1:%d %s", port, port, cmp.Or(c.Machine.HostName, "HOST"))
+		c.Screen.Say("First forward the port. On your own machine, run: %s",
+			paste.Command("ssh -L %d:127.0.0.1:%d %s", port, port, cmp.Or(c.Machine.HostName, "HOST")))
 	}
 }
 
@@ -155,7 +157,7 @@ func showPhoneCode(ctx context.Context, c *command.Call, status *apitype.Cluster
 	role := cmp.Or(c.Flags.String("role"), "viewer")
 	addr := phoneAddr(status)
 	if addr == "" {
-		return &exit.Error{Code: exit.Bad, Detail: "this machine has no address on a network where a phone could find it.", Hint: "Create a cluster: lanjobs init"}
+		return &exit.Error{Code: exit.Bad, Detail: "this machine has no address on a network where a phone could find it.", Hint: "Create a cluster: " + paste.Command("lanjobs init")}
 	}
 	token, err := c.API.Write(ctx, apitype.CreateToken.With(apitype.TokenBody{Role: role, TTLSeconds: phoneTTL, Uses: 1}))
 	if err != nil {

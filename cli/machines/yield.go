@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -18,7 +19,7 @@ func yieldCommand() *command.Command {
 	return &command.Command{Name: "yield", Operands: "[NODE]", Max: 1, Short: "give a machine back to its owner, now or by rules",
 		Long: `A machine that yields gets no new work. Its tasks move if they have a checkpoint or have run for under 10 minutes; the
 others are frozen and go on later. A job can choose with on_yield. Each flag replaces its own rule and leaves the others.
-Work goes on 5 minutes after programs and load are gone, or at once with lanjobs node resume.
+Work goes on 5 minutes after programs and load are gone, or at once with "lanjobs node resume NODE".
   lanjobs node yield --self --for 2h
   lanjobs node yield pc --hours "mon-fri 08:00-18:00" --programs blender,obs64`,
 		Takes: command.TakesNode | command.TakesOutput, Run: runNodeYield,
@@ -44,7 +45,8 @@ func runNodeYield(ctx context.Context, c *command.Call) error {
 		}
 	}
 	if !body.Clear && len(body.Hours)+len(body.Programs) == 0 && body.Load == nil && body.ForSeconds == nil {
-		return c.Usage(`say when the machine yields: --for 2h, --hours "mon-fri 08:00-18:00", --programs NAME or --load 30. lanjobs node show NODE shows its rules.`)
+		return c.Usage(`say when the machine yields: --for 2h, --hours "mon-fri 08:00-18:00", --programs NAME or --load 30. %s shows its rules.`,
+			paste.Command("lanjobs node show NODE"))
 	}
 	n, err := actOnNode(ctx, c, apitype.YieldNode.With(body))
 	if err != nil {
@@ -88,7 +90,7 @@ func yieldLines(n *apitype.NodeView) (lines []string) {
 	case y.Pending:
 		lines = append(lines, "The change is stored, but "+n.Name+" has not confirmed it yet. It applies as soon as "+n.Name+" is in contact.")
 	case y.Text != "":
-		lines = append(lines, fmt.Sprintf("%s now %s%s. To end that: lanjobs node resume %[1]s", n.Name, y.Text, yieldWork(n)))
+		lines = append(lines, fmt.Sprintf("%s now %s%s. To end that: %s", n.Name, y.Text, yieldWork(n), paste.Command("lanjobs node resume %s", n.Name)))
 	case len(lines) > 0:
 		lines = append(lines, "No rule applies now.")
 	}

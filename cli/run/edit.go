@@ -19,6 +19,7 @@ import (
 	"lanjobs/task/jobfile"
 	"lanjobs/task/revise"
 	"lanjobs/task/runner/permit"
+	"lanjobs/task/text/paste"
 )
 
 // StoredLine is a schedule that lanjobs run --schedule has made. It reads a changed line as if it were typed on the machine and in the
@@ -206,7 +207,8 @@ func (s *StoredLine) checkRun(ctx context.Context, line *scheduledLine, each *re
 		if faults := jobfile.CheckSet(each.Set); len(faults) > 0 {
 			return loader.BadJobFile(jobfile.Render(s.stored.Name, faults))
 		}
-		s.call.Screen.Say("lanjobs: note: only %s can check the line against its files. To try it: lanjobs schedule trigger %s --wait", s.machine.Name, s.stored.Name)
+		s.call.Screen.Say("lanjobs: note: only %s can check the line against its files. To try it: %s",
+			s.machine.Name, paste.Command("lanjobs schedule trigger %s --wait", s.stored.Name))
 		return nil
 	}
 	input, current := s.call.Input, s.call.Input.Dir

@@ -21,6 +21,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/legacy"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -52,7 +53,7 @@ func (e *Executor) withNode(ctx context.Context, work func(context.Context) erro
 		if other := c.Reach.OtherNode(); other != nil {
 			c.Screen.Say("lanjobs: %v This job runs in this process.", other)
 		} else if _, exists := client.NodeIn(c.Reach.DataDir()); exists {
-			c.Screen.Say("lanjobs: the node of this machine does not run (start it: lanjobs restart); this job runs in this process.")
+			c.Screen.Say("lanjobs: the node of this machine does not run (start it: %s); this job runs in this process.", paste.Command("lanjobs restart"))
 		}
 	}
 	return e.runEmbedded(ctx, work)
@@ -123,7 +124,7 @@ func embeddedDir(c *command.Call) (dir string, unlock func(), err error) {
 		}
 	}
 	return "", nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("%d other lanjobs run commands are already running without a node, which is the limit.", embeddedDirs),
-		Hint: "Submit the job to a node instead: lanjobs submit"}
+		Hint: "Submit the job to a node instead: " + paste.Command("lanjobs submit")}
 }
 
 // awaitReady waits until the embedded node is the leader and can run tasks. Before that, it would report that no machine can run the job.

@@ -9,10 +9,10 @@ import (
 
 	"lanjobs/cli/await"
 	"lanjobs/cli/command"
-	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/recipe"
+	"lanjobs/task/text/paste"
 )
 
 // withoutSync is why --keep-replaced does nothing on most lines.
@@ -99,15 +99,21 @@ func (e *Executor) sayWhatStays(id task.JobID, spec *task.Spec) {
 	c := e.call
 	switch {
 	case spec.Home.Offer != "":
-		c.Screen.Say("lanjobs: the job reads its files from this machine, and waits while this machine sleeps or is off. To send all files first: lanjobs run --upload")
+		c.Screen.Say("lanjobs: the job reads its files from this machine, and waits while this machine sleeps or is off. To send all files first: %s",
+			paste.Command("lanjobs run --upload"))
 	case len(spec.StoredFiles()) > 0 && !e.request.Files.Upload && !c.Reach.UsesLogin():
-		c.Screen.Say("lanjobs: the job's files may be only on this machine, so keep it awake. To copy them to another one first: lanjobs run --upload")
+		c.Screen.Say("lanjobs: the job's files may be only on this machine, so keep it awake. To copy them to another one first: %s",
+			paste.Command("lanjobs run --upload"))
 	}
 	switch into := e.request.Results.Into; {
 	case e.request.Results.Sync, recipe.IsLibrary(spec):
 		c.Screen.Say("lanjobs: to fetch the results and do the rest, run the same command again.")
 	case spec.HasResults():
-		c.Screen.Say("lanjobs: to fetch the results: lanjobs get %s --wait%s", id, screen.Optional(" --into %s", task.ShowFile(cmp.Or(spec.Into, into))))
+		get := paste.Command("lanjobs get %s --wait", id)
+		if folder := cmp.Or(spec.Into, into); folder != "" {
+			get = paste.Command("lanjobs get %s --wait --into %s", id, folder)
+		}
+		c.Screen.Say("lanjobs: to fetch the results: %s", get)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // keepsOrder reports whether each shard's output is printed whole and in order. Only then do the bytes of a pipeline survive a lost machine.
@@ -109,7 +110,7 @@ func (e *Executor) leaveJob(ctx context.Context, id task.JobID, spec *task.Spec,
 	if ctx.Err() == nil && !unwritten {
 		return err
 	}
-	fate, hint := "job "+string(id)+" keeps running", "stop it: lanjobs cancel "+string(id)
+	fate, hint := "job "+string(id)+" keeps running", "stop it: "+paste.Command("lanjobs cancel %s", id)
 	switch {
 	case ended:
 		fate, hint = spec.Name+" has ended, but not all of its output or results were written", ""

@@ -12,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/listed"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/validate"
 )
 
@@ -95,7 +96,7 @@ func (r *refusals) describe(e task.Event) (what, hint string) {
 	case e.End != task.EndUnmet: // the job's progress tells of other failures of a machine
 		return "", ""
 	case need.Kind == task.NeedRuntime:
-		return fmt.Sprintf("%s cannot run images (%s)", e.NodeName, reason), "To see what to do, run there: lanjobs doctor"
+		return fmt.Sprintf("%s cannot run images (%s)", e.NodeName, reason), "To see what to do, run there: " + paste.Command("lanjobs doctor")
 	case need.Kind != task.NeedFolder || !slices.Contains(st.MachineNeeds(), need):
 		return "", ""
 	case listed.Has(st.Env), need.Name == st.Workdir && len(st.Items) > 0 && st.MissingWorkdir == "":

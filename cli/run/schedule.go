@@ -16,6 +16,7 @@ import (
 	"lanjobs/task/jobfile"
 	"lanjobs/task/runner/permit"
 	"lanjobs/task/schedule"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -62,7 +63,8 @@ func (e *Executor) schedule(ctx context.Context) error {
 	if err := e.detach(ctx, spec); err != nil {
 		return err
 	}
-	c.Screen.Say("         To run it now: lanjobs schedule trigger %s --wait · to remove it: lanjobs schedule rm %[1]s", spec.Name)
+	c.Screen.Say("         To run it now: %s · to remove it: %s",
+		paste.Command("lanjobs schedule trigger %s --wait", spec.Name), paste.Command("lanjobs schedule rm %s", spec.Name))
 	if spec.IsLauncher() && s.self.Rules.RunAs != "" {
 		return permit.Grant(c.Reach.DataDir(), spec)
 	}

@@ -20,6 +20,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/recipe"
 	"lanjobs/task/runner/users"
+	"lanjobs/task/text/paste"
 )
 
 // This file refuses a line with --schedule now, while somebody reads the error, if its runs could not work later.
@@ -79,7 +80,7 @@ func (s *scheduledLine) checkVersion() error {
 	needsNewNode := r.Results.KeepReplaced != "" || isVideo && slices.ContainsFunc(r.Operands, excludes)
 	if needsNewNode && submit.IsBefore070(s.self) {
 		return task.NewProblem(task.ErrConflict, "--keep-replaced and exclude need lanjobs 0.7.0, but the node of this machine has "+s.self.Version+".",
-			"Upgrade it first: lanjobs help upgrade")
+			"Upgrade it first: "+paste.Command("lanjobs help upgrade"))
 	}
 	return nil
 }
@@ -92,7 +93,8 @@ func (s *scheduledLine) checkFolder(ctx context.Context, spec *task.Spec) error 
 	case !s.needsThisMachine():
 		return nil
 	case slices.Contains(s.self.Rules.RefuseQueues, spec.Queue):
-		return c.Usage("each run starts on this machine, but %s refuses the queue %s. To take all queues: lanjobs restart --refuse-queue ''", s.self.Name, spec.Queue)
+		return c.Usage("each run starts on this machine, but %s refuses the queue %s. To take all queues: %s",
+			s.self.Name, spec.Queue, paste.Command("lanjobs restart --refuse-queue ''"))
 	case !filepath.IsAbs(folder) || !isKnown:
 		return nil
 	}

@@ -14,6 +14,7 @@ import (
 	"lanjobs/cli/run/request"
 	"lanjobs/cli/screen"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // This file has the notes about a line with --schedule that probably does not do what its author expects. They are guesses, and change
@@ -30,7 +31,7 @@ func noteFrozenDate(c *command.Call, r, earlier *request.Request) {
 		return
 	}
 	c.Screen.Say("lanjobs: note: every run will use the same date, %s. If your shell has filled in $(date), let each run do that:\n"+
-		"%s-- sh -c 'tar czf docs-$(date +%%F).tgz Documents'", date, exit.Indent)
+		"%s%s", date, exit.Indent, paste.Line("-- sh -c 'tar czf docs-$(date +%F).tgz Documents'"))
 }
 
 // The usual ways to write a day, and a month or weekday. A time may follow a day without a gap.
@@ -79,5 +80,6 @@ func (s *scheduledLine) noteSameWork(ctx context.Context, name string) {
 	other := others[0]
 	place := screen.Optional(" on %s", other.Machine) + screen.Optional(" in %s", other.Folder)
 	c.Screen.Say("lanjobs: note: the schedule %s already has this command%s, %s. This line adds another one.\n"+
-		"%sTo change a schedule instead: lanjobs schedule edit %[1]s --schedule WHEN", other.Name, place, other.When, exit.Indent)
+		"%sTo change a schedule instead: %s",
+		other.Name, place, other.When, exit.Indent, paste.Command("lanjobs schedule edit %s --schedule WHEN", other.Name))
 }

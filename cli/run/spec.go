@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/run/typed"
 	"lanjobs/task"
 	"lanjobs/task/recipe"
+	"lanjobs/task/text/paste"
 )
 
 // spec returns the job that the request describes. With --dry-run, it prints what a command would do.
@@ -59,16 +60,18 @@ func (e *Executor) loadOne(ctx context.Context, given *loader.Operands) (*task.S
 	}
 	file := e.request.Operands[0]
 	if len(specs) > 1 {
-		return nil, c.Usage("%s has %d jobs, but lanjobs run accepts only one. To run all of them: lanjobs submit %s --wait", file, len(specs), file)
+		return nil, c.Usage("%s has %d jobs, but lanjobs run accepts only one. To run all of them: %s",
+			file, len(specs), paste.Command("lanjobs submit %s --wait", file))
 	}
 	if specs[0].Schedule != nil && e.scheduling != nil {
-		return nil, c.Usage("%s has a schedule of its own. Remove that key, or type: lanjobs submit %[1]s", file)
+		return nil, c.Usage("%s has a schedule of its own. Remove that key, or type: %s", file, paste.Command("lanjobs submit %s", file))
 	}
 	if specs[0].Schedule != nil {
 		c.Screen.Say("lanjobs: ignoring the schedule in %s; the job runs once, now.", file)
 		for _, name := range []string{"LANJOBS_SCHEDULED_FOR", "LANJOBS_AFTER_JOB_ID"} {
 			if strings.Contains(specs[0].Source, name) {
-				c.Screen.Say("      $%s is empty in this run. To have it set, submit the file and type: lanjobs schedule trigger %s", name, specs[0].Name)
+				c.Screen.Say("      $%s is empty in this run. To have it set, submit the file and type: %s",
+					name, paste.Command("lanjobs schedule trigger %s", specs[0].Name))
 			}
 		}
 		specs[0].Schedule = nil
@@ -86,9 +89,9 @@ func (e *Executor) suggestCommand(f *loader.File, err error) error {
 	if _, lacks := exec.LookPath(f.Name); f.IsRecipe && lacks != nil {
 		return err
 	}
-	refused.Hint = "If you mean the program: lanjobs run -- " + strings.Join(e.request.Operands, " ")
+	refused.Hint = "If you mean the program: " + paste.Command("lanjobs run -- %s", e.request.Operands)
 	if near := command.Nearest(recipe.Names(), f.Name); near != "" && !f.IsRecipe {
-		refused.Hint += " · the recipe: lanjobs run " + near
+		refused.Hint += " · the recipe: " + paste.Command("lanjobs run %s", near)
 	}
 	return refused
 }

@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // maxTwins is how many unfinished jobs of the same name run compares with its own.
@@ -48,7 +49,7 @@ func twinToFollow(ctx context.Context, c *command.Call, spec *task.Spec) *apityp
 		state += fmt.Sprintf(" It has %d of these %d items.", shared, all)
 	}
 	if shared < all || !c.AsksPerson() {
-		c.Screen.Say("%s This one runs as well. To stop the other: lanjobs cancel %s", state, twin.ID)
+		c.Screen.Say("%s This one runs as well. To stop the other: %s", state, paste.Command("lanjobs cancel %s", twin.ID))
 		return nil
 	}
 	answer, err := c.AskBriefly(ctx, state+" Follow it instead of starting another? [Y/n]", "n", "this job runs as well")

@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // Screen shows the output of a command: data on standard output, hints and progress on standard error.
@@ -49,7 +50,7 @@ func (s *Screen) Print(lines ...string) error {
 	if len(lines) == 0 {
 		return nil
 	}
-	return s.Write(strings.Join(lines, "\n") + "\n")
+	return s.Write(paste.Plain(strings.Join(lines, "\n")) + "\n")
 }
 
 // stream returns the formatter for an output stream. It honours NO_COLOR, CLICOLOR and CLICOLOR_FORCE.
@@ -92,10 +93,10 @@ func (s *Screen) Warn(format string, args ...any) {
 	fmt.Fprintln(s.Stderr, strings.Join(s.Err().Wrap(fmt.Sprintf(format, args...)), "\n"))
 }
 
-// WrapError fits the text of an error to a terminal. A file or pipe gets it unchanged.
+// WrapError fits the text of an error to a terminal. A file or pipe gets its lines unchanged.
 func (s *Screen) WrapError(text string) string {
 	if !s.ErrTTY {
-		return text
+		return paste.Plain(text)
 	}
 	return strings.Join(s.Err().Wrap(text), "\n")
 }
@@ -138,11 +139,7 @@ func (s *Screen) frame(a Answer) []string {
 	var lines []string
 	add := func(texts ...string) {
 		for _, text := range texts {
-			wrapped := out.Wrap(text)
-			if s.Watching { // a line that the terminal breaks cannot be redrawn
-				wrapped = task.Map(wrapped, out.ClipLine)
-			}
-			lines = append(lines, wrapped...)
+			lines = append(lines, out.Wrap(text)...)
 		}
 	}
 	add(a.Head...)
@@ -205,10 +202,15 @@ func OneOrList[T any](kind string, items []T) any {
 }
 
 func WriteJSON(w io.Writer, v any, indentation string) error {
-	e := json.NewEncoder(w)
+	var text bytes.Buffer
+	e := json.NewEncoder(&text)
 	e.SetEscapeHTML(false)
 	e.SetIndent("", indentation)
-	return e.Encode(v)
+	if err := e.Encode(v); err != nil {
+		return err
+	}
+	_, err := w.Write(paste.PlainJSON(text.Bytes()))
+	return err
 }
 
 // ToYAML converts a value by way of JSON, so that both formats have the same names in the same order.

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
+	"lanjobs/task/text/termtext"
 )
 
 // Style is an ANSI code for one of the 16 basic colours. Output must stay understandable without colours.
@@ -37,12 +39,22 @@ func (s *Stream) Paint(st Style, text string) string {
 	return "\x1b[" + string(st) + "m" + text + "\x1b[0m"
 }
 
-// Text replaces symbols with ASCII if the terminal does not support UTF-8.
-func (s *Stream) Text(t string) string {
+// Text returns a text as it is printed: without marks, and with ASCII for symbols if the terminal does not support UTF-8.
+func (s *Stream) Text(text string) string { return paste.Plain(s.withSigns(text)) }
+
+// withSigns is like Text, but keeps the marks. A command stays as it is, because a file's name may have such a symbol.
+func (s *Stream) withSigns(text string) string {
 	if s.utf8 {
-		return t
+		return text
 	}
-	return signs.Replace(t)
+	var out strings.Builder
+	for _, piece := range paste.Split(text) {
+		if !piece.IsCommand {
+			piece.Text = signs.Replace(piece.Text)
+		}
+		out.WriteString(piece.String())
+	}
+	return out.String()
 }
 
 var signs = strings.NewReplacer("✓", "ok", "✕", "x", "█", "#", "▒", ">", "░", ".", "→", "->", "…", "...", "·", "-", "–", "-", "×", "x", "≥", ">=", "≤", "<=", "“", `"`, "”", `"`)
@@ -66,23 +78,38 @@ func StateStyle(word string) Style {
 	return Plain
 }
 
-// Clip shortens a text to a number of columns.
+// Clip shortens a text to a number of columns. A command that does not fit is left out.
 func (s *Stream) Clip(text string, room int) string {
 	if textWidth(text) <= room {
-		return text
+		return paste.Plain(text)
 	}
 	end := s.Text("…")
-	head, _ := cutAt(text, max(room-textWidth(end), 0))
-	return head + end
+	head, _ := cutAt(paste.Plain(text), max(room-textWidth(end), 0))
+	return paste.Start(text, len(head)) + end
 }
 
 // Fit drops lines that exceed the height of the terminal, because lines that scroll away cannot be redrawn.
 func (s *Stream) Fit(lines []string) []string {
-	if s.height < 3 || len(lines) < s.height {
+	if s.height < 3 || s.rows(lines) < s.height {
 		return lines
 	}
-	keep := s.height - 2
+	keep := min(len(lines), s.height-2)
+	for s.rows(lines[:keep]) > s.height-2 {
+		keep--
+	}
 	return append(lines[:keep:keep], s.Text(fmt.Sprintf("… %d more lines", len(lines)-keep)))
+}
+
+// rows returns how many rows of the terminal some lines take. A line with a long command takes several.
+func (s *Stream) rows(lines []string) int {
+	rows := len(lines)
+	if s.Width <= 1 {
+		return rows
+	}
+	for _, line := range lines {
+		rows += textWidth(termtext.Plain(line)) / s.Width
+	}
+	return rows
 }
 
 // ClipLine shortens a line so that the terminal does not wrap it.
@@ -90,7 +117,7 @@ func (s *Stream) ClipLine(line string) string {
 	if s.Width > 1 {
 		return s.Clip(line, s.Width-1)
 	}
-	return line
+	return paste.Plain(line)
 }
 
 // BarRoom returns how many cells a bar can have in a line with the given text.

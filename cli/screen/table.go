@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 
 	"github.com/mattn/go-runewidth"
 )
@@ -99,7 +100,7 @@ func (s *Stream) layOut(t Table) layout {
 	}
 	for _, row := range t.Rows {
 		for i, c := range row {
-			natural[i] = max(natural[i], textWidth(s.Text(OneLine(c.Text))))
+			natural[i] = max(natural[i], textWidth(s.withSigns(OneLine(c.Text))))
 		}
 	}
 	for i := range least {
@@ -114,7 +115,7 @@ func (s *Stream) layOut(t Table) layout {
 	unbroken := slices.Clone(least) // the widths at which no word or command is broken
 	for _, row := range t.Rows {
 		for i, c := range row {
-			unbroken[i] = max(unbroken[i], widestPiece(s.Text(OneLine(c.Text)), room-wrapIndent))
+			unbroken[i] = max(unbroken[i], widestPiece(s.withSigns(OneLine(c.Text)), room-wrapIndent))
 		}
 	}
 	for _, least := range [][]int{unbroken, least} {
@@ -188,8 +189,8 @@ func blank(row []Cell) bool {
 func (s *Stream) rowLines(out []string, row []Cell, widths []int, indent int) []string {
 	parts, height := make([][]string, len(row)), 1
 	for i, c := range row {
-		text := s.Text(OneLine(c.Text))
-		parts[i] = []string{text}
+		text := s.withSigns(OneLine(c.Text))
+		parts[i] = []string{paste.Plain(text)}
 		if textWidth(text) > widths[i] {
 			parts[i] = wrapCell(text, widths[i])
 		}
@@ -208,7 +209,7 @@ func (s *Stream) rowLines(out []string, row []Cell, widths []int, indent int) []
 				b.WriteString(strings.Repeat(" ", gap) + s.Paint(c.Style, text))
 				gap = 0
 			}
-			gap += widths[i] - textWidth(text) + 2
+			gap += max(widths[i]-textWidth(text), 0) + 2 // a command may be wider than its column
 		}
 		out = append(out, b.String())
 	}
@@ -218,7 +219,7 @@ func (s *Stream) rowLines(out []string, row []Cell, widths []int, indent int) []
 // terminal measures text as terminals show it: Chinese, Japanese and Korean characters and emoji take two columns, combining accents none.
 var terminal = runewidth.Condition{StrictEmojiNeutral: true}
 
-func textWidth(text string) int { return terminal.StringWidth(text) }
+func textWidth(text string) int { return terminal.StringWidth(paste.Plain(text)) }
 
 func cutAt(text string, room int) (head, rest string) {
 	if textWidth(text) <= room {

@@ -12,6 +12,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/termtext"
 )
 
 const watchEvery = 2 * time.Second
@@ -54,7 +55,7 @@ func FirstLine(text string) string {
 type watcher struct {
 	screen *Screen
 	shown  bool
-	lines  int             // the number of lines last drawn on the terminal
+	rows   int             // how many rows of the terminal the previous output takes
 	seen   map[string]bool // identifies the lines of the previous output; unused on a terminal
 }
 
@@ -72,19 +73,25 @@ func (w *watcher) next(a Answer) error {
 }
 
 func (w *watcher) redraw(lines []string) error {
-	lines = w.screen.Out().Fit(lines)
-	_, err := w.screen.Stdout.Write(Overdraw(w.lines, lines))
-	w.lines = len(lines)
+	out := w.screen.Out()
+	lines = out.Fit(lines)
+	_, err := w.screen.Stdout.Write(out.overdraw(w.rows, lines))
+	w.rows = out.rows(lines)
 	return err
 }
 
-// Overdraw returns the terminal output that overwrites previously drawn lines with new ones. last is the number of lines to overwrite.
-func Overdraw(last int, lines []string) []byte {
+// overdraw returns the terminal output that overwrites previously drawn rows with new lines. last is the number of those rows.
+func (s *Stream) overdraw(last int, lines []string) []byte {
 	var b bytes.Buffer
 	if last > 0 {
 		fmt.Fprintf(&b, "\x1b[%dA\r", last)
 	}
 	for _, l := range lines {
+		width := textWidth(termtext.Plain(l))
+		fillsItsRow := s.Width > 1 && width > 0 && width%s.Width == 0
+		if fillsItsRow { // the cursor stays on the last character, which would be erased
+			l += " "
+		}
 		b.WriteString(l + "\x1b[K\n")
 	}
 	b.WriteString("\x1b[J")

@@ -5,14 +5,18 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
-// Wrap breaks a text into lines that fit the terminal. It drops nothing: a word or a command that is wider than the terminal gets a line of
-// its own, which the terminal breaks in a way that still lets people copy it whole.
+// Wrap breaks a text into lines that fit the terminal, and removes the marks of its commands. It drops nothing: a word or a command that
+// is wider than the terminal gets a line of its own, which the terminal breaks in a way that still lets people copy it whole.
 func (s *Stream) Wrap(text string) (lines []string) {
-	for line := range strings.SplitSeq(s.Text(text), "\n") {
+	for _, line := range splitAfter(s.withSigns(text)+"\n", "\n") {
+		line = strings.TrimSuffix(line, "\n")
 		if s.Width <= 1 || textWidth(line) < s.Width || excerpt().MatchString(line) {
-			lines = append(lines, line)
+			lines = append(lines, paste.Plain(line))
 			continue
 		}
 		words := strings.TrimLeft(line, " ")
@@ -26,57 +30,74 @@ func (s *Stream) Wrap(text string) (lines []string) {
 var excerpt = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[ 0-9]{5} \| `) })
 
 // Fill breaks a text between words into lines of at most width columns. The first line begins with first, and the others with others.
-// Words and commands are never broken.
-func Fill(text string, width int, first, others string) (lines []string) {
+// Words and marked commands are never broken. The lines have no marks.
+func Fill(text string, width int, first, others string) []string {
+	return fill(pieces(text, width-textWidth(others)), width, first, others)
+}
+
+func fill(pieces []string, width int, first, others string) (lines []string) {
 	line, empty := first, true
-	for _, piece := range pieces(text, width-textWidth(others)) {
-		if !empty && textWidth(line+strings.TrimRight(piece, " ")) > width && strings.TrimSpace(piece) != "" {
-			lines, line = append(lines, strings.TrimSuffix(strings.TrimRight(line, " "), " ·")), others
+	for _, piece := range task.Map(pieces, paste.Plain) {
+		isTooLong := textWidth(line+strings.TrimRight(piece, " ")) > width
+		if isTooLong && !empty && strings.TrimSpace(piece) != "" {
+			lines = append(lines, strings.TrimSuffix(strings.TrimRight(line, " "), " ·"))
+			line = others
 		}
-		line, empty = line+piece, false
+		line += piece
+		empty = false
 	}
 	return append(lines, line)
 }
 
 // pieces splits a text where a line may end. Each piece has the spaces that follow it. room is the width of a line.
 func pieces(text string, room int) (out []string) {
-	hints := strings.SplitAfter(text, " · ")
-	for i, hint := range hints {
-		if i > 0 && textWidth(strings.TrimRight(hint, " ")) <= room { // "stop it: lanjobs cancel j7" reads best on one line
+	fits := func(piece string) bool { return textWidth(strings.TrimRight(piece, " ")) <= room }
+	for i, hint := range splitAfter(text, " · ") {
+		if i > 0 && fits(hint) { // "stop it: lanjobs cancel j7" reads best on one line
 			out = append(out, hint)
 			continue
 		}
-		for words := strings.SplitAfter(hint, " "); len(words) > 0; {
-			introduced := len(out) == 0 || strings.HasSuffix(strings.TrimRight(out[len(out)-1], " "), ":")
-			n, certain := phrase(words, introduced)
-			if whole := strings.Join(words[:n], ""); certain || textWidth(strings.TrimRight(whole, " ")) <= room {
-				out = append(out, whole)
+		for words := splitAfter(hint, " "); len(words) > 0; {
+			n := quoted(words)
+			together := strings.Join(words[:n], "")
+			if fits(together) {
+				out = append(out, together)
 			} else {
 				out = append(out, words[:n]...)
 			}
 			words = words[n:]
 		}
 	}
+	return withoutLoneDots(out)
+}
+
+// withoutLoneDots joins each " · " with the piece before it, so that no line begins with one.
+func withoutLoneDots(pieces []string) (out []string) {
+	for _, piece := range pieces {
+		if piece == "· " && len(out) > 0 {
+			out[len(out)-1] += piece
+		} else {
+			out = append(out, piece)
+		}
+	}
 	return out
 }
 
-// programs are those whose command lines lanjobs suggests.
-var programs = []string{"lanjobs", "sudo", "ssh", "curl", "tar", "ln", "chmod", "sh", "bash", "python3", "systemctl", "journalctl", "docker", "podman"}
-
-// phrase returns how many of the first words belong together: a command, a text in quotes, or else one word. "lanjobs" also begins
-// sentences, so a command is certain only if it is introduced, as by a colon, and has a flag or a path.
-func phrase(words []string, introduced bool) (n int, certain bool) {
-	if !slices.Contains(programs, strings.TrimRight(words[0], " ")) {
-		return quoted(words), false
+// splitAfter splits a text after each separator that is not inside a command. The parts keep their marks, and none is empty.
+func splitAfter(text, separator string) []string {
+	parts := []string{""}
+	for _, piece := range paste.Split(text) {
+		more := []string{piece.String()}
+		if !piece.IsCommand {
+			more = strings.SplitAfter(piece.Text, separator)
+		}
+		parts[len(parts)-1] += more[0]
+		parts = append(parts, more[1:]...)
 	}
-	for n = 1; n < len(words) && !endsCommand(words[n-1]) && words[n] != " " && words[n] != "· "; n += quoted(words[n:]) {
-		isFlagOrPath := strings.HasPrefix(words[n], "-") || strings.Contains(words[n], "/")
-		certain = certain || introduced && isFlagOrPath
-	}
-	return n, certain
+	return slices.DeleteFunc(parts, func(part string) bool { return part == "" })
 }
 
-// quoted returns how many of the first words stand in one pair of quotes, or 1.
+// quoted returns how many of the first words stand in one pair of quotes, as a file's name may, or 1.
 func quoted(words []string) int {
 	for _, quote := range []string{`"`, `'`} {
 		if strings.HasPrefix(words[0], quote) && strings.Count(words[0], quote) == 1 {
@@ -86,32 +107,33 @@ func quoted(words []string) int {
 	return 1
 }
 
-// endsCommand reports whether a word is the last of a command within a sentence. A dot alone is the current folder.
-func endsCommand(word string) bool {
-	word = strings.TrimRight(word, " ")
-	return word == "" || word != "." && strings.ContainsAny(word[len(word)-1:], ".,;:)")
+// wrapCell breaks the text of a table's cell into lines of at most room columns. Only a command may be wider.
+func wrapCell(text string, room int) []string {
+	room = max(room, 2)
+	var parts []string
+	for _, piece := range pieces(text, room) {
+		hasCommand := piece != paste.Plain(piece)
+		if hasCommand {
+			parts = append(parts, piece)
+		} else {
+			parts = append(parts, breakWord(piece, room)...)
+		}
+	}
+	return fill(parts, room, "", "")
 }
 
-// wrapCell breaks the text of a table's cell into lines of at most room columns. What is wider than a line is broken between words, after a
-// hyphen, slash or comma, or anywhere if nothing else helps.
-func wrapCell(text string, room int) (out []string) {
-	room = max(room, 2)
-	for _, line := range Fill(text, room, "", "") {
-		for textWidth(line) > room {
-			head, rest := cutAt(line, room)
-			space, inside := strings.LastIndexByte(head, ' '), strings.LastIndexAny(head, "-/,")+1
-			switch {
-			case strings.HasPrefix(rest, " "):
-			case space > 0:
-				head, rest = line[:space], line[space:]
-			case inside > len(head)/3:
-				head, rest = line[:inside], line[inside:]
-			}
-			out, line = append(out, strings.TrimRight(head, " ")), strings.TrimLeft(rest, " ")
+// breakWord breaks a word that is wider than a line: after a hyphen, slash or comma, or anywhere if nothing else helps.
+func breakWord(word string, room int) (parts []string) {
+	for textWidth(strings.TrimRight(word, " ")) > room {
+		head, _ := cutAt(word, room)
+		afterSign := strings.LastIndexAny(head, "-/,") + 1
+		if afterSign > len(head)/3 {
+			head = head[:afterSign]
 		}
-		out = append(out, line)
+		parts = append(parts, head)
+		word = word[len(head):]
 	}
-	return out
+	return append(parts, word)
 }
 
 // widestPiece returns the width that a text needs so that no word or command in it is broken. room is the most that there is.
@@ -123,4 +145,4 @@ func widestPiece(text string, room int) (width int) {
 }
 
 // ASCIIWidth returns how many columns a text takes on a terminal without UTF-8, where some signs become several letters.
-func ASCIIWidth(text string) int { return textWidth(signs.Replace(text)) }
+func ASCIIWidth(text string) int { return textWidth(new(Stream).Text(text)) }

@@ -8,6 +8,7 @@ import (
 	"lanjobs/cli/intask"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // Step is one thing that the test does on a machine.
@@ -54,7 +55,7 @@ func (e ending) of(step Step) Outcome {
 	return Skipped
 }
 
-const noAnswer = "it does not answer. If it is on, type there: lanjobs doctor"
+var noAnswer = "it does not answer. If it is on, type there: " + paste.Command("lanjobs doctor")
 
 // byState returns the ending for a machine that takes no work. What its owner has chosen is no failure.
 func byState(n apitype.NodeView) (end ending, unfit bool) {
@@ -64,9 +65,9 @@ func byState(n apitype.NodeView) (end ending, unfit bool) {
 	case n.State == apitype.NodeUnable, n.State == apitype.NodeUnstable:
 		return ending{Failed, StepTask, clauses("it is "+n.State, n.Note)}, true
 	case n.State == apitype.NodeAsleep:
-		return ending{Skipped, StepTask, "it is asleep. To wake it: lanjobs node wake " + n.Name}, true
+		return ending{Skipped, StepTask, "it is asleep. To wake it: " + paste.Command("lanjobs node wake %s", n.Name)}, true
 	case n.State != apitype.NodeReady:
-		return ending{Skipped, StepTask, "it takes no work (" + n.State + "). More: lanjobs node show " + n.Name}, true
+		return ending{Skipped, StepTask, "it takes no work (" + n.State + "). More: " + paste.Command("lanjobs node show %s", n.Name)}, true
 	case n.Slots == 0:
 		return ending{Skipped, StepTask, "it has no slots"}, true
 	case slices.Contains(n.Rules.RefuseQueues, task.DefaultQueue):
@@ -83,7 +84,7 @@ func byAttempt(a *apitype.AttemptView) ending {
 	}
 	switch {
 	case code == exit.BadUsage && strings.Contains(a.Tail, `"selftest"`): // an unknown command
-		return ending{Skipped, StepTask, "its lanjobs is too old for this test. See: lanjobs help upgrade"}
+		return ending{Skipped, StepTask, "its lanjobs is too old for this test. See: " + paste.Command("lanjobs help upgrade")}
 	case end == task.EndDrained, end == task.EndShutdown, end == task.EndCancelled:
 		return ending{Skipped, StepTask, a.Reason}
 	case end == task.EndNotConfirmed:

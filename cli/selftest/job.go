@@ -19,6 +19,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -94,7 +95,7 @@ func (j *job) remove(ctx context.Context) {
 	ctx, cancel := despiteInterrupt(ctx, c, removeTimeout)
 	defer cancel()
 	if _, err := c.API.Write(ctx, apitype.CancelJob.At(j.id)); err != nil && !errors.Is(err, task.ErrConflict) {
-		c.Screen.Say("lanjobs: a test job could not be cancelled (%v). Type: lanjobs cancel %s", err, j.id)
+		c.Screen.Say("lanjobs: a test job could not be cancelled (%v). Type: %s", err, paste.Command("lanjobs cancel %s", j.id))
 		return
 	}
 	err := client.Poll(ctx, c.Clock, pollEvery, removeTimeout, errLate, func() (bool, error) {

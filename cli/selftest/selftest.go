@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -57,7 +58,7 @@ func Run(ctx context.Context, c *command.Call, only task.NodeID) error {
 
 // awaitLeader returns the status of the cluster. It waits for an election, as after the start of a node.
 func awaitLeader(ctx context.Context, c *command.Call) (cluster *apitype.ClusterView, err error) {
-	late := task.NewProblem(task.ErrNoLeader, "no machine can be tested, because the cluster has no leader", "To find the cause: lanjobs status")
+	late := task.NewProblem(task.ErrNoLeader, "no machine can be tested, because the cluster has no leader", "To find the cause: "+paste.Command("lanjobs status"))
 	err = client.Poll(ctx, c.Clock, pollEvery, leaderTimeout, late, func() (bool, error) {
 		cluster, err = c.Status(ctx)
 		return err == nil && cluster.Health != apitype.NoLeader, err

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"lanjobs/task/text/paste"
 )
 
 // launchd implements Manager for macOS. By default it installs a launch daemon, which starts before anybody logs in and may
@@ -113,7 +115,7 @@ func (l *launchd) awaitUnloaded(ctx context.Context) error {
 		if _, ok := l.loaded(ctx); !ok {
 			return false, context.Cause(ctx)
 		}
-		return true, fmt.Errorf("the service has not stopped within %s. See: launchctl print %s", unloadTimeout, l.target())
+		return true, fmt.Errorf("the service has not stopped within %s. See: %s", unloadTimeout, paste.Command("launchctl print %s", l.target()))
 	})
 }
 

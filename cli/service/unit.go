@@ -17,6 +17,8 @@ import (
 	"sync"
 	"text/template"
 	"unicode"
+
+	"lanjobs/task/text/paste"
 )
 
 //go:embed *.tmpl
@@ -103,7 +105,8 @@ func startEarlier(ctx context.Context, spec Spec, cause error, start func(contex
 		spec.Undo()
 	}
 	if err := start(context.WithoutCancel(ctx)); err != nil {
-		return fmt.Errorf("%w. The earlier service did not start either (%v), so the node is off. Try: lanjobs service start", cause, err)
+		return fmt.Errorf("%w. The earlier service did not start either (%v), so the node is off. Try: %s",
+			cause, err, paste.Command("lanjobs service start"))
 	}
 	return fmt.Errorf("%w. The earlier service was started again", cause)
 }

@@ -13,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/validate"
 )
 
@@ -25,7 +26,7 @@ func Command() *command.Command {
 		Long: `Only the ids go to standard output: id=$(lanjobs submit job.yaml). A file may contain several jobs, separated by lines of "---". A job
 with the key schedule creates a schedule, or replaces the one of that name, and its name is printed instead of an id. At a terminal
 lanjobs asks before it replaces a schedule by one that runs something else.
-Values for the parameters of a job file follow it: lanjobs submit report.yaml month=2026-11. To list them: lanjobs submit FILE --help
+Values for the parameters of a job file follow it: "lanjobs submit report.yaml month=2026-11". To list them: "lanjobs submit FILE --help"
 All files are checked before the first job is submitted. If the cluster refuses one job, the others are still submitted. If no node
 runs on this machine, one is started in the background ("this machine only": no network), unless --no-start is given.`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesDryRun | command.TakesYes,
@@ -105,7 +106,8 @@ func applyFlags(c *command.Call, specs []*task.Spec) error {
 		spec.Notify = cmp.Or(c.Flags.String("notify"), spec.Notify)
 	}
 	if c.Opt.Wait && slices.ContainsFunc(specs, func(s *task.Spec) bool { return s.Schedule != nil }) {
-		return c.Usage("--wait cannot be used with a schedule, because no job starts yet. To run it now: lanjobs schedule trigger NAME --wait")
+		return c.Usage("--wait cannot be used with a schedule, because no job starts yet. To run it now: %s",
+			paste.Command("lanjobs schedule trigger NAME --wait"))
 	}
 	return nil
 }

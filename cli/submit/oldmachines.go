@@ -7,6 +7,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/recipe"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/version"
 	"lanjobs/task/text/wording"
 )
@@ -25,6 +26,7 @@ func noteUncheckedVideos(c *command.Call, v *apitype.ClusterView, specs []*task.
 		}
 	}
 	if len(old) > 0 && slices.ContainsFunc(specs, recipe.RefusesDamage) {
-		c.Screen.Say("lanjobs: note: a damaged video may pass for a whole one until you upgrade %s. Keep the originals. See: lanjobs help upgrade", wording.FirstFew(old, 5, ", "))
+		c.Screen.Say("lanjobs: note: a damaged video may pass for a whole one until you upgrade %s. Keep the originals. See: %s",
+			wording.FirstFew(old, 5, ", "), paste.Command("lanjobs help upgrade"))
 	}
 }

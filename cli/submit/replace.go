@@ -13,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/text/paste"
 )
 
 // confirmReplace prints which schedules the submitted files replace. It asks for confirmation if a new file runs different
@@ -30,7 +31,8 @@ func (s *Submitter) confirmReplace(ctx context.Context, specs []*task.Spec) erro
 		}
 		c.Screen.Say("lanjobs: this replaces %s.", r.text)
 		if r.move != "" {
-			c.Screen.Warn("lanjobs: this moves %s %s.\n%sTo change a schedule where it is: lanjobs schedule edit %[1]s", spec.Name, r.move, exit.Indent)
+			c.Screen.Warn("lanjobs: this moves %s %s.\n%sTo change a schedule where it is: %s",
+				spec.Name, r.move, exit.Indent, paste.Command("lanjobs schedule edit %s", spec.Name))
 			r.question = strings.TrimSpace(r.question + " Its runs will work on the files of the new place.")
 		}
 		if err := r.confirm(ctx, c); err != nil {
@@ -91,7 +93,7 @@ func (s *Submitter) findReplaced(ctx context.Context, spec *task.Spec) (r replac
 	}
 	r.otherWork = !slices.EqualFunc(old.Stages, spec.Stages, sameWork)
 	if r.otherWork {
-		r.question = fmt.Sprintf("The existing schedule runs other commands (see lanjobs schedule show %s --file).", spec.Name)
+		r.question = fmt.Sprintf("The existing schedule runs other commands (see %s).", paste.Command("lanjobs schedule show %s --file", spec.Name))
 	}
 	return r, nil
 }

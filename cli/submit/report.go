@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -27,7 +28,8 @@ func showSubmitted(c *command.Call, r *apitype.SubmitReply) error {
 	case note != "":
 		c.Screen.Say("%s", note)
 	case !c.Opt.Wait && c.Screen.ErrTTY:
-		c.Screen.Say("%s was submitted. Follow it: lanjobs logs %s -f · its state: lanjobs show %s", r.Name, r.ID, r.ID)
+		c.Screen.Say("%s was submitted. Follow it: %s · its state: %s",
+			r.Name, paste.Command("lanjobs logs %s -f", r.ID), paste.Command("lanjobs show %s", r.ID))
 	}
 	return nil
 }
@@ -47,15 +49,17 @@ func reportSchedule(c *command.Call, r *apitype.SubmitReply) {
 		next = fmt.Sprintf("next %s (%s)", r.Next.Local, when)
 	}
 	if r.After != "" {
-		c.Screen.Say("lanjobs: %s %s: it runs after each success of %s from now on. Its runs: lanjobs schedule show %[1]s", r.Schedule, verb, r.After)
+		c.Screen.Say("lanjobs: %s %s: it runs after each success of %s from now on. Its runs: %s",
+			r.Schedule, verb, r.After, paste.Command("lanjobs schedule show %s", r.Schedule))
 	} else {
-		c.Screen.Say("lanjobs: %s %s: %s. Its next runs: lanjobs schedule show %s", r.Schedule, verb, next, r.Schedule)
+		c.Screen.Say("lanjobs: %s %s: %s. Its next runs: %s", r.Schedule, verb, next, paste.Command("lanjobs schedule show %s", r.Schedule))
 	}
 	if r.Note != "" {
 		c.Screen.Say("lanjobs: %s is scheduled, but %s.", r.Schedule, strings.TrimRight(r.Note, "."))
 	}
 	if r.NoChannel {
-		c.Screen.Say("lanjobs: note: nobody gets a message when a run fails. To get one: lanjobs alerts channel add phone https://ntfy.sh/TOPIC")
+		c.Screen.Say("lanjobs: note: nobody gets a message when a run fails. To get one: %s",
+			paste.Command("lanjobs alerts channel add phone https://ntfy.sh/TOPIC"))
 	}
 }
 
@@ -65,9 +69,10 @@ func Note(r *apitype.SubmitReply) string {
 	case r.Existed && r.Note != "":
 		return fmt.Sprintf("lanjobs: %s was submitted before with this idempotency key, as %s, but %s", r.Name, r.ID, r.Note)
 	case r.Existed:
-		return fmt.Sprintf("lanjobs: %s was submitted before with this idempotency key; this is the same job. Its state: lanjobs show %s", r.Name, r.ID)
+		return fmt.Sprintf("lanjobs: %s was submitted before with this idempotency key; this is the same job. Its state: %s",
+			r.Name, paste.Command("lanjobs show %s", r.ID))
 	case r.Note != "":
-		return fmt.Sprintf("lanjobs: submitted %s, but %s. Why: lanjobs show %s --why", r.ID, strings.TrimRight(r.Note, "."), r.ID)
+		return fmt.Sprintf("lanjobs: submitted %s, but %s. Why: %s", r.ID, strings.TrimRight(r.Note, "."), paste.Command("lanjobs show %s --why", r.ID))
 	}
 	return ""
 }

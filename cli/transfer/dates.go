@@ -10,6 +10,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -26,7 +27,8 @@ func AddDates(ctx context.Context, c *command.Call, specs ...*task.Spec) {
 	}
 	if v.Level < task.FileFacts.Level {
 		old := task.Map(v.Oldest(), func(n task.NodeInfo) string { return n.Name })
-		c.Screen.Say("lanjobs: files may lose their dates, and failed tasks their files, until you upgrade %s. See: lanjobs help upgrade", cmp.Or(wording.FirstFew(old, 5, ", "), "all machines"))
+		c.Screen.Say("lanjobs: files may lose their dates, and failed tasks their files, until you upgrade %s. See: %s",
+			cmp.Or(wording.FirstFew(old, 5, ", "), "all machines"), paste.Command("lanjobs help upgrade"))
 		return
 	}
 	for _, spec := range specs {

@@ -20,6 +20,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -142,7 +143,7 @@ func (r *Results) offerFailed(ctx context.Context) {
 		return
 	}
 	if r.Rescue == "" {
-		r.Call.Screen.Say("lanjobs: failed tasks left %s. To fetch: lanjobs get %s --failed", wording.Count(len(files), "file"), r.Job)
+		r.Call.Screen.Say("lanjobs: failed tasks left %s. To fetch: %s", wording.Count(len(files), "file"), paste.Command("lanjobs get %s --failed", r.Job))
 		return
 	}
 	rescue := &Results{Call: r.Call, Job: r.Job, Failed: true}
@@ -173,7 +174,7 @@ func (r *Results) copyNew(ctx context.Context, tried map[string]bool) error {
 			first[name] = v
 		} else if other.Sum != v.Sum {
 			errs[i] = task.NewProblem(task.ErrConflict, fmt.Sprintf("the stages %s and %s produced different files with this name.", other.Stage, v.Stage),
-				fmt.Sprintf("To get the second file: lanjobs get %s/%s --into DIR", r.Job, v.Stage))
+				fmt.Sprintf("To get the second file: %s", paste.Command("lanjobs get %s/%s --into DIR", r.Job, v.Stage)))
 		}
 		if !tried[name] && ctx.Err() == nil {
 			tried[name] = true
@@ -220,7 +221,7 @@ func (r *Results) failure(ctx context.Context, results []apitype.ResultView, err
 
 // elsewhere returns the hint for results that the folder does not take.
 func (r *Results) elsewhere() string {
-	hint := fmt.Sprintf("Into another folder: lanjobs get %s --into DIR", r.Job)
+	hint := fmt.Sprintf("Into another folder: %s", paste.Command("lanjobs get %s --into DIR", r.Job))
 	if r.Failed {
 		hint += " --failed"
 	}

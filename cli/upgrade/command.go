@@ -16,6 +16,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -45,7 +46,7 @@ func run(ctx context.Context, c *command.Call) error {
 	case cancels && len(c.Args) > 0:
 		return c.Usage("--cancel takes no folder or file.")
 	case len(c.Args) == 0 && given:
-		return c.Usage("FOLDER is missing, as in: lanjobs upgrade dist/")
+		return c.Usage("FOLDER is missing, as in: %s", paste.Command("lanjobs upgrade dist/"))
 	case given && (healthyFor < task.MinHealthyFor.Duration() || healthyFor > task.MaxHealthyFor.Duration()):
 		return c.Usage("--healthy-for must be from 1s to 1h.")
 	}
@@ -123,7 +124,7 @@ func await(ctx context.Context, c *command.Call, v *apitype.UpgradeView) (*apity
 	c.API.Stale = func() { stale = true }
 	for v.State == task.UpgradeRunning && v.Version == wanted {
 		if !bell.Sleep(ctx, c.Clock, pollEvery) {
-			c.Screen.Say("lanjobs: the upgrade goes on. See: lanjobs upgrade   End it: lanjobs upgrade --cancel")
+			c.Screen.Say("lanjobs: the upgrade goes on. See: %s   End it: %s", paste.Command("lanjobs upgrade"), paste.Command("lanjobs upgrade --cancel"))
 			return nil, context.Cause(ctx)
 		}
 		next, err := c.API.Read(ctx, apitype.GetUpgrade, client.Timeout(restartTime))
@@ -149,9 +150,9 @@ func await(ctx context.Context, c *command.Call, v *apitype.UpgradeView) (*apity
 	case v.Version == wanted:
 		return v, nil
 	case v.Version == "":
-		return nil, &exit.Error{Code: exit.Bad, Detail: "the upgrade to " + wanted + " was cancelled.", Hint: "The version of each machine: lanjobs upgrade"}
+		return nil, &exit.Error{Code: exit.Bad, Detail: "the upgrade to " + wanted + " was cancelled.", Hint: "The version of each machine: " + paste.Command("lanjobs upgrade")}
 	}
-	return nil, &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the upgrade to %s was replaced by one to %s, which %s started.", wanted, v.Version, v.By), Hint: "See: lanjobs upgrade"}
+	return nil, &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the upgrade to %s was replaced by one to %s, which %s started.", wanted, v.Version, v.By), Hint: "See: " + paste.Command("lanjobs upgrade")}
 }
 
 // restartTime is how long a node may be away before await says so.

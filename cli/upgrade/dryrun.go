@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // doctorTimeout is long, because a machine's doctor waits for the members that are silent.
@@ -49,5 +50,5 @@ func askMachines(ctx context.Context, c *command.Call, planned *apitype.UpgradeV
 		return nil
 	}
 	return &exit.Error{Code: exit.Bad, Detail: strings.Join(obstacles, " ") + " Nothing was changed.",
-		Hint: "Fix that there, or upgrade there by hand: lanjobs help upgrade"}
+		Hint: "Fix that there, or upgrade there by hand: " + paste.Command("lanjobs help upgrade")}
 }

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/plaintext"
 )
 
@@ -39,7 +40,7 @@ func findSources(operands, systems []string) (all []source, err error) {
 	for _, path := range operands {
 		info, err := os.Stat(path)
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, refusef("Build the programs first: make dist", "%s does not exist", path)
+			return nil, refusef("Build the programs first: "+paste.Command("make dist"), "%s does not exist", path)
 		}
 		if err != nil {
 			return nil, err
@@ -107,7 +108,7 @@ func withSums(dir string, names []string, all bool) (found []source, err error) 
 			s.version, s.system = m[1], m[2]+"/"+m[3]
 		}
 		if all && sums != nil && s.sum == "" {
-			return nil, refusef("Remove the file, or build all again: make dist", "%s is not listed in %s", s.path, list)
+			return nil, refusef("Remove the file, or build all again: "+paste.Command("make dist"), "%s is not listed in %s", s.path, list)
 		}
 		found = append(found, s)
 	}
@@ -135,7 +136,7 @@ func readSums(path string) (map[string]task.Sum, error) {
 		if m := sumsLine().FindStringSubmatch(line); m != nil {
 			sums[m[2]] = task.Sum(strings.ToLower(m[1]))
 		} else if line != "" && line[0] != '#' {
-			return nil, refusef("Build all again: make dist", "%s:%d: this is not a checksum with a file's name, as sha256sum writes it", path, number)
+			return nil, refusef("Build all again: "+paste.Command("make dist"), "%s:%d: this is not a checksum with a file's name, as sha256sum writes it", path, number)
 		}
 	}
 	return sums, nil

@@ -21,6 +21,7 @@ import (
 	"lanjobs/node"
 	"lanjobs/node/upgrade"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // levelMark is text in every program whose last byte is the program's level. So the level of a program for another system can be read.
@@ -42,7 +43,7 @@ func sumOf(data []byte) task.Sum {
 
 // read checks a source and returns its program. It runs nothing.
 func (s source) read() (*program, error) {
-	const again = "Copy the file again, or build all again: make dist"
+	again := "Copy the file again, or build all again: " + paste.Command("make dist")
 	if ext := filepath.Ext(s.path); ext == ".deb" || ext == ".rpm" {
 		return nil, refusef("Name its folder, or the .tar.gz beside it.", "%s is a package", s.path)
 	}

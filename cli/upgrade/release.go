@@ -13,6 +13,7 @@ import (
 	"lanjobs/node/upgrade"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/version"
 )
 
@@ -58,7 +59,7 @@ func (r *release) add(ctx context.Context, s source) error {
 		}
 	}
 	if p.Level == 0 {
-		return refusef("Use the version that the cluster runs, or a newer one: lanjobs version", "%s is older than lanjobs upgrade", s.path)
+		return refusef("Use the version that the cluster runs, or a newer one: "+paste.Command("lanjobs version"), "%s is older than lanjobs upgrade", s.path)
 	}
 	file := filepath.Join(r.dir, fileName(stored))
 	if err := os.WriteFile(file, p.content, 0o700); err != nil {
@@ -72,9 +73,9 @@ func (r *release) add(ctx context.Context, s source) error {
 	same := slices.IndexFunc(r.body.Programs, func(o task.Program) bool { return o.System == stored.System })
 	switch {
 	case !version.Valid(p.Version):
-		return refusef("Build it with a version such as 1.2.3: make dist VERSION=1.2.3", "%s has the version %q, which cannot be compared with others", s.path, p.Version)
+		return refusef("Build it with a version such as 1.2.3: "+paste.Command("make dist VERSION=1.2.3"), "%s has the version %q, which cannot be compared with others", s.path, p.Version)
 	case len(r.sources) > 0 && (p.Version != r.body.Version || p.Level != r.body.Level):
-		return refusef("Build all again: make dist", "%s is %s (level %d), but %s is %s (level %d)", s.path, p.Version, p.Level, r.sources[0], r.body.Version, r.body.Level)
+		return refusef("Build all again: "+paste.Command("make dist"), "%s is %s (level %d), but %s is %s (level %d)", s.path, p.Version, p.Level, r.sources[0], r.body.Version, r.body.Level)
 	case same >= 0:
 		return refusef("Name only one of them.", "%s and %s are both for %s", r.sources[same], s.path, stored.System)
 	}

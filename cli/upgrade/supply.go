@@ -10,6 +10,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // installMark is text in every program that knows lanjobs join --install.
@@ -29,10 +30,11 @@ func Supply(ctx context.Context, c *command.Call, operands []string, cluster *ap
 	defer os.RemoveAll(dir)
 	r := &release{dir: dir, clock: c.Clock, check: func(s source, p *program) error {
 		if !bytes.Contains(p.content, []byte(installMark)) {
-			return refusef("Build the version that the cluster runs: make dist", "%s is older than lanjobs token create --install", s.path)
+			return refusef("Build the version that the cluster runs: "+paste.Command("make dist"), "%s is older than %s",
+				s.path, paste.Command("lanjobs token create --install"))
 		}
 		if p.Level < cluster.Level {
-			return refusef("Build the version that the cluster runs: make dist", "%s has level %d, and could not join this cluster of level %d", s.path, p.Level, cluster.Level)
+			return refusef("Build the version that the cluster runs: "+paste.Command("make dist"), "%s has level %d, and could not join this cluster of level %d", s.path, p.Level, cluster.Level)
 		}
 		return nil
 	}}

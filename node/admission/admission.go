@@ -12,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/legacy"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -58,7 +59,7 @@ func (a *Admission) Join(ctx context.Context, _ task.NodeID, q *join.Request) (*
 		return nil, task.NewProblem(task.ErrInvalid, fmt.Sprintf("node name %q: use a-z, 0-9 and -", q.Info.Name), "")
 	}
 	if role, _ := a.tokenRole(q.TokenSecret); role != "" {
-		return nil, task.NewProblem(task.ErrNotAllowed, "this is a login token; a machine needs a join token.", "Create a join token on a member: lanjobs token create")
+		return nil, task.NewProblem(task.ErrNotAllowed, "this is a login token; a machine needs a join token.", "Create a join token on a member: "+paste.Command("lanjobs token create"))
 	}
 	key, err := identity.CSRKeyHash(q.CSR)
 	if err != nil {
@@ -84,7 +85,7 @@ func (a *Admission) Rejoin(ctx context.Context, from task.NodeID, q *transport.R
 		n := s.Nodes.Get(from)
 		switch {
 		case n == nil || n.Gone != "":
-			err = task.NewProblem(task.ErrNotAllowed, "only a current member can rejoin the cluster under a new id", "Join again: lanjobs join MACHINE --replace")
+			err = task.NewProblem(task.ErrNotAllowed, "only a current member can rejoin the cluster under a new id", "Join again: "+paste.Command("lanjobs join MACHINE --replace"))
 		case s.Nodes.Get(q.Info.ID) != nil:
 			err = task.NewProblem(task.ErrConflict, fmt.Sprintf("node id %s is already in use", q.Info.ID), "")
 		default:
@@ -167,7 +168,7 @@ func checkVersion(s *fsm.State, q *join.Request) error {
 	if task.TooOld(info.Level) {
 		return task.NewProblem(task.ErrConflict,
 			fmt.Sprintf("this is lanjobs %s, but cluster %q needs %s or later. Nothing was changed.", info.Version, s.Cluster.Name, task.OldestRelease),
-			"Install the version of the members here, and type the command again. To see that version, type on a member: lanjobs version")
+			"Install the version of the members here, and type the command again. To see that version, type on a member: "+paste.Command("lanjobs version"))
 	}
 	level := max(s.Nodes.Level(), task.OldestLevel) // a member below that gets no work, so it keeps nobody out
 	if level < oldest || level > info.Level {
@@ -191,8 +192,8 @@ func checkNameFree(s *fsm.State, info task.NodeInfo) error {
 func nameTaken(cluster, name string, online bool) error {
 	detail, hint := fmt.Sprintf("%q already has a machine called %q", cluster, name), "Give the new machine another name: --node-name NAME. "
 	if online {
-		return task.NewProblem(task.ErrConflict, detail+", which is online", hint+"If that is this machine, another user runs its node. See it: sudo lanjobs status")
+		return task.NewProblem(task.ErrConflict, detail+", which is online", hint+"If that is this machine, another user runs its node. See it: "+paste.Command("sudo lanjobs status"))
 	}
 	return task.NewProblem(task.ErrConflict, detail+", which is silent",
-		hint+"If that is this machine, start its node: lanjobs restart. If its data is lost, remove the old node: lanjobs node rm "+name)
+		hint+"If that is this machine, start its node: "+paste.Command("lanjobs restart")+" · If its data is lost, remove the old node: "+paste.Command("lanjobs node rm %s", name))
 }

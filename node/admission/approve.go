@@ -11,6 +11,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
 	"lanjobs/transport/pake"
@@ -150,7 +151,7 @@ func (d *Desk) wrongCode(code identity.PairCode, silent []string) error {
 	}
 	detail := fmt.Sprintf("no waiting machine has the code %s. A code has no I, L, O or U, works once, and lasts %d minutes.", code, int(join.PairLast.Minutes()))
 	if len(waiting) == 0 {
-		return task.NewProblem(task.ErrNotAllowed, detail, "No machine is waiting for approval. On the new machine, run: lanjobs join MACHINE, or lanjobs login MACHINE")
+		return task.NewProblem(task.ErrNotAllowed, detail, "No machine is waiting for approval. On the new machine, run: "+paste.Command("lanjobs join MACHINE")+", or "+paste.Command("lanjobs login MACHINE"))
 	}
 	var names []string
 	for _, v := range waiting {
@@ -192,10 +193,10 @@ func (d *Desk) Approve(ctx context.Context, pairing string, b apitype.PairDecisi
 func checkDecision(a *applicant, b apitype.PairDecision) error {
 	switch {
 	case a.claim.Role == "" && b.Role != "":
-		return task.NewProblem(task.ErrInvalid, a.claim.Name+" is a machine that wants to join, so its role must be worker or voter.", "lanjobs approve CODE --role worker")
+		return task.NewProblem(task.ErrInvalid, a.claim.Name+" is a machine that wants to join, so its role must be worker or voter.", paste.Command("lanjobs approve CODE --role worker"))
 	case a.claim.Role != "" && (b.Worker || !fsm.Role(b.Role).Valid()):
 		return task.NewProblem(task.ErrInvalid, a.claim.Name+" wants to log in, so a role is needed: viewer, operator or admin.",
-			"lanjobs approve CODE --role "+a.claim.Role)
+			paste.Command("lanjobs approve CODE --role %s", a.claim.Role))
 	}
 	return nil
 }
@@ -240,9 +241,9 @@ func (d *Desk) Refuse(pairing, by string) error {
 		return err
 	}
 	if a.state == join.PairApproved {
-		remove := "Remove it: lanjobs node rm " + a.claim.Name
+		remove := "Remove it: " + paste.Command("lanjobs node rm %s", a.claim.Name)
 		if a.claim.Role != "" {
-			remove = "Remove the access: lanjobs client rm " + a.claim.Name
+			remove = "Remove the access: " + paste.Command("lanjobs client rm %s", a.claim.Name)
 		}
 		return task.NewProblem(task.ErrConflict, a.claim.Name+" cannot be refused, because the request was already approved.", remove)
 	}

@@ -15,6 +15,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
@@ -154,7 +155,7 @@ func (d *Desk) enter(q join.PairRequest, remote string) (a *applicant, isNew boo
 		return nil, false, err
 	}
 	if !d.makeRoom(remote) {
-		return nil, false, task.NewProblem(task.ErrConflict, "too many machines are already waiting for approval.", "To list the waiting machines, run on a member: lanjobs approve. A machine leaves the list soon after it stops asking")
+		return nil, false, task.NewProblem(task.ErrConflict, "too many machines are already waiting for approval.", "To list the waiting machines, run on a member: "+paste.Command("lanjobs approve")+" · A machine leaves the list soon after it stops asking")
 	}
 	now := d.Clock.Awake()
 	a = &applicant{claim: claim, remote: remote, since: now, seen: now, state: join.PairAgain}
@@ -266,5 +267,5 @@ func (d *Desk) find(pairing string) (*applicant, error) {
 			return a, nil
 		}
 	}
-	return nil, task.NewProblem(task.ErrNotFound, "the machine is no longer waiting for approval, or the leader has changed.", "If the machine still shows its code: lanjobs approve CODE")
+	return nil, task.NewProblem(task.ErrNotFound, "the machine is no longer waiting for approval, or the leader has changed.", "If the machine still shows its code: "+paste.Command("lanjobs approve CODE"))
 }

@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
 )
@@ -18,18 +19,18 @@ import (
 func (a *Admission) Login(ctx context.Context, _ task.NodeID, q *join.LoginRequest) (*join.LoginReply, error) {
 	role, known := a.tokenRole(q.TokenSecret)
 	if known && role == "" {
-		return nil, task.NewProblem(task.ErrNotAllowed, "this is a join token for machines; logging in needs a login token.", "Create a login token on a member: lanjobs token create --role operator")
+		return nil, task.NewProblem(task.ErrNotAllowed, "this is a join token for machines; logging in needs a login token.", "Create a login token on a member: "+paste.Command("lanjobs token create --role operator"))
 	}
 	if role != "" && q.Role != "" && fsm.Role(q.Role) != role {
 		return nil, task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("this token gives the role %s, not %s. It was not used up.", role, q.Role),
-			fmt.Sprintf("On a member: lanjobs token create --role %s", q.Role))
+			fmt.Sprintf("On a member: %s", paste.Command("lanjobs token create --role %s", q.Role)))
 	}
 	key, err := q.Browser, error(nil)
 	switch {
 	case len(key) == 0:
 		key, err = identity.CSRKeyHash(q.CSR)
 	case role == fsm.RoleAdmin || len(key) != sha256.Size:
-		err = task.NewProblem(task.ErrNotAllowed, "a browser cannot be an admin, because it has not verified this machine's certificate. It can be a viewer or an operator.", "On a member: lanjobs ui --phone")
+		err = task.NewProblem(task.ErrNotAllowed, "a browser cannot be an admin, because it has not verified this machine's certificate. It can be a viewer or an operator.", "On a member: "+paste.Command("lanjobs ui --phone"))
 	}
 	if err != nil {
 		return nil, err

@@ -10,6 +10,7 @@ import (
 	"lanjobs/node/plan"
 	"lanjobs/node/why"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // Watch remembers when the leader first saw each problem, and when the problem of each open alert ended. A new leader starts with an empty
@@ -111,7 +112,8 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 			if open != nil && p.job != "" && p.job == open.Job {
 				alert.Text, alert.Fix = open.Text, open.Fix
 			} else {
-				alert.Text, alert.Fix = p.describe()
+				text, fix := p.describe()
+				alert.Text, alert.Fix = paste.Plain(text), paste.Plain(fix)
 			}
 			if open == nil || open.Text != alert.Text || open.Fix != alert.Fix || open.Severity != alert.Severity || open.Job != alert.Job {
 				out = append(out, &fsm.SetAlert{Alert: alert, Action: fsm.AlertOpen})

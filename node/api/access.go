@@ -14,6 +14,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/identity"
 )
 
@@ -45,7 +46,7 @@ func (h *clientHandlers) removeSelf(ctx context.Context, q *request) (*apitype.C
 		if k := s.Clients.Get(q.Client); k != nil {
 			return k, nil
 		}
-		return nil, task.NewProblem(task.ErrConflict, "there is no login to end: you are connected as the owner of a machine, not as a client.", "All clients: lanjobs client ls")
+		return nil, task.NewProblem(task.ErrConflict, "there is no login to end: you are connected as the owner of a machine, not as a client.", "All clients: "+paste.Command("lanjobs client ls"))
 	}
 	return self.remove(ctx, q)
 }
@@ -60,7 +61,7 @@ func (h *clientHandlers) whoAmI(_ context.Context, q *request) (*apitype.WhoView
 // tokenHandlers serve the API routes for join and login tokens.
 type tokenHandlers struct{ ledgerAccess }
 
-var errNoCluster = task.NewProblem(task.ErrConflict, "this machine is not in a cluster yet, so there is nothing to join.", "Create a cluster: lanjobs init")
+var errNoCluster = task.NewProblem(task.ErrConflict, "this machine is not in a cluster yet, so there is nothing to join.", "Create a cluster: "+paste.Command("lanjobs init"))
 
 // Limits for the lifetime and the number of uses of a join or login token.
 const (
@@ -99,13 +100,13 @@ func (h *tokenHandlers) create(ctx context.Context, q *request, b apitype.TokenB
 		return nil, err
 	}
 	out := apitype.TokenView{ID: c.ID, Token: token.String(), LeftSeconds: c.TTL.Seconds(), UsesLeft: c.Uses, Worker: b.Worker, Role: b.Role, By: q.By}
-	command := "lanjobs join "
+	verb := "join"
 	if b.Role != "" {
-		command = "lanjobs login "
+		verb = "login"
 	}
 	for _, m := range filtered(h.views.Members(), func(m view.Member) bool { return m.ID == q.via }) {
 		for _, addr := range m.Addresses {
-			out.Join = append(out.Join, command+addr+" --token "+out.Token)
+			out.Join = append(out.Join, paste.Command("lanjobs %s %s --token %s", verb, addr, out.Token))
 		}
 	}
 	return encode(http.StatusCreated, &out)
@@ -144,7 +145,7 @@ func (h *tokenHandlers) list(_ context.Context, q *request) (*apitype.List[apity
 func (h *tokenHandlers) remove(ctx context.Context, q *request) (*apitype.None, error) {
 	r, err := h.leader.Propose(ctx, &fsm.RemoveToken{ID: q.value("id"), By: q.By})
 	if err == nil && r.Err != nil {
-		err = task.NewProblem(task.ErrNotFound, "no join token "+view.Quote(q.value("id"))+".", "All tokens: lanjobs token ls")
+		err = task.NewProblem(task.ErrNotFound, "no join token "+view.Quote(q.value("id"))+".", "All tokens: "+paste.Command("lanjobs token ls"))
 	}
 	return &apitype.None{}, err
 }

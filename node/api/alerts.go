@@ -10,6 +10,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // alertHandlers serve the API routes for alerts, silences and rules.
@@ -28,7 +29,7 @@ func (h *alertHandlers) list(_ context.Context, q *request) (*apitype.List[task.
 			endedInTime := !a.Open() && !a.Until.Time().Before(since)
 			isListed := a.Open() && wanted("open")
 			if isListed || endedInTime && wanted("ended") {
-				out.Items = append(out.Items, a.Alert)
+				out.Items = append(out.Items, view.Alert(a.Alert))
 			}
 		}
 		slices.SortStableFunc(out.Items, func(a, b task.Alert) int {
@@ -50,7 +51,7 @@ func (h *alertHandlers) ack(ctx context.Context, q *request) (*task.Alert, error
 		return nil, err
 	}
 	return h.look(q, func(v *view.View) (*task.Alert, error) {
-		return new(cmp.Or(v.Alerts.Get(q.ref), &fsm.Alert{}).Alert), nil
+		return new(view.Alert(cmp.Or(v.Alerts.Get(q.ref), &fsm.Alert{}).Alert)), nil
 	})
 }
 
@@ -103,7 +104,7 @@ func findRule(s *fsm.State, name string) (*task.AlertRule, error) {
 		}
 		known = append(known, r.Name)
 	}
-	return nil, task.NewProblem(task.ErrNotFound, "there is no rule "+view.Quote(name), view.Suggest(known, name, "All rules: lanjobs alerts rule"))
+	return nil, task.NewProblem(task.ErrNotFound, "there is no rule "+view.Quote(name), view.Suggest(known, name, "All rules: "+paste.Command("lanjobs alerts rule")))
 }
 
 // setRule answers PATCH /v1/rules/{ref}.
@@ -163,5 +164,5 @@ func findChannel(s *fsm.State, name string) (*task.Channel, error) {
 	if ch := s.Alerts.Channel(name); ch != nil {
 		return ch, nil
 	}
-	return nil, task.NewProblem(task.ErrNotFound, "there is no channel "+view.Quote(name)+".", "All channels: lanjobs alerts channel ls")
+	return nil, task.NewProblem(task.ErrNotFound, "there is no channel "+view.Quote(name)+".", "All channels: "+paste.Command("lanjobs alerts channel ls"))
 }

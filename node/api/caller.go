@@ -12,6 +12,7 @@ import (
 	"lanjobs/node/api/allowance"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/identity"
 )
 
@@ -79,11 +80,11 @@ func (a *API) authorize(ctx context.Context, rt *route) (Caller, error) {
 		return c, err
 	case !allows(c.Role, rt.role):
 		return c, task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("you are %s, %s: this requires the role %s.", c.By, cmp.Or(roleWords[c.Role], "without a role"), rt.role),
-			fmt.Sprintf("Run `lanjobs login MACHINE --role %s`, and ask an admin to approve the code that it shows.", rt.role))
+			fmt.Sprintf("Run %s, and ask an admin to approve the code that it shows.", paste.Command("lanjobs login MACHINE --role %s", rt.role)))
 	case rt.own && c.Client != "":
 		hint := "Run the command on that machine, as its owner."
 		if rt.pattern == apitype.LeaveCluster.Pattern() {
-			hint += " To remove another machine: lanjobs node rm NODE"
+			hint += " To remove another machine: " + paste.Command("lanjobs node rm NODE")
 		}
 		return c, task.NewProblem(task.ErrNotAllowed, "only the owner of the machine itself may do this, and you are logged in remotely as "+c.By+".", hint)
 	}
@@ -114,7 +115,7 @@ func (a *API) identify(ctx context.Context, c Caller) (Caller, error) {
 	case a.cfg.Ledger.Standing().Leads:
 		return c, &statusError{http.StatusUnauthorized, task.NewProblem(task.ErrNotAllowed,
 			fmt.Sprintf("cluster %q knows no client %s: it was removed, or the cluster was restored from an older backup.", cluster, c.Client),
-			"Log in again: lanjobs login MACHINE")}
+			"Log in again: "+paste.Command("lanjobs login MACHINE"))}
 	case c.forwarded:
 		return c, errNotLeading
 	}
@@ -137,7 +138,7 @@ func (a *API) identifyAtLeader(ctx context.Context, c Caller) (Caller, error) {
 	rep, err := a.forward(ctx, (&request{Caller: c}).with(apitype.WhoAmI.Request), forwardWait)
 	switch {
 	case errors.Is(err, task.ErrNoLeader) && c.browser: // an unauthenticated caller must not learn which machines are missing
-		return c, task.NewProblem(task.ErrNoLeader, "this machine cannot check your login, because it reaches no leader.", "On a member: lanjobs status")
+		return c, task.NewProblem(task.ErrNoLeader, "this machine cannot check your login, because it reaches no leader.", "On a member: "+paste.Command("lanjobs status"))
 	case errors.Is(err, task.ErrNoLeader):
 		return c, a.views.NoLeader()
 	case err != nil:

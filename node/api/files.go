@@ -18,6 +18,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -199,13 +200,13 @@ func (h *fileHandlers) open(ctx context.Context, q *request, r *apitype.ResultVi
 	file, err := h.files.Read(ctx, r.File)
 	if errors.Is(err, task.ErrNotFound) && q.flag("failed") {
 		return nil, task.NewProblem(err, fmt.Sprintf("no reachable machine has this file; it was made on %s, which keeps the files of failed tasks only as cache.", r.NodeName),
-			"If that machine sleeps: lanjobs node wake "+r.NodeName)
+			"If that machine sleeps: "+paste.Command("lanjobs node wake %s", r.NodeName))
 	} else if errors.Is(err, task.ErrNotFound) && r.DeliveredTo != "" {
 		return nil, task.NewProblem(err, fmt.Sprintf("it was delivered to %s, and no reachable machine has a copy any more.", task.OneLine(r.DeliveredTo)),
-			fmt.Sprintf("Copy it from there, or make it again: lanjobs retry %s/%s/%d", q.ref, r.Stage, r.Shard))
+			fmt.Sprintf("Copy it from there, or make it again: %s", paste.Command("lanjobs retry %s/%s/%d", q.ref, r.Stage, r.Shard)))
 	} else if errors.Is(err, task.ErrNotFound) {
 		return nil, task.NewProblem(err, fmt.Sprintf("no reachable machine has this result file; it was made on %s.", r.NodeName),
-			fmt.Sprintf("Wake the machines that sleep, or make it again: lanjobs retry %s/%s/%d", q.ref, r.Stage, r.Shard))
+			fmt.Sprintf("Wake the machines that sleep, or make it again: %s", paste.Command("lanjobs retry %s/%s/%d", q.ref, r.Stage, r.Shard)))
 	}
 	return file, err
 }
@@ -255,7 +256,7 @@ func (h *fileHandlers) beforeRetry(retry retryHandler) retryHandler {
 		if len(sent)+len(made) > 0 {
 			names, answers := h.locate(ctx, transport.HaveRequest{Sums: task.Sums(slices.Concat(sent, made)), Promise: true})
 			if gone := slices.DeleteFunc(sent, func(f task.File) bool { return len(names[f.Sum]) > 0 }); len(gone) > 0 && answers >= members {
-				return nil, task.NewProblem(task.ErrConflict, "files of this job were cleaned up after it had ended: "+task.ShowFiles(gone), "To send them again: lanjobs retry "+q.ref+" --update")
+				return nil, task.NewProblem(task.ErrConflict, "files of this job were cleaned up after it had ended: "+task.ShowFiles(gone), "To send them again: "+paste.Command("lanjobs retry %s --update", q.ref))
 			}
 		}
 		return retry(ctx, q, b)

@@ -23,7 +23,7 @@ import (
 const headerVia = "Lanjobs-Via"
 
 // forwardedHeaders lists the request headers that are forwarded to the leader.
-var forwardedHeaders = []string{"Content-Type", "Idempotency-Key", transport.HeaderRequestID}
+var forwardedHeaders = []string{"Content-Type", "Idempotency-Key", transport.HeaderRequestID, transport.HeaderMarks}
 
 // forward sends a request to the leader. It returns task.ErrNoLeader if neither an answer nor progress has come within wait.
 func (a *API) forward(ctx context.Context, q *request, wait time.Duration) (*reply, error) {
@@ -40,7 +40,7 @@ func (a *API) forward(ctx context.Context, q *request, wait time.Duration) (*rep
 // forwardAs returns a request to the leader in the name of the caller of q.
 func (a *API) forwardAs(q *request, method, path string) *transport.APIRequest {
 	return &transport.APIRequest{HTTPMethod: method, Path: path, By: q.By, Role: string(q.Role), Client: q.Client, ClientKey: q.Key,
-		Header: map[string]string{headerVia: string(a.cfg.Self)}}
+		Header: map[string]string{headerVia: string(a.cfg.Self), transport.HeaderMarks: q.http.Header.Get(transport.HeaderMarks)}}
 }
 
 func (a *API) send(ctx context.Context, r *transport.APIRequest, wait time.Duration) (*reply, error) {

@@ -9,6 +9,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -70,7 +71,7 @@ func (h *machineHandlers) stop(_ context.Context, _ *request, b apitype.StopBody
 // backup answers GET /v1/backup. The backup contains the key of the certificate authority, so it is served only to local callers.
 func (h *machineHandlers) backup(ctx context.Context, q *request) (*encoded[apitype.Bytes], error) {
 	if transport.PeerFrom(q.http.Context()) != "" {
-		return nil, task.NewProblem(task.ErrNotAllowed, "a backup holds the cluster's key and is made only on the machine itself, by its owner.", "On that machine, run: lanjobs backup save")
+		return nil, task.NewProblem(task.ErrNotAllowed, "a backup holds the cluster's key and is made only on the machine itself, by its owner.", "On that machine, run: "+paste.Command("lanjobs backup save"))
 	}
 	data, err := h.machine.Backup(ctx)
 	return encodeBytes(typeBytes, data), err

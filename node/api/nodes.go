@@ -10,6 +10,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/validate"
 	"lanjobs/transport"
 )
@@ -47,18 +48,18 @@ func (h *nodeHandlers) set(ctx context.Context, q *request, c fsm.SetNode) (*api
 			return nil, task.NewProblem(task.ErrConflict, n.Name()+" is no longer a member.", "")
 		case c.Action == fsm.NodePromote && (n.WorkerOnly || !n.Info.Voter):
 			return nil, task.NewProblem(task.ErrConflict, n.Name()+" joined with --worker: it has no copy of the cluster's state and cannot vote.",
-				"On "+n.Name()+": lanjobs leave, then join again without --worker")
+				"On "+n.Name()+": "+paste.Command("lanjobs leave")+", then join again without --worker")
 		}
 		for _, kv := range c.Labels {
 			named := func(o task.KV) bool { return o.Name == kv.Name }
 			if kv.Value == "" && slices.ContainsFunc(n.Info.Labels, named) && !slices.ContainsFunc(n.Extra, named) {
 				return nil, task.NewProblem(task.ErrConflict, "label "+view.Quote(kv.Name)+" was set on "+n.Name()+" itself, so it can only be removed there.",
-					`Give it another value, or remove all such labels by typing on that machine: lanjobs restart --label ""`)
+					"Give it another value, or remove all such labels by typing on that machine: "+paste.Command(`lanjobs restart --label ""`))
 			}
 			isGPULabel := kv.Name == task.GPULabel && n.GPULabel || kv.Name == task.GPUVendorLabel
 			if kv.Value == "" && len(n.Info.GPUs) > 0 && isGPULabel && !slices.ContainsFunc(n.Extra, named) {
 				return nil, task.NewProblem(task.ErrConflict, "label "+view.Quote(kv.Name)+" comes from the GPUs of "+n.Name()+".",
-					"Give it another value, or keep the GPUs from jobs by typing on that machine: lanjobs restart --gpus none")
+					"Give it another value, or keep the GPUs from jobs by typing on that machine: "+paste.Command("lanjobs restart --gpus none"))
 			}
 		}
 		c.Node = n.Info.ID

@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/recipe"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -77,7 +78,7 @@ func withValues(stored *task.Spec, values map[string]apitype.ParamValue) (*task.
 	for _, p := range stored.Params {
 		if values[p.Name] != "" && p.Type.Sent() {
 			return nil, view.Invalid("a run of a schedule cannot get another "+string(p.Type)+" for "+p.Name+".",
-				"Run its job file instead: lanjobs run FILE "+p.Name+"="+p.Type.Placeholder())
+				"Run its job file instead: "+paste.Command("lanjobs run FILE %s", p.Name+"="+p.Type.Placeholder()))
 		}
 	}
 	posted.Follow(stored)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"lanjobs/node/api/logs"
 	"lanjobs/node/api/view"
@@ -53,12 +54,17 @@ func (r *reply) decode(v any) error {
 	return errBadReply
 }
 
-func (r *reply) send(w http.ResponseWriter) {
+// send answers a request.
+func (r *reply) send(w http.ResponseWriter, to *http.Request) {
+	body := r.body
+	if slices.Contains([]string{typeJSON, typeProblem, typeLines}, r.header["Content-Type"]) {
+		body = transport.AsAsked(to, r.status, body)
+	}
 	for name, value := range r.header {
 		w.Header().Set(name, value)
 	}
 	w.WriteHeader(r.status)
-	_, _ = w.Write(r.body) // fails only if the caller has disconnected
+	_, _ = w.Write(body) // fails only if the caller has disconnected
 }
 
 // errInternal marks errors that are caused by a bug in lanjobs.

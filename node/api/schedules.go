@@ -12,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/schedule"
+	"lanjobs/task/text/paste"
 )
 
 const (
@@ -91,7 +92,7 @@ func (h *scheduleHandlers) edit(ctx context.Context, q *request, b apitype.EditB
 		case refusal == nil:
 		case s.Revision() != b.Revision:
 			return nil, task.NewProblem(task.ErrConflict, cmp.Or(s.By, "somebody")+" has changed the schedule "+s.Name+" meanwhile, so your change was not stored.",
-				"To see what it is now: lanjobs schedule show "+s.Name)
+				"To see what it is now: "+paste.Command("lanjobs schedule show %s", s.Name))
 		default:
 			_, err := view.FindQueue(v.State, spec.Queue)
 			return nil, cmp.Or(err, error(refusal))
@@ -161,7 +162,7 @@ func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b apitype.Tr
 		out := apitype.SubmitReply{ID: r.Job, Name: c.Name, Schedule: c.Name}
 		switch j, running := v.Jobs.Get(r.Job), view.Running(v.State, s); {
 		case r.Job == "":
-			return nil, task.NewProblem(task.ErrConflict, "nothing was started: the cluster has no room for another job.", "The audit log has the reason: lanjobs events --kind schedule")
+			return nil, task.NewProblem(task.ErrConflict, "nothing was started: the cluster has no room for another job.", "The audit log has the reason: "+paste.Command("lanjobs events --kind schedule"))
 		case j != nil && j.After == "" && s.Spec.Follows() != "":
 			out.Note = "no successful job " + s.Spec.Follows() + " was found for this run, so $LANJOBS_AFTER_JOB_ID is empty"
 		case j != nil:

@@ -12,6 +12,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -26,7 +27,7 @@ func (a *API) serveClient(w http.ResponseWriter, r *http.Request) {
 	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'") // browsers must not render an API response as a page
 	h.Set("Cache-Control", "no-store")
 	if err := a.checkCredentials(r); err != nil {
-		problemReply(err).send(w)
+		problemReply(err).send(w, r)
 		return
 	}
 	a.dispatch(w, r)
@@ -39,7 +40,7 @@ func (a *API) checkCredentials(r *http.Request) error {
 	}
 	if c := callerOf(r.Context()); c.By == "" && c.Client == "" {
 		return &statusError{http.StatusUnauthorized, task.NewProblem(task.ErrNotAllowed, "this request has no credentials",
-			"Connect to the local node's socket as its owner, or log in: lanjobs login MACHINE")}
+			"Connect to the local node's socket as its owner, or log in: "+paste.Command("lanjobs login MACHINE"))}
 	}
 	if err := a.origins.Check(r); err != nil {
 		return task.NewProblem(task.ErrNotAllowed, "write requests from pages of other web sites are not allowed", "")
@@ -55,11 +56,11 @@ func (a *API) dispatch(w http.ResponseWriter, r *http.Request) {
 				panic(p)
 			}
 			a.cfg.Log.Error("API request failed", "method", r.Method, "path", r.URL.Path, "panic", p, "stack", string(debug.Stack()))
-			problemReply(task.NewProblem(errInternal, "this request caused an internal error in lanjobs; the log of "+a.cfg.Name+" has the details", "")).send(w)
+			problemReply(task.NewProblem(errInternal, "this request caused an internal error in lanjobs; the log of "+a.cfg.Name+" has the details", "")).send(w, r)
 		}
 	}()
 	if p := r.URL.Path; !strings.HasPrefix(p, "/") || path.Clean(p) != p {
-		problemReply(unknownPath(p)).send(w)
+		problemReply(unknownPath(p)).send(w, r)
 		return
 	}
 	a.mux.ServeHTTP(w, r)
@@ -76,12 +77,12 @@ func (a *API) unknownRoute(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if len(allowed) == 0 {
-		problemReply(unknownPath(r.URL.Path)).send(w)
+		problemReply(unknownPath(r.URL.Path)).send(w, r)
 		return
 	}
 	w.Header().Set("Allow", strings.Join(allowed, ", "))
 	problemReply(&statusError{http.StatusMethodNotAllowed, task.NewProblem(task.ErrInvalid,
-		view.Quote(r.URL.Path)+" supports only the methods "+strings.Join(allowed, ", "), "")}).send(w)
+		view.Quote(r.URL.Path)+" supports only the methods "+strings.Join(allowed, ", "), "")}).send(w, r)
 }
 
 func unknownPath(path string) error {
@@ -121,7 +122,7 @@ func (a *API) serve(rt *route) http.HandlerFunc {
 		var rep *reply
 		if err == nil {
 			if !quota.Enter(name) {
-				problemReply(errTooManyRequests).send(w)
+				problemReply(errTooManyRequests).send(w, r)
 				return
 			}
 			defer quota.Leave(name)
@@ -137,7 +138,7 @@ func (a *API) serve(rt *route) http.HandlerFunc {
 		}
 		status := http.StatusOK // the metrics count a stream as a success
 		if rep != nil {
-			rep.send(w)
+			rep.send(w, r)
 			status = rep.status
 		}
 		if !forwarded { // a forwarded request is counted by the member that received it first

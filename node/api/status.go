@@ -60,7 +60,7 @@ func (a *API) answerBroken(q *request, b *view.Broken) (*reply, error) {
 			Version: a.cfg.Version, Self: a.cfg.Self, SelfName: a.cfg.Name, Nodes: []apitype.NodeView{}, Jobs: []apitype.JobView{},
 			Notices: []string{b.Problem.Detail + " " + b.Problem.Hint}})
 	case path == apitype.ListAlerts.Path && q.query.Get("state") != "ended":
-		return jsonReply(http.StatusOK, apitype.List[task.Alert]{Kind: "AlertList", Items: []task.Alert{b.Alert}})
+		return jsonReply(http.StatusOK, apitype.List[task.Alert]{Kind: "AlertList", Items: []task.Alert{view.Alert(b.Alert)}})
 	}
 	return nil, b.Problem
 }
@@ -83,12 +83,12 @@ func (a *API) addNotices(rep *reply, err error) (*reply, error) {
 }
 
 // health answers GET /healthz. It always succeeds, which shows that the process is running.
-func (a *API) health(w http.ResponseWriter, _ *http.Request) {
-	newReply(http.StatusOK, typeText, []byte("ok\n")).send(w)
+func (a *API) health(w http.ResponseWriter, r *http.Request) {
+	newReply(http.StatusOK, typeText, []byte("ok\n")).send(w, r)
 }
 
 // ready answers GET /readyz. It succeeds if this member knows a leader for which it can work, and its ledger is whole.
-func (a *API) ready(w http.ResponseWriter, _ *http.Request) {
+func (a *API) ready(w http.ResponseWriter, r *http.Request) {
 	status, text := http.StatusOK, "ready\n"
 	if st := a.cfg.Ledger.Standing(); st.Broken != nil {
 		status, text = http.StatusServiceUnavailable, "cannot read the cluster's state\n"
@@ -97,7 +97,7 @@ func (a *API) ready(w http.ResponseWriter, _ *http.Request) {
 	} else if st.Waits {
 		status, text = http.StatusServiceUnavailable, "the leader's version is too old\n"
 	}
-	newReply(status, typeText, []byte(text)).send(w)
+	newReply(status, typeText, []byte(text)).send(w, r)
 }
 
 const (

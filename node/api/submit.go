@@ -15,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 )
 
 // submitHandlers accept new jobs, either one or many per request.
@@ -145,7 +146,7 @@ func scheduleReply(v *view.View, sub *submission) *apitype.SubmitReply {
 	case r.Repeated && s.Spec.Digest != string(sub.sum):
 		out.Note = "the schedule has since been changed by " + s.By
 	case s.Paused:
-		out.Note = "it is paused until you type: lanjobs schedule resume " + s.Name
+		out.Note = "it is paused until you type: " + paste.Command("lanjobs schedule resume %s", s.Name)
 	default:
 		out.Note = obstacles(v, &s.Spec.Spec)
 	}
@@ -206,7 +207,7 @@ func answerUsedKey(v *view.View, s *submission, earlier task.JobID) (*apitype.Su
 func earlierJobNote(v *view.View, j *fsm.Job) string {
 	if !j.State.Final() {
 		if note := v.JobView(j).Note; j.State == task.JobPending && note != "" {
-			return "it has not started: " + note + ". Why: lanjobs show " + string(j.ID) + " --why. To cancel it: lanjobs cancel " + string(j.ID)
+			return "it has not started: " + note + ". Why: " + paste.Command("lanjobs show %s --why", j.ID) + " · To cancel it: " + paste.Command("lanjobs cancel %s", j.ID)
 		}
 		return ""
 	}
@@ -217,7 +218,7 @@ func earlierJobNote(v *view.View, j *fsm.Job) string {
 	if j.CancelReason != "" {
 		text += ": " + j.CancelReason
 	}
-	return text + "), and does not run again by itself: lanjobs retry " + string(j.ID)
+	return text + "), and does not run again by itself: " + paste.Command("lanjobs retry %s", j.ID)
 }
 
 // keyConflict returns the error for an idempotency key that an earlier job has used with a different file.

@@ -13,6 +13,7 @@ import (
 	"lanjobs/node/rollout"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/version"
 	"lanjobs/task/text/wording"
 )
@@ -69,7 +70,7 @@ func upgradeCommand(b apitype.UpgradeBody) (*fsm.SetUpgrade, error) {
 	c := &fsm.SetUpgrade{Version: b.Version, Programs: b.Programs, HealthyFor: cmp.Or(task.MillisOf(seconds), task.DefaultHealthyFor)}
 	switch {
 	case !version.Valid(b.Version):
-		return nil, view.Invalid("the version "+view.Quote(b.Version)+" cannot be compared with others", "Build lanjobs with a version such as 1.2.3: make dist VERSION=1.2.3")
+		return nil, view.Invalid("the version "+view.Quote(b.Version)+" cannot be compared with others", "Build lanjobs with a version such as 1.2.3: "+paste.Command("make dist VERSION=1.2.3"))
 	case !ok || c.HealthyFor < task.MinHealthyFor || c.HealthyFor > task.MaxHealthyFor:
 		return nil, invalidf("healthy_for_seconds is %v, but must be from %.0f to %.0f", b.HealthyForSeconds, task.MinHealthyFor.Duration().Seconds(), task.MaxHealthyFor.Duration().Seconds())
 	case len(b.Programs) == 0 || len(b.Programs) > task.MaxPrograms:
@@ -100,7 +101,7 @@ func refuseSecond(now, next *rollout.Upgrade) error {
 		return nil
 	}
 	return task.NewProblem(task.ErrConflict, fmt.Sprintf("the upgrade to %s, which %s started, is still under way. Nothing was changed.", now.Version, now.By),
-		"Wait for it: lanjobs upgrade --wait   or end it: lanjobs upgrade --cancel")
+		"Wait for it: "+paste.Command("lanjobs upgrade --wait")+"   or end it: "+paste.Command("lanjobs upgrade --cancel"))
 }
 
 // refuseVersion refuses programs that are older than that of a member, or too new to work with it.
@@ -111,7 +112,7 @@ func refuseVersion(next *rollout.Upgrade, level int) error {
 	newest := slices.MaxFunc(next.Members, func(a, b *fsm.Node) int { return version.Compare(a.Info.Version, b.Info.Version) })
 	if version.Compare(next.Version, newest.Info.Version) < 0 {
 		return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s is older than %s, which %s runs. Nothing was changed.", next.Version, newest.Info.Version, newest.Name()),
-			"Use "+newest.Info.Version+" or a newer version. To go back: lanjobs help upgrade")
+			"Use "+newest.Info.Version+" or a newer version. To go back: "+paste.Command("lanjobs help upgrade"))
 	}
 	for _, n := range next.Members {
 		hint := fmt.Sprintf("First upgrade to a version of level %d. CHANGELOG.md gives the level of each.", n.Info.Level+1)
@@ -138,5 +139,5 @@ func refuseMissing(next *rollout.Upgrade) error {
 	missing := task.Map(slices.Sorted(maps.Keys(names)), func(system string) string {
 		return system + " (" + wording.FirstFew(names[system], view.MaxNamed, ", ") + ")"
 	})
-	return task.NewProblem(task.ErrInvalid, "no program for "+strings.Join(missing, ", ")+". Nothing was changed.", "Build all: make dist")
+	return task.NewProblem(task.ErrInvalid, "no program for "+strings.Join(missing, ", ")+". Nothing was changed.", "Build all: "+paste.Command("make dist"))
 }

@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/firewall"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -31,10 +32,10 @@ func binary(f *Facts) apitype.Finding {
 	}
 	if len(tooOld) > 0 {
 		return bad(fmt.Sprintf("%s here, which works only with %s or later; %s", f.Version, task.OldestRelease, strings.Join(tooOld, ", ")),
-			"Type on each of those machines: lanjobs stop · Then on each, with the new program: lanjobs restart · For services: lanjobs help upgrade")
+			"Type on each of those machines: "+paste.Command("lanjobs stop")+" · Then on each, with the new program: "+paste.Command("lanjobs restart")+" · For services: "+paste.Command("lanjobs help upgrade"))
 	}
 	if len(others) > 0 {
-		return warn(fmt.Sprintf("%s here; %s", f.Version, strings.Join(others, ", ")), "Install the same version everywhere: lanjobs help upgrade")
+		return warn(fmt.Sprintf("%s here; %s", f.Version, strings.Join(others, ", ")), "Install the same version everywhere: "+paste.Command("lanjobs help upgrade"))
 	}
 	return ok(fmt.Sprintf("%s; whole cluster %s", f.Version, f.Version))
 }
@@ -56,7 +57,7 @@ func clock(f *Facts) apitype.Finding {
 	}
 	switch {
 	case len(far) > 0:
-		fix := byOS(f.OS, "sudo timedatectl set-ntp true", "sudo sntp -sS time.apple.com", "w32tm /resync")
+		fix := paste.Line(byOS(f.OS, "sudo timedatectl set-ntp true", "sudo sntp -sS time.apple.com", "w32tm /resync"))
 		return warn(strings.Join(far, ", ")+". Schedules use the time that most machines agree on; leases are not affected.", fix+", on the machine whose clock is wrong")
 	case len(told) > 0:
 		return ok("the clock is within 30 s of " + strings.Join(told, ", "))
@@ -164,7 +165,7 @@ func network(f *Facts) apitype.Finding {
 	case len(lossy) > 0:
 		return warn(text, "Use a cable instead of Wi-Fi, or a nearer access point")
 	case len(silent) > 0:
-		return warn("silent: "+strings.Join(silent, ", "), "Wake or start them; if they are gone permanently: lanjobs node rm NAME")
+		return warn("silent: "+strings.Join(silent, ", "), "Wake or start them; if they are gone permanently: "+paste.Command("lanjobs node rm NAME"))
 	case tried > 0:
 		return ok(fmt.Sprintf("no significant loss among %d UDP test packets", tried))
 	}
@@ -252,11 +253,11 @@ func quorum(f *Facts) apitype.Finding {
 	text := fmt.Sprintf("%d of %d voters answer, %d are needed", answering, all, need)
 	switch {
 	case all == 0:
-		return bad("this machine cannot reach a leader", "Run lanjobs status here and on a voter")
+		return bad("this machine cannot reach a leader", "Run "+paste.Command("lanjobs status")+" here and on a voter")
 	case answering < need:
-		return bad(text+": nothing can be changed", "Wake "+strings.Join(away, " or ")+"; if lost permanently: lanjobs help lost-quorum, then lanjobs recover")
+		return bad(text+": nothing can be changed", "Wake "+strings.Join(away, " or ")+"; if lost permanently: "+paste.Command("lanjobs help lost-quorum")+", then "+paste.Command("lanjobs recover"))
 	case !n.Leader:
-		return bad(text+", but there is no leader", "If this continues, run lanjobs doctor on each voter. See also: lanjobs help lost-quorum")
+		return bad(text+", but there is no leader", "If this continues, run "+paste.Command("lanjobs doctor")+" on each voter. See also: "+paste.Command("lanjobs help lost-quorum"))
 	case len(behind) > 0:
 		text += "; not up to date: " + andList(behind)
 		fix := "Connect " + andList(behind) + " by cable, or check the disk there"
@@ -267,9 +268,9 @@ func quorum(f *Facts) apitype.Finding {
 	case len(away) > 0:
 		return warn(fmt.Sprintf("%s: survives %s more", text, failures(answering-need)), "Wake "+strings.Join(away, " and "))
 	case all == 1 && n.Members > 2:
-		return warn("1 voter: the cluster stops while that machine is offline", "lanjobs status says why only one machine votes")
+		return warn("1 voter: the cluster stops while that machine is offline", paste.Command("lanjobs status")+" says why only one machine votes")
 	case all == 1 && n.Members == 2:
-		return warn("1 voter: the cluster stops while that machine is offline", "Add a third machine to get 3 voters: lanjobs token create")
+		return warn("1 voter: the cluster stops while that machine is offline", "Add a third machine to get 3 voters: "+paste.Command("lanjobs token create"))
 	case all == 1:
 		return ok("1 voter: this machine only")
 	}
@@ -311,7 +312,7 @@ func voters(f *Facts) apitype.Finding {
 	slices.Sort(shared)
 	switch {
 	case len(shared) > 0:
-		return warn(strings.Join(shared, "; ")+" are voters on the same machine, so they fail together", "Take the vote from one of these nodes: lanjobs node demote NODE")
+		return warn(strings.Join(shared, "; ")+" are voters on the same machine, so they fail together", "Take the vote from one of these nodes: "+paste.Command("lanjobs node demote NODE"))
 	case f.Node.Member && len(f.Node.Voters) == 0:
 		return unknown("this machine has no copy of the cluster's state and does not know the voters")
 	case len(f.Node.Voters) < 2:

@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // containers says whether jobs with an image can run here. Few people need that, so only a runtime that has failed a job is a warning.
@@ -23,5 +24,5 @@ func containers(f *Facts) apitype.Finding {
 	case all[len(all)-1].Name == "docker":
 		return warn(none+": "+text, "Start docker, add the user of the node to the group docker, and restart the node from a new login. Or install podman.")
 	}
-	return warn(none+": "+text, "As the user of the node, make this work: podman info")
+	return warn(none+": "+text, "As the user of the node, make this work: "+paste.Command("podman info"))
 }

@@ -7,6 +7,7 @@ import (
 	"lanjobs/node/gpus"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // Facts describes a machine and its cluster. It is the input of all checks of "lanjobs doctor".
@@ -169,9 +170,9 @@ func Judge(f *Facts) []apitype.Finding {
 		out = append(out, finding)
 	}
 	if f.Node == nil {
-		fix := "lanjobs init, or lanjobs join MACHINE"
+		fix := paste.Command("lanjobs init") + ", or " + paste.Command("lanjobs join MACHINE")
 		if f.Stopped {
-			fix = "Start it: lanjobs restart"
+			fix = "Start it: " + paste.Command("lanjobs restart")
 		}
 		out = append(out, apitype.Finding{Check: "node", Level: apitype.LevelWarn, Text: "no node runs here, so the checks that need a running node were skipped", Fix: fix})
 	}

@@ -15,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/text/paste"
 )
 
 // well returns the facts of a healthy machine that is one of three voters.
@@ -140,7 +141,7 @@ func TestFindings(t *testing.T) {
 				continue
 			}
 			found = true
-			if got.Level != c.level || !strings.Contains(got.Text, c.text) || !strings.Contains(got.Fix, c.fix) || c.fix == "" && c.level == apitype.LevelOK && got.Fix != "" {
+			if got.Level != c.level || !strings.Contains(got.Text, c.text) || !strings.Contains(paste.Plain(got.Fix), c.fix) || c.fix == "" && c.level == apitype.LevelOK && got.Fix != "" {
 				t.Errorf("want %s %q %q, got %+v", c.level, c.text, c.fix, got)
 			}
 		}
@@ -232,7 +233,7 @@ func TestLookAndFix(t *testing.T) {
 	if runtime.GOOS == "windows" { // it has no file modes
 		want = nil
 	}
-	if did := Fix(t.Context(), w.Host, "linux", w, 7420, Judge(f)); !slices.Equal(did, want) {
+	if did := Fix(t.Context(), w.Host, "linux", w, 7420, Judge(f)); !slices.Equal(task.Map(did, paste.Plain), want) {
 		t.Errorf("%v", did)
 	}
 	if did := Fix(t.Context(), w.Host, "linux", w, 7420, Judge(Look(t.Context(), w))); len(did) != 0 {

@@ -5,6 +5,7 @@ import (
 
 	"lanjobs/node/gpus"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // cards says which GPUs this machine offers, or why it has none.
@@ -15,7 +16,7 @@ func cards(f *Facts) apitype.Finding {
 	case g.Choice == gpus.None:
 		return ok("jobs get no GPU, because of --gpus none. To change that: " + changeSetting(f, "--gpus auto"))
 	case g.Slow:
-		return warn("no NVIDIA GPU is offered yet: "+notes, "A running node keeps asking, and waits for minutes. If nvidia-smi is only slow: sudo nvidia-smi -pm 1. If it hangs, reboot.")
+		return warn("no NVIDIA GPU is offered yet: "+notes, "A running node keeps asking, and waits for minutes. If nvidia-smi is only slow: "+paste.Command("sudo nvidia-smi -pm 1")+" · If it hangs, reboot.")
 	case g.CheckChoice() != nil:
 		return warn(g.CheckChoice().Error(), changeSetting(f, "--gpus auto"))
 	case g.Broken:

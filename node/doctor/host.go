@@ -18,6 +18,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/share"
+	"lanjobs/task/text/paste"
 )
 
 // Host runs diagnostic programs and reads files on this machine. System is the real implementation.
@@ -136,7 +137,7 @@ func Fix(ctx context.Context, h Host, goos string, w Where, port int, found []ap
 		}
 		switch {
 		case f.Check == "folder" && goos != "windows":
-			note("chmod 700 "+w.DataDir, os.Chmod(w.DataDir, 0o700))
+			note(paste.Command("chmod 700 %s", w.DataDir), os.Chmod(w.DataDir, 0o700))
 		case f.Check == "quarantine":
 			_, err := h.Run(ctx, "xattr", "-d", "com.apple.quarantine", w.Program)
 			note("took "+w.Program+" out of quarantine", err)

@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/memnet"
 )
 
@@ -74,7 +75,7 @@ func TestFindingsAboutWhatTheSystemForbids(t *testing.T) {
 		c.with(f)
 		found := Judge(f)
 		i := slices.IndexFunc(found, func(f apitype.Finding) bool { return f.Check == c.check })
-		if i < 0 || found[i].Level != c.level || !strings.Contains(found[i].Text+" "+found[i].Fix, c.says) {
+		if i < 0 || found[i].Level != c.level || !strings.Contains(paste.Plain(found[i].Text+" "+found[i].Fix), c.says) {
 			t.Errorf("%s, %q: %+v", c.check, c.says, found[max(i, 0)])
 		}
 	}

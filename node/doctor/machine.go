@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // Thresholds for the disk check.
@@ -74,7 +75,7 @@ func folder(f *Facts) apitype.Finding {
 	case len(f.Folder.OpenTo) > 0:
 		return bad(fmt.Sprintf("%s is open to %s: it holds this machine's key", f.Folder.Path, strings.Join(f.Folder.OpenTo, ", ")), "Restart the node, which makes the folder private")
 	case f.OS != "windows" && f.Folder.Mode.Perm()&0o077 != 0:
-		return bad(fmt.Sprintf("%s is open to other users (%#o): it holds this machine's key", f.Folder.Path, f.Folder.Mode.Perm()), "chmod 700 "+f.Folder.Path+"   or: lanjobs doctor --fix")
+		return bad(fmt.Sprintf("%s is open to other users (%#o): it holds this machine's key", f.Folder.Path, f.Folder.Mode.Perm()), paste.Command("chmod 700 %s", f.Folder.Path)+"   or: "+paste.Command("lanjobs doctor --fix"))
 	}
 	return ok(f.Folder.Path + " is accessible only to its owner")
 }
@@ -107,7 +108,7 @@ func sleep(f *Facts) apitype.Finding {
 	if !voter {
 		return warn("sleeps"+after+" ("+s.How+"): its work moves to other machines", disableSleep(f.OS))
 	}
-	return bad("this voter sleeps"+after+" ("+s.How+")", disableSleep(f.OS)+"   or: lanjobs node demote "+f.Node.Name)
+	return bad("this voter sleeps"+after+" ("+s.How+")", disableSleep(f.OS)+"   or: "+paste.Command("lanjobs node demote %s", f.Node.Name))
 }
 
 // slowDiskFix names the tempo that allows for the slowest write, with a quarter to spare.
@@ -118,7 +119,7 @@ func slowDiskFix(f *Facts, slowest time.Duration) string {
 
 // disableSleep returns the command that keeps a machine from sleeping.
 func disableSleep(goos string) string {
-	return byOS(goos, "sudo systemctl mask sleep.target suspend.target hibernate.target", "sudo pmset -a sleep 0", "powercfg /change standby-timeout-ac 0")
+	return paste.Line(byOS(goos, "sudo systemctl mask sleep.target suspend.target hibernate.target", "sudo pmset -a sleep 0", "powercfg /change standby-timeout-ac 0"))
 }
 
 // keptAwake checks whether lanjobs can keep the machine awake while tasks run. That matters only if it sleeps by itself.
@@ -164,7 +165,7 @@ func allowSleepLock(f *Facts) string {
 
 func quarantine(f *Facts) apitype.Finding {
 	if f.Quarantined {
-		return warn("macOS has "+f.Program+" in quarantine: it may refuse to run it", "xattr -d com.apple.quarantine "+f.Program+"   or: lanjobs doctor --fix")
+		return warn("macOS has "+f.Program+" in quarantine: it may refuse to run it", paste.Command("xattr -d com.apple.quarantine %s", f.Program)+"   or: "+paste.Command("lanjobs doctor --fix"))
 	}
 	return ok("the program is not in quarantine")
 }

@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // Systemd describes the systemd of a Linux machine, and how the node runs under it. It is the zero value without systemd.
@@ -58,7 +59,7 @@ func service(f *Facts) apitype.Finding {
 		return ok("the node is the first process of its container")
 	}
 	install := firstInstall(f)
-	fix := byOS(f.OS, install+"   or: lanjobs service install --user", install, "As administrator: lanjobs service install")
+	fix := byOS(f.OS, install+"   or: "+paste.Command("lanjobs service install --user"), install, "As administrator: "+paste.Command("lanjobs service install"))
 	return warn("started by hand: the node does not survive a restart of this machine", fix)
 }
 
@@ -87,19 +88,23 @@ func Restart(f *Facts) string {
 	if f.Node != nil && f.Node.Service {
 		return installService(f)
 	}
-	return "lanjobs restart"
+	return paste.Command("lanjobs restart")
 }
 
 // changeSetting returns the command that restarts the node with a flag.
-func changeSetting(f *Facts, flag string) string { return Restart(f) + " " + flag }
+func changeSetting(f *Facts, flag string) string {
+	pieces := paste.Split(Restart(f)) // on Windows, words come before the command
+	pieces[len(pieces)-1].Text += " " + flag
+	return strings.Join(task.Map(pieces, paste.Piece.String), "")
+}
 
 // installService returns the command that installs the node's service again, or a system service if it has none.
 func installService(f *Facts) string {
 	switch {
 	case f.userService():
-		return "lanjobs service install --user"
+		return paste.Command("lanjobs service install --user")
 	case f.OS == "windows":
-		return "As administrator: lanjobs service install"
+		return "As administrator: " + paste.Command("lanjobs service install")
 	}
 	return installSystemService(f)
 }
@@ -109,18 +114,18 @@ func firstInstall(f *Facts) string {
 	if strings.Contains(f.Program, "/.local/") {
 		return installSystemService(f)
 	}
-	return "sudo lanjobs service install"
+	return paste.Command("sudo lanjobs service install")
 }
 
 // installSystemService returns the commands that make the node a system service of this version.
 func installSystemService(f *Facts) string {
 	program := "lanjobs"
 	if !strings.HasPrefix(filepath.ToSlash(f.Program), "/usr/") { // sudo would find no program, or the one from before lanjobs upgrade
-		program = "'" + strings.ReplaceAll(f.Program, "'", `'\''`) + "'"
+		program = f.Program
 	}
-	install := "sudo " + program + " service install"
+	install := paste.Command("sudo %s service install", program)
 	if f.userService() {
-		return "lanjobs service uninstall --user && lanjobs restart && " + install // the install takes the settings from a running node
+		return paste.Command("lanjobs service uninstall --user && lanjobs restart && %s", paste.Raw(install)) // the install takes the settings from a running node
 	}
 	return install
 }

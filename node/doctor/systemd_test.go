@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 func TestLookSystemd(t *testing.T) {
@@ -47,8 +48,8 @@ func TestCuresFitHowTheNodeRuns(t *testing.T) {
 		first string // the first of the fixes
 	}{
 		{service, with{noHook}, "sudo lanjobs service install"},
-		{service, with{noHook, upgraded}, "sudo '/data/programs/4f2a' service install"},
-		{service, with{noHook, ofUser}, "lanjobs service uninstall --user && lanjobs restart && sudo '/home/anna/.local/bin/lanjobs' service install"},
+		{service, with{noHook, upgraded}, "sudo /data/programs/4f2a service install"},
+		{service, with{noHook, ofUser}, "lanjobs service uninstall --user && lanjobs restart && sudo /home/anna/.local/bin/lanjobs service install"},
 		{limits, with{noLimits}, "sudo lanjobs service install"},
 		{limits, with{noLimits, byHand}, "sudo lanjobs service install"},
 		{limits, with{noLimits, ofUser}, "lanjobs service install --user"},
@@ -59,14 +60,14 @@ func TestCuresFitHowTheNodeRuns(t *testing.T) {
 		{keptAwake, with{never, ofUser}, "lanjobs service install --user --inhibit mains"},
 		{keptAwake, with{never, byHand}, "lanjobs restart --inhibit mains"},
 		{keptAwake, with{idleOnly}, "sudo lanjobs service install"},
-		{keptAwake, with{idleOnly, func(f *Facts) { f.Systemd.PolkitRules = false }}, disableSleep("linux")},
+		{keptAwake, with{idleOnly, func(f *Facts) { f.Systemd.PolkitRules = false }}, paste.Plain(disableSleep("linux"))},
 	} {
 		f := well()
 		for _, change := range c.with {
 			change(f)
 		}
 		found := c.check(f)
-		if first, _, _ := strings.Cut(found.Fix, "   or: "); found.Level != apitype.LevelWarn || first != c.first {
+		if first, _, _ := strings.Cut(paste.Plain(found.Fix), "   or: "); found.Level != apitype.LevelWarn || first != c.first {
 			t.Errorf("%+v, want the cure %q", found, c.first)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/power"
+	"lanjobs/task/text/paste"
 )
 
 // Wake describes a machine with --wake auto.
@@ -31,7 +32,7 @@ func alarm(f *Facts) apitype.Finding {
 	case errors.Is(w.NoAlarm, power.ErrAlarmDenied):
 		fix = allowWaking(f)
 	case errors.Is(w.NoAlarm, power.ErrWakeTimersOff):
-		fix = "Type powercfg /setacvalueindex SCHEME_CURRENT SUB_SLEEP RTCWAKE 1   and then: powercfg /setactive SCHEME_CURRENT"
+		fix = "Type " + paste.Command("powercfg /setacvalueindex SCHEME_CURRENT SUB_SLEEP RTCWAKE 1") + "   and then: " + paste.Command("powercfg /setactive SCHEME_CURRENT")
 	case errors.Is(w.NoAlarm, power.ErrModernStandby):
 		fix = disableSleep(f.OS)
 	}
@@ -40,18 +41,19 @@ func alarm(f *Facts) apitype.Finding {
 
 // wakeOnLAN judges the system's settings. The firmware has a switch of its own, which no program can read.
 func wakeOnLAN(f *Facts) apitype.Finding {
-	const try = "; try it while the machine sleeps: lanjobs node wake "
+	try := "; try it while the machine sleeps: " + paste.Command("lanjobs node wake %s", f.Node.Name)
 	switch card, _ := power.BestCard(f.Node.Wake.Cards); {
 	case card.Wakes == power.SettingOn:
-		return ok("Wake-on-LAN is on for " + card.Name + try + f.Node.Name)
+		return ok("Wake-on-LAN is on for " + card.Name + try)
 	case card.Wireless:
 		return warn("this machine has only Wi-Fi, over which Wake-on-LAN rarely works", "Connect it by cable")
 	case card.Wakes == power.SettingOff:
 		return warn("Wake-on-LAN is off for "+card.Name+", so other machines cannot wake this one",
-			byOS(f.OS, "sudo ethtool -s "+card.Name+" wol g   (until the next boot; docs/guides/wake-on-lan.md says how to keep it)", "sudo pmset -c womp 1",
-				`As administrator: powercfg /deviceenablewake "`+card.Name+`"`))
+			byOS(f.OS, paste.Command("sudo ethtool -s %s wol g", card.Name)+"   (until the next boot; docs/guides/wake-on-lan.md says how to keep it)",
+				paste.Command("sudo pmset -c womp 1"),
+				"As administrator: "+paste.Line(`powercfg /deviceenablewake "`+card.Name+`"`)))
 	}
-	return unknown("cannot tell whether Wake-on-LAN is on" + try + f.Node.Name)
+	return unknown("cannot tell whether Wake-on-LAN is on" + try)
 }
 
 func suspend(f *Facts) apitype.Finding {

@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/power"
+	"lanjobs/task/text/paste"
 )
 
 func TestWakeChecksNameTheirCures(t *testing.T) {
@@ -39,7 +40,7 @@ func TestWakeChecksNameTheirCures(t *testing.T) {
 				got = finding
 			}
 		}
-		if got.Level != c.level || !strings.Contains(got.Text+got.Fix, c.says) {
+		if got.Level != c.level || !strings.Contains(paste.Plain(got.Text+got.Fix), c.says) {
 			t.Errorf("%s on %s with %+v: %+v", c.check, c.os, c.wake, got)
 		}
 	}

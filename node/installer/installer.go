@@ -19,6 +19,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -85,11 +86,11 @@ func (in *Installer) Offer(ctx context.Context, token string, uploaded []task.Pr
 		return nil, err
 	}
 	if !valid[token] {
-		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("no valid join token %.40q.", token), "All tokens: lanjobs token ls")
+		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("no valid join token %.40q.", token), "All tokens: "+paste.Command("lanjobs token ls"))
 	}
 	addresses := in.Addresses()
 	if len(addresses) == 0 {
-		return nil, task.NewProblem(task.ErrConflict, in.Name+" has no network address at which a new machine could reach it.", "See: lanjobs doctor")
+		return nil, task.NewProblem(task.ErrConflict, in.Name+" has no network address at which a new machine could reach it.", "See: "+paste.Command("lanjobs doctor"))
 	}
 	programs, err := in.programs(ctx, uploaded)
 	if err != nil {
@@ -122,7 +123,7 @@ func (in *Installer) programs(ctx context.Context, uploaded []task.Program) ([]t
 	}
 	exe, own, err := in.openOwn(ctx)
 	if err != nil {
-		return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("%s cannot read its own program: %v.", in.Name, err), "If the program was moved, type there: lanjobs restart")
+		return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("%s cannot read its own program: %v.", in.Name, err), "If the program was moved, type there: "+paste.Command("lanjobs restart"))
 	}
 	defer exe.Close()
 	all := []task.Program{own}
@@ -171,7 +172,7 @@ func (in *Installer) openOwn(ctx context.Context) (*os.File, task.Program, error
 	return file, p, nil
 }
 
-var errNoLeader = task.NewProblem(task.ErrNoLeader, "this machine cannot check the token, because it reaches no leader.", "On a member: lanjobs status")
+var errNoLeader = task.NewProblem(task.ErrNoLeader, "this machine cannot check the token, because it reaches no leader.", "On a member: "+paste.Command("lanjobs status"))
 
 // check asks the leader for the ids of the valid join tokens. It also returns the offers whose tokens have ended.
 func (in *Installer) check(ctx context.Context) (valid map[string]bool, ended []*offer, err error) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -21,7 +22,7 @@ var (
 	errNoProgram = task.NewProblem(task.ErrNotFound, "this machine does not have that program, or was upgraded since it made the one-line installer.", newLineHint)
 )
 
-const newLineHint = "On a member: lanjobs token create --install"
+var newLineHint = "On a member: " + paste.Command("lanjobs token create --install")
 
 // ServeHTTP answers GET /install/NAME with a script, and GET /install/NAME/OS/ARCH with a program. The caller has no certificate.
 func (in *Installer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -33,7 +34,7 @@ func (in *Installer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name, system, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, transport.PathInstall), "/")
 	content, size, err := in.open(ctx, task.Sum(name), system)
 	if err != nil {
-		transport.WriteProblem(w, err)
+		transport.WriteProblem(w, r, err)
 		return
 	}
 	defer content.Close()

@@ -12,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
 )
@@ -42,7 +43,7 @@ func CreateCluster(cfg local.Config, name string) (*apitype.InitView, error) {
 // Found writes the settings, CA key and identity for a new cluster into the data folder. The node creates the cluster at its next start.
 func Found(cfg local.Config, store *local.Store, self *identity.Identity, name string) (*apitype.InitView, error) {
 	if self.Member() {
-		return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine already belongs to %q", self.Cluster.Name), "For details: lanjobs status")
+		return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine already belongs to %q", self.Cluster.Name), "For details: "+paste.Command("lanjobs status"))
 	}
 	name = cmp.Or(name, "home")
 	if names.Clean(name) != name {

@@ -15,6 +15,7 @@ import (
 	"lanjobs/node/failing"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -190,7 +191,7 @@ func problemOf(err error) string {
 		return ""
 	}
 	p := task.Explain(err)
-	return strings.TrimSpace(p.Detail + " " + p.Hint)
+	return paste.Plain(strings.TrimSpace(p.Detail + " " + p.Hint)) // the ledger stores it
 }
 
 // send starts a goroutine for each queued notification that is due.
@@ -289,7 +290,7 @@ func (l *Leader) TestChannel(ctx context.Context, name string, id task.RequestID
 	})
 	switch {
 	case ch == nil:
-		return task.NewProblem(task.ErrNotFound, "there is no channel "+name, "All channels: lanjobs alerts channel ls")
+		return task.NewProblem(task.ErrNotFound, "there is no channel "+name, "All channels: "+paste.Command("lanjobs alerts channel ls"))
 	case l.cfg.Notifier == nil:
 		return task.NewProblem(task.ErrConflict, "this machine cannot send messages", "")
 	}
@@ -304,7 +305,7 @@ func (l *Leader) TestChannel(ctx context.Context, name string, id task.RequestID
 		if _, partly := errors.AsType[*task.PartlyDeliveredError](failure); partly {
 			what = "the test notification did not reach everybody: "
 		}
-		return task.NewProblem(task.ErrConflict, what+done.Problem, "Set another URL: lanjobs alerts channel add "+name+" URL")
+		return task.NewProblem(task.ErrConflict, what+done.Problem, "Set another URL: "+paste.Command("lanjobs alerts channel add %s URL", name))
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/legacy"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -50,7 +51,7 @@ func LevelProblem(s *fsm.State, info *task.NodeInfo, level int) *task.Problem {
 		}
 	}
 	return task.NewProblem(task.ErrConflict, fmt.Sprintf("this is lanjobs %s (level %d), but cluster %q runs %s (level %d) on every machine; different versions work together only until an upgrade is complete. Nothing was changed.",
-		info.Version, max(info.Level, 1), name, runs, level), "Use "+runs+" here: lanjobs help upgrade")
+		info.Version, max(info.Level, 1), name, runs, level), "Use "+runs+" here: "+paste.Command("lanjobs help upgrade"))
 }
 
 // tooNew returns an error if some member runs a version that is too old to apply the command.

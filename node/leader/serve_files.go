@@ -10,6 +10,7 @@ import (
 	"lanjobs/node/copies"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -153,7 +154,7 @@ func (c *calls) mayLeave(_ context.Context, from task.NodeID, _ *transport.Leave
 		for j := range s.Jobs.Each {
 			if home := j.Spec.Home; !j.State.Final() && home.Offer != "" && home.Node == from {
 				err = task.NewProblem(task.ErrConflict, "the job "+j.Spec.Name+" ("+string(j.ID)+") reads its files from this machine.",
-					"Wait for the job, or cancel it: lanjobs cancel "+string(j.ID))
+					"Wait for the job, or cancel it: "+paste.Command("lanjobs cancel %s", j.ID))
 				return
 			}
 		}

@@ -9,10 +9,11 @@ import (
 
 	"lanjobs/node/disk"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // UseNewFolder is the hint for errors that make a data folder unusable.
-const UseNewFolder = "Come back as a new member: lanjobs join MACHINE --replace. If it was the only machine of its cluster: lanjobs backup restore FILE --replace, or without a backup lanjobs leave --force, which puts the data aside."
+var UseNewFolder = "Come back as a new member: " + paste.Command("lanjobs join MACHINE --replace") + " · If it was the only machine of its cluster: " + paste.Command("lanjobs backup restore FILE --replace") + ", or without a backup " + paste.Command("lanjobs leave --force") + ", which puts the data aside."
 
 // Explain turns an error about a data folder into a message with advice. It returns fallback if it has no advice for the error.
 func Explain(dir string, err, fallback error) error {
@@ -41,5 +42,5 @@ func StartProblem(dir string, err error) error {
 		return unfit
 	}
 	return Explain(dir, err, task.NewProblem(task.ErrConflict, fmt.Sprintf("the node in %s cannot start: %v", dir, err),
-		"lanjobs doctor checks the folder and its disk. "+UseNewFolder))
+		paste.Command("lanjobs doctor")+" checks the folder and its disk. "+UseNewFolder))
 }

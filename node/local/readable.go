@@ -12,6 +12,7 @@ import (
 	"lanjobs/node/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/legacy"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/identity"
 )
 
@@ -50,7 +51,7 @@ func CheckReadable(c Config) error {
 func (c Config) UnreadableHint(cause error) string {
 	switch {
 	case errors.Is(cause, fsm.ErrUnknownCommand):
-		return "Install the version of lanjobs that the other machines run, then: lanjobs restart"
+		return "Install the version of lanjobs that the other machines run, then: " + paste.Command("lanjobs restart")
 	case c.Embedded:
 		return "It holds only earlier jobs of lanjobs run. Move it away or delete it, then try again."
 	}
@@ -68,5 +69,5 @@ func newerProblem(c Config, what string) *task.Problem {
 		return nil
 	})
 	return task.NewProblem(task.ErrConflict, fmt.Sprintf("this is lanjobs %s, and %s was written by %s: %s. Nothing was changed.", c.Version, c.DataDir, by, what),
-		"Use that version or a newer one here: lanjobs help upgrade")
+		"Use that version or a newer one here: "+paste.Command("lanjobs help upgrade"))
 }

@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -18,7 +19,7 @@ import (
 func (s *Sender) submit(ctx context.Context, file string, n *task.Notification, m message) error {
 	spec, faults := jobfile.Load("job.yaml", []byte(file), jobfile.Options{})
 	if len(faults) > 0 {
-		return invalid("the job file of this channel has errors.", "Check it with: lanjobs submit -n FILE. Then add the channel again.")
+		return invalid("the job file of this channel has errors.", "Check it with: "+paste.Command("lanjobs submit -n FILE")+" · Then add the channel again.")
 	}
 	severity := task.SeverityLow
 	if m.urgent {

@@ -13,6 +13,7 @@ import (
 	"github.com/nicholas-fedor/shoutrrr/pkg/types"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // titled lists the notification services that have a title field. The others get the title as the first line of the text.
@@ -120,7 +121,7 @@ func sendWithLibrary(e *exchange, to *url.URL, m message) error {
 }
 
 func notAccepted(err error, secret string) error {
-	return invalid("this URL is not accepted: "+line(redact(err.Error(), secret), maxReason)+".", "See the supported URLs: lanjobs alerts channel add --help")
+	return invalid("this URL is not accepted: "+line(redact(err.Error(), secret), maxReason)+".", "See the supported URLs: "+paste.Command("lanjobs alerts channel add --help"))
 }
 
 // Gotify's app shows no notification for priority 0, which is the library's default.

@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/text/clip"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/termtext"
 )
 
@@ -186,10 +187,14 @@ func line(text string, n int) string {
 	return cut(strings.TrimSpace(blanks.Replace(termtext.Plain(text))), n)
 }
 
-// cut shortens a text to n bytes, which include an ellipsis.
+// cut shortens a text to n bytes, which include an ellipsis. A command that does not fit is left out.
 func cut(text string, n int) string {
 	if len(text) <= n {
 		return text
 	}
-	return clip.Bytes(text, n-len(clip.Ellipsis)) + clip.Ellipsis
+	var marked []string
+	for l := range strings.SplitSeq(text, "\n") {
+		marked = append(marked, paste.Stored(l))
+	}
+	return paste.Start(strings.Join(marked, "\n"), n-len(clip.Ellipsis)) + clip.Ellipsis
 }

@@ -14,6 +14,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/legacy"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -34,7 +35,7 @@ func Pack(head transport.BackupHead, snapshot *fsm.Snapshot, generation uint64) 
 		return nil, fmt.Errorf("the new backup cannot be read back: %w", err)
 	}
 	if s.Cluster.ID != head.ClusterID {
-		return nil, task.NewProblem(task.ErrNoLeader, "this machine has not received the cluster's state yet: no backup was made.", "Try again when lanjobs status shows a leader.")
+		return nil, task.NewProblem(task.ErrNoLeader, "this machine has not received the cluster's state yet: no backup was made.", "Try again when "+paste.Command("lanjobs status")+" shows a leader.")
 	}
 	head.Index = s.Index
 	head.Generation = max(s.Cluster.Generation, identity.GenerationNumber(generation))
@@ -61,7 +62,7 @@ func read(plain []byte) (*transport.BackupHead, *fsm.State, error) {
 	state, err := decode(head, data)
 	if errors.Is(err, fsm.ErrUnknownCommand) {
 		return nil, nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("the backup was made by lanjobs %s and has data that this version does not know: nothing was changed.", head.Version),
-			"Use that version or a newer one: lanjobs help upgrade")
+			"Use that version or a newer one: "+paste.Command("lanjobs help upgrade"))
 	}
 	if err != nil {
 		return nil, nil, task.NewProblem(task.ErrInvalid, "the state in the backup cannot be read: "+err.Error(), "Use another backup file.")

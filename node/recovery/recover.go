@@ -8,6 +8,7 @@ import (
 	"lanjobs/node/observe"
 	"lanjobs/node/raftstore"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport/identity"
 )
 
@@ -32,7 +33,7 @@ func Begin(cfg local.Config, d *Decision) error {
 		return fmt.Errorf("recover: %w", err)
 	}
 	if h.Index == 0 {
-		return task.NewProblem(task.ErrConflict, "this machine keeps no copy of the cluster's state", "Recover on a machine that has a copy, or: lanjobs backup restore FILE")
+		return task.NewProblem(task.ErrConflict, "this machine keeps no copy of the cluster's state", "Recover on a machine that has a copy, or: "+paste.Command("lanjobs backup restore FILE"))
 	}
 	if err := writeAudit(cfg, h.Events); err != nil { // the audit log lacks the events of entries that were not known to be committed
 		return fmt.Errorf("recover: %w", err)

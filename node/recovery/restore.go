@@ -11,6 +11,7 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/node/raftstore"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -103,9 +104,9 @@ func newMember(name string, c *fsm.Cluster) (*identity.Identity, *identity.CA, e
 
 func occupied(old *identity.Identity) error {
 	if old.Member() {
-		return task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine belongs to the cluster %q: nothing was changed.", old.Cluster.Name), "To move the existing data aside and restore here: lanjobs backup restore FILE --replace")
+		return task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine belongs to the cluster %q: nothing was changed.", old.Cluster.Name), "To move the existing data aside and restore here: "+paste.Command("lanjobs backup restore FILE --replace"))
 	}
-	return task.NewProblem(task.ErrConflict, "the data folder holds the data of a standalone node: nothing was changed.", "To move the existing data aside and restore here: lanjobs backup restore FILE --replace")
+	return task.NewProblem(task.ErrConflict, "the data folder holds the data of a standalone node: nothing was changed.", "To move the existing data aside and restore here: "+paste.Command("lanjobs backup restore FILE --replace"))
 }
 
 // survivors holds what the remaining machines know about changes made after a backup.
@@ -131,7 +132,7 @@ func askSurvivors(ctx context.Context, clock task.Clock, self *identity.Identity
 	for addr, r := range transport.CallAll[transport.HistoryReply](ctx, client, clock, askTimeout, ids, transport.MethodHistory, &transport.HistoryRequest{}) {
 		if r.Leader != "" {
 			return left, task.NewProblem(task.ErrConflict, fmt.Sprintf("cluster %q is still running and has a leader, according to %s. Nothing was changed.", self.Cluster.Name, addr),
-				"To join the cluster: lanjobs join MACHINE. To restore the backup anyway, stop the cluster's machines first.")
+				"To join the cluster: "+paste.Command("lanjobs join MACHINE")+" · To restore the backup anyway, stop the cluster's machines first.")
 		}
 		left.generations = append(left.generations, identity.GenerationNumber(r.Cluster.Generation))
 		left.removed = append(left.removed, r.Gone...)

@@ -11,6 +11,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -23,7 +24,7 @@ const surveyTimeout = 3 * time.Second
 func Survey(ctx context.Context, cluster identity.ClusterInfo, members []apitype.Survivor, caller transport.Caller, clock task.Clock) (*apitype.RecoverView, error) {
 	at := slices.IndexFunc(members, func(s apitype.Survivor) bool { return s.Self })
 	if at < 0 {
-		return nil, task.NewProblem(task.ErrConflict, "this machine keeps no copy of the cluster's state.", "Recover on a voter or a stand-by. If none is left: lanjobs backup restore FILE")
+		return nil, task.NewProblem(task.ErrConflict, "this machine keeps no copy of the cluster's state.", "Recover on a voter or a stand-by. If none is left: "+paste.Command("lanjobs backup restore FILE"))
 	}
 	v := &apitype.RecoverView{Cluster: cluster.Name, Generation: identity.GenerationNumber(cluster.Generation), Machines: members}
 	askAll(ctx, cluster.Generation, members, caller, clock)
@@ -80,11 +81,11 @@ func judge(v *apitype.RecoverView, own *apitype.Survivor) {
 		v.Above = append(v.Above, s.Generation)
 		if s.Generation > v.Generation {
 			v.Refusal = fmt.Sprintf("cluster %q was recovered already: %s is in generation %d, and this machine is in generation %d. This machine joins the new generation by itself.", v.Cluster, s.Name, s.Generation, v.Generation)
-			v.Hint = "For details: lanjobs status"
+			v.Hint = "For details: " + paste.Command("lanjobs status")
 			return
 		}
 		if s.Answers && s.Leader == s.ID { // other members keep naming a leader for a moment after its end
-			v.Refusal, v.Hint = fmt.Sprintf("cluster %q has a leader, %s: no recovery is needed.", v.Cluster, s.Name), "To list silent machines: lanjobs status"
+			v.Refusal, v.Hint = fmt.Sprintf("cluster %q has a leader, %s: no recovery is needed.", v.Cluster, s.Name), "To list silent machines: "+paste.Command("lanjobs status")
 			return
 		}
 		if s.Answers && !s.Self && s.Role != "worker" {
@@ -103,12 +104,12 @@ func judge(v *apitype.RecoverView, own *apitype.Survivor) {
 	case v.Answering >= v.Needed:
 		up := slices.Sorted(slices.Values(append(answering, own.Name+", this machine")))
 		v.Refusal = fmt.Sprintf("no recovery is needed: %d of %d voters are up (%s), and %d are enough to elect a leader.", v.Answering, v.Voters, strings.Join(up, "; "), v.Needed)
-		v.Hint = "Wait for the election, then check: lanjobs status"
+		v.Hint = "Wait for the election, then check: " + paste.Command("lanjobs status")
 	case own.LastIndex == 0:
-		v.Refusal, v.Hint = "this machine keeps no copy of the cluster's state.", "Recover on "+best.Name+". If no machine with a copy is left: lanjobs backup restore FILE"
+		v.Refusal, v.Hint = "this machine keeps no copy of the cluster's state.", "Recover on "+best.Name+". If no machine with a copy is left: "+paste.Command("lanjobs backup restore FILE")
 	case best != own:
 		v.Older = true
 		v.Refusal = fmt.Sprintf("%s has newer data: its log is at entry %d (term %d), this machine's at %d (term %d).", best.Name, best.LastIndex, best.LastTerm, own.LastIndex, own.LastTerm)
-		v.Hint = "Recover on that machine. To discard the changes that only " + best.Name + " has: lanjobs recover --older"
+		v.Hint = "Recover on that machine. To discard the changes that only " + best.Name + " has: " + paste.Command("lanjobs recover --older")
 	}
 }

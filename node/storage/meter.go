@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // kind is one kind of stored data.
@@ -23,11 +24,11 @@ type kind struct {
 
 // kinds lists all kinds in the order in which people see them. A path belongs to the first kind that matches.
 var kinds = []kind{
-	{apitype.StoredNeeded, nil, "lanjobs get JOB, or the end of the job or schedule that reads them"},
-	{apitype.StoredFiles, nil, "lanjobs rm --older-than TIME, or 1 to 2 weeks after the end of retain"},
+	{apitype.StoredNeeded, nil, paste.Command("lanjobs get JOB") + ", or the end of the job or schedule that reads them"},
+	{apitype.StoredFiles, nil, paste.Command("lanjobs rm --older-than TIME") + ", or 1 to 2 weeks after the end of retain"},
 	{apitype.StoredCache, nil, "goes by itself in 1 to 2 weeks, or above --files-cache"},
-	{"output", []string{"runner/log/"}, "lanjobs rm --older-than TIME, or the end of retain"},
-	{"output_copies", []string{"runner/copies/"}, "lanjobs rm --older-than TIME, or the end of retain"},
+	{"output", []string{"runner/log/"}, paste.Command("lanjobs rm --older-than TIME") + ", or the end of retain"},
+	{"output_copies", []string{"runner/copies/"}, paste.Command("lanjobs rm --older-than TIME") + ", or the end of retain"},
 	{"tasks", []string{"runner/attempt/"}, "the end of each running task"},
 	{"setup", []string{"runner/setup/"}, "goes by itself after 7 days without use"},
 	{"set_aside", []string{"aside-", "raft.lost-"}, "delete aside-* and raft.lost-* in the data folder"},

@@ -15,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -237,7 +238,7 @@ func (a *Attempts) describeMissing(ctx context.Context, in transport.FileInput) 
 			k.Away = "silent"
 		}
 		if k.Away != "" && !k.Removed {
-			return fmt.Sprintf("is on %s, which is %s. To wake it: lanjobs node wake %s", k.Name, k.Away, k.Name)
+			return fmt.Sprintf("is on %s, which is %s. To wake it: %s", k.Name, k.Away, paste.Command("lanjobs node wake %s", k.Name))
 		}
 		had = append(had, k.Name)
 	}
@@ -246,9 +247,9 @@ func (a *Attempts) describeMissing(ctx context.Context, in transport.FileInput) 
 	}
 	hint := "Submit the job file again"
 	if in.Saved {
-		hint = "To restart the shard without the file: lanjobs retry " + in.Shard + " --from-start"
+		hint = "To restart the shard without the file: " + paste.Command("lanjobs retry %s --from-start", in.Shard)
 	} else if in.Shard != "" {
-		hint = "To produce the file again: lanjobs retry " + in.Shard
+		hint = "To produce the file again: " + paste.Command("lanjobs retry %s", in.Shard)
 	}
 	return fmt.Sprintf("is no longer on %s, nor on any other machine that answers. %s", strings.Join(had, " or "), hint)
 }

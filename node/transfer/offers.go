@@ -19,6 +19,7 @@ import (
 	"lanjobs/task/datadir"
 	"lanjobs/task/system/fsync"
 	"lanjobs/task/system/macos"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -120,7 +121,7 @@ func accessHint(err error) string {
 		return macos.CloudFix
 	}
 	if errors.Is(err, os.ErrPermission) {
-		return "Give the node's user access to that folder. After a change of its groups: lanjobs restart"
+		return "Give the node's user access to that folder. After a change of its groups: " + paste.Command("lanjobs restart")
 	}
 	return ""
 }

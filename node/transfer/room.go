@@ -11,6 +11,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -305,5 +306,6 @@ func (r *Room) describe(waiting backlog, room int64) string {
 	if waiting.job == "" || !waiting.matter(room) {
 		return text + ", which other tasks are using"
 	}
-	return fmt.Sprintf("%s, where %s of results are not fetched yet. Unless a command is fetching them, type: lanjobs get %s --wait", text, task.Bytes(waiting.size), waiting.job)
+	return fmt.Sprintf("%s, where %s of results are not fetched yet. Unless a command is fetching them, type: %s",
+		text, task.Bytes(waiting.size), paste.Command("lanjobs get %s --wait", waiting.job))
 }

@@ -79,7 +79,7 @@ type outgoing struct {
 func (s *sender) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var o fileRequest
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<20)).Decode(&o); err != nil || len(o.Pieces) == 0 {
-		transport.WriteProblem(w, task.NewProblem(task.ErrInvalid, "the download request is malformed or names no files", ""))
+		transport.WriteProblem(w, r, task.NewProblem(task.ErrInvalid, "the download request is malformed or names no files", ""))
 		return
 	}
 	ctx, alive, cancel := s.untilStalled(r.Context(), &o)
@@ -87,7 +87,7 @@ func (s *sender) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	out := &outgoing{first: o.Pieces[0].Sum, began: s.Clock.Awake()}
 	if o.size() >= largeTransfer && !o.Now {
 		if !s.enter(out) {
-			transport.WriteProblem(w, errBusy)
+			transport.WriteProblem(w, r, errBusy)
 			return
 		}
 		context.AfterFunc(ctx, func() { s.leave(out) }) // free the transfer slot even if reading the file hangs

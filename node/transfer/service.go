@@ -18,6 +18,7 @@ import (
 	"lanjobs/node/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
@@ -214,7 +215,7 @@ func (s *Service) MayLeave(ctx context.Context) error {
 	}
 	s.copier.single.Store(true)
 	return task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine has the only copy of %s (%s) that jobs need.", wording.Count(len(files), "file"), task.Bytes(task.TotalSize(files))),
-		"Another machine will copy the files when it is awake and has room. Try again in a few minutes, or leave and lose the files: lanjobs leave --force")
+		"Another machine will copy the files when it is awake and has room. Try again in a few minutes, or leave and lose the files: "+paste.Command("lanjobs leave --force"))
 }
 
 // Locate returns for each file the names of the machines that have it, and how many machines have answered.

@@ -16,6 +16,7 @@ import (
 	"lanjobs/node/consensus"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/raftnet"
 )
@@ -385,11 +386,11 @@ func (t *term) refusal(seats []seat, id task.NodeID, why stayReason) error {
 	name := t.name(id)
 	if blocked := where(seats, func(s seat) bool { return s.Blocked && s.Reached && s.ID != id }); why == stayOnlyVote && len(blocked) > 0 {
 		return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s cannot be removed: it has the only vote, and %s cannot vote, because it accepts no incoming connections", name, t.name(blocked[0].ID)),
-			"lanjobs status says how to open its port. To dissolve the cluster instead, run on its last voter: lanjobs leave --force")
+			paste.Command("lanjobs status")+" says how to open its port. To dissolve the cluster instead, run on its last voter: "+paste.Command("lanjobs leave --force"))
 	}
 	if why == stayOnlyVote {
 		return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s cannot be removed: %s", name, why),
-			"Wake another machine and wait until lanjobs status shows it ready. To dissolve the cluster instead, run on its last voter: lanjobs leave --force")
+			"Wake another machine and wait until "+paste.Command("lanjobs status")+" shows it ready. To dissolve the cluster instead, run on its last voter: "+paste.Command("lanjobs leave --force"))
 	}
 	voters, missing := otherVoters(seats, id)
 	var silent []string

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 const (
@@ -72,22 +73,22 @@ func (d *Door) Guard(next http.Handler) http.Handler {
 	return withHeaders(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case !slices.Contains([]string{"127.0.0.1:" + d.port, "localhost:" + d.port, "[::1]:" + d.port}, r.Host):
-			refuse(w, "The dashboard answers only at localhost. Open the link that lanjobs ui prints.") // a foreign host name that resolves to this machine (DNS rebinding)
+			refuse(w, "The dashboard answers only at localhost. Open the link that "+paste.Command("lanjobs ui")+" prints.") // a foreign host name that resolves to this machine (DNS rebinding)
 		case !sameUser(r):
-			refuse(w, "Only the user who started this dashboard can open it. Start your own: lanjobs ui")
+			refuse(w, "Only the user who started this dashboard can open it. Start your own: "+paste.Command("lanjobs ui"))
 		case r.URL.Path == "/hello":
 			_, _ = fmt.Fprint(w, d.mac("hello", d.about, r.URL.Query().Get("nonce")))
 		case r.URL.Path == "/in":
 			d.admit(w, r)
 		case !d.admitted(r):
-			refuse(w, "Open the dashboard with: lanjobs ui")
+			refuse(w, "Open the dashboard with: "+paste.Command("lanjobs ui"))
 		default:
 			next.ServeHTTP(w, r)
 		}
 	}))
 }
 
-func refuse(w http.ResponseWriter, why string) { http.Error(w, why, http.StatusForbidden) }
+func refuse(w http.ResponseWriter, why string) { http.Error(w, paste.Plain(why), http.StatusForbidden) }
 
 func (d *Door) cookie() string { return "lanjobs_" + d.port }
 
@@ -96,7 +97,7 @@ func (d *Door) cookie() string { return "lanjobs_" + d.port }
 func (d *Door) admit(w http.ResponseWriter, r *http.Request) {
 	nonce, ok := d.open("ticket", r.URL.Query().Get("t"))
 	if !ok {
-		refuse(w, "This link has expired. Get a new one: lanjobs ui")
+		refuse(w, "This link has expired. Get a new one: "+paste.Command("lanjobs ui"))
 		return
 	}
 	d.mu.Lock()
@@ -104,7 +105,7 @@ func (d *Door) admit(w http.ResponseWriter, r *http.Request) {
 	d.spent[nonce] = twice
 	d.mu.Unlock()
 	if twice {
-		refuse(w, "This link was used before. Somebody else may have it, so the login that it started has ended. Get a new one: lanjobs ui")
+		refuse(w, "This link was used before. Somebody else may have it, so the login that it started has ended. Get a new one: "+paste.Command("lanjobs ui"))
 		return
 	}
 	setCookie(w, d.cookie(), d.sign("login", nonce, d.clock.Wall().Add(loginLife)), loginLife)

@@ -121,9 +121,9 @@ func (a *fakeAPI) sendResult(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
 	switch content, ok := a.filmResults()[name]; {
 	case a.role == "":
-		transport.WriteProblem(w, task.ErrNotAllowed)
+		transport.WriteProblem(w, r, task.ErrNotAllowed)
 	case !ok:
-		transport.WriteProblem(w, task.ErrNotFound)
+		transport.WriteProblem(w, r, task.ErrNotFound)
 	default:
 		w.Header().Set("ETag", `"`+string(sumOf(content))+`"`)
 		http.ServeContent(w, r, name, time.Time{}, strings.NewReader(content)) // with a content type that the dashboard must not pass on

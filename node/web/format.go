@@ -7,17 +7,16 @@ import (
 	"html/template"
 	"math"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/clip"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/termtext"
 	"lanjobs/task/text/wording"
 )
@@ -35,7 +34,7 @@ func templateFuncs(static map[string]string) template.FuncMap {
 		"share":     func(n float64) string { return strconv.FormatFloat(n, 'f', 1, 64) },
 		"gib":       func(megabytes int) string { return strconv.FormatFloat(float64(megabytes)/1024, 'f', 1, 64) + " GiB" },
 		"request":   rand.Text,
-		"cut":       clip.End,
+		"cut":       cut,
 		"plain":     plain,
 		"fix":       fix,
 		"say":       say,
@@ -94,12 +93,27 @@ func lastLines(output string) string {
 	return strings.Join(newest(strings.Split(strings.TrimSpace(plain(output, 600)), "\n"), 5), "\n")
 }
 
-// commands matches the lanjobs commands in a hint. A command ends with three spaces or with the hint.
-var commands = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|: )(lanjobs( \S*[^.\s])+)(   |$)`) })
+// fix converts a text to HTML, and puts its commands in <code> tags.
+func fix(text string) template.HTML {
+	var out strings.Builder
+	for _, piece := range paste.Split(text) {
+		escaped := template.HTMLEscapeString(piece.Text)
+		if piece.IsCommand {
+			escaped = "<code>" + escaped + "</code>"
+		}
+		out.WriteString(escaped)
+	}
+	return template.HTML(out.String()) //nolint:gosec // each piece was escaped
+}
 
-// fix converts a hint to HTML and wraps its commands in <code> tags.
-func fix(hint string) template.HTML {
-	return template.HTML(commands().ReplaceAllString(template.HTMLEscapeString(hint), "$1<code>$2</code> ")) //nolint:gosec // the hint was HTML-escaped first
+// cut shortens a text to n characters. A command that does not fit is left out.
+func cut(text string, n int) string {
+	plain := paste.Plain(text)
+	short := clip.End(plain, n)
+	if short == plain {
+		return plain
+	}
+	return paste.Start(text, len(short)-len(clip.Ellipsis)) + clip.Ellipsis
 }
 
 // latency formats a duration, in milliseconds if it is less than a second.

@@ -78,8 +78,8 @@ func (o oldLeader) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !strings.HasSuffix(r.URL.Path, "/items") {
 		return o.RoundTripper.RoundTrip(r)
 	}
-	refuse := func(w http.ResponseWriter, _ *http.Request) {
-		transport.WriteProblem(w, task.NewProblem(task.ErrNotFound, "the API has no endpoint "+r.URL.Path, ""))
+	refuse := func(w http.ResponseWriter, r *http.Request) {
+		transport.WriteProblem(w, r, task.NewProblem(task.ErrNotFound, "the API has no endpoint "+r.URL.Path, ""))
 	}
 	return transport.HandlerConn{Handler: http.HandlerFunc(refuse)}.RoundTrip(r)
 }

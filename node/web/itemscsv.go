@@ -11,6 +11,7 @@ import (
 	"lanjobs/node/web/sheet"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 const (
@@ -43,7 +44,7 @@ func downloadItems(v *visit) {
 	query := url.Values{"stage": {strings.Join(stages, ",")}, "limit": {strconv.Itoa(csvItems)}}
 	list := v.get(apitype.ListItems.At(job.ID).Where(query))
 	if apitype.UnknownRequest(v.err) {
-		v.err = task.NewProblem(task.ErrConflict, "The leader runs a version of lanjobs before 0.7.0, which has no table of items.", "To upgrade it, see: lanjobs help upgrade")
+		v.err = task.NewProblem(task.ErrConflict, "The leader runs a version of lanjobs before 0.7.0, which has no table of items.", "To upgrade it, see: "+paste.Command("lanjobs help upgrade"))
 	}
 	if v.err != nil {
 		return

@@ -39,7 +39,7 @@ func (a *fakeAPI) serveStream(w http.ResponseWriter, r *http.Request) {
 	a.mu.Unlock()
 	page, err := stream.Next(r.Context(), source, q, r.FormValue("after"))
 	if err != nil {
-		transport.WriteProblem(w, err)
+		transport.WriteProblem(w, r, err)
 		return
 	}
 	_ = json.NewEncoder(w).Encode(page)

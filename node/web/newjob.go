@@ -10,6 +10,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/recipe"
+	"lanjobs/task/text/paste"
 )
 
 // The fields of the form for a new job. All but fieldRequest are those of POST /v1/jobs.
@@ -109,7 +110,7 @@ func (p *formField) takes() string {
 // needOperator records an error unless the user may submit jobs.
 func (v *visit) needOperator() {
 	if v.err == nil && !v.Operator() {
-		v.err = task.NewProblem(task.ErrNotAllowed, "You are a viewer, so you cannot submit jobs.", "An admin can give a browser more rights: lanjobs ui --phone --role operator")
+		v.err = task.NewProblem(task.ErrNotAllowed, "You are a viewer, so you cannot submit jobs.", "An admin can give a browser more rights: "+paste.Command("lanjobs ui --phone --role operator"))
 	}
 }
 

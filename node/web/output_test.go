@@ -89,7 +89,7 @@ func TestTimesBeforeOutput(t *testing.T) {
 func TestBrokenDownloadDoesNotLookComplete(t *testing.T) {
 	api := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.FormValue("after") != "" {
-			transport.WriteProblem(w, task.ErrNoLeader)
+			transport.WriteProblem(w, r, task.ErrNoLeader)
 			return
 		}
 		fmt.Fprint(w, `{"records":[{"kind":"bytes","data":"aGFsZg=="}],"next":"a","more":true}`)

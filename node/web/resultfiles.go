@@ -18,6 +18,7 @@ import (
 	"lanjobs/node/web/thumbnail"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -117,7 +118,7 @@ func unreachable(job *apitype.JobView, all []*result) error {
 		return task.NewProblem(task.ErrNotFound, job.Name+" has no results yet.", "")
 	case len(missing) > 0:
 		return task.NewProblem(task.ErrNotFound, "No reachable machine has "+task.ShowFiles(task.Map(missing, func(r *result) task.File { return r.File }))+".",
-			"Wake "+missing[0].NodeName+" if it sleeps, or fetch the other results: lanjobs get "+string(job.ID))
+			"Wake "+missing[0].NodeName+" if it sleeps, or fetch the other results: "+paste.Command("lanjobs get %s", job.ID))
 	}
 	return nil
 }

@@ -65,7 +65,7 @@ func (a *fakeAPI) serveWrites() {
 			case a.submit != nil && r.Method == http.MethodPost:
 				a.submit(w, r)
 			case strings.HasSuffix(r.URL.Path, "/retry") && slices.Contains(a.asked, "POST "+r.URL.Path):
-				transport.WriteProblem(w, task.NewProblem(task.ErrConflict, "nothing to retry", ""))
+				transport.WriteProblem(w, r, task.NewProblem(task.ErrConflict, "nothing to retry", ""))
 			default:
 				a.asked = append(a.asked, r.Method+" "+r.URL.RequestURI())
 				_, _ = io.Copy(io.Discard, r.Body)
@@ -424,7 +424,7 @@ func TestACodeLetsAMachineIn(t *testing.T) {
 }
 
 func TestLoginIsCheckedBeforeTheJobFormIsRead(t *testing.T) {
-	refuse := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { transport.WriteProblem(w, task.ErrNoLeader) })
+	refuse := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { transport.WriteProblem(w, r, task.ErrNoLeader) })
 	form := strings.NewReader(formOf("job", "x"))
 	postJob(site(transport.HandlerConn{Handler: refuse}), "/new", form)
 	if form.Len() == 0 {

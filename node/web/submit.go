@@ -16,6 +16,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -135,7 +136,7 @@ type formReader struct {
 	size   int64  // of the text fields so far
 }
 
-var errLongForm = task.NewProblem(task.ErrTooLarge, "This form has too much text for the page.", "Submit the job with: lanjobs submit FILE")
+var errLongForm = task.NewProblem(task.ErrTooLarge, "This form has too much text for the page.", "Submit the job with: "+paste.Command("lanjobs submit FILE"))
 
 // nextFile reads up to the next file, or returns io.EOF. It calls onText, unless that is nil, for each text field on the way.
 func (f *formReader) nextFile(onText func(name, value string)) (*multipart.Part, error) {

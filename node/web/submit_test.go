@@ -47,10 +47,10 @@ func siteWith(submit http.HandlerFunc) http.Handler {
 }
 
 func refusal(faults ...task.Fault) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) {
+	return func(w http.ResponseWriter, r *http.Request) {
 		p := task.NewProblem(task.ErrInvalid, "the job has faults", "")
 		p.Faults = faults
-		transport.WriteProblem(w, p)
+		transport.WriteProblem(w, r, p)
 	}
 }
 
@@ -107,7 +107,7 @@ func TestABrokenUploadBreaksForTheAPI(t *testing.T) {
 			if r.ParseMultipartForm(1<<20) == nil {
 				t.Errorf("the API took %q for a form", form[:cut])
 			}
-			transport.WriteProblem(w, task.ErrInvalid)
+			transport.WriteProblem(w, r, task.ErrInvalid)
 		})
 		w := postJob(h, "/new", io.MultiReader(strings.NewReader(form[:cut]), iotest.ErrReader(io.ErrUnexpectedEOF)))
 		mustContain(t, w.Body.String(), "arrived incomplete")

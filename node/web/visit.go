@@ -11,6 +11,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -112,7 +113,7 @@ func (v *visit) render(status int, file string) {
 	}
 	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	v.w.WriteHeader(status)
-	text := out.Bytes()
+	text := []byte(paste.Plain(out.String()))
 	if file != "new" { // what was typed into a form must come back unchanged; that page calls "shown" for other texts
 		text = bytes.Map(visible, text)
 	}
@@ -124,7 +125,7 @@ func (v *visit) showError() {
 	p := task.Explain(v.err)
 	status := transport.StatusOf(p)
 	if errors.Is(v.err, transport.ErrNoNode) {
-		p = &task.Problem{Detail: "No lanjobs node runs on this machine.", Hint: "Start one: lanjobs serve. Or use the cluster from here: lanjobs login MACHINE. This page reloads by itself."}
+		p = &task.Problem{Detail: "No lanjobs node runs on this machine.", Hint: "Start one: " + paste.Command("lanjobs serve") + " · Or use the cluster from here: " + paste.Command("lanjobs login MACHINE") + " · This page reloads by itself."}
 		status = http.StatusServiceUnavailable
 	} else if status == http.StatusInternalServerError {
 		status = http.StatusBadGateway

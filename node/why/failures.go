@@ -8,6 +8,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -28,11 +29,11 @@ func (e *Explainer) MachineFailures(j *fsm.Job) (out []apitype.FaultView) {
 			}
 			if plan.FailsAlone(st, f.Node) && !spec.Broadcast {
 				add(f.Node, task.Need{}, fmt.Sprintf("has only failed (%s), while the same command works on other machines", wording.Count(f.OfTask, "attempt")),
-					onlyFailedFix(name)+"; to run failed shards elsewhere: lanjobs retry "+string(j.ID))
+					onlyFailedFix(name)+"; to run failed shards elsewhere: "+paste.Command("lanjobs retry %s", j.ID))
 			}
 			if plan.StoppedWorking(st, f.Node) {
 				add(f.Node, task.Need{}, failedInARow(f.Streak.Shards)+", while others succeed on other machines",
-					failureStreakFix(name)+"; to run failed shards again: lanjobs retry "+string(j.ID))
+					failureStreakFix(name)+"; to run failed shards again: "+paste.Command("lanjobs retry %s", j.ID))
 			}
 		}
 		for k := range st.Setups {
@@ -59,20 +60,20 @@ func failureStreakFix(machine string) string {
 // explainLack explains that a machine gets no shard because it has lacked something.
 func explainLack(lack plan.Lack, machine string) (why, fix string) {
 	if lack.What.Kind == task.NeedPreferred {
-		return "leaves it to a machine whose files may differ less: " + lack.Message, "copy the files there and start the job again, or send them with the job"
+		return "leaves it to a machine whose files may differ less: " + paste.Stored(lack.Message), "copy the files there and start the job again, or send them with the job"
 	}
 	why, again := "cannot start it: ", plan.LackFor
 	if lack.Failed {
 		why, again = "cannot run it: ", plan.MissingFor
 	}
-	return why + lack.Message, lackFix(lack.What, machine) + "; the machine is checked again within " + duration.Long(again.Seconds())
+	return why + paste.Stored(lack.Message), lackFix(lack.What, machine) + "; the machine is checked again within " + duration.Long(again.Seconds())
 }
 
 // lackFix says what to do about something that a machine lacks.
 func lackFix(what task.Need, machine string) string {
 	switch what.Kind {
 	case task.NeedRuntime:
-		return "lanjobs doctor on " + machine + " says what to do"
+		return paste.Command("lanjobs doctor") + " on " + machine + " says what to do"
 	case task.NeedFile:
 		return "copy the file there, or send it with the job"
 	case task.NeedMemory:
@@ -80,7 +81,7 @@ func lackFix(what task.Need, machine string) string {
 	case task.NeedDisk:
 		return "free disk space on " + machine + ", or set resources.disk"
 	case task.NeedSystem:
-		return "raise the system's limit, or run fewer tasks at once: lanjobs restart --slots N on " + machine
+		return "raise the system's limit, or run fewer tasks at once: " + paste.Command("lanjobs restart --slots N") + " on " + machine
 	case task.NeedStart, "":
 		return "fix that on " + machine
 	}

@@ -5,6 +5,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // FailureHint says that nearly all items of a job have failed so far. It returns "" if they have not.
@@ -22,7 +23,9 @@ func (*Explainer) FailureHint(j *fsm.Job) string {
 	return ""
 }
 
-func failureFix(j *fsm.Job) string { return "to stop the job: lanjobs cancel " + string(j.ID) }
+func failureFix(j *fsm.Job) string {
+	return "to stop the job: " + paste.Command("lanjobs cancel %s", j.ID)
+}
 
 // GaveUpReason says why a stage has stopped early, if a cluster of level 7 stopped it because every item failed. Otherwise it returns "".
 func (*Explainer) GaveUpReason(j *fsm.Job, stage int) string {
@@ -30,6 +33,6 @@ func (*Explainer) GaveUpReason(j *fsm.Job, stage int) string {
 	if !st.GaveUp || st.State != task.StageFailed || st.Counts[task.ShardCancelled] == 0 || st.Counts[task.ShardSucceeded] > 0 {
 		return ""
 	}
-	return fmt.Sprintf("stopped early: every batch failed, and so did %d items on their own. Check the command, or try all items: lanjobs retry %s",
-		st.Counts[task.ShardFailed], j.ID)
+	return fmt.Sprintf("stopped early: every batch failed, and so did %d items on their own. Check the command, or try all items: %s",
+		st.Counts[task.ShardFailed], paste.Command("lanjobs retry %s", j.ID))
 }

@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -41,9 +42,9 @@ func largestCard(n *fsm.Node) (mb int) {
 func lacksCards(n *fsm.Node, r task.Resources) (why, fix string) {
 	switch cards := cardsOf(n); {
 	case n.Info.GPUsOff:
-		return "offers no GPU (--gpus)", "lanjobs restart --gpus auto on " + n.Name()
+		return "offers no GPU (--gpus)", paste.Command("lanjobs restart --gpus auto") + " on " + n.Name()
 	case len(cards) == 0:
-		return "has no GPU", "if it has one: lanjobs doctor on " + n.Name()
+		return "has no GPU", "if it has one: " + paste.Command("lanjobs doctor") + " on " + n.Name()
 	case r.GPUMemoryMB == 0:
 		return fmt.Sprintf("has %s, and the shard needs %d", wording.Count(len(cards), "GPU"), r.Cards()), "ask for less in the job file's resources"
 	case largestCard(n) == 0:
@@ -90,7 +91,7 @@ func withCards(ms []machine, r task.Resources) (rest []machine, none string) {
 	case unknown < 0 && len(rest) > 0:
 		return nil, needs + "no GPU is on " + strings.Join(task.Map(lacking[:min(len(lacking), maxNamed)], func(m machine) string { return m.name }), ", ") + ", and the others do not meet require"
 	case unknown < 0:
-		return nil, needs + "no machine offers a GPU (lanjobs doctor on a machine says why)"
+		return nil, needs + "no machine offers a GPU (" + paste.Command("lanjobs doctor") + " on a machine says why)"
 	case size(best.node) == 0:
 		return nil, needs + "the size of the GPU on " + lacking[unknown].name + " is unknown, so ask for a fraction of it: resources: {gpu: 0.5}"
 	case r.GPUMemoryMB > 0:

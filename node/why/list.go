@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 )
 
 // Limits on the work of explaining why a job's shards wait. The replicated state is locked during that work.
@@ -143,7 +144,7 @@ func (s *Stage) listOne(l *list, k int, sh *fsm.Shard) bool {
 	case l.scanned > maxScanned || ready && l.asked > maxAsked:
 		l.add(s.spec.Name, "", k, "was not checked, because there are too many shards", "")
 	case s.waits(sh):
-		x := l.add(s.spec.Name, "", k, s.Last(sh)+s.deferNote(sh)+s.attemptsUsed(sh), "lanjobs retry "+string(s.job.ID))
+		x := l.add(s.spec.Name, "", k, s.Last(sh)+s.deferNote(sh)+s.attemptsUsed(sh), paste.Command("lanjobs retry %s", s.job.ID))
 		if x.first == nil || sh.Due < x.first.Due {
 			x.first = sh
 		}

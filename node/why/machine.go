@@ -12,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/shell"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/typo"
 	"lanjobs/task/text/wording"
 )
@@ -114,7 +115,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindRequire:
 		e.lacksLabel(&m, spec.Require)
 	case plan.KindRefuses:
-		m.why, m.fix = "refuses queue "+queue, "to accept all queues, run: lanjobs restart --refuse-queue \"\" on "+m.name
+		m.why, m.fix = "refuses queue "+queue, "to accept all queues, run: "+paste.Command(`lanjobs restart --refuse-queue ""`)+" on "+m.name
 	case plan.KindTooSmall:
 		m.why, m.fix = tooSmall(&r.Short)
 	case plan.KindResources:
@@ -136,7 +137,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 		m.why, m.fix = e.keeps("room", r.KeptFor)
 	case plan.KindPerMachine:
 		q := e.Queues.Get(queue)
-		m.why, m.fix = fmt.Sprintf("is at the limit of queue %s (%d per machine)", q.Name, q.PerMachine), "lanjobs queue set "+q.Name+" --per-machine N"
+		m.why, m.fix = fmt.Sprintf("is at the limit of queue %s (%d per machine)", q.Name, q.PerMachine), paste.Command("lanjobs queue set %s --per-machine N", q.Name)
 	case plan.KindStageLimit:
 		m.why = fmt.Sprintf("is at the limit of the stage (per_machine: %d)", spec.PerMachine)
 	case plan.KindUnborn:
@@ -144,22 +145,22 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindSilent:
 		m.why, m.fix = "is silent"+e.SilentFor(n), "wake or start it"
 	case plan.KindAsleep:
-		m.why, m.fix = "is asleep for "+duration.Long(e.members.Ago(n.Since).Seconds()), "wake it: lanjobs node wake "+m.name
+		m.why, m.fix = "is asleep for "+duration.Long(e.members.Ago(n.Since).Seconds()), "wake it: "+paste.Command("lanjobs node wake %s", m.name)
 	case plan.KindUnstable:
-		m.why, m.fix = fmt.Sprintf("crashed %d times in a row and gets no new work", n.CrashesInARow()), "lanjobs node clear "+m.name
+		m.why, m.fix = fmt.Sprintf("crashed %d times in a row and gets no new work", n.CrashesInARow()), paste.Command("lanjobs node clear %s", m.name)
 	case plan.KindDisk:
 		disk := e.plan.Nodes[r.Node].Load.Disk
 		m.why, m.fix = "cannot start anything: its disk "+disk.String(), disk.Fix()
 	case plan.KindDraining:
-		m.why, m.fix = "is draining", "lanjobs node resume "+m.name
+		m.why, m.fix = "is draining", paste.Command("lanjobs node resume %s", m.name)
 	case plan.KindYields:
-		m.why, m.fix = Yields(n), "to let it work now: lanjobs node resume "+m.name
+		m.why, m.fix = Yields(n), "to let it work now: "+paste.Command("lanjobs node resume %s", m.name)
 	case plan.KindUnheard:
 		m.why = "has not contacted the new leader yet"
 	case plan.KindLacks:
 		m.why, m.fix = explainLack(r.Lack, m.name)
 		if r.Shell != "" {
-			m.why, m.fix = "has no "+r.Shell+", for which the script is written", "install "+r.Shell+" and run lanjobs restart there, or set the key shell"
+			m.why, m.fix = "has no "+r.Shell+", for which the script is written", "install "+r.Shell+" and run "+paste.Command("lanjobs restart")+" there, or set the key shell"
 		}
 	case plan.KindSetup:
 		m.why, m.fix = failedSetup(r.Setup, spec), setupFix(spec)
@@ -170,7 +171,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindProbation:
 		m.why = "keeps failing in this stage, so it runs one shard at a time until one succeeds"
 	case plan.KindOverloaded:
-		m.why, m.fix = "runs fewer of these tasks at once after a failure: "+r.Lack.Message, lackFix(r.Lack.What, m.name)
+		m.why, m.fix = "runs fewer of these tasks at once after a failure: "+paste.Stored(r.Lack.Message), lackFix(r.Lack.What, m.name)
 	case plan.KindMemory:
 		m.why, m.fix = fmt.Sprintf("has no memory for another task of about %d MiB", r.NeedMB), "wait, or state the need in resources.memory"
 	case plan.KindSlower:
@@ -182,7 +183,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindBelongs:
 		m.why = fmt.Sprintf("is not chosen: the balance rule %s gives the shard to %s", e.Queues.Get(queue).Balance, e.Nodes.NameOf(r.Owner))
 	case plan.KindFull:
-		m.why, m.fix = "is full "+slots, "wait, or let it run more at once: lanjobs restart --slots N on "+m.name
+		m.why, m.fix = "is full "+slots, "wait, or let it run more at once: "+paste.Command("lanjobs restart --slots N")+" on "+m.name
 	}
 	return m
 }
@@ -194,7 +195,7 @@ func (e *Explainer) keeps(what string, id task.JobID) (why, fix string) {
 		return "keeps " + what + " for another job, whose turn is next", ""
 	}
 	return fmt.Sprintf("keeps %s for job %s (%s), whose turn is next", what, j.ID, j.Spec.Name),
-		fmt.Sprintf("wait, or let that job go last: lanjobs priority %s 0", j.ID)
+		fmt.Sprintf("wait, or let that job go last: %s", paste.Command("lanjobs priority %s 0", j.ID))
 }
 
 // SilentFor returns a text such as " for 4m, asleep?" if this member knows how long a machine has been silent.
@@ -218,7 +219,7 @@ func (e *Explainer) lacksLabel(m *machine, require []task.Requirement) {
 	m.fix, m.remedy = labelCommand(m.name, lacking)
 	if name := wantedNode(lacking); name != "" && !e.isMember(name) {
 		m.why = m.why + ", and no machine is called " + name
-		m.fix = "list the machines: lanjobs node ls"
+		m.fix = "list the machines: " + paste.Command("lanjobs node ls")
 		m.remedy = remedyOther
 	}
 	if name := e.nodeAsLabel(lacking); name != "" {
@@ -311,11 +312,11 @@ func (e *Explainer) isMember(name string) bool {
 
 // labelCommand returns the command that would make a machine meet the requirements, or "" if no command can.
 func labelCommand(name string, lacking []task.Requirement) (string, remedy) {
-	words := []string{"lanjobs node label", name}
+	words := []string{"lanjobs", "node", "label", name}
 	for _, r := range lacking {
 		switch {
 		case strings.HasPrefix(r.Label, task.UserLabel): // only the machine itself sets these labels
-			return "lanjobs restart --allow-user " + strings.TrimPrefix(r.Label, task.UserLabel) + " on " + name, remedyOther
+			return paste.Command("lanjobs restart --allow-user %s", strings.TrimPrefix(r.Label, task.UserLabel)) + " on " + name, remedyOther
 		case task.AutomaticLabel(r.Label) || r.Op == task.OpNotEqual:
 			return "", remedyOther
 		case isVariable(r):
@@ -326,7 +327,7 @@ func labelCommand(name string, lacking []task.Requirement) (string, remedy) {
 			words = append(words, r.Label+"="+r.Values[0])
 		}
 	}
-	return strings.Join(words, " "), remedyLabel
+	return paste.Words(words...), remedyLabel
 }
 
 // nearly lists a machine's labels that almost meet a requirement: those with a different value, or with a similar name.

@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -46,7 +47,7 @@ func (s *Stage) listSetups(l *list) {
 		why := failedSetup(f, s.spec)
 		fix := setupFix(s.spec)
 		if s.stage.State.Done() {
-			fix += ", then: lanjobs retry " + string(s.job.ID)
+			fix += ", then: " + paste.Command("lanjobs retry %s", s.job.ID)
 		}
 		at := slices.IndexFunc(l.items, func(x *item) bool { return x.key == key{s.spec.Name, name, why} })
 		if at >= 0 {

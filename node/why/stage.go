@@ -9,6 +9,7 @@ import (
 	"lanjobs/node/plan"
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -87,23 +88,23 @@ func (s *Stage) generalReason(kind plan.Kind, k int) (why, fix string) {
 	j, q := s.job, s.Queues.Get(s.job.Queue())
 	switch kind {
 	case plan.KindStageDone:
-		return fmt.Sprintf("stage %s is %s", s.spec.Name, s.stage.State), "lanjobs retry " + string(j.ID)
+		return fmt.Sprintf("stage %s is %s", s.spec.Name, s.stage.State), paste.Command("lanjobs retry %s", j.ID)
 	case plan.KindCancelling:
 		return "the job is being cancelled: " + j.CancelReason, ""
 	case plan.KindNeeds:
 		return "waits for " + s.needed(), ""
 	case plan.KindBackoff:
-		return s.retryIn(s.stage.At(k)) + s.attemptsUsed(s.stage.At(k)), "lanjobs retry " + string(j.ID)
+		return s.retryIn(s.stage.At(k)) + s.attemptsUsed(s.stage.At(k)), paste.Command("lanjobs retry %s", j.ID)
 	case plan.KindJobPaused:
-		return "the job is paused", "lanjobs resume " + string(j.ID)
+		return "the job is paused", paste.Command("lanjobs resume %s", j.ID)
 	case plan.KindQueuePaused:
-		return "queue " + q.Name + " is paused", "lanjobs queue resume " + q.Name
+		return "queue " + q.Name + " is paused", paste.Command("lanjobs queue resume %s", q.Name)
 	case plan.KindQueueFull:
-		return fmt.Sprintf("queue %s is full: %d of %d", q.Name, q.Active, q.Max), "lanjobs queue set " + q.Name + " --max N"
+		return fmt.Sprintf("queue %s is full: %d of %d", q.Name, q.Active, q.Max), paste.Command("lanjobs queue set %s --max N", q.Name)
 	case plan.KindParallelism:
 		return fmt.Sprintf("%d of %d shards of stage %s run at once (parallelism)", s.stage.Active(), s.spec.Parallelism, s.spec.Name) + s.absentHolderNote(), ""
 	case plan.KindNoMachine:
-		return "the cluster has no machine", "lanjobs join"
+		return "the cluster has no machine", paste.Command("lanjobs join")
 	}
 	return "is " + s.stage.At(k).State.String(), ""
 }
@@ -157,7 +158,7 @@ func (s *Stage) Shard(k int) (why, fix string) {
 		if last := s.Last(sh); last != "" {
 			text += ": " + last + s.attemptsUsed(sh)
 		}
-		return text, fmt.Sprintf("lanjobs retry %s", s.job.ID)
+		return text, paste.Command("lanjobs retry %s", s.job.ID)
 	case s.stage.State == task.StageWaiting, s.ready(sh), s.waits(sh):
 		return s.sentence(s.ask(k), sh)
 	}

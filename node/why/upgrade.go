@@ -7,6 +7,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/rollout"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -20,11 +21,11 @@ func Upgrade(s *fsm.State, u *rollout.Upgrade) (text, hint string) {
 		return "the upgrade to " + u.Version + " is complete", ""
 	case task.UpgradeStopped:
 		return fmt.Sprintf("the upgrade to %s has stopped at %s: %s", u.Version, s.Nodes.NameOf(u.Failed), u.Problem),
-			"Try again, with the same or another version: lanjobs upgrade FOLDER   Give up: lanjobs upgrade --cancel"
+			"Try again, with the same or another version: " + paste.Command("lanjobs upgrade FOLDER") + "   Give up: " + paste.Command("lanjobs upgrade --cancel")
 	}
 	if n := s.Upgrading(); n != nil && !n.Online {
 		return fmt.Sprintf("the upgrade to %s waits for %s, which has not answered since its turn began", u.Version, n.Name()),
-			"Start lanjobs there. To go on without it, repeat: lanjobs upgrade FOLDER"
+			"Start lanjobs there. To go on without it, repeat: " + paste.Command("lanjobs upgrade FOLDER")
 	}
 	var left []string
 	steps := []task.UpgradeStep{task.StepTrial}
@@ -35,7 +36,7 @@ func Upgrade(s *fsm.State, u *rollout.Upgrade) (text, hint string) {
 		left = append(left, n.Name()+" "+UpgradeNote(u, n))
 	}
 	if len(u.At(task.StepNoProgram)) > 0 {
-		hint = "Send the programs again: lanjobs upgrade FOLDER"
+		hint = "Send the programs again: " + paste.Command("lanjobs upgrade FOLDER")
 	}
 	return strings.TrimSuffix(fmt.Sprintf("the upgrade to %s is done on %s; %s", u.Version, progress, wording.FirstFew(left, 5, "; ")), "; "), hint
 }

@@ -7,6 +7,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
 	"lanjobs/node/wakeplan"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -14,13 +15,13 @@ import (
 func LeftAlone(n *fsm.Node, at time.Time) (why, fix string) {
 	switch wakeplan.LeftAlone(n, at) {
 	case wakeplan.Draining:
-		return "is not woken, because it is drained", "lanjobs node resume " + n.Name()
+		return "is not woken, because it is drained", paste.Command("lanjobs node resume %s", n.Name())
 	case wakeplan.Unstable:
-		return "is not woken, because it has crashed too often", "lanjobs node clear " + n.Name()
+		return "is not woken, because it has crashed too often", paste.Command("lanjobs node clear %s", n.Name())
 	case wakeplan.OnBattery:
 		return "is not woken, because it is on battery", "plug it in and wake it"
 	case wakeplan.Yields:
-		return "is not woken, because it yields", "to wake it anyway: lanjobs node wake " + n.Name()
+		return "is not woken, because it yields", "to wake it anyway: " + paste.Command("lanjobs node wake %s", n.Name())
 	}
 	return "", ""
 }
@@ -28,7 +29,7 @@ func LeftAlone(n *fsm.Node, at time.Time) (why, fix string) {
 // Waking says how Wake-on-LAN goes for an absent machine with --wake auto, worded to follow its name. It returns "" if nothing is against
 // it and no packet has been sent.
 func (e *Explainer) Waking(n *fsm.Node, now time.Time) (why, fix string) {
-	byHand := "wake it by hand, then run there: lanjobs doctor"
+	byHand := "wake it by hand, then run there: " + paste.Command("lanjobs doctor")
 	why, fix = LeftAlone(n, now)
 	if why != "" {
 		return why, fix

@@ -10,6 +10,7 @@ import (
 	"lanjobs/node/plan"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -74,7 +75,7 @@ func (e *Explainer) stateNote(j *fsm.Job) string {
 	endedWithFailures := j.State == task.JobFailed || j.State == task.JobPartial
 	switch {
 	case endedWithFailures && failed > 0:
-		return fmt.Sprintf("lanjobs retry %s", j.ID)
+		return paste.Command("lanjobs retry %s", j.ID)
 	case j.State.Final():
 		return cmp.Or(givenUpNote(j), firstWarning(j))
 	case j.Closing:
@@ -82,7 +83,7 @@ func (e *Explainer) stateNote(j *fsm.Job) string {
 	case j.Cancelling:
 		return fmt.Sprintf("is being cancelled: %s to stop", wording.Count(active, "shard"))
 	case j.Paused:
-		return "is paused: lanjobs resume " + string(j.ID)
+		return "is paused: " + paste.Command("lanjobs resume %s", j.ID)
 	case active > 0 && failed > 0:
 		return strings.TrimSuffix(wording.Count(failed, "dead shard")+"; "+e.frozenNote(j), "; ")
 	case active > 0:
@@ -131,10 +132,10 @@ func (e *Explainer) Last(sh *fsm.Shard) string {
 	}
 	a := &h[len(h)-1]
 	if end := a.Outcome.End; end == task.EndNoFile || end == task.EndNoRoom || end == task.EndBadResults { // the messages of these outcomes are complete sentences
-		return a.Outcome.Message
+		return paste.Stored(a.Outcome.Message)
 	}
 	on := " on " + e.Nodes.NameOf(a.Node)
-	return strings.TrimSuffix(a.Outcome.Brief(), on) + on // some outcome texts already end with the machine's name
+	return paste.Stored(strings.TrimSuffix(a.Outcome.Brief(), on)) + on // some outcome texts already end with the machine's name
 }
 
 // Failure says how a job failed: "failed: exit 12 on nas", "failed: 2 of 20 shards of segments, the first with exit 1 on pc-win".

@@ -12,6 +12,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/plan"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 var update = flag.Bool("update", false, "write the golden file anew")
@@ -168,8 +169,9 @@ func TestSentences(t *testing.T) {
 		}
 	}
 	const golden = "testdata/sentences.txt"
+	got := paste.Plain(out.String())
 	if *update {
-		if err := os.WriteFile(golden, []byte(out.String()), 0o644); err != nil {
+		if err := os.WriteFile(golden, []byte(got), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -177,7 +179,7 @@ func TestSentences(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if out.String() != string(want) {
-		t.Errorf("the sentences differ from %s; got:\n%s", golden, out.String())
+	if got != string(want) {
+		t.Errorf("the sentences differ from %s; got:\n%s", golden, got)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 	"lanjobs/task/yield"
 )
@@ -60,7 +61,8 @@ func (s *Stage) explainFrozen(sh *fsm.Shard) (why, fix string, ok bool) {
 	if !n.Yields() || n.Draining {
 		return "", "", false
 	}
-	return fmt.Sprintf("is frozen on %s, which %s", n.Name(), Yields(n)), fmt.Sprintf("to go on now: lanjobs node resume %s", n.Name()), true
+	return fmt.Sprintf("is frozen on %s, which %s", n.Name(), Yields(n)), fmt.Sprintf("to go on now: %s",
+		paste.Command("lanjobs node resume %s", n.Name())), true
 }
 
 // lossesTold is how often a shard must lose its work to drains before people are told.
@@ -87,7 +89,7 @@ func LostWork(j *fsm.Job, stage int, sh *fsm.Shard) (text, fix string) {
 	if times < lossesTold {
 		return "", ""
 	}
-	fixes := []string{"Let it save checkpoints (lanjobs task checkpoint)"}
+	fixes := []string{"Let it save checkpoints (" + paste.Command("lanjobs task checkpoint") + ")"}
 	if spec.OnYield != task.OnYieldFreeze && spec.OnYield != task.OnYieldFinish {
 		fixes = append(fixes, "set on_yield: freeze")
 	}

@@ -9,6 +9,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/paste"
 )
 
 // outbox holds the reports of ended attempts in memory until the leader has acknowledged them. The package comment explains how they
@@ -78,7 +79,7 @@ func (o *outbox) empty() bool {
 // insert queues a report unless its attempt has one. It reports whether no other report was waiting to be sent together with later ones.
 func (o *outbox) insert(e *delivery) (first bool) {
 	r := &e.report
-	r.Outcome.Message = clip.ValidBytes(r.Outcome.Message, task.MaxMessageLength)
+	r.Outcome.Message = clip.ValidBytes(paste.Plain(r.Outcome.Message), task.MaxMessageLength)
 	r.Outcome.Tail = r.Outcome.Tail[max(0, len(r.Outcome.Tail)-task.MaxTailBytes):]
 	if r.Outcome.End != task.EndExited {
 		r.Outputs = nil

@@ -11,6 +11,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -123,7 +124,7 @@ func (s *starter) failed(a *attempt, err error) {
 		return
 	}
 	s.cfg.Log.Warn("attempt not started", attrs(&a.Assignment, "error", err)...)
-	o := task.Outcome{End: task.EndStartFailed, Message: err.Error(), Lacks: runner.LackOf(err)}
+	o := task.Outcome{End: task.EndStartFailed, Message: paste.Plain(err.Error()), Lacks: runner.LackOf(err)}
 	if errors.Is(err, errBadSpec) {
 		o.End = task.EndUnmet // the shard goes to another machine and loses no attempt
 	}

@@ -78,6 +78,8 @@ type Request struct {
 	Body   any
 	ID     task.RequestID // makes it safe to repeat a write
 	Range  string         // the Range header of a download
+	// Verbatim asks for the reply as a script gets it, without marks around its commands.
+	Verbatim bool
 }
 
 // Pattern returns the pattern for http.ServeMux.

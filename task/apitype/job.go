@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // Target returns the argument with which `lanjobs retry` runs the group's shards again. A node that sends no Ref has it only in Retry.
@@ -14,7 +15,7 @@ func (g *DeadGroup) Target() string {
 	if g.Ref != "" {
 		return g.Ref
 	}
-	return strings.TrimPrefix(g.Retry, "lanjobs retry ")
+	return strings.TrimPrefix(paste.Plain(g.Retry), "lanjobs retry ")
 }
 
 // Images returns the images of a job's stages, each once.

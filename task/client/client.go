@@ -16,6 +16,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // Client sends requests from inside a running task to its node; the commands `lanjobs task …` use it. If the node or the leader does not
@@ -151,7 +152,7 @@ func (c *Client) SaveResults(ctx context.Context, paths []string) error {
 func (c *Client) Input(ctx context.Context, stageDotName string) ([]string, error) {
 	stage, name, ok := strings.Cut(stageDotName, ".")
 	if !ok || stage == "" || name == "" {
-		return nil, task.NewProblem(task.ErrInvalid, fmt.Sprintf("input name %q must have the form STAGE.NAME", stageDotName), "lanjobs task input init.step")
+		return nil, task.NewProblem(task.ErrInvalid, fmt.Sprintf("input name %q must have the form STAGE.NAME", stageDotName), paste.Command("lanjobs task input init.step"))
 	}
 	r, err := c.do(ctx, http.MethodGet, "inputs/"+url.PathEscape(stage)+"/"+url.PathEscape(name), nil, nil)
 	if err != nil || len(r.body) == 0 {

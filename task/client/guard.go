@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // Guard implements `lanjobs task guard`. It renews the task's lease and then runs a command with the standard streams of this
@@ -16,7 +17,7 @@ import (
 // was too short or has ended.
 func (c *Client) Guard(ctx context.Context, need time.Duration, argv []string) (int, error) {
 	if len(argv) == 0 {
-		return 0, task.NewProblem(task.ErrInvalid, "no command given", "lanjobs task guard --need 30s -- mv tmp final")
+		return 0, task.NewProblem(task.ErrInvalid, "no command given", paste.Command("lanjobs task guard --need 30s -- mv tmp final"))
 	}
 	info, err := c.Confirm(ctx, need)
 	if err != nil {

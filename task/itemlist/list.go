@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/plaintext"
 	"lanjobs/task/text/wording"
 )
@@ -134,7 +135,7 @@ func splitLines(text string, keepBlank bool) (*List, error) {
 		blank := strings.TrimSpace(line) == ""
 		switch {
 		case strings.ContainsRune(line, 0):
-			return nil, &Error{fmt.Sprintf("line %d %s", n, names.Unfit(line)), plaintext.Advice + ", with one item on each line. For a list from find -print0: lanjobs run --null"}
+			return nil, &Error{fmt.Sprintf("line %d %s", n, names.Unfit(line)), plaintext.Advice + ", with one item on each line. For a list from find -print0: " + paste.Command("lanjobs run --null")}
 		case blank && !keepBlank:
 			continue
 		case blank && list.Notes == nil:

@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/glob"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // source is the file system of the submitting machine. Files and lists of items are read once, when the job is submitted. So the cluster's
@@ -58,7 +59,7 @@ func (s *source) findWith(find func(fs.FS, string, *int) (glob.Matches, error), 
 func (s *source) hintFor(pattern string, err error) string {
 	switch {
 	case errors.Is(err, errBadPath) && strings.HasPrefix(pattern, "../"):
-		return "only what is in or below the job's folder can be sent. Make a link there: ln -s " + task.ShowFile(glob.Dir(pattern+"/"))
+		return "only what is in or below the job's folder can be sent. Make a link there: " + paste.Command("ln -s %s", glob.Dir(pattern+"/"))
 	case errors.Is(err, errBadPath) && (pattern == "." || strings.HasSuffix(pattern, "/")):
 		return "for the files of a folder, write " + path.Join(pattern, "**")
 	case errors.Is(err, glob.ErrNoGit):
@@ -69,7 +70,7 @@ func (s *source) hintFor(pattern string, err error) string {
 
 func (s *source) hint() string {
 	if s.open == nil {
-		return "send these files with the job: lanjobs submit job.yaml, or curl -F job=@job.yaml -F file=@NAME"
+		return "send these files with the job: " + paste.Command("lanjobs submit job.yaml") + ", or " + paste.Command("curl -F job=@job.yaml -F file=@NAME")
 	}
 	return ""
 }

@@ -12,6 +12,7 @@ import (
 	"lanjobs/task/legacy"
 	"lanjobs/task/schedule"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // This file reads the keys of version 0.0.1. They work, with a note that names today's key, and help does not list them. Package legacy
@@ -147,7 +148,7 @@ func (b *builder) wakes(top *scope) []string {
 	machines := some(get(top, "schedule.wake", []string(nil)))
 	for i, name := range machines {
 		if !names.Valid(name) {
-			b.faults.refuse(fmt.Sprintf("schedule.wake[%d]", i), "schedule.wake: "+names.Quote(name)+" is not the name of a machine", "lanjobs node ls lists the names")
+			b.faults.refuse(fmt.Sprintf("schedule.wake[%d]", i), "schedule.wake: "+names.Quote(name)+" is not the name of a machine", paste.Command("lanjobs node ls")+" lists the names")
 		}
 	}
 	return machines

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/validate"
 )
 
@@ -85,7 +86,7 @@ func TestRefusedFilesAreExplained(t *testing.T) {
 		if spec != nil || len(faults) == 0 {
 			t.Errorf("accepted")
 		}
-		return Render("job.yaml", faults)
+		return paste.Plain(Render("job.yaml", faults))
 	})
 }
 
@@ -108,7 +109,7 @@ func TestExamplesOfTheManual(t *testing.T) {
 					t.Errorf("refused for another reason: %s", f.Message)
 				}
 			}
-			return Render("job.yaml", faults)
+			return paste.Plain(Render("job.yaml", faults))
 		}
 		return show(t, spec)
 	})

@@ -30,7 +30,7 @@ shard_key may use: ${LANJOBS_JOB_NAME} ${LANJOBS_STAGE} ${LANJOBS_SHARD} ${LANJO
 To create or change a schedule, submit its file. Each scheduled run is a job of its own.
 
 Parameters:
-  lanjobs run job.yaml month=2026-11 gives a value. An argument without a name fills the next parameter that has no default.
+  "lanjobs run job.yaml month=2026-11" gives a value. An argument without a name fills the next parameter that has no default.
   A script reads $LANJOBS_PARAM_MONTH. Any other key takes ${LANJOBS_PARAM_MONTH}, whose value is never a wildcard or shell code.
   A file, folder or result also has …__NAME, …__STEM and …__EXT; a duration has …__SECONDS; a range has …__START and …__LAST.
   A file or folder is sent to all stages, unless an entry of files or shards begins with it.

@@ -9,6 +9,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/glob"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // inertNotes warns about parts of a stage that look as if they did something, but do not.
@@ -77,8 +78,8 @@ func skippedOutputNotes(spec *task.Spec, st *task.StageSpec) []string {
 	if !isOutput || !slices.ContainsFunc(spec.Stages, func(s task.StageSpec) bool { return s.Name == from && s.ShardKey != "" }) {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s gets no shards from those that shard_key skips in %s. To get their outputs too, register them again in a stage between: lanjobs task input %s",
-		st.Name, from, st.ShardsFrom)}
+	return []string{fmt.Sprintf("%s gets no shards from those that shard_key skips in %s. To get their outputs too, register them again in a stage between: %s",
+		st.Name, from, paste.Command("lanjobs task input %s", st.ShardsFrom))}
 }
 
 // SentResultNotes warns if a pattern of a stage's results matches files that are sent to it. An old result that is sent along would hide

@@ -15,6 +15,7 @@ import (
 	"lanjobs/task/schedule"
 	"lanjobs/task/shell"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // adviser writes the notes about a valid job. It cannot refuse one.
@@ -112,7 +113,7 @@ func textNotes(st *task.StageSpec) (out []string) {
 		}
 	}
 	if strings.Contains(st.Run+strings.Join(st.Command, " "), "docker run") && !strings.Contains(st.Run, "trap ") {
-		out = append(out, `a container may keep running after its task is cancelled or moved. With the key image it ends with the task: lanjobs help tasks, "Containers"`)
+		out = append(out, "a container may keep running after its task is cancelled or moved. With the key image it ends with the task: "+paste.Command("lanjobs help tasks")+`, "Containers"`)
 	}
 	return out
 }

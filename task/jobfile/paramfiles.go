@@ -11,6 +11,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // sentValue is the file or folder that a parameter names.
@@ -30,7 +31,7 @@ func (b *binder) locate(p *param, value string, given bool) (found sentValue, ok
 		found.root = cmp.Or(b.o.ValuesDir, b.o.Dir)
 	}
 	if b.o.FS == nil || found.root == "" {
-		return say("can be sent only with a form", "curl -F "+task.ParamField+p.Name+"=@FILE")
+		return say("can be sent only with a form", paste.Command("curl -F %s", task.ParamField+p.Name+"=@FILE"))
 	}
 	var err error
 	if b.o.Resolve != nil {
@@ -42,7 +43,7 @@ func (b *binder) locate(p *param, value string, given bool) (found sentValue, ok
 	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && b.o.Posted:
-		return say("is not among the posted files", "curl -F "+task.ParamField+p.Name+"=@FILE")
+		return say("is not among the posted files", paste.Command("curl -F %s", task.ParamField+p.Name+"=@FILE"))
 	case err != nil:
 		return say(reason(err), "")
 	case p.Type == task.ParamFolder && !info.IsDir():

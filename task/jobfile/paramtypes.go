@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/validate"
 )
 
@@ -99,7 +100,7 @@ func isNumber(text string) bool {
 func resultName(text string) (string, *badValue) {
 	name := path.Clean(text)
 	if names.IsAbsolute(text) || slices.Contains(strings.Split(text, "/"), "..") {
-		return "", &badValue{"is outside the folder of the results", "write a relative name, and choose the folder with lanjobs get --into"}
+		return "", &badValue{"is outside the folder of the results", "write a relative name, and choose the folder with " + paste.Command("lanjobs get --into")}
 	}
 	if bad := task.BadFileName(name); bad != "" {
 		return "", &badValue{"is not a valid name for a result", "write a name such as out.txt, or out/a.txt"}

@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/shell"
+	"lanjobs/task/text/paste"
 )
 
 // ofPlaceholder has the variable for the text in the braces of each placeholder of lanjobs run.
@@ -39,7 +40,8 @@ func placeholderNotes(spec *task.Spec, st *task.StageSpec) []string {
 				line = line[:at[0]]
 			}
 			if written, variable := firstPlaceholder(spec, st, line); written != "" && !strings.HasPrefix(strings.TrimSpace(line), "#") {
-				return []string{fmt.Sprintf("%s in %s stays as it is: only a command after lanjobs run -- has placeholders. In a job file write ${%s}", written, key.name, variable)}
+				return []string{fmt.Sprintf("%s in %s stays as it is: only a command after %s has placeholders. In a job file write ${%s}",
+					written, key.name, paste.Command("lanjobs run --"), variable)}
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/listed"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 	"lanjobs/task/validate"
 )
@@ -83,7 +84,7 @@ func (c *comparer) samePaths(s *scope, key string, sent []task.File) (paths []st
 		case key == preferredKey && listed.IsTree(p) && hasVars(p):
 			c.faults.refuse(at, fmt.Sprintf("%s: %s has both a variable and **", key, names.Quote(p)), "remove /**")
 		case c.o.FS == nil, c.o.Posted:
-			c.faults.refuse(at, fmt.Sprintf("%s: %s can be read only on the machine that submits the job", key, names.Quote(p)), "use lanjobs submit")
+			c.faults.refuse(at, fmt.Sprintf("%s: %s can be read only on the machine that submits the job", key, names.Quote(p)), "use "+paste.Command("lanjobs submit"))
 		case !seen[p] && !seen[path.Clean(p)]:
 			paths, seen[p] = append(paths, p), true
 		}

@@ -1,6 +1,7 @@
 package jobfile
 
 import (
+	"lanjobs/task/text/paste"
 	"lanjobs/task/validate"
 )
 
@@ -156,7 +157,7 @@ var schema = []key{
 			{name: "colsep", kind: kindText, in: inSub, doc: "with csv: the column separator: a text, tab or blanks; by default detected from the first row",
 				like: `shards: {csv: pairs.txt, colsep: ":"}`, also: []string{"separator", "delimiter", "sep"}},
 			{name: "range", kind: kindSpan, in: inSub, doc: "whole numbers, both ends included, divided into pieces of size", like: "shards: {range: 0-999999, size: 10000}"},
-			{name: "size", kind: kindBig, in: inSub, doc: "optional batch size: items or numbers per shard; the task gets them with lanjobs task next", like: "shards: {range: 0-999999, size: 10000}",
+			{name: "size", kind: kindBig, in: inSub, doc: "optional batch size: items or numbers per shard; the task gets them with \"lanjobs task next\"", like: "shards: {range: 0-999999, size: 10000}",
 				also: []string{"step", "chunk", "batch"}},
 			{name: "from", kind: kindText, in: inSub, doc: "STAGE: one shard per result of an earlier stage; STAGE.NAME: one per line of its output",
 				like: "shards: {from: init.parts}", also: []string{"output"}},
@@ -266,8 +267,8 @@ var elsewhere = map[string]string{
 	"uses":           "write the commands in run",
 	"gpu":            "write resources: {gpu: 1}, or 0.25 for a quarter of a GPU",
 	"gpus":           "write resources: {gpu: 1}, or 0.25 for a quarter of a GPU",
-	"licenses":       "a queue limits how many shards run at once: lanjobs queue set NAME --max 3",
-	"secrets":        "use env (viewers cannot read it) or env_files (their content never leaves the machine): lanjobs help tasks",
+	"licenses":       "a queue limits how many shards run at once: " + paste.Command("lanjobs queue set NAME --max 3"),
+	"secrets":        "use env (viewers cannot read it) or env_files (their content never leaves the machine): " + paste.Command("lanjobs help tasks"),
 	"umask":          "write it as the first line of run: umask 002",
 	"allow_failure":  "to run the next stage anyway, give it when: always; to let some shards fail, write success: {at_least: 90%}",
 }

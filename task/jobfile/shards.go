@@ -8,6 +8,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/itemlist"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // shardBuilder gives a stage its shards, from a count, a range, a list, a table or files.
@@ -87,7 +88,7 @@ func (b *shardBuilder) items(s *scope, st *task.StageSpec) []string {
 	for _, k := range []string{"shards.files", "shards.lines", "shards.csv"} {
 		if s.values[k] != nil && b.places["schedule"] != nil {
 			b.faults.refuse(join(s.path, k), k+" is read once, when you submit; a schedule would use the same list every time",
-				"for a new list in each run, use shards.files with a workdir, or make the list in a first stage: lanjobs help schedules")
+				"for a new list in each run, use shards.files with a workdir, or make the list in a first stage: "+paste.Command("lanjobs help schedules"))
 			return nil
 		}
 	}

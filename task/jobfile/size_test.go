@@ -3,6 +3,8 @@ package jobfile
 import (
 	"strings"
 	"testing"
+
+	"lanjobs/task/text/paste"
 )
 
 func TestSizeOfAList(t *testing.T) {
@@ -24,7 +26,7 @@ func TestSizeOfAList(t *testing.T) {
 		"shards: {items: [a], size: 0}\ncommand: [echo, '${LANJOBS_ITEMS}']":                 "size must be 1 to 1000000",
 	} {
 		job, faults := LoadJob("job.yaml", []byte("name: a\n"+text), Options{})
-		if want == "" && (len(faults) > 0 || job.Spec.Stages[0].Shards != 2) || want != "" && (len(faults) != 1 || faults[0].Line == 0 || !strings.Contains(faults[0].Message+faults[0].Suggestion, want)) {
+		if want == "" && (len(faults) > 0 || job.Spec.Stages[0].Shards != 2) || want != "" && (len(faults) != 1 || faults[0].Line == 0 || !strings.Contains(paste.Plain(faults[0].Message+faults[0].Suggestion), want)) {
 			t.Errorf("%s\nwant %q, got %s", text, want, Render("job.yaml", faults))
 		}
 	}

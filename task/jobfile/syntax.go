@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v4/plugin/loaderlimits"
 
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/plaintext"
 )
 
@@ -63,7 +64,7 @@ func (p parser) tree(data []byte) *yaml.Node {
 	}
 	switch err := loader.Load(&second); {
 	case err == nil:
-		p.faults.add(place{p.faults.before + second.Line, 1, 3}, "", "a second job begins here, but only one is allowed", "for several jobs: lanjobs submit FILE")
+		p.faults.add(place{p.faults.before + second.Line, 1, 3}, "", "a second job begins here, but only one is allowed", "for several jobs: "+paste.Command("lanjobs submit FILE"))
 		return nil
 	case !errors.Is(err, io.EOF):
 		p.syntax(err)

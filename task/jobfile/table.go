@@ -9,6 +9,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/itemlist"
 	"lanjobs/task/shell"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/validate"
 )
 
@@ -52,7 +53,7 @@ func (b *shardBuilder) columnsOf(s *scope, st *task.StageSpec) {
 	case !strings.Contains(st.ShardsFrom, "."):
 		b.faults.refuse(path, "shards.columns has no effect without an output in shards.from", "write shards: {from: STAGE.NAME, columns: [start, end]}; a csv file names its columns in its first row")
 	case s.values["shards.size"] != nil:
-		b.faults.refuse(path, "shards.columns and shards.size cannot be used together", "remove columns, and split the line that lanjobs task next prints")
+		b.faults.refuse(path, "shards.columns and shards.size cannot be used together", "remove columns, and split the line that "+paste.Command("lanjobs task next")+" prints")
 	default:
 		st.Columns, st.Command = some(columns), shell.QuoteItems(st.Command)
 	}

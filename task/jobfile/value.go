@@ -9,6 +9,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/typo"
 )
 
@@ -187,7 +188,7 @@ func suggestKey(keys []key, word string) (suggestion, near string) {
 			return s, ""
 		}
 	}
-	return "all keys: lanjobs help job.yaml (a newer lanjobs may know more)", ""
+	return "all keys: " + paste.Command("lanjobs help job.yaml") + " (a newer lanjobs may know more)", ""
 }
 
 // suggestElsewhere returns a hint that says where in a job file a misplaced key belongs.

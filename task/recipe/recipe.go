@@ -11,6 +11,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/typo"
 )
 
@@ -67,7 +68,7 @@ func expand(name, indent string) (text []byte, err error) {
 
 // NotFound returns the error for a name that no recipe has.
 func NotFound(name string) error {
-	hint := "To list them: lanjobs recipe ls"
+	hint := "To list them: " + paste.Command("lanjobs recipe ls")
 	if near := typo.Nearest(Names(), name); near != "" {
 		hint = "Did you mean " + near + "?"
 	}

@@ -12,6 +12,7 @@ import (
 	"lanjobs/task/jobfile"
 	"lanjobs/task/listed"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/validate"
 )
 
@@ -48,7 +49,7 @@ func Apply(stored *task.Spec, c Change) (*task.Spec, error) {
 	return merged(stored, before, after), nil
 }
 
-const submitAgain = "Submit the job file again, in its folder: lanjobs submit FILE"
+var submitAgain = "Submit the job file again, in its folder: " + paste.Command("lanjobs submit FILE")
 
 const requireKey = "placement.require"
 
@@ -150,7 +151,7 @@ func checkChange(before, after *task.Spec) error {
 	case after.Name != before.Name:
 		return Renamed(before.Name, after.Name)
 	case after.Schedule == nil:
-		return task.NewProblem(task.ErrInvalid, "the job file has no key schedule any more.", "To remove the schedule: lanjobs schedule rm "+before.Name)
+		return task.NewProblem(task.ErrInvalid, "the job file has no key schedule any more.", "To remove the schedule: "+paste.Command("lanjobs schedule rm %s", before.Name))
 	}
 	for _, key := range []string{"placement.same_files", "placement.prefer_same_files"} {
 		if !maps.EqualFunc(jobfile.WrittenLists(before.Source, key), jobfile.WrittenLists(after.Source, key), slices.Equal) {
@@ -162,7 +163,7 @@ func checkChange(before, after *task.Spec) error {
 
 // Renamed returns the error for an edit that changes the name of a schedule.
 func Renamed(from, to string) error {
-	return task.NewProblem(task.ErrInvalid, "an edit cannot rename "+from+" to "+names.Quote(to)+".", "Make a schedule with the new name, and type: lanjobs schedule rm "+from)
+	return task.NewProblem(task.ErrInvalid, "an edit cannot rename "+from+" to "+names.Quote(to)+".", "Make a schedule with the new name, and type: "+paste.Command("lanjobs schedule rm %s", from))
 }
 
 // merged returns stored with the differences between before and after.

@@ -12,6 +12,7 @@ import (
 	"lanjobs/task/schedule"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // WhenKey returns the key of a job file, and its value, for an interval, a cron expression, or a date with a time.
@@ -92,7 +93,7 @@ func withoutJobFile(stored *task.Spec, c Change) (*task.Spec, error) {
 // NoJobFile returns the error for an edit that needs the job file of a schedule which has none.
 func NoJobFile(name string) error {
 	return task.NewProblem(task.ErrConflict, name+" was submitted by a program, without a job file, so only its times can be edited.",
-		"Type: lanjobs schedule edit "+name+" --schedule WHEN")
+		"Type: "+paste.Command("lanjobs schedule edit %s --schedule WHEN", name))
 }
 
 // keysOf returns the values of --set that make a schedule.

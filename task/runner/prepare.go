@@ -26,6 +26,7 @@ import (
 	"lanjobs/task/runner/users"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/text/paste"
 )
 
 // record is what a restarted node must know about an attempt. The guard process stores it on disk. It must not contain the job's
@@ -140,7 +141,7 @@ func (pr *preparer) userFor(rec *record, stage *task.StageSpec) (*users.User, er
 	}
 	need := task.Need{Kind: task.NeedUser, Name: name}
 	if name != pr.cfg.RunAs && !slices.Contains(pr.cfg.AllowUsers, name) {
-		return nil, preflight.Unmet(need, "%s: %s does not run tasks as that user (lanjobs restart --allow-user %s)", need, pr.cfg.NodeName, name)
+		return nil, preflight.Unmet(need, "%s: %s does not run tasks as that user. To allow it, type there: lanjobs restart --allow-user %s", need, pr.cfg.NodeName, paste.Quote(name))
 	}
 	u, err := users.Lookup(name)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 var (
@@ -16,8 +17,8 @@ var (
 )
 
 // NoCellsInBatch says how a task with several rows gets their cells.
-const NoCellsInBatch = "with size, a shard has several rows, so the variables of the columns are not set. " +
-	"{+} and lanjobs task next give each row as a line of CSV: split it there, or remove size"
+var NoCellsInBatch = "with size, a shard has several rows, so the variables of the columns are not set. " +
+	"{+} and " + paste.Command("lanjobs task next") + " give each row as a line of CSV: split it there, or remove size"
 
 // batch checks shards.size for a list, and that the work uses the items in a way that fits it.
 func (c *checker) batch(s *task.StageSpec) {
@@ -44,10 +45,10 @@ func (c *checker) batch(s *task.StageSpec) {
 	case s.ShardKey != "" || len(s.Weights) > 0 || s.WeightColumn != "":
 		c.fault("shard_key and shards.weights need one shard per item; remove size", "", "shards.size")
 	case all != "" && (all != "command" || !s.TakesAllItems()):
-		c.fault("only ${LANJOBS_ITEMS} in command becomes the items of a shard", "in a script, write: while f=$(lanjobs task next); do …; done", all)
+		c.fault("only ${LANJOBS_ITEMS} in command becomes the items of a shard", "in a script, write: "+paste.Command("while f=$(lanjobs task next); do ...; done"), all)
 	case uses(oneItem()) != "" && len(s.Columns) > 0:
 		c.fault(NoCellsInBatch, "", uses(oneItem()))
 	case uses(oneItem()) != "":
-		c.fault("a shard has several items: use {+} or lanjobs task next, not {} or ${LANJOBS_ITEM}", "in a job file, {+} is ${LANJOBS_ITEMS} in command", uses(oneItem()))
+		c.fault("a shard has several items: use {+} or "+paste.Command("lanjobs task next")+", not {} or ${LANJOBS_ITEM}", "in a job file, {+} is ${LANJOBS_ITEMS} in command", uses(oneItem()))
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/glob"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // allFiles checks the files of the whole job.
@@ -20,7 +21,7 @@ func (c *checker) allFiles(spec *task.Spec) {
 		inside += len(f.Data)
 	}
 	if inside > task.MaxFilesBytes {
-		c.fault(fmt.Sprintf("the files embedded in the job have %d KiB, more than %d", inside>>10, task.MaxFilesBytes>>10), "use lanjobs submit, which uploads large files separately", "files")
+		c.fault(fmt.Sprintf("the files embedded in the job have %d KiB, more than %d", inside>>10, task.MaxFilesBytes>>10), "use "+paste.Command("lanjobs submit")+", which uploads large files separately", "files")
 	}
 	if len(all) > task.MaxFiles {
 		c.fault(fmt.Sprintf("the job sends %d files, more than %d", len(all), task.MaxFiles), "put them into archives, or on a shared folder (workdir)", "files", "shards.files")

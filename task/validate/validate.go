@@ -10,6 +10,7 @@ import (
 	"lanjobs/task/schedule"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // Limits on the values in a job spec. Package task has further limits.
@@ -138,7 +139,7 @@ func (c *checker) job(spec *task.Spec) {
 		c.fault(fmt.Sprintf("queue name %s %s", names.Quote(spec.Queue), names.WhyInvalid(spec.Queue)), names.Suggest(spec.Queue), "queue")
 	}
 	if spec.Notify != "" && !names.Valid(spec.Notify) { // the error omits the value, which may be a secret URL
-		c.fault("notify must be the name of a channel", "give the URL a name: lanjobs alerts channel add phone URL; then write  notify: phone", "notify")
+		c.fault("notify must be the name of a channel", "give the URL a name: "+paste.Command("lanjobs alerts channel add phone URL")+"; then write  notify: phone", "notify")
 	}
 	c.between("priority", spec.Priority, 0, task.MaxPriority)
 	c.text("idempotency_key", spec.IdempotencyKey, MaxKey, false)

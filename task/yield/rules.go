@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // Check returns an error for the first fault in the rules for a machine.
@@ -24,7 +25,7 @@ func Check(r task.YieldRules, machine string) error {
 		return err
 	}
 	if w.full() {
-		return invalid("", "%s would never work. For that: lanjobs node drain %[1]s", machine)
+		return invalid("", "%s would never work. For that: %s", machine, paste.Command("lanjobs node drain %s", machine))
 	}
 	for _, name := range r.Programs {
 		if err := checkProgram(name); err != nil {
@@ -46,9 +47,9 @@ func CheckLoad(percent int) error {
 func CheckFor(d task.Millis, machine string) error {
 	switch {
 	case d < task.Second:
-		return invalid("To let it work again: lanjobs node resume "+machine, "--for must be at least 1s")
+		return invalid("To let it work again: "+paste.Command("lanjobs node resume %s", machine), "--for must be at least 1s")
 	case d > task.MaxYieldFor:
-		return invalid("For longer: lanjobs node drain "+machine, "--for must be at most 7d, because tasks may stay frozen for that long")
+		return invalid("For longer: "+paste.Command("lanjobs node drain %s", machine), "--for must be at most 7d, because tasks may stay frozen for that long")
 	}
 	return nil
 }

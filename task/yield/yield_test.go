@@ -8,6 +8,7 @@ import (
 	_ "time/tzdata"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // machine is a Watch with a clock, in Berlin.
@@ -84,7 +85,7 @@ func TestBadRules(t *testing.T) {
 		refused(task.YieldRules{Hours: []string{hours}}, `write "mon-fri 08:00-18:00", 22:00-06:00 or sat`)
 	}
 	for _, hours := range [][]string{{"mon-sun"}, {"00:00-24:00"}, {"06:00-18:00", "18:00-06:00"}} {
-		refused(task.YieldRules{Hours: hours}, "pc would never work. For that: lanjobs node drain pc")
+		refused(task.YieldRules{Hours: hours}, "pc would never work. For that: "+paste.Command("lanjobs node drain pc"))
 	}
 	for name, want := range map[string]string{"": "not the name", ".exe": "not the name", `C:\obs64.exe`: "path", "obs*": "patterns", "a\x1bb": "one line", strings.Repeat("x", 101): "100 bytes"} {
 		refused(task.YieldRules{Programs: []string{name}}, want)

@@ -58,7 +58,7 @@ func (f *Fake) Handle[B, R any](e apitype.Endpoint[B, R], answer func(*http.Requ
 		body := f.encode(r, reply)
 		f.Unlock()
 		if err != nil {
-			transport.WriteProblem(w, err)
+			transport.WriteProblem(w, r, err)
 			return
 		}
 		_, _ = w.Write(body)
@@ -114,7 +114,7 @@ func decode[T any](text io.Reader) (v T) {
 // ServeHTTP records a request, and refuses or answers it.
 func (f *Fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err := f.accept(r); err != nil {
-		transport.WriteProblem(w, err)
+		transport.WriteProblem(w, r, err)
 		return
 	}
 	f.Answer(w, r)
@@ -146,5 +146,5 @@ func (f *Fake) Answer(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	transport.WriteProblem(w, task.NewProblem(task.ErrNotFound, "the API has no endpoint "+strconv.Quote(r.URL.Path), ""))
+	transport.WriteProblem(w, r, task.NewProblem(task.ErrNotFound, "the API has no endpoint "+strconv.Quote(r.URL.Path), ""))
 }

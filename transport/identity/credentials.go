@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // Errors for a refused certificate.
@@ -158,11 +159,11 @@ func (t JoinToken) Check(chain []*x509.Certificate, host string) error {
 	}
 	return task.NewProblem(task.ErrNotAllowed,
 		fmt.Sprintf("%s is not the cluster this token was made for (token: CA %s…, %s: CA %s…).", host, groups(t.Pin[:4]), host, groups(f[:4])),
-		"Nothing was sent. Create a new token on a member: lanjobs token create")
+		"Nothing was sent. Create a new token on a member: "+paste.Command("lanjobs token create"))
 }
 
 // NotAMember returns the error for a server that responds but is not a member of a lanjobs cluster.
 func NotAMember(addr, why string) *task.Problem {
 	return task.NewProblem(task.ErrInvalid, fmt.Sprintf("%s answers, but is not a member of a lanjobs cluster (%s).", addr, why),
-		"Use the address of a machine on which \"lanjobs status\" shows a cluster")
+		`Use the address of a machine on which "`+paste.Command("lanjobs status")+`" shows a cluster`)
 }

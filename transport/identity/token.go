@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // A join token has the form LJ1-<pin>-<secret><check>. The pin is 128 bits of the CA fingerprint, which lets the joining machine verify the
@@ -71,7 +72,7 @@ func checkCharacters(body string) string {
 func ParseJoinToken(text string) (JoinToken, error) {
 	text = strings.TrimSpace(text)
 	wrong := func(format string, args ...any) (JoinToken, error) {
-		return JoinToken{}, task.NewProblem(task.ErrInvalid, fmt.Sprintf(format, args...), "On a member: lanjobs token create")
+		return JoinToken{}, task.NewProblem(task.ErrInvalid, fmt.Sprintf(format, args...), "On a member: "+paste.Command("lanjobs token create"))
 	}
 	if text == "" {
 		return wrong("the join token is empty.")
@@ -143,7 +144,7 @@ func ParsePairCode(text string) (PairCode, error) {
 	plain = normalizeToken(plain)
 	wrong := func(why string) (PairCode, error) {
 		return "", task.NewProblem(task.ErrInvalid, fmt.Sprintf("%.40q is not a pairing code: %s.", text, why),
-			"Type the 8 letters and digits that the joining machine shows, as in K7QF-2M9X. To list waiting machines: lanjobs approve")
+			"Type the 8 letters and digits that the joining machine shows, as in K7QF-2M9X. To list waiting machines: "+paste.Command("lanjobs approve"))
 	}
 	if n := len([]rune(plain)); n != pairCodeChars {
 		return wrong(fmt.Sprintf("it has %d characters, not %d", n, pairCodeChars))

@@ -11,6 +11,7 @@ import (
 	"net/netip"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -41,7 +42,7 @@ type Reply struct {
 func Handler(admit func(ctx context.Context, r Request, remoteAddr string) (Reply, error)) http.Handler {
 	return postHandler("invalid join request: ", func(ctx context.Context, r Request, remoteAddr string) (Reply, error) {
 		if r.TokenSecret == "" {
-			return Reply{}, task.NewProblem(task.ErrNotAllowed, "a join token is needed.", "On a member: lanjobs token create")
+			return Reply{}, task.NewProblem(task.ErrNotAllowed, "a join token is needed.", "On a member: "+paste.Command("lanjobs token create"))
 		}
 		return admit(ctx, r, remoteAddr)
 	})
@@ -118,21 +119,22 @@ func checkAuthority(caCert string, token identity.JoinToken) error {
 func postHandler[Q, R any](prefix string, answer func(ctx context.Context, request Q, remoteAddr string) (R, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPost {
-			transport.WriteProblem(w, task.NewProblem(task.ErrInvalid, prefix+"the method must be POST", ""))
+			transport.WriteProblem(w, r, task.NewProblem(task.ErrInvalid, prefix+"the method must be POST", ""))
 			return
 		}
 		var request Q
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, transport.MaxRequestBytes))
 		if err = cmp.Or(err, json.Unmarshal(body, &request)); err != nil {
-			transport.WriteProblem(w, task.NewProblem(task.ErrInvalid, prefix+err.Error(), ""))
+			transport.WriteProblem(w, r, task.NewProblem(task.ErrInvalid, prefix+err.Error(), ""))
 			return
 		}
 		reply, err := answer(r.Context(), request, r.RemoteAddr)
 		if err != nil {
-			transport.WriteProblem(w, err)
+			transport.WriteProblem(w, r, err)
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(reply)
+		text, _ := json.Marshal(reply) // the replies have only plain fields
+		_, _ = w.Write(append(paste.PlainJSON(text), '\n'))
 	})
 }

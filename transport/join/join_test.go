@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
@@ -105,7 +106,7 @@ func TestTokenIsNotSentToAnotherCluster(t *testing.T) {
 	here, there := other.ca.Fingerprint().String(), l.ca.Fingerprint().String()
 	want := "127.0.0.1 is not the cluster this token was made for (token: CA " + here[:9] + "…, 127.0.0.1: CA " + there[:9] + "…)."
 	p, ok := errors.AsType[*task.Problem](err)
-	if !ok || p.Code != "not_allowed" || p.Detail != want || p.Hint != "Nothing was sent. Create a new token on a member: lanjobs token create" {
+	if !ok || p.Code != "not_allowed" || p.Detail != want || paste.Plain(p.Hint) != "Nothing was sent. Create a new token on a member: lanjobs token create" {
 		t.Errorf("%+v, want %s", err, want)
 	}
 	if len(r.heard()) != 0 || way.has(token.Secret) {
@@ -196,7 +197,7 @@ func TestJoinFailuresSayWhatToDo(t *testing.T) {
 	} {
 		_, err := join.WithToken(t.Context(), joiner(t, c.peer, c.token))
 		p, ok := errors.AsType[*task.Problem](err)
-		if !ok || p.Code != c.code || !strings.Contains(p.Detail, c.want) {
+		if !ok || p.Code != c.code || !strings.Contains(paste.Plain(p.Detail), c.want) {
 			t.Errorf("%s: %v (%+v), want %s %q", c.name, err, p, c.code, c.want)
 		}
 		if err != nil && strings.Contains(err.Error(), r.token.Secret) {
@@ -296,7 +297,7 @@ func TestUnreachedTextOnAMac(t *testing.T) {
 	for _, p := range []*task.Problem{
 		join.UnreachedText("darwin", "mini-1", "7420", route, false), join.UnreachedText("linux", "mini-1", "7420", route, true),
 	} {
-		if p.Detail != "cannot reach mini-1:7420 (no route to host). If you have no cluster yet, first type \"lanjobs init\" on mini-1." ||
+		if paste.Plain(p.Detail) != "cannot reach mini-1:7420 (no route to host). If you have no cluster yet, first type \"lanjobs init\" on mini-1." ||
 			!strings.Contains(p.Hint, "A firewall must let in TCP and UDP 7420.") {
 			t.Errorf("%+v", p)
 		}

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -44,7 +45,7 @@ type LoginReply struct {
 func LoginHandler(admit func(ctx context.Context, r LoginRequest) (LoginReply, error)) http.Handler {
 	return postHandler("invalid login request: ", func(ctx context.Context, r LoginRequest, _ string) (LoginReply, error) {
 		if r.TokenSecret == "" {
-			return LoginReply{}, task.NewProblem(task.ErrNotAllowed, "a login token is needed.", "On a member: lanjobs token create --role operator")
+			return LoginReply{}, task.NewProblem(task.ErrNotAllowed, "a login token is needed.", "On a member: "+paste.Command("lanjobs token create --role operator"))
 		}
 		if err := checkClientName(r.Name); err != nil {
 			return LoginReply{}, err

@@ -13,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/pake"
@@ -234,9 +235,9 @@ func (p *pairing) who() string {
 // tokenHint tells the user how to join or log in with a token instead of a pairing code.
 func (p *pairing) tokenHint() string {
 	if p.role != "" {
-		return "log in with a token instead. To get one: lanjobs token create --role " + p.role + " on a member"
+		return "log in with a token instead. To get one: " + paste.Command("lanjobs token create --role %s", p.role) + " on a member"
 	}
-	return "join with a token instead. To get one, run lanjobs token create on a member"
+	return "join with a token instead. To get one, run " + paste.Command("lanjobs token create") + " on a member"
 }
 
 // open decrypts the granted token and checks that it belongs to the cluster to which this machine is connected.

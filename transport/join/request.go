@@ -20,6 +20,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/system/macos"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -60,7 +61,8 @@ func (m *member) lostHint(path string) string {
 	if path != transport.PathJoin {
 		return "Run the same command again, with a new token if it asks for one"
 	}
-	return fmt.Sprintf("If lanjobs node ls on a member lists %s, remove it there: lanjobs node rm %[1]s. Then join again, with a new token or code", m.Info.Name)
+	return fmt.Sprintf("If %s on a member lists %s, remove it there: %s · Then join again, with a new token or code",
+		paste.Command("lanjobs node ls"), m.Info.Name, paste.Command("lanjobs node rm %s", m.Info.Name))
 }
 
 // ask sends one request over a new TLS connection and decodes the response into reply. The function verify checks the server's certificates
@@ -78,6 +80,7 @@ func (m *member) ask(ctx context.Context, verify func(chain []*x509.Certificate)
 	if err != nil {
 		return err
 	}
+	req.Header.Set(transport.HeaderMarks, transport.MarksInErrors)
 	once := &http.Transport{
 		// net/http speaks plain HTTP on this one connection, which already has TLS.
 		DialContext:       func(context.Context, string, string) (net.Conn, error) { return conn, nil },
@@ -161,8 +164,9 @@ func unreachedText(goos, host, port string, err error, routed bool) *task.Proble
 		return task.NewProblem(task.ErrNoLeader, what+".", "Check the name, or use the machine's IP address.")
 	}
 	// A machine without a cluster opens no port, which looks like a firewall. For a new user that is the likelier cause.
-	return task.NewProblem(task.ErrNoLeader, fmt.Sprintf("%s. If you have no cluster yet, first type \"lanjobs init\" on %s.", what, host),
-		fmt.Sprintf("Otherwise see whether lanjobs runs there (lanjobs status). A firewall must let in TCP and UDP %s.", port))
+	return task.NewProblem(task.ErrNoLeader, fmt.Sprintf(`%s. If you have no cluster yet, first type "%s" on %s.`,
+		what, paste.Command("lanjobs init"), host),
+		fmt.Sprintf("Otherwise see whether lanjobs runs there (%s). A firewall must let in TCP and UDP %s.", paste.Command("lanjobs status"), port))
 }
 
 // PeerAddr reads HOST[:PORT] as a person types it: a name or an address, IPv6 with or without brackets. The port is DefaultPort if

@@ -11,6 +11,7 @@ import (
 	"lanjobs/task/itemlist"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 const path = "lanjobs run"
@@ -68,7 +69,8 @@ func (r *Request) checkRepeatable(g given) error {
 	case g.isOn("local"):
 		return usage("--local and --schedule cannot be used together: a schedule needs a node that keeps running.")
 	case g.isOn("stdin"), g.isOn("pipe"):
-		return usage("--stdin and --pipe cannot be used with --schedule: a scheduled run has no standard input. Let the command read a file: sh -c 'COMMAND < FILE'")
+		return usage("--stdin and --pipe cannot be used with --schedule: a scheduled run has no standard input. Let the command read a file: %s",
+			paste.Command("sh -c 'COMMAND < FILE'"))
 	case !utf8.ValidString(strings.Join(argsOf(r.line.flags, r.line.operands), " ") + r.Dir):
 		return usage("the command or the name of this folder is not UTF-8, and a schedule holds only text. Rename the file or folder.")
 	}
@@ -82,7 +84,8 @@ func (r *Request) CheckJobFileFlags() error {
 	for _, f := range flags {
 		isForSchedule := r.Schedule != nil && namesSchedule(f.Name)
 		if g.has(f.Name) && !slices.Contains(forJobFiles, f.Name) && !isForSchedule {
-			return usage(`--%s only applies to a command after "--". For a job file, write the key into the file or add --set KEY=VALUE: lanjobs help job.yaml`, f.Name)
+			return usage(`--%s only applies to a command after "--". For a job file, write the key into the file or add --set KEY=VALUE: %s`,
+				f.Name, paste.Command("lanjobs help job.yaml"))
 		}
 	}
 	return nil

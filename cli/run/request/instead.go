@@ -1,5 +1,7 @@
 package request
 
+import "lanjobs/task/text/paste"
+
 // instead tells people who type a flag of another tool how to write it here.
 var instead = map[string]string{
 	"retries":  "Write: --set retry.attempts=3",
@@ -47,7 +49,7 @@ var instead = map[string]string{
 	"bar":           progress,
 	"eta":           progress,
 	"progress":      progress,
-	"joblog":        "Every job has such a log: lanjobs show JOB --attempts. For one JSON line for each item, write: -o json",
+	"joblog":        "Every job has such a log: " + paste.Command("lanjobs show JOB --attempts") + " · For one JSON line for each item, write: -o json",
 	"resume":        resume,
 	"resume-failed": resume,
 	"retry-failed":  resume,
@@ -73,16 +75,16 @@ var instead = map[string]string{
 }
 
 // The advice that several flags share.
-const (
+var (
 	listFile     = "For each line of a file, write: --lines FILE"
 	severalItems = "To give a command 10 items at once, write: --size 10 -- COMMAND {+}"
 	atOnce       = "To run at most 4 shards at once, write: -j 4"
 	tagged       = "Without -k, each line begins with the name of its shard. For each item together with its output, write: -o json"
 	linesAtOnce  = "Without -k, lines appear at once"
-	progress     = "At a terminal, run shows its progress by itself. From another one: lanjobs show JOB --watch"
-	resume       = "To run the failed items of a job again: lanjobs retry JOB. To leave out the items whose results exist, write --skip-existing or --sync"
+	progress     = "At a terminal, run shows its progress by itself. From another one: " + paste.Command("lanjobs show JOB --watch")
+	resume       = "To run the failed items of a job again: " + paste.Command("lanjobs retry JOB") + " · To leave out the items whose results exist, write --skip-existing or --sync"
 	machines     = "All machines of the cluster take part. To choose some, write --on NODE or --require LABELS"
 	transfer     = "To send each file and fetch its result, write: --each 'in/*.wav' --results '{.}.flac'"
-	watch        = "To work on new and changed files as they appear, write: --sync --schedule 5m. To watch a job: lanjobs show JOB --watch"
+	watch        = "To work on new and changed files as they appear, write: --sync --schedule 5m. To watch a job: " + paste.Command("lanjobs show JOB --watch")
 	waits        = "Without --detach, run waits for the job and prints its output"
 )

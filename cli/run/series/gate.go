@@ -18,6 +18,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/text/paste"
 )
 
 // Gate implements transfer.Gate. It tells a folder.Delivery whose results arrive.
@@ -153,7 +154,7 @@ func (g *Gate) whyFailed(ctx context.Context, c *command.Call, job task.JobID, v
 	if embedded {
 		return screen.OneLine(v.Last)
 	}
-	return fmt.Sprintf("%s (lanjobs logs %s/%s/%d)", screen.OneLine(v.Last), job, v.Stage, v.Shard)
+	return fmt.Sprintf("%s (%s)", screen.OneLine(v.Last), paste.Command("lanjobs logs %s/%s/%d", job, v.Stage, v.Shard))
 }
 
 // refusalOf returns why a task of a recipe has refused its file, or "". That is the last line of its output, far above the summary of a run.

@@ -3,7 +3,6 @@ package typed
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/listed"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -157,10 +157,10 @@ func (t *Tie) Say(c *command.Call, job task.JobID) {
 	default:
 		c.Screen.Say("lanjobs: note: the job %s, because %s does not have the same %s.", waits, other.machine, names(other.preferred))
 	}
-	file := ""
+	update := []string{"--update"}
 	if t.file != "" {
-		file = " " + command.Quote(t.file)
+		update = append(update, t.file)
 	}
-	free := fmt.Sprintf("lanjobs retry %s --update%s --set 'placement.prefer_same_files=[]'", job, file)
+	free := paste.Command("lanjobs retry %s %s --set %s", job, update, "placement.prefer_same_files=[]")
 	c.Screen.Say("%sIf other machines may use their own copies, type here: %s", exit.Indent, free)
 }

@@ -71,6 +71,7 @@ func (d *Desk) Try(args ...string) (stdout, stderr string, code int) {
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		d.T.Fatal(err)
 	}
+	refuseMarks(d.T, out.String()+diag.String())
 	return out.String(), diag.String(), cmd.ProcessState.ExitCode()
 }
 

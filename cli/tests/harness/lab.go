@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // Lab is the environment of a test: a folder with a short path (for unix sockets), a ledger, and nodes in processes of their own.
@@ -191,12 +192,22 @@ func (l *Lab) CLI(n *Member, stdin string, args ...string) (stdout, stderr strin
 	var out, diag bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &diag
 	err := cmd.Run()
+	refuseMarks(l.T, out.String()+diag.String())
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return out.String(), diag.String(), exit.ExitCode()
 	} else if err != nil {
 		return out.String(), err.Error(), -1
 	}
 	return out.String(), diag.String(), 0
+}
+
+// refuseMarks fails a test in which lanjobs prints the marks of a command, which nobody may see.
+func refuseMarks(t testing.TB, printed string) {
+	for line := range strings.Lines(printed) {
+		if line != paste.Plain(line) {
+			t.Errorf("lanjobs prints the marks of a command: %+q", line)
+		}
+	}
 }
 
 // Must runs a lanjobs command and fails the test if the command fails.

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/tests/repo"
+	"lanjobs/task"
 	"lanjobs/task/system/systemtest"
 )
 
@@ -77,7 +78,7 @@ var rooms = []struct{ pkg, imports, why string }{
 	{"node/doctor", "node/gpus node/disk task", "a diagnosis needs a machine and no cluster"},
 	{"cli", "cli node transport task", "commands ask the API or start a node; they never touch the ledger"},
 	{"cli/packaging", "", "archives and packages are made from built programs"},
-	{"cli/service", "", "service managers run a command line, whatever it does"},
+	{"cli/service", "task/text/paste", "service managers run a command line, whatever it does"},
 	{"cli/intask", "cli/command cli/exit cli/screen task", "a task speaks to its own node only"},
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -27,7 +28,7 @@ const (
 	FieldTar    = "tar"    // a tar archive of files, perhaps compressed with gzip
 )
 
-const example = "curl -F job=@job.yaml -F file=@score.py"
+var example = paste.Command("curl -F job=@job.yaml -F file=@score.py")
 
 // Stage stores the content of one file for the time being.
 type Stage func(context.Context, io.Reader) (transport.StagedFile, error)
@@ -173,7 +174,7 @@ func (f *Form) readArchive(ctx context.Context, part io.Reader) error {
 		case err == io.EOF:
 			return checkEnd(content)
 		case first && (errors.Is(err, tar.ErrHeader) || errors.Is(err, io.ErrUnexpectedEOF)):
-			return invalid(`the field "tar" is not a tar archive, plain or with gzip.`, "tar -chf files.tar FOLDER, and then curl -F tar=@files.tar")
+			return invalid(`the field "tar" is not a tar archive, plain or with gzip.`, paste.Command("tar -chf files.tar FOLDER")+", and then "+paste.Command("curl -F tar=@files.tar"))
 		case err != nil:
 			return err
 		}
@@ -210,5 +211,5 @@ func (f *Form) readMember(ctx context.Context, h *tar.Header, content io.Reader)
 			return f.add(ctx, f.files, e, file)
 		}
 	}
-	return invalid(task.ShowFile(h.Name)+" in the archive is a link or a special file.", "To pack the files that links lead to: tar -chf files.tar FOLDER")
+	return invalid(task.ShowFile(h.Name)+" in the archive is a link or a special file.", "To pack the files that links lead to: "+paste.Command("tar -chf files.tar FOLDER"))
 }

@@ -16,6 +16,7 @@ import (
 	"lanjobs/task/jobfile"
 	"lanjobs/task/recipe"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // This file reads what a request says besides its files: which job file it means, and the values for its parameters.
@@ -146,12 +147,12 @@ func (f *Form) allValues() (values map[string]string, faults []task.Fault) {
 		top, _, _ := strings.Cut(files[0], "/")
 		switch {
 		case !p.Type.Sent():
-			say("takes no file", "curl -F "+field+"=VALUE")
+			say("takes no file", paste.Command("curl -F %s", field+"=VALUE"))
 		case p.Type == task.ParamFile && len(files) > 1:
 			say(fmt.Sprintf("takes one file, not %d", len(files)), "")
 		case p.Type == task.ParamFile:
 		case slices.ContainsFunc(files, func(file string) bool { return !strings.HasPrefix(file, top+"/") }):
-			say("takes a folder, so the names of its files must begin with one", fmt.Sprintf("curl -F '%s=@a.png;filename=%s/a.png'", field, p.Name))
+			say("takes a folder, so the names of its files must begin with one", paste.Command("curl -F %s", field+"=@a.png;filename="+p.Name+"/a.png"))
 		default:
 			values[p.Name] = top
 		}

@@ -14,6 +14,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 	"lanjobs/transport/stream"
@@ -90,12 +91,12 @@ func find(v *view.View, names map[task.NodeID]string, j *fsm.Job, stage string, 
 	sh, name := j.Shard(i, shard), fmt.Sprintf("%s/%s/%d", j.ID, stage, shard)
 	switch {
 	case sh.Tries == 0:
-		return nil, task.NewProblem(task.ErrNotFound, name+" has not run yet.", fmt.Sprintf("Why: lanjobs show %s --why", name))
+		return nil, task.NewProblem(task.ErrNotFound, name+" has not run yet.", fmt.Sprintf("Why: %s", paste.Command("lanjobs show %s --why", name)))
 	case number > int(sh.Tries):
 		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("there is no such attempt: %s has had %s so far.", name, wording.Count(int(sh.Tries), "attempt")), "")
 	case p.attempt.Fence == 0:
 		return nil, task.NewProblem(task.ErrNotFound, fmt.Sprintf("the machine that ran attempt %d of %s is no longer recorded.", number, name),
-			fmt.Sprintf("The audit log names the machine: lanjobs events --job %s --kind lease.grant", j.ID))
+			fmt.Sprintf("The audit log names the machine: %s", paste.Command("lanjobs events --job %s --kind lease.grant", j.ID)))
 	}
 	p.host, p.live = hostOfLog(v, p.attempt.Node), sh.State.Leased() && p.attempt.Fence == sh.Fence
 	return p, nil
@@ -146,7 +147,7 @@ func (h *Reader) Read(ctx context.Context, r *transport.LogRequest, p *Place) (_
 }
 
 var errOldMachine = task.NewProblem(task.ErrConflict,
-	"the machine that has this output runs a version of lanjobs before "+task.OldestRelease+". To upgrade it, see: lanjobs help upgrade", "")
+	"the machine that has this output runs a version of lanjobs before "+task.OldestRelease+". To upgrade it, see: "+paste.Command("lanjobs help upgrade"), "")
 
 // ask requests a piece of a log from one machine.
 func (h *Reader) ask(ctx context.Context, id task.NodeID, r *transport.LogRequest) (*transport.LogReply, error) {
@@ -248,7 +249,7 @@ func (p *Place) missing() error {
 		kind = task.ErrNotFound
 	}
 	if p.attempt.Tail != "" {
-		hint = "The cluster has kept the last lines of the output: lanjobs show " + string(p.job) + " --attempts"
+		hint = "The cluster has kept the last lines of the output: " + paste.Command("lanjobs show %s --attempts", p.job)
 	}
 	return &Error{task.NewProblem(kind, p.host.name+p.host.away+", and no other machine has a copy of this output.", hint), p.attempt.Tail}
 }

@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/typo"
 )
 
@@ -55,7 +56,7 @@ func (v *View) followers(j *fsm.Job, names []string, runs map[string]*fsm.Job) (
 func (v *View) followerNote(j *fsm.Job, s *fsm.Schedule, run *fsm.Job) string {
 	switch {
 	case !j.State.Final() && s.Paused:
-		return "is paused, and will not run: lanjobs schedule resume " + s.Name
+		return "is paused, and will not run: " + paste.Command("lanjobs schedule resume %s", s.Name)
 	case !j.State.Final():
 		return "runs when this job has succeeded"
 	case !j.State.Successful():
@@ -65,9 +66,9 @@ func (v *View) followerNote(j *fsm.Job, s *fsm.Schedule, run *fsm.Job) string {
 	case run != nil:
 		return fmt.Sprintf("has the run %s: %s", run.ID, run.State)
 	case s.Created > j.Ended:
-		return "was scheduled after this job had ended. To run it now: lanjobs schedule trigger " + s.Name
+		return "was scheduled after this job had ended. To run it now: " + paste.Command("lanjobs schedule trigger %s", s.Name)
 	}
-	return "has no run for this job, or it has been removed. Skipped runs: lanjobs events --kind schedule"
+	return "has no run for this job, or it has been removed. Skipped runs: " + paste.Command("lanjobs events --kind schedule")
 }
 
 // afterNote says what a schedule that runs after another job waits for.

@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -50,7 +51,7 @@ func (v *View) ClusterView() apitype.ClusterView {
 		case a.AckedBy != "":
 			out.KnownAlerts++
 		default:
-			out.Alerts = append(out.Alerts, a.Alert)
+			out.Alerts = append(out.Alerts, Alert(a.Alert))
 		}
 	}
 	out.Notices = append(out.Notices, v.upgradeNotice(out.Alerts)...)
@@ -189,7 +190,8 @@ func (v *View) levels(out *apitype.ClusterView) {
 		}
 	}
 	slices.Sort(out.HeldBackBy)
-	out.LevelSentence = fmt.Sprintf("An upgrade is not complete: the cluster works at level %d. Features of level %d need an upgrade of %s. See: lanjobs help upgrade", out.Level, highest, strings.Join(out.HeldBackBy, ", "))
+	out.LevelSentence = fmt.Sprintf("An upgrade is not complete: the cluster works at level %d. Features of level %d need an upgrade of %s. See: %s",
+		out.Level, highest, strings.Join(out.HeldBackBy, ", "), paste.Command("lanjobs help upgrade"))
 }
 
 // oldMembers returns a notice for each member that is too old to get work.
@@ -235,7 +237,7 @@ func (v *View) warnings() []string {
 	}
 	spare := e.spare()
 	if spare == 0 && len(e.behind) > 0 {
-		return []string{"If another voter sleeps or fails, nothing can be changed until " + e.lagging(v.State) + " has caught up. Check its network: lanjobs doctor --all"}
+		return []string{"If another voter sleeps or fails, nothing can be changed until " + e.lagging(v.State) + " has caught up. Check its network: " + paste.Command("lanjobs doctor --all")}
 	}
 	if spare == 0 {
 		silent, unable := v.awayNames()
@@ -243,7 +245,8 @@ func (v *View) warnings() []string {
 		if len(silent) > 0 {
 			fix = "wake " + wording.FirstFew(silent, MaxNamed, ", ")
 		}
-		return []string{fmt.Sprintf("If one more voter sleeps or fails, nothing can be changed until one is back: %s, or see: lanjobs help lost-quorum", fix)}
+		return []string{fmt.Sprintf("If one more voter sleeps or fails, nothing can be changed until one is back: %s, or see: %s",
+			fix, paste.Command("lanjobs help lost-quorum"))}
 	}
 	var battery []string
 	for _, n := range v.Nodes.Members() {
@@ -256,8 +259,8 @@ func (v *View) warnings() []string {
 	if len(battery) <= spare {
 		return nil
 	}
-	return []string{fmt.Sprintf("%d of %d voters run on battery (%s): if more than %d of them sleep, nothing can be changed until one wakes. Plug them in, or: lanjobs node demote NODE",
-		len(battery), e.voters, wording.FirstFew(battery, MaxNamed, ", "), spare)}
+	return []string{fmt.Sprintf("%d of %d voters run on battery (%s): if more than %d of them sleep, nothing can be changed until one wakes. Plug them in, or: %s",
+		len(battery), e.voters, wording.FirstFew(battery, MaxNamed, ", "), spare, paste.Command("lanjobs node demote NODE"))}
 }
 
 // halted reports whether the cluster has no leader and will not elect one soon: too few voters answer, or the election is stuck.
@@ -284,8 +287,8 @@ func (v *View) missedRuns() []string {
 	if len(names) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("Runs did not start when they were due: %s. What ran: lanjobs schedule show %s · hide this: lanjobs schedule ack %s",
-		wording.FirstFew(counts, MaxNamed, ", "), names[0], strings.Join(names[:min(len(names), MaxNamed)], " "))}
+	return []string{fmt.Sprintf("Runs did not start when they were due: %s. What ran: %s · hide this: %s",
+		wording.FirstFew(counts, MaxNamed, ", "), paste.Command("lanjobs schedule show %s", names[0]), paste.Command("lanjobs schedule ack %s", names[:min(len(names), MaxNamed)]))}
 }
 
 // cannotStart returns a notice for each schedule whose #! line names a program that no machine has. The first release ignored that line,

@@ -8,6 +8,7 @@ import (
 	"lanjobs/node/why"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // maxDeadScanned limits how many shards one request for failed shards scans, because the ledger is locked during the scan.
@@ -64,7 +65,7 @@ func deadGroups(state *fsm.State, j *fsm.Job, i int, scanned *int) (out []apityp
 		if len(out) > 1 && shards[n].Complete() {
 			g.Ref += "/" + g.Shards
 		}
-		g.Retry = "lanjobs retry " + g.Ref
+		g.Retry = paste.Command("lanjobs retry %s", g.Ref)
 	}
 	return out
 }
@@ -76,5 +77,5 @@ func deadError(sh *fsm.Shard) (text, tail string) {
 		return "not recorded", ""
 	}
 	o := &h[len(h)-1].Outcome
-	return o.Full(), o.Tail
+	return paste.Stored(o.Full()), o.Tail
 }

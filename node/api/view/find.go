@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/typo"
 	"lanjobs/task/text/wording"
 )
@@ -40,7 +41,7 @@ func FindJob(s *fsm.State, ref string) (*fsm.Job, error) {
 func noJob(s *fsm.State, ref string) error {
 	if sc := s.Schedules.Get(ref); sc != nil && sc.Spec.Follows() != "" {
 		return task.NewProblem(task.ErrNotFound, fmt.Sprintf("no job %s yet: its schedule runs after each success of %s.", Quote(ref), sc.Spec.Follows()),
-			"What it waits for: lanjobs schedule show "+ref)
+			"What it waits for: "+paste.Command("lanjobs schedule show %s", ref))
 	}
 	var words []string
 	newest := map[string]*fsm.Job{}
@@ -56,7 +57,7 @@ func noJob(s *fsm.State, ref string) error {
 	if j := newest[typo.Nearest(words, ref)]; j != nil {
 		detail += fmt.Sprintf(" Did you mean %q (%s, %s)?", j.Spec.Name, j.ID, j.State)
 	}
-	return task.NewProblem(task.ErrNotFound, detail, "All jobs: lanjobs ls")
+	return task.NewProblem(task.ErrNotFound, detail, "All jobs: "+paste.Command("lanjobs ls"))
 }
 
 // FindNode finds a machine by its id, its name, or the beginning of its id if that is unique. It finds a machine that has left by its id,
@@ -90,7 +91,7 @@ func FindNode(s *fsm.State, ref string) (*fsm.Node, error) {
 			return nil, Invalid(Quote(ref)+" matches more than one machine: "+wording.FirstFew(texts, MaxNamed, ", "), "use the id instead of the name")
 		}
 	}
-	return nil, noSuch("node", ref, names, "All machines: lanjobs node ls")
+	return nil, noSuch("node", ref, names, "All machines: "+paste.Command("lanjobs node ls"))
 }
 
 // FindQueue finds a queue by its name.
@@ -103,7 +104,7 @@ func FindQueue(s *fsm.State, ref string) (*fsm.Queue, error) {
 	if PlainName(ref) {
 		fresh = ref
 	}
-	return nil, noSuch("queue", ref, names, "Queues: "+wording.FirstFew(names, 2*MaxNamed, ", ")+". Create a queue: lanjobs queue set "+fresh)
+	return nil, noSuch("queue", ref, names, "Queues: "+wording.FirstFew(names, 2*MaxNamed, ", ")+". Create a queue: "+paste.Command("lanjobs queue set %s", fresh))
 }
 
 // FindSchedule finds a schedule by its name.
@@ -112,7 +113,7 @@ func FindSchedule(s *fsm.State, ref string) (*fsm.Schedule, error) {
 		return x, nil
 	}
 	names := task.Map(s.Schedules.All(), func(x *fsm.Schedule) string { return x.Name })
-	return nil, noSuch("schedule", ref, names, "All schedules: lanjobs schedule ls")
+	return nil, noSuch("schedule", ref, names, "All schedules: "+paste.Command("lanjobs schedule ls"))
 }
 
 // FindClient finds a client by its id, or by its name if no other client has that name.
@@ -132,7 +133,7 @@ func FindClient(s *fsm.State, ref string) (*fsm.Client, error) {
 	case 1:
 		return named[0], nil
 	case 0:
-		return nil, noSuch("client", ref, names, "All clients: lanjobs client ls")
+		return nil, noSuch("client", ref, names, "All clients: "+paste.Command("lanjobs client ls"))
 	}
 	return nil, Invalid(Quote(ref)+" matches more than one client: "+strings.Join(ids, ", "), "use the id instead of the name")
 }

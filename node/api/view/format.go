@@ -8,6 +8,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/text/clip"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // MaxNamed is how many machines, jobs or ids one sentence lists.
@@ -32,3 +33,10 @@ func Invalid(detail, hint string) error { return task.NewProblem(task.ErrInvalid
 
 // PlainName reports whether s is a valid name for a queue, channel or cluster.
 func PlainName(s string) bool { return names.Valid(s) && !strings.HasSuffix(s, "-") }
+
+// Alert returns a stored alert with its commands marked.
+func Alert(a task.Alert) task.Alert {
+	a.Text = paste.Stored(a.Text)
+	a.Fix = paste.Stored(a.Fix)
+	return a
+}

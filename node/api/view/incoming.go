@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/firewall"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
@@ -42,7 +43,7 @@ func (v *View) noteIncoming(out *apitype.NodeView, n *fsm.Node) {
 func (v *View) blockedNotices(nodes []apitype.NodeView) (out []string) {
 	for _, n := range nodes {
 		if n.Incoming == apitype.IncomingBlocked && wantsVote(v.Nodes.Get(n.ID)) && len(out) < MaxNamed {
-			out = append(out, n.BlockedText()+" · or leave it so: lanjobs node demote "+n.Name)
+			out = append(out, n.BlockedText()+" · or leave it so: "+paste.Command("lanjobs node demote %s", n.Name))
 		}
 	}
 	return out

@@ -13,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 )
 
 // NodeView describes a machine for the API.
@@ -122,7 +123,8 @@ func (v *View) nodeNote(n *fsm.Node) (string, *apitype.SleepView) {
 		return fmt.Sprintf("crashed %d times in a row; draining, %s", n.CrashesInARow(), v.drainNote(n, held)), nil
 	case n.Care.Unstable:
 		wait := duration.Long(n.Care.CrashWait().Seconds())
-		return fmt.Sprintf("crashed %d times in a row; gets work again after %s without a crash, or now with: lanjobs node clear %s", n.CrashesInARow(), wait, n.Name()), nil
+		return fmt.Sprintf("crashed %d times in a row; gets work again after %s without a crash, or now with: %s",
+			n.CrashesInARow(), wait, paste.Command("lanjobs node clear %s", n.Name())), nil
 	case n.Draining:
 		return v.drainNote(n, held), nil
 	case n.Yields():

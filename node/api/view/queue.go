@@ -6,6 +6,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // backlog is the waiting work of a queue.
@@ -73,7 +74,7 @@ func (v *View) QueueView(q *fsm.Queue) apitype.QueueView {
 		out.StartDelay = v.metrics.StartDelay(q.Name)
 	}
 	if q.Paused {
-		out.State, out.Note = QueuePaused, "lanjobs queue resume "+q.Name
+		out.State, out.Note = QueuePaused, paste.Command("lanjobs queue resume %s", q.Name)
 	} else if q.Max > 0 && q.Active >= q.Max {
 		out.State = QueueFull
 	}

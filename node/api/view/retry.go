@@ -6,6 +6,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -52,7 +53,7 @@ func repeatNotes(j *fsm.Job, c *fsm.RetryJob, r fsm.Repeat) (notes []string) {
 		add("The cleanup %s has run, so the retry starts at the stage that it undoes, and runs %s again at the end.", stage, stage)
 	case r.CleanedUp:
 		add("Warning: the cleanup %s has run, and runs again. If it has undone a preparation, the retried work runs without that. "+
-			"To start at the beginning: lanjobs retry %s --all. To have each retry prepare, add undoes: STAGE to %s.", stage, j.ID, stage)
+			"To start at the beginning: %s · To have each retry prepare, add undoes: STAGE to %s.", stage, paste.Command("lanjobs retry %s --all", j.ID), stage)
 	case r.Finished > 0:
 		add("Stage %s repeats %s, and discards the earlier results.", stage, wording.Count(r.Finished, "finished shard"))
 	}

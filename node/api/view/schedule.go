@@ -12,6 +12,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/legacy"
 	"lanjobs/task/schedule"
+	"lanjobs/task/text/paste"
 )
 
 // Values of ScheduleView.State.
@@ -48,10 +49,10 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) apitype.ScheduleView {
 	case len(out.Next) == 0 && spec.After == "":
 		out.State, out.Note = ScheduleOver, "has no further runs"
 	case s.Paused:
-		out.State, out.Note = SchedulePaused, "lanjobs schedule resume "+s.Name
+		out.State, out.Note = SchedulePaused, paste.Command("lanjobs schedule resume %s", s.Name)
 	case v.halted() && v.voters.sleeping(v.State, v.now) == "":
 		out.State = ScheduleBlocked
-		out.Note = "cannot run: " + v.sinceHalt() + "; what helps: lanjobs status"
+		out.Note = "cannot run: " + v.sinceHalt() + "; what helps: " + paste.Command("lanjobs status")
 		n = 0
 	case v.isStranded(s):
 		out.Note = v.Why().CannotRun(&s.Spec.Spec)

@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // ShardView describes shard k of stage i for the API. If attempts is true, it includes the shard's attempts.
@@ -132,7 +133,7 @@ func Attempts(s *fsm.State, j *fsm.Job, i, k int) []apitype.AttemptView {
 func endedAttempt(s *fsm.State, j *fsm.Job, i, k int, a *task.AttemptRecord) apitype.AttemptView {
 	o := &a.Outcome
 	out := apitype.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: a.Number, Node: a.Node, NodeName: s.Nodes.NameOf(a.Node), Fence: a.Fence,
-		Execution: a.Fence.Execution(), State: string(o.End), Counted: a.Counted, Seconds: a.Ended.Sub(a.Granted).Seconds(), Reason: o.Full(), Tail: o.Tail}
+		Execution: a.Fence.Execution(), State: string(o.End), Counted: a.Counted, Seconds: a.Ended.Sub(a.Granted).Seconds(), Reason: paste.Stored(o.Full()), Tail: o.Tail}
 	out.Blame = j.Spec.Stages[i].Retry.Blame(*o)
 	if o.End == task.EndExited {
 		out.ExitCode = new(o.ExitCode)

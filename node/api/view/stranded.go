@@ -5,6 +5,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -69,5 +70,5 @@ func (v *View) strandedNotice() []string {
 	if len(names) > MaxNamed {
 		named += " and more"
 	}
-	return []string{"No machine of the cluster can run these schedules: " + named + ". Why: lanjobs schedule show " + names[0]}
+	return []string{"No machine of the cluster can run these schedules: " + named + ". Why: " + paste.Command("lanjobs schedule show %s", names[0])}
 }

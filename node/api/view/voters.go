@@ -10,6 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -147,13 +148,13 @@ func (e *voterState) sentence(s *fsm.State) string {
 
 func (e *voterState) advice(longest task.Millis) string {
 	if e.voters == 0 {
-		return "Try again in a few seconds, or run lanjobs status on a voter to see why."
+		return "Try again in a few seconds, or run " + paste.Command("lanjobs status") + " on a voter to see why."
 	}
 	if e.waits() {
 		return "That takes as long as the network needs. It is quicker with a cable, or if a missing voter comes back."
 	}
 	if e.stuck() {
-		return "To find out why they elect no leader, run on each of them: lanjobs doctor. What else helps: lanjobs help lost-quorum"
+		return "To find out why they elect no leader, run on each of them: " + paste.Command("lanjobs doctor") + " · What else helps: " + paste.Command("lanjobs help lost-quorum")
 	}
 	if !e.lost() {
 		return "Try again in a few seconds."
@@ -164,7 +165,7 @@ func (e *voterState) advice(longest task.Millis) string {
 	}
 	switch missing := e.needed() - e.answering; {
 	case e.voters == 1:
-		text += "Wake it, then give the vote to the machine that is switched on most of the time: lanjobs node promote NODE. If it is lost permanently"
+		text += "Wake it, then give the vote to the machine that is switched on most of the time: " + paste.Command("lanjobs node promote NODE") + " · If it is lost permanently"
 	case len(e.away) == 1:
 		text += "Wake it. If it is lost permanently"
 	case missing == 1 && len(e.away) == 2:
@@ -174,5 +175,5 @@ func (e *voterState) advice(longest task.Millis) string {
 	default:
 		text += fmt.Sprintf("Wake %d of them. If they are lost permanently", missing)
 	}
-	return text + ": lanjobs help lost-quorum, then lanjobs recover"
+	return text + ": " + paste.Command("lanjobs help lost-quorum") + ", then " + paste.Command("lanjobs recover")
 }

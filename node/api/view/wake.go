@@ -13,6 +13,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/schedule"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -184,5 +185,5 @@ func (e *voterState) wakeAdvice(s *fsm.State, now time.Time) string {
 	if names == "" {
 		return ""
 	}
-	return "lanjobs wakes " + names + " for each change and scheduled run. If that fails, wake " + names + " by hand, or see: lanjobs help lost-quorum"
+	return "lanjobs wakes " + names + " for each change and scheduled run. If that fails, wake " + names + " by hand, or see: " + paste.Command("lanjobs help lost-quorum")
 }

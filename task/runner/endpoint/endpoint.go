@@ -20,6 +20,7 @@ import (
 	"lanjobs/task/client"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/paste"
 )
 
 type Config struct {
@@ -293,7 +294,8 @@ func writeProblem(w http.ResponseWriter, err error) {
 	}
 	w.Header().Set("Content-Type", "application/problem+json")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(p) // fails only if the client has disconnected
+	text, _ := json.Marshal(p)                          // cannot fail for a Problem
+	_, _ = w.Write(append(paste.PlainJSON(text), '\n')) // fails only if the client has disconnected
 }
 
 // statuses maps error codes to HTTP statuses. Task scripts treat 409 as a lost lease, so a version conflict uses 412.

@@ -1,7 +1,7 @@
 // Package firewall tells people how to let a port through the firewall of each operating system.
 package firewall
 
-import "fmt"
+import "lanjobs/task/text/paste"
 
 // Advice says what to do on which machine to open a port. Unknown systems get the commands of Linux.
 func Advice(machine, goos string, port int) string {
@@ -9,7 +9,8 @@ func Advice(machine, goos string, port int) string {
 	case "darwin":
 		return "On " + machine + ": System Settings > Network > Firewall: allow lanjobs; and Privacy & Security > Local Network"
 	case "windows":
-		return "On " + machine + ": As administrator: lanjobs doctor --fix"
+		return "On " + machine + ": As administrator: " + paste.Command("lanjobs doctor --fix")
 	}
-	return fmt.Sprintf("On %s: sudo ufw allow %d   or: sudo firewall-cmd --permanent --add-port=%[2]d/tcp --add-port=%[2]d/udp && sudo firewall-cmd --reload", machine, port)
+	return "On " + machine + ": " + paste.Command("sudo ufw allow %d", port) + "   or: " +
+		paste.Command("sudo firewall-cmd --permanent --add-port=%d/tcp --add-port=%[1]d/udp && sudo firewall-cmd --reload", port)
 }

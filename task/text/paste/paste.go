@@ -3,6 +3,8 @@ package paste
 import (
 	"fmt"
 	"strings"
+
+	"lanjobs/task/text/clip"
 )
 
 // Each mark has two characters, so that a user's text that has a noncharacter is not taken for one.
@@ -41,11 +43,6 @@ func asWords(value any) any {
 	return Quote(fmt.Sprint(value))
 }
 
-// Plain returns a text without its marks.
-func Plain(text string) string {
-	return strings.ReplaceAll(strings.ReplaceAll(text, begin, ""), end, "")
-}
-
 // Piece is a part of a text: one command, or what stands between commands.
 type Piece struct {
 	Text      string // has no marks
@@ -68,4 +65,32 @@ func Split(text string) []Piece {
 		text = rest
 	}
 	return pieces
+}
+
+// String returns the piece with its marks.
+func (p Piece) String() string {
+	if p.IsCommand {
+		return Line(p.Text)
+	}
+	return p.Text
+}
+
+// EndsInCommand reports whether the last thing in a text is a command. A full stop behind it would be pasted too.
+func EndsInCommand(text string) bool { return strings.HasSuffix(text, end) }
+
+// Start returns the first n bytes of Plain(text), or fewer if they would end inside a command. Half a command may do harm.
+func Start(text string, n int) string {
+	var out strings.Builder
+	for _, piece := range Split(text) {
+		room := n - out.Len()
+		if len(piece.Text) <= room {
+			out.WriteString(piece.Text)
+			continue
+		}
+		if !piece.IsCommand {
+			out.WriteString(clip.Bytes(piece.Text, room))
+		}
+		break
+	}
+	return out.String()
 }
