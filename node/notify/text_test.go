@@ -67,3 +67,14 @@ func TestMessagesAreBounded(t *testing.T) {
 		t.Errorf("title %d bytes, text %d bytes:\n%s", len(m.title), len(m.text), m.whole())
 	}
 }
+
+func TestATitleNeverHasHalfACommand(t *testing.T) {
+	const command = "lanjobs resume j7k3q9"
+	for n := range maxTitle {
+		alert := task.Alert{Text: strings.Repeat("x", n) + " is paused: " + command}
+		title := write(&task.Notification{Kind: task.NotifyOpened, Cluster: "home", Alerts: []task.Alert{alert}}, nil, noon, form{}).title
+		if strings.Contains(title, ": l") && !strings.HasSuffix(title, command) {
+			t.Error(title)
+		}
+	}
+}

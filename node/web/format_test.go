@@ -1,10 +1,12 @@
 package web
 
 import (
+	"html/template"
 	"slices"
 	"testing"
 
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 func TestProgressBarShowsEveryPart(t *testing.T) {
@@ -18,5 +20,15 @@ func TestProgressBarShowsEveryPart(t *testing.T) {
 		if got := barOf(n); !slices.Equal(got, want) {
 			t.Errorf("%+v: %+v", n, got)
 		}
+	}
+}
+
+func TestPagesKeepCommandsWhole(t *testing.T) {
+	hint := "<b>Fetch</b> them: " + paste.Command("lanjobs get j7 --into %s", "<a>  b")
+	if got := fix(hint); got != "&lt;b&gt;Fetch&lt;/b&gt; them: <code>lanjobs get j7 --into "+template.HTML(template.HTMLEscapeString(paste.Quote("<a>  b")))+"</code>" {
+		t.Error(got)
+	}
+	if got := cut(hint, 30); got != "<b>Fetch</b> them: …" {
+		t.Error(got)
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"testing"
 
 	"lanjobs/cli/tests/repo"
-	"lanjobs/task"
 	"lanjobs/task/system/systemtest"
 )
 
