@@ -272,6 +272,7 @@ func (m *machine) openRunner(ctx context.Context, dir string, w *worker.Worker) 
 	}
 	r, err := runner.Open(context.WithoutCancel(ctx), runner.Config{Dir: dir, Exe: m.cfg.Exe, NodeDir: nodeDir, NodeName: m.identity.Name,
 		Logs: m.logs.own, Level: w.ClusterLevel, Clock: m.cfg.Clock, Log: m.cfg.Log, Backend: w.Backend(), Carrier: m.files.Attempts,
+		JobsWithWorkdirs: m.jobsWithWorkdirs, Siblings: siblingsOf(dir),
 		Room: m.files.Room, LedgerInDanger: m.folder.InDanger, RunAs: m.settings.Rules.User(), AllowUsers: m.settings.Rules.AllowUsers, NormalPriority: m.cfg.Embedded})
 	if err != nil {
 		return nil, err

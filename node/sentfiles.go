@@ -1,10 +1,14 @@
 package node
 
 import (
+	"os"
+	"path/filepath"
+	"regexp"
 	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/sent"
 )
 
@@ -44,4 +48,27 @@ func hasWorkdir(spec *task.Spec) bool {
 		}
 	}
 	return false
+}
+
+// embeddedSuffix is what lanjobs run adds to the name of the data folder for a node in its own process.
+var embeddedSuffix = regexp.MustCompile(`-run(-[0-9]+)?$`)
+
+// siblingsOf returns runner.Config.Siblings for the folder of a runner. A user may run a job with a node and without one, or twice at once.
+// It leaves out the folders of other users, and all links: a node that runs as root must not open what they can write.
+func siblingsOf(runner string) func() []string {
+	parent, own := filepath.Split(filepath.Dir(runner))
+	return func() (dirs []string) {
+		entries, _ := os.ReadDir(parent) // without them, a file is kept once more
+		for _, e := range entries {
+			isSibling := e.Name() != own && embeddedSuffix.ReplaceAllString(e.Name(), "") == embeddedSuffix.ReplaceAllString(own, "")
+			if !isSibling || !e.IsDir() {
+				continue
+			}
+			info, err := e.Info()
+			if err == nil && files.OwnedByUs(info) {
+				dirs = append(dirs, filepath.Join(parent, e.Name(), filepath.Base(runner)))
+			}
+		}
+		return dirs
+	}
 }

@@ -27,9 +27,25 @@ type Pattern struct {
 	Below string // a glob for the paths in Dir
 }
 
-func (p Pattern) matches(path string) bool {
-	name, err := filepath.Rel(p.Dir, path)
-	return err == nil && filepath.IsLocal(name) && glob.Match(p.Below, filepath.ToSlash(name))
+// patternIndex has the globs of some patterns by their folders. A list of files may give thousands.
+type patternIndex map[string][]string
+
+func indexPatterns(all []Pattern) patternIndex {
+	index := patternIndex{}
+	for _, p := range all {
+		index[p.Dir] = append(index[p.Dir], p.Below)
+	}
+	return index
+}
+
+func (index patternIndex) matches(path string) bool {
+	for inner, dir := path, filepath.Dir(path); dir != inner; inner, dir = dir, filepath.Dir(dir) {
+		name := strings.TrimPrefix(filepath.ToSlash(path[len(dir):]), "/")
+		if slices.ContainsFunc(index[dir], func(below string) bool { return glob.Match(below, name) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // Replaced is the ReplacedDir of a folder, as one line sees it. Other lines, workdirs and lanjobs get may keep files there too.
@@ -83,72 +99,76 @@ func (r Replaced) ownTest() func(replaced.File) bool {
 		keyIDs = append(keyIDs, Digest(f.FormerKey))
 	}
 	ownSources := r.sourcesID()
-	use := sync.OnceValue(f.readUse) // it is rarely needed
+	soleExtensions := sync.OnceValue(f.extensionsIfSoleLine) // most runs need neither
+	isOwnResult := sync.OnceValue(f.ownResults)
 	return func(file replaced.File) bool {
 		key, sources, _ := strings.Cut(string(file.Owner), "-")
 		switch {
-		case file.Owner == replaced.Unknown:
-			return use().mustHaveKept(file.Name)
+		case file.Owner == replaced.Unknown: // a kind of file that the line does not make comes from one whose record has been deleted
+			return soleExtensions()[path.Ext(file.Name)]
 		case !slices.Contains(keyIDs, key):
 			return false
 		}
-		return sources == ownSources || use().isOwnResult[file.Name]
+		return sources == ownSources || isOwnResult()[file.Name]
 	}
 }
 
-// use is what the records say about the lines that use a folder.
-type use struct {
-	hasOtherKeys    bool
-	hasOtherSources bool // the record has results whose sources this line does not look for
-	// isOwnResult has the results of the record. It is false for one that any such source has had.
-	isOwnResult map[string]bool
-	extensions  map[string]bool // of these results
-}
-
-func (f *Folder) readUse() *use {
-	u := &use{isOwnResult: map[string]bool{}, extensions: map[string]bool{}}
-	u.add(f, f.record)
-	dir := filepath.Dir(f.record.path)
-	list, err := os.ReadDir(dir)
-	u.hasOtherKeys = err != nil
-	for _, file := range list {
-		path := filepath.Join(dir, file.Name())
-		isOtherRecord := strings.HasSuffix(path, recordSuffix) && path != f.record.path && path != f.formerRecord
-		u.hasOtherKeys = u.hasOtherKeys || isOtherRecord
-	}
+// eachResult calls visit for the results in the line's record, and in its former one. isOwn says whether the line looks for their source.
+func (f *Folder) eachResult(visit func(result string, isOwn bool)) error {
+	records := []*record{f.record}
 	if f.formerRecord != "" {
-		u.addFormer(f)
+		former, err := readRecord(f.formerRecord)
+		if err != nil {
+			return err
+		}
+		records = append(records, former)
 	}
-	return u
-}
-
-// addFormer adds what the line has not taken over from its former record.
-func (u *use) addFormer(f *Folder) {
-	former, err := readRecord(f.formerRecord)
-	if err != nil {
-		u.hasOtherKeys = true
-		return
-	}
-	u.add(f, former)
-}
-
-func (u *use) add(f *Folder, r *record) {
-	for _, e := range r.entries {
-		source := f.abs(e.path)
-		isOwn := slices.ContainsFunc(f.Sources, func(p Pattern) bool { return p.matches(source) })
-		for _, result := range e.made() {
-			wasOwn, isListed := u.isOwnResult[result.path]
-			u.isOwnResult[result.path] = isOwn && (wasOwn || !isListed)
-			u.extensions[path.Ext(result.path)] = true
-			u.hasOtherSources = u.hasOtherSources || !isOwn
+	sources := indexPatterns(f.Sources)
+	for _, r := range records {
+		for _, e := range r.entries {
+			isOwn := sources.matches(f.abs(e.path))
+			for _, result := range e.made() {
+				visit(result.path, isOwn)
+			}
 		}
 	}
+	return nil
 }
 
-// mustHaveKept reports whether no other line can have kept a file without a known owner. A kind of file that this line does not make shows
-// that there was another one, whose record has been deleted.
-func (u *use) mustHaveKept(name string) bool {
-	return !u.hasOtherKeys && !u.hasOtherSources && u.extensions[path.Ext(name)]
+// ownResults returns the results that only the sources of this line have had.
+func (f *Folder) ownResults() map[string]bool {
+	own := map[string]bool{}
+	_ = f.eachResult(func(result string, isOwn bool) { // after an error, there are none
+		wasOwn, isListed := own[result]
+		own[result] = isOwn && (wasOwn || !isListed)
+	})
+	return own
+}
+
+// extensionsIfSoleLine returns the extensions of the line's results, or none if another line may use the folder.
+func (f *Folder) extensionsIfSoleLine() map[string]bool {
+	if f.mayHaveOtherRecords() {
+		return nil
+	}
+	extensions := map[string]bool{}
+	hasOtherSources := false
+	err := f.eachResult(func(result string, isOwn bool) {
+		extensions[path.Ext(result)] = true
+		hasOtherSources = hasOtherSources || !isOwn
+	})
+	if err != nil || hasOtherSources {
+		return nil
+	}
+	return extensions
+}
+
+func (f *Folder) mayHaveOtherRecords() bool {
+	dir := filepath.Dir(f.record.path)
+	list, err := os.ReadDir(dir)
+	return err != nil || slices.ContainsFunc(list, func(file os.DirEntry) bool {
+		path := filepath.Join(dir, file.Name())
+		return strings.HasSuffix(path, recordSuffix) && path != f.record.path && path != f.formerRecord
+	})
 }
 
 // isKept reports whether a path leads to or into a ReplacedDir. A list from find has such paths, although nobody means them.

@@ -38,6 +38,7 @@ var (
 		eachBeside([]string{"attempt", "log", "guard"}, // a runner makes these three first
 			Attempts, Logs, Guards, Sockets, Setups,
 			folder("copies", folder(nodeID, Logs.holds...)),
+			folder("sent", file(`[0-9a-f]{32}\.json(\.new)?`)),
 			folder("spare", tree(`\d+`)), // of version 0.0.1
 			file(`deadlines(\.new)?`),
 			file(`uses-(docker|podman)`),

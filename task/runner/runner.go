@@ -61,6 +61,8 @@ type Config struct {
 	Level func() int
 	// JobsWithWorkdirs returns the stored jobs that have begun, and have a workdir. It may be nil.
 	JobsWithWorkdirs func() []sent.Jobs
+	// Siblings returns the folders of the other runners that the node's user has on this machine. It may be nil.
+	Siblings func() []string
 	// NoCgroups disables the use of control groups.
 	NoCgroups bool
 
@@ -136,7 +138,7 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 		exits:    make(chan Exit, 64), // when this channel is full, ended attempts wait in Runner.ended
 		attempts: map[task.ExecutionID]*attempt{}, links: map[string]*link{},
 	}
-	r.preparer.sent.memory.Dir = filepath.Join(cfg.Dir, "sent")
+	r.preparer.sent.memory.Dir = sent.DirIn(cfg.Dir)
 	r.backstop = backstop{runner: r, notes: newDeadlineNotes(cfg.Dir, cfg.Log), wake: make(chan struct{}, 1)}
 	r.cleaner = cleaner{cfg: &cfg, running: func(x task.ExecutionID) bool { return r.untilEnd(x) != nil }, others: others}
 	r.cleaner.trash.Handle = func(xs []task.ExecutionID) {

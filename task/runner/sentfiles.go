@@ -51,6 +51,12 @@ func (pr *preparer) historyOf(w sent.Workdir, s *preflight.Request) *sent.Histor
 	if pr.cfg.JobsWithWorkdirs != nil {
 		h.Sends = sent.SendsTo([]string{s.Stage.Workdir, w.Path}, s.Files, pr.cfg.JobsWithWorkdirs())
 	}
+	if pr.cfg.Siblings != nil {
+		for _, dir := range pr.cfg.Siblings() {
+			other := sent.Memory{Dir: sent.DirIn(dir)}
+			h.AddWritten(other.Files(w))
+		}
+	}
 	return h
 }
 

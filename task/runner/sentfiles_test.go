@@ -167,6 +167,15 @@ func TestFileThatAnEarlierReleaseHasSentIsNotKept(t *testing.T) {
 	s.wantKept()
 }
 
+func TestFileThatARunWithoutANodeHasSentIsNotKept(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 1)
+	s.run(s.machines[0], s.job("10", "true"))
+	node := newBench(t, func(c *Config) { c.Siblings = func() []string { return []string{s.machines[0].cfg.Dir} } })
+	s.run(node, s.job("20", "true"))
+	s.wantKept()
+}
+
 // The task stands in for a person who saves the file while it runs.
 func TestEditDuringATaskStaysOnceATaskHasMadeNone(t *testing.T) {
 	t.Parallel()

@@ -12,13 +12,21 @@ import (
 // Sources returns folder.Config.Sources.
 func (s *Series) Sources() (all []folder.Pattern) {
 	seen := map[folder.Pattern]bool{}
+	add := func(pattern string) {
+		p := splitPattern(pattern)
+		if !seen[p] {
+			all = append(all, folder.Pattern{Dir: s.PathOf(p.Dir), Below: p.Below})
+		}
+		seen[p] = true
+	}
 	for _, pattern := range s.Patterns {
 		for _, one := range glob.Alternatives(pattern) {
-			p := splitPattern(one)
-			if !seen[p] {
-				all = append(all, folder.Pattern{Dir: s.PathOf(p.Dir), Below: p.Below})
-			}
-			seen[p] = true
+			add(one)
+		}
+	}
+	if len(s.Patterns) == 0 { // they come as a list
+		for _, name := range s.Files {
+			add(glob.Escape(filepath.ToSlash(name)))
 		}
 	}
 	return all

@@ -22,6 +22,16 @@ type File struct {
 	LeftBy  replaced.Editor `json:"left_by,omitempty"`
 }
 
+// AddWritten adds what another node of this machine has written.
+func (h *History) AddWritten(files map[string]File) {
+	if h.Sends == nil {
+		h.Sends = map[string][]Send{}
+	}
+	for name, f := range files {
+		h.Sends[name] = append(h.Sends[name], Send{Sum: f.Written}) // at any time
+	}
+}
+
 // HasWritten reports whether lanjobs has put a version into the workdir.
 func (h *History) HasWritten(v replaced.Version) bool {
 	if h.Files[v.Name].Written == v.Sum {

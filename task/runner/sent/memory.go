@@ -26,6 +26,9 @@ type Memory struct {
 	mu sync.Mutex
 }
 
+// DirIn returns Memory.Dir for the folder of a runner.
+func DirIn(runner string) string { return filepath.Join(runner, "sent") }
+
 // maxWorkdirs is how many workdirs a machine remembers. It forgets the one that has not changed for the longest time.
 const maxWorkdirs = 1000
 
