@@ -63,7 +63,7 @@ func dispatch(ctx context.Context, w *command.World, words []string, do command.
 		w.Screen.Say("lanjobs: note: %s", note)
 	}
 	root := parser(w, tree(), "lanjobs", strings.Fields(path)[1:], func(ctx context.Context, c *command.Call) error {
-		c.Words = sorted
+		c.AsTyped, c.Words = rest, sorted
 		return do(ctx, c)
 	})
 	app := &urfave.App{

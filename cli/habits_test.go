@@ -26,7 +26,11 @@ func TestAListAfterColonsRunsOnlyIfThePersonAgrees(t *testing.T) {
 		"--results,{}.gz,--,gzip,:::,a.tif,list": "lanjobs run --detach --results '{}.gz' --each a.tif list -- gzip",
 		"-j,2,--,echo {} >{}.txt,:::,x,y z":      `printf '%s\n' x 'y z' | lanjobs run --detach --jobs 2 --lines - -- sh -c 'echo {} >{}.txt'`,
 		"--,curl,::::,list":                      "lanjobs run --detach --lines list -- curl",
-		"--,echo,:::,a,b,:::+,1,2":               "--csv",
+		"--,echo,:::,a,b,:::+,1,2":               "a,1 b,2 |",
+		"--,echo,:::,a,b,:::,1":                  "printf '%s\\n' a,1 b,1 | lanjobs run --detach --csv - --no-header --colsep , -- echo",
+		"--,gzip -9,:::,x":                       "-- sh -c 'gzip -9 {}'",
+		"--,sort,{},>,{.}.out,:::,x":             "-- sh -c 'sort {} > {.}.out'",
+		"--schedule,1h,--,ping,:::,nas,pc":       "--schedule 1h --lines FILE -- ping",
 		"--schedule,1h,--,gzip,:::,a.tif,b.tif":  "--schedule 1h --each '*.tif' -- gzip",
 	} {
 		b := newScheduleBench(t)

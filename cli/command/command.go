@@ -66,6 +66,7 @@ func (cmd *Command) Names() (names []string) {
 type Call struct {
 	Command *Command
 	Path    string   // the full name of the command, such as "lanjobs node drain"
+	AsTyped []string // the flags and operands in the order and spelling of the command line
 	Words   []string // the flags and operands, as Command.Sort returns them
 	Args    []string // the operands on the command line
 	After   []string // the words after "--", if Command.Line is set
@@ -129,7 +130,7 @@ func (c *Call) countOperands() error {
 	case slices.Contains(c.Args, "") && !c.Command.Line && !strings.HasPrefix(c.Path, "lanjobs task"):
 		return c.Usage("an operand is empty (an unset shell variable?). Usage: %s", UsageLine(c.Command, c.Path))
 	case most >= 0 && n > most && c.Command.Line && !c.Dash:
-		return c.Usage("unexpected operand %q. If you mean a command: %s -- %s", c.Args[most], c.Path, strings.Join(c.Args, " "))
+		return c.Usage("unexpected operand %q. If you mean a command: %s", c.Args[most], c.AsCommand(c.Args))
 	case most >= 0 && n > most:
 		return c.Usage("unexpected operand %q. Usage: %s", c.Args[most], UsageLine(c.Command, c.Path))
 	}

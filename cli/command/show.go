@@ -2,7 +2,6 @@ package command
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 
@@ -19,15 +18,28 @@ func Join(words []string) string { return runline.Join(words) }
 
 // Show returns the words for a flag of the command and its value. It leaves out the value of an environment variable that may be a secret.
 func (cmd *Command) Show(flag task.KV) []string {
-	key, value, _ := strings.Cut(flag.Value, "=")
-	_, variable, isVariable := strings.Cut("."+key+".", ".env.")
-	switch def := FindFlag(cmd.AllFlags(), flag.Name); {
-	case flag.Name == "set" && isVariable && value != "" && !isPublic(strings.TrimSuffix(variable, ".")):
-		return []string{"--set", key}
-	case def != nil && !def.TakesValue():
+	if key, variable, value := variableOf(flag); value != "" && !isPublic(variable) {
+		flag.Value = key
+	}
+	return cmd.wordsOf(flag)
+}
+
+// wordsOf returns the words that a person types for a flag and its value.
+func (cmd *Command) wordsOf(flag task.KV) []string {
+	if def := FindFlag(cmd.AllFlags(), flag.Name); def != nil && !def.TakesValue() {
 		return []string{strings.TrimSuffix("--"+flag.Name+"="+flag.Value, "=true")}
 	}
 	return []string{"--" + flag.Name, flag.Value}
+}
+
+// variableOf returns the parts of a flag such as --set env.NAME=VALUE. They are empty for any other flag.
+func variableOf(flag task.KV) (key, variable, value string) {
+	key, value, _ = strings.Cut(flag.Value, "=")
+	_, variable, isVariable := strings.Cut("."+key+".", ".env.")
+	if flag.Name != "set" || !isVariable {
+		return "", "", ""
+	}
+	return key, strings.TrimSuffix(variable, "."), value
 }
 
 var publicName = sync.OnceValue(func() *regexp.Regexp {
@@ -37,14 +49,4 @@ var publicName = sync.OnceValue(func() *regexp.Regexp {
 // isPublic reports whether an environment variable is known to hold no secret. An unknown one may: DATABASE often has a password.
 func isPublic(variable string) bool {
 	return publicName().MatchString(variable) && !jobfile.LooksSecret(variable)
-}
-
-// Retype returns the command and its flags as they were typed, followed by other words. It is for a message that says what to type.
-func (c *Call) Retype(words ...string) string {
-	line := strings.Fields(c.Path)
-	for _, word := range c.Words[:slices.Index(c.Words, "--")] {
-		name, value, _ := strings.Cut(word[len("--"):], "=")
-		line = append(line, c.Command.Show(task.KV{Name: name, Value: value})...)
-	}
-	return Join(append(line, words...))
 }

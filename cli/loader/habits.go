@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/recipe"
+	"lanjobs/task/text/paste"
 )
 
 // This file refuses operands that other programs take, with the line that does the same here.
@@ -35,11 +36,20 @@ func (l *Loader) retypeExtra(o *Operands, extra []string) error {
 	if !slices.ContainsFunc(extra, isMissing) {
 		files := append([]string{values[input]}, extra...)
 		delete(values, input)
+		var flags []string
+		var lost string
 		for _, p := range results { // all files would get the same result
+			switch name := values[p.Name]; {
+			case name == "":
+			case l.mayMeanFolder(name) && flags == nil:
+				flags = []string{"--into", name}
+			default:
+				lost += " without " + p.Name + ", which names one result"
+			}
 			delete(values, p.Name)
 		}
-		line := c.Retype(append([]string{job}, pairs(values)...)...) + " " + input + `="$f"`
-		return c.Usage("unexpected operand %q: %s takes one %s. To run it for each file:\n%s%s", extra[0], job, input, exit.Indent, loop(c, files, line))
+		line := paste.Join(c.Retype(slices.Concat(flags, []string{job}, pairs(values))...)) + " " + input + `="$f"`
+		return c.Usage("unexpected operand %q: %s takes one %s. To run it for each file%s:\n%s%s", extra[0], job, input, lost, exit.Indent, loop(c, files, line))
 	}
 	mayNameResult := len(extra) == 1 && len(results) == 1 && filepath.Ext(extra[0]) != ""
 	if !mayNameResult || values[results[0].Name] != "" {
@@ -49,18 +59,24 @@ func (l *Loader) retypeExtra(o *Operands, extra []string) error {
 	return c.Usage("unexpected operand %q: there is no such file. If it is the name of the result, write:\n%s%s", extra[0], exit.Indent, l.retype(o, values))
 }
 
-// loop returns a line for the person's shell that runs another line for each file, with its name in $f.
+// mayMeanFolder reports whether --into can stand for a value that names a result.
+func (l *Loader) mayMeanFolder(result string) bool {
+	takesInto := command.FindFlag(l.Call.Command.Flags, "into") != nil && l.Fetches && l.Into == ""
+	return takesInto && filepath.Ext(result) == ""
+}
+
+// loop returns a marked line for the person's shell that runs another line for each file, with its name in $f.
 func loop(c *command.Call, files []string, line string) string {
 	if c.Machine.GOOS != "windows" {
-		return fmt.Sprintf("for f in %s; do %s; done", command.Join(files), line)
+		return paste.Command("for f in %s; do %s; done", files, paste.Raw(line))
 	}
 	quoted := task.Map(files, func(name string) string { return "'" + strings.ReplaceAll(name, "'", "''") + "'" })
-	return fmt.Sprintf("foreach ($f in %s) { %s }", strings.Join(quoted, ", "), line)
+	return paste.Line(fmt.Sprintf("foreach ($f in %s) { %s }", strings.Join(quoted, ", "), line))
 }
 
 // retype returns the line with other values for its only job file.
 func (l *Loader) retype(o *Operands, values map[string]string) string {
-	return l.Call.Retype(append([]string{o.Files[0].Name}, pairs(values)...)...)
+	return paste.Words(l.Call.Retype(append([]string{o.Files[0].Name}, pairs(values)...)...)...)
 }
 
 func pairs(values map[string]string) []string {

@@ -60,8 +60,7 @@ func (e *Executor) loadOne(ctx context.Context, given *loader.Operands) (*task.S
 	}
 	file := e.request.Operands[0]
 	if len(specs) > 1 {
-		return nil, c.Usage("%s has %d jobs, but lanjobs run accepts only one. To run all of them: %s",
-			file, len(specs), paste.Command("lanjobs submit %s --wait", file))
+		return nil, c.Usage("%s has %d jobs, but lanjobs run accepts only one. To run all of them: %s", file, len(specs), paste.Command("lanjobs submit %s --wait", e.request.Operands))
 	}
 	if specs[0].Schedule != nil && e.scheduling != nil {
 		return nil, c.Usage("%s has a schedule of its own. Remove that key, or type: %s", file, paste.Command("lanjobs submit %s", file))
@@ -89,7 +88,7 @@ func (e *Executor) suggestCommand(f *loader.File, err error) error {
 	if _, lacks := exec.LookPath(f.Name); f.IsRecipe && lacks != nil {
 		return err
 	}
-	refused.Hint = "If you mean the program: " + paste.Command("lanjobs run -- %s", e.request.Operands)
+	refused.Hint = "If you mean the program: " + e.call.AsCommand(e.request.Operands)
 	if near := command.Nearest(recipe.Names(), f.Name); near != "" && !f.IsRecipe {
 		refused.Hint += " · the recipe: " + paste.Command("lanjobs run %s", near)
 	}

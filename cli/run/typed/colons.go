@@ -2,16 +2,20 @@ package typed
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/run/request"
+	"lanjobs/task"
 	"lanjobs/task/glob"
+	"lanjobs/task/text/paste"
 )
 
 // This file is for people who end a command with a list as GNU parallel takes it: convert {} small/{} ::: *.tif. The program would get
@@ -36,51 +40,151 @@ func ConfirmColons(ctx context.Context, c *command.Call, req *request.Request) e
 	if at < 1 || at == len(req.Command)-1 || takesColons(req.Command[:at]) {
 		return nil
 	}
+	advice := colons{c, req, at}.advice()
 	c.Screen.Warn("lanjobs: %s starts no list here. It and all words after it would be arguments of the command.", req.Command[at])
-	c.Screen.Warn("%sFor a list, write: %s", exit.Indent, meantLine(c, req, at))
+	c.Screen.Warn("%s%s", exit.Indent, advice)
 	return c.ConfirmBriefly(ctx, "Run the command as you have typed it?", "the command runs as it is typed")
 }
 
-// maxRetyped is how many items a suggested line repeats.
+// colonsHint is for such a list where no person is asked. It may reach a log, so it repeats nothing of the line.
+func colonsHint(c *command.Call, req *request.Request) string {
+	at := slices.IndexFunc(req.Command, startsList)
+	if at < 0 || at == len(req.Command)-1 || hasOwnPlaceholders(req.Command[:at]) {
+		return ""
+	}
+	advice := listExample()
+	switch {
+	case !c.AsksPerson():
+	case c.Opt.DryRun && at > 0:
+		advice = colons{c, req, at}.advice()
+	default:
+		return "" // ConfirmColons has said it
+	}
+	return fmt.Sprintf("%s and what follows are arguments of the command.\n%s%s", req.Command[at], exit.Indent, advice)
+}
+
+func listExample() string {
+	return "For files, use --each. Another list is written as in: " + paste.Line(`printf '%s\n' a b c | lanjobs run --lines - -- echo {}`)
+}
+
+// maxRetyped is how many items or rows a suggested line repeats.
 const maxRetyped = 50
 
-// meantLine returns the line for a command whose list starts at a word.
-func meantLine(c *command.Call, req *request.Request, at int) string {
-	const anyList = `printf '%s\n' a b c | lanjobs run --lines - -- COMMAND {}, or for files --each '*.txt'`
-	words, marker := req.Command[:at], req.Command[at]
-	items := req.Command[at+1:]
-	if len(words) == 1 && strings.Contains(words[0], " ") { // GNU parallel gives it to a shell
-		words = []string{"sh", "-c", words[0]}
-	}
-	with := func(flags ...string) string { return c.Retype(slices.Concat(flags, []string{"--"}, words)...) }
+// colons is a line whose command has such a list.
+type colons struct {
+	call    *command.Call
+	request *request.Request
+	at      int // the first word of the command that starts a list
+}
+
+// advice returns a sentence with the line that does what GNU parallel would. If there is no such line, the sentence has an example.
+func (l colons) advice() string {
+	marker, items := l.request.Command[l.at], l.request.Command[l.at+1:]
 	switch {
-	case req.List.Repeat != request.Once:
-		return anyList
+	case l.request.List.Repeat != request.Once:
+		return fmt.Sprintf("A job has one list, and --%s has given it. %s", l.request.List.Repeat, listExample())
 	case slices.ContainsFunc(items, startsList):
-		return `printf '%s\n' {a,b},{1,2,3} | lanjobs run --csv - --no-header -- COMMAND {1} {2}`
+		return l.forTable()
 	case marker == "::::" && len(items) == 1:
-		return with("--lines", items[0])
+		return "For a list, write: " + paste.Words(l.with("--lines", items[0])...)
+	case marker == "::::":
+		return tableExample()
 	case marker != ":::":
-		return anyList
+		return listExample()
 	}
-	if pattern := patternOf(req.Dir, items); pattern != "" {
-		return with("--each", pattern)
+	return l.forItems(items)
+}
+
+func (l colons) forItems(items []string) string {
+	const write = "For a list, write: "
+	req := l.request
+	isLong := len(items) > maxRetyped
+	maySort := !req.Output.KeepOrder || slices.IsSorted(items) || isLong // --each sorts the names; a shell has sorted a long list
+	if pattern := l.patternOf(items); pattern != "" && maySort {
+		return write + paste.Words(l.with("--each", pattern)...)
 	}
-	if len(items) > maxRetyped {
-		return anyList
+	isNoFile := func(item string) bool { return !isLocalFile(req.Dir, item) }
+	areSent := req.SendsFiles() && !slices.ContainsFunc(items, isNoFile) // only --each sends the files
+	mayBeMisread := func(name string) bool { return strings.HasPrefix(name, "-") || strings.ContainsAny(name, `*?[{$~\`) }
+	if areSent && !isLong && maySort && !slices.ContainsFunc(items, mayBeMisread) {
+		return write + paste.Words(l.with(append([]string{"--each"}, items...)...)...)
 	}
-	isNoFile := func(item string) bool { return !isLocalFile(req.Dir, item) || strings.HasPrefix(item, "-") }
-	if req.SendsFiles() && !slices.ContainsFunc(items, isNoFile) { // only --each sends the files
-		return with(append([]string{"--each"}, items...)...)
+	flags := []string{"--lines", request.Stdin}
+	if areSent {
+		flags[0] = "--each"
 	}
-	return `printf '%s\n' ` + command.Join(items) + " | " + with("--lines", request.Stdin)
+	canPipe := req.Schedule == nil && l.call.Machine.GOOS != "windows"
+	switch {
+	case !canPipe && areSent:
+		return "For a list of files, put a pattern in the place of GLOB: " + paste.Words(l.with("--each", "GLOB")...)
+	case !canPipe, isLong && !areSent:
+		return "For a list, write one item on each line of a file, and put its name in the place of FILE: " + paste.Words(l.with("--lines", "FILE")...)
+	case isLong:
+		return "For a list, pipe the names into: " + paste.Words(l.with(flags...)...)
+	}
+	format := `%s\n`
+	if slices.ContainsFunc(items, isNoLine) {
+		format = `%s\0`
+		flags = append(flags, "--null")
+	}
+	return write + paste.Command("printf %s %s | %s", format, items, l.with(flags...))
+}
+
+// isNoLine reports whether an item may change when it is read as a line of text.
+func isNoLine(item string) bool {
+	return strings.TrimSpace(item) == "" || strings.ContainsFunc(item, func(r rune) bool { return !unicode.IsPrint(r) })
+}
+
+// with returns the words of the line without its list, and with more flags.
+func (l colons) with(flags ...string) []string {
+	return l.call.Retype(slices.Concat(flags, []string{"--"}, l.program("{}"))...)
+}
+
+var shellOperators = []string{"|", "||", "&&", ";", "<", ">", ">>", "2>", "2>&1"}
+
+// program returns the command before the list. GNU parallel joins its words for a shell, so a script gets one. item has the placeholders
+// for a script without any, which would otherwise get the item as $0.
+func (l colons) program(item string) []string {
+	words := l.request.Command[:l.at]
+	isOperator := func(word string) bool { return slices.Contains(shellOperators, word) }
+	isOneScript := len(words) == 1 && strings.ContainsAny(words[0], " \t\n|;<>&") && !isLocalFile(l.request.Dir, words[0])
+	endsExec := slices.Contains(words, "-exec") // find has its own ;
+	if !isOneScript && (endsExec || !slices.ContainsFunc(words, isOperator)) {
+		return words
+	}
+	script := words[0]
+	if !isOneScript {
+		script = strings.Join(task.Map(words, inScript), " ")
+	}
+	if !placeholder().MatchString(script) {
+		script += " " + item
+	}
+	return []string{"sh", "-c", script}
+}
+
+// placeholder matches {}, {/.}, {2} and the like, but not ${1}.
+var placeholder = lazy(`(^|[^$])\{(\d*(\.|//?|/\.)?|[#+])\}`)
+
+// inScript returns a word of a command for a script of sh.
+func inScript(word string) string {
+	if slices.Contains(shellOperators, word) {
+		return word
+	}
+	if bare := inBraces().ReplaceAllString(word, "x"); placeholder().MatchString(word) && command.Quote(bare) == bare {
+		return word
+	}
+	return command.Quote(word)
 }
 
 // patternOf returns the pattern from which a shell may have made some names, such as in/*.tif, or "".
-func patternOf(dir string, names []string) string {
+func (l colons) patternOf(names []string) string {
 	folder, _ := path.Split(names[0])
 	pattern := glob.Escape(folder) + "*" + glob.Escape(path.Ext(names[0]))
-	found, _ := glob.Files(os.DirFS(dir), pattern, new(0)) // a bad pattern matches nothing
+	startsElsewhere := l.request.Folder() != "" && !l.request.InCurrentFolder()
+	if startsElsewhere || strings.ContainsAny(pattern, "$~") || slices.ContainsFunc(names, isNoLine) {
+		return ""
+	}
+	found, _ := glob.Files(os.DirFS(l.request.Dir), pattern, new(0)) // a bad pattern matches nothing
 	slices.Sort(found)
 	if !slices.Equal(found, slices.Sorted(slices.Values(names))) {
 		return ""

@@ -18,7 +18,7 @@ import (
 // hints returns what a line probably does not do as its author expects. They are guesses, so they refuse nothing and change nothing.
 func hints(c *command.Call, req *request.Request, l *list, s *surroundings, spec *task.Spec) []string {
 	st := &spec.Stages[len(spec.Stages)-1] // a stage that lists the files comes first
-	all := []string{colonsHint(req), cmp.Or(noListHint(req), stdinHint(c.Input, req)), unsentHint(req, l, spec)}
+	all := []string{colonsHint(c, req), cmp.Or(noListHint(req), stdinHint(c.Input, req)), unsentHint(req, l, spec)}
 	if s.inCluster() {
 		all = append(all, venvHint(c.Machine.Getenv, req, st))
 	}
@@ -41,19 +41,6 @@ func hasOwnPlaceholders(words []string) bool {
 	return slices.ContainsFunc(strings.Fields(strings.Join(words, " ")), func(word string) bool {
 		return slices.Contains(ownPlaceholders, strings.TrimSuffix(filepath.Base(word), ".exe"))
 	})
-}
-
-// colonsHint is for a list after :::, as GNU parallel takes it.
-func colonsHint(req *request.Request) string {
-	i := slices.IndexFunc(req.Command, func(word string) bool { return word == ":::" || word == "::::" })
-	if i < 0 || i == len(req.Command)-1 || hasOwnPlaceholders(req.Command[:i]) {
-		return ""
-	}
-	way := `printf '%s\n' a b c | lanjobs run --lines - -- COMMAND {}, or for files --each '*.txt'`
-	if req.Command[i] == "::::" {
-		way = "lanjobs run --lines " + task.ShowFile(req.Command[i+1]) + " -- COMMAND {}"
-	}
-	return fmt.Sprintf("%s and what follows are arguments of the command.\n%sFor a list, write: %s", req.Command[i], exit.Indent, way)
 }
 
 // noListHint is for a placeholder in a command without a list.

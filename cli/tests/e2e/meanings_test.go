@@ -28,10 +28,14 @@ import (
 // purpose stands in testdata/compat/lines/differences.txt. LANJOBS_FIRST_SEED and LANJOBS_SEEDS choose other generated lines.
 func TestProcLinesKeepTheirMeaning(t *testing.T) {
 	t.Parallel()
-	systemtest.NeedPrograms(t, "bash", "jq", "perl", "/usr/bin/python3", "flock", "unshare")
 	commits := harness.Releases(t)
 	generated, usualSeeds := generatedLines(commits)
-	lines := append(linesOfReleases(t, commits), generated...)
+	compareWithReleases(t, commits, append(linesOfReleases(t, commits), generated...), usualSeeds)
+}
+
+// compareWithReleases runs lines with each release and with today's program. allLines means that they include all listed differences.
+func compareWithReleases(t *testing.T, commits []string, lines []shellLine, allLines bool) {
+	systemtest.NeedPrograms(t, "bash", "jq", "perl", "/usr/bin/python3", "flock", "unshare")
 	listed := readDifferences(t)
 
 	exe, err := harness.Binary()
@@ -49,6 +53,7 @@ func TestProcLinesKeepTheirMeaning(t *testing.T) {
 		same, added := 0, 0
 		for text, was := range resultsOf(t, commit, harness.Release(t, commit).Exe, known) {
 			switch now := today[text]; {
+			case was.waits:
 			case was.String() == now.String():
 				same++
 			case was.refused() && now.code == exit.Done:
@@ -63,7 +68,7 @@ func TestProcLinesKeepTheirMeaning(t *testing.T) {
 		}
 		t.Logf("%s: of %d lines, %d give the same result, and %d were refused and work today", commit, len(known), same, added)
 	}
-	compareDifferences(t, found, listed, usualSeeds)
+	compareDifferences(t, found, listed, allLines)
 
 	// Lines that fail with every program would be equal too.
 	failing := slices.DeleteFunc(slices.Clone(lines), func(line shellLine) bool { return today[line.text].code == exit.Done })
@@ -71,7 +76,8 @@ func TestProcLinesKeepTheirMeaning(t *testing.T) {
 		t.Error("too many lines fail, so they prove little")
 	}
 	for _, line := range failing {
-		if line.succeeds {
+		alwaysWaited := today[line.text].waits && !line.ends // a release that has gone on is a difference
+		if line.succeeds && !alwaysWaited {
 			t.Errorf("%s\nfails today: %s\n%s", line.text, today[line.text], today[line.text].stderr)
 		}
 	}
@@ -83,17 +89,24 @@ type shellLine struct {
 	files    fstest.MapFS
 	since    int  // the index of the first release that has its flags and keys
 	succeeds bool // its exit code must be 0
+
+	atTerminal bool // its standard input and error are a terminal at which nobody types
+	ends       bool // it must not wait for an answer there
 }
 
 // lineResult is what a line has done.
 type lineResult struct {
 	code           int
+	waits          bool // it was killed while it waited at its terminal
 	stdout, stderr string
 	changes        []string // the files that are new, changed or gone
 }
 
 // String returns all that a program may rely on. Standard error is for people, and may be reworded.
 func (r lineResult) String() string {
+	if r.waits {
+		return "waits at its terminal"
+	}
 	return strings.Join(append([]string{fmt.Sprintf("exit %d", r.code), fmt.Sprintf("prints %q", r.stdout)}, r.changes...), ", ")
 }
 
@@ -177,17 +190,34 @@ func resultOf(l *harness.Lab, line shellLine, dir string, env []string) (lineRes
 	ctx, cancel := context.WithTimeout(l.T.Context(), harness.Patience)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", line.text)
-	var stdout, stderr strings.Builder
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = dir, env, &stdout, &stderr, harness.Patience/10
-	if err := cmd.Run(); cmd.ProcessState == nil || ctx.Err() != nil {
-		return lineResult{}, fmt.Errorf("%s with %s: %w\n%s", line.text, l.Exe, err, &stderr)
+	var stdout strings.Builder
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.WaitDelay = dir, env, &stdout, harness.Patience/10
+	run := runWithoutTerminal
+	if line.atTerminal {
+		run = runAtTerminal
+	}
+	stderr, asks, err := run(cmd)
+	readsTerminal := line.atTerminal && ctx.Err() != nil
+	if asks || readsTerminal {
+		return lineResult{code: -1, waits: true, stderr: stderr}, nil
+	}
+	if cmd.ProcessState == nil || ctx.Err() != nil {
+		return lineResult{}, fmt.Errorf("%s with %s: %w\n%s", line.text, l.Exe, err, stderr)
 	}
 	neutral := strings.NewReplacer(dir, "/FOLDER", l.Dir, "/LAB").Replace
 	changes, err := changesIn(dir, line.files)
 	for i := range changes {
 		changes[i] = neutral(changes[i])
 	}
-	return lineResult{cmd.ProcessState.ExitCode(), neutral(inShardOrder(stdout.String())), stderr.String(), changes}, err
+	return lineResult{code: cmd.ProcessState.ExitCode(), stdout: neutral(inShardOrder(stdout.String())), stderr: stderr, changes: changes}, err
+}
+
+// runWithoutTerminal is runAtTerminal for a command whose input is empty, as under cron.
+func runWithoutTerminal(cmd *exec.Cmd) (stderr string, waits bool, err error) {
+	var said strings.Builder
+	cmd.Stderr = &said
+	err = cmd.Run()
+	return said.String(), false, err
 }
 
 // ownFolders are not compared, because no program may rely on what lanjobs keeps there. A record of --sync has job ids and dates, which

@@ -1,0 +1,66 @@
+package command
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"lanjobs/task"
+	"lanjobs/task/jobfile"
+	"lanjobs/task/text/paste"
+)
+
+// This file rebuilds the user's line for a message that says what to type instead.
+
+// Retype returns the command and its flags with the meaning that they were typed with, followed by other words.
+func (c *Call) Retype(words ...string) []string { return append(c.retypeFlags(c.Words), words...) }
+
+// AsCommand returns the marked line that runs the operands as a program. All words from the first operand on are that program's, also
+// those that look like flags of lanjobs.
+func (c *Call) AsCommand(operands []string) string {
+	if !c.Command.Line {
+		return paste.Command("lanjobs run -- %s", operands)
+	}
+	flags, at := []string{"--"}, 0
+	for i := range c.AsTyped {
+		sorted, _, err := c.Command.Sort(c.AsTyped[:i+1])
+		if err != nil { // the value of a flag follows
+			continue
+		}
+		if hasOperand := slices.Index(sorted, "--") < len(sorted)-1; hasOperand {
+			break
+		}
+		flags, at = sorted, i+1
+	}
+	return paste.Words(slices.Concat(c.retypeFlags(flags), []string{"--"}, c.AsTyped[at:])...)
+}
+
+// retypeFlags returns the command with the flags in a result of Sort. It says so if it must leave out a value.
+func (c *Call) retypeFlags(sorted []string) []string {
+	line := strings.Fields(c.Path)
+	for _, word := range sorted[:slices.Index(sorted, "--")] {
+		name, value, _ := strings.Cut(word[len("--"):], "=")
+		flag := task.KV{Name: name, Value: value}
+		key, variable, text := variableOf(flag)
+		switch {
+		case text == "" || !c.maySpillSecret(variable, text):
+		case key == "env."+variable && c.Machine.Getenv(variable) == text: // this means the same
+			flag.Value = key
+		case !c.Screen.ErrTTY:
+			flag.Value = key
+			c.Screen.Warn("lanjobs: note: the line below lacks the value of --set %s, which may be a secret. Add it again.", paste.Quote(key))
+		}
+		line = append(line, c.Command.wordsOf(flag)...)
+	}
+	return line
+}
+
+var urlWithPassword = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`://[^/@\s]*:[^/\s]*@`) })
+
+// maySpillSecret reports whether the value of an environment variable should stay out of a log. In a task, such as the launcher of a
+// schedule, the line has values that nobody has typed.
+func (c *Call) maySpillSecret(variable, value string) bool {
+	inTask := c.Machine.Getenv("LANJOBS_JOB_ID") != ""
+	return jobfile.LooksSecret(variable) || urlWithPassword().MatchString(value) || inTask && !isPublic(variable)
+}
