@@ -16,6 +16,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // Command defines a command: its operands, flags, help and implementation. A group such as "node" has Commands instead of Run.
@@ -130,7 +131,7 @@ func (c *Call) countOperands() error {
 	case slices.Contains(c.Args, "") && !c.Command.Line && !strings.HasPrefix(c.Path, "lanjobs task"):
 		return c.Usage("an operand is empty (an unset shell variable?). Usage: %s", UsageLine(c.Command, c.Path))
 	case most >= 0 && n > most && c.Command.Line && !c.Dash:
-		return c.Usage("unexpected operand %q. If you mean a command: %s", c.Args[most], c.AsCommand(c.Args))
+		return c.Usage("unexpected operand %q. If you mean a command: %s", c.Args[most], paste.Command("%s -- %s", strings.Fields(c.Path), c.Args))
 	case most >= 0 && n > most:
 		return c.Usage("unexpected operand %q. Usage: %s", c.Args[most], UsageLine(c.Command, c.Path))
 	}
