@@ -52,7 +52,7 @@ func TestTheLineForColonsMeansWhatWasTyped(t *testing.T) {
 		t.Run(shell, func(t *testing.T) {
 			systemtest.NeedPrograms(t, shell)
 			ask := func(list ...string) (*bench, string) {
-				b := newBench(t)
+				b := newScheduleBench(t)
 				b.write("a.tif", "x")
 				b.write("b.tif", "x")
 				b.atTerminal("n")
