@@ -12,13 +12,12 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest"
-	"lanjobs/task/text/paste"
 )
 
 // advised returns the rest of the line of standard error that follows a text.
 func (b *bench) advised(after string) string {
 	b.t.Helper()
-	_, rest, found := strings.Cut(paste.Plain(b.err.String()), after)
+	_, rest, found := strings.Cut(b.err.String(), after)
 	if !found {
 		b.t.Fatalf("no advice after %q: %s", after, b.err)
 	}
@@ -89,14 +88,16 @@ func TestARetypedLineKeepsItsFlagsAndWords(t *testing.T) {
 		"run,--set,env.LEVEL=3,video,a.mov,resolution=720p": "lanjobs run --set env.LEVEL=3 video input=a.mov resolution=720",
 		"run,--on,nas,grep,-q,a b,a.mov":                    "lanjobs run --on nas -- grep -q 'a b' a.mov",
 		"run,--set,env.LEVEL=3,hostname":                    "lanjobs run --set env.LEVEL=3 -- hostname",
+		"run,--set,env.LEVEL=3,-k,two.yaml":                 "lanjobs submit two.yaml --set env.LEVEL=3 --wait",
 		"run,--set,env.TOKEN=hunter2,hostname":              "lacks the value of --set env.TOKEN",
 		"run,--set,env.DB=pg://me:hunter2@nas,hostname":     "lacks the value of --set env.DB",
 	} {
 		b := newBench(t)
 		b.write("a.mov", "x")
 		b.write("b.mov", "x")
+		b.write("two.yaml", "name: a\nrun: echo\n---\nname: b\nrun: echo\n")
 		b.expect(exit.BadUsage, strings.Split(line, ",")...)
-		b.wants(line, paste.Plain(b.err.String()), want)
+		b.wants(line, b.err.String(), want)
 		if strings.Contains(b.err.String(), "hunter2") {
 			t.Errorf("a log would get a secret: %s", b.err)
 		}

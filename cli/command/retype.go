@@ -14,7 +14,18 @@ import (
 // This file rebuilds the user's line for a message that says what to type instead.
 
 // Retype returns the command and its flags with the meaning that they were typed with, followed by other words.
-func (c *Call) Retype(words ...string) []string { return append(c.retypeFlags(c.Words), words...) }
+func (c *Call) Retype(words ...string) []string {
+	return slices.Concat(strings.Fields(c.Path), c.retypeFlags(c.Words), words)
+}
+
+// RetypeOnly returns those of the named flags that were typed, for a line with another command.
+func (c *Call) RetypeOnly(names ...string) []string {
+	isOther := func(word string) bool {
+		name, _, _ := strings.Cut(strings.TrimPrefix(word, "--"), "=")
+		return word != "--" && !slices.Contains(names, name)
+	}
+	return c.retypeFlags(slices.DeleteFunc(slices.Clone(c.Words), isOther))
+}
 
 // AsCommand returns the marked line that runs the operands as a program. All words from the first operand on are that program's, also
 // those that look like flags of lanjobs.
@@ -33,12 +44,11 @@ func (c *Call) AsCommand(operands []string) string {
 		}
 		flags, at = sorted, i+1
 	}
-	return paste.Words(slices.Concat(c.retypeFlags(flags), []string{"--"}, c.AsTyped[at:])...)
+	return paste.Words(slices.Concat(strings.Fields(c.Path), c.retypeFlags(flags), []string{"--"}, c.AsTyped[at:])...)
 }
 
-// retypeFlags returns the command with the flags in a result of Sort. It says so if it must leave out a value.
-func (c *Call) retypeFlags(sorted []string) []string {
-	line := strings.Fields(c.Path)
+// retypeFlags returns the flags in a result of Sort. It says so if it must leave out a value.
+func (c *Call) retypeFlags(sorted []string) (line []string) {
 	for _, word := range sorted[:slices.Index(sorted, "--")] {
 		name, value, _ := strings.Cut(word[len("--"):], "=")
 		flag := task.KV{Name: name, Value: value}

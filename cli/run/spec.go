@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 
 	"lanjobs/cli/command"
@@ -60,10 +61,10 @@ func (e *Executor) loadOne(ctx context.Context, given *loader.Operands) (*task.S
 	}
 	file := e.request.Operands[0]
 	if len(specs) > 1 {
-		return nil, c.Usage("%s has %d jobs, but lanjobs run accepts only one. To run all of them: %s", file, len(specs), paste.Command("lanjobs submit %s --wait", e.request.Operands))
+		return nil, c.Usage("%s has %d jobs, but lanjobs run accepts only one. To run all of them: %s", file, len(specs), e.asSubmit("--wait"))
 	}
 	if specs[0].Schedule != nil && e.scheduling != nil {
-		return nil, c.Usage("%s has a schedule of its own. Remove that key, or type: %s", file, paste.Command("lanjobs submit %s", file))
+		return nil, c.Usage("%s has a schedule of its own. Remove that key, or type: %s", file, e.asSubmit())
 	}
 	if specs[0].Schedule != nil {
 		c.Screen.Say("lanjobs: ignoring the schedule in %s; the job runs once, now.", file)
@@ -76,6 +77,12 @@ func (e *Executor) loadOne(ctx context.Context, given *loader.Operands) (*task.S
 		specs[0].Schedule = nil
 	}
 	return specs[0], nil
+}
+
+// asSubmit returns the marked line that submits the job file of the request, with the same values and to the same cluster.
+func (e *Executor) asSubmit(flags ...string) string {
+	kept := e.call.RetypeOnly("set", "upload", "dry-run", "cluster", "data-dir")
+	return paste.Command("lanjobs submit %s", slices.Concat(e.request.Operands, kept, flags))
 }
 
 // suggestCommand adds a hint for people who have typed a program instead of a job file.
