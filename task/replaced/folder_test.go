@@ -1,7 +1,6 @@
 package replaced
 
 import (
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -107,22 +106,20 @@ func TestNoteOfAnEarlierFileLetsNoOtherExpire(t *testing.T) {
 	}
 }
 
-func TestWritersAtOnceNeverTakeOneName(t *testing.T) {
+func TestWriterThatIsOvertakenTakesTheNextName(t *testing.T) {
 	f := newFolder(t)
-	const writers = 16
-	var all sync.WaitGroup
-	for i := range writers {
-		path := put(t, t.TempDir(), "a", fmt.Sprint(i)) // a file from elsewhere is kept under its last part
-		all.Go(func() {
-			if _, err := f.Keep(path, Owner(fmt.Sprint(i))); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	all.Wait()
-	if texts := slices.Compact(slices.Sorted(maps.Values(keptIn(f.Dir)))); len(texts) != writers {
-		t.Errorf("kept %q", keptIn(f.Dir))
-	}
+	s, err := create(linkedDir(f.Dir))
+	must(t, err)
+	defer s.close()
+	slow := put(t, f.Dir, "slow", "slow")
+	claim := s.claiming(func(kept string) error { return os.Rename(slow, filepath.Join(f.Path(), kept)) })
+	overtake := sync.OnceFunc(func() { mustKeep(t, f, "a", "faster", "two") })
+	_, err = s.add(File{Name: "a", Size: 4, Owner: "one"}, noon, func(kept string) error {
+		overtake()
+		return claim(kept)
+	}, func(string) bool { return false })
+	must(t, err)
+	wantKept(t, f.Dir, map[string]string{today + "/a": "faster", today + ".2/a": "slow"})
 }
 
 func TestStoreMayBeALinkButADayMayNot(t *testing.T) {

@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -51,11 +52,15 @@ func checkRetryStartsAtUndoneStage(d *harness.Desk) {
 	}
 }
 
-// checkWorkdirKeepsReplacedFiles lets a job replace one more file that the user has edited.
+// checkWorkdirKeepsReplacedFiles lets a job replace a file that the release has sent, and then one that the user has edited.
 func checkWorkdirKeepsReplacedFiles(d *harness.Desk) {
 	const sent, edited = "price 30\n", "price 35, edited by hand\n"
 	before := replacedFiles(d.T, d.Cwd)
 	putFile(d, "job/price.sql", sent)
+	d.Must("run", "job/apply.yaml")
+	if after := replacedFiles(d.T, d.Cwd); !maps.Equal(after, before) {
+		d.T.Errorf("the file that the release has sent is kept: %q", after)
+	}
 	putFile(d, "shop/price.sql", edited)
 	if out := d.Must("run", "job/apply.yaml"); out != sent {
 		d.T.Errorf("the job has read %q, want %q", out, sent)
