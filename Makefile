@@ -18,6 +18,7 @@ FIRST   ?= 0
 RUN     ?= .
 BESIDE  ?= 5
 ROUNDS  ?= 1
+SIMULATED = ./node/clustertest ./node/plan ./node/storage ./node/timetable ./node/worker
 # Many tests wait for processes, so twice as many as there are CPUs run at a time.
 AT_ONCE ?= $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
 export CGO_ENABLED ?= 0
@@ -26,16 +27,16 @@ export GOTOOLCHAIN := $(shell sed -n 's/^toolchain //p' go.mod)
 # The program needs this flag. All targets get it, so that they share what was compiled.
 export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
-build dist cross lint quick test race sim fuzz mutants: export GOGC ?= 400
+build dist cross lint quick test test-all race sim fuzz mutants: export GOGC ?= 400
 
-.PHONY: help build install uninstall dist quick test race sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm blender compare bench bench-files bench-film bench-clips bench-pipe bench-sync bench-unequal bench-cpu screenshots mutants release-check clean
+.PHONY: help build install uninstall dist quick test test-all race sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm blender compare bench bench-files bench-film bench-clips bench-pipe bench-sync bench-unequal bench-cpu screenshots mutants release-check clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 # Go fetches another version only from 1.21 on. An older one, such as that of Debian 12, would report errors in go.mod.
 .PHONY: need-go
-build quick test: need-go
+build quick test test-all: need-go
 need-go:
 	@found=$$(GOTOOLCHAIN=local $(GO) version 2>/dev/null); case $$found in '' | *' go1.'?[.\ ]* | *' go1.1'?[.\ ]* | *' go1.20'[.\ ]*) \
 		echo "lanjobs needs Go 1.21 or later, but your PATH has $${found:-no Go}. Install it from https://go.dev/doc/install" >&2; exit 1;; esac
@@ -62,19 +63,24 @@ dist: build $(if $(and $(PACKAGES),$(filter linux/%,$(TARGETS))),$(NFPM)) ## dis
 bin/nfpm-$(NFPM_VERSION)/nfpm:
 	GOBIN="$(CURDIR)/$(@D)" $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION)
 
-quick: ## all packages with few seeds, in about a minute once they are compiled
-	$(GO) test -vet=off -short -p $(AT_ONCE) -parallel $(AT_ONCE) ./...
+GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE)
+
+quick: ## all packages with few seeds and without their slow tests, in about a minute once they are compiled
+	LANJOBS_SEEDS=2 $(GO_TEST) -short -skip "$$(sh .ci/left-to.sh test test-all)" ./...
 
 test: ## all tests that need no root and no long time
-	$(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE) ./...
+	$(GO_TEST) -timeout 30m -skip "$$(sh .ci/left-to.sh test-all)" ./...
+
+test-all: ## the same, and the tests that play hours or months of virtual time
+	$(GO_TEST) -timeout 30m ./...
 
 # Otherwise each process that a test starts sleeps for a second before it exits.
 race: export GORACE = atexit_sleep_ms=0
-race: ## the same with the race detector (needs a C compiler)
+race: ## make test-all with the race detector (needs a C compiler)
 	CGO_ENABLED=1 $(GO) test -vet=off -race -timeout 1h ./...
 
 sim: ## many more seeds of the clusters in virtual time (SEEDS=200 FIRST=0)
-	LANJOBS_SEEDS=$(SEEDS) LANJOBS_FIRST_SEED=$(FIRST) $(GO) test -vet=off ./node/clustertest ./node/plan ./node/storage ./node/timetable ./node/worker -timeout 2h -run '$(RUN)'
+	LANJOBS_SEEDS=$(SEEDS) LANJOBS_FIRST_SEED=$(FIRST) $(GO) test -vet=off $(SIMULATED) -timeout 2h -run '$(RUN)'
 
 fuzz: ## every fuzz target for so many inputs (INPUTS=20000)
 	bash .ci/fuzz.sh $(INPUTS)

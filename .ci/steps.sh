@@ -3,10 +3,10 @@
 # $work is a temporary folder, and $conda_bin holds the step's programs from conda-forge.
 
 every_change=(lint scripts test readme e2e sim wine chaos vet-cross programs ffmpeg)
-before_release=(vm race mutants wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender chaos-mutants)
+before_release=(vm test-all race mutants wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender chaos-mutants)
 
 # These steps run in the background during the named ones that follow them. They wait more than they work, or use only one CPU.
-declare -A beside=([install]=lint [e2e]='sim wine' [chaos]='vet-cross programs ffmpeg' [vm]='race mutants wine-units wine-all sim-all fuzz cross')
+declare -A beside=([install]=lint [e2e]='sim wine' [chaos]='vet-cross programs ffmpeg' [vm]='test-all race mutants wine-units wine-all sim-all fuzz cross')
 
 for_network='git iproute2 nftables util-linux e2fsprogs procps'
 for_tasks='curl python3 procps util-linux podman runc busybox-static'
@@ -27,6 +27,7 @@ declare -A debian=(
 	[wine-all]=$for_wine
 	[arm]=qemu-user-static
 	[blender]='blender ffmpeg'
+	[test-all]=$for_test
 	[race]="$for_test gcc libc6-dev"
 	[mutants]=$for_test
 	[chaos-mutants]=$for_network
@@ -40,9 +41,6 @@ first_seed() { echo $((0x$(git rev-parse 'HEAD^{tree}' | cut -c1-4) * 30)); }
 
 # e2e FLAGS runs the tests with real processes. They wait more than they work, so more of them than there are CPUs run side by side.
 e2e() { "$GO" test -vet=off -tags e2e ./cli/tests/e2e -timeout 40m -parallel 8 -skip '^TestARM' "$@"; }
-
-# left_to_e2e_all prints a pattern of the tests that .ci/skips.txt assigns to that step without a message.
-left_to_e2e_all() { awk '$1 == "e2e-all" && NF == 3 { gsub("/", "$/^", $3); print "^" $3 "$" }' .ci/skips.txt | paste -sd '|'; }
 
 # other_e2e runs the tests that have the tag e2e in any other package, so that a new one cannot be forgotten.
 other_e2e() {
@@ -82,14 +80,13 @@ step-readme() { # the README's first job
 }
 
 step-e2e() { # real processes, network namespaces and a browser, with the newest release and a few videos
-	e2e -short -skip "^TestARM|$(left_to_e2e_all)"
+	e2e -short -skip "^TestARM|$(.ci/left-to.sh e2e-all)"
 	other_e2e
 }
 
 step-sim() { # three new seeds of the clusters in virtual time
 	echo "to repeat: make sim SEEDS=3 FIRST=$(first_seed)"
-	nice make sim SEEDS=3 FIRST="$(first_seed)" \
-		RUN='Storms|AnyOrder|RandomMoment|Linearizable|LastMachineAwake|LoseTheirVotes|WhateverHappens|PlaceAgree|RandomLeaders|ModelHasOne|LevelOff'
+	nice make sim SEEDS=3 FIRST="$(first_seed)" SIMULATED=./node/clustertest RUN='Storms|AnyOrder|RandomMoment|Linearizable|LastMachineAwake|LoseTheirVotes'
 }
 
 step-wine() { # the Windows program under Wine
@@ -146,12 +143,17 @@ step-blender() { # the recipe blender beside a direct render
 	make blender
 }
 
+step-test-all() { # make test, and the tests that play hours or months of virtual time
+	make test-all
+}
+
 step-race() { # the race detector, in all packages
 	make race
 }
 
-step-sim-all() { # 200 seeds of the clusters in virtual time
-	make sim
+step-sim-all() { # 200 new seeds of the clusters in virtual time
+	echo "to repeat: make sim FIRST=$(first_seed)"
+	make sim FIRST="$(first_seed)"
 }
 
 step-fuzz() { # every fuzz target

@@ -29,7 +29,7 @@ func standIn(t *testing.T, flags ...string) []byte {
 	systemtest.NeedPrograms(t, "go")
 	file := filepath.Join(t.TempDir(), "lanjobs")
 	cmd := exec.Command("go", append([]string{"build", "-buildvcs=false", "-o", file}, flags...)...)
-	cmd.Dir, cmd.Env = "../tests/e2e/testdata/badprogram", append(os.Environ(), "GOFLAGS=")
+	cmd.Dir = "../tests/e2e/testdata/badprogram"
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -60,7 +60,8 @@ func zipOf(name string, content []byte) []byte {
 }
 
 func TestWhatAPersonMayName(t *testing.T) {
-	stamped := standIn(t, "-ldflags", "-s -X main.version=1.2.0 -X main.fault=mute")
+	// Without -trimpath, the standard library is compiled once more. That is faster without optimisation.
+	stamped := standIn(t, "-trimpath=false", "-gcflags=all=-N -l -dwarf=false", "-ldflags", "-s -X main.version=1.2.0 -X main.fault=mute")
 	trimmed := standIn(t, "-trimpath", "-ldflags", "-s -X main.version=1.2.0")
 	archive, name := tarOf("./lanjobs", stamped), "lanjobs_1.2.0_"+strings.Replace(here, "/", "_", 1)
 	tgz, sums := name+".tar.gz", fmt.Sprintf("%s  %s.tar.gz\n", sumOf(archive), name)

@@ -60,9 +60,7 @@ go build -mod=mod -buildvcs=false -ldflags "-s -w -X main.version=$1" -o bin/lan
 // says so.
 func Release(t *testing.T, commit string) Build {
 	t.Helper()
-	if LeftOut(t, commit) {
-		t.Skip("-short leaves out older releases")
-	}
+	skipIfLeftOut(t, commit)
 	once, _ := builds.LoadOrStore(commit, sync.OnceValues(func() (Build, error) {
 		today, err := Binary()
 		b := Build{filepath.Join(filepath.Dir(today), commit), filepath.Join(filepath.Dir(today), commit, "bin", "lanjobs")}

@@ -76,11 +76,19 @@ func LeftOut(t *testing.T, commit string) bool {
 	return testing.Short() && commit != Newest(t)
 }
 
-// EachCommit runs a test for each commit, side by side.
+func skipIfLeftOut(t *testing.T, commit string) {
+	t.Helper()
+	if LeftOut(t, commit) {
+		t.Skip("-short leaves out older releases")
+	}
+}
+
+// EachCommit runs a test for each commit that is not left out, side by side.
 func EachCommit(t *testing.T, commits []string, test func(t *testing.T, commit string)) {
 	t.Parallel()
 	for _, commit := range commits {
 		t.Run(commit, func(t *testing.T) {
+			skipIfLeftOut(t, commit)
 			t.Parallel()
 			test(t, commit)
 		})

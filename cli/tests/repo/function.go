@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -19,9 +20,14 @@ func Function(t *testing.T, dir, name string) (path string, body int, found bool
 	if err != nil {
 		t.Fatal(err)
 	}
+	lastWord := name[strings.LastIndex(name, ".")+1:]
 	for _, path := range paths {
+		source := ReadText(t, path)
+		if !strings.Contains(source, lastWord) {
+			continue
+		}
 		files := token.NewFileSet()
-		f, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)
+		f, err := parser.ParseFile(files, path, source, parser.SkipObjectResolution)
 		if err != nil {
 			t.Fatal(err)
 		}

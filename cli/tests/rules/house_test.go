@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"lanjobs/cli/tests/repo"
@@ -24,12 +25,16 @@ type pkg struct {
 	GoFiles              []string
 }
 
+var listPackages = sync.OnceValues(func() ([]byte, error) {
+	cmd := exec.Command("go", "list", "-json=ImportPath,Dir,Doc,Imports,GoFiles", "./...")
+	cmd.Dir = repo.Root
+	return cmd.Output()
+})
+
 func packages(t *testing.T) []pkg {
 	t.Helper()
 	systemtest.NeedPrograms(t, "go")
-	cmd := exec.Command("go", "list", "-json=ImportPath,Dir,Doc,Imports,GoFiles", "./...")
-	cmd.Dir = repo.Root
-	out, err := cmd.Output()
+	out, err := listPackages()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}
