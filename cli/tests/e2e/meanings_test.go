@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/fstest"
 
@@ -49,7 +50,7 @@ func compareWithReleases(t *testing.T, commits []string, lines []shellLine, allL
 			forgetRelease(listed, commit)
 			continue
 		}
-		known := slices.DeleteFunc(slices.Clone(lines), func(line shellLine) bool { return line.since > i })
+		known := slices.DeleteFunc(slices.Clone(lines), func(line shellLine) bool { return line.since > i || line.waitsUnseen == commit })
 		same, added := 0, 0
 		for text, was := range resultsOf(t, commit, harness.Release(t, commit).Exe, known) {
 			switch now := today[text]; {
@@ -90,8 +91,9 @@ type shellLine struct {
 	since    int  // the index of the first release that has its flags and keys
 	succeeds bool // its exit code must be 0
 
-	atTerminal bool // its standard input and error are a terminal at which nobody types
-	ends       bool // it must not wait for an answer there
+	atTerminal  bool   // its standard input and error are a terminal at which nobody types
+	ends        bool   // it must not wait for an answer there
+	waitsUnseen string // a release that is left out, because its question does not reach the terminal and only a long wait would show it
 }
 
 // lineResult is what a line has done.
@@ -198,7 +200,8 @@ func resultOf(l *harness.Lab, line shellLine, dir string, env []string) (lineRes
 	}
 	stderr, asks, err := run(cmd)
 	readsTerminal := line.atTerminal && ctx.Err() != nil
-	if asks || readsTerminal {
+	isStopped := line.atTerminal && cmd.ProcessState.ExitCode() == 128+int(syscall.SIGTTIN) // as wait reports a job that reads in the background
+	if asks || readsTerminal || isStopped {
 		return lineResult{code: -1, waits: true, stderr: stderr}, nil
 	}
 	if cmd.ProcessState == nil || ctx.Err() != nil {

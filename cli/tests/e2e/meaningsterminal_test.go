@@ -58,16 +58,17 @@ stages:
 			`lanjobs schedule show NAME --file | grep -q /v2`
 		colons = `lanjobs run FLAGS -- awk -F ::: '{ print $2 }' fields`
 	)
-	for _, way := range []struct{ before, flags, after string }{
+	for _, way := range []struct{ before, flags, after, waitsUnseen string }{
 		{},
-		{before: "exec 2> /dev/null; "},
+		{before: "exec 2> /dev/null; ", waitsUnseen: "f6fd07de"},
 		{before: "export LANJOBS_YES=1; "},
 		{before: "set -m; (", after: ") & wait $!"},
 		{flags: "-q"},
 	} {
 		for _, script := range []string{retry, schedule, colons} {
 			text := strings.NewReplacer("NAME", fmt.Sprint("asks", len(lines)), "FLAGS", way.flags).Replace(way.before + script + way.after)
-			lines = append(lines, shellLine{text: text, files: files, since: slices.Index(commits, "5d7da71e"), succeeds: true, ends: true})
+			lines = append(lines, shellLine{text: text, files: files, since: slices.Index(commits, "5d7da71e"), succeeds: true, ends: true,
+				waitsUnseen: way.waitsUnseen})
 		}
 	}
 	return lines
