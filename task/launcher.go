@@ -28,6 +28,8 @@ type FileCounts struct {
 	Done    int `json:"done"`
 	Waiting int `json:"waiting"`
 	Failed  int `json:"failed"`
+	// Doubtful counts the files whose results may not be whole. They are not among Done.
+	Doubtful int `json:"doubtful,omitempty"`
 	// Replaced counts the files that are kept in .lanjobs-replaced, because results have taken their places.
 	Replaced      int   `json:"replaced,omitempty"`
 	ReplacedBytes int64 `json:"replaced_bytes,omitempty"`

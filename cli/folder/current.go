@@ -19,44 +19,63 @@ type glance uint8
 const (
 	pending        glance = iota
 	current               // it is as the record says, with all its results
+	suspect               // it is current, but its results may not be whole
 	resultsTouched        // so is the source, but the results need a closer look
 )
 
-// withoutCurrent returns the items that are not as the record says, or lack a result.
-func (f *Folder) withoutCurrent(ctx context.Context, work string, items []Item) (rest []Item) {
+// withoutCurrent returns the items that are not as the record says, or lack a result. Of the others, it notes the suspects.
+func (f *Folder) withoutCurrent(ctx context.Context, line *Line, items []Item) (rest []Item) {
 	entries := task.Map(items, func(item Item) *entry { return f.record.entries[f.rel(item.Path)] })
 	glances := make([]glance, len(items))
-	var all sync.WaitGroup
-	for n := range lookers {
-		all.Go(func() {
-			for i := n * len(items) / lookers; i < (n+1)*len(items)/lookers && ctx.Err() == nil; i++ {
-				glances[i] = f.glanceAt(items[i], entries[i], work)
-			}
-		})
-	}
-	all.Wait()
+	inParallel(ctx, len(items), func(i int) { glances[i] = f.glanceAt(items[i], entries[i], line) })
 	for i, item := range items {
-		if glances[i] == resultsTouched && f.exist(ctx, entries[i].results) {
+		switch {
+		case glances[i] == current:
+		case glances[i] == suspect:
+			line.suspects = append(line.suspects, item)
+		case glances[i] == resultsTouched && f.exist(ctx, entries[i].results):
 			e := *entries[i]
 			e.results = task.Map(e.results, f.mark)
 			f.record.put(e)
-		} else if glances[i] != current {
+			line.suspects = append(line.suspects, item)
+		default:
 			rest = append(rest, item)
 		}
 	}
 	return rest
 }
 
-func (f *Folder) glanceAt(item Item, e *entry, work string) glance {
-	if e == nil || e.state != stateDone || e.work != work {
+// inParallel calls do for each index below count, until ctx ends.
+func inParallel(ctx context.Context, count int, do func(i int)) {
+	var all sync.WaitGroup
+	for n := range lookers {
+		all.Go(func() {
+			for i := n * count / lookers; i < (n+1)*count/lookers && ctx.Err() == nil; i++ {
+				do(i)
+			}
+		})
+	}
+	all.Wait()
+}
+
+func (f *Folder) glanceAt(item Item, e *entry, line *Line) glance {
+	if e == nil || e.state != stateDone || e.work != line.Work {
 		return pending
 	}
 	stamp, err := StampOf(item.Path)
 	if err != nil || !stamp.Same(e.Stamp) {
 		return pending
 	}
-	if slices.ContainsFunc(e.results, func(r content) bool { return r.Touched == 0 || f.mark(r) != r }) {
-		return resultsTouched
+	isSuspect := !line.isCleared(e)
+	for _, r := range e.results {
+		now, err := StampOf(f.abs(r.path))
+		if err != nil || r.marked(now) != r {
+			return resultsTouched
+		}
+		isSuspect = isSuspect || r.isEmptied(now.Size, e.Size)
+	}
+	if isSuspect {
+		return suspect
 	}
 	return current
 }
@@ -69,11 +88,15 @@ func (f *Folder) mark(r content) content {
 		r.Touched = 0
 		return r
 	}
-	r.Touched = stamp.Touched + stamp.Modified + stamp.Size
-	if r.sum == "" && r.Size == stamp.Size {
-		r.Modified = stamp.Modified
+	return r.marked(stamp)
+}
+
+func (c content) marked(now Stamp) content {
+	c.Touched = now.Touched + now.Modified + now.Size
+	if c.sum == "" && c.Size == now.Size {
+		c.Modified = now.Modified
 	}
-	return r
+	return c
 }
 
 // exist reports whether results are there. The user may have edited them, but no other line or source may have replaced them.

@@ -20,6 +20,7 @@ const (
 	Skip                   // it has failed, and nothing has changed
 	Refuse                 // it cannot run until the user does something
 	LeaveOut               // it is the result of another item, or is gone
+	Question               // it is as the record says, but its results are in doubt
 )
 
 // facts is what the record and the files say about an item.
@@ -29,6 +30,7 @@ type facts struct {
 	hasJob               bool
 	passed               bool // this work in place has led to the source's content
 	complete             bool // all results exist
+	redo                 bool // its results are in doubt, and are to be made again
 	results              []found
 }
 
@@ -50,6 +52,7 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 	switch {
 	case same && x.hasJob:
 		return Continue, "an earlier run has started it"
+	case x.redo:
 	case same && x.state == stateDone && x.complete, x.passed:
 		return Keep, ""
 	case unrecorded && adoptable:
@@ -63,6 +66,8 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 		}
 	}
 	switch {
+	case x.redo:
+		return Start, "its result is in doubt"
 	case x.state == stateNew:
 		return Start, "it is new"
 	case !x.sameSource:

@@ -46,7 +46,7 @@ type entry struct {
 	state   state
 	work    string     // see Line.Work
 	job     task.JobID // the job whose results are awaited
-	note    string     // the digest of the obstacle that was last reported
+	note    string     // the digest of the obstacle that was last reported, or a verdict
 	passed  []string   // after work in place: each work that has led to the new content
 	results []content  // adopted, or made from the content that has the entry's checksum
 	former  []content  // results of an earlier content that may still be in the folder

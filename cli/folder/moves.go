@@ -42,7 +42,7 @@ func (f *Folder) followMoves(ctx context.Context, line *Line, pending []Item) []
 func (m *mover) lookAgain(ctx context.Context) {
 	if m.changed {
 		m.owners = nil
-		m.pending = m.withoutCurrent(ctx, m.line.Work, m.pending)
+		m.pending = m.withoutCurrent(ctx, m.line, m.pending)
 	}
 	m.changed = false
 }

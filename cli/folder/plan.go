@@ -32,6 +32,10 @@ type Line struct {
 	Results func(item string) (paths []string, complete bool)
 	// Divide, if set, chooses which of the items that run share a job.
 	Divide func(items []string) [][]string
+	// Checker, if set, says whether results are whole. Without one, only an empty result is in doubt.
+	Checker Checker
+
+	suspects []Item // the items that are as the record says, and whose results review has yet to check
 }
 
 func (f *Folder) expectedResults(line *Line, item Item) (paths []string, complete bool) {
@@ -47,14 +51,27 @@ type Step struct {
 
 	source  content
 	results []found
+	verdict verdict
+	doubted string // the path of the result that the verdict is about
 }
 
 // Plan is what a run would do.
 type Plan struct {
-	Current int     // the items that are up to date without a closer look
-	Steps   []*Step // the others
+	Current int      // the items that are up to date without a closer look
+	Steps   []*Step  // the others
+	Grown   []string // after Run: the items whose new results are larger than they are
 	line    Line
+	orphans []Doubtful
+	adopted int
 }
+
+// UpToDate returns how many items need no work, and are not in doubt.
+func (p *Plan) UpToDate() int {
+	return p.Current + len(slices.DeleteFunc(p.With(Keep, Adopt), (*Step).isInDoubt))
+}
+
+// Adopted returns how many results Run has adopted without a doubt.
+func (p *Plan) Adopted() int { return p.adopted }
 
 // With returns the steps that have one of the actions.
 func (p *Plan) With(actions ...Action) []*Step {
@@ -64,17 +81,20 @@ func (p *Plan) With(actions ...Action) []*Step {
 // Plan decides what happens to each item.
 func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
 	f.owners = nil
-	pending := f.withoutCurrent(ctx, line.Work, line.Items)
+	pending := f.withoutCurrent(ctx, &line, line.Items)
 	pending = f.followMoves(ctx, &line, pending)
 	p := &Plan{Current: len(line.Items) - len(pending), line: line}
 	for _, item := range pending {
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
-		p.Steps = append(p.Steps, f.look(ctx, &line, item))
+		p.Steps = append(p.Steps, f.look(ctx, &line, item, false))
+	}
+	f.separate(p)
+	if err := f.review(ctx, p); err != nil {
+		return nil, err
 	}
 	clear(f.sources) // they were read before they had settled
-	f.separate(p)
 	f.refuseUndeliverable(p)
 	for _, item := range line.Unreadable {
 		why := "it cannot be read. Give this user access, or leave it out"
@@ -88,8 +108,8 @@ func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
 	return p, context.Cause(ctx)
 }
 
-// look gathers the facts about an item, and decides.
-func (f *Folder) look(ctx context.Context, line *Line, item Item) *Step {
+// look gathers the facts about an item, and decides. redo is as in facts.
+func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *Step {
 	path := f.rel(item.Path)
 	source, err := f.sourceAt(path)
 	s := &Step{Item: item, Action: LeaveOut, source: content{path: path, Stamp: source.Stamp}}
@@ -105,7 +125,7 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item) *Step {
 	if onlyDateDiffers || len(f.owners.passed) > 0 {
 		s.source.sum = source.checksum(ctx)
 	}
-	x := facts{state: e.state, hasJob: e.job != ""}
+	x := facts{state: e.state, hasJob: e.job != "", redo: redo}
 	x.sameWork = f.owners.isWorkOf(line, e.work)
 	x.passed = f.owners.hasPassed(line, s.source.sum)
 	switch {

@@ -53,6 +53,9 @@ func (f *Folder) Run(ctx context.Context, p *Plan, runner Runner, perJob int) (S
 			err = r.startAll(ctx, some)
 		}
 	}
+	if err == nil {
+		err = r.reviewMade(ctx, p)
+	}
 	return r.report(p), err
 }
 
@@ -125,6 +128,9 @@ func (r *pass) note(ctx context.Context, p *Plan) {
 			r.failOnce(e, s.Why, fmt.Sprint(s.source.Size, s.source.Modified, p.line.Work))
 			continue
 		case Adopt:
+			if !s.isInDoubt() {
+				p.adopted += len(s.results)
+			}
 			r.adopt(ctx, &e, s, &left)
 		default:
 			r.confirm(&e, s, &p.line)
@@ -132,7 +138,7 @@ func (r *pass) note(ctx context.Context, p *Plan) {
 		e.state = stateDone
 		e.work = p.line.Work
 		e.job = ""
-		e.note = ""
+		e.note = s.verdict.String()
 		r.record.put(e)
 	}
 }

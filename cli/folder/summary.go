@@ -5,7 +5,9 @@ import "lanjobs/task"
 // Summary counts the files of a folder after a run.
 type Summary struct {
 	Done        int // up to date
-	Made        int // those of Done whose results this run has delivered
+	Doubtful    int // their results may not be whole; see Plan.Doubts
+	Made        int // those of Done and Doubtful whose results this run has delivered
+	MadeInDoubt int // those of Made that are Doubtful
 	Waiting     int // left for a later run
 	Failed      int
 	NewlyFailed int // those of Failed that this run has reported
@@ -22,16 +24,33 @@ func (s Summary) Idle() bool { return s.Jobs == 0 && s.NewlyFailed == 0 }
 // shownFiles is how many files of each kind a run names.
 const shownFiles = 20
 
-// report counts the items, and names those that are not done.
-func (r *pass) report(p *Plan) Summary {
-	sum := Summary{Done: p.Current, Made: len(r.made), Jobs: r.jobs, Replaced: r.Replaced().Count()}
-	for path := range r.made {
+// weigh adds up the sizes of what a run has made, and finds the items that have grown.
+func (r *pass) weigh(p *Plan, sum *Summary) {
+	if len(r.made) == 0 {
+		return
+	}
+	for _, item := range p.line.Items {
+		path := r.rel(item.Path)
+		if !r.made[path] {
+			continue
+		}
 		e := r.record.get(path)
-		sum.SourceBytes += e.Size
+		var size int64
 		for _, result := range e.results {
-			sum.ResultBytes += result.Size
+			size += result.Size
+		}
+		sum.SourceBytes += e.Size
+		sum.ResultBytes += size
+		if size > e.Size {
+			p.Grown = append(p.Grown, item.Name)
 		}
 	}
+}
+
+// report counts the items, and names those that are not done.
+func (r *pass) report(p *Plan) Summary {
+	sum := Summary{Done: p.Current, Doubtful: len(p.orphans), Made: len(r.made), Jobs: r.jobs, Replaced: r.Replaced().Count()}
+	r.weigh(p, &sum)
 	named := map[string]int{}
 	name := func(s *Step, verb, why string) {
 		named[verb]++
@@ -55,6 +74,11 @@ func (r *pass) report(p *Plan) Summary {
 			name(s, "failed", why)
 		case s.Action == Skip, s.Action == Refuse, r.undelivered[s.source.path]:
 			sum.Failed++
+		case s.isInDoubt():
+			sum.Doubtful++
+			if r.made[s.source.path] {
+				sum.MadeInDoubt++
+			}
 		case s.Action == Keep, s.Action == Adopt, r.made[s.source.path]:
 			sum.Done++
 		default:

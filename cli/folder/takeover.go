@@ -275,6 +275,7 @@ func (t *takeover) brought(ctx context.Context, e *entry, files []*file) (result
 // take gives the item a copy of an entry, with some results. An entry that has lost its source and all its results to the item is removed.
 func (t *takeover) take(e *entry, results []content) {
 	taken := entry{content: content{path: t.own.path, Stamp: t.source.Stamp, sum: e.sum}, state: stateDone, work: e.work}
+	taken.note = parseVerdict(e.note).String() // the user may have accepted the source
 	taken.results = task.Map(results, t.mark)
 	taken.former = slices.DeleteFunc(t.own.made(), func(c content) bool { return len(t.at(c.path, results)) > 0 })
 	staysBehind := func(c content) bool { return len(t.at(c.path, results)) == 0 && !t.isGone(c.path) }

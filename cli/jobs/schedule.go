@@ -173,6 +173,9 @@ func filesText(s *apitype.ScheduleView) string {
 		return ""
 	}
 	text := fmt.Sprintf("%d done, %d waiting, %d failed", s.Files.Done, s.Files.Waiting, s.Files.Failed)
+	if s.Files.Doubtful > 0 {
+		text += fmt.Sprintf(", %d in doubt (the log of each run names them)", s.Files.Doubtful)
+	}
 	if s.Files.Failed > 0 {
 		text += "; to try those again: lanjobs schedule trigger " + s.Name
 	}

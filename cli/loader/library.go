@@ -197,13 +197,16 @@ func (l *Library) Divide(names []string) (jobs [][]string) {
 }
 
 // Summary implements series.Collection.
-func (l *Library) Summary(sum folder.Summary) string {
-	rest := screen.Optional(", %d failed", sum.Failed) + screen.Optional(", %d waiting", sum.Waiting) + screen.Optional(", %d up to date", sum.Done-sum.Made)
+func (l *Library) Summary(sum folder.Summary, grown int) string {
+	doneBefore := sum.Done - (sum.Made - sum.MadeInDoubt)
+	rest := screen.Optional(", %d failed", sum.Failed) + screen.Optional(", %d waiting", sum.Waiting) +
+		screen.Optional(", %d in doubt", sum.Doubtful) + screen.Optional(", %d up to date", doneBefore)
 	switch {
 	case len(l.names)+len(l.closed) == 0:
-		return "nothing to do: " + task.ShowFile(l.Input) + " has no videos"
+		return "nothing to do: " + task.ShowFile(l.Input) + " has no videos" + rest
 	case sum.Made == 0:
 		return "no video was converted" + rest
 	}
-	return fmt.Sprintf("%s, %s became %s%s", wording.Count(sum.Made, "video"), task.Bytes(sum.SourceBytes), task.Bytes(sum.ResultBytes), rest)
+	return fmt.Sprintf("%s, %s became %s%s%s", wording.Count(sum.Made, "video"), task.Bytes(sum.SourceBytes), task.Bytes(sum.ResultBytes),
+		screen.Optional(", %d larger than before", grown), rest)
 }

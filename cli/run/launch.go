@@ -134,7 +134,7 @@ func (l *launcher) notePlan(ctx context.Context, f *folder.Folder, p *folder.Pla
 		return
 	}
 	if due := len(p.With(folder.Start, folder.Continue)); due > 0 {
-		l.count(ctx, task.FileCounts{Done: p.Current + len(p.With(folder.Keep, folder.Adopt)), Waiting: due + len(p.With(folder.Wait)),
+		l.count(ctx, task.FileCounts{Done: p.UpToDate(), Doubtful: len(p.Doubts()), Waiting: due + len(p.With(folder.Wait)),
 			Failed: len(p.With(folder.Skip, folder.Refuse))}, f.Replaced().Count())
 	}
 }
@@ -147,7 +147,7 @@ func (l *launcher) noteSummary(ctx context.Context, sum folder.Summary) {
 	if sum.Made > 0 { // the run is not idle, even if these results come from the job of another run
 		_, _ = l.task.StatePut(ctx, task.ChildKey, nil, new(uint64(0)))
 	}
-	l.count(ctx, task.FileCounts{Done: sum.Done, Waiting: sum.Waiting, Failed: sum.Failed}, sum.Replaced)
+	l.count(ctx, task.FileCounts{Done: sum.Done, Doubtful: sum.Doubtful, Waiting: sum.Waiting, Failed: sum.Failed}, sum.Replaced)
 }
 
 // count stores the counts that schedule show prints.

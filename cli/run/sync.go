@@ -65,7 +65,9 @@ func (e *Executor) syncLine(ctx context.Context, retryFailed bool) (sum folder.S
 		return sum, err
 	}
 	if c.Opt.DryRun {
-		return sum, c.Screen.Write(c.Screen.Out().Text(describePlan(s.Outline.Name, plan)))
+		err = c.Screen.Write(c.Screen.Out().Text(e.describePlan(s.Outline.Name, plan)))
+		e.saySettling(plan.Doubts(), len(plan.With(folder.Start, folder.Continue, folder.Wait, folder.Skip, folder.Refuse)) > 0)
+		return sum, err
 	}
 	e.launcher.notePlan(ctx, f, plan)
 	work := func(ctx context.Context) (err error) {
@@ -77,17 +79,35 @@ func (e *Executor) syncLine(ctx context.Context, retryFailed bool) (sum folder.S
 	} else {
 		err = e.withNode(ctx, work)
 	}
+	e.sayAdopted(s, plan)
 	if err != nil {
+		e.sayDoubts(s, plan.Doubts())
 		return sum, err
 	}
-	e.sayReplaced(f, sum.Replaced) // before the summary, which scripts read as the last line
-	if s.Collection != nil {
-		c.Screen.Say("lanjobs: %s.", s.Collection.Summary(sum))
-	} else {
-		c.Screen.Say("lanjobs: %s up to date%s%s%s.", wording.Count(sum.Done, "file"), screen.Optional(" (%d made now)", sum.Made),
-			screen.Optional(", %d waiting", sum.Waiting), screen.Optional(", %d failed", sum.Failed))
-	}
+	e.sayReplaced(f, sum.Replaced)
+	e.saySummary(s, plan, sum)
 	return sum, nil
+}
+
+// saySummary ends a run. Scripts read its last line.
+func (e *Executor) saySummary(s *series.Series, p *folder.Plan, sum folder.Summary) {
+	const shownGrown = 20
+	say := e.call.Screen.Say
+	if s.Collection != nil && len(p.Grown) > 0 {
+		say("lanjobs: these videos became larger: %s. Keep their originals instead, or raise crf.",
+			wording.FirstFew(task.Map(p.Grown, task.ShowFile), shownGrown, ", "))
+	}
+	if doubts := p.Doubts(); len(doubts) > 0 {
+		e.sayDoubts(s, doubts)
+		e.saySettling(doubts, sum.Failed+sum.Waiting > 0)
+		say = e.call.Screen.Warn
+	}
+	if s.Collection != nil {
+		say("lanjobs: %s.", s.Collection.Summary(sum, len(p.Grown)))
+		return
+	}
+	say("lanjobs: %s up to date%s%s%s%s.", wording.Count(sum.Done, "file"), screen.Optional(" (%d made now)", sum.Made),
+		screen.Optional(", %d in doubt", sum.Doubtful), screen.Optional(", %d waiting", sum.Waiting), screen.Optional(", %d failed", sum.Failed))
 }
 
 // folderConfig returns how the folder of a line is kept.
@@ -114,15 +134,19 @@ func (e *Executor) sayReplaced(f *folder.Folder, kept folder.Amount) {
 }
 
 // describePlan returns the text of --dry-run.
-func describePlan(name string, p *folder.Plan) string {
+func (e *Executor) describePlan(name string, p *folder.Plan) string {
 	verbs := map[folder.Action]string{folder.Start: "run", folder.Continue: "continue", folder.Wait: "wait for", folder.Skip: "skip",
 		folder.Refuse: "cannot run", folder.LeaveOut: "leave out"}
-	text := fmt.Appendf(nil, "# %s would run for %s; %d up to date. Nothing was submitted.\n", name,
-		wording.Count(len(p.With(folder.Start, folder.Continue)), "file"), p.Current+len(p.With(folder.Keep, folder.Adopt)))
+	doubts := p.Doubts()
+	text := fmt.Appendf(nil, "# %s would run for %s; %d up to date%s. Nothing was submitted.\n", name,
+		wording.Count(len(p.With(folder.Start, folder.Continue)), "file"), p.UpToDate(), screen.Optional(", %d in doubt", len(doubts)))
 	for _, s := range p.Steps {
 		if s.Why != "" {
 			text = fmt.Appendf(text, "%s %s: %s\n", verbs[s.Action], task.ShowFile(s.Name), s.Why)
 		}
+	}
+	for _, d := range doubts {
+		text = fmt.Appendf(text, "in doubt %s: %s\n", e.subjectOf(d), e.reasonOf(d))
 	}
 	return string(text)
 }

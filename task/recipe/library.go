@@ -14,7 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/glob"
 	"lanjobs/task/text/wording"
-	"lanjobs/task/video"
+	"lanjobs/task/video/measure"
 )
 
 // The recipe that also takes a folder, and its parameters for the two folders.
@@ -186,7 +186,7 @@ func markLong(fsys fs.FS, videos []Video, part float64) {
 			continue // its task reports that
 		}
 		if content, can := f.(io.ReaderAt); can {
-			seconds[i] = video.GuessSeconds(content, v.Size)
+			seconds[i] = measure.New(content, v.Size).GuessSeconds()
 		}
 		total += seconds[i]
 		_ = f.Close()

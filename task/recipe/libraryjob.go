@@ -60,6 +60,15 @@ func (l *Library) MarkLong(fsys fs.FS, videos []Video) {
 	markLong(fsys, videos, part)
 }
 
+// AllowIncomplete is the parameter that accepts a video which lacks a part.
+const AllowIncomplete = "allow_incomplete"
+
+// AllowsIncomplete reports whether AllowIncomplete is set.
+func (l *Library) AllowsIncomplete() bool {
+	value, _ := task.Lookup(task.ParamVars(l.one.Params))(task.ParamVar(AllowIncomplete))
+	return value == "true"
+}
+
 // ResultNames returns the two names that the result of a video may have.
 func (l *Library) ResultNames(v Video) []string {
 	name := ResultName(l.Input, l.Output, v.Name, v.Namesake)
@@ -78,7 +87,7 @@ func (l *Library) Look() string {
 	text, _ := Text(VideoName)
 	var values []string
 	for i, def := range jobfile.ParamDefs(text) {
-		if p := l.one.Params[i]; p.Value != def.Default && !slices.Contains([]string{Input, Output, Exclude, "part", "careful", "allow_incomplete"}, p.Name) {
+		if p := l.one.Params[i]; p.Value != def.Default && !slices.Contains([]string{Input, Output, Exclude, "part", "careful", AllowIncomplete}, p.Name) {
 			values = append(values, p.Name+"="+p.Value)
 		}
 	}

@@ -33,7 +33,9 @@ type Collection interface {
 	Work() string // as in folder.Line
 	Results(item string) (paths []string, complete bool)
 	Divide(items []string) [][]string
-	Summary(folder.Summary) string
+	folder.Checker
+	// Summary returns the last line of a run. grown counts Plan.Grown.
+	Summary(sum folder.Summary, grown int) string
 	// ResultName returns the name that a result of an earlier job has now. The folder of the results may have moved since.
 	ResultName(job *task.Spec, name string) string
 }
@@ -117,6 +119,7 @@ func (s *Series) Line(ctx context.Context, f *folder.Folder) (line folder.Line, 
 	}
 	if s.Collection != nil {
 		line.Results, line.Divide = s.Collection.Results, s.Collection.Divide
+		line.Checker = s.Collection
 		return line, nil
 	}
 	line.Results = s.results()

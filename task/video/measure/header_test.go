@@ -1,4 +1,4 @@
-package video
+package measure
 
 import (
 	"strings"
@@ -15,7 +15,7 @@ func TestLengthComesFromTheHeaderOrTheSize(t *testing.T) {
 		"RIFFstrh" + zeros(24) + "\x01\x00\x00\x00\x19" + zeros(7) + "\x4b": 3,
 		index: 2, "RIFF": 2, "": 2,
 	} {
-		if got := GuessSeconds(strings.NewReader(file), 1e6); got != want {
+		if got := New(strings.NewReader(file+zeros(64)), 1e6).GuessSeconds(); got != want {
 			t.Errorf("%q lasts %v s, want %v", file, got, want)
 		}
 	}

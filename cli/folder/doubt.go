@@ -1,0 +1,256 @@
+package folder
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"lanjobs/task"
+)
+
+// This file decides which results are in doubt. Such a result stays as it is, and is not counted as up to date.
+
+// DoubtKind says what settles a doubt. Records store these words.
+type DoubtKind string
+
+// The values of DoubtKind.
+const (
+	NoDoubt   DoubtKind = ""
+	Damaged   DoubtKind = "damaged"    // the result is empty, or lacks some of its bytes
+	Shorter   DoubtKind = "shorter"    // it is intact, and may be trimmed on purpose
+	Unchecked DoubtKind = "unchecked"  // this machine cannot tell, so each run tries again
+	CutSource DoubtKind = "cut-source" // it has all of its source, but that may be cut off
+)
+
+// Doubt says why a result may not be whole. The zero value is no doubt.
+type Doubt struct {
+	Kind DoubtKind
+	Why  string // the words that follow the name of the file
+}
+
+// IsAboutResult reports whether a new result would settle the doubt.
+func (d Doubt) IsAboutResult() bool { return d.Kind != NoDoubt && d.Kind != CutSource }
+
+// Checker knows the kind of files that a line has. It must be safe for concurrent use.
+type Checker interface {
+	// CheckResult looks for damage in a result. Unless source is empty, it also compares the two.
+	CheckResult(ctx context.Context, result, source string) Doubt
+	// CheckSource returns a doubt of the kind CutSource, or none.
+	CheckSource(source string) Doubt
+	// AcceptsCutSources reports whether the user has said that incomplete sources will do.
+	AcceptsCutSources() bool
+}
+
+// Doubtful is a result that is in doubt.
+type Doubtful struct {
+	Doubt
+	Item   string // its name, or "" if the source is gone
+	Result string // the path
+}
+
+// Doubts returns the results that are in doubt. After Run, it includes those that the run has made.
+func (p *Plan) Doubts() []Doubtful {
+	var all []Doubtful
+	for _, s := range p.Steps {
+		if s.isInDoubt() {
+			all = append(all, Doubtful{s.verdict.Doubt, s.Name, s.doubted})
+		}
+	}
+	return append(all, p.orphans...)
+}
+
+func (s *Step) isInDoubt() bool {
+	hasResults := s.Action == Keep || s.Action == Adopt || s.Action == Question || s.Action == Start
+	return hasResults && s.verdict.Kind != NoDoubt
+}
+
+// isCleared reports whether the results of an entry need no check, if they are as the entry has marked them.
+func (l *Line) isCleared(e *entry) bool {
+	if l.Checker == nil {
+		return true
+	}
+	v := parseVerdict(e.note)
+	return v.Kind == NoDoubt && v.seal == sealOf(e.Size, e.results)
+}
+
+// isEmptied reports whether a result is empty although no job has delivered it that way. size is the one that it has now.
+func (c content) isEmptied(size, sourceSize int64) bool {
+	return size == 0 && sourceSize > 0 && (c.wasAdopted() || c.Size > 0)
+}
+
+// review checks the results that a plan would keep or adopt. With Force, it lets the doubtful ones run again.
+func (f *Folder) review(ctx context.Context, p *Plan) error {
+	questioned := task.Map(p.line.suspects, func(item Item) *Step {
+		return &Step{Item: item, Action: Question, source: f.record.get(f.rel(item.Path)).content}
+	})
+	p.line.suspects = nil
+	if err := f.checkAll(ctx, &p.line, slices.Concat(questioned, p.With(Keep, Adopt))); err != nil {
+		return err
+	}
+	questioned = slices.DeleteFunc(questioned, func(s *Step) bool { return !s.isInDoubt() })
+	p.Current -= len(questioned)
+	p.Steps = append(p.Steps, questioned...)
+	for i, s := range p.Steps {
+		if s.verdict.IsAboutResult() && f.redoesDoubtful() {
+			f.loadOwners()
+			p.Steps[i] = f.look(ctx, &p.line, s.Item, true)
+		}
+	}
+	return f.reviewOrphans(ctx, p)
+}
+
+// redoesDoubtful reports whether doubtful results are made again. One may be trimmed on purpose, so a person must ask, and it must be kept.
+func (f *Folder) redoesDoubtful() bool {
+	keepsNone := f.KeepFor != nil && *f.KeepFor == 0
+	return f.Force && f.RetryFailed && !keepsNone
+}
+
+// reviewOrphans checks the results whose sources are gone. They are the only copies, and a broken copy of the library may have cut them.
+func (f *Folder) reviewOrphans(ctx context.Context, p *Plan) error {
+	if p.line.Checker == nil {
+		return nil
+	}
+	steps := f.orphans(p)
+	if err := f.checkAll(ctx, &p.line, steps); err != nil {
+		return err
+	}
+	named := map[string]bool{}
+	for _, s := range steps {
+		if s.verdict.Kind == Damaged && !named[s.doubted] {
+			named[s.doubted] = true
+			p.orphans = append(p.orphans, Doubtful{Doubt: s.verdict.Doubt, Result: s.doubted})
+		}
+	}
+	return nil
+}
+
+// orphans returns a step without an item for each source that is gone, unless an item has the places of its results now.
+func (f *Folder) orphans(p *Plan) (steps []*Step) {
+	finished := 0
+	for _, e := range f.record.entries {
+		if e.state == stateDone {
+			finished++
+		}
+	}
+	if finished == p.Current {
+		return nil
+	}
+	isItem, isUsed := f.itemPaths(&p.line), map[string]bool{}
+	for path := range isItem {
+		for _, r := range f.record.get(path).results {
+			isUsed[r.path] = true
+		}
+	}
+	for _, s := range p.Steps {
+		for _, r := range s.results {
+			isUsed[r.path] = true
+		}
+	}
+	for _, path := range slices.Sorted(maps.Keys(f.record.entries)) {
+		e := f.record.entries[path]
+		isLeft := e.state == stateDone && !isItem[path] && !slices.ContainsFunc(e.results, func(r content) bool { return isUsed[r.path] })
+		if isLeft && f.isGone(path) {
+			steps = append(steps, &Step{Action: Question, source: content{path: path, Stamp: Stamp{Size: -1}}})
+		}
+	}
+	return steps
+}
+
+// checkAll gives each step its verdict. It records those of finished entries as it goes, because a whole library may take minutes.
+func (f *Folder) checkAll(ctx context.Context, line *Line, steps []*Step) error {
+	const perSave = 1000
+	for some := range slices.Chunk(steps, perSave) {
+		inParallel(ctx, len(some), func(i int) { f.check(ctx, line.Checker, some[i]) })
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if line.Checker != nil {
+			f.saveVerdicts(some)
+		}
+	}
+	return nil
+}
+
+// saveVerdicts spares later runs the same checks, so it is no error if the disk refuses. A run notes the verdicts on Keep and Adopt
+// together with these decisions.
+func (f *Folder) saveVerdicts(steps []*Step) {
+	needed := len(f.record.unsaved)
+	for _, s := range steps {
+		e, note := f.record.get(s.source.path), s.verdict.String()
+		if s.Action != Keep && s.Action != Adopt && e.note != note {
+			e.note = note
+			f.record.put(e)
+		}
+	}
+	if len(f.record.unsaved) > needed && f.save() != nil {
+		f.record.unsaved = f.record.unsaved[:needed]
+	}
+}
+
+// check sets the verdict of a step. It changes nothing else, so several may run at once.
+func (f *Folder) check(ctx context.Context, checker Checker, s *Step) {
+	e := f.record.get(s.source.path)
+	results := e.results
+	if s.Action == Adopt {
+		results = task.Map(s.results, func(there found) content { return there.content })
+	}
+	if checker == nil {
+		f.checkEmpty(s, results)
+		return
+	}
+	earlier := parseVerdict(e.note)
+	seal := sealOf(s.source.Size, task.Map(results, f.mark)) // before the reading, so that a later write causes another check
+	s.verdict = earlier
+	if earlier.seal != seal || earlier.Kind == Unchecked {
+		s.verdict = f.judge(ctx, checker, s, results)
+		s.verdict.seal, s.verdict.accepted = seal, earlier.accepted
+	}
+	if s.verdict.Kind == CutSource && (earlier.accepted || checker.AcceptsCutSources()) {
+		s.verdict = verdict{seal: seal, accepted: true}
+	}
+	if s.verdict.Kind != NoDoubt && s.verdict.result < len(results) {
+		s.doubted = f.abs(results[s.verdict.result].path)
+	}
+}
+
+// checkEmpty is all that can be said about the results of an unknown command.
+func (f *Folder) checkEmpty(s *Step, results []content) {
+	for _, r := range results {
+		now, err := StampOf(f.abs(r.path))
+		if err == nil && r.isEmptied(now.Size, s.source.Size) {
+			s.verdict.Doubt, s.doubted = Doubt{Damaged, "is empty"}, f.abs(r.path)
+			return
+		}
+	}
+}
+
+// judge asks a checker about the results of a step, and then about its source.
+func (f *Folder) judge(ctx context.Context, checker Checker, s *Step, results []content) verdict {
+	for i, r := range results {
+		there, err := f.fileAt(r.path)
+		if err != nil && s.Path == "" { // the user has deleted both
+			continue
+		}
+		source, wasDelivered := s.Path, !r.wasAdopted()
+		if wasDelivered && there.Size == r.Size { // its task has compared the two
+			source = ""
+		}
+		doubt := checker.CheckResult(ctx, there.path, source)
+		isAsDelivered := doubt.Kind != NoDoubt && wasDelivered && there.has(ctx, r) // a new result would have the same flaw
+		if doubt.Kind != NoDoubt && !isAsDelivered {
+			return verdict{Doubt: doubt, result: i}
+		}
+	}
+	if s.Path == "" {
+		return verdict{}
+	}
+	return verdict{Doubt: checker.CheckSource(s.Path)}
+}
+
+// reviewMade checks what a run has delivered, because a source may be cut off.
+func (r *pass) reviewMade(ctx context.Context, p *Plan) error {
+	if p.line.Checker == nil {
+		return nil
+	}
+	return r.checkAll(ctx, &p.line, slices.DeleteFunc(p.With(Start), func(s *Step) bool { return !r.made[s.source.path] }))
+}

@@ -1,0 +1,94 @@
+package run
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"lanjobs/cli/folder"
+	"lanjobs/cli/run/series"
+	"lanjobs/task"
+	"lanjobs/task/recipe"
+	"lanjobs/task/text/paste"
+	"lanjobs/task/text/wording"
+)
+
+// This file tells the user of --sync which results are in doubt, and how to settle that. The exit code does not show a doubt, so these
+// lines appear with -q too.
+
+// shownEmpty is how many empty results a run names. A command may have thousands by design.
+const shownEmpty = 20
+
+// sayAdopted says how many results a run has taken over.
+func (e *Executor) sayAdopted(s *series.Series, p *folder.Plan) {
+	switch adopted := p.Adopted(); {
+	case adopted == 0:
+	case s.Collection != nil:
+		e.call.Screen.Say("lanjobs: checked and adopted %s that lanjobs has not made.", wording.Count(adopted, "result"))
+	default:
+		e.call.Screen.Say("lanjobs: adopted %s that --sync has not made. It cannot tell whether such a file is complete.", wording.Count(adopted, "result"))
+	}
+}
+
+// sayDoubts names the doubtful results.
+func (e *Executor) sayDoubts(s *series.Series, doubts []folder.Doubtful) {
+	for i, d := range doubts {
+		if i == shownEmpty && s.Collection == nil {
+			e.call.Screen.Warn("lanjobs: there are more such files. To list all, add --dry-run")
+			return
+		}
+		e.call.Screen.Warn("lanjobs: %s is in doubt: %s.", e.subjectOf(d), e.reasonOf(d))
+	}
+}
+
+func (e *Executor) subjectOf(d folder.Doubtful) string {
+	if d.Item == "" {
+		return e.showResult(d)
+	}
+	return task.ShowFile(d.Item)
+}
+
+func (e *Executor) reasonOf(d folder.Doubtful) string {
+	switch {
+	case d.Item == "":
+		return fmt.Sprintf("it %s. Its original is gone, so get one of the two from a backup, or move it away", d.Why)
+	case d.IsAboutResult():
+		return e.showResult(d) + " " + d.Why
+	}
+	return "it " + d.Why
+}
+
+func (e *Executor) showResult(d folder.Doubtful) string {
+	if name, err := filepath.Rel(e.request.Dir, d.Result); err == nil && filepath.IsLocal(name) {
+		return task.ShowFile(name)
+	}
+	return task.ShowFile(d.Result)
+}
+
+// saySettling prints the commands that settle some doubts. hasOthers says that further files have failed or are still to run.
+func (e *Executor) saySettling(doubts []folder.Doubtful, hasOthers bool) {
+	warn, r := e.call.Screen.Warn, e.request
+	if e.launcher != nil {
+		r = r.ForLog(e.launcher.givenName(r))
+	}
+	if slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Item != "" && d.IsAboutResult() }) {
+		warn("lanjobs: keep the originals of those results. To make only them again, and keep the present files in %s%s", folder.ReplacedDir,
+			e.toType(r.WordsToRedo()))
+	}
+	const watch = "lanjobs: watch the end of each video that may be cut off, and copy its original again if a part is missing."
+	switch {
+	case !slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Kind == folder.CutSource }):
+	case hasOthers: // the command would also convert those that lack a part for certain
+		warn("%s Once all other videos are converted, a run says how to accept it as it is.", watch)
+	default:
+		warn("%s To accept them as they are%s", watch, e.toType(r.WordsWithParam(recipe.AllowIncomplete, "true")))
+	}
+}
+
+// toType ends a sentence with a command. The log of a scheduled run is read elsewhere, so it also names the machine and the folder.
+func (e *Executor) toType(words []string) string {
+	if e.launcher == nil {
+		return ", type: " + paste.Words(words...)
+	}
+	return fmt.Sprintf(", type on %s: %s", e.call.Machine.Getenv("LANJOBS_NODE"), paste.Command("cd %s && %s", e.request.Dir, words))
+}

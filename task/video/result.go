@@ -1,0 +1,190 @@
+package video
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"os/exec"
+
+	"lanjobs/task/video/measure"
+)
+
+// This file judges a result that lies in a library. It runs on the machine with the files, and needs ffprobe only where their headers do
+// not settle the question.
+
+// DamagedError says that a result does not play to its end.
+type DamagedError struct{ Flaw measure.Flaw }
+
+func (e DamagedError) Error() string { return string(e.Flaw) }
+
+// ShorterError says that a result plays, but ends before its original.
+type ShorterError struct{ Has, Wanted float64 }
+
+func (e ShorterError) Error() string {
+	return fmt.Sprintf("has only %.1f of %.1f seconds", e.Has, e.Wanted)
+}
+
+const notAVideo measure.Flaw = "is not a video that ffmpeg can read"
+
+// CheckResult returns a DamagedError or a ShorterError unless a result is whole, and another error if it cannot tell. If original is
+// empty, it looks only for damage.
+func CheckResult(ctx context.Context, result, original string) error {
+	var flaw measure.Flaw
+	var has measure.Length
+	var isKnown bool
+	err := withFile(result, func(f *measure.File) { flaw, has, isKnown = f.Flaw(), f.Length(), f.HasKnownContainer() })
+	switch {
+	case err != nil:
+		return err
+	case flaw != "":
+		return DamagedError{flaw}
+	case has.IsKnown() && original == "":
+		return nil
+	case has.IsKnown():
+		return compareWithOriginal(ctx, has, original)
+	}
+	has, _, err = countPackets(ctx, result)
+	switch {
+	case isFailure(err), errors.Is(err, errNoProbe) && !isKnown:
+		return DamagedError{notAVideo}
+	case err != nil || original == "":
+		return err
+	}
+	return compareWithOriginal(ctx, has, original)
+}
+
+// MayBeCutOff reports whether an original does not say how long it was, and ends inside a packet or with zeros.
+func MayBeCutOff(original string) (may bool, err error) {
+	err = withFile(original, func(f *measure.File) { may = f.MayBeCutOff() })
+	return may, err
+}
+
+func withFile(path string, use func(*measure.File)) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if !info.Mode().IsRegular() { // opening a pipe would block
+		return errors.New("it is not a file")
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	f := measure.New(file, info.Size())
+	use(f)
+	return f.Err()
+}
+
+// compareWithOriginal believes the length that the original claims if the result agrees with it. Otherwise it counts: a subtitle may
+// outlast the video, and the clock of a recording may jump.
+func compareWithOriginal(ctx context.Context, has measure.Length, original string) error {
+	const clockSlack = 1 // seconds
+	var claimed measure.Length
+	var isRecording bool
+	if err := withFile(original, func(f *measure.File) { claimed, isRecording = f.Length(), f.IsRecording() }); err != nil {
+		return err
+	}
+	shorter := compareLengths(has, claimed)
+	claimsTooLittle := isRecording && has.Total > claimed.Total+clockSlack
+	if claimed.IsKnown() && shorter == nil && !claimsTooLittle {
+		return nil
+	}
+	counted, endsEarly, err := countPackets(ctx, original)
+	switch {
+	case shorter != nil && (err != nil || endsEarly):
+		return shorter
+	case isFailure(err):
+		return errors.New("ffmpeg cannot read the original")
+	case err != nil:
+		return err
+	}
+	return compareLengths(has, counted)
+}
+
+// compareLengths returns a ShorterError or nil. A result may leave out audio streams, and give its last frame any duration.
+func compareLengths(has, wanted measure.Length) error {
+	const videoSlack, audioSlack = 0.25, 0.5 // seconds
+	switch {
+	case !wanted.ByStream && has.Total < wanted.Total-videoSlack:
+		return ShorterError{has.Total, wanted.Total}
+	case !has.ByStream:
+		has.Video, has.LongestAudio = has.Total, has.Total
+	}
+	switch {
+	case has.Video < wanted.LastFrame-videoSlack:
+		return ShorterError{has.Video, wanted.Video}
+	case has.LongestAudio > 0 && has.LongestAudio < wanted.ShortestAudio-audioSlack:
+		return ShorterError{has.LongestAudio, wanted.ShortestAudio}
+	}
+	return nil
+}
+
+var errNoProbe = errors.New("that needs ffprobe on this machine")
+
+// countPackets returns how long the packets of a file last, and whether its header promises more.
+func countPackets(ctx context.Context, file string) (length measure.Length, endsEarly bool, err error) {
+	w := &Workspace{Machine: "this machine"}
+	m, err := w.inspect(ctx, file)
+	if errors.Is(err, exec.ErrNotFound) {
+		err = errNoProbe
+	}
+	if err != nil {
+		return length, false, err
+	}
+	main, found := m.mainVideo()
+	if !found {
+		return length, false, failure(measure.NoVideo)
+	}
+	packets, err := w.listPackets(ctx, file, main.Index)
+	if err != nil {
+		return length, false, err
+	}
+	s := &source{media: m, listing: packets, main: main}
+	lastFrame, lasts := s.playedVideo()
+	length.AddVideo(lastFrame+lasts, lastFrame)
+	for _, audio := range s.streamsOf(kindAudio) {
+		if t := s.tracks[audio.Index]; len(t.times) > 0 {
+			length.AddAudio(s.played(t.times))
+		}
+	}
+	_, _, endsEarly = s.shortfall(math.Inf(1))
+	return length, endsEarly, nil
+}
+
+// playedVideo returns when the last frame begins, counted from the first that can be decoded, and how long it lasts.
+func (s *source) playedVideo() (lastFrame, lasts float64) {
+	var times []float64
+	hasKey := false
+	for _, k := range s.video {
+		hasKey = hasKey || k.key
+		t := known(k.shown, k.decoded)
+		isShown := !k.hidden && !math.IsNaN(t) && (hasKey || !s.isRecording())
+		if isShown {
+			times = append(times, t)
+			lasts = k.lasts
+		}
+	}
+	if len(times) == 0 { // a raw stream has no times
+		return float64(len(s.video)) / max(s.main.FrameRate.value(), 1), 0
+	}
+	return s.played(times), lasts
+}
+
+// played returns the seconds from the first of some packets to the last one. It closes the jumps in a recording, as every encode does.
+func (s *source) played(times []float64) (seconds float64) {
+	const back, forward = 1, 10 // seconds. Frames are stored a little out of order
+	clock := times[0]
+	for _, t := range times {
+		jumps := t < clock-back || t > clock+forward
+		if jumps && s.isRecording() {
+			clock = t
+		}
+		seconds += max(t-clock, 0)
+		clock = max(clock, t)
+	}
+	return seconds
+}
