@@ -7,20 +7,23 @@
 //	moves.go, takeover.go   find the entries of folders and files that have moved
 //	plan.go, owners.go      look at the other items, and at the files in the places of their results
 //	decide.go               a pure function of the record and that look: which items run, and why
+//	doubt.go, verdict.go    find the results that may not be whole, and remember which were checked
 //	run.go, summary.go      hand the items to jobs, and count them
 //	delivery.go             notes the results of a job, and says which files they may replace
 //	replaced.go             says which of the replaced files are the line's; package replaced keeps them
 //	file.go, spelling.go    compare files by their content, and paths by the files that they name
 //
-// It keeps three laws (docs/internals/rules.md): one more run equals a fresh run, no command destroys what it cannot make again, and moving
-// changes nothing. An edited source and a name that is used again look the same, so it does not guess: the new result gets the name, and
-// the earlier one is kept. Dates are compared only for equality, except to adopt a result, so wrong clocks do no harm.
+// It keeps four laws (docs/internals/rules.md): one more run equals a fresh run, no command destroys what it cannot make again, moving
+// changes nothing, and up to date means whole. An edited source and a name that is used again look the same, so it does not guess: the new
+// result gets the name, and the earlier one is kept.
+// Dates are compared only for equality, except to adopt a result, so wrong clocks do no harm.
 //
 // # When something fails
 //
 //	Ctrl-C or a power cut         the record names the job, and each result before it gets its name; the next run continues
 //	the record is damaged         its intact lines count; other results are adopted or left alone
 //	a source changes in its job   the result is dropped, and the next run makes it again
+//	a result is half written      it stays, and each run names it until the user has settled the doubt
 //	a result cannot be written    its item fails and stays with the job; the next run tries only the delivery
 //	the line runs twice at once   the second run waits for the lock
 package folder

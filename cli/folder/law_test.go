@@ -25,6 +25,15 @@ func TestMovingRunsNothingAndRefusesNothing(t *testing.T) {
 	eachStory(t, (*story).playMoves)
 }
 
+func TestUpToDateIsSaidOnlyOfWholeResults(t *testing.T) {
+	for seed := range seeds(20) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			newStory(t, seed*int(layouts)+int(apart), t.TempDir()).playForDoubts()
+		})
+	}
+}
+
 // seeds returns how many stories a test plays.
 func seeds(usual int) int {
 	n, _ := strconv.Atoi(os.Getenv("LANJOBS_SEEDS"))
@@ -48,6 +57,9 @@ func (s *story) troubledRuns(n int) {
 		}
 		if s.rand.IntN(3) == 0 {
 			s.relocate()
+		}
+		if s.rand.IntN(6) == 0 {
+			s.interruptACopy()
 		}
 		if s.layout != inPlace && s.rand.IntN(4) == 0 {
 			s.work = fmt.Sprint("w", s.rand.IntN(2))
@@ -144,6 +156,7 @@ func (s *story) playMoves() {
 	for range 3 {
 		s.troubledRuns(2)
 		s.moveAwayFiles("edit")
+		s.moveAwayBroken()
 		s.moveAwayRivals()
 		before := s.calmRun()
 		if before.Failed > len(s.badSources())+s.twins() { // a file of the user's is in the way
@@ -167,6 +180,7 @@ func (s *story) playMoves() {
 func (s *story) calmRun() Summary {
 	s.cfg.RetryFailed = true
 	s.tell("runs %s calmly", s.work)
+	s.runBegins = s.said.Len()
 	sum, err := s.sync()
 	s.must(err)
 	return sum
@@ -215,6 +229,7 @@ func (s *story) twins() int {
 func (s *story) checkResults() {
 	s.moveAwayFiles("edit")
 	s.moveAwayFiles("mine")
+	s.moveAwayBroken()
 	s.moveAwayRivals()
 	if s.twins() > 0 {
 		if sum := s.calmRun(); sum.Failed == 0 {

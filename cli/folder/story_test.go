@@ -37,6 +37,8 @@ type story struct {
 	hasOldCopies bool            // of the sources, without their results
 	mounted      bool            // the disk of the results
 	delivered    map[string]bool // the texts that runs have written
+	broken       map[string]bool // the texts that are half written or half copied
+	runBegins    int             // where the messages of the latest calm run begin
 	existing     map[string]bool // all texts on the disks, when they were last looked at
 }
 
@@ -49,7 +51,7 @@ func newStory(t *testing.T, seed int, dir string) *story {
 	kind := layout(seed) % layouts
 	results := map[layout][]string{apart: {"%.out", "%.log"}, beside: {"%-small.src"}, inPlace: {"%.src"}}[kind]
 	s := &story{world: newWorld(t, results...), rand: rand.New(rand.NewPCG(uint64(seed), 0)), layout: kind, top: top, mounted: true,
-		delivered: map[string]bool{}}
+		delivered: map[string]bool{}, broken: map[string]bool{}}
 	s.in = s.newFolder()
 	s.cfg.Dir = s.in
 	s.must(os.Mkdir(s.in, 0o777))
@@ -129,6 +131,8 @@ func (s *story) event() {
 	case n == 10:
 		s.touch(name)
 	case s.layout == inPlace:
+	case s.read(result) == "" && s.read(name) != "" && n > 12:
+		s.bringHalfWritten(result, text)
 	case s.read(result) == "" && s.read(name) != "": // a run may adopt it
 		put(result, "mine"+text)
 	case s.read(result) == "":

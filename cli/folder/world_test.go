@@ -48,6 +48,8 @@ type world struct {
 	unpredictable bool
 	// resultsInDir puts results into cfg.Dir also if their names are those of sources.
 	resultsInDir bool
+	checker      Checker
+	plan         *Plan // of the latest run
 }
 
 type fakeJob struct {
@@ -172,13 +174,13 @@ func (w *world) sync() (Summary, error) {
 	if !w.seesWriters {
 		f.writing = func() map[string]bool { return nil }
 	}
-	line := Line{Work: w.work, Unnamed: w.unnamed, Dirs: []string{w.in}, Results: func(item string) ([]string, bool) {
+	line := Line{Work: w.work, Unnamed: w.unnamed, Dirs: []string{w.in}, Checker: w.checker, Results: func(item string) ([]string, bool) {
 		if w.unpredictable {
 			return nil, false
 		}
 		complete := true
 		for _, name := range w.resultsOf(item) {
-			complete = complete && w.read(name) != ""
+			complete = complete && exists(w.path(name))
 		}
 		return task.Map(w.resultsOf(item), w.resultPath), complete
 	}}
@@ -186,6 +188,7 @@ func (w *world) sync() (Summary, error) {
 	line.Items = task.Map(paths, func(path string) Item { return Item{filepath.Base(path), path} })
 	plan, err := f.Plan(w.t.Context(), line)
 	w.must(err)
+	w.plan = plan
 	f.Expire()
 	return f.Run(w.t.Context(), plan, w, 2)
 }

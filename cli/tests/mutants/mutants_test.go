@@ -80,6 +80,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"a line expires only its own files", "cli/folder", "Replaced.ownTest", "return func(replaced.File) bool { return true }"},
 	{"moving changes nothing", "cli/folder", "Folder.followMoves", "return pending"},
 	{"moving changes nothing", "cli/folder", "mounts.missing", "return \"\""},
+	{"up to date means whole", "cli/folder", "sealOf", "return 1"},
 	{"one more run equals a fresh run", "cli/folder", "Folder.isAsSent", "return true"},
 	{"two copies of a result", "node/transfer", "copier.askToKeep", "return nil"},
 	{"needed files stay", "node/filestore", "Store.dropNeeded", "sure = false"},
