@@ -254,7 +254,7 @@ func (f *File) flawInTrack(t track) Flaw {
 		}
 	}
 	switch {
-	case listed < t.frameCount():
+	case listed < t.frameCount(), listed == 0 && t.end > 0:
 		return NoIndex
 	case len(tested) > 0 && f.hasBlankAmong(append(tested, last), codec):
 		return HasBlanks
