@@ -12,7 +12,6 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/runline"
-	"lanjobs/task/text/paste"
 )
 
 var printedCommand = regexp.MustCompile(`(?m)type: lanjobs (.*)$`)
@@ -26,7 +25,7 @@ func runAndRead(d *harness.Desk, line []string, says ...string) (last string, pr
 			d.T.Fatalf("%q: exit %d, want 0 and %q\n%s%s", line, code, text, out, diag)
 		}
 	}
-	if match := printedCommand.FindStringSubmatch(paste.Plain(diag)); match != nil {
+	if match := printedCommand.FindStringSubmatch(diag); match != nil {
 		printed, _ = runline.Split(match[1]) // the run of an empty line fails
 	}
 	diag = strings.TrimSpace(diag)
@@ -45,7 +44,7 @@ func TestProcVideoLosesNothingInAFolderThatFFmpegHasBegun(t *testing.T) {
 	line := []string{"run", "video", "My Videos", "output=Small", "preset=ultrafast"}
 	doubts := []string{"ctrl-c.mp4 has only", "killed.mp4 does not play", "power-cut.mp4 is empty", "copied.mp4 has zeros", "may be cut off", "5 in doubt"}
 	short, done := repo.ReadText(t, d.Home, "Small/ctrl-c.mp4"), repo.ReadText(t, d.Home, "Small/done.mp4")
-	runAndRead(d, line, append(doubts, "adopted 1 result", "larger: 'My Videos/tight.mp4'", " larger than before")...)
+	runAndRead(d, line, append(doubts, "adopted 1 result", `larger: "My Videos/tight.mp4"`, " larger than before")...)
 	runAndRead(d, append(line, "-q"), doubts...)
 	last, printed := runAndRead(d, line, doubts...)
 	if !strings.HasSuffix(last, "5 in doubt, 2 up to date.") {
@@ -55,7 +54,7 @@ func TestProcVideoLosesNothingInAFolderThatFFmpegHasBegun(t *testing.T) {
 	runAndRead(d, printed, "no video was converted, 7 up to date.")
 	runAndRead(d, line, "no video was converted, 7 up to date.")
 
-	output(t, d.Home, "rm", "-r", "My Videos")
+	output(t, d.Home, "find", "My Videos", "-type", "f", "-delete")
 	frames := output(t, d.Home, "sh", "-c", "for f in Small/*; do ffprobe -v error -count_frames -select_streams v -show_entries stream=nb_read_frames -of default=nw=1:nk=1 $f; done")
 	if got := strings.Join(strings.Fields(string(frames)), " "); got != "50 50 50 50 50 50 50" {
 		t.Errorf("the results have %s frames", got)
@@ -65,7 +64,6 @@ func TestProcVideoLosesNothingInAFolderThatFFmpegHasBegun(t *testing.T) {
 		t.Error("a file of the user's is lost")
 	}
 
-	output(t, d.Home, "mkdir", "My Videos")
 	if err := os.Truncate(d.Path("Small/killed.mp4"), 9000); err != nil {
 		t.Fatal(err)
 	}
