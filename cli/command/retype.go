@@ -27,6 +27,16 @@ func (c *Call) RetypeOnly(names ...string) []string {
 	return c.retypeFlags(slices.DeleteFunc(slices.Clone(c.Words), isOther))
 }
 
+// RetypeWithout is Retype without some flags. It also returns the operands, with the "--" of a command.
+func (c *Call) RetypeWithout(names ...string) (line, operands []string) {
+	end := slices.Index(c.Words, "--")
+	flags := slices.DeleteFunc(slices.Clone(c.Words[:end+1]), func(word string) bool {
+		name, _, _ := strings.Cut(word[len("--"):], "=")
+		return slices.Contains(names, name)
+	})
+	return c.retypeFlags(flags), slices.Clone(c.Words[end+1:])
+}
+
 // AsCommand returns the marked line that runs the operands as a program. All words from the first operand on are that program's, also
 // those that look like flags of lanjobs.
 func (c *Call) AsCommand(operands []string) string {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"lanjobs/cli/folder"
 	"lanjobs/cli/run/series"
@@ -67,13 +68,10 @@ func (e *Executor) showResult(d folder.Doubtful) string {
 
 // saySettling prints the commands that settle some doubts. hasOthers says that further files have failed or are still to run.
 func (e *Executor) saySettling(doubts []folder.Doubtful, hasOthers bool) {
-	warn, r := e.call.Screen.Warn, e.request
-	if e.launcher != nil {
-		r = r.ForLog(e.launcher.givenName(r))
-	}
+	warn := e.call.Screen.Warn
 	if slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Item != "" && d.IsAboutResult() }) {
 		warn("lanjobs: keep the originals of those results. To make only them again, and keep the present files in %s%s", folder.ReplacedDir,
-			e.toType(r.WordsToRedo()))
+			e.toType(e.lineToRedo()))
 	}
 	const watch = "lanjobs: watch the end of each video that may be cut off, and copy its original again if a part is missing."
 	switch {
@@ -81,8 +79,25 @@ func (e *Executor) saySettling(doubts []folder.Doubtful, hasOthers bool) {
 	case hasOthers: // the command would also convert those that lack a part for certain
 		warn("%s Once all other videos are converted, a run says how to accept it as it is.", watch)
 	default:
-		warn("%s To accept them as they are%s", watch, e.toType(r.WordsWithParam(recipe.AllowIncomplete, "true")))
+		warn("%s To accept them as they are%s", watch, e.toType(e.lineToAccept()))
 	}
+}
+
+// lineToRedo returns the line that makes the doubtful results again, and keeps the files that these replace.
+func (e *Executor) lineToRedo() []string {
+	line, operands := e.call.RetypeWithout("dry-run", "force", "keep-replaced")
+	if name := e.launcher.givenName(e.request); name != "" { // it chooses the record
+		line = append(line, "--name", name)
+	}
+	return slices.Concat(line, []string{"--force"}, operands)
+}
+
+// lineToAccept returns the line that accepts the videos that may be cut off, and replaces no doubtful result.
+func (e *Executor) lineToAccept() []string {
+	const param = recipe.AllowIncomplete + "="
+	line, operands := e.call.RetypeWithout("dry-run", "force")
+	operands = slices.DeleteFunc(operands, func(word string) bool { return strings.HasPrefix(word, param) })
+	return slices.Concat(line, operands, []string{param + "true"})
 }
 
 // toType ends a sentence with a command. The log of a scheduled run is read elsewhere, so it also names the machine and the folder.
