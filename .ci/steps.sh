@@ -80,7 +80,7 @@ step-readme() { # the README's first job
 }
 
 step-e2e() { # real processes, network namespaces and a browser, with the newest release and a few videos
-	e2e -short -skip "^TestARM|$(.ci/left-to.sh e2e-all)"
+	e2e -short -parallel 12 -skip "^TestARM|$(.ci/left-to.sh e2e-all)"
 	other_e2e
 }
 

@@ -60,8 +60,7 @@ func zipOf(name string, content []byte) []byte {
 }
 
 func TestWhatAPersonMayName(t *testing.T) {
-	// Without -trimpath, the standard library is compiled once more. That is faster without optimisation.
-	stamped := standIn(t, "-trimpath=false", "-gcflags=all=-N -l -dwarf=false", "-ldflags", "-s -X main.version=1.2.0 -X main.fault=mute")
+	stamped := standIn(t, "-trimpath=false", "-ldflags", "-s -X main.version=1.2.0 -X main.fault=mute")
 	trimmed := standIn(t, "-trimpath", "-ldflags", "-s -X main.version=1.2.0")
 	archive, name := tarOf("./lanjobs", stamped), "lanjobs_1.2.0_"+strings.Replace(here, "/", "_", 1)
 	tgz, sums := name+".tar.gz", fmt.Sprintf("%s  %s.tar.gz\n", sumOf(archive), name)

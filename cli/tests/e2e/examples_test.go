@@ -59,11 +59,19 @@ func countSources(t *testing.T) string {
 	return fmt.Sprintf("files=%d lines=%d", files, lines)
 }
 
-// TestProcTaskProtocol: the three examples of the task protocol work unchanged, each in its language.
 func TestProcTaskProtocol(t *testing.T) {
+	runProtocolExamples(t, map[string]string{"sh": "curl", "python": "python3"})
+}
+
+func TestProcTaskProtocolInGo(t *testing.T) {
+	runProtocolExamples(t, map[string]string{"go": "go"})
+}
+
+// runProtocolExamples runs examples of the task protocol unchanged. tools has the program that the example of each language needs.
+func runProtocolExamples(t *testing.T, tools map[string]string) {
 	t.Parallel()
 	l := harness.Cluster(t)
-	for name, tool := range map[string]string{"sh": "curl", "python": "python3", "go": "go"} {
+	for name, tool := range tools {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Run(name, func(t *testing.T) { t.Skip(err) })
 			continue
