@@ -47,10 +47,10 @@ func (e *Executor) syncLine(ctx context.Context, retryFailed bool) (sum folder.S
 			return sum, err
 		}
 	}
-	if !c.Opt.DryRun {
-		f.Expire() // before the work, whose results may need the space
-	}
 	if s.IsEmpty() && s.Collection == nil {
+		if !c.Opt.DryRun {
+			f.Expire()
+		}
 		sum.Replaced = f.Replaced().Count()
 		e.sayReplaced(f, sum.Replaced)
 		c.Screen.Say("lanjobs: nothing to do: no file matches %s.", strings.Join(s.Patterns, " or "))
@@ -69,6 +69,7 @@ func (e *Executor) syncLine(ctx context.Context, retryFailed bool) (sum folder.S
 		e.saySettling(plan.Doubts(), len(plan.With(folder.Start, folder.Continue, folder.Wait, folder.Skip, folder.Refuse)) > 0)
 		return sum, err
 	}
+	f.Expire() // after the plan, which follows a library that has moved, and before the work, whose results may need the space
 	e.launcher.notePlan(ctx, f, plan)
 	work := func(ctx context.Context) (err error) {
 		sum, err = f.Run(ctx, plan, &syncRunner{executor: e, series: s, folder: f}, s.PerJob())
@@ -118,6 +119,7 @@ func (e *Executor) folderConfig(ctx context.Context, s *series.Series) (cfg fold
 		cfg.Key, cfg.FormerKey = s.KeyFor(name), s.Key()
 	}
 	cfg.DryRun = c.Opt.DryRun || s.IsEmpty() && !folder.HasRecord(cfg.Dir, cfg.Key) // a line without sources creates no folder
+	cfg.Sources = s.Sources()
 	cfg.KeepFor, err = e.request.KeepFor()
 	return cfg, err
 }
@@ -126,9 +128,21 @@ func (e *Executor) sayReplaced(f *folder.Folder, kept folder.Amount) {
 	if kept.Files == 0 {
 		return
 	}
-	fate := "They may be your only copies, and stay until you delete them or add --keep-replaced."
+	own := f.Replaced().CountOwn()
+	ownFate := "stay until you delete them or add --keep-replaced"
 	if f.KeepFor != nil {
-		fate = "They expire after " + e.request.Results.KeepReplaced + "."
+		ownFate = "expire after " + e.request.Results.KeepReplaced
+	}
+	var fate string
+	switch {
+	case own.Files == 0:
+		fate = "They may be your only copies. This command is not known to have kept them, so it lets none expire."
+	case own.Files < kept.Files:
+		fate = fmt.Sprintf("They may be your only copies. Those that this command has kept (%d) %s; it lets no others expire.", own.Files, ownFate)
+	case f.KeepFor == nil:
+		fate = "They may be your only copies, and " + ownFate + "."
+	default:
+		fate = "They " + ownFate + "."
 	}
 	e.call.Screen.Say("lanjobs: %s keeps %s that results have replaced. %s", task.ShowFile(f.Replaced().Path()), kept, fate)
 }
