@@ -34,7 +34,7 @@ func (c *Call) RetypeWithout(names ...string) (line, operands []string) {
 		name, _, _ := strings.Cut(word[len("--"):], "=")
 		return slices.Contains(names, name)
 	})
-	return c.retypeFlags(flags), slices.Clone(c.Words[end+1:])
+	return slices.Concat(strings.Fields(c.Path), c.retypeFlags(flags)), slices.Clone(c.Words[end+1:])
 }
 
 // AsCommand returns the marked line that runs the operands as a program. All words from the first operand on are that program's, also
