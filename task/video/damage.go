@@ -49,10 +49,18 @@ var (
 	dropoutLimit = limit{one: 1, all: math.Inf(1), share: 0.1}
 )
 
+// losses has the holes of the video stream, or those of the audio.
+type losses struct {
+	holes        []hole
+	length, step float64 // the seconds of the stream, and of a frame
+}
+
 // damage is what a file shows to be wrong with it.
 type damage struct {
-	holes        []hole
-	length, step float64 // the seconds of the video, and of a frame
+	losses // of the video stream
+	// audio has the holes for which the video stream has too few frames. They count apart, because a lost frame is forgiven, and a
+	// slide may last for minutes.
+	audio losses
 
 	// endsEarly is true if a header promises more than the file has. promised may lack the seconds of what is missing.
 	endsEarly     bool
@@ -62,41 +70,43 @@ type damage struct {
 }
 
 // add adds holes. It joins those that overlap, because several signs may show the same one.
-func (d *damage) add(holes ...hole) {
-	all := slices.Concat(d.holes, holes)
+func (l *losses) add(holes ...hole) {
+	all := slices.Concat(l.holes, holes)
 	slices.SortFunc(all, func(a, b hole) int { return cmp.Compare(a.From, b.From) })
-	d.holes = nil
+	l.holes = nil
 	for _, h := range all {
-		last := len(d.holes) - 1
-		if last < 0 || h.From > d.holes[last].To+d.step/2 {
-			d.holes = append(d.holes, h)
+		last := len(l.holes) - 1
+		if last < 0 || h.From > l.holes[last].To+l.step/2 {
+			l.holes = append(l.holes, h)
 			continue
 		}
-		d.holes[last].To = max(d.holes[last].To, h.To)
-		d.holes[last].dropout = d.holes[last].dropout && h.dropout
+		l.holes[last].To = max(l.holes[last].To, h.To)
+		l.holes[last].dropout = l.holes[last].dropout && h.dropout
 	}
 }
 
-func (d *damage) isFlawless() bool { return len(d.holes) == 0 && !d.endsEarly && !d.mayEndEarly }
+func (d *damage) hasHoles() bool { return len(d.holes) > 0 || len(d.audio.holes) > 0 }
+
+func (d *damage) isFlawless() bool { return !d.hasHoles() && !d.endsEarly && !d.mayEndEarly }
 
 // lacksAPart reports whether the holes are more than glitches.
-func (d *damage) lacksAPart() bool {
+func (l *losses) lacksAPart() bool {
 	intactFile := func(h hole) bool { return h.dropout }
-	return d.exceeds(dropoutLimit, d.holes) || d.exceeds(damageLimit, slices.DeleteFunc(slices.Clone(d.holes), intactFile))
+	return l.exceeds(dropoutLimit, l.holes) || l.exceeds(damageLimit, slices.DeleteFunc(slices.Clone(l.holes), intactFile))
 }
 
 // exceeds forgives a few holes of one frame, or one hole of two, so that a slow or very short video can have a glitch too.
-func (d *damage) exceeds(l limit, holes []hole) bool {
+func (l *losses) exceeds(most limit, holes []hole) bool {
 	const few = 10
 	var longest, all float64
 	for _, h := range holes {
-		if h.seconds() > 1.5*d.step || len(holes) > few {
+		if h.seconds() > 1.5*l.step || len(holes) > few {
 			longest = max(longest, h.seconds())
 			all += h.seconds()
 		}
 	}
-	isTooMuch := longest >= l.one || all >= l.all || all >= l.share*d.length
-	return isTooMuch && all > 2.5*d.step
+	isTooMuch := longest >= most.one || all >= most.all || all >= most.share*l.length
+	return isTooMuch && all > 2.5*l.step
 }
 
 // decoderOptions keeps ffmpeg from giving up on a video that begins with a hole. For another video it must give up, so that a machine
@@ -111,7 +121,10 @@ func (d *damage) decoderOptions() []string {
 // missing says what an incomplete video lacks. It returns "" for any other.
 func (d *damage) missing() string {
 	var facts []string
-	if d.lacksAPart() {
+	switch {
+	case d.audio.lacksAPart(): // it is the finer measure
+		facts = append(facts, d.audio.describeHoles())
+	case d.lacksAPart():
 		facts = append(facts, d.describeHoles())
 	}
 	switch {
@@ -127,11 +140,11 @@ func (d *damage) missing() string {
 const placesToName = 3
 
 // describeHoles names holes that are close to each other as one place.
-func (d *damage) describeHoles() string {
+func (l *losses) describeHoles() string {
 	const near = 0.5 // seconds
 	var all float64
 	var places []span
-	for _, h := range d.holes {
+	for _, h := range l.holes {
 		all += h.seconds()
 		last := len(places) - 1
 		switch {
@@ -152,15 +165,21 @@ func (d *damage) notes(name string) (notes []string) {
 	if missing := d.missing(); missing != "" {
 		return []string{fmt.Sprintf("Warning: %s is incomplete: %s. The result lacks the same.", name, missing)}
 	}
-	if len(d.holes) > 0 {
+	glitches := d.holes
+	if len(d.audio.holes) > 0 {
+		all := d.audio
+		all.add(d.holes...)
+		glitches = all.holes
+	}
+	if len(glitches) > 0 {
 		var places []string
-		for _, h := range d.holes {
+		for _, h := range glitches {
 			places = append(places, clockTime(h.From))
 		}
 		notes = append(notes, fmt.Sprintf("%s has glitches near %s.", name, wording.FirstFew(slices.Compact(places), placesToName, ", ")))
 	}
 	if d.mayEndEarly {
-		notes = append(notes, fmt.Sprintf("%s ends with zeros or inside a packet, so it may be cut off and incomplete. Check that it should end at %s.", name, clockTime(d.length)))
+		notes = append(notes, fmt.Sprintf("%s ends with zeros or inside a packet, so it may be cut off and incomplete. Check that it should end at %s.", name, clockTime(max(d.length, d.audio.length))))
 	}
 	return notes
 }

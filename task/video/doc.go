@@ -10,6 +10,7 @@
 // Convert does all that for a short video, which is not worth cutting.
 //
 // Before any of that, survey looks for damage in the original, with the package framing. A video that lacks a part is refused.
+// The video stream measures what the damage has cost, and the audio does where the frames are few.
 //
 // Only methods of Workspace and planner run programs. The decisions are functions of what ffprobe and framing have said.
 //

@@ -72,7 +72,7 @@ func (p *Plan) explainFrames(n, frames int, log string) error {
 	}
 	step := part.Span.seconds() / float64(part.Frames)
 	lost := float64(part.Frames-frames) * step
-	d := damage{holes: []hole{{span: span{0, lost}}}, step: step, length: p.Parts[len(p.Parts)-1].Span.To}
+	d := losses{holes: []hole{{span: span{0, lost}}}, step: step, length: p.Parts[len(p.Parts)-1].Span.To}
 	if d.lacksAPart() && !p.Asked.AllowIncomplete && !p.Asked.Careful {
 		err = refuse("%s is incomplete: about %.1f seconds are missing in the part %s. %s careful=true", p.Input, lost, part.Span, adviceIfIncomplete)
 	}

@@ -92,6 +92,12 @@ func newRuler(s *source) *ruler {
 	return r
 }
 
+// longestFineStep is the longest step at which a forgiven loss of frames is still a glitch.
+const longestFineStep = 0.2
+
+// isFine reports whether frames with a step between them are close enough to each other to measure a hole.
+func isFine(step float64) bool { return step > 0 && step <= longestFineStep }
+
 // firstFrom returns the index of the first packet that begins at a byte or behind it.
 func (r *ruler) firstFrom(at int64) int {
 	return sort.Search(len(r.packets), func(i int) bool { return r.packets[i].at >= at })
@@ -136,9 +142,11 @@ func (r *ruler) holesInMiddle(b framing.Break) []hole {
 	return holes
 }
 
+// longestPacket is the size of a packet of a Video CD. A recording may begin inside a packet.
+const longestPacket = 2324
+
 // holesAtStart returns what a break before the first packet has cost.
 func (r *ruler) holesAtStart(b framing.Break, recording bool) []hole {
-	const longestPacket = 2324 // of a Video CD. A recording may begin inside a packet
 	switch {
 	case b.MayBePadding && r.packets[0].key, recording && b.Bytes < longestPacket:
 		return nil

@@ -28,6 +28,7 @@ type track struct {
 	times      []float64 // of the packets with content; an empty one only ends a subtitle
 	samples    []packet  // one for each sampleSeconds, except in the main video stream
 	nextSample float64
+	runs       runs // except in the main video stream
 	end        float64
 	// jumps is true if the time goes back, or forward by more than 10 s. These are ffmpeg's limits.
 	jumps      bool
@@ -67,6 +68,9 @@ func (l *listing) add(line string, video int) {
 	p.at, err = strconv.ParseInt(cells[6], 10, 64)
 	p.hasPlace = err == nil
 	t := l.tracks[index]
+	if !p.hasPlace && index != video && t.packets > 0 {
+		p.at = t.runs.list[len(t.runs.list)-1].last
+	}
 	switch {
 	case index == video:
 		if !p.hasPlace && len(l.video) > 0 {
@@ -76,6 +80,9 @@ func (l *listing) add(line string, video int) {
 	case p.shown >= t.nextSample || len(t.samples) == 0:
 		t.samples = append(t.samples, p)
 		t.nextSample = (math.Floor(known(p.shown, 0)/sampleSeconds) + 1) * sampleSeconds
+	}
+	if index != video {
+		t.runs.add(p)
 	}
 	t.packets++
 	t.end = max(t.end, known(p.shown, p.decoded, 0)+p.lasts)

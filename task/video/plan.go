@@ -82,7 +82,7 @@ func (p *planner) readSource(ctx context.Context) (err error) {
 	if p.src, err = p.w.read(ctx, p.Input); err != nil {
 		return err
 	}
-	if p.damage, err = p.w.survey(p.src); err != nil { // before the repair, which removes the signs
+	if p.damage, err = p.w.survey(ctx, p.src); err != nil { // before the repair, which removes the signs
 		return err
 	}
 	if err := p.refuseIfIncomplete(); err != nil {
@@ -133,7 +133,7 @@ func (p *planner) planParts(ctx context.Context, m Machines) error {
 		return err
 	}
 	p.Notes = append(p.Notes, p.damage.notes(p.Input)...)
-	p.Damaged = len(p.damage.holes) > 0 || p.damage.endsEarly
+	p.Damaged = p.damage.hasHoles() || p.damage.endsEarly
 	c := newCutter(p.src, times)
 	c.keys = p.src.safeKeys(c.keys, p.damage.holes)
 	if p.Filter != "" {

@@ -40,6 +40,7 @@ const (
 type stream struct {
 	picture
 	Index       int
+	ID          string // in a transport stream the PID, such as 0x101
 	Kind        string `json:"codec_type"`
 	Tag         string `json:"codec_tag_string"`
 	TimeBase    ratio  `json:"time_base"`

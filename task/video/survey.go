@@ -1,7 +1,7 @@
 package video
 
 import (
-	"io"
+	"context"
 	"math"
 	"os"
 	"regexp"
@@ -11,8 +11,8 @@ import (
 	"lanjobs/task/video/framing"
 )
 
-// survey looks for damage in the bytes of the original. It decodes nothing.
-func (w *Workspace) survey(s *source) (*damage, error) {
+// survey looks for damage in the bytes of the original. It decodes only audio that looks overwritten.
+func (w *Workspace) survey(ctx context.Context, s *source) (*damage, error) {
 	f, err := os.Open(w.Original())
 	if err != nil {
 		return nil, err
@@ -25,14 +25,7 @@ func (w *Workspace) survey(s *source) (*damage, error) {
 	if !s.isQuickTime() {
 		return d, nil
 	}
-	for _, st := range append(s.streamsOf(kindAudio), s.main) {
-		holes, err := s.overwritten(f, st, d.step)
-		if err != nil {
-			return nil, err
-		}
-		d.add(holes...)
-	}
-	return d, nil
+	return d, w.findOverwritten(ctx, f, s, d)
 }
 
 // findDamage compares the packets with the header and the framing of the file.
@@ -44,12 +37,20 @@ func (s *source) findDamage() *damage {
 	}
 	r := newRuler(s)
 	d.length, d.step = r.length, r.step
+	a := newAudioRuler(s, r)
+	s.measureVideo(d, r, a)
+	a.measure(d)
+	return d
+}
+
+// measureVideo finds what the video stream lacks.
+func (s *source) measureVideo(d *damage, r *ruler, a *audioRuler) {
 	inner, tail := s.sortBreaks(r)
 	missing := s.promisedSeconds() - r.length
 	if s.Format.Name == "avi" && len(inner) > 0 && missing > r.step/2 {
 		d.length += missing
 		d.add(r.holesInAVI(slices.Concat(inner, tail), missing)...)
-		return d
+		return
 	}
 	for _, b := range inner {
 		if r.firstFrom(b.To-b.Bytes) == 0 {
@@ -67,8 +68,7 @@ func (s *source) findDamage() *damage {
 		dropouts = append(dropouts, r.dropoutsAt(skip)...)
 	}
 	d.add(dropouts...)
-	s.judgeEnd(d, r, tail)
-	return d
+	s.judgeEnd(d, r, a, slices.DeleteFunc(tail, a.goesOnBehind))
 }
 
 // demuxerComplains reports whether ffprobe has found an error in the container, and not only in a frame.
@@ -94,7 +94,7 @@ func (s *source) sortBreaks(r *ruler) (inner, tail []framing.Break) {
 }
 
 // judgeEnd finds out whether the end of the video is missing. tail has the breaks behind the last packet.
-func (s *source) judgeEnd(d *damage, r *ruler, tail []framing.Break) {
+func (s *source) judgeEnd(d *damage, r *ruler, a *audioRuler, tail []framing.Break) {
 	slack := math.Inf(1)
 	if s.framing.Cut || len(tail) > 0 {
 		slack = max(2.5*r.step, 0.1)
@@ -111,6 +111,9 @@ func (s *source) judgeEnd(d *damage, r *ruler, tail []framing.Break) {
 		return
 	}
 	b := tail[0]
+	if a.isInterruptedBy(b) { // audioRuler.judgeEnd measures it
+		return
+	}
 	rest := r.guessAt(len(r.packets), s.Format.Size-(b.To-b.Bytes))
 	if b.MayBePadding {
 		d.mayEndEarly = len(rest) > 0
@@ -127,16 +130,21 @@ func (s *source) suspectGaps() []hole {
 	return newRuler(s).gapsBetweenKeys()
 }
 
+// secondsInAVI returns the length that the header of an AVI file names for a stream, or 0.
+func (s stream) secondsInAVI() float64 {
+	const unknownFrames = 1 << 30 // ffmpeg writes this into a pipe
+	return float64(s.Frames%unknownFrames) * s.TimeBase.value()
+}
+
 // promisedSeconds returns the length that the header names, or 0.
 func (s *source) promisedSeconds() float64 {
-	const unknownFrames = 1 << 30 // ffmpeg writes this into a pipe
 	switch {
 	case s.isRecording():
 		return 0
 	case s.Format.Name == "asf":
 		return s.framing.Seconds
 	case s.Format.Name == "avi": // ffmpeg shortens the duration to fit the size of the file
-		return float64(s.main.Frames%unknownFrames) * s.main.TimeBase.value()
+		return s.main.secondsInAVI()
 	case strings.Contains(s.damage, "Estimating duration"):
 		return 0
 	}
@@ -164,45 +172,4 @@ func (s *source) shortfall(maxSlack float64) (has, promised float64, incomplete 
 		has = max(has, s.tracks[st.Index].end-min(s.Format.Start, 0))
 	}
 	return has, promised, has+min(slack, maxSlack) < promised
-}
-
-// overwritten returns the frames of a stream that the index of an MP4 file lists, but whose place has zeros or other data.
-func (s *source) overwritten(f io.ReaderAt, st stream, step float64) ([]hole, error) {
-	samples := s.tracks[st.Index].samples
-	if st.Index == s.main.Index {
-		samples = s.video
-	} else {
-		step = sampleSeconds
-	}
-	var blank, foreign []hole
-	var right int
-	for _, k := range samples {
-		var head framing.FrameHead
-		isShown := !k.hidden && k.hasTime()
-		if !isShown || !k.hasPlace || k.size < int64(len(head)) {
-			continue
-		}
-		_, err := f.ReadAt(head[:], k.at)
-		if err == io.EOF { // shortfall reports that
-			continue
-		}
-		if err != nil {
-			return nil, err
-		}
-		from := k.shown - s.Format.Start
-		h := hole{span: span{from, from + step}}
-		switch {
-		case head.IsBlank(st.Codec):
-			blank = append(blank, h)
-		case head.BeginsLike(st.Codec, k.size):
-			right++
-		default:
-			foreign = append(foreign, h)
-		}
-	}
-	storedOtherwise := right <= len(foreign)/20 // for example with shorter lengths, or encrypted
-	if storedOtherwise {
-		return blank, nil
-	}
-	return append(blank, foreign...), nil
 }

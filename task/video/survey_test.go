@@ -1,7 +1,6 @@
 package video
 
 import (
-	"bytes"
 	"math"
 	"slices"
 	"strings"
@@ -162,41 +161,6 @@ func TestTheEndIsMissingOnlyIfTheFileShowsIt(t *testing.T) {
 			s := clip(c.format, 250)
 			s.Format.Duration, s.Format.Size, s.framing = c.promised, 300*frameBytes, c.report
 			mustSay(t, s.findDamage(), c.want)
-		})
-	}
-}
-
-func TestOverwrittenFramesOfAnMP4(t *testing.T) {
-	frame := append([]byte{0, 0, 0, 96, 0x65}, make([]byte, frameBytes-5)...)
-	for _, c := range []struct {
-		name, codec string
-		fill        byte
-		first, end  int
-		want        string
-	}{
-		{"zeros", "h264", 0, 100, 150, "from 0:04.0 to 0:06.0"},
-		{"other data", "h264", 0x77, 100, 150, "from 0:04.0 to 0:06.0"},
-		{"black frames", "rawvideo", 0, 100, 150, ""},
-		{"another way to store the codec", "h264", 0x77, 0, 250, ""},
-		{"zeros in the audio", "aac", 0, 100, 150, "from 0:04.0 to 0:06.0"},
-		{"silence", "pcm_s16le", 0, 100, 150, ""},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			s := clip("mov,mp4", 250, streamOf(kindAudio, c.codec))
-			st := s.Streams[0]
-			st.Codec = c.codec
-			if c.codec == "aac" || c.codec == "pcm_s16le" {
-				st = s.Streams[1]
-			}
-			file := bytes.Repeat(frame, 250)
-			copy(file[c.first*frameBytes:], bytes.Repeat([]byte{c.fill}, (c.end-c.first)*frameBytes))
-			d := s.findDamage()
-			holes, err := s.overwritten(bytes.NewReader(file), st, d.step)
-			if err != nil {
-				t.Fatal(err)
-			}
-			d.add(holes...)
-			mustSay(t, d, c.want)
 		})
 	}
 }

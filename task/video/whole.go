@@ -56,7 +56,7 @@ func (w *Workspace) convertDirectly(ctx context.Context, s Settings) (_ *Outcome
 	if p.src, err = w.readAtOnce(ctx, w.Original()); err != nil {
 		return nil, err
 	}
-	if p.damage, err = w.survey(p.src); err != nil {
+	if p.damage, err = w.survey(ctx, p.src); err != nil {
 		return nil, err
 	}
 	line := p.src.ordinaryTimeline()

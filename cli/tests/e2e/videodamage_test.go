@@ -86,6 +86,23 @@ func TestProcVideoRefusesAHoleInEachContainer(t *testing.T) {
 	mustMatch(t, said, `lanjobs: V/end-avi\.avi failed: .* is incomplete: it ends after`)
 }
 
+func TestProcVideoRefusesAHoleInTheAudioUnderFewPictures(t *testing.T) {
+	d := filmDesk(t, source{in: "V", script: damageTools + `mkdir V; cd V
+		talk="$(tone 20) -b:a 32k"
+		ff $(pic 1 1 32x32) $talk $h264 -tune zerolatency -c:a aac whole.mkv; cp whole.mkv still.mkv; spoil still.mkv zeros 45 70
+		ff $(pic 20 1/5 32x32) $talk slides.avi; spoil slides.avi garbage 45 70
+		ff $(pic 1 1 32x32) $talk $h264 -movflags +faststart aac.mp4; spoil aac.mp4 garbage 45 70
+		ff $(pic 1 1 32x32) $talk $h264 -c:a ac3 -movflags +faststart ac3.mp4; spoil ac3.mp4 zeros 45 70
+		ff $(pic 20 1/5 32x32) $talk -af 'asetpts=PTS+gt(T\,9)*3/TB' $h264 -bf 0 -c:a aac pause.flv; truncate -s +8192 pause.flv`})
+	said, code := runOnFolder(d, false)
+	if results, _ := os.ReadDir(d.Path("V-small")); code != 1 || !strings.Contains(said, "4 failed") {
+		t.Fatalf("exit %d, and the results %v\n%s", code, results, said)
+	}
+	for _, name := range []string{"still.mkv", "slides.avi", "aac.mp4", "ac3.mp4"} {
+		mustMatch(t, said, name+` is incomplete: about [4-7]\.\d seconds are missing, from 0:0[789]\.\d to `)
+	}
+}
+
 // Each case has another sign of its damage.
 func TestProcVideoInPartsConvertsAHoleOnlyIfAllowed(t *testing.T) {
 	t.Parallel()

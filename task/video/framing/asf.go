@@ -48,6 +48,7 @@ func scanASF(f *file) Report {
 		return f.follow(g)
 	}
 	g.end = headerBytes + int64(binary.LittleEndian.Uint64(f.head(headerBytes+sizeAt)))
+	g.needsMore = func(_, end int64) bool { return end < g.end }
 	report := f.follow(g)
 	report.Seconds = float64(p.Plays)/1e7 - float64(p.Preroll)/1e3
 	return report

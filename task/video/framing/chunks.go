@@ -23,6 +23,37 @@ func isName(name []byte) bool {
 	return true
 }
 
+func scanAVI(f *file) Report {
+	var endOfData int64 // as the header of the list movi names it
+	report := f.follow(grammar{
+		next: nextChunk,
+		end:  endOfRIFF(f),
+		visit: func(at int64, head []byte) {
+			size := int64(binary.LittleEndian.Uint32(head[4:]))
+			if string(head[:4]) == "LIST" && string(head[8:12]) == "movi" && size < math.MaxUint32 {
+				endOfData = at + 8 + size
+			}
+		},
+		needsMore: func(_, end int64) bool { return end < endOfData },
+	})
+	for i, b := range report.Breaks {
+		report.Breaks[i].HasAudio = !b.Zeros && f.hasAudioChunk(b.To-b.Bytes, b.To)
+	}
+	return report
+}
+
+// hasAudioChunk reports whether a chunk with a name such as 01wb begins between two places.
+func (f *file) hasAudioChunk(from, to int64) bool {
+	const largest = 1 << 20
+	for at := from; at < to; at++ {
+		head := f.head(at)
+		if head[0] == '0' && string(head[2:4]) == "wb" && binary.LittleEndian.Uint32(head[4:]) < largest {
+			return true
+		}
+	}
+	return false
+}
+
 // nextChunk enters the lists of an AVI file, and skips its other chunks.
 func nextChunk(head []byte) int64 {
 	name := head[:4]
@@ -48,13 +79,29 @@ func endOfRIFF(f *file) (end int64) {
 	return end
 }
 
-// scanFragments reports on an MP4 file only if it is in fragments. Any other has an index of all frames, and cameras append data to it.
-func scanFragments(f *file) Report {
+// scanBoxes looks for breaks in an MP4 file only if it is in fragments. Any other has an index of all frames, and cameras append data to it.
+func scanBoxes(f *file) Report {
 	index, end := f.findBox("moov", 0, f.size)
 	if _, extendsTo := f.findBox("mvex", index, end); extendsTo == 0 {
-		return Report{}
+		return Report{Interrupted: f.endsInsideData()}
 	}
 	return f.follow(grammar{next: nextBox})
+}
+
+// endsInsideData reports whether an MP4 file ends inside the box that holds its frames.
+func (f *file) endsInsideData() bool {
+	for at := int64(0); at < f.size; {
+		head := f.head(at)
+		size := boxSize(head)
+		if size <= 0 {
+			break
+		}
+		if size > f.size-at {
+			return string(head[4:8]) == "mdat"
+		}
+		at += size
+	}
+	return false
 }
 
 // findBox returns where the data of a box begin and end, or zeros if it is not among the boxes between two places.
@@ -96,6 +143,19 @@ func boxSize(head []byte) int64 {
 		return 0
 	}
 	return size
+}
+
+func scanFLV(f *file) Report {
+	const sizeBytes = 4
+	repeatsSize := func(tag, end int64) bool {
+		return end >= sizeBytes && int64(binary.BigEndian.Uint32(f.peek(end-sizeBytes, sizeBytes))) == end-tag-sizeBytes
+	}
+	first := nextTag(f.head(0))
+	writesSizes := repeatsSize(first, first+nextTag(f.head(first))) // some programs get them all wrong
+	return f.follow(grammar{next: nextTag, needsMore: func(last, end int64) bool {
+		isOverwritten := writesSizes && last > 0 && !repeatsSize(last, end)
+		return isOverwritten || nextTag(f.peek(end, headBytes)) > f.size-end
+	}})
 }
 
 // nextTag skips the header or a tag of an FLV file, and the four bytes behind it that repeat its size.

@@ -13,7 +13,7 @@ type FrameHead [8]byte
 var compressed = []string{
 	"h264", "hevc", "vvc", "av1", "vp8", "vp9", "mpeg1video", "mpeg2video", "mpeg4", "h263", "svq1", "svq3", "cinepak",
 	"prores", "dnxhd", "cfhd", "mjpeg", "mjpegb", "jpeg2000", "png", "dvvideo", "qtrle", "hap",
-	"aac", "ac3", "eac3", "mp2", "mp3", "dts", "flac",
+	"aac", "ac3", "eac3", "mp2", "mp3", "dts", "flac", "alac", "opus",
 }
 
 // IsBlank reports whether zeros have replaced the start of a frame. codec is ffprobe's name.
@@ -40,6 +40,26 @@ func (h FrameHead) BeginsLike(codec string, size int64) bool {
 		return h[0]>>6 == 2
 	case "av1": // the forbidden bit, the highest bit of the type, and the reserved bit. Only padding and tile lists have such a type
 		return h[0]&0xc1 == 0
+	}
+	return true
+}
+
+// IsUsualAudio reports whether a frame of audio begins as most encoders write it. A whole frame may begin otherwise, so this is only a
+// reason to ask the decoder. For an unknown codec, it does.
+func (h FrameHead) IsUsualAudio(codec string) bool {
+	switch codec {
+	case "aac", "alac": // three bits for the kind of the first element, and four for its number
+		const firstSingle, firstPair = 0x00, 0x10
+		element := h[0] >> 1
+		return element == firstSingle || element == firstPair
+	case "ac3", "eac3":
+		return h[0] == 0x0b && h[1] == 0x77
+	case "mp2", "mp3", "flac":
+		return h[0] == 0xff && h[1]>>5 == 7
+	case "dts":
+		return string(h[:4]) == "\x7f\xfe\x80\x01"
+	case "opus": // the packet has one frame
+		return h[0]&3 == 0
 	}
 	return true
 }

@@ -22,3 +22,12 @@ func TestAFrameBeginsLikeItsCodec(t *testing.T) {
 		t.Error("a raw frame may begin with any bytes")
 	}
 }
+
+func TestAFrameOfAudioBeginsAsUsual(t *testing.T) {
+	garbage := FrameHead{0x5d, 0x13, 0xc7, 0x20, 0x9e, 0x41, 0x88, 0x02}
+	for codec, head := range map[string]FrameHead{"aac": {0x21}, "alac": {}, "ac3": {0x0b, 0x77}, "mp3": {0xff, 0xfb}, "dts": {0x7f, 0xfe, 0x80, 1}, "opus": {0xfc}} {
+		if !head.IsUsualAudio(codec) || garbage.IsUsualAudio(codec) {
+			t.Errorf("%s: a frame is refused, or garbage accepted", codec)
+		}
+	}
+}

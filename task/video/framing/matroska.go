@@ -1,8 +1,10 @@
 package framing
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math/bits"
+	"slices"
 )
 
 // This file knows Matroska (RFC 9559), of which WebM is a kind. An element has an ID, a size and its data.
@@ -56,6 +58,33 @@ func nextElement(head []byte) int64 {
 		return e.header + e.size
 	}
 	return 0
+}
+
+func scanMatroska(f *file) Report {
+	var endOfCluster int64 // as its header names it
+	var shortClusters []Break
+	report := f.follow(grammar{
+		next: nextElement,
+		end:  endOfSegment(f),
+		visit: func(at int64, head []byte) {
+			e := readElement(head)
+			if e.id != idCluster {
+				return
+			}
+			// Bytes are cut out. If the blocks before and behind them fit together by chance, the times jump only here.
+			if at < endOfCluster {
+				shortClusters = append(shortClusters, Break{From: at - 1, To: at, Bytes: 1})
+			}
+			endOfCluster = 0
+			if !e.sizeIsOpen {
+				endOfCluster = at + e.header + e.size
+			}
+		},
+		needsMore: func(_, end int64) bool { return end < endOfCluster },
+	})
+	report.Breaks = append(report.Breaks, shortClusters...)
+	slices.SortStableFunc(report.Breaks, func(a, b Break) int { return cmp.Compare(a.To, b.To) })
+	return report
 }
 
 // endOfSegment returns the end that the header names, or 0.

@@ -12,6 +12,8 @@ type Report struct {
 	Skips  []Skip
 	// Cut is true if the file ends inside a unit, or before the end that its header names.
 	Cut bool
+	// Interrupted is true if the file ends amid its video and audio, and not in an index behind them.
+	Interrupted bool
 	// Seconds is the length in the header of an ASF file. ffprobe hides it if the file has the wrong size.
 	Seconds float64
 }
@@ -21,15 +23,24 @@ type Break struct {
 	// From is the start of the last unit before the stretch, because the damage may begin inside that unit.
 	From, To int64
 	Bytes    int64 // the size of the stretch, which ends at To
-	// MayBePadding is true for zeros before or behind the units, if nothing shows that they have replaced any.
+	// MayBePadding is true for zeros before or behind the units, if nothing shows that they have replaced any, and for those of a Video CD.
 	MayBePadding bool
+	Zeros        bool // it has nothing else
+	AfterZeros   bool // the unit before it ends with zeros
+	// Interrupts is true if the stretch begins amid video and audio. At the start of a file, it must have the size of whole packets.
+	Interrupts bool
+	// HasAudio is true if a stretch of an AVI file has chunks of audio, which the chain has lost only because they are stored oddly.
+	HasAudio bool
 }
 
 // Skip is a place between two packets of a transport stream at which their counter skips a number.
 type Skip struct {
 	From, To int64
+	Stream   uint16 // the PID
 	// MidFrame is true if the second packet continues a frame. That does not happen where two whole files are joined.
 	MidFrame bool
+	// Interrupts is true if the first packet leaves a frame unfinished. Only audio is sure to show that.
+	Interrupts bool
 }
 
 // headBytes is enough for the header of any unit.
@@ -49,6 +60,8 @@ type grammar struct {
 	visit func(at int64, head []byte)
 	// isPadding, if set, reports whether zeros behind the last unit may be padding.
 	isPadding func(last []byte) bool
+	// needsMore, if set, reports whether video or audio must go on behind the unit between two places.
+	needsMore func(last, end int64) bool
 
 	packet int64 // the size of all units, if they have only one
 	start  int64 // of the first unit
@@ -63,17 +76,17 @@ func Scan(r io.ReaderAt, size int64, format string) (Report, error) {
 	case "mpegts":
 		report = scanTransportStream(f)
 	case "mpeg":
-		report = f.follow(grammar{next: nextInProgramStream, isPadding: endsProgramStream})
+		report = scanProgramStream(f)
 	case "matroska,webm":
-		report = f.follow(grammar{next: nextElement, end: endOfSegment(f)})
+		report = scanMatroska(f)
 	case "avi":
-		report = f.follow(grammar{next: nextChunk, end: endOfRIFF(f)})
+		report = scanAVI(f)
 	case "flv":
-		report = f.follow(grammar{next: nextTag})
+		report = scanFLV(f)
 	case "asf":
 		report = scanASF(f)
 	case "mov,mp4,m4a,3gp,3g2,mj2":
-		report = scanFragments(f)
+		report = scanBoxes(f)
 	default:
 		return report, nil
 	}
@@ -104,12 +117,22 @@ func (f *file) follow(g grammar) (report Report) {
 		case isLast && g.end > 0 && at >= g.end: // what follows the end is not part of the video
 		case isLast && step > 0:
 			report.Cut = true
+			report.Interrupted = g.interruptsAt(last, at)
 		default:
 			report.Breaks = append(report.Breaks, f.describe(g, last, at, resume))
 		}
 		last, at = resume, resume
 	}
+	endsWithUnit := at == f.size && last < at
+	if report.Cut && endsWithUnit {
+		report.Interrupted = g.interruptsAt(last, at)
+	}
 	return report
+}
+
+// interruptsAt reports whether a whole file cannot end its chain at a place. last is the start of the unit before it.
+func (g grammar) interruptsAt(last, at int64) bool {
+	return g.needsMore != nil && g.needsMore(last, at)
 }
 
 // findChain returns the first place from which the chain goes on, or the size of the file.
@@ -143,11 +166,13 @@ func (f *file) hasChain(g grammar, at int64) bool {
 
 // describe returns the break between from and to. last is the start of the unit before it.
 func (f *file) describe(g grammar, last, from, to int64) Break {
-	b := Break{From: last, To: to, Bytes: to - from}
+	b := Break{From: last, To: to, Bytes: to - from, Zeros: f.skipZeros(from) >= to}
 	isFirst, isLast := from == g.start, to == f.size
 	replacesPackets := g.packet > 0 && b.Bytes%g.packet == 0
 	isInside := !isFirst && !isLast
-	if isInside || replacesPackets || f.skipZeros(from) < to {
+	b.AfterZeros = isZeros(f.peek(max(from-4, 0), 4))
+	b.Interrupts = isFirst && replacesPackets || g.interruptsAt(last, from)
+	if isInside || replacesPackets || !b.Zeros {
 		return b
 	}
 	switch {
@@ -156,7 +181,7 @@ func (f *file) describe(g grammar, last, from, to int64) Break {
 	case g.isPadding != nil:
 		b.MayBePadding = g.isPadding(f.peek(last, from-last))
 	default: // unless the zeros begin inside the last unit
-		b.MayBePadding = !isZeros(f.peek(max(from-4, 0), 4))
+		b.MayBePadding = !b.AfterZeros
 	}
 	return b
 }

@@ -151,10 +151,54 @@ func TestZerosBehindAProperEndMayBePadding(t *testing.T) {
 	}
 }
 
+func TestOnlyAnEndAmidTheDataInterruptsIt(t *testing.T) {
+	cluster := slices.Concat([]byte("\x1f\x43\xb6\x75\x40\xc8"), filled("\xa3\xe2", 100), filled("\xa3\xe2", 100))
+	tag := binary.BigEndian.AppendUint32(filled("\x08\x00\x00\xb9", 196), 196)
+	for format, data := range map[string][]byte{
+		"matroska,webm":           slices.Repeat(cluster, 3),
+		"flv":                     slices.Concat([]byte("FLV\x01\x01\x00\x00\x00\x09\x00\x00\x00\x00"), slices.Repeat(tag, 3)),
+		"mov,mp4,m4a,3gp,3g2,mj2": filled("\x00\x00\x00\x08moov\x00\x00\x02\x00mdat", 520),
+	} {
+		interrupts := func(data []byte) bool {
+			report := scan(t, data, format)
+			return report.Interrupted || slices.ContainsFunc(report.Breaks, func(b Break) bool { return b.Interrupts })
+		}
+		cut := data[:len(data)-150]
+		if !interrupts(cut) || interrupts(data) || interrupts(slices.Concat(data, garbage(500))) {
+			t.Errorf("%s: a cut is missed, or a whole file taken for one", format)
+		}
+		hasChain := format == "flv" || format == "matroska,webm"
+		if hasChain && !interrupts(slices.Concat(cut, garbage(500))) {
+			t.Errorf("%s: an overwritten end is missed", format)
+		}
+	}
+}
+
+func TestAClusterThatLacksWholeBlocksIsABreak(t *testing.T) {
+	cluster := slices.Concat([]byte("\x1f\x43\xb6\x75\x40\xc8"), filled("\xa3\xe2", 100), filled("\xa3\xe2", 100))
+	breaks := scan(t, slices.Concat(cluster[:106], cluster), "matroska,webm").Breaks
+	if len(breaks) != 1 || breaks[0].To != 106 {
+		t.Errorf("%+v", breaks)
+	}
+}
+
+func TestATransportStreamShowsAnUnfinishedFrameOfAudio(t *testing.T) {
+	begin := filled("\x47\x41\x00\x10\x00\x00\x01\xc0\x03\x92", 188) // of five packets
+	frame := slices.Concat(begin, transport(1), transport(2), transport(3), transport(4))
+	for packets, want := range map[int]bool{5: false, 9: true} {
+		data := slices.Concat(frame, frame)[:packets*188]
+		breaks := scan(t, slices.Concat(data, make([]byte, 1880)), "mpegts").Breaks
+		skips := scan(t, slices.Concat(data, frame), "mpegts").Skips
+		if breaks[0].Interrupts != want || skips[len(skips)-1].Interrupts != want {
+			t.Errorf("after %d packets: %+v, %+v", packets, breaks, skips)
+		}
+	}
+}
+
 func TestLostPacketsShowInTheCounter(t *testing.T) {
 	announced := filled("\x47\x01\x00\x39\x01\x80", 188)
 	data := slices.Concat(transport(0), transport(1), transport(1), transport(5), transport(6), announced, transport(10))
-	want := []Skip{{From: 2 * 188, To: 3 * 188, MidFrame: true}}
+	want := []Skip{{From: 2 * 188, To: 3 * 188, Stream: 0x100, MidFrame: true}}
 	if got := scan(t, data, "mpegts").Skips; !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
