@@ -3,15 +3,17 @@ package leader
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/legacy"
+	"lanjobs/task/system/bell"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
 
-// checkVersion refuses the registration of a node whose version cannot work in this cluster.
+// checkVersion refuses the registration of a node whose version cannot read the log of this cluster.
 func (c *calls) checkVersion(ctx context.Context, q *transport.RegisterRequest) error {
 	info := &q.Info
 	if task.RetiredLevel(info.Level) {
@@ -27,19 +29,35 @@ func (c *calls) checkVersion(ctx context.Context, q *transport.RegisterRequest) 
 			refusal = LevelProblem(s, info, level)
 		}
 	})
-	if refusal != nil || !task.TooOld(info.Level) {
+	if refusal != nil || !downgraded || !task.TooOld(info.Level) {
 		return refusal
 	}
-	if downgraded { // record its level, or the cluster's could rise, and the node would get entries that it cannot read
-		if _, err := c.commit(ctx, &fsm.RegisterNode{Info: *info, Incarnation: q.Incarnation}); err != nil {
-			return err
-		}
+	// Record its level, or the cluster's could rise, and the node would get entries that it cannot read.
+	_, err := c.commit(ctx, &fsm.RegisterNode{Info: *info, Incarnation: q.Incarnation})
+	return err
+}
+
+// oldMemberPause delays the answer that a member which is too old gets while it holds attempts. It asks again at once after each answer.
+const oldMemberPause = time.Second
+
+// registerOld answers the registration of a member that is too old to get work. It stores nothing, so polls and renewals stay refused.
+//
+// It refuses a member that holds nothing. One with attempts or reports gets its valid leases, because every release sends reports only
+// after a registration. A stop of that node would otherwise wait a minute for a report that it never sends.
+func (c *calls) registerOld(ctx context.Context, q *transport.RegisterRequest) (*transport.RegisterReply, error) {
+	problem := task.OldMemberProblem(q.Info.Name, q.Info.Version)
+	if c.sessions.refuse(q.Info.ID) {
+		c.cfg.Slog.Warn("a member is too old to get work", "node", q.Info.Name, "error", problem)
 	}
-	problem := task.OldMemberProblem(info.Name, info.Version)
-	if c.sessions.refuse(info.ID) {
-		c.cfg.Slog.Warn("a member is too old to get work", "node", info.Name, "error", problem)
+	if len(q.Held) == 0 {
+		return nil, problem
 	}
-	return problem
+	if !bell.Sleep(ctx, c.cfg.Clock, oldMemberPause) {
+		return nil, context.Cause(ctx)
+	}
+	reply := &transport.RegisterReply{}
+	c.cfg.Log.Read(func(s *fsm.State) { reply.Keep = leasedTo(s, q.Info.ID, q.Held) })
+	return reply, nil
 }
 
 // LevelProblem returns the error for a node whose version does not work together with that of the cluster.

@@ -3,8 +3,10 @@ package leader
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
@@ -47,6 +49,45 @@ func TestMemberThatIsTooOldGetsNoWorkUntilItIsUpgraded(t *testing.T) {
 		o.call("nas", transport.MethodPoll, &transport.PollRequest{Incarnation: 2, Want: 1, Hold: 5 * task.Second}, &served)
 		if len(served.Assignments) != 1 {
 			t.Errorf("after the upgrade, its poll got %+v", served)
+		}
+	})
+}
+
+// An old program sends its reports only after a registration, and a stop of its node waits for them.
+func TestMemberThatIsTooOldCanReportWhatItHolds(t *testing.T) {
+	lead(t, func(o *office) {
+		job := o.submit(2)
+		leased := o.poll(1).Assignments[0]
+		const expired = task.Fence(1000)
+		info := task.NodeInfo{ID: "b", Name: "b", Slots: 4, Level: task.OldestLevel - 1, Version: "0.4.0"}
+		o.must(&fsm.RegisterNode{Info: info, Incarnation: 2, Held: []task.Fence{leased.Fence}})
+
+		var registered transport.RegisterReply
+		began := time.Now()
+		o.call("b", transport.MethodRegister, &transport.RegisterRequest{Info: info, Incarnation: 2, Held: []task.Fence{leased.Fence, expired}}, &registered)
+		if !slices.Equal(registered.Keep, []task.Fence{leased.Fence}) {
+			t.Errorf("it may keep %v, want %v", registered.Keep, leased.Fence)
+		}
+		if took := time.Since(began); took < time.Second {
+			t.Errorf("it got the answer after %s, and would ask in a busy loop", took)
+		}
+
+		var polled transport.PollReply
+		var renewed transport.RenewReply
+		o.call("b", transport.MethodPoll, &transport.PollRequest{Incarnation: 2, Want: 1, Hold: task.Second}, &polled)
+		o.call("b", transport.MethodRenew, &transport.RenewRequest{Incarnation: 2, Fences: registered.Keep}, &renewed)
+		if !polled.Unregistered || !renewed.Unregistered {
+			t.Errorf("its poll got %+v, and its renewal %+v", polled, renewed)
+		}
+
+		var reported transport.ReportReply
+		stopped := task.Report{Job: job, Shard: leased.Shard, Fence: leased.Fence, Outcome: task.Outcome{End: task.EndShutdown}}
+		o.call("b", transport.MethodReport, &transport.ReportRequest{Incarnation: 2, Reports: []task.Report{stopped}}, &reported)
+		if !slices.Equal(reported.Codes, []string{""}) {
+			t.Errorf("its report got %q", reported.Codes)
+		}
+		if err := o.registerAt("b", 2, info.Level, info.Version); !errors.Is(err, task.ErrConflict) {
+			t.Errorf("its registration without attempts: %v", err)
 		}
 	})
 }

@@ -76,6 +76,9 @@ func (c *calls) register(ctx context.Context, from task.NodeID, q *transport.Reg
 	if err := c.checkVersion(ctx, q); err != nil {
 		return nil, err
 	}
+	if task.TooOld(q.Info.Level) {
+		return c.registerOld(ctx, q)
+	}
 	c.withholdGPUs(&q.Info)
 	c.sessions.touch(from, q.Load) // record the heartbeat first, or the node would be marked offline right after registering
 	c.sessions.expectPoll(from)

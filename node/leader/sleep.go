@@ -52,13 +52,19 @@ func (c *calls) reconnect(ctx context.Context, from task.NodeID, q *transport.Re
 	c.cfg.Log.Read(func(s *fsm.State) {
 		n := s.Nodes.Get(from)
 		handled = n.Incarnation == q.Incarnation && sameInfo(n.Info, q.Info)
-		for _, fence := range q.Held {
-			if l := s.Leases.Get(fence); l != nil && l.Node == from {
-				keep = append(keep, fence)
-			}
-		}
+		keep = leasedTo(s, from, q.Held)
 	})
 	return keep, handled, nil
+}
+
+// leasedTo returns those of some fences for which a node has a lease.
+func leasedTo(s *fsm.State, id task.NodeID, fences []task.Fence) (leased []task.Fence) {
+	for _, fence := range fences {
+		if l := s.Leases.Get(fence); l != nil && l.Node == id {
+			leased = append(leased, fence)
+		}
+	}
+	return leased
 }
 
 // sameInfo reports whether two descriptions of a node are equal. It ignores the Voter flag, which the cluster may override.

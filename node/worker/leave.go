@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -33,12 +34,15 @@ func (w *Worker) Leave(ctx context.Context, longest task.Millis, follows bool) e
 		w.handOver(ctx)
 	}
 	w.stopper.halt(func(a *attempt) bool { return !a.left }, task.StopShutdown, func(a *attempt) task.Millis { return min(ownGrace(a), longest) })
-	return w.awaitEnds(ctx, longest, w.left)
+	return w.awaitEnds(ctx, longest, w.tasksSettled, w.reporter.outbox.empty)
 }
 
 // left reports whether the node may exit: all remaining attempts and reports can wait until it restarts.
-func (w *Worker) left() bool {
-	return w.leases.none(func(a *attempt) bool { return !a.left || a.fenced }) && w.reporter.outbox.empty()
+func (w *Worker) left() bool { return w.tasksSettled() && w.reporter.outbox.empty() }
+
+// tasksSettled reports whether all remaining attempts can run on while the node restarts.
+func (w *Worker) tasksSettled() bool {
+	return w.leases.none(func(a *attempt) bool { return !a.left || a.fenced })
 }
 
 // handOver leaves attempts running during a restart of the node, and shortens their leases. It shortens the guard's deadlines
@@ -75,22 +79,45 @@ func (w *Worker) handOver(ctx context.Context) {
 }
 
 // Shutdown stops all tasks and waits until the leader has acknowledged their reports, so that other machines can continue at once. It times
-// out a few seconds after the grace period. Unacknowledged reports are sent after the next start. The worker then accepts no work until
-// Reopen is called.
+// out a few seconds after the grace period, or after the last task if no leader answers. Unacknowledged reports are sent after the next
+// start. The worker then accepts no work until Reopen is called.
 func (w *Worker) Shutdown(ctx context.Context, grace task.Millis) error {
 	w.close(turnsPassed)
 	grace = max(grace, 0)
 	w.stopper.halt(everyAttempt, task.StopShutdown, func(*attempt) task.Millis { return grace })
-	return w.awaitEnds(ctx, grace, w.reporter.idle)
+	ended := func() bool { return w.leases.none(everyAttempt) }
+	return w.awaitEnds(ctx, grace, ended, w.reporter.idle)
 }
 
-func (w *Worker) awaitEnds(ctx context.Context, grace task.Millis, done func() bool) error {
-	err := w.signals.awaitFor(ctx, w.cfg.Clock, grace.Duration()+lastReportsTimeout, done)
+// awaitEnds waits until the stopped tasks have ended, and then until their reports are sent.
+func (w *Worker) awaitEnds(ctx context.Context, grace task.Millis, ended, reported func() bool) error {
+	err := within(ctx, w.cfg.Clock, grace.Duration()+lastReportsTimeout, func(ctx context.Context) error {
+		if !w.signals.await(ctx, ended) {
+			return context.Cause(ctx)
+		}
+		return w.awaitReports(ctx, func() bool { return ended() && reported() })
+	})
 	if err != nil {
 		s := w.Status()
 		return fmt.Errorf("%d attempts still running, %d reports not acknowledged: %w", len(s.Attempts), s.Outbox, err)
 	}
 	return nil
+}
+
+// errNoListener means that reports cannot be sent now. They stay on the disk, and are sent after the next start.
+var errNoListener = errors.New("no leader answers, or it refuses this node")
+
+// awaitReports waits until done returns true. It allows the time for an election, and waits longer only while a leader accepts calls.
+func (w *Worker) awaitReports(ctx context.Context, done func() bool) error {
+	for {
+		err := w.signals.awaitFor(ctx, w.cfg.Clock, lastReportsTimeout, done)
+		if err == nil || ctx.Err() != nil {
+			return err
+		}
+		if w.link.failing.Load() {
+			return errNoListener
+		}
+	}
 }
 
 // close stops accepting work. It restarts the long poll, so that the leader sends no more assignments.

@@ -111,6 +111,67 @@ func TestLeaveGrantsTheStopGrace(t *testing.T) {
 	})
 }
 
+// Once its tasks have ended, a stopping node waits for an election, but not for the rest of the longest grace period.
+func TestStopWaitsOnlyForALeaderThatCanListen(t *testing.T) {
+	stops := map[string]func(*Worker) error{
+		"restart":  func(w *Worker) error { return w.Leave(context.Background(), task.Minute, true) },
+		"stop":     func(w *Worker) error { return w.Leave(context.Background(), task.Minute, false) },
+		"shutdown": func(w *Worker) error { return w.Shutdown(context.Background(), task.Minute) },
+	}
+	troubles := map[string]struct {
+		begin   func(*lab, *node)
+		reports bool
+	}{
+		"no leader":     {begin: func(l *lab, _ *node) { l.g.setDown(true) }},
+		"a cut link":    {begin: func(_ *lab, n *node) { n.set(func(w *faultyLink) { w.cutOut = true }) }},
+		"a refusal":     {begin: refuseRegistration},
+		"an election":   {begin: electWithin3Seconds, reports: true},
+		"a slow leader": {begin: registerSlowly, reports: true},
+	}
+	for how, stop := range stops {
+		for name, trouble := range troubles {
+			t.Run(how+"/"+name, func(t *testing.T) {
+				bubble(t, func(t *testing.T, l *lab) {
+					l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
+					n := l.node(1, 1, endless)
+					n.r.heeds = true
+					l.runs(n, 1)
+					l.confirmed(1)
+					trouble.begin(l, n)
+					began := time.Now()
+					err := stop(n.w)
+					if took := time.Since(began); took > 12*time.Second {
+						t.Errorf("the stop took %s", took)
+					}
+					isReported := l.state(0) == task.ShardPending
+					if isReported != trouble.reports || (err == nil) != trouble.reports {
+						t.Errorf("the shard is %s after the result %v", l.state(0), err)
+					}
+				})
+			})
+		}
+	}
+}
+
+// refuseRegistration lets the leader refuse a node, as if one of the two were too old for the other.
+func refuseRegistration(l *lab, n *node) {
+	l.g.mu.Lock()
+	l.g.nodes[n.id].incarnation++
+	l.g.mu.Unlock()
+	n.w.link.unregister()
+}
+
+func electWithin3Seconds(l *lab, _ *node) {
+	l.g.setDown(true)
+	time.AfterFunc(3*time.Second, func() { l.g.setDown(false) })
+}
+
+// registerSlowly makes a registration and a report take 8 s together.
+func registerSlowly(_ *lab, n *node) {
+	n.set(func(w *faultyLink) { w.minDelay = 2 * time.Second })
+	n.w.link.unregister()
+}
+
 // A renewal that is in flight when the node stops must not extend the deadlines that Leave has shortened.
 func TestLateRenewalKeepsShortenedDeadlines(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {

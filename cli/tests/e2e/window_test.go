@@ -21,11 +21,16 @@ import (
 // jobBefore runs before an upgrade.
 const jobBefore = "name: before\nrun: echo printed before\n"
 
-// upgradeWithout switches one machine off, stops the others as a refusal says, and starts them with today's program.
+// upgradeWithout switches one machine off, and upgrades the others.
 func upgradeWithout(l *harness.Lab, off *harness.Member) {
 	l.T.Helper()
 	off.Poweroff()
-	others := l.Others(off)
+	upgradeStopped(l, l.Others(off))
+}
+
+// upgradeStopped stops some machines as a refusal says, and starts them with today's program.
+func upgradeStopped(l *harness.Lab, others []*harness.Member) {
+	l.T.Helper()
 	for _, n := range others {
 		l.Must(n, "stop")
 		n.Wait()
@@ -107,6 +112,33 @@ func TestProcStoppedClusterUpgradesFromEveryRelease(t *testing.T) {
 		if v := l.Status(a); len(v.HeldBackBy) > 0 || v.Level < task.OldestLevel {
 			t.Errorf("the cluster has level %d, held back by %v", v.Level, v.HeldBackBy)
 		}
+	})
+}
+
+// The machine c sleeps through the upgrade with a task. A restart stops that task, and the old program then waits a minute unless it can
+// report that.
+func TestProcMemberThatIsTooOldRestartsPromptly(t *testing.T) {
+	harness.EachCommit(t, harness.TooOld(t), func(t *testing.T, commit string) {
+		old := harness.Release(t, commit)
+		l := clusterOf(t, old)
+		was, a, c := l.Using(old.Exe), l.Node("a"), l.Node("c")
+		script := fmt.Sprintf("trap 'exit 75' TERM; echo began; until [ -e %s ]; do sleep 0.1; done", l.Gate("end"))
+		id := was.Submit(a, fmt.Sprintf("name: held\nplacement: {require: [node=c]}\nlease: {ttl: 1h}\nrun: %q\n", script))
+		l.WaitFor(harness.Patience, "the task runs", func() bool {
+			out, _, _ := was.CLI(a, "", "logs", id)
+			return strings.Contains(out, "began")
+		})
+		c.Freeze()
+		upgradeStopped(l, l.Others(c))
+		c.Thaw()
+		awaitNotice(was, c, "c gets no work")
+
+		l.Must(c, "restart")
+		if c.Logged("reports not acknowledged") {
+			t.Errorf("the old node has waited for its report in vain:\n%s", harness.LastLines(c.Text(), 20))
+		}
+		l.Open("end")
+		l.Ends(a, id, task.JobSucceeded, harness.Patience)
 	})
 }
 
