@@ -261,7 +261,7 @@ type LogReply struct {
 	// Typed confirms LogRequest.Typed. Dropped bytes are then missing before Data.
 	Typed   bool  `codec:",omitempty"`
 	Dropped int64 `codec:",omitempty"`
-	// Searched confirms LogRequest.Find. Leaders of 0.5.0 and 0.6.0 check it.
+	// Searched confirms LogRequest.Find. Leaders of 0.6.0 check it.
 	Searched bool                `codec:",omitempty"`
 	Found    []apitype.FoundLine `codec:",omitempty"`
 }

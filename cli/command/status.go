@@ -47,10 +47,7 @@ func (c *Call) leaderStatus(ctx context.Context, cl *client.Client, ask func(con
 		return v, nil
 	}
 	v, err = cl.Write(ctx, apitype.GetStatus.Set("consistency", "leader"))
-	switch {
-	case apitype.AddedLeaderReads.Unknown(err):
-		return ask(ctx, cl)
-	case err != nil:
+	if err != nil {
 		c.noLeader = err
 		return nil, err
 	}

@@ -71,8 +71,6 @@ func (w *recordWriter) shard(ctx context.Context, end *apitype.OutputRecord) (*a
 		switch {
 		case err != nil && w.follows && w.API.Retryable(err) && bell.Sleep(ctx, w.API.Clock, maxPoll):
 			continue
-		case apitype.AddedShardItems.Unknown(err):
-			return nil, ErrNoRecords
 		case err != nil || len(page.Items) == 0:
 			return nil, cmp.Or(err, fmt.Errorf("shard %s has gone, because an earlier stage runs again", end.Name()))
 		}
@@ -81,7 +79,7 @@ func (w *recordWriter) shard(ctx context.Context, end *apitype.OutputRecord) (*a
 	}
 }
 
-// RecordsLevel is the level from which nodes can describe items for Logs.Records. Earlier ones cause ErrNoRecords.
+// RecordsLevel is the level from which a cluster can describe items for Logs.Records. A member that is too old can hold it below that.
 const RecordsLevel = 7
 
 var ErrNoRecords = task.NewProblem(task.ErrConflict, "-o json needs this version of lanjobs on every machine", "See: "+paste.Command("lanjobs help upgrade"))

@@ -33,8 +33,6 @@ var (
 
 // Added parameters and fields, with the fallback for each.
 var (
-	AddedLeaderReads  = Addition{task.ErrInvalid} // consistency=leader: accept any member's answer
 	AddedStaysOff     = Addition{task.ErrInvalid} // StopBody.StaysOff: leave it out. It stays, because lanjobs stop must work with every release
-	AddedShardItems   = Addition{task.ErrInvalid} // items of ListShards: ask for an upgrade
 	AddedKeepFinished = Addition{task.ErrInvalid} // RetryBody.KeepFinished: name the machines to upgrade
 )

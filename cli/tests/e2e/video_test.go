@@ -115,18 +115,17 @@ func TestProcVideoPartsReportTheirProgress(t *testing.T) {
 	l.Must(a, "cancel", id)
 }
 
-// The job is the released recipe, so this also shows that users' copies of it work on today's nodes.
+// A machine with 0.5.0 is off, and holds the cluster at its level. The job is then the recipe of that release, so this also shows that
+// users' copies of it work on today's nodes.
 func TestProcFilmRunsDuringAnUpgrade(t *testing.T) {
 	systemtest.NeedPrograms(t, "ffmpeg", "ffprobe")
 	t.Parallel()
-	s, l := source{in: "in.mkv", out: "out.mkv", script: `ff $(pic 2) $h264 "$1"`}, harness.NewLab(t)
-	old := l.Add("old", fmt.Sprintf("127.0.0.1:%d", l.Port))
-	old.Exe = harness.Release(t, harness.NewestBelow(t, task.Speeds.Level)).Exe
-	l.Start()
-	b := addMachine(l, "b", old)
-	l.WaitFor(harness.Patience, "both machines are ready", func() bool { return l.Ready(l.Status(b)) == 2 })
+	s := source{in: "in.mkv", out: "out.mkv", script: `ff $(pic 2) $h264 "$1"`}
+	l := clusterOf(t, harness.Release(t, harness.NewestBelow(t, task.Speeds.Level)))
+	upgradeWithout(l, l.Node("c"))
+	b := l.Node("b")
 	s.make(t, l.Dir)
-	encode(l, b, task.JobSucceeded, append(s.line(), "--set", "stages.plan.placement.require=node=b", "--set", "stages.encode.placement.require=node=old")...)
+	encode(l, b, task.JobSucceeded, append(s.line(), "--set", "stages.plan.placement.require=node=b", "--set", "stages.encode.placement.require=node=a")...)
 	s.sameAsDirect(t, l.Dir)
 	l.Want(b, 7, "the recipe video", "submit", "video", s.in)
 }
