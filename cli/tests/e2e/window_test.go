@@ -115,29 +115,30 @@ func TestProcStoppedClusterUpgradesFromEveryRelease(t *testing.T) {
 	})
 }
 
-// The machine c sleeps through the upgrade with a task. A restart stops that task, and the old program then waits a minute unless it can
-// report that.
+// A task of the machine c ends while its node is down for the upgrade of the others. At a restart, the old program waits a minute unless it
+// can report that task.
 func TestProcMemberThatIsTooOldRestartsPromptly(t *testing.T) {
 	harness.EachCommit(t, harness.TooOld(t), func(t *testing.T, commit string) {
 		old := harness.Release(t, commit)
 		l := clusterOf(t, old)
 		was, a, c := l.Using(old.Exe), l.Node("a"), l.Node("c")
-		script := fmt.Sprintf("trap 'exit 75' TERM; echo began; until [ -e %s ]; do sleep 0.1; done", l.Gate("end"))
-		id := was.Submit(a, fmt.Sprintf("name: held\nplacement: {require: [node=c]}\nlease: {ttl: 1h}\nrun: %q\n", script))
+		script := fmt.Sprintf("echo began; until [ -e %s ]; do sleep 0.1; done", l.Gate("end"))
+		id := was.Submit(a, fmt.Sprintf("name: held\nplacement: {require: [node=c]}\nrun: %q\n", script))
 		l.WaitFor(harness.Patience, "the task runs", func() bool {
 			out, _, _ := was.CLI(a, "", "logs", id)
 			return strings.Contains(out, "began")
 		})
-		c.Freeze()
+		c.Kill(syscall.SIGKILL)
 		upgradeStopped(l, l.Others(c))
-		c.Thaw()
+		l.Open("end")
+		l.WaitFor(harness.Patience, "the task has ended", func() bool { return len(c.Tasks()) == 0 })
+		c.Restart()
 		awaitNotice(was, c, "c gets no work")
 
 		l.Must(c, "restart")
 		if c.Logged("reports not acknowledged") {
 			t.Errorf("the old node has waited for its report in vain:\n%s", harness.LastLines(c.Text(), 20))
 		}
-		l.Open("end")
 		l.Ends(a, id, task.JobSucceeded, harness.Patience)
 	})
 }
