@@ -25,7 +25,10 @@ const (
 )
 
 // releasedVideo has the SHA-256 of the recipe video of each earlier release. People have copies of these, and stored jobs have their text.
-var releasedVideo = []string{"69e580d27419eba218f4b81a9be2ba50d135ce363a0f974039554bccc4005b0b"} // 0.6.0
+var releasedVideo = []string{
+	"69e580d27419eba218f4b81a9be2ba50d135ce363a0f974039554bccc4005b0b", // 0.6.0
+	"90b3ad579f081ac208f2a3ea2d0f93e4e75cba630133333e35d4fc09d5c7cffa", // 0.7.0
+}
 
 // TakesFolder reports whether the parameter Input of a job file may be a folder of videos.
 func TakesFolder(text []byte) bool {
