@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"lanjobs/task"
 )
@@ -204,6 +205,7 @@ func (f *Folder) check(ctx context.Context, checker Checker, s *Step) {
 	if earlier.seal != seal || earlier.Kind == Unchecked {
 		s.verdict = f.judge(ctx, checker, s, results)
 		s.verdict.seal, s.verdict.accepted = seal, earlier.accepted
+		s.verdict.Why = strings.Join(strings.Fields(s.verdict.Why), " ") // a tab would end its field in the record
 	}
 	if s.verdict.Kind == CutSource && (earlier.accepted || checker.AcceptsCutSources()) {
 		s.verdict = verdict{seal: seal, accepted: true}

@@ -43,7 +43,7 @@ func (v verdict) String() string {
 	if v.Kind == NoDoubt {
 		return note
 	}
-	return fmt.Sprintf("%s %s %d %s", note, v.Kind, v.result, strings.Join(strings.Fields(v.Why), " ")) // a tab would end the field
+	return fmt.Sprintf("%s %s %d %s", note, v.Kind, v.result, v.Why)
 }
 
 // parseVerdict returns the zero value for a note of another kind.
