@@ -1,14 +1,16 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
-	"strings"
+	"slices"
+	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
+	"lanjobs/fsm"
+	"lanjobs/node/local"
 	"lanjobs/node/network"
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -16,86 +18,174 @@ import (
 )
 
 // clones detects cloned machines and containers that run under this node's id. A clone would share this node's leases and vote. A copied
-// data folder is detected earlier, by identity.Load.
+// data folder is detected earlier, by identity.Load. Of two such machines, the one that started later stays out. Which of them is the copy
+// decides only what they tell people, and who may take the member out of the cluster.
 type clones struct {
-	self    *identity.Identity
-	dataDir string
-	net     *network.Network
-	status  *status
-	clock   task.Clock
+	self      *identity.Identity
+	net       *network.Network
+	status    *status
+	clock     task.Clock
+	origin    *origin
+	advice    cloneAdvice
+	lastStart func(task.NodeID) uint64 // returns a member's incarnation in the ledger, or 0
+}
+
+func (m *machine) openClones() error {
+	here := func() local.Place { return local.ThisPlace(m.net.OwnAddresses()) }
+	m.clones = &clones{self: m.identity, net: m.net, status: m.status, clock: m.cfg.Clock, lastStart: m.lastStart,
+		origin: &origin{name: m.identity.Name, store: m.store, here: here, log: m.cfg.Log},
+		advice: cloneAdvice{name: m.identity.Name, dataDir: m.cfg.DataDir, isWorker: m.settings.Worker, others: m.otherMembers}}
+	if !m.net.Joined() {
+		return nil
+	}
+	m.onClose(func() error {
+		m.clones.origin.save()
+		return nil
+	})
+	return m.clones.origin.load()
+}
+
+// lastStart implements clones.lastStart.
+func (m *machine) lastStart(id task.NodeID) (incarnation uint64) {
+	if core := m.built.Load(); core != nil {
+		core.Ledger.Read(func(s *fsm.State) {
+			if n := s.Nodes.Get(id); n != nil {
+				incarnation = n.Incarnation
+			}
+		})
+	}
+	return incarnation
 }
 
 // startCheckTimeout limits how long a starting node waits for answers from other members, because sleeping machines never respond.
 const startCheckTimeout = time.Second
 
+// twin is another machine that runs under this node's id.
+type twin struct {
+	addr     string
+	likeness *transport.Likeness // nil if it is not known
+	verdict  verdict
+	through  string // the address of a member that has just answered, or ""
+}
+
 // refuse returns an error if another machine already runs under this node's id. Call it before Raft starts and the node
-// registers, because registering would end that machine's leases. The other machine must prove that it has this node's key,
+// registers, because registering would end that machine's leases.
+//
+// This start needs a higher number than lastStart. A copy may have started more often than its original, and the ledger would then refuse
+// the original's registration.
+func (c *clones) refuse(ctx context.Context) (lastStart uint64, err error) {
+	found, lastStart := c.search(ctx)
+	switch {
+	case found != nil:
+		return 0, c.advice.refusal(*found, c.origin.likeness())
+	case c.origin.kind() != "": // a stale copy must not take the place of an original that only sleeps
+		c.noteOwnCopy()
+		return 0, nil
+	}
+	return lastStart, nil
+}
+
+// search asks the other members where this node's id runs, and about its latest start. A twin must prove that it has this node's key,
 // because gossip may merely list this node's previous run.
-func (c *clones) refuse(ctx context.Context) error {
+func (c *clones) search(ctx context.Context) (found *twin, lastStart uint64) {
 	ctx, cancel := transport.WithTimeout(ctx, c.clock, startCheckTimeout)
 	defer cancel()
-	var asked errgroup.Group
-	for _, id := range c.net.Others() {
-		asked.Go(func() error {
-			var reply transport.TwinReply
-			if c.net.Caller.Call(ctx, id, transport.MethodTwin, &transport.TwinRequest{}, &reply) != nil {
-				return nil
-			}
-			for _, addr := range reply.Addrs {
-				if !c.net.IsOwn(addr) && c.runsAt(ctx, addr) {
-					return c.problem(addr)
-				}
-			}
-			return nil
-		})
+	others := c.net.Others()
+	twins := make([]*twin, len(others))
+	starts := make([]uint64, len(others))
+	var asked sync.WaitGroup
+	for i, id := range others {
+		asked.Go(func() { twins[i], starts[i] = c.askMember(ctx, id) })
 	}
-	return asked.Wait()
+	asked.Wait()
+	return cmp.Or(twins...), slices.Max(append(starts, 0))
 }
 
-// problem returns the error that stops this node because another machine already runs under the same node id.
-func (c *clones) problem(addr string) *task.Problem {
-	return task.NewProblem(task.ErrConflict,
-		fmt.Sprintf("Another machine runs as this node %q already, at %s: one of the two data folders is a copy of the other. The node in %s started later, so it stays out of the cluster.", c.self.Name, addr, c.dataDir),
-		"To make this a separate node: lanjobs join MACHINE --replace. If the other machine is the copy, run that command there, then restart this node.")
+func (c *clones) askMember(ctx context.Context, id task.NodeID) (found *twin, lastStart uint64) {
+	var reply transport.TwinReply
+	if c.net.Caller.Call(ctx, id, transport.MethodTwin, &transport.TwinRequest{}, &reply) != nil {
+		return nil, 0
+	}
+	for _, addr := range slices.DeleteFunc(reply.Addrs, c.net.IsOwn) {
+		if found = c.meet(ctx, addr); found != nil {
+			found.through = cmp.Or(c.net.Book.Lookup(id)...)
+			break
+		}
+	}
+	return found, reply.Incarnation
 }
 
-// runsAt reports whether the machine at an address proves that it has this node's key, and still takes part in the cluster.
-func (c *clones) runsAt(ctx context.Context, addr string) bool {
+// meet returns the machine at an address if it proves that it has this node's key, and still takes part in the cluster. Otherwise it
+// returns nil.
+func (c *clones) meet(ctx context.Context, addr string) *twin {
 	ctx, cancel := transport.WithTimeout(ctx, c.clock, startCheckTimeout)
 	defer cancel()
 	client := transport.NewClient(transport.ClientConfig{Dial: func(ctx context.Context, _ task.NodeID) (net.Conn, error) {
 		return c.net.Dialer.DialAddr(ctx, addr, transport.ALPNRPC)
 	}})
 	defer client.Close()
+	own := c.origin.likeness()
 	var reply transport.TwinReply
-	err := client.Call(ctx, c.self.NodeID, transport.MethodTwin, &transport.TwinRequest{Addrs: c.net.OwnAddresses()}, &reply)
-	return err == nil && reply.Same && !reply.Out
+	err := client.Call(ctx, c.self.NodeID, transport.MethodTwin, &transport.TwinRequest{Addrs: c.net.OwnAddresses(), Likeness: &own}, &reply)
+	if err != nil || !reply.Same || reply.Out {
+		return nil
+	}
+	return new(c.compare(own, addr, reply.Likeness))
+}
+
+// compare finds out whether this node is the copy of the machine at an address, and remembers it if so.
+func (c *clones) compare(own transport.Likeness, addr string, other *transport.Likeness) twin {
+	t := twin{addr: addr, likeness: other, verdict: judge(own, other)}
+	if t.verdict == thisIsCopy {
+		c.origin.markCopy(addr)
+	}
+	return t
 }
 
 // answer helps the calling node to find out whether another machine uses its id.
 func (c *clones) answer(_ context.Context, from task.NodeID, q *transport.TwinRequest) (*transport.TwinReply, error) {
 	if from != c.self.NodeID {
-		reply := &transport.TwinReply{}
+		reply := &transport.TwinReply{Incarnation: c.lastStart(from)}
 		if c.net.Joined() && c.net.Gossip.Alive(from) {
 			reply.Addrs = c.net.Book.Lookup(from)
 		}
 		return reply, nil
 	}
+	own := c.origin.likeness()
 	out := c.status.excluded()
 	if !out {
-		c.noteRefused(strings.Join(q.Addrs, ", "))
+		t := c.compare(own, cmp.Or(cmp.Or(q.Addrs...), "an unknown address"), q.Likeness)
+		c.status.note(aboutClone, c.advice.notice(t, own))
 	}
-	return &transport.TwinReply{Same: true, Out: out}, nil
+	return &transport.TwinReply{Same: true, Out: out, Likeness: &own}, nil
 }
 
-// noteRefused makes `lanjobs status` say that a clone of this node tried to start and was refused.
-func (c *clones) noteRefused(addr string) {
-	c.status.note(aboutClone, fmt.Sprintf("A copy of this machine's data folder was started at %s and refused. To make it a separate node, run there: lanjobs join MACHINE --replace", addr))
+// noteOwnCopy makes `lanjobs status` say that this node is a copy, if it has found that out.
+func (c *clones) noteOwnCopy() {
+	if known := c.origin.get(); known.IsCopy() {
+		c.status.note(aboutClone, c.advice.notice(twin{addr: known.Original, verdict: thisIsCopy}, c.origin.likeness()))
+	}
+}
+
+// checkOriginal returns an error if this node is the copy of a machine that runs now. Call it before leaving the cluster: two machines that
+// have started at the same moment need half a minute to find each other through gossip.
+func (c *clones) checkOriginal(ctx context.Context) error {
+	if c.status.excluded() {
+		return nil
+	}
+	found, _ := c.search(ctx)
+	if found == nil || found.verdict != thisIsCopy {
+		return nil
+	}
+	c.noteOwnCopy()
+	return task.NewProblem(task.ErrConflict, fmt.Sprintf("this machine has a copy of the data folder of %s, which runs at %s. Nothing was changed.", c.self.Name, found.addr),
+		"Repeat the command. It then moves the copy aside, and "+c.self.Name+" stays a member.")
 }
 
 // check detects a clone of this node that started while the network was split. Of the original and the clone, the one that started later
 // stops.
 func (c *clones) check(ctx context.Context) {
+	c.origin.save()
 	clones := c.net.Gossip.Copies(c.self.NodeID)
 	own := c.net.Gossip.Session()
 	if len(clones) < 2 || c.status.excluded() {
@@ -104,11 +194,13 @@ func (c *clones) check(ctx context.Context) {
 	for _, other := range clones {
 		switch {
 		case other.Session == own || c.net.IsOwn(other.Addr):
-		case own.Less(other.Session):
-			c.noteRefused(other.Addr)
-		case c.runsAt(ctx, other.Addr):
-			c.status.exclude(c.problem(other.Addr))
-			return
+		case !own.Less(other.Session):
+			if found := c.meet(ctx, other.Addr); found != nil {
+				c.status.exclude(c.advice.refusal(*found, c.origin.likeness()))
+				return
+			}
+		case !c.status.noted(aboutClone): // answer knows more, once the other machine has called
+			c.status.note(aboutClone, c.advice.notice(twin{addr: other.Addr}, c.origin.likeness()))
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/control"
+	"lanjobs/node/host"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
@@ -30,6 +31,14 @@ func (m backend) Leave(ctx context.Context, b apitype.LeaveBody, by string) (err
 		m.depart(ctx, Departure{AllTasks: true})
 		m.life.end(responseDelay, outcome{leave: true})
 		return nil
+	}
+	if m.clones.origin.get().IsCopy() { // the member is the original, so this node only stops
+		m.depart(ctx, m.core.DepartureFor(host.StaysOff))
+		m.life.end(responseDelay, outcome{leave: true})
+		return nil
+	}
+	if err := m.clones.checkOriginal(ctx); err != nil {
+		return err
 	}
 	if !b.Force {
 		if err := m.mayLeaveFiles(ctx); err != nil {

@@ -129,10 +129,6 @@ func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine
 	}
 	m.gpus = gpus.Find(ctx, gpus.ThisSystem(), m.settings.Rules.GPUs, cfg.Clock)
 	m.metrics, m.history = observe.NewMetrics(m.measure), observe.NewHistory(cfg.Clock)
-	incarnation, err := m.store.NextIncarnation()
-	if err != nil {
-		return m, err
-	}
 	audit, err := m.openAudit(ctx)
 	if err != nil {
 		return m, err
@@ -140,7 +136,12 @@ func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine
 	if err := m.openNetwork(); err != nil {
 		return m, err
 	}
-	if err := m.askOthers(ctx); err != nil {
+	lastStart, err := m.askOthers(ctx)
+	if err != nil {
+		return m, err
+	}
+	incarnation, err := m.store.NextIncarnation(lastStart)
+	if err != nil {
 		return m, err
 	}
 	m.awake = power.NewAwake(power.AwakeConfig{Policy: m.settings.Rules.KeepAwake(), Inhibitor: cfg.Inhibitor, OnBattery: m.host.OnBattery, Clock: cfg.Clock, Log: cfg.Log})
@@ -188,8 +189,7 @@ func (m *machine) openNetwork() (err error) {
 	}
 	m.onClose(m.net.Close)
 	m.generations.net = m.net
-	m.clones = &clones{self: m.identity, dataDir: m.cfg.DataDir, net: m.net, status: m.status, clock: m.cfg.Clock}
-	return nil
+	return m.openClones()
 }
 
 // ledgerKey implements network.Config.LedgerKey.
@@ -208,11 +208,12 @@ func (m *machine) leader() task.NodeID {
 
 // askOthers asks the members whether a clone of this node is running, and whether the cluster was recovered. The two checks run
 // in parallel, because each may wait for a timeout. If both fail, the error about the clone is returned. Call it before Raft starts.
-func (m *machine) askOthers(ctx context.Context) error {
+// lastStart is as for clones.refuse.
+func (m *machine) askOthers(ctx context.Context) (lastStart uint64, err error) {
 	over := make(chan error, 1)
 	go func() { over <- m.generations.ask(ctx) }()
-	cloned := m.clones.refuse(ctx)
-	return cmp.Or(cloned, <-over)
+	lastStart, cloned := m.clones.refuse(ctx)
+	return lastStart, cmp.Or(cloned, <-over)
 }
 
 // openSocket opens the unix socket for commands on this machine.

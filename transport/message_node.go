@@ -60,7 +60,17 @@ type HistoryReply struct {
 // TwinRequest asks a member which addresses it has for the caller's node id. Another machine with that id reveals a copied data
 // folder.
 type TwinRequest struct {
-	Addrs []string // the caller's own addresses
+	Addrs    []string  // the caller's own addresses
+	Likeness *Likeness // of the caller; nil before version 0.8.0
+}
+
+// Likeness says in what a machine is like the one on which its node first ran. It tells an original from a copy of its disk.
+type Likeness struct {
+	KnownCopy  bool // an earlier comparison has shown that the machine is a copy
+	Hardware   bool // it has one of the MAC addresses
+	Host       bool // it has the host name
+	NamedAfter bool // its host name is the node's name
+	Address    bool // it has one of the addresses of the cluster port
 }
 
 // TwinReply helps a node to find out whether another machine uses its id.
@@ -68,6 +78,10 @@ type TwinReply struct {
 	Addrs []string // the addresses that gossip has for the caller's id; empty if that id is not alive
 	Same  bool     // the responding node itself uses the caller's node id
 	Out   bool     // the responding node shares the caller's id, but has stopped taking part in the cluster
+
+	// The fields below are empty before version 0.8.0.
+	Likeness    *Likeness // of the responding node, if Same is set
+	Incarnation uint64    // the latest start of the caller's id in the responding node's ledger
 }
 
 // ProbeRequest asks a member to test its connection to the caller. The member uses its own address book, so a caller cannot make it dial

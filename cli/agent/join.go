@@ -168,6 +168,7 @@ func checkOldNode(ctx context.Context, c *command.Call, peer string) (leaveOld f
 	if !replace && (v.Name != "" || todo > 0) {
 		return nil, alreadyUsed(v.Name, todo, peer)
 	}
+	sayWhoLeaves(ctx, c, v)
 	return func(ctx context.Context) error {
 		c.Screen.Say("The local node stops, and its data is moved aside.")
 		return leaveCluster(ctx, c, replace)

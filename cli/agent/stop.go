@@ -92,11 +92,6 @@ func runRestart(ctx context.Context, c *command.Call) error {
 			return err
 		}
 		c.Screen.Say("No node was running here. Starting the one that has its data in %s …", c.Reach.DataDir())
-		if c.Flags.Bool("same-machine") {
-			if err := c.Host.Nodes.ConfirmMachine(c.Reach.DataDir()); err != nil {
-				return err
-			}
-		}
 		if p.Flags, err = c.Host.Nodes.StartFlags(c.Reach.DataDir()); err != nil {
 			return err
 		}
@@ -113,6 +108,11 @@ func runRestart(ctx context.Context, c *command.Call) error {
 			return err
 		}
 		if err := stopProcess(ctx, c, p, apitype.StopBody{}); err != nil {
+			return err
+		}
+	}
+	if c.Flags.Bool("same-machine") {
+		if err := c.Host.Nodes.ConfirmMachine(c.Reach.DataDir()); err != nil {
 			return err
 		}
 	}

@@ -18,7 +18,6 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
-	"lanjobs/transport/identity"
 )
 
 // Nodes are the functions of package node that commands use. Tests replace them.
@@ -73,7 +72,7 @@ func RealNodes(hardware Hardware) Nodes {
 		Carry:  joining.Carry,
 		Pair:   joining.WithCode,
 
-		StartFlags: local.StartFlags, ConfirmMachine: identity.ConfirmMachine,
+		StartFlags: local.StartFlags, ConfirmMachine: local.ConfirmMachine,
 		Restore: recovery.Restore, SetAside: func(cfg local.Config) error { return local.SetAside(cfg.DataDir) }, CheckBackup: recovery.Check,
 	}
 }

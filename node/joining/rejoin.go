@@ -35,6 +35,8 @@ func Rejoin(ctx context.Context, cfg local.Config, lost *raftstore.LostError) (a
 	return aside, nil
 }
 
+var errIsCopy = errors.New("its data folder is a copy of another machine's")
+
 // explain returns the error, with advice, for a node that lost its Raft log and could not rejoin.
 func explain(lost *raftstore.LostError, err error) error {
 	hint := "If there is a backup: lanjobs backup restore FILE --replace. Without one, lanjobs leave --force moves the data aside so that you can start again."
@@ -52,6 +54,9 @@ func rejoin(ctx context.Context, cfg local.Config, lost *raftstore.LostError) (a
 		return "", err
 	}
 	defer store.Close()
+	if origin, _ := store.Origin(); origin.IsCopy() { // the new id would replace the original's
+		return "", errIsCopy
+	}
 	book, err := discovery.OpenBook(store.Book(), cfg.Clock, cfg.Log)
 	if err != nil {
 		return "", err

@@ -18,6 +18,11 @@
 // had in a row. A clean stop, a loss of power, or ten minutes without a crash end the row. After three in a row the ledger marks the node
 // as unstable, and it gets no work for a while (fsm/crashes.go).
 //
+// # Copies
+//
+// A member notes the machine on which it first runs (origin.go). Other hardware alone proves nothing, because a disk may have moved. But
+// when two machines meet under one node id, the one that is less like that machine notes that it is the copy.
+//
 // # Nodes of other users
 //
 // They are listed in a shared folder (nodes.go). Commands show this list but do not trust it.

@@ -38,6 +38,7 @@ var (
 	keyRuns        = []byte("runs")
 	keyCrashes     = []byte("crashes")
 	keyCrashRow    = []byte("crash_row")
+	keyOrigin      = []byte("origin")
 )
 
 // StoreFile is the name of the node's local database in the data folder.
@@ -178,16 +179,16 @@ func (s *Store) WrittenBy() (version string) {
 	return version
 }
 
-// NextIncarnation increments and returns the number of times that this node has started.
-func (s *Store) NextIncarnation() (uint64, error) { return s.count(keyIncarnation) }
+// NextIncarnation counts a start of this node, and returns its number. That is higher than after.
+func (s *Store) NextIncarnation(after uint64) (uint64, error) { return s.count(keyIncarnation, after) }
 
 // NextSession increments and returns the gossip session counter, which rises with each restart or change of address.
-func (s *Store) NextSession() (uint64, error) { return s.count(keySession) }
+func (s *Store) NextSession() (uint64, error) { return s.count(keySession, 0) }
 
-// count increments a counter and stores it before returning it.
-func (s *Store) count(key []byte) (n uint64, err error) {
+// count raises a counter above its value and above after, and stores it before returning it.
+func (s *Store) count(key []byte, after uint64) (n uint64, err error) {
 	err = s.update(bucketMeta, func(b *bbolt.Bucket) error {
-		n = getNumber(b, key) + 1
+		n = max(getNumber(b, key), after) + 1
 		return putNumber(b, key, n)
 	})
 	return n, err

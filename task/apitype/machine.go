@@ -75,11 +75,20 @@ type ProcessView struct {
 	PID     int      `json:"pid"`
 	Exe     string   `json:"program"`
 	Version string   `json:"version"`
-	DataDir string   `json:"data_dir"`        // an absolute path
-	Service bool     `json:"service"`         // a service manager runs the node and starts it at boot
-	Flags   []string `json:"flags"`           // the flags of the serve command, except addresses
-	Wakes   bool     `json:"wakes,omitempty"` // the node runs with --wake auto
+	DataDir string   `json:"data_dir"`         // an absolute path
+	Service bool     `json:"service"`          // a service manager runs the node and starts it at boot
+	Flags   []string `json:"flags"`            // the flags of the serve command, except addresses
+	Wakes   bool     `json:"wakes,omitempty"`  // the node runs with --wake auto
+	Origin  Origin   `json:"origin,omitempty"` // empty while a member runs on the machine on which it first ran
 }
+
+// Origin says how a member's data folder has come to another machine.
+type Origin string
+
+const (
+	OriginCopied Origin = "copied" // the node has met its original, and does not leave the cluster in that one's name
+	OriginMoved  Origin = "moved"  // the hardware is new; the original, if there is one, has not been seen
+)
 
 // StopBody is the body of POST /v1/process/stop.
 type StopBody struct {

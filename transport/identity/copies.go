@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // This file detects copied data folders. Two nodes with the same id would hold the same leases and vote twice. A copy on another machine is
@@ -61,9 +63,14 @@ func ConfirmMachine(dataDir string) error {
 }
 
 func copied(dataDir string, i *Identity) *task.Problem {
+	join := []string{"lanjobs", "join", "--replace", "--data-dir", dataDir}
+	if host, _ := os.Hostname(); names.Clean(host) == i.Name { // the original keeps that name
+		join = append(join, "--node-name", i.Name+"-2")
+	}
 	return task.NewProblem(task.ErrConflict,
 		fmt.Sprintf("this data folder was copied from another machine, or this machine's operating system was reinstalled: %s is node %q (%s), and a node runs on one machine only.", dataDir, i.Name, i.NodeID),
-		"If it is the same machine, and no copy of the folder is in use: lanjobs restart --same-machine. To make a new node here: set this folder aside, or use another one with --data-dir, then lanjobs join MACHINE")
+		"If it is the same machine, and no copy of the folder is in use: "+paste.Command("lanjobs restart --same-machine --data-dir %s", dataDir)+
+			"\nTo make it a separate node, while "+i.Name+" stays a member: "+paste.Words(join...))
 }
 
 func copiedHere(dataDir, original string, i *Identity) *task.Problem {

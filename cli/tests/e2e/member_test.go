@@ -144,7 +144,7 @@ func TestProcCopiedFolder(t *testing.T) {
 	case <-time.After(harness.Patience):
 		t.Fatal("the copy runs")
 	}
-	if !c.Logged("Another machine runs as this node") || !c.Logged(n.Listen) || !c.Logged("lanjobs join MACHINE --replace") {
+	if !c.Logged("Another machine runs as this node") || !c.Logged(n.Listen) || !c.Logged("To make this machine a separate node: lanjobs join 127.") {
 		t.Error("the copy does not say why it ended")
 	}
 	says(l, n, 10*time.Second, fmt.Sprintf("A copy of this machine's data folder was started at 127.0.0.9:%d", l.Port))
@@ -155,6 +155,42 @@ func TestProcCopiedFolder(t *testing.T) {
 	n.Kill(syscall.SIGKILL)
 	n.Restart()
 	readies(l, n, 3, 60*time.Second)
+}
+
+// TestProcCopyNeverLeavesForItsOriginal: the copy starts first, and more often than the original. It leaves, and the original works on.
+// When the original leaves, the member goes.
+func TestProcCopyNeverLeavesForItsOriginal(t *testing.T) {
+	t.Parallel()
+	l := harness.Cluster(t)
+	n := l.Others(l.Leader())[0]
+	other := l.Others(n)[0]
+	n.Kill(syscall.SIGKILL)
+	c := copyOf(l, n, "copy", fmt.Sprintf("127.0.0.9:%d", l.Port), true)
+	startAndWork := func(machine *harness.Member) {
+		machine.Restart()
+		readies(l, machine, 3, 60*time.Second)
+		id := l.Submit(machine, l.File("there", "placement: {require: [node="+n.Name+"]}", "true"))
+		l.Ends(machine, id, task.JobSucceeded, 60*time.Second)
+	}
+	startAndWork(c)
+	n.Restart()
+	n.Wait()
+	if !n.Logged("Type there, not here: lanjobs join 127.") {
+		t.Error("the original does not send the user to the copy")
+	}
+	says(l, c, 10*time.Second, "This machine has a copy of the data folder")
+	for range 2 {
+		c.Kill(syscall.SIGTERM)
+		startAndWork(c)
+	}
+	if out, diag, code := l.CLI(c, "", "leave", "--yes"); code != 0 || !strings.Contains(out+diag, n.Name+" is still a member") {
+		t.Fatalf("exit %d: %s%s", code, out, diag)
+	}
+	startAndWork(n)
+	if _, diag, code := l.CLI(n, "", "leave", "--yes"); code != 0 {
+		t.Fatalf("exit %d: %s", code, diag)
+	}
+	l.WaitFor(harness.Patience, "the member has left", func() bool { return len(l.Status(other).Nodes) == 2 })
 }
 
 // TestProcCopyOfTheOnlyMachine: a copy beside its original is refused even if there is no other member.
