@@ -31,7 +31,7 @@ func TestGuardThatStopsInTheMiddleOfAHandshake(t *testing.T) {
 	if err := frozen.Start(); err != nil {
 		t.Fatal(err)
 	}
-	card := &guard.Hello{ID: "f0", Pid: frozen.Process.Pid}
+	card := &guard.Hello{ID: "000000f0", Pid: frozen.Process.Pid}
 	j, err := guard.CreateJournal(files.JournalPath(b.cfg.Dir, card.ID), card)
 	if err != nil {
 		t.Fatal(err)

@@ -64,7 +64,7 @@ func TestUnfinishedFilesAreRemovedAtTheNextStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	noGuards(t, b.cfg.Dir)
-	for _, name := range []string{"attempt/x1.seq.new", "attempt/x1.script.py", "guard/dead.journal.new", "guard/dead.log"} {
+	for _, name := range []string{"attempt/x1.seq.new", "attempt/x1.script.py", "guard/0000dead.journal.new", "guard/0000dead.log"} {
 		b.file(name, "half")
 	}
 	b.open()
@@ -85,8 +85,8 @@ func TestJournalWithATruncatedRecordIsRemoved(t *testing.T) {
 		t.Fatal(err)
 	}
 	noGuards(t, b.cfg.Dir)
-	path := files.JournalPath(b.cfg.Dir, "dead")
-	j, err := guard.CreateJournal(path, &guard.Hello{ID: "dead"})
+	path := files.JournalPath(b.cfg.Dir, "0000dead")
+	j, err := guard.CreateJournal(path, &guard.Hello{ID: "0000dead"})
 	if err != nil {
 		t.Fatal(err)
 	}
