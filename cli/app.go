@@ -20,6 +20,7 @@ import (
 	"lanjobs/cli/upgrade"
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/text/paste"
 )
 
 // dispatch parses a command line with urfave/cli, and runs the command with do. Tests replace that function.
@@ -141,7 +142,7 @@ func parser(w *command.World, cmd *command.Command, path string, names []string,
 		word := u.Args().First()
 		switch {
 		case path == cmd.Name && slices.Contains(guideTopics, word):
-			return exit.Usage(path, "no command %q. See: lanjobs help %[1]s", word)
+			return exit.Usage(path, "no command %q. See: %s", word, paste.Command("lanjobs help %s", word))
 		case cmd.Run == nil && word != "":
 			return exit.Usage(path, "no command %q.%s All commands: %s --help", word, command.DidYouMean(cmd.Names(), word), path)
 		case cmd.Run == nil && path == cmd.Name:

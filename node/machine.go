@@ -31,6 +31,7 @@ import (
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/system/power"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -324,7 +325,7 @@ func (m *machine) removedProblem(by task.NodeID) *task.Problem {
 	}
 	return task.NewProblem(task.ErrNotAllowed,
 		fmt.Sprintf("This machine was removed from %q%s. Its tasks were stopped, and their results are ignored.", m.identity.Cluster.Name, says),
-		"To come back as a new member: lanjobs join MACHINE --replace")
+		"To come back as a new member: "+paste.Command("lanjobs join MACHINE --replace"))
 }
 
 // watchEvery is the interval of the checks that produce this machine's status notices.

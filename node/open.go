@@ -27,6 +27,7 @@ import (
 	"lanjobs/task/runner"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/raftnet"
@@ -177,7 +178,8 @@ func (m *machine) openCore(ctx context.Context, incarnation uint64, audit *obser
 func (m *machine) diverged(index uint64, differs bool) {
 	text := ""
 	if differs {
-		text = fmt.Sprintf("This machine's state differs from the leader's at entry %d: a disk is damaged, or lanjobs has a bug. Back up on the leader (lanjobs backup save), then replace this machine's copy: lanjobs join MACHINE --replace. Please report it.", index)
+		text = fmt.Sprintf("This machine's state differs from the leader's at entry %d: a disk is damaged, or lanjobs has a bug. Back up on the leader (%s), then replace this machine's copy: %s · Please report it.",
+			index, paste.Command("lanjobs backup save"), paste.Command("lanjobs join MACHINE --replace"))
 	}
 	m.status.note(aboutState, text)
 }

@@ -101,7 +101,7 @@ func reportLeft(c *command.Call, result string) error {
 	if err := c.Screen.Done(nil, nil, "%s", result); err != nil {
 		return err
 	}
-	c.Screen.Say("The data folder is %s. Nothing in it was deleted. To remove lanjobs: lanjobs help uninstall", c.Reach.DataDir())
+	c.Screen.Say("The data folder is %s. Nothing in it was deleted. To remove lanjobs: %s", c.Reach.DataDir(), paste.Command("lanjobs help uninstall"))
 	return nil
 }
 

@@ -112,7 +112,7 @@ func (c *Call) Read(u *urfave.Context) error {
 	c.noteIgnoredVariables()
 	c.API = c.Reach.Client()
 	c.API.Stale = sync.OnceFunc(func() {
-		c.Screen.Say("lanjobs: no leader answers, so this information may be out of date. More: lanjobs status")
+		c.Screen.Say("lanjobs: no leader answers, so this information may be out of date. More: %s", paste.Command("lanjobs status"))
 	})
 	return cmp.Or(c.countOperands(), c.refuseDryRun())
 }

@@ -17,9 +17,11 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/runline"
 	"lanjobs/task/runner/permit"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
 )
 
 var schedules = command.Kind[apitype.ScheduleView]{All: apitype.ListSchedules, One: apitype.GetSchedule,
@@ -27,7 +29,7 @@ var schedules = command.Kind[apitype.ScheduleView]{All: apitype.ListSchedules, O
 	Paged: true, Keep: func(c *command.Call, s *apitype.ScheduleView) bool { return c.Selects(task.NodeInfo{Labels: s.Labels}) },
 	Head: []string{"SCHEDULE", "STATE", "NEXT", "HERE", "IN", "LAST RUN", "FIRED", "MISSED", "SKIPPED", "QUEUE", "BY", "LABELS", "WHEN", ""},
 	Wide: []string{"QUEUE", "BY", "LABELS"}, Row: scheduleRow,
-	None: "No schedules. To create one, submit a job file that has a schedule: lanjobs help job.yaml"}
+	None: "No schedules. To create one, submit a job file that has a schedule: " + paste.Command("lanjobs help job.yaml")}
 
 func scheduleGroup() *command.Command {
 	return &command.Command{Name: "schedule", Short: "manage jobs that run at set times or after other jobs", Commands: []*command.Command{
@@ -47,7 +49,7 @@ says whether they run later. SKIPPED counts those left out because the previous 
 		scheduleEditCommand(),
 		{Name: "pause", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "pause schedules; running jobs continue",
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act(apitype.PauseSchedule, func(s *apitype.ScheduleView) string {
-				return fmt.Sprintf("%s is paused. Undo: lanjobs schedule resume %s", s.Name, s.Name)
+				return fmt.Sprintf("%s is paused. Undo: %s", s.Name, paste.Command("lanjobs schedule resume %s", s.Name))
 			}))},
 		{Name: "resume", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "resume schedules; runs that were due during the pause are skipped",
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act(apitype.ResumeSchedule, resumedText))},
@@ -63,7 +65,7 @@ says whether they run later. SKIPPED counts those left out because the previous 
 A schedule with "after" runs for the latest success of the other job.`},
 		{Name: "ack", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "acknowledge missed runs, so that status no longer shows them",
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act(apitype.AckSchedule, func(s *apitype.ScheduleView) string {
-				return fmt.Sprintf("the missed runs of %s are acknowledged; lanjobs status will show only new ones.", s.Name)
+				return fmt.Sprintf("the missed runs of %s are acknowledged; %s will show only new ones.", s.Name, paste.Command("lanjobs status"))
 			}))},
 		{Name: "rm", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "remove schedules; their jobs stay",
 			Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: schedules.Each("Remove", removeSchedule)},
@@ -108,7 +110,7 @@ var overlapWords = map[task.Overlap]string{
 func scheduleAnswer(c *command.Call, s *apitype.ScheduleView) screen.Answer {
 	now := c.Clock.Wall()
 	a := screen.Answer{Value: s, Names: []string{s.Name}, Head: []string{fmt.Sprintf("%s   %s", s.Name, s.State)}, Gap: true}
-	a.Fact("line", s.Line)
+	a.Fact("line", runline.ForPasting(s.Line))
 	a.Fact("machine", cmp.Or(s.Machine, s.Placement))
 	a.Fact("folder", s.Folder)
 	a.Fact("files", filesText(s))
@@ -141,7 +143,7 @@ func scheduleAnswer(c *command.Call, s *apitype.ScheduleView) screen.Answer {
 	}
 	a.Fact("note", s.Note)
 	if s.Line != "" { // typing the line again would move the schedule here, and need its hidden values
-		a.Fact("change", "lanjobs schedule edit "+s.Name)
+		a.Fact("change", paste.Command("lanjobs schedule edit %s", s.Name))
 	}
 	next := screen.NewTable("NEXT", "HERE", "IN")
 	for _, o := range s.Next {
@@ -177,7 +179,7 @@ func filesText(s *apitype.ScheduleView) string {
 		text += fmt.Sprintf(", %d in doubt (the log of each run names them)", s.Files.Doubtful)
 	}
 	if s.Files.Failed > 0 {
-		text += "; to try those again: lanjobs schedule trigger " + s.Name
+		text += "; to try those again: " + paste.Command("lanjobs schedule trigger %s", s.Name)
 	}
 	return text
 }
@@ -202,7 +204,7 @@ func resumedText(s *apitype.ScheduleView) string {
 		return fmt.Sprintf("%s runs again, next %s", s.Name, s.Next[0].Local)
 	}
 	if s.Schedule.After != "" {
-		return s.Name + " runs again " + s.When + ". For a success during the pause: lanjobs schedule trigger " + s.Name
+		return s.Name + " runs again " + s.When + ". For a success during the pause: " + paste.Command("lanjobs schedule trigger %s", s.Name)
 	}
 	return s.Name + " is resumed, but it has no further runs"
 }
@@ -260,7 +262,8 @@ func runScheduleTrigger(ctx context.Context, c *command.Call) error {
 	case r.Note != "":
 		c.Screen.Say("lanjobs: %s: %s.", r.ID, r.Note)
 	case !c.Opt.Wait && c.Screen.ErrTTY:
-		c.Screen.Say("%s was submitted. Follow it: lanjobs logs %s -f · its state: lanjobs show %s", r.Name, r.ID, r.ID)
+		c.Screen.Say("%s was submitted. Follow it: %s · its state: %s",
+			r.Name, paste.Command("lanjobs logs %s -f", r.ID), paste.Command("lanjobs show %s", r.ID))
 	}
 	if !c.Opt.Wait {
 		return nil

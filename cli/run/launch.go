@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	taskclient "lanjobs/task/client"
+	"lanjobs/task/text/paste"
 )
 
 const (
@@ -45,7 +46,7 @@ func Launch(ctx context.Context, w *command.World, dispatch func(context.Context
 		return err
 	}
 	defer t.Close()
-	const again = "Run its command on this machine again, as the owner of the node: lanjobs run --schedule …"
+	const again = "Run its command on this machine again, as the owner of the node: " + paste.Command("lanjobs run --schedule ...")
 	var arguments []string
 	if json.Unmarshal([]byte(w.Machine.Getenv(argumentsVar)), &arguments) != nil {
 		return &exit.Error{Code: exit.BadUsage, Detail: "this schedule has no command to repeat.", Hint: again}

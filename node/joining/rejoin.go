@@ -11,6 +11,7 @@ import (
 	"lanjobs/node/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -39,9 +40,10 @@ var errIsCopy = errors.New("its data folder is a copy of another machine's")
 
 // explain returns the error, with advice, for a node that lost its Raft log and could not rejoin.
 func explain(lost *raftstore.LostError, err error) error {
-	hint := "If there is a backup: lanjobs backup restore FILE --replace. Without one, lanjobs leave --force moves the data aside so that you can start again."
+	hint := "If there is a backup: " + paste.Command("lanjobs backup restore FILE --replace") + " · Without one, " + paste.Command("lanjobs leave --force") + " moves the data aside so that you can start again."
 	if !errors.Is(err, errNobodyElse) {
-		hint = fmt.Sprintf("The other members still have all data, but this node could not rejoin (%v). Start it again when they are online, or: lanjobs join MACHINE --replace", err)
+		hint = fmt.Sprintf("The other members still have all data, but this node could not rejoin (%v). Start it again when they are online, or: %s",
+			err, paste.Command("lanjobs join MACHINE --replace"))
 	}
 	return task.NewProblem(task.ErrConflict, lost.Error(), hint)
 }

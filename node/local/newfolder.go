@@ -31,7 +31,7 @@ func CheckFolder(dataDir string) error {
 	return task.NewProblem(task.ErrConflict,
 		fmt.Sprintf("%s cannot become a data folder: lanjobs has not written %s, and could overwrite, move or delete it there. Nothing was changed.",
 			task.ShowFile(dataDir), task.ShowFile(filepath.Join(dataDir, filepath.FromSlash(foreign)))),
-		"Give lanjobs a folder of its own. Set LANJOBS_DATA_DIR to it, or repeat the command with: "+paste.Join([]string{"--data-dir", own}))
+		"Give lanjobs a folder of its own. Set LANJOBS_DATA_DIR to it, or repeat the command with: "+paste.Command("--data-dir %s", own))
 }
 
 // foreignFile returns the path in a new data folder of a file that makes it unfit, or "".

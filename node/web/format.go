@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/runline"
 	"lanjobs/task/text/clip"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/paste"
@@ -37,6 +38,7 @@ func templateFuncs(static map[string]string) template.FuncMap {
 		"cut":       cut,
 		"plain":     plain,
 		"fix":       fix,
+		"pastable":  runline.ForPasting,
 		"say":       say,
 		"note":      noteOf,
 		"remark":    remarkOf,

@@ -14,6 +14,7 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 var plainWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\pL\pN_@%+=:,./-]+$`) })
@@ -28,6 +29,15 @@ func Quote(word string) string {
 
 // Join returns the line for sh that has these words.
 func Join(words []string) string { return strings.Join(task.Map(words, Quote), " ") }
+
+// ForPasting returns a stored line as a marked command. Line ends and escape codes in its words become visible.
+func ForPasting(line string) string {
+	words, err := Split(line)
+	if err != nil {
+		return paste.Line(line)
+	}
+	return paste.Words(words...)
+}
 
 // Split returns the words of a text that has one command, and perhaps comments.
 func Split(text string) ([]string, error) {

@@ -2,7 +2,10 @@ package runline
 
 import (
 	"slices"
+	"strings"
 	"testing"
+
+	"lanjobs/task/text/paste"
 )
 
 func TestSplitUndoesJoin(t *testing.T) {
@@ -34,5 +37,12 @@ func TestWithTimeLeavesTheCommandAlone(t *testing.T) {
 	line = WithTime(line, "", "Asia/Tokyo")
 	if want := "lanjobs run --schedule '0 4 * * *' --set schedule.timezone=Asia/Tokyo" + command; line != want {
 		t.Error(line)
+	}
+}
+
+func TestForPastingShowsLineEnds(t *testing.T) {
+	words := []string{"lanjobs", "run", "--", "sh", "-c", "date\nls"}
+	if got := ForPasting(Join(words)); got != paste.Words(words...) || strings.Contains(got, "\n") {
+		t.Errorf("%q", got)
 	}
 }

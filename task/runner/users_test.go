@@ -93,7 +93,7 @@ func TestUserThatIsNotAllowedIsUnmet(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
 	b := newBench(t, func(c *Config) { c.AllowUsers = []string{"daemon", "no-such-user"} })
-	for name, want := range map[string]string{"nobody": "nas does not run tasks as that user (lanjobs restart --allow-user nobody)", "root": "does not run tasks as that user",
+	for name, want := range map[string]string{"nobody": "nas does not run tasks as that user. To allow it, type there: lanjobs restart --allow-user nobody", "root": "does not run tasks as that user",
 		"no-such-user": "this machine has no user"} {
 		ran := filepath.Join(b.cfg.Dir, "ran")
 		_, e := b.run(asking(name, "touch "+ran))

@@ -76,7 +76,7 @@ func copied(dataDir string, i *Identity) *task.Problem {
 func copiedHere(dataDir, original string, i *Identity) *task.Problem {
 	return task.NewProblem(task.ErrConflict,
 		fmt.Sprintf("this data folder is a copy: %s and %s are both node %q (%s), and a node has one folder only.", dataDir, original, i.Name, i.NodeID),
-		"If "+original+" is no longer used, rename or remove it, then try again. To create a separate node: use another folder with --data-dir, then lanjobs join MACHINE")
+		"If "+original+" is no longer used, rename or remove it, then try again. To create a separate node: use another folder with --data-dir, then "+paste.Command("lanjobs join MACHINE"))
 }
 
 // machineEnv is the environment variable that overrides the system's machine id. Tests need it, and so do containers that share an image.

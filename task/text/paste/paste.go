@@ -28,8 +28,13 @@ func Command(format string, values ...any) string {
 // Words returns the marked command that has these words.
 func Words(words ...string) string { return Command("%s", words) }
 
-// Line marks a command that is written for a shell already.
-func Line(command string) string { return Command("%s", Raw(command)) }
+// Line marks a command that is written for a shell already. An empty one stays empty.
+func Line(command string) string {
+	if command == "" {
+		return ""
+	}
+	return Command("%s", Raw(command))
+}
 
 func asWords(value any) any {
 	switch value := value.(type) {
