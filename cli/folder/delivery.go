@@ -172,7 +172,7 @@ func withoutAny(all, others []content) []content {
 	return slices.DeleteFunc(slices.Clone(all), func(c content) bool { return isOther[content{path: c.path, sum: c.sum}] })
 }
 
-// Admit reports whether a result may take its place now. If a file is there that could not be made again, Admit has moved it to ReplacedDir.
+// Admit reports whether a result may take its place now. If a file is there that could not be made again, Admit has moved it to .lanjobs-replaced.
 // If that fails, it returns a replaced.KeepError.
 func (d *Delivery) Admit(ctx context.Context, item string, result Result) (bool, error) {
 	d.mu.Lock()
@@ -211,7 +211,7 @@ func (d *Delivery) Admit(ctx context.Context, item string, result Result) (bool,
 	return true, nil
 }
 
-// keep moves the file at a path to ReplacedDir, if there is one. A folder stays, and keeps the result from getting its name.
+// keep moves the file at a path to .lanjobs-replaced, if there is one. A folder stays, and keeps the result from getting its name.
 func (r *pass) keep(path string) error {
 	info, err := os.Lstat(path)
 	keepsNone := r.KeepFor != nil && *r.KeepFor == 0

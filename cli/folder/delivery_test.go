@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"lanjobs/task/replaced"
 )
 
 // duringTheJob lets something happen once, after the task has read its source.
@@ -101,14 +103,14 @@ func TestSourcesThatMustBeUploadedGetSeveralJobs(t *testing.T) {
 
 func TestKeptFileIsASourceOnlyIfTheLineNamesItsFolder(t *testing.T) {
 	w := syncedWorld(t, "%.out")
-	w.must(os.MkdirAll(w.path(ReplacedDir), 0o777))
-	w.write(ReplacedDir+"/b.src", "1")
+	w.must(os.MkdirAll(w.path(replaced.DirName), 0o777))
+	w.write(replaced.DirName+"/b.src", "1")
 	f, err := Open(t.Context(), w.cfg)
 	w.must(err)
 	defer f.Close()
 	none := func(string) ([]string, bool) { return nil, false }
-	items := []Item{{"b.src", w.path(ReplacedDir + "/b.src")}}
-	for dir, want := range map[string]Action{w.in: LeaveOut, w.path(ReplacedDir): Start} {
+	items := []Item{{"b.src", w.path(replaced.DirName + "/b.src")}}
+	for dir, want := range map[string]Action{w.in: LeaveOut, w.path(replaced.DirName): Start} {
 		plan, err := f.Plan(t.Context(), Line{Dirs: []string{dir}, Items: items, Results: none})
 		w.must(err)
 		if s := plan.Steps[0]; s.Action != want || s.Why == "" {

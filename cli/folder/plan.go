@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/replaced"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/system/bell"
 )
@@ -117,7 +118,7 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *St
 		return s
 	}
 	if isKept(path) && !slices.ContainsFunc(line.Dirs, isKept) {
-		s.Why = "it is an earlier result. To work on it, move it out of " + ReplacedDir
+		s.Why = "it is an earlier result. To work on it, move it out of " + replaced.DirName
 		return s
 	}
 	e := f.record.get(path)

@@ -14,13 +14,6 @@ import (
 	"lanjobs/task/replaced"
 )
 
-// ReplacedDir is the folder that keeps the files whose place a result has taken. It is apart from RecordDir, which people delete to start
-// afresh.
-const ReplacedDir = replaced.DirName
-
-// Amount counts files.
-type Amount = replaced.Amount
-
 // Pattern says where a line looks for sources.
 type Pattern struct {
 	Dir   string
@@ -48,7 +41,7 @@ func (index patternIndex) matches(path string) bool {
 	return false
 }
 
-// Replaced is the ReplacedDir of a folder, as one line sees it. Other lines, workdirs and lanjobs get may keep files there too.
+// Replaced is .lanjobs-replaced of a folder, as one line sees it. Other lines, workdirs and lanjobs get may keep files there too.
 //
 // Lines that differ only in their sources have the same key and share a record, such as those for the videos of two cameras. So the owner
 // of a kept file names the key and the sources. If only the sources differ, the line may also have been edited, or its library moved. The
@@ -67,10 +60,10 @@ func (f *Folder) Replaced() Replaced {
 func (r Replaced) Path() string { return r.store.Path() }
 
 // Count returns how much is kept, by anybody.
-func (r Replaced) Count() Amount { return r.store.Count() }
+func (r Replaced) Count() replaced.Amount { return r.store.Count() }
 
 // CountOwn returns how much of that this line may let expire.
-func (r Replaced) CountOwn() Amount { return r.store.CountOwn(r.ownTest()) }
+func (r Replaced) CountOwn() replaced.Amount { return r.store.CountOwn(r.ownTest()) }
 
 // Keep moves a file out of the way, and returns its new path.
 func (r Replaced) Keep(path string) (string, error) {
@@ -78,7 +71,7 @@ func (r Replaced) Keep(path string) (string, error) {
 }
 
 // Expire deletes the files that this line has kept for at least some time, and returns how much that was.
-func (r Replaced) Expire(after time.Duration) (Amount, error) {
+func (r Replaced) Expire(after time.Duration) (replaced.Amount, error) {
 	return r.store.Expire(after, r.ownTest())
 }
 
@@ -171,5 +164,5 @@ func (f *Folder) mayHaveOtherRecords() bool {
 	})
 }
 
-// isKept reports whether a path leads to or into a ReplacedDir. A list from find has such paths, although nobody means them.
+// isKept reports whether a path leads to or into .lanjobs-replaced. A list from find has such paths, although nobody means them.
 func isKept(path string) bool { return replaced.Contains(filepath.ToSlash(path)) }

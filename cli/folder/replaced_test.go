@@ -37,8 +37,8 @@ func TestOnlyWhatCannotBeMadeAgainIsKept(t *testing.T) {
 		w.cfg.Force = true
 		sum, _ := w.sync()
 		w.wantKept("mine", "v(1)")
-		w.wantFile(ReplacedDir+"/"+w.now.Format(time.DateOnly)+"/a.out", "v(1)")
-		if sum.Replaced != (Amount{Files: 2, Bytes: 8}) || strings.Count(w.said.String(), "is kept as") != 2 {
+		w.wantFile(replaced.DirName+"/"+w.now.Format(time.DateOnly)+"/a.out", "v(1)")
+		if sum.Replaced != (replaced.Amount{Files: 2, Bytes: 8}) || strings.Count(w.said.String(), "is kept as") != 2 {
 			t.Errorf("%+v\n%s", sum, &w.said)
 		}
 	}
@@ -80,11 +80,11 @@ func TestWorkInPlaceKeepsNothing(t *testing.T) {
 
 func TestResultWaitsIfTheEarlierFileCannotBeKept(t *testing.T) {
 	w := syncedWorld(t, "%.out")
-	w.write(ReplacedDir, "a file is in the way")
+	w.write(replaced.DirName, "a file is in the way")
 	w.write("a.src", "2")
 	w.wantRun(Summary{Failed: 1, NewlyFailed: 1, Jobs: 1})
 	w.wantFile("a.out", "w(1)")
-	w.must(os.Remove(w.path(ReplacedDir)))
+	w.must(os.Remove(w.path(replaced.DirName)))
 	w.wantRun(oneMade)
 	if w.wantKept("w(1)"); w.started != 2 {
 		t.Errorf("%d items were started", w.started)
@@ -105,8 +105,8 @@ func TestKeptFilesExpireOnlyIfAsked(t *testing.T) {
 	replaceAt(today.Add(-40*day), "4")
 	replaceAt(today.Add(-29*day), "5")
 	replaceAt(today, "6")
-	w.must(os.Mkdir(w.path(ReplacedDir+"/2020-01-01.best"), 0o777))
-	w.write(ReplacedDir+"/2020-01-01.best/a", "sorted by hand")
+	w.must(os.Mkdir(w.path(replaced.DirName+"/2020-01-01.best"), 0o777))
+	w.write(replaced.DirName+"/2020-01-01.best/a", "sorted by hand")
 	w.wantKept("sorted by hand", "w(1)", "w(2)", "w(3)", "w(4)", "w(5)")
 
 	w.cfg.KeepFor = new(30 * day)
@@ -125,9 +125,9 @@ func TestKeptFilesExpireOnlyIfAsked(t *testing.T) {
 
 // keepAsBefore puts a file where 0.7.0 would have kept it today.
 func (w *world) keepAsBefore(name, text string) {
-	day := ReplacedDir + "/" + w.now.Format(time.DateOnly)
+	day := replaced.DirName + "/" + w.now.Format(time.DateOnly)
 	for n := 2; exists(w.path(day + "/" + name)); n++ {
-		day = fmt.Sprint(ReplacedDir, "/", w.now.Format(time.DateOnly), ".", n)
+		day = fmt.Sprint(replaced.DirName, "/", w.now.Format(time.DateOnly), ".", n)
 	}
 	w.must(os.MkdirAll(w.path(day), 0o777))
 	w.write(day+"/"+name, text)
@@ -149,7 +149,7 @@ func TestFileWithoutAKnownLineExpiresOnlyWhereOneLineUsesTheFolder(t *testing.T)
 			w.wantRun(oneMade)
 			w.keepAsBefore("a.out", "of 0.7.0")
 			w.keepAsBefore("a.mp4", "of a line whose record is gone")
-			w.write(ReplacedDir+"/0123456789abcdef-a.out", "of a workdir")
+			w.write(replaced.DirName+"/0123456789abcdef-a.out", "of a workdir")
 			want := []string{"of a line whose record is gone", "of a workdir"}
 			if prepare != nil {
 				other := newWorld(t, "%.out")
@@ -214,7 +214,7 @@ func (h *household) newText() string {
 }
 
 func (h *household) kept() []string {
-	return slices.Collect(maps.Values(contentsIn(h.lines[0].path(ReplacedDir))))
+	return slices.Collect(maps.Values(contentsIn(h.lines[0].path(replaced.DirName))))
 }
 
 // run runs a line, and checks that it has deleted all of its own files that are old enough, and no others.

@@ -29,7 +29,7 @@ type pass struct {
 	*Folder
 	runner      Runner
 	jobs        int
-	kept        int               // files that it has moved to ReplacedDir
+	kept        int               // files that it has moved to .lanjobs-replaced
 	made        map[string]bool   // by source
 	undelivered map[string]bool   // the sources whose results wait in their jobs
 	failed      map[string]string // the failures to report, by source

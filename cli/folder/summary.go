@@ -1,6 +1,9 @@
 package folder
 
-import "lanjobs/task"
+import (
+	"lanjobs/task"
+	"lanjobs/task/replaced"
+)
 
 // Summary counts the files of a folder after a run.
 type Summary struct {
@@ -15,7 +18,7 @@ type Summary struct {
 
 	SourceBytes, ResultBytes int64 // of the files of Made
 
-	Replaced Amount // all that is in ReplacedDir
+	Replaced replaced.Amount // all that is in .lanjobs-replaced
 }
 
 // Idle reports whether the run had nothing to do and nothing to report.

@@ -16,6 +16,7 @@ import (
 
 	"lanjobs/node/filestore"
 	"lanjobs/task"
+	"lanjobs/task/replaced"
 )
 
 // world is a real folder with a made-up cluster and clock. Its command writes WORK(CONTENT) to each result, and fails for "bad" content.
@@ -82,7 +83,7 @@ func (w *world) must(err error) {
 
 // path returns where a source is, or any other file of the results.
 func (w *world) path(name string) string {
-	if strings.HasSuffix(name, ".src") && !strings.HasPrefix(name, ReplacedDir) {
+	if strings.HasSuffix(name, ".src") && !strings.HasPrefix(name, replaced.DirName) {
 		return filepath.Join(w.in, name)
 	}
 	return filepath.Join(w.cfg.Dir, name)
@@ -119,10 +120,10 @@ func contentsIn(dir string) map[string]string {
 	return all
 }
 
-// wantKept checks the texts of all files in ReplacedDir.
+// wantKept checks the texts of all files in .lanjobs-replaced.
 func (w *world) wantKept(want ...string) {
 	w.t.Helper()
-	got := slices.Sorted(maps.Values(contentsIn(w.path(ReplacedDir))))
+	got := slices.Sorted(maps.Values(contentsIn(w.path(replaced.DirName))))
 	if !slices.Equal(got, want) {
 		w.t.Fatalf("%q are kept, want %q\n%s", got, want, &w.said)
 	}
@@ -196,7 +197,7 @@ func (w *world) sync() (Summary, error) {
 func (w *world) wantRun(want Summary) {
 	w.t.Helper()
 	got, err := w.sync()
-	got.SourceBytes, got.ResultBytes, got.Replaced = 0, 0, Amount{}
+	got.SourceBytes, got.ResultBytes, got.Replaced = 0, 0, replaced.Amount{}
 	if got != want || err != nil {
 		w.t.Fatalf("got %+v, want %+v: %v\n%s%s", got, want, err, &w.said, w.read(w.recordName()))
 	}

@@ -20,6 +20,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/cli/system"
 	"lanjobs/node/local"
+	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
@@ -211,7 +212,8 @@ func startFailed(logFile string, from int64, err error) error {
 	}
 	if int64(len(text)) > from {
 		lines := strings.Split(string(bytes.TrimSpace(text[from:])), "\n")
-		e.Hint = strings.Join(lines[max(len(lines)-5, 0):], "\n") + "\n"
+		last := task.Map(lines[max(len(lines)-5, 0):], paste.Line) // a log has no marks, and any line may have a command
+		e.Hint = strings.Join(last, "\n") + "\n"
 	}
 	e.Hint += "Its log: " + logFile
 	return e

@@ -11,12 +11,12 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/crontab"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/folder"
 	"lanjobs/cli/loader"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/replaced"
 	"lanjobs/task/runline"
 	"lanjobs/task/runner/permit"
 	"lanjobs/task/system/bell"
@@ -188,7 +188,7 @@ func replacedText(n *task.FileCounts) string {
 	if n == nil || n.Replaced == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s kept in %s beside the results", folder.Amount{Files: n.Replaced, Bytes: n.ReplacedBytes}, folder.ReplacedDir)
+	return fmt.Sprintf("%s kept in %s beside the results", replaced.Amount{Files: n.Replaced, Bytes: n.ReplacedBytes}, replaced.DirName)
 }
 
 func removeSchedule(ctx context.Context, c *command.Call, s *apitype.ScheduleView) (*apitype.ScheduleView, string, error) {

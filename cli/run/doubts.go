@@ -10,6 +10,7 @@ import (
 	"lanjobs/cli/run/series"
 	"lanjobs/task"
 	"lanjobs/task/recipe"
+	"lanjobs/task/replaced"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
@@ -70,7 +71,7 @@ func (e *Executor) showResult(d folder.Doubtful) string {
 func (e *Executor) saySettling(doubts []folder.Doubtful, hasOthers bool) {
 	warn := e.call.Screen.Warn
 	if slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Item != "" && d.IsAboutResult() }) {
-		warn("lanjobs: keep the originals of those results. To make only them again, and keep the present files in %s%s", folder.ReplacedDir,
+		warn("lanjobs: keep the originals of those results. To make only them again, and keep the present files in %s%s", replaced.DirName,
 			e.toType(e.lineToRedo()))
 	}
 	const watch = "lanjobs: watch the end of each video that may be cut off, and copy its original again if a part is missing."

@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	taskclient "lanjobs/task/client"
+	"lanjobs/task/replaced"
 	"lanjobs/task/text/paste"
 )
 
@@ -152,8 +153,8 @@ func (l *launcher) noteSummary(ctx context.Context, sum folder.Summary) {
 }
 
 // count stores the counts that schedule show prints.
-func (l *launcher) count(ctx context.Context, n task.FileCounts, replaced folder.Amount) {
-	n.Replaced, n.ReplacedBytes = replaced.Files, replaced.Bytes
+func (l *launcher) count(ctx context.Context, n task.FileCounts, kept replaced.Amount) {
+	n.Replaced, n.ReplacedBytes = kept.Files, kept.Bytes
 	if text, err := json.Marshal(n); err == nil {
 		_, _ = l.task.StatePut(ctx, task.CountsKey, text, nil) // the work matters more than its display
 	}

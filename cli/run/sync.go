@@ -10,6 +10,7 @@ import (
 	"lanjobs/cli/run/series"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/replaced"
 	"lanjobs/task/text/wording"
 )
 
@@ -124,7 +125,7 @@ func (e *Executor) folderConfig(ctx context.Context, s *series.Series) (cfg fold
 	return cfg, err
 }
 
-func (e *Executor) sayReplaced(f *folder.Folder, kept folder.Amount) {
+func (e *Executor) sayReplaced(f *folder.Folder, kept replaced.Amount) {
 	if kept.Files == 0 {
 		return
 	}
