@@ -47,7 +47,7 @@ func Launch(ctx context.Context, w *command.World, dispatch func(context.Context
 		return err
 	}
 	defer t.Close()
-	const again = "Run its command on this machine again, as the owner of the node: " + paste.Command("lanjobs run --schedule ...")
+	again := "Run its command on this machine again, as the owner of the node: " + paste.Command("lanjobs run --schedule ...")
 	var arguments []string
 	if json.Unmarshal([]byte(w.Machine.Getenv(argumentsVar)), &arguments) != nil {
 		return &exit.Error{Code: exit.BadUsage, Detail: "this schedule has no command to repeat.", Hint: again}

@@ -79,7 +79,7 @@ func (w *Worker) handOver(ctx context.Context) {
 }
 
 // Shutdown stops all tasks and waits until the leader has acknowledged their reports, so that other machines can continue at once. It times
-// out a few seconds after the grace period, or after the last task if no leader answers. Unacknowledged reports are sent after the next
+// out a few seconds after the grace period, or after the last task if the leader refuses this node. Unacknowledged reports are sent after the next
 // start. The worker then accepts no work until Reopen is called.
 func (w *Worker) Shutdown(ctx context.Context, grace task.Millis) error {
 	w.close(turnsPassed)
@@ -104,18 +104,19 @@ func (w *Worker) awaitEnds(ctx context.Context, grace task.Millis, ended, report
 	return nil
 }
 
-// errNoListener means that reports cannot be sent now. They stay on the disk, and are sent after the next start.
-var errNoListener = errors.New("no leader answers, or it refuses this node")
+// errRefused means that no report can be sent. The reports stay on the disk, and are sent after the next start.
+var errRefused = errors.New("the leader refuses this node")
 
-// awaitReports waits until done returns true. It allows the time for an election, and waits longer only while a leader accepts calls.
+// awaitReports waits until done returns true. It gives up early only after a refusal: a leader that does not answer may be back soon,
+// and a report that is not sent makes finished work run again.
 func (w *Worker) awaitReports(ctx context.Context, done func() bool) error {
 	for {
 		err := w.signals.awaitFor(ctx, w.cfg.Clock, lastReportsTimeout, done)
 		if err == nil || ctx.Err() != nil {
 			return err
 		}
-		if w.link.failing.Load() {
-			return errNoListener
+		if w.link.refused.Load() {
+			return errRefused
 		}
 	}
 }

@@ -111,7 +111,7 @@ func TestLeaveGrantsTheStopGrace(t *testing.T) {
 	})
 }
 
-// Once its tasks have ended, a stopping node waits for an election, but not for the rest of the longest grace period.
+// Once its tasks have ended, a stopping node waits for a leader that is away, but not for one that refuses it.
 func TestStopWaitsOnlyForALeaderThatCanListen(t *testing.T) {
 	stops := map[string]func(*Worker) error{
 		"restart":  func(w *Worker) error { return w.Leave(context.Background(), task.Minute, true) },
@@ -122,10 +122,9 @@ func TestStopWaitsOnlyForALeaderThatCanListen(t *testing.T) {
 		begin   func(*lab, *node)
 		reports bool
 	}{
-		"no leader":     {begin: func(l *lab, _ *node) { l.g.setDown(true) }},
-		"a cut link":    {begin: func(_ *lab, n *node) { n.set(func(w *faultyLink) { w.cutOut = true }) }},
+		"a reboot":      {begin: leaderReturnsAfter(20 * time.Second), reports: true},
 		"a refusal":     {begin: refuseRegistration},
-		"an election":   {begin: electWithin3Seconds, reports: true},
+		"an election":   {begin: leaderReturnsAfter(3 * time.Second), reports: true},
 		"a slow leader": {begin: registerSlowly, reports: true},
 	}
 	for how, stop := range stops {
@@ -140,7 +139,8 @@ func TestStopWaitsOnlyForALeaderThatCanListen(t *testing.T) {
 					trouble.begin(l, n)
 					began := time.Now()
 					err := stop(n.w)
-					if took := time.Since(began); took > 12*time.Second {
+					took := time.Since(began)
+					if !trouble.reports && took > 12*time.Second {
 						t.Errorf("the stop took %s", took)
 					}
 					isReported := l.state(0) == task.ShardPending
@@ -161,9 +161,11 @@ func refuseRegistration(l *lab, n *node) {
 	n.w.link.unregister()
 }
 
-func electWithin3Seconds(l *lab, _ *node) {
-	l.g.setDown(true)
-	time.AfterFunc(3*time.Second, func() { l.g.setDown(false) })
+func leaderReturnsAfter(away time.Duration) func(*lab, *node) {
+	return func(l *lab, _ *node) {
+		l.g.setDown(true)
+		time.AfterFunc(away, func() { l.g.setDown(false) })
+	}
 }
 
 // registerSlowly makes a registration and a report take 8 s together.

@@ -18,6 +18,7 @@ type link struct {
 	again      atomic.Bool  // the node must register with the leader again before it polls for work
 	asleep     atomic.Bool  // set from Worker.Sleep until Worker.Woke; the node does not poll for work meanwhile
 	failing    atomic.Bool  // the last call to the leader failed
+	refused    atomic.Bool  // the last registration was refused, as when this node or the leader is too old for the other
 	totalSleep atomic.Int64 // total sleep time of the machine that the leader has been told of, as a time.Duration
 	level      atomic.Int64 // the cluster's level, from the last answer to a poll
 

@@ -63,6 +63,7 @@ func (s *session) register(ctx context.Context) error {
 	held, count := s.reporter.known(), task.TotalSleep(s.cfg.Clock)
 	req := &transport.RegisterRequest{Info: info, Incarnation: s.cfg.Incarnation, Held: held, Load: s.cfg.Load(), Slept: task.MillisOf(s.link.slept(count))}
 	reply, err := send(ctx, s.cfg.Clock, registerTimeout, s.cfg.Control.Register, req)
+	s.link.refused.Store(err != nil && !retryable(err))
 	s.link.logResult(err, s.cfg.Log)
 	if err != nil {
 		return fmt.Errorf("register: %w", err)
