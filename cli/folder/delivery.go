@@ -260,7 +260,7 @@ func (d *Delivery) Arrived(items []string) error {
 		}
 		e.state = stateDone
 		e.job = ""
-		e.note = ""
+		e.note = outlasting(e.note)
 		f.record.put(e)
 		f.made[e.path] = true
 		delete(d.postponed, item)

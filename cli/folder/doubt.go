@@ -205,13 +205,27 @@ func (f *Folder) check(ctx context.Context, checker Checker, s *Step) {
 	if earlier.seal != seal || earlier.Kind == Unchecked {
 		s.verdict = f.judge(ctx, checker, s, results)
 		s.verdict.seal, s.verdict.accepted = seal, earlier.accepted
+		s.noteOutline(earlier.source)
 		s.verdict.Why = strings.Join(strings.Fields(s.verdict.Why), " ") // a tab would end its field in the record
 	}
 	if s.verdict.Kind == CutSource && (earlier.accepted || checker.AcceptsCutSources()) {
-		s.verdict = verdict{seal: seal, accepted: true}
+		s.verdict = verdict{seal: seal, accepted: true, source: s.verdict.source}
 	}
 	if s.verdict.Kind != NoDoubt && s.verdict.result < len(results) {
 		s.doubted = f.abs(results[s.verdict.result].path)
+	}
+}
+
+// noteOutline completes a new verdict with the outline of the source, and doubts a source that has shrunk.
+func (s *Step) noteOutline(earlier outline) {
+	now := outlineOf(s.Path, s.source.Size)
+	shrunk := now.doubtSince(earlier)
+	s.verdict.source = now
+	if now.size == 0 || shrunk.Kind != NoDoubt {
+		s.verdict.source = earlier
+	}
+	if s.verdict.Kind == NoDoubt {
+		s.verdict.Doubt = shrunk
 	}
 }
 

@@ -101,6 +101,33 @@ func TestSourceThatMayBeCutOffIsInDoubtUntilItIsAccepted(t *testing.T) {
 	w.wantRun(madeInDoubt)
 }
 
+// An interrupted copy of the library may cut a source where its format does not show that.
+func TestSourceThatHasShrunkIsInDoubt(t *testing.T) {
+	w := newWorld(t, "%.out")
+	w.checker, w.cfg.RetryFailed = textChecker{}, true
+	whole := strings.Repeat("1", 3*outlineBytes)
+	madeInDoubt := Summary{Doubtful: 1, Made: 1, MadeInDoubt: 1, Jobs: 1}
+	for _, step := range []struct {
+		source      string
+		first, next Summary
+	}{
+		{whole, oneMade, Summary{Done: 1}},
+		{whole[:outlineBytes+1], madeInDoubt, oneDoubtful},
+		{whole[:2*outlineBytes], madeInDoubt, oneDoubtful}, // the copy was interrupted again
+		{whole, oneMade, Summary{Done: 1}},
+		{strings.Repeat("2", 2*outlineBytes), oneMade, Summary{Done: 1}}, // a camera has used the name again
+		{strings.Repeat("2", outlineBytes), madeInDoubt, oneDoubtful},
+	} {
+		w.write("a.src", step.source)
+		w.wantRun(step.first)
+		w.wantRun(step.next)
+	}
+	w.checker = textChecker{accepts: true}
+	w.wantRun(Summary{Done: 1})
+	w.checker = textChecker{}
+	w.wantRun(Summary{Done: 1})
+}
+
 // alwaysDamaged stands for a flaw that a result has got from its source.
 type alwaysDamaged struct{ textChecker }
 

@@ -286,7 +286,7 @@ func (r *pass) toSend(ctx context.Context, s *Step, left *readAhead) entry {
 	}
 	e.content = content{path: e.path, Stamp: s.source.Stamp, sum: sum}
 	e.state = stateSent
-	e.note = ""
+	e.note = outlasting(e.note)
 	e.passed = nil
 	if passed := r.owners.passed[sum]; len(passed) > 0 { // this must outlast a job that fails
 		e.former, e.results = e.made(), []content{e.content}

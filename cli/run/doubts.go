@@ -70,14 +70,15 @@ func (e *Executor) showResult(d folder.Doubtful) string {
 // saySettling prints the commands that settle some doubts. hasOthers says that further files have failed or are still to run.
 func (e *Executor) saySettling(doubts []folder.Doubtful, hasOthers bool) {
 	warn := e.call.Screen.Warn
-	if slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Item != "" && d.IsAboutResult() }) {
+	canRedo := slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Item != "" && d.IsAboutResult() })
+	if canRedo {
 		warn("lanjobs: keep the originals of those results. To make only them again, and keep the present files in %s%s", replaced.DirName,
 			e.toType(e.lineToRedo()))
 	}
 	const watch = "lanjobs: watch the end of each video that may be cut off, and copy its original again if a part is missing."
 	switch {
 	case !slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Kind == folder.CutSource }):
-	case hasOthers: // the command would also convert those that lack a part for certain
+	case hasOthers, canRedo: // the command would also convert those that lack a part for certain
 		warn("%s Once all other videos are converted, a run says how to accept it as it is.", watch)
 	default:
 		warn("%s To accept them as they are%s", watch, e.toType(e.lineToAccept()))
