@@ -77,7 +77,7 @@ func TestNodeDoesNotStart(t *testing.T) {
 		if err := os.MkdirAll(filepath.Dir(log), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(log, []byte("an old line\n"), 0o600); err != nil {
+		if err := os.WriteFile(log, []byte("lanjobs: an old line\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		b.w.Host.Launch = func(string, []string, string) (<-chan error, error) {

@@ -58,7 +58,12 @@ func MainOn(hardware host.Hardware, args []string, version string) int {
 }
 
 func execute(ctx context.Context, w *command.World, args []string) int {
-	return report(w, dispatch(ctx, w, args[1:], runCommand))
+	w.Screen.Target = nil
+	return report(w, dispatch(ctx, w, args[1:], func(ctx context.Context, c *command.Call) error {
+		c.Screen.Target = c.Reach.TypedTarget()
+		w.Screen.Target = c.Screen.Target // for the hint of an error
+		return runCommand(ctx, c)
+	}))
 }
 
 // report prints the error of a command, if there is one, and returns the exit code.

@@ -194,6 +194,17 @@ func (m *Machine) ForSudo(hint string) string {
 	return strings.ReplaceAll(hint, "sudo lanjobs ", "sudo "+paste.Quote(m.Program)+" ")
 }
 
+// TypedTarget returns --data-dir and --cluster with their values, unless the environment has the same ones.
+func (r *Reach) TypedTarget() (words []string) {
+	if r.Folder != "" && r.Folder != r.Machine.Getenv("LANJOBS_DATA_DIR") {
+		words = append(words, "--data-dir", r.Folder)
+	}
+	if r.Cluster != "" && r.Cluster != r.Machine.Getenv("LANJOBS_CLUSTER") {
+		words = append(words, "--cluster", r.Cluster)
+	}
+	return words
+}
+
 // WithDataDir returns a marked command with the current --data-dir. It omits the flag if LANJOBS_DATA_DIR sets the folder, unless the
 // command uses sudo, which clears the environment.
 func (r *Reach) WithDataDir(command string) string {

@@ -2,6 +2,7 @@ package command
 
 import (
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -41,7 +42,7 @@ func (c *Call) RetypeWithout(names ...string) (line, operands []string) {
 // those that look like flags of lanjobs.
 func (c *Call) AsCommand(operands []string) string {
 	if !c.Command.Line {
-		return paste.Command("lanjobs run -- %s", operands)
+		return paste.Command("lanjobs run -- %s", withShell(operands))
 	}
 	flags, at := []string{"--"}, 0
 	for i := range c.AsTyped {
@@ -54,7 +55,16 @@ func (c *Call) AsCommand(operands []string) string {
 		}
 		flags, at = sorted, i+1
 	}
-	return paste.Words(slices.Concat(strings.Fields(c.Path), c.retypeFlags(flags), []string{"--"}, c.AsTyped[at:])...)
+	return paste.Words(slices.Concat(strings.Fields(c.Path), c.retypeFlags(flags), []string{"--"}, withShell(c.AsTyped[at:]))...)
+}
+
+// withShell lets a shell run a whole line that was given as one word, such as 'ls | wc'.
+func withShell(words []string) []string {
+	isLine := len(words) == 1 && strings.ContainsAny(words[0], " |;&<>")
+	if !isLine || runtime.GOOS == "windows" {
+		return words
+	}
+	return []string{"sh", "-c", words[0]}
 }
 
 // retypeFlags returns the flags in a result of Sort. It says so if it must leave out a value.

@@ -35,7 +35,7 @@ func Unreadable(name string, err error) string {
 	case errors.Is(err, command.ErrDirectory):
 		hint = "\n        name a job file in that directory"
 	case errors.Is(err, fs.ErrNotExist) && errors.As(err, &path) && path.Path != name:
-		hint = "\n        looked for " + path.Path
+		hint = "\n        looked for " + task.ShowFile(path.Path)
 	}
 	if path != nil || errors.As(err, &path) {
 		err = path.Err

@@ -121,7 +121,7 @@ func (l *Loader) libraryJob(given *Operands) (*task.Spec, error) {
 	if len(lib.names) == 0 {
 		return nil, c.Usage("%s has no videos.", task.ShowFile(lib.Input))
 	}
-	c.Screen.Say("lanjobs: note: this job converts all videos. To convert only new and changed ones, use lanjobs run without --detach.")
+	c.Screen.Say("lanjobs: note: this job converts all videos. To convert only new and changed ones, leave out --detach.")
 	videos := lib.find(lib.names)
 	lib.MarkLong(os.DirFS(lib.dir), videos)
 	return lib.job(videos), nil

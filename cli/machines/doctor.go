@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
+	"strings"
+	"sync"
 	"time"
 
 	"lanjobs/cli/client"
@@ -75,11 +78,31 @@ func runDoctor(ctx context.Context, c *command.Call) error {
 			c.Screen.Say("fixed  %s", line)
 		}
 	}
+	if one == "" && !all {
+		aimAtDataDir(c, l.Items[0].Findings)
+	}
 	a, code := doctorAnswer(l)
 	if one != "" && l.Items[0].Silent {
 		code = exit.Unreachable
 	}
 	return cmp.Or(c.Screen.Show(a), exit.Silently(code))
+}
+
+// aboutThisNode matches the fixes that act on the node of a data folder.
+var aboutThisNode = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^lanjobs (restart|stop|init|join|doctor --fix)| service install`)
+})
+
+// aimAtDataDir adds --data-dir to the fixes for this machine. The node that has written them does not know how it was reached.
+func aimAtDataDir(c *command.Call, findings []apitype.Finding) {
+	for i, f := range findings {
+		findings[i].Fix = strings.Join(task.Map(paste.Split(f.Fix), func(piece paste.Piece) string {
+			if piece.IsCommand && aboutThisNode().MatchString(piece.Text) && !strings.Contains(piece.Text, "--data-dir") {
+				return c.Reach.WithDataDir(piece.Text)
+			}
+			return piece.String()
+		}), "")
+	}
 }
 
 // runTest tests the machine of a name, or all if the name is empty.

@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 // OrDash formats a duration in seconds, or returns "-" for nil.
@@ -67,6 +68,9 @@ func InParens(text string) string { return Optional("(%s)", text) }
 
 // OneLine replaces control characters with spaces, so that untrusted text cannot break a table or control the terminal.
 func OneLine(text string) string {
+	if text != paste.Plain(text) { // the next line's words must not look like a part of a command
+		text = strings.ReplaceAll(text, "\n", commandGap)
+	}
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
 			return ' '

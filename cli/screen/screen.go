@@ -31,6 +31,8 @@ type Screen struct {
 	Color    string // the value of --color: auto, always or never
 	Quiet    bool   // --quiet was given
 	Watching bool   // --watch was given
+	// Target has --data-dir or --cluster with its value, if it was typed. The commands that a message suggests get it too.
+	Target []string
 
 	status *StatusLine
 }
@@ -55,7 +57,7 @@ func (s *Screen) Print(lines ...string) error {
 
 // stream returns the formatter for an output stream. It honours NO_COLOR, CLICOLOR and CLICOLOR_FORCE.
 func (s *Screen) stream(tty bool) *Stream {
-	t := &Stream{utf8: s.utf8()}
+	t := &Stream{utf8: s.utf8(), target: s.Target}
 	if tty {
 		t.Width, t.height = s.Size()
 	}
@@ -96,7 +98,7 @@ func (s *Screen) Warn(format string, args ...any) {
 // WrapError fits the text of an error to a terminal. A file or pipe gets its lines unchanged.
 func (s *Screen) WrapError(text string) string {
 	if !s.ErrTTY {
-		return paste.Plain(text)
+		return paste.Plain(s.Err().aimed(text))
 	}
 	return strings.Join(s.Err().Wrap(text), "\n")
 }

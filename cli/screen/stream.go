@@ -29,6 +29,7 @@ type Stream struct {
 	utf8   bool
 	Width  int // the width of the terminal; 0 means unlimited
 	height int
+	target []string
 }
 
 // Paint colours a text.
@@ -40,15 +41,20 @@ func (s *Stream) Paint(st Style, text string) string {
 }
 
 // Text returns a text as it is printed: without marks, and with ASCII for symbols if the terminal does not support UTF-8.
-func (s *Stream) Text(text string) string { return paste.Plain(s.withSigns(text)) }
+func (s *Stream) Text(text string) string { return paste.Plain(s.prepared(text)) }
 
-// withSigns is like Text, but keeps the marks. A command stays as it is, because a file's name may have such a symbol.
-func (s *Stream) withSigns(text string) string {
+// prepared is like Text, but keeps the marks. A command keeps its symbols, because a file's name may have such a symbol.
+func (s *Stream) prepared(text string) string {
+	text = s.aimed(text)
 	if s.utf8 {
 		return text
 	}
 	var out strings.Builder
-	for _, piece := range paste.Split(text) {
+	for i, piece := range paste.Split(text) {
+		rest, hasDot := strings.CutPrefix(piece.Text, " · ")
+		if i > 0 && hasDot { // a dash behind a command would look like its operand
+			piece.Text = commandGap + rest
+		}
 		if !piece.IsCommand {
 			piece.Text = signs.Replace(piece.Text)
 		}

@@ -100,7 +100,7 @@ func (s *Stream) layOut(t Table) layout {
 	}
 	for _, row := range t.Rows {
 		for i, c := range row {
-			natural[i] = max(natural[i], textWidth(s.withSigns(OneLine(c.Text))))
+			natural[i] = max(natural[i], textWidth(s.prepared(OneLine(c.Text))))
 		}
 	}
 	for i := range least {
@@ -115,7 +115,7 @@ func (s *Stream) layOut(t Table) layout {
 	unbroken := slices.Clone(least) // the widths at which no word or command is broken
 	for _, row := range t.Rows {
 		for i, c := range row {
-			unbroken[i] = max(unbroken[i], widestPiece(s.withSigns(OneLine(c.Text)), room-wrapIndent))
+			unbroken[i] = max(unbroken[i], widestPiece(s.prepared(OneLine(c.Text)), room-wrapIndent))
 		}
 	}
 	for _, least := range [][]int{unbroken, least} {
@@ -189,7 +189,7 @@ func blank(row []Cell) bool {
 func (s *Stream) rowLines(out []string, row []Cell, widths []int, indent int) []string {
 	parts, height := make([][]string, len(row)), 1
 	for i, c := range row {
-		text := s.withSigns(OneLine(c.Text))
+		text := s.prepared(OneLine(c.Text))
 		parts[i] = []string{paste.Plain(text)}
 		if textWidth(text) > widths[i] {
 			parts[i] = wrapCell(text, widths[i])

@@ -6,14 +6,13 @@ import (
 	"strings"
 	"sync"
 
-	"lanjobs/task"
 	"lanjobs/task/text/paste"
 )
 
 // Wrap breaks a text into lines that fit the terminal, and removes the marks of its commands. It drops nothing: a word or a command that
 // is wider than the terminal gets a line of its own, which the terminal breaks in a way that still lets people copy it whole.
 func (s *Stream) Wrap(text string) (lines []string) {
-	for _, line := range splitAfter(s.withSigns(text)+"\n", "\n") {
+	for _, line := range splitAfter(s.prepared(text)+"\n", "\n") {
 		line = strings.TrimSuffix(line, "\n")
 		if s.Width <= 1 || textWidth(line) < s.Width || excerpt().MatchString(line) {
 			lines = append(lines, paste.Plain(line))
@@ -37,16 +36,30 @@ func Fill(text string, width int, first, others string) []string {
 
 func fill(pieces []string, width int, first, others string) (lines []string) {
 	line, empty := first, true
-	for _, piece := range task.Map(pieces, paste.Plain) {
+	isClosed := false // the line has a command, and other words behind it would be pasted too
+	for i, marked := range pieces {
+		piece := paste.Plain(marked)
 		isTooLong := textWidth(line+strings.TrimRight(piece, " ")) > width
-		if isTooLong && !empty && strings.TrimSpace(piece) != "" {
+		if (isTooLong || isClosed) && !empty && strings.TrimSpace(piece) != "" {
 			lines = append(lines, strings.TrimSuffix(strings.TrimRight(line, " "), " ·"))
 			line = others
+			isClosed = false
 		}
 		line += piece
 		empty = false
+		isClosed = isClosed || endsAdvice(marked, pieces[i+1:])
 	}
 	return append(lines, line)
+}
+
+// commandGap separates a command from the next advice, as " · " does.
+const commandGap = "   "
+
+// endsAdvice reports whether a piece ends in a command, and other advice follows.
+func endsAdvice(piece string, following []string) bool {
+	words := strings.TrimRight(piece, " ·")
+	gap := piece[len(words):] + strings.Join(following[:min(len(following), len(commandGap))], "")
+	return paste.EndsInCommand(words) && (strings.HasPrefix(gap, " · ") || strings.HasPrefix(gap, commandGap))
 }
 
 // pieces splits a text where a line may end. Each piece has the spaces that follow it. room is the width of a line.

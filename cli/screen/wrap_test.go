@@ -80,3 +80,15 @@ func TestWatchRedrawsACommandThatIsWiderThanTheTerminal(t *testing.T) {
 		t.Errorf("%q", &out)
 	}
 }
+
+func TestNoAdviceStandsBehindACommandOnAWrappedLine(t *testing.T) {
+	retry, update := paste.Command("lanjobs retry j7"), paste.Command("lanjobs retry j7 --update")
+	for _, gap := range []string{" · ", commandGap} {
+		for _, utf8 := range []bool{true, false} {
+			lines := (&Stream{utf8: utf8, Width: 40}).Wrap("again: " + retry + gap + "with a corrected script or other files: " + update)
+			if lines[0] != "again: lanjobs retry j7" {
+				t.Errorf("%q", lines)
+			}
+		}
+	}
+}

@@ -75,7 +75,7 @@ func whereLooked(base, pattern string) string {
 	case strings.Contains(pattern, `\`):
 		return "write / between directories, on Windows too"
 	}
-	return "looked in " + base
+	return "looked in " + task.ShowFile(base)
 }
 
 // andLeftOut returns the end of the error for a pattern that matches no file.

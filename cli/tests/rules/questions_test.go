@@ -53,7 +53,7 @@ var asksWithoutLimit = regexp.MustCompile(`\b(c|call|Call)\.(Confirm|ConfirmIfAs
 // releasedQuestions counts the questions that wait for a person without a limit. Each was a part of its command or flag from the start.
 var releasedQuestions = map[string]int{
 	"cli/access/approve.go":       1,
-	"cli/agent/agent.go":          2,
+	"cli/agent/leave.go":          2,
 	"cli/agent/backup.go":         1,
 	"cli/agent/join.go":           1,
 	"cli/agent/passphrase.go":     1,
