@@ -65,6 +65,9 @@ bin/nfpm-$(NFPM_VERSION)/nfpm:
 
 GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE)
 
+# The property tests get other seeds in test-all and race.
+quick test: export RAPID_SEED ?= 1
+
 quick: ## all packages with few seeds and without their slow tests, in about a minute once they are compiled
 	LANJOBS_SEEDS=2 $(GO_TEST) -short -skip "$$(sh .ci/left-to.sh test test-all)" ./...
 

@@ -30,6 +30,9 @@ func (m *model) apply(c Command) (ok bool, answer string) {
 		if n == nil || n.gone {
 			return false, ""
 		}
+		if n.online && !c.Online {
+			n.slept = c.Reason == task.ReasonAsleep
+		}
 		n.online = c.Online
 		return true, ""
 	case *SetNode:

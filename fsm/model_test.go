@@ -39,6 +39,7 @@ type mNode struct {
 	slots          int
 	online, drains bool
 	gone           bool
+	slept          bool // it last went offline after announcing a sleep
 	token, key     string
 	labels, extra  []task.KV
 	starts         []mStart // the node's starts that count towards its crash limit

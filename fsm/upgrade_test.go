@@ -46,9 +46,10 @@ func (u *mUpgrade) set(c *SetUpgrade, nodes map[task.NodeID]*mNode) bool {
 
 func (u *mUpgrade) step(c *StepUpgrade, nodes map[task.NodeID]*mNode) bool {
 	member := func(id task.NodeID) bool { return nodes[id] != nil && !nodes[id].gone }
+	isAwaited := member(u.turn) && (nodes[u.turn].online || !nodes[u.turn].slept)
 	current := c.Version == u.version && c.Version != ""
 	switch {
-	case !member(c.Node) || c.Action == "other", c.Action == UpgradeBegin && (!current || u.stopped || member(u.turn)):
+	case !member(c.Node) || c.Action == "other", c.Action == UpgradeBegin && (!current || u.stopped || isAwaited):
 		return false
 	case c.Action == UpgradeBegin:
 		u.turn = c.Node
