@@ -272,7 +272,8 @@ func explainPath(c *command.Call) {
 	case c.Machine.GOOS == "windows":
 		c.Screen.Say(`To type just lanjobs, add %s to Path in Settings > "Edit environment variables for your account".`, folder)
 	default:
-		c.Screen.Say("%s is not in this shell's PATH. If a new login does not find lanjobs, add to your shell's profile:\n    export PATH=\"%[1]s:$PATH\"", folder)
+		c.Screen.Say("%s is not in this shell's PATH. If a new login does not find lanjobs, add to your shell's profile:\n    %s", folder,
+			paste.Command(`export PATH=%s:"$PATH"`, folder))
 	}
 }
 

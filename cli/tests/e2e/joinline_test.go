@@ -17,6 +17,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 const withCurl = basicTools + " sh=dash curl sha256sum"
@@ -57,7 +58,7 @@ func TestProcLineWorksWithEachToolAndShell(t *testing.T) {
 			lab := *l
 			lab.T = t
 			m := newMachine(&lab, 10+i, machine.tools)
-			m.paste(machine.login, line, 0, `joined "home" as `+m.name, "not in this shell's PATH", `"`+m.program()+`"`)
+			m.paste(machine.login, line, 0, `joined "home" as `+m.name, "not in this shell's PATH", paste.Quote(m.program()))
 			m.works()
 		})
 	}
@@ -131,7 +132,7 @@ func TestProcLineOnAMachineThatIsNotBare(t *testing.T) {
 	m.paste("sh", line, 0, `joined "home"`)
 	m.paste("sh", line, 0, `member of "home" already`)
 	m.works()
-	m.paste("sh", "~/.local/bin/lanjobs stop; ~/.local/bin/lanjobs restart #", 0, `sudo "`+m.program()+`" service install`)
+	m.paste("sh", "~/.local/bin/lanjobs stop; ~/.local/bin/lanjobs restart #", 0, "sudo "+paste.Quote(m.program())+" service install")
 
 	// The machine keeps its program and its cluster until it is told otherwise.
 	other := harness.NewLab(t)

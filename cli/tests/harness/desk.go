@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"lanjobs/task/text/paste"
 )
 
 // Desk is a user's machine on which one version of lanjobs works on one data folder.
@@ -120,4 +122,13 @@ func (d *Desk) Serve(args ...string) (stop func()) {
 	d.T.Cleanup(stop)
 	d.Await(" ready ", "status")
 	return stop
+}
+
+// refuseMarks fails a test in which lanjobs prints the marks of a command, which nobody may see.
+func refuseMarks(t testing.TB, printed string) {
+	for line := range strings.Lines(printed) {
+		if line != paste.Plain(line) {
+			t.Errorf("lanjobs prints the marks of a command: %+q", line)
+		}
+	}
 }

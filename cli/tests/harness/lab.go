@@ -23,7 +23,6 @@ import (
 	"time"
 
 	"lanjobs/task/apitype"
-	"lanjobs/task/text/paste"
 )
 
 // Lab is the environment of a test: a folder with a short path (for unix sockets), a ledger, and nodes in processes of their own.
@@ -199,15 +198,6 @@ func (l *Lab) CLI(n *Member, stdin string, args ...string) (stdout, stderr strin
 		return out.String(), err.Error(), -1
 	}
 	return out.String(), diag.String(), 0
-}
-
-// refuseMarks fails a test in which lanjobs prints the marks of a command, which nobody may see.
-func refuseMarks(t testing.TB, printed string) {
-	for line := range strings.Lines(printed) {
-		if line != paste.Plain(line) {
-			t.Errorf("lanjobs prints the marks of a command: %+q", line)
-		}
-	}
 }
 
 // Must runs a lanjobs command and fails the test if the command fails.

@@ -120,7 +120,7 @@ func TestEveryPrintedCommandIsMarked(t *testing.T) {
 		names = append(names, heading[1])
 	}
 	ours := `lanjobs (` + strings.Join(names, "|") + `)`
-	const others = `(sudo \S|(ssh|chmod|chown|systemctl|launchctl|loginctl|powercfg|pmset|printf) |(curl|crontab|journalctl|xattr|rm|mv|ln|tar) -)`
+	const others = `(sudo \S|export [A-Z]|(ssh|chmod|chown|systemctl|launchctl|loginctl|powercfg|pmset|printf) |(curl|crontab|journalctl|xattr|rm|mv|ln|tar) -)`
 	introduced := regexp.MustCompile(`(^|: |\n +)(` + ours + `( |$)|` + others + `)`)
 	withFlag := regexp.MustCompile(ours + `( \w+)? --`)
 	for _, l := range literals(t) {
