@@ -74,8 +74,10 @@ func whereLooked(base, pattern string) string {
 		return "looked in " + strings.ReplaceAll(pattern[:strings.IndexAny(pattern, `/\`)+1], `\`, "/")
 	case strings.Contains(pattern, `\`):
 		return "write / between directories, on Windows too"
+	case names.IsAbsolute(base): // otherwise it is a description, such as "the posted files"
+		return "looked in " + task.ShowFile(base)
 	}
-	return "looked in " + task.ShowFile(base)
+	return "looked in " + base
 }
 
 // andLeftOut returns the end of the error for a pattern that matches no file.
