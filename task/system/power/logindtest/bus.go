@@ -133,7 +133,11 @@ func (b *Bus) announce(signal string, begins bool) error {
 	defer b.mu.Unlock()
 	var errs []error
 	for c := range b.conns {
-		errs = append(errs, b.write(c, m))
+		err := b.write(c, m)
+		hasHungUp := errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) // a real bus does not mind that either
+		if !hasHungUp {
+			errs = append(errs, err)
+		}
 	}
 	return errors.Join(errs...)
 }
