@@ -31,7 +31,19 @@ func TestProcLinesKeepTheirMeaning(t *testing.T) {
 	t.Parallel()
 	commits := harness.Releases(t)
 	generated, usualSeeds := generatedLines(commits)
-	compareWithReleases(t, commits, append(linesOfReleases(t, commits), generated...), usualSeeds)
+	const sampleStep = 3
+	lines := sampleIfShort(append(linesOfReleases(t, commits), generated...), sampleStep)
+	compareWithReleases(t, commits, lines, usualSeeds && !testing.Short())
+}
+
+// sampleIfShort returns one line in step with -short, and otherwise all.
+func sampleIfShort(all []shellLine, step int) (lines []shellLine) {
+	for i, line := range all {
+		if !testing.Short() || i%step == 0 {
+			lines = append(lines, line)
+		}
+	}
+	return lines
 }
 
 // compareWithReleases runs lines with each release and with today's program. allLines means that they include all listed differences.

@@ -26,12 +26,7 @@ func TestProcLinesKeepTheirMeaningAtATerminal(t *testing.T) {
 	const sampleStep = 16
 	commits := harness.Releases(t)
 	generated, _ := generatedLines(commits)
-	lines := linesWithQuestions(commits)
-	for i, line := range append(linesOfReleases(t, commits), generated...) {
-		if !testing.Short() || i%sampleStep == 0 {
-			lines = append(lines, line)
-		}
-	}
+	lines := append(linesWithQuestions(commits), sampleIfShort(append(linesOfReleases(t, commits), generated...), sampleStep)...)
 	for i := range lines {
 		lines[i].atTerminal = true
 	}
