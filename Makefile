@@ -68,7 +68,7 @@ GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE)
 # The property tests get other seeds in test-all and race.
 quick test: export RAPID_SEED ?= 1
 
-quick: ## all packages with few seeds and without their slow tests, in about a minute once they are compiled
+quick: ## all packages with few seeds and without their slow tests
 	LANJOBS_SEEDS=2 $(GO_TEST) -short -skip "$$(sh .ci/left-to.sh test test-all)" ./...
 
 test: ## all tests that need no root and no long time
