@@ -10,6 +10,7 @@ import (
 	"os/signal"
 	"os/user"
 	"runtime"
+	"slices"
 	"syscall"
 
 	"golang.org/x/term"
@@ -57,10 +58,15 @@ func MainOn(hardware host.Hardware, args []string, version string) int {
 	return execute(ctx, w, args)
 }
 
+// fromOutside lists the commands whose advice is typed on a member, which has its own data folder.
+var fromOutside = []string{"join", "login", "logout"}
+
 func execute(ctx context.Context, w *command.World, args []string) int {
 	w.Screen.Target = nil
 	return report(w, dispatch(ctx, w, args[1:], func(ctx context.Context, c *command.Call) error {
-		c.Screen.Target = c.Reach.TypedTarget()
+		if !slices.Contains(fromOutside, c.Command.Name) {
+			c.Screen.Target = c.Reach.TypedTarget()
+		}
 		w.Screen.Target = c.Screen.Target // for the hint of an error
 		return runCommand(ctx, c)
 	}))

@@ -1,11 +1,15 @@
 package cli
 
 import (
+	"context"
 	"strings"
 	"testing"
 
 	"lanjobs/cli/exit"
+	"lanjobs/task"
 	"lanjobs/task/text/paste"
+	"lanjobs/transport/identity"
+	"lanjobs/transport/join"
 )
 
 // Without the flag, a pasted command would reach the default cluster.
@@ -22,4 +26,14 @@ func TestSuggestedCommandsKeepTheDataFolder(t *testing.T) {
 	if strings.Contains(b.out.String(), "--data-dir") {
 		t.Errorf("the environment has the folder, but the hint names it: %s", b.out)
 	}
+}
+
+// A member has its own data folder.
+func TestAdviceForAMemberLacksTheDataFolderOfThisMachine(t *testing.T) {
+	b := away(t, newRemoteCluster(t, "home"))
+	b.w.Machine.LogIn = func(context.Context, join.LoginConfig) (*identity.Access, error) {
+		return nil, task.NewProblem(task.ErrConflict, "the name is taken.", "On a member: "+paste.Command("lanjobs client rm anna"))
+	}
+	b.expect(exit.Conflict, "login", "mini-1", "--token", loginToken, "--data-dir", t.TempDir())
+	b.wants("stderr", b.err.String(), "lanjobs client rm anna")
 }
