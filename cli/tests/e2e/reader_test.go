@@ -84,7 +84,7 @@ func awaitThreeVoters(l *harness.Lab) {
 // newUserTerminal gives a machine a terminal. hosts is the text of its /etc/hosts.
 func newUserTerminal(n *harness.Member, hosts string) userTerminal {
 	t := n.Lab.T
-	systemtest.NeedPrograms(t, "curl", "gzip", "setpriv")
+	systemtest.NeedPrograms(t, "curl", "gzip", "setpriv", "zsh")
 	homes, user := n.Dir, fmt.Sprint(unprivileged)
 	n.Dir = homes + "/me/.local/share/lanjobs"
 	n.Log = n.Dir + "/node.log"
@@ -103,6 +103,15 @@ func newUserTerminal(n *harness.Member, hosts string) userTerminal {
 func (u userTerminal) install(program string) {
 	u.t.Helper()
 	u.run("mkdir -p .local/bin; cat >.local/bin/lanjobs; chmod +x .local/bin/lanjobs", repo.ReadText(u.t, program), 0)
+}
+
+// paste is like run, but pastes the commands at a prompt of zsh, as the owner of a Mac does. The braces keep a command from reading the
+// following lines as its input.
+func (u userTerminal) paste(commands string, code int) string {
+	u.t.Helper()
+	u.t.Logf("pasted:\n%s", commands)
+	const zsh = "exec env PS1= PS2= setsid --wait zsh -f -i -e +Z +o promptsp +o promptcr"
+	return u.run(zsh, "trap 'pwd >/tmp/cwd' EXIT\n{\n"+commands+"\n} </dev/null\n", code)
 }
 
 // run types commands in the folder in which the previous ones have ended, and returns their output. They stop at the first failure.

@@ -41,7 +41,7 @@ func TestNetReadme(t *testing.T) {
 			awaitThreeVoters(l)
 		case strings.HasPrefix(b.kind, "sh on "):
 			for _, name := range words[2:] {
-				printed = terminals[name].run(b.text, "", 0)
+				printed = terminals[name].paste(b.text, 0)
 			}
 		case strings.HasPrefix(b.kind, "yaml file ") && len(words) == 3:
 			pc.run("mkdir logs; cd logs; for n in 1 2 3 4 5 6; do seq ${n}000 >\"day $n.log\"; done; cat >"+words[2], b.text, 0)

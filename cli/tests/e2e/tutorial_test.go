@@ -41,12 +41,12 @@ func TestNetTutorial(t *testing.T) {
 	for _, b := range blocks {
 		switch words := strings.Fields(b.kind); {
 		case b.kind == "sh" && strings.Contains(b.text, topic):
-			printed = mini.run(strings.ReplaceAll(b.text, topic, harness.ShellQuote(service)), "", 0)
+			printed = mini.paste(strings.ReplaceAll(b.text, topic, harness.ShellQuote(service)), 0)
 			nextMessage(t, messages) // the test message
 		case b.kind == "sh":
-			printed = mini.run(b.text, "", 0)
+			printed = mini.paste(b.text, 0)
 		case b.kind == "sh fails":
-			printed = mini.run(b.text, "", 1)
+			printed = mini.paste(b.text, 1)
 		case strings.HasPrefix(b.kind, "sh file ") && len(words) == 3:
 			mini.run("cat >"+words[2], b.text, 0)
 		case b.kind == "text":
@@ -54,7 +54,7 @@ func TestNetTutorial(t *testing.T) {
 		case strings.HasPrefix(b.kind, "text paste "):
 			installer := regexp.MustCompile(`(?m)^sh -c .*`).FindString(printed)
 			for _, name := range words[2:] {
-				mustShow(t, terminals[name].run(installer, "", 0), strings.ReplaceAll(b.text, "as "+words[2], "as "+name))
+				mustShow(t, terminals[name].paste(installer, 0), strings.ReplaceAll(b.text, "as "+words[2], "as "+name))
 			}
 			awaitThreeVoters(l)
 		case b.kind == "text phone":

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os/exec"
 	"regexp"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -109,7 +108,7 @@ func TestEveryPrintedCommandCanBePasted(t *testing.T) {
 			}
 		}
 	})
-	for _, shell := range [][]string{{"bash", "--norc", "--noediting"}, {"zsh", "-f", "+Z"}} {
+	for _, shell := range [][]string{bash, zsh} {
 		t.Run(shell[0], func(t *testing.T) {
 			systemtest.NeedPrograms(t, shell[0])
 			pasteInto(t, shell, all)
@@ -117,8 +116,24 @@ func TestEveryPrintedCommandCanBePasted(t *testing.T) {
 	}
 }
 
-// pasteInto types commands into an interactive shell, which also expands ! and may not know comments. None of them runs: the shell
-// prints the words of a simple one, and only parses the others.
+// The shells are interactive, so they also expand ! and may not know comments.
+var (
+	bash = []string{"bash", "--norc", "--noediting", "-i"}
+	zsh  = []string{"zsh", "-f", "+Z", "-i"}
+)
+
+// typeInto types a text into a shell that finds no program. It returns the output, split at each byte 2.
+func typeInto(shell []string, home, text string) ([]string, error) {
+	cmd := exec.Command(shell[0], shell[1:]...)
+	cmd.Dir = home
+	cmd.Env = []string{"HOME=" + home, "PATH=" + home, "LC_ALL=C.UTF-8", "PS1="}
+	cmd.Stdin = strings.NewReader(text)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // otherwise it would take over the terminal of make test
+	out, err := cmd.Output()
+	return strings.Split(string(out), "\x02"), err
+}
+
+// pasteInto types commands into a shell. None of them runs: the shell prints the words of a simple one, and only parses the others.
 func pasteInto(t *testing.T, shell []string, all []printed) {
 	var typed strings.Builder
 	for _, p := range all {
@@ -129,13 +144,7 @@ func pasteInto(t *testing.T, shell []string, all []printed) {
 		}
 		typed.WriteString("printf '\\002'\n")
 	}
-	cmd := exec.Command(shell[0], slices.Concat(shell[1:], []string{"-i"})...)
-	cmd.Dir = t.TempDir()
-	cmd.Env = []string{"HOME=" + cmd.Dir, "PATH=" + cmd.Dir, "LC_ALL=C.UTF-8", "PS1="}
-	cmd.Stdin = strings.NewReader(typed.String())
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // otherwise it would take over the terminal of make test
-	out, err := cmd.Output()
-	answers := strings.Split(string(out), "\x02")
+	answers, err := typeInto(shell, t.TempDir(), typed.String())
 	for i, p := range all {
 		want := "\x01"
 		if p.words != nil {
