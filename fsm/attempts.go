@@ -50,6 +50,9 @@ func (c *Report) accept(s *State, r *task.Report) *task.Problem {
 			return problem
 		}
 	}
+	if e.spec.Retry.Judge(o) == task.VerdictSucceeded {
+		e.noteKilled(r.Killed)
+	}
 	e.addFailure(o)
 	e.addUsage(r.Usage, o)
 	e.endAttempt(o, &produced{outputs, r.Printed})
@@ -125,6 +128,7 @@ func (c *Report) acceptLateSuccess(s *State, ref task.ShardRef, r *task.Report) 
 		return false
 	}
 	e.dequeue()
+	e.noteKilled(r.Killed)
 	e.addUsage(r.Usage, r.Outcome)
 	e.succeed(outputs)
 	e.emit(task.EventShardState, task.Event{From: "pending", To: "succeeded", Reason: "finished while its machine was away"})

@@ -204,6 +204,9 @@ func (y *story) retry() {
 	if y.oneIn(2) {
 		c.Stage = y.stages[y.dice.Intn(len(y.stages))].Name
 	}
+	if runs := y.s.Schedules.runs[y.job().Schedule]; y.job().State.Final() && len(runs) > 0 { // the retry would be refused beside it
+		y.do(0, &CancelJob{Job: y.s.Jobs.BySeq(runs[0]).ID})
+	}
 	if y.retryAsAnnounced(c) {
 		y.isStopped, y.isExcused = false, false
 	}

@@ -170,6 +170,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.launcher()
 	later.wake()
 	later.cleanup()
+	later.warnings()
 	later.kept()
 	later.unwatched(apply)
 	later.bound(apply)

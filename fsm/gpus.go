@@ -93,6 +93,9 @@ func (c *Grant) Needs() task.Feature {
 
 // Needs returns the level that the command needs.
 func (c *RegisterNode) Needs() task.Feature {
+	if c.Rebooted {
+		return Warnings
+	}
 	if c.Row != nil {
 		return CrashRows
 	}

@@ -38,6 +38,7 @@ type Job struct {
 	Nominal                      string      // unique name of this run within the job's schedule
 	After                        task.JobID  // the job whose success has started this run, if any; level 5
 	StartedUptime                task.Millis // start time from which the job's time limit is measured
+	Warnings                     []Warning   // replaced by a copy on every change; level 9
 	Stages                       []Stage
 	KV                           []StateKey // the job's key-value store, sorted by key
 	kvVersion                    uint64

@@ -219,6 +219,7 @@ type RegisterNode struct {
 	Load        task.Load
 	Crashes     int       // crashes since the last registration, with losses of power
 	Row         *CrashRow `wire:"later"` // level 8
+	Rebooted    bool      `wire:"later"` // the machine has restarted since the last registration; level 9
 }
 
 // apply records a node's start, and ends the leases that the node no longer holds. A duplicate registration ends no leases, because its list
@@ -296,6 +297,9 @@ func (c *RegisterNode) apply(s *State) Result {
 	}
 	for _, l := range gone {
 		s.editLeased(l).endAttempt(o, nil)
+	}
+	if c.Rebooted {
+		s.noteReboot(id)
 	}
 	return Result{Fences: kept}
 }

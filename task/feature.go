@@ -54,6 +54,7 @@ var Features = []Feature{
 	{Key: "resources.slot", Level: 7, Used: (*Spec).HasSlotless},
 	{Key: "undoes", Level: 8, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Undoes) > 0 })},
 	{Key: "on_oom", Level: 8, Used: inAnyStage(func(st *StageSpec) bool { return st.OnOOM != "" })},
+	LeaveRunning,
 }
 
 // newUses lists features that have no key or word of their own. Their Key describes them.

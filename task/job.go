@@ -112,6 +112,9 @@ type StageSpec struct {
 	// Undoes names the preparations that this cleanup stage takes back. A retry of the work between them starts with them.
 	Undoes []string `json:"undoes,omitempty"`
 	OnOOM  OnOOM    `json:"on_oom,omitempty"`
+
+	// LeaveRunning lets the programs that a successful task has started live on, outside its lease and limits.
+	LeaveRunning bool `json:"leave_running,omitempty"`
 }
 
 // AsksShell returns the shell that the stage requires of a machine, or "" if it requires none in particular.

@@ -185,4 +185,5 @@ type Report struct {
 	Outputs []KV     // values for later stages; on success, added to those that the task stored while running
 	Usage   Usage    `json:",omitzero"`  // level 7
 	Printed *Printed `json:",omitempty"` // of a failed batch with output in order; nil if it is unknown. Level 7
+	Killed  string   `json:",omitempty"` // the programs that a successful task has left and lanjobs has killed, with commas between them. Level 9
 }

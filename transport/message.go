@@ -22,6 +22,8 @@ type RegisterRequest struct {
 	Slept task.Millis
 	// CrashesInARow leaves out losses of power, and crashes before a clean stop or a calm time. Nodes send it from level 8.
 	CrashesInARow int `codec:",omitempty" wire:"later"`
+	// FirstOfBoot is the node's first incarnation since its machine has started, or 0 if that is not known. Nodes send it from level 9.
+	FirstOfBoot uint64 `codec:",omitempty" wire:"later"`
 }
 
 // RegisterReply tells a node that has registered with the leader which leases it keeps.

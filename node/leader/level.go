@@ -88,6 +88,9 @@ func lowerReports(reports []task.Report, level int) {
 		if level < task.Speeds.Level {
 			reports[i].Usage = task.Usage{}
 		}
+		if level < task.Leftovers.Level {
+			reports[i].Killed = "" // the log names them too
+		}
 		if level < task.ItemOutput.Level {
 			reports[i].Printed = nil
 		}

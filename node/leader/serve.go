@@ -106,6 +106,9 @@ func (c *calls) registration(q *transport.RegisterRequest) *fsm.RegisterNode {
 		if q.Crashes > 0 && countsRow {
 			command.Row = &fsm.CrashRow{Length: q.CrashesInARow}
 		}
+		n := s.Nodes.Get(q.Info.ID)
+		rebooted := n != nil && n.Incarnation > 0 && n.Incarnation < q.FirstOfBoot
+		command.Rebooted = rebooted && s.Nodes.Unsupported(fsm.Warnings) == nil
 	})
 	return command
 }

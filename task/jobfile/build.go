@@ -172,6 +172,7 @@ func (b *builder) stageSpec(s *scope, set []task.KV) task.StageSpec {
 		ItemIsStdin:  get(s, "stdin", "") == "item",
 		OnSlow:       onSlow(s),
 		OnOOM:        onOOM(s),
+		LeaveRunning: get(s, "leave_running", false),
 		Lease:        lease,
 		Retry:        b.retry(s),
 		Success:      get(s, "success.at_least", task.Success{Percent: 100}),

@@ -61,6 +61,7 @@ func (c *checker) stageSpec(s *task.StageSpec) {
 	default:
 		c.fault(fmt.Sprintf("on_sleep %s is not known", names.Quote(string(s.OnSleep))), "one of release, keep, finish", "on_sleep")
 	}
+	c.leaveRunning(s)
 	c.lease(s.Lease)
 	c.retry(s.Retry)
 }

@@ -46,11 +46,15 @@ func (c *Codec) report(r *task.Report) {
 	Unsigned(c, &r.Fence)
 	c.Record(func() { c.outcome(&r.Outcome) })
 	c.Fields(&r.Outputs)
-	if c.readsMore() || r.Usage != (task.Usage{}) || r.Printed != nil {
+	hasPrinted := r.Printed != nil || r.Killed != ""
+	if c.readsMore() || r.Usage != (task.Usage{}) || hasPrinted {
 		c.Record(func() { c.usage(&r.Usage) })
 	}
-	if c.readsMore() || r.Printed != nil {
+	if c.readsMore() || hasPrinted {
 		c.Fields(&r.Printed)
+	}
+	if c.readsMore() || r.Killed != "" {
+		text(c, &r.Killed)
 	}
 }
 

@@ -1,0 +1,113 @@
+package fsm
+
+import (
+	"slices"
+
+	"lanjobs/task"
+	"lanjobs/task/text/clip"
+)
+
+// This file records what may have spoiled a job's work without making it fail.
+
+// Warnings is the feature of Job.Warnings and RegisterNode.Rebooted.
+var Warnings = task.Feature{Level: 9}
+
+// Warning is something that has happened to a stage. A stage keeps the first of each kind, until a retry runs it again.
+type Warning struct {
+	Kind     WarningKind
+	Stage    int
+	Node     task.NodeID
+	Programs string // of WarnKilled: their names, with commas between them
+}
+
+// WarningKind says what a Warning is about.
+type WarningKind string
+
+// The values of WarningKind.
+const (
+	WarnKilled   WarningKind = "killed"   // a successful task of a cleanup or a scheduled run has left programs, which were killed
+	WarnRebooted WarningKind = "rebooted" // the machine of a preparation has restarted before the work was done
+)
+
+func (e stageEdit) warn(w Warning) {
+	w.Stage = e.i
+	same := func(old Warning) bool { return old.Kind == w.Kind && old.Stage == w.Stage }
+	if !slices.ContainsFunc(e.j.Warnings, same) {
+		e.j.Warnings = append(slices.Clip(e.j.Warnings), w)
+	}
+}
+
+func (e stageEdit) dropWarnings() {
+	e.j.Warnings = without(e.j.Warnings, func(w Warning) bool { return w.Stage == e.i })
+}
+
+// maxProgramsLength bounds Warning.Programs, which the weight of a job leaves out.
+const maxProgramsLength = 100
+
+// noteKilled records the programs that a successful attempt has left, if nobody is likely to read its log.
+func (e shardEdit) noteKilled(programs string) {
+	isUnwatched := e.j.Schedule != "" || e.j.isCleanup(e.i)
+	if programs != "" && isUnwatched {
+		e.warn(Warning{Kind: WarnKilled, Node: e.node().Info.ID, Programs: clip.Bytes(programs, maxProgramsLength)})
+	}
+}
+
+// noteReboot warns the jobs whose preparation a restart of a machine may have taken back, as a boot starts a stopped service.
+func (s *State) noteReboot(node task.NodeID) {
+	var running []*Job
+	for j := range s.Jobs.Each {
+		if j.State == task.JobRunning && !j.Cancelling {
+			running = append(running, j)
+		}
+	}
+	place := s.Nodes.at[node]
+	for _, j := range running {
+		for _, preparation := range j.preparationsInUse(place) {
+			s.edit(j.Seq).stage(preparation).warn(Warning{Kind: WarnRebooted, Node: node})
+		}
+	}
+}
+
+// preparationsInUse returns the preparations that a machine has made for work that may have gone on after its boot.
+func (j *Job) preparationsInUse(node int32) (stages []int) {
+	for cleanup := range j.Stages {
+		for _, name := range j.Spec.Stages[cleanup].Undoes {
+			preparation := j.Spec.Stage(name)
+			if j.hasPrepared(preparation, node) && j.mayHaveWorkedOn(preparation, cleanup, node) {
+				stages = append(stages, preparation)
+			}
+		}
+	}
+	return stages
+}
+
+// hasPrepared reports whether a machine that has just booted has finished a shard of a stage. If it still holds one, it has its report.
+func (j *Job) hasPrepared(stage int, node int32) bool {
+	st := &j.Stages[stage]
+	for k := range st.Len() {
+		sh := st.At(k)
+		isFinished := sh.State == task.ShardSucceeded || sh.State.Leased()
+		if isFinished && sh.Fence != 0 && sh.Node == node {
+			return true
+		}
+	}
+	return false
+}
+
+// mayHaveWorkedOn reports whether the work before a cleanup may have gone on after the boot of a machine. Another machine can finish it
+// between that boot and the start of the node.
+func (j *Job) mayHaveWorkedOn(preparation, cleanup int, node int32) bool {
+	state := j.Stages[cleanup].State
+	if state != task.StageOpen {
+		return state == task.StageWaiting
+	}
+	for i := preparation + 1; i < cleanup; i++ {
+		st := &j.Stages[i]
+		for k := range st.Len() {
+			if sh := st.At(k); sh.Fence != 0 && sh.Node != node {
+				return true
+			}
+		}
+	}
+	return false
+}
