@@ -23,6 +23,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/runner/preflight"
+	"lanjobs/task/system/reading"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -43,6 +44,7 @@ func CheckHere(ctx context.Context, cfg local.Config) *apitype.DoctorView {
 	f.Stopped = err == nil
 	rules, _ := local.StoredRules(cfg.DataDir) // without them, all GPUs are listed
 	f.GPUs = *gpus.Find(ctx, gpus.ThisSystem(), rules.GPUs, cfg.Clock).Found()
+	f.Failed = reading.Process.Failures()
 	return &apitype.DoctorView{Name: cfg.Name, Findings: doctor.Judge(f)}
 }
 
@@ -68,7 +70,7 @@ func (m backend) Doctor(ctx context.Context) *apitype.DoctorView {
 	f.Node.Wake = m.wakeFacts()
 	f.Node.IdleLockOnly = f.OS == "linux" && m.awake.Partial()
 	if home, err := os.UserHomeDir(); err == nil && f.OS == "darwin" {
-		f.Node.Protected = doctor.LookProtected(os.DirFS("/"), home, m.cfg.Clock)
+		f.Node.Protected = doctor.LookProtected(ctx, reading.Process, os.DirFS("/"), home)
 	}
 	if m.net.Joined() {
 		f.Node.Addrs = withInterfaces(m.net.Gossip.Addrs())
@@ -82,6 +84,7 @@ func (m backend) Doctor(ctx context.Context) *apitype.DoctorView {
 			v.Answers = v.Answers && !slices.ContainsFunc(f.Node.Peers, func(p doctor.Peer) bool { return p.Name == v.Name && (p.Err != nil || p.Disk != "") })
 		}
 	}
+	f.Failed = reading.Process.Failures()
 	return &apitype.DoctorView{Node: m.identity.NodeID, Name: m.identity.Name, Findings: append(doctor.Judge(f), m.upgradeFindings(doctor.Restart(f))...)}
 }
 

@@ -10,6 +10,7 @@ import (
 	"lanjobs/node/wake"
 	"lanjobs/node/wake/hardware"
 	"lanjobs/task/system/power"
+	"lanjobs/task/system/reading"
 )
 
 // waking has the parts of a node that lanjobs may wake. It is the zero value with --wake never.
@@ -26,6 +27,7 @@ func (m *machine) openWaking() wake.Machine {
 	}
 	w, cfg := &m.waking, m.cfg
 	w.system = power.SystemWaking()
+	w.system.Cards = withTimeout(w.system.Cards)
 	w.awake = power.NewAwake(power.AwakeConfig{Policy: m.settings.Rules.KeepAwake(), Inhibitor: w.system.Inhibitor, OnBattery: m.host.OnBattery, Clock: cfg.Clock, Log: cfg.Log})
 	parts := hardware.Config{System: w.system, KeepAwake: func(on bool) { w.awake.Want(on, false) }, Clock: cfg.Clock, Log: cfg.Log}
 	if runtime.GOOS == "darwin" { // macOS does not announce the dark wake that follows a Wake-on-LAN packet
@@ -33,6 +35,14 @@ func (m *machine) openWaking() wake.Machine {
 	}
 	w.hardware = hardware.New(parts)
 	return w.hardware
+}
+
+// withTimeout lets a function list no cards if their driver hangs.
+func withTimeout(cards func() []power.Card) func() []power.Card {
+	return func() []power.Card {
+		found, _ := reading.Ask(context.Background(), reading.Process, "the settings for Wake-on-LAN", func(context.Context) ([]power.Card, error) { return cards(), nil })
+		return found
+	}
 }
 
 // wakes reports whether lanjobs may wake this machine. A node inside lanjobs run ends with its job, so it has nothing to wake for.

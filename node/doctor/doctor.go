@@ -7,6 +7,7 @@ import (
 	"lanjobs/node/gpus"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/system/reading"
 	"lanjobs/task/text/paste"
 )
 
@@ -23,6 +24,8 @@ type Facts struct {
 	Systemd Systemd
 	// Quarantined is true if macOS blocks the program until the user allows it.
 	Quarantined bool
+	// Failed lists the calls of the operating system that hang or fail.
+	Failed []reading.Failure
 
 	// Unreadable says why the cluster's state on this machine cannot be read whole. It is nil if it can.
 	Unreadable *task.Problem
@@ -169,6 +172,7 @@ func Judge(f *Facts) []apitype.Finding {
 		finding.Check = c.name
 		out = append(out, finding)
 	}
+	out = append(out, task.Map(f.Failed, failedReading)...)
 	if f.Node == nil {
 		fix := paste.Command("lanjobs init") + ", or " + paste.Command("lanjobs join MACHINE")
 		if f.Stopped {

@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/system/reading"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/task/text/paste"
 )
@@ -84,6 +85,8 @@ func TestFindings(t *testing.T) {
 		{"awake", func(f *Facts) {
 			f.Node.Awake, f.Sleep = task.ParseAwake("may sleep: on battery (--inhibit mains)"), Sleep{Known: true, Sleeps: true}
 		}, apitype.LevelWarn, "on battery", "--inhibit always"},
+		{"system", func(f *Facts) { f.Failed = []reading.Failure{{Name: "the battery", Err: reading.ErrNoAnswer}} }, apitype.LevelWarn, "the battery: no answer", "restart the machine"},
+		{"system", func(f *Facts) { f.Failed = []reading.Failure{{Name: "the battery", Err: fs.ErrPermission}} }, apitype.LevelWarn, "the battery: permission denied", "report it"},
 		{"programs", nil, apitype.LevelOK, "/usr/bin:/bin", ""},
 		{"quarantine", func(f *Facts) { f.OS, f.Quarantined = "darwin", true }, apitype.LevelWarn, "in quarantine", "xattr -d"},
 		{"service", func(f *Facts) { f.Node.Service = false }, apitype.LevelWarn, "does not survive a restart", "sudo lanjobs service install"},
@@ -210,9 +213,9 @@ func (c *steppingClock) Awake() time.Duration {
 
 func TestASlowDiskIsMeasuredWithFewerWrites(t *testing.T) {
 	clock := &steppingClock{Clock: sysclock.New(), step: 300 * time.Millisecond}
-	took, err := measureWithin(t.TempDir(), clock, syncTimeout)
-	if err != nil || len(took) == 0 || clock.now >= syncTimeout {
-		t.Errorf("%d writes in %s: %v", len(took), clock.now, err)
+	_, d := lookData(t.Context(), Where{DataDir: t.TempDir(), Clock: clock})
+	if d.Err != nil || len(d.Syncs) == 0 || clock.now >= syncTimeout {
+		t.Errorf("%d writes in %s: %v", len(d.Syncs), clock.now, d.Err)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strconv"
@@ -18,6 +17,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/share"
+	"lanjobs/task/system/reading"
 	"lanjobs/task/text/paste"
 )
 
@@ -45,19 +45,40 @@ const syncs = 50
 // Look gathers the facts about this machine that are available without a running node.
 func Look(ctx context.Context, w Where) *Facts {
 	f := &Facts{OS: runtime.GOOS, Version: w.Version, Program: w.Program}
-	f.Folder = Folder{Path: w.DataDir, Socket: w.Socket, MaxSocketLen: 103}
-	if info, err := os.Stat(w.DataDir); err == nil {
-		f.Folder.Mode = info.Mode()
-		if w.OpenTo != nil {
-			f.Folder.OpenTo = w.OpenTo(w.DataDir)
-		}
-	}
-	f.Disk = lookDisk(w)
+	f.Folder, f.Disk = lookData(ctx, w)
 	f.Sleep = lookSleep(ctx, w.Host)
 	f.Systemd = lookSystemd(ctx, w.Host)
 	f.Quarantined = quarantined(ctx, w.Host, w.Program)
 	return f
 }
+
+// syncTimeout is when a disk counts as hanging. disk.MeasureSync ends well before that on one that is only slow.
+const syncTimeout = 12 * time.Second
+
+// lookData examines the data folder and its disk.
+func lookData(ctx context.Context, w Where) (Folder, Disk) {
+	type data struct {
+		folder Folder
+		disk   Disk
+	}
+	named := Folder{Path: w.DataDir, Socket: w.Socket, MaxSocketLen: 103}
+	seen, err := reading.AskWithin(ctx, reading.Process, syncTimeout, "the disk of "+w.DataDir, func(context.Context) (data, error) {
+		folder := named
+		if info, err := os.Stat(w.DataDir); err == nil {
+			folder.Mode = info.Mode()
+			if w.OpenTo != nil {
+				folder.OpenTo = w.OpenTo(w.DataDir)
+			}
+		}
+		return data{folder, lookDisk(w)}, nil
+	})
+	if err != nil {
+		return named, Disk{Err: errNoAnswer}
+	}
+	return seen.folder, seen.disk
+}
+
+var errNoAnswer = errors.New("the disk does not answer")
 
 // lookDisk examines the disk that holds the data folder, or would hold it if it existed.
 func lookDisk(w Where) Disk {
@@ -76,36 +97,9 @@ func lookDisk(w Where) Disk {
 		d.Err = err
 	}
 	if d.Err == nil && dir == w.DataDir {
-		d.Syncs, d.Err = measureWithin(dir, w.Clock, syncTimeout)
+		d.Syncs, d.Err = disk.MeasureSync(dir, w.Clock, syncs)
 	}
 	return d
-}
-
-// syncTimeout is when a disk counts as hanging. disk.MeasureSync ends well before that on one that is only slow.
-const syncTimeout = 12 * time.Second
-
-var errNoAnswer = errors.New("the disk does not answer")
-
-// measureWithin measures the duration of synced writes. If the disk hangs, it returns an error after a timeout and leaves the blocked
-// goroutine behind.
-func measureWithin(dir string, clock task.Clock, timeout time.Duration) ([]time.Duration, error) {
-	type result struct {
-		took []time.Duration
-		err  error
-	}
-	done := make(chan result, 1)
-	go func() {
-		took, err := disk.MeasureSync(dir, clock, syncs)
-		done <- result{took, err}
-	}()
-	timer := clock.NewTimer(timeout)
-	defer timer.Stop()
-	select {
-	case r := <-done:
-		return r.took, r.err
-	case <-timer.C():
-		return nil, errNoAnswer
-	}
 }
 
 // System implements Host for the real machine.
@@ -113,10 +107,9 @@ type System struct{}
 
 var _ Host = System{}
 
-// Run implements Host.
+// Run implements Host. It gives up on a program that hangs.
 func (System) Run(ctx context.Context, name string, args ...string) (string, error) {
-	out, err := exec.CommandContext(ctx, name, args...).CombinedOutput()
-	return string(out), err
+	return reading.Process.CombinedOutput(ctx, name, args...)
 }
 
 // ReadFile implements Host.

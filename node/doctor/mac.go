@@ -1,17 +1,18 @@
 package doctor
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"path"
-	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
-	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/macos"
+	"lanjobs/task/system/reading"
 	"lanjobs/task/text/wording"
 )
 
@@ -25,38 +26,34 @@ type Protected struct {
 const protectedTimeout = 3 * time.Second
 
 // LookProtected tries to list the folders that macOS protects, because it has no call that tells whether a program has Full Disk Access.
-// root is the whole file system. If a folder hangs, the blocked goroutine is left behind.
-func LookProtected(root fs.FS, home string, clock task.Clock) (p Protected) {
-	p.Silent = []string{path.Join(home, "Desktop"), path.Join(home, "Documents"), path.Join(home, "Downloads")}
-	volumes, _ := fs.ReadDir(root, "Volumes") // without the list, only the home folder is checked
+// root is the whole file system.
+func LookProtected(ctx context.Context, r *reading.Reader, root fs.FS, home string) (p Protected) {
+	dirs := []string{path.Join(home, "Desktop"), path.Join(home, "Documents"), path.Join(home, "Downloads")}
+	volumes, _ := reading.AskWithin(ctx, r, protectedTimeout, "the folder /Volumes", func(context.Context) ([]fs.DirEntry, error) {
+		return fs.ReadDir(root, "Volumes")
+	}) // without the list, only the home folder is checked
 	for _, v := range volumes {
 		if name := v.Name(); v.IsDir() && !strings.HasPrefix(name, ".") && !strings.HasPrefix(name, "com.apple.") { // those are Time Machine's
-			p.Silent = append(p.Silent, "/Volumes/"+name)
+			dirs = append(dirs, "/Volumes/"+name)
 		}
 	}
-	type answer struct {
-		dir string
-		err error
+	refused, failures := make([]bool, len(dirs)), make([]error, len(dirs))
+	var all sync.WaitGroup
+	for i, dir := range dirs {
+		all.Go(func() {
+			refused[i], failures[i] = reading.AskWithin(ctx, r, protectedTimeout, "the folder "+dir, func(context.Context) (bool, error) {
+				_, err := fs.ReadDir(root, strings.TrimPrefix(dir, "/"))
+				return errors.Is(err, syscall.EPERM), nil // ordinary file permissions give EACCES
+			})
+		})
 	}
-	answers := make(chan answer, len(p.Silent))
-	for _, dir := range p.Silent {
-		go func() {
-			_, err := fs.ReadDir(root, strings.TrimPrefix(dir, "/"))
-			answers <- answer{dir, err}
-		}()
-	}
-	timer := clock.NewTimer(protectedTimeout)
-	defer timer.Stop()
-	for len(p.Silent) > 0 {
-		select {
-		case a := <-answers:
-			p.Silent = slices.DeleteFunc(p.Silent, func(dir string) bool { return dir == a.dir })
-			if errors.Is(a.err, syscall.EPERM) { // ordinary file permissions give EACCES
-				p.Refused = append(p.Refused, a.dir)
-				slices.Sort(p.Refused)
-			}
-		case <-timer.C():
-			return p
+	all.Wait()
+	for i, dir := range dirs {
+		switch {
+		case failures[i] != nil:
+			p.Silent = append(p.Silent, dir)
+		case refused[i]:
+			p.Refused = append(p.Refused, dir)
 		}
 	}
 	return p

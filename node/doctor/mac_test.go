@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/system/reading"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport/memnet"
 )
@@ -43,7 +44,7 @@ func TestLookProtected(t *testing.T) {
 		disk := macDisk{files, make(chan struct{})}
 		defer close(disk.asked)
 		want := Protected{Refused: []string{"/Users/anna/Documents", "/Volumes/My Disk"}, Silent: []string{"/Volumes/offline"}}
-		if got := LookProtected(disk, "/Users/anna", memnet.NewClock()); !reflect.DeepEqual(got, want) {
+		if got := LookProtected(t.Context(), reading.New(memnet.NewClock()), disk, "/Users/anna"); !reflect.DeepEqual(got, want) {
 			t.Errorf("%+v", got)
 		}
 	})

@@ -1,6 +1,7 @@
 package gpus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/system/reading"
 )
 
 // lookEvery is how often a Finder looks again while GPUs may still appear. A driver may be loaded after the node has started.
@@ -28,15 +30,16 @@ type System struct {
 	DRM      fs.FS                                            // the folder drmDevices; nil unless the system is Linux
 	MemoryMB int                                              // the memory of the machine
 	AppleMB  int                                              // the memory of a Mac with Apple silicon; 0 on other machines
+	Reader   *reading.Reader                                  // reads KFD and DRM, which hang with their driver; may be nil
 }
 
 // ThisSystem returns the sources of this machine.
 func ThisSystem() System {
-	s := System{SMI: runSMI}
+	s := System{SMI: runSMI, Reader: reading.Process}
 	if runtime.GOOS == "linux" {
 		s.KFD, s.DRM = os.DirFS(kfdNodes), os.DirFS(drmDevices)
 	}
-	if v, err := mem.VirtualMemory(); err == nil {
+	if v, err := reading.Ask(context.Background(), s.Reader, "the memory", mem.VirtualMemoryWithContext); err == nil {
 		s.MemoryMB = int(v.Total >> 20)
 	}
 	if runtime.GOOS == "darwin" && runtime.GOARCH == "arm64" {
@@ -105,8 +108,9 @@ type Finder struct {
 	smiRuns chan struct{} // holds a value while nvidia-smi runs
 }
 
-// Find returns a Finder that has looked once. That takes at most smiTimeout.
+// Find returns a Finder that has looked once. That takes at most smiTimeout for each vendor.
 func Find(ctx context.Context, system System, choice Choice, clock task.Clock) *Finder {
+	system.Reader = cmp.Or(system.Reader, reading.New(clock))
 	f := &Finder{system: system, choice: choice, clock: clock, smiRuns: make(chan struct{}, 1)}
 	f.look(ctx, smiTimeout)
 	return f
@@ -154,7 +158,9 @@ func (f *Finder) look(ctx context.Context, limit time.Duration) {
 		found.Slow = matters && errors.Is(err, errSMIHung)
 	}
 	if f.system.KFD != nil {
-		add(amdCards(f.system.KFD, f.system.DRM))
+		add(reading.AskWithin(ctx, f.system.Reader, smiTimeout, "AMD's GPU driver", func(context.Context) ([]card, error) {
+			return amdCards(f.system.KFD, f.system.DRM)
+		}))
 	}
 	if found.Slow { // a discrete GPU is about to appear, and its tasks must not go to an integrated GPU meanwhile
 		cards = slices.DeleteFunc(cards, func(c card) bool { return c.integrated })

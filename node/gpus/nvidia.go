@@ -19,6 +19,7 @@ import (
 	"github.com/google/uuid"
 
 	"lanjobs/task"
+	"lanjobs/task/system/reading"
 	"lanjobs/task/text/clip"
 	"lanjobs/task/text/termtext"
 )
@@ -60,11 +61,9 @@ func runSMI(ctx context.Context) (string, error) {
 		return "", errNoSMI
 	}
 	var out, complaints head
-	cmd := exec.CommandContext(ctx, path, smiArgs...)
+	cmd := reading.Command(ctx, path, smiArgs...)
 	cmd.Stdout = &out
 	cmd.Stderr = &complaints
-	cmd.WaitDelay = time.Second
-	isolate(cmd)
 	err := cmd.Run()
 	return string(out) + "\n" + string(complaints), err
 }

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"context"
 	"runtime"
 
 	"github.com/shirou/gopsutil/v4/cpu"
@@ -12,20 +13,20 @@ import (
 type cpuMeter struct{ last cpu.TimesStat }
 
 // busy returns how many CPUs are busy. The first call returns the load average, because there is no earlier reading.
-func (c *cpuMeter) busy() float64 {
-	times, err := cpu.Times(false)
+func (c *cpuMeter) busy(ctx context.Context) (float64, error) {
+	times, err := cpu.TimesWithContext(ctx, false)
 	if err != nil || len(times) == 0 {
-		return 0
+		return 0, err
 	}
 	now, last := times[0], c.last
 	c.last = now
 	if last != (cpu.TimesStat{}) {
-		return busyProcessors(last, now, runtime.NumCPU())
+		return busyProcessors(last, now, runtime.NumCPU()), nil
 	}
 	if a, err := load.Avg(); err == nil {
-		return min(a.Load1, float64(runtime.NumCPU()))
+		return min(a.Load1, float64(runtime.NumCPU())), nil
 	}
-	return 0
+	return 0, nil
 }
 
 // busyProcessors returns how many CPUs were busy on average between two readings.

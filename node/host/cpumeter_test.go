@@ -30,13 +30,13 @@ func TestBusyProcessors(t *testing.T) {
 // The system's CPU counters exist and advance.
 func TestCPUMeterReadsThisSystem(t *testing.T) {
 	var m cpuMeter
-	m.busy()
+	m.busy(t.Context())
 	if m.last == (cpu.TimesStat{}) {
 		t.Fatal("no processor times on this system")
 	}
 	first := m.last
 	for range 1 << 24 { // spin until the CPU counters advance, which they do in steps of 10 ms
-		if m.busy(); m.last != first {
+		if m.busy(t.Context()); m.last != first {
 			return
 		}
 	}

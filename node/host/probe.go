@@ -1,12 +1,14 @@
 package host
 
 import (
+	"context"
 	"hash/crc32"
 	"runtime"
 	"sync"
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/reading"
 )
 
 const (
@@ -48,10 +50,14 @@ func (b *backoff) take(now time.Duration) bool {
 // newCPUProbe returns a probe of this machine.
 func newCPUProbe(now func() time.Duration) *cpuProbe {
 	return &cpuProbe{
-		readModel:  cpuModel,
+		readModel: func() string {
+			model, _ := reading.Ask(context.Background(), reading.Process, "the model of the CPU", plain(cpuModel)) // "" means unknown
+			return model
+		},
 		measureOne: func(length time.Duration) oneThread { return measureOne(now, length) },
 		measureAll: func(length time.Duration) allThreads {
-			threads := min((usableMilliCPU()+999)/1000, runtime.GOMAXPROCS(0))
+			milliCPU, _ := reading.Ask(context.Background(), reading.Process, "the CPU quota", plain(usableMilliCPU)) // without it, one thread is measured
+			threads := min(max((milliCPU+999)/1000, 1), runtime.GOMAXPROCS(0))
 			return measureAll(now, length, threads)
 		},
 	}

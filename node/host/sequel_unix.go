@@ -5,8 +5,9 @@ package host
 import (
 	"context"
 	"os"
-	"os/exec"
 	"strings"
+
+	"lanjobs/task/system/reading"
 )
 
 // AskSequel asks systemd why this process has got a signal to stop. service says whether the process runs in lanjobs' own unit. The
@@ -34,8 +35,8 @@ func AskSequel(ctx context.Context, service bool) Sequel {
 
 // systemctl returns what systemctl prints. It ignores the exit code, with which is-system-running repeats its answer.
 func systemctl(ctx context.Context, args ...string) string {
-	out, _ := exec.CommandContext(ctx, "systemctl", args...).Output()
-	return string(out)
+	out, _ := reading.Process.Output(ctx, "systemctl", args...)
+	return out
 }
 
 // jobType returns the type of the unit's job in the output of list-jobs, whose columns are JOB, UNIT, TYPE and STATE.

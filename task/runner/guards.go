@@ -20,6 +20,7 @@ import (
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/system/localsock"
+	"lanjobs/task/system/reading"
 )
 
 // guards starts guard processes and connects to them. It does not know which attempts they run.
@@ -59,7 +60,7 @@ func (g *guards) start(build string) (string, error) {
 	cmd.Stdout = stdout
 	cmd.Stderr = logFile
 	cmd.SysProcAttr = detached()
-	err = cmd.Start()
+	err = reading.Process.Start("the guard", cmd)
 	_ = stdout.Close()
 	if err != nil {
 		_ = os.Remove(logFile.Name()) // the guard process has written nothing to its log

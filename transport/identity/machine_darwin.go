@@ -1,21 +1,23 @@
 package identity
 
 import (
-	"os/exec"
+	"context"
 	"regexp"
+
+	"lanjobs/task/system/reading"
 )
 
 var platformUUID = regexp.MustCompile(`"IOPlatformUUID" = "([0-9A-Fa-f-]+)"`)
 
 // machineID is the hardware's UUID. Without cgo the I/O registry can only be read with ioreg.
 func machineID() string {
-	out, err := exec.Command("/usr/sbin/ioreg", "-rd1", "-c", "IOPlatformExpertDevice").Output()
+	out, err := reading.Process.Output(context.Background(), "/usr/sbin/ioreg", "-rd1", "-c", "IOPlatformExpertDevice")
 	if err != nil {
 		return ""
 	}
-	m := platformUUID.FindSubmatch(out)
+	m := platformUUID.FindStringSubmatch(out)
 	if m == nil {
 		return ""
 	}
-	return string(m[1])
+	return m[1]
 }

@@ -1,11 +1,11 @@
 package cgroup
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +15,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/system/reading"
 )
 
 // nodeGroup is the control group into which the node moves itself and its guard processes.
@@ -168,8 +169,8 @@ func keepsProcesses(dir string) bool {
 	if strings.Contains(dir, "/user@") {
 		manager = "--user"
 	}
-	out, _ := exec.Command("systemctl", manager, "show", "--property=KillMode", filepath.Base(dir)).Output() // no answer counts as no
-	return strings.TrimSpace(string(out)) == "KillMode=process"
+	out, _ := reading.Process.Output(context.Background(), "systemctl", manager, "show", "--property=KillMode", filepath.Base(dir)) // no answer counts as no
+	return strings.TrimSpace(out) == "KillMode=process"
 }
 
 // delegated reports whether systemd lets a service manage a control group. systemd marks such a group with an extended attribute.

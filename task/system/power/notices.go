@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/system/reading"
 )
 
 // NoticesCommand is the argument with which the node of a Mac starts lanjobs as a helper that receives the notices of sleep. A fault in
@@ -52,7 +53,7 @@ func runHelper(cmd *exec.Cmd, s Sleeper) error {
 		return err
 	}
 	cmd.Stderr = cmd.Stdout
-	if err := cmd.Start(); err != nil {
+	if err := reading.Process.Start("the helper for notices of sleep", cmd); err != nil {
 		return err
 	}
 	cause := "" // the first other line: the helper's error, or the beginning of a crash report

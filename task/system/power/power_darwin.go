@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/reading"
 )
 
 // caffeinate is the macOS program that prevents an idle machine from sleeping. macOS still sleeps when the lid is closed or a
@@ -31,7 +32,7 @@ func (caffeinated) Check() error {
 // Take starts a caffeinate process. With -w it ends when this process does, even after a crash.
 func (c caffeinated) Take() (*Lock, error) {
 	cmd := exec.Command(caffeinate, c.flags, "-w", strconv.Itoa(os.Getpid()))
-	if err := cmd.Start(); err != nil {
+	if err := reading.Process.Start("caffeinate", cmd); err != nil {
 		return nil, errors.Join(c.Check(), err)
 	}
 	lost := make(chan struct{})
@@ -46,12 +47,13 @@ func (c caffeinated) Take() (*Lock, error) {
 }
 
 // Battery reports whether this machine has a battery, and whether it runs on it now.
-func Battery() (has, on bool) {
-	out, err := exec.Command(pmset, "-g", "batt").Output()
+func Battery(ctx context.Context) (has, on bool, err error) {
+	out, err := reading.Command(ctx, pmset, "-g", "batt").Output()
 	if err != nil {
-		return false, false
+		return false, false, fmt.Errorf("%s: %w", pmset, err)
 	}
-	return parsePmset(string(out))
+	has, on = parsePmset(string(out))
+	return has, on, nil
 }
 
 // WatchSleep notifies s of each sleep until ctx ends. A helper process receives the notices from IOKit. Without it, the node notices a

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/system/reading"
 )
 
 // Names of systemd's login manager on the system bus.
@@ -28,17 +29,30 @@ const (
 const busTimeout = 5 * time.Second
 
 // logind is a connection to systemd-logind over the system bus.
-type logind struct{ conn *dbus.Conn }
-
-func openLogind(ctx context.Context) (*logind, error) {
-	conn, err := dbus.ConnectSystemBus(dbus.WithContext(ctx))
-	if err != nil {
-		return nil, fmt.Errorf("no system bus (%w)", err)
-	}
-	return &logind{conn}, nil
+type logind struct {
+	conn   *dbus.Conn
+	hangUp context.CancelFunc
 }
 
-func (l *logind) close() { _ = l.conn.Close() }
+// openLogind connects until ctx ends. It gives up on a bus that accepts the connection and does not answer.
+func openLogind(ctx context.Context) (*logind, error) {
+	ctx, hangUp := context.WithCancel(ctx)
+	timeout := time.AfterFunc(busTimeout, hangUp)
+	conn, err := dbus.ConnectSystemBus(dbus.WithContext(ctx))
+	if !timeout.Stop() {
+		err = fmt.Errorf("%w within %s", reading.ErrNoAnswer, busTimeout)
+	}
+	if err != nil {
+		hangUp()
+		return nil, fmt.Errorf("no system bus (%w)", err)
+	}
+	return &logind{conn, hangUp}, nil
+}
+
+func (l *logind) close() {
+	_ = l.conn.Close()
+	l.hangUp()
+}
 
 func (l *logind) call(method string, args ...any) *dbus.Call {
 	return l.callAt(logindPath, method, args...)
@@ -201,7 +215,8 @@ func (l *logind) delay(what string) (*os.File, error) {
 // budget returns how long the node may prepare for a sleep. It reserves a tenth of logind's delay for releasing the lock.
 func (l *logind) budget() time.Duration {
 	d := defaultDelay
-	if v, err := l.conn.Object(logindName, logindPath).GetProperty(logindManager + ".InhibitDelayMaxUSec"); err == nil {
+	var v dbus.Variant
+	if err := l.call("org.freedesktop.DBus.Properties.Get", logindManager, "InhibitDelayMaxUSec").Store(&v); err == nil {
 		if us, ok := v.Value().(uint64); ok {
 			d = time.Duration(min(us, uint64(maxDelay/time.Microsecond))) * time.Microsecond
 		}
@@ -225,7 +240,10 @@ func announcementIn(sig *dbus.Signal) announcement {
 }
 
 // Battery reports whether this machine has a battery, and whether it runs on it now.
-func Battery() (has, on bool) { return batteryUnder("/sys/class/power_supply") }
+func Battery(context.Context) (has, on bool, err error) {
+	has, on = batteryUnder("/sys/class/power_supply")
+	return has, on, nil
+}
 
 func batteryUnder(dir string) (has, on bool) {
 	entries, err := os.ReadDir(dir)

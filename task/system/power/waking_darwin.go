@@ -1,10 +1,12 @@
 package power
 
 import (
-	"bytes"
+	"context"
 	"fmt"
 	"os"
-	"os/exec"
+	"strings"
+
+	"lanjobs/task/system/reading"
 )
 
 // sudoRule is the file with which lanjobs service install lets the node run pmset.
@@ -20,11 +22,11 @@ func systemWaking() Waking {
 }
 
 func runProgram(program string, args ...string) (string, error) {
-	out, err := exec.Command(program, args...).CombinedOutput()
+	out, err := reading.Process.CombinedOutput(context.Background(), program, args...)
 	if err != nil {
-		return "", fmt.Errorf("%s: %w: %s", program, err, bytes.TrimSpace(out))
+		return "", fmt.Errorf("%s: %w: %s", program, err, strings.TrimSpace(out))
 	}
-	return string(out), nil
+	return out, nil
 }
 
 // WithholdAlarmRight does nothing, because on macOS no process holds that right.

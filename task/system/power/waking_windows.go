@@ -1,17 +1,18 @@
 package power
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
-	"os/exec"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 	"unsafe"
 
 	"golang.org/x/sys/windows"
+
+	"lanjobs/task/system/reading"
 )
 
 var (
@@ -48,10 +49,7 @@ func (*wakeTimer) Check() error {
 }
 
 func powercfg(args ...string) (string, error) {
-	cmd := exec.Command("powercfg", args...)
-	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: windows.CREATE_NO_WINDOW}
-	out, err := cmd.Output()
-	return string(out), err
+	return reading.Process.Output(context.Background(), "powercfg", args...)
 }
 
 func modernStandby() bool {

@@ -1,13 +1,13 @@
 //go:build !windows
 
-package gpus
+package reading
 
 import (
 	"os/exec"
 	"syscall"
 )
 
-// isolate makes the end of a command's context kill its children too. nvidia-smi may be a script around the program that hangs.
+// isolate makes the end of a command's context kill its children too. The program may be a script around the one that hangs.
 func isolate(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }

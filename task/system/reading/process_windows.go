@@ -1,4 +1,4 @@
-package gpus
+package reading
 
 import (
 	"os/exec"
