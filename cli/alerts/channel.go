@@ -13,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/plaintext"
@@ -111,5 +112,5 @@ func channelURL(ctx context.Context, c *command.Call, typed string) (string, err
 	if len(faults) > 0 {
 		return "", &exit.Error{Code: exit.BadUsage, Bare: true, Detail: strings.TrimRight(jobfile.Render(name, faults), "\n"), Cause: task.ErrInvalid}
 	}
-	return "job:" + spec.Source, nil
+	return "job:" + origin.Of(spec).File, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/text/paste"
 )
 
@@ -92,5 +93,5 @@ var urlWithPassword = sync.OnceValue(func() *regexp.Regexp { return regexp.MustC
 // schedule, the line has values that nobody has typed.
 func (c *Call) maySpillSecret(variable, value string) bool {
 	inTask := c.Machine.Getenv("LANJOBS_JOB_ID") != ""
-	return jobfile.LooksSecret(variable) || urlWithPassword().MatchString(value) || inTask && !isPublic(variable)
+	return jobfile.LooksSecret(variable) || urlWithPassword().MatchString(value) || inTask && !origin.IsPublic(variable)
 }

@@ -1,12 +1,10 @@
 package command
 
 import (
-	"regexp"
 	"strings"
-	"sync"
 
 	"lanjobs/task"
-	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/runline"
 )
 
@@ -18,7 +16,8 @@ func Join(words []string) string { return runline.Join(words) }
 
 // Show returns the words for a flag of the command and its value. It leaves out the value of an environment variable that may be a secret.
 func (cmd *Command) Show(flag task.KV) []string {
-	if key, variable, value := variableOf(flag); value != "" && !isPublic(variable) {
+	key, value, _ := strings.Cut(flag.Value, "=")
+	if flag.Name == "set" && origin.IsHidden(key, value) {
 		flag.Value = key
 	}
 	return cmd.wordsOf(flag)
@@ -40,13 +39,4 @@ func variableOf(flag task.KV) (key, variable, value string) {
 		return "", "", ""
 	}
 	return key, strings.TrimSuffix(variable, "."), value
-}
-
-var publicName = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(\w*PATH|(\w+_)?(HOME|DIR|THREADS)|TMPDIR|LANG|LANGUAGE|LC_\w+|TZ|SHELL|TERM|VIRTUAL_ENV|CUDA_VISIBLE_DEVICES)$`)
-})
-
-// isPublic reports whether an environment variable is known to hold no secret. An unknown one may: DATABASE often has a password.
-func isPublic(variable string) bool {
-	return publicName().MatchString(variable) && !jobfile.LooksSecret(variable)
 }

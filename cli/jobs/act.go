@@ -17,6 +17,7 @@ import (
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/origin"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
@@ -305,7 +306,7 @@ func endRetry(ctx context.Context, c *command.Call, j *apitype.JobView, from cli
 // startedByRun reports whether a job is known to come from lanjobs run, which must deliver its results. After submit, that is up to get.
 func startedByRun(ctx context.Context, c *command.Call, j *apitype.JobView) bool {
 	spec, err := storedSpec(ctx, c, j.ID)
-	return err == nil && isFromRun(spec)
+	return err == nil && origin.Of(spec).IsFromRun()
 }
 
 // fetchesResults reports whether a retry copies the results of its job into the current folder, as lanjobs run does. Nobody has started

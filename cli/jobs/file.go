@@ -10,12 +10,12 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/run/typed"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/legacy"
+	"lanjobs/task/origin"
 	"lanjobs/task/text/wording"
 )
 
@@ -30,11 +30,12 @@ func showFile(ctx context.Context, c *command.Call, get apitype.Endpoint[apitype
 	if c.Screen.Format == "json" {
 		return c.Screen.Show(screen.Answer{Value: legacy.Show(spec)})
 	}
-	if spec.Source == "" {
+	from := origin.Of(spec)
+	if from.File == "" {
 		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s was submitted by a program, without a job file.", spec.Name),
 			Hint: "To see the job's definition, add -o json"}
 	}
-	text, err := asYAML(spec.Source)
+	text, err := asYAML(from.File)
 	if err != nil {
 		return err
 	}
@@ -85,14 +86,15 @@ func notInFile(spec *task.Spec) (out []string) {
 	if len(names) > 0 {
 		out = append(out, "to submit this job again, put these files next to the job file: "+wording.FirstFew(names, 20, ", "))
 	}
-	_, faults := jobfile.Load("job.yaml", []byte(spec.Source), jobfile.Options{})
-	if typed.ReadsPipe([]byte(spec.Source)) {
+	from := origin.Of(spec)
+	_, faults := jobfile.Load("job.yaml", []byte(from.File), jobfile.Options{})
+	if origin.ListIn(from.File).IsPiped() {
 		out = append(out, `to submit this job again, name its list in place of "-". retry --update keeps the list.`)
 	} else if slices.ContainsFunc(faults, func(f task.Fault) bool { return strings.Contains(f.Path, "shards.") }) && len(names) == 0 {
 		out = append(out, "this job makes its shards from files, which must exist when you submit it again.")
 	}
 	// Any value may be a secret, and this text ends up on screens and in logs.
-	if set := task.Map(jobfile.SetValues(spec), func(kv task.KV) string { return "--set env." + kv.Name }); len(set) > 0 {
+	if set := task.Map(from.Variables(), func(kv task.KV) string { return "--set env." + kv.Name }); len(set) > 0 {
 		out = append(out, "the job was submitted with "+strings.Join(set, " ")+". To see the values, add -o json")
 	}
 	return out

@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/system"
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/revise"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/plaintext"
@@ -23,13 +24,14 @@ import (
 
 // text returns the schedule as a person edits it, and the ending for a file with it.
 func (e *scheduleEdit) text() (text, ending string, err error) {
+	file := origin.Of(e.stored).File
 	switch {
 	case e.line != nil:
 		return e.line.Text(), ".sh", nil
-	case e.stored.Source == "":
+	case file == "":
 		return "", "", revise.NoJobFile(e.stored.Name)
 	}
-	text, err = asYAML(e.stored.Source)
+	text, err = asYAML(file)
 	return jobfile.WithoutRecord(text), ".yaml", err
 }
 

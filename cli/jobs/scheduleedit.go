@@ -17,6 +17,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/revise"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
@@ -195,7 +196,8 @@ func (e *scheduleEdit) explain(file string, err error) error {
 func (e *scheduleEdit) save(ctx context.Context, spec *task.Spec) error {
 	c, name := e.call, e.stored.Name
 	changes := e.changedKeys(spec)
-	if len(changes) == 0 && spec.Source == e.stored.Source && spec.Line == e.stored.Line {
+	was, is := origin.Of(e.stored), origin.Of(spec)
+	if len(changes) == 0 && is.File == was.File && is.Line == was.Line {
 		return e.sayUnchanged()
 	}
 	data, err := json.Marshal(spec)

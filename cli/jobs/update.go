@@ -14,13 +14,13 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/loader"
-	"lanjobs/cli/run/typed"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/transfer"
 	"lanjobs/node/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
@@ -51,13 +51,14 @@ func findUpdate(ctx context.Context, c *command.Call, j *apitype.JobView, file s
 	if u.old, err = storedSpec(ctx, c, j.ID); err != nil {
 		return nil, err
 	}
+	isTyped := origin.Of(u.old).IsTyped()
 	switch {
 	case file != "":
 		err = u.fromFile(ctx, file)
-	case typed.IsTyped(u.old) && len(values) > 0:
+	case isTyped && len(values) > 0:
 		err = c.Usage("job %s was started without a job file, so it has no parameters.", j.ID)
-	case typed.IsTyped(u.old):
-		err = u.fromCommand(ctx)
+	case isTyped:
+		err = u.fromCommandOrSchedule(ctx)
 	default:
 		err = u.fromFileOrSchedule(ctx)
 	}
@@ -85,7 +86,8 @@ func (u *update) leaveOutResults(ctx context.Context) error {
 		made[v.Name] = had[v.Name].Name == ""
 	}
 	// A result that the job file names by itself is meant as an input.
-	u.spec.Files = slices.DeleteFunc(u.spec.Files, func(f task.File) bool { return made[f.Name] && !strings.Contains(u.spec.Source, f.Name) })
+	file := origin.Of(u.spec).File
+	u.spec.Files = slices.DeleteFunc(u.spec.Files, func(f task.File) bool { return made[f.Name] && !strings.Contains(file, f.Name) })
 	return nil
 }
 
@@ -108,7 +110,7 @@ func (u *update) prepare(ctx context.Context) (json.RawMessage, error) {
 		transfer.AddDates(ctx, u.call, u.spec)
 	}
 	// A later retry must still know that the job comes from lanjobs run, or it would leave an old result in the folder and exit with 0.
-	u.spec.FromRun = isFromRun(u.old) && u.job.Schedule == "" && v.Level >= task.MarkedRun.Level
+	u.spec.FromRun = origin.Of(u.old).IsFromRun() && u.job.Schedule == "" && v.Level >= task.MarkedRun.Level
 	waited := u.old.Home.Waits || u.old.HasReader()
 	u.spec.Home.Waits = waited && u.spec.HasResults() && v.Level >= task.WaitingHome.Level
 	return json.Marshal(u.spec)
@@ -177,12 +179,13 @@ func (u *update) changes(ctx context.Context) string {
 
 // changedKeys returns the keys of the job file that have changed, other than those for files.
 func (u *update) changedKeys() []string {
-	if u.spec.Source == u.old.Source && len(u.set)+len(u.values) == 0 && !u.stored && u.old.CannotBecome(u.spec) == "" {
+	hasSameFile := origin.Of(u.spec).File == origin.Of(u.old).File
+	if hasSameFile && len(u.set)+len(u.values) == 0 && !u.stored && u.old.CannotBecome(u.spec) == "" {
 		return nil // any difference comes from a flag, or from the version of lanjobs that has read the file
 	}
 	bare := func(s *task.Spec) *task.Spec {
 		s = s.WithReader()
-		s.Files, s.Schedule = nil, nil
+		s.Files, s.Schedule, s.Line = nil, nil, ""
 		s.FromRun, s.Recipe = false, ""
 		s.Stages = task.Map(s.Stages, func(st task.StageSpec) task.StageSpec { st.Files, st.ItemFiles = nil, nil; return st })
 		return s
@@ -252,9 +255,4 @@ func (u *update) sameFile(ctx context.Context, old, now task.File) bool {
 	}
 	onDisk, _, err := filestore.Measure(ctx, file)
 	return err == nil && onDisk == sum(old)
-}
-
-// isFromRun reports whether a job is known to come from lanjobs run. Before level 8, only side effects of some flags show that.
-func isFromRun(spec *task.Spec) bool {
-	return spec.FromRun || typed.IsTyped(spec) || spec.Home.Waits || spec.HasReader()
 }

@@ -23,6 +23,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/recipe"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
@@ -48,6 +49,8 @@ func (u *update) fromFileOrSchedule(ctx context.Context) error {
 	switch {
 	case len(files) == 0 && isRecipe && len(u.old.Params) > 0:
 		return u.fromFile(ctx, u.old.Name)
+	case len(files) == 0 && origin.Of(u.old).Kind == origin.Crontab:
+		return u.fromCommand(ctx) // the import has left no job file on the disk
 	case len(files) == 1:
 		return u.fromFile(ctx, filepath.FromSlash(files[0]))
 	case len(files) > 1:
@@ -55,7 +58,7 @@ func (u *update) fromFileOrSchedule(ctx context.Context) error {
 			Hint: "Name the corrected one: " + retry + " FILE"}
 	}
 	e := &exit.Error{Code: exit.BadUsage, Detail: fmt.Sprintf("no job file in this folder has the name %s. Nothing was changed.", u.old.Name), Hint: "Name the corrected file: " + retry + " FILE"}
-	if u.old.Source != "" {
+	if origin.Of(u.old).File != "" {
 		e.Hint += fmt.Sprintf(" · the file as it was submitted: %s", paste.Command("lanjobs show %s --file", u.job.ID))
 	}
 	return e
@@ -125,7 +128,7 @@ func (u *update) fromFile(ctx context.Context, file string) error {
 	options := u.loadOptions(ctx, f.Dir, set)
 	options.Values, options.Earlier = u.values, func(string) *task.Spec { return u.old }
 	options.Now = time.Time{} // the time of a schedule that runs once has passed
-	if typed.ReadsPipe(text) {
+	if origin.ListIn(string(text)).IsPiped() {
 		options.List = typed.ListOf(&u.old.Stages[0])
 	}
 	jobs, faults := jobfile.LoadAll(file, text, options)
@@ -183,6 +186,21 @@ func (u *update) applySet() {
 	}
 }
 
+// fromCommandOrSchedule takes a typed command from its schedule, if that has been corrected.
+func (u *update) fromCommandOrSchedule(ctx context.Context) error {
+	if u.job.Schedule != "" && u.setsOnlyVariables() {
+		err := u.fromSchedule(ctx)
+		if err == nil && u.scheduleIsCorrected(ctx) {
+			return nil
+		}
+		u.stored = false
+		if err != nil && exit.Code(err) != exit.NotFound {
+			return err
+		}
+	}
+	return u.fromCommand(ctx)
+}
+
 // fromCommand reads the files of a typed command again.
 func (u *update) fromCommand(ctx context.Context) error {
 	c := u.call
@@ -197,7 +215,7 @@ func (u *update) fromCommand(ctx context.Context) error {
 	if why := typed.OtherList(ctx, c, u.old); why != "" {
 		return task.UpdateRefused(u.job.ID, why)
 	}
-	set, _ := loader.KeepSet(u.old, []byte(u.old.Source), u.set)
+	set, _ := loader.KeepSet(u.old, []byte(origin.Of(u.old).File), u.set)
 	job, err := typed.Again(ctx, c, u.old, u.loadOptions(ctx, c.Input.Dir, set), c.Flags.Bool("update"))
 	u.spec, u.notes = job.Spec, job.LeftOut
 	return err

@@ -10,17 +10,17 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
-	"lanjobs/task/listed"
+	"lanjobs/task/origin"
 )
 
 // KeepSetValues hands the values that a schedule got from --set on to the job file that replaces it. Otherwise a change of its hour would
 // remove its password. It returns the keys that go back to what the file says instead: some variables, and all keys outside env.
 func (l *Loader) KeepSetValues(ctx context.Context, old, spec *task.Spec) (reverted []string, err error) {
-	set := maps.Clone(l.Set)
-	reverted = slices.Sorted(maps.Keys(earlierKeys(old, spec.Source, set)))
+	set, file := maps.Clone(l.Set), origin.Of(spec).File
+	reverted = slices.Sorted(maps.Keys(earlierKeys(old, file, set)))
 	var kept []string
-	was, is := jobfile.WrittenEnv(old.Source), jobfile.WrittenEnv(spec.Source)
-	for _, kv := range jobfile.SetValues(old) {
+	was, is := jobfile.WrittenEnv(origin.Of(old).File), jobfile.WrittenEnv(file)
+	for _, kv := range origin.Of(old).Variables() {
 		key := "env." + kv.Name
 		before := jobfile.WrittenValues(was, kv.Name)
 		now := jobfile.WrittenValues(is, kv.Name)
@@ -40,7 +40,7 @@ func (l *Loader) KeepSetValues(ctx context.Context, old, spec *task.Spec) (rever
 	options := l.Options(ctx, spec.Dir)
 	options.Set = set
 	options.Earlier = func(string) *task.Spec { return spec } // for its values
-	again, faults := jobfile.Load(spec.Name, []byte(spec.Source), options)
+	again, faults := jobfile.Load(spec.Name, []byte(file), options)
 	if len(faults) > 0 {
 		return nil, &exit.Error{Code: exit.BadUsage, Bare: true, Detail: strings.TrimSpace(jobfile.Render(spec.Name, faults)), Cause: task.ErrInvalid}
 	}
@@ -58,8 +58,7 @@ func (l *Loader) KeepSetValues(ctx context.Context, old, spec *task.Spec) (rever
 // The note names the earlier ones; it is "" if there are none.
 func KeepSet(old *task.Spec, text []byte, given map[string]string) (set map[string]string, note string) {
 	set = earlierKeys(old, string(text), given)
-	_, variables := listed.Take(jobfile.SetValues(old), "", 0)
-	for _, kv := range variables {
+	for _, kv := range origin.Of(old).Variables() {
 		if _, replaced := given["env."+kv.Name]; !replaced {
 			set["env."+kv.Name] = kv.Value
 		}
@@ -74,7 +73,7 @@ func KeepSet(old *task.Spec, text []byte, given map[string]string) (set map[stri
 // earlierKeys returns the keys outside env that a job got from --set, and that neither a new job file nor new flags take care of. A file
 // that show --file has printed has them already, and perhaps a person's changes to them.
 func earlierKeys(old *task.Spec, text string, given map[string]string) map[string]string {
-	set, inFile := jobfile.SetKeys(old.Source), jobfile.RecordedKeys(text)
+	set, inFile := origin.Of(old).SetKeys(), jobfile.RecordedKeys(text)
 	maps.DeleteFunc(set, func(key, _ string) bool {
 		_, recorded := inFile[key]
 		return recorded

@@ -3,11 +3,9 @@ package run
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"maps"
 	"reflect"
 	"slices"
-	"strings"
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
@@ -17,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/revise"
 	"lanjobs/task/runner/permit"
 	"lanjobs/task/text/paste"
@@ -36,35 +35,23 @@ type StoredLine struct {
 
 // ReadStoredLine returns the line of a schedule, or nil if the schedule comes from a job file.
 func ReadStoredLine(ctx context.Context, c *command.Call, stored *task.Spec, view *apitype.ScheduleView) (*StoredLine, error) {
-	if !strings.HasPrefix(stored.Line, "lanjobs run ") {
+	from := origin.Of(stored)
+	if !from.HasRunLine() {
 		return nil, nil
 	}
 	v, err := c.RecentStatus(ctx)
 	if err != nil {
 		return nil, err
 	}
-	s := &StoredLine{call: c, stored: stored, hidden: hiddenValues(stored)}
+	s := &StoredLine{call: c, stored: stored, hidden: from.SetOfLine()}
 	s.machine.Name = cmp.Or(view.Machine, client.Self(v).Name)
 	s.isHere = !c.Reach.UsesLogin() && s.machine.Name == client.Self(v).Name
 	if i := slices.IndexFunc(v.Nodes, func(n apitype.NodeView) bool { return n.Name == s.machine.Name }); i >= 0 {
 		s.machine = v.Nodes[i]
 	}
 	s.env = request.Environment{Dir: view.Folder, GOOS: s.machine.OS, Getenv: c.Machine.Getenv}
-	s.line, err = s.parse(stored.Line)
+	s.line, err = s.parse(from.Line)
 	return s, err
-}
-
-// hiddenValues returns the values of --set that a schedule has stored.
-func hiddenValues(stored *task.Spec) map[string]string {
-	values := jobfile.RecordedKeys(stored.Source)
-	for _, kv := range stored.Stages[len(stored.Stages)-1].Env {
-		values["env."+kv.Name] = kv.Value
-	}
-	var arguments []string
-	if stored.IsLauncher() && json.Unmarshal([]byte(values["env."+argumentsVar]), &arguments) == nil {
-		return request.SetIn(arguments)
-	}
-	return values
 }
 
 // parse reads a line. The folder of a single command is all that is stored, so it takes the place of the relative --workdir that led there.
@@ -156,7 +143,7 @@ func (s *StoredLine) timeKeys(r *request.Request) map[string]string {
 
 // withTimes returns the stored job with other keys for its schedule.
 func (s *StoredLine) withTimes(keys map[string]string) (*task.Spec, error) {
-	text, _ := jobfile.WithSet(s.stored.Source, map[string]string{"schedule": "{}"}) // revise.Apply reports a bad job file
+	text, _ := jobfile.WithSet(origin.Of(s.stored).File, map[string]string{"schedule": "{}"}) // revise.Apply reports a bad job file
 	return revise.Apply(s.stored, revise.Change{Text: text, Set: keys})
 }
 

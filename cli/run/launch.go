@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
-	"strings"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
@@ -14,16 +13,13 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	taskclient "lanjobs/task/client"
+	"lanjobs/task/origin"
 	"lanjobs/task/replaced"
 	"lanjobs/task/text/paste"
 )
 
-const (
-	// argumentsVar has the arguments of a launcher's line as JSON. In its command, other users could read the passwords among them.
-	argumentsVar = "SCHEDULED_LINE"
-	// failedKey is set in the key-value store of a launcher whose line has failed. A further attempt then comes from lanjobs retry.
-	failedKey = "failed"
-)
+// failedKey is set in the key-value store of a launcher whose line has failed. A further attempt then comes from lanjobs retry.
+const failedKey = "failed"
 
 // launcher is the task that repeats a scheduled line (task/launcher.go). A nil launcher stands for a line that a person has typed.
 type launcher struct {
@@ -34,12 +30,6 @@ type launcher struct {
 	retried  bool
 }
 
-// encodeArguments returns the value of argumentsVar. It has no $, so that no node takes a part of it for a variable.
-func encodeArguments(r *request.Request) (string, error) {
-	text, err := json.Marshal(r.Args())
-	return strings.ReplaceAll(string(text), "$", `\u0024`), err
-}
-
 // Launch implements task.LauncherCommand. dispatch parses a command line, and runs it with a function.
 func Launch(ctx context.Context, w *command.World, dispatch func(context.Context, []string, command.RunFunc) error) error {
 	t, err := taskclient.New(w.Machine.Getenv, w.Clock)
@@ -48,8 +38,8 @@ func Launch(ctx context.Context, w *command.World, dispatch func(context.Context
 	}
 	defer t.Close()
 	again := "Run its command on this machine again, as the owner of the node: " + paste.Command("lanjobs run --schedule ...")
-	var arguments []string
-	if json.Unmarshal([]byte(w.Machine.Getenv(argumentsVar)), &arguments) != nil {
+	arguments := origin.DecodeArguments(w.Machine.Getenv(origin.ArgumentsVar))
+	if arguments == nil {
 		return &exit.Error{Code: exit.BadUsage, Detail: "this schedule has no command to repeat.", Hint: again}
 	}
 	if w.Machine.Getenv("LANJOBS_NODE_DIR") == "" {

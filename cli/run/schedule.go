@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/runner/permit"
 	"lanjobs/task/schedule"
 	"lanjobs/task/text/paste"
@@ -155,10 +156,6 @@ func (s *scheduledLine) launcherJob(ctx context.Context) (*task.Spec, error) {
 
 // launcherOf returns the schedule whose launcher carries out a request.
 func (s *scheduledLine) launcherOf(ctx context.Context, each *request.Request) (*task.Spec, error) {
-	arguments, err := encodeArguments(each)
-	if err != nil {
-		return nil, err
-	}
 	type keys = map[string]any
 	text, err := json.MarshalIndent(keys{
 		"name":      s.request.ScheduleName(s.self.Name),
@@ -174,7 +171,7 @@ func (s *scheduledLine) launcherOf(ctx context.Context, each *request.Request) (
 	}
 	options := s.loader.Options(ctx, each.Dir)
 	options.Set = maps.Clone(s.when)
-	options.Set["env."+argumentsVar] = arguments
+	options.Set["env."+origin.ArgumentsVar] = origin.EncodeArguments(each.Args())
 	spec, faults := jobfile.Load("run", text, options)
 	if len(faults) > 0 {
 		return nil, inTermsOfFlag(s.call.Usage("%s", strings.TrimSuffix(faults[0].Message+"; "+faults[0].Suggestion, "; ")))

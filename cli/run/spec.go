@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/loader"
 	"lanjobs/cli/run/typed"
 	"lanjobs/task"
+	"lanjobs/task/origin"
 	"lanjobs/task/recipe"
 	"lanjobs/task/text/paste"
 )
@@ -69,7 +70,7 @@ func (e *Executor) loadOne(ctx context.Context, given *loader.Operands) (*task.S
 	if specs[0].Schedule != nil {
 		c.Screen.Say("lanjobs: ignoring the schedule in %s; the job runs once, now.", file)
 		for _, name := range []string{"LANJOBS_SCHEDULED_FOR", "LANJOBS_AFTER_JOB_ID"} {
-			if strings.Contains(specs[0].Source, name) {
+			if strings.Contains(origin.Of(specs[0]).File, name) {
 				c.Screen.Say("      $%s is empty in this run. To have it set, submit the file and type: %s",
 					name, paste.Command("lanjobs schedule trigger %s", specs[0].Name))
 			}

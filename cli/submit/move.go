@@ -5,13 +5,14 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/origin"
 )
 
 // moveOf says how a line moves a schedule to another machine or folder, or returns "". A line takes both from where it is typed, so a person
 // who only means to change its hour may not know. A job file names them itself.
 func moveOf(old, spec *task.Spec) string {
 	from, to := placeOf(old), placeOf(spec)
-	if spec.Line == "" || from == to {
+	if origin.Of(spec).Line == "" || from == to {
 		return ""
 	}
 	return "from " + from + " to " + to

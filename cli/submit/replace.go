@@ -13,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/text/paste"
 )
 
@@ -75,7 +76,7 @@ func (s *Submitter) findReplaced(ctx context.Context, spec *task.Spec) (r replac
 		return r, nil
 	}
 	var reverted []string
-	if err == nil && spec.Line == "" { // a line has all its values
+	if err == nil && origin.Of(spec).Line == "" { // a line has all its values
 		reverted, err = s.Loader.KeepSetValues(ctx, old, spec)
 	}
 	changes := loader.ChangedKeys(old, spec)

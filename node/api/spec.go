@@ -9,6 +9,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/legacy"
+	"lanjobs/task/origin"
 )
 
 // spec answers GET /v1/jobs/{ref}/spec.
@@ -40,9 +41,10 @@ func specReply(q *request, spec *task.Spec) (*encoded[task.Spec], error) {
 	if q.flag("no_items") {
 		spec = spec.WithoutItems()
 	}
-	if format == "json" || spec.Source == "" {
+	file := origin.Of(spec).File
+	if format == "json" || file == "" {
 		rep, err := jsonReply(http.StatusOK, legacy.Show(spec.WithReaderAsLabel()))
 		return &encoded[task.Spec]{rep}, err
 	}
-	return &encoded[task.Spec]{newReply(http.StatusOK, typeText, []byte(spec.Source))}, nil
+	return &encoded[task.Spec]{newReply(http.StatusOK, typeText, []byte(file))}, nil
 }

@@ -9,6 +9,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/recipe"
 	"lanjobs/task/text/paste"
 )
@@ -144,8 +145,9 @@ func (v *visit) loadForm(values url.Values) *jobForm {
 	case from != "":
 		f.From = new(v.get(apitype.GetJob.At(from)))
 		spec := v.get(apitype.GetJobSpec.At(f.From.ID).Set("no_items", "1"))
-		isVideo = recipe.TakesFolder([]byte(spec.Source))
-		f.Editable = !spec.FromCommand && strings.Contains(spec.Source, "\n") // earlier releases wrote a typed command as one line of JSON
+		written := origin.Of(&spec)
+		isVideo = recipe.TakesFolder([]byte(written.File))
+		f.Editable = written.File != "" && !written.IsTyped()
 		v.Title = "New job like " + f.From.Name
 		if len(f.From.Params) > 0 {
 			view = v.get(apitype.GetJobParams.At(f.From.ID))

@@ -8,8 +8,7 @@ import (
 	"slices"
 
 	"lanjobs/task"
-	"lanjobs/task/jobfile"
-	"lanjobs/task/listed"
+	"lanjobs/task/origin"
 )
 
 // Same reports whether two specs come from the same job file, recipe or typed command, with the same values and inputs. Both must be what
@@ -20,7 +19,7 @@ func Same(a, b *task.Spec) bool {
 	}
 	name := recipeOf(a)
 	if name != "" && name == recipeOf(b) {
-		return maps.Equal(jobfile.SetKeys(a.Source), jobfile.SetKeys(b.Source)) && sameInputsOfCommonStages(a, b)
+		return maps.Equal(origin.Of(a).SetKeys(), origin.Of(b).SetKeys()) && sameInputsOfCommonStages(a, b)
 	}
 	return sameJobFile(a, b) && slices.EqualFunc(a.Stages, b.Stages, sameStageInputs)
 }
@@ -41,9 +40,8 @@ func givenParams(spec *task.Spec) map[string]string {
 }
 
 func givenVariables(spec *task.Spec) map[task.KV]bool {
-	_, variables := listed.Take(jobfile.SetValues(spec), "", 0)
 	set := map[task.KV]bool{}
-	for _, kv := range variables {
+	for _, kv := range origin.Of(spec).Variables() {
 		set[kv] = true
 	}
 	return set

@@ -2,7 +2,6 @@ package given
 
 import (
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"reflect"
 	"slices"
@@ -12,33 +11,26 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/recipe"
 )
 
-// setRecord is the key under which a job file lists what --set has changed in it.
-const setRecord = "x-lanjobs-set"
-
 // chosenKeys are those that lanjobs run chooses by itself for a typed command (cli/run/typed/place.go). If the person has given one of them with
-// --set, setRecord still has it.
+// --set, the record of --set in the job file still has it.
 var chosenKeys = []string{"placement.programs", "placement.same_files", "placement.prefer_same_files", "missing_workdir", "exit_codes", "lease.ttl"}
 
 func sameJobFile(a, b *task.Spec) bool {
-	first, second := parse(a.Source), parse(b.Source)
+	first, second := parse(origin.Of(a).File), parse(origin.Of(b).File)
 	if first == nil || second == nil {
 		return false
 	}
-	if isTypedLike(a, b) || isTypedLike(b, a) {
+	if origin.Of(a).Kind == origin.Command && origin.Of(b).Kind == origin.Command {
 		for _, key := range chosenKeys {
 			first.remove(key)
 			second.remove(key)
 		}
 	}
 	return reflect.DeepEqual(first, second)
-}
-
-// isTypedLike reports whether a was typed as a command, and b too. Before level 6, a typed command is only a job file in JSON.
-func isTypedLike(a, b *task.Spec) bool {
-	return a.FromCommand && (b.FromCommand || json.Valid([]byte(b.Source)))
 }
 
 // NameRecipe stores in a job with an idempotency key which recipe it is, so that a version with another text of that recipe still knows it.
@@ -51,11 +43,12 @@ func NameRecipe(spec *task.Spec, level int) {
 
 // recipeOf returns the name of the recipe that is the job file of a spec, apart from --set. It returns "" for any other file.
 func recipeOf(spec *task.Spec) string {
-	if spec.Recipe != "" || len(spec.Params) == 0 {
-		return spec.Recipe
+	from := origin.Of(spec)
+	if from.Recipe != "" || len(spec.Params) == 0 {
+		return from.Recipe
 	}
-	set := jobfile.SetKeys(spec.Source)
-	file := parse(spec.Source).without(set)
+	set := from.SetKeys()
+	file := parse(jobfile.WithoutRecord(from.File)).without(set)
 	for _, name := range recipe.Names() {
 		isFile := func(text []byte) bool { return reflect.DeepEqual(file, parse(string(text)).without(set)) }
 		if slices.ContainsFunc(recipe.AllVersions(name), isFile) {
@@ -70,7 +63,6 @@ type mapping map[string]any
 
 // without removes the keys of --set from a job file, and returns it. It also removes on_slow, which recipe.Fit may have done.
 func (file mapping) without(set map[string]string) mapping {
-	file.remove(setRecord)
 	file.remove("on_slow")
 	stages, _ := file["stages"].([]any)
 	for key := range set {

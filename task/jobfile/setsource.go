@@ -14,7 +14,7 @@ import (
 // setRecord is the key under which a stored job file lists what --set has changed in it. Every version ignores a key that begins with x-.
 const setRecord = "x-lanjobs-set"
 
-// written returns the text for a job file that --set has changed. JSON stays JSON, and comments stay.
+// written returns the text for a job file that --set has changed.
 func (e editor) written(root *yaml.Node, text string, given map[string]string) string {
 	record := &yaml.Node{Kind: yaml.MappingNode, Tag: "!!map"}
 	set := Remaining(SetKeys(text), given)
@@ -25,6 +25,11 @@ func (e editor) written(root *yaml.Node, text string, given map[string]string) s
 		}
 	}
 	e.put(root, "", setting{path: []string{setRecord}, value: record})
+	return textOf(root, text)
+}
+
+// textOf returns the text for the changed tree of a job file. JSON stays JSON, and comments stay.
+func textOf(root *yaml.Node, text string) string {
 	if json.Valid([]byte(text)) {
 		return asJSON(root)
 	}

@@ -37,19 +37,5 @@ func WrittenValues(stages map[string][]task.KV, name string) (out []string) {
 	return slices.Compact(out)
 }
 
-// SetValues returns the variables that a job got from --set: those that differ from its job file.
-func SetValues(spec *task.Spec) (out []task.KV) {
-	written := WrittenEnv(spec.Source)
-	for _, st := range spec.Stages {
-		own, inFile := written[st.Name] // lanjobs adds some stages itself
-		for _, kv := range st.Env {
-			if inFile && !slices.Contains(own, kv) && !slices.Contains(out, kv) {
-				out = append(out, kv)
-			}
-		}
-	}
-	return out
-}
-
 // LooksSecret reports whether the name of a variable suggests a password, a token or a key.
 func LooksSecret(name string) bool { return secretName().MatchString(name) }

@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 )
 
 // videoFeature is no row of task.Features: a leader of level 6 accepts any command, so Apply must accept it too.
@@ -50,7 +51,7 @@ func Fit(spec *task.Spec, level int) {
 	if !spec.BuiltIn || level >= task.Speeds.Level || Needs(spec).Key == videoFeature.Key {
 		return
 	}
-	set, hint := jobfile.SetKeys(spec.Source), regexp.MustCompile(`(^|\.)(on_slow|weights)$`)
+	set, hint := origin.Of(spec).SetKeys(), regexp.MustCompile(`(^|\.)(on_slow|weights)$`)
 	for key, value := range set {
 		if hint.MatchString(key) && value != string(task.OnSlowKeep) {
 			return
@@ -64,13 +65,13 @@ func Fit(spec *task.Spec, level int) {
 		spec.Stages[i].OnSlow = "" // it only makes the job faster
 	}
 	// Older nodes read the file too, to run the job again with other values.
-	spec.Source = regexp.MustCompile(`(?m)^ *on_slow: move\r?\n`).ReplaceAllString(spec.Source, "")
+	spec.Source = regexp.MustCompile(`(?m)^ *on_slow: move\r?\n`).ReplaceAllString(origin.Of(spec).File, "")
 }
 
 // useReleasedFilm gives a job the stages of level6/film.yaml. It keeps its values, its files and what it got from --set.
 func useReleasedFilm(spec *task.Spec, set map[string]string) {
 	text, _ := files.ReadFile("files/level6/film.yaml") // it is embedded
-	for _, kv := range jobfile.SetValues(spec) {
+	for _, kv := range origin.Of(spec).Variables() {
 		set["env."+kv.Name] = kv.Value
 	}
 	earlier := &task.Spec{Params: spec.Params}
@@ -85,5 +86,5 @@ func useReleasedFilm(spec *task.Spec, set map[string]string) {
 	for i := range released.Stages {
 		released.Stages[i].Files = spec.Stages[i].Files
 	}
-	spec.Stages, spec.Source = released.Stages, released.Source
+	spec.Stages, spec.Source = released.Stages, origin.Of(released).File
 }

@@ -13,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/glob"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 )
 
 // NamingVar tells a task that its video is one of a folder, and what of the video's name the result keeps: ByStem or ByName.
@@ -150,7 +151,7 @@ func (l *Library) wholeStage(name string, videos []Video) []task.StageSpec {
 	st.WeightColumn = ""
 	st.Programs, st.Success.FailFast = l.one.Stages[0].Programs, false
 	// No plan has shown that a clip is good, so its failure must not be held against the machine. It gets one more attempt instead.
-	set := slices.Collect(maps.Keys(jobfile.SetKeys(l.one.Source)))
+	set := slices.Collect(maps.Keys(origin.Of(l.one).SetKeys()))
 	if !slices.ContainsFunc(set, func(key string) bool { return strings.Contains(key, "retry") }) {
 		st.Retry.Attempts++
 	}

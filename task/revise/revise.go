@@ -10,7 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
-	"lanjobs/task/listed"
+	"lanjobs/task/origin"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/validate"
@@ -25,15 +25,16 @@ type Change struct {
 
 // Apply returns a schedule with a change. It does not modify stored.
 func Apply(stored *task.Spec, c Change) (*task.Spec, error) {
-	if stored.Source == "" {
+	file := origin.Of(stored).File
+	if file == "" {
 		return withoutJobFile(stored, c)
 	}
-	text := cmp.Or(c.Text, stored.Source)
+	text := cmp.Or(c.Text, file)
 	set, err := c.keys(text)
 	if err != nil {
 		return nil, err
 	}
-	before, faults := load(stored, stored.Source, keptVariables(stored, stored.Source))
+	before, faults := load(stored, file, keptVariables(stored, file))
 	if len(faults) > 0 {
 		return nil, task.NewProblem(task.ErrConflict, "the job file of "+stored.Name+" cannot be read without its folder: "+faults[0].Message+".", submitAgain)
 	}
@@ -83,17 +84,11 @@ func NamesMachine(condition string) bool {
 	return isValid && r.Label == "node"
 }
 
-// Variables returns the environment variables that a schedule got from --set.
-func Variables(stored *task.Spec) []task.KV {
-	_, variables := listed.Take(jobfile.SetValues(stored), "", 0)
-	return variables
-}
-
-// keptVariables returns Variables as values of --set, except those to which a new job file gives a new value.
+// keptVariables returns the variables that a schedule got from --set, except those to which a new job file gives a new value.
 func keptVariables(stored *task.Spec, text string) map[string]string {
-	was, is := jobfile.WrittenEnv(stored.Source), jobfile.WrittenEnv(text)
+	was, is := jobfile.WrittenEnv(origin.Of(stored).File), jobfile.WrittenEnv(text)
 	set := map[string]string{}
-	for _, kv := range Variables(stored) {
+	for _, kv := range origin.Of(stored).Variables() {
 		now := jobfile.WrittenValues(is, kv.Name)
 		hasNewValue := len(now) > 0 && !slices.Equal(now, jobfile.WrittenValues(was, kv.Name))
 		if !hasNewValue {
@@ -154,7 +149,7 @@ func checkChange(before, after *task.Spec) error {
 		return task.NewProblem(task.ErrInvalid, "the job file has no key schedule any more.", "To remove the schedule: "+paste.Command("lanjobs schedule rm %s", before.Name))
 	}
 	for _, key := range []string{"placement.same_files", "placement.prefer_same_files"} {
-		if !maps.EqualFunc(jobfile.WrittenLists(before.Source, key), jobfile.WrittenLists(after.Source, key), slices.Equal) {
+		if !maps.EqualFunc(jobfile.WrittenLists(origin.Of(before).File, key), jobfile.WrittenLists(origin.Of(after).File, key), slices.Equal) {
 			return task.NewProblem(task.ErrInvalid, "an edit cannot change "+key+", because it reads no files.", submitAgain)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"unicode"
 
 	"mvdan.cc/sh/v3/syntax"
 
@@ -34,10 +35,23 @@ func Join(words []string) string { return strings.Join(task.Map(words, Quote), "
 func ForPasting(line string) string {
 	words, err := Split(line)
 	if err != nil {
-		return paste.Line(line)
+		return AsTyped(line)
 	}
 	return paste.Words(words...)
 }
+
+// AsTyped is like ForPasting for any line of sh, such as a pipeline. It changes only the texts in single quotes that a screen cannot show.
+func AsTyped(line string) string {
+	return paste.Line(quotedText().ReplaceAllStringFunc(line, func(quoted string) string {
+		if !strings.HasPrefix(quoted, "'") || !strings.ContainsFunc(quoted, func(r rune) bool { return !unicode.IsPrint(r) }) {
+			return quoted
+		}
+		return paste.Quote(strings.Trim(quoted, "'"))
+	}))
+}
+
+// quotedText matches what Quote writes for a text, or for a quote between two texts.
+var quotedText = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\\'|'[^']*'`) })
 
 // Split returns the words of a text that has one command, and perhaps comments.
 func Split(text string) ([]string, error) {
@@ -126,5 +140,57 @@ func WithTime(line, when, zone string) string {
 			return Join(words)
 		}
 	}
-	return Join(slices.Insert(words, at+2, "--set", zoneKey+zone))
+	return WithFlag(Join(words), "--set", zoneKey+zone)
+}
+
+// WithPause returns the line of a schedule, with --set schedule.paused only if paused is true.
+func WithPause(line string, paused bool) string {
+	const key = "schedule.paused="
+	line = without(line, func(flag, value string) bool { return flag == "--set" && strings.HasPrefix(value, key) })
+	if paused {
+		return WithFlag(line, "--set", key+"true")
+	}
+	return line
+}
+
+// WithFlag returns the line of a schedule with a further flag behind its times.
+func WithFlag(line, flag, value string) string {
+	words, err := Split(line)
+	at := slices.Index(words, "--schedule")
+	if err != nil || at < 0 || at == len(words)-1 {
+		return line // a program has stored it
+	}
+	return Join(slices.Insert(words, at+2, flag, value))
+}
+
+// WithName returns the line of a schedule with this name.
+func WithName(line, name string) string {
+	return WithFlag(without(line, isName), "--name", name)
+}
+
+func isName(flag, value string) bool {
+	return flag == "--name" || flag == "--set" && strings.HasPrefix(value, "name=")
+}
+
+// WithoutSchedule returns the line that does once what the line of a schedule repeats.
+func WithoutSchedule(line string) string {
+	return without(line, func(flag, value string) bool {
+		return flag == "--schedule" || isName(flag, value) || flag == "--set" && strings.HasPrefix(value, "schedule.")
+	})
+}
+
+// without returns a line without some of the flags that have a value.
+func without(line string, goes func(flag, value string) bool) string {
+	words, err := Split(line)
+	if err != nil {
+		return line
+	}
+	for i := 0; i+1 < len(words) && words[i] != "--"; {
+		if goes(words[i], words[i+1]) {
+			words = slices.Delete(words, i, i+2)
+		} else {
+			i++
+		}
+	}
+	return Join(words)
 }

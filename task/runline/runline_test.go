@@ -40,6 +40,13 @@ func TestWithTimeLeavesTheCommandAlone(t *testing.T) {
 	}
 }
 
+func TestAsTypedChangesOnlyWhatIsInvisible(t *testing.T) {
+	got := AsTyped("printf %s " + Quote("it's\n") + " | cat {} 'a  b'")
+	if want := paste.Line(`printf %s 'it'\'` + paste.Quote("s\n") + " | cat {} 'a  b'"); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestForPastingShowsLineEnds(t *testing.T) {
 	words := []string{"lanjobs", "run", "--", "sh", "-c", "date\nls"}
 	if got := ForPasting(Join(words)); got != paste.Words(words...) || strings.Contains(got, "\n") {

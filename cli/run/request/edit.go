@@ -41,21 +41,6 @@ func ParseShown(text string, hidden map[string]string, env Environment) (*Reques
 	return r, err
 }
 
-// SetIn returns the values of --set in the result of Args.
-func SetIn(args []string) map[string]string {
-	set := map[string]string{}
-	for _, arg := range args {
-		if arg == "--" {
-			break
-		}
-		if entry, isSet := strings.CutPrefix(arg, "--set="); isSet {
-			key, value, _ := strings.Cut(entry, "=")
-			set[key] = value
-		}
-	}
-	return set
-}
-
 // Change says what becomes different in a line. What is empty stays.
 type Change struct {
 	When, On, Name string

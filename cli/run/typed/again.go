@@ -2,13 +2,10 @@ package typed
 
 import (
 	"context"
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-
-	yaml "go.yaml.in/yaml/v4"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/run/request"
@@ -16,37 +13,8 @@ import (
 	"lanjobs/task/itemlist"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/listed"
+	"lanjobs/task/origin"
 )
-
-// IsTyped reports whether a job was typed as a command. Before level 6 only the form of its job file shows that.
-func IsTyped(spec *task.Spec) bool {
-	if spec.FromCommand {
-		return true
-	}
-	var written struct {
-		Workdir *string
-		Command []string
-		Retry   retry
-	}
-	isJSONLine := !strings.Contains(spec.Source, "\n") && json.Unmarshal([]byte(spec.Source), &written) == nil
-	if !isJSONLine || written.Workdir == nil || len(written.Command) == 0 {
-		return false
-	}
-	return written.Retry.Attempts == 1 || jobfile.SetKeys(spec.Source)["retry.attempts"] != ""
-}
-
-// writtenShards returns the key shards of a job file, or the zero value if that is a number.
-func writtenShards(text []byte) shards {
-	var written struct{ Shards shards }
-	_ = yaml.Unmarshal(text, &written) // package jobfile reports the errors
-	return written.Shards
-}
-
-// ReadsPipe reports whether a job file is that of a typed command whose list came from standard input.
-func ReadsPipe(text []byte) bool {
-	s := writtenShards(text)
-	return s.Lines == request.Stdin || s.CSV == request.Stdin || slices.Equal(s.Files, []string{request.Stdin})
-}
 
 // ListOf returns the list of a stored stage, or nil if it has none.
 func ListOf(st *task.StageSpec) *itemlist.List {
@@ -65,10 +33,11 @@ func Again(ctx context.Context, c *command.Call, old *task.Spec, load jobfile.Op
 		s.compareFolders(ctx, c, folderOf(st), false)
 	}
 	load.List = ListOf(st)
-	if listed.Has(st.Env) && !strings.Contains(old.Source, "same_files") && updates { // the job file of an earlier version does not say that it compares files
+	file := origin.Of(old).File
+	if listed.Has(st.Env) && !strings.Contains(file, "same_files") && updates { // the job file of an earlier version does not say that it compares files
 		load.Set["placement.same_files"] = listed.ItemAlone
 	}
-	job, err := loadText(c, []byte(old.Source), s.loadOptions(load))
+	job, err := loadText(c, []byte(file), s.loadOptions(load))
 	if err != nil {
 		return job, err
 	}
@@ -82,7 +51,7 @@ func Again(ctx context.Context, c *command.Call, old *task.Spec, load jobfile.Op
 
 // OtherList says how the file of --lines or --csv differs from the items of a job. It returns "" if it does not, or cannot be read again.
 func OtherList(ctx context.Context, c *command.Call, old *task.Spec) string {
-	written, st := writtenShards([]byte(old.Source)), &old.Stages[0]
+	written, st := origin.ListIn(origin.Of(old).File), &old.Stages[0]
 	list := request.List{Repeat: request.EachLine, Sources: []string{written.Lines}}
 	if written.CSV != "" {
 		list = request.List{Repeat: request.EachRow, Sources: []string{written.CSV}}

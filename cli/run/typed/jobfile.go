@@ -156,7 +156,7 @@ func (f *file) fill(req *request.Request, l *list) (notes []string, err error) {
 
 func usesItem(text string) bool { return slices.ContainsFunc(task.VarsIn(text), task.IsItemVar) }
 
-// json returns the job file as one line of JSON. Versions before level 6 know a typed command by that form (IsTyped).
+// json returns the job file as one line of JSON. Below level 6, only that form shows a typed command (task/origin/unmarked.go).
 func (f *file) json() ([]byte, error) {
 	text, err := json.Marshal(f)
 	return notInYAML().ReplaceAllFunc(text, func(char []byte) []byte { return fmt.Appendf(nil, `\u%04x`, bytes.Runes(char)[0]) }), err

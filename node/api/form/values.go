@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/recipe"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
@@ -167,7 +168,7 @@ func (f *Form) Follow(earlier *task.Spec) {
 	again.Home.Waits = false
 	again.FromRun = false
 	again.Labels = slices.DeleteFunc(slices.Clone(again.Labels), func(kv task.KV) bool { return (&task.Spec{Labels: []task.KV{kv}}).HasReader() })
-	f.earlier, f.job = &again, []byte(earlier.Source)
+	f.earlier, f.job = &again, []byte(origin.Of(earlier).File)
 }
 
 // changesNothing reports whether a form asks for the earlier job as it was. That works for any job, also without a job file or its lists.
@@ -185,7 +186,7 @@ func (f *Form) followEarlier(o *jobfile.Options) {
 		return p
 	})
 	o.Earlier, o.Set = func(string) *task.Spec { return &kept }, map[string]string{}
-	for _, kv := range jobfile.SetValues(f.earlier) {
+	for _, kv := range origin.Of(f.earlier).Variables() {
 		o.Set["env."+kv.Name] = kv.Value
 	}
 }

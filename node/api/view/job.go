@@ -10,6 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/origin"
 )
 
 // JobView describes a job for lists in the API.
@@ -24,7 +25,7 @@ func (v *View) JobView(j *fsm.Job) apitype.JobView {
 		After: j.After, Followers: v.listedFollowers(j), Params: slices.Clone(j.Spec.Params),
 	}
 	if v.Commands {
-		out.Command = commandLine(&j.Spec.Spec)
+		out.Command = origin.Of(&j.Spec.Spec).Command()
 	}
 	for i := range j.Stages {
 		out.Stages[i] = stageView(j, i, v.Clock)

@@ -8,16 +8,18 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/origin"
 )
 
 // addLine adds the facts of a schedule that lanjobs run --schedule has made.
 func (v *View) addLine(out *apitype.ScheduleView, s *fsm.Schedule) {
-	if s.Spec.Line == "" && !s.Spec.IsLauncher() {
+	from := origin.Of(&s.Spec.Spec)
+	if from.Line == "" && from.Kind != origin.Launcher {
 		return
 	}
 	st := &s.Spec.Stages[0]
 	if v.Commands {
-		out.Line = s.Spec.Line
+		out.Line = from.Line
 		out.Folder, _ = task.Literal(st.Workdir)
 	}
 	for _, id := range slices.Backward(s.Recent) {

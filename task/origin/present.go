@@ -1,0 +1,70 @@
+package origin
+
+import (
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/jobfile"
+	"lanjobs/task/runline"
+)
+
+// A schedule changes after its job file was written. This file writes these changes into a copy of its spec, for people to read or edit.
+
+// WithPause returns a schedule whose job file and line say whether it is paused now.
+func WithPause(stored *task.Spec, paused bool) *task.Spec {
+	if stored.Schedule == nil || stored.Schedule.Paused == paused {
+		return stored
+	}
+	now, times := *stored, *stored.Schedule
+	times.Paused = paused
+	now.Schedule = &times
+	now.Source = jobfile.WithPause(stored.Source, paused)
+	now.Line = runline.WithPause(stored.Line, paused)
+	return &now
+}
+
+// WithValues returns a schedule whose job file has the values that were given beside it. Values that may be secrets and parameters that
+// cannot be defaults stay out: Variables and Param.Given still tell of them.
+func WithValues(stored *task.Spec) *task.Spec {
+	o, now := Of(stored), *stored
+	values := jobfile.Values{Notify: stored.Notify}
+	written := jobfile.WrittenEnv(o.File)
+	for _, kv := range o.Variables() {
+		if o.mayShow(kv, jobfile.WrittenValues(written, kv.Name)) {
+			values.Env = append(values.Env, kv)
+		}
+	}
+	now.Params = slices.Clone(stored.Params)
+	for i, p := range now.Params {
+		mayBeDefault := !p.Type.Sent() && !strings.Contains(p.Value, "${")
+		if p.Given && mayBeDefault {
+			values.Defaults = append(values.Defaults, task.KV{Name: p.Name, Value: p.Value})
+			now.Params[i].Given = false
+		}
+	}
+	now.Source = jobfile.WithValues(o.File, values)
+	return &now
+}
+
+// mayShow reports whether the value of a variable may stand in a job file. inFile has the values that the file gives to it. A variable
+// that has one there is a setting, unless its name looks like a secret, or its new value may have one, as in user:pw@host or password=pw.
+func (o Origin) mayShow(kv task.KV, inFile []string) bool {
+	if o.Kind == Launcher && kv.Name == ArgumentsVar {
+		return len(o.HiddenInLine()) == 0
+	}
+	looksSecret := jobfile.LooksSecret(kv.Name) || strings.ContainsAny(kv.Value, "@=")
+	isSetting := len(inFile) > 0 && !looksSecret
+	return isSetting || !IsHidden("env."+kv.Name, kv.Value)
+}
+
+// HiddenInLine returns the keys of --set whose values the line of a launcher leaves out, sorted.
+func (o Origin) HiddenInLine() (keys []string) {
+	for key, value := range setIn(o.Arguments()) {
+		if IsHidden(key, value) {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
