@@ -24,7 +24,7 @@ func WhenKey(when string) (key, value string, err error) {
 	if _, err := time.Parse(time.DateOnly, when[:min(len(when), len(time.DateOnly))]); err == nil {
 		return "schedule.at", when, nil
 	}
-	if strings.ContainsAny(when, "@ \t") {
+	if schedule.MeantAsCron(when) {
 		return "schedule.cron", when, nil
 	}
 	return "", "", task.NewProblem(task.ErrInvalid, names.Quote(when)+" is neither a duration nor a cron expression.", "Write 5m or @daily, or five fields: '0 3 * * *'")

@@ -53,6 +53,13 @@ func TestExpressionsThatAreRefused(t *testing.T) {
 		"0 0 15W * *":                           {`day of month "15W"`, "character W", "mon-fri"},
 		"0 0 * * 5#6":                           {`weekday "5#6"`, "as in mon#1"},
 		"0 0 * * mon,tue#1":                     {`weekday "mon,tue#1"`, "only one weekday"},
+		"0 0 * * sun#1,3":                       {"its own #", "sun#1,sun#3"},
+		"0 0 * * sun#1,sun#6":                   {`no week "6"`},
+		"0 0 * * sun#1,son#3":                   {`weekday "son" is not valid`},
+		"0 0 * * #1":                            {`weekday ""`},
+		"0 9 * * 1\u20135":                      {"en dash", `write "0 9 * * 1-5"`},
+		"0\u00a09 * * \u200bmon":                {"zero width space", `write "0 9 * * mon"`},
+		"\u2217/5 \u2217 * * *":                 {`write "*/5 * * * *"`},
 		"0 0 1 * mon#1":                         {`weekday "mon#1"`, "write * for the day of the month"},
 		"0 0 1#1 * *":                           {`day of month "1#1"`, "only for a weekday"},
 		"0 0 ? * mon":                           {`day of month "?"`, "write *"},
@@ -99,7 +106,7 @@ func TestExpressionsThatAreAccepted(t *testing.T) {
 		"0 0 * * 0-7": "0 0 * * *", "0 0 1-31 1-12 sun-sat": "0 0 * * *", "00 05 * Jan,mar-MAY *": "0 5 * 1,3-5 *", "*/15 1-3 * * *": "*/15 1-3 * * *",
 		"0-59/15 1-3 * * *": "0,15,30,45 1-3 * * *", "0-59 2 * * *": "* 2 * * *", "*/1 */1 */1 */1 */1": "* * * * *", "5-59/10 * * * *": "5,15,25,35,45,55 * * * *",
 		"1,1,2,3,9 \t* * *  *": "1-3,9 * * * *", "*,5 * * * *": "* * * * *", "*/59 * * * *": "*/59 * * * *", "0 0 29 feb *": "0 0 29 2 *", "0 */7 * * *": "0 0,7,14,21 * * *",
-		"0 6 * * mon#1": "0 6 * * 1#1", "0 6 * * 7#5": "0 6 * * 0#5",
+		"0 6 * * mon#1": "0 6 * * 1#1", "0 6 * * 7#5": "0 6 * * 0#5", "0 6 * * fri#2,7#3,SUN#1": "0 6 * * 0#1,0#3,5#2", "0\u00a03\u00a0* * *": "0 3 * * *",
 	} {
 		spec := Default()
 		spec.Cron = expr

@@ -87,7 +87,7 @@ func (c *cron) prev(upTo, from label) (label, bool) {
 // fitsDay reports whether a day matches the fields for day of month and weekday. The caller has checked the month.
 func (c *cron) fitsDay(day int64, dom int) bool {
 	weekday := (day + 4) - floorDiv(day+4, 7)*7 // 1970-01-01 was a Thursday
-	inMonth, inWeek := c.dom>>dom&1 != 0, c.weekday>>weekday&1 != 0 && (c.nth == 0 || (dom+6)/7 == c.nth)
+	inMonth, inWeek := c.dom>>dom&1 != 0, c.weekday>>weekday&1 != 0 && c.weeks.allows(int(weekday), dom)
 	if c.onEitherDay() {
 		return inMonth || inWeek
 	}

@@ -13,8 +13,7 @@ import (
 // cron is a parsed cron expression. Each field is a set of values, one bit for each value.
 type cron struct {
 	minute, hour, dom, month, weekday uint64
-	// nth limits the weekday to the n-th one of the month, as in mon#1; 0 = all.
-	nth int
+	weeks                             weeks
 	// both means that a day must match dom and weekday, as in 13 * +fri. Otherwise either counts.
 	both bool
 	// rhythm means that the minutes are written as * or */n: the user wants a run every n minutes, not at certain minutes of the hour.
@@ -51,6 +50,9 @@ func parseCron(text string, say func(message, suggestion string)) cron {
 		say(fmt.Sprintf("it is longer than %d bytes", MaxExpression), "ranges and steps are shorter than lists: 0-30/5")
 		return cron{}
 	}
+	if explainForeign(text, say) {
+		return cron{}
+	}
 	text, ok := expandMacro(strings.TrimSpace(text), say)
 	if !ok {
 		return cron{}
@@ -60,30 +62,34 @@ func parseCron(text string, say func(message, suggestion string)) cron {
 		say(countFields(parts))
 		return cron{}
 	}
+	return parseFields(parts, say)
+}
+
+// ignoreFault stands in for say where another caller reports the errors.
+func ignoreFault(message, suggestion string) {}
+
+// parseFields is parseCron for the five fields of an expression.
+func parseFields(parts []string, say func(message, suggestion string)) cron {
 	var both bool
 	parts[4], both = strings.CutPrefix(parts[4], bothDays)
-	nth := 0
-	if day, n, found := strings.Cut(parts[4], "#"); found {
-		nth, ok = number(n)
-		switch {
-		case !ok || nth < 1 || nth > 5:
-			say(fmt.Sprintf("weekday %q: there is no week %q in a month", parts[4], n), "as in mon#1 for the first Monday; 1 to 5")
-			return cron{}
-		case strings.ContainsAny(day, ",-/*"):
-			say(fmt.Sprintf("weekday %q: only one weekday is allowed before #", parts[4]), "as in mon#1 for the first Monday")
-			return cron{}
-		case parts[2] != "*":
-			say(fmt.Sprintf("weekday %q already selects a day of the month, so it cannot be combined with day %q", parts[4], parts[2]), "write * for the day of the month")
+	var weeks weeks
+	if written := parts[4]; strings.Contains(written, "#") {
+		var ok bool
+		weeks, parts[4], ok = parseWeeks(written, say)
+		if !ok {
 			return cron{}
 		}
-		parts[4] = day
+		if parts[2] != "*" {
+			say(fmt.Sprintf("weekday %q already selects a day of the month, so it cannot be combined with day %q", written, parts[2]), "write * for the day of the month")
+			return cron{}
+		}
 	}
 	var sets [5]uint64
 	var rhythms [5]bool
 	for i := range fields {
 		sets[i], rhythms[i] = fields[i].parse(parts[i], say)
 	}
-	return cron{minute: sets[0], hour: sets[1], dom: sets[2], month: sets[3], weekday: sets[4], nth: nth, both: both, rhythm: rhythms[0]}
+	return cron{minute: sets[0], hour: sets[1], dom: sets[2], month: sets[3], weekday: sets[4], weeks: weeks, both: both, rhythm: rhythms[0]}
 }
 
 // expandMacro replaces macros such as @daily by five cron fields. Syntax of other schedulers, such as TZ= and @reboot, is an error.
@@ -147,15 +153,14 @@ func countFields(parts []string) (message, suggestion string) {
 // String returns an equivalent cron expression in canonical form.
 func (c *cron) String() string {
 	weekday := fields[4].format(c.weekday, false)
+	if !c.weeks.isZero() {
+		weekday = c.weeks.String()
+	}
 	if c.both {
 		weekday = bothDays + weekday
 	}
-	text := fields[0].format(c.minute, c.rhythm) + " " + fields[1].format(c.hour, false) + " " + fields[2].format(c.dom, false) + " " +
+	return fields[0].format(c.minute, c.rhythm) + " " + fields[1].format(c.hour, false) + " " + fields[2].format(c.dom, false) + " " +
 		fields[3].format(c.month, false) + " " + weekday
-	if c.nth > 0 {
-		text += "#" + strconv.Itoa(c.nth)
-	}
-	return text
 }
 
 type field struct {

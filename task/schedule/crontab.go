@@ -12,26 +12,16 @@ import (
 // FromCrontab returns the cron expression that fires when a crontab line with these time fields does. The two differ in a few rare forms.
 // The caller must still Check the result.
 func FromCrontab(when string) (string, error) {
-	parts := strings.Fields(when)
-	if len(parts) != len(fields) {
+	written := strings.Fields(when)
+	if len(written) != len(fields) {
 		return when, nil
 	}
-	var isFull [len(fields)]bool
-	for i := range fields {
-		items := strings.Split(parts[i], ",")
-		for k, item := range items {
-			var err error
-			if items[k], err = fields[i].fromCrontab(item); err != nil {
-				return "", fmt.Errorf("%s %q: %w", fields[i].name, item, err)
-			}
-		}
-		text := strings.Join(items, ",")
-		set, _ := fields[i].parse(text, func(string, string) {}) // Check reports the errors
-		parts[i], isFull[i] = text, set == fields[i].all()
+	parts, isFull, err := rewriteItems(written, (*field).fromCrontab)
+	if err != nil {
+		return "", err
 	}
 	// Cron wants both day fields to match if one of them begins with *, and otherwise either. lanjobs looks at their values instead.
 	const dom, weekday = 2, 4
-	written := strings.Fields(when)
 	wantsBoth := strings.HasPrefix(written[dom], "*") || strings.HasPrefix(written[weekday], "*")
 	hasFullField := isFull[dom] || isFull[weekday]
 	switch {
@@ -41,6 +31,24 @@ func FromCrontab(when string) (string, error) {
 		parts[dom], parts[weekday] = "*", "*"
 	}
 	return strings.Join(parts, " "), nil
+}
+
+// rewriteItems returns five fields with each item of their lists rewritten, and which of them have all their values.
+func rewriteItems(written []string, rewrite func(f *field, item string) (string, error)) (parts []string, isFull [len(fields)]bool, err error) {
+	for i := range fields {
+		items := strings.Split(written[i], ",")
+		for k, item := range items {
+			items[k], err = rewrite(&fields[i], item)
+			if err != nil {
+				return nil, isFull, fmt.Errorf("%s %q: %w", fields[i].name, item, err)
+			}
+		}
+		text := strings.Join(items, ",")
+		set, _ := fields[i].parse(text, ignoreFault)
+		parts = append(parts, text)
+		isFull[i] = set == fields[i].all()
+	}
+	return parts, isFull, nil
 }
 
 var paddedNumber = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\b0+(\d\d)\b`) })
@@ -76,9 +84,8 @@ func (f *field) bounds(text string) (low, high int, ok bool) {
 	if text == "*" {
 		return f.low, f.high, true
 	}
-	silent := func(string, string) {}
 	first, last, _ := strings.Cut(text, "-")
-	low, hasLow := f.value(first, text, silent)
-	high, hasHigh := f.value(last, text, silent)
+	low, hasLow := f.value(first, text, ignoreFault)
+	high, hasHigh := f.value(last, text, ignoreFault)
 	return low, high, hasLow && hasHigh
 }

@@ -53,7 +53,6 @@ func zoneInWords(zone *time.Location) string {
 
 var (
 	monthNames = []string{"", "January", "February", "March", "April", "May", "June", "July", "August", "September", "October", "November", "December"}
-	ordinals   = []string{"", "first", "second", "third", "fourth", "fifth"}
 	dayNames   = []string{"Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"}
 )
 
@@ -142,8 +141,8 @@ func (c *cron) daysInWords() string {
 	if c.weekday != allWeekdays {
 		week := "every " + and(pick(dayNames, c.weekday))
 		switch {
-		case c.nth > 0:
-			week = "on the " + ordinals[c.nth] + " " + and(pick(dayNames, c.weekday)) + " of the month"
+		case !c.weeks.isZero():
+			week = "on " + c.weeks.inWords() + " of the month"
 		case c.weekday == span(1, 5, 1):
 			week = "every Monday to Friday"
 		}

@@ -17,7 +17,8 @@ func TestDescribe(t *testing.T) {
 		"0 12 * jan,jul *": "every day in January and July at 12:00 Europe/Berlin", "0 9 * 6-8 sat,sun": "every Sunday and Saturday in June, July and August at 09:00 Europe/Berlin",
 		"1-20 3,5 * * *": "every day at minute 1-20 of hour 3 and 5 Europe/Berlin", "* 2 * * *": "every day, every minute from 02:00 to 02:59 Europe/Berlin",
 		"* * * * mon": "every minute every Monday, Europe/Berlin", "61 * * * *": "not valid: 61 * * * *",
-		"0 6 * * mon#1": "on the first Monday of the month at 06:00 Europe/Berlin", "0 6 * 3 sun#5": "on the fifth Sunday of the month in March at 06:00 Europe/Berlin",
+		"0 4 * * sun#1,sun#3,fri#2": "on the first and third Sunday and the second Friday of the month at 04:00 Europe/Berlin",
+		"0 6 * * mon#1":             "on the first Monday of the month at 06:00 Europe/Berlin", "0 6 * 3 sun#5": "on the fifth Sunday of the month in March at 06:00 Europe/Berlin",
 	} {
 		spec := Default()
 		spec.Cron, spec.Timezone = expr, "Europe/Berlin"

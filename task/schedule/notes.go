@@ -57,11 +57,11 @@ func (c *compiled) zoneNote(spec *Spec, here *time.Location, now time.Time) stri
 // weekday of a month.
 func (c *cron) eitherNote() string {
 	note := "this runs " + c.daysInWords() + ", not only on days that match both."
-	first := bits.TrailingZeros64(c.dom)
-	if c.dom == span(first, first+6, 1) && first%7 == 1 && bits.OnesCount64(c.weekday) == 1 {
+	if set := weeksOfDays(c.dom); set != 0 && bits.OnesCount64(c.weekday) == 1 {
 		only := *c
-		only.dom, only.nth = allDays, first/7+1
-		note += fmt.Sprintf(" For the %s %s only: cron: %q", ordinals[only.nth], pick(dayNames, c.weekday)[0], only.String())
+		only.dom = allDays
+		only.weeks[bits.TrailingZeros64(c.weekday)] = set
+		note += fmt.Sprintf(" For %s only: cron: %q", only.weeks.inWords(), only.String())
 	}
 	return note
 }
@@ -70,7 +70,7 @@ func (c *cron) eitherNote() string {
 // crontab runs the line daily. The meaning cannot change, because leaders of all versions must agree on the runs of a schedule.
 func (c *cron) fullRangeNotes(text string) []string {
 	parts := strings.Fields(text)
-	if len(parts) != len(fields) || c.nth > 0 || c.both || (c.dom == allDays) == (c.weekday == allWeekdays) {
+	if len(parts) != len(fields) || !c.weeks.isZero() || c.both || (c.dom == allDays) == (c.weekday == allWeekdays) {
 		return nil
 	}
 	full := parts[2]

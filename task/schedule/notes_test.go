@@ -23,6 +23,7 @@ func TestNotes(t *testing.T) {
 		{"*/5 * * * *", newYork, nil},
 		{"0 6 1-7 * mon", nil, []string{`For the first Monday only: cron: "0 6 * * 1#1"`}},
 		{"0 6 15-21 * fri", nil, []string{`For the third Friday only: cron: "0 6 * * 5#3"`}},
+		{"0 6 1-7,15-21 * sun", nil, []string{`For the first and third Sunday only: cron: "0 6 * * 0#1,0#3"`}},
 		{"0 6 13 * fri", nil, []string{"on day 13 of every month and every Friday, not only"}},
 		{"0 0 1-31 * 1", nil, []string{`only every Monday. A crontab would run it daily. For that: cron: "0 0 * * *"`}},
 		{"0 0 13 * sun-sat", nil, []string{"sun-sat is read like *, so this runs only on day 13"}},

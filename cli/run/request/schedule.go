@@ -8,6 +8,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/schedule"
 	"lanjobs/task/text/duration"
 )
 
@@ -40,7 +41,7 @@ func readSchedule(when string, set map[string]string) (*Schedule, map[string]str
 	switch {
 	case notDuration == nil:
 		keys["schedule.every"] = duration.Format(task.MillisOf(every))
-	case strings.ContainsAny(when, "@ \t"):
+	case schedule.MeantAsCron(when):
 		keys["schedule.cron"] = when
 	default:
 		return nil, nil, usage("--schedule %q is neither a duration nor a cron expression. Write 5m or @daily, or five fields in quotes: '0 3 * * *'", when)
