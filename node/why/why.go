@@ -159,7 +159,7 @@ func (e *Explainer) Failure(j *fsm.Job) string {
 		}
 		for k := range st.Len() {
 			if sh := st.At(k); sh.State == task.ShardFailed {
-				return "failed: " + e.failedWork(j, i, k, cmp.Or(e.Last(sh), "no attempt"))
+				return "failed: " + e.failedWork(j, i, k, cmp.Or(e.Last(sh), "no attempt")) + LastRedirection(&j.Spec.Stages[i], sh)
 			}
 		}
 	}

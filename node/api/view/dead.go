@@ -49,7 +49,8 @@ func deadGroups(state *fsm.State, j *fsm.Job, i int, scanned *int) (out []apityp
 		}
 		if _, known := index[text]; !known {
 			index[text], shards = len(out), append(shards, task.Numbers{})
-			out = append(out, apitype.DeadGroup{Job: j.ID, Name: j.Spec.Name, Stage: stage, Error: text, Example: k, Node: state.Nodes.At(sh.Node).Name(), Tail: tail})
+			out = append(out, apitype.DeadGroup{Job: j.ID, Name: j.Spec.Name, Stage: stage, Error: text + why.LastRedirection(&j.Spec.Stages[i], sh),
+				Example: k, Node: state.Nodes.At(sh.Node).Name(), Tail: tail})
 		}
 		n := index[text]
 		shards[n].Add(k)
