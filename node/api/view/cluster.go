@@ -44,7 +44,7 @@ func (v *View) ClusterView() apitype.ClusterView {
 	}
 	v.levels(&out)
 	out.Notices = slices.Concat(task.Map(absences, func(a apitype.Absence) string { return a.Text + "." }), v.oldMembers(), v.warnings(), v.missedRuns(),
-		v.cannotStart(), v.strandedNotice(), v.blockedNotices(out.Nodes))
+		v.unfinishedImports(), v.cannotStart(), v.strandedNotice(), v.blockedNotices(out.Nodes))
 	for _, a := range v.Alerts.List {
 		switch {
 		case !a.Open() || !a.Severity.AtLeast(task.SeverityLow):
