@@ -5,6 +5,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"lanjobs/task/text/names"
 )
 
 // lookup answers questions about this machine.
@@ -17,8 +19,26 @@ var (
 	bareWord = lazy(`^\w[\w.-]*$`)
 	builtin  = lazy(`^(cd|source|export|set|unset|umask|ulimit|exec|eval|command|type|trap|read|exit|time|if|for|while|until|case|test|echo|printf|true|false)$`)
 	// detaching matches the programs that leave a process behind for which no shell can wait.
-	detaching = lazy(`\b(setsid|disown|daemonize|start-stop-daemon|tmux new|screen -\w*d)`)
+	detaching   = lazy(`\b(setsid|disown|daemonize|start-stop-daemon|tmux new|screen -\w*d)`)
+	barePercent = lazy(`^(\\.|[^\\])*%`)
+	// pastedSyntax matches a no-break space, and a typographic dash or quote where a flag or a quoted word begins.
+	pastedSyntax = lazy(`[\x{a0}\x{202f}]|\s[\x{2010}-\x{2014}\x{2212}\x{2018}\x{201c}\x{201e}]\S`)
 )
+
+func startsDaemon(script string) bool {
+	return detaching().MatchString(script) || hasBackground(script)
+}
+
+// percentNote says what a % without a backslash means.
+func (c cron) percentNote(l *line) string {
+	if c.dialect == busyBox {
+		return "BusyBox's crond gives % no meaning, so it stays in the command. Other crons end the command there."
+	}
+	const shownBytes = 20
+	end := strings.ToValidUTF8(l.script[max(len(l.script)-shownBytes, 0):], "")
+	return fmt.Sprintf(`cron ends the command at its first %%, after %q, and makes the rest its standard input. So does the schedule. `+
+		`If the %% belongs to the command, write \%% and import again.`, end)
+}
 
 // canStart reports whether the shell of a line finds a program, or may know the word itself.
 func (k lookup) canStart(word, searchPath string) bool {
@@ -61,8 +81,17 @@ func (k lookup) doubts(t *target, l *line) (notes []string) {
 	case len(words) > 1 && k.isUser(words[0]) && k.isExecutable(words[1]):
 		notes = append(notes, fmt.Sprintf("%q is read as a program. If it is the user column of a system crontab, remove it.", words[0]))
 	}
-	if detaching().MatchString(l.script) {
-		notes = append(notes, "it seems to start a daemon, which lanjobs stops when the run ends. Leave such a line in the crontab.")
+	if t.stopsDaemons != "" && startsDaemon(l.script) {
+		notes = append(notes, "it seems to start a daemon, which lanjobs would wait for, or stop when the run ends. Leave such a line in the crontab.")
+	}
+	if barePercent().MatchString(l.writtenCommand) {
+		notes = append(notes, t.percentNote(l))
+	}
+	if found, _ := names.Lookalike(pastedSyntax().FindString(l.script)); found != "" {
+		notes = append(notes, "its command has "+found+", which the shell reads as a part of a word.")
+	}
+	if t.dialect == busyBox {
+		notes = append(notes, busyBoxDoubts(l)...)
 	}
 	if zone := t.zoneOf(l); zone != t.zone && t.dialect != cronie {
 		notes = append(notes, fmt.Sprintf("its time is in %s, as CRON_TZ says. The cron of this machine ignores CRON_TZ, and uses local time.", zone))

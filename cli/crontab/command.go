@@ -12,6 +12,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/loader"
 	"lanjobs/cli/submit"
+	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/plaintext"
@@ -48,24 +49,44 @@ func run(ctx context.Context, c *command.Call) error {
 	machine.refuseUserColumn(t, lines, c.Input.Path(c.Args[0]))
 
 	submitter := &submit.Submitter{Call: c}
-	node, err := findNode(ctx, submitter)
+	cluster, err := findCluster(ctx, submitter)
 	if err != nil {
 		return err
 	}
-	if err := t.useNode(c, node); err != nil {
+	if err := t.useCluster(c, cluster); err != nil {
 		return err
 	}
 	schedules := &apitype.List[apitype.ScheduleView]{}
-	if node != nil {
+	if cluster != nil {
 		if schedules, err = client.Gather(ctx, c.API, apitype.ListSchedules); err != nil {
 			return err
 		}
 	}
-	p := t.plan(lines, schedules.Items, machine, c.Clock.Wall())
+	specs, err := t.readSpecs(ctx, c, schedules.Items)
+	if err != nil {
+		return err
+	}
+	p := t.plan(lines, schedules.Items, specs, machine, c.Clock.Wall())
 	if err := p.carryOut(ctx, submitter); err != nil {
 		return err
 	}
 	return p.report(c, t)
+}
+
+// readSpecs returns the schedules that were imported from this crontab, by their names.
+func (t *target) readSpecs(ctx context.Context, c *command.Call, schedules []apitype.ScheduleView) (map[string]*task.Spec, error) {
+	specs := map[string]*task.Spec{}
+	for _, s := range schedules {
+		if fingerprintIn(s.Labels).owner != t.owner() {
+			continue
+		}
+		spec, err := c.API.Read(ctx, apitype.GetScheduleSpec.At(s.Name))
+		if err != nil {
+			return nil, err
+		}
+		specs[s.Name] = spec
+	}
+	return specs, nil
 }
 
 // maxSize is the size of the largest crontab, in bytes.

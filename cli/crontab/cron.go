@@ -8,13 +8,14 @@ import (
 	"lanjobs/task/text/plaintext"
 )
 
-// dialect is a descendant of Vixie's cron.
+// dialect is a kind of cron. All but that of BusyBox descend from Vixie's.
 type dialect int
 
 const (
 	debian dialect = iota // also Ubuntu and Raspberry Pi OS
 	cronie                // Fedora, Red Hat, Arch and SUSE
 	macOS
+	busyBox // Alpine, and many NAS
 )
 
 // cron describes the cron of a machine.
@@ -31,10 +32,13 @@ func findCron(goos string, root fs.FS) cron {
 		_, err := fs.Stat(root, name)
 		return err == nil
 	}
+	isDebian := exists("etc/debian_version") && !exists("usr/sbin/crond")
 	switch {
 	case goos == "darwin":
 		return cron{dialect: macOS, path: shortPath}
-	case !exists("etc/debian_version") || exists("usr/sbin/crond"):
+	case !isDebian && hasBusyBoxCrond(root):
+		return cron{dialect: busyBox, path: busyBoxPath}
+	case !isDebian:
 		return cron{dialect: cronie, path: shortPath + ":/usr/sbin:/sbin", session: readSession(root, "etc/environment")}
 	}
 	found := cron{dialect: debian, path: shortPath, session: readSession(root, "etc/environment", "etc/default/locale")}
@@ -80,8 +84,11 @@ func (c cron) value(text string) string {
 	return value
 }
 
-// split divides the rest of a line at its first % into the text for the shell and its standard input.
+// split divides the rest of a line at its first % into the text for the shell and its standard input. BusyBox gives % no meaning.
 func (c cron) split(text string) (script, input string) {
+	if c.dialect == busyBox {
+		return text, ""
+	}
 	unescaped := `%\`
 	if c.dialect == cronie {
 		unescaped = "%"

@@ -19,6 +19,11 @@ func TestFindCron(t *testing.T) {
 	}
 	check("darwin", macOS, "/usr/bin:/bin")
 	check("linux", cronie, "/usr/bin:/bin:/usr/sbin:/sbin")
+	root["sbin/crond"] = file("\x7fELF BusyBox v1.36.1")
+	check("linux", busyBox, busyBoxPath)
+	root["usr/sbin/crond"] = file("\x7fELF cronie")
+	check("linux", cronie, "/usr/bin:/bin:/usr/sbin:/sbin")
+	delete(root, "usr/sbin/crond")
 	root["etc/debian_version"] = file("12\n")
 	check("linux", debian, "/usr/bin:/bin")
 	root["lib/systemd/system/cron.service"] = file("[Service]\nExecStart=/usr/sbin/cron -f -P $EXTRA_OPTS\n")

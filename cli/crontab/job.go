@@ -24,6 +24,8 @@ type target struct {
 	user, home string // of the crontab's owner
 	asksUser   bool   // the machine runs tasks as somebody else by default
 	zone       string // the machine's time zone; empty if its name is unknown
+	// stopsDaemons says why the schedules cannot have leave_running. It is empty if they can.
+	stopsDaemons string
 }
 
 // environment returns the environment variables that cron gives to a line.
@@ -33,6 +35,9 @@ func (t *target) environment(l *line) map[string]string {
 	maps.Copy(env, t.session)
 	maps.Copy(env, map[string]string{"SHELL": "/bin/sh", "HOME": t.home, "PATH": t.path})
 	maps.Copy(env, l.settings)
+	if own, hasPath := l.settings["PATH"]; hasPath && t.dialect == busyBox {
+		env["PATH"] = own + ":" + t.path
+	}
 	env["LOGNAME"] = t.user
 	if t.dialect != debian {
 		env["USER"] = t.user
@@ -40,11 +45,24 @@ func (t *target) environment(l *line) map[string]string {
 	return env
 }
 
+// checkText refuses environment variables that a job file would change.
+func checkText(env map[string]string) error {
+	for _, name := range slices.Sorted(maps.Keys(env)) {
+		if why := names.Unfit(name + "=" + env[name]); why != "" {
+			return fmt.Errorf("the environment variable %s %s; write it in UTF-8, or set it in a script", names.Quote(name), why)
+		}
+	}
+	return nil
+}
+
 func (t *target) zoneOf(l *line) string { return cmp.Or(l.settings["CRON_TZ"], t.zone) }
 
 // spec returns the paused schedule that does what cron does for a line.
 func (t *target) spec(l *line, name string, now time.Time) (*task.Spec, error) {
 	env := t.environment(l)
+	if err := checkText(env); err != nil {
+		return nil, err
+	}
 	for _, variable := range []string{"SHELL", "HOME"} {
 		if !path.IsAbs(env[variable]) {
 			return nil, fmt.Errorf("%s is %s, but cron needs an absolute path there, and expands neither ~ nor $", variable, names.Quote(env[variable]))
@@ -53,17 +71,20 @@ func (t *target) spec(l *line, name string, now time.Time) (*task.Spec, error) {
 	if t.zoneOf(l) == "" {
 		return nil, errors.New("the name of this machine's time zone is not known; add a line above it, as in: CRON_TZ=Europe/Berlin")
 	}
-	plain, secret, literal := divide(env)
+	plain, secret, _ := divide(env)
 	type keys = map[string]any
 	when := keys{"cron": l.when, "timezone": t.zoneOf(l), "overlap": "allow", "missed": "skip", "paused": true}
 	if minutes := cmp.Or(l.settings["RANDOM_DELAY"], "0"); t.dialect == cronie && minutes != "0" {
 		when["jitter"] = minutes + "m"
 	}
+	if t.dialect == busyBox {
+		when["overlap"] = "skip"
+	}
 	job := keys{
 		"name":      name,
-		"labels":    t.originOf(l).labels(),
+		"labels":    t.fingerprintOf(l).labels(),
 		"schedule":  when,
-		"command":   task.Map(commandOf(l, env["SHELL"], literal), task.EscapeVars),
+		"command":   t.command(l),
 		"workdir":   task.EscapeVars(env["HOME"]),
 		"env":       plain,
 		"placement": keys{"require": []string{"node=" + t.machine}},
@@ -76,6 +97,9 @@ func (t *target) spec(l *line, name string, now time.Time) (*task.Spec, error) {
 		"on_yield": "finish",
 		"on_sleep": "keep",
 		"lease":    keys{"ttl": "24h", "heartbeat": "30s"},
+	}
+	if t.stopsDaemons == "" {
+		job["leave_running"] = true
 	}
 	if t.asksUser {
 		job["user"] = t.user
@@ -110,17 +134,25 @@ func divide(env map[string]string) (plain, secret map[string]string, literal []s
 	return plain, secret, literal
 }
 
-// background matches an & that may start a command in the background. For Debian's sh, that includes &>.
-var background = lazy(`(^|[^&<>|\\])&([^&]|$)`)
+// mayHaveBackground matches an & that may start a command in the background. For Debian's sh, that includes &>.
+var mayHaveBackground = lazy(`(^|[^&<>|\\])&([^&]|$)`)
 
 var bourneShells = []string{"sh", "dash", "bash", "zsh", "ksh", "ash"}
 
-// commandOf returns the program and arguments that run a line.
-func commandOf(l *line, shell string, variables []string) []string {
-	script := l.script
+// command returns the value of the key command for a line. The shell does not wait for what the author has started with &, since that
+// may be a daemon. It does if the end of the run would stop that.
+func (t *target) command(l *line) []string {
+	leavesRunning := t.stopsDaemons == "" && hasBackground(l.script)
+	return commandOf(l, t.environment(l), mayHaveBackground().MatchString(l.script) && !leavesRunning)
+}
+
+// commandOf is like command. If waits is set, the shell waits for the commands in its background.
+func commandOf(l *line, env map[string]string, waits bool) []string {
+	script, shell := l.script, env["SHELL"]
+	_, _, variables := divide(env)
 	isBourne := slices.Contains(bourneShells, path.Base(shell))
-	if isBourne && background().MatchString(script) {
-		script = "trap wait EXIT; " + script // the end of a task stops what it has left running
+	if isBourne && waits {
+		script = "trap wait EXIT; " + script
 	}
 	isOnlyShell := isBourne && l.input == "" && len(variables) == 0
 	if strings.HasPrefix(script, "~/") && !isOnlyShell {
@@ -133,5 +165,5 @@ func commandOf(l *line, shell string, variables []string) []string {
 	if l.input != "" {
 		words = append([]string{"/bin/sh", "-c", "printf %s " + command.Quote(l.input) + ` | "$@"`, "sh"}, words...)
 	}
-	return words
+	return task.Map(words, task.EscapeVars)
 }

@@ -1,7 +1,9 @@
 package crontab
 
 import (
+	"cmp"
 	"errors"
+	"iter"
 	"maps"
 	"regexp"
 	"strings"
@@ -23,6 +25,10 @@ type line struct {
 	input    string            // its standard input
 	settings map[string]string // the environment lines above it
 	refusal  error             // why it cannot become a schedule
+
+	writtenTime, writtenCommand string
+	// asCronie is set under BusyBox. Version 0.7.0 read the line in this way, so its schedule has these labels.
+	asCronie *line
 }
 
 func lazy(pattern string) func() *regexp.Regexp {
@@ -38,10 +44,27 @@ var (
 )
 
 // parse returns the lines of a crontab.
-func (c cron) parse(text string) (lines []*line) {
+func (c cron) parse(text string) []*line {
+	if c.dialect != busyBox {
+		return c.parseLines(plaintext.Lines(text))
+	}
+	asCronie := map[int]*line{}
+	for _, l := range (cron{dialect: cronie}).parse(text) {
+		if l.refusal == nil {
+			asCronie[l.number] = l
+		}
+	}
+	lines := c.parseLines(continuedLines(text))
+	for _, l := range lines {
+		l.asCronie = asCronie[l.number]
+	}
+	return lines
+}
+
+func (c cron) parseLines(numbered iter.Seq2[int, string]) (lines []*line) {
 	settings := map[string]string{}
 	var badSetting error
-	for number, written := range plaintext.Lines(text) {
+	for number, written := range numbered {
 		written = strings.TrimLeft(written, blanks)
 		if written == "" || written[0] == '#' {
 			continue
@@ -49,6 +72,8 @@ func (c cron) parse(text string) (lines []*line) {
 		l := &line{number: number, settings: maps.Clone(settings)}
 		setting := settingLine().FindStringSubmatch(written)
 		switch {
+		case setting != nil && checkPlain(setting[1]) != nil: // no-break spaces make one word of a time and a command
+			l.refusal = checkPlain(setting[1])
 		case setting != nil && closedValue().MatchString(setting[2]):
 			settings[unquote(setting[1])] = c.value(setting[2])
 			continue
@@ -75,9 +100,13 @@ func (c cron) parseCommand(l *line, written string) (err error) {
 	}
 	found := commandLine().FindStringSubmatch(written)
 	if found == nil {
-		return errors.New("this is neither NAME=value, nor five time fields and a command, as in: 0 3 * * * backup.sh")
+		return cmp.Or(checkPlain(written), errors.New("this is neither NAME=value, nor five time fields and a command, as in: 0 3 * * * backup.sh"))
 	}
 	when, command := found[1], found[2]
+	if err := checkPlain(when); err != nil {
+		return err
+	}
+	l.writtenTime, l.writtenCommand = when, command
 	if c.dialect == cronie {
 		command = strings.TrimPrefix(command, "-n ") // mail only after a failure, as alerts do
 	}
@@ -92,6 +121,18 @@ func (c cron) parseCommand(l *line, written string) (err error) {
 	case strings.Trim(l.script, blanks) == "":
 		return errors.New("the line has no command before its %")
 	}
-	l.when, err = schedule.FromCrontab(when)
+	if c.dialect == busyBox {
+		l.when, err = schedule.FromBusyBox(when)
+	} else {
+		l.when, err = schedule.FromCrontab(when)
+	}
 	return err
+}
+
+// checkPlain refuses a text with a character that only looks like one that cron knows.
+func checkPlain(text string) error {
+	if found, _ := names.Lookalike(text); found != "" {
+		return errors.New("the line has " + found + ", as text from a web page does; type that part again")
+	}
+	return nil
 }

@@ -31,6 +31,10 @@ type item struct {
 
 	from *line
 	spec *task.Spec // set if the schedule is new
+	// update is the command for a line that differs. If it removes the schedule, needsImport is set.
+	update      string
+	needsImport bool
+	lacksLeave  bool // the schedule exists without leave_running
 }
 
 func (it *item) hasSchedule() bool { return it.Result == created || it.Result == existed }
@@ -43,15 +47,15 @@ type plan struct {
 	earlier []string // the schedules from this crontab that match none of its lines
 }
 
-// plan decides what becomes of each line, given the schedules of the cluster.
-func (t *target) plan(lines []*line, schedules []apitype.ScheduleView, k lookup, now time.Time) plan {
+// plan decides what becomes of each line, given the schedules of the cluster. specs has those of earlier imports, by their names.
+func (t *target) plan(lines []*line, schedules []apitype.ScheduleView, specs map[string]*task.Spec, k lookup, now time.Time) plan {
 	taken := map[string]bool{}
 	for _, s := range schedules {
 		taken[s.Name] = true
 	}
 	matches, rest := t.pair(lines, schedules)
 	p := plan{earlier: task.Map(rest, func(s *apitype.ScheduleView) string { return s.Name })}
-	firstWith := map[origin]int{}
+	firstWith := map[fingerprint]int{}
 	for _, l := range lines {
 		it := &item{Line: l.number, Cron: l.when, from: l}
 		p.items = append(p.items, it)
@@ -63,10 +67,17 @@ func (t *target) plan(lines []*line, schedules []apitype.ScheduleView, k lookup,
 		if it.Result == created {
 			taken[it.Schedule] = true
 			it.Notes = k.doubts(t, l)
+			if note := t.exitCodeNote(l, it.Schedule); note != "" {
+				it.Notes = append(it.Notes, note)
+			}
 		}
-		twin, hasTwin := firstWith[t.originOf(l)]
+		if stored := specs[it.Schedule]; it.Result == existed {
+			it.Notes = t.review(l, stored)
+			it.lacksLeave = !task.LeaveRunning.Used(stored)
+		}
+		twin, hasTwin := firstWith[t.fingerprintOf(l)]
 		if !hasTwin {
-			firstWith[t.originOf(l)] = l.number
+			firstWith[t.fingerprintOf(l)] = l.number
 		} else if it.Result == created {
 			it.Notes = append(it.Notes, fmt.Sprintf("it equals line %d. Cron runs both, so each has a schedule.", twin))
 		}
@@ -102,14 +113,15 @@ func (t *target) keep(it *item, m match) {
 	switch {
 	case !m.sameSettings:
 		it.Result = differs
-		it.Notes = []string{fmt.Sprintf("%s has this command with other environment lines. To replace it, import again after: %s",
-			s.Name, paste.Command("lanjobs schedule rm %s", s.Name))}
+		it.update, it.needsImport = paste.Command("lanjobs schedule rm %s", s.Name), true
+		it.Notes = []string{fmt.Sprintf("%s has this command with other environment lines. To replace it, import again after: %s", s.Name, it.update)}
 	case !m.sameTime:
-		edit := []string{"lanjobs", "schedule", "edit", s.Name, "--schedule", it.from.when}
+		flags := []string{"--schedule", it.from.when}
 		if zone := t.zoneOf(it.from); zone != s.Schedule.Timezone {
-			edit = append(edit, "--set", "schedule.timezone="+zone)
+			flags = append(flags, "--set", "schedule.timezone="+zone)
 		}
 		it.Result = differs
-		it.Notes = []string{fmt.Sprintf("%s has this command at another time. To have both, import both lines together. To change the time: %s", s.Name, paste.Words(edit...))}
+		it.update = editCommand(s.Name, flags...)
+		it.Notes = []string{fmt.Sprintf("%s has this command at another time. To have both, import both lines together. To change the time: %s", s.Name, it.update)}
 	}
 }

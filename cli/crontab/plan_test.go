@@ -16,10 +16,11 @@ import (
 type house struct {
 	target
 	schedules []apitype.ScheduleView
+	specs     map[string]*task.Spec
 }
 
 func newHouse() *house {
-	return &house{target: target{cron: cron{path: "/bin"}, machine: "nas", user: "anna", home: "/home/anna", zone: "Europe/Berlin"}}
+	return &house{specs: map[string]*task.Spec{}, target: target{cron: cron{path: "/bin"}, machine: "nas", user: "anna", home: "/home/anna", zone: "Europe/Berlin"}}
 }
 
 func (h *house) add(crontab string) plan {
@@ -29,9 +30,10 @@ func (h *house) add(crontab string) plan {
 	}
 	lines := h.parse(crontab)
 	machine.refuseUserColumn(&h.target, lines, "/home/anna/crontab")
-	p := h.plan(lines, h.schedules, machine, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC))
+	p := h.plan(lines, h.schedules, h.specs, machine, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC))
 	for _, it := range p.items {
 		if it.Result == created {
+			h.specs[it.spec.Name] = it.spec
 			h.schedules = append(h.schedules, apitype.ScheduleView{Name: it.spec.Name, State: paused, Labels: it.spec.Labels, Schedule: apitype.ShownSchedule{Schedule: *it.spec.Schedule}})
 		}
 	}
@@ -89,6 +91,19 @@ func TestChangedLineGetsNoSecondSchedule(t *testing.T) {
 	}
 }
 
+func TestSwitchOverIncludesChangedLines(t *testing.T) {
+	h := newHouse()
+	h.add("0 3 * * * backup\n0 4 * * * git gc\n0 5 * * * rsync\n0 6 * * * echo")
+	h.schedules[3].State = "active"
+	p := h.expect(t, "0 1 * * * backup\n0 4 * * * git gc\n0 2 * * * echo\nA=b\n0 5 * * * rsync\n@reboot true",
+		"differs backup-nas, exists git-gc-nas, differs echo-nas, differs rsync-nas, refused")
+	steps := p.switchSteps("crontab -e")
+	want := []string{"edit backup-nas --schedule '0 1 * * *'", "rm rsync-nas", "lines 1, 2, 5 of", "resume backup-nas git-gc-nas rsync-nas"}
+	if !slices.EqualFunc(steps, want, strings.Contains) {
+		t.Errorf("steps: %q", steps)
+	}
+}
+
 func TestLinesThatAreRefused(t *testing.T) {
 	for crontab, want := range map[string]string{
 		"@reboot backup":                          "at boot",
@@ -102,6 +117,13 @@ func TestLinesThatAreRefused(t *testing.T) {
 		"0 3 * * * %input":                        "no command",
 		"# caf\xe9\n0 3 * * * caf\xe9":            "not UTF-8",
 		"A=\"b\" # c\n@daily backup":              "closing quote",
+		"DEST=B\xfcro\n@daily backup":             `"DEST" is not UTF-8`,
+		"DB_PASSWORD=\xfc\n@daily backup":         `"DB_PASSWORD" is not UTF-8`,
+		"B\xdcRO=1\n@daily backup":                "not UTF-8",
+		"0 9 * * 1\u20135 backup":                 "en dash",
+		"0\u00a09 * * * backup now":               "no-break space",
+		"0 9 * * *\u00a0backup":                   "no-break space",
+		"@daily\u00a0A=1 backup":                  "no-break space",
 		"export A=b\n@daily backup":               "export",
 		"SHELL=bash\n@daily backup":               "SHELL",
 		"HOME=~/x\n@daily backup":                 "HOME",
@@ -117,12 +139,20 @@ func TestLinesThatAreRefused(t *testing.T) {
 
 func TestLinesThatGetANote(t *testing.T) {
 	for crontab, want := range map[string]string{
-		"@daily git pull":                   "",
-		"@daily cd /srv && make":            "",
-		"@daily git /usr/bin/backup":        "user column",
-		"@daily deploy /usr/bin/backup":     "user column",
-		"@daily /bin/screen -dm server":     "daemon",
-		"CRON_TZ=Asia/Tokyo\n@daily backup": "ignores CRON_TZ",
+		"@daily git pull":                        "",
+		"@daily cd /srv && make":                 "",
+		"@daily git /usr/bin/backup":             "user column",
+		"@daily deploy /usr/bin/backup":          "user column",
+		"@daily /bin/screen -dm server":          "",
+		`@daily backup $(date +\%F) \\\%`:        "",
+		"@daily backup $(date +%F)":              `after "backup $(date +"`,
+		`@daily backup \\%`:                      "first %",
+		"@daily rsync \u2013a x y":               "en dash",
+		"@daily rsync -a\u00a0x y":               "no-break space",
+		"@daily backup 'a \u2013 b'":             "",
+		"A=\xfc\nA=u\n@daily backup":             "",
+		"SHELL=/bin/fish\n@daily test -x a && a": "",
+		"CRON_TZ=Asia/Tokyo\n@daily backup":      "ignores CRON_TZ",
 	} {
 		p := newHouse().add(crontab)
 		if notes := p.notes(); p.exitStatus() != nil || !strings.Contains(notes, want) || want == "" && notes != "" {

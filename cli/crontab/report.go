@@ -2,6 +2,7 @@ package crontab
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,6 +34,7 @@ func (p plan) report(c *command.Call, t *target) error {
 		c.Screen.Warn("lanjobs: the cluster already runs the command of %s. If cron does too, it runs twice. To stop that: %s",
 			running, paste.Command("crontab -e"))
 	}
+	p.explainDaemons(c, t, hasNew)
 	if hasNew {
 		p.explainMail(c)
 	}
@@ -75,6 +77,19 @@ func (p plan) where(is func(*item) bool) []*item {
 	return slices.DeleteFunc(slices.Clone(p.items), func(it *item) bool { return !is(it) })
 }
 
+// explainDaemons names the schedules without leave_running. The import cannot see whether a script starts a daemon.
+func (p plan) explainDaemons(c *command.Call, t *target, hasNew bool) {
+	const difference = "Unlike cron, a run stops the programs that it leaves behind, such as a daemon."
+	earlier := p.numbers(func(it *item) bool { return it.lacksLeave })
+	switch {
+	case t.stopsDaemons != "" && hasNew:
+		c.Screen.Warn("lanjobs: the schedules do not get leave_running, because %s. %s Leave a line that starts one in the crontab.", t.stopsDaemons, difference)
+	case t.stopsDaemons == "" && earlier != "":
+		c.Screen.Warn("lanjobs: an earlier import has set no leave_running for %s. %s If a line starts one: %s",
+			earlier, difference, paste.Command("lanjobs schedule edit NAME --set leave_running=true"))
+	}
+}
+
 // explainMail says what replaces the mail that cron sends.
 func (p plan) explainMail(c *command.Call) {
 	address := "ADDRESS"
@@ -97,18 +112,38 @@ var mailAddress = lazy(`^[\w.-]+@[\w.-]+$`)
 
 // explainSwitch prints the steps from cron to lanjobs. Cron must stop first, or both could start a line.
 func (p plan) explainSwitch(c *command.Call, t *target) {
-	waits := func(it *item) bool { return it.hasSchedule() && it.State == paused }
-	schedules := task.Map(p.where(waits), func(it *item) string { return it.Schedule })
-	if len(schedules) == 0 {
-		return
-	}
 	edit := paste.Command("crontab -e")
 	if c.Flags.IsSet("user") {
 		edit = paste.Command("sudo crontab -u %s -e", t.user)
 	}
-	c.Screen.Say(`The schedules are paused, and cron still runs the lines. Switch over in this order, so that no line runs twice.
-1. Put a # before %s of the crontab:
-  %s
-2. Start the schedules:
-  %s`, p.numbers(waits), edit, c.Reach.WithDataDir(paste.Command("lanjobs schedule resume %s", schedules)))
+	steps := p.switchSteps(edit)
+	if len(steps) == 0 {
+		return
+	}
+	text := "The schedules are paused, and cron still runs the lines. Switch over in this order, so that no line runs twice."
+	for i, step := range steps {
+		text += fmt.Sprintf("\n%d. %s", i+1, step)
+	}
+	c.Screen.Say("%s", text)
+}
+
+// switchSteps returns the steps for the lines whose schedules are paused. edit is the command that edits the crontab.
+func (p plan) switchSteps(edit string) (steps []string) {
+	waits := func(it *item) bool { return it.State == paused }
+	waiting := p.where(waits)
+	if len(waiting) == 0 {
+		return nil
+	}
+	for _, it := range waiting {
+		switch {
+		case it.needsImport:
+			steps = append(steps, fmt.Sprintf("Line %d has changed. Remove its schedule, and then repeat the import:\n  %s", it.Line, it.update))
+		case it.Result == differs:
+			steps = append(steps, fmt.Sprintf("Line %d has changed. Give its schedule the new time:\n  %s", it.Line, it.update))
+		}
+	}
+	schedules := task.Map(waiting, func(it *item) string { return it.Schedule })
+	return append(steps,
+		fmt.Sprintf("Put a # before %s of the crontab:\n  %s", p.numbers(waits), edit),
+		"Start the schedules:\n  "+paste.Command("lanjobs schedule resume %s", schedules))
 }

@@ -19,6 +19,7 @@ import (
 	"lanjobs/cli/loader"
 	"lanjobs/cli/submit"
 	"lanjobs/cli/system"
+	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
@@ -39,8 +40,8 @@ func findOwner(c *command.Call) (*host.Account, error) {
 	return owner, nil
 }
 
-// findNode returns the node of this machine, and starts it if need be. A dry run starts none, and gets nil.
-func findNode(ctx context.Context, s *submit.Submitter) (*apitype.NodeView, error) {
+// findCluster returns the status from the node of this machine, and starts that if need be. A dry run starts none, and gets nil.
+func findCluster(ctx context.Context, s *submit.Submitter) (*apitype.ClusterView, error) {
 	c := s.Call
 	if !c.Opt.DryRun {
 		if err := s.ConnectToLeader(ctx); err != nil {
@@ -56,14 +57,18 @@ func findNode(ctx context.Context, s *submit.Submitter) (*apitype.NodeView, erro
 	case c.Reach.UsesLogin():
 		return nil, c.Usage("the lines of a crontab run on this machine, but you use a login. Import them on a machine of the cluster, as the owner of its node.")
 	}
-	return new(client.Self(v)), nil
+	return v, nil
 }
 
-// useNode makes the lines run on a node. It fails if the node cannot run them as their owner.
-func (t *target) useNode(c *command.Call, node *apitype.NodeView) error {
-	if node == nil {
+// useCluster makes the lines run on the node of this machine. It fails if the node cannot run them as their owner.
+func (t *target) useCluster(c *command.Call, v *apitype.ClusterView) error {
+	if v == nil {
 		t.machine = names.Clean(c.Machine.HostName)
 		return nil
+	}
+	node := client.Self(v)
+	if old := v.Oldest(); task.LeaveRunning.Unsupported(old) != nil {
+		t.stopsDaemons = "that needs a newer lanjobs on " + strings.Join(task.Map(old, func(n task.NodeInfo) string { return n.Name }), ", ")
 	}
 	usual := cmp.Or(node.Rules.RunAs, system.OwnerOf(c.Reach.DataDir()))
 	t.machine, t.asksUser = node.Name, usual != t.user

@@ -160,14 +160,21 @@ func TestImportedLinesRunOnTheDaysOfCron(t *testing.T) {
 
 	lines, _ := l.importCrontab(exit.Done, crontabOf(""))
 	for i, line := range lines {
-		var s apitype.ScheduleView
-		l.Ask(l.n, &s, "schedule", "show", line.Schedule, "--next", "20")
-		for _, day := range days {
-			_, underCron := started[fmt.Sprintf("%d-%s", i, day)]
-			isPlanned := slices.ContainsFunc(s.Next, func(o apitype.OccurrenceView) bool { return strings.HasPrefix(o.Name, day+"T00:00") })
-			if isPlanned != underCron {
-				t.Errorf("%q on %s: cron runs it: %v; the schedule %q: %v", times[i], day, underCron, s.Schedule.Cron, isPlanned)
-			}
+		l.compareDays(line.Schedule, days, func(day string) bool {
+			_, isStarted := started[fmt.Sprintf("%d-%s", i, day)]
+			return isStarted
+		})
+	}
+}
+
+// compareDays checks on which of the coming days a schedule runs at midnight.
+func (l scheduleLab) compareDays(name string, days []string, cronRuns func(day string) bool) {
+	var s apitype.ScheduleView
+	l.Ask(l.n, &s, "schedule", "show", name, "--next", "40")
+	for _, day := range days {
+		isPlanned := slices.ContainsFunc(s.Next, func(o apitype.OccurrenceView) bool { return strings.HasPrefix(o.Name, day+"T00:00") })
+		if isPlanned != cronRuns(day) {
+			l.T.Errorf("%s on %s: cron runs it: %v; the schedule %q: %v", name, day, cronRuns(day), s.Schedule.Cron, isPlanned)
 		}
 	}
 }

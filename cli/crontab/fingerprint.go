@@ -1,6 +1,7 @@
 package crontab
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -10,31 +11,31 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/origin"
 )
 
-// The labels of an imported schedule. Later versions must recognise them, or a repeated import would create the schedules again.
-const (
-	ownerLabel = "crontab"      // USER@MACHINE
-	lineLabel  = "crontab-line" // the digests of an origin
-)
-
-// origin identifies the line from which a schedule was made, wherever it stands in its crontab and however the schedule has changed since.
-type origin struct {
+// fingerprint identifies the line from which a schedule was made, wherever it stands in its crontab and however the schedule has changed since.
+type fingerprint struct {
 	owner                   string
 	command, time, settings string // digests
 }
 
 func (t *target) owner() string { return t.user + "@" + t.machine }
 
-func (t *target) originOf(l *line) origin {
+func (t *target) fingerprintOf(l *line) fingerprint {
 	settings := maps.Clone(l.settings)
 	maps.DeleteFunc(settings, func(name, _ string) bool { return name == "CRON_TZ" || strings.HasPrefix(name, "MAIL") })
-	return origin{
+	return fingerprint{
 		owner:    t.owner(),
 		command:  digest(4, l.script, l.input),
 		time:     digest(2, l.when, l.settings["CRON_TZ"]),
 		settings: digest(2, settings),
 	}
+}
+
+// firstFingerprintOf returns the fingerprint that version 0.7.0 gave to a line.
+func (t *target) firstFingerprintOf(l *line) fingerprint {
+	return t.fingerprintOf(cmp.Or(l.asCronie, l))
 }
 
 // digest returns a hash of values. It is short, because viewers see labels and must not be able to test guesses of a password with it.
@@ -43,21 +44,21 @@ func digest(size int, values ...any) string {
 	return hex.EncodeToString(sum[:size])
 }
 
-func (o origin) labels() map[string]string {
-	return map[string]string{ownerLabel: o.owner, lineLabel: o.command + "-" + o.time + "-" + o.settings}
+func (f fingerprint) labels() map[string]string {
+	return map[string]string{origin.CrontabLabel: f.owner, origin.CrontabLineLabel: f.command + "-" + f.time + "-" + f.settings}
 }
 
-// originIn returns the origin in the labels of a schedule, or the zero value.
-func originIn(labels []task.KV) origin {
+// fingerprintIn returns the fingerprint in the labels of a schedule, or the zero value.
+func fingerprintIn(labels []task.KV) fingerprint {
 	values := map[string]string{}
 	for _, label := range labels {
 		values[label.Name] = label.Value
 	}
-	digests := strings.Split(values[lineLabel], "-")
+	digests := strings.Split(values[origin.CrontabLineLabel], "-")
 	if len(digests) != 3 {
-		return origin{}
+		return fingerprint{}
 	}
-	return origin{owner: values[ownerLabel], command: digests[0], time: digests[1], settings: digests[2]}
+	return fingerprint{owner: values[origin.CrontabLabel], command: digests[0], time: digests[1], settings: digests[2]}
 }
 
 // match is a schedule that was made from a line with the same command.
@@ -73,7 +74,7 @@ func (t *target) pair(lines []*line, schedules []apitype.ScheduleView) (matches 
 	slices.SortStableFunc(schedules, func(a, b apitype.ScheduleView) int { return a.Created.Compare(b.Created) }) // equal lines keep their names
 	byCommand := map[string][]*apitype.ScheduleView{}
 	for i, s := range schedules {
-		if from := originIn(s.Labels); from.owner == t.owner() {
+		if from := fingerprintIn(s.Labels); from.owner == t.owner() {
 			byCommand[from.command] = append(byCommand[from.command], &schedules[i])
 			rest = append(rest, &schedules[i])
 		}
@@ -89,7 +90,7 @@ func (t *target) pair(lines []*line, schedules []apitype.ScheduleView) (matches 
 			if _, isPaired := matches[l]; isPaired || l.refusal != nil {
 				continue
 			}
-			for _, s := range byCommand[t.originOf(l).command] {
+			for _, s := range slices.Concat(byCommand[t.fingerprintOf(l).command], byCommand[t.firstFingerprintOf(l).command]) {
 				place := slices.Index(rest, s)
 				if m := t.compare(l, s); place >= 0 && isCloseEnough(m) {
 					matches[l] = m
@@ -103,7 +104,11 @@ func (t *target) pair(lines []*line, schedules []apitype.ScheduleView) (matches 
 }
 
 func (t *target) compare(l *line, s *apitype.ScheduleView) match {
-	now, then := t.originOf(l), originIn(s.Labels)
+	now, first, then := t.fingerprintOf(l), t.firstFingerprintOf(l), fingerprintIn(s.Labels)
 	wasEditedToMatch := s.Schedule.Cron == l.when && s.Schedule.Timezone == t.zoneOf(l)
-	return match{schedule: s, sameTime: now.time == then.time || wasEditedToMatch, sameSettings: now.settings == then.settings}
+	return match{
+		schedule:     s,
+		sameTime:     then.time == now.time || then.time == first.time || wasEditedToMatch,
+		sameSettings: then.settings == now.settings || then.settings == first.settings,
+	}
 }

@@ -1,0 +1,77 @@
+package crontab
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/text/paste"
+)
+
+// This file has the edits that the import proposes for a schedule.
+
+func editCommand(name string, flags ...string) string {
+	return paste.Words(append([]string{"lanjobs", "schedule", "edit", name}, flags...)...)
+}
+
+// setCommand returns the flag that gives a schedule another command.
+func setCommand(words []string) []string {
+	return []string{"--set", "command=[" + strings.Join(task.Map(words, strconv.Quote), ", ") + "]"}
+}
+
+// exitCodeNote proposes an edit for a line whose exit code misleads. It returns "" for other lines.
+func (t *target) exitCodeNote(l *line, name string) string {
+	shell := path.Base(t.environment(l)["SHELL"])
+	isDash := shell == "dash" || shell == "sh" && t.dialect == debian
+	mended := *l
+	var flaws []flaw
+	mended.script, flaws = mend(l.script, isDash)
+	if len(flaws) == 0 || !slices.Contains(bourneShells, shell) {
+		return ""
+	}
+	if flaws[0] == lastAmpersand && t.stopsDaemons != "" { // the shell waits
+		return ""
+	}
+	return fmt.Sprintf("%s: %s", flaws[0], editCommand(name, setCommand(t.command(&mended))...))
+}
+
+// review returns the notes for the schedule of an earlier import. It proposes no change to what the user has edited.
+func (t *target) review(l *line, stored *task.Spec) (notes []string) {
+	if err := checkText(t.environment(l)); err != nil {
+		return []string{fmt.Sprintf("%s has a garbled value: %v.", stored.Name, err)}
+	}
+	if len(stored.Stages) != 1 {
+		return nil
+	}
+	stage, first := &stored.Stages[0], cmp.Or(l.asCronie, l)
+	command := t.command(l)
+	hasFirstCommand := slices.Equal(stage.Command, commandOf(first, t.environment(first), mayHaveBackground().MatchString(first.script)))
+	var flags []string
+	if hasFirstCommand && !slices.Equal(stage.Command, command) {
+		flags = setCommand(command)
+	}
+	if stored.Schedule.Cron == first.when && first.when != l.when {
+		flags = append(flags, "--schedule", l.when)
+	}
+	if t.dialect == busyBox && stored.Schedule.Overlap == task.OverlapAllow && !stage.LeaveRunning {
+		flags = append(flags, "--set", "schedule.overlap=skip")
+	}
+	needsKey := len(flags) > 0 || startsDaemon(l.script)
+	if needsKey && !stage.LeaveRunning && t.stopsDaemons == "" {
+		flags = append(flags, "--set", "leave_running=true")
+	}
+	if len(flags) > 0 {
+		notes = append(notes, fmt.Sprintf("an earlier import has made %s, and it differs from what cron does with this line. To correct that: %s",
+			stored.Name, editCommand(stored.Name, flags...)))
+	}
+	isUnedited := hasFirstCommand || slices.Equal(stage.Command, command)
+	acceptsOne := stage.Retry.ExitCodes.Meaning(1) == task.ExitOK
+	if note := t.exitCodeNote(l, stored.Name); note != "" && isUnedited && !acceptsOne {
+		notes = append(notes, note)
+	}
+	return notes
+}

@@ -1,0 +1,108 @@
+package crontab
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"lanjobs/task"
+	"lanjobs/task/jobfile"
+	"lanjobs/task/revise"
+	"lanjobs/task/runline"
+	"lanjobs/task/text/paste"
+)
+
+// pasteEdits applies the edits in the notes of a plan, and returns how many there are.
+func (h *house) pasteEdits(t *testing.T, p plan) (count int) {
+	t.Helper()
+	for _, piece := range paste.Split(p.notes()) {
+		if !piece.IsCommand {
+			continue
+		}
+		words, err := runline.Split(piece.Text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		name := words[3]
+		var values []string
+		for flag := range slices.Chunk(words[4:], 2) {
+			if flag[0] == "--schedule" {
+				flag[1] = "schedule.cron=" + flag[1]
+			}
+			values = append(values, flag[1])
+		}
+		set, _ := jobfile.ParseSet(values, nil)
+		h.specs[name], err = revise.Apply(h.specs[name], revise.Change{Set: set})
+		if err != nil {
+			t.Fatalf("%s: %v", piece.Text, err)
+		}
+		count++
+	}
+	return count
+}
+
+func (h *house) script(name string) string {
+	words := h.specs[name].Stages[0].Command
+	script, _ := task.Literal(words[len(words)-1])
+	return script
+}
+
+func TestEditOfAGuardLineIsProposedUntilItIsMade(t *testing.T) {
+	const crontab = "TO=~/x\n@daily [ -d \"${TO}\" ] && backup 'it''s' \\n\tBüro%input"
+	h := newHouse()
+	h.add(crontab)
+	if edits := h.pasteEdits(t, h.expect(t, crontab, "exists backup-its-nas")); edits != 1 {
+		t.Fatalf("%d edits", edits)
+	}
+	if got, want := h.script("backup-its-nas"), "{ [ -d \"${TO}\" ] || exit 0; } && backup 'it''s' \\n\tBüro"; got != want {
+		t.Errorf("the script is %s", got)
+	}
+	if notes := h.expect(t, crontab, "exists backup-its-nas").notes(); notes != "" {
+		t.Errorf("notes: %s", notes)
+	}
+}
+
+func TestDaemonOutlivesItsRunIfTheClusterAllows(t *testing.T) {
+	const keepAlive = "cd / && pgrep x || nohup backup &"
+	const crontab = "@daily " + keepAlive + "\n@daily rsync"
+	h := newHouse()
+	h.stopsDaemons = "a machine is old"
+	p := h.expect(t, crontab, "new backup-nas, new rsync-nas")
+	if level := p.items[0].spec.Newest().Level; level > 8 || h.script("backup-nas") != "trap wait EXIT; "+keepAlive || !strings.Contains(p.notes(), "daemon") {
+		t.Errorf("level %d, script %s, notes: %s", level, h.script("backup-nas"), p.notes())
+	}
+	if edits := h.pasteEdits(t, h.add(crontab)); edits != 0 {
+		t.Errorf("%d edits in an old cluster", edits)
+	}
+
+	h.stopsDaemons = ""
+	p = h.expect(t, crontab, "exists backup-nas, exists rsync-nas")
+	if edits := h.pasteEdits(t, p); edits != 1 || !p.items[1].lacksLeave {
+		t.Errorf("%d edits: %s", edits, p.notes())
+	}
+	fresh := newHouse()
+	if notes := strings.TrimSpace(fresh.add(crontab).notes() + h.add(crontab).notes()); notes != "" {
+		t.Errorf("notes: %s", notes)
+	}
+	for _, h := range []*house{h, fresh} {
+		if !h.specs["backup-nas"].Stages[0].LeaveRunning || h.script("backup-nas") != keepAlive {
+			t.Errorf("%+v", h.specs["backup-nas"].Stages[0])
+		}
+	}
+}
+
+func TestLineThatWasTakenForCronieKeepsItsSchedule(t *testing.T) {
+	const crontab = "0 3 */2 * * backup $(date +%F)\n0 4 * * * rsync a \\\n b"
+	h := newHouse()
+	h.dialect, h.stopsDaemons = cronie, "as in 0.7.0"
+	h.expect(t, crontab, "new backup-nas, new rsync-a-nas, refused")
+	h.dialect, h.stopsDaemons = busyBox, ""
+	h.pasteEdits(t, h.expect(t, crontab, "exists backup-nas, exists rsync-a-nas"))
+	s := h.specs["backup-nas"].Schedule
+	if h.script("backup-nas") != "backup $(date +%F)" || h.script("rsync-a-nas") != "rsync a  b" || s.Cron != "0 3 2-31/2 * *" || s.Overlap != task.OverlapSkip {
+		t.Errorf("%s, %s, %+v", h.script("backup-nas"), h.script("rsync-a-nas"), s)
+	}
+	if notes := strings.TrimSpace(h.expect(t, crontab, "exists backup-nas, exists rsync-a-nas").notes()); notes != "" {
+		t.Errorf("notes: %s", notes)
+	}
+}
