@@ -27,7 +27,8 @@ func Import() *command.Command {
   crontab -l | lanjobs schedule import -
 Each schedule does what cron does on this machine, with the same shell, folder, environment and time zone. The schedules begin
 paused, and the command prints how to switch over. It changes neither the crontab nor an existing schedule, so it can be repeated.
-It names the lines that it cannot take, such as @reboot, imports the others, and exits with 1.`}
+It names the lines that it cannot take, such as @reboot, imports the others, and exits with 1.
+Cron ignores exit codes, but a schedule raises an alert. For a line that may fail while all is well, the import prints an edit.`}
 }
 
 func run(ctx context.Context, c *command.Call) error {

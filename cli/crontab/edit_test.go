@@ -51,6 +51,10 @@ func TestEditOfAGuardLineIsProposedUntilItIsMade(t *testing.T) {
 	const crontab = "TO=~/x\n@daily [ -d \"${TO}\" ] && backup 'it''s' \\n\tBüro%input"
 	h := newHouse()
 	h.add(crontab)
+	atOtherTime := strings.Replace(crontab, "@daily", "@weekly", 1)
+	if notes := h.expect(t, atOtherTime, "differs backup-its-nas").notes(); !strings.Contains(notes, "exit 0") {
+		t.Errorf("notes: %s", notes)
+	}
 	if edits := h.pasteEdits(t, h.expect(t, crontab, "exists backup-its-nas")); edits != 1 {
 		t.Fatalf("%d edits", edits)
 	}

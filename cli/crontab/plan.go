@@ -71,8 +71,8 @@ func (t *target) plan(lines []*line, schedules []apitype.ScheduleView, specs map
 				it.Notes = append(it.Notes, note)
 			}
 		}
-		if stored := specs[it.Schedule]; it.Result == existed {
-			it.Notes = t.review(l, stored)
+		if stored := specs[it.Schedule]; stored != nil && !it.needsImport {
+			it.Notes = append(it.Notes, t.review(l, stored)...)
 			it.lacksLeave = !task.LeaveRunning.Used(stored)
 		}
 		twin, hasTwin := firstWith[t.fingerprintOf(l)]

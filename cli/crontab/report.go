@@ -34,7 +34,7 @@ func (p plan) report(c *command.Call, t *target) error {
 		c.Screen.Warn("lanjobs: the cluster already runs the command of %s. If cron does too, it runs twice. To stop that: %s",
 			running, paste.Command("crontab -e"))
 	}
-	p.explainDaemons(c, t, hasNew)
+	p.explainDaemons(c, t)
 	if hasNew {
 		p.explainMail(c)
 	}
@@ -78,11 +78,11 @@ func (p plan) where(is func(*item) bool) []*item {
 }
 
 // explainDaemons names the schedules without leave_running. The import cannot see whether a script starts a daemon.
-func (p plan) explainDaemons(c *command.Call, t *target, hasNew bool) {
+func (p plan) explainDaemons(c *command.Call, t *target) {
 	const difference = "Unlike cron, a run stops the programs that it leaves behind, such as a daemon."
 	earlier := p.numbers(func(it *item) bool { return it.lacksLeave })
 	switch {
-	case t.stopsDaemons != "" && hasNew:
+	case t.stopsDaemons != "" && slices.ContainsFunc(p.items, (*item).hasSchedule):
 		c.Screen.Warn("lanjobs: the schedules do not get leave_running, because %s. %s Leave a line that starts one in the crontab.", t.stopsDaemons, difference)
 	case t.stopsDaemons == "" && earlier != "":
 		c.Screen.Warn("lanjobs: an earlier import has set no leave_running for %s. %s If a line starts one: %s",
