@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/system/fsync"
 )
 
 // Result is a file that a task has made.
@@ -234,7 +235,9 @@ func (d *Delivery) Arrived(items []string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	f := d.pass
-	synced := map[string]bool{}
+	if err := fsync.UserDir(d.foldersOf(items)...); err != nil { // or a power cut could bring back the former results
+		return err
+	}
 	for _, item := range items {
 		e, wanted := d.awaited(item)
 		if !wanted || d.expected[item] == nil {
@@ -244,14 +247,6 @@ func (d *Delivery) Arrived(items []string) error {
 		isNew := map[string]bool{}
 		for _, r := range results {
 			isNew[r.path] = true
-			dir := filepath.Dir(f.abs(r.path))
-			if synced[dir] {
-				continue
-			}
-			if err := SyncDir(dir); err != nil { // or a power cut could bring back the former result
-				return err
-			}
-			synced[dir] = true
 		}
 		e.former = slices.DeleteFunc(e.made(), func(old content) bool { return isNew[old.path] })
 		e.results = task.Map(results, f.mark)
@@ -269,6 +264,22 @@ func (d *Delivery) Arrived(items []string) error {
 		}
 	}
 	return f.save()
+}
+
+// foldersOf returns the folders of the expected results of some items.
+func (d *Delivery) foldersOf(items []string) []string {
+	var dirs []string
+	for _, item := range items {
+		_, wanted := d.awaited(item)
+		if !wanted || d.expected[item] == nil {
+			continue
+		}
+		for _, r := range d.expected[item].results {
+			dirs = append(dirs, filepath.Dir(d.pass.abs(r.path)))
+		}
+	}
+	slices.Sort(dirs)
+	return slices.Compact(dirs)
 }
 
 // Postpone notes that a result of an item could not be written. Unless it arrives after all, the next run tries only the delivery again.

@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"syscall"
 
 	"lanjobs/task"
 	"lanjobs/task/system/fsync"
@@ -92,7 +91,7 @@ func (r *record) save() (err error) {
 	case len(r.unsaved) == 0 && r.damaged == 0:
 		return nil
 	case r.intact && r.lines+len(r.unsaved) < len(r.entries)*3/2+100:
-		err = writeEntries(r.path, os.O_APPEND, "", r.unsaved)
+		err = writeEntries(r.path, os.O_APPEND, "", r.unsaved, fsync.File)
 		r.lines += len(r.unsaved)
 	default:
 		err = r.rewrite()
@@ -107,7 +106,8 @@ func (r *record) save() (err error) {
 
 func (r *record) rewrite() error {
 	all := task.Map(slices.Sorted(maps.Keys(r.entries)), func(key string) *entry { return r.entries[key] })
-	if err := writeEntries(r.path+".new", os.O_CREATE|os.O_TRUNC, fmt.Sprint(header, version, "\n"), all); err != nil {
+	beforeRename := func(file *os.File) error { return fsync.Contents(file) }
+	if err := writeEntries(r.path+".new", os.O_CREATE|os.O_TRUNC, fmt.Sprint(header, version, "\n"), all, beforeRename); err != nil {
 		_ = os.Remove(r.path + ".new") // the disk may be full
 		return err
 	}
@@ -116,10 +116,10 @@ func (r *record) rewrite() error {
 	}
 	r.lines = len(all)
 	dir := filepath.Dir(r.path)
-	return errors.Join(SyncDir(dir), SyncDir(filepath.Dir(dir)))
+	return fsync.UserDir(dir, filepath.Dir(dir))
 }
 
-func writeEntries(path string, flags int, first string, entries []*entry) error {
+func writeEntries(path string, flags int, first string, entries []*entry, sync func(*os.File) error) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|flags, 0o666)
 	if err != nil {
 		return err
@@ -129,14 +129,5 @@ func writeEntries(path string, flags int, first string, entries []*entry) error 
 	for _, e := range entries {
 		_, _ = out.Write(e.appendLine(out.AvailableBuffer()))
 	}
-	return errors.Join(out.Flush(), file.Sync(), file.Close())
-}
-
-// SyncDir makes the names in a user's folder survive a power cut. It is no error if the folder cannot be synced at all, as on some shares, or
-// if its owner has moved it.
-func SyncDir(dir string) error {
-	if err := fsync.Dir(dir); errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ENOSPC) {
-		return err
-	}
-	return nil
+	return errors.Join(out.Flush(), sync(file), file.Close())
 }

@@ -19,6 +19,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/replaced"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/system/fsync"
 	"lanjobs/task/text/names"
 )
 
@@ -127,7 +128,7 @@ func (r *Results) haveFile(ctx context.Context, root *os.Root, name string, f ta
 		}
 		defer file.Close()
 		if sum, _, err := filestore.Measure(ctx, file); err != nil || sum == f.Sum {
-			_ = file.Sync() // the cluster may delete its copies next; Windows cannot sync a file that is only read
+			_ = fsync.Contents(file) // the cluster may delete its copies next; Windows cannot sync a file that is only read
 			return err == nil && !(r.Force && r.differsInFacts(info, f)), err
 		}
 	}

@@ -148,10 +148,11 @@ func (r *Results) offerFailed(ctx context.Context) {
 	}
 	rescue := &Results{Call: r.Call, Job: r.Job, Failed: true}
 	for _, v := range files {
-		if _, err := rescue.download(ctx, v, r.Rescue); err != nil {
+		if _, err := rescue.deliver(ctx, v, r.Rescue); err != nil {
 			r.Call.Screen.Say("lanjobs: %s of a failed task is lost: %v", task.ShowFile(v.Name), err)
 		}
 	}
+	rescue.confirm(ctx)
 	r.Call.Screen.Say("lanjobs: the files of failed tasks are in %s", filepath.Join(r.Rescue, FailedDir))
 }
 

@@ -19,6 +19,7 @@
 //     cluster, a recovery or a restore starts that time again.
 //   - Received data is synced every 16 MiB, so that Raft's own sync never waits behind gigabytes.
 //   - Many small files are synced as a group. On Linux that is one sync of the file system, unless other programs have much to write.
+//     A Mac flushes its drive only in Store.Sync, which must come before any confirmation.
 //   - Only inputs from 256 MiB on can be hard links, and never for root. A task could change a linked file under the other tasks.
 //   - The store moves only with --data-dir. Private directories must be on its disk, and running tasks are found by their paths.
 //   - The reserve of free space is at most 5 GB. A minimum of that size would keep every file off small machines.

@@ -2,17 +2,16 @@ package filestore
 
 import (
 	"context"
-	"errors"
 	"os"
 
-	"golang.org/x/sync/errgroup"
+	"lanjobs/task/system/fsync"
 )
 
 const (
 	// MaxGroup is how many files a Group keeps open before it commits them.
 	MaxGroup = 256
-	// MaxSyncs is how many small files are synced concurrently, so that the disk can combine their writes.
-	MaxSyncs = 32
+	// MaxSyncs is how many small files are synced concurrently.
+	MaxSyncs = fsync.MaxConcurrent
 )
 
 // Group commits received files together, so that many small ones wait for the disk only once. The zero value is ready for use.
@@ -32,7 +31,7 @@ func (g *Group) Add(ctx context.Context, in *Incoming) error {
 	return nil
 }
 
-// Commit adds the files to the store. None gets its name before all are on the disk.
+// Commit adds the files to the store. None gets its name before all are synced.
 func (g *Group) Commit() error {
 	files := g.files
 	g.files = nil
@@ -51,17 +50,5 @@ func (g *Group) Commit() error {
 	return err
 }
 
-// syncFiles waits until files of one file system are on the disk. Tests replace it.
-var syncFiles = func(files []*os.File) error {
-	if len(files) > MaxSyncs {
-		if err := syncTogether(files); !errors.Is(err, errors.ErrUnsupported) {
-			return err
-		}
-	}
-	var syncs errgroup.Group
-	syncs.SetLimit(MaxSyncs)
-	for _, file := range files {
-		syncs.Go(file.Sync)
-	}
-	return syncs.Wait()
-}
+// syncFiles is fsync.Contents. Tests replace it.
+var syncFiles = func(files []*os.File) error { return fsync.Contents(files...) }

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"lanjobs/task"
+	"lanjobs/task/system/fsync"
 )
 
 // ErrTaken means that another transfer is writing the same file or has already completed it.
@@ -156,7 +157,7 @@ func (s *Store) Add(ctx context.Context, f task.File, file *os.File, path string
 	}
 	// Stored files become read-only and not executable, which affects all of their hard links. So executables and files that already have
 	// other hard links are copied.
-	if path != "" && !f.Executable() && isOnlyLink(file, path) && errors.Join(file.Sync(), seal(path)) == nil && os.Link(path, s.path(f.Sum)) == nil {
+	if path != "" && !f.Executable() && isOnlyLink(file, path) && errors.Join(fsync.Contents(file), seal(path)) == nil && os.Link(path, s.path(f.Sum)) == nil {
 		s.added(f.Sum, f.Size)
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/system/fsync"
 )
 
 // ErrWrongSum means that a file's content does not match its SHA-256 checksum.
@@ -76,14 +77,15 @@ func (p *Part) Write(b []byte) (int, error) {
 	}
 	p.unsynced = 0
 	p.syncing.Wait()
-	p.syncing.Go(func() { p.syncErr = errors.Join(p.syncErr, p.file.Sync()) })
+	p.syncing.Go(func() { p.syncErr = errors.Join(p.syncErr, fsync.Contents(p.file)) })
 	if p.hasRoom != nil {
 		return len(b), p.hasRoom()
 	}
 	return len(b), nil
 }
 
-// Finish verifies the checksum, syncs the file and closes it. If it returns nil, the caller may give the file its final name.
+// Finish verifies the checksum, syncs the file and closes it. If it returns nil, the caller may give the file its final name. The file
+// survives a power cut once its folder is synced too.
 //
 // A resumed file is read again from the start. Saving the state of the hash would be faster, but a power cut can lose bytes that were already
 // hashed.
@@ -92,7 +94,7 @@ func (p *Part) Finish(ctx context.Context, sum task.Sum) error {
 	if err := p.verify(ctx, sum); err != nil {
 		return err
 	}
-	return p.file.Sync()
+	return fsync.Contents(p.file)
 }
 
 // verify is Finish without the last sync, and leaves the file open.

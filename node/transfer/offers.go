@@ -108,7 +108,7 @@ func (o *offers) add(list apitype.OfferBody) (task.Sum, error) {
 		return "", err
 	}
 	_, err = file.Write(text)
-	return id, errors.Join(err, file.Sync(), file.Close(), fsync.Dir(o.dir))
+	return id, errors.Join(err, fsync.Contents(file), file.Close(), fsync.Dir(o.dir))
 }
 
 // accessHint says how to let the node read a file that its owner's commands can read.

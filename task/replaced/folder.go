@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/fsync"
 )
 
 // Folder keeps the replaced files of a folder of results. It follows the links that the user has put there, also to other disks.
@@ -76,7 +77,7 @@ func move(from, to string) error {
 	if !errors.Is(err, errOtherDisk) {
 		return err
 	}
-	err = cmp.Or(copyFile(from, to), syncDir(filepath.Dir(to)))
+	err = cmp.Or(copyFile(from, to), fsync.UserDir(filepath.Dir(to)))
 	if err == nil {
 		err = os.Remove(from)
 	}

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path"
 	"strings"
-	"syscall"
 	"time"
 
 	"lanjobs/task/system/fsync"
@@ -225,21 +224,11 @@ func (s *store) removeEmpty(dir string) {
 
 // syncDirs makes the names in a folder and in its parents survive a power cut.
 func (s *store) syncDirs(dir string) error {
+	dirs := []string{s.Name(), s.Name() + "/.."}
 	for ; dir != "."; dir = path.Dir(dir) {
-		if err := syncDir(path.Join(s.Name(), dir)); err != nil {
-			return err
-		}
+		dirs = append(dirs, path.Join(s.Name(), dir))
 	}
-	return errors.Join(syncDir(s.Name()), syncDir(s.Name()+"/.."))
-}
-
-// syncDir ignores that a folder cannot be synced at all, as on some shares.
-func syncDir(dir string) error {
-	err := fsync.Dir(dir)
-	if errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ENOSPC) {
-		return err
-	}
-	return nil
+	return fsync.UserDir(dirs...)
 }
 
 // list returns the names in a folder. One that cannot be read has none.

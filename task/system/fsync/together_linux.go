@@ -1,4 +1,4 @@
-package filestore
+package fsync
 
 import (
 	"errors"
@@ -11,7 +11,7 @@ import (
 
 // maxUnwritten is how much data of all programs may wait for the disk when the whole file system is synced. With more, small files would
 // wait behind the gigabytes of a task.
-const maxUnwritten = 4 * syncEvery
+const maxUnwritten = 64 << 20
 
 // syncTogether syncs files by syncing their file system. The error is errors.ErrUnsupported if that would be slow, or might not reach the disk.
 func syncTogether(files []*os.File) error {
