@@ -17,7 +17,7 @@ import (
 
 // openFiles opens the store for the files and results of jobs. Call it before opening the task runner, which may save results at once.
 func (m *machine) openFiles() (err error) {
-	store, rules := filestore.Config{Dir: filepath.Join(m.cfg.DataDir, "files"), Cache: filestore.DefaultCache}, m.settings.Rules
+	store, rules := filestore.Config{Dir: storeDir(m.cfg.DataDir), Cache: filestore.DefaultCache}, m.settings.Rules
 	if rules.FilesCache != nil {
 		store.Cache = *rules.FilesCache
 	}
@@ -38,6 +38,8 @@ func (m *machine) openFiles() (err error) {
 	m.files, err = transfer.Open(cfg)
 	return err
 }
+
+func storeDir(dataDir string) string { return filepath.Join(dataDir, "files") }
 
 // usesWait limits how long answerStorage waits for the leader.
 const usesWait = 2 * time.Second

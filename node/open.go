@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"time"
 
@@ -27,6 +28,8 @@ import (
 	"lanjobs/task/runner"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/system/macos"
+	"lanjobs/task/system/reading"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
@@ -274,11 +277,12 @@ func (m *machine) openRunner(ctx context.Context, dir string, w *worker.Worker) 
 	}
 	r, err := runner.Open(context.WithoutCancel(ctx), runner.Config{Dir: dir, Exe: m.cfg.Exe, NodeDir: nodeDir, NodeName: m.identity.Name,
 		Logs: m.logs.own, Level: w.ClusterLevel, Clock: m.cfg.Clock, Log: m.cfg.Log, Backend: w.Backend(), Carrier: m.files.Attempts,
-		JobsWithWorkdirs: m.jobsWithWorkdirs, Siblings: siblingsOf(dir),
+		JobsWithWorkdirs: m.jobsWithWorkdirs, Siblings: siblingsOf(dir), AvoidSpaces: runtime.GOOS == "darwin",
 		Room: m.files.Room, LedgerInDanger: m.folder.InDanger, RunAs: m.settings.Rules.User(), AllowUsers: m.settings.Rules.AllowUsers, NormalPriority: m.cfg.Embedded})
 	if err != nil {
 		return nil, err
 	}
+	excludeFromBackups(m.cfg.DataDir, dir, macos.ExcludeFromBackup, reading.Process)
 	m.runner, m.logs.runner = r, r
 	m.limits.Store(r.Limits())
 	m.opened.Store(r)

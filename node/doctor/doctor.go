@@ -24,6 +24,7 @@ type Facts struct {
 	Systemd Systemd
 	// Quarantined is true if macOS blocks the program until the user allows it.
 	Quarantined bool
+	FileVault   FileVault
 	// Failed lists the calls of the operating system that hang or fail.
 	Failed []reading.Failure
 
@@ -53,7 +54,8 @@ type Folder struct {
 	Mode         fs.FileMode // 0 if the folder does not exist yet
 	OpenTo       []string    // the other users who may access the folder, on Windows
 	Socket       string
-	MaxSocketLen int // the longest socket path that the operating system allows, in bytes
+	Spaced       string // a folder of tasks or setups whose path has a space, or ""
+	MaxSocketLen int    // the longest socket path that the operating system allows, in bytes
 }
 
 // Sleep says whether this machine goes to sleep when it is idle.
@@ -143,6 +145,7 @@ func Judge(f *Facts) []apitype.Finding {
 	}{
 		{name: "binary", check: binary}, {name: "disk", check: dataDisk}, {name: "folder", check: folder}, {name: "paths", check: paths},
 		{name: "sleep", check: sleep}, {name: "gpus", check: cards}, {name: "quarantine", check: quarantine, of: "darwin"},
+		{name: "filevault", check: fileVault, of: "darwin"}, {name: "tasks", check: taskFolders, node: true, of: "darwin"},
 		{name: "programs", check: programs, node: true}, {name: "service", check: service, node: true}, {name: "limits", check: limits, node: true},
 		{name: "containers", check: containers, node: true, of: "linux"},
 		{name: "awake", check: keptAwake, node: true}, {name: "clock", check: clock, node: true},

@@ -16,6 +16,7 @@ import (
 	"lanjobs/node/disk"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/runner/files"
 	"lanjobs/task/share"
 	"lanjobs/task/system/reading"
 	"lanjobs/task/text/paste"
@@ -49,6 +50,7 @@ func Look(ctx context.Context, w Where) *Facts {
 	f.Sleep = lookSleep(ctx, w.Host)
 	f.Systemd = lookSystemd(ctx, w.Host)
 	f.Quarantined = quarantined(ctx, w.Host, w.Program)
+	f.FileVault = lookFileVault(ctx, w.Host, f.OS)
 	return f
 }
 
@@ -69,6 +71,9 @@ func lookData(ctx context.Context, w Where) (Folder, Disk) {
 			if w.OpenTo != nil {
 				folder.OpenTo = w.OpenTo(w.DataDir)
 			}
+		}
+		if runner, err := filepath.Abs(filepath.Join(w.DataDir, "runner")); err == nil {
+			folder.Spaced = files.SpacedFolder(runner)
 		}
 		return data{folder, lookDisk(w)}, nil
 	})

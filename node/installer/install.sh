@@ -24,7 +24,13 @@ i?86) arch=386 ;;
 loongarch64) arch=loong64 ;;
 esac
 case $os in
-darwin) [ "$(/usr/sbin/sysctl -n hw.optional.arm64 2>/dev/null)" != 1 ] || arch=arm64 ;; # under Rosetta, uname says x86_64
+darwin)
+	[ "$(/usr/sbin/sysctl -n hw.optional.arm64 2>/dev/null)" != 1 ] || arch=arm64 # under Rosetta, uname says x86_64
+	macos=$(SYSTEM_VERSION_COMPAT=0 sw_vers -productVersion 2>/dev/null)
+	if [ "${macos%%.*}" -lt {{.OldestMacOS}} ] 2>/dev/null; then
+		fail "this Mac has macOS $macos, and lanjobs needs macOS {{.OldestMacOS}} or later." "Upgrade macOS, and repeat the line."
+	fi
+	;;
 mingw* | msys* | cygwin*) fail "this is Windows." "Paste the other line of lanjobs token create --install into PowerShell." ;;
 esac
 system=$os/$arch

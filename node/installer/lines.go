@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/system/macos"
 	"lanjobs/task/text/names"
 	"lanjobs/transport"
 )
@@ -53,6 +54,9 @@ type scriptFacts struct {
 	Programs []task.Program
 	Others   map[string]string // for each system without a program, the name of a member that has this system
 }
+
+// OldestMacOS returns the major version that a Mac needs.
+func (scriptFacts) OldestMacOS() int { return macos.Oldest }
 
 // render returns a script. It has no line feed at its end, which sh would drop before it computes the sum.
 func (f scriptFacts) render(name string) string {

@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/datadir"
+	"lanjobs/task/runner/files"
 	"lanjobs/task/share"
 	"lanjobs/transport/identity"
 )
@@ -103,6 +104,7 @@ func moveAside(dataDir string) error {
 	if err := os.Mkdir(aside, 0o700); err != nil {
 		return err
 	}
+	files.MoveBack(filepath.Join(dataDir, "runner"))
 	for _, name := range datadir.NodeNames() {
 		from := filepath.Join(dataDir, name)
 		if _, err := os.Lstat(from); errors.Is(err, fs.ErrNotExist) {

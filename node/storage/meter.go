@@ -4,6 +4,7 @@ import (
 	"context"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/runner/files"
 	"lanjobs/task/text/paste"
 )
 
@@ -51,13 +53,13 @@ type Meter struct {
 // reuseFactor says how many times as long as a measurement took it is reused, so that an open dashboard does not keep the disk busy.
 const reuseFactor = 20
 
-// Measure returns what the machine stores. files returns the complete files of the file store, by kind. If ctx ends, the measurement goes
+// Measure returns what the machine stores. inStore returns the complete files of the file store, by kind. If ctx ends, the measurement goes
 // on for the next caller.
-func (m *Meter) Measure(ctx context.Context, files func(context.Context) []apitype.StoredKind) ([]apitype.StoredKind, error) {
+func (m *Meter) Measure(ctx context.Context, inStore func(context.Context) []apitype.StoredKind) ([]apitype.StoredKind, error) {
 	done := m.walks.DoChan("", func() (any, error) {
 		began := m.Clock.Awake()
 		if m.last == nil || began >= m.until {
-			m.last = m.measure(files(context.WithoutCancel(ctx)))
+			m.last = m.measure(inStore(context.WithoutCancel(ctx)))
 			now := m.Clock.Awake()
 			m.until = now + (now-began)*reuseFactor
 		}
@@ -71,17 +73,17 @@ func (m *Meter) Measure(ctx context.Context, files func(context.Context) []apity
 	}
 }
 
-func (m *Meter) measure(files []apitype.StoredKind) []apitype.StoredKind {
+func (m *Meter) measure(inStore []apitype.StoredKind) []apitype.StoredKind {
 	all := task.Map(kinds, func(k kind) apitype.StoredKind {
 		stored := apitype.StoredKind{Kind: k.name}
-		if i := slices.IndexFunc(files, func(f apitype.StoredKind) bool { return f.Kind == k.name }); i >= 0 {
-			stored = files[i]
+		if i := slices.IndexFunc(inStore, func(f apitype.StoredKind) bool { return f.Kind == k.name }); i >= 0 {
+			stored = inStore[i]
 		}
 		stored.FreedBy = k.freed
 		return stored
 	})
 	// The walk skips what it cannot read, such as a file that has just gone or the private folder of another user.
-	_ = fs.WalkDir(os.DirFS(m.DataDir), ".", func(path string, e fs.DirEntry, err error) error {
+	count := func(path string, e fs.DirEntry, err error) error {
 		if err != nil || !e.Type().IsRegular() || isInFileStore(path) {
 			return nil
 		}
@@ -91,8 +93,22 @@ func (m *Meter) measure(files []apitype.StoredKind) []apitype.StoredKind {
 			stored.Bytes += info.Size()
 		}
 		return nil
-	})
+	}
+	for _, root := range m.roots() {
+		_ = fs.WalkDir(os.DirFS(m.DataDir), root, count)
+	}
 	return all
+}
+
+// roots returns where the walks begin. A walk follows no link below its root, so each folder that lanjobs has moved outside needs its own.
+func (m *Meter) roots() []string {
+	roots, runner := []string{"."}, filepath.Join(m.DataDir, "runner")
+	for _, name := range []string{files.Attempts, files.Setups} {
+		if files.Holder(runner, name) != runner {
+			roots = append(roots, "runner/"+name)
+		}
+	}
+	return roots
 }
 
 // isInFileStore reports whether a path in the data folder is that of a complete file of the file store.

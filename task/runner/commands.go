@@ -8,19 +8,22 @@ import (
 	"slices"
 
 	"lanjobs/task/datadir"
+	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/preflight"
 )
 
 // commandsDir returns a folder in which this program is called lanjobs, for `lanjobs task …`. The folder comes first on the PATH of tasks.
 // commandsDir makes one with a link if the program has another name, or if its own folder is on the PATH anyway: in front, a folder such as
-// /usr/bin would hide the programs that a job has put first.
-func commandsDir(exe, dir string) (string, error) {
+// /usr/bin would hide the programs that a job has put first. With avoidSpaces, it also does so if that folder has a space.
+func commandsDir(exe, dir string, avoidSpaces bool) (string, error) {
 	name := "lanjobs"
 	if runtime.GOOS == "windows" {
 		name += ".exe"
 	}
 	own, named := filepath.Dir(exe), filepath.Base(exe) == name
-	if named && (runtime.GOOS == "windows" || !slices.Contains(filepath.SplitList(preflight.JobPath()), own)) {
+	hidesOthers := runtime.GOOS != "windows" && slices.Contains(filepath.SplitList(preflight.JobPath()), own)
+	hasBadSpace := avoidSpaces && files.HasSpace(own)
+	if named && !hidesOthers && !hasBadSpace {
 		return own, nil
 	}
 	bin := filepath.Join(dir, "bin")

@@ -11,8 +11,8 @@ import (
 func TestFolderOfOtherProgramsDoesNotComeFirst(t *testing.T) {
 	t.Setenv("PATH", "/home/anna/.local/bin:/usr/bin")
 	for exe, linked := range map[string]bool{"/usr/bin/lanjobs": true, "/usr/local/bin/lanjobs": true, "/home/anna/.local/bin/lanjobs": true,
-		"/opt/tools/lanjobs-2": true, "/opt/tools/lanjobs": false} {
-		dir, err := commandsDir(exe, t.TempDir())
+		"/opt/tools/lanjobs-2": true, "/opt/my tools/lanjobs": true, "/opt/tools/lanjobs": false} {
+		dir, err := commandsDir(exe, t.TempDir(), true)
 		if err != nil {
 			t.Fatal(err)
 		}

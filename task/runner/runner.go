@@ -65,12 +65,15 @@ type Config struct {
 	Siblings func() []string
 	// NoCgroups disables the use of control groups.
 	NoCgroups bool
+	// AvoidSpaces moves the folders that tasks see out of Dir if its path has a space.
+	AvoidSpaces bool
 
+	holder  string // the files.Holder of the attempts; set by Open
 	sockets string // the folder of sockets; set by Open
 }
 
 func (c *Config) paths(x task.ExecutionID) files.Paths {
-	return files.AttemptPaths(c.Dir, c.sockets, x)
+	return files.AttemptPaths(c.holder, c.sockets, x)
 }
 
 // Validate returns all errors in a configuration at once.
@@ -129,6 +132,9 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 	cfg.Logs = cmp.Or(cfg.Logs, &output.Folder{Dir: files.LogDir(cfg.Dir)})
 	cfg.DisksReady = cmp.Or(cfg.DisksReady, 5*time.Minute)
 	cfg.GuardIdle = cmp.Or(cfg.GuardIdle, time.Minute)
+	if err := cfg.placeFolders(); err != nil {
+		return nil, err
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	others := &preflight.OtherUsers{Exe: cfg.Exe, Clock: cfg.Clock}
 	r := &Runner{
@@ -183,12 +189,12 @@ func (r *Runner) open() error {
 	if err := os.MkdirAll(filepath.Join(sockets, files.NewSockets), 0o700); err != nil {
 		return err
 	}
-	if r.preparer.commands, err = commandsDir(r.cfg.Exe, r.cfg.Dir); err != nil {
+	if r.preparer.commands, err = commandsDir(r.cfg.Exe, r.cfg.holder, r.cfg.AvoidSpaces); err != nil {
 		return err
 	}
 	if r.cfg.RunAs != "" || len(r.cfg.AllowUsers) > 0 {
 		// Other users may enter these folders to reach their own files, but cannot list them.
-		for _, dir := range []string{r.cfg.Dir, filepath.Join(r.cfg.Dir, "attempt"), sockets, r.setups.cache.Root} {
+		for _, dir := range []string{r.cfg.Dir, r.cfg.holder, filepath.Join(r.cfg.Dir, "attempt"), sockets, r.setups.cache.Root} {
 			if err := os.Chmod(dir, 0o711); err != nil {
 				return err
 			}

@@ -59,7 +59,7 @@ func setupRunOf(x task.ExecutionID) task.ExecutionID { return output.SetupPrefix
 
 func (s *setups) init(r *Runner) {
 	s.runner, s.failed = r, map[setupOf]setupFailure{}
-	s.cache = setupcache.Cache{Root: filepath.Join(r.cfg.Dir, "setup"), Clock: r.clock, InUse: s.inUse,
+	s.cache = setupcache.Cache{Root: filepath.Join(files.Holder(r.cfg.Dir, files.Setups), files.Setups), Clock: r.clock, InUse: s.inUse,
 		Empty: func(ctx context.Context, dir string) error {
 			if u := users.OwnerOf(dir); u != nil {
 				return r.preparer.others.Clear(ctx, u, task.ExecutionID(dir), dir)
@@ -193,7 +193,7 @@ func (s *setups) findKey(ctx context.Context, o *setupOrder) error {
 		return err
 	}
 	st := &check.Stage
-	recipe := setupcache.Recipe{Script: st.Run, Shell: st.Shell, Owner: rec.Owner, Env: found.Env, Files: o.files}
+	recipe := setupcache.Recipe{Script: st.Run, Shell: st.Shell, Owner: rec.Owner, Env: r.cfg.asBeforeMove(found.Env), Files: o.files}
 	if st.Workdir != "" {
 		recipe.Workdir = st.Workdir
 		if o.stage.SetupFiles == nil { // nobody has said what the script reads there

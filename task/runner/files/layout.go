@@ -29,14 +29,16 @@ import (
 //	sent/                 what jobs have put into workdirs; see package sent
 //	bin/lanjobs           a link to this binary, if that has another name
 //	s/                    sockets: X of attempts, g-ID of guards; in another folder if these paths would be too long
+//
+// On a Mac, those that tasks see may be in an outside folder; see Holder.
 type Paths struct {
 	Dir, Checkpoint, Seq, Range, Output, Stop, Script, Socket string
 	Item, Incoming                                            string // for lanjobs task next: the current item, and its file while it is downloaded
 }
 
-// AttemptPaths returns the paths of an execution. dir is the runner's folder, sockets its folder of sockets.
+// AttemptPaths returns the paths of an execution. dir is the Holder of the attempts, sockets the folder of sockets.
 func AttemptPaths(dir, sockets string, x task.ExecutionID) Paths {
-	base := filepath.Join(dir, "attempt", string(x))
+	base := filepath.Join(dir, Attempts, string(x))
 	return Paths{
 		Dir: base, Checkpoint: base + ".checkpoint", Seq: base + ".seq", Range: base + ".range", Output: base + ".output", Stop: base + ".stop", Script: base + ".script",
 		Item: base + ".item", Incoming: base + ".incoming", Socket: filepath.Join(sockets, string(x)),
@@ -54,9 +56,9 @@ const longestSocketName = len(NewSockets + "/x3w5e11264sgsf")
 // SocketDir returns a private folder for sockets whose paths are short enough, wherever the data folder is. The result depends only on the
 // data folder, so that a restarted node finds the same one.
 func SocketDir(dir string) (string, error) {
-	own := filepath.Join(dir, "s")
-	if len(own)+1+longestSocketName <= MaxSocketPath {
-		return own, os.MkdirAll(own, 0o700)
+	own, moved := filepath.Join(dir, Sockets), filepath.Join(Holder(dir, Sockets), Sockets)
+	if max(len(own), len(moved))+1+longestSocketName <= MaxSocketPath { // an earlier version uses own
+		return moved, os.MkdirAll(moved, 0o700)
 	}
 	parent := "/tmp" // TMPDIR is not used, because it depends on how the node was started
 	if runtime.GOOS == "windows" {
@@ -194,7 +196,7 @@ const MarkName = "LANJOBS_DIR"
 
 // MarkPrefix returns the common prefix of the LANJOBS_DIR=… entries in the environments of a runner's tasks.
 func MarkPrefix(dir string) string {
-	return MarkName + "=" + filepath.Join(dir, "attempt") + string(filepath.Separator)
+	return MarkName + "=" + filepath.Join(Holder(dir, Attempts), Attempts) + string(filepath.Separator)
 }
 
 // Owner is the user who owns the files of an attempt. The zero value is the node's own user.

@@ -1,0 +1,5 @@
+//go:build !darwin
+
+package macos
+
+func setAttribute(string, string, []byte) error { return nil }
