@@ -16,6 +16,7 @@ import (
 	"lanjobs/task/glob"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/recipe"
+	"lanjobs/task/share"
 	"lanjobs/task/text/wording"
 )
 
@@ -37,6 +38,7 @@ func (o *Operands) LibraryDir(c *command.Call) string {
 		return ""
 	}
 	dir, _ := absolute(c.Input.Dir, values[recipe.Input]) // loading the recipe reports a path that leads nowhere
+	dir = share.Spelling("", dir)
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return ""
 	}

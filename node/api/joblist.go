@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/text/unicode/norm"
+
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
@@ -55,6 +57,7 @@ func (q *request) labels() (out []task.Requirement) {
 			if !ok {
 				q.fail(view.Invalid("label "+view.Quote(text[from:i])+" is not a condition", "write team=media, team!=media, team in (a,b), or team"))
 			}
+			r.Values = task.Map(r.Values, norm.NFC.String)
 			out, from = append(out, r), i+1
 		}
 	}
@@ -68,13 +71,13 @@ func (f *jobFilter) apply(jobs iter.Seq[*fsm.Job]) iter.Seq[*fsm.Job] {
 	}
 }
 
-// matchLabels reports whether a job's own labels meet all conditions.
+// matchLabels reports whether a job's own labels meet all conditions, whose values are composed.
 func matchLabels(rs []task.Requirement, labels []task.KV) bool {
 	for _, r := range rs {
 		i := slices.IndexFunc(labels, func(kv task.KV) bool { return kv.Name == r.Label })
 		value := ""
 		if i >= 0 {
-			value = labels[i].Value
+			value = norm.NFC.String(labels[i].Value)
 		}
 		if !r.Accepts(value, i >= 0) {
 			return false
@@ -84,10 +87,20 @@ func matchLabels(rs []task.Requirement, labels []task.KV) bool {
 }
 
 // found reports whether the search text occurs in the job's name, id, label values or submitter, or equals a label's NAME=VALUE.
+// It ignores case, and which of its two Unicode spellings ü has.
 func (f *jobFilter) found(j *fsm.Job) bool {
-	has := func(text string) bool { return strings.Contains(strings.ToLower(text), f.part) }
-	return f.part == "" || has(j.Spec.Name) || has(string(j.ID)) || has(j.By) ||
-		slices.ContainsFunc(j.Spec.ShownLabels(), func(kv task.KV) bool { return has(kv.Value) || strings.EqualFold(kv.Name+"="+kv.Value, f.part) })
+	if f.part == "" {
+		return true
+	}
+	part := norm.NFC.String(f.part)
+	has := func(text string) bool {
+		text = strings.ToLower(text)
+		return strings.Contains(text, f.part) || strings.Contains(norm.NFC.String(text), part)
+	}
+	inLabel := func(kv task.KV) bool {
+		return has(kv.Value) || strings.EqualFold(norm.NFC.String(kv.Name+"="+kv.Value), part)
+	}
+	return has(j.Spec.Name) || has(string(j.ID)) || has(j.By) || slices.ContainsFunc(j.Spec.ShownLabels(), inLabel)
 }
 
 func (f *jobFilter) match(j *fsm.Job) bool {

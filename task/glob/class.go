@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io/fs"
 	"path"
-	"slices"
 	"strings"
 )
 
@@ -46,13 +45,22 @@ func translate(part string) (string, error) {
 	return out.String(), nil
 }
 
-// partFor returns the pattern for path.Match that one part of a checked pattern means in a folder. As in a shell, a part that matches
-// nothing is a plain name, such as that of the folder "Film [2019]".
-func partFor(part string, list []fs.DirEntry) string {
+// partFor returns what one part of a checked pattern means in a folder. As in a shell, a part that matches nothing is a plain name, such as
+// that of the folder "Film [2019]".
+func partFor(part string, list []fs.DirEntry) namePattern {
 	pattern, _ := translate(part)
-	matches := func(e fs.DirEntry) bool { yes, _ := path.Match(pattern, e.Name()); return yes }
-	if slices.ContainsFunc(list, func(e fs.DirEntry) bool { return e.Name() == part }) && !slices.ContainsFunc(list, matches) && !strings.Contains(part, `\`) {
-		return Escape(part)
+	asSpelled, inAnySpelling := namePattern{spelled: pattern}, anySpelling(pattern)
+	plain := namePattern{spelled: Escape(part)}
+	mayBePlain := !strings.Contains(part, `\`)
+	switch {
+	case asSpelled.matchesAny(list):
+		if !HasWildcard(part) {
+			return asSpelled
+		}
+	case mayBePlain && plain.matchesAny(list):
+		return plain
+	case mayBePlain && !inAnySpelling.matchesAny(list) && len(otherSpellings(list, part)) > 0:
+		return anySpelling(Escape(part))
 	}
-	return pattern
+	return inAnySpelling
 }

@@ -20,13 +20,13 @@ var ErrNoGit = errors.New("is in a git checkout, but git cannot say what it igno
 type folderWalk struct {
 	globber
 	ask     Ignored
-	ignored map[string]bool
+	ignored map[string][]string // as git spells them, by their composed paths
 }
 
 // Folder returns the files in and below a folder, including those whose names begin with a dot. In a git checkout it leaves out what git
 // ignores. Elsewhere it leaves out hidden folders, which hold caches and keys. ask may be nil.
 func Folder(fsys fs.FS, dir string, ask Ignored, visited *int) (Matches, error) {
-	w := &folderWalk{globber: globber{fsys: fsys, visited: visited, above: map[string][]fs.FileInfo{}}, ask: ask, ignored: map[string]bool{}}
+	w := &folderWalk{globber: globber{fsys: fsys, visited: visited, above: map[string][]fs.FileInfo{}}, ask: ask, ignored: map[string][]string{}}
 	err := w.walk(dir, true, false)
 	return w.Matches, explainDenied(err)
 }
@@ -50,7 +50,8 @@ func (w *folderWalk) walk(dir string, top, checkout bool) error {
 			return err
 		}
 		for _, name := range names {
-			w.ignored[path.Join(dir, name)] = true
+			name = path.Join(dir, name)
+			w.ignored[composed(name)] = append(w.ignored[composed(name)], name)
 		}
 	}
 	for _, e := range list {
@@ -65,7 +66,7 @@ func (w *folderWalk) entry(name string, e fs.DirEntry, checkout bool) error {
 	kind, _ := w.kindOf(name, e) // step reports a link that cannot be followed
 	switch base := e.Name(); {
 	case base == ".git" || isLitter(base) && !strings.HasPrefix(base, ".git"):
-	case w.ignored[name]:
+	case w.isIgnored(name):
 		w.omit(name, task.OmitIgnored)
 	case !kind.IsDir():
 		return w.step(name, nil, e)
@@ -79,25 +80,37 @@ func (w *folderWalk) entry(name string, e fs.DirEntry, checkout bool) error {
 	return nil
 }
 
+// isIgnored reports whether git has named a file. On a Mac, git composes the names that it reads (core.precomposeUnicode).
+func (w *folderWalk) isIgnored(name string) bool {
+	isThatFile := func(named string) bool { return named == name || sameFile(w.fsys, named, name) }
+	return slices.ContainsFunc(w.ignored[composed(name)], isThatFile)
+}
+
 func (w *folderWalk) isLoop(link string) bool {
 	target, err := fs.Stat(w.fsys, link)
 	return err == nil && w.leadsBack(path.Dir(link), target)
 }
 
 // Match reports whether a pattern matches a path. Unlike Find, it lets wildcards match a leading dot.
-func Match(pattern, name string) bool {
+func Match(pattern, name string) bool { return matchPath(pattern, name, anySpelling) }
+
+// MatchAsSpelled is like Match, but takes the two spellings of ü for different characters.
+func MatchAsSpelled(pattern, name string) bool {
+	return matchPath(pattern, name, func(part string) namePattern { return namePattern{spelled: part} })
+}
+
+func matchPath(pattern, name string, read func(part string) namePattern) bool {
 	part, rest, more := strings.Cut(pattern, "/")
 	first, below, deeper := strings.Cut(name, "/")
 	if part == "**" {
-		if !more || Match(rest, name) {
+		if !more || matchPath(rest, name, read) {
 			return true
 		}
-		return deeper && Match(pattern, below)
+		return deeper && matchPath(pattern, below, read)
 	}
 	part, _ = translate(part) // a malformed pattern matches nothing
-	matches, _ := path.Match(part, first)
-	if !matches || more != deeper {
+	if !read(part).matches(first) || more != deeper {
 		return false
 	}
-	return !more || Match(rest, below)
+	return !more || matchPath(rest, below, read)
 }

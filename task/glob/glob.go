@@ -82,16 +82,16 @@ func (g *globber) match(dir string, parts []string) error {
 		return g.deep(dir, rest)
 	}
 	if !strings.ContainsAny(part, `*?[\`) {
-		return g.step(path.Join(dir, part), rest, nil)
+		return g.matchName(dir, part, rest)
 	}
 	list, err := g.read(dir)
 	if err != nil {
 		return err
 	}
-	part = partFor(part, list)
-	lower := strings.ToLower(part)
+	pattern := partFor(part, list)
+	lower := pattern.inLowerCase()
 	for _, e := range list {
-		matches, _ := path.Match(part, e.Name())
+		matches := pattern.matches(e.Name())
 		hidden := e.Name()[0] == '.' && part[0] != '.'
 		step := func(g *globber) error { return g.step(path.Join(dir, e.Name()), rest, e) }
 		switch {
@@ -102,7 +102,7 @@ func (g *globber) match(dir string, parts []string) error {
 		case matches:
 			g.omitIfMatching(path.Join(dir, e.Name()), e.IsDir(), task.OmitHidden, step)
 		case !hidden && !strings.Contains(part, "["): // who writes [A-Z] means the case
-			if similar, _ := path.Match(lower, strings.ToLower(e.Name())); similar {
+			if lower.matches(strings.ToLower(e.Name())) {
 				g.omitIfMatching(path.Join(dir, e.Name()), e.IsDir(), task.OmitCase, step)
 			}
 		}
@@ -242,6 +242,13 @@ func Check(pattern string) error {
 // Escape returns a pattern that matches only this name.
 func Escape(name string) string {
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(name)
+}
+
+var escapedWildcards = strings.NewReplacer(`\\`, "", `\*`, "", `\?`, "", `\[`, "")
+
+// HasWildcard reports whether a pattern without lists may match more than one name.
+func HasWildcard(pattern string) bool {
+	return strings.ContainsAny(escapedWildcards.Replace(pattern), "*?[")
 }
 
 // Dir returns the deepest folder that contains all matches of a pattern.

@@ -34,6 +34,7 @@ func (j *jobFolder) find(base, p string, folders bool) (glob.Matches, error) {
 		dir = unescapePattern(dir)
 	}
 	if folders && p != "" && j.disk.open != nil && base != "" && fs.ValidPath(dir) && !slices.Contains(strings.Split(p, "/"), "..") {
+		dir = glob.Spelling(j.disk.open(base), dir)
 		if info, err := fs.Stat(j.disk.open(base), dir); err == nil && info.IsDir() {
 			var ask glob.Ignored
 			if j.ignored != nil {
@@ -55,7 +56,7 @@ func (j *jobFolder) mayMatchLater(base, pattern string) bool {
 	return strings.ContainsAny(pattern, "*?[{") && slices.ContainsFunc(glob.Alternatives(pattern), func(one string) bool {
 		fsys, rest, _, err := j.disk.root(base, one)
 		if err == nil {
-			_, err = fs.Stat(fsys, glob.Dir(rest))
+			_, err = fs.Stat(fsys, glob.Spelling(fsys, glob.Dir(rest)))
 		}
 		return err == nil
 	})

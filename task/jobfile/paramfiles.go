@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/glob"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
 )
@@ -39,6 +40,7 @@ func (b *binder) locate(p *param, value string, given bool) (found sentValue, ok
 	}
 	var info fs.FileInfo
 	if err == nil {
+		found.name = glob.Spelling(b.o.FS(found.root), found.name)
 		info, err = fs.Stat(b.o.FS(found.root), found.name)
 	}
 	switch {

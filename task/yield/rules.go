@@ -6,6 +6,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"golang.org/x/text/unicode/norm"
+
 	"lanjobs/task"
 	"lanjobs/task/text/paste"
 )
@@ -87,5 +89,8 @@ const cutName = 15
 
 // isProgram reports whether a process of that name is the program of a rule.
 func isProgram(process, program string) bool {
-	return bare(process) == bare(program) || len(process) == cutName && strings.HasPrefix(bare(program)+".exe", strings.ToLower(process))
+	decomposed := norm.NFD.String // the name of a Mac's app has ü as u and two dots
+	wanted := decomposed(bare(program))
+	isCut := len(process) == cutName && strings.HasPrefix(wanted+".exe", decomposed(strings.ToLower(process)))
+	return decomposed(bare(process)) == wanted || isCut
 }

@@ -99,6 +99,7 @@ func TestNamesOfPrograms(t *testing.T) {
 		is               bool
 	}{
 		{"obs64.exe", "obs64", true}, {"obs64", "OBS64.EXE", true}, {"Blender", "blender.app", true}, {"blender-helper", "blender", false}, {"obs", "obs64", false},
+		{"Bu\u0308cher", "b\u00fccher", true}, {"gr\u00f6\u00dfenrechner", "Gro\u0308\u00dfenrechner", true}, {"bu\u0308cherverwalt", "b\u00fccherverwaltung", true},
 		{"Cyberpunk2077.e", "cyberpunk2077", true}, {"simplescreenrec", "simplescreenrecorder", true}, {"simplescreenrec", "simple", false},
 	} {
 		if isProgram(c.process, c.program) != c.is {

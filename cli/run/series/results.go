@@ -66,7 +66,8 @@ func (s *Series) PerJob() int {
 // results returns folder.Line.Results.
 func (s *Series) results() func(item string) ([]string, bool) {
 	patterns, all := s.ownPatterns(s.Files)
-	finder := typed.NewFinder(s.Into, s.Stage(), patterns)
+	finder := typed.NewFinder(s.Into, s.Stage(), patterns, s.Files)
+	finder.ItemAsSpelled = true
 	return func(item string) ([]string, bool) {
 		found, missing := finder.Find(item)
 		complete := all && !slices.ContainsFunc(found, func(names []string) bool { return len(names) == 0 })

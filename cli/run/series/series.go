@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/glob"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/share"
 )
 
 // Series is a line with --sync: all its files, and a job for any part of them.
@@ -81,10 +82,13 @@ func (s *Series) PathOf(name string) string {
 	return filepath.Clean(name)
 }
 
+// sourceDir returns the path of a folder that a pattern names, as the disk spells it.
+func (s *Series) sourceDir(name string) string { return share.Spelling("", s.PathOf(name)) }
+
 // SourceDirs returns the folders in which the patterns start.
 func (s *Series) SourceDirs() (dirs []string) {
 	for _, pattern := range s.Patterns {
-		all := task.Map(glob.Alternatives(pattern), func(one string) string { return s.PathOf(glob.Dir(one)) })
+		all := task.Map(glob.Alternatives(pattern), func(one string) string { return s.sourceDir(glob.Dir(one)) })
 		if _, err := os.Stat(all[0]); err == nil || len(all) == 1 {
 			dirs = append(dirs, all[0])
 		} else {

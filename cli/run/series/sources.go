@@ -15,7 +15,7 @@ func (s *Series) Sources() (all []folder.Pattern) {
 	add := func(pattern string) {
 		p := splitPattern(pattern)
 		if !seen[p] {
-			all = append(all, folder.Pattern{Dir: s.PathOf(p.Dir), Below: p.Below})
+			all = append(all, folder.Pattern{Dir: s.sourceDir(p.Dir), Below: p.Below})
 		}
 		seen[p] = true
 	}
@@ -38,7 +38,7 @@ func splitPattern(pattern string) folder.Pattern {
 	dir := glob.Dir(pattern)
 	parts := strings.Split(pattern, "/")
 	for i, part := range parts {
-		if hasWildcard(part) {
+		if glob.HasWildcard(part) {
 			return folder.Pattern{Dir: dir, Below: strings.Join(parts[i:], "/")}
 		}
 	}
@@ -50,7 +50,3 @@ func splitPattern(pattern string) folder.Pattern {
 	}
 	return folder.Pattern{Dir: dir, Below: "**/*" + path.Ext(pattern)}
 }
-
-var escapedWildcards = strings.NewReplacer(`\\`, "", `\*`, "", `\?`, "", `\[`, "")
-
-func hasWildcard(part string) bool { return strings.ContainsAny(escapedWildcards.Replace(part), "*?[") }

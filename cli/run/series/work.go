@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/unicode/norm"
+
 	"lanjobs/cli/folder"
 	"lanjobs/cli/transfer"
 	"lanjobs/node/filestore"
@@ -41,7 +43,8 @@ func (s *Series) Work(ctx context.Context, f *folder.Folder, spec *task.Spec) (s
 // mayBeResult reports whether a sent file has the folder and the ending of a result. It spares most lines a look at all their results.
 func (s *Series) mayBeResult(f task.File) bool {
 	endsAlike := func(pattern string) bool {
-		return strings.HasSuffix(f.Name, pattern[strings.LastIndexAny(pattern, `*?]}\/`)+1:])
+		ending := pattern[strings.LastIndexAny(pattern, `*?]}\/`)+1:]
+		return strings.HasSuffix(norm.NFD.String(f.Name), norm.NFD.String(ending))
 	}
 	inResultDir := strings.HasPrefix(folder.Fold(s.PathOf(f.Name)), folder.Fold(s.ResultDir()))
 	return inResultDir && slices.ContainsFunc(s.Stage().Results, endsAlike)

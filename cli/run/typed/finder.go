@@ -1,28 +1,38 @@
 package typed
 
 import (
-	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"golang.org/x/text/unicode/norm"
+
 	"lanjobs/task"
 	"lanjobs/task/glob"
+	"lanjobs/task/share"
 )
 
 // Finder looks for the results of items in a folder. It reads each subfolder once, however many items have results there.
 type Finder struct {
+	// ItemAsSpelled is for a caller that tracks renamed items itself. Only the rest of a result's name may then have another spelling of ü.
+	ItemAsSpelled bool
+
 	dir      string
 	stage    *task.StageSpec
 	patterns []string // from resultsOfOneItem
-	listed   map[string][]fs.DirEntry
+	items    []string
+	listed   map[string][]listedName
+	spelled  map[string]bool // the results that some item spells as they are stored; nil until it is needed
 }
 
-// NewFinder returns a Finder for the patterns that ResultsOfItem has returned.
-func NewFinder(dir string, st *task.StageSpec, patterns []string) *Finder {
-	return &Finder{dir: dir, stage: st, patterns: patterns, listed: map[string][]fs.DirEntry{}}
+// listedName is an entry of a folder. Its key is the decomposed name, which is the same for both spellings of ü.
+type listedName struct{ key, name string }
+
+// NewFinder returns a Finder for the patterns that ResultsOfItem has returned, and for all items of a list.
+func NewFinder(dir string, st *task.StageSpec, patterns, items []string) *Finder {
+	return &Finder{dir: dir, stage: st, patterns: patterns, items: items, listed: map[string][]listedName{}}
 }
 
 // Find returns the files that each pattern matches for an item, and the names of the missing results that have no wildcard.
@@ -31,9 +41,8 @@ func (f *Finder) Find(item string) (found [][]string, missing []string) {
 		var names []string
 		alternatives := glob.Alternatives(pattern)
 		for _, one := range alternatives {
-			one = patternFor(f.stage, one, item)
-			names = append(names, f.files(one)...)
-			if name, whole := fixedStart(one); whole && len(names) == 0 && len(alternatives) == 1 {
+			names = append(names, f.ownFiles(one, item)...)
+			if name, whole := fixedStart(patternFor(f.stage, one, item)); whole && len(names) == 0 && len(alternatives) == 1 {
 				missing = append(missing, name)
 			}
 		}
@@ -42,32 +51,82 @@ func (f *Finder) Find(item string) (found [][]string, missing []string) {
 	return found, missing
 }
 
+// ownFiles returns what a pattern matches for an item. Two items may differ only in their spelling of ü, and neither gets the other's results.
+func (f *Finder) ownFiles(pattern, item string) []string {
+	own := patternFor(f.stage, pattern, item)
+	return slices.DeleteFunc(f.files(own), func(name string) bool {
+		if !share.HasSpellings(own+name) || spells(own, name) {
+			return false
+		}
+		return f.ItemAsSpelled && f.respells(name, pattern, item) || f.spelledResults()[name]
+	})
+}
+
+// respells reports whether a name has a part of an item, which a pattern inserts, in another spelling.
+func (f *Finder) respells(name, pattern, item string) bool {
+	inserted := task.VarsIn(pattern)
+	return slices.ContainsFunc(f.stage.ItemVars(item, "/"), func(part task.KV) bool {
+		return slices.Contains(inserted, part.Name) && share.HasSpellings(part.Value) && !strings.Contains(name, path.Clean(part.Value))
+	})
+}
+
+func spells(pattern, name string) bool { return name == pattern || glob.MatchAsSpelled(pattern, name) }
+
+func (f *Finder) spelledResults() map[string]bool {
+	if f.spelled != nil {
+		return f.spelled
+	}
+	f.spelled = map[string]bool{}
+	for _, pattern := range f.patterns {
+		for _, one := range glob.Alternatives(pattern) {
+			for _, item := range f.items {
+				own := patternFor(f.stage, one, item)
+				for _, name := range f.files(own) {
+					f.spelled[name] = f.spelled[name] || spells(own, name)
+				}
+			}
+		}
+	}
+	return f.spelled
+}
+
 // files returns what a pattern matches. What cannot be read counts as missing.
 func (f *Finder) files(pattern string) (names []string) {
 	start, whole := fixedStart(pattern)
 	dir, prefix := path.Split(start)
 	switch {
 	case whole:
-		names = []string{start}
+		names = []string{share.Spelling(f.dir, start)}
 	case prefix == "" || strings.Count(pattern, "/") > strings.Count(dir, "/"):
 		names, _ = glob.Files(os.DirFS(f.dir), pattern, new(0))
 	default:
-		list, known := f.listed[dir]
-		if !known {
-			list, _ = os.ReadDir(filepath.Join(f.dir, dir))
-			f.listed[dir] = list
-		}
-		i, _ := slices.BinarySearchFunc(list, prefix, func(e fs.DirEntry, name string) int { return strings.Compare(e.Name(), name) })
-		for ; i < len(list) && strings.HasPrefix(list[i].Name(), prefix); i++ {
-			if name := dir + list[i].Name(); name == pattern || glob.Match(pattern, name) {
-				names = append(names, name)
-			}
-		}
+		names = slices.DeleteFunc(f.startingWith(dir, prefix), func(name string) bool {
+			isPlainName := norm.NFD.String(name) == norm.NFD.String(pattern)
+			return !isPlainName && !glob.Match(pattern, name)
+		})
 	}
 	return slices.DeleteFunc(names, func(name string) bool {
 		info, err := os.Stat(filepath.Join(f.dir, name))
 		return err != nil || !info.Mode().IsRegular()
 	})
+}
+
+// startingWith returns the paths in a subfolder whose names begin with a prefix, in any spelling. dir is empty, or ends with a slash.
+func (f *Finder) startingWith(dir, prefix string) (names []string) {
+	dir = share.Spelling(f.dir, dir)
+	list, known := f.listed[dir]
+	if !known {
+		entries, _ := os.ReadDir(filepath.Join(f.dir, dir))
+		list = task.Map(entries, func(e os.DirEntry) listedName { return listedName{norm.NFD.String(e.Name()), e.Name()} })
+		slices.SortStableFunc(list, func(a, b listedName) int { return strings.Compare(a.key, b.key) })
+		f.listed[dir] = list
+	}
+	prefix = norm.NFD.String(prefix)
+	i, _ := slices.BinarySearchFunc(list, prefix, func(e listedName, key string) int { return strings.Compare(e.key, key) })
+	for ; i < len(list) && strings.HasPrefix(list[i].key, prefix); i++ {
+		names = append(names, dir+list[i].name)
+	}
+	return names
 }
 
 // fixedStart returns the text before the first wildcard of a pattern, and whether that is all of it.

@@ -19,6 +19,7 @@ import (
 	"lanjobs/task/glob"
 	"lanjobs/task/itemlist"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/share"
 	"lanjobs/task/text/wording"
 )
 
@@ -174,6 +175,7 @@ func (l *list) checkFiles(in *command.Input, req *request.Request) error {
 	var files []string
 	seen := map[string]bool{}
 	for _, name := range l.Items {
+		name = share.Spelling(in.Dir, name)
 		switch info, err := os.Stat(in.Path(name)); {
 		case err != nil:
 			return l.refuse(task.ShowFile(name)+" cannot be read: "+errors.Unwrap(err).Error(), "For lines that are not file names, write --lines -")

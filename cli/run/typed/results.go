@@ -86,7 +86,7 @@ func skipExisting(c *command.Call, f *file, l *list, into string) error {
 		patterns = append(patterns, own...)
 	}
 	var left, stale []string
-	finder, isResult := NewFinder(into, f.stage(l), patterns), map[string]bool{}
+	finder, isResult := NewFinder(into, f.stage(l), patterns, l.Items), map[string]bool{}
 	pathOf := func(name string) string { return filepath.Clean(c.Input.Path(name)) }
 	for _, item := range l.Items {
 		found, _ := finder.Find(item)

@@ -1,6 +1,10 @@
 package output
 
-import "bytes"
+import (
+	"bytes"
+
+	"golang.org/x/text/unicode/norm"
+)
 
 // Found is a line that contains a searched text.
 type Found struct {
@@ -14,7 +18,7 @@ const shownMatch = 400
 
 // search reads a log until it has found q.Limit lines with q.Find, and returns only those.
 func (f *Folder) search(q Query, s Stream) (Piece, error) {
-	wanted := bytes.ToLower([]byte(q.Find))
+	wanted := newSearchText(q.Find)
 	out := Piece{From: q.From, Next: q.From}
 	for !out.Done {
 		p, err := f.readPiece(Query{Execution: q.Execution, From: out.Next, Limit: searchedBytes, Typed: true}, s)
@@ -28,7 +32,7 @@ func (f *Folder) search(q Query, s Stream) (Piece, error) {
 				out.Next = m.offset
 				break
 			}
-			at := bytes.Index(bytes.ToLower(line), wanted)
+			at := wanted.indexIn(line)
 			if at < 0 {
 				continue
 			}
@@ -41,6 +45,38 @@ func (f *Folder) search(q Query, s Stream) (Piece, error) {
 		out.Done, out.Ended = p.Done, p.Ended
 	}
 	return out, nil
+}
+
+// searchText finds a text in any case, and with either Unicode spelling of ü: a file name from a Mac has u and two dots.
+type searchText struct {
+	typed        []byte
+	composed     []byte
+	hasSpellings bool
+}
+
+func newSearchText(text string) searchText {
+	lower := bytes.ToLower([]byte(text))
+	composed := norm.NFC.Bytes(lower)
+	return searchText{typed: lower, composed: composed, hasSpellings: !bytes.Equal(composed, norm.NFD.Bytes(lower))}
+}
+
+// indexIn returns where a line has the text, or -1.
+func (s searchText) indexIn(line []byte) int {
+	line = bytes.ToLower(line)
+	at := bytes.Index(line, s.typed)
+	if at >= 0 || !s.hasSpellings {
+		return at
+	}
+	before, _, found := bytes.Cut(norm.NFC.Bytes(line), s.composed)
+	if !found {
+		return -1
+	}
+	var characters norm.Iter // composing has shortened the line
+	characters.Init(norm.NFC, line)
+	for passed := 0; passed < len(before) && !characters.Done(); {
+		passed += len(characters.Next())
+	}
+	return characters.Pos()
 }
 
 // searchedBytes is how much of a log search holds in memory.

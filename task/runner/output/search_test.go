@@ -37,3 +37,20 @@ func TestSearch(t *testing.T) {
 		t.Errorf("a log without its end: %+v, %v", log, err)
 	}
 }
+
+func TestSearchFindsBothSpellings(t *testing.T) {
+	dir := t.TempDir()
+	w := NewWriter(dir, "x1", &handClock{}, granted)
+	names := []string{"M\u00fcnchen/S\u00fcd", "Mu\u0308nchen/Su\u0308d", "M\u00fcnchen/Su\u0308d"}
+	for _, name := range append(names, "Munchen/Sud") {
+		w.Append(StreamOut, []byte(strings.Repeat("e\u0301", 1000)+name+"\n"))
+	}
+	w.Close()
+	for _, typed := range names {
+		log, err := folder(dir).Read(Query{Execution: "x1", Find: typed, Limit: 10})
+		isShown := func(f Found, name string) bool { return strings.HasSuffix(f.Text, name) }
+		if err != nil || !slices.EqualFunc(log.Found, names, isShown) {
+			t.Errorf("%+q finds %+v, %v", typed, log.Found, err)
+		}
+	}
+}
