@@ -24,31 +24,56 @@ func jobFailed(l *scan) {
 			failures = append(failures, f)
 		}
 	}
-	for _, al := range l.State.Alerts.List {
-		if j := l.State.Jobs.Get(al.Job); j != nil && j.Seen && al.Open() {
-			l.forgotten[al.Subject] = true
-		}
-	}
 	for _, f := range failures {
-		subject, j := task.SubjectJob+task.Subject(f.Name), l.State.Jobs.Get(f.Job)
-		scheduled := l.State.Schedules.Get(f.Name) != nil
-		if !scheduled && l.Uptime-f.At >= failureExpires {
-			l.forgotten[subject] = true
+		if l.isExpired(f.Name, f.At) {
+			l.forget(failedRule, task.SubjectJob+task.Subject(f.Name))
 			continue
 		}
-		l.add(problem{subject: subject, job: f.Job, raise: scheduled, describe: func() (string, string) {
-			if j == nil {
-				return f.Name + " failed", "lanjobs ls --name " + f.Name
-			}
-			return f.Name + " " + l.why.Failure(j), fmt.Sprintf("lanjobs logs %s   Run it again: lanjobs retry %s", f.Job, f.Job)
-		}})
+		l.add(l.failure(f, l.State.Jobs.Get(f.Job)))
+	}
+	for _, al := range l.openAlerts() {
+		j, st := l.State.Jobs.Get(al.Job), l.standings[al.Subject.Name()]
+		if j != nil && j.Seen {
+			l.forget(failedRule, al.Subject)
+		}
+		if j == nil && st != nil && !l.succeededSinceAlert(st, al) { // an excused run may have taken its place among the failing jobs
+			l.keep(al)
+		}
 	}
 }
 
-// ended reports whether a job is stored, has ended, and is among those that unmended looks at.
+// isExpired reports whether a failure is too old for an alert. That of a schedule never is.
+func (l *scan) isExpired(name string, at task.Millis) bool {
+	return l.standings[name] == nil && l.Uptime-at >= failureExpires
+}
+
+// failure returns the problem of a failed job. j is nil if the job was deleted.
+func (l *scan) failure(f fsm.FailedJob, j *fsm.Job) problem {
+	st := l.standings[f.Name]
+	p := problem{subject: task.SubjectJob + task.Subject(f.Name), job: f.Job, raise: st != nil}
+	if j == nil {
+		p.describe = func() (string, string) { return f.Name + " failed", "lanjobs ls --name " + f.Name }
+		p.known = st != nil && l.isTold(st)
+		return p
+	}
+	if stage, only := onlyCleanupFailed(j); only {
+		p.raise = true
+		p.describe = func() (string, string) { return l.describeCleanup(j, stage) }
+		return p
+	}
+	if st != nil && failedToStart(j) { // it is no news if people know that runs hang, or are missed
+		p.known = st.isOverdue || l.isTold(st)
+	}
+	p.describe = func() (string, string) {
+		return f.Name + " " + l.why.Failure(j), fmt.Sprintf("lanjobs logs %s   Run it again: lanjobs retry %s", f.Job, f.Job)
+	}
+	return p
+}
+
+// ended reports whether a job is stored, has ended, and is among those that unmended looks at. A retry that was cancelled has fixed nothing.
 func (l *scan) ended(id task.JobID) bool {
 	j := l.State.Jobs.Get(id)
-	return j != nil && j.State.Final() && j.Seq >= l.oldestSeq
+	return j != nil && j.State.Final() && j.State != task.JobCancelled && j.Seq >= l.oldestSeq
 }
 
 // unmended returns for each name the latest failed job whose work has not succeeded since. The name alone does not say what the work
@@ -58,13 +83,13 @@ func (l *scan) unmended() (out []fsm.FailedJob) {
 	names := map[string]bool{}
 	for _, j := range l.finished {
 		switch {
-		case j.State != task.JobFailed && j.State != task.JobExpired:
+		case !hasFailed(j) || l.sleptThrough(j):
 		case !j.Seen && j.Spec.Parent.Job == "": // a launcher fails with its child, and one alert is enough
 			failed, names[j.Spec.Name] = append(failed, j), true
 		}
 	}
 	for _, al := range l.State.Alerts.List { // a retry has not fixed anything until it has succeeded
-		if j := l.State.Jobs.Get(al.Job); al.Open() && al.Rule == "job_failed" && j != nil && !j.State.Final() {
+		if j := l.State.Jobs.Get(al.Job); al.Open() && al.Rule == failedRule && j != nil && !j.State.Final() {
 			failed, names[j.Spec.Name] = append(failed, j), true
 		}
 	}
@@ -142,17 +167,44 @@ const missedRuns = 3
 // machineMissed reports schedules whose latest runs have all ended without one of their machines, for example a backup of a laptop.
 func machineMissed(l *scan) {
 	for _, sc := range l.State.Schedules.All() {
+		if sc.Paused {
+			l.forget(l.rule.name, aboutSchedule(sc))
+			continue
+		}
 		var names []string
 		for _, n := range l.members {
-			if !sc.Paused && l.runsWithout(sc, n.Info.ID) >= missedRuns {
+			if l.runsWithout(sc, n.Info.ID) >= missedRuns && !l.isShortTimeOff(sc, n) {
 				names = append(names, n.Name())
 			}
 		}
 		if len(names) > 0 {
-			l.report(task.SubjectJob+task.Subject(sc.Name), fmt.Sprintf("%s has not run on %s for %d runs or more", sc.Name, wording.FirstFew(names, 5, ", "), missedRuns),
+			l.report(aboutSchedule(sc), fmt.Sprintf("%s has not run on %s for %d runs or more", sc.Name, wording.FirstFew(names, 5, ", "), missedRuns),
 				fmt.Sprintf("Start or wake %s, then: lanjobs schedule trigger %s", names[0], sc.Name))
 		}
 	}
+}
+
+// isShortTimeOff reports whether a machine is part-time, and has taken part in a schedule lately.
+func (l *scan) isShortTimeOff(sc *fsm.Schedule, n *fsm.Node) bool {
+	if !isPartTime(n) {
+		return false
+	}
+	if al := l.State.Alerts.Find("machine_missed", aboutSchedule(sc)); al != nil && n.Online && n.Care.Changed > al.Opened {
+		return false // it is back, but has not run yet
+	}
+	for _, j := range l.finished {
+		if j.Schedule != sc.Name {
+			continue
+		}
+		if !j.LeftOut(n.Info.ID) {
+			return true
+		}
+		if l.Uptime-j.SubmittedUptime >= longWeekend {
+			return false
+		}
+	}
+	// Older runs may have been deleted.
+	return n.Online || l.Uptime-n.Care.Changed < longWeekend
 }
 
 // runsWithout counts the latest finished runs of a schedule in which a machine's shard never started.

@@ -70,7 +70,8 @@ func TestFailureThatWasSeenIsNoAlert(t *testing.T) {
 
 func TestBroadcastThatKeepsMissingAMachine(t *testing.T) {
 	o := newOffice(t, "nas", "pc")
-	o.do(&fsm.SetOnline{Node: "pc", Reason: task.ReasonAsleep})
+	o.online("pc", false)
+	o.do(&fsm.SetAlertRule{Rule: "machine_silent", Severity: new(task.SeverityOff)})
 	o.submit("backup", 0, func(s *task.Spec) {
 		s.Stages[0].Broadcast, s.Schedule = true, &task.Schedule{Every: 10 * task.Minute, Timezone: "UTC", Overlap: task.OverlapSkip, Missed: task.MissedOnce}
 	})

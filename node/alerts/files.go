@@ -2,51 +2,57 @@ package alerts
 
 import (
 	"encoding/json"
-	"slices"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/text/wording"
 )
 
-const filesFailedRule = "files_failed"
+const (
+	filesFailedRule  = "files_failed"
+	filesInDoubtRule = "files_in_doubt"
+)
 
 // filesFailed reports the watched folders that have failed files. A scheduled run skips such files and succeeds, which ends job_failed.
 // This is an alert of its own, so that a person who has acknowledged one damaged file still hears of the next failure.
 func filesFailed(l *scan) {
-	for _, sc := range l.State.Schedules.All() {
-		subject := task.SubjectJob + task.Subject(sc.Name)
-		failed, known := l.failedFiles(sc)
-		switch open := l.State.Alerts.Find(filesFailedRule, subject); {
-		case failed > 0:
-			l.forgotten[subject] = true // job_failed must not be called resolved
-			l.report(subject, sc.Name+" has "+wording.Count(failed, "failed file")+" without a result",
+	l.eachFolder(func(sc *fsm.Schedule, counts task.FileCounts) {
+		if counts.Failed > 0 {
+			l.forget(failedRule, aboutSchedule(sc))
+			l.report(aboutSchedule(sc), sc.Name+" has "+wording.Count(counts.Failed, "failed file")+" without a result",
 				"Fix the cause, then try again: lanjobs schedule trigger "+sc.Name+" --wait")
-		case !known && open != nil && sc.Spec.IsLauncher():
-			l.report(subject, open.Text, open.Fix)
 		}
-	}
-	for _, al := range l.State.Alerts.List {
-		if al.Open() && al.Rule == filesFailedRule && l.State.Schedules.Get(al.Subject.Name()) == nil {
-			l.forgotten[al.Subject] = true
-		}
-	}
+	})
 }
 
-// failedFiles returns how many failed files the latest successful run of a schedule has left. known is false if no such run is stored.
-// Other runs do not count: they may have ended before they had tried the files.
-func (l *scan) failedFiles(sc *fsm.Schedule) (failed int, known bool) {
-	for _, id := range slices.Backward(sc.Recent) {
-		run := l.State.Jobs.Get(id)
-		if run == nil || run.State != task.JobSucceeded {
-			continue
+// filesInDoubt reports the watched folders with results that may not be whole. Their runs succeed, so nobody would read the warning.
+func filesInDoubt(l *scan) {
+	l.eachFolder(func(sc *fsm.Schedule, counts task.FileCounts) {
+		if counts.Doubtful > 0 {
+			l.report(aboutSchedule(sc), sc.Name+" has "+wording.Plural(counts.Doubtful, "result", "results")+" in doubt: keep the originals",
+				"See which, and how to settle it: lanjobs schedule trigger "+sc.Name+" --wait")
 		}
-		var counts task.FileCounts
-		text, _ := run.StateValue(task.CountsKey)
-		if !run.Spec.IsLauncher() || json.Unmarshal(text, &counts) != nil {
-			return 0, true
+	})
+}
+
+// eachFolder calls check with the counts of each watched folder, as its latest successful run has left them. Other runs do not count: they
+// may have ended before they had tried the files. If no such run is stored, an open alert stays as it is.
+func (l *scan) eachFolder(check func(*fsm.Schedule, task.FileCounts)) {
+	for _, sc := range l.State.Schedules.All() {
+		if run := l.standings[sc.Name].success; run != nil && run.Spec.IsLauncher() {
+			var counts task.FileCounts
+			text, _ := run.StateValue(task.CountsKey)
+			if json.Unmarshal(text, &counts) == nil {
+				check(sc, counts)
+			}
 		}
-		return counts.Failed, true
 	}
-	return 0, false
+	for _, al := range l.openAlerts() {
+		switch st := l.standings[al.Subject.Name()]; {
+		case st == nil:
+			l.forget(al.Rule, al.Subject)
+		case st.success == nil && st.Spec.IsLauncher():
+			l.keep(al)
+		}
+	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // watchFolder returns an office with the schedule "scans", and a function that plays one of its runs.
-func watchFolder(t *testing.T) (*office, func(failedFiles, exit int) task.JobID) {
+func watchFolder(t *testing.T) (*office, func(failedFiles, exit int)) {
 	o := newOffice(t, "nas")
 	o.do(&fsm.RegisterNode{Info: task.NodeInfo{ID: "nas", Name: "nas", Slots: 1, Level: fsm.Level}, Incarnation: 1})
 	o.submit("scans", 1, func(s *task.Spec) {
@@ -20,15 +20,17 @@ func watchFolder(t *testing.T) (*office, func(failedFiles, exit int) task.JobID)
 		st.Resources.NoSlot = true
 		s.Schedule = &task.Schedule{Every: task.Hour, Timezone: "UTC", Overlap: task.OverlapSkip, Missed: task.MissedOnce}
 	})
-	return o, func(failedFiles, exit int) task.JobID {
-		id := task.JobID(fmt.Sprint("run", o.s.Index))
-		o.do(&fsm.FireSchedule{Name: "scans", Job: id, Due: o.wall.UnixMilli() + 1, Nominal: string(id)})
-		fence := o.do(&fsm.Grant{Node: "nas", Incarnation: 1, Job: id, Shards: []int{0}})[0].Fences[0]
-		o.do(&fsm.PutState{Ref: task.ShardRef{Job: id}, RequestID: task.RequestID(id), Fence: fence, Key: task.CountsKey, Value: fmt.Appendf(nil, `{"failed":%d}`, failedFiles)})
-		o.do(&fsm.Report{Node: "nas", Reports: []task.Report{{Job: id, Fence: fence, Outcome: task.Outcome{End: task.EndExited, ExitCode: exit}}}})
-		o.pass(time.Hour)
-		return id
-	}
+	return o, func(failedFiles, exit int) { o.scanFolder(fmt.Sprintf(`{"failed":%d}`, failedFiles), exit) }
+}
+
+// scanFolder plays a run of "scans" that stores some counts.
+func (o *office) scanFolder(counts string, exit int) {
+	id := task.JobID(fmt.Sprint("run", o.s.Index))
+	o.do(&fsm.FireSchedule{Name: "scans", Job: id, Due: o.wall.UnixMilli() + 1, Nominal: string(id)})
+	fence := o.do(&fsm.Grant{Node: "nas", Incarnation: 1, Job: id, Shards: []int{0}})[0].Fences[0]
+	o.do(&fsm.PutState{Ref: task.ShardRef{Job: id}, RequestID: task.RequestID(id), Fence: fence, Key: task.CountsKey, Value: []byte(counts)})
+	o.do(&fsm.Report{Node: "nas", Reports: []task.Report{{Job: id, Fence: fence, Outcome: task.Outcome{End: task.EndExited, ExitCode: exit}}}})
+	o.pass(time.Hour)
 }
 
 func TestFailedFilesAreAnAlertUntilTheyHaveResults(t *testing.T) {
@@ -60,4 +62,15 @@ func TestFailedFilesOfARemovedScheduleAreNotCalledResolved(t *testing.T) {
 	o.do(&fsm.SetSchedule{Name: "scans", Action: fsm.ScheduleRemove, RequestID: "rm"})
 	o.pass(time.Hour)
 	o.expect("", "opened files_failed")
+}
+
+func TestResultsInDoubtAreToldOnce(t *testing.T) {
+	o, _ := watchFolder(t)
+	for range 2 {
+		o.scanFolder(`{"doubtful":2}`, 0)
+		o.pass(12 * time.Hour)
+	}
+	o.expect("files_in_doubt job=scans", "opened files_in_doubt")
+	o.scanFolder(`{"done":2}`, 0)
+	o.expect("", "closed files_in_doubt")
 }

@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/fsm/ready"
+	"lanjobs/node/plan"
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
 )
@@ -19,19 +20,23 @@ const (
 )
 
 func jobSlow(l *scan) {
+	for _, al := range l.openAlerts() {
+		l.keepWhile(al, func(j *fsm.Job) bool { return !j.State.Final() })
+	}
 	looked := 0
 	for _, j := range l.live {
-		lasted := l.Uptime - j.StartedUptime
-		if j.State != task.JobRunning || j.Paused || lasted <= minDelay {
+		if j.State != task.JobRunning || j.Paused || l.Uptime-j.StartedUptime <= minDelay {
 			continue
 		}
 		looked++
 		if looked > maxFound {
 			return
 		}
+		lasted := l.Uptime - max(j.StartedUptime, l.lastReturn(j))
 		usual, runs := l.usual(j)
-		if limit := max(slowTimes*usual, usual+minDelay); runs >= 2 && lasted > limit && lasted-l.State.FrozenTime(j) > limit {
-			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) {
+		limit := max(slowTimes*usual, usual+minDelay)
+		if runs >= 2 && lasted > limit && lasted-l.State.FrozenTime(j) > limit && !l.isExcused(j) {
+			l.add(problem{subject: aboutJob(j), job: j.ID, known: l.isLeftToSchedule(j), describe: func() (string, string) {
 				return fmt.Sprintf("%s has run for %s; the last runs took %s at most", j.Spec.Name, duration.Long(lasted.Seconds()), duration.Long(usual.Seconds())),
 					fmt.Sprintf("lanjobs logs %s   Stop it: lanjobs cancel %s", j.ID, j.ID)
 			}})
@@ -39,22 +44,49 @@ func jobSlow(l *scan) {
 	}
 }
 
+// keepWhile keeps an alert about a job that is slow or waits open while that lasts. If the job's schedule has become overdue meanwhile,
+// this alert says so, with a high severity. A job that fails or is replaced has resolved nothing.
+func (l *scan) keepWhile(al *fsm.Alert, lasts func(*fsm.Job) bool) {
+	j, st := l.State.Jobs.Get(al.Job), l.standings[al.Subject.Name()]
+	kept := *al
+	if st != nil && st.isOverdue {
+		kept.Severity = task.SeverityHigh
+	}
+	switch {
+	case j != nil && lasts(j):
+		l.keep(&kept)
+	case j != nil && hasFailed(j):
+		l.forget(al.Rule, al.Subject)
+	case st != nil && (j == nil || j.WasReplaced()):
+		l.keepUntilSuccess(&kept)
+	}
+}
+
+// isLeftToSchedule reports whether another rule speaks for the schedule of a job, because its next run is due or its last one has failed.
+func (l *scan) isLeftToSchedule(j *fsm.Job) bool {
+	run := plan.RunOf(l.State, j)
+	if run == nil {
+		return false
+	}
+	st := l.standings[run.Schedule]
+	if st == nil {
+		return false
+	}
+	subject := aboutSchedule(st.Schedule)
+	return st.isNextDue || l.open(overdueRule(st.Schedule), subject) || l.hasOpenFailure(subject)
+}
+
+// isExcusedRun reports whether a job works for a schedule, and stands still because of a pause, or machines that are off duty.
+func (l *scan) isExcusedRun(j *fsm.Job) bool { return plan.RunOf(l.State, j) != nil && l.isExcused(j) }
+
 // usual returns the longest run time among the recent successful runs of the same schedule or job file, and the number of these runs.
 func (l *scan) usual(j *fsm.Job) (longest task.Millis, runs int) {
-	count := func(old *fsm.Job) {
-		if old != nil && old.State == task.JobSucceeded && !old.Idle() {
-			longest, runs = max(longest, old.EndedUptime-old.StartedUptime), runs+1
-		}
-	}
-	if sc := l.State.Schedules.Get(j.Schedule); sc != nil {
-		for _, id := range sc.Recent {
-			count(l.State.Jobs.Get(id))
-		}
-		return longest, runs
+	if st := l.standings[j.Schedule]; st != nil {
+		return st.longest, st.timed
 	}
 	for _, old := range l.jobs {
-		if old.Spec.Digest == j.Spec.Digest {
-			count(old)
+		if old.Spec.Digest == j.Spec.Digest && old.State == task.JobSucceeded && !old.Idle() {
+			longest, runs = max(longest, old.EndedUptime-old.StartedUptime), runs+1
 		}
 	}
 	return longest, runs
@@ -63,11 +95,24 @@ func (l *scan) usual(j *fsm.Job) (longest task.Millis, runs int) {
 // maxWaiting limits how many waiting jobs an alert rule examines.
 const maxWaiting = 100
 
+// waitsForOwnRuns reports whether a job belongs to a schedule that is working off a backlog, as after a laptop's night.
+func (l *scan) waitsForOwnRuns(j *fsm.Job) bool {
+	st := l.standings[j.Schedule]
+	if st == nil || st.success != nil && st.success.Seq > j.Seq {
+		return false
+	}
+	ago := task.Millis(l.wall.UnixMilli() - st.succeeded())
+	return ago >= 0 && ago <= st.longest+minDelay
+}
+
 func jobWaiting(l *scan) {
+	for _, al := range l.openAlerts() {
+		l.keepWhile(al, func(j *fsm.Job) bool { return j.State == task.JobPending && !j.Paused })
+	}
 	looked := 0
 	l.State.EachReady(math.MaxInt, 0, func(j *fsm.Job) ready.Next {
-		if j.Active() == 0 && !l.why.WaitsForFaster(j) {
-			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) {
+		if j.Active() == 0 && !l.why.WaitsForFaster(j) && !l.isExcusedRun(j) && !l.waitsForOwnRuns(j) {
+			l.add(problem{subject: aboutJob(j), job: j.ID, known: l.isLeftToSchedule(j), describe: func() (string, string) {
 				return j.Spec.Name + " waits: " + cmp.Or(l.why.Note(j), "no machine has taken it"), "lanjobs show " + string(j.ID) + " --why"
 			}})
 		}
@@ -77,24 +122,6 @@ func jobWaiting(l *scan) {
 		}
 		return ready.NextJob
 	})
-}
-
-func scheduleMissed(l *scan) {
-	for _, sc := range l.State.Schedules.All() {
-		if sc.MissedDue > 0 && !sc.Paused {
-			l.report(task.SubjectJob+task.Subject(sc.Name), sc.Name+" missed a run, and no later run has succeeded yet",
-				"Its runs: lanjobs schedule show "+sc.Name+"   Run it now: lanjobs schedule trigger "+sc.Name)
-		}
-	}
-}
-
-func scheduleSkipped(l *scan) {
-	for _, sc := range l.State.Schedules.All() {
-		if sc.SkipReason != "" && !sc.Paused {
-			l.report(task.SubjectJob+task.Subject(sc.Name), "runs of "+sc.Name+" are skipped: "+sc.SkipReason,
-				"Its runs: lanjobs schedule show "+sc.Name)
-		}
-	}
 }
 
 func backlog(l *scan) {
@@ -121,10 +148,19 @@ func (l *scan) leased(f func(*fsm.Job, *fsm.Lease, *fsm.Shard)) {
 	})
 }
 
-// attempts adds up the recent attempt counts of all jobs. It leaves out failed jobs, because each of them has its own alert.
+// attempts adds up the recent attempt counts of all jobs. It leaves out jobs that fail: each of them has its own alert, or lanjobs run
+// shows the failures.
 func (l *scan) attempts() (sum attempts) {
+	leftOut := map[string]bool{}
+	for _, j := range l.jobs {
+		isRecent := !j.State.Final() || l.Uptime-j.EndedUptime <= attemptMinutes*task.Minute
+		isShown := j.Spec.HasReader() && j.Dead() > 0
+		if isRecent && (hasFailed(j) || isShown) {
+			leftOut[j.Spec.Name] = true
+		}
+	}
 	for name, a := range l.Recent.attempts {
-		if !l.exists[key{"job_failed", task.SubjectJob + task.Subject(name)}] {
+		if !leftOut[name] && !l.exists[key{failedRule, task.SubjectJob + task.Subject(name)}] {
 			sum.add(a)
 		}
 	}

@@ -59,8 +59,44 @@ func machinesLost(l *scan) {
 func machineSilent(l *scan, n *fsm.Node) {
 	if missing(n) {
 		l.add(problem{subject: l.machine(n), lasted: l.Uptime - n.Care.Changed, known: l.lost[n.Info.ID], describe: func() (string, string) {
-			return n.Name() + " does not answer", "Start or wake the machine. If it is gone permanently: lanjobs node rm " + n.Name()
+			return n.Name() + " does not answer" + l.stoppedSchedules(n), "Start or wake the machine. If it is gone permanently: lanjobs node rm " + n.Name()
 		}})
+	}
+}
+
+// stoppedSchedules returns the end of a sentence that names the schedules which need a machine, or "".
+func (l *scan) stoppedSchedules(n *fsm.Node) string {
+	var names []string
+	for _, sc := range l.State.Schedules.All() {
+		if !sc.Paused && onlyMachine(l.members, sc.Spec) == n {
+			names = append(names, sc.Name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return ", so " + wording.FirstFew(names, 5, ", ") + " cannot run"
+}
+
+// onlyMachine returns the machine that a job cannot begin without, or nil.
+func onlyMachine(members []*fsm.Node, spec *fsm.Spec) (only *fsm.Node) {
+	for _, n := range members {
+		info := n.Labelled()
+		if !fsm.Fits(&info, spec.Queue, &spec.Stages[0]) {
+			continue
+		}
+		if only != nil {
+			return nil
+		}
+		only = n
+	}
+	return only
+}
+
+// keepFor leaves the open alert about a machine as it is, if the rule has one. A machine that is away shows nothing, good or bad.
+func (l *scan) keepFor(n *fsm.Node) {
+	if al := l.State.Alerts.Find(l.rule.name, l.machine(n)); al != nil {
+		l.keep(al)
 	}
 }
 
@@ -98,6 +134,7 @@ func diskLow(l *scan, n *fsm.Node) {
 	}
 	switch trouble := p.Load.Disk; {
 	case !p.Heard || !n.Online:
+		l.keepFor(n)
 	case trouble != "":
 		l.report(about, "the disk of "+n.Name()+" "+trouble.String(), trouble.Fix())
 	case p.Load.DiskFreeMB > 0 && p.Load.DiskFreeMB < limit:
@@ -175,6 +212,9 @@ func Broken(machine, cause string, since time.Time) task.Alert {
 }
 
 func clockWrong(l *scan, n *fsm.Node) {
+	if !n.Online {
+		l.keepFor(n)
+	}
 	if shown, known := l.Clocks[n.Info.ID]; known && shown.Sub(l.wall).Abs() > time.Minute {
 		l.report(l.machine(n), "the clock of "+n.Name()+" is more than a minute off", "Let that machine set its clock from the network.")
 	}

@@ -32,7 +32,8 @@ func Messages(s *fsm.State, uptime task.Millis, wall time.Time) (out []fsm.Comma
 				groups[name] = &group{}
 				order = append(order, name)
 			}
-			groups[name].add(al, ch, uptime, silenced(&s.Alerts, al, wall) || toldByJob(s, al, ch))
+			isSilent := silenced(&s.Alerts, al, wall) || toldByJob(s, al, ch) || toldByMachine(s, al, ch, uptime, wall)
+			groups[name].add(al, ch, uptime, isSilent)
 		}
 		for _, m := range s.Alerts.Sending {
 			if m.Channel == ch.Name {
@@ -77,7 +78,7 @@ func (g *group) add(al *fsm.Alert, ch *task.Channel, uptime task.Millis, silent 
 		g.gathered = g.gathered || uptime-al.Opened >= wait
 	case al.Open() && told >= 0:
 		g.known++
-		if !wanted || uptime-told < remindGap {
+		if !wanted || uptime-told < remindGap || al.Rule == filesInDoubtRule { // a result may be shorter on purpose
 			return
 		}
 		g.overdue++
@@ -112,7 +113,31 @@ func (g *group) kind() task.NotificationKind {
 // toldByJob reports whether an alert would be a duplicate, because the failed job already notifies the same channel when it ends.
 func toldByJob(s *fsm.State, al *fsm.Alert, ch *task.Channel) bool {
 	j := s.Jobs.Get(al.Job)
-	return al.Rule == "job_failed" && j != nil && j.Spec.Notify == ch.Name
+	return al.Rule == failedRule && j != nil && j.Spec.Notify == ch.Name
+}
+
+// catchUpTime is how long a schedule has to succeed after its machine has come back, before its alert is sent.
+const catchUpTime = 30 * task.Minute
+
+// toldByMachine reports whether an alert only says that a schedule lacks its machine, and the channel hears about that machine. A NAS that
+// is off is then one message, and not one for each of its schedules.
+func toldByMachine(s *fsm.State, al *fsm.Alert, ch *task.Channel, uptime task.Millis, wall time.Time) bool {
+	sc, j := s.Schedules.Get(al.Subject.Name()), s.Jobs.Get(al.Job)
+	mayNotHaveStarted := al.Rule == failedRule && (j == nil || failedToStart(j))
+	if !al.Open() || sc == nil || !mayNotHaveStarted && !slices.Contains(stallRules, al.Rule) {
+		return false
+	}
+	n := onlyMachine(s.Nodes.Members(), sc.Spec)
+	if n == nil {
+		return false
+	}
+	isCatchingUp := n.Online && al.Opened <= n.Care.Changed && uptime-n.Care.Changed < catchUpTime
+	if !missing(n) && !isCatchingUp {
+		return false
+	}
+	r := setting("machine_silent", &s.Alerts)
+	silent := fsm.Alert{Alert: task.Alert{Rule: r.name, Subject: task.SubjectNode + task.Subject(n.Name())}}
+	return r.after <= catchUpTime && r.severity.AtLeast(ch.Min) && silent.Matches(ch.Only) && !silenced(&s.Alerts, &silent, wall)
 }
 
 // SubjectOf expands a name that a user typed into an alert subject, such as "nas" into "node=nas". It returns the name unchanged

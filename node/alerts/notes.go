@@ -12,10 +12,10 @@ import (
 
 func stuckJob(l *scan) {
 	for _, j := range l.live[:min(len(l.live), maxWaiting)] {
-		if j.State != task.JobPending || j.Spec.StartWithin > 0 || l.open("job_waiting", aboutJob(j)) { // a job with start_within needs no alert, because it times out
+		if j.State != task.JobPending || j.Spec.StartWithin > 0 || l.open(waitingRule, aboutJob(j)) { // a job with start_within needs no alert, because it times out
 			continue
 		}
-		if why := l.why.CannotRun(&j.Spec.Spec); why != "" {
+		if why := l.why.CannotRun(&j.Spec.Spec); why != "" && !l.isExcusedRun(j) {
 			l.add(problem{subject: aboutJob(j), job: j.ID, lasted: l.Uptime - j.SubmittedUptime, describe: func() (string, string) {
 				return j.Spec.Name + ": " + why, fmt.Sprintf("lanjobs show %s --why   Cancel the job: lanjobs cancel %[1]s", j.ID)
 			}})
@@ -53,7 +53,8 @@ func stuckShard(l *scan) {
 
 func stuckCancel(l *scan) {
 	l.leased(func(j *fsm.Job, ls *fsm.Lease, _ *fsm.Shard) {
-		if j.Stops(ls.Ref.Stage) {
+		isExcused := j.WasReplaced() && !l.isAtWork(ls)
+		if j.Stops(ls.Ref.Stage) && !isExcused {
 			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) {
 				name := l.State.Nodes.Get(ls.Node).Name()
 				return j.Spec.Name + " was cancelled and still runs on " + name, "Start or wake that machine, or end the process there: lanjobs node show " + name

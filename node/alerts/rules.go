@@ -46,17 +46,20 @@ var rules = []rule{
 	{"copies_differ", "a machine's copy of the cluster's state differs from the leader's", task.SeverityHigh, 0, 0, eachMember(copiesDiffer), false},
 	{UpgradeStopped, "a new version of lanjobs has failed on a machine, so lanjobs upgrade has stopped", task.SeverityHigh, 0, 0, upgradeStopped, false},
 	{UpgradeStuck, "a machine stopped answering during its turn in lanjobs upgrade, and the others wait for it", task.SeverityHigh, 5 * task.Minute, 0, upgradeStuck, false},
-	{"job_failed", "a job failed, and the same work has not succeeded since; a failure that lanjobs run has shown does not count", task.SeverityLow, 0, 0, jobFailed, false},
+	{failedRule, "a job failed, and the same work has not succeeded since; a failure that lanjobs run has shown does not count", task.SeverityLow, 0, 0, jobFailed, false},
+	{cleanupRule, "a cleanup stage has failed or was stopped, and has not succeeded since", task.SeverityHigh, 0, 0, cleanupFailed, false},
 	{filesFailedRule, "files of a watched folder have failed, and still have no result", task.SeverityHigh, 0, 0, filesFailed, false},
-	{"job_slow", "a job takes 3 times as long as its slowest recent run, and at least 10 minutes longer", task.SeverityLow, 0, 0, jobSlow, false},
+	{filesInDoubtRule, "results of a watched folder may not be whole; there are no reminders", task.SeverityLow, 0, 0, filesInDoubt, false},
+	{slowRule, "a job takes 3 times as long as its slowest recent run, and at least 10 minutes longer", task.SeverityLow, 0, 0, jobSlow, false},
 	{"work_lost", "a shard has lost its work 3 times because its machine was drained, yielded or slept", task.SeverityLow, 0, 0, workLost, false},
-	{"job_waiting", "a job is ready to run, but no machine starts it", task.SeverityLow, task.Hour, 0, jobWaiting, false},
+	{waitingRule, "a job is ready to run, but no machine starts it", task.SeverityLow, task.Hour, 0, jobWaiting, false},
 	{"backlog", "jobs wait in a full queue that has started nothing for 15 minutes", task.SeverityLow, 45 * task.Minute, 0, backlog, false},
 	{"failure_rate", "over 20 % of at least 20 attempts in 15 minutes failed", task.SeverityHigh, 5 * task.Minute, 0, failureRate, false},
 	{"retries", "over 50 attempts in 15 minutes had to be repeated", task.SeverityLow, 5 * task.Minute, 5 * task.Minute, retries, false},
-	{"schedule_missed", "a scheduled run was missed, and no later one has succeeded", task.SeverityHigh, task.Hour, 0, scheduleMissed, false},
-	{"schedule_skipped", "scheduled runs are skipped because an earlier run has not finished", task.SeverityHigh, task.Hour, 0, scheduleSkipped, false},
-	{"machine_missed", "3 runs in a row of a scheduled broadcast have ended without one of its machines", task.SeverityHigh, 0, 0, machineMissed, false},
+	{missedRule, "a scheduled run was missed, and no later one has succeeded", task.SeverityHigh, task.Hour, 0, scheduleMissed, false},
+	{skippedRule, "scheduled runs are skipped, because an earlier run neither ends nor makes progress, or the ledger is full", task.SeverityHigh, 10 * task.Minute, 0, scheduleOverdue, false},
+	{otherOverdueRule, "a schedule with overlap: allow or replace does not succeed, although a later run is due", task.SeverityHigh, 10 * task.Minute, 0, scheduleOverdue, false},
+	{"machine_missed", "3 runs in a row of a scheduled broadcast have ended without one of its machines; for a laptop, 3 days of runs", task.SeverityHigh, 0, 0, machineMissed, false},
 	{"stuck_job", "no machine of the cluster can run a job", task.SeverityNote, task.Minute, 0, stuckJob, false},
 	{"stuck_shard", "a shard saves no checkpoint and takes 5 times as long as the others, and at least 10 minutes longer", task.SeverityNote, 0, 0, stuckShard, false},
 	{"stuck_cancel", "a cancelled job still runs", task.SeverityNote, 10 * task.Minute, 0, stuckCancel, false},
@@ -97,6 +100,7 @@ type problem struct {
 	lasted   task.Millis // how long the problem has lasted, or 0 if the ledger does not say
 	raise    bool        // use high severity, unless a user has set the alert rule's severity
 	known    bool        // another alert covers this problem, so it opens none of its own
+	changes  bool        // the text has no duration, and may change although the job stays the same
 	describe func() (text, fix string)
 }
 
@@ -112,17 +116,23 @@ type scan struct {
 	finished  []*fsm.Job  // the finished jobs among the newest maxJobs, newest first
 	oldestSeq int         // of the jobs that were looked at
 	works     *works
-	forgotten map[task.Subject]bool // failures that are no alert any more, although their work has not succeeded
-	exists    map[key]bool          // the problems that earlier alert rules have found
+	leases    map[int][]*fsm.Lease      // by the sequence number of their job
+	children  map[task.JobID][]*fsm.Job // the unfinished jobs of each launcher
+	standings map[string]*standing      // by the name of the schedule
+	setting   func(name string) rule    // Go refuses a rule that calls the function setting, because that reads the list of rules
+	rule      rule                      // the one that is being evaluated
+	forgotten map[key]bool              // the alerts that must not be called resolved if they close now
+	exists    map[key]bool              // the problems that earlier alert rules have found
+	alerted   map[key]bool              // those of them that have an alert, or get one now
 	found     []problem
 	lost      map[task.NodeID]bool // the machines that the machines_lost alert already covers
 }
 
-// maxFound limits how many problems one alert rule can report.
+// maxFound limits how many new problems one alert rule can report.
 const maxFound = 100
 
 func (l *scan) add(p problem) {
-	if len(l.found) < maxFound {
+	if len(l.found) < maxFound || l.open(l.rule.name, p.subject) {
 		l.found = append(l.found, p)
 	}
 }
@@ -131,6 +141,25 @@ func (l *scan) add(p problem) {
 func (l *scan) report(about task.Subject, text, fix string) {
 	l.add(problem{subject: about, describe: func() (string, string) { return text, fix }})
 }
+
+// openAlerts returns the open alerts of the rule that is being evaluated.
+func (l *scan) openAlerts() (open []*fsm.Alert) {
+	for _, al := range l.State.Alerts.List {
+		if al.Open() && al.Rule == l.rule.name {
+			open = append(open, al)
+		}
+	}
+	return open
+}
+
+// keep leaves an alert open as it is, unless the rule has already reported its subject. A rule calls it if it no longer finds a problem,
+// but has no sign that the problem has ended. See "resolved means ended" in docs/internals/rules.md.
+func (l *scan) keep(al *fsm.Alert) {
+	l.add(problem{subject: al.Subject, job: al.Job, raise: al.Severity == task.SeverityHigh, describe: func() (string, string) { return al.Text, al.Fix }})
+}
+
+// forget makes an alert close without a message, if no rule reports its problem.
+func (l *scan) forget(rule string, about task.Subject) { l.forgotten[key{rule, about}] = true }
 
 // open reports whether an alert is already open. Alert rules use different thresholds for opening and closing, so that alerts do not flap.
 func (l *scan) open(rule string, about task.Subject) bool {

@@ -17,6 +17,7 @@ import (
 // Watch, so an alert may open or close a little later.
 type Watch struct {
 	works      works
+	stalls     map[string]stall    // by the name of the schedule
 	seen, over map[key]task.Millis // when each problem began and ended, as values of State.Uptime
 }
 
@@ -34,6 +35,9 @@ type Facts struct {
 	Differs map[task.NodeID]bool      // result of the last comparison of each member's ledger with the leader's
 	Broken  map[task.NodeID]string    // why members cannot apply the ledger's entries, as they have reported lately
 	Lagging map[task.NodeID]bool      // true for the voters whose logs are not up to date
+
+	// Progress returns the last progress text of a running attempt. It may be nil.
+	Progress func(task.Fence) string
 }
 
 // These limits keep the evaluation of the alert rules short, because the ledger cannot change while it runs.
@@ -43,8 +47,10 @@ const (
 )
 
 func newScan(v *plan.View, wall time.Time, facts Facts) *scan {
-	l := &scan{View: v, Facts: facts, wall: wall, lost: map[task.NodeID]bool{}, exists: map[key]bool{}, forgotten: map[task.Subject]bool{}}
+	l := &scan{View: v, Facts: facts, wall: wall, lost: map[task.NodeID]bool{}}
+	l.exists, l.alerted, l.forgotten = map[key]bool{}, map[key]bool{}, map[key]bool{}
 	l.why = why.New(v, l)
+	l.setting = func(name string) rule { return setting(name, &v.State.Alerts) }
 	l.members = slices.DeleteFunc(v.State.Nodes.Members(), func(n *fsm.Node) bool { return n.Incarnation == 0 })
 	looked := 0
 	v.State.Jobs.NewestFirst(func(j *fsm.Job) bool {
@@ -60,6 +66,17 @@ func newScan(v *plan.View, wall time.Time, facts Facts) *scan {
 		}
 		return looked < maxJobs
 	})
+	l.leases, l.children = map[int][]*fsm.Lease{}, map[task.JobID][]*fsm.Job{}
+	for _, n := range v.State.Nodes.All() {
+		for _, ls := range v.State.Leases.Of(n.Info.ID) {
+			l.leases[ls.Seq] = append(l.leases[ls.Seq], ls)
+		}
+	}
+	for _, j := range l.live {
+		if launcher := j.Spec.Parent.Job; launcher != "" {
+			l.children[launcher] = append(l.children[launcher], j)
+		}
+	}
 	return l
 }
 
@@ -68,6 +85,7 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 	l := newScan(v, wall, facts)
 	l.works = &w.works
 	l.works.next()
+	w.stalls = l.judgeSchedules(w.stalls)
 	a := &v.State.Alerts
 	seen := map[key]task.Millis{}
 	over := map[key]task.Millis{}
@@ -83,7 +101,7 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 		if r.severity == task.SeverityOff {
 			continue
 		}
-		l.found = nil
+		l.rule, l.found = r, nil
 		r.find(l)
 		for _, p := range l.found {
 			k := key{r.name, p.subject}
@@ -102,6 +120,7 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 				}
 				room--
 			}
+			l.alerted[k] = true
 			alert := task.Alert{Rule: r.name, Subject: p.subject, Severity: r.severity, Job: p.job}
 			if p.raise && !r.chosen {
 				alert.Severity = task.SeverityHigh
@@ -109,7 +128,7 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 			if open == nil {
 				alert.Since = task.MomentOf(wall.Add(-max(v.Uptime-seen[k], p.lasted).Duration()))
 			}
-			if open != nil && p.job != "" && p.job == open.Job {
+			if open != nil && p.job != "" && p.job == open.Job && !p.changes {
 				alert.Text, alert.Fix = open.Text, open.Fix
 			} else {
 				text, fix := p.describe()
@@ -131,15 +150,13 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 			continue
 		}
 		c := &fsm.SetAlert{Alert: task.Alert{Rule: al.Rule, Subject: al.Subject}, Action: fsm.AlertClose}
-		isFailure := al.Rule == "job_failed" || al.Rule == filesFailedRule
-		isUnresolved := isFailure && l.forgotten[al.Subject]
-		if r.name == "" || r.severity == task.SeverityOff || isUnresolved {
+		if r.name == "" || r.severity == task.SeverityOff || l.forgotten[k] {
 			c.Action = fsm.AlertForget
 		}
 		out = append(out, c)
 	}
 	w.seen, w.over = seen, over
-	return out
+	return append(out, l.excuseRuns()...)
 }
 
 // setting returns the named alert rule with the user's overrides, or the zero value if it does not exist.

@@ -62,14 +62,23 @@ func (o *office) pass(d time.Duration) {
 				o.s.ApplyEntry(o.s.Index+1, &fsm.Entry{Wall: o.wall.UnixMilli(), Elapsed: 10 * task.Second})
 			}
 		}
-		v := &plan.View{State: o.s, Now: o.s.Clock, Uptime: o.s.Uptime, Nodes: o.nodes}
-		o.facts.Recent = o.tally.Until(o.wall)
-		o.do(o.w.Alerts(v, o.wall, o.facts)...)
-		o.do(Messages(o.s, o.s.Uptime, o.wall)...)
-		for _, m := range slices.Clone(o.s.Alerts.Sending) {
-			o.sent = append(o.sent, o.s.Notification(m))
-			o.do(&fsm.FinishNotification{Channel: m.Channel, Number: m.Number})
-		}
+		o.evaluate()
+	}
+}
+
+func (o *office) view() *plan.View {
+	return &plan.View{State: o.s, Now: o.s.Clock, Uptime: o.s.Uptime, Nodes: o.nodes, Memory: plan.NewMemory()}
+}
+
+// evaluate opens and closes alerts, and sends the messages that are due.
+func (o *office) evaluate() {
+	o.t.Helper()
+	o.facts.Recent = o.tally.Until(o.wall)
+	o.do(o.w.Alerts(o.view(), o.wall, o.facts)...)
+	o.do(Messages(o.s, o.s.Uptime, o.wall)...)
+	for _, m := range slices.Clone(o.s.Alerts.Sending) {
+		o.sent = append(o.sent, o.s.Notification(m))
+		o.do(&fsm.FinishNotification{Channel: m.Channel, Number: m.Number})
 	}
 }
 
@@ -238,7 +247,7 @@ func TestSilencesRulesAndChannelsFilterMessages(t *testing.T) {
 // A missed run is a problem until a later run, or one for the missed time, has succeeded.
 func TestLaterSuccessClosesMissedRunAlert(t *testing.T) {
 	o := newOffice(t, "nas")
-	data, _ := json.Marshal(task.Spec{Name: "backup", Queue: "default", Retain: task.Day, Schedule: &task.Schedule{Cron: "@daily", Timezone: "UTC", Overlap: task.OverlapAllow},
+	data, _ := json.Marshal(task.Spec{Name: "backup", Queue: "default", Retain: task.Day, Schedule: &task.Schedule{Cron: "@daily", Timezone: "UTC", Overlap: task.OverlapAllow, Missed: task.MissedSkip},
 		Stages: []task.StageSpec{oneShard()}})
 	o.do(&fsm.SubmitJob{Job: "s", Spec: data, Digest: data})
 	day := func(n int) int64 { return o.wall.UnixMilli() + int64(n)*int64(task.Day) }

@@ -128,6 +128,7 @@ func (w *watch) facts(now time.Duration) alerts.Facts {
 		w.scanAt = now + watchIdle
 	}
 	f.Failing = w.failing
+	f.Progress = w.sessions.progressOf
 	return f
 }
 

@@ -13,6 +13,7 @@ type limits struct {
 	asks    task.Resources // only the GPUs count here
 	queue   *fsm.Queue     // nil unless the queue has a limit per machine
 	stage   *stageLimit    // nil unless the stage has one
+	holder  holder         // empty unless the attempt counts for the share of a schedule
 	ahead   []*waiter      // the stages for which the attempt must leave room
 	inQueue *queue         // the attempt's queue; set together with ahead
 }
@@ -71,6 +72,8 @@ func (m *member) limitedBy(need *claim) Kind {
 	case l == nil:
 	case m.atLimit(l):
 		return KindPerMachine
+	case m.hasItsShare(l.holder):
+		return KindShare
 	case m.stageLimitedBy(l.stage) != "":
 		return m.stageLimitedBy(l.stage)
 	case m.choose(l.asks, nil).missing > 0:
@@ -166,6 +169,9 @@ func (m *member) take(l *limits) (indexes []int) {
 	if l.queue != nil {
 		running := m.inQueue(l.queue)
 		m.queues[l.queue] = running + 1
+	}
+	if l.holder.schedule != "" {
+		m.takePlace(l.holder)
 	}
 	if l.stage != nil {
 		running := m.inStage(l.stage.key)

@@ -14,7 +14,7 @@
 //     awaited.go keeps the shard if a preferred machine is about to ask for work.
 //
 // line.go and keep.go keep room for large stages, which would otherwise starve. ahead.go gives full machines a supply of very short
-// shards. Learn turns measurements into estimates, and Move takes shards back from slow machines.
+// shards. share.go keeps one schedule from filling a machine. Learn turns measurements into estimates, and Move takes shards back from slow machines.
 //
 // Memory, Lacks and OtherLoad are the state that the leader keeps between calls. They are not replicated, so a new leader rebuilds them.
 //

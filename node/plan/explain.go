@@ -114,6 +114,11 @@ func (p *placer) perMachine(c *cursor, judge func(*member) Kind) []Reason {
 			r.Kind = judge(m)
 		}
 		switch r.Kind {
+		case KindFull:
+			r.Share = m.largestShare(c.fit.need.noSlot)
+		case KindShare:
+			own := c.fit.need.limits.holder.allRuns()
+			r.Share = Share{own.schedule, m.placesOf(own)}
 		case KindOverloaded:
 			r.Lack = limit.Lack
 		case KindMemory:

@@ -83,7 +83,7 @@ func (p *placer) machinesFor(j *fsm.Job, stage int) *fit {
 			perMachine[m.at] = limit
 		}
 	}
-	f := p.fitWithout(excluded, j.Queue(), &j.Spec.Stages[stage])
+	f := p.withShare(p.fitWithout(excluded, j.Queue(), &j.Spec.Stages[stage]), j)
 	if perMachine == nil {
 		return f
 	}

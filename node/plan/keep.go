@@ -34,7 +34,8 @@ func (p *placer) keepRoom(w *waiter, ahead []*waiter) {
 		var cards choice
 		if l := w.need.limits; l != nil {
 			cards = m.choose(l.asks, ahead)
-			if cards.missing >= never || m.atLimit(l) || m.stageLimitedBy(l.stage) != "" {
+			isLimited := m.atLimit(l) || m.hasItsShare(l.holder) || m.stageLimitedBy(l.stage) != ""
+			if cards.missing >= never || isLimited {
 				continue
 			}
 		}

@@ -37,7 +37,8 @@ type member struct {
 	cardsRead bool
 	queues    map[*fsm.Queue]int
 	stages    map[stageKey]int
-	usedMB    int // what the tasks of these stages are expected to use (overload.go)
+	places    map[holder]int // share.go
+	usedMB    int            // what the tasks of these stages are expected to use (overload.go)
 }
 
 // members returns the machines in the order of their first registration, which is the same on every leader.

@@ -35,6 +35,7 @@ const (
 	KindKept          Kind = "kept"        // other room on the machine, or the last place in the queue, is kept for a job that goes first
 	KindPerMachine    Kind = "per_machine" // the machine runs as many shards of the queue as one machine may
 	KindStageLimit    Kind = "stage_limit" // the same for the stage's per_machine
+	KindShare         Kind = "share"       // the job's schedule holds its whole share of the machine
 	KindProbation     Kind = "on_trial"    // the machine keeps failing in the stage, and already runs one more shard
 	KindOverloaded    Kind = "crowded"     // the machine has run out of something when it ran more shards of the stage
 	KindMemory        Kind = "memory"      // the memory that the stage's tasks have used does not fit beside the running tasks
@@ -71,6 +72,7 @@ type Reason struct {
 	Shell       string      // KindLacks: the shell for which the script was written, if the machine lacks it
 	KeptFor     task.JobID  // KindGPUKept and KindKept: the job that goes first
 	Keeps       bool        // the machine keeps room for this shard; on the others, smaller tasks may overtake it
+	Share       Share       // KindShare: that of the job's schedule; KindFull: the largest
 	Slower      Slower      // KindSlower: the estimates
 	Short       Shortage    // the resource that the machine has too little of, if any
 }

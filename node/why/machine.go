@@ -183,7 +183,9 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindBelongs:
 		m.why = fmt.Sprintf("is not chosen: the balance rule %s gives the shard to %s", e.Queues.Get(queue).Balance, e.Nodes.NameOf(r.Owner))
 	case plan.KindFull:
-		m.why, m.fix = "is full "+slots, "wait, or let it run more at once: "+paste.Command("lanjobs restart --slots N")+" on "+m.name
+		m.why, m.fix = explainFull(r, spec, m.name)
+	case plan.KindShare:
+		m.why, m.fix = explainShare(r)
 	}
 	return m
 }

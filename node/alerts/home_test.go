@@ -1,0 +1,165 @@
+package alerts
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"lanjobs/fsm"
+	"lanjobs/node/plan"
+	"lanjobs/node/timeouts"
+	"lanjobs/node/timetable"
+	"lanjobs/task"
+)
+
+// home is an office whose schedules run by themselves, with the real timetable, plan and time limits. Its machines are nas and laptop.
+type home struct {
+	*office
+	tick      time.Duration
+	timetable *timetable.Timetable
+	programOf func(*fsm.Job) program // chooses the program of an attempt when it starts
+	attempts  map[task.Fence]*attempt
+}
+
+// program says what an attempt does. The zero value succeeds within a tick.
+type program struct {
+	takes   time.Duration // of the time for which its machine is online
+	reports time.Duration // for how long it reports progress
+	exit    int
+}
+
+const forever = 1000 * time.Hour
+
+type attempt struct {
+	program
+	worked time.Duration
+}
+
+func newHome(t *testing.T, tick time.Duration) *home {
+	h := &home{office: newOffice(t, "nas", "laptop"), tick: tick, attempts: map[task.Fence]*attempt{}, programOf: func(*fsm.Job) program { return program{} }}
+	ids := 0
+	h.timetable = timetable.New(func() task.JobID {
+		ids++
+		return task.JobID(fmt.Sprint("run", ids))
+	})
+	h.facts.Progress = func(fence task.Fence) string {
+		if a := h.attempts[fence]; a != nil && a.reports > 0 {
+			return min(a.worked, a.reports).String()
+		}
+		return ""
+	}
+	h.boot("nas")
+	h.boot("laptop")
+	return h
+}
+
+// boot starts a machine anew. It has lost its tasks.
+func (h *home) boot(id task.NodeID) {
+	info := task.NodeInfo{ID: id, Name: string(id), Slots: 4, CPUs: 4, Level: fsm.Level}
+	info.Labels = []task.KV{{Name: "laptop", Value: fmt.Sprint(id == "laptop")}, {Name: "place", Value: string(id)}}
+	h.do(&fsm.RegisterNode{Info: info, Incarnation: h.s.Index})
+	h.nodes[id] = plan.Presence{Heard: true, Want: info.Slots, Load: task.Load{DiskFreeMB: 1 << 20}}
+}
+
+func (h *home) sleep(id task.NodeID) { h.do(&fsm.SetOnline{Node: id, Reason: task.ReasonAsleep}) }
+
+// schedule creates a schedule that runs on one machine.
+func (h *home) schedule(name string, on task.NodeID, every time.Duration, overlap task.Overlap, changes ...func(*task.Spec)) {
+	h.submit(task.JobID(name), 1, func(s *task.Spec) {
+		s.Retain = 4 * task.Day
+		s.Schedule = &task.Schedule{Every: task.MillisOf(every), Timezone: "UTC", Overlap: overlap, Missed: task.MissedOnce}
+		s.Stages[0].Require = []task.Requirement{{Label: "place", Op: task.OpEqual, Values: []string{string(on)}}}
+		for _, change := range changes {
+			change(s)
+		}
+	})
+}
+
+// imported gives a schedule the settings of a line from a crontab.
+func imported(s *task.Spec) {
+	s.Schedule.Overlap, s.Schedule.Missed = task.OverlapAllow, task.MissedSkip
+	s.StartWithin = task.Minute
+	s.Stages[0].Resources.NoSlot = true
+}
+
+// live lets some time pass.
+func (h *home) live(d time.Duration) {
+	h.t.Helper()
+	for ; d > 0; d -= h.tick {
+		h.wall = h.wall.Add(h.tick)
+		h.s.ApplyEntry(h.s.Index+1, &fsm.Entry{Wall: h.wall.UnixMilli(), Elapsed: task.Second, Idle: task.MillisOf(h.tick) - task.Second})
+		h.work()
+		h.do(timeouts.ExpireJobs(h.view())...)
+		h.do(h.timetable.Schedules(h.s, h.wall)...)
+		h.stopCancelled()
+		h.do(plan.Place(h.view())...)
+		h.startGranted()
+		if h.wall.Minute() == 0 {
+			collect, _ := timeouts.CollectJobs(h.view())
+			h.do(collect...)
+		}
+		h.evaluate()
+	}
+}
+
+// eachLease calls f for the leases of the machines that are online.
+func (h *home) eachLease(f func(*fsm.Lease, *fsm.Job)) {
+	for _, n := range h.s.Nodes.Members() {
+		for _, ls := range slices.Clone(h.s.Leases.Of(n.Info.ID)) {
+			if n.Online {
+				f(ls, h.s.Jobs.BySeq(ls.Seq))
+			}
+		}
+	}
+}
+
+func (h *home) end(ls *fsm.Lease, o task.Outcome) {
+	delete(h.attempts, ls.Fence)
+	h.do(&fsm.Report{Node: ls.Node, Reports: []task.Report{{Job: ls.Ref.Job, Stage: ls.Ref.Stage, Shard: ls.Ref.Shard, Fence: ls.Fence, Outcome: o}}})
+}
+
+func (h *home) work() {
+	h.eachLease(func(ls *fsm.Lease, _ *fsm.Job) {
+		a := h.attempts[ls.Fence]
+		a.worked += h.tick
+		if a.worked >= a.takes {
+			h.end(ls, task.Outcome{End: task.EndExited, ExitCode: a.exit})
+		}
+	})
+}
+
+func (h *home) stopCancelled() {
+	h.eachLease(func(ls *fsm.Lease, j *fsm.Job) {
+		if j.Stops(ls.Ref.Stage) {
+			h.end(ls, task.Outcome{End: task.EndCancelled})
+		}
+	})
+}
+
+func (h *home) startGranted() {
+	h.eachLease(func(ls *fsm.Lease, j *fsm.Job) {
+		if h.attempts[ls.Fence] == nil {
+			h.attempts[ls.Fence] = &attempt{program: h.programOf(j)}
+			h.do(&fsm.Renew{Node: ls.Node, Incarnation: h.s.Nodes.Get(ls.Node).Incarnation, Fences: []task.Fence{ls.Fence}})
+		}
+	})
+}
+
+// runs makes the jobs of one name run a program from now on.
+func (h *home) runs(name string, p program) {
+	others := h.programOf
+	h.programOf = func(j *fsm.Job) program {
+		if j.Spec.Name == name {
+			return p
+		}
+		return others(j)
+	}
+}
+
+// alertsOf returns the open alerts about a name that are sent.
+func (h *home) alertsOf(name string) []*fsm.Alert {
+	return slices.DeleteFunc(slices.Clone(h.s.Alerts.List), func(al *fsm.Alert) bool {
+		return !al.Open() || al.Subject != task.SubjectJob+task.Subject(name) || !al.Severity.AtLeast(task.SeverityLow)
+	})
+}

@@ -1,0 +1,205 @@
+package alerts
+
+import (
+	"cmp"
+	"fmt"
+	"hash/fnv"
+	"io"
+	"slices"
+	"time"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+	"lanjobs/task/schedule"
+)
+
+// This file judges each schedule by its outcome, and asks for no cause. See "a schedule succeeds or says so" in docs/internals/rules.md.
+
+// standing says how a schedule is doing.
+type standing struct {
+	*fsm.Schedule
+	success *fsm.Job    // the stored run that has succeeded last, or nil
+	longest task.Millis // the run time of the slowest recent success
+	timed   int         // how many successes longest is taken from
+	// owed has the runs that should have brought a success by now, oldest first. They are unfinished, or were replaced. A run that has
+	// failed is left to job_failed, and one that a person has cancelled is excused.
+	owed      []*fsm.Job
+	isNextDue bool // a later run is due as well
+	isOverdue bool // it also has had its time
+}
+
+// stall is what the leader remembers of a schedule that owes a success.
+type stall struct {
+	since     task.Millis // the cluster uptime at which it was last working or excused
+	succeeded int64       // standing.succeeded when the stall began
+	progress  uint64      // see scan.progressOf
+	replaced  *fsm.Job    // the first run that was replaced; it may have been deleted since
+}
+
+const (
+	timedRuns = 10 // how many successes show the usual run time
+	// maxUsual limits how long the usual run time delays an alert. One run that has spanned a night would hide every later hang of a laptop.
+	maxUsual = 3 * task.Hour
+)
+
+// judgeSchedules fills l.standings. It takes the stalls of the last evaluation, and returns those for the next.
+func (l *scan) judgeSchedules(before map[string]stall) map[string]stall {
+	l.readRuns()
+	now := map[string]stall{}
+	for name, st := range l.standings {
+		if st.Paused || st.current() == nil {
+			st.owed = nil
+			continue
+		}
+		s, known := before[name]
+		if !known || s.succeeded != st.succeeded() {
+			s = stall{since: l.Uptime, succeeded: st.succeeded()}
+		}
+		s.rememberReplaced(st)
+		progress := l.progressOf(st.current())
+		isWorking := progress != s.progress && !st.wasCutShort()
+		if isWorking || l.isExcused(st.current()) {
+			s.since = l.Uptime
+		}
+		s.progress = progress
+		now[name] = s
+
+		r := l.setting(overdueRule(st.Schedule))
+		st.isNextDue = r.severity != task.SeverityOff && l.isNextDue(st)
+		st.isOverdue = st.isNextDue && l.Uptime-s.since >= r.after+min(st.longest, maxUsual)
+	}
+	return now
+}
+
+// readRuns gives each schedule a standing with its successes and its owed runs.
+func (l *scan) readRuns() {
+	l.standings = map[string]*standing{}
+	for _, sc := range l.State.Schedules.All() {
+		l.standings[sc.Name] = &standing{Schedule: sc}
+	}
+	for _, j := range l.finished {
+		st := l.standings[j.Schedule]
+		if st == nil || !j.State.Successful() {
+			continue
+		}
+		st.success = later(st.success, j)
+		if j.State == task.JobSucceeded && !j.Idle() && st.timed < timedRuns {
+			st.longest = max(st.longest, j.EndedUptime-j.StartedUptime)
+			st.timed++
+		}
+	}
+	for _, j := range slices.Concat(l.finished, l.live) {
+		if st := l.standings[j.Schedule]; st != nil && l.isOwed(st, j) {
+			st.owed = append(st.owed, j)
+		}
+	}
+	for _, st := range l.standings {
+		slices.SortFunc(st.owed, func(a, b *fsm.Job) int { return cmp.Compare(a.Seq, b.Seq) })
+	}
+}
+
+func (l *scan) isOwed(st *standing, j *fsm.Job) bool {
+	if j.State.Final() {
+		return j.State == task.JobCancelled && j.WasReplaced() && !l.succeededAfter(st, j.SubmittedUptime)
+	}
+	holdsUpOthers := st.Spec.Schedule.Overlap != task.OverlapAllow
+	return holdsUpOthers || !l.succeededAfter(st, j.SubmittedUptime)
+}
+
+// succeededAfter reports whether a run of a schedule has succeeded after a moment in cluster uptime.
+func (l *scan) succeededAfter(st *standing, uptime task.Millis) bool {
+	if st.success != nil && st.success.EndedUptime > uptime {
+		return true
+	}
+	// The run may have been deleted. The schedule has its end by the wall clock only.
+	ago := task.Millis(l.wall.UnixMilli() - st.Succeeded)
+	return st.Succeeded > 0 && ago >= 0 && ago+fsm.ClockStep < l.Uptime-uptime
+}
+
+// succeeded returns when the latest success has ended, in Unix milliseconds, or 0. Unlike Schedule.Succeeded, it counts partial runs.
+func (st *standing) succeeded() int64 {
+	if st.success == nil {
+		return st.Succeeded
+	}
+	return max(st.Succeeded, st.success.Ended)
+}
+
+// current returns the oldest owed run that has not ended, or nil. Later ones cannot show that the schedule is working: each of them may
+// begin well, and then hang.
+func (st *standing) current() *fsm.Job {
+	if i := slices.IndexFunc(st.owed, func(j *fsm.Job) bool { return !j.State.Final() }); i >= 0 {
+		return st.owed[i]
+	}
+	return nil
+}
+
+// firstStarted returns the oldest owed run that has started, or else the oldest.
+func (st *standing) firstStarted() *fsm.Job {
+	return st.owed[max(slices.IndexFunc(st.owed, func(j *fsm.Job) bool { return j.Started != 0 }), 0)]
+}
+
+// wasCutShort reports whether a run was replaced in the middle of its work. The progress of the next one then promises nothing.
+func (st *standing) wasCutShort() bool {
+	first := st.firstStarted()
+	return first.Started != 0 && first.WasReplaced()
+}
+
+// rememberReplaced keeps the first replaced run among the owed ones, also if the schedule has a short retain.
+func (s *stall) rememberReplaced(st *standing) {
+	if s.replaced != nil && s.replaced.Seq < st.owed[0].Seq {
+		st.owed = slices.Insert(st.owed, 0, s.replaced)
+	}
+	if first := st.firstStarted(); first.WasReplaced() {
+		s.replaced = new(*first) // a copy, because Apply may change the record
+	}
+}
+
+// isNextDue reports whether another run has become due since the owed runs had their chance. It asks the calendar, because a schedule that
+// catches up on missed runs records no later time while one of them hangs.
+func (l *scan) isNextDue(st *standing) bool {
+	first := st.firstStarted()
+	began := cmp.Or(first.Started, first.Submitted)
+	if st.Spec.Follows() != "" {
+		return st.LastNominal != first.Nominal && st.LastNominal != "" && st.LastDue > began
+	}
+	calendar, err := schedule.Compile(*st.Spec.Schedule, st.Name, time.UnixMilli(st.Created))
+	if err != nil {
+		return true // this leader will start no further run, which is no reason to wait
+	}
+	from := time.UnixMilli(began)
+	returned := l.lastReturn(st.current())
+	wasOffDuty := returned > cmp.Or(first.StartedUptime, first.SubmittedUptime)
+	// The times at which it was off duty are excused. That has a limit, because a nightly schedule may have no others.
+	if wasOffDuty && l.wall.Sub(from) < longWeekend.Duration() {
+		from = l.wall.Add(-(l.Uptime - returned).Duration())
+	}
+	next, found := calendar.Next(from)
+	return found && !next.Due.After(l.wall)
+}
+
+// progressOf returns a number that changes when an unfinished job ends a shard or an item, saves a checkpoint, or reports other progress
+// than before. It is 0 until a job has done any of that.
+func (l *scan) progressOf(j *fsm.Job) (sum uint64) {
+	for i := range j.Stages {
+		work := j.Tally(i, l.Now)
+		sum += uint64(work.In[task.ShardSucceeded] + work.In[task.ShardFailed])
+	}
+	for _, ls := range l.leases[j.Seq] {
+		var signs string
+		if l.Progress != nil {
+			signs = l.Progress(ls.Fence)
+		}
+		if x := j.Shard(ls.Ref.Stage, ls.Ref.Shard).Extra; x != nil && (x.Checkpoint.Seq > 0 || x.HasCursor) {
+			signs += fmt.Sprint(x.Checkpoint.Seq, x.Cursor)
+		}
+		if signs != "" {
+			h := fnv.New64a()
+			_, _ = io.WriteString(h, signs)
+			sum += h.Sum64()
+		}
+	}
+	for _, child := range l.children[j.ID] {
+		sum += l.progressOf(child)
+	}
+	return sum
+}

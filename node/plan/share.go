@@ -1,0 +1,131 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+)
+
+// This file gives each schedule only a share of a machine. Runs that hang would otherwise pile up until no other schedule can start. See
+// "one schedule cannot stop another" in docs/internals/rules.md.
+
+// keptSlotless is how many places without a slot go only to schedules that have none on the machine.
+const keptSlotless = 16
+
+// holder names the places of one kind that a run of a schedule holds. Without a run, it names those of all its runs.
+type holder struct {
+	schedule string
+	run      task.JobID
+	noSlot   bool
+}
+
+func (h holder) allRuns() holder { return holder{schedule: h.schedule, noSlot: h.noSlot} }
+
+// RunOf returns the scheduled run for which a job works: the job itself, or its launcher. It returns nil if there is none.
+func RunOf(s *fsm.State, j *fsm.Job) *fsm.Job {
+	if launcher := j.Spec.Parent.Job; launcher != "" {
+		j = s.Jobs.Get(launcher)
+	}
+	if j == nil || j.Schedule == "" {
+		return nil
+	}
+	return j
+}
+
+// withShare returns f with the limit for the schedule of a job, if the job has one.
+func (v *View) withShare(f *fit, j *fsm.Job) *fit {
+	run := RunOf(v.State, j)
+	if run == nil {
+		return f
+	}
+	mayOverlap := run.Spec.Schedule != nil && run.Spec.Schedule.Overlap == task.OverlapAllow
+	if !f.need.noSlot && !mayOverlap {
+		return f
+	}
+	l := *cmp.Or(f.need.limits, &limits{})
+	l.holder = holder{run.Schedule, run.ID, f.need.noSlot}
+	return f.with(&l)
+}
+
+// hasItsShare reports whether a schedule may take no further place on the machine.
+//
+// Without slots, it may hold as many places as it leaves free, beside the kept ones. Slots are few, so one run may use them all. Only runs
+// that overlap must leave some.
+func (m *member) hasItsShare(h holder) bool {
+	if h.schedule == "" {
+		return false
+	}
+	held := m.placesOf(h.allRuns())
+	if h.noSlot {
+		return held > 0 && held >= task.MaxSlotless-m.slotless-keptSlotless
+	}
+	overlaps := held > m.placesOf(h)
+	free := m.info.Slots - m.held
+	return overlaps && free <= m.info.Slots/2 && m.hasRivals(max(free, 1))
+}
+
+// hasRivals reports whether at least n active schedules may need a slot of the machine, and hold none.
+func (m *member) hasRivals(n int) bool {
+	for _, sc := range m.view.State.Schedules.All() {
+		if !sc.Paused && m.placesOf(holder{schedule: sc.Name}) == 0 && m.mayNeedSlot(&sc.Spec.Spec) {
+			n--
+		}
+		if n == 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (m *member) mayNeedSlot(spec *task.Spec) bool {
+	return spec.IsLauncher() || slices.ContainsFunc(spec.Stages, func(st task.StageSpec) bool {
+		return !st.Resources.NoSlot && fsm.Fits(m.info, spec.Queue, &st)
+	})
+}
+
+// placesOf returns how many places a holder has on the machine, with those being assigned now.
+func (m *member) placesOf(h holder) int {
+	m.readPlaces()
+	return m.places[h]
+}
+
+// takePlace counts one more place for a run of a schedule.
+func (m *member) takePlace(h holder) {
+	m.readPlaces()
+	m.places[h]++
+	m.places[h.allRuns()]++
+}
+
+func (m *member) readPlaces() {
+	if m.places != nil {
+		return
+	}
+	m.places = map[holder]int{}
+	s, ending := m.view.State, m.ending()
+	for _, l := range s.Leases.Of(m.id) {
+		run := RunOf(s, s.Jobs.BySeq(l.Seq))
+		if run != nil && !slices.Contains(ending, l.Fence) {
+			m.takePlace(holder{run.Schedule, run.ID, l.NoSlot})
+		}
+	}
+}
+
+// Share says how many places of a machine a schedule holds.
+type Share struct {
+	Schedule string
+	Places   int
+}
+
+// largestShare returns the schedule that holds the most places of a kind, or the zero value.
+func (m *member) largestShare(noSlot bool) (largest Share) {
+	m.readPlaces()
+	for h, n := range m.places {
+		isLarger := n > largest.Places || n == largest.Places && h.schedule < largest.Schedule
+		if h.run == "" && h.noSlot == noSlot && isLarger {
+			largest = Share{h.schedule, n}
+		}
+	}
+	return largest
+}
