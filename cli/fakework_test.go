@@ -140,6 +140,7 @@ func calendar(b *bench) {
 	}
 	b.api.schedules = []apitype.ScheduleView{
 		{Name: "nightly-backup", State: "active", When: "every day at 03:00 Europe/Berlin", Queue: "default", Priority: 50, By: "anna", Created: at(72 * time.Hour),
+			Machine: "nas", Command: "restic backup …", Steps: []apitype.StepView{{Stage: "main", Script: "restic backup\nrestic forget"}},
 			Schedule: legacy.ShowSchedule(&task.Schedule{Cron: "0 3 * * *", Timezone: "Europe/Berlin", Overlap: task.OverlapSkip, Missed: task.MissedOnce, MissedWithin: 6 * task.Hour}),
 			Next:     []apitype.OccurrenceView{next(0), next(1)}, Last: ptr(next(-1)), Fired: 2, Missed: 1,
 			Runs: []apitype.RunView{{ID: "j7jw01", State: task.JobPending, ScheduledFor: ptr(night.AddDate(0, 0, -1))},

@@ -209,4 +209,13 @@ type RestoreView struct {
 	Tokens        int      `json:"tokens"`   // the number of join and login tokens, all of which a restore revokes
 	// Withdrawn lists the machines and clients in the backup whose access the restore revoked.
 	Withdrawn []string `json:"withdrawn,omitempty"`
+	// MissingFiles lists the input files that schedules and unfinished jobs need, and that a backup does not hold.
+	MissingFiles []MissingFiles `json:"missing_files,omitempty"`
+}
+
+// MissingFiles names the files of one schedule or job that a backup does not hold.
+type MissingFiles struct {
+	Schedule string     `json:"schedule,omitempty"`
+	Job      task.JobID `json:"job,omitempty"`
+	Files    []string   `json:"files"`
 }

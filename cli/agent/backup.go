@@ -27,8 +27,8 @@ func backupGroup() *command.Command {
 	passphraseFile := command.Flag{Name: "passphrase-file", Usage: "read the passphrase from `FILE`, or from standard input if it is -"}
 	return &command.Command{Name: "backup", Short: "save and restore the state of the cluster", Commands: []*command.Command{
 		{Name: "save", Short: "write a backup file, encrypted with a passphrase", Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: runBackupSave,
-			Long: `A backup contains jobs, schedules, queues, checkpoints, members and the cluster's key. It contains no task output and no audit
-log. Any voter or stand-by can make one while the cluster keeps working. In a script:
+			Long: `A backup contains jobs, schedules, queues, checkpoints, members and the cluster's key. It contains no large input files, task output
+or audit log. Any voter or stand-by can make one while the cluster keeps working. In a script:
   lanjobs backup save --out /backup/home --passphrase-file /etc/secret --yes -q`,
 			Flags: []command.Flag{
 				{Name: "out", Usage: "write to `FILE` (default: CLUSTER-TIME.backup)"}, passphraseFile}},
@@ -77,9 +77,14 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	if _, err := c.Host.Nodes.CheckBackup(plain); errors.Is(err, task.ErrInvalid) { // a node of an earlier version may send a part of its state
+	contents, err := c.Host.Nodes.CheckBackup(plain)
+	if errors.Is(err, task.ErrInvalid) { // a node of an earlier version may send a part of its state
 		return &exit.Error{Code: exit.Conflict, Detail: "the node sent a backup that cannot be restored: " + task.Explain(err).Detail + " Nothing was written.",
 			Hint: "Make the backup on another machine, or when " + paste.Command("lanjobs status") + " shows a leader.", Cause: err}
+	}
+	var missing []transport.MissingFiles
+	if err == nil { // this version cannot read the backup of a later one
+		missing = contents.MissingFiles
 	}
 	if out == "" {
 		out = fmt.Sprintf("%s-%s.backup", head.Cluster, head.Created.Format("20060102-150405"))
@@ -100,11 +105,14 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 		return &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the backup could not be written: %v", err), Cause: err}
 	}
 	head.Seeds = nil
-	if err := c.Screen.Done(savedView{*head, path, len(file)}, []string{path}, "✓ the backup of cluster %q (up to Raft entry %d) is in %s (%d KiB)", head.Cluster, head.Index, out, (len(file)+1023)/1024); err != nil {
+	if err := c.Screen.Done(savedView{*head, path, len(file), missing}, []string{path}, "✓ the backup of cluster %q (up to Raft entry %d) is in %s (%d KiB)", head.Cluster, head.Index, out, (len(file)+1023)/1024); err != nil {
 		return err
 	}
 	if v.Health == apitype.NoLeader {
 		c.Screen.Say("The cluster has no leader: the backup contains the last state known to %s.", head.Node)
+	}
+	if len(missing) > 0 {
+		c.Screen.Say("%s\nKeep copies of them.", missingText(missing))
 	}
 	if text := phrase.surprise(); text != "" {
 		c.Screen.Say("%s", text)
@@ -117,6 +125,27 @@ type savedView struct {
 	transport.BackupHead
 	File  string `json:"file"`
 	Bytes int    `json:"bytes"`
+
+	MissingFiles []transport.MissingFiles `json:"missing_files,omitempty"`
+}
+
+// missingText names the files that a backup does not hold, in a line for each schedule and for the first few jobs.
+func missingText(missing []transport.MissingFiles) string {
+	const few = 5
+	var schedules, jobs []string
+	for _, m := range missing {
+		files := wording.FirstFew(task.Map(m.Files, task.ShowFile), few, ", ")
+		if m.Schedule != "" {
+			schedules = append(schedules, "schedule "+m.Schedule+": "+files)
+		} else {
+			jobs = append(jobs, "job "+string(m.Job)+": "+files)
+		}
+	}
+	lines := append([]string{"These input files are not in the backup:"}, schedules...)
+	if len(jobs) > 0 {
+		lines = append(lines, wording.FirstFew(jobs, few, "\n  "))
+	}
+	return strings.Join(lines, "\n  ")
 }
 
 func mayWrite(c *command.Call, path string) error {
@@ -188,6 +217,9 @@ func showContents(c *command.Call, plain []byte, foot ...string) error {
 	v.Seeds = nil
 	lines := append(backupLines(&v.BackupHead), fmt.Sprintf("  %s; machines in the backup: %s", wording.Count(v.Jobs, "unfinished job"), strings.Join(v.Machines, ", ")),
 		fmt.Sprintf("  clients in the backup: %s; %s", screen.OrNone(v.Clients), wording.Count(v.Tokens, "token")), "  the passphrase is correct and the backup is intact")
+	if len(v.MissingFiles) > 0 {
+		lines = append(lines, strings.Split(missingText(v.MissingFiles), "\n")...)
+	}
 	return c.Screen.Show(screen.Answer{Value: v, Names: []string{v.Cluster}, Head: lines, Foot: foot})
 }
 
@@ -267,6 +299,9 @@ func reportRestored(c *command.Call, v *transport.RestoreView) error {
 	if len(v.Withdrawn) > 0 {
 		fmt.Fprintf(&more, "\nAccess revoked: %s. A client can return with %s, a machine with %s",
 			strings.Join(v.Withdrawn, ", "), paste.Command("lanjobs login"), paste.Command("lanjobs join MACHINE --replace"))
+	}
+	if len(v.MissingFiles) > 0 {
+		more.WriteString("\n" + missingText(v.MissingFiles) + "\nWork that needs them waits until a machine that has them is back, or you submit its job file again.")
 	}
 	return c.Screen.Done(v, []string{v.Cluster}, "✓ \"%s\" is restored on %s from the backup of %s (generation %d, %s).  CA SHA256 %s%s", v.Cluster, v.Node,
 		v.Created.Local().Format("2006-01-02 15:04:05"), v.NewGeneration, wording.Count(v.Jobs, "unfinished job"), v.Fingerprint, more.String())

@@ -21,13 +21,14 @@ type Kind[T any] struct {
 	Many string          // the plural for messages, such as "queues"
 	Name func(*T) string // returns the name by which the API finds an item
 
-	Paged  bool                  // the API returns the list in pages
-	Keep   func(*Call, *T) bool  // reports whether to list an item; if nil, all items are listed
-	Head   []string              // the headings of the table's columns
-	Wide   []string              // the headings of columns that appear only with -o wide
-	Sparse []string              // the columns that are left out if all their cells are empty
-	Row    func(*Call, *T) []any // returns the table row of an item
-	None   string                // message for an empty list
+	Paged  bool                             // the API returns the list in pages
+	Keep   func(*Call, *T) bool             // reports whether to list an item; if nil, all items are listed
+	Head   []string                         // the headings of the table's columns
+	Wide   []string                         // the headings of columns that appear only with -o wide
+	Sparse []string                         // the columns that are left out if all their cells are empty
+	Row    func(*Call, *T) []any            // returns the table row of an item
+	Fit    func(*Call, *screen.Answer, []T) // adapts the whole table to the terminal; may be nil
+	None   string                           // message for an empty list
 }
 
 // Ls is the command that lists all items of this kind.
@@ -61,6 +62,9 @@ func (k Kind[T]) Answer(c *Call, index uint64, items []T) screen.Answer {
 	}
 	for _, heading := range k.Sparse {
 		a.Table.DropIfEmpty(heading)
+	}
+	if k.Fit != nil {
+		k.Fit(c, &a, items)
 	}
 	return a
 }

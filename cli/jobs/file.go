@@ -30,6 +30,22 @@ func showFile(ctx context.Context, c *command.Call, get apitype.Endpoint[apitype
 	if c.Screen.Format == "json" {
 		return c.Screen.Show(screen.Answer{Value: legacy.Show(spec)})
 	}
+	return writeWithNotes(c, spec)
+}
+
+// writeWithNotes prints the job file of a spec, and says what it lacks.
+func writeWithNotes(c *command.Call, spec *task.Spec) error {
+	if err := writeFile(c, spec); err != nil {
+		return err
+	}
+	for _, missing := range notInFile(spec) {
+		c.Screen.Say("lanjobs: %s", missing)
+	}
+	return nil
+}
+
+// writeFile prints the job file of a spec.
+func writeFile(c *command.Call, spec *task.Spec) error {
 	from := origin.Of(spec)
 	if from.File == "" {
 		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s was submitted by a program, without a job file.", spec.Name),
@@ -39,13 +55,7 @@ func showFile(ctx context.Context, c *command.Call, get apitype.Endpoint[apitype
 	if err != nil {
 		return err
 	}
-	if err := c.Screen.Write(text); err != nil {
-		return err
-	}
-	for _, missing := range notInFile(spec) {
-		c.Screen.Say("lanjobs: %s", missing)
-	}
-	return nil
+	return c.Screen.Write(text)
 }
 
 // asYAML converts the JSON that "lanjobs run -- COMMAND" creates into YAML. Job files that people have written stay as they are.
@@ -95,7 +105,7 @@ func notInFile(spec *task.Spec) (out []string) {
 	}
 	// Any value may be a secret, and this text ends up on screens and in logs.
 	if set := task.Map(from.Variables(), func(kv task.KV) string { return "--set env." + kv.Name }); len(set) > 0 {
-		out = append(out, "the job was submitted with "+strings.Join(set, " ")+". To see the values, add -o json")
+		out = append(out, "the job was submitted with "+strings.Join(set, " ")+", which this file lacks. To see the values, add -o json")
 	}
 	return out
 }

@@ -24,23 +24,18 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-var schedules = command.Kind[apitype.ScheduleView]{All: apitype.ListSchedules, One: apitype.GetSchedule,
-	List: "ScheduleList", Many: "schedules", Name: func(s *apitype.ScheduleView) string { return s.Name },
-	Paged: true, Keep: func(c *command.Call, s *apitype.ScheduleView) bool { return c.Selects(task.NodeInfo{Labels: s.Labels}) },
-	Head: []string{"SCHEDULE", "STATE", "NEXT", "HERE", "IN", "LAST RUN", "FIRED", "MISSED", "SKIPPED", "QUEUE", "BY", "LABELS", "WHEN", ""},
-	Wide: []string{"QUEUE", "BY", "LABELS"}, Row: scheduleRow,
-	None: "No schedules. To create one, submit a job file that has a schedule: " + paste.Command("lanjobs help job.yaml")}
-
 func scheduleGroup() *command.Command {
 	return &command.Command{Name: "schedule", Short: "manage jobs that run at set times or after other jobs", Commands: []*command.Command{
 		{Name: "ls", Short: "list schedules", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch | command.TakesSelector, Run: schedules.Ls,
 			Long: `A schedule is made by lanjobs run --schedule, or by a job file with the key schedule: lanjobs submit nightly.yaml.
 To change one: lanjobs schedule edit NAME
+LAST has the latest runs, the newest first: ✓ succeeded, ✕ failed or expired, – cancelled, → running, … waiting. IN is the time until
+the next run. A narrow terminal leaves out WHEN, and -o wide adds dates and counts.
   lanjobs schedule ls -l team=media`},
 		{Name: "show", Operands: "SCHEDULE", Min: 1, Max: 1, Short: "show a schedule with its next and last runs",
 			Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: runScheduleShow,
 			Flags: []command.Flag{{Name: "next", Value: 5, Max: 100, Usage: "show the next `N` runs, at most 100"},
-				{Name: "file", Value: false, Usage: "print the submitted job file, or with -o json the parsed job"}},
+				{Name: "file", Value: false, Usage: "print a job file that makes the schedule as it is now, or with -o json the parsed job"}},
 			Long: `  lanjobs schedule show nightly --next 20
   lanjobs schedule show nightly --file > nightly.yaml
 FIRED counts the runs that started. MISSED counts those that were due while the cluster had no leader; the job file's "missed"
@@ -72,26 +67,9 @@ A schedule with "after" runs for the latest success of the other job.`},
 	}}
 }
 
-func scheduleRow(c *command.Call, s *apitype.ScheduleView) []any {
-	next := "-"
-	here := "-"
-	in := "-"
-	if len(s.Next) > 0 {
-		next = s.Next[0].Local
-		here = screen.LocalTime(s.Next[0].Due)
-		in = duration.Short(s.Next[0].Due.Sub(c.Clock.Wall()).Seconds())
-	}
-	last := screen.Cell{Text: "-"}
-	if len(s.Runs) > 0 {
-		last = screen.Cell{Text: fmt.Sprintf("%s %s", s.Runs[0].ID, s.Runs[0].State), Style: screen.StateStyle(string(s.Runs[0].State))}
-	}
-	return []any{s.Name, screen.State(s.State), next, here, in, last, s.Fired, s.Missed, s.Skipped,
-		s.Queue, cmp.Or(s.By, "-"), cmp.Or(screen.LabelText(s.Labels), "-"), s.When, screen.InParens(s.Note)}
-}
-
 func runScheduleShow(ctx context.Context, c *command.Call) error {
 	if c.Flags.Bool("file") {
-		return showFile(ctx, c, apitype.GetScheduleSpec.At(c.Args[0]))
+		return showScheduleFile(ctx, c, c.Args[0])
 	}
 	return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
 		s, err := c.API.Read(ctx, apitype.GetSchedule.At(c.Args[0]).Where(c.Query("next")))
@@ -109,8 +87,15 @@ var overlapWords = map[task.Overlap]string{
 
 func scheduleAnswer(c *command.Call, s *apitype.ScheduleView) screen.Answer {
 	now := c.Clock.Wall()
-	a := screen.Answer{Value: s, Names: []string{s.Name}, Head: []string{fmt.Sprintf("%s   %s", s.Name, s.State)}, Gap: true}
+	state := s.State
+	if s.Condition() != state {
+		state += ", " + s.Condition()
+	}
+	a := screen.Answer{Value: s, Names: []string{s.Name}, Head: []string{fmt.Sprintf("%s   %s", s.Name, state)}, Gap: true}
 	a.Fact("line", runline.ForPasting(s.Line))
+	if s.Line == "" {
+		addSteps(&a, s)
+	}
 	a.Fact("machine", cmp.Or(s.Machine, s.Placement))
 	a.Fact("folder", s.Folder)
 	a.Fact("files", filesText(s))

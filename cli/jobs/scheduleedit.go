@@ -45,7 +45,7 @@ If the text has an error, or somebody else has changed the schedule meanwhile, n
 type scheduleEdit struct {
 	call   *command.Call
 	view   *apitype.ScheduleView
-	stored *task.Spec
+	stored *task.Spec      // for an editor, with the present pause and values
 	line   *run.StoredLine // nil for a job file
 }
 
@@ -65,7 +65,7 @@ func runScheduleEdit(ctx context.Context, c *command.Call) error {
 	if hasFlags {
 		return editWithFlags(ctx, c, change)
 	}
-	e, err := readForEdit(ctx, c)
+	e, err := readForEdit(ctx, c, file == "")
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func checkCluster(ctx context.Context, c *command.Call, on string) error {
 }
 
 // readForEdit reads the revision before the spec. A change between the two then ends as a conflict, and is not overwritten.
-func readForEdit(ctx context.Context, c *command.Call) (*scheduleEdit, error) {
+func readForEdit(ctx context.Context, c *command.Call, forEditor bool) (*scheduleEdit, error) {
 	view, err := schedules.Get(ctx, c, c.Args[0])
 	if err != nil {
 		return nil, err
@@ -123,6 +123,12 @@ func readForEdit(ctx context.Context, c *command.Call) (*scheduleEdit, error) {
 	stored, err := c.API.Read(ctx, apitype.GetScheduleSpec.At(view.Name))
 	if err != nil {
 		return nil, err
+	}
+	if forEditor {
+		stored = origin.WithPause(stored, view.Schedule.Paused)
+	}
+	if forEditor && !origin.Of(stored).HasRunLine() {
+		stored = origin.WithValues(stored)
 	}
 	line, err := run.ReadStoredLine(ctx, c, stored, view)
 	return &scheduleEdit{call: c, view: view, stored: stored, line: line}, err
@@ -134,7 +140,7 @@ const maxEditTries = 10
 // editWithFlags applies a change. After a concurrent edit it starts again, so that both count.
 func editWithFlags(ctx context.Context, c *command.Call, change request.Change) error {
 	for try := 1; ; try++ {
-		e, err := readForEdit(ctx, c)
+		e, err := readForEdit(ctx, c, false)
 		if err != nil {
 			return err
 		}
@@ -213,7 +219,23 @@ func (e *scheduleEdit) save(ctx context.Context, spec *task.Spec) error {
 			return err
 		}
 	}
+	paused := spec.Schedule.Paused
+	if paused != e.stored.Schedule.Paused && paused != now.Schedule.Paused {
+		now, err = c.API.Write(ctx, pauseOrResume(paused).At(name))
+		if err != nil {
+			return err
+		}
+	}
 	return c.Screen.Done(now, []string{name}, "%s", editedText(now, changes))
+}
+
+// pauseOrResume returns the action for a change of schedule.paused in an editor. The ledger misses that change if it leads back to the
+// value that the job file had at first.
+func pauseOrResume(paused bool) apitype.Endpoint[apitype.None, apitype.ScheduleView] {
+	if paused {
+		return apitype.PauseSchedule
+	}
+	return apitype.ResumeSchedule
 }
 
 func (e *scheduleEdit) sayUnchanged() error {

@@ -76,7 +76,7 @@ func runShow(ctx context.Context, c *command.Call) error {
 
 func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answer {
 	a := screen.Answer{Value: j, Names: []string{string(j.ID)}, Head: []string{fmt.Sprintf("%s %s   %s", j.Name, j.ID, j.State)}, Foot: nextSteps(j)}
-	a.Fact("command", paste.Line(j.Command))
+	a.Fact("command", commandText(j.Command, paste.Command("lanjobs show %s --file", j.ID)))
 	a.Fact("submitted", c.Screen.Stamp(&j.Submitted)+screen.Optional(" by %s", j.By))
 	a.Fact("started", c.Screen.Stamp(j.Started))
 	if j.Ended != nil {

@@ -197,6 +197,9 @@ func (u *update) changedKeys() []string {
 		if key == "run" {
 			return "the script"
 		}
+		if key == "env."+origin.ArgumentsVar {
+			return "the line"
+		}
 		return key
 	})
 }

@@ -73,7 +73,7 @@ func KeepSet(old *task.Spec, text []byte, given map[string]string) (set map[stri
 // earlierKeys returns the keys outside env that a job got from --set, and that neither a new job file nor new flags take care of. A file
 // that show --file has printed has them already, and perhaps a person's changes to them.
 func earlierKeys(old *task.Spec, text string, given map[string]string) map[string]string {
-	set, inFile := origin.Of(old).SetKeys(), jobfile.RecordedKeys(text)
+	set, inFile := origin.Of(old).SetKeys(), origin.RecordedIn(text)
 	maps.DeleteFunc(set, func(key, _ string) bool {
 		_, recorded := inFile[key]
 		return recorded

@@ -72,7 +72,7 @@ func StateStyle(word string) Style {
 	switch word {
 	case "succeeded", "ready", "healthy", "partial", "active":
 		return Green
-	case "failed", "silent", "no_leader", "dead", "expired", "invalid", "unstable", "unable", "bad":
+	case "failed", "failing", "silent", "no_leader", "dead", "expired", "invalid", "unstable", "unable", "bad":
 		return Red
 	case "running", "assigned", "open":
 		return cyan

@@ -89,19 +89,54 @@ func (s *Stream) Lines(t Table) []string {
 	return out
 }
 
-func (s *Stream) layOut(t Table) layout {
+// DropToFit removes a column if the terminal leaves the last one less than it needs, and less than least.
+func (s *Stream) DropToFit(t *Table, heading string, least int) {
+	room, needed := s.roomOfLast(*t)
+	if room < min(needed, least) && heading != t.Head[len(t.Head)-1] {
+		t.Drop(heading)
+	}
+}
+
+// ClipLast shortens the cells of the last column so that each row is one line, but not below least.
+func (s *Stream) ClipLast(t *Table, least int) {
+	room, _ := s.roomOfLast(*t)
+	for _, row := range t.Rows {
+		cell := &row[len(row)-1]
+		cell.Text = s.Clip(s.prepared(OneLine(cell.Text)), max(room, least))
+	}
+}
+
+// roomOfLast returns the width that the other columns leave to the last one, and the width that it needs.
+func (s *Stream) roomOfLast(t Table) (room, needed int) {
+	widths := s.naturalWidths(t)
+	needed = widths[len(widths)-1]
+	return s.Width - 1 - (total(widths) - needed), needed
+}
+
+// naturalWidths returns the widths at which no cell is wrapped.
+func (s *Stream) naturalWidths(t Table) []int {
 	columns := len(t.Head)
 	for _, row := range t.Rows {
 		columns = max(columns, len(row)) // a table may have no column headings
 	}
-	natural, least := make([]int, columns), make([]int, columns)
+	natural := make([]int, columns)
 	for i, h := range t.Head {
-		natural[i], least[i] = textWidth(h), textWidth(h)
+		natural[i] = textWidth(h)
 	}
 	for _, row := range t.Rows {
 		for i, c := range row {
 			natural[i] = max(natural[i], textWidth(s.prepared(OneLine(c.Text))))
 		}
+	}
+	return natural
+}
+
+func (s *Stream) layOut(t Table) layout {
+	natural := s.naturalWidths(t)
+	columns := len(natural)
+	least := make([]int, columns)
+	for i, h := range t.Head {
+		least[i] = textWidth(h)
 	}
 	for i := range least {
 		least[i] = min(max(least[i], minWidth), natural[i])

@@ -73,7 +73,7 @@ func (s *Submitter) findReplaced(ctx context.Context, spec *task.Spec) (r replac
 		view, err = s.Call.API.Read(ctx, apitype.GetSchedule.At(spec.Name))
 	}
 	if exit.Code(err) == exit.NotFound {
-		return r, nil
+		return r, checkHasLine(spec)
 	}
 	var reverted []string
 	if err == nil && origin.Of(spec).Line == "" { // a line has all its values
@@ -122,4 +122,14 @@ func (s *Submitter) storedSchedules(ctx context.Context, f *loader.File) map[str
 		}
 	}
 	return stored
+}
+
+// checkHasLine refuses a new launcher whose job file lacks its line. Each of its runs would fail.
+func checkHasLine(spec *task.Spec) error {
+	from := origin.Of(spec)
+	if from.Kind != origin.Launcher || from.Arguments() != nil {
+		return nil
+	}
+	return &exit.Error{Code: exit.BadUsage, Detail: "the job file of " + spec.Name + " repeats a line of lanjobs run, but lacks that line. Nothing was submitted.",
+		Hint: "Type the line again, in its folder. The cluster that the file came from prints it: " + paste.Command("lanjobs schedule show %s", spec.Name)}
 }

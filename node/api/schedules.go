@@ -60,6 +60,7 @@ func withRevision(v *view.View, s *fsm.Schedule, next int) apitype.ScheduleView 
 	out := v.ScheduleView(s, next)
 	if v.Commands {
 		out.Revision = s.Revision()
+		out.Steps = v.Steps(s)
 	}
 	return out
 }

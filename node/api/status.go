@@ -16,12 +16,15 @@ import (
 )
 
 // status answers GET /v1/status.
-func (a *API) status(_ context.Context, q *request) (*apitype.ClusterView, error) {
+func (a *API) status(ctx context.Context, q *request) (*apitype.ClusterView, error) {
 	var out apitype.ClusterView
+	var awayFromHome []view.ScheduleFiles
+	online := 0
 	a.views.Look(q.view, func(v *view.View) {
 		out = v.ClusterView()
 		if !q.flag("no_jobs") {
 			out.Jobs = v.RecentJobs()
+			awayFromHome, online = v.FilesAwayFromHome(), v.OnlineMembers()
 		}
 		out.Name = cmp.Or(out.Name, a.cfg.Cluster)
 		out.Self = q.via
@@ -34,6 +37,7 @@ func (a *API) status(_ context.Context, q *request) (*apitype.ClusterView, error
 			out.Version = n.Info.Version
 		}
 	})
+	out.Notices = append(out.Notices, a.lostFileNotices(ctx, awayFromHome, online)...)
 	return &out, nil
 }
 

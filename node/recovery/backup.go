@@ -94,5 +94,25 @@ func Check(plain []byte) (*transport.RestoreView, error) {
 
 // restoreView summarises a backup, including the machines and clients to which it gives access.
 func restoreView(head *transport.BackupHead, state *fsm.State) *transport.RestoreView {
-	return &transport.RestoreView{BackupHead: *head, Jobs: state.Jobs.Live(), Machines: machinesIn(state), Clients: clientsIn(state), Tokens: len(state.Tokens)}
+	return &transport.RestoreView{BackupHead: *head, Jobs: state.Jobs.Live(), Machines: machinesIn(state), Clients: clientsIn(state), Tokens: len(state.Tokens),
+		MissingFiles: missingFiles(state)}
+}
+
+// missingFiles returns RestoreView.MissingFiles. The ledger holds only small files itself.
+func missingFiles(state *fsm.State) (missing []transport.MissingFiles) {
+	add := func(of transport.MissingFiles, spec *task.Spec) {
+		of.Files = task.Map(spec.StoredFiles(), func(f task.File) string { return f.Name })
+		if len(of.Files) > 0 {
+			missing = append(missing, of)
+		}
+	}
+	for _, s := range state.Schedules.All() {
+		add(transport.MissingFiles{Schedule: s.Name}, &s.Spec.Spec)
+	}
+	for j := range state.Jobs.Each {
+		if !j.State.Final() {
+			add(transport.MissingFiles{Job: j.ID}, &j.Spec.Spec)
+		}
+	}
+	return missing
 }

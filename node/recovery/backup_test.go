@@ -3,9 +3,13 @@ package recovery
 import (
 	"fmt"
 	"os"
+	"reflect"
+	"strings"
 	"testing"
 
 	"lanjobs/fsm"
+	"lanjobs/task"
+	"lanjobs/task/jobfile"
 	"lanjobs/transport"
 )
 
@@ -30,5 +34,27 @@ func TestLegacyStatesAreConsistentAndWorkOn(t *testing.T) {
 		if err := s.Check(); err != nil || s.Leases.Len() > 0 {
 			t.Errorf("format %d: %d leases are left, %v", format, s.Leases.Len(), err)
 		}
+	}
+}
+
+func TestBackupNamesTheFilesThatItLacks(t *testing.T) {
+	state := fsm.New()
+	large := task.File{Name: "weights.bin", Mode: 0o644, Size: 600_000, Sum: task.Sum(strings.Repeat("a", 64))}
+	small := task.File{Name: "score.py", Mode: 0o644, Data: []byte("pass")}
+	submit := func(id task.JobID, text string, files ...task.File) {
+		spec, _ := jobfile.Load("job.yaml", []byte(text), jobfile.Options{})
+		spec.Files = files
+		data, _ := spec.CanonicalJSON()
+		sum := spec.Sum()
+		c := fsm.NewSubmitJob(spec, data, sum[:])
+		c.Job = id
+		state.ApplyEntry(state.Index+1, &fsm.Entry{Commands: []fsm.Command{&c}})
+	}
+	submit("j1", "name: score\nschedule: {every: 1h}\nrun: date\n", small, large)
+	submit("j2", "name: whole\nschedule: {every: 1h}\nrun: date\n", small)
+	submit("j3", "name: once\nrun: date\n", large)
+	want := []transport.MissingFiles{{Schedule: "score", Files: []string{large.Name}}, {Job: "j3", Files: []string{large.Name}}}
+	if got := restoreView(&transport.BackupHead{}, state).MissingFiles; !reflect.DeepEqual(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -39,6 +39,7 @@ func templateFuncs(static map[string]string) template.FuncMap {
 		"plain":     plain,
 		"fix":       fix,
 		"pastable":  runline.ForPasting,
+		"asTyped":   runline.AsTyped,
 		"say":       say,
 		"note":      noteOf,
 		"remark":    remarkOf,
@@ -77,7 +78,7 @@ func templateFuncs(static map[string]string) template.FuncMap {
 // signs has a symbol for each state, so that states do not differ only by colour.
 var signs = map[string]string{
 	"succeeded": "✓", "ready": "✓", "active": "✓", "healthy": "✓", "open": "▷",
-	"failed": "✕", "partial": "✕", "unstable": "✕", "unable": "✕", "no_leader": "✕", "invalid": "✕", "degraded": "!",
+	"failed": "✕", "failing": "✕", "partial": "✕", "unstable": "✕", "unable": "✕", "no_leader": "✕", "invalid": "✕", "degraded": "!",
 	"running": "▶", "assigned": "▶", "pending": "·", "waiting": "·", "backoff": "↻", "cancelled": "⊘", "expired": "⊘", "skipped": "–",
 	"high": "✕", "low": "!", "note": "·", "ok": "✓", "warn": "!", "bad": "✕",
 	"silent": "☾", "asleep": "☾", "draining": "↓", "yielding": "Ⅱ", "frozen": "Ⅱ", "paused": "Ⅱ", "full": "■", "blocked": "■", "over": "–",

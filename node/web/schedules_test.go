@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 )
@@ -34,5 +35,16 @@ func TestPausedScheduleHasNoNextRun(t *testing.T) {
 		if _, page := visitPage(t, h, "/schedules"); strings.Contains(page, "2099") != hasNext {
 			t.Errorf("%s: %s", state, page)
 		}
+	}
+}
+
+func TestFailingScheduleIsNotShownAsActive(t *testing.T) {
+	const schedule = `{"name":"scans","state":"active","failing":true,"command":"sort <in","steps":[{"stage":"main","command":"sort <in"}]}`
+	h := site(&fakeAPI{role: "operator", replace: func(path, reply string) string {
+		return cmp.Or(map[string]string{"/v1/schedules": `{"items":[` + schedule + `]}`, "/v1/schedules/scans": schedule}[path], reply)
+	}})
+	for _, path := range []string{"/schedules", "/schedules/scans"} {
+		_, page := visitPage(t, h, path)
+		mustContain(t, page, `class="state failing"`, "sort &lt;in", "/schedules/scans/pause")
 	}
 }

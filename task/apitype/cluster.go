@@ -228,6 +228,28 @@ type ScheduleView struct {
 
 	Placement string `json:"placement,omitempty"` // without Machine: which machines run it, in words; empty for any
 	Revision  string `json:"revision,omitempty"`  // for EditBody; only operators get it, and not in a list
+
+	// Command says in one line what the schedule runs, and Steps has the command or script of each stage. Viewers get neither, and a list
+	// has no Steps. Each text ends with … after 1000 characters.
+	Command string     `json:"command,omitempty"`
+	Steps   []StepView `json:"steps,omitempty"`
+	// Failing says that the latest run with a result has failed or expired, or that the schedule has an open alert of high severity.
+	Failing bool `json:"failing,omitempty"`
+}
+
+// Condition returns the state for people: "failing" for an active schedule that does not do its work.
+func (s ScheduleView) Condition() string {
+	if s.Failing && s.State == "active" {
+		return "failing"
+	}
+	return s.State
+}
+
+// StepView is what one stage runs: a line for sh, or a script.
+type StepView struct {
+	Stage   string `json:"stage"`
+	Command string `json:"command,omitempty"`
+	Script  string `json:"script,omitempty"`
 }
 
 // ShownSchedule is the JSON of a Schedule with its former fields, which package legacy fills in and reads.

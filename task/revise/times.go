@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/runline"
 	"lanjobs/task/schedule"
 	"lanjobs/task/text/duration"
@@ -52,7 +53,7 @@ func Times(stored *task.Spec, when, zone string) (*task.Spec, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case key == "schedule.at" && stored.Line != "":
+	case key == "schedule.at" && origin.Of(stored).Line != "":
 		return nil, task.NewProblem(task.ErrInvalid, "a scheduled command repeats, so it takes no date.", "Write 5m or @daily, or five fields: '0 3 * * *'")
 	case value == When(*stored.Schedule):
 		when = ""
@@ -66,7 +67,7 @@ func Times(stored *task.Spec, when, zone string) (*task.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	spec.Line = runline.WithTime(spec.Line, when, zone)
+	spec.Line = runline.WithTime(origin.Of(spec).Line, when, zone)
 	return spec, nil
 }
 

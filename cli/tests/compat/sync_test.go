@@ -20,6 +20,8 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
+	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/system/systemtest"
 )
 
@@ -95,10 +97,20 @@ func TestScheduledLinesOfReleasesStayDone(t *testing.T) {
 				unpack(d, commit, "schedules.zip", "data")
 				d.Serve("serve")
 				d.Cwd = filepath.Join(root, line.Folder)
+				checkFileHasLineAndPause(d, line)
 				checkStaysDone(t, d, line)
 			})
 		}
 	})
+}
+
+// checkFileHasLineAndPause checks that the printed job file of a frozen schedule is enough to make it again.
+func checkFileHasLineAndPause(d *harness.Desk, line syncLine) {
+	file := d.Must("schedule", "show", line.Schedule, "--file")
+	spec, faults := jobfile.Load("job.yaml", []byte(file), jobfile.Options{})
+	if len(faults) > 0 || !spec.Schedule.Paused || !slices.Contains(origin.Of(spec).Arguments(), line.Args[len(line.Args)-1]) {
+		d.T.Errorf("%v in:\n%s", faults, file)
+	}
 }
 
 // checkStaysDone runs a line in the current folder of a desk. It must repeat only its failed items, and process a new source.

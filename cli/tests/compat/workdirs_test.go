@@ -36,6 +36,9 @@ func TestJobsWithWorkdirsOfReleasesOpenWhole(t *testing.T) {
 func checkImportedScheduleRuns(d *harness.Desk) {
 	const note = "good  night hush 100% from the input\n"
 	schedule := strings.TrimSpace(d.Must("schedule", "ls", "-o", "name"))
+	if list := d.Must("schedule", "ls"); !strings.Contains(list, `  echo "$GREETING $API_TOKEN 100% $(cat)" >> notes`) {
+		d.T.Errorf("the list lacks the command:\n%s", list)
+	}
 	d.Must("schedule", "trigger", schedule, "--wait")
 	if notes := repo.ReadText(d.T, d.Cwd, "cron/notes"); notes != note+note {
 		d.T.Errorf("the frozen run and today's have written %q, want %q from each", notes, note)

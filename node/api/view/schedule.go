@@ -37,6 +37,7 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) apitype.ScheduleView {
 	out.Schedule.Paused = s.Paused
 	out.Machine, out.Placement = placementOf(&s.Spec.Spec)
 	out.NeedsNodes = v.neededNodes(s)
+	out.Failing = v.isFailing(s)
 	v.addLine(&out, s)
 	zone := time.UTC
 	c, err := schedule.Compile(spec, s.Name, time.UnixMilli(s.Created))
@@ -81,6 +82,22 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) apitype.ScheduleView {
 		}
 	}
 	return out
+}
+
+// isFailing returns ScheduleView.Failing. Runs that hang or are replaced have no result, so only an alert tells of them.
+func (v *View) isFailing(s *fsm.Schedule) bool {
+	subject := task.SubjectJob + task.Subject(s.Name)
+	isAlarm := func(a *fsm.Alert) bool { return a.Subject == subject && a.Open() && a.Severity == task.SeverityHigh }
+	if slices.ContainsFunc(v.Alerts.List, isAlarm) {
+		return true
+	}
+	for _, id := range slices.Backward(s.Recent) {
+		run := v.Jobs.Get(id)
+		if run != nil && run.State.Final() && run.State != task.JobCancelled {
+			return run.State == task.JobFailed || run.State == task.JobExpired
+		}
+	}
+	return false
 }
 
 // nextRuns returns up to n future runs of a schedule.

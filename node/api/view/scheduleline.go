@@ -9,17 +9,24 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/origin"
+	"lanjobs/task/runline"
 )
 
-// addLine adds the facts of a schedule that lanjobs run --schedule has made.
+// addLine adds what a schedule runs, and the facts of one that lanjobs run --schedule has made.
 func (v *View) addLine(out *apitype.ScheduleView, s *fsm.Schedule) {
 	from := origin.Of(&s.Spec.Spec)
+	if v.Commands {
+		out.Command = from.Summary()
+	}
 	if from.Line == "" && from.Kind != origin.Launcher {
 		return
 	}
 	st := &s.Spec.Stages[0]
 	if v.Commands {
 		out.Line = from.Line
+		if s.Spec.Schedule.Paused && !s.Paused {
+			out.Line = runline.WithPause(from.Line, false)
+		}
 		out.Folder, _ = task.Literal(st.Workdir)
 	}
 	for _, id := range slices.Backward(s.Recent) {
@@ -27,6 +34,14 @@ func (v *View) addLine(out *apitype.ScheduleView, s *fsm.Schedule) {
 			out.Files = v.fileCounts(run)
 		}
 	}
+}
+
+// Steps returns ScheduleView.Steps.
+func (v *View) Steps(s *fsm.Schedule) []apitype.StepView {
+	if !v.Commands {
+		return nil
+	}
+	return task.Map(origin.Of(&s.Spec.Spec).Steps(), func(step origin.Step) apitype.StepView { return apitype.StepView(step) })
 }
 
 // hasSameLine reports whether two launchers do the same, whatever their times are.
