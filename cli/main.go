@@ -5,13 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"os/signal"
-	"os/user"
 	"runtime"
 	"slices"
 	"syscall"
+	"testing"
 
 	"golang.org/x/term"
 
@@ -24,7 +25,9 @@ import (
 	"lanjobs/node/local"
 	"lanjobs/task/runner"
 	"lanjobs/task/runner/feed"
+	"lanjobs/task/runner/users"
 	"lanjobs/task/system/power"
+	"lanjobs/task/system/resolver"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
@@ -49,7 +52,13 @@ func MainOn(hardware host.Hardware, args []string, version string) int {
 	if len(args) > 1 && args[1] == power.NoticesCommand {
 		return power.NoticesMain()
 	}
+	if len(args) == 3 && args[1] == resolver.Command {
+		return resolver.Main(args[2])
+	}
 	w := thisMachine(version, hardware)
+	if runtime.GOOS == "darwin" && !testing.Testing() { // a test cannot be its own helper
+		net.DefaultResolver = resolver.New(w.Host.Exe, w.Clock)
+	}
 	ctx, stop := interruptible(context.Background(), w)
 	defer stop()
 	if handed, err := handOver(ctx, w, args[1:]); handed {
@@ -126,7 +135,7 @@ func thisMachine(version string, hardware host.Hardware) *command.World {
 	w.Machine.HostName, _ = os.Hostname()
 	w.Host.Exe, _ = os.Executable()
 	w.Machine.Program = cmp.Or(os.Getenv(installedVariable), w.Host.Exe)
-	if u, err := user.Current(); err == nil {
+	if u, err := users.Current(); err == nil {
 		w.Machine.User = u.Username
 	}
 	return w

@@ -7,11 +7,11 @@ import (
 	"log/slog"
 	"net/netip"
 	"os"
-	"os/user"
 	"path/filepath"
 	"runtime"
 
 	"lanjobs/task"
+	"lanjobs/task/runner/users"
 	"lanjobs/task/system/power"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/task/text/names"
@@ -143,7 +143,7 @@ func Addresses(listen netip.AddrPort, toward ...netip.Addr) []string {
 func Owner() string {
 	host, _ := os.Hostname()
 	name := "owner"
-	if u, err := user.Current(); err == nil {
+	if u, err := users.Current(); err == nil {
 		name = u.Username
 	}
 	return name + "@" + names.Clean(host)

@@ -3,13 +3,18 @@ package runner
 import (
 	"context"
 	"os"
+	"time"
 
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/others"
+	"lanjobs/task/system/reading"
 	"lanjobs/task/yield"
 )
 
-// Others returns what runs on this machine besides the node and its tasks, and its load since the last call. Calls must not overlap.
+// listTimeout is long, because a machine that is short of memory needs many seconds to list its processes.
+const listTimeout = time.Minute
+
+// Others returns what runs on this machine besides the node and its tasks, and its load since the last call.
 func (r *Runner) Others(ctx context.Context) (yield.Sight, error) {
 	own := others.Own{Roots: []int{os.Getpid()}, Marked: others.MarkedWith(files.MarkPrefix(r.cfg.Dir))}
 	r.mu.Lock()
@@ -18,5 +23,7 @@ func (r *Runner) Others(ctx context.Context) (yield.Sight, error) {
 	}
 	r.containers.addOwn(&own)
 	r.mu.Unlock()
-	return r.meter.Look(ctx, own, r.clock.Awake())
+	return reading.AskWithin(ctx, reading.Process, listTimeout, "the list of processes", func(ctx context.Context) (yield.Sight, error) {
+		return r.meter.Look(ctx, own, r.clock.Awake())
+	})
 }

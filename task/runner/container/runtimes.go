@@ -18,6 +18,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/system/bell"
+	"lanjobs/task/system/reading"
 )
 
 // programs lists the runtimes, the preferred one first.
@@ -53,6 +54,11 @@ var errNotInstalled = errors.New("not installed")
 
 // installed returns the path of a runtime's program, or "".
 func installed(name string) string {
+	path, _ := reading.Ask(context.Background(), reading.Process, "the folders of the PATH", func(context.Context) (string, error) { return search(name), nil })
+	return path
+}
+
+func search(name string) string {
 	for _, dir := range filepath.SplitList(preflight.JobPath()) {
 		if path, err := exec.LookPath(filepath.Join(dir, name)); err == nil && filepath.IsAbs(dir) && runtime.GOOS == "linux" {
 			return path

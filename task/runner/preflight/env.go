@@ -3,7 +3,6 @@ package preflight
 import (
 	"fmt"
 	"os"
-	"os/user"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/client"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/runner/users"
 	"lanjobs/task/shell"
 )
 
@@ -178,7 +178,7 @@ func BaseEnv(getenv func(string) string) []task.KV {
 		}
 	}
 	fallback := map[string]string{"TMPDIR": os.TempDir()}
-	if u, err := user.Current(); err == nil {
+	if u, err := users.Current(); err == nil {
 		fallback["HOME"] = u.HomeDir
 		fallback["USER"] = u.Username
 		fallback["LOGNAME"] = u.Username

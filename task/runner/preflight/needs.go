@@ -17,6 +17,7 @@ import (
 	"lanjobs/task/runner/files"
 	"lanjobs/task/share"
 	"lanjobs/task/shell"
+	"lanjobs/task/system/reading"
 )
 
 // NeedsDisk reports whether preparing an attempt accesses file systems that may hang.
@@ -185,6 +186,7 @@ func (ps *Probes) begin(what string, now time.Duration, access func() ([]byte, e
 		delete(ps.open, what)
 		if p.hung {
 			ps.hung--
+			reading.Process.Note(placeOf(what), nil)
 		}
 		ps.mu.Unlock()
 		close(p.done)
@@ -199,7 +201,14 @@ func (ps *Probes) hang(what string, p *probe) {
 	if ps.open[what] == p && !p.hung {
 		p.hung = true
 		ps.hung++
+		reading.Process.Note(placeOf(what), fmt.Errorf("%w within %s", reading.ErrNoAnswer, accessTimeout))
 	}
+}
+
+// placeOf returns the part of an operation's description that is for people.
+func placeOf(what string) string {
+	place, _, _ := strings.Cut(what, "\x00")
+	return "the file system of " + place
 }
 
 var errClosed = errors.New("the node is stopping")

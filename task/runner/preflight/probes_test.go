@@ -1,9 +1,12 @@
 package preflight
 
 import (
+	"slices"
 	"strconv"
 	"testing"
 	"time"
+
+	"lanjobs/task/system/reading"
 )
 
 // The number of file system operations that have timed out is limited, because each blocks a thread. Other operations are not limited.
@@ -27,11 +30,17 @@ func TestHangingFileOperationsAreLimited(t *testing.T) {
 	if ps.begin("0", 0, wait) == nil {
 		t.Error("who asks the same may wait with the others")
 	}
+	isReported := func() bool {
+		return slices.ContainsFunc(reading.Process.Failures(), func(f reading.Failure) bool { return f.Name == placeOf("0") })
+	}
+	if !isReported() {
+		t.Error("the doctor does not learn of the hang")
+	}
 	last := ps.begin("0", 0, wait)
 	close(never)
 	<-last.done
 	until(t, "all have an answer", func() bool { ps.mu.Lock(); defer ps.mu.Unlock(); return len(ps.open) == 0 })
-	if ps.hung != 0 || ps.begin("after it", 0, wait) == nil {
+	if ps.hung != 0 || isReported() || ps.begin("after it", 0, wait) == nil {
 		t.Errorf("after all answers %d hang", ps.hung)
 	}
 }

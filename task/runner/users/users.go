@@ -1,14 +1,17 @@
 package users
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/user"
+	"runtime"
 	"strconv"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/system/reading"
 )
 
 // User is a user other than the node's own that tasks run as. It is sent to the guard process as JSON.
@@ -27,13 +30,27 @@ func (u *User) Owner() files.Owner {
 	return files.Owner{UID: int(u.UID), GID: int(u.GID)}
 }
 
+// database names the user database for package reading. On a Mac it is a service, which may ask a server.
+const database = "the user database"
+
+// Current is user.Current with a timeout.
+func Current() (*user.User, error) {
+	return reading.Ask(context.Background(), reading.Process, "the node's entry in "+database, func(context.Context) (*user.User, error) { return user.Current() })
+}
+
 // Lookup returns a user from the machine's user database, or nil for the user that the node runs as.
 func Lookup(name string) (*User, error) {
-	u, err := user.Lookup(name)
-	if err != nil {
-		return nil, fmt.Errorf("this machine has no user %q", name)
+	u, err := reading.Ask(context.Background(), reading.Process, database, func(context.Context) (*User, error) {
+		u, err := user.Lookup(name)
+		if err != nil {
+			return nil, fmt.Errorf("this machine has no user %q", name)
+		}
+		return taskUserOf(u)
+	})
+	if errors.Is(err, reading.ErrNoAnswer) {
+		return nil, fmt.Errorf("cannot look for %q in %s: %w", name, database, err)
 	}
-	return taskUserOf(u)
+	return u, err
 }
 
 func taskUserOf(u *user.User) (*User, error) {
@@ -55,7 +72,16 @@ func taskUserOf(u *user.User) (*User, error) {
 			out.Groups = append(out.Groups, uint32(n))
 		}
 	}
+	reading.Process.Note("the groups of user "+out.Name, out.checkGroups())
 	return out, nil
+}
+
+func (u *User) checkGroups() error {
+	_, lost := u.groupsOn(runtime.GOOS)
+	if len(lost) == 0 {
+		return nil
+	}
+	return fmt.Errorf("macOS gives a task at most %d, so tasks lack those with the ids %v. If they need one of these, take the user out of others", maxMacGroups, lost)
 }
 
 // Check reports why this node cannot run tasks as other users. runAs is the user of tasks whose job names none ("" = the node's own),

@@ -10,12 +10,14 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"syscall"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/system/reading"
 )
 
 const usersSupported = true
@@ -25,7 +27,8 @@ func (u *User) Credential() *syscall.Credential {
 	if u == nil {
 		return nil
 	}
-	return &syscall.Credential{Uid: u.UID, Gid: u.GID, Groups: u.Groups}
+	groups, _ := u.groupsOn(runtime.GOOS)
+	return &syscall.Credential{Uid: u.UID, Gid: u.GID, Groups: groups}
 }
 
 // OwnerOf returns the user that owns a file. It returns nil if the file belongs to the user of this process, or if this process
@@ -39,10 +42,15 @@ func OwnerOf(path string) *User {
 	if !ok {
 		return nil
 	}
-	if known, err := user.LookupId(strconv.FormatUint(uint64(st.Uid), 10)); err == nil {
-		if u, err := taskUserOf(known); err == nil {
-			return u
+	known, err := reading.Ask(context.Background(), reading.Process, database, func(context.Context) (*User, error) {
+		u, err := user.LookupId(strconv.FormatUint(uint64(st.Uid), 10))
+		if err != nil {
+			return nil, err
 		}
+		return taskUserOf(u)
+	})
+	if err == nil {
+		return known
 	}
 	return &User{Name: fmt.Sprint(st.Uid), UID: st.Uid, GID: st.Gid}
 }
