@@ -11,6 +11,7 @@ import (
 
 	"lanjobs/cli/screen"
 	"lanjobs/task/glob"
+	"lanjobs/task/system/macos"
 )
 
 // gitIgnored returns the files and folders in dir that git ignores, relative to dir. Git itself is asked, because it also knows the user's
@@ -19,8 +20,12 @@ func gitIgnored(ctx context.Context, dir string) (ignored []string, checkout boo
 	if !inCheckout(dir) {
 		return nil, false, nil
 	}
+	program, missing := macos.SystemStubs.LookPath("git", os.Getenv("PATH"))
+	if missing != nil {
+		return nil, true, fmt.Errorf("%w (%v)", glob.ErrNoGit, missing)
+	}
 	git := func(args ...string) ([]byte, error) {
-		return exec.CommandContext(ctx, "git", append([]string{"-C", dir, "-c", "core.fsmonitor=false"}, args...)...).Output()
+		return exec.CommandContext(ctx, program, append([]string{"-C", dir, "-c", "core.fsmonitor=false"}, args...)...).Output()
 	}
 	if _, err := os.Lstat(filepath.Join(dir, ".git")); err != nil {
 		if _, err := git("check-ignore", "--quiet", "."); err == nil {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,7 +18,9 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/recipe"
+	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/users"
+	"lanjobs/task/system/macos"
 	"lanjobs/task/text/paste"
 )
 
@@ -122,7 +123,7 @@ func (s *scheduledLine) noteMissingProgram(spec *task.Spec) {
 	if s.request.NeedsLauncher() || !s.request.StaysHere() || st.Setup+st.Image != "" {
 		return
 	}
-	if _, err := exec.LookPath(st.Command[0]); err != nil {
+	if _, err := macos.SystemStubs.LookPath(st.Command[0], preflight.JobPath()); err != nil {
 		s.call.Screen.Say("lanjobs: note: there is no program %q here, so the runs will probably fail.", st.Command[0])
 	}
 }

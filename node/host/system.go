@@ -4,9 +4,8 @@ import (
 	"context"
 	"os/exec"
 
-	"github.com/shirou/gopsutil/v4/mem"
-
-	"lanjobs/task/runner/cgroup"
+	"lanjobs/task/runner/preflight"
+	"lanjobs/task/system/macos"
 	"lanjobs/task/system/power"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -45,7 +44,7 @@ var shells = []string{"sh", "bash", "zsh", "pwsh", "cmd", "python3"}
 
 func installedShells() (found []string) {
 	for _, s := range shells {
-		_, err := exec.LookPath(s)
+		_, err := macos.SystemStubs.LookPath(s, preflight.JobPath())
 		if err != nil && s == "pwsh" { // Windows PowerShell can be used if pwsh is not installed
 			_, err = exec.LookPath("powershell")
 		}
@@ -65,18 +64,6 @@ func (c *cardList) read(context.Context) ([]string, error) {
 		c.macs = macs
 	}
 	return c.macs, err
-}
-
-// memory is that of the machine, within the limits of the node's control group.
-type memory struct{ totalMB, freeMB int }
-
-func readMemory(ctx context.Context) (memory, error) {
-	v, err := mem.VirtualMemoryWithContext(ctx)
-	if err != nil {
-		return memory{}, err
-	}
-	all, left := cgroup.LimitMemory(v.Total, v.Available)
-	return memory{totalMB: int(all >> 20), freeMB: int(left >> 20)}, nil
 }
 
 type battery struct{ has, used bool }

@@ -127,7 +127,7 @@ func (r *Runner) exitOf(a *attempt) Exit {
 		out.Outcome = r.saveFailed(a, out.Outcome)
 	}
 	if a.failed(out.Outcome) || out.Outcome.End != task.EndExited {
-		out.Outcome = explainProtected(runtime.GOOS, r.cfg.Exe, out.Outcome)
+		out.Outcome = explainProtected(runtime.GOOS, r.cfg.Exe, blameStub(runtime.GOOS, out.Outcome))
 	}
 	if w := a.record.Workspace; w != nil {
 		out.Usage.Fetch, out.Usage.Save = w.Fetched, w.Sent

@@ -13,3 +13,13 @@ func explainProtected(goos, program string, o task.Outcome) task.Outcome {
 	}
 	return o
 }
+
+// blameStub makes a failure the fault of a Mac if the task has called a stub for Apple's developer tools. Another machine then tries.
+func blameStub(goos string, o task.Outcome) task.Outcome {
+	isUnexplained := o.End == task.EndExited && o.Lacks == (task.Need{})
+	if goos == "darwin" && isUnexplained && macos.StubHasFailed(o.Tail) {
+		o.Lacks = task.Need{Kind: task.NeedProgram}
+		o.Message = "a program needs Apple's developer tools. " + macos.DeveloperToolsFix
+	}
+	return o
+}

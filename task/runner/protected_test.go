@@ -28,3 +28,15 @@ func TestFailuresOnAMacNameFullDiskAccess(t *testing.T) {
 		}
 	}
 }
+
+func TestScriptThatCallsApplesStubFailsForItsMachine(t *testing.T) {
+	const notice = "xcode-select: note: No developer tools were found, requesting install.\nSee `man xcode-select`."
+	for _, c := range []struct {
+		goos, tail string
+		want       task.NeedKind
+	}{{"darwin", notice, task.NeedProgram}, {"darwin", "ValueError", ""}, {"linux", notice, ""}} {
+		if got := blameStub(c.goos, task.Outcome{End: task.EndExited, ExitCode: 1, Tail: c.tail}); got.Lacks.Kind != c.want {
+			t.Errorf("%s, %q: %+v", c.goos, c.tail, got)
+		}
+	}
+}

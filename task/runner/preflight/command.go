@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/shell"
+	"lanjobs/task/system/macos"
 )
 
 // StartError says why a command could not be started.
@@ -29,6 +30,7 @@ type StartError struct {
 	OfMachine bool
 
 	found   bool // the program exists but is not executable
+	isStub  bool // the program is a stub for Apple's developer tools, which this Mac lacks
 	missing bool // a directory or the path of a program does not exist; its disk may not be mounted yet
 }
 
@@ -75,7 +77,7 @@ func (s *Request) command(v *vars, dir string) (path string, args []string, err 
 		return "", nil, cannotStart(127, "the command is empty")
 	}
 	path, err = s.lookProgram(args[0], v, dir)
-	if bad, ok := errors.AsType[*StartError](err); ok && bad.Code == NotFound {
+	if bad, ok := errors.AsType[*StartError](err); ok && bad.Code == NotFound && !bad.isStub {
 		switch {
 		case strings.ContainsAny(c.Words[0], "|<>;&") || strings.Contains(c.Words[0], " ") && !isPath(strings.Fields(c.Words[0] + " x")[0]):
 			err = cannotStart(NotFound, "no program %q on %s. A command has no shell: write each argument as a word of its own, or put sh -c before the line", args[0], s.Node)
@@ -167,7 +169,7 @@ func searchPath(name, path string, v *vars) (string, error) {
 		if err == nil {
 			return found, nil
 		}
-		if e, ok := errors.AsType[*StartError](err); ok && (e.found || e.OfMachine) {
+		if e, ok := errors.AsType[*StartError](err); ok && (e.found || e.isStub || e.OfMachine) {
 			denied = err
 		}
 	}
@@ -215,6 +217,7 @@ func shortPath(path string) string {
 }
 
 func executable(path, name string, v *vars) (string, error) {
+	developerDir, _ := v.get("DEVELOPER_DIR")
 	for _, suffix := range programSuffixes(path, v) {
 		info, err := os.Stat(path + suffix)
 		switch fault := MachineError(err, path, filepath.Dir(path)); {
@@ -227,6 +230,9 @@ func executable(path, name string, v *vars) (string, error) {
 			return "", cannotStart(126, "%s is a directory", path)
 		case !files.MayExecute(path + suffix):
 			return "", &StartError{Code: 126, Text: path + ": permission denied (not executable)", found: true}
+		case macos.SystemStubs.Fails(path, developerDir):
+			return "", &StartError{Code: NotFound, Text: path + " needs Apple's developer tools. " + macos.DeveloperToolsFix,
+				Lacks: task.Need{Kind: task.NeedProgram, Name: name}, isStub: true}
 		default:
 			return path + suffix, nil
 		}

@@ -1,4 +1,5 @@
-// Package macos says how to lift the limits that macOS puts on the network and the folders of a program.
+// Package macos says how to lift the limits that macOS puts on the network and the folders of a program, and recognises the
+// stubs of Apple's developer tools.
 package macos
 
 import (
