@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"os/exec"
 	"runtime"
 	"strconv"
 	"strings"
@@ -206,7 +207,16 @@ func refuseTimers(t *testing.T) {
 
 func TestNodeWarnsOfAGuardWithoutTimers(t *testing.T) {
 	t.Parallel()
-	refuseTimers(t)
+	const sandboxed = "LANJOBS_TEST_SANDBOXED"
+	if os.Getenv(sandboxed) == "" { // any thread may start the guard, so the test runs in a process of its own
+		refuseTimers(t)
+		again := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+		again.Env = append(os.Environ(), sandboxed+"=1")
+		if out, err := again.CombinedOutput(); err != nil {
+			t.Errorf("%v: %s", err, out)
+		}
+		return
+	}
 	var log bytes.Buffer
 	b := newBench(t, func(c *Config) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) })
 	_, e := b.run(command("true"))
