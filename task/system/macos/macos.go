@@ -1,5 +1,5 @@
-// Package macos says how to lift the limits that macOS puts on the network and the folders of a program, and recognises the
-// stubs of Apple's developer tools.
+// Package macos says how to lift the limits that macOS puts on the network and the folders of a program, recognises the
+// stubs of Apple's developer tools, and keeps folders out of Time Machine.
 package macos
 
 import (
