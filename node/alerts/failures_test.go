@@ -94,3 +94,11 @@ func TestBroadcastThatKeepsMissingAMachine(t *testing.T) {
 	o.pass(time.Hour)
 	o.expect("", "closed machine_missed")
 }
+
+func TestCancelledRetryResolvesNothing(t *testing.T) {
+	o := newOffice(t, "nas")
+	o.save("save1", "photos", "cp", 1)
+	o.do(&fsm.RetryJob{Job: "save1"}, &fsm.CancelJob{Job: "save1"})
+	o.pass(time.Hour)
+	o.expect("job_failed job=save", "opened job_failed")
+}

@@ -30,7 +30,7 @@ func filesInDoubt(l *scan) {
 	l.eachFolder(func(sc *fsm.Schedule, counts task.FileCounts) {
 		if counts.Doubtful > 0 {
 			l.report(aboutSchedule(sc), sc.Name+" has "+wording.Plural(counts.Doubtful, "result", "results")+" in doubt: keep the originals",
-				"See which, and how to settle it: lanjobs schedule trigger "+sc.Name+" --wait")
+				"See which, and how to settle it: lanjobs logs "+sc.Name)
 		}
 	})
 }

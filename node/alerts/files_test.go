@@ -74,3 +74,24 @@ func TestResultsInDoubtAreToldOnce(t *testing.T) {
 	o.scanFolder(`{"done":2}`, 0)
 	o.expect("", "closed files_in_doubt")
 }
+
+func TestWatchedFolderWorksWhileItsJobFinishesShards(t *testing.T) {
+	h := newHome(t, 5*time.Minute)
+	h.schedule("scans", "nas", 5*time.Minute, task.OverlapSkip, func(s *task.Spec) {
+		st := &s.Stages[0]
+		st.Run, st.Command = "", task.LauncherCommand
+		st.Resources.NoSlot = true
+	})
+	h.runs("scans", program{takes: forever})
+	h.live(5 * time.Minute)
+	launcher := h.s.Leases.Of("nas")[0]
+	h.submit("work", 12, func(s *task.Spec) {
+		s.Parent = task.Parent{Job: launcher.Ref.Job, Fence: launcher.Fence}
+		s.Stages[0].Parallelism = 1
+	})
+	h.live(50 * time.Minute)
+	h.expect("", "")
+	h.runs("work", program{takes: forever})
+	h.live(30 * time.Minute)
+	h.expect("schedule_skipped job=scans", "opened schedule_skipped")
+}

@@ -117,7 +117,7 @@ func (l *scan) describeOverdue(st *standing) (text, fix string) {
 	limit := (slowTimes*st.longest/task.Hour + 1) * task.Hour
 	later, stop := "later runs are skipped", fmt.Sprintf("Stop it: lanjobs cancel %s", current.ID)
 	if st.Spec.Schedule.Overlap == task.OverlapAllow {
-		later, stop = "no later run succeeds", fmt.Sprintf("Stop its runs: lanjobs cancel $(lanjobs ls --name %s --state running -o name)", name)
+		later, stop = "no later run succeeds", fmt.Sprintf("Stop its runs: lanjobs cancel $(lanjobs ls --name %s --state running,pending -o name)", name)
 	}
 	return fmt.Sprintf("%s may hang on %s: a run does not end, and %s", name, machine, later),
 		fmt.Sprintf("See where: lanjobs logs %s   %s   Limit later runs: lanjobs schedule edit %s --set timeout=%s", work.ID, stop, name, duration.Format(limit))
