@@ -33,7 +33,11 @@ func (c *Report) accept(s *State, r *task.Report) *task.Problem {
 	}
 	l := s.Leases.Get(r.Fence)
 	if l == nil || l.Ref != ref || l.Node != c.Node {
-		if c.alreadyReported(s, ref, r.Fence) || c.acceptLateSuccess(s, ref, r) {
+		if c.alreadyReported(s, ref, r.Fence) {
+			s.noteKilledLater(ref, r)
+			return nil
+		}
+		if c.acceptLateSuccess(s, ref, r) {
 			return nil
 		}
 		return s.refuseStale(ref, r.Fence, c.Node, "result ("+o.String()+")")

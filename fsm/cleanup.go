@@ -11,9 +11,9 @@ import (
 // orderlyCleanup is the feature that a stage waits for its indirect needs too, and that a first cancel drops no cleanup.
 var orderlyCleanup = task.Feature{Level: 8}
 
-// isCleanup reports whether a stage is a cleanup stage, which runs even after its job is cancelled or times out. Such a stage depends on other
+// IsCleanup reports whether a stage is a cleanup stage, which runs even after its job is cancelled or times out. Such a stage depends on other
 // stages and has `when: always` or `when: failure`.
-func (j *Job) isCleanup(stage int) bool {
+func (j *Job) IsCleanup(stage int) bool {
 	return j.Spec.Stages[stage].When != task.WhenSuccess && len(j.Spec.needs[stage]) > 0
 }
 
@@ -81,7 +81,7 @@ func (j *Job) hasUnstartedCleanup() bool {
 	for i := range j.Stages {
 		st := &j.Stages[i]
 		hasUnstarted := st.State == task.StageWaiting || st.Counts[task.ShardPending]+st.Counts[task.ShardAssigned] > 0
-		if j.isCleanup(i) && !st.State.Done() && hasUnstarted {
+		if j.IsCleanup(i) && !st.State.Done() && hasUnstarted {
 			return true
 		}
 	}
@@ -90,13 +90,13 @@ func (j *Job) hasUnstartedCleanup() bool {
 
 // SparesStage reports whether a stage is a cleanup that will still run, although its job was stopped.
 func (j *Job) SparesStage(stage int) bool {
-	return j.Closing && j.isCleanup(stage) && !j.Stages[stage].State.Done()
+	return j.Closing && j.IsCleanup(stage) && !j.Stages[stage].State.Done()
 }
 
 // hasCleanedUp reports whether a cleanup stage may have taken something back. A failed attempt counts, because it may have got halfway.
 func (j *Job) hasCleanedUp(stage int) bool {
 	st := &j.Stages[stage]
-	if !j.isCleanup(stage) || st.State == task.StageWaiting {
+	if !j.IsCleanup(stage) || st.State == task.StageWaiting {
 		return false
 	}
 	for k := range st.Len() {

@@ -297,12 +297,12 @@ func (j *Job) stateAt(key string) (int, bool) {
 }
 
 // Stops reports whether a stage must stop because its job is being cancelled.
-func (j *Job) Stops(stage int) bool { return j.Cancelling && !(j.Closing && j.isCleanup(stage)) }
+func (j *Job) Stops(stage int) bool { return j.Cancelling && !(j.Closing && j.IsCleanup(stage)) }
 
 // unfinished reports whether the job has an unfinished cleanup stage (if closing is true) or an unfinished normal stage (if it is false).
 func (j *Job) unfinished(closing bool) bool {
 	for i := range j.Stages {
-		if !j.Stages[i].State.Done() && j.isCleanup(i) == closing {
+		if !j.Stages[i].State.Done() && j.IsCleanup(i) == closing {
 			return true
 		}
 	}

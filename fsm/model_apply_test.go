@@ -407,6 +407,9 @@ func (m *model) retry(c *RetryJob) bool {
 	if spec == nil || c.Spec != nil && !j.takes(spec) || !any && (j.final || reflect.DeepEqual(spec, j.spec)) {
 		return false
 	}
+	if sc := m.schedules[j.schedule]; sc != nil && j.final && j.orderly && sc.spec.Schedule.Overlap != task.OverlapAllow && len(m.runs(j.schedule)) > 0 {
+		return false
+	}
 	if !reflect.DeepEqual(spec, j.spec) {
 		j.spec, j.digest = spec, string(c.Digest)
 	}

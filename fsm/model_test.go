@@ -80,7 +80,7 @@ type mJob struct {
 	due               int64
 	cancelling, final bool
 	closing           bool // true while a cancelled job runs its cleanup stages
-	orderly           bool // true while the cluster has the feature orderlyCleanup
+	orderly           bool // true while the cluster has the features orderlyCleanup and retriesObeyOverlap
 	acts              map[task.RequestID]bool
 	kv                map[string]mValue
 	version           uint64

@@ -22,7 +22,7 @@ func (j *Job) BrokenCleanup() (stage int, found bool) {
 	for i := range j.Stages {
 		state := j.Stages[i].State
 		isBroken := state == task.StageFailed || state == task.StageCancelled
-		if isBroken && j.isCleanup(i) && j.hasTriedBefore(i) {
+		if isBroken && j.IsCleanup(i) && j.hasTriedBefore(i) {
 			return i, true
 		}
 	}

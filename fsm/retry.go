@@ -145,7 +145,7 @@ func (s *State) refuseOverlap(j *Job) *task.Problem {
 		return nil
 	}
 	other := s.Jobs.BySeq(runs[0]).ID
-	return problemf(task.ErrConflict, "If you still need the retry when that run has ended, repeat it. To wait: "+paste.Command("lanjobs wait %s", other),
+	return problemf(task.ErrConflict, "If you still need the retry when that run has ended, repeat it. To follow the run: "+paste.Command("lanjobs logs %s -f", other),
 		"job %s cannot be retried now, because run %s of schedule %s has not finished (overlap: %s)", j.ID, other, j.Schedule, overlap)
 }
 

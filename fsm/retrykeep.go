@@ -32,7 +32,7 @@ func (c *RetryJob) obstacle(j *Job, spec *Spec, plan []retryExtent, stage int) O
 		return HasOwnShards
 	case c.All && len(c.Shards) == 0 && selectsStage:
 		return IsSelected
-	case j.isCleanup(stage):
+	case j.IsCleanup(stage):
 		return IsCleanup
 	case slices.ContainsFunc(spec.Stages, undoesIt):
 		return IsPreparation

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"lanjobs/task"
@@ -30,6 +31,7 @@ func (c *RetryJob) Preview(s *State, j *Job) ([]Repeat, *task.Problem) {
 	}
 	chosen, _ := c.choose(j, s.Clock)
 	plan, problem := c.plan(j, spec, chosen)
+	problem = cmp.Or(problem, s.refuseOverlap(j))
 	if problem != nil {
 		return nil, problem
 	}

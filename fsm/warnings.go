@@ -44,11 +44,21 @@ func (e stageEdit) dropWarnings() {
 // maxProgramsLength bounds Warning.Programs, which the weight of a job leaves out.
 const maxProgramsLength = 100
 
-// noteKilled records the programs that a successful attempt has left, if nobody is likely to read its log.
+// noteKilled records the programs that a successful attempt has left, if nobody is likely to read its log, or they were to live on.
 func (e shardEdit) noteKilled(programs string) {
-	isUnwatched := e.j.Schedule != "" || e.j.isCleanup(e.i)
-	if programs != "" && isUnwatched {
+	isUnwatched := e.j.Schedule != "" || e.j.IsCleanup(e.i)
+	if programs != "" && (isUnwatched || e.spec.LeaveRunning) {
 		e.warn(Warning{Kind: WarnKilled, Node: e.node().Info.ID, Programs: clip.Bytes(programs, maxProgramsLength)})
+	}
+}
+
+// noteKilledLater reads a repeated report. A node kills the programs of a stage with leave_running if it does not learn in time that their
+// success was accepted.
+func (s *State) noteKilledLater(ref task.ShardRef, r *task.Report) {
+	j := s.Jobs.Get(ref.Job)
+	sh := j.Shard(ref.Stage, ref.Shard)
+	if r.Killed != "" && sh.State == task.ShardSucceeded && sh.Fence == r.Fence {
+		s.edit(j.Seq).stage(ref.Stage).shard(ref.Shard).noteKilled(r.Killed)
 	}
 }
 

@@ -143,6 +143,9 @@ func (m *machine) founded() {
 
 // openCore builds the node's ledger, leader and worker, and starts Raft.
 func (m *machine) openCore(ctx context.Context, incarnation uint64, audit *observe.Audit) error {
+	if err := m.store.RecordBoot(local.InitStart(), incarnation); err != nil {
+		m.cfg.Log.Warn("cannot record in which boot of the machine the node starts", "error", err)
+	}
 	founding, err := m.founding()
 	if err != nil {
 		return err

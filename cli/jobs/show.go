@@ -109,6 +109,9 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 	for _, f := range j.Faults {
 		a.Fact("machine", screen.OneLine(f.Text()))
 	}
+	for _, warning := range j.Warnings {
+		a.Fact("warning", screen.OneLine(warning))
+	}
 	a.Fact("reason", j.Reason)
 	if note := jobNote(j); note != j.Reason {
 		a.Fact("note", note)

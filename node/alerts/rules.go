@@ -48,6 +48,8 @@ var rules = []rule{
 	{UpgradeStuck, "a machine stopped answering during its turn in lanjobs upgrade, and the others wait for it", task.SeverityHigh, 5 * task.Minute, 0, upgradeStuck, false},
 	{failedRule, "a job failed, and the same work has not succeeded since; a failure that lanjobs run has shown does not count", task.SeverityLow, 0, 0, jobFailed, false},
 	{cleanupRule, "a cleanup stage has failed or was stopped, and has not succeeded since", task.SeverityHigh, 0, 0, cleanupFailed, false},
+	{"programs_killed", "a cleanup or a scheduled run has left programs running, and lanjobs has killed them; see leave_running", task.SeverityLow, 0, 0, programsKilled, false},
+	{"preparation_restarted", "a machine has restarted between a stage and the cleanup that undoes it", task.SeverityLow, 0, 0, preparationRestarted, false},
 	{filesFailedRule, "files of a watched folder have failed, and still have no result", task.SeverityHigh, 0, 0, filesFailed, false},
 	{filesInDoubtRule, "results of a watched folder may not be whole; there are no reminders", task.SeverityLow, 0, 0, filesInDoubt, false},
 	{slowRule, "a job takes 3 times as long as its slowest recent run, and at least 10 minutes longer", task.SeverityLow, 0, 0, jobSlow, false},

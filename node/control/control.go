@@ -30,10 +30,11 @@ type Config struct {
 	CheckLeader func(task.NodeID) *task.Problem
 }
 
-// Crashes stores how often a node has crashed. Its methods time out if the disk hangs.
+// Crashes stores how often a node has crashed, and when its machine has restarted. Its methods time out if the disk hangs.
 type Crashes interface {
 	Crashes() (unreported, inARow int, err error)
 	ResetCrashes() error
+	FirstOfBoot() (incarnation uint64, err error) // see transport.RegisterRequest
 }
 
 // Control finds the cluster's leader and sends calls to it.
@@ -245,6 +246,7 @@ func (c *Control) Register(ctx context.Context, r *transport.RegisterRequest) (*
 	told := *r
 	if c.Crashes != nil {
 		told.Crashes, told.CrashesInARow, _ = c.Crashes.Crashes()
+		told.FirstOfBoot, _ = c.Crashes.FirstOfBoot()
 	}
 	reply, err := Ask[transport.RegisterReply](ctx, c, transport.MethodRegister, &told)
 	if err == nil && told.Crashes > 0 {

@@ -18,6 +18,8 @@
 // had in a row. A clean stop, a loss of power, or ten minutes without a crash end the row. After three in a row the ledger marks the node
 // as unstable, and it gets no work for a while (fsm/crashes.go).
 //
+// It also records in which boot of its machine it starts (boots.go). The leader learns from that whether the machine has restarted.
+//
 // # Copies
 //
 // A member notes the machine on which it first runs (origin.go). Other hardware alone proves nothing, because a disk may have moved. But

@@ -46,6 +46,9 @@ type JobView struct {
 	Note       string        `json:"note,omitempty"`   // why the job waits, or what to do next
 	Reason     string        `json:"reason,omitempty"` // why the job was cancelled, has expired, or has failed without a failed shard
 
+	// Warnings say what may have spoiled the work of the job, whatever its state.
+	Warnings []string `json:"warnings,omitempty"`
+
 	// Command is the command line of a job that has one stage and no script, cut if it is long. Viewers do not get it: it may have a password.
 	Command string `json:"command,omitempty"`
 
@@ -138,8 +141,9 @@ type StageView struct {
 	Shards      Counts   `json:"shards"`
 	Items       *Counts  `json:"items,omitempty"` // as in JobView
 	Parallelism int      `json:"parallelism,omitempty"`
-	Image       string   `json:"image,omitempty"`  // in whose containers the stage runs
-	Spared      bool     `json:"spared,omitempty"` // a cleanup stage that runs although its job was cancelled or has expired
+	Image       string   `json:"image,omitempty"`   // in whose containers the stage runs
+	Cleanup     bool     `json:"cleanup,omitempty"` // the stage also runs after a failure or a cancel
+	Spared      bool     `json:"spared,omitempty"`  // a cleanup stage that runs although its job was cancelled or has expired
 	// The time limit and the run-time percentiles of this stage.
 	TimeoutSeconds   float64  `json:"timeout_seconds,omitempty"` // time limit of one attempt; 0 means no limit
 	P50Seconds       *float64 `json:"p50_seconds,omitempty"`

@@ -24,6 +24,9 @@ func (v *View) JobView(j *fsm.Job) apitype.JobView {
 		HasResults: j.Spec.HasResults(), Fetched: j.Fetched, Transfer: transfer(v, j), Absent: v.Why().Absences(j),
 		After: j.After, Followers: v.listedFollowers(j), Params: slices.Clone(j.Spec.Params),
 	}
+	for _, w := range j.Warnings {
+		out.Warnings = append(out.Warnings, v.Why().Warning(j, w))
+	}
 	if v.Commands {
 		out.Command = origin.Of(&j.Spec.Spec).Command()
 	}
@@ -71,7 +74,7 @@ func (v *View) JobDetails(j *fsm.Job) apitype.JobView {
 func stageView(j *fsm.Job, i int, now task.Instant) apitype.StageView {
 	st, spec := &j.Stages[i], &j.Spec.Stages[i]
 	out := apitype.StageView{Name: spec.Name, State: st.State.String(), Needs: slices.Clone(spec.Needs), Shards: counts(st, st.Tally()), Parallelism: spec.Parallelism,
-		TimeoutSeconds: spec.Timeout.Seconds(), Image: spec.Image, Spared: j.SparesStage(i)}
+		TimeoutSeconds: spec.Timeout.Seconds(), Image: spec.Image, Cleanup: j.IsCleanup(i), Spared: j.SparesStage(i)}
 	if j.Batched(i) {
 		out.Items = new(counts(st, j.Tally(i, now)))
 	}
