@@ -44,5 +44,8 @@ func (l *leases) supplied() bool {
 // mayEnqueue reports whether an attempt can wait in the guard's slot queue. It must be started or given back before its lease needs a renewal,
 // which would make it count as an attempt. spec is nil if it has not arrived.
 func (a *attempt) mayEnqueue(spec *task.Spec) bool {
-	return a.Attempt == 1 && !a.MustRenew && a.firstRenewal() >= maxQueued+giveBackTime && spec != nil && a.hasStageIn(spec) && spec.MayWait(&spec.Stages[a.Stage])
+	if spec == nil || !a.hasStageIn(spec) || spec.Stages[a.Stage].LeaveRunning { // such a task has a guard of its own
+		return false
+	}
+	return a.Attempt == 1 && !a.MustRenew && a.firstRenewal() >= maxQueued+giveBackTime && spec.MayWait(&spec.Stages[a.Stage])
 }

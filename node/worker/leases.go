@@ -239,6 +239,7 @@ func (l *leases) report(e *runner.Exit) (r task.Report, turn time.Duration) {
 	r.Outputs = e.Outputs
 	r.Usage = e.Usage
 	r.Printed = e.Printed
+	r.Killed = e.Killed
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	a := l.attempts[r.Fence]

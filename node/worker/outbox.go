@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/runner"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/clip"
 	"lanjobs/task/text/paste"
@@ -42,6 +43,8 @@ type delivery struct {
 	gathers   time.Duration // until then, by Clock.Awake, the report is sent only together with one that cannot wait
 	ready     time.Duration // earliest time for the next retry, by Clock.Awake
 	settled   time.Duration // the report is delayed until then, in case the task reboots the machine; 0 for no delay
+
+	leftovers runner.Leftovers // the programs that wait for the leader to accept this success; usually nil
 }
 
 func newOutbox() *outbox { return &outbox{all: map[task.Fence]*delivery{}} }

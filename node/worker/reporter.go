@@ -57,6 +57,8 @@ func (r *reporter) ended(e *runner.Exit) {
 	switch o := &report.Outcome; {
 	case e.NoSlot:
 		r.outbox.insert(&delivery{report: report, recorded: true, unstarted: true, retry: slowBackoff()})
+	case e.Leftovers != nil && o.End == task.EndExited:
+		r.outbox.insert(&delivery{report: report, recorded: true, retry: slowBackoff(), settled: settled, leftovers: e.Leftovers})
 	case turn == 0 && o.End == task.EndExited && o.ExitCode == 0 && r.leases.supplied():
 		hurry = r.outbox.gather(report, r.cfg.Clock.Awake()+gatherFor)
 	default:
@@ -172,6 +174,9 @@ func (r *reporter) call(ctx context.Context, group []*delivery) (codes []string,
 		Yields: r.leases.yielding()}
 	slices.SortFunc(group, func(a, b *delivery) int { return cmp.Compare(a.report.Fence, b.report.Fence) }) // neighbours share one audit event
 	for i, d := range group {
+		if d.leftovers != nil && d.leftovers.Expired() {
+			d.loseLeftovers()
+		}
 		req.Reports[i] = d.report
 	}
 	reply, err := send(ctx, r.cfg.Clock, reportTimeout, r.cfg.Control.Report, req)
@@ -203,6 +208,11 @@ func (r *reporter) settle(group []*delivery, codes []string) (again []*delivery)
 		case (code == "too_large" || code == "invalid") && len(d.report.Outputs) > 0:
 			refused(slog.LevelWarn, "the cluster refused a task's outputs: the attempt counts as failed")
 			refuseOutputs(&d.report)
+			d.leftovers = nil
+			again = append(again, d)
+			continue
+		case code == "" && d.leftovers != nil && !d.leftovers.Disown():
+			d.loseLeftovers()
 			again = append(again, d)
 			continue
 		case code == "stale_token":
@@ -223,6 +233,16 @@ func refuseOutputs(r *task.Report) {
 	r.Outcome.ExitCode = task.DataError
 	r.Outcome.Message = fmt.Sprintf("exit 0, but the cluster cannot store the task's outputs: they exceed %d KiB or %d names for this shard, or the cluster's job records are full",
 		task.MaxShardOutputBytes>>10, task.MaxOutputs)
+}
+
+// loseLeftovers turns a success into a lost lease, because the programs that it was to leave running were killed. The task then runs again.
+// If the leader has accepted the success already, it warns of the killed programs instead.
+func (d *delivery) loseLeftovers() {
+	d.report.Killed = d.leftovers.Programs()
+	d.report.Outputs = nil
+	d.report.Outcome = task.Outcome{End: task.EndLeaseLost, RunMillis: d.report.Outcome.RunMillis,
+		Message: task.OneLine("the programs that it left running were killed before the cluster had confirmed its success: " + d.report.Killed)}
+	d.leftovers = nil
 }
 
 // forget removes acknowledged reports from the disk and then from memory. After a crash the worker at worst sends them again.

@@ -21,6 +21,7 @@ type work struct {
 	ends      time.Duration // how long the task takes to exit after SIGTERM
 	startTime time.Duration // how long Runner.Start takes
 	fail      string        // Start's error
+	leftovers runner.Leftovers
 }
 
 // fakeRunner runs fake tasks on a machine. Its guard is off by default, so that tests see what the worker does by itself.
@@ -174,7 +175,7 @@ func (r *fakeRunner) run(p *proc) {
 		if out.End != "" {
 			p.alive = false
 			p.cancel()
-			e := runner.Exit{Assignment: p.a, Outcome: out, Outputs: p.w.outputs}
+			e := runner.Exit{Assignment: p.a, Outcome: out, Outputs: p.w.outputs, Leftovers: p.w.leftovers}
 			r.ended[p.a.Execution()] = e
 			exits, done := r.exits, r.agentDone
 			r.mu.Unlock()

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -37,6 +38,7 @@ type attempt struct {
 	frozenAt    task.Boot   // 0 unless the task is frozen
 	ran         task.Millis // how long the task had run when the node restarted
 	ended       bool
+	waitEnded   bool      // the programs that have waited for Leftovers.Disown were killed or disowned
 	over        bell.Bell // notifies readers of the log when the attempt ends
 	exit        *guard.Exit
 	outcome     *task.Outcome // set if the attempt ended before it was sent to the guard process
@@ -66,6 +68,7 @@ func (r *Runner) start(a *task.Assignment, spec *task.Spec, d task.Deadlines, tu
 		return err
 	}
 	rec.Enqueued = turn != nil
+	rec.LeaveRunning = stage.LeaveRunning
 	rec.checkPermit(r.preparer.cfg, spec)
 	at := &attempt{x: x, record: rec, assignment: *a, deadlines: d, turn: turn}
 	ctx, cancel := r.ctx, func() {}
@@ -81,7 +84,8 @@ func (r *Runner) start(a *task.Assignment, spec *task.Spec, d task.Deadlines, tu
 		defer cancel()
 		return r.begin(ctx, at, stage, slices.Concat(spec.Files, stage.Files), a.Checkpoint)
 	}
-	if turn == nil && rec.Workspace == nil && !stage.SetsUp() && !preflight.NeedsDisk(stage) && stage.User == "" && r.cfg.RunAs == "" {
+	isPlain := rec.Workspace == nil && !stage.SetsUp() && !preflight.NeedsDisk(stage) && !stage.LeaveRunning
+	if turn == nil && isPlain && stage.User == "" && r.cfg.RunAs == "" {
 		return begin()
 	}
 	// Prepare the attempt in the background, so that it cannot delay other starts. A network share or another user's helper process may
@@ -132,6 +136,9 @@ func (r *Runner) begin(ctx context.Context, a *attempt, stage *task.StageSpec, f
 	if err := r.cfg.Logs.Drop(a.assignment.Fence); err != nil {
 		r.log.Warn("cannot look for an old log of the attempt", "execution", a.x, "error", err)
 	}
+	if err := refuseLeaveRunning(runtime.GOOS, r.cfg.NodeName, stage); err != nil {
+		return r.abandon(a, err)
+	}
 	u, err := r.preparer.userFor(a.record, stage)
 	if err != nil {
 		return r.abandon(a, err)
@@ -156,6 +163,9 @@ func (r *Runner) begin(ctx context.Context, a *attempt, stage *task.StageSpec, f
 	if err == nil {
 		e.Begin(a.record.Info)
 		l.ReturnsLog = r.PacksLogs()
+		if stage.LeaveRunning {
+			r.allowLeftovers(l, stage)
+		}
 		err = r.handOver(a, l, e)
 	}
 	if err != nil {
@@ -193,12 +203,13 @@ func (r *Runner) handOver(a *attempt, what *guard.Launch, e *endpoint.Endpoint) 
 	if err != nil {
 		return err
 	}
-	l, err := r.guard(a.record.diskCache)
+	l, err := r.guardFor(what, a.record.diskCache)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errGuard, err)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	defer r.retireSingle(l)
 	what.Turn = a.turn
 	if a.stop != "" || a.turn != nil && !r.hasOnlySlotQueue(l) { // the attempt was stopped during its preparation, or cannot wait
 		r.endLocked(a, &guard.Exit{Reason: a.stop, NoSlot: a.stop == ""})
@@ -225,13 +236,16 @@ func (r *Runner) Extend(x task.ExecutionID, d task.Deadlines) {
 }
 
 func (a *attempt) extend(d task.Deadlines, now task.Boot) {
-	if a == nil || a.ended || a.shortened || a.late(now) {
+	if !a.isUnderLease() || a.shortened || a.late(now) {
 		return
 	}
 	a.setupRun.extend(d, now)
 	a.deadlines = a.deadlines.Later(d)
 	a.send(guard.Message{Op: guard.OpExtend, Deadlines: &a.deadlines})
 }
+
+// isUnderLease reports whether an attempt may have processes that its deadlines end. a may be nil.
+func (a *attempt) isUnderLease() bool { return a != nil && (!a.ended || a.hasWaiting()) }
 
 // Shorten makes an attempt's deadlines earlier. Lease renewals cannot extend them again until the node restarts.
 func (r *Runner) Shorten(x task.ExecutionID, d task.Deadlines) {
@@ -241,7 +255,7 @@ func (r *Runner) Shorten(x task.ExecutionID, d task.Deadlines) {
 }
 
 func (a *attempt) shorten(d task.Deadlines) {
-	if a == nil || a.ended {
+	if !a.isUnderLease() {
 		return
 	}
 	a.setupRun.shorten(d)
@@ -274,6 +288,9 @@ func (r *Runner) Stop(x task.ExecutionID, reason task.StopReason, grace task.Mil
 	if canAbort && (!a.ended || reason == task.StopCancel) { // only a cancellation interrupts the saving of results
 		a.abort()
 	}
+	if a != nil && (reason == task.StopFenced || reason == task.StopCancel) {
+		a.killWaiting()
+	}
 	a.halt(reason, grace, r.clock.Boot())
 }
 
@@ -290,7 +307,7 @@ func (a *attempt) halt(reason task.StopReason, grace task.Millis, now task.Boot)
 	a.send(guard.Message{Op: guard.OpStop, Reason: reason, Grace: grace})
 }
 
-// Forget removes the record and the private directory of an attempt that has ended. It keeps the log.
+// Forget removes the record and the private directory of an attempt that has ended. It keeps the log, and kills Leftovers that were not disowned.
 func (r *Runner) Forget(x task.ExecutionID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -298,6 +315,7 @@ func (r *Runner) Forget(x task.ExecutionID) {
 	if a == nil || !a.ended {
 		return
 	}
+	a.killWaiting()
 	delete(r.attempts, x)
 	switch {
 	case a.link != nil:

@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/datadir"
+	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/preflight"
@@ -26,6 +27,7 @@ type cleaner struct {
 	cfg       *Config
 	running   func(task.ExecutionID) bool
 	others    *preflight.OtherUsers
+	groups    cgroup.Base
 	trash     bell.Queue[task.ExecutionID] // attempts whose files are to be removed
 	clearing  sync.WaitGroup               // goroutines that remove task directories owned by other users
 	nextSweep atomic.Int64                 // earliest time for the next removal of old logs, by Clock.Awake
@@ -56,7 +58,9 @@ func (c *cleaner) clean(ctx context.Context, forgotten []task.ExecutionID) {
 		return found || err != nil
 	}
 	for _, x := range forgotten {
-		c.remove(ctx, x, has)
+		if left := c.cfg.leftFile(x); !has(left) || !exists(left) {
+			c.remove(ctx, x, has)
+		}
 		if c.cfg.Room != nil {
 			c.cfg.Room.Release(x.Fence())
 		}
@@ -69,6 +73,7 @@ func (c *cleaner) removeOldLogs() {
 	if int64(now) < next || !c.nextSweep.CompareAndSwap(next, int64(now+sweepEvery)) {
 		return
 	}
+	c.removeEndedLeftovers()
 	if err := output.RemoveOldest(files.LogDir(c.cfg.Dir), keepLogBytes, c.running); err != nil {
 		c.cfg.Log.Warn("cannot remove old logs", "error", err)
 	}

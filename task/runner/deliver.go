@@ -70,7 +70,8 @@ func (r *Runner) exitOf(a *attempt) Exit {
 		_ = r.containers.dismiss(a.x) // the cleaner repeats this, and reports an error
 	}
 	r.preparer.noteEdits(r.ctx, a, exit.Began)
-	out := Exit{Assignment: a.assignment, Silent: exit.Silent, HasReader: a.record.HasReader, NoSlot: exit.NoSlot, Outcome: outcomeOf(&exit), Usage: usage}
+	out := Exit{Assignment: a.assignment, Silent: exit.Silent, HasReader: a.record.HasReader, NoSlot: exit.NoSlot, Usage: usage}
+	out.Outcome = a.record.refuseStopped(&exit, outcomeOf(&exit))
 	if a.succeeded(out.Outcome) { // the job may accept the exit code of a killed program
 		out.Outcome.Lacks = task.Need{}
 	}
@@ -113,6 +114,7 @@ func (r *Runner) exitOf(a *attempt) Exit {
 			o.Message = task.OneLine("a program in the script was not found in image " + a.record.Image)
 		}
 	}
+	r.settleLeftovers(a, exit.Leftovers, &out)
 	if exit.Stdout != nil && out.Outcome.End.ByItself() && !a.succeeded(out.Outcome) {
 		out.Printed = dealer.Printed(*exit.Stdout, exit.Code, exit.Signal)
 	}

@@ -63,5 +63,5 @@
 // setup describes. `run` is written to a file and passed to `sh -e` or the shell of the stage. `command` is started without a shell: its
 // arguments arrive byte for byte, after ${NAME} was replaced where NAME is a variable of the task. Its resources are limited if the job
 // states them and the machine supports it (package cgroup). When the first process of the command ends, the attempt ends and its remaining
-// processes are killed.
+// processes are killed, unless the stage has leave_running (leftovers.go).
 package runner

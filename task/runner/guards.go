@@ -39,8 +39,9 @@ func (g *guards) build() string {
 	return fmt.Sprintf("%x-%x", info.Size(), info.ModTime().UnixNano())
 }
 
-// start starts a guard process that outlives the node. It returns the guard's id when the guard accepts connections.
-func (g *guards) start(build string) (string, error) {
+// start starts a guard process that outlives the node. It returns the guard's id when the guard accepts connections. Of kind it
+// reads Build and Single.
+func (g *guards) start(kind guard.Config) (string, error) {
 	var b [4]byte
 	_, _ = rand.Read(b[:]) // rand.Read never fails
 	id := fmt.Sprintf("%x", b)
@@ -54,7 +55,7 @@ func (g *guards) start(build string) (string, error) {
 		return "", err
 	}
 	defer ready.Close()
-	c := guard.Config{Dir: g.cfg.Dir, Id: id, Build: build, Socket: g.socket(id), Idle: g.cfg.GuardIdle, Cgroups: !g.cfg.NoCgroups, LowPriority: !g.cfg.NormalPriority,
+	c := guard.Config{Dir: g.cfg.Dir, Id: id, Build: kind.Build, Single: kind.Single, Socket: g.socket(id), Idle: g.cfg.GuardIdle, Cgroups: !g.cfg.NoCgroups, LowPriority: !g.cfg.NormalPriority,
 		CgroupBase: g.groups.Dir}
 	cmd := exec.Command(g.cfg.Exe, append([]string{guard.Command}, c.Args()...)...)
 	cmd.Stdout = stdout
@@ -67,7 +68,11 @@ func (g *guards) start(build string) (string, error) {
 		return "", err
 	}
 	// Reap the guard process when it exits. Close does not wait for this goroutine, because the guard outlives the node.
-	go func() { _ = cmd.Wait() }()
+	go func() {
+		if cmd.Wait() == nil && kind.Single {
+			removeIfEmpty(logFile.Name()) // each run of a schedule would leave one
+		}
+	}()
 	if err := ready.SetReadDeadline(g.cfg.Clock.Wall().Add(guard.StartTimeout)); err != nil && !errors.Is(err, os.ErrNoDeadline) {
 		return "", err
 	}
@@ -79,6 +84,12 @@ func (g *guards) start(build string) (string, error) {
 		return "", fmt.Errorf("the guard process, which supervises tasks, was not ready after %s; its log is %s", guard.StartTimeout, logFile.Name())
 	}
 	return id, nil
+}
+
+func removeIfEmpty(path string) {
+	if info, err := os.Stat(path); err == nil && info.Size() == 0 {
+		_ = os.Remove(path) // the next start of the node tries again
+	}
 }
 
 func (g *guards) socket(id string) string { return filepath.Join(g.cfg.sockets, "g-"+id) }

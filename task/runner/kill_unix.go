@@ -68,6 +68,13 @@ func killStrays(prefix string, keep func(task.ExecutionID) bool) (int, error) {
 	return n, nil
 }
 
+// mayHaveProcesses reports whether a process is in one of some sessions or has a mark, or whether that cannot be found out.
+func mayHaveProcesses(sessions process.Sessions, mark string) bool {
+	procs, err := process.List()
+	_, members := sessions.Follow(procs)
+	return err != nil || len(members) > 0 || slices.ContainsFunc(procs, func(p process.Info) bool { return process.HasMark(p.PID, mark) })
+}
+
 // detached starts the guard process in a session of its own, so that signals to the node's terminal or group do not reach it.
 func detached() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
 

@@ -27,6 +27,8 @@ func killTargets(targets []target, guard int, _ map[int]bool) (int, error) {
 // killStrays does nothing on Windows, which kills all tasks when their guard process exits.
 func killStrays(string, func(task.ExecutionID) bool) (int, error) { return 0, nil }
 
+func mayHaveProcesses(map[int]uint64, string) bool { return false }
+
 func peerPid(net.Conn) int { return 0 }
 
 // detached starts the guard process with an invisible console of its own. Commands share it, so that CTRL_BREAK reaches them.

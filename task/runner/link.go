@@ -15,8 +15,14 @@ import (
 // takeOver connects to a guard after a restart of the node or a broken connection. If the guard is dead or hangs, takeOver kills its tasks,
 // because the cluster may run them elsewhere. An error means that the journal of such a guard cannot be read.
 func (r *Runner) takeOver(id string) error {
-	_, err := r.connect(id, helloTimeout)
-	if err == nil || errors.Is(err, errClosed) {
+	l, err := r.connect(id, helloTimeout)
+	if err == nil {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.retireSingle(l)
+		return nil
+	}
+	if errors.Is(err, errClosed) {
 		return nil
 	}
 	r.log.Warn("the guard process, which supervises tasks, died or does not answer", "guard", id, "error", err)
@@ -147,18 +153,37 @@ func (r *Runner) handle(l *link, m *guard.Message) {
 	}
 }
 
-// retire disconnects from an outdated guard process that has no attempts left, so that it can exit. The caller holds mu.
+// retire disconnects from an outdated or single guard process that has no attempts left, so that it can exit. The caller holds mu.
 func (r *Runner) retire(l *link) {
 	for _, a := range r.attempts {
 		if a.link == l {
 			return
 		}
 	}
-	if l.hello.Build == r.guards.build() {
+	if !l.hello.Single && l.hello.Build == r.guards.build() {
 		return
 	}
 	delete(r.links, l.hello.ID)
 	r.guards.leave(l)
+}
+
+// retireSingle retires a single guard that has not got its attempt. The caller holds mu.
+func (r *Runner) retireSingle(l *link) {
+	if l.hello.Single {
+		r.retire(l)
+	}
+}
+
+// guardFor returns the connection to the guard process that is to run a command. One that may leave programs running gets its own.
+func (r *Runner) guardFor(what *guard.Launch, seen diskCache) (*link, error) {
+	if !what.LeaveRunning {
+		return r.guard(seen)
+	}
+	id, err := r.guards.start(guard.Config{Build: r.guards.build(), Single: true})
+	if err != nil {
+		return nil, err
+	}
+	return r.connect(id, guard.StartTimeout)
 }
 
 // guard returns the connection to the guard process of the current lanjobs binary, and starts that process if necessary. If the
@@ -171,7 +196,7 @@ func (r *Runner) guard(seen diskCache) (*link, error) {
 	if l := r.linkOf(build); l != nil {
 		return l, nil
 	}
-	id, err := r.guards.start(build)
+	id, err := r.guards.start(guard.Config{Build: build})
 	if err != nil {
 		if l := r.linkOf(""); l != nil {
 			r.log.Warn("cannot start a new guard process to supervise tasks; using that of an older lanjobs binary", "guard", l.hello.ID, "error", err)
@@ -182,12 +207,12 @@ func (r *Runner) guard(seen diskCache) (*link, error) {
 	return r.connect(id, guard.StartTimeout) // a long timeout is safe, because a new guard process has no tasks yet
 }
 
-// linkOf returns the connection to a running guard process with the given build id, or with any id if build is "".
+// linkOf returns the connection to a shared guard process with the given build id, or with any id if build is "".
 func (r *Runner) linkOf(build string) *link {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, l := range r.links {
-		if (build == "" || l.hello.Build == build) && l.out.Alive() {
+		if (build == "" || l.hello.Build == build) && !l.hello.Single && l.out.Alive() {
 			return l
 		}
 	}

@@ -49,6 +49,8 @@ type record struct {
 	permitted bool // the task runs as the node's user in spite of --run-as; see package permit
 	Enqueued  bool `json:"InLine,omitempty"` // the attempt was passed to Enqueue
 
+	LeaveRunning bool `json:",omitempty"` // the stage's leave_running
+
 	Lacked  string   `json:",omitempty"` // the stage's workdir, if the task runs in its private directory instead
 	Columns []string `json:",omitempty"` // of the stage's table
 

@@ -146,7 +146,7 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 	}
 	r.preparer.sent.memory.Dir = sent.DirIn(cfg.Dir)
 	r.backstop = backstop{runner: r, notes: newDeadlineNotes(cfg.Dir, cfg.Log), wake: make(chan struct{}, 1)}
-	r.cleaner = cleaner{cfg: &cfg, running: func(x task.ExecutionID) bool { return r.untilEnd(x) != nil }, others: others}
+	r.cleaner = cleaner{cfg: &cfg, running: func(x task.ExecutionID) bool { return r.untilEnd(x) != nil }, others: others, groups: r.guards.groups}
 	r.cleaner.trash.Handle = func(xs []task.ExecutionID) {
 		theirs := func(s spare) bool { return slices.Contains(xs, s.x) }
 		if r.spares.has(theirs) {
@@ -212,7 +212,7 @@ func (r *Runner) open() error {
 		return err
 	}
 	// Kill this node's leftover task processes that no running guard process supervises.
-	killUntilNone(r.clock, r.log, func() (int, error) { return killStrays(files.MarkPrefix(r.cfg.Dir), r.cleaner.running) })
+	killUntilNone(r.clock, r.log, func() (int, error) { return killStrays(files.MarkPrefix(r.cfg.Dir), r.sparesAtStart) })
 	r.guards.groups.RemoveDead()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -348,7 +348,9 @@ type Exit struct {
 	HasReader  bool      // see task.Spec.HasReader
 	NoSlot     bool      // the attempt has waited in the slot queue, and was not started
 
-	Printed *task.Printed // see task.Report
+	Printed   *task.Printed // see task.Report
+	Killed    string        // see task.Report
+	Leftovers Leftovers     // nil unless the task has succeeded with leave_running, and has left programs
 }
 
 // Held is an attempt that the runner found after a restart of the node.

@@ -38,7 +38,7 @@ func (r *record) sharesFiles() bool {
 
 // leavesSpare reports whether an attempt has ended in a way after which its files may be used again.
 func (r *record) leavesSpare(e *guard.Exit) bool {
-	return r.sharesFiles() && e.Succeeded() && len(e.Survivors) == 0 && e.RunMillis < spareWithin && files.IsUntouched(r.Info.Dir)
+	return r.sharesFiles() && e.Succeeded() && len(e.Survivors) == 0 && !r.LeaveRunning && e.RunMillis < spareWithin && files.IsUntouched(r.Info.Dir)
 }
 
 func (s *spares) put(x spare) {

@@ -35,7 +35,7 @@ func vmParts(rounds int) []vmPart {
 		{
 			others: []string{"a", "b"},
 			// The steps that install newer programs cannot be undone, so they come last.
-			steps: slices.Concat(doctorSteps, awakeSteps, sleepSteps, wakeSteps, serviceSteps, joinSteps, transcodeSteps, upgradeSteps),
+			steps: slices.Concat(doctorSteps, awakeSteps, sleepSteps, wakeSteps, serviceSteps, joinSteps, transcodeSteps, upgradeSteps, leaveRunningSteps),
 			home:  "debian13/NetworkManager",
 		},
 		{

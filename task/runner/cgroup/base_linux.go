@@ -1,7 +1,6 @@
 package cgroup
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,7 +14,6 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
-	"lanjobs/task/system/reading"
 )
 
 // nodeGroup is the control group into which the node moves itself and its guard processes.
@@ -162,15 +160,7 @@ func systemdUnit(dir string) bool {
 // keepsProcesses reports whether a control group is a service whose tasks outlive a restart. systemd starts the new node in that same
 // group, which the kernel refuses once limits are enabled below it (exit status 219/CGROUP).
 func keepsProcesses(dir string) bool {
-	if filepath.Ext(dir) != ".service" {
-		return false
-	}
-	manager := "--system"
-	if strings.Contains(dir, "/user@") {
-		manager = "--user"
-	}
-	out, _ := reading.Process.Output(context.Background(), "systemctl", manager, "show", "--property=KillMode", filepath.Base(dir)) // no answer counts as no
-	return strings.TrimSpace(out) == "KillMode=process"
+	return filepath.Ext(dir) == ".service" && killMode(dir) == "process"
 }
 
 // delegated reports whether systemd lets a service manage a control group. systemd marks such a group with an extended attribute.

@@ -17,6 +17,8 @@ func OpenBase() Base { return Base{Why: runtime.GOOS + task.HasNoCgroups} }
 
 func (b Base) RemoveDead() {}
 
+func (b Base) KillingUnit() string { return "" }
+
 func DirOf(_, _ string) string { return "" }
 
 func Open(_, _ string) *Pool { return nil }
@@ -29,6 +31,7 @@ func (p *Pool) Close(func()) {}
 func (s *Group) HasMemoryLimit() bool { return false }
 func (s *Group) CountsKills() bool    { return false }
 func (s *Group) TakeOomdKill() bool   { return false }
+func (s *Group) LiftLimits() error    { return nil }
 func (s *Group) Kills() KillCounter   { return "" }
 
 func KillsAround(string) KillCounter { return "" }

@@ -16,4 +16,5 @@ func (*Fuse) Times() Times         { return Times{} }
 func (*Fuse) Set(Times) error      { return nil }
 func (*Fuse) Tie(*Ties, int) error { return nil }
 func (*Fuse) Kill(*Ties)           {}
+func (*Fuse) Untie(*Ties)          {}
 func (*Fuse) Release(*Ties)        {}

@@ -58,6 +58,15 @@ func (f *Fuse) Kill(ties *Ties) {
 	ties.list = nil
 }
 
+// Untie lets the tied groups outlive this process.
+func (f *Fuse) Untie(ties *Ties) {
+	for _, t := range ties.list {
+		_ = t.control(unix.F_SETFL, 0) // fails only for a bad descriptor
+		t.close()
+	}
+	ties.list = nil
+}
+
 // Release keeps the pipes of a task for other tasks. All its processes must have ended, because a pipe stays tied until its next use.
 func (f *Fuse) Release(ties *Ties) {
 	for _, t := range ties.list {

@@ -1,9 +1,7 @@
 package guard
 
 import (
-	"fmt"
 	"os"
-	"strings"
 	"time"
 
 	"lanjobs/task"
@@ -32,7 +30,8 @@ type attempt struct {
 	status    Exit  // exit status of the command's first process
 	exit      *Exit // set when the attempt has ended
 	survivors []int
-	leftover  []string // programs that still ran after the command had ended by itself
+	leftovers *Leftovers // nil if there were none; its Waiting is not set
+	hasWaited bool       // the leftovers were not killed at once, but have waited for OpDisown
 	output    *output.Writer
 	pipes     [2]*os.File  // the task's stdout and stderr, once goroutines read them
 	stdout    *countedPipe // nil without Launch.CountsStdout
@@ -108,6 +107,9 @@ func (a *attempt) nextDue() task.Boot {
 
 // stop stops an attempt. If it is called several times, the first reason and the shortest grace period count. The caller holds mu.
 func (g *guard) stop(a *attempt, reason task.StopReason, grace time.Duration) {
+	if g.waiting == a {
+		g.endWaiting()
+	}
 	if a.stop.killing || a.done&partMain != 0 {
 		return // the task has exited or is being killed
 	}
@@ -233,7 +235,7 @@ func (g *guard) endParts(a *attempt, p part) (next []*attempt) {
 	g.noteRunning(a)
 	a.backedUp = a.backedUp || p&partMain != 0 && a.paused > 0
 	after := a.done
-	if after&partProcesses == partProcesses {
+	if after&partProcesses == partProcesses && !a.hasWaited {
 		g.uncover(a)
 	}
 	if before&partProcesses != partProcesses {
@@ -248,12 +250,17 @@ func (g *guard) endParts(a *attempt, p part) (next []*attempt) {
 
 // finish records the end of an attempt and tells the node. It is called once for each attempt, and returns those that get its slot.
 func (g *guard) finish(a *attempt) (next []*attempt) {
-	g.roster.Remove(a.launch.Mark)
+	if !a.hasWaited {
+		g.roster.Remove(a.launch.Mark)
+	}
 	exit := g.exitOf(a)
 	g.journal.now(func(j *Journal) error { return j.Ended(a.x, exit) })
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	a.exit = exit
+	if g.waiting != a {
+		a.noteWaitEnded()
+	}
 	// Free memory, because thousands of ended attempts may be kept. launch.Mark stays, because it identifies leftover processes.
 	a.launch.Args = nil
 	a.launch.Env = nil
@@ -271,10 +278,10 @@ func (g *guard) finish(a *attempt) (next []*attempt) {
 func (g *guard) exitOf(a *attempt) *Exit {
 	var log []byte
 	if a.output != nil {
-		if len(a.leftover) > 0 && a.status.Code == 0 && a.status.Signal == 0 {
-			a.output.Note(leftoverNote(a.leftover))
+		if note := a.leftoverNote(); note != "" {
+			a.output.Note(note)
 		}
-		if len(a.leftover) > 0 && a.backedUp {
+		if a.leftovers != nil && a.backedUp {
 			a.output.MarkCut()
 		}
 		log = a.output.Close()
@@ -288,6 +295,10 @@ func (g *guard) exitOf(a *attempt) *Exit {
 	rec.Reason = a.stop.reason
 	rec.Survivors = a.survivors
 	rec.NoSlot = a.noSlot
+	if a.leftovers != nil {
+		rec.Leftovers = new(*a.leftovers)
+		rec.Leftovers.Waiting = a.hasWaited
+	}
 	rec.Silent, rec.Log = silent, log
 	if a.stdout != nil && a.output != nil && !a.output.Damaged() {
 		rec.Stdout = a.stdout.total()
@@ -313,14 +324,10 @@ func (g *guard) exitOf(a *attempt) *Exit {
 		rec.InferredOOM = memory.inferred
 	}
 	a.child.release()
-	g.cgroup.Put(a.group)
+	if !a.hasWaited {
+		g.cgroup.Put(a.group)
+	}
 	return &rec
-}
-
-// leftoverNote explains to the user why a service that a task started in the background has ended.
-func leftoverNote(programs []string) string {
-	return fmt.Sprintf("[lanjobs: the task ended, so lanjobs stopped the programs that it left running: %s. To keep a service running, run it in the foreground, "+
-		"without & at its end, or start it with the service manager of the machine]\n", strings.Join(programs[:min(len(programs), 5)], ", "))
 }
 
 // stopAll stops all attempts after a SIGTERM, because the machine shuts down or a person stops the guard process.

@@ -117,6 +117,8 @@ func (g *guard) mainEnded(a *attempt) part {
 	case a.stop.killing || a.stop.reason != "":
 		process.SignalGroup(a.pid, syscall.SIGKILL)
 		g.kill(a)
+	case a.mayLeaveRunning():
+		go g.spareLeftovers(a)
 	case g.leftovers(a):
 		a.stop.killing = true
 		g.killers++
@@ -125,21 +127,6 @@ func (g *guard) mainEnded(a *attempt) part {
 		return partMain | partTree
 	}
 	return partMain
-}
-
-// endLeftovers kills the processes that a command left running, and records the names of their programs.
-func (g *guard) endLeftovers(a *attempt) {
-	left, _, _, _ := g.search(a, false) // killUntilGone logs the error
-	g.mu.Lock()
-	for _, p := range left {
-		if !slices.Contains(a.leftover, p.Name) {
-			a.leftover = append(a.leftover, p.Name)
-		}
-	}
-	process.SignalGroup(a.pid, syscall.SIGKILL)
-	g.killTied(a)
-	g.mu.Unlock()
-	g.killUntilGone(a)
 }
 
 // leftovers reports whether an ended command may have left processes behind. It ignores known orphans of other attempts, because one daemon
@@ -206,6 +193,9 @@ func (g *guard) search(a *attempt, wide bool) (found, procs []process.Info, clai
 		Guard: os.Getpid(), Main: a.pid, Mains: all.mains, Adopt: adoptsOrphans, Wide: wide,
 		Marked:  func(pid int) bool { return process.HasMark(pid, a.launch.Mark) },
 		Claimed: func(p process.Info) bool { return claim(p) != "" },
+	}
+	if a.hasWaited { // another process may have got the pid meanwhile
+		q.Main = 0
 	}
 	found = process.Find(procs, q)
 	for _, p := range g.roster.Members(a.launch.Mark, procs) {

@@ -168,6 +168,9 @@ func startFailure(err error, l *Launch) Exit {
 	return Exit{Code: code, StartError: fmt.Sprintf("%s: %v", l.Path, err)}
 }
 
+// discardRest does nothing, because no program outlives its task on Windows.
+func (*guard) discardRest(*attempt, *os.File) {}
+
 // readNow returns 0 on Windows, where killing a task's processes closes its output pipes.
 func readNow(uintptr, []byte) int { return 0 }
 

@@ -99,10 +99,20 @@ func (g *guard) handle(from *Outbox, m *Message) {
 		g.thaw(a)
 	case m.Op == OpKeep && a.output != nil:
 		a.output.Pace.Keep(m.Stream, m.From, g.clock.Awake())
+	case m.Op == OpDisown && a.exit != nil && g.waiting == a:
+		g.disown()
 	case m.Op == OpForget && a.exit != nil:
-		delete(g.held, a.x)
-		g.journal.Note(func(j *Journal) error { return j.Forget(a.x) })
+		if g.waiting == a {
+			g.endWaiting()
+		}
+		g.forget(a)
 	}
+}
+
+// forget drops an ended attempt. The caller holds mu.
+func (g *guard) forget(a *attempt) {
+	delete(g.held, a.x)
+	g.journal.Note(func(j *Journal) error { return j.Forget(a.x) })
 }
 
 // notify sends messages to the node if one is connected. Otherwise they are not needed: a node that connects later asks for the list of

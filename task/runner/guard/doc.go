@@ -36,6 +36,12 @@
 //	 6 %  the node's timers may be half a millisecond late
 //	 5 %  the guard collects its garbage less often
 //
+// # Programs that live on
+//
+// A command with Launch.LeaveRunning has a guard and a watcher of its own. After its success, its other programs wait: they stay under the
+// lease and the fuse while the node saves the results and reports. OpDisown says that the cluster has accepted the success. The guard then
+// exits without killing anything, so that no later fault of lanjobs can reach the programs. Any other end of the wait kills them (leftovers.go).
+//
 // # Other versions
 //
 // A guard finishes its tasks after an upgrade or the way back, so every node must understand every guard. Messages and the journal are the

@@ -52,6 +52,8 @@ type guard struct {
 	slots       task.SlotQueue
 	taskCounter taskCounter
 	fuse        *fuse.Fuse // nil if the system has none
+	waiting     *attempt   // the attempt whose leftovers wait for OpDisown, if any
+	disowned    *attempt   // that attempt, after OpDisown
 }
 
 // nodeConn is the state of the connection to the node.
@@ -72,12 +74,17 @@ type Config struct {
 	Cgroups                bool
 	LowPriority            bool   // run commands with a lower priority
 	CgroupBase             string // parent of the guard's control groups; "" for the group that it runs in
+	Single                 bool   // see Hello.Single
 }
 
 // Args returns the arguments that Main parses.
 func (c Config) Args() []string {
-	return []string{"--dir", c.Dir, "--id", c.Id, "--build", c.Build, "--socket", c.Socket,
+	args := []string{"--dir", c.Dir, "--id", c.Id, "--build", c.Build, "--socket", c.Socket,
 		"--idle", c.Idle.String(), fmt.Sprintf("--cgroups=%t", c.Cgroups), fmt.Sprintf("--low-priority=%t", c.LowPriority), "--cgroup-base", c.CgroupBase}
+	if c.Single { // the program may have been replaced by a version that lacks the flag
+		args = append(args, "--single")
+	}
+	return args
 }
 
 func runGuard(c Config, log *slog.Logger) error {
@@ -97,7 +104,7 @@ func runGuard(c Config, log *slog.Logger) error {
 	}
 	g.catchSignals()
 	g.memory.open(c.CgroupBase, g.clock)
-	hello := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid(), Freezes: true, Counts: true, FindsKills: true, HasSlotQueue: true}
+	hello := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid(), Freezes: true, Counts: true, FindsKills: true, HasSlotQueue: true, Single: c.Single}
 	if g.fuse, err = fuse.Open(); err != nil {
 		log.Warn("cannot make the timers that end tasks if the guard hangs", "error", err)
 		hello.FuseError = err.Error()
@@ -106,7 +113,7 @@ func runGuard(c Config, log *slog.Logger) error {
 		g.cgroup = cgroup.Open(c.CgroupBase, c.Id)
 		if g.cgroup != nil {
 			hello.Cgroup = g.cgroup.Dir
-			defer g.cgroup.Close(func() { <-g.clock.After(5 * time.Millisecond) })
+			defer g.closeGroups()
 		}
 	}
 	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
@@ -132,8 +139,23 @@ func runGuard(c Config, log *slog.Logger) error {
 	go g.accept(listener, hello)
 	fmt.Println("ready")
 	g.waitIdle()
+	if g.disowned != nil { // a node that finds a journal but no listener would kill what is in the guard's control groups
+		if err := errors.Join(g.journal.close(), listener.Close()); err != nil {
+			log.Warn("cannot remove the files of the guard", "error", err) // after a failure, the watcher would kill the programs
+		}
+		return nil
+	}
 	// Close the listener first: a node that connects later then gets an error, reads the journal, and starts a new guard.
 	return errors.Join(listener.Close(), g.journal.close())
+}
+
+// closeGroups removes the guard's control groups with all that runs in them, unless that was disowned.
+func (g *guard) closeGroups() {
+	if g.disowned == nil {
+		g.cgroup.Close(func() { <-g.clock.After(5 * time.Millisecond) })
+	} else if err := g.disowned.group.LiftLimits(); err != nil {
+		g.log.Warn("cannot lift the limits of the programs that a task has left running", "execution", g.disowned.x, "error", err)
+	}
 }
 
 // tuneRuntime fits Go's runtime to a process that mostly waits for others.
@@ -163,7 +185,7 @@ func (g *guard) waitIdle() {
 	for {
 		g.mu.Lock()
 		isUnneeded := g.node.out == nil || g.closing
-		idle := g.running == 0 && g.killers == 0 && isUnneeded
+		idle := g.running == 0 && g.killers == 0 && g.waiting == nil && isUnneeded
 		// This process may exit before the node has learned of ended attempts, because the journal file records them.
 		now := g.closing || g.node.bye
 		patience := g.cfg.Idle
@@ -207,6 +229,7 @@ func Main(args []string) int {
 	flags.BoolVar(&c.Cgroups, "cgroups", true, "use control groups where allowed")
 	flags.BoolVar(&c.LowPriority, "low-priority", true, "run commands with a lower priority")
 	flags.StringVar(&c.CgroupBase, "cgroup-base", "", "create control groups inside this one")
+	flags.BoolVar(&c.Single, "single", false, "serve only one attempt")
 	if err := flags.Parse(args); err != nil || c.Dir == "" || c.Id == "" || c.Socket == "" {
 		fmt.Fprintln(os.Stderr, "lanjobs starts the guard itself; do not run it by hand.")
 		return 2

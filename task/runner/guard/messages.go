@@ -34,6 +34,7 @@ const (
 	OpFreeze op = "freeze" // node → guard: stop the attempt's processes where they are
 	OpThaw   op = "thaw"   // node → guard: let them go on
 	OpForget op = "forget" // node → guard: drop an ended attempt
+	OpDisown op = "disown" // node → guard: let the waiting programs of an ended attempt live on, drop it, and exit
 	OpBye    op = "bye"    // node → guard: the node stops on purpose; exit if no task runs
 
 	OpHello   op = "hello"   // guard → node: the first message on a connection, which identifies the guard
@@ -95,6 +96,11 @@ type Launch struct {
 	Preface string `json:"preface,omitempty"`
 	// Turn is set if the command waits for a slot in the guard's slot queue.
 	Turn *task.Turn `json:"turn,omitempty"`
+	// LeaveRunning lets the command's programs wait for OpDisown, if ExitCodes takes its end for a success. It needs a guard that is Single.
+	// LeaveCaveat ends the line of the log that says so.
+	LeaveRunning bool           `json:"leave_running,omitempty"`
+	ExitCodes    task.ExitCodes `json:"exit_codes,omitempty"`
+	LeaveCaveat  string         `json:"leave_caveat,omitempty"`
 }
 
 // Hello is the first message from a guard process to the node. It identifies the guard.
@@ -113,6 +119,8 @@ type Hello struct {
 	HasSlotQueue bool `json:"has_line,omitempty"`
 	// FuseError says why the guard has no fuse, on a system that should give it one.
 	FuseError string `json:"fuse_error,omitempty"`
+	// Single means that the guard was started for one attempt, and must get no other.
+	Single bool `json:"single,omitempty"`
 }
 
 // Answers reports whether the guard answers a question about an item.
@@ -147,6 +155,7 @@ type Exit struct {
 	Log         []byte          `json:"log,omitempty"`       // the whole log, which then has no file; see Launch.ReturnsLog
 	Usage       Usage           `json:"usage,omitzero"`      // zero from a guard before level 7
 	Stdout      *output.Count   `json:"stdout,omitempty"`    // nil if it was not counted, or the log is damaged
+	Leftovers   *Leftovers      `json:"leftovers,omitempty"` // nil if there were none, and on Windows
 }
 
 // Usage is the part of task.Usage that the guard measures.

@@ -76,6 +76,7 @@ func (g *guard) read(a *attempt, f *os.File, s output.Stream, p part) {
 				}
 				a.output.Append(s, b)
 			})
+			g.discardRest(a, f)
 		}
 		if err != nil {
 			if !errors.Is(err, io.EOF) && !errors.Is(err, os.ErrDeadlineExceeded) {

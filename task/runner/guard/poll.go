@@ -107,8 +107,9 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 			next = min(next, a.nextDue())
 		}
 	}
+	g.enforceWaiting(now)
 	next = g.moveFuse(now, next)
-	g.watching = g.running > 0
+	g.watching = g.running > 0 || g.waiting != nil
 	return next, g.watching
 }
 

@@ -88,7 +88,20 @@ func parseStat(line []byte) (p Info, ok bool) {
 	p.pgrp, _ = strconv.Atoi(f[2])
 	p.SID, _ = strconv.Atoi(f[3])
 	p.Start, _ = strconv.ParseUint(f[19], 10, 64)
+	p.Dying = isDying(f)
 	return p, p.PID > 0
+}
+
+// isDying reads the fields of a stat line from the state on. The kernel marks every fatal signal as a pending SIGKILL.
+func isDying(fields []string) bool {
+	const flagsAt, pendingAt = 6, 28
+	const exiting, signaled = 0x4, 0x400 // PF_EXITING and PF_SIGNALED
+	if len(fields) <= pendingAt {
+		return false
+	}
+	flags, _ := strconv.ParseUint(fields[flagsAt], 10, 64)
+	pending, _ := strconv.ParseUint(fields[pendingAt], 10, 64)
+	return flags&(exiting|signaled) != 0 || pending&(1<<(unix.SIGKILL-1)) != 0
 }
 
 // BornAfter reports whether a process started more than a second after at. The kernel gives start times since boot, including sleep, in

@@ -17,6 +17,7 @@ type Info struct {
 	PID, PPID, pgrp, SID int
 	Name                 string // name of the program
 	Start                uint64 // start time of the process, used to detect a reused pid
+	Dying                bool   // it is exiting, or has got a signal that ends it; always false on macOS
 }
 
 // Query tells Find how to recognize the processes of one attempt.

@@ -1,0 +1,122 @@
+//go:build unix
+
+package guard
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"syscall"
+
+	"lanjobs/task/runner/process"
+)
+
+// endLeftovers kills the processes that a command left running, and records the names of their programs.
+func (g *guard) endLeftovers(a *attempt) {
+	left, _, _, _ := g.search(a, false) // killUntilGone logs the error
+	g.mu.Lock()
+	a.leftovers = leftoversOf(left)
+	process.SignalGroup(a.pid, syscall.SIGKILL)
+	g.killTied(a)
+	g.mu.Unlock()
+	g.killUntilGone(a)
+}
+
+// leftoversOf returns nil if no process is left, apart from those that the task itself has just killed.
+func leftoversOf(procs []process.Info) *Leftovers {
+	var names []string
+	for _, p := range procs {
+		if !p.Dying && !slices.Contains(names, p.Name) {
+			names = append(names, p.Name)
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	return &Leftovers{Programs: names}
+}
+
+// spareLeftovers lets the processes that a successful command left running wait for OpDisown.
+func (g *guard) spareLeftovers(a *attempt) {
+	procs := g.findLeftovers(a)
+	g.roster.Follow()
+	g.mu.Lock()
+	a.leftovers = leftoversOf(procs)
+	if a.leftovers == nil || g.closing || a.stop.killing {
+		g.kill(a)
+		g.mu.Unlock()
+		return
+	}
+	a.leftovers.Sessions = map[int]uint64{}
+	for _, p := range procs {
+		a.leftovers.Sessions[p.SID] = max(a.leftovers.Sessions[p.SID], p.Start)
+		if group, err := syscall.Getpgid(p.PID); err == nil {
+			g.tie(a, group)
+		}
+	}
+	a.hasWaited = true
+	g.waiting = a
+	g.mu.Unlock()
+	g.markEnded(a, partTree)
+}
+
+// maxLeftoverSearches limits the searches of findLeftovers.
+const maxLeftoverSearches = 10
+
+// findLeftovers returns the processes of an ended command. A daemon that is just detaching itself can slip through a listing, so it searches
+// again while the guard has an orphan.
+func (g *guard) findLeftovers(a *attempt) (procs []process.Info) {
+	for range maxLeftoverSearches {
+		var err error
+		procs, _, _, err = g.search(a, true)
+		if err != nil {
+			g.log.Error("cannot list processes", "error", err)
+		}
+		g.reapOrphans()
+		orphans, _ := process.Orphans()
+		if leftoversOf(procs) != nil || len(orphans) == 0 {
+			break
+		}
+		<-g.clock.After(killWaitFirst)
+	}
+	return procs
+}
+
+// discardRest hands a pipe that waiting programs hold open to a reader that outlives the guard. Their next write would otherwise kill them
+// with SIGPIPE.
+func (g *guard) discardRest(a *attempt, pipe *os.File) {
+	g.mu.Lock()
+	isNeeded := g.waiting == a
+	g.mu.Unlock()
+	if !isNeeded {
+		return
+	}
+	err := startDiscarding(pipe, g.null)
+	if err == nil {
+		return
+	}
+	a.output.Note(fmt.Sprintf("[lanjobs: the programs of this task cannot keep running, because nothing can read their output: %v]\n", err))
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.waiting == a {
+		g.endWaiting()
+	}
+}
+
+// startDiscarding starts cat, which ends when the last writer closes the pipe.
+func startDiscarding(pipe, null *os.File) error {
+	cat, err := exec.LookPath("cat")
+	if err != nil {
+		cat = "/bin/cat"
+	}
+	fd := pipe.Fd()
+	if err := syscall.SetNonblock(int(fd), false); err != nil {
+		return err
+	}
+	attr := &syscall.ProcAttr{Dir: "/", Files: []uintptr{fd, null.Fd(), null.Fd()}, Sys: &syscall.SysProcAttr{Setsid: true}}
+	if _, err := syscall.ForkExec(cat, []string{"cat"}, attr); err != nil {
+		return fmt.Errorf("%s: %w", cat, err)
+	}
+	return nil
+}
