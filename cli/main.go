@@ -8,10 +8,8 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/signal"
 	"runtime"
 	"slices"
-	"syscall"
 	"testing"
 
 	"golang.org/x/term"
@@ -153,38 +151,4 @@ func terminalSize() (columns, rows int) {
 		}
 	}
 	return 0, 0
-}
-
-// interruptible returns a context that the first Ctrl-C cancels. The second Ctrl-C cancels Host.Abort, which aborts any cleanup. The third
-// kills the process.
-func interruptible(ctx context.Context, w *command.World) (context.Context, func()) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	if !signal.Ignored(syscall.SIGHUP) { // under nohup, SIGHUP must stay ignored
-		signal.Notify(signals, syscall.SIGHUP)
-	}
-	again, hurry := context.WithCancel(context.Background())
-	w.Host.Abort, w.Host.CatchBrokenPipes = again, catchBrokenPipes
-	stop := client.Background(context.Background(), func(watching context.Context) {
-		defer signal.Stop(signals)
-		for _, react := range []func(){func() { cancel(exit.ErrInterrupted) }, hurry} {
-			select {
-			case <-signals:
-				react()
-			case <-watching.Done():
-				return
-			}
-		}
-	})
-	return ctx, func() {
-		stop()
-		cancel(nil)
-	}
-}
-
-func catchBrokenPipes() (stop func()) {
-	caught := make(chan os.Signal, 1)
-	signal.Notify(caught, syscall.SIGPIPE)
-	return func() { signal.Stop(caught) }
 }

@@ -115,6 +115,34 @@ func TestRunEmbeddedInterrupted(t *testing.T) {
 	})
 }
 
+// A first Ctrl-C cancels a job of which only the cleanup is left, and says so. A closing terminal lets that cleanup run, however long it takes.
+func TestRunEmbeddedKeepsOrNamesItsCleanup(t *testing.T) {
+	for _, hungUp := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBench(t)
+			b.up = false
+			b.write("job.yaml", helloFile)
+			b.w.Host.HungUp = func() bool { return hungUp }
+			b.api.onSubmit = func(j *fakeJob) {
+				b.api.change(func() {
+					b.api.begin(j)
+					j.view.Stages[0].Cleanup = true
+				})
+				time.Sleep(10 * time.Minute)
+				b.api.change(func() { b.api.end(j, -1) })
+			}
+			ctx, cancel := context.WithCancelCause(t.Context())
+			time.AfterFunc(3*time.Second, func() { cancel(exit.ErrInterrupted) })
+			b.runCtx(ctx, "run", "job.yaml")
+			state, warns := b.api.jobs[0].view.State, strings.Contains(b.err.String(), "the cleanup main of hello has not run")
+			if (state == task.JobSucceeded) != hungUp || warns == hungUp {
+				t.Errorf("hung up: %t; the job is %s: %s", hungUp, state, b.err)
+			}
+			time.Sleep(10 * time.Minute)
+		})
+	}
+}
+
 // TestRunEmbeddedKilled: the second Ctrl-C kills the tasks at once.
 func TestRunEmbeddedKilled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

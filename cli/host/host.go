@@ -47,6 +47,7 @@ type Host struct {
 	Launch       spawner
 	Exe, Version string          // the path and version of the running program
 	Abort        context.Context // is cancelled when the user presses Ctrl-C a second time
+	HungUp       func() bool     // reports whether SIGHUP has interrupted the command; nil if it has no process of its own
 
 	Reach  *client.Reach
 	Screen *screen.Screen

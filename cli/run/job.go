@@ -52,6 +52,7 @@ func (e *Executor) runJob(ctx context.Context, spec *task.Spec) error {
 		await.MarkSeen(ctx, c, &jobs[0])
 	}
 	e.sayFailedSetups(ctx, spec, &jobs[0])
+	sayWarnings(c, &jobs[0])
 	if lost := logs.Lost(ctx); lost != nil {
 		_ = await.Outcome(c, jobs, !e.embedded) // it has the same exit code
 		return lost

@@ -5,17 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"time"
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/follow"
 	"lanjobs/cli/system"
 	"lanjobs/node/local"
 	"lanjobs/task"
@@ -28,11 +25,8 @@ import (
 // embeddedDirs limits how many lanjobs run commands may run an embedded node at the same time.
 const embeddedDirs = 64
 
-// Timeouts for a node embedded in this process: until it is ready, and until a cancelled job has ended.
-const (
-	embeddedReady = 15 * time.Second
-	embeddedGrace = 5 * time.Minute // longer than any sensible stop_grace; a second Ctrl-C ends the wait
-)
+// embeddedReady is how long a node in this process may take to become ready.
+const embeddedReady = 15 * time.Second
 
 // withNode calls work when c.API leads to a node. That runs in this process if there is no other, or with --local.
 func (e *Executor) withNode(ctx context.Context, work func(context.Context) error) error {
@@ -137,34 +131,4 @@ func awaitReady(ctx context.Context, c *command.Call) error {
 		}
 		return v.Leader != "" && client.Self(v).State == apitype.NodeReady, err
 	})
-}
-
-// cancelLeftovers cancels the unfinished jobs that a killed `lanjobs run` process has left in the data folder.
-func cancelLeftovers(ctx context.Context, c *command.Call) error {
-	all, err := client.Gather(ctx, c.API, apitype.ListJobs)
-	if err != nil {
-		return err
-	}
-	q := url.Values{"reason": {"left by an earlier lanjobs run"}}
-	for _, j := range slices.DeleteFunc(all.Items, func(j apitype.JobView) bool { return j.State.Final() }) {
-		c.Screen.Say("lanjobs: cancelling %s %s, which was left by an earlier run.", j.Name, j.ID)
-		if _, err := c.API.Write(ctx, apitype.CancelJob.At(j.ID).Where(q)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func stopJob(ctx context.Context, c *command.Call, id task.JobID) {
-	reason := "its output could not be written"
-	if ctx.Err() != nil {
-		reason = "Ctrl-C"
-		c.Screen.Say("Stopping … (press Ctrl-C again to kill the tasks)")
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), embeddedGrace)
-	defer cancel()
-	defer context.AfterFunc(c.Host.Abort, cancel)()
-	if _, err := c.API.Write(ctx, apitype.CancelJob.At(id).Set("reason", reason)); err == nil {
-		_, _ = follow.Jobs(ctx, c.API, []task.JobID{id}, client.Cursor{}, follow.Silent(c.Screen))
-	}
 }

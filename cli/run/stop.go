@@ -1,0 +1,104 @@
+package run
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"lanjobs/cli/client"
+	"lanjobs/cli/command"
+	"lanjobs/cli/follow"
+	"lanjobs/cli/screen"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+)
+
+// This file stops the jobs of a node that runs in this process. Nobody gets the alerts of that node, so the command names a missing cleanup.
+
+// embeddedGrace is how long a cancelled job may take to end. It is longer than any sensible stop_grace; a second Ctrl-C ends the wait.
+const embeddedGrace = 5 * time.Minute
+
+// stopJob cancels a job and waits for its end.
+func stopJob(ctx context.Context, c *command.Call, id task.JobID) {
+	reason := "its output could not be written"
+	if ctx.Err() != nil {
+		reason = "Ctrl-C"
+		c.Screen.Say("Stopping … (press Ctrl-C again to kill the tasks)")
+	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(c.Host.Abort, cancel)()
+	j := apitype.JobView{ID: id} // without an answer, the job counts as one without a cleanup
+	if known, err := c.API.Try(ctx, apitype.GetJob.At(id)); err == nil {
+		j = *known
+	}
+	protectsCleanup := c.Host.HungUp != nil && c.Host.HungUp() && hasCleanup(&j)
+	if !protectsCleanup {
+		ctx, cancel = context.WithTimeout(ctx, embeddedGrace)
+		defer cancel()
+	}
+	if !protectsCleanup || !isCleaningUp(&j) { // a cancel stops a cleanup that runs
+		if _, err := c.API.Write(ctx, apitype.CancelJob.At(id).Set("reason", reason)); err != nil {
+			sayMissingCleanups(c, &j)
+			return
+		}
+	}
+	awaitCleanups(ctx, c, j)
+}
+
+// cancelLeftovers cancels the unfinished jobs that a killed `lanjobs run` process has left in the data folder. It waits for their cleanups,
+// which would otherwise take back the preparation of the new job.
+func cancelLeftovers(ctx context.Context, c *command.Call) error {
+	all, err := client.Gather(ctx, c.API, apitype.ListJobs)
+	if err != nil {
+		return err
+	}
+	for _, j := range slices.DeleteFunc(all.Items, func(j apitype.JobView) bool { return j.State.Final() }) {
+		c.Screen.Say("lanjobs: cancelling %s %s, which was left by an earlier run.", j.Name, j.ID)
+		if _, err := c.API.Write(ctx, apitype.CancelJob.At(j.ID).Set("reason", "left by an earlier lanjobs run")); err != nil {
+			return err
+		}
+		if hasCleanup(&j) {
+			awaitCleanups(ctx, c, j)
+		}
+	}
+	return nil
+}
+
+// awaitCleanups waits until a job has ended or ctx does. j is its last known state.
+func awaitCleanups(ctx context.Context, c *command.Call, j apitype.JobView) {
+	now, _ := follow.Jobs(ctx, c.API, []task.JobID{j.ID}, client.Cursor{}, follow.Silent(c.Screen))
+	if len(now) > 0 && now[0].ID != "" {
+		j = now[0]
+	}
+	sayWarnings(c, &j)
+	sayMissingCleanups(c, &j)
+}
+
+func sayWarnings(c *command.Call, j *apitype.JobView) {
+	for _, warning := range j.Warnings {
+		c.Screen.Say("lanjobs: warning: %s.", screen.OneLine(warning))
+	}
+}
+
+func hasCleanup(j *apitype.JobView) bool {
+	return slices.ContainsFunc(j.Stages, func(st apitype.StageView) bool { return st.Cleanup })
+}
+
+// isCleaningUp reports whether nothing but cleanups is left of a job, or it was stopped already.
+func isCleaningUp(j *apitype.JobView) bool {
+	isWork := func(st apitype.StageView) bool {
+		return !st.Cleanup && (st.State == task.StageWaiting.String() || st.State == task.StageOpen.String())
+	}
+	return slices.ContainsFunc(j.Stages, func(st apitype.StageView) bool { return st.Spared }) || !slices.ContainsFunc(j.Stages, isWork)
+}
+
+// sayMissingCleanups names the cleanups that a job which has begun still owes.
+func sayMissingCleanups(c *command.Call, j *apitype.JobView) {
+	settled := task.Map([]task.StageState{task.StageSucceeded, task.StagePartial, task.StageSkipped}, task.StageState.String)
+	for _, st := range j.Stages {
+		if j.Started != nil && st.Cleanup && !slices.Contains(settled, st.State) {
+			c.Screen.Say("lanjobs: warning: the cleanup %s of %s has not run to its end. Do its work by hand.", st.Name, j.Name)
+		}
+	}
+}
