@@ -288,7 +288,7 @@ func (r *Runner) Stop(x task.ExecutionID, reason task.StopReason, grace task.Mil
 	if canAbort && (!a.ended || reason == task.StopCancel) { // only a cancellation interrupts the saving of results
 		a.abort()
 	}
-	if a != nil && (reason == task.StopFenced || reason == task.StopCancel) {
+	if a != nil && (grace == 0 || reason == task.StopCancel) { // a gentle stop lets a finished task report its success
 		a.killWaiting()
 	}
 	a.halt(reason, grace, r.clock.Boot())

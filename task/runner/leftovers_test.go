@@ -54,7 +54,7 @@ func (s *service) answers(word string) {
 	if _, err := s.ask.WriteString(word + "\n"); err != nil {
 		s.b.tb.Fatal(err)
 	}
-	s.b.until("the service answers or ends", func() bool { return exists(filepath.Join(s.b.cfg.paths(s.x).Dir, word)) || s.hasEnded() })
+	s.b.until("the service answers or ends", func() bool { return exists(filepath.Join(s.b.r.cfg.paths(s.x).Dir, word)) || s.hasEnded() })
 	if s.hasEnded() {
 		s.b.tb.Fatalf("%s: the service has ended", word)
 	}
