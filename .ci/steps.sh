@@ -86,7 +86,7 @@ step-e2e() { # real processes, network namespaces and a browser, with the newest
 
 step-sim() { # three new seeds of the clusters in virtual time
 	echo "to repeat: make sim SEEDS=3 FIRST=$(first_seed)"
-	nice make sim SEEDS=3 FIRST="$(first_seed)" SIMULATED=./node/clustertest RUN='Storms|AnyOrder|RandomMoment|Linearizable|LastMachineAwake|LoseTheirVotes'
+	nice make sim SEEDS=3 FIRST="$(first_seed)" SIMULATED=./node/clustertest RUN='Night|Storms|AnyOrder|RandomMoment|Linearizable|LastMachineAwake|LoseTheirVotes'
 }
 
 step-wine() { # the Windows program under Wine

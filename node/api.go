@@ -39,7 +39,7 @@ func (m *machine) newAPI(audit *observe.Audit) (*api.API, error) {
 	}
 	return api.New(api.Config{Self: m.identity.NodeID, Name: m.identity.Name, Cluster: m.identity.Cluster.Name, Version: m.cfg.Version, Clock: commonClock{m.cfg.Clock, m.core.clocks}, Log: m.cfg.Log,
 		Ledger: backend{m}, Leader: m.core.leader, Peers: backend{m}, Machine: backend{m}, Process: process, Doctor: backend{m}, Pairing: pairing, Audit: audit, Notices: m.notices, Metrics: m.metrics, History: m.history,
-		Files: m.files, NeedLeader: m.core.NeedLeader, Installer: installer, NewID: func() task.RequestID { return task.RequestID(uuid.NewString()) }})
+		Files: m.files, NeedLeader: m.core.NeedLeader, WakeFully: m.core.WakeFully, Installer: installer, NewID: func() task.RequestID { return task.RequestID(uuid.NewString()) }})
 }
 
 // actingAs returns this node's API for a caller with the rights of an admin. The audit log shows the caller under the given name.

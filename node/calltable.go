@@ -9,6 +9,7 @@ import (
 	"lanjobs/node/wake"
 	"lanjobs/task"
 	"lanjobs/transport"
+	"lanjobs/transport/sleepers"
 )
 
 // calls lists the calls that any member answers. The calls of workers to the leader are in node/leader/serve.go. A test checks that each
@@ -20,6 +21,9 @@ var calls = map[transport.Method]call{
 	transport.MethodNotify: {core: answer(itself, (*Core).sendForLeader)},
 	transport.MethodCalled: {core: answer(sleeperOf, (*wake.Sleeper).Called)},
 	transport.MethodBroken: {core: answer(brokenOf, (*brokenLedgers).hear)},
+
+	transport.MethodSleepers:  {core: answer(sleepersOf, (*sleepers.Table).Answer)},
+	transport.MethodWakeFully: {core: answer(itself, (*Core).wakeFully)},
 
 	transport.MethodAPI:      {machine: answer(itself, backend.answerAPI)},
 	transport.MethodDoctor:   {machine: answer(itself, backend.answerDoctor)},
@@ -63,6 +67,7 @@ func itself[O any](owner O) O                    { return owner }
 func digestsOf(c *Core) *consensus.Digests       { return c.digests }
 func brokenOf(c *Core) *brokenLedgers            { return c.broken }
 func sleeperOf(c *Core) *wake.Sleeper            { return c.sleeper }
+func sleepersOf(c *Core) *sleepers.Table         { return c.parts.Sleeping.Table }
 func clonesOf(m backend) *clones                 { return m.clones }
 func logsOf(m backend) *logs                     { return m.logs }
 func transferOf(m backend) *transfer.Service     { return m.files }

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -27,6 +26,7 @@ import (
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"
 	"lanjobs/transport/raftnet"
+	"lanjobs/transport/sleepers"
 )
 
 // Parts holds the dependencies of a Core. Clock, disk and network are injected, so that tests can run whole clusters in virtual time.
@@ -62,7 +62,8 @@ type Parts struct {
 	History  History
 	Work     Work
 	Notifier leader.Notifier // sends alert messages; if nil, none are sent
-	Wake     wake.Machine    // nil unless the owner lets lanjobs wake this machine
+	Sleeping Sleeping
+	Wake     wake.Machine // nil unless the owner lets lanjobs wake this machine
 }
 
 // EventSink receives the events of committed ledger entries, for the audit log.
@@ -117,7 +118,8 @@ type Core struct {
 	noLeaderAlert *noLeaderAlert
 	broken        *brokenLedgers
 	tally         alerts.Tally
-	asleep        atomic.Bool // true while the node is prepared for the machine's sleep
+	messenger     *sleepers.Messenger
+	sleep         ownSleep
 }
 
 var (
@@ -138,10 +140,11 @@ func NewCore(p Parts) (_ *Core, err error) {
 	c.sleeper, c.waker = wake.NewSleeper(c.wakeConfig()), wake.NewCaller(c.wakeConfig())
 	c.clocks = &memberClocks{clock: p.Clock, steady: c.sleeper.Clocks, caller: p.Caller, members: c.others, seen: map[task.NodeID]clockSeen{}}
 	c.broken = &brokenLedgers{core: c, heard: map[task.NodeID]brokenReport{}}
+	c.messenger = c.newMessenger()
 	c.noLeaderAlert = &noLeaderAlert{core: c}
 	c.leader = leader.New(leader.Config{Self: p.Self, Log: c.Ledger, Clock: p.Clock, Slog: p.Log, NewJobID: p.NewJobID, Elected: c.Raft.Leads, Waiters: &p.Streams.Waiters, Begin: p.History.Begin, Clocks: c.clocks.times, AwaitsClocks: c.clocks.awaited.Load, Era: p.Era, Seats: c.Voters, Servers: c.servers, Committed: p.Metrics.Committed, Renewed: c.renewed, Facts: c.facts, Relay: c.relay, Notifier: p.Notifier, Outage: c.noLeaderAlert.outage})
 	c.control = control.New(control.Config{Self: p.Self, Caller: p.Caller, Clock: p.Clock, Known: c.Raft.LeaderID, Members: p.Members, Out: p.Out, Crashes: p.Work.Crashes, CheckLeader: p.CheckLeader})
-	c.worker = worker.New(worker.Config{NodeInfo: p.Info, Incarnation: p.Incarnation, Clock: p.Clock, Control: c.control,
+	c.worker = worker.New(worker.Config{NodeInfo: p.Info, Incarnation: p.Incarnation, Clock: p.Clock, Control: keptTasks{c.control, c},
 		Store: p.Work.Outbox, Load: c.load, Disk: p.Disk.Trouble, Awake: p.Work.Awake, Logs: p.Work.Logs, Caller: p.Caller, Log: p.Log})
 	r, err := p.Work.Runner(c.worker)
 	if err != nil {
@@ -156,7 +159,7 @@ func NewCore(p Parts) (_ *Core, err error) {
 func (c *Core) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	wait := startParts(ctx, stop, c.worker.Run, c.clocks.run, c.noLeaderAlert.run, c.broken.run, c.watchDisk, c.sleeper.Run, c.waker.Run, c.keepWakeable,
+	wait := startParts(ctx, stop, c.worker.Run, c.clocks.run, c.noLeaderAlert.run, c.broken.run, c.watchDisk, c.sleeper.Run, c.waker.Run, c.messenger.Run, c.keepWakeable,
 		func(ctx context.Context) error { return c.Raft.RunTerms(ctx, c.leadTerm) },
 		func(ctx context.Context) error {
 			return c.Raft.WatchLeader(ctx, func(id task.NodeID) {
@@ -176,7 +179,7 @@ func (c *Core) leaderless() time.Duration {
 	if !c.Raft.HasCopy() || c.parts.Out != nil && c.parts.Out() != nil {
 		return 0
 	}
-	return c.Raft.Leaderless()
+	return min(c.Raft.Leaderless(), c.listened())
 }
 
 // Close stops Raft. It must be called after Run has returned.
@@ -184,7 +187,9 @@ func (c *Core) Close() error { return c.Raft.Close() }
 
 // others returns the other members that are probably reachable.
 func (c *Core) others() []task.NodeID {
-	return slices.DeleteFunc(slices.Clone(c.parts.Answering()), func(id task.NodeID) bool { return id == c.parts.Self || c.Gone(id) })
+	return slices.DeleteFunc(slices.Clone(c.parts.Answering()), func(id task.NodeID) bool {
+		return id == c.parts.Self || c.Gone(id) || c.parts.Sleeping.Table.Asleep(id)
+	})
 }
 
 func (c *Core) othersWithLog() (ids []task.NodeID) {
@@ -347,35 +352,6 @@ func (c *Core) PrepareLeave(ctx context.Context) error {
 func (c *Core) Stay() {
 	c.leader.Resume()
 	c.worker.Reopen()
-}
-
-// Sleep prepares this node for a system sleep that starts after budget. The node gives up leadership and its vote, stops or keeps each task
-// according to on_sleep, and notifies the leader.
-func (c *Core) Sleep(ctx context.Context, budget time.Duration) {
-	c.asleep.Store(true)
-	ctx, cancel := transport.WithTimeout(ctx, c.parts.Clock, budget)
-	defer cancel()
-	var hand sync.WaitGroup
-	hand.Go(func() { c.sleeper.Prepare(ctx) }) // the rest may use up the budget
-	hand.Go(func() {
-		if budget >= heirBudget && !c.sleeper.WakesItself() {
-			c.waker.WakeHeir(ctx)
-		}
-		c.giveUpVote(ctx)
-	})
-	if err := c.worker.Sleep(ctx, budget); err != nil {
-		c.parts.Log.Warn("cannot tell the leader that this machine is going to sleep", "error", err)
-	}
-	hand.Wait()
-	c.sleeper.Prepare(ctx) // a machine without a vote is needed for fewer runs
-}
-
-// Woke undoes Sleep after the machine woke up or the sleep was aborted.
-func (c *Core) Woke() {
-	c.sleeper.Woke()
-	if c.asleep.Swap(false) {
-		c.worker.Woke()
-	}
 }
 
 // watchDisk runs the disk monitor, and logs when the disk fails or recovers.

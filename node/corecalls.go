@@ -75,12 +75,13 @@ func (c *Core) who(context.Context, task.NodeID, *transport.WhoRequest) (*transp
 }
 
 // ping returns the last index of this node's Raft log. It fails if Raft has stopped.
-func (c *Core) ping(context.Context, task.NodeID, *transport.PingRequest) (*transport.PingReply, error) {
+func (c *Core) ping(_ context.Context, from task.NodeID, _ *transport.PingRequest) (*transport.PingReply, error) {
 	if c.Raft.Ended() {
 		return nil, task.NewProblem(task.ErrConflict, "this machine is no longer part of its cluster", "To see why, run on that machine: "+paste.Command("lanjobs status"))
 	}
 	r := &transport.PingReply{Disk: c.parts.Disk.Trouble(), Wall: c.parts.Clock.Wall().UnixMilli(), NoLeader: c.noLeaderAlert.reported()}
 	r.LastIndex, r.Applied, r.Term = c.Raft.Progress()
+	r.Sleep = c.parts.Sleeping.Table.OwnSleep(from)
 	r.Write = task.MillisOf(c.parts.Disk.WriteTime())
 	return r, nil
 }

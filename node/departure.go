@@ -10,6 +10,7 @@ import (
 	"lanjobs/node/upgrade"
 	"lanjobs/task"
 	"lanjobs/transport"
+	"lanjobs/transport/sleepers"
 )
 
 const (
@@ -39,7 +40,7 @@ func (c *Core) DepartureFor(next host.Sequel) Departure {
 
 // Depart prepares for a stop of this node. The vote does not wait for the tasks, because the network may go away before they have ended.
 func (c *Core) Depart(ctx context.Context, d Departure) {
-	ctx, cancel := transport.WithTimeout(ctx, c.parts.Clock, longestGrace.Duration()+3*orderlyTimeout)
+	ctx, cancel := transport.WithTimeout(sleepers.ByRequest(ctx), c.parts.Clock, longestGrace.Duration()+3*orderlyTimeout)
 	defer cancel()
 	var vote sync.WaitGroup
 	gave := false

@@ -151,6 +151,9 @@ func (m backend) checkPeer(ctx context.Context, id task.NodeID, peer doctor.Peer
 	ctx, cancel := transport.WithTimeout(ctx, m.cfg.Clock, peerTimeout)
 	defer cancel()
 	peer.Name, peer.Away = m.net.Name(id), m.net.Away(id)
+	if m.net.Sleepers.Asleep(id) { // a test could wake it
+		peer.Err, peer.Away = transport.ErrAsleep, max(peer.Away, time.Second)
+	}
 	_, peer.TooOld = m.oldVersionOf(id)
 	if info, ok := m.net.Book.Peer(id); ok {
 		peer.Version = cmp.Or(info.Version, peer.Version)
@@ -159,6 +162,9 @@ func (m backend) checkPeer(ctx context.Context, id task.NodeID, peer doctor.Peer
 				peer.Port = int(addr.Port())
 			}
 		}
+	}
+	if peer.Err != nil {
+		return peer
 	}
 	var warm transport.PingReply // connect first, so that the handshake does not distort the clock comparison
 	warm, peer.Err = transport.Ping(ctx, m.net.Caller, id)

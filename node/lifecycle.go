@@ -61,7 +61,7 @@ func (l *lifecycle) outcome() outcome { return *cmp.Or(l.how.Load(), &outcome{})
 // rebuilt.
 func (m *machine) run(ctx context.Context) error {
 	running, end := context.WithCancelCause(context.WithoutCancel(ctx))
-	parts := []func(context.Context) error{m.core.Run, m.awake.Run, m.waking.run, m.files.Run, m.gpus.Run, m.watchSleep, m.leaveCluster, m.followUpgrades, m.followRemovals,
+	parts := []func(context.Context) error{m.core.Run, m.awake.Run, m.waking.run, m.files.Run, m.gpus.Run, m.sleep.Run, m.hearNotices, m.leaveCluster, m.followUpgrades, m.followRemovals,
 		func(ctx context.Context) error { return m.history.Run(ctx, m.api.Watch) },
 		func(ctx context.Context) error {
 			return m.folder.WatchSpace(ctx, m.disk, func(text string) { m.status.note(aboutDisk, text) })

@@ -22,6 +22,7 @@ import (
 	"lanjobs/node/network"
 	"lanjobs/node/observe"
 	"lanjobs/node/raftstore"
+	"lanjobs/node/sleepwatch"
 	"lanjobs/node/storage"
 	"lanjobs/node/transfer"
 	"lanjobs/node/upgrade"
@@ -54,6 +55,7 @@ type machine struct {
 	disk   *disk.Monitor
 	awake  *power.Awake
 	waking waking
+	sleep  *sleepwatch.Watch
 	runner *runner.Runner
 	limits atomic.Value                  // a string that says how the runner enforces resource limits; unset until the runner is open
 	opened atomic.Pointer[runner.Runner] // the field runner, for goroutines that may read it before it is set
@@ -145,6 +147,7 @@ func buildMachine(ctx context.Context, cfg local.Config, again bool) (m *machine
 	if err != nil {
 		return m, err
 	}
+	m.sleep = m.newSleepWatch()
 	m.awake = power.NewAwake(power.AwakeConfig{Policy: m.settings.Rules.KeepAwake(), Inhibitor: cfg.Inhibitor, OnBattery: m.host.OnBattery, Clock: cfg.Clock, Log: cfg.Log})
 	if err := m.openFiles(); err != nil {
 		return m, err
@@ -355,6 +358,9 @@ func (m *machine) watch(ctx context.Context) error {
 func (m *machine) notices() []string {
 	out := m.status.sentences()
 	if text := m.folder.Describe(m.disk.Trouble()); text != "" {
+		out = append(out, text)
+	}
+	if text := m.darkWakeNotice(); text != "" {
 		out = append(out, text)
 	}
 	if err := m.gpus.Found().CheckChoice(); err != nil {

@@ -6,53 +6,85 @@ import (
 	"time"
 
 	"lanjobs/node/host"
-	"lanjobs/task/system/bell"
+	"lanjobs/node/sleepwatch"
+	"lanjobs/task/system/power"
+	"lanjobs/task/text/paste"
 )
 
-// sleepTimeout is how long the node waits for an announced sleep. If the machine is still awake then, the node resumes work.
-const sleepTimeout = time.Minute
-
-// sleepWatch prepares the node when the system announces a sleep or a shutdown. Without an announcement, the node detects a sleep after
-// waking by comparing its clocks.
-type sleepWatch struct {
-	m   *machine
-	ctx context.Context
-
-	woke   bell.Bell   // ends the wait for a sleep that the operating system has announced
-	warned atomic.Bool // the log already says that this system gives no warning before a sleep
+// newSleepWatch returns the part that decides when this node sleeps.
+func (m *machine) newSleepWatch() *sleepwatch.Watch {
+	cfg := sleepwatch.Config{Node: sleepingMachine{m}, Clock: m.cfg.Clock, Log: m.cfg.Log}
+	if system := power.SystemDarkWakes(); system != nil {
+		cfg.Dark = system.Dark
+	}
+	return sleepwatch.New(cfg)
 }
 
-// watchSleep waits for the system's sleep warnings until ctx ends.
-func (m *machine) watchSleep(ctx context.Context) error {
-	return m.cfg.Sleeps(ctx, m.cfg.Clock, &sleepWatch{m: m, ctx: ctx})
-}
+// sleepingMachine implements sleepwatch.Node.
+type sleepingMachine struct{ *machine }
 
-// Sleeps implements power.Sleeper.
-func (s *sleepWatch) Sleeps(budget time.Duration) {
-	m := s.m
-	m.cfg.Log.Info("this machine goes to sleep", "within", budget.String())
+// Sleep implements sleepwatch.Node.
+func (m sleepingMachine) Sleep(ctx context.Context, budget time.Duration) {
 	if m.waking.hardware != nil {
 		m.waking.hardware.Sleeps()
 	}
-	before := m.cfg.Clock.Awake()
-	m.core.Sleep(s.ctx, budget)
-	m.cfg.Log.Info("ready to sleep", "after", (m.cfg.Clock.Awake() - before).Round(time.Millisecond).String())
-	s.woke.Ring()
-	woke := s.woke.Changed()
-	go func() { // Go's timers do not advance while the machine sleeps
-		select {
-		case <-m.cfg.Clock.After(sleepTimeout):
-			m.cfg.Log.Info("the announced sleep did not happen; resuming work")
-			m.core.Woke()
-		case <-woke:
-		case <-s.ctx.Done():
-		}
-	}()
+	m.core.Sleep(ctx, budget)
 }
+
+// Woke implements sleepwatch.Node.
+func (m sleepingMachine) Woke() {
+	if m.waking.hardware != nil {
+		m.waking.hardware.Woke()
+	}
+	m.net.Renew()
+	m.core.Woke()
+}
+
+// Slept implements sleepwatch.Node. The network notices such a sleep by itself.
+func (m sleepingMachine) Slept() { m.core.Woke() }
+
+// wakeFully implements Sleeping.WakeFully.
+func (m *machine) wakeFully() {
+	system := power.SystemDarkWakes()
+	if system == nil || !m.net.Sleepers.Asleep(m.identity.NodeID) {
+		return
+	}
+	if err := system.WakeFully(); err != nil {
+		m.cfg.Log.Warn("cannot end the dark wake", "error", err)
+	}
+}
+
+// darkWakeNotice returns what lanjobs status says to somebody who has reached this Mac in a dark wake, as ssh does. It is "" at other times.
+func (m *machine) darkWakeNotice() string {
+	if !m.sleep.InDarkWake() {
+		return ""
+	}
+	return "This Mac counts as asleep, because it is only in a dark wake. It runs no tasks, and the other machines cannot fetch files from it. To wake it fully: " +
+		paste.Command("caffeinate -u -t 2")
+}
+
+// systemNotices receives what the system announces before a sleep or a shutdown, and afterwards.
+type systemNotices struct {
+	m   *machine
+	ctx context.Context
+
+	warned atomic.Bool // the log already says that this system gives no warning before a sleep
+}
+
+// hearNotices waits for the system's announcements until ctx ends.
+func (m *machine) hearNotices(ctx context.Context) error {
+	return m.cfg.Sleeps(ctx, m.cfg.Clock, &systemNotices{m: m, ctx: ctx})
+}
+
+// Sleeps implements power.Sleeper.
+func (s *systemNotices) Sleeps(budget time.Duration) { s.m.sleep.Sleeps(s.ctx, budget) }
+
+// Woke implements power.Sleeper.
+func (s *systemNotices) Woke() { s.m.sleep.Woke() }
 
 // ShutsDown implements power.Sleeper. A service is stopped in time by its manager, which would restart a node that exits by itself. Any other
 // node may get its signal when the network is already down, so it stops now.
-func (s *sleepWatch) ShutsDown(begins bool) {
+func (s *systemNotices) ShutsDown(begins bool) {
 	m := s.m
 	m.life.shutsDown.Store(begins)
 	if !begins || m.cfg.Embedded {
@@ -67,23 +99,8 @@ func (s *sleepWatch) ShutsDown(begins bool) {
 	<-s.ctx.Done()
 }
 
-// Woke implements power.Sleeper.
-func (s *sleepWatch) Woke() {
-	s.woke.Ring()
-	if s.m.waking.hardware != nil {
-		s.m.waking.hardware.Woke()
-	}
-	s.m.resume()
-}
-
-// resume makes the node take part in its cluster again after a sleep.
-func (m *machine) resume() {
-	m.net.Renew()
-	m.core.Woke()
-}
-
 // Watching implements power.Sleeper. It logs once if the system cannot announce a sleep.
-func (s *sleepWatch) Watching(err error) {
+func (s *systemNotices) Watching(err error) {
 	switch warned := s.warned.Swap(err != nil); {
 	case err == nil:
 		s.m.cfg.Log.Debug("this system warns before it sleeps")

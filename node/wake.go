@@ -22,7 +22,8 @@ const heirBudget = 3 * time.Second
 func (c *Core) wakeConfig() wake.Config {
 	p := &c.parts
 	return wake.Config{Self: p.Self, Incarnation: p.Incarnation, Clock: p.Clock, Log: p.Log, Cluster: wakeCluster{c}, Caller: p.Caller, Answering: c.others,
-		Leaderless: c.leaderless, Battery: func() bool { return p.Work.Load().Battery }, Machine: p.Wake}
+		Leaderless: c.leaderless, Battery: func() bool { return p.Work.Load().Battery }, Machine: p.Wake,
+		Asleep: func() bool { return p.Sleeping.Table.Asleep(p.Self) }}
 }
 
 // NextAlarm returns this machine's alarm by its own clock, and the schedule for which it is set. at is zero if there is none.
@@ -30,6 +31,9 @@ func (c *Core) NextAlarm() (at time.Time, schedule string) { return c.sleeper.Al
 
 // NeedLeader wakes sleeping voters, because a change waits for a leader. It reports whether they may come.
 func (c *Core) NeedLeader() bool { return c.waker.NeedLeader() }
+
+// WakeFully follows the packets that a person has had sent to a machine. It does not block.
+func (c *Core) WakeFully(id task.NodeID) { c.waker.WakeFully(id) }
 
 // keepWakeableEvery is how often a member looks whether its snapshot is out of date about waking.
 const keepWakeableEvery = 5 * time.Second

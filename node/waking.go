@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"runtime"
 
 	"golang.org/x/sync/errgroup"
 
@@ -29,10 +28,7 @@ func (m *machine) openWaking() wake.Machine {
 	w.system = power.SystemWaking()
 	w.system.Cards = withTimeout(w.system.Cards)
 	w.awake = power.NewAwake(power.AwakeConfig{Policy: m.settings.Rules.KeepAwake(), Inhibitor: w.system.Inhibitor, OnBattery: m.host.OnBattery, Clock: cfg.Clock, Log: cfg.Log})
-	parts := hardware.Config{System: w.system, KeepAwake: func(on bool) { w.awake.Want(on, false) }, Clock: cfg.Clock, Log: cfg.Log}
-	if runtime.GOOS == "darwin" { // macOS does not announce the dark wake that follows a Wake-on-LAN packet
-		parts.Resumed = m.resume
-	}
+	parts := hardware.Config{System: w.system, KeepAwake: func(on bool) { w.awake.Want(on, false) }, Dark: m.sleep.InDarkWake, Clock: cfg.Clock, Log: cfg.Log}
 	w.hardware = hardware.New(parts)
 	return w.hardware
 }

@@ -21,6 +21,10 @@ func Bare(conn net.Conn) net.Conn { return conn.(*link).Conn.(*tls.Conn).NetConn
 
 // DialOver is like Dial on a connection that is open already. It closes that connection if it fails.
 func (d *Dialer) DialOver(ctx context.Context, raw net.Conn, id task.NodeID, alpn string) (net.Conn, error) {
+	if err := d.awaitGate(ctx, id); err != nil {
+		_ = raw.Close()
+		return nil, err
+	}
 	return d.secure(ctx, raw, id, alpn, func() {})
 }
 

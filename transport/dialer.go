@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"lanjobs/task"
@@ -36,7 +37,11 @@ const KeepAlive = 2 * time.Minute
 
 // DialTCP opens a real TCP connection. Tests replace it with an in-memory network.
 func DialTCP(ctx context.Context, addr string) (net.Conn, error) {
-	return (&net.Dialer{KeepAlive: KeepAlive}).DialContext(ctx, "tcp", addr)
+	dialer := net.Dialer{KeepAlive: KeepAlive, Control: func(_, _ string, socket syscall.RawConn) error {
+		NoWake(socket)
+		return nil
+	}}
+	return dialer.DialContext(ctx, "tcp", addr)
 }
 
 // DialHTTP opens a TLS connection for HTTP. verify checks the server's certificates before anything is sent; certs are what this side
@@ -66,6 +71,7 @@ type Dialer struct {
 	// return quickly.
 	Refused func(*Refusal)
 	Detour  Detour // optional
+	Gate    Gate   // optional
 	Clock   task.Clock
 }
 
@@ -86,6 +92,9 @@ func (d *Dialer) DialDirect(ctx context.Context, id task.NodeID, alpn string) (n
 }
 
 func (d *Dialer) dialAnyWay(ctx context.Context, id task.NodeID, alpn string, addrs []string) (net.Conn, error) {
+	if err := d.awaitGate(ctx, id); err != nil { // also before a detour, whose failure would tell nothing about the member's port
+		return nil, err
+	}
 	direct := func(ctx context.Context) (net.Conn, error) { return d.dialAddrs(ctx, id, alpn, addrs) }
 	if d.Detour == nil || d.Trust.removed(id) {
 		return direct(ctx)
@@ -110,6 +119,9 @@ func (d *Dialer) DialAddr(ctx context.Context, addr, alpn string) (net.Conn, err
 
 // dialOne connects to one address and verifies that the node with the id want answers. An empty want accepts any node of the cluster.
 func (d *Dialer) dialOne(ctx context.Context, addr string, want task.NodeID, alpn string) (net.Conn, error) {
+	if err := d.awaitGate(ctx, want); err != nil {
+		return nil, err
+	}
 	ctx, answered, cancel := withDialTimeout(ctx, d.Clock)
 	defer cancel()
 	raw, err := d.Net(ctx, addr)

@@ -303,4 +303,5 @@ type PingReply struct {
 	Wall                     int64       // the member's wall clock in Unix milliseconds
 	NoLeader                 task.Millis // how long the current or latest period without a leader lasted, if it caused an alert
 	Write                    task.Millis `codec:",omitempty"` // how long a write of its Raft log usually takes
+	Sleep                    SleepCount  `codec:",omitempty"` // set if the member counts as asleep, and answers in a dark wake
 }

@@ -6,6 +6,8 @@ import "lanjobs/task"
 const (
 	MethodWakePlan Method = "wake-plan" // to the leader: how the caller can be woken, and when it is needed
 	MethodCalled   Method = "called"    // tells a machine that the caller has sent it Wake-on-LAN packets
+	// MethodWakeFully tells a machine that a person has had it woken. A Mac then ends the dark wake that the packets have caused.
+	MethodWakeFully Method = "wake-fully"
 )
 
 // WakePlanRequest tells the leader how the caller's machine can be woken.

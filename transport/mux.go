@@ -42,6 +42,7 @@ type MuxConfig struct {
 	Listener net.Listener // Run closes this TCP listener when it returns
 	Trust    *Trust
 	Names    HostNames // optional
+	Gate     Gate      // optional
 	Limits   MuxLimits
 	Clock    task.Clock
 	Log      *slog.Logger
@@ -181,6 +182,11 @@ func (m *Mux) handshake(conn *tls.Conn, l *link, source string) (*ConnQueue, net
 		return nil, nil, errNotOnDetour
 	}
 	err := m.authenticate(l, state.PeerCertificates, web, source)
+	if err == nil && !web && m.Gate != nil {
+		if err := m.Gate.Admit(l.node, state.NegotiatedProtocol); err != nil {
+			return nil, nil, err
+		}
+	}
 	if err == nil && (to == nil || to.closed.Err() != nil) {
 		err = ErrNotRunning
 	}

@@ -52,6 +52,9 @@ func (t *Trust) Self() task.NodeID { return t.own.Self }
 // then call CloseNode. In this order no connection is missed.
 func (t *Trust) CloseNode(id task.NodeID) { t.nodes.CloseNode(id) }
 
+// CloseNodes closes the connections from and to all other nodes.
+func (t *Trust) CloseNodes() { t.nodes.CloseAll() }
+
 // CloseClients closes all connections of removed clients. Call it after the removal has been applied to the cluster's state, so
 // that a client that reconnects is refused.
 func (t *Trust) CloseClients(gone func(id string) bool) { t.clients.closeIf(gone) }

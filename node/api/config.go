@@ -103,9 +103,11 @@ type Config struct {
 	Notices func() []string // returns the warnings about this machine that "lanjobs status" shows; may be nil
 	// NeedLeader wakes sleeping voters for a change, and reports whether they may come. It may be nil.
 	NeedLeader func() bool
-	Audit      Audit // stays empty on a member without a copy of the ledger
-	Metrics    *observe.Metrics
-	History    *observe.History
+	// WakeFully follows the packets that a person has had sent to a machine, which give a Mac only a dark wake. It may be nil.
+	WakeFully func(task.NodeID)
+	Audit     Audit // stays empty on a member without a copy of the ledger
+	Metrics   *observe.Metrics
+	History   *observe.History
 	// Installer is nil if this machine is in no cluster.
 	Installer Installer
 	// NewID returns a new random request id. It is called for write requests that have none.

@@ -18,8 +18,9 @@ import (
 // nodeHandlers serve the API routes for machines.
 type nodeHandlers struct {
 	resource[*fsm.Node, apitype.NodeView]
-	clock task.Clock
-	peers transport.Caller
+	clock     task.Clock
+	peers     transport.Caller
+	wakeFully func(task.NodeID) // may be nil
 }
 
 // list answers GET /v1/nodes with all members in one page. With all=1 it includes the machines that have left.

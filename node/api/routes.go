@@ -63,7 +63,7 @@ func (a *API) routes() []route {
 	whole := wholeJobHandlers{a, &jobs, &shards, &files}
 	schedules := scheduleHandlers{newResource(ledger, view.FindSchedule, scheduleView)}
 	queues := queueHandlers{newResource(ledger, view.FindQueue, (*view.View).QueueView)}
-	nodes := nodeHandlers{newResource(ledger, view.FindNode, (*view.View).NodeView), c.Clock, c.Peers}
+	nodes := nodeHandlers{newResource(ledger, view.FindNode, (*view.View).NodeView), c.Clock, c.Peers, c.WakeFully}
 	events := eventHandlers{ledger, c.Audit, c.Clock, c.Log, a}
 	alerts := alertHandlers{ledger, c.Clock}
 	channels := channelHandlers{newResource(ledger, findChannel, copyOf)}

@@ -14,6 +14,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
+	"lanjobs/transport/sleepers"
 )
 
 // ServeHTTP handles a request from a client of this member.
@@ -110,6 +111,7 @@ func (a *API) serve(rt *route) http.HandlerFunc {
 		return rt.public
 	}
 	return func(w http.ResponseWriter, r *http.Request) {
+		r = r.WithContext(rt.duringSleep(r.Context()))
 		caller, err := a.authorize(r.Context(), rt) // an unauthorized request uses no quota, and its body is not read
 		limits, name := a.allowanceOf(caller)
 		quota, class := &limits.Requests, "write"
@@ -180,4 +182,12 @@ func (a *API) respond(w http.ResponseWriter, r *http.Request, rt *route, c Calle
 	default:
 		return rt.handle.run(ctx, q)
 	}
+}
+
+// duringSleep lets a request reach other members although this machine counts as asleep, as in a dark wake.
+func (rt *route) duringSleep(ctx context.Context) context.Context {
+	if rt.long {
+		return sleepers.ByLongRequest(ctx)
+	}
+	return sleepers.ByRequest(ctx)
 }

@@ -31,6 +31,7 @@ import (
 	"lanjobs/transport/identity"
 	"lanjobs/transport/memnet"
 	"lanjobs/transport/raftnet"
+	"lanjobs/transport/sleepers"
 )
 
 // cluster is some machines on one in-memory network.
@@ -49,6 +50,7 @@ type cluster struct {
 	era      time.Time                     // see leader.Config
 	phone    *phone                        // receives the alert notifications; may be nil
 	boards   map[task.NodeID]*board        // the machines with --wake auto
+	macs     map[task.NodeID]*mac          // the machines that sleep as Macs do
 	logger   *slog.Logger
 
 	mu       sync.Mutex // guards machines, which nodes read while a test may replace one
@@ -67,15 +69,17 @@ type machine struct {
 	snaps *raft.InmemSnapshotStore
 	inc   uint64
 	disk  *faultyDisk
+	saved atomic.Pointer[sleepers.Counts]
 
 	version string // of its program
 
-	core   *node.Core
-	runner *fakeRunner
-	awake  *inhibitor
-	layer  *raftnet.Layer
-	stop   context.CancelFunc
-	done   sync.WaitGroup
+	core     *node.Core
+	runner   *fakeRunner
+	awake    *inhibitor
+	layer    *raftnet.Layer
+	sleepers *sleepers.Table
+	stop     context.CancelFunc
+	done     sync.WaitGroup
 }
 
 // run calls f with a running cluster of n machines, in virtual time.
@@ -147,9 +151,11 @@ func (m *machine) start(found bool) {
 	m.runner = newFakeRunner(m)
 	m.awake = &inhibitor{}
 	awake := power.NewAwake(power.AwakeConfig{Policy: power.InhibitMains, Inhibitor: m.awake, Clock: m.clock, Log: m.c.logger.With("node", m.id)})
+	table := m.newSleepers()
+	m.sleepers = table
 	m.layer = raftnet.NewLayer(raftnet.LayerConfig{
-		Self: m.id, Cluster: "virtual", Session: func() identity.Session { return identity.Session{} },
-		Dial:  func(ctx context.Context, id task.NodeID) (conn, error) { return m.host.Dial(ctx, id, "raft") },
+		Self: m.id, Cluster: "virtual", Gate: table, Session: func() identity.Session { return identity.Session{} },
+		Dial:  func(ctx context.Context, id task.NodeID) (conn, error) { return m.dialRaft(ctx, table, id) },
 		Clock: m.clock, Log: m.c.logger,
 	})
 	watched := disk.NewMonitor(m.clock, m.disk.write)
@@ -158,9 +164,9 @@ func (m *machine) start(found bool) {
 		Disk: watched,
 		Self: m.id, Incarnation: m.inc, Clock: m.clock, Log: m.c.logger.With("node", m.id),
 		Info: func() task.NodeInfo {
-			return task.NodeInfo{ID: m.id, Name: string(m.id), Slots: slots, CPUs: 2, OS: "linux", Arch: "amd64", Voter: true, Level: fsm.Level, Version: m.version, Host: string(m.id), MACs: []string{m.mac()}}
+			return task.NodeInfo{ID: m.id, Name: string(m.id), Slots: slots, CPUs: 2, OS: m.os(), Arch: "amd64", Voter: true, Level: fsm.Level, Version: m.version, Host: string(m.id), MACs: []string{m.mac()}}
 		},
-		Caller: pingFilter{m.c.net.Caller(m.id), &m.c.noPings}, Streams: m.layer, Members: m.c.ids, Answering: m.c.answering, NewJobID: newJobID(),
+		Caller: table.Caller(pingFilter{cable{m}, &m.c.noPings}, func(task.NodeID) string { return "" }), Sleeping: m.sleeping(table), Streams: m.layer, Members: m.c.ids, Answering: m.c.answering, NewJobID: newJobID(),
 		OpenRaft: func(f raft.FSM) (*raft.Raft, func() error, error) { return m.openRaft(f, found, watched) },
 		Era:      m.c.era,
 		Diverged: func(uint64, bool) {},
@@ -172,6 +178,9 @@ func (m *machine) start(found bool) {
 	}
 	if b := m.c.boards[m.id]; b != nil {
 		b.m, parts.Wake = m, b
+	}
+	if mac := m.c.macs[m.id]; mac != nil {
+		mac.install(m, &parts)
 	}
 	parts.Local = transport.HandlerFunc(func(ctx context.Context, from task.NodeID, _ transport.Method, body []byte) (any, error) {
 		return transport.Answer(ctx, m.c, from, body, (*cluster).sendPackets)
@@ -191,9 +200,12 @@ func (m *machine) start(found bool) {
 	ln := m.host.Listen("raft")
 	ctx, stop := context.WithCancel(context.Background())
 	m.stop = func() { stop(); _ = ln.Close() }
-	m.done.Go(func() { _ = m.layer.Serve(ln) })
+	m.done.Go(func() { _ = m.layer.Serve(gatedListener{ln, table}) })
 	m.done.Go(func() { _ = core.Run(ctx) })
 	m.done.Go(func() { _ = awake.Run(ctx) })
+	if mac := m.c.macs[m.id]; mac != nil {
+		m.done.Go(func() { mac.runNode(ctx) })
+	}
 	m.runner.begin()
 }
 

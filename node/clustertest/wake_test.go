@@ -119,6 +119,11 @@ func (c *cluster) sendPackets(_ context.Context, _ task.NodeID, q *transport.Wak
 			b.mu.Unlock()
 		}
 	}
+	for id, mac := range c.macs {
+		if slices.Contains(q.MACs, "mac-"+string(id)) {
+			mac.getMagicPacket()
+		}
+	}
 	return &transport.WakeReply{}, nil
 }
 

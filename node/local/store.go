@@ -39,6 +39,7 @@ var (
 	keyCrashes     = []byte("crashes")
 	keyCrashRow    = []byte("crash_row")
 	keyOrigin      = []byte("origin")
+	keySleepers    = []byte("sleepers")
 )
 
 // StoreFile is the name of the node's local database in the data folder.

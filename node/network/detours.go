@@ -42,5 +42,14 @@ func (n *Network) NeedsDetour(id task.NodeID) bool {
 	return n.Joined() && n.relay.Port(id).NeedsDetour()
 }
 
+// OwnPortBlocked reports whether this node accepts no incoming connections, and whether the members that are awake can tell.
+func (n *Network) OwnPortBlocked() (blocked, known bool) {
+	if !n.Joined() {
+		return false, false
+	}
+	port := n.relay.Port(n.cfg.Self.NodeID)
+	return port == relay.Blocked, port != relay.Unknown
+}
+
 // HasDetour reports whether a member could be reached if its port were blocked. That is false for older versions.
 func (n *Network) HasDetour(id task.NodeID) bool { return n.Joined() && n.relay.HasDetour(id) }

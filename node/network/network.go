@@ -19,6 +19,7 @@ import (
 	"lanjobs/transport/identity"
 	"lanjobs/transport/raftnet"
 	"lanjobs/transport/relay"
+	"lanjobs/transport/sleepers"
 )
 
 // Config configures a Network. Its callbacks may be called before the ledger is open.
@@ -54,14 +55,17 @@ type Config struct {
 
 // Network connects a node with the others. Trust, Book, Dialer and Gossip are nil unless it has joined a cluster.
 type Network struct {
-	Caller *transport.Client
-	Layer  *raftnet.Layer
-	Trust  *transport.Trust
-	Book   *discovery.Book
-	Dialer *transport.Dialer
-	Gossip *discovery.Gossip
+	Caller transport.Caller
+	// Sleepers is the gate through which everything is sent.
+	Sleepers *sleepers.Table
+	Layer    *raftnet.Layer
+	Trust    *transport.Trust
+	Book     *discovery.Book
+	Dialer   *transport.Dialer
+	Gossip   *discovery.Gossip
 
 	cfg      Config
+	client   *transport.Client // Caller without its gate
 	mux      *transport.Mux
 	relay    *relay.Relay
 	raft     net.Listener
@@ -75,6 +79,12 @@ type Network struct {
 // from Parts.
 func Open(cfg Config) (*Network, error) {
 	n := &Network{cfg: cfg, presence: newPresence(cfg.Clock)}
+	saved, err := cfg.Store.Sleepers()
+	if err != nil {
+		cfg.Log.Warn("cannot read who sleeps; those machines will be called once", "error", err)
+	}
+	n.Sleepers = sleepers.NewTable(sleepers.Config{Self: cfg.Self.NodeID, Clock: cfg.Clock, Log: cfg.Log, Saved: saved, Members: n.Members,
+		Disconnect: n.reconnect, Reopened: n.callAll})
 	layer := raftnet.LayerConfig{Self: cfg.Self.NodeID, Cluster: cfg.Self.Cluster.ID, Generation: cfg.Self.Cluster.Generation,
 		Session: func() identity.Session { return identity.Session{} }, Dial: dialWithoutCluster, Admit: n.admitStream, Refused: n.refused,
 		SpoolDir: filepath.Join(cfg.DataDir, "raft", "incoming"), Clock: cfg.Clock, Log: cfg.Log}
@@ -85,13 +95,15 @@ func Open(cfg Config) (*Network, error) {
 		}
 		layer.Session = n.Gossip.Session
 		layer.Dial = n.Dialer.To(transport.ALPNRaft)
+		layer.Gate = n.Sleepers
 		layer.Knock = n.Dialer.Knock
 		dial = n.Dialer.To(transport.ALPNRPC)
 	}
 	n.Layer = raftnet.NewLayer(layer)
-	n.Caller = transport.NewClient(transport.ClientConfig{Self: cfg.Self.NodeID, Local: cfg.Calls, Dial: dial, Name: n.Name,
+	n.client = transport.NewClient(transport.ClientConfig{Self: cfg.Self.NodeID, Local: cfg.Calls, Dial: dial, Name: n.Name,
 		Generation: cfg.Self.Cluster.Generation, OtherGeneration: cfg.OtherGeneration})
-	n.cleanups = append(n.cleanups, n.Layer.Close, n.Caller.Close)
+	n.Caller = n.Sleepers.Caller(n.client, n.Name)
+	n.cleanups = append(n.cleanups, n.Layer.Close, n.client.Close)
 	if n.Joined() {
 		n.keys = n.newKeyUpdater()
 		n.cleanups = append(n.cleanups, n.Book.Watch(n.reconnect)) // reconnect when a member's address changes
@@ -126,8 +138,8 @@ func (n *Network) listen() error {
 	}
 	host, _ := os.Hostname()
 	names := transport.HostNames{Authority: cfg.Authority, Own: []string{cfg.Self.Name, host}}
-	n.mux = transport.NewMux(transport.MuxConfig{Listener: tcp, Trust: n.Trust, Names: names, Limits: transport.DefaultMuxLimits(), Clock: cfg.Clock, Log: cfg.Log})
-	n.Dialer = &transport.Dialer{Trust: n.Trust, Book: n.Book, Net: n.dials.watch(transport.DialTCP), Refused: n.refused, Clock: cfg.Clock}
+	n.mux = transport.NewMux(transport.MuxConfig{Listener: tcp, Trust: n.Trust, Names: names, Gate: n.Sleepers, Limits: transport.DefaultMuxLimits(), Clock: cfg.Clock, Log: cfg.Log})
+	n.Dialer = &transport.Dialer{Trust: n.Trust, Book: n.Book, Net: n.dials.watch(transport.DialTCP), Refused: n.refused, Gate: n.Sleepers, Clock: cfg.Clock}
 	n.raft = n.mux.Open(transport.ALPNRaft)
 	n.relay = relay.New(relay.Config{Dialer: n.Dialer, Mux: n.mux, Others: n.linePeers, Clock: cfg.Clock, Log: cfg.Log,
 		Alive:    func(id task.NodeID) bool { return n.Gossip.Alive(id) },
@@ -144,13 +156,13 @@ func (n *Network) listen() error {
 			i := cfg.About()
 			return discovery.About{Name: i.Name, Version: i.Version, Level: i.Level, Voter: i.Voter, Generation: c.Generation}
 		},
-		Listen: cfg.Listen, UDP: udp, Streams: streams, Detours: gossipDetours{streams, n.relay}, Book: n.Book,
+		Listen: cfg.Listen, UDP: udp, Streams: streams, Detours: gossipDetours{streams, n.relay}, Sleepers: n.Sleepers, Book: n.Book,
 		Announce: n.announcement,
 		Seeds:    func() []string { return cfg.Seeds }, Gone: n.Removed, Interfaces: discovery.SystemInterfaces, Toward: discovery.LocalToward,
 		Changed: func(id task.NodeID, alive bool) {
 			n.presence.note(id, alive)
 			if alive {
-				n.Caller.PeerReturned(id)
+				n.client.PeerReturned(id)
 			}
 			n.relay.Recheck(id)
 			cfg.Changed()

@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -48,10 +49,32 @@ func (n *Network) Renew() {
 	}
 }
 
+// callAll makes gossip and the relay dial the members at once. They could not while this machine did not know who sleeps.
+func (n *Network) callAll() {
+	if !n.Joined() {
+		return
+	}
+	n.Gossip.Wake()
+	for _, id := range n.Book.IDs() {
+		n.relay.Recheck(id)
+	}
+}
+
+// HangUp closes all connections to other members before a sleep, so that neither side tests them during the night.
+func (n *Network) HangUp() {
+	if !n.Joined() {
+		return
+	}
+	n.Trust.CloseNodes()
+	for _, id := range n.Book.IDs() {
+		n.reconnect(id)
+	}
+}
+
 // reconnect closes the connections to a node, so that the next call dials again.
 func (n *Network) reconnect(id task.NodeID) {
 	n.Layer.DropPeer(id)
-	n.Caller.DropPeer(id)
+	n.client.DropPeer(id)
 	n.relay.Recheck(id)
 	if n.Removed(id) {
 		n.Trust.CloseNode(id) // connections are still open if this node learned of the peer's removal from a snapshot
@@ -78,6 +101,14 @@ func (n *Network) lostAddress() string {
 		}
 	}
 	return own[0]
+}
+
+// MainAddress returns the address that this node announces first, or "" if it announces none.
+func (n *Network) MainAddress() string {
+	if !n.Joined() {
+		return ""
+	}
+	return cmp.Or(n.Gossip.Addrs()...)
 }
 
 // Port returns the cluster port.

@@ -13,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"
+	"lanjobs/transport/sleepers"
 )
 
 const (
@@ -23,12 +24,14 @@ const (
 	// answerWithin is how long a Caller tries to tell a machine why it has woken.
 	answerWithin = time.Minute
 	answerEvery  = 250 * time.Millisecond
+	maxByHand    = 256
 )
 
 // Caller sends Wake-on-LAN packets: as the leader to the machines that work needs, and without a leader to the voters.
 type Caller struct {
 	cfg     Config
-	changes atomic.Bool // a change has asked for a leader since the last look
+	changes atomic.Bool      // a change has asked for a leader since the last look
+	byHand  chan task.NodeID // the machines that a person has had woken; if it is full, more are dropped
 
 	mu    sync.Mutex
 	tries map[task.NodeID]int // of the voters, while there is no leader
@@ -36,12 +39,24 @@ type Caller struct {
 }
 
 // NewCaller returns a Caller.
-func NewCaller(cfg Config) *Caller { return &Caller{cfg: cfg, tries: map[task.NodeID]int{}} }
+func NewCaller(cfg Config) *Caller {
+	return &Caller{cfg: cfg, byHand: make(chan task.NodeID, maxByHand), tries: map[task.NodeID]int{}}
+}
 
 // Run wakes machines until ctx ends.
 func (c *Caller) Run(ctx context.Context) error {
 	var calls sync.WaitGroup
 	defer calls.Wait()
+	calls.Go(func() {
+		for {
+			select {
+			case id := <-c.byHand:
+				calls.Go(func() { c.wakeFully(ctx, id) })
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
 	var before []wakeplan.Call
 	for bell.Tick(ctx, c.cfg.Clock, lookEvery) {
 		var wanted []wakeplan.Call
@@ -74,6 +89,25 @@ func (c *Caller) WakeHeir(ctx context.Context) {
 	})
 	if found && c.record(ctx, heir) {
 		c.wake(ctx, heir, task.WakeWait.Duration())
+	}
+}
+
+// WakeFully follows the packets that a person has had sent to a machine: when it answers, it is told to end its dark wake.
+func (c *Caller) WakeFully(id task.NodeID) {
+	select {
+	case c.byHand <- id:
+	default:
+	}
+}
+
+func (c *Caller) wakeFully(ctx context.Context, id task.NodeID) {
+	ctx, cancel := transport.WithTimeout(sleepers.ToWake(ctx), c.cfg.Clock, answerWithin)
+	defer cancel()
+	for bell.Sleep(ctx, c.cfg.Clock, answerEvery) {
+		if c.call(ctx, id, transport.MethodPing, &transport.PingRequest{}, &transport.PingReply{}) == nil {
+			_ = c.cfg.Caller.Call(ctx, id, transport.MethodWakeFully, &struct{}{}, &transport.Ack{}) // the person sees whether it wakes
+			return
+		}
 	}
 }
 
@@ -184,16 +218,17 @@ func (c *Caller) wake(ctx context.Context, call wakeplan.Call, within time.Durat
 			}
 		})
 	}
+	toSleeper := sleepers.ToWake(ctx)
 	for bell.Sleep(ctx, c.cfg.Clock, answerEvery) {
 		// Ping first. A request to a sleeping machine may wait in its connection, and arrive when a person wakes the machine much later.
-		if c.call(ctx, call.Node, transport.MethodPing, &transport.PingRequest{}, &transport.PingReply{}) != nil {
+		if c.call(toSleeper, call.Node, transport.MethodPing, &transport.PingRequest{}, &transport.PingReply{}) != nil {
 			continue
 		}
 		ago := c.cfg.Clock.Boot().Sub(sent)
 		if ago > within { // this machine has slept meanwhile
 			return
 		}
-		if c.call(ctx, call.Node, transport.MethodCalled, &transport.CalledRequest{Ago: task.MillisOf(ago + callTimeout)}, &transport.Ack{}) == nil {
+		if c.call(toSleeper, call.Node, transport.MethodCalled, &transport.CalledRequest{Ago: task.MillisOf(ago + callTimeout)}, &transport.Ack{}) == nil {
 			return
 		}
 	}

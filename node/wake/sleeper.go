@@ -38,7 +38,8 @@ type Config struct {
 	Answering   func() []task.NodeID // returns the other members that are probably reachable
 	Leaderless  func() time.Duration // returns how long this member has had no leader, or 0
 	Battery     func() bool
-	Machine     Machine // nil unless the owner lets lanjobs wake this machine
+	Asleep      func() bool // reports whether the node counts as asleep, as in a dark wake
+	Machine     Machine     // nil unless the owner lets lanjobs wake this machine
 }
 
 const (
@@ -46,6 +47,9 @@ const (
 	planTimeout = 3 * time.Second
 	// lastTimeout replaces planTimeout when the machine is about to go away.
 	lastTimeout = 400 * time.Millisecond
+	// ringTime is how long an alarm has to end a dark wake. An awake machine moves an alarm before it rings, but a dark wake would then
+	// end in a sleep although the run is near.
+	ringTime = 30 * time.Second
 	// linger is how long a woken machine must have been done before it may sleep. That bridges the gaps between stages and jobs, and lets
 	// its results reach other machines.
 	linger = 2 * time.Minute
@@ -235,7 +239,7 @@ func (s *Sleeper) planAlone() *transport.WakePlanReply {
 }
 
 func (s *Sleeper) apply(reply *transport.WakePlanReply) (changed, maySleep bool) {
-	busy, battery := s.cfg.Cluster.Busy(), s.cfg.Battery()
+	busy, battery, asleep := s.cfg.Cluster.Busy(), s.cfg.Battery(), s.cfg.Asleep()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now, slept := s.cfg.Clock.Awake(), task.TotalSleep(s.cfg.Clock)
@@ -250,6 +254,9 @@ func (s *Sleeper) apply(reply *transport.WakePlanReply) (changed, maySleep bool)
 		want = alarm{own: at.Add(-ahead), at: task.MomentOf(at), schedule: run.Schedule}
 	}
 	before := s.alarm
+	if asleep && before.valid && s.cfg.Clock.Wall().Before(before.own.Add(ringTime)) {
+		want = before
+	}
 	if woke || !before.valid || !want.own.Equal(before.own) || want.schedule != before.schedule {
 		s.setAlarm(want)
 	}

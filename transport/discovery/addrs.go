@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -169,7 +170,10 @@ func listenPort(ctx context.Context, addr netip.AddrPort) (net.Listener, net.Pac
 	case addr.Addr() == netip.IPv6Unspecified():
 		text = net.JoinHostPort("", strconv.Itoa(int(addr.Port()))) // an empty host also works on a system without IPv6
 	}
-	conf := net.ListenConfig{Control: allowBroadcast, KeepAlive: transport.KeepAlive}
+	conf := net.ListenConfig{KeepAlive: transport.KeepAlive, Control: func(network, address string, socket syscall.RawConn) error {
+		transport.NoWake(socket)
+		return allowBroadcast(network, address, socket)
+	}}
 	tcp, err := conf.Listen(ctx, tcpNet, text)
 	if err != nil {
 		return nil, nil, err

@@ -42,6 +42,7 @@ type Config struct {
 	UDP         net.PacketConn // Run closes the socket when it returns
 	Streams     StreamSource   // Run closes the listener when it returns
 	Detours     Detours        // optional
+	Sleepers    Sleepers       // optional
 	Book        *Book
 	// Seeds returns the addresses or host names, with ports, to try while no node in the address book responds.
 	Seeds func() []string

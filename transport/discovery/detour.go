@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"lanjobs/task"
+	"lanjobs/transport"
 )
 
 // Detours reaches the members whose addresses lead nowhere, because of a firewall or NAT.
@@ -34,6 +35,9 @@ func (g *Gossip) detourTo(a memberlist.Address) (task.NodeID, bool) {
 func (g *Gossip) dialStream(ctx context.Context, a memberlist.Address) (net.Conn, error) {
 	if id, ok := g.detourTo(a); ok {
 		return g.Detours.DialMember(ctx, id, a.Addr)
+	}
+	if !g.maySend(a) {
+		return nil, transport.ErrAsleep
 	}
 	return g.Streams.DialAddr(ctx, a.Addr)
 }

@@ -59,6 +59,9 @@ func NewGossip(cfg Config) (*Gossip, error) {
 	if err != nil {
 		return nil, err
 	}
+	if cfg.Sleepers == nil {
+		cfg.Sleepers = nobodySleeps{}
+	}
 	return &Gossip{
 		Config:    cfg,
 		keyring:   keyring,
@@ -131,7 +134,7 @@ func (g *Gossip) Run(ctx context.Context) error {
 		case <-g.wake:
 			g.refresh()
 			g.join(true)
-			g.search.arm()
+			g.callOut()
 		}
 	}
 }
@@ -226,7 +229,7 @@ const echoTries = 3
 // that is not alive in gossip.
 func (g *Gossip) Echo(ctx context.Context, id task.NodeID, n int) (sent, got int) {
 	s := g.running.Load()
-	if s == nil {
+	if s == nil || !g.Sleepers.MayReach(id) {
 		return 0, 0
 	}
 	var to *memberlist.Node

@@ -17,6 +17,7 @@ const (
 	maxWaitAlone = 30 * time.Second // the longest interval while no other member is reachable
 	maxWait      = 5 * time.Minute  // the longest interval while only some members are missing, as is normal when machines sleep
 	callWait     = 3 * time.Second  // minimum time between two dials to a member that sends search queries
+	callOuts     = 4                // see Gossip.callOut; the last one goes out after about 7 s, when Wi-Fi is back
 	maxPorts     = 3                // how many ports one search query is sent to
 	queryQueue   = 16               // capacity of the queues of received queries; excess queries are dropped, and their senders retry
 )
@@ -32,6 +33,7 @@ type lanSearch struct {
 	wait   searchBackoff
 	timer  task.Timer // fires when it is time to search the LAN for missing members
 	armed  bool
+	calls  int // how many more searches go out even if only sleepers are missing
 	called cooldown[task.NodeID]
 }
 
@@ -65,7 +67,18 @@ func (s *lanSearch) arm() {
 	s.timer.Reset(s.wait.restart())
 }
 
-// missing counts the nodes in the address book that are not alive in gossip. alone reports whether all are missing.
+// callOut begins to search after this node has started, woken or moved. If members sleep, it searches at once and a few more times,
+// whoever is missing. Those that take it for asleep send nothing until they hear from it, and those that it takes for asleep may have woken.
+func (g *Gossip) callOut() {
+	g.search.arm()
+	if g.Sleepers.AnyHasSlept() {
+		g.search.calls = callOuts
+		g.search.timer.Reset(0)
+	}
+}
+
+// missing counts the nodes in the address book that are not alive in gossip, and have not announced a sleep. alone reports whether none
+// is alive.
 func (g *Gossip) missing() (n int, alone bool) {
 	alone = true
 	for _, id := range g.Book.IDs() {
@@ -73,6 +86,7 @@ func (g *Gossip) missing() (n int, alone bool) {
 		case id == g.Self || g.gone(id):
 		case g.Alive(id):
 			alone = false
+		case g.Sleepers.Asleep(id): // it will call
 		default:
 			n++
 		}
@@ -84,14 +98,16 @@ func (g *Gossip) missing() (n int, alone bool) {
 func (g *Gossip) searchForMissing() {
 	s := &g.search
 	n, alone := g.missing()
-	s.armed = n > 0
+	callsOut := s.calls > 0
+	s.calls = max(s.calls-1, 0)
+	s.armed = n > 0 || callsOut
 	if !s.armed {
 		return
 	}
 	s.timer.Reset(s.wait.next(alone))
 	own := g.current()
-	if g.running.Load() == nil {
-		return // the search is scheduled again when gossip starts
+	if g.running.Load() == nil || !g.Sleepers.MayReach("") {
+		return // the search is scheduled again when gossip starts, or the machine wakes
 	}
 	targets := queryTargets(g.interfaces(), g.Listen.Addr(), g.peerPorts())
 	for _, t := range targets {
@@ -123,14 +139,17 @@ func (g *Gossip) peerPorts() []uint16 {
 // member.
 func (g *Gossip) dialSearcher(m missingMember) {
 	p, _ := g.Book.Peer(m.Node)
-	switch {
-	case g.running.Load() == nil || m.Node == g.Self || g.gone(m.Node):
-	case m.Session.Less(p.Session), m.Session == p.Session && g.Alive(m.Node):
-	case g.search.called.allow(m.Node, g.Clock.Awake(), callWait):
-		g.Log.Debug("a member is searching the local network", "node", m.Node, "session", m.Session, "addrs", m.Addrs)
-		g.dialPeer(&g.unproven, m.Node, addrStrings(m.Addrs))
-		g.queryBack(m)
+	if g.running.Load() == nil || m.Node == g.Self || g.gone(m.Node) || m.Session.Less(p.Session) {
+		return
 	}
+	isReached := m.Session == p.Session && g.Alive(m.Node) && g.Sleepers.MayReach(m.Node)
+	g.Sleepers.Called(m.Node)
+	if isReached || !g.Sleepers.MayReach(m.Node) || !g.search.called.allow(m.Node, g.Clock.Awake(), callWait) {
+		return
+	}
+	g.Log.Debug("a member is searching the local network", "node", m.Node, "session", m.Session, "addrs", m.Addrs)
+	g.dialPeer(&g.unproven, m.Node, addrStrings(m.Addrs))
+	g.queryBack(m)
 }
 
 // queryBack tells a searching member where this node is, in case that member cannot be dialled. Some firewalls, such as that of Windows,
@@ -147,7 +166,7 @@ func (g *Gossip) queryBack(m missingMember) {
 
 // answer responds to a machine on the local network that is searching for a cluster to join.
 func (g *Gossip) answer(q openQuery) {
-	if g.Announce == nil || !g.search.answers.allow(q.from.Addr(), g.Clock.Awake()) {
+	if g.Announce == nil || !g.Sleepers.MayReach("") || !g.search.answers.allow(q.from.Addr(), g.Clock.Awake()) {
 		return
 	}
 	table, err := g.Interfaces()

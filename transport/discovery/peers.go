@@ -101,6 +101,9 @@ func (g *Gossip) enter(ctx context.Context, id task.NodeID, p Peer) {
 
 // answersAt reports whether a node recently authenticated at one of these addresses. It starts verifying the others in the background.
 func (g *Gossip) answersAt(ctx context.Context, id task.NodeID, addrs []string) (there bool) {
+	if !g.Sleepers.MayReach(id) {
+		return false
+	}
 	for _, addr := range addrs {
 		there = g.verifier.has(ctx, nodeAddr{id, addr}) || there
 	}
@@ -224,7 +227,7 @@ type dialGroup struct {
 // dialPeer starts a goroutine that tries a peer's addresses until it can join gossip through one of them.
 func (g *Gossip) dialPeer(group *dialGroup, id task.NodeID, addrs []string) {
 	s, own := g.running.Load(), g.Addrs()
-	if s == nil || id != "" && g.gone(id) {
+	if s == nil || id != "" && g.gone(id) || !g.Sleepers.MayReach(id) {
 		return
 	}
 	if _, busy := group.busy.LoadOrStore(id, true); busy {
@@ -238,6 +241,9 @@ func (g *Gossip) dialPeer(group *dialGroup, id task.NodeID, addrs []string) {
 		for addr := range s.resolved(addrs) {
 			if slices.Contains(own, addr) {
 				continue // this machine now has the peer's old address
+			}
+			if id == "" && g.isSleepersAddr(addr) {
+				continue
 			}
 			if n, err := s.list.Join([]string{addr}); n > 0 && err == nil {
 				return nil

@@ -62,7 +62,7 @@ func (g *Gossip) refresh() {
 			return
 		}
 		g.join(true)
-		g.search.arm()
+		g.callOut()
 	case !slices.Equal(addrs, now):
 		g.announce(addrs)
 		bell.Wake(g.hasNews)

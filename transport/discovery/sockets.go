@@ -117,6 +117,9 @@ func (s *gossipSession) WriteTo(b []byte, addr string) (time.Time, error) {
 
 // WriteToAddress encrypts and sends a gossip datagram.
 func (s *gossipSession) WriteToAddress(b []byte, a memberlist.Address) (time.Time, error) {
+	if !s.gossip.maySend(a) {
+		return time.Now(), nil // like any datagram that is lost
+	}
 	sealed := s.gossip.keyring.seal(b)
 	if id, ok := s.gossip.detourTo(a); ok && s.gossip.Detours.SendDatagram(id, sealed) {
 		return time.Now(), nil

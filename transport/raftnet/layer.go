@@ -26,6 +26,8 @@ type LayerConfig struct {
 	Generation uint64
 	Session    func() identity.Session // returns this node's current gossip session
 	Dial       Dialer
+	// Gate, if not nil, is the gate through which Dial sends.
+	Gate transport.Gate
 	// Knock, if not nil, replaces Dial for finding out whether a node runs. host is where the node's last stream came from.
 	Knock func(ctx context.Context, id task.NodeID, host string) error
 	// Admit, if not nil, can refuse an authenticated node by returning an error that wraps ErrRemoved or ErrCopied.

@@ -40,6 +40,7 @@ const (
 // a sleep, so that a new alarm is never taken for the one that has rung.
 type cause struct {
 	clock task.Clock
+	dark  func() bool // may be nil
 
 	mu        sync.Mutex // protects the fields below
 	slept     time.Duration
@@ -51,14 +52,15 @@ type cause struct {
 	last      waking
 }
 
-func newCause(clock task.Clock) *cause {
-	return &cause{clock: clock, slept: task.TotalSleep(clock), awakeAt: clock.Boot()}
+func newCause(clock task.Clock, dark func() bool) *cause {
+	return &cause{clock: clock, dark: dark, slept: task.TotalSleep(clock), awakeAt: clock.Boot()}
 }
 
 // look notes the end of a sleep if the clocks show one. The caller holds mu.
 func (c *cause) look() {
 	slept := task.TotalSleep(c.clock)
-	if slept-c.slept >= shortestSleep {
+	ringsInDarkWake := c.inDarkWake() && c.hasAlarm && c.rings > c.awakeAt && c.rings <= c.clock.Boot()
+	if slept-c.slept >= shortestSleep || ringsInDarkWake {
 		c.ended()
 	}
 	c.slept = slept
@@ -66,6 +68,8 @@ func (c *cause) look() {
 		c.awakeAt = c.clock.Boot()
 	}
 }
+
+func (c *cause) inDarkWake() bool { return c.dark != nil && c.dark() }
 
 func (c *cause) ended() {
 	now := c.clock.Boot()
@@ -100,6 +104,11 @@ func (c *cause) called(ago time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.look()
+	if c.inDarkWake() && c.last.by == byOthers { // whatever has begun it, it would end in a sleep
+		c.ended()
+		c.last.by = byPacket
+		return
+	}
 	if c.announced { // the sleep has not begun, or was too short for the clocks to show; its end will tell
 		c.earlyCall = c.clock.Boot()
 		return

@@ -7,6 +7,7 @@
 //
 // No system tells an ordinary user reliably why it has woken, so the order of events decides. lanjobs has woken the machine if a sleep
 // ends as its alarm rings, or soon after a member has begun to send packets. An alarm or a packet that finds the machine awake means nothing.
+// A dark wake of a Mac counts as a part of its sleep: an alarm or a packet ends it, and keeping the Mac awake then wakes it fully.
 //
 // # When something fails
 //

@@ -29,10 +29,10 @@ type Config struct {
 	System power.Waking
 	// KeepAwake is told whether the machine must be kept awake. It must not block.
 	KeepAwake func(bool)
-	// Resumed is called after each sleep, whether the system has announced the waking or not. It may be nil.
-	Resumed func()
-	Clock   task.Clock
-	Log     *slog.Logger
+	// Dark reports whether the machine is in a dark wake, which counts as a part of its sleep. It may be nil, and must not block.
+	Dark  func() bool
+	Clock task.Clock
+	Log   *slog.Logger
 }
 
 // Machine implements wake.Machine.
@@ -48,7 +48,7 @@ type Machine struct {
 
 // New returns a Machine. It puts nothing to sleep until Run is called.
 func New(cfg Config) *Machine {
-	m := &Machine{cfg: cfg, cause: newCause(cfg.Clock)}
+	m := &Machine{cfg: cfg, cause: newCause(cfg.Clock, cfg.Dark)}
 	m.alarm = &alarm{system: cfg.System.Alarm, reach: cfg.System.Reach, clock: cfg.Clock, rings: m.cause.alarmRings}
 	m.spare.Store(-1)
 	m.Check()
@@ -114,9 +114,6 @@ func (m *Machine) Run(ctx context.Context) error {
 	checked := m.cfg.Clock.Awake()
 	for bell.Tick(ctx, m.cfg.Clock, lookEvery) {
 		last := m.cause.latest()
-		if last.number != now.number && m.cfg.Resumed != nil {
-			m.cfg.Resumed()
-		}
 		if last != now.waking {
 			now = m.begin(last)
 		}

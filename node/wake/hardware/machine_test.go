@@ -35,7 +35,8 @@ type system struct {
 	denied   error // of Check and Suspend
 	cards    []power.Card
 	held     bool
-	requests int // for a sleep
+	dark     bool // it is in a dark wake
+	requests int  // for a sleep
 }
 
 func (p *pc) change(f func(*system)) {
@@ -53,6 +54,23 @@ func (p *pc) now() (s system) {
 func (p *pc) listCards() (cards []power.Card) {
 	p.change(func(s *system) { cards = s.cards })
 	return cards
+}
+
+func (p *pc) isDark() (dark bool) {
+	p.change(func(s *system) { dark = s.dark })
+	return dark
+}
+
+// darkWake lets something happen in the middle of a dark wake, which then becomes a full waking.
+func (p *pc) darkWake(happen func()) {
+	p.Sleeps()
+	p.sleep(time.Hour)
+	p.change(func(s *system) { s.dark = true })
+	time.Sleep(20 * time.Second)
+	happen()
+	time.Sleep(5 * time.Second)
+	p.change(func(s *system) { s.dark = false })
+	p.Woke()
 }
 
 type pcAlarm struct{ *pc }
@@ -86,6 +104,7 @@ func onPC(t *testing.T, name string, play func(*pc)) {
 		synctest.Test(t, func(t *testing.T) {
 			p := &pc{t: t, clock: memnet.NewClock()}
 			p.Machine = New(Config{System: power.Waking{Alarm: pcAlarm{p}, Reach: day, Suspender: pcSuspender{p}, Cards: p.listCards}, Clock: p.clock,
+				Dark:      p.isDark,
 				KeepAwake: func(on bool) { p.change(func(s *system) { s.held = on }) }, Log: slog.New(slog.DiscardHandler)})
 			ctx, cancel := context.WithCancel(t.Context())
 			var running sync.WaitGroup
@@ -153,7 +172,10 @@ func TestOnlyAWokenMachineIsPutToSleep(t *testing.T) {
 			time.Sleep(s)
 			p.Woke()
 		}},
+		{"by a packet in a dark wake", true, func(p *pc) { p.darkWake(func() { p.Called(s) }) }},
+		{"by its alarm in a dark wake", true, func(p *pc) { p.alarmIn(h + 21*s); p.darkWake(func() {}) }},
 
+		{"by a person in a dark wake", false, func(p *pc) { p.alarmIn(9 * h); p.darkWake(func() {}) }},
 		{"never asleep", false, func(*pc) {}},
 		{"never asleep, and called", false, func(p *pc) { p.Called(h + 30*s) }},
 		{"by a person", false, func(p *pc) { p.sleep(h) }},

@@ -27,6 +27,9 @@ const (
 	noticeWoke     = "woke"
 )
 
+// noticesCall names a failure of the helper in lanjobs doctor.
+const noticesCall = "the notice before a sleep"
+
 // macSleepBudget is how long the node may prepare for a sleep. macOS waits 30 seconds.
 const macSleepBudget = 20 * time.Second
 
@@ -37,12 +40,13 @@ func watchHelper(ctx context.Context, clock task.Clock, s Sleeper, program strin
 		if ctx.Err() != nil {
 			return
 		}
+		reading.Process.Note(noticesCall, err)
 		s.Watching(fmt.Errorf("the helper that receives the notices of sleep has failed: %w", err))
 		bell.Sleep(ctx, clock, retryNotices)
 	}
 }
 
-// runHelper returns why the helper has ended. If that happens during a sleep, s hears of no waking; the node has a timeout for that.
+// runHelper returns why the helper has ended. If that happens during a sleep, s hears of no waking; the node then asks the system.
 func runHelper(cmd *exec.Cmd, s Sleeper) error {
 	answers, err := cmd.StdinPipe()
 	if err != nil {
@@ -60,6 +64,7 @@ func runHelper(cmd *exec.Cmd, s Sleeper) error {
 	for lines := bufio.NewScanner(notices); lines.Scan(); {
 		switch line := strings.TrimSpace(lines.Text()); {
 		case line == noticeWatching:
+			reading.Process.Note(noticesCall, nil)
 			s.Watching(nil)
 		case line == noticeSleeps:
 			s.Sleeps(macSleepBudget)

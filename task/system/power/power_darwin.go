@@ -14,10 +14,6 @@ import (
 	"lanjobs/task/system/reading"
 )
 
-// caffeinate is the macOS program that prevents an idle machine from sleeping. macOS still sleeps when the lid is closed or a
-// person selects "Sleep".
-const caffeinate = "/usr/bin/caffeinate"
-
 func SystemInhibitor() Inhibitor { return caffeinated{"-i"} }
 
 type caffeinated struct{ flags string }

@@ -31,3 +31,6 @@ func runProgram(program string, args ...string) (string, error) {
 
 // WithholdAlarmRight does nothing, because on macOS no process holds that right.
 func WithholdAlarmRight() {}
+
+// SystemDarkWakes returns the means to tell a dark wake from a full one.
+func SystemDarkWakes() DarkWakes { return macDarkWakes{mac{run: runProgram}} }

@@ -1,0 +1,77 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"os/exec"
+	"regexp"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"lanjobs/cli/tests/harness"
+	"lanjobs/task/apitype"
+	"lanjobs/task/system/power/logindtest"
+)
+
+// doze announces a sleep and stops the node. From then on the machine's network card only counts the packets that are addressed to it.
+func doze(w *harness.Network, n *harness.Member, bus *logindtest.Bus) {
+	l := w.Lab
+	if err := bus.PrepareForSleep(true); err != nil {
+		l.T.Fatal(err)
+	}
+	locks(l, n.Name, bus)
+	l.WaitFor(10*time.Second, "the connections of "+n.Name+" are closed", func() bool {
+		open, err := exec.Command("ip", "netns", "exec", n.Space, "ss", "-Htn", "state", "connected", "exclude", "time-wait").Output()
+		return err == nil && len(open) == 0
+	})
+	n.Kill(syscall.SIGSTOP)
+	w.Filter(n, "type filter hook input priority 0; iifname eth0 meta pkttype host meta l4proto { tcp, udp } counter drop;")
+}
+
+func endDoze(w *harness.Network, n *harness.Member, bus *logindtest.Bus) {
+	l := w.Lab
+	rules, _ := l.Command("ip", "netns", "exec", n.Space, "nft", "list", "ruleset")
+	if counted := regexp.MustCompile(`packets \d+`).FindString(rules); counted != "packets 0" {
+		l.T.Errorf("%s has got %q during its sleep", n.Name, counted)
+	}
+	w.Heal(n)
+	n.Kill(syscall.SIGCONT)
+	if err := bus.PrepareForSleep(false); err != nil {
+		l.T.Fatal(err)
+	}
+	l.WaitFor(20*time.Second, n.Name+" is back", func() bool { return l.NodeView(l.Nodes[0], n.Name).State == "ready" })
+}
+
+// TestNetSleeperGetsNoPacket: two machines sleep while the third works, restarts and gets a new address. They wake one after the other.
+func TestNetSleeperGetsNoPacket(t *testing.T) {
+	t.Parallel()
+	l, w := harness.LAN(t)
+	buses := fakeLoginds(l, "nas", "mini", "book")
+	for _, name := range []string{"nas", "mini", "book"} {
+		n := w.Host(name)
+		n.Wrap = append(n.Wrap, "env", "DBUS_SYSTEM_BUS_ADDRESS="+buses[name].Address())
+	}
+	l.Start()
+	nas, mini, book := l.Node("nas"), l.Node("mini"), l.Node("book")
+	for _, n := range []*harness.Member{book, mini} {
+		locks(l, n.Name, buses[n.Name], "delay sleep")
+		doze(w, n, buses[n.Name])
+	}
+	l.Must(nas, "run", "--", "true")
+	l.CLI(nas, "", "doctor", "--all")
+	nas.Kill(syscall.SIGKILL)
+	nas.Restart()
+	w.Move(nas, w.Addr(11))
+	l.WaitFor(20*time.Second, "the new address of nas", func() bool {
+		return slices.ContainsFunc(l.Status(nas).Nodes, func(v apitype.NodeView) bool {
+			return len(v.Addresses) > 0 && regexp.MustCompile(`^10\.77\.0\.11:`).MatchString(v.Addresses[0])
+		})
+	})
+	w.Move(book, w.Addr(13))
+	endDoze(w, book, buses["book"])
+	l.Must(nas, "run", "--on", "book", "--", "true")
+	endDoze(w, mini, buses["mini"])
+	l.Must(book, "run", "--on", "mini", "--", "true")
+}

@@ -1,0 +1,113 @@
+package clustertest
+
+import (
+	"cmp"
+	"context"
+	"net"
+
+	"lanjobs/node"
+	"lanjobs/task"
+	"lanjobs/transport"
+	"lanjobs/transport/sleepers"
+)
+
+// This file connects a node to the network as package network does: through the gate that leaves sleepers alone. Beneath the gate, the
+// Macs see each packet.
+
+func (m *machine) newSleepers() *sleepers.Table {
+	saved := *cmp.Or(m.saved.Load(), &sleepers.Counts{})
+	return sleepers.NewTable(sleepers.Config{Self: m.id, Clock: m.clock, Log: m.c.logger.With("node", m.id), Saved: saved, Members: m.c.ids,
+		Disconnect: func(id task.NodeID) { m.layer.DropPeer(id) }, Reopened: func() {}})
+}
+
+func (m *machine) sleeping(table *sleepers.Table) node.Sleeping {
+	layer := m.layer
+	return node.Sleeping{
+		Table: table,
+		HangUp: func() {
+			for _, id := range m.c.ids() {
+				layer.DropPeer(id)
+			}
+		},
+		Save: func(counts sleepers.Counts) error {
+			m.saved.Store(&counts)
+			return nil
+		},
+	}
+}
+
+// cable carries the calls of a machine.
+type cable struct{ *machine }
+
+func (c cable) Call(ctx context.Context, to task.NodeID, method transport.Method, request, reply any) error {
+	if said, ok := request.(*transport.Sleepers); ok && c.c.macs[c.id] != nil {
+		c.c.macs[c.id].says(said.Counts[c.id])
+	}
+	if err := c.send(ctx, to, string(method)); err != nil {
+		return err
+	}
+	return c.c.net.Caller(c.id).Call(ctx, to, method, request, reply)
+}
+
+// send shows a packet to the Macs. It fails, when ctx ends, if the packet goes to an address that its receiver no longer has.
+func (m *machine) send(ctx context.Context, to task.NodeID, what string) error {
+	if to == m.id {
+		return nil
+	}
+	if !m.clock.Await(ctx) {
+		return &transport.Unreachable{Node: to, Err: context.Cause(ctx)}
+	}
+	if sender := m.c.macs[m.id]; sender != nil {
+		sender.sends(to, what)
+	}
+	if receiver := m.c.macs[to]; receiver != nil && !receiver.receives(m.id, what) {
+		<-ctx.Done()
+		return &transport.Unreachable{Node: to, Err: context.Cause(ctx)}
+	}
+	return nil
+}
+
+func (m *machine) dialRaft(ctx context.Context, gate transport.Gate, to task.NodeID) (net.Conn, error) {
+	if err := gate.Await(ctx, to); err != nil {
+		return nil, err
+	}
+	if err := m.send(ctx, to, "a dial for Raft"); err != nil {
+		return nil, err
+	}
+	stream, err := m.host.Dial(ctx, to, "raft")
+	if receiver := m.c.macs[to]; err == nil && receiver != nil {
+		stream = seenStream{stream, m.id, receiver}
+	}
+	return stream, err
+}
+
+// seenStream is a stream to a Mac, which sees each write.
+type seenStream struct {
+	net.Conn
+	from task.NodeID
+	to   *mac
+}
+
+func (s seenStream) Write(b []byte) (int, error) {
+	n, err := s.Conn.Write(b)
+	if err == nil {
+		s.to.receives(s.from, "a request of Raft")
+	}
+	return n, err
+}
+
+// gatedListener accepts only the streams of Raft that the gate admits.
+type gatedListener struct {
+	net.Listener
+	gate transport.Gate
+}
+
+func (l gatedListener) Accept() (net.Conn, error) {
+	for {
+		stream, err := l.Listener.Accept()
+		if err != nil || l.gate.Admit(transport.PeerID(stream), transport.ALPNRaft) == nil {
+			return stream, err
+		}
+		_ = stream.Close()
+	}
+}

@@ -1,0 +1,42 @@
+package discovery
+
+import (
+	"slices"
+
+	"github.com/hashicorp/memberlist"
+
+	"lanjobs/task"
+)
+
+// Sleepers says which members must be left alone. *sleepers.Table implements it.
+type Sleepers interface {
+	// Asleep reports whether a member has announced its sleep and has not called since.
+	Asleep(id task.NodeID) bool
+	// AnyHasSlept reports whether any member, or this node, is known to have announced a sleep.
+	AnyHasSlept() bool
+	// MayReach reports whether this node may send to a member now. An empty id stands for a broadcast.
+	MayReach(id task.NodeID) bool
+	// Called records that a member has sent something that only an awake machine sends.
+	Called(id task.NodeID)
+}
+
+// nobodySleeps stands in for a missing Config.Sleepers.
+type nobodySleeps struct{}
+
+func (nobodySleeps) Asleep(task.NodeID) bool   { return false }
+func (nobodySleeps) AnyHasSlept() bool         { return false }
+func (nobodySleeps) MayReach(task.NodeID) bool { return true }
+func (nobodySleeps) Called(task.NodeID)        {}
+
+// maySend reports whether memberlist may send to a member. It goes on probing a sleeper until it has declared it dead.
+func (g *Gossip) maySend(to memberlist.Address) bool {
+	id, _ := g.detourTo(to)
+	return g.Sleepers.MayReach(id)
+}
+
+// isSleepersAddr reports whether an address is the last known one of a member that must be left alone.
+func (g *Gossip) isSleepersAddr(addr string) bool {
+	return slices.ContainsFunc(g.Book.IDs(), func(id task.NodeID) bool {
+		return !g.Sleepers.MayReach(id) && slices.Contains(g.Book.Lookup(id), addr)
+	})
+}

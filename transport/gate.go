@@ -1,0 +1,30 @@
+package transport
+
+import (
+	"context"
+	"errors"
+
+	"lanjobs/task"
+)
+
+// Gate keeps packets away from members that sleep, and keeps this machine silent while it sleeps. Package sleepers implements it.
+type Gate interface {
+	// Await returns when this node may send to a member, or to whoever has an address if the id is empty. It fails if that takes longer than
+	// a dial may.
+	Await(ctx context.Context, to task.NodeID) error
+	// Admit is told of each connection that a member has opened. If it returns an error, the connection is closed without an answer.
+	Admit(from task.NodeID, alpn string) error
+}
+
+// The reasons for which a Gate sends nothing. They are a part of sentences.
+var (
+	ErrAsleep     = errors.New("it is asleep")
+	ErrSelfAsleep = errors.New("this machine is asleep")
+)
+
+func (d *Dialer) awaitGate(ctx context.Context, to task.NodeID) error {
+	if d.Gate == nil {
+		return nil
+	}
+	return d.Gate.Await(ctx, to)
+}

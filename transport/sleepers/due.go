@@ -1,0 +1,99 @@
+package sleepers
+
+import (
+	"cmp"
+	"slices"
+
+	"lanjobs/task"
+	"lanjobs/task/system/bell"
+)
+
+// This file chooses the members with which the Messenger exchanges counts.
+
+func (t *Table) isAsking() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.self.asking
+}
+
+func (t *Table) hasAskedTooLong() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.self.asking && t.cfg.Clock.Awake()-t.self.askedAt >= askPatience
+}
+
+// moveTo records this node's place in the cluster. The caller holds mu.
+func (t *Table) moveTo(now place) {
+	if now.blocked != t.place.blocked {
+		bell.Wake(t.unsaved)
+	}
+	if now != t.place {
+		t.place = now
+		t.changed.Ring()
+	}
+}
+
+// maxFirstAsked is how many members a machine asks at a time when it has just woken.
+const maxFirstAsked = 3
+
+// firstToAsk returns whom a machine asks that has just woken. Members that answer its broadcast are certainly awake. Without them it
+// guesses, among those that have heard of its sleep. The caller holds mu.
+func (t *Table) firstToAsk(members, sleepy []task.NodeID) []task.NodeID {
+	callers := where(members, func(id task.NodeID) bool { return t.member(id).called })
+	if len(callers) > 0 || t.cfg.Clock.Awake()-t.self.askedAt < askEvery {
+		return callers[:min(len(callers), maxFirstAsked)]
+	}
+	witnesses := where(members, func(id task.NodeID) bool {
+		mayKnow := !t.self.holds || slices.Contains(t.self.witnesses, id) // a restarted node has lost the list
+		return mayKnow && !t.member(id).asleep()
+	})
+	alwaysOn := where(witnesses, func(id task.NodeID) bool { return t.member(id).count == 0 && !slices.Contains(sleepy, id) })
+	if len(alwaysOn) > 0 || len(witnesses) == 0 {
+		return alwaysOn[:min(len(alwaysOn), maxFirstAsked)]
+	}
+	return []task.NodeID{slices.MinFunc(witnesses, t.fewestSleepsFirst)}
+}
+
+// fewestSleepsFirst orders members by how often they have slept. The caller holds mu.
+func (t *Table) fewestSleepsFirst(a, b task.NodeID) int {
+	return cmp.Compare(t.member(a).count, t.member(b).count)
+}
+
+// where returns a new slice with the matching members.
+func where(ids []task.NodeID, match func(task.NodeID) bool) []task.NodeID {
+	return slices.DeleteFunc(slices.Clone(ids), func(id task.NodeID) bool { return !match(id) })
+}
+
+// followGossip records whom gossip has lost and found. A lost member may have gone to sleep, which another member would know. A found one
+// may have missed announcements. The caller holds mu.
+func (t *Table) followGossip(members, answering []task.NodeID) {
+	now := t.cfg.Clock.Awake()
+	for _, id := range members {
+		m, answers := t.member(id), slices.Contains(answering, id)
+		switch {
+		case m.asleep():
+		case answers && m.contact.lost:
+			m.contact.find()
+			if len(t.counts()) > 0 {
+				m.contact.askNow(now)
+			}
+		case !answers && !m.contact.lost:
+			m.contact.lose(now)
+			if len(answering) > 0 {
+				t.member(slices.MinFunc(answering, t.fewestSleepsFirst)).contact.askNow(now)
+			}
+		}
+	}
+}
+
+// begin marks members as being asked, and returns those that were not already. The caller holds mu.
+func (t *Table) begin(ids []task.NodeID) (begun []task.NodeID) {
+	for _, id := range ids {
+		c := &t.member(id).contact
+		if !c.busy {
+			c.busy, c.wanted = true, false
+			begun = append(begun, id)
+		}
+	}
+	return begun
+}

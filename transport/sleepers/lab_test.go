@@ -1,0 +1,151 @@
+package sleepers_test
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/transport"
+	"lanjobs/transport/memnet"
+	"lanjobs/transport/sleepers"
+)
+
+var names = []task.NodeID{"nas", "mini", "book"}
+
+// lab is three members in virtual time. Gossip finds exactly the members that run and are awake, and there is no broadcast.
+type lab struct {
+	t               *testing.T
+	net             *memnet.Network
+	nas, mini, book *member
+	members         map[task.NodeID]*member
+}
+
+type member struct {
+	*sleepers.Messenger
+	lab        *lab
+	id         task.NodeID
+	clock      *memnet.Clock
+	stop       func()
+	away       atomic.Bool
+	blocked    atomic.Bool
+	leaderless atomic.Bool
+	saved      atomic.Pointer[sleepers.Counts]
+	packets    atomic.Int64 // the calls that others have sent to it
+}
+
+func inLab(t *testing.T, play func(*lab)) {
+	synctest.Test(t, func(t *testing.T) {
+		l := &lab{t: t, net: memnet.New(), members: map[task.NodeID]*member{}}
+		defer l.net.Close()
+		for _, id := range names {
+			l.members[id] = &member{lab: l, id: id, clock: memnet.NewClock()}
+		}
+		l.nas, l.mini, l.book = l.members["nas"], l.members["mini"], l.members["book"]
+		for _, m := range l.members {
+			m.saved.Store(&sleepers.Counts{})
+			m.start()
+			defer func() { m.stop() }()
+		}
+		time.Sleep(time.Minute)
+		play(l)
+	})
+}
+
+func (m *member) start() {
+	table := sleepers.NewTable(sleepers.Config{Self: m.id, Clock: m.clock, Log: slog.New(slog.DiscardHandler), Saved: *m.saved.Load(),
+		Members: func() []task.NodeID { return names }, Disconnect: func(task.NodeID) {}, Reopened: func() {}})
+	messenger := &sleepers.Messenger{
+		Table:  table,
+		Caller: table.Caller(m, func(task.NodeID) string { return "" }),
+		Answering: func() []task.NodeID {
+			return slices.DeleteFunc(slices.Clone(names), func(id task.NodeID) bool { return m.lab.members[id].away.Load() })
+		},
+		HasLeader: func() bool { return !m.leaderless.Load() },
+		Blocked:   func() (bool, bool) { return m.blocked.Load(), true },
+		Sleepy:    func(id task.NodeID) bool { return id != "nas" },
+		HangUp:    func() {},
+		Save: func(counts sleepers.Counts) error {
+			m.saved.Store(&counts)
+			return nil
+		},
+	}
+	m.Messenger = messenger
+	m.lab.net.Serve(m.id, transport.HandlerFunc(func(ctx context.Context, from task.NodeID, method transport.Method, body []byte) (any, error) {
+		if method == transport.MethodPing {
+			return &transport.PingReply{Sleep: table.OwnSleep(from)}, nil
+		}
+		return transport.Answer(ctx, table, from, body, (*sleepers.Table).Answer)
+	}))
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { _ = messenger.Run(ctx) })
+	m.stop = func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// Call implements transport.Caller beneath the gate.
+func (m *member) Call(ctx context.Context, to task.NodeID, method transport.Method, request, reply any) error {
+	m.lab.members[to].packets.Add(1)
+	return m.lab.net.Caller(m.id).Call(ctx, to, method, request, reply)
+}
+
+func (m *member) vanish() {
+	synctest.Wait()
+	m.away.Store(true)
+	m.clock.Suspend()
+	m.lab.net.Isolate(m.id)
+	m.packets.Store(0)
+}
+
+func (m *member) appear() {
+	m.lab.net.Rejoin(m.id)
+	m.clock.Resume()
+	m.away.Store(false)
+}
+
+func (m *member) sleep() {
+	m.Sleep(context.Background())
+	m.vanish()
+	time.Sleep(time.Minute)
+}
+
+func (m *member) wake() {
+	m.appear()
+	m.Woke()
+}
+
+func (m *member) ping(ctx context.Context, to *member) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	_, err := transport.Ping(ctx, m.Caller, to.id)
+	return err
+}
+
+// wantContact checks that two members may send to each other after some time.
+func (l *lab) wantContact(after time.Duration, a, b *member) {
+	l.t.Helper()
+	time.Sleep(after)
+	if !a.Table.MayReach(b.id) || !b.Table.MayReach(a.id) {
+		l.t.Errorf("%s may reach %s: %v; the other way: %v", a.id, b.id, a.Table.MayReach(b.id), b.Table.MayReach(a.id))
+	}
+}
+
+// wantLeftAlone lets some members try to ping a sleeper, and checks that it has got no packet since it went away.
+func (l *lab) wantLeftAlone(sleeper *member, by ...*member) {
+	l.t.Helper()
+	time.Sleep(10 * time.Minute)
+	for _, m := range by {
+		_ = m.ping(context.Background(), sleeper)
+	}
+	if n := sleeper.packets.Load(); n > 0 {
+		l.t.Errorf("%s has got %d packets", sleeper.id, n)
+	}
+}

@@ -1,0 +1,223 @@
+package sleepers
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/system/bell"
+	"lanjobs/transport"
+)
+
+const (
+	lookEvery = 2 * time.Second
+	// announceTimeout limits the announcement of a sleep. It fits into the time that each system leaves beyond a node's budget.
+	announceTimeout = 300 * time.Millisecond
+	// askEvery is how long a machine that has just woken waits for an answer to its broadcast, and then the pause between its tries.
+	askEvery = 250 * time.Millisecond
+	// askPatience is how long that machine waits for an answer before it calls every member.
+	askPatience = 5 * time.Second
+	// showTime is how long gossip gets to spread a new address during a sleep.
+	showTime = 10 * time.Second
+)
+
+// Messenger announces this machine's sleep and waking, and asks other members who sleeps. Its functions must not block, except for Save.
+type Messenger struct {
+	Table  *Table
+	Caller transport.Caller
+	// Answering returns the members that gossip finds.
+	Answering func() []task.NodeID
+	HasLeader func() bool
+	// Blocked reports whether this node accepts no incoming connections, and whether that is known now. It may be nil.
+	Blocked func() (blocked, known bool)
+	// Sleepy reports whether a member is of a kind that usually sleeps, such as a laptop.
+	Sleepy func(task.NodeID) bool
+	// HangUp closes all connections to other members.
+	HangUp func()
+	// Save stores what Config.Saved should be at the next start. It may be nil.
+	Save func(Counts) error
+	// Address returns this machine's main address. It is nil unless members may wake the machine, for which they need that address.
+	Address func() string
+
+	turn    bell.Turn // guards the fields below, and is held during an announcement
+	asleep  bool      // from Sleep until Woke
+	address string    // at the last announcement of a sleep
+}
+
+// Sleep tells the members that this machine goes to sleep. From then on it is silent until Woke is called.
+func (m *Messenger) Sleep(ctx context.Context) {
+	m.turn.Lock()
+	defer m.turn.Unlock()
+	m.asleep = true
+	m.announceSleep(ctx)
+}
+
+func (m *Messenger) announceSleep(ctx context.Context) {
+	ctx, cancel := transport.WithTimeout(context.WithoutCancel(ctx), m.Table.cfg.Clock, announceTimeout)
+	defer cancel()
+	if m.Address != nil {
+		m.address = m.Address()
+	}
+	awake := m.Table.fallAsleep()
+	sleeping := where(m.Table.cfg.Members(), m.Table.Asleep)
+	m.tellAll(ctx, awake)
+	m.tellAll(ctx, where(sleeping, func(id task.NodeID) bool { return !m.Table.Asleep(id) })) // the answers may say that one has just woken
+	m.HangUp()
+}
+
+func (m *Messenger) tellAll(ctx context.Context, members []task.NodeID) {
+	var calls sync.WaitGroup
+	for _, id := range members {
+		calls.Go(func() { _ = m.exchange(ctx, id) }) // a member that misses it asks another one
+	}
+	calls.Wait()
+}
+
+// Woke makes this machine call the members again. Call it after each sleep, announced or not, but not in a dark wake.
+func (m *Messenger) Woke() {
+	m.turn.Lock()
+	defer m.turn.Unlock()
+	m.asleep = false
+	m.Table.wake()
+}
+
+// showNewAddresses lets gossip run for a moment when a dark wake has brought a new address, until ctx ends. The machine takes no work
+// meanwhile, because that is not the Messenger's decision.
+func (m *Messenger) showNewAddresses(ctx context.Context) {
+	clock := m.Table.cfg.Clock
+	for bell.Tick(ctx, clock, lookEvery) {
+		m.turn.Lock()
+		hasMoved := m.asleep && m.Address() != m.address
+		if hasMoved {
+			m.Table.wakeBriefly()
+		}
+		m.turn.Unlock()
+		if hasMoved && bell.Sleep(ctx, clock, showTime) {
+			m.endShowing(ctx)
+		}
+	}
+}
+
+// endShowing announces the sleep again. If the dark wake has ended too early, it lets the showing begin once more.
+func (m *Messenger) endShowing(ctx context.Context) {
+	m.turn.Lock()
+	defer m.turn.Unlock()
+	if m.asleep && !m.Table.wasCutShort() {
+		m.announceSleep(ctx)
+	}
+}
+
+// Run keeps the table up to date until ctx ends.
+func (m *Messenger) Run(ctx context.Context) error {
+	t := m.Table
+	var running sync.WaitGroup
+	defer running.Wait()
+	if m.Save != nil {
+		running.Go(func() { m.saveChanges(ctx) })
+	}
+	if m.Address != nil {
+		running.Go(func() { m.showNewAddresses(ctx) })
+	}
+	for {
+		due, isAsking := m.look()
+		for _, id := range due {
+			running.Go(func() { m.ask(ctx, id) })
+		}
+		pause := bell.UntilTick(t.cfg.Clock, lookEvery)
+		if isAsking {
+			pause = askEvery
+		}
+		if !bell.WaitFor(ctx, t.cfg.Clock, pause, t.work) {
+			return nil
+		}
+	}
+}
+
+func (m *Messenger) saveChanges(ctx context.Context) {
+	for bell.Wait(ctx, m.Table.unsaved) {
+		if err := m.Save(m.Table.toSave()); err != nil {
+			m.Table.cfg.Log.Warn("cannot save who sleeps; after a restart this node will call those machines once", "error", err)
+		}
+	}
+}
+
+// look updates the table by what gossip finds, and returns the members with which to exchange counts now.
+func (m *Messenger) look() (due []task.NodeID, isAsking bool) {
+	t := m.Table
+	isOther := func(id task.NodeID) bool { return id != t.cfg.Self }
+	members, answering := where(t.cfg.Members(), isOther), where(m.Answering(), isOther)
+	blocked, isKnown := false, false
+	if m.Blocked != nil {
+		blocked, isKnown = m.Blocked()
+	}
+	hasLeader := m.HasLeader()
+	if t.hasAskedTooLong() {
+		t.stopWaiting()
+	}
+	var sleepy []task.NodeID
+	if t.isAsking() {
+		sleepy = where(members, m.Sleepy)
+	}
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.self.count.Asleep() || t.isCutShort() {
+		return nil, false
+	}
+	maps.DeleteFunc(t.members, func(id task.NodeID, _ *member) bool { return !slices.Contains(members, id) })
+	answering = where(answering, func(id task.NodeID) bool { return !t.member(id).asleep() })
+	now := place{hasLeader: hasLeader, blocked: t.place.blocked, alone: len(answering) == 0}
+	if isKnown {
+		now.blocked = blocked
+	}
+	t.moveTo(now)
+	if t.self.asking {
+		return t.begin(t.firstToAsk(members, sleepy)), true
+	}
+	t.followGossip(members, answering)
+	return t.begin(where(members, func(id task.NodeID) bool {
+		return !t.member(id).asleep() && t.member(id).contact.isDue(t.cfg.Clock.Awake())
+	})), false
+}
+
+// ask exchanges counts with a member, and records when to do so next.
+func (m *Messenger) ask(ctx context.Context, id task.NodeID) {
+	t := m.Table
+	ctx, cancel := transport.WithTimeout(ctx, t.cfg.Clock, transport.HandshakeTimeout)
+	defer cancel()
+	err := m.exchange(ctx, id)
+	isSilent := errors.Is(err, task.ErrNoLeader)
+	if err != nil && !isSilent { // it has an older version, and cannot say who sleeps
+		t.stopWaiting()
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	c := &t.member(id).contact
+	c.busy = false
+	if isSilent {
+		c.failed(t.cfg.Clock.Awake())
+		return
+	}
+	c.answered(t.cfg.Clock.Awake())
+	t.changed.Ring()
+}
+
+// exchange tells a member what this node knows, and learns what that member knows.
+func (m *Messenger) exchange(ctx context.Context, id task.NodeID) error {
+	ctx = context.WithValue(ctx, errandKey{}, telling)
+	for range 2 {
+		var theirs transport.Sleepers
+		if err := m.Caller.Call(ctx, id, transport.MethodSleepers, m.Table.tell(id), &theirs); err != nil {
+			return err
+		}
+		tellAgain := m.Table.learn(id, &theirs)
+		if !tellAgain {
+			break
+		}
+	}
+	return nil
+}
