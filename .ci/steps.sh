@@ -2,11 +2,11 @@
 # The steps of .ci/run. A step is a function that ends at its first failure. It runs tests with make or "$GO", which is cli/tests/strictgo.
 # $work is a temporary folder, and $conda_bin holds the step's programs from conda-forge.
 
-every_change=(lint scripts test readme e2e sim vet-cross chaos programs ffmpeg)
+every_change=(readme scripts test e2e sim lint chaos programs ffmpeg vet-cross)
 before_release=(vm test-all race mutants wine wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender chaos-mutants)
 
 # These steps run in the background during the named ones that follow them. They wait more than they work, or use only one CPU.
-declare -A beside=([install]=lint [e2e]='sim vet-cross' [chaos]='programs ffmpeg' [vm]='test-all race mutants wine wine-units wine-all sim-all fuzz cross')
+declare -A beside=([install]=readme [e2e]='sim lint' [chaos]='programs ffmpeg vet-cross' [vm]='test-all race mutants wine wine-units wine-all sim-all fuzz cross')
 
 for_network='git iproute2 nftables util-linux e2fsprogs procps'
 for_tasks='curl python3 procps util-linux podman runc busybox-static'
@@ -53,7 +53,7 @@ other_e2e() {
 }
 
 step-lint() { # gofmt, vet and staticcheck
-	make lint-native
+	nice make lint-native
 }
 
 step-scripts() { # actionlint, shellcheck and ruff
