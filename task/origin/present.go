@@ -47,14 +47,16 @@ func WithValues(stored *task.Spec) *task.Spec {
 	return &now
 }
 
-// mayShow reports whether the value of a variable may stand in a job file. inFile has the values that the file gives to it. A variable
-// that has one there is a setting, unless its name looks like a secret, or its new value may have one, as in user:pw@host or password=pw.
+// plainSetting matches the values that make no password: a small number with its unit, a switch, or a path.
+var plainSetting = lazy(`^(\d{1,5}(\.\d{1,2})?[a-zA-Z%]{0,3}|true|false|yes|no|on|off|~?(/[\w .-]+)+/?)$`)
+
+// mayShow reports whether the value of a variable may stand in a job file. inFile has the values that the file gives to it. Such a value
+// may be a placeholder for a password, so only a plain setting replaces it.
 func (o Origin) mayShow(kv task.KV, inFile []string) bool {
 	if o.Kind == Launcher && kv.Name == ArgumentsVar {
 		return len(o.HiddenInLine()) == 0
 	}
-	looksSecret := jobfile.LooksSecret(kv.Name) || strings.ContainsAny(kv.Value, "@=")
-	isSetting := len(inFile) > 0 && !looksSecret
+	isSetting := len(inFile) > 0 && plainSetting().MatchString(kv.Value) && !jobfile.LooksSecret(kv.Name)
 	return isSetting || !IsHidden("env."+kv.Name, kv.Value)
 }
 

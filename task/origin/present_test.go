@@ -16,14 +16,14 @@ schedule: {cron: 0 3 * * *}
 params:
   keep: {type: integer, default: 3}
   title: {help: any text}
-env: &shared {MODE: slow, PASSWORD: changeme, URL: localhost}
+env: &shared {MODE: slow, PASSWORD: changeme, URL: localhost, DB: none}
 stages:
   - {name: a, run: date, env: *shared}
   - {name: b, run: date}
 `
 
 func TestPresentFileMakesTheSameSchedule(t *testing.T) {
-	secrets := map[string]string{"env.PASSWORD": "hush", "env.URL": "me:hush@nas", "env.OTHER": "hush"}
+	secrets := map[string]string{"env.PASSWORD": "hush", "env.URL": "me:hush@nas", "env.OTHER": "hush", "env.DB": "hush"}
 	set := map[string]string{"env.MODE": "007", "env.PATH": "/opt/bin", "timeout": "1h"}
 	for key, value := range secrets {
 		set[key] = value
