@@ -2,7 +2,6 @@ package power
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -24,8 +23,6 @@ const caffeinate = "/usr/bin/caffeinate"
 // macDarkWakes implements DarkWakes.
 type macDarkWakes struct{ mac }
 
-var capabilitiesLine = regexp.MustCompile(`(?m)^Current System Capabilities are: (.*)$`)
-
 // Dark reads the capabilities of xnu's power manager (IOPMrootDomain). Graphics is among them from the boot on, and after each full
 // waking. It does not depend on a display, which may be off or missing.
 func (m macDarkWakes) Dark() (dark bool, err error) {
@@ -34,12 +31,11 @@ func (m macDarkWakes) Dark() (dark bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	var capabilities []string
-	if line := capabilitiesLine.FindStringSubmatch(state); line != nil {
-		capabilities = strings.Fields(line[1])
-	}
+	_, rest, _ := strings.Cut(state, "Current System Capabilities are:")
+	line, _, _ := strings.Cut(rest, "\n")
+	capabilities := strings.Fields(line)
 	if !slices.Contains(capabilities, "CPU") {
-		return false, errors.New("pmset -g systemstate names no capabilities")
+		return false, errors.New("the system names no capabilities")
 	}
 	return !slices.Contains(capabilities, "Graphics"), nil
 }
