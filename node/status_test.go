@@ -49,6 +49,7 @@ func bareMachine(t *testing.T, cmds ...fsm.Command) *machine {
 	}
 	m.core = &Core{Ledger: l}
 	m.built.Store(m.core)
+	m.sleep = m.newSleepWatch()
 	return m
 }
 
