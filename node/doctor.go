@@ -152,7 +152,7 @@ func (m backend) checkPeer(ctx context.Context, id task.NodeID, peer doctor.Peer
 	defer cancel()
 	peer.Name, peer.Away = m.net.Name(id), m.net.Away(id)
 	if m.net.Sleepers.Asleep(id) { // a test could wake it
-		peer.Err, peer.Away = transport.ErrAsleep, max(peer.Away, time.Second)
+		peer.Asleep, peer.Err = true, transport.ErrAsleep
 	}
 	_, peer.TooOld = m.oldVersionOf(id)
 	if info, ok := m.net.Book.Peer(id); ok {

@@ -94,6 +94,7 @@ func ports(f *Facts) apitype.Finding {
 			blocked, fixes = append(blocked, p.Name), append(fixes, there)
 		}
 		switch {
+		case p.Asleep:
 		case (p.Away > 0 || p.Down) && p.Err != nil: // the network check reports machines that are away
 		case p.Err != nil:
 			tcp = append(tcp, fmt.Sprintf("%s cannot be reached from this machine: %v", p.Name, p.Err))
@@ -144,11 +145,13 @@ func byOS(goos, linux, darwin, windows string) string {
 const lossWarn = 0.02
 
 func network(f *Facts) apitype.Finding {
-	var lossy, silent []string
+	var lossy, silent, asleep []string
 	tried := 0
 	for _, p := range f.Node.Peers {
 		sent, got := p.Sent+p.BackSent, p.Got+p.BackGot
 		switch {
+		case p.Asleep:
+			asleep = append(asleep, p.Name)
 		case p.Away > 0:
 			silent = append(silent, fmt.Sprintf("%s (for %s)", p.Name, p.Away.Round(time.Second)))
 		case p.Down:
@@ -166,6 +169,8 @@ func network(f *Facts) apitype.Finding {
 		return warn(text, "Use a cable instead of Wi-Fi, or a nearer access point")
 	case len(silent) > 0:
 		return warn("silent: "+strings.Join(silent, ", "), "Wake or start them; if they are gone permanently: "+paste.Command("lanjobs node rm NAME"))
+	case len(asleep) > 0:
+		return ok("asleep, and not tested: " + strings.Join(asleep, ", "))
 	case tried > 0:
 		return ok(fmt.Sprintf("no significant loss among %d UDP test packets", tried))
 	}

@@ -106,6 +106,7 @@ type Peer struct {
 	Version string
 	TooOld  bool          // that version does not work together with this one
 	Away    time.Duration // how long the peer has not answered; 0 while it answers
+	Asleep  bool          // the peer has announced its sleep, and was not tested
 	Err     error         // error of the call to this peer
 	Down    bool          // the peer's machine is on, but refuses connections to the cluster port
 	Disk    task.DiskTrouble

@@ -116,6 +116,7 @@ func TestFindings(t *testing.T) {
 		{"network", func(f *Facts) { f.Node.Peers[1].Err, f.Node.Peers[1].Down = errors.New("refused"), true }, apitype.LevelWarn, "silent: pc-win (its node does not run)", "Wake"},
 		{"network", func(f *Facts) { f.Node.Peers[0].Got, f.Node.Peers[0].BackGot = 19, 19 }, apitype.LevelWarn, "gossip UDP to nas: 5% of 40 lost", "cable"},
 		{"network", func(f *Facts) { f.Node.Peers[0].Away = 4 * time.Minute }, apitype.LevelWarn, "silent: nas (for 4m0s)", ""},
+		{"network", func(f *Facts) { f.Node.Peers[0].Away, f.Node.Peers[0].Asleep = time.Hour, true }, apitype.LevelOK, "asleep, and not tested: nas", ""},
 		{"address", func(f *Facts) {
 			f.Node.Addrs = []Addr{{"100.64.0.7:7420", "tailscale0"}, {"192.168.1.5:7420", "eth0"}}
 		}, apitype.LevelWarn, "100.64.0.7:7420, which other machines try first, belongs to tailscale0", "--listen 192.168.1.5:7420"},

@@ -233,9 +233,11 @@ func (g *Gossip) Echo(ctx context.Context, id task.NodeID, n int) (sent, got int
 		return 0, 0
 	}
 	var to *memberlist.Node
+	var latest identity.Session // gossip may still list an earlier run of the node, which answers no ping
 	for _, m := range s.list.Members() {
-		if peer, _, ok := parseGossipName(m.Name); ok && peer == id {
-			to = m
+		peer, session, ok := parseGossipName(m.Name)
+		if ok && peer == id && !session.Less(latest) {
+			to, latest = m, session
 		}
 	}
 	if to == nil {

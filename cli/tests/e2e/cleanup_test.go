@@ -24,7 +24,7 @@ func TestProcBackupJobOfTheGuideStopsTheServiceForEachTry(t *testing.T) {
 	_, job, _ := strings.Cut(repo.ReadText(t, repo.Root, "docs", "guides", "job-files.md"), "always start it again\n\n```yaml\n")
 	job, _, _ = strings.Cut(job, "```")
 	write(filepath.Join(l.Dir, "backup.yaml"), strings.NewReplacer("/srv/wiki", wiki, "node=nas", "node=b").Replace(job))
-	write(filepath.Join(wiki, "service"), "#!/bin/sh\necho $1 >> calls\n")
+	write(filepath.Join(wiki, "service"), "#!/bin/sh\n[ $1 != status ] && echo $1 >> calls\n") // it is never running
 
 	_, diag, code := l.CLI(n, "", "run", "backup.yaml", "--set", "retry.attempts=1")
 	if code != 1 {

@@ -105,9 +105,12 @@ func find(v *view.View, names map[task.NodeID]string, j *fsm.Job, stage string, 
 func hostOfLog(v *view.View, id task.NodeID) logHost {
 	n := v.Nodes.Get(id)
 	h := logHost{name: v.Nodes.NameOf(id), gone: n == nil || n.Gone != ""}
-	if h.gone {
+	switch {
+	case h.gone:
 		h.away = " has left the cluster"
-	} else if v.Silent(n) {
+	case n.Asleep():
+		h.away = " is asleep"
+	case v.Silent(n):
 		h.away = " is silent" + v.Why().SilentFor(n)
 	}
 	return h
