@@ -86,8 +86,7 @@ func onlyCleanupFailed(j *fsm.Job) (stage int, found bool) {
 	return stage, found && j.State == task.JobFailed && first == stage
 }
 
-// failureSaysIt reports whether job_failed tells people of this cleanup. It does not if it is already open for another job, because they
-// would get no message.
+// failureSaysIt reports whether job_failed tells people of this cleanup. It does not if they have last heard of another job's failure.
 func (l *scan) failureSaysIt(j *fsm.Job) bool {
 	if _, only := onlyCleanupFailed(j); !only || j.Seen || !l.exists[key{failedRule, aboutJob(j)}] {
 		return false
@@ -95,8 +94,19 @@ func (l *scan) failureSaysIt(j *fsm.Job) bool {
 	if r := l.setting(failedRule); r.after > 0 || !r.severity.AtLeast(task.SeverityLow) {
 		return false
 	}
-	al := l.State.Alerts.Find(failedRule, aboutJob(j))
-	return al == nil || al.Job == j.ID
+	return !l.hasToldOfAnother(j)
+}
+
+// hasToldOfAnother reports whether job_failed would send no message about a job. Its alert is open for another job of that name, or has
+// closed so recently that people do not know it yet.
+func (l *scan) hasToldOfAnother(j *fsm.Job) bool {
+	if al := l.State.Alerts.Find(cleanupRule, aboutJob(j)); al != nil && al.Job == j.ID {
+		return true
+	}
+	return slices.ContainsFunc(l.State.Alerts.List, func(al *fsm.Alert) bool {
+		isOfAnother := al.Rule == failedRule && al.Subject == aboutJob(j) && al.Job != j.ID
+		return isOfAnother && (al.Open() || len(al.Told) > 0)
+	})
 }
 
 // describeCleanup says what has become of a cleanup stage, and how to run it again.

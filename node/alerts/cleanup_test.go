@@ -83,6 +83,19 @@ func TestCleanupIsNewsAfterAnotherFailure(t *testing.T) {
 	h.expect("job_failed job=backup", "changed cleanup_failed")
 }
 
+// The alert for the first failure closes and opens again before its end was sent.
+func TestCleanupIsNewsSoonAfterASuccess(t *testing.T) {
+	h := newHome(t, 10*time.Second)
+	h.submitBackup("backup1", map[string]program{"copy": {exit: 1}})
+	h.live(90 * time.Second)
+	h.expect("job_failed job=backup", "opened job_failed")
+	h.submitBackup("backup2", nil)
+	h.live(time.Minute)
+	h.submitBackup("backup3", map[string]program{"start": {exit: 3}})
+	h.live(10 * time.Minute)
+	h.expect("cleanup_failed job=backup, job_failed job=backup", "changed cleanup_failed")
+}
+
 func TestJobThatNeverBeganNeedsNoCleanup(t *testing.T) {
 	h := newHome(t, time.Minute)
 	h.submitBackup("backup1", nil)

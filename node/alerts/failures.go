@@ -56,7 +56,7 @@ func (l *scan) failure(f fsm.FailedJob, j *fsm.Job) problem {
 		p.known = st != nil && l.isTold(st)
 		return p
 	}
-	if stage, only := onlyCleanupFailed(j); only {
+	if stage, only := onlyCleanupFailed(j); only && !l.hasToldOfAnother(j) { // otherwise cleanup_failed says it
 		p.raise = true
 		p.describe = func() (string, string) { return l.describeCleanup(j, stage) }
 		return p

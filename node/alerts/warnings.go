@@ -59,7 +59,7 @@ func (l *scan) warning(j *fsm.Job, w fsm.Warning) problem {
 func warningFix(j *fsm.Job, w fsm.Warning, stage *task.StageSpec) string {
 	switch {
 	case w.Kind == fsm.WarnRebooted:
-		return fmt.Sprintf("When the job has ended, check its result, or run it again: lanjobs retry %s --all", j.ID)
+		return fmt.Sprintf("Check the result of the job. To run it again after its end: lanjobs retry %s --all", j.ID)
 	case stage.LeaveRunning:
 		return fmt.Sprintf("Start it again: lanjobs retry %s/%s --all", j.ID, stage.Name)
 	case j.Schedule != "" && len(j.Stages) == 1:

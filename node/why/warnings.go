@@ -15,7 +15,7 @@ func (e *Explainer) Warning(j *fsm.Job, w fsm.Warning) string {
 	}
 	switch {
 	case w.Kind == fsm.WarnRebooted:
-		return fmt.Sprintf("%s has restarted after %s. If its boot has undone that preparation, the work after it ran unprepared", machine, who)
+		return fmt.Sprintf("%s has restarted after %s, which its boot may have undone", machine, who)
 	case stage.LeaveRunning:
 		return fmt.Sprintf("lanjobs killed what %s left running on %s (%s) in spite of leave_running, because the machine did not learn in time that the "+
 			"task had succeeded", who, machine, w.Programs)
