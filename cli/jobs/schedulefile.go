@@ -12,6 +12,9 @@ import (
 	"lanjobs/task/text/paste"
 )
 
+// lacksComment begins a schedule's file that needs values beside it. A note on the terminal would be gone when the file is used.
+const lacksComment = "# This file lacks values that may be secret. Submit it with: "
+
 // showScheduleFile prints a job file that makes a schedule again as it is now, and says what else that takes.
 func showScheduleFile(ctx context.Context, c *command.Call, name string) error {
 	get := apitype.GetScheduleSpec.At(name)
@@ -30,6 +33,12 @@ func showScheduleFile(ctx context.Context, c *command.Call, name string) error {
 	from := origin.Of(now)
 	if from.Kind == origin.Launcher && from.HasRunLine() {
 		return showLauncher(c, now, view)
+	}
+	lacking := task.Map(from.Variables(), func(kv task.KV) string { return "--set env." + kv.Name })
+	if len(lacking) > 0 && from.File != "" && !strings.Contains(from.File, lacksComment) {
+		if err := c.Screen.Write(lacksComment + task.OneLine(strings.Join(lacking, " ")) + "\n"); err != nil {
+			return err
+		}
 	}
 	return writeWithNotes(c, now)
 }

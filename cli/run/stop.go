@@ -3,6 +3,7 @@ package run
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"lanjobs/cli/client"
@@ -72,7 +73,22 @@ func awaitCleanups(ctx context.Context, c *command.Call, j apitype.JobView) {
 		j = now[0]
 	}
 	sayWarnings(c, &j)
+	sayCleanupFailures(ctx, c, &j)
 	sayMissingCleanups(c, &j)
+}
+
+// sayCleanupFailures says how the cleanups of a stopped job have failed. Nobody follows their output any more.
+func sayCleanupFailures(ctx context.Context, c *command.Call, j *apitype.JobView) {
+	dead, err := c.API.Try(ctx, apitype.ListDead.Set("job", string(j.ID)))
+	if err != nil {
+		return // sayMissingCleanups still names them
+	}
+	for _, group := range dead.Items {
+		isItsCleanup := func(st apitype.StageView) bool { return st.Cleanup && st.Name == group.Stage }
+		if slices.ContainsFunc(j.Stages, isItsCleanup) {
+			c.Screen.Say("lanjobs: %s: %s", group.Stage, screen.OneLine(strings.TrimRight(group.Error+": "+group.Tail, ": \r\n")))
+		}
+	}
 }
 
 func sayWarnings(c *command.Call, j *apitype.JobView) {
@@ -97,8 +113,13 @@ func isCleaningUp(j *apitype.JobView) bool {
 func sayMissingCleanups(c *command.Call, j *apitype.JobView) {
 	settled := task.Map([]task.StageState{task.StageSucceeded, task.StagePartial, task.StageSkipped}, task.StageState.String)
 	for _, st := range j.Stages {
-		if j.Started != nil && st.Cleanup && !slices.Contains(settled, st.State) {
-			c.Screen.Say("lanjobs: warning: the cleanup %s of %s has not run to its end. Do its work by hand.", st.Name, j.Name)
+		if j.Started == nil || !st.Cleanup || slices.Contains(settled, st.State) {
+			continue
 		}
+		what := "has not run to its end"
+		if st.State == task.StageFailed.String() {
+			what = "has failed"
+		}
+		c.Screen.Say("lanjobs: warning: the cleanup %s of %s %s. Do its work by hand.", st.Name, j.Name, what)
 	}
 }

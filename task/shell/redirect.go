@@ -25,6 +25,9 @@ func ErrorFiles(st *task.StageSpec) (files []string) {
 		if !is {
 			return true
 		}
+		if statement.Background { // its failure does not fail the script
+			return false
+		}
 		if file := errorFile(text, statement.Redirs); file != "" && !slices.Contains(files, file) {
 			files = append(files, file)
 		}

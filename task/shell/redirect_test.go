@@ -13,6 +13,7 @@ func TestErrorFiles(t *testing.T) {
 		`backup 2>"$HOME/a b" >out`:                 `"$HOME/a b"`,
 		"exec &>> ~/x-$(date +%F).log; backup":      "~/x-$(date +%F).log",
 		"(a >one 2>&1 && b 2>two) ; c >>one 2>&1":   "one, two",
+		"nohup daemon >/dev/null 2>&1 & exit 1":     "",
 		"backup 2>&1 >out":                          "",
 		"backup >out 2>&1 2>&-":                     "",
 		"gzip <a >a.gz; echo '2>quoted' >&2 # 2>no": "",
