@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -55,6 +56,7 @@ func downloadItems(v *visit) {
 	}
 	v.beginDownload(name+".csv", "text/csv; charset=utf-8")
 	_ = http.NewResponseController(v.w).Flush() // from now on, the browser shows a failure as a failed download
+	_, _ = io.WriteString(v.w, sheet.ByteOrderMark) // the next write fails too
 	file := &csvFile{sheet: sheet.NewWriter(v.w), columns: len(list.Columns), isVideo: job.Video != nil && slices.Contains(job.Video.Stages, stages[0])}
 	file.writeHeader(list.Columns)
 	for {

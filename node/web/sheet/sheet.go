@@ -17,12 +17,11 @@ type Cell string
 // Writer writes rows.
 type Writer struct{ out *bufio.Writer }
 
-// NewWriter begins a file with a byte order mark, without which Excel does not read UTF-8.
-func NewWriter(w io.Writer) *Writer {
-	out := bufio.NewWriter(w)
-	_, _ = out.WriteString("\ufeff") // Flush returns the error
-	return &Writer{out}
-}
+// ByteOrderMark begins a file for Excel, which does not read UTF-8 without it. Most programs take it for a part of the first cell.
+const ByteOrderMark = "\ufeff"
+
+// NewWriter returns a Writer that buffers its rows.
+func NewWriter(w io.Writer) *Writer { return &Writer{bufio.NewWriter(w)} }
 
 // Row writes a row. Flush returns its error.
 func (w *Writer) Row(cells []Cell) {

@@ -51,10 +51,9 @@ func TestAProgramGetsTheTextBack(t *testing.T) {
 	if err := w.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	text, hasMark := strings.CutPrefix(file.String(), "\ufeff")
-	row, err := csv.NewReader(strings.NewReader(text)).Read()
+	row, err := csv.NewReader(strings.NewReader(file.String())).Read()
 	got := task.Map(row, func(cell string) string { return strings.TrimPrefix(cell, "'") })
-	if !hasMark || err != nil || !slices.Equal(got, want) {
+	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("%q is read as %q (%v)", file.String(), got, err)
 	}
 }

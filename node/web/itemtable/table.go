@@ -1,0 +1,235 @@
+package itemtable
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"lanjobs/node/web/sheet"
+	"lanjobs/task"
+	"lanjobs/task/text/wording"
+)
+
+// MaxFurtherColumns limits the columns for outputs and JSON fields. Without it, a name in each row would make the size of a table quadratic.
+const MaxFurtherColumns = 1000
+
+// Row is what is known of one item. A zero value leaves its cell empty.
+type Row struct {
+	Cells          []string // one for each of the user's columns; without columns, only the item
+	State, Machine string
+	Seconds        *float64
+	Results        []string // names of files
+	Line           Line
+	Note           string    // the table adds the flaw of Line
+	Shard          string    // such as main/2
+	Outputs        []task.KV // the values of `lanjobs task output`
+	// IsShared says that Line and Outputs are those of a batch. The line then gives no columns, because it is probably another item's answer.
+	IsShared bool
+
+	OriginalBytes, ResultBytes int64 // of a video
+}
+
+// Table collects rows, and writes them as CSV. Close it afterwards.
+type Table struct {
+	Columns []string // the user's; none if the items are not the rows of a table
+	IsVideo bool     // the rows have the sizes of an original and its result
+
+	further []column // in the order in which they first appear
+	places  map[column]int
+	rows    spool
+
+	flawed, notFlat, shared, crowded trouble
+}
+
+// column is a further column.
+type column struct {
+	source source
+	name   string
+}
+
+// source says where a further column comes from. It is also the prefix for a name that is taken.
+type source string
+
+const (
+	fromOutput source = "output_"
+	fromJSON   source = "json_"
+)
+
+// value is a cell of a further column.
+type value struct {
+	column
+	cell sheet.Cell
+}
+
+// trouble counts the rows that lack something for the same reason.
+type trouble struct {
+	rows, first int
+}
+
+func (t *trouble) add(row int) {
+	if t.rows == 0 {
+		t.first = row
+	}
+	t.rows++
+}
+
+// Add appends a row.
+func (t *Table) Add(r Row) {
+	number := t.rows.count + 1
+	if r.Line.Flaw != "" {
+		t.flawed.add(number)
+	}
+	further, leftOut := t.place(t.valuesOf(r, number))
+	note := joinFacts(r.Note, r.Line.Flaw)
+	if leftOut > 0 {
+		t.crowded.add(number)
+		note = joinFacts(note, fmt.Sprintf("No column for %s: a table has at most %d further columns.", wording.Count(leftOut, "value"), MaxFurtherColumns))
+	}
+	seconds := ""
+	if r.Seconds != nil {
+		seconds = strconv.FormatFloat(*r.Seconds, 'f', -1, 64)
+	}
+	cells := make([]sheet.Cell, max(len(t.Columns), 1))
+	copy(cells, task.Map(r.Cells, sheet.Text))
+	cells = append(cells, sheet.Text(r.State), sheet.Text(r.Machine), sheet.Measurement(seconds), sheet.Text(strings.Join(r.Results, "\n")),
+		sheet.Measurement(r.Line.Text), sheet.Text(note), sheet.Text(r.Shard))
+	switch {
+	case t.IsVideo && r.OriginalBytes > 0:
+		cells = append(cells, sheet.Text(strconv.FormatInt(r.OriginalBytes, 10)), sheet.Text(strconv.FormatInt(r.ResultBytes, 10)))
+	case t.IsVideo:
+		cells = append(cells, "", "")
+	}
+	t.rows.add(append(cells, further...))
+}
+
+// valuesOf returns what a row has for further columns.
+func (t *Table) valuesOf(r Row, number int) []value {
+	values := task.Map(r.Outputs, func(kv task.KV) value { return value{column{fromOutput, kv.Name}, outputCell(kv.Value)} })
+	fields, isFlat := fieldsOf(r.Line.Text)
+	if !isFlat && looksLikeObject(r.Line.Text) {
+		t.notFlat.add(number)
+	}
+	if !r.IsShared {
+		return append(values, fields...)
+	}
+	if len(values)+len(fields) > 0 {
+		t.shared.add(number)
+	}
+	return values
+}
+
+// place returns the cells of the further columns, and how many values have found no column.
+func (t *Table) place(values []value) (cells []sheet.Cell, leftOut int) {
+	if t.places == nil {
+		t.places = map[column]int{}
+	}
+	for _, v := range values {
+		at, isKnown := t.places[v.column]
+		if !isKnown && len(t.further) == MaxFurtherColumns {
+			leftOut++
+			continue
+		}
+		if !isKnown {
+			at = len(t.further)
+			v.name = strings.Clone(v.name) // so that the table does not keep the whole line
+			t.places[v.column] = at
+			t.further = append(t.further, v.column)
+		}
+		for len(cells) <= at {
+			cells = append(cells, "")
+		}
+		cells[at] = v.cell
+	}
+	return cells, leftOut
+}
+
+// header returns the user's columns, then ours, then the further ones. A name that is taken gets a prefix.
+func (t *Table) header() []sheet.Cell {
+	names := slices.Clone(t.Columns)
+	if len(names) == 0 {
+		names = []string{"item"}
+	}
+	ours := []string{"state", "machine", "seconds", "results", "last_line", "note", "shard"}
+	if t.IsVideo {
+		ours = append(ours, "original_bytes", "result_bytes")
+	}
+	for _, name := range ours {
+		for slices.Contains(names, name) {
+			name = "lanjobs_" + name
+		}
+		names = append(names, name)
+	}
+	return task.Map(append(names, t.furtherNames(names)...), sheet.Text)
+}
+
+// furtherNames returns the names of the further columns. An output comes before a JSON field of its name, and a name with a prefix never
+// displaces one that a task has chosen.
+func (t *Table) furtherNames(earlier []string) []string {
+	taken := map[string]bool{"": true}
+	for _, name := range earlier {
+		taken[name] = true
+	}
+	names := make([]string, len(t.further))
+	for _, from := range []source{fromOutput, fromJSON} {
+		for i, c := range t.further {
+			if c.source == from && !taken[c.name] {
+				names[i] = c.name
+				taken[c.name] = true
+			}
+		}
+	}
+	for i, c := range t.further {
+		if names[i] != "" {
+			continue
+		}
+		for taken[c.name] {
+			c.name = string(c.source) + c.name
+		}
+		names[i] = c.name
+		taken[c.name] = true
+	}
+	return names
+}
+
+// WriteCSV writes the header and all rows, without a byte order mark.
+func (t *Table) WriteCSV(w io.Writer) error {
+	if t.rows.err != nil {
+		return t.rows.err
+	}
+	out := sheet.NewWriter(w)
+	header := t.header()
+	out.Row(header)
+	for row, err := range t.rows.all(len(header)) {
+		if err != nil {
+			return err
+		}
+		out.Row(row)
+	}
+	return out.Flush()
+}
+
+// Warnings says what the table lacks, with one sentence for each reason.
+func (t *Table) Warnings() (warnings []string) {
+	warn := func(in trouble, text string) {
+		switch {
+		case in.rows == 1:
+			warnings = append(warnings, fmt.Sprintf("in row %d, %s", in.first, text))
+		case in.rows > 1:
+			warnings = append(warnings, fmt.Sprintf("in row %d and %d more, %s", in.first, in.rows-1, text))
+		}
+	}
+	warn(t.flawed, "the last line of output is missing or cut. The column note says why.")
+	warn(t.notFlat, "the last line gives no columns, because it is not a flat JSON object. Put names in double quotes, and use no lists or objects as values.")
+	warn(t.shared, "the outputs and the last line are those of a whole batch, so the line gives no columns. For an answer in each row, run the list without batches.")
+	warn(t.crowded, fmt.Sprintf("some values are left out, because a table has at most %d columns for outputs and JSON fields.", MaxFurtherColumns))
+	return warnings
+}
+
+// Close removes the temporary file, if there is one.
+func (t *Table) Close() { t.rows.close() }
+
+func joinFacts(facts ...string) string {
+	return strings.Join(slices.DeleteFunc(facts, func(f string) bool { return f == "" }), " · ")
+}
