@@ -178,16 +178,12 @@ func (m *machine) openNetwork() (err error) {
 		leader: m.leader, switchGeneration: func(over *newGenerationError) {
 			m.life.end(0, outcome{restart: true, before: func() (string, error) { return "", switchGeneration(m.cfg, over) }})
 		}}
-	m.net, err = network.Open(network.Config{Self: m.identity, Listen: listen, DataDir: m.cfg.DataDir, Version: m.cfg.Version, Seeds: m.settings.Seeds, Store: m.store,
-		Clock: m.cfg.Clock, Log: m.cfg.Log, About: m.info, Out: m.status.excluded, Refused: m.refused, OtherGeneration: m.generations.record, Leader: m.leader,
-		Calls: transport.HandlerFunc(func(ctx context.Context, from task.NodeID, method transport.Method, body []byte) (any, error) {
-			return m.core.ServeCall(ctx, from, method, body)
-		}),
-		LedgerKey: m.ledgerKey,
-		Authority: backend{m}.authority,
-		Removed:   func(id task.NodeID) bool { core := m.built.Load(); return core != nil && core.Gone(id) },
-		Changed:   func() { m.core.Voters.LookSoon() }, // m.core is still nil here, but is set before gossip calls this function
-	})
+	cfg := network.Config{Self: m.identity, Listen: listen, DataDir: m.cfg.DataDir, Version: m.cfg.Version, Seeds: m.settings.Seeds,
+		System: network.ThisSystem(), Store: m.store, Book: m.store.Book(),
+		Clock: m.cfg.Clock, Log: m.cfg.Log, About: m.info, Out: m.status.excluded, Refused: m.refused, OtherGeneration: m.generations.record,
+		Authority: backend{m}.authority}
+	AskCore(&cfg, m.built.Load)
+	m.net, err = network.Open(cfg)
 	if err != nil {
 		return err
 	}
@@ -196,19 +192,8 @@ func (m *machine) openNetwork() (err error) {
 	return m.openClones()
 }
 
-// ledgerKey implements network.Config.LedgerKey.
-func (m *machine) ledgerKey() (key []byte, removed int) {
-	core := m.built.Load()
-	if core != nil && core.Raft.HasCopy() && core.Raft.LeaderID() != "" {
-		core.Ledger.Read(func(s *fsm.State) { key, removed = s.Cluster.GossipKey, len(network.RemovedNodes(s)) })
-	}
-	return key, removed
-}
-
 // leader returns the leader of this node's cluster generation, or "" if none is known.
-func (m *machine) leader() task.NodeID {
-	return cmp.Or(m.core.Raft.LeaderID(), m.core.control.Learned())
-}
+func (m *machine) leader() task.NodeID { return m.core.knownLeader() }
 
 // askOthers asks the members whether a clone of this node is running, and whether the cluster was recovered. The two checks run
 // in parallel, because each may wait for a timeout. If both fail, the error about the clone is returned. Call it before Raft starts.

@@ -158,20 +158,21 @@ func (m *machine) openCore(ctx context.Context, incarnation uint64, audit *obser
 		folders: map[task.NodeID]*output.Folder{}, log: m.cfg.Log}
 	m.logs.remover = m.openRemover()
 	m.meter = &storage.Meter{DataDir: m.cfg.DataDir, Clock: m.cfg.Clock}
-	m.core, err = NewCore(Parts{
-		Self: m.identity.NodeID, Info: m.info, Incarnation: incarnation, Clock: m.cfg.Clock, Log: m.cfg.Log, Caller: m.net.Caller, Streams: m.net.Layer, Members: m.net.Members, Answering: m.net.Answering, Blocked: m.net.NeedsDetour,
+	parts := Parts{
+		Self: m.identity.NodeID, Info: m.info, Incarnation: incarnation, Clock: m.cfg.Clock, Log: m.cfg.Log,
 		NewJobID: newJobID, Era: era, Out: m.status.exclusion, Local: backend{m}, Disk: m.disk, Metrics: m.metrics, OpenRaft: m.openRaft, Diverged: m.diverged, Broken: m.broken,
 		TooOld: m.runsTooOld, CheckLeader: m.checkLeader,
-		Wake: m.openWaking(),
-		Sleeping: Sleeping{Table: m.net.Sleepers, Blocked: m.net.OwnPortBlocked, HangUp: m.net.HangUp, Save: m.store.SetSleepers,
-			Address: m.net.MainAddress, WakeFully: m.wakeFully},
+		Wake:     m.openWaking(),
+		Sleeping: Sleeping{Save: m.store.SetSleepers, WakeFully: m.wakeFully},
 		Events:   EventSink{Append: m.events(audit), Sync: audit.Sync, Restored: audit.Jumped},
 		Founding: Founding{Init: founding, Done: m.founded, Replaces: m.settings.Begin.Replaces},
 		History:  History{Generation: m.identity.Cluster.Generation, Other: m.generations.record, Begin: m.newGeneration()},
 		Work: Work{Runner: func(w *worker.Worker) (worker.Runner, error) { return m.openRunner(ctx, dir, w) },
 			Outbox: m.store.Outbox(), Crashes: m.store, Load: m.load, Awake: m.awake, Logs: m.logs.own},
 		Notifier: notify.New(notify.Config{API: transport.HandlerConn{Handler: m.actingAs("alerts")}, Clock: m.cfg.Clock, Zone: time.Local}),
-	})
+	}
+	parts.UseNetwork(m.net)
+	m.core, err = NewCore(parts)
 	if err != nil {
 		return err
 	}

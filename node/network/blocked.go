@@ -91,7 +91,7 @@ func (n *Network) Blocked() bool {
 	for _, id := range n.Others() {
 		addrs = append(addrs, n.Book.Lookup(id)...)
 	}
-	return n.dials.blocked(addrs, discovery.SystemInterfaces)
+	return n.dials.blocked(addrs, n.cfg.System.Interfaces)
 }
 
 // BlockedNotice is what lanjobs status says while Blocked is true.

@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"lanjobs/node/local"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
@@ -29,7 +28,9 @@ type Config struct {
 	DataDir string
 	Version string
 	Seeds   []string // addresses of members at the time of joining
-	Store   *local.Store
+	System  System
+	Store   Store
+	Book    discovery.BookStore
 	Clock   task.Clock
 	Log     *slog.Logger
 	// Calls handles the calls that this node makes to itself.
@@ -125,12 +126,12 @@ func dialWithoutCluster(_ context.Context, id task.NodeID) (net.Conn, error) {
 
 func (n *Network) listen() error {
 	cfg, c := n.cfg, n.cfg.Self.Cluster
-	tcp, udp, err := discovery.ListenPort(context.Background(), cfg.Listen)
+	tcp, udp, err := cfg.System.ListenPort(context.Background(), cfg.Listen)
 	if err != nil {
 		return err
 	}
 	n.cleanups = append(n.cleanups, func() { _, _ = tcp.Close(), udp.Close() }) // the listeners may be closed already
-	if n.Book, err = discovery.OpenBook(cfg.Store.Book(), cfg.Clock, cfg.Log); err != nil {
+	if n.Book, err = discovery.OpenBook(cfg.Book, cfg.Clock, cfg.Log); err != nil {
 		return err
 	}
 	if n.Trust, err = transport.NewTrust(cfg.Self, cfg.Clock, n.Removed); err != nil {
@@ -139,7 +140,7 @@ func (n *Network) listen() error {
 	host, _ := os.Hostname()
 	names := transport.HostNames{Authority: cfg.Authority, Own: []string{cfg.Self.Name, host}}
 	n.mux = transport.NewMux(transport.MuxConfig{Listener: tcp, Trust: n.Trust, Names: names, Gate: n.Sleepers, Limits: transport.DefaultMuxLimits(), Clock: cfg.Clock, Log: cfg.Log})
-	n.Dialer = &transport.Dialer{Trust: n.Trust, Book: n.Book, Net: n.dials.watch(transport.DialTCP), Refused: n.refused, Gate: n.Sleepers, Clock: cfg.Clock}
+	n.Dialer = &transport.Dialer{Trust: n.Trust, Book: n.Book, Net: n.dials.watch(cfg.System.Dial), Refused: n.refused, Gate: n.Sleepers, Clock: cfg.Clock}
 	n.raft = n.mux.Open(transport.ALPNRaft)
 	n.relay = relay.New(relay.Config{Dialer: n.Dialer, Mux: n.mux, Others: n.linePeers, Clock: cfg.Clock, Log: cfg.Log,
 		Alive:    func(id task.NodeID) bool { return n.Gossip.Alive(id) },
@@ -158,7 +159,7 @@ func (n *Network) listen() error {
 		},
 		Listen: cfg.Listen, UDP: udp, Streams: streams, Detours: gossipDetours{streams, n.relay}, Sleepers: n.Sleepers, Book: n.Book,
 		Announce: n.announcement,
-		Seeds:    func() []string { return cfg.Seeds }, Gone: n.Removed, Interfaces: discovery.SystemInterfaces, Toward: discovery.LocalToward,
+		Seeds:    func() []string { return cfg.Seeds }, Gone: n.Removed, Interfaces: cfg.System.Interfaces, Toward: cfg.System.Toward,
 		Changed: func(id task.NodeID, alive bool) {
 			n.presence.note(id, alive)
 			if alive {

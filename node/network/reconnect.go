@@ -91,7 +91,7 @@ func (n *Network) lostAddress() string {
 	if err != nil {
 		return ""
 	}
-	table, err := discovery.SystemInterfaces()
+	table, err := n.cfg.System.Interfaces()
 	if err != nil {
 		return ""
 	}
@@ -126,6 +126,6 @@ func (n *Network) IsOwn(text string) bool {
 	if !n.cfg.Listen.Addr().IsUnspecified() {
 		return addr.Addr() == n.cfg.Listen.Addr()
 	}
-	table, err := discovery.SystemInterfaces()
+	table, err := n.cfg.System.Interfaces()
 	return err == nil && slices.ContainsFunc(table, func(i discovery.Interface) bool { return i.Has(addr.Addr()) })
 }
