@@ -36,13 +36,13 @@ func (j *Job) measure(stage int) {
 		z.weights = task.Map(j.Items(stage), func(row string) int { return weightIn(row, column) })
 		z.order = ready.ByWeight(z.weights)
 	}
-	if files := j.itemFiles(stage); len(files) > 0 {
-		z.before = make([]int64, len(files)+1)
-		for i, f := range files {
-			z.before[i+1] = z.before[i] + f.Size
+	if own := j.itemSizes(stage); len(own) > 0 {
+		z.before = make([]int64, len(own)+1)
+		for i, size := range own {
+			z.before[i+1] = z.before[i] + size
 		}
 		if z.order == nil && spec.Size == 0 {
-			z.order = ready.ByWeight(task.Map(files, func(f task.File) int64 { return f.Size / sizeStep }))
+			z.order = ready.ByWeight(task.Map(own, func(size int64) int64 { return size / sizeStep }))
 		}
 	}
 	j.Stages[stage].sizes = z
@@ -54,6 +54,18 @@ func weightIn(row string, column int) (weight int) {
 		weight, _ = strconv.Atoi(strings.TrimSpace(cells[column]))
 	}
 	return weight
+}
+
+// itemSizes returns the bytes of the files of each item of a stage, or nil if they have none.
+func (j *Job) itemSizes(stage int) []int64 {
+	sizes := j.Spec.Stages[stage].OwnFiles.Sizes()
+	for i, f := range j.itemFiles(stage) {
+		if i == len(sizes) {
+			sizes = append(sizes, 0)
+		}
+		sizes[i] += f.Size
+	}
+	return sizes
 }
 
 // itemFiles returns the file of each item of a stage, or nil if they have none.

@@ -343,10 +343,12 @@ func checkFiles(sp *task.Spec, i int) string {
 	from := sp.Stage(st.FilesFrom)
 	fromEarlierStage := from >= 0 && from < i
 	switch {
-	case jobFileUnsent || slices.ContainsFunc(st.Files, unsent) || slices.ContainsFunc(st.ItemFiles, unreachable):
+	case jobFileUnsent || slices.ContainsFunc(st.Files, unsent) || slices.ContainsFunc(slices.Concat(st.FilesOfItems()...), unreachable):
 		return "an input file is invalid or was not uploaded"
 	case len(st.ItemFiles) > 0 && len(st.ItemFiles) != len(st.Items):
 		return "the number of item files differs from the number of items"
+	case !st.OwnFiles.Fits(st.Positions()):
+		return "own_files must have a match for each item"
 	case st.FilesFrom != "" && !(fromEarlierStage && dependsOn(sp, i, from)):
 		return "files_from must name a stage that this stage depends on"
 	}

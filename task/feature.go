@@ -76,6 +76,8 @@ var newUses = []Feature{
 	{Key: "several # in a cron expression", Level: 9, Used: func(s *Spec) bool { return s.Schedule != nil && strings.Count(s.Schedule.Cron, "#") > 1 }},
 	{Key: "other in exit_codes", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Retry.ExitCodes) > 0 && st.Retry.ExitCodes[0].From < 0 })},
 	{Key: "a column in shards.weights", Level: 7, Used: inAnyStage(func(st *StageSpec) bool { return st.WeightColumn != "" })},
+	SendingOwnFiles,
+	Linking,
 }
 
 // Optional is the feature of results that need not match a file.

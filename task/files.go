@@ -67,6 +67,7 @@ func (s *Spec) WithoutDates() *Spec {
 	for i := range out.Stages {
 		st := &out.Stages[i]
 		st.Files, st.ItemFiles = undated(st.Files), undated(st.ItemFiles)
+		st.OwnFiles.Files = undated(st.OwnFiles.Files)
 	}
 	return &out
 }
@@ -170,7 +171,7 @@ func (s *StageSpec) ItemsTravel() bool { return len(s.ItemFiles) > 0 || s.ItemsF
 
 // Travels reports whether a stage needs file transfers, for input files or for result files.
 func (s *Spec) Travels(st *StageSpec) bool {
-	return st.ItemsTravel() || st.FilesFrom != "" || len(st.Results) > 0 || TotalSize(st.Files) > 0 || TotalSize(s.Files) > 0
+	return st.ItemsTravel() || st.HasOwnFiles() || st.FilesFrom != "" || len(st.Results) > 0 || TotalSize(st.Files) > 0 || TotalSize(s.Files) > 0
 }
 
 // HasResults reports whether any stage leaves results.
@@ -206,7 +207,9 @@ func (s *Spec) StoredFiles() []File {
 func (s *Spec) AllFiles() []File {
 	all := slices.Clone(s.Files)
 	for i := range s.Stages {
-		all = append(append(all, s.Stages[i].Files...), s.Stages[i].ItemFiles...)
+		all = append(all, s.Stages[i].Files...)
+		all = append(all, s.Stages[i].ItemFiles...)
+		all = append(all, s.Stages[i].OwnFiles.Files...)
 	}
 	return all
 }

@@ -42,6 +42,8 @@ type Spec struct {
 	Origins map[string]string `json:"-"`
 	Into    string            `json:"-"` // the folder for the results, if the submitting command does not write them into the current one
 	BuiltIn bool              `json:"-"` // the job is a recipe, whose hints an older cluster can do without
+	// Incidental has the input files that are sent only because a node_modules keeps its hidden folders. They outdate no result of --sync.
+	Incidental map[string]bool `json:"-"`
 }
 
 // DefaultStage is the stage name for a job file that has a top-level "run" or "command" instead of a list of stages.
@@ -115,6 +117,9 @@ type StageSpec struct {
 
 	// LeaveRunning lets the programs that a successful task has started live on, outside its lease and limits.
 	LeaveRunning bool `json:"leave_running,omitempty"`
+
+	OwnFiles OwnFiles `json:"own_files,omitzero"` // input files that go only to the shards whose items name them
+	Links    []Link   `json:"links,omitempty"`    // they replace the copies of their targets among the input files
 }
 
 // AsksShell returns the shell that the stage requires of a machine, or "" if it requires none in particular.

@@ -35,7 +35,9 @@ func AddDates(ctx context.Context, c *command.Call, specs ...*task.Spec) {
 		for _, st := range spec.Stages {
 			addDates(spec, st.Files)
 			if spec.Home.Offer == "" { // otherwise each date is read with its file, when the shard starts
-				addDates(spec, st.ItemFiles)
+				for _, files := range st.FilesOfItems() {
+					addDates(spec, files)
+				}
 			}
 		}
 		addDates(spec, spec.Files)

@@ -61,14 +61,17 @@ func send(ctx context.Context, c *command.Call, spec *task.Spec, all bool) error
 	offer := apitype.OfferBody{Dir: spec.Dir}
 	for _, st := range spec.Stages {
 		large(st.Files)
-		for i, f := range st.ItemFiles {
-			_, elsewhere := spec.Origin(f.Name)
-			all = all || elsewhere
-			if PathOf(spec, f.Name) != "" { // an offer has the files of one folder
-				items, offer.Names = append(items, &st.ItemFiles[i]), append(offer.Names, f.Name)
+		for _, list := range st.FilesOfItems() {
+			for i, f := range list {
+				_, elsewhere := spec.Origin(f.Name)
+				all = all || elsewhere
+				if PathOf(spec, f.Name) != "" { // an offer has the files of one folder
+					items, offer.Names = append(items, &list[i]), append(offer.Names, f.Name)
+				}
 			}
 		}
 	}
+	all = all || spec.Schedule != nil // an offer lasts only as long as a job
 	if len(files)+len(items) == 0 && !spec.HasResults() {
 		return nil
 	}

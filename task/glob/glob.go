@@ -30,6 +30,7 @@ type globber struct {
 	fsys    fs.FS
 	visited *int
 	search  *Search                  // nil for Find
+	index   *Index                   // nil for Find
 	deepEnd bool                     // ** is the pattern's last part or the one before, so a folder that matches is searched too
 	above   map[string][]fs.FileInfo // the results of withParents, by folder
 	probing bool                     // this is a probe: it ends at the first match
@@ -39,7 +40,7 @@ type globber struct {
 // Find returns the regular files that match a pattern, including symbolic links to such files. visited counts the directory entries
 // that were read.
 func Find(fsys fs.FS, pattern string, visited *int) (Matches, error) {
-	return find(fsys, pattern, visited, nil)
+	return find(&globber{fsys: fsys, visited: visited}, pattern)
 }
 
 // Search is for a caller that works on each file alone, so that a folder that cannot be read need not stop it.
@@ -49,16 +50,17 @@ type Search struct {
 
 // Find is like the function Find, but leaves out what it cannot read, as task.OmitClosed.
 func (s Search) Find(fsys fs.FS, pattern string, visited *int) (Matches, error) {
-	return find(fsys, pattern, visited, &s)
+	return find(&globber{fsys: fsys, visited: visited, search: &s}, pattern)
 }
 
-func find(fsys fs.FS, pattern string, visited *int, search *Search) (Matches, error) {
+func find(g *globber, pattern string) (Matches, error) {
 	if err := Check(pattern); err != nil {
 		return Matches{}, err
 	}
 	// Collapse **/** to **, which matches the same files faster.
 	parts := slices.CompactFunc(strings.Split(pattern, "/"), func(a, b string) bool { return a == "**" && b == "**" })
-	g := &globber{fsys: fsys, visited: visited, search: search, deepEnd: slices.Contains(parts[max(len(parts)-2, 0):], "**"), above: map[string][]fs.FileInfo{}}
+	g.deepEnd = slices.Contains(parts[max(len(parts)-2, 0):], "**")
+	g.above = map[string][]fs.FileInfo{}
 	err := g.match(".", parts)
 	return g.Matches, explainDenied(err)
 }
@@ -88,6 +90,7 @@ func (g *globber) match(dir string, parts []string) error {
 	if err != nil {
 		return err
 	}
+	list = g.index.candidates(dir, part, list)
 	pattern := partFor(part, list)
 	lower := pattern.inLowerCase()
 	for _, e := range list {
@@ -218,7 +221,7 @@ func (g *globber) descend(name string, rest []string, e fs.DirEntry) error {
 }
 
 func (g *globber) read(dir string) ([]fs.DirEntry, error) {
-	list, err := fs.ReadDir(g.fsys, dir)
+	list, err := g.index.readDir(g.fsys, dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

@@ -48,7 +48,7 @@ func (l *List) nameColumns(header row, filled []bool) (kept []int, err error) {
 	}
 	var renamed []string
 	for i, heading := range l.Headings {
-		name := columnName(heading)
+		name := ColumnName(heading)
 		for name == "" || slices.Contains(l.Columns, name) {
 			name = strings.TrimPrefix(name+"_"+strconv.Itoa(i+1), "_")
 		}
@@ -79,8 +79,8 @@ func tooWide(r row) error {
 	return &Error{What: fmt.Sprintf("line %d has more than %d columns, the limit of a table", r.line, task.MaxColumns)}
 }
 
-// columnName returns a heading as a part of a variable's name, for which shells allow only ASCII. It may be empty.
-func columnName(heading string) string {
+// ColumnName returns a heading as a part of a variable's name, for which shells allow only ASCII. It may be empty.
+func ColumnName(heading string) string {
 	bare := strings.Map(func(r rune) rune {
 		if unicode.Is(unicode.Mn, r) {
 			return -1

@@ -18,6 +18,7 @@ import (
 type source struct {
 	open    func(dir string) fs.FS // nil in the API server, which must not read its own files for a client
 	visited int                    // number of directory entries read while matching globs
+	index   *glob.Index            // set only for relative patterns of one folder
 }
 
 var errBadPath = errors.New("is not a valid path: it has .., // or an empty part")
@@ -44,7 +45,7 @@ func (s *source) root(base, name string) (fs.FS, string, string, error) {
 }
 
 // find returns the files that a pattern without lists matches.
-func (s *source) find(base, p string) (glob.Matches, error) { return s.findWith(glob.Find, base, p) }
+func (s *source) find(base, p string) (glob.Matches, error) { return s.findWith(s.index.Find, base, p) }
 
 func (s *source) findWith(find func(fs.FS, string, *int) (glob.Matches, error), base, p string) (glob.Matches, error) {
 	fsys, pattern, prefix, err := s.root(base, p)

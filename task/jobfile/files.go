@@ -26,7 +26,19 @@ type attacher struct {
 
 // attach adds the files, and records where they come from and which of them a setup script gets.
 func (a *attacher) attach(spec *task.Spec, f *file) {
+	own := make([][]*ownPattern, len(f.stages))
+	for i, s := range f.stages {
+		own[i] = a.takeOwnPatterns(s, &spec.Stages[i])
+	}
+	if f.stages[0] != f.top {
+		a.takeOwnPatterns(f.top, nil)
+	}
 	a.addFiles(spec, f)
+	for i, patterns := range own {
+		if len(patterns) > 0 {
+			a.addOwnFiles(spec, &spec.Stages[i], f.stages[i], patterns)
+		}
+	}
 	keepFromSetup(spec)
 	spec.Origins = a.folder.sent.origins()
 }

@@ -19,6 +19,7 @@ type jobFolder struct {
 	sent      sentTree
 	ignored   glob.Ignored // may be nil
 	hasParams bool         // a pattern may contain the escaped value of a parameter
+	hasCells  bool         // each pattern contains an escaped item
 }
 
 // readable reports whether the folder is known and may be read.
@@ -30,7 +31,7 @@ func (j *jobFolder) files() fs.FS { return j.disk.open(j.dir) }
 // find returns what a pattern without lists matches. If folders is true, the pattern may name a folder.
 func (j *jobFolder) find(base, p string, folders bool) (glob.Matches, error) {
 	dir := path.Clean(p)
-	if j.hasParams && task.InParamsDir(dir) {
+	if j.hasCells || j.hasParams && task.InParamsDir(dir) {
 		dir = unescapePattern(dir)
 	}
 	if folders && p != "" && j.disk.open != nil && base != "" && fs.ValidPath(dir) && !slices.Contains(strings.Split(p, "/"), "..") {

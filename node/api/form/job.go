@@ -86,7 +86,9 @@ func (f *Form) Load() (jobfile.Job, []task.Fault) {
 	sum(job.Spec.Files, false)
 	for _, st := range job.Spec.Stages {
 		sum(st.Files, false)
-		sum(st.ItemFiles, true)
+		for _, files := range st.FilesOfItems() {
+			sum(files, true)
+		}
 	}
 	if f.earlier != nil { // submit --notify is not in the job file
 		job.Spec.Notify = cmp.Or(job.Spec.Notify, f.earlier.Notify)
