@@ -8,11 +8,37 @@ import (
 	"lanjobs/node"
 	"lanjobs/task"
 	"lanjobs/transport"
+	"lanjobs/transport/identity"
+	"lanjobs/transport/raftnet"
 	"lanjobs/transport/sleepers"
 )
 
 // This file connects a node to the network as package network does: through the gate that leaves sleepers alone. Beneath the gate, the
 // Macs see each packet.
+
+// plugCable implements machine.connect without TLS and gossip.
+func (m *machine) plugCable(parts *node.Parts) (serve func(context.Context)) {
+	table := m.newSleepers()
+	layer := raftnet.NewLayer(raftnet.LayerConfig{
+		Self: m.id, Cluster: "virtual", Gate: table, Session: func() identity.Session { return identity.Session{} },
+		Dial:  func(ctx context.Context, id task.NodeID) (conn, error) { return m.dialRaft(ctx, table, id) },
+		Clock: m.clock, Log: m.c.logger,
+	})
+	parts.Caller = table.Caller(pingFilter{cable{m}, &m.c.noPings}, func(task.NodeID) string { return "" })
+	parts.Streams = layer
+	parts.Sleeping = m.sleeping(table, layer)
+	parts.Members = m.c.ids
+	parts.Answering = m.c.answering
+	parts.Local = transport.HandlerFunc(func(ctx context.Context, from task.NodeID, _ transport.Method, body []byte) (any, error) {
+		return transport.Answer(ctx, m.c, from, body, (*cluster).sendPackets)
+	})
+	return func(ctx context.Context) {
+		m.c.net.Serve(m.id, m.core)
+		ln := m.host.Listen("raft")
+		context.AfterFunc(ctx, func() { _ = ln.Close() })
+		m.done.Go(func() { _ = layer.Serve(gatedListener{ln, table}) })
+	}
+}
 
 func (m *machine) newSleepers() *sleepers.Table {
 	saved := *cmp.Or(m.saved.Load(), &sleepers.Counts{})
@@ -20,8 +46,7 @@ func (m *machine) newSleepers() *sleepers.Table {
 		Disconnect: func(id task.NodeID) { m.layer.DropPeer(id) }, Reopened: func() {}})
 }
 
-func (m *machine) sleeping(table *sleepers.Table) node.Sleeping {
-	layer := m.layer
+func (m *machine) sleeping(table *sleepers.Table, layer *raftnet.Layer) node.Sleeping {
 	return node.Sleeping{
 		Table: table,
 		HangUp: func() {

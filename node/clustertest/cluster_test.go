@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"log/slog"
 	"math/rand"
 	"os"
@@ -27,8 +26,6 @@ import (
 	"lanjobs/node/worker"
 	"lanjobs/task"
 	"lanjobs/task/system/power"
-	"lanjobs/transport"
-	"lanjobs/transport/identity"
 	"lanjobs/transport/memnet"
 	"lanjobs/transport/raftnet"
 	"lanjobs/transport/sleepers"
@@ -72,6 +69,8 @@ type machine struct {
 	saved atomic.Pointer[sleepers.Counts]
 
 	version string // of its program
+	// connect gives a starting node its network. It returns a function that serves the other machines in the background until ctx ends.
+	connect func(*node.Parts) (serve func(ctx context.Context))
 
 	core     *node.Core
 	runner   *fakeRunner
@@ -92,8 +91,7 @@ func run(t *testing.T, n int, f func(c *cluster)) {
 func runWith(t *testing.T, n int, prepare, f func(c *cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{t: t, pace: 1, guardLag: 150 * time.Millisecond, net: memnet.New(), oracle: newOracle(t), rand: rand.New(rand.NewSource(1)),
-			logger: slog.New(slog.NewTextHandler(logOutput(), &slog.HandlerOptions{Level: slog.LevelDebug}))}
+		c := newCluster(t)
 		prepare(c)
 		for i := range n {
 			c.add(task.NodeID(fmt.Sprintf("n%d", i+1)))
@@ -108,6 +106,12 @@ func runWith(t *testing.T, n int, prepare, f func(c *cluster)) {
 	})
 }
 
+// newCluster returns a cluster without machines.
+func newCluster(t *testing.T) *cluster {
+	return &cluster{t: t, pace: 1, guardLag: 150 * time.Millisecond, net: memnet.New(), oracle: newOracle(t), rand: rand.New(rand.NewSource(1)),
+		logger: slog.New(logHandler())}
+}
+
 func (c *cluster) close() {
 	for _, m := range c.machines {
 		m.crash()
@@ -116,12 +120,12 @@ func (c *cluster) close() {
 	synctest.Wait()
 }
 
-// logOutput shows what the nodes log when LANJOBS_TEST_LOG is set.
-func logOutput() io.Writer {
+// logHandler shows what the nodes log when LANJOBS_TEST_LOG is set.
+func logHandler() slog.Handler {
 	if os.Getenv("LANJOBS_TEST_LOG") != "" {
-		return os.Stderr
+		return slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})
 	}
-	return io.Discard
+	return slog.DiscardHandler
 }
 
 func (c *cluster) add(id task.NodeID) *machine {
@@ -130,6 +134,7 @@ func (c *cluster) add(id task.NodeID) *machine {
 		rate = []float64{0.9, 1.1, 0.9 + 0.2*c.rand.Float64()}[c.rand.Intn(3)] // clock rates are often at the limit of the allowed drift
 	}
 	m := &machine{c: c, id: id, clock: memnet.NewDriftingClock(rate), host: c.net.Host(id), log: raft.NewInmemStore(), snaps: raft.NewInmemSnapshotStore(), disk: &faultyDisk{}}
+	m.connect = m.plugCable
 	m.reboot()
 	m.clock.Shift(c.wrong[id])
 	c.mu.Lock()
@@ -151,13 +156,6 @@ func (m *machine) start(found bool) {
 	m.runner = newFakeRunner(m)
 	m.awake = &inhibitor{}
 	awake := power.NewAwake(power.AwakeConfig{Policy: power.InhibitMains, Inhibitor: m.awake, Clock: m.clock, Log: m.c.logger.With("node", m.id)})
-	table := m.newSleepers()
-	m.sleepers = table
-	m.layer = raftnet.NewLayer(raftnet.LayerConfig{
-		Self: m.id, Cluster: "virtual", Gate: table, Session: func() identity.Session { return identity.Session{} },
-		Dial:  func(ctx context.Context, id task.NodeID) (conn, error) { return m.dialRaft(ctx, table, id) },
-		Clock: m.clock, Log: m.c.logger,
-	})
 	watched := disk.NewMonitor(m.clock, m.disk.write)
 	var broken atomic.Pointer[error]
 	parts := node.Parts{
@@ -166,7 +164,7 @@ func (m *machine) start(found bool) {
 		Info: func() task.NodeInfo {
 			return task.NodeInfo{ID: m.id, Name: string(m.id), Slots: slots, CPUs: 2, OS: m.os(), Arch: "amd64", Voter: true, Level: fsm.Level, Version: m.version, Host: string(m.id), MACs: []string{m.mac()}}
 		},
-		Caller: table.Caller(pingFilter{cable{m}, &m.c.noPings}, func(task.NodeID) string { return "" }), Sleeping: m.sleeping(table), Streams: m.layer, Members: m.c.ids, Answering: m.c.answering, NewJobID: newJobID(),
+		NewJobID: newJobID(),
 		OpenRaft: func(f raft.FSM) (*raft.Raft, func() error, error) { return m.openRaft(f, found, watched) },
 		Era:      m.c.era,
 		Diverged: func(uint64, bool) {},
@@ -176,31 +174,28 @@ func (m *machine) start(found bool) {
 		History:  node.History{Other: func(task.NodeID, uint64) {}},
 		Work:     node.Work{Awake: awake, Load: func() task.Load { return task.Load{} }, Runner: func(w *worker.Worker) (worker.Runner, error) { m.runner.worker = w; return m.runner, nil }},
 	}
+	if found && m.inc == 1 {
+		parts.Founding = node.Founding{Init: &fsm.InitCluster{ID: "virtual", Name: "virtual"}, Done: func() {}}
+	}
+	serve := m.connect(&parts)
+	m.layer, m.sleepers = parts.Streams, parts.Sleeping.Table
 	if b := m.c.boards[m.id]; b != nil {
 		b.m, parts.Wake = m, b
 	}
 	if mac := m.c.macs[m.id]; mac != nil {
 		mac.install(m, &parts)
 	}
-	parts.Local = transport.HandlerFunc(func(ctx context.Context, from task.NodeID, _ transport.Method, body []byte) (any, error) {
-		return transport.Answer(ctx, m.c, from, body, (*cluster).sendPackets)
-	})
 	if m.c.phone != nil {
 		parts.Notifier = sender{m.c.phone, m}
-	}
-	if found && m.inc == 1 {
-		parts.Founding = node.Founding{Init: &fsm.InitCluster{ID: "virtual", Name: "virtual"}, Done: func() {}}
 	}
 	core, err := node.NewCore(parts)
 	if err != nil {
 		m.c.t.Fatal(err)
 	}
 	m.core = core
-	m.c.net.Serve(m.id, core)
-	ln := m.host.Listen("raft")
 	ctx, stop := context.WithCancel(context.Background())
-	m.stop = func() { stop(); _ = ln.Close() }
-	m.done.Go(func() { _ = m.layer.Serve(gatedListener{ln, table}) })
+	m.stop = stop
+	serve(ctx)
 	m.done.Go(func() { _ = core.Run(ctx) })
 	m.done.Go(func() { _ = awake.Run(ctx) })
 	if mac := m.c.macs[m.id]; mac != nil {
@@ -273,6 +268,16 @@ func (c *cluster) ids() []task.NodeID {
 
 // admitAll admits all machines and waits for the right number of voters.
 func (c *cluster) admitAll() {
+	c.untilFounded()
+	for _, m := range c.machines[1:] {
+		c.admit(m)
+	}
+	c.untilVoters()
+	// The first machine is a voter even before it has registered, so wait for its registration too.
+	c.until(time.Minute, "a registered founder", func() bool { n, _ := c.ledger(c.machines[0].id); return n.Online })
+}
+
+func (c *cluster) untilFounded() {
 	c.until(time.Minute, "a founded cluster", func() bool {
 		l := c.leader()
 		has := false
@@ -281,12 +286,6 @@ func (c *cluster) admitAll() {
 		}
 		return has
 	})
-	for _, m := range c.machines[1:] {
-		c.admit(m)
-	}
-	c.untilVoters()
-	// The first machine is a voter even before it has registered, so wait for its registration too.
-	c.until(time.Minute, "a registered founder", func() bool { n, _ := c.ledger(c.machines[0].id); return n.Online })
 }
 
 // admit admits a machine with a join token.
@@ -297,7 +296,7 @@ func (c *cluster) admit(m *machine) {
 
 // untilVoters waits until the right number of machines votes, and only existing ones.
 func (c *cluster) untilVoters() {
-	want := map[int]int{1: 1, 2: 1, 3: 3, 4: 3, 5: 3, 6: 3, 7: 5, 8: 5}[len(c.machines)]
+	want := map[int]int{1: 1, 2: 1, 3: 3, 4: 3, 5: 3, 6: 3, 7: 5}[min(len(c.machines), 7)]
 	c.until(2*time.Minute, "all voters", func() bool {
 		l := c.leader()
 		if l == nil {

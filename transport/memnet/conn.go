@@ -195,7 +195,7 @@ func (p *pipe) room() int {
 }
 
 func (p *pipe) send(c chunk) {
-	c.due = p.net.book(link{p.from, p.to}, len(c.data)).Add(p.net.delay[link{p.from, p.to}])
+	c.due = p.net.book(link{p.from, p.to}, len(c.data)).Add(p.net.delay[link{p.from, p.to}] + p.net.queued(p.to))
 	p.transit = append(p.transit, c)
 	p.pump()
 }

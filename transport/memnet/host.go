@@ -27,6 +27,7 @@ type Host struct {
 	packets   *packetConn
 	held      []packet // datagrams that wait while the host is frozen
 	handler   transport.Handler
+	cpu       *CPU
 }
 
 // Host returns the host with the given name, and creates it if needed.
@@ -35,7 +36,7 @@ func (n *Network) Host(id task.NodeID) *Host {
 	defer n.mu.Unlock()
 	h := n.hosts[id]
 	if h == nil {
-		h = &Host{net: n, id: id, listeners: map[string]*listener{}}
+		h = &Host{net: n, id: id, cpu: &CPU{}, listeners: map[string]*listener{}}
 		n.hosts[id] = h
 	}
 	return h

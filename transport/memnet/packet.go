@@ -86,9 +86,9 @@ func (n *Network) receivers(to string) (ids []task.NodeID) {
 	return ids
 }
 
-// send delivers a datagram after the link's latency. The caller holds the network's mutex.
+// send delivers a datagram after the link's latency and the receiver's work. The caller holds the network's mutex.
 func (n *Network) send(pk packet, way link) {
-	peer, d := n.hosts[way.to], n.delay[way]
+	peer, d := n.hosts[way.to], n.delay[way]+n.queued(way.to)
 	if d == 0 {
 		peer.deliver(pk)
 		return
