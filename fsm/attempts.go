@@ -205,6 +205,7 @@ func (e shardEdit) succeed(outputs []task.KV) {
 			x.endAttempt()
 			x.Checkpoint.Data = nil // a finished shard never resumes, so keep only the checkpoint's number for display
 			x.Failed = nil
+			x.Reports = mergeFiles(done.Reports, x.Reports)
 			if x.Saved != nil || done.Results != nil {
 				x.Results, x.Saved = mergeFiles(done.Results, x.Saved, x.Results), nil
 			}

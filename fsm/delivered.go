@@ -54,7 +54,11 @@ func (c *Deliver) apply(s *State) Result {
 }
 
 func (e shardEdit) deliver(r task.ResultRef, to string) {
-	if f, found := FindFile(e.sh.Accepted(), r.Name); !found || f.Sum != r.Sum || e.sh.DeliveredTo(r.Name) != "" {
+	f, found := FindFile(e.sh.Accepted(), r.Name)
+	if !found {
+		f, found = FindFile(e.sh.Reports(), r.Name)
+	}
+	if !found || f.Sum != r.Sum || e.sh.DeliveredTo(r.Name) != "" {
 		return
 	}
 	all := slices.Clone(e.sh.Extra.Delivered)

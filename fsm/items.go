@@ -14,6 +14,7 @@ type Taken struct {
 	// What the finished items have produced. An output has the values of all of them, each on its own lines.
 	Results []task.File
 	Outputs []task.KV
+	Reports []task.File `wire:"later"`
 }
 
 // Pace records when an attempt first told its position, which is when its start-up ended.
@@ -99,8 +100,10 @@ func (e shardEdit) finishItem(x *Extra, step *task.Step) *task.Problem {
 	if len(step.Results) > 0 {
 		x.Keepers = step.Keepers
 	}
+	done.Reports = mergeFiles(x.Taken.Reports, x.Reports)
 	// The item is safe now, like work before a checkpoint.
 	x.Taken = done
+	x.Reports = nil
 	x.Saved = nil
 	x.Outputs = nil
 	x.Failed = nil
@@ -145,7 +148,10 @@ func (e shardEdit) keepFinished(end task.End, verdict task.Verdict, printed *tas
 	case x.Taken == nil || x.Taken.Current == r.Start:
 		return
 	case !e.mayDivide(): // all items run again
-		e.change(func(x *Extra) { x.Saved, x.Outputs = nil, nil })
+		e.change(func(x *Extra) {
+			x.Saved, x.Outputs = nil, nil
+			x.Reports = mergeFiles(x.Taken.Reports, x.Reports)
+		})
 		return
 	}
 	done := e.divide(task.ShardRange{Start: x.Taken.Current, End: r.End}, task.ShardRange{Start: r.Start, End: x.Taken.Current})
@@ -165,6 +171,7 @@ func (e shardEdit) keepFinished(end task.End, verdict task.Verdict, printed *tas
 	done.sh.Ended = e.sh.Ended
 	done.change(func(d *Extra) {
 		d.Results = x.Taken.Results
+		d.Reports = x.Taken.Reports
 		d.Outputs = x.Taken.Outputs
 		d.Keepers = x.Keepers
 		d.DoneIn = new(e.k)

@@ -129,7 +129,8 @@ type Extra struct {
 	FrozenTime *FrozenTime     `wire:"later"` // nil if the shard was never frozen
 	Move       *Move           `wire:"later"` // nil if the shard was never asked to move
 	Printed    *task.Printed   `wire:"later"` // see Shard.Printed
-	Delivered  []Delivery      `wire:"later"` // where the results of Shard.Accepted went
+	Delivered  []Delivery      `wire:"later"` // where the results of Shard.Accepted went, and the reports
+	Reports    []task.File     `wire:"later"` // of the current or last attempt, sorted by name
 }
 
 // write records a task's accepted request to set an output or a key. A duplicate of the request gets the same version number in

@@ -230,6 +230,7 @@ func (e shardEdit) grant(place int32, fence task.Fence, cards []task.GPU) {
 	if len(cards) > 0 {
 		e.change(func(x *Extra) { x.GPUs = cards })
 	}
+	e.dropReports()
 	sh := e.sh
 	sh.Fence = fence
 	sh.Node = place

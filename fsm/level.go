@@ -62,6 +62,9 @@ func (s *State) NeededLevel() int {
 		if j.storesKept() {
 			level = max(level, task.KeepFinished.Level)
 		}
+		if level < task.Reporting.Level && j.storesReports() {
+			level = task.Reporting.Level
+		}
 		if len(j.Warnings) > 0 {
 			level = max(level, Warnings.Level)
 		}

@@ -46,14 +46,14 @@ func (s *State) EachUse(f func(task.Sum, FileUse, task.JobID)) {
 			inputs(j.Spec.StoredFiles())
 		}
 		for i := range j.Stages {
-			if len(j.Spec.Stages[i].Results) > 0 {
+			if j.Spec.Stages[i].KeepsFiles() {
 				j.eachUse(i, f)
 			}
 		}
 	}
 }
 
-// eachUse is EachUse for the results of one stage.
+// eachUse is EachUse for the results and reports of one stage.
 func (j *Job) eachUse(stage int, f func(task.Sum, FileUse, task.JobID)) {
 	// Keep the intermediate results of a failed job for a retry, because computing them again may take hours.
 	intermediate := UseWork
@@ -61,9 +61,9 @@ func (j *Job) eachUse(stage int, f func(task.Sum, FileUse, task.JobID)) {
 		intermediate = UseOver
 	}
 	feedsLaterStage := j.Spec.FeedsLaterStage(stage)
-	useOf := func(sh *Shard, name string) FileUse {
+	useOf := func(sh *Shard, name string, isInput bool) FileUse {
 		switch {
-		case feedsLaterStage:
+		case isInput:
 			return intermediate
 		case j.Fetched:
 			return UseOver
@@ -80,8 +80,11 @@ func (j *Job) eachUse(stage int, f func(task.Sum, FileUse, task.JobID)) {
 		}
 		for _, results := range [][]task.File{x.Results, x.finished().Results} {
 			for _, file := range results {
-				f(file.Sum, useOf(sh, file.Name), j.ID)
+				f(file.Sum, useOf(sh, file.Name, feedsLaterStage), j.ID)
 			}
+		}
+		for _, file := range x.allReports() {
+			f(file.Sum, useOf(sh, file.Name, false), j.ID)
 		}
 	}
 	for _, kept := range j.Stages[stage].Kept {

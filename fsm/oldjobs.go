@@ -34,7 +34,7 @@ func (s *State) WhyKeep(j *Job, uptime task.Millis) task.KeepReason {
 // that a retry would use.
 func (j *Job) hasWaitingResult() (waits bool) {
 	for i := range j.Stages {
-		if len(j.Spec.Stages[i].Results) == 0 {
+		if !j.Spec.Stages[i].KeepsFiles() {
 			continue
 		}
 		j.eachUse(i, func(_ task.Sum, use FileUse, _ task.JobID) {

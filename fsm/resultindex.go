@@ -9,9 +9,10 @@ import (
 // resultIndex finds the result files of a stage by name, so that no command of one shard has to read all the others. It is derived from
 // the shards. The stages of a finished job have an empty one, which saves memory.
 type resultIndex struct {
-	byName map[string][]resultVersion
-	total  int // the sum of Extra.resultCount
-	failed int // the files of failed tasks, which are not in byName
+	byName  map[string][]resultVersion
+	total   int // the sum of Extra.resultCount
+	failed  int // the files of failed tasks, which are not in byName
+	reports int // nor are the reports
 }
 
 // resultVersion is one content of a file. Most names have only one.
@@ -47,6 +48,7 @@ func (j *Job) indexResults() {
 func (ix *resultIndex) update(shard int, was, is *Extra) {
 	ix.total += is.resultCount() - was.resultCount()
 	ix.failed += len(is.Failed) - len(was.Failed)
+	ix.reports += is.reportCount() - was.reportCount()
 	before := was.resultLists()
 	for i, after := range is.resultLists() {
 		ix.replace(int32(shard), before[i], after)

@@ -21,10 +21,16 @@ type PutResults struct {
 	// Failed is true if the task has failed. Its files replace those of the shard's previous failure, and no task gets them.
 	Failed  bool            `wire:"later"`
 	LeftOut []task.Omission `wire:"later"` // what the patterns left out; only with Final
+
+	// Reports is true if the files are reports. They are added to those of the attempt, and stay however it ends.
+	Reports bool `wire:"later"`
 }
 
-// Needs returns task.FileFacts if the command has something that earlier versions cannot store.
+// Needs returns the feature of what the command has and earlier versions cannot store.
 func (c *PutResults) Needs() task.Feature {
+	if c.Reports {
+		return task.Reporting
+	}
 	if c.Failed || len(c.LeftOut) > 0 || task.AnyDate(c.Files) {
 		return task.FileFacts
 	}
@@ -39,6 +45,9 @@ func (c *PutResults) apply(s *State) Result {
 		return refuse(task.ErrInvalid, "", "results may name up to %d files that were left out, each with a relative name", task.MaxOmissions)
 	}
 	e, problem := s.holder(c.Ref, c.Fence, "results")
+	if problem == nil && c.Reports {
+		return Result{Err: e.putReports(c.Files)}
+	}
 	if problem == nil && c.Failed {
 		return Result{Err: e.putFailed(mergeFiles(c.Files))}
 	}
@@ -185,6 +194,7 @@ func filesWeight(files []task.File) (n int64) {
 // filesWeight returns the approximate bytes that the lists of files use.
 func (x *Extra) filesWeight() int64 {
 	n := filesWeight(x.finished().Results) + filesWeight(x.Saved) + filesWeight(x.Results) + filesWeight(x.Failed)
+	n += filesWeight(x.finished().Reports) + filesWeight(x.Reports)
 	for _, o := range x.LeftOut {
 		n += int64(len(o.Name)+len(o.Why)) + 32
 	}

@@ -349,6 +349,7 @@ func (x *Extra) startOver() {
 	x.Results = nil
 	x.Keepers = nil
 	x.Failed = nil
+	x.Reports = nil
 	x.LeftOut = nil
 	x.DoneIn = nil
 	x.Printed = nil

@@ -55,6 +55,7 @@ var Features = []Feature{
 	{Key: "undoes", Level: 8, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Undoes) > 0 })},
 	{Key: "on_oom", Level: 8, Used: inAnyStage(func(st *StageSpec) bool { return st.OnOOM != "" })},
 	LeaveRunning,
+	Reporting,
 }
 
 // newUses lists features that have no key or word of their own. Their Key describes them.

@@ -120,6 +120,10 @@ type StageSpec struct {
 
 	OwnFiles OwnFiles `json:"own_files,omitzero"` // input files that go only to the shards whose items name them
 	Links    []Link   `json:"links,omitempty"`    // they replace the copies of their targets among the input files
+
+	Reports []string `json:"reports,omitempty"` // patterns of files that describe an attempt, and are kept however its task ends
+	// NamedFiles, set only with Reports, has the input files that the job file names without a wildcard; sorted. No report replaces them.
+	NamedFiles []string `json:"named_files,omitempty"`
 }
 
 // AsksShell returns the shell that the stage requires of a machine, or "" if it requires none in particular.

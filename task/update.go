@@ -35,6 +35,8 @@ func (s *StageSpec) cannotBecome(to *StageSpec) string {
 	switch {
 	case len(s.Results) > 0 && len(to.Results) == 0:
 		return "results was removed"
+	case len(s.Reports) > 0 && len(to.Reports) == 0:
+		return "reports was removed"
 	case s.Broadcast && to.Broadcast && !reflect.DeepEqual(orNil(s.Require), orNil(to.Require)):
 		return "the broadcast requires other machines"
 	}

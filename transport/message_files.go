@@ -45,6 +45,7 @@ type ResultsRequest struct {
 	Final   bool
 	Failed  bool
 	LeftOut []task.Omission
+	Reports bool `codec:",omitempty"`
 }
 
 // KeepersRequest asks which machines could store a second copy of files. If Job is set, the machine on which it was submitted is preferred.

@@ -51,6 +51,11 @@ func isPipe(c *command.Call, name string) bool {
 
 // try returns the error that the request would have if it ran now. An empty list is none.
 func (e *Executor) try(ctx context.Context) error {
+	if e.request.HasReports() { // the schedule itself only stores the line
+		if p := e.call.API.Unsupported(ctx, task.Reporting); p != nil {
+			return p
+		}
+	}
 	spec, err := e.outline(ctx)
 	if errors.Is(err, loader.ErrNothingLeft) {
 		return nil

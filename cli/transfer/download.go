@@ -23,12 +23,16 @@ import (
 	"lanjobs/task/text/names"
 )
 
-var errDiffers = task.NewProblem(task.ErrConflict, "a different file of this name is here already; it was kept (--force replaces it).", "")
+var errDiffers = task.NewProblem(task.ErrConflict, "a different file of this name is here already; it was kept.", "")
+
+// waysToReplace is the advice for errDiffers. --force comes last, because it also replaces what a person has edited.
+const waysToReplace = "On a line that you repeat, add --sync to replace outdated results, or write --reports for files that describe a run. Otherwise --force replaces it."
 
 // download writes a result file into a folder and reports whether the file is new. The file gets its final name only after its checksum is
 // verified. A name cannot escape the folder, and a symbolic link can do so only if r.Own is set.
 func (r *Results) download(ctx context.Context, v apitype.ResultView, into string) (fresh bool, err error) {
-	name, gated := r.NameOf(v), r.Gate != nil && into == r.Into
+	name, gated := r.NameOf(v), r.Gate != nil && into == r.Into && r.needsAdmission(v)
+	replace := r.replaces(v, into)
 	if err := names.Storable(r.Call.Machine.GOOS, name); err != nil {
 		return false, err
 	}
@@ -43,7 +47,7 @@ func (r *Results) download(ctx context.Context, v apitype.ResultView, into strin
 		return false, err
 	}
 	defer root.Close()
-	if there, err := r.haveFile(ctx, root, name, v.File); there || err != nil {
+	if there, err := r.haveFile(ctx, root, name, v.File, replace); there || err != nil {
 		return false, err
 	}
 	if err := root.MkdirAll(path.Dir(name), 0o777); err != nil {
@@ -71,7 +75,7 @@ func (r *Results) download(ctx context.Context, v apitype.ResultView, into strin
 	}
 	r.mu.Lock() // on a case-insensitive file system, a.txt and A.txt are the same file
 	defer r.mu.Unlock()
-	if _, err := root.Lstat(name); err == nil && !r.Force {
+	if _, err := root.Lstat(name); err == nil && !replace {
 		return false, errors.Join(errDiffers, root.Remove(part))
 	}
 	if gated {
@@ -113,8 +117,8 @@ func isFolderError(err error) bool {
 }
 
 // haveFile reports whether the folder already contains the file. It returns errDiffers if a file of that name has other content, unless
-// --force was given.
-func (r *Results) haveFile(ctx context.Context, root *os.Root, name string, f task.File) (bool, error) {
+// it is to be replaced.
+func (r *Results) haveFile(ctx context.Context, root *os.Root, name string, f task.File, replace bool) (bool, error) {
 	info, err := root.Stat(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
@@ -129,10 +133,10 @@ func (r *Results) haveFile(ctx context.Context, root *os.Root, name string, f ta
 		defer file.Close()
 		if sum, _, err := filestore.Measure(ctx, file); err != nil || sum == f.Sum {
 			_ = fsync.Contents(file) // the cluster may delete its copies next; Windows cannot sync a file that is only read
-			return err == nil && !(r.Force && r.differsInFacts(info, f)), err
+			return err == nil && !(replace && r.differsInFacts(info, f)), err
 		}
 	}
-	if r.Force {
+	if replace {
 		return false, nil
 	}
 	return false, errDiffers

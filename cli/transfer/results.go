@@ -24,7 +24,7 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// Results copies the results of a job into a folder.
+// Results copies the results and reports of a job into a folder.
 type Results struct {
 	Call  *command.Call
 	Job   task.JobID
@@ -37,13 +37,16 @@ type Results struct {
 	Failed bool
 	// Rescue is a fallback folder for results that cannot be written to r.Into. It is set if the node stops when this command exits.
 	Rescue string
-	Gate   Gate // may be nil
+	Gate   Gate // may be nil; it has no say in files that are only reports
+	// Spec is the job's, if Gate is no Sources. Without either, reports replace files only with Force.
+	Spec *task.Spec
 	// Rename, if set, returns the name of a result in Into. The folder that the job names may have moved since.
 	Rename func(name string) string
 
 	// Done lists the results that have been copied so far.
 	Done []apitype.ResultView
 
+	reports     reportState
 	unconfirmed deliveries
 	again       sync.Map // the names of the results whose download has failed for a reason that may pass
 
@@ -83,9 +86,9 @@ const tryAgainEvery = 15
 func (r *Results) Follow(ctx context.Context) (stop func()) {
 	return client.Background(ctx, func(ctx context.Context) {
 		tried, failed := map[string]bool{}, false
-		for succeeded, second := 0, 1; bell.Sleep(ctx, r.Call.Clock, time.Second); second++ {
-			if j, err := r.Call.API.Read(ctx, apitype.GetJob.At(r.Job)); err == nil && j.Work().Succeeded != succeeded {
-				succeeded = j.Work().Succeeded
+		for ended, second := 0, 1; bell.Sleep(ctx, r.Call.Clock, time.Second); second++ {
+			if j, err := r.Call.API.Read(ctx, apitype.GetJob.At(r.Job)); err == nil && r.withFiles(j) != ended {
+				ended = r.withFiles(j)
 				if err := r.copyNew(ctx, tried); err != nil && ctx.Err() == nil {
 					r.Call.Screen.Say("lanjobs: %v", err)
 					failed = true
@@ -103,18 +106,29 @@ func (r *Results) Follow(ctx context.Context) (stop func()) {
 	})
 }
 
+// withFiles counts the shards or items of a job that may have left files to copy.
+func (r *Results) withFiles(j *apitype.JobView) int {
+	if r.hasReports() {
+		return j.Work().Succeeded + j.Work().Failed
+	}
+	return j.Work().Succeeded
+}
+
 // Finish copies the remaining results. If the job has ended and all results were copied, it tells the cluster that it may delete them.
 func (r *Results) Finish(ctx context.Context) error {
 	before, err := r.Call.API.Read(ctx, apitype.GetJob.At(r.Job))
 	if err != nil {
 		return err
 	}
-	err = r.copyNew(ctx, map[string]bool{})
+	list, err := r.list(ctx, r.Failed)
+	if err == nil {
+		err = cmp.Or(r.copyAll(ctx, list, map[string]bool{}), r.closeReports(before, list))
+	}
 	r.sayLeftOut()
 	if !r.Failed && before.Ended != nil && before.State != task.JobSucceeded {
 		r.offerFailed(ctx)
 	}
-	if err != nil || len(r.Query) > 0 || r.Failed || r.Keep || before.Ended == nil {
+	if err != nil || len(r.Query) > 0 || r.Failed || r.Keep || r.reports.leftSome() || before.Ended == nil {
 		return err
 	}
 	// Mark the results as fetched, unless the job was retried meanwhile and may have new ones. If a request fails, the cluster
@@ -139,6 +153,7 @@ func (r *Results) sayLeftOut() {
 // offerFailed says how to get the files of failed tasks, if there are any. If the node stops with this command, it copies them to r.Rescue.
 func (r *Results) offerFailed(ctx context.Context) {
 	files, err := r.list(ctx, true)
+	files = slices.DeleteFunc(files, func(v apitype.ResultView) bool { return v.Report }) // they are here already
 	if err != nil || len(files) == 0 {
 		return
 	}
@@ -156,15 +171,24 @@ func (r *Results) offerFailed(ctx context.Context) {
 	r.Call.Screen.Say("lanjobs: the files of failed tasks are in %s", filepath.Join(r.Rescue, FailedDir))
 }
 
-// copyNew copies the results whose names are not in tried. One that fails does not stop the others.
+// copyNew is copyAll for the files that the job has now.
 func (r *Results) copyNew(ctx context.Context, tried map[string]bool) error {
 	list, err := r.list(ctx, r.Failed)
-	if err == nil && r.Gate != nil {
-		list, err = r.Gate.Choose(ctx, list)
-	}
 	if err != nil {
 		return err
 	}
+	return r.copyAll(ctx, list, tried)
+}
+
+// copyAll copies the files whose names are not in tried. One that fails does not stop the others.
+func (r *Results) copyAll(ctx context.Context, all []apitype.ResultView, tried map[string]bool) (err error) {
+	results, reports := r.takeReports(all)
+	if r.Gate != nil {
+		if results, err = r.Gate.Choose(ctx, results); err != nil {
+			return err
+		}
+	}
+	list := slices.Concat(results, reports)
 	defer r.confirm(ctx)
 	var downloads errgroup.Group
 	downloads.SetLimit(parallelTransfers)
@@ -183,7 +207,7 @@ func (r *Results) copyNew(ctx context.Context, tried map[string]bool) error {
 		}
 	}
 	_ = downloads.Wait()
-	if err := cmp.Or(context.Cause(ctx), r.tellGate(list)); err != nil {
+	if err := cmp.Or(context.Cause(ctx), r.tellGate(results)); err != nil {
 		return err
 	}
 	return r.failure(ctx, list, errs)
@@ -197,7 +221,7 @@ func (r *Results) failure(ctx context.Context, results []apitype.ResultView, err
 	}
 	var texts []string
 	hint := task.Explain(first).Hint
-	if isFolderError(first) {
+	if isFolderError(first) || errors.Is(first, errDiffers) {
 		hint = r.elsewhere()
 	}
 	for i, v := range results {
@@ -213,6 +237,9 @@ func (r *Results) failure(ctx context.Context, results []apitype.ResultView, err
 		}
 	}
 	all := &exit.Error{Code: exit.Code(first), Detail: wording.FirstFew(texts, 10, "\n"+exit.Indent), Hint: hint}
+	if slices.Contains(errs, error(errDiffers)) {
+		all.Detail += "\n" + exit.Indent + waysToReplace
+	}
 	isOther := func(err error) bool { return err != nil && !errors.Is(err, ErrPostponed) }
 	if !slices.ContainsFunc(errs, isOther) {
 		all.Cause = ErrPostponed
@@ -254,14 +281,19 @@ func (r *Results) notCopied(ctx context.Context, v apitype.ResultView, err error
 	switch {
 	case errors.Is(err, ErrUnwanted):
 		return nil
-	case errors.Is(err, errDiffers), errors.Is(err, errSourceChanged):
+	case errors.Is(err, errDiffers) && !v.IsResult() && r.hasReports():
+		r.reports.refuse(r.NameOf(v))
+		return nil
+	case errors.Is(err, errDiffers):
+		return errDiffers
+	case errors.Is(err, errSourceChanged):
 		return task.NewProblem(task.ErrConflict, err.Error(), r.elsewhere())
 	}
 	refusal, nameRefused := errors.AsType[*nameError](err)
 	if !nameRefused && v.DeliveredTo == "" && r.Rescue == "" {
 		r.again.Store(r.NameOf(v), true)
 	}
-	if r.Gate != nil && isFolderError(err) {
+	if r.Gate != nil && v.IsResult() && isFolderError(err) {
 		return r.Gate.Refused(ctx, v, err, nameRefused && refusal.forGood)
 	}
 	return err

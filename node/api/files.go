@@ -112,7 +112,8 @@ func (h *fileHandlers) list(ctx context.Context, q *request) (*apitype.List[apit
 		out = newList[apitype.ResultView](v, "ResultList")
 		for i, st := range j.Spec.Stages {
 			isIntermediate := selected.Stage == "" && !failed && j.Spec.FeedsLaterStage(i)
-			if !selected.HasStage(j, i) || len(st.Results) == 0 || isIntermediate {
+			listsResults := len(st.Results) > 0 && !isIntermediate
+			if !selected.HasStage(j, i) || !listsResults && len(st.Reports) == 0 {
 				continue
 			}
 			for _, k := range (view.Selection{Stage: st.Name, Shards: selected.Shards}).All(j) {
@@ -120,16 +121,12 @@ func (h *fileHandlers) list(ctx context.Context, q *request) (*apitype.List[apit
 					k = j.NowWith(i, k, name)
 				}
 				sh := j.Shard(i, k)
-				files, leftOut := sh.Accepted(), sh.LeftOut()
-				if failed {
-					files, leftOut = sh.FailedFiles(), nil
-				}
-				for _, f := range files {
-					if name == "" || f.Name == name {
-						sums, out.Items = append(sums, f.Sum), append(out.Items, apitype.ResultView{File: f, Stage: st.Name, Shard: k, NodeName: madeOn(v, sh), LeftOut: leftOut,
-							DeliveredTo: sh.DeliveredTo(f.Name)})
+				for _, r := range filesOf(sh, failed, listsResults) {
+					if name == "" || r.Name == name {
+						r.Stage, r.Shard = st.Name, k
+						r.NodeName, r.DeliveredTo = madeOn(v, sh), sh.DeliveredTo(r.Name)
+						sums, out.Items = append(sums, r.Sum), append(out.Items, r)
 					}
-					leftOut = nil
 				}
 			}
 		}
@@ -142,6 +139,32 @@ func (h *fileHandlers) list(ctx context.Context, q *request) (*apitype.List[apit
 		}
 	}
 	return &out, err
+}
+
+// filesOf returns the files that a list has for a shard: its results, or with failed what its task has left instead, and then its other reports.
+func filesOf(sh *fsm.Shard, failed, withResults bool) (files []apitype.ResultView) {
+	var results []task.File
+	switch {
+	case failed && sh.State == task.ShardSucceeded:
+		return nil
+	case failed:
+		results = sh.FailedFiles()
+	case withResults:
+		results = sh.Accepted()
+	}
+	for _, f := range results {
+		_, isReport := fsm.FindFile(sh.Reports(), f.Name)
+		files = append(files, apitype.ResultView{File: f, Report: isReport, AlsoResult: isReport && !failed})
+	}
+	if len(files) > 0 && !failed {
+		files[0].LeftOut = sh.LeftOut()
+	}
+	for _, f := range sh.Reports() {
+		if _, isResult := fsm.FindFile(results, f.Name); !isResult {
+			files = append(files, apitype.ResultView{File: f, Report: true, ShardFailed: sh.State != task.ShardSucceeded})
+		}
+	}
+	return files
 }
 
 // delivered answers POST /v1/jobs/{ref}/results/delivered.
@@ -246,6 +269,7 @@ func (h *fileHandlers) beforeRetry(retry retryHandler) retryHandler {
 			}
 			for i := range j.Stages {
 				made = append(made, j.Stages[i].Results()...)
+				made = append(made, j.Stages[i].Reports()...)
 				for _, kept := range j.Stages[i].Kept {
 					made = append(made, kept.Shard.Results()...)
 				}

@@ -53,7 +53,7 @@ func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, b workspace
 		makeCopy = a.copier.copyIfQuick
 	}
 	err := a.cluster.retryWithoutLeader(ctx, func() error {
-		q := &transport.ResultsRequest{Files: results, Keepers: []task.NodeID{a.cluster.Self}, Final: b.Final, Failed: b.Failed, LeftOut: b.LeftOut}
+		q := &transport.ResultsRequest{Files: results, Keepers: []task.NodeID{a.cluster.Self}, Final: b.Final, Failed: b.Failed, LeftOut: b.LeftOut, Reports: b.Reports}
 		if b.Failed {
 			return a.record(ctx, w, q)
 		}
@@ -98,7 +98,7 @@ const largeResults = 1 << 20
 // mayCopyLater reports whether results need not wait for a slow second copy, because they are where their owner wants them. Files that a
 // task saves in order to resume always wait: they are meant for another machine.
 func (a *Attempts) mayCopyLater(w *workspace.Workspace, b workspace.FileSet) bool {
-	finished := b.Final || b.Record != nil
+	finished := b.Final || b.Record != nil || b.Reports
 	return finished && w.Anchor == a.cluster.Self && task.TotalSize(b.Files) >= largeResults
 }
 

@@ -55,7 +55,8 @@ type PathView struct {
 	Survey *task.Survey `json:"survey,omitempty"`
 }
 
-// ResultView is a result of a shard that has succeeded or, if the query has failed=1, a file of one that has not.
+// ResultView is a result of a shard that has succeeded, or a report of one that has ended. If the query has failed=1, it is a report of a
+// shard that has not succeeded, or a file that it has left instead of its results.
 type ResultView struct {
 	task.File
 	Stage    string   `json:"stage"`
@@ -66,4 +67,11 @@ type ResultView struct {
 	LeftOut []task.Omission `json:"left_out,omitempty"`
 	// DeliveredTo says where the file was first downloaded to. Machines may then delete it when they need its space.
 	DeliveredTo string `json:"delivered_to,omitempty"`
+
+	Report      bool `json:"report,omitempty"`       // the key reports names the file, so its shard need not have succeeded
+	AlsoResult  bool `json:"also_result,omitempty"`  // the report is a result too
+	ShardFailed bool `json:"shard_failed,omitempty"` // the shard of the report has not succeeded
 }
+
+// IsResult reports whether the file is more than a report.
+func (v ResultView) IsResult() bool { return !v.Report || v.AlsoResult }

@@ -87,6 +87,7 @@ func (b *builder) build(fileName string, f *file) *task.Spec {
 	b.addImages(spec, f)
 	addListings(spec, f)
 	b.attacher.attach(spec, f)
+	addNamedFiles(spec, f)
 	addNewVars(spec, f)
 	b.comparer.addSameFiles(spec, f)
 	return spec
@@ -111,7 +112,7 @@ func (b *builder) workOnce(f *file) {
 	if first == "" {
 		b.faults.whole("run", "nothing to run: the file has none of run, command, stages", "add  run: echo hello")
 	}
-	for _, k := range []string{"shards", "shard_key", "broadcast", "parallelism", "success", "results", "optional_results", "files.from"} {
+	for _, k := range []string{"shards", "shard_key", "broadcast", "parallelism", "success", "results", "optional_results", "reports", "files.from"} {
 		if f.stages[0] != f.top && b.places[k] != nil && !b.faults.blamed(k) {
 			b.faults.refuse(k, k+" at the top level has no effect on "+first, "write it in the stages that need it")
 		}
@@ -184,6 +185,7 @@ func (b *builder) stageSpec(s *scope, set []task.KV) task.StageSpec {
 	}
 	st.Resources.MilliGPU, st.Resources.GPUMemoryMB = gpuOf(s)
 	st.Results, st.OptionalResults = b.allResults(s)
+	st.Reports = withAlternatives(get(s, "reports", []string(nil)))
 	if mb := get(s, "keep_output", task.MaxLogBytes>>20); mb == 0 {
 		b.faults.refuse(b.places.owner(s, "keep_output"), "keep_output must be at least 10Mi", "to keep nothing, let the script write to /dev/null")
 	} else if mb != task.MaxLogBytes>>20 { // the default needs no higher level

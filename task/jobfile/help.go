@@ -23,7 +23,7 @@ Rules:
   Stages must have different names and must not need each other in a cycle. shards.from must name a stage that ends earlier.
   cron must fire within 5 years.
 
-Stages inherit the keys of the top level, except shards, shard_key, broadcast, parallelism, results, optional_results and success.
+Stages inherit the keys of the top level, except shards, shard_key, broadcast, parallelism, results, optional_results, reports and success.
 A stage can override single keys inside env, lease, retry, placement and resources. Its files are added to those of the job.
 ${NAME} in command, env and paths is replaced by the value of that environment variable, if it has one; $${NAME} stays the text ${NAME}.
 shard_key may use: ${LANJOBS_JOB_NAME} ${LANJOBS_STAGE} ${LANJOBS_SHARD} ${LANJOBS_ITEM} ${LANJOBS_SCHEDULED_FOR}.

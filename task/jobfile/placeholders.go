@@ -34,7 +34,9 @@ func placeholderNotes(spec *task.Spec, st *task.StageSpec) []string {
 	if st.Shell == "python3" || strings.HasPrefix(shell.WrittenFor(st), "python") {
 		script = ""
 	}
-	for _, key := range []struct{ name, text string }{{"command", strings.Join(st.Command, " ")}, {"run", script}, {"results", strings.Join(st.Results, "\n")}} {
+	keys := []struct{ name, text string }{{"command", strings.Join(st.Command, " ")}, {"run", script},
+		{"results", strings.Join(st.Results, "\n")}, {"reports", strings.Join(st.Reports, "\n")}}
+	for _, key := range keys {
 		for line := range strings.Lines(key.text) {
 			if at := ownBraces().FindStringIndex(line); at != nil {
 				line = line[:at[0]]

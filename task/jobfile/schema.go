@@ -135,6 +135,8 @@ var schema = []key{
 	{name: "results", kind: kindTexts, in: inWork, def: "[]", doc: "globs of files that are kept after a success, for later stages and lanjobs get; each must match",
 		like: `results: ["out/*"]`, also: []string{"artifacts", "outputs", "output_files", "transfer_output_files"}},
 	{name: "optional_results", kind: kindTexts, in: inWork, def: "[]", doc: "like results, but these globs need not match a file", like: `optional_results: ["out/*.srt"]`},
+	{name: "reports", kind: kindTexts, in: inWork, def: "[]", doc: "globs of files that describe a run; they are kept after a failure too, need not match, and replace those of the last run",
+		like: `reports: ["junit/*.xml"]`, also: []string{"junit"}},
 	{name: "stdin", kind: kindWord, in: inWork, def: "none", words: []string{"none", "item"},
 		doc: "the task's standard input: none = empty; item = the file that the shard's item names", like: "stdin: item"},
 	{name: "workdir", kind: kindText, in: inWork, def: `""`, doc: `an absolute path or ~/PATH that exists on the machine; ${X} is its label env.X; "" = a new private directory`,

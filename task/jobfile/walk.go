@@ -28,7 +28,7 @@ type file struct {
 	listings []*scope // the stages whose files are listed by an added stage
 }
 
-var notInherited = []string{"shards", "shard_key", "broadcast", "parallelism", "success", "results", "optional_results", "files.from", "run", "command", "name", "needs", "when", "undoes"}
+var notInherited = []string{"shards", "shard_key", "broadcast", "parallelism", "success", "results", "optional_results", "reports", "files.from", "run", "command", "name", "needs", "when", "undoes"}
 
 func (s *scope) inherits(field string) bool {
 	return s.outer != nil && !slices.ContainsFunc(notInherited, func(k string) bool { return within(field, k) })

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,7 +34,7 @@ func (r *Runner) deliver(ended []*attempt) {
 	for _, a := range ended {
 		switch {
 		case r.ctx.Err() != nil:
-		case a.hasResults(), r.failedInWorkdir(a), r.preparer.hasSentFiles(a.x):
+		case a.savesFiles(), r.failedInWorkdir(a), r.preparer.hasSentFiles(a.x):
 			r.wg.Go(func() { send(a) })
 		default:
 			send(a)
@@ -97,7 +98,7 @@ func (r *Runner) exitOf(a *attempt) Exit {
 		}
 		out.Outputs = kvs
 	}
-	if a.succeeded(out.Outcome) && a.hasResults() {
+	if a.succeeded(out.Outcome) && a.savesFiles() {
 		out.Outcome = r.saveResults(a, out.Outcome)
 	}
 	if byRuntime && a.failed(out.Outcome) {
@@ -125,7 +126,7 @@ func (r *Runner) exitOf(a *attempt) Exit {
 		o.Message = task.OneLine(fmt.Sprintf("%s was read-only, because %s had no room for a copy of it", task.ShowFile(w.ReadOnly), r.cfg.NodeName))
 	}
 	overflowed := r.space.judge(a, &out.Outcome) // its files would keep the disk full
-	if a.hasResults() && a.failed(out.Outcome) && !overflowed {
+	if a.savesFiles() && a.failed(out.Outcome) && !overflowed {
 		out.Outcome = r.saveFailed(a, out.Outcome)
 	}
 	if a.failed(out.Outcome) || out.Outcome.End != task.EndExited {
@@ -153,14 +154,18 @@ func (r *Runner) failedInWorkdir(a *attempt) bool {
 	return a.exit.Began && a.record.Image == "" && a.record.Info.Workdir != a.record.Info.Dir && a.failed(outcomeOf(a.exit))
 }
 
-// saveFailed saves the files of a failed task for `lanjobs get --failed`. It returns the outcome, whose message says if files are missing.
+// saveFailed saves the reports of a failed task, and its other files for `lanjobs get --failed`. It returns the outcome, whose message says
+// if files are missing.
 func (r *Runner) saveFailed(a *attempt, o task.Outcome) task.Outcome {
 	ctx, cancel := context.WithCancel(r.ctx)
 	defer cancel()
 	r.mu.Lock()
 	a.abort = cancel
 	r.mu.Unlock()
-	err := a.record.Workspace.SaveFailed(ctx, r.cfg.Carrier)
+	err := a.record.Workspace.SaveReports(ctx, r.cfg.Carrier)
+	if a.hasResults() {
+		err = cmp.Or(err, a.record.Workspace.SaveFailed(ctx, r.cfg.Carrier))
+	}
 	if err != nil && ctx.Err() == nil && !errors.Is(err, task.ErrStaleFence) && o.End != task.EndBadResults { // that outcome names the cause already
 		o.Message = task.OneLine(strings.TrimPrefix(fmt.Sprintf("%s; not all of its files were kept: %v", o.Message, err), "; "))
 	}

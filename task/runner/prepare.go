@@ -200,6 +200,9 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	if err != nil {
 		return nil, err
 	}
+	if rec.Workspace != nil {
+		rec.Workspace.NoteInputs()
+	}
 	rec.Info.Workdir = found.Dir
 	rec.Info.Item = found.Item
 	rec.Path = preflight.PathIn(found.Env)

@@ -121,7 +121,7 @@ func (s *spaceWatch) judge(a *attempt, o *task.Outcome) bool {
 		return saysSo
 	}
 	used := sizeOfTree(r.cfg.paths(a.x).Dir)
-	if !certain && !saysSo && used == 0 && !a.hasResults() { // nothing shows that this task has tried to write there
+	if !certain && !saysSo && used == 0 && !a.savesFiles() { // nothing shows that this task has tried to write there
 		return false
 	}
 	if r.cfg.Room.Overflowed(r.ctx, a.assignment.Fence, used) {

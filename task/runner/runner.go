@@ -225,7 +225,7 @@ func (r *Runner) open() error {
 			setupRuns = append(setupRuns, a)
 			continue
 		}
-		r.held = append(r.held, Held{Assignment: a.assignment, Deadlines: a.deadlines, Running: !a.ended || a.hasResults(), Ran: a.ran, FrozenAt: a.frozenAt,
+		r.held = append(r.held, Held{Assignment: a.assignment, Deadlines: a.deadlines, Running: !a.ended || a.savesFiles(), Ran: a.ran, FrozenAt: a.frozenAt,
 			Enqueued: a.record.Enqueued})
 	}
 	r.wg.Go(func() { r.setups.run(setupRuns) })

@@ -30,6 +30,7 @@ func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *pr
 	w.Results = resultPatterns(s.Stage.Results, s)
 	w.Optional = resultPatterns(s.Stage.OptionalResults, s)
 	w.OneOf = resultLists(s)
+	w.Reports = resultPatterns(s.Stage.Reports, s)
 	if err := pr.cfg.Carrier.Fetch(ctx, w); err != nil {
 		return err
 	}
@@ -45,12 +46,17 @@ func (a *attempt) hasResults() bool {
 	return a.record.Workspace != nil && len(a.record.Workspace.Results) > 0
 }
 
+// savesFiles reports whether the attempt has results or reports to save when its task ends.
+func (a *attempt) savesFiles() bool {
+	return a.hasResults() || a.record.Workspace != nil && len(a.record.Workspace.Reports) > 0
+}
+
 // succeeded reports whether an outcome is a success by the exit codes of the stage.
 func (a *attempt) succeeded(o task.Outcome) bool {
 	return o.End == task.EndExited && a.record.ExitCodes.Meaning(o.ExitCode) == task.ExitOK
 }
 
-// saveResults saves the result files of a successful task and returns the attempt's outcome. The worker renews the lease meanwhile.
+// saveResults saves the reports and results of a successful task and returns the attempt's outcome. The worker renews the lease meanwhile.
 // Saving needs no deadline, because the task has exited and the cluster refuses results without a valid lease.
 func (r *Runner) saveResults(a *attempt, o task.Outcome) task.Outcome {
 	ctx, cancel := context.WithCancel(r.ctx)
@@ -62,7 +68,11 @@ func (r *Runner) saveResults(a *attempt, o task.Outcome) task.Outcome {
 	if !sameBoot { // a power cut may have left the result files incomplete
 		return task.Outcome{End: task.EndLeaseLost, Message: "its machine restarted before the results were saved", RunMillis: o.RunMillis}
 	}
-	switch err := a.record.Workspace.SaveAll(ctx, r.cfg.Carrier); {
+	err := a.record.Workspace.SaveReports(ctx, r.cfg.Carrier)
+	if err == nil {
+		err = a.record.Workspace.SaveAll(ctx, r.cfg.Carrier)
+	}
+	switch {
 	case err == nil:
 	case ctx.Err() != nil:
 		o.End = task.EndCancelled

@@ -56,6 +56,7 @@ func (c *checker) travel(spec *task.Spec, i int) {
 	c.files("files", s.Files)
 	c.files("shards.files", slices.SortedFunc(slices.Values(s.ItemFiles), task.ByName)) // they are in the order of the items
 	c.results(s)
+	c.reports(s)
 	if s.FilesFrom != "" {
 		c.earlier(spec.Stages, i, "files.from", s.FilesFrom, s.FilesFrom)
 	}
@@ -76,6 +77,8 @@ func (c *checker) travel(spec *task.Spec, i int) {
 	switch {
 	case len(s.Results) > 0:
 		c.fault("results and workdir cannot be used together", hint, "results", "optional_results", "workdir")
+	case len(s.Reports) > 0:
+		c.fault("reports and workdir cannot be used together", hint, "reports", "workdir")
 	case s.FilesFrom != "" || s.ItemsTravel() && !s.HasBlocks():
 		c.fault("a stage with workdir cannot get the results of another stage", hint, "files.from", "shards.from", "workdir")
 	case task.TotalSize(s.Files)+task.TotalSize(spec.Files) > 0:
@@ -99,6 +102,35 @@ func writtenAt(s *task.StageSpec, pattern string) (key string, place int) {
 	return "optional_results", slices.IndexFunc(s.OptionalResults, standsFor)
 }
 
+// badPattern says what is wrong with a pattern of results or reports, and how to correct it. what is "" if the pattern is valid.
+func badPattern(s *task.StageSpec, pattern string) (what, hint string) {
+	vars := task.VarsIn(pattern)
+	noColumn := slices.IndexFunc(vars, func(name string) bool { return strings.HasPrefix(name, task.ColumnPrefix) && !s.HasRowVar(name) })
+	switch bad := task.BadFileName(strings.TrimPrefix(pattern, "./")); {
+	case len(s.Columns) > 0 && noColumn >= 0:
+		return "uses a column that the table does not have", suggestColumn(s, vars[noColumn])
+	case bad != "":
+		return bad, `name files in the directory of the task; for a whole folder write "out/**"`
+	case glob.Check(pattern) != nil:
+		return glob.Check(pattern).Error(), ""
+	case strings.Contains(pattern, "$LANJOBS") || slices.ContainsFunc(vars, func(name string) bool { return !slices.Contains(resultVars, name) && !s.HasRowVar(name) }):
+		return "has an unknown variable", "write *, or one of ${" + strings.Join(resultVars, "}, ${") + "}"
+	}
+	return "", ""
+}
+
+func (c *checker) reports(s *task.StageSpec) {
+	if len(s.Reports) > maxPatterns || len(s.Reports) > 0 && max(s.Shards, len(s.Items)) > task.MaxFiles {
+		c.fault(fmt.Sprintf("a stage with reports can have at most %d patterns and %d shards", maxPatterns, task.MaxFiles), "", "reports")
+		return
+	}
+	for i, pattern := range s.Reports {
+		if what, hint := badPattern(s, pattern); what != "" {
+			c.fault(fmt.Sprintf("reports: %s %s", names.Quote(pattern), what), hint, fmt.Sprintf("reports[%d]", i), "reports")
+		}
+	}
+}
+
 func (c *checker) results(s *task.StageSpec) {
 	if len(s.Results) > maxPatterns || len(s.Results) > 0 && max(s.Shards, len(s.Items)) > task.MaxFiles {
 		c.fault(fmt.Sprintf("a stage with results can have at most %d patterns and %d shards", maxPatterns, task.MaxFiles), "", "results", "optional_results")
@@ -114,18 +146,11 @@ func (c *checker) results(s *task.StageSpec) {
 			key, i := writtenAt(s, pattern)
 			c.fault(fmt.Sprintf("%s: %s %s", key, names.Quote(pattern), what), hint, fmt.Sprintf("%s[%d]", key, i))
 		}
-		noColumn := slices.IndexFunc(vars, func(name string) bool { return strings.HasPrefix(name, task.ColumnPrefix) && !s.HasRowVar(name) })
 		takesItemsOneByOne := s.Size > 1 && !s.TakesAllItems()
 		runsSeveralTimes := s.Shards > 1 || s.Broadcast || takesItemsOneByOne
-		switch bad := task.BadFileName(strings.TrimPrefix(pattern, "./")); {
-		case len(s.Columns) > 0 && noColumn >= 0:
-			say("uses a column that the table does not have", suggestColumn(s, vars[noColumn]))
-		case bad != "":
-			say(bad, `name files in the directory of the task; for a whole folder write "out/**"`)
-		case glob.Check(pattern) != nil:
-			say(glob.Check(pattern).Error(), "")
-		case strings.Contains(pattern, "$LANJOBS") || slices.ContainsFunc(vars, func(name string) bool { return !slices.Contains(resultVars, name) && !s.HasRowVar(name) }):
-			say("has an unknown variable", "write *, or one of ${"+strings.Join(resultVars, "}, ${")+"}")
+		switch what, hint := badPattern(s, pattern); {
+		case what != "":
+			say(what, hint)
 		case optional >= 0: // perhaps only one shard leaves the file
 		case runsSeveralTimes && len(vars) == 0 && !strings.ContainsAny(pattern, "*?["):
 			ext := path.Ext(pattern)

@@ -60,6 +60,7 @@ var flags = []command.Flag{
 	{Group: "Files", Name: "files", Value: []string(nil), Names: true, Usage: "send a folder, or the files that match `GLOB`"},
 	{Name: "results", Value: []string(nil), Usage: "fetch the files that match `GLOB` when a shard is done"},
 	{Name: "optional-results", Value: []string(nil), Usage: "like --results, but `GLOB` need not match a file"},
+	{Name: "reports", Value: []string(nil), Usage: "fetch the files of `GLOB` after a failure too, and replace those of the last run: test reports, logs"},
 	{Name: "skip-existing", Value: false, Usage: "leave out the items whose results are already here"},
 	{Name: "sync", Value: false, Usage: "run only the files whose results are missing or out of date"},
 	{Name: "keep-replaced", Usage: "with --sync, delete the files in .lanjobs-replaced after `TIME`, such as 30d; 0 keeps none (default: never)"},
@@ -112,6 +113,7 @@ func (r *Request) readFlags(g given) {
 	r.Results = Results{
 		Required:     g["results"],
 		Optional:     g["optional-results"],
+		Reports:      g["reports"],
 		Into:         g.text("into"),
 		Force:        g.isOn("force"),
 		SkipExisting: g.isOn("skip-existing"),

@@ -17,7 +17,7 @@ var flagKeys = map[string]string{
 
 // listKeys are the keys that take a list or a map, with the flags that write them too.
 var listKeys = map[string][]string{
-	"files": {"files"}, "results": {"results"}, "optional_results": {"optional-results"}, "setup_files": {"setup-files"},
+	"files": {"files"}, "results": {"results"}, "optional_results": {"optional-results"}, "reports": {"reports"}, "setup_files": {"setup-files"},
 	"placement.require": {"require", "on", "here"}, "placement": {"require", "on", "here"}, "resources": {"gpu", "gpu-memory"},
 	"shards": listFlags, "shards.files": listFlags, "shards.items": listFlags, "shards.range": listFlags, "shards.header": {"no-header"},
 	"stdin": {"pipe", "stdin"},

@@ -79,6 +79,7 @@ type Files struct {
 // Results says what is fetched, and what happens to the files that are already here.
 type Results struct {
 	Required, Optional []string
+	Reports            []string
 	Into               string // as typed; "" is the current folder
 	Force              bool
 	SkipExisting       bool
@@ -125,9 +126,12 @@ func (r *Request) HasResults() bool {
 	return len(r.Results.Required)+len(r.Results.Optional) > 0 || r.Sets("results", "optional_results")
 }
 
+// HasReports reports whether a command has reports.
+func (r *Request) HasReports() bool { return len(r.Results.Reports) > 0 || r.Sets("reports") }
+
 // SendsFiles reports whether files travel to the command or from it.
 func (r *Request) SendsFiles() bool {
-	return r.HasResults() || len(r.Files.Patterns)+len(r.Needs.SetupFiles) > 0 || r.Sets("files", "setup_files")
+	return r.HasResults() || r.HasReports() || len(r.Files.Patterns)+len(r.Needs.SetupFiles) > 0 || r.Sets("files", "setup_files")
 }
 
 // NamesMachines reports whether the person has said which machines run the command. They then mean the files of those machines.

@@ -57,7 +57,7 @@ func (r *Request) isSingle() bool {
 
 // MovesFiles reports whether a run of the line may read files in the current folder to send them, or write results there.
 func (r *Request) MovesFiles() bool {
-	return !r.IsCommand() || r.SendsFiles() || r.setsWithin("files", "results", "optional_results", "setup_files")
+	return !r.IsCommand() || r.SendsFiles() || r.setsWithin("files", "results", "optional_results", "reports", "setup_files")
 }
 
 // NeedsLauncher reports whether each run of a schedule must read the line again, on this machine (task/launcher.go).

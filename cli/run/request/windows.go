@@ -8,7 +8,7 @@ import (
 
 // useSlashes turns the Windows paths in a request into patterns.
 func (r *Request) useSlashes() {
-	lists := [][]string{r.Files.Patterns, r.Results.Required, r.Results.Optional, r.Needs.SetupFiles}
+	lists := [][]string{r.Files.Patterns, r.Results.Required, r.Results.Optional, r.Results.Reports, r.Needs.SetupFiles}
 	if r.List.Repeat == EachFile {
 		lists = append(lists, r.List.Sources)
 	}

@@ -68,7 +68,7 @@ func (g *Gate) result(v apitype.ResultView) folder.Result {
 // Choose implements transfer.Gate.
 func (g *Gate) Choose(ctx context.Context, results []apitype.ResultView) ([]apitype.ResultView, error) {
 	unwanted := func(v apitype.ResultView) bool {
-		return !g.delivery.Awaits(g.itemOf(v.Stage, v.Shard)) || g.sent[g.result(v).Path]
+		return !v.IsResult() || !g.delivery.Awaits(g.itemOf(v.Stage, v.Shard)) || g.sent[g.result(v).Path]
 	}
 	results = slices.DeleteFunc(results, unwanted)
 	byItem := map[string][]folder.Result{}

@@ -30,6 +30,9 @@ func (j *Job) Describe() string {
 	if len(st.Results) > 0 {
 		lines = append(lines, "# fetched: "+inLine.Replace(strings.Join(st.Results, " ")))
 	}
+	if len(st.Reports) > 0 {
+		lines = append(lines, "# reports, fetched after a failure too: "+inLine.Replace(strings.Join(st.Reports, " ")))
+	}
 	if st.Setup != "" {
 		lines = append(lines, "# first, once on each machine: "+strconv.Quote(st.Setup))
 	}

@@ -32,6 +32,7 @@ type file struct {
 	Files           []string                 `json:"files,omitempty"`
 	Results         []string                 `json:"results,omitempty"`
 	OptionalResults []string                 `json:"optional_results,omitempty"`
+	Reports         []string                 `json:"reports,omitempty"`
 	Parallelism     int                      `json:"parallelism,omitempty"`
 	Placement       placement                `json:"placement,omitzero"`
 	Resources       resources                `json:"resources,omitzero"`
@@ -130,7 +131,7 @@ func shardsOf(req *request.Request, l *list) shards {
 	return s
 }
 
-// fill sets the command and the results, with variables for their placeholders.
+// fill sets the command, the results and the reports, with variables for their placeholders.
 func (f *file) fill(req *request.Request, l *list) (notes []string, err error) {
 	filler := &filler{list: l}
 	f.Command = req.Command
@@ -140,18 +141,28 @@ func (f *file) fill(req *request.Request, l *list) (notes []string, err error) {
 		}
 		notes = filler.notes()
 	}
-	all, err := filler.replace(slices.Concat(req.Results.Required, req.Results.Optional))
+	all, err := fillPatterns(req, filler, "--results", slices.Concat(req.Results.Required, req.Results.Optional))
 	if err != nil {
-		return nil, fmt.Errorf("--results: %w", err)
-	}
-	hasItems := req.List.Repeat.HasList() || req.Sets("shards", "shards.items", "shards.files")
-	for i, typed := range slices.Concat(req.Results.Required, req.Results.Optional) {
-		if !hasItems && typed != all[i] && usesItem(all[i]) {
-			return nil, fmt.Errorf("--results %s has a placeholder, but there is no list. Add --each, --lines or --csv", names.Quote(typed))
-		}
+		return nil, err
 	}
 	f.Results, f.OptionalResults = all[:len(req.Results.Required)], all[len(req.Results.Required):]
-	return notes, nil
+	f.Reports, err = fillPatterns(req, filler, "--reports", req.Results.Reports)
+	return notes, err
+}
+
+// fillPatterns returns the patterns of a flag with variables for their placeholders.
+func fillPatterns(req *request.Request, filler *filler, flag string, patterns []string) ([]string, error) {
+	filled, err := filler.replace(patterns)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", flag, err)
+	}
+	hasItems := req.List.Repeat.HasList() || req.Sets("shards", "shards.items", "shards.files")
+	for i, typed := range patterns {
+		if !hasItems && typed != filled[i] && usesItem(filled[i]) {
+			return nil, fmt.Errorf("%s %s has a placeholder, but there is no list. Add --each, --lines or --csv", flag, names.Quote(typed))
+		}
+	}
+	return filled, nil
 }
 
 func usesItem(text string) bool { return slices.ContainsFunc(task.VarsIn(text), task.IsItemVar) }

@@ -189,6 +189,9 @@ func (d *Dealer) advance(ctx context.Context) (more bool, err error) {
 		d.measure()
 	}
 	d.tellWorkspace()
+	if w := d.cfg.Workspace; w != nil {
+		w.NoteItemInputs()
+	}
 	return true, nil
 }
 

@@ -21,10 +21,13 @@ func (w *Workspace) SetItem(vars []task.KV) {
 	w.item = vars
 }
 
-// FinishItem stores the results of the current item and passes them to record. If that succeeds, they no longer count for later items.
+// FinishItem stores the reports and results of the current item, and passes the results to record. If that succeeds, they no longer count for later items.
 func (w *Workspace) FinishItem(ctx context.Context, c Carrier, record Recorder) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if err := w.saveReports(ctx, c); err != nil {
+		return err
+	}
 	results, _, err := w.newResults()
 	switch {
 	case err != nil:
@@ -74,6 +77,11 @@ func (w *Workspace) FetchItem(ctx context.Context, c Carrier, incoming string, p
 	}
 	if err != nil {
 		return false, End(task.EndStartFailed, 0, "%s cannot be put into the task's directory: %v", task.ShowFile(name), files.Reason(err))
+	}
+	if len(w.Reports) > 0 {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.noteOld(name)
 	}
 	return borrowed, nil
 }

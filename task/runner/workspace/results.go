@@ -34,9 +34,9 @@ func Patterns(patterns []string, vars []task.KV) (out []string) {
 	return out
 }
 
-// MakeResultDirs creates the folders in which a task must leave its results. A command without a shell cannot run mkdir first.
+// MakeResultDirs creates the folders in which a task must leave its results and reports. A command without a shell cannot run mkdir first.
 func (w *Workspace) MakeResultDirs() {
-	for _, pattern := range w.Results {
+	for _, pattern := range slices.Concat(w.Results, w.Reports) {
 		if dir := glob.Dir(pattern); filepath.IsLocal(dir) && !slices.ContainsFunc(task.VarsIn(dir), task.IsItemVar) {
 			_ = w.makeDir(dir) // if this fails, the command reports the missing folder
 		}
@@ -138,17 +138,25 @@ func (w *Workspace) SaveFailed(ctx context.Context, c Carrier) error {
 	if !w.Facts {
 		return nil
 	}
-	var names []string
-	var first error
-	for _, pattern := range w.Results {
+	names, notFound := w.findAll(w.Results)
+	left, notRead := w.describeSome(names)
+	return cmp.Or(c.Save(ctx, w, FileSet{Files: w.asTheTaskLeftThem(left), Final: true, Failed: true}), notRead, notFound)
+}
+
+// findAll returns the sorted matches of all patterns, and the first error.
+func (w *Workspace) findAll(patterns []string) (names []string, first error) {
+	for _, pattern := range patterns {
 		found, err := w.find(pattern)
 		names, first = append(names, found.Files...), cmp.Or(first, err)
 	}
-	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	return slices.Compact(slices.Sorted(slices.Values(names))), first
+}
+
+// describeSome returns those of the named files that can be saved, and the first reason why another cannot.
+func (w *Workspace) describeSome(names []string) (left []task.File, first error) {
 	if len(names) > task.MaxResults {
 		names, first = names[:task.MaxResults], tooMany(len(names))
 	}
-	var left []task.File
 	for _, name := range names {
 		f, err := w.describe(name)
 		first = cmp.Or(first, err)
@@ -156,7 +164,7 @@ func (w *Workspace) SaveFailed(ctx context.Context, c Carrier) error {
 			left = append(left, f)
 		}
 	}
-	return cmp.Or(c.Save(ctx, w, FileSet{Files: w.asTheTaskLeftThem(left), Final: true, Failed: true}), first)
+	return left, first
 }
 
 // find returns what a pattern matches in the task's directory, without the results of finished items.

@@ -30,6 +30,7 @@ type FileSet struct {
 	Final   bool            // the task has ended
 	Failed  bool            // the task has failed, so the files are no results
 	LeftOut []task.Omission // what the patterns of the results left out
+	Reports bool            // the files are reports, and no results
 	// Record, if set, is called instead of telling the leader, once the files are stored.
 	Record Recorder
 }
@@ -60,7 +61,10 @@ type Workspace struct {
 
 	Optional []string `json:",omitempty"` // those of Results that need not match a file
 	// OneOf has lists of optional patterns, of which at least one must match. The first of each list stands for all in messages.
-	OneOf [][]string `json:",omitempty"`
+	OneOf   [][]string `json:",omitempty"`
+	Reports []string   `json:",omitempty"` // file patterns of the reports, like Results
+	// Old has the files that are no new reports while they keep their stamp: those that were sent, and those that are saved already.
+	Old map[string]Stamp `json:",omitempty"`
 	// Facts is true if the cluster can store task.FileFacts. The Carrier sets it in Fetch.
 	Facts bool `json:",omitempty"`
 	// ReadOnly names an input that lost its write permission because the disk had no room for a copy. The Carrier sets it in Fetch.

@@ -1,0 +1,57 @@
+package await
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/screen"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/clip"
+)
+
+// groupsShown is how many kinds of failure the closing lines name.
+const groupsShown = 5
+
+// sayFailedItems names the items that have failed, with one line for each kind of failure. The output of the others has long pushed them off
+// the screen.
+func sayFailedItems(ctx context.Context, c *command.Call, j *apitype.JobView) {
+	if j.Shards.Failed == 0 || j.Work().Total < 2 {
+		return
+	}
+	dead, err := c.API.Try(ctx, apitype.ListDead.Set("job", string(j.ID)))
+	if err != nil {
+		return // the next line says how to ask again
+	}
+	for _, group := range dead.Items[:min(len(dead.Items), groupsShown)] {
+		stage := ""
+		if len(j.Stages) > 1 {
+			stage = " in " + group.Stage
+		}
+		c.Screen.Say("%sfailed%s: %s (%s)", exit.Indent, stage, namesOf(group), screen.OneLine(group.Error))
+	}
+	if more := len(dead.Items) - groupsShown; more > 0 {
+		c.Screen.Say("%sand others, in %d more ways", exit.Indent, more)
+	}
+}
+
+// namesOf returns the first items of a group of failed shards, or else their numbers.
+func namesOf(group apitype.DeadGroup) string {
+	switch {
+	case len(group.Items) == 0 && group.Count == 1:
+		return "shard " + group.Shards
+	case len(group.Items) == 0:
+		return "shards " + group.Shards
+	}
+	names := strings.Join(task.Map(group.Items, func(item string) string { return task.ShowFile(clip.End(item, maxItemWidth)) }), ", ")
+	if more := group.Count - len(group.Items); more > 0 {
+		names += fmt.Sprintf(" and %d more", more)
+	}
+	return names
+}
+
+// maxItemWidth cuts an item that is a long row or line.
+const maxItemWidth = 120

@@ -1,0 +1,160 @@
+package transfer
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"lanjobs/cli/folder"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
+	"lanjobs/task/text/wording"
+)
+
+// shownReports is how many reports a closing line names.
+const shownReports = 10
+
+// reportState is what Results knows about the reports of its job.
+type reportState struct {
+	indexed   sync.Once
+	protected map[string][]string // the paths of the files that no report replaces, by lastPart
+
+	clashes []clash // of the latest list
+
+	mu      sync.Mutex
+	refused []string // the reports that would have replaced a protected file
+}
+
+// clash is a report that was not copied, because another file of the job has its name.
+type clash struct{ kept, other apitype.ResultView }
+
+// spec returns the spec of the job, or nil if the user may not see it.
+func (r *Results) spec() *task.Spec {
+	if sources, ok := r.Gate.(*Sources); ok {
+		return sources.spec
+	}
+	return r.Spec
+}
+
+func (r *Results) hasReports() bool { return r.spec() != nil && r.spec().HasReports() }
+
+// replaces reports whether a file takes the place of another one that has its name.
+func (r *Results) replaces(v apitype.ResultView, into string) bool {
+	switch {
+	case !v.Report || !r.hasReports():
+		return r.Force
+	case r.isProtected(filepath.Join(into, r.NameOf(v))):
+		return r.Force && v.AlsoResult
+	}
+	return true
+}
+
+// needsAdmission reports whether the Gate must admit a file. The last run's report is often among the inputs, and may change at any time.
+func (r *Results) needsAdmission(v apitype.ResultView) bool {
+	_, guardsInputs := r.Gate.(*Sources)
+	if guardsInputs && v.AlsoResult {
+		return r.isProtected(filepath.Join(r.Into, r.NameOf(v)))
+	}
+	return v.IsResult()
+}
+
+// isProtected reports whether a path leads to the file of an item, or to a file that the job names without a wildcard.
+func (r *Results) isProtected(path string) bool {
+	r.reports.indexed.Do(func() {
+		spec := *r.spec()
+		spec.Dir = cmp.Or(spec.Dir, r.Into)
+		r.reports.protected = map[string][]string{}
+		for _, st := range spec.Stages {
+			for _, name := range st.Sources() {
+				r.reports.protected[lastPart(name)] = append(r.reports.protected[lastPart(name)], PathOf(&spec, name))
+			}
+		}
+	})
+	return slices.ContainsFunc(r.reports.protected[lastPart(path)], func(input string) bool { return folder.SameFile(path, input) })
+}
+
+func (s *reportState) refuse(name string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.refused = append(s.refused, task.ShowFile(name))
+}
+
+// leftSome reports whether the cluster must keep reports that are not in the folder.
+func (s *reportState) leftSome() bool { return len(s.clashes)+len(s.refused) > 0 }
+
+// takeReports divides a list into results and mere reports. Of several files with one name, a result comes first, and then the report of a
+// failed shard, which a green one must not hide. The other reports of that name are left out.
+func (r *Results) takeReports(list []apitype.ResultView) (results, reports []apitype.ResultView) {
+	r.reports.clashes = nil
+	var failed, passed []apitype.ResultView
+	for _, v := range list {
+		switch {
+		case v.IsResult():
+			results = append(results, v)
+		case v.ShardFailed:
+			failed = append(failed, v)
+		default:
+			passed = append(passed, v)
+		}
+	}
+	if len(results) == len(list) {
+		return results, nil
+	}
+	byName := map[string]apitype.ResultView{}
+	for _, v := range results {
+		byName[r.NameOf(v)] = v
+	}
+	for _, v := range slices.Concat(failed, passed) {
+		kept, taken := byName[r.NameOf(v)]
+		if !taken {
+			byName[r.NameOf(v)] = v
+			reports = append(reports, v)
+		} else if kept.Sum != v.Sum {
+			r.reports.clashes = append(r.reports.clashes, clash{kept, v})
+		}
+	}
+	return results, reports
+}
+
+// closeReports says which reports of a job are missing from the folder, and which files there are older ones. It returns an error if two
+// reports have one name, unless the job has failed: that is the news, and it sets the exit code.
+func (r *Results) closeReports(j *apitype.JobView, list []apitype.ResultView) error {
+	say := r.Call.Screen.Say
+	if refused := slices.Compact(slices.Sorted(slices.Values(r.reports.refused))); len(refused) > 0 {
+		say("lanjobs: warning: a report never replaces the file of an item, or one that --files names. These were kept: %s", wording.FirstFew(refused, shownReports, ", "))
+	}
+	if r.hasReports() && j.Ended != nil && len(r.Query) == 0 && !r.Failed {
+		if old := r.oldReports(j, list); len(old) > 0 {
+			say("lanjobs: warning: old reports, which no task of this run has written: %s", wording.FirstFew(task.Map(old, task.ShowFile), shownReports, ", "))
+		}
+	}
+	problem := r.clashProblem()
+	switch {
+	case problem == nil:
+		return nil
+	case j.State == task.JobFailed:
+		say("lanjobs: warning: %s %s", problem.Detail, problem.Hint)
+		return nil
+	}
+	return problem
+}
+
+func (r *Results) clashProblem() *task.Problem {
+	if len(r.reports.clashes) == 0 {
+		return nil
+	}
+	kept, other := r.reports.clashes[0].kept, r.reports.clashes[0].other
+	detail := fmt.Sprintf("the shards %s/%d and %s/%d wrote different reports named %s; the one here is that of %[1]s/%[2]d.",
+		kept.Stage, kept.Shard, other.Stage, other.Shard, task.ShowFile(kept.Name))
+	if lost := len(r.reports.clashes); lost > 1 {
+		detail += fmt.Sprintf(" In all, %d reports were not fetched.", lost)
+	}
+	hint := "Put the item or the shard into the name."
+	if r.Rescue == "" {
+		hint += " To get the other report: " + paste.Command("lanjobs get %s/%s/%d --into DIR", r.Job, other.Stage, other.Shard)
+	}
+	return task.NewProblem(task.ErrConflict, detail, hint)
+}

@@ -1,0 +1,65 @@
+package fsm
+
+import (
+	"slices"
+
+	"lanjobs/task"
+)
+
+// putReports adds files to the reports of the running attempt. Shards may use the same names, because no task gets a report as its input.
+func (e shardEdit) putReports(files []task.File) *task.Problem {
+	x := e.sh.extra()
+	all := mergeFiles(x.Reports, files)
+	added := len(all) - len(x.Reports)
+	switch {
+	case len(e.spec.Reports) == 0:
+		return problemf(task.ErrInvalid, "", "stage %s cannot save reports: the job file does not set \"reports\" for it", e.spec.Name)
+	case x.reportCount()+added > task.MaxResults || e.st.results.reports+added > task.MaxFiles:
+		return problemf(task.ErrTooLarge, "", "a shard may have %d reports, and a stage %d; put them into an archive", task.MaxResults, task.MaxFiles)
+	}
+	if problem := e.s.full(filesWeight(all) - filesWeight(x.Reports)); problem != nil {
+		return problem
+	}
+	e.change(func(x *Extra) { x.Reports = all })
+	return nil
+}
+
+// dropReports forgets the reports of the previous attempt. An attempt that writes none must not pass those off as its own.
+func (e shardEdit) dropReports() {
+	if e.sh.extra().Reports != nil {
+		e.change(func(x *Extra) { x.Reports, x.Delivered = nil, nil })
+	}
+}
+
+func (x *Extra) reportCount() int { return len(x.finished().Reports) + len(x.Reports) }
+
+// allReports returns the reports of the attempt and of its finished items.
+func (x *Extra) allReports() []task.File { return slices.Concat(x.finished().Reports, x.Reports) }
+
+// Reports returns the reports of the shard's last attempt, sorted by name. It returns nil while another attempt may follow.
+func (sh *Shard) Reports() []task.File {
+	if !sh.State.Done() {
+		return nil
+	}
+	return sh.extra().Reports
+}
+
+// Reports returns the reports of all shards that have ended.
+func (st *Stage) Reports() (all []task.File) {
+	for k := range st.Len() {
+		all = append(all, st.At(k).Reports()...)
+	}
+	return all
+}
+
+// storesReports reports whether a shard of the job stores something that needs task.Reporting.
+func (j *Job) storesReports() bool {
+	for i := range min(len(j.Stages), len(j.Spec.Stages)) {
+		for k := 0; j.Spec.Stages[i].KeepsFiles() && k < j.Stages[i].Len(); k++ {
+			if j.Stages[i].At(k).extra().reportCount() > 0 {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,83 @@
+package workspace
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"lanjobs/task"
+)
+
+// NoteInputs remembers the files that match the reports before the task starts. The reports of an earlier run are often sent along.
+func (w *Workspace) NoteInputs() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.noteMatches(w.Reports)
+}
+
+// NoteItemInputs is NoteInputs for the patterns that name the current item, before the task gets that item.
+func (w *Workspace) NoteItemInputs() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.noteMatches(slices.DeleteFunc(slices.Clone(w.Reports), func(pattern string) bool { return w.forItem(pattern) == pattern }))
+}
+
+func (w *Workspace) noteMatches(patterns []string) {
+	names, _ := w.findAll(patterns) // SaveReports meets the same errors
+	for _, name := range names {
+		w.noteOld(name)
+	}
+}
+
+func (w *Workspace) noteOld(name string) {
+	if f, err := w.describe(name); err == nil {
+		w.setOld(f)
+	}
+}
+
+func (w *Workspace) setOld(files ...task.File) {
+	if w.Old == nil {
+		w.Old = map[string]Stamp{}
+	}
+	for _, f := range files {
+		w.Old[f.Name] = stampOf(f)
+	}
+}
+
+// Stamp reveals whether a task has written a file. It has no mode, because chmod makes no report.
+type Stamp struct{ Size, Modified int64 }
+
+func stampOf(f task.File) Stamp { return Stamp{f.Size, f.Modified} }
+
+// SaveReports saves the reports that the task has written since the last call. If some cannot be saved, it saves the others and returns
+// the first error. Call it before the results are saved, which changes their dates.
+func (w *Workspace) SaveReports(ctx context.Context, c Carrier) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.saveReports(ctx, c)
+}
+
+func (w *Workspace) saveReports(ctx context.Context, c Carrier) error {
+	names, notFound := w.findAll(w.Reports)
+	reports, notRead := w.describeSome(slices.DeleteFunc(names, w.isOld))
+	if len(reports) > 0 {
+		if err := c.Save(ctx, w, FileSet{Files: slices.Clone(reports), Reports: true}); err != nil {
+			return err
+		}
+		w.setOld(reports...)
+	}
+	if err := cmp.Or(notFound, notRead); err != nil {
+		return fmt.Errorf("reports: %w", err)
+	}
+	return nil
+}
+
+func (w *Workspace) isOld(name string) bool {
+	was, known := w.Old[name]
+	if !known {
+		return false
+	}
+	f, err := w.describe(name)
+	return err == nil && stampOf(f) == was
+}
