@@ -42,10 +42,13 @@ type Config struct {
 type Admission struct {
 	Config
 	Desk *Desk
+
+	// admitting is a semaphore. Without it, machines that join at once would all find the same name or the last place free.
+	admitting chan struct{}
 }
 
 // New returns a member's Admission. It refuses all requests while the member does not lead.
-func New(c Config) *Admission { return &Admission{c, newDesk(c)} }
+func New(c Config) *Admission { return &Admission{c, newDesk(c), make(chan struct{}, 1)} }
 
 // Pair handles a pairing request that a member has forwarded to the leader.
 func (a *Admission) Pair(ctx context.Context, _ task.NodeID, q *join.PairRelay) (*join.PairReply, error) {
@@ -67,7 +70,7 @@ func (a *Admission) Join(ctx context.Context, _ task.NodeID, q *join.Request) (*
 	}
 	admit := &fsm.AdmitNode{TokenHash: identity.HashSecret(q.TokenSecret), Node: q.Info.ID, Name: q.Info.Name, Worker: !q.Info.Voter, Key: key}
 	err = a.admit(ctx, admit, func(s *fsm.State) error {
-		return cmp.Or(checkNameFree(s, q.Info), checkVersion(s, q), checkTokenOwner(s, admit.TokenHash, q.Info.Name, q.Info.ID, key))
+		return cmp.Or(checkPlace(s, q.Info), checkVersion(s, q), checkTokenOwner(s, admit.TokenHash, q.Info.Name, q.Info.ID, key))
 	})
 	if err != nil {
 		return nil, err
@@ -124,6 +127,12 @@ type admitCommand interface {
 // admit commits the command that admits a new machine or client. It first verifies the caller's token, and only then calls check.
 // An invalid token therefore writes nothing to the Raft log and reveals nothing about the cluster.
 func (a *Admission) admit(ctx context.Context, c admitCommand, check func(*fsm.State) error) (err error) {
+	select {
+	case a.admitting <- struct{}{}:
+		defer func() { <-a.admitting }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 	if !a.Ledger.Leading() { // only the leader knows all tokens
 		return errNotLeading
 	}
@@ -137,7 +146,7 @@ func (a *Admission) admit(ctx context.Context, c admitCommand, check func(*fsm.S
 	if err != nil {
 		return err
 	}
-	return a.commit(ctx, c)
+	return a.commit(context.WithoutCancel(ctx), c) // the entry is committed even if the caller gives up, and the next check must see it
 }
 
 // welcome issues the certificate of a newly admitted member, and returns it with the addresses of the other members.

@@ -178,6 +178,9 @@ func (d *Desk) Approve(ctx context.Context, pairing string, b apitype.PairDecisi
 		return nil, err
 	}
 	if a.state == join.PairConfirmed {
+		if err := d.checkClaim(a.claim); err != nil { // other machines may have joined meanwhile
+			return nil, err
+		}
 		if err := d.grant(ctx, a, b, by); err != nil {
 			return nil, err
 		}

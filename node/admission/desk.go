@@ -202,7 +202,7 @@ func (d *Desk) checkClaim(c join.PairClaim) (err error) {
 	case c.Role == "" && names.Clean(c.Name) != c.Name:
 		return task.NewProblem(task.ErrInvalid, "the node name is not allowed: use a-z, 0-9 and -", "Give this machine another name: --node-name NAME")
 	case c.Role == "":
-		d.Ledger.Read(func(s *fsm.State) { err = checkNameFree(s, task.NodeInfo{ID: c.Node, Name: c.Name}) })
+		d.Ledger.Read(func(s *fsm.State) { err = checkPlace(s, task.NodeInfo{ID: c.Node, Name: c.Name}) })
 		return err
 	case !fsm.Role(c.Role).Valid():
 		return task.NewProblem(task.ErrInvalid, fmt.Sprintf("there is no role %q here: viewer, operator or admin", c.Role), "")

@@ -10,6 +10,7 @@
 //
 //	the leader changes      waiting machines poll the new leader; a code that was typed but not yet approved must be typed again
 //	a response is lost      the newcomer retries
+//	the cluster is full     a new machine is refused before it shows a code or spends a use of its token (MaxMachines)
 //	somebody guesses codes  after 5 wrong codes pairing is locked for a minute
 //
 // # Pairing

@@ -15,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"
+	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
 )
 
@@ -68,7 +69,7 @@ const (
 	defaultTokenTTL = time.Hour
 	minTokenTTL     = time.Minute
 	maxTokenTTL     = 30 * 24 * time.Hour
-	maxTokenUses    = 100
+	maxTokenUses    = discovery.MaxPeers // as many as a cluster can have machines
 )
 
 // create answers POST /v1/tokens. Only this response contains the token; the ledger stores its hash. If the response is lost and the

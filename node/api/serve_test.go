@@ -151,7 +151,7 @@ func TestBodies(t *testing.T) {
 		{"POST", "/v1/tokens", `{"ttl_seconds":1}`, "ttl_seconds"},
 		{"POST", "/v1/tokens", `{"ttl_seconds":8553600}`, "not 8553600 s"},
 		{"POST", "/v1/tokens", `{"uses":-1}`, "uses"},
-		{"POST", "/v1/tokens", `{"uses":101}`, "uses"},
+		{"POST", "/v1/tokens", `{"uses":257}`, "uses"},
 		{"POST", "/v1/init", `{"cluster":"Home!"}`, "cluster name"},
 		{"POST", "/v1/init", `{"cluster":"home","listen":"nowhere"}`, "ADDR:PORT"},
 		{"DELETE", "/v1/nodes/nas", `{}`, "takes no body"},
