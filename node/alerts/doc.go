@@ -1,7 +1,7 @@
 // Package alerts decides which problems of a cluster become alerts, and which messages about them are due. It takes the leader's view of
 // the cluster and returns commands for the ledger. The leader sends a message only after committing its command.
 //
-//   - rules.go lists the rules. machines.go, jobs.go, failures.go, cleanup.go, files.go and notes.go implement them.
+//   - rules.go lists the rules. machines.go, room.go, jobs.go, failures.go, cleanup.go, files.go and notes.go implement them.
 //   - standing.go judges each schedule by its outcome, excuses.go says which delays are excused, and overdue.go reports the result.
 //   - tally.go counts recent events for the rules about rates.
 //   - watch.go opens, updates and closes alerts.

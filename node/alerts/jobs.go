@@ -179,7 +179,8 @@ func failureRate(l *scan) {
 }
 
 func retries(l *scan) {
-	if l.attempts().repeated > 50 && !l.exists[key{rule: "failure_rate"}] && len(l.lost) == 0 {
+	isExplained := l.exists[key{rule: "failure_rate"}] || len(l.lost) > 0 || l.isRoomSwitched()
+	if l.attempts().repeated > 50 && !isExplained {
 		l.report("", "many attempts have to be repeated", whyAttemptsEnd)
 	}
 }

@@ -1,7 +1,6 @@
 package alerts
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -21,44 +20,10 @@ func expected(n *fsm.Node) bool {
 // missing reports whether a machine that should always be online is unreachable.
 func missing(n *fsm.Node) bool { return !n.Online && !n.Asleep() && expected(n) }
 
-const lostWithin = 5 * task.Minute
-
-func machinesLost(l *scan) {
-	all := 0
-	var away []*fsm.Node
-	for _, n := range l.members {
-		if expected(n) {
-			all++
-		}
-		if missing(n) {
-			away = append(away, n)
-		}
-	}
-	slices.SortStableFunc(away, func(a, b *fsm.Node) int { return cmp.Compare(a.Care.Changed, b.Care.Changed) })
-	from, to := 0, 0
-	for i, k := 0, 0; k < len(away); k++ {
-		for away[k].Care.Changed-away[i].Care.Changed > lostWithin {
-			i++
-		}
-		if k+1-i > to-from {
-			from, to = i, k+1
-		}
-	}
-	if to-from < min(3, max(2, (all+1)/2)) {
-		return
-	}
-	var names []string
-	for _, n := range away[from:to] {
-		l.lost[n.Info.ID] = true
-		names = append(names, n.Name())
-	}
-	slices.Sort(names)
-	l.report("", wording.FirstFew(names, 10, ", ")+" stopped answering within 5 minutes", "Check their power and the network between them, then: lanjobs status")
-}
-
 func machineSilent(l *scan, n *fsm.Node) {
-	if missing(n) {
-		l.add(problem{subject: l.machine(n), lasted: l.Uptime - n.Care.Changed, known: l.lost[n.Info.ID], describe: func() (string, string) {
+	isCovered := l.lost[n.Info.ID] && !l.open(l.rule.name, l.machine(n))
+	if missing(n) && !isCovered {
+		l.add(problem{subject: l.machine(n), lasted: l.Uptime - n.Care.Changed, describe: func() (string, string) {
 			return n.Name() + " does not answer" + l.stoppedSchedules(n), "Start or wake the machine. If it is gone permanently: lanjobs node rm " + n.Name()
 		}})
 	}
@@ -102,7 +67,7 @@ func (l *scan) keepFor(n *fsm.Node) {
 
 // machine returns the alert subject for a machine. It uses the id if several machines have the same name.
 func (l *scan) machine(n *fsm.Node) task.Subject {
-	if len(slices.DeleteFunc(slices.Clone(l.members), func(o *fsm.Node) bool { return o.Name() != n.Name() })) > 1 {
+	if count(l.members, func(o *fsm.Node) bool { return o.Name() == n.Name() }) > 1 {
 		return task.SubjectNode + task.Subject(n.Info.ID)
 	}
 	return task.SubjectNode + task.Subject(n.Name())
@@ -181,7 +146,12 @@ func voterBehind(l *scan, n *fsm.Node) {
 }
 
 func leaderChanged(l *scan) {
-	if lost := l.Recent.leadersLost; lost >= 3 || lost > 0 && l.open("leader_changed", "") {
+	lost := l.Recent.leadersLost
+	returned := slices.DeleteFunc(slices.Clone(lost), func(id task.NodeID) bool { // the others were switched off, or have their own alert
+		n := l.State.Nodes.Get(id)
+		return n == nil || !n.Online
+	})
+	if len(returned) >= 3 || len(lost) > 0 && l.open("leader_changed", "") {
 		l.report("", "the cluster keeps losing its leader", "Check the network and the disks of the voters: lanjobs doctor --all")
 	}
 }

@@ -33,7 +33,7 @@ func Messages(s *fsm.State, uptime task.Millis, wall time.Time) (out []fsm.Comma
 				order = append(order, name)
 			}
 			isSilent := silenced(&s.Alerts, al, wall) || toldByJob(s, al, ch) || toldByMachine(s, al, ch, uptime, wall)
-			groups[name].add(al, ch, uptime, isSilent)
+			groups[name].add(al, ch, uptime, isSilent || needsNoReminder(s, al, ch.Name, uptime))
 		}
 		for _, m := range s.Alerts.Sending {
 			if m.Channel == ch.Name {
@@ -174,7 +174,8 @@ func Leaderless(s *fsm.State, self string, silence, waited time.Duration, wall t
 	if waited < setting(NoLeader, &s.Alerts).after.Duration() {
 		return n, nil
 	}
-	return Direct(s, task.Alert{Rule: NoLeader, Since: task.MomentOf(wall.Add(-silence)), Text: self + " finds no leader: nothing can be started or changed", Fix: "lanjobs status"}, wall)
+	n, to = Direct(s, task.Alert{Rule: NoLeader, Since: task.MomentOf(wall.Add(-silence)), Text: self + " finds no leader: nothing can be started or changed", Fix: "lanjobs status"}, wall)
+	return n, slices.DeleteFunc(to, func(ch task.Channel) bool { return roomExplainsOutage(s, ch.Name, silence, wall) })
 }
 
 // Direct returns the message about an alert that cannot be committed, and the channels to send it to.

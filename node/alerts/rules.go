@@ -33,7 +33,7 @@ const LedgerBroken = "ledger_broken"
 var rules = []rule{
 	{NoLeader, "the cluster has no leader, so no job can start; a remaining machine sends this alert", task.SeverityHigh, 5 * task.Minute, 0, func(*scan) {}, false},
 	{LedgerBroken, "a machine cannot read the cluster's state whole, and has stopped taking part", task.SeverityHigh, 0, 2 * task.Minute, eachMember(ledgerBroken), false},
-	{"machines_lost", "several machines stopped answering within 5 minutes", task.SeverityHigh, 0, 2 * task.Minute, machinesLost, false},
+	{lostRule, "several machines stopped answering within 5 minutes", task.SeverityHigh, 0, 2 * task.Minute, machinesLost, false},
 	{"machine_silent", "a machine that is usually online does not answer; laptops, sleep and drained machines do not count", task.SeverityLow, 10 * task.Minute, 2 * task.Minute, eachMember(machineSilent), false},
 	{"machine_not_waking", "a sleeping machine is needed, and has not woken after 3 tries", task.SeverityLow, 0, 0, eachMember(machineNotWaking), false},
 	{"machine_unstable", "a machine crashed several times in a row", task.SeverityHigh, 0, 0, eachMember(machineUnstable), false},
@@ -127,7 +127,7 @@ type scan struct {
 	exists    map[key]bool              // the problems that earlier alert rules have found
 	alerted   map[key]bool              // those of them that have an alert, or get one now
 	found     []problem
-	lost      map[task.NodeID]bool // the machines that the machines_lost alert already covers
+	lost      map[task.NodeID]bool // the machines that the machines_lost alert covers, or waits for
 }
 
 // maxFound limits how many new problems one alert rule can report.

@@ -32,7 +32,7 @@ const (
 type Recent struct {
 	attempts    map[string]attempts // attempt counts by job name
 	renewals    map[task.NodeID]renewals
-	leadersLost int // unplanned changes of leader in the last hour
+	leadersLost []task.NodeID // the old leaders of the unplanned changes in the last hour
 }
 
 func newRecent() Recent {
@@ -157,7 +157,7 @@ func (t *Tally) Until(wall time.Time) Recent {
 	}
 	for _, l := range t.losses {
 		if wall.Sub(time.UnixMilli(l.at)).Abs() < time.Hour {
-			out.leadersLost++
+			out.leadersLost = append(out.leadersLost, l.leader)
 		}
 	}
 	return out
