@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -27,5 +28,19 @@ func TestWhenAnAbsenceIsPrinted(t *testing.T) {
 		if got := said.due(j, x.at*time.Second); !slices.Equal(got, x.want) {
 			t.Errorf("at %d s: %q, want %q", x.at, got, x.want)
 		}
+	}
+}
+
+func TestARoomThatGoesIsOneLine(t *testing.T) {
+	said, j := absences{}, &apitype.JobView{ID: "a"}
+	var lines []string
+	for i := range 100 {
+		name := fmt.Sprint("pc", i)
+		j.Absent = append(j.Absent, apitype.Absence{Node: task.NodeID(name), NodeName: name, Text: name + " does not answer"})
+		lines = append(lines, said.due(j, 0)...)
+	}
+	want := []string{"100 machines hold up the job (pc0 to pc99); for example, pc0 does not answer"}
+	if later := said.due(j, maxLineGap); len(lines) != 11 || !slices.Equal(later, want) {
+		t.Errorf("%q, then %q", lines, later)
 	}
 }

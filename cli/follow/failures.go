@@ -4,6 +4,8 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/roster"
+	"lanjobs/task/text/paste"
 )
 
 // machineFailures tells once of each machine that fails a job, however many shards it fails. The value is false until it has been told.
@@ -31,10 +33,28 @@ func (told machineFailures) note(e task.Event) bool {
 func (told machineFailures) due(j *apitype.JobView) (out []string) {
 	for _, f := range j.Faults {
 		key := failureKey{j.ID, f.Node, f.Lacks.Kind}
-		if said, noted := told[key]; !said && (noted || key.lacks == "") {
-			told[key] = true
+		said, noted := told[key]
+		if said || !noted && key.lacks != "" {
+			continue
+		}
+		before := told.others(key)
+		told[key] = true
+		if before < roster.Few {
 			out = append(out, screen.OneLine(f.Text()))
+		} else if before == roster.Few {
+			out = append(out, "tasks fail on further machines; see: "+paste.Command("lanjobs show %s", j.ID))
 		}
 	}
 	return out
+}
+
+// others returns how many other machines have been told to fail the same job.
+func (told machineFailures) others(key failureKey) int {
+	machines := map[task.NodeID]bool{}
+	for k, said := range told {
+		if said && k.job == key.job && k.node != key.node {
+			machines[k.node] = true
+		}
+	}
+	return len(machines)
 }

@@ -1,6 +1,8 @@
 package follow
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"lanjobs/task"
@@ -16,6 +18,16 @@ func TestFailingMachineIsToldOnce(t *testing.T) {
 		told = append(append(told, n.take()...), n.faults.due(job)...)
 	}
 	if len(told) != len(job.Faults) {
+		t.Errorf("%q", told)
+	}
+}
+
+func TestOnlyTheFirstFailingMachinesAreNamed(t *testing.T) {
+	job := &apitype.JobView{ID: "j"}
+	for i := range 100 {
+		job.Faults = append(job.Faults, apitype.FaultView{Node: task.NodeID(fmt.Sprint("pc", i))})
+	}
+	if told := (machineFailures{}).due(job); len(told) != 11 || !strings.Contains(told[10], "lanjobs show j") {
 		t.Errorf("%q", told)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"lanjobs/cli/selftest"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/roster"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
@@ -82,6 +83,10 @@ func runDoctor(ctx context.Context, c *command.Call) error {
 		aimAtDataDir(c, l.Items[0].Findings)
 	}
 	a, code := doctorAnswer(l)
+	if c.Screen.SumsUp(len(l.Items)) {
+		a.Table = findingsTable(sumFindings(l.Items))
+		a.Foot = append(a.Foot, fmt.Sprintf("All findings of the %d machines: %s", len(l.Items), paste.Command("lanjobs doctor --all -o wide")))
+	}
 	if one != "" && l.Items[0].Silent {
 		code = exit.Unreachable
 	}
@@ -134,14 +139,14 @@ func examine(ctx context.Context, c *command.Call, one string, all bool) (l *api
 	if err != nil {
 		return nil, err
 	}
-	var body apitype.DoctorBody
+	var ids []task.NodeID
 	names := map[task.NodeID]string{}
 	for _, n := range chosen.Items {
-		body.Nodes, names[n.ID] = append(body.Nodes, n.ID), n.Name
+		ids, names[n.ID] = append(ids, n.ID), n.Name
 	}
 	cl.Slow = nil
 	c.Screen.Say("Checking; this takes a few seconds …")
-	l, err = cl.Try(ctx, apitype.RunDoctor.With(body), client.Limit(doctorTimeout))
+	l, err = examineInTurns(ctx, cl, ids)
 	if errors.Is(err, transport.ErrNoNode) && one == "" && !all {
 		return new(screen.List("DoctorList", 0, []*apitype.DoctorView{c.Host.Nodes.Check(ctx, c.Host.Config())})), nil
 	}
@@ -152,6 +157,23 @@ func examine(ctx context.Context, c *command.Call, one string, all bool) (l *api
 		addProblems(l, cl.Status(ctx))
 	}
 	return l, err
+}
+
+// doctorsAtOnce is how many machines a node checks in one request.
+const doctorsAtOnce = 64
+
+// examineInTurns checks some machines, or without ids the one that answers.
+func examineInTurns(ctx context.Context, cl *client.Client, ids []task.NodeID) (*apitype.List[*apitype.DoctorView], error) {
+	var earlier []*apitype.DoctorView
+	for {
+		turn := min(len(ids), doctorsAtOnce)
+		l, err := cl.Try(ctx, apitype.RunDoctor.With(apitype.DoctorBody{Nodes: ids[:turn]}), client.Limit(doctorTimeout))
+		l.Items = append(earlier, l.Items...)
+		earlier, ids = l.Items, ids[turn:]
+		if err != nil || len(ids) == 0 {
+			return l, err
+		}
+	}
 }
 
 // addProblems adds the problems that lanjobs status counts to the findings of the machine that has answered. They are warnings, because a
@@ -173,23 +195,58 @@ func addProblems(l *apitype.List[*apitype.DoctorView], status *apitype.ClusterVi
 	}
 }
 
-var levelStyles = map[apitype.Level]screen.Style{apitype.LevelOK: screen.Green, apitype.LevelWarn: screen.Yellow, apitype.LevelBad: screen.Red}
+// levelSilent stands in the table for a machine without findings.
+const levelSilent apitype.Level = "silent"
+
+var levelStyles = map[apitype.Level]screen.Style{apitype.LevelOK: screen.Green, apitype.LevelWarn: screen.Yellow, apitype.LevelBad: screen.Red, levelSilent: screen.Red}
+
+// sumFindings leaves out what is fine, and merges the machines that have the same finding. Bad findings come first.
+func sumFindings(machines []*apitype.DoctorView) (merged []*apitype.DoctorView) {
+	var findings []apitype.Finding
+	names := map[apitype.Finding][]string{}
+	for _, v := range machines {
+		own := v.Findings
+		if v.Silent {
+			own = []apitype.Finding{{Check: "-", Level: levelSilent, Text: "the machine does not answer"}}
+		}
+		for _, f := range own {
+			if names[f] == nil && f.Level != apitype.LevelOK {
+				findings = append(findings, f)
+			}
+			names[f] = append(names[f], v.Name)
+		}
+	}
+	urgency := []apitype.Level{apitype.LevelWarn, levelSilent, apitype.LevelBad}
+	slices.SortStableFunc(findings, func(a, b apitype.Finding) int { return slices.Index(urgency, b.Level) - slices.Index(urgency, a.Level) })
+	return task.Map(findings, func(f apitype.Finding) *apitype.DoctorView {
+		return &apitype.DoctorView{Name: roster.Names(names[f]), Findings: []apitype.Finding{f}}
+	})
+}
+
+func findingsTable(machines []*apitype.DoctorView) screen.Table {
+	t := screen.NewTable("NODE", "LEVEL", "CHECK", "FINDING")
+	for _, v := range machines {
+		if v.Silent {
+			t.Add(v.Name, screen.Cell{Text: string(levelSilent), Style: levelStyles[levelSilent]}, "-", v.Why)
+		}
+		for _, f := range v.Findings {
+			t.Add(v.Name, screen.Cell{Text: string(f.Level), Style: cmp.Or(levelStyles[f.Level], screen.Grey)}, f.Check, f.Text)
+			if f.Fix != "" && f.Level != apitype.LevelOK {
+				t.Add(v.Name, "", "", "fix: "+f.Fix)
+			}
+		}
+	}
+	return t
+}
 
 // doctorAnswer lists the findings. It also returns the exit code, which is 1 if a finding is bad.
 func doctorAnswer(l *apitype.List[*apitype.DoctorView]) (a screen.Answer, code int) {
-	a = screen.Answer{Value: l, Table: screen.NewTable("NODE", "LEVEL", "CHECK", "FINDING")}
+	a = screen.Answer{Value: l, Table: findingsTable(l.Items)}
 	bads, warns := 0, 0
 	for _, v := range l.Items {
 		a.Names = append(a.Names, v.Name)
 		if v.Silent {
-			a.Table.Add(v.Name, screen.Cell{Text: "silent", Style: screen.Red}, "-", v.Why)
 			warns++
-		}
-		for _, f := range v.Findings {
-			a.Table.Add(v.Name, screen.Cell{Text: string(f.Level), Style: cmp.Or(levelStyles[f.Level], screen.Grey)}, f.Check, f.Text)
-			if f.Fix != "" && f.Level != apitype.LevelOK {
-				a.Table.Add(v.Name, "", "", "fix: "+f.Fix)
-			}
 		}
 		bads, warns = bads+v.Count(apitype.LevelBad), warns+v.Count(apitype.LevelWarn)
 	}

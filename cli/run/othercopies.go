@@ -8,6 +8,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/roster"
 )
 
 // otherCopies lists the machines whose files are known to differ from those of placement.prefer_same_files.
@@ -21,7 +22,11 @@ func (told *otherCopies) note(c *command.Call, e task.Event) bool {
 	if slices.Contains(*told, e.NodeName) {
 		return true
 	}
-	c.Screen.Say("lanjobs: note: %s: %s.", e.NodeName, strings.TrimPrefix(screen.OneLine(e.Reason), "given back: "))
+	if len(*told) < roster.Few {
+		c.Screen.Say("lanjobs: note: %s: %s.", e.NodeName, strings.TrimPrefix(screen.OneLine(e.Reason), "given back: "))
+	} else if len(*told) == roster.Few {
+		c.Screen.Say("lanjobs: note: the files differ on further machines.")
+	}
 	if len(*told) == 0 {
 		c.Screen.Say("%sThe machines that differ least do the work, with their own files. If the command needs yours, send them: --files .", exit.Indent)
 	}

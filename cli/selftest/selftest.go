@@ -3,6 +3,7 @@ package selftest
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -25,6 +26,9 @@ const (
 	pollEvery      = 250 * time.Millisecond
 )
 
+// testedAtOnce stays below the number of requests that a node accepts from one login at a time.
+const testedAtOnce = 24
+
 // Run tests one machine, or all if only is empty, and prints the table.
 func Run(ctx context.Context, c *command.Call, only task.NodeID) error {
 	c.API.Slow = nil
@@ -38,11 +42,19 @@ func Run(ctx context.Context, c *command.Call, only task.NodeID) error {
 		}
 		return n.State == apitype.NodeLeft
 	})
-	c.Screen.Say("Testing %s; this takes up to a minute …", wording.Count(len(nodes), "machine"))
+	longest := "a minute"
+	if len(nodes) > testedAtOnce {
+		longest = fmt.Sprintf("a minute for every %d", testedAtOnce)
+	}
+	c.Screen.Say("Testing %s; this takes up to %s …", wording.Count(len(nodes), "machine"), longest)
 	rows := make([]Row, len(nodes))
 	trials, running := errgroup.WithContext(ctx)
+	trials.SetLimit(testedAtOnce)
 	for i, n := range nodes {
 		trials.Go(func() error {
+			if running.Err() != nil {
+				return nil
+			}
 			began := c.Clock.Awake()
 			end, err := testMachine(running, c, n)
 			rows[i] = newRow(n, end, c.Clock.Awake()-began)

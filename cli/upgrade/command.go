@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/roster"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
@@ -195,7 +196,7 @@ func cancel(ctx context.Context, c *command.Call) (err error) {
 		return c.Screen.Done(v, nil, "No upgrade is under way.")
 	}
 	text := fmt.Sprintf("The upgrade to %s %s.", v.Version, did)
-	text += screen.Optional(" Keeps the new version: %s.", strings.Join(namesAt(v, task.StepDone), ", "))
+	text += screen.Optional(" Keeps the new version: %s.", roster.Names(namesAt(v, task.StepDone)))
 	text += screen.Optional(" Goes back: %s.", strings.Join(namesAt(v, task.StepTrial), ", "))
 	return c.Screen.Done(v, []string{v.Version}, "%s", text)
 }

@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/roster"
 	"lanjobs/task/system/firewall"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
@@ -31,11 +32,11 @@ func binary(f *Facts) apitype.Finding {
 		}
 	}
 	if len(tooOld) > 0 {
-		return bad(fmt.Sprintf("%s here, which works only with %s or later; %s", f.Version, task.OldestRelease, strings.Join(tooOld, ", ")),
+		return bad(fmt.Sprintf("%s here, which works only with %s or later; %s", f.Version, task.OldestRelease, firstFew(tooOld, ", ")),
 			"Type on each of those machines: "+paste.Command("lanjobs stop")+" · Then on each, with the new program: "+paste.Command("lanjobs restart")+" · For services: "+paste.Command("lanjobs help upgrade"))
 	}
 	if len(others) > 0 {
-		return warn(fmt.Sprintf("%s here; %s", f.Version, strings.Join(others, ", ")), "Install the same version everywhere: "+paste.Command("lanjobs help upgrade"))
+		return warn(fmt.Sprintf("%s here; %s", f.Version, firstFew(others, ", ")), "Install the same version everywhere: "+paste.Command("lanjobs help upgrade"))
 	}
 	return ok(fmt.Sprintf("%s; whole cluster %s", f.Version, f.Version))
 }
@@ -58,9 +59,9 @@ func clock(f *Facts) apitype.Finding {
 	switch {
 	case len(far) > 0:
 		fix := paste.Line(byOS(f.OS, "sudo timedatectl set-ntp true", "sudo sntp -sS time.apple.com", "w32tm /resync"))
-		return warn(strings.Join(far, ", ")+". Schedules use the time that most machines agree on; leases are not affected.", fix+", on the machine whose clock is wrong")
+		return warn(firstFew(far, ", ")+". Schedules use the time that most machines agree on; leases are not affected.", fix+", on the machine whose clock is wrong")
 	case len(told) > 0:
-		return ok("the clock is within 30 s of " + strings.Join(told, ", "))
+		return ok("the clock is within 30 s of " + roster.Names(told))
 	case len(f.Node.Peers) == 0:
 		return ok("there is no other machine to compare with")
 	}
@@ -118,20 +119,25 @@ func ports(f *Facts) apitype.Finding {
 			fine = append(fine, p.Name)
 		}
 	}
-	fix := strings.Join(distinct(fixes), " · ")
+	fix := firstFew(distinct(fixes), " · ")
 	switch {
 	case len(tcp) > 0:
-		return bad(strings.Join(tcp, "; "), fix)
+		return bad(firstFew(tcp, "; "), fix)
 	case len(blocked) > 0:
 		return warn("a firewall or NAT blocks incoming connections to "+andList(distinct(blocked))+"; such a machine runs jobs, but cannot vote", fix)
 	case len(udp) > 0:
-		return warn(fmt.Sprintf("%d/udp is blocked %s; the cluster still works over TCP, but changes are noticed later", n.Port, strings.Join(udp, ", ")), fix)
+		return warn(fmt.Sprintf("%d/udp is blocked %s; the cluster still works over TCP, but changes are noticed later", n.Port, firstFew(udp, ", ")), fix)
 	case len(fine) > 0:
-		return ok(fmt.Sprintf("%d/tcp and %d/udp reachable both ways: %s", n.Port, n.Port, strings.Join(fine, ", ")))
+		return ok(fmt.Sprintf("%d/tcp and %d/udp reachable both ways: %s", n.Port, n.Port, roster.Names(fine)))
 	case len(n.Peers) == 0:
 		return ok(fmt.Sprintf("%d/tcp and %d/udp are open; there is no other machine to test them", n.Port, n.Port))
 	}
 	return unknown("the ports cannot be tested, because no other machine answers")
+}
+
+// firstFew joins texts about machines. In a large cluster, it only counts most of them.
+func firstFew(texts []string, separator string) string {
+	return wording.FirstFew(texts, roster.Few, separator)
 }
 
 func distinct(texts []string) []string { return slices.Compact(slices.Sorted(slices.Values(texts))) }
@@ -163,14 +169,14 @@ func network(f *Facts) apitype.Finding {
 			}
 		}
 	}
-	text := "gossip UDP to " + strings.Join(lossy, ", ")
+	text := "gossip UDP to " + firstFew(lossy, ", ")
 	switch {
 	case len(lossy) > 0:
 		return warn(text, "Use a cable instead of Wi-Fi, or a nearer access point")
 	case len(silent) > 0:
-		return warn("silent: "+strings.Join(silent, ", "), "Wake or start them; if they are gone permanently: "+paste.Command("lanjobs node rm NAME"))
+		return warn("silent: "+firstFew(silent, ", "), "Wake or start them; if they are gone permanently: "+paste.Command("lanjobs node rm NAME"))
 	case len(asleep) > 0:
-		return ok("asleep, and not tested: " + strings.Join(asleep, ", "))
+		return ok("asleep, and not tested: " + roster.Names(asleep))
 	case tried > 0:
 		return ok(fmt.Sprintf("no significant loss among %d UDP test packets", tried))
 	}
@@ -233,7 +239,7 @@ func disks(f *Facts) apitype.Finding {
 	}
 	switch {
 	case len(broken) > 0:
-		return bad(strings.Join(broken, ", ")+": such a machine neither votes nor takes work", strings.Join(fixes, ". "))
+		return bad(firstFew(broken, ", ")+": such a machine neither votes nor takes work", firstFew(fixes, ". "))
 	case tried > 0:
 		return ok("the disks of the other machines work")
 	}
@@ -284,6 +290,9 @@ func quorum(f *Facts) apitype.Finding {
 
 // andList joins names as in "a, b and c".
 func andList(names []string) string {
+	if len(names) > roster.Few {
+		return roster.Names(names)
+	}
 	if n := len(names) - 1; n > 0 {
 		return strings.Join(names[:n], ", ") + " and " + names[n]
 	}

@@ -168,3 +168,13 @@ func TestHistogramQuantiles(t *testing.T) {
 		t.Errorf("the spread is %+v", got)
 	}
 }
+
+func TestMachinesWithoutASeriesShowNoRenewalsOfOthers(t *testing.T) {
+	m := newMetrics()
+	for _, name := range "abcdefghijk" {
+		m.Renewed(string(name), time.Second)
+	}
+	if own, shared := m.Renewals("j"), m.Renewals("l"); own == nil || shared != nil {
+		t.Errorf("the tenth machine has %+v, and the twelfth %+v", own, shared)
+	}
+}

@@ -153,10 +153,15 @@ func (m *Metrics) StartDelay(queue string) *apitype.Spread {
 	return spread(t.delay.WithLabelValues(t.queues.of(cmp.Or(queue, task.DefaultQueue))))
 }
 
-// Renewals returns how long a machine's lease renewals have taken since the leader was elected.
+// Renewals returns how long a machine's lease renewals have taken since the leader was elected. It returns nil for a machine
+// without a series of its own.
 func (m *Metrics) Renewals(node string) *apitype.Spread {
 	t := m.term.Load()
-	return spread(t.renewal.WithLabelValues(t.nodes.of(node)))
+	series := t.nodes.of(node)
+	if series == other && node != other {
+		return nil
+	}
+	return spread(t.renewal.WithLabelValues(series))
 }
 
 // spread estimates the median and 99th percentile of a histogram by linear interpolation. It returns nil if the histogram is empty.

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/roster"
 	"lanjobs/task/text/clip"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
@@ -186,6 +187,12 @@ func oneJob(v *visit) any {
 	return &d // through a pointer, the template can call the methods of the job
 }
 
+// Faults returns the sentences about the machines that fail the job.
+func (d *jobData) Faults() []string { return roster.Faults(d.Job.Faults) }
+
+// Shares returns the rows of the table of machines.
+func (d *jobData) Shares() []apitype.ShareView { return roster.Shares(d.Job.Machines) }
+
 // reason says why some shards wait.
 type reason struct {
 	apitype.WhyView
@@ -193,7 +200,7 @@ type reason struct {
 }
 
 func reasons(v *visit, job task.JobID) []reason {
-	list := first(v.get(apitype.ExplainShards.At(job)).Items, 10)
+	list := first(roster.Reasons(v.get(apitype.ExplainShards.At(job)).Items, len(v.Status.Nodes)), 10)
 	items := v.itemsOf(task.Map(list, func(w apitype.WhyView) shardSet { return shardSet{job, w.Stage, w.Shards} }))
 	out := make([]reason, len(list))
 	for i, w := range list {

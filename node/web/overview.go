@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/roster"
 	"lanjobs/task/text/wording"
 )
 
@@ -16,6 +17,7 @@ type overviewData struct {
 	Running   []apitype.JobView
 	Ended     []apitype.JobView
 	Schedules []apitype.ScheduleView
+	Machines  roster.Summary
 	Work      map[task.NodeID][]apitype.LeaseView // some of what each machine runs
 
 	Trouble     *headline // replaces the word "healthy"
@@ -52,11 +54,8 @@ func troubleOf(status *apitype.ClusterView, alerts []task.Alert, known int) *hea
 // overviewRows limits the length of the lists on the overview page.
 const overviewRows = 5
 
-// The cards of the first busy machines name the first few shards that run there.
-const (
-	maxBusyCards = 12
-	cardShards   = 3
-)
+// cardShards is how many of its running shards the card of a machine names.
+const cardShards = 3
 
 func overview(v *visit) any {
 	known, alerts := partition(v.get(apitype.ListAlerts.Set("state", "open")).Items, func(a task.Alert) bool { return a.AckedBy != "" })
@@ -67,18 +66,19 @@ func overview(v *visit) any {
 	ended, running := partition(v.Status.Jobs, func(j apitype.JobView) bool { return j.State.Final() })
 	slices.SortStableFunc(running, func(a, b apitype.JobView) int { return cmp.Compare(b.State, a.State) }) // running jobs come before pending ones
 	v.loadHistory()
+	machines := roster.Sum(v.Status.Nodes)
 	return overviewData{
-		Work:    workOfMachines(v),
+		Machines: machines, Work: workOfMachines(v, machines.Single),
 		Notices: v.Status.Notices, Schedules: first(append(next, followers...), overviewRows), Ended: first(ended, overviewRows),
 		Alerts: first(alerts, overviewRows), AllAlerts: len(alerts), Known: len(known), Trouble: troubleOf(v.Status, alerts, len(known)),
 		Running: first(running, 2*overviewRows), MoreRunning: len(running) > 2*overviewRows,
 	}
 }
 
-func workOfMachines(v *visit) map[task.NodeID][]apitype.LeaseView {
+func workOfMachines(v *visit, machines []apitype.NodeView) map[task.NodeID][]apitype.LeaseView {
 	work := map[task.NodeID][]apitype.LeaseView{}
-	busy, _ := partition(v.Status.Nodes, func(n apitype.NodeView) bool { return n.Running > 0 && !n.Away() })
-	for _, n := range first(busy, maxBusyCards) {
+	busy, _ := partition(machines, func(n apitype.NodeView) bool { return n.Running > 0 && !n.Away() })
+	for _, n := range busy {
 		work[n.ID] = first(v.get(apitype.ListLeases.At(n.ID)).Items, cardShards)
 	}
 	return work

@@ -33,7 +33,7 @@ type picture struct {
 	Moves, Stories []story         // the shards that a lost machine had, and some others
 	Summed         bool            // the lanes show loads instead of single attempts
 	LeftOut        int             // shards that are not drawn
-	MoreLanes      int
+	Shared         int             // how many machines share the last lane
 }
 
 // lane is the row of one machine. Attempts that ran at the same time lie in different tracks.
@@ -93,7 +93,7 @@ func draw(t *apitype.Timeline) *picture {
 		return nil
 	}
 	a := axis{t.From, max(t.To, t.From+1)}
-	p := &picture{Scale: a.scale(), Used: map[string]bool{}, MoreLanes: max(len(t.Machines)-maxLanes, 0)}
+	p := &picture{Scale: a.scale(), Used: map[string]bool{}}
 	for _, l := range newest(t.Leaders, maxMarks) {
 		p.Leaders = append(p.Leaders, mark{Text: l.Name + " became the leader at " + a.say(l.At), X: a.at(l.At)})
 	}
@@ -103,7 +103,8 @@ func draw(t *apitype.Timeline) *picture {
 	if !p.Summed {
 		attempts, p.LeftOut = attemptsOf(t), t.LeftOut
 	}
-	for _, m := range first(t.Machines, maxLanes) {
+	single, others := chooseLanes(t, attempts)
+	for _, m := range single {
 		l := &lane{Name: m.Name}
 		for _, away := range newest(absences(t, m), maxMarks) {
 			l.Away, p.Used["away"] = append(l.Away, a.bar("away", away.Why, away.From, away.To)), true
@@ -113,6 +114,12 @@ func draw(t *apitype.Timeline) *picture {
 		} else {
 			p.drawLoad(l, m.Load)
 		}
+		p.Lanes = append(p.Lanes, l)
+	}
+	p.Shared = len(others)
+	if p.Shared > 0 {
+		l := &lane{Name: fmt.Sprintf("%d others", p.Shared)}
+		p.drawLoad(l, sharedLoad(others, attempts, a))
 		p.Lanes = append(p.Lanes, l)
 	}
 	return p

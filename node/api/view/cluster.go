@@ -9,6 +9,7 @@ import (
 	"lanjobs/node/alerts"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/roster"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
@@ -43,7 +44,7 @@ func (v *View) ClusterView() apitype.ClusterView {
 		out.StaleSeconds = v.Silence.Seconds()
 	}
 	v.levels(&out)
-	out.Notices = slices.Concat(task.Map(absences, func(a apitype.Absence) string { return a.Text + "." }), v.oldMembers(), v.warnings(), v.missedRuns(),
+	out.Notices = slices.Concat(absenceNotices(absences), v.oldMembers(), v.warnings(), v.missedRuns(),
 		v.unfinishedImports(), v.cannotStart(), v.strandedNotice(), v.blockedNotices(out.Nodes))
 	for _, a := range v.Alerts.List {
 		switch {
@@ -56,6 +57,13 @@ func (v *View) ClusterView() apitype.ClusterView {
 	}
 	out.Notices = append(out.Notices, v.upgradeNotice(out.Alerts)...)
 	return out
+}
+
+func absenceNotices(absences []apitype.Absence) []string {
+	all := task.Map(absences, func(a apitype.Absence) roster.Sentence {
+		return roster.Sentence{Machine: a.NodeName, Text: a.Text + "."}
+	})
+	return roster.Sentences(all, "Work is also held up on %s.")
 }
 
 // faultsThatStopAllWork names the machines that are unstable or have no working disk, if no other machine is ready. Machines that sleep,
@@ -191,29 +199,32 @@ func (v *View) levels(out *apitype.ClusterView) {
 	}
 	slices.Sort(out.HeldBackBy)
 	out.LevelSentence = fmt.Sprintf("An upgrade is not complete: the cluster works at level %d. Features of level %d need an upgrade of %s. See: %s",
-		out.Level, highest, strings.Join(out.HeldBackBy, ", "), paste.Command("lanjobs help upgrade"))
+		out.Level, highest, wording.FirstFew(out.HeldBackBy, roster.Few, ", "), paste.Command("lanjobs help upgrade"))
 }
 
 // oldMembers returns a notice for each member that is too old to get work.
-func (v *View) oldMembers() (out []string) {
+func (v *View) oldMembers() []string {
+	var all []roster.Sentence
 	for _, n := range v.Nodes.Members() {
 		if task.TooOld(n.Info.Level) && n.Info.ID != v.leader { // a leader that was just upgraded may not have registered yet
 			p := task.OldMemberProblem(n.Name(), n.Info.Version)
-			out = append(out, p.Detail+" · "+p.Hint)
+			all = append(all, roster.Sentence{Machine: n.Name(), Text: p.Detail + " · " + p.Hint})
 		}
 	}
-	return out
+	return roster.Sentences(all, "The version is also too old on %s.")
 }
 
 // DiskNotices returns a notice for each machine whose disk cannot store anything. It skips the member that the client is
 // connected to (via), because that member adds its own notice.
-func (v *View) DiskNotices(via task.NodeID) (out []string) {
+func (v *View) DiskNotices(via task.NodeID) []string {
+	var all []roster.Sentence
 	for _, n := range v.Nodes.Members() {
 		if d := v.diskOf(n.Info.ID); d != "" && n.Info.ID != via && !v.Silent(n) {
-			out = append(out, fmt.Sprintf("The disk of %s %s: it does not vote or run tasks until this is fixed. What to do: %s.", n.Name(), d, d.Fix()))
+			text := fmt.Sprintf("The disk of %s %s: it does not vote or run tasks until this is fixed. What to do: %s.", n.Name(), d, d.Fix())
+			all = append(all, roster.Sentence{Machine: n.Name(), Text: text})
 		}
 	}
-	return out
+	return roster.Sentences(all, "The disks of %s do not work either.")
 }
 
 // warnings warns that the cluster will stop accepting changes if one more voter fails, or if voters that run on battery go to sleep. After

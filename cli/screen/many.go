@@ -1,0 +1,9 @@
+package screen
+
+import "lanjobs/task/roster"
+
+// SumsUp reports whether a table about some machines is to be shortened. Only a person at a terminal gets that, and not with -o.
+func (s *Screen) SumsUp(machines int) bool {
+	isPlainTable := s.Format == "" || s.Format == "table"
+	return machines > roster.Few && s.OutTTY && isPlainTable
+}
