@@ -29,7 +29,7 @@ export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
 build dist cross lint quick test test-all race sim fuzz mutants: export GOGC ?= 400
 
-.PHONY: help build install uninstall dist quick test test-all race sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm blender compare bench bench-files bench-film bench-clips bench-pipe bench-sync bench-unequal bench-cpu screenshots mutants release-check clean
+.PHONY: help build install uninstall dist quick test test-all race sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm blender compare bench bench-files bench-rows bench-film bench-clips bench-pipe bench-sync bench-unequal bench-cpu screenshots mutants release-check clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -128,6 +128,9 @@ bench: build ## a cluster of three, and the ledger alone (Linux; some of it: PAR
 
 bench-files: ## file transfers beside rsync, scp and cp (as root; needs rsync, sshd and 20 GB; one part: RUN=small)
 	$(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestFileSpeed/$(RUN)' -timeout 1h
+
+bench-rows: ## a table whose rows name their files, beside --each (as root; needs 9 GB; smaller files: SCALE=0.1)
+	LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestRowFiles -timeout 1h
 
 bench-film: ## the recipe film on two machines beside one ffmpeg (as root; about ten minutes; a shorter film: LENGTH=20)
 	LANJOBS_FILM_SECONDS=$(LENGTH) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestFilmSpeed -timeout 1h

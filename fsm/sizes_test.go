@@ -48,17 +48,36 @@ func TestSizesAndOrderOfShards(t *testing.T) {
 	weighted, table, numbers := filesStage(0, 90_000, 10), stage("main", 3), weightedRange()
 	weighted.Weights, numbers.Weights = []int{0, 4}, nil
 	table.Columns, table.WeightColumn, table.Items = []string{"cost"}, "cost", []string{"none", "2", " 30"}
+	both := filesStage(0, 10, 20, 30)
+	both.OwnFiles = task.OwnFiles{Files: []task.File{sizedFile("x", 90_000), sizedFile("y", 5)},
+		Patterns: []task.OwnPattern{{Matches: [][]int{{}, {0, 1}}, MatchOf: []int{0, 1, 0}}}}
 	for want, st := range map[string]task.StageSpec{
-		"0:1 1:1":          stage("main", 2),
-		"2:90000 0:1 1:20": filesStage(0, 0, 20, 90_000),
-		"0:30 1:90000":     filesStage(2, 10, 20, 90_000),
-		"1:4 0:1":          weighted,
-		"2:30 1:2 0:1":     table,
-		"0:10 1:5":         numbers,
+		"1:90025 0:10 2:30": both,
+		"0:1 1:1":           stage("main", 2),
+		"2:90000 0:1 1:20":  filesStage(0, 0, 20, 90_000),
+		"0:30 1:90000":      filesStage(2, 10, 20, 90_000),
+		"1:4 0:1":           weighted,
+		"2:30 1:2 0:1":      table,
+		"0:10 1:5":          numbers,
 	} {
 		l := newLedger(t)
 		l.ok(0, newest("a"), submit("j1", st))
 		l.wantSizes(0, want)
+	}
+}
+
+func TestOwnFilesThatDoNotFitTheirStageAreRefused(t *testing.T) {
+	for _, pattern := range []task.OwnPattern{
+		{Matches: [][]int{{0}}, MatchOf: []int{0}},
+		{Matches: [][]int{{0}}, MatchOf: []int{0, 1}},
+		{Matches: [][]int{{1}}, MatchOf: []int{0, 0}},
+		{Matches: [][]int{{-1}}, MatchOf: []int{0, 0}},
+	} {
+		st := stage("main", 2)
+		st.OwnFiles = task.OwnFiles{Files: []task.File{sizedFile("x", 1)}, Patterns: []task.OwnPattern{pattern}}
+		if checkFiles(&task.Spec{Stages: []task.StageSpec{st}}, 0) == "" {
+			t.Errorf("%+v was accepted", pattern)
+		}
 	}
 }
 

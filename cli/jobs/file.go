@@ -84,7 +84,7 @@ func asYAML(source string) (string, error) {
 func notInFile(spec *task.Spec) (out []string) {
 	files := spec.Files
 	for _, st := range spec.Stages {
-		files = slices.Concat(files, st.Files)
+		files = slices.Concat(files, st.Files, st.OwnFiles.Files)
 	}
 	files = slices.DeleteFunc(slices.Clone(files), func(f task.File) bool {
 		return slices.ContainsFunc(spec.Params, func(p task.Param) bool { return p.Has(f.Name) })

@@ -104,6 +104,7 @@ func (u *update) prepare(ctx context.Context) (json.RawMessage, error) {
 		return nil, p
 	}
 	if !u.stored {
+		transfer.FitLinks(u.call, u.spec, v.Level)
 		if err := transfer.Send(ctx, u.call, u.spec); err != nil {
 			return nil, err
 		}
@@ -187,7 +188,11 @@ func (u *update) changedKeys() []string {
 		s = s.WithReader()
 		s.Files, s.Schedule, s.Line = nil, nil, ""
 		s.FromRun, s.Recipe = false, ""
-		s.Stages = task.Map(s.Stages, func(st task.StageSpec) task.StageSpec { st.Files, st.ItemFiles = nil, nil; return st })
+		s.Stages = task.Map(s.Stages, func(st task.StageSpec) task.StageSpec {
+			st.Files, st.ItemFiles, st.Links = nil, nil, nil
+			st.OwnFiles = task.OwnFiles{}
+			return st
+		})
 		return s
 	}
 	return task.Map(loader.ChangedKeys(bare(u.old), bare(u.spec)), func(key string) string {

@@ -95,23 +95,23 @@ func sharedItems(ctx context.Context, c *command.Call, j *apitype.JobView, spec 
 	}
 	has := itemsOf(&theirs.Stages[0])
 	for item, ours := range itemsOf(&spec.Stages[0]) {
-		f, found := has[item]
-		sumsDiffer := f.Sum != "" && ours.Sum != "" && f.Sum != ours.Sum
-		if found && f.Size == ours.Size && !sumsDiffer {
+		if files, found := has[item]; found && slices.EqualFunc(files, ours, mayBeSame) {
 			n++
 		}
 	}
 	return n
 }
 
+func mayBeSame(a, b task.File) bool {
+	sumsDiffer := a.Sum != "" && b.Sum != "" && a.Sum != b.Sum
+	return a.Name == b.Name && a.Size == b.Size && !sumsDiffer
+}
+
 // itemsOf returns the items of a stage, with their files if these are sent.
-func itemsOf(st *task.StageSpec) map[string]task.File {
-	items := map[string]task.File{}
-	for _, item := range st.Items {
-		items[item] = task.File{}
-	}
-	for _, f := range st.ItemFiles {
-		items[f.Name] = f
+func itemsOf(st *task.StageSpec) map[string][]task.File {
+	items := map[string][]task.File{}
+	for position, item := range st.Items {
+		items[item] = st.FilesAt(position)
 	}
 	return items
 }
@@ -121,6 +121,7 @@ func sumWithoutList(spec task.Spec) task.Sum {
 	st := spec.Stages[0]
 	st.Items = nil
 	st.ItemFiles = nil
+	st.OwnFiles = task.OwnFiles{}
 	st.SameFiles = nil
 	st.Shards = 0
 	st.Parallelism = 0

@@ -52,6 +52,18 @@ func AddDates(ctx context.Context, c *command.Call, specs ...*task.Spec) {
 	}
 }
 
+// FitLinks removes the links from a job if the cluster cannot make them yet, and says so.
+func FitLinks(c *command.Call, spec *task.Spec, level int) {
+	if level >= task.Linking.Level || !task.Linking.Used(spec) {
+		return
+	}
+	for i := range spec.Stages {
+		spec.Stages[i].Links = nil
+	}
+	c.Screen.Say("lanjobs: note: the links in node_modules arrive as copies until all machines are upgraded, so its tools may not find their modules. See: %s",
+		paste.Command("lanjobs help upgrade"))
+}
+
 func addDates(spec *task.Spec, files []task.File) {
 	for i, f := range files {
 		if info, err := os.Stat(PathOf(spec, f.Name)); err == nil { // a file that was deleted since it was read has no date

@@ -156,7 +156,7 @@ func workOf(spec *task.Spec) work {
 	for _, st := range spec.Stages {
 		_, env := listed.Take(st.Env, "", 0)
 		what.Stages = append(what.Stages, task.StageSpec{Command: st.Command, Env: env, Workdir: st.Workdir, Files: st.Files, ItemFiles: st.ItemFiles,
-			Items: st.Items, Range: st.Range, Require: st.Require})
+			OwnFiles: st.OwnFiles, Items: st.Items, Range: st.Range, Require: st.Require})
 	}
 	return what.Sum()
 }

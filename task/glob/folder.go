@@ -21,19 +21,32 @@ type folderWalk struct {
 	globber
 	ask     Ignored
 	ignored map[string][]string // as git spells them, by their composed paths
+
+	packages Packages
+}
+
+// place is what a walk knows about a folder from those above it.
+type place struct {
+	checkout   bool   // git says what is left out
+	packages   string // the PackagesDir that the folder is a part of, or ""
+	incidental bool   // the folder is walked only because of that
 }
 
 // Folder returns the files in and below a folder, including those whose names begin with a dot. In a git checkout it leaves out what git
-// ignores. Elsewhere it leaves out hidden folders, which hold caches and keys. ask may be nil.
-func Folder(fsys fs.FS, dir string, ask Ignored, visited *int) (Matches, error) {
+// ignores. Elsewhere it leaves out hidden folders, which hold caches and keys, except in a PackagesDir. ask may be nil.
+func Folder(fsys fs.FS, dir string, ask Ignored, visited *int) (Matches, Packages, error) {
 	w := &folderWalk{globber: globber{fsys: fsys, visited: visited, above: map[string][]fs.FileInfo{}}, ask: ask, ignored: map[string][]string{}}
-	err := w.walk(dir, true, false)
-	return w.Matches, explainDenied(err)
+	err := w.walk(dir, true, place{packages: packagesAbove(dir)})
+	return w.Matches, w.packages, explainDenied(err)
 }
 
 // walk adds the files of dir. It asks git at the top and in each further checkout, such as a submodule.
-func (w *folderWalk) walk(dir string, top, checkout bool) error {
+func (w *folderWalk) walk(dir string, top bool, in place) error {
 	list, err := w.read(dir)
+	if in.incidental && errors.Is(err, fs.ErrPermission) { // such as a .cache that a container has left
+		w.omit(dir, task.OmitUnreadable)
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -46,7 +59,7 @@ func (w *folderWalk) walk(dir string, top, checkout bool) error {
 	}
 	if w.ask != nil && (top || has(".git")) {
 		var names []string
-		if names, checkout, err = w.ask(dir); err != nil {
+		if names, in.checkout, err = w.ask(dir); err != nil {
 			return err
 		}
 		for _, name := range names {
@@ -55,29 +68,70 @@ func (w *folderWalk) walk(dir string, top, checkout bool) error {
 		}
 	}
 	for _, e := range list {
-		if err := w.entry(path.Join(dir, e.Name()), e, checkout); err != nil {
+		if err := w.entry(path.Join(dir, e.Name()), e, in); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (w *folderWalk) entry(name string, e fs.DirEntry, checkout bool) error {
+func (w *folderWalk) entry(name string, e fs.DirEntry, in place) error {
 	kind, _ := w.kindOf(name, e) // step reports a link that cannot be followed
-	switch base := e.Name(); {
+	base := e.Name()
+	isHiddenFolder := kind.IsDir() && base[0] == '.' && !in.checkout
+	switch {
 	case base == ".git" || isLitter(base) && !strings.HasPrefix(base, ".git"):
 	case w.isIgnored(name):
 		w.omit(name, task.OmitIgnored)
-	case !kind.IsDir():
-		return w.step(name, nil, e)
-	case base[0] == '.' && !checkout:
+	case isHiddenFolder && in.packages == "":
 		w.omit(name, task.OmitHiddenFolder)
-	case !e.IsDir() && w.isLoop(name):
-		w.omit(name, task.OmitLoop)
+	case !kind.IsDir():
+		return w.file(name, e, in)
 	default:
-		return w.unlessSystem(name, w.walk(name, false, checkout))
+		in.incidental = in.incidental || isHiddenFolder
+		return w.subfolder(name, e, in)
 	}
 	return nil
+}
+
+func (w *folderWalk) file(name string, e fs.DirEntry, in place) error {
+	before := len(w.Files)
+	err := w.step(name, nil, e)
+	if in.incidental {
+		w.packages.Incidental = append(w.packages.Incidental, w.Files[before:]...)
+	}
+	if in.packages == "" {
+		return err
+	}
+	if link, isLink := linkAt(w.fsys, name, e); isLink {
+		w.packages.Followed = append(w.packages.Followed, link)
+	}
+	return err
+}
+
+func (w *folderWalk) subfolder(name string, e fs.DirEntry, in place) error {
+	if !e.IsDir() && w.isLoop(name) {
+		w.omit(name, task.OmitLoop)
+		return nil
+	}
+	if !e.IsDir() && in.packages != "" {
+		link, isLink := linkAt(w.fsys, name, e)
+		staysInside := isLink && strings.HasPrefix(link.Target, in.packages+"/")
+		if staysInside && in.incidental && isRealFolder(w.fsys, link.Target) {
+			w.packages.Unfollowed = append(w.packages.Unfollowed, link)
+			return nil
+		}
+		if isLink {
+			w.packages.Followed = append(w.packages.Followed, link)
+		}
+		if !staysInside { // somebody's project, as after npm link: its hidden folders may hold keys
+			in.packages = ""
+		}
+	}
+	if e.Name() == PackagesDir && in.packages == "" {
+		in.packages = name
+	}
+	return w.unlessSystem(name, w.walk(name, false, in))
 }
 
 // isIgnored reports whether git has named a file. On a Mac, git composes the names that it reads (core.precomposeUnicode).

@@ -17,7 +17,7 @@ func TestFolderLeavesOutWhatNobodyMeansToSend(t *testing.T) {
 		}
 		return nil, false, nil
 	}
-	got, err := Folder(os.DirFS(dir), ".", ask, new(0))
+	got, _, err := Folder(os.DirFS(dir), ".", ask, new(0))
 	if want := []string{".env", "lib/a.py", "main.py", "repo/.github/ci"}; err != nil || !slices.Equal(got.Files, want) {
 		t.Errorf("%q, %v", got.Files, err)
 	}

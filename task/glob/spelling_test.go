@@ -86,11 +86,11 @@ func (d macDisk) Open(name string) (fs.File, error) {
 
 func TestGitMayIgnoreAFileUnderAnotherSpelling(t *testing.T) {
 	ask := func(string) ([]string, bool, error) { return []string{spell("U.key")}, true, nil }
-	onMac, err := Folder(macDisk{os.DirFS(tree(t, spell("V.key"), "a"))}, ".", ask, new(0))
+	onMac, _, err := Folder(macDisk{os.DirFS(tree(t, spell("V.key"), "a"))}, ".", ask, new(0))
 	if err != nil || !slices.Equal(onMac.Files, []string{"a"}) {
 		t.Errorf("a Mac sends %+q, %v", onMac.Files, err)
 	}
-	onLinux, err := Folder(folderOf("U.key V.key"), ".", ask, new(0))
+	onLinux, _, err := Folder(folderOf("U.key V.key"), ".", ask, new(0))
 	if err != nil || !slices.Equal(onLinux.Files, []string{spell("V.key")}) {
 		t.Errorf("Linux sends %+q, %v", onLinux.Files, err)
 	}

@@ -26,6 +26,7 @@ type attacher struct {
 
 // attach adds the files, and records where they come from and which of them a setup script gets.
 func (a *attacher) attach(spec *task.Spec, f *file) {
+	a.folder.packages = newPackageFiles()
 	own := make([][]*ownPattern, len(f.stages))
 	for i, s := range f.stages {
 		own[i] = a.takeOwnPatterns(s, &spec.Stages[i])
@@ -39,6 +40,7 @@ func (a *attacher) attach(spec *task.Spec, f *file) {
 			a.addOwnFiles(spec, &spec.Stages[i], f.stages[i], patterns)
 		}
 	}
+	a.folder.packages.addTo(spec)
 	keepFromSetup(spec)
 	spec.Origins = a.folder.sent.origins()
 }

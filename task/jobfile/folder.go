@@ -17,9 +17,10 @@ type jobFolder struct {
 	dir       string // "" if it is unknown
 	disk      source
 	sent      sentTree
-	ignored   glob.Ignored // may be nil
-	hasParams bool         // a pattern may contain the escaped value of a parameter
-	hasCells  bool         // each pattern contains an escaped item
+	ignored   glob.Ignored  // may be nil
+	hasParams bool          // a pattern may contain the escaped value of a parameter
+	hasCells  bool          // each pattern contains an escaped item
+	packages  *packageFiles // nil until the files of the key files are searched
 }
 
 // readable reports whether the folder is known and may be read.
@@ -46,10 +47,14 @@ func (j *jobFolder) find(base, p string, folders bool) (glob.Matches, error) {
 					return j.ignored(filepath.Join(base, dir))
 				}
 			}
-			return glob.Folder(j.disk.open(base), dir, ask, &j.disk.visited)
+			found, packages, err := glob.Folder(j.disk.open(base), dir, ask, &j.disk.visited)
+			j.packages.add(found.Files, packages)
+			return found, err
 		}
 	}
-	return j.disk.find(base, p)
+	found, err := j.disk.find(base, p)
+	j.packages.add(found.Files, glob.Packages{})
+	return found, err
 }
 
 // mayMatchLater reports whether a pattern has a wildcard and its folder exists. If not, the name is mistyped or a disk is not mounted.

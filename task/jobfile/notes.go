@@ -139,7 +139,7 @@ func interpreterNotes(s *scope, st *task.StageSpec) (out []string) {
 
 // unsentProgram returns NAME if a stage begins with ./NAME although its working directory is empty.
 func unsentProgram(spec *task.Spec, st *task.StageSpec) string {
-	if st.Workdir != "" || st.FilesFrom != "" || st.ShardsFrom != "" || len(spec.Files)+len(st.Files)+len(st.ItemFiles) > 0 {
+	if st.Workdir != "" || st.FilesFrom != "" || st.ShardsFrom != "" || st.HasOwnFiles() || len(spec.Files)+len(st.Files)+len(st.ItemFiles) > 0 {
 		return ""
 	}
 	if m := localProgram().FindStringSubmatch(st.Run + strings.Join(st.Command, " ")); m != nil {

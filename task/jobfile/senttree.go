@@ -113,6 +113,22 @@ func (t *sentTree) Stat(name string) (fs.FileInfo, error) {
 	return keptInfo{name: name, mode: fs.ModeDir | 0o755}, nil
 }
 
+// Lstat implements fs.ReadLinkFS.
+func (t *sentTree) Lstat(name string) (fs.FileInfo, error) {
+	if fsys, there := t.onDisk(name); fsys != nil {
+		return fs.Lstat(fsys, there)
+	}
+	return t.Stat(name)
+}
+
+// ReadLink implements fs.ReadLinkFS.
+func (t *sentTree) ReadLink(name string) (string, error) {
+	if fsys, there := t.onDisk(name); fsys != nil {
+		return fs.ReadLink(fsys, there)
+	}
+	return "", fs.ErrInvalid
+}
+
 // ReadDir implements fs.ReadDirFS.
 func (t *sentTree) ReadDir(name string) (list []fs.DirEntry, err error) {
 	if fsys, there := t.onDisk(name); fsys != nil {

@@ -95,6 +95,9 @@ func WorkOf(ctx context.Context, f *folder.Folder, spec *task.Spec) (digest stri
 		files = append(files, st.Files...)
 	}
 	for _, file := range files {
+		if spec.Incidental[file.Name] { // version 0.7.0 has not sent it
+			continue
+		}
 		sum := filestore.SumOfText(string(file.Data))
 		if file.Size > 0 {
 			if sum, err = f.SharedSum(ctx, transfer.PathOf(spec, file.Name)); err != nil {

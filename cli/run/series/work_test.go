@@ -36,6 +36,8 @@ func TestOnlyTheNameOfAFolderIsLeftOutOfTheWork(t *testing.T) {
 func TestDigestsOfALineAreFrozen(t *testing.T) {
 	spec := &task.Spec{Name: "sh", Params: []task.Param{{Name: "q", Value: "1"}}, Files: []task.File{{Name: "f", Data: []byte("x")}},
 		Stages: []task.StageSpec{{Command: []string{"sh", "-c", "./f > out/${LANJOBS_ITEM_STEM}.txt"}, Results: []string{"out/*"}, Env: []task.KV{{Name: "A", Value: "b"}}}}}
+	spec.Files = append(spec.Files, task.File{Name: "node_modules/.bin/tool"}) // version 0.7.0 has not sent it
+	spec.Incidental = map[string]bool{"node_modules/.bin/tool": true}
 	work, err := WorkOf(t.Context(), nil, spec)
 	if got := work + " " + folder.Digest((&Series{Outline: spec}).Key()); got != "b1babe7d13c4daa0 c940b27660e45a51" || err != nil {
 		t.Errorf("got %q, %v", got, err)

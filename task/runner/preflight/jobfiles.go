@@ -54,6 +54,9 @@ func (s *Request) writeFiles(dir string) (placed PlacedFiles, err error) {
 			break
 		}
 	}
+	if dir == s.Dir {
+		return placed, s.makeLinks()
+	}
 	return placed, nil
 }
 
