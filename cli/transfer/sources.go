@@ -157,7 +157,7 @@ func (s *Sources) Choose(ctx context.Context, results []apitype.ResultView) ([]a
 	return results, nil
 }
 
-// sourcesOf returns the files of parameters, and the items of a result's shard.
+// sourcesOf returns the files of parameters, and those of the items of a result's shard.
 func (s *Sources) sourcesOf(v apitype.ResultView) (names []string) {
 	for _, p := range s.spec.Params {
 		if _, sent := s.files[p.Value]; sent && p.Type == task.ParamFile {
@@ -167,8 +167,10 @@ func (s *Sources) sourcesOf(v apitype.ResultView) (names []string) {
 	if i := s.spec.Stage(v.Stage); i >= 0 {
 		st := &s.spec.Stages[i]
 		size := max(st.Size, 1)
-		for n := v.Shard * size; n < min((v.Shard+1)*size, len(st.ItemFiles)); n++ {
-			names = append(names, st.ItemFiles[n].Name)
+		for n := v.Shard * size; n < min((v.Shard+1)*size, st.Positions()); n++ {
+			for _, f := range st.FilesAt(n) {
+				names = append(names, f.Name)
+			}
 		}
 	}
 	return names

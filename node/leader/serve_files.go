@@ -28,7 +28,7 @@ func (c *calls) fileInputs(_ context.Context, from task.NodeID, q *transport.Fil
 }
 
 // inputsOf returns the input files of a shard. If several have the same name, the most recently produced file wins. If item
-// is set, it returns only the file of the item at that position.
+// is set, it returns only the files of the item at that position.
 func inputsOf(j *fsm.Job, stage, shard int, item *int64) (inputs []transport.FileInput) {
 	spec, byName := &j.Spec.Stages[stage], map[string]transport.FileInput{}
 	submitted := func(f task.File) {
@@ -48,8 +48,10 @@ func inputsOf(j *fsm.Job, stage, shard int, item *int64) (inputs []transport.Fil
 			}
 		}
 	}
-	for at := max(items.Start, 0); at < min(items.End, int64(len(spec.ItemFiles))); at++ {
-		submitted(spec.ItemFiles[at])
+	for at := max(items.Start, 0); at < min(items.End, int64(spec.Positions())); at++ {
+		for _, f := range spec.FilesAt(int(at)) {
+			submitted(f)
+		}
 	}
 	if i := j.Spec.Stage(spec.FilesFrom); i >= 0 && item == nil {
 		j.Stages[i].EachResult(func(k int, f task.File) { left(i, k, f) })

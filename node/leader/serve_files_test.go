@@ -55,6 +55,37 @@ func TestAnInputComesFromTheLastShardThatLeftIt(t *testing.T) {
 	check(inputsOf(j, 2, 0, nil), a, b)
 }
 
+func TestAShardGetsOnlyTheFilesOfItsItems(t *testing.T) {
+	for _, c := range []struct {
+		size    int
+		command string
+		item    *int64
+		want    string
+	}{
+		{0, "x", nil, "[a ref]"},
+		{2, "${" + task.ItemsVar + "}", nil, "[a b ref]"},
+		{2, "x", nil, "[]"},
+		{2, "x", new(int64(1)), "[b ref]"},
+	} {
+		st := task.StageSpec{Name: "main", Items: []string{"1", "2", "3"}, Size: c.size, Command: []string{c.command},
+			When: task.WhenSuccess, Lease: task.DefaultLease(task.DefaultTTL), Retry: task.DefaultRetry()}
+		st.Shards = st.ShardsFor(len(st.Items))
+		st.OwnFiles = task.OwnFiles{Files: []task.File{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "ref"}}, Patterns: []task.OwnPattern{
+			{Matches: [][]int{{0}, {1}, {2}}, MatchOf: []int{0, 1, 2}}, {Matches: [][]int{{3}}, MatchOf: []int{0, 0, 0}}}}
+		spec, _ := json.Marshal(task.Spec{Home: task.Home{Node: "a", Offer: task.Sum(strings.Repeat("1", 64))}, Stages: []task.StageSpec{st}})
+		s := fsm.New()
+		results, _ := s.ApplyEntry(1, &fsm.Entry{Commands: []fsm.Command{
+			&fsm.RegisterNode{Info: task.NodeInfo{ID: "a", Slots: 1, Level: fsm.Level}, Incarnation: 1}, &fsm.SubmitJob{Job: "j", RequestID: "r", Spec: spec}}})
+		if results[1].Err != nil {
+			t.Fatal(results[1].Err)
+		}
+		names := task.Map(inputsOf(s.Jobs.Get("j"), 0, 0, c.item), func(in transport.FileInput) string { return in.Name })
+		if fmt.Sprint(names) != c.want {
+			t.Errorf("%+v: got %v", c, names)
+		}
+	}
+}
+
 func BenchmarkInputsOfOneShard(b *testing.B) {
 	var names []string
 	for i := range task.MaxFiles {

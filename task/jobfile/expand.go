@@ -7,7 +7,6 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/glob"
-	"lanjobs/task/itemlist"
 	"lanjobs/task/text/names"
 )
 
@@ -18,16 +17,6 @@ type matcher struct {
 	remarks  *remarks
 	folder   *jobFolder
 	repeated bool // Options.Repeated
-
-	own    []string                  // the paths of those patterns of files that have a placeholder
-	tables map[*scope]*itemlist.List // those of shards.csv, whose headings are placeholders
-}
-
-func (m *matcher) addTable(s *scope, table *itemlist.List) {
-	if m.tables == nil {
-		m.tables = map[*scope]*itemlist.List{}
-	}
-	m.tables[s] = table
 }
 
 // expand returns the files that match patterns, sorted and without duplicates. They are absolute if the pattern is.
@@ -40,7 +29,8 @@ func (m *matcher) expand(s *scope, field, base string, patterns []string) []stri
 	var unmatched []int
 	omitted, size := make([][]task.Omission, len(patterns)), 0
 	for i, p := range patterns {
-		if slices.Contains(m.own, pathOf(i)) || m.faults.blamedExactly(pathOf(i)) {
+		hasPlaceholder := field == "files" && slices.Contains(s.ownPatterns, i)
+		if hasPlaceholder || m.faults.blamedExactly(pathOf(i)) {
 			continue
 		}
 		found, err := findAny(p, func(one string) (glob.Matches, error) { return m.folder.find(base, one, field != "shards.files") })

@@ -23,14 +23,14 @@ const maxNamedMissing = 10
 // a file as it is written has none. st is nil for the top level of a job with stages.
 func (a *attacher) takeOwnPatterns(s *scope, st *task.StageSpec) (own []*ownPattern) {
 	patterns, _ := s.values["files"].([]string)
-	table := cmp.Or(a.matcher.tables[s], &itemlist.List{})
+	table := cmp.Or(s.table, &itemlist.List{})
 	for i, written := range patterns {
 		p := newOwnPattern(written, a.places.owner(s, fmt.Sprintf("files[%d]", i)), table)
 		mayBeMistyped := p.unknown != "" && st != nil && len(st.Items) > 0
 		if len(p.vars) == 0 && !mayBeMistyped || names.IsAbsolute(written) || a.matchesAsWritten(written) {
 			continue
 		}
-		a.matcher.own = append(a.matcher.own, p.path)
+		s.ownPatterns = append(s.ownPatterns, i)
 		what, suggestion := a.whyNotOwn(p, st, table)
 		if what != "" {
 			a.refuseOwn(p, what, suggestion)
@@ -86,6 +86,7 @@ func (a *attacher) addOwnFiles(spec *task.Spec, st *task.StageSpec, s *scope, pa
 	var all []ownMatches
 	for _, p := range patterns {
 		found := a.matchAll(finder, p, st)
+		s.namedByItems = append(s.namedByItems, found.named...)
 		if kept := found.remove(common); kept == 0 && len(found.removed) > 0 {
 			a.remarks.addLeftOut(fmt.Sprintf("all shards get the files of %s, such as %s, because another pattern sends them too",
 				task.ShowFile(p.written), task.ShowFile(found.removed[0])))
@@ -117,6 +118,7 @@ func (a *attacher) addOwnFiles(spec *task.Spec, st *task.StageSpec, s *scope, pa
 type ownMatches struct {
 	names   [][]string
 	matchOf []int
+	named   []string // the files that were found without a wildcard, and not in a folder
 	removed []string
 }
 
@@ -167,6 +169,9 @@ func (a *attacher) matchAll(finder *ownFinder, p *ownPattern, st *task.StageSpec
 		if filled != "" && len(found.Files) == 0 {
 			missing = append(missing, names.Quote(unescapePattern(filled)))
 			omittedOfMissing = append(omittedOfMissing, found.LeftOut...)
+		}
+		if slices.Equal(found.Files, []string{unescapePattern(filled)}) {
+			m.named = append(m.named, found.Files[0])
 		}
 		omitted = append(omitted, found.LeftOut...)
 		known[filled] = len(m.names)

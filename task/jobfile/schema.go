@@ -128,7 +128,7 @@ var schema = []key{
 		like: "env: {NAME: value}", also: []string{"environment", "variables", "envvars", "vars"}},
 	{name: "env_files", kind: kindTexts, in: inWork, def: "[]", doc: "absolute paths of NAME=value files on the machine; their content stays there",
 		like: "env_files: [/etc/lanjobs/secrets.env]", also: []string{"env_file", "envFrom", "dotenv"}},
-	{name: "files", kind: kindFiles, in: inWork, def: "[]", doc: "files, folders or globs to send to this stage (at the top level: to all stages); also, or instead, a map with:",
+	{name: "files", kind: kindFiles, in: inWork, def: "[]", doc: "files, folders or globs to send to this stage (at the top level: to all stages), with {} or {COLUMN} only to that item's shard; also, or instead, a map with:",
 		like: "files: [score.py]", also: []string{"input_files", "uploads", "transfer_input_files"}, sub: []key{
 			{name: "from", kind: kindText, in: inSub, doc: "send all result files of this earlier stage", like: "files: {from: encode}"},
 		}},

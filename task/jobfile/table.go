@@ -25,7 +25,7 @@ func (b *shardBuilder) readTable(s *scope, st *task.StageSpec, name string) []st
 	if len(table.Items) == 0 {
 		return nil
 	}
-	b.matcher.addTable(s, table)
+	s.table = table
 	st.Columns, st.Command = table.Columns, shell.QuoteItems(st.Command)
 	if column, found := table.Column(st.WeightColumn); found {
 		st.WeightColumn = column
@@ -75,7 +75,7 @@ func (b *shardBuilder) checkTableKeys(s *scope) {
 
 // headerNotes says which row of a table was taken as the header, unless the stage names a heading and so shows that its author knows.
 func headerNotes(s *scope, spec *task.Spec, st *task.StageSpec) []string {
-	if s.headerNote == "" || st.HasOwnFiles() || slices.ContainsFunc(task.ItemVarsIn(textsOf(spec, st)...), st.HasRowVar) {
+	if s.headerNote == "" || len(s.ownPatterns) > 0 || slices.ContainsFunc(task.ItemVarsIn(textsOf(spec, st)...), st.HasRowVar) {
 		return nil
 	}
 	return []string{s.headerNote}

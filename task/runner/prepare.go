@@ -230,6 +230,7 @@ func (pr *preparer) request(rec *record, u *users.User, stage *task.StageSpec) *
 	// These lists can be long, and package preflight does not use them.
 	s.Stage.Items = nil
 	s.Stage.ItemFiles = nil
+	s.Stage.OwnFiles = task.OwnFiles{}
 	s.Stage.Files = nil
 	s.Stage.SameFiles = nil
 	_, s.Stage.Env = listed.Take(stage.Env, s.Node, rec.Assignment.Shard)

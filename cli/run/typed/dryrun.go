@@ -112,8 +112,8 @@ func sent(spec *task.Spec, st *task.StageSpec) string {
 	}
 	if st.HasBlocks() {
 		parts = append(parts, "standard input")
-	} else if n := len(st.ItemFiles); n > 0 {
-		parts = append(parts, fmt.Sprintf("%s (%s), each to its shard", wording.Count(n, "file"), task.Bytes(task.TotalSize(st.ItemFiles))))
+	} else if own := slices.Concat(st.FilesOfItems()...); len(own) > 0 {
+		parts = append(parts, fmt.Sprintf("%s (%s), each to its shard", wording.Count(len(own), "file"), task.Bytes(task.TotalSize(own))))
 	}
 	if len(parts) == 0 {
 		return "nothing"

@@ -139,6 +139,7 @@ func (f *file) fill(req *request.Request, l *list) (notes []string, err error) {
 		if f.Command, err = filler.command(req.Command, req.List.Size > 0); err != nil {
 			return nil, fmt.Errorf("%s: %w", l.name, err)
 		}
+		filler.noteHeadingsIn(req.Files.Patterns)
 		notes = filler.notes()
 	}
 	all, err := fillPatterns(req, filler, "--results", slices.Concat(req.Results.Required, req.Results.Optional))

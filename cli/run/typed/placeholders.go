@@ -222,6 +222,14 @@ func (f *filler) headings() string {
 	return wording.FirstFew(all, 12, " ")
 }
 
+// noteHeadingsIn notes whether a pattern of --files names a heading. Package jobfile replaces these placeholders, because only the disk tells
+// them from braces in a name.
+func (f *filler) noteHeadingsIn(patterns []string) {
+	trial := &filler{list: f.list}
+	_, _ = trial.replace(patterns) // package jobfile reports what is wrong
+	f.namesHeading = f.namesHeading || trial.namesHeading
+}
+
 // notes returns what the person should know about the placeholders that have been replaced so far.
 func (f *filler) notes() (notes []string) {
 	if len(f.kept) > 0 {
