@@ -34,6 +34,12 @@ func startBrowser(t *testing.T) context.Context {
 	return ctx
 }
 
+// hiddenMenuEntries is a script that lists the entries of the menu that a finger would miss.
+const hiddenMenuEntries = `[...document.querySelectorAll('header nav a')].filter(a => {
+	const box = a.getBoundingClientRect();
+	return document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2) !== a;
+}).map(a => a.textContent)`
+
 // Every page works in light and dark mode and on a phone. The content security policy blocks nothing, and axe finds no accessibility
 // problem.
 func TestPagesInABrowser(t *testing.T) {
@@ -56,7 +62,7 @@ func TestPagesInABrowser(t *testing.T) {
 	for _, look := range []struct {
 		name, scheme string
 		width        int64
-	}{{"light", "light", 1200}, {"dark", "dark", 1200}, {"phone", "light", 390}} {
+	}{{"light", "light", 1200}, {"dark", "dark", 1200}, {"phone", "light", 360}} {
 		_, err := chromedp.Call(ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: look.scheme}}})
 		if err != nil {
 			t.Fatal(err)
@@ -71,6 +77,10 @@ func TestPagesInABrowser(t *testing.T) {
 			wide, err := chromedp.Run(ctx, chromedp.Evaluate[bool]("document.documentElement.scrollWidth > innerWidth"))
 			if err != nil || wide {
 				t.Errorf("%s, %s: the page is wider than the window (%v)", look.name, path, err)
+			}
+			hidden, err := chromedp.Run(ctx, chromedp.Evaluate[[]string](hiddenMenuEntries))
+			if err != nil || len(hidden) > 0 {
+				t.Errorf("%s, %s: the menu hides %q (%v)", look.name, path, hidden, err)
 			}
 			takePicture(ctx, t, look.name, path)
 			if len(axe) == 0 {

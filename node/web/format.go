@@ -236,17 +236,18 @@ func shardTime(s *apitype.ShardView) string {
 	return took(s.History[len(s.History)-1].Seconds)
 }
 
-// barOf lays out a progress bar. A part that is not empty is wide enough to be seen, even if it is one shard of a million.
+// barOf lays out a progress bar, which only finished work fills. A part that is not empty is wide enough to be seen, even if it is one
+// shard of a million.
 func barOf(n apitype.Counts) (parts []mark) {
 	const least = 1.5
-	counts, rest := []int{n.Succeeded, n.Failed, n.Active(), n.Total - n.Succeeded - n.Failed - n.Active()}, 100.0
+	counts, rest := []int{n.Succeeded, n.Failed, n.Total - n.Succeeded - n.Failed}, 100.0
 	for _, count := range counts {
 		if count > 0 {
 			rest -= least
 		}
 	}
 	x := 0.0
-	for i, class := range []string{"good", "bad", "busy"} {
+	for i, class := range []string{"good", "bad"} {
 		if counts[i] > 0 {
 			end := x + least + rest*float64(counts[i])/float64(n.Total)
 			parts, x = append(parts, mark{Class: class, X: tenths(x), W: tenths(tenths(end) - tenths(x))}), end

@@ -9,12 +9,12 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-func TestProgressBarShowsEveryPart(t *testing.T) {
+func TestProgressBarShowsEveryFinishedPart(t *testing.T) {
 	for n, want := range map[apitype.Counts][]mark{
 		{}:                                  nil,
 		{Total: 4, Succeeded: 4}:            {{Class: "good", W: 100}},
 		{Total: 4, Succeeded: 2, Failed: 2}: {{Class: "good", W: 50}, {Class: "bad", X: 50, W: 50}},
-		{Total: 2, Assigned: 1, Pending: 1}: {{Class: "busy", W: 50}},
+		{Total: 2, Assigned: 1, Pending: 1}: nil,
 		{Total: 1e6, Succeeded: 1e6 - 1, Failed: 1}: {{Class: "good", W: 98.5}, {Class: "bad", X: 98.5, W: 1.5}},
 	} {
 		if got := barOf(n); !slices.Equal(got, want) {
