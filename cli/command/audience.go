@@ -16,7 +16,7 @@ func (c *Call) audience() audience {
 	in, s := c.Input, c.Screen
 	inBackground := s.Background != nil && s.Background()
 	onTerminal := s.ErrTTY || in.ErrTerminal // ErrTTY is false if TERM is dumb
-	forScript := s.Quiet || s.ForPrograms() || s.Format == "name"
+	forScript := s.Quiet || s.ForPrograms() || s.Format == "name" || s.Format == "csv"
 	switch {
 	case !in.TTY, inBackground:
 		return nobody

@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/cli/screen"
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/typo"
 	"lanjobs/task/validate"
 )
@@ -26,6 +27,7 @@ const (
 	TakesDataDir                    // accepts --data-dir, but sends no requests to a node
 	// TakesLenientYes is TakesYes for a command that a release had without --yes. An invalid LANJOBS_YES must not begin to fail it.
 	TakesLenientYes
+	TakesCSV // accepts --output with the further format csv; use it instead of TakesOutput
 )
 
 var (
@@ -41,6 +43,7 @@ func CommonFlags(t Takes) []Flag {
 		flag Flag
 	}{
 		{TakesOutput, Flag{Name: "output", Short: "o", Env: "LANJOBS_FORMAT", Choices: outputs, Usage: "output `FORMAT`: table, wide, json, yaml, name"}},
+		{TakesCSV, Flag{Name: "output", Short: "o", Env: "LANJOBS_FORMAT", Choices: append(slices.Clip(outputs), "csv"), Usage: "output `FORMAT`: table, wide, json, yaml, name, csv"}},
 		{TakesWatch, Flag{Name: "watch", Value: false, Short: "w", Env: "LANJOBS_WATCH", Usage: "keep running and show changes as they happen"}},
 		{TakesWait, Flag{Name: "wait", Value: false, Env: "LANJOBS_WAIT", Usage: "wait until the work has finished"}},
 		{TakesNode | TakesWait, Flag{Name: "timeout", Value: time.Duration(0), Env: "LANJOBS_TIMEOUT", Usage: "stop waiting after `TIME` (30s, 5m) with exit code 8"}},
@@ -105,7 +108,11 @@ func OneOf(flag, word string, words []string) error {
 	if word == "" || slices.Contains(words, word) {
 		return nil
 	}
-	return fmt.Errorf("%s %q is not one of %s.%s", flag, word, strings.Join(words, ", "), DidYouMean(words, word))
+	advice := DidYouMean(words, word)
+	if flag == "--output" && word == "csv" {
+		advice = " Only run and show print CSV, as in: " + paste.Command("lanjobs show JOB -o csv")
+	}
+	return fmt.Errorf("%s %q is not one of %s.%s", flag, word, strings.Join(words, ", "), advice)
 }
 
 // ParseSelector reads conditions such as "group=encoders,os!=windows,arch in (amd64,arm64),ssd".

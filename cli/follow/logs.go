@@ -36,7 +36,7 @@ const (
 type Logs struct {
 	API    *client.Client
 	Screen *screen.Screen
-	Sinks  map[string]*Sink // the destination of each stream: "stdout", "stderr", or "" for both in their original order
+	Sinks  map[string]*Sink // the destination of each stream: "stdout", "stderr", or "" for both in their original order; none to print nothing
 	// Query selects the output. With InOrder, each shard is printed whole when its turn comes, and only the attempt that counts.
 	Query        stream.Query
 	Prefix       bool // put the name of the shard before each line
@@ -63,6 +63,9 @@ func (l *Logs) Copy(ctx context.Context, id task.JobID) error {
 
 // Follow prints a job's output until the job ends, and returns its last state.
 func (l *Logs) Follow(ctx context.Context, id task.JobID, progress Display) ([]apitype.JobView, error) {
+	if len(l.Sinks) == 0 {
+		return Jobs(ctx, l.API, []task.JobID{id}, client.Cursor{}, progress)
+	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var over atomic.Bool
@@ -107,6 +110,20 @@ func (l *Logs) pages(id task.JobID) *stream.Client {
 	c.Query.Streams = slices.Sorted(maps.Keys(l.Sinks))
 	slices.Reverse(c.Query.Streams) // stdout comes first
 	return c
+}
+
+// Getter returns what reads output without following it. It repeats a request for a while, for example during an election.
+func Getter(api *client.Client) stream.Get {
+	l := &Logs{API: api}
+	return func(ctx context.Context, r apitype.Request) ([]byte, http.Header, error) {
+		for start := api.Clock.Awake(); ; {
+			body, header, err := l.get(ctx, r)
+			mayRepeat := err != nil && api.Retryable(err) && api.Clock.Awake()-start < dataGrace
+			if !mayRepeat || !bell.Sleep(ctx, api.Clock, maxPoll) {
+				return body, header, err
+			}
+		}
+	}
 }
 
 // get reads all of an answer, so that a broken connection never leaves half of one in the output.

@@ -31,6 +31,18 @@ func (e *writeError) Unwrap() error { return e.error }
 // CannotWrite reports whether err means that output could not be written.
 func CannotWrite(err error) bool { return errors.As(err, new(*writeError)) }
 
+// DataWriter writes data unchanged. CannotWrite recognises its errors.
+type DataWriter struct{ Out io.Writer }
+
+// Write implements io.Writer.
+func (w DataWriter) Write(b []byte) (int, error) {
+	n, err := w.Out.Write(b)
+	if err != nil {
+		return n, &writeError{err}
+	}
+	return n, nil
+}
+
 // Sink writes the output of several attempts to one stream without mixing lines.
 type Sink struct {
 	Out io.Writer

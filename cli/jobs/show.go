@@ -25,8 +25,9 @@ func showCommand() *command.Command {
 		Long: `  lanjobs show score --why        what keeps it from running, and what would change it
   lanjobs show score --dead       its failed shards, grouped by error, and how to retry them
   lanjobs show score/main/3,10-19 --attempts
+  lanjobs show score -o csv       a table with the state and the answer of each item
   lanjobs show score --file       its job file, to submit it again: lanjobs show score --file > score.yaml`,
-		Takes: command.TakesNode | command.TakesOutput | command.TakesWatch,
+		Takes: command.TakesNode | command.TakesCSV | command.TakesWatch,
 		Flags: []command.Flag{
 			{Name: "shards", Value: false, Usage: "list the job's shards, with similar ones in one row"},
 			{Name: "attempts", Value: false, Usage: "list each attempt and how it ended"},
@@ -43,6 +44,9 @@ func runShow(ctx context.Context, c *command.Call) error {
 	views := []string{"shards", "attempts", "dead", "outputs", "file", "why"}
 	if i := slices.IndexFunc(views, c.Flags.Bool); slices.ContainsFunc(views[i+1:], c.Flags.Bool) {
 		return c.Usage("--shards, --attempts, --dead, --outputs, --file and --why cannot be used together: choose one.")
+	}
+	if c.Screen.Format == "csv" {
+		return showTable(ctx, c, append(views, "watch"))
 	}
 	if strings.Contains(c.Args[0], "/") && (c.Flags.Bool("dead") || c.Flags.Bool("file")) {
 		c.Screen.Say("lanjobs: note: --dead and --file show the whole job, not a part of it.")
@@ -72,6 +76,37 @@ func runShow(ctx context.Context, c *command.Call) error {
 		}
 		return jobAnswer(c, job, resultsText(ctx, c, job)), nil
 	})
+}
+
+// showTable prints the items of a job as CSV. It refuses the flags in others.
+func showTable(ctx context.Context, c *command.Call, others []string) error {
+	if i := slices.IndexFunc(others, c.Flags.Bool); i >= 0 {
+		return c.Usage("-o csv and --%s cannot be used together: -o csv prints the table of all items, once. Leave out one of them.", others[i])
+	}
+	job, ref, err := findJob(ctx, c, c.Args[0])
+	if err != nil {
+		return err
+	}
+	if ref.Attempt > 0 {
+		return c.Usage("-o csv shows the newest attempt of each shard. Leave out #%d.", ref.Attempt)
+	}
+	if len(ref.Shards) > 0 { // let the API explain that a shard does not exist
+		if _, err := c.API.Read(ctx, apitype.GetShard.At(job.ID, ref.Stage, ref.Shards[0].First)); err != nil {
+			return err
+		}
+	}
+	table, err := await.ReadTable(ctx, c, job, ref, true)
+	if err != nil {
+		return err
+	}
+	defer table.Close()
+	if err := await.WriteTable(c, c.Screen.Stdout, table); err != nil {
+		return err
+	}
+	if !job.State.Final() {
+		c.Screen.Say("lanjobs: note: job %s has not ended, so its rows may still change. To wait for it: %s", job.ID, paste.Command("lanjobs wait %s", job.ID))
+	}
+	return await.Incomplete(table)
 }
 
 func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answer {

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 	"time"
@@ -23,6 +24,9 @@ func (e *Executor) runJob(ctx context.Context, spec *task.Spec) error {
 		return err
 	}
 	logs := e.outputOf(spec)
+	if e.request.Output.Table {
+		logs = &follow.Logs{API: c.API, Screen: c.Screen} // the table is the only output
+	}
 	var err error
 	reply := e.launcher.resume(ctx, c)
 	if reply == nil && !e.embedded {
@@ -42,7 +46,8 @@ func (e *Executor) runJob(ctx context.Context, spec *task.Spec) error {
 		results.Rescue = filepath.Join(c.Reach.DataDir()+"-results", string(reply.ID))
 	}
 	jobs, err := e.followOutput(ctx, logs, spec, results)
-	if err != nil {
+	incomplete, tableErr := e.printTable(ctx, reply.ID, jobs) // also if a result is in the way
+	if err := cmp.Or(err, tableErr); err != nil {
 		return e.leaveJob(ctx, reply.ID, spec, jobs, err)
 	}
 	if spec.HasResults() && len(results.Done) == 0 && jobs[0].State == task.JobSucceeded {
@@ -53,7 +58,7 @@ func (e *Executor) runJob(ctx context.Context, spec *task.Spec) error {
 	}
 	e.sayFailedSetups(ctx, spec, &jobs[0])
 	sayWarnings(c, &jobs[0])
-	if lost := logs.Lost(ctx); lost != nil {
+	if lost := cmp.Or(logs.Lost(ctx), incomplete); lost != nil {
 		_ = await.Outcome(c, jobs, !e.embedded) // it has the same exit code
 		return lost
 	}
@@ -68,7 +73,7 @@ func (e *Executor) runJob(ctx context.Context, spec *task.Spec) error {
 
 // sendJob checks that a job can run and deliver, and sends its files.
 func (e *Executor) sendJob(ctx context.Context, spec *task.Spec) error {
-	if err := submit.CheckLevel(ctx, e.call, spec); err != nil {
+	if err := cmp.Or(submit.CheckLevel(ctx, e.call, spec), e.checkTable(ctx)); err != nil {
 		return err
 	}
 	if !e.embedded { // without a node, results that cannot be written are saved beside the data folder

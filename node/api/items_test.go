@@ -152,6 +152,24 @@ func TestTableHasTheAnswerOrTheError(t *testing.T) {
 	}
 }
 
+func TestAnswersBecomeColumns(t *testing.T) {
+	c := newestCluster(t)
+	id := c.submit("name: hello\nshards: {items: [a, b, c]}\nrun: echo\n")
+	fence := c.grant("n3", id, 0, 0)[0]
+	c.confirm("n3", fence)
+	c.do(0, &fsm.PutOutput{Ref: task.ShardRef{Job: id}, Fence: fence, Output: task.KV{Name: "model", Value: "a.pt"}})
+	c.exit("n3", id, 0, 0, fence, task.Outcome{End: task.EndExited})
+	c.run("n3", id, 0, 1)
+	logs := map[string]string{"x1 stdout": `{"loss": -1e-5}`, "x2 stderr": `{"state": "CA", "loss": NaN}`}
+	c.logNode(func(_ nodeID, r *transport.LogRequest) (transport.LogReply, error) {
+		return pieceOf(logs[string(r.Execution)+" "+r.Stream], r), nil
+	})
+	wantRows(t, c.csvOf("hello", "item", "state", "model", "loss", "json_state"), "a|succeeded|a.pt|-1e-5|", "b|succeeded||NaN|CA", "c|pending|||")
+	if file := c.browser()("/jobs/hello/items/download", ""); !strings.HasPrefix(file, "\ufeff\"item\",") {
+		t.Errorf("Excel needs a byte order mark: %q", file)
+	}
+}
+
 func TestRowsSayThatTheirMachineIsOff(t *testing.T) {
 	c := newestCluster(t)
 	id := c.submit("name: hello\nshards: 2\nretry: {attempts: 1}\nrun: echo\n")

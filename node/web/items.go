@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"lanjobs/node/web/itemtable"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/clip"
@@ -42,7 +43,7 @@ type itemGroup struct {
 	Link  string
 	Rows  []itemRow
 	Time  string
-	Line  lastLine
+	Line  itemtable.Line
 	Note  string
 	Files fileCell // the results that belong to no single row
 }
@@ -170,7 +171,7 @@ func (t *itemTable) Heading(name string) string {
 	return name
 }
 
-func (t *itemTable) addGroups(job task.JobID, shards []apitype.ShardItems, lines []lastLine) {
+func (t *itemTable) addGroups(job task.JobID, shards []apitype.ShardItems, lines []itemtable.Line) {
 	above := ""
 	for i := range shards {
 		s := &shards[i]

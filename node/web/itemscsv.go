@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"context"
 	"io"
 	"net/http"
 	"net/url"
@@ -9,10 +10,12 @@ import (
 	"strconv"
 	"strings"
 
+	"lanjobs/node/web/itemtable"
 	"lanjobs/node/web/sheet"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"
+	"lanjobs/transport/stream"
 )
 
 const (
@@ -20,12 +23,22 @@ const (
 	csvShards = 500  // of how many shards the output is in memory at a time
 )
 
-// csvFile writes the table of items as a CSV file.
-type csvFile struct {
-	sheet   *sheet.Writer
-	columns int      // how many of them are the user's
-	isVideo bool     // the rows have the sizes of an original and its result
-	last    shardRef // the shard of the previous row
+// ItemReader reads the items of a job and their last lines from the API. The dashboard and -o csv both use it.
+type ItemReader struct {
+	List  func(context.Context, apitype.Endpoint[apitype.None, apitype.ItemList]) (*apitype.ItemList, error)
+	Get   stream.Get
+	Clock task.Clock
+}
+
+// TableQuery selects the rows of a table.
+type TableQuery struct {
+	Job    *apitype.JobView
+	Stages []string
+	Shards []task.Range // none for all
+}
+
+func (s *Site) itemReader() *ItemReader {
+	return &ItemReader{List: s.api.Call[apitype.None, apitype.ItemList], Get: s.readText, Clock: s.clock}
 }
 
 // csvLink returns the URL of the file. It names a single stage, because another one may be open by the time of the click.
@@ -41,95 +54,132 @@ func csvLink(job task.JobID, stages []string) string {
 // other failure breaks the connection.
 func downloadItems(v *visit) {
 	job := v.askedJob()
-	stages := v.tableStages(&job)
-	query := url.Values{"stage": {strings.Join(stages, ",")}, "limit": {strconv.Itoa(csvItems)}}
-	list := v.get(apitype.ListItems.At(job.ID).Where(query))
-	if apitype.UnknownRequest(v.err) {
-		v.err = task.NewProblem(task.ErrConflict, "The leader runs a version of lanjobs before 0.7.0, which has no table of items.", "To upgrade it, see: "+paste.Command("lanjobs help upgrade"))
-	}
+	q := TableQuery{Job: &job, Stages: v.tableStages(&job)}
 	if v.err != nil {
 		return
 	}
+	reader := v.itemReader()
+	first, err := reader.page(v.r.Context(), q, "")
+	if err != nil {
+		v.err = err
+		return
+	}
 	name := job.Name + "-" + string(job.ID)
-	if len(job.Stages) > 1 && len(stages) == 1 {
-		name += "-" + stages[0]
+	if len(job.Stages) > 1 && len(q.Stages) == 1 {
+		name += "-" + q.Stages[0]
 	}
 	v.beginDownload(name+".csv", "text/csv; charset=utf-8")
-	_ = http.NewResponseController(v.w).Flush() // from now on, the browser shows a failure as a failed download
 	_, _ = io.WriteString(v.w, sheet.ByteOrderMark) // the next write fails too
-	file := &csvFile{sheet: sheet.NewWriter(v.w), columns: len(list.Columns), isVideo: job.Video != nil && slices.Contains(job.Video.Stages, stages[0])}
-	file.writeHeader(list.Columns)
+	_ = http.NewResponseController(v.w).Flush()     // from now on, the browser shows a failure as a failed download
+	table, err := reader.tableFrom(v.r.Context(), q, first)
+	if err != nil {
+		v.abortDownload(err)
+	}
+	defer table.Close()
+	if err := table.WriteCSV(v.w); err != nil {
+		v.abortDownload(err)
+	}
+}
+
+// Table reads all selected rows. Close the table afterwards.
+func (r *ItemReader) Table(ctx context.Context, q TableQuery) (*itemtable.Table, error) {
+	first, err := r.page(ctx, q, "")
+	if err != nil {
+		return nil, err
+	}
+	return r.tableFrom(ctx, q, first)
+}
+
+// page returns the items that follow a cursor.
+func (r *ItemReader) page(ctx context.Context, q TableQuery, after string) (*apitype.ItemList, error) {
+	query := url.Values{"stage": {strings.Join(q.Stages, ",")}, "limit": {strconv.Itoa(csvItems)}}
+	if after != "" {
+		query.Set("after", after)
+	}
+	list, err := r.List(ctx, apitype.ListItems.At(q.Job.ID).Where(query))
+	if apitype.UnknownRequest(err) {
+		return nil, task.NewProblem(task.ErrConflict, "The leader runs a version of lanjobs before 0.7.0, which has no table of items.", "To upgrade it, see: "+paste.Command("lanjobs help upgrade"))
+	}
+	return list, err
+}
+
+// tableFrom is like Table, after the first page was read.
+func (r *ItemReader) tableFrom(ctx context.Context, q TableQuery, list *apitype.ItemList) (*itemtable.Table, error) {
+	isVideo := q.Job.Video != nil && slices.Contains(q.Job.Video.Stages, q.Stages[0])
+	rows := &tableRows{Table: &itemtable.Table{Columns: list.Columns, IsVideo: isVideo}}
 	for {
-		v.err = cmp.Or(v.err, file.writePage(v, job.ID, list.Items))
-		if v.err != nil {
-			v.abortDownload(v.err)
+		err := r.addPage(ctx, q, rows, list.Items)
+		if err == nil && list.Next == "" {
+			return rows.Table, nil
 		}
-		if list.Next == "" {
-			return
+		if err == nil {
+			list, err = r.page(ctx, q, list.Next)
 		}
-		query.Set("after", list.Next)
-		list = v.get(apitype.ListItems.At(job.ID).Where(query))
-	}
-}
-
-// writeHeader writes the user's columns, and then ours. One of ours gets a prefix if the user has taken its name.
-func (f *csvFile) writeHeader(columns []string) {
-	names := slices.Clone(columns)
-	if len(columns) == 0 {
-		names = []string{"item"}
-	}
-	ours := []string{"state", "machine", "seconds", "results", "last_line", "note", "shard"}
-	if f.isVideo {
-		ours = append(ours, "original_bytes", "result_bytes")
-	}
-	for _, name := range ours {
-		for slices.Contains(names, name) {
-			name = "lanjobs_" + name
-		}
-		names = append(names, name)
-	}
-	f.sheet.Row(task.Map(names, sheet.Text))
-}
-
-func (f *csvFile) writePage(v *visit, job task.JobID, page []apitype.ShardItems) error {
-	for shards := range slices.Chunk(page, csvShards) {
-		lines, err := v.lastLines(v.r.Context(), job, shards)
 		if err != nil {
+			rows.Close()
+			return nil, err
+		}
+	}
+}
+
+func (r *ItemReader) addPage(ctx context.Context, q TableQuery, rows *tableRows, page []apitype.ShardItems) error {
+	page = slices.DeleteFunc(page, func(s apitype.ShardItems) bool { return !q.selects(s.Shard) })
+	for shards := range slices.Chunk(page, csvShards) {
+		lines, err := r.lastLines(ctx, q.Job.ID, shards)
+		if err := cmp.Or(err, context.Cause(ctx)); err != nil {
 			return err
 		}
 		for i := range shards {
 			for _, item := range shards[i].Rows {
-				f.writeRow(&shards[i], item, lines[i])
+				rows.add(&shards[i], item, lines[i])
 			}
 		}
 	}
-	return f.sheet.Flush()
+	return nil
 }
 
-// writeRow writes the row of an item. What the items of a batch share stands in the first row only, so that a column's sum is true.
-func (f *csvFile) writeRow(s *apitype.ShardItems, item apitype.ItemView, line lastLine) {
+func (q TableQuery) selects(shard int) bool {
+	return len(q.Shards) == 0 || slices.ContainsFunc(q.Shards, func(r task.Range) bool { return r.First <= shard && shard <= r.Last })
+}
+
+// tableRows turns the items of a job into the rows of a table.
+type tableRows struct {
+	*itemtable.Table
+	last shardRef // the shard of the previous row
+}
+
+// add adds the row of an item. What the items of a batch share stands in the first row only, so that a column's sum is true.
+func (t *tableRows) add(s *apitype.ShardItems, item apitype.ItemView, line itemtable.Line) {
 	ref := shardRef{stage: s.Stage, shard: s.Shard}
+	row := itemtable.Row{Cells: cellsOf(s, item, len(t.Columns)), State: item.State, Machine: machineOf(s, item), Shard: nameOf(&s.ShardView).Ref}
+	row.IsSkipped = s.Skipped != ""
 	files := item.Results
-	var seconds, note string
-	if ref == f.last {
-		line = lastLine{}
-		note = "The time and the output are in the first row of this batch."
+	if ref == t.last {
+		row.Note = "The time and the output are in the first row of this batch."
 	} else {
 		files = slices.Concat(files, s.BatchResults)
-		note = joinFacts(batchNote(s), wholeNote(&s.ShardView), line.Flaw)
+		row.Note = joinFacts(batchNote(s), wholeNote(&s.ShardView))
+		row.Line = line
+		row.Outputs = s.Outputs
+		row.IsShared = sharesOutput(s)
 		if n := len(s.History); n > 0 {
-			seconds = strconv.FormatFloat(s.History[n-1].Seconds, 'f', -1, 64)
+			row.Seconds = &s.History[n-1].Seconds
 		}
 	}
-	f.last = ref
-	names := strings.Join(task.Map(files, func(f task.File) string { return f.Name }), "\n")
-	row := append(task.Map(cellsOf(s, item, f.columns), sheet.Text), sheet.Text(item.State), sheet.Text(machineOf(s, item)), sheet.Measurement(seconds),
-		sheet.Text(names), sheet.Measurement(line.Text), sheet.Text(note), sheet.Text(nameOf(&s.ShardView).Ref))
-	switch {
-	case item.OriginalBytes > 0:
-		row = append(row, sheet.Text(strconv.FormatInt(item.OriginalBytes, 10)), sheet.Text(strconv.FormatInt(item.Results[0].Size, 10)))
-	case f.isVideo:
-		row = append(row, sheet.Text(""), sheet.Text(""))
+	t.last = ref
+	row.Results = task.Map(files, func(f task.File) string { return f.Name })
+	if item.OriginalBytes > 0 {
+		row.OriginalBytes = item.OriginalBytes
+		row.ResultBytes = item.Results[0].Size
 	}
-	f.sheet.Row(row)
+	t.Add(row)
+}
+
+// sharesOutput reports whether the output of a shard may be that of other rows than its first. An item that has failed in a batch is
+// alone in its shard, but its attempt has also worked on the items before it.
+func sharesOutput(s *apitype.ShardItems) bool {
+	if s.Batch == nil || s.Range != nil {
+		return false
+	}
+	return s.Batch.Items > 1 || s.State != task.ShardSucceeded.String()
 }

@@ -4,32 +4,23 @@ import (
 	"cmp"
 	"context"
 	"strconv"
-	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"lanjobs/node/web/itemtable"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/clip"
-	"lanjobs/task/text/termtext"
 	"lanjobs/transport"
 	"lanjobs/transport/stream"
 )
 
 const (
-	tailLines    = 20          // how many lines are read of each log, because the last ones may be blank
-	tailBytes    = 32_000      // the most bytes of a line that are kept; a cell of Excel holds 32,767 characters
-	rawTailBytes = 128_000     // the same before colours and overwritten text are removed
-	linesWait    = time.Second // how long a page waits for output; a machine may have just been switched off
-	linesAtOnce  = 4           // how many requests for output one table makes at a time
+	tailLines   = 20          // how many lines are read of each log, because the last ones may be blank
+	linesWait   = time.Second // how long a page waits for output; a machine may have just been switched off
+	linesAtOnce = 4           // how many requests for output one table makes at a time
 )
-
-// lastLine is the last line of a shard's output that is not blank.
-type lastLine struct {
-	Text string
-	Flaw string // says why Text is missing, or may not be the whole last line
-}
 
 // streamsOf returns where to look for the last line of a shard, the best stream first. An answer goes to stdout, and an error to stderr.
 func streamsOf(s *apitype.ShardItems) []string {
@@ -47,20 +38,20 @@ func streamsOf(s *apitype.ShardItems) []string {
 }
 
 // linesForPage is like lastLines, but does not let a page wait long. The lines that did not arrive have a flaw.
-func (v *visit) linesForPage(job task.JobID, shards []apitype.ShardItems) []lastLine {
+func (v *visit) linesForPage(job task.JobID, shards []apitype.ShardItems) []itemtable.Line {
 	ctx, cancel := transport.WithTimeout(v.r.Context(), v.clock, linesWait)
 	defer cancel()
-	lines, _ := v.lastLines(ctx, job, shards)
+	lines, _ := v.itemReader().lastLines(ctx, job, shards)
 	return lines
 }
 
 // lastLines returns the last line of each shard. It does so even with an error: the lines that it could not read then have a flaw.
-func (s *Site) lastLines(ctx context.Context, job task.JobID, shards []apitype.ShardItems) ([]lastLine, error) {
+func (r *ItemReader) lastLines(ctx context.Context, job task.JobID, shards []apitype.ShardItems) ([]itemtable.Line, error) {
 	type logKind struct {
 		stage, stream string
 		node          task.NodeID // so that a machine which hangs does not hold up the lines of the others
 	}
-	lines := make([]lastLine, len(shards))
+	lines := make([]itemtable.Line, len(shards))
 	var failure error
 	for round := range 2 {
 		var reads errgroup.Group
@@ -69,7 +60,7 @@ func (s *Site) lastLines(ctx context.Context, job task.JobID, shards []apitype.S
 		for i := range shards {
 			want, streams := lineWant{&shards[i], &lines[i]}, streamsOf(&shards[i])
 			switch {
-			case round >= len(streams) || lines[i] != (lastLine{}):
+			case round >= len(streams) || lines[i] != (itemtable.Line{}):
 			case want.shard.State == task.ShardRunning.String():
 				running = append(running, want)
 			default:
@@ -78,10 +69,10 @@ func (s *Site) lastLines(ctx context.Context, job task.JobID, shards []apitype.S
 			}
 		}
 		for kind, wants := range ended {
-			reads.Go(func() error { return s.readEnded(ctx, job, kind.stream, wants) })
+			reads.Go(func() error { return r.readEnded(ctx, job, kind.stream, wants) })
 		}
 		for _, want := range running {
-			reads.Go(func() error { s.readRunning(ctx, job, want); return nil })
+			reads.Go(func() error { r.readRunning(ctx, job, want); return nil })
 		}
 		failure = cmp.Or(failure, reads.Wait())
 	}
@@ -91,7 +82,7 @@ func (s *Site) lastLines(ctx context.Context, job task.JobID, shards []apitype.S
 // lineWant says where to put the last line of a shard.
 type lineWant struct {
 	shard *apitype.ShardItems
-	line  *lastLine
+	line  *itemtable.Line
 }
 
 func (w lineWant) attempt() *apitype.AttemptView { return &w.shard.History[len(w.shard.History)-1] }
@@ -101,29 +92,24 @@ func (w lineWant) set(output, flaw string) {
 	if flaw != "" && output == "" {
 		output = w.attempt().Tail
 	}
-	text := strings.TrimRight(termtext.Plain(output), " \t\n")
-	text = text[strings.LastIndexByte(text, '\n')+1:]
-	if len(text) > tailBytes {
-		text = clip.Ellipsis + clip.LastBytes(text, tailBytes)
-		flaw = cmp.Or(flaw, "The line is too long for a cell, so only its end is here.")
-	}
-	*w.line = lastLine{strings.Clone(text), flaw}
+	*w.line = itemtable.LastLine(output)
+	w.line.Flaw = cmp.Or(flaw, w.line.Flaw)
 }
 
 // readRunning reads the last line of a running shard. In the job's stream, a task that never stops printing would hold up all later ones.
-func (s *Site) readRunning(ctx context.Context, job task.JobID, w lineWant) {
+func (r *ItemReader) readRunning(ctx context.Context, job task.JobID, w lineWant) {
 	log := apitype.GetLog.At(job, w.shard.Stage, w.shard.Shard, w.attempt().Attempt).Set("tail", strconv.Itoa(tailLines))
-	output, _, err := s.readText(ctx, log.Request)
+	output, _, err := r.Get(ctx, log.Request)
 	if err != nil {
 		w.set("", unread(ctx, err))
 		return
 	}
-	w.set(clip.LastBytes(string(output), rawTailBytes), "")
+	w.set(string(output), "")
 }
 
 // readEnded reads the last lines of one stream for some shards of one stage.
-func (s *Site) readEnded(ctx context.Context, job task.JobID, name string, wants []lineWant) error {
-	q := stream.Query{Stage: wants[0].shard.Stage, Streams: []string{name}, Tail: tailLines}
+func (r *ItemReader) readEnded(ctx context.Context, job task.JobID, name string, wants []lineWant) error {
+	q := stream.Query{Stage: wants[0].shard.Stage, Streams: []string{name}, Tail: tailLines, GiveUp: true}
 	open := map[task.Fence]lineWant{}
 	for _, w := range wants {
 		open[w.attempt().Fence] = w
@@ -131,20 +117,21 @@ func (s *Site) readEnded(ctx context.Context, job task.JobID, name string, wants
 	}
 	q.Shards = joinNeighbours(task.MergeRanges(q.Shards))
 	var output, flaw string // of the attempt whose records are arriving
-	err := s.readStream(ctx, job, q, "", func(page *apitype.OutputPage) error {
+	pages := &stream.Client{Get: r.Get, Clock: r.Clock, Job: job, Query: q}
+	err := pages.Read(ctx, func(page *apitype.OutputPage) error {
 		for i := range page.Records {
-			switch r := &page.Records[i]; r.Kind {
+			switch record := &page.Records[i]; record.Kind {
 			case apitype.OutputBytes:
-				output, flaw = clip.LastBytes(output+string(r.Data), rawTailBytes), ""
+				output, flaw = clip.LastBytes(output+string(record.Data), itemtable.TailBytes), ""
 			case apitype.OutputGap:
-				flaw = incomplete(r)
-				if r.Cause == apitype.CauseDropped {
+				flaw = incomplete(record)
+				if record.Cause == apitype.CauseDropped {
 					output = ""
 				}
 			case apitype.OutputAttemptEnd:
-				if w, isWanted := open[r.Fence]; isWanted {
+				if w, isWanted := open[record.Fence]; isWanted {
 					w.set(output, flaw)
-					delete(open, r.Fence)
+					delete(open, record.Fence)
 				}
 				output, flaw = "", ""
 			}

@@ -30,6 +30,9 @@ func (r *Request) checkMode(g given) error {
 		return usage("--local and --detach cannot be used together: a --local job stops when this command exits.")
 	case g.isOn("keep-order"):
 		return usage("--keep-order and --detach cannot be used together: --detach prints no output.")
+	case g.text("output") == "csv":
+		return usage("-o csv and --detach cannot be used together: the table is printed when the job has ended. Leave out -o csv, and print it later: %s",
+			paste.Command("lanjobs show JOB -o csv"))
 	case g.isOn("sync"):
 		return usage("--sync and --detach cannot be used together: --sync fetches the results. You can press Ctrl-C, and run the command again later.")
 	}
@@ -68,6 +71,8 @@ func (r *Request) checkRepeatable(g given) error {
 		return usage(`nothing to schedule: give a job file, or a command after "--".`)
 	case g.isOn("local"):
 		return usage("--local and --schedule cannot be used together: a schedule needs a node that keeps running.")
+	case g.text("output") == "csv":
+		return usage("-o csv and --schedule cannot be used together. To print the table of a run: %s", paste.Command("lanjobs show JOB -o csv"))
 	case g.isOn("stdin"), g.isOn("pipe"):
 		return usage("--stdin and --pipe cannot be used with --schedule: a scheduled run has no standard input. Let the command read a file: %s",
 			paste.Command("sh -c 'COMMAND < FILE'"))

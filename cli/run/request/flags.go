@@ -81,7 +81,7 @@ var flags = []command.Flag{
 	{Name: "gpu-memory", Usage: "reserve `SIZE` of one GPU, such as 6Gi"},
 
 	{Group: "The job", Name: "keep-order", Short: "k", Value: false, Usage: "print each shard's output whole and in order, without a prefix"},
-	RecordsFlag,
+	{Name: "output", Short: "o", Choices: []string{"text", "json", "csv"}, Usage: "`FORMAT` json: one line for each item, with its state and output; csv: a table, with a column for each field of a last line in JSON"},
 	{Name: "jobs", Short: "j", Value: 0, Usage: "run at most `N` shards at once, on all machines together"},
 	{Name: "set", Value: []string(nil), Usage: "set a `KEY=VALUE` of a job file: timeout=1h, retry.attempts=3, resources.cpu=4, env.NAME=VALUE. env.NAME alone copies your environment variable"},
 	{Name: "name", Usage: "call the job `NAME` (default: the program's name)"},
@@ -89,7 +89,7 @@ var flags = []command.Flag{
 	{Name: "detach", Value: false, Usage: "submit the job and do not wait"},
 }
 
-// RecordsFlag is -o for the commands that print the output of tasks. It ignores LANJOBS_FORMAT, which scripts set for other commands.
+// RecordsFlag is -o for lanjobs logs. Like that of lanjobs run, it ignores LANJOBS_FORMAT, which scripts set for other commands.
 var RecordsFlag = command.Flag{Name: "output", Short: "o", Choices: []string{"text", "json"}, Usage: "`FORMAT` json: one line for each item, with its state and output"}
 
 // forJobFiles are the flags that a line with a job file or recipe may have.
@@ -139,5 +139,6 @@ func (r *Request) readFlags(g given) {
 	r.Output = Output{
 		KeepOrder: g.isOn("keep-order"),
 		Records:   g.text("output") == "json",
+		Table:     g.text("output") == "csv",
 	}
 }

@@ -108,6 +108,7 @@ type Needs struct {
 type Output struct {
 	KeepOrder bool
 	Records   bool // -o json
+	Table     bool // -o csv
 }
 
 // IsCommand reports whether the line has a command, and no job file.

@@ -16,9 +16,12 @@ var literal = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(true|false|NaN|-?Infinity|-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?)$`)
 })
 
+// otherNumber matches the further forms in which bc, printf and Python print a number.
+var otherNumber = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^-?(\.\d+|inf|nan)$`) })
+
 // outputCell returns the cell for a value of `lanjobs task output`, which has no type. A number stays as it was printed.
 func outputCell(text string) sheet.Cell {
-	if literal().MatchString(text) {
+	if literal().MatchString(text) || otherNumber().MatchString(text) {
 		return sheet.Cell(text)
 	}
 	return sheet.Text(text)

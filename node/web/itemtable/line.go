@@ -13,6 +13,8 @@ const (
 	TailBytes = 128_000
 )
 
+const tooLong = "The line is too long for a cell, so only its end is here."
+
 // Line is the last line of some output that is not blank.
 type Line struct {
 	Text string
@@ -26,11 +28,19 @@ func LastLine(streams ...string) Line {
 		text := strings.TrimRight(termtext.Plain(clip.LastBytes(output, TailBytes)), " \t\n")
 		text = text[strings.LastIndexByte(text, '\n')+1:]
 		if len(text) > lineBytes {
-			return Line{clip.Ellipsis + clip.LastBytes(text, lineBytes), "The line is too long for a cell, so only its end is here."}
+			return Line{clip.Ellipsis + clip.LastBytes(text, lineBytes), tooLong}
 		}
 		if text != "" {
 			return Line{Text: strings.Clone(text)}
 		}
 	}
 	return Line{}
+}
+
+// lacksAnswer reports whether the line may hide values. One that is only too long does not, unless it ends like a JSON object.
+func (l Line) lacksAnswer() bool {
+	if l.Flaw == tooLong {
+		return strings.HasSuffix(l.Text, "}")
+	}
+	return l.Flaw != ""
 }

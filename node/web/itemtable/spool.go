@@ -13,7 +13,7 @@ import (
 )
 
 // memoryBytes is how much of a spool is in memory. The rest goes to a temporary file.
-const memoryBytes = 4 << 20
+const memoryBytes = 1 << 20
 
 // spool keeps rows until the header is known. A row is the number of its cells, and then the length and the text of each.
 type spool struct {

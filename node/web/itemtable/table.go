@@ -27,6 +27,8 @@ type Row struct {
 	Outputs        []task.KV // the values of `lanjobs task output`
 	// IsShared says that Line and Outputs are those of a batch. The line then gives no columns, because it is probably another item's answer.
 	IsShared bool
+	// IsSkipped says that an earlier job has done the work under the same shard_key, and has the answer.
+	IsSkipped bool
 
 	OriginalBytes, ResultBytes int64 // of a video
 }
@@ -40,7 +42,7 @@ type Table struct {
 	places  map[column]int
 	rows    spool
 
-	flawed, notFlat, shared, crowded trouble
+	lost, skipped, notFlat, shared, crowded trouble
 }
 
 // column is a further column.
@@ -78,8 +80,11 @@ func (t *trouble) add(row int) {
 // Add appends a row.
 func (t *Table) Add(r Row) {
 	number := t.rows.count + 1
-	if r.Line.Flaw != "" {
-		t.flawed.add(number)
+	switch {
+	case r.State == task.ShardSucceeded.String() && r.Line.lacksAnswer():
+		t.lost.add(number)
+	case r.IsSkipped:
+		t.skipped.add(number)
 	}
 	further, leftOut := t.place(t.valuesOf(r, number))
 	note := joinFacts(r.Note, r.Line.Flaw)
@@ -220,12 +225,16 @@ func (t *Table) Warnings() (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("in row %d and %d more, %s", in.first, in.rows-1, text))
 		}
 	}
-	warn(t.flawed, "the last line of output is missing or cut. The column note says why.")
+	warn(t.lost, "the last line of output is missing or cut.")
+	warn(t.skipped, "there is no output, because an earlier job has done the work (shard_key).")
 	warn(t.notFlat, "the last line gives no columns, because it is not a flat JSON object. Put names in double quotes, and use no lists or objects as values.")
 	warn(t.shared, "the outputs and the last line are those of a whole batch, so the line gives no columns. For an answer in each row, run the list without batches.")
 	warn(t.crowded, fmt.Sprintf("some values are left out, because a table has at most %d columns for outputs and JSON fields.", MaxFurtherColumns))
 	return warnings
 }
+
+// LacksValues reports whether the answer of a task that has succeeded is lost, or a value has found no column.
+func (t *Table) LacksValues() bool { return t.lost.rows > 0 || t.crowded.rows > 0 }
 
 // Close removes the temporary file, if there is one.
 func (t *Table) Close() { t.rows.close() }

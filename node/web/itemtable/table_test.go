@@ -2,7 +2,6 @@ package itemtable
 
 import (
 	"encoding/csv"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -80,6 +79,9 @@ func TestNumbersStayAsTheyWerePrinted(t *testing.T) {
 		table.Add(Row{Line: LastLine(`{"a":` + number + `}`), Outputs: []task.KV{{Name: "b", Value: number}}})
 		wantFurther(t, table, "b|a", number+"|"+number)
 	}
+	table := &Table{}
+	table.Add(Row{Outputs: []task.KV{{Name: "a", Value: "-.5"}, {Name: "b", Value: "-inf"}, {Name: "c", Value: "007"}}})
+	wantFurther(t, table, "a|b|c", "-.5|-inf|'007")
 }
 
 func TestTextStaysText(t *testing.T) {
@@ -117,25 +119,42 @@ func TestTheLineOfABatchIsNoItemsAnswer(t *testing.T) {
 	wantWarning(t, table, "whole batch")
 }
 
+func TestASkippedRowSaysWhyItHasNoAnswer(t *testing.T) {
+	table := &Table{}
+	table.Add(Row{IsSkipped: true})
+	table.Add(Row{IsSkipped: true})
+	wantWarning(t, table, "in row 1 and 1 more, there is no output")
+}
+
 func TestALineThatIsCutSaysSo(t *testing.T) {
-	table := tableOf(`{"a": "` + strings.Repeat("x", lineBytes) + `"}`)
-	if row := written(t, table)[1]; len(row) != 8 || !strings.Contains(row[6], "too long") {
+	table := &Table{}
+	table.Add(Row{State: "succeeded", Line: LastLine(strings.Repeat(".", lineBytes+1))})
+	table.Add(Row{State: "failed", Line: Line{Flaw: "It never started."}})
+	if table.LacksValues() {
+		t.Error("neither row can have had values")
+	}
+	table.Add(Row{State: "succeeded", Line: LastLine(`{"a": "` + strings.Repeat("x", lineBytes) + `"}`)})
+	if row := written(t, table)[3]; len(row) != 8 || !table.LacksValues() || !strings.Contains(row[6], "too long") {
 		t.Errorf("%d cells, and the note %q", len(row), row[6])
 	}
-	wantWarning(t, table, "missing or cut")
+	wantWarning(t, table, "in row 3, the last line of output is missing or cut")
 }
 
 func TestTooManyNamesAreNotDroppedInSilence(t *testing.T) {
 	table := &Table{}
-	for i := range MaxFurtherColumns {
-		table.Add(Row{Line: LastLine(fmt.Sprintf(`{"a": 1, "n%d": 2}`, i))})
+	var full Row
+	for i := range MaxFurtherColumns - 1 {
+		full.Outputs = append(full.Outputs, task.KV{Name: strconv.Itoa(i)})
 	}
+	table.Add(full)
+	table.Add(Row{Line: LastLine(`{"a": 0}`)})
+	table.Add(Row{Line: LastLine(`{"b": 2, "a": 1}`)})
 	rows := written(t, table)
 	last := rows[len(rows)-1]
-	if len(last) != 8+MaxFurtherColumns || last[8] != "1" || !strings.Contains(last[6], "No column for 1 value") {
+	if len(last) != 8+MaxFurtherColumns || last[len(last)-1] != "1" || !table.LacksValues() || !strings.Contains(last[6], "No column for 1 value") {
 		t.Errorf("%d cells, and the note %q", len(last), last[6])
 	}
-	wantWarning(t, table, "in row 1000, some values are left out")
+	wantWarning(t, table, "in row 3, some values are left out")
 }
 
 // largeTable returns a table that does not fit in memory. Only its last row has a further column.

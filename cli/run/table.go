@@ -1,0 +1,58 @@
+package run
+
+import (
+	"context"
+
+	"lanjobs/cli/await"
+	"lanjobs/cli/follow"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
+)
+
+// tableLevel is the level from which every leader can list the items of a job.
+const tableLevel = 8
+
+// checkTable refuses -o csv before the work if the table could not be read afterwards.
+func (e *Executor) checkTable(ctx context.Context) error {
+	if !e.request.Output.Table {
+		return nil
+	}
+	if v, err := e.call.RecentStatus(ctx); err == nil && v.Level < tableLevel {
+		return task.NewProblem(task.ErrConflict, "-o csv needs lanjobs 0.7.0 or later on every machine", "See: "+paste.Command("lanjobs help upgrade"))
+	}
+	return nil
+}
+
+// printTable prints the table of a job for -o csv, if the job has ended. incomplete is the error for a table that lacks values.
+func (e *Executor) printTable(ctx context.Context, id task.JobID, last []apitype.JobView) (incomplete, err error) {
+	if !e.request.Output.Table {
+		return nil, nil
+	}
+	hasEnded := len(last) > 0 && last[0].State.Final()
+	if !hasEnded || ctx.Err() != nil {
+		e.sayWhereTableIs(id)
+		return nil, nil
+	}
+	table, err := await.ReadTable(ctx, e.call, &last[0], task.Ref{}, !e.embedded)
+	if err != nil {
+		e.sayWhereTableIs(id)
+		return nil, err
+	}
+	defer table.Close()
+	out := follow.DataWriter{Out: e.call.Screen.Stdout}
+	if err := await.WriteTable(e.call, out, table); err != nil {
+		return nil, err
+	}
+	incomplete = await.Incomplete(table)
+	if incomplete != nil {
+		e.sayWhereTableIs(id)
+	}
+	return incomplete, nil
+}
+
+func (e *Executor) sayWhereTableIs(id task.JobID) {
+	if !e.embedded {
+		e.call.Screen.Say("lanjobs: to print the table later: %s", paste.Command("lanjobs show %s -o csv", id))
+	}
+}
