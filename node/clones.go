@@ -85,12 +85,12 @@ func (c *clones) refuse(ctx context.Context) (lastStart uint64, err error) {
 	return lastStart, nil
 }
 
-// search asks the other members where this node's id runs, and about its latest start. A twin must prove that it has this node's key,
+// search asks the contacts where this node's id runs, and about its latest start. A twin must prove that it has this node's key,
 // because gossip may merely list this node's previous run.
 func (c *clones) search(ctx context.Context) (found *twin, lastStart uint64) {
 	ctx, cancel := transport.WithTimeout(ctx, c.clock, startCheckTimeout)
 	defer cancel()
-	others := c.net.Others()
+	others := c.net.Contacts()
 	twins := make([]*twin, len(others))
 	starts := make([]uint64, len(others))
 	var asked sync.WaitGroup

@@ -40,7 +40,8 @@ type Parts struct {
 	Log         *slog.Logger
 	Caller      transport.Caller
 	Streams     *raftnet.Layer                  // carries the requests of Raft
-	Members     func() []task.NodeID            // returns all known members, which can be asked who the leader is
+	Contacts    func() []task.NodeID            // returns the few members that are asked who leads and who sleeps
+	Watched     func() []task.NodeID            // returns the members whose clocks are read
 	Answering   func() []task.NodeID            // returns the members that are probably reachable
 	Blocked     func(task.NodeID) bool          // optional; reports whether a member accepts no incoming connections
 	TooOld      func(task.NodeID) bool          // optional; reports whether a member runs a version that is too old for this one
@@ -138,12 +139,12 @@ func NewCore(p Parts) (_ *Core, err error) {
 	c.Voters = voters.New(voters.Config{Self: p.Self, Clock: p.Clock, Log: p.Log, Raft: c.Raft, Ledger: c.Ledger, Caller: p.Caller, HandOver: c.handOverTo, Lagging: c.Lagging, Blocked: c.blocked, TooOld: p.TooOld, WriteTime: p.Disk.WriteTime})
 	c.digests = &consensus.Digests{Ledger: c.Ledger, Caller: p.Caller, Clock: p.Clock, Log: p.Log, Diverged: p.Diverged, Others: c.othersWithLog}
 	c.sleeper, c.waker = wake.NewSleeper(c.wakeConfig()), wake.NewCaller(c.wakeConfig())
-	c.clocks = &memberClocks{clock: p.Clock, steady: c.sleeper.Clocks, caller: p.Caller, members: c.others, seen: map[task.NodeID]clockSeen{}}
+	c.clocks = &memberClocks{clock: p.Clock, steady: c.sleeper.Clocks, caller: p.Caller, members: c.watchedOthers, seen: map[task.NodeID]clockSeen{}}
 	c.broken = &brokenLedgers{core: c, heard: map[task.NodeID]brokenReport{}}
 	c.messenger = c.newMessenger()
 	c.noLeaderAlert = &noLeaderAlert{core: c}
 	c.leader = leader.New(leader.Config{Self: p.Self, Log: c.Ledger, Clock: p.Clock, Slog: p.Log, NewJobID: p.NewJobID, Elected: c.Raft.Leads, Waiters: &p.Streams.Waiters, Begin: p.History.Begin, Clocks: c.clocks.times, AwaitsClocks: c.clocks.awaited.Load, Era: p.Era, Seats: c.Voters, Servers: c.servers, Committed: p.Metrics.Committed, Renewed: c.renewed, Facts: c.facts, Relay: c.relay, Notifier: p.Notifier, Outage: c.noLeaderAlert.outage})
-	c.control = control.New(control.Config{Self: p.Self, Caller: p.Caller, Clock: p.Clock, Known: c.Raft.LeaderID, Members: p.Members, Out: p.Out, Crashes: p.Work.Crashes, CheckLeader: p.CheckLeader})
+	c.control = control.New(control.Config{Self: p.Self, Caller: p.Caller, Clock: p.Clock, Known: c.Raft.LeaderID, Members: p.Contacts, Out: p.Out, Crashes: p.Work.Crashes, CheckLeader: p.CheckLeader})
 	c.worker = worker.New(worker.Config{NodeInfo: p.Info, Incarnation: p.Incarnation, Clock: p.Clock, Control: keptTasks{c.control, c},
 		Store: p.Work.Outbox, Load: c.load, Disk: p.Disk.Trouble, Awake: p.Work.Awake, Logs: p.Work.Logs, Caller: p.Caller, Log: p.Log})
 	r, err := p.Work.Runner(c.worker)
@@ -190,6 +191,12 @@ func (c *Core) others() []task.NodeID {
 	return slices.DeleteFunc(slices.Clone(c.parts.Answering()), func(id task.NodeID) bool {
 		return id == c.parts.Self || c.Gone(id) || c.parts.Sleeping.Table.Asleep(id)
 	})
+}
+
+// watchedOthers returns those of others whose clocks this node reads.
+func (c *Core) watchedOthers() []task.NodeID {
+	watched := c.parts.Watched()
+	return slices.DeleteFunc(c.others(), func(id task.NodeID) bool { return !slices.Contains(watched, id) })
 }
 
 func (c *Core) othersWithLog() (ids []task.NodeID) {

@@ -13,7 +13,7 @@ import (
 // A Core and its Network need each other. The two functions in this file connect them, in the product and in tests.
 
 // AskCore fills in the callbacks with which a Network asks its Core. The Network is opened first, and core returns nil until the Core exists.
-// Only Removed and LedgerKey may be called before that.
+// Only Removed, Votes and LedgerKey may be called before that.
 func AskCore(cfg *network.Config, core func() *Core) {
 	cfg.Calls = transport.HandlerFunc(func(ctx context.Context, from task.NodeID, method transport.Method, body []byte) (any, error) {
 		return core().ServeCall(ctx, from, method, body)
@@ -23,6 +23,10 @@ func AskCore(cfg *network.Config, core func() *Core) {
 	cfg.Removed = func(id task.NodeID) bool {
 		c := core()
 		return c != nil && c.Gone(id)
+	}
+	cfg.Votes = func() bool {
+		c := core()
+		return c != nil && c.votes()
 	}
 	cfg.LedgerKey = func() (key []byte, removed int) {
 		c := core()
@@ -37,7 +41,8 @@ func AskCore(cfg *network.Config, core func() *Core) {
 func (p *Parts) UseNetwork(n *network.Network) {
 	p.Caller = n.Caller
 	p.Streams = n.Layer
-	p.Members = n.Members
+	p.Contacts = n.Contacts
+	p.Watched = n.Watched
 	p.Answering = n.Answering
 	p.Blocked = n.NeedsDetour
 	p.Sleeping.Table = n.Sleepers
@@ -49,4 +54,9 @@ func (p *Parts) UseNetwork(n *network.Network) {
 // knownLeader returns the leader of this node's cluster generation, or "" if none is known.
 func (c *Core) knownLeader() task.NodeID {
 	return cmp.Or(c.Raft.LeaderID(), c.control.Learned())
+}
+
+func (c *Core) votes() bool {
+	_, votes := c.Raft.Part(c.parts.Self)
+	return votes
 }

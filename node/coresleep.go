@@ -35,7 +35,7 @@ type ownSleep struct {
 
 func (c *Core) newMessenger() *sleepers.Messenger {
 	p := &c.parts
-	m := &sleepers.Messenger{Table: p.Sleeping.Table, Caller: p.Caller, Answering: p.Answering, Blocked: p.Sleeping.Blocked, HangUp: p.Sleeping.HangUp,
+	m := &sleepers.Messenger{Table: p.Sleeping.Table, Caller: p.Caller, Answering: p.Answering, Contacts: p.Contacts, Blocked: p.Sleeping.Blocked, HangUp: p.Sleeping.HangUp,
 		Save: p.Sleeping.Save, HasLeader: func() bool { return c.Raft.LeaderID() != "" || c.control.Learned() != "" }, Sleepy: c.sleepy}
 	if p.Wake != nil {
 		m.Address = p.Sleeping.Address

@@ -105,7 +105,7 @@ func (h *generations) others() map[task.NodeID]uint64 {
 // ask returns a *newGenerationError if the cluster was recovered without this node and the node can join it. It is called before
 // Raft starts.
 func (h *generations) ask(ctx context.Context) error {
-	id, r := h.latest(h.net.AskHistories(ctx, startCheckTimeout, h.net.Others()))
+	id, r := h.latest(h.net.AskHistories(ctx, startCheckTimeout, h.net.Contacts()))
 	if r == nil || !maySwitch(h.self.Cluster.Generation, r) || !r.Member {
 		return nil // start anyway; a running node checks for a recovery every few seconds
 	}

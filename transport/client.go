@@ -168,8 +168,8 @@ func (c *Client) Close() {
 }
 
 // pool returns the connection pool for a call. Lease renewals and the calls that must precede them have their own connection, so that job
-// files, task output and forwarded requests cannot delay them. Pings have a third, which HTTP/2 does not check: all members ping
-// each other now and then, and those checks would keep idle machines busy.
+// files, task output and forwarded requests cannot delay them. Pings have a third, which HTTP/2 does not check: members ping
+// their contacts now and then, and those checks would keep idle machines busy.
 func (c *Client) pool(to task.NodeID, m Method) (*http.Transport, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -180,6 +180,10 @@ func (c *Client) pool(to task.NodeID, m Method) (*http.Transport, error) {
 	if p == nil {
 		dropped, cancel := context.WithCancel(context.Background())
 		p = &clientPeer{leases: c.newPool(dropped, to), pings: c.newPool(dropped, to), others: c.newPool(dropped, to), cancel: cancel}
+		dial := p.leases.DialContext
+		p.leases.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			return dial(asUrgent(ctx), network, addr)
+		}
 		p.pings.HTTP2.SendPingTimeout = 0
 		p.pings.IdleConnTimeout = 0 // net/http would dial and discard a connection that often, although this one is in use
 		c.peers[to] = p

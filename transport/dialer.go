@@ -73,6 +73,8 @@ type Dialer struct {
 	Detour  Detour // optional
 	Gate    Gate   // optional
 	Clock   task.Clock
+
+	throttle throttle
 }
 
 // To returns a dial function for one ALPN protocol, for raftnet.Layer and Client.
@@ -83,6 +85,9 @@ func (d *Dialer) To(alpn string) func(ctx context.Context, id task.NodeID) (net.
 // Dial opens a connection to a node. It tries all known addresses with staggered starts and uses the first at which that node authenticates.
 // If all fail and there is no detour, it returns a *DialError that wraps the error of each address.
 func (d *Dialer) Dial(ctx context.Context, id task.NodeID, alpn string) (net.Conn, error) {
+	if alpn == ALPNRaft {
+		ctx = asUrgent(ctx)
+	}
 	return d.dialAnyWay(ctx, id, alpn, d.Book.Lookup(id))
 }
 
@@ -124,11 +129,35 @@ func (d *Dialer) dialOne(ctx context.Context, addr string, want task.NodeID, alp
 	}
 	ctx, answered, cancel := withDialTimeout(ctx, d.Clock)
 	defer cancel()
-	raw, err := d.Net(ctx, addr)
+	raw, err := d.connect(ctx, addr)
 	if err != nil {
-		return nil, cmp.Or(context.Cause(ctx), err)
+		return nil, err
 	}
-	return d.secure(ctx, raw, want, alpn, answered)
+	end, err := d.throttle.beginHandshake(ctx, d.Clock, addr)
+	if err != nil {
+		_ = raw.Close()
+		return nil, err
+	}
+	conn, err := d.secure(ctx, raw, want, alpn, answered)
+	end(err)
+	return conn, err
+}
+
+// connect opens a TCP connection when the throttle allows it.
+func (d *Dialer) connect(ctx context.Context, addr string) (net.Conn, error) {
+	end, err := d.throttle.beginDial(ctx, d.Clock, addr)
+	if err != nil {
+		return nil, err
+	}
+	defer end()
+	raw, err := d.Net(ctx, addr)
+	if err == nil {
+		return raw, nil
+	}
+	if ctx.Err() == nil { // whatever was silent there has ended
+		d.throttle.endSilence(addr)
+	}
+	return nil, cmp.Or(context.Cause(ctx), err)
 }
 
 // secure makes the handshake on a new connection. It calls answered when only the peer's verdict is missing.
@@ -136,7 +165,11 @@ func (d *Dialer) secure(ctx context.Context, raw net.Conn, want task.NodeID, alp
 	var found task.NodeID
 	l := newLink(raw, "")
 	l.out = paced(raw, d.Clock)
-	conn := tls.Client(l, d.Trust.clientConfig(alpn, want, &found))
+	config := d.Trust.clientConfig(alpn, want, &found)
+	if isUrgent(ctx) {
+		config.NextProtos = append(config.NextProtos, alpnUrgent)
+	}
+	conn := tls.Client(l, config)
 	err := Handshake(ctx, l, func() error {
 		if err := conn.Handshake(); err != nil {
 			if code := refusalCode(err); code != unknownReason {

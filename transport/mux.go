@@ -34,7 +34,7 @@ type MuxLimits struct {
 
 // DefaultMuxLimits returns connection limits that stay far below a process's limit on open files.
 func DefaultMuxLimits() MuxLimits {
-	return MuxLimits{Handshakes: 256, HandshakesPerAddr: 64, Anonymous: 128, AnonymousPerAddr: 32, Clients: 512, PerClient: 128, Members: 1024, PerMember: 128}
+	return MuxLimits{Handshakes: 256, HandshakesPerAddr: 64, Anonymous: 128, AnonymousPerAddr: 32, Clients: 512, PerClient: 128, Members: 2048, PerMember: 128}
 }
 
 // MuxConfig configures a Mux.
@@ -54,6 +54,7 @@ type Mux struct {
 	MuxConfig
 	tls                                     *tls.Config
 	handshakes, anonymous, clients, members ConnSet
+	answers                                 lanes
 
 	mu        sync.Mutex
 	listeners map[string]*ConnQueue // keyed by protocol name
@@ -160,7 +161,7 @@ func (m *Mux) receive(ctx context.Context, l *link, source string) {
 		case plain && !l.detour:
 			to, conn, err = m.acceptPlain(l, source)
 		default:
-			to, conn, err = m.handshake(tls.Server(l, m.tls), l, source)
+			to, conn, err = m.handshake(ctx, l, source)
 		}
 		return err
 	})
@@ -172,8 +173,9 @@ func (m *Mux) receive(ctx context.Context, l *link, source string) {
 }
 
 // handshake finishes the handshake and accepts or refuses the peer. Nodes are told the reason for a refusal; HTTP callers are not.
-func (m *Mux) handshake(conn *tls.Conn, l *link, source string) (*ConnQueue, net.Conn, error) {
-	if err := conn.Handshake(); err != nil {
+func (m *Mux) handshake(ctx context.Context, l *link, source string) (*ConnQueue, net.Conn, error) {
+	conn, err := m.handshakeInTurn(ctx, l)
+	if err != nil {
 		return nil, nil, err
 	}
 	state := conn.ConnectionState()
@@ -181,7 +183,7 @@ func (m *Mux) handshake(conn *tls.Conn, l *link, source string) (*ConnQueue, net
 	if l.detour && (web || state.NegotiatedProtocol == ALPNRelay) {
 		return nil, nil, errNotOnDetour
 	}
-	err := m.authenticate(l, state.PeerCertificates, web, source)
+	err = m.authenticate(l, state.PeerCertificates, web, source)
 	if err == nil && !web && m.Gate != nil {
 		if err := m.Gate.Admit(l.node, state.NegotiatedProtocol); err != nil {
 			return nil, nil, err

@@ -27,7 +27,7 @@ func (m *machine) plugCable(parts *node.Parts) (serve func(context.Context)) {
 	parts.Caller = table.Caller(pingFilter{cable{m}, &m.c.noPings}, func(task.NodeID) string { return "" })
 	parts.Streams = layer
 	parts.Sleeping = m.sleeping(table, layer)
-	parts.Members = m.c.ids
+	parts.Contacts, parts.Watched = m.c.ids, m.c.ids
 	parts.Answering = m.c.answering
 	parts.Local = transport.HandlerFunc(func(ctx context.Context, from task.NodeID, _ transport.Method, body []byte) (any, error) {
 		return transport.Answer(ctx, m.c, from, body, (*cluster).sendPackets)
@@ -42,7 +42,7 @@ func (m *machine) plugCable(parts *node.Parts) (serve func(context.Context)) {
 
 func (m *machine) newSleepers() *sleepers.Table {
 	saved := *cmp.Or(m.saved.Load(), &sleepers.Counts{})
-	return sleepers.NewTable(sleepers.Config{Self: m.id, Clock: m.clock, Log: m.c.logger.With("node", m.id), Saved: saved, Members: m.c.ids,
+	return sleepers.NewTable(sleepers.Config{Self: m.id, Clock: m.clock, Log: m.c.logger.With("node", m.id), Saved: saved, Contacts: m.c.ids, Watched: m.c.ids,
 		Disconnect: func(id task.NodeID) { m.layer.DropPeer(id) }, Reopened: func() {}})
 }
 

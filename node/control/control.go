@@ -134,7 +134,7 @@ func (c *Control) find(ctx context.Context) (leader task.NodeID, removed error) 
 	return id, removed
 }
 
-// ask asks all members for the leader in parallel. Many may be asleep, so asking one at a time could take longer than a lease.
+// ask asks Members for the leader in parallel. Many may be asleep, so asking one at a time could take longer than a lease.
 func (c *Control) ask(ctx context.Context) (leader task.NodeID, removed error) {
 	ctx, cancel := transport.WithTimeout(ctx, c.Clock, askTimeout)
 	defer cancel()

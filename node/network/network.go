@@ -38,7 +38,9 @@ type Config struct {
 	About func() task.NodeInfo
 	// Removed reports whether this member's ledger says that a node was removed from the cluster.
 	Removed func(task.NodeID) bool
-	Leader  func() task.NodeID // returns the current leader, or "" if none is known
+	// Votes reports whether this node is a voter.
+	Votes  func() bool
+	Leader func() task.NodeID // returns the current leader, or "" if none is known
 	// LedgerKey returns the gossip key and the number of removed nodes in this member's ledger. The key is nil unless a leader keeps that
 	// ledger up to date.
 	LedgerKey func() (key []byte, removed int)
@@ -142,7 +144,7 @@ func (n *Network) listen() error {
 	n.mux = transport.NewMux(transport.MuxConfig{Listener: tcp, Trust: n.Trust, Names: names, Gate: n.Sleepers, Limits: transport.DefaultMuxLimits(), Clock: cfg.Clock, Log: cfg.Log})
 	n.Dialer = &transport.Dialer{Trust: n.Trust, Book: n.Book, Net: n.dials.watch(cfg.System.Dial), Refused: n.refused, Gate: n.Sleepers, Clock: cfg.Clock}
 	n.raft = n.mux.Open(transport.ALPNRaft)
-	n.relay = relay.New(relay.Config{Dialer: n.Dialer, Mux: n.mux, Others: n.linePeers, Clock: cfg.Clock, Log: cfg.Log,
+	n.relay = relay.New(relay.Config{Dialer: n.Dialer, Mux: n.mux, Others: n.relayMembers, Contacts: n.Watched, Clock: cfg.Clock, Log: cfg.Log,
 		Alive:    func(id task.NodeID) bool { return n.Gossip.Alive(id) },
 		Datagram: func(data []byte, from net.Addr) { n.Gossip.Receive(data, from) }})
 	n.Dialer.Detour = n.relay
@@ -155,7 +157,7 @@ func (n *Network) listen() error {
 		},
 		About: func() discovery.About {
 			i := cfg.About()
-			return discovery.About{Name: i.Name, Version: i.Version, Level: i.Level, Voter: i.Voter, Generation: c.Generation}
+			return discovery.About{Name: i.Name, Version: i.Version, Level: i.Level, Voter: i.Voter, Votes: cfg.Votes(), Generation: c.Generation}
 		},
 		Listen: cfg.Listen, UDP: udp, Streams: streams, Detours: gossipDetours{streams, n.relay}, Sleepers: n.Sleepers, Book: n.Book,
 		Announce: n.announcement,
@@ -164,8 +166,9 @@ func (n *Network) listen() error {
 			n.presence.note(id, alive)
 			if alive {
 				n.client.PeerReturned(id)
+				n.relay.Seen(id)
 			}
-			n.relay.Recheck(id)
+			n.relay.Review()
 			cfg.Changed()
 		},
 		Clock: cfg.Clock, Log: cfg.Log,

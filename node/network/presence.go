@@ -87,6 +87,23 @@ func (n *Network) Others() []task.NodeID {
 	return slices.DeleteFunc(n.Members(), func(id task.NodeID) bool { return id == n.cfg.Self.NodeID })
 }
 
+// Contacts returns the few members that this node asks when any member could answer.
+func (n *Network) Contacts() []task.NodeID {
+	if !n.Joined() {
+		return nil
+	}
+	return n.Gossip.Contacts()
+}
+
+// Watched returns the members whose ports and clocks this node watches: its contacts, or all members if it votes. A voter may have to lead
+// at any moment.
+func (n *Network) Watched() []task.NodeID {
+	if n.cfg.Votes() {
+		return n.Others()
+	}
+	return n.Contacts()
+}
+
 // Answering returns the members that gossip currently reports as alive.
 func (n *Network) Answering() []task.NodeID {
 	return slices.DeleteFunc(n.Members(), func(id task.NodeID) bool { return !n.Gossip.Alive(id) })

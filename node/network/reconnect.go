@@ -56,7 +56,7 @@ func (n *Network) callAll() {
 	}
 	n.Gossip.Wake()
 	for _, id := range n.Book.IDs() {
-		n.relay.Recheck(id)
+		n.relay.Reconnect(id)
 	}
 }
 
@@ -75,7 +75,7 @@ func (n *Network) HangUp() {
 func (n *Network) reconnect(id task.NodeID) {
 	n.Layer.DropPeer(id)
 	n.client.DropPeer(id)
-	n.relay.Recheck(id)
+	n.relay.Reconnect(id)
 	if n.Removed(id) {
 		n.Trust.CloseNode(id) // connections are still open if this node learned of the peer's removal from a snapshot
 	}

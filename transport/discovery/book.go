@@ -23,7 +23,8 @@ type About struct {
 	Name    string `json:"name"`
 	Version string `json:"version"`
 	Level   int    `json:"level"`
-	Voter   bool   `json:"voter"` // the node is willing to be a Raft voter
+	Voter   bool   `json:"voter"`           // the node is willing to be a Raft voter
+	Votes   bool   `json:"votes,omitempty"` // it is one now
 	// Generation rises with each recovery of the cluster, so that members notice when they have missed one. 0 and 1 both mean
 	// that the cluster was never recovered.
 	Generation uint64 `json:"generation,omitempty"`
@@ -95,6 +96,19 @@ func (b *Book) IDs() []task.NodeID {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Sorted(maps.Keys(b.peers))
+}
+
+// where returns the sorted ids of the matching entries.
+func (b *Book) where(match func(Peer) bool) (ids []task.NodeID) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for id, p := range b.peers {
+		if match(p) {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
 }
 
 // Update stores a node's entry in the address book. It returns false and does nothing if the entry is from an older gossip

@@ -10,9 +10,9 @@ import (
 	"lanjobs/transport/identity"
 )
 
-// Gossip timing, tuned for Wi-Fi and a few dozen machines. A probe waits 1 s for a UDP answer and then 1 s for the TCP fallback. The
+// Gossip timing, tuned for Wi-Fi. A probe waits 1 s for a UDP answer and then 1 s for the TCP fallback. The
 // interval must exceed the timeout, or the fallback gets no time and nodes flap on a network without UDP. A silent node is declared dead
-// after 6 s.
+// after 6 s, and in a cluster of 100 after 12 s.
 const (
 	probeTimeout     = 1 * time.Second
 	probeInterval    = 2 * time.Second

@@ -34,9 +34,10 @@ type Gossip struct {
 	packets   transport.RateLimit
 
 	// Only the goroutine of Run uses these fields.
-	verifier *addrVerifier
-	heard    aliveSessions
-	search   lanSearch
+	announced About
+	verifier  *addrVerifier
+	heard     aliveSessions
+	search    lanSearch
 
 	mu         sync.Mutex
 	session    identity.Session

@@ -136,7 +136,7 @@ func (g *Gossip) peerPorts() []uint16 {
 }
 
 // dialSearcher connects to a member that has sent a search query, unless the query is outdated or gossip already reaches the
-// member.
+// member. All members get the query, and only a few answer it.
 func (g *Gossip) dialSearcher(m missingMember) {
 	p, _ := g.Book.Peer(m.Node)
 	if g.running.Load() == nil || m.Node == g.Self || g.gone(m.Node) || m.Session.Less(p.Session) {
@@ -144,7 +144,7 @@ func (g *Gossip) dialSearcher(m missingMember) {
 	}
 	isReached := m.Session == p.Session && g.Alive(m.Node) && g.Sleepers.MayReach(m.Node)
 	g.Sleepers.Called(m.Node)
-	if isReached || !g.Sleepers.MayReach(m.Node) || !g.search.called.allow(m.Node, g.Clock.Awake(), callWait) {
+	if isReached || !g.Sleepers.MayReach(m.Node) || !g.isAmongFew() || !g.search.called.allow(m.Node, g.Clock.Awake(), callWait) {
 		return
 	}
 	g.Log.Debug("a member is searching the local network", "node", m.Node, "session", m.Session, "addrs", m.Addrs)

@@ -199,16 +199,20 @@ func (g *Gossip) checkPeers(ctx context.Context) {
 	g.mu.Unlock()
 }
 
-// join dials the known peers that are not alive in gossip, or all known peers if all is set. memberlist itself never reconnects to a peer
-// that it has declared dead.
+// join dials a few of the known peers that are not alive in gossip, or of all known peers if all is set. memberlist itself never reconnects
+// to a peer that it has declared dead.
 func (g *Gossip) join(all bool) {
 	alone := true
+	var wanted []task.NodeID
 	for _, id := range g.Book.IDs() {
 		up := g.Alive(id)
 		alone = alone && !up
-		if id != g.Self && (all || !up) {
-			g.dialPeer(&g.known, id, g.Book.Lookup(id))
+		if id != g.Self && (all || !up) && g.Sleepers.MayReach(id) {
+			wanted = append(wanted, id)
 		}
+	}
+	for _, id := range g.fewOf(wanted) {
+		g.dialPeer(&g.known, id, g.Book.Lookup(id))
 	}
 	if alone && g.Seeds != nil {
 		g.dialPeer(&g.known, "", g.Seeds())

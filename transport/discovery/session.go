@@ -46,7 +46,7 @@ type gossipEvent struct {
 	gone bool
 }
 
-// refresh checks the network interfaces for new addresses. If the preferred address has changed, it restarts gossip, because a
+// refresh announces new addresses and other changes of this node. If the preferred address has changed, it restarts gossip, because a
 // running memberlist cannot change its address.
 func (g *Gossip) refresh() {
 	s := g.running.Load()
@@ -63,11 +63,11 @@ func (g *Gossip) refresh() {
 		}
 		g.join(true)
 		g.callOut()
-	case !slices.Equal(addrs, now):
+	case !slices.Equal(addrs, now) || g.About() != g.announced:
 		g.announce(addrs)
 		bell.Wake(g.hasNews)
 		if err := s.list.UpdateNode(leaveTimeout); err != nil {
-			g.Log.Debug("cannot announce new addresses in gossip", "error", err)
+			g.Log.Debug("cannot announce a change in gossip", "error", err)
 		}
 	}
 }
@@ -78,7 +78,7 @@ func (g *Gossip) chooseAddrs() []netip.AddrPort {
 		return ListenAddrs(g.Listen, nil, nil)
 	}
 	var toward []netip.Addr
-	for _, id := range g.Book.IDs() {
+	for _, id := range g.Contacts() {
 		for _, text := range g.Book.Lookup(id) {
 			peer, err := netip.ParseAddrPort(text)
 			if err != nil || g.Toward == nil {
@@ -146,7 +146,8 @@ func (g *Gossip) startSession(addrs []netip.AddrPort) error {
 
 // announce updates the addresses and metadata that this node announces in gossip.
 func (g *Gossip) announce(addrs []netip.AddrPort) {
-	m := nodeMeta{g.About(), addrs}
+	g.announced = g.About()
+	m := nodeMeta{g.announced, addrs}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.addrs, g.meta = addrs, m.encode()

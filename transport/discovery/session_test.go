@@ -9,7 +9,7 @@ import (
 func TestMetadataAlwaysFitsItsLimit(t *testing.T) {
 	long := netip.MustParseAddrPort("[2001:db8:1111:2222:3333:4444:5555:6666]:65535")
 	m := nodeMeta{
-		About: About{Name: strings.Repeat("ü", 100), Version: strings.Repeat("v", 100), Level: 65535, Voter: true, Generation: 7<<32 | 9},
+		About: About{Name: strings.Repeat("ü", 100), Version: strings.Repeat("v", 100), Level: 65535, Voter: true, Votes: true, Generation: 7<<32 | 9},
 		Addrs: []netip.AddrPort{long, long, long, long, long, long},
 	}
 	b := m.encode()

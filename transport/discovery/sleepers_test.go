@@ -89,6 +89,7 @@ func (s *sleeper) install(n *memnet.Network) {
 	s.HasLeader = func() bool { return true }
 	s.Sleepy = func(task.NodeID) bool { return false }
 	s.HangUp = func() {}
+	s.Contacts = s.book.IDs
 	s.Answering = func() (alive []task.NodeID) {
 		for _, id := range s.book.IDs() {
 			if s.Alive(id) {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
-	"slices"
+	"sync/atomic"
 	"time"
 
 	"lanjobs/task"
@@ -27,15 +27,16 @@ func (r *Relay) Dial(ctx context.Context, id task.NodeID, alpn string, direct fu
 	defer cancel()
 	var other net.Conn
 	var otherErr error
+	var delayed atomic.Bool
 	failed, done := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(done)
-		other, otherErr = r.dialBeside(ctx, id, alpn, failed)
+		other, otherErr = r.dialBeside(ctx, id, alpn, failed, &delayed)
 		if answered(id, otherErr) {
 			cancel()
 		}
 	}()
-	conn, err := direct(ctx)
+	conn, err := direct(transport.OnDelay(ctx, func() { delayed.Store(true) }))
 	if answered(id, err) {
 		cancel()
 		<-done
@@ -43,22 +44,37 @@ func (r *Relay) Dial(ctx context.Context, id task.NodeID, alpn string, direct fu
 			hangUp(other)
 		}
 		if r.routes.movePort(id, Open, Unknown, Doubtful, Blocked) {
-			r.seen(id)
+			r.Seen(id)
 		}
 		return conn, err
 	}
 	close(failed)
 	<-done
 	if answered(id, otherErr) {
-		if r.routes.movePort(id, Doubtful, Unknown, Open) {
-			r.Recheck(id)
+		if r.Port(id) != Blocked && r.routes.movePort(id, Doubtful, Unknown, Open) {
+			r.testPort(id)
 		}
 		return other, otherErr
 	}
-	if r.routes.movePort(id, Unknown, Open) {
-		r.Recheck(id)
+	if !delayed.Load() {
+		r.noteFailure(id)
 	}
 	return nil, err
+}
+
+// noteFailure tests the port of a member that could not be dialled, unless that has begun already.
+func (r *Relay) noteFailure(id task.NodeID) {
+	isDue := r.routes.movePort(id, Unknown, Open)
+	hasDialer := r.dialerOf(id) != nil
+	if !hasDialer && !r.mayBeBlockedOnlyHere(id) {
+		return
+	}
+	if !hasDialer {
+		isDue, _ = r.tests.Allow()
+	}
+	if isDue {
+		r.testPort(id)
+	}
 }
 
 // answered reports whether a dial has reached the member, even if the member has refused it.
@@ -68,7 +84,8 @@ func answered(id task.NodeID, err error) bool {
 }
 
 // dialBeside tries the detours beside a direct dial. While that dial lasts, it also waits for a member that is just opening its line.
-func (r *Relay) dialBeside(ctx context.Context, id task.NodeID, alpn string, directFailed <-chan struct{}) (net.Conn, error) {
+// It tries none if that dial is only delayed: a detour costs up to three handshakes, on machines that are short of time already.
+func (r *Relay) dialBeside(ctx context.Context, id task.NodeID, alpn string, directFailed <-chan struct{}, delayed *atomic.Bool) (net.Conn, error) {
 	wait, limit := headStart, transport.DialTimeout // a dial to a machine that has just vanished takes no longer than without detours
 	if r.Port(id).NeedsDetour() {
 		wait, limit = 0, detourTimeout
@@ -76,6 +93,9 @@ func (r *Relay) dialBeside(ctx context.Context, id task.NodeID, alpn string, dir
 	ctx, cancel := transport.WithTimeout(ctx, r.cfg.Clock, limit)
 	defer cancel()
 	bell.WaitFor(ctx, r.cfg.Clock, wait, directFailed)
+	if delayed.Load() && !r.Port(id).NeedsDetour() {
+		return nil, errNoLine
+	}
 	for ctx.Err() == nil {
 		changed := r.routes.changed.Changed()
 		if had := r.routes.get(id).in; r.HasDetour(id) {
@@ -101,7 +121,9 @@ func (r *Relay) detours(id task.NodeID) []task.NodeID {
 	if r.routes.get(id).in != nil {
 		best = append(best, id)
 	}
-	for _, via := range r.routes.where(func(via route) bool { return via.port != Blocked && slices.Contains(via.report.Lines, id) }) {
+	relays := r.routes.where(func(via route) bool { return via.port != Blocked && via.report.relaysTo(id) })
+	for i := range relays {
+		via := relays[(r.firstRelay+i)%len(relays)]
 		if r.cfg.Alive(via) {
 			best = append(best, via)
 		} else {

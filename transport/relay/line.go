@@ -37,6 +37,15 @@ func newLine(conn net.Conn) *line {
 	return l
 }
 
+func (l *line) hasEnded() bool {
+	select {
+	case <-l.ended:
+		return true
+	default:
+		return false
+	}
+}
+
 // hangUp closes a connection between nodes without the last message of TLS, which could wait for a silent peer.
 func hangUp(conn net.Conn) { _ = transport.Bare(conn).Close() }
 

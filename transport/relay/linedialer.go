@@ -2,8 +2,9 @@ package relay
 
 import (
 	"context"
+	"errors"
 	"net"
-	"slices"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -19,6 +20,8 @@ const (
 	maxRedial = 10 * time.Second
 	// quickDial is how long a lineDialer dials before it begins to find out whether the port is blocked.
 	quickDial = 500 * time.Millisecond
+	// excusedDials is how many dials in a row may be late on a busy machine before that too is a reason to test the port.
+	excusedDials = 3
 	// maxCallbacks limits the callbacks that one line has under way. Further calls are ignored, and their dials time out.
 	maxCallbacks = 128
 )
@@ -26,21 +29,32 @@ const (
 // lineDialer keeps this node's line to one member. Its dials show whether that member's port is open.
 type lineDialer struct {
 	*Relay
-	member task.NodeID
-	wake   chan struct{}
-	stop   context.CancelFunc
+	member  task.NodeID
+	stop    context.CancelFunc
+	wake    chan struct{} // makes it dial at once
+	replace atomic.Bool   // the present line may be dead, so the next dial opens a new one
+
+	failures int // in a row; only run uses it
 }
 
-// run opens a line whenever there is none or the lineDialer is woken. The member closes the previous line when it has the new one.
+// run opens a line whenever there is none. When it is woken, it tests the port, and replaces the line only if it was asked to. The member
+// closes the previous line when it has the new one.
 func (k *lineDialer) run(ctx context.Context) {
-	defer k.routes.forget(k.member)
 	pauses := bell.Backoff{First: minRedial, Limit: maxRedial, Jitter: true}
+	var current *line
 	for {
-		if conn, err := k.dial(ctx); err != nil {
+		replaces := k.replace.Swap(false)
+		if replaces || current != nil && current.hasEnded() {
+			current = nil
+		}
+		conn, err := k.dial(ctx, firstMessage(current))
+		if err != nil {
+			k.failures++
 			bell.WaitFor(ctx, k.cfg.Clock, pauses.Next(), k.wake)
 		} else {
+			k.failures = 0
 			pauses.Reset()
-			k.hold(ctx, newLine(conn))
+			current = k.hold(ctx, conn, current)
 		}
 		if !bell.Sleep(ctx, k.cfg.Clock, minRedial) {
 			return
@@ -48,24 +62,50 @@ func (k *lineDialer) run(ctx context.Context) {
 	}
 }
 
-// dial opens a line. It calls the port blocked only if the member answers on a detour before and after the dial that fails.
+func firstMessage(current *line) message {
+	if current != nil {
+		return message{Kind: kindKnock}
+	}
+	return message{Kind: kindLine, WantsChanges: true}
+}
+
+// dial opens a connection. It calls the port blocked only if the member answers on a detour before and after the dial that fails.
 // Otherwise a member that just wakes up or falls asleep would look blocked.
-func (k *lineDialer) dial(ctx context.Context) (net.Conn, error) {
-	first := message{Kind: kindLine}
-	if k.Port(k.member) == Blocked || !k.HasDetour(k.member) {
+func (k *lineDialer) dial(ctx context.Context, first message) (net.Conn, error) {
+	if k.routes.get(k.member).port == Blocked || !k.HasDetour(k.member) {
 		return k.open(ctx, k.member, first)
 	}
-	quick, cancel := transport.WithTimeout(ctx, k.cfg.Clock, quickDial)
-	defer cancel()
-	if conn, err := k.open(quick, k.member, first); err == nil {
-		return conn, nil
+	conn, wasDelayed, err := k.dialQuickly(ctx, first)
+	isExcused := wasDelayed && k.failures < excusedDials
+	if err == nil || isExcused {
+		return conn, err
 	}
 	runs := k.answersOnDetour(ctx)
-	conn, err := k.open(ctx, k.member, first)
-	if err != nil && runs && k.answersOnDetour(ctx) && k.routes.movePort(k.member, Blocked, Doubtful) {
+	if !runs {
+		k.routes.update(k.member, func(r *route) { r.needsTest = false })
+		k.Review()
+	}
+	conn, err = k.open(ctx, k.member, first)
+	hasFailed := err != nil && !errors.Is(err, transport.ErrHeldBack)
+	if hasFailed && runs && k.answersOnDetour(ctx) && k.routes.movePort(k.member, Blocked, Doubtful) {
 		k.cfg.Log.Info("a member accepts no incoming connections; it is reached through its own", "node", k.member, "error", err)
 	}
 	return conn, err
+}
+
+// dialQuickly gives up after quickDial, unless the dial is delayed for a known reason.
+func (k *lineDialer) dialQuickly(ctx context.Context, first message) (conn net.Conn, wasDelayed bool, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var delayed atomic.Bool
+	go func() {
+		bell.WaitFor(ctx, k.cfg.Clock, quickDial, nil)
+		if !delayed.Load() {
+			cancel()
+		}
+	}()
+	conn, err = k.open(transport.OnDelay(ctx, func() { delayed.Store(true) }), k.member, first)
+	return conn, delayed.Load(), err
 }
 
 func (k *lineDialer) answersOnDetour(ctx context.Context) bool {
@@ -80,15 +120,24 @@ func (k *lineDialer) answersOnDetour(ctx context.Context) bool {
 	return true
 }
 
-// hold serves a new line, and returns when it is time for the next.
-func (k *lineDialer) hold(ctx context.Context, l *line) {
-	k.routes.update(k.member, func(r *route) { r.out, r.port = l, Open })
+// hold records that a dial has worked, and makes a line of its connection unless there is a current one. It returns the line when it is
+// time for the next dial.
+func (k *lineDialer) hold(ctx context.Context, conn net.Conn, current *line) *line {
+	l := current
+	if l == nil {
+		l = newLine(conn)
+		k.routes.update(k.member, func(r *route) { r.out = l })
+		k.work.Go(func() { k.serve(ctx, l) })
+	} else {
+		hangUp(conn)
+	}
+	k.routes.update(k.member, func(r *route) { r.port, r.needsTest = Open, false })
 	k.viaRelay.CloseNode(k.member)
-	k.work.Go(func() { k.serve(ctx, l) })
 	select {
 	case <-l.ended:
 	case <-k.wake:
 	}
+	return l
 }
 
 func (k *lineDialer) serve(ctx context.Context, l *line) {
@@ -97,7 +146,7 @@ func (k *lineDialer) serve(ctx context.Context, l *line) {
 	defer callbacks.Wait()
 	defer k.routes.update(k.member, func(r *route) {
 		if r.out == l {
-			r.out, r.report = nil, message{}
+			r.out, r.report = nil, report{}
 		}
 	})
 	defer transport.RecoverPanic(k.cfg.Log, l.close)
@@ -105,7 +154,7 @@ func (k *lineDialer) serve(ctx context.Context, l *line) {
 		switch m.Kind {
 		case kindCall:
 			callbacks.TryGo(func() error { k.callBack(ctx, m.Ticket); return nil })
-		case kindReport:
+		case kindReport, kindChanges:
 			k.takeReport(l, m)
 		case kindDatagram:
 			k.cfg.Datagram(m.Data, l.conn.RemoteAddr())
@@ -123,21 +172,20 @@ func (k *lineDialer) callBack(ctx context.Context, ticket uint64) {
 }
 
 func (k *lineDialer) takeReport(l *line, m message) {
+	var added []task.NodeID
 	old := k.routes.update(k.member, func(r *route) {
 		if r.out == l {
-			r.report = m
+			added = r.report.apply(m)
 		}
-	}).report
-	for _, id := range m.Lines {
-		if !slices.Contains(old.Lines, id) {
-			k.seen(id)
-		}
+	})
+	for _, id := range added {
+		k.Seen(id)
 	}
-	if !m.Blocked || old.Blocked {
+	if !m.Blocked || old.report.blocked {
 		return
 	}
 	// A new firewall lets open connections live, so the other members may not notice it for a long time.
-	for _, id := range k.routes.where(func(r route) bool { return !r.report.Blocked }) {
+	for _, id := range k.routes.where(func(r route) bool { return !r.report.blocked }) {
 		if other := k.routes.get(id).out; other != nil {
 			other.offer(message{Kind: kindRecheck})
 		}

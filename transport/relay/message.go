@@ -15,6 +15,7 @@ type kind string
 // The first message of a connection says what the connection is for.
 const (
 	kindLine     kind = "line"
+	kindKnock    kind = "knock"    // only tests the port; the receiver hangs up
 	kindCallback kind = "callback" // answers the kindCall that had Ticket
 	kindConnect  kind = "connect"  // asks for a connection to Node; the answer is that of transport.WriteVerdict
 )
@@ -23,7 +24,8 @@ const (
 const (
 	kindAlive    kind = "alive"
 	kindCall     kind = "call"     // to the owner: call back with Ticket
-	kindReport   kind = "report"   // to the owner: Blocked and Lines
+	kindReport   kind = "report"   // to the owner: Blocked, Lines and Closed
+	kindChanges  kind = "changes"  // to the owner, if it WantsChanges: like kindReport, with only the new or changed Lines, and Ended
 	kindDatagram kind = "datagram" // to the owner: Data is for its gossip
 	kindForward  kind = "forward"  // from the owner: pass Data on to Node
 	kindRecheck  kind = "recheck"  // from the owner: another member cannot dial it any more
@@ -37,6 +39,10 @@ type message struct {
 	Data    []byte        `codec:",omitempty"`
 	Blocked bool          `codec:",omitempty"` // the sender cannot dial the receiver
 	Lines   []task.NodeID `codec:",omitempty"` // the members from which the sender has lines
+	Closed  []task.NodeID `codec:",omitempty"` // those of Lines that the sender cannot dial
+	Ended   []task.NodeID `codec:",omitempty"` // the members from which the sender no longer has lines
+
+	WantsChanges bool `codec:",omitempty"` // older versions do not know kindChanges
 }
 
 func (m message) write(w io.Writer) error {

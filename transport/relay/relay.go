@@ -3,9 +3,10 @@ package relay
 import (
 	"context"
 	"log/slog"
+	"math/rand/v2"
 	"net"
-	"slices"
 	"sync"
+	"sync/atomic"
 
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
@@ -16,8 +17,9 @@ import (
 type Config struct {
 	Dialer *transport.Dialer
 	Mux    *transport.Mux
-	// Others returns the members to which this node keeps lines.
-	Others func() []task.NodeID
+	// Others returns all other members, and Contacts those of them to which this node keeps lines.
+	Others   func() []task.NodeID
+	Contacts func() []task.NodeID
 	// Alive reports whether a member is probably awake. Such members are preferred as relays.
 	Alive func(task.NodeID) bool
 	// Datagram receives what another member has given to SendDatagram.
@@ -36,15 +38,24 @@ type Relay struct {
 	// viaRelay has what this node has dialled through relays. It is closed when a shorter way opens, so that no lease or vote
 	// depends on a third machine without need.
 	viaRelay transport.ConnSet
-	dialers  sync.Map      // a *lineDialer for the id of each member; only Run changes it
-	review   chan struct{} // makes Run read Config.Others
+	dialers  sync.Map      // a *lineDialer for the id of each member that gets a line; only Run changes it
+	review   chan struct{} // makes Run assign them anew
+	offer    atomic.Pointer[offer]
+	offered  bell.Bell // rings for each new offer
 	work     sync.WaitGroup
+	// tests limits the port tests after failed dials to members that are no contacts, because a whole room may have been switched off.
+	tests transport.RateLimit
+	// firstRelay differs from node to node, so that a room of blocked members does not use only one voter as its relay.
+	firstRelay int
 }
 
 // New returns a Relay, which knows no detours until Run is called.
 func New(cfg Config) *Relay {
-	return &Relay{cfg: cfg, listener: cfg.Mux.Open(transport.ALPNRelay), review: make(chan struct{}, 1),
+	r := &Relay{cfg: cfg, firstRelay: rand.N(1 << 16), tests: transport.RateLimit{Max: 1, Period: maxRedial, Clock: cfg.Clock},
+		listener: cfg.Mux.Open(transport.ALPNRelay), review: make(chan struct{}, 1),
 		relayed: transport.NewConnSet(2*maxRelayed, maxRelayedPerMember)}
+	r.offer.Store(&offer{whole: message{Kind: kindReport}, changes: message{Kind: kindChanges}})
+	return r
 }
 
 // Run keeps and serves lines until ctx ends.
@@ -52,52 +63,25 @@ func (r *Relay) Run(ctx context.Context) error {
 	defer r.work.Wait()
 	defer r.listener.Close()
 	r.work.Go(func() { r.acceptAll(ctx) })
+	r.work.Go(func() { r.makeOffers(ctx) })
+	var members map[task.NodeID]bool
 	for {
-		r.assignDialers(ctx)
+		members = r.assignDialers(ctx, members)
 		if !bell.WaitFor(ctx, r.cfg.Clock, bell.UntilTick(r.cfg.Clock, maxRedial), r.review) {
 			return nil
 		}
 	}
 }
 
-// assignDialers starts a lineDialer for each new member, and stops those of former members.
-func (r *Relay) assignDialers(ctx context.Context) {
-	others := r.cfg.Others()
-	for id, k := range r.dialers.Range {
-		if !slices.Contains(others, id.(task.NodeID)) {
-			k.(*lineDialer).stop()
-			r.dialers.Delete(id)
-		}
-	}
-	for _, id := range others {
-		if _, kept := r.dialers.Load(id); !kept {
-			ctx, stop := context.WithCancel(ctx)
-			k := &lineDialer{Relay: r, member: id, wake: make(chan struct{}, 1), stop: stop}
-			r.dialers.Store(id, k)
-			r.work.Go(func() { k.run(ctx) })
-		}
-	}
-}
-
-// Recheck replaces the line to a member, which also tests its port. Call it when the member is new, or its connections may be dead.
-func (r *Relay) Recheck(id task.NodeID) {
-	if k, kept := r.dialers.Load(id); kept {
-		bell.Wake(k.(*lineDialer).wake)
-	}
-	bell.Wake(r.review)
-}
-
-// seen opens a line to a member that has turned out to run, unless there is one.
-func (r *Relay) seen(id task.NodeID) {
-	if r.routes.get(id).out == nil {
-		r.Recheck(id)
-	}
-}
-
-// Port returns what this node knows about the port of a member, which may be itself.
+// Port returns what this node knows about the port of a member, which may be itself. If the member is no contact, it believes the
+// members that have its line.
 func (r *Relay) Port(id task.NodeID) Port {
 	if id == r.cfg.Dialer.Trust.Self() {
 		return r.routes.ownPort()
+	}
+	testsItself := r.dialerOf(id) != nil
+	if !testsItself && r.routes.reportedBlocked(id) {
+		return Blocked
 	}
 	return r.routes.get(id).port
 }
@@ -107,10 +91,10 @@ func (r *Relay) HasDetour(id task.NodeID) bool { return len(r.detours(id)) > 0 }
 
 // SendDatagram sends a datagram on the lines if the member needs a detour and there is one, and reports whether it did.
 func (r *Relay) SendDatagram(id task.NodeID, data []byte) bool {
-	to := r.routes.get(id)
-	if !to.port.NeedsDetour() {
+	if !r.Port(id).NeedsDetour() {
 		return false
 	}
+	to := r.routes.get(id)
 	if to.in != nil {
 		to.in.offer(message{Kind: kindDatagram, Data: data})
 		return true

@@ -29,15 +29,18 @@ const (
 	none   wall = "none"
 	drop   wall = "drop"
 	reject wall = "reject"
-	nat    wall = "nat" // the address leads to the machine that dials, as that of a container on another host may
-	old    wall = "old" // the port is open, but the version knows no lines
+	nat    wall = "nat"  // the address leads to the machine that dials, as that of a container on another host may
+	mute   wall = "mute" // the connection is accepted, and then nothing arrives, as with a firewall for applications
+	old    wall = "old"  // the port is open, but the version knows no lines
 )
 
 type lan struct {
 	t        *testing.T
 	net      *memnet.Network
 	machines []*machine
+	hub      *machine // if set, all others have no other contact
 	removed  sync.Map
+	cut      sync.Map // the pairs of ids of which the first cannot dial the second
 	dials    atomic.Int32
 }
 
@@ -51,6 +54,15 @@ type machine struct {
 
 // play runs machines that echo what they get, in virtual time. The test begins when they have had a few seconds.
 func play(t *testing.T, walls []wall, test func(l *lan, m []*machine)) {
+	playWith(t, walls, func(*lan) {}, test)
+}
+
+// playAroundHub is like play, but the first machine is the only contact of all others.
+func playAroundHub(t *testing.T, walls []wall, test func(l *lan, m []*machine)) {
+	playWith(t, walls, func(l *lan) { l.hub = l.machines[0] }, test)
+}
+
+func playWith(t *testing.T, walls []wall, prepare func(*lan), test func(l *lan, m []*machine)) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &lan{t: t, net: memnet.New()}
 		t.Cleanup(l.net.Close)
@@ -66,6 +78,7 @@ func play(t *testing.T, walls []wall, test func(l *lan, m []*machine)) {
 			l.must(self.Adopt(info, cert))
 			l.add(self, w)
 		}
+		prepare(l)
 		for _, m := range l.machines {
 			go m.cfg.Mux.Run(t.Context())
 			go echo(m.cfg.Mux.Open(transport.ALPNRPC))
@@ -97,23 +110,41 @@ func (l *lan) add(self *identity.Identity, w wall) {
 	m.Relay = New(Config{Dialer: dialer, Clock: clock, Log: log, Alive: func(task.NodeID) bool { return true },
 		Mux:      transport.NewMux(transport.MuxConfig{Listener: m.host.Listen("tcp"), Trust: trust, Limits: transport.DefaultMuxLimits(), Clock: clock, Log: log}),
 		Datagram: func(data []byte, _ net.Addr) { m.datagrams <- string(data) },
-		Others: func() []task.NodeID {
-			return slices.DeleteFunc(task.Map(l.machines, func(o *machine) task.NodeID { return o.id }), func(id task.NodeID) bool { return id == m.id })
+		Others:   func() []task.NodeID { return l.ids(func(o *machine) bool { return o != m }) },
+		Contacts: func() []task.NodeID {
+			return l.ids(func(o *machine) bool { return o != m && (l.hub == nil || m == l.hub || o == l.hub) })
 		}})
 	dialer.Detour = m.Relay
 	l.machines = append(l.machines, m)
+}
+
+func (l *lan) ids(match func(*machine) bool) (ids []task.NodeID) {
+	for _, m := range l.machines {
+		if match(m) {
+			ids = append(ids, m.id)
+		}
+	}
+	return ids
 }
 
 func (*lan) Lookup(id task.NodeID) []string { return []string{string(id)} }
 
 func (l *lan) connect(ctx context.Context, from *machine, to task.NodeID) (net.Conn, error) {
 	l.dials.Add(1)
+	if _, isCut := l.cut.Load([2]task.NodeID{from.id, to}); isCut {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
 	switch l.machines[slices.IndexFunc(l.machines, func(m *machine) bool { return m.id == to })].wall.Load() {
 	case drop:
 		<-ctx.Done()
 		return nil, ctx.Err()
 	case reject:
 		return nil, syscall.ECONNREFUSED
+	case mute:
+		near, far := net.Pipe()
+		go func() { _, _ = io.Copy(io.Discard, far) }()
+		return near, nil
 	case nat:
 		to = from.id
 	}
@@ -161,7 +192,7 @@ func (l *lan) allSee(m *machine, want Port) {
 }
 
 func TestMembersWithoutAnOpenPortAreReachedAtOnce(t *testing.T) {
-	for _, w := range []wall{drop, reject, nat} {
+	for _, w := range []wall{drop, reject, nat, mute} {
 		play(t, []wall{none, w, w}, func(l *lan, m []*machine) {
 			l.allSee(m[0], Open)
 			l.allSee(m[1], Blocked)

@@ -1,7 +1,6 @@
 package relay
 
 import (
-	"maps"
 	"slices"
 	"sync"
 
@@ -26,9 +25,11 @@ func (p Port) NeedsDetour() bool { return p == Doubtful || p == Blocked }
 // route has the ways to one member.
 type route struct {
 	port   Port
-	in     *line   // the member's line to this node, or nil
-	out    *line   // this node's line to the member, or nil
-	report message // the latest kindReport on out
+	in     *line  // the member's line to this node, or nil
+	out    *line  // this node's line to the member, or nil
+	report report // what the member has said on out
+	// needsTest is set from a dial that has failed or taken a detour until the port is known to be open, or the member to be off.
+	needsTest bool
 }
 
 // routes is the table of all ways. The zero value is empty.
@@ -91,7 +92,48 @@ func (t *routes) forget(id task.NodeID) {
 func (t *routes) where(match func(route) bool) []task.NodeID {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(t.to)), func(id task.NodeID) bool { return !match(t.to[id]) })
+	var ids []task.NodeID
+	for id, r := range t.to {
+		if match(r) {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// endTest forgets that the direct way to a member has failed. Call it when no lineDialer would notice that it works again.
+func (t *routes) endTest(id task.NodeID) {
+	known := t.get(id)
+	if !known.needsTest && !known.port.NeedsDetour() {
+		return
+	}
+	t.update(id, func(r *route) { r.port, r.needsTest = Unknown, false })
+}
+
+// reportedBlocked reports whether any member says that it has the line of another one, and cannot dial it.
+func (t *routes) reportedBlocked(id task.NodeID) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, r := range t.to {
+		if r.report.reach[id] {
+			return true
+		}
+	}
+	return false
+}
+
+// ownReach returns the members to which this node can relay.
+func (t *routes) ownReach() reach {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	own := reach{}
+	for id, r := range t.to {
+		if r.in != nil {
+			own[id] = r.port == Blocked
+		}
+	}
+	return own
 }
 
 // ownPort returns what the others say about this node's port. It is blocked if none of them can dial it.
@@ -101,7 +143,7 @@ func (t *routes) ownPort() Port {
 	port := Unknown
 	for _, r := range t.to {
 		switch {
-		case r.report.Blocked:
+		case r.report.blocked:
 			port = Blocked
 		case r.in != nil && r.out != nil:
 			return Open

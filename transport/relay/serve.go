@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"net"
-	"slices"
 
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -42,7 +41,7 @@ func (r *Relay) accept(ctx context.Context, conn net.Conn) {
 	}
 	switch from := transport.PeerID(conn); first.Kind {
 	case kindLine:
-		r.serveLine(ctx, from, newLine(conn))
+		r.serveLine(ctx, from, newLine(conn), first.WantsChanges)
 	case kindCallback:
 		r.calls.answer(ticket{from, first.Ticket}, transport.Bare(conn))
 	case kindConnect:
@@ -53,7 +52,7 @@ func (r *Relay) accept(ctx context.Context, conn net.Conn) {
 }
 
 // serveLine serves a member's line until it ends, or the member opens another.
-func (r *Relay) serveLine(ctx context.Context, from task.NodeID, l *line) {
+func (r *Relay) serveLine(ctx context.Context, from task.NodeID, l *line, wantsChanges bool) {
 	if old := r.routes.update(from, func(to *route) { to.in = l }).in; old != nil {
 		old.close()
 	} else {
@@ -64,8 +63,8 @@ func (r *Relay) serveLine(ctx context.Context, from task.NodeID, l *line) {
 			to.in = nil
 		}
 	})
-	r.seen(from)
-	r.work.Go(func() { r.report(ctx, from, l) })
+	r.Seen(from)
+	r.work.Go(func() { r.report(ctx, from, l, wantsChanges) })
 	l.run(ctx, r.cfg.Clock, func(m message) {
 		switch m.Kind {
 		case kindForward:
@@ -73,27 +72,9 @@ func (r *Relay) serveLine(ctx context.Context, from task.NodeID, l *line) {
 				next.offer(message{Kind: kindDatagram, Data: m.Data})
 			}
 		case kindRecheck:
-			r.Recheck(from)
+			r.testPort(from)
 		}
 	})
-}
-
-// report tells the owner of a line whether its port is blocked and to whom this node can relay, at first and after each change.
-func (r *Relay) report(ctx context.Context, owner task.NodeID, l *line) {
-	var sent message
-	for {
-		changed := r.routes.changed.Changed()
-		m := message{Kind: kindReport, Blocked: r.Port(owner) == Blocked, Lines: r.routes.where(func(to route) bool { return to.in != nil })}
-		if m.Blocked != sent.Blocked || !slices.Equal(m.Lines, sent.Lines) {
-			l.send(ctx, m)
-			sent = m
-		}
-		select {
-		case <-changed:
-		case <-l.ended:
-			return
-		}
-	}
 }
 
 // pass connects a member with another one, and copies their bytes until one of them hangs up. It never dials, so nobody can use it to

@@ -64,23 +64,36 @@ func where(ids []task.NodeID, match func(task.NodeID) bool) []task.NodeID {
 	return slices.DeleteFunc(slices.Clone(ids), func(id task.NodeID) bool { return !match(id) })
 }
 
-// followGossip records whom gossip has lost and found. A lost member may have gone to sleep, which another member would know. A found one
-// may have missed announcements. The caller holds mu.
-func (t *Table) followGossip(members, answering []task.NodeID) {
-	now := t.cfg.Clock.Awake()
+func setOf(ids []task.NodeID) map[task.NodeID]bool {
+	set := make(map[task.NodeID]bool, len(ids))
+	for _, id := range ids {
+		set[id] = true
+	}
+	return set
+}
+
+// followGossip records whom gossip has lost and found. A lost member may have gone to sleep, which a contact would know. A new or found one
+// may have missed announcements, which its contacts tell it. The caller holds mu.
+func (t *Table) followGossip(members, answering, contacts []task.NodeID) {
+	now, answers := t.cfg.Clock.Awake(), setOf(answering)
+	informants := where(contacts, func(id task.NodeID) bool { return answers[id] })
 	for _, id := range members {
-		m, answers := t.member(id), slices.Contains(answering, id)
+		m, isContact := t.member(id), slices.Contains(contacts, id)
+		if !m.isMet && isContact && t.self.count > 0 {
+			m.contact.askNow(now)
+		}
+		m.isMet = true
 		switch {
 		case m.asleep():
-		case answers && m.contact.lost:
+		case answers[id] && m.contact.lost:
 			m.contact.find()
-			if len(t.counts()) > 0 {
+			if isContact && len(t.counts()) > 0 {
 				m.contact.askNow(now)
 			}
-		case !answers && !m.contact.lost:
+		case !answers[id] && !m.contact.lost:
 			m.contact.lose(now)
-			if len(answering) > 0 {
-				t.member(slices.MinFunc(answering, t.fewestSleepsFirst)).contact.askNow(now)
+			if len(informants) > 0 {
+				t.member(slices.MinFunc(informants, t.fewestSleepsFirst)).contact.askNow(now)
 			}
 		}
 	}

@@ -66,6 +66,7 @@ func (m *member) start() {
 		Answering: func() []task.NodeID {
 			return slices.DeleteFunc(slices.Clone(names), func(id task.NodeID) bool { return m.lab.members[id].away.Load() })
 		},
+		Contacts:  func() []task.NodeID { return names },
 		HasLeader: func() bool { return !m.leaderless.Load() },
 		Blocked:   func() (bool, bool) { return m.blocked.Load(), true },
 		Sleepy:    func(id task.NodeID) bool { return id != "nas" },

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -31,6 +30,8 @@ type Messenger struct {
 	Caller transport.Caller
 	// Answering returns the members that gossip finds.
 	Answering func() []task.NodeID
+	// Contacts returns the few members that pass announcements on to this node, and get them from it.
+	Contacts  func() []task.NodeID
 	HasLeader func() bool
 	// Blocked reports whether this node accepts no incoming connections, and whether that is known now. It may be nil.
 	Blocked func() (blocked, known bool)
@@ -150,6 +151,7 @@ func (m *Messenger) look() (due []task.NodeID, isAsking bool) {
 	t := m.Table
 	isOther := func(id task.NodeID) bool { return id != t.cfg.Self }
 	members, answering := where(t.cfg.Members(), isOther), where(m.Answering(), isOther)
+	contacts, isMember := m.Contacts(), setOf(members)
 	blocked, isKnown := false, false
 	if m.Blocked != nil {
 		blocked, isKnown = m.Blocked()
@@ -168,7 +170,7 @@ func (m *Messenger) look() (due []task.NodeID, isAsking bool) {
 	if t.self.count.Asleep() || t.isCutShort() {
 		return nil, false
 	}
-	maps.DeleteFunc(t.members, func(id task.NodeID, _ *member) bool { return !slices.Contains(members, id) })
+	maps.DeleteFunc(t.members, func(id task.NodeID, _ *member) bool { return !isMember[id] })
 	answering = where(answering, func(id task.NodeID) bool { return !t.member(id).asleep() })
 	now := place{hasLeader: hasLeader, blocked: t.place.blocked, alone: len(answering) == 0}
 	if isKnown {
@@ -178,7 +180,7 @@ func (m *Messenger) look() (due []task.NodeID, isAsking bool) {
 	if t.self.asking {
 		return t.begin(t.firstToAsk(members, sleepy)), true
 	}
-	t.followGossip(members, answering)
+	t.followGossip(members, answering, contacts)
 	return t.begin(where(members, func(id task.NodeID) bool {
 		return !t.member(id).asleep() && t.member(id).contact.isDue(t.cfg.Clock.Awake())
 	})), false

@@ -58,6 +58,7 @@ type member struct {
 	learnt  time.Duration // when count has last risen (Clock.Awake)
 	called  bool          // it has called since its last known sleep, so count is out of date
 	contact contact
+	isMet   bool // followGossip has looked at it
 
 	callsInSleep int // the calls to it that are under way while this machine counts as asleep
 }
@@ -84,9 +85,6 @@ func NewTable(cfg Config) *Table {
 func (t *Table) member(id task.NodeID) *member {
 	if t.members[id] == nil {
 		t.members[id] = &member{}
-		if t.self.count > 0 { // it may have missed this machine's last waking
-			t.members[id].contact.askNow(t.cfg.Clock.Awake())
-		}
 	}
 	return t.members[id]
 }
