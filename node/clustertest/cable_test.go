@@ -42,7 +42,7 @@ func (m *machine) plugCable(parts *node.Parts) (serve func(context.Context)) {
 
 func (m *machine) newSleepers() *sleepers.Table {
 	saved := *cmp.Or(m.saved.Load(), &sleepers.Counts{})
-	return sleepers.NewTable(sleepers.Config{Self: m.id, Clock: m.clock, Log: m.c.logger.With("node", m.id), Saved: saved, Contacts: m.c.ids, Watched: m.c.ids,
+	return sleepers.NewTable(sleepers.Config{Self: m.id, Clock: m.clock, Log: m.c.logger.With("node", m.id), Saved: saved, Members: m.c.ids,
 		Disconnect: func(id task.NodeID) { m.layer.DropPeer(id) }, Reopened: func() {}})
 }
 
