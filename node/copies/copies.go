@@ -14,24 +14,43 @@ const minCopySpace = 2 << 10
 // slowLink is the rate in bytes a second below which a machine keeps copies only if no other can.
 const slowLink = 5 << 20
 
-// LogBackup chooses the machine that backs up another machine's task logs, or returns "" if none can. The argument now is the
-// current backup machine, which is kept unless it is unavailable or refuses the logs. load returns a machine's last reported
-// load.
-func LogBackup(s *fsm.State, load func(task.NodeID) task.Load, of, now task.NodeID, refuses bool) task.NodeID {
-	usable := func(n *fsm.Node) bool {
-		l := load(n.Info.ID)
-		hasRefused := refuses && n.Info.ID == now
-		available := n.Online && n.Gone == "" && l.Disk == ""
-		hasSpace := l.DiskFreeMB == 0 || l.DiskFreeMB >= minCopySpace // 0 means unknown
-		return n.Info.ID != of && !hasRefused && available && hasSpace
+// MaxNear is among how many machines the place of a copy is chosen. Without a limit, the best machine of a large cluster would get the
+// copies of all.
+const MaxNear = 9
+
+// Near returns up to MaxNear usable machines that follow a machine in the ledger's list, which counts as a ring. They are in the order of
+// that list.
+func Near(s *fsm.State, of task.NodeID, usable func(*fsm.Node) bool) []*fsm.Node {
+	all := s.Nodes.All()
+	at := slices.Index(all, s.Nodes.Get(of))
+	take := func(list []*fsm.Node, most int) (some []*fsm.Node) {
+		for i := 0; i < len(list) && len(some) < most; i++ {
+			if usable(list[i]) {
+				some = append(some, list[i])
+			}
+		}
+		return some
 	}
-	if n := s.Nodes.Get(now); n != nil && usable(n) {
+	later := take(all[at+1:], MaxNear)
+	return append(take(all[:max(at, 0)], MaxNear-len(later)), later...)
+}
+
+// LogBackup chooses the machine that backs up another machine's task logs, or returns "" if none can. The argument now is the
+// current backup machine, which is kept unless it is unavailable, no longer near, or refuses the logs. load returns a
+// machine's last reported load.
+func LogBackup(s *fsm.State, load func(task.NodeID) task.Load, of, now task.NodeID, refuses bool) task.NodeID {
+	near := Near(s, of, func(n *fsm.Node) bool {
+		l := load(n.Info.ID)
+		hasSpace := l.DiskFreeMB == 0 || l.DiskFreeMB >= minCopySpace // 0 means unknown
+		return isAvailable(n, l) && hasSpace
+	})
+	if !refuses && slices.Contains(near, s.Nodes.Get(now)) {
 		return now
 	}
 	source := s.Nodes.Get(of)
 	var best *fsm.Node
-	for _, n := range s.Nodes.All() {
-		if !usable(n) {
+	for _, n := range near {
+		if n.Info.ID == now {
 			continue
 		}
 		if best == nil || source != nil && compareKeepers(s, load, source, n, best) < 0 {
@@ -44,21 +63,29 @@ func LogBackup(s *fsm.State, load func(task.NodeID) task.Load, of, now task.Node
 	return best.Info.ID
 }
 
+func isAvailable(n *fsm.Node, l task.Load) bool { return n.Online && n.Gone == "" && l.Disk == "" }
+
 // Keepers ranks the other machines as places for a backup copy of a machine's result files. The machine on which the job was submitted comes
-// first, because the user will download the results there.
+// first, because the user will download the results there. Those that are near follow.
 func Keepers(s *fsm.State, load func(task.NodeID) task.Load, of task.NodeID, job task.JobID) []*fsm.Node {
 	source, j := s.Nodes.Get(of), s.Jobs.Get(job)
 	if source == nil {
 		return nil
 	}
-	abroad := func(n *fsm.Node) int {
-		if j != nil && j.Spec.Home.Node == n.Info.ID {
+	near := Near(s, of, func(n *fsm.Node) bool { return isAvailable(n, load(n.Info.ID)) })
+	distance := func(n *fsm.Node) int {
+		switch {
+		case j != nil && j.Spec.Home.Node == n.Info.ID:
 			return 0
+		case slices.Contains(near, n):
+			return 1
 		}
-		return 1
+		return 2
 	}
 	others := slices.DeleteFunc(slices.Clone(s.Nodes.All()), func(n *fsm.Node) bool { return n.Info.ID == of })
-	slices.SortStableFunc(others, func(a, b *fsm.Node) int { return cmp.Or(abroad(a)-abroad(b), compareKeepers(s, load, source, a, b)) })
+	slices.SortStableFunc(others, func(a, b *fsm.Node) int {
+		return cmp.Or(distance(a)-distance(b), compareKeepers(s, load, source, a, b))
+	})
 	return others
 }
 

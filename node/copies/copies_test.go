@@ -1,6 +1,7 @@
 package copies_test
 
 import (
+	"fmt"
 	"testing"
 
 	"lanjobs/fsm"
@@ -65,5 +66,40 @@ func TestMachineBehindASlowLinkKeepsCopiesLast(t *testing.T) {
 	plantest.Apply(t, s, &fsm.NoteSpeeds{News: speed.Book{Links: []speed.Link{{From: "pc", To: "laptop", Rate: 2_500_000}}}})
 	if first := copies.Keepers(s, func(task.NodeID) task.Load { return task.Load{} }, "pc", "")[0]; first.Name() != "nas" {
 		t.Errorf("the first keeper is %s", first.Name())
+	}
+}
+
+// The machines join one after the other, and the first has the largest disk.
+func TestNoMachineGetsTheCopiesOfAll(t *testing.T) {
+	s := fsm.New()
+	load := func(id task.NodeID) task.Load {
+		if id == "m0" {
+			return task.Load{DiskFreeMB: 900_000}
+		}
+		return task.Load{DiskFreeMB: 9000}
+	}
+	backups := map[task.NodeID]task.NodeID{}
+	for i := range 100 {
+		plantest.Apply(t, s, &fsm.RegisterNode{Info: plantest.Node(fmt.Sprint("m", i)), Incarnation: 1})
+		for _, n := range s.Nodes.All() {
+			backups[n.Info.ID] = copies.LogBackup(s, load, n.Info.ID, backups[n.Info.ID], false)
+		}
+	}
+	logs, results := map[task.NodeID]int{}, map[task.NodeID]int{}
+	for id, backup := range backups {
+		logs[backup]++
+		results[copies.Keepers(s, load, id, "")[0].Info.ID]++
+		other := copies.LogBackup(s, load, id, backup, true)
+		if other == backup || copies.LogBackup(s, load, id, other, false) != other {
+			t.Errorf("%s does not stay with %s after %s has refused", id, other, backup)
+		}
+	}
+	for id := range backups {
+		if logs[id] > 9 || results[id] > 9 {
+			t.Errorf("%s gets the logs of %d machines and the results of %d", id, logs[id], results[id])
+		}
+	}
+	if logs[""] > 0 {
+		t.Errorf("%d machines have no backup", logs[""])
 	}
 }

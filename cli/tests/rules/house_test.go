@@ -76,7 +76,7 @@ var rooms = []struct{ pkg, imports, why string }{
 	{"node/filestore", "transport/identity task", "the store keeps contents; it knows neither jobs nor other machines"},
 	{"node/storage", "transport task", "a machine without a ledger cleans up too"},
 	{"node/transfer", "node/filestore transport task", "files also move between machines that have no ledger"},
-	{"node/api", "node/api node/alerts node/leader node/plan node/why node/observe node/timetable node/wakeplan node/rollout node/failing transport fsm task", "the API reads the ledger and asks the leader"},
+	{"node/api", "node/api node/alerts node/leader node/plan node/why node/observe node/timetable node/wakeplan node/rollout node/copies node/failing transport fsm task", "the API reads the ledger and asks the leader"},
 	{"node/notify", "transport task", "a message is made from what the API says; who gets one, and when, the leader decides"},
 	{"node/web", "node/web transport task", "pages are a client of the API: they can do nothing that a command cannot"},
 	{"node/doctor", "node/gpus node/disk task", "a diagnosis needs a machine and no cluster"},

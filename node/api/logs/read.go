@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
+	"lanjobs/node/copies"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"
@@ -38,6 +38,8 @@ type Peers interface {
 type Reader struct {
 	Clock task.Clock
 	Peers Peers
+
+	seen copyNotes
 }
 
 // Place says which machine has the log of an attempt.
@@ -47,6 +49,7 @@ type Place struct {
 	live    bool // the attempt is still running, so its log may grow
 	host    logHost
 	names   map[task.NodeID]string // the names of all machines
+	near    []task.NodeID          // the machines that probably have a copy
 }
 
 // logHost is a machine that ran attempts and so has their original logs.
@@ -99,6 +102,9 @@ func find(v *view.View, names map[task.NodeID]string, j *fsm.Job, stage string, 
 			fmt.Sprintf("The audit log names the machine: %s", paste.Command("lanjobs events --job %s --kind lease.grant", j.ID)))
 	}
 	p.host, p.live = hostOfLog(v, p.attempt.Node), sh.State.Leased() && p.attempt.Fence == sh.Fence
+	for _, n := range copies.Near(v.State, p.attempt.Node, func(n *fsm.Node) bool { return n.Online && n.Gone == "" }) {
+		p.near = append(p.near, n.Info.ID)
+	}
 	return p, nil
 }
 
@@ -166,7 +172,8 @@ func (h *Reader) ask(ctx context.Context, id task.NodeID, r *transport.LogReques
 func (h *Reader) longest(ctx context.Context, r transport.LogRequest, p *Place, own *transport.LogReply) (best *transport.LogReply, note string, _ error) {
 	best, r.Hold = own, 0
 	var from task.NodeID
-	h.askAll(ctx, &r, func(id task.NodeID, c *transport.LogReply) {
+	suffices := func(id task.NodeID, c *transport.LogReply) bool { return id != r.Node && lacksNothing(c) }
+	h.askForCopies(ctx, &r, p, suffices, func(id task.NodeID, c *transport.LogReply) {
 		hasMore := c.Next > best.Next || c.Next == best.Next && c.Ended
 		if id != r.Node && hasMore {
 			best, from = c, id
@@ -178,12 +185,13 @@ func (h *Reader) longest(ctx context.Context, r transport.LogRequest, p *Place, 
 	return best, fmt.Sprintf("%s has only a part of this output. This is the copy on %s.", p.host.name, p.names[from]), nil
 }
 
-// readCopy asks all machines for a piece of a log. It prefers the machine that ran the attempt, and otherwise the most complete
+// readCopy asks other machines for a piece of a log. It prefers the machine that ran the attempt, and otherwise the most complete
 // copy.
 func (h *Reader) readCopy(ctx context.Context, r transport.LogRequest, p *Place) (best *transport.LogReply, note string, _ error) {
 	r.Hold = 0
 	var from task.NodeID
-	h.askAll(ctx, &r, func(id task.NodeID, c *transport.LogReply) {
+	suffices := func(id task.NodeID, c *transport.LogReply) bool { return id == r.Node || lacksNothing(c) }
+	h.askForCopies(ctx, &r, p, suffices, func(id task.NodeID, c *transport.LogReply) {
 		if best == nil || id == r.Node {
 			best, from = c, id
 			return
@@ -215,30 +223,6 @@ func (h *Reader) readCopy(ctx context.Context, r transport.LogRequest, p *Place)
 func (h *Reader) noteAway(id task.NodeID, host *logHost) {
 	if host.away == "" && slices.ContainsFunc(h.Peers.Members(), func(m view.Member) bool { return m.ID == id && m.Away > 0 }) {
 		host.away = " does not answer"
-	}
-}
-
-// askAll sends a request to all members in parallel. Then it calls use with each reply that arrived in time, in the order of the members.
-func (h *Reader) askAll(ctx context.Context, r *transport.LogRequest, use func(task.NodeID, *transport.LogReply)) {
-	members := h.Peers.Members()
-	replies, errs := make([]*transport.LogReply, len(members)), make([]error, len(members))
-	var calls sync.WaitGroup
-	for i, m := range members {
-		calls.Go(func() {
-			timeout := patience(r, CopyWait)
-			if m.Away > 0 {
-				timeout = awayWait
-			}
-			ctx, cancel := transport.WithStallTimeout(ctx, h.Clock, timeout)
-			defer cancel()
-			replies[i], errs[i] = h.ask(ctx, m.ID, r)
-		})
-	}
-	calls.Wait()
-	for i, m := range members {
-		if errs[i] == nil {
-			use(m.ID, replies[i])
-		}
 	}
 }
 
