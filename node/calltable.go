@@ -37,6 +37,7 @@ var calls = map[transport.Method]call{
 	transport.MethodReadLogs: {machine: answer(logsOf, (*logs).readMany)},
 	transport.MethodCopyLog:  {machine: answer(logsOf, (*logs).store)},
 	transport.MethodHave:     {machine: answer(transferOf, (*transfer.Service).AnswerHave)},
+	transport.MethodFind:     {machine: answer(transferOf, (*transfer.Service).AnswerFind)},
 	transport.MethodKeep:     {machine: answer(transferOf, (*transfer.Service).AnswerKeep)},
 	transport.MethodOriginal: {machine: answer(transferOf, (*transfer.Service).AnswerOriginal)},
 	transport.MethodPair:     {machine: answer(admissionOf, (*admission.Admission).Pair)},

@@ -10,6 +10,7 @@ const (
 	MethodNeeded     Method = "files.needed"   // asks the leader which files the cluster still needs
 	MethodMayLeave   Method = "files.mayleave" // asks the leader whether a job still reads its input files from the caller
 	MethodHave       Method = "files.have"     // asks a member which files it stores
+	MethodFind       Method = "files.find"     // asks the leader to search all members for files; unknown before level 9
 	MethodKeep       Method = "files.keep"     // asks a member to download files and respond when they are on its disk
 	MethodOriginal   Method = "files.original" // asks the submitting machine for an input file's size and modification time
 )
@@ -82,8 +83,26 @@ type HaveRequest struct {
 	Promise bool // protect the files from deletion for some minutes, because a job will need them
 }
 
-// SumsReply lists the checksums of the files that a machine stores.
-type SumsReply struct{ Sums []task.Sum }
+// HaveReply says which files a machine stores. Busy and Peers are hints about the first file of the request. They are set only if the files
+// are large, and never by releases before level 9.
+type HaveReply struct {
+	Sums  []task.Sum
+	Busy  bool          // a large download that begins with this file would be refused now
+	Peers []task.NodeID // a few other machines that have asked for this file, and so may have it soon
+}
+
+// FindRequest asks who has some files.
+type FindRequest struct {
+	Sums   []task.Sum
+	Except []task.NodeID // the copies of these machines are of no use to the caller
+}
+
+// FindReply is the outcome of a search, which ends when it has found all files or asked all members.
+type FindReply struct {
+	Holders  []task.NodeID // together they have all the files that were found
+	Missing  int           // how many files were not found
+	Answered []task.NodeID
+}
 
 // OriginalRequest identifies an input file on the machine on which its job was submitted.
 type OriginalRequest struct {

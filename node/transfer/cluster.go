@@ -3,9 +3,7 @@ package transfer
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"lanjobs/node/filestore"
@@ -19,10 +17,17 @@ const (
 	askTimeout = 20 * time.Second
 	// maxAsked is the maximum number of files listed in one request.
 	maxAsked = task.MaxFiles
+	// fewOthers is the number of other machines up to which a machine asks all of them at once.
+	fewOthers = 9
 )
 
 // cluster sends queries about files to the leader and to the other machines.
-type cluster struct{ Config }
+type cluster struct {
+	Config
+	largeFrom int64 // largeTransfer; less in tests with many machines
+}
+
+func (c *cluster) isSmall() bool { return len(c.Others()) <= fewOthers }
 
 func (c *cluster) askLeader(ctx context.Context, method transport.Method, request, reply any) error {
 	ctx, cancel := transport.WithStallTimeout(ctx, c.Clock, askTimeout)
@@ -94,48 +99,10 @@ func isAway(keepers []transport.Keeper, id task.NodeID) bool {
 	return slices.ContainsFunc(keepers, func(k transport.Keeper) bool { return k.ID == id && k.Away != "" })
 }
 
-// holdings maps each machine that responded to the set of files that it stores.
-type holdings map[task.NodeID]map[task.Sum]bool
-
-// of returns the machines that have a file.
-func (h holdings) of(sum task.Sum) []task.NodeID {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(h)), func(id task.NodeID) bool { return !h[id][sum] })
-}
-
-// survey asks several machines in parallel which of the given files they store. It returns early once the optional callback enough returns
-// true.
-func (c *cluster) survey(ctx context.Context, machines []task.NodeID, q transport.HaveRequest, enough func(holdings) bool) holdings {
-	limit := askTimeout
-	if q.Check {
-		limit = time.Hour
-	}
-	ctx, cancel := transport.WithStallTimeout(ctx, c.Clock, limit)
-	defer cancel()
-	found := holdings{}
-	var mu sync.Mutex
-	var calls sync.WaitGroup
-	for _, id := range machines {
-		calls.Go(func() {
-			var reply transport.SumsReply
-			if c.Caller.Call(ctx, id, transport.MethodHave, &q, &reply) != nil {
-				return
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			found[id] = setOf(reply.Sums)
-			if enough != nil && enough(found) {
-				cancel()
-			}
-		})
-	}
-	calls.Wait()
-	return found
-}
-
-func setOf(sums []task.Sum) map[task.Sum]bool {
-	set := make(map[task.Sum]bool, len(sums))
-	for _, sum := range sums {
-		set[sum] = true
+func setOf[T comparable](list []T) map[T]bool {
+	set := make(map[T]bool, len(list))
+	for _, item := range list {
+		set[item] = true
 	}
 	return set
 }

@@ -34,8 +34,10 @@ var film = strings.Repeat("0123456789abcde\n", largeTransfer/16)
 type lan struct {
 	t        *testing.T
 	net      *memnet.Network
+	ids      []task.NodeID // sorted
 	machines map[task.NodeID]*machine
 	received atomic.Int64 // bytes on all connections for files
+	dials    atomic.Int64 // how many there were
 
 	mu        sync.Mutex
 	away      map[task.NodeID]string
@@ -46,11 +48,14 @@ type lan struct {
 	downloads map[task.Fence][]task.Download
 	move      bool
 	delivered map[task.Sum]bool // has all recorded results, after smallDisks
+	leader    task.NodeID       // searches files for the others; without it, they have a leader that does not know how
+	contacts  map[task.NodeID]map[task.NodeID]bool
 }
 
 type machine struct {
 	*Service
 	dir  string
+	old  atomic.Bool // it answers like a release that tells only which files it has
 	full atomic.Bool
 	size atomic.Int64 // of the disk, if only the store is to use it
 }
@@ -64,11 +69,17 @@ func check(t *testing.T, err error) {
 
 // onLAN runs a test on a simulated network. Each of the letters names one machine.
 func onLAN(t *testing.T, letters string, test func(*testing.T, *lan)) {
+	onMachines(t, task.Map([]rune(letters), func(letter rune) task.NodeID { return task.NodeID(letter) }), test)
+}
+
+func onMachines(t *testing.T, ids []task.NodeID, test func(*testing.T, *lan)) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &lan{t: t, net: memnet.New(), machines: map[task.NodeID]*machine{}, away: map[task.NodeID]string{}, downloads: map[task.Fence][]task.Download{}}
 		t.Cleanup(l.net.Close)
-		for _, letter := range letters {
-			l.add(task.NodeID(letter))
+		l.ids = ids
+		l.forgetContacts()
+		for _, id := range ids {
+			l.add(id)
 		}
 		test(t, l)
 		l.net.Heal()
@@ -79,7 +90,12 @@ func onLAN(t *testing.T, letters string, test func(*testing.T, *lan)) {
 func (l *lan) add(id task.NodeID) {
 	m, host := &machine{dir: l.t.TempDir()}, l.net.Host(id)
 	others := func() []task.NodeID {
-		return slices.DeleteFunc(slices.Sorted(maps.Keys(l.machines)), func(other task.NodeID) bool { return other == id })
+		return slices.DeleteFunc(slices.Clone(l.ids), func(other task.NodeID) bool { return other == id })
+	}
+	answering := func() []task.NodeID {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		return slices.DeleteFunc(others(), func(other task.NodeID) bool { return l.away[other] != "" })
 	}
 	space := func() (int64, int64, error) {
 		if m.full.Load() {
@@ -92,11 +108,16 @@ func (l *lan) add(id task.NodeID) {
 	}
 	var err error
 	m.Service, err = Open(Config{Self: id, Store: filestore.Config{Dir: m.dir, Space: space}, Rate: rate, Clock: memnet.NewClock(), Log: slog.New(slog.DiscardHandler),
-		Caller: l.net.Caller(id), Others: others, Answering: others, Name: func(id task.NodeID) string { return string(id) },
-		Leader: func(_ context.Context, _ transport.Method, request, reply any) error {
+		Caller: countedCaller{l, id}, Others: others, Answering: answering, Name: func(id task.NodeID) string { return string(id) },
+		Leader: func(ctx context.Context, method transport.Method, request, reply any) error {
+			if method == transport.MethodFind {
+				return l.net.Caller(id).Call(ctx, l.leader, method, request, reply)
+			}
 			return l.lead(id, others(), request, reply)
 		},
 		Dial: func(ctx context.Context, to task.NodeID) (net.Conn, error) {
+			l.dials.Add(1)
+			l.noteContact(id, to)
 			conn, err := host.Dial(ctx, to, transport.ALPNFiles)
 			return countedConn{conn, &l.received}, err
 		}})
@@ -115,8 +136,43 @@ func (m *machine) ServeCall(ctx context.Context, from task.NodeID, method transp
 		return transport.Answer(ctx, m.Service, from, body, (*Service).AnswerKeep)
 	case transport.MethodOriginal:
 		return transport.Answer(ctx, m.Service, from, body, (*Service).AnswerOriginal)
+	case transport.MethodFind:
+		return transport.Answer(ctx, m.Service, from, body, (*Service).AnswerFind)
 	}
-	return transport.Answer(ctx, m.Service, from, body, (*Service).AnswerHave)
+	return transport.Answer(ctx, m, from, body, (*machine).answerHave)
+}
+
+func (m *machine) answerHave(ctx context.Context, from task.NodeID, q *transport.HaveRequest) (*transport.HaveReply, error) {
+	reply, err := m.AnswerHave(ctx, from, q)
+	if m.old.Load() {
+		return &transport.HaveReply{Sums: reply.Sums}, err
+	}
+	return reply, err
+}
+
+type countedCaller struct {
+	lan  *lan
+	from task.NodeID
+}
+
+func (c countedCaller) Call(ctx context.Context, to task.NodeID, method transport.Method, request, reply any) error {
+	c.lan.noteContact(c.from, to)
+	return c.lan.net.Caller(c.from).Call(ctx, to, method, request, reply)
+}
+
+func (l *lan) noteContact(from, to task.NodeID) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.contacts[from] == nil {
+		l.contacts[from] = map[task.NodeID]bool{}
+	}
+	l.contacts[from][to] = true
+}
+
+func (l *lan) forgetContacts() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.contacts = map[task.NodeID]map[task.NodeID]bool{}
 }
 
 type countedConn struct {

@@ -24,6 +24,7 @@ type copier struct {
 	store     *filestore.Store
 	fetcher   *fetcher
 	room      *Room
+	searcher  *searcher
 	single    atomic.Bool  // set when a file may lack its second copy
 	slowUntil atomic.Int64 // until this time of Clock.Awake, copyIfQuick does not try
 }
@@ -52,6 +53,7 @@ func (c *copier) copy(ctx context.Context, job task.JobID, files []task.File) (k
 			}
 			err := c.askToKeep(ctx, k.ID, files)
 			if err == nil {
+				c.searcher.partners.add(k.ID)
 				return k.ID, "", nil
 			}
 			problem, retryable = k.Name+" cannot store a second copy: "+err.Error(), retryable || !errors.Is(err, task.ErrTooLarge)
@@ -104,7 +106,7 @@ func (c *copier) askToKeep(ctx context.Context, id task.NodeID, files []task.Fil
 }
 
 // keep downloads and stores the files of which another machine wants a second copy.
-func (c *copier) keep(ctx context.Context, _ task.NodeID, q *transport.KeepRequest) (*transport.Ack, error) {
+func (c *copier) keep(ctx context.Context, from task.NodeID, q *transport.KeepRequest) (*transport.Ack, error) {
 	sums := task.Sums(q.Files)
 	defer c.store.Pin(sums...)()
 	release, err := c.room.bookCopy(ctx, q.Files)
@@ -112,16 +114,17 @@ func (c *copier) keep(ctx context.Context, _ task.NodeID, q *transport.KeepReque
 		return nil, err
 	}
 	defer release()
-	if err := c.fetcher.fetch(ctx, q.Files, &meter{}, nil); err != nil {
+	if err := c.fetcher.fetch(ctx, q.Files, func(task.Sum) []task.NodeID { return []task.NodeID{from} }, &meter{}, nil); err != nil {
 		return nil, err
 	}
+	c.searcher.partners.add(from)
 	c.store.Expect(sums...)
 	return &transport.Ack{}, c.store.Sync()
 }
 
 // onlyHere returns the needed files that no other reachable machine stores. Copies on sleeping machines do not count, because those machines
-// may never return.
-func (c *copier) onlyHere(ctx context.Context) (single []task.File, err error) {
+// may never return. It asks the machines in likely first.
+func (c *copier) onlyHere(ctx context.Context, likely []task.NodeID) (single []task.File, err error) {
 	if len(c.Others()) == 0 {
 		return nil, nil
 	}
@@ -132,8 +135,9 @@ func (c *copier) onlyHere(ctx context.Context) (single []task.File, err error) {
 		}
 		spare := setOf(uses.Spare)
 		if sums := slices.DeleteFunc(uses.Needed, func(sum task.Sum) bool { return spare[sum] }); len(sums) > 0 {
-			needed, found := setOf(sums), c.survey(ctx, c.Others(), transport.HaveRequest{Sums: sums}, nil)
-			single = append(single, only(files, func(f task.File) bool { return needed[f.Sum] && len(found.of(f.Sum)) == 0 && c.store.Has(ctx, f.Sum) })...)
+			_, missing := c.searcher.locate(ctx, sums, likely, c.Self)
+			isSingle := setOf(missing)
+			single = append(single, only(files, func(f task.File) bool { return isSingle[f.Sum] && c.store.Has(ctx, f.Sum) })...)
 		}
 	}
 	return single, nil
@@ -141,11 +145,20 @@ func (c *copier) onlyHere(ctx context.Context) (single []task.File, err error) {
 
 // repair creates a second copy of each needed file that only this machine stores.
 func (c *copier) repair(ctx context.Context) error {
-	files, err := c.onlyHere(ctx)
-	for some := range bundles(files) { // use bundles, so that one file too large for every disk does not block the rest
+	files, err := c.onlyHere(ctx, c.searcher.partners.take()) // those that still matter become partners again
+	for some := range bundles(files) {                        // use bundles, so that one file too large for every disk does not block the rest
 		if _, _, err := c.copy(ctx, "", some); err != nil {
 			return err
 		}
 	}
 	return err
+}
+
+// mayHaveLostCopies reports whether a change of the machines that answer calls for a repair. In a large cluster machines come and go all
+// the time, so only the loss of a partner does.
+func (c *copier) mayHaveLostCopies(before, now []task.NodeID) bool {
+	if len(before) <= fewOthers {
+		return !slices.Equal(before, now)
+	}
+	return slices.ContainsFunc(c.searcher.partners.all(), func(id task.NodeID) bool { return slices.Contains(before, id) && !slices.Contains(now, id) })
 }

@@ -1,12 +1,14 @@
 // Package transfer moves the files of jobs between machines. It downloads the inputs of attempts, and makes a second copy of each result and
 // each submitted file. The cluster records names and checksums, and package filestore stores the contents. There is no index of which machine
-// has which file, so a machine that needs a file asks all others.
+// has which file, so a machine that needs a file asks others.
 //
 //	Service    assembles the parts, and serves the API and other machines
 //	Attempts   fills the directory of an attempt, and saves its results
 //	Room       shares the free disk space among attempts and copies
 //	fetcher    gets files from other machines
-//	sources    finds who has a file, and avoids machines that were slow
+//	sources    chooses from whom to download, and avoids machines that are busy or were slow
+//	searcher   finds who has a file
+//	askers     introduces the machines that want the same large file to each other
 //	sender     sends files to a few machines at a time
 //	copier     makes second copies, and replaces lost ones
 //	offers     lists the local input files that this machine's owner lets other machines read
@@ -14,7 +16,7 @@
 // # When something fails
 //
 //	connection breaks, or is silent for 60 s   the download continues, from another machine if one has the file
-//	wrong checksum                             the download is deleted, and all machines check their copies
+//	wrong checksum                             the download is deleted, and its senders check their copies
 //	no machine that answers has the file       the shard is released without using up an attempt, and tried again after 30 s
 //	an input file changes while it is read     the shard is released and tried again after a minute
 //	unfetched results fill the disk            attempts wait, and say what to type
@@ -27,13 +29,28 @@
 // The command submit uploads the files of a job to the machine that it talks to, the home of the job (cli/transfer). For shards.files the
 // home only notes an offer: the list of originals that others may read there.
 //
-// Before the runner starts a command, Attempts asks the leader for the inputs, asks all machines who has them, fetches them and puts them
+// Before the runner starts a command, Attempts asks the leader for the inputs, finds out who has them, fetches them and puts them
 // into the private directory. To the worker the attempt already runs, so its lease is renewed. Many small files enter the store only
 // after that (memory.go).
 //
 // After exit 0 the results go into the store, and a second machine fetches them. fsm.PutResults records them under the fence. Only then
 // does the runner report the exit. The guard keeps exit and directory until that report is accepted, so a restarted node repeats this step.
 // After a failure, the files that match the results take the same way, but stay on one machine and count as cache.
+//
+// # Who is asked
+//
+// With up to ten machines, all are asked at once. In a larger cluster that would connect every machine to every other, so a machine asks
+// in waves, and stops when it has found the files:
+//
+//  1. the machines that should have them: the home, the keepers of a result, or the machine that wants a second copy
+//  2. its partners, with which it has exchanged files
+//  3. the leader, which asks all others for it; the machine then asks the holders that the leader names
+//  4. the machines that the leader has not heard; all, if the leader does not answer or is too old
+//
+// A copy counts only if its machine has confirmed it directly. A file is missing only after the last wave.
+//
+// A holder of a large file says whether it is busy, and names a few others that have asked for the file. A machine that must wait asks
+// those too, so the number of sources about doubles in each round.
 //
 // # Decisions
 //

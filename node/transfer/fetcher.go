@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"iter"
-	"math/rand/v2"
 	"net/http"
 	"sync"
 	"time"
@@ -66,9 +65,9 @@ type fetcher struct {
 	arriving sync.Map // the size so far of each file that is being written: task.Sum to *atomic.Int64
 }
 
-// fetch downloads the files that the store lacks. The caller must have pinned them against deletion. If h is not nil, small files
-// may arrive there instead. The error is a *fileError.
-func (f *fetcher) fetch(ctx context.Context, files []task.File, m *meter, h *held) error {
+// fetch downloads the files that the store lacks. The caller must have pinned them against deletion. keepers returns the machines that
+// probably have a file. If h is not nil, small files may arrive there instead. The error is a *fileError.
+func (f *fetcher) fetch(ctx context.Context, files []task.File, keepers func(task.Sum) []task.NodeID, m *meter, h *held) error {
 	lacking := func(list []task.File) []task.File {
 		seen := map[task.Sum]bool{}
 		return only(list, func(file task.File) bool {
@@ -77,7 +76,7 @@ func (f *fetcher) fetch(ctx context.Context, files []task.File, m *meter, h *hel
 			return !again && h.content(file.Sum) == nil && !f.store.Has(ctx, file.Sum)
 		})
 	}
-	busy := map[task.NodeID]bool{}
+	t := newTrail(keepers)
 	err := f.retry(ctx, m, func(check bool) error {
 		files = lacking(files)
 		if len(files) == 0 {
@@ -87,19 +86,23 @@ func (f *fetcher) fetch(ctx context.Context, files []task.File, m *meter, h *hel
 		if err := f.prepare(ctx, files, m); err != nil {
 			return err
 		}
-		first := files[0].Sum
 		if check {
-			f.survey(ctx, f.Others(), transport.HaveRequest{Sums: task.Sums(files), Check: true}, nil)
+			f.sources.check(ctx, files, t)
 		}
-		found := f.sources.find(ctx, files, busy)
-		senders, err := found.of(first), errUnavailable
-		for _, i := range rand.Perm(len(senders)) {
-			id := senders[i]
-			failed := f.fetchFrom(ctx, id, only(files, func(file task.File) bool { return found[id][file.Sum] }), m, h)
-			if failed == nil || isLocalDiskError(failed) || errors.Is(failed, filestore.ErrWrongSum) {
-				return cmp.Or(failed, errMore)
+		from, err := f.sources.find(ctx, files, t), errUnavailable
+		if from.othersAreBusy {
+			err = errBusy
+		}
+		for _, id := range from.senders {
+			failed := f.fetchFrom(ctx, id, only(files, func(file task.File) bool { return from.found[id][file.Sum] }), m, h)
+			t.outcomes[id] = failed
+			if failed == nil {
+				f.sources.searcher.partners.add(id)
+				return errMore
 			}
-			busy[id] = true
+			if isLocalDiskError(failed) || errors.Is(failed, filestore.ErrWrongSum) {
+				return failed
+			}
 			if !errors.Is(err, task.ErrConflict) { // keep a "sender is busy" error, so that the download is retried
 				err = failed
 			}
@@ -132,6 +135,10 @@ func (f *fetcher) retry(ctx context.Context, m *meter, try func(check bool) erro
 	var err error
 	lastProgress, wrong := f.Clock.Awake(), 0
 	wait := bell.Backoff{First: 20 * time.Millisecond, Limit: 250 * time.Millisecond}
+	if !f.isSmall() { // all machines may be waiting for the same sender
+		wait.Limit = time.Second
+		wait.Jitter = true
+	}
 	for {
 		before := m.moved.Load()
 		if err = try(errors.Is(err, filestore.ErrWrongSum)); errors.Is(err, filestore.ErrWrongSum) {
@@ -317,7 +324,7 @@ func (s *stream) Close() error {
 // open starts a download and returns the response body. A large download first waits for a free transfer slot.
 func (f *fetcher) open(ctx context.Context, id task.NodeID, o *fileRequest, m *meter) (io.ReadCloser, error) {
 	leave := func() {}
-	if o.size() >= largeTransfer && !o.Now {
+	if o.size() >= f.largeFrom && !o.Now {
 		select {
 		case f.slots <- struct{}{}:
 			leave = func() { <-f.slots }

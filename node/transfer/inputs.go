@@ -95,6 +95,7 @@ func (a *Attempts) makeRoom(ctx context.Context, w *workspace.Workspace, inputs 
 
 func (a *Attempts) fill(ctx context.Context, w *workspace.Workspace, plan *transport.FileInputsReply, m *meter) error {
 	var stored []task.File
+	keepers := map[task.Sum][]task.NodeID{}
 	paths := make([]string, len(plan.Inputs))
 	for i, in := range plan.Inputs {
 		var err error
@@ -103,6 +104,7 @@ func (a *Attempts) fill(ctx context.Context, w *workspace.Workspace, plan *trans
 		}
 		if in.Sum != "" {
 			stored = append(stored, in.File)
+			keepers[in.Sum] = in.Keepers
 		}
 		if in.Sum != "" || plan.Home.Node != a.cluster.Self {
 			m.await(in.File)
@@ -111,7 +113,7 @@ func (a *Attempts) fill(ctx context.Context, w *workspace.Workspace, plan *trans
 	defer a.store.Pin(task.Sums(stored)...)()
 	h := a.fetcher.memory.forAttempt()
 	defer h.release()
-	if err := a.fetcher.fetch(ctx, stored, m, h); err != nil {
+	if err := a.fetcher.fetch(ctx, stored, func(sum task.Sum) []task.NodeID { return keepers[sum] }, m, h); err != nil {
 		return err
 	}
 	m.arrived(stored...)
@@ -227,7 +229,7 @@ func (a *Attempts) explain(ctx context.Context, in transport.FileInput, err erro
 // describeMissing returns a message that says which machines last had a missing file and how to get it back.
 func (a *Attempts) describeMissing(ctx context.Context, in transport.FileInput) string {
 	keepers, _ := a.cluster.keepers(ctx, "") // if this fails, the message for the user is just less detailed
-	answers := a.cluster.survey(ctx, a.cluster.Others(), transport.HaveRequest{}, nil)
+	answers := a.cluster.survey(ctx, in.Keepers, transport.HaveRequest{}, nil)
 	var had []string
 	for _, id := range in.Keepers {
 		k := transport.Keeper{Name: a.cluster.Name(id)}

@@ -85,7 +85,7 @@ func (s *sender) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ctx, alive, cancel := s.untilStalled(r.Context(), &o)
 	defer cancel()
 	out := &outgoing{first: o.Pieces[0].Sum, began: s.Clock.Awake()}
-	if o.size() >= largeTransfer && !o.Now {
+	if o.size() >= s.largeFrom && !o.Now {
 		if !s.enter(out) {
 			transport.WriteProblem(w, r, errBusy)
 			return
@@ -113,14 +113,30 @@ func (s *sender) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (s *sender) enter(out *outgoing) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for other := range s.sending {
-		took := out.began - other.began
-		if slow := took >= slowAfter && float64(other.sent) < slowRate*took.Seconds(); len(s.sending) >= maxLargeTransfers || other.first == out.first && !slow {
-			return false
-		}
+	if !s.admits(out.first, out.began) {
+		return false
 	}
 	s.sending[out] = true
 	return true
+}
+
+// isBusy reports whether enter would now refuse a file.
+func (s *sender) isBusy(sum task.Sum) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !s.admits(sum, s.Clock.Awake())
+}
+
+// admits reports whether a large transfer of a file may start. The caller holds s.mu.
+func (s *sender) admits(sum task.Sum, now time.Duration) bool {
+	for other := range s.sending {
+		took := now - other.began
+		isSlow := took >= slowAfter && float64(other.sent) < slowRate*took.Seconds()
+		if other.first == sum && !isSlow {
+			return false
+		}
+	}
+	return len(s.sending) < maxLargeTransfers
 }
 
 func (s *sender) leave(out *outgoing) {

@@ -45,16 +45,18 @@ type Service struct {
 	Room     *Room
 	Handler  http.Handler // serves files to other machines
 
-	cluster *cluster
-	store   *filestore.Store
-	offers  *offers
-	fetcher *fetcher
-	copier  *copier
+	cluster  *cluster
+	store    *filestore.Store
+	offers   *offers
+	fetcher  *fetcher
+	copier   *copier
+	searcher *searcher
+	askers   askers
 }
 
 // Open opens the file store.
 func Open(cfg Config) (*Service, error) {
-	c := &cluster{cfg}
+	c := &cluster{Config: cfg, largeFrom: largeTransfer}
 	cfg.Store.Clock, cfg.Store.Needed = cfg.Clock, c.needed
 	cfg.Store.Orphans = c.orphans
 	store, err := filestore.Open(cfg.Store)
@@ -70,15 +72,17 @@ func Open(cfg Config) (*Service, error) {
 		return cfg.Dial(ctx, task.NodeID(strings.TrimSuffix(addr, ":80")))
 	}}
 	sender := &sender{cluster: c, store: store, offers: offers, sent: traffic{clock: cfg.Clock}, sending: map[*outgoing]bool{}}
+	searcher := &searcher{cluster: c, store: store}
 	fetcher := &fetcher{cluster: c, store: store, sender: sender, web: web, slots: make(chan struct{}, maxLargeTransfers),
-		extra: semaphore.NewWeighted(maxExtraBundles), memory: newMemory(c, store), sources: sources{cluster: c}, received: traffic{clock: cfg.Clock}}
+		extra: semaphore.NewWeighted(maxExtraBundles), memory: newMemory(c, store), sources: sources{cluster: c, store: store, searcher: searcher}, received: traffic{clock: cfg.Clock}}
 	room := newRoom(c, store)
-	copier := &copier{room: room, cluster: c, store: store, fetcher: fetcher}
-	return &Service{Attempts: &Attempts{c, store, fetcher, copier, room}, Room: room, Handler: sender, cluster: c, store: store, offers: offers, fetcher: fetcher, copier: copier}, nil
+	copier := &copier{room: room, cluster: c, store: store, fetcher: fetcher, searcher: searcher}
+	return &Service{Attempts: &Attempts{c, store, fetcher, copier, room}, Room: room, Handler: sender, cluster: c, store: store, offers: offers, fetcher: fetcher, copier: copier,
+		searcher: searcher}, nil
 }
 
 // Run replaces lost copies of files and deletes unneeded files until ctx ends. It does so every hour, and within a minute if a file lacks its
-// second copy or a machine appears or disappears.
+// second copy or may have lost it.
 func (s *Service) Run(ctx context.Context) error {
 	defer func() { <-s.fetcher.memory.writes.Idle() }()
 	var next time.Duration
@@ -87,10 +91,12 @@ func (s *Service) Run(ctx context.Context) error {
 	unreserved := s.cluster.Clock.Awake() + filestore.PromiseFor
 	for c := s.cluster; c.pause(ctx, time.Minute); {
 		others := slices.Sorted(slices.Values(c.Answering()))
-		if !s.copier.single.Swap(false) && c.Clock.Awake() < next && slices.Equal(others, before) {
+		isDue := s.copier.single.Swap(false) || c.Clock.Awake() >= next || s.copier.mayHaveLostCopies(before, others)
+		before = others
+		if !isDue {
 			continue
 		}
-		next, before = c.Clock.Awake()+time.Hour, others
+		next = c.Clock.Awake() + time.Hour
 		if c.Clock.Awake() < unreserved {
 			next = unreserved
 		}
@@ -116,7 +122,7 @@ func (s *Service) AnswerOriginal(ctx context.Context, from task.NodeID, q *trans
 }
 
 // AnswerHave tells another machine which of the given files this machine stores.
-func (s *Service) AnswerHave(ctx context.Context, _ task.NodeID, q *transport.HaveRequest) (*transport.SumsReply, error) {
+func (s *Service) AnswerHave(ctx context.Context, from task.NodeID, q *transport.HaveRequest) (*transport.HaveReply, error) {
 	has := s.store.Has
 	if q.Check {
 		has = s.store.Check
@@ -126,7 +132,28 @@ func (s *Service) AnswerHave(ctx context.Context, _ task.NodeID, q *transport.Ha
 	}
 	// Verifying a large file may outlast the caller's timeout. Finish anyway, so that the caller's retry gets a quick response.
 	ctx = context.WithoutCancel(ctx)
-	return &transport.SumsReply{Sums: slices.DeleteFunc(slices.Clone(q.Sums), func(sum task.Sum) bool { return !has(ctx, sum) })}, nil
+	reply := &transport.HaveReply{Sums: slices.DeleteFunc(slices.Clone(q.Sums), func(sum task.Sum) bool { return !has(ctx, sum) })}
+	hasFirst := len(reply.Sums) > 0 && reply.Sums[0] == q.Sums[0]
+	if hasFirst && from != s.cluster.Self && s.areLarge(reply.Sums) {
+		reply.Busy = s.fetcher.sender.isBusy(q.Sums[0])
+		reply.Peers = s.askers.add(q.Sums[0], from)
+	}
+	return reply, nil
+}
+
+// areLarge reports whether some stored files are so large that it matters from which machine they come.
+func (s *Service) areLarge(sums []task.Sum) bool {
+	var total int64
+	for i := 0; i < len(sums) && total < s.cluster.largeFrom; i++ {
+		size, _ := s.store.Arrived(sums[i])
+		total += size
+	}
+	return total >= s.cluster.largeFrom
+}
+
+// AnswerFind searches the cluster for files that another machine has not found where it expected them.
+func (s *Service) AnswerFind(ctx context.Context, _ task.NodeID, q *transport.FindRequest) (*transport.FindReply, error) {
+	return s.searcher.answer(ctx, q), nil
 }
 
 // Missing returns the files of a new job that must be uploaded to this machine, and frees disk space for them. Files that are already stored
@@ -209,7 +236,7 @@ func (s *Service) Discard(files []transport.RemovedFile, asked time.Duration) (a
 // MayLeave checks whether this machine can leave the cluster. It fails if this machine has the only copy of a file that a job
 // needs.
 func (s *Service) MayLeave(ctx context.Context) error {
-	files, err := s.copier.onlyHere(ctx)
+	files, err := s.copier.onlyHere(ctx, s.searcher.partners.all())
 	if len(files) == 0 {
 		return err
 	}
@@ -222,7 +249,7 @@ func (s *Service) MayLeave(ctx context.Context) error {
 func (s *Service) Locate(ctx context.Context, q transport.HaveRequest) (names map[task.Sum][]string, answers int) {
 	keepers, _ := s.cluster.keepers(ctx, "") // find out which machines are unreachable, to avoid waiting for them
 	found := s.cluster.survey(ctx, slices.DeleteFunc(s.cluster.Others(), func(id task.NodeID) bool { return isAway(keepers, id) }), q, nil)
-	own, _ := s.AnswerHave(ctx, "", &q)
+	own, _ := s.AnswerHave(ctx, s.cluster.Self, &q)
 	found[s.cluster.Self] = setOf(own.Sums)
 	names = map[task.Sum][]string{}
 	for id, sums := range found {
@@ -240,7 +267,7 @@ func (s *Service) Read(ctx context.Context, f task.File) (io.ReadSeekCloser, err
 	if s.store.Has(ctx, f.Sum) {
 		return s.store.Open(f.Sum)
 	}
-	senders := s.cluster.survey(ctx, s.cluster.Others(), transport.HaveRequest{Sums: []task.Sum{f.Sum}}, func(h holdings) bool { return len(h.of(f.Sum)) > 0 }).of(f.Sum)
+	senders, _ := s.searcher.locate(ctx, []task.Sum{f.Sum}, s.searcher.partners.recent())
 	if len(senders) == 0 {
 		return nil, task.ErrNotFound
 	}

@@ -1,8 +1,11 @@
 package transfer
 
 import (
+	"sync"
 	"testing"
 	"time"
+
+	"lanjobs/task"
 )
 
 func TestSlowSourceIsUsedOnlyIfNoOtherHasTheFile(t *testing.T) {
@@ -19,5 +22,60 @@ func TestSlowSourceIsUsedOnlyIfNoOtherHasTheFile(t *testing.T) {
 		}
 		l.store("third", film+"3", "a")
 		l.gets("c")
+	})
+}
+
+// spread lets some machines download a file from m01 at the same time, and returns how many rounds of one transfer that took. The file
+// counts as large, but is small enough for a hundred copies.
+func (l *lan) spread(to []task.NodeID) float64 {
+	const size, round = 256 << 10, 4
+	for _, m := range l.machines {
+		m.cluster.largeFrom = size
+		m.cluster.Rate = size / round
+	}
+	f := l.store("film", film[:size], "m01")
+	began := time.Now()
+	var all sync.WaitGroup
+	for _, id := range to {
+		all.Go(func() {
+			home := func(task.Sum) []task.NodeID { return []task.NodeID{"m01"} }
+			if err := l.machines[id].fetcher.fetch(l.t.Context(), []task.File{f}, home, &meter{}, nil); err != nil {
+				l.t.Errorf("%s: %v", id, err)
+			}
+		})
+	}
+	all.Wait()
+	return time.Since(began).Seconds() / round
+}
+
+func TestLargeFileSpreadsAmongHundredMachines(t *testing.T) {
+	inRoom(t, 100, func(t *testing.T, l *lan) {
+		rounds := l.spread(l.ids)
+		if rounds > 13 || l.dials.Load() > 400 { // seven rounds are the least
+			t.Errorf("%.1f rounds, %d connections for downloads", rounds, l.dials.Load())
+		}
+		l.mustContactAtMost(8, "a large file")
+	})
+}
+
+func TestLargeFileSpreadsAmongThoseThatWantIt(t *testing.T) {
+	inRoom(t, 100, func(t *testing.T, l *lan) {
+		rounds := l.spread([]task.NodeID{"m03", "m14", "m25", "m36", "m47", "m58", "m69", "m70", "m81", "m92"})
+		if rounds > 7 {
+			t.Errorf("%.1f rounds", rounds)
+		}
+		l.mustContactAtMost(5, "ten of a hundred")
+	})
+}
+
+func TestLargeFileSpreadsAmongEarlierReleases(t *testing.T) {
+	inRoom(t, 16, func(t *testing.T, l *lan) {
+		for _, m := range l.machines {
+			m.old.Store(true)
+		}
+		rounds := l.spread(l.ids)
+		if rounds > 9 {
+			t.Errorf("%.1f rounds", rounds)
+		}
 	})
 }
