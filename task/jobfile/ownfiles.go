@@ -86,7 +86,6 @@ func (a *attacher) addOwnFiles(spec *task.Spec, st *task.StageSpec, s *scope, pa
 	var all []ownMatches
 	for _, p := range patterns {
 		found := a.matchAll(finder, p, st)
-		s.namedByItems = append(s.namedByItems, found.named...)
 		if kept := found.remove(common); kept == 0 && len(found.removed) > 0 {
 			a.remarks.addLeftOut(fmt.Sprintf("all shards get the files of %s, such as %s, because another pattern sends them too",
 				task.ShowFile(p.written), task.ShowFile(found.removed[0])))
@@ -118,7 +117,6 @@ func (a *attacher) addOwnFiles(spec *task.Spec, st *task.StageSpec, s *scope, pa
 type ownMatches struct {
 	names   [][]string
 	matchOf []int
-	named   []string // the files that were found without a wildcard, and not in a folder
 	removed []string
 }
 
@@ -169,9 +167,6 @@ func (a *attacher) matchAll(finder *ownFinder, p *ownPattern, st *task.StageSpec
 		if filled != "" && len(found.Files) == 0 {
 			missing = append(missing, names.Quote(unescapePattern(filled)))
 			omittedOfMissing = append(omittedOfMissing, found.LeftOut...)
-		}
-		if slices.Equal(found.Files, []string{unescapePattern(filled)}) {
-			m.named = append(m.named, found.Files[0])
 		}
 		omitted = append(omitted, found.LeftOut...)
 		known[filled] = len(m.names)

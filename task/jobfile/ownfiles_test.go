@@ -114,13 +114,6 @@ func TestTheHeadingOfAStoredTableIsStillAPlaceholder(t *testing.T) {
 	}
 }
 
-func TestNoReportReplacesAFileThatACellNames(t *testing.T) {
-	spec, faults := said(ofTable+`["{read_1}", "data/{id}"]`+"\nreports: [data/*/log]", withSamples(t, "a,a.fq;b,x[1].fq"))
-	if spec == nil || !slices.Equal(spec.Stages[0].NamedFiles, []string{"a.fq", "x[1].fq"}) {
-		t.Errorf("%+v %s", spec, faults)
-	}
-}
-
 func TestRowsWithTheSameCellShareAMatch(t *testing.T) {
 	spec, faults := said(ofTable+`["data/{id}"]`, withSamples(t, strings.Repeat("a,;b,;", 500)))
 	if spec == nil {

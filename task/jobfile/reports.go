@@ -36,9 +36,6 @@ func addNamedFiles(spec *task.Spec, f *file) {
 func literalNames(f *file) map[string]bool {
 	named := map[string]bool{}
 	for _, s := range append([]*scope{f.top}, f.stages...) {
-		for _, name := range s.namedByItems {
-			named[name] = true
-		}
 		for _, key := range []string{"files", "setup_files"} {
 			patterns, _ := s.values[key].([]string)
 			for _, written := range patterns {
