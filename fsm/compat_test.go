@@ -172,6 +172,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.cleanup()
 	later.warnings()
 	later.kept()
+	later.reports()
 	later.unwatched(apply)
 	later.bound(apply)
 	var log []byte

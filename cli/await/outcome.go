@@ -1,6 +1,7 @@
 package await
 
 import (
+	"context"
 	"fmt"
 
 	"lanjobs/cli/command"
@@ -14,11 +15,11 @@ import (
 
 // Outcome reports failed jobs and returns the error that sets the exit code. nodeStays is false if the node ends with this command; then no
 // further commands are suggested.
-func Outcome(c *command.Call, jobs []apitype.JobView, nodeStays bool) (err error) {
+func Outcome(ctx context.Context, c *command.Call, jobs []apitype.JobView, nodeStays bool) (err error) {
 	for _, j := range jobs {
 		if !Succeeded(&j) {
 			err = exit.Silently(exit.Bad)
-			ReportFailure(c, &j, "", nodeStays)
+			ReportFailure(ctx, c, &j, "", nodeStays)
 		}
 	}
 	return err
@@ -34,8 +35,8 @@ func RetryHint(id task.JobID) string {
 		paste.Command("lanjobs retry %s", id), paste.Command("lanjobs retry %s --update", id))
 }
 
-// ReportFailure prints that a job has failed and what to do next. The optional text in how says how the job's only shard ended.
-func ReportFailure(c *command.Call, j *apitype.JobView, how string, nodeStays bool) {
+// ReportFailure prints that a job has failed, which of its items, and what to do next. The optional text in how says how the job's only shard ended.
+func ReportFailure(ctx context.Context, c *command.Call, j *apitype.JobView, how string, nodeStays bool) {
 	text := fmt.Sprintf("lanjobs: %s %s %s", j.Name, j.ID, j.State)
 	if n, unit := j.Work(), "shard"; n.Failed > 0 && n.Total > 1 {
 		if j.Items != nil {
@@ -44,6 +45,7 @@ func ReportFailure(c *command.Call, j *apitype.JobView, how string, nodeStays bo
 		how = fmt.Sprintf("%d of %s failed", n.Failed, wording.Count(n.Total, unit))
 	}
 	c.Screen.Say("%s%s%s.", text, screen.Optional(": %s", how), screen.Optional(" (%s)", screen.OneLine(j.Reason)))
+	sayFailedItems(ctx, c, j)
 	switch {
 	case !nodeStays || j.State != task.JobFailed:
 	case j.Shards.Failed > 0:

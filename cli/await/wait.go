@@ -31,7 +31,7 @@ func Jobs(ctx context.Context, c *command.Call, ids []task.JobID, from client.Cu
 	if err != nil {
 		return Stopped(ctx, c, Unfinished(ids, jobs), err)
 	}
-	return Outcome(c, jobs, true)
+	return Outcome(ctx, c, jobs, true)
 }
 
 // Stopped returns the error of a command that stops waiting while its jobs continue.

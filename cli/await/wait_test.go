@@ -20,7 +20,7 @@ func TestOutcomeNamesTheRightCommand(t *testing.T) {
 		want   string
 	}{{1, "lanjobs show j1 --dead"}, {0, "lanjobs show j1 --why"}} {
 		c, out := testCall()
-		_ = Outcome(c, []apitype.JobView{{ID: "j1", Name: "a", State: task.JobFailed, Shards: apitype.Counts{Total: 3, Failed: j.failed}}}, true)
+		_ = Outcome(t.Context(), c, []apitype.JobView{{ID: "j1", Name: "a", State: task.JobFailed, Shards: apitype.Counts{Total: 1, Failed: j.failed}}}, true)
 		if !strings.Contains(out.String(), j.want) {
 			t.Errorf("%d failed: %s", j.failed, out)
 		}

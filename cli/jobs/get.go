@@ -128,7 +128,7 @@ func reportFetched(ctx context.Context, c *command.Call, j *apitype.JobView, r *
 			j.Shards.Succeeded, wording.Count(j.Shards.Total, "shard"), paste.Command("lanjobs get %s --wait", j.ID))
 		return nil
 	}
-	return await.Outcome(c, []apitype.JobView{*j}, true)
+	return await.Outcome(ctx, c, []apitype.JobView{*j}, true)
 }
 
 // noResults returns the error for a job of which there is nothing to fetch.

@@ -223,7 +223,7 @@ func reportEnd(ctx context.Context, c *command.Call, j *apitype.JobView) {
 		_ = eachShard(ctx, c, j.ID, task.Ref{}, "", func(v apitype.ShardView) error { how = v.Last; return nil }) // on an error, report the state without details
 	}
 	if !await.Succeeded(j) {
-		await.ReportFailure(c, j, how, true)
+		await.ReportFailure(ctx, c, j, how, true)
 		return
 	}
 	text := fmt.Sprintf("lanjobs: %s %s %s after %s", j.Name, j.ID, j.State, duration.Long(follow.RunSeconds(j)))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"lanjobs/cli/await"
@@ -48,10 +49,19 @@ func (e *Executor) runJob(ctx context.Context, spec *task.Spec) error {
 	jobs, err := e.followOutput(ctx, logs, spec, results)
 	incomplete, tableErr := e.printTable(ctx, reply.ID, jobs) // also if a result is in the way
 	if err := cmp.Or(err, tableErr); err != nil {
+		hasFailed := len(jobs) > 0 && jobs[0].State == task.JobFailed
+		if hasFailed && spec.HasReports() && ctx.Err() == nil {
+			_ = await.Outcome(ctx, c, jobs, !e.embedded) // err sets the exit code
+		}
 		return e.leaveJob(ctx, reply.ID, spec, jobs, err)
 	}
-	if spec.HasResults() && len(results.Done) == 0 && jobs[0].State == task.JobSucceeded {
+	hasResults := slices.ContainsFunc(spec.Stages, func(st task.StageSpec) bool { return len(st.Results) > 0 })
+	if hasResults && len(results.Done) == 0 && jobs[0].State == task.JobSucceeded {
 		c.Screen.Say("lanjobs: no file was fetched. %s", whyNoFile(spec))
+	}
+	isReport := func(v apitype.ResultView) bool { return v.Report }
+	if spec.HasReports() && jobs[0].State == task.JobSucceeded && !slices.ContainsFunc(results.Done, isReport) {
+		c.Screen.Say("lanjobs: note: no report was fetched.")
 	}
 	if !e.embedded {
 		await.MarkSeen(ctx, c, &jobs[0])
@@ -59,7 +69,7 @@ func (e *Executor) runJob(ctx context.Context, spec *task.Spec) error {
 	e.sayFailedSetups(ctx, spec, &jobs[0])
 	sayWarnings(c, &jobs[0])
 	if lost := cmp.Or(logs.Lost(ctx), incomplete); lost != nil {
-		_ = await.Outcome(c, jobs, !e.embedded) // it has the same exit code
+		_ = await.Outcome(ctx, c, jobs, !e.embedded) // it has the same exit code
 		return lost
 	}
 	if j := &jobs[0]; j.Work().Total > 1 && await.Succeeded(j) {
@@ -68,7 +78,7 @@ func (e *Executor) runJob(ctx context.Context, spec *task.Spec) error {
 		}
 		c.Screen.Say("%s", follow.Summary(j))
 	}
-	return await.Outcome(c, jobs, !e.embedded)
+	return await.Outcome(ctx, c, jobs, !e.embedded)
 }
 
 // sendJob checks that a job can run and deliver, and sends its files.

@@ -133,7 +133,7 @@ func (r *syncRunner) Collect(ctx context.Context, job task.JobID, d *folder.Deli
 	case err != nil:
 		return err
 	case gate.Unfinished: // the job was cancelled or gave up, so the next one must not start
-		return cmp.Or(await.Outcome(c, jobs, !r.executor.embedded), exit.Silently(exit.Bad))
+		return cmp.Or(await.Outcome(ctx, c, jobs, !r.executor.embedded), exit.Silently(exit.Bad))
 	default:
 		return logs.Lost(ctx)
 	}

@@ -78,7 +78,7 @@ func (c *checker) travel(spec *task.Spec, i int) {
 	case len(s.Results) > 0:
 		c.fault("results and workdir cannot be used together", hint, "results", "optional_results", "workdir")
 	case len(s.Reports) > 0:
-		c.fault("reports and workdir cannot be used together", hint, "reports", "workdir")
+		c.fault("reports and workdir cannot be used together: a task writes its files into that folder itself, so there is nothing to fetch", hint, "reports", "workdir")
 	case s.FilesFrom != "" || s.ItemsTravel() && !s.HasBlocks():
 		c.fault("a stage with workdir cannot get the results of another stage", hint, "files.from", "shards.from", "workdir")
 	case task.TotalSize(s.Files)+task.TotalSize(spec.Files) > 0:

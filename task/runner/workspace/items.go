@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/glob"
 	"lanjobs/task/runner/files"
 )
 
@@ -78,10 +79,10 @@ func (w *Workspace) FetchItem(ctx context.Context, c Carrier, incoming string, p
 	if err != nil {
 		return false, End(task.EndStartFailed, 0, "%s cannot be put into the task's directory: %v", task.ShowFile(name), files.Reason(err))
 	}
-	if len(w.Reports) > 0 {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		w.noteOld(name)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if slices.ContainsFunc(w.Reports, func(pattern string) bool { return glob.Match(w.forItem(pattern), name) }) {
+		w.noteUnwritten(name)
 	}
 	return borrowed, nil
 }

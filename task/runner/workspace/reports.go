@@ -26,23 +26,24 @@ func (w *Workspace) NoteItemInputs() {
 func (w *Workspace) noteMatches(patterns []string) {
 	names, _ := w.findAll(patterns) // SaveReports meets the same errors
 	for _, name := range names {
-		w.noteOld(name)
+		w.noteUnwritten(name)
 	}
 }
 
-func (w *Workspace) noteOld(name string) {
+func (w *Workspace) noteUnwritten(name string) {
 	if f, err := w.describe(name); err == nil {
-		w.setOld(f)
+		w.Unwritten = withStamps(w.Unwritten, f)
 	}
 }
 
-func (w *Workspace) setOld(files ...task.File) {
-	if w.Old == nil {
-		w.Old = map[string]Stamp{}
+func withStamps(stamps map[string]Stamp, files ...task.File) map[string]Stamp {
+	if stamps == nil {
+		stamps = map[string]Stamp{}
 	}
 	for _, f := range files {
-		w.Old[f.Name] = stampOf(f)
+		stamps[f.Name] = stampOf(f)
 	}
+	return stamps
 }
 
 // Stamp reveals whether a task has written a file. It has no mode, because chmod makes no report.
@@ -60,12 +61,13 @@ func (w *Workspace) SaveReports(ctx context.Context, c Carrier) error {
 
 func (w *Workspace) saveReports(ctx context.Context, c Carrier) error {
 	names, notFound := w.findAll(w.Reports)
-	reports, notRead := w.describeSome(slices.DeleteFunc(names, w.isOld))
+	names = slices.DeleteFunc(names, func(name string) bool { return w.isUnchanged(name, w.reported) })
+	reports, notRead := w.describeSome(names)
 	if len(reports) > 0 {
 		if err := c.Save(ctx, w, FileSet{Files: slices.Clone(reports), Reports: true}); err != nil {
 			return err
 		}
-		w.setOld(reports...)
+		w.reported = withStamps(w.reported, reports...)
 	}
 	if err := cmp.Or(notFound, notRead); err != nil {
 		return fmt.Errorf("reports: %w", err)
@@ -73,8 +75,9 @@ func (w *Workspace) saveReports(ctx context.Context, c Carrier) error {
 	return nil
 }
 
-func (w *Workspace) isOld(name string) bool {
-	was, known := w.Old[name]
+// isUnchanged reports whether a file still has the stamp that was noted for it.
+func (w *Workspace) isUnchanged(name string, noted map[string]Stamp) bool {
+	was, known := noted[name]
 	if !known {
 		return false
 	}

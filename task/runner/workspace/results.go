@@ -167,10 +167,12 @@ func (w *Workspace) describeSome(names []string) (left []task.File, first error)
 	return left, first
 }
 
-// find returns what a pattern matches in the task's directory, without the results of finished items.
+// find returns what a pattern matches in the task's directory, without the results of finished items and the reports of earlier runs.
 func (w *Workspace) find(pattern string) (glob.Matches, error) {
 	found, err := glob.Find(w, w.forItem(pattern), new(int))
-	found.Files = slices.DeleteFunc(found.Files, func(name string) bool { return path.Base(name) == listName || w.ofFinishedItem(name) })
+	found.Files = slices.DeleteFunc(found.Files, func(name string) bool {
+		return path.Base(name) == listName || w.ofFinishedItem(name) || w.isUnchanged(name, w.Unwritten)
+	})
 	return found, err
 }
 

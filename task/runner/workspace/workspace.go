@@ -63,8 +63,8 @@ type Workspace struct {
 	// OneOf has lists of optional patterns, of which at least one must match. The first of each list stands for all in messages.
 	OneOf   [][]string `json:",omitempty"`
 	Reports []string   `json:",omitempty"` // file patterns of the reports, like Results
-	// Old has the files that are no new reports while they keep their stamp: those that were sent, and those that are saved already.
-	Old map[string]Stamp `json:",omitempty"`
+	// Unwritten has the inputs that match Reports. While they keep their stamp, they are neither reports nor results.
+	Unwritten map[string]Stamp `json:",omitempty"`
 	// Facts is true if the cluster can store task.FileFacts. The Carrier sets it in Fetch.
 	Facts bool `json:",omitempty"`
 	// ReadOnly names an input that lost its write permission because the disk had no room for a copy. The Carrier sets it in Fetch.
@@ -81,6 +81,7 @@ type Workspace struct {
 	mu       sync.Mutex         // held while results are saved
 	saved    map[string]version // the files that were already saved, by name
 	finished map[string]version // the results of the items that are finished
+	reported map[string]Stamp   // the reports that were already saved
 	item     []task.KV          // the variables of the current item
 }
 
