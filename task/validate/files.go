@@ -55,6 +55,8 @@ func (c *checker) travel(spec *task.Spec, i int) {
 	s := &spec.Stages[i]
 	c.files("files", s.Files)
 	c.files("shards.files", slices.SortedFunc(slices.Values(s.ItemFiles), task.ByName)) // they are in the order of the items
+	c.ownFiles(s)
+	c.links(s)
 	c.results(s)
 	c.reports(s)
 	if s.FilesFrom != "" {
@@ -83,6 +85,29 @@ func (c *checker) travel(spec *task.Spec, i int) {
 		c.fault("a stage with workdir cannot get the results of another stage", hint, "files.from", "shards.from", "workdir")
 	case task.TotalSize(s.Files)+task.TotalSize(spec.Files) > 0:
 		c.fault(fmt.Sprintf("files that are sent into a workdir can have at most %d KiB in total", task.MaxFilesBytes>>10), "copy larger files into the workdir yourself, or remove workdir", "files", "workdir")
+	}
+}
+
+// ownFiles checks what the patterns with placeholders have matched.
+func (c *checker) ownFiles(s *task.StageSpec) {
+	if !s.HasOwnFiles() {
+		return
+	}
+	c.files("files", s.OwnFiles.Files)
+	hasFixedShards := s.ShardsFrom == "" && !s.Broadcast && s.Range == nil
+	isEmbedded := func(f task.File) bool { return len(f.Data) > 0 }
+	if !hasFixedShards || s.Workdir != "" || !s.OwnFiles.Fits(s.Positions()) || slices.ContainsFunc(s.OwnFiles.Files, isEmbedded) {
+		c.fault("own_files needs a stage without workdir, and for each of its items a match of files that are not embedded", "", "files")
+	}
+}
+
+// links checks that each link and its target are in the task's own directory.
+func (c *checker) links(s *task.StageSpec) {
+	for _, link := range s.Links {
+		if s.Workdir != "" || task.BadFileName(link.Name) != "" || task.BadFileName(link.Target) != "" {
+			c.fault(fmt.Sprintf("files: the link %s needs a stage without workdir, and two relative paths without ..", names.Quote(link.Name)), "", "files")
+			return
+		}
 	}
 }
 

@@ -18,9 +18,10 @@ import (
 
 // Stage is what a Dealer must know about the stage of its task.
 type Stage struct {
-	List    bool `json:",omitempty"` // the positions are those of items, not numbers
-	MustAsk bool `json:",omitempty"` // the task has no other way to learn its items
-	Travel  bool `json:",omitempty"` // each item is a file that must be fetched
+	List     bool `json:",omitempty"` // the positions are those of items, not numbers
+	MustAsk  bool `json:",omitempty"` // the task has no other way to learn its items
+	Travel   bool `json:",omitempty"` // each item is a file that must be fetched
+	OwnFiles bool `json:",omitempty"` // each item has further files that must be fetched
 
 	InOrder bool   `json:",omitempty"` // the output of each item must be printed exactly once
 	Script  script `json:",omitzero"`  // only with InOrder
@@ -31,7 +32,7 @@ type Stage struct {
 // StageOf returns the Stage for a spec.
 func StageOf(s *task.StageSpec, reader task.Reader) Stage {
 	asks := s.Size > 0 && !s.TakesAllItems()
-	stage := Stage{List: s.Size > 0, MustAsk: asks, Travel: asks && s.ItemsTravel(), NewVars: s.NewVars}
+	stage := Stage{List: s.Size > 0, MustAsk: asks, Travel: asks && s.ItemsTravel(), OwnFiles: asks && s.HasOwnFiles(), NewVars: s.NewVars}
 	if reader == task.ReaderInOrder && (s.Size > 0 || s.Range != nil) {
 		stage.InOrder, stage.Script = true, scriptOf(s)
 	}
@@ -71,7 +72,7 @@ type hand struct {
 	Item     string
 	Request  task.RequestID // the last that asked for Item
 	Fetched  bool
-	Borrowed bool     // the item's file is in the directory for this item alone
+	Borrowed []string `json:"BorrowedFiles,omitempty"` // the files that are in the directory for this item alone
 	Received bool     // the task has got the answer
 	Stdout   printing `json:",omitzero"`
 	// Trouble is why the task's last request failed.
@@ -135,8 +136,8 @@ func (d *Dealer) Next(ctx context.Context, request task.RequestID, answer func(i
 	if _, err := os.Stat(d.cfg.Paths.Stop); err == nil {
 		return nil
 	}
-	if d.cfg.Travel && !d.Fetched {
-		if d.Borrowed, err = d.cfg.Workspace.FetchItem(ctx, d.cfg.Carrier, d.cfg.Paths.Incoming, d.Position, d.Item); err != nil {
+	if (d.cfg.Travel || d.cfg.OwnFiles) && !d.Fetched {
+		if d.Borrowed, err = d.cfg.Workspace.FetchItem(ctx, d.cfg.Carrier, d.cfg.Paths.Incoming, d.Position); err != nil {
 			return err
 		}
 		d.Fetched = true
@@ -199,8 +200,8 @@ var errTakenOver = errors.New("another shard has taken over the rest")
 
 // clearAway removes what belongs to a finished item.
 func (d *Dealer) clearAway() error {
-	if d.Borrowed {
-		d.cfg.Workspace.DropItem(d.Item)
+	for _, name := range d.Borrowed {
+		d.cfg.Workspace.DropItem(name)
 	}
 	if err := os.Truncate(d.cfg.Paths.Output, 0); !errors.Is(err, fs.ErrNotExist) {
 		return err

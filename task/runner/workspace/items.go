@@ -3,6 +3,7 @@ package workspace
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -58,36 +59,55 @@ func (w *Workspace) ofFinishedItem(name string) bool {
 	return err == nil && versionOf(f) == was
 }
 
-// FetchItem puts the file of the item at a position into the directory. borrowed is false if a file of that name was there before. The
-// file is downloaded into the folder incoming, which the task cannot reach, and then moved.
-func (w *Workspace) FetchItem(ctx context.Context, c Carrier, incoming string, position int64, name string) (borrowed bool, err error) {
+// FetchItem puts the files of the item at a position into the directory. borrowed has those whose names were not there before. The
+// files are downloaded into the folder incoming, which the task cannot reach, and then moved.
+func (w *Workspace) FetchItem(ctx context.Context, c Carrier, incoming string, position int64) (borrowed []string, err error) {
 	if err := errors.Join(files.RemoveTree(incoming), os.Mkdir(incoming, 0o700)); err != nil {
-		return false, err
+		return nil, err
 	}
 	defer func() { _ = files.RemoveTree(incoming) }() // the next call or the end of the attempt tries again
 	if err := c.Fetch(ctx, &Workspace{Ref: w.Ref, Fence: w.Fence, Dir: incoming, Owner: w.Owner, OnlyItem: &position}); err != nil {
-		return false, err
+		return nil, err
 	}
-	borrowed, top := !w.Has(name), name
-	for !w.Has(path.Dir(top)) && path.Dir(top) != "." { // missing folders move along
-		top = path.Dir(top)
-	}
-	dir, err := w.OpenFile(path.Dir(top))
-	if err == nil {
-		err = errors.Join(files.MoveInto(dir, path.Base(top), filepath.Join(incoming, top)), dir.Close())
-	}
+	var names []string
+	err = fs.WalkDir(os.DirFS(incoming), ".", func(name string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() {
+			names = append(names, name)
+		}
+		return err
+	})
 	if err != nil {
-		return false, End(task.EndStartFailed, 0, "%s cannot be put into the task's directory: %v", task.ShowFile(name), files.Reason(err))
+		return nil, err
+	}
+	borrowed = slices.DeleteFunc(slices.Clone(names), w.Has)
+	for _, top := range slices.Compact(task.Map(names, w.withMissingFolders)) {
+		dir, err := w.OpenFile(path.Dir(top))
+		if err == nil {
+			err = errors.Join(files.MoveInto(dir, path.Base(top), filepath.Join(incoming, top)), dir.Close())
+		}
+		if err != nil {
+			return nil, End(task.EndStartFailed, 0, "%s cannot be put into the task's directory: %v", task.ShowFile(top), files.Reason(err))
+		}
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if slices.ContainsFunc(w.Reports, func(pattern string) bool { return glob.Match(w.forItem(pattern), name) }) {
-		w.noteUnwritten(name)
+	for _, name := range names {
+		if slices.ContainsFunc(w.Reports, func(pattern string) bool { return glob.Match(w.forItem(pattern), name) }) {
+			w.noteUnwritten(name)
+		}
 	}
 	return borrowed, nil
 }
 
-// DropItem removes the file of a finished item, so that a long batch does not fill the disk. The task may have removed it already.
+// withMissingFolders returns what must move into the directory for a file: the outermost missing folder on its path, or the file itself.
+func (w *Workspace) withMissingFolders(name string) string {
+	for path.Dir(name) != "." && !w.Has(path.Dir(name)) {
+		name = path.Dir(name)
+	}
+	return name
+}
+
+// DropItem removes a file of a finished item, so that a long batch does not fill the disk. The task may have removed it already.
 func (w *Workspace) DropItem(name string) {
 	if dir, err := w.OpenFile(path.Dir(name)); err == nil {
 		_ = errors.Join(files.RemoveFrom(dir, path.Base(name)), dir.Close())

@@ -1,0 +1,43 @@
+package workspace
+
+import (
+	"context"
+	"os"
+	"slices"
+	"testing"
+)
+
+// itemCarrier delivers empty files for each position.
+type itemCarrier struct {
+	Carrier
+	names [][]string
+}
+
+func (c itemCarrier) Fetch(_ context.Context, w *Workspace) error {
+	for _, name := range c.names[*w.OnlyItem] {
+		path, err := w.Place(name)
+		if err != nil {
+			return err
+		}
+		if err := os.WriteFile(path, nil, 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func TestAnItemBorrowsThoseOfItsFilesThatWereNotThere(t *testing.T) {
+	w, incoming := &Workspace{Dir: t.TempDir()}, t.TempDir()
+	c := itemCarrier{names: [][]string{{"data/a/1", "data/a/2", "ref"}, {"data/a/3", "data/b/1", "ref"}, nil}}
+	for position, want := range [][]string{{"data/a/1", "data/a/2", "ref"}, {"data/a/3", "data/b/1"}, nil} {
+		borrowed, err := w.FetchItem(t.Context(), c, incoming, int64(position))
+		if err != nil || !slices.Equal(borrowed, want) {
+			t.Errorf("item %d: got %q, %v, want %q", position, borrowed, err, want)
+		}
+	}
+	for _, name := range slices.Concat(c.names...) {
+		if !w.Has(name) {
+			t.Errorf("%s is missing", name)
+		}
+	}
+}
