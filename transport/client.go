@@ -180,10 +180,6 @@ func (c *Client) pool(to task.NodeID, m Method) (*http.Transport, error) {
 	if p == nil {
 		dropped, cancel := context.WithCancel(context.Background())
 		p = &clientPeer{leases: c.newPool(dropped, to), pings: c.newPool(dropped, to), others: c.newPool(dropped, to), cancel: cancel}
-		dial := p.leases.DialContext
-		p.leases.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
-			return dial(asUrgent(ctx), network, addr)
-		}
 		p.pings.HTTP2.SendPingTimeout = 0
 		p.pings.IdleConnTimeout = 0 // net/http would dial and discard a connection that often, although this one is in use
 		c.peers[to] = p
@@ -191,7 +187,10 @@ func (c *Client) pool(to task.NodeID, m Method) (*http.Transport, error) {
 	if m == MethodPing && !p.pingFailed {
 		return p.pings, nil
 	}
-	if m == MethodRenew || m == MethodRegister || m == MethodWho || m == MethodPing {
+	switch m {
+	case MethodRenew, MethodRegister, MethodWho, MethodPing:
+		return p.leases, nil
+	case MethodHistory, MethodTwin: // these are small, and go to the same members as MethodWho
 		return p.leases, nil
 	}
 	return p.others, nil

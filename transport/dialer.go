@@ -86,7 +86,7 @@ func (d *Dialer) To(alpn string) func(ctx context.Context, id task.NodeID) (net.
 // If all fail and there is no detour, it returns a *DialError that wraps the error of each address.
 func (d *Dialer) Dial(ctx context.Context, id task.NodeID, alpn string) (net.Conn, error) {
 	if alpn == ALPNRaft {
-		ctx = asUrgent(ctx)
+		ctx = Urgent(ctx)
 	}
 	return d.dialAnyWay(ctx, id, alpn, d.Book.Lookup(id))
 }

@@ -13,7 +13,7 @@ import (
 // Knock connects to a node and hangs up. If the node has an address with the given host, Knock tries no other: those may lead to another
 // machine, or take seconds to fail.
 func (d *Dialer) Knock(ctx context.Context, id task.NodeID, host string) error {
-	ctx = asUrgent(ctx) // an election waits for the answer
+	ctx = Urgent(ctx) // an election waits for the answer
 	addrs := d.Book.Lookup(id)
 	if near := slices.DeleteFunc(slices.Clone(addrs), func(addr string) bool { return Host(addr) != host }); len(near) > 0 {
 		addrs = near

@@ -119,9 +119,16 @@ func (t *throttle) beginHandshake(ctx context.Context, clock task.Clock, addr st
 	if err != nil {
 		return nil, heldBack(ctx)
 	}
-	turn, cancel := WithTimeout(ctx, clock, longestTurn)
-	context.AfterFunc(turn, endTurn)
 	began := clock.Awake()
+	turn, cancel := WithTimeout(ctx, clock, longestTurn)
+	context.AfterFunc(turn, func() {
+		endTurn()
+		hasStalled := clock.Awake()-began >= longestTurn+slowHandshake // this node's own timer is late
+		if hasStalled {
+			t.noteSlow(clock.Awake())
+			noteDelay(ctx)
+		}
+	})
 	return func(err error) {
 		cancel()
 		now := clock.Awake()
@@ -144,11 +151,15 @@ func (t *throttle) expectsSlow(now time.Duration) bool {
 
 func (t *throttle) noteAnswer(addr string, took, now time.Duration) {
 	t.endSilence(addr)
+	if took >= slowHandshake {
+		t.noteSlow(now)
+	}
+}
+
+func (t *throttle) noteSlow(now time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if took >= slowHandshake {
-		t.slowUntil = now + slowFor
-	}
+	t.slowUntil = now + slowFor
 }
 
 func (t *throttle) noteSilence(addr string, now time.Duration) {

@@ -82,7 +82,7 @@ type urgentKey struct{}
 // alpnUrgent is offered after the real protocol of an urgent connection, and is never chosen. Older versions ignore it.
 const alpnUrgent = "lanjobs-urgent/1"
 
-// asUrgent marks a dial on which leases or Raft depend. Both ends let it go first.
-func asUrgent(ctx context.Context) context.Context { return context.WithValue(ctx, urgentKey{}, true) }
+// Urgent marks the dials and calls on which leases or Raft depend. Both ends let their handshakes go first.
+func Urgent(ctx context.Context) context.Context { return context.WithValue(ctx, urgentKey{}, true) }
 
 func isUrgent(ctx context.Context) bool { return ctx.Value(urgentKey{}) != nil }

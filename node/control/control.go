@@ -232,7 +232,7 @@ func (c *Control) Poll(ctx context.Context, r *transport.PollRequest) (*transpor
 
 // Renew implements worker.Control.
 func (c *Control) Renew(ctx context.Context, r *transport.RenewRequest) (*transport.RenewReply, error) {
-	return Ask[transport.RenewReply](ctx, c, transport.MethodRenew, r)
+	return Ask[transport.RenewReply](transport.Urgent(ctx), c, transport.MethodRenew, r)
 }
 
 // Report implements worker.Control.
@@ -244,6 +244,9 @@ func (c *Control) Report(ctx context.Context, r *transport.ReportRequest) (*tran
 // It ignores errors of the crash store, because a node that fails to register loses its leases.
 func (c *Control) Register(ctx context.Context, r *transport.RegisterRequest) (*transport.RegisterReply, error) {
 	told := *r
+	if len(r.Held) > 0 {
+		ctx = transport.Urgent(ctx)
+	}
 	if c.Crashes != nil {
 		told.Crashes, told.CrashesInARow, _ = c.Crashes.Crashes()
 		told.FirstOfBoot, _ = c.Crashes.FirstOfBoot()

@@ -27,16 +27,25 @@ func (r *Relay) Dial(ctx context.Context, id task.NodeID, alpn string, direct fu
 	defer cancel()
 	var other net.Conn
 	var otherErr error
+	// A detour costs up to three handshakes, so none is tried beside a dial that is late because machines are short of time already.
+	beside, endBeside := context.WithCancel(ctx)
+	defer endBeside()
 	var delayed atomic.Bool
+	noteDelay := func() {
+		delayed.Store(true)
+		if r.Port(id) != Blocked {
+			endBeside()
+		}
+	}
 	failed, done := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(done)
-		other, otherErr = r.dialBeside(ctx, id, alpn, failed, &delayed)
+		other, otherErr = r.dialBeside(beside, id, alpn, failed)
 		if answered(id, otherErr) {
 			cancel()
 		}
 	}()
-	conn, err := direct(transport.OnDelay(ctx, func() { delayed.Store(true) }))
+	conn, err := direct(transport.OnDelay(ctx, noteDelay))
 	if answered(id, err) {
 		cancel()
 		<-done
@@ -84,8 +93,7 @@ func answered(id task.NodeID, err error) bool {
 }
 
 // dialBeside tries the detours beside a direct dial. While that dial lasts, it also waits for a member that is just opening its line.
-// It tries none if that dial is only delayed: a detour costs up to three handshakes, on machines that are short of time already.
-func (r *Relay) dialBeside(ctx context.Context, id task.NodeID, alpn string, directFailed <-chan struct{}, delayed *atomic.Bool) (net.Conn, error) {
+func (r *Relay) dialBeside(ctx context.Context, id task.NodeID, alpn string, directFailed <-chan struct{}) (net.Conn, error) {
 	wait, limit := headStart, transport.DialTimeout // a dial to a machine that has just vanished takes no longer than without detours
 	if r.Port(id).NeedsDetour() {
 		wait, limit = 0, detourTimeout
@@ -93,9 +101,6 @@ func (r *Relay) dialBeside(ctx context.Context, id task.NodeID, alpn string, dir
 	ctx, cancel := transport.WithTimeout(ctx, r.cfg.Clock, limit)
 	defer cancel()
 	bell.WaitFor(ctx, r.cfg.Clock, wait, directFailed)
-	if delayed.Load() && !r.Port(id).NeedsDetour() {
-		return nil, errNoLine
-	}
 	for ctx.Err() == nil {
 		changed := r.routes.changed.Changed()
 		if had := r.routes.get(id).in; r.HasDetour(id) {
