@@ -17,6 +17,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/node/joining"
 	"lanjobs/node/local"
+	"lanjobs/node/voters"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"
@@ -234,7 +235,13 @@ func hasRole(v *apitype.ClusterView) bool {
 	candidates := slices.DeleteFunc(slices.Clone(v.Nodes), blocked)
 	getsNoVote := v.Voters >= 3 || len(candidates) < 3 || client.Self(v).Incoming == apitype.IncomingBlocked
 	votes := role == "voter" || role == "leader"
-	return votes || role == "standby" && getsNoVote
+	return votes || role == "standby" && getsNoVote || role == "worker" && hasEnoughLogs(v)
+}
+
+// hasEnoughLogs reports whether no further machine gets a copy of the ledger.
+func hasEnoughLogs(v *apitype.ClusterView) bool {
+	keepers := slices.DeleteFunc(slices.Clone(v.Nodes), func(n apitype.NodeView) bool { return n.Role == "worker" })
+	return len(keepers) >= voters.MaxLogs
 }
 
 // joinedAs describes the name and role of a machine that has just joined. worker is the value of --worker.
@@ -243,7 +250,7 @@ func joinedAs(v *apitype.ClusterView, worker bool) string {
 	text := n.Name + ", " + n.Role
 	switch {
 	case n.Incoming == apitype.IncomingBlocked:
-	case n.Role == "worker" && !worker:
+	case n.Role == "worker" && !worker && !hasEnoughLogs(v):
 		text += " for now, may become a voter"
 	case n.Role == "standby":
 		text += ", may become a voter"

@@ -57,9 +57,10 @@ const (
 )
 
 const (
-	maxLogs = 9 // at most this many machines keep a Raft log; the rest are plain workers
+	// MaxLogs is how many machines keep a Raft log at most. The rest are plain workers.
+	MaxLogs = 9
 	// maxBlockedLogs leaves room for five machines that can vote.
-	maxBlockedLogs = maxLogs - 5
+	maxBlockedLogs = MaxLogs - 5
 	// voteGrace is how long an unreachable voter keeps its vote, and how long it must be reachable again to regain it. The delay
 	// keeps an unreliable network from changing the voters often.
 	voteGrace = task.Minute
@@ -207,7 +208,7 @@ func (s seat) promotable() bool {
 func addSeat(seats []seat) seatChange {
 	logs := len(where(seats, func(s seat) bool { return s.Member }))
 	blocked := len(where(seats, func(s seat) bool { return s.Member && s.Blocked }))
-	hasRoom := func(s seat) bool { return logs < maxLogs && (!s.Blocked || blocked < maxBlockedLogs) }
+	hasRoom := func(s seat) bool { return logs < MaxLogs && (!s.Blocked || blocked < maxBlockedLogs) }
 	return first(seatAdd, seats, func(s seat) bool { return s.Eligible && !s.Member && s.Reached && hasRoom(s) })
 }
 

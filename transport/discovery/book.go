@@ -62,6 +62,7 @@ type Book struct {
 
 	mu    sync.Mutex
 	peers map[task.NodeID]Peer
+	heard map[task.NodeID]bool // the entries that have been updated since the book was opened
 }
 
 // OpenBook loads the address book from its store.
@@ -70,7 +71,7 @@ func OpenBook(store BookStore, clock task.Clock, log *slog.Logger) (*Book, error
 	if err != nil {
 		return nil, fmt.Errorf("read the address book: %w", err)
 	}
-	b := &Book{clock: clock, log: log, store: store, peers: map[task.NodeID]Peer{}}
+	b := &Book{clock: clock, log: log, store: store, peers: map[task.NodeID]Peer{}, heard: map[task.NodeID]bool{}}
 	maps.Copy(b.peers, peers)
 	return b, nil
 }
@@ -136,7 +137,11 @@ func (b *Book) enter(id task.NodeID, p Peer, earlier bool) bool {
 	longest := b.leastRecentlySeen(id)
 	delete(b.peers, longest)
 	b.peers[id] = p
-	moved := !known || old.Session != p.Session || !slices.Equal(old.Addrs, p.Addrs)
+	// If the session in the store has ended, that was before this node started, and its connections lead to the new one already.
+	hasRestarted := b.heard[id] && old.Session != p.Session
+	moved := !known || hasRestarted || !slices.Equal(old.Addrs, p.Addrs)
+	delete(b.heard, longest)
+	b.heard[id] = true
 	b.mu.Unlock()
 
 	if longest != "" {
@@ -177,6 +182,7 @@ func (b *Book) Forget(id task.NodeID) {
 	defer b.saving.Unlock()
 	b.mu.Lock()
 	delete(b.peers, id)
+	delete(b.heard, id)
 	b.mu.Unlock()
 	b.warnIfUnsaved(id, b.store.Delete(id))
 	b.notify(id)
