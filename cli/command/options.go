@@ -35,15 +35,23 @@ var (
 	colors  = []string{"auto", "always", "never"}
 )
 
-// CommonFlags returns the flags that many commands share. --output reads LANJOBS_FORMAT, because running tasks use LANJOBS_OUTPUT for a file
-// name.
+// outputFlag returns --output. It reads LANJOBS_FORMAT, because running tasks use LANJOBS_OUTPUT for a file name.
+func outputFlag(t Takes) Flag {
+	f := Flag{Name: "output", Short: "o", Env: "LANJOBS_FORMAT", Choices: outputs, Usage: "output `FORMAT`: " + strings.Join(outputs, ", ")}
+	if t&TakesCSV != 0 {
+		f.Choices = append(slices.Clip(outputs), "csv")
+		f.Usage += "; for show also csv"
+	}
+	return f
+}
+
+// CommonFlags returns the flags that many commands share.
 func CommonFlags(t Takes) []Flag {
 	rows := []struct {
 		when Takes
 		flag Flag
 	}{
-		{TakesOutput, Flag{Name: "output", Short: "o", Env: "LANJOBS_FORMAT", Choices: outputs, Usage: "output `FORMAT`: table, wide, json, yaml, name"}},
-		{TakesCSV, Flag{Name: "output", Short: "o", Env: "LANJOBS_FORMAT", Choices: append(slices.Clip(outputs), "csv"), Usage: "output `FORMAT`: table, wide, json, yaml, name, csv"}},
+		{TakesOutput | TakesCSV, outputFlag(t)},
 		{TakesWatch, Flag{Name: "watch", Value: false, Short: "w", Env: "LANJOBS_WATCH", Usage: "keep running and show changes as they happen"}},
 		{TakesWait, Flag{Name: "wait", Value: false, Env: "LANJOBS_WAIT", Usage: "wait until the work has finished"}},
 		{TakesNode | TakesWait, Flag{Name: "timeout", Value: time.Duration(0), Env: "LANJOBS_TIMEOUT", Usage: "stop waiting after `TIME` (30s, 5m) with exit code 8"}},

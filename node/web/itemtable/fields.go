@@ -27,9 +27,10 @@ func outputCell(text string) sheet.Cell {
 	return sheet.Text(text)
 }
 
+// looksLikeObject reports whether a line is probably meant as an answer in JSON, or ends one of several lines.
 func looksLikeObject(line string) bool {
 	line = strings.Trim(line, jsonSpace)
-	return strings.HasPrefix(line, "{") && strings.HasSuffix(line, "}")
+	return line == "}" || strings.HasPrefix(line, "{") && strings.HasSuffix(line, "}")
 }
 
 // fieldsOf returns the fields of a line that is a flat JSON object, in their order. encoding/json would refuse NaN and Infinity.

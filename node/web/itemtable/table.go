@@ -227,7 +227,7 @@ func (t *Table) Warnings() (warnings []string) {
 	}
 	warn(t.lost, "the last line of output is missing or cut.")
 	warn(t.skipped, "there is no output, because an earlier job has done the work (shard_key).")
-	warn(t.notFlat, "the last line gives no columns, because it is not a flat JSON object. Put names in double quotes, and use no lists or objects as values.")
+	warn(t.notFlat, "the last line gives no columns, because it is not a flat JSON object. Print it on one line, with names in double quotes, and without lists or objects as values.")
 	warn(t.shared, "the outputs and the last line are those of a whole batch, so the line gives no columns. For an answer in each row, run the list without batches.")
 	warn(t.crowded, fmt.Sprintf("some values are left out, because a table has at most %d columns for outputs and JSON fields.", MaxFurtherColumns))
 	return warnings

@@ -100,7 +100,7 @@ func TestTheLastLineIsWhatATerminalShows(t *testing.T) {
 }
 
 func TestOnlyAFlatObjectGivesColumns(t *testing.T) {
-	for _, line := range []string{`{"a": 1, "b": [2]}`, `{"a": {"b": 1}}`, `{'a': 1}`, `{"a": 1,}`, `{,"a": 1}`, `{"a": 1} {"b": 2}`, `{"a": =1}`, `{"a": nullx}`, `{"a": 01}`, `{"a": "\x"}`, `{"a": "}`, `{"a" 1}`} {
+	for _, line := range []string{`{"a": 1, "b": [2]}`, `{"a": {"b": 1}}`, `{'a': 1}`, `{"a": 1,}`, `{,"a": 1}`, `{"a": 1} {"b": 2}`, `{"a": =1}`, `{"a": nullx}`, `{"a": 01}`, `{"a": "\x"}`, `{"a": "}`, `{"a" 1}`, "{\n\"a\": 1\n}"} {
 		table := tableOf("", line)
 		wantFurther(t, table, "", "", "")
 		wantWarning(t, table, "in row 2, the last line gives no columns")
