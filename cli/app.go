@@ -54,7 +54,10 @@ func dispatch(ctx context.Context, w *command.World, words []string, do command.
 		return write(w, helpOn(cmd, path))
 	case err != nil:
 		sentence := err.Error()
-		if !strings.HasSuffix(sentence, "?") {
+		switch {
+		case paste.EndsInCommand(sentence):
+			sentence += " ·"
+		case !strings.HasSuffix(sentence, "?"):
 			sentence = strings.TrimSuffix(sentence, ".") + "."
 		}
 		return exit.Usage(path, "%s All flags: %s --help", sentence, path)
@@ -140,9 +143,12 @@ func parser(w *command.World, cmd *command.Command, path string, names []string,
 	p.OnUsageError = func(_ *urfave.Context, err error, _ bool) error { return exit.Usage(path, "%v", err) } // an environment variable has an invalid value
 	p.Action = func(u *urfave.Context) error {
 		word := u.Args().First()
+		mayMeanMachines := path == cmd.Name || cmd.Name == "node"
 		switch {
 		case path == cmd.Name && slices.Contains(guideTopics, word):
 			return exit.Usage(path, "no command %q. See: %s", word, paste.Command("lanjobs help %s", word))
+		case mayMeanMachines && command.InsteadOf(word) != "":
+			return exit.Usage(path, "no command %q. %s", word, command.InsteadOf(word))
 		case cmd.Run == nil && word != "":
 			return exit.Usage(path, "no command %q.%s All commands: %s --help", word, command.DidYouMean(cmd.Names(), word), path)
 		case cmd.Run == nil && path == cmd.Name:
@@ -184,7 +190,7 @@ var sections = []struct {
 	names []string
 }{
 	{"start", []string{"init", "join", "approve", "run", "submit", "status", "ui", "doctor", "help"}},
-	{"jobs", []string{"ls", "show", "logs", "get", "cancel", "retry", "pause", "resume", "rm", "schedule", "recipe"}},
+	{"jobs", []string{"ls", "ps", "show", "logs", "get", "cancel", "retry", "pause", "resume", "rm", "schedule", "recipe"}},
 	{"machines", []string{"node", "alerts", "service", "stop", "restart", "upgrade", "backup", "token", "login", "logout", "leave", "version"}},
 	{"advanced", []string{"queue", "priority", "events", "client", "serve", "api", "task", "simulate", "recover", "completion", "man"}},
 }

@@ -42,6 +42,7 @@ type fakeAPI struct {
 	specs     map[string]task.Spec // the spec of each schedule
 	queues    []apitype.QueueView
 	dead      []apitype.DeadGroup
+	leases    []apitype.LeaseView
 	note      string          // the note in responses to submits
 	leader    bool            // if false, all requests except status fail with no_leader
 	refuse    *task.Problem   // if set, every write fails with this error
@@ -104,6 +105,13 @@ func newFakeAPI(t *testing.T) *fakeAPI {
 		return screen.List("NodeList", f.view.Index, f.view.Nodes)
 	})
 	f.on(apitype.GetNode, f.findNode, func(n *apitype.NodeView, _ *http.Request) apitype.NodeView { return *n })
+	f.on(apitype.ListLeases, f.findNode, func(n *apitype.NodeView, _ *http.Request) apitype.List[apitype.LeaseView] {
+		isElsewhere := func(l apitype.LeaseView) bool { return l.Node != n.ID }
+		return screen.List("LeaseList", f.view.Index, slices.DeleteFunc(slices.Clone(f.leases), isElsewhere))
+	})
+	f.Reply(apitype.ListAllLeases, func(*http.Request) apitype.List[apitype.LeaseView] {
+		return screen.List("LeaseList", f.view.Index, f.leases)
+	})
 	f.on(apitype.RemoveNode, f.findNode, func(n *apitype.NodeView, _ *http.Request) apitype.NodeView { n.State = "left"; return *n })
 	f.serveNodeActions()
 	f.HandleRaw(apitype.ListEvents.Request, f.listEvents)

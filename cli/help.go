@@ -32,7 +32,8 @@ func helpCommand() *command.Command {
 			if len(rest) > 0 {
 				word, ok := rest[0], false
 				if text, ok = topic(word); !ok || len(c.Args) > 1 {
-					text = searchHelp(strings.Join(c.Args, " "))
+					advice := screen.Optional("%s\n\n", strings.Join(c.Screen.Out().Wrap(command.InsteadOf(word)), "\n"))
+					text = advice + searchHelp(strings.Join(c.Args, " "))
 				}
 				if text == "" {
 					hint := command.DidYouMean(append(topicNames(), tree().Names()...), word)

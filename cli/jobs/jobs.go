@@ -26,6 +26,8 @@ func Commands() []*command.Command {
 		priorityCommand(), rmCommand(), scheduleGroup(), queueGroup()}
 }
 
+var tasksOfMachine = "To see what a machine runs: " + paste.Command("lanjobs ps NODE")
+
 func lsCommand() *command.Command {
 	return &command.Command{
 		Name: "ls", Short: "list jobs, newest first",
@@ -44,7 +46,8 @@ func lsCommand() *command.Command {
 			{Name: "until", Usage: "list only jobs submitted before `TIME`, written as for --since"},
 			{Name: "limit", Value: 0, Min: 1, Usage: "list only the newest `N` jobs"},
 		},
-		Run: runLs,
+		Instead: map[string]string{"on": tasksOfMachine, "node": tasksOfMachine, "machine": tasksOfMachine},
+		Run:     runLs,
 	}
 }
 

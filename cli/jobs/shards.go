@@ -96,7 +96,7 @@ const itemsInRow = 2
 
 // shardAnswer lists the shards of a job. The table combines equal shards into one row. JSON and YAML have one entry per shard.
 func shardAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref task.Ref) (screen.Answer, error) {
-	a := screen.Answer{Table: screen.NewTable("STAGE", "SHARDS", "STATE", "NODE", "ATTEMPT", "LEASE LEFT", "CHECKPOINT", "PROGRESS")}
+	a := screen.Answer{Table: screen.NewTable("STAGE", "SHARDS", "STATE", "NODE", "ATTEMPT", "RENEWAL DUE", "CHECKPOINT", "PROGRESS")}
 	if c.Screen.Wide() {
 		a.Table.Head = append(a.Table.Head, "PIECE")
 	}
@@ -136,6 +136,9 @@ func shardAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref
 	placeItems(c, &a.Table, 2)
 	if c.Screen.OutTTY && !hasCheckpoint {
 		a.Table.Drop("CHECKPOINT")
+	}
+	if c.Screen.OutTTY && !c.Screen.Wide() { // people take it for the time to finish, and PROGRESS says when a renewal is late
+		a.Table.Drop("RENEWAL DUE")
 	}
 	return a, err
 }

@@ -18,7 +18,7 @@ import (
 )
 
 func Commands() []*command.Command {
-	return []*command.Command{statusCommand(), uiCommand(), doctorCommand(), nodeGroup()}
+	return []*command.Command{statusCommand(), psCommand(), uiCommand(), doctorCommand(), nodeGroup()}
 }
 
 func statusCommand() *command.Command {

@@ -29,7 +29,7 @@ var nodes = command.Kind[apitype.NodeView]{All: apitype.ListNodes, One: apitype.
 func nodeGroup() *command.Command {
 	return &command.Command{Name: "node", Short: "manage the machines of the cluster", Commands: []*command.Command{
 		{Name: "ls", Short: "list machines", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch | command.TakesSelector, Run: nodes.Ls},
-		{Name: "show", Operands: "NODE", Min: 1, Max: 1, Short: "show a machine, and what it stores", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: runNodeShow},
+		{Name: "show", Operands: "NODE", Min: 1, Max: 1, Short: "show what a machine runs and stores", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: runNodeShow},
 		{Name: "drain", Operands: "[NODE]", Max: 1, Short: "give a machine no new work and move its work away",
 			Long: `Each task gets its stop_grace to end, and continues elsewhere from its last checkpoint. This does not count as a failed attempt.
 Example: lanjobs node drain nas --deadline 1h --wait --reason "new disk"`,

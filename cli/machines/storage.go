@@ -11,15 +11,19 @@ import (
 
 func runNodeShow(ctx context.Context, c *command.Call) error {
 	return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
-		n, err := nodes.Get(ctx, c, c.Args[0])
+		w, err := namedWorkload(ctx, c, c.Args[0])
 		if err != nil {
 			return screen.Answer{}, err
 		}
+		n := w.node
+		n.Tasks = w.leases
 		// An older node does not know the route. The rest is worth showing without it.
 		if stored, err := c.API.Read(ctx, apitype.GetStorage.At(n.ID)); err == nil {
 			n.Storage = stored
 		}
 		a := nodeAnswer(c, n)
+		a.Top = w.table(c)
+		a.Top.Drop("NODE")
 		storageFacts(&a, n.Storage)
 		return a, nil
 	})

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	folderHint   = `To send it: --files . · to stay in it: --here`
+	folderHint   = `To send it: --files . · to get files back, add: --results GLOB · to stay in it: --here`
 	itemsHint    = `To send the files to other machines, list them with --each, and add --results GLOB, or --workdir "" if the command only prints.`
 	absoluteHint = `Only files with relative paths are sent: change to %s, name them from there with --each or --files, and add --results GLOB.`
 	programHint  = `Install it there, or name its folder: --set 'env.PATH=${HOME}/bin:${PATH}'`
@@ -115,7 +115,7 @@ func (r *refusals) fileHint(name string) string {
 	case slices.Contains(r.stage.Items, name):
 		return itemsHint
 	}
-	return "To send the folder: --files . · to stay in it: --here"
+	return "To send the folder: --files . · to get files back, add: --results GLOB · to stay in it: --here"
 }
 
 func (r *refusals) cancel(ctx context.Context, job task.JobID) bool {

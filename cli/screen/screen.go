@@ -144,7 +144,13 @@ func (s *Screen) frame(a Answer) []string {
 			lines = append(lines, out.Wrap(text)...)
 		}
 	}
-	add(a.Head...)
+	title := min(len(a.Head), 1)
+	add(a.Head[:title]...)
+	if len(a.Top.Rows) > 0 {
+		lines = append(lines, out.Lines(a.Top)...)
+		lines = append(lines, "")
+	}
+	add(a.Head[title:]...)
 	for i, t := range a.tables() {
 		if a.Gap && i > 0 {
 			lines = append(lines, "")
@@ -163,6 +169,7 @@ type Answer struct {
 	Value any      // printed with -o json and -o yaml
 	Names []string // printed with -o name
 	Head  []string // lines above the table
+	Top   Table    // printed below the first line of Head
 	Table Table    // printed with -o table and -o wide
 	More  []Table  // further tables, printed below the first
 	Gap   bool     // print an empty line between tables

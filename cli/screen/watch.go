@@ -113,28 +113,30 @@ func (w *watcher) appendNew(keys, lines []string) error {
 }
 
 // volatileColumns lists the columns that change constantly. A change in them alone does not print the row again.
-var volatileColumns = []string{"AGE", "SEEN", "LOAD", "LEASE LEFT"}
+var volatileColumns = []string{"AGE", "SEEN", "LOAD", "ELAPSED", "RENEWAL DUE"}
 
 // rowKeys returns a comparison key for each line of a command's output. With --watch, a line is printed again if its key changes.
 func (w *watcher) rowKeys(a Answer) []string {
-	// Join each row into one cell. Otherwise column padding would make its key depend on the other rows.
-	a.More = task.Map(a.tables(), func(t Table) Table {
-		keys := NewTable(strings.Join(t.Head, " "))
-		for _, row := range t.Rows {
-			var key []string
-			for i, cell := range row {
-				if !slices.Contains(volatileColumns, t.Head[i]) {
-					key = append(key, cell.Text)
-				}
-			}
-			keys.Add(fmt.Sprintf("%q", key))
-		}
-		return keys
-	})
+	a.Top, a.More = keysOf(a.Top), task.Map(a.tables(), keysOf)
 	if len(a.Table.Rows) > 0 {
 		a.Table, a.More = a.More[0], a.More[1:]
 	}
 	return w.screen.frame(a)
+}
+
+// keysOf joins each row of a table into one cell. Otherwise column padding would make its key depend on the other rows.
+func keysOf(t Table) Table {
+	keys := NewTable(strings.Join(t.Head, " "))
+	for _, row := range t.Rows {
+		var key []string
+		for i, cell := range row {
+			if !slices.Contains(volatileColumns, t.Head[i]) {
+				key = append(key, cell.Text)
+			}
+		}
+		keys.Add(fmt.Sprintf("%q", key))
+	}
+	return keys
 }
 
 // appendJSON prints one line of JSON for each list item that has changed. A value that is not a list counts as one item.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"lanjobs/fsm"
@@ -34,10 +35,33 @@ func (h *nodeHandlers) list(_ context.Context, q *request) (*apitype.List[apityp
 // leases answers GET /v1/nodes/{ref}/leases.
 func (h *nodeHandlers) leases(_ context.Context, q *request) (*apitype.List[apitype.LeaseView], error) {
 	return h.find(q, func(v *view.View, n *fsm.Node) (*apitype.List[apitype.LeaseView], error) {
-		return listOf(v, "LeaseList", v.Leases.Of(n.Info.ID), func(v *view.View, l *fsm.Lease) apitype.LeaseView {
-			j := v.Jobs.Get(l.Ref.Job)
-			return apitype.LeaseView{Job: j.ID, JobName: j.Spec.Name, ShardView: v.ShardView(j, l.Ref.Stage, l.Ref.Shard, false)}
-		}), nil
+		out := newList[apitype.LeaseView](v, "LeaseList")
+		out.Items = append(out.Items, v.LeaseViews(n)...)
+		return &out, nil
+	})
+}
+
+// allLeases answers GET /v1/leases. A removed machine may still hold some. Pages end between machines, whose order never changes, so that a
+// reader comes to an end however fast new tasks start.
+func (h *nodeHandlers) allLeases(_ context.Context, q *request) (*apitype.List[apitype.LeaseView], error) {
+	limit, last := q.page(), -1
+	q.cursor("%d", &last)
+	return h.look(q, func(v *view.View) (*apitype.List[apitype.LeaseView], error) {
+		out, bytes := newList[apitype.LeaseView](v, "LeaseList"), 0
+		for i, n := range v.Nodes.All() {
+			if i <= last || len(v.Leases.Of(n.Info.ID)) == 0 {
+				continue
+			}
+			if len(out.Items) >= limit || bytes > pageBytes {
+				out.Next = strconv.Itoa(i - 1)
+				break
+			}
+			for _, l := range v.LeaseViews(n) {
+				out.Items = append(out.Items, l)
+				bytes += view.ShardSize(&l.ShardView)
+			}
+		}
+		return &out, nil
 	})
 }
 

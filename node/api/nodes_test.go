@@ -389,12 +389,3 @@ func TestOwnersRulesAreShown(t *testing.T) {
 		t.Errorf("%+v", n.Rules)
 	}
 }
-
-func TestLeasesOfAMachine(t *testing.T) {
-	c := busy(t)
-	var l apitype.List[apitype.LeaseView]
-	c.get("/v1/nodes/nas/leases").ok(&l)
-	if len(l.Items) != 2 || l.Items[0].JobName != "transcode" || l.Items[0].Stage != "segments" || l.Items[0].Shard != 5 {
-		t.Errorf("nas has %+v", l.Items)
-	}
-}

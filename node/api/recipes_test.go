@@ -47,7 +47,7 @@ func (c *cluster) postValues(fields ...field) (task.JobID, *task.Spec) {
 	return r.ID, &c.state.Jobs.Get(r.ID).Spec.Spec
 }
 
-func filesOf(spec *task.Spec) string {
+func sentFilesOf(spec *task.Spec) string {
 	return strings.Join(task.Map(spec.Files, func(f task.File) string { return f.Name + ":" + string(f.Data) }), " ")
 }
 
@@ -74,7 +74,7 @@ func TestAnEarlierJobRunsAgainWithOtherValues(t *testing.T) {
 	c.withStore(1 << 30)
 	id, first := c.postValues(field{"job", "job.yaml", report}, field{"file", "report.py", "own"}, field{"param.data", "a.csv", "a"}, value("param.month", "02"),
 		field{"param.more", "in/x", "x"}, field{"param.more", "in/.DS_Store", ""})
-	if got := filesOf(first); got != "_params/a.csv:a _params/in/x:x report.py:own" {
+	if got := sentFilesOf(first); got != "_params/a.csv:a _params/in/x:x report.py:own" {
 		t.Fatal(got)
 	}
 	var v apitype.RecipeView
@@ -87,8 +87,8 @@ func TestAnEarlierJobRunsAgainWithOtherValues(t *testing.T) {
 		"data=a.csv more=in month=02 out=a-02 | _params/a.csv:a _params/in/x:x report.py:new":              {{"file", "report.py", "new"}},
 		"data=report.py more=in month=02 out=report-02 | _params/in/x:x _params/report.py:b report.py:own": {{"param.data", "report.py", "b"}},
 	} {
-		if _, spec := c.postValues(append(fields, value("from", string(id)))...); task.ShowParams(spec.Params)+" | "+filesOf(spec) != want {
-			t.Errorf("got  %s | %s\nwant %s", task.ShowParams(spec.Params), filesOf(spec), want)
+		if _, spec := c.postValues(append(fields, value("from", string(id)))...); task.ShowParams(spec.Params)+" | "+sentFilesOf(spec) != want {
+			t.Errorf("got  %s | %s\nwant %s", task.ShowParams(spec.Params), sentFilesOf(spec), want)
 		}
 	}
 }

@@ -210,6 +210,8 @@ func (a *API) routes() []route {
 			doc: "Asks the machine what it stores, by kind."}),
 		bind(apitype.ListLeases, nodes.leases, route{where: fresh, role: fsm.RoleViewer,
 			doc: "Lists the attempts that run on the machine."}),
+		bind(apitype.ListAllLeases, nodes.allLeases, route{where: fresh, role: fsm.RoleViewer, params: page,
+			doc: "Lists the attempts that run on all machines. A page has all attempts of its machines, so it may have more than limit."}),
 		bindBody(apitype.DrainNode, nodes.drain, route{where: commit, role: fsm.RoleOperator, body: maxBody, failing: true,
 			doc: "Gives the machine no new work and moves its work away."}),
 		bindBody(apitype.YieldNode, nodes.yield, route{where: commit, role: fsm.RoleOperator, body: maxBody, failing: true,

@@ -75,7 +75,7 @@ func machines(v *visit) any {
 
 type machineData struct {
 	Node   apitype.NodeView
-	Leases []apitype.LeaseView
+	Tasks  []apitype.TaskRow
 	Events []namedEvent
 	Stored apitype.StorageView
 }
@@ -86,7 +86,7 @@ func oneMachine(v *visit) any {
 	v.Title = node.Name
 	v.loadHistory()
 	stored, _ := v.try(apitype.GetStorage.At(node.ID))
-	return machineData{node, first(leases, 100), v.events(url.Values{"node": {string(node.ID)}, "tail": {"15"}}), stored}
+	return machineData{node, apitype.TaskRows(leases, maxItem), v.events(url.Values{"node": {string(node.ID)}, "tail": {"15"}}), stored}
 }
 
 // checkMachine runs the checks of "lanjobs doctor" on a machine.

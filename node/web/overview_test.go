@@ -47,6 +47,15 @@ func TestAFailedBackupIsNotHealthy(t *testing.T) {
 	}
 }
 
+func TestMachineBeginsWithItsTasks(t *testing.T) {
+	_, page := visitPage(t, site(&fakeAPI{role: "viewer"}), "/machines/n4")
+	top, _, _ := strings.Cut(page, "<dl>")
+	mustContain(t, top, "transcode", `href="/jobs/j7k3q9/segments/5"`, "&lt;anna&gt;", "4m12s", "30%")
+	if strings.Contains(page, "4m41s") {
+		t.Error("the page shows the rest of the lease, which looks like the time to finish")
+	}
+}
+
 func TestMachineSaysWhatItStores(t *testing.T) {
 	_, page := visitPage(t, site(&fakeAPI{role: "viewer"}), "/machines/n4")
 	mustContain(t, page, "job files", "3.0 MB", "rm &lt;old&gt;")

@@ -102,7 +102,7 @@ func (a *fakeAPI) serveCluster() {
 	a.ReplyJSON(apitype.RunDoctor, `{"items":[{"node":"n4","name":"pc-win","findings":[{"check":"service","level":"warn","text":"not installed","fix":"lanjobs service install"}]}]}`)
 	a.ReplyJSON(apitype.ListTokens, `{"items":[{"id":"t1a2b3c4","left_seconds":3000,"uses_left":1,"role":"viewer","created_by":"anna"}]}`)
 	a.ReplyJSON(apitype.ListLeases.At("n3"), `{"items":[{"job":"jfilm","job_name":"film","stage":"main","shard":3,"item":"in/take 3.mov","state":"running"}]}`)
-	a.ReplyJSON(apitype.ListLeases.At("n4"), `{"items":[{"job":"j7k3q9","job_name":"transcode","stage":"segments","shard":5,"state":"running","progress":"30%","checkpoint_seq":2,"lease_seconds":281}]}`)
+	a.ReplyJSON(apitype.ListLeases.At("n4"), `{"items":[{"job":"j7k3q9","job_name":"transcode","stage":"segments","shard":5,"state":"running","progress":"30%","lease_seconds":281,"submitted_by":"<anna>","elapsed_seconds":252}]}`)
 	a.ReplyJSON(apitype.SearchOutput, `{"lines":[{"stage":"segments","shard":3,"attempt":1,"offset":7,"time":"2026-12-21T12:00:00Z","text":"Out of <b>memory"}],"note":"nas is silent"}`)
 	a.ReplyJSON(apitype.GetShard, `{"stage":"segments","shard":3,"state":"running","attempt":2,"attempt_list":[{"attempt":2,"node_name":"nas","state":"running"}]}`)
 	hours := strings.Repeat("0,1,4,2,3,5,0,2,", 5)

@@ -47,6 +47,9 @@ func New(v *plan.View, m Members) *Explainer {
 	return &Explainer{State: v.State, plan: v, members: m, fits: map[string][]machine{}, movables: map[*fsm.Stage]bool{}}
 }
 
+// ClockNow returns the cluster clock. On the leader it includes the time since the last entry, which State.Clock lacks.
+func (e *Explainer) ClockNow() task.Instant { return max(e.Clock, e.plan.Now) }
+
 // UptimeNow returns the cluster uptime, as far as this member knows it.
 func (e *Explainer) UptimeNow() task.Millis { return max(e.Uptime, e.plan.Uptime) }
 

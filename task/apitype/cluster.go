@@ -71,6 +71,8 @@ type NodeView struct {
 	IncomingFix string `json:"incoming_fix,omitempty"`
 	// Storage is set only by lanjobs node show. The API has a route for it, because the machine itself must be asked.
 	Storage *StorageView `json:"storage,omitempty"`
+	// Tasks too is set only by lanjobs node show, from the route of the machine's leases.
+	Tasks []LeaseView `json:"tasks,omitempty"`
 }
 
 // The values of NodeView.Incoming.

@@ -198,13 +198,6 @@ type BatchView struct {
 	Printed *task.Printed `json:"printed,omitempty"`
 }
 
-// LeaseView describes a shard that is currently leased to a machine.
-type LeaseView struct {
-	Job     task.JobID `json:"job"`
-	JobName string     `json:"job_name"`
-	ShardView
-}
-
 // AttemptView is one attempt of a shard, the current one included.
 type AttemptView struct {
 	Stage     string           `json:"stage"`

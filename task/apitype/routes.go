@@ -112,6 +112,7 @@ var (
 var (
 	GetStatus         = route[None, ClusterView]("GET /v1/status")
 	GetRawStatus      = variant[None, json.RawMessage](GetStatus) // keeps the fields of a newer node
+	ListAllLeases     = route[None, List[LeaseView]]("GET /v1/leases")
 	GetUpgrade        = route[None, UpgradeView]("GET /v1/upgrade")
 	StartUpgrade      = route[UpgradeBody, UpgradeView]("POST /v1/upgrade")
 	CancelUpgrade     = route[None, UpgradeView]("DELETE /v1/upgrade")

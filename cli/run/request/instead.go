@@ -1,6 +1,9 @@
 package request
 
-import "lanjobs/task/text/paste"
+import (
+	"lanjobs/cli/command"
+	"lanjobs/task/text/paste"
+)
 
 // instead tells people who type a flag of another tool how to write it here.
 var instead = map[string]string{
@@ -65,6 +68,16 @@ var instead = map[string]string{
 	"trc":           transfer,
 	"wd":            "Write: --workdir DIR",
 	"pipepart":      "Write: --pipe, with < FILE",
+
+	// docker, kubectl, ssh and srun
+	"it":          command.NoTerminal,
+	"ti":          command.NoTerminal,
+	"t":           command.NoTerminal,
+	"tt":          command.NoTerminal,
+	"tty":         command.NoTerminal,
+	"pty":         command.NoTerminal,
+	"interactive": command.NoTerminal,
+	"i":           "To pass on standard input, write --stdin; the item of a list is always {}. " + command.NoTerminal,
 
 	// Other commands of lanjobs
 	"watch":  watch,

@@ -9,18 +9,18 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/run/request"
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/shell"
 )
 
 // hints returns what a line probably does not do as its author expects. They are guesses, so they refuse nothing and change nothing.
 func hints(c *command.Call, req *request.Request, l *list, s *surroundings, spec *task.Spec) []string {
 	st := &spec.Stages[len(spec.Stages)-1] // a stage that lists the files comes first
-	all := []string{colonsHint(c, req), cmp.Or(noListHint(req), stdinHint(c.Input, req)), unsentHint(req, l, spec)}
+	all := []string{colonsHint(c, req), cmp.Or(noListHint(req), stdinHint(c.Input, req)), unsentHint(req, l, spec), promptHint(c.Input, req)}
 	if s.inCluster() {
-		all = append(all, venvHint(c.Machine.Getenv, req, st))
+		all = append(all, venvHint(c.Machine.Getenv, req, l, st))
 	}
 	if r, found := jobfile.UnreservedCard(st); found {
 		all = append(all, fmt.Sprintf("--require %s: this reserves no GPU. Add --gpu 1", r))
@@ -93,20 +93,11 @@ func unsentHint(req *request.Request, l *list, spec *task.Spec) string {
 	return ""
 }
 
-// venvHint is for a program of the Python environment that is active in the person's shell. Tasks have the PATH of their machine, so they
-// would run another Python.
-func venvHint(getenv func(string) string, req *request.Request, st *task.StageSpec) string {
-	venv, name := cmp.Or(getenv("VIRTUAL_ENV"), getenv("CONDA_PREFIX")), req.Command[0]
-	if venv == "" || st.SetsUp() || strings.ContainsAny(name, `/\`) || req.Sets("env.PATH") {
+// promptHint is for a shell or another interpreter that is typed alone at a terminal. It finds no input, and ends at once without a word.
+func promptHint(in *command.Input, req *request.Request) string {
+	isAlone := len(req.Command) == 1 && req.List.Repeat == request.Once
+	if !in.TTY || !isAlone || !shell.IsInterpreter(req.Command[0]) {
 		return ""
 	}
-	for _, program := range []string{filepath.Join(venv, "bin", name), filepath.Join(venv, "Scripts", name+".exe")} {
-		if _, err := os.Stat(program); err == nil {
-			return fmt.Sprintf("tasks do not get your active Python environment; each machine runs its own %s.\n"+
-				"%sTo use yours where it exists, write %s. To make one on each machine:\n"+
-				`%[2]s--files . --setup-files requirements.txt --setup 'python3 -m venv "$%[4]s" && pip install -r requirements.txt'`,
-				name, exit.Indent, task.ShowFile(program), task.SetupDirVar)
-		}
-	}
-	return ""
+	return req.Command[0] + " gets no input. " + command.NoTerminal
 }

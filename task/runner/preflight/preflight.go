@@ -197,6 +197,10 @@ func (s *Request) check(what string, access func() error) error {
 	return err
 }
 
+// noWorkdirAdvice names sending first: most commands need the files of the folder in which they were typed.
+const noWorkdirAdvice = `to send your folder and get files back, add --files . --results GLOB; if the command needs no files, --workdir "". ` +
+	`In a job file, replace workdir by files and results`
+
 // workdir returns the directory in which the command starts. That is the job's workdir, or by default the attempt's private directory. It
 // returns an error if the directory does not exist or cannot be entered.
 func (s *Request) workdir(v *vars) (string, error) {
@@ -221,7 +225,7 @@ func (s *Request) workdir(v *vars) (string, error) {
 	case fault != nil:
 		return "", fault
 	case errors.Is(err, fs.ErrNotExist):
-		return "", &StartError{Code: 126, Text: fmt.Sprintf(`no such directory %s on %s (to run in an empty directory, write workdir: "" in the job file, or type run --workdir "")`, dir, s.Node),
+		return "", &StartError{Code: 126, Text: fmt.Sprintf("no such directory %s on %s (%s)", dir, s.Node, noWorkdirAdvice),
 			Lacks: task.Need{Kind: task.NeedFolder, Name: s.Stage.Workdir}, missing: true}
 	case err != nil:
 		return "", cannotStart(126, "workdir %s on %s: %v", dir, s.Node, files.Reason(err))

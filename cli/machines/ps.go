@@ -1,0 +1,163 @@
+package machines
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"lanjobs/cli/client"
+	"lanjobs/cli/command"
+	"lanjobs/cli/screen"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
+)
+
+func psCommand() *command.Command {
+	namesMachine := "Write: " + paste.Command("lanjobs ps NODE")
+	return &command.Command{
+		Name: "ps", Operands: "[NODE]", Max: 1, Short: "list the tasks that run, where, and for whom",
+		Long: `  lanjobs ps --watch
+  lanjobs ps pc -o wide
+
+With --watch it stays on the screen, like top. ELAPSED counts from the moment when the machine got the task, so it includes downloads and setup.
+Programs that finished tasks have left running (leave_running) are not listed.
+To get a machine back for a while: lanjobs node yield NODE --for 2h`,
+		Takes:   command.TakesNode | command.TakesOutput | command.TakesWatch,
+		Instead: map[string]string{"on": namesMachine, "node": namesMachine, "self": namesMachine},
+		Run:     runPs,
+	}
+}
+
+// workload is what one machine runs, or all of them.
+type workload struct {
+	node   *apitype.NodeView // nil for all machines
+	index  uint64
+	leases []apitype.LeaseView
+}
+
+func runPs(ctx context.Context, c *command.Call) error {
+	var w workload
+	err := c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (_ screen.Answer, err error) {
+		if len(c.Args) == 0 {
+			w, err = clusterWorkload(ctx, c)
+		} else {
+			w, err = namedWorkload(ctx, c, c.Args[0])
+		}
+		return w.answer(c), err
+	})
+	isForPeople := !c.Screen.ForPrograms() && c.Screen.Format != "name"
+	if err == nil && isForPeople {
+		for _, hint := range w.hints() {
+			c.Screen.Say("%s", hint)
+		}
+	}
+	return err
+}
+
+func clusterWorkload(ctx context.Context, c *command.Call) (workload, error) {
+	l, err := client.Gather(ctx, c.API, apitype.ListAllLeases)
+	w := workload{index: l.Index, leases: l.Items}
+	if apitype.AddedAllLeases.Unknown(err) {
+		w, err = workloadByMachine(ctx, c)
+	}
+	slices.SortStableFunc(w.leases, func(a, b apitype.LeaseView) int { return cmp.Compare(a.NodeName, b.NodeName) })
+	return w, err
+}
+
+// workloadByMachine is clusterWorkload for an older node. It needs a request for each busy machine.
+func workloadByMachine(ctx context.Context, c *command.Call) (workload, error) {
+	l, err := client.Gather(ctx, c.API, apitype.ListNodes.Set("all", "1"))
+	if err != nil {
+		return workload{}, err
+	}
+	all := workload{index: l.Index}
+	for _, n := range l.Items {
+		if n.Running == 0 {
+			continue
+		}
+		w, err := machineWorkload(ctx, c, &n)
+		if err != nil {
+			return workload{}, err
+		}
+		all.leases = append(all.leases, w.leases...)
+	}
+	return all, nil
+}
+
+func namedWorkload(ctx context.Context, c *command.Call, name string) (workload, error) {
+	n, err := nodes.Get(ctx, c, name)
+	if err != nil {
+		return workload{}, err
+	}
+	return machineWorkload(ctx, c, n)
+}
+
+func machineWorkload(ctx context.Context, c *command.Call, n *apitype.NodeView) (workload, error) {
+	l, err := c.API.Read(ctx, apitype.ListLeases.At(n.ID))
+	if n.Absence != nil {
+		for i := range l.Items {
+			l.Items[i].Why = cmp.Or(l.Items[i].Why, n.Absence.Text) // an older node sends no Why
+		}
+	}
+	return workload{node: n, index: l.Index, leases: l.Items}, err
+}
+
+func (w workload) answer(c *command.Call) screen.Answer {
+	a := screen.Answer{Value: screen.List("LeaseList", w.index, w.leases), Table: w.table(c), Empty: "No tasks are running."}
+	a.Names = task.Map(w.leases, func(l apitype.LeaseView) string { return fmt.Sprintf("%s/%s", l.Job, l.Ref()) })
+	if n := w.node; n != nil {
+		a.Empty = "No tasks are running on " + n.Name + "."
+		if n.State != apitype.NodeReady {
+			a.Empty += " State: " + n.State + screen.Optional(" %s", noteText(*n, c.Clock.Wall()))
+		}
+	}
+	return a
+}
+
+// itemLength is how many characters of an item the table shows without -o wide.
+const itemLength = 40
+
+func (w workload) table(c *command.Call) screen.Table {
+	length := itemLength
+	if c.Screen.Wide() {
+		length = math.MaxInt
+	}
+	t := screen.NewTable("NODE", "JOB", "ID", "ITEM", "BY", "ELAPSED", "SHARD", "STATE", "ATTEMPT", "PROGRESS")
+	for _, r := range apitype.TaskRows(w.leases, length) {
+		t.Add(r.Node, r.JobName, r.Job, r.Item, r.By, r.Elapsed, cmp.Or(r.Shard, "-"), screen.State(r.State), r.Attempt, r.Progress)
+	}
+	if !c.Screen.Wide() {
+		t.Drop("SHARD", "STATE", "ATTEMPT")
+	}
+	if c.Screen.OutTTY {
+		t.DropIfEmpty("PROGRESS")
+	}
+	if c.Screen.OutTTY && w.node != nil { // scripts count the columns
+		t.Drop("NODE")
+	}
+	return t
+}
+
+// hints says what the table leaves out, and how the owner of a machine gets it back.
+func (w workload) hints() (hints []string) {
+	if len(w.leases) == 0 {
+		return []string{"Not listed: programs that finished tasks have left running (leave_running), and jobs that wait. For those jobs: " + paste.Command("lanjobs ls")}
+	}
+	if w.leases[0].ElapsedSeconds == nil {
+		hints = append(hints, "BY and ELAPSED are unknown, because a machine with an older lanjobs has answered. Who submitted a job: "+paste.Command("lanjobs ls -o wide"))
+	}
+	const stopJob = " · to stop a job: "
+	cancel := paste.Command("lanjobs cancel ID")
+	switch n := w.node; {
+	case n == nil:
+		return append(hints, "To get a machine back: "+paste.Command("lanjobs node yield NODE --for 2h")+stopJob+cancel)
+	case n.Away(), n.State == apitype.NodeLeft, n.State == apitype.NodeDraining: // the rows say what happens
+		return hints
+	case n.State == task.NodeYielding:
+		return append(hints, n.Name+" yields already. To move these tasks away too: "+paste.Command("lanjobs node drain %s", n.Name)+stopJob+cancel)
+	}
+	return append(hints, "To get "+w.node.Name+" back: "+paste.Command("lanjobs node yield %s --for 2h", w.node.Name)+stopJob+cancel)
+}

@@ -1,0 +1,97 @@
+package cli
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"lanjobs/cli/exit"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+)
+
+// atWork gives a bench the cluster of home, with tasks of each kind.
+func atWork(b *bench) {
+	home(b)
+	add := func(node int, job task.JobID, name string, shard apitype.ShardView) *apitype.LeaseView {
+		n := b.api.view.Nodes[node]
+		shard.Stage, shard.Shard, shard.Attempt, shard.Node, shard.NodeName = "main", len(b.api.leases), 1, n.ID, n.Name
+		shard.State, shard.LeaseSeconds = "running", ptr(78.0)
+		b.api.leases = append(b.api.leases, apitype.LeaseView{Job: job, JobName: name, ShardView: shard, By: "anna@mini-1", ElapsedSeconds: ptr(252.0)})
+		return &b.api.leases[len(b.api.leases)-1]
+	}
+	add(2, "j7k3q9", "transcode", apitype.ShardView{Item: "in/\x1b[31mred\n100%s/" + strings.Repeat("long ", 9) + ".mov", Progress: "30%"})
+	add(2, "j7jw01", "backup", apitype.ShardView{Progress: "running setup on nas"}).Schedule = "backup"
+	add(0, "j7k2xz", "score", apitype.ShardView{Item: "d.wav", Batch: &apitype.BatchView{Items: 20, Done: 3}})
+	add(0, "j7k2xz", "score", apitype.ShardView{Range: &task.ShardRange{Start: 100, End: 200}})
+	add(0, "j7h2aa", "short", apitype.ShardView{}).Queued = true
+	add(0, "j7h2aa", "short", apitype.ShardView{}).Queued = true
+	add(3, "j7h2ab", "train", apitype.ShardView{FrozenSeconds: ptr(5.0)})
+}
+
+func TestGoldenPs(t *testing.T) {
+	b := newBench(t)
+	atWork(b)
+	var all strings.Builder
+	for _, line := range []string{"ps", "ps nas -o wide", "ps -o name", "ps pc-win -o json", "ps nas -q", "ps mini-2", "node show nas",
+		"top", "node top nas", "ls --on nas", "ssh nas", "exec -it nas bash", "run -it -- bash"} {
+		b.run(strings.Fields(line)...)
+		all.WriteString("$ lanjobs " + line + "\n" + b.transcript() + "\n")
+	}
+	golden(t, "ps.txt", all.String())
+}
+
+func TestPsNeedsOneRequest(t *testing.T) {
+	b := newBench(t)
+	atWork(b)
+	b.expect(exit.Done, "ps")
+	if len(b.api.Requests) != 1 {
+		t.Errorf("%+v", b.api.Requests)
+	}
+}
+
+func TestPsAsksAnOlderNodeForEachMachine(t *testing.T) {
+	b := newBench(t)
+	atWork(b)
+	b.api.Handle(apitype.ListAllLeases, func(*http.Request) (none apitype.List[apitype.LeaseView], _ error) {
+		return none, task.NewProblem(task.ErrNotFound, "the API has no endpoint", "")
+	})
+	for i := range b.api.leases {
+		b.api.leases[i].By, b.api.leases[i].ElapsedSeconds = "", nil
+	}
+	b.api.view.Nodes[2].Absence = &apitype.Absence{Text: "nas does not answer"}
+	b.expect(exit.Done, "ps")
+	for _, part := range []string{"d.wav", "30%; nas does not answer", "train"} {
+		b.wants("the table", b.out.String(), part)
+	}
+	b.wants("the hint", b.err.String(), "older lanjobs")
+}
+
+func TestWatchDoesNotRepeatATaskAsTimePasses(t *testing.T) {
+	for _, line := range []string{"ps", "ps -o json", "node show nas"} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBench(t)
+			atWork(b)
+			b.api.Refuse = func(*http.Request) error {
+				*b.api.leases[0].ElapsedSeconds++
+				return nil
+			}
+			b.expect(exit.TimedOut, strings.Fields(line+" --watch --timeout 5s")...)
+			if n := strings.Count(b.out.String(), "transcode"); n != 1 {
+				t.Errorf("%s has printed the task %d times:\n%s", line, n, b.out)
+			}
+		})
+	}
+}
+
+func TestAShellAloneAtATerminalGetsANote(t *testing.T) {
+	for line, noted := range map[string]bool{"-- bash": true, "-- python3": true, "-- bash x.sh": false, "-- hostname": false} {
+		b := newBench(t)
+		b.atTerminal("")
+		quick(t, b, strings.Fields(line)...)
+		if strings.Contains(b.err.String(), "ssh") != noted {
+			t.Errorf("%s: %s", line, b.err)
+		}
+	}
+}
