@@ -54,7 +54,6 @@ func templateFuncs(static map[string]string) template.FuncMap {
 		"usual":     usually,
 		"facts":     shardFacts,
 		"name":      nameOf,
-		"progress":  progressOf,
 		"bar":       barOf,
 		"work":      func(j apitype.JobView) apitype.Counts { return j.Work() },
 		"stageWork": func(s apitype.StageView) apitype.Counts { return s.Work() },
@@ -268,16 +267,14 @@ func usually(runs []apitype.RunView) string {
 	return ""
 }
 
-// shardFacts summarizes a shard in one line: its number, progress, machine, time, lease and checkpoint.
+// shardFacts summarizes a shard in one line: its number, progress, machine, time and checkpoint. It leaves out the rest of the lease, which
+// people take for the time to finish.
 func shardFacts(s *apitype.ShardView) string {
-	facts := []string{"shard " + nameOf(s).Ref, progressOf(s)}
+	facts := []string{"shard " + s.Ref(), s.Headway()}
 	if s.NodeName != "" {
 		facts = append(facts, "on "+s.NodeName)
 	}
 	facts = append(facts, shardTime(s))
-	if s.LeaseSeconds != nil {
-		facts = append(facts, "lease ends in "+duration.Long(*s.LeaseSeconds)+" unless it is renewed")
-	}
 	if s.CheckpointSeq > 0 {
 		facts = append(facts, fmt.Sprintf("checkpoint %d", s.CheckpointSeq))
 	}

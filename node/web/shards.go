@@ -26,28 +26,7 @@ func (n shardName) String() string { return cmp.Or(n.Item, n.Ref) }
 const maxItem = 60
 
 func nameOf(s *apitype.ShardView) shardName {
-	n := shardName{Item: clip.Middle(cmp.Or(s.Item, s.PinnedName), maxItem), Ref: s.Stage + "/" + strconv.Itoa(s.Shard)}
-	b, r := s.Batch, s.Range
-	isBatch := b != nil && b.Items > 1
-	isUnderWay := isBatch && b.Done != 0 && b.Done != b.Items // Item is the current one then
-	switch {
-	case s.Item != "" && isBatch && !isUnderWay:
-		n.Item += fmt.Sprintf(" and %d more", b.Items-1)
-	case s.Item != "" || r == nil:
-	case r.Len() == 1:
-		n.Item = strconv.FormatInt(r.Start, 10)
-	case r.Len() > 1:
-		n.Item = fmt.Sprintf("%d–%d", r.Start, r.End-1)
-	}
-	return n
-}
-
-// progressOf returns how far a shard is, as its task has said or by its finished items.
-func progressOf(s *apitype.ShardView) string {
-	if b := s.Batch; b != nil && b.Done > 0 && b.Done < b.Items {
-		return joinFacts(fmt.Sprintf("%d of %d done", b.Done, b.Items), s.Progress)
-	}
-	return s.Progress
+	return shardName{Item: cmp.Or(s.Subject(maxItem), clip.Middle(s.PinnedName, maxItem)), Ref: s.Ref()}
 }
 
 // noteBelow is like shardNote, but does not repeat the reason for which the shard in the row above waits.
@@ -78,7 +57,7 @@ func wholeNote(s *apitype.ShardView) string {
 	case s.State == task.ShardRunning.String() && s.Why == "" && s.Last != "":
 		why = "before: " + s.Last
 	}
-	return joinFacts(progressOf(s), attempt, why)
+	return joinFacts(s.Headway(), attempt, why)
 }
 
 // shardRef identifies a shard in the pages' terms.
