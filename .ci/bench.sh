@@ -3,12 +3,16 @@
 # 100,000 jobs in a queue, placing on 10 machines (ns per decision must not grow with what is stored), 10,000 schedules.
 # LANJOBS_BENCH selects some parts of the first table, and nothing else: idle, jobs, bulk, shards, leaders, lists, skew.
 # The part quiet is a table of its own, and needs root and a quarter of an hour. LANJOBS_BENCH_BEFORE names a program to compare with.
+# So is the part classroom, which needs root and about as long. LANJOBS_BENCH_MACHINES has the sizes of its two rooms.
 set -euo pipefail
-if [ "${LANJOBS_BENCH:-}" != quiet ]; then
+if [ -z "${LANJOBS_BENCH:-}" ] || tr , '\n' <<<"$LANJOBS_BENCH" | grep -qvx 'quiet\|classroom'; then
 	go test -C cli/tests/bench -vet=off -tags bench -run '^TestRatios$' -timeout 30m
 fi
 case ${LANJOBS_BENCH:-quiet} in *quiet*)
 	go test -C cli/tests/bench -vet=off -tags bench -run '^TestQuiet$' -timeout 40m -v | grep --line-buffered -v '^=== RUN\|^--- PASS\|^PASS' ;;
+esac
+case ${LANJOBS_BENCH:-classroom} in *classroom*)
+	go test -C cli/tests/bench -vet=off -tags bench -run '^TestClassroom$' -timeout 1h -v | grep --line-buffered -v '^=== RUN\|^ *--- PASS\|^PASS' ;;
 esac
 [ -z "${LANJOBS_BENCH:-}" ] || exit 0
 LANJOBS_BENCH=batches go test -tags e2e ./cli/tests/e2e -run '^TestBatchSpeed$' -count=1 -v | grep -v '^=== RUN\|^---\|^PASS'

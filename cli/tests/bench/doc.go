@@ -1,3 +1,3 @@
-// Package bench measures the figures of docs/reference/performance.md: make compare, make bench and each make bench-NAME. No figure makes it fail.
+// Package bench measures the figures of docs/reference/performance.md: make compare, make bench and each make bench-NAME. Only the classroom has limits.
 // It also takes the screenshots in docs/images: make screenshots.
 package bench
