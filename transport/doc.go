@@ -6,6 +6,7 @@
 //   - A node that cannot be reached causes task.ErrNoLeader. The call may or may not have been executed, and may be retried.
 //   - A large request or answer may take as long as it makes progress (progress.go).
 //   - Anonymous callers, clients and members have separate limits, so one group cannot crowd out another.
+//   - Handshakes take turns at both ends (throttle.go, muxturns.go). Those for Raft and renewals have turns of their own.
 //   - A panic while serving a connection or request ends only that connection or request.
 //
 // Its sub-packages handle keys and certificates (identity), addresses (discovery), admission (join), Raft's streams (raftnet) and members

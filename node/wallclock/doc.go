@@ -1,6 +1,6 @@
 // Package wallclock decides which date and time the cluster uses for schedules and for the timestamps of entries. It reads no clock itself.
 //
-// Median returns the median of the members' wall clocks. Each member asks the others for their time once a minute, and stores the
+// Median returns the median of the members' wall clocks. Each member asks its contacts, and a voter all members, once a minute, and stores the
 // offsets from its own boot clock (node/wallclock.go).
 //
 // If there are two machines and they disagree, the one whose clock jumped counts as wrong. A clock is ignored if it shows a date before

@@ -9,6 +9,11 @@
 //   - Datagrams and streams for a member that accepts no incoming connections take a detour (detour.go).
 //   - The memory, connections and answers that an unauthenticated sender can cause are limited.
 //
+// # Contacts
+//
+// Gossip costs each member the same in a cluster of any size, so it alone tells who is alive. For all else a member talks to its contacts
+// (contacts.go), and to others only for a reason such as a file. Where any member could answer, as after a search, only a few do.
+//
 // # Addresses
 //
 // A node is identified by its UUID, and Raft's configuration holds no addresses. Gossip spreads addresses and hints about who is reachable.
