@@ -147,11 +147,8 @@ func voterBehind(l *scan, n *fsm.Node) {
 
 func leaderChanged(l *scan) {
 	lost := l.Recent.leadersLost
-	returned := slices.DeleteFunc(slices.Clone(lost), func(id task.NodeID) bool { // the others were switched off, or have their own alert
-		n := l.State.Nodes.Get(id)
-		return n == nil || !n.Online
-	})
-	if len(returned) >= 3 || len(lost) > 0 && l.open("leader_changed", "") {
+	unexplained := slices.DeleteFunc(slices.Clone(lost), l.wasSwitchedOff)
+	if len(unexplained) >= 3 || len(lost) > 0 && l.open("leader_changed", "") {
 		l.report("", "the cluster keeps losing its leader", "Check the network and the disks of the voters: lanjobs doctor --all")
 	}
 }

@@ -121,6 +121,15 @@ func (l *scan) isRoomSwitched() bool {
 	return isStarting(l.State, l.Uptime) || slices.ContainsFunc(l.waves(func(*fsm.Node) bool { return false }), isRecent)
 }
 
+// wasSwitchedOff reports whether a machine is off, or belongs to a room and has started within the last hour.
+func (l *scan) wasSwitchedOff(id task.NodeID) bool {
+	n := l.State.Nodes.Get(id)
+	if n == nil || !n.Online {
+		return true
+	}
+	return isRoom(l.State) && l.Uptime-n.Care.Registered < task.Hour
+}
+
 // knowsOfRoom reports whether an alert says that machines of a room are lost, and a channel has got that message.
 func knowsOfRoom(s *fsm.State, al *fsm.Alert, channel string) bool {
 	if al == nil || al.Rule != lostRule || !al.Open() || !isRoom(s) {

@@ -162,6 +162,18 @@ func TestASmallRoomIsOneMessage(t *testing.T) {
 	c.expect("", "closed machines_lost")
 }
 
+func TestLeadersThatGoWithARoomAreNotLost(t *testing.T) {
+	c := newClassroom(t, 1, 12, false, false)
+	for i, id := range c.pcs[:4] {
+		c.voters = c.pcs[i+1 : i+2] // each hands over to the next
+		c.isOn[id] = false
+		c.step(time.Minute)
+	}
+	c.turn(false, 0)
+	c.turn(true, 0, c.pcs[:4]...)
+	c.expect("", "opened machines_lost, closed machines_lost")
+}
+
 func TestARoomHidesNoOtherLoss(t *testing.T) {
 	c := newClassroom(t, 1, 120, true, true)
 	c.turn(false, 10, c.pcs[:118]...)
