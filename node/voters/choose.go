@@ -57,7 +57,7 @@ const (
 )
 
 const (
-	// MaxLogs is how many machines keep a Raft log at most. The rest are plain workers.
+	// MaxLogs is how many machines get a Raft log. The rest are plain workers, unless a user promotes them.
 	MaxLogs = 9
 	// maxBlockedLogs leaves room for five machines that can vote.
 	maxBlockedLogs = MaxLogs - 5
@@ -208,7 +208,10 @@ func (s seat) promotable() bool {
 func addSeat(seats []seat) seatChange {
 	logs := len(where(seats, func(s seat) bool { return s.Member }))
 	blocked := len(where(seats, func(s seat) bool { return s.Member && s.Blocked }))
-	hasRoom := func(s seat) bool { return logs < MaxLogs && (!s.Blocked || blocked < maxBlockedLogs) }
+	hasRoom := func(s seat) bool {
+		mustVote := s.Seat == fsm.NodePromote && !s.Blocked
+		return mustVote || logs < MaxLogs && (!s.Blocked || blocked < maxBlockedLogs)
+	}
 	return first(seatAdd, seats, func(s seat) bool { return s.Eligible && !s.Member && s.Reached && hasRoom(s) })
 }
 

@@ -337,3 +337,12 @@ func TestBlockedMachinesLeaveRoomForVoters(t *testing.T) {
 		t.Errorf("%d voters", got)
 	}
 }
+
+func TestAPromotedMachineVotesAlthoughAllLogsAreTaken(t *testing.T) {
+	const server = MaxLogs + 2
+	ss := seats(server+1, func(i int, s *seat) { s.Member = i < MaxLogs })
+	ss[server].Seat = fsm.NodePromote
+	if voters := play(t, ss); voters != 5 || !ss[server].Voter || ss[MaxLogs].Member {
+		t.Errorf("%d voters: %+v", voters, ss)
+	}
+}
