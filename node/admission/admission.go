@@ -189,11 +189,22 @@ func checkVersion(s *fsm.State, q *join.Request) error {
 // checkNameFree returns an error if another member already has a machine's name. Names must be unique, because users identify machines by them.
 func checkNameFree(s *fsm.State, info task.NodeInfo) error {
 	for _, n := range s.Nodes.Members() {
-		if n.Info.Name == info.Name && n.Info.ID != info.ID {
+		switch {
+		case n.Info.Name != info.Name || n.Info.ID == info.ID:
+		case n.Incarnation == 0:
+			return nameJustTaken(s.Cluster.Name, info.Name)
+		default:
 			return nameTaken(s.Cluster.Name, info.Name, n.Online)
 		}
 	}
 	return nil
+}
+
+// nameJustTaken returns the error for the name of a machine that has not started yet, as when clones of one image join at once.
+func nameJustTaken(cluster, name string) error {
+	return task.NewProblem(task.ErrConflict, fmt.Sprintf("%q already has a machine called %q, which was admitted and has not started yet", cluster, name),
+		"Give the new machine another name: --node-name NAME. Clones of one image each need their own. If that was this machine, start its node: "+
+			paste.Command("lanjobs restart")+" · If its join has failed, remove it on a member: "+paste.Command("lanjobs node rm %s", name))
 }
 
 // nameTaken returns the error for a name that is already in use. It suggests removing the other node only if that is silent: a node that

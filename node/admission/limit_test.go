@@ -114,7 +114,7 @@ func TestTwentyMachinesJoinAtOnce(t *testing.T) {
 		words                    string
 	}{
 		"all of them":        {members: 1, names: 20, admitted: 20},
-		"clones of 2 images": {members: 1, names: 2, admitted: 2, refusal: task.ErrConflict, words: "--node-name"},
+		"clones of 2 images": {members: 1, names: 2, admitted: 2, refusal: task.ErrConflict, words: "Clones"},
 		"for the last seats": {members: MaxMachines - 5, names: 20, admitted: 5, refusal: task.ErrNotAllowed, words: "at most 256"},
 	} {
 		t.Run(name, func(t *testing.T) {
