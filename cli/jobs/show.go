@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/roster"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
@@ -141,8 +142,12 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 	a.Fact("key", j.Key)
 	a.Fact("values", task.ShowParams(j.Params))
 	a.Fact("labels", screen.LabelText(j.Labels))
-	for _, f := range j.Faults {
-		a.Fact("machine", screen.OneLine(f.Text()))
+	faults, shares := task.Map(j.Faults, apitype.FaultView.Text), j.Machines
+	if c.Screen.SumsUp(max(len(faults), len(shares))) {
+		faults, shares = roster.Faults(j.Faults), roster.Shares(shares)
+	}
+	for _, text := range faults {
+		a.Fact("machine", text)
 	}
 	for _, warning := range j.Warnings {
 		a.Fact("warning", screen.OneLine(warning))
@@ -162,7 +167,7 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 		t.Drop("P50", "P99", "TIMEOUT", "SUGGESTED")
 	}
 	a.Head, a.Table = append(a.Head, ""), t
-	a.More, a.Gap = []screen.Table{shareTable(j.Machines)}, true
+	a.More, a.Gap = []screen.Table{shareTable(shares)}, true
 	return a
 }
 
@@ -263,7 +268,12 @@ func whyAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref t
 	}
 	a := screen.Answer{Value: l, Table: screen.NewTable("SHARDS", "NODE", "WHY", "WHAT WOULD CHANGE IT", "ITEM")}
 	a.Foot = append(await.SetupOutputs(l.Items), afterLines(job)...)
-	for _, w := range l.Items {
+	reasons := l.Items
+	if c.Screen.SumsUp(len(reasons)) {
+		cluster := cmp.Or(c.API.Status(ctx), &apitype.ClusterView{})
+		reasons = roster.Reasons(reasons, len(cluster.Nodes))
+	}
+	for _, w := range reasons {
 		a.Add(w.Why, w.Stage+screen.Optional("/%s", w.Shards), cmp.Or(w.Node, "-"), w.Why, w.Fix,
 			follow.SomeOf(task.Map(w.Items[:min(len(w.Items), 1)], follow.ShortItem), w.ItemCount))
 	}

@@ -84,7 +84,8 @@ func runDoctor(ctx context.Context, c *command.Call) error {
 	}
 	a, code := doctorAnswer(l)
 	if c.Screen.SumsUp(len(l.Items)) {
-		a.Table = findingsTable(sumFindings(l.Items))
+		a.Table = findingsTable([]*apitype.DoctorView{{Findings: sumFindings(l.Items)}})
+		a.Table.Drop("NODE")
 		a.Foot = append(a.Foot, fmt.Sprintf("All findings of the %d machines: %s", len(l.Items), paste.Command("lanjobs doctor --all -o wide")))
 	}
 	if one != "" && l.Items[0].Silent {
@@ -200,27 +201,40 @@ const levelSilent apitype.Level = "silent"
 
 var levelStyles = map[apitype.Level]screen.Style{apitype.LevelOK: screen.Green, apitype.LevelWarn: screen.Yellow, apitype.LevelBad: screen.Red, levelSilent: screen.Red}
 
-// sumFindings leaves out what is fine, and merges the machines that have the same finding. Bad findings come first.
-func sumFindings(machines []*apitype.DoctorView) (merged []*apitype.DoctorView) {
-	var findings []apitype.Finding
+// findingsOfACheck is how many different findings of one check and level are shown for many machines.
+const findingsOfACheck = 3
+
+// sumFindings leaves out what is fine, and merges equal findings, whose texts then name the machines. Bad findings come first.
+func sumFindings(machines []*apitype.DoctorView) (findings []apitype.Finding) {
 	names := map[apitype.Finding][]string{}
+	different := map[apitype.Finding]int{}
 	for _, v := range machines {
-		own := v.Findings
+		own := slices.DeleteFunc(slices.Clone(v.Findings), func(f apitype.Finding) bool { return f.Level == apitype.LevelOK })
 		if v.Silent {
-			own = []apitype.Finding{{Check: "-", Level: levelSilent, Text: "the machine does not answer"}}
+			own = []apitype.Finding{{Check: "-", Level: levelSilent, Text: "no answer"}}
 		}
 		for _, f := range own {
-			if names[f] == nil && f.Level != apitype.LevelOK {
-				findings = append(findings, f)
+			further := apitype.Finding{Check: f.Check, Level: f.Level, Text: "further findings of this check"}
+			if names[f] == nil && different[further] >= findingsOfACheck {
+				f = further
 			}
-			names[f] = append(names[f], v.Name)
+			if names[f] == nil {
+				findings = append(findings, f)
+				different[further]++
+			}
+			if !slices.Contains(names[f], v.Name) {
+				names[f] = append(names[f], v.Name)
+			}
 		}
 	}
 	urgency := []apitype.Level{apitype.LevelWarn, levelSilent, apitype.LevelBad}
-	slices.SortStableFunc(findings, func(a, b apitype.Finding) int { return slices.Index(urgency, b.Level) - slices.Index(urgency, a.Level) })
-	return task.Map(findings, func(f apitype.Finding) *apitype.DoctorView {
-		return &apitype.DoctorView{Name: roster.Names(names[f]), Findings: []apitype.Finding{f}}
+	slices.SortStableFunc(findings, func(a, b apitype.Finding) int {
+		return cmp.Or(slices.Index(urgency, b.Level)-slices.Index(urgency, a.Level), cmp.Compare(a.Check, b.Check))
 	})
+	for i, f := range findings {
+		findings[i].Text = roster.Names(names[f]) + ": " + f.Text
+	}
+	return findings
 }
 
 func findingsTable(machines []*apitype.DoctorView) screen.Table {

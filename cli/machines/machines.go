@@ -68,7 +68,8 @@ func statusAnswer(c *command.Call, v *apitype.ClusterView) screen.Answer {
 		}
 		a.Head = append(a.Head, fmt.Sprintf("%s: %s, since %s. %s", al.ID, al.Text, screen.ShortStamp(al.Since.Time(), c.Clock.Wall()), al.Fix))
 	}
-	a.Table, a.More = nodes.Answer(c, 0, v.Nodes).Table, []screen.Table{jobs.Jobs.Answer(c, 0, v.Jobs).Table}
+	addMachines(c, &a, v.Nodes)
+	a.More = append(a.More, jobs.Jobs.Answer(c, 0, v.Jobs).Table)
 	if len(v.Jobs) == 0 && v.Health != apitype.NoLeader && !v.Broken {
 		a.Foot = []string{jobs.Jobs.None}
 	}

@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/roster"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/paste"
@@ -23,7 +24,7 @@ import (
 
 var nodes = command.Kind[apitype.NodeView]{All: apitype.ListNodes, One: apitype.GetNode,
 	List: "NodeList", Many: "machines", Name: func(n *apitype.NodeView) string { return n.Name },
-	Paged: true, Keep: matches, Sparse: []string{"GPU", "SPEED"}, Row: nodeRow, Wide: []string{"SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES", "SPEED"},
+	Paged: true, Keep: matches, Sparse: []string{"GPU", "SPEED"}, Row: nodeRow, Fit: putProblemsFirst, Wide: []string{"SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES", "SPEED"},
 	Head: []string{"NODE", "ROLE", "STATE", "LOAD", "RUNNING", "GPU", "SEEN", "SLOTS", "ARCH", "VERSION", "ID", "ADDRESSES", "LABELS", "SPEED", ""}}
 
 func nodeGroup() *command.Command {
@@ -128,7 +129,7 @@ func nodeAnswer(c *command.Call, n *apitype.NodeView) screen.Answer {
 	if n.Speed != nil {
 		a.Fact("speed", n.Speed.Text())
 	}
-	a.Fact("links", strings.Join(task.Map(n.Links, apitype.LinkView.Text), ", "))
+	a.Fact("links", wording.FirstFew(task.Map(n.Links, apitype.LinkView.Text), roster.Few, ", "))
 	gpuFacts(&a, n)
 	labels, vars := task.SplitLabels(n.Labels)
 	a.Fact("labels", screen.LabelText(labels))
@@ -373,8 +374,8 @@ func runNodeWake(ctx context.Context, c *command.Call) error {
 		senders = append(senders, fmt.Sprintf("%s (%s)", s.Name, strings.Join(s.Networks, ", ")))
 	}
 	if len(silent) > 0 {
-		c.Screen.Say("No packets were sent from %s, which did not respond.", strings.Join(silent, ", "))
+		c.Screen.Say("No packets were sent from %s, which did not respond.", roster.Names(silent))
 	}
 	return c.Screen.Done(v, []string{v.Node.Name}, "Wake-on-LAN packets for %s were sent from %s. To see whether it woke up: %s",
-		v.Node.Name, strings.Join(senders, ", "), paste.Command("lanjobs status"))
+		v.Node.Name, wording.FirstFew(senders, roster.Few, ", "), paste.Command("lanjobs status"))
 }

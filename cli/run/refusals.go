@@ -12,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/listed"
+	"lanjobs/task/roster"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/validate"
 )
@@ -67,9 +68,13 @@ func (r *refusals) note(ctx context.Context, e task.Event) bool {
 		what += ", so other machines are tried."
 	}
 	now := refusal{e.NodeName, e.Lacks.Kind, hint}
+	alike := len(slices.DeleteFunc(slices.Clone(r.told), func(old refusal) bool { return old.kind != now.kind }))
 	switch {
 	case slices.ContainsFunc(r.told, func(old refusal) bool { return old.machine == now.machine && old.kind == now.kind }):
 		return true
+	case alike > roster.Few:
+	case alike == roster.Few:
+		r.call.Screen.Say("lanjobs: further machines lack the same, and are not named.")
 	case slices.ContainsFunc(r.told, func(old refusal) bool { return old.hint == hint }):
 		r.call.Screen.Say("lanjobs: %s", what)
 	default:

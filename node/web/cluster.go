@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/roster"
 )
 
 // clusterData is the data of the cluster page: fault tolerance, pairing requests, clients and tokens.
@@ -70,7 +71,7 @@ func checkCode(v *visit) any {
 
 func machines(v *visit) any {
 	v.loadHistory()
-	return v.get(apitype.ListNodes).Items
+	return roster.ProblemsFirst(v.get(apitype.ListNodes).Items)
 }
 
 type machineData struct {

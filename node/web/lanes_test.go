@@ -29,7 +29,7 @@ func TestAHundredMachinesShareALane(t *testing.T) {
 		}
 		lanes := draw(timeline).Lanes
 		got := fmt.Sprint(task.Map(lanes, func(l *lane) string { return l.Name }), lanes[len(lanes)-1].Peak)
-		if got != "[pc90 pc70 pc0 pc1 pc2 pc3 pc4 pc5 pc6 pc7 90 others] 90" {
+		if got != "[pc90 pc70 pc0 pc1 pc2 pc3 pc4 pc5 pc6 pc7 90 more] 90" {
 			t.Errorf("with loads %v: %s", hasLoads, got)
 		}
 	}

@@ -118,7 +118,7 @@ func draw(t *apitype.Timeline) *picture {
 	}
 	p.Shared = len(others)
 	if p.Shared > 0 {
-		l := &lane{Name: fmt.Sprintf("%d others", p.Shared)}
+		l := &lane{Name: fmt.Sprintf("%d more", p.Shared)}
 		p.drawLoad(l, sharedLoad(others, attempts, a))
 		p.Lanes = append(p.Lanes, l)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/cli/run/request"
 	"lanjobs/task"
+	"lanjobs/task/roster"
 	"lanjobs/task/shell"
 )
 
@@ -147,6 +148,9 @@ func (f *file) notice(req *request.Request, s *surroundings) string {
 
 // andList returns a text such as "mini, nas and pc".
 func andList(words []string) string {
+	if len(words) > roster.Few {
+		return roster.Names(words)
+	}
 	last := len(words) - 1
 	if last < 1 {
 		return strings.Join(words, "")
