@@ -141,7 +141,7 @@ bench-pipe: ## run --pipe beside GNU parallel, and its memory (as root; needs 25
 bench-clips: ## a folder of 100 clips on two machines beside a shell loop (as root; about nine minutes; a shorter loop: LOOP=15)
 	LANJOBS_LOOP_CLIPS=$(LOOP) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestClipsSpeed -timeout 1h
 
-bench-sync: ## run --sync with 100,000 files, beside find (as root; one part: RUN=unchanged or first)
+bench-sync: ## run --sync with 100,000 files or rows (as root; one part: RUN=unchanged, rows or first)
 	$(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestSync/$(RUN)' -timeout 1h
 
 bench-unequal: ## machines of different speed (as root; needs ffmpeg and parallel; a part: RUN=scenes, film/three or link; less work: SCALE=0.1)

@@ -21,6 +21,7 @@ func TestHelpFindsWhatUsersSearchFor(t *testing.T) {
 		"docker":          "lanjobs help job.yaml",
 		"restore":         "lanjobs backup restore --help",
 		"watch folder":    "lanjobs help watch",
+		"grid":            "lanjobs help sweep",
 		"disk space":      "lanjobs help disk",
 		"remove data":     "lanjobs help uninstall",
 		"dashboard":       "lanjobs ui --help",
@@ -40,6 +41,7 @@ func TestHelpLeadsToTheLineToType(t *testing.T) {
 	for query, line := range map[string]string{
 		"crontab":   "crontab -l | lanjobs schedule import -",
 		"watch":     "lanjobs run --schedule 5m --sync",
+		"sweep":     "lanjobs run --sync --csv",
 		"disk":      "lanjobs rm --older-than",
 		"uninstall": "sudo lanjobs service uninstall",
 	} {

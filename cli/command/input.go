@@ -63,6 +63,14 @@ func (in *Input) Path(name string) string {
 	return filepath.Join(in.Dir, name)
 }
 
+// Stat describes a file, or standard input if name is "-".
+func (in *Input) Stat(name string) (fs.FileInfo, error) {
+	if stdin, isFile := in.Stdin.(*os.File); isFile && name == "-" {
+		return stdin.Stat()
+	}
+	return os.Stat(in.Path(name))
+}
+
 // ErrDirectory is returned for a directory that was named as a file.
 var ErrDirectory = errors.New("is a directory")
 

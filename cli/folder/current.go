@@ -30,6 +30,8 @@ func (f *Folder) withoutCurrent(ctx context.Context, line *Line, items []Item) (
 	inParallel(ctx, len(items), func(i int) { glances[i] = f.glanceAt(items[i], entries[i], line) })
 	for i, item := range items {
 		switch {
+		case glances[i] != pending && f.lacksAnswer(line, entries[i]):
+			rest = append(rest, item)
 		case glances[i] == current:
 		case glances[i] == suspect:
 			line.suspects = append(line.suspects, item)
@@ -59,10 +61,10 @@ func inParallel(ctx context.Context, count int, do func(i int)) {
 }
 
 func (f *Folder) glanceAt(item Item, e *entry, line *Line) glance {
-	if e == nil || e.state != stateDone || e.work != line.Work {
+	if e == nil || e.state != stateDone || e.work != item.workIn(line.Work) || item.Lack != "" {
 		return pending
 	}
-	stamp, err := StampOf(item.Path)
+	stamp, err := item.stamp()
 	if err != nil || !stamp.Same(e.Stamp) {
 		return pending
 	}

@@ -28,9 +28,11 @@ type facts struct {
 	state                state
 	sameSource, sameWork bool // as in the record
 	hasJob               bool
+	isRow                bool
 	passed               bool // this work in place has led to the source's content
 	complete             bool // all results exist
 	redo                 bool // its results are in doubt, and are to be made again
+	lacksAnswer          bool // the output of all rows is to be printed, and the record does not have all of this one's
 	results              []found
 }
 
@@ -41,6 +43,7 @@ type found struct {
 	source string
 	origin origin
 	other  string // the source that has taken it
+	rival  *Row   // set if that source is a row
 	fresh  bool   // it is as new as the source
 }
 
@@ -53,9 +56,9 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 	case same && x.hasJob:
 		return Continue, "an earlier run has started it"
 	case x.redo:
-	case same && x.state == stateDone && x.complete, x.passed:
+	case same && x.state == stateDone && x.complete && !x.lacksAnswer, x.passed:
 		return Keep, ""
-	case unrecorded && adoptable:
+	case unrecorded && adoptable && !x.lacksAnswer:
 		return Adopt, ""
 	case same && x.state == stateFailed && !retryFailed:
 		return Skip, "it has failed before"
@@ -70,12 +73,18 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 		return Start, "its result is in doubt"
 	case x.state == stateNew:
 		return Start, "it is new"
+	case !x.sameSource && x.isRow:
+		return Start, "one of its files has changed"
 	case !x.sameSource:
 		return Start, "it has changed"
 	case !x.sameWork:
 		return Start, "the command, a parameter or a sent file has changed"
 	case x.state == stateFailed:
 		return Start, "it has failed before"
+	case x.state == stateDone && x.complete:
+		return Start, "its output is not recorded"
+	case x.state == stateSent && x.isRow:
+		return Start, "its job has not finished it"
 	}
 	return Start, "a result is missing"
 }
@@ -84,6 +93,8 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 func (r found) obstacle(force bool) string {
 	show := func(name string) string { return task.ShowFile(pathIn(r.dir, name)) }
 	switch {
+	case r.origin == taken && r.rival != nil:
+		return show(r.path) + " is the result of " + Item{Row: r.rival}.Show() + " too. Name the results after cells in which these rows differ"
 	case r.origin == taken && path.Base(r.other) == path.Base(r.source):
 		return show(r.path) + " is the result of " + show(r.other) + ". Rename one of the two sources, or move the result away if that one is an old copy"
 	case r.origin == taken:

@@ -27,6 +27,19 @@ type Delivery struct {
 	steps     map[string]*Step
 	expected  map[string]*expectation
 	postponed map[string]error // why the results of an item could not be written
+	rows      rowDelivery
+}
+
+func newDelivery(r *pass, steps []*Step) *Delivery {
+	d := &Delivery{pass: r, steps: map[string]*Step{}, expected: map[string]*expectation{}, postponed: map[string]error{}}
+	d.rows = rowDelivery{byShard: map[int]*Step{}, answered: map[string]bool{}, arrived: map[string]bool{}, saved: r.Clock.Wall()}
+	for _, s := range steps {
+		d.steps[s.Name] = s
+		if s.Row != nil {
+			d.rows.byShard[r.record.get(s.source.path).shard] = s
+		}
+	}
+	return d
 }
 
 // expectation is what Expect has learnt about an item.
@@ -90,7 +103,10 @@ func (d *Delivery) giveUp(ctx context.Context, item string) {
 		return
 	}
 	s := d.steps[item]
-	s.Action, s.Why = Wait, "it changed during its job"
+	s.Action, s.Why = Wait, s.subject()+" changed during its job"
+	if s.Row != nil {
+		s.Why += ". If the command writes that file, delete it, or name it with --results"
+	}
 	if d.pass.isGone(s.source.path) {
 		s.Action, s.Why = LeaveOut, "it was removed during its job"
 	}
@@ -239,31 +255,45 @@ func (d *Delivery) Arrived(items []string) error {
 		return err
 	}
 	for _, item := range items {
-		e, wanted := d.awaited(item)
-		if !wanted || d.expected[item] == nil {
+		if f.HasRows && !d.rows.answered[item] { // its job stays in the record, so that a later run can fetch the answer
+			d.rows.arrived[item] = true
+			delete(d.postponed, item)
 			continue
 		}
-		results := d.expected[item].results
-		isNew := map[string]bool{}
-		for _, r := range results {
-			isNew[r.path] = true
-		}
-		e.former = slices.DeleteFunc(e.made(), func(old content) bool { return isNew[old.path] })
-		e.results = task.Map(results, f.mark)
-		if result, inPlace := e.inPlace(); inPlace {
-			e.content = content{path: e.path, Stamp: Stamp{Size: result.Size}, sum: result.sum} // without a date, so the next run reads it once
-		}
-		e.state = stateDone
-		e.job = ""
-		e.note = outlasting(e.note)
-		f.record.put(e)
-		f.made[e.path] = true
-		delete(d.postponed, item)
-		for _, r := range e.results {
-			f.owners.byResult.add(r.path, f.record.entries[e.path])
-		}
+		d.complete(item)
 	}
 	return f.save()
+}
+
+// complete notes that an item is done.
+func (d *Delivery) complete(item string) {
+	f := d.pass
+	e, wanted := d.awaited(item)
+	if !wanted || d.expected[item] == nil {
+		return
+	}
+	results := d.expected[item].results
+	isNew := map[string]bool{}
+	for _, r := range results {
+		isNew[r.path] = true
+	}
+	e.former = slices.DeleteFunc(e.made(), func(old content) bool { return isNew[old.path] })
+	e.results = task.Map(results, f.mark)
+	if result, inPlace := e.inPlace(); inPlace {
+		e.content = content{path: e.path, Stamp: Stamp{Size: result.Size}, sum: result.sum} // without a date, so the next run reads it once
+	}
+	e.state = stateDone
+	e.job = ""
+	e.note = outlasting(e.note)
+	f.record.put(e)
+	f.made[e.path] = true
+	delete(d.postponed, item)
+	for _, r := range e.results {
+		f.owners.byResult.add(r.path, f.record.entries[e.path])
+	}
+	if f.printer.line.Printer != nil && !e.answer.isWhole() {
+		f.failed[e.path] = "its output has not arrived whole, so it runs again next time"
+	}
 }
 
 // foldersOf returns the folders of the expected results of some items.
@@ -313,6 +343,9 @@ func (d *Delivery) fail(ctx context.Context, item string, e entry, why string) {
 // finish ends the delivery of a job that has ended. Only the postponed items stay with the job. It returns an error if the disk is full.
 func (d *Delivery) finish(steps []*Step) (full error) {
 	f := d.pass
+	for item := range d.rows.arrived { // the cluster has lost their output
+		d.complete(item)
+	}
 	for _, s := range steps {
 		e := f.record.get(s.source.path)
 		why := d.postponed[s.Name]

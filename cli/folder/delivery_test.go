@@ -109,7 +109,7 @@ func TestKeptFileIsASourceOnlyIfTheLineNamesItsFolder(t *testing.T) {
 	w.must(err)
 	defer f.Close()
 	none := func(string) ([]string, bool) { return nil, false }
-	items := []Item{{"b.src", w.path(replaced.DirName + "/b.src")}}
+	items := []Item{{Name: "b.src", Path: w.path(replaced.DirName + "/b.src")}}
 	for dir, want := range map[string]Action{w.in: LeaveOut, w.path(replaced.DirName): Start} {
 		plan, err := f.Plan(t.Context(), Line{Dirs: []string{dir}, Items: items, Results: none})
 		w.must(err)

@@ -1,4 +1,4 @@
-// Package folder keeps a folder of results up to date with its sources, for "lanjobs run --sync". It knows files, and neither stages nor
+// Package folder keeps a folder of results up to date with its sources, for "lanjobs run --sync". It knows files and rows, and neither stages nor
 // the API: a Runner does the work.
 //
 //	record.go, format.go    which source and which command made each result
@@ -12,6 +12,8 @@
 //	run.go, summary.go      hand the items to jobs, and count them
 //	delivery.go             notes the results of a job, and says which files they may replace
 //	replaced.go             says which of the replaced files are the line's; package replaced keeps them
+//	rows.go, inputs.go      let a row stand for a source file, and keep what a sweep writes from counting as its input
+//	answers.go, printer.go  keep what rows have printed, and hand it out in their order; rowdelivery.go takes it from a job
 //	file.go, spelling.go    compare files by their content, and paths by the files that they name
 //
 // It keeps four laws (docs/internals/rules.md): one more run equals a fresh run, no command destroys what it cannot make again, moving
@@ -23,6 +25,7 @@
 //
 //	Ctrl-C or a power cut         the record names the job, and each result before it gets its name; the next run continues
 //	the record is damaged         its intact lines count; other results are adopted or left alone
+//	a recorded answer is damaged  its row runs again
 //	a source changes in its job   the result is dropped, and the next run makes it again
 //	a result is half written      it stays, and each run names it until the user has settled the doubt
 //	a result cannot be written    its item fails and stays with the job; the next run tries only the delivery

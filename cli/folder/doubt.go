@@ -46,6 +46,7 @@ type Checker interface {
 type Doubtful struct {
 	Doubt
 	Item   string // its name, or "" if the source is gone
+	Row    *Row   // nil for a file
 	Result string // the path
 }
 
@@ -54,7 +55,7 @@ func (p *Plan) Doubts() []Doubtful {
 	var all []Doubtful
 	for _, s := range p.Steps {
 		if s.isInDoubt() {
-			all = append(all, Doubtful{s.verdict.Doubt, s.Name, s.doubted})
+			all = append(all, Doubtful{s.verdict.Doubt, s.Name, s.Row, s.doubted})
 		}
 	}
 	return append(all, p.orphans...)

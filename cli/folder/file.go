@@ -16,9 +16,15 @@ type file struct {
 	Stamp
 	sum  task.Sum // "" if it cannot be read
 	read bool
+	// sumOfRow is set if the file stands for a row.
+	sumOfRow func(context.Context) task.Sum
 }
 
 func (f *Folder) fileAt(path string) (*file, error) {
+	if row := f.rows[path]; row != nil {
+		sum := func(ctx context.Context) task.Sum { return f.sumOfRow(ctx, path, row) }
+		return &file{path: f.abs(path), Stamp: row.stamp(), sumOfRow: sum}, nil
+	}
 	path = f.abs(path)
 	stamp, err := StampOf(path)
 	return &file{path: path, Stamp: stamp}, err
@@ -41,10 +47,14 @@ func (f *Folder) sourceAt(path string) (*file, error) {
 }
 
 func (f *file) checksum(ctx context.Context) task.Sum {
-	if !f.read {
+	switch {
+	case f.read:
+	case f.sumOfRow != nil:
+		f.sum = f.sumOfRow(ctx)
+	default:
 		f.sum = SumOf(ctx, f.path)
-		f.read = true
 	}
+	f.read = true
 	return f.sum
 }
 
@@ -80,12 +90,35 @@ type readAhead int64
 
 // sumOf returns the checksum of a file, or "" if it is too large for what is left.
 func (left *readAhead) sumOf(ctx context.Context, path string, size int64) task.Sum {
-	cost := readAhead(max(size, bytesPerSeek))
-	if cost > *left {
+	if !left.spend(size) {
 		return ""
 	}
-	*left -= cost
 	return SumOf(ctx, path)
+}
+
+func (left *readAhead) spend(size int64) bool {
+	cost := readAhead(max(size, bytesPerSeek))
+	if cost > *left {
+		return false
+	}
+	*left -= cost
+	return true
+}
+
+// sumAhead is readAhead.sumOf for the source of a step.
+func (f *Folder) sumAhead(ctx context.Context, s *Step, left *readAhead) task.Sum {
+	if s.hasFiles() && !left.spend(s.source.Size) {
+		return ""
+	}
+	return f.sumNow(ctx, s)
+}
+
+// sumNow reads the source of a step, and returns its checksum.
+func (f *Folder) sumNow(ctx context.Context, s *Step) task.Sum {
+	if s.Row != nil {
+		return f.sumOfRow(ctx, s.source.path, s.Row)
+	}
+	return SumOf(ctx, s.Path)
 }
 
 // TryWriting creates and removes a file in a folder, or in its nearest parent that exists.

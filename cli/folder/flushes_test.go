@@ -58,7 +58,7 @@ func TestMacFlushesNoMoreOftenForManyResults(t *testing.T) {
 	for i := range 300 {
 		name := fmt.Sprint(i, ".src")
 		w.write(name, name)
-		line.Items = append(line.Items, Item{name, w.path(name)})
+		line.Items = append(line.Items, Item{Name: name, Path: w.path(name)})
 	}
 	cluster := allAtOnce{w, fsynctest.Use(t)}
 	f, err := Open(t.Context(), w.cfg)

@@ -31,6 +31,7 @@ type Config struct {
 	Sources     []Pattern      // tell the line from others with the same key
 	Memory      string         // a folder of this machine, in which it remembers the disks of sources and results
 	KeepFor     *time.Duration // how long replaced files are kept; nil means until the user deletes them
+	HasRows     bool           // the items are rows, and no files
 	Force       bool           // results may replace their sources, and files that lanjobs has not made
 	RetryFailed bool           // failed items run again, and are reported again
 	DryRun      bool           // nothing is written
@@ -44,7 +45,9 @@ type Config struct {
 type Folder struct {
 	Config
 	record       *record
-	formerRecord string // the path of the record of FormerKey
+	packs        *packs
+	rows         map[string]*Row // by their paths in the record; nil until it is needed
+	formerRecord string          // the path of the record of FormerKey
 	unlocks      []func()
 	mounts       mounts
 	paths        *spellings
@@ -53,12 +56,14 @@ type Folder struct {
 	owners       *owners                // nil until it is needed
 	readAhead    readAhead              // readAheadBytes
 	writing      func() map[string]bool // openForWriting
+	openFiles    map[string]bool        // a result of that; nil until it is needed
 }
 
 // Open reads the record of a line. It waits while another run of that line uses the folder.
 func Open(ctx context.Context, cfg Config) (*Folder, error) {
 	f := &Folder{Config: cfg, mounts: mounts{cfg.Memory, share.MountOf}, paths: newSpellings(cfg.Dir), dirs: map[string]string{},
 		sources: map[string]*file{}, readAhead: readAheadBytes, writing: openForWriting}
+	f.packs = newPacks(recordBase(f.Dir, f.Key) + recordSuffix)
 	if cfg.mountOf != nil {
 		f.mounts.mountOf = cfg.mountOf
 	}
@@ -86,10 +91,18 @@ func (f *Folder) open(ctx context.Context) (err error) {
 	}
 	f.rememberDisk(f.Dir)
 	f.record, err = readRecord(recordBase(f.Dir, f.Key) + recordSuffix)
-	if err == nil && f.record.damaged > 0 {
-		f.Say("lanjobs: note: %s is damaged. Results that it no longer lists count as done if they are newer than their sources.", f.record.path)
+	if err != nil {
+		return err
 	}
-	return err
+	fate := "Results that it no longer lists count as done if they are newer than their sources."
+	if f.HasRows {
+		f.record.version = rowsVersion
+		fate = "Output that it no longer lists is made again."
+	}
+	if f.record.damaged > 0 {
+		f.Say("lanjobs: note: %s is damaged. %s", f.record.path, fate)
+	}
+	return nil
 }
 
 func recordBase(dir, key string) string { return filepath.Join(dir, RecordDir, Digest(key)) }
@@ -131,6 +144,8 @@ func (f *Folder) lock(ctx context.Context, path string) error {
 
 // Close releases the locks.
 func (f *Folder) Close() {
+	f.packs.stopReading()
+	_ = f.packs.stopWriting() // the record has no answer that was not synced
 	for _, unlock := range f.unlocks {
 		unlock()
 	}
@@ -140,6 +155,9 @@ func (f *Folder) Close() {
 func (f *Folder) save() error {
 	if f.DryRun {
 		return nil
+	}
+	if err := f.packs.sync(); err != nil {
+		return fmt.Errorf("cannot write the record of --sync: %w", err)
 	}
 	return f.record.save()
 }

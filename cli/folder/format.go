@@ -12,10 +12,11 @@ import (
 
 // A record is a text file: a header with the version, and then one line for each entry. A later line replaces an earlier one for the same
 // path. Each line begins with the CRC-32 of its rest, and tabs separate its fields. Paths are relative to the folder of the results, and are
-// quoted as in Go, because JSON cannot hold every file name. Later releases must read this format (testdata/record-1).
+// quoted as in Go, because JSON cannot hold every file name. Later releases must read this format (testdata/record-1 and -2).
 const (
-	header  = "lanjobs sync record "
-	version = 1
+	header = "lanjobs sync record "
+	// A record of files keeps the version that all releases read. One of rows has a further field and further states, and 0.7.0 skips it.
+	filesVersion, rowsVersion = 1, 2
 )
 
 type state string
@@ -28,7 +29,22 @@ const (
 	stateShared state = "shared" // no source, but a file that all tasks get; the entry saves reading it
 	stateFolder state = "folder" // no source, but a folder of sources; note has its inode, and work that of its parent
 	stateWork   state = "work"   // no source: the path is a Line.Work, and note its Line.Unnamed
+
+	// Only a record of rows has the following states (inputs.go). None of them is that of a source.
+	stateInput   state = "input"   // a file that all rows get, by its name in the job
+	statePrinted state = "printed" // a report, or a file that has taken the output of a run; it has a checksum if it was an input before
+	stateRetired state = "retired" // one of Inputs.Own that was an input before
+	stateTable   state = "table"   // the path is the checksum of a table that a run has printed
+	stateWritten state = "written" // a file that the command names and writes
 )
+
+// isOfInputs reports whether a state is one of inputs.go.
+func (s state) isOfInputs() bool {
+	return s == stateInput || s == statePrinted || s == stateRetired || s == stateTable || s == stateWritten
+}
+
+// dropped is the note of a line that removes an entry of inputs.go.
+const dropped = "dropped"
 
 // content is a file with what it held at some time. Its sum is empty if it was not read.
 type content struct {
@@ -50,19 +66,27 @@ type entry struct {
 	passed  []string   // after work in place: each work that has led to the new content
 	results []content  // adopted, or made from the content that has the entry's checksum
 	former  []content  // results of an earlier content that may still be in the folder
+	shard   int        // of a row: its number in its job
+	answer  *answerRef // of a row: what its task has printed, or nil
 }
 
 func (e *entry) isSource() bool {
-	return e.state != stateShared && e.state != stateFolder && e.state != stateWork
+	return e.state != stateShared && e.state != stateFolder && e.state != stateWork && !e.state.isOfInputs()
 }
 
 // isBlank reports whether an entry says nothing. Such a line removes an earlier one.
 func (e *entry) isBlank() bool {
+	if e.state.isOfInputs() {
+		return e.note == dropped
+	}
 	return e.state == stateNew && e.note == "" && len(e.results)+len(e.former) == 0
 }
 
 func (e *entry) key() string {
-	if !e.isSource() {
+	switch {
+	case e.state.isOfInputs():
+		return e.path + "\x00" + string(e.state)
+	case !e.isSource():
 		return e.path + "\x00"
 	}
 	return e.path
@@ -94,6 +118,9 @@ func (e *entry) appendLine(out []byte) []byte {
 	for _, c := range slices.Concat([]content{e.content}, e.results, e.former) {
 		line = fmt.Appendf(line, "\t%q\t%s\t%d\t%d\t%d", c.path, c.sum, c.Size, c.Modified, c.Touched)
 	}
+	if e.shard > 0 || e.answer != nil {
+		line = append(append(line, '\t'), e.rowField()...)
+	}
 	return fmt.Appendf(out, "%08x\t%s\n", crc32.ChecksumIEEE(line), line)
 }
 
@@ -104,7 +131,11 @@ func parseLine(line []byte) *entry {
 	if err != nil || uint32(sum) != crc32.ChecksumIEEE(line[len(line)-len(rest):]) {
 		return nil
 	}
-	fields := slices.AppendSeq(make([]string, 0, headFields+2*contentFields), strings.SplitSeq(rest, "\t"))
+	fields := slices.AppendSeq(make([]string, 0, headFields+2*contentFields+1), strings.SplitSeq(rest, "\t"))
+	rowField := ""
+	if last := len(fields) - 1; last > headFields && (last-headFields)%contentFields == 0 {
+		fields, rowField = fields[:last], fields[last]
+	}
 	if len(fields) <= headFields || (len(fields)-headFields)%contentFields != 0 {
 		return nil
 	}
@@ -130,7 +161,7 @@ func parseLine(line []byte) *entry {
 			e.former = append(e.former, parse(f))
 		}
 	}
-	if !valid {
+	if !valid || rowField != "" && !e.parseRowField(rowField) {
 		return nil
 	}
 	return e

@@ -15,10 +15,12 @@ import (
 
 func TestOneMoreRunEqualsAFreshRun(t *testing.T) {
 	eachStory(t, (*story).playForResults)
+	eachSweep(t, (*sweep).playForAnswers)
 }
 
 func TestNoRunDestroysWhatItCannotMakeAgain(t *testing.T) {
 	eachStory(t, (*story).playForLosses)
+	eachSweep(t, (*sweep).playForLosses)
 }
 
 func TestMovingRunsNothingAndRefusesNothing(t *testing.T) {

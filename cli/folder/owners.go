@@ -61,14 +61,16 @@ func (o *owners) add(r *record) {
 	}
 }
 
-// isWorkOf reports whether the work of an entry is that of a line, perhaps under other names of its folders.
-func (o *owners) isWorkOf(line *Line, work string) bool {
-	return work == line.Work || line.Unnamed != "" && o.unnamed[work] == line.Unnamed
+// isWorkOf reports whether the work of an entry is that of a line for an item, perhaps under other names of its folders.
+func (o *owners) isWorkOf(line *Line, item Item, work string) bool {
+	work, extra, _ := strings.Cut(work, extraMark)
+	isOfLine := work == line.Work || line.Unnamed != "" && o.unnamed[work] == line.Unnamed
+	return isOfLine && extra == item.Extra
 }
 
 // hasPassed reports whether the work of a line has led to a content in place.
-func (o *owners) hasPassed(line *Line, sum task.Sum) bool {
-	return slices.ContainsFunc(o.passed[sum], func(work string) bool { return o.isWorkOf(line, work) })
+func (o *owners) hasPassed(line *Line, item Item, sum task.Sum) bool {
+	return slices.ContainsFunc(o.passed[sum], func(work string) bool { return o.isWorkOf(line, item, work) })
 }
 
 // at returns those of some contents that were at a path.
@@ -146,6 +148,9 @@ func (f *Folder) canMakeAgain(ctx context.Context, e *entry, result string) bool
 }
 
 func (f *Folder) isGone(path string) bool {
+	if f.rows[path] != nil {
+		return false
+	}
 	_, err := StampOf(f.abs(path))
 	return errors.Is(err, fs.ErrNotExist)
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"lanjobs/task"
 	"lanjobs/task/replaced"
@@ -15,10 +16,14 @@ import (
 	"lanjobs/task/system/bell"
 )
 
-// Item is a source file.
+// Item is a source: a file, or a row.
 type Item struct {
-	Name string // in the job
+	Name string // in the job; the id of a row
 	Path string
+	Row  *Row // nil for a file
+	// Extra is the Digest of further files that only this file's task gets, or "". Like Line.Work, it is something that results depend on.
+	Extra string
+	Lack  string // says which of the item's inputs is missing
 }
 
 // Line is the work that a folder should reflect.
@@ -36,8 +41,23 @@ type Line struct {
 	// Checker, if set, says whether results are whole. Without one, only an empty result is in doubt.
 	Checker Checker
 
+	// The next fields are for rows.
+	Newest int64 // the latest date of the files that all rows get; an older result is not adopted
+	// Printer, if set, gets the answers of all rows, old and new. A row is then up to date only if the record has all that it has printed.
+	Printer Printer
+
 	suspects []Item // the items that are as the record says, and whose results review has yet to check
 }
+
+// workIn returns what the entry of an item has as its work, for a Line.Work.
+func (i Item) workIn(work string) string {
+	if i.Extra == "" {
+		return work
+	}
+	return work + extraMark + i.Extra
+}
+
+const extraMark = "+"
 
 func (f *Folder) expectedResults(line *Line, item Item) (paths []string, complete bool) {
 	paths, complete = line.Results(item.Name)
@@ -83,6 +103,9 @@ func (p *Plan) With(actions ...Action) []*Step {
 func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
 	f.owners = nil
 	pending := f.withoutCurrent(ctx, &line, line.Items)
+	if len(pending)+len(line.suspects) > 0 {
+		f.indexRows(&line)
+	}
 	pending = f.followMoves(ctx, &line, pending)
 	p := &Plan{Current: len(line.Items) - len(pending), line: line}
 	for _, item := range pending {
@@ -126,9 +149,9 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *St
 	if onlyDateDiffers || len(f.owners.passed) > 0 {
 		s.source.sum = source.checksum(ctx)
 	}
-	x := facts{state: e.state, hasJob: e.job != "", redo: redo}
-	x.sameWork = f.owners.isWorkOf(line, e.work)
-	x.passed = f.owners.hasPassed(line, s.source.sum)
+	x := facts{state: e.state, hasJob: e.job != "", redo: redo, isRow: item.Row != nil, lacksAnswer: f.lacksAnswer(line, &e)}
+	x.sameWork = f.owners.isWorkOf(line, item, e.work)
+	x.passed = f.owners.hasPassed(line, item, s.source.sum)
 	switch {
 	case x.hasJob:
 		x.sameSource = f.isAsSent(ctx, &e)
@@ -147,13 +170,21 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *St
 	if e.state == stateDone {
 		x.complete = f.exist(ctx, e.results)
 	}
+	date := source.Stamp
+	if item.Row != nil {
+		date = item.Row.newest(line)
+	}
 	for _, path := range paths {
 		r := f.find(ctx, e.path, path)
-		r.fresh = r.notBefore(source.Stamp)
+		r.fresh = r.notBefore(date)
 		x.results = append(x.results, r)
 	}
 	s.results = x.results
 	s.Action, s.Why = decide(x, f.Force, f.RetryFailed)
+	if item.Lack != "" {
+		s.Action, s.Why = Refuse, item.Lack
+	}
+	f.refuseRowInPlace(s)
 	s.checkSendable()
 	return s
 }
@@ -162,25 +193,34 @@ func (f *Folder) find(ctx context.Context, source, result string) found {
 	r := found{content: content{path: result}, dir: f.Dir, source: source}
 	r.Stamp, _ = StampOf(f.abs(result))
 	r.origin, r.other = f.originOf(ctx, source, result)
+	r.rival = f.rows[r.other]
 	return r
 }
 
 // checkSendable changes the action if a job cannot have the item. One such file must not stop the others.
 func (s *Step) checkSendable() {
-	if s.Action != Start {
-		return
+	for _, file := range s.files() {
+		if s.Action == Start {
+			s.checkFile(file)
+		}
 	}
-	if why := task.BadFileName(filepath.ToSlash(s.Name)); why != "" && !filepath.IsAbs(s.Name) {
+}
+
+func (s *Step) checkFile(file Item) {
+	subject := "it"
+	if s.Row != nil {
+		subject = file.Show()
+	} else if why := task.BadFileName(filepath.ToSlash(s.Name)); why != "" && !filepath.IsAbs(s.Name) {
 		s.Action, s.Why = Refuse, "its name "+why+". Rename it"
 		return
 	}
-	switch source, err := os.Open(s.Path); {
+	switch source, err := os.Open(file.Path); {
 	case err == nil:
 		_ = source.Close()
 	case isHeldOpen(err):
-		s.Action, s.Why = Wait, "another program has it open"
+		s.Action, s.Why = Wait, "another program has "+subject+" open"
 	default:
-		s.Action, s.Why = Refuse, "it cannot be read: "+errors.Unwrap(err).Error()
+		s.Action, s.Why = Refuse, subject+" cannot be read: "+errors.Unwrap(err).Error()
 	}
 }
 
@@ -244,6 +284,7 @@ func (f *Folder) claimResults(s *Step, claimed byFile[*Step]) {
 			claimed.add(r.path, s)
 		case others[0] != s && len(f.at(r.path, had)) == 0:
 			r.origin, r.other = taken, others[0].source.path
+			r.rival = others[0].Row
 			s.Action, s.Why = Refuse, r.obstacle(f.Force)
 		}
 	}
@@ -252,7 +293,7 @@ func (f *Folder) claimResults(s *Step, claimed byFile[*Step]) {
 // settle lets the items wait that are being written. It watches them for one step of a coarse date, and does not ask how old they are: the
 // clock of a share may be wrong. Any later write then changes the stamp.
 func (f *Folder) settle(ctx context.Context, p *Plan) {
-	steps := p.With(Start, Adopt, Keep)
+	steps := slices.DeleteFunc(p.With(Start, Adopt, Keep), func(s *Step) bool { return !s.hasFiles() })
 	if len(steps) == 0 || !f.DryRun && !bell.Sleep(ctx, f.Clock, dateStep) {
 		return
 	}
@@ -261,14 +302,19 @@ func (f *Folder) settle(ctx context.Context, p *Plan) {
 	for path := range open {
 		openNames[filepath.Base(path)] = true
 	}
+	isOpen := func(file Item) bool {
+		if !openNames[filepath.Base(file.Path)] {
+			return false
+		}
+		real, _ := filepath.EvalSymlinks(file.Path)
+		return open[real]
+	}
 	for _, s := range steps {
-		if s.Action == Keep && s.source.sum != "" && !hasSum(ctx, s.Path, s.source.sum) { // it was read before it had settled
+		if s.Action == Keep && s.source.sum != "" && f.sumNow(ctx, s) != s.source.sum { // it was read before it had settled
 			s.wait()
 		}
-		if openNames[filepath.Base(s.Path)] {
-			if real, _ := filepath.EvalSymlinks(s.Path); open[real] {
-				s.wait()
-			}
+		if slices.ContainsFunc(s.files(), isOpen) {
+			s.wait()
 		}
 		s.checkAgain()
 	}
@@ -278,11 +324,19 @@ func (s *Step) inPlace() bool {
 	return slices.ContainsFunc(s.results, func(r found) bool { return r.origin == theSource })
 }
 
-func (s *Step) wait() { s.Action, s.Why = Wait, "it is still being written" }
+func (s *Step) wait() { s.Action, s.Why = Wait, s.subject()+" is still being written" }
+
+// subject returns the start of a reason that is about the source.
+func (s *Step) subject() string {
+	if s.Row == nil {
+		return "it"
+	}
+	return strings.Join(task.Map(s.Row.Files, Item.Show), " or ")
+}
 
 // checkAgain changes the action if the source has changed since the decision.
 func (s *Step) checkAgain() {
-	switch stamp, err := StampOf(s.Path); {
+	switch stamp, err := s.stamp(); {
 	case errors.Is(err, fs.ErrNotExist):
 		s.Action, s.Why = LeaveOut, ""
 	case !stamp.Same(s.source.Stamp):

@@ -21,6 +21,7 @@ import (
 // record holds the entries of one line.
 type record struct {
 	path    string
+	version int // for the next time that the file is written anew
 	entries map[string]*entry
 	unsaved []*entry
 	lines   int  // in the file
@@ -29,7 +30,7 @@ type record struct {
 }
 
 func readRecord(path string) (*record, error) {
-	r := &record{path: path, entries: map[string]*entry{}}
+	r := &record{path: path, version: filesVersion, entries: map[string]*entry{}}
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return r, nil
@@ -50,7 +51,7 @@ func readRecord(path string) (*record, error) {
 		}
 		line = bytes.TrimRight(line, "\r\n")
 		if rest, isHeader := bytes.CutPrefix(line, []byte(header)); isHeader {
-			if n, _ := strconv.Atoi(string(rest)); n > version {
+			if n, _ := strconv.Atoi(string(rest)); n > rowsVersion {
 				return nil, task.NewProblem(task.ErrConflict, path+" was written by a later version of lanjobs.", "Upgrade this machine: "+paste.Command("lanjobs help upgrade"))
 			}
 		} else if e := parseLine(line); e != nil {
@@ -67,6 +68,16 @@ func (r *record) get(path string) entry {
 		return *e
 	}
 	return entry{content: content{path: path}, state: stateNew}
+}
+
+// about returns the entry of inputs.go for a path, or nil.
+func (r *record) about(path string, s state) *entry {
+	return r.entries[(&entry{content: content{path: path}, state: s}).key()]
+}
+
+// drop removes an entry of inputs.go.
+func (r *record) drop(e entry) {
+	r.put(entry{content: content{path: e.path}, state: e.state, note: dropped})
 }
 
 func (r *record) hold(e *entry) {
@@ -107,7 +118,7 @@ func (r *record) save() (err error) {
 func (r *record) rewrite() error {
 	all := task.Map(slices.Sorted(maps.Keys(r.entries)), func(key string) *entry { return r.entries[key] })
 	beforeRename := func(file *os.File) error { return fsync.Contents(file) }
-	if err := writeEntries(r.path+".new", os.O_CREATE|os.O_TRUNC, fmt.Sprint(header, version, "\n"), all, beforeRename); err != nil {
+	if err := writeEntries(r.path+".new", os.O_CREATE|os.O_TRUNC, fmt.Sprint(header, r.version, "\n"), all, beforeRename); err != nil {
 		_ = os.Remove(r.path + ".new") // the disk may be full
 		return err
 	}

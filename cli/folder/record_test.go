@@ -16,7 +16,26 @@ func TestRecordOfVersion1Opens(t *testing.T) {
 		{content: content{path: "d"}, state: stateNew, note: "n"},
 		{content: content{path: "../in"}, state: stateFolder, note: "2"},
 	}
-	r, err := readRecord("testdata/record-1")
+	wantRecord(t, "testdata/record-1", want)
+}
+
+// Users have such files, so testdata/record-2 never changes.
+func TestRecordOfVersion2Opens(t *testing.T) {
+	file := content{path: "f", sum: "cc"}
+	wantRecord(t, "testdata/record-2", []entry{
+		{content: content{".lanjobs-sync/r.2", Stamp{1, 2, 3}, "aa"}, state: stateDone, work: "w", results: []content{{"a.txt", Stamp{4, 0, 6}, "bb"}},
+			shard: 7, answer: &answerRef{pack: "k.w.1.answers", offset: 8, facts: 9, stdout: 10, stderr: 11, check: 12, partial: true}},
+		{content: content{path: ".lanjobs-sync/s"}, state: stateSent, work: "w", job: "j1", shard: 5},
+		{content: file, state: stateInput},
+		{content: file, state: statePrinted},
+		{content: file, state: stateRetired},
+		{content: file, state: stateTable},
+		{content: file, state: stateWritten, note: jobRuns},
+	})
+}
+
+func wantRecord(t *testing.T, path string, want []entry) {
+	r, err := readRecord(path)
 	if err != nil || !r.intact || len(r.entries) != len(want) {
 		t.Fatalf("%+v, %v", r, err)
 	}
@@ -50,14 +69,14 @@ func TestDamagedRecordStopsWorkInPlace(t *testing.T) {
 	w.must(err)
 	defer f.Close()
 	results := func(item string) ([]string, bool) { return []string{w.path(item)}, true }
-	if _, err := f.Plan(t.Context(), Line{Work: w.work, Items: []Item{{"a.src", w.path("a.src")}}, Results: results}); err == nil {
+	if _, err := f.Plan(t.Context(), Line{Work: w.work, Items: []Item{{Name: "a.src", Path: w.path("a.src")}}, Results: results}); err == nil {
 		t.Error("the file would be changed again")
 	}
 }
 
 func TestRecordOfALaterVersionIsRefused(t *testing.T) {
 	w := syncedWorld(t, "%.out")
-	w.write(w.recordName(), header+"2\n")
+	w.write(w.recordName(), header+"3\n")
 	if _, err := Open(t.Context(), w.cfg); err == nil {
 		t.Error("it was opened")
 	}

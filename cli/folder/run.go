@@ -9,13 +9,14 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/text/wording"
 )
 
 // Runner does the work.
 type Runner interface {
 	// MaxBytes returns how large the sources of one job may be together, if it is for some of these items.
 	MaxBytes(ctx context.Context, items []string) int64
-	// Submit starts a job for some items. work is Line.Work as it is now.
+	// Submit starts a job for some items. Each row must be the shard with the number of its place among them. work is Line.Work as it is now.
 	Submit(ctx context.Context, items []string) (job task.JobID, work string, err error)
 	// Collect hands the results and failures of a job to d, until the job has ended. For the job of an earlier run, it is no error if the job
 	// or its results are gone. Results that were postponed are no error either.
@@ -28,6 +29,7 @@ type Runner interface {
 type pass struct {
 	*Folder
 	runner      Runner
+	printer     *printer
 	jobs        int
 	kept        int               // files that it has moved to .lanjobs-replaced
 	made        map[string]bool   // by source
@@ -38,15 +40,23 @@ type pass struct {
 // Run carries out a plan, in jobs of at most perJob items. The summary is valid also with an error. A failed item is no error.
 func (f *Folder) Run(ctx context.Context, p *Plan, runner Runner, perJob int) (Summary, error) {
 	r := &pass{Folder: f, runner: runner, made: map[string]bool{}, undelivered: map[string]bool{}, failed: map[string]string{}}
+	r.printer = &printer{folder: f, line: &p.line}
 	err := r.continueJobs(ctx, p)
 	if err == nil {
 		r.note(ctx, p)
 		err = cmp.Or(f.save(), context.Cause(ctx))
 	}
+	if err == nil {
+		r.printer.begin(p)
+		err = r.printer.printReady()
+	}
 	steps := p.With(Start)
 	jobs := p.line.jobs(steps, perJob)
 	if len(jobs) > 1 && err == nil {
-		f.Say("lanjobs: %d files run in %d jobs, one after the other.", len(steps), len(jobs))
+		f.Say("lanjobs: %d %s run in %d jobs, one after the other.", len(steps), f.itemsWord(), len(jobs))
+	}
+	if len(jobs) > 0 && err == nil {
+		f.sayLacks(p)
 	}
 	for _, some := range jobs {
 		if err == nil {
@@ -56,7 +66,30 @@ func (f *Folder) Run(ctx context.Context, p *Plan, runner Runner, perJob int) (S
 	if err == nil {
 		err = r.reviewMade(ctx, p)
 	}
+	if err == nil || r.jobs > 0 && ctx.Err() == nil { // a job that was cancelled must not hide the other answers
+		err = cmp.Or(err, r.printRest(p))
+	}
+	if err == nil && f.HasRows && !f.DryRun {
+		r.tidy()
+	}
 	return r.report(p), err
+}
+
+// sayLacks names the missing inputs before the work, which may take hours.
+func (f *Folder) sayLacks(p *Plan) {
+	const shown = 5
+	lacking := slices.DeleteFunc(p.With(Refuse), func(s *Step) bool { return s.Lack == "" })
+	if len(lacking) > 0 {
+		f.Say("lanjobs: note: %s. The rest runs.", wording.FirstFew(task.Map(lacking, func(s *Step) string { return s.Lack }), shown, "; "))
+	}
+}
+
+// tidy ends a run over rows, whose jobs have all ended.
+func (r *pass) tidy() {
+	r.noteWritten()
+	if err := r.tidyAnswers(); err != nil {
+		r.Say("lanjobs: note: outdated output stays in %s: %v", task.ShowFile(r.packs.dir), err)
+	}
 }
 
 // Expire deletes the replaced files that have been kept for KeepFor, and says so.
@@ -136,7 +169,7 @@ func (r *pass) note(ctx context.Context, p *Plan) {
 			r.confirm(&e, s, &p.line)
 		}
 		e.state = stateDone
-		e.work = p.line.Work
+		e.work = s.workIn(p.line.Work)
 		e.job = ""
 		e.note = s.verdict.String()
 		r.record.put(e)
@@ -165,8 +198,9 @@ func (r *pass) failOnce(e entry, why, circumstances string) {
 // adopt makes the files that a step has found the results of an entry.
 func (r *pass) adopt(ctx context.Context, e *entry, s *Step, left *readAhead) {
 	e.content = s.source
+	e.answer = nil
 	if e.sum == "" {
-		e.sum = left.sumOf(ctx, s.Path, e.Size)
+		e.sum = r.sumAhead(ctx, s, left)
 	}
 	e.results = task.Map(s.results, func(there found) content {
 		if there.Modified != 0 { // see wasAdopted
@@ -179,7 +213,7 @@ func (r *pass) adopt(ctx context.Context, e *entry, s *Step, left *readAhead) {
 
 // confirm gives an entry the present stamp of a source whose results are up to date.
 func (r *pass) confirm(e *entry, s *Step, line *Line) {
-	if !r.owners.hasPassed(line, s.source.sum) {
+	if !r.owners.hasPassed(line, s.Item, s.source.sum) {
 		e.Stamp = s.source.Stamp
 		return
 	}
@@ -243,8 +277,11 @@ func (r *pass) start(ctx context.Context, steps []*Step) error {
 	if err != nil {
 		return r.startRest(ctx, steps, err)
 	}
-	for _, e := range sent {
-		e.work, e.job = work, job
+	for shard, e := range sent {
+		e.work, e.job = steps[shard].workIn(work), job
+		if r.HasRows {
+			e.shard = shard
+		}
 		r.record.put(e)
 		delete(r.failed, e.path)
 	}
@@ -252,7 +289,11 @@ func (r *pass) start(ctx context.Context, steps []*Step) error {
 		r.runner.Cancel(ctx, job) // no run would know that it awaits these results
 		return err
 	}
-	return r.collect(ctx, job, steps)
+	err = r.collect(ctx, job, steps)
+	if err == nil && r.HasRows {
+		r.noteWritten()
+	}
+	return err
 }
 
 // startRest tries a job again without the sources that have changed during its upload. If none has, it returns the error of the submit.
@@ -270,8 +311,8 @@ func (r *pass) startRest(ctx context.Context, steps []*Step, err error) error {
 // toSend returns the entry of a step whose job is about to start. Its checksum tells later whether a source that was touched has changed.
 func (r *pass) toSend(ctx context.Context, s *Step, left *readAhead) entry {
 	e := r.record.get(s.source.path)
-	sum := left.sumOf(ctx, s.Path, s.source.Size)
-	mayBeInPlace := s.inPlace() || r.Force && len(s.results) == 0 // a wildcard does not tell which files come back
+	sum := r.sumAhead(ctx, s, left)
+	mayBeInPlace := s.inPlace() || r.Force && len(s.results) == 0 && s.Row == nil // a wildcard does not tell which files come back
 	switch {
 	case sum != "":
 	case s.source.sum != "":
@@ -286,6 +327,7 @@ func (r *pass) toSend(ctx context.Context, s *Step, left *readAhead) entry {
 	}
 	e.content = content{path: e.path, Stamp: s.source.Stamp, sum: sum}
 	e.state = stateSent
+	e.answer = nil
 	e.note = outlasting(e.note)
 	e.passed = nil
 	if passed := r.owners.passed[sum]; len(passed) > 0 { // this must outlast a job that fails
@@ -297,11 +339,9 @@ func (r *pass) toSend(ctx context.Context, s *Step, left *readAhead) entry {
 
 func (r *pass) collect(ctx context.Context, job task.JobID, steps []*Step) error {
 	r.jobs++
-	d := &Delivery{pass: r, steps: map[string]*Step{}, expected: map[string]*expectation{}, postponed: map[string]error{}}
-	for _, s := range steps {
-		d.steps[s.Name] = s
-	}
+	d := newDelivery(r, steps)
 	if err := cmp.Or(r.runner.Collect(ctx, job, d), context.Cause(ctx)); err != nil {
+		d.interrupt()
 		return err
 	}
 	full := d.finish(steps)

@@ -1,7 +1,6 @@
 package folder
 
 import (
-	"lanjobs/task"
 	"lanjobs/task/replaced"
 )
 
@@ -15,6 +14,7 @@ type Summary struct {
 	Failed      int
 	NewlyFailed int // those of Failed that this run has reported
 	Jobs        int // started or continued
+	Unanswered  int // the rows for which Line.Printer has got no answer
 
 	SourceBytes, ResultBytes int64 // of the files of Made
 
@@ -26,6 +26,13 @@ func (s Summary) Idle() bool { return s.Jobs == 0 && s.NewlyFailed == 0 }
 
 // shownFiles is how many files of each kind a run names.
 const shownFiles = 20
+
+func (f *Folder) itemsWord() string {
+	if f.HasRows {
+		return "rows"
+	}
+	return "files"
+}
 
 // weigh adds up the sizes of what a run has made, and finds the items that have grown.
 func (r *pass) weigh(p *Plan, sum *Summary) {
@@ -53,14 +60,15 @@ func (r *pass) weigh(p *Plan, sum *Summary) {
 // report counts the items, and names those that are not done.
 func (r *pass) report(p *Plan) Summary {
 	sum := Summary{Done: p.Current, Doubtful: len(p.orphans), Made: len(r.made), Jobs: r.jobs, Replaced: r.Replaced().Count()}
+	sum.Unanswered = r.printer.missing
 	r.weigh(p, &sum)
 	named := map[string]int{}
 	name := func(s *Step, verb, why string) {
 		named[verb]++
 		if named[verb] <= shownFiles {
-			r.Say("lanjobs: %s %s: %s.", task.ShowFile(s.Name), verb, why)
+			r.Say("lanjobs: %s %s: %s.", s.Show(), verb, why)
 		} else if named[verb] == shownFiles+1 {
-			r.Say("lanjobs: there are more such files. To list all, add --dry-run")
+			r.Say("lanjobs: there are more such %s. To list all, add --dry-run", r.itemsWord())
 		}
 	}
 	for _, s := range p.Steps {

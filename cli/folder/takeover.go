@@ -27,8 +27,12 @@ func (m *mover) followFiles(ctx context.Context) {
 		if err != nil || ctx.Err() != nil {
 			continue
 		}
-		t := &takeover{mover: m, own: own, source: source}
+		t := &takeover{mover: m, item: item, own: own, source: source}
 		t.expected, t.complete = m.expectedResults(m.line, item)
+		if item.Row != nil { // it has the same path in every record
+			t.fromOtherLines(ctx)
+			continue
+		}
 		if t.fromCopy() || t.fromOwners(ctx) || t.fromOtherLines(ctx) {
 			continue
 		}
@@ -48,6 +52,7 @@ func (m *mover) followFiles(ctx context.Context) {
 // takeover is the search for the entry of one item. Each method from… reports whether it has found it.
 type takeover struct {
 	*mover
+	item     Item
 	own      entry
 	source   *file
 	expected []string // the paths of its results, as far as they are known
@@ -112,7 +117,7 @@ func (t *takeover) fromOtherLines(ctx context.Context) bool {
 		if e == nil {
 			continue
 		}
-		wasOurs := other.path == t.formerRecord && t.own.state == stateNew && t.owners.isWorkOf(t.line, e.work)
+		wasOurs := other.path == t.formerRecord && t.own.state == stateNew && t.owners.isWorkOf(t.line, t.item, e.work)
 		if wasOurs {
 			t.record.put(*e)
 			t.changed = true
@@ -144,10 +149,10 @@ func (t *takeover) mayTake(e *entry) bool {
 	_, inPlace := e.inPlace()
 	isOurLine := t.record.entries[e.path] == e
 	isOwnEntry := isOurLine && e.path == t.own.path
-	if e.state != stateDone || inPlace || isOwnEntry {
+	if e.state != stateDone || inPlace || isOwnEntry || t.lacksAnswer(t.line, e) {
 		return false
 	}
-	sameWork := t.owners.isWorkOf(t.line, e.work)
+	sameWork := t.owners.isWorkOf(t.line, t.item, e.work)
 	return sameWork || isOurLine && t.own.state == stateNew
 }
 
@@ -274,7 +279,7 @@ func (t *takeover) brought(ctx context.Context, e *entry, files []*file) (result
 
 // take gives the item a copy of an entry, with some results. An entry that has lost its source and all its results to the item is removed.
 func (t *takeover) take(e *entry, results []content) {
-	taken := entry{content: content{path: t.own.path, Stamp: t.source.Stamp, sum: e.sum}, state: stateDone, work: e.work}
+	taken := entry{content: content{path: t.own.path, Stamp: t.source.Stamp, sum: e.sum}, state: stateDone, work: e.work, answer: e.answer}
 	taken.note = parseVerdict(e.note).String() // the user may have accepted the source
 	taken.results = task.Map(results, t.mark)
 	taken.former = slices.DeleteFunc(t.own.made(), func(c content) bool { return len(t.at(c.path, results)) > 0 })

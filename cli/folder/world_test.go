@@ -186,7 +186,7 @@ func (w *world) sync() (Summary, error) {
 		return task.Map(w.resultsOf(item), w.resultPath), complete
 	}}
 	paths, _ := filepath.Glob(w.path("*.src"))
-	line.Items = task.Map(paths, func(path string) Item { return Item{filepath.Base(path), path} })
+	line.Items = task.Map(paths, func(path string) Item { return Item{Name: filepath.Base(path), Path: path} })
 	plan, err := f.Plan(w.t.Context(), line)
 	w.must(err)
 	w.plan = plan

@@ -46,6 +46,10 @@ type Logs struct {
 	Records      bool // print a JSON line for each item; needs Query.InOrder, and both streams
 	NeedsSuccess bool // a shard that has not succeeded leaves the output incomplete
 
+	// Keep, if set with Records, gets each shard that has succeeded or failed, and nothing is printed. CannotWrite recognises its errors.
+	Keep func(context.Context, *Ended) error
+	Live *Logs // if set with Keep, prints the same output as it comes
+
 	Attempts int // after Copy: how many attempts were read
 
 	job    task.JobID
@@ -158,6 +162,10 @@ func (l *Logs) print(ctx context.Context, pages *stream.Client) error {
 	var to printer = &livePrinter{Logs: l, follows: pages.Query.Follow, attempts: map[task.Fence]*liveAttempt{}}
 	if l.Query.InOrder {
 		to = newOrderedPrinter(ctx, l, pages.Query, cancel)
+	}
+	if l.Live != nil {
+		l.Live.job = l.job
+		to = bothPrinters{&livePrinter{Logs: l.Live, follows: pages.Query.Follow, attempts: map[task.Fence]*liveAttempt{}}, to}
 	}
 	warned := false
 	err := pages.Read(ctx, func(page *apitype.OutputPage) error {

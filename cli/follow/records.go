@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 
@@ -39,7 +40,7 @@ type Record struct {
 
 // writeRecords is like writeDue, for Logs.Records.
 func (p *orderedPrinter) writeRecords(ctx context.Context, follows bool, fail func(error)) {
-	w := &recordWriter{Logs: p.Logs, follows: follows, out: bufio.NewWriterSize(p.Sinks["stdout"].Out, 64<<10), in: bufio.NewReaderSize(nil, 64<<10)}
+	w := &recordWriter{Logs: p.Logs, follows: follows, out: bufio.NewWriterSize(p.Sinks["stdout"].Out, 64<<10)}
 	for rec := range p.due {
 		if ctx.Err() == nil {
 			if err := w.write(ctx, rec); err != nil {
@@ -54,7 +55,6 @@ type recordWriter struct {
 	*Logs
 	follows bool // wait for a leader as long as the job does
 	out     *bufio.Writer
-	in      *bufio.Reader
 	shards  []apitype.ShardView // the last page that was requested
 }
 
@@ -90,6 +90,9 @@ func (w *recordWriter) write(ctx context.Context, rec *recording) error {
 	if err != nil {
 		return err
 	}
+	if w.Keep != nil {
+		return w.keep(ctx, v, rec)
+	}
 	r := recordOf(w.job, v, rec)
 	items := v.ItemList
 	tracks := rec.tracks
@@ -97,19 +100,36 @@ func (w *recordWriter) write(ctx context.Context, rec *recording) error {
 		items = []string{v.Item}
 	}
 	for _, r.Item = range items {
-		r.Cells = cellsOf(v.Columns, r.Item)
-		head, _ := json.Marshal(r) // cannot fail: it has only text and finite numbers
-		w.out.Write(head[:len(head)-len("}")])
-		if err := cmp.Or(w.field("stdout", tracks[0]), w.field("stderr", tracks[1])); err != nil {
+		if err := writeRecord(w.out, r, v.Columns, tracks[0].reader, tracks[1].reader); err != nil {
 			return &writeError{err}
 		}
-		w.out.WriteString("}\n")
 		tracks = [2]spooled{}
 	}
 	if err := w.out.Flush(); err != nil { // it also reports the errors of the writes before
 		return &writeError{err}
 	}
 	return nil
+}
+
+// WriteRecord writes the line of an item whose output was kept. A stream that is nil is empty. out keeps the errors of its writes.
+func WriteRecord(out *bufio.Writer, r Record, columns []string, stdout, stderr *io.SectionReader) error {
+	opener := func(kept *io.SectionReader) func() io.Reader {
+		if kept == nil {
+			return spooled(nil).reader
+		}
+		return func() io.Reader { return io.NewSectionReader(kept, 0, kept.Size()) }
+	}
+	return writeRecord(out, r, columns, opener(stdout), opener(stderr))
+}
+
+// writeRecord writes the line of an item. Each function opens a stream at its start.
+func writeRecord(out *bufio.Writer, r Record, columns []string, stdout, stderr func() io.Reader) error {
+	r.Cells = cellsOf(columns, r.Item)
+	head, _ := json.Marshal(r) // cannot fail: it has only text and finite numbers
+	out.Write(head[:len(head)-len("}")])
+	err := cmp.Or(writeField(out, "stdout", stdout), writeField(out, "stderr", stderr))
+	out.WriteString("}\n")
+	return err
 }
 
 func recordOf(job task.JobID, v *apitype.ShardView, rec *recording) Record {
@@ -147,18 +167,23 @@ func cellsOf(columns []string, row string) map[string]string {
 	return cells
 }
 
-// field writes a stream as a JSON string. Unless it is UTF-8, its exact bytes follow in a second field.
-func (w *recordWriter) field(name string, data spooled) error {
-	fmt.Fprintf(w.out, `,"%s":"`, name)
-	w.in.Reset(data.reader())
-	valid, err := escapeJSON(w.out, w.in)
+// readers spares each item the buffers for its streams.
+var readers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, 64<<10) }}
+
+// writeField writes a stream as a JSON string. Unless it is UTF-8, its exact bytes follow in a second field.
+func writeField(out *bufio.Writer, name string, open func() io.Reader) error {
+	in := readers.Get().(*bufio.Reader)
+	defer readers.Put(in)
+	fmt.Fprintf(out, `,"%s":"`, name)
+	in.Reset(open())
+	valid, err := escapeJSON(out, in)
 	if err == nil && !valid {
-		fmt.Fprintf(w.out, `","%s_base64":"`, name)
-		encoder := base64.NewEncoder(base64.StdEncoding, w.out)
-		_, err = io.Copy(encoder, data.reader())
+		fmt.Fprintf(out, `","%s_base64":"`, name)
+		encoder := base64.NewEncoder(base64.StdEncoding, out)
+		_, err = io.Copy(encoder, open())
 		err = cmp.Or(err, encoder.Close())
 	}
-	return cmp.Or(err, w.out.WriteByte('"'))
+	return cmp.Or(err, out.WriteByte('"'))
 }
 
 // escapeJSON writes the inside of a JSON string, with U+FFFD for each byte that is not UTF-8. It also escapes all that a terminal would obey,

@@ -4,7 +4,7 @@
 //	spec.go       the job of a command (package typed) or of a job file (package loader)
 //	job.go        submits the job and follows it; output.go prints its output
 //	node.go       the node in this process, if there is no other
-//	sync.go       --sync, with the packages series and folder
+//	sync.go       --sync, with the packages series and folder; syncprint.go prints the answers of its rows
 //	schedule.go   --schedule; launch.go repeats the line at each run
 //
 // It reads no flag, and changes no request.

@@ -27,6 +27,8 @@ func (e *Executor) sayAdopted(s *series.Series, p *folder.Plan) {
 	case adopted == 0:
 	case s.Collection != nil:
 		e.call.Screen.Say("lanjobs: checked and adopted %s that lanjobs has not made.", wording.Count(adopted, "result"))
+	case s.Rows != nil:
+		e.call.Screen.Say("lanjobs: adopted %s that --sync has not made. It has no output for those rows, so -k or -o would run them.", wording.Count(adopted, "result"))
 	default:
 		e.call.Screen.Say("lanjobs: adopted %s that --sync has not made. It cannot tell whether such a file is complete.", wording.Count(adopted, "result"))
 	}
@@ -47,7 +49,7 @@ func (e *Executor) subjectOf(d folder.Doubtful) string {
 	if d.Item == "" {
 		return e.showResult(d)
 	}
-	return task.ShowFile(d.Item)
+	return folder.Item{Name: d.Item, Row: d.Row}.Show()
 }
 
 func (e *Executor) reasonOf(d folder.Doubtful) string {

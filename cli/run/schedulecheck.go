@@ -49,10 +49,18 @@ func isPipe(c *command.Call, name string) bool {
 	return err == nil && !info.IsDir() && !info.Mode().IsRegular()
 }
 
+// syncingRows is a feature only of schedules, because the program of a node repeats their lines.
+var syncingRows = task.Feature{Key: "--sync without --each", Level: 9}
+
 // try returns the error that the request would have if it ran now. An empty list is none.
 func (e *Executor) try(ctx context.Context) error {
 	if e.request.HasReports() { // the schedule itself only stores the line
 		if p := e.call.API.Unsupported(ctx, task.Reporting); p != nil {
+			return p
+		}
+	}
+	if e.request.SyncsRows() {
+		if p := e.call.API.Unsupported(ctx, syncingRows); p != nil {
 			return p
 		}
 	}

@@ -1,12 +1,17 @@
 package run
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
+	"syscall"
 
 	"lanjobs/cli/exit"
 	"lanjobs/cli/folder"
+	"lanjobs/cli/follow"
+	"lanjobs/cli/loader"
 	"lanjobs/cli/run/series"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
@@ -20,8 +25,12 @@ func (e *Executor) runSync(ctx context.Context) error {
 	if err == nil {
 		e.launcher.noteSummary(ctx, sum)
 	}
-	if err == nil && sum.NewlyFailed > 0 {
+	lacksAnswers := sum.Unanswered > 0 && e.launcher == nil // a schedule reports each failure once
+	switch {
+	case err == nil && (sum.NewlyFailed > 0 || lacksAnswers):
 		return exit.Silently(exit.Bad)
+	case follow.CannotWrite(err) && errors.Is(err, syscall.EPIPE):
+		return exit.Silently(brokenPipe)
 	}
 	return err
 }
@@ -30,8 +39,13 @@ func (e *Executor) runSync(ctx context.Context) error {
 func (e *Executor) syncLine(ctx context.Context, retryFailed bool) (sum folder.Summary, err error) {
 	c := e.call
 	s, err := e.readSeries(ctx)
-	if err != nil {
+	if errors.Is(err, loader.ErrNothingLeft) { // the list of a schedule is empty
+		return sum, nil
+	} else if err != nil {
 		return sum, err
+	}
+	if s.Rows != nil {
+		e.noteIdleFlags(s.Outline)
 	}
 	cfg, err := e.folderConfig(ctx, s)
 	if err != nil {
@@ -61,19 +75,24 @@ func (e *Executor) syncLine(ctx context.Context, retryFailed bool) (sum folder.S
 	if err != nil {
 		return sum, err
 	}
+	printer := e.newRowPrinter(s)
+	if printer != nil {
+		defer printer.close()
+		line.Printer = printer
+	}
 	plan, err := f.Plan(ctx, line)
 	if err != nil {
 		return sum, err
 	}
 	if c.Opt.DryRun {
-		err = c.Screen.Write(c.Screen.Out().Text(e.describePlan(s.Outline.Name, plan)))
+		err = c.Screen.Write(c.Screen.Out().Text(e.describePlan(s, plan)))
 		e.saySettling(plan.Doubts(), len(plan.With(folder.Start, folder.Continue, folder.Wait, folder.Skip, folder.Refuse)) > 0)
 		return sum, err
 	}
 	f.Expire() // after the plan, which follows a library that has moved, and before the work, whose results may need the space
 	e.launcher.notePlan(ctx, f, plan)
 	work := func(ctx context.Context) (err error) {
-		sum, err = f.Run(ctx, plan, &syncRunner{executor: e, series: s, folder: f}, s.PerJob())
+		sum, err = f.Run(ctx, plan, &syncRunner{executor: e, series: s, folder: f, printer: printer}, s.PerJob())
 		return err
 	}
 	if len(plan.With(folder.Start, folder.Continue)) == 0 { // this needs no node
@@ -81,14 +100,37 @@ func (e *Executor) syncLine(ctx context.Context, retryFailed bool) (sum folder.S
 	} else {
 		err = e.withNode(ctx, work)
 	}
+	var incomplete error
+	if printer != nil {
+		var printErr error
+		incomplete, printErr = printer.end(f)
+		err = cmp.Or(err, printErr)
+	}
 	e.sayAdopted(s, plan)
 	if err != nil {
 		e.sayDoubts(s, plan.Doubts())
 		return sum, err
 	}
 	e.sayReplaced(f, sum.Replaced)
+	if changed := s.ChangedInputs(); len(changed) > 0 {
+		c.Screen.Warn("lanjobs: note: %s changed during this run, so the next one starts afresh. If the command writes that file, delete it, or name it with --results.",
+			wording.FirstFew(task.Map(changed, task.ShowFile), 5, ", "))
+	}
 	e.saySummary(s, plan, sum)
-	return sum, nil
+	return sum, incomplete
+}
+
+// nounOf returns what the items of a line are.
+func nounOf(s *series.Series) string {
+	switch {
+	case s.Rows == nil:
+		return "file"
+	case s.IsSingle():
+		return "command"
+	case len(s.Rows.Columns) == 0:
+		return "line"
+	}
+	return "row"
 }
 
 // saySummary ends a run. Scripts read its last line.
@@ -108,7 +150,7 @@ func (e *Executor) saySummary(s *series.Series, p *folder.Plan, sum folder.Summa
 		say("lanjobs: %s.", s.Collection.Summary(sum, len(p.Grown)))
 		return
 	}
-	say("lanjobs: %s up to date%s%s%s%s.", wording.Count(sum.Done, "file"), screen.Optional(" (%d made now)", sum.Made),
+	say("lanjobs: %s up to date%s%s%s%s.", wording.Count(sum.Done, nounOf(s)), screen.Optional(" (%d made now)", sum.Made),
 		screen.Optional(", %d in doubt", sum.Doubtful), screen.Optional(", %d waiting", sum.Waiting), screen.Optional(", %d failed", sum.Failed))
 }
 
@@ -120,7 +162,10 @@ func (e *Executor) folderConfig(ctx context.Context, s *series.Series) (cfg fold
 		cfg.Key, cfg.FormerKey = s.KeyFor(name), s.Key()
 	}
 	cfg.DryRun = c.Opt.DryRun || s.IsEmpty() && !folder.HasRecord(cfg.Dir, cfg.Key) // a line without sources creates no folder
-	cfg.Sources = s.Sources()
+	cfg.HasRows = s.Rows != nil
+	if !cfg.HasRows {
+		cfg.Sources = s.Sources()
+	}
 	cfg.KeepFor, err = e.request.KeepFor()
 	return cfg, err
 }
@@ -149,15 +194,15 @@ func (e *Executor) sayReplaced(f *folder.Folder, kept replaced.Amount) {
 }
 
 // describePlan returns the text of --dry-run.
-func (e *Executor) describePlan(name string, p *folder.Plan) string {
+func (e *Executor) describePlan(s *series.Series, p *folder.Plan) string {
 	verbs := map[folder.Action]string{folder.Start: "run", folder.Continue: "continue", folder.Wait: "wait for", folder.Skip: "skip",
 		folder.Refuse: "cannot run", folder.LeaveOut: "leave out"}
 	doubts := p.Doubts()
-	text := fmt.Appendf(nil, "# %s would run for %s; %d up to date%s. Nothing was submitted.\n", name,
-		wording.Count(len(p.With(folder.Start, folder.Continue)), "file"), p.UpToDate(), screen.Optional(", %d in doubt", len(doubts)))
-	for _, s := range p.Steps {
-		if s.Why != "" {
-			text = fmt.Appendf(text, "%s %s: %s\n", verbs[s.Action], task.ShowFile(s.Name), s.Why)
+	text := fmt.Appendf(nil, "# %s would run for %s; %d up to date%s. Nothing was submitted.\n", s.Outline.Name,
+		wording.Count(len(p.With(folder.Start, folder.Continue)), nounOf(s)), p.UpToDate(), screen.Optional(", %d in doubt", len(doubts)))
+	for _, step := range p.Steps {
+		if step.Why != "" {
+			text = fmt.Appendf(text, "%s %s: %s\n", verbs[step.Action], step.Show(), step.Why)
 		}
 	}
 	for _, d := range doubts {

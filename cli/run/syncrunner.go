@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"math"
-	"slices"
 
 	"lanjobs/cli/await"
 	"lanjobs/cli/client"
@@ -16,13 +15,15 @@ import (
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
-// syncRunner implements folder.Runner with jobs that have one shard for each file.
+// syncRunner implements folder.Runner with jobs that have one shard for each file or row.
 type syncRunner struct {
 	executor *Executor
 	series   *series.Series
 	folder   *folder.Folder
+	printer  *rowPrinter // may be nil
 
 	// The job that was submitted last.
 	job  task.JobID
@@ -40,8 +41,8 @@ const (
 // MaxBytes implements folder.Runner. Only files that must be uploaded have a limit.
 func (r *syncRunner) MaxBytes(ctx context.Context, items []string) int64 {
 	c, limit := r.executor.call, int64(math.MaxInt64)
-	sendsItems := len(r.series.Stage().ItemFiles) > 0
-	if !sendsItems || len(items) == 1 || r.executor.request.Files.Upload || transfer.IsReadInPlace(ctx, c, r.series.Outline, items) {
+	sent := r.series.SentFor(items)
+	if len(sent) == 0 || len(items) == 1 || r.executor.request.Files.Upload || transfer.IsReadInPlace(ctx, c, r.series.Outline, sent) {
 		return limit
 	}
 	if r.series.Collection != nil {
@@ -57,6 +58,10 @@ func (r *syncRunner) MaxBytes(ctx context.Context, items []string) int64 {
 
 // Submit implements folder.Runner.
 func (r *syncRunner) Submit(ctx context.Context, items []string) (job task.JobID, work string, err error) {
+	if err := r.checkLevel(ctx); err != nil {
+		return "", "", err
+	}
+	items = r.series.ItemsOf(items)
 	if r.spec, err = r.series.Load(items); err != nil {
 		return "", "", err
 	}
@@ -66,13 +71,52 @@ func (r *syncRunner) Submit(ctx context.Context, items []string) (job task.JobID
 	if err := r.executor.sendJob(ctx, r.spec); err != nil {
 		return "", "", err
 	}
-	r.logs = r.executor.outputOf(r.spec)
+	r.series.BeforeJob(r.folder, items)
+	r.logs = r.outputOf(r.spec)
 	reply, err := r.executor.startJob(ctx, r.logs, r.spec)
 	if err != nil {
 		return "", "", err
 	}
 	r.job = reply.ID
 	return r.job, work, nil
+}
+
+func (r *syncRunner) checkLevel(ctx context.Context) error {
+	if v, err := r.executor.call.RecentStatus(ctx); err == nil && r.series.Rows != nil && v.Level < follow.RecordsLevel {
+		return task.NewProblem(task.ErrConflict, "--sync with rows needs a later version of lanjobs on every machine", "See: "+paste.Command("lanjobs help upgrade"))
+	}
+	return nil
+}
+
+// outputOf returns what reads the output of a job. That of rows goes into the record, and is shown as it comes unless it has an order.
+func (r *syncRunner) outputOf(spec *task.Spec) *follow.Logs {
+	e := r.executor
+	shown := e.outputOf(spec)
+	if r.series.Rows == nil {
+		return shown
+	}
+	logs := await.InOrder(e.call)
+	logs.Data, logs.Records = true, true
+	if !e.keepsOrder() && !e.request.Output.Table {
+		logs.Live = shown
+		if shown.Sinks[""] != nil { // the record has the streams apart
+			shown.Sinks = follow.SeparateSinks(e.call.Screen)
+		}
+	}
+	return logs
+}
+
+// keep returns follow.Logs.Keep.
+func (r *syncRunner) keep(logs *follow.Logs, gate *series.Gate) func(context.Context, *follow.Ended) error {
+	return func(ctx context.Context, shard *follow.Ended) error {
+		if r.printer != nil && logs.Live != nil {
+			r.printer.shown = true
+		}
+		if r.printer != nil && shard.Incomplete != "" {
+			r.executor.call.Screen.Warn("lanjobs: note: the output of %s/%s/%d is incomplete: %s", shard.Job, shard.Stage, shard.Shard, exit.Sentence(shard.Incomplete))
+		}
+		return gate.Keep(ctx, shard)
+	}
 }
 
 // Cancel implements folder.Runner.
@@ -101,17 +145,23 @@ func (r *syncRunner) Collect(ctx context.Context, job task.JobID, d *folder.Deli
 		}
 		j, err := c.API.Read(ctx, apitype.GetJob.At(job))
 		notBegun := err == nil && j.State == task.JobPending // this line may correct where it runs
-		sourcesMoved := !slices.ContainsFunc(spec.Stages, func(st task.StageSpec) bool { return slices.ContainsFunc(st.Items, d.Awaits) })
-		if notBegun || sourcesMoved {
+		if notBegun || !r.series.IsAwaited(spec, d) {
 			r.Cancel(ctx, job)
 			return nil
 		}
 		c.Screen.Say("lanjobs: continuing with job %s, which has the settings of an earlier run.", job)
-		logs = r.executor.outputOf(spec)
+		logs = r.outputOf(spec)
+		if r.printer != nil && !c.Screen.OutTTY { // the command may run again, and a file must get only one output
+			logs.Live = nil
+		}
 	}
 	gate := series.NewGate(d, spec, r.series)
+	if r.series.Rows != nil {
+		logs.Keep = r.keep(logs, gate)
+	}
 	results := &transfer.Results{Call: c, Job: job, Into: r.series.Into, Force: true, Own: true, Gate: gate, Rename: gate.NameOf}
 	jobs, err := r.executor.followOutput(ctx, logs, spec, results)
+	gate.NoteReports(results.Done)
 	if errors.Is(err, transfer.ErrPostponed) { // the summary names those files
 		err = nil
 	}
@@ -134,7 +184,9 @@ func (r *syncRunner) Collect(ctx context.Context, job task.JobID, d *folder.Deli
 		return err
 	case gate.Unfinished: // the job was cancelled or gave up, so the next one must not start
 		return cmp.Or(await.Outcome(ctx, c, jobs, !r.executor.embedded), exit.Silently(exit.Bad))
-	default:
+	case logs.Live != nil:
+		return logs.Live.Lost(ctx)
+	case r.series.Rows == nil: // the summary names the rows whose output is incomplete
 		return logs.Lost(ctx)
 	}
 	return nil

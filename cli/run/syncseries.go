@@ -2,6 +2,8 @@ package run
 
 import (
 	"context"
+	"io"
+	"os"
 
 	"lanjobs/cli/loader"
 	"lanjobs/cli/run/series"
@@ -10,6 +12,7 @@ import (
 	"lanjobs/task/itemlist"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/recipe"
+	"lanjobs/task/text/paste"
 )
 
 // syncs reports whether the request works with --sync. A folder of videos does so without the flag.
@@ -39,6 +42,10 @@ func (e *Executor) readSeries(ctx context.Context) (*series.Series, error) {
 	if err != nil {
 		return nil, err
 	}
+	if s.Rows == nil && e.request.Output.Table {
+		return nil, e.call.Usage("--sync keeps no output of files, so -o csv would lack those that are up to date. List them as lines instead: %s",
+			paste.Command("lanjobs run --sync --lines FILE --files {} -o csv -- COMMAND"))
+	}
 	return s, s.Check(e.call)
 }
 
@@ -47,7 +54,27 @@ func (e *Executor) commandSeries(ctx context.Context) (*series.Series, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &series.Series{Survey: job.Survey, Outline: job.Spec, Load: job.Load, Into: e.request.ResultDir()}, nil
+	s := &series.Series{Survey: job.Survey, Outline: job.Spec, Load: job.Load, Into: e.request.ResultDir()}
+	if job.Rows != nil {
+		s.Rows = e.rowsOf(job.Rows)
+	}
+	return s, nil
+}
+
+// rowsOf adds to some rows which files have the list and the output of this command.
+func (e *Executor) rowsOf(line *typed.Rows) *series.Rows {
+	c := e.call
+	rows := &series.Rows{Rows: line, Dir: e.request.Dir, Patterns: e.request.Files.Patterns, OutPipe: c.Screen.OutPipe}
+	for _, stream := range []io.Writer{c.Screen.Stdout, c.Screen.Stderr} {
+		if file, isFile := stream.(*os.File); isFile {
+			info, _ := file.Stat() // without it, no file is the same
+			rows.Outputs = append(rows.Outputs, info)
+		}
+	}
+	if line.List != "" {
+		rows.ListFile, _ = c.Input.Stat(line.List) // the list was read before
+	}
+	return rows
 }
 
 func (e *Executor) fileSeries(ctx context.Context) (*series.Series, error) {

@@ -159,13 +159,18 @@ func (r *Request) checkNeeds() error {
 }
 
 func (r *Request) checkResults() error {
-	asksForDelivery := r.Results.Sync || r.Results.Into != ""
-	canSync := r.List.Repeat == EachFile && r.HasResults() && r.Folder() == ""
+	repeat := r.List.Repeat
+	canSyncFiles := r.HasResults() && r.Folder() == ""
 	switch {
-	case asksForDelivery && r.Schedule != nil && !r.NeedsLauncher():
-		return usage("--sync and --into need results, as in: --each 'in/*.mov' --results 'out/{/.}.mkv'")
-	case r.Results.Sync && !canSync:
-		return usage("--sync needs files and their results, without --workdir, as in: --each 'in/*.mov' --results 'out/{/.}.mkv'. For other lists, use --skip-existing")
+	case r.Results.Into != "" && r.Schedule != nil && !r.NeedsLauncher():
+		return usage("--into needs results, as in: --each 'in/*.mov' --results 'out/{/.}.mkv'")
+	case !r.Results.Sync:
+	case repeat == EachFile && !canSyncFiles:
+		return usage("--sync with --each needs results, and no --workdir, as in: --each 'in/*.mov' --results 'out/{/.}.mkv'. For a command that only prints, list the files with --lines")
+	case repeat != Once && !repeat.HasList():
+		return usage("--sync and --%s cannot be used together: --sync takes --each, --lines, --csv or a single command", repeat)
+	case r.HasResults() && r.Folder() != "":
+		return usage("--sync and --workdir cannot be used together with results: they would stay in that folder. Remove --workdir")
 	}
 	return nil
 }

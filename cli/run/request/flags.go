@@ -62,7 +62,7 @@ var flags = []command.Flag{
 	{Name: "optional-results", Value: []string(nil), Usage: "like --results, but `GLOB` need not match a file"},
 	{Name: "reports", Value: []string(nil), Usage: "fetch the files of `GLOB` after a failure too, and replace those of the last run: test reports, logs"},
 	{Name: "skip-existing", Value: false, Usage: "leave out the items whose results are already here"},
-	{Name: "sync", Value: false, Usage: "run only the files whose results are missing or out of date"},
+	{Name: "sync", Value: false, Usage: "run only the files or rows that are new or out of date"},
 	{Name: "keep-replaced", Usage: "with --sync, delete the files in .lanjobs-replaced after `TIME`, such as 30d; 0 keeps none (default: never)"},
 	{Name: "into", Usage: "write the results into `DIR`"},
 	{Name: "upload", Value: false, Usage: "send all files now, so that this machine may sleep"},

@@ -61,7 +61,7 @@ func (r *Request) MovesFiles() bool {
 }
 
 // NeedsLauncher reports whether each run of a schedule must read the line again, on this machine (task/launcher.go).
-func (r *Request) NeedsLauncher() bool { return !r.isSingle() || r.MovesFiles() }
+func (r *Request) NeedsLauncher() bool { return !r.isSingle() || r.MovesFiles() || r.Results.Sync }
 
 // StaysHere reports whether a schedule keeps its command on this machine, as cron does.
 func (r *Request) StaysHere() bool {
@@ -136,4 +136,9 @@ func (r *Request) entryByEntry(key string) (set []task.KV) {
 		set = append(set, setFlag(inner, entries[inner]))
 	}
 	return set
+}
+
+// SyncsRows reports whether the line has --sync and a command, but no list of files.
+func (r *Request) SyncsRows() bool {
+	return r.Results.Sync && r.IsCommand() && r.List.Repeat != EachFile
 }

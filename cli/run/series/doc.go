@@ -1,6 +1,8 @@
 // Package series describes a line with --sync to package folder, which decides what runs: the files of the line, the results of each, and
 // the digest of its work. A Gate then tells that package whose results arrive.
 //
+// The rows of --csv and --lines, and a single command, are Rows: rows.go names them, and rowwork.go and named.go find their inputs.
+//
 // It does not know whether the line has a command, a job file or a folder of videos, and submits nothing. Records beside the results store
 // its keys and digests, so these must stay the same in later releases.
 package series

@@ -3,6 +3,7 @@ package series
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -13,8 +14,10 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/folder"
+	"lanjobs/cli/follow"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/transfer"
+	"lanjobs/node/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/runner/files"
@@ -26,22 +29,37 @@ type Gate struct {
 	delivery   *folder.Delivery
 	spec       *task.Spec
 	series     *Series
-	sent       map[string]bool // the paths of the files that all shards get; they are no results, even if they come back
-	hasResults map[string]bool // by item
-	Unfinished bool            // the job has ended without trying all shards
+	sent       map[string]task.File // the files that all shards get, by path
+	hasResults map[string]bool      // by item
+	Unfinished bool                 // the job has ended without trying all shards
 }
 
 // NewGate returns the gate for a job of a series.
 func NewGate(d *folder.Delivery, spec *task.Spec, s *Series) *Gate {
-	g := &Gate{delivery: d, spec: spec, series: s, sent: map[string]bool{}, hasResults: map[string]bool{}}
+	g := &Gate{delivery: d, spec: spec, series: s, sent: map[string]task.File{}, hasResults: map[string]bool{}}
 	for _, f := range slices.Concat(spec.Files, spec.Stages[len(spec.Stages)-1].Files) {
-		g.sent[s.PathOf(f.Name)] = true
+		g.sent[s.PathOf(f.Name)] = f
 	}
 	return g
 }
 
-// itemOf returns the file on which a shard works, or "".
+// isInput reports whether a file that has come back is no result, because its task got it. If the task of a row has changed it, it is one.
+func (g *Gate) isInput(v apitype.ResultView) bool {
+	file, isSent := g.sent[g.result(v).Path]
+	if g.series.Rows == nil {
+		return isSent
+	}
+	if isSent && file.Size == 0 {
+		return v.Sum == filestore.SumOfText(string(file.Data))
+	}
+	return isSent && v.Sum == file.Sum
+}
+
+// itemOf returns the file or the id of the row on which a shard works, or "".
 func (g *Gate) itemOf(stage string, shard int) string {
+	if g.series.Rows != nil {
+		return g.delivery.RowAt(shard)
+	}
 	i := g.spec.Stage(stage)
 	if i < 0 {
 		return ""
@@ -68,7 +86,7 @@ func (g *Gate) result(v apitype.ResultView) folder.Result {
 // Choose implements transfer.Gate.
 func (g *Gate) Choose(ctx context.Context, results []apitype.ResultView) ([]apitype.ResultView, error) {
 	unwanted := func(v apitype.ResultView) bool {
-		return !v.IsResult() || !g.delivery.Awaits(g.itemOf(v.Stage, v.Shard)) || g.sent[g.result(v).Path]
+		return !v.IsResult() || !g.delivery.Awaits(g.itemOf(v.Stage, v.Shard)) || g.isInput(v)
 	}
 	results = slices.DeleteFunc(results, unwanted)
 	byItem := map[string][]folder.Result{}
@@ -115,6 +133,17 @@ func (g *Gate) Refused(ctx context.Context, v apitype.ResultView, err error, for
 	}
 	g.delivery.Postpone(item, fmt.Errorf("%s cannot be written: %w", name, err))
 	return fmt.Errorf("%w: %w", transfer.ErrPostponed, err)
+}
+
+// Keep implements follow.Logs.Keep.
+func (g *Gate) Keep(ctx context.Context, shard *follow.Ended) error {
+	facts, err := json.Marshal(shard)
+	if err != nil {
+		return err
+	}
+	out := folder.Printed{Facts: facts, Stdout: shard.Stdout, Stderr: shard.Stderr, Partial: shard.Incomplete != ""}
+	out.IsAll = shard.State == task.ShardSucceeded.String() && !g.spec.HasResults()
+	return g.delivery.Answered(ctx, shard.Shard, out)
 }
 
 // EndShards records the items of a finished job that have failed, and those that have succeeded without a result.

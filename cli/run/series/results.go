@@ -18,6 +18,9 @@ func (s *Series) ResultDir() string {
 	if s.Collection != nil {
 		return s.Collection.Dir()
 	}
+	if s.Rows != nil && len(s.Stage().Results) == 0 {
+		return s.Rows.Dir
+	}
 	return filepath.Join(s.Into, s.resultDirName())
 }
 
@@ -47,7 +50,12 @@ func (s *Series) ownPatterns(files []string) (patterns []string, all bool) {
 	}
 	all = true
 	for _, pattern := range required {
-		own := typed.ResultsOfItem(st, sample, pattern)
+		var own []string
+		if s.Rows != nil {
+			own = s.Rows.ResultsOf(pattern)
+		} else {
+			own = typed.ResultsOfItem(st, sample, pattern)
+		}
 		patterns, all = append(patterns, own...), all && len(own) > 0
 	}
 	slices.Sort(patterns)

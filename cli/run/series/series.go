@@ -25,6 +25,9 @@ type Series struct {
 	Into    string // the folder in which the names of results start
 	// Collection is set if Outline does not describe all jobs.
 	Collection Collection
+	Rows       *Rows // nil if the items are files
+
+	reports map[string]bool // see isExpectedReport; nil until it is needed
 }
 
 // Collection is a folder that a recipe knows itself. Each file has one result, with the date of the file, and may pass through several stages.
@@ -49,6 +52,9 @@ func (s *Series) Stage() *task.StageSpec { return &s.Outline.Stages[len(s.Outlin
 
 // Check returns an error if a part of the files would not get the same results as all of them together.
 func (s *Series) Check(c *command.Call) error {
+	if s.Rows != nil {
+		return s.checkRows(c)
+	}
 	st := s.Stage()
 	if !slices.Equal(st.Items, []string{jobfile.StandIn}) || len(st.Results) == 0 {
 		return c.Usage("--sync needs a job whose last stage has shards.files and results, and no workdir.")
@@ -107,14 +113,23 @@ func (s *Series) KeyFor(name string) string {
 	if s.Collection != nil {
 		return s.Collection.Key()
 	}
+	if s.Rows != nil {
+		return s.rowsKey(name)
+	}
 	own, _ := s.ownPatterns(nil)
 	return fmt.Sprintf("%s %q %q", name, s.Stage().Results, own)
 }
 
 // Line returns what package folder must know about the line.
 func (s *Series) Line(ctx context.Context, f *folder.Folder) (line folder.Line, err error) {
+	if s.Rows != nil {
+		return s.rowLine(ctx, f)
+	}
 	item := func(name string) folder.Item { return folder.Item{Name: name, Path: s.PathOf(name)} }
 	line.Items = task.Map(s.Files, item)
+	if err := s.addOwnFiles(ctx, f, line.Items); err != nil {
+		return line, err
+	}
 	line.Unreadable = task.Map(s.Closed, item)
 	line.Dirs = s.SourceDirs()
 	line.Work, err = s.Work(ctx, f, s.Outline)
@@ -127,6 +142,31 @@ func (s *Series) Line(ctx context.Context, f *folder.Folder) (line folder.Line, 
 		return line, nil
 	}
 	line.Results = s.results()
-	line.Unnamed, err = WorkOf(ctx, f, s.withoutFolderNames())
+	line.Unnamed, err = WorkOf(ctx, f, s.withoutReports(s.withoutFolderNames()))
 	return line, err
+}
+
+// addOwnFiles tells some items about the files that placeholders in --files send for them.
+func (s *Series) addOwnFiles(ctx context.Context, f *folder.Folder, items []folder.Item) error {
+	for i := range items {
+		item := &items[i]
+		files, err := s.ownFiles(item.Name)
+		var sums []task.Sum
+		for _, file := range files {
+			if err == nil && file.Path != item.Path {
+				var sum task.Sum
+				sum, err = f.SharedSum(ctx, file.Path)
+				sums = append(sums, sum)
+			}
+		}
+		switch {
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case err != nil:
+			item.Lack = err.Error()
+		case len(sums) > 0: // without their names, which change when the sources move
+			item.Extra = folder.Digest(fmt.Sprint(sums))
+		}
+	}
+	return nil
 }

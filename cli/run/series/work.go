@@ -10,7 +10,6 @@ import (
 
 	"lanjobs/cli/folder"
 	"lanjobs/cli/transfer"
-	"lanjobs/node/filestore"
 	"lanjobs/task"
 	"lanjobs/task/glob"
 	"lanjobs/task/listed"
@@ -22,6 +21,13 @@ func (s *Series) Work(ctx context.Context, f *folder.Folder, spec *task.Spec) (s
 	if s.Collection != nil {
 		return s.Collection.Work(), nil
 	}
+	if s.Rows != nil {
+		inputs, err := s.sharedInputs(ctx, f, spec)
+		if err != nil {
+			return "", err
+		}
+		return s.rowWork(ctx, f, spec, inputs.digest)
+	}
 	lists := []*[]task.File{&spec.Files}
 	for i := range spec.Stages {
 		lists = append(lists, &spec.Stages[i].Files)
@@ -30,14 +36,27 @@ func (s *Series) Work(ctx context.Context, f *folder.Folder, spec *task.Spec) (s
 	for _, files := range lists {
 		*files = slices.DeleteFunc(*files, func(file task.File) bool {
 			path := s.PathOf(file.Name)
-			isRecord := strings.Contains("/"+file.Name, "/.lanjobs-")
-			if isRecord || expected[path] {
+			if isRecord(file.Name) || expected[path] {
 				return true
 			}
 			return s.mayBeResult(file) && f.Made(path)
 		})
 	}
-	return WorkOf(ctx, f, spec)
+	return WorkOf(ctx, f, s.withoutReports(spec))
+}
+
+// withoutReports returns a job without the files that may be reports. They are still sent, because a pattern may match an input too.
+func (s *Series) withoutReports(spec *task.Spec) *task.Spec {
+	without := func(files []task.File) []task.File {
+		return slices.DeleteFunc(slices.Clone(files), func(file task.File) bool { return s.mayBeReport(file.Name) })
+	}
+	out := *spec
+	out.Files = without(spec.Files)
+	out.Stages = task.Map(spec.Stages, func(st task.StageSpec) task.StageSpec {
+		st.Files = without(st.Files)
+		return st
+	})
+	return &out
 }
 
 // mayBeResult reports whether a sent file has the folder and the ending of a result. It spares most lines a look at all their results.
@@ -98,11 +117,9 @@ func WorkOf(ctx context.Context, f *folder.Folder, spec *task.Spec) (digest stri
 		if spec.Incidental[file.Name] { // version 0.7.0 has not sent it
 			continue
 		}
-		sum := filestore.SumOfText(string(file.Data))
-		if file.Size > 0 {
-			if sum, err = f.SharedSum(ctx, transfer.PathOf(spec, file.Name)); err != nil {
-				return "", err
-			}
+		sum, err := sumOfSent(ctx, f, file, transfer.PathOf(spec, file.Name))
+		if err != nil {
+			return "", err
 		}
 		add("file", file.Name, string(sum))
 	}

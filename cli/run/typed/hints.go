@@ -28,7 +28,7 @@ func hints(c *command.Call, req *request.Request, l *list, s *surroundings, spec
 	if len(req.Files.Patterns) > 0 && !req.HasResults() && req.Place.Workdir == nil && !req.Output.KeepOrder {
 		all = append(all, `the command runs in a private folder, and files that it writes there are lost. To keep them, add --results GLOB; if it only prints, --workdir "".`)
 	}
-	if !req.Results.Force { // with --force, the command may be meant to change its inputs
+	if !req.Results.Force && !req.SyncsRows() { // with --force, the command may be meant to change its inputs; --sync sends no results
 		all = append(all, jobfile.SentResultNotes(os.DirFS(req.Dir), spec, st)...)
 	}
 	return slices.DeleteFunc(all, func(hint string) bool { return hint == "" })

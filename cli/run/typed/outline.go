@@ -13,7 +13,8 @@ import (
 // Outline is the job of a command with --sync. Its list changes from job to job.
 type Outline struct {
 	jobfile.Survey            // all files of the line
-	Spec           *task.Spec // with a stand-in for the items
+	Spec           *task.Spec // with a stand-in for the files, or with the first row
+	Rows           *Rows      // nil if the items are files. Survey.Files has the rows then
 	Load           func(items []string) (*task.Spec, error)
 }
 
@@ -36,7 +37,16 @@ func NewOutline(ctx context.Context, c *command.Call, req *request.Request, load
 	if err != nil {
 		return nil, c.Usage("%v", err)
 	}
-	load.List = &itemlist.List{Items: []string{jobfile.StandIn}}
+	switch req.List.Repeat {
+	case request.EachFile:
+		load.List = &itemlist.List{Items: []string{jobfile.StandIn}}
+	case request.Once:
+		outline.Rows, outline.Files = newRows(req, l, f), []string{""}
+	default:
+		outline.Rows = newRows(req, l, f)
+		load.List = new(l.List)
+		load.List.Items = l.Items[:1]
+	}
 	job, err := loadFile(c, f, s.loadOptions(load))
 	if err != nil {
 		return nil, err
@@ -45,11 +55,16 @@ func NewOutline(ctx context.Context, c *command.Call, req *request.Request, load
 	hinted := false
 	outline.Spec = job.Spec
 	outline.Load = func(items []string) (*task.Spec, error) {
-		l.Items = items
+		if req.List.Repeat.HasList() {
+			l.Items = items
+		}
 		load.Survey, load.List = nil, l.forLoader()
 		job, err := loadFile(c, f, s.loadOptions(load))
 		if err == nil && !hinted {
 			say(c, hints(c, req, l, s, job.Spec))
+			if notice := f.notice(req, s); notice != "" {
+				c.Screen.Say("lanjobs: %s", notice)
+			}
 			hinted = true
 		}
 		return job.Spec, err

@@ -41,6 +41,25 @@ func TestSync(t *testing.T) {
 		took = s.at("a", "echo new >in/new.jpg; "+line)
 		fmt.Printf("| the same with one new file | %.1f s | %s kB |\n", took.Seconds(), peak(s))
 	})
+	t.Run("rows", func(t *testing.T) {
+		const sweep = `env -u GOGC time -f %M -o peak lanjobs run --sync --csv grid.csv `
+		const command = ` -- echo '{"loss": {seed}}' >answers 2>said`
+		s := library(t, 0)
+		s.at("a", `{ echo lr,depth,seed; seq -f '0.1,8,%.0f' 100000; } >grid.csv`)
+		took := s.at("a", sweep+"-k"+command)
+		fmt.Printf("| first run with 100,000 rows | %.0f s | %s kB |\n", took.Seconds(), peak(s))
+		for _, output := range []string{"", "-k", "-o csv"} {
+			var times []time.Duration
+			for range 5 {
+				times = append(times, s.at("a", sweep+output+command))
+				s.at("a", `grep -q '100,\?000 rows up to date\.' said`)
+			}
+			fmt.Printf("| check 100,000 unchanged rows %s | %.2f s | %s kB |\n", output, median(times).Seconds(), peak(s))
+		}
+		took = s.at("a", "echo 0.1,8,100001 >>grid.csv; "+sweep+"-k"+command)
+		s.at("a", `seq -f '{"loss": %.0f}' 100001 | cmp - answers`)
+		fmt.Printf("| the same with one new row, and -k | %.1f s | %s kB |\n", took.Seconds(), peak(s))
+	})
 	t.Run("first", func(t *testing.T) {
 		s := library(t, 21)
 		took := s.at("a", line)

@@ -1,0 +1,49 @@
+package follow
+
+import (
+	"cmp"
+	"context"
+	"io"
+
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+)
+
+// Ended is a shard with the output of the attempt that counts. It is what a caller needs to print the shard again without its job.
+type Ended struct {
+	Record
+	Outputs []task.KV `json:"outputs,omitempty"` // the values of lanjobs task output
+	Failure string    `json:"failure,omitempty"`
+
+	Stdout, Stderr io.Reader `json:"-"`
+}
+
+// keep passes a shard to Logs.Keep, unless it was stopped before its end.
+func (w *recordWriter) keep(ctx context.Context, v *apitype.ShardView, rec *recording) error {
+	ended := &Ended{Record: recordOf(w.job, v, rec), Outputs: v.Outputs, Stdout: rec.tracks[0].reader(), Stderr: rec.tracks[1].reader()}
+	switch ended.State {
+	case task.ShardSucceeded.String():
+	case task.ShardFailed.String():
+		ended.Failure = cmp.Or(v.Why, v.Last)
+	default:
+		return nil
+	}
+	if err := w.Keep(ctx, ended); err != nil {
+		return &writeError{err}
+	}
+	return nil
+}
+
+// bothPrinters gives each record to two printers.
+type bothPrinters struct{ first, second printer }
+
+func (b bothPrinters) record(ctx context.Context, r *apitype.OutputRecord) error {
+	if err := b.first.record(ctx, r); err != nil {
+		return err
+	}
+	return b.second.record(ctx, r)
+}
+
+func (b bothPrinters) finish(ctx context.Context, whole bool) error {
+	return cmp.Or(b.first.finish(ctx, whole), b.second.finish(ctx, whole))
+}

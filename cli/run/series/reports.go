@@ -1,0 +1,56 @@
+package series
+
+import (
+	"path"
+	"slices"
+
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+	"lanjobs/task/glob"
+)
+
+// isExpectedReport reports whether a pattern without wildcards gives some item a report of this name.
+func (s *Series) isExpectedReport(name string) bool {
+	st := s.Stage()
+	if s.reports == nil && len(st.Reports) > 0 {
+		s.reports = map[string]bool{}
+		for _, item := range s.Files {
+			vars := task.Lookup(st.ItemVars(item, "/"))
+			for _, pattern := range st.Reports {
+				for _, one := range glob.Alternatives(pattern) {
+					filled, _ := task.ExpandVars(one, task.MaxFileName, vars) // no file has a longer name
+					s.reports[path.Clean(filled)] = true
+				}
+			}
+		}
+	}
+	return s.reports[name]
+}
+
+// mayBeReport reports whether a sent file has the name of a report. A record of files does not say which reports have arrived.
+func (s *Series) mayBeReport(name string) bool {
+	st := s.Stage()
+	matches := func(pattern string) bool {
+		alternatives := glob.Alternatives(forAnyItem(pattern, "*"))
+		hasWildcard := glob.HasWildcard(forAnyItem(pattern, ""))
+		return hasWildcard && slices.ContainsFunc(alternatives, func(one string) bool { return glob.Match(path.Clean(one), name) })
+	}
+	return !slices.Contains(st.NamedFiles, name) && (s.isExpectedReport(name) || slices.ContainsFunc(st.Reports, matches))
+}
+
+func forAnyItem(pattern, wildcard string) string {
+	filled, _ := task.ExpandVars(pattern, 4*task.MaxFileName, func(string) (string, bool) { return wildcard, true })
+	return filled
+}
+
+// NoteReports keeps the reports among the fetched files of some rows from counting as inputs.
+func (g *Gate) NoteReports(fetched []apitype.ResultView) {
+	if g.series.Rows == nil || len(g.series.Rows.Patterns) == 0 {
+		return
+	}
+	for _, v := range fetched {
+		if !v.IsResult() {
+			g.delivery.Reported(v.Name)
+		}
+	}
+}

@@ -1,0 +1,175 @@
+package series
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/folder"
+	"lanjobs/node/filestore"
+	"lanjobs/task"
+)
+
+// rowLine is Line for rows.
+func (s *Series) rowLine(ctx context.Context, f *folder.Folder) (line folder.Line, err error) {
+	line.Items = s.rowItems(f)
+	results := s.results()
+	line.Results = func(id string) ([]string, bool) {
+		if len(s.Stage().Results) == 0 {
+			return nil, false // there is nothing to adopt
+		}
+		return results(s.itemOf(id))
+	}
+	inputs, err := s.sharedInputs(ctx, f, s.Outline)
+	if err != nil {
+		return line, err
+	}
+	line.Newest = inputs.newest
+	s.Rows.stamps = inputs.stamps
+	line.Work, err = s.rowWork(ctx, f, s.Outline, inputs.digest)
+	if err == nil && len(s.Stage().Results) > 0 {
+		line.Unnamed, err = s.rowWork(ctx, f, s.withoutFolderNames(), inputs.digest)
+	}
+	return line, err
+}
+
+// rowWork is WorkOf for rows. inputs stands for the files of the job.
+func (s *Series) rowWork(ctx context.Context, f *folder.Folder, spec *task.Spec, inputs string) (string, error) {
+	bare, st := *spec, spec.Stages[0]
+	bare.Files, st.Files = nil, nil
+	st.Workdir = s.Rows.Workdir
+	bare.Stages = []task.StageSpec{st}
+	command, err := WorkOf(ctx, f, &bare)
+	var order []string
+	if slices.ContainsFunc(st.Texts(), namesWholeRow) {
+		order = s.Rows.Columns
+	}
+	return folder.Digest(fmt.Sprintf("%s %s %q", command, inputs, order)), err
+}
+
+// namesWholeRow reports whether a text has $LANJOBS_ITEM, whose value depends on the order of the columns.
+func namesWholeRow(text string) bool {
+	return strings.Count(text, "LANJOBS_ITEM") > strings.Count(text, task.ColumnPrefix)
+}
+
+// shared describes the files that all rows read.
+type shared struct {
+	digest string
+	newest int64                   // the latest of their dates
+	stamps map[string]folder.Stamp // of those that the command names, and that are not sent
+}
+
+// sharedInputs looks at the files that all rows read. It removes those from the job that the line itself writes.
+func (s *Series) sharedInputs(ctx context.Context, f *folder.Folder, spec *task.Spec) (all shared, err error) {
+	in := folder.Inputs{Sums: map[string]task.Sum{}}
+	all.stamps = map[string]folder.Stamp{}
+	expected := s.expectedAmong(spec)
+	for _, files := range []*[]task.File{&spec.Files, &spec.Stages[0].Files} {
+		var sent []task.File
+		for _, file := range *files {
+			if spec.Incidental[file.Name] {
+				sent = append(sent, file)
+				continue
+			}
+			seen, err := s.lookAt(ctx, f, file, expected)
+			if err != nil {
+				return all, err
+			}
+			switch seen.role {
+			case roleInput:
+				in.Sums[file.Name] = seen.sum
+				all.newest = max(all.newest, seen.date)
+			case roleList, roleMade:
+				in.Own = append(in.Own, file.Name)
+			case rolePrinted:
+				in.Printed = append(in.Printed, file.Name)
+			}
+			if seen.role == roleInput || seen.role == roleList {
+				sent = append(sent, file)
+			}
+		}
+		*files = sent
+	}
+	for _, file := range s.Rows.inputsAmong(f, s.Rows.Names) {
+		stamp, _ := folder.StampOf(file.Path) // SharedSum reports a file that is gone
+		all.stamps[file.Name] = stamp
+		all.newest = max(all.newest, stamp.Modified)
+		if in.Sums[file.Name], err = f.SharedSum(ctx, file.Path); err != nil {
+			return all, err
+		}
+	}
+	all.digest = f.DigestOf(in)
+	return all, nil
+}
+
+// role is what a file of --files is to a line.
+type role int
+
+const (
+	roleInput role = iota
+	roleList
+	roleMade    // a result, a report or the record
+	rolePrinted // it has the output of a run
+)
+
+// seenFile is a file of --files. Only an input needs more than its role.
+type seenFile struct {
+	role role
+	sum  task.Sum
+	date int64
+}
+
+// lookAt finds the role of a file. expected has the paths of the rows' results.
+func (s *Series) lookAt(ctx context.Context, f *folder.Folder, file task.File, expected map[string]bool) (seenFile, error) {
+	r, path := s.Rows, s.PathOf(file.Name)
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		return seenFile{}, err
+	case r.takesOutput(info):
+		return seenFile{role: rolePrinted}, nil
+	case isRecord(file.Name), expected[path], s.isInResultDir(path) && f.Made(path):
+		return seenFile{role: roleMade}, nil
+	}
+	seen := seenFile{date: info.ModTime().UnixNano()}
+	seen.sum, err = sumOfSent(ctx, f, file, path)
+	switch {
+	case err != nil, r.asksFor(file.Name):
+	case s.isExpectedReport(file.Name):
+		seen.role = roleMade
+	case r.isList(info):
+		seen.role = roleList
+	case f.IsPrinted(file.Name, seen.sum), r.OutPipe && info.Size() == 0 && f.IsBeingWritten(path):
+		seen.role = rolePrinted
+	}
+	return seen, err
+}
+
+// sumOfSent returns the checksum of a file that a job has in its spec, or will read from a path.
+func sumOfSent(ctx context.Context, f *folder.Folder, file task.File, path string) (task.Sum, error) {
+	if file.Size > 0 {
+		return f.SharedSum(ctx, path)
+	}
+	return filestore.SumOfText(string(file.Data)), nil
+}
+
+func isRecord(name string) bool { return strings.Contains("/"+name, "/.lanjobs-") }
+
+func (s *Series) isInResultDir(path string) bool {
+	return len(s.Stage().Results) > 0 && strings.HasPrefix(folder.Fold(path), folder.Fold(s.ResultDir()))
+}
+
+// asksFor reports whether the command or --files names a file literally. It is then an input, whatever else it may be.
+func (r *Rows) asksFor(name string) bool {
+	names := func(word string) bool { return filepath.ToSlash(filepath.Clean(word)) == name }
+	return slices.ContainsFunc(r.Names, names) || slices.ContainsFunc(r.Patterns, names)
+}
+
+// isList reports whether the rows come from a file.
+func (r *Rows) isList(file fs.FileInfo) bool {
+	return r.ListFile != nil && os.SameFile(r.ListFile, file)
+}

@@ -1,0 +1,87 @@
+package typed
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/run/request"
+	"lanjobs/task"
+	"lanjobs/task/glob"
+)
+
+// Rows describes a line with --sync whose items are no files: the rows of --csv, the lines of --lines, or a single command.
+type Rows struct {
+	List    string   // the value of --csv or --lines; "" for a single command
+	Columns []string // none unless it is a table
+	Script  string   // the first script that the command names, or ""
+	// Workdir is where the command runs, in a form that stays the same when the current folder moves.
+	Workdir string
+	Folder  string // the same as a path, if the command runs in a folder of this machine
+	// Names are the words of the command that may name files. OwnNames are those that have a variable of the item.
+	Names, OwnNames []string
+
+	results map[string][]string // by pattern
+}
+
+// looksLikeScript goes by the name alone. The key of a record depends on it, so it must stay as it is.
+var looksLikeScript = lazy(`^[^\s$]+\.(?i:py|ipynb|sh|bash|zsh|ps1|r|jl|m|js|mjs|ts|rb|pl|php|lua|go|java|jar)$`)
+
+func newRows(req *request.Request, l *list, f *file) *Rows {
+	r := &Rows{Columns: l.Columns, results: map[string][]string{}}
+	switch {
+	case req.InCurrentFolder():
+		r.Workdir = "."
+	case req.Place.Workdir != nil:
+		r.Workdir = *req.Place.Workdir
+	}
+	if filepath.IsAbs(req.Folder()) {
+		r.Folder = req.Folder()
+	}
+	command := req.Command
+	if req.List.Repeat.HasList() {
+		r.List = req.List.Sources[0]
+		command, _ = (&filler{list: l}).command(req.Command, false) // newFile has reported any error, but has quoted the items
+		r.OwnNames = []string{itemVar}
+	}
+	if l.isTable() {
+		r.OwnNames = l.columnVars() // a script may read them from its environment
+	}
+	for _, name := range namesIn(command) {
+		r.addName(name, command[0])
+	}
+	for _, pattern := range slices.Concat(f.Results, f.OptionalResults) {
+		r.addResult(pattern, l, f)
+	}
+	return r
+}
+
+func (r *Rows) addName(name, program string) {
+	if r.Script == "" && looksLikeScript().MatchString(name) {
+		r.Script = name
+	}
+	vars := task.VarsIn(name)
+	isOfMachine := func(variable string) bool { return !task.IsItemVar(variable) }
+	top, _, _ := strings.Cut(strings.TrimPrefix(filepath.ToSlash(name[len(filepath.VolumeName(name)):]), "/"), "/")
+	isInstalled := name == program && filepath.IsAbs(name) && slices.Contains(systemFolders, top)
+	switch {
+	case isInstalled, slices.ContainsFunc(vars, isOfMachine), strings.ContainsAny(name, "|<>"):
+	case len(vars) == 0:
+		r.Names = append(r.Names, name)
+	case r.List != "" && !slices.Contains(r.OwnNames, name):
+		r.OwnNames = append(r.OwnNames, name)
+	}
+}
+
+func (r *Rows) addResult(pattern string, l *list, f *file) {
+	isLiteral := !glob.HasWildcard(pattern) && len(task.VarsIn(pattern)) == 0
+	switch {
+	case r.List != "":
+		r.results[pattern] = f.resultsOfOneItem(l, pattern)
+	case isLiteral: // a wildcard may match the inputs too
+		r.results[pattern] = []string{pattern}
+	}
+}
+
+// ResultsOf is ResultsOfItem for rows.
+func (r *Rows) ResultsOf(pattern string) []string { return r.results[pattern] }

@@ -1,0 +1,111 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"encoding/csv"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"lanjobs/cli/tests/harness"
+	"lanjobs/cli/tests/repo"
+	"lanjobs/task/system/systemtest"
+)
+
+// TestProcSweepGuide types the lines of docs/guides/sweeps.md. The second machine lacks the folder.
+func TestProcSweepGuide(t *testing.T) {
+	t.Parallel()
+	systemtest.NeedPrograms(t, "python3")
+	blocks := map[string][]string{}
+	for _, block := range regexp.MustCompile("(?s)```(\\w+)\n(.*?)```").FindAllStringSubmatch(repo.ReadText(t, repo.Root, "docs/guides/sweeps.md"), -1) {
+		blocks[block[1]] = append(blocks[block[1]], block[2])
+	}
+	summaries := []string{"4 rows up to date (4 made now).", "6 rows up to date (2 made now).", "6 rows up to date."}
+	if len(blocks["sh"]) != len(summaries) {
+		t.Fatalf("the guide has %d blocks to type", len(blocks["sh"]))
+	}
+	m := machinesApart(t)
+	dir := m.folder(t, fstest.MapFS{"fit.py": {Data: []byte(blocks["python"][0])}}, nil)
+	var last *typed
+	for i, lines := range blocks["sh"] {
+		last = typeLine(m.Lab, m.Node("a"), dir, lines)
+		if err := last.Wait(); err != nil || !strings.HasSuffix(last.diag.String(), summaries[i]+"\n") {
+			t.Fatalf("%s: %v\n%s", lines, err, &last.diag)
+		}
+	}
+	table, err := csv.NewReader(strings.NewReader(repo.ReadText(t, dir, "answers.csv"))).ReadAll()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var fromTable string
+	for _, row := range table[1:] {
+		fromTable += fmt.Sprintf("{%q: %s}\n", table[0][len(row)-1], row[len(row)-1])
+	}
+	if want := blocks["text"][0]; last.out.String() != want || fromTable != want {
+		t.Errorf("-k has printed:\n%sThe table has:\n%s", &last.out, fromTable)
+	}
+}
+
+// The laws for rows are tested in package folder. These scripts prove that lines, jobs and their output fit to them.
+func TestProcRows(t *testing.T) {
+	t.Parallel()
+	l := harness.NewLab(t)
+	l.Add("a", fmt.Sprintf("127.0.0.1:%d", l.Port)).Wrap = []string{"sh", "-c", `exec "$@" --slots 16`, "sh"}
+	l.Start()
+	// A task that runs $count is counted by the next call of ran.
+	const prepare = `set +o pipefail; mkdir work; log=$PWD/log; : > $log; cd work; printf 'x,y\n1,a\n2,b\n' > grid.csv
+		count="echo >> $log"; ran() { echo ran $(wc -l < $log); : > $log; }
+		`
+	for name, test := range map[string]struct{ script, want string }{
+		"edited list": {`line() { lanjobs run --sync --name edited -k --csv "$1" -- sh -c "$count; echo {x}{y}; echo e{x} >&2" 2>&1 | grep -v '^lanjobs\|^[0-9][0-9]:' | xargs; ran; }
+			line grid.csv; lanjobs rm --yes edited > /dev/null
+			printf '\xef\xbb\xbfy;x\r\nb;2\r\nc;3\r\nb;2\r\n' > grid.csv; line grid.csv
+			printf 'x\ty\n1\ta\n2\tb\n' > other.tsv; line other.tsv
+			printf 'x,y,z\n1,a,0\n' > grid.csv; line grid.csv`,
+			"1a e1 2b e2\nran 2\n2b e2 3c e3 2b e2\nran 2\n1a e1 2b e2\nran 0\n1a e1\nran 1\n"},
+		"whole row": {`line() { lanjobs run --sync -k --csv grid.csv -- echo {}; }
+			line; printf 'y,x\na,1\n' > grid.csv; line; lanjobs run --sync --csv grid.csv -- echo {#}; echo $?`,
+			"1,a\n2,b\na,1\n2\n"},
+		"failed row": {`line() { lanjobs run --sync -o json --lines - -- sh -c "$count; printf '\377'; [ {} = a ]" | grep -o '"state":"[a-z]*"\|"stdout_base64":"[^"]*"' | xargs; }
+			printf 'a\nb\n' | line; ran; printf 'a\nb\n' | line > /dev/null; ran; echo b | lanjobs run --sync --lines - -- false; echo $?`,
+			"state:succeeded stdout_base64:/w== state:failed stdout_base64:/w==\nran 2\nran 1\n1\n"},
+		"whole folder": {`echo "$count; mkdir -p out; echo \$1 > out/\$1; echo \$1 > \$1.log" > fit.sh
+			line() { lanjobs run --sync --csv grid.csv --files . --results 'out/{x}' --reports '{x}.log' -o csv -- sh fit.sh {x}; }
+			line > one.csv 2> said; ran; echo 3,c >> grid.csv; line | tee two.csv > /dev/null; ran
+			cp two.csv copy.csv; rm out/2; line | grep -c '"out/'; ran; echo >> fit.sh; line > /dev/null; ran`,
+			"ran 2\nran 1\n3\nran 1\nran 3\n"},
+		"own files": {`echo 1 > a; echo 2 > b; line() { lanjobs run --sync -k --csv grid.csv "$@" -- sh -c "$count; cat {y}" | xargs; ran; }
+			line --files {y}; echo 3 > b; line --files {y}; line; echo 4 > a; line; rm b; line --files {y}`,
+			"1 2\nran 2\n1 3\nran 1\n1 3\nran 2\n4 3\nran 1\n4\nran 1\n"},
+		"own files of files": {`echo 1 | tee a.in b.in a.cfg b.cfg > /dev/null
+			line() { lanjobs run --sync --each '*.in' --files {.}.cfg --results {.}.out -- sh -c "$count; cat {} {.}.cfg > {.}.out"; ran; }
+			line; echo 2 > b.cfg; line; cat b.out`,
+			"ran 2\nran 1\n1\n2\n"},
+		"single command": {`echo "$count; cp input \$1; cat input" > make.sh; echo 1 > input; line() { lanjobs run --sync -- sh make.sh output input; ran; }
+			line; line; echo 2 > input; line; cp -r ../work ../moved; cd ../moved; line`,
+			"1\nran 1\n1\nran 0\n2\nran 1\n2\nran 0\n"},
+		"two sweeps": {`echo "$count; echo one" > one.sh; echo "$count; echo two" > two.sh
+			for script in one two one two; do lanjobs run --sync -k --csv grid.csv -- sh $script.sh; done | xargs; ran`,
+			"one one two two one one two two\nran 4\n"},
+		"large output": {`line() { lanjobs run --sync -k --csv grid.csv -- sh -c "$count; seq {x} 2000000" | cksum; }
+			want=$({ seq 1 2000000; seq 2 2000000; } | cksum); [ "$(line)" = "$want" ] && [ "$(line)" = "$want" ] && ran`,
+			"ran 2\n"},
+		"interrupted": {`set -- run --sync -k --csv grid.csv -- sh -c "$count; [ {x} = 1 ] || until [ -e $log.go ]; do sleep 0.05; done; echo {y}"
+			env lanjobs "$@" > first & until [ -s first ]; do sleep 0.05; done; kill $!; wait; touch $log.go; lanjobs "$@"; ran`,
+			"a\nb\nran 2\n"},
+		"schedule": {`echo 1 > input; lanjobs run --name nightly --schedule 300d --sync -- sh -c "$count; cat input" > /dev/null
+			for text in 1 1 2; do echo $text > input; lanjobs schedule trigger nightly --wait > /dev/null; ran; done`,
+			"ran 1\nran 0\nran 1\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := typeLine(l, l.Nodes[0], t.TempDir(), prepare+test.script)
+			if err := c.Wait(); err != nil || c.out.String() != test.want {
+				t.Errorf("printed %q, want %q: %v\n%s", &c.out, test.want, err, &c.diag)
+			}
+		})
+	}
+}
