@@ -78,14 +78,14 @@ func unsentHint(req *request.Request, l *list, spec *task.Spec) string {
 	if req.List.Repeat == request.EachFile || req.Folder() != "" || !l.namesLocalFiles(req.Dir) {
 		return ""
 	}
-	for _, name := range l.cells(l.Items[0]) {
+	for i, name := range l.cells(l.Items[0]) {
 		isSent := func(f task.File) bool {
 			return strings.HasPrefix(f.Name+"/", filepath.ToSlash(filepath.Clean(name))+"/")
 		}
 		switch {
 		case !isLocalFile(req.Dir, name), slices.ContainsFunc(spec.AllFiles(), isSent):
 		case l.isTable():
-			return fmt.Sprintf("cells are text, so %s and the other files are not sent. To send them, add --files GLOB", task.ShowFile(name))
+			return fmt.Sprintf("cells are text, so %s and the other files are not sent. To send each row its own, add --files '{%s}'", task.ShowFile(name), l.Columns[i])
 		default:
 			return fmt.Sprintf("lines are text, so %s and the other files are not sent. To send each shard its file, write --each - instead of --lines -", task.ShowFile(name))
 		}
