@@ -18,7 +18,7 @@ import (
 // hints returns what a line probably does not do as its author expects. They are guesses, so they refuse nothing and change nothing.
 func hints(c *command.Call, req *request.Request, l *list, s *surroundings, spec *task.Spec) []string {
 	st := &spec.Stages[len(spec.Stages)-1] // a stage that lists the files comes first
-	all := []string{colonsHint(c, req), cmp.Or(noListHint(req), stdinHint(c.Input, req)), unsentHint(req, l, spec), promptHint(c.Input, req)}
+	all := []string{colonsHint(c, req), cmp.Or(noListHint(req), stdinHint(c.Input, req)), unsentHint(req, l, spec), promptHint(c, req)}
 	if s.inCluster() {
 		all = append(all, venvHint(c.Machine.Getenv, req, l, st))
 	}
@@ -94,9 +94,9 @@ func unsentHint(req *request.Request, l *list, spec *task.Spec) string {
 }
 
 // promptHint is for a shell or another interpreter that is typed alone at a terminal. It finds no input, and ends at once without a word.
-func promptHint(in *command.Input, req *request.Request) string {
+func promptHint(c *command.Call, req *request.Request) string {
 	isAlone := len(req.Command) == 1 && req.List.Repeat == request.Once
-	if !in.TTY || !isAlone || !shell.IsInterpreter(req.Command[0]) {
+	if !c.Screen.ErrTTY || !isAlone || !shell.IsInterpreter(req.Command[0]) {
 		return ""
 	}
 	return req.Command[0] + " gets no input. " + command.NoTerminal
