@@ -153,7 +153,7 @@ func (r *Request) checkNeeds() error {
 	case len(n.SetupFiles) > 0 && n.Setup == "":
 		return usage("--setup-files names the files of a setup: add --setup SCRIPT")
 	case r.Place.Here && r.Folder() == "":
-		return usage(`--here stays in this folder, but with --files, --results or --workdir "" the command runs in a private one. Remove one of them`)
+		return usage(`--here stays in this folder, but with --files, --results, --reports or --workdir "" the command runs in a private one. Remove one of them`)
 	}
 	return nil
 }
