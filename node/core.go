@@ -40,7 +40,8 @@ type Parts struct {
 	Log         *slog.Logger
 	Caller      transport.Caller
 	Streams     *raftnet.Layer                  // carries the requests of Raft
-	Contacts    func() []task.NodeID            // returns the few members that are asked who leads and who sleeps
+	Contacts    func() []task.NodeID            // returns the few members that are asked who sleeps
+	Informed    func() []task.NodeID            // returns those that are asked who leads
 	Watched     func() []task.NodeID            // returns the members whose clocks are read
 	Answering   func() []task.NodeID            // returns the members that are probably reachable
 	Blocked     func(task.NodeID) bool          // optional; reports whether a member accepts no incoming connections
@@ -144,7 +145,7 @@ func NewCore(p Parts) (_ *Core, err error) {
 	c.messenger = c.newMessenger()
 	c.noLeaderAlert = &noLeaderAlert{core: c}
 	c.leader = leader.New(leader.Config{Self: p.Self, Log: c.Ledger, Clock: p.Clock, Slog: p.Log, NewJobID: p.NewJobID, Elected: c.Raft.Leads, Waiters: &p.Streams.Waiters, Begin: p.History.Begin, Clocks: c.clocks.times, AwaitsClocks: c.clocks.awaited.Load, Era: p.Era, Seats: c.Voters, Servers: c.servers, Committed: p.Metrics.Committed, Renewed: c.renewed, Facts: c.facts, Relay: c.relay, Notifier: p.Notifier, Outage: c.noLeaderAlert.outage})
-	c.control = control.New(control.Config{Self: p.Self, Caller: p.Caller, Clock: p.Clock, Known: c.Raft.LeaderID, Members: p.Contacts, Out: p.Out, Crashes: p.Work.Crashes, CheckLeader: p.CheckLeader})
+	c.control = control.New(control.Config{Self: p.Self, Caller: p.Caller, Clock: p.Clock, Known: c.Raft.LeaderID, Members: p.Informed, Out: p.Out, Crashes: p.Work.Crashes, CheckLeader: p.CheckLeader})
 	c.worker = worker.New(worker.Config{NodeInfo: p.Info, Incarnation: p.Incarnation, Clock: p.Clock, Control: keptTasks{c.control, c},
 		Store: p.Work.Outbox, Load: c.load, Disk: p.Disk.Trouble, Awake: p.Work.Awake, Logs: p.Work.Logs, Caller: p.Caller, Log: p.Log})
 	r, err := p.Work.Runner(c.worker)

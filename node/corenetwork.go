@@ -42,6 +42,7 @@ func (p *Parts) UseNetwork(n *network.Network) {
 	p.Caller = n.Caller
 	p.Streams = n.Layer
 	p.Contacts = n.Contacts
+	p.Informed = n.Informed
 	p.Watched = n.Watched
 	p.Answering = n.Answering
 	p.Blocked = n.NeedsDetour

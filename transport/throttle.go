@@ -28,7 +28,8 @@ const (
 	longestSilentPause = 4 * time.Second
 	maxSilent          = 1024
 
-	// After a handshake that has taken slowHandshake, the next ones are expected to be slow for slowFor.
+	// A node counts as busy for slowFor after a handshake has taken slowHandshake, after its own timer was that late, or after two
+	// addresses have fallen silent one after the other.
 	slowHandshake = 250 * time.Millisecond
 	slowFor       = 20 * time.Second
 )
@@ -57,9 +58,10 @@ type throttle struct {
 	handshakes lanes
 	answered   bell.Bell // rings when an address is no longer silent
 
-	mu        sync.Mutex
-	silent    map[string]*silence
-	slowUntil time.Duration
+	mu          sync.Mutex
+	silent      map[string]*silence
+	slowUntil   time.Duration
+	lastSilence time.Duration // when an address last fell silent, or 0
 }
 
 // silence has the pauses for an address that does not answer.
@@ -67,6 +69,9 @@ type silence struct {
 	next   time.Duration // when the next dial may begin
 	pauses bell.Backoff
 }
+
+// Busy reports whether this node or its peers have lately been short of time for their handshakes. What can wait should not dial then.
+func (d *Dialer) Busy() bool { return d.throttle.expectsSlow(d.Clock.Awake()) }
 
 // beginDial waits until an address may be dialled. The caller must call end when the TCP connection is open or has failed.
 func (t *throttle) beginDial(ctx context.Context, clock task.Clock, addr string) (end func(), err error) {
@@ -172,6 +177,10 @@ func (t *throttle) noteSilence(addr string, now time.Duration) {
 		s := &silence{pauses: bell.Backoff{First: firstSilentPause, Limit: longestSilentPause, Jitter: true}}
 		s.next = now + s.pauses.Next()
 		t.silent[addr] = s
+		if t.lastSilence > 0 && now-t.lastSilence < longestSilentPause {
+			t.slowUntil = now + slowFor
+		}
+		t.lastSilence = now
 	}
 }
 

@@ -27,7 +27,7 @@ func (m *machine) plugCable(parts *node.Parts) (serve func(context.Context)) {
 	parts.Caller = table.Caller(pingFilter{cable{m}, &m.c.noPings}, func(task.NodeID) string { return "" })
 	parts.Streams = layer
 	parts.Sleeping = m.sleeping(table, layer)
-	parts.Contacts, parts.Watched = m.c.ids, m.c.ids
+	parts.Contacts, parts.Informed, parts.Watched = m.c.ids, m.c.ids, m.c.ids
 	parts.Answering = m.c.answering
 	parts.Local = transport.HandlerFunc(func(ctx context.Context, from task.NodeID, _ transport.Method, body []byte) (any, error) {
 		return transport.Answer(ctx, m.c, from, body, (*cluster).sendPackets)

@@ -1,6 +1,6 @@
 // Package control finds the cluster's leader and sends calls to it. The worker, the API and the join and login handlers use it.
 //
-// A member that runs Raft knows the leader. Other nodes ask their contacts, and cache the answer until a call to that leader fails.
+// A member that runs Raft knows the leader. Other nodes ask the members that probably do, and cache the answer until a call to that leader fails.
 //
 // On failures:
 //

@@ -21,7 +21,7 @@ import (
 // The gossip key is replaced after a machine is removed, because that machine knows the key. The leader commits the new key only after the
 // machine has left Raft, so it receives no log entry or snapshot with that key.
 //
-// Each member regularly fetches the key from the leader over TLS, or from its contacts if it knows no leader. Gossip streams use TLS instead
+// Each member regularly fetches the key from the leader over TLS, or from the voters if it knows no leader. Gossip streams use TLS instead
 // of the key, so a member with an old key stays connected.
 
 // KeyRenewal replaces the gossip key after a removal. It runs on the leader.
@@ -126,9 +126,9 @@ func (n *Network) fetchKeys(ctx context.Context) error {
 	return nil
 }
 
-// newestKey asks the leader for the gossip key. Without a leader it uses the contact with the newest log. It returns nil if nobody answers.
+// newestKey asks the leader for the gossip key. Without a leader it uses the member with the newest log. It returns nil if nobody answers.
 func (n *Network) newestKey(ctx context.Context) (newest *transport.HistoryReply) {
-	own, ids := n.cfg.Self.Cluster, n.Contacts()
+	own, ids := n.cfg.Self.Cluster, n.Informed()
 	if id := n.cfg.Leader(); id != "" {
 		ids = []task.NodeID{id}
 	}

@@ -95,6 +95,14 @@ func (n *Network) Contacts() []task.NodeID {
 	return n.Gossip.Contacts()
 }
 
+// Informed returns the contacts that probably know the leader.
+func (n *Network) Informed() []task.NodeID {
+	if !n.Joined() {
+		return nil
+	}
+	return n.Gossip.Informed()
+}
+
 // Watched returns the members whose ports and clocks this node watches: its contacts, or all members if it votes. A voter may have to lead
 // at any moment.
 func (n *Network) Watched() []task.NodeID {

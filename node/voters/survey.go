@@ -24,6 +24,7 @@ func (k *Manager) look(ctx context.Context, skip skipFunc, started time.Duration
 		id := task.NodeID(s.ID)
 		seats[id] = &seat{ID: id, Member: true, Voter: s.Suffrage == raft.Voter, Self: id == k.Self}
 	}
+	logs := len(seats)
 	k.Ledger.Read(func(s *fsm.State) {
 		for _, n := range s.Nodes.All() {
 			id := n.Info.ID
@@ -47,6 +48,12 @@ func (k *Manager) look(ctx context.Context, skip skipFunc, started time.Duration
 		s.Reached = true
 		s.CaughtUp = true
 		s.Write = k.WriteTime()
+	}
+	for id, s := range seats {
+		// The ledger says that it is online, which is enough to count it. A room would otherwise get a hundred pings at each look.
+		if logs >= MaxLogs && !s.Member && s.Seat != fsm.NodePromote {
+			s.Reached, skipped[id] = !s.Asleep, true
+		}
 	}
 	k.ping(ctx, seats, skipped)
 	for id, lag := range k.Lagging() { // a few entries may be megabytes

@@ -99,6 +99,12 @@ func (b *Book) IDs() []task.NodeID {
 	return slices.Sorted(maps.Keys(b.peers))
 }
 
+func (b *Book) size() int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.peers)
+}
+
 // where returns the sorted ids of the matching entries.
 func (b *Book) where(match func(Peer) bool) (ids []task.NodeID) {
 	b.mu.Lock()

@@ -26,6 +26,8 @@ const (
 // gone reports whether a node was removed from the cluster.
 func (c *Config) gone(id task.NodeID) bool { return c.Gone != nil && c.Gone(id) }
 
+func (c *Config) busy() bool { return c.Busy != nil && c.Busy() }
+
 // Config configures Gossip.
 type Config struct {
 	Self    task.NodeID
@@ -44,6 +46,8 @@ type Config struct {
 	Detours     Detours        // optional
 	Sleepers    Sleepers       // optional
 	Book        *Book
+	// Busy, if not nil, reports whether handshakes are slow at present. Gossip then dials less.
+	Busy func() bool
 	// Seeds returns the addresses or host names, with ports, to try while no node in the address book responds.
 	Seeds func() []string
 	// Gone, if not nil, reports whether a node was removed from the cluster. Gossip does not dial such a node and deletes its addresses.

@@ -26,13 +26,26 @@ func (g *Gossip) Contacts() []task.NodeID {
 	if len(others) <= MaxContacts {
 		return others
 	}
-	older := g.Book.where(func(p Peer) bool { return p.Level > 0 && p.Level < contactsLevel })
 	contacts := g.voters()
 	rest := slices.DeleteFunc(others, func(id task.NodeID) bool { return slices.Contains(contacts, id) })
 	contacts = append(contacts, neighbours(g.Self, rest, MaxContacts-len(contacts))...)
-	contacts = append(contacts, older...)
-	slices.Sort(contacts)
-	return slices.DeleteFunc(slices.Compact(contacts), func(id task.NodeID) bool { return id == g.Self })
+	return g.withOlder(contacts)
+}
+
+// Informed returns the contacts that probably know the leader. In a large cluster, the neighbours keep no ledger and do not.
+func (g *Gossip) Informed() []task.NodeID {
+	voters := g.voters()
+	if len(voters) == 0 || g.Book.size() <= MaxContacts+1 {
+		return g.Contacts()
+	}
+	return g.withOlder(voters)
+}
+
+// withOlder adds the members of older versions to some ids, and sorts them.
+func (g *Gossip) withOlder(ids []task.NodeID) []task.NodeID {
+	older := g.Book.where(func(p Peer) bool { return p.Level > 0 && p.Level < contactsLevel })
+	ids = slices.Sorted(slices.Values(slices.Concat(ids, older)))
+	return slices.DeleteFunc(slices.Compact(ids), func(id task.NodeID) bool { return id == g.Self })
 }
 
 // voters returns the other members that have announced that they vote. If there are too many, it prefers those that are alive.

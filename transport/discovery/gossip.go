@@ -22,16 +22,17 @@ import (
 // concurrent use.
 type Gossip struct {
 	Config
-	keyring   *keyring
-	gate      *gossipGate
-	running   atomic.Pointer[gossipSession] // nil until the machine has a network
-	hasEvents chan struct{}
-	hasNews   chan struct{} // signals that memberlist has something to tell the others
-	wake      chan struct{}
-	known     dialGroup // connects to nodes of the address book
-	unproven  dialGroup // connects to machines that are known only from a datagram
-	timing    gossipTiming
-	packets   transport.RateLimit
+	keyring      *keyring
+	gate         *gossipGate
+	running      atomic.Pointer[gossipSession] // nil until the machine has a network
+	hasEvents    chan struct{}
+	hasNews      chan struct{} // signals that memberlist has something to tell the others
+	wake         chan struct{}
+	known        dialGroup // connects to nodes of the address book
+	unproven     dialGroup // connects to machines that are known only from a datagram
+	timing       gossipTiming
+	packets      transport.RateLimit
+	lastDatagram atomic.Int64 // when one last arrived, by Clock.Awake
 
 	// Only the goroutine of Run uses these fields.
 	announced About
@@ -197,6 +198,14 @@ func (g *Gossip) current() []netip.AddrPort {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return slices.Clone(g.addrs)
+}
+
+// skipsTCPProbes reports whether a probe that gets no answer is not repeated over TCP. That only helps where UDP is blocked. On a busy
+// machine the handshake would come too late, and make the next probe late as well.
+func (g *Gossip) skipsTCPProbes() bool {
+	last := time.Duration(g.lastDatagram.Load())
+	udpWorks := last > 0 && g.Clock.Awake()-last < blockedFor
+	return udpWorks && g.busy()
 }
 
 // gossipLog passes memberlist's log to slog at debug level. It also detects blocked UDP and suspicions, which memberlist reports

@@ -3,6 +3,7 @@ package discovery
 import (
 	"context"
 	"iter"
+	"math/rand/v2"
 	"net"
 	"net/netip"
 	"slices"
@@ -211,7 +212,11 @@ func (g *Gossip) join(all bool) {
 			wanted = append(wanted, id)
 		}
 	}
-	for _, id := range g.fewOf(wanted) {
+	wanted = g.fewOf(wanted)
+	if g.busy() && !alone && len(wanted) > 1 { // most of them are only late, and one exchange tells of all
+		wanted = []task.NodeID{wanted[rand.N(len(wanted))]}
+	}
+	for _, id := range wanted {
 		g.dialPeer(&g.known, id, g.Book.Lookup(id))
 	}
 	if alone && g.Seeds != nil {

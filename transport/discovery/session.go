@@ -129,6 +129,7 @@ func (g *Gossip) startSession(addrs []netip.AddrPort) error {
 	conf.GossipInterval = g.timing.probe // both then wake the machine together; spread is quicker with news
 	conf.SuspicionMult = g.timing.suspicion
 	conf.PushPullInterval, conf.TCPTimeout = pushPullInterval, transport.HandshakeTimeout
+	conf.DisableTcpPingsForNode = func(string) bool { return g.skipsTCPProbes() }
 	conf.Delegate = s
 	conf.Events = s
 	conf.Alive = s

@@ -30,8 +30,8 @@ const socketPause = 50 * time.Millisecond
 // after each failure would let an attacker slow gossip down.
 const readFailures = 100
 
-// maxPacketRate limits the packets per second that memberlist gets, because each indirect probe costs it a timer and a goroutine. Dozens of
-// machines send only a tenth of the limit.
+// maxPacketRate limits the packets per second that memberlist gets, because each indirect probe costs it a timer and a goroutine. A node gets
+// about a tenth of that while a whole room starts.
 const maxPacketRate = 1000
 
 // readPackets reads the UDP socket until it is closed. It passes gossip to the current memberlist, and search queries to Run.
@@ -62,6 +62,7 @@ func (g *Gossip) Receive(data []byte, from net.Addr) {
 	if s == nil || !ok || !allowedPacket(packet) {
 		return
 	}
+	g.lastDatagram.Store(int64(g.Clock.Awake()))
 	if ok, _ := g.packets.Allow(); ok {
 		// memberlist measures round trips with the system clock, so the timestamp must come from that clock too.
 		trySend(s.packets, &memberlist.Packet{Buf: packet, From: from, Timestamp: time.Now()})

@@ -24,7 +24,9 @@ const (
 func (s *gossipSession) spread() {
 	for bell.Wait(s.ended, s.gossip.hasNews) {
 		for range spreadRounds {
-			s.pingSome()
+			if !s.gossip.busy() { // late answers are news too, so the pings would feed themselves
+				s.pingSome()
+			}
 			if !bell.Sleep(s.ended, s.gossip.Clock, spreadEvery) {
 				return
 			}

@@ -52,16 +52,26 @@ func Sleep(ctx context.Context, clock task.Clock, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// Tick waits until the clock's awake time is the next multiple of d. It returns false if ctx has ended by then. Loops that run on an idle
+// Tick waits until the clock's awake time is the next multiple of d, shifted by its phase. It returns false if ctx has ended by then.
+// Loops that run on an idle
 // machine use it instead of Sleep, so that they wake the machine together and not one after another.
 func Tick(ctx context.Context, clock task.Clock, d time.Duration) bool {
 	return Sleep(ctx, clock, UntilTick(clock, d))
 }
 
+// phasedClock is a clock that shifts its ticks. Machines that were switched on together, or that share a host, would otherwise all call
+// the leader in the same moment.
+type phasedClock interface{ Phase() time.Duration }
+
 // UntilTick returns how long Tick would wait. It skips a tick that is less than a tenth of d away, because a coarse clock may still show
 // a time before the tick that has just passed.
 func UntilTick(clock task.Clock, d time.Duration) time.Duration {
-	left := d - clock.Awake()%d
+	now := clock.Awake()
+	phased, hasPhase := clock.(phasedClock)
+	if hasPhase {
+		now += phased.Phase()
+	}
+	left := d - now%d
 	if left < d/10 {
 		return left + d
 	}

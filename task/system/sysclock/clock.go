@@ -1,6 +1,7 @@
 package sysclock
 
 import (
+	"math/rand/v2"
 	"time"
 
 	"lanjobs/task"
@@ -14,6 +15,12 @@ type systemClock struct{}
 func (systemClock) Boot() task.Boot      { return task.Boot(bootTime()) }
 func (systemClock) Awake() time.Duration { return awakeTime() }
 func (systemClock) Wall() time.Time      { return time.Now() }
+
+// phase is the same for all loops of a process, and differs between processes.
+var phase = rand.N(time.Minute)
+
+// Phase shifts the ticks of bell.Tick.
+func (systemClock) Phase() time.Duration { return phase }
 
 func (systemClock) After(d time.Duration) <-chan time.Time { return time.After(d) }
 
