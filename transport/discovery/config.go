@@ -26,7 +26,10 @@ const (
 // gone reports whether a node was removed from the cluster.
 func (c *Config) gone(id task.NodeID) bool { return c.Gone != nil && c.Gone(id) }
 
-func (c *Config) busy() bool { return c.Busy != nil && c.Busy() }
+// busy reports whether gossip should hold back. In a small cluster it is too little work for that to help.
+func (c *Config) busy() bool { return c.Busy != nil && c.Busy() && !c.isSmall() }
+
+func (c *Config) isSmall() bool { return c.Book.size() <= MaxContacts+1 }
 
 // Config configures Gossip.
 type Config struct {

@@ -35,7 +35,7 @@ func (g *Gossip) Contacts() []task.NodeID {
 // Informed returns the contacts that probably know the leader. In a large cluster, the neighbours keep no ledger and do not.
 func (g *Gossip) Informed() []task.NodeID {
 	voters := g.voters()
-	if len(voters) == 0 || g.Book.size() <= MaxContacts+1 {
+	if len(voters) == 0 || g.isSmall() {
 		return g.Contacts()
 	}
 	return g.withOlder(voters)
