@@ -45,7 +45,7 @@ func (e *Executor) newRowPrinter(s *series.Series) *rowPrinter {
 		p.sum = sha256.New()
 	}
 	if o.Table {
-		p.table = &itemtable.Table{Columns: s.Rows.Columns}
+		p.table = &itemtable.Table{Columns: s.Rows.Columns, KeepsNumbers: true}
 	}
 	return p
 }

@@ -42,6 +42,11 @@ func (e *Executor) readSeries(ctx context.Context) (*series.Series, error) {
 	if err != nil {
 		return nil, err
 	}
+	isLibrary := !e.request.Results.Sync
+	if isLibrary && e.request.Output.Table {
+		return nil, e.call.Usage("a folder of videos may take several jobs, so it has no single table. Leave out -o csv, and ask for each job: %s",
+			paste.Command("lanjobs show JOB -o csv"))
+	}
 	if s.Rows == nil && e.request.Output.Table {
 		return nil, e.call.Usage("--sync keeps no output of files, so -o csv would lack those that are up to date. List them as lines instead: %s",
 			paste.Command("lanjobs run --sync --lines FILE --files {} -o csv -- COMMAND"))

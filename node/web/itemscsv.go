@@ -28,6 +28,8 @@ type ItemReader struct {
 	List  func(context.Context, apitype.Endpoint[apitype.None, apitype.ItemList]) (*apitype.ItemList, error)
 	Get   stream.Get
 	Clock task.Clock
+	// KeepsNumbers is that of itemtable.Table.
+	KeepsNumbers bool
 }
 
 // TableQuery selects the rows of a table.
@@ -106,7 +108,7 @@ func (r *ItemReader) page(ctx context.Context, q TableQuery, after string) (*api
 // tableFrom is like Table, after the first page was read.
 func (r *ItemReader) tableFrom(ctx context.Context, q TableQuery, list *apitype.ItemList) (*itemtable.Table, error) {
 	isVideo := q.Job.Video != nil && slices.Contains(q.Job.Video.Stages, q.Stages[0])
-	rows := &tableRows{Table: &itemtable.Table{Columns: list.Columns, IsVideo: isVideo}}
+	rows := &tableRows{Table: &itemtable.Table{Columns: list.Columns, IsVideo: isVideo, KeepsNumbers: r.KeepsNumbers}}
 	for {
 		err := r.addPage(ctx, q, rows, list.Items)
 		if err == nil && list.Next == "" {

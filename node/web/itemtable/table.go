@@ -37,6 +37,8 @@ type Row struct {
 type Table struct {
 	Columns []string // the user's; none if the items are not the rows of a table
 	IsVideo bool     // the rows have the sizes of an original and its result
+	// KeepsNumbers leaves a cell of the list such as 1e-5 as it was typed. Programs need that, and a spreadsheet would show another spelling.
+	KeepsNumbers bool
 
 	further []column // in the order in which they first appear
 	places  map[column]int
@@ -97,7 +99,11 @@ func (t *Table) Add(r Row) {
 		seconds = strconv.FormatFloat(*r.Seconds, 'f', -1, 64)
 	}
 	cells := make([]sheet.Cell, max(len(t.Columns), 1))
-	copy(cells, task.Map(r.Cells, sheet.Text))
+	listCell := sheet.Text
+	if t.KeepsNumbers {
+		listCell = outputCell
+	}
+	copy(cells, task.Map(r.Cells, listCell))
 	cells = append(cells, sheet.Text(r.State), sheet.Text(r.Machine), sheet.Measurement(seconds), sheet.Text(strings.Join(r.Results, "\n")),
 		sheet.Measurement(r.Line.Text), sheet.Text(note), sheet.Text(r.Shard))
 	switch {
