@@ -44,7 +44,10 @@ func NewGate(d *folder.Delivery, spec *task.Spec, s *Series) *Gate {
 }
 
 // isInput reports whether a file that has come back is no result, because its task got it. If the task of a row has changed it, it is one.
-func (g *Gate) isInput(v apitype.ResultView) bool {
+func (g *Gate) isInput(ctx context.Context, v apitype.ResultView) bool {
+	if g.isOwnFile(ctx, v) {
+		return true
+	}
 	file, isSent := g.sent[g.result(v).Path]
 	if g.series.Rows == nil {
 		return isSent
@@ -53,6 +56,18 @@ func (g *Gate) isInput(v apitype.ResultView) bool {
 		return v.Sum == filestore.SumOfText(string(file.Data))
 	}
 	return isSent && v.Sum == file.Sum
+}
+
+// isOwnFile reports whether a placeholder in --files has sent a file, and it has come back unchanged. The job may have no checksum of it.
+func (g *Gate) isOwnFile(ctx context.Context, v apitype.ResultView) bool {
+	st := &g.spec.Stages[len(g.spec.Stages)-1]
+	isItem := v.Shard < len(st.ItemFiles) && st.ItemFiles[v.Shard].Name == v.Name // the work may be in place
+	if !st.HasOwnFiles() || v.Stage != st.Name || isItem {
+		return false
+	}
+	return slices.ContainsFunc(st.FilesAt(v.Shard), func(file task.File) bool {
+		return file.Name == v.Name && file.Size == v.Size && (file.Sum == v.Sum || folder.SumOf(ctx, g.series.PathOf(file.Name)) == v.Sum)
+	})
 }
 
 // itemOf returns the file or the id of the row on which a shard works, or "".
@@ -86,7 +101,7 @@ func (g *Gate) result(v apitype.ResultView) folder.Result {
 // Choose implements transfer.Gate.
 func (g *Gate) Choose(ctx context.Context, results []apitype.ResultView) ([]apitype.ResultView, error) {
 	unwanted := func(v apitype.ResultView) bool {
-		return !v.IsResult() || !g.delivery.Awaits(g.itemOf(v.Stage, v.Shard)) || g.isInput(v)
+		return !v.IsResult() || !g.delivery.Awaits(g.itemOf(v.Stage, v.Shard)) || g.isInput(ctx, v)
 	}
 	results = slices.DeleteFunc(results, unwanted)
 	byItem := map[string][]folder.Result{}

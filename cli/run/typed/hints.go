@@ -25,7 +25,8 @@ func hints(c *command.Call, req *request.Request, l *list, s *surroundings, spec
 	if r, found := jobfile.UnreservedCard(st); found {
 		all = append(all, fmt.Sprintf("--require %s: this reserves no GPU. Add --gpu 1", r))
 	}
-	if len(req.Files.Patterns) > 0 && !req.HasResults() && req.Place.Workdir == nil && !req.Output.KeepOrder {
+	wantsOutput := req.Output.KeepOrder || req.Output.Table
+	if len(req.Files.Patterns) > 0 && !req.HasResults() && req.Place.Workdir == nil && !wantsOutput {
 		all = append(all, `the command runs in a private folder, and files that it writes there are lost. To keep them, add --results GLOB; if it only prints, --workdir "".`)
 	}
 	if !req.Results.Force && !req.SyncsRows() { // with --force, the command may be meant to change its inputs; --sync sends no results

@@ -80,6 +80,9 @@ func TestProcRows(t *testing.T) {
 		"own files": {`echo 1 > a; echo 2 > b; line() { lanjobs run --sync -k --csv grid.csv "$@" -- sh -c "$count; cat {y}" | xargs; ran; }
 			line --files {y}; echo 3 > b; line --files {y}; line; echo 4 > a; line; rm b; line --files {y}`,
 			"1 2\nran 2\n1 3\nran 1\n1 3\nran 2\n4 3\nran 1\n4\nran 1\n"},
+		"own file matches the results": {`line() { echo a.txt | lanjobs run --sync --lines - --files {} --results '*.txt' -- cp {} copy.txt; cat copy.txt; }
+			echo 1 > a.txt; line; echo 22 > a.txt; line`,
+			"1\n22\n"},
 		"own files of files": {`echo 1 | tee a.in b.in a.cfg b.cfg > /dev/null
 			line() { lanjobs run --sync --each '*.in' --files {.}.cfg --results {.}.out -- sh -c "$count; cat {} {.}.cfg > {.}.out"; ran; }
 			line; echo 2 > b.cfg; line; cat b.out`,
