@@ -1,0 +1,109 @@
+package clustertest
+
+import (
+	"testing"
+	"time"
+)
+
+// idleCost is what a machine without a vote causes on average when there is nothing to do.
+type idleCost struct {
+	connections, bytesPerMinute, dialsPerHour int
+}
+
+func (r *room) measureIdle() idleCost {
+	const minutes = 3
+	time.Sleep(150 * time.Second) // unused connections close
+	others := r.nonVoters()
+	before := trafficOf(others)
+	time.Sleep(minutes * time.Minute)
+	after, open := trafficOf(others), 0
+	for _, pc := range others {
+		open += len(pc.meter.streams())
+	}
+	cost := idleCost{open / len(others), (after.bytes - before.bytes) / minutes / len(others), (after.dials - before.dials) * 60 / minutes / len(others)}
+	r.t.Logf("idle at %d machines: %+v; the leader has %d connections", len(r.computers), cost, len(r.computer(r.leader().id).meter.streams()))
+	return cost
+}
+
+func idleCostsDoNotGrow(r *room, size int) {
+	r.grow(10)
+	small := r.measureIdle()
+	r.grow(size - 1)
+	dials := r.dialsDuring(func() { r.grow(size) })
+	r.t.Logf("machine %d joins with %d dials", size, dials)
+	if dials > 3*size+50 {
+		r.t.Errorf("the join of machine %d costs %d dials", size, dials)
+	}
+	large := r.measureIdle()
+	if 2*large.connections > 3*small.connections || 2*large.bytesPerMinute > 3*small.bytesPerMinute {
+		r.t.Errorf("an idle machine costs %+v at %d machines, and %+v at 10", large, size, small)
+	}
+}
+
+func TestIdleCostsDoNotGrowWithTheRoom(t *testing.T) {
+	inRooms(t, func(r *room) { idleCostsDoNotGrow(r, largeRoom) })
+}
+
+// mustStayInTouch checks that gossip loses nobody for a while, and that each machine reaches a random other one.
+func (r *room) mustStayInTouch() {
+	r.t.Helper()
+	for range 30 {
+		if pairs := r.unseen(); pairs > 0 {
+			r.t.Fatalf("gossip has lost a running machine %d times", pairs)
+		}
+		time.Sleep(time.Second)
+	}
+	order := r.rand.Perm(len(r.computers))
+	for i, from := range order {
+		r.mustReach(r.computers[from], r.computers[order[(i+1)%len(order)]])
+	}
+	r.mustWork(time.Now().Add(30 * time.Second))
+}
+
+// A third of the machines get a firewall, and one joins from behind its own. Later all but the voters have one.
+func firewalledMembersAreReached(r *room, size int) {
+	r.grow(size)
+	late := r.newComputer()
+	late.closePort()
+	r.join(late)
+	others := r.nonVoters()
+	for _, group := range [][]*computer{others[:size/3], others[size/3:]} {
+		for _, pc := range group {
+			pc.closePort()
+			pc.hangUp()
+		}
+		time.Sleep(30 * time.Second)
+		r.untilQuiet(time.Minute)
+		r.untilAllSeeAll(time.Minute)
+		r.mustStayInTouch()
+	}
+}
+
+func TestFirewalledMembersOfARoomAreReached(t *testing.T) {
+	inRooms(t, func(r *room) { firewalledMembersAreReached(r, smallRoom) })
+}
+
+// The leader and two other machines get new addresses. All reach them, also the members that rarely talk to them.
+func movedMembersAreReached(r *room, size int) {
+	r.grow(size)
+	moved := append(r.nonVoters()[:2], r.computer(r.leader().id))
+	dials := r.dialsDuring(func() {
+		for _, pc := range moved {
+			pc.host.Move(r.newAddress())
+		}
+		time.Sleep(30 * time.Second)
+	})
+	r.t.Logf("three new addresses cost %d dials", dials)
+	for _, to := range moved {
+		for _, from := range r.computers {
+			r.mustReach(from, to)
+		}
+	}
+	r.untilQuiet(time.Minute)
+	r.untilAllSeeAll(time.Minute)
+	r.mustStayInTouch()
+}
+
+func TestMovedMembersOfARoomAreReached(t *testing.T) {
+	inRooms(t, func(r *room) { movedMembersAreReached(r, smallRoom) })
+}

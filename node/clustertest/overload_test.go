@@ -1,0 +1,215 @@
+package clustertest
+
+import (
+	"context"
+	"crypto/tls"
+	"io"
+	"net"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+	"lanjobs/task/system/bell"
+	"lanjobs/transport"
+)
+
+// How many handshakes may use or wait for the CPU of one machine, whatever the size of the room. Each of the two lanes has its own turns.
+const (
+	mostAnswered = 2 * transport.MaxAnswers
+	// A handshake that a machine has begun passes its turn on after half a second. On a busy CPU, it takes up to three times as long.
+	mostBegun = 3 * 2 * transport.MaxHandshakes
+	// On a starved one it lasts until it times out.
+	mostBegunStarved = int((transport.DialTimeout+transport.HandshakeTimeout)/(time.Second/2)) * 2 * transport.MaxHandshakes
+)
+
+// crowd puts all machines on one CPU, which needs 50 ms for one end of a handshake on each machine. It returns the cost of that end.
+func (r *room) crowd() time.Duration {
+	cost := 50 * time.Millisecond / time.Duration(len(r.computers))
+	r.shareCPU()
+	r.costs(cost)
+	return cost
+}
+
+// mustRecover fails the test unless the room is quiet and works within a minute.
+func (r *room) mustRecover() {
+	r.t.Helper()
+	began := time.Now()
+	dials := r.dialsDuring(func() {
+		r.untilQuiet(time.Minute)
+		r.mustWork(began.Add(time.Minute))
+	})
+	r.t.Logf("quiet and working after %s and %d dials for each machine", time.Since(began), dials/len(r.computers))
+	r.untilAllSeeAll(time.Minute)
+}
+
+func (r *room) mustBoundHandshakes(limit int) {
+	r.t.Helper()
+	begun, answered := 0, 0
+	for _, pc := range r.computers {
+		m := &pc.meter
+		m.update(func() { begun, answered = max(begun, m.begun.most), max(answered, m.answered.most) })
+	}
+	r.t.Logf("one machine has begun at most %d handshakes at once, and answered %d", begun, answered)
+	if begun > limit || answered > mostAnswered {
+		r.t.Errorf("one machine has begun %d handshakes at once, and one has answered %d", begun, answered)
+	}
+}
+
+// All connections break while handshakes cost twenty times as much.
+func overloadEnds(r *room, size int) {
+	r.grow(size)
+	usual := r.crowd()
+	r.costs(20 * usual)
+	for _, pc := range r.computers {
+		pc.hangUp()
+	}
+	time.Sleep(20 * time.Second)
+	r.costs(usual)
+	r.mustRecover()
+	r.mustBoundHandshakes(mostBegunStarved)
+}
+
+func TestOverloadEndsByItself(t *testing.T) {
+	inRooms(t, func(r *room) { overloadEnds(r, largeRoom) })
+}
+
+func blackoutEnds(r *room, size int) {
+	r.grow(size)
+	r.crowd()
+	r.switchOff(r.computers...)
+	time.Sleep(time.Minute)
+	r.switchOn(r.computers...)
+	r.mustRecover()
+	r.mustBoundHandshakes(mostBegun)
+}
+
+func TestRoomWorksSoonAfterABlackout(t *testing.T) {
+	inRooms(t, func(r *room) { blackoutEnds(r, largeRoom) })
+}
+
+// stall stops the processes of computers five times for 4 s, and lets them run for a moment in between.
+func stall(computers []*computer) {
+	for range 5 {
+		thaws := task.Map(computers, func(pc *computer) func() { return pc.freeze() })
+		time.Sleep(4 * time.Second)
+		for _, thaw := range thaws {
+			thaw()
+		}
+		time.Sleep(200 * time.Millisecond)
+	}
+}
+
+// dialled returns the open connections that computers have dialled for some protocols.
+func dialled(computers []*computer, protocols ...string) (streams []*stream) {
+	for _, pc := range computers {
+		pc.meter.update(func() {
+			for s := range pc.meter.open {
+				if slices.Contains(protocols, s.protocol) {
+					streams = append(streams, s)
+				}
+			}
+		})
+	}
+	return streams
+}
+
+// First one machine barely runs, and then all.
+func slowMachinesKeepConnections(r *room, size int) {
+	r.grow(size)
+	r.crowd()
+	for _, slow := range [][]*computer{r.nonVoters()[:1], r.computers} {
+		before := dialled(slow, transport.ALPNRelay, transport.ALPNRPC)
+		dials := r.dialsDuring(func() {
+			stall(slow)
+			r.mustRecover()
+		})
+		after := dialled(slow, transport.ALPNRelay, transport.ALPNRPC)
+		lost := len(slices.DeleteFunc(slices.Clone(before), func(s *stream) bool { return slices.Contains(after, s) }))
+		r.t.Logf("%d slow machines lose %d of %d connections; %d dials", len(slow), lost, len(before), dials)
+		if lost > len(before)/20 { // with a new leader or voter, a few connections are no longer needed
+			r.t.Errorf("%d slow machines have lost %d of their %d connections", len(slow), lost, len(before))
+		}
+	}
+}
+
+func TestSlowMachinesKeepTheirConnections(t *testing.T) {
+	inRooms(t, func(r *room) { slowMachinesKeepConnections(r, smallRoom) })
+}
+
+// firstMessage returns the message with which a client of a protocol begins its handshake.
+func firstMessage(alpn string) []byte {
+	near, far := net.Pipe()
+	defer far.Close()
+	go tls.Client(near, &tls.Config{MinVersion: tls.VersionTLS13, ServerName: "room", NextProtos: []string{alpn}}).Handshake()
+	message := make([]byte, 4<<10)
+	n, _ := far.Read(message)
+	return message[:n]
+}
+
+// flood begins handshakes for file transfers with a computer, from the addresses of all others, until ctx ends. Each is abandoned after the
+// timeout of a dial.
+func (r *room) flood(ctx context.Context, target *computer, every time.Duration) {
+	hello := firstMessage(transport.ALPNFiles)
+	var callers sync.WaitGroup
+	defer callers.Wait()
+	for i := 0; bell.Sleep(ctx, target.clock, every); i++ {
+		from := r.computers[i%len(r.computers)]
+		callers.Go(func() {
+			conn, err := from.host.Dial(ctx, target.id, clusterPort)
+			if err != nil {
+				return
+			}
+			defer conn.Close()
+			_ = conn.SetDeadline(time.Now().Add(transport.DialTimeout))
+			_, _ = conn.Write(hello)
+			_, _ = io.ReadFull(conn, make([]byte, 1))
+		})
+	}
+}
+
+// The leader is asked for three times the handshakes that it can make. Meanwhile a voter and some other machines lose their connections.
+func leasesSurviveAFlood(r *room, size int) {
+	const cost = 50 * time.Millisecond
+	r.grow(size)
+	r.pace = 40
+	r.submit("long", stage("a", size, 10*task.Second))
+	r.until(time.Minute, "all leases", func() bool { return r.leases() == size })
+	leader := r.computer(r.leader().id)
+	term := leader.term()
+	voter := r.computer(slices.DeleteFunc(r.voting(), func(id task.NodeID) bool { return id == leader.id })[0])
+	cut := append(r.nonVoters()[:3], voter)
+	r.costs(cost)
+	ctx, cancel := context.WithTimeout(r.t.Context(), 25*time.Second)
+	defer cancel()
+	time.AfterFunc(5*time.Second, func() {
+		for _, pc := range cut {
+			pc.hangUp()
+		}
+	})
+	r.flood(ctx, leader, cost/3)
+	for _, pc := range cut {
+		if pc.core.Raft.HasCopy() && pc.core.Raft.LeaderID() != leader.id {
+			r.t.Errorf("Raft has not reached %s again", pc.id)
+		}
+	}
+	if now := leader.term(); now != term {
+		r.t.Errorf("the term has changed from %d to %d", term, now)
+	}
+	r.oracle.mu.Lock()
+	seen := r.oracle.seen
+	r.oracle.mu.Unlock()
+	if seen.expiries > 0 || seen.grants == 0 || r.leases() != size {
+		r.t.Errorf("%d leases have expired, and %d of %d are left", seen.expiries, r.leases(), size)
+	}
+	r.mustBoundHandshakes(mostBegun)
+	r.costs(slowHandshake)
+	r.propose(&fsm.CancelJob{Job: "long"})
+	r.until(time.Minute, "the end of the job", func() bool { return r.state("long").Final() })
+}
+
+func TestLeasesSurviveAFloodOfHandshakes(t *testing.T) {
+	inRooms(t, func(r *room) { leasesSurviveAFlood(r, smallRoom) })
+}
