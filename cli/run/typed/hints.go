@@ -18,15 +18,15 @@ import (
 // hints returns what a line probably does not do as its author expects. They are guesses, so they refuse nothing and change nothing.
 func hints(c *command.Call, req *request.Request, l *list, s *surroundings, spec *task.Spec) []string {
 	st := &spec.Stages[len(spec.Stages)-1] // a stage that lists the files comes first
-	all := []string{colonsHint(c, req), cmp.Or(noListHint(req), stdinHint(c.Input, req)), unsentHint(req, l, spec), promptHint(c, req)}
+	all := []string{colonsHint(c, req), cmp.Or(noListHint(req), stdinHint(c.Input, req)), cmp.Or(unsentHint(req, l, spec), reportsHint(req)), promptHint(c, req)}
 	if s.inCluster() {
 		all = append(all, venvHint(c.Machine.Getenv, req, l, st))
 	}
 	if r, found := jobfile.UnreservedCard(st); found {
 		all = append(all, fmt.Sprintf("--require %s: this reserves no GPU. Add --gpu 1", r))
 	}
-	wantsOutput := req.Output.KeepOrder || req.Output.Table
-	if len(req.Files.Patterns) > 0 && !req.HasResults() && req.Place.Workdir == nil && !wantsOutput {
+	returnsSomething := req.HasResults() || req.HasReports() || req.Output.KeepOrder || req.Output.Table
+	if len(req.Files.Patterns) > 0 && req.Place.Workdir == nil && !returnsSomething {
 		all = append(all, `the command runs in a private folder, and files that it writes there are lost. To keep them, add --results GLOB; if it only prints, --workdir "".`)
 	}
 	if !req.Results.Force && !req.SyncsRows() { // with --force, the command may be meant to change its inputs; --sync sends no results
@@ -72,6 +72,19 @@ func stdinHint(in *command.Input, req *request.Request) string {
 		return ""
 	}
 	return "standard input is not passed on to the command. To pass it on, add --stdin; to split it into blocks, --pipe; to run the command for each line, --lines -."
+}
+
+// reportsHint is for a command that --reports alone has moved to a private folder, if it seems to need files of the current one.
+func reportsHint(req *request.Request) string {
+	sendsFiles := len(req.Files.Patterns)+len(req.Needs.SetupFiles) > 0 || req.Sets("files")
+	if !req.HasReports() || req.HasResults() || sendsFiles || req.Place.Workdir != nil {
+		return ""
+	}
+	namesFile := slices.ContainsFunc(req.Command, func(word string) bool { return isLocalFile(req.Dir, word) })
+	if req.List.Repeat.HasList() && !namesFile {
+		return ""
+	}
+	return "with --reports, the command runs in a private folder. If it needs the files of this one, add --files ."
 }
 
 // unsentHint is for lines or cells that name files, if the command runs in a private folder that lacks them.
