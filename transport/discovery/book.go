@@ -23,11 +23,11 @@ type About struct {
 	Name    string `json:"name"`
 	Version string `json:"version"`
 	Level   int    `json:"level"`
-	Voter   bool   `json:"voter"`           // the node is willing to be a Raft voter
-	Votes   bool   `json:"votes,omitempty"` // it is one now
+	Voter   bool   `json:"voter"` // the node is willing to be a Raft voter
 	// Generation rises with each recovery of the cluster, so that members notice when they have missed one. 0 and 1 both mean
 	// that the cluster was never recovered.
 	Generation uint64 `json:"generation,omitempty"`
+	Votes      bool   `json:"votes,omitempty"` // the node is a Raft voter now
 }
 
 // Peer is a node's entry in the address book, with its addresses and announced metadata.
