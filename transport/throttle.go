@@ -28,8 +28,7 @@ const (
 	longestSilentPause = 4 * time.Second
 	maxSilent          = 1024
 
-	// A node counts as busy for slowFor after a handshake has taken slowHandshake, after its own timer was that late, or after two
-	// addresses have fallen silent one after the other.
+	// A node expects its dials to be late for slowFor after a handshake has taken slowHandshake, or its own timer was that late.
 	slowHandshake = 250 * time.Millisecond
 	slowFor       = 20 * time.Second
 )
@@ -62,6 +61,9 @@ type throttle struct {
 	silent      map[string]*silence
 	slowUntil   time.Duration
 	lastSilence time.Duration // when an address last fell silent, or 0
+	// busyUntil is set when two addresses fall silent one after the other. Firewalls for applications cause that too, so it prevents no
+	// detour.
+	busyUntil time.Duration
 }
 
 // silence has the pauses for an address that does not answer.
@@ -71,7 +73,13 @@ type silence struct {
 }
 
 // Busy reports whether this node or its peers have lately been short of time for their handshakes. What can wait should not dial then.
-func (d *Dialer) Busy() bool { return d.throttle.expectsSlow(d.Clock.Awake()) }
+func (d *Dialer) Busy() bool { return d.throttle.isBusy(d.Clock.Awake()) }
+
+func (t *throttle) isBusy(now time.Duration) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return now < max(t.slowUntil, t.busyUntil)
+}
 
 // beginDial waits until an address may be dialled. The caller must call end when the TCP connection is open or has failed.
 func (t *throttle) beginDial(ctx context.Context, clock task.Clock, addr string) (end func(), err error) {
@@ -178,7 +186,7 @@ func (t *throttle) noteSilence(addr string, now time.Duration) {
 		s.next = now + s.pauses.Next()
 		t.silent[addr] = s
 		if t.lastSilence > 0 && now-t.lastSilence < longestSilentPause {
-			t.slowUntil = now + slowFor
+			t.busyUntil = now + slowFor
 		}
 		t.lastSilence = now
 	}
