@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -43,7 +44,7 @@ func (o *noLeaderAlert) check(ctx context.Context) {
 	if silence == 0 || sent || p.Notifier == nil || o.core.waker.CanWakeVoters() { // voters that wake for the next change are no outage
 		return
 	}
-	others := o.core.others()
+	others := o.senders()
 	turn := 0
 	for _, id := range others {
 		if id < p.Self {
@@ -70,6 +71,12 @@ func (o *noLeaderAlert) check(ctx context.Context) {
 	o.mu.Lock()
 	o.sent = true
 	o.mu.Unlock()
+}
+
+// senders returns the other machines that may send the alert. Only those with a log know where to send it.
+func (o *noLeaderAlert) senders() []task.NodeID {
+	withLog := o.core.othersWithLog()
+	return slices.DeleteFunc(o.core.others(), func(id task.NodeID) bool { return !slices.Contains(withLog, id) })
 }
 
 // note records how long the cluster has had no leader, and reports whether an alert was already sent.
@@ -112,5 +119,5 @@ func (o *noLeaderAlert) ask(ctx context.Context, others []task.NodeID) (longest 
 
 // outage returns how long the cluster had no leader before the last election, if an alert was sent about it.
 func (o *noLeaderAlert) outage(ctx context.Context) time.Duration {
-	return max(o.reported(), o.ask(ctx, o.core.others())).Duration()
+	return max(o.reported(), o.ask(ctx, o.senders())).Duration()
 }
