@@ -25,9 +25,9 @@ type traffic struct {
 
 // meter watches the sockets of a computer.
 type meter struct {
-	mu        sync.Mutex
-	total     traffic
-	open      map[*stream]bool
+	mu    sync.Mutex
+	total traffic
+	open  map[*stream]bool
 	// The handshakes that use the CPU or wait for it: those that this computer has begun, and those that it answers.
 	begun, answered gauge
 }

@@ -161,7 +161,7 @@ func (n *Network) listen() error {
 		},
 		Listen: cfg.Listen, UDP: udp, Streams: streams, Detours: gossipDetours{streams, n.relay}, Sleepers: n.Sleepers, Book: n.Book,
 		Announce: n.announcement, Busy: n.Dialer.Busy,
-		Seeds:    func() []string { return cfg.Seeds }, Gone: n.Removed, Interfaces: cfg.System.Interfaces, Toward: cfg.System.Toward,
+		Seeds: func() []string { return cfg.Seeds }, Gone: n.Removed, Interfaces: cfg.System.Interfaces, Toward: cfg.System.Toward,
 		Changed: func(id task.NodeID, alive bool) {
 			n.presence.note(id, alive)
 			if alive {

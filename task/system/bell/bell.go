@@ -53,8 +53,7 @@ func Sleep(ctx context.Context, clock task.Clock, d time.Duration) bool {
 }
 
 // Tick waits until the clock's awake time is the next multiple of d, shifted by its phase. It returns false if ctx has ended by then.
-// Loops that run on an idle
-// machine use it instead of Sleep, so that they wake the machine together and not one after another.
+// Loops that run on an idle machine use it instead of Sleep, so that they wake the machine together and not one after another.
 func Tick(ctx context.Context, clock task.Clock, d time.Duration) bool {
 	return Sleep(ctx, clock, UntilTick(clock, d))
 }
