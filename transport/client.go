@@ -30,6 +30,8 @@ type ClientConfig struct {
 	OtherGeneration func(to task.NodeID, generation uint64)
 	// Name returns a node's name for messages, "" if it is not known. May be nil.
 	Name func(id task.NodeID) string
+	// IsLarge is as in Dialer.
+	IsLarge func() bool
 }
 
 // Client sends calls to other nodes over HTTP/2. Calls have no timeout other than their context, because a worker's poll waits until the
@@ -90,6 +92,9 @@ func (c *Client) send(ctx context.Context, to task.NodeID, method Method, body [
 		return nil, c.unreachable(ctx, to, err)
 	}
 	resp, err := roundTrip(web, req)
+	if method == MethodWho && !errors.Is(context.Cause(ctx), context.Canceled) {
+		c.noteAsked(to, web, err == nil)
+	}
 	if err != nil {
 		if method == MethodPing {
 			c.notePingFailed(to, web)
@@ -184,7 +189,9 @@ func (c *Client) pool(to task.NodeID, m Method) (*http.Transport, error) {
 		p.pings.IdleConnTimeout = 0 // net/http would dial and discard a connection that often, although this one is in use
 		c.peers[to] = p
 	}
-	if m == MethodPing && !p.pingFailed {
+	// When the leader is lost, a whole room asks the voters at once. Their handshakes would delay the election.
+	sparesDial := m == MethodWho && c.IsLarge != nil && c.IsLarge()
+	if (m == MethodPing || sparesDial) && !p.pingFailed {
 		return p.pings, nil
 	}
 	switch m {
@@ -206,6 +213,24 @@ func (c *Client) notePingFailed(to task.NodeID, used *http.Transport) {
 	}
 }
 
+// maxMissedAsks is how many calls of MethodWho in a row may go unanswered on the connection of the pings before it counts as dead.
+const maxMissedAsks = 8
+
+// noteAsked counts the unanswered calls of MethodWho on the connection of the pings.
+func (c *Client) noteAsked(to task.NodeID, used *http.Transport, isAnswered bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p := c.peers[to]
+	switch {
+	case p == nil || p.pings != used:
+	case isAnswered:
+		p.missedAsks = 0
+	default:
+		p.missedAsks++
+		p.pingFailed = p.pingFailed || p.missedAsks >= maxMissedAsks
+	}
+}
+
 // PeerReturned tells the client that a node answers again after an absence. Pings then get a new connection of their own.
 func (c *Client) PeerReturned(id task.NodeID) {
 	c.mu.Lock()
@@ -219,12 +244,14 @@ func (c *Client) PeerReturned(id task.NodeID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p.pingFailed = false
+	p.missedAsks = 0
 }
 
 // clientPeer holds the connection pools for one node. Nodes do not share a pool, because it would briefly keep using a dropped connection.
 type clientPeer struct {
 	leases, pings, others *http.Transport
 	pingFailed            bool // guarded by Client.mu
+	missedAsks            int  // likewise
 	cancel                context.CancelFunc
 }
 

@@ -73,6 +73,8 @@ type Dialer struct {
 	Detour  Detour // optional
 	Gate    Gate   // optional
 	Clock   task.Clock
+	// IsLarge reports whether the cluster has so many members that their dials together can keep one of them busy. It may be nil.
+	IsLarge func() bool
 
 	throttle throttle
 }
@@ -132,6 +134,9 @@ func (d *Dialer) dialOne(ctx context.Context, addr string, want task.NodeID, alp
 	raw, err := d.connect(ctx, addr)
 	if err != nil {
 		return nil, err
+	}
+	if d.isLarge() { // the port has accepted the connection, so a late answer probably means that too many members dial it
+		noteDelay(ctx)
 	}
 	end, err := d.throttle.beginHandshake(ctx, d.Clock, addr)
 	if err != nil {

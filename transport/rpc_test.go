@@ -379,6 +379,43 @@ func TestConnectionOfPingsIsQuietAndIsReplacedWhenDead(t *testing.T) {
 	})
 }
 
+func TestRoomAsksForTheLeaderWithoutADial(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := memnet.New()
+		defer n.Close()
+		clock, ln := memnet.NewClock(), n.Host("voter").Listen("rpc")
+		answer := transport.HandlerFunc(func(context.Context, task.NodeID, transport.Method, []byte) (any, error) {
+			return &transport.WhoReply{}, nil
+		})
+		ctx, stop := context.WithCancel(t.Context())
+		var server sync.WaitGroup
+		defer server.Wait()
+		defer stop()
+		server.Go(func() { _ = transport.ServeCalls(ctx, ln, answer, clock, discard) })
+		var dials atomic.Int64
+		c := transport.NewClient(transport.ClientConfig{Self: "a", IsLarge: func() bool { return true },
+			Dial: func(ctx context.Context, id task.NodeID) (net.Conn, error) {
+				dials.Add(1)
+				return n.Host("a").Dial(ctx, id, "rpc")
+			}})
+		defer c.Close()
+		answers := func(method transport.Method) bool {
+			return len(transport.CallAll[transport.WhoReply](ctx, c, clock, time.Second, []task.NodeID{"voter"}, method, &transport.WhoRequest{})) == 1
+		}
+		if !answers(transport.MethodPing) || !answers(transport.MethodWho) || dials.Load() != 1 {
+			t.Fatalf("a ping and a question have taken %d dials", dials.Load())
+		}
+		n.Cut("a", "voter")
+		for range 8 {
+			answers(transport.MethodWho)
+		}
+		n.Heal()
+		if !answers(transport.MethodWho) || dials.Load() != 2 {
+			t.Errorf("after eight questions without an answer: %d dials, want a second one", dials.Load())
+		}
+	})
+}
+
 func TestShutdownCancelsPendingCalls(t *testing.T) {
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")

@@ -81,6 +81,11 @@ func (t *throttle) isBusy(now time.Duration) bool {
 	return now < max(t.slowUntil, t.busyUntil)
 }
 
+// Crowded reports whether the cluster is large, and this node's own handshakes or timers have lately been slow.
+func (d *Dialer) Crowded() bool { return d.isLarge() && d.throttle.expectsSlow(d.Clock.Awake()) }
+
+func (d *Dialer) isLarge() bool { return d.IsLarge != nil && d.IsLarge() }
+
 // beginDial waits until an address may be dialled. The caller must call end when the TCP connection is open or has failed.
 func (t *throttle) beginDial(ctx context.Context, clock task.Clock, addr string) (end func(), err error) {
 	for !isUrgent(ctx) {

@@ -64,7 +64,7 @@ type Pace struct {
 // On returns the pace of a machine.
 func (e Estimate) On(node task.NodeID) Pace {
 	r, cores := e.record, e.book.cores(node)
-	predicted := r.predicted(e.book, node)
+	predicted := r.predicted(e.book.power, node)
 	busy := 1 - (1-r.Busy)/math.Exp(predicted)
 	used := busy * min(r.Threads, cores)
 	if s := r.sample(node); s != nil && s.Attempts > 0 {

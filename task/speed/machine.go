@@ -144,6 +144,23 @@ func (b Book) power(node task.NodeID, threads float64) float64 {
 	return b.Core(node) * min(b.cores(node), threads)
 }
 
+// powerFunc is Book.power, or gives the same results.
+type powerFunc func(node task.NodeID, threads float64) float64
+
+// rememberPower returns a powerFunc that looks at all probes only once for each machine.
+func (b Book) rememberPower() powerFunc {
+	type cpu struct{ core, cores float64 }
+	known := make(map[task.NodeID]cpu, len(b.Machines))
+	return func(node task.NodeID, threads float64) float64 {
+		c, isKnown := known[node]
+		if !isKnown {
+			c = cpu{b.Core(node), b.cores(node)}
+			known[node] = c
+		}
+		return c.core * min(c.cores, threads)
+	}
+}
+
 const (
 	recentWorks = 16  // how many kinds of work correct a probe
 	probeWeight = 0.2 // the weight of the probe beside them, where each has up to 1

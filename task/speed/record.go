@@ -86,8 +86,9 @@ func (b Book) LearnAttempt(key Key, a Attempt, now task.Millis) (news Book) {
 		r.Results += (float64(a.Results) - r.Results) / s.Attempts
 	}
 	r.fitCPU(b)
-	r.keepRatios(b, known.record)
-	r.fitLags(b, r.fitGrowth(r.fitSlope()))
+	power := b.rememberPower()
+	r.keepRatios(power, known.record)
+	r.fitLags(power, r.fitGrowth(r.fitSlope()))
 	if !a.GPU {
 		r.General = r.generality()
 	}
@@ -173,8 +174,8 @@ func (r *Record) fitCPU(b Book) {
 }
 
 // predicted returns how much longer the work takes on a machine than on one with r.Power, by the probe and as a logarithm.
-func (r *Record) predicted(b Book, node task.NodeID) float64 {
-	power := b.power(node, r.Threads)
+func (r *Record) predicted(powerOf powerFunc, node task.NodeID) float64 {
+	power := powerOf(node, r.Threads)
 	if power == 0 || r.Power == 0 {
 		return 0
 	}
@@ -183,8 +184,8 @@ func (r *Record) predicted(b Book, node task.NodeID) float64 {
 
 // keepRatios corrects the lags of the machines that an older record has measured, so that a new idea of how the work uses the CPU does
 // not change their ratios.
-func (r *Record) keepRatios(b Book, old *Record) {
-	r.shiftLags(old.Samples, func(node task.NodeID) float64 { return old.predicted(b, node) - r.predicted(b, node) })
+func (r *Record) keepRatios(power powerFunc, old *Record) {
+	r.shiftLags(old.Samples, func(node task.NodeID) float64 { return old.predicted(power, node) - r.predicted(power, node) })
 }
 
 // converted returns a copy of a record for a book in which machines have got their first scores. It predicts the same times for the
@@ -200,7 +201,9 @@ func (r *Record) converted(before, after Book) *Record {
 			c.Power, most = power, s.Attempts
 		}
 	}
-	c.Level += c.shiftLags(r.Samples, func(node task.NodeID) float64 { return r.predicted(before, node) - c.predicted(after, node) })
+	c.Level += c.shiftLags(r.Samples, func(node task.NodeID) float64 {
+		return r.predicted(before.power, node) - c.predicted(after.power, node)
+	})
 	return &c
 }
 
@@ -233,10 +236,10 @@ func (r *Record) fitSlope() (variance float64) {
 }
 
 // fitLags sets the level to what all machines have in common, and moves each lag toward the rest, as far as its attempts justify.
-func (r *Record) fitLags(b Book, variance float64) {
+func (r *Record) fitLags(power powerFunc, variance float64) {
 	trust := func(s Sample) float64 { return s.Attempts / (s.Attempts + variance/priorVariance) }
 	level := func(s Sample) float64 {
-		return s.Time - r.Slope*s.Size - r.Growth*s.Place - r.predicted(b, s.Node) - s.PriorLag
+		return s.Time - r.Slope*s.Size - r.Growth*s.Place - r.predicted(power, s.Node) - s.PriorLag
 	}
 	var sum, total float64
 	for _, s := range r.Samples {

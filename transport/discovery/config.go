@@ -27,9 +27,7 @@ const (
 func (c *Config) gone(id task.NodeID) bool { return c.Gone != nil && c.Gone(id) }
 
 // busy reports whether gossip should hold back. In a small cluster it is too little work for that to help.
-func (c *Config) busy() bool { return c.Busy != nil && c.Busy() && !c.isSmall() }
-
-func (c *Config) isSmall() bool { return c.Book.size() <= MaxContacts+1 }
+func (c *Config) busy() bool { return c.Busy != nil && c.Busy() && c.Book.IsLarge() }
 
 // Config configures Gossip.
 type Config struct {

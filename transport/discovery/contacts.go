@@ -17,6 +17,9 @@ const (
 	contactsLevel = 9
 )
 
+// IsLarge reports whether the cluster has more members than a node has contacts.
+func (b *Book) IsLarge() bool { return b.size() > MaxContacts+1 }
+
 // Contacts returns the members to which this node keeps connections, and which it asks for the leader and the time.
 //
 // These are the voters, which any two members therefore have in common, and this node's neighbours in the order of the ids. A member of
@@ -35,7 +38,7 @@ func (g *Gossip) Contacts() []task.NodeID {
 // Informed returns the contacts that probably know the leader. In a large cluster, the neighbours keep no ledger and do not.
 func (g *Gossip) Informed() []task.NodeID {
 	voters := g.voters()
-	if len(voters) == 0 || g.isSmall() {
+	if len(voters) == 0 || !g.Book.IsLarge() {
 		return g.Contacts()
 	}
 	return g.withOlder(voters)

@@ -94,3 +94,20 @@ func TestChangesAddUpToTheWholeReport(t *testing.T) {
 		}
 	}
 }
+
+// An overrun member and a firewall for applications both accept a connection and then say nothing.
+func TestSilentMemberOfALargeClusterGetsADetourOnlyAfterAWhile(t *testing.T) {
+	play(t, []wall{none, none, none}, func(l *lan, m []*machine) {
+		l.isLarge.Store(true)
+		m[1].wall.Store(mute)
+		began, before := time.Now(), l.dials.Load()
+		if _, err := l.dial(m[0], m[1]); err == nil || l.dials.Load() != before+1 {
+			l.t.Fatalf("one late dial has caused %d dials: %v", l.dials.Load()-before, err)
+		}
+		for time.Since(began) < time.Minute {
+			_, _ = l.dial(m[0], m[1])
+			time.Sleep(time.Second)
+		}
+		l.talk(m[0], m[1], 0)
+	})
+}

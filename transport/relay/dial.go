@@ -19,6 +19,8 @@ const (
 	detourTimeout = 2 * transport.HandshakeTimeout
 	// maxDetours is how many detours one dial tries.
 	maxDetours = 3
+	// longestLate is how long dials may fail as if for lack of CPU time before the port is tested. A firewall for applications looks the same.
+	longestLate = 15 * time.Second
 )
 
 // Dial implements transport.Detour. If all ways fail, it returns the member's refusal or else the error of the direct way.
@@ -52,6 +54,7 @@ func (r *Relay) Dial(ctx context.Context, id task.NodeID, alpn string, direct fu
 		if other != nil {
 			hangUp(other)
 		}
+		r.routes.endLate(id)
 		if r.routes.movePort(id, Open, Unknown, Doubtful, Blocked) {
 			r.Seen(id)
 		}
@@ -65,7 +68,8 @@ func (r *Relay) Dial(ctx context.Context, id task.NodeID, alpn string, direct fu
 		}
 		return other, otherErr
 	}
-	if !delayed.Load() {
+	isExcused := delayed.Load() && r.routes.noteLate(id, r.cfg.Clock.Awake()) < longestLate
+	if !isExcused {
 		r.noteFailure(id)
 	}
 	return nil, err

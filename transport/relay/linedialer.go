@@ -22,6 +22,8 @@ const (
 	quickDial = 500 * time.Millisecond
 	// excusedDials is how many dials in a row may be late on a busy machine before that too is a reason to test the port.
 	excusedDials = 3
+	// excusedInCrowd takes its place while a large cluster is short of CPU time. A test costs up to seven handshakes.
+	excusedInCrowd = 12
 	// maxCallbacks limits the callbacks that one line has under way. Further calls are ignored, and their dials time out.
 	maxCallbacks = 128
 )
@@ -76,7 +78,11 @@ func (k *lineDialer) dial(ctx context.Context, first message) (net.Conn, error) 
 		return k.open(ctx, k.member, first)
 	}
 	conn, wasDelayed, err := k.dialQuickly(ctx, first)
-	isExcused := wasDelayed && k.failures < excusedDials
+	excused := excusedDials
+	if k.cfg.Dialer.Crowded() {
+		excused = excusedInCrowd
+	}
+	isExcused := wasDelayed && k.failures < excused
 	if err == nil || isExcused {
 		return conn, err
 	}
@@ -84,6 +90,9 @@ func (k *lineDialer) dial(ctx context.Context, first message) (net.Conn, error) 
 	if !runs {
 		k.routes.update(k.member, func(r *route) { r.needsTest = false })
 		k.Review()
+	}
+	if runs { // this dial decides, so it must not wait for the pause of a silent address
+		ctx = transport.Urgent(ctx)
 	}
 	conn, err = k.open(ctx, k.member, first)
 	hasFailed := err != nil && !errors.Is(err, transport.ErrHeldBack)
@@ -131,7 +140,7 @@ func (k *lineDialer) hold(ctx context.Context, conn net.Conn, current *line) *li
 	} else {
 		hangUp(conn)
 	}
-	k.routes.update(k.member, func(r *route) { r.port, r.needsTest = Open, false })
+	k.routes.update(k.member, func(r *route) { r.port, r.needsTest, r.lateSince = Open, false, 0 })
 	k.viaRelay.CloseNode(k.member)
 	select {
 	case <-l.ended:

@@ -42,6 +42,7 @@ type lan struct {
 	removed  sync.Map
 	cut      sync.Map // the pairs of ids of which the first cannot dial the second
 	dials    atomic.Int32
+	isLarge  atomic.Bool
 }
 
 type machine struct {
@@ -106,7 +107,8 @@ func (l *lan) add(self *identity.Identity, w wall) {
 	m.wall.Store(w)
 	trust, err := transport.NewTrust(self, clock, func(id task.NodeID) bool { _, gone := l.removed.Load([2]task.NodeID{m.id, id}); return gone })
 	l.must(err)
-	dialer := &transport.Dialer{Trust: trust, Book: l, Clock: clock, Net: func(ctx context.Context, addr string) (net.Conn, error) { return l.connect(ctx, m, task.NodeID(addr)) }}
+	dialer := &transport.Dialer{Trust: trust, Book: l, Clock: clock, IsLarge: l.isLarge.Load,
+		Net: func(ctx context.Context, addr string) (net.Conn, error) { return l.connect(ctx, m, task.NodeID(addr)) }}
 	m.Relay = New(Config{Dialer: dialer, Clock: clock, Log: log, Alive: func(task.NodeID) bool { return true },
 		Mux:      transport.NewMux(transport.MuxConfig{Listener: m.host.Listen("tcp"), Trust: trust, Limits: transport.DefaultMuxLimits(), Clock: clock, Log: log}),
 		Datagram: func(data []byte, _ net.Addr) { m.datagrams <- string(data) },

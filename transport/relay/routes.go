@@ -3,6 +3,7 @@ package relay
 import (
 	"slices"
 	"sync"
+	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
@@ -30,6 +31,8 @@ type route struct {
 	report report // what the member has said on out
 	// needsTest is set from a dial that has failed or taken a detour until the port is known to be open, or the member to be off.
 	needsTest bool
+	// lateSince is when the first of a row of dials has failed that seemed late for lack of CPU time, by Clock.Awake; 0 without such a row.
+	lateSince time.Duration
 }
 
 // routes is the table of all ways. The zero value is empty.
@@ -73,6 +76,23 @@ func (t *routes) movePort(id task.NodeID, to Port, from ...Port) (moved bool) {
 		}
 	})
 	return moved
+}
+
+// noteLate records a dial that seemed late and has failed, and returns for how long that has gone on.
+func (t *routes) noteLate(id task.NodeID, now time.Duration) time.Duration {
+	since := t.get(id).lateSince
+	if since != 0 {
+		return now - since
+	}
+	t.update(id, func(r *route) { r.lateSince = now })
+	return 0
+}
+
+// endLate records that a direct dial has worked.
+func (t *routes) endLate(id task.NodeID) {
+	if t.get(id).lateSince != 0 {
+		t.update(id, func(r *route) { r.lateSince = 0 })
+	}
 }
 
 // forget drops the route to a former member, and closes its lines.

@@ -36,7 +36,7 @@ func (h *Reader) askForCopies(ctx context.Context, r *transport.LogRequest, p *P
 	}
 	replies := h.askEach(ctx, r, first)
 	isSettled := slices.ContainsFunc(first, func(m view.Member) bool { return replies[m.ID] != nil && suffices(m.ID, replies[m.ID]) })
-	if !isSettled && len(rest) > 0 && h.seen.isDue(r.Execution, h.Clock.Awake()) {
+	if !isSettled && len(rest) > 0 && h.seen.isDue(r.Execution, p.live, h.Clock.Awake()) {
 		far := h.askEach(ctx, r, rest)
 		maps.Copy(replies, far)
 		if ctx.Err() == nil {
@@ -81,6 +81,8 @@ type copyNotes struct {
 	mu      sync.Mutex
 	keepers map[task.NodeID][]task.NodeID      // for each machine, those that had copies of its logs, the latest first
 	asked   map[task.ExecutionID]time.Duration // when, by Clock.Awake; only the recent ones
+
+	nextForRunning time.Duration
 }
 
 func (c *copyNotes) keepersOf(host task.NodeID) []task.NodeID {
@@ -89,11 +91,19 @@ func (c *copyNotes) keepersOf(host task.NodeID) []task.NodeID {
 	return c.keepers[host]
 }
 
-// isDue reports whether all members should be asked for the log of an attempt.
-func (c *copyNotes) isDue(x task.ExecutionID, now time.Duration) bool {
+// isDue reports whether all members should be asked for the log of an attempt. Those of running attempts share one turn, because the
+// copies have only their beginnings, and a busy room has hundreds whose machines are late.
+func (c *copyNotes) isDue(x task.ExecutionID, isRunning bool, now time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	maps.DeleteFunc(c.asked, func(_ task.ExecutionID, at time.Duration) bool { return now-at >= askAllEvery })
+	if isRunning {
+		isDue := now >= c.nextForRunning
+		if isDue {
+			c.nextForRunning = now + askAllEvery
+		}
+		return isDue
+	}
 	_, isRecent := c.asked[x]
 	return !isRecent
 }
