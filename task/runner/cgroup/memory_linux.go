@@ -1,17 +1,23 @@
 package cgroup
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"sync"
 
 	"golang.org/x/sys/unix"
 )
 
 // LimitMemory lowers the total and the available bytes of the machine to what the control groups of this process allow.
 func LimitMemory(total, available uint64) (uint64, uint64) {
-	return ownMembership().limitMemory(total, available)
+	groups, _ := os.ReadFile("/proc/self/cgroup") // on an error, this process has no control group
+	return membership{mountsAtStart(), string(groups)}.limitMemory(total, available)
 }
+
+// mountsAtStart spares each reading of the memory the list of all mounts, which is long and slow on a machine with containers.
+var mountsAtStart = sync.OnceValue(func() string { return ownMembership().mounts })
 
 func (m membership) limitMemory(total, available uint64) (uint64, uint64) {
 	machine := total
