@@ -80,21 +80,27 @@ func readHeap() heap {
 	return heap{allocated: s[0].Value.Uint64(), live: s[1].Value.Uint64()}
 }
 
-// shrinkHeap collects twice, because what a sync.Pool holds survives one collection. After a burst of requests that is most of the heap.
-func shrinkHeap() {
-	runtime.GC()
+// shrinkHeap collects the garbage. After a burst of requests it does so twice, because most of the heap is then in a sync.Pool, and
+// survives one collection.
+func shrinkHeap(afterBurst bool) {
+	if afterBurst {
+		runtime.GC()
+	}
 	debug.FreeOSMemory()
 }
 
 // watchHeap gives unused memory back to the system while the node is idle, until ctx ends. Otherwise the garbage of heartbeats would
 // fill all the room that gcPercent leaves for busy times.
-func watchHeap(ctx context.Context, clock task.Clock, read func() heap, shrink func()) {
+func watchHeap(ctx context.Context, clock task.Clock, read func() heap, shrink func(afterBurst bool)) {
 	var before, shrunk heap
+	afterBurst := false
 	for bell.Sleep(ctx, clock, heapEvery) {
 		now := read()
-		if now.allocated-before.allocated <= idleBytes && now.allocated-shrunk.allocated >= max(spareBytes, now.live/4) {
-			shrink()
-			shrunk = now
+		isIdle := now.allocated-before.allocated <= idleBytes
+		afterBurst = afterBurst || !isIdle
+		if isIdle && now.allocated-shrunk.allocated >= max(spareBytes, now.live/4) {
+			shrink(afterBurst)
+			shrunk, afterBurst = now, false
 		}
 		before = now
 	}

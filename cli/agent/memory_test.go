@@ -25,7 +25,7 @@ func TestOnlyAnIdleNodeShrinksItsHeap(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute+time.Second)
 			defer cancel()
 			now, shrinks := heap{live: c.live}, 0
-			watchHeap(ctx, memnet.NewClock(), func() heap { now.allocated += c.perLook; return now }, func() { shrinks++ })
+			watchHeap(ctx, memnet.NewClock(), func() heap { now.allocated += c.perLook; return now }, func(bool) { shrinks++ })
 			if shrinks != c.want {
 				t.Errorf("%s: %d collections in 10 minutes, want %d", name, shrinks, c.want)
 			}
@@ -54,7 +54,7 @@ func TestShrinkingEmptiesPools(t *testing.T) {
 	buffer := new([4096]byte)
 	kept := weak.Make(buffer)
 	pool.Put(buffer)
-	if shrinkHeap(); kept.Value() != nil {
+	if shrinkHeap(true); kept.Value() != nil {
 		t.Error("the buffer is still in memory")
 	}
 	runtime.KeepAlive(&pool)
