@@ -87,7 +87,7 @@ func TestUpdateFindsTheJobFile(t *testing.T) {
 		"nowhere":             {nil, exit.BadUsage, "lanjobs retry score --update FILE"},
 		"with an error":       {[]string{"x.yaml", brokenJob + "retyr: 1\n"}, exit.BadUsage, "x.yaml:5:1"},
 		"that is no YAML now": {[]string{"score.yaml", brokenJob + "env: {\n"}, exit.BadUsage, "score.yaml:"},
-		"with other items":    {[]string{"x.yaml", strings.Replace(brokenJob, "a, b", "a, b, c", 1)}, exit.Conflict, `the item "c" is new`},
+		"with other items":    {[]string{"x.yaml", strings.Replace(brokenJob, "a, b", "a, b, c", 1)}, exit.Conflict, `the item "c" is not in the job`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newUpdateBench(t, "submit job.txt", "job.txt", brokenJob, "w.py", "")

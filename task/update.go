@@ -66,7 +66,7 @@ func OtherItems(was, is []string) string {
 	case i < len(is) && i < len(was) && !slices.Contains(was, is[i]) && !slices.Contains(is, was[i]):
 		return fmt.Sprintf("item %d was %.80q and is now %.80q", i+1, was[i], is[i])
 	case i < len(is) && !slices.Contains(was[i:], is[i]):
-		return fmt.Sprintf("the item %.80q is new", is[i])
+		return fmt.Sprintf("the item %.80q is not in the job", is[i])
 	case i < len(was) && !slices.Contains(is[i:], was[i]):
 		return fmt.Sprintf("the item %.80q is gone", was[i])
 	case i < len(was):

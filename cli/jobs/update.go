@@ -219,11 +219,21 @@ func (u *update) changedFiles(ctx context.Context) (names []string) {
 		if u.old.HasReader() && old.Name == now.Name && old.Size == 0 && len(old.Data) == 0 {
 			continue // with "run --files . > table.txt", the shell has made the file just before the submit
 		}
+		if u.isReport(name) {
+			continue
+		}
 		if old.Name != now.Name || !u.sameFile(ctx, old, now) {
 			names = append(names, task.ShowFile(name))
 		}
 	}
 	return names
+}
+
+// isReport reports whether a sent file is probably a report that the job itself has written since.
+func (u *update) isReport(name string) bool {
+	return slices.ContainsFunc(u.spec.Stages, func(st task.StageSpec) bool {
+		return jobfile.MatchesReports(&st, name) && !slices.Contains(st.NamedFiles, name) && !slices.Contains(st.Items, name)
+	})
 }
 
 func filesByName(spec *task.Spec) map[string]task.File {

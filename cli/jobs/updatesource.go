@@ -212,8 +212,10 @@ func (u *update) fromCommand(ctx context.Context) error {
 	if gone := slices.DeleteFunc(slices.Clone(u.old.Stages[0].ItemFiles), isHere); len(gone) > 0 && !u.old.Stages[0].HasBlocks() {
 		return u.notHere(gone)
 	}
-	if why := typed.OtherList(ctx, c, u.old); why != "" {
-		return task.UpdateRefused(u.job.ID, why)
+	why := typed.OtherList(ctx, c, u.old)
+	if why != "" { // a job of --sync has only the rows that were outdated
+		return task.NewProblem(task.ErrConflict, task.UpdateRefused(u.job.ID, why).Detail,
+			"An update keeps the job's list. Repeat your line instead: with --sync, it runs only the rows that are new, outdated or failed.")
 	}
 	set, _ := loader.KeepSet(u.old, []byte(origin.Of(u.old).File), u.set)
 	job, err := typed.Again(ctx, c, u.old, u.loadOptions(ctx, c.Input.Dir, set), c.Flags.Bool("update"))

@@ -102,7 +102,7 @@ func SentResultNotes(fsys fs.FS, spec *task.Spec, st *task.StageSpec) (out []str
 		found, _ := glob.Files(fsys, pattern, &visited) // an incomplete list is good enough for a note
 		slices.Sort(found)
 		sent = slices.DeleteFunc(sent, func(f task.File) bool { _, matches := slices.BinarySearch(found, f.Name); return !matches })
-		sent = slices.DeleteFunc(sent, func(f task.File) bool { return matchesReports(st, f.Name) }) // those count only if the task writes them
+		sent = slices.DeleteFunc(sent, func(f task.File) bool { return MatchesReports(st, f.Name) }) // those count only if the task writes them
 		if len(sent) > 0 {
 			out = append(out, fmt.Sprintf("the results %s also match the input %s, which counts as a result even if the task does not write it", names.Quote(written), task.ShowFiles(sent)))
 		}

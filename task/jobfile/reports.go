@@ -51,8 +51,8 @@ func literalNames(f *file) map[string]bool {
 	return named
 }
 
-// matchesReports reports whether a pattern of a stage's reports matches a name, if each variable is taken for a *.
-func matchesReports(st *task.StageSpec, name string) bool {
+// MatchesReports reports whether a pattern of a stage's reports matches a name, if each variable is taken for a *.
+func MatchesReports(st *task.StageSpec, name string) bool {
 	return slices.ContainsFunc(st.Reports, func(pattern string) bool {
 		pattern, _ = task.ExpandVars(pattern, maxPath, func(string) (string, bool) { return "*", true })
 		return glob.Match(path.Clean(pattern), name)
