@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
 	"lanjobs/cli/folder"
 	"lanjobs/task"
@@ -32,6 +33,9 @@ func (r *Results) oldReports(j *apitype.JobView, list []apitype.ResultView) []st
 		st := &spec.Stages[i]
 		for _, pattern := range st.Reports {
 			search.inStage(st, pattern, j.Stages[i].Shards.Total, written[st.Name])
+			if r.Gate == nil { // with --sync, the job lacks the items that are up to date
+				search.ofOtherItems(pattern)
+			}
 		}
 	}
 	old := slices.Compact(slices.Sorted(slices.Values(search.old)))
@@ -67,6 +71,16 @@ func (s *oldSearch) inStage(st *task.StageSpec, pattern string, shards int, writ
 		}
 	default:
 		s.ofAllTasks(fillPattern(pattern, nil), shards, written)
+	}
+}
+
+// ofOtherItems searches for the reports of items that the list no longer has, such as a deleted test file. It needs a pattern with a folder
+// of its own: any other would match files that are no reports.
+func (s *oldSearch) ofOtherItems(pattern string) {
+	top, _, hasFolder := strings.Cut(path.Clean(pattern), "/")
+	hasOwnFolder := hasFolder && len(task.VarsIn(top)) == 0 && !glob.HasWildcard(top)
+	if hasOwnFolder && slices.ContainsFunc(task.VarsIn(pattern), task.IsItemVar) {
+		s.old = append(s.old, slices.DeleteFunc(s.find(fillPattern(pattern, nil)), s.isMade)...)
 	}
 }
 

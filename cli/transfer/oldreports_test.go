@@ -12,7 +12,8 @@ import (
 
 func TestOldReportsAreThoseThatATaskWouldHaveWritten(t *testing.T) {
 	dir := t.TempDir()
-	files := fstest.MapFS{"a.xml": {}, "b.xml": {}, "other.xml": {}, "pom.xml": {}, "0.log": {}, "1.log": {}, "b-1.png": {}}
+	files := fstest.MapFS{"a.xml": {}, "b.xml": {}, "other.xml": {}, "pom.xml": {}, "0.log": {}, "1.log": {}, "b-1.png": {},
+		"junit/a.xml": {}, "junit/b.xml": {}, "junit/deleted.xml": {}}
 	if err := os.CopyFS(dir, files); err != nil {
 		t.Fatal(err)
 	}
@@ -25,6 +26,7 @@ func TestOldReportsAreThoseThatATaskWouldHaveWritten(t *testing.T) {
 		{"${LANJOBS_ITEM_STEM}.xml", 0, []string{"a.xml", "b.xml"}, ""},
 		{"${LANJOBS_ITEM_STEM}.xml", 0, []string{"a.xml"}, "b.xml"},
 		{"${LANJOBS_ITEM_STEM}.xml", 2, []string{"b.xml"}, "a.xml"},
+		{"junit/${LANJOBS_ITEM_STEM}.xml", 0, []string{"junit/a.xml", "junit/b.xml"}, "junit/deleted.xml"},
 		{"${LANJOBS_ITEM_STEM}-*.png", 0, nil, "b-1.png"},
 		{"${LANJOBS_SHARD}.log", 0, []string{"0.log"}, "1.log"},
 		{"${LANJOBS_NODE}.log", 0, []string{"0.log"}, "1.log"},
