@@ -158,6 +158,13 @@ func workOf(spec *task.Spec) work {
 		what.Stages = append(what.Stages, task.StageSpec{Command: st.Command, Env: env, Workdir: st.Workdir, Files: st.Files, ItemFiles: st.ItemFiles,
 			OwnFiles: st.OwnFiles, Items: st.Items, Range: st.Range, Require: st.Require})
 	}
+	if spec.HasReports() { // its files are the code under test, which people edit between a red run and a green one
+		what.Files = nil
+		for i := range what.Stages {
+			st := &what.Stages[i]
+			st.Files, st.ItemFiles, st.OwnFiles = nil, nil, task.OwnFiles{}
+		}
+	}
 	return what.Sum()
 }
 
