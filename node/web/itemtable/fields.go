@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"unicode"
 
 	"lanjobs/node/web/sheet"
 )
@@ -25,6 +26,15 @@ func outputCell(text string) sheet.Cell {
 		return sheet.Cell(text)
 	}
 	return sheet.Text(text)
+}
+
+// typedCell returns a cell of the list for a program. What begins with a digit, such as 007 or 0,5, is no formula and stays as it was typed.
+func typedCell(text string) sheet.Cell {
+	isDigits := text != "" && strings.Trim(text, "0123456789.,:/-") == "" && unicode.IsDigit(rune(text[0]))
+	if isDigits {
+		return sheet.Cell(text)
+	}
+	return outputCell(text)
 }
 
 // looksLikeObject reports whether a line is probably meant as an answer in JSON, or ends one of several lines.

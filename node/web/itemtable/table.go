@@ -101,7 +101,7 @@ func (t *Table) Add(r Row) {
 	cells := make([]sheet.Cell, max(len(t.Columns), 1))
 	listCell := sheet.Text
 	if t.KeepsNumbers {
-		listCell = outputCell
+		listCell = typedCell
 	}
 	copy(cells, task.Map(r.Cells, listCell))
 	cells = append(cells, sheet.Text(r.State), sheet.Text(r.Machine), sheet.Measurement(seconds), sheet.Text(strings.Join(r.Results, "\n")),

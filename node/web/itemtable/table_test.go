@@ -191,7 +191,7 @@ func TestATableThatLostRowsWritesNothing(t *testing.T) {
 }
 
 func TestNumbersOfTheListStayAsTypedForPrograms(t *testing.T) {
-	for keepsNumbers, want := range map[bool]string{true: "1e-5 0.10 '007 '=1+2", false: "'1e-5 '0.10 '007 '=1+2"} {
+	for keepsNumbers, want := range map[bool]string{true: "1e-5 0.10 007 '=1+2", false: "'1e-5 '0.10 '007 '=1+2"} {
 		table := &Table{Columns: []string{"a", "b", "c", "d"}, KeepsNumbers: keepsNumbers}
 		table.Add(Row{Cells: []string{"1e-5", "0.10", "007", "=1+2"}})
 		if got := strings.Join(written(t, table)[1][:4], " "); got != want {
