@@ -57,7 +57,7 @@ var flags = []command.Flag{
 	{Name: "pipe", Value: false, Usage: "split it into blocks, one per shard; implies -k"},
 	{Name: "block", Usage: "make blocks of `SIZE` (default: 10M)"},
 
-	{Group: "Files", Name: "files", Value: []string(nil), Names: true, Usage: "send a folder, or the files that match `GLOB`"},
+	{Group: "Files", Name: "files", Value: []string(nil), Names: true, Usage: "send a folder, or the files that match `GLOB`. With a placeholder such as {reads}, each task gets only its own"},
 	{Name: "results", Value: []string(nil), Usage: "fetch the files that match `GLOB` when a shard is done"},
 	{Name: "optional-results", Value: []string(nil), Usage: "like --results, but `GLOB` need not match a file"},
 	{Name: "reports", Value: []string(nil), Usage: "fetch the files of `GLOB` after a failure too, and replace those of the last run: test reports, logs"},
