@@ -159,7 +159,7 @@ func (c *classroom) runList(what string) {
 		c.T.Fatalf("%s: exit code %d, and %d of %d lines\n%s", what, code, len(names), tasks, diag)
 	}
 	if machines < c.size-1 || took > listLimit {
-		c.T.Fatalf("%s: it took %s on %d machines", what, took, machines)
+		c.T.Errorf("%s: it took %s on %d machines", what, took, machines)
 	}
 }
 
