@@ -11,7 +11,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/node/local"
-	"lanjobs/node/recovery"
+	"lanjobs/node/raft/recovery"
 	"lanjobs/transport"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"lanjobs/node/admission"
-	"lanjobs/node/consensus"
+	"lanjobs/node/raft/consensus"
 	"lanjobs/node/transfer"
 	"lanjobs/node/wake"
 	"lanjobs/task"

@@ -10,7 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/joining"
 	"lanjobs/node/local"
-	"lanjobs/node/raftstore"
+	"lanjobs/node/raft/raftstore"
 )
 
 // Level is the highest format version of Raft log entries that this binary can apply.

@@ -9,7 +9,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/disk"
 	"lanjobs/node/local"
-	"lanjobs/node/recovery"
+	"lanjobs/node/raft/recovery"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/node/recovery"
+	"lanjobs/node/raft/recovery"
 	"lanjobs/task"
 	"lanjobs/transport"
 )

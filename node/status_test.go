@@ -10,11 +10,11 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/fsm"
-	"lanjobs/node/consensus"
 	"lanjobs/node/control"
 	"lanjobs/node/disk"
 	"lanjobs/node/gpus"
 	"lanjobs/node/local"
+	"lanjobs/node/raft/consensus"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"

@@ -14,7 +14,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
-	"lanjobs/node/recovery"
+	"lanjobs/node/raft/recovery"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"

@@ -17,7 +17,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/node/joining"
 	"lanjobs/node/local"
-	"lanjobs/node/voters"
+	"lanjobs/node/raft/voters"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"

@@ -13,7 +13,7 @@ import (
 	"lanjobs/node"
 	"lanjobs/node/joining"
 	"lanjobs/node/local"
-	"lanjobs/node/recovery"
+	"lanjobs/node/raft/recovery"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/transport"

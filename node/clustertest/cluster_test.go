@@ -20,9 +20,9 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node"
-	"lanjobs/node/consensus"
 	"lanjobs/node/disk"
-	"lanjobs/node/raftstore"
+	"lanjobs/node/raft/consensus"
+	"lanjobs/node/raft/raftstore"
 	"lanjobs/node/worker"
 	"lanjobs/task"
 	"lanjobs/task/system/power"

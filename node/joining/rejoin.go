@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/node/control"
 	"lanjobs/node/local"
-	"lanjobs/node/raftstore"
+	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/paste"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"lanjobs/node/local"
-	"lanjobs/node/raftstore"
+	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/transport/identity"
 )

@@ -8,7 +8,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"lanjobs/node/boltfile"
+	"lanjobs/node/raft/boltfile"
 	"lanjobs/task"
 	"lanjobs/task/datadir"
 	"lanjobs/task/text/paste"

@@ -8,8 +8,8 @@ import (
 	"go.etcd.io/bbolt"
 
 	"lanjobs/fsm"
-	"lanjobs/node/boltfile"
-	"lanjobs/node/raftstore"
+	"lanjobs/node/raft/boltfile"
+	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/legacy"
 	"lanjobs/task/text/paste"

@@ -13,7 +13,7 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"lanjobs/node/boltfile"
+	"lanjobs/node/raft/boltfile"
 	"lanjobs/task"
 	"lanjobs/task/system/fsync"
 	"lanjobs/task/system/sysclock"

@@ -25,9 +25,9 @@ func TestChaosFindsMutants(t *testing.T) {
 		{"no machine counts as broken", "node/plan", "Broken", "return false", []chaostest.Check{chaostest.BoundedShare}},
 		{"a cleanup starts beside the work", "fsm", "stageEdit.mustWait", "return e.j.hasUnfinishedNeed(e.i)", []chaostest.Check{chaostest.NeedsFirst}},
 		{"a retry does not prepare", "fsm", "addPreparations", "return false", []chaostest.Check{chaostest.WorkPrepared}},
-		{"a blocked machine may vote", "node/voters", "seat.shutOut", "return false", []chaostest.Check{chaostest.NoBlockedVote}},
+		{"a blocked machine may vote", "node/raft/voters", "seat.shutOut", "return false", []chaostest.Check{chaostest.NoBlockedVote}},
 		// After a blackout, entries are missing, or the voters notice that their logs are damaged.
-		{"the log is not synced", "node/raftstore", "openBolt",
+		{"the log is not synced", "node/raft/raftstore", "openBolt",
 			"return raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: boltfile.Options(), NoSync: true, MsgpackUseNewTimeFormat: true})",
 			[]chaostest.Check{chaostest.NothingLost, chaostest.NotStuck}},
 	} {

@@ -22,8 +22,8 @@ var placesInDataFolder = []struct{ packages, expression, folder string }{
 	{`^lanjobs/node/disk$`, `^(f\.Dir|dir)$`, "."},
 	{`^lanjobs/node$`, `^dir$`, "runner"},
 	{`^lanjobs/task/runner(/files)?$`, `^dir$|cfg\.Dir$`, "runner"},
-	{`^lanjobs/node/raftstore$`, `\.dir\(\)$`, "raft"},
-	{`^lanjobs/node/raftstore$`, `^next\.DataDir$|\.nextDir\(\)$`, "raft.next"},
+	{`^lanjobs/node/raft/raftstore$`, `\.dir\(\)$`, "raft"},
+	{`^lanjobs/node/raft/raftstore$`, `^next\.DataDir$|\.nextDir\(\)$`, "raft.next"},
 	{`^lanjobs/node/transfer$`, `Store\.Dir$`, "files"},
 	{`^lanjobs/node/upgrade$`, `^string\(f\)$`, "programs"},
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/node/disk"
-	"lanjobs/node/raftstore"
+	"lanjobs/node/raft/raftstore"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/memnet"
 	"lanjobs/transport/raftnet"

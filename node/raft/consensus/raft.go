@@ -11,8 +11,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"lanjobs/node/boltfile"
-	"lanjobs/node/raftstore"
+	"lanjobs/node/raft/boltfile"
+	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/transport/raftnet"
 )

@@ -12,7 +12,7 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"lanjobs/node/boltfile"
+	"lanjobs/node/raft/boltfile"
 	"lanjobs/task/system/fsync"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/consensus"
+	"lanjobs/node/raft/consensus"
 	"lanjobs/task"
 	"lanjobs/transport/memnet"
 )

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"lanjobs/node/raftstore"
+	"lanjobs/node/raft/raftstore"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/memnet"
 	"lanjobs/transport/raftnet"

@@ -6,7 +6,7 @@ import (
 
 	"lanjobs/node/local"
 	"lanjobs/node/observe"
-	"lanjobs/node/raftstore"
+	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport/identity"

@@ -14,7 +14,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"lanjobs/node/boltfile"
+	"lanjobs/node/raft/boltfile"
 	"lanjobs/task"
 	"lanjobs/task/datadir"
 	"lanjobs/transport/raftnet"

@@ -17,7 +17,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"lanjobs/fsm"
-	"lanjobs/node/boltfile"
+	"lanjobs/node/raft/boltfile"
 )
 
 // CheckReadable returns an error if the ledger in a data folder cannot be rebuilt whole, because the snapshot that a start would use or an

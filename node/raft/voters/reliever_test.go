@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/consensus"
+	"lanjobs/node/raft/consensus"
 	"lanjobs/task"
 	"lanjobs/transport/memnet"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"lanjobs/node/raftstore"
+	"lanjobs/node/raft/raftstore"
 )
 
 // logLimits bounds Raft's log in bytes. Raft itself only counts entries, and one entry may have a hundred bytes or many megabytes.

@@ -11,7 +11,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/local"
-	"lanjobs/node/raftstore"
+	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"

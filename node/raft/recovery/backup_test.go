@@ -16,7 +16,7 @@ import (
 // Random histories of version 0.0.1 have what an ordinary day lacks: leases, split ranges, waiting runs, jobs that are being cancelled.
 func TestLegacyStatesAreConsistentAndWorkOn(t *testing.T) {
 	for format := 1; format <= 3; format++ {
-		data, err := os.ReadFile(fmt.Sprintf("../../testdata/compat/901d0a1/format%d.snapshot", format))
+		data, err := os.ReadFile(fmt.Sprintf("../../../testdata/compat/901d0a1/format%d.snapshot", format))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/local"
-	"lanjobs/node/raftstore"
+	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
-	"lanjobs/node/boltfile"
+	"lanjobs/node/raft/boltfile"
 )
 
 func TestLostLogIsDetected(t *testing.T) {

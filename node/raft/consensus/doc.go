@@ -1,4 +1,4 @@
-// Package consensus runs hashicorp/raft for a node. It does not know what a leader decides, or who should vote (node/voters).
+// Package consensus runs hashicorp/raft for a node. It does not know what a leader decides, or who should vote (node/raft/voters).
 //
 //   - Replica wraps the Raft instance and reports the leader and the voters.
 //   - Ledger applies committed entries to the cluster's state.

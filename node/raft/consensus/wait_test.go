@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"lanjobs/node/raftstore"
+	"lanjobs/node/raft/raftstore"
 	"lanjobs/transport/memnet"
 )
 

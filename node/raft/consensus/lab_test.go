@@ -16,7 +16,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"lanjobs/node/raftstore"
+	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"lanjobs/node/boltfile"
+	"lanjobs/node/raft/boltfile"
 	"lanjobs/task"
 )
 
