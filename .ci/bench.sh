@@ -31,4 +31,4 @@ go test ./fsm -run '^$' -bench Million -benchtime 1x | awk '
 		print ""
 	}'
 go test ./fsm -run '^$' -bench Queue -benchtime 1x
-go test ./node/plan ./node/timetable -run '^$' -bench 'Place|TenThousand' -benchtime 200ms
+go test ./node/leader/plan ./node/leader/timetable -run '^$' -bench 'Place|TenThousand' -benchtime 200ms

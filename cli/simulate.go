@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"lanjobs/cli/command"
-	"lanjobs/node/simulate"
+	"lanjobs/node/leader/simulate"
 	"lanjobs/task"
 )
 

@@ -8,9 +8,9 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/fsm"
-	"lanjobs/node/plan"
+	"lanjobs/node/leader/plan"
+	"lanjobs/node/leader/wakeplan"
 	"lanjobs/node/wake"
-	"lanjobs/node/wakeplan"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lanjobs/node/doctor"
-	"lanjobs/node/wallclock"
+	"lanjobs/node/leader/wallclock"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/paste"

@@ -7,7 +7,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/fsm/ready"
-	"lanjobs/node/plan"
+	"lanjobs/node/leader/plan"
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
 )

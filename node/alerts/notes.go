@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"lanjobs/fsm"
-	"lanjobs/node/why"
+	"lanjobs/node/leader/why"
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/wording"

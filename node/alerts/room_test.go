@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/plan"
+	"lanjobs/node/leader/plan"
 	"lanjobs/task"
 )
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/plan"
-	"lanjobs/node/why"
+	"lanjobs/node/leader/plan"
+	"lanjobs/node/leader/why"
 	"lanjobs/task"
 )
 

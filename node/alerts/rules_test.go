@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/failing"
+	"lanjobs/node/leader/failing"
 	"lanjobs/task"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/plan/plantest"
+	"lanjobs/node/leader/plan/plantest"
 	"lanjobs/task"
 )
 

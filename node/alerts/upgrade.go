@@ -1,8 +1,8 @@
 package alerts
 
 import (
-	"lanjobs/node/rollout"
-	"lanjobs/node/why"
+	"lanjobs/node/leader/rollout"
+	"lanjobs/node/leader/why"
 	"lanjobs/task"
 )
 

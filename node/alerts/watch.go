@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/failing"
-	"lanjobs/node/plan"
-	"lanjobs/node/why"
+	"lanjobs/node/leader/failing"
+	"lanjobs/node/leader/plan"
+	"lanjobs/node/leader/why"
 	"lanjobs/task"
 	"lanjobs/task/text/paste"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/plan"
+	"lanjobs/node/leader/plan"
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
 )

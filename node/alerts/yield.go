@@ -2,7 +2,7 @@ package alerts
 
 import (
 	"lanjobs/fsm"
-	"lanjobs/node/why"
+	"lanjobs/node/leader/why"
 )
 
 // workLost finds the jobs with a shard that keeps losing its work to drains. It looks at all running shards, and at the first of those that

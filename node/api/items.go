@@ -7,7 +7,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
-	"lanjobs/node/why"
+	"lanjobs/node/leader/why"
 	"lanjobs/task/apitype"
 )
 

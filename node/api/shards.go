@@ -10,7 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/logs"
 	"lanjobs/node/api/view"
-	"lanjobs/node/why"
+	"lanjobs/node/leader/why"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/transport"

@@ -10,7 +10,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
-	"lanjobs/node/rollout"
+	"lanjobs/node/leader/rollout"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"

@@ -11,8 +11,8 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/node/leader"
-	"lanjobs/node/plan"
-	"lanjobs/node/why"
+	"lanjobs/node/leader/plan"
+	"lanjobs/node/leader/why"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )

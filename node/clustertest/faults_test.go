@@ -138,7 +138,7 @@ func TestWallClocksDaysApartChangeNothing(t *testing.T) {
 	})
 }
 
-// Without faults no lease ends early. (node/plan simulates ten hours.)
+// Without faults no lease ends early. (node/leader/plan simulates ten hours.)
 func TestNoLeaseExpiresWithoutFaults(t *testing.T) {
 	run(t, 3, func(c *cluster) {
 		long := stage("a", 4, task.Minute)

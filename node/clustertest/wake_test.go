@@ -10,8 +10,8 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/host"
+	"lanjobs/node/leader/wakeplan"
 	"lanjobs/node/wake"
-	"lanjobs/node/wakeplan"
 	"lanjobs/task"
 	"lanjobs/task/schedule"
 	"lanjobs/transport"

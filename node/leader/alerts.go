@@ -12,7 +12,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/alerts"
-	"lanjobs/node/failing"
+	"lanjobs/node/leader/failing"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/paste"

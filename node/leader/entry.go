@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"lanjobs/fsm"
-	"lanjobs/node/plan"
-	"lanjobs/node/timeouts"
+	"lanjobs/node/leader/plan"
+	"lanjobs/node/leader/timeouts"
 	"lanjobs/task"
 )
 

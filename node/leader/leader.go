@@ -10,7 +10,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/alerts"
-	"lanjobs/node/plan"
+	"lanjobs/node/leader/plan"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/timeouts"
+	"lanjobs/node/leader/timeouts"
 	"lanjobs/task"
 	"lanjobs/transport"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"lanjobs/fsm"
-	"lanjobs/node/plan"
+	"lanjobs/node/leader/plan"
 	"lanjobs/task"
 	"lanjobs/transport"
 )

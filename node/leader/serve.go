@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"lanjobs/fsm"
-	"lanjobs/node/copies"
-	"lanjobs/node/plan"
+	"lanjobs/node/leader/copies"
+	"lanjobs/node/leader/plan"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"

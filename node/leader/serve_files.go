@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"lanjobs/fsm"
-	"lanjobs/node/copies"
+	"lanjobs/node/leader/copies"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"lanjobs/fsm"
-	"lanjobs/node/rollout"
+	"lanjobs/node/leader/rollout"
 	"lanjobs/task"
 )
 

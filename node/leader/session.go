@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/plan"
+	"lanjobs/node/leader/plan"
 	"lanjobs/task"
 	"lanjobs/transport"
 )

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/plan"
-	"lanjobs/node/timeouts"
-	"lanjobs/node/timetable"
+	"lanjobs/node/leader/plan"
+	"lanjobs/node/leader/timeouts"
+	"lanjobs/node/leader/timetable"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 )

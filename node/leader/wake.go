@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/wakeplan"
+	"lanjobs/node/leader/wakeplan"
 	"lanjobs/task"
 	"lanjobs/transport"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/wallclock"
+	"lanjobs/node/leader/wallclock"
 )
 
 // clockWait is how long a leader delays schedules while no machine has a plausible wall clock, or the other voters have not told theirs.

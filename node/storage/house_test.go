@@ -14,9 +14,9 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/filestore"
-	"lanjobs/node/plan"
-	"lanjobs/node/plan/plantest"
-	"lanjobs/node/timeouts"
+	"lanjobs/node/leader/plan"
+	"lanjobs/node/leader/plan/plantest"
+	"lanjobs/node/leader/timeouts"
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"

@@ -1,5 +1,5 @@
 // Package upgrade replaces the program of a node, and brings the old one back if the new one does not work. It knows neither the ledger nor
-// the other machines: the leader says whose turn it is (node/rollout).
+// the other machines: the leader says whose turn it is (node/leader/rollout).
 //
 //	Folder     the programs in the data folder, and the record of which one runs
 //	Upgrader   runs in the node: fetches and checks the wanted program, asks for a turn, and judges its own trial

@@ -17,7 +17,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/filestore"
-	"lanjobs/node/rollout"
+	"lanjobs/node/leader/rollout"
 	"lanjobs/node/upgrade"
 	"lanjobs/task"
 	"lanjobs/transport/memnet"

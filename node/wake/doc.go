@@ -1,5 +1,5 @@
 // Package wake wakes machines for their work, and tells a woken machine when it may sleep again. The decisions are pure and live in
-// node/wakeplan. This package carries them out. It knows no hardware: that is behind Machine.
+// node/leader/wakeplan. This package carries them out. It knows no hardware: that is behind Machine.
 //
 // A Sleeper runs on each machine with --wake auto. Every few seconds it tells the leader how the machine can be woken, and learns the next
 // runs that need it. The alarm is always set, so a sleep needs no warning. The ledger keeps the report while the machine sleeps.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/wakeplan"
+	"lanjobs/node/leader/wakeplan"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"

@@ -21,8 +21,8 @@ func TestChaosFindsMutants(t *testing.T) {
 		checks                          []chaostest.Check // one of them must fail
 	}{
 		{"a holder trusts its lease for too long", "node/worker", "lease.extend", "sent = sent.Add(4 * ttl.Duration())", []chaostest.Check{chaostest.OneHolder}},
-		{"a task is blamed for its machine", "node/plan", "View.possibleLack", "return task.Need{}", []chaostest.Check{chaostest.FreeFailures}},
-		{"no machine counts as broken", "node/plan", "Broken", "return false", []chaostest.Check{chaostest.BoundedShare}},
+		{"a task is blamed for its machine", "node/leader/plan", "View.possibleLack", "return task.Need{}", []chaostest.Check{chaostest.FreeFailures}},
+		{"no machine counts as broken", "node/leader/plan", "Broken", "return false", []chaostest.Check{chaostest.BoundedShare}},
 		{"a cleanup starts beside the work", "fsm", "stageEdit.mustWait", "return e.j.hasUnfinishedNeed(e.i)", []chaostest.Check{chaostest.NeedsFirst}},
 		{"a retry does not prepare", "fsm", "addPreparations", "return false", []chaostest.Check{chaostest.WorkPrepared}},
 		{"a blocked machine may vote", "node/raft/voters", "seat.shutOut", "return false", []chaostest.Check{chaostest.NoBlockedVote}},

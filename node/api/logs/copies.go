@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lanjobs/node/api/view"
-	"lanjobs/node/copies"
+	"lanjobs/node/leader/copies"
 	"lanjobs/task"
 	"lanjobs/transport"
 )

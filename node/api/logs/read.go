@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
-	"lanjobs/node/copies"
+	"lanjobs/node/leader/copies"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"

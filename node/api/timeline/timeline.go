@@ -9,8 +9,8 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
+	"lanjobs/node/leader/plan"
 	"lanjobs/node/observe"
-	"lanjobs/node/plan"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )

@@ -5,7 +5,7 @@ import (
 	"iter"
 
 	"lanjobs/fsm"
-	"lanjobs/node/why"
+	"lanjobs/node/leader/why"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"

@@ -5,7 +5,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/leader"
-	"lanjobs/node/plan"
+	"lanjobs/node/leader/plan"
 	"lanjobs/task"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"lanjobs/fsm"
-	"lanjobs/node/plan"
+	"lanjobs/node/leader/plan"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/timetable"
+	"lanjobs/node/leader/timetable"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/legacy"

@@ -6,8 +6,8 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/alerts"
-	"lanjobs/node/rollout"
-	"lanjobs/node/why"
+	"lanjobs/node/leader/rollout"
+	"lanjobs/node/leader/why"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/failing"
 	"lanjobs/node/leader"
+	"lanjobs/node/leader/failing"
+	"lanjobs/node/leader/plan"
+	"lanjobs/node/leader/why"
 	"lanjobs/node/observe"
-	"lanjobs/node/plan"
-	"lanjobs/node/why"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )

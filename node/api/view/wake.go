@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/plan"
-	"lanjobs/node/wakeplan"
-	"lanjobs/node/why"
+	"lanjobs/node/leader/plan"
+	"lanjobs/node/leader/wakeplan"
+	"lanjobs/node/leader/why"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/schedule"

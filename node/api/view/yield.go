@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"lanjobs/fsm"
-	"lanjobs/node/why"
+	"lanjobs/node/leader/why"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/wording"

@@ -1,0 +1,69 @@
+package plan_test
+
+import (
+	"fmt"
+	"testing"
+
+	"lanjobs/fsm"
+	"lanjobs/node/leader/plan"
+	"lanjobs/task"
+)
+
+// schedule creates a schedule whose runs may overlap.
+func (f *farm) schedule(name string, shards int, noSlot bool) {
+	st := gpuStage(shards, 0)
+	st.Resources.NoSlot = noSlot
+	f.submitSpec(name, task.Spec{Name: name, Queue: "default", Stages: []task.StageSpec{st},
+		Schedule: &task.Schedule{Every: task.Hour, Timezone: "UTC", Overlap: task.OverlapAllow, Missed: task.MissedSkip}})
+}
+
+// trigger starts runs of a schedule that never end, and returns how many of their shards get a place.
+func (f *farm) trigger(name string, runs int) (placed int) {
+	before := len(f.leases())
+	for i := range runs {
+		fire := &fsm.FireSchedule{Name: name, Job: task.JobID(fmt.Sprint(name, "-", i)), Manual: true}
+		f.s.ApplyEntry(f.s.Index+1, &fsm.Entry{Commands: []fsm.Command{fire}})
+	}
+	f.step()
+	f.step()
+	return len(f.leases()) - before
+}
+
+func TestSchedulesThatHangLeavePlacesForOthers(t *testing.T) {
+	f := newFarm(t, withCards("nas"))
+	for i := range 20 {
+		name := fmt.Sprint("line", i)
+		f.schedule(name, 1, true)
+		if f.trigger(name, 30) == 0 {
+			t.Fatalf("%s gets no place: %d are taken", name, len(f.leases()))
+		}
+	}
+	if r := f.why("line0-29"); r.Kind != plan.KindShare || r.Share != (plan.Share{Schedule: "line0", Places: 24}) {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestOverlappingRunsLeaveSlotsOnlyForOtherSchedules(t *testing.T) {
+	for rivals, want := range map[int]int{0: 16, 1: 15, 3: 13, 12: 8} {
+		f := newFarm(t, withCards("nas"))
+		f.schedule("poll", 1, false)
+		f.schedule("line", 1, true)
+		for i := range rivals {
+			f.schedule(fmt.Sprint("backup", i), 1, false)
+		}
+		if got := f.trigger("poll", 20); got != want {
+			t.Errorf("beside %d schedules it has %d slots, want %d", rivals, got, want)
+		}
+	}
+}
+
+func TestOneRunMayFillAMachineAndIsNamed(t *testing.T) {
+	f := newFarm(t, withCards("nas"))
+	f.schedule("render", 20, false)
+	f.schedule("backup", 1, false)
+	f.trigger("render", 1)
+	f.trigger("backup", 1)
+	if r := f.why("backup-0"); r.Kind != plan.KindFull || r.Share != (plan.Share{Schedule: "render", Places: 16}) {
+		t.Errorf("%+v", r)
+	}
+}
