@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"lanjobs/node/admission"
+	"lanjobs/node/files/transfer"
 	"lanjobs/node/raft/consensus"
-	"lanjobs/node/transfer"
 	"lanjobs/node/wake"
 	"lanjobs/task"
 	"lanjobs/transport"

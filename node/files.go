@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"lanjobs/node/control"
-	"lanjobs/node/filestore"
-	"lanjobs/node/transfer"
+	"lanjobs/node/files/filestore"
+	"lanjobs/node/files/transfer"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/datadir"

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"lanjobs/node/storage"
+	"lanjobs/node/files/storage"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/runner"

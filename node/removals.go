@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/storage"
+	"lanjobs/node/files/storage"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"lanjobs/cli/system"
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 )
 

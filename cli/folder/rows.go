@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 )
 

@@ -5,7 +5,7 @@ import (
 	"os"
 	"time"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 )
 

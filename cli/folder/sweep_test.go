@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/replaced"
 )

@@ -16,7 +16,7 @@ import (
 	"lanjobs/cli/loader"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/transfer"
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"lanjobs/cli/command"
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )

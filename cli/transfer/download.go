@@ -14,7 +14,7 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/folder"
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/replaced"

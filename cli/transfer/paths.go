@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )

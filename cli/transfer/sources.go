@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/folder"
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/replaced"

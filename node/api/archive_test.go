@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"lanjobs/fsm"
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 )
 

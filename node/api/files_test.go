@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
-	"lanjobs/node/filestore"
-	"lanjobs/node/transfer"
+	"lanjobs/node/files/filestore"
+	"lanjobs/node/files/transfer"
 	"lanjobs/task"
 	"lanjobs/transport"
 )

@@ -18,8 +18,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"lanjobs/node/filestore"
-	"lanjobs/node/transfer"
+	"lanjobs/node/files/filestore"
+	"lanjobs/node/files/transfer"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/transport"

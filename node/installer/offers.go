@@ -9,7 +9,7 @@ import (
 	"slices"
 	"sync"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/transport/identity"
 )

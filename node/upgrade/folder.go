@@ -16,7 +16,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/robustio"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/system/fsync"
 	"lanjobs/task/text/version"

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/node/leader/rollout"
 	"lanjobs/node/upgrade"
 	"lanjobs/task"

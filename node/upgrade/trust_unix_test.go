@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 )
 

@@ -17,7 +17,7 @@ import (
 	"lanjobs/cli/follow"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/transfer"
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/runner/files"

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/folder"
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 )
 

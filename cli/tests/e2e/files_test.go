@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"lanjobs/cli/tests/harness"
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 )
 

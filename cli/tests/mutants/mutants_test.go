@@ -89,7 +89,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"a healthy house is quiet", "node/alerts", "scan.progressOf", "return 0"},
 	{"a broken cleanup alerts", "fsm", "Job.BrokenCleanup", "return 0, false"},
 	{"reasons come from the plan", "node/leader/plan", "placer.judgeShard", "return \"\""},
-	{"a name means a whole file", "node/filestore", "Part.Finish", "return p.grow()"},
+	{"a name means a whole file", "node/files/filestore", "Part.Finish", "return p.grow()"},
 	{"no command destroys what it cannot make again", "cli/folder", "Folder.canMakeAgain", "return true"},
 	{"no command destroys what it cannot make again", "cli/folder", "entry.forgetContent", "return"},
 	{"a line expires only its own files", "cli/folder", "Replaced.ownTest", "return func(replaced.File) bool { return true }"},
@@ -97,9 +97,9 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"moving changes nothing", "cli/folder", "mounts.missing", "return \"\""},
 	{"up to date means whole", "cli/folder", "sealOf", "return 1"},
 	{"one more run equals a fresh run", "cli/folder", "Folder.isAsSent", "return true"},
-	{"two copies of a result", "node/transfer", "copier.askToKeep", "return nil"},
-	{"needed files stay", "node/filestore", "Store.dropNeeded", "sure = false"},
-	{"needed files stay", "node/filestore", "Store.remove", "allowed = func(*entry) bool { return true }"},
+	{"two copies of a result", "node/files/transfer", "copier.askToKeep", "return nil"},
+	{"needed files stay", "node/files/filestore", "Store.dropNeeded", "sure = false"},
+	{"needed files stay", "node/files/filestore", "Store.remove", "allowed = func(*entry) bool { return true }"},
 	{"needed files stay", "fsm", "State.EachNeeded", "return"},
 }
 

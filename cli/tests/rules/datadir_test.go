@@ -24,7 +24,7 @@ var placesInDataFolder = []struct{ packages, expression, folder string }{
 	{`^lanjobs/task/runner(/files)?$`, `^dir$|cfg\.Dir$`, "runner"},
 	{`^lanjobs/node/raft/raftstore$`, `\.dir\(\)$`, "raft"},
 	{`^lanjobs/node/raft/raftstore$`, `^next\.DataDir$|\.nextDir\(\)$`, "raft.next"},
-	{`^lanjobs/node/transfer$`, `Store\.Dir$`, "files"},
+	{`^lanjobs/node/files/transfer$`, `Store\.Dir$`, "files"},
 	{`^lanjobs/node/upgrade$`, `^string\(f\)$`, "programs"},
 }
 

@@ -10,7 +10,7 @@ import (
 	"os"
 	"sync"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 )

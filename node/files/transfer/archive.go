@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/transport"

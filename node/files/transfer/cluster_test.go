@@ -17,7 +17,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/runner/workspace"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/node/leader/plan"
 	"lanjobs/node/leader/plan/plantest"
 	"lanjobs/node/leader/timeouts"

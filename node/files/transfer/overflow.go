@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"time"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/transport"
 )

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/transport"
 )

@@ -5,7 +5,7 @@ import (
 	"io"
 	"sync/atomic"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/transport"
 )

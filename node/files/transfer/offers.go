@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/datadir"

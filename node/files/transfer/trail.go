@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 )
 

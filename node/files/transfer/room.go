@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/task/system/bell"

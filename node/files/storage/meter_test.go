@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"lanjobs/node/filestore"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task/apitype"
 )
 
