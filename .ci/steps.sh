@@ -58,7 +58,7 @@ step-lint() { # gofmt, vet and staticcheck
 
 step-scripts() { # actionlint, shellcheck and ruff
 	# The installer is a Go template. SC3013 is about test -ef, which dash, bash and BusyBox have; SC2088 about a ~ that is meant literally.
-	git ls-files .ci/run '*.sh' ':!.ci/steps.sh' ':!node/installer/install.sh' |
+	git ls-files .ci/run '*.sh' ':!.ci/steps.sh' ':!node/members/installer/install.sh' |
 		xargs shellcheck --external-sources --check-sourced --severity=warning --exclude=SC3013,SC2088
 	"$conda_bin/actionlint" .github/workflows/*
 	"$conda_bin/ruff" check --no-cache --target-version py310 --select E9,F task/recipe/files

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 
 	"lanjobs/cli/exit"
-	"lanjobs/node/joining"
+	"lanjobs/node/members/joining"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/transport/discovery"

@@ -16,7 +16,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api"
 	"lanjobs/node/api/view"
-	"lanjobs/node/joining"
+	"lanjobs/node/members/joining"
 	"lanjobs/node/observe"
 	"lanjobs/task"
 	"lanjobs/task/apitype"

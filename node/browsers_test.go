@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/joining"
+	"lanjobs/node/members/joining"
 	"lanjobs/node/web"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"

@@ -6,7 +6,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/api"
-	"lanjobs/node/network"
+	"lanjobs/node/members/network"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/joining"
+	"lanjobs/node/members/joining"
 	"lanjobs/task"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"

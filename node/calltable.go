@@ -3,8 +3,8 @@ package node
 import (
 	"context"
 
-	"lanjobs/node/admission"
 	"lanjobs/node/files/transfer"
+	"lanjobs/node/members/admission"
 	"lanjobs/node/raft/consensus"
 	"lanjobs/node/wake"
 	"lanjobs/task"

@@ -11,7 +11,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/local"
-	"lanjobs/node/network"
+	"lanjobs/node/members/network"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"

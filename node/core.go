@@ -12,10 +12,10 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/alerts"
-	"lanjobs/node/control"
 	"lanjobs/node/disk"
 	"lanjobs/node/leader"
-	"lanjobs/node/network"
+	"lanjobs/node/members/control"
+	"lanjobs/node/members/network"
 	"lanjobs/node/observe"
 	"lanjobs/node/raft/consensus"
 	"lanjobs/node/raft/voters"

@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"lanjobs/fsm"
-	"lanjobs/node/network"
+	"lanjobs/node/members/network"
 	"lanjobs/task"
 	"lanjobs/transport"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/control"
+	"lanjobs/node/members/control"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/sleepers"

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/node/joining"
 	"lanjobs/node/local"
+	"lanjobs/node/members/joining"
 	"lanjobs/task"
 	"lanjobs/transport/identity"
 )

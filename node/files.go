@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"lanjobs/node/control"
 	"lanjobs/node/files/filestore"
 	"lanjobs/node/files/transfer"
+	"lanjobs/node/members/control"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/datadir"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lanjobs/node/local"
-	"lanjobs/node/network"
+	"lanjobs/node/members/network"
 	"lanjobs/task"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"

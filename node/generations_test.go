@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"lanjobs/node/joining"
+	"lanjobs/node/members/joining"
 	"lanjobs/task"
 	"lanjobs/task/system/power"
 	"lanjobs/transport"

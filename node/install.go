@@ -3,7 +3,7 @@ package node
 import (
 	"runtime"
 
-	"lanjobs/node/installer"
+	"lanjobs/node/members/installer"
 	"lanjobs/transport"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/control"
 	"lanjobs/node/host"
+	"lanjobs/node/members/control"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 
 	"lanjobs/fsm"
-	"lanjobs/node/joining"
 	"lanjobs/node/local"
+	"lanjobs/node/members/joining"
 	"lanjobs/node/raft/raftstore"
 )
 

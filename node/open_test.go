@@ -15,8 +15,8 @@ import (
 	"go.etcd.io/bbolt"
 
 	"lanjobs/fsm"
-	"lanjobs/node/joining"
 	"lanjobs/node/local"
+	"lanjobs/node/members/joining"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )

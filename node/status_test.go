@@ -10,10 +10,10 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/fsm"
-	"lanjobs/node/control"
 	"lanjobs/node/disk"
 	"lanjobs/node/gpus"
 	"lanjobs/node/local"
+	"lanjobs/node/members/control"
 	"lanjobs/node/raft/consensus"
 	"lanjobs/task"
 	"lanjobs/transport"

@@ -7,7 +7,7 @@ import (
 	"runtime"
 
 	"lanjobs/fsm"
-	"lanjobs/node/control"
+	"lanjobs/node/members/control"
 	"lanjobs/node/upgrade"
 	"lanjobs/task"
 	"lanjobs/task/apitype"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/control"
+	"lanjobs/node/members/control"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"

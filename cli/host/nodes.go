@@ -11,8 +11,8 @@ import (
 
 	"lanjobs/cli/service"
 	"lanjobs/node"
-	"lanjobs/node/joining"
 	"lanjobs/node/local"
+	"lanjobs/node/members/joining"
 	"lanjobs/node/raft/recovery"
 	"lanjobs/task"
 	"lanjobs/task/apitype"

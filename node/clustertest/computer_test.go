@@ -10,7 +10,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node"
-	"lanjobs/node/network"
+	"lanjobs/node/members/network"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"lanjobs/node/network"
+	"lanjobs/node/members/network"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 )

@@ -32,7 +32,7 @@
 //   - Streams do not name their destination. TLS identifies the peer, and a prologue names cluster, generation, sender and receiver.
 //   - Votes are remembered by address. The server address is the node id.
 //   - A node with a wiped log votes for any candidate. Ids and a high-water mark beside the log detect the loss. A node with an empty log
-//     does not vote, and rejoins under a new id (node/joining/rejoin.go).
+//     does not vote, and rejoins under a new id (node/members/joining/rejoin.go).
 //   - A copied data folder votes twice. The folder records its machine and path (transport/identity/copies.go). To detect cloned machines,
 //     a node asks the others before it starts Raft whether a holder of its key is running. If two copies meet later, the one that started
 //     later stops (node/clones.go).

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"lanjobs/node/control"
 	"lanjobs/node/local"
+	"lanjobs/node/members/control"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
