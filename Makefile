@@ -148,7 +148,7 @@ bench-unequal: ## machines of different speed (as root; needs ffmpeg and paralle
 	LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestUnequal/$(RUN)' -parallel 5 -timeout 1h
 
 bench-cpu: ## the CPU test in llvm-mca's models, beside published scores (needs llvm-mca and llvm-objdump of LLVM 22)
-	$(GO) test -C node/host -vet=off -tags bench -run TestModelled
+	$(GO) test -C node/machine/host -vet=off -tags bench -run TestModelled
 
 screenshots: ## docs/images, from a real video job (as root, on two idle cores; needs chromium and ffmpeg; a shorter video: LENGTH=60)
 	LANJOBS_SCREENSHOT_SECONDS=$(LENGTH) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestScreenshots -timeout 1h

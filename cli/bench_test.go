@@ -22,7 +22,7 @@ import (
 	"lanjobs/cli/host"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/service"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/members/joining"
 	"lanjobs/task"
 	"lanjobs/task/apitype"

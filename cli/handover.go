@@ -10,7 +10,7 @@ import (
 	"lanjobs/cli/agent"
 	"lanjobs/cli/command"
 	"lanjobs/cli/host"
-	"lanjobs/node/upgrade"
+	"lanjobs/node/machine/upgrade"
 )
 
 // installedVariable has the path of the program that handed a command over to this one.

@@ -20,7 +20,7 @@ import (
 	"lanjobs/cli/host"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/system"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task/runner"
 	"lanjobs/task/runner/feed"
 	"lanjobs/task/runner/users"

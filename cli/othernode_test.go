@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/exit"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task/apitype"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"lanjobs/cli/exit"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/raft/recovery"
 	"lanjobs/transport"
 )

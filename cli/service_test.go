@@ -16,7 +16,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/host"
 	"lanjobs/cli/service"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task/apitype"
 )
 

@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"lanjobs/node/files/transfer"
+	"lanjobs/node/machine/wake"
 	"lanjobs/node/members/admission"
 	"lanjobs/node/raft/consensus"
-	"lanjobs/node/wake"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/sleepers"

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/members/network"
 	"lanjobs/task"
 	"lanjobs/transport"

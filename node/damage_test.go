@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/members/joining"
 	"lanjobs/task"
 	"lanjobs/transport/identity"

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"lanjobs/node/host"
-	"lanjobs/node/upgrade"
+	"lanjobs/node/machine/host"
+	"lanjobs/node/machine/upgrade"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/sleepers"

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/members/network"
 	"lanjobs/task"
 	"lanjobs/task/text/paste"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/host"
+	"lanjobs/node/machine/host"
 	"lanjobs/node/members/control"
 	"lanjobs/task"
 	"lanjobs/task/apitype"

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/host"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/host"
+	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"lanjobs/fsm"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/members/joining"
 	"lanjobs/node/raft/raftstore"
 )

@@ -15,9 +15,9 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/fsm"
-	"lanjobs/node/disk"
 	"lanjobs/node/files/storage"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/disk"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/notify"
 	"lanjobs/node/observe"
 	"lanjobs/node/raft/consensus"

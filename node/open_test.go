@@ -15,7 +15,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"lanjobs/fsm"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/members/joining"
 	"lanjobs/task"
 	"lanjobs/task/apitype"

@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"sync"
 
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task/apitype"
 	"lanjobs/transport"
 )

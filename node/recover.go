@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/disk"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/disk"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/raft/recovery"
 	"lanjobs/task"
 	"lanjobs/task/apitype"

@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"lanjobs/node/host"
-	"lanjobs/node/sleepwatch"
+	"lanjobs/node/machine/host"
+	"lanjobs/node/machine/sleepwatch"
 	"lanjobs/task/system/power"
 	"lanjobs/task/text/paste"
 )

@@ -10,9 +10,9 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/fsm"
-	"lanjobs/node/disk"
-	"lanjobs/node/gpus"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/disk"
+	"lanjobs/node/machine/gpus"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/members/control"
 	"lanjobs/node/raft/consensus"
 	"lanjobs/task"

@@ -7,8 +7,8 @@ import (
 	"runtime"
 
 	"lanjobs/fsm"
+	"lanjobs/node/machine/upgrade"
 	"lanjobs/node/members/control"
-	"lanjobs/node/upgrade"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"

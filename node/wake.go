@@ -10,7 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/leader/plan"
 	"lanjobs/node/leader/wakeplan"
-	"lanjobs/node/wake"
+	"lanjobs/node/machine/wake"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"

@@ -5,9 +5,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"lanjobs/node/doctor"
-	"lanjobs/node/wake"
-	"lanjobs/node/wake/hardware"
+	"lanjobs/node/machine/doctor"
+	"lanjobs/node/machine/wake"
+	"lanjobs/node/machine/wake/hardware"
 	"lanjobs/task/system/power"
 	"lanjobs/task/system/reading"
 )

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"lanjobs/node/doctor"
 	"lanjobs/node/leader/wallclock"
+	"lanjobs/node/machine/doctor"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/paste"

@@ -12,7 +12,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/tests/wrongclock"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/screen"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"

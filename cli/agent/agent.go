@@ -7,7 +7,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/host"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 )
 
 func Commands() []*command.Command {

@@ -8,8 +8,8 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/host"
-	"lanjobs/node/gpus"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/gpus"
+	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/task/system/power"
 	"lanjobs/task/text/paste"

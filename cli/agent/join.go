@@ -15,7 +15,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/host"
 	"lanjobs/cli/screen"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/members/joining"
 	"lanjobs/node/raft/voters"
 	"lanjobs/task"

@@ -16,7 +16,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/service"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/power"
 	"lanjobs/task/text/paste"

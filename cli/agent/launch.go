@@ -16,9 +16,9 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/service"
 	"lanjobs/cli/system"
-	"lanjobs/node/host"
-	"lanjobs/node/local"
-	"lanjobs/node/upgrade"
+	"lanjobs/node/machine/host"
+	"lanjobs/node/machine/local"
+	"lanjobs/node/machine/upgrade"
 	"lanjobs/task/text/paste"
 )
 

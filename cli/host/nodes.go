@@ -11,7 +11,7 @@ import (
 
 	"lanjobs/cli/service"
 	"lanjobs/node"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/members/joining"
 	"lanjobs/node/raft/recovery"
 	"lanjobs/task"

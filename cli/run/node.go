@@ -14,7 +14,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/system"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/legacy"

@@ -19,7 +19,7 @@ import (
 	"sync"
 
 	"lanjobs/node"
-	"lanjobs/node/upgrade"
+	"lanjobs/node/machine/upgrade"
 	"lanjobs/task"
 	"lanjobs/task/text/paste"
 )

@@ -10,7 +10,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/transfer"
-	"lanjobs/node/upgrade"
+	"lanjobs/node/machine/upgrade"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"

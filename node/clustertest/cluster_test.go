@@ -20,7 +20,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node"
-	"lanjobs/node/disk"
+	"lanjobs/node/machine/disk"
 	"lanjobs/node/raft/consensus"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/node/worker"

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/node/host"
+	"lanjobs/node/machine/host"
 	"lanjobs/task"
 )
 

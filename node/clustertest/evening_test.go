@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/host"
+	"lanjobs/node/machine/host"
 )
 
 // A dozen machines are switched off with their voters, and start again one by one. The server stays on, and has a copy of the ledger.

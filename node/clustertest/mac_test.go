@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"lanjobs/node"
-	"lanjobs/node/sleepwatch"
-	"lanjobs/node/wake/hardware"
+	"lanjobs/node/machine/sleepwatch"
+	"lanjobs/node/machine/wake/hardware"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/system/power"

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/host"
 	"lanjobs/node/leader/wakeplan"
-	"lanjobs/node/wake"
+	"lanjobs/node/machine/host"
+	"lanjobs/node/machine/wake"
 	"lanjobs/task"
 	"lanjobs/task/schedule"
 	"lanjobs/transport"

@@ -94,13 +94,13 @@ func mayHoldAdvice(n ast.Node) bool {
 }
 
 // writeStoredTexts are the packages whose advice goes into the ledger, a task's output or a message. It has no marks there.
-const writeStoredTexts = "node/alerts node/notify/text.go node/worker node/upgrade task/runner task/video task/system/macos"
+const writeStoredTexts = "node/alerts node/notify/text.go node/worker node/machine/upgrade task/runner task/video task/system/macos"
 
 // noAdvice lists the strings that only look like a command to type, by their file and start.
 var noAdvice = map[string]string{
 	"cli/crontab/job.go":                  "printf",                // a script
 	"cli/selftest/job.go":                 "name:",                 // a job file
-	"node/doctor/sleep.go":                "p",                     // sentences about pmset and powercfg
+	"node/machine/doctor/sleep.go":        "p",                     // sentences about pmset and powercfg
 	"cli/help.go":                         "First steps",           // help
 	"cli/helpsearch.go":                   "lanjobs ",              // the titles of help pages
 	"cli/run/request/check.go":            "lanjobs run",           // the start of error messages

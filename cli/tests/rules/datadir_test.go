@@ -18,14 +18,14 @@ import (
 // placesInDataFolder says how the code calls the data folder and its subfolders, in the packages that a pattern matches.
 var placesInDataFolder = []struct{ packages, expression, folder string }{
 	{`.`, `(?i)datadir(\(\))?$`, "."},
-	{`^lanjobs/(node|node/local|cli/agent|cli/host)$`, `^dir$`, "."},
-	{`^lanjobs/node/disk$`, `^(f\.Dir|dir)$`, "."},
+	{`^lanjobs/(node|node/machine/local|cli/agent|cli/host)$`, `^dir$`, "."},
+	{`^lanjobs/node/machine/disk$`, `^(f\.Dir|dir)$`, "."},
 	{`^lanjobs/node$`, `^dir$`, "runner"},
 	{`^lanjobs/task/runner(/files)?$`, `^dir$|cfg\.Dir$`, "runner"},
 	{`^lanjobs/node/raft/raftstore$`, `\.dir\(\)$`, "raft"},
 	{`^lanjobs/node/raft/raftstore$`, `^next\.DataDir$|\.nextDir\(\)$`, "raft.next"},
 	{`^lanjobs/node/files/transfer$`, `Store\.Dir$`, "files"},
-	{`^lanjobs/node/upgrade$`, `^string\(f\)$`, "programs"},
+	{`^lanjobs/node/machine/upgrade$`, `^string\(f\)$`, "programs"},
 }
 
 // TestEveryNameInTheDataFolderIsListed reads the code, so it also finds the names that a node writes only after a rare failure.

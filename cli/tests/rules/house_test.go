@@ -79,7 +79,7 @@ var rooms = []struct{ pkg, imports, why string }{
 	{"node/api", "node/api node/alerts node/leader node/leader/plan node/leader/why node/observe node/leader/timetable node/leader/wakeplan node/leader/rollout node/leader/copies node/leader/failing transport fsm task", "the API reads the ledger and asks the leader"},
 	{"node/notify", "transport task", "a message is made from what the API says; who gets one, and when, the leader decides"},
 	{"node/web", "node/web transport task", "pages are a client of the API: they can do nothing that a command cannot"},
-	{"node/doctor", "node/gpus node/disk task", "a diagnosis needs a machine and no cluster"},
+	{"node/machine/doctor", "node/machine/gpus node/machine/disk task", "a diagnosis needs a machine and no cluster"},
 	{"cli", "cli node transport task", "commands ask the API or start a node; they never touch the ledger"},
 	{"cli/packaging", "", "archives and packages are made from built programs"},
 	{"cli/service", "task/text/paste", "service managers run a command line, whatever it does"},

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"

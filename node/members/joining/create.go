@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"net/netip"
 
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/names"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task/text/names"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"

@@ -4,7 +4,7 @@ import (
 	"net"
 	"testing"
 
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/transport/identity"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/members/control"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"

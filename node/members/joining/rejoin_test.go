@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/transport/identity"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport/discovery"

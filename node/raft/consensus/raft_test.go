@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"lanjobs/node/disk"
+	"lanjobs/node/machine/disk"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/memnet"

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"lanjobs/node/disk"
+	"lanjobs/node/machine/disk"
 	"lanjobs/task"
 	"lanjobs/transport/memnet"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/observe"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/text/paste"

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/fsm"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/task/text/typo"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"lanjobs/fsm"
-	"lanjobs/node/local"
+	"lanjobs/node/machine/local"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/system/sysclock"

@@ -18,7 +18,7 @@ const LocalNetworkFix = "System Settings > Privacy & Security > Local Network. A
 // macOS keeps programs out of Desktop, Documents, Downloads, external disks and network shares until a person allows them. It refuses with
 // EPERM, while ordinary file permissions give EACCES. A service has no window in which macOS could ask.
 
-// ResponsibleVariable has the path of the installed program if that has started the node with a newer one (node/upgrade). macOS holds the
+// ResponsibleVariable has the path of the installed program if that has started the node with a newer one (node/machine/upgrade). macOS holds the
 // program that launchd has started responsible for all its descendants.
 const ResponsibleVariable = "LANJOBS_LAUNCHER_PATH"
 

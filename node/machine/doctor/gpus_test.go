@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/node/gpus"
+	"lanjobs/node/machine/gpus"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/node/host"
+	"lanjobs/node/machine/host"
 	"lanjobs/task"
 	"lanjobs/task/system/macos"
 	"lanjobs/task/text/termtext"

@@ -3,7 +3,7 @@ package doctor
 import (
 	"strings"
 
-	"lanjobs/node/gpus"
+	"lanjobs/node/machine/gpus"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/upgrade"
+	"lanjobs/node/machine/upgrade"
 	"lanjobs/task"
 )
 

@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"syscall"
 
-	"lanjobs/node/disk"
+	"lanjobs/node/machine/disk"
 	"lanjobs/task"
 	"lanjobs/task/text/paste"
 )

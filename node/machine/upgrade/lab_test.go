@@ -18,7 +18,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/files/filestore"
 	"lanjobs/node/leader/rollout"
-	"lanjobs/node/upgrade"
+	"lanjobs/node/machine/upgrade"
 	"lanjobs/task"
 	"lanjobs/transport/memnet"
 )

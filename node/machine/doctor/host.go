@@ -13,7 +13,7 @@ import (
 
 	gopsutil "github.com/shirou/gopsutil/v4/disk"
 
-	"lanjobs/node/disk"
+	"lanjobs/node/machine/disk"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/runner/files"

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"lanjobs/node/wake"
+	"lanjobs/node/machine/wake"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/system/power"

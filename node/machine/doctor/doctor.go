@@ -4,7 +4,7 @@ import (
 	"io/fs"
 	"time"
 
-	"lanjobs/node/gpus"
+	"lanjobs/node/machine/gpus"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/reading"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/node/gpus"
+	"lanjobs/node/machine/gpus"
 	"lanjobs/task"
 	"lanjobs/task/system/power"
 )
