@@ -10,9 +10,9 @@ import (
 	"lanjobs/cli/exit"
 )
 
-// TestHelpNamesExistingMetrics reads the list that a test of node/observe keeps.
+// TestHelpNamesExistingMetrics reads the list that a test of node/monitor/observe keeps.
 func TestHelpNamesExistingMetrics(t *testing.T) {
-	list, err := os.ReadFile("../node/observe/testdata/metrics.txt")
+	list, err := os.ReadFile("../node/monitor/observe/testdata/metrics.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ import (
 	"lanjobs/node/api"
 	"lanjobs/node/api/view"
 	"lanjobs/node/members/joining"
-	"lanjobs/node/observe"
+	"lanjobs/node/monitor/observe"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/transport"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/alerts"
+	"lanjobs/node/monitor/alerts"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"

@@ -24,7 +24,7 @@ import (
 	"lanjobs/node/members/admission"
 	"lanjobs/node/members/installer"
 	"lanjobs/node/members/network"
-	"lanjobs/node/observe"
+	"lanjobs/node/monitor/observe"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/node/raft/voters"
 	"lanjobs/task"

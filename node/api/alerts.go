@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"lanjobs/fsm"
-	"lanjobs/node/alerts"
 	"lanjobs/node/api/view"
+	"lanjobs/node/monitor/alerts"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/text/paste"

@@ -18,7 +18,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
-	"lanjobs/node/observe"
+	"lanjobs/node/monitor/observe"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/system/bell"

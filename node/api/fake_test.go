@@ -23,7 +23,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/node/leader"
 	"lanjobs/node/leader/plan"
-	"lanjobs/node/observe"
+	"lanjobs/node/monitor/observe"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"

@@ -8,7 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/timeline"
 	"lanjobs/node/api/view"
-	"lanjobs/node/observe"
+	"lanjobs/node/monitor/observe"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )

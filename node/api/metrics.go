@@ -6,7 +6,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
-	"lanjobs/node/observe"
+	"lanjobs/node/monitor/observe"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )

@@ -7,7 +7,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
-	"lanjobs/node/observe"
+	"lanjobs/node/monitor/observe"
 	"lanjobs/task/apitype"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/fsm"
-	"lanjobs/node/alerts"
+	"lanjobs/node/monitor/alerts"
 	"lanjobs/task"
 )
 

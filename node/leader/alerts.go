@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/alerts"
 	"lanjobs/node/leader/failing"
+	"lanjobs/node/monitor/alerts"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/task/text/paste"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/alerts"
+	"lanjobs/node/monitor/alerts"
 	"lanjobs/task"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/alerts"
 	"lanjobs/node/leader/plan"
+	"lanjobs/node/monitor/alerts"
 	"lanjobs/task"
 	"lanjobs/task/system/bell"
 	"lanjobs/transport"

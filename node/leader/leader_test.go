@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/alerts"
+	"lanjobs/node/monitor/alerts"
 	"lanjobs/task"
 	"lanjobs/task/wire"
 	"lanjobs/transport"

@@ -23,7 +23,7 @@ func TestCallersUseEndpoints(t *testing.T) {
 	wildcards := wildcardsOfEndpoints(t)
 	for _, p := range packages(t) {
 		folder := strings.TrimPrefix(p.ImportPath, "lanjobs/")
-		if !within(folder, "cli node/api node/web node/members/installer node/notify transport/stream") || within(folder, "cli/tests") {
+		if !within(folder, "cli node/api node/web node/members/installer node/monitor/notify transport/stream") || within(folder, "cli/tests") {
 			continue
 		}
 		for _, name := range p.GoFiles {

@@ -24,11 +24,11 @@ var bootless = []string{
 	"lanjobs/node/leader/failing",
 	"lanjobs/node/leader",
 	"lanjobs/node/api",
-	"lanjobs/node/observe",
+	"lanjobs/node/monitor/observe",
 }
 
 // bootFiles are exceptions that may use the boot clock, because they neither send its readings nor keep them after a restart.
-var bootFiles = []string{"lanjobs/node/observe/history.go"}
+var bootFiles = []string{"lanjobs/node/monitor/observe/history.go"}
 
 // bootTypes lists all types that may hold a task.Boot time. None is sent to another machine. record and deadlineNotes are written
 // to disk, for a node that restarts without a reboot.

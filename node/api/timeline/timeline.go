@@ -10,7 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/node/leader/plan"
-	"lanjobs/node/observe"
+	"lanjobs/node/monitor/observe"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/fsm"
-	"lanjobs/node/alerts"
+	"lanjobs/node/monitor/alerts"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/roster"

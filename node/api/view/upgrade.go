@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"lanjobs/fsm"
-	"lanjobs/node/alerts"
 	"lanjobs/node/leader/rollout"
 	"lanjobs/node/leader/why"
+	"lanjobs/node/monitor/alerts"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )

@@ -10,7 +10,7 @@ import (
 	"lanjobs/node/leader/failing"
 	"lanjobs/node/leader/plan"
 	"lanjobs/node/leader/why"
-	"lanjobs/node/observe"
+	"lanjobs/node/monitor/observe"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"lanjobs/node/machine/local"
-	"lanjobs/node/observe"
+	"lanjobs/node/monitor/observe"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/text/paste"

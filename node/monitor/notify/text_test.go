@@ -52,7 +52,7 @@ func TestMessages(t *testing.T) {
 		}
 	}
 	if want, _ := os.ReadFile(golden); got.String() != string(want) {
-		t.Errorf("the messages are\n%s\nIf that is right: go test ./node/notify -update", &got)
+		t.Errorf("the messages are\n%s\nIf that is right: go test ./node/monitor/notify -update", &got)
 	}
 }
 
