@@ -11,8 +11,21 @@
 //	the response to a worker's poll is lost   the next poll gets the assignments again, and the worker renews them before it starts
 //	the leader's machine sleeps or freezes    the cluster clock advances by at most fsm.MaxElapsed
 //
-// The package contains no scheduling rules. Package plan places shards, the packages timeouts, timetable, wallclock, wakeplan,
-// rollout and copies make the other decisions, and package fsm validates them.
+// # Decisions
+//
+// This package contains no scheduling rules. Before each entry it asks the packages below it, which are pure functions of the ledger and
+// of what the leader has heard. Package fsm validates their decisions.
+//
+//	plan        places, moves and splits shards, and knows why a shard waits
+//	failing     finds the machines that fail shards which succeed elsewhere
+//	timeouts    says which leases, nodes and jobs are out of time
+//	wallclock   gives the cluster's date, from the members' clocks
+//	timetable   says which scheduled runs are due at that date
+//	wakeplan    says which machines must be awake for those runs, and for the shards that plan cannot place
+//	copies      chooses the machine for the second copy of a log or result
+//	rollout     says whose turn it is in an upgrade
+//
+// The leader does not use the other two. Package why puts the reasons of plan into sentences, and simulate plays scenarios with plan and timeouts.
 //
 // # Speed
 //

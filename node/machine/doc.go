@@ -1,4 +1,4 @@
-// Package machine has no code. Its packages deal with the computer on which the node runs. None of them reads the ledger.
+// Package machine has no code. Its packages deal with the computer on which the node runs.
 //
 // What the machine has:
 //
