@@ -12,7 +12,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // interruptible returns a context that the first Ctrl-C cancels. The second Ctrl-C cancels Host.Abort, which aborts any cleanup. The third
@@ -63,7 +63,7 @@ func (in *interrupts) count(ctx context.Context, signals <-chan os.Signal) {
 		case s := <-signals:
 			if s != syscall.SIGHUP && in.clock.Awake()-first >= sameSignalWithin {
 				in.abort()
-				bell.Sleep(ctx, in.clock, sameSignalWithin)
+				async.Sleep(ctx, in.clock, sameSignalWithin)
 				return
 			}
 		case <-ctx.Done():

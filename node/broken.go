@@ -10,7 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/monitor/alerts"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -38,7 +38,7 @@ const (
 // run waits until this member's ledger breaks. It then stops Raft, so that the member neither leads nor votes, and reports until ctx ends.
 func (b *brokenLedgers) run(ctx context.Context) error {
 	c, p := b.core, &b.core.parts
-	if !bell.Wait(ctx, c.Ledger.Breaks()) {
+	if !async.Wait(ctx, c.Ledger.Breaks()) {
 		return nil
 	}
 	p.Broken(c.Ledger.Broken())
@@ -66,7 +66,7 @@ func (b *brokenLedgers) run(ctx context.Context) error {
 			unsent = slices.DeleteFunc(unsent, func(ch task.Channel) bool { return p.Notifier.Notify(ctx, ch, message) == nil })
 			sendAt = p.Clock.Awake() + brokenSendWait
 		}
-		if !bell.Sleep(ctx, p.Clock, brokenEvery) {
+		if !async.Sleep(ctx, p.Clock, brokenEvery) {
 			return nil
 		}
 	}

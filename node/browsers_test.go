@@ -20,7 +20,7 @@ import (
 	"lanjobs/node/members/joining"
 	"lanjobs/node/web"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/memnet"
@@ -213,7 +213,7 @@ func TestOnlyFilesOutlastTheStreamTime(t *testing.T) {
 			slow := transport.HandlerConn{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Path == "/v1/whoami" || r.URL.Path == "/v1/status" {
 					_, _ = io.WriteString(w, `{"role":"operator"}`)
-				} else if bell.Sleep(r.Context(), memnet.NewClock(), 2*maxStreamTime) {
+				} else if async.Sleep(r.Context(), memnet.NewClock(), 2*maxStreamTime) {
 					_, _ = io.WriteString(w, `{"note":"the end"}`)
 				}
 			})}

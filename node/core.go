@@ -23,7 +23,7 @@ import (
 	"lanjobs/node/worker"
 	"lanjobs/task"
 	"lanjobs/task/runner/output"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 	"lanjobs/transport/raftnet"
 	"lanjobs/transport/sleepers"
@@ -258,7 +258,7 @@ func (c *Core) bootstrap(ctx context.Context) {
 			return
 		}
 		if has {
-			bell.Sleep(ctx, c.parts.Clock, retryBootstrap)
+			async.Sleep(ctx, c.parts.Clock, retryBootstrap)
 			continue
 		}
 		err := c.commit(ctx, f.Init)
@@ -271,7 +271,7 @@ func (c *Core) bootstrap(ctx context.Context) {
 			err = c.commit(ctx, &fsm.AdmitNode{Node: c.parts.Self, Name: c.parts.Info().Name})
 		}
 		if err != nil {
-			bell.Sleep(ctx, c.parts.Clock, retryBootstrap)
+			async.Sleep(ctx, c.parts.Clock, retryBootstrap)
 		}
 	}
 }

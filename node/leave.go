@@ -10,7 +10,7 @@ import (
 	"lanjobs/node/members/control"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
@@ -65,7 +65,7 @@ func (m backend) announceLeave(ctx context.Context, q transport.LeaveRequest) er
 		return nil // the last machine is leaving, so there is nobody to notify
 	}
 	var last error
-	pause := bell.Backoff{First: firstLeavePause, Limit: time.Second}
+	pause := async.Backoff{First: firstLeavePause, Limit: time.Second}
 	for range leaveTries {
 		_, last = control.Ask[transport.Ack](ctx, m.core.control, transport.MethodLeave, &q)
 		if m.core.control.RefusedAsRemoved(last) {
@@ -74,7 +74,7 @@ func (m backend) announceLeave(ctx context.Context, q transport.LeaveRequest) er
 		if !errors.Is(last, task.ErrNoLeader) {
 			return last
 		}
-		if !bell.Sleep(ctx, m.cfg.Clock, pause.Next()) {
+		if !async.Sleep(ctx, m.cfg.Clock, pause.Next()) {
 			return context.Cause(ctx)
 		}
 	}

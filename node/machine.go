@@ -30,7 +30,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner"
 	"lanjobs/task/runner/preflight"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/power"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
@@ -322,7 +322,7 @@ const watchEvery = 2 * time.Second
 // watch regularly checks for clones of this node, a newer cluster generation, an old leader, a wrong clock and blocked UDP, until ctx ends.
 func (m *machine) watch(ctx context.Context) error {
 	clock := clockWatch{clock: m.cfg.Clock, status: m.status, clocks: m.core.clocks, name: m.net.Name}
-	for bell.Tick(ctx, m.cfg.Clock, watchEvery) {
+	for async.Tick(ctx, m.cfg.Clock, watchEvery) {
 		m.clones.check(ctx)
 		m.generations.follow(ctx)
 		clock.check()

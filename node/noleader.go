@@ -9,7 +9,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/monitor/alerts"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -32,7 +32,7 @@ const (
 
 // run checks for a missing leader until ctx ends.
 func (o *noLeaderAlert) run(ctx context.Context) error {
-	for bell.Tick(ctx, o.core.parts.Clock, leaderCheckEvery) {
+	for async.Tick(ctx, o.core.parts.Clock, leaderCheckEvery) {
 		o.check(ctx)
 	}
 	return nil

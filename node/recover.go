@@ -12,7 +12,7 @@ import (
 	"lanjobs/node/raft/recovery"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
@@ -79,7 +79,7 @@ func (m backend) catchUp(ctx context.Context) error {
 		return nil // the leader is unreachable, so back up this machine's ledger as it is
 	}
 	for m.core.Raft.Library.AppliedIndex() < there.Applied {
-		if !bell.Sleep(ctx, m.cfg.Clock, backupPause) {
+		if !async.Sleep(ctx, m.cfg.Clock, backupPause) {
 			return task.NewProblem(task.ErrNoLeader, "this machine's copy of the cluster's state is behind the leader's", "Make the backup on "+m.net.Name(leader)+".")
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/files/storage"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -61,7 +61,7 @@ func (m *machine) followRemovals(ctx context.Context) error {
 		seen = now
 		wait = min(cmp.Or(again, askRemovals), askRemovals)
 		due = again > 0
-		bell.Sleep(ctx, m.cfg.Clock, removalsPause)
+		async.Sleep(ctx, m.cfg.Clock, removalsPause)
 	}
 	return nil
 }

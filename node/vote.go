@@ -11,7 +11,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/members/control"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -64,7 +64,7 @@ func (c *Core) GiveVote(ctx context.Context) error {
 			return errNoLeaderToAsk
 		case waited && !successorSeen.Load():
 			return errNobodyAwake
-		case !bell.Sleep(ctx, clock, pause):
+		case !async.Sleep(ctx, clock, pause):
 			return err
 		}
 	}
@@ -105,7 +105,7 @@ func (c *Core) stepDown(ctx context.Context) {
 // awaitSuccessor pings the other machines that could vote. It returns true when one answers, and false when ctx ends.
 func (c *Core) awaitSuccessor(ctx context.Context) bool {
 	for len(transport.PingAll(ctx, c.parts.Caller, c.parts.Clock, time.Second, slices.DeleteFunc(c.othersWithLog(), c.blocked))) == 0 {
-		if !bell.Sleep(ctx, c.parts.Clock, successorRetry) {
+		if !async.Sleep(ctx, c.parts.Clock, successorRetry) {
 			return false
 		}
 	}

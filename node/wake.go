@@ -12,7 +12,7 @@ import (
 	"lanjobs/node/leader/wakeplan"
 	"lanjobs/node/machine/wake"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -44,7 +44,7 @@ const keepWakeableEvery = 5 * time.Second
 func (c *Core) keepWakeable(ctx context.Context) error {
 	var kept []string
 	var tried uint64
-	for bell.Tick(ctx, c.parts.Clock, keepWakeableEvery) {
+	for async.Tick(ctx, c.parts.Clock, keepWakeableEvery) {
 		facts, index := c.wakeable()
 		if index == tried || slices.Equal(facts, kept) {
 			continue

@@ -13,7 +13,7 @@ import (
 	"lanjobs/node/leader/wallclock"
 	"lanjobs/node/machine/doctor"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
@@ -123,7 +123,7 @@ type clockSeen struct {
 
 // run polls the members' clocks until ctx ends. It polls at once when this machine's clock has been changed.
 func (c *memberClocks) run(ctx context.Context) error {
-	intervals := bell.Backoff{First: clocksFirst, Limit: clocksEvery}
+	intervals := async.Backoff{First: clocksFirst, Limit: clocksEvery}
 	every := intervals.Next()
 	asked := task.Boot(0)
 	own := time.Time{}
@@ -142,7 +142,7 @@ func (c *memberClocks) run(ctx context.Context) error {
 			asked = boot
 			c.ask(ctx)
 		}
-		if !bell.Tick(ctx, c.clock, min(every, clocksCheck)) {
+		if !async.Tick(ctx, c.clock, min(every, clocksCheck)) {
 			return nil
 		}
 	}
@@ -184,7 +184,7 @@ func (c *memberClocks) learn(ctx context.Context, others []task.NodeID) bool {
 
 // await repeats learn while the clocks of the voters are awaited. They have elected this machine, so they will answer.
 func (c *memberClocks) await(ctx context.Context, voters func() []task.NodeID) {
-	for c.awaited.Load() && bell.Sleep(ctx, c.clock, clocksFirst) {
+	for c.awaited.Load() && async.Sleep(ctx, c.clock, clocksFirst) {
 		if c.learn(ctx, voters()) {
 			c.awaited.Store(false)
 		}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport/identity"
 )
 
@@ -121,7 +121,7 @@ func (m *Mux) Run(ctx context.Context) error {
 			handshakes.Go(func() { m.receive(ctx, l, source) })
 		case !errors.Is(err, net.ErrClosed):
 			m.Log.Warn("cannot accept a connection", "error", err)
-			bell.Sleep(ctx, m.Clock, acceptPause)
+			async.Sleep(ctx, m.Clock, acceptPause)
 		case ctx.Err() == nil:
 			return fmt.Errorf("accept connections on the cluster port: %w", err)
 		}

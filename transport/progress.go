@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // A request of any size gets a limit on the time without progress, not on its whole time. Progress travels up through contexts: whoever
@@ -60,7 +60,7 @@ func WithStallTimeout(parent context.Context, clock task.Clock, d time.Duration)
 			}
 		}
 	}()
-	return OnProgress(ctx, func() { bell.Wake(moved) }), func() { cancel(context.Canceled) }
+	return OnProgress(ctx, func() { async.Wake(moved) }), func() { cancel(context.Canceled) }
 }
 
 // WithProgress returns a body that calls Progress while it is read.

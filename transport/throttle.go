@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // A handshake costs CPU time at both ends, also if it comes too late. Machines that are short of CPU time would give up on their dials and
@@ -55,7 +55,7 @@ func noteDelay(ctx context.Context) {
 type throttle struct {
 	dials      lanes
 	handshakes lanes
-	answered   bell.Bell // rings when an address is no longer silent
+	answered   async.Signal // is notified when an address is no longer silent
 
 	mu          sync.Mutex
 	silent      map[string]*silence
@@ -69,7 +69,7 @@ type throttle struct {
 // silence has the pauses for an address that does not answer.
 type silence struct {
 	next   time.Duration // when the next dial may begin
-	pauses bell.Backoff
+	pauses async.Backoff
 }
 
 // Busy reports whether this node or its peers have lately been short of time for their handshakes. What can wait should not dial then.
@@ -95,7 +95,7 @@ func (t *throttle) beginDial(ctx context.Context, clock task.Clock, addr string)
 			break
 		}
 		noteDelay(ctx)
-		if !bell.WaitFor(ctx, clock, pause, answered) {
+		if !async.WaitFor(ctx, clock, pause, answered) {
 			return nil, heldBack(ctx)
 		}
 	}
@@ -187,7 +187,7 @@ func (t *throttle) noteSilence(addr string, now time.Duration) {
 		t.silent = map[string]*silence{}
 	}
 	if t.silent[addr] == nil {
-		s := &silence{pauses: bell.Backoff{First: firstSilentPause, Limit: longestSilentPause, Jitter: true}}
+		s := &silence{pauses: async.Backoff{First: firstSilentPause, Limit: longestSilentPause, Jitter: true}}
 		s.next = now + s.pauses.Next()
 		t.silent[addr] = s
 		if t.lastSilence > 0 && now-t.lastSilence < longestSilentPause {
@@ -203,6 +203,6 @@ func (t *throttle) endSilence(addr string) {
 	defer t.mu.Unlock()
 	if t.silent[addr] != nil {
 		delete(t.silent, addr)
-		t.answered.Ring()
+		t.answered.Notify()
 	}
 }

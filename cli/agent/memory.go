@@ -13,7 +13,7 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 const (
@@ -94,7 +94,7 @@ func shrinkHeap(afterBurst bool) {
 func watchHeap(ctx context.Context, clock task.Clock, read func() heap, shrink func(afterBurst bool)) {
 	var before, shrunk heap
 	afterBurst := false
-	for bell.Sleep(ctx, clock, heapEvery) {
+	for async.Sleep(ctx, clock, heapEvery) {
 		now := read()
 		isIdle := now.allocated-before.allocated <= idleBytes
 		afterBurst = afterBurst || !isIdle

@@ -16,7 +16,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/duration"
 	"lanjobs/transport"
 )
@@ -128,7 +128,7 @@ func (c *Client) write(ctx context.Context, r request) error {
 // retry sends a request and retries it with backoff, as long as the error is temporary and the timeout has not expired. The timeout
 // starts again after a try that has moved data, so that an election near the end of a long transfer does not end the command.
 func (c *Client) retry(ctx context.Context, timeout time.Duration, r request) error {
-	start, pause := c.Clock.Awake(), bell.Backoff{First: 100 * time.Millisecond, Limit: time.Second}
+	start, pause := c.Clock.Awake(), async.Backoff{First: 100 * time.Millisecond, Limit: time.Second}
 	var moved atomic.Bool
 	ctx = transport.OnProgress(ctx, func() { moved.Store(true) })
 	moved.Store(r.large()) // the node may need long to read it, and reports no progress meanwhile
@@ -143,7 +143,7 @@ func (c *Client) retry(ctx context.Context, timeout time.Duration, r request) er
 			return c.Explained(err)
 		}
 		c.tell("no leader answers; trying again for " + duration.Long(left.Seconds()) + " …")
-		if !bell.Sleep(ctx, c.Clock, min(pause.Next(), left)) {
+		if !async.Sleep(ctx, c.Clock, min(pause.Next(), left)) {
 			return c.Explained(err) // the request's error is more useful than the context's
 		}
 	}
@@ -253,7 +253,7 @@ func (c *Client) watchSlow() (stop func()) {
 		return func() {}
 	}
 	return Background(context.Background(), func(ctx context.Context) {
-		if bell.Sleep(ctx, c.Clock, slowAfter) {
+		if async.Sleep(ctx, c.Clock, slowAfter) {
 			c.tell(c.whySlow(ctx))
 		}
 	})
@@ -288,7 +288,7 @@ func Poll(ctx context.Context, clock task.Clock, every, timeout time.Duration, l
 		if clock.Awake()-start > timeout {
 			return late
 		}
-		if !bell.Sleep(ctx, clock, every) {
+		if !async.Sleep(ctx, clock, every) {
 			return context.Cause(ctx)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"lanjobs/cli/system"
 	"lanjobs/task"
 	"lanjobs/task/share"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 )
 
@@ -136,7 +136,7 @@ func (f *Folder) lock(ctx context.Context, path string) error {
 		case first:
 			f.Say("lanjobs: another %s is making these results in %s; waiting for it to end …", paste.Command("lanjobs run --sync"), f.Dir)
 		}
-		if !bell.Sleep(ctx, f.Clock, time.Second/4) {
+		if !async.Sleep(ctx, f.Clock, time.Second/4) {
 			return context.Cause(ctx)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/replaced"
 	"lanjobs/task/runner/files"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // Item is a source: a file, or a row.
@@ -294,7 +294,7 @@ func (f *Folder) claimResults(s *Step, claimed byFile[*Step]) {
 // clock of a share may be wrong. Any later write then changes the stamp.
 func (f *Folder) settle(ctx context.Context, p *Plan) {
 	steps := slices.DeleteFunc(p.With(Start, Adopt, Keep), func(s *Step) bool { return !s.hasFiles() })
-	if len(steps) == 0 || !f.DryRun && !bell.Sleep(ctx, f.Clock, dateStep) {
+	if len(steps) == 0 || !f.DryRun && !async.Sleep(ctx, f.Clock, dateStep) {
 		return
 	}
 	open := f.writing()

@@ -12,7 +12,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -79,7 +79,7 @@ func listen(ctx context.Context, cl *client.Client, id task.JobID, changed chan<
 	first := true // also signal once at the start, in case the job has already ended
 	_ = client.StreamEvents(ctx, cl, url.Values{"job": {string(id)}, "kind": {string(task.EventJobState)}}, func(e task.Event) error {
 		if first || e.Kind != "" {
-			bell.Wake(changed)
+			async.Wake(changed)
 		}
 		first = false
 		return nil

@@ -10,7 +10,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport/stream"
 )
@@ -78,7 +78,7 @@ func (p *livePrinter) hold(ctx context.Context, a *liveAttempt, r *apitype.Outpu
 		waiting, stop := context.WithCancel(ctx)
 		a.stopWaiting = stop
 		go func() {
-			if bell.Sleep(waiting, p.API.Clock, echoWait) {
+			if async.Sleep(waiting, p.API.Clock, echoWait) {
 				p.mu.Lock()
 				defer p.mu.Unlock()
 				if waiting.Err() == nil {

@@ -16,7 +16,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 	"lanjobs/transport/stream"
 )
@@ -101,9 +101,9 @@ func (l *Logs) Follow(ctx context.Context, id task.JobID, progress Display) ([]a
 		cancel(err)
 	}
 	over.Store(true)
-	bell.Wake(pages.Wake)
-	if !bell.Wait(ctx, printed) {
-		bell.WaitFor(context.WithoutCancel(ctx), l.API.Clock, stuckWrite, printed)
+	async.Wake(pages.Wake)
+	if !async.Wait(ctx, printed) {
+		async.WaitFor(context.WithoutCancel(ctx), l.API.Clock, stuckWrite, printed)
 	}
 	return jobs, context.Cause(ctx) // writing may fail, or be interrupted, after the job has ended
 }
@@ -123,7 +123,7 @@ func Getter(api *client.Client) stream.Get {
 		for start := api.Clock.Awake(); ; {
 			body, header, err := l.get(ctx, r)
 			mayRepeat := err != nil && api.Retryable(err) && api.Clock.Awake()-start < dataGrace
-			if !mayRepeat || !bell.Sleep(ctx, api.Clock, maxPoll) {
+			if !mayRepeat || !async.Sleep(ctx, api.Clock, maxPoll) {
 				return body, header, err
 			}
 		}
@@ -175,7 +175,7 @@ func (l *Logs) print(ctx context.Context, pages *stream.Client) error {
 		}
 		if pages.Query.Keep { // for as long as a write blocks, the machines must hear that the rest is still needed
 			defer client.Background(ctx, func(ctx context.Context) {
-				for bell.Sleep(ctx, l.API.Clock, keepEvery) {
+				for async.Sleep(ctx, l.API.Clock, keepEvery) {
 					pages.Keep(ctx, false)
 				}
 			})()

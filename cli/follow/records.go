@@ -15,7 +15,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport/stream"
 )
@@ -69,7 +69,7 @@ func (w *recordWriter) shard(ctx context.Context, end *apitype.OutputRecord) (*a
 	for {
 		page, err := w.API.Write(ctx, apitype.ListShards.At(w.job).Where(q))
 		switch {
-		case err != nil && w.follows && w.API.Retryable(err) && bell.Sleep(ctx, w.API.Clock, maxPoll):
+		case err != nil && w.follows && w.API.Retryable(err) && async.Sleep(ctx, w.API.Clock, maxPoll):
 			continue
 		case err != nil || len(page.Items) == 0:
 			return nil, cmp.Or(err, fmt.Errorf("shard %s has gone, because an earlier stage runs again", end.Name()))

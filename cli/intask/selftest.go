@@ -13,7 +13,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	taskclient "lanjobs/task/client"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // What lanjobs doctor --test and its tasks agree on. They may be of different releases, so none of this changes.
@@ -76,7 +76,7 @@ func saveAndRead(ctx context.Context, t *taskclient.Client, checkpoint []byte) e
 func awaitCancel(ctx context.Context, c *command.Call, t *taskclient.Client) error {
 	_, err := t.SaveCheckpoint(ctx, []byte("waiting"))
 	if err == nil {
-		bell.Sleep(ctx, c.Clock, cancelTimeout)
+		async.Sleep(ctx, c.Clock, cancelTimeout)
 	}
 	if ctx.Err() != nil {
 		return &exit.Error{Code: exit.Interrupted, Detail: SelfTestStopped}

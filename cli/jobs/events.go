@@ -15,7 +15,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/wording"
 )
@@ -125,7 +125,7 @@ func followEvents(ctx context.Context, c *command.Call, q url.Values, p *eventPr
 			q.Set("after", after)
 			q.Del("since")
 		}
-		if !bell.Sleep(ctx, c.Clock, time.Second) {
+		if !async.Sleep(ctx, c.Clock, time.Second) {
 			return context.Cause(ctx)
 		}
 	}

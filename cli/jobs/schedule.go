@@ -19,7 +19,7 @@ import (
 	"lanjobs/task/replaced"
 	"lanjobs/task/runline"
 	"lanjobs/task/runner/permit"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/paste"
 )
@@ -269,7 +269,7 @@ func awaitCreated(ctx context.Context, c *command.Call, r *apitype.SubmitReply) 
 		if _, err := Jobs.Get(ctx, c, string(r.ID)); exit.Code(err) != exit.NotFound || s.Waiting == nil {
 			return err
 		}
-		if !bell.Sleep(ctx, c.Clock, time.Second) {
+		if !async.Sleep(ctx, c.Clock, time.Second) {
 			return context.Cause(ctx)
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/roster"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
@@ -190,7 +190,7 @@ func runNodeDrain(ctx context.Context, c *command.Call) error {
 			c.Screen.Say("%s", drainAwayText(n))
 		}
 		saidAway = n.Away()
-		if !bell.Sleep(ctx, c.Clock, time.Second) {
+		if !async.Sleep(ctx, c.Clock, time.Second) {
 			return context.Cause(ctx)
 		}
 		if now, err := c.API.Read(ctx, apitype.GetNode.At(n.ID)); err == nil {

@@ -10,7 +10,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/screen"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
@@ -65,7 +65,7 @@ const (
 // awaitConfirmation returns the machine as it is once it follows its new rules, or as it was last seen.
 func awaitConfirmation(ctx context.Context, c *command.Call, n *apitype.NodeView) *apitype.NodeView {
 	for range confirmLooks {
-		if n.Yield == nil || !n.Yield.Pending || n.Away() || !bell.Sleep(ctx, c.Clock, confirmEvery) {
+		if n.Yield == nil || !n.Yield.Pending || n.Away() || !async.Sleep(ctx, c.Clock, confirmEvery) {
 			break
 		}
 		now, err := c.API.Read(ctx, apitype.GetNode.At(n.ID))

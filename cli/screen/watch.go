@@ -11,7 +11,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/termtext"
 )
 
@@ -40,7 +40,7 @@ func (s *Screen) ShowOrWatch(ctx context.Context, get func(context.Context) (Ans
 				return err
 			}
 		}
-		if !bell.Sleep(ctx, s.Clock, watchEvery) {
+		if !async.Sleep(ctx, s.Clock, watchEvery) {
 			return ctx.Err()
 		}
 	}

@@ -18,7 +18,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
@@ -55,7 +55,7 @@ func submit(interruptible context.Context, c *command.Call, machine string) (*jo
 	ctx, cancel := despiteInterrupt(interruptible, c, stepsTimeout)
 	defer cancel()
 	defer context.AfterFunc(interruptible, func() {
-		bell.Sleep(ctx, c.Clock, removeTimeout)
+		async.Sleep(ctx, c.Clock, removeTimeout)
 		cancel()
 	})()
 	dir, err := os.MkdirTemp("", "lanjobs-test-")

@@ -18,7 +18,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/replaced"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/fsync"
 	"lanjobs/task/text/names"
 )
@@ -65,7 +65,7 @@ func (r *Results) download(ctx context.Context, v apitype.ResultView, into strin
 		if wrong || empty || folder.IsFull(err) { // smaller results and the record of --sync may fit without it
 			_ = root.Remove(part)
 		}
-		if again := wrong && !check || r.Call.API.Retryable(err); !again || try == maxTries || !bell.Sleep(ctx, r.Call.Clock, time.Second) {
+		if again := wrong && !check || r.Call.API.Retryable(err); !again || try == maxTries || !async.Sleep(ctx, r.Call.Clock, time.Second) {
 			return false, err
 		}
 		check = wrong

@@ -19,7 +19,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
@@ -86,7 +86,7 @@ const tryAgainEvery = 15
 func (r *Results) Follow(ctx context.Context) (stop func()) {
 	return client.Background(ctx, func(ctx context.Context) {
 		tried, failed := map[string]bool{}, false
-		for ended, second := 0, 1; bell.Sleep(ctx, r.Call.Clock, time.Second); second++ {
+		for ended, second := 0, 1; async.Sleep(ctx, r.Call.Clock, time.Second); second++ {
 			if j, err := r.Call.API.Read(ctx, apitype.GetJob.At(r.Job)); err == nil && r.withFiles(j) != ended {
 				ended = r.withFiles(j)
 				if err := r.copyNew(ctx, tried); err != nil && ctx.Err() == nil {

@@ -22,7 +22,7 @@ import (
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -213,7 +213,7 @@ func upload(ctx context.Context, c *command.Call, spec *task.Spec) (task.NodeID,
 		}
 		if err := uploads.Wait(); err != nil {
 			last = err
-			if !c.API.Retryable(err) && !errors.Is(err, task.ErrConflict) || !bell.Sleep(ctx, c.Clock, time.Second) {
+			if !c.API.Retryable(err) && !errors.Is(err, task.ErrConflict) || !async.Sleep(ctx, c.Clock, time.Second) {
 				return "", err
 			}
 		}

@@ -16,7 +16,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/roster"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
@@ -124,7 +124,7 @@ func await(ctx context.Context, c *command.Call, v *apitype.UpgradeView) (*apity
 	stale := false
 	c.API.Stale = func() { stale = true }
 	for v.State == task.UpgradeRunning && v.Version == wanted {
-		if !bell.Sleep(ctx, c.Clock, pollEvery) {
+		if !async.Sleep(ctx, c.Clock, pollEvery) {
 			c.Screen.Say("lanjobs: the upgrade goes on. See: %s   End it: %s", paste.Command("lanjobs upgrade"), paste.Command("lanjobs upgrade --cancel"))
 			return nil, context.Cause(ctx)
 		}

@@ -21,7 +21,7 @@ import (
 	"lanjobs/node/monitor/observe"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // eventHandlers answer GET /v1/events from the audit log.
@@ -70,7 +70,7 @@ func (h *eventHandlers) stream(w http.ResponseWriter, q *request) error {
 	defer keepAlives.Wait()
 	defer cancel()
 	keepAlives.Go(func() {
-		for bell.Sleep(ctx, h.clock, keepAliveEvery) && s.write(nil) == nil {
+		for async.Sleep(ctx, h.clock, keepAliveEvery) && s.write(nil) == nil {
 			// Check that the client still has access. A member that has installed a Raft snapshot, or has no copy of the ledger,
 			// sees no event for the client's removal and would leave the stream open.
 			if _, err := h.api.identify(ctx, q.Caller); errors.Is(err, task.ErrNotAllowed) {
@@ -126,7 +126,7 @@ func (h *eventHandlers) followLeader(ctx context.Context, q *request, f observe.
 		return list, ok
 	}
 	newest, ok := ask(url.Values{"tail": {"1"}}) // find the end of the leader's log before the response starts
-	for s.write(nil) == nil && !ok && bell.Sleep(ctx, h.clock, followPoll) {
+	for s.write(nil) == nil && !ok && async.Sleep(ctx, h.clock, followPoll) {
 		newest, ok = ask(url.Values{"tail": {"1"}})
 	}
 	end, query := observe.Position{Index: newest.Index, N: math.MaxInt32}, maps.Clone(q.query)
@@ -147,7 +147,7 @@ func (h *eventHandlers) followLeader(ctx context.Context, q *request, f observe.
 			query.Set("after", end.String())
 		}
 		if !ok || list.Next == "" {
-			bell.Sleep(ctx, h.clock, followPoll)
+			async.Sleep(ctx, h.clock, followPoll)
 		}
 	}
 }

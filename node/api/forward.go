@@ -15,7 +15,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -190,7 +190,7 @@ func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) 
 			p.Retryable = false
 			return nil, p
 		}
-		if bell.Sleep(bound, a.cfg.Clock, electionPause(a.cfg.Clock.Awake()-start)) {
+		if async.Sleep(bound, a.cfg.Clock, electionPause(a.cfg.Clock.Awake()-start)) {
 			continue
 		}
 		if ctx.Err() != nil {

@@ -19,7 +19,7 @@ import (
 	"lanjobs/task/apitype"
 	"lanjobs/task/given"
 	"lanjobs/task/recipe"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -93,7 +93,7 @@ func (a *API) readForm(w http.ResponseWriter, r *http.Request) (*form.Form, erro
 	defer cancel(nil)
 	body := &watchedReader{from: r.Body}
 	go func() {
-		for before := int64(0); bell.Sleep(ctx, a.cfg.Clock, bodyWait); {
+		for before := int64(0); async.Sleep(ctx, a.cfg.Clock, bodyWait); {
 			now := body.calls.Load()
 			if now == before && now%2 == 1 {
 				cancel(errFormStalled)

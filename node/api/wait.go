@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/duration"
 	"lanjobs/transport"
 )
@@ -33,7 +33,7 @@ func (h *wholeJobHandlers) read(ctx context.Context, q *request, local handler) 
 			err = rep.decode(nil)
 		}
 		waited := clock.Awake() - start
-		if !errors.Is(err, task.ErrNoLeader) || waited >= defaultWait || !bell.Sleep(ctx, clock, electionPause(waited)) {
+		if !errors.Is(err, task.ErrNoLeader) || waited >= defaultWait || !async.Sleep(ctx, clock, electionPause(waited)) {
 			return rep, err
 		}
 	}
@@ -95,6 +95,6 @@ func (h *wholeJobHandlers) wait(ctx context.Context, q *request) (*encoded[apity
 		case left <= 0 || h.api.cfg.Ledger.Standing().Out:
 			return nil, h.api.views.NoLeader()
 		}
-		bell.Sleep(ctx, clock, min(pause, left))
+		async.Sleep(ctx, clock, min(pause, left))
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"lanjobs/node/machine/sleepwatch"
 	"lanjobs/node/machine/wake/hardware"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/power"
 	"lanjobs/transport"
 )
@@ -129,7 +129,7 @@ func (x *mac) change(f func()) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	f()
-	bell.Wake(x.changed)
+	async.Wake(x.changed)
 }
 
 func (x *mac) askDark() (bool, error) {
@@ -320,7 +320,7 @@ func (x *mac) receives(from task.NodeID, what string) (arrives bool) {
 	arrives = x.knownAt == x.address
 	if arrives && x.state == asleep {
 		x.until = time.Now()
-		bell.Wake(x.changed)
+		async.Wake(x.changed)
 	}
 	return arrives
 }

@@ -12,7 +12,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -155,7 +155,7 @@ func (r *room) flood(ctx context.Context, target *computer, every time.Duration)
 	hello := firstMessage(transport.ALPNFiles)
 	var callers sync.WaitGroup
 	defer callers.Wait()
-	for i := 0; bell.Sleep(ctx, target.clock, every); i++ {
+	for i := 0; async.Sleep(ctx, target.clock, every); i++ {
 		from := r.computers[i%len(r.computers)]
 		callers.Go(func() {
 			conn, err := from.host.Dial(ctx, target.id, clusterPort)

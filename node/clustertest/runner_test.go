@@ -11,7 +11,7 @@ import (
 	"lanjobs/node/worker"
 	"lanjobs/task"
 	"lanjobs/task/runner"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 type conn = net.Conn
@@ -282,7 +282,7 @@ func (r *fakeRunner) Stop(x task.ExecutionID, reason task.StopReason, _ task.Mil
 		return
 	}
 	r.wg.Go(func() {
-		if bell.Sleep(r.ctx, r.m.clock, takes) {
+		if async.Sleep(r.ctx, r.m.clock, takes) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			r.kill(p, task.Outcome{End: reason.End()})

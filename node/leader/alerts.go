@@ -14,7 +14,7 @@ import (
 	"lanjobs/node/leader/failing"
 	"lanjobs/node/monitor/alerts"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
@@ -76,7 +76,7 @@ func (t *term) watchAlerts(ctx context.Context) {
 	t.cfg.Log.Read(func(s *fsm.State) { w.old = s.Alerts.Sent })
 	defer w.sends.Wait()
 	w.recordOutage(ctx)
-	for bell.Sleep(ctx, t.cfg.Clock, watchEvery) {
+	for async.Sleep(ctx, t.cfg.Clock, watchEvery) {
 		w.check(ctx)
 	}
 }

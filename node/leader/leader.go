@@ -12,7 +12,7 @@ import (
 	"lanjobs/node/leader/plan"
 	"lanjobs/node/monitor/alerts"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -68,7 +68,7 @@ const electedWait = time.Second
 type Leader struct {
 	cfg   Config
 	term  atomic.Pointer[term] // nil while this node is not the leader
-	began bell.Bell            // wakes waiting requests when this node becomes the leader
+	began async.Signal         // wakes waiting requests when this node becomes the leader
 }
 
 // New returns a Leader that refuses all requests until Lead is called.
@@ -80,7 +80,7 @@ func (l *Leader) Lead(ctx context.Context, number uint64) error {
 	t := newTerm(l.cfg, number)
 	l.term.Store(t)
 	defer l.term.Store(nil)
-	l.began.Ring()
+	l.began.Notify()
 	var watch sync.WaitGroup
 	defer watch.Wait()
 	watch.Go(func() { t.watchAlerts(ctx) })
@@ -92,7 +92,7 @@ func (l *Leader) Lead(ctx context.Context, number uint64) error {
 // begin.
 func (l *Leader) awaitTerm(ctx context.Context) (*term, error) {
 	if began := l.began.Changed(); !l.Leading() && l.cfg.Elected() {
-		bell.WaitFor(ctx, l.cfg.Clock, electedWait, began)
+		async.WaitFor(ctx, l.cfg.Clock, electedWait, began)
 	}
 	if t := l.term.Load(); t != nil {
 		return t, nil
@@ -173,7 +173,7 @@ func (l *Leader) Pause(ctx context.Context) {
 func (l *Leader) Resume() {
 	if t := l.term.Load(); t != nil {
 		t.paused.Store(false)
-		bell.Wake(t.wake)
+		async.Wake(t.wake)
 	}
 }
 

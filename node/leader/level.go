@@ -8,7 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/legacy"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
@@ -52,7 +52,7 @@ func (c *calls) registerOld(ctx context.Context, q *transport.RegisterRequest) (
 	if len(q.Held) == 0 {
 		return nil, problem
 	}
-	if !bell.Sleep(ctx, c.cfg.Clock, oldMemberPause) {
+	if !async.Sleep(ctx, c.cfg.Clock, oldMemberPause) {
 		return nil, context.Cause(ctx)
 	}
 	reply := &transport.RegisterReply{}

@@ -9,7 +9,7 @@ import (
 	"lanjobs/node/leader/copies"
 	"lanjobs/node/leader/plan"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -160,7 +160,7 @@ func (c *calls) awaitWork(ctx context.Context, from task.NodeID, q *transport.Po
 	if c.yieldNews(from, q.Yield) != nil { // look after parking, so that no change is missed
 		c.sessions.unpark(p, true)
 	}
-	bell.Wake(c.wake)
+	async.Wake(c.wake)
 	timer := c.cfg.Clock.NewTimer(q.Hold.Duration())
 	defer timer.Stop()
 	for late := false; ; late = true {

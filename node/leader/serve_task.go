@@ -7,7 +7,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -114,7 +114,7 @@ func (c *calls) setProgress(_ context.Context, from task.NodeID, q *transport.Pr
 	c.sessions.setProgress(q.Fence, q.Text)
 	if q.Download != nil {
 		c.downloads.note(q.Fence, *q.Download)
-		bell.Wake(c.wake)
+		async.Wake(c.wake)
 	}
 	return reply, nil
 }

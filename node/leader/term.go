@@ -12,7 +12,7 @@ import (
 	"lanjobs/node/leader/timeouts"
 	"lanjobs/node/leader/timetable"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // Intervals of the leader's periodic work.
@@ -73,7 +73,7 @@ func (t *term) enqueue(commands ...fsm.Command) []*request {
 	for _, r := range requests {
 		r.err = t.tooNew(r.cmd)
 	}
-	defer bell.Wake(t.wake)
+	defer async.Wake(t.wake)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, r := range requests {

@@ -15,7 +15,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 const (
@@ -84,7 +84,7 @@ func (s *Site) live(w http.ResponseWriter, r *http.Request) {
 // watchMachines signals changed whenever a machine stops or starts answering, until ctx ends.
 func (s *Site) watchMachines(ctx context.Context, changed chan<- struct{}) {
 	var before []task.NodeID
-	for bell.Sleep(ctx, s.clock, watchEvery) {
+	for async.Sleep(ctx, s.clock, watchEvery) {
 		status, err := s.api.Call(ctx, apitype.GetStatus.Set("no_jobs", "1"))
 		if err != nil {
 			continue // the event stream tells the browser if the node is gone
@@ -92,7 +92,7 @@ func (s *Site) watchMachines(ctx context.Context, changed chan<- struct{}) {
 		away, _ := partition(status.Nodes, func(n apitype.NodeView) bool { return n.Away() })
 		if now := task.Map(away, func(n apitype.NodeView) task.NodeID { return n.ID }); !slices.Equal(now, before) {
 			before = now
-			bell.Wake(changed)
+			async.Wake(changed)
 		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -182,7 +182,7 @@ func (v *visit) awaitOutput(w logWindow) (piece *logPiece) {
 		if news := piece.Lines != "" || piece.Dropped != "" || piece.Done; news && !closing {
 			break
 		}
-		if !bell.Sleep(v.r.Context(), v.clock, min(max(waited/4, 100*time.Millisecond), time.Second)) {
+		if !async.Sleep(v.r.Context(), v.clock, min(max(waited/4, 100*time.Millisecond), time.Second)) {
 			v.err = context.Cause(v.r.Context())
 		}
 	}

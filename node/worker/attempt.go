@@ -5,7 +5,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // phase is the state of an attempt on this node. The package comment shows the transitions.
@@ -168,7 +168,7 @@ func (a *attempt) orderStop(reason task.StopReason, grace task.Millis, now task.
 }
 
 // wakeStarter wakes the goroutine that waits for the attempt's first lease renewal before starting it.
-func (a *attempt) wakeStarter() { bell.Wake(a.renewed) }
+func (a *attempt) wakeStarter() { async.Wake(a.renewed) }
 
 // attrs returns the log attributes that identify an attempt, followed by more.
 func attrs(a *task.Assignment, more ...any) []any {

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // lease is this node's view of one attempt's lease. leases.mu guards it.
@@ -71,7 +71,7 @@ func (l *lease) extend(sent task.Boot, ttl task.Millis) {
 func (l *lease) miss(now task.Boot) {
 	l.failures++
 	l.misses++
-	l.due = now.Add(bell.Jitter(task.RenewRetry(l.ttl, l.failures).Duration()))
+	l.due = now.Add(async.Jitter(task.RenewRetry(l.ttl, l.failures).Duration()))
 }
 
 // tooManyFailures reports whether the number of consecutive failed renewals has reached the stage's limit, which ends the attempt.

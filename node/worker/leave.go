@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -71,7 +71,7 @@ func (w *Worker) handOver(ctx context.Context) {
 				}
 				w.stopper.obey(reply.Orders)
 			}
-			if err == nil || !retryable(err) || !bell.WaitFor(ctx, w.cfg.Clock, wait.Next(), nil) {
+			if err == nil || !retryable(err) || !async.WaitFor(ctx, w.cfg.Clock, wait.Next(), nil) {
 				return err
 			}
 		}
@@ -125,7 +125,7 @@ func (w *Worker) awaitReports(ctx context.Context, done func() bool) error {
 func (w *Worker) close(t turns) {
 	w.leases.setClosing(true)
 	w.reporter.outbox.setTurns(t)
-	w.signals.changed.Ring()
+	w.signals.changed.Notify()
 	w.link.restartPoll()
 }
 
@@ -134,7 +134,7 @@ func (w *Worker) Reopen() {
 	was := w.leases.setClosing(false)
 	w.reporter.outbox.setTurns(turnsSettle)
 	if was {
-		w.signals.changed.Ring()
+		w.signals.changed.Notify()
 		w.link.restartPoll()
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // Timeouts and size limits of the worker.
@@ -61,10 +61,10 @@ const (
 )
 
 // fastBackoff and slowBackoff return the delays between retries of calls to the leader.
-func fastBackoff() bell.Backoff {
-	return bell.Backoff{First: 50 * time.Millisecond, Limit: time.Second, Jitter: true}
+func fastBackoff() async.Backoff {
+	return async.Backoff{First: 50 * time.Millisecond, Limit: time.Second, Jitter: true}
 }
 
-func slowBackoff() bell.Backoff {
-	return bell.Backoff{First: 100 * time.Millisecond, Limit: 2 * time.Second, Jitter: true}
+func slowBackoff() async.Backoff {
+	return async.Backoff{First: 100 * time.Millisecond, Limit: 2 * time.Second, Jitter: true}
 }

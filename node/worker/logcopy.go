@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/output"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -78,8 +78,8 @@ func (c *logCopier) run(ctx context.Context) {
 		if !c.copy(ctx, c.todo(c.cfg.Clock.Awake())) {
 			rest = copyEvery
 		}
-		if bell.WaitFor(ctx, c.cfg.Clock, rest, nil) {
-			bell.WaitFor(ctx, c.cfg.Clock, c.idle(), c.wake)
+		if async.WaitFor(ctx, c.cfg.Clock, rest, nil) {
+			async.WaitFor(ctx, c.cfg.Clock, c.idle(), c.wake)
 		}
 	}
 	last, cancel := transport.WithTimeout(context.WithoutCancel(ctx), c.cfg.Clock, lastCopyTimeout)
@@ -191,7 +191,7 @@ func (c *logSender) send(ctx context.Context, todo []task.ExecutionID, complete 
 			}
 		}
 		todo = rest
-		if c.speed > 0 && !bell.WaitFor(ctx, c.cfg.Clock, time.Duration(size)*time.Second/time.Duration(c.speed), nil) {
+		if c.speed > 0 && !async.WaitFor(ctx, c.cfg.Clock, time.Duration(size)*time.Second/time.Duration(c.speed), nil) {
 			return false
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/clip"
 	"lanjobs/task/text/paste"
 )
@@ -39,7 +39,7 @@ type delivery struct {
 	stored    bool // the worker has written this report, or the task's defer request, to disk
 	alone     bool // the leader refused a group with this report, so it is retried alone
 	unstarted bool // the attempt waited too long for a slot; such reports are sent apart from others
-	retry     bell.Backoff
+	retry     async.Backoff
 	gathers   time.Duration // until then, by Clock.Awake, the report is sent only together with one that cannot wait
 	ready     time.Duration // earliest time for the next retry, by Clock.Awake
 	settled   time.Duration // the report is delayed until then, in case the task reboots the machine; 0 for no delay

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -42,10 +42,10 @@ func (r *renewer) run(ctx context.Context) {
 		}
 		wait := r.leases.untilNext(r.cfg.Clock.Boot())
 		if wait == idleTick {
-			wait = bell.UntilTick(r.cfg.Clock, idleTick)
+			wait = async.UntilTick(r.cfg.Clock, idleTick)
 		}
 		gap.expect(wait)
-		bell.WaitFor(ctx, r.cfg.Clock, wait, r.signals.renew)
+		async.WaitFor(ctx, r.cfg.Clock, wait, r.signals.renew)
 	}
 }
 
@@ -74,16 +74,16 @@ func (r *renewer) woke(away, slept time.Duration) {
 // renew sends one renewal request and applies the response. After its timeout the request counts as failed and is retried. A late
 // acknowledgement still extends the leases, so that short leases survive a slow leader.
 func (r *renewer) renew(ctx context.Context, f *renewal) {
-	defer r.signals.changed.Ring()
+	defer r.signals.changed.Notify()
 	clock := r.cfg.Clock
 	req := &transport.RenewRequest{Incarnation: r.cfg.Incarnation, Fences: f.fences, Load: r.cfg.Load(), Took: f.took, Full: f.full}
 	answered, done := context.WithCancel(ctx)
 	var late sync.WaitGroup
 	late.Go(func() {
-		if bell.WaitFor(answered, clock, f.timeout, nil) {
+		if async.WaitFor(answered, clock, f.timeout, nil) {
 			r.renewals.overdue(f, clock.Boot())
 			r.signals.renew.send()
-			r.signals.changed.Ring()
+			r.signals.changed.Notify()
 		}
 	})
 	f.sent = clock.Boot()

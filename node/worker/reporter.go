@@ -11,7 +11,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -94,7 +94,7 @@ func (r *reporter) finished(t task.Fence, wake bool) {
 		r.signals.report.send()
 	}
 	r.signals.start.send()
-	r.signals.changed.Ring()
+	r.signals.changed.Notify()
 }
 
 // known returns the sorted fences of this node's attempts and unacknowledged reports.
@@ -138,11 +138,11 @@ func (r *reporter) nextGroup(ctx context.Context) []*delivery {
 				return group
 			}
 			if wait >= 0 {
-				bell.WaitFor(ctx, r.cfg.Clock, wait, r.signals.report)
+				async.WaitFor(ctx, r.cfg.Clock, wait, r.signals.report)
 				continue
 			}
 		}
-		bell.Wait(ctx, r.signals.report)
+		async.Wait(ctx, r.signals.report)
 	}
 	return nil
 }
@@ -257,5 +257,5 @@ func (r *reporter) forget(done []*delivery) {
 		}
 	}
 	r.outbox.drop(done)
-	r.signals.changed.Ring()
+	r.signals.changed.Notify()
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -28,14 +28,14 @@ func (s *session) run(ctx context.Context) {
 	wait, pace := slowBackoff(), fastBackoff()
 	for ctx.Err() == nil {
 		if s.link.rest() {
-			s.signals.changed.Ring()
+			s.signals.changed.Notify()
 			s.signals.await(ctx, func() bool { return !s.link.rest() })
 			continue
 		}
 		found := s.signals.leader.Changed() // subscribe first, so that an election during the call is not missed
 		if s.link.mustRegister() || s.link.slept(task.TotalSleep(s.cfg.Clock)) > 0 {
 			if err := s.register(ctx); err != nil {
-				bell.WaitFor(ctx, s.cfg.Clock, wait.Next(), found)
+				async.WaitFor(ctx, s.cfg.Clock, wait.Next(), found)
 				continue
 			}
 			wait.Reset()
@@ -44,11 +44,11 @@ func (s *session) run(ctx context.Context) {
 		switch {
 		case errors.Is(err, errPollRestarted):
 		case err != nil:
-			bell.WaitFor(ctx, s.cfg.Clock, wait.Next(), found)
+			async.WaitFor(ctx, s.cfg.Clock, wait.Next(), found)
 		case !news:
 			// Back off if the leader answers a poll early with nothing new. Otherwise the worker would poll in a busy loop.
 			wait.Reset()
-			bell.WaitFor(ctx, s.cfg.Clock, pace.Next(), found)
+			async.WaitFor(ctx, s.cfg.Clock, pace.Next(), found)
 		default:
 			wait.Reset()
 			pace.Reset()
@@ -76,7 +76,7 @@ func (s *session) register(ctx context.Context) error {
 	s.signals.renew.send()
 	s.signals.start.send()
 	s.signals.report.send()
-	s.signals.changed.Ring()
+	s.signals.changed.Notify()
 	return nil
 }
 
@@ -147,7 +147,7 @@ func (s *session) watchesStarts() bool {
 
 // announceSleep tells the leader that the machine is going to sleep. It retries until the leader answers or ctx ends.
 func (s *session) announceSleep(ctx context.Context) error {
-	wait := bell.Backoff{First: 20 * time.Millisecond, Limit: 200 * time.Millisecond, Jitter: true}
+	wait := async.Backoff{First: 20 * time.Millisecond, Limit: 200 * time.Millisecond, Jitter: true}
 	for {
 		found := s.signals.leader.Changed()
 		req := &transport.SleepRequest{Incarnation: s.cfg.Incarnation, Holding: s.reporter.known()}
@@ -155,7 +155,7 @@ func (s *session) announceSleep(ctx context.Context) error {
 		if err == nil || !retryable(err) {
 			return err
 		}
-		if !bell.WaitFor(ctx, s.cfg.Clock, wait.Next(), found) {
+		if !async.WaitFor(ctx, s.cfg.Clock, wait.Next(), found) {
 			return fmt.Errorf("tell the leader that this machine is going to sleep: %w", err)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -16,15 +16,15 @@ type signal chan struct{}
 
 func newSignal() signal { return make(signal, 1) }
 
-func (s signal) send() { bell.Wake(s) }
+func (s signal) send() { async.Wake(s) }
 
 // signals holds the channels with which the goroutines of a worker wake each other.
 type signals struct {
-	renew   signal    // a lease renewal or a deadline may be due
-	start   signal    // an attempt was queued, or a slot became free
-	report  signal    // a report is ready to be sent
-	changed bell.Bell // the worker's state has changed, so waiting goroutines check their conditions
-	leader  bell.Bell // a leader was found, so calls in backoff retry at once
+	renew   signal       // a lease renewal or a deadline may be due
+	start   signal       // an attempt was queued, or a slot became free
+	report  signal       // a report is ready to be sent
+	changed async.Signal // the worker's state has changed, so waiting goroutines check their conditions
+	leader  async.Signal // a leader was found, so calls in backoff retry at once
 }
 
 // await waits until ok returns true. It returns false if ctx ends first.
@@ -34,7 +34,7 @@ func (s *signals) await(ctx context.Context, ok func() bool) bool {
 		if ok() {
 			return true
 		}
-		if !bell.Wait(ctx, changed) {
+		if !async.Wait(ctx, changed) {
 			return false
 		}
 	}

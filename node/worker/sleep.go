@@ -57,6 +57,6 @@ func (w *Worker) Woke() {
 func (w *Worker) setAsleep(on bool) {
 	w.link.asleep.Store(on)
 	w.link.restartPoll()
-	w.signals.leader.Ring() // wake the polling goroutine if it is waiting to retry
-	w.signals.changed.Ring()
+	w.signals.leader.Notify() // wake the polling goroutine if it is waiting to retry
+	w.signals.changed.Notify()
 }

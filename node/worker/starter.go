@@ -10,7 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
@@ -55,7 +55,7 @@ func (s *starter) run(ctx context.Context) {
 				}
 			})
 		}
-		if !bell.Wait(ctx, s.signals.start) {
+		if !async.Wait(ctx, s.signals.start) {
 			return
 		}
 	}
@@ -87,7 +87,7 @@ func (s *starter) fetchAndStart(ctx context.Context, a *attempt) {
 func (s *starter) confirmAndStart(ctx context.Context, a *attempt, spec *task.Spec, acked <-chan struct{}) {
 	for acked != nil {
 		s.signals.renew.send()
-		if !bell.Wait(ctx, acked) {
+		if !async.Wait(ctx, acked) {
 			return
 		}
 		acked = s.prepare(a, spec)
@@ -148,7 +148,7 @@ func (s *starter) spec(ctx context.Context, a *attempt) (*task.Spec, error) {
 		case ctx.Err() == nil && !retryable(err) && !errors.Is(err, task.ErrNotFound): // an outdated leader may not know the job yet
 			return nil, err
 		}
-		if !bell.WaitFor(ctx, s.cfg.Clock, wait.Next(), nil) || s.starts.isOver(a) {
+		if !async.WaitFor(ctx, s.cfg.Clock, wait.Next(), nil) || s.starts.isOver(a) {
 			return nil, nil
 		}
 	}

@@ -54,7 +54,7 @@ func (s *stopper) obey(orders []transport.StopOrder) (news bool) {
 func (s *stopper) lose(t task.Fence) {
 	s.halt(func(a *attempt) bool { return a.Fence == t }, task.StopFenced, nil)
 	s.signals.start.send()
-	s.signals.changed.Ring()
+	s.signals.changed.Notify()
 }
 
 // ownGrace returns the time between SIGTERM and SIGKILL that the attempt's stage asks for.

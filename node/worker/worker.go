@@ -108,7 +108,7 @@ func (w *Worker) Backend() endpoint.Backend { return w.tasks }
 
 // LeaderFound tells the worker that a leader is known. All calls that are in backoff retry at once.
 func (w *Worker) LeaderFound() {
-	w.signals.leader.Ring()
+	w.signals.leader.Notify()
 	w.reporter.outbox.resetBackoff()
 	w.signals.report.send()
 }

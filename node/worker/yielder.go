@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/wire"
 	"lanjobs/task/yield"
 	"lanjobs/transport"
@@ -65,9 +65,9 @@ func (y *yielder) run(ctx context.Context) {
 		y.check(ctx)
 		y.keep()
 		if wait, ok := y.watch.Next(y.now()); ok || len(y.causes()) > 0 { // --for may have run out since the check
-			bell.WaitFor(ctx, y.cfg.Clock, wait, y.wake)
+			async.WaitFor(ctx, y.cfg.Clock, wait, y.wake)
 		} else {
-			bell.Wait(ctx, y.wake)
+			async.Wait(ctx, y.wake)
 		}
 	}
 }
@@ -153,7 +153,7 @@ func (l *lookout) look(ctx context.Context, cfg *Config) (*yield.Sight, error) {
 			l.sight, l.failed = cfg.Runner.Others(ctx)
 		}()
 	}
-	bell.WaitFor(ctx, cfg.Clock, lookWait, l.done)
+	async.WaitFor(ctx, cfg.Clock, lookWait, l.done)
 	select {
 	case <-l.done:
 		l.done = nil

@@ -14,7 +14,7 @@ import (
 	"unicode/utf8"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
 )
@@ -91,7 +91,7 @@ func (c *Client) Lease(ctx context.Context, need time.Duration) (LeaseInfo, erro
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() {
-		bell.Sleep(ctx, c.clock, renewalWait)
+		async.Sleep(ctx, c.clock, renewalWait)
 		cancel()
 	}()
 	if renewed, err := c.Confirm(ctx, need); err == nil || renewed.Valid {

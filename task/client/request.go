@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // doJSON sends a request like Client.do and decodes the JSON response.
@@ -42,7 +42,7 @@ func newRequest() http.Header {
 }
 
 func (c *Client) do(ctx context.Context, method, path string, body []byte, h http.Header) (*taskReply, error) {
-	wait := bell.Backoff{First: 100 * time.Millisecond, Limit: time.Second}
+	wait := async.Backoff{First: 100 * time.Millisecond, Limit: time.Second}
 	for {
 		r, err := c.once(ctx, method, path, body, h)
 		switch {
@@ -62,7 +62,7 @@ func (c *Client) do(ctx context.Context, method, path string, body []byte, h htt
 		if why := c.giveUp(); why != "" {
 			return nil, task.NewProblem(task.ErrNoLeader, "no leader answered, and "+why, "")
 		}
-		if !bell.Sleep(ctx, c.clock, wait.Next()) {
+		if !async.Sleep(ctx, c.clock, wait.Next()) {
 			return nil, ctx.Err()
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"lanjobs/task/runner/endpoint"
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/preflight"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // attempt is the runner's state for one execution of a shard. Runner.mu protects it.
@@ -38,8 +38,8 @@ type attempt struct {
 	frozenAt    task.Boot   // 0 unless the task is frozen
 	ran         task.Millis // how long the task had run when the node restarted
 	ended       bool
-	waitEnded   bool      // the programs that have waited for Leftovers.Disown were killed or disowned
-	over        bell.Bell // notifies readers of the log when the attempt ends
+	waitEnded   bool         // the programs that have waited for Leftovers.Disown were killed or disowned
+	over        async.Signal // notifies readers of the log when the attempt ends
 	exit        *guard.Exit
 	outcome     *task.Outcome // set if the attempt ended before it was sent to the guard process
 	abort       func()        // cancels the transfer of the attempt's files, or its wait for the setup; may be nil
@@ -122,7 +122,7 @@ func (r *Runner) admit(a *attempt) error {
 		return fmt.Errorf("execution %s was already started: %w", a.x, task.ErrConflict)
 	}
 	r.attempts[a.x] = a
-	bell.Wake(r.space.wake)
+	async.Wake(r.space.wake)
 	return nil
 }
 
@@ -224,7 +224,7 @@ func (r *Runner) handOver(a *attempt, what *guard.Launch, e *endpoint.Endpoint) 
 	a.link = l
 	a.handed = r.clock.Boot()
 	a.endpoint = e
-	bell.Wake(r.backstop.wake)
+	async.Wake(r.backstop.wake)
 	return nil
 }
 
@@ -342,7 +342,7 @@ func (r *Runner) endLocked(a *attempt, e *guard.Exit) {
 		return
 	}
 	a.ended, a.exit = true, e
-	a.over.Ring()
+	a.over.Notify()
 	if !a.record.SetupRun {
 		r.ended.Add(a)
 	}

@@ -12,7 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // backstop kills tasks at their deadlines if the guard process, which normally does so, hangs.
@@ -36,9 +36,9 @@ func (b *backstop) run() {
 	for r.ctx.Err() == nil {
 		if running := b.killOverdue(r.clock.Boot()); len(running) > 0 {
 			b.notes.keep(running)
-			bell.Sleep(r.ctx, r.clock, pollInterval)
+			async.Sleep(r.ctx, r.clock, pollInterval)
 		} else {
-			bell.Wait(r.ctx, b.wake)
+			async.Wait(r.ctx, b.wake)
 		}
 	}
 }
@@ -83,7 +83,7 @@ func (b *backstop) killForGuard(a *attempt) {
 		return // the guard process has died, so Runner.takeOver ends the attempt
 	}
 	r.killTrees([]*attempt{a}, l.hello.Pid, "")
-	if !bell.Sleep(r.ctx, r.clock, reportLate) {
+	if !async.Sleep(r.ctx, r.clock, reportLate) {
 		return
 	}
 	r.mu.Lock()
@@ -105,7 +105,7 @@ func deadlineFile(dir string) string { return filepath.Join(dir, "deadlines") }
 // The file is written in the background, so on a slow disk it may hold outdated deadlines.
 type deadlineNotes struct {
 	last   map[task.ExecutionID]task.Boot // the deadlines that were last queued for writing to disk
-	writes bell.Queue[map[task.ExecutionID]task.Boot]
+	writes async.Queue[map[task.ExecutionID]task.Boot]
 }
 
 func newDeadlineNotes(dir string, log *slog.Logger) *deadlineNotes {
@@ -147,7 +147,7 @@ func EndOverdue(ctx context.Context, dir string, clock task.Clock, log *slog.Log
 			}
 			continue
 		}
-		if !bell.Sleep(ctx, clock, pollInterval) {
+		if !async.Sleep(ctx, clock, pollInterval) {
 			return
 		}
 	}
@@ -182,7 +182,7 @@ func lastDeadlines(dir string) map[task.ExecutionID]task.Boot {
 // killUntilNone repeats a search, which kills the processes that it finds, until it finds none. It returns the number of kills.
 func killUntilNone(clock task.Clock, log *slog.Logger, search func() (int, error)) (killed int) {
 	begin := clock.Awake()
-	wait := bell.Backoff{First: time.Millisecond, Limit: 50 * time.Millisecond}
+	wait := async.Backoff{First: time.Millisecond, Limit: 50 * time.Millisecond}
 	for {
 		n, err := search()
 		killed += n

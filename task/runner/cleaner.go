@@ -19,7 +19,7 @@ import (
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/users"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // cleaner removes the files of old attempts in the background, because that may take long.
@@ -28,9 +28,9 @@ type cleaner struct {
 	running   func(task.ExecutionID) bool
 	others    *preflight.OtherUsers
 	groups    cgroup.Base
-	trash     bell.Queue[task.ExecutionID] // attempts whose files are to be removed
-	clearing  sync.WaitGroup               // goroutines that remove task directories owned by other users
-	nextSweep atomic.Int64                 // earliest time for the next removal of old logs, by Clock.Awake
+	trash     async.Queue[task.ExecutionID] // attempts whose files are to be removed
+	clearing  sync.WaitGroup                // goroutines that remove task directories owned by other users
+	nextSweep atomic.Int64                  // earliest time for the next removal of old logs, by Clock.Awake
 
 	containers *containers
 }

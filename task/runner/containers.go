@@ -20,7 +20,7 @@ import (
 	"lanjobs/task/runner/others"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/workspace"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // containers connects the attempts of stages that have an image with package container.
@@ -56,9 +56,9 @@ func (c *containers) run() {
 	r := c.runner
 	r.Containers() // so that the first heartbeat has the answer
 	if c.runtimes.Used() {
-		bell.Wake(c.ended)
+		async.Wake(c.ended)
 	}
-	for bell.Wait(r.ctx, c.ended) && bell.Sleep(r.ctx, r.clock, sweepDelay) {
+	for async.Wait(r.ctx, c.ended) && async.Sleep(r.ctx, r.clock, sweepDelay) {
 		if err := c.runtimes.Sweep(r.ctx, r.cleaner.running); err != nil && r.ctx.Err() == nil {
 			r.log.Warn("cannot remove leftover containers", "error", err)
 		}
@@ -227,7 +227,7 @@ func (c *containers) start(ctx context.Context, rec *record, stage *task.StageSp
 // dismiss ends the container of an attempt if it still waits for its command, or is still being created: it cannot do without the folder
 // of its socket. Then the runtime is asked for leftovers.
 func (c *containers) dismiss(x task.ExecutionID) error {
-	defer bell.Wake(c.ended)
+	defer async.Wake(c.ended)
 	c.used.Add(int64(container.Used(c.initSocket(x))))
 	return files.RemoveTree(c.runner.cfg.paths(x).Socket)
 }

@@ -15,7 +15,7 @@ import (
 	"lanjobs/task/runner/endpoint"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/preflight"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // deliver sends the Exit of each ended attempt to the reader of Exits. An attempt that saves results or reads a share does not delay the others.
@@ -193,7 +193,7 @@ func (r *Runner) ReadLog(ctx context.Context, q output.Query) (output.Piece, err
 		if err != nil || len(p.Data) > 0 || p.Done || r.clock.Awake() >= until {
 			return p, err
 		}
-		if !bell.WaitFor(ctx, r.clock, logPoll, over) {
+		if !async.WaitFor(ctx, r.clock, logPoll, over) {
 			return p, ctx.Err()
 		}
 	}

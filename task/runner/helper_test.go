@@ -22,7 +22,7 @@ import (
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/preflight"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/task/system/systemtest"
 )
@@ -166,7 +166,7 @@ func (b *bench) open() {
 				}
 				b.ended[e.Assignment.Execution()] = e
 				b.mu.Unlock()
-				bell.Wake(b.news)
+				async.Wake(b.news)
 			}
 		}
 	}()

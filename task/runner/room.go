@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // Room manages the space of the data disk. *transfer.Room implements it and documents the methods.
@@ -38,9 +38,9 @@ type spaceWatch struct {
 // run lets the cache give way to what tasks write, until ctx ends.
 func (s *spaceWatch) run(ctx context.Context) {
 	r := s.runner
-	for next := time.Duration(0); bell.Sleep(ctx, r.clock, spaceEvery); {
+	for next := time.Duration(0); async.Sleep(ctx, r.clock, spaceEvery); {
 		if len(s.running()) == 0 {
-			bell.WaitFor(ctx, r.clock, time.Hour, s.wake)
+			async.WaitFor(ctx, r.clock, time.Hour, s.wake)
 			continue
 		}
 		inDanger := r.cfg.LedgerInDanger() // ask each time, so that the space is set aside before a fast task takes it
@@ -65,7 +65,7 @@ func (s *spaceWatch) measure() (free, floor int64, err error) {
 // awaitCleanUp waits a moment if a task has just filled the disk. Its shard may come back before its directory is deleted.
 func (s *spaceWatch) awaitCleanUp(ctx context.Context) {
 	for until := time.Duration(s.fullUntil.Load()); s.runner.clock.Awake() < until; {
-		if free, _, _ := s.measure(); free >= task.FullDisk || !bell.Sleep(ctx, s.runner.clock, spaceEvery) {
+		if free, _, _ := s.measure(); free >= task.FullDisk || !async.Sleep(ctx, s.runner.clock, spaceEvery) {
 			return
 		}
 	}

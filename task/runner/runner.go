@@ -26,7 +26,7 @@ import (
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/sent"
 	"lanjobs/task/runner/workspace"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/sysclock"
 )
 
@@ -105,8 +105,8 @@ type Runner struct {
 	containers containers
 	backstop   backstop
 	space      spaceWatch
-	unprepared bell.Queue[preparation] // the worker bounds their number
-	ended      bell.Queue[*attempt]    // ended attempts that have not been passed to the worker yet
+	unprepared async.Queue[preparation] // the worker bounds their number
+	ended      async.Queue[*attempt]    // ended attempts that have not been passed to the worker yet
 	exits      chan Exit
 	held       []Held
 	meter      others.Meter
@@ -150,7 +150,7 @@ func Open(ctx context.Context, cfg Config) (*Runner, error) {
 	r.cleaner.trash.Handle = func(xs []task.ExecutionID) {
 		theirs := func(s spare) bool { return slices.Contains(xs, s.x) }
 		if r.spares.has(theirs) {
-			bell.Sleep(ctx, cfg.Clock, spareFor)
+			async.Sleep(ctx, cfg.Clock, spareFor)
 		}
 		r.spares.drop(theirs)
 		r.cleaner.clean(ctx, xs)

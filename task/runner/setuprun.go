@@ -19,7 +19,7 @@ import (
 	"lanjobs/task/runner/setupcache"
 	"lanjobs/task/runner/users"
 	"lanjobs/task/runner/workspace"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/termtext"
 )
@@ -93,7 +93,7 @@ func (s *setups) run(left []*attempt) {
 		s.await(r.ctx, run)
 		r.Forget(run.x)
 	}
-	for more := true; more; more = bell.Sleep(r.ctx, r.clock, setupSweepEvery) {
+	for more := true; more; more = async.Sleep(r.ctx, r.clock, setupSweepEvery) {
 		s.sweep()
 	}
 }
@@ -107,7 +107,7 @@ func (s *setups) sweep() {
 // await waits for the end of a setup run, and reports whether that came before the end of ctx.
 func (s *setups) await(ctx context.Context, run *attempt) bool {
 	over := s.runner.untilEnd(run.x)
-	return over == nil || bell.Wait(ctx, over)
+	return over == nil || async.Wait(ctx, over)
 }
 
 // madeSetup is what a setup script has left for an attempt. It is zero if the stage has no such script.
@@ -373,7 +373,7 @@ func (r *Runner) tellEachSecond(ctx context.Context, a *attempt, progress func()
 	waiting, cancel := context.WithCancel(ctx)
 	var telling sync.WaitGroup
 	telling.Go(func() {
-		for bell.Sleep(waiting, r.clock, time.Second) {
+		for async.Sleep(waiting, r.clock, time.Second) {
 			if text := progress(); text != "" {
 				told = true
 				tell(waiting, task.OneLine(text))

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // Spelling returns a file name in the Unicode form under which the file exists here. A Mac may store é as two characters and a NAS as one,
@@ -89,7 +89,7 @@ func await(ctx context.Context, clock task.Clock, values []string, onShare func(
 			}
 			return !shared[dir] || !filepath.IsAbs(name) || !missing(name)
 		})
-		if len(values) == 0 || clock.Awake() >= end || !bell.Sleep(ctx, clock, time.Second) {
+		if len(values) == 0 || clock.Awake() >= end || !async.Sleep(ctx, clock, time.Second) {
 			return values
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -93,7 +93,7 @@ func (g *Gossip) Run(ctx context.Context) error {
 	readers.Go(func() { g.readPackets(ctx) })
 	readers.Go(func() { g.acceptStreams(ctx) })
 	check := g.Clock.NewTimer(checkInterval)
-	rejoin := g.Clock.NewTimer(bell.Jitter(g.timing.rejoin))
+	rejoin := g.Clock.NewTimer(async.Jitter(g.timing.rejoin))
 	defer func() {
 		check.Stop()
 		rejoin.Stop()
@@ -123,10 +123,10 @@ func (g *Gossip) Run(ctx context.Context) error {
 		case <-check.C():
 			g.refresh()
 			g.checkPeers(ctx)
-			check.Reset(bell.UntilTick(g.Clock, checkInterval))
+			check.Reset(async.UntilTick(g.Clock, checkInterval))
 		case <-rejoin.C():
 			g.join(false)
-			rejoin.Reset(bell.Jitter(g.timing.rejoin))
+			rejoin.Reset(async.Jitter(g.timing.rejoin))
 		case <-g.search.timer.C():
 			g.searchForMissing()
 		case m := <-g.search.members:
@@ -143,7 +143,7 @@ func (g *Gossip) Run(ctx context.Context) error {
 
 // Wake makes gossip recheck the network interfaces and reconnect to all peers immediately. Call it after the machine has slept or the network
 // has changed.
-func (g *Gossip) Wake() { bell.Wake(g.wake) }
+func (g *Gossip) Wake() { async.Wake(g.wake) }
 
 // Session returns this node's current gossip session. It is zero until the machine has a network.
 func (g *Gossip) Session() identity.Session {
@@ -215,7 +215,7 @@ type gossipLog struct{ *Gossip }
 func (g gossipLog) Write(b []byte) (int, error) {
 	line := strings.TrimRight(string(b), "\n")
 	if strings.Contains(line, "memberlist: Suspect ") || strings.Contains(line, "memberlist: Refuting ") {
-		bell.Wake(g.hasNews)
+		async.Wake(g.hasNews)
 	}
 	if !strings.HasPrefix(line, "[WARN]") || !strings.Contains(line, "UDP probes failed") {
 		g.Log.Debug("gossip", "line", line)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // The intervals at which a node searches the local network while members are missing. The interval doubles up to a limit and varies by a
@@ -237,11 +237,11 @@ func isLocalNetwork(table []Interface, from netip.Addr) bool {
 }
 
 // searchBackoff is the backoff between a node's searches for missing members.
-type searchBackoff struct{ waits bell.Backoff }
+type searchBackoff struct{ waits async.Backoff }
 
 // restart resets the backoff and returns the first wait.
 func (w *searchBackoff) restart() time.Duration {
-	w.waits = bell.Backoff{First: firstWait, Limit: maxWait, Jitter: true}
+	w.waits = async.Backoff{First: firstWait, Limit: maxWait, Jitter: true}
 	return w.waits.Next()
 }
 

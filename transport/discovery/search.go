@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -79,7 +79,7 @@ func Search(ctx context.Context, cfg SearchConfig) ([]Found, error) {
 // ask broadcasts the search query several times.
 func ask(ctx context.Context, clock task.Clock, conn net.PacketConn, query []byte, targets []target) {
 	for _, pause := range searchPauses {
-		if !bell.Sleep(ctx, clock, pause) {
+		if !async.Sleep(ctx, clock, pause) {
 			return
 		}
 		for _, t := range targets {

@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/clip"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
@@ -65,7 +65,7 @@ func (g *Gossip) refresh() {
 		g.callOut()
 	case !slices.Equal(addrs, now) || g.About() != g.announced:
 		g.announce(addrs)
-		bell.Wake(g.hasNews)
+		async.Wake(g.hasNews)
 		if err := s.list.UpdateNode(leaveTimeout); err != nil {
 			g.Log.Debug("cannot announce a change in gossip", "error", err)
 		}
@@ -160,7 +160,7 @@ func (g *Gossip) leave() {
 	if s == nil {
 		return
 	}
-	bell.Wake(g.hasNews)
+	async.Wake(g.hasNews)
 	if err := s.list.Leave(leaveTimeout); err != nil {
 		g.Log.Debug("cannot tell the other members that this node leaves gossip", "error", err)
 	}
@@ -197,8 +197,8 @@ func (s *gossipSession) queueEvent(n *memberlist.Node, gone bool) {
 	defer s.mu.Unlock()
 	s.events[n.Name] = gossipEvent{name: n.Name, meta: bytes.Clone(n.Meta), addr: n.Address(), gone: gone}
 	s.track(n, gone)
-	bell.Wake(s.gossip.hasEvents)
-	bell.Wake(s.gossip.hasNews)
+	async.Wake(s.gossip.hasEvents)
+	async.Wake(s.gossip.hasNews)
 }
 
 // takeEvents removes and returns the queued gossip events. It is safe to call on a nil receiver.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -41,7 +41,7 @@ func (g *Gossip) readPackets(ctx context.Context) {
 		n, from, err := g.UDP.ReadFrom(buf)
 		if err != nil {
 			failed++
-			if errors.Is(err, net.ErrClosed) || failed > readFailures && !bell.Sleep(ctx, g.Clock, socketPause) {
+			if errors.Is(err, net.ErrClosed) || failed > readFailures && !async.Sleep(ctx, g.Clock, socketPause) {
 				return
 			}
 			continue
@@ -82,7 +82,7 @@ func (g *Gossip) acceptStreams(ctx context.Context) {
 	for {
 		conn, err := g.Streams.Accept()
 		if err != nil {
-			if errors.Is(err, net.ErrClosed) || !bell.Sleep(ctx, g.Clock, socketPause) {
+			if errors.Is(err, net.ErrClosed) || !async.Sleep(ctx, g.Clock, socketPause) {
 				return
 			}
 			continue

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // After news, a node pings spreadTo members spreadRounds times. The interval and the number of members are memberlist's defaults for gossip.
@@ -22,12 +22,12 @@ const (
 // spread passes news on quickly, until the session ends. memberlist's own gossip has a fixed interval, and a short one would wake an idle
 // machine all day. It adds its pending news to each ping.
 func (s *gossipSession) spread() {
-	for bell.Wait(s.ended, s.gossip.hasNews) {
+	for async.Wait(s.ended, s.gossip.hasNews) {
 		for range spreadRounds {
 			if !s.gossip.busy() { // late answers are news too, so the pings would feed themselves
 				s.pingSome()
 			}
-			if !bell.Sleep(s.ended, s.gossip.Clock, spreadEvery) {
+			if !async.Sleep(s.ended, s.gossip.Clock, spreadEvery) {
 				return
 			}
 		}

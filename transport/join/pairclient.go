@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/clip"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
@@ -140,7 +140,7 @@ func (p *pairing) run(ctx context.Context) (*PairGrant, error) {
 				return done, err
 			}
 		}
-		if !bell.Sleep(ctx, p.Clock, pause) {
+		if !async.Sleep(ctx, p.Clock, pause) {
 			return nil, context.Cause(ctx)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/macos"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
@@ -50,7 +50,7 @@ func (m *member) askByToken(ctx context.Context, token identity.JoinToken, path 
 		if lost != nil && errors.Is(err, task.ErrNoLeader) {
 			again, err = true, task.NewProblem(task.ErrNoLeader, lost.Detail+" The token may be used up.", m.lostHint(path))
 		}
-		if !again || m.Clock.Awake()-start >= leaderWait || !bell.Sleep(ctx, m.Clock, pairRetry) {
+		if !again || m.Clock.Awake()-start >= leaderWait || !async.Sleep(ctx, m.Clock, pairRetry) {
 			return unwrapNoLeader(err)
 		}
 	}

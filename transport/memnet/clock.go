@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // Clock simulates a machine's clocks in the virtual time of testing/synctest. Tests can make it drift, set a wrong date, and suspend or
@@ -21,7 +21,7 @@ type Clock struct {
 	state   state
 	since   time.Time     // when the machine last started, stopped or resumed
 	slept   time.Duration // the total length of all completed suspensions
-	resumed bell.Bell
+	resumed async.Signal
 	timers  map[*timer]bool
 }
 
@@ -90,7 +90,7 @@ func (c *Clock) Resume() {
 		c.slept += time.Since(c.since)
 	}
 	c.state, c.since = running, time.Now()
-	c.resumed.Ring()
+	c.resumed.Notify()
 	for t := range c.timers {
 		t.arm()
 	}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // window is how many bytes one direction of a stream holds before the writer has to wait.
@@ -54,7 +54,7 @@ func (c *conn) Read(b []byte) (int, error) {
 		case len(p.arrived) > 0 || len(b) == 0:
 			n := copy(b, p.arrived)
 			p.arrived, p.size = p.arrived[n:], p.size-n
-			p.changed.Ring()
+			p.changed.Notify()
 			return n, nil
 		case p.wasReset || p.broken:
 			return 0, c.fail("read", syscall.ECONNRESET)
@@ -131,8 +131,8 @@ func (c *conn) end(last chunk) {
 	c.out.send(last)
 	c.in.readerGone = true
 	c.in.arrived, c.in.size = nil, 0
-	c.in.changed.Ring()
-	c.out.changed.Ring()
+	c.in.changed.Notify()
+	c.out.changed.Notify()
 }
 
 func (c *conn) LocalAddr() net.Addr  { return c.laddr }
@@ -152,7 +152,7 @@ type pipe struct {
 	arrived  []byte
 	size     int // the number of bytes written but not yet read
 	timer    *time.Timer
-	changed  bell.Bell // wakes a blocked reader or writer
+	changed  async.Signal // wakes a blocked reader or writer
 
 	eof, wasReset bool // the writer's close or reset has reached the reader
 	lost          bool // the pipe delivers nothing any more, without reporting an error
@@ -171,7 +171,7 @@ func (p *pipe) setDeadline(deadline *time.Time, t time.Time) error {
 	p.net.mu.Lock()
 	defer p.net.mu.Unlock()
 	*deadline = t
-	p.changed.Ring()
+	p.changed.Notify()
 	return nil
 }
 
@@ -179,7 +179,7 @@ func (p *pipe) setDeadline(deadline *time.Time, t time.Time) error {
 func (p *pipe) wait(deadline time.Time) {
 	changed := p.changed.Changed()
 	if !deadline.IsZero() {
-		defer time.AfterFunc(time.Until(deadline), p.changed.Ring).Stop()
+		defer time.AfterFunc(time.Until(deadline), p.changed.Notify).Stop()
 	}
 	p.net.mu.Unlock()
 	<-changed
@@ -217,7 +217,7 @@ func (p *pipe) pump() {
 			break
 		}
 		p.transit = p.transit[1:]
-		p.changed.Ring()
+		p.changed.Notify()
 		p.eof = p.eof || c.fin
 		p.wasReset = p.wasReset || c.reset
 		if p.readerGone {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // link is one direction between two hosts.
@@ -28,7 +28,7 @@ type Network struct {
 	black    map[task.NodeID]bool
 	frozen   map[task.NodeID]bool
 	conns    map[*conn]struct{}
-	changed  bell.Bell // signals that a fault has begun or ended
+	changed  async.Signal // signals that a fault has begun or ended
 	closed   bool
 }
 
@@ -63,7 +63,7 @@ func (n *Network) change(alter func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	alter()
-	n.changed.Ring()
+	n.changed.Notify()
 	for c := range n.conns {
 		c.in.pump()
 		c.out.pump()

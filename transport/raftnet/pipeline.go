@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // pipeline wraps Raft's replication pipeline to limit the size of requests and to queue the responses. The queue prevents a deadlock: a
@@ -54,7 +54,7 @@ func (p *pipeline) pass() {
 			p.lull.extend()
 			if acceptsRest(f.Response()) && p.lull.hold() {
 				rest = p.pauseAfter(f)
-				timer.Reset(bell.UntilTick(clock, rest.step))
+				timer.Reset(async.UntilTick(clock, rest.step))
 			} else {
 				p.lull.release()
 				timer.Reset(lullGap)
@@ -69,7 +69,7 @@ func (p *pipeline) pass() {
 				queue = append(queue, rest.answer) // this confirms no entry, and only an entry is proof (docs/internals/rules.md)
 			}
 			if overdue < -repeatEvery/2 {
-				timer.Reset(bell.UntilTick(clock, rest.step))
+				timer.Reset(async.UntilTick(clock, rest.step))
 			} else {
 				p.lull.release()
 				timer.Reset(lullGap)
@@ -91,7 +91,7 @@ type pause struct {
 
 func (p *pipeline) pauseAfter(answer raft.AppendFuture) pause {
 	clock, every := p.t.layer.Clock, p.t.restEvery(task.NodeID(p.to))
-	next := pause{answer: answer, step: every, due: clock.Awake() + bell.UntilTick(clock, every)}
+	next := pause{answer: answer, step: every, due: clock.Awake() + async.UntilTick(clock, every)}
 	if every == restEveryVoter { // only voters count for the leader's lease
 		next.step = repeatEvery
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // A leader that has written nothing for restAfter offers each follower a rest. A follower that accepts gets a request only every few seconds,
@@ -85,7 +85,7 @@ func (l watchedLog) StoreLogs(entries []*raft.Log) error {
 func (t *Transport) AllowRest(r *raft.Raft) {
 	t.rest.raft.Store(r)
 	t.wg.Go(func() {
-		for bell.Wait(t.closed, t.rest.began) {
+		for async.Wait(t.closed, t.rest.began) {
 			t.watchRest()
 		}
 	})
@@ -95,7 +95,7 @@ func (t *Transport) AllowRest(r *raft.Raft) {
 func (t *Transport) watchRest() {
 	for {
 		left := t.rest.endIfOverdue(t.layer.Clock.Awake())
-		if left <= 0 || !bell.WaitFor(t.closed, t.layer.Clock, left, t.rest.extended) {
+		if left <= 0 || !async.WaitFor(t.closed, t.layer.Clock, left, t.rest.extended) {
 			return
 		}
 	}
@@ -166,12 +166,12 @@ func (r *rest) extend(self, leader task.NodeID, next time.Duration) bool {
 			return false
 		}
 		r.heartbeat, r.election = usual.HeartbeatTimeout, usual.ElectionTimeout
-		bell.Wake(r.began)
+		async.Wake(r.began)
 	}
 	// The voters give up one after another. At the same moment they would split their votes.
 	turn := time.Duration(votersBefore(library, self, leader)) * r.heartbeat / 5
 	r.until = next + r.heartbeat + turn
-	bell.Wake(r.extended)
+	async.Wake(r.extended)
 	return true
 }
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 const (
@@ -40,7 +40,7 @@ func (t *Transport) newStream(conn net.Conn, p *peer, snapshot bool) *stream {
 	s := &stream{Conn: conn, t: t, peer: p, snapshot: snapshot, end: end}
 	go func() {
 		for left := Timeout; left > 0; left = s.timeLeft() {
-			if !bell.WaitFor(ctx, t.layer.Clock, left, nil) {
+			if !async.WaitFor(ctx, t.layer.Clock, left, nil) {
 				return
 			}
 		}

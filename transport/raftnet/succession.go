@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -73,7 +73,7 @@ func newSuccession(t *Transport) *succession {
 // before Close.
 func (t *Transport) ReplaceDeadLeaders(standing func() Standing) {
 	t.wg.Go(func() {
-		for bell.Wait(t.closed, t.succession.closed) {
+		for async.Wait(t.closed, t.succession.closed) {
 			t.succession.fill(t.closed, standing)
 		}
 	})
@@ -96,7 +96,7 @@ func (s *succession) watch(peer task.NodeID, conn net.Conn) net.Conn {
 		defer s.mu.Unlock()
 		s.streams[peer]--
 		if s.streams[peer] == 0 {
-			bell.Wake(s.closed)
+			async.Wake(s.closed)
 		}
 	})}
 }
@@ -151,7 +151,7 @@ func (s *succession) retry(ctx context.Context, wanted, try func() bool) bool {
 		if try() {
 			return true
 		}
-		bell.Sleep(ctx, s.t.layer.Clock, pause)
+		async.Sleep(ctx, s.t.layer.Clock, pause)
 	}
 	return false
 }
@@ -174,7 +174,7 @@ func (s *succession) canvass(ctx context.Context, was Standing, wanted func() bo
 	defer cancel()
 	self := s.t.layer.Self
 	left := slices.DeleteFunc(slices.Sorted(slices.Values(was.Voters)), func(id task.NodeID) bool { return id == was.Leader })
-	bell.Sleep(ctx, s.t.layer.Clock, time.Duration(slices.Index(left, self))*turnLength)
+	async.Sleep(ctx, s.t.layer.Clock, time.Duration(slices.Index(left, self))*turnLength)
 	others := slices.DeleteFunc(left, func(id task.NodeID) bool { return id == self })
 	answers := make(chan bool, len(others))
 	for _, id := range others {

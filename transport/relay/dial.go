@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -104,7 +104,7 @@ func (r *Relay) dialBeside(ctx context.Context, id task.NodeID, alpn string, dir
 	}
 	ctx, cancel := transport.WithTimeout(ctx, r.cfg.Clock, limit)
 	defer cancel()
-	bell.WaitFor(ctx, r.cfg.Clock, wait, directFailed)
+	async.WaitFor(ctx, r.cfg.Clock, wait, directFailed)
 	for ctx.Err() == nil {
 		changed := r.routes.changed.Changed()
 		if had := r.routes.get(id).in; r.HasDetour(id) {

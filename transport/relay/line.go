@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -90,7 +90,7 @@ func (l *line) writeAll(clock task.Clock) {
 		if m.write(l.conn) != nil {
 			return
 		}
-		idle.Reset(bell.UntilTick(clock, aliveEvery))
+		idle.Reset(async.UntilTick(clock, aliveEvery))
 	}
 }
 

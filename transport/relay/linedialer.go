@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -42,7 +42,7 @@ type lineDialer struct {
 // run opens a line whenever there is none. When it is woken, it tests the port, and replaces the line only if it was asked to. The member
 // closes the previous line when it has the new one.
 func (k *lineDialer) run(ctx context.Context) {
-	pauses := bell.Backoff{First: minRedial, Limit: maxRedial, Jitter: true}
+	pauses := async.Backoff{First: minRedial, Limit: maxRedial, Jitter: true}
 	var current *line
 	for {
 		replaces := k.replace.Swap(false)
@@ -52,13 +52,13 @@ func (k *lineDialer) run(ctx context.Context) {
 		conn, err := k.dial(ctx, firstMessage(current))
 		if err != nil {
 			k.failures++
-			bell.WaitFor(ctx, k.cfg.Clock, pauses.Next(), k.wake)
+			async.WaitFor(ctx, k.cfg.Clock, pauses.Next(), k.wake)
 		} else {
 			k.failures = 0
 			pauses.Reset()
 			current = k.hold(ctx, conn, current)
 		}
-		if !bell.Sleep(ctx, k.cfg.Clock, minRedial) {
+		if !async.Sleep(ctx, k.cfg.Clock, minRedial) {
 			return
 		}
 	}
@@ -108,7 +108,7 @@ func (k *lineDialer) dialQuickly(ctx context.Context, first message) (conn net.C
 	defer cancel()
 	var delayed atomic.Bool
 	go func() {
-		bell.WaitFor(ctx, k.cfg.Clock, quickDial, nil)
+		async.WaitFor(ctx, k.cfg.Clock, quickDial, nil)
 		if !delayed.Load() {
 			cancel()
 		}

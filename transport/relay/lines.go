@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // This file decides to which members a node keeps lines.
@@ -67,14 +67,14 @@ func (r *Relay) dialerOf(id task.NodeID) *lineDialer {
 }
 
 // Review makes the Relay read its members and contacts again.
-func (r *Relay) Review() { bell.Wake(r.review) }
+func (r *Relay) Review() { async.Wake(r.review) }
 
 // Reconnect replaces the line to a member, if there is one. Call it when the member is new, or its connections may be dead.
 func (r *Relay) Reconnect(id task.NodeID) {
 	k := r.dialerOf(id)
 	if k != nil {
 		k.replace.Store(true)
-		bell.Wake(k.wake)
+		async.Wake(k.wake)
 	}
 	r.Review()
 }
@@ -83,7 +83,7 @@ func (r *Relay) Reconnect(id task.NodeID) {
 func (r *Relay) Seen(id task.NodeID) {
 	k := r.dialerOf(id)
 	if k != nil && r.routes.get(id).out == nil {
-		bell.Wake(k.wake)
+		async.Wake(k.wake)
 	}
 }
 
@@ -95,5 +95,5 @@ func (r *Relay) testPort(id task.NodeID) {
 		r.Review()
 		return
 	}
-	bell.Wake(k.wake)
+	async.Wake(k.wake)
 }

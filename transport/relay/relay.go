@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -41,7 +41,7 @@ type Relay struct {
 	dialers  sync.Map      // a *lineDialer for the id of each member that gets a line; only Run changes it
 	review   chan struct{} // makes Run assign them anew
 	offer    atomic.Pointer[offer]
-	offered  bell.Bell // rings for each new offer
+	offered  async.Signal // is notified for each new offer
 	work     sync.WaitGroup
 	// tests limits the port tests after failed dials to members that are no contacts, because a whole room may have been switched off.
 	tests transport.RateLimit
@@ -67,7 +67,7 @@ func (r *Relay) Run(ctx context.Context) error {
 	var members map[task.NodeID]bool
 	for {
 		members = r.assignDialers(ctx, members)
-		if !bell.WaitFor(ctx, r.cfg.Clock, bell.UntilTick(r.cfg.Clock, maxRedial), r.review) {
+		if !async.WaitFor(ctx, r.cfg.Clock, async.UntilTick(r.cfg.Clock, maxRedial), r.review) {
 			return nil
 		}
 	}

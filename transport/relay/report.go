@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // pausePerLine is the least time between two offers, for each line that gets them. When a whole room starts, the changes then share messages.
@@ -56,10 +56,10 @@ func (r *Relay) makeOffers(ctx context.Context) {
 		last, now := r.offer.Load(), r.routes.ownReach()
 		if !maps.Equal(now, last.reach) {
 			r.offer.Store(last.next(now))
-			r.offered.Ring()
-			bell.Sleep(ctx, r.cfg.Clock, time.Duration(len(now))*pausePerLine)
+			r.offered.Notify()
+			async.Sleep(ctx, r.cfg.Clock, time.Duration(len(now))*pausePerLine)
 		}
-		if !bell.Wait(ctx, changed) {
+		if !async.Wait(ctx, changed) {
 			return
 		}
 	}

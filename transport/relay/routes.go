@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // Port is what this node knows about the cluster port of a member.
@@ -37,7 +37,7 @@ type route struct {
 
 // routes is the table of all ways. The zero value is empty.
 type routes struct {
-	changed bell.Bell
+	changed async.Signal
 
 	mu sync.Mutex
 	to map[task.NodeID]route
@@ -60,7 +60,7 @@ func (t *routes) update(id task.NodeID, change func(*route)) (old route) {
 	now := old
 	change(&now)
 	t.to[id] = now
-	t.changed.Ring()
+	t.changed.Notify()
 	return old
 }
 
@@ -105,7 +105,7 @@ func (t *routes) forget(id task.NodeID) {
 		}
 	}
 	delete(t.to, id)
-	t.changed.Ring()
+	t.changed.Notify()
 }
 
 // where returns the sorted members whose routes match.

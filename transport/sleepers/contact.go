@@ -3,7 +3,7 @@ package sleepers
 import (
 	"time"
 
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 const (
@@ -18,7 +18,7 @@ const (
 type contact struct {
 	wanted bool
 	at     time.Duration // the time of the next try, if one is wanted
-	pauses bell.Backoff
+	pauses async.Backoff
 	busy   bool // a call is under way
 
 	lost     bool          // gossip does not find the member
@@ -28,7 +28,7 @@ type contact struct {
 
 func (c *contact) askAt(at, nextPause time.Duration) {
 	c.wanted, c.at = true, at
-	c.pauses = bell.Backoff{First: nextPause, Limit: longestPause, Jitter: true}
+	c.pauses = async.Backoff{First: nextPause, Limit: longestPause, Jitter: true}
 }
 
 func (c *contact) askNow(now time.Duration) { c.askAt(now, firstPause) }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // This file chooses the members with which the Messenger exchanges counts.
@@ -25,11 +25,11 @@ func (t *Table) hasAskedTooLong() bool {
 // moveTo records this node's place in the cluster. The caller holds mu.
 func (t *Table) moveTo(now place) {
 	if now.blocked != t.place.blocked {
-		bell.Wake(t.unsaved)
+		async.Wake(t.unsaved)
 	}
 	if now != t.place {
 		t.place = now
-		t.changed.Ring()
+		t.changed.Notify()
 	}
 }
 

@@ -122,7 +122,7 @@ func (t *Table) Admit(from task.NodeID, alpn string) error {
 	t.mu.Lock()
 	if m := t.members[from]; m != nil && m.contact.vanished {
 		m.contact.heard(t.cfg.Clock.Awake())
-		t.changed.Ring()
+		t.changed.Notify()
 	}
 	t.mu.Unlock()
 	if alpn == transport.ALPNGossip { // a sleeper may open other connections ByRequest

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -44,9 +44,9 @@ type Messenger struct {
 	// Address returns this machine's main address. It is nil unless members may wake the machine, for which they need that address.
 	Address func() string
 
-	turn    bell.Turn // guards the fields below, and is held during an announcement
-	asleep  bool      // from Sleep until Woke
-	address string    // at the last announcement of a sleep
+	turn    async.Turn // guards the fields below, and is held during an announcement
+	asleep  bool       // from Sleep until Woke
+	address string     // at the last announcement of a sleep
 }
 
 // Sleep tells the members that this machine goes to sleep. From then on it is silent until Woke is called.
@@ -90,14 +90,14 @@ func (m *Messenger) Woke() {
 // meanwhile, because that is not the Messenger's decision.
 func (m *Messenger) showNewAddresses(ctx context.Context) {
 	clock := m.Table.cfg.Clock
-	for bell.Tick(ctx, clock, lookEvery) {
+	for async.Tick(ctx, clock, lookEvery) {
 		m.turn.Lock()
 		hasMoved := m.asleep && m.Address() != m.address
 		if hasMoved {
 			m.Table.wakeBriefly()
 		}
 		m.turn.Unlock()
-		if hasMoved && bell.Sleep(ctx, clock, showTime) {
+		if hasMoved && async.Sleep(ctx, clock, showTime) {
 			m.endShowing(ctx)
 		}
 	}
@@ -128,18 +128,18 @@ func (m *Messenger) Run(ctx context.Context) error {
 		for _, id := range due {
 			running.Go(func() { m.ask(ctx, id) })
 		}
-		pause := bell.UntilTick(t.cfg.Clock, lookEvery)
+		pause := async.UntilTick(t.cfg.Clock, lookEvery)
 		if isAsking {
 			pause = askEvery
 		}
-		if !bell.WaitFor(ctx, t.cfg.Clock, pause, t.work) {
+		if !async.WaitFor(ctx, t.cfg.Clock, pause, t.work) {
 			return nil
 		}
 	}
 }
 
 func (m *Messenger) saveChanges(ctx context.Context) {
-	for bell.Wait(ctx, m.Table.unsaved) {
+	for async.Wait(ctx, m.Table.unsaved) {
 		if err := m.Save(m.Table.toSave()); err != nil {
 			m.Table.cfg.Log.Warn("cannot save who sleeps; after a restart this node will call those machines once", "error", err)
 		}
@@ -205,7 +205,7 @@ func (m *Messenger) ask(ctx context.Context, id task.NodeID) {
 		return
 	}
 	c.answered(t.cfg.Clock.Awake())
-	t.changed.Ring()
+	t.changed.Notify()
 }
 
 // exchange tells a member what this node knows, and learns what that member knows.

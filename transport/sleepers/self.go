@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -36,7 +36,7 @@ func (t *Table) askAll(except task.NodeID) {
 			m.contact.askNow(now)
 		}
 	}
-	bell.Wake(t.work)
+	async.Wake(t.work)
 }
 
 // endAsking opens the gate after this machine's sleep. answered is the member that has said who sleeps, or "". The caller holds mu.
@@ -64,7 +64,7 @@ func (t *Table) fallAsleep() (awake []task.NodeID) {
 	t.brief = briefWaking{}
 	// The witnesses of the previous sleep may not know yet that it has ended.
 	t.self = self{count: t.self.count + 1, fellAt: t.cfg.Clock.Boot(), witnesses: t.self.witnesses}
-	bell.Wake(t.unsaved)
+	async.Wake(t.unsaved)
 	return awake
 }
 
@@ -96,7 +96,7 @@ func (t *Table) open(brief briefWaking) {
 	if wasAsleep {
 		hasWitnesses := len(t.self.witnesses) > 0
 		t.self = self{count: t.self.count + 1, witnesses: t.self.witnesses, asking: hasWitnesses, holds: hasWitnesses, askedAt: t.cfg.Clock.Awake()}
-		bell.Wake(t.unsaved)
+		async.Wake(t.unsaved)
 	}
 	for _, m := range t.members {
 		m.called = m.called && m.count.Asleep()
@@ -105,7 +105,7 @@ func (t *Table) open(brief briefWaking) {
 	t.askAll("")
 	t.mu.Unlock()
 
-	t.changed.Ring()
+	t.changed.Notify()
 	if wasAsleep {
 		t.cfg.Reopened()
 	}
@@ -125,10 +125,10 @@ func (t *Table) stopWaiting() {
 		}
 	}
 	t.endAsking("")
-	bell.Wake(t.unsaved)
+	async.Wake(t.unsaved)
 	t.mu.Unlock()
 
 	t.cfg.Log.Debug("no member has said who sleeps; calling all of them")
-	t.changed.Ring()
+	t.changed.Notify()
 	t.cfg.Reopened()
 }

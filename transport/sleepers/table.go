@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -34,7 +34,7 @@ type Config struct {
 // Table is what this node knows about who sleeps. It implements transport.Gate.
 type Table struct {
 	cfg     Config
-	changed bell.Bell     // rings when the gate may have opened
+	changed async.Signal  // is notified when the gate may have opened
 	work    chan struct{} // tells the Messenger that a member should be asked
 	unsaved chan struct{}
 
@@ -122,13 +122,13 @@ func (t *Table) Called(id task.NodeID) {
 	isAwaited := t.self.asking && !m.called && !m.asleep()
 	if m.contact.vanished {
 		m.contact.heard(now)
-		t.changed.Ring()
+		t.changed.Notify()
 	}
 	if isNews || isAwaited {
 		m.called = true
 		m.contact.askNow(now)
-		bell.Wake(t.work)
-		t.changed.Ring()
+		async.Wake(t.work)
+		t.changed.Notify()
 	}
 }
 
@@ -209,7 +209,7 @@ func (t *Table) learn(from task.NodeID, theirs *transport.Sleepers) (tellAgain b
 	}
 	t.mu.Unlock()
 
-	t.changed.Ring()
+	t.changed.Notify()
 	for _, id := range fellAsleep {
 		t.cfg.Log.Debug("a member sleeps; it gets no packets until it calls", "member", id)
 		t.cfg.Disconnect(id)
@@ -229,7 +229,7 @@ func (t *Table) raise(id task.NodeID, count transport.SleepCount, now time.Durat
 	m.count, m.learnt = count, now
 	m.called = m.called && !count.Asleep()
 	m.contact.heard(now)
-	bell.Wake(t.unsaved)
+	async.Wake(t.unsaved)
 	return count.Asleep()
 }
 
@@ -245,7 +245,7 @@ func (t *Table) overtake(known transport.SleepCount) (raised bool) {
 		t.self.count++
 	}
 	t.askAll("")
-	bell.Wake(t.unsaved)
+	async.Wake(t.unsaved)
 	return true
 }
 

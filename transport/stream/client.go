@@ -10,7 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -48,7 +48,7 @@ func (c *Client) Read(ctx context.Context, use func(*apitype.OutputPage) error) 
 	for answered, moved := start, start; ; {
 		page, err := c.page(ctx, c.Query)
 		if err != nil {
-			if ctx.Err() != nil || c.Retry == nil || !c.Retry(err, c.Clock.Awake()-answered) || !bell.Sleep(ctx, c.Clock, quietPause) {
+			if ctx.Err() != nil || c.Retry == nil || !c.Retry(err, c.Clock.Awake()-answered) || !async.Sleep(ctx, c.Clock, quietPause) {
 				return cmp.Or(context.Cause(ctx), err)
 			}
 			continue
@@ -65,7 +65,7 @@ func (c *Client) Read(ctx context.Context, use func(*apitype.OutputPage) error) 
 			continue
 		}
 		pause := max(minPause, min((answered-start)/2, busyPause), min((answered-moved)/10, quietPause))
-		if !page.More && !bell.WaitFor(ctx, c.Clock, pause, c.Wake) {
+		if !page.More && !async.WaitFor(ctx, c.Clock, pause, c.Wake) {
 			return context.Cause(ctx)
 		}
 	}

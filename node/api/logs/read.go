@@ -12,7 +12,7 @@ import (
 	"lanjobs/node/leader/copies"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
@@ -135,7 +135,7 @@ func (h *Reader) Read(ctx context.Context, r *transport.LogRequest, p *Place) (_
 	piece, err := h.ask(bound, r.Node, r)
 	// An attempt that was just assigned has no log yet. If the client asked to wait for output, look again soon.
 	for pause := firstPause; errors.Is(err, task.ErrNotFound) && p.live && 2*pause <= min(r.Hold.Duration(), time.Second); pause *= 2 {
-		bell.Sleep(bound, h.Clock, pause)
+		async.Sleep(bound, h.Clock, pause)
 		piece, err = h.ask(bound, r.Node, r)
 	}
 	switch {

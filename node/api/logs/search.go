@@ -11,7 +11,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 	"lanjobs/transport/stream"
@@ -29,7 +29,7 @@ func (s *Source) Search(ctx context.Context, q stream.Query, limit int) (*apityp
 	waiting, stop := context.WithCancel(ctx)
 	defer stop()
 	go func() { // a command would give up on this node before searchWait has shown that another one is lost
-		for bell.Sleep(waiting, s.Reader.Clock, time.Second) {
+		for async.Sleep(waiting, s.Reader.Clock, time.Second) {
 			transport.Progress(ctx)
 		}
 	}()

@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -50,7 +50,7 @@ func (c *cluster) retryWithoutLeader(ctx context.Context, try func() error) erro
 
 // pause waits for d. It returns false if ctx has ended.
 func (c *cluster) pause(ctx context.Context, d time.Duration) bool {
-	return bell.Sleep(ctx, c.Clock, d)
+	return async.Sleep(ctx, c.Clock, d)
 }
 
 // needed asks the leader which of the given files the cluster still needs.

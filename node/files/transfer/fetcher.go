@@ -17,7 +17,7 @@ import (
 
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -134,7 +134,7 @@ var errMore = errors.New("the download is not finished: more files remain")
 func (f *fetcher) retry(ctx context.Context, m *meter, try func(check bool) error) error {
 	var err error
 	lastProgress, wrong := f.Clock.Awake(), 0
-	wait := bell.Backoff{First: 20 * time.Millisecond, Limit: 250 * time.Millisecond}
+	wait := async.Backoff{First: 20 * time.Millisecond, Limit: 250 * time.Millisecond}
 	if !f.isSmall() { // all machines may be waiting for the same sender
 		wait.Limit = time.Second
 		wait.Jitter = true

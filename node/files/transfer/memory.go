@@ -12,7 +12,7 @@ import (
 
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // Many small inputs go from the network through memory into the directory of an attempt. They enter the store afterwards, so that the task
@@ -27,7 +27,7 @@ const (
 
 // memory holds the inputs that are not in the store yet.
 type memory struct {
-	writes bell.Queue[task.File] // those that wait for the store
+	writes async.Queue[task.File] // those that wait for the store
 
 	mu    sync.Mutex
 	files map[task.Sum][]byte // nil while a file is downloaded

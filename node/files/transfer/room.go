@@ -10,7 +10,7 @@ import (
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
@@ -35,8 +35,8 @@ type Room struct {
 	bookings map[task.Fence]*booking
 	waiting  map[*booking]bool // the attempts in admit
 	stages   map[stageID]*footprint
-	copying  int64     // the bytes of the second copies that are arriving
-	freed    bell.Bell // rings when a booking ends
+	copying  int64        // the bytes of the second copies that are arriving
+	freed    async.Signal // is notified when a booking ends
 }
 
 type stageID struct {
@@ -81,7 +81,7 @@ func (r *Room) admit(ctx context.Context, w *workspace.Workspace, inputs int64, 
 		defer r.mu.Unlock()
 		delete(r.waiting, b)
 	}()
-	pauses := bell.Backoff{First: 100 * time.Millisecond, Limit: time.Second}
+	pauses := async.Backoff{First: 100 * time.Millisecond, Limit: time.Second}
 	for began := r.Clock.Awake(); ctx.Err() == nil; {
 		d, booked := r.book(w.Fence, b, demand.fits)
 		if booked {
@@ -112,7 +112,7 @@ func (r *Room) admit(ctx context.Context, w *workspace.Workspace, inputs int64, 
 		case waited >= quietWait:
 			m.say(r.describe(waiting, d.room))
 		}
-		bell.WaitFor(ctx, r.Clock, pauses.Next(), d.changed)
+		async.WaitFor(ctx, r.Clock, pauses.Next(), d.changed)
 	}
 	return context.Cause(ctx)
 }
@@ -211,7 +211,7 @@ func (r *Room) Release(fence task.Fence) {
 		}
 		b.stage.used = r.Clock.Awake()
 		delete(r.bookings, fence)
-		r.freed.Ring()
+		r.freed.Notify()
 	})
 }
 

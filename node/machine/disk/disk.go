@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // Timeouts and intervals of the disk monitor. It times a write by counting its own periodic checks, so that a sleep or freeze of
@@ -110,7 +110,7 @@ func (m *Monitor) Check() task.DiskTrouble {
 func (m *Monitor) begin() {
 	if m.try.writes == 0 {
 		m.try.writes++
-		bell.Wake(m.wake)
+		async.Wake(m.wake)
 		go m.attempt()
 	}
 }
@@ -154,7 +154,7 @@ func (m *Monitor) Record(write func() error) error {
 	m.asleep = false
 	m.mu.Unlock()
 	if asleep {
-		bell.Wake(m.wake)
+		async.Wake(m.wake)
 	}
 	began := m.Clock.Awake()
 	err := m.Reserve.Spend(write)
@@ -193,7 +193,7 @@ func (m *Monitor) setTrouble(t task.DiskTrouble) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.trouble = t
-	bell.Wake(m.wake)
+	async.Wake(m.wake)
 }
 
 // TroubleOf classifies the error of a write.
@@ -218,7 +218,7 @@ func (m *Monitor) Run(ctx context.Context, busy func() bool, changed func(task.D
 			reported = now
 			changed(now)
 		}
-		if !bell.WaitFor(ctx, m.Clock, wait, m.wake) {
+		if !async.WaitFor(ctx, m.Clock, wait, m.wake) {
 			return
 		}
 	}
@@ -239,7 +239,7 @@ func (m *Monitor) look(busy bool) (trouble task.DiskTrouble, wait time.Duration)
 	}
 	m.asleep = m.log.writes+m.try.writes == 0 && m.trouble == "" && now-m.wrote > lookEvery
 	if m.asleep {
-		return m.troubleLocked(), bell.UntilTick(m.Clock, tryBusy)
+		return m.troubleLocked(), async.UntilTick(m.Clock, tryBusy)
 	}
 	return m.troubleLocked(), lookEvery
 }
@@ -267,5 +267,5 @@ func (m *Monitor) attempt() {
 		m.worked = m.tried
 	}
 	m.trouble = TroubleOf(err)
-	bell.Wake(m.wake)
+	async.Wake(m.wake)
 }

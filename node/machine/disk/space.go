@@ -16,7 +16,7 @@ import (
 	gopsutil "github.com/shirou/gopsutil/v4/disk"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // How often free disk space is checked, and below how many bytes a disk counts as nearly full or full.
@@ -101,7 +101,7 @@ func (f *Folder) WatchSpace(ctx context.Context, m *Monitor, warn func(text stri
 			text = fmt.Sprintf("The disk that holds %s has only %d MB left. When the disk is full, this machine takes no work.", f.Dir, free>>20)
 		}
 		warn(text)
-		if !bell.Tick(ctx, m.Clock, spaceEvery) {
+		if !async.Tick(ctx, m.Clock, spaceEvery) {
 			return nil
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/shirou/gopsutil/v4/mem"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/reading"
 )
 
@@ -124,7 +124,7 @@ func (f *Finder) Run(ctx context.Context) error {
 	if f.Found().Slow {
 		f.look(ctx, smiPatience)
 	}
-	for bell.Sleep(ctx, f.clock, lookEvery) {
+	for async.Sleep(ctx, f.clock, lookEvery) {
 		if found := f.Found(); len(found.All) == 0 || found.Broken {
 			f.look(ctx, smiPatience)
 		}

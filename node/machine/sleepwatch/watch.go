@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 const (
@@ -63,7 +63,7 @@ type Watch struct {
 	cfg  Config
 	dark atomic.Bool
 
-	mu       bell.Turn // guards the fields below, and is held during the calls of Node
+	mu       async.Turn // guards the fields below, and is held during the calls of Node
 	asleep   bool
 	hasSlept bool          // the machine has slept since the node has prepared for it
 	unsure   bool          // the node works, but has started or slept since it last knew that the machine is fully awake
@@ -102,7 +102,7 @@ func (w *Watch) InDarkWake() bool { return w.dark.Load() }
 func (w *Watch) Run(ctx context.Context) error {
 	for {
 		w.look(ctx)
-		if !bell.Tick(ctx, w.cfg.Clock, lookEvery) {
+		if !async.Tick(ctx, w.cfg.Clock, lookEvery) {
 			return nil
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/version"
 	"lanjobs/transport"
 )
@@ -100,7 +100,7 @@ func (u *Upgrader) Run(ctx context.Context, node Node) error {
 		if u.record.Trial != nil || u.record.Outcome != nil || u.ready != "" {
 			pause = activeEvery
 		}
-		if !bell.Tick(ctx, u.cfg.Clock, pause) {
+		if !async.Tick(ctx, u.cfg.Clock, pause) {
 			return nil
 		}
 		switches, err = u.step(ctx, node)

@@ -11,7 +11,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/leader/wakeplan"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 	"lanjobs/transport/sleepers"
 )
@@ -58,7 +58,7 @@ func (c *Caller) Run(ctx context.Context) error {
 		}
 	})
 	var before []wakeplan.Call
-	for bell.Tick(ctx, c.cfg.Clock, lookEvery) {
+	for async.Tick(ctx, c.cfg.Clock, lookEvery) {
 		var wanted []wakeplan.Call
 		c.cfg.Cluster.Look(func(w *wakeplan.Waking) {
 			if !w.Stranger && w.State.Nodes.UseWake() {
@@ -103,7 +103,7 @@ func (c *Caller) WakeFully(id task.NodeID) {
 func (c *Caller) wakeFully(ctx context.Context, id task.NodeID) {
 	ctx, cancel := transport.WithTimeout(sleepers.ToWake(ctx), c.cfg.Clock, answerWithin)
 	defer cancel()
-	for bell.Sleep(ctx, c.cfg.Clock, answerEvery) {
+	for async.Sleep(ctx, c.cfg.Clock, answerEvery) {
 		if c.call(ctx, id, transport.MethodPing, &transport.PingRequest{}, &transport.PingReply{}) == nil {
 			_ = c.cfg.Caller.Call(ctx, id, transport.MethodWakeFully, &struct{}{}, &transport.Ack{}) // the person sees whether it wakes
 			return
@@ -219,7 +219,7 @@ func (c *Caller) wake(ctx context.Context, call wakeplan.Call, within time.Durat
 		})
 	}
 	toSleeper := sleepers.ToWake(ctx)
-	for bell.Sleep(ctx, c.cfg.Clock, answerEvery) {
+	for async.Sleep(ctx, c.cfg.Clock, answerEvery) {
 		// Ping first. A request to a sleeping machine may wait in its connection, and arrive when a person wakes the machine much later.
 		if c.call(toSleeper, call.Node, transport.MethodPing, &transport.PingRequest{}, &transport.PingReply{}) != nil {
 			continue

@@ -11,7 +11,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/leader/wakeplan"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -91,7 +91,7 @@ func (s *Sleeper) Run(ctx context.Context) error {
 		<-ctx.Done()
 		return nil
 	}
-	retry := bell.Backoff{First: time.Second, Limit: planEvery} // a node that has just started is not registered yet
+	retry := async.Backoff{First: time.Second, Limit: planEvery} // a node that has just started is not registered yet
 	for ctx.Err() == nil {
 		reply, err := s.ask(ctx, planTimeout, s.report())
 		s.cfg.Machine.MaySleep(s.follow(ctx, planTimeout, reply, err))
@@ -101,7 +101,7 @@ func (s *Sleeper) Run(ctx context.Context) error {
 		} else {
 			retry.Reset()
 		}
-		bell.WaitFor(ctx, s.cfg.Clock, pause, s.wake)
+		async.WaitFor(ctx, s.cfg.Clock, pause, s.wake)
 	}
 	return nil
 }
@@ -118,7 +118,7 @@ func (s *Sleeper) Prepare(ctx context.Context) {
 // Woke tells the Sleeper that the machine has woken.
 func (s *Sleeper) Woke() {
 	s.woke.Store(true)
-	bell.Wake(s.wake)
+	async.Wake(s.wake)
 }
 
 // Withdraw clears the alarm and tells the leader not to wake this machine, because its node stops permanently.
@@ -139,7 +139,7 @@ func (s *Sleeper) Withdraw(ctx context.Context) {
 func (s *Sleeper) Called(_ context.Context, _ task.NodeID, q *transport.CalledRequest) (*transport.Ack, error) {
 	if s.cfg.Machine != nil {
 		s.cfg.Machine.Called(q.Ago.Duration())
-		bell.Wake(s.wake)
+		async.Wake(s.wake)
 	}
 	return &transport.Ack{}, nil
 }

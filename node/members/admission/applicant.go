@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
 	"lanjobs/transport/pake"
@@ -38,7 +38,7 @@ type applicant struct {
 	granted string // the role that a person was given
 	wrong   int    // number of wrong codes typed while this applicant waited
 
-	changed bell.Bell // wakes the applicant's waiting requests
+	changed async.Signal // wakes the applicant's waiting requests
 }
 
 // open reports whether a pairing request has been neither approved nor refused yet.
@@ -68,7 +68,7 @@ func (a *applicant) update(q join.PairRequest, now time.Duration) (news bool) {
 	default:
 		return false
 	}
-	a.changed.Ring()
+	a.changed.Notify()
 	return true
 }
 
@@ -78,13 +78,13 @@ func (a *applicant) challenge(code identity.PairCode, own []byte, keys *pake.Key
 	a.code = code
 	a.own = own
 	a.keys = keys
-	a.changed.Ring()
+	a.changed.Notify()
 }
 
 // endRound asks the applicant to start a new key exchange. Each exchange is tested against only one pairing code.
 func (a *applicant) endRound() {
 	a.restart(join.PairAgain)
-	a.changed.Ring()
+	a.changed.Notify()
 }
 
 // restart discards the results of the last round of the key exchange.

@@ -147,7 +147,7 @@ func (d *Desk) wrongCode(code identity.PairCode, silent []string) error {
 	}
 	for _, a := range d.waiting {
 		a.wrong++
-		a.changed.Ring()
+		a.changed.Notify()
 	}
 	detail := fmt.Sprintf("no waiting machine has the code %s. A code has no I, L, O or U, works once, and lasts %d minutes.", code, int(join.PairLast.Minutes()))
 	if len(waiting) == 0 {
@@ -258,6 +258,6 @@ func (d *Desk) decide(a *applicant, s join.PairState, by string) {
 	a.state = s
 	a.by = by
 	a.decided = d.Clock.Awake()
-	a.changed.Ring()
+	a.changed.Notify()
 	d.Log.Info("pairing approved or refused", "name", a.claim.Name, "asks for", cmp.Or(a.claim.Role, "join"), "gets", a.granted, "remote", a.remote, "decision", string(s), "by", by)
 }

@@ -13,7 +13,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
@@ -55,7 +55,7 @@ type Desk struct {
 
 	mu          sync.Mutex
 	waiting     map[string]*applicant // the applicants by PairRequest.ID
-	news        bell.Bell             // signalled when a request changes the state of any applicant
+	news        async.Signal          // signalled when a request changes the state of any applicant
 	wrong       int                   // number of wrong codes typed in a row
 	lockedUntil time.Duration         // pairing is locked until this time, by Clock.Awake
 	typed       []typedCode           // recent codes, so that a repeated request does not count as another guess
@@ -102,7 +102,7 @@ func (d *Desk) Ask(ctx context.Context, q join.PairRequest, remote string) (join
 		return join.PairReply{}, err
 	}
 	if a.update(q, d.Clock.Awake()) {
-		d.news.Ring()
+		d.news.Notify()
 	}
 	if !isNew {
 		d.hold(ctx, a, q)
@@ -133,7 +133,7 @@ func (d *Desk) hold(ctx context.Context, a *applicant, q join.PairRequest) {
 func (d *Desk) await(ctx context.Context, c <-chan struct{}, timeout time.Duration) bool {
 	d.mu.Unlock()
 	defer d.mu.Lock()
-	return bell.WaitFor(ctx, d.Clock, timeout, c)
+	return async.WaitFor(ctx, d.Clock, timeout, c)
 }
 
 // enter finds or adds the applicant of a request. A new applicant (isNew) must be answered at once.
@@ -212,7 +212,7 @@ func (d *Desk) checkClaim(c join.PairClaim) (err error) {
 
 func (d *Desk) drop(a *applicant, why string) {
 	delete(d.waiting, a.request.ID)
-	a.changed.Ring()
+	a.changed.Notify()
 	d.anonymousLog.Debug("a machine stopped waiting for approval", "name", a.claim.Name, "remote", a.remote, "reason", why)
 }
 

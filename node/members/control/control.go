@@ -13,7 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -114,7 +114,7 @@ func (c *Control) Forward(ctx context.Context, r *transport.APIRequest) (*transp
 
 // watch polls the members for a change of leader until ctx ends. It is needed on machines that do not run Raft.
 func (c *Control) watch(ctx context.Context) {
-	for bell.Sleep(ctx, c.Clock, askTimeout) {
+	for async.Sleep(ctx, c.Clock, askTimeout) {
 		if id, _ := c.ask(ctx); id != "" && id != c.Learned() {
 			c.learned.Store(&id)
 			c.LeaderIs(id)

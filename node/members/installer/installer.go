@@ -18,7 +18,7 @@ import (
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
@@ -64,7 +64,7 @@ func Open(cfg Config) *Installer {
 
 // Run forgets the offers of ended tokens every hour, so that their programs can be deleted. It returns when ctx ends.
 func (in *Installer) Run(ctx context.Context) error {
-	for bell.Sleep(ctx, in.Clock, time.Hour) {
+	for async.Sleep(ctx, in.Clock, time.Hour) {
 		if len(in.offers.list()) == 0 {
 			continue
 		}

@@ -10,7 +10,7 @@ import (
 	"lanjobs/node/members/control"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
@@ -108,7 +108,7 @@ func askLeader(ctx context.Context, old *identity.Identity, book *discovery.Book
 	c := control.New(control.Config{Self: old.NodeID, Caller: caller, Clock: clock, Known: func() task.NodeID { return "" }, Members: book.IDs})
 	for {
 		reply, err := control.Ask[join.Reply](ctx, c, transport.MethodRejoin, q)
-		if !errors.Is(err, task.ErrNoLeader) || !bell.Sleep(ctx, clock, rejoinRetry) {
+		if !errors.Is(err, task.ErrNoLeader) || !async.Sleep(ctx, clock, rejoinRetry) {
 			return reply, err
 		}
 	}

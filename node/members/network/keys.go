@@ -13,7 +13,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -42,7 +42,7 @@ func (r KeyRenewal) Run(ctx context.Context) {
 			err := r.Commit(ctx, &fsm.RenewGossipKey{Key: identity.NewKey(), Removed: removed})
 			r.Log.Info("replacing the gossip key because a machine was removed", "error", err)
 		}
-		bell.Tick(ctx, r.Clock, renewalEvery)
+		async.Tick(ctx, r.Clock, renewalEvery)
 	}
 }
 
@@ -121,7 +121,7 @@ func (n *Network) fetchKeys(ctx context.Context) error {
 		if !n.keys.has(n.cfg.LedgerKey()) {
 			n.keys.take(n.newestKey(ctx))
 		}
-		bell.Tick(ctx, n.cfg.Clock, keyEvery)
+		async.Tick(ctx, n.cfg.Clock, keyEvery)
 	}
 	return nil
 }

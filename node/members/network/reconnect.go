@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/node/machine/local"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport/discovery"
 )
 
@@ -24,7 +24,7 @@ const (
 func (n *Network) watchConnections(ctx context.Context) error {
 	slept := func() time.Duration { return time.Duration(n.cfg.Clock.Boot()) - n.cfg.Clock.Awake() }
 	before, missed := slept(), ""
-	for bell.Tick(ctx, n.cfg.Clock, checkEvery) {
+	for async.Tick(ctx, n.cfg.Clock, checkEvery) {
 		now, gone := slept(), n.lostAddress()
 		gap := now - before
 		if gap >= sleepGap {

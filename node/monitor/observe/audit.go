@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // EventGap is the kind of an event that stands in for events that are missing on this member. Its Reason says which ones and why.
@@ -60,9 +60,9 @@ const (
 
 // Audit is the audit log of one member.
 type Audit struct {
-	cfg  Config
-	wake chan struct{} // wakes Run when events are queued
-	bell bell.Bell     // wakes readers when there are new lines
+	cfg     Config
+	wake    chan struct{} // wakes Run when events are queued
+	written async.Signal  // wakes readers when there are new lines
 
 	mu     sync.Mutex // protects the queue
 	room   *sync.Cond
@@ -102,7 +102,7 @@ func (a *Audit) Append(events []task.Event) {
 		a.queued += len(events)
 	}
 	a.mu.Unlock()
-	bell.Wake(a.wake)
+	async.Wake(a.wake)
 }
 
 // Jumped records a gap in the audit log. Call it, before the next Append, when this member has received the Raft entries up to
@@ -191,7 +191,7 @@ func (a *Audit) accept(e *task.Event) {
 func (a *Audit) flush() error {
 	wrote, err := a.file.flush()
 	if wrote {
-		a.bell.Ring()
+		a.written.Notify()
 	}
 	return err
 }

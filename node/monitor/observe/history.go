@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 const (
@@ -94,7 +94,7 @@ func (h *History) Count(e *task.Event) {
 
 // Run takes a sample each minute until ctx ends. look supplies the current numbers of waiting and running shards.
 func (h *History) Run(ctx context.Context, look func(add func(Subject, Activity))) error {
-	for bell.Sleep(ctx, h.clock, sampleEvery) {
+	for async.Sleep(ctx, h.clock, sampleEvery) {
 		seen := sample{}
 		look(seen.add)
 		h.take(seen)

@@ -40,7 +40,7 @@ func (a *Audit) Follow(ctx context.Context, f Filter, use func([]task.Event) err
 	w := f.prepare()
 	c := a.begin(w)
 	for {
-		changed := a.bell.Changed() // subscribe before reading, so that no new line is missed
+		changed := a.written.Changed() // subscribe before reading, so that no new line is missed
 		for more := true; more; {
 			var group []task.Event
 			more = false

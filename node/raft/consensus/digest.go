@@ -13,7 +13,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -121,7 +121,7 @@ func (d *Digests) Answer(ctx context.Context, _ task.NodeID, q *transport.Digest
 func (d *Digests) Run(ctx context.Context) {
 	defer d.differs.Store(nil)
 	var last uint64
-	for bell.Sleep(ctx, d.Clock, digestEvery) {
+	for async.Sleep(ctx, d.Clock, digestEvery) {
 		now := d.applied()
 		if now == last {
 			continue // the cluster is idle; let the disks sleep

@@ -13,7 +13,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -27,7 +27,7 @@ type Ledger struct {
 	brokenAt time.Time
 	breaks   chan struct{} // closed when broken is set
 
-	changed bell.Bell // wakes waiting goroutines after each applied Raft entry
+	changed async.Signal // wakes waiting goroutines after each applied Raft entry
 	digest  frozenState
 	raft    *raft.Raft         // set when Raft has started, before any entry is proposed
 	waiters *transport.Waiters // likewise
@@ -70,7 +70,7 @@ func (l *Ledger) Apply(e *raft.Log) any {
 		return err
 	}
 	l.digest.passed(l.state)
-	l.changed.Ring()
+	l.changed.Notify()
 	l.mu.Unlock()
 	if len(events) > 0 {
 		l.Events(events)
@@ -172,7 +172,7 @@ func (l *Ledger) Restore(r io.ReadCloser) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.state = s
-	l.changed.Ring()
+	l.changed.Notify()
 	return nil
 }
 

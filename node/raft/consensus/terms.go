@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // ErrLeadershipLost is the cancellation cause of a term's context when this node stops being the leader.
@@ -76,7 +76,7 @@ func (t *Terms) hold(ctx context.Context, term uint64) {
 func (t *Terms) wait(ctx context.Context) {
 	select {
 	case <-t.Raft.LeaderCh():
-	case <-t.Clock.After(bell.UntilTick(t.Clock, termPoll)):
+	case <-t.Clock.After(async.UntilTick(t.Clock, termPoll)):
 	case <-ctx.Done():
 	}
 }
@@ -108,7 +108,7 @@ func (t *Terms) confirm(ctx context.Context, term uint64) bool {
 			told = true
 			t.Stuck(term, fmt.Errorf("the leader of term %d could not commit its first entry within %s: %w", term, barrierTimeout, err))
 		}
-		bell.Sleep(ctx, t.Clock, barrierRetry)
+		async.Sleep(ctx, t.Clock, barrierRetry)
 	}
 	return false
 }

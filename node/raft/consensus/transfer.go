@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -72,7 +72,7 @@ func (t *Transfer) Do(ctx context.Context, to task.NodeID) error {
 		if t.Clock.Awake()-start >= successorTimeout-readyTimeout {
 			return ErrNoSuccessor
 		}
-		if !bell.Sleep(ctx, t.Clock, readyPause) {
+		if !async.Sleep(ctx, t.Clock, readyPause) {
 			return context.Cause(ctx)
 		}
 	}

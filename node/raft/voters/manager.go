@@ -15,7 +15,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/raft/consensus"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/raftnet"
@@ -79,7 +79,7 @@ func New(cfg Config) *Manager {
 }
 
 // LookSoon makes the leader review its choice of voters at once, for example because a machine has come online.
-func (k *Manager) LookSoon() { bell.Wake(k.kick) }
+func (k *Manager) LookSoon() { async.Wake(k.kick) }
 
 // Registered tells the leader that a machine has started or woken up. It can then take over a vote, even if it gave up its own a moment ago.
 func (k *Manager) Registered(id task.NodeID) {
@@ -252,7 +252,7 @@ func (t *term) run(ctx context.Context) {
 		case turn := <-t.turns:
 			turn.done <- turn.do(ctx, t)
 		case <-t.kick:
-		case <-t.clock.After(bell.UntilTick(t.clock, t.pause())):
+		case <-t.clock.After(async.UntilTick(t.clock, t.pause())):
 		}
 	}
 }
@@ -408,7 +408,7 @@ func (k *Manager) awaitMinLeadTime(ctx context.Context, id task.NodeID) {
 	if t == nil || id != t.self {
 		return
 	}
-	bell.WaitFor(ctx, t.clock, max(minLeadTime-(t.clock.Awake()-t.since), 0), t.over)
+	async.WaitFor(ctx, t.clock, max(minLeadTime-(t.clock.Awake()-t.since), 0), t.over)
 }
 
 func errLeadLost() error {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -37,7 +37,7 @@ type Outage struct {
 
 // Run pings the other voters while there is no leader, until ctx ends.
 func (o *Outage) Run(ctx context.Context) error {
-	for bell.Tick(ctx, o.Clock, outageEvery) {
+	for async.Tick(ctx, o.Clock, outageEvery) {
 		if o.Leaderless() < outageAfter {
 			o.over()
 			continue

@@ -19,7 +19,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/task/text/termtext"
 )
@@ -112,7 +112,7 @@ func (r *Runtime) call(ctx context.Context, limit time.Duration, said *lastWords
 	defer cancel(nil)
 	if limit > 0 {
 		go func() {
-			if bell.WaitFor(ctx, r.clock, limit, nil) {
+			if async.WaitFor(ctx, r.clock, limit, nil) {
 				cancel(fmt.Errorf("%s %s did not end within %s", r.Name, args[0], limit))
 			}
 		}()
@@ -145,7 +145,7 @@ func (r *Runtime) call(ctx context.Context, limit time.Duration, said *lastWords
 			return nil, errors.New(cmp.Or(said.line(), err.Error()))
 		}
 	case <-ctx.Done():
-		bell.WaitFor(context.Background(), r.clock, 2*quitTimeout, closedAfter(ended))
+		async.WaitFor(context.Background(), r.clock, 2*quitTimeout, closedAfter(ended))
 	}
 	return nil, context.Cause(ctx)
 }

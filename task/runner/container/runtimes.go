@@ -17,7 +17,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/preflight"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/reading"
 )
 
@@ -235,7 +235,7 @@ func (s *shared[T]) do(ctx context.Context, key string, listen func(*lastWords),
 		listen(&run.said)
 	}
 	err = context.Canceled
-	if bell.Wait(ctx, run.done) {
+	if async.Wait(ctx, run.done) {
 		value, err = run.value, run.err
 	}
 	s.mu.Lock()

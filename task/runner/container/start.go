@@ -19,7 +19,7 @@ import (
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/share"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // commandsDir is the folder in a container that holds this program. Its folder on the machine may be one that the image needs, such as /usr/bin.
@@ -92,7 +92,7 @@ func (rs *Runtimes) Start(ctx context.Context, s *Spec) (*Ref, error) {
 // reach connects to the init of a container that has just started.
 func (rs *Runtimes) reach(ctx context.Context, s *Spec) (net.Conn, error) {
 	begin := rs.Clock.Awake()
-	wait := bell.Backoff{First: time.Millisecond, Limit: 100 * time.Millisecond}
+	wait := async.Backoff{First: time.Millisecond, Limit: 100 * time.Millisecond}
 	for {
 		conn, err := net.Dial("unix", s.Socket)
 		switch {
@@ -100,7 +100,7 @@ func (rs *Runtimes) reach(ctx context.Context, s *Spec) (net.Conn, error) {
 			return conn, nil
 		case FateOf(s.Socket).Stopped:
 			return nil, s.Image.runtime.stopped(err)
-		case !bell.Sleep(ctx, rs.Clock, wait.Next()):
+		case !async.Sleep(ctx, rs.Clock, wait.Next()):
 			return nil, ctx.Err()
 		case rs.Clock.Awake()-begin < answerTimeout:
 		case needsLibraries(s.Exe):

@@ -19,7 +19,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/client"
 	"lanjobs/task/runner/files"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
 )
 
@@ -213,7 +213,7 @@ func (e *Endpoint) answer(h handler) http.Handler {
 			writeProblem(w, task.NewProblem(task.ErrNotAllowed, "the request has no valid token", "send Authorization: Bearer with LANJOBS_TOKEN"))
 			return
 		}
-		if !bell.Wait(e.ctx, e.begun) { // not the request's context, which ends when a client closes only its sending side
+		if !async.Wait(e.ctx, e.begun) { // not the request's context, which ends when a client closes only its sending side
 			writeProblem(w, e.ctx.Err())
 		} else if response, err := h(req); err != nil {
 			writeProblem(w, err)

@@ -12,7 +12,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 func (e *Endpoint) postProgress(req *http.Request, body []byte) (any, error) {
@@ -43,7 +43,7 @@ func (e *Endpoint) sendProgress(text string, req *http.Request) error {
 }
 
 func (e *Endpoint) sendWaitingProgress() {
-	for bell.Sleep(e.ctx, e.Clock, time.Second) {
+	for async.Sleep(e.ctx, e.Clock, time.Second) {
 		e.mu.Lock()
 		text := e.progress
 		e.progress = nil

@@ -8,7 +8,7 @@ import (
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // attempt is the guard's state for one run of a task. guard.mu protects it. The package comment lists its states.
@@ -119,7 +119,7 @@ func (g *guard) stop(a *attempt, reason task.StopReason, grace time.Duration) {
 		a.stop.reason, a.stop.killAt = reason, killAt
 	}
 	a.stop.killAt = min(a.stop.killAt, killAt)
-	bell.Wake(g.wake)
+	async.Wake(g.wake)
 	switch {
 	case a.pid == 0: // the process has not started yet, so there is nothing to signal
 		g.withdraw(a)
@@ -185,7 +185,7 @@ const (
 // killUntilGone kills an attempt's processes until a search finds none.
 func (g *guard) killUntilGone(a *attempt) {
 	begin := g.clock.Awake()
-	wait := bell.Backoff{First: killWaitFirst, Limit: killWaitLongest}
+	wait := async.Backoff{First: killWaitFirst, Limit: killWaitLongest}
 	reported, wide := false, false
 	for {
 		g.mu.Lock()
@@ -200,17 +200,17 @@ func (g *guard) killUntilGone(a *attempt) {
 			continue
 		}
 		if !reported && g.clock.Awake()-begin > killTimeout {
-			reported, wait = true, bell.Backoff{First: killWaitLater, Limit: killWaitLater}
+			reported, wait = true, async.Backoff{First: killWaitLater, Limit: killWaitLater}
 			g.giveUp(a, left)
 		}
 		<-g.clock.After(wait.Next())
 	}
-	bell.Wake(g.wake) // reaps the orphans
+	async.Wake(g.wake) // reaps the orphans
 	g.markEnded(a, partTree)
 	g.mu.Lock()
 	g.killers--
 	g.mu.Unlock()
-	bell.Wake(g.changed)
+	async.Wake(g.changed)
 }
 
 func (g *guard) giveUp(a *attempt, left []int) {
@@ -267,7 +267,7 @@ func (g *guard) finish(a *attempt) (next []*attempt) {
 	a.output = nil
 	g.running--
 	if g.running == 0 && (g.node.out == nil || g.closing) {
-		bell.Wake(g.changed)
+		async.Wake(g.changed)
 	}
 	next = g.passOn(a)
 	g.tell(a)
@@ -338,5 +338,5 @@ func (g *guard) stopAll() {
 	for _, a := range g.held {
 		g.stop(a, task.StopShutdown, a.launch.StopGrace.Duration())
 	}
-	bell.Wake(g.changed)
+	async.Wake(g.changed)
 }

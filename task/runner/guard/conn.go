@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // acceptPause is the wait after a failed accept, so that repeated failures do not use a whole CPU.
@@ -53,7 +53,7 @@ func (g *guard) serve(conn net.Conn, out *Outbox) {
 		g.node.out = nil
 	}
 	g.mu.Unlock()
-	bell.Wake(g.changed)
+	async.Wake(g.changed)
 }
 
 // handle processes a message from the node. It ignores messages on a replaced connection. Otherwise the guard could start an attempt that
@@ -78,11 +78,11 @@ func (g *guard) handle(from *Outbox, m *Message) {
 	case m.Op == OpExtend && m.Deadlines != nil:
 		a.deadlines = a.deadlines.Later(*m.Deadlines)
 		if a.fuse.covered {
-			bell.Wake(g.wake) // moves the fuse
+			async.Wake(g.wake) // moves the fuse
 		}
 	case m.Op == OpShort && m.Deadlines != nil:
 		a.deadlines = *m.Deadlines
-		bell.Wake(g.wake)
+		async.Wake(g.wake)
 	case m.Op == OpStop:
 		g.stop(a, m.Reason, m.Grace.Duration())
 	case m.Op == OpAlive:
@@ -133,7 +133,7 @@ func (g *guard) take(m *Message) {
 	g.running++
 	if !g.watching { // start the loop that checks deadlines, unless it is running
 		g.watching = true
-		bell.Wake(g.wake)
+		async.Wake(g.wake)
 	}
 	if g.closing {
 		a.stop.reason = task.StopShutdown

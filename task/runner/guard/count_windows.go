@@ -6,14 +6,14 @@ import (
 
 	"golang.org/x/sys/windows"
 
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 var peekNamedPipe = windows.NewLazySystemDLL("kernel32.dll").NewProc("PeekNamedPipe")
 
 // Read implements io.Reader. It polls, because PeekNamedPipe blocks while a read of the same pipe waits.
 func (p *countedPipe) Read(buf []byte) (int, error) {
-	wait := bell.Backoff{First: 100 * time.Microsecond, Limit: 20 * time.Millisecond}
+	wait := async.Backoff{First: 100 * time.Microsecond, Limit: 20 * time.Millisecond}
 	for n, err := p.unread(); n == 0 && err == nil; n, err = p.unread() {
 		<-p.clock.After(wait.Next())
 	}

@@ -4,7 +4,7 @@ import (
 	"log/slog"
 	"sync"
 
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // JournalWriter writes a journal in the background and in order, so that a disk that hangs does not keep the guard from stopping tasks in
@@ -12,8 +12,8 @@ import (
 type JournalWriter struct {
 	journal *Journal
 	log     *slog.Logger
-	writing sync.Mutex                       // held during a write
-	changes bell.Queue[func(*Journal) error] // pending writes, at most two for each attempt
+	writing sync.Mutex                        // held during a write
+	changes async.Queue[func(*Journal) error] // pending writes, at most two for each attempt
 }
 
 func NewJournalWriter(j *Journal, log *slog.Logger) *JournalWriter {

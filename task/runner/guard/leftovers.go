@@ -6,7 +6,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/fuse"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // This file has the fate of the programs that a command leaves running. See "Programs that live on" in the package comment.
@@ -80,5 +80,5 @@ func (g *guard) disown() {
 	g.setFuse(fuse.Times{})
 	g.forget(a)
 	g.closing = true
-	bell.Wake(g.changed)
+	async.Wake(g.changed)
 }

@@ -6,13 +6,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // Outbox is the sending half of a connection. Messages keep their order, and no method waits for the receiver.
 type Outbox struct {
 	Conn   net.Conn
-	frames bell.Queue[[]byte]
+	frames async.Queue[[]byte]
 	unsent atomic.Int64 // the bytes in frames
 	closed atomic.Bool  // no more messages are accepted
 }

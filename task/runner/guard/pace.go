@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"lanjobs/task/runner/output"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // pausePoll is how often a paused attempt checks whether its reader is gone.
@@ -27,7 +27,7 @@ func (g *guard) awaitReader(a *attempt, w *output.Writer) {
 		if ended || !w.Full() {
 			return
 		}
-		bell.WaitFor(context.Background(), g.clock, pausePoll, moved)
+		async.WaitFor(context.Background(), g.clock, pausePoll, moved)
 	}
 }
 

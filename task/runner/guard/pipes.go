@@ -51,7 +51,7 @@ func (g *guard) limitReading(a *attempt) {
 		_ = f.SetReadDeadline(g.clock.Wall().Add(pipeTimeout)) // fails for nil, and on Windows, where the pipes close with the processes
 	}
 	if a.output != nil {
-		a.output.Pace.Moved.Ring() // ends awaitReader
+		a.output.Pace.Moved.Notify() // ends awaitReader
 	}
 }
 

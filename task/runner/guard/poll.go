@@ -7,7 +7,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/output"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // While a task runs, the guard reads the boot clock at least every pollInterval. Timers alone are not enough, because they stop while the
@@ -69,7 +69,7 @@ func (g *guard) watch(ctx context.Context) {
 		seen = awake
 		if now.Sub(ticked) >= pollInterval {
 			ticked = now
-			bell.Wake(g.stale)
+			async.Wake(g.stale)
 		}
 		next, running := g.enforce(now, awake)
 		g.reapOrphans()
@@ -116,7 +116,7 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 // flushAndSample regularly writes incomplete lines to the logs, and samples the tasks. It is separate from watch, so that a disk that hangs
 // delays no deadline.
 func (g *guard) flushAndSample(ctx context.Context) {
-	for bell.Wait(ctx, g.stale) {
+	for async.Wait(ctx, g.stale) {
 		var open []*output.Writer
 		g.mu.Lock()
 		for _, a := range g.held {

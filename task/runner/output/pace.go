@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // Pace records how far a reader that needs all output has read. A Writer drops nothing that this reader still needs, and the task is
@@ -13,7 +13,7 @@ import (
 //
 // The zero value has no reader. Its methods never wait for a disk, so they may be called while a deadline is enforced.
 type Pace struct {
-	Moved bell.Bell // rings when the reader has read more
+	Moved async.Signal // is notified when the reader has read more
 
 	mu      sync.Mutex
 	streams [3]readerPlace
@@ -42,7 +42,7 @@ func (p *Pace) note(s Stream, from int64, now time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.streams[s] = readerPlace{from, now + task.ReaderTimeout}
-	p.Moved.Ring()
+	p.Moved.Notify()
 }
 
 // needs reports whether a reader still needs output from before the given offsets of the streams.

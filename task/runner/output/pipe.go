@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // logPipeBytes is how many bytes of log lines may wait for a slow disk. Further lines are dropped and counted.
@@ -18,7 +18,7 @@ const logPipeBytes = 256 << 10
 // renewing a lease must not wait for a log line.
 type Pipe struct {
 	clock task.Clock
-	lines bell.Queue[byte]
+	lines async.Queue[byte]
 	lost  atomic.Int64 // lines dropped since the last write
 }
 
@@ -44,5 +44,5 @@ func (p *Pipe) Write(line []byte) (int, error) {
 
 // Flush waits until all lines are written or the timeout has passed.
 func (p *Pipe) Flush(timeout time.Duration) {
-	bell.WaitFor(context.Background(), p.clock, timeout, p.lines.Idle())
+	async.WaitFor(context.Background(), p.clock, timeout, p.lines.Idle())
 }

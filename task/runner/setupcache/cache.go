@@ -17,7 +17,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/datadir"
 	"lanjobs/task/runner/files"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/fsync"
 )
 
@@ -85,7 +85,7 @@ func (c *Cache) Lock(ctx context.Context, k Key) (unlock func(), err error) {
 		if unlock != nil {
 			return unlock, nil
 		}
-		if !bell.Wait(ctx, busy) {
+		if !async.Wait(ctx, busy) {
 			return nil, ctx.Err()
 		}
 	}

@@ -16,7 +16,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/process"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // The environment variables that the watcher sets.
@@ -92,7 +92,7 @@ func Sweep(clock task.Clock) {
 		killSome = roster.killAll
 	}
 	killGroup(os.Getenv(groupVar))
-	for wait := (bell.Backoff{First: time.Millisecond, Limit: time.Second}); killSome(); {
+	for wait := (async.Backoff{First: time.Millisecond, Limit: time.Second}); killSome(); {
 		<-clock.After(wait.Next())
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 // InhibitPolicy says when lanjobs may keep a machine awake (serve --inhibit).
@@ -82,7 +82,7 @@ func (a *Awake) Want(runs, finish bool) {
 	defer a.mu.Unlock()
 	if a.runs != runs || a.finish != finish {
 		a.runs, a.finish = runs, finish
-		bell.Wake(a.change)
+		async.Wake(a.change)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/reading"
 )
 
@@ -42,7 +42,7 @@ func watchHelper(ctx context.Context, clock task.Clock, s Sleeper, program strin
 		}
 		reading.Process.Note(noticesCall, err)
 		s.Watching(fmt.Errorf("the helper that receives the notices of sleep has failed: %w", err))
-		bell.Sleep(ctx, clock, retryNotices)
+		async.Sleep(ctx, clock, retryNotices)
 	}
 }
 
@@ -104,7 +104,7 @@ func relayNotices(answers io.Reader, notices io.Writer, listen func(relay) error
 	ended := make(chan int, 2)
 	go func() {
 		for lines := bufio.NewScanner(answers); lines.Scan(); {
-			bell.Wake(r.ready)
+			async.Wake(r.ready)
 		}
 		ended <- 0
 	}()

@@ -12,7 +12,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/reading"
 )
 
@@ -150,7 +150,7 @@ func WatchSleep(ctx context.Context, clock task.Clock, s Sleeper) error {
 			return nil
 		}
 		s.Watching(err)
-		bell.Sleep(ctx, clock, retryNotices)
+		async.Sleep(ctx, clock, retryNotices)
 	}
 	return nil
 }

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 const (
@@ -48,7 +48,7 @@ func (c *Cached[T]) Get() (value T, works bool) {
 	done, left := c.done, c.waitUntil-clock.Awake()
 	c.mu.Unlock()
 	if left > 0 && !isClosed(done) {
-		bell.WaitFor(context.Background(), clock, left, done)
+		async.WaitFor(context.Background(), clock, left, done)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

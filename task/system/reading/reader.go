@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/sysclock"
 )
 
@@ -69,7 +69,7 @@ func AskWithin[T any](ctx context.Context, r *Reader, limit time.Duration, name 
 		value, err = read(reading)
 		r.end(name, err != nil && errors.Is(context.Cause(reading), ErrNoAnswer))
 	}()
-	bell.WaitFor(ctx, r.clock, limit, c.done)
+	async.WaitFor(ctx, r.clock, limit, c.done)
 	switch {
 	case isClosed(c.done):
 		return value, err
@@ -99,7 +99,7 @@ func (r *Reader) begin(ctx context.Context, name string, limit time.Duration) (*
 		if now >= earlier.deadline {
 			return nil, earlier.noAnswer()
 		}
-		bell.WaitFor(ctx, r.clock, earlier.deadline-now, earlier.done)
+		async.WaitFor(ctx, r.clock, earlier.deadline-now, earlier.done)
 	}
 	return nil, context.Cause(ctx)
 }

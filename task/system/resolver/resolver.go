@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/reading"
 )
 
@@ -59,7 +59,7 @@ func (s *server) lookUp(name string) (found answer) {
 	ctx, kill := context.WithCancel(context.Background())
 	defer kill()
 	go func() {
-		bell.WaitFor(ctx, s.clock, helperTimeout, nil)
+		async.WaitFor(ctx, s.clock, helperTimeout, nil)
 		kill()
 	}()
 	printed, err := reading.Command(ctx, s.program, Command, name).Output()

@@ -19,7 +19,7 @@ func (systemClock) Wall() time.Time      { return time.Now() }
 // phase is the same for all loops of a process, and differs between processes.
 var phase = rand.N(time.Minute)
 
-// Phase shifts the ticks of bell.Tick.
+// Phase shifts the ticks of async.Tick.
 func (systemClock) Phase() time.Duration { return phase }
 
 func (systemClock) After(d time.Duration) <-chan time.Time { return time.After(d) }

@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/node/machine/wake"
 	"lanjobs/task"
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/power"
 )
 
@@ -112,7 +112,7 @@ func noPacket(cards []power.Card) string {
 func (m *Machine) Run(ctx context.Context) error {
 	var now visit
 	checked := m.cfg.Clock.Awake()
-	for bell.Tick(ctx, m.cfg.Clock, lookEvery) {
+	for async.Tick(ctx, m.cfg.Clock, lookEvery) {
 		last := m.cause.latest()
 		if last != now.waking {
 			now = m.begin(last)

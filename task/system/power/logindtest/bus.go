@@ -20,7 +20,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 type Lock struct{ What, Why, Mode string }
@@ -33,7 +33,7 @@ type Bus struct {
 	mu      sync.Mutex // protects the fields below, and writes to connections
 	conns   map[*net.UnixConn]bool
 	locks   map[*os.File]Lock
-	changed bell.Bell       // signals that an inhibitor lock was taken or released
+	changed async.Signal    // signals that an inhibitor lock was taken or released
 	granted map[string]bool // polkit's answers, by action
 	delay   uint64          // logind's InhibitDelayMaxUSec property
 	serial  uint32
@@ -157,13 +157,13 @@ func (b *Bus) inhibit(c *net.UnixConn, m *dbus.Message) error {
 		return err
 	}
 	b.locks[r] = l
-	b.changed.Ring()
+	b.changed.Notify()
 	b.tasks.Go(func() {
 		_, _ = io.Copy(io.Discard, r) // blocks until the client has released the lock
 		_ = r.Close()
 		b.mu.Lock()
 		delete(b.locks, r)
-		b.changed.Ring()
+		b.changed.Notify()
 		b.mu.Unlock()
 	})
 	err = b.reply(c, m, dbus.UnixFD(w.Fd()))

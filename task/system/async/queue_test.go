@@ -1,4 +1,4 @@
-package bell
+package async
 
 import (
 	"slices"

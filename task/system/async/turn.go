@@ -1,4 +1,4 @@
-package bell
+package async
 
 import "sync"
 
@@ -7,7 +7,7 @@ import "sync"
 type Turn struct {
 	mu    sync.Mutex
 	taken bool
-	freed Bell
+	freed Signal
 }
 
 // Lock waits for the turn.
@@ -34,5 +34,5 @@ func (t *Turn) Unlock() {
 	t.mu.Lock()
 	t.taken = false
 	t.mu.Unlock()
-	t.freed.Ring()
+	t.freed.Notify()
 }

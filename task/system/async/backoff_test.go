@@ -1,15 +1,15 @@
-package bell_test
+package async_test
 
 import (
 	"slices"
 	"testing"
 	"time"
 
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 )
 
 func TestBackoffDoublesUpToItsLimit(t *testing.T) {
-	b := bell.Backoff{First: 3, Limit: 20}
+	b := async.Backoff{First: 3, Limit: 20}
 	for range 2 {
 		got := []time.Duration{b.Next(), b.Next(), b.Next(), b.Next(), b.Next()}
 		if want := []time.Duration{3, 6, 12, 20, 20}; !slices.Equal(got, want) {
@@ -20,7 +20,7 @@ func TestBackoffDoublesUpToItsLimit(t *testing.T) {
 }
 
 func TestJitterVariesAPauseByAFifth(t *testing.T) {
-	b := bell.Backoff{First: 10, Limit: 10, Jitter: true}
+	b := async.Backoff{First: 10, Limit: 10, Jitter: true}
 	var got []time.Duration
 	for range 1000 {
 		got = append(got, b.Next())

@@ -1,4 +1,4 @@
-package bell_test
+package async_test
 
 import (
 	"context"
@@ -6,21 +6,21 @@ import (
 	"testing/synctest"
 	"time"
 
-	"lanjobs/task/system/bell"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/transport/memnet"
 )
 
 func TestRingWakesAllWaiters(t *testing.T) {
-	var b bell.Bell
-	b.Ring() // ringing without waiters has no effect
+	var b async.Signal
+	b.Notify() // ringing without waiters has no effect
 	one, two := b.Changed(), b.Changed()
 	select {
 	case <-one:
 		t.Fatal("it rang before they asked")
 	default:
 	}
-	b.Ring()
+	b.Notify()
 	<-one
 	<-two
 	select {
@@ -32,8 +32,8 @@ func TestRingWakesAllWaiters(t *testing.T) {
 
 func TestWakeSignalStaysPending(t *testing.T) {
 	c := make(chan struct{}, 1)
-	bell.Wake(c)
-	bell.Wake(c)
+	async.Wake(c)
+	async.Wake(c)
 	<-c
 	select {
 	case <-c:
@@ -48,7 +48,7 @@ func TestLoopsTickTogetherAndNeverTwice(t *testing.T) {
 		for _, work := range []time.Duration{0, 300 * time.Millisecond, 1999 * time.Millisecond} {
 			time.Sleep(work)
 			before := clock.Awake()
-			bell.Tick(t.Context(), clock, 2*time.Second)
+			async.Tick(t.Context(), clock, 2*time.Second)
 			now := clock.Awake()
 			if now%(2*time.Second) != 0 || now-before < 200*time.Millisecond {
 				t.Errorf("a wait that began at %s ended at %s", before, now)
@@ -59,16 +59,16 @@ func TestLoopsTickTogetherAndNeverTwice(t *testing.T) {
 
 func TestWaitFor(t *testing.T) {
 	clock, signal := sysclock.New(), make(chan struct{}, 1)
-	if !bell.WaitFor(t.Context(), clock, 0, nil) {
+	if !async.WaitFor(t.Context(), clock, 0, nil) {
 		t.Error("WaitFor returned false after its timeout")
 	}
-	bell.Wake(signal)
-	if !bell.WaitFor(t.Context(), clock, time.Hour, signal) {
+	async.Wake(signal)
+	if !async.WaitFor(t.Context(), clock, time.Hour, signal) {
 		t.Error("WaitFor returned false after a signal")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if bell.WaitFor(ctx, clock, time.Hour, signal) {
+	if async.WaitFor(ctx, clock, time.Hour, signal) {
 		t.Error("WaitFor returned true although its context had ended")
 	}
 }

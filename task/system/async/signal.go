@@ -1,4 +1,4 @@
-package bell
+package async
 
 import (
 	"context"
@@ -8,30 +8,30 @@ import (
 	"lanjobs/task"
 )
 
-// Bell tells any number of goroutines that something changed. The zero value is ready to use. To miss no change, call Changed before reading
+// Signal tells any number of goroutines that something changed. The zero value is ready to use. To miss no change, call Changed before reading
 // the state.
-type Bell struct {
+type Signal struct {
 	mu sync.Mutex
-	c  chan struct{} // closed by Ring; nil until the next call of Changed
+	c  chan struct{} // closed by Notify; nil until the next call of Changed
 }
 
-// Changed returns a channel that the next Ring closes.
-func (b *Bell) Changed() <-chan struct{} {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.c == nil {
-		b.c = make(chan struct{})
+// Changed returns a channel that the next Notify closes.
+func (s *Signal) Changed() <-chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.c == nil {
+		s.c = make(chan struct{})
 	}
-	return b.c
+	return s.c
 }
 
-// Ring wakes all waiting goroutines.
-func (b *Bell) Ring() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.c != nil {
-		close(b.c)
-		b.c = nil
+// Notify wakes all waiting goroutines.
+func (s *Signal) Notify() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.c != nil {
+		close(s.c)
+		s.c = nil
 	}
 }
 
