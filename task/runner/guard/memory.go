@@ -22,6 +22,8 @@ const (
 	// longestLook is the most that a kill ages between two looks. A lack of memory holds the guard up just when the kernel kills, and the
 	// guard must still connect the kill with what it finds afterwards.
 	longestLook = 2 * pollInterval
+	// readEvery is how often the counters are read while no process has ended. The kernel needs long to print them.
+	readEvery = 5 * pollInterval
 	// A process is large if it has 1/largeShare of the memory, and at least largeBytes. The kernel kills the largest one.
 	largeShare = 64
 	largeBytes = 32 << 20
@@ -36,7 +38,8 @@ type memoryKills struct {
 
 	mu     sync.Mutex
 	count  uint64
-	looked time.Duration // when the counter was last read, by Clock.Awake
+	read   time.Duration // when the counter was last read, by Clock.Awake
+	looked time.Duration // when the kills last aged
 	open   []memoryKill  // the kills that no attempt has claimed
 }
 
@@ -64,14 +67,30 @@ func (m *memoryKills) look() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	count := m.counter.Count()
-	now := m.clock.Awake()
+	m.read = m.age()
+	for ; m.count < count; m.count++ {
+		m.open = append(m.open[max(len(m.open)+1-maxKills, 0):], memoryKill{seen: m.read})
+	}
+}
+
+// lookIfDue is like look, but reads the counter only every readEvery.
+func (m *memoryKills) lookIfDue() {
+	m.mu.Lock()
+	isDue := m.age()-m.read >= readEvery
+	m.mu.Unlock()
+	if isDue {
+		m.look()
+	}
+}
+
+// age makes the open kills older, and returns the time. The caller holds mu.
+func (m *memoryKills) age() (now time.Duration) {
+	now = m.clock.Awake()
 	for i := range m.open {
 		m.open[i].age += min(now-m.looked, longestLook)
 	}
 	m.looked = now
-	for ; m.count < count; m.count++ {
-		m.open = append(m.open[max(len(m.open)+1-maxKills, 0):], memoryKill{seen: now})
-	}
+	return now
 }
 
 // suspect records that an attempt may have lost a child just now, and reports whether it is the suspect of a kill.
@@ -144,6 +163,11 @@ func (g *guard) watchMemory() {
 		}
 	}
 	g.mu.Unlock()
+	if len(bereft) == 0 {
+		g.memory.tasks.lookIfDue()
+		g.memory.machine.lookIfDue()
+		return
+	}
 	g.memory.look()
 	for _, a := range bereft {
 		g.memory.tasks.suspect(a)
