@@ -12,6 +12,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"lanjobs/fsm"
@@ -124,7 +125,8 @@ func withInterfaces(addrs []string) (out []doctor.Addr) {
 	return out
 }
 
-// checkPeers tests the connections to all other members in parallel. fromLeader lists the members if this machine has no ledger.
+// checkPeers describes all other members, and tests the connections to the contacts among them in parallel. If each machine of a room
+// tested all others, the tests would fail for lack of CPU time. fromLeader lists the members if this machine has no ledger.
 func (m backend) checkPeers(ctx context.Context, fromLeader []apitype.NodeView) []doctor.Peer {
 	known := map[task.NodeID]doctor.Peer{}
 	members := m.Members()
@@ -139,9 +141,12 @@ func (m backend) checkPeers(ctx context.Context, fromLeader []apitype.NodeView) 
 	}
 	delete(known, m.identity.NodeID)
 	out := make([]doctor.Peer, len(known))
+	contacts := m.net.Contacts()
 	var all sync.WaitGroup
 	for i, id := range slices.Sorted(maps.Keys(known)) {
-		all.Go(func() { out[i] = m.checkPeer(ctx, id, known[id]) })
+		peer := known[id]
+		peer.Untested = m.net.IsLarge() && !slices.Contains(contacts, id)
+		all.Go(func() { out[i] = m.checkPeer(ctx, id, peer) })
 	}
 	all.Wait()
 	return out
@@ -166,17 +171,27 @@ func (m backend) checkPeer(ctx context.Context, id task.NodeID, peer doctor.Peer
 	if peer.Err != nil {
 		return peer
 	}
+	isKnownBlocked := m.net.Incoming(id) == apitype.IncomingBlocked
+	if peer.Untested {
+		peer.Blocked = isKnownBlocked
+		return peer
+	}
 	var warm transport.PingReply // connect first, so that the handshake does not distort the clock comparison
-	warm, peer.Err = transport.Ping(ctx, m.net.Caller, id)
+	pingCtx, wasLate := m.watchLateness(ctx)
+	warm, peer.Err = transport.Ping(pingCtx, m.net.Caller, id)
 	if peer.Err != nil {
 		peer.Down = transport.PortClosed(peer.Err)
+		peer.Late = wasLate(peer.Err)
 		return peer
 	}
 	if shown, ok := m.core.clocks.askOne(ctx, id); ok {
 		peer.Ahead, peer.HasClock = shown.Sub(m.cfg.Clock.Wall()), true
 	}
 	peer.Disk = warm.Disk
-	peer.Blocked = m.net.NeedsDetour(id) && !anyAnswered(m.net.Dialer.Probe(ctx, id))
+	if m.net.NeedsDetour(id) {
+		tried, isLate := m.probe(ctx, id)
+		peer.Blocked = !anyAnswered(tried) && (isKnownBlocked || !isLate)
+	}
 	var back transport.ProbeReply
 	if m.net.Caller.Call(ctx, id, transport.MethodProbe, &transport.ProbeRequest{}, &back) == nil {
 		peer.Disk, peer.Detour = back.Disk, back.Detour
@@ -195,6 +210,23 @@ func (m backend) checkPeer(ctx context.Context, id task.NodeID, peer doctor.Peer
 	return peer
 }
 
+// watchLateness returns a context for dials, and a function that reports whether an error of theirs is probably due to busy machines.
+// That is only assumed in a large cluster.
+func (m backend) watchLateness(ctx context.Context) (_ context.Context, wasLate func(error) bool) {
+	var delayed atomic.Bool
+	wasLate = func(err error) bool {
+		return m.net.IsLarge() && delayed.Load() && errors.Is(err, context.DeadlineExceeded)
+	}
+	return transport.OnDelay(ctx, func() { delayed.Store(true) }), wasLate
+}
+
+// probe dials each address of a member. If isLate is set, none has answered, but that says nothing about a firewall.
+func (m backend) probe(ctx context.Context, id task.NodeID) (tried []transport.AddrError, isLate bool) {
+	ctx, wasLate := m.watchLateness(ctx)
+	tried = m.net.Dialer.Probe(ctx, id)
+	return tried, !anyAnswered(tried) && slices.ContainsFunc(tried, func(a transport.AddrError) bool { return wasLate(a.Err) })
+}
+
 func anyAnswered(tried []transport.AddrError) bool {
 	return slices.ContainsFunc(tried, func(a transport.AddrError) bool { return a.Err == nil })
 }
@@ -207,8 +239,12 @@ func (m backend) answerProbe(ctx context.Context, from task.NodeID, _ *transport
 	if !m.net.Joined() {
 		return r, nil
 	}
-	tried := m.net.Dialer.Probe(ctx, from)
+	tried, isLate := m.probe(ctx, from)
 	r.Detour = !anyAnswered(tried) && m.net.HasDetour(from)
+	if isLate {
+		tried = nil
+		r.Detour = m.net.Incoming(from) == apitype.IncomingBlocked
+	}
 	for _, a := range tried {
 		probed := transport.ProbedAddr{Addr: a.Addr}
 		if op, ok := errors.AsType[*net.OpError](a.Err); ok {

@@ -87,7 +87,7 @@ func ports(f *Facts) apitype.Finding {
 	if !n.Member {
 		return ok("this machine only: nothing listens on the network")
 	}
-	var tcp, blocked, udp, fixes, fine []string
+	var tcp, blocked, udp, late, fixes, fine []string
 	here := firewall.Advice(n.Name, f.OS, n.Port)
 	for _, p := range n.Peers {
 		there := firewall.Advice(p.Name, cmp.Or(p.OS, f.OS), cmp.Or(p.Port, n.Port))
@@ -95,8 +95,10 @@ func ports(f *Facts) apitype.Finding {
 			blocked, fixes = append(blocked, p.Name), append(fixes, there)
 		}
 		switch {
-		case p.Asleep:
+		case p.Asleep, p.Untested:
 		case (p.Away > 0 || p.Down) && p.Err != nil: // the network check reports machines that are away
+		case p.Late:
+			late = append(late, p.Name)
 		case p.Err != nil:
 			tcp = append(tcp, fmt.Sprintf("%s cannot be reached from this machine: %v", p.Name, p.Err))
 			fixes = append(fixes, there)
@@ -127,6 +129,8 @@ func ports(f *Facts) apitype.Finding {
 		return warn("a firewall or NAT blocks incoming connections to "+andList(distinct(blocked))+"; such a machine runs jobs, but cannot vote", fix)
 	case len(udp) > 0:
 		return warn(fmt.Sprintf("%d/udp is blocked %s; the cluster still works over TCP, but changes are noticed later", n.Port, firstFew(udp, ", ")), fix)
+	case len(late) > 0:
+		return unknown(roster.Names(late) + " answered too late for the test, probably because machines are busy")
 	case len(fine) > 0:
 		return ok(fmt.Sprintf("%d/tcp and %d/udp reachable both ways: %s", n.Port, n.Port, roster.Names(fine)))
 	case len(n.Peers) == 0:

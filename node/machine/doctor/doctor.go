@@ -109,10 +109,12 @@ type Peer struct {
 	Asleep  bool          // the peer has announced its sleep, and was not tested
 	Err     error         // error of the call to this peer
 	Down    bool          // the peer's machine is on, but refuses connections to the cluster port
-	Disk    task.DiskTrouble
-	Port    int  // the peer's cluster port, if it is known
-	Blocked bool // the peer accepts no incoming connections, and is reached by a detour
-	Detour  bool // the peer has reached this machine by a detour
+	// Untested is set for a peer that is no contact. Late is set if Err is probably due to machines that are short of CPU time.
+	Untested, Late bool
+	Disk           task.DiskTrouble
+	Port           int  // the peer's cluster port, if it is known
+	Blocked        bool // the peer accepts no incoming connections, and is reached by a detour
+	Detour         bool // the peer has reached this machine by a detour
 	// Ahead is how far the peer's wall clock is ahead of ours. It is valid if HasClock is set.
 	HasClock bool
 	Ahead    time.Duration

@@ -101,6 +101,9 @@ func TestFindings(t *testing.T) {
 		{"clock", func(f *Facts) { f.Node.Peers[0].HasClock, f.Node.Peers[1].HasClock = false, false }, apitype.LevelUnknown, "reported its time", ""},
 		{"ports", nil, apitype.LevelOK, "7420/tcp and 7420/udp reachable both ways: nas, pc-win", ""},
 		{"ports", func(f *Facts) { f.Node.Peers[1].Err = errors.New("i/o timeout") }, apitype.LevelBad, "pc-win cannot be reached from this machine: i/o timeout", "On pc-win: "},
+		{"ports", func(f *Facts) { f.Node.Peers[1] = Peer{Name: "pc-win", Untested: true} }, apitype.LevelOK, "both ways: nas", ""},
+		{"ports", func(f *Facts) { f.Node.Peers[1] = Peer{Name: "pc-win", Untested: true, Blocked: true} }, apitype.LevelWarn, "connections to pc-win;", "On pc-win"},
+		{"ports", func(f *Facts) { f.Node.Peers[0].Err, f.Node.Peers[0].Late = errors.New("no answer"), true }, apitype.LevelUnknown, "nas answered too late", ""},
 		{"ports", func(f *Facts) { f.Node.Peers[0].Blocked, f.Node.Peers[0].Port = true, 7500 }, apitype.LevelWarn, "incoming connections to nas;", "On nas: sudo ufw allow 7500"},
 		{"ports", func(f *Facts) { f.Node.Peers[0].Detour, f.Node.Peers[1].Detour = true, true }, apitype.LevelWarn, "incoming connections to mini-1;", "On mini-1: sudo ufw"},
 		{"ports", func(f *Facts) {

@@ -103,7 +103,7 @@ func Open(cfg Config) (*Network, error) {
 		dial = n.Dialer.To(transport.ALPNRPC)
 	}
 	n.Layer = raftnet.NewLayer(layer)
-	n.client = transport.NewClient(transport.ClientConfig{Self: cfg.Self.NodeID, Local: cfg.Calls, Dial: dial, Name: n.Name, IsLarge: n.isLarge,
+	n.client = transport.NewClient(transport.ClientConfig{Self: cfg.Self.NodeID, Local: cfg.Calls, Dial: dial, Name: n.Name, IsLarge: n.IsLarge,
 		Generation: cfg.Self.Cluster.Generation, OtherGeneration: cfg.OtherGeneration})
 	n.Caller = n.Sleepers.Caller(n.client, n.Name)
 	n.cleanups = append(n.cleanups, n.Layer.Close, n.client.Close)
@@ -143,7 +143,7 @@ func (n *Network) listen() error {
 	names := transport.HostNames{Authority: cfg.Authority, Own: []string{cfg.Self.Name, host}}
 	n.mux = transport.NewMux(transport.MuxConfig{Listener: tcp, Trust: n.Trust, Names: names, Gate: n.Sleepers, Limits: transport.DefaultMuxLimits(), Clock: cfg.Clock, Log: cfg.Log})
 	n.Dialer = &transport.Dialer{Trust: n.Trust, Book: n.Book, Net: n.dials.watch(cfg.System.Dial), Refused: n.refused, Gate: n.Sleepers,
-		IsLarge: n.isLarge, Clock: cfg.Clock}
+		IsLarge: n.IsLarge, Clock: cfg.Clock}
 	n.raft = n.mux.Open(transport.ALPNRaft)
 	n.relay = relay.New(relay.Config{Dialer: n.Dialer, Mux: n.mux, Others: n.relayMembers, Contacts: n.Watched, Clock: cfg.Clock, Log: cfg.Log,
 		Alive:    func(id task.NodeID) bool { return n.Gossip.Alive(id) },

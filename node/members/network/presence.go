@@ -87,7 +87,8 @@ func (n *Network) Others() []task.NodeID {
 	return slices.DeleteFunc(n.Members(), func(id task.NodeID) bool { return id == n.cfg.Self.NodeID })
 }
 
-func (n *Network) isLarge() bool { return n.Joined() && n.Book.IsLarge() }
+// IsLarge reports whether the cluster has more members than this node has contacts.
+func (n *Network) IsLarge() bool { return n.Joined() && n.Book.IsLarge() }
 
 // Contacts returns the few members that this node asks when any member could answer.
 func (n *Network) Contacts() []task.NodeID {
