@@ -1,16 +1,39 @@
 // Package cli reads a command line, runs its command and returns the exit code.
 //
-// It contains the command tree, help, shell completion and the manual page. Its subpackages implement the commands:
+// It contains the command tree, help (topics), shell completion (completion) and the manual page. These subpackages are the commands:
 //
-//	run submit                                 the commands that make jobs
-//	jobs machines agent access alerts intask   the other commands
-//	loader await                               reading job files; waiting for jobs
-//	command                                    the types that define a command
-//	client host                                connecting to a node, and starting one
-//	follow transfer                            the progress and logs of jobs, and their files
-//	exit screen                                exit codes and output
-//	system service                             differences between operating systems
-//	tests                                      tests of the whole program and of the repository
+//	run        lanjobs run
+//	submit     lanjobs submit; it also hands the jobs of run to the cluster
+//	jobs       stored jobs, schedules and queues
+//	crontab    schedule import: the rules of cron, and a job file for each line
+//	machines   status, ps, ui, doctor and node
+//	selftest   doctor --test: one ordinary job for each machine
+//	agent      the local node: init, join, serve, service, backup and others
+//	upgrade    lanjobs upgrade: finds, checks and sends the programs
+//	access     tokens, approvals and logins
+//	alerts     alerts, their rules and their channels
+//	intask     the commands for a running task
+//
+// These take a job from its file to its results:
+//
+//	loader     job files, recipes and their values, as this machine sees them
+//	blocks     cuts standard input into files
+//	folder     run --sync: the record beside the results, which files run, and the files that they replace
+//	transfer   uploads the files of a job, and downloads its results
+//	follow     the progress and output of running jobs
+//	await      waits for jobs, reports their failures, and sets the exit code
+//
+// The commands share these:
+//
+//	command    what a command is, and what it gets when it runs
+//	client     connects to a node by socket or login, and retries during elections
+//	host       starts and stops the node of this machine
+//	screen     tables, colours, JSON and --watch; what tasks may write to a terminal
+//	exit       exit codes and the texts of errors
+//	system     what Unix and Windows do differently
+//	service    systemd, launchd and Windows' service manager; it knows no node
+//
+// Two folders are not a part of the program: tests, and packaging, which makes the version, the archives and the deb and rpm packages.
 //
 // Commands use only the HTTP API and the few functions in host.Nodes. They write data to standard output, and hints and errors to standard
 // error, so that id=$(lanjobs submit FILE) works.

@@ -16,6 +16,8 @@
 //	retrykeep.go, kept.go     which finished shards a retry keeps, and how they find their items in a new list
 //	bound.go, remove.go       the size of the ledger, and jobs that go before their time
 //	snapshot.go, check.go     encoding of the whole state, and its consistency checks
+//	cow/                      an array in copy-on-write pages, so that snapshots do not block Apply
+//	ready/                    the sets of shards and jobs that may be granted next
 //
 // # Rules
 //

@@ -7,7 +7,11 @@
 //	sync.go       --sync, with the packages series and folder; syncprint.go prints the answers of its rows
 //	schedule.go   --schedule; launch.go repeats the line at each run
 //
-// It reads no flag, and changes no request.
+// It reads no flag, and changes no request. Its subpackages are:
+//
+//	request   reads the flags once into a Request, and refuses those that cannot be used together
+//	typed     turns a typed command into a job file, with one pure function
+//	series    the files of a line with --sync, their results, and the digest of the work
 //
 // # When something fails
 //

@@ -12,6 +12,14 @@
 //
 // A request is forwarded at most once (ServeForwarded). The handlers belong to small types, such as jobHandlers and queueHandlers. They
 // return a value, which API encodes as JSON. Type resource has the operations that they share, and package view builds the values.
+// The subpackages are:
+//
+//	view         describes the ledger for people
+//	timeline     which machine ran which shard, and when
+//	logs         reads and searches output, on the machine that has it or a copy
+//	form         reads a job file that is posted with its files and values
+//	strictjson   reads other bodies, and refuses what encoding/json would ignore
+//	allowance    limits the concurrent requests of each caller
 //
 // # When something fails
 //

@@ -12,6 +12,12 @@
 //
 // Output comes from the job's stream (package stream), so the pages learn of each gap.
 //
+//	page        the templates
+//	static      the styles and scripts
+//	itemtable   the table with a row for each item, for the CSV file and for -o csv
+//	sheet       writes CSV that a spreadsheet neither runs nor changes
+//	thumbnail   previews of images
+//
 // # The form for a new job
 //
 // The form has the fields of POST /v1/jobs, and submit passes it on while it arrives. The API alone checks values. Before a long upload,

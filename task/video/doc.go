@@ -12,6 +12,8 @@
 // Before any of that, survey looks for damage in the original, with the package framing. A video that lacks a part is refused.
 // The video stream measures what the damage has cost, and the audio does where the frames are few.
 //
+// Package measure tells a file's length and whether it is whole, without ffprobe. A folder of videos uses it to check its results.
+//
 // Only methods of Workspace and planner run programs. The decisions are functions of what ffprobe and framing have said.
 //
 // A Refusal means that no machine can do the work. After any other error, a machine with another ffmpeg may succeed.
