@@ -34,7 +34,9 @@ type Spec struct {
 	// Recipe names the recipe that Source is. It is set only for a job with an idempotency key (package given).
 	Recipe string `json:"recipe,omitempty"`
 
-	Line   string `json:"line,omitempty"` // the command line that made the schedule, for display
+	// Line is the command line that made the schedule. Commands show it, and schedule edit parses it, so its syntax is a stored format
+	// (package runline). Read it through package origin.
+	Line   string `json:"line,omitempty"`
 	Parent Parent `json:"parent,omitzero"`
 
 	Params []Param `json:"params,omitempty"` // in the order of the job file
