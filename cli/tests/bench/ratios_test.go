@@ -74,8 +74,7 @@ func TestRatios(t *testing.T) {
 			defer three.stop()
 			submits := b.submitsAfterKill(three, 5)
 			grant, hand := b.failovers(three, 5)
-			page.add("from the crash of the leader (SIGKILL) until `lanjobs submit` on another machine returns, median of 5", "%s; at most %s", ms(median(submits)), ms(slices.Max(submits)))
-			page.add("from that crash until shards finish under a new leader, median of 5", "%s", ms(grant))
+			page.add("from the crash of the leader (SIGKILL) until shards finish under a new leader, median of 5", "%s", ms(grant))
 			page.add("the same if the leader hands over before it stops (SIGTERM), median of 5", "%s", ms(hand))
 			return []figure{
 				{what: "submit on another machine after SIGKILL of the leader, median of 5", reached: ms(median(submits)), want: "200 ms", by: "an election"},
