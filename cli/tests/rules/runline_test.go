@@ -1,14 +1,18 @@
 package rules
 
 import (
+	"errors"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
 	"os"
 	"path/filepath"
-	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
-	"lanjobs/cli/run/request"
 	"lanjobs/cli/tests/repo"
 )
 
@@ -48,27 +52,130 @@ func TestOnlyTheParserKnowsTheFlagsOfRun(t *testing.T) {
 	}
 }
 
+// A field is used if another package of cli/run reads it, itself or through functions of package request. The parser does not count,
+// although it reads fields to check them.
 func TestEveryFieldOfARunRequestIsUsed(t *testing.T) {
-	var users strings.Builder
-	for name, text := range sourcesIn(t, "cli/run") {
-		onlyReadsTheLine := within(name, "cli/run/request/flags.go cli/run/request/parse.go cli/run/request/check.go")
-		if !onlyReadsTheLine {
-			users.WriteString(text)
-		}
+	code := checkRun(t)
+	request := code.checked["lanjobs/cli/run/request"]
+	parse := request.Scope().Lookup("read")
+	if parse == nil {
+		t.Fatal("package request has no function read: name the function that parses a line here")
 	}
-	var check func(of reflect.Type, path string)
-	check = func(of reflect.Type, path string) {
-		for field := range of.Fields() {
-			selector := path + "." + field.Name
-			isGroup := field.Type.Kind() == reflect.Struct && field.Type.PkgPath() == of.PkgPath()
-			switch {
-			case !field.IsExported():
-			case isGroup:
-				check(field.Type, selector)
-			case !regexp.MustCompile(regexp.QuoteMeta(selector) + `\b`).MatchString(users.String()):
-				t.Errorf("no code in cli/run uses Request%s, so its flag does nothing", selector)
+	used := code.readFromOutside(request, parse)
+	var check func(group *types.Struct, path string)
+	check = func(group *types.Struct, path string) {
+		for field := range group.Fields() {
+			if !field.Exported() {
+				continue
+			}
+			selector := path + "." + field.Name()
+			if !used[field] {
+				t.Errorf("no code in cli/run reads %s, so its flag does nothing", selector)
+			}
+			inner, isGroup := field.Type().Underlying().(*types.Struct)
+			if isGroup {
+				check(inner, selector)
 			}
 		}
 	}
-	check(reflect.TypeFor[request.Request](), "")
+	check(request.Scope().Lookup("Request").Type().Underlying().(*types.Struct), "Request")
+}
+
+// runCode is cli/run and the packages below it, with their types. All other packages stay unknown, which saves compiling them. That can
+// hide a use of a field, but cannot invent one.
+type runCode struct {
+	positions *token.FileSet
+	files     map[string][]*ast.File // by import path
+	checked   map[string]*types.Package
+	info      *types.Info
+}
+
+func checkRun(t *testing.T) *runCode {
+	code := &runCode{
+		positions: token.NewFileSet(),
+		files:     map[string][]*ast.File{},
+		checked:   map[string]*types.Package{},
+		info:      &types.Info{Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{}},
+	}
+	for _, p := range packages(t) {
+		if !within(p.ImportPath, "lanjobs/cli/run") {
+			continue
+		}
+		for _, name := range p.GoFiles {
+			file, err := parser.ParseFile(code.positions, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
+			if err != nil {
+				t.Fatal(err)
+			}
+			code.files[p.ImportPath] = append(code.files[p.ImportPath], file)
+		}
+	}
+	for path := range code.files {
+		if _, err := code.Import(path); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return code
+}
+
+// Import implements types.Importer.
+func (c *runCode) Import(path string) (*types.Package, error) {
+	if c.files[path] == nil {
+		return nil, errors.New("outside cli/run")
+	}
+	if c.checked[path] == nil {
+		config := types.Config{Importer: c, Error: func(error) {}} // the unknown packages cause errors
+		c.checked[path], _ = config.Check(path, c.positions, c.files[path], c.info)
+	}
+	return c.checked[path], nil
+}
+
+// readFromOutside returns what the other packages read, and what the functions of p read for them. It leaves out the function except.
+func (c *runCode) readFromOutside(p *types.Package, except types.Object) map[types.Object]bool {
+	var pending []types.Object
+	readBy := map[types.Object][]types.Object{}
+	for path, files := range c.files {
+		for _, file := range files {
+			for _, declaration := range file.Decls {
+				function, isFunction := declaration.(*ast.FuncDecl)
+				if path != p.Path() {
+					pending = append(pending, c.readIn(declaration)...)
+				} else if isFunction {
+					readBy[c.info.Defs[function.Name]] = c.readIn(function)
+				}
+			}
+		}
+	}
+	delete(readBy, except)
+	read := map[types.Object]bool{}
+	for i := 0; i < len(pending); i++ {
+		object := pending[i]
+		if !read[object] {
+			read[object] = true
+			pending = append(pending, readBy[object]...)
+		}
+	}
+	return read
+}
+
+// readIn returns the fields, functions and other objects that some code names, unless it only sets them.
+func (c *runCode) readIn(code ast.Node) (objects []types.Object) {
+	var set []ast.Expr
+	for node := range ast.Preorder(code) {
+		switch node := node.(type) {
+		case *ast.KeyValueExpr:
+			set = append(set, node.Key)
+		case *ast.AssignStmt:
+			for _, target := range node.Lhs {
+				selector, isField := target.(*ast.SelectorExpr)
+				if isField {
+					set = append(set, selector.Sel)
+				}
+			}
+		case *ast.Ident:
+			if !slices.Contains(set, ast.Expr(node)) {
+				objects = append(objects, c.info.Uses[node])
+			}
+		}
+	}
+	return objects
 }
