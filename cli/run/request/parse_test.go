@@ -88,6 +88,8 @@ func randomLine(random *rand.Rand) (words []string) {
 	return append(words, ends[random.IntN(len(ends))]...)
 }
 
+// Args repeats the words of the line. So this shows that they mean the same without the person's variables, and not what they mean:
+// flags_test.go does that.
 func TestParsingTheArgumentsOfARequestGivesTheSameRequest(t *testing.T) {
 	random := rand.New(rand.NewPCG(51, 1))
 	valid, scheduled := 0, 0
@@ -133,23 +135,5 @@ func mustSurviveItsArgs(t *testing.T, want *Request) {
 	}
 	if !slices.Equal(parsed.Args(), want.Args()) {
 		t.Fatalf("%q became %q", want.Args(), parsed.Args())
-	}
-}
-
-// linesToAddTo have what some flags need. A flag must change the request of one of them.
-var linesToAddTo = []string{"-- x", "--lines list -- x", "--csv table -- x", "--pipe -- x", "--each *.a --results *.b -- x", "--setup s -- x"}
-
-func TestEveryFlagChangesTheRequest(t *testing.T) {
-	for _, f := range flags {
-		changes := func(text string) bool {
-			before := typeLine(t, text)
-			return slices.ContainsFunc(valuesOf(f), func(value string) bool {
-				after, err := typeWords(append([]string{"--" + f.Name + "=" + value}, strings.Fields(text)...))
-				return err == nil && !reflect.DeepEqual(meaning(after), meaning(before))
-			})
-		}
-		if !slices.ContainsFunc(linesToAddTo, changes) {
-			t.Errorf("--%s changes nothing in the request. Give it a field in request.go, and set it in readFlags", f.Name)
-		}
 	}
 }
