@@ -10,10 +10,11 @@ import (
 // Law is one rule from the table in docs/internals/rules.md.
 type Law struct {
 	Name  string
-	Tests []lawTest
+	Tests []LawTest
 }
 
-type lawTest struct{ Dir, Name string }
+// LawTest names a test of a law.
+type LawTest struct{ Dir, Name string }
 
 // Laws reads the laws and their tests from docs/internals/rules.md: the last cell of a row is "`folder` TestA, TestB, `folder` TestC".
 func Laws(t *testing.T) []Law {
@@ -35,7 +36,7 @@ func Laws(t *testing.T) []Law {
 				dir = Root + "/" + strings.Trim(w, "`")
 				continue
 			}
-			l.Tests = append(l.Tests, lawTest{dir, w})
+			l.Tests = append(l.Tests, LawTest{dir, w})
 		}
 		all = append(all, l)
 	}
