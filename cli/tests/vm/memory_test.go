@@ -64,7 +64,8 @@ func (c *vmCluster) blamesOnlyTheTaskThatLostAProcess() {
 	}
 }
 
-// The task is held at memory.high, where the kernel kills nothing. So only systemd-oomd can end it.
+// The task is held at memory.high, where the kernel kills nothing. So only systemd-oomd can end it. It watches the user's app.slice, as on
+// Fedora. The node runs as a user service, because oomd would not spare that of the system service (cgroup.spareFromOomd).
 func (c *vmCluster) oomdKillsTheTask() {
 	if !c.system.enforcesLimits() {
 		c.T.Log("systemd-oomd cannot see the tasks of a service without limits")
@@ -72,13 +73,18 @@ func (c *vmCluster) oomdKillsTheTask() {
 	}
 	c.afterwards("systemctl stop systemd-oomd.socket systemd-oomd")
 	c.pc.root("systemctl start systemd-oomd")
-	c.limitService("MemoryHigh=300M ManagedOOMMemoryPressure=kill ManagedOOMMemoryPressureLimit=1% ManagedOOMMemoryPressureDurationSec=2s")
-	node := c.service("MainPID")
+	c.asUserService()
+	c.takesWork()
+	const watched = "MemoryHigh=300M ManagedOOMMemoryPressure=kill ManagedOOMMemoryPressureLimit=1% ManagedOOMMemoryPressureDurationSec=2s"
+	c.afterwards(loggedIn("me", "systemctl --user set-property --runtime app.slice MemoryHigh=infinity ManagedOOMMemoryPressure=auto"))
+	c.pc.root(loggedIn("me", "systemctl --user set-property --runtime app.slice "+watched))
+	showPID := loggedIn("me", "systemctl --user show lanjobs --value -p MainPID")
+	node := c.pc.root(showPID)
 	id := c.Submit(c.a, onceOnPC("", "dd if=/dev/zero of=/dev/null bs=400M count=1"))
 	c.finishes(id, task.JobFailed)
 	c.contains(c.Attempts(c.a, id)[0].Reason, "out of memory")
-	c.contains(c.pc.root("journalctl -q -u systemd-oomd"), "Killed /system.slice/lanjobs.service/lanjobs-")
-	if c.service("MainPID") != node {
+	c.contains(c.pc.root("journalctl -q -u systemd-oomd"), "Killed /user.slice/", "/app.slice/lanjobs.service/lanjobs-")
+	if c.pc.root(showPID) != node {
 		c.T.Error("the node has ended too")
 	}
 }

@@ -32,16 +32,21 @@ func OpenBase() Base {
 	b := Base{Dir: baseOf(own)}
 	b.enableControllers(own)
 	own, _ = ownCgroup() // the node may have moved
-	spareFromOomd(own)
+	spareFromOomd(own, os.Geteuid())
 	return b
 }
 
 // spareFromOomd asks systemd-oomd to end the node's group last. It chooses the group from which the kernel reclaims the most pages, and that
 // can be the small node instead of the task that fills the memory. The mark is what ManagedOOMPreference=avoid sets on a unit.
-func spareFromOomd(own string) {
+//
+// oomd ignores the mark unless the group belongs to root, or to the owner of the group that oomd watches. So it cannot protect a system
+// service that runs as a user: the slices above that service belong to root.
+func spareFromOomd(own string, uid int) {
+	isUserService := strings.Contains(own, "/user@")
+	oomdReadsMark := uid == 0 || isUserService
 	_, err := os.Stat(filepath.Join(own, "cgroup.kill"))
 	tasksRunElsewhere := err == nil // see Group.works
-	if isNodeGroup(own) && tasksRunElsewhere {
+	if oomdReadsMark && isNodeGroup(own) && tasksRunElsewhere {
 		_ = unix.Setxattr(own, "user.oomd_avoid", []byte("1"), 0) // without the mark, systemd restarts a node that was ended
 	}
 }

@@ -32,19 +32,22 @@ func TestOnlyTheGroupOfTheNodeIsSparedFromOomd(t *testing.T) {
 	}
 	for _, c := range []struct {
 		group, file string
+		uid         int
 		spared      bool
 	}{
-		{"lanjobs.service/node", "cgroup.kill", true},
-		{"own.service/" + nodeGroup, "cgroup.kill", true},
-		{"old-kernel.service/" + nodeGroup, "cgroup.procs", false}, // the tasks run in this group too
-		{"terminal.scope", "cgroup.kill", false},
+		{"lanjobs.service/node", "cgroup.kill", 0, true},
+		{"user@1000.service/app.slice/lanjobs.service/node", "cgroup.kill", 1000, true},
+		{"system.slice/lanjobs.service/node", "cgroup.kill", 1000, false},
+		{"own.service/" + nodeGroup, "cgroup.kill", 0, true},
+		{"old-kernel.service/" + nodeGroup, "cgroup.procs", 0, false}, // the tasks run in this group too
+		{"terminal.scope", "cgroup.kill", 0, false},
 	} {
 		dir := filepath.Join(top, c.group)
 		err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, c.file), nil, 0o644))
 		if err != nil {
 			t.Fatal(err)
 		}
-		spareFromOomd(dir)
+		spareFromOomd(dir, c.uid)
 		_, err = unix.Getxattr(dir, "user.oomd_avoid", nil)
 		if (err == nil) != c.spared {
 			t.Errorf("%s: reading the mark gives %v", c.group, err)
