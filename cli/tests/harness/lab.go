@@ -73,6 +73,19 @@ func (l *Lab) tidy() {
 		}
 	}
 	l.Ledger.close()
+	l.CheckNoCrash()
+	if l.T.Failed() {
+		for _, n := range l.Nodes {
+			text, _ := os.ReadFile(n.Log)
+			l.T.Logf("log of %s:\n%s", n.Name, LastLines(string(text), 60))
+		}
+		l.T.Logf("ledger:\n%s", l.Ledger.text())
+	}
+	_ = os.RemoveAll(l.Dir)
+}
+
+// CheckNoCrash fails the test if the log of a node shows a crash or a data race. Each test does that at its end.
+func (l *Lab) CheckNoCrash() {
 	for _, n := range l.Nodes {
 		text, _ := os.ReadFile(n.Log)
 		for _, bad := range []string{"panic:", "fatal error:", "DATA RACE"} {
@@ -80,14 +93,7 @@ func (l *Lab) tidy() {
 				l.T.Errorf("%s: %.6000s", n.Name, text[at:])
 			}
 		}
-		if l.T.Failed() {
-			l.T.Logf("log of %s:\n%s", n.Name, LastLines(string(text), 60))
-		}
 	}
-	if l.T.Failed() {
-		l.T.Logf("ledger:\n%s", l.Ledger.text())
-	}
-	_ = os.RemoveAll(l.Dir)
 }
 
 func LastLines(text string, n int) string {

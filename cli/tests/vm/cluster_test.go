@@ -75,6 +75,7 @@ func (c *vmCluster) play(step vmStep) bool {
 		c.T = t
 		defer c.explainFailure()
 		step.play(c)
+		c.CheckNoCrash() // now, because the release check does not repeat a step that has passed
 	})
 }
 
