@@ -29,7 +29,7 @@ export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
 build dist cross lint quick test test-all race sim fuzz mutants: export GOGC ?= 400
 
-.PHONY: help build install uninstall dist quick test test-all race sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm blender compare bench bench-files bench-rows bench-film bench-clips bench-pipe bench-sync bench-unequal bench-cpu screenshots mutants release-check clean
+.PHONY: help build install uninstall dist quick test test-all race sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm vm-all blender compare bench bench-files bench-rows bench-film bench-clips bench-pipe bench-sync bench-unequal bench-cpu screenshots mutants release-check clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -163,14 +163,17 @@ arm: ## the ARM programs under qemu-user: the stored histories, and a cluster (L
 
 # Each machine gets two CPUs, one for itself and one for the other nodes of its cluster.
 vm: BESIDE = $(shell n=$$(nproc); echo $$((n > 1 ? n / 2 : 1)))
-vm: ## real Debian machines under qemu, as root (some steps: RUN=debian13/.*/sleep; each on one system only: ONCE=1; each way of going away ten times: ROUNDS=10; two at a time: BESIDE=2)
-	LANJOBS_VM='$(RUN)' LANJOBS_VM_ONCE=$(ONCE) LANJOBS_ROUNDS=$(ROUNDS) $(GO) test -C cli/tests/vm -vet=off -tags e2e -run '^TestVM$$' -parallel $(BESIDE) -timeout 0 -v
+vm: ## real Debian machines under qemu, as root; each step on one system (some steps: RUN=sleep/; each way of going away ten times: ROUNDS=10; two at a time: BESIDE=2)
+	LANJOBS_VM='$(RUN)' LANJOBS_VM_ALL=$(EVERY_SYSTEM) LANJOBS_ROUNDS=$(ROUNDS) $(GO) test -C cli/tests/vm -vet=off -tags e2e -run '^TestVM$$' -parallel $(BESIDE) -timeout 0 -v
+
+vm-all: EVERY_SYSTEM = 1
+vm-all: vm ## the same, with each step on all four systems; for a machine with KVM (some of it: RUN=debian12/.*/sleep/)
 
 blender: ## the recipe blender beside a direct render (needs Debian's blender and ffmpeg)
 	LANJOBS_BLENDER=1 $(GO) test -vet=off -tags e2e ./cli/tests/e2e -run '^TestBlender' -count=1 -timeout 30m -v
 
-release-check: ## what is too slow for every change, as root (some of it: STEPS='arm fuzz'; see bash .ci/run --list)
-	bash .ci/run --release $(STEPS)
+release-check: ## what is too slow for every change, as root; continues where it stopped (again: STEPS='arm sleep'; keep the passes of earlier commits: SINCE=COMMIT)
+	SINCE='$(SINCE)' bash .ci/release.sh $(STEPS)
 
 clean: ## remove what was built
 	rm -rf bin dist

@@ -6,7 +6,8 @@ every_change=(readme scripts test e2e sim lint chaos programs ffmpeg vet-cross)
 before_release=(vm test-all race mutants wine wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender chaos-mutants)
 
 # These steps run in the background during the named ones that follow them. They wait more than they work, or use only one CPU.
-declare -A beside=([install]=readme [e2e]='sim lint' [chaos]='programs ffmpeg vet-cross' [vm]='test-all race mutants wine wine-units wine-all sim-all fuzz cross')
+# Do not add vm: an emulated machine that waits for a CPU misses the few seconds that it has before a sleep.
+declare -A beside=([install]=readme [e2e]='sim lint' [chaos]='programs ffmpeg vet-cross')
 
 for_network='git iproute2 nftables util-linux e2fsprogs procps'
 for_tasks='curl python3 procps util-linux podman runc busybox-static'
@@ -168,6 +169,10 @@ step-chaos-mutants() { # programs that are broken on purpose: chaos must notice
 	make chaos-mutants
 }
 
-step-vm() { # real Debian machines under qemu
+step-vm-names() { # the names of the steps of vm
+	"$GO" test -C cli/tests/vm -vet=off -tags e2e -run TestEachStepHasItsOwnName -v
+}
+
+step-vm() { # real Debian machines under qemu, each step on one system
 	nice -n -15 make vm # an emulated machine needs its CPU at once when it goes to sleep
 }

@@ -12,7 +12,7 @@ import (
 
 // fakeSteps replaces .ci/steps.sh. Its go builds a strictgo whose "finish" fails in the step lazy.
 const fakeSteps = `
-every_change=(behind good last) before_release=(bad last)
+every_change=(behind good last)
 declare -A debian=() conda=() beside=([behind]=good [bad-behind]=good [endless]=bad)
 go() { printf '#!/bin/sh\ntest $STRICTGO_STEP != lazy' >"$GO"; chmod +x "$GO"; }
 step-good() { true; }
@@ -43,7 +43,6 @@ func TestCIFailsIfAnyStepFails(t *testing.T) {
 		{"bad-behind good", "bad-behind FAILED", 1},
 		{"bad-behind good last", "last not finished", 1},
 		{"endless bad", "endless not finished bad FAILED", 1},
-		{"--release", "bad FAILED last ok", 1},
 		{"good typo", `no step "typo"`, 2},
 	} {
 		cmd := exec.Command("bash", append([]string{dir + "/run"}, strings.Fields(c.args)...)...)

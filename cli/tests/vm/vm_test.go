@@ -25,7 +25,7 @@ type vmStep struct {
 type vmPart struct {
 	others []string // the members beside the real machine
 	steps  []vmStep
-	home   string // the only system that plays it with make vm ONCE=1
+	home   string // the system that plays it in make vm; make vm-all plays it on each
 }
 
 // vmParts returns the parts, the longest first. Those that hand over before a sleep have their home with NetworkManager, which leaves
@@ -81,8 +81,22 @@ func (p vmPart) systems(t *testing.T, onlyHome bool) (systems []vmSystem) {
 	return systems
 }
 
-// TestVM plays the steps on each Debian release with each network manager. LANJOBS_VM is a regular expression that chooses among names
-// such as debian12/networkd/away/poweroff/1. LANJOBS_VM_ONCE plays each step on only one system.
+// The release check reads the names that this test prints, and notes each step under its name (.ci/release.sh).
+func TestEachStepHasItsOwnName(t *testing.T) {
+	seen := map[string]bool{}
+	for _, part := range vmParts(1) {
+		for _, step := range part.steps {
+			if seen[step.name] {
+				t.Errorf("two steps have the name %s", step.name)
+			}
+			seen[step.name] = true
+			t.Logf("step vm/%s/%s", part.home, step.name)
+		}
+	}
+}
+
+// TestVM plays each step on one system. With LANJOBS_VM_ALL, it plays them on each Debian release with each network manager.
+// LANJOBS_VM is a regular expression that chooses among names such as debian12/networkd/away/poweroff/1.
 func TestVM(t *testing.T) {
 	if os.Getenv("LANJOBS_VM") == "" {
 		t.Skip("boots real machines, which is slow: make vm")
@@ -95,7 +109,7 @@ func TestVM(t *testing.T) {
 	if err != nil || rounds < 1 {
 		t.Fatal("ROUNDS must be a number from 1 up, as in: make vm ROUNDS=10")
 	}
-	once := os.Getenv("LANJOBS_VM_ONCE") != ""
+	onlyHome := os.Getenv("LANJOBS_VM_ALL") == ""
 	needVMTools(t)
 	deb := sync.OnceValue(func() string { return buildDeb(t) })
 	var played int
@@ -107,7 +121,7 @@ func TestVM(t *testing.T) {
 		}
 	})
 	for _, part := range vmParts(rounds) {
-		for _, system := range part.systems(t, once) {
+		for _, system := range part.systems(t, onlyHome) {
 			steps := slices.DeleteFunc(slices.Clone(part.steps), func(s vmStep) bool { return !chosen.MatchString(system.name() + "/" + s.name) })
 			if len(steps) == 0 {
 				continue
@@ -128,6 +142,6 @@ func TestVM(t *testing.T) {
 		}
 	}
 	if played == 0 {
-		t.Errorf("RUN=%s chooses no step. Their names are like debian12/networkd/away/poweroff/1", chosen)
+		t.Errorf("RUN=%s chooses no step. Their names are like debian12/NetworkManager/away/poweroff/1, and only make vm-all has each on every system", chosen)
 	}
 }
