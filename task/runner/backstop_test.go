@@ -20,7 +20,7 @@ func TestOverdueAttemptsAreKilledBeforeTheGuardAnswers(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
 	a := newAgent(t, p.dir)
-	d := beforeTheFuse(a.soon())
+	d := beforeTheKillTimer(a.soon())
 	x := a.start(first(), p.stamps(""), d)
 	p.wait("stamps")
 	p.stall(p.guard())

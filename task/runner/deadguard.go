@@ -13,7 +13,7 @@ import (
 )
 
 // endAttemptsOf kills the processes of a dead guard and ends its attempts with the results in its journal j, which may be nil. An attempt
-// without a result ends as EndGuardDied, or as EndLeaseLost if the guard's fuse has blown. The journal is removed when all its attempts are
+// without a result ends as EndGuardDied, or as EndLeaseLost if the kill timer has fired. The journal is removed when all its attempts are
 // forgotten.
 func (r *Runner) endAttemptsOf(id string, j *guard.Journal, cgroup string) {
 	death := r.deathOf(id)
@@ -56,12 +56,12 @@ func (r *Runner) endAttemptsOf(id string, j *guard.Journal, cgroup string) {
 	}
 }
 
-// deathOf returns how the attempts end that were running when a guard died. If its fuse has blown, nothing has crashed, and no shard must be
-// suspected of that.
+// deathOf returns how the attempts end that were running when a guard died. If its kill timer has fired, nothing has crashed, and no shard
+// must be suspected of that.
 func (r *Runner) deathOf(id string) guard.Exit {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !r.links[id].fuseHasBlown(r.clock.Boot()) {
+	if !r.links[id].killTimerHasFired(r.clock.Boot()) {
 		return guard.Exit{GuardDied: true}
 	}
 	r.log.Warn("a lease ended while the guard could not run, so the kernel killed the guard and all its tasks", "guard", id)

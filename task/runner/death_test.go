@@ -164,8 +164,8 @@ func soonDead(t *testing.T, stamps []task.Boot, from task.Boot) {
 // freeze waits until a deadline has long passed.
 func freeze(d task.Deadlines) { time.Sleep(d.Kill.Sub(sysclock.New().Boot()) + 2*time.Second) }
 
-// beforeTheFuse returns deadlines that node and guard must enforce themselves, because the kernel would kill the guard only much later.
-func beforeTheFuse(d task.Deadlines) task.Deadlines {
+// beforeTheKillTimer returns deadlines that node and guard must enforce themselves, because the kernel would kill the guard only much later.
+func beforeTheKillTimer(d task.Deadlines) task.Deadlines {
 	d.End = far().End
 	return d
 }
@@ -292,7 +292,7 @@ func TestNodeAndGuardFrozen(t *testing.T) {
 			t.Parallel()
 			p := newPlace(t)
 			a := newAgent(t, p.dir)
-			d := beforeTheFuse(a.soon())
+			d := beforeTheKillTimer(a.soon())
 			x := a.start(first(), p.stamps(""), d)
 			p.wait("stamps")
 			a.signal(syscall.SIGSTOP)
@@ -322,7 +322,7 @@ func TestGuardFrozen(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
 	a := newAgent(t, p.dir)
-	d := beforeTheFuse(a.soon())
+	d := beforeTheKillTimer(a.soon())
 	x := a.start(first(), p.stamps(setsid+`sleep 300 & `), d)
 	p.wait("stamps")
 	resume := p.stall(p.guard())

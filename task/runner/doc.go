@@ -40,8 +40,8 @@
 //	                   as guard_died, and the next start makes a new guard.
 //	guard frozen       the node kills tasks that reach their deadline, and reports their end. If the guard does not start an attempt within
 //	                   10 s, its lease is no longer extended, so it expires before another machine may run the shard.
-//	                   Linux continues a stopped guard in time. It kills one that still cannot run when a lease ends (package fuse), also
-//	                   if the node is frozen too. All its attempts then end as lease_lost.
+//	                   Linux continues a stopped guard in time. It kills one that still cannot run when a lease ends (package killtimer),
+//	                   also if the node is frozen too. All its attempts then end as lease_lost.
 //	guard frozen and   the restarted node reads the deadlines from disk, and kills tasks that are past theirs before it asks the guard.
 //	node killed
 //	both frozen, sleep all tasks with an expired lease are dead within 250 ms of the wake-up: the boot clock includes sleep.

@@ -134,13 +134,14 @@ type link struct {
 	hello guard.Hello
 	out   *guard.Outbox
 	in    *bufio.Reader
-	// fuseAt is when the kernel kills the guard unless it gets to run (package fuse); 0 for never. Runner.mu protects it.
-	fuseAt task.Boot
+	// killTimerAt is when the kernel kills the guard unless it gets to run (package killtimer); 0 for never. Runner.mu protects it.
+	killTimerAt task.Boot
 }
 
-// fuseHasBlown reports whether a guard that is found dead now was killed by its fuse. l may be nil. The caller holds Runner.mu.
-func (l *link) fuseHasBlown(now task.Boot) bool {
-	return l != nil && l.fuseAt != 0 && now >= l.fuseAt
+// killTimerHasFired reports whether a guard that is found dead now was killed by its kill timer. l may be nil.
+// The caller holds Runner.mu.
+func (l *link) killTimerHasFired(now task.Boot) bool {
+	return l != nil && l.killTimerAt != 0 && now >= l.killTimerAt
 }
 
 // helloTimeout is how long a guard may take for each message while the node reconnects. It is short, because a guard that hangs does

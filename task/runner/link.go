@@ -49,9 +49,9 @@ func (r *Runner) connect(id string, timeout time.Duration) (*link, error) {
 		r.guards.leave(l)
 		return nil, errClosed
 	}
-	if l.hello.FuseError != "" {
+	if l.hello.KillTimerError != "" {
 		r.log.Warn("the kernel gives the guard no timer, so a task may outlive its lease if the machine runs out of memory",
-			"guard", id, "error", l.hello.FuseError)
+			"guard", id, "error", l.hello.KillTimerError)
 	}
 	for _, m := range held {
 		r.reattach(l, m)
@@ -129,8 +129,8 @@ func (r *Runner) listen(l *link) {
 func (r *Runner) handle(l *link, m *guard.Message) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if m.Op == guard.OpFuse {
-		l.fuseAt = m.FuseAt
+	if m.Op == guard.OpKillTimer {
+		l.killTimerAt = m.KillTimerAt
 		return
 	}
 	a := r.attempts[m.X]

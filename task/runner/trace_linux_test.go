@@ -76,8 +76,8 @@ func otherThread(pid int, known []int) int {
 	return 0
 }
 
-// awaitTie waits until the kernel would kill the group of a process with the guard.
-func (p *place) awaitTie(guard int, pid string) {
+// awaitAttached waits until the kernel would kill the group of a process with the guard.
+func (p *place) awaitAttached(guard int, pid string) {
 	p.t.Helper()
 	number, _ := strconv.Atoi(pid)
 	group, err := unix.Getpgid(number)
@@ -89,7 +89,7 @@ func (p *place) awaitTie(guard int, pid string) {
 		p.t.Skipf("tracing is not allowed here: %v", err)
 	}
 	defer unix.Close(process)
-	until(p.t, "process "+pid+" is tied", func() bool {
+	until(p.t, "process "+pid+" is attached to the kill timer", func() bool {
 		entries, _ := os.ReadDir("/proc/" + itoa(guard) + "/fd")
 		return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return p.signalledBy(process, e.Name()) == group })
 	})

@@ -38,7 +38,7 @@ type attempt struct {
 	child     child
 	group     *cgroup.Group
 	meter     meter
-	fuse      fuseState
+	killTimer killTimerState
 }
 
 // alive reports whether the command has started and not ended.
@@ -168,7 +168,7 @@ func (g *guard) kill(a *attempt) {
 		return
 	}
 	a.stop.killing = true
-	g.killTied(a)
+	g.killAttached(a)
 	g.killers++
 	go g.killUntilGone(a)
 }
@@ -236,7 +236,7 @@ func (g *guard) endParts(a *attempt, p part) (next []*attempt) {
 	a.backedUp = a.backedUp || p&partMain != 0 && a.paused > 0
 	after := a.done
 	if after&partProcesses == partProcesses && !a.hasWaited {
-		g.uncover(a)
+		g.disarmKillTimer(a)
 	}
 	if before&partProcesses != partProcesses {
 		g.limitReading(a)

@@ -31,7 +31,7 @@ func (g *guard) accept(l net.Listener, hello *Hello) {
 		if g.node.out != nil {
 			_ = g.node.out.Conn.Close()
 		}
-		g.node = nodeConn{out: out, met: true, fuseAt: g.node.fuseAt}
+		g.node = nodeConn{out: out, met: true, killTimerAt: g.node.killTimerAt}
 		g.notify(&Message{Op: OpHello, Hello: hello})
 		g.mu.Unlock()
 		go g.serve(conn, out)
@@ -69,7 +69,7 @@ func (g *guard) handle(from *Outbox, m *Message) {
 		for _, a := range g.held {
 			g.notify(g.describe(a))
 		}
-		g.notify(&Message{Op: OpListed}, &Message{Op: OpFuse, FuseAt: g.node.fuseAt})
+		g.notify(&Message{Op: OpListed}, &Message{Op: OpKillTimer, KillTimerAt: g.node.killTimerAt})
 	case m.Op == OpStart && a == nil && m.Launch != nil && m.Deadlines != nil: // a duplicate is ignored
 		g.take(m)
 	case m.Op == OpBye:
@@ -77,8 +77,8 @@ func (g *guard) handle(from *Outbox, m *Message) {
 	case a == nil:
 	case m.Op == OpExtend && m.Deadlines != nil:
 		a.deadlines = a.deadlines.Later(*m.Deadlines)
-		if a.fuse.covered {
-			async.Wake(g.wake) // moves the fuse
+		if a.killTimer.armed {
+			async.Wake(g.wake) // moves the kill timer
 		}
 	case m.Op == OpShort && m.Deadlines != nil:
 		a.deadlines = *m.Deadlines

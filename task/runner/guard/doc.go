@@ -39,8 +39,9 @@
 // # Programs that live on
 //
 // A command with Launch.LeaveRunning has a guard and a watcher of its own. After its success, its other programs wait: they stay under the
-// lease and the fuse while the node saves the results and reports. OpDisown says that the cluster has accepted the success. The guard then
-// exits without killing anything, so that no later fault of lanjobs can reach the programs. Any other end of the wait kills them (leftovers.go).
+// lease and the kill timer while the node saves the results and reports. OpDisown says that the cluster has accepted the success. The guard
+// then exits without killing anything, so that no later fault of lanjobs can reach the programs. Any other end of the wait kills them
+// (leftovers.go).
 //
 // # Other versions
 //
@@ -50,7 +51,7 @@
 // # When something fails
 //
 //	the node dies or hangs   tasks keep running; each is stopped at its own deadline
-//	the guard hangs          on Linux the kernel continues it if it is stopped, or else kills it and all tasks when a lease ends (fuse.go)
+//	the guard hangs          on Linux the kernel continues it if it is stopped, or else kills it and all tasks when a lease ends (killtimer.go)
 //	the guard dies           its parent kills all processes of the tasks (package watcher), and so does the node
 //	                         output of the last 100 ms may be lost, if it was the first of its task
 //	both die                 the watcher still kills them

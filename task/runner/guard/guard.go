@@ -17,7 +17,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/files"
-	"lanjobs/task/runner/fuse"
+	"lanjobs/task/runner/killtimer"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/watcher"
 	"lanjobs/task/system/sysclock"
@@ -51,9 +51,9 @@ type guard struct {
 	closing     bool // the guard process has received SIGTERM and starts no more tasks
 	slots       task.SlotQueue
 	taskCounter taskCounter
-	fuse        *fuse.Fuse // nil if the system has none
-	waiting     *attempt   // the attempt whose leftovers wait for OpDisown, if any
-	disowned    *attempt   // that attempt, after OpDisown
+	killTimer   *killtimer.Timer // nil if the system has none
+	waiting     *attempt         // the attempt whose leftovers wait for OpDisown, if any
+	disowned    *attempt         // that attempt, after OpDisown
 }
 
 // nodeConn is the state of the connection to the node.
@@ -63,8 +63,8 @@ type nodeConn struct {
 	bye bool    // the node has announced that it is stopping
 	// news are the attempts whose start or end the node has not been told (see tell). They are about as many as wait in the slot queue.
 	news []*attempt
-	// fuseAt is what the node was last told with OpFuse.
-	fuseAt task.Boot
+	// killTimerAt is the time in the last OpKillTimer.
+	killTimerAt task.Boot
 }
 
 // Config holds the command line arguments of the guard process.
@@ -105,9 +105,9 @@ func runGuard(c Config, log *slog.Logger) error {
 	g.catchSignals()
 	g.memory.open(c.CgroupBase, g.clock)
 	hello := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid(), Freezes: true, Counts: true, FindsKills: true, HasSlotQueue: true, Single: c.Single}
-	if g.fuse, err = fuse.Open(); err != nil {
+	if g.killTimer, err = killtimer.Open(); err != nil {
 		log.Warn("cannot make the timers that end tasks if the guard hangs", "error", err)
-		hello.FuseError = err.Error()
+		hello.KillTimerError = err.Error()
 	}
 	if c.Cgroups {
 		g.cgroup = cgroup.Open(c.CgroupBase, c.Id)

@@ -178,7 +178,7 @@ func TestLastMessagesOfTheNodeOutliveAFailedWrite(t *testing.T) {
 	g := quietGuard(t)
 	out := NewOutbox(guardEnd)
 	g.node.out = out
-	g.notify(&Message{Op: OpFuse})
+	g.notify(&Message{Op: OpKillTimer})
 	until(t, "the write has failed", func() bool { return !out.Alive() })
 	g.serve(guardEnd, out)
 	if !g.node.bye {

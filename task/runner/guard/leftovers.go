@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/runner/fuse"
+	"lanjobs/task/runner/killtimer"
 	"lanjobs/task/system/async"
 )
 
@@ -76,8 +76,8 @@ func (g *guard) disown() {
 	a := g.waiting
 	g.waiting = nil
 	g.disowned = a
-	g.fuse.Untie(&a.fuse.ties)
-	g.setFuse(fuse.Times{})
+	g.killTimer.Detach(&a.killTimer.groups)
+	g.setKillTimer(killtimer.Times{})
 	g.forget(a)
 	g.closing = true
 	async.Wake(g.changed)

@@ -18,7 +18,7 @@ func (g *guard) endLeftovers(a *attempt) {
 	g.mu.Lock()
 	a.leftovers = leftoversOf(left)
 	process.SignalGroup(a.pid, syscall.SIGKILL)
-	g.killTied(a)
+	g.killAttached(a)
 	g.mu.Unlock()
 	g.killUntilGone(a)
 }
@@ -52,7 +52,7 @@ func (g *guard) spareLeftovers(a *attempt) {
 	for _, p := range procs {
 		a.leftovers.Sessions[p.SID] = max(a.leftovers.Sessions[p.SID], p.Start)
 		if group, err := syscall.Getpgid(p.PID); err == nil {
-			g.tie(a, group)
+			g.attachToTimer(a, group)
 		}
 	}
 	a.hasWaited = true

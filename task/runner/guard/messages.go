@@ -37,33 +37,33 @@ const (
 	OpDisown op = "disown" // node → guard: let the waiting programs of an ended attempt live on, drop it, and exit
 	OpBye    op = "bye"    // node → guard: the node stops on purpose; exit if no task runs
 
-	OpHello   op = "hello"   // guard → node: the first message on a connection, which identifies the guard
-	OpHeld    op = "held"    // guard → node: one entry in the list of attempts
-	OpListed  op = "listed"  // guard → node: end of the list
-	OpStarted op = "started" // guard → node: the process of the attempt was started
-	OpExit    op = "exit"    // guard → node: the attempt has ended
-	OpFuse    op = "fuse"    // guard → node: the kernel kills the guard at FuseAt, unless another such message comes first
+	OpHello     op = "hello"   // guard → node: the first message on a connection, which identifies the guard
+	OpHeld      op = "held"    // guard → node: one entry in the list of attempts
+	OpListed    op = "listed"  // guard → node: end of the list
+	OpStarted   op = "started" // guard → node: the process of the attempt was started
+	OpExit      op = "exit"    // guard → node: the attempt has ended
+	OpKillTimer op = "fuse"    // guard → node: the kernel kills the guard at KillTimerAt, unless another such message comes first
 )
 
 // Message is a message between node and guard. Blob is the node's record of the attempt, which the guard stores but does not read.
 type Message struct {
-	Op        op               `json:"op"`
-	X         task.ExecutionID `json:"x,omitempty"`
-	Deadlines *task.Deadlines  `json:"deadlines,omitempty"`
-	Launch    *Launch          `json:"launch,omitempty"`
-	Reason    task.StopReason  `json:"reason,omitempty"`
-	Grace     task.Millis      `json:"grace,omitempty"`
-	Pid       int              `json:"pid,omitempty"`
-	Exit      *Exit            `json:"exit,omitempty"`
-	Hello     *Hello           `json:"hello,omitempty"`
-	Stream    string           `json:"stream,omitempty"`
-	From      int64            `json:"from,omitempty"`
-	Bytes     int64            `json:"bytes,omitempty"`
-	OOM       bool             `json:"oom,omitempty"`
-	Ran       task.Millis      `json:"ran,omitempty"`       // how long the command has run, without frozen time
-	FrozenAt  task.Boot        `json:"frozen_at,omitempty"` // 0 if it is not frozen
-	FuseAt    task.Boot        `json:"fuse_at,omitempty"`   // 0 if the fuse is off
-	Blob      []byte           `json:"-"`
+	Op          op               `json:"op"`
+	X           task.ExecutionID `json:"x,omitempty"`
+	Deadlines   *task.Deadlines  `json:"deadlines,omitempty"`
+	Launch      *Launch          `json:"launch,omitempty"`
+	Reason      task.StopReason  `json:"reason,omitempty"`
+	Grace       task.Millis      `json:"grace,omitempty"`
+	Pid         int              `json:"pid,omitempty"`
+	Exit        *Exit            `json:"exit,omitempty"`
+	Hello       *Hello           `json:"hello,omitempty"`
+	Stream      string           `json:"stream,omitempty"`
+	From        int64            `json:"from,omitempty"`
+	Bytes       int64            `json:"bytes,omitempty"`
+	OOM         bool             `json:"oom,omitempty"`
+	Ran         task.Millis      `json:"ran,omitempty"`       // how long the command has run, without frozen time
+	FrozenAt    task.Boot        `json:"frozen_at,omitempty"` // 0 if it is not frozen
+	KillTimerAt task.Boot        `json:"fuse_at,omitempty"`   // 0 if the kill timer is off
+	Blob        []byte           `json:"-"`
 }
 
 // Launch holds all that the guard process needs to run one command.
@@ -117,8 +117,8 @@ type Hello struct {
 	FindsKills bool `json:"finds_kills,omitempty"`
 	// HasSlotQueue means that the guard knows Launch.Turn.
 	HasSlotQueue bool `json:"has_line,omitempty"`
-	// FuseError says why the guard has no fuse, on a system that should give it one.
-	FuseError string `json:"fuse_error,omitempty"`
+	// KillTimerError says why the guard has no kill timer, on a system that should give it one.
+	KillTimerError string `json:"fuse_error,omitempty"`
 	// Single means that the guard was started for one attempt, and must get no other.
 	Single bool `json:"single,omitempty"`
 }

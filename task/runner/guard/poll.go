@@ -55,7 +55,7 @@ func (g *guard) watch(ctx context.Context) {
 		case <-timer.C():
 		case <-g.wake:
 		}
-		g.fuse.NoteSleep()
+		g.killTimer.NoteSleep()
 		now := g.clock.Boot()
 		if now.Sub(last) > pollGap {
 			<-g.clock.After(thawGrace)
@@ -80,7 +80,7 @@ func (g *guard) watch(ctx context.Context) {
 	}
 }
 
-// enforce stops the attempts whose deadline has passed, moves the fuse, sends the news that waits, and returns when it must be called again.
+// enforce stops the attempts whose deadline has passed, moves the kill timer, sends the news that waits, and returns when it must be called again.
 func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, running bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -92,7 +92,7 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 		if !a.alive() {
 			continue
 		}
-		g.tie(a, a.pid)
+		g.attachToTimer(a, a.pid)
 		switch do, reason := a.due(now); {
 		case do == actKill:
 			g.stop(a, reason, 0)
@@ -108,7 +108,7 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 		}
 	}
 	g.enforceWaiting(now)
-	next = g.moveFuse(now, next)
+	next = g.updateKillTimer(now, next)
 	g.watching = g.running > 0 || g.waiting != nil
 	return next, g.watching
 }

@@ -61,7 +61,7 @@ func (g *guard) launch(a *attempt) bool {
 	}
 	stopped := a.stop.reason != ""
 	if !stopped {
-		g.cover(a, now) // before the fork, because the guard may not get to run after it
+		g.armKillTimer(a, now) // before the fork, because the guard may not get to run after it
 	}
 	g.mu.Unlock()
 	if stopped {
@@ -115,10 +115,10 @@ func (g *guard) registerChild(a *attempt, c child) {
 		g.stop(a, reason, 0)
 		return
 	}
-	g.cover(a, a.began) // again, because a slow fork may have lost its cover before a renewal came
-	// A very short task usually ends before the next check of the deadlines, which ties all others.
+	g.armKillTimer(a, a.began) // again, because the timer is disarmed if the lease ends during a slow fork, and a renewal may follow
+	// A very short task usually ends before the next check of the deadlines, which attaches the groups of those that still run.
 	if a.launch.Turn == nil {
-		g.tie(a, a.pid)
+		g.attachToTimer(a, a.pid)
 	}
 	if a.stop.reason != "" {
 		go g.term(a)

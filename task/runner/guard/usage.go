@@ -37,7 +37,7 @@ func (m *meter) note(u process.Use) {
 	m.most = process.Use{CPU: max(m.most.CPU, u.CPU), Memory: max(m.most.Memory, u.Memory)}
 }
 
-// sampleDue samples the tasks whose turn it is, and ties their new process groups.
+// sampleDue samples the tasks whose turn it is, and attaches their new process groups to the kill timer.
 func (g *guard) sampleDue() {
 	var due []*attempt
 	g.mu.Lock()
@@ -50,7 +50,7 @@ func (g *guard) sampleDue() {
 	}
 	g.mu.Unlock()
 	for _, a := range due {
-		g.tieGroups(a)
+		g.attachNewGroups(a)
 		g.sample(a)
 	}
 	if len(due) > 0 {

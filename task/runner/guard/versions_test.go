@@ -25,7 +25,7 @@ func TestMessagesKeepTheirReleasedForm(t *testing.T) {
 			Op: OpStart, X: "x1", Launch: &Launch{Path: "/p", Args: []string{"<é>", ""}, Dir: "/d", Mark: "m", StopFile: "/s", Timeout: 1,
 				StopGrace: 2, StallTimeout: 3, Granted: 4, HasReader: true, Preface: "p", Turn: &task.Turn{Width: 2, Until: 5}}},
 		`{"op":"extend","x":"x1","deadlines":{"Term":1,"Kill":9007199254740993,"End":3}}`: {Op: OpExtend, X: "x1", Deadlines: &task.Deadlines{Term: 1, Kill: 1<<53 + 1, End: 3}},
-		`{"op":"fuse","fuse_at":5}`:                          {Op: OpFuse, FuseAt: 5},
+		`{"op":"fuse","fuse_at":5}`:                          {Op: OpKillTimer, KillTimerAt: 5},
 		`{"op":"stop","x":"x1","reason":"cancel","grace":5}`: {Op: OpStop, X: "x1", Reason: task.StopCancel, Grace: 5},
 		`{"op":"keep","x":"x1","stream":"stdout","from":6}`:  {Op: OpKeep, X: "x1", Stream: "stdout", From: 6},
 		`{"op":"start","launch":{"path":"","args":null,"env":null,"dir":"","mark":"","stop_file":"","stop_grace":0,"granted":0,"returns_log":true}}`: {

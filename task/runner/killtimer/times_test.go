@@ -1,4 +1,4 @@
-package fuse
+package killtimer
 
 import (
 	"testing"

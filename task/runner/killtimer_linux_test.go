@@ -59,7 +59,7 @@ timeout 300 sh -c "$stay" "$OUT/timeout" &
 	pids := task.Map([]string{"child", "setsid", "timeout"}, p.wait)
 	guard := p.guard()
 	for _, pid := range pids {
-		p.awaitTie(guard, pid)
+		p.awaitAttached(guard, pid)
 	}
 	a.start(fenced(2), p.spec(waiting), d)
 	p.wait("pid")
@@ -148,7 +148,7 @@ func TestFrozenTaskOutlastsItsFirstLease(t *testing.T) {
 
 // A process that was killed but has not ended, as on a share that hangs, must not cost the other tasks. The guard cannot reap a process
 // that is traced.
-func TestKilledTaskDoesNotBlowTheFuse(t *testing.T) {
+func TestKilledTaskDoesNotFireTheKillTimer(t *testing.T) {
 	t.Parallel()
 	p, b := newPlace(t), newBench(t)
 	other := b.start(p.spec(waiting), far())

@@ -1,4 +1,4 @@
-package fuse
+package killtimer
 
 import (
 	"fmt"
@@ -18,48 +18,48 @@ import (
 const moment = 200 * time.Millisecond
 
 // stories are played by a child process, whose boot clock is an hour ahead of its monotonic clock. That is how a machine wakes up from a
-// sleep of an hour. A fuse whose slept is an hour less was set before that sleep.
+// sleep of an hour. A Timer whose slept is an hour less was set before that sleep.
 var stories = map[string]struct {
 	killed bool
-	play   func(f *Fuse, now task.Boot) error
+	play   func(timer *Timer, now task.Boot) error
 }{
-	"the first lease ends": {true, func(f *Fuse, now task.Boot) error {
-		return f.Set(Times{First: now.Add(moment), Last: now.Add(time.Hour)})
+	"the first lease ends": {true, func(timer *Timer, now task.Boot) error {
+		return timer.Set(Times{First: now.Add(moment), Last: now.Add(time.Hour)})
 	}},
-	"all leases hold": {false, func(f *Fuse, now task.Boot) error {
-		return f.Set(Times{First: now.Add(10 * time.Minute), Last: now.Add(10 * time.Minute)})
+	"all leases hold": {false, func(timer *Timer, now task.Boot) error {
+		return timer.Set(Times{First: now.Add(10 * time.Minute), Last: now.Add(10 * time.Minute)})
 	}},
-	"the fuse is off": {false, func(f *Fuse, now task.Boot) error {
-		if err := f.Set(Times{First: now.Add(time.Hour), Last: now.Add(time.Hour)}); err != nil {
+	"the timer is off": {false, func(timer *Timer, now task.Boot) error {
+		if err := timer.Set(Times{First: now.Add(time.Hour), Last: now.Add(time.Hour)}); err != nil {
 			return err
 		}
-		return f.Set(Times{})
+		return timer.Set(Times{})
 	}},
-	"a sleep outlasts the first lease": {false, func(f *Fuse, now task.Boot) error {
-		f.slept.Add(-int64(time.Hour))
-		return f.Set(Times{First: now.Add(-time.Minute), Last: now.Add(time.Hour)})
+	"a sleep outlasts the first lease": {false, func(timer *Timer, now task.Boot) error {
+		timer.slept.Add(-int64(time.Hour))
+		return timer.Set(Times{First: now.Add(-time.Minute), Last: now.Add(time.Hour)})
 	}},
-	"a sleep outlasts all leases": {true, func(f *Fuse, now task.Boot) error {
-		f.slept.Add(-int64(time.Hour))
-		return f.Set(Times{First: now.Add(-time.Minute), Last: now.Add(-time.Second)})
+	"a sleep outlasts all leases": {true, func(timer *Timer, now task.Boot) error {
+		timer.slept.Add(-int64(time.Hour))
+		return timer.Set(Times{First: now.Add(-time.Minute), Last: now.Add(-time.Second)})
 	}},
-	"a lease ends after a sleep": {true, func(f *Fuse, now task.Boot) error {
-		f.slept.Add(-int64(time.Hour))
-		f.NoteSleep()
-		return f.Set(Times{First: now.Add(moment), Last: now.Add(time.Hour)})
+	"a lease ends after a sleep": {true, func(timer *Timer, now task.Boot) error {
+		timer.slept.Add(-int64(time.Hour))
+		timer.NoteSleep()
+		return timer.Set(Times{First: now.Add(moment), Last: now.Add(time.Hour)})
 	}},
 }
 
-const storyVar = "FUSE_STORY"
+const storyVar = "KILLTIMER_STORY"
 
 func TestMain(m *testing.M) {
 	name := os.Getenv(storyVar)
 	if name == "" {
 		os.Exit(m.Run())
 	}
-	f, err := Open()
+	timer, err := Open()
 	if err == nil {
-		err = stories[name].play(f, sysclock.New().Boot())
+		err = stories[name].play(timer, sysclock.New().Boot())
 	}
 	if err != nil {
 		fmt.Println(err)
@@ -101,11 +101,11 @@ func TestOpenFailsWithoutTimers(t *testing.T) {
 	if err := unix.Setrlimit(unix.RLIMIT_SIGPENDING, &unix.Rlimit{Max: usual.Max}); err != nil {
 		t.Fatal(err)
 	}
-	f, err := Open()
+	timer, err := Open()
 	if err := unix.Setrlimit(unix.RLIMIT_SIGPENDING, &usual); err != nil {
 		t.Fatal(err)
 	}
-	if f != nil || err == nil {
-		t.Errorf("got %v, %v", f, err)
+	if timer != nil || err == nil {
+		t.Errorf("got %v, %v", timer, err)
 	}
 }

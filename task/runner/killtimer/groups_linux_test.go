@@ -1,4 +1,4 @@
-package fuse
+package killtimer
 
 import (
 	"os/exec"
@@ -27,19 +27,19 @@ func hadSIGKILL(cmd *exec.Cmd) bool {
 	return wasKilled(cmd)
 }
 
-func mustTie(t *testing.T, f *Fuse, ties *Ties, cmd *exec.Cmd) {
+func mustAttach(t *testing.T, timer *Timer, groups *Groups, cmd *exec.Cmd) {
 	t.Helper()
-	if err := f.Tie(ties, cmd.Process.Pid); err != nil {
+	if err := timer.Attach(groups, cmd.Process.Pid); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func TestClosingEitherEndKillsTheGroup(t *testing.T) {
 	for _, readFirst := range []bool{true, false} {
-		var ties Ties
+		var groups Groups
 		cmd := newGroup(t)
-		mustTie(t, &Fuse{}, &ties, cmd)
-		first, second := ties.list[0].write, ties.list[0].read
+		mustAttach(t, &Timer{}, &groups, cmd)
+		first, second := groups.pipes[0].write, groups.pipes[0].read
 		if readFirst {
 			first, second = second, first
 		}
@@ -52,39 +52,39 @@ func TestClosingEitherEndKillsTheGroup(t *testing.T) {
 }
 
 func TestReusedPipeKillsOnlyItsNewGroup(t *testing.T) {
-	var f Fuse
-	var ties Ties
+	var timer Timer
+	var groups Groups
 	earlier, later := newGroup(t), newGroup(t)
-	mustTie(t, &f, &ties, earlier)
-	f.Release(&ties)
-	mustTie(t, &f, &ties, later)
-	if len(f.spare) != 0 {
+	mustAttach(t, &timer, &groups, earlier)
+	timer.Release(&groups)
+	mustAttach(t, &timer, &groups, later)
+	if len(timer.spare) != 0 {
 		t.Error("the pipe was not used again")
 	}
-	copied, err := unix.Dup(ties.list[0].write) // as by a fork
+	copied, err := unix.Dup(groups.pipes[0].write) // as by a fork
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer unix.Close(copied)
-	f.Kill(&ties)
-	if old, tied := hadSIGKILL(earlier), hadSIGKILL(later); old || !tied {
-		t.Errorf("killed the earlier group: %t, the later one: %t", old, tied)
+	timer.Kill(&groups)
+	if old, attached := hadSIGKILL(earlier), hadSIGKILL(later); old || !attached {
+		t.Errorf("killed the earlier group: %t, the later one: %t", old, attached)
 	}
 }
 
 func TestEndedGroupsMakeRoomForNewOnes(t *testing.T) {
-	var f Fuse
-	var ties Ties
-	defer f.Kill(&ties)
+	var timer Timer
+	var groups Groups
+	defer timer.Kill(&groups)
 	first := newGroup(t)
-	mustTie(t, &f, &ties, first)
-	for range maxTies - 1 {
-		mustTie(t, &f, &ties, newGroup(t))
+	mustAttach(t, &timer, &groups, first)
+	for range maxGroups - 1 {
+		mustAttach(t, &timer, &groups, newGroup(t))
 	}
 	extra := newGroup(t)
-	if f.Tie(&ties, extra.Process.Pid) == nil {
+	if timer.Attach(&groups, extra.Process.Pid) == nil {
 		t.Error("there is no limit")
 	}
 	hadSIGKILL(first)
-	mustTie(t, &f, &ties, extra)
+	mustAttach(t, &timer, &groups, extra)
 }

@@ -1,4 +1,4 @@
-package fuse
+package killtimer
 
 import (
 	"time"
@@ -6,7 +6,7 @@ import (
 	"lanjobs/task"
 )
 
-// Times says when the timers of a Fuse fire. A timer whose time is 0 is off.
+// Times says when the POSIX timers of a Timer fire. A timer whose time is 0 is off.
 type Times struct {
 	Continue task.Boot // a stopped guard continues
 	First    task.Boot // the guard is killed, but later by the time that the machine sleeps until then
@@ -19,7 +19,7 @@ const continueLead = 250 * time.Millisecond
 // lastStep is what Times.Last is rounded up to. Each new task has a later lease, and would otherwise cost a system call.
 const lastStep = task.Boot(time.Second)
 
-// With returns times that also cover a task. If d.End has passed, the Fuse would kill the guard at once.
+// With returns times that also allow for the deadlines of a task. If d.End has passed, the Timer would kill the guard at once.
 func (t Times) With(d task.Deadlines, now task.Boot) Times {
 	for _, at := range []task.Boot{d.Term.Add(-continueLead), d.Kill.Add(-continueLead), d.Kill} {
 		if at > now {
