@@ -248,7 +248,7 @@ func (g *guard) endParts(a *attempt, p part) (next []*attempt) {
 	return g.finish(a)
 }
 
-// finish records the end of an attempt and tells the node. It is called once for each attempt, and returns those that get its slot.
+// finish records the end of an attempt and notifies the node. It is called once for each attempt, and returns those that get its slot.
 func (g *guard) finish(a *attempt) (next []*attempt) {
 	if !a.hasWaited {
 		g.roster.Remove(a.launch.Mark)
@@ -270,7 +270,7 @@ func (g *guard) finish(a *attempt) (next []*attempt) {
 		async.Wake(g.changed)
 	}
 	next = g.passOn(a)
-	g.tell(a)
+	g.notifyChange(a)
 	return next
 }
 

@@ -61,8 +61,8 @@ type nodeConn struct {
 	out *Outbox // nil while no node is connected
 	met bool    // a node has connected before
 	bye bool    // the node has announced that it is stopping
-	// news are the attempts whose start or end the node has not been told (see tell). They are about as many as wait in the slot queue.
-	news []*attempt
+	// unsent are the attempts whose start or end the node does not know yet (see notifyChange). About as many wait in the slot queue.
+	unsent []*attempt
 	// killTimerAt is the time in the last OpKillTimer.
 	killTimerAt task.Boot
 }

@@ -80,12 +80,13 @@ func (g *guard) watch(ctx context.Context) {
 	}
 }
 
-// enforce stops the attempts whose deadline has passed, moves the kill timer, sends the news that waits, and returns when it must be called again.
+// enforce stops the attempts whose deadline has passed, moves the kill timer, and sends the batched starts and ends. It returns when
+// it must be called again.
 func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, running bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	next = now.Add(pollInterval)
-	g.sendNews()
+	g.sendChanges()
 	g.giveBackOverdue(now)
 	next = g.slots.NextOverdue(next)
 	for _, a := range g.held {

@@ -6,8 +6,8 @@ import (
 	"lanjobs/task"
 )
 
-// This file runs the attempts that wait for a slot (task.SlotQueue). The guard starts each when another ends, and tells the node of several
-// ends at once. Waking the node for each would take longer than such a task. All methods need guard.mu.
+// This file runs the attempts that wait for a slot (task.SlotQueue). The guard starts each when another ends, and notifies the node of
+// several ends at once. Waking the node for each would take longer than such a task. All methods need guard.mu.
 
 // enter starts a new attempt, or lets it wait in the slot queue.
 func (g *guard) enter(a *attempt) {
@@ -46,25 +46,28 @@ func (g *guard) passOn(a *attempt) []*attempt {
 	return g.attemptsOf(g.slots.Ended(a.x.Fence()))
 }
 
-// tell tells the node that an attempt has started or ended. Good news from the slot queue waits for more, while the attempts behind it last
-// for the time that its report and new grants take: until as many have ended as wait. The next check of the deadlines sends it at the latest.
-func (g *guard) tell(a *attempt) {
-	if !slices.Contains(g.node.news, a) {
-		g.node.news = append(g.node.news, a)
+// notifyChange notifies the node that an attempt has started or ended.
+//
+// Starts and successes from the slot queue are batched, until more attempts are unsent than wait in the queue. The rest of the queue then
+// keeps the slots busy while the node reports and gets new leases. The next check of the deadlines sends a batch at the latest.
+func (g *guard) notifyChange(a *attempt) {
+	if !slices.Contains(g.node.unsent, a) {
+		g.node.unsent = append(g.node.unsent, a)
 	}
-	good := a.exit == nil || a.exit.Succeeded()
-	if a.launch.Turn == nil || !good || len(g.node.news) > g.slots.Waiting() {
-		g.sendNews()
+	hasFailed := a.exit != nil && !a.exit.Succeeded()
+	isUrgent := a.launch.Turn == nil || hasFailed
+	if isUrgent || len(g.node.unsent) > g.slots.Waiting() {
+		g.sendChanges()
 	}
 }
 
-// sendNews sends the latest news of each attempt that has any. If one has ended, the node no longer needs its pid.
-func (g *guard) sendNews() {
-	g.notify(task.Map(g.node.news, func(a *attempt) *Message {
+// sendChanges sends the latest state of each unsent attempt. If one has ended, the node no longer needs its pid.
+func (g *guard) sendChanges() {
+	g.notify(task.Map(g.node.unsent, func(a *attempt) *Message {
 		if a.exit != nil {
 			return &Message{Op: OpExit, X: a.x, Exit: a.exit}
 		}
 		return &Message{Op: OpStarted, X: a.x, Pid: a.pid}
 	})...)
-	g.node.news = nil
+	g.node.unsent = nil
 }

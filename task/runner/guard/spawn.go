@@ -110,7 +110,7 @@ func (g *guard) registerChild(a *attempt, c child) {
 	}
 	g.children.mains[a.pid] = a
 	g.noteRunning(a)
-	g.tell(a)
+	g.notifyChange(a)
 	if do, reason := a.due(a.began); do == actKill { // a deadline has passed during a slow fork
 		g.stop(a, reason, 0)
 		return
