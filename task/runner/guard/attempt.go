@@ -251,7 +251,7 @@ func (g *guard) endParts(a *attempt, p part) (next []*attempt) {
 // finish records the end of an attempt and notifies the node. It is called once for each attempt, and returns those that get its slot.
 func (g *guard) finish(a *attempt) (next []*attempt) {
 	if !a.hasWaited {
-		g.roster.Remove(a.launch.Mark)
+		g.sessions.Remove(a.launch.Mark)
 	}
 	exit := g.exitOf(a)
 	g.journal.now(func(j *Journal) error { return j.Ended(a.x, exit) })

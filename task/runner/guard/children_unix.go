@@ -198,7 +198,7 @@ func (g *guard) search(a *attempt, wide bool) (found, procs []process.Info, clai
 		q.Main = 0
 	}
 	found = process.Find(procs, q)
-	for _, p := range g.roster.Members(a.launch.Mark, procs) {
+	for _, p := range g.sessions.Members(a.launch.Mark, procs) {
 		if !slices.Contains(found, p) {
 			found = append(found, p)
 		}

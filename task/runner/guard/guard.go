@@ -27,13 +27,13 @@ import (
 //
 // mu protects the fields below it. It is never held during a fork, a wait or a write to a disk.
 type guard struct {
-	cfg    Config
-	clock  task.Clock
-	log    *slog.Logger
-	null   *os.File
-	cgroup *cgroup.Pool // nil if control groups are not available
-	memory memoryWatch
-	roster *watcher.Roster // nil if the guard can adopt orphans
+	cfg      Config
+	clock    task.Clock
+	log      *slog.Logger
+	null     *os.File
+	cgroup   *cgroup.Pool // nil if control groups are not available
+	memory   memoryWatch
+	sessions *watcher.SessionList // nil if the guard can adopt orphans
 
 	forking chan struct{} // has an element for each fork in progress, which occupies a thread; when it is full, the next fork waits
 	changed chan struct{} // signals that the guard process may have become idle
@@ -88,12 +88,12 @@ func (c Config) Args() []string {
 }
 
 func runGuard(c Config, log *slog.Logger) error {
-	roster, err := watcher.Ensure(files.GuardDir(c.Dir), cgroup.DirOf(c.CgroupBase, c.Id))
+	sessions, err := watcher.Ensure(files.GuardDir(c.Dir), cgroup.DirOf(c.CgroupBase, c.Id))
 	if err != nil {
 		log.Warn("cannot start the watcher; tasks may outlive a kill of both node and guard", "error", err)
 	}
 	g := &guard{
-		cfg: c, roster: roster, clock: sysclock.New(), log: log,
+		cfg: c, sessions: sessions, clock: sysclock.New(), log: log,
 		forking: make(chan struct{}, max(4, 2*runtime.NumCPU())),
 		changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stale: make(chan struct{}, 1),
 		held: map[task.ExecutionID]*attempt{}, children: newChildren(),

@@ -40,7 +40,7 @@ func leftoversOf(procs []process.Info) *Leftovers {
 // spareLeftovers lets the processes that a successful command left running wait for OpDisown.
 func (g *guard) spareLeftovers(a *attempt) {
 	procs := g.findLeftovers(a)
-	g.roster.Follow()
+	g.sessions.Follow()
 	g.mu.Lock()
 	a.leftovers = leftoversOf(procs)
 	if a.leftovers == nil || g.closing || a.stop.killing {

@@ -30,7 +30,7 @@ func (g *guard) execute(a *attempt) part {
 	if !g.launch(a) {
 		return partAll
 	}
-	g.roster.Add(a.launch.Mark, a.pid)
+	g.sessions.Add(a.launch.Mark, a.pid)
 	g.readOutput(a)
 	status, use, err := a.child.wait()
 	if err != nil {

@@ -54,7 +54,7 @@ func (g *guard) sampleDue() {
 		g.sample(a)
 	}
 	if len(due) > 0 {
-		g.roster.Follow()
+		g.sessions.Follow()
 	}
 }
 

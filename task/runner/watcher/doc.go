@@ -5,7 +5,7 @@
 // name or program misses it. It sleeps until the guard fails, and then becomes this program again to kill what is left (Sweep).
 //
 //	Linux     the watcher is a subreaper: all processes of the dead guard become its descendants, whatever their session or environment
-//	macOS     has no subreapers, so the guard keeps a Roster of its tasks' sessions in a file that the watcher shares
+//	macOS     has no subreapers, so the guard keeps a SessionList of its tasks' sessions in a file that the watcher shares
 //	Windows   needs no watcher: the kernel closes the guard's job objects, and kills the processes in them
 //
 // # When something fails

@@ -21,9 +21,9 @@ import (
 
 // The environment variables that the watcher sets.
 const (
-	roleVar   = "LANJOBS_WATCHER" // "guard" or "sweep"
-	rosterVar = "LANJOBS_ROSTER"  // the descriptor of the roster's file, if there is one
-	groupVar  = "LANJOBS_GROUP"   // the guard's control group
+	roleVar     = "LANJOBS_WATCHER" // "guard" or "sweep"
+	sessionsVar = "LANJOBS_ROSTER"  // the descriptor of the session list's file, if there is one
+	groupVar    = "LANJOBS_GROUP"   // the guard's control group
 )
 
 // script is the watcher. It gets the guard's command line as variables, which need no quoting and which pkill -f does not see.
@@ -31,11 +31,11 @@ const (
 const script = `trap : HUP INT QUIT TERM; %s || { export "$ROLE=sweep"; exec "$SWEEPER" "$WORD1"; }`
 
 // Ensure makes this process the watcher, which starts the same command line again as its child. It returns only in that child, or with an
-// error. The roster is nil if none is needed. dir is a private folder, and group the control group that the guard may create.
-func Ensure(dir, group string) (*Roster, error) {
+// error. The session list is nil if none is needed. dir is a private folder, and group the control group that the guard may create.
+func Ensure(dir, group string) (*SessionList, error) {
 	if os.Getenv(roleVar) != "" {
 		_, err := unix.Setsid() // a kill of the guard's process group must miss the watcher
-		return inheritedRoster(), err
+		return inheritedSessionList(), err
 	}
 	process.EachInherited(unix.CloseOnExec)
 	exe, err := os.Executable()
@@ -45,13 +45,13 @@ func Ensure(dir, group string) (*Roster, error) {
 	if err != nil {
 		return nil, err
 	}
-	vars := map[string]string{"ROLE": roleVar, roleVar: "guard", groupVar: group, rosterVar: "", "SWEEPER": keepProgram(exe)}
+	vars := map[string]string{"ROLE": roleVar, roleVar: "guard", groupVar: group, sessionsVar: "", "SWEEPER": keepProgram(exe)}
 	if adoptOrphans() != nil {
 		fd, err := namelessFile(dir)
 		if err != nil {
 			return nil, err
 		}
-		vars[rosterVar] = strconv.Itoa(fd)
+		vars[sessionsVar] = strconv.Itoa(fd)
 	}
 	var words []string
 	for i, word := range append([]string{exe}, os.Args[1:]...) {
@@ -87,9 +87,9 @@ func MustSweep() bool { return os.Getenv(roleVar) == "sweep" }
 // Sweep kills the processes of the dead guard's tasks, until none is left.
 func Sweep(clock task.Clock) {
 	killSome := killDescendants
-	if roster := inheritedRoster(); roster != nil {
-		roster.load()
-		killSome = roster.killAll
+	if sessions := inheritedSessionList(); sessions != nil {
+		sessions.load()
+		killSome = sessions.killAll
 	}
 	killGroup(os.Getenv(groupVar))
 	for wait := (async.Backoff{First: time.Millisecond, Limit: time.Second}); killSome(); {

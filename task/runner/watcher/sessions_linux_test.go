@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// The roster is for macOS, but works on Linux too.
-func TestRosterFindsOrphansWithoutTheirEnvironment(t *testing.T) {
+// The session list is for macOS, but works on Linux too.
+func TestSessionListFindsOrphansWithoutTheirEnvironment(t *testing.T) {
 	if _, err := exec.LookPath("setsid"); err != nil {
 		t.Skip(err)
 	}
@@ -19,7 +19,7 @@ func TestRosterFindsOrphansWithoutTheirEnvironment(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	file := os.NewFile(uintptr(fd), "roster")
+	file := os.NewFile(uintptr(fd), "sessions")
 	defer file.Close()
 	out, in, err := os.Pipe()
 	if err != nil {
@@ -32,7 +32,7 @@ func TestRosterFindsOrphansWithoutTheirEnvironment(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, _ = in.Close(), out.SetReadDeadline(time.Now().Add(time.Minute))
-	ofGuard := newRoster(file)
+	ofGuard := newSessionList(file)
 	ofGuard.Add("MARK=hidden", cmd.Process.Pid)
 	ofGuard.Add("MARK=ended", 1<<30)
 	_, _ = bufio.NewReader(out).ReadString('\n')
@@ -40,7 +40,7 @@ func TestRosterFindsOrphansWithoutTheirEnvironment(t *testing.T) {
 	ofGuard.Remove("MARK=ended")
 	_, _ = cmd.Process.Kill(), cmd.Wait()
 
-	ofWatcher := newRoster(file)
+	ofWatcher := newSessionList(file)
 	for ofWatcher.load(); ofWatcher.killAll(); {
 	}
 	if _, err := io.ReadAll(out); err != nil {
