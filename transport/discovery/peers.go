@@ -258,7 +258,7 @@ func (g *Gossip) dialPeer(group *dialGroup, id task.NodeID, addrs []string) {
 				return nil
 			}
 		}
-		s.joinByDetour(id, addrs) // a member that has just started may have opened its lines meanwhile
+		s.joinByDetour(id, addrs) // a member that has just started may have opened its control connections meanwhile
 		return nil
 	})
 	if !started {

@@ -11,7 +11,7 @@ import (
 	"lanjobs/transport"
 )
 
-var errNoLine = errors.New("the member has no connection to this node")
+var errNoControlConn = errors.New("the member has no connection to this node")
 
 // ticket names one call. It need not be secret, because only the member that was called can answer it.
 type ticket struct {
@@ -41,25 +41,26 @@ func (c *calls) answer(t ticket, raw net.Conn) {
 	_ = raw.Close()
 }
 
-// call asks a member to call back, and returns that bare connection. It asks again if the member replaces its line meanwhile.
+// call asks a member to call back, and returns that bare connection. It asks again if the member replaces its control
+// connection meanwhile.
 func (r *Relay) call(ctx context.Context, id task.NodeID) (net.Conn, error) {
 	ctx, cancel := transport.WithTimeout(ctx, r.cfg.Clock, transport.HandshakeTimeout)
 	defer cancel()
 	t, answer := ticket{id, rand.Uint64()}, make(chan net.Conn)
 	r.calls.waiting.Store(t, pendingCall{answer, ctx.Done()})
 	defer r.calls.waiting.Delete(t)
-	var asked *line
+	var asked *controlConn
 	for {
-		l := r.routes.get(id).in
-		if l == nil || l == asked {
-			return nil, errNoLine
+		c := r.routes.get(id).in
+		if c == nil || c == asked {
+			return nil, errNoControlConn
 		}
-		l.send(ctx, message{Kind: kindCall, Ticket: t.number})
+		c.send(ctx, message{Kind: kindCall, Ticket: t.number})
 		select {
 		case raw := <-answer:
 			return raw, nil
-		case <-l.ended:
-			asked = l
+		case <-c.ended:
+			asked = c
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}

@@ -18,11 +18,11 @@ func TestBlockedMembersThatAreNoContactsMeetAtTheHub(t *testing.T) {
 			for _, from := range m[2:] {
 				l.talk(from, m[1], 0)
 				if !from.SendDatagram(m[1].id, []byte("ping")) || <-m[1].datagrams != "ping" {
-					l.t.Errorf("%s: a datagram does not take the lines", w)
+					l.t.Errorf("%s: a datagram does not take the control connections", w)
 				}
 			}
 			time.Sleep(time.Minute)
-			l.mustHaveLines(m[3], 1)
+			l.mustHaveControlConns(m[3], 1)
 			m[1].wall.Store(none)
 			time.Sleep(2 * maxRedial)
 			if m[3].Port(m[1].id).NeedsDetour() {
@@ -32,11 +32,11 @@ func TestBlockedMembersThatAreNoContactsMeetAtTheHub(t *testing.T) {
 	}
 }
 
-func (l *lan) mustHaveLines(m *machine, want int) {
+func (l *lan) mustHaveControlConns(m *machine, want int) {
 	l.t.Helper()
-	lines := m.routes.where(func(r route) bool { return r.out != nil })
-	if len(lines) != want {
-		l.t.Errorf("the machine has %d lines, want %d", len(lines), want)
+	conns := m.routes.where(func(r route) bool { return r.out != nil })
+	if len(conns) != want {
+		l.t.Errorf("the machine has %d control connections, want %d", len(conns), want)
 	}
 }
 
@@ -57,22 +57,22 @@ func TestMemberThatIsBlockedForOneCallerGetsADetour(t *testing.T) {
 		if m[1].Port(m[2].id) != Open {
 			l.t.Error("the detour outlives the cut")
 		}
-		l.mustHaveLines(m[1], 1)
+		l.mustHaveControlConns(m[1], 1)
 	})
 }
 
-func TestPortTestKeepsTheLine(t *testing.T) {
+func TestPortTestKeepsTheControlConnection(t *testing.T) {
 	play(t, []wall{none, none}, func(l *lan, m []*machine) {
 		before, dials := m[0].routes.get(m[1].id).out, l.dials.Load()
 		m[0].testPort(m[1].id)
 		time.Sleep(time.Minute)
 		if l.dials.Load() != dials+1 || before.hasEnded() {
-			l.t.Errorf("%d dials; the line has ended: %v", l.dials.Load()-dials, before.hasEnded())
+			l.t.Errorf("%d dials; the control connection has ended: %v", l.dials.Load()-dials, before.hasEnded())
 		}
 		m[0].Reconnect(m[1].id)
 		time.Sleep(time.Second)
 		if !before.hasEnded() {
-			l.t.Error("Reconnect has kept the line")
+			l.t.Error("Reconnect has kept the control connection")
 		}
 	})
 }

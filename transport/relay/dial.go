@@ -96,7 +96,8 @@ func answered(id task.NodeID, err error) bool {
 	return err == nil || refused && refusal.By == id
 }
 
-// dialBeside tries the detours beside a direct dial. While that dial lasts, it also waits for a member that is just opening its line.
+// dialBeside tries the detours beside a direct dial. While that dial lasts, it also waits for a member that is just opening its
+// control connection.
 func (r *Relay) dialBeside(ctx context.Context, id task.NodeID, alpn string, directFailed <-chan struct{}) (net.Conn, error) {
 	wait, limit := headStart, transport.DialTimeout // a dial to a machine that has just vanished takes no longer than without detours
 	if r.Port(id).NeedsDetour() {
@@ -118,7 +119,7 @@ func (r *Relay) dialBeside(ctx context.Context, id task.NodeID, alpn string, dir
 		case <-changed:
 		case <-ctx.Done():
 		case <-directFailed:
-			return nil, errNoLine
+			return nil, errNoControlConn
 		}
 	}
 	return nil, context.Cause(ctx)

@@ -1,21 +1,22 @@
 // Package relay reaches the members that accept no incoming connections, because of a firewall or NAT.
 //
-// Each member keeps a control connection, its line, to each of its contacts, and a voter to every member. If A cannot dial B, A asks on
-// B's line for a callback, and B opens a new TCP connection to A. Without such a line, A asks a third member that has one from B, such as
-// a voter. That member gets the callback, and copies bytes between the two. Both ways are detours.
+// Each member keeps a control connection to each of its contacts, and a voter to every member. The member that has dialled such a
+// connection is its owner. If A cannot dial B, A asks for a callback on the control connection from B, and B opens a new TCP connection to
+// A. If A has no control connection from B, it asks a third member that has one, such as a voter. That member gets the callback, and copies
+// bytes between the two. Both routes are detours.
 //
-// Each member reports on the lines to it whose lines it has, and which of those members it cannot dial. A node tests the ports of its
-// contacts itself, and believes these reports about all others.
+// Each member reports to the owners of its incoming control connections which members it can relay to, and which of those it cannot dial.
+// A node tests the ports of its contacts itself, and believes these reports about all others.
 //
 // On a detour, A and B make the same TLS handshake as on a direct connection, so a relay can neither read nor change anything. Each dial
-// gets TCP connections of its own, so a renewal waits for no transfer. Only gossip's datagrams travel on the lines themselves.
+// gets TCP connections of its own, so a renewal waits for no transfer. Only gossip's datagrams travel on the control connections themselves.
 //
 // The package knows nothing of what the connections carry, and stores nothing.
 //
-//   - If a firewall appears, the lines are there already. The first dial waits for headStart, and later ones do not.
-//   - If it goes away, the next try to open a line succeeds, and the port counts as open.
-//   - If a dial is late because the machines are busy, no detour is tried and no line is replaced. Both would add to the load.
+//   - If a firewall appears, the control connections are there already. The first dial waits for headStart, and later ones do not.
+//   - If it goes away, the next try to open a control connection succeeds, and the port counts as open.
+//   - If a dial is late because the machines are busy, no detour is tried and no connection is replaced. Both would add to the load.
 //   - If a relay fails, its connections fail like any others. The next dial takes another relay.
-//   - If a member is removed, transport.Trust closes its lines and both halves of its relayed connections.
-//   - Older versions refuse lines. They dial and are dialled only directly.
+//   - If a member is removed, transport.Trust closes its control connections and both halves of its relayed connections.
+//   - Older versions refuse control connections. They dial and are dialled only directly.
 package relay

@@ -9,23 +9,24 @@ import (
 	"lanjobs/transport"
 )
 
-// kind says what a message means. A line ignores the kinds that it does not know.
+// kind says what a message means. A control connection ignores the kinds that it does not know. Nodes send these strings and the
+// field names of message, so they must never change.
 type kind string
 
 // The first message of a connection says what the connection is for.
 const (
-	kindLine     kind = "line"
+	kindControl  kind = "line"
 	kindKnock    kind = "knock"    // only tests the port; the receiver hangs up
 	kindCallback kind = "callback" // answers the kindCall that had Ticket
 	kindConnect  kind = "connect"  // asks for a connection to Node; the answer is that of transport.WriteVerdict
 )
 
-// The messages on a line. Its owner is the member that has dialled it.
+// The messages on a control connection. Its owner is the member that has dialled it.
 const (
 	kindAlive    kind = "alive"
 	kindCall     kind = "call"     // to the owner: call back with Ticket
-	kindReport   kind = "report"   // to the owner: Blocked, Lines and Closed
-	kindChanges  kind = "changes"  // to the owner, if it WantsChanges: like kindReport, with only the new or changed Lines, and Ended
+	kindReport   kind = "report"   // to the owner: Blocked, Members and Closed
+	kindChanges  kind = "changes"  // to the owner, if it WantsChanges: like kindReport, with only the new or changed Members, and Ended
 	kindDatagram kind = "datagram" // to the owner: Data is for its gossip
 	kindForward  kind = "forward"  // from the owner: pass Data on to Node
 	kindRecheck  kind = "recheck"  // from the owner: another member cannot dial it any more
@@ -37,10 +38,10 @@ type message struct {
 	Node    task.NodeID   `codec:",omitempty"`
 	Ticket  uint64        `codec:",omitempty"`
 	Data    []byte        `codec:",omitempty"`
-	Blocked bool          `codec:",omitempty"` // the sender cannot dial the receiver
-	Lines   []task.NodeID `codec:",omitempty"` // the members from which the sender has lines
-	Closed  []task.NodeID `codec:",omitempty"` // those of Lines that the sender cannot dial
-	Ended   []task.NodeID `codec:",omitempty"` // the members from which the sender no longer has lines
+	Blocked bool          `codec:",omitempty"`      // the sender cannot dial the receiver
+	Members []task.NodeID `codec:"Lines,omitempty"` // the members to which the sender can relay
+	Closed  []task.NodeID `codec:",omitempty"`      // those of Members that the sender cannot dial
+	Ended   []task.NodeID `codec:",omitempty"`      // the members to which the sender can no longer relay
 
 	WantsChanges bool `codec:",omitempty"` // older versions do not know kindChanges
 }

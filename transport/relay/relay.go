@@ -17,7 +17,7 @@ import (
 type Config struct {
 	Dialer *transport.Dialer
 	Mux    *transport.Mux
-	// Others returns all other members, and Contacts those of them to which this node keeps lines.
+	// Others returns all other members, and Contacts those to which this node keeps control connections.
 	Others   func() []task.NodeID
 	Contacts func() []task.NodeID
 	// Alive reports whether a member is probably awake. Such members are preferred as relays.
@@ -28,7 +28,7 @@ type Config struct {
 	Log      *slog.Logger
 }
 
-// Relay keeps a node's lines, dials by detours, and relays for other members. It implements transport.Detour.
+// Relay keeps a node's control connections, dials by detours, and relays for other members. It implements transport.Detour.
 type Relay struct {
 	cfg      Config
 	listener net.Listener
@@ -38,7 +38,7 @@ type Relay struct {
 	// viaRelay has what this node has dialled through relays. It is closed when a shorter way opens, so that no lease or vote
 	// depends on a third machine without need.
 	viaRelay transport.ConnSet
-	dialers  sync.Map      // a *lineDialer for the id of each member that gets a line; only Run changes it
+	dialers  sync.Map      // a *controlDialer for the id of each contact, and of each member under test; only Run changes it
 	review   chan struct{} // makes Run assign them anew
 	offer    atomic.Pointer[offer]
 	offered  async.Signal // is notified for each new offer
@@ -58,7 +58,7 @@ func New(cfg Config) *Relay {
 	return r
 }
 
-// Run keeps and serves lines until ctx ends.
+// Run keeps and serves control connections until ctx ends.
 func (r *Relay) Run(ctx context.Context) error {
 	defer r.work.Wait()
 	defer r.listener.Close()
@@ -74,7 +74,7 @@ func (r *Relay) Run(ctx context.Context) error {
 }
 
 // Port returns what this node knows about the port of a member, which may be itself. If the member is no contact, it believes the
-// members that have its line.
+// members that can relay to it.
 func (r *Relay) Port(id task.NodeID) Port {
 	if id == r.cfg.Dialer.Trust.Self() {
 		return r.routes.ownPort()
@@ -89,7 +89,7 @@ func (r *Relay) Port(id task.NodeID) Port {
 // HasDetour reports whether a detour to a member is known.
 func (r *Relay) HasDetour(id task.NodeID) bool { return len(r.detours(id)) > 0 }
 
-// SendDatagram sends a datagram on the lines if the member needs a detour and there is one, and reports whether it did.
+// SendDatagram sends a datagram on the control connections if the member needs a detour and there is one, and reports whether it did.
 func (r *Relay) SendDatagram(id task.NodeID, data []byte) bool {
 	if !r.Port(id).NeedsDetour() {
 		return false
@@ -100,8 +100,8 @@ func (r *Relay) SendDatagram(id task.NodeID, data []byte) bool {
 		return true
 	}
 	for _, via := range r.detours(id) {
-		if l := r.routes.get(via).out; l != nil {
-			l.offer(message{Kind: kindForward, Node: id, Data: data})
+		if c := r.routes.get(via).out; c != nil {
+			c.offer(message{Kind: kindForward, Node: id, Data: data})
 			return true
 		}
 	}

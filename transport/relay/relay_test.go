@@ -31,7 +31,7 @@ const (
 	reject wall = "reject"
 	nat    wall = "nat"  // the address leads to the machine that dials, as that of a container on another host may
 	mute   wall = "mute" // the connection is accepted, and then nothing arrives, as with a firewall for applications
-	old    wall = "old"  // the port is open, but the version knows no lines
+	old    wall = "old"  // the port is open, but the version knows no control connections
 )
 
 type lan struct {
@@ -202,7 +202,7 @@ func TestMembersWithoutAnOpenPortAreReachedAtOnce(t *testing.T) {
 				from, to := m[pair[0]], m[pair[1]]
 				l.talk(from, to, 0)
 				if sent := from.SendDatagram(to.id, []byte("ping")); sent != (to != m[0]) || sent && <-to.datagrams != "ping" {
-					l.t.Errorf("%s: datagram %v: sent on a line: %v", w, pair, sent)
+					l.t.Errorf("%s: datagram %v: sent on a control connection: %v", w, pair, sent)
 				}
 			}
 		})
@@ -222,7 +222,7 @@ func TestFirewallComesAndGoes(t *testing.T) {
 	})
 }
 
-// The line from the other blocked member outlives the new firewall, but that member cannot call back any more.
+// The control connection from the other blocked member outlives the new firewall, but that member cannot call back any more.
 func TestFirewallComesAndGoesBesideABlockedMember(t *testing.T) {
 	play(t, []wall{none, none, drop}, func(l *lan, m []*machine) {
 		m[1].wall.Store(drop)
@@ -248,7 +248,7 @@ func TestAnotherRelayTakesOver(t *testing.T) {
 	}
 }
 
-func TestLinesReturnAfterTheOnlyRelayWasAway(t *testing.T) {
+func TestControlConnectionsReturnAfterTheOnlyRelayWasAway(t *testing.T) {
 	play(t, []wall{none, drop, drop}, func(l *lan, m []*machine) {
 		l.net.BlackHole(m[0].id)
 		began := time.Now()

@@ -10,10 +10,12 @@ import (
 	"lanjobs/task/system/async"
 )
 
-// pausePerLine is the least time between two offers, for each line that gets them. When a whole room starts, the changes then share messages.
-const pausePerLine = 10 * time.Millisecond
+// pausePerMember is the least time between two offers, for each member that gets them. When a whole room starts, the changes then
+// share messages.
+const pausePerMember = 10 * time.Millisecond
 
-// reach lists the members to which a node can relay, because it has their lines. The value is true if that node cannot dial the member.
+// reach lists the members to which a node can relay, because it has control connections from them. The value is true if that node
+// cannot dial the member.
 type reach map[task.NodeID]bool
 
 // offer is this node's reach at one time, and the two messages that tell a member of it. It is never changed.
@@ -27,10 +29,10 @@ type offer struct {
 func (o *offer) next(now reach) *offer {
 	next := &offer{number: o.number + 1, reach: now, whole: message{Kind: kindReport}, changes: message{Kind: kindChanges}}
 	for _, id := range slices.Sorted(maps.Keys(now)) {
-		next.whole.addLine(id, now[id])
+		next.whole.addMember(id, now[id])
 		wasBlocked, had := o.reach[id]
 		if !had || wasBlocked != now[id] {
-			next.changes.addLine(id, now[id])
+			next.changes.addMember(id, now[id])
 		}
 	}
 	for id := range o.reach {
@@ -42,8 +44,8 @@ func (o *offer) next(now reach) *offer {
 	return next
 }
 
-func (m *message) addLine(id task.NodeID, isBlocked bool) {
-	m.Lines = append(m.Lines, id)
+func (m *message) addMember(id task.NodeID, isBlocked bool) {
+	m.Members = append(m.Members, id)
 	if isBlocked {
 		m.Closed = append(m.Closed, id)
 	}
@@ -57,7 +59,7 @@ func (r *Relay) makeOffers(ctx context.Context) {
 		if !maps.Equal(now, last.reach) {
 			r.offer.Store(last.next(now))
 			r.offered.Notify()
-			async.Sleep(ctx, r.cfg.Clock, time.Duration(len(now))*pausePerLine)
+			async.Sleep(ctx, r.cfg.Clock, time.Duration(len(now))*pausePerMember)
 		}
 		if !async.Wait(ctx, changed) {
 			return
@@ -65,8 +67,9 @@ func (r *Relay) makeOffers(ctx context.Context) {
 	}
 }
 
-// report tells the owner of a line whether its port is blocked and to whom this node can relay, at first and after each change.
-func (r *Relay) report(ctx context.Context, owner task.NodeID, l *line, wantsChanges bool) {
+// report tells the owner of a control connection whether its port is blocked and to whom this node can relay, at first and after each
+// change.
+func (r *Relay) report(ctx context.Context, owner task.NodeID, c *controlConn, wantsChanges bool) {
 	sent := -1
 	for {
 		offered := r.offered.Changed()
@@ -77,26 +80,26 @@ func (r *Relay) report(ctx context.Context, owner task.NodeID, l *line, wantsCha
 				m = o.changes
 			}
 			m.Blocked = o.reach[owner]
-			l.send(ctx, m)
+			c.send(ctx, m)
 			sent = o.number
 		}
 		select {
 		case <-offered:
-		case <-l.ended:
+		case <-c.ended:
 			return
 		}
 	}
 }
 
-// report is what a member has said on this node's line to it. Only routes may read or change it, with its mutex.
+// report is what a member has said on this node's control connection to it. routes.mu protects it.
 type report struct {
 	blocked bool // the member cannot dial this node
 	reach   reach
 }
 
-// apply takes over a kindReport or kindChanges, and returns the members whose lines are new.
+// apply takes over a kindReport or kindChanges, and returns the members to which the sender could not relay before.
 func (r *report) apply(m message) (added []task.NodeID) {
-	for _, id := range m.Lines {
+	for _, id := range m.Members {
 		if !r.relaysTo(id) {
 			added = append(added, id)
 		}
@@ -105,7 +108,7 @@ func (r *report) apply(m message) (added []task.NodeID) {
 		r.reach = reach{}
 	}
 	r.blocked = m.Blocked
-	for _, id := range m.Lines {
+	for _, id := range m.Members {
 		r.reach[id] = false
 	}
 	for _, id := range m.Closed {
@@ -118,6 +121,6 @@ func (r *report) apply(m message) (added []task.NodeID) {
 }
 
 func (r *report) relaysTo(id task.NodeID) bool {
-	_, hasLine := r.reach[id]
-	return hasLine
+	_, found := r.reach[id]
+	return found
 }

@@ -26,9 +26,9 @@ func (p Port) NeedsDetour() bool { return p == Doubtful || p == Blocked }
 // route has the ways to one member.
 type route struct {
 	port   Port
-	in     *line  // the member's line to this node, or nil
-	out    *line  // this node's line to the member, or nil
-	report report // what the member has said on out
+	in     *controlConn // the member's control connection to this node, or nil
+	out    *controlConn // this node's control connection to the member, or nil
+	report report       // what the member has said on out
 	// needsTest is set from a dial that has failed or taken a detour until the port is known to be open, or the member to be off.
 	needsTest bool
 	// lateSince is when the first of a row of dials has failed that seemed late for lack of CPU time, by Clock.Awake; 0 without such a row.
@@ -95,13 +95,13 @@ func (t *routes) endLate(id task.NodeID) {
 	}
 }
 
-// forget drops the route to a former member, and closes its lines.
+// forget drops the route to a former member, and closes its control connections.
 func (t *routes) forget(id task.NodeID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, l := range []*line{t.to[id].in, t.to[id].out} {
-		if l != nil {
-			l.close()
+	for _, c := range []*controlConn{t.to[id].in, t.to[id].out} {
+		if c != nil {
+			c.close()
 		}
 	}
 	delete(t.to, id)
@@ -122,7 +122,7 @@ func (t *routes) where(match func(route) bool) []task.NodeID {
 	return ids
 }
 
-// endTest forgets that the direct way to a member has failed. Call it when no lineDialer would notice that it works again.
+// endTest forgets that the direct way to a member has failed. Call it when no controlDialer would notice that it works again.
 func (t *routes) endTest(id task.NodeID) {
 	known := t.get(id)
 	if !known.needsTest && !known.port.NeedsDetour() {
@@ -131,7 +131,7 @@ func (t *routes) endTest(id task.NodeID) {
 	t.update(id, func(r *route) { r.port, r.needsTest = Unknown, false })
 }
 
-// reportedBlocked reports whether any member says that it has the line of another one, and cannot dial it.
+// reportedBlocked reports whether any member says that it can relay to another one, but cannot dial it.
 func (t *routes) reportedBlocked(id task.NodeID) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -167,7 +167,7 @@ func (t *routes) ownPort() Port {
 			port = Blocked
 		case r.in != nil && r.out != nil:
 			return Open
-		case r.in != nil && port == Unknown: // this member sends no reports, and its line may be older than a firewall
+		case r.in != nil && port == Unknown: // this member sends no reports, and its connection may be older than a firewall
 			port = Open
 		}
 	}

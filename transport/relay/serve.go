@@ -40,8 +40,8 @@ func (r *Relay) accept(ctx context.Context, conn net.Conn) {
 		return
 	}
 	switch from := transport.PeerID(conn); first.Kind {
-	case kindLine:
-		r.serveLine(ctx, from, newLine(conn), first.WantsChanges)
+	case kindControl:
+		r.serveControl(ctx, from, newControlConn(conn), first.WantsChanges)
 	case kindCallback:
 		r.calls.answer(ticket{from, first.Ticket}, transport.Bare(conn))
 	case kindConnect:
@@ -51,21 +51,21 @@ func (r *Relay) accept(ctx context.Context, conn net.Conn) {
 	}
 }
 
-// serveLine serves a member's line until it ends, or the member opens another.
-func (r *Relay) serveLine(ctx context.Context, from task.NodeID, l *line, wantsChanges bool) {
-	if old := r.routes.update(from, func(to *route) { to.in = l }).in; old != nil {
+// serveControl serves a member's control connection until it ends, or the member opens another.
+func (r *Relay) serveControl(ctx context.Context, from task.NodeID, c *controlConn, wantsChanges bool) {
+	if old := r.routes.update(from, func(to *route) { to.in = c }).in; old != nil {
 		old.close()
 	} else {
 		r.viaRelay.CloseNode(from)
 	}
 	defer r.routes.update(from, func(to *route) {
-		if to.in == l {
+		if to.in == c {
 			to.in = nil
 		}
 	})
 	r.Seen(from)
-	r.work.Go(func() { r.report(ctx, from, l, wantsChanges) })
-	l.run(ctx, r.cfg.Clock, func(m message) {
+	r.work.Go(func() { r.report(ctx, from, c, wantsChanges) })
+	c.run(ctx, r.cfg.Clock, func(m message) {
 		switch m.Kind {
 		case kindForward:
 			if next := r.routes.get(m.Node).in; next != nil {
@@ -78,7 +78,7 @@ func (r *Relay) serveLine(ctx context.Context, from task.NodeID, l *line, wantsC
 }
 
 // pass connects a member with another one, and copies their bytes until one of them hangs up. It never dials, so nobody can use it to
-// reach anything but a member that has opened a line.
+// reach anything but a member that has opened a control connection.
 func (r *Relay) pass(ctx context.Context, conn net.Conn, to task.NodeID) {
 	near := transport.CloseWith(ctx, r.relayed.Track(transport.Bare(conn), transport.PeerID(conn)))
 	defer near.Close()

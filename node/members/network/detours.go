@@ -15,7 +15,8 @@ type gossipDetours struct {
 
 func (d gossipDetours) Blocked(id task.NodeID) bool { return d.Port(id) == relay.Blocked }
 
-// relayMembers returns the members to which this node may keep lines. A refused clone keeps none, or it would get the original's connections.
+// relayMembers returns the members to which this node may keep control connections. A refused clone keeps none, or it would get the
+// original's connections.
 func (n *Network) relayMembers() []task.NodeID {
 	if n.cfg.Out() {
 		return nil

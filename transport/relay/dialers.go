@@ -7,10 +7,10 @@ import (
 	"lanjobs/task/system/async"
 )
 
-// This file decides to which members a node keeps lines.
+// This file decides to which members a node keeps control connections.
 
-// assignDialers starts a lineDialer for each contact, and for each other member whose port must be tested. It stops all others, and forgets
-// the members that have gone since the last call.
+// assignDialers starts a controlDialer for each contact, and for each other member whose port must be tested. It stops all others,
+// and forgets the members that have gone since the last call.
 func (r *Relay) assignDialers(ctx context.Context, before map[task.NodeID]bool) (members map[task.NodeID]bool) {
 	members = setOf(r.cfg.Others())
 	wanted := setOf(r.cfg.Contacts())
@@ -20,7 +20,7 @@ func (r *Relay) assignDialers(ctx context.Context, before map[task.NodeID]bool) 
 	for key, value := range r.dialers.Range {
 		id := key.(task.NodeID)
 		if !wanted[id] || !members[id] {
-			value.(*lineDialer).stop()
+			value.(*controlDialer).stop()
 			r.dialers.Delete(id)
 		}
 	}
@@ -39,7 +39,7 @@ func (r *Relay) assignDialers(ctx context.Context, before map[task.NodeID]bool) 
 	return members
 }
 
-// mayBeBlockedOnlyHere reports whether a member runs, and the members that have its line can dial it.
+// mayBeBlockedOnlyHere reports whether a member runs, and the members that can relay to it can also dial it.
 func (r *Relay) mayBeBlockedOnlyHere(id task.NodeID) bool {
 	return r.HasDetour(id) && !r.routes.reportedBlocked(id)
 }
@@ -54,46 +54,46 @@ func setOf(ids []task.NodeID) map[task.NodeID]bool {
 
 func (r *Relay) startDialer(ctx context.Context, id task.NodeID) {
 	ctx, stop := context.WithCancel(ctx)
-	k := &lineDialer{Relay: r, member: id, wake: make(chan struct{}, 1), stop: stop}
-	r.dialers.Store(id, k)
-	r.work.Go(func() { k.run(ctx) })
+	d := &controlDialer{Relay: r, member: id, wake: make(chan struct{}, 1), stop: stop}
+	r.dialers.Store(id, d)
+	r.work.Go(func() { d.run(ctx) })
 }
 
-// dialerOf returns the lineDialer of a member, or nil.
-func (r *Relay) dialerOf(id task.NodeID) *lineDialer {
+// dialerOf returns the controlDialer of a member, or nil.
+func (r *Relay) dialerOf(id task.NodeID) *controlDialer {
 	value, _ := r.dialers.Load(id)
-	k, _ := value.(*lineDialer)
-	return k
+	d, _ := value.(*controlDialer)
+	return d
 }
 
 // Review makes the Relay read its members and contacts again.
 func (r *Relay) Review() { async.Wake(r.review) }
 
-// Reconnect replaces the line to a member, if there is one. Call it when the member is new, or its connections may be dead.
+// Reconnect replaces the control connection to a member, if there is one. Call it when the member is new, or its connections may be dead.
 func (r *Relay) Reconnect(id task.NodeID) {
-	k := r.dialerOf(id)
-	if k != nil {
-		k.replace.Store(true)
-		async.Wake(k.wake)
+	d := r.dialerOf(id)
+	if d != nil {
+		d.replace.Store(true)
+		async.Wake(d.wake)
 	}
 	r.Review()
 }
 
-// Seen opens the missing line to a contact that has turned out to run.
+// Seen opens the missing control connection to a contact that has turned out to run.
 func (r *Relay) Seen(id task.NodeID) {
-	k := r.dialerOf(id)
-	if k != nil && r.routes.get(id).out == nil {
-		async.Wake(k.wake)
+	d := r.dialerOf(id)
+	if d != nil && r.routes.get(id).out == nil {
+		async.Wake(d.wake)
 	}
 }
 
-// testPort finds out whether a member can still be dialled. The line to a contact stays open.
+// testPort finds out whether a member can still be dialled. The control connection to a contact stays open.
 func (r *Relay) testPort(id task.NodeID) {
 	r.routes.update(id, func(to *route) { to.needsTest = true })
-	k := r.dialerOf(id)
-	if k == nil {
+	d := r.dialerOf(id)
+	if d == nil {
 		r.Review()
 		return
 	}
-	async.Wake(k.wake)
+	async.Wake(d.wake)
 }
