@@ -11,7 +11,7 @@ import (
 
 // Detour reaches the members that accept no incoming connections. Package relay implements it.
 type Detour interface {
-	// Dial returns the connection that direct opens, or one that has taken another way to the same node.
+	// Dial returns the connection that direct opens, or one that has taken another route to the same node.
 	Dial(ctx context.Context, id task.NodeID, alpn string, direct func(context.Context) (net.Conn, error)) (net.Conn, error)
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// headStart is how long only the direct way is tried, unless it fails or has failed before.
+	// headStart is how long only the direct route is tried, unless it fails or has failed before.
 	headStart = time.Second
 	// detourTimeout limits a dial to a member that needs a detour. A detour has up to three handshakes.
 	detourTimeout = 2 * transport.HandshakeTimeout
@@ -23,7 +23,7 @@ const (
 	longestLate = 15 * time.Second
 )
 
-// Dial implements transport.Detour. If all ways fail, it returns the member's refusal or else the error of the direct way.
+// Dial implements transport.Detour. If all routes fail, it returns the member's refusal or else the error of the direct route.
 func (r *Relay) Dial(ctx context.Context, id task.NodeID, alpn string, direct func(context.Context) (net.Conn, error)) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -145,8 +145,8 @@ func (r *Relay) detours(id task.NodeID) []task.NodeID {
 }
 
 func (r *Relay) dialDetour(ctx context.Context, id task.NodeID, alpn string) (net.Conn, error) {
-	ways := task.Map(r.detours(id), func(via task.NodeID) string { return string(via) })
-	conn, _, err := transport.DialFirst(ctx, r.cfg.Clock, ways, func(ctx context.Context, via string) (net.Conn, error) {
+	vias := task.Map(r.detours(id), func(via task.NodeID) string { return string(via) })
+	conn, _, err := transport.DialFirst(ctx, r.cfg.Clock, vias, func(ctx context.Context, via string) (net.Conn, error) {
 		raw, err := r.connect(ctx, task.NodeID(via), id)
 		if err != nil {
 			return nil, err

@@ -35,7 +35,7 @@ type Relay struct {
 	routes   routes
 	calls    calls
 	relayed  *transport.ConnSet // what this node relays for others
-	// viaRelay has what this node has dialled through relays. It is closed when a shorter way opens, so that no lease or vote
+	// viaRelay has what this node has dialled through relays. It is closed when a shorter route opens, so that no lease or vote
 	// depends on a third machine without need.
 	viaRelay transport.ConnSet
 	dialers  sync.Map      // a *controlDialer for the id of each contact, and of each member under test; only Run changes it

@@ -16,14 +16,14 @@ type Port uint8
 const (
 	Unknown Port = iota
 	Open
-	Doubtful // a detour was quicker than the direct way, which is now being checked
+	Doubtful // a detour was quicker than the direct route, which is now being checked
 	Blocked  // the member has answered on a detour, and then not at its addresses
 )
 
-// NeedsDetour reports whether the direct way probably fails.
+// NeedsDetour reports whether the direct route probably fails.
 func (p Port) NeedsDetour() bool { return p == Doubtful || p == Blocked }
 
-// route has the ways to one member.
+// route is what this node knows about how to reach one member.
 type route struct {
 	port   Port
 	in     *controlConn // the member's control connection to this node, or nil
@@ -35,7 +35,7 @@ type route struct {
 	lateSince time.Duration
 }
 
-// routes is the table of all ways. The zero value is empty.
+// routes is the routing table. The zero value is empty.
 type routes struct {
 	changed async.Signal
 
@@ -122,7 +122,7 @@ func (t *routes) where(match func(route) bool) []task.NodeID {
 	return ids
 }
 
-// endTest forgets that the direct way to a member has failed. Call it when no controlDialer would notice that it works again.
+// endTest forgets that the direct route to a member has failed. Call it when no controlDialer would notice that it works again.
 func (t *routes) endTest(id task.NodeID) {
 	known := t.get(id)
 	if !known.needsTest && !known.port.NeedsDetour() {
