@@ -96,7 +96,7 @@ func (d *controlDialer) dial(ctx context.Context, first message) (net.Conn, erro
 	}
 	conn, err = d.open(ctx, d.member, first)
 	hasFailed := err != nil && !errors.Is(err, transport.ErrHeldBack)
-	if hasFailed && runs && d.answersOnDetour(ctx) && d.routes.movePort(d.member, Blocked, Doubtful) {
+	if hasFailed && runs && d.answersOnDetour(ctx) && d.routes.movePort(d.member, Blocked, Unconfirmed) {
 		d.cfg.Log.Info("a member accepts no incoming connections; it is reached through its own", "node", d.member, "error", err)
 	}
 	return conn, err
@@ -125,7 +125,7 @@ func (d *controlDialer) answersOnDetour(ctx context.Context) bool {
 		return false
 	}
 	hangUp(conn)
-	d.routes.movePort(d.member, Doubtful, Unknown, Open)
+	d.routes.movePort(d.member, Unconfirmed, Unknown, Open)
 	return true
 }
 

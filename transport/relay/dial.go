@@ -55,7 +55,7 @@ func (r *Relay) Dial(ctx context.Context, id task.NodeID, alpn string, direct fu
 			hangUp(other)
 		}
 		r.routes.endLate(id)
-		if r.routes.movePort(id, Open, Unknown, Doubtful, Blocked) {
+		if r.routes.movePort(id, Open, Unknown, Unconfirmed, Blocked) {
 			r.Seen(id)
 		}
 		return conn, err
@@ -63,7 +63,7 @@ func (r *Relay) Dial(ctx context.Context, id task.NodeID, alpn string, direct fu
 	close(failed)
 	<-done
 	if answered(id, otherErr) {
-		if r.Port(id) != Blocked && r.routes.movePort(id, Doubtful, Unknown, Open) {
+		if r.Port(id) != Blocked && r.routes.movePort(id, Unconfirmed, Unknown, Open) {
 			r.testPort(id)
 		}
 		return other, otherErr

@@ -16,12 +16,12 @@ type Port uint8
 const (
 	Unknown Port = iota
 	Open
-	Doubtful // a detour was quicker than the direct route, which is now being checked
-	Blocked  // the member has answered on a detour, and then not at its addresses
+	Unconfirmed // a detour was quicker than the direct route, which is now being checked
+	Blocked     // the member has answered on a detour, and then not at its addresses
 )
 
 // NeedsDetour reports whether the direct route probably fails.
-func (p Port) NeedsDetour() bool { return p == Doubtful || p == Blocked }
+func (p Port) NeedsDetour() bool { return p == Unconfirmed || p == Blocked }
 
 // route is what this node knows about how to reach one member.
 type route struct {
