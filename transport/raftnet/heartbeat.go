@@ -17,7 +17,7 @@ func (t *Transport) heartbeat(id raft.ServerID, target raft.ServerAddress, req *
 	p, clock := t.peer(task.NodeID(id)), t.layer.Clock
 	b := p.swapBeat(nil)
 	if b == nil || b.term != req.Term {
-		p.awaitLull()
+		p.awaitIdleEnd()
 		b = &beat{term: req.Term, done: make(chan struct{})}
 		go t.sendBeat(id, target, *req, b)
 	}

@@ -87,7 +87,7 @@ func (l *Layer) Close() {
 func (l *Layer) DropPeer(id task.NodeID) {
 	l.conns.CloseNode(id)
 	if t := l.running.Load(); t != nil {
-		t.peer(id).endLull() // a resting pipeline would notice only at its next request
+		t.peer(id).endIdle() // a resting pipeline would notice only at its next request
 	}
 }
 

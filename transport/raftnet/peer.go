@@ -19,9 +19,9 @@ type peer struct {
 	mu        sync.Mutex
 	heard     time.Duration // when the peer last answered, or took a piece of a large request
 	slowUntil time.Duration
-	lull      *lull   // of the latest pipeline
-	snapshot  *stream // of the latest snapshot
-	beat      *beat   // a heartbeat that is still under way, although Raft has been given an answer
+	idle      *idleState // of the latest pipeline
+	snapshot  *stream    // of the latest snapshot
+	beat      *beat      // a heartbeat that is still under way, although Raft has been given an answer
 }
 
 // beat is one heartbeat. resp and err are set when done is closed.
@@ -55,28 +55,28 @@ func (p *peer) excused(now time.Duration) bool {
 	return now < p.slowUntil && now-p.heard < Timeout
 }
 
-// awaitLull returns when the follower needs a heartbeat.
-func (p *peer) awaitLull() {
+// awaitIdleEnd returns when the follower needs a heartbeat.
+func (p *peer) awaitIdleEnd() {
 	p.mu.Lock()
-	l := p.lull
+	idle := p.idle
 	p.mu.Unlock()
-	if l != nil {
-		l.wait()
+	if idle != nil {
+		idle.wait()
 	}
 }
 
-func (p *peer) endLull() {
+func (p *peer) endIdle() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.lull != nil {
-		p.lull.end()
+	if p.idle != nil {
+		p.idle.end()
 	}
 }
 
-func (p *peer) setLull(l *lull) {
+func (p *peer) setIdle(idle *idleState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.lull = l
+	p.idle = idle
 }
 
 // swapBeat stores the heartbeat that is under way, and returns the one that was stored. Both may be nil.

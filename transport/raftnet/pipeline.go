@@ -18,7 +18,7 @@ type pipeline struct {
 	to      raft.ServerID
 	answers chan raft.AppendFuture
 	done    chan struct{}
-	lull    lull
+	idle    idleState
 	once    sync.Once
 	wg      sync.WaitGroup
 }
@@ -32,9 +32,9 @@ func newPipeline(inner raft.AppendPipeline, t *Transport, to raft.ServerID) *pip
 // pass queues the followers' responses until Raft reads them. The queue stays short, because Raft soon stops sending when it stops reading.
 func (p *pipeline) pass() {
 	clock := p.t.layer.Clock
-	timer := clock.NewTimer(lullGap)
+	timer := clock.NewTimer(idleTimeout)
 	defer timer.Stop()
-	defer p.lull.end()
+	defer p.idle.end()
 	var queue []raft.AppendFuture
 	var rest pause
 	for {
@@ -48,21 +48,21 @@ func (p *pipeline) pass() {
 			queue = append(queue, f)
 			p.t.lags.answered(p.to, f.Request(), f.Response())
 			if len(f.Request().Entries) > 0 || !f.Response().Success {
-				p.lull.end()
+				p.idle.end()
 				continue
 			}
-			p.lull.extend()
-			if acceptsRest(f.Response()) && p.lull.hold() {
+			p.idle.extend()
+			if acceptsRest(f.Response()) && p.idle.hold() {
 				rest = p.pauseAfter(f)
 				timer.Reset(async.UntilTick(clock, rest.step))
 			} else {
-				p.lull.release()
-				timer.Reset(lullGap)
+				p.idle.release()
+				timer.Reset(idleTimeout)
 			}
 		case <-timer.C():
 			overdue := clock.Awake() - rest.due
-			if !p.lull.holds() || overdue > lullGap { // an answer is late, or this process was frozen
-				p.lull.end()
+			if !p.idle.holds() || overdue > idleTimeout { // an answer is late, or this process was frozen
+				p.idle.end()
 				continue
 			}
 			if len(queue) == 0 {
@@ -71,8 +71,8 @@ func (p *pipeline) pass() {
 			if overdue < -repeatEvery/2 {
 				timer.Reset(async.UntilTick(clock, rest.step))
 			} else {
-				p.lull.release()
-				timer.Reset(lullGap)
+				p.idle.release()
+				timer.Reset(idleTimeout)
 			}
 		case out <- next:
 			queue = queue[1:]
@@ -101,8 +101,8 @@ func (p *pipeline) pauseAfter(answer raft.AppendFuture) pause {
 // AppendEntries sends log entries to a follower without waiting for the response.
 func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if len(req.Entries) > 0 {
-		p.lull.end()
-	} else if p.lull.awaitRelease() && p.t.mayRest() {
+		p.idle.end()
+	} else if p.idle.awaitRelease() && p.t.mayRest() {
 		*offerIn(req) = []byte(restOffer)
 	}
 	if err := p.t.muted(); err != nil {

@@ -57,7 +57,7 @@ func (t *Transport) stir() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, p := range t.peers {
-		p.endLull()
+		p.endIdle()
 	}
 }
 

@@ -248,7 +248,7 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 		return nil, err
 	}
 	p := newPipeline(inner, t, id)
-	t.peer(task.NodeID(id)).setLull(&p.lull)
+	t.peer(task.NodeID(id)).setIdle(&p.idle)
 	return p, nil
 }
 

@@ -98,7 +98,7 @@ func TestVerifyLeaderIsNoProof(t *testing.T) {
 		if err := a.raft.VerifyLeader().Error(); err != nil { // this also opens the heartbeat streams
 			t.Fatal(err)
 		}
-		a.mustApply("ends the lull") // during which the transport would hold the next heartbeat back
+		a.mustApply("ends the idle period") // during which the transport would hold the next heartbeat back
 		time.Sleep(100 * time.Millisecond)
 
 		// Delay responses to node a by 4 s. Let it send one request, and then drop everything that it sends.
