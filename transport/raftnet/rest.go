@@ -45,15 +45,15 @@ func offersRest(req *raft.AppendEntriesRequest) bool { return string(*offerIn(re
 
 func acceptsRest(resp *raft.AppendEntriesResponse) bool { return resp.Success && resp.NoRetryBackoff }
 
-// Stir ends the rest of all followers, so that Raft's next requests go out at once.
-func (l *Layer) Stir() {
+// Resume ends the rest of all followers, so that Raft's next requests go out at once.
+func (l *Layer) Resume() {
 	if t := l.running.Load(); t != nil {
-		t.stir()
+		t.resume()
 	}
 }
 
-func (t *Transport) stir() {
-	t.stirred.Store(int64(t.layer.Clock.Awake()))
+func (t *Transport) resume() {
+	t.resumedAt.Store(int64(t.layer.Clock.Awake()))
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, p := range t.peers {
@@ -63,7 +63,7 @@ func (t *Transport) stir() {
 
 // mayRest reports whether this node, as the leader, offers a rest.
 func (t *Transport) mayRest() bool {
-	return t.rest.allowed() && t.layer.Clock.Awake()-time.Duration(t.stirred.Load()) >= restAfter
+	return t.rest.allowed() && t.layer.Clock.Awake()-time.Duration(t.resumedAt.Load()) >= restAfter
 }
 
 // WatchLog returns a log whose writes end a rest. Otherwise a new entry would wait for the next request.
@@ -77,7 +77,7 @@ type watchedLog struct {
 func (l watchedLog) StoreLog(e *raft.Log) error { return l.StoreLogs([]*raft.Log{e}) }
 
 func (l watchedLog) StoreLogs(entries []*raft.Log) error {
-	l.t.stir()
+	l.t.resume()
 	return l.LogStore.StoreLogs(entries)
 }
 

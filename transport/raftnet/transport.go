@@ -55,7 +55,7 @@ type Transport struct {
 	succession *succession
 	lags       lags
 	rest       *rest
-	stirred    atomic.Int64 // when the log was last written, or Stir was called, by Clock.Awake
+	resumedAt  atomic.Int64 // when the log was last written, or Resume was called, by Clock.Awake
 
 	mu      sync.Mutex
 	inboxes map[task.NodeID]*transport.ConnQueue
@@ -76,7 +76,7 @@ func NewTransport(l *Layer) *Transport {
 	t.closed, t.cancel = context.WithCancel(context.Background())
 	t.succession = newSuccession(t)
 	t.rest = newRest()
-	t.stir()
+	t.resume()
 	t.NetworkTransport = t.listen(&streamLayer{ConnQueue: transport.NewConnQueue(t.closed, nodeAddr(l.Self)), t: t})
 	t.snapshots = t.listen(&streamLayer{ConnQueue: transport.NewConnQueue(t.closed, nodeAddr(l.Self)), t: t, snapshots: true})
 	if l.SpoolDir != "" {
@@ -187,7 +187,7 @@ func refuse(rpc raft.RPC, err error) {
 // Close closes all streams of this transport and waits for its goroutines. Call it before raft.Shutdown, which would otherwise wait for
 // pending requests to time out.
 func (t *Transport) Close() error {
-	defer t.stir() // Raft's shutdown would wait for a request that is held back
+	defer t.resume() // Raft's shutdown would wait for a request that is held back
 	t.mu.Lock()
 	if t.closed.Err() != nil {
 		t.mu.Unlock()

@@ -163,7 +163,7 @@ const confirmTimeout = 2 * time.Second
 // If the voters are only slow, it stays the leader.
 func (r *Replica) ConfirmedLeaderID(ctx context.Context) task.NodeID {
 	if r.Leads() {
-		r.Streams.Stir()
+		r.Streams.Resume()
 		_ = waitFuture(ctx, r.Clock, r.Library.VerifyLeader(), confirmTimeout) // a leader that fails this has stepped down
 	}
 	return r.LeaderID()
