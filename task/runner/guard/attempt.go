@@ -15,9 +15,9 @@ import (
 type attempt struct {
 	x         task.ExecutionID
 	launch    Launch
-	record    []byte
+	record    []byte // the node's record of the attempt, which the guard only stores (Message.Blob)
 	deadlines task.Deadlines
-	pid       int
+	pid       int // of the command's first process; 0 until it has started
 	began     task.Boot
 	timeoutAt task.Boot     // when the job's timeout stops the task; 0 if there is no timeout
 	heard     time.Duration // time of the task's last output, progress or checkpoint, by Clock.Awake
@@ -26,10 +26,10 @@ type attempt struct {
 	stop      stopping
 	noSlot    bool // it was stopped because it had waited too long in the slot queue
 	frozen    freezeState
-	done      part
-	status    Exit  // exit status of the command's first process
-	exit      *Exit // set when the attempt has ended
-	survivors []int
+	done      part       // the parts that have ended
+	status    Exit       // exit status of the command's first process
+	exit      *Exit      // set when the attempt has ended
+	survivors []int      // the processes that still ran killTimeout after SIGKILL
 	leftovers *Leftovers // nil if there were none; its Waiting is not set
 	hasWaited bool       // the leftovers were not killed at once, but have waited for OpDisown
 	output    *output.Writer
@@ -42,13 +42,13 @@ type attempt struct {
 }
 
 // alive reports whether the command has started and not ended.
-func (a *attempt) alive() bool { return a.pid != 0 && a.done&partMain == 0 }
+func (a *attempt) alive() bool { return a.pid != 0 && !a.done.has(partMain) }
 
 // stopping records why an attempt is being stopped and when it must be killed.
 type stopping struct {
 	reason  task.StopReason // why the task was told to stop, or "" if it was not
 	killAt  task.Boot       // when to kill the task, even if its lease is renewed
-	killing bool
+	killing bool            // SIGKILL was sent
 }
 
 // part is a bit set of an attempt's processes and output pipes. The attempt ends when all of these have ended.
@@ -62,6 +62,9 @@ const (
 	partProcesses = partMain | partTree
 	partAll       = partProcesses | partOut | partErr
 )
+
+// has reports whether p includes all of the parts.
+func (p part) has(parts part) bool { return p&parts == parts }
 
 // act says whether the guard process must send SIGTERM or SIGKILL to a task.
 type act uint8
@@ -110,13 +113,14 @@ func (g *guard) stop(a *attempt, reason task.StopReason, grace time.Duration) {
 	if g.waiting == a {
 		g.endWaiting()
 	}
-	if a.stop.killing || a.done&partMain != 0 {
+	if a.stop.killing || a.done.has(partMain) {
 		return // the task has exited or is being killed
 	}
-	first := a.stop.reason == ""
+	isFirst := a.stop.reason == ""
 	killAt := g.clock.Boot().Add(grace)
-	if first {
-		a.stop.reason, a.stop.killAt = reason, killAt
+	if isFirst {
+		a.stop.reason = reason
+		a.stop.killAt = killAt
 	}
 	a.stop.killAt = min(a.stop.killAt, killAt)
 	async.Wake(g.wake)
@@ -125,7 +129,7 @@ func (g *guard) stop(a *attempt, reason task.StopReason, grace time.Duration) {
 		g.withdraw(a)
 	case grace <= 0:
 		g.kill(a)
-	case first:
+	case isFirst:
 		g.thaw(a)
 		go g.term(a)
 	}
@@ -150,7 +154,7 @@ func (g *guard) term(a *attempt) {
 		g.sample(a) // the signal may end processes that nobody waits for
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		if a.done&partMain != 0 { // the task exited during the write, so the node may already have cleaned up its files
+		if a.done.has(partMain) { // the task exited during the write, so the node may already have cleaned up its files
 			_ = os.Remove(a.launch.StopFile)
 		}
 	}()
@@ -161,6 +165,9 @@ func (g *guard) term(a *attempt) {
 	g.applyFreeze(a)
 	g.sendTerm(a)
 }
+
+// sigkill is the number of SIGKILL in an Exit, on all systems.
+const sigkill = 9
 
 // kill starts to kill all processes of an attempt. The caller holds mu.
 func (g *guard) kill(a *attempt) {
@@ -182,26 +189,29 @@ const (
 	killWaitLater   = time.Second
 )
 
-// killUntilGone kills an attempt's processes until a search finds none.
+// killUntilGone kills an attempt's processes until a search finds none. It searches the guard's descendants, and at the end all processes
+// of the machine, which is slower.
 func (g *guard) killUntilGone(a *attempt) {
 	begin := g.clock.Awake()
 	wait := async.Backoff{First: killWaitFirst, Limit: killWaitLongest}
-	reported, wide := false, false
+	var hasTimedOut, searchesAll bool
 	for {
 		g.mu.Lock()
-		main := a.done&partMain == 0
+		mainRuns := !a.done.has(partMain)
 		g.mu.Unlock()
-		left := g.killProcesses(a, main, wide)
-		if len(left) == 0 && !main {
-			if wide {
-				break
-			}
-			wide = true // search once more, among all processes of the machine
+		left := g.killProcesses(a, mainRuns, searchesAll)
+		foundNone := len(left) == 0 && !mainRuns
+		if foundNone && searchesAll {
+			break
+		}
+		if foundNone {
+			searchesAll = true
 			continue
 		}
-		if !reported && g.clock.Awake()-begin > killTimeout {
-			reported, wait = true, async.Backoff{First: killWaitLater, Limit: killWaitLater}
-			g.giveUp(a, left)
+		if !hasTimedOut && g.clock.Awake()-begin > killTimeout {
+			hasTimedOut = true
+			wait = async.Backoff{First: killWaitLater, Limit: killWaitLater}
+			g.endWithSurvivors(a, left)
 		}
 		<-g.clock.After(wait.Next())
 	}
@@ -213,36 +223,39 @@ func (g *guard) killUntilGone(a *attempt) {
 	async.Wake(g.changed)
 }
 
-func (g *guard) giveUp(a *attempt, left []int) {
+// endWithSurvivors counts the processes of an attempt as ended, although some have survived SIGKILL.
+func (g *guard) endWithSurvivors(a *attempt, survivors []int) {
 	g.mu.Lock()
-	a.survivors = left
-	if a.done&partMain == 0 {
-		a.status = Exit{Signal: 9}
+	a.survivors = survivors
+	if !a.done.has(partMain) {
+		a.status = Exit{Signal: sigkill}
 	}
 	g.mu.Unlock()
-	g.log.Error("processes survive SIGKILL", "execution", a.x, "pids", left)
-	g.markEnded(a, partMain|partTree)
+	g.log.Error("processes survive SIGKILL", "execution", a.x, "pids", survivors)
+	g.markEnded(a, partProcesses)
 }
 
-// markEnded records that parts of an attempt have ended.
-func (g *guard) markEnded(a *attempt, p part) { g.runAll(g.endParts(a, p)) }
+// markEnded records that parts of an attempt have ended. The last part finishes the attempt, and starts those that get its slot.
+func (g *guard) markEnded(a *attempt, ended part) { g.runAll(g.endParts(a, ended)) }
 
-// endParts is like markEnded, but leaves it to the caller to run the attempts that get the slot. The last part finishes the attempt.
-func (g *guard) endParts(a *attempt, p part) (next []*attempt) {
+// endParts is like markEnded, but returns the attempts that get the slot. The caller must run them.
+func (g *guard) endParts(a *attempt, ended part) (next []*attempt) {
 	g.mu.Lock()
 	before := a.done
-	a.done |= p
+	a.done |= ended
 	g.noteRunning(a)
-	a.backedUp = a.backedUp || p&partMain != 0 && a.paused > 0
-	after := a.done
-	if after&partProcesses == partProcesses && !a.hasWaited {
+	if ended.has(partMain) && a.paused > 0 {
+		a.backedUp = true
+	}
+	if a.done.has(partProcesses) && !a.hasWaited { // leftovers that wait stay under the kill timer
 		g.disarmKillTimer(a)
 	}
-	if before&partProcesses != partProcesses {
+	if !before.has(partProcesses) {
 		g.limitReading(a)
 	}
+	wasLastPart := a.done == partAll && before != partAll
 	g.mu.Unlock()
-	if after != partAll || before == partAll {
+	if !wasLastPart {
 		return nil
 	}
 	return g.finish(a)
@@ -276,58 +289,65 @@ func (g *guard) finish(a *attempt) (next []*attempt) {
 
 // exitOf closes the log of an ended attempt, frees what its processes had, and returns how it ended.
 func (g *guard) exitOf(a *attempt) *Exit {
-	var log []byte
-	if a.output != nil {
-		if note := a.leftoverNote(); note != "" {
-			a.output.Note(note)
-		}
-		if a.leftovers != nil && a.backedUp {
-			a.output.MarkCut()
-		}
-		log = a.output.Close()
-	}
-	silent := a.output == nil || a.output.Empty()
+	shortLog := a.closeLog()
+	isSilent := a.output == nil || a.output.Empty()
 	now := g.clock.Boot()
 	memory := g.outOfMemory(a)
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	rec := a.status
-	rec.Reason = a.stop.reason
-	rec.Survivors = a.survivors
-	rec.NoSlot = a.noSlot
+	exit := a.status
+	exit.Reason = a.stop.reason
+	exit.Survivors = a.survivors
+	exit.NoSlot = a.noSlot
+	exit.Silent = isSilent
+	exit.Log = shortLog
 	if a.leftovers != nil {
-		rec.Leftovers = new(*a.leftovers)
-		rec.Leftovers.Waiting = a.hasWaited
+		exit.Leftovers = new(*a.leftovers)
+		exit.Leftovers.Waiting = a.hasWaited
 	}
-	rec.Silent, rec.Log = silent, log
 	if a.stdout != nil && a.output != nil && !a.output.Damaged() {
-		rec.Stdout = a.stdout.total()
+		exit.Stdout = a.stdout.total()
 	}
 	if a.began != 0 {
-		rec.Began, rec.RunMillis = true, task.MillisOf(a.ran(now))
-		rec.Usage = a.usage()
+		exit.Began = true
+		exit.RunMillis = task.MillisOf(a.ran(now))
+		exit.Usage = a.usage()
 	}
 	g.thaw(a)
-	switch rec.Reason {
-	case task.StopStalled:
-		rec.Limit = a.launch.StallTimeout
-	case task.StopTimeout:
-		rec.Limit = a.launch.Timeout
-	}
-	if rec.Reason == "" && rec.Signal == 9 && now >= a.deadlines.Kill {
-		rec.Reason = task.StopLeaseLost // the node killed the task at its deadline before the guard process did
-	}
-	if rec.Reason == "" {
-		rec.OOM = memory.killed
-		rec.MachineOOM = memory.ofMachine
-		rec.MemoryMB = memory.limitMB
-		rec.InferredOOM = memory.inferred
+	wasKilledAtDeadline := exit.Signal == sigkill && now >= a.deadlines.Kill
+	switch {
+	case exit.Reason == task.StopStalled:
+		exit.Limit = a.launch.StallTimeout
+	case exit.Reason == task.StopTimeout:
+		exit.Limit = a.launch.Timeout
+	case exit.Reason != "": // the guard has stopped the task, and needs no other explanation
+	case wasKilledAtDeadline: // by the node, which was quicker than the guard
+		exit.Reason = task.StopLeaseLost
+	default:
+		exit.OOM = memory.killed
+		exit.MachineOOM = memory.ofMachine
+		exit.MemoryMB = memory.limitMB
+		exit.InferredOOM = memory.inferred
 	}
 	a.child.release()
-	if !a.hasWaited {
+	if !a.hasWaited { // leftovers that wait still use the control group
 		g.cgroup.Put(a.group)
 	}
-	return &rec
+	return &exit
+}
+
+// closeLog completes the log of an ended attempt. It returns the log if that is short enough to go to the node with the end.
+func (a *attempt) closeLog() []byte {
+	if a.output == nil {
+		return nil
+	}
+	if note := a.leftoverNote(); note != "" {
+		a.output.Note(note)
+	}
+	if a.leftovers != nil && a.backedUp {
+		a.output.MarkCut()
+	}
+	return a.output.Close()
 }
 
 // stopAll stops all attempts after a SIGTERM, because the machine shuts down or a person stops the guard process.
