@@ -103,8 +103,8 @@ func (c *controlConn) send(ctx context.Context, m message) {
 	}
 }
 
-// offer queues a message that may be lost.
-func (c *controlConn) offer(m message) {
+// trySend queues a message, or drops it if the queue is full.
+func (c *controlConn) trySend(m message) {
 	select {
 	case c.queue <- m:
 	default:

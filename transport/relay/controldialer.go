@@ -56,7 +56,7 @@ func (d *controlDialer) run(ctx context.Context) {
 		} else {
 			d.failures = 0
 			pauses.Reset()
-			current = d.hold(ctx, conn, current)
+			current = d.useAndWait(ctx, conn, current)
 		}
 		if !async.Sleep(ctx, d.cfg.Clock, minRedial) {
 			return
@@ -64,9 +64,10 @@ func (d *controlDialer) run(ctx context.Context) {
 	}
 }
 
+// firstMessage asks for a control connection, or only for a test of the port if there is one.
 func firstMessage(current *controlConn) message {
 	if current != nil {
-		return message{Kind: kindKnock}
+		return message{Kind: kindPortTest}
 	}
 	return message{Kind: kindControl, WantsChanges: true}
 }
@@ -86,17 +87,19 @@ func (d *controlDialer) dial(ctx context.Context, first message) (net.Conn, erro
 	if err == nil || isExcused {
 		return conn, err
 	}
-	runs := d.answersOnDetour(ctx)
-	if !runs {
+	if !d.answersOnDetour(ctx) { // the member is off, so there is nothing to test
 		d.routes.update(d.member, func(r *route) { r.needsTest = false })
 		d.Review()
+		return d.open(ctx, d.member, first)
 	}
-	if runs { // this dial decides, so it must not wait for the pause of a silent address
-		ctx = transport.Urgent(ctx)
-	}
+	ctx = transport.Urgent(ctx) // this dial decides, so it must not wait for the pause of a silent address
 	conn, err = d.open(ctx, d.member, first)
 	hasFailed := err != nil && !errors.Is(err, transport.ErrHeldBack)
-	if hasFailed && runs && d.answersOnDetour(ctx) && d.routes.movePort(d.member, Blocked, Unconfirmed) {
+	if !hasFailed || !d.answersOnDetour(ctx) {
+		return conn, err
+	}
+	isNew := d.routes.movePort(d.member, []Port{Unconfirmed}, Blocked)
+	if isNew {
 		d.cfg.Log.Info("a member accepts no incoming connections; it is reached through its own", "node", d.member, "error", err)
 	}
 	return conn, err
@@ -117,6 +120,7 @@ func (d *controlDialer) dialQuickly(ctx context.Context, first message) (conn ne
 	return conn, delayed.Load(), err
 }
 
+// answersOnDetour reports whether the member can be reached on a detour. If so, its port counts as unconfirmed.
 func (d *controlDialer) answersOnDetour(ctx context.Context) bool {
 	ctx, cancel := transport.WithTimeout(ctx, d.cfg.Clock, transport.HandshakeTimeout)
 	defer cancel()
@@ -125,13 +129,13 @@ func (d *controlDialer) answersOnDetour(ctx context.Context) bool {
 		return false
 	}
 	hangUp(conn)
-	d.routes.movePort(d.member, Unconfirmed, Unknown, Open)
+	d.routes.movePort(d.member, []Port{Unknown, Open}, Unconfirmed)
 	return true
 }
 
-// hold records that a dial has worked, and uses conn as the control connection unless there is a current one. It returns the control
-// connection when it is time for the next dial.
-func (d *controlDialer) hold(ctx context.Context, conn net.Conn, current *controlConn) *controlConn {
+// useAndWait records that a dial has worked, and uses conn as the control connection unless there is a current one. It returns the
+// control connection when it is time for the next dial.
+func (d *controlDialer) useAndWait(ctx context.Context, conn net.Conn, current *controlConn) *controlConn {
 	c := current
 	if c == nil {
 		c = newControlConn(conn)
@@ -196,7 +200,7 @@ func (d *controlDialer) takeReport(c *controlConn, m message) {
 	// A new firewall lets open connections live, so the other members may not notice it for a long time.
 	for _, id := range d.routes.where(func(r route) bool { return !r.report.blocked }) {
 		if other := d.routes.get(id).out; other != nil {
-			other.offer(message{Kind: kindRecheck})
+			other.trySend(message{Kind: kindRecheck})
 		}
 	}
 }

@@ -23,69 +23,88 @@ const (
 	longestLate = 15 * time.Second
 )
 
-// Dial implements transport.Detour. If all routes fail, it returns the member's refusal or else the error of the direct route.
+// Dial implements transport.Detour. It tries the direct route and the detours in parallel, and prefers the direct one. If all routes fail,
+// it returns the member's refusal or else the error of the direct route.
 func (r *Relay) Dial(ctx context.Context, id task.NodeID, alpn string, direct func(context.Context) (net.Conn, error)) (net.Conn, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var other net.Conn
-	var otherErr error
-	// A detour costs up to three handshakes, so none is tried beside a dial that is late because machines are short of time already.
-	beside, endBeside := context.WithCancel(ctx)
-	defer endBeside()
-	var delayed atomic.Bool
-	noteDelay := func() {
-		delayed.Store(true)
-		if r.Port(id) != Blocked {
-			endBeside()
-		}
-	}
-	failed, done := make(chan struct{}), make(chan struct{})
+	ctx, cancelBoth := context.WithCancel(ctx)
+	defer cancelBoth()
+	detourCtx, cancelDetour := context.WithCancel(ctx)
+	defer cancelDetour()
+
+	var detour net.Conn
+	var detourErr error
+	directFailed := make(chan struct{})
+	detourDone := make(chan struct{})
 	go func() {
-		defer close(done)
-		other, otherErr = r.dialBeside(beside, id, alpn, failed)
-		if answered(id, otherErr) {
-			cancel()
+		defer close(detourDone)
+		detour, detourErr = r.dialInParallel(detourCtx, id, alpn, directFailed)
+		if answered(id, detourErr) {
+			cancelBoth()
 		}
 	}()
+
+	// The direct dial reports when it is late because the machines are busy. The handshakes of a detour would then add to their load.
+	var wasDelayed atomic.Bool
+	noteDelay := func() {
+		wasDelayed.Store(true)
+		if r.Port(id) != Blocked {
+			cancelDetour()
+		}
+	}
 	conn, err := direct(transport.OnDelay(ctx, noteDelay))
 	if answered(id, err) {
-		cancel()
-		<-done
-		if other != nil {
-			hangUp(other)
+		cancelBoth()
+		<-detourDone
+		if detour != nil {
+			hangUp(detour)
 		}
-		r.routes.endLate(id)
-		if r.routes.movePort(id, Open, Unknown, Unconfirmed, Blocked) {
-			r.Seen(id)
-		}
+		r.noteDirectAnswer(id)
 		return conn, err
 	}
-	close(failed)
-	<-done
-	if answered(id, otherErr) {
-		if r.Port(id) != Blocked && r.routes.movePort(id, Unconfirmed, Unknown, Open) {
-			r.testPort(id)
-		}
-		return other, otherErr
+	close(directFailed)
+	<-detourDone
+	if answered(id, detourErr) {
+		r.noteDetourAnswer(id)
+		return detour, detourErr
 	}
-	isExcused := delayed.Load() && r.routes.noteLate(id, r.cfg.Clock.Awake()) < longestLate
-	if !isExcused {
+	blamesLoad := wasDelayed.Load() && r.routes.noteLate(id, r.cfg.Clock.Awake()) < longestLate
+	if !blamesLoad {
 		r.noteFailure(id)
 	}
 	return nil, err
 }
 
-// noteFailure tests the port of a member that could not be dialled, unless that has begun already.
-func (r *Relay) noteFailure(id task.NodeID) {
-	isDue := r.routes.movePort(id, Unknown, Open)
-	hasDialer := r.dialerOf(id) != nil
-	if !hasDialer && !r.mayBeBlockedOnlyHere(id) {
+// noteDirectAnswer records that the port of a member is open.
+func (r *Relay) noteDirectAnswer(id task.NodeID) {
+	r.routes.endLate(id)
+	isNew := r.routes.movePort(id, []Port{Unknown, Unconfirmed, Blocked}, Open)
+	if isNew {
+		r.Seen(id)
+	}
+}
+
+// noteDetourAnswer tests the port of a member that has answered only on a detour, unless that was expected.
+func (r *Relay) noteDetourAnswer(id task.NodeID) {
+	if r.Port(id) == Blocked {
 		return
 	}
-	if !hasDialer {
-		isDue, _ = r.tests.Allow()
+	isNew := r.routes.movePort(id, []Port{Unknown, Open}, Unconfirmed)
+	if isNew {
+		r.testPort(id)
 	}
-	if isDue {
+}
+
+// noteFailure tests the port of a member that has answered on no route, unless that has begun already.
+func (r *Relay) noteFailure(id task.NodeID) {
+	wasOpen := r.routes.movePort(id, []Port{Open}, Unknown)
+	var needsTest bool
+	switch {
+	case r.dialerOf(id) != nil:
+		needsTest = wasOpen
+	case r.mayBeBlockedOnlyHere(id):
+		needsTest, _ = r.tests.Allow()
+	}
+	if needsTest {
 		r.testPort(id)
 	}
 }
@@ -96,24 +115,27 @@ func answered(id task.NodeID, err error) bool {
 	return err == nil || refused && refusal.By == id
 }
 
-// dialBeside tries the detours beside a direct dial. While that dial lasts, it also waits for a member that is just opening its
-// control connection.
-func (r *Relay) dialBeside(ctx context.Context, id task.NodeID, alpn string, directFailed <-chan struct{}) (net.Conn, error) {
-	wait, limit := headStart, transport.DialTimeout // a dial to a machine that has just vanished takes no longer than without detours
+// dialInParallel tries the detours while a direct dial is under way, after that dial's head start. If no detour is known, it waits for one
+// until the direct dial fails, because the member may just be opening its control connection.
+func (r *Relay) dialInParallel(ctx context.Context, id task.NodeID, alpn string, directFailed <-chan struct{}) (net.Conn, error) {
+	wait := headStart
+	limit := transport.DialTimeout // a dial to a machine that has just vanished takes no longer than without detours
 	if r.Port(id).NeedsDetour() {
-		wait, limit = 0, detourTimeout
+		wait = 0
+		limit = detourTimeout
 	}
 	ctx, cancel := transport.WithTimeout(ctx, r.cfg.Clock, limit)
 	defer cancel()
 	async.WaitFor(ctx, r.cfg.Clock, wait, directFailed)
 	for ctx.Err() == nil {
 		changed := r.routes.changed.Changed()
-		if had := r.routes.get(id).in; r.HasDetour(id) {
+		control := r.routes.get(id).in
+		if r.HasDetour(id) {
 			conn, err := r.dialDetour(ctx, id, alpn)
-			if err == nil || r.routes.get(id).in == had {
-				return conn, err
+			if err != nil && r.routes.get(id).in != control {
+				continue // the member's control connection has changed meanwhile, so another try may work
 			}
-			continue
+			return conn, err
 		}
 		select {
 		case <-changed:
@@ -126,6 +148,7 @@ func (r *Relay) dialBeside(ctx context.Context, id task.NodeID, alpn string, dir
 }
 
 // detours returns whom to ask for a connection to a member, the best first: the member itself, and then relays.
+// Relays that seem to be asleep come last.
 func (r *Relay) detours(id task.NodeID) []task.NodeID {
 	var best, silent []task.NodeID
 	if r.routes.get(id).in != nil {
@@ -144,6 +167,7 @@ func (r *Relay) detours(id task.NodeID) []task.NodeID {
 	return best[:min(len(best), maxDetours)]
 }
 
+// dialDetour returns the first connection that any of the detours gives.
 func (r *Relay) dialDetour(ctx context.Context, id task.NodeID, alpn string) (net.Conn, error) {
 	vias := task.Map(r.detours(id), func(via task.NodeID) string { return string(via) })
 	conn, _, err := transport.DialFirst(ctx, r.cfg.Clock, vias, func(ctx context.Context, via string) (net.Conn, error) {

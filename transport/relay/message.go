@@ -16,7 +16,7 @@ type kind string
 // The first message of a connection says what the connection is for.
 const (
 	kindControl  kind = "line"
-	kindKnock    kind = "knock"    // only tests the port; the receiver hangs up
+	kindPortTest kind = "knock"    // only tests the port; the receiver hangs up
 	kindCallback kind = "callback" // answers the kindCall that had Ticket
 	kindConnect  kind = "connect"  // asks for a connection to Node; the answer is that of transport.WriteVerdict
 )

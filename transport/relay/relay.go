@@ -96,12 +96,12 @@ func (r *Relay) SendDatagram(id task.NodeID, data []byte) bool {
 	}
 	to := r.routes.get(id)
 	if to.in != nil {
-		to.in.offer(message{Kind: kindDatagram, Data: data})
+		to.in.trySend(message{Kind: kindDatagram, Data: data})
 		return true
 	}
 	for _, via := range r.detours(id) {
 		if c := r.routes.get(via).out; c != nil {
-			c.offer(message{Kind: kindForward, Node: id, Data: data})
+			c.trySend(message{Kind: kindForward, Node: id, Data: data})
 			return true
 		}
 	}

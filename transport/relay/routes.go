@@ -31,7 +31,7 @@ type route struct {
 	report report       // what the member has said on out
 	// needsTest is set from a dial that has failed or taken a detour until the port is known to be open, or the member to be off.
 	needsTest bool
-	// lateSince is when the first of a row of dials has failed that seemed late for lack of CPU time, by Clock.Awake; 0 without such a row.
+	// lateSince is when dials began to fail as if for lack of CPU time, by Clock.Awake; 0 if they do not.
 	lateSince time.Duration
 }
 
@@ -65,7 +65,7 @@ func (t *routes) update(id task.NodeID, change func(*route)) (old route) {
 }
 
 // movePort sets the state of a port if it is one of from, and reports whether it was.
-func (t *routes) movePort(id task.NodeID, to Port, from ...Port) (moved bool) {
+func (t *routes) movePort(id task.NodeID, from []Port, to Port) (moved bool) {
 	if !slices.Contains(from, t.get(id).port) {
 		return false // most dials change nothing, and should wake nobody
 	}

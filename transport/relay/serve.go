@@ -69,7 +69,7 @@ func (r *Relay) serveControl(ctx context.Context, from task.NodeID, c *controlCo
 		switch m.Kind {
 		case kindForward:
 			if next := r.routes.get(m.Node).in; next != nil {
-				next.offer(message{Kind: kindDatagram, Data: m.Data})
+				next.trySend(message{Kind: kindDatagram, Data: m.Data})
 			}
 		case kindRecheck:
 			r.testPort(from)
