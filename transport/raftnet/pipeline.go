@@ -12,6 +12,8 @@ import (
 
 // pipeline wraps Raft's replication pipeline to limit the size of requests and to queue the responses. The queue prevents a deadlock: a
 // leader that learns of a newer term stops reading responses, so its next request would block forever, and so would raft.Shutdown.
+//
+// It also finds out when its follower is idle (idle.go), and paces the empty requests while the follower rests (rest.go).
 type pipeline struct {
 	inner   raft.AppendPipeline
 	t       *Transport
@@ -21,6 +23,10 @@ type pipeline struct {
 	idle    idleState
 	once    sync.Once
 	wg      sync.WaitGroup
+
+	// Only pass uses these. The timer ticks during a pause. At other times it fires if the answer to an empty request is late.
+	timer task.Timer
+	pause pause
 }
 
 func newPipeline(inner raft.AppendPipeline, t *Transport, to raft.ServerID) *pipeline {
@@ -31,48 +37,27 @@ func newPipeline(inner raft.AppendPipeline, t *Transport, to raft.ServerID) *pip
 
 // pass queues the followers' responses until Raft reads them. The queue stays short, because Raft soon stops sending when it stops reading.
 func (p *pipeline) pass() {
-	clock := p.t.layer.Clock
-	timer := clock.NewTimer(idleTimeout)
-	defer timer.Stop()
+	p.timer = p.t.layer.Clock.NewTimer(idleTimeout)
+	defer p.timer.Stop()
 	defer p.idle.end()
 	var queue []raft.AppendFuture
-	var rest pause
 	for {
-		var out chan<- raft.AppendFuture
+		var out chan<- raft.AppendFuture // nil, and so never ready, while the queue is empty
 		var next raft.AppendFuture
 		if len(queue) > 0 {
-			out, next = p.answers, queue[0]
+			out = p.answers
+			next = queue[0]
 		}
 		select {
-		case f := <-p.inner.Consumer():
-			queue = append(queue, f)
-			p.t.lags.answered(p.to, f.Request(), f.Response())
-			if len(f.Request().Entries) > 0 || !f.Response().Success {
-				p.idle.end()
-				continue
-			}
-			p.idle.extend()
-			if acceptsRest(f.Response()) && p.idle.hold() {
-				rest = p.pauseAfter(f)
-				timer.Reset(async.UntilTick(clock, rest.step))
-			} else {
-				p.idle.release()
-				timer.Reset(idleTimeout)
-			}
-		case <-timer.C():
-			overdue := clock.Awake() - rest.due
-			if !p.idle.holds() || overdue > idleTimeout { // an answer is late, or this process was frozen
-				p.idle.end()
-				continue
-			}
-			if len(queue) == 0 {
-				queue = append(queue, rest.answer) // this confirms no entry, and only an entry is proof (docs/internals/rules.md)
-			}
-			if overdue < -repeatEvery/2 {
-				timer.Reset(async.UntilTick(clock, rest.step))
-			} else {
-				p.idle.release()
-				timer.Reset(idleTimeout)
+		case answer := <-p.inner.Consumer():
+			queue = append(queue, answer)
+			p.noteAnswer(answer)
+		case <-p.timer.C():
+			isResting := p.tick()
+			// Raft steps down without answers, so it gets the last one again. That is safe: it confirms no entry, and only an entry is
+			// proof (docs/internals/rules.md).
+			if isResting && len(queue) == 0 {
+				queue = append(queue, p.pause.answer)
 			}
 		case out <- next:
 			queue = queue[1:]
@@ -82,6 +67,40 @@ func (p *pipeline) pass() {
 	}
 }
 
+// noteAnswer decides from an answer whether the follower is idle. It begins a pause if the follower has also accepted a rest.
+func (p *pipeline) noteAnswer(answer raft.AppendFuture) {
+	req, resp := answer.Request(), answer.Response()
+	p.t.lags.answered(p.to, req, resp)
+	if len(req.Entries) > 0 || !resp.Success {
+		p.idle.end()
+		return
+	}
+	p.idle.extend()
+	if acceptsRest(resp) && p.idle.hold() {
+		p.beginPause(answer)
+	} else {
+		p.endPause()
+	}
+}
+
+// tick handles the timer, and reports whether the follower still rests.
+func (p *pipeline) tick() (isResting bool) {
+	left := p.pause.due - p.t.layer.Clock.Awake()
+	isAnswerLate := !p.idle.holds()
+	wasFrozen := left < -idleTimeout // this process has not run for a while
+	if isAnswerLate || wasFrozen {
+		p.idle.end()
+		return false
+	}
+	isLastTick := left <= repeatEvery/2
+	if isLastTick {
+		p.endPause()
+	} else {
+		p.scheduleTick()
+	}
+	return true
+}
+
 // pause is the time between two requests to a resting follower.
 type pause struct {
 	answer raft.AppendFuture // with which the follower has accepted the rest
@@ -89,21 +108,34 @@ type pause struct {
 	due    time.Duration     // when the next request goes, by Clock.Awake
 }
 
-func (p *pipeline) pauseAfter(answer raft.AppendFuture) pause {
-	clock, every := p.t.layer.Clock, p.t.restEvery(task.NodeID(p.to))
-	next := pause{answer: answer, step: every, due: clock.Awake() + async.UntilTick(clock, every)}
+func (p *pipeline) beginPause(answer raft.AppendFuture) {
+	clock := p.t.layer.Clock
+	every := p.t.restEvery(task.NodeID(p.to))
+	p.pause = pause{answer: answer, step: every, due: clock.Awake() + async.UntilTick(clock, every)}
 	if every == restEveryVoter { // only voters count for the leader's lease
-		next.step = repeatEvery
+		p.pause.step = repeatEvery
 	}
-	return next
+	p.scheduleTick()
+}
+
+// scheduleTick sets the timer to the next tick of the pause.
+func (p *pipeline) scheduleTick() { p.timer.Reset(async.UntilTick(p.t.layer.Clock, p.pause.step)) }
+
+// endPause lets the next empty request go, and gives its answer idleTimeout to arrive.
+func (p *pipeline) endPause() {
+	p.idle.release()
+	p.timer.Reset(idleTimeout)
 }
 
 // AppendEntries sends log entries to a follower without waiting for the response.
 func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if len(req.Entries) > 0 {
 		p.idle.end()
-	} else if p.idle.awaitRelease() && p.t.mayRest() {
-		*offerIn(req) = []byte(restOffer)
+	} else {
+		isIdle := p.idle.awaitRelease()
+		if isIdle && p.t.mayRest() {
+			*offerIn(req) = []byte(restOffer)
+		}
 	}
 	if err := p.t.muted(); err != nil {
 		return nil, err

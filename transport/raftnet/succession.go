@@ -21,7 +21,7 @@ const (
 	vacancyLimit = 2 * time.Second
 	// turnLength is how much later each voter asks than the one before it.
 	turnLength = 10 * time.Millisecond
-	// firstRetry is the first pause between two knocks or pre-votes. Each pause is half as long again as the one before.
+	// firstRetry is the first pause between two tests of the port, or two pre-votes. Each pause is half as long again as the one before.
 	firstRetry = 5 * time.Millisecond
 )
 
@@ -74,7 +74,7 @@ func newSuccession(t *Transport) *succession {
 func (t *Transport) ReplaceDeadLeaders(standing func() Standing) {
 	t.wg.Go(func() {
 		for async.Wait(t.closed, t.succession.closed) {
-			t.succession.fill(t.closed, standing)
+			t.succession.replaceLeader(t.closed, standing)
 		}
 	})
 }
@@ -118,8 +118,9 @@ func (s *succession) silent(peer task.NodeID) (host string, ok bool) {
 	return s.hosts[peer], s.streams[peer] == 0
 }
 
-// fill replaces the leader if it is gone. It gives up when the leader answers, when Raft knows another or none, or after vacancyLimit.
-func (s *succession) fill(ctx context.Context, standing func() Standing) {
+// replaceLeader starts an election if the leader is gone. It gives up when the leader answers, when Raft knows another or none, or after
+// vacancyLimit.
+func (s *succession) replaceLeader(ctx context.Context, standing func() Standing) {
 	l, was := s.t.layer, standing()
 	if was.Leader == "" || was.Leader == l.Self || !slices.Contains(was.Voters, l.Self) {
 		return
@@ -140,7 +141,7 @@ func (s *succession) fill(ctx context.Context, standing func() Standing) {
 	vacant := func() bool { return s.isCurrent(v) && unchanged() }
 	l.Log.Info("the leader has closed its connections and its port", "leader", was.Leader)
 
-	if s.canvass(ctx, was, vacant) && vacant() && s.isBest(self) {
+	if s.collectPreVotes(ctx, was, vacant) && vacant() && s.isBest(self) {
 		s.stand(ctx)
 	}
 }
@@ -156,7 +157,7 @@ func (s *succession) retry(ctx context.Context, wanted, try func() bool) bool {
 	return false
 }
 
-// portClosed reports whether the leader's port refuses connections. It knocks again after other errors, because a dying process may close
+// portClosed reports whether the leader's port refuses connections. It dials again after other errors, because a dying process may close
 // its streams before its port.
 func (s *succession) portClosed(ctx context.Context, leader task.NodeID, wanted func() bool) (closed bool) {
 	host, _ := s.silent(leader)
@@ -168,8 +169,8 @@ func (s *succession) portClosed(ctx context.Context, leader task.NodeID, wanted 
 	return closed
 }
 
-// canvass waits for this node's turn, and asks the other voters for their pre-votes. It reports whether a majority has granted them.
-func (s *succession) canvass(ctx context.Context, was Standing, wanted func() bool) bool {
+// collectPreVotes waits for this node's turn, and asks the other voters. It reports whether a majority has granted its pre-vote.
+func (s *succession) collectPreVotes(ctx context.Context, was Standing, wanted func() bool) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	self := s.t.layer.Self
@@ -178,7 +179,7 @@ func (s *succession) canvass(ctx context.Context, was Standing, wanted func() bo
 	others := slices.DeleteFunc(left, func(id task.NodeID) bool { return id == self })
 	answers := make(chan bool, len(others))
 	for _, id := range others {
-		s.t.wg.Go(func() { answers <- s.retry(ctx, wanted, func() bool { return s.ask(id, was) }) })
+		s.t.wg.Go(func() { answers <- s.retry(ctx, wanted, func() bool { return s.requestPreVote(id, was) }) })
 	}
 	votes := 1
 	for range others {
@@ -197,8 +198,8 @@ func (s *succession) canvass(ctx context.Context, was Standing, wanted func() bo
 	return false
 }
 
-// ask sends Raft's own pre-vote request, which changes nothing at the voter. An older version refuses it until its heartbeat timeout.
-func (s *succession) ask(voter task.NodeID, was Standing) (granted bool) {
+// requestPreVote sends Raft's own request, which changes nothing at the voter. An older version refuses it until its heartbeat timeout.
+func (s *succession) requestPreVote(voter task.NodeID, was Standing) (granted bool) {
 	req := &raft.RequestPreVoteRequest{RPCHeader: s.header(), Term: was.Term + 1, LastLogTerm: was.LastTerm, LastLogIndex: was.LastIndex}
 	var resp raft.RequestPreVoteResponse
 	err := s.t.RequestPreVote(raft.ServerID(voter), raft.ServerAddress(voter), req, &resp)
