@@ -176,7 +176,7 @@ func takeConfirmation(w http.ResponseWriter, r *http.Request) string {
 	}
 	http.SetCookie(w, &http.Cookie{Name: doneCookie, Path: "/", MaxAge: -1})
 	text, err := url.QueryUnescape(c.Value)
-	isKnown := slices.Contains([]string{allDone, jobAgain, deadAgain, timeChanged}, text) || slices.ContainsFunc(actions, func(a action) bool { return a.done == text })
+	isKnown := slices.Contains([]string{allDone, jobAgain, shardsAgain, timeChanged}, text) || slices.ContainsFunc(actions, func(a action) bool { return a.done == text })
 	if err == nil && isKnown {
 		return text
 	}

@@ -31,7 +31,7 @@ type jobsData struct {
 	Tabs         []tab
 	Acts         []button // the bulk actions for all jobs of the list
 	Jobs         []apitype.JobView
-	Dead         []deadError
+	Failures     []errorGroup
 	Older        string // link to the next page
 }
 
@@ -46,6 +46,9 @@ type tab struct {
 var jobTabs = []struct{ name, states string }{
 	{"all", ""}, {"running", "running"}, {"waiting", "pending"}, {"failed", "failed,partial"}, {"succeeded", "succeeded"}, {"cancelled", "cancelled,expired"},
 }
+
+// failedShardsState selects the tab that lists failed shards instead of jobs. The word is in saved links, so it stays.
+const failedShardsState = "dead"
 
 // jobActs lists the bulk actions, each with the job states to which it applies.
 var jobActs = []struct{ act, states, label string }{
@@ -64,14 +67,14 @@ func jobList(v *visit) any {
 	maps.Copy(query, filter)
 	query.Set("counts", "1")
 	query.Set("limit", strconv.Itoa(jobsPerPage))
-	if d.State == "dead" {
+	if d.ShowsFailedShards() {
 		query.Del("state")
 	}
 	jobs := v.get(apitype.ListJobs.Where(query))
 	d.count(&jobs, filter)
-	if d.State == "dead" {
+	if d.ShowsFailedShards() {
 		filter.Set("limit", "40")
-		v.Title, d.Dead = "Failed shards", deadErrors(v.get(apitype.ListDead.Where(filter)).Items)
+		v.Title, d.Failures = "Failed shards", groupByError(v.get(apitype.ListDead.Where(filter)).Items)
 	} else {
 		d.Jobs = jobs.Items
 		if jobs.Next != "" {
@@ -81,6 +84,9 @@ func jobList(v *visit) any {
 	}
 	return d
 }
+
+// ShowsFailedShards reports whether the page lists failed shards instead of jobs.
+func (d jobsData) ShowsFailedShards() bool { return d.State == failedShardsState }
 
 // count builds the tabs and the bulk action buttons. Each button sends the number of jobs shown, and the API refuses the action if clearly
 // more match by then.
@@ -103,7 +109,7 @@ func (d *jobsData) count(jobs *apitype.JobList, filter url.Values) {
 	for _, t := range jobTabs {
 		d.Tabs = append(d.Tabs, tab{t.name, link("/jobs", t.states), sum(t.states, ""), t.states == d.State})
 	}
-	d.Tabs = append(d.Tabs, tab{"failed shards", link("/jobs", "dead"), jobs.DeadShards, d.State == "dead"})
+	d.Tabs = append(d.Tabs, tab{"failed shards", link("/jobs", failedShardsState), jobs.DeadShards, d.ShowsFailedShards()})
 	paused := slices.ContainsFunc(jobs.Items, func(j apitype.JobView) bool { return j.Paused })
 	for _, a := range jobActs {
 		if n := sum(a.states, d.State); n > 1 && (a.act != "resume" || paused) {
@@ -118,20 +124,20 @@ func has(states, state string) bool {
 	return states == "" || slices.Contains(strings.Split(states, ","), state)
 }
 
-// deadError groups the failed shards of all jobs that failed with the same error.
-type deadError struct {
+// errorGroup has the failed shards of all jobs that failed with the same error.
+type errorGroup struct {
 	Error, Tail string
 	Count       int
 	Groups      []apitype.DeadGroup
 	Retry       string // the URL that retries all these shards
 }
 
-func deadErrors(groups []apitype.DeadGroup) (out []deadError) {
+func groupByError(groups []apitype.DeadGroup) (out []errorGroup) {
 	for _, g := range groups {
-		i := slices.IndexFunc(out, func(e deadError) bool { return e.Error == g.Error })
+		i := slices.IndexFunc(out, func(e errorGroup) bool { return e.Error == g.Error })
 		if i < 0 {
 			i = len(out)
-			out = append(out, deadError{Error: g.Error, Tail: g.Tail, Retry: "/dead/retry?"})
+			out = append(out, errorGroup{Error: g.Error, Tail: g.Tail, Retry: "/dead/retry?"})
 		}
 		e := &out[i]
 		e.Count += g.Count
@@ -145,7 +151,7 @@ type jobData struct {
 	Job      apitype.JobView
 	Graph    graph
 	Why      []reason
-	Dead     []apitype.DeadGroup
+	Failures []apitype.DeadGroup
 	Results  *gallery // counts them, and shows none
 	Film     *result  // the video that the page plays
 	Table    *itemTable
@@ -179,7 +185,7 @@ func oneJob(v *visit) any {
 		d.Why = reasons(v, job.ID)
 	}
 	if job.Shards.Failed > 0 {
-		d.Dead = v.get(apitype.ListDead.Where(url.Values{"job": {string(job.ID)}, "limit": {"3"}})).Items
+		d.Failures = v.get(apitype.ListDead.Where(url.Values{"job": {string(job.ID)}, "limit": {"3"}})).Items
 	}
 	d.loadResults(v)
 	d.loadTab(v)

@@ -15,8 +15,8 @@ import (
 // This file has the retry buttons. Each goes through mayRetry, so it says the same as lanjobs retry before it acts.
 
 const (
-	jobAgain  = "The shards that did not succeed are retried."
-	deadAgain = "These shards run again."
+	jobAgain    = "The shards that did not succeed are retried."
+	shardsAgain = "These shards run again."
 )
 
 // retry is one request that a retry button makes.
@@ -104,8 +104,8 @@ func retryJob(v *visit) {
 	v.sendRetries([]retry{{v.r.PathValue("ref"), apitype.RetryBody{Dead: true}}}, jobAgain)
 }
 
-// retryDead retries groups of failed shards. Each query parameter "of" names a group as JOB/STAGE/SHARDS.
-func retryDead(v *visit) {
+// retryFailed retries groups of failed shards. Each query parameter "of" names a group as JOB/STAGE/SHARDS.
+func retryFailed(v *visit) {
 	var retries []retry
 	for _, of := range v.query["of"] {
 		parts := append(strings.SplitN(of, "/", 3), "", "")
@@ -116,7 +116,7 @@ func retryDead(v *visit) {
 		}
 		retries = append(retries, retry{parts[0], apitype.RetryBody{Stage: parts[1], Shards: shards, Dead: true}})
 	}
-	v.sendRetries(retries, deadAgain)
+	v.sendRetries(retries, shardsAgain)
 }
 
 func (v *visit) sendRetries(retries []retry, confirmation string) {

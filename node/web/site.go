@@ -65,7 +65,7 @@ func New(c Config) *Site {
 	mux.Handle("POST /jobs/retry", s.form(retryAll))
 	mux.Handle("POST /jobs/{ref}/retry", s.form(retryJob))
 	mux.Handle("POST /schedules/{ref}/time", s.form(changeTime))
-	mux.Handle("POST /dead/retry", s.form(retryDead))
+	mux.Handle("POST /dead/retry", s.form(retryFailed))
 	mux.Handle("POST /cluster", s.form(page{menu: "Cluster", file: "cluster", load: checkCode}.show))
 	mux.Handle("POST /theme", s.form(setTheme))
 	mux.Handle("POST /channels", s.form(addChannel))

@@ -328,8 +328,8 @@ func TestActsOnAllJobsOfAList(t *testing.T) {
 	}
 }
 
-func TestDeadShardsOfOneErrorRunAgainTogether(t *testing.T) {
-	all := deadErrors([]apitype.DeadGroup{{Error: "exit 1", Count: 2, Retry: "lanjobs retry j1/main/3,4"}, {Error: "exit 2", Count: 1, Retry: "lanjobs retry j1/main/5"}, {Error: "exit 1", Count: 1, Retry: "lanjobs retry j2/main"}})
+func TestFailedShardsOfOneErrorRunAgainTogether(t *testing.T) {
+	all := groupByError([]apitype.DeadGroup{{Error: "exit 1", Count: 2, Retry: "lanjobs retry j1/main/3,4"}, {Error: "exit 2", Count: 1, Retry: "lanjobs retry j1/main/5"}, {Error: "exit 1", Count: 1, Retry: "lanjobs retry j2/main"}})
 	if len(all) != 2 || all[0].Count != 3 {
 		t.Fatalf("grouped as %+v", all)
 	}
@@ -341,8 +341,8 @@ func TestDeadShardsOfOneErrorRunAgainTogether(t *testing.T) {
 }
 
 // Retrying a stage also resets the later stages of its job, so their own retry finds nothing to do.
-func TestDeadStagesOfOneJobRunAgainTogether(t *testing.T) {
-	all := deadErrors([]apitype.DeadGroup{{Error: "exit 1", Retry: "lanjobs retry j1/save"}, {Error: "exit 1", Retry: "lanjobs retry j1/tell"}})
+func TestFailedStagesOfOneJobRunAgainTogether(t *testing.T) {
+	all := groupByError([]apitype.DeadGroup{{Error: "exit 1", Retry: "lanjobs retry j1/save"}, {Error: "exit 1", Retry: "lanjobs retry j1/tell"}})
 	if w := post(site(&fakeAPI{role: "operator"}), all[0].Retry, nil); w.Code != http.StatusSeeOther {
 		t.Errorf("the button answers %d", w.Code)
 	}
@@ -350,12 +350,12 @@ func TestDeadStagesOfOneJobRunAgainTogether(t *testing.T) {
 
 func TestTheRetryButtonReplacesTheNote(t *testing.T) {
 	for _, c := range []struct {
-		state task.JobState
-		dead  int
-		want  string
+		state  task.JobState
+		failed int
+		want   string
 	}{{task.JobFailed, 1, ""}, {task.JobPartial, 1, ""}, {task.JobFailed, 0, "any words"}, {task.JobRunning, 1, "any words"}} {
-		if got := noteOf(apitype.JobView{State: c.state, Shards: apitype.Counts{Failed: c.dead}, Note: "any words"}); got != c.want {
-			t.Errorf("%s with %d dead shards: %q, want %q", c.state, c.dead, got, c.want)
+		if got := noteOf(apitype.JobView{State: c.state, Shards: apitype.Counts{Failed: c.failed}, Note: "any words"}); got != c.want {
+			t.Errorf("%s with %d failed shards: %q, want %q", c.state, c.failed, got, c.want)
 		}
 	}
 }
