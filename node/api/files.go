@@ -123,9 +123,12 @@ func (h *fileHandlers) list(ctx context.Context, q *request) (*apitype.List[apit
 				sh := j.Shard(i, k)
 				for _, r := range filesOf(sh, failed, listsResults) {
 					if name == "" || r.Name == name {
-						r.Stage, r.Shard = st.Name, k
-						r.NodeName, r.DeliveredTo = madeOn(v, sh), sh.DeliveredTo(r.Name)
-						sums, out.Items = append(sums, r.Sum), append(out.Items, r)
+						r.Stage = st.Name
+						r.Shard = k
+						r.NodeName = madeOn(v, sh)
+						r.DeliveredTo = sh.DeliveredTo(r.Name)
+						out.Items = append(out.Items, r)
+						sums = append(sums, r.Sum)
 					}
 				}
 			}

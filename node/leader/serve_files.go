@@ -30,40 +30,52 @@ func (c *calls) fileInputs(_ context.Context, from task.NodeID, q *transport.Fil
 // inputsOf returns the input files of a shard. If several have the same name, the most recently produced file wins. If item
 // is set, it returns only the files of the item at that position.
 func inputsOf(j *fsm.Job, stage, shard int, item *int64) (inputs []transport.FileInput) {
-	spec, byName := &j.Spec.Stages[stage], map[string]transport.FileInput{}
-	submitted := func(f task.File) {
+	spec := &j.Spec.Stages[stage]
+	byName := map[string]transport.FileInput{}
+	addSubmitted := func(f task.File) {
 		byName[f.Name] = transport.FileInput{File: f, Keepers: []task.NodeID{j.Spec.Home.Node}}
 	}
-	left := func(i, k int, f task.File) {
-		byName[f.Name] = transport.FileInput{File: f, Keepers: j.Shard(i, k).Extra.Keepers, Shard: fmt.Sprintf("%s/%s/%d", j.ID, j.Spec.Stages[i].Name, k), Saved: i == stage}
+	addProduced := func(fromStage, fromShard int, f task.File) {
+		byName[f.Name] = transport.FileInput{
+			File:    f,
+			Keepers: j.Shard(fromStage, fromShard).Extra.Keepers,
+			Shard:   fmt.Sprintf("%s/%s/%d", j.ID, j.Spec.Stages[fromStage].Name, fromShard),
+			Saved:   fromStage == stage,
+		}
 	}
+	isWholeShard := item == nil
 	items := itemsAtStart(j, stage, shard)
-	if item != nil {
-		items = task.ShardRange{Start: *item, End: *item + 1}
-	}
-	if item == nil {
+	if isWholeShard {
 		for _, f := range slices.Concat(j.Spec.Files, spec.Files) {
 			if f.Sum != "" {
-				submitted(f)
+				addSubmitted(f)
 			}
 		}
+	} else {
+		items = task.ShardRange{Start: *item, End: *item + 1}
 	}
 	for at := max(items.Start, 0); at < min(items.End, int64(spec.Positions())); at++ {
 		for _, f := range spec.FilesAt(int(at)) {
-			submitted(f)
+			addSubmitted(f)
 		}
 	}
-	if i := j.Spec.Stage(spec.FilesFrom); i >= 0 && item == nil {
-		j.Stages[i].EachResult(func(k int, f task.File) { left(i, k, f) })
+	filesFrom := j.Spec.Stage(spec.FilesFrom)
+	if filesFrom >= 0 && isWholeShard {
+		j.Stages[filesFrom].EachResult(func(fromShard int, f task.File) { addProduced(filesFrom, fromShard, f) })
 	}
-	for i, at := j.Spec.Stage(spec.ItemsFrom()), items.Start; i >= 0 && at < items.End; at++ {
-		if k, f := j.Stages[i].FindResult(j.ItemAt(stage, at)); k >= 0 {
-			left(i, k, f)
+	itemsFrom := j.Spec.Stage(spec.ItemsFrom())
+	if itemsFrom >= 0 {
+		for at := items.Start; at < items.End; at++ {
+			fromShard, f := j.Stages[itemsFrom].FindResult(j.ItemAt(stage, at))
+			if fromShard >= 0 {
+				addProduced(itemsFrom, fromShard, f)
+			}
 		}
 	}
-	if x := j.Shard(stage, shard).Extra; x != nil && item == nil {
-		for _, f := range x.Saved {
-			left(stage, shard, f)
+	extra := j.Shard(stage, shard).Extra
+	if extra != nil && isWholeShard {
+		for _, f := range extra.Saved {
+			addProduced(stage, shard, f)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {

@@ -89,9 +89,10 @@ func (f *Folder) Prune(choose func([]task.Fence) ([]task.Fence, error)) error {
 	for fence := range f.waiting() {
 		found[fence] = nil
 	}
-	for ; len(entries)+len(found) > 0; clear(found) {
-		for ; len(entries) > 0 && len(found) < pruneAtOnce; entries = entries[1:] {
+	for len(entries) > 0 || len(found) > 0 {
+		for len(entries) > 0 && len(found) < pruneAtOnce {
 			errs = append(errs, f.findLogs(entries[0].Name(), found))
+			entries = entries[1:]
 		}
 		chosen, err := choose(slices.Sorted(maps.Keys(found)))
 		if err != nil {
@@ -105,6 +106,7 @@ func (f *Folder) Prune(choose func([]task.Fence) ([]task.Fence, error)) error {
 				}
 			}
 		}
+		clear(found)
 	}
 	return errors.Join(errs...)
 }
