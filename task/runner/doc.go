@@ -1,9 +1,9 @@
 // Package runner runs attempts on this machine. It starts the command of a shard, stores its output, serves the task's endpoint, and makes
 // sure that none of its processes outlives the lease.
 //
-// It is the node's side of an attempt and connects the packages below it: setup prepares the start of a command, guard runs it, endpoint
-// answers its requests, output stores what it prints. It knows nothing of Raft, of the network, or why a lease was granted. It gets an
-// assignment, a spec and deadlines on the boot clock, and returns how the attempt ended.
+// It is the node's side of an attempt and connects the packages below it: preflight prepares the start of a command, guard runs it,
+// endpoint answers its requests, output stores what it prints. It knows nothing of Raft, of the network, or why a lease was granted. It gets
+// an assignment, a spec and deadlines on the boot clock, and returns how the attempt ended.
 //
 // # Two processes
 //
@@ -59,9 +59,9 @@
 //
 // # What a command gets
 //
-// An empty stdin (but see package feed), a lower priority than the node, default signal handlers, a session of its own, and exactly the environment that package
-// setup describes. `run` is written to a file and passed to `sh -e` or the shell of the stage. `command` is started without a shell: its
-// arguments arrive byte for byte, after ${NAME} was replaced where NAME is a variable of the task. Its resources are limited if the job
-// states them and the machine supports it (package cgroup). When the first process of the command ends, the attempt ends and its remaining
-// processes are killed, unless the stage has leave_running (leftovers.go).
+// An empty stdin (but see package feed), a lower priority than the node, default signal handlers, a session of its own, and exactly the
+// environment that package preflight builds. `run` is written to a file and passed to `sh -e` or the shell of the stage. `command` is
+// started without a shell: its arguments arrive byte for byte, after ${NAME} was replaced where NAME is a variable of the task. Its
+// resources are limited if the job states them and the machine supports it (package cgroup). When the first process of the command ends,
+// the attempt ends and its remaining processes are killed, unless the stage has leave_running (leftovers.go).
 package runner

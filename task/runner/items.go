@@ -96,7 +96,7 @@ func (r *Runner) readScript(rec *record, name string) string {
 	return string(text)
 }
 
-// addItems tells the setup about the items of a batch that become arguments.
+// addItems tells package preflight about the items of a batch that become arguments.
 func addItems(s *preflight.Request, a *task.Assignment, stage *task.StageSpec) {
 	if stage.Size == 0 {
 		return

@@ -11,7 +11,7 @@ import (
 	"lanjobs/task/runner/users"
 )
 
-// addListed tells the setup which files must be those of the submitting machine.
+// addListed tells package preflight which files must be those of the submitting machine.
 func addListed(s *preflight.Request, a *task.Assignment, stage *task.StageSpec) {
 	if !listed.Compares(stage) {
 		return
