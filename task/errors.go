@@ -27,12 +27,12 @@ type Problem struct {
 	Detail    string `json:"detail"` // one sentence or more, no trailing newline
 	Hint      string `json:"hint,omitempty"`
 	Retryable bool   `json:"retryable,omitempty"`
-	// Faults are the errors in a job file, with their lines and columns.
-	Faults []Fault `json:"problems,omitempty"`
+	// Diagnostics are the errors in a job file, with their lines and columns.
+	Diagnostics []Diagnostic `json:"problems,omitempty" codec:"Faults"`
 }
 
-// Fault is one error in a job file. Line and Column count from 1, columns in runes; 0 = the whole file.
-type Fault struct {
+// Diagnostic is one error in a job file. Line and Column count from 1, columns in runes; 0 = the whole file.
+type Diagnostic struct {
 	Line       int    `json:"line"`
 	Column     int    `json:"column"`
 	Path       string `json:"path,omitempty"`
@@ -40,7 +40,7 @@ type Fault struct {
 	Excerpt    string `json:"excerpt,omitempty"` // the line of the job file that has the error
 	Width      int    `json:"width,omitempty"`   // how many runes to underline
 	Suggestion string `json:"suggestion,omitempty"`
-	NoItems    bool   `json:"-"` // the fault is only that a list is empty now
+	NoItems    bool   `json:"-"` // the error is only that a list is empty now
 }
 
 func (p *Problem) Error() string { return p.Detail }

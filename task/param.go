@@ -13,7 +13,7 @@ var Parameters = Feature{Key: "params", Level: 6, Used: func(s *Spec) bool { ret
 const (
 	// ParamPrefix begins the name of each variable that comes from a parameter.
 	ParamPrefix = "LANJOBS_PARAM_"
-	// ParamField, followed by the name of a parameter, is the field of a form that has its value, and the path of a Fault about that value.
+	// ParamField, followed by the name of a parameter, is the field of a form that has its value, and the path of a Diagnostic about it.
 	ParamField = "param."
 	// MaxParams and MaxParamValue keep the variables of a task within what operating systems pass to a program.
 	MaxParams     = 50

@@ -52,7 +52,7 @@ func TestLocalAndRemoteCallsBehaveAlike(t *testing.T) {
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")
 	problem := task.NewProblem(task.ErrStaleFence, "too late.", "let go")
-	problem.Faults = []task.Fault{{Line: 3, Message: "x"}}
+	problem.Diagnostics = []task.Diagnostic{{Line: 3, Message: "x"}}
 	fail := map[transport.Method]error{
 		"stale": problem, "wrapped": fmt.Errorf("renew: %w", task.ErrNotFound), "other": errors.New("boom"),
 		"leader": fmt.Errorf("no: %w", task.ErrNoLeader), "big": task.ErrTooLarge,
@@ -78,7 +78,7 @@ func TestLocalAndRemoteCallsBehaveAlike(t *testing.T) {
 			err := c.Call(t.Context(), to, m, &transport.Ack{}, &reply)
 			p, ok := errors.AsType[*task.Problem](err)
 			if want := task.Explain(sent); !ok || p.Error() != want.Error() || p.Code != want.Code || p.Hint != want.Hint ||
-				p.Retryable != want.Retryable || len(p.Faults) != len(want.Faults) {
+				p.Retryable != want.Retryable || len(p.Diagnostics) != len(want.Diagnostics) {
 				t.Errorf("%s: %+v, want %+v", m, err, want)
 			}
 		}

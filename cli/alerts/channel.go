@@ -108,9 +108,9 @@ func channelURL(ctx context.Context, c *command.Call, typed string) (string, err
 	if err != nil {
 		return "", err
 	}
-	spec, faults := jobfile.Load(name, text, jobfile.Options{})
-	if len(faults) > 0 {
-		return "", &exit.Error{Code: exit.BadUsage, Bare: true, Detail: strings.TrimRight(jobfile.Render(name, faults), "\n"), Cause: task.ErrInvalid}
+	spec, diags := jobfile.Load(name, text, jobfile.Options{})
+	if len(diags) > 0 {
+		return "", &exit.Error{Code: exit.BadUsage, Bare: true, Detail: strings.TrimRight(jobfile.Render(name, diags), "\n"), Cause: task.ErrInvalid}
 	}
 	return "job:" + origin.Of(spec).File, nil
 }

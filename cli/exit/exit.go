@@ -106,9 +106,9 @@ func Explain(err error) string {
 		return withHint("lanjobs: "+transport.ErrNoNode.Error()+".", noNodeHint)
 	}
 	p := task.Explain(err)
-	if len(p.Faults) > 0 {
+	if len(p.Diagnostics) > 0 {
 		// Errors that the node finds in a job file carry no file name, because only the client read the file.
-		return strings.TrimRight(jobfile.Render("job.yaml", p.Faults), "\n")
+		return strings.TrimRight(jobfile.Render("job.yaml", p.Diagnostics), "\n")
 	}
 	hint := p.Hint
 	if hint == "" && p.Code == "no_leader" {

@@ -97,10 +97,10 @@ func notInFile(spec *task.Spec) (out []string) {
 		out = append(out, "to submit this job again, put these files next to the job file: "+wording.FirstFew(names, 20, ", "))
 	}
 	from := origin.Of(spec)
-	_, faults := jobfile.Load("job.yaml", []byte(from.File), jobfile.Options{})
+	_, diags := jobfile.Load("job.yaml", []byte(from.File), jobfile.Options{})
 	if origin.ListIn(from.File).IsPiped() {
 		out = append(out, `to submit this job again, name its list in place of "-". retry --update keeps the list.`)
-	} else if slices.ContainsFunc(faults, func(f task.Fault) bool { return strings.Contains(f.Path, "shards.") }) && len(names) == 0 {
+	} else if slices.ContainsFunc(diags, func(d task.Diagnostic) bool { return strings.Contains(d.Path, "shards.") }) && len(names) == 0 {
 		out = append(out, "this job makes its shards from files, which must exist when you submit it again.")
 	}
 	// Any value may be a secret, and this text ends up on screens and in logs.

@@ -12,7 +12,7 @@ func TestShowFileOfACommand(t *testing.T) {
 	if want := "name: date\ncommand:\n  - date\n  - -u\nworkdir: /tmp\n"; err != nil || text != want {
 		t.Errorf("%q, %v", text, err)
 	}
-	if _, faults := jobfile.Load("again.yaml", []byte(text), jobfile.Options{}); len(faults) > 0 {
-		t.Error(faults)
+	if _, diags := jobfile.Load("again.yaml", []byte(text), jobfile.Options{}); len(diags) > 0 {
+		t.Error(diags)
 	}
 }

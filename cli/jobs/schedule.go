@@ -221,8 +221,8 @@ func triggerBody(ctx context.Context, c *command.Call) (apitype.TriggerBody, err
 
 // explainValues returns a refusal that names the schedule, if the API has refused its values.
 func explainValues(name string, err error) error {
-	if p, is := errors.AsType[*task.Problem](err); is && len(p.Faults) > 0 {
-		return loader.BadJobFile(jobfile.Render(name, p.Faults))
+	if p, is := errors.AsType[*task.Problem](err); is && len(p.Diagnostics) > 0 {
+		return loader.BadJobFile(jobfile.Render(name, p.Diagnostics))
 	}
 	return err
 }

@@ -13,9 +13,9 @@ func TestChangedKeys(t *testing.T) {
 	const file = "name: n\nenv: {A: x}\nschedule: {every: 1h}\nrun: one\n"
 	load := func(text string) *task.Spec {
 		t.Helper()
-		spec, faults := jobfile.Load("f", []byte(text), jobfile.Options{})
-		if len(faults) > 0 {
-			t.Fatal(faults)
+		spec, diags := jobfile.Load("f", []byte(text), jobfile.Options{})
+		if len(diags) > 0 {
+			t.Fatal(diags)
 		}
 		return spec
 	}

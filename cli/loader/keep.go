@@ -40,9 +40,9 @@ func (l *Loader) KeepSetValues(ctx context.Context, old, spec *task.Spec) (rever
 	options := l.Options(ctx, spec.Dir)
 	options.Set = set
 	options.Earlier = func(string) *task.Spec { return spec } // for its values
-	again, faults := jobfile.Load(spec.Name, []byte(file), options)
-	if len(faults) > 0 {
-		return nil, &exit.Error{Code: exit.BadUsage, Bare: true, Detail: strings.TrimSpace(jobfile.Render(spec.Name, faults)), Cause: task.ErrInvalid}
+	again, diags := jobfile.Load(spec.Name, []byte(file), options)
+	if len(diags) > 0 {
+		return nil, &exit.Error{Code: exit.BadUsage, Bare: true, Detail: strings.TrimSpace(jobfile.Render(spec.Name, diags)), Cause: task.ErrInvalid}
 	}
 	for i := range spec.Stages { // the files of spec are sent already, so copy only what depends on variables
 		st, from := &spec.Stages[i], &again.Stages[i]

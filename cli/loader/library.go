@@ -59,10 +59,10 @@ func (l *Loader) ReadLibrary(given *Operands) (*Library, error) {
 	}
 	lib := &Library{dir: filepath.Dir(source), into: cmp.Or(into, l.intoDir()), videos: map[string]recipe.Video{}, oneJob: l.Upload}
 	name, _ := filepath.Rel(lib.dir, source) // it is "." for a whole drive
-	var faults []task.Fault
-	lib.Library, faults = recipe.NewLibrary(name, values, l.Set)
-	if faults != nil {
-		return nil, BadJobFile(RenderFaults(c, &given.Files[0], faults))
+	var diags []task.Diagnostic
+	lib.Library, diags = recipe.NewLibrary(name, values, l.Set)
+	if diags != nil {
+		return nil, BadJobFile(RenderDiagnostics(c, &given.Files[0], diags))
 	}
 	if _, err := os.Stat(into); into != "" && err != nil {
 		return nil, c.Usage("there is no folder %s for the results. Is its disk mounted?", task.ShowFile(into))

@@ -55,12 +55,12 @@ func (l *Loader) LoadAll(ctx context.Context, given *Operands) (specs []*task.Sp
 			texts = append(texts, Unreadable(name, f.Err))
 			continue
 		}
-		jobs, faults := l.LoadFile(ctx, &f, given.ValuesFor(i))
-		if jobfile.OnlyEmpty(faults) {
+		jobs, diags := l.LoadFile(ctx, &f, given.ValuesFor(i))
+		if jobfile.OnlyEmpty(diags) {
 			return nil, nil, ErrNothingLeft
 		}
-		if len(faults) > 0 {
-			texts = append(texts, RenderFaults(c, &f, faults))
+		if len(diags) > 0 {
+			texts = append(texts, RenderDiagnostics(c, &f, diags))
 		}
 		for _, job := range jobs {
 			job.Spec.Into = into
@@ -83,7 +83,7 @@ func (l *Loader) LoadAll(ctx context.Context, given *Operands) (specs []*task.Sp
 }
 
 // LoadFile checks the jobs of a file that has been read.
-func (l *Loader) LoadFile(ctx context.Context, f *File, values map[string]string) ([]jobfile.Job, []task.Fault) {
+func (l *Loader) LoadFile(ctx context.Context, f *File, values map[string]string) ([]jobfile.Job, []task.Diagnostic) {
 	here := sync.OnceValue(func() surroundings { return l.lookAround(ctx) })
 	options := l.Options(ctx, f.Dir)
 	options.Values = values
@@ -98,7 +98,7 @@ func (l *Loader) LoadFile(ctx context.Context, f *File, values map[string]string
 	if comparesFiles { // other jobs need no request for it
 		options.Home = here().node
 	}
-	jobs, faults := jobfile.LoadAll(f.Name, f.Text, options)
+	jobs, diags := jobfile.LoadAll(f.Name, f.Text, options)
 	for i, job := range jobs {
 		job.Spec.Dir, job.Spec.BuiltIn = f.Dir, f.IsRecipe
 		if l.Stored != nil {
@@ -108,7 +108,7 @@ func (l *Loader) LoadFile(ctx context.Context, f *File, values map[string]string
 			jobs[i].Notes = append(jobs[i].Notes, kept)
 		}
 	}
-	return jobs, faults
+	return jobs, diags
 }
 
 // Options returns how a job file in a folder is loaded.

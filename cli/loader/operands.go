@@ -152,9 +152,9 @@ func (l *Loader) unexpected(ctx context.Context, o *Operands, word string) error
 	if f.Err == nil && looksLikeJobFile(f.Name) { // an error in the file may hide its parameters
 		options := l.Options(ctx, f.Dir)
 		options.Set = nil
-		_, faults := jobfile.LoadAll(f.Name, f.Text, options)
-		if len(faults) > 0 && !slices.ContainsFunc(faults, jobfile.IsAboutValue) && bytes.Contains(f.Text, []byte("params")) {
-			return BadJobFile(jobfile.Render(f.Name, faults))
+		_, diags := jobfile.LoadAll(f.Name, f.Text, options)
+		if len(diags) > 0 && !slices.ContainsFunc(diags, jobfile.IsAboutValue) && bytes.Contains(f.Text, []byte("params")) {
+			return BadJobFile(jobfile.Render(f.Name, diags))
 		}
 	}
 	if near := command.Nearest(recipe.Names(), f.Name); near != "" && f.Err != nil {

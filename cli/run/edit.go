@@ -191,8 +191,8 @@ func (s *StoredLine) checkRun(ctx context.Context, line *scheduledLine, each *re
 		}
 	}
 	if !s.isHere {
-		if faults := jobfile.CheckSet(each.Set); len(faults) > 0 {
-			return loader.BadJobFile(jobfile.Render(s.stored.Name, faults))
+		if diags := jobfile.CheckSet(each.Set); len(diags) > 0 {
+			return loader.BadJobFile(jobfile.Render(s.stored.Name, diags))
 		}
 		s.call.Screen.Say("lanjobs: note: only %s can check the line against its files. To try it: %s",
 			s.machine.Name, paste.Command("lanjobs schedule trigger %s --wait", s.stored.Name))

@@ -172,9 +172,9 @@ func (s *scheduledLine) launcherOf(ctx context.Context, each *request.Request) (
 	options := s.loader.Options(ctx, each.Dir)
 	options.Set = maps.Clone(s.when)
 	options.Set["env."+origin.ArgumentsVar] = origin.EncodeArguments(each.Args())
-	spec, faults := jobfile.Load("run", text, options)
-	if len(faults) > 0 {
-		return nil, inTermsOfFlag(s.call.Usage("%s", strings.TrimSuffix(faults[0].Message+"; "+faults[0].Suggestion, "; ")))
+	spec, diags := jobfile.Load("run", text, options)
+	if len(diags) > 0 {
+		return nil, inTermsOfFlag(s.call.Usage("%s", strings.TrimSuffix(diags[0].Message+"; "+diags[0].Suggestion, "; ")))
 	}
 	return spec, nil
 }

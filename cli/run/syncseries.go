@@ -99,9 +99,9 @@ func (e *Executor) fileSeries(ctx context.Context) (*series.Series, error) {
 	s.Into = e.loader.ResultDir(s.Outline)
 	s.Load = func(items []string) (*task.Spec, error) {
 		file.Adjust = func(o *jobfile.Options) { o.List = &itemlist.List{Items: items} }
-		jobs, faults := e.loader.LoadFile(ctx, file, given.ValuesFor(0))
-		if len(faults) > 0 {
-			return nil, loader.BadJobFile(loader.RenderFaults(e.call, file, faults))
+		jobs, diags := e.loader.LoadFile(ctx, file, given.ValuesFor(0))
+		if len(diags) > 0 {
+			return nil, loader.BadJobFile(loader.RenderDiagnostics(e.call, file, diags))
 		}
 		jobs[0].Spec.Into = s.Outline.Into
 		return jobs[0].Spec, nil

@@ -69,9 +69,9 @@ func submit(interruptible context.Context, c *command.Call, machine string) (*jo
 		return nil, err
 	}
 	text := fmt.Appendf(nil, jobFile, "node="+machine, sha256.Sum256(input), intask.SelfTestInput)
-	spec, faults := jobfile.Load("-", text, jobfile.Options{Dir: dir, FS: os.DirFS})
-	if len(faults) > 0 {
-		return nil, errors.New(jobfile.Render("the test job", faults))
+	spec, diags := jobfile.Load("-", text, jobfile.Options{Dir: dir, FS: os.DirFS})
+	if len(diags) > 0 {
+		return nil, errors.New(jobfile.Render("the test job", diags))
 	}
 	spec.Dir = dir
 	if err := transfer.Send(ctx, c, spec); err != nil {

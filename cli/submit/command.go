@@ -98,8 +98,8 @@ func applyFlags(c *command.Call, specs []*task.Spec) error {
 			return c.Usage("--key applies to a single job, but %d jobs were given", len(specs))
 		}
 		specs[0].IdempotencyKey = key
-		if faults := validate.Spec(specs[0], c.Clock.Wall()); len(faults) > 0 {
-			return c.Usage("--key %s: %s.", key, faults[0].Message)
+		if diags := validate.Spec(specs[0], c.Clock.Wall()); len(diags) > 0 {
+			return c.Usage("--key %s: %s.", key, diags[0].Message)
 		}
 	}
 	for _, spec := range specs {

@@ -189,9 +189,9 @@ func (c *cluster) machine(id task.NodeID, name string, slots int, labels ...stri
 // submit stores a job file.
 func (c *cluster) submit(text string) task.JobID {
 	c.t.Helper()
-	spec, faults := jobfile.Load("job.yaml", []byte(text), jobfile.Options{})
-	if len(faults) > 0 {
-		c.t.Fatal(jobfile.Render("job.yaml", faults))
+	spec, diags := jobfile.Load("job.yaml", []byte(text), jobfile.Options{})
+	if len(diags) > 0 {
+		c.t.Fatal(jobfile.Render("job.yaml", diags))
 	}
 	return c.submitSpec(spec)
 }

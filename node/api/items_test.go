@@ -256,9 +256,9 @@ func TestCSVHasEveryRowOrBreaksTheConnection(t *testing.T) {
 func TestSpaceSavedCountsOnlyFinishedVideos(t *testing.T) {
 	c := newestCluster(t)
 	c.printsItsName()
-	library, faults := recipe.NewLibrary("Videos", map[string]string{}, nil)
+	library, diags := recipe.NewLibrary("Videos", map[string]string{}, nil)
 	if library == nil {
-		t.Fatal(faults)
+		t.Fatal(diags)
 	}
 	id := c.submitSpec(library.Job([]recipe.Video{
 		{File: fileOf("Videos/long.mov", 9000), Long: true}, {File: fileOf("Videos/a.mov", 1000)}, {File: fileOf("Videos/b.mov", 100)}, {File: fileOf("Videos/c.mov", 500)},

@@ -100,12 +100,16 @@ func (s *schemas) named(name string) object {
 	if _, record := s.types[name].(*ast.StructType); !record {
 		return s.of(s.types[name])
 	}
-	if s.used[name] == nil {
-		s.used[name] = true // stops the recursion for types that contain themselves
-		s.used[name] = s.of(s.types[name])
+	schema := cmp.Or(releasedNames[name], name)
+	if s.used[schema] == nil {
+		s.used[schema] = true // stops the recursion for types that contain themselves
+		s.used[schema] = s.of(s.types[name])
 	}
-	return object{"$ref": "#/components/schemas/" + name}
+	return object{"$ref": "#/components/schemas/" + schema}
 }
+
+// releasedNames has the names of the schemas whose Go types were renamed. Generated clients use them as the names of their types.
+var releasedNames = map[string]string{"Diagnostic": "Fault"}
 
 // typeName returns the name of a body's type as Go source, for example apitype.List[WhyView].
 func typeName(body reflect.Type) string {

@@ -83,9 +83,9 @@ func withValues(stored *task.Spec, values map[string]apitype.ParamValue) (*task.
 		}
 	}
 	posted.Follow(stored)
-	job, faults := posted.Load()
+	job, diags := posted.Load()
 	if job.Spec == nil {
-		return nil, jobFileError(faults)
+		return nil, jobFileError(diags)
 	}
 	job.Spec.Home = stored.Home
 	return job.Spec, nil

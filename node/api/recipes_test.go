@@ -126,8 +126,8 @@ func TestWrongValuesAreRefusedByTheirFields(t *testing.T) {
 		"cannot be used together":    {data, value("recipe", "film")},
 	} {
 		p := c.post("", append(fields, field{"job", "job.yaml", report}, field{"file", "report.py", ""})...).problem(400, "invalid", words)
-		if len(p.Faults) > 0 && !strings.HasPrefix(p.Faults[0].Path, task.ParamField) {
-			t.Errorf("%s: %+v", words, p.Faults)
+		if len(p.Diagnostics) > 0 && !strings.HasPrefix(p.Diagnostics[0].Path, task.ParamField) {
+			t.Errorf("%s: %+v", words, p.Diagnostics)
 		}
 	}
 	if len(stored()) > 0 || c.state.Jobs.NextSeq() > 0 {

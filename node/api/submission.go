@@ -57,9 +57,9 @@ func readSpec(q *request) error {
 		if len(q.body) > task.MaxJobFileBytes {
 			return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("a job file has at most %d KiB", task.MaxJobFileBytes>>10), "")
 		}
-		job, faults := jobfile.LoadJob("job.yaml", q.body, jobfile.Options{})
-		if len(faults) > 0 || job.Spec == nil {
-			return jobFileError(faults)
+		job, diags := jobfile.LoadJob("job.yaml", q.body, jobfile.Options{})
+		if len(diags) > 0 || job.Spec == nil {
+			return jobFileError(diags)
 		}
 		spec, note = job.Spec, strings.Join(job.Former, "; ")
 		fromSource = true
@@ -119,8 +119,8 @@ const submitRetryWindow = time.Minute
 // newSubmission validates a spec and encodes it as canonical JSON. The ledger stores the JSON that the client has sent only if it
 // is exactly that, because members with different versions might decode duplicate keys or invalid UTF-8 differently.
 func newSubmission(spec *task.Spec, sent []byte, now time.Time) (*submission, error) {
-	if faults := validate.Spec(spec, now.Add(-submitRetryWindow)); len(faults) > 0 {
-		return nil, jobFileError(faults)
+	if diags := validate.Spec(spec, now.Add(-submitRetryWindow)); len(diags) > 0 {
+		return nil, jobFileError(diags)
 	}
 	s := &submission{spec: spec.WithoutItems(), data: sent, sum: digestOf(spec)}
 	if len(sent) > task.MaxJobFileBytes && spec.Sum() == sha256.Sum256(sent) { // saves a copy of a long list
@@ -163,14 +163,14 @@ func (s *submission) setRequestID(id task.RequestID) {
 	}
 }
 
-func jobFileError(faults []task.Fault) error {
+func jobFileError(diags []task.Diagnostic) error {
 	subject := "the job file has "
-	if len(faults) > 0 && jobfile.IsAboutValue(faults[0]) {
+	if len(diags) > 0 && jobfile.IsAboutValue(diags[0]) {
 		subject = "the values have "
 	}
-	p := task.NewProblem(task.ErrInvalid, subject+wording.Count(len(faults), "problem")+"; nothing was submitted.", "")
-	if len(faults) > 0 {
-		f := faults[0]
+	p := task.NewProblem(task.ErrInvalid, subject+wording.Count(len(diags), "problem")+"; nothing was submitted.", "")
+	if len(diags) > 0 {
+		f := diags[0]
 		place := f.Path
 		if f.Line > 0 {
 			place = fmt.Sprintf("%d:%d", f.Line, f.Column)
@@ -181,7 +181,7 @@ func jobFileError(faults []task.Fault) error {
 		p.Detail += " " + f.Message
 		p.Hint = f.Suggestion
 	}
-	p.Faults = faults
+	p.Diagnostics = diags
 	return p
 }
 

@@ -19,9 +19,9 @@ const hello = "name: hello\nrun: echo hi\n"
 // specJSON converts a job file to the JSON spec that a client would send.
 func specJSON(t *testing.T, text string) string {
 	t.Helper()
-	spec, faults := jobfile.Load("job.yaml", []byte(text), jobfile.Options{})
-	if len(faults) > 0 {
-		t.Fatal(jobfile.Render("job.yaml", faults))
+	spec, diags := jobfile.Load("job.yaml", []byte(text), jobfile.Options{})
+	if len(diags) > 0 {
+		t.Fatal(jobfile.Render("job.yaml", diags))
 	}
 	data, err := json.Marshal(spec)
 	if err != nil {
@@ -89,8 +89,8 @@ func TestSubmitRefusesInvalidBodies(t *testing.T) {
 		{transport.ContentTypeSpec, spec + spec, "something follows"},
 	} {
 		p := c.ask("POST", "/v1/jobs", x.body, "Content-Type", x.kind).problem(400, "invalid", x.words)
-		if strings.Contains(x.words, ":") && len(p.Faults) == 0 {
-			t.Errorf("no faults with %s", p.Detail)
+		if strings.Contains(x.words, ":") && len(p.Diagnostics) == 0 {
+			t.Errorf("no errors with %s", p.Detail)
 		}
 	}
 	c.ask("POST", "/v1/jobs", "name: hello\nrun: \""+strings.Repeat("x", task.MaxJobFileBytes)+"\"\n").problem(413, "too_large", "256 KiB")

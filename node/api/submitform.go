@@ -130,9 +130,9 @@ func (a *API) loadForm(ctx context.Context, q *request, posted *form.Form) (spec
 		return nil, "", err
 	}
 	defer limits.Submits.Leave()
-	job, faults := posted.Load()
+	job, diags := posted.Load()
 	if job.Spec == nil {
-		return nil, "", jobFileError(faults)
+		return nil, "", jobFileError(diags)
 	}
 	var level int
 	a.cfg.Ledger.Read(func(s *fsm.State) { level = s.Nodes.Level() })

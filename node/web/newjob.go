@@ -39,7 +39,7 @@ type jobForm struct {
 	Recipes []apitype.RecipeView // offered above the editor
 	Earlier []apitype.JobView    // the same
 
-	Problem   *task.Problem        // with the faults that belong to no field
+	Problem   *task.Problem        // with the errors that belong to no field
 	Passed    string               // says what a check has found
 	Submitted *apitype.SubmitReply // set if the job was submitted, and the API has something to say about it
 }
@@ -60,7 +60,7 @@ type formField struct {
 	Value   string // "" stands for the default
 	Kept    string // the name of the file or folder that an earlier job had
 	Dropped bool   // the person wants the default instead of Kept
-	Faults  []string
+	Errors  []string
 
 	Label    string // replaces the name
 	Folded   bool
@@ -205,35 +205,36 @@ func (f *jobForm) loadOffers(v *visit) {
 	}
 }
 
-// blame puts each fault of a refused job at its field, and keeps the others in f.Problem. With valuesOnly, empty files have stood in for
-// the real ones, so it leaves out faults of files, and of the lists that are read from them.
+// blame puts each error of a refused job at its field, and keeps the others in f.Problem. With valuesOnly, empty files have stood in for
+// the real ones, so it leaves out errors of files, and of the lists that are read from them.
 func (f *jobForm) blame(refusal *task.Problem, valuesOnly bool) {
 	p, atFields := *refusal, false
-	p.Faults = nil
-	for _, fault := range refusal.Faults {
-		i := slices.IndexFunc(f.Fields, func(field *formField) bool { return task.ParamField+field.Name == fault.Path })
-		aboutContent := strings.Contains(fault.Path, "shards")
+	p.Diagnostics = nil
+	for _, d := range refusal.Diagnostics {
+		i := slices.IndexFunc(f.Fields, func(field *formField) bool { return task.ParamField+field.Name == d.Path })
+		aboutContent := strings.Contains(d.Path, "shards")
 		if i >= 0 {
 			aboutContent = f.Fields[i].IsUpload()
 		}
 		switch {
 		case valuesOnly && aboutContent:
 		case i >= 0:
-			if f.Fields[i].OrFolder && strings.HasPrefix(fault.Suggestion, "add ") { // that advice is for a command line
-				fault = task.Fault{Message: "Choose a video or a folder."}
+			if f.Fields[i].OrFolder && strings.HasPrefix(d.Suggestion, "add ") { // that advice is for a command line
+				d = task.Diagnostic{Message: "Choose a video or a folder."}
 			}
-			f.Fields[i].Faults, atFields = append(f.Fields[i].Faults, joinFacts(fault.Message, fault.Suggestion)), true
+			f.Fields[i].Errors = append(f.Fields[i].Errors, joinFacts(d.Message, d.Suggestion))
+			atFields = true
 		default:
-			p.Faults = append(p.Faults, fault)
+			p.Diagnostics = append(p.Diagnostics, d)
 		}
 	}
-	if len(refusal.Faults) > 0 {
+	if len(refusal.Diagnostics) > 0 {
 		p.Detail, p.Hint = "Nothing was submitted.", ""
 	}
 	if atFields {
 		p.Hint = "Correct the marked fields."
 	}
-	if len(refusal.Faults) == 0 || len(p.Faults) > 0 || atFields {
+	if len(refusal.Diagnostics) == 0 || len(p.Diagnostics) > 0 || atFields {
 		f.Problem = &p
 	}
 }

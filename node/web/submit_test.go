@@ -46,10 +46,10 @@ func siteWith(submit http.HandlerFunc) http.Handler {
 	return site(&fakeAPI{role: "operator", submit: submit})
 }
 
-func refusal(faults ...task.Fault) http.HandlerFunc {
+func refusal(diags ...task.Diagnostic) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		p := task.NewProblem(task.ErrInvalid, "the job has faults", "")
-		p.Faults = faults
+		p := task.NewProblem(task.ErrInvalid, "the job has errors", "")
+		p.Diagnostics = diags
 		transport.WriteProblem(w, r, p)
 	}
 }
@@ -76,7 +76,7 @@ func TestTheFormReachesTheAPI(t *testing.T) {
 // Without JavaScript the fields come in the order of the page, so values may follow a large file.
 func TestARefusedFormKeepsWhatWasTyped(t *testing.T) {
 	form := formOf("recipe", "film", "param.input@a.mkv", strings.Repeat("x", 10*uploadBuffer), "param.codec", "libx265", "param.crf", `<b>"high`)
-	page := postJob(siteWith(refusal(task.Fault{Path: "param.crf", Message: "<b> is no number"})), "/new", strings.NewReader(form)).Body.String()
+	page := postJob(siteWith(refusal(task.Diagnostic{Path: "param.crf", Message: "<b> is no number"})), "/new", strings.NewReader(form)).Body.String()
 	mustContain(t, page, `aria-invalid="true" value="&lt;b&gt;&#34;high"`, `id="fault-p-crf">&lt;b&gt; is no number`, `value="libx265" selected`, "Nothing was submitted")
 }
 
@@ -84,9 +84,9 @@ func TestEmptyStandInsCauseNoRefusal(t *testing.T) {
 	for path, passes := range map[string]bool{"shards.lines": true, "param.input": true, "param.crf": false, "timeout": false} {
 		for check, standIns := range map[string]bool{"values": true, "all": false} {
 			form := strings.NewReader(formOf("recipe", "film", "param.input@list.txt", ""))
-			page := postJob(siteWith(refusal(task.Fault{Path: path, Message: "wrong"})), "/new?check="+check, form).Body.String()
+			page := postJob(siteWith(refusal(task.Diagnostic{Path: path, Message: "wrong"})), "/new?check="+check, form).Body.String()
 			if strings.Contains(page, "data-passed") != (passes && standIns) {
-				t.Errorf("check=%s is wrong about a fault at %s", check, path)
+				t.Errorf("check=%s is wrong about an error at %s", check, path)
 			}
 		}
 	}

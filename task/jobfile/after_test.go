@@ -9,13 +9,13 @@ import (
 )
 
 func TestAfter(t *testing.T) {
-	load := func(schedule string) (*task.Spec, []task.Fault) {
+	load := func(schedule string) (*task.Spec, []task.Diagnostic) {
 		return Load("job.yaml", []byte("name: report\nrun: a\nschedule: {"+schedule+"}\n"), noon)
 	}
 	for text, want := range map[string]task.Overlap{"after: import": task.OverlapAllow, "after: import, overlap: skip, paused: true": task.OverlapSkip} {
-		spec, faults := load(text)
+		spec, diags := load(text)
 		if spec == nil || spec.Follows() != "import" || spec.Schedule.Overlap != want || spec.Schedule.Paused != (want == task.OverlapSkip) || spec.Newest().Level != 5 {
-			t.Fatalf("%s: %+v %v", text, spec, faults)
+			t.Fatalf("%s: %+v %v", text, spec, diags)
 		}
 		if spec.Schedule.Jitter = task.Minute; len(validate.Spec(spec, noon.Now)) != 1 { // as if it came through the API
 			t.Errorf("%s: jitter is accepted in a spec", text)
@@ -34,8 +34,8 @@ func TestAfter(t *testing.T) {
 		"after: a, missed_max: 100":               "remove missed_max",
 		"after: a, jitter: 5m":                    "remove jitter",
 	} {
-		if _, faults := load(text); len(faults) != 1 || faults[0].Line != 3 || !strings.Contains(faults[0].Message+faults[0].Suggestion, want) {
-			t.Errorf("%s: %+v", text, faults)
+		if _, diags := load(text); len(diags) != 1 || diags[0].Line != 3 || !strings.Contains(diags[0].Message+diags[0].Suggestion, want) {
+			t.Errorf("%s: %+v", text, diags)
 		}
 	}
 }

@@ -22,7 +22,7 @@ const (
 
 // builder makes a spec of the values in scopes. It leaves the keys that read files to shards, attacher and comparer.
 type builder struct {
-	faults *faults
+	diags  *diagnostics
 	places keyPlaces
 	params []task.Param
 	o      *Options
@@ -32,13 +32,13 @@ type builder struct {
 	comparer *comparer
 }
 
-func newBuilder(f *faults, r *remarks, folder *jobFolder, params boundParams, o *Options) *builder {
-	m := &matcher{faults: f, places: f.places, remarks: r, folder: folder, repeated: o.Repeated}
+func newBuilder(diags *diagnostics, r *remarks, folder *jobFolder, params boundParams, o *Options) *builder {
+	m := &matcher{diags: diags, places: diags.places, remarks: r, folder: folder, repeated: o.Repeated}
 	return &builder{
-		faults: f, places: f.places, params: params.values, o: o,
-		shards:   &shardBuilder{faults: f, places: f.places, remarks: r, folder: folder, matcher: m, o: o},
-		attacher: &attacher{faults: f, places: f.places, remarks: r, folder: folder, matcher: m, params: params, o: o},
-		comparer: &comparer{faults: f, places: f.places, remarks: r, o: o},
+		diags: diags, places: diags.places, params: params.values, o: o,
+		shards:   &shardBuilder{diags: diags, places: diags.places, remarks: r, folder: folder, matcher: m, o: o},
+		attacher: &attacher{diags: diags, places: diags.places, remarks: r, folder: folder, matcher: m, params: params, o: o},
+		comparer: &comparer{diags: diags, places: diags.places, remarks: r, o: o},
 	}
 }
 
@@ -62,24 +62,24 @@ func (b *builder) build(fileName string, f *file) *task.Spec {
 		Params:         b.params,
 	}
 	slices.SortFunc(spec.Labels, func(x, y task.KV) int { return strings.Compare(x.Name, y.Name) })
-	if spec.Name == "" && b.places["name"] == nil && !b.faults.blamed("name") {
+	if spec.Name == "" && b.places["name"] == nil && !b.diags.blamed("name") {
 		hint := "add  name: hello"
 		base := path.Base(strings.ReplaceAll(fileName, `\`, "/"))
 		if guess := strings.TrimSuffix(strings.TrimSuffix(base, ".yml"), ".yaml"); names.Valid(guess) {
 			hint = "add  name: " + guess
 		}
-		b.faults.whole("name", "the job has no name", hint)
+		b.diags.whole("name", "the job has no name", hint)
 	}
 	b.workOnce(f)
-	set := flagReader{b.faults}.variables(b.o.Set)
+	set := flagReader{b.diags}.variables(b.o.Set)
 	key, fits := task.ExpandVars(spec.IdempotencyKey, validate.MaxKey, known(env(top, set), spec.Name))
 	if !fits {
-		b.faults.refuse("idempotency_key", fmt.Sprintf("idempotency_key is longer than %d bytes", validate.MaxKey), "")
+		b.diags.refuse("idempotency_key", fmt.Sprintf("idempotency_key is longer than %d bytes", validate.MaxKey), "")
 	}
 	spec.IdempotencyKey = key
 	for i, s := range f.stages {
 		st := b.stageSpec(s, set)
-		if _, given := s.values["needs"]; i > 0 && !given && spec.Stages[i-1].Name != "" && !b.faults.blamed(join(s.path, "needs")) {
+		if _, given := s.values["needs"]; i > 0 && !given && spec.Stages[i-1].Name != "" && !b.diags.blamed(join(s.path, "needs")) {
 			st.Needs = []string{spec.Stages[i-1].Name}
 		}
 		spec.Stages = append(spec.Stages, st)
@@ -99,22 +99,22 @@ func (b *builder) workOnce(f *file) {
 	first := ""
 	for _, k := range []string{"run", "command", "stages"} {
 		switch {
-		case b.places[k] == nil && !b.faults.blamed(k):
+		case b.places[k] == nil && !b.diags.blamed(k):
 		case first == "":
 			first = k
 		case b.places[k] != nil && b.places[first] != nil:
-			b.faults.refuse(k, fmt.Sprintf("%s and %s cannot be used together; %s is %s", first, k, first, b.faults.where(b.places[first])), "")
+			b.diags.refuse(k, fmt.Sprintf("%s and %s cannot be used together; %s is %s", first, k, first, b.diags.where(b.places[first])), "")
 		}
 	}
 	if first == "stages" && f.stages[0] == f.top {
-		b.faults.blame("run") // the invalid key "stages" was already reported
+		b.diags.blame("run") // the invalid key "stages" was already reported
 	}
 	if first == "" {
-		b.faults.whole("run", "nothing to run: the file has none of run, command, stages", "add  run: echo hello")
+		b.diags.whole("run", "nothing to run: the file has none of run, command, stages", "add  run: echo hello")
 	}
 	for _, k := range []string{"shards", "shard_key", "broadcast", "parallelism", "success", "results", "optional_results", "reports", "files.from"} {
-		if f.stages[0] != f.top && b.places[k] != nil && !b.faults.blamed(k) {
-			b.faults.refuse(k, k+" at the top level has no effect on "+first, "write it in the stages that need it")
+		if f.stages[0] != f.top && b.places[k] != nil && !b.diags.blamed(k) {
+			b.diags.refuse(k, k+" at the top level has no effect on "+first, "write it in the stages that need it")
 		}
 	}
 }
@@ -181,13 +181,13 @@ func (b *builder) stageSpec(s *scope, set []task.KV) task.StageSpec {
 	if missing := get(s, "missing_workdir", "fail"); missing != "fail" && st.Workdir != "" {
 		st.MissingWorkdir = task.MissingWorkdir(missing)
 	} else if p := join(s.path, "missing_workdir"); missing != "fail" && b.places[p] != nil {
-		b.faults.refuse(p, "missing_workdir has no effect without workdir", "")
+		b.diags.refuse(p, "missing_workdir has no effect without workdir", "")
 	}
 	st.Resources.MilliGPU, st.Resources.GPUMemoryMB = gpuOf(s)
 	st.Results, st.OptionalResults = b.allResults(s)
 	st.Reports = withAlternatives(get(s, "reports", []string(nil)))
 	if mb := get(s, "keep_output", task.MaxLogBytes>>20); mb == 0 {
-		b.faults.refuse(b.places.owner(s, "keep_output"), "keep_output must be at least 10Mi", "to keep nothing, let the script write to /dev/null")
+		b.diags.refuse(b.places.owner(s, "keep_output"), "keep_output must be at least 10Mi", "to keep nothing, let the script write to /dev/null")
 	} else if mb != task.MaxLogBytes>>20 { // the default needs no higher level
 		st.KeepOutputMB = mb
 	}
@@ -195,7 +195,7 @@ func (b *builder) stageSpec(s *scope, set []task.KV) task.StageSpec {
 	if len(st.Command) == 0 || st.Setup != "" {
 		st.Shell = get(s, "shell", defaultShell)
 	} else if p := join(s.path, "shell"); b.places[p] != nil {
-		b.faults.refuse(p, "shell has no effect on command, which runs without a shell", "remove it, or use run")
+		b.diags.refuse(p, "shell has no effect on command, which runs without a shell", "remove it, or use run")
 	}
 	needMachineVars(&st)
 	b.shards.shardsOf(s, &st)
@@ -207,7 +207,7 @@ func (b *builder) allResults(s *scope) (all, optional []string) {
 	required, optional := get(s, "results", []string(nil)), get(s, "optional_results", []string(nil))
 	for i, pattern := range optional {
 		if slices.Contains(required, pattern) {
-			b.faults.refuse(join(s.path, fmt.Sprintf("optional_results[%d]", i)), names.Quote(pattern)+" is in results and in optional_results", "remove one of them")
+			b.diags.refuse(join(s.path, fmt.Sprintf("optional_results[%d]", i)), names.Quote(pattern)+" is in results and in optional_results", "remove one of them")
 		}
 	}
 	if b.o.allows(task.Optional) { // before that level, braces are a part of a name
@@ -327,12 +327,12 @@ func (b *builder) schedule(s *scope) *task.Schedule {
 	for _, k := range []string{"cron", "every", "at", "after", "timezone"} {
 		path := "schedule." + k
 		if v, ok := s.values[path]; ok && (v == "" || v == task.Millis(0)) {
-			b.faults.refuse(path, path+" has no value", like(find(scheduleKeys, k)))
+			b.diags.refuse(path, path+" has no value", like(find(scheduleKeys, k)))
 		}
 	}
 	most := get(s, "schedule.missed_max", schedule.MaxMissed)
 	if most == 0 {
-		b.faults.refuse("schedule.missed_max", "schedule.missed_max must be at least 1", "to drop all missed runs, write  missed: skip")
+		b.diags.refuse("schedule.missed_max", "schedule.missed_max must be at least 1", "to drop all missed runs, write  missed: skip")
 	} else if most == schedule.MaxMissed {
 		most = 0 // the default needs no higher level
 	}
@@ -361,7 +361,7 @@ func (b *builder) conditions(s *scope, field string) []task.Requirement {
 			if hidden := names.Hidden(text); hidden != "" {
 				what = "has " + hidden
 			}
-			b.faults.refuse(path, fmt.Sprintf("%s %s %s", field, names.Quote(text), what), validate.RequirementForms)
+			b.diags.refuse(path, fmt.Sprintf("%s %s %s", field, names.Quote(text), what), validate.RequirementForms)
 			continue
 		}
 		out = append(out, r)

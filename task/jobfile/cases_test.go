@@ -103,8 +103,8 @@ func TestCasesOfOtherSchedulers(t *testing.T) {
 		{"", "concurrencyPolicy: Forbid", `lanjobs calls it "schedule.overlap"`},
 	} {
 		t.Run(strings.TrimSpace(c.row+" "+c.line), func(t *testing.T) {
-			spec, faults := Load("job.yaml", []byte(hello+c.line+"\n"), noon)
-			out := Render("job.yaml", faults)
+			spec, diags := Load("job.yaml", []byte(hello+c.line+"\n"), noon)
+			out := Render("job.yaml", diags)
 			switch {
 			case c.want == "" && spec == nil:
 				t.Fatalf("refused:\n%s", out)
@@ -112,7 +112,7 @@ func TestCasesOfOtherSchedulers(t *testing.T) {
 				accepted(t, spec)
 			case spec != nil:
 				t.Fatalf("taken; want %q", c.want)
-			case !strings.Contains(out, c.want) || len(faults) != 1 || faults[0].Line != 3 || faults[0].Column < 1:
+			case !strings.Contains(out, c.want) || len(diags) != 1 || diags[0].Line != 3 || diags[0].Column < 1:
 				t.Errorf("want %q at one place of line 3, got:\n%s", c.want, out)
 			}
 		})
@@ -122,9 +122,9 @@ func TestCasesOfOtherSchedulers(t *testing.T) {
 // A stored job spec stays valid after the time of its one-off schedule has passed.
 func TestPastTimesAreRefusedOnlyIfNowIsGiven(t *testing.T) {
 	data := []byte(hello + "schedule: {at: 2026-12-24T18:00Z}\n")
-	spec, faults := Load("x", data, Options{})
+	spec, diags := Load("x", data, Options{})
 	if spec == nil {
-		t.Fatal(Render("x", faults))
+		t.Fatal(Render("x", diags))
 	}
 	at := time.Date(2026, 12, 24, 18, 0, 0, 0, time.UTC)
 	if f := validate.Spec(spec, at); len(f) > 0 {

@@ -14,7 +14,7 @@ import (
 
 // checker finds the errors of a finished spec, and their places in the job file.
 type checker struct {
-	faults *faults
+	diags  *diagnostics
 	places keyPlaces
 	folder *jobFolder
 	now    time.Time
@@ -22,7 +22,7 @@ type checker struct {
 
 func (c checker) check(spec *task.Spec, f *file) {
 	c.rules(spec, f)
-	if c.faults.count() == 0 {
+	if c.diags.count() == 0 {
 		c.refuseClashes(spec, f)
 		c.refuseProgramText(spec, f)
 	}
@@ -32,8 +32,8 @@ func (c checker) check(spec *task.Spec, f *file) {
 // misspelled, "parallelism is more than shards" would mislead.
 func (c checker) rules(spec *task.Spec, f *file) {
 	stages := slices.Concat(f.stages, f.listings)
-	validate.Each(spec, c.now, func(r validate.Fault) {
-		if c.faults.dropsNext() {
+	validate.Each(spec, c.now, func(r validate.Violation) {
+		if c.diags.dropsNext() {
 			return
 		}
 		scope := f.top
@@ -41,29 +41,29 @@ func (c checker) rules(spec *task.Spec, f *file) {
 			scope = stages[r.Stage]
 		}
 		for _, field := range r.Fields {
-			if c.faults.blamed(c.places.owner(scope, field)) {
+			if c.diags.blamed(c.places.owner(scope, field)) {
 				return
 			}
 		}
 		written := slices.DeleteFunc(task.Map(r.Fields, func(field string) string { return c.places.owner(scope, field) }), func(path string) bool { return c.places[path] == nil })
 		if len(written) > 0 {
-			path := written[max(slices.IndexFunc(written, c.faults.comesFromSet), 0)] // the file may be right without the flag
-			if flag, is := c.faults.flagOf(path); is {
-				c.faults.refuseFlag(flag, r.Message, r.Suggestion)
-				c.faults.blame(path)
+			path := written[max(slices.IndexFunc(written, c.diags.comesFromSet), 0)] // the file may be right without the flag
+			if flag, is := c.diags.flagOf(path); is {
+				c.diags.refuseFlag(flag, r.Message, r.Suggestion)
+				c.diags.blame(path)
 			} else {
-				c.faults.refuse(path, r.Message, r.Suggestion)
+				c.diags.refuse(path, r.Message, r.Suggestion)
 			}
 			return
 		}
 		path := c.places.owner(scope, r.Fields[0])
 		for p := parent(path); p != ""; p = parent(p) {
 			if n := c.places[p]; n != nil {
-				c.faults.addAt(n, path, r.Message, r.Suggestion)
+				c.diags.addAt(n, path, r.Message, r.Suggestion)
 				return
 			}
 		}
-		c.faults.whole(path, r.Message, r.Suggestion)
+		c.diags.whole(path, r.Message, r.Suggestion)
 	})
 }
 
@@ -82,7 +82,7 @@ func (c checker) refuseProgramText(spec *task.Spec, f *file) {
 		vars = append(vars, task.KV{Name: "HOME", Value: "/"}) // for a leading ~/
 		_, err := (&shell.Command{Words: st.Command, Env: st.Env, Lookup: task.Lookup(vars)}).Expand()
 		if bad, is := errors.AsType[*shell.UnsafeError](err); is {
-			c.faults.refuse(join(s.path, "command"), fmt.Sprintf("the value %s would become program text for %s", names.Quote(bad.Value), bad.Program),
+			c.diags.refuse(join(s.path, "command"), fmt.Sprintf("the value %s would become program text for %s", names.Quote(bad.Value), bad.Program),
 				"let the program read the variable from its environment")
 		}
 	}

@@ -36,9 +36,9 @@ func TestOnARealDisk(t *testing.T) {
 		"shortcut/*.jpg": {"shortcut/a.jpg", "shortcut/link.jpg"},
 		dir + "/in/a.*":  {dir + "/in/a.jpg"},
 	} {
-		spec, faults := Load("x", []byte(hello+"files: [run.sh]\nshards: {files: [\""+pattern+"\"]}\n"), Options{Dir: dir, FS: os.DirFS})
+		spec, diags := Load("x", []byte(hello+"files: [run.sh]\nshards: {files: [\""+pattern+"\"]}\n"), Options{Dir: dir, FS: os.DirFS})
 		if spec == nil {
-			t.Errorf("%s: %v", pattern, faults)
+			t.Errorf("%s: %v", pattern, diags)
 			continue
 		}
 		if got := spec.Stages[0].Items; !slices.Equal(got, want) {

@@ -14,7 +14,7 @@
 //	checker  runs validate.Each on the Spec; the positions say where an error is
 //	adviser  warns about what is valid but probably not intended
 //
-// readJob connects the steps. They put errors into faults and notes into remarks, and find files through jobFolder and matcher.
+// readJob connects the steps. They put errors into diagnostics and notes into remarks, and find files through jobFolder and matcher.
 //
 // The YAML library is used for its tree only. Its own decoding would change texts such as 1.10, NO and 010.
 package jobfile

@@ -16,8 +16,8 @@ type document struct {
 }
 
 // decode returns the text of a job file, or why it has none. It refuses an oversized file without looking at it.
-func decode(data []byte) (string, []task.Fault) {
-	f := newFaults(0)
+func decode(data []byte) (string, []task.Diagnostic) {
+	f := newDiagnostics(0)
 	if len(data) > task.MaxJobFileBytes { // callers stop reading after the limit, so the true size is unknown
 		f.whole("", fmt.Sprintf("the job file is too large: it has more than %d KiB", task.MaxJobFileBytes>>10),
 			"put long lists into a separate file, as in shards: {lines: FILE}, and many jobs into several files")

@@ -25,13 +25,13 @@ func savedForms(text string) map[string][]byte {
 func TestJobFilesAsPeopleSaveThem(t *testing.T) {
 	const text = "# two jobs\n%YAML 1.2\n---\nname: a\nrun: |\n  echo ä\n  echo 1.2\n...\n%YAML 1.2\n---\nname: b\nrun: b\n"
 	for form, data := range savedForms(text) {
-		jobs, faults := LoadAll("job.yaml", data, Options{})
+		jobs, diags := LoadAll("job.yaml", data, Options{})
 		if len(jobs) != 2 || jobs[0].Spec.Stages[0].Run != "echo ä\necho 1.2\n" || jobs[1].Spec.Name != "b" {
-			t.Fatalf("%s: %d jobs\n%s", form, len(jobs), Render("job.yaml", faults))
+			t.Fatalf("%s: %d jobs\n%s", form, len(jobs), Render("job.yaml", diags))
 		}
 		for _, job := range jobs {
-			if again, faults := Load("job.yaml", []byte(job.Spec.Source), Options{}); !reflect.DeepEqual(again, job.Spec) {
-				t.Errorf("%s: the source %q is another job: %v", form, job.Spec.Source, faults)
+			if again, diags := Load("job.yaml", []byte(job.Spec.Source), Options{}); !reflect.DeepEqual(again, job.Spec) {
+				t.Errorf("%s: the source %q is another job: %v", form, job.Spec.Source, diags)
 			}
 		}
 	}
@@ -45,22 +45,22 @@ const listJob = hello + "shards: {lines: list.txt}\n"
 
 func TestListsAsPeopleSaveThem(t *testing.T) {
 	for form, data := range savedForms("Anna\n\nJörg B\n") {
-		spec, faults := Load("job.yaml", []byte(listJob), withList(data))
+		spec, diags := Load("job.yaml", []byte(listJob), withList(data))
 		if spec == nil || !reflect.DeepEqual(spec.Stages[0].Items, []string{"Anna", "Jörg B"}) {
-			t.Errorf("%s: %+v %v", form, spec, faults)
+			t.Errorf("%s: %+v %v", form, spec, diags)
 		}
 	}
 }
 
 func TestTooLargeFilesNameTheLimit(t *testing.T) {
 	for _, size := range []int{task.MaxListBytes + 1, 3 * task.MaxListBytes} {
-		_, faults := Load("job.yaml", []byte(listJob), withList([]byte(strings.Repeat("a", size))))
-		if len(faults) != 1 || !strings.Contains(faults[0].Message, "more than 32 MiB") || faults[0].Suggestion == "" {
-			t.Errorf("a list of %d bytes: %v", size, faults)
+		_, diags := Load("job.yaml", []byte(listJob), withList([]byte(strings.Repeat("a", size))))
+		if len(diags) != 1 || !strings.Contains(diags[0].Message, "more than 32 MiB") || diags[0].Suggestion == "" {
+			t.Errorf("a list of %d bytes: %v", size, diags)
 		}
 	}
-	if _, faults := LoadAll("job.yaml", make([]byte, task.MaxJobFileBytes+1), Options{}); len(faults) != 1 || !strings.Contains(faults[0].Message, "more than 256 KiB") {
-		t.Errorf("job file: %v", faults)
+	if _, diags := LoadAll("job.yaml", make([]byte, task.MaxJobFileBytes+1), Options{}); len(diags) != 1 || !strings.Contains(diags[0].Message, "more than 256 KiB") {
+		t.Errorf("job file: %v", diags)
 	}
 }
 
@@ -71,9 +71,9 @@ func TestLaterJobsHaveTheLinesOfTheFile(t *testing.T) {
 		"name: b\nrun: a | b #1\nenv:\n  C: #fff\nidempotency_window: 1d",
 	} {
 		explain := func(first string) string {
-			jobs, faults := LoadAll("job.yaml", []byte(first+"---\n"+second+"\n"), Options{})
-			if faults != nil {
-				return fmt.Sprintf("%+v", faults)
+			jobs, diags := LoadAll("job.yaml", []byte(first+"---\n"+second+"\n"), Options{})
+			if diags != nil {
+				return fmt.Sprintf("%+v", diags)
 			}
 			return fmt.Sprint(jobs[len(jobs)-1].Notes)
 		}
@@ -91,10 +91,10 @@ func TestCostGrowsWithTheNumberOfJobs(t *testing.T) {
 		}
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		jobs, faults := LoadAll("job.yaml", data, Options{})
+		jobs, diags := LoadAll("job.yaml", data, Options{})
 		runtime.ReadMemStats(&after)
 		if len(jobs) != n {
-			t.Fatal(Render("job.yaml", faults))
+			t.Fatal(Render("job.yaml", diags))
 		}
 		return after.TotalAlloc - before.TotalAlloc
 	}

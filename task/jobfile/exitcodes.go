@@ -22,7 +22,7 @@ func (b *builder) exitCodes(s *scope) task.ExitCodes {
 		if kv.Name == "other" {
 			other = task.ExitMeaning(kv.Value)
 			if !slices.Contains(task.ExitMeanings, other) {
-				b.faults.refuse(path, "exit_codes: other has the unknown meaning "+names.Quote(kv.Value), "use ok, retry, elsewhere, later, fail or missing")
+				b.diags.refuse(path, "exit_codes: other has the unknown meaning "+names.Quote(kv.Value), "use ok, retry, elsewhere, later, fail or missing")
 				other = ""
 			}
 			continue
@@ -34,7 +34,7 @@ func (b *builder) exitCodes(s *scope) task.ExitCodes {
 			to, ok = integer(last)
 		}
 		if !ok || to < from {
-			b.faults.refuse(path, fmt.Sprintf("exit_codes: %s is neither an exit code nor a range of them", names.Quote(kv.Name)), "write exit_codes: {1: ok, 100-125: ok}")
+			b.diags.refuse(path, fmt.Sprintf("exit_codes: %s is neither an exit code nor a range of them", names.Quote(kv.Name)), "write exit_codes: {1: ok, 100-125: ok}")
 			continue
 		}
 		out = append(out, task.ExitRule{From: from, To: to, Means: task.ExitMeaning(kv.Value)})

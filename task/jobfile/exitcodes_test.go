@@ -8,9 +8,9 @@ import (
 )
 
 func TestOtherStandsForAllExitCodesWithoutAnEntry(t *testing.T) {
-	spec, faults := Load("job.yaml", []byte("name: a\nrun: x\nexit_codes: {other: later, 2-64: ok, 66: retry}"), Options{})
-	if len(faults) > 0 || spec.Newest().Level != 6 {
-		t.Fatal(faults, spec)
+	spec, diags := Load("job.yaml", []byte("name: a\nrun: x\nexit_codes: {other: later, 2-64: ok, 66: retry}"), Options{})
+	if len(diags) > 0 || spec.Newest().Level != 6 {
+		t.Fatal(diags, spec)
 	}
 	const encoderNotFoundOnWindows = -1129203192
 	for code, want := range map[int]task.ExitMeaning{0: task.ExitOK, 1: task.ExitLater, 2: task.ExitOK, 64: task.ExitOK, 65: task.ExitFail,
@@ -19,7 +19,7 @@ func TestOtherStandsForAllExitCodesWithoutAnEntry(t *testing.T) {
 			t.Errorf("%d means %s, want %s", code, got, want)
 		}
 	}
-	if _, faults := Load("job.yaml", []byte("name: a\nrun: x\nexit_codes: {other: never}"), Options{}); len(faults) != 1 || !strings.Contains(faults[0].Message, "never") {
-		t.Errorf("an unknown meaning: %+v", faults)
+	if _, diags := Load("job.yaml", []byte("name: a\nrun: x\nexit_codes: {other: never}"), Options{}); len(diags) != 1 || !strings.Contains(diags[0].Message, "never") {
+		t.Errorf("an unknown meaning: %+v", diags)
 	}
 }

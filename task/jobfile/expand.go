@@ -12,7 +12,7 @@ import (
 
 // matcher turns the patterns of a key into file names, and explains each pattern that fails or leaves files out.
 type matcher struct {
-	faults   *faults
+	diags    *diagnostics
 	places   keyPlaces
 	remarks  *remarks
 	folder   *jobFolder
@@ -23,14 +23,14 @@ type matcher struct {
 func (m *matcher) expand(s *scope, field, base string, patterns []string) []string {
 	pathOf := func(i int) string { return m.places.owner(s, fmt.Sprintf("%s[%d]", field, i)) }
 	say := func(i int, what, suggestion string) {
-		m.faults.refuse(pathOf(i), fmt.Sprintf("%s: %s %s", field, names.Quote(patterns[i]), what), suggestion)
+		m.diags.refuse(pathOf(i), fmt.Sprintf("%s: %s %s", field, names.Quote(patterns[i]), what), suggestion)
 	}
 	var out []string
 	var unmatched []int
 	omitted, size := make([][]task.Omission, len(patterns)), 0
 	for i, p := range patterns {
 		hasPlaceholder := field == "files" && slices.Contains(s.ownPatterns, i)
-		if hasPlaceholder || m.faults.blamedExactly(pathOf(i)) {
+		if hasPlaceholder || m.diags.blamedExactly(pathOf(i)) {
 			continue
 		}
 		found, err := findAny(p, func(one string) (glob.Matches, error) { return m.folder.find(base, one, field != "shards.files") })
@@ -58,7 +58,7 @@ func (m *matcher) expand(s *scope, field, base string, patterns []string) []stri
 		switch {
 		case field == "shards.files" && m.repeated && m.folder.mayMatchLater(base, patterns[i]):
 			if len(out) == 0 {
-				m.faults.refuseEmpty(pathOf(i))
+				m.diags.refuseEmpty(pathOf(i))
 			}
 		case !isOtherSpelling(omitted[i], out):
 			say(i, "matches no file"+andLeftOut(task.StillOmitted(omitted[i], out)), whereLooked(base, patterns[i]))

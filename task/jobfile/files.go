@@ -15,7 +15,7 @@ import (
 
 // attacher adds the input files of a job to its spec.
 type attacher struct {
-	faults  *faults
+	diags   *diagnostics
 	places  keyPlaces
 	remarks *remarks
 	folder  *jobFolder
@@ -65,7 +65,7 @@ func (a *attacher) addFiles(spec *task.Spec, f *file) {
 		switch relative := slices.DeleteFunc(slices.Clone(patterns), names.IsAbsolute); {
 		case st.Workdir != "" || len(relative) == 0:
 		case len(relative) < len(patterns):
-			a.faults.refuse(join(s.path, "shards.files"), "shards.files has both relative and absolute patterns", "relative files are sent, absolute ones must be on every machine; use a stage for each kind")
+			a.diags.refuse(join(s.path, "shards.files"), "shards.files has both relative and absolute patterns", "relative files are sent, absolute ones must be on every machine; use a stage for each kind")
 		case a.o.Survey != nil:
 			st.ItemFiles = task.Map(st.Items, func(name string) task.File { return task.File{Name: name, Mode: 0o644} })
 		default:
@@ -109,7 +109,7 @@ func (a *attacher) addFiles(spec *task.Spec, f *file) {
 func (a *attacher) sentFiles(s *scope, field string, patterns []string) []string {
 	for i, name := range patterns {
 		if names.IsAbsolute(name) {
-			a.faults.refuse(a.places.owner(s, fmt.Sprintf("%s[%d]", field, i)), fmt.Sprintf("%s: %s is an absolute path", field, names.Quote(name)),
+			a.diags.refuse(a.places.owner(s, fmt.Sprintf("%s[%d]", field, i)), fmt.Sprintf("%s: %s is an absolute path", field, names.Quote(name)),
 				"only files in the job file's directory can be sent; for a file on a shared folder, write its path in the script")
 		}
 	}
@@ -138,10 +138,10 @@ func (a *attacher) unreadable(path, name string, err error) {
 		path = strings.TrimSuffix(path, "files") + "setup_files"
 	}
 	if i := slices.IndexFunc(a.params.values, func(p task.Param) bool { return p.Has(name) }); i >= 0 {
-		a.faults.refuseValue(a.params.values[i].Name, fmt.Sprintf("%s: %s %s", a.params.values[i].Name, names.Quote(task.WithoutParamsDir(name)), reason(err)), "")
+		a.diags.refuseValue(a.params.values[i].Name, fmt.Sprintf("%s: %s %s", a.params.values[i].Name, names.Quote(task.WithoutParamsDir(name)), reason(err)), "")
 		return
 	}
-	a.faults.refuse(path, fmt.Sprintf("files: %s %s", names.Quote(name), reason(err)), "")
+	a.diags.refuse(path, fmt.Sprintf("files: %s %s", names.Quote(name), reason(err)), "")
 }
 
 // unnamedFiles returns the files of those parameters that no key of the job file sends. They go to all stages.
@@ -154,13 +154,13 @@ func (a *attacher) unnamedFiles() (files []string) {
 		bad := slices.IndexFunc(found.Files, func(name string) bool { return task.BadFileName(name) != "" })
 		switch about := p.Name + " " + names.Quote(p.Shown()); {
 		case errors.Is(err, glob.ErrNoGit):
-			a.faults.refuseValue(p.Name, about+" "+reason(err), "install git, or send a copy of the folder without its .git")
+			a.diags.refuseValue(p.Name, about+" "+reason(err), "install git, or send a copy of the folder without its .git")
 		case err != nil:
-			a.faults.refuseValue(p.Name, about+" "+reason(err), "")
+			a.diags.refuseValue(p.Name, about+" "+reason(err), "")
 		case bad >= 0:
-			a.faults.refuseValue(p.Name, fmt.Sprintf("%s has the name %s, which %s", about, names.Quote(found.Files[bad]), task.BadFileName(found.Files[bad])), "rename it")
+			a.diags.refuseValue(p.Name, fmt.Sprintf("%s has the name %s, which %s", about, names.Quote(found.Files[bad]), task.BadFileName(found.Files[bad])), "rename it")
 		case len(found.Files) == 0:
-			a.faults.refuseValue(p.Name, about+" has no file"+andLeftOut(found.LeftOut), "")
+			a.diags.refuseValue(p.Name, about+" has no file"+andLeftOut(found.LeftOut), "")
 		default:
 			slices.Sort(found.Files)
 			a.remarks.addOmissions(found.LeftOut, found.Files)

@@ -64,18 +64,18 @@ func withFormer(keys []key, parent string) []key {
 // jobs reads the key jobs: a map of stages by name. Unlike in the list stages, a stage without needs starts at once.
 func (w *walker) jobs(v, n *yaml.Node, k *key) any {
 	if v.Kind != yaml.MappingNode || len(v.Content) == 0 {
-		w.faults.mistyped(n, k.name, "jobs takes a map of names with their work", k)
+		w.diags.mistyped(n, k.name, "jobs takes a map of names with their work", k)
 		return nil
 	}
 	var out []*scope
 	for i, e := range w.parser.entries(v, k.name) {
 		if i == task.MaxStages {
-			w.faults.addAt(e.key, k.name, fmt.Sprintf("more than %d jobs", task.MaxStages), "")
+			w.diags.addAt(e.key, k.name, fmt.Sprintf("more than %d jobs", task.MaxStages), "")
 			break
 		}
 		s := w.stage(join(k.name, e.name), e.value)
 		if name := join(s.path, "name"); w.places[name] != nil {
-			w.faults.refuse(name, "a stage in jobs has its key as its name", "remove this line")
+			w.diags.refuse(name, "a stage in jobs has its key as its name", "remove this line")
 		}
 		s.name = e.name
 		w.places[s.path] = e.key
@@ -95,11 +95,11 @@ func (w *walker) renameFormer(top *scope) {
 		switch path := k.path(); {
 		case k.today == "" || k.parent == "retry" || w.places[path] == nil:
 		case w.places[k.today] != nil:
-			refuseBoth(w.faults, path, k.today)
+			refuseBoth(w.diags, path, k.today)
 		default:
 			w.places[k.today] = w.places[path]
-			if w.faults.blamed(path) {
-				w.faults.blame(k.today)
+			if w.diags.blamed(path) {
+				w.diags.blame(k.today)
 			}
 			if v, valid := top.values[path]; valid {
 				top.values[k.today] = v
@@ -118,8 +118,8 @@ func (w *walker) renameFormer(top *scope) {
 	}
 }
 
-func refuseBoth(f *faults, former, today string) {
-	f.refuse(former, fmt.Sprintf("%s is the former name of %s, which is %s", former, today, f.where(f.places[today])), "keep only "+today)
+func refuseBoth(diags *diagnostics, former, today string) {
+	diags.refuse(former, fmt.Sprintf("%s is the former name of %s, which is %s", former, today, diags.where(diags.places[today])), "keep only "+today)
 }
 
 // formerExitCodes returns the rules for a stage's retry.permanent_on and retry.elsewhere_on. given is false if it has neither.
@@ -131,11 +131,11 @@ func (b *builder) formerExitCodes(s *scope) (rules task.ExitCodes, given bool) {
 		}
 		given = true
 		if today := b.places.owner(s, "exit_codes"); b.places[today] != nil {
-			refuseBoth(b.faults, path, today)
+			refuseBoth(b.diags, path, today)
 		}
 		list := get(s, field, []int(nil))
 		if slices.Contains(list, 0) {
-			b.faults.refuse(path, field+" has 0, which is not the exit code of a failure", "")
+			b.diags.refuse(path, field+" has 0, which is not the exit code of a failure", "")
 		}
 		return list
 	}
@@ -148,7 +148,7 @@ func (b *builder) wakes(top *scope) []string {
 	machines := some(get(top, "schedule.wake", []string(nil)))
 	for i, name := range machines {
 		if !names.Valid(name) {
-			b.faults.refuse(fmt.Sprintf("schedule.wake[%d]", i), "schedule.wake: "+names.Quote(name)+" is not the name of a machine", paste.Command("lanjobs node ls")+" lists the names")
+			b.diags.refuse(fmt.Sprintf("schedule.wake[%d]", i), "schedule.wake: "+names.Quote(name)+" is not the name of a machine", paste.Command("lanjobs node ls")+" lists the names")
 		}
 	}
 	return machines

@@ -10,9 +10,9 @@ import (
 
 func specOf(t *testing.T, text string) Job {
 	t.Helper()
-	jobs, faults := LoadAll("job.yaml", []byte(text), Options{})
-	if len(faults) > 0 {
-		t.Fatalf("%s\n%s", text, Render("job.yaml", faults))
+	jobs, diags := LoadAll("job.yaml", []byte(text), Options{})
+	if len(diags) > 0 {
+		t.Fatalf("%s\n%s", text, Render("job.yaml", diags))
 	}
 	jobs[0].Spec.Source = ""
 	return jobs[0]
@@ -48,7 +48,7 @@ func TestFormerKeysMeanWhatTodaysMean(t *testing.T) {
 	}
 }
 
-func TestFaultsOfFormerKeysPointAtThem(t *testing.T) {
+func TestDiagnosticsOfFormerKeysPointAtThem(t *testing.T) {
 	for text, words := range map[string]string{
 		"run: a\nkey_window: 1d\nidempotency_window: 2d":           "former name of key_window",
 		"run: a\nexit_codes: {1: ok}\nretry: {permanent_on: [3]}":  "former name of exit_codes",
@@ -63,9 +63,9 @@ func TestFaultsOfFormerKeysPointAtThem(t *testing.T) {
 		"stages: [{name: a, run: a}]\n\njobs: {b: {run: b}}":       "former name of stages",
 		"stages:\n  - {name: a, run: a,\n idempotency_window: 1d}": "unknown key",
 	} {
-		_, faults := Load("job.yaml", []byte("name: x\n"+text), Options{})
-		if len(faults) != 1 || faults[0].Line != 4 || !strings.Contains(faults[0].Message+faults[0].Suggestion, words) {
-			t.Errorf("%s\nwant one fault in line 4 with %q, got %s", text, words, Render("job.yaml", faults))
+		_, diags := Load("job.yaml", []byte("name: x\n"+text), Options{})
+		if len(diags) != 1 || diags[0].Line != 4 || !strings.Contains(diags[0].Message+diags[0].Suggestion, words) {
+			t.Errorf("%s\nwant one error in line 4 with %q, got %s", text, words, Render("job.yaml", diags))
 		}
 	}
 }
@@ -78,8 +78,8 @@ func TestWakeStageGetsAFreeName(t *testing.T) {
 }
 
 func TestYAMLDirectiveBelongsToItsDocument(t *testing.T) {
-	jobs, faults := LoadAll("job.yaml", []byte("# two jobs\n%YAML 1.1\n---\nname: a\nrun: a\n---\nname: b\nrun: b\n"), Options{})
+	jobs, diags := LoadAll("job.yaml", []byte("# two jobs\n%YAML 1.1\n---\nname: a\nrun: a\n---\nname: b\nrun: b\n"), Options{})
 	if len(jobs) != 2 {
-		t.Errorf("%d jobs: %s", len(jobs), Render("job.yaml", faults))
+		t.Errorf("%d jobs: %s", len(jobs), Render("job.yaml", diags))
 	}
 }

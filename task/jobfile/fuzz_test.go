@@ -28,9 +28,9 @@ func FuzzLoad(f *testing.F) {
 	f.Add([]byte("\uFEFFname: x\r\nrun: |\r\n  a\r\n"))
 	f.Add([]byte("name: x\nrun: \"\\uFEFF\\x85\\u2028\\0\"\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		spec, faults := Load("job.yaml", data, beside)
-		if (spec == nil) == (len(faults) == 0) {
-			t.Fatalf("spec %v, faults %v", spec, faults)
+		spec, diags := Load("job.yaml", data, beside)
+		if (spec == nil) == (len(diags) == 0) {
+			t.Fatalf("spec %v, errors %v", spec, diags)
 		}
 		if spec != nil {
 			accepted(t, spec)
@@ -38,15 +38,15 @@ func FuzzLoad(f *testing.F) {
 		}
 		text, _ := plaintext.Decode(data)
 		lines := splitLines(strings.ToValidUTF8(text, "\uFFFD"))
-		for _, f := range faults {
-			if f.Line < 0 || f.Line > len(lines)+1 || f.Line > 0 && f.Column < 1 || f.Message == "" || f.Width < 0 {
-				t.Errorf("a fault nowhere: %+v", f)
+		for _, d := range diags {
+			if d.Line < 0 || d.Line > len(lines)+1 || d.Line > 0 && d.Column < 1 || d.Message == "" || d.Width < 0 {
+				t.Errorf("an error nowhere: %+v", d)
 			}
-			if f.Excerpt != "" && utf8.RuneCountInString(f.Excerpt) > longestExcerpt {
-				t.Errorf("a long excerpt: %+v", f)
+			if d.Excerpt != "" && utf8.RuneCountInString(d.Excerpt) > longestExcerpt {
+				t.Errorf("a long excerpt: %+v", d)
 			}
 		}
-		if out := Render("job.yaml", faults); !utf8.ValidString(out) || strings.ContainsAny(out, "\x00\x1b\r") {
+		if out := Render("job.yaml", diags); !utf8.ValidString(out) || strings.ContainsAny(out, "\x00\x1b\r") {
 			t.Errorf("not fit to be shown: %q", out)
 		}
 	})

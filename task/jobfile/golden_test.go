@@ -82,19 +82,19 @@ func golden(t *testing.T, folder string, got func(t *testing.T, input string) st
 
 func TestRefusedFilesAreExplained(t *testing.T) {
 	golden(t, "refused", func(t *testing.T, input string) string {
-		spec, faults := Load("job.yaml", []byte(input), beside)
-		if spec != nil || len(faults) == 0 {
+		spec, diags := Load("job.yaml", []byte(input), beside)
+		if spec != nil || len(diags) == 0 {
 			t.Errorf("accepted")
 		}
-		return paste.Plain(Render("job.yaml", faults))
+		return paste.Plain(Render("job.yaml", diags))
 	})
 }
 
 func TestAcceptedFilesBecomeSpecs(t *testing.T) {
 	golden(t, "accepted", func(t *testing.T, input string) string {
-		spec, faults := Load("job.yaml", []byte(input), beside)
+		spec, diags := Load("job.yaml", []byte(input), beside)
 		if spec == nil {
-			t.Fatal(Render("job.yaml", faults))
+			t.Fatal(Render("job.yaml", diags))
 		}
 		return show(t, spec)
 	})
@@ -102,14 +102,14 @@ func TestAcceptedFilesBecomeSpecs(t *testing.T) {
 
 func TestExamplesOfTheManual(t *testing.T) {
 	golden(t, "examples", func(t *testing.T, input string) string {
-		spec, faults := Load("job.yaml", []byte(input), beside)
+		spec, diags := Load("job.yaml", []byte(input), beside)
 		if spec == nil {
-			for _, f := range faults {
-				if !strings.HasSuffix(f.Message, " is not built yet") {
-					t.Errorf("refused for another reason: %s", f.Message)
+			for _, d := range diags {
+				if !strings.HasSuffix(d.Message, " is not built yet") {
+					t.Errorf("refused for another reason: %s", d.Message)
 				}
 			}
-			return paste.Plain(Render("job.yaml", faults))
+			return paste.Plain(Render("job.yaml", diags))
 		}
 		return show(t, spec)
 	})
@@ -176,8 +176,8 @@ func differ(t *testing.T, v, from any) map[string]any {
 // accepted checks the invariants of every job spec that Load returns.
 func accepted(t *testing.T, spec *task.Spec) {
 	t.Helper()
-	if faults := validate.Spec(spec, time.Time{}); len(faults) > 0 {
-		t.Errorf("loaded, but Check refuses it: %v", faults)
+	if diags := validate.Spec(spec, time.Time{}); len(diags) > 0 {
+		t.Errorf("loaded, but Check refuses it: %v", diags)
 	}
 	data, err := json.Marshal(spec)
 	if err != nil {

@@ -16,9 +16,9 @@ func TestNotesAboutCards(t *testing.T) {
 		"run: x\nenv: {CUDA_VISIBLE_DEVICES: '1'}":                      "",
 		"run: x\nenv: {CUDA_VISIBLE_DEVICES: '1'}\nresources: {gpu: 1}": "lanjobs sets CUDA_VISIBLE_DEVICES",
 	} {
-		job, faults := LoadJob("f", []byte("name: j\n"+text), Options{})
-		if len(faults) > 0 {
-			t.Fatalf("%s: %v", text, faults)
+		job, diags := LoadJob("f", []byte("name: j\n"+text), Options{})
+		if len(diags) > 0 {
+			t.Fatalf("%s: %v", text, diags)
 		}
 		if notes := strings.Join(job.Notes, "\n"); !strings.Contains(notes, want) || want == "" && notes != "" {
 			t.Errorf("%s: %q lacks %q", text, notes, want)

@@ -46,12 +46,12 @@ func TestHostileFilesCostLittle(t *testing.T) {
 			input := []byte(data)
 			var before, after runtime.MemStats
 			var spec *task.Spec
-			var faults []task.Fault
+			var diags []task.Diagnostic
 			took := time.Hour
 			for try := 0; try < 5 && took > 3*time.Second; try++ { // other processes may slow the machine down
 				runtime.ReadMemStats(&before)
 				start := time.Now()
-				spec, faults = Load("x", input, Options{})
+				spec, diags = Load("x", input, Options{})
 				took = min(took, time.Since(start))
 				runtime.ReadMemStats(&after)
 			}
@@ -61,8 +61,8 @@ func TestHostileFilesCostLittle(t *testing.T) {
 			if spec != nil {
 				t.Error("accepted")
 			}
-			if len(faults) > maxFaults+1 || len(Render("x", faults)) > 100<<10 {
-				t.Errorf("%d faults", len(faults))
+			if len(diags) > maxDiagnostics+1 || len(Render("x", diags)) > 100<<10 {
+				t.Errorf("%d errors", len(diags))
 			}
 			// The limit is ten times the duration on a slow machine, and a tenth of the duration without size checks.
 			if took > 3*time.Second {

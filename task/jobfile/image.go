@@ -21,7 +21,7 @@ func (b *builder) addImages(spec *task.Spec, f *file) {
 		switch at := slices.IndexFunc(st.Require, func(r task.Requirement) bool { return r.Label == "os" && !r.Accepts("linux", true) }); {
 		case st.Image == "":
 		case at >= 0:
-			b.faults.refuse(b.places.owner(s, "image"), "an image runs only on Linux, but placement.require has "+st.Require[at].String(), `for a stage without a container, write image: ""`)
+			b.diags.refuse(b.places.owner(s, "image"), "an image runs only on Linux, but placement.require has "+st.Require[at].String(), `for a stage without a container, write image: ""`)
 		case !slices.ContainsFunc(st.Require, func(r task.Requirement) bool { return r.String() == linux.String() }):
 			st.Require = append(st.Require, linux)
 		}

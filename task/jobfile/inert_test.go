@@ -29,9 +29,9 @@ func TestNotesNameWhatDoesNothing(t *testing.T) {
 		"run: x\nfiles: ['**']\nresults: ['out/${LANJOBS_ITEM_STEM}.mkv']":   "the input out/a.mkv",
 		"run: x\nfiles: [w.py]\nresults: ['out/*', '${LANJOBS_SHARD}', a.*]": "",
 	} {
-		job, faults := LoadJob("f", []byte("name: j\n"+text), Options{Dir: "/d", FS: func(string) fs.FS { return folder }})
-		if len(faults) > 0 {
-			t.Fatalf("%s: %v", text, faults)
+		job, diags := LoadJob("f", []byte("name: j\n"+text), Options{Dir: "/d", FS: func(string) fs.FS { return folder }})
+		if len(diags) > 0 {
+			t.Fatalf("%s: %v", text, diags)
 		}
 		if got := strings.Join(job.Notes, "\n"); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s\nnotes %q, want %q", text, got, want)

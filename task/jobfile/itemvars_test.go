@@ -24,8 +24,8 @@ func TestItemIsRefusedIfItsTaskCouldNotStart(t *testing.T) {
 	} {
 		for extra := range 2 {
 			list := &itemlist.List{Items: []string{"a", strings.Repeat("b", longest+extra)}}
-			if _, faults := LoadJob("j.yaml", []byte("name: j\n"+keys), Options{List: list, Dir: t.TempDir(), FS: os.DirFS}); len(faults) != extra {
-				t.Errorf("%s\nwith %d bytes: %v", keys, longest+extra, faults)
+			if _, diags := LoadJob("j.yaml", []byte("name: j\n"+keys), Options{List: list, Dir: t.TempDir(), FS: os.DirFS}); len(diags) != extra {
+				t.Errorf("%s\nwith %d bytes: %v", keys, longest+extra, diags)
 			}
 		}
 	}
@@ -35,15 +35,15 @@ func TestBatchOfRowsHasNoVariablesOfColumns(t *testing.T) {
 	const head = "name: j\nshards: {csv: x, size: 2}\n"
 	columns := []string{"name", "lr"}
 	o := Options{List: &itemlist.List{Items: []string{"a,1", "b,2"}, Columns: columns, Headings: columns}, Dir: t.TempDir(), FS: os.DirFS}
-	job, faults := LoadJob("j.yaml", []byte(head+"run: /mnt/train"), o)
-	if len(faults) > 0 || !slices.Contains(job.LeftOut, validate.NoCellsInBatch) {
-		t.Fatal(faults, job.LeftOut)
+	job, diags := LoadJob("j.yaml", []byte(head+"run: /mnt/train"), o)
+	if len(diags) > 0 || !slices.Contains(job.LeftOut, validate.NoCellsInBatch) {
+		t.Fatal(diags, job.LeftOut)
 	}
 	st := &job.Spec.Stages[0]
 	if vars := st.ItemVars("", "/"); slices.ContainsFunc(vars, func(kv task.KV) bool { return st.HasColumnVar(kv.Name) }) {
 		t.Errorf("the task gets %v", vars)
 	}
-	if _, faults := LoadJob("j.yaml", []byte(head+"run: echo $LANJOBS_ITEM_LR"), o); !strings.Contains(fmt.Sprint(faults), "line of CSV") {
-		t.Error(faults)
+	if _, diags := LoadJob("j.yaml", []byte(head+"run: echo $LANJOBS_ITEM_LR"), o); !strings.Contains(fmt.Sprint(diags), "line of CSV") {
+		t.Error(diags)
 	}
 }

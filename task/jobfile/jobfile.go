@@ -31,7 +31,7 @@ type Options struct {
 	// Survey, if set, gets the matches of shards.files instead of the job.
 	Survey *Survey
 	// Repeated says that the list is read again for each run. A pattern of shards.files then need not match if its folder exists, and the
-	// fault of an empty list has NoItems.
+	// error of an empty list has NoItems.
 	Repeated bool
 	// Ignored says what git ignores in a folder that is sent whole. It gets an absolute path, and may be nil.
 	Ignored glob.Ignored
@@ -70,35 +70,35 @@ func (o *Options) allows(f task.Feature) bool { return o.Level == 0 || o.Level >
 
 // Load parses and checks a job file with one job. name is the name of the file, "-" for standard input. Either the errors or the Spec is
 // nil.
-func Load(name string, data []byte, o Options) (*task.Spec, []task.Fault) {
-	job, faults := LoadJob(name, data, o)
-	return job.Spec, faults
+func Load(name string, data []byte, o Options) (*task.Spec, []task.Diagnostic) {
+	job, diags := LoadJob(name, data, o)
+	return job.Spec, diags
 }
 
 // LoadJob is Load with the notes about the job.
-func LoadJob(name string, data []byte, o Options) (Job, []task.Fault) {
-	text, faults := decode(data)
-	if faults != nil {
-		return Job{}, faults
+func LoadJob(name string, data []byte, o Options) (Job, []task.Diagnostic) {
+	text, diags := decode(data)
+	if diags != nil {
+		return Job{}, diags
 	}
 	job, found := load(name, document{text: text}, o)
-	if faults := withUnknownValues(found.sorted(), data, o); len(faults) > 0 {
-		return Job{}, faults
+	if diags := withUnknownValues(found.sorted(), data, o); len(diags) > 0 {
+		return Job{}, diags
 	}
 	return job, nil
 }
 
 // withUnknownValues adds an error for each value that no job of the file takes. While the file has errors, its parameters are not known.
-func withUnknownValues(faults []task.Fault, data []byte, o Options) []task.Fault {
-	if len(o.Values) == 0 || slices.ContainsFunc(faults, func(f task.Fault) bool { return !IsAboutValue(f) }) {
-		return faults
+func withUnknownValues(diags []task.Diagnostic, data []byte, o Options) []task.Diagnostic {
+	if len(o.Values) == 0 || slices.ContainsFunc(diags, func(d task.Diagnostic) bool { return !IsAboutValue(d) }) {
+		return diags
 	}
-	return append(unknownValues(ParamDefs(data), o.Values), faults...)
+	return append(unknownValues(ParamDefs(data), o.Values), diags...)
 }
 
 // load parses and checks one job. If there are errors, Job.Spec is nil.
-func load(name string, d document, o Options) (Job, *faults) {
-	found := newFaults(d.before)
+func load(name string, d document, o Options) (Job, *diagnostics) {
+	found := newDiagnostics(d.before)
 	job := readJob(found, name, d.text, &o)
 	if job.Spec == nil {
 		found = blameFalseSpaces(found, name, d, &o)
@@ -107,17 +107,17 @@ func load(name string, d document, o Options) (Job, *faults) {
 }
 
 // readJob passes the text of one job through the steps that the package comment lists. It adds the errors to found.
-func readJob(found *faults, name, text string, o *Options) Job {
+func readJob(found *diagnostics, name, text string, o *Options) Job {
 	root := parser{found}.topLevel(text)
 	if root == nil {
 		return Job{}
 	}
-	edit := editor{faults: found, parser: parser{found}, hasList: o.List != nil}
+	edit := editor{diags: found, parser: parser{found}, hasList: o.List != nil}
 	root, text = edit.applySet(root, text, o.Set)
 	noted := &remarks{}
 	hasParams := valueOf(root, paramsKey) != nil
 	folder := &jobFolder{dir: o.Dir, disk: source{open: o.FS}, ignored: o.Ignored, hasParams: hasParams}
-	root, params := applyParams(found, root, newParamReader(found, noted), &binder{faults: found, folder: folder, o: o})
+	root, params := applyParams(found, root, newParamReader(found, noted), &binder{diags: found, folder: folder, o: o})
 	if root == nil {
 		return Job{}
 	}
@@ -130,7 +130,7 @@ func readJob(found *faults, name, text string, o *Options) Job {
 	spec := b.build(name, f)
 	spec.Source = text
 	wakes := b.wakes(f.top)
-	checker{faults: found, places: found.places, folder: folder, now: o.Now}.check(spec, f)
+	checker{diags: found, places: found.places, folder: folder, now: o.Now}.check(spec, f)
 	if found.count() > 0 {
 		return Job{}
 	}
@@ -155,15 +155,16 @@ type Job struct {
 	Meanings []string
 }
 
-// LoadAll parses and checks a job file with one or more jobs, separated by lines that begin with "---". Either the faults or the jobs are nil.
-func LoadAll(name string, data []byte, o Options) ([]Job, []task.Fault) {
-	text, faults := decode(data)
-	if faults != nil {
-		return nil, faults
+// LoadAll parses and checks a job file with one or more jobs, separated by lines that begin with "---". Either the errors or the
+// jobs are nil.
+func LoadAll(name string, data []byte, o Options) ([]Job, []task.Diagnostic) {
+	text, diags := decode(data)
+	if diags != nil {
+		return nil, diags
 	}
 	parts := documents(text)
 	var jobs []Job
-	var all []task.Fault
+	var all []task.Diagnostic
 	first := map[string]string{} // where each job name first appears
 	for _, part := range parts {
 		job, found := load(name, part, o)

@@ -7,9 +7,9 @@ import (
 
 func TestOneFileHoldsSeveralJobs(t *testing.T) {
 	const text = "# two jobs\r\n---\r\nname: a\nrun: |\n  echo one\n  --- x\n---\nname: b\nrun: echo two\n---\n# nothing more\n"
-	jobs, faults := LoadAll("job.yaml", []byte(text), beside)
-	if len(faults) > 0 {
-		t.Fatal(Render("job.yaml", faults))
+	jobs, diags := LoadAll("job.yaml", []byte(text), beside)
+	if len(diags) > 0 {
+		t.Fatal(Render("job.yaml", diags))
 	}
 	if len(jobs) != 2 || jobs[0].Spec.Name != "a" || jobs[1].Spec.Name != "b" {
 		t.Fatalf("%+v", jobs)
@@ -18,26 +18,26 @@ func TestOneFileHoldsSeveralJobs(t *testing.T) {
 		t.Errorf("the source of b is %q", got)
 	}
 	for _, job := range jobs { // each job's source text is a valid job file by itself
-		if _, faults := Load("job.yaml", []byte(job.Spec.Source), beside); len(faults) > 0 {
-			t.Error(Render("job.yaml", faults))
+		if _, diags := Load("job.yaml", []byte(job.Spec.Source), beside); len(diags) > 0 {
+			t.Error(Render("job.yaml", diags))
 		}
 	}
 }
 
 func TestErrorsInSeveralJobsHaveTheRightLines(t *testing.T) {
-	_, faults := LoadAll("job.yaml", []byte("name: a\nrun: x\n---\nname: b\nrum: x\n---\nname: a\nrun: y\n"), beside)
+	_, diags := LoadAll("job.yaml", []byte("name: a\nrun: x\n---\nname: b\nrum: x\n---\nname: a\nrun: y\n"), beside)
 	var lines []int
-	for _, f := range faults {
-		lines = append(lines, f.Line)
+	for _, d := range diags {
+		lines = append(lines, d.Line)
 	}
-	if len(lines) != 2 || lines[0] != 5 || lines[1] != 7 || !strings.Contains(faults[1].Message, "at line 1") {
-		t.Errorf("%s", Render("job.yaml", faults))
+	if len(lines) != 2 || lines[0] != 5 || lines[1] != 7 || !strings.Contains(diags[1].Message, "at line 1") {
+		t.Errorf("%s", Render("job.yaml", diags))
 	}
 }
 
 func TestALargeFileOfSeveralJobsIsRefusedWhole(t *testing.T) {
 	one := "---\nname: a\nrun: |\n  " + strings.Repeat("x", 100<<10) + "\n"
-	if jobs, faults := LoadAll("job.yaml", []byte(strings.Repeat(one, 3)), beside); jobs != nil || len(faults) != 1 {
-		t.Errorf("%d jobs, %d faults", len(jobs), len(faults))
+	if jobs, diags := LoadAll("job.yaml", []byte(strings.Repeat(one, 3)), beside); jobs != nil || len(diags) != 1 {
+		t.Errorf("%d jobs, %d errors", len(jobs), len(diags))
 	}
 }

@@ -18,9 +18,9 @@ func TestJobFilesOfTheManual(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		spec, faults := Load(file, data, Options{Dir: dir, FS: os.DirFS, Now: noon.Now})
+		spec, diags := Load(file, data, Options{Dir: dir, FS: os.DirFS, Now: noon.Now})
 		if spec == nil {
-			t.Error(Render(file, faults))
+			t.Error(Render(file, diags))
 			continue
 		}
 		accepted(t, spec)

@@ -35,9 +35,9 @@ func TestALinkIsMadeOnlyIfItsTargetHasAllThatItsCopyHas(t *testing.T) {
 		"files: [N/, N/.bin/*]":        "[" + inner + " {N/a N/.pnpm/a}] [N/.pnpm/a/cli N/.pnpm/b/lib]",
 		"files: [N/]\nworkdir: /mnt/a": "[] [" + all + "]",
 	} {
-		spec, faults := said("run: x\n"+long(keys), Options{Dir: dir, FS: os.DirFS})
+		spec, diags := said("run: x\n"+long(keys), Options{Dir: dir, FS: os.DirFS})
 		if spec == nil {
-			t.Fatal(faults)
+			t.Fatal(diags)
 		}
 		if got := fmt.Sprint(spec.Stages[0].Links, slices.Sorted(maps.Keys(spec.Incidental))); got != long(want) {
 			t.Errorf("%s: got %s, want %s", keys, got, want)

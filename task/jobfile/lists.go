@@ -26,10 +26,10 @@ func (w *walker) pairs(s *scope, k *key, n *yaml.Node, field string) any {
 				hint = fmt.Sprintf("write %s: {%s: %s}", k.name, name, names.Quote(value))
 			}
 		}
-		w.faults.addAt(n, path, field+" takes a map of names to values, not a list", hint)
+		w.diags.addAt(n, path, field+" takes a map of names to values, not a list", hint)
 		return nil
 	case v.Kind != yaml.MappingNode:
-		w.faults.mistyped(n, path, field+" takes a map of names to values", k)
+		w.diags.mistyped(n, path, field+" takes a map of names to values", k)
 		return nil
 	}
 	out := []task.KV(nil)
@@ -39,24 +39,24 @@ func (w *walker) pairs(s *scope, k *key, n *yaml.Node, field string) any {
 		value := deref(e.value)
 		w.places[item] = e.key
 		if value.Kind != yaml.ScalarNode {
-			w.faults.addAt(e.value, item, fmt.Sprintf("%s %s takes one text, not a list or map", field, names.Quote(e.name)), "put it in quotes if these characters are part of the text")
+			w.diags.addAt(e.value, item, fmt.Sprintf("%s %s takes one text, not a list or map", field, names.Quote(e.name)), "put it in quotes if these characters are part of the text")
 			continue
 		}
 		if i > 0 && v.Style&yaml.FlowStyle != 0 && w.cutByComma(k, entries[i-1], e, item) {
 			continue
 		}
 		if hidden := names.Hidden(e.name); hidden != "" && k.name == "env" && !names.HasControl(e.name, false) { // package validate refuses those
-			w.faults.addAt(e.key, item, fmt.Sprintf("%s %s has %s", field, names.Quote(e.name), hidden), "delete it, or type a plain space instead")
+			w.diags.addAt(e.key, item, fmt.Sprintf("%s %s has %s", field, names.Quote(e.name), hidden), "delete it, or type a plain space instead")
 			continue
 		}
 		// A job setting that is indented too far would silently become an environment variable.
 		if slipped := find(schema, e.name); slipped != nil && slipped.in == inWork && slipped.instead == "" && k.name == "env" && deref(e.key).Style == 0 {
-			w.faults.addAt(e.key, item, fmt.Sprintf("%q is a job setting, but is indented as a variable in env", e.name),
+			w.diags.addAt(e.key, item, fmt.Sprintf("%q is a job setting, but is indented as a variable in env", e.name),
 				fmt.Sprintf("indent it like env, or write %q with the quotes if a variable of that name is meant", e.name))
 			continue
 		}
 		if bad := names.Unfit(value.Value); bad != "" {
-			w.faults.addAt(e.value, item, fmt.Sprintf("%s %s %s", field, names.Quote(e.name), bad), "")
+			w.diags.addAt(e.value, item, fmt.Sprintf("%s %s %s", field, names.Quote(e.name), bad), "")
 			continue
 		}
 		out = append(out, task.KV{Name: e.name, Value: value.Value})
@@ -79,7 +79,7 @@ func (w *walker) list(s *scope, k *key, n *yaml.Node, field string) any {
 				hint = fmt.Sprintf("write command: [%s], or run: %s for a shell", strings.Join(strings.Fields(v.Value), ", "), v.Value)
 			}
 		}
-		w.faults.addAt(n, path, field+" takes a list", hint)
+		w.diags.addAt(n, path, field+" takes a list", hint)
 		return nil
 	}
 	texts, numbers := []string{}, []int{}
@@ -90,18 +90,18 @@ func (w *walker) list(s *scope, k *key, n *yaml.Node, field string) any {
 		w.places[item] = c
 		switch {
 		case e.Kind != yaml.ScalarNode:
-			w.faults.addAt(c, item, field+" takes a flat list of texts", "a text with characters like { [ : needs quotes")
+			w.diags.addAt(c, item, field+" takes a flat list of texts", "a text with characters like { [ : needs quotes")
 		case hasNumbers:
 			if code, ok := integer(e.Value); ok {
 				numbers = append(numbers, code)
 			} else {
-				w.faults.addAt(c, item, fmt.Sprintf("%s %s is not a whole number", field, names.Quote(e.Value)), suggestNumber(e.Value))
+				w.diags.addAt(c, item, fmt.Sprintf("%s %s is not a whole number", field, names.Quote(e.Value)), suggestNumber(e.Value))
 			}
 		case empty(e):
-			w.faults.addAt(c, item, field+" has an empty entry", `write "" if the empty text is meant`)
+			w.diags.addAt(c, item, field+" has an empty entry", `write "" if the empty text is meant`)
 		default:
 			if bad := names.Unfit(e.Value); bad != "" {
-				w.faults.addAt(c, item, fmt.Sprintf("%s: entry %d %s", field, i+1, bad), "")
+				w.diags.addAt(c, item, fmt.Sprintf("%s: entry %d %s", field, i+1, bad), "")
 			}
 			w.cutByComment(e, field)
 			texts = append(texts, e.Value)
@@ -118,12 +118,12 @@ func (w *walker) files(s *scope, k *key, n *yaml.Node) any {
 	path, v := join(s.path, k.name), deref(n)
 	from := func(entry *yaml.Node) {
 		if w.places[path+".from"] != nil {
-			w.faults.addAt(entry, path, "files can name only one earlier stage", "let a stage between them get the files of one, and have them as its results")
+			w.diags.addAt(entry, path, "files can name only one earlier stage", "let a stage between them get the files of one, and have them as its results")
 			return
 		}
 		w.walk(s, k.sub, deref(entry), k.name)
-		if get(s, "files.from", "") == "" && !w.faults.blamed(path) {
-			w.faults.addAt(entry, path, "files.from must name a stage", like(&k.sub[0]))
+		if get(s, "files.from", "") == "" && !w.diags.blamed(path) {
+			w.diags.addAt(entry, path, "files.from must name a stage", like(&k.sub[0]))
 		}
 	}
 	if v.Kind == yaml.MappingNode {
@@ -163,35 +163,35 @@ func (w *walker) shards(s *scope, k *key, n, v *yaml.Node) {
 		case !slices.Contains(rivals["shards"], e.name):
 			beside = sub
 		case first != "":
-			w.faults.addAt(e.key, path, fmt.Sprintf("shards can have %s or %s, not both", first, e.name), "")
+			w.diags.addAt(e.key, path, fmt.Sprintf("shards can have %s or %s, not both", first, e.name), "")
 		default:
 			first, found = e.name, true
 		}
 	}
 	switch {
 	case !found && beside != nil:
-		w.faults.addAt(n, path, fmt.Sprintf("shards.%s needs another key beside it", beside.name), like(beside))
+		w.diags.addAt(n, path, fmt.Sprintf("shards.%s needs another key beside it", beside.name), like(beside))
 	case !found:
-		w.faults.mistyped(n, path, "shards has none of count, items, files, lines, csv, range, from", k)
+		w.diags.mistyped(n, path, "shards has none of count, items, files, lines, csv, range, from", k)
 	}
 }
 
 func (w *walker) stages(v, n *yaml.Node, k *key) any {
 	switch {
 	case v.Kind == yaml.MappingNode && len(v.Content) > 0:
-		w.faults.addAt(n, k.name, "stages takes a list, not a map", fmt.Sprintf("write each stage as a list entry with a name: - name: %s", deref(v.Content[0]).Value))
+		w.diags.addAt(n, k.name, "stages takes a list, not a map", fmt.Sprintf("write each stage as a list entry with a name: - name: %s", deref(v.Content[0]).Value))
 		return nil
 	case v.Kind != yaml.SequenceNode:
-		w.faults.mistyped(n, k.name, "stages takes a list", k)
+		w.diags.mistyped(n, k.name, "stages takes a list", k)
 		return nil
 	case len(v.Content) == 0:
-		w.faults.mistyped(n, k.name, "stages is empty", k)
+		w.diags.mistyped(n, k.name, "stages is empty", k)
 		return nil
 	}
 	var out []*scope
 	for i, c := range v.Content {
 		if i == task.MaxStages {
-			w.faults.addAt(c, k.name, fmt.Sprintf("more than %d stages", task.MaxStages), "")
+			w.diags.addAt(c, k.name, fmt.Sprintf("more than %d stages", task.MaxStages), "")
 			break
 		}
 		out = append(out, w.stage(fmt.Sprintf("stages[%d]", i), c))
@@ -204,7 +204,7 @@ func (w *walker) stage(path string, n *yaml.Node) *scope {
 	w.places[path] = n
 	v := deref(n)
 	if v.Kind != yaml.MappingNode {
-		w.faults.addAt(n, path, path+" takes a map of keys", "as in {name: first, run: ./a.sh}")
+		w.diags.addAt(n, path, path+" takes a map of keys", "as in {name: first, run: ./a.sh}")
 		return s
 	}
 	w.walk(s, keysIn(inStage), v, "")

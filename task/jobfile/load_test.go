@@ -29,8 +29,8 @@ func TestBytes(t *testing.T) {
 		{"NUL", "name: x\nrun: \x00\n", "U+0000", 2, 6},
 		{"escape sign", "name: x\nrun: é\x1b[2J\n", "U+001B", 2, 7},
 		{"noncharacter", "name: x\nrun: \uFFFE\n", "U+FFFE", 2, 6},
-		{"CRLF with a fault", "name: x\r\nrun: a\r\nshrads: 2\r\n", `unknown key "shrads"`, 3, 1},
-		{"old Mac line ends with a fault", "name: x\rrun: a\rshrads: 2\r", `unknown key "shrads"`, 3, 1},
+		{"CRLF with an error", "name: x\r\nrun: a\r\nshrads: 2\r\n", `unknown key "shrads"`, 3, 1},
+		{"old Mac line ends with an error", "name: x\rrun: a\rshrads: 2\r", `unknown key "shrads"`, 3, 1},
 		{"tab after colon", "name:\tx\nrun:\ta\n", "", 0, 0},
 		{"lone surrogate", `{"name": "x", "run": "\ud83d"}`, "not a valid Unicode character", 1, 25},
 		{"half a JSON", `{"name": "x", "run": "\ud83d\ude00`, "not a valid Unicode character", 1, 25},
@@ -38,18 +38,18 @@ func TestBytes(t *testing.T) {
 		{"larger", hello + "# " + strings.Repeat("x", task.MaxJobFileBytes-len(hello)-1), "job file is too large", 0, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			spec, faults := Load("x", []byte(c.data), Options{})
+			spec, diags := Load("x", []byte(c.data), Options{})
 			if c.want == "" {
 				if spec == nil {
-					t.Fatal(Render("x", faults))
+					t.Fatal(Render("x", diags))
 				}
 				if accepted(t, spec); spec.Source != strings.TrimPrefix(c.data, "\uFEFF") {
 					t.Error("the source is not the file")
 				}
 				return
 			}
-			if spec != nil || len(faults) != 1 || !strings.Contains(faults[0].Message, c.want) || faults[0].Line != c.line || faults[0].Column != c.col {
-				t.Errorf("got %+v, want %q at %d:%d", faults, c.want, c.line, c.col)
+			if spec != nil || len(diags) != 1 || !strings.Contains(diags[0].Message, c.want) || diags[0].Line != c.line || diags[0].Column != c.col {
+				t.Errorf("got %+v, want %q at %d:%d", diags, c.want, c.line, c.col)
 			}
 		})
 	}
@@ -64,9 +64,9 @@ func TestScriptsHaveUnixLineEnds(t *testing.T) {
 		{"escaped mark before #!", "name: x\nrun: \"\\uFEFF#!/bin/sh\"\n", "#!/bin/sh"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			spec, faults := Load("x", []byte(c.data), Options{})
+			spec, diags := Load("x", []byte(c.data), Options{})
 			if spec == nil {
-				t.Fatal(Render("x", faults))
+				t.Fatal(Render("x", diags))
 			}
 			if got := spec.Stages[0].Run; got != c.want {
 				t.Errorf("run is %q, want %q", got, c.want)
@@ -79,9 +79,9 @@ func TestScriptsHaveUnixLineEnds(t *testing.T) {
 func TestLargeValuesOfVariables(t *testing.T) {
 	for size, ok := range map[int]bool{100 << 10: true, 131_069: true, 131_070: false, 200 << 10: false} {
 		value := strings.Repeat("v", size)
-		spec, faults := Load("x", []byte(hello+"env: {A: "+value+"}\n"), Options{})
+		spec, diags := Load("x", []byte(hello+"env: {A: "+value+"}\n"), Options{})
 		if (spec != nil) != ok {
-			t.Errorf("%d bytes: %v", size, faults)
+			t.Errorf("%d bytes: %v", size, diags)
 		}
 		if ok && spec.Stages[0].Env[0].Value != value {
 			t.Errorf("%d bytes: changed", size)
@@ -92,32 +92,32 @@ func TestLargeValuesOfVariables(t *testing.T) {
 // The API server must not read its own files for a client's job file.
 func TestWithoutFileSystemNothingIsExpanded(t *testing.T) {
 	data := hello + "files: [a.sh, \"*.sh\"]\nshards: {lines: customers.txt}\n"
-	spec, faults := Load("x", []byte(data), Options{})
-	if spec != nil || len(faults) != 3 {
-		t.Fatalf("got %v", faults)
+	spec, diags := Load("x", []byte(data), Options{})
+	if spec != nil || len(diags) != 3 {
+		t.Fatalf("got %v", diags)
 	}
-	for _, f := range faults {
-		if !strings.Contains(f.Message, "the machine that submits the job") || !strings.Contains(f.Suggestion, "lanjobs submit") {
-			t.Errorf("got %+v", f)
+	for _, d := range diags {
+		if !strings.Contains(d.Message, "the machine that submits the job") || !strings.Contains(d.Suggestion, "lanjobs submit") {
+			t.Errorf("got %+v", d)
 		}
 	}
 }
 
 func TestWithoutDirectoryOnlyAbsoluteNames(t *testing.T) {
 	o := Options{FS: disk}
-	if spec, faults := Load("-", []byte(hello+"shards: {lines: customers.txt}\n"), o); spec != nil || !strings.Contains(faults[0].Message, "is a relative path") {
-		t.Errorf("got %v", faults)
+	if spec, diags := Load("-", []byte(hello+"shards: {lines: customers.txt}\n"), o); spec != nil || !strings.Contains(diags[0].Message, "is a relative path") {
+		t.Errorf("got %v", diags)
 	}
-	if spec, faults := Load("-", []byte(hello+"shards: {lines: /job/customers.txt}\n"), o); spec == nil || spec.Stages[0].Shards != 3 {
-		t.Errorf("got %v", faults)
+	if spec, diags := Load("-", []byte(hello+"shards: {lines: /job/customers.txt}\n"), o); spec == nil || spec.Stages[0].Shards != 3 {
+		t.Errorf("got %v", diags)
 	}
 }
 
 func TestSetOverridesAllStages(t *testing.T) {
 	data := "name: x\nenv: {A: top}\nstages:\n  - {name: a, run: a, env: {A: own, B: own}}\n  - {name: b, run: b}\n"
-	spec, faults := Load("x", []byte(data), Options{Set: map[string]string{"env.A": "set", "env.C": "a=b"}})
+	spec, diags := Load("x", []byte(data), Options{Set: map[string]string{"env.A": "set", "env.C": "a=b"}})
 	if spec == nil {
-		t.Fatal(Render("x", faults))
+		t.Fatal(Render("x", diags))
 	}
 	want := [][]task.KV{{{Name: "A", Value: "set"}, {Name: "B", Value: "own"}, {Name: "C", Value: "a=b"}}, {{Name: "A", Value: "set"}, {Name: "C", Value: "a=b"}}}
 	for i, w := range want {
@@ -126,8 +126,8 @@ func TestSetOverridesAllStages(t *testing.T) {
 		}
 	}
 	for _, key := range []string{"timeout", "env.", "env.LANJOBS_X", "env.A=B", "label.a"} {
-		if spec, faults := Load("x", []byte(data), Options{Set: map[string]string{key: "1"}}); spec != nil || len(faults) != 1 || faults[0].Line != 0 {
-			t.Errorf("--set %s: %v", key, faults)
+		if spec, diags := Load("x", []byte(data), Options{Set: map[string]string{key: "1"}}); spec != nil || len(diags) != 1 || diags[0].Line != 0 {
+			t.Errorf("--set %s: %v", key, diags)
 		}
 	}
 }
@@ -142,12 +142,12 @@ func TestLoadIsDeterministic(t *testing.T) {
 	}
 }
 
-func TestFaultsNameTheirPath(t *testing.T) {
+func TestDiagnosticsNameTheirPath(t *testing.T) {
 	data := "name: x\nretry: {max: 1s}\nstages:\n  - {name: a, run: a, env: {LANJOBS_X: 1}, timeout: 5}\n  - {name: b, run: b, needs: [c], lease: {ttl: 1s}}\n"
-	_, faults := Load("x", []byte(data), Options{})
+	_, diags := Load("x", []byte(data), Options{})
 	var got []string
-	for _, f := range faults {
-		got = append(got, f.Path)
+	for _, d := range diags {
+		got = append(got, d.Path)
 	}
 	want := []string{"retry.max", "stages[0].env.LANJOBS_X", "stages[0].timeout", "stages[1].needs[0]", "stages[1].lease.ttl"}
 	if !slices.Equal(got, want) {

@@ -40,10 +40,10 @@ func TestOnlyInputsWithTwoMeaningsGetANote(t *testing.T) {
 		"env_files: [/plain.env, /elsewhere.env]\nrun: x":                    "",
 		"env: {DEST: ~/b}\nstages: [{name: a, run: x}, {name: b, run: x}]\n": "DEST",
 	} {
-		job, faults := LoadJob("job.yaml", []byte("name: a\n"+text), o)
+		job, diags := LoadJob("job.yaml", []byte("name: a\n"+text), o)
 		switch got := job.Meanings; {
-		case len(faults) > 0:
-			t.Errorf("%s: %+v", text, faults)
+		case len(diags) > 0:
+			t.Errorf("%s: %+v", text, diags)
 		case want == "" && len(got) > 0:
 			t.Errorf("%s: %q", text, got)
 		case want != "" && (len(got) != 1 || !strings.Contains(got[0], want) || strings.Contains(got[0], "cret") || !slices.Contains(job.Notes, got[0])):

@@ -56,9 +56,9 @@ func TestNotesWarnAboutLikelyMistakes(t *testing.T) {
 		"run: a\nschedule: {cron: 0 3 * * *}":                            {"timezone: America/New_York"},
 		"run: a\nschedule: {cron: 0 3 * * *, timezone: UTC}":             nil,
 	} {
-		jobs, faults := LoadAll("job.yaml", []byte("name: x\n"+text+"\n"), o)
-		if len(faults) > 0 {
-			t.Errorf("%s", Render("job.yaml", faults))
+		jobs, diags := LoadAll("job.yaml", []byte("name: x\n"+text+"\n"), o)
+		if len(diags) > 0 {
+			t.Errorf("%s", Render("job.yaml", diags))
 			continue
 		}
 		got := jobs[0].Notes
@@ -90,9 +90,9 @@ func TestNotesWarnAboutSuspiciousItemLines(t *testing.T) {
 	} {
 		o := beside
 		o.FS = func(string) fs.FS { return fstest.MapFS{"list": &fstest.MapFile{Data: []byte(list), Mode: 0o644}} }
-		jobs, faults := LoadAll("job.yaml", []byte("name: x\nshards: {lines: list}\nrun: echo\n"), o)
-		if len(faults) > 0 {
-			t.Fatalf("%q: %s", list, Render("job.yaml", faults))
+		jobs, diags := LoadAll("job.yaml", []byte("name: x\nshards: {lines: list}\nrun: echo\n"), o)
+		if len(diags) > 0 {
+			t.Fatalf("%q: %s", list, Render("job.yaml", diags))
 		}
 		got := jobs[0].Notes
 		if len(got) != len(want) {

@@ -45,8 +45,8 @@ func TestRangesOfNumbers(t *testing.T) {
 // The idempotency key can use variables from --set, so that the same job file can be submitted once per month.
 func TestSetReachesTheIdempotencyKey(t *testing.T) {
 	data := []byte(hello + "env: {MONTH: none}\nidempotency_key: invoices-${MONTH}\n")
-	spec, faults := Load("x", data, Options{Set: map[string]string{"env.MONTH": "2026-12"}})
+	spec, diags := Load("x", data, Options{Set: map[string]string{"env.MONTH": "2026-12"}})
 	if spec == nil || spec.IdempotencyKey != "invoices-2026-12" {
-		t.Errorf("got %+v, %v", spec, faults)
+		t.Errorf("got %+v, %v", spec, diags)
 	}
 }

@@ -68,7 +68,7 @@ func (a *attacher) whyNotOwn(p *ownPattern, st *task.StageSpec, table *itemlist.
 }
 
 func (a *attacher) refuseOwn(p *ownPattern, what, suggestion string) {
-	a.faults.refuse(p.path, fmt.Sprintf("files: %s %s", names.Quote(p.written), what), suggestion)
+	a.diags.refuse(p.path, fmt.Sprintf("files: %s %s", names.Quote(p.written), what), suggestion)
 }
 
 // addOwnFiles gives a stage the files of its items. Call it when the spec has the files that all shards get.
@@ -96,7 +96,7 @@ func (a *attacher) addOwnFiles(spec *task.Spec, st *task.StageSpec, s *scope, pa
 		all = append(all, found)
 	}
 	sorted := slices.Sorted(maps.Keys(places))
-	if len(sorted) == 0 || a.faults.count() > 0 {
+	if len(sorted) == 0 || a.diags.count() > 0 {
 		return
 	}
 	for i, name := range sorted {

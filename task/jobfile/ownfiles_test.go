@@ -75,9 +75,9 @@ func TestPlaceholdersInFilesForOtherLists(t *testing.T) {
 	} {
 		o := withSamples(t, "a,")
 		o.List = nil
-		spec, faults := said("run: x\n"+strings.Replace(keys, ", files", "\nfiles", 1), o)
+		spec, diags := said("run: x\n"+strings.Replace(keys, ", files", "\nfiles", 1), o)
 		if spec == nil || filesByPosition(spec) != want {
-			t.Errorf("%s: want %q. %s", keys, want, faults)
+			t.Errorf("%s: want %q. %s", keys, want, diags)
 		}
 	}
 }
@@ -100,8 +100,8 @@ func TestAPlaceholderInFilesThatCannotWorkIsRefused(t *testing.T) {
 		{inStage + `, files: ["{}"]}]`, "a,", "not known when"},
 		{inStage + "}]\n" + `files: ["{}"]`, "a,", "the top level"},
 	} {
-		if spec, faults := said(c.text, withSamples(t, c.rows)); spec != nil || !strings.Contains(faults, c.want) || strings.Count(faults, "job.yaml:") != 1 {
-			t.Errorf("%s: want one error with %q, got: %s", c.text, c.want, faults)
+		if spec, diags := said(c.text, withSamples(t, c.rows)); spec != nil || !strings.Contains(diags, c.want) || strings.Count(diags, "job.yaml:") != 1 {
+			t.Errorf("%s: want one error with %q, got: %s", c.text, c.want, diags)
 		}
 	}
 }
@@ -109,15 +109,15 @@ func TestAPlaceholderInFilesThatCannotWorkIsRefused(t *testing.T) {
 func TestTheHeadingOfAStoredTableIsStillAPlaceholder(t *testing.T) {
 	o := withSamples(t, "a,a.fq")
 	o.List.Headings = o.List.Columns
-	if spec, faults := said(ofTable+`["{Read 1}"]`, o); spec == nil || filesByPosition(spec) != "a.fq | " {
-		t.Error(faults)
+	if spec, diags := said(ofTable+`["{Read 1}"]`, o); spec == nil || filesByPosition(spec) != "a.fq | " {
+		t.Error(diags)
 	}
 }
 
 func TestRowsWithTheSameCellShareAMatch(t *testing.T) {
-	spec, faults := said(ofTable+`["data/{id}"]`, withSamples(t, strings.Repeat("a,;b,;", 500)))
+	spec, diags := said(ofTable+`["data/{id}"]`, withSamples(t, strings.Repeat("a,;b,;", 500)))
 	if spec == nil {
-		t.Fatal(faults)
+		t.Fatal(diags)
 	}
 	if own := spec.Stages[0].OwnFiles; len(own.Files) != 4 || fmt.Sprint(own.Patterns[0].Matches) != "[[0 1 2] [3]]" {
 		t.Errorf("%+v", own)
@@ -127,8 +127,8 @@ func TestRowsWithTheSameCellShareAMatch(t *testing.T) {
 func TestASurveyGivesTheFilesOfAnyRow(t *testing.T) {
 	o := withSamples(t, StandIn+","+StandIn)
 	o.Survey = &Survey{}
-	if spec, faults := said(ofTable+`["data/{id}/*.fq", "{read_1}"]`, o); spec == nil || spec.Stages[0].HasOwnFiles() {
-		t.Fatal(spec, faults)
+	if spec, diags := said(ofTable+`["data/{id}/*.fq", "{read_1}"]`, o); spec == nil || spec.Stages[0].HasOwnFiles() {
+		t.Fatal(spec, diags)
 	}
 	if got, err := o.Survey.OwnFiles("b,a.fq"); err != nil || !slices.Equal(got, []string{"a.fq", "data/b/1.fq"}) {
 		t.Error(got, err)

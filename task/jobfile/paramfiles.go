@@ -24,7 +24,7 @@ type sentValue struct {
 // locate finds the file or folder of a value. A default is relative to the job file, and a given value to Options.ValuesDir.
 func (b *binder) locate(p *param, value string, given bool) (found sentValue, ok bool) {
 	say := func(what, advice string) (sentValue, bool) {
-		b.faults.refuseValue(p.Name, describeValue(p.Name, value, given)+" "+what, advice)
+		b.diags.refuseValue(p.Name, describeValue(p.Name, value, given)+" "+what, advice)
 		return sentValue{}, false
 	}
 	found = sentValue{root: b.o.Dir, name: path.Clean(value)}
@@ -98,7 +98,7 @@ func (b *binder) keepFiles(p task.Param) {
 		return
 	}
 	if !b.keep(p.Has) { // a list of items is read, and not sent
-		b.faults.refuseValue(p.Name, fmt.Sprintf("the earlier job has not stored its %s %s", p.Name, names.Quote(p.Shown())), "give it again")
+		b.diags.refuseValue(p.Name, fmt.Sprintf("the earlier job has not stored its %s %s", p.Name, names.Quote(p.Shown())), "give it again")
 	}
 	b.folder.sent.taken = append(b.folder.sent.taken, p.Value)
 }

@@ -30,12 +30,12 @@ func replaceParams(text string, with func(variable string) string) string {
 
 // knownVariables records an error for each variable of a parameter in a scalar that is not among the known ones, and reports whether there is
 // none.
-func knownVariables(f *faults, n *yaml.Node, path string, known []string, otherwise string) bool {
+func knownVariables(diags *diagnostics, n *yaml.Node, path string, known []string, otherwise string) bool {
 	all := true
 	replaceParams(n.Value, func(variable string) string {
 		if !slices.Contains(known, variable) {
 			all = false
-			f.addAt(n, path, "${"+variable+"} has no value here", cmp.Or(otherwise, names.DidYouMean(known, variable)))
+			diags.addAt(n, path, "${"+variable+"} has no value here", cmp.Or(otherwise, names.DidYouMean(known, variable)))
 		}
 		return ""
 	})
@@ -66,7 +66,7 @@ func unescapePattern(pattern string) string { return escaped().ReplaceAllString(
 
 // inserter writes the values of parameters into the tree of a job file.
 type inserter struct {
-	faults *faults
+	diags  *diagnostics
 	params []task.Param
 	known  []string
 	value  func(variable string) (string, bool)
@@ -76,8 +76,8 @@ type inserter struct {
 
 // insertValues replaces the variables of parameters in all keys but those that a machine expands itself, where a value stays data.
 // It returns the parameters whose files a key sends.
-func insertValues(f *faults, root *yaml.Node, params []task.Param, known []string) (named []string) {
-	in := inserter{faults: f, params: params, known: known, value: task.Lookup(task.ParamVars(params)), done: map[*yaml.Node]bool{}}
+func insertValues(diags *diagnostics, root *yaml.Node, params []task.Param, known []string) (named []string) {
+	in := inserter{diags: diags, params: params, known: known, value: task.Lookup(task.ParamVars(params)), done: map[*yaml.Node]bool{}}
 	stages, _ := stagesOf(root)
 	for _, part := range slices.Compact(append([]*yaml.Node{root}, stages...)) {
 		in.fill(part, "")
@@ -109,7 +109,7 @@ func (in *inserter) fillScalar(n *yaml.Node, field string) (stays bool) {
 	if stays, done := in.done[n]; done {
 		return stays
 	}
-	if !strings.Contains(n.Value, task.ParamPrefix) || !knownVariables(in.faults, n, "", in.known, "") || field == "command" || within(field, "env") {
+	if !strings.Contains(n.Value, task.ParamPrefix) || !knownVariables(in.diags, n, "", in.known, "") || field == "command" || within(field, "env") {
 		return true
 	}
 	sends := slices.Contains([]string{"files", "setup_files", "shards.files", "shards.lines", "shards.csv"}, field)

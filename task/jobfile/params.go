@@ -48,8 +48,8 @@ type Outline struct {
 
 // Outlines returns the outline of each job of a file. It leaves out what has errors: loading the file reports them.
 func Outlines(data []byte) (out []Outline) {
-	text, faults := decode(data)
-	if faults != nil {
+	text, diags := decode(data)
+	if diags != nil {
 		return nil
 	}
 	for _, d := range documents(text) {
@@ -57,7 +57,7 @@ func Outlines(data []byte) (out []Outline) {
 		if root == nil {
 			continue
 		}
-		reader := newParamReader(newFaults(d.before), &remarks{})
+		reader := newParamReader(newDiagnostics(d.before), &remarks{})
 		root = reader.parser.spelledOut(root)
 		scalar := func(key string) string { return cmp.Or(valueOf(root, key), &yaml.Node{}).Value }
 		out = append(out, Outline{Name: scalar("name"), Description: scalar("description"), Scheduled: valueOf(root, "schedule") != nil,
@@ -94,14 +94,14 @@ func Declares(defs []task.ParamDef, name string) bool {
 
 // paramReader reads and checks the declarations of parameters.
 type paramReader struct {
-	faults *faults
+	diags  *diagnostics
 	places keyPlaces
 	parser parser
 	walker *walker
 }
 
-func newParamReader(f *faults, r *remarks) paramReader {
-	return paramReader{faults: f, places: f.places, parser: parser{f}, walker: newWalker(f, r, true)}
+func newParamReader(diags *diagnostics, r *remarks) paramReader {
+	return paramReader{diags: diags, places: diags.places, parser: parser{diags}, walker: newWalker(diags, r, true)}
 }
 
 // declared returns the parameters of a job, in the order of its file.
@@ -111,17 +111,17 @@ func (r paramReader) declared(root *yaml.Node) (params []param) {
 		return nil
 	}
 	if n.Kind != yaml.MappingNode {
-		r.faults.mistyped(n, paramsKey, "params takes a map of names", find(schema, paramsKey))
+		r.diags.mistyped(n, paramsKey, "params takes a map of names", find(schema, paramsKey))
 		return nil
 	}
 	entries := r.parser.entries(n, paramsKey)
 	if len(entries) > task.MaxParams {
-		r.faults.addAt(entries[task.MaxParams].key, paramsKey, fmt.Sprintf("the job has more than %d parameters", task.MaxParams), "")
+		r.diags.addAt(entries[task.MaxParams].key, paramsKey, fmt.Sprintf("the job has more than %d parameters", task.MaxParams), "")
 		return nil
 	}
 	for _, e := range entries {
 		if bad := validate.BadParamName(e.name); bad != "" {
-			r.faults.addAt(e.key, join(paramsKey, e.name), names.Quote(e.name)+" "+bad, "write words of a-z and 0-9 with one _ between them, and begin with a letter")
+			r.diags.addAt(e.key, join(paramsKey, e.name), names.Quote(e.name)+" "+bad, "write words of a-z and 0-9 with one _ between them, and begin with a letter")
 			continue
 		}
 		p := r.declaration(e)
@@ -139,9 +139,9 @@ func (r paramReader) declaration(e entry) param {
 	case e.value.Kind == yaml.MappingNode:
 		r.walker.walk(s, paramKeys, e.value, field)
 	case slices.Contains(task.ParamTypes, task.ParamType(e.value.Value)):
-		r.faults.addAt(e.value, field, field+" takes a map of keys", fmt.Sprintf("write %s: {type: %s}", e.name, e.value.Value))
+		r.diags.addAt(e.value, field, field+" takes a map of keys", fmt.Sprintf("write %s: {type: %s}", e.name, e.value.Value))
 	case !empty(e.value):
-		r.faults.addAt(e.value, field, field+" takes a map of keys", fmt.Sprintf("write %s: {default: %s}", e.name, cmp.Or(e.value.Value, "VALUE")))
+		r.diags.addAt(e.value, field, field+" takes a map of keys", fmt.Sprintf("write %s: {default: %s}", e.name, cmp.Or(e.value.Value, "VALUE")))
 	}
 	text := func(key, def string) string { return get(s, field+"."+key, def) }
 	p := param{written: text("default", "")}
@@ -157,32 +157,32 @@ func (r paramReader) declaration(e entry) param {
 
 // checkDeclaration checks that the keys of a parameter fit together. earlier has the parameters before it.
 func (r paramReader) checkDeclaration(p *param, earlier []param) {
-	if r.faults.blamed(join(paramsKey, p.Name)) {
+	if r.diags.blamed(join(paramsKey, p.Name)) {
 		return
 	}
 	say := func(key, text string, bad *badValue) {
 		if bad != nil {
-			r.faults.refuse(p.key(key), fmt.Sprintf("%s %s %s", p.key(key), names.Quote(text), bad.what), bad.advice)
+			r.diags.refuse(p.key(key), fmt.Sprintf("%s %s %s", p.key(key), names.Quote(text), bad.what), bad.advice)
 		}
 	}
 	for key, limit := range map[string]string{"min": p.Min, "max": p.Max} {
 		switch {
 		case r.places[p.key(key)] == nil:
 		case !isOrdered(p.Type):
-			r.faults.refuse(p.key(key), key+" has no effect on the type "+string(p.Type), "add type: number, integer or duration")
+			r.diags.refuse(p.key(key), key+" has no effect on the type "+string(p.Type), "add type: number, integer or duration")
 		default:
 			_, bad := parseValue(p.Type, limit)
 			say(key, limit, bad)
 		}
 	}
 	if r.places[p.key("choices")] != nil && (len(p.Choices) == 0 || p.Type.Sent()) {
-		r.faults.refuse(p.key("choices"), "choices takes at least one value, and no files or folders", "")
+		r.diags.refuse(p.key("choices"), "choices takes at least one value, and no files or folders", "")
 	}
-	if r.faults.blamed(join(paramsKey, p.Name)) {
+	if r.diags.blamed(join(paramsKey, p.Name)) {
 		return
 	}
 	if p.Min != "" && p.Max != "" && sizeOfValue(p.Type, p.Min) > sizeOfValue(p.Type, p.Max) {
-		r.faults.refuse(p.key("min"), "min is more than max", "")
+		r.diags.refuse(p.key("min"), "min is more than max", "")
 		return
 	}
 	for _, choice := range p.Choices {
@@ -193,7 +193,7 @@ func (r paramReader) checkDeclaration(p *param, earlier []param) {
 		known := slices.DeleteFunc(variablesOf(earlier), func(variable string) bool { // the path of a file follows from all values
 			return slices.ContainsFunc(earlier, func(e param) bool { return e.Type.Sent() && task.ParamVar(e.Name) == variable })
 		})
-		knownVariables(r.faults, r.places[p.key("default")], p.key("default"), known,
+		knownVariables(r.diags, r.places[p.key("default")], p.key("default"), known,
 			"a default can use only the parameters above it, and of a file or folder only …__NAME, …__STEM and …__EXT")
 	} else if !p.Required {
 		_, bad := checkValue(&p.ParamDef, p.written)

@@ -44,16 +44,16 @@ func withValues(pairs ...string) Options {
 
 func specWith(t *testing.T, text string, o Options) *task.Spec {
 	t.Helper()
-	spec, faults := Load("job.yaml", []byte("name: job\n"+text), o)
+	spec, diags := Load("job.yaml", []byte("name: job\n"+text), o)
 	if spec == nil {
-		t.Fatal(Render("job.yaml", faults))
+		t.Fatal(Render("job.yaml", diags))
 	}
 	return spec
 }
 
-func faultsWith(text string, o Options) string {
-	_, faults := Load("job.yaml", []byte("name: job\n"+text), o)
-	return strings.Join(task.Map(faults, func(f task.Fault) string { return f.Path + ": " + f.Message + "; " + f.Suggestion }), "\n")
+func diagnosticsWith(text string, o Options) string {
+	_, diags := Load("job.yaml", []byte("name: job\n"+text), o)
+	return strings.Join(task.Map(diags, func(d task.Diagnostic) string { return d.Path + ": " + d.Message + "; " + d.Suggestion }), "\n")
 }
 
 func variablesOfJob(spec *task.Spec) string {
@@ -110,7 +110,7 @@ func TestWrongValuesAreRefused(t *testing.T) {
 		{"type: folder", "a.csv", "not a folder"},
 		{"type: folder", "empty", "has no file"},
 	} {
-		if got := faultsWith("run: x\nparams: {p: {"+c.keys+"}}", withValues("p="+c.value)); !strings.HasPrefix(got, "param.p: ") || !strings.Contains(got, c.want) {
+		if got := diagnosticsWith("run: x\nparams: {p: {"+c.keys+"}}", withValues("p="+c.value)); !strings.HasPrefix(got, "param.p: ") || !strings.Contains(got, c.want) {
 			t.Errorf("{%s} with %.20q: %q, want %q", c.keys, c.value, got, c.want)
 		}
 	}
@@ -118,11 +118,11 @@ func TestWrongValuesAreRefused(t *testing.T) {
 
 func TestAllWrongValuesAreReportedOnce(t *testing.T) {
 	const job = "run: x\nparams: {input: {type: file}, crf: {type: number}, out: {type: result, default: '${LANJOBS_PARAM_INPUT__STEM}'}}"
-	_, faults := Load("job.yaml", []byte("name: job\n"+job), withValues("crf=x", "cfr=1"))
-	if got := task.Map(faults, func(f task.Fault) string { return f.Path }); !slices.Equal(got, []string{"param.cfr", "param.input", "param.crf"}) {
+	_, diags := Load("job.yaml", []byte("name: job\n"+job), withValues("crf=x", "cfr=1"))
+	if got := task.Map(diags, func(d task.Diagnostic) string { return d.Path }); !slices.Equal(got, []string{"param.cfr", "param.input", "param.crf"}) {
 		t.Errorf("%q", got)
 	}
-	if got := faultsWith("run: x", withValues("a=1")); !strings.Contains(got, "no key params") {
+	if got := diagnosticsWith("run: x", withValues("a=1")); !strings.Contains(got, "no key params") {
 		t.Errorf("a value for a file without parameters: %q", got)
 	}
 }
@@ -149,7 +149,7 @@ func TestWrongDeclarationsAreRefused(t *testing.T) {
 		"params: {a: {default: x}}\nshards: ${LANJOBS_PARAM_A}":          `shards "x" is not a whole number`,
 		"x-a: &a {params: {b: }}\n<<: *a":                                "at the top level",
 	} {
-		if got := faultsWith("run: x\n"+text, withValues()); !strings.Contains(got, want) {
+		if got := diagnosticsWith("run: x\n"+text, withValues()); !strings.Contains(got, want) {
 			t.Errorf("%s: %q, want %q", text, got, want)
 		}
 	}
@@ -192,7 +192,7 @@ func TestAValueThatWouldBecomeAProgramIsRefusedAtOnce(t *testing.T) {
 		`command: [cmd, /c, echo, "${LANJOBS_PARAM_P}"]`,
 	} {
 		specWith(t, "params: {p: }\n"+job, withValues("p=plain"))
-		if got := faultsWith("params: {p: }\n"+job, withValues(`p=it's "so"`)); !strings.Contains(got, "program text") {
+		if got := diagnosticsWith("params: {p: }\n"+job, withValues(`p=it's "so"`)); !strings.Contains(got, "program text") {
 			t.Errorf("%s: %q", job, got)
 		}
 	}
@@ -281,10 +281,10 @@ func TestAJobWithoutParamsKeepsSuchVariablesAsText(t *testing.T) {
 
 func TestEachJobOfAFileTakesItsValues(t *testing.T) {
 	text := []byte("name: a\nrun: x\nparams: {x: }\n---\nname: b\nrun: x\nparams: {y: }\n")
-	if jobs, faults := LoadAll("jobs.yaml", text, withValues("x=1", "y=2")); len(jobs) != 2 || variablesOfJob(jobs[0].Spec)+variablesOfJob(jobs[1].Spec) != "X=1Y=2" {
-		t.Errorf("%d jobs, %v", len(jobs), faults)
+	if jobs, diags := LoadAll("jobs.yaml", text, withValues("x=1", "y=2")); len(jobs) != 2 || variablesOfJob(jobs[0].Spec)+variablesOfJob(jobs[1].Spec) != "X=1Y=2" {
+		t.Errorf("%d jobs, %v", len(jobs), diags)
 	}
-	if _, faults := LoadAll("jobs.yaml", text, withValues("x=1", "y=2", "z=3")); len(faults) != 1 {
-		t.Errorf("%v", faults)
+	if _, diags := LoadAll("jobs.yaml", text, withValues("x=1", "y=2", "z=3")); len(diags) != 1 {
+		t.Errorf("%v", diags)
 	}
 }

@@ -21,36 +21,36 @@ type boundParams struct {
 
 // applyParams gives the parameters of a job their values, and returns its tree with these values in the other keys. The tree is nil after an
 // error, because the keys that lack a value would cause more.
-func applyParams(f *faults, root *yaml.Node, reader paramReader, b *binder) (*yaml.Node, boundParams) {
+func applyParams(diags *diagnostics, root *yaml.Node, reader paramReader, b *binder) (*yaml.Node, boundParams) {
 	b.follow(cmp.Or(valueOf(root, "name"), &yaml.Node{}).Value)
 	var bound boundParams
 	if valueOf(root, paramsKey) == nil {
 		return root, bound
 	}
 	if hasAlias(root) { // a value is written differently into a pattern and into a text
-		root = parser{f}.spelledOut(root)
+		root = parser{diags}.spelledOut(root)
 	}
-	before := f.count()
+	before := diags.count()
 	params := reader.declared(root)
-	if f.count() == before {
+	if diags.count() == before {
 		bound.values = b.bind(params)
 	}
-	if f.count() == before {
-		bound.named = insertValues(f, root, bound.values, variablesOf(params))
+	if diags.count() == before {
+		bound.named = insertValues(diags, root, bound.values, variablesOf(params))
 	}
-	if f.count() > before {
+	if diags.count() > before {
 		return nil, boundParams{}
 	}
 	return root, bound
 }
 
 // IsAboutValue reports whether an error is about the value of a parameter, and not about the job file.
-func IsAboutValue(f task.Fault) bool {
-	return f.Line == 0 && strings.HasPrefix(f.Path, task.ParamField)
+func IsAboutValue(d task.Diagnostic) bool {
+	return d.Line == 0 && strings.HasPrefix(d.Path, task.ParamField)
 }
 
 // unknownValues returns an error for each value whose name no parameter has.
-func unknownValues(defs []task.ParamDef, values map[string]string) (faults []task.Fault) {
+func unknownValues(defs []task.ParamDef, values map[string]string) (diags []task.Diagnostic) {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if Declares(defs, name) {
 			continue
@@ -61,14 +61,14 @@ func unknownValues(defs []task.ParamDef, values map[string]string) (faults []tas
 		} else if find(keysIn(inTop), name) != nil {
 			advice = "for the key of a job file write --set " + name + "=VALUE"
 		}
-		faults = append(faults, task.Fault{Path: task.ParamField + name, Message: "there is no parameter " + names.Quote(name), Suggestion: advice})
+		diags = append(diags, task.Diagnostic{Path: task.ParamField + name, Message: "there is no parameter " + names.Quote(name), Suggestion: advice})
 	}
-	return faults
+	return diags
 }
 
 // binder gives parameters their values, and adds their files to the job's folder.
 type binder struct {
-	faults *faults
+	diags  *diagnostics
 	folder *jobFolder
 	o      *Options
 
@@ -102,7 +102,7 @@ func (b *binder) bind(params []param) []task.Param {
 		case hasEarlier:
 			text, given = earlier.Value, true
 		case p.Required:
-			b.faults.refuseValue(p.Name, p.Name+" is missing"+inParens(p.Help), fmt.Sprintf("add %s=%s", p.Name, p.Type.Placeholder()))
+			b.diags.refuseValue(p.Name, p.Name+" is missing"+inParens(p.Help), fmt.Sprintf("add %s=%s", p.Name, p.Type.Placeholder()))
 		default:
 			text = b.defaultOf(p)
 		}
@@ -154,12 +154,12 @@ func (b *binder) defaultOf(p *param) string {
 	lookup, complete := task.Lookup(task.ParamVars(b.params)), true
 	text := replaceParams(p.written, func(variable string) string {
 		name, _, _ := strings.Cut(strings.TrimPrefix(variable, task.ParamPrefix), "__")
-		complete = complete && !b.faults.blamedExactly(task.ParamField+strings.ToLower(name))
+		complete = complete && !b.diags.blamedExactly(task.ParamField+strings.ToLower(name))
 		value, _ := lookup(variable)
 		return value
 	})
 	if !complete {
-		b.faults.blame(task.ParamField + p.Name)
+		b.diags.blame(task.ParamField + p.Name)
 		return ""
 	}
 	return text
@@ -169,7 +169,7 @@ func (b *binder) defaultOf(p *param) string {
 func (b *binder) checked(p *param, text string, given bool) string {
 	value, bad := checkValue(&p.ParamDef, text)
 	if bad != nil {
-		b.faults.refuseValue(p.Name, describeValue(p.Name, text, given)+" "+bad.what, bad.advice)
+		b.diags.refuseValue(p.Name, describeValue(p.Name, text, given)+" "+bad.what, bad.advice)
 	}
 	return value
 }

@@ -21,9 +21,9 @@ func withFiles(names ...string) Options {
 
 // said loads a job file, and returns its errors and notes as one text.
 func said(text string, o Options) (*task.Spec, string) {
-	job, faults := LoadJob("job.yaml", []byte("name: j\n"+text), o)
-	if len(faults) > 0 {
-		return nil, Render("job.yaml", faults)
+	job, diags := LoadJob("job.yaml", []byte("name: j\n"+text), o)
+	if len(diags) > 0 {
+		return nil, Render("job.yaml", diags)
 	}
 	return job.Spec, strings.Join(job.Notes, "\n")
 }

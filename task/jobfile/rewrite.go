@@ -51,8 +51,8 @@ func WithValues(source string, values Values) string {
 }
 
 func rewritten(source string, change func(editor, *yaml.Node)) string {
-	ignored := newFaults(0)
-	e := editor{faults: ignored, parser: parser{ignored}}
+	ignored := newDiagnostics(0)
+	e := editor{diags: ignored, parser: parser{ignored}}
 	root := treeOf(source)
 	if root == nil {
 		return source

@@ -22,7 +22,7 @@ const (
 
 // comparer decides which files a machine must compare with those of this one before it runs a stage.
 type comparer struct {
-	faults  *faults
+	diags   *diagnostics
 	places  keyPlaces
 	remarks *remarks
 	o       *Options
@@ -38,10 +38,10 @@ func (c *comparer) addSameFiles(spec *task.Spec, f *file) {
 		sent := slices.Concat(spec.Files, st.Files)
 		required, preferred := c.samePaths(s, sameFilesKey, sent), c.samePaths(s, preferredKey, sent)
 		if len(preferred) > 0 && st.Broadcast {
-			c.faults.refuse(c.places.owner(s, preferredKey), preferredKey+" has no effect with broadcast, which runs on every machine", "write same_files")
+			c.diags.refuse(c.places.owner(s, preferredKey), preferredKey+" has no effect with broadcast, which runs on every machine", "write same_files")
 		}
 		paths := slices.Concat(required, preferred)
-		if len(paths) == 0 || c.faults.count() > 0 {
+		if len(paths) == 0 || c.diags.count() > 0 {
 			continue
 		}
 		dir, isKnown := task.Literal(resolver(st.Env, c.o.MachineVar)(st.Workdir))
@@ -78,13 +78,13 @@ func (c *comparer) samePaths(s *scope, key string, sent []task.File) (paths []st
 	for i, p := range get(s, key, []string(nil)) {
 		at := c.places.owner(s, fmt.Sprintf("%s[%d]", key, i))
 		switch others := slices.DeleteFunc(task.VarsIn(p), task.IsItemVar); {
-		case c.faults.blamed(at):
+		case c.diags.blamed(at):
 		case len(others) > 0:
-			c.faults.refuse(at, fmt.Sprintf("%s: %s uses ${%s}, which is not a variable of the item", key, names.Quote(p), others[0]), "write a path relative to workdir, or an absolute one")
+			c.diags.refuse(at, fmt.Sprintf("%s: %s uses ${%s}, which is not a variable of the item", key, names.Quote(p), others[0]), "write a path relative to workdir, or an absolute one")
 		case key == preferredKey && listed.IsTree(p) && hasVars(p):
-			c.faults.refuse(at, fmt.Sprintf("%s: %s has both a variable and **", key, names.Quote(p)), "remove /**")
+			c.diags.refuse(at, fmt.Sprintf("%s: %s has both a variable and **", key, names.Quote(p)), "remove /**")
 		case c.o.FS == nil, c.o.Posted:
-			c.faults.refuse(at, fmt.Sprintf("%s: %s can be read only on the machine that submits the job", key, names.Quote(p)), "use "+paste.Command("lanjobs submit"))
+			c.diags.refuse(at, fmt.Sprintf("%s: %s can be read only on the machine that submits the job", key, names.Quote(p)), "use "+paste.Command("lanjobs submit"))
 		case !seen[p] && !seen[path.Clean(p)]:
 			paths, seen[p] = append(paths, p), true
 		}

@@ -14,7 +14,7 @@ import (
 )
 
 // loadComparing loads a job with these items, whose workdir has the files a and w.py.
-func loadComparing(t *testing.T, o Options, placement string, items ...string) (Job, []task.Fault) {
+func loadComparing(t *testing.T, o Options, placement string, items ...string) (Job, []task.Diagnostic) {
 	o.Dir, o.FS, o.List = t.TempDir(), os.DirFS, &itemlist.List{Items: items}
 	for _, name := range []string{"a", "w.py"} {
 		if err := os.WriteFile(filepath.Join(o.Dir, name), []byte(name), 0o600); err != nil {
@@ -27,9 +27,9 @@ func loadComparing(t *testing.T, o Options, placement string, items ...string) (
 const itemAndScript = `same_files: ["${LANJOBS_ITEM}", w.py]`
 
 func TestSameFilesHaveTheFormOfTheClustersLevel(t *testing.T) {
-	job, faults := loadComparing(t, Options{Home: "mini"}, itemAndScript, "word", "a")
-	if faults != nil || len(job.LeftOut) > 0 || job.Spec.Newest().Key != task.Comparing.Key {
-		t.Fatal(faults, job)
+	job, diags := loadComparing(t, Options{Home: "mini"}, itemAndScript, "word", "a")
+	if diags != nil || len(job.LeftOut) > 0 || job.Spec.Newest().Key != task.Comparing.Key {
+		t.Fatal(diags, job)
 	}
 	today := listed.Wanted(&job.Spec.Stages[0], "nas", 1, []string{"a"})
 	job, _ = loadComparing(t, Options{Home: "mini", Level: 5}, itemAndScript, "word", "a")
@@ -43,18 +43,18 @@ func TestSameFilesHaveTheFormOfTheClustersLevel(t *testing.T) {
 }
 
 func TestSameFilesThatNameNothingNeedNoLevel(t *testing.T) {
-	job, faults := loadComparing(t, Options{Home: "mini"}, `same_files: ["${LANJOBS_ITEM}", out.txt]`, "word")
-	if faults != nil || job.Spec.Newest().Level != task.FirstLevel || listed.Compares(&job.Spec.Stages[0]) {
-		t.Error(faults, job)
+	job, diags := loadComparing(t, Options{Home: "mini"}, `same_files: ["${LANJOBS_ITEM}", out.txt]`, "word")
+	if diags != nil || job.Spec.Newest().Level != task.FirstLevel || listed.Compares(&job.Spec.Stages[0]) {
+		t.Error(diags, job)
 	}
 }
 
 func TestTooManySameFilesStayWhereTheyAre(t *testing.T) {
 	items := slices.Repeat([]string{"a"}, listed.MaxPrints+1)
 	for placement, want := range map[string]string{itemAndScript: "mini,twin", itemAndScript + ", require: [node=nas]": "nas"} {
-		job, faults := loadComparing(t, Options{Home: "mini", Sharing: []string{"twin"}}, placement, items...)
-		if faults != nil {
-			t.Fatal(faults)
+		job, diags := loadComparing(t, Options{Home: "mini", Sharing: []string{"twin"}}, placement, items...)
+		if diags != nil {
+			t.Fatal(diags)
 		}
 		if require := job.Spec.Stages[0].Require; len(require) != 1 || strings.Join(require[0].Values, ",") != want || len(job.LeftOut) != 1 {
 			t.Errorf("%s: %v, %q", placement, require, job.LeftOut)
@@ -63,13 +63,13 @@ func TestTooManySameFilesStayWhereTheyAre(t *testing.T) {
 }
 
 func TestSameFilesTakeOnlyVariablesOfTheItem(t *testing.T) {
-	if _, faults := loadComparing(t, Options{}, `same_files: ["${HOME}/a"]`, "a"); len(faults) != 1 || faults[0].Line != 5 {
-		t.Error(faults)
+	if _, diags := loadComparing(t, Options{}, `same_files: ["${HOME}/a"]`, "a"); len(diags) != 1 || diags[0].Line != 5 {
+		t.Error(diags)
 	}
 }
 
 func TestSameFilesOfAPostedJobAreNotReadOnTheServer(t *testing.T) {
-	if _, faults := loadComparing(t, Options{Posted: true}, "same_files: [w.py]", "a"); len(faults) != 1 {
-		t.Error(faults)
+	if _, diags := loadComparing(t, Options{Posted: true}, "same_files: [w.py]", "a"); len(diags) != 1 {
+		t.Error(diags)
 	}
 }

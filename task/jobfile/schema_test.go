@@ -80,9 +80,9 @@ func TestEveryKeyChangesTheSpec(t *testing.T) {
 				beside := strings.ReplaceAll(trialsByKey[path].beside, "DIR", dir)
 				given := map[string]string{}
 				for _, value := range valuesToTry(path, k) {
-					spec, faults := Load("job.yaml", jobWithKey(t, place, path, value, beside), Options{Dir: dir, FS: os.DirFS})
+					spec, diags := Load("job.yaml", jobWithKey(t, place, path, value, beside), Options{Dir: dir, FS: os.DirFS})
 					if spec == nil {
-						t.Fatalf("give the key valid values in trialsByKey:\n%s", Render("job.yaml", faults))
+						t.Fatalf("give the key valid values in trialsByKey:\n%s", Render("job.yaml", diags))
 					}
 					declared := ParamDefs([]byte(spec.Source)) // a spec keeps the declarations of parameters only in its source
 					spec.Source = ""

@@ -69,7 +69,7 @@ func (f typedFlag) String() string {
 }
 
 // flagReader checks the values of --set against the schema.
-type flagReader struct{ faults *faults }
+type flagReader struct{ diags *diagnostics }
 
 // variables returns the variables of --set.
 func (r flagReader) variables(set map[string]string) []task.KV {
@@ -81,7 +81,7 @@ func (r flagReader) variables(set map[string]string) []task.KV {
 		}
 		value := set[k]
 		if message := validate.BadVariable(name, value); message != "" {
-			r.faults.whole("--set "+k, "--set "+k+": "+message, "")
+			r.diags.whole("--set "+k, "--set "+k+": "+message, "")
 		} else {
 			out = append(out, task.KV{Name: name, Value: value})
 		}
@@ -102,13 +102,13 @@ func (r flagReader) settings(set map[string]string) (all []setting) {
 		if inner, is := strings.CutPrefix(name, "stages."); is {
 			s.stage, rest, _ = strings.Cut(inner, ".")
 			if s.stage == "" || rest == "" {
-				r.faults.refuseFlag(flag, "name a stage and one of its keys", "as in --set stages.encode.timeout=2h")
+				r.diags.refuseFlag(flag, "name a stage and one of its keys", "as in --set stages.encode.timeout=2h")
 				continue
 			}
 			keys = keysIn(inStage)
 		}
 		if bad := names.Unfit(name + flag.value); bad != "" {
-			r.faults.refuseFlag(flag, "the text "+bad, "")
+			r.diags.refuseFlag(flag, "the text "+bad, "")
 			continue
 		}
 		all = append(all, r.resolve(s, keys, rest)...)
@@ -116,11 +116,11 @@ func (r flagReader) settings(set map[string]string) (all []setting) {
 	slices.SortStableFunc(all, func(a, b setting) int { return cmp.Compare(a.stage, b.stage) })
 	for i, s := range all {
 		if j := slices.IndexFunc(all[:i], s.contradicts); j >= 0 {
-			r.faults.refuseFlag(s.flag, fmt.Sprintf("%s sets %s too", all[j].flag, strings.Join(s.path, ".")), "keep one of them")
+			r.diags.refuseFlag(s.flag, fmt.Sprintf("%s sets %s too", all[j].flag, strings.Join(s.path, ".")), "keep one of them")
 		}
 		if general := strings.Join(s.path, "."); s.path[0] == "env" && s.stage != "" {
 			if _, given := set[general]; given {
-				r.faults.refuseFlag(s.flag, "--set "+general+" sets that variable in all stages", "keep one of them")
+				r.diags.refuseFlag(s.flag, "--set "+general+" sets that variable in all stages", "keep one of them")
 			}
 		}
 	}
@@ -162,12 +162,12 @@ func (r flagReader) resolve(s setting, keys []key, name string) []setting {
 	k := find(keys, first)
 	switch {
 	case k == nil:
-		r.faults.refuseFlag(s.flag, strings.TrimSpace("unknown key "+names.Quote(first)+" "+inside(strings.Join(s.path, "."))), suggestFlag(s, keys, first, rest))
+		r.diags.refuseFlag(s.flag, strings.TrimSpace("unknown key "+names.Quote(first)+" "+inside(strings.Join(s.path, "."))), suggestFlag(s, keys, first, rest))
 	case k.instead != "":
-		r.faults.refuseFlag(s.flag, names.Quote(first)+" has no meaning here", k.instead)
+		r.diags.refuseFlag(s.flag, names.Quote(first)+" has no meaning here", k.instead)
 	case k.kind == kindParams:
 		param, _, _ := strings.Cut(rest, ".")
-		r.faults.refuseFlag(s.flag, "a parameter gets its value without --set", "write "+cmp.Or(param, "NAME")+"=VALUE after the job file")
+		r.diags.refuseFlag(s.flag, "a parameter gets its value without --set", "write "+cmp.Or(param, "NAME")+"=VALUE after the job file")
 	case !deeper:
 		return r.withValue(s.inside(first), k)
 	case k.kind == kindPairs && rest != "":
@@ -177,7 +177,7 @@ func (r flagReader) resolve(s setting, keys []key, name string) []setting {
 	case len(k.sub) > 0:
 		return r.resolve(s.inside(first), k.sub, rest)
 	default:
-		r.faults.refuseFlag(s.flag, first+" has no key "+names.Quote(rest), "write --set "+strings.TrimSuffix(s.flag.key, "."+rest)+"=VALUE")
+		r.diags.refuseFlag(s.flag, first+" has no key "+names.Quote(rest), "write --set "+strings.TrimSuffix(s.flag.key, "."+rest)+"=VALUE")
 	}
 	return nil
 }
@@ -223,7 +223,7 @@ func (r flagReader) withValue(s setting, k *key) []setting {
 		}
 		return r.entryByEntry(s, k)
 	case text == "" && k.kind != kindText:
-		r.faults.refuseFlag(s.flag, "the value is empty (an unset shell variable?)", like(k))
+		r.diags.refuseFlag(s.flag, "the value is empty (an unset shell variable?)", like(k))
 		return nil
 	case k.kind == kindWeights && strings.Trim(text, "0123456789") != "": // a number is a list of one weight
 		s.value = textNode(text)
@@ -251,7 +251,7 @@ func (r flagReader) oneEntry(s setting, k *key) []setting {
 		if len(k.sub) > 0 {
 			example = k.sub[0].name
 		}
-		r.faults.refuseFlag(typed, k.name+" takes a map", fmt.Sprintf("name one of its keys, as in --set %s.%s=%s", typed.key, example, typed.value))
+		r.diags.refuseFlag(typed, k.name+" takes a map", fmt.Sprintf("name one of its keys, as in --set %s.%s=%s", typed.key, example, typed.value))
 		return nil
 	}
 	name, value := typed.value[:at], typed.value[at+1:]
@@ -271,7 +271,7 @@ func (r flagReader) entryByEntry(s setting, k *key) (out []setting) {
 		entry := s.inside(pair[0].Value)
 		entry.value = pair[1]
 		if k.kind == kindPairs && empty(entry.value) || pair[0].Kind != yaml.ScalarNode {
-			r.faults.refuseFlag(s.flag, names.Quote(pair[0].Value)+" has no value", "write a space after each colon, and put a text with a comma in quotes")
+			r.diags.refuseFlag(s.flag, names.Quote(pair[0].Value)+" has no value", "write a space after each colon, and put a text with a comma in quotes")
 			return nil
 		}
 		out = append(out, entry)
@@ -281,13 +281,13 @@ func (r flagReader) entryByEntry(s setting, k *key) (out []setting) {
 
 // flow returns the list or map that a flag has in YAML's flow form, or nil after an error.
 func (r flagReader) flow(flag typedFlag) *yaml.Node {
-	own := parser{newFaults(0)}
+	own := parser{newDiagnostics(0)}
 	n := own.tree([]byte(flag.value))
 	if n != nil && own.bounded(n) {
 		n = own.spelledOut(n)
 	}
-	if own.faults.count() > 0 {
-		r.faults.refuseFlag(flag, "the value is not a valid YAML list or map", `close each [ and {, and put a text with * , : [ ] { } in quotes, as in '["*.png", "*.jpg"]'`)
+	if own.diags.count() > 0 {
+		r.diags.refuseFlag(flag, "the value is not a valid YAML list or map", `close each [ and {, and put a text with * , : [ ] { } in quotes, as in '["*.png", "*.jpg"]'`)
 		return nil
 	}
 	return n

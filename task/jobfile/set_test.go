@@ -13,10 +13,10 @@ import (
 	"lanjobs/task"
 )
 
-func loadWith(text string, words ...string) (*task.Spec, []task.Fault) {
+func loadWith(text string, words ...string) (*task.Spec, []task.Diagnostic) {
 	set, err := ParseSet(words, func(string) string { return "" })
 	if err != nil {
-		return nil, []task.Fault{{Path: "--set", Message: err.Error()}}
+		return nil, []task.Diagnostic{{Path: "--set", Message: err.Error()}}
 	}
 	o := withTable
 	o.Set = set
@@ -26,9 +26,9 @@ func loadWith(text string, words ...string) (*task.Spec, []task.Fault) {
 // mustLoad returns the spec of a job file without its source, and that source.
 func mustLoad(t *testing.T, text string, words ...string) (*task.Spec, string) {
 	t.Helper()
-	spec, faults := loadWith(text, words...)
-	if len(faults) > 0 {
-		t.Fatalf("%s\nwith %q: %s", text, words, Render("job.yaml", faults))
+	spec, diags := loadWith(text, words...)
+	if len(diags) > 0 {
+		t.Fatalf("%s\nwith %q: %s", text, words, Render("job.yaml", diags))
 	}
 	source := spec.Source
 	spec.Source = ""
@@ -137,14 +137,14 @@ func TestAnErrorOfSetNamesTheFlagAndNoLine(t *testing.T) {
 		"shards=2|shards.items=a":              "not both",
 		"env.A=1|stages.main.env.A=2":          "in all stages",
 	} {
-		_, faults := loadWith("name: j\nrun: x\nlease: {heartbeat: 30s}\nexit_codes: {9: ok}", strings.Split(flags, "|")...)
-		text := Render("job.yaml", faults)
-		if len(faults) != 1 || faults[0].Line != 0 || !strings.HasPrefix(faults[0].Path, "--set") || !strings.Contains(text, want) || strings.Contains(text, "line 0") {
+		_, diags := loadWith("name: j\nrun: x\nlease: {heartbeat: 30s}\nexit_codes: {9: ok}", strings.Split(flags, "|")...)
+		text := Render("job.yaml", diags)
+		if len(diags) != 1 || diags[0].Line != 0 || !strings.HasPrefix(diags[0].Path, "--set") || !strings.Contains(text, want) || strings.Contains(text, "line 0") {
 			t.Errorf("--set %s: want %q, got %s", flags, want, text)
 		}
 	}
-	if _, faults := loadWith("name: j\nrun: x\n\npriority: high", "timeout=1h"); len(faults) != 1 || faults[0].Line != 4 {
-		t.Errorf("an error of the file has lost its line: %+v", faults)
+	if _, diags := loadWith("name: j\nrun: x\n\npriority: high", "timeout=1h"); len(diags) != 1 || diags[0].Line != 4 {
+		t.Errorf("an error of the file has lost its line: %+v", diags)
 	}
 }
 
@@ -170,15 +170,15 @@ func TestEveryKeyCanBeSet(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		o, file := withTable, rapid.SampledFrom(files).Draw(rt, "file")
 		o.Set = rapid.MapOfN(rapid.SampledFrom(keys), rapid.SampledFrom(values), 1, 2).Draw(rt, "set")
-		job, faults := LoadJob("job.yaml", []byte(file), o)
-		if text := Render("job.yaml", faults) + strings.Join(job.Notes, "\n"); strings.Contains(text, "line 0") {
+		job, diags := LoadJob("job.yaml", []byte(file), o)
+		if text := Render("job.yaml", diags) + strings.Join(job.Notes, "\n"); strings.Contains(text, "line 0") {
 			rt.Fatal(text)
 		}
-		if len(faults) > 0 {
+		if len(diags) > 0 {
 			return
 		}
-		if again, faults := Load("job.yaml", []byte(job.Spec.Source), withTable); !reflect.DeepEqual(again, job.Spec) {
-			rt.Fatalf("%v\n%s", faults, job.Spec.Source)
+		if again, diags := Load("job.yaml", []byte(job.Spec.Source), withTable); !reflect.DeepEqual(again, job.Spec) {
+			rt.Fatalf("%v\n%s", diags, job.Spec.Source)
 		}
 		if !maps.Equal(SetKeys(job.Spec.Source), o.Set) {
 			rt.Fatalf("it records %v in:\n%s", SetKeys(job.Spec.Source), job.Spec.Source)

@@ -70,7 +70,7 @@ func jsonText(s string) string {
 
 // treeOf returns the top level of a job file, or nil if the text has none.
 func treeOf(text string) *yaml.Node {
-	return parser{newFaults(0)}.topLevel(text)
+	return parser{newDiagnostics(0)}.topLevel(text)
 }
 
 // RecordedKeys returns the keys that a job file lists as given with --set, with their values as they were typed.
@@ -100,8 +100,8 @@ func SetKeys(source string) map[string]string {
 	}
 	root, set := treeOf(source), map[string]string{}
 	for name, value := range recorded {
-		ignored := newFaults(0)
-		flags, edit := flagReader{ignored}, editor{faults: ignored, parser: parser{ignored}}
+		ignored := newDiagnostics(0)
+		flags, edit := flagReader{ignored}, editor{diags: ignored, parser: parser{ignored}}
 		with, without := edit.parser.spelledOut(root), edit.parser.spelledOut(root)
 		for _, s := range flags.settings(recorded) {
 			if s.typed == name || s.stage != "" { // a flag for one stage wins over one for all
@@ -120,7 +120,7 @@ func SetKeys(source string) map[string]string {
 
 // Remaining returns what is left of earlier values of --set beside new ones. Of a map, only the entries that are given again go.
 func Remaining(earlier, given map[string]string) map[string]string {
-	settingsOf := flagReader{newFaults(0)}.settings
+	settingsOf := flagReader{newDiagnostics(0)}.settings
 	later, left := settingsOf(given), map[string]string{}
 	for name, value := range earlier {
 		own := settingsOf(map[string]string{name: value})
@@ -138,9 +138,9 @@ func Remaining(earlier, given map[string]string) map[string]string {
 
 // SetEntries returns the value of a --set whose key takes a map as one --set for each entry. It reports false if the value is no such map.
 func SetEntries(key, value string) (entries map[string]string, isMap bool) {
-	faults := newFaults(0)
+	diags := newDiagnostics(0)
 	entries = map[string]string{}
-	for _, s := range (flagReader{faults}).settings(map[string]string{key: value}) {
+	for _, s := range (flagReader{diags}).settings(map[string]string{key: value}) {
 		switch {
 		case s.key() != key:
 			entries[s.key()] = s.text()
@@ -148,7 +148,7 @@ func SetEntries(key, value string) (entries map[string]string, isMap bool) {
 			return nil, false
 		}
 	}
-	return entries, faults.count() == 0
+	return entries, diags.count() == 0
 }
 
 // text returns the value of a setting as --set takes it.

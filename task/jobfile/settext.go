@@ -9,19 +9,19 @@ import (
 // This file works on the text of a job file alone, for callers that lack the files which it names.
 
 // WithSet returns the text of a job file with the keys of --set.
-func WithSet(source string, set map[string]string) (string, []task.Fault) {
-	found := newFaults(0)
+func WithSet(source string, set map[string]string) (string, []task.Diagnostic) {
+	found := newDiagnostics(0)
 	root := parser{found}.topLevel(source)
 	if root != nil {
-		_, source = editor{faults: found, parser: parser{found}}.applySet(root, source, set)
+		_, source = editor{diags: found, parser: parser{found}}.applySet(root, source, set)
 	}
 	return source, found.sorted()
 }
 
 // CheckSet returns the errors that values of --set have in any job file: unknown keys, and values of the wrong type.
-func CheckSet(set map[string]string) []task.Fault {
-	found := newFaults(0)
-	flags, edit := flagReader{found}, editor{faults: found, parser: parser{found}}
+func CheckSet(set map[string]string) []task.Diagnostic {
+	found := newDiagnostics(0)
+	flags, edit := flagReader{found}, editor{diags: found, parser: parser{found}}
 	flags.variables(set)
 	root := &yaml.Node{Kind: yaml.MappingNode, Tag: "!!map"}
 	for _, s := range flags.settings(set) {
@@ -42,7 +42,7 @@ func WrittenLists(source, key string) map[string][]string {
 	if root == nil {
 		return lists
 	}
-	f := newWalker(newFaults(0), &remarks{}, valueOf(root, paramsKey) != nil).file(root)
+	f := newWalker(newDiagnostics(0), &remarks{}, valueOf(root, paramsKey) != nil).file(root)
 	for _, s := range append([]*scope{f.top}, f.stages...) {
 		list, isWritten := s.values[key].([]string)
 		switch {

@@ -19,7 +19,7 @@ var rivals = map[string][]string{
 
 // editor writes the values of --set into the tree of a job file.
 type editor struct {
-	faults  *faults
+	diags   *diagnostics
 	parser  parser
 	hasList bool // the caller has read the list of items: see Options.List
 }
@@ -27,7 +27,7 @@ type editor struct {
 // applySet returns the tree of a job file with the keys of --set, and its text. The file's own nodes keep their lines, for errors. Variables
 // are not in the tree, because the text is shown to people: see env.
 func (e editor) applySet(root *yaml.Node, text string, set map[string]string) (*yaml.Node, string) {
-	settings := flagReader{e.faults}.settings(set)
+	settings := flagReader{e.diags}.settings(set)
 	if len(settings) == 0 {
 		return root, text
 	}
@@ -35,7 +35,7 @@ func (e editor) applySet(root *yaml.Node, text string, set map[string]string) (*
 		root = e.parser.spelledOut(root)
 	}
 	for _, s := range settings {
-		e.faults.markSet(s.value, s.flag)
+		e.diags.markSet(s.value, s.flag)
 		e.apply(root, s)
 	}
 	return root, e.written(root, text, set)
@@ -53,9 +53,9 @@ func (e editor) apply(root *yaml.Node, s setting) {
 	isAllFiles := name == "files" && len(s.path) == 1 // all stages get the files of the top level
 	switch named := slices.Index(stageNames, s.stage); {
 	case s.stage != "" && named < 0:
-		e.faults.refuseFlag(s.flag, "the job has no stage "+names.Quote(s.stage), names.DidYouMean(stageNames, s.stage))
+		e.diags.refuseFlag(s.flag, "the job has no stage "+names.Quote(s.stage), names.DidYouMean(stageNames, s.stage))
 	case s.stage != "" && stages[named] == root && find(keysIn(inStage), name).in != inWork:
-		e.faults.refuseFlag(s.flag, "a job without stages has no use for the "+name+" of a stage", "")
+		e.diags.refuseFlag(s.flag, "a job without stages has no use for the "+name+" of a stage", "")
 	case s.stage != "":
 		if top := valueOf(root, name); name == "exit_codes" && top != nil && valueOf(stages[named], name) == nil {
 			e.put(stages[named], "", setting{flag: s.flag, path: s.path[:1], value: e.parser.spelledOut(top)}) // the stage's own map replaces the inherited one
@@ -128,7 +128,7 @@ func (e editor) put(n *yaml.Node, field string, s setting) {
 		return // the walk reports it
 	}
 	name := s.path[0]
-	key := e.faults.markSet(textNode(name), s.flag)
+	key := e.diags.markSet(textNode(name), s.flag)
 	if field == "" || find(schema, field).kind != kindPairs {
 		key.Style = 0
 	}
@@ -137,7 +137,7 @@ func (e editor) put(n *yaml.Node, field string, s setting) {
 		at = e.placeOfRival(n, field, name)
 	}
 	if at < 0 {
-		n.Content = append(n.Content, key, e.faults.markSet(&yaml.Node{Kind: yaml.ScalarNode, Tag: "!!null"}, s.flag))
+		n.Content = append(n.Content, key, e.diags.markSet(&yaml.Node{Kind: yaml.ScalarNode, Tag: "!!null"}, s.flag))
 		at = len(n.Content) - 1
 	}
 	oldKey, old := n.Content[at-1], n.Content[at]
@@ -152,7 +152,7 @@ func (e editor) put(n *yaml.Node, field string, s setting) {
 	key.FootComment = oldKey.FootComment
 	value.LineComment = oldKey.LineComment + old.LineComment
 	value.FootComment = old.FootComment
-	n.Content[at-1], n.Content[at] = key, e.faults.markSet(&value, s.flag)
+	n.Content[at-1], n.Content[at] = key, e.diags.markSet(&value, s.flag)
 }
 
 // placeOfRival returns the place of the file's value that a new key replaces, or -1. A list that the caller has read is never replaced.
@@ -161,7 +161,7 @@ func (e editor) placeOfRival(n *yaml.Node, field, name string) int {
 		return -1
 	}
 	for _, rival := range rivals[field] {
-		if at := placeIn(n, rival); at >= 0 && !e.faults.isSet(n.Content[at]) {
+		if at := placeIn(n, rival); at >= 0 && !e.diags.isSet(n.Content[at]) {
 			return at
 		}
 	}
@@ -170,7 +170,7 @@ func (e editor) placeOfRival(n *yaml.Node, field, name string) int {
 
 // withMap returns the value of a key in a form to which a flag can add an entry, and the map in it that takes the entry.
 func (e editor) withMap(old *yaml.Node, name string, flag typedFlag) (value, entries *yaml.Node) {
-	n := e.faults.markSet(&yaml.Node{Kind: yaml.MappingNode, Tag: "!!map", Style: yaml.FlowStyle, LineComment: old.LineComment}, flag)
+	n := e.diags.markSet(&yaml.Node{Kind: yaml.MappingNode, Tag: "!!map", Style: yaml.FlowStyle, LineComment: old.LineComment}, flag)
 	switch {
 	case empty(old):
 	case name == "shards" && old.Kind == yaml.ScalarNode:

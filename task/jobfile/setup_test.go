@@ -8,9 +8,9 @@ import (
 )
 
 func TestShellOfACommandIsThatOfItsSetup(t *testing.T) {
-	spec, faults := jobfile.Load("x", []byte("name: x\nsetup: a\nshell: bash\nstages: [{name: a, command: [b]}, {name: b, command: [b], setup: ''}]"), jobfile.Options{})
-	if len(faults) > 0 || spec.Stages[0].Shell != "bash" || spec.Stages[1].Shell != "" {
-		t.Errorf("%v %+v", faults, spec)
+	spec, diags := jobfile.Load("x", []byte("name: x\nsetup: a\nshell: bash\nstages: [{name: a, command: [b]}, {name: b, command: [b], setup: ''}]"), jobfile.Options{})
+	if len(diags) > 0 || spec.Stages[0].Shell != "bash" || spec.Stages[1].Shell != "" {
+		t.Errorf("%v %+v", diags, spec)
 	}
 }
 
@@ -20,9 +20,9 @@ func TestNotesAboutSetup(t *testing.T) {
 		"run: $LANJOBS_SETUP_DIR/bin/x":           "has no setup",
 		"run: $LANJOBS_SETUP_DIR/bin/x\nsetup: a": "",
 	} {
-		job, faults := jobfile.LoadJob("x", []byte("name: x\n"+text), jobfile.Options{})
-		if len(faults) > 0 {
-			t.Fatal(faults)
+		job, diags := jobfile.LoadJob("x", []byte("name: x\n"+text), jobfile.Options{})
+		if len(diags) > 0 {
+			t.Fatal(diags)
 		}
 		if got := strings.Join(job.Notes, "\n"); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: %q", text, got)

@@ -32,8 +32,8 @@ func (a *attacher) addSetupFiles(spec *task.Spec, f *file) map[*scope][]string {
 		patterns, _ := s.values["setup_files"].([]string)
 		_, used := named[s]
 		mayBeInherited := s == f.top && hasSetup
-		if len(patterns) > 0 && !used && !mayBeInherited && !a.faults.blamed(a.places.owner(s, "setup")) {
-			a.faults.refuse(join(s.path, "setup_files"), "setup_files has no effect without setup", "to send files, write files")
+		if len(patterns) > 0 && !used && !mayBeInherited && !a.diags.blamed(a.places.owner(s, "setup")) {
+			a.diags.refuse(join(s.path, "setup_files"), "setup_files has no effect without setup", "to send files, write files")
 		}
 	}
 	return named

@@ -13,7 +13,7 @@ func WrittenEnv(source string) map[string][]task.KV {
 	if root == nil {
 		return nil
 	}
-	f := newWalker(newFaults(0), &remarks{}, false).file(root)
+	f := newWalker(newDiagnostics(0), &remarks{}, false).file(root)
 	if f.inherited() > maxInherited {
 		return nil
 	}

@@ -13,7 +13,7 @@ import (
 
 // shardBuilder gives a stage its shards, from a count, a range, a list, a table or files.
 type shardBuilder struct {
-	faults  *faults
+	diags   *diagnostics
 	places  keyPlaces
 	remarks *remarks
 	folder  *jobFolder
@@ -56,24 +56,24 @@ func (b *shardBuilder) rangeOf(s *scope, st *task.StageSpec) {
 	case ok && sized:
 		r.Size = size
 		st.Range, st.Shards = &r, int(min(r.Shards(), task.MaxShards+1)) // package validate refuses a count above MaxShards
-	case ok && b.places[path] == nil && !b.faults.blamed(join(s.path, "shards")):
-		b.faults.refuse(join(s.path, "shards.range"), "shards.range needs shards.size", fmt.Sprintf("add the size of one piece: {range: %d-%d, size: %d}", r.Start, r.End-1, (r.End-r.Start+99)/100))
+	case ok && b.places[path] == nil && !b.diags.blamed(join(s.path, "shards")):
+		b.diags.refuse(join(s.path, "shards.range"), "shards.range needs shards.size", fmt.Sprintf("add the size of one piece: {range: %d-%d, size: %d}", r.Start, r.End-1, (r.End-r.Start+99)/100))
 	}
 }
 
 // sourceOf records an error if the job file has shards.from with an empty value. Later validation cannot tell an empty value from a missing key.
 func (b *shardBuilder) sourceOf(s *scope, st *task.StageSpec) {
 	path := join(s.path, "shards.from")
-	if b.places[path] != nil && st.ShardsFrom == "" && !b.faults.blamed(path) {
-		b.faults.refuse(path, "shards.from names no output", "as in shards: {from: init.parts}")
+	if b.places[path] != nil && st.ShardsFrom == "" && !b.diags.blamed(path) {
+		b.diags.refuse(path, "shards.from names no output", "as in shards: {from: init.parts}")
 	}
 }
 
 // broadcastAlone records an error if a stage sets both shards and broadcast. A broadcast always has one shard per machine.
 func (b *shardBuilder) broadcastAlone(s *scope, st *task.StageSpec) {
 	path := join(s.path, "shards")
-	if st.Broadcast && b.places[path] != nil && !b.faults.blamed(path) {
-		b.faults.refuse(path, "shards and broadcast cannot be used together", "remove shards: a broadcast runs one shard on each matching machine")
+	if st.Broadcast && b.places[path] != nil && !b.diags.blamed(path) {
+		b.diags.refuse(path, "shards and broadcast cannot be used together", "remove shards: a broadcast runs one shard on each matching machine")
 	}
 }
 
@@ -87,14 +87,14 @@ func (b *shardBuilder) items(s *scope, st *task.StageSpec) []string {
 	}
 	for _, k := range []string{"shards.files", "shards.lines", "shards.csv"} {
 		if s.values[k] != nil && b.places["schedule"] != nil {
-			b.faults.refuse(join(s.path, k), k+" is read once, when you submit; a schedule would use the same list every time",
+			b.diags.refuse(join(s.path, k), k+" is read once, when you submit; a schedule would use the same list every time",
 				"for a new list in each run, use shards.files with a workdir, or make the list in a first stage: "+paste.Command("lanjobs help schedules"))
 			return nil
 		}
 	}
 	if list, ok := s.values["shards.items"].([]string); ok {
-		if len(list) == 0 && !b.faults.blamed(join(s.path, "shards")) {
-			b.faults.refuse(join(s.path, "shards.items"), "shards.items is empty", "")
+		if len(list) == 0 && !b.diags.blamed(join(s.path, "shards")) {
+			b.diags.refuse(join(s.path, "shards.items"), "shards.items is empty", "")
 		}
 		return some(list)
 	}
@@ -108,8 +108,8 @@ func (b *shardBuilder) items(s *scope, st *task.StageSpec) []string {
 	if !ok {
 		return nil
 	}
-	if len(patterns) == 0 && !b.faults.blamed(join(s.path, "shards")) {
-		b.faults.refuse(join(s.path, "shards.files"), "shards.files is empty", "")
+	if len(patterns) == 0 && !b.diags.blamed(join(s.path, "shards")) {
+		b.diags.refuse(join(s.path, "shards.files"), "shards.files is empty", "")
 	}
 	if b.o.Survey != nil {
 		return b.matcher.survey(b.o.Survey, s, patterns)
@@ -123,7 +123,7 @@ func (b *shardBuilder) readList(s *scope, key, name string, read func(io.Reader)
 		return b.o.List
 	}
 	say := func(what, suggestion string) *itemlist.List {
-		b.faults.refuse(join(s.path, key), fmt.Sprintf("%s: %s %s", key, names.Quote(name), what), suggestion)
+		b.diags.refuse(join(s.path, key), fmt.Sprintf("%s: %s %s", key, names.Quote(name), what), suggestion)
 		return &itemlist.List{}
 	}
 	fsys, file, _, err := b.folder.disk.root(b.folder.dir, name)
@@ -137,7 +137,7 @@ func (b *shardBuilder) readList(s *scope, key, name string, read func(io.Reader)
 	defer f.Close()
 	list, err := read(f)
 	if b.o.Repeated && itemlist.IsEmpty(err) {
-		b.faults.refuseEmpty(join(s.path, key))
+		b.diags.refuseEmpty(join(s.path, key))
 		return &itemlist.List{}
 	}
 	if bad, ok := errors.AsType[*itemlist.Error](err); ok {

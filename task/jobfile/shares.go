@@ -99,7 +99,7 @@ func (b *shardBuilder) sharedFiles(s *scope, st *task.StageSpec, patterns []stri
 	path := join(s.path, "shards.files")
 	switch {
 	case !isKnown && strings.Contains(dir, "${LANJOBS"):
-		b.faults.refuse(path, "shards.files cannot be listed, because workdir uses a variable that is set only when a task runs", "write a workdir without ${LANJOBS_…}, and cd in the script")
+		b.diags.refuse(path, "shards.files cannot be listed, because workdir uses a variable that is set only when a task runs", "write a workdir without ${LANJOBS_…}, and cd in the script")
 		return nil
 	case b.places["schedule"] == nil && isKnown:
 		found := b.matcher.expand(s, "shards.files", dir, patterns)
@@ -110,7 +110,7 @@ func (b *shardBuilder) sharedFiles(s *scope, st *task.StageSpec, patterns []stri
 	}
 	for i, pattern := range patterns { // check the patterns now, so that errors do not wait until the first scheduled run
 		if _, _, err := List(func(string) fs.FS { return noFiles{} }, dir, []string{pattern}); err != nil {
-			b.faults.refuse(fmt.Sprintf("%s[%d]", path, i), "shards.files: "+err.Error(), "")
+			b.diags.refuse(fmt.Sprintf("%s[%d]", path, i), "shards.files: "+err.Error(), "")
 		}
 	}
 	st.ShardsFrom = listingName(st.Name) + "." + ListOutput

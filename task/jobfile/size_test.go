@@ -25,9 +25,9 @@ func TestSizeOfAList(t *testing.T) {
 		"shards: {lines: typo.txt, size: 2}\ncommand: [echo, '${LANJOBS_ITEMS}']":            "typo.txt",
 		"shards: {items: [a], size: 0}\ncommand: [echo, '${LANJOBS_ITEMS}']":                 "size must be 1 to 1000000",
 	} {
-		job, faults := LoadJob("job.yaml", []byte("name: a\n"+text), Options{})
-		if want == "" && (len(faults) > 0 || job.Spec.Stages[0].Shards != 2) || want != "" && (len(faults) != 1 || faults[0].Line == 0 || !strings.Contains(paste.Plain(faults[0].Message+faults[0].Suggestion), want)) {
-			t.Errorf("%s\nwant %q, got %s", text, want, Render("job.yaml", faults))
+		job, diags := LoadJob("job.yaml", []byte("name: a\n"+text), Options{})
+		if want == "" && (len(diags) > 0 || job.Spec.Stages[0].Shards != 2) || want != "" && (len(diags) != 1 || diags[0].Line == 0 || !strings.Contains(paste.Plain(diags[0].Message+diags[0].Suggestion), want)) {
+			t.Errorf("%s\nwant %q, got %s", text, want, Render("job.yaml", diags))
 		}
 	}
 }

@@ -62,7 +62,7 @@ func isFalseSpace(r rune) bool { return r >= utf8.RuneSelf }
 
 // blameFalseSpaces replaces the errors of a document if they come from characters such as the no-break space, which text from a web page
 // or a word CPU has. The errors of the parser would point at other lines. It loads the document again to be sure of the cause.
-func blameFalseSpaces(found *faults, name string, d document, o *Options) *faults {
+func blameFalseSpaces(found *diagnostics, name string, d document, o *Options) *diagnostics {
 	mended := d
 	mended.text = lineStart().ReplaceAllStringFunc(d.text, func(start string) string {
 		return strings.Map(func(r rune) rune {
@@ -78,12 +78,12 @@ func blameFalseSpaces(found *faults, name string, d document, o *Options) *fault
 	if mended.text == d.text {
 		return found
 	}
-	again := newFaults(d.before)
+	again := newDiagnostics(d.before)
 	readJob(again, name, mended.text, o)
-	if slices.EqualFunc(found.all, again.all, func(a, b task.Fault) bool { return a.Line == b.Line && a.Message == b.Message }) {
+	if slices.EqualFunc(found.all, again.all, func(a, b task.Diagnostic) bool { return a.Line == b.Line && a.Message == b.Message }) {
 		return found
 	}
-	spaces := newFaults(d.before)
+	spaces := newDiagnostics(d.before)
 	spaces.lines = splitLines(d.text)
 	for i, line := range spaces.lines {
 		start := lineStart().FindString(line)
@@ -121,7 +121,7 @@ func (w *walker) cutByComma(k *key, before, e entry, path string) (refused bool)
 	message := fmt.Sprintf("the comma ends the value of %s, so %s is a name without a value", before.name, names.Quote(e.name))
 	hint := fmt.Sprintf("if it belongs to the value, write %s: %s", before.name, names.Quote(left.Value+comma+e.name))
 	if k.name == "env" && !names.ValidVariable(e.name) {
-		w.faults.addAt(key, path, message, hint)
+		w.diags.addAt(key, path, message, hint)
 		return true
 	}
 	w.remarks.addSlip(fmt.Sprintf("%s (line %d); %s", message, key.Line, hint))
@@ -135,7 +135,7 @@ func (w *walker) cutByComment(n *yaml.Node, field string) {
 		return
 	}
 	comment := strings.TrimSpace(n.LineComment)
-	if !strings.HasSuffix(strings.TrimSpace(strings.TrimSuffix(w.faults.line(n.Line), comment)), n.Value) {
+	if !strings.HasSuffix(strings.TrimSpace(strings.TrimSuffix(w.diags.line(n.Line), comment)), n.Value) {
 		return // a bracket or a comma has ended the value
 	}
 	splits := func(quote string) bool {

@@ -26,9 +26,9 @@ func TestSlipsAreNamedAtTheirPlace(t *testing.T) {
 		"```yaml\n" + hello + "```\n":           "1:1 this line marks a block of code in Markdown",
 		hello + "broadcast: tRUE\n":             "write true",
 	} {
-		_, faults := Load("job.yaml", []byte(text), beside)
-		if len(faults) != 1 || !strings.Contains(fmt.Sprintf("%d:%d %s: %s", faults[0].Line, faults[0].Column, faults[0].Message, faults[0].Suggestion), want) {
-			t.Errorf("%q: %+v, want %s", text, faults, want)
+		_, diags := Load("job.yaml", []byte(text), beside)
+		if len(diags) != 1 || !strings.Contains(fmt.Sprintf("%d:%d %s: %s", diags[0].Line, diags[0].Column, diags[0].Message, diags[0].Suggestion), want) {
+			t.Errorf("%q: %+v, want %s", text, diags, want)
 		}
 	}
 }
@@ -50,23 +50,23 @@ func TestTextThatYAMLCutsGetsANote(t *testing.T) {
 		"run: a\nenv: {A: 1, B: , C: '', 5: x}":        "",
 		"run: a\nenv: {A, B}\nworkdir: //nas/share #x": "",
 	} {
-		job, faults := LoadJob("job.yaml", []byte("name: x\n"+text+"\n"), beside)
-		if notes := strings.Join(job.Notes, "\n"); faults != nil || !strings.Contains(notes, want) || (notes == "") != (want == "") {
-			t.Errorf("%q: notes %q, errors %v; want %q", text, notes, faults, want)
+		job, diags := LoadJob("job.yaml", []byte("name: x\n"+text+"\n"), beside)
+		if notes := strings.Join(job.Notes, "\n"); diags != nil || !strings.Contains(notes, want) || (notes == "") != (want == "") {
+			t.Errorf("%q: notes %q, errors %v; want %q", text, notes, diags, want)
 		}
 	}
 }
 
 func TestBooleansOfYAML12(t *testing.T) {
 	for word, want := range map[string]bool{"true": true, "True": true, "TRUE": true, "false": false, "False": false, "FALSE": false} {
-		if spec, faults := Load("job.yaml", []byte(hello+"broadcast: "+word), beside); spec == nil || spec.Stages[0].Broadcast != want {
-			t.Errorf("%s: %+v %v", word, spec, faults)
+		if spec, diags := Load("job.yaml", []byte(hello+"broadcast: "+word), beside); spec == nil || spec.Stages[0].Broadcast != want {
+			t.Errorf("%s: %+v %v", word, spec, diags)
 		}
 	}
 }
 
 func TestSchemaKeyOfEditorsIsIgnored(t *testing.T) {
-	if spec, faults := Load("job.json", []byte(`{"$schema": "https://nas/job.schema.json", "name": "a", "run": "echo"}`), beside); spec == nil {
-		t.Error(Render("job.json", faults))
+	if spec, diags := Load("job.json", []byte(`{"$schema": "https://nas/job.schema.json", "name": "a", "run": "echo"}`), beside); spec == nil {
+		t.Error(Render("job.json", diags))
 	}
 }

@@ -24,7 +24,7 @@ const maxDepth = 100
 const emptyHint = "the smallest job file has two lines:  name: hello  and  run: echo hi"
 
 // parser turns the text of a job file into a YAML tree, and follows its aliases and merges. It knows nothing of the schema.
-type parser struct{ faults *faults }
+type parser struct{ diags *diagnostics }
 
 // topLevel returns the map that a text consists of, or nil after an error. Its aliases are safe to follow.
 func (p parser) topLevel(text string) *yaml.Node {
@@ -33,7 +33,7 @@ func (p parser) topLevel(text string) *yaml.Node {
 		return nil
 	}
 	if deref(root).Kind != yaml.MappingNode {
-		p.faults.addAt(root, "", "a job file is a map of keys with values", emptyHint)
+		p.diags.addAt(root, "", "a job file is a map of keys with values", emptyHint)
 		return nil
 	}
 	return root
@@ -43,18 +43,18 @@ func (p parser) topLevel(text string) *yaml.Node {
 func (p parser) tree(data []byte) *yaml.Node {
 	text := strings.TrimPrefix(string(data), "\uFEFF") // the stored source of a job may begin with a byte-order mark
 	data = joinSurrogates([]byte(asVersion11(text)))
-	p.faults.lines = splitLines(string(data))
+	p.diags.lines = splitLines(string(data))
 	if !p.readable(text) {
 		return nil
 	}
 	if at := jsonComment(text); at >= 0 {
-		p.faults.add(p.placeAt(text, at, 2), "", "JSON has no comments", "remove the comment, or begin each of its lines with #")
+		p.diags.add(p.placeAt(text, at, 2), "", "JSON has no comments", "remove the comment, or begin each of its lines with #")
 		return nil
 	}
 	loader, err := yaml.NewLoader(bytes.NewReader(data), yaml.WithUniqueKeys(false),
 		yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(maxDepth))))
 	if err != nil {
-		p.faults.whole("", err.Error(), "")
+		p.diags.whole("", err.Error(), "")
 		return nil
 	}
 	var doc, second yaml.Node
@@ -64,17 +64,17 @@ func (p parser) tree(data []byte) *yaml.Node {
 	}
 	switch err := loader.Load(&second); {
 	case err == nil:
-		p.faults.add(place{p.faults.before + second.Line, 1, 3}, "", "a second job begins here, but only one is allowed", "for several jobs: "+paste.Command("lanjobs submit FILE"))
+		p.diags.add(place{p.diags.before + second.Line, 1, 3}, "", "a second job begins here, but only one is allowed", "for several jobs: "+paste.Command("lanjobs submit FILE"))
 		return nil
 	case !errors.Is(err, io.EOF):
 		p.syntax(err)
 		return nil
 	}
 	if len(doc.Content) != 1 || isNull(doc.Content[0]) {
-		p.faults.whole("", "the file is empty", emptyHint)
+		p.diags.whole("", "the file is empty", emptyHint)
 		return nil
 	}
-	moveDown(&doc, p.faults.before)
+	moveDown(&doc, p.diags.before)
 	return doc.Content[0]
 }
 
@@ -89,7 +89,7 @@ func moveDown(n *yaml.Node, lines int) {
 // placeAt returns the place in the file of a byte offset in the document.
 func (p parser) placeAt(text string, offset, width int) place {
 	line, column := plaintext.Position(text, offset)
-	return place{p.faults.before + line, column, width}
+	return place{p.diags.before + line, column, width}
 }
 
 // readable records an error for characters that YAML forbids. The YAML library would refuse them without giving their position.
@@ -97,7 +97,7 @@ func (p parser) readable(text string) bool {
 	for i, r := range text {
 		isControl := r < ' ' && r != '\t' && r != '\n' && r != '\r'
 		if isControl || r == 0xFFFE || r == 0xFFFF {
-			p.faults.add(p.placeAt(text, i, 1), "", fmt.Sprintf("control character U+%04X here", r), "")
+			p.diags.add(p.placeAt(text, i, 1), "", fmt.Sprintf("control character U+%04X here", r), "")
 			return false
 		}
 	}
@@ -150,17 +150,17 @@ func (p parser) syntax(err error) {
 	var e *yaml.LoadError
 	if !errors.As(err, &e) || e.Mark.Line == 0 {
 		if strings.Contains(err.Error(), "no documents") || errors.Is(err, io.EOF) {
-			p.faults.whole("", "the file is empty", emptyHint)
+			p.diags.whole("", "the file is empty", emptyHint)
 			return
 		}
-		p.faults.whole("", "not YAML: "+err.Error(), "")
+		p.diags.whole("", "not YAML: "+err.Error(), "")
 		return
 	}
-	context := place{p.faults.before + e.ContextMark.Line, e.ContextMark.Column, 1}
-	at := place{p.faults.before + e.Mark.Line, e.Mark.Column, 1}
+	context := place{p.diags.before + e.ContextMark.Line, e.ContextMark.Column, 1}
+	at := place{p.diags.before + e.Mark.Line, e.Mark.Column, 1}
 	message := e.Message
 	suggestion := ""
-	line := p.faults.line(at.line)
+	line := p.diags.line(at.line)
 	indent := line[:len(line)-len(strings.TrimLeft(line, " \t"))]
 	has := func(s string) bool { return strings.Contains(e.Message, s) }
 	switch {
@@ -175,7 +175,7 @@ func (p parser) syntax(err error) {
 	case has("could not find expected ':'"):
 		at = context
 		message, suggestion = `this key has no ":" after it`, `write "key: value"; further lines of a text must be indented more than its key`
-		if key, value, ok := strings.Cut(strings.TrimSpace(p.faults.line(at.line)), ":"); ok && value != "" && value[0] != ' ' && names.ValidLabel(key) {
+		if key, value, ok := strings.Cut(strings.TrimSpace(p.diags.line(at.line)), ":"); ok && value != "" && value[0] != ' ' && names.ValidLabel(key) {
 			message, suggestion = `no space after the ":" here`, fmt.Sprintf("write %s: %s", key, value)
 		}
 	case has("did not find expected key"):
@@ -207,5 +207,5 @@ func (p parser) syntax(err error) {
 	case has("incompatible YAML document"):
 		message, suggestion = "this YAML version is not known", "remove the line %YAML"
 	}
-	p.faults.add(at, "", message, suggestion)
+	p.diags.add(at, "", message, suggestion)
 }

@@ -18,7 +18,7 @@ func (b *shardBuilder) readTable(s *scope, st *task.StageSpec, name string) []st
 	o := itemlist.TableOptions{NoHeader: !get(s, "shards.header", true), Separator: get(s, "shards.colsep", "")}
 	_, err := itemlist.ParseSeparator(o.Separator)
 	if bad, is := errors.AsType[*itemlist.Error](err); is {
-		b.faults.refuse(join(s.path, "shards.colsep"), "shards.colsep: "+bad.What, bad.Advice)
+		b.diags.refuse(join(s.path, "shards.colsep"), "shards.colsep: "+bad.What, bad.Advice)
 		return nil
 	}
 	table := b.readList(s, "shards.csv", name, func(r io.Reader) (*itemlist.List, error) { return itemlist.ReadTable(r, o) })
@@ -48,13 +48,13 @@ func (b *shardBuilder) readTable(s *scope, st *task.StageSpec, name string) []st
 func (b *shardBuilder) columnsOf(s *scope, st *task.StageSpec) {
 	path := join(s.path, "shards.columns")
 	switch columns := get(s, "shards.columns", []string(nil)); {
-	case b.places[path] == nil || b.faults.blamed(join(s.path, "shards")):
+	case b.places[path] == nil || b.diags.blamed(join(s.path, "shards")):
 	case len(columns) == 0:
-		b.faults.refuse(path, "shards.columns is empty", "as in columns: [start, end]")
+		b.diags.refuse(path, "shards.columns is empty", "as in columns: [start, end]")
 	case !strings.Contains(st.ShardsFrom, "."):
-		b.faults.refuse(path, "shards.columns has no effect without an output in shards.from", "write shards: {from: STAGE.NAME, columns: [start, end]}; a csv file names its columns in its first row")
+		b.diags.refuse(path, "shards.columns has no effect without an output in shards.from", "write shards: {from: STAGE.NAME, columns: [start, end]}; a csv file names its columns in its first row")
 	case s.values["shards.size"] != nil:
-		b.faults.refuse(path, "shards.columns and shards.size cannot be used together", "remove columns, and split the line that "+paste.Command("lanjobs task next")+" prints")
+		b.diags.refuse(path, "shards.columns and shards.size cannot be used together", "remove columns, and split the line that "+paste.Command("lanjobs task next")+" prints")
 	default:
 		st.Columns, st.Command = some(columns), shell.QuoteItems(st.Command)
 	}
@@ -64,11 +64,11 @@ func (b *shardBuilder) columnsOf(s *scope, st *task.StageSpec) {
 func (b *shardBuilder) checkTableKeys(s *scope) {
 	for _, k := range []string{"shards.header", "shards.colsep"} {
 		switch path := join(s.path, k); {
-		case b.places[path] == nil || b.faults.blamed(join(s.path, "shards")):
+		case b.places[path] == nil || b.diags.blamed(join(s.path, "shards")):
 		case s.values["shards.csv"] == nil:
-			b.faults.refuse(path, k+" has no effect without shards.csv", "for a list with columns, write shards: {csv: FILE}")
+			b.diags.refuse(path, k+" has no effect without shards.csv", "for a list with columns, write shards: {csv: FILE}")
 		case s.values[k] == "":
-			b.faults.refuse(path, k+" is empty", `write the text between two cells, in quotes: colsep: ";"`)
+			b.diags.refuse(path, k+" is empty", `write the text between two cells, in quotes: colsep: ";"`)
 		}
 	}
 }

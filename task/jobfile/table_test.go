@@ -15,9 +15,9 @@ var withTable = Options{Dir: "/job", FS: func(string) fs.FS {
 }}
 
 func TestShardsOfATable(t *testing.T) {
-	spec, faults := Load("job.yaml", []byte("name: a\nshards: {csv: p.csv}\nshard_key: ${LANJOBS_ITEM_LR}\nresults: ['${LANJOBS_ITEM_LR}.txt']\nrun: x $LANJOBS_ITEM_NAME"), withTable)
-	if len(faults) > 0 {
-		t.Fatal(faults)
+	spec, diags := Load("job.yaml", []byte("name: a\nshards: {csv: p.csv}\nshard_key: ${LANJOBS_ITEM_LR}\nresults: ['${LANJOBS_ITEM_LR}.txt']\nrun: x $LANJOBS_ITEM_NAME"), withTable)
+	if len(diags) > 0 {
+		t.Fatal(diags)
 	}
 	st := &spec.Stages[0]
 	name, _ := task.Lookup(st.ItemVars(st.Items[0], "/"))("LANJOBS_ITEM_NAME")
@@ -33,8 +33,8 @@ func TestShardsOfATable(t *testing.T) {
 		"shards: {csv: p.csv}\nrun: x\nschedule: {every: 1h}":                             "read once",
 		"shards: {csv: quote.csv}\ncommand: [python3, -c, 'x(\"${LANJOBS_ITEM_NAME}\")']": "program text",
 	} {
-		if _, faults := Load("job.yaml", []byte("name: a\n"+text), withTable); len(faults) != 1 || !strings.Contains(faults[0].Message+faults[0].Suggestion, want) {
-			t.Errorf("%s: %+v", text, faults)
+		if _, diags := Load("job.yaml", []byte("name: a\n"+text), withTable); len(diags) != 1 || !strings.Contains(diags[0].Message+diags[0].Suggestion, want) {
+			t.Errorf("%s: %+v", text, diags)
 		}
 	}
 }
@@ -45,9 +45,9 @@ func TestAJobThatNamesANewVariableNeedsItsLevel(t *testing.T) {
 		"run: seq $LANJOBS_RANGE_LAST":          4,
 		"run: sh frames.sh\nfiles: [frames.sh]": 4,
 	} {
-		spec, faults := Load("job.yaml", []byte("name: a\nshards: {range: 1-40, size: 10}\n"+text), withTable)
-		if len(faults) > 0 || spec.Newest().Level != want {
-			t.Errorf("%s: %v, %+v", text, faults, spec)
+		spec, diags := Load("job.yaml", []byte("name: a\nshards: {range: 1-40, size: 10}\n"+text), withTable)
+		if len(diags) > 0 || spec.Newest().Level != want {
+			t.Errorf("%s: %v, %+v", text, diags, spec)
 		}
 	}
 }
@@ -85,12 +85,12 @@ func TestAStageGetsThePartsOfCellsThatItNames(t *testing.T) {
 }
 
 func TestTheLinesOfAnOutputCanHaveColumns(t *testing.T) {
-	load := func(second string) (*task.Spec, []task.Fault) {
+	load := func(second string) (*task.Spec, []task.Diagnostic) {
 		return Load("job.yaml", []byte("name: a\nstages:\n- {name: plan, run: x}\n- {name: work, "+second+"}"), withTable)
 	}
-	spec, faults := load("shards: {from: plan.rows, columns: [start, title]}, run: x $LANJOBS_ITEM_TITLE")
-	if len(faults) > 0 || spec.Newest().Level != 6 {
-		t.Fatal(faults, spec)
+	spec, diags := load("shards: {from: plan.rows, columns: [start, title]}, run: x $LANJOBS_ITEM_TITLE")
+	if len(diags) > 0 || spec.Newest().Level != 6 {
+		t.Fatal(diags, spec)
 	}
 	if title, _ := task.Lookup(spec.Stages[1].ItemVars(`7,"a, b"`, "/"))("LANJOBS_ITEM_TITLE"); title != "a, b" {
 		t.Errorf("title %q", title)
@@ -101,14 +101,14 @@ func TestTheLinesOfAnOutputCanHaveColumns(t *testing.T) {
 		"shards: {from: plan.rows, columns: []}, run: x":                          "is empty",
 		"shards: {csv: p.csv, columns: [a, b]}, run: x":                           "no effect",
 	} {
-		if _, faults := load(second); len(faults) != 1 || !strings.Contains(faults[0].Message+faults[0].Suggestion, want) {
-			t.Errorf("%s: %+v", second, faults)
+		if _, diags := load(second); len(diags) != 1 || !strings.Contains(diags[0].Message+diags[0].Suggestion, want) {
+			t.Errorf("%s: %+v", second, diags)
 		}
 	}
 }
 
 func TestWeightsFromAColumn(t *testing.T) {
-	for _, c := range []struct{ shards, set, fault string }{
+	for _, c := range []struct{ shards, set, message string }{
 		{"csv: p.csv, weights: lr", "", ""},
 		{"csv: p.csv, weights: LR", "", ""},
 		{"csv: p.csv, weights: 1", "", ""},
@@ -123,12 +123,12 @@ func TestWeightsFromAColumn(t *testing.T) {
 		if c.set != "" {
 			o.Set = map[string]string{"shards.weights": c.set}
 		}
-		spec, faults := Load("job.yaml", []byte("name: a\nrun: lanjobs task next\nshards: {"+c.shards+"}"), o)
+		spec, diags := Load("job.yaml", []byte("name: a\nrun: lanjobs task next\nshards: {"+c.shards+"}"), o)
 		switch {
-		case c.fault == "" && (spec == nil || spec.Stages[0].WeightColumn != "lr" || spec.Newest().Level != 7):
-			t.Errorf("%v: %+v, %v", c, spec, faults)
-		case c.fault != "" && (len(faults) != 1 || !strings.Contains(faults[0].Message, c.fault)):
-			t.Errorf("%v: %v", c, faults)
+		case c.message == "" && (spec == nil || spec.Stages[0].WeightColumn != "lr" || spec.Newest().Level != 7):
+			t.Errorf("%v: %+v, %v", c, spec, diags)
+		case c.message != "" && (len(diags) != 1 || !strings.Contains(diags[0].Message, c.message)):
+			t.Errorf("%v: %v", c, diags)
 		}
 	}
 }

@@ -37,7 +37,7 @@ func (p parser) bounded(root *yaml.Node) bool {
 		if n.Kind == yaml.AliasNode {
 			s := seen[n.Alias]
 			if s == nil || s.open {
-				p.faults.addAt(n, "", fmt.Sprintf("the anchor %q is used inside itself", n.Value), "")
+				p.diags.addAt(n, "", fmt.Sprintf("the anchor %q is used inside itself", n.Value), "")
 				ok = false
 				return survey{nodes: 1}
 			}
@@ -51,7 +51,7 @@ func (p parser) bounded(root *yaml.Node) bool {
 			seen[n] = s
 		}
 		if n.Style&yaml.TaggedStyle != 0 && n.Tag != "!!str" && n.Tag != "!!map" && n.Tag != "!!seq" {
-			p.faults.addAt(n, "", fmt.Sprintf("the tag %s has no meaning in a job file", names.Quote(n.Tag)), "remove it")
+			p.diags.addAt(n, "", fmt.Sprintf("the tag %s has no meaning in a job file", names.Quote(n.Tag)), "remove it")
 			ok = false
 		}
 		for _, c := range n.Content {
@@ -71,13 +71,13 @@ func (p parser) bounded(root *yaml.Node) bool {
 	}
 	visit(root)
 	if deep != nil {
-		p.faults.addAt(deep, "", fmt.Sprintf("aliases (*name) are nested more than %d deep", maxAliasDepth), "replace the aliases by their values")
+		p.diags.addAt(deep, "", fmt.Sprintf("aliases (*name) are nested more than %d deep", maxAliasDepth), "replace the aliases by their values")
 	}
 	if big != nil {
-		p.faults.addAt(big, "", fmt.Sprintf("aliases (*name) make this file grow to more than %d values", maxNodes), "replace the aliases by their values")
+		p.diags.addAt(big, "", fmt.Sprintf("aliases (*name) make this file grow to more than %d values", maxNodes), "replace the aliases by their values")
 	}
 	if long != nil && big == nil {
-		p.faults.addAt(long, "", fmt.Sprintf("aliases (*name) make this file grow to more than %d MiB of text", maxAliasText>>20), "write shorter texts, or a list in a file of its own: shards: {lines: FILE}")
+		p.diags.addAt(long, "", fmt.Sprintf("aliases (*name) make this file grow to more than %d MiB of text", maxAliasText>>20), "write shorter texts, or a list in a file of its own: shards: {lines: FILE}")
 	}
 	return ok && deep == nil && big == nil && long == nil
 }
@@ -108,7 +108,7 @@ func (p parser) entries(n *yaml.Node, path string) []entry {
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		k, v := deref(n.Content[i]), n.Content[i+1]
 		if k.Kind != yaml.ScalarNode {
-			p.faults.addAt(n.Content[i], path, "a key must be a plain word, not a list or map", "")
+			p.diags.addAt(n.Content[i], path, "a key must be a plain word, not a list or map", "")
 			continue
 		}
 		if k.Tag == "!!merge" {
@@ -138,7 +138,7 @@ func (p parser) entries(n *yaml.Node, path string) []entry {
 }
 
 func (p parser) twice(second, first *yaml.Node, path string) {
-	p.faults.addAt(second, join(path, second.Value),
+	p.diags.addAt(second, join(path, second.Value),
 		fmt.Sprintf("key %s is given twice, first at line %d", names.Quote(second.Value), first.Line), "remove one of them")
 }
 
@@ -150,7 +150,7 @@ func (p parser) merged(v *yaml.Node, path string) []*yaml.Node {
 	var out []*yaml.Node
 	for _, m := range list {
 		if deref(m).Kind != yaml.MappingNode {
-			p.faults.addAt(m, path, "<< takes a map or a list of maps", "as in <<: *base, with x-base: &base {…} at the top level")
+			p.diags.addAt(m, path, "<< takes a map or a list of maps", "as in <<: *base, with x-base: &base {…} at the top level")
 			continue
 		}
 		out = append(out, deref(m))

@@ -17,8 +17,8 @@ func TestUndoesNamesEarlierStagesOfACleanup(t *testing.T) {
 		"when: always, needs: [], undoes: stop": "does not wait",
 	} {
 		text := "name: backup\nstages: [{name: stop, run: x}, {name: copy, run: x}, {name: start, run: x, " + keys + "}, {name: tell, run: x}]"
-		spec, faults := Load("job.yaml", []byte(text), Options{})
-		said := Render("job.yaml", faults)
+		spec, diags := Load("job.yaml", []byte(text), Options{})
+		said := Render("job.yaml", diags)
 		if refusal == "" && (spec == nil || spec.Stages[2].Undoes[0] != "stop") {
 			t.Errorf("%s: %s", keys, said)
 		}

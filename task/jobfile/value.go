@@ -23,7 +23,7 @@ func (w *walker) value(s *scope, k *key, n *yaml.Node, field string) any {
 		return w.jobs(v, n, k)
 	case kindParams: // applyParams has read it
 		if !w.hasParams {
-			w.faults.addAt(n, path, "params cannot come from <<", "write the key at the top level")
+			w.diags.addAt(n, path, "params cannot come from <<", "write the key at the top level")
 		}
 		return nil
 	case kindPairs:
@@ -41,7 +41,7 @@ func (w *walker) value(s *scope, k *key, n *yaml.Node, field string) any {
 		if v.Kind == yaml.MappingNode {
 			w.walk(s, k.sub, v, field)
 		} else if !empty(v) {
-			w.faults.mistyped(n, path, field+" takes a map of keys", k)
+			w.diags.mistyped(n, path, field+" takes a map of keys", k)
 		}
 		return nil
 	case kindShards:
@@ -50,7 +50,7 @@ func (w *walker) value(s *scope, k *key, n *yaml.Node, field string) any {
 			w.shards(s, k, n, v)
 			return nil
 		case v.Kind == yaml.SequenceNode:
-			w.faults.addAt(n, path, "shards takes a number or a map, not a list", "write shards: {items: […]}")
+			w.diags.addAt(n, path, "shards takes a number or a map, not a list", "write shards: {items: […]}")
 			return nil
 		}
 	}
@@ -63,14 +63,14 @@ func (w *walker) value(s *scope, k *key, n *yaml.Node, field string) any {
 		} else if v.Style&yaml.FlowStyle != 0 && k.kind == kindText {
 			hint = "put the text in quotes if these characters are part of it"
 		}
-		w.faults.addAt(n, path, field+" takes one value, not a list or map", hint)
+		w.diags.addAt(n, path, field+" takes one value, not a list or map", hint)
 		return nil
 	}
 	if k.kind == kindText {
 		return w.text(n, v, path, field)
 	}
 	if empty(v) {
-		w.faults.mistyped(n, path, field+" has no value", k)
+		w.diags.mistyped(n, path, field+" has no value", k)
 		return nil
 	}
 	return w.scalar(k, n, v.Value, path, field)
@@ -79,12 +79,12 @@ func (w *walker) value(s *scope, k *key, n *yaml.Node, field string) any {
 // scalarForm says how to parse one kind of value, and what to tell the user if that fails.
 type scalarForm struct {
 	parse   func(string) (any, bool)
-	fault   string
+	message string
 	suggest func(string) string
 }
 
-func formOf[T any](parse func(string) (T, bool), fault string, suggest func(string) string) scalarForm {
-	return scalarForm{func(s string) (any, bool) { return parse(s) }, fault, suggest}
+func formOf[T any](parse func(string) (T, bool), message string, suggest func(string) string) scalarForm {
+	return scalarForm{func(s string) (any, bool) { return parse(s) }, message, suggest}
 }
 
 var scalarForms = map[kind]scalarForm{
@@ -104,14 +104,14 @@ var scalarForms = map[kind]scalarForm{
 // scalar parses a single YAML value, such as a number, duration, percentage or keyword. It returns nil after an error.
 func (w *walker) scalar(k *key, n *yaml.Node, s, path, field string) any {
 	say := func(what, suggestion string) any {
-		w.faults.addAt(n, path, fmt.Sprintf("%s %s %s", field, names.Quote(s), what), suggestion)
+		w.diags.addAt(n, path, fmt.Sprintf("%s %s %s", field, names.Quote(s), what), suggestion)
 		return nil
 	}
 	if form, ok := scalarForms[k.kind]; ok {
 		if v, ok := form.parse(s); ok {
 			return v
 		}
-		return say(form.fault, form.suggest(s))
+		return say(form.message, form.suggest(s))
 	}
 	switch k.kind {
 	case kindLength:
@@ -145,11 +145,11 @@ func (w *walker) scalar(k *key, n *yaml.Node, s, path, field string) any {
 // all jobs with "idempotency_key: null" would share one key.
 func (w *walker) text(n, v *yaml.Node, path, field string) any {
 	if isNull(v) && v.Value != "" {
-		w.faults.addAt(n, path, fmt.Sprintf("%s is %s", field, v.Value), `leave the line out, or put the word in quotes if it is meant`)
+		w.diags.addAt(n, path, fmt.Sprintf("%s is %s", field, v.Value), `leave the line out, or put the word in quotes if it is meant`)
 		return nil
 	}
 	if bad := names.Unfit(v.Value); bad != "" {
-		w.faults.addAt(n, path, field+" "+bad, "")
+		w.diags.addAt(n, path, field+" "+bad, "")
 		return nil
 	}
 	w.cutByComment(v, field)

@@ -110,15 +110,15 @@ func (f *file) inherited() (n int) {
 
 // walker follows a YAML tree along the schema. It puts the values into scopes, and their positions into places.
 type walker struct {
-	faults    *faults
+	diags     *diagnostics
 	places    keyPlaces
 	parser    parser
 	remarks   *remarks
 	hasParams bool // the key params is written at the top level, and not merged into it
 }
 
-func newWalker(f *faults, r *remarks, hasParams bool) *walker {
-	return &walker{faults: f, places: f.places, parser: parser{f}, remarks: r, hasParams: hasParams}
+func newWalker(diags *diagnostics, r *remarks, hasParams bool) *walker {
+	return &walker{diags: diags, places: diags.places, parser: parser{diags}, remarks: r, hasParams: hasParams}
 }
 
 func (w *walker) file(root *yaml.Node) *file {
@@ -155,7 +155,7 @@ func (w *walker) walk(s *scope, keys []key, n *yaml.Node, field string) {
 			w.unknown(s, keys, n, e, field)
 			continue
 		case k.instead != "":
-			w.faults.addAt(e.key, path, names.Quote(e.name)+" has no meaning "+cmp.Or(inside(field), inside(s.path), "here"), k.instead)
+			w.diags.addAt(e.key, path, names.Quote(e.name)+" has no meaning "+cmp.Or(inside(field), inside(s.path), "here"), k.instead)
 			continue
 		}
 		w.places[path] = e.key
@@ -170,7 +170,7 @@ func (w *walker) walk(s *scope, keys []key, n *yaml.Node, field string) {
 
 // unknown records an error for an unknown YAML key. If it looks like a typo, the intended key gets no second error for being missing.
 func (w *walker) unknown(s *scope, keys []key, n *yaml.Node, e entry, field string) {
-	if w.faults.dropsNext() {
+	if w.diags.dropsNext() {
 		return
 	}
 	message := "unknown key " + names.Quote(e.name)
@@ -192,12 +192,12 @@ func (w *walker) unknown(s *scope, keys []key, n *yaml.Node, e entry, field stri
 	}
 	for i := 0; near != "" && i+1 < len(n.Content); i += 2 {
 		if k := deref(n.Content[i]); k.Value == near {
-			suggestion = fmt.Sprintf("the similar key %q is already %s", near, w.faults.where(k))
+			suggestion = fmt.Sprintf("the similar key %q is already %s", near, w.diags.where(k))
 		}
 	}
-	w.faults.addAt(e.key, join(s.path, join(field, e.name)), message, suggestion)
+	w.diags.addAt(e.key, join(s.path, join(field, e.name)), message, suggestion)
 	if near != "" {
-		w.faults.blame(join(s.path, join(field, near)))
+		w.diags.blame(join(s.path, join(field, near)))
 	}
 }
 

@@ -71,12 +71,12 @@ func TestCasesOfYAML(t *testing.T) {
 		{"", "name: x\nrun: {{ item }}\n", nil, `2:6 run takes one value, not a list or map: put the text in quotes if these characters are part of it`},
 	} {
 		t.Run(strings.TrimSpace(c.row+" "+c.file), func(t *testing.T) {
-			spec, faults := Load("job.yaml", []byte(c.file), Options{})
+			spec, diags := Load("job.yaml", []byte(c.file), Options{})
 			var told []string
-			for _, f := range faults {
-				text := fmt.Sprintf("%d:%d %s", f.Line, f.Column, f.Message)
-				if f.Suggestion != "" {
-					text += ": " + f.Suggestion
+			for _, d := range diags {
+				text := fmt.Sprintf("%d:%d %s", d.Line, d.Column, d.Message)
+				if d.Suggestion != "" {
+					text += ": " + d.Suggestion
 				}
 				told = append(told, text)
 			}

@@ -14,9 +14,9 @@ func load(t *testing.T, text string, set map[string]string) *task.Spec {
 
 func loadWith(t *testing.T, text string, options jobfile.Options) *task.Spec {
 	t.Helper()
-	spec, faults := jobfile.Load("job.yaml", []byte(text), options)
-	if len(faults) > 0 {
-		t.Fatalf("%v in:\n%s", faults, text)
+	spec, diags := jobfile.Load("job.yaml", []byte(text), options)
+	if len(diags) > 0 {
+		t.Fatalf("%v in:\n%s", diags, text)
 	}
 	return spec
 }

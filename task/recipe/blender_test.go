@@ -17,10 +17,10 @@ func loadBlender(t *testing.T) *task.Spec {
 	t.Helper()
 	text, _ := Text("blender")
 	folder := fstest.MapFS{"a.blend": {Data: []byte("scene")}}
-	spec, faults := jobfile.Load("blender", text, jobfile.Options{Dir: t.TempDir(), FS: func(string) fs.FS { return folder },
+	spec, diags := jobfile.Load("blender", text, jobfile.Options{Dir: t.TempDir(), FS: func(string) fs.FS { return folder },
 		Values: map[string]string{"file": "a.blend"}})
-	if len(faults) > 0 {
-		t.Fatal(jobfile.Render("blender", faults))
+	if len(diags) > 0 {
+		t.Fatal(jobfile.Render("blender", diags))
 	}
 	return spec
 }

@@ -32,7 +32,7 @@ type Library struct {
 }
 
 // NewLibrary checks the values of the recipe video and those of --set. dir is the folder with the videos.
-func NewLibrary(dir string, values, set map[string]string) (*Library, []task.Fault) {
+func NewLibrary(dir string, values, set map[string]string) (*Library, []task.Diagnostic) {
 	text, _ := Text(VideoName)
 	values = maps.Clone(values)
 	values[Input] = "files/video.yaml" // any file can stand in for a video
@@ -40,13 +40,13 @@ func NewLibrary(dir string, values, set map[string]string) (*Library, []task.Fau
 	if !named {
 		values[Output] = strings.TrimLeft(path.Base(dir)+"-small", ".-")
 	}
-	one, faults := jobfile.Load(VideoName, text, jobfile.Options{Dir: "/", FS: func(string) fs.FS { return files }, Values: values, Set: set})
+	one, diags := jobfile.Load(VideoName, text, jobfile.Options{Dir: "/", FS: func(string) fs.FS { return files }, Values: values, Set: set})
 	if one == nil {
-		return nil, faults
+		return nil, diags
 	}
 	l := &Library{one: one, Input: dir, Output: path.Clean(values[Output]), exclude: values[Exclude]}
 	if slices.Contains(videoExtensions, strings.ToLower(path.Ext(l.Output))) {
-		return nil, []task.Fault{{Path: task.ParamField + Output, Message: "the input is a folder, so output must name a folder too", Suggestion: "write output=Small"}}
+		return nil, []task.Diagnostic{{Path: task.ParamField + Output, Message: "the input is a folder, so output must name a folder too", Suggestion: "write output=Small"}}
 	}
 	one.Params[0] = task.Param{Name: Input, Type: task.ParamFolder, Value: dir, Given: true}
 	one.Params[1].Given = named

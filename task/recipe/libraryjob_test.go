@@ -20,9 +20,9 @@ func someVideos(n int) (videos []Video) {
 
 func TestOneJobHasEachVideoOnce(t *testing.T) {
 	for _, output := range []string{"Small", "-a [b] {c,d} ${E} ~*"} {
-		l, faults := NewLibrary("V", map[string]string{Output: output}, nil)
+		l, diags := NewLibrary("V", map[string]string{Output: output}, nil)
 		if l == nil {
-			t.Fatal(faults)
+			t.Fatal(diags)
 		}
 		spec, made := l.Job(someVideos(100)), 0
 		for i, st := range spec.Stages {
@@ -37,8 +37,8 @@ func TestOneJobHasEachVideoOnce(t *testing.T) {
 		if spec.Stages[spec.Stage("convert")].Retry.ExitCodes.HasMissing() {
 			t.Error("a bad clip would count as a fault of its machine")
 		}
-		if faults := validate.Spec(spec, time.Time{}); made != 100 || len(faults) > 0 || !IsLibrary(spec) {
-			t.Errorf("%d results, %v", made, faults)
+		if diags := validate.Spec(spec, time.Time{}); made != 100 || len(diags) > 0 || !IsLibrary(spec) {
+			t.Errorf("%d results, %v", made, diags)
 		}
 	}
 }

@@ -28,9 +28,9 @@ func TestEachRecipeIsAValidJobFileThatExplainsItself(t *testing.T) {
 			}
 		}
 		text, _ := Text(v.Name)
-		job, faults := jobfile.LoadJob(v.Name, text, jobfile.Options{Dir: "/", FS: func(string) fs.FS { return disk }, Values: values})
+		job, diags := jobfile.LoadJob(v.Name, text, jobfile.Options{Dir: "/", FS: func(string) fs.FS { return disk }, Values: values})
 		if job.Spec == nil || len(job.Notes) > 0 {
-			t.Errorf("%s%q", jobfile.Render(v.Name, faults), job.Notes)
+			t.Errorf("%s%q", jobfile.Render(v.Name, diags), job.Notes)
 		}
 	}
 }

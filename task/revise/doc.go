@@ -5,7 +5,7 @@
 //
 // # When something fails
 //
-//	the new job file has errors        the error has them as Faults, with their lines
+//	the new job file has errors        the error has them as Diagnostics, with their lines
 //	it names a file that is not stored the same; only lanjobs submit sends files
 //	the schedule has no job file       only its times can change
 package revise

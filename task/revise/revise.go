@@ -34,15 +34,15 @@ func Apply(stored *task.Spec, c Change) (*task.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	before, faults := load(stored, file, keptVariables(stored, file))
-	if len(faults) > 0 {
-		return nil, task.NewProblem(task.ErrConflict, "the job file of "+stored.Name+" cannot be read without its folder: "+faults[0].Message+".", submitAgain)
+	before, diags := load(stored, file, keptVariables(stored, file))
+	if len(diags) > 0 {
+		return nil, task.NewProblem(task.ErrConflict, "the job file of "+stored.Name+" cannot be read without its folder: "+diags[0].Message+".", submitAgain)
 	}
 	all := keptVariables(stored, text)
 	maps.Copy(all, set)
-	after, faults := load(stored, text, all)
-	if len(faults) > 0 {
-		return nil, invalid(faults)
+	after, diags := load(stored, text, all)
+	if len(diags) > 0 {
+		return nil, invalid(diags)
 	}
 	if err := checkChange(before, after); err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func keptVariables(stored *task.Spec, text string) map[string]string {
 const folder = "/stored-files"
 
 // load reads a job file in a folder that has only the files of the stored schedule.
-func load(stored *task.Spec, text string, set map[string]string) (*task.Spec, []task.Fault) {
+func load(stored *task.Spec, text string, set map[string]string) (*task.Spec, []task.Diagnostic) {
 	return jobfile.Load(stored.Name, []byte(text), jobfile.Options{
 		Dir:            folder,
 		FS:             func(string) fs.FS { return emptyFolder{} },
@@ -129,14 +129,14 @@ func (f emptyFolder) ReadDir(name string) ([]fs.DirEntry, error) {
 	return nil, err
 }
 
-func invalid(faults []task.Fault) error {
-	for i, f := range faults {
-		if strings.Contains(f.Suggestion, folder) {
-			faults[i].Suggestion = "an edit has only the files that the schedule has. " + submitAgain
+func invalid(diags []task.Diagnostic) error {
+	for i, d := range diags {
+		if strings.Contains(d.Suggestion, folder) {
+			diags[i].Suggestion = "an edit has only the files that the schedule has. " + submitAgain
 		}
 	}
-	p := task.NewProblem(task.ErrInvalid, faults[0].Message, faults[0].Suggestion)
-	p.Faults = faults
+	p := task.NewProblem(task.ErrInvalid, diags[0].Message, diags[0].Suggestion)
+	p.Diagnostics = diags
 	return p
 }
 

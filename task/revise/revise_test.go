@@ -35,9 +35,9 @@ func submitted(t *testing.T) *task.Spec {
 		}
 	}
 	set := map[string]string{"env.TOKEN": "secret", "timeout": "1h"}
-	spec, faults := jobfile.Load("nightly.yaml", []byte(nightly), jobfile.Options{Dir: dir, FS: os.DirFS, Set: set, Values: map[string]string{"keep": "7"}})
-	if len(faults) > 0 {
-		t.Fatal(faults)
+	spec, diags := jobfile.Load("nightly.yaml", []byte(nightly), jobfile.Options{Dir: dir, FS: os.DirFS, Set: set, Values: map[string]string{"keep": "7"}})
+	if len(diags) > 0 {
+		t.Fatal(diags)
 	}
 	spec.Notify = "phone"
 	spec.Files[1] = task.File{Name: "lib/b", Mode: 0o755, Size: 1 << 30, Sum: task.Sum(strings.Repeat("a", 64))}

@@ -82,9 +82,9 @@ func withoutJobFile(stored *task.Spec, c Change) (*task.Spec, error) {
 	}
 	set := jobfile.Remaining(keysOf(*stored.Schedule), c.Set)
 	maps.Copy(set, c.Set)
-	standIn, faults := jobfile.Load("times", []byte("name: times\nrun: exit\n"), jobfile.Options{Set: set})
-	if len(faults) > 0 {
-		return nil, invalid(faults)
+	standIn, diags := jobfile.Load("times", []byte("name: times\nrun: exit\n"), jobfile.Options{Set: set})
+	if len(diags) > 0 {
+		return nil, invalid(diags)
 	}
 	out := *stored
 	out.Schedule = standIn.Schedule

@@ -17,7 +17,7 @@ func NotWithAfter(key string) (message, suggestion string) {
 // after checks a schedule that runs after another job.
 func (c *compiled) after(spec *Spec) {
 	if !names.Valid(spec.After) {
-		c.fault("after", fmt.Sprintf("after takes the name of one job, and %s %s", names.Quote(spec.After), names.WhyInvalid(spec.After)), "as in  after: import")
+		c.report("after", fmt.Sprintf("after takes the name of one job, and %s %s", names.Quote(spec.After), names.WhyInvalid(spec.After)), "as in  after: import")
 	}
 	d := Default()
 	set := map[string]bool{"timezone": spec.Timezone != d.Timezone, "missed": spec.Missed != d.Missed, "missed_within": spec.MissedWithin != 0,
@@ -25,7 +25,7 @@ func (c *compiled) after(spec *Spec) {
 	for _, key := range TimeKeys {
 		if set[key] {
 			message, suggestion := NotWithAfter(key)
-			c.fault(key, message, suggestion)
+			c.report(key, message, suggestion)
 		}
 	}
 }

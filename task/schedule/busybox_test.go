@@ -20,8 +20,8 @@ func TestFromBusyBox(t *testing.T) {
 		got, err := FromBusyBox(when)
 		spec := Default()
 		spec.Cron = got
-		if faults := Check(&spec, day0); got != want || err != nil || faults != nil {
-			t.Errorf("%q is %q, not %q: %v %s", when, got, want, err, told(faults))
+		if diags := Check(&spec, day0); got != want || err != nil || diags != nil {
+			t.Errorf("%q is %q, not %q: %v %s", when, got, want, err, told(diags))
 		}
 	}
 	for _, when := range []string{"0 0 */32 * *", "0 0 * * sun#1"} {

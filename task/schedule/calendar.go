@@ -38,10 +38,10 @@ const (
 // is a *task.Problem. If spec has passed Check, the only possible error is a time zone that this machine does not know.
 func Compile(spec Spec, id string, start time.Time) (*Calendar, error) {
 	c := &Calendar{compiled: compile(&spec), spec: spec, id: id, start: start.Truncate(time.Second)}
-	if len(c.faults) > 0 {
-		first := c.faults[0]
+	if len(c.diags) > 0 {
+		first := c.diags[0]
 		p := task.NewProblem(task.ErrInvalid, first.Message, first.Suggestion)
-		p.Faults = c.faults
+		p.Diagnostics = c.diags
 		return nil, p
 	}
 	return c, nil

@@ -11,26 +11,26 @@ import (
 
 // Check returns all errors in a schedule, each with a suggested fix. A node calls it before it accepts a schedule. A stored
 // schedule is not checked again, because its `at` time may have passed since.
-func Check(spec *Spec, now time.Time) []task.Fault {
+func Check(spec *Spec, now time.Time) []task.Diagnostic {
 	c := compile(spec)
-	if len(c.faults) > 0 {
-		return c.faults
+	if len(c.diags) > 0 {
+		return c.diags
 	}
 	switch c.kind {
 	case kindCron:
 		from := max(now.Unix(), minWall)
 		moment, _, ok := nextCron(&c.cron, c.zone, from+1)
 		if !ok || moment > from+MustFireIn*yearSeconds {
-			c.fault("cron", fmt.Sprintf("%q does not fire within %d years: no date fits day of month and month", spec.Cron, MustFireIn),
+			c.report("cron", fmt.Sprintf("%q does not fire within %d years: no date fits day of month and month", spec.Cron, MustFireIn),
 				"write a day that the month has; 28 is in all of them")
 		}
 	case kindAt:
 		if c.at.Before(now) {
-			c.fault("at", fmt.Sprintf("%q is in the past: it was %s ago", spec.At, inWords(task.MillisOf(now.Sub(c.at)))),
+			c.report("at", fmt.Sprintf("%q is in the past: it was %s ago", spec.At, inWords(task.MillisOf(now.Sub(c.at)))),
 				"write a later time, or leave schedule out to run now")
 		}
 	}
-	return c.faults
+	return c.diags
 }
 
 type kind uint8
@@ -50,15 +50,15 @@ type compiled struct {
 	zone    *time.Location
 	at      time.Time // time of a one-off schedule
 	nominal string    // the unique name of the one-off run
-	faults  []task.Fault
+	diags   []task.Diagnostic
 }
 
-func (c *compiled) fault(path, message, suggestion string) {
-	c.faults = append(c.faults, task.Fault{Path: strings.TrimSuffix("schedule."+path, "."), Message: message, Suggestion: suggestion})
+func (c *compiled) report(path, message, suggestion string) {
+	c.diags = append(c.diags, task.Diagnostic{Path: strings.TrimSuffix("schedule."+path, "."), Message: message, Suggestion: suggestion})
 }
 
 func (c *compiled) say(path string) func(message, suggestion string) {
-	return func(message, suggestion string) { c.fault(path, path+": "+message, suggestion) }
+	return func(message, suggestion string) { c.report(path, path+": "+message, suggestion) }
 }
 
 func compile(spec *Spec) compiled {
@@ -66,7 +66,7 @@ func compile(spec *Spec) compiled {
 	if zone, message, suggestion := loadZone(spec.Timezone); zone != nil {
 		c.zone = zone
 	} else {
-		c.fault("timezone", message, suggestion)
+		c.report("timezone", message, suggestion)
 	}
 	c.times(spec)
 	c.words(spec)
@@ -90,7 +90,7 @@ func (c *compiled) times(spec *Spec) {
 	if spec.Every != 0 {
 		given, c.kind = append(given, "every"), kindEvery
 		if spec.Every < MinEvery || spec.Every > MaxEvery {
-			c.fault("every", fmt.Sprintf("every %s is outside the range 1s to %s", inWords(spec.Every), inWords(MaxEvery)), "as in  every: 5m")
+			c.report("every", fmt.Sprintf("every %s is outside the range 1s to %s", inWords(spec.Every), inWords(MaxEvery)), "as in  every: 5m")
 		}
 	}
 	if spec.At != "" {
@@ -99,10 +99,10 @@ func (c *compiled) times(spec *Spec) {
 	}
 	switch len(given) {
 	case 0:
-		c.fault("", "the schedule has no time", `give one of  cron: "0 3 * * *"  every: 5m  at: YYYY-MM-DDT18:00  after: import`)
+		c.report("", "the schedule has no time", `give one of  cron: "0 3 * * *"  every: 5m  at: YYYY-MM-DDT18:00  after: import`)
 	case 1:
 	default:
-		c.fault("", "the schedule has "+strings.Join(given, " and ")+", but only one of them is allowed", "keep one, and write a separate job for each of the others")
+		c.report("", "the schedule has "+strings.Join(given, " and ")+", but only one of them is allowed", "keep one, and write a separate job for each of the others")
 	}
 }
 
@@ -110,12 +110,12 @@ func (c *compiled) words(spec *Spec) {
 	switch spec.Overlap {
 	case task.OverlapSkip, task.OverlapQueue, task.OverlapReplace, task.OverlapAllow:
 	default:
-		c.fault("overlap", fmt.Sprintf("overlap %q is not known", spec.Overlap), "one of skip, queue, replace, allow")
+		c.report("overlap", fmt.Sprintf("overlap %q is not known", spec.Overlap), "one of skip, queue, replace, allow")
 	}
 	switch spec.Missed {
 	case task.MissedSkip, task.MissedOnce, task.MissedAll:
 	default:
-		c.fault("missed", fmt.Sprintf("missed %q is not known", spec.Missed), "one of once, skip, all")
+		c.report("missed", fmt.Sprintf("missed %q is not known", spec.Missed), "one of once, skip, all")
 	}
 }
 
@@ -125,19 +125,19 @@ func (c *compiled) bounds(spec *Spec) {
 		if spec.MissedWithin > MaxGrace {
 			suggestion = "as in  missed_within: 1d"
 		}
-		c.fault("missed_within", fmt.Sprintf("missed_within %s is outside the range %s to %s", inWords(spec.MissedWithin), inWords(MinGrace), inWords(MaxGrace)), suggestion)
+		c.report("missed_within", fmt.Sprintf("missed_within %s is outside the range %s to %s", inWords(spec.MissedWithin), inWords(MinGrace), inWords(MaxGrace)), suggestion)
 	}
 	switch {
 	case spec.MissedMax < 0 || spec.MissedMax > MaxMissed:
-		c.fault("missed_max", fmt.Sprintf("missed_max %d is outside the range 1 to %d", spec.MissedMax, MaxMissed), "as in  missed_max: 5")
+		c.report("missed_max", fmt.Sprintf("missed_max %d is outside the range 1 to %d", spec.MissedMax, MaxMissed), "as in  missed_max: 5")
 	case spec.MissedMax > 0 && spec.Missed != task.MissedAll:
-		c.fault("missed_max", "missed_max has no effect without missed: all", "add  missed: all")
+		c.report("missed_max", "missed_max has no effect without missed: all", "add  missed: all")
 	}
 	switch {
 	case spec.Jitter < 0 || spec.Jitter > MaxJitter:
-		c.fault("jitter", fmt.Sprintf("jitter %s is outside the range 0 to %s", inWords(spec.Jitter), inWords(MaxJitter)), "as in  jitter: 10m")
+		c.report("jitter", fmt.Sprintf("jitter %s is outside the range 0 to %s", inWords(spec.Jitter), inWords(MaxJitter)), "as in  jitter: 10m")
 	case spec.Every >= MinEvery && spec.Jitter >= spec.Every:
-		c.fault("jitter", fmt.Sprintf("jitter %s is not shorter than every %s", inWords(spec.Jitter), inWords(spec.Every)),
+		c.report("jitter", fmt.Sprintf("jitter %s is not shorter than every %s", inWords(spec.Jitter), inWords(spec.Every)),
 			"write a jitter of at most half of every")
 	}
 }

@@ -11,10 +11,10 @@ import (
 	"lanjobs/task"
 )
 
-func told(faults []task.Fault) string {
+func told(diags []task.Diagnostic) string {
 	var out []string
-	for _, f := range faults {
-		out = append(out, fmt.Sprintf("%s: %s -> %s", f.Path, f.Message, f.Suggestion))
+	for _, d := range diags {
+		out = append(out, fmt.Sprintf("%s: %s -> %s", d.Path, d.Message, d.Suggestion))
 	}
 	return strings.Join(out, "\n")
 }
@@ -81,14 +81,14 @@ func TestExpressionsThatAreRefused(t *testing.T) {
 	} {
 		spec := Default()
 		spec.Cron = expr
-		faults := Check(&spec, day0)
-		all := told(faults)
-		if len(faults) == 0 {
+		diags := Check(&spec, day0)
+		all := told(diags)
+		if len(diags) == 0 {
 			t.Errorf("%q is taken as %s", expr, Describe(spec))
 		}
-		for _, f := range faults {
-			if f.Path != "schedule.cron" || strings.ContainsAny(f.Message+f.Suggestion, "\x00\x1b\n") {
-				t.Errorf("%q: %+v", expr, f)
+		for _, d := range diags {
+			if d.Path != "schedule.cron" || strings.ContainsAny(d.Message+d.Suggestion, "\x00\x1b\n") {
+				t.Errorf("%q: %+v", expr, d)
 			}
 		}
 		for _, w := range want {
@@ -120,7 +120,7 @@ func TestExpressionsThatAreAccepted(t *testing.T) {
 	}
 }
 
-func TestOtherFaults(t *testing.T) {
+func TestOtherErrors(t *testing.T) {
 	for _, tt := range []struct {
 		change func(*Spec)
 		want   string
@@ -152,10 +152,10 @@ func TestOtherFaults(t *testing.T) {
 	}
 	spec := Spec{Cron: "61 * L * *", Every: 1, Timezone: "PST", Jitter: -1}
 	if got := Check(&spec, day0); len(got) != 8 {
-		t.Errorf("not all faults at once: %s", told(got))
+		t.Errorf("not all errors at once: %s", told(got))
 	}
 	_, err := Compile(spec, "s1", day0)
-	if p := task.Explain(err); !errors.Is(err, task.ErrInvalid) || len(p.Faults) != 8 || p.Detail == "" {
+	if p := task.Explain(err); !errors.Is(err, task.ErrInvalid) || len(p.Diagnostics) != 8 || p.Detail == "" {
 		t.Errorf("%+v", err)
 	}
 }

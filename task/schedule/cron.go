@@ -65,8 +65,8 @@ func parseCron(text string, say func(message, suggestion string)) cron {
 	return parseFields(parts, say)
 }
 
-// ignoreFault stands in for say where another caller reports the errors.
-func ignoreFault(message, suggestion string) {}
+// ignoreError stands in for say where another caller reports the errors.
+func ignoreError(message, suggestion string) {}
 
 // parseFields is parseCron for the five fields of an expression.
 func parseFields(parts []string, say func(message, suggestion string)) cron {

@@ -44,7 +44,7 @@ func rewriteItems(written []string, rewrite func(f *field, item string) (string,
 			}
 		}
 		text := strings.Join(items, ",")
-		set, _ := fields[i].parse(text, ignoreFault)
+		set, _ := fields[i].parse(text, ignoreError)
 		parts = append(parts, text)
 		isFull[i] = set == fields[i].all()
 	}
@@ -85,7 +85,7 @@ func (f *field) bounds(text string) (low, high int, ok bool) {
 		return f.low, f.high, true
 	}
 	first, last, _ := strings.Cut(text, "-")
-	low, hasLow := f.value(first, text, ignoreFault)
-	high, hasHigh := f.value(last, text, ignoreFault)
+	low, hasLow := f.value(first, text, ignoreError)
+	high, hasHigh := f.value(last, text, ignoreError)
 	return low, high, hasLow && hasHigh
 }

@@ -25,8 +25,8 @@ func TestFromCrontab(t *testing.T) {
 		got, err := FromCrontab(when)
 		spec := Default()
 		spec.Cron = got
-		if faults := Check(&spec, day0); got != want || err != nil || faults != nil {
-			t.Errorf("%q is %q, not %q: %v %s", when, got, want, err, told(faults))
+		if diags := Check(&spec, day0); got != want || err != nil || diags != nil {
+			t.Errorf("%q is %q, not %q: %v %s", when, got, want, err, told(diags))
 		}
 	}
 	for when, want := range map[string]string{

@@ -17,7 +17,7 @@ func Describe(spec Spec) string {
 	c := compile(&spec)
 	var words string
 	switch {
-	case len(c.faults) > 0:
+	case len(c.diags) > 0:
 		return strings.TrimSpace("not valid: " + spec.Cron + " " + spec.At + " " + spec.After)
 	case c.kind == kindEvery:
 		words = "every " + one(inWords(spec.Every))

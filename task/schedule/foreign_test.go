@@ -23,9 +23,9 @@ func TestTimesOfSystemdGetTheirCronExpression(t *testing.T) {
 	} {
 		spec := Default()
 		spec.Cron = event
-		faults := Check(&spec, day0)
-		if !MeantAsCron(event) || len(faults) != 1 || !strings.Contains(told(faults), "systemd") || !strings.Contains(told(faults), "write "+want) {
-			t.Errorf("%q: want %s in: %s", event, want, told(faults))
+		diags := Check(&spec, day0)
+		if !MeantAsCron(event) || len(diags) != 1 || !strings.Contains(told(diags), "systemd") || !strings.Contains(told(diags), "write "+want) {
+			t.Errorf("%q: want %s in: %s", event, want, told(diags))
 		}
 	}
 }

@@ -20,23 +20,23 @@ func FuzzParse(f *testing.F) {
 	zone := load(f, "Europe/Berlin")
 	from := utc("2026-03-28 00:00")
 	f.Fuzz(func(t *testing.T, expr string) {
-		var faults []task.Fault
+		var diags []task.Diagnostic
 		c := parseCron(expr, func(message, suggestion string) {
-			faults = append(faults, task.Fault{Message: message, Suggestion: suggestion})
+			diags = append(diags, task.Diagnostic{Message: message, Suggestion: suggestion})
 		})
-		for _, f := range faults {
-			if f.Message == "" || !utf8.ValidString(f.Message) || strings.ContainsAny(f.Message, "\x00\x1b\n\r") {
-				t.Errorf("%q: %q", expr, f.Message)
+		for _, d := range diags {
+			if d.Message == "" || !utf8.ValidString(d.Message) || strings.ContainsAny(d.Message, "\x00\x1b\n\r") {
+				t.Errorf("%q: %q", expr, d.Message)
 			}
 		}
 		spec := Default()
 		spec.Cron = expr
-		if f := Check(&spec, from); (len(f) == 0) && len(faults) > 0 {
+		if f := Check(&spec, from); (len(f) == 0) && len(diags) > 0 {
 			t.Fatalf("%q is refused, but Check takes it", expr)
 		} else if Describe(spec) == "" {
 			t.Errorf("%q has no words", expr)
 		}
-		if len(faults) > 0 {
+		if len(diags) > 0 {
 			return
 		}
 		again := parseCron(c.String(), func(message, _ string) { t.Fatalf("%q becomes %q: %s", expr, c.String(), message) })
@@ -74,14 +74,14 @@ func FuzzSpec(f *testing.F) {
 	f.Fuzz(func(t *testing.T, cron string, every int64, at, zone string, jitter, seconds int64) {
 		spec := Default()
 		spec.Cron, spec.Every, spec.At, spec.Timezone, spec.Jitter = cron, task.Millis(every), at, zone, task.Millis(jitter)
-		faults := Check(&spec, day0)
+		diags := Check(&spec, day0)
 		c, err := Compile(spec, "s1", day0)
-		if len(faults) == 0 && err != nil {
+		if len(diags) == 0 && err != nil {
 			t.Fatal(err)
 		}
-		for _, f := range faults {
-			if f.Message == "" || !strings.HasPrefix(f.Path, "schedule") {
-				t.Errorf("%+v", f)
+		for _, d := range diags {
+			if d.Message == "" || !strings.HasPrefix(d.Path, "schedule") {
+				t.Errorf("%+v", d)
 			}
 		}
 		Describe(spec)

@@ -13,7 +13,7 @@ import (
 // job file sets none, and nil otherwise.
 func Notes(spec *Spec, here *time.Location, now time.Time) []string {
 	c := compile(spec)
-	if len(c.faults) > 0 {
+	if len(c.diags) > 0 {
 		return nil
 	}
 	var out []string

@@ -21,17 +21,17 @@ func (c *checker) allFiles(spec *task.Spec) {
 		inside += len(f.Data)
 	}
 	if inside > task.MaxFilesBytes {
-		c.fault(fmt.Sprintf("the files embedded in the job have %d KiB, more than %d", inside>>10, task.MaxFilesBytes>>10), "use "+paste.Command("lanjobs submit")+", which uploads large files separately", "files")
+		c.report(fmt.Sprintf("the files embedded in the job have %d KiB, more than %d", inside>>10, task.MaxFilesBytes>>10), "use "+paste.Command("lanjobs submit")+", which uploads large files separately", "files")
 	}
 	if len(all) > task.MaxFiles {
-		c.fault(fmt.Sprintf("the job sends %d files, more than %d", len(all), task.MaxFiles), "put them into archives, or on a shared folder (workdir)", "files", "shards.files")
+		c.report(fmt.Sprintf("the job sends %d files, more than %d", len(all), task.MaxFiles), "put them into archives, or on a shared folder (workdir)", "files", "shards.files")
 	}
 }
 
 // files checks one list of files.
 func (c *checker) files(field string, files []task.File) {
 	for i, f := range files {
-		say := func(what string) { c.fault(fmt.Sprintf("%s: %s %s", field, names.Quote(f.Name), what), "", field) }
+		say := func(what string) { c.report(fmt.Sprintf("%s: %s %s", field, names.Quote(f.Name), what), "", field) }
 		hasBadSize := f.Size < 0 || f.Size > task.MaxFileSize
 		isEmbeddedAndStored := f.Size > 0 && len(f.Data) > 0
 		hasBadSum := f.Sum != "" && !f.Sum.Valid()
@@ -43,7 +43,7 @@ func (c *checker) files(field string, files []task.File) {
 		case hasBadSize || isEmbeddedAndStored || hasBadSum:
 			say("has an invalid size or SHA-256")
 		case i > 0 && files[i-1].Name >= f.Name:
-			c.fault(field+" are not sorted, or one appears twice", "", field)
+			c.report(field+" are not sorted, or one appears twice", "", field)
 		case i > 0 && strings.HasPrefix(f.Name, files[i-1].Name+"/"):
 			say("makes " + names.Quote(files[i-1].Name) + " both a file and a directory")
 		}
@@ -63,14 +63,14 @@ func (c *checker) travel(spec *task.Spec, i int) {
 		c.earlier(spec.Stages, i, "files.from", s.FilesFrom, s.FilesFrom)
 	}
 	if s.ShardKey != "" && spec.FeedsLaterStage(i) {
-		c.fault("shard_key skips shards, and the later stage would lack their results", "remove shard_key", "shard_key")
+		c.report("shard_key skips shards, and the later stage would lack their results", "remove shard_key", "shard_key")
 	}
 	switch {
 	case s.MissingWorkdir == "":
 	case s.Workdir == "" || s.MissingWorkdir != task.WorkdirElsewhere && s.MissingWorkdir != task.WorkdirPrivate:
-		c.fault("missing_workdir needs a workdir, and is elsewhere or private", "", "missing_workdir")
+		c.report("missing_workdir needs a workdir, and is elsewhere or private", "", "missing_workdir")
 	case s.MissingWorkdir == task.WorkdirPrivate && len(s.Files)+len(spec.Files) > 0:
-		c.fault("missing_workdir: private and files cannot be used together", "remove workdir: a stage without it gets its files in a private directory", "missing_workdir")
+		c.report("missing_workdir: private and files cannot be used together", "remove workdir: a stage without it gets its files in a private directory", "missing_workdir")
 	}
 	if s.Workdir == "" {
 		return
@@ -78,13 +78,13 @@ func (c *checker) travel(spec *task.Spec, i int) {
 	const hint = `a stage with workdir works in that folder, and no files are transferred; for a private directory write workdir: ""`
 	switch {
 	case len(s.Results) > 0:
-		c.fault("results and workdir cannot be used together", hint, "results", "optional_results", "workdir")
+		c.report("results and workdir cannot be used together", hint, "results", "optional_results", "workdir")
 	case len(s.Reports) > 0:
-		c.fault("reports and workdir cannot be used together: a task writes its files into that folder itself, so there is nothing to fetch", hint, "reports", "workdir")
+		c.report("reports and workdir cannot be used together: a task writes its files into that folder itself, so there is nothing to fetch", hint, "reports", "workdir")
 	case s.FilesFrom != "" || s.ItemsTravel() && !s.HasBlocks():
-		c.fault("a stage with workdir cannot get the results of another stage", hint, "files.from", "shards.from", "workdir")
+		c.report("a stage with workdir cannot get the results of another stage", hint, "files.from", "shards.from", "workdir")
 	case task.TotalSize(s.Files)+task.TotalSize(spec.Files) > 0:
-		c.fault(fmt.Sprintf("files that are sent into a workdir can have at most %d KiB in total", task.MaxFilesBytes>>10), "copy larger files into the workdir yourself, or remove workdir", "files", "workdir")
+		c.report(fmt.Sprintf("files that are sent into a workdir can have at most %d KiB in total", task.MaxFilesBytes>>10), "copy larger files into the workdir yourself, or remove workdir", "files", "workdir")
 	}
 }
 
@@ -97,7 +97,7 @@ func (c *checker) ownFiles(s *task.StageSpec) {
 	hasFixedShards := s.ShardsFrom == "" && !s.Broadcast && s.Range == nil
 	isEmbedded := func(f task.File) bool { return len(f.Data) > 0 }
 	if !hasFixedShards || s.Workdir != "" || !s.OwnFiles.Fits(s.Positions()) || slices.ContainsFunc(s.OwnFiles.Files, isEmbedded) {
-		c.fault("own_files needs a stage without workdir, and for each of its items a match of files that are not embedded", "", "files")
+		c.report("own_files needs a stage without workdir, and for each of its items a match of files that are not embedded", "", "files")
 	}
 }
 
@@ -105,7 +105,7 @@ func (c *checker) ownFiles(s *task.StageSpec) {
 func (c *checker) links(s *task.StageSpec) {
 	for _, link := range s.Links {
 		if s.Workdir != "" || task.BadFileName(link.Name) != "" || task.BadFileName(link.Target) != "" {
-			c.fault(fmt.Sprintf("files: the link %s needs a stage without workdir, and two relative paths without ..", names.Quote(link.Name)), "", "files")
+			c.report(fmt.Sprintf("files: the link %s needs a stage without workdir, and two relative paths without ..", names.Quote(link.Name)), "", "files")
 			return
 		}
 	}
@@ -146,30 +146,30 @@ func badPattern(s *task.StageSpec, pattern string) (what, hint string) {
 
 func (c *checker) reports(s *task.StageSpec) {
 	if len(s.Reports) > maxPatterns || len(s.Reports) > 0 && max(s.Shards, len(s.Items)) > task.MaxFiles {
-		c.fault(fmt.Sprintf("a stage with reports can have at most %d patterns and %d shards", maxPatterns, task.MaxFiles), "", "reports")
+		c.report(fmt.Sprintf("a stage with reports can have at most %d patterns and %d shards", maxPatterns, task.MaxFiles), "", "reports")
 		return
 	}
 	for i, pattern := range s.Reports {
 		if what, hint := badPattern(s, pattern); what != "" {
-			c.fault(fmt.Sprintf("reports: %s %s", names.Quote(pattern), what), hint, fmt.Sprintf("reports[%d]", i), "reports")
+			c.report(fmt.Sprintf("reports: %s %s", names.Quote(pattern), what), hint, fmt.Sprintf("reports[%d]", i), "reports")
 		}
 	}
 }
 
 func (c *checker) results(s *task.StageSpec) {
 	if len(s.Results) > maxPatterns || len(s.Results) > 0 && max(s.Shards, len(s.Items)) > task.MaxFiles {
-		c.fault(fmt.Sprintf("a stage with results can have at most %d patterns and %d shards", maxPatterns, task.MaxFiles), "", "results", "optional_results")
+		c.report(fmt.Sprintf("a stage with results can have at most %d patterns and %d shards", maxPatterns, task.MaxFiles), "", "results", "optional_results")
 		return
 	}
 	if len(s.OptionalResults) > len(s.Results) || slices.ContainsFunc(s.OptionalResults, func(pattern string) bool { return !slices.Contains(s.Results, pattern) }) {
-		c.fault("in the JSON of a spec, each pattern of optional_results must be in results too", "", "optional_results")
+		c.report("in the JSON of a spec, each pattern of optional_results must be in results too", "", "optional_results")
 		return
 	}
 	for _, pattern := range s.Results {
 		vars, optional := task.VarsIn(pattern), slices.Index(s.OptionalResults, pattern)
 		say := func(what, hint string) {
 			key, i := writtenAt(s, pattern)
-			c.fault(fmt.Sprintf("%s: %s %s", key, names.Quote(pattern), what), hint, fmt.Sprintf("%s[%d]", key, i))
+			c.report(fmt.Sprintf("%s: %s %s", key, names.Quote(pattern), what), hint, fmt.Sprintf("%s[%d]", key, i))
 		}
 		takesItemsOneByOne := s.Size > 1 && !s.TakesAllItems()
 		runsSeveralTimes := s.Shards > 1 || s.Broadcast || takesItemsOneByOne

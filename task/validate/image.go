@@ -30,28 +30,28 @@ func (c *checker) image(s *task.StageSpec) {
 	switch {
 	case s.Image == "":
 		if len(s.ImageArgs) > 0 {
-			c.fault("image_args needs image", "add  image: NAME", "image_args")
+			c.report("image_args needs image", "add  image: NAME", "image_args")
 		}
 		return
 	case strings.Contains(s.Image, "$"):
-		c.fault(fmt.Sprintf("image %s has a variable, which is not replaced there", names.Quote(s.Image)), "write the whole name, as in python:3.13", "image")
+		c.report(fmt.Sprintf("image %s has a variable, which is not replaced there", names.Quote(s.Image)), "write the whole name, as in python:3.13", "image")
 	case len(s.Image) > maxImageName || !imageName().MatchString(s.Image):
-		c.fault(fmt.Sprintf("image %s is not the name of an image", names.Quote(s.Image)), "write it in lower case, as in python:3.13 or ghcr.io/owner/name:tag", "image")
+		c.report(fmt.Sprintf("image %s is not the name of an image", names.Quote(s.Image)), "write it in lower case, as in python:3.13 or ghcr.io/owner/name:tag", "image")
 	}
 	if s.User != "" {
-		c.fault("user and image cannot be used together, because access to Docker is root", "remove user; the container runs as the user of the node", "user", "image")
+		c.report("user and image cannot be used together, because access to Docker is root", "remove user; the container runs as the user of the node", "user", "image")
 	}
 	if s.Shell == "cmd" {
-		c.fault("shell cmd and image cannot be used together, because containers run on Linux", "", "shell", "image")
+		c.report("shell cmd and image cannot be used together, because containers run on Linux", "", "shell", "image")
 	}
 	if len(s.ImageArgs) > maxImageArgs {
-		c.fault(fmt.Sprintf("image_args has more than %d entries", maxImageArgs), "", "image_args")
+		c.report(fmt.Sprintf("image_args has more than %d entries", maxImageArgs), "", "image_args")
 		return
 	}
 	for i, arg := range s.ImageArgs {
 		c.argument("image_args", i, arg)
 		if message, hint := badImageArg(s.ImageArgs, i); message != "" {
-			c.fault(message, hint, fmt.Sprintf("image_args[%d]", i))
+			c.report(message, hint, fmt.Sprintf("image_args[%d]", i))
 		}
 	}
 }

@@ -8,9 +8,9 @@ func (c *checker) leaveRunning(s *task.StageSpec) {
 		return
 	}
 	if s.Image != "" {
-		c.fault("leave_running cannot be used with image, because a container ends with its task", "start the service in a stage without image", "leave_running", "image")
+		c.report("leave_running cannot be used with image, because a container ends with its task", "start the service in a stage without image", "leave_running", "image")
 	}
 	if s.Size > 1 {
-		c.fault("leave_running cannot be used with batches, because one task then has items that succeed and items that fail", "remove shards.size", "leave_running", "shards.size")
+		c.report("leave_running cannot be used with batches, because one task then has items that succeed and items that fail", "remove shards.size", "leave_running", "shards.size")
 	}
 }

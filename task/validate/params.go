@@ -33,11 +33,11 @@ const maxParamParts = 8
 // params checks the values that become variables of the tasks.
 func (c *checker) params(params []task.Param) {
 	if len(params) > task.MaxParams {
-		c.fault(fmt.Sprintf("the job has more than %d parameters", task.MaxParams), "", "params")
+		c.report(fmt.Sprintf("the job has more than %d parameters", task.MaxParams), "", "params")
 		return
 	}
 	for i, p := range params {
-		say := func(what string) { c.fault(fmt.Sprintf("params: %s %s", names.Quote(p.Name), what), "", "params") }
+		say := func(what string) { c.report(fmt.Sprintf("params: %s %s", names.Quote(p.Name), what), "", "params") }
 		badPart := func(kv task.KV) bool { return !names.ValidVariable(kv.Name) || BadParamValue(kv.Name+kv.Value) != "" }
 		switch {
 		case BadParamName(p.Name) != "":

@@ -20,7 +20,7 @@ func (c *checker) placement(s *task.StageSpec) {
 		if c.few(l.field, len(l.list)) {
 			for i, r := range l.list {
 				if !validRequirement(r) {
-					c.fault(fmt.Sprintf("%s %s is not a condition", l.field, names.Quote(r.String())), RequirementForms, fmt.Sprintf("%s[%d]", l.field, i))
+					c.report(fmt.Sprintf("%s %s is not a condition", l.field, names.Quote(r.String())), RequirementForms, fmt.Sprintf("%s[%d]", l.field, i))
 				}
 			}
 		}
@@ -42,14 +42,14 @@ func (c *checker) placement(s *task.StageSpec) {
 
 func (c *checker) few(field string, n int) bool {
 	if n > maxPlaces {
-		c.fault(fmt.Sprintf("%s has more than %d entries", field, maxPlaces), "", field)
+		c.report(fmt.Sprintf("%s has more than %d entries", field, maxPlaces), "", field)
 	}
 	return n <= maxPlaces
 }
 
 func (c *checker) repeated(field string, list []string, i int) {
 	if slices.Contains(list[:i], list[i]) {
-		c.fault(fmt.Sprintf("%s has %s twice", field, names.Quote(list[i])), "", fmt.Sprintf("%s[%d]", field, i))
+		c.report(fmt.Sprintf("%s has %s twice", field, names.Quote(list[i])), "", fmt.Sprintf("%s[%d]", field, i))
 	}
 }
 
@@ -58,14 +58,14 @@ func (c *checker) program(p, field string) {
 	const what = "placement.programs"
 	switch bad := names.Unfit(p); {
 	case bad != "":
-		c.fault(what+" "+bad, "", field)
+		c.report(what+" "+bad, "", field)
 	case len(p) > 4096:
-		c.fault(what+" is longer than 4096 bytes", "", field)
+		c.report(what+" is longer than 4096 bytes", "", field)
 	case names.IsAbsolute(p) && !names.HasControl(p, false):
 	case p == "" || p == "." || p == ".." || names.HasControl(p, false) || strings.ContainsAny(p, `/\`) || strings.Contains(p, "${"):
-		c.fault(fmt.Sprintf("%s %s is not the name of a program", what, names.Quote(p)), "write ffmpeg, or an absolute path", field)
+		c.report(fmt.Sprintf("%s %s is not the name of a program", what, names.Quote(p)), "write ffmpeg, or an absolute path", field)
 	case strings.ContainsAny(p, " \t"):
-		c.fault(fmt.Sprintf("%s %s contains a space", what, names.Quote(p)), "write only names of programs, without arguments; for several programs write programs: ["+strings.Join(strings.Fields(p), ", ")+"]", field)
+		c.report(fmt.Sprintf("%s %s contains a space", what, names.Quote(p)), "write only names of programs, without arguments; for several programs write programs: ["+strings.Join(strings.Fields(p), ", ")+"]", field)
 	}
 }
 
@@ -75,9 +75,9 @@ func (c *checker) resources(r task.Resources) {
 	c.between("resources.disk (in MiB)", r.DiskMB, 0, task.MaxResourceMB)
 	c.between("resources.gpu_memory (in MiB)", r.GPUMemoryMB, 0, task.MaxResourceMB)
 	if !task.ValidMilliGPU(r.MilliGPU) {
-		c.fault(fmt.Sprintf("resources.gpu (in thousandths) is %d", r.MilliGPU), "gpu is a whole number or a fraction of one GPU: 0.5, 1, 2", "resources.gpu")
+		c.report(fmt.Sprintf("resources.gpu (in thousandths) is %d", r.MilliGPU), "gpu is a whole number or a fraction of one GPU: 0.5, 1, 2", "resources.gpu")
 	} else if r.MilliGPU > 0 && r.GPUMemoryMB > 0 {
-		c.fault("give gpu or gpu_memory, not both", "gpu_memory alone reserves that much of one GPU", "resources.gpu_memory")
+		c.report("give gpu or gpu_memory, not both", "gpu_memory alone reserves that much of one GPU", "resources.gpu_memory")
 	}
 }
 

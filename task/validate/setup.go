@@ -15,16 +15,16 @@ func (c *checker) setup(s *task.StageSpec) {
 	case s.Setup == "":
 		return
 	case bad != "":
-		c.fault("setup "+bad, "", "setup")
+		c.report("setup "+bad, "", "setup")
 	case strings.TrimSpace(s.Setup) == "":
-		c.fault("setup has no command", "remove it", "setup")
+		c.report("setup has no command", "remove it", "setup")
 	}
 	if len(s.Command) > 0 && s.Shell != "" && !slices.Contains(Shells, s.Shell) {
-		c.fault(fmt.Sprintf("shell %s is not known", names.Quote(s.Shell)), names.DidYouMean(Shells, s.Shell), "shell")
+		c.report(fmt.Sprintf("shell %s is not known", names.Quote(s.Shell)), names.DidYouMean(Shells, s.Shell), "shell")
 	}
 	for i, path := range s.Paths {
 		if strings.Contains(path, task.SetupDirVar) {
-			c.fault("placement.paths says what a machine must have before setup runs, so it cannot use "+task.SetupDirVar, "remove it", fmt.Sprintf("placement.paths[%d]", i))
+			c.report("placement.paths says what a machine must have before setup runs, so it cannot use "+task.SetupDirVar, "remove it", fmt.Sprintf("placement.paths[%d]", i))
 		}
 	}
 }

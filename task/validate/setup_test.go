@@ -17,8 +17,8 @@ func TestSetupIsChecked(t *testing.T) {
 		"setup: make\nplacement: {paths: ['${LANJOBS_SETUP_DIR}/lib']}":      "placement.paths says",
 		"setup: make\nplacement: {programs: ['${LANJOBS_SETUP_DIR}/bin/x']}": "placement.programs ",
 	} {
-		_, faults := jobfile.Load("x", []byte("name: x\nrun: x\n"+text), jobfile.Options{})
-		if got := jobfile.Render("x", faults); (len(faults) == 0) != (want == "") || !strings.Contains(got, want) {
+		_, diags := jobfile.Load("x", []byte("name: x\nrun: x\n"+text), jobfile.Options{})
+		if got := jobfile.Render("x", diags); (len(diags) == 0) != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", text, got, want)
 		}
 	}

@@ -22,15 +22,15 @@ func (c *checker) shards(s *task.StageSpec) {
 	}
 	switch {
 	case sources > 1:
-		c.fault("broadcast, shards.from, shards.range and shard items cannot be used together", "", "shards", "broadcast")
+		c.report("broadcast, shards.from, shards.range and shard items cannot be used together", "", "shards", "broadcast")
 		return
 	case open && s.Shards != 0:
-		c.fault(fmt.Sprintf("%d shards are given, but their number is set when the stage starts", s.Shards), "", "shards")
+		c.report(fmt.Sprintf("%d shards are given, but their number is set when the stage starts", s.Shards), "", "shards")
 	case !open && s.Range == nil:
 		c.between("shards", s.Shards, 1, task.MaxShards)
 	}
 	if n := len(s.Items); n > 0 && s.ShardsFor(n) != s.Shards {
-		c.fault(fmt.Sprintf("the stage has %d shards but %d items", s.Shards, n), "", "shards")
+		c.report(fmt.Sprintf("the stage has %d shards but %d items", s.Shards, n), "", "shards")
 	}
 	for i, v := range s.Items {
 		c.argument("shards.items", i, v)
@@ -51,16 +51,16 @@ func (c *checker) shards(s *task.StageSpec) {
 		if open {
 			most = task.MaxShards
 		}
-		c.fault(fmt.Sprintf("parallelism %d is outside the range 0 to the number of %s, %d", s.Parallelism, what, most), "0 = as many as fit", "parallelism", "shards")
+		c.report(fmt.Sprintf("parallelism %d is outside the range 0 to the number of %s, %d", s.Parallelism, what, most), "0 = as many as fit", "parallelism", "shards")
 	}
 	ok := s.Success
 	isOutOfRange := ok.Percent < 0 || ok.Percent > 100 || ok.Count < 0 || ok.Count > task.MaxShards
 	hasBoth := ok.Percent > 0 && ok.Count > 0
 	switch {
 	case isOutOfRange || hasBoth:
-		c.fault("success.at_least is neither 1% to 100% nor a count", "", "success.at_least")
+		c.report("success.at_least is neither 1% to 100% nor a count", "", "success.at_least")
 	case !open && ok.Count > work:
-		c.fault(fmt.Sprintf("success.at_least %d is more than the number of %s (%d)", ok.Count, what, work), "", "success.at_least", "shards")
+		c.report(fmt.Sprintf("success.at_least %d is more than the number of %s (%d)", ok.Count, what, work), "", "success.at_least", "shards")
 	}
 }
 
@@ -71,14 +71,14 @@ func (c *checker) span(s *task.StageSpec) {
 	}
 	switch n := r.Shards(); {
 	case r.Start < 0 || r.Start >= r.End || r.End > task.MaxRange:
-		c.fault(fmt.Sprintf("shards.range %d-%d is not a range", r.Start, r.End-1), fmt.Sprintf("from 0 to at most %d", int64(task.MaxRange)-1), "shards.range")
+		c.report(fmt.Sprintf("shards.range %d-%d is not a range", r.Start, r.End-1), fmt.Sprintf("from 0 to at most %d", int64(task.MaxRange)-1), "shards.range")
 	case r.Size < 1 || r.Size > task.MaxRange:
-		c.fault(fmt.Sprintf("shards.size %d must be from 1 to %d", r.Size, int64(task.MaxRange)), "", "shards.size")
+		c.report(fmt.Sprintf("shards.size %d must be from 1 to %d", r.Size, int64(task.MaxRange)), "", "shards.size")
 	case n > task.MaxShards:
-		c.fault(fmt.Sprintf("shards.size %d divides the range into %d shards, but the limit is %d", r.Size, n, task.MaxShards),
+		c.report(fmt.Sprintf("shards.size %d divides the range into %d shards, but the limit is %d", r.Size, n, task.MaxShards),
 			fmt.Sprintf("write size: %d or more", (r.End-r.Start-1)/task.MaxShards+1), "shards.size", "shards.range")
 	case n != int64(s.Shards):
-		c.fault(fmt.Sprintf("the stage has %d shards, but its range has %d pieces", s.Shards, n), "", "shards")
+		c.report(fmt.Sprintf("the stage has %d shards, but its range has %d pieces", s.Shards, n), "", "shards")
 	}
 }
 
@@ -87,14 +87,14 @@ func (c *checker) weights(s *task.StageSpec, open bool) {
 	case n == 0:
 		return
 	case open:
-		c.fault("shards.weights can be a list only if the number of shards is known at submit", "name a column: shards: {from: STAGE.NAME, columns: [file, cost], weights: cost}", "shards.weights")
+		c.report("shards.weights can be a list only if the number of shards is known at submit", "name a column: shards: {from: STAGE.NAME, columns: [file, cost], weights: cost}", "shards.weights")
 		return
 	case n != s.Shards:
-		c.fault(fmt.Sprintf("the stage has %d shards but %d weights", s.Shards, n), "give one weight for each shard, in order", "shards.weights", "shards")
+		c.report(fmt.Sprintf("the stage has %d shards but %d weights", s.Shards, n), "give one weight for each shard, in order", "shards.weights", "shards")
 	}
 	for i, w := range s.Weights {
 		if w < 1 || w > task.MaxWeight {
-			c.fault(fmt.Sprintf("shards.weights %d is outside the range 1 to %d", w, task.MaxWeight), "", fmt.Sprintf("shards.weights[%d]", i))
+			c.report(fmt.Sprintf("shards.weights %d is outside the range 1 to %d", w, task.MaxWeight), "", fmt.Sprintf("shards.weights[%d]", i))
 			return // report only the first bad weight, since there may be a million
 		}
 	}
@@ -106,7 +106,7 @@ func (c *checker) from(stages []task.StageSpec, i int) {
 	switch stage, output, dot := strings.Cut(from, "."); {
 	case from == "":
 	case stage == "" || dot && !names.ValidOutput(output):
-		c.fault(fmt.Sprintf("shards.from %s does not have the form STAGE or STAGE.OUTPUT", names.Quote(from)), "as in shards: {from: init.parts}, for the output parts of the stage init", "shards.from")
+		c.report(fmt.Sprintf("shards.from %s does not have the form STAGE or STAGE.OUTPUT", names.Quote(from)), "as in shards: {from: init.parts}, for the output parts of the stage init", "shards.from")
 	default:
 		c.earlier(stages, i, "shards.from", from, stage)
 	}
@@ -118,17 +118,17 @@ func (c *checker) earlier(stages []task.StageSpec, i int, field, value, stage st
 	what := field + " " + names.Quote(value)
 	switch index := slices.IndexFunc(stages, func(s task.StageSpec) bool { return s.Name == stage }); {
 	case index == i:
-		c.fault(what+" names this stage itself", "name an earlier stage", field)
+		c.report(what+" names this stage itself", "name an earlier stage", field)
 	case index < 0:
-		c.fault(fmt.Sprintf("%s: there is no stage %s", what, names.Quote(stage)), names.DidYouMean(stageNames(stages), stage), field)
+		c.report(fmt.Sprintf("%s: there is no stage %s", what, names.Quote(stage)), names.DidYouMean(stageNames(stages), stage), field)
 	case !comesBefore(stages, index, i):
 		hint := fmt.Sprintf("add needs: [%s]", stage)
 		if comesBefore(stages, i, index) {
 			hint = "that stage runs after this one"
 		}
-		c.fault(fmt.Sprintf("%s: the stage %s may still be running when this one starts", what, names.Quote(stage)), hint, field, "needs")
+		c.report(fmt.Sprintf("%s: the stage %s may still be running when this one starts", what, names.Quote(stage)), hint, field, "needs")
 	case value == stage && len(stages[index].Results) == 0:
-		c.fault(what+": that stage declares no results", `add results: ["out/*"] to that stage. To make a shard for each line of a named output instead, write shards: {from: `+stage+".NAME}", field)
+		c.report(what+": that stage declares no results", `add results: ["out/*"] to that stage. To make a shard for each line of a named output instead, write shards: {from: `+stage+".NAME}", field)
 	}
 }
 
@@ -170,35 +170,35 @@ func (c *checker) shardKey(spec *task.Spec, i int) {
 		switch {
 		case slices.Contains(task.ShardKeyVars, name) || s.HasRowVar(name):
 		case len(s.Columns) > 0 && strings.HasPrefix(name, task.ColumnPrefix):
-			c.fault(fmt.Sprintf("shard_key uses %s, but the table has no such column", names.Quote(name)), suggestColumn(s, name), "shard_key")
+			c.report(fmt.Sprintf("shard_key uses %s, but the table has no such column", names.Quote(name)), suggestColumn(s, name), "shard_key")
 			return
 		default:
-			c.fault(fmt.Sprintf("shard_key knows no variable %s", names.Quote(name)), suggestVariable(name), "shard_key")
+			c.report(fmt.Sprintf("shard_key knows no variable %s", names.Quote(name)), suggestVariable(name), "shard_key")
 		}
 	}
 	if rest := leftover(key); rest != "" {
-		c.fault(fmt.Sprintf("shard_key has %s, which is not a variable", names.Quote(rest)), "write it as ${LANJOBS_ITEM}", "shard_key")
+		c.report(fmt.Sprintf("shard_key has %s, which is not a variable", names.Quote(rest)), "write it as ${LANJOBS_ITEM}", "shard_key")
 	}
 	has := func(name string) bool { return slices.Contains(uses, name) }
 	items := len(s.Items) > 0 || s.ShardsFrom != ""
 	switch {
 	case s.Broadcast:
-		c.fault("shard_key cannot be used with broadcast, because the shard number of a machine can change", "", "shard_key", "broadcast")
+		c.report("shard_key cannot be used with broadcast, because the shard number of a machine can change", "", "shard_key", "broadcast")
 	case has("LANJOBS_ITEM") && !items:
-		c.fault("shard_key uses ${LANJOBS_ITEM}, but the shards have no items", "write ${LANJOBS_SHARD}", "shard_key")
+		c.report("shard_key uses ${LANJOBS_ITEM}, but the shards have no items", "write ${LANJOBS_SHARD}", "shard_key")
 	case s.Shards != 1 && !has("LANJOBS_SHARD") && !has("LANJOBS_ITEM") && !slices.ContainsFunc(uses, s.HasRowVar):
 		hint := "add ${LANJOBS_SHARD}"
 		if items {
 			hint = "add ${LANJOBS_ITEM}"
 		}
-		c.fault("shard_key is the same for all shards, so all but one would be skipped", hint, "shard_key")
+		c.report("shard_key is the same for all shards, so all but one would be skipped", hint, "shard_key")
 	}
 	if has("LANJOBS_SCHEDULED_FOR") && spec.Schedule == nil {
-		c.fault("shard_key uses ${LANJOBS_SCHEDULED_FOR}, but the job has no schedule", "", "shard_key")
+		c.report("shard_key uses ${LANJOBS_SCHEDULED_FOR}, but the job has no schedule", "", "shard_key")
 	}
 	for j := range i {
 		if spec.Stages[j].ShardKey == key && !has("LANJOBS_STAGE") {
-			c.fault(fmt.Sprintf("shard_key is the same as in the stage %s, so its shards would make lanjobs skip these", names.Quote(spec.Stages[j].Name)), "add ${LANJOBS_STAGE}", "shard_key")
+			c.report(fmt.Sprintf("shard_key is the same as in the stage %s, so its shards would make lanjobs skip these", names.Quote(spec.Stages[j].Name)), "add ${LANJOBS_STAGE}", "shard_key")
 			return
 		}
 	}
@@ -244,7 +244,7 @@ func (c *checker) itemLengths(s *task.StageSpec) {
 			continue
 		}
 		if err := shell.CheckLength(s, item); err != nil && shell.CheckLength(s, "") == nil {
-			c.fault(fmt.Sprintf("item %d has %d bytes: %v. Put it into a file, and list the name of that file", i+1, len(item), err), "", fmt.Sprintf("shards.items[%d]", i), "shards")
+			c.report(fmt.Sprintf("item %d has %d bytes: %v. Put it into a file, and list the name of that file", i+1, len(item), err), "", fmt.Sprintf("shards.items[%d]", i), "shards")
 			return
 		}
 	}

@@ -30,36 +30,36 @@ func (c *checker) stageSpec(s *task.StageSpec) {
 	c.placement(s)
 	c.resources(s.Resources)
 	if s.When != task.WhenSuccess && s.When != task.WhenFailure && s.When != task.WhenAlways {
-		c.fault(fmt.Sprintf("when %s is not known", names.Quote(string(s.When))), "one of success, failure, always", "when")
+		c.report(fmt.Sprintf("when %s is not known", names.Quote(string(s.When))), "one of success, failure, always", "when")
 	} else if s.When == task.WhenFailure && len(s.Needs) == 0 {
-		c.fault("when: failure has no effect without needs, because no stage before it can fail", "", "when", "needs")
+		c.report("when: failure has no effect without needs, because no stage before it can fail", "", "when", "needs")
 	}
 	c.length("timeout", s.Timeout, 0, duration.Max)
 	c.patience("stall_timeout", s.StallTimeout)
 	if mb := s.KeepOutputMB; mb != 0 && (mb < task.MaxLogBytes>>20 || mb > task.MaxKeepOutputMB) {
-		c.fault(fmt.Sprintf("keep_output must be from %dMi to %dMi", task.MaxLogBytes>>20, task.MaxKeepOutputMB), "for more, let the task write a file, and name it in results", "keep_output")
+		c.report(fmt.Sprintf("keep_output must be from %dMi to %dMi", task.MaxLogBytes>>20, task.MaxKeepOutputMB), "for more, let the task write a file, and name it in results", "keep_output")
 	}
 	if s.PerMachine < 0 || s.PerMachine > task.MaxSlots {
-		c.fault(fmt.Sprintf("per_machine %d is outside the range 0 to %d", s.PerMachine, task.MaxSlots), "0 = as many as fit", "per_machine")
+		c.report(fmt.Sprintf("per_machine %d is outside the range 0 to %d", s.PerMachine, task.MaxSlots), "0 = as many as fit", "per_machine")
 	}
 	if !s.OnYield.Known() {
-		c.fault(fmt.Sprintf("on_yield %s is not known", names.Quote(string(s.OnYield))), "one of release, freeze, finish; leave it out for auto", "on_yield")
+		c.report(fmt.Sprintf("on_yield %s is not known", names.Quote(string(s.OnYield))), "one of release, freeze, finish; leave it out for auto", "on_yield")
 	}
 	if !s.OnOOM.Known() {
-		c.fault(fmt.Sprintf("on_oom %s is not known", names.Quote(string(s.OnOOM))), "one of fail, continue", "on_oom")
+		c.report(fmt.Sprintf("on_oom %s is not known", names.Quote(string(s.OnOOM))), "one of fail, continue", "on_oom")
 	}
 	if s.OnSlow != "" && s.OnSlow != task.OnSlowKeep && s.OnSlow != task.OnSlowMove {
-		c.fault(fmt.Sprintf("on_slow %s is not known", names.Quote(string(s.OnSlow))), "one of keep, move", "on_slow")
+		c.report(fmt.Sprintf("on_slow %s is not known", names.Quote(string(s.OnSlow))), "one of keep, move", "on_slow")
 	}
 	hasItem := len(s.Items) > 0 || s.ShardsFrom != ""
 	hasOneFileEach := hasItem && s.Size <= 0 && len(s.Columns) == 0
 	if s.ItemIsStdin && !hasOneFileEach {
-		c.fault("stdin: item needs one file for each shard", "write shards: {files: [GLOB]}, without size", "stdin")
+		c.report("stdin: item needs one file for each shard", "write shards: {files: [GLOB]}, without size", "stdin")
 	}
 	switch s.OnSleep {
 	case "", task.OnSleepRelease, task.OnSleepKeep, task.OnSleepFinish:
 	default:
-		c.fault(fmt.Sprintf("on_sleep %s is not known", names.Quote(string(s.OnSleep))), "one of release, keep, finish", "on_sleep")
+		c.report(fmt.Sprintf("on_sleep %s is not known", names.Quote(string(s.OnSleep))), "one of release, keep, finish", "on_sleep")
 	}
 	c.leaveRunning(s)
 	c.lease(s.Lease)
@@ -70,39 +70,39 @@ func (c *checker) user(name string) {
 	switch {
 	case name == "":
 	case len(task.UserLabel+name) > task.MaxNameLength || !names.ValidLabel(task.UserLabel+name):
-		c.fault(fmt.Sprintf("user %s is not a valid user name", names.Quote(name)), "letters, digits and - _ . only", "user")
+		c.report(fmt.Sprintf("user %s is not a valid user name", names.Quote(name)), "letters, digits and - _ . only", "user")
 	}
 }
 
 func (c *checker) work(s *task.StageSpec) {
 	switch {
 	case s.Run != "" && len(s.Command) > 0:
-		c.fault("run and command cannot be used together", "", "command", "run")
+		c.report("run and command cannot be used together", "", "command", "run")
 	case len(s.Command) > 0:
 		switch program := s.Command[0]; {
 		case program == "":
-			c.fault("command has no program", "", "command[0]")
+			c.report("command has no program", "", "command[0]")
 		case strings.ContainsAny(program, "\t\n\r\a\b\f\v"):
-			c.fault(fmt.Sprintf("the program %s has a tab or another control character in its name", names.Quote(program)), `in double quotes \t is a tab; write 'C:\temp\run.exe' in single quotes`, "command[0]")
+			c.report(fmt.Sprintf("the program %s has a tab or another control character in its name", names.Quote(program)), `in double quotes \t is a tab; write 'C:\temp\run.exe' in single quotes`, "command[0]")
 		}
 		if s.Shell != "" && s.Setup == "" {
-			c.fault("shell has no effect on command, which runs without a shell", "", "shell")
+			c.report("shell has no effect on command, which runs without a shell", "", "shell")
 		}
 	case strings.TrimSpace(s.Run) == "":
-		c.fault("nothing to run: give one of run and command", "as in run: ./a.sh", "run", "command")
+		c.report("nothing to run: give one of run and command", "as in run: ./a.sh", "run", "command")
 	default:
 		if !slices.Contains(Shells, s.Shell) {
-			c.fault(fmt.Sprintf("shell %s is not known", names.Quote(s.Shell)), names.DidYouMean(Shells, s.Shell), "shell")
+			c.report(fmt.Sprintf("shell %s is not known", names.Quote(s.Shell)), names.DidYouMean(Shells, s.Shell), "shell")
 		}
 		if bad := names.Unfit(s.Run); bad != "" {
-			c.fault("run "+bad, "", "run")
+			c.report("run "+bad, "", "run")
 		}
 	}
 	for i, a := range s.Command {
 		c.argument("command", i, a)
 	}
 	if _, err := shell.Preview(s); err != nil {
-		c.fault(err.Error(), "", "command")
+		c.report(err.Error(), "", "command")
 	}
 }
 
@@ -110,9 +110,9 @@ func (c *checker) work(s *task.StageSpec) {
 func (c *checker) argument(field string, i int, v string) {
 	at := func() string { return fmt.Sprintf("%s[%d]", field, i) }
 	if bad := names.Unfit(v); bad != "" {
-		c.fault(at()+" "+bad, "", at())
+		c.report(at()+" "+bad, "", at())
 	} else if len(v) > task.MaxArgument {
-		c.fault(fmt.Sprintf("%s is longer than %d bytes, the limit of Linux", at(), task.MaxArgument), "put it into a file", at())
+		c.report(fmt.Sprintf("%s is longer than %d bytes, the limit of Linux", at(), task.MaxArgument), "put it into a file", at())
 	}
 }
 
@@ -121,10 +121,10 @@ func (c *checker) environment(s *task.StageSpec) {
 	for _, kv := range s.Env {
 		field := "env." + kv.Name
 		if bad := BadVariable(kv.Name, kv.Value); bad != "" {
-			c.fault("env "+bad, "", field)
+			c.report("env "+bad, "", field)
 		}
 		if seen[kv.Name] {
-			c.fault(fmt.Sprintf("env %s appears twice", names.Quote(kv.Name)), "", field)
+			c.report(fmt.Sprintf("env %s appears twice", names.Quote(kv.Name)), "", field)
 		}
 		seen[kv.Name] = true
 	}
@@ -193,13 +193,13 @@ func (c *checker) path(what, v, field string) {
 	hint := "write the full path; ~ and relative paths differ from machine to machine"
 	switch bad := names.Unfit(v); {
 	case bad != "":
-		c.fault(what+" "+bad, "", field)
+		c.report(what+" "+bad, "", field)
 	case names.HasControl(v, false) && !strings.HasPrefix(v, "/"):
-		c.fault(fmt.Sprintf("%s %s has a tab or another control character", what, names.Quote(v)), `in double quotes \t is a tab; write 'C:\temp' in single quotes`, field)
+		c.report(fmt.Sprintf("%s %s has a tab or another control character", what, names.Quote(v)), `in double quotes \t is a tab; write 'C:\temp' in single quotes`, field)
 	case len(v) > 4096:
-		c.fault(what+" is longer than 4096 bytes", "", field)
+		c.report(what+" is longer than 4096 bytes", "", field)
 	case !names.IsAbsolute(v) && !strings.HasPrefix(v, "${"):
-		c.fault(fmt.Sprintf("%s %s is not an absolute path", what, names.Quote(v)), hint, field)
+		c.report(fmt.Sprintf("%s %s is not an absolute path", what, names.Quote(v)), hint, field)
 	}
 }
 
@@ -211,15 +211,15 @@ func (c *checker) lease(t task.LeaseTerms) {
 	hint := fmt.Sprintf("at most %s, or a longer lease.ttl", duration.Format(third))
 	switch {
 	case t.Heartbeat < minHeartbeat:
-		c.fault(fmt.Sprintf("lease.heartbeat %s is less than %s", duration.Format(t.Heartbeat), duration.Format(minHeartbeat)), "", "lease.heartbeat", "lease.ttl")
+		c.report(fmt.Sprintf("lease.heartbeat %s is less than %s", duration.Format(t.Heartbeat), duration.Format(minHeartbeat)), "", "lease.heartbeat", "lease.ttl")
 	case t.Heartbeat > third:
-		c.fault(fmt.Sprintf("lease.heartbeat %s is more than a third of lease.ttl %s", duration.Format(t.Heartbeat), duration.Format(t.TTL)), hint, "lease.heartbeat", "lease.ttl")
+		c.report(fmt.Sprintf("lease.heartbeat %s is more than a third of lease.ttl %s", duration.Format(t.Heartbeat), duration.Format(t.TTL)), hint, "lease.heartbeat", "lease.ttl")
 	}
 	switch {
 	case t.StopGrace < 0:
 		c.length("stop_grace", t.StopGrace, 0, third)
 	case t.StopGrace > third:
-		c.fault(fmt.Sprintf("stop_grace %s is more than a third of lease.ttl %s", duration.Format(t.StopGrace), duration.Format(t.TTL)), hint, "stop_grace", "lease.ttl")
+		c.report(fmt.Sprintf("stop_grace %s is more than a third of lease.ttl %s", duration.Format(t.StopGrace), duration.Format(t.TTL)), hint, "stop_grace", "lease.ttl")
 	}
 	c.between("lease.max_renew_failures", t.MaxRenewFailures, 0, maxRetries)
 }
@@ -231,18 +231,18 @@ func (c *checker) retry(p task.RetryPolicy) {
 	c.length("retry.initial", p.Initial, 0, duration.Max)
 	c.length("retry.max", p.Max, 0, duration.Max)
 	if p.Max < p.Initial {
-		c.fault(fmt.Sprintf("retry.max %s is less than retry.initial %s", duration.Format(p.Max), duration.Format(p.Initial)),
+		c.report(fmt.Sprintf("retry.max %s is less than retry.initial %s", duration.Format(p.Max), duration.Format(p.Initial)),
 			"write max: "+duration.Format(p.Initial)+" or more", "retry.max", "retry.initial")
 	}
 	if !(p.Factor >= 1 && p.Factor <= 100) { // negated, so that NaN is refused too
-		c.fault(fmt.Sprintf("retry.factor %v is outside the range 1 to 100", p.Factor), "", "retry.factor")
+		c.report(fmt.Sprintf("retry.factor %v is outside the range 1 to 100", p.Factor), "", "retry.factor")
 	}
 	c.exitCodes(p.ExitCodes)
 }
 
 func (c *checker) exitCodes(rules task.ExitCodes) {
 	if len(rules) > 256 {
-		c.fault("exit_codes has more than 256 entries", "write ranges, as in 100-125: ok", "exit_codes")
+		c.report("exit_codes has more than 256 entries", "write ranges, as in 100-125: ok", "exit_codes")
 		return
 	}
 	for i, r := range rules {
@@ -253,13 +253,13 @@ func (c *checker) exitCodes(rules task.ExitCodes) {
 		at := "exit_codes." + name
 		switch {
 		case !slices.Contains(task.ExitMeanings, r.Means):
-			c.fault(fmt.Sprintf("exit_codes: %s has the unknown meaning %s", name, names.Quote(string(r.Means))), "use ok, retry, elsewhere, later, fail or missing", at)
+			c.report(fmt.Sprintf("exit_codes: %s has the unknown meaning %s", name, names.Quote(string(r.Means))), "use ok, retry, elsewhere, later, fail or missing", at)
 		case r.From < minExitCode || r.To < r.From || r.To > maxExitCode:
-			c.fault(fmt.Sprintf("exit_codes: %s is neither an exit code nor a range of them", name), "", at)
+			c.report(fmt.Sprintf("exit_codes: %s is neither an exit code nor a range of them", name), "", at)
 		case i > 0 && r.From <= rules[i-1].To:
-			c.fault(fmt.Sprintf("exit_codes: %d has two meanings", r.From), "remove one of them", at)
+			c.report(fmt.Sprintf("exit_codes: %d has two meanings", r.From), "remove one of them", at)
 		case r.From == task.DataError && r.To == r.From && r.Means != task.ExitFail:
-			c.fault("exit_codes: 65 always means fail, because lanjobs uses it for tasks with invalid outputs", "let the program end with another code", at)
+			c.report("exit_codes: 65 always means fail, because lanjobs uses it for tasks with invalid outputs", "let the program end with another code", at)
 		}
 	}
 }
@@ -271,7 +271,7 @@ func (c *checker) graph(stages []task.StageSpec) {
 		c.stage = i
 		c.name("stage", s.Name)
 		if j, ok := index[s.Name]; ok {
-			c.fault(fmt.Sprintf("stage name %s is given twice", names.Quote(s.Name)), "the other one is stage "+strconv.Itoa(j+1), "name")
+			c.report(fmt.Sprintf("stage name %s is given twice", names.Quote(s.Name)), "the other one is stage "+strconv.Itoa(j+1), "name")
 			continue
 		}
 		index[s.Name] = i
@@ -283,7 +283,7 @@ func (c *checker) graph(stages []task.StageSpec) {
 	visit = func(i int) {
 		if n := len(stages[i].Needs); n > task.MaxStages {
 			c.stage, state[i] = i, done
-			c.fault(fmt.Sprintf("needs lists %d stages, but the limit is %d", n, task.MaxStages), "", "needs")
+			c.report(fmt.Sprintf("needs lists %d stages, but the limit is %d", n, task.MaxStages), "", "needs")
 			return
 		}
 		state[i] = open
@@ -294,11 +294,11 @@ func (c *checker) graph(stages []task.StageSpec) {
 			field := fmt.Sprintf("needs[%d]", n)
 			switch {
 			case !ok:
-				c.fault(fmt.Sprintf("needs %s, but there is no such stage", names.Quote(need)), names.DidYouMean(stageNames(stages), need), field)
+				c.report(fmt.Sprintf("needs %s, but there is no such stage", names.Quote(need)), names.DidYouMean(stageNames(stages), need), field)
 			case slices.Contains(stages[i].Needs[:n], need):
-				c.fault(fmt.Sprintf("needs %s twice", names.Quote(need)), "", field)
+				c.report(fmt.Sprintf("needs %s twice", names.Quote(need)), "", field)
 			case state[j] == open:
-				c.fault("stages need each other in a cycle: "+cycle(stages, path[slices.Index(path, j):]), "remove one of these dependencies from needs", field)
+				c.report("stages need each other in a cycle: "+cycle(stages, path[slices.Index(path, j):]), "remove one of these dependencies from needs", field)
 			case state[j] == fresh:
 				visit(j)
 			}

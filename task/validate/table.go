@@ -29,17 +29,17 @@ func (c *checker) table(s *task.StageSpec) {
 		at, hasRows = "shards.columns", true
 	}
 	if len(s.Columns) > task.MaxColumns || !hasRows || len(s.ItemFiles) > 0 {
-		c.fault(fmt.Sprintf("a table has up to %d columns, at least one row and no files", task.MaxColumns), "", at)
+		c.report(fmt.Sprintf("a table has up to %d columns, at least one row and no files", task.MaxColumns), "", at)
 		return
 	}
 	for i, column := range s.Columns {
 		if !columnName().MatchString(column) || slices.Contains(s.Columns[:i], column) {
-			c.fault(fmt.Sprintf("the column %s needs a name of its own, made of a-z, 0-9 and _", names.Quote(column)), "", at)
+			c.report(fmt.Sprintf("the column %s needs a name of its own, made of a-z, 0-9 and _", names.Quote(column)), "", at)
 			return
 		}
 	}
 	if i := slices.IndexFunc(s.Items, func(item string) bool { return len(task.SplitRow(item)) != len(s.Columns) }); i >= 0 {
-		c.fault(fmt.Sprintf("item %d is not a line of CSV with %s", i, wording.Count(len(s.Columns), "cell")), "", "shards.csv")
+		c.report(fmt.Sprintf("item %d is not a line of CSV with %s", i, wording.Count(len(s.Columns), "cell")), "", "shards.csv")
 	}
 	for _, key := range []struct {
 		name  string
@@ -47,7 +47,7 @@ func (c *checker) table(s *task.StageSpec) {
 	}{{"run", []string{s.Run}}, {"command", s.Command}, {"workdir", []string{s.Workdir}}, {"env", task.Map(s.Env, func(kv task.KV) string { return kv.Value })}} {
 		used := columnUse().FindAllString(strings.Join(key.texts, " "), -1)
 		if i := slices.IndexFunc(used, func(name string) bool { return !s.HasRowVar(name) }); i >= 0 {
-			c.fault(fmt.Sprintf("%s uses %s, but the table has no such column", key.name, used[i]), suggestColumn(s, used[i]), key.name)
+			c.report(fmt.Sprintf("%s uses %s, but the table has no such column", key.name, used[i]), suggestColumn(s, used[i]), key.name)
 		}
 	}
 }
@@ -59,15 +59,15 @@ func (c *checker) weightColumn(s *task.StageSpec) {
 	switch {
 	case s.WeightColumn == "":
 	case len(s.Weights) > 0:
-		c.fault(key+" is either a list or a column, not both", "", key)
+		c.report(key+" is either a list or a column, not both", "", key)
 	case len(s.Columns) == 0:
-		c.fault(fmt.Sprintf("%s names the column %s, but the shards have no columns", key, name), "write a list, as in weights: [3, 1], or use shards.csv or shards.columns", key, "shards")
+		c.report(fmt.Sprintf("%s names the column %s, but the shards have no columns", key, name), "write a list, as in weights: [3, 1], or use shards.csv or shards.columns", key, "shards")
 	case column < 0:
-		c.fault(fmt.Sprintf("%s names %s, but the table has no such column", key, name), "it has "+wording.FirstFew(s.Columns, 12, ", "), key)
+		c.report(fmt.Sprintf("%s names %s, but the table has no such column", key, name), "it has "+wording.FirstFew(s.Columns, 12, ", "), key)
 	default:
 		for i, row := range s.Items {
 			if cells := task.SplitRow(row); column < len(cells) && !isWeight(cells[column]) {
-				c.fault(fmt.Sprintf("%s: row %d has %s in the column %s", key, i+1, names.Quote(cells[column]), name), fmt.Sprintf("a weight is a whole number from 1 to %d", task.MaxWeight), key)
+				c.report(fmt.Sprintf("%s: row %d has %s in the column %s", key, i+1, names.Quote(cells[column]), name), fmt.Sprintf("a weight is a whole number from 1 to %d", task.MaxWeight), key)
 				return // report only the first bad weight, since there may be a million
 			}
 		}

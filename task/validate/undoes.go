@@ -12,11 +12,11 @@ import (
 func (c *checker) undoes(stages []task.StageSpec, i int) {
 	cleanup := &stages[i]
 	if len(cleanup.Undoes) > task.MaxStages {
-		c.fault(fmt.Sprintf("undoes lists %d stages, but the limit is %d", len(cleanup.Undoes), task.MaxStages), "", "undoes")
+		c.report(fmt.Sprintf("undoes lists %d stages, but the limit is %d", len(cleanup.Undoes), task.MaxStages), "", "undoes")
 		return
 	}
 	if len(cleanup.Undoes) > 0 && cleanup.When == task.WhenSuccess {
-		c.fault("undoes belongs to a cleanup stage, but this stage would not run after a failure", "add  when: always", "undoes")
+		c.report("undoes belongs to a cleanup stage, but this stage would not run after a failure", "add  when: always", "undoes")
 	}
 	for n, name := range cleanup.Undoes {
 		field := fmt.Sprintf("undoes[%d]", n)
@@ -24,15 +24,15 @@ func (c *checker) undoes(stages []task.StageSpec, i int) {
 		preparation := slices.IndexFunc(stages, func(s task.StageSpec) bool { return s.Name == name })
 		switch {
 		case preparation < 0:
-			c.fault(what+", but there is no such stage", names.DidYouMean(stageNames(stages), name), field, "undoes")
+			c.report(what+", but there is no such stage", names.DidYouMean(stageNames(stages), name), field, "undoes")
 		case preparation == i:
-			c.fault(what+" names this stage itself", "name the stage that prepares the work", field, "undoes")
+			c.report(what+" names this stage itself", "name the stage that prepares the work", field, "undoes")
 		case slices.Contains(cleanup.Undoes[:n], name):
-			c.fault(what+" twice", "", field, "undoes")
+			c.report(what+" twice", "", field, "undoes")
 		case comesBefore(stages, i, preparation):
-			c.fault(what+", but that stage runs after this one", "write undoes in the later stage, which cleans up", field, "undoes")
+			c.report(what+", but that stage runs after this one", "write undoes in the later stage, which cleans up", field, "undoes")
 		case !comesBefore(stages, preparation, i):
-			c.fault(what+", but this stage does not wait for that one", "add the last stage of the work to needs", field, "undoes")
+			c.report(what+", but this stage does not wait for that one", "add the last stage of the work to needs", field, "undoes")
 		}
 	}
 }

@@ -22,11 +22,11 @@ const (
 	maxLabelValue  = 255
 	MaxKey         = 255
 	maxDescription = 4 << 10
-	maxFaults      = 100 // errors reported at once; users fix the first ones and try again
+	maxDiagnostics = 100 // errors reported at once; users fix the first ones and try again
 )
 
-// Fault is a validation error in a job spec.
-type Fault struct {
+// Violation is a rule that a job spec breaks. Unlike a task.Diagnostic, it has no place in a job file yet.
+type Violation struct {
 	Stage      int      // index of the stage, or -1 for the whole job
 	Fields     []string // the fields that the rule involves, the most likely cause first
 	Message    string
@@ -34,35 +34,35 @@ type Fault struct {
 }
 
 // Spec returns all errors in a job spec. A one-off schedule earlier than now is an error, unless now is the zero time.
-func Spec(spec *task.Spec, now time.Time) []task.Fault {
+func Spec(spec *task.Spec, now time.Time) []task.Diagnostic {
 	if spec == nil {
-		return []task.Fault{{Message: "there is no job"}}
+		return []task.Diagnostic{{Message: "there is no job"}}
 	}
-	var out []task.Fault
-	Each(spec, now, func(r Fault) {
-		f := task.Fault{Path: r.Fields[0], Message: r.Message, Suggestion: r.Suggestion}
-		if r.Stage >= 0 {
-			f.Path = fmt.Sprintf("stages[%d].%s", r.Stage, f.Path)
+	var out []task.Diagnostic
+	Each(spec, now, func(v Violation) {
+		d := task.Diagnostic{Path: v.Fields[0], Message: v.Message, Suggestion: v.Suggestion}
+		if v.Stage >= 0 {
+			d.Path = fmt.Sprintf("stages[%d].%s", v.Stage, d.Path)
 			if len(spec.Stages) > 1 {
-				f.Message = "stage " + names.Quote(spec.Stages[r.Stage].Name) + ": " + f.Message
+				d.Message = "stage " + names.Quote(spec.Stages[v.Stage].Name) + ": " + d.Message
 			}
 		}
-		if len(out) < maxFaults {
-			out = append(out, f)
+		if len(out) < maxDiagnostics {
+			out = append(out, d)
 		}
 	})
 	return out
 }
 
 // Each validates a job spec and calls say for each error.
-func Each(spec *task.Spec, now time.Time, say func(Fault)) {
+func Each(spec *task.Spec, now time.Time, say func(Violation)) {
 	c := &checker{say: say, stage: -1}
 	c.job(spec)
 	c.schedule(spec, now)
 	c.params(spec.Params)
 	c.allFiles(spec)
 	if n := len(spec.Stages); n < 1 || n > task.MaxStages {
-		c.fault(fmt.Sprintf("the job has %d stages, but must have from 1 to %d", n, task.MaxStages), "", "stages")
+		c.report(fmt.Sprintf("the job has %d stages, but must have from 1 to %d", n, task.MaxStages), "", "stages")
 		return // checking too many stages could take long
 	}
 	c.graph(spec.Stages)
@@ -80,29 +80,29 @@ func Each(spec *task.Spec, now time.Time, say func(Fault)) {
 	}
 	c.stage = -1
 	if total > task.MaxShards {
-		c.fault(fmt.Sprintf("all stages together have more than %d shards", task.MaxShards), "", "stages")
+		c.report(fmt.Sprintf("all stages together have more than %d shards", task.MaxShards), "", "stages")
 	}
 	c.size(spec)
 }
 
 type checker struct {
-	say   func(Fault)
+	say   func(Violation)
 	stage int // index of the stage that is checked; -1 = the whole job
 }
 
-func (c *checker) fault(message, suggestion string, fields ...string) {
-	c.say(Fault{c.stage, fields, message, suggestion})
+func (c *checker) report(message, suggestion string, fields ...string) {
+	c.say(Violation{c.stage, fields, message, suggestion})
 }
 
 func (c *checker) between(field string, v, low, high int) {
 	if v < low || v > high {
-		c.fault(fmt.Sprintf("%s %d is outside the range %d to %d", field, v, low, high), "", field)
+		c.report(fmt.Sprintf("%s %d is outside the range %d to %d", field, v, low, high), "", field)
 	}
 }
 
 func (c *checker) length(field string, v, low, high task.Millis) {
 	if v < low || v > high {
-		c.fault(fmt.Sprintf("%s %s is outside the range %s to %s", field, duration.Format(v), duration.Format(low), duration.Format(high)), "", field)
+		c.report(fmt.Sprintf("%s %s is outside the range %s to %s", field, duration.Format(v), duration.Format(low), duration.Format(high)), "", field)
 	}
 }
 
@@ -116,19 +116,19 @@ func (c *checker) patience(field string, v task.Millis) {
 func (c *checker) text(field, v string, longest int, lines bool) {
 	switch bad := names.Unfit(v); {
 	case bad != "":
-		c.fault(field+" "+bad, "", field)
+		c.report(field+" "+bad, "", field)
 	case len(v) > longest:
-		c.fault(fmt.Sprintf("%s is longer than %d bytes", field, longest), "", field)
+		c.report(fmt.Sprintf("%s is longer than %d bytes", field, longest), "", field)
 	case names.HasControl(v, lines):
-		c.fault(fmt.Sprintf("%s %s has control characters", field, names.Quote(v)), "", field)
+		c.report(fmt.Sprintf("%s %s has control characters", field, names.Quote(v)), "", field)
 	}
 }
 
 func (c *checker) name(what, v string) {
 	if v == "" {
-		c.fault("the "+what+" has no name", "add  name: first", "name")
+		c.report("the "+what+" has no name", "add  name: first", "name")
 	} else if !names.Valid(v) {
-		c.fault(fmt.Sprintf("%s name %s %s", what, names.Quote(v), names.WhyInvalid(v)), names.Suggest(v), "name")
+		c.report(fmt.Sprintf("%s name %s %s", what, names.Quote(v), names.WhyInvalid(v)), names.Suggest(v), "name")
 	}
 }
 
@@ -136,15 +136,15 @@ func (c *checker) job(spec *task.Spec) {
 	c.name("job", spec.Name)
 	c.text("description", spec.Description, maxDescription, true)
 	if !names.Valid(spec.Queue) {
-		c.fault(fmt.Sprintf("queue name %s %s", names.Quote(spec.Queue), names.WhyInvalid(spec.Queue)), names.Suggest(spec.Queue), "queue")
+		c.report(fmt.Sprintf("queue name %s %s", names.Quote(spec.Queue), names.WhyInvalid(spec.Queue)), names.Suggest(spec.Queue), "queue")
 	}
 	if spec.Notify != "" && !names.Valid(spec.Notify) { // the error omits the value, which may be a secret URL
-		c.fault("notify must be the name of a channel", "give the URL a name: "+paste.Command("lanjobs alerts channel add phone URL")+"; then write  notify: phone", "notify")
+		c.report("notify must be the name of a channel", "give the URL a name: "+paste.Command("lanjobs alerts channel add phone URL")+"; then write  notify: phone", "notify")
 	}
 	c.between("priority", spec.Priority, 0, task.MaxPriority)
 	c.text("idempotency_key", spec.IdempotencyKey, MaxKey, false)
 	if strings.Contains(spec.IdempotencyKey, "${") {
-		c.fault(fmt.Sprintf("idempotency_key %s has a variable without a value", names.Quote(spec.IdempotencyKey)),
+		c.report(fmt.Sprintf("idempotency_key %s has a variable without a value", names.Quote(spec.IdempotencyKey)),
 			"only ${LANJOBS_JOB_NAME} and the variables in env at the top level have a value before the job starts", "idempotency_key")
 	}
 	c.length("key_window", spec.KeyWindow, minWindow, maxWindow)
@@ -152,51 +152,51 @@ func (c *checker) job(spec *task.Spec) {
 	c.patience("deadline", spec.Deadline)
 	c.patience("start_within", spec.StartWithin)
 	if spec.Reader != "" && spec.Reader != task.ReaderLive && spec.Reader != task.ReaderInOrder {
-		c.fault("reader must be live or in_order", "leave it out", "reader")
+		c.report("reader must be live or in_order", "leave it out", "reader")
 	}
 	if len(spec.Labels) > task.MaxLabels {
-		c.fault(fmt.Sprintf("more than %d labels", task.MaxLabels), "", "labels")
+		c.report(fmt.Sprintf("more than %d labels", task.MaxLabels), "", "labels")
 	}
 	for i, kv := range spec.Labels {
 		field := "labels." + kv.Name
 		if !names.ValidLabel(kv.Name) {
-			c.fault(fmt.Sprintf("label %s %s", names.Quote(kv.Name), names.WhyInvalid(kv.Name)), "a label's name has letters, digits and - _ . /, begins with a letter or digit, and is at most 63 long", field)
+			c.report(fmt.Sprintf("label %s %s", names.Quote(kv.Name), names.WhyInvalid(kv.Name)), "a label's name has letters, digits and - _ . /, begins with a letter or digit, and is at most 63 long", field)
 		}
 		if bad := names.Unfit(kv.Value); bad != "" || len(kv.Value) > maxLabelValue || names.Hidden(kv.Value) != "" {
-			c.fault(fmt.Sprintf("label %s: %s %s", names.Quote(kv.Name), names.Quote(kv.Value), names.WhyInvalid(kv.Value)), fmt.Sprintf("one line of at most %d bytes", maxLabelValue), field)
+			c.report(fmt.Sprintf("label %s: %s %s", names.Quote(kv.Name), names.Quote(kv.Value), names.WhyInvalid(kv.Value)), fmt.Sprintf("one line of at most %d bytes", maxLabelValue), field)
 		}
 		if i > 0 && spec.Labels[i-1].Name >= kv.Name {
-			c.fault("labels are not sorted, or one appears twice", "", field)
+			c.report("labels are not sorted, or one appears twice", "", field)
 		}
 	}
 }
 
 func (c *checker) size(spec *task.Spec) {
 	if bad := names.Unfit(spec.Source); bad != "" {
-		c.fault("the job file "+bad, "", "source")
+		c.report("the job file "+bad, "", "source")
 	}
 	if len(spec.Source) > task.MaxJobFileBytes {
-		c.fault(fmt.Sprintf("the job file is larger than %d KiB", task.MaxJobFileBytes>>10), "", "source")
+		c.report(fmt.Sprintf("the job file is larger than %d KiB", task.MaxJobFileBytes>>10), "", "source")
 	}
 	// The text is counted before encoding, because inherited lists can make the JSON huge.
 	text, items := textOf(spec)
 	if text > task.MaxSpecBytes {
-		c.fault(fmt.Sprintf("the job has %d KiB of text, but the limit is %d KiB", text>>10, task.MaxSpecBytes>>10), "use less env at the top level", "source")
+		c.report(fmt.Sprintf("the job has %d KiB of text, but the limit is %d KiB", text>>10, task.MaxSpecBytes>>10), "use less env at the top level", "source")
 		return
 	}
 	data, err := json.Marshal(spec.WithoutItems())
 	switch {
 	case err != nil:
-		c.fault("the job cannot be written as JSON: "+err.Error(), "", "source")
+		c.report("the job cannot be written as JSON: "+err.Error(), "", "source")
 	case len(data) > task.MaxSpecBytes:
-		c.fault(fmt.Sprintf("the job has %d KiB with its files, but the limit is %d KiB", len(data)>>10, task.MaxSpecBytes>>10), "send fewer files, or an archive", "source")
+		c.report(fmt.Sprintf("the job has %d KiB with its files, but the limit is %d KiB", len(data)>>10, task.MaxSpecBytes>>10), "send fewer files, or an archive", "source")
 	case items > 0:
 		n := items
 		if items <= task.MaxListBytes {
 			n, _ = spec.JSONSize() // the rest of the spec could be encoded
 		}
 		if n > task.MaxListBytes {
-			c.fault(fmt.Sprintf("the job has %d KiB with its items, but the limit is %d MiB", n>>10, task.MaxListBytes>>20), "use fewer or shorter items, or several jobs", "source")
+			c.report(fmt.Sprintf("the job has %d KiB with its items, but the limit is %d MiB", n>>10, task.MaxListBytes>>20), "use fewer or shorter items, or several jobs", "source")
 		}
 	}
 }
@@ -230,13 +230,13 @@ func (c *checker) schedule(spec *task.Spec, now time.Time) {
 		} else if inside {
 			message = f.Path + ": " + message
 		}
-		c.fault(message, f.Suggestion, f.Path)
+		c.report(message, f.Suggestion, f.Path)
 	}
 	if spec.Follows() == spec.Name && spec.Name != "" {
-		c.fault("schedule.after makes a circle: "+names.Quote(spec.Name)+" would run after itself", "name another job; to repeat this one, write  every: 5m", "schedule.after")
+		c.report("schedule.after makes a circle: "+names.Quote(spec.Name)+" would run after itself", "name another job; to repeat this one, write  every: 5m", "schedule.after")
 	}
 	if spec.IdempotencyKey != "" {
-		c.fault("idempotency_key and schedule cannot be used together: each run has a key of its own, made of its name and due time",
+		c.report("idempotency_key and schedule cannot be used together: each run has a key of its own, made of its name and due time",
 			"remove it; to skip work that was done before, use shard_key", "idempotency_key", "schedule")
 	}
 }

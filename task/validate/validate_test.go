@@ -16,13 +16,13 @@ import (
 // good returns a valid job spec, as a client might send it.
 func good(t *testing.T) *task.Spec {
 	t.Helper()
-	spec, faults := jobfile.Load("x", []byte("name: x\nlabels: {a: b}\nstages:\n  - {name: a, run: a, env: {A: b}, placement: {require: [ssd]}}\n  - {name: b, command: [b], shards: {items: [x, y]}}\n"), jobfile.Options{})
+	spec, diags := jobfile.Load("x", []byte("name: x\nlabels: {a: b}\nstages:\n  - {name: a, run: a, env: {A: b}, placement: {require: [ssd]}}\n  - {name: b, command: [b], shards: {items: [x, y]}}\n"), jobfile.Options{})
 	if spec == nil {
-		t.Fatal(faults)
+		t.Fatal(diags)
 	}
 	spec.Files = []task.File{{Name: "a/b.sh", Mode: 0o755, Data: []byte("x")}}
-	if faults := validate.Spec(spec, time.Time{}); len(faults) > 0 {
-		t.Fatal(faults)
+	if diags := validate.Spec(spec, time.Time{}); len(diags) > 0 {
+		t.Fatal(diags)
 	}
 	return spec
 }
@@ -216,9 +216,9 @@ func TestInvisibleCharactersInNamesAreNamed(t *testing.T) {
 		"name: \"back\u200bup\"\nrun: x", "name: x\nrun: x\nqueue: \"vi\u202edeo\"", "name: x\nrun: x\nlabels: {\"te\u00a0am\": a}", "name: x\nrun: x\nlabels: {team: \"a\u2060\"}",
 		"name: x\nstages: [{name: \"a\ufeff\", run: x}]", "name: x\nrun: x\nplacement: {require: [\"zone=a\u00ad\"]}",
 	} {
-		spec, faults := jobfile.Load("x", []byte(text), jobfile.Options{})
-		if spec != nil || len(faults) == 0 || !strings.Contains(faults[0].Message, "an invisible character, U+") {
-			t.Errorf("%q: %+v", text, faults)
+		spec, diags := jobfile.Load("x", []byte(text), jobfile.Options{})
+		if spec != nil || len(diags) == 0 || !strings.Contains(diags[0].Message, "an invisible character, U+") {
+			t.Errorf("%q: %+v", text, diags)
 		}
 	}
 }

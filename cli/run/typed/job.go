@@ -89,12 +89,12 @@ func loadFile(c *command.Call, f *file, load jobfile.Options) (jobfile.Job, erro
 
 // loadText loads the job file of a typed command. Its errors have no lines and columns, because the person has never seen that file.
 func loadText(c *command.Call, text []byte, load jobfile.Options) (jobfile.Job, error) {
-	job, faults := jobfile.LoadJob("run", text, load)
-	if jobfile.OnlyEmpty(faults) {
+	job, diags := jobfile.LoadJob("run", text, load)
+	if jobfile.OnlyEmpty(diags) {
 		return job, loader.ErrNothingLeft
 	}
-	if len(faults) > 0 {
-		return job, c.Usage("%s", strings.Join(task.Map(faults, explain), "\n"+exit.Indent))
+	if len(diags) > 0 {
+		return job, c.Usage("%s", strings.Join(task.Map(diags, explain), "\n"+exit.Indent))
 	}
 	job.Spec.Dir = load.Dir
 	return job, nil
@@ -104,16 +104,16 @@ func loadText(c *command.Call, text []byte, load jobfile.Options) (jobfile.Job, 
 var flagOfKey = map[string]string{"shards.files": "--each", "files": "--files", "setup_files": "--setup-files"}
 
 // explain returns an error in the job file. It adds the advice only for what the person has typed, because other advice speaks of keys.
-func explain(f task.Fault) string {
-	key, rest, _ := strings.Cut(f.Message, ": ")
-	typed := strings.HasPrefix(f.Path, "--set")
+func explain(d task.Diagnostic) string {
+	key, rest, _ := strings.Cut(d.Message, ": ")
+	typed := strings.HasPrefix(d.Path, "--set")
 	if flag, isPattern := flagOfKey[key]; isPattern {
-		f.Message, typed = flag+" "+rest, true
+		d.Message, typed = flag+" "+rest, true
 	}
-	if typed && f.Suggestion != "" {
-		return exit.Sentence(f.Message) + "\n" + exit.Indent + f.Suggestion
+	if typed && d.Suggestion != "" {
+		return exit.Sentence(d.Message) + "\n" + exit.Indent + d.Suggestion
 	}
-	return exit.Sentence(f.Message)
+	return exit.Sentence(d.Message)
 }
 
 // onlyEnv returns the options without those keys of --set that are no variables.

@@ -25,9 +25,9 @@ func TestAnyWordSurvivesTheJobFile(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%q: %v", f.Command, err)
 		}
-		spec, faults := jobfile.Load("run", text, jobfile.Options{})
-		if len(faults) > 0 || !slices.Equal(spec.Stages[0].Command, f.Command) {
-			t.Fatalf("%q became\n%s%v", f.Command, text, faults)
+		spec, diags := jobfile.Load("run", text, jobfile.Options{})
+		if len(diags) > 0 || !slices.Equal(spec.Stages[0].Command, f.Command) {
+			t.Fatalf("%q became\n%s%v", f.Command, text, diags)
 		}
 	}
 }

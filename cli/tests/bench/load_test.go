@@ -20,9 +20,9 @@ import (
 )
 
 func (b *bench) spec(text string) json.RawMessage {
-	spec, faults := jobfile.Load("bench.yaml", []byte(text), jobfile.Options{})
-	if len(faults) > 0 {
-		b.t.Fatal(jobfile.Render("bench.yaml", faults))
+	spec, diags := jobfile.Load("bench.yaml", []byte(text), jobfile.Options{})
+	if len(diags) > 0 {
+		b.t.Fatal(jobfile.Render("bench.yaml", diags))
 	}
 	data, err := json.Marshal(spec)
 	if err != nil {

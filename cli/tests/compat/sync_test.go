@@ -107,9 +107,9 @@ func TestScheduledLinesOfReleasesStayDone(t *testing.T) {
 // checkFileHasLineAndPause checks that the printed job file of a frozen schedule is enough to make it again.
 func checkFileHasLineAndPause(d *harness.Desk, line syncLine) {
 	file := d.Must("schedule", "show", line.Schedule, "--file")
-	spec, faults := jobfile.Load("job.yaml", []byte(file), jobfile.Options{})
-	if len(faults) > 0 || !spec.Schedule.Paused || !slices.Contains(origin.Of(spec).Arguments(), line.Args[len(line.Args)-1]) {
-		d.T.Errorf("%v in:\n%s", faults, file)
+	spec, diags := jobfile.Load("job.yaml", []byte(file), jobfile.Options{})
+	if len(diags) > 0 || !spec.Schedule.Paused || !slices.Contains(origin.Of(spec).Arguments(), line.Args[len(line.Args)-1]) {
+		d.T.Errorf("%v in:\n%s", diags, file)
 	}
 }
 

@@ -57,17 +57,17 @@ func (f *Form) entryOf(spec *task.Spec, name string) *entry {
 }
 
 // Load parses and checks the job file. The files of the spec that are too large to be embedded get their checksums.
-func (f *Form) Load() (jobfile.Job, []task.Fault) {
+func (f *Form) Load() (jobfile.Job, []task.Diagnostic) {
 	if f.changesNothing() {
 		return jobfile.Job{Spec: f.earlier}, nil
 	}
-	values, faults := f.allValues()
-	if len(faults) > 0 {
-		return jobfile.Job{}, faults
+	values, diags := f.allValues()
+	if len(diags) > 0 {
+		return jobfile.Job{}, diags
 	}
-	job, faults := f.loadWith(values)
+	job, diags := f.loadWith(values)
 	if job.Spec == nil {
-		return job, faults
+		return job, diags
 	}
 	job.Spec.BuiltIn = f.source == FieldRecipe
 	// Inputs of shards need a checksum even if they are empty. Without one, machines would ask for the original.
@@ -96,7 +96,7 @@ func (f *Form) Load() (jobfile.Job, []task.Fault) {
 	return job, nil
 }
 
-func (f *Form) loadWith(values map[string]string) (jobfile.Job, []task.Fault) {
+func (f *Form) loadWith(values map[string]string) (jobfile.Job, []task.Diagnostic) {
 	if f.isLibrary() {
 		return f.loadLibrary(values)
 	}

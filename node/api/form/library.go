@@ -16,7 +16,7 @@ func (f *Form) isLibrary() bool {
 }
 
 // loadLibrary returns the job for the videos of a posted folder.
-func (f *Form) loadLibrary(values map[string]string) (jobfile.Job, []task.Fault) {
+func (f *Form) loadLibrary(values map[string]string) (jobfile.Job, []task.Diagnostic) {
 	dir := values[recipe.Input]
 	if f.earlier != nil {
 		for _, p := range f.earlier.Params {
@@ -25,9 +25,9 @@ func (f *Form) loadLibrary(values map[string]string) (jobfile.Job, []task.Fault)
 			}
 		}
 	}
-	library, faults := recipe.NewLibrary(dir, values, nil)
+	library, diags := recipe.NewLibrary(dir, values, nil)
 	if library == nil {
-		return jobfile.Job{}, faults
+		return jobfile.Job{}, diags
 	}
 	found, err := library.FindVideos(f.given, func(dir string) bool { return dir == library.Output })
 	videos, notes := found.Videos, found.Notes
@@ -35,7 +35,7 @@ func (f *Form) loadLibrary(values map[string]string) (jobfile.Job, []task.Fault)
 		notes = []string{err.Error()}
 	}
 	if len(videos) == 0 {
-		return jobfile.Job{}, []task.Fault{{Path: task.ParamField + recipe.Input, Message: task.ShowFile(dir) + " has no videos", Suggestion: strings.Join(notes, "; ")}}
+		return jobfile.Job{}, []task.Diagnostic{{Path: task.ParamField + recipe.Input, Message: task.ShowFile(dir) + " has no videos", Suggestion: strings.Join(notes, "; ")}}
 	}
 	library.MarkLong(f.given, videos)
 	spec := library.Job(videos)

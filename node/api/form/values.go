@@ -123,7 +123,7 @@ func (f *Form) readValue(ctx context.Context, name string, part *multipart.Part)
 }
 
 // allValues returns the values for the job file: the texts, and the names of the files and folders that were posted as values.
-func (f *Form) allValues() (values map[string]string, faults []task.Fault) {
+func (f *Form) allValues() (values map[string]string, diags []task.Diagnostic) {
 	params := jobfile.ParamDefs(f.job)
 	values = maps.Clone(f.values)
 	for _, name := range f.cleared {
@@ -140,7 +140,7 @@ func (f *Form) allValues() (values map[string]string, faults []task.Fault) {
 			continue
 		}
 		say := func(what, advice string) {
-			faults = append(faults, task.Fault{Path: field, Message: p.Name + " " + what, Suggestion: advice})
+			diags = append(diags, task.Diagnostic{Path: field, Message: p.Name + " " + what, Suggestion: advice})
 		}
 		if p.Name == recipe.Input && f.isLibrary() {
 			p.Type = task.ParamFolder
@@ -158,7 +158,7 @@ func (f *Form) allValues() (values map[string]string, faults []task.Fault) {
 			values[p.Name] = top
 		}
 	}
-	return values, faults
+	return values, diags
 }
 
 // Follow gives the form the stored job that its field "from" names. The form then has that job's file.

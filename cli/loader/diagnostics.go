@@ -14,10 +14,10 @@ import (
 	"lanjobs/task/recipe"
 )
 
-// RenderFaults formats the errors of a job file. If a value is wrong, it lists the parameters.
-func RenderFaults(c *command.Call, f *File, faults []task.Fault) string {
-	text := jobfile.Render(f.Name, faults)
-	if len(f.Params) > 0 && slices.ContainsFunc(faults, jobfile.IsAboutValue) {
+// RenderDiagnostics formats the errors of a job file. If a value is wrong, it lists the parameters.
+func RenderDiagnostics(c *command.Call, f *File, diags []task.Diagnostic) string {
+	text := jobfile.Render(f.Name, diags)
+	if len(f.Params) > 0 && slices.ContainsFunc(diags, jobfile.IsAboutValue) {
 		text += "\n" + usageOf(c.Path, f)
 	} else if _, is := recipe.Text(f.Name); is && !f.IsRecipe {
 		text += fmt.Sprintf("The file %s hides the recipe of that name. For the recipe, rename the file or work in another folder.", f.Name)
