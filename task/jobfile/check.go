@@ -28,43 +28,48 @@ func (c checker) check(spec *task.Spec, f *file) {
 	}
 }
 
-// rules validates the spec and locates each error in the file. It omits errors that follow from earlier ones. For example, if shards is
-// misspelled, "parallelism is more than shards" would mislead.
+// rules validates the spec, and records each violation at its place in the file.
 func (c checker) rules(spec *task.Spec, f *file) {
 	stages := slices.Concat(f.stages, f.listings)
-	validate.Each(spec, c.now, func(r validate.Violation) {
+	validate.Each(spec, c.now, func(v validate.Violation) {
 		if c.diags.dropsNext() {
 			return
 		}
 		scope := f.top
-		if r.Stage >= 0 {
-			scope = stages[r.Stage]
+		if v.Stage >= 0 {
+			scope = stages[v.Stage]
 		}
-		for _, field := range r.Fields {
-			if c.diags.blamed(c.places.owner(scope, field)) {
-				return
-			}
+		paths := task.Map(v.Fields, func(field string) string { return c.places.owner(scope, field) })
+		// An error that follows from an earlier one would mislead, as "parallelism is more than shards" does if shards is misspelled.
+		if !slices.ContainsFunc(paths, c.diags.blamed) {
+			c.record(v, paths)
 		}
-		written := slices.DeleteFunc(task.Map(r.Fields, func(field string) string { return c.places.owner(scope, field) }), func(path string) bool { return c.places[path] == nil })
-		if len(written) > 0 {
-			path := written[max(slices.IndexFunc(written, c.diags.comesFromSet), 0)] // the file may be right without the flag
-			if flag, is := c.diags.flagOf(path); is {
-				c.diags.refuseFlag(flag, r.Message, r.Suggestion)
-				c.diags.blame(path)
-			} else {
-				c.diags.refuse(path, r.Message, r.Suggestion)
-			}
+	})
+}
+
+// record adds a violation at the best of the key paths that it involves. A key from --set is best, because the file may be right without
+// the flag. Next is the first key that the file has, and then the nearest key around the first path.
+func (c checker) record(v validate.Violation, paths []string) {
+	written := slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return c.places[path] == nil })
+	for _, path := range written {
+		if flag, isSet := c.diags.flagOf(path); isSet {
+			c.diags.refuseFlag(flag, v.Message, v.Suggestion)
+			c.diags.blame(path)
 			return
 		}
-		path := c.places.owner(scope, r.Fields[0])
-		for p := parent(path); p != ""; p = parent(p) {
-			if n := c.places[p]; n != nil {
-				c.diags.addAt(n, path, r.Message, r.Suggestion)
-				return
-			}
+	}
+	if len(written) > 0 {
+		c.diags.refuse(written[0], v.Message, v.Suggestion)
+		return
+	}
+	missing := paths[0]
+	for outer := parent(missing); outer != ""; outer = parent(outer) {
+		if n := c.places[outer]; n != nil {
+			c.diags.addAt(n, missing, v.Message, v.Suggestion)
+			return
 		}
-		c.diags.whole(path, r.Message, r.Suggestion)
-	})
+	}
+	c.diags.whole(missing, v.Message, v.Suggestion)
 }
 
 // refuseProgramText records an error for each command that would refuse a value when its task starts, because the value would become a part

@@ -73,6 +73,7 @@ func (d *diagnostics) dropsNext() bool {
 
 func (d *diagnostics) count() int { return len(d.all) }
 
+// addAt records an error at a YAML node, or at the --set flag that the node comes from.
 func (d *diagnostics) addAt(n *yaml.Node, path, message, suggestion string) {
 	if flag, is := d.flags[n]; is {
 		d.refuseFlag(flag, message, suggestion)
@@ -88,6 +89,7 @@ func (d *diagnostics) addAt(n *yaml.Node, path, message, suggestion string) {
 	d.add(p, path, message, suggestion)
 }
 
+// whole records an error that has no place in the file.
 func (d *diagnostics) whole(path, message, suggestion string) {
 	d.add(place{}, path, message, suggestion)
 }

@@ -283,7 +283,7 @@ func (r flagReader) entryByEntry(s setting, k *key) (out []setting) {
 func (r flagReader) flow(flag typedFlag) *yaml.Node {
 	own := parser{newDiagnostics(0)}
 	n := own.tree([]byte(flag.value))
-	if n != nil && own.bounded(n) {
+	if n != nil && own.checkAliases(n) {
 		n = own.spelledOut(n)
 	}
 	if own.diags.count() > 0 {

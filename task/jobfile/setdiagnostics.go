@@ -50,8 +50,3 @@ func (d *diagnostics) flagOf(path string) (typedFlag, bool) {
 	}
 	return typedFlag{}, false
 }
-
-func (d *diagnostics) comesFromSet(path string) bool {
-	_, is := d.flagOf(path)
-	return is
-}

@@ -61,7 +61,7 @@ var lineStart = lazy(`(?m)^[-\t\p{Zs}\x{200B}\x{FEFF}]*(?:"?[\w.-]+"?\p{Zs}*:[\t
 func isFalseSpace(r rune) bool { return r >= utf8.RuneSelf }
 
 // blameFalseSpaces replaces the errors of a document if they come from characters such as the no-break space, which text from a web page
-// or a word CPU has. The errors of the parser would point at other lines. It loads the document again to be sure of the cause.
+// or a word processor has. The errors of the parser would point at other lines. It loads the document again to be sure of the cause.
 func blameFalseSpaces(found *diagnostics, name string, d document, o *Options) *diagnostics {
 	mended := d
 	mended.text = lineStart().ReplaceAllStringFunc(d.text, func(start string) string {

@@ -29,7 +29,7 @@ type parser struct{ diags *diagnostics }
 // topLevel returns the map that a text consists of, or nil after an error. Its aliases are safe to follow.
 func (p parser) topLevel(text string) *yaml.Node {
 	root := p.tree([]byte(text))
-	if root == nil || !p.bounded(root) {
+	if root == nil || !p.checkAliases(root) {
 		return nil
 	}
 	if deref(root).Kind != yaml.MappingNode {

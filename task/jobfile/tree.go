@@ -18,68 +18,84 @@ const (
 	maxAliasText  = task.MaxSpecBytes
 )
 
-// survey is the size of a YAML node after its aliases are expanded.
-type survey struct {
+// expandedSize is the size of a YAML node after its aliases are expanded.
+type expandedSize struct {
 	nodes int // number of YAML nodes, including this one
 	text  int // total size of all values, in bytes
 	depth int // nesting depth of YAML aliases
-	open  bool
 }
 
-// bounded checks that the YAML aliases have no cycle and do not expand to a huge size. It must run before any code follows an
-// alias. It visits each YAML node only once, so it is fast even for a malicious file.
-func (p parser) bounded(root *yaml.Node) bool {
-	seen := map[*yaml.Node]*survey{} // the expanded size of each YAML node that has an anchor
-	ok := true
-	var deep, big, long *yaml.Node // the first YAML nodes that exceed the limits on depth, count and text size
-	var visit func(n *yaml.Node) survey
-	visit = func(n *yaml.Node) survey {
-		if n.Kind == yaml.AliasNode {
-			s := seen[n.Alias]
-			if s == nil || s.open {
-				p.diags.addAt(n, "", fmt.Sprintf("the anchor %q is used inside itself", n.Value), "")
-				ok = false
-				return survey{nodes: 1}
-			}
-			if s.depth+1 > maxAliasDepth && deep == nil {
-				deep = n
-			}
-			return survey{nodes: s.nodes, text: s.text, depth: s.depth + 1}
-		}
-		s := &survey{nodes: 1, text: len(n.Value), open: true}
-		if n.Anchor != "" {
-			seen[n] = s
-		}
-		if n.Style&yaml.TaggedStyle != 0 && n.Tag != "!!str" && n.Tag != "!!map" && n.Tag != "!!seq" {
-			p.diags.addAt(n, "", fmt.Sprintf("the tag %s has no meaning in a job file", names.Quote(n.Tag)), "remove it")
-			ok = false
-		}
-		for _, c := range n.Content {
-			inner := visit(c)
-			s.nodes = min(s.nodes+inner.nodes, maxNodes+1)
-			if s.nodes > maxNodes && big == nil {
-				big = c
-			}
-			s.text = min(s.text+inner.text, maxAliasText+1)
-			if s.text > maxAliasText && long == nil {
-				long = c
-			}
-			s.depth = max(s.depth, inner.depth)
-		}
-		s.open = false
-		return *s
+// aliasCheck measures a YAML tree without expanding it. It visits each node only once, so it is fast even for a malicious file.
+type aliasCheck struct {
+	diags     *diagnostics
+	anchors   map[*yaml.Node]expandedSize // the nodes with an anchor that were measured to their end
+	hasErrors bool
+
+	tooDeep, tooMany, tooLong *yaml.Node // the first nodes that exceed maxAliasDepth, maxNodes and maxAliasText
+}
+
+// checkAliases reports whether the YAML aliases have no cycle and do not expand to a huge size. It also refuses unknown tags. It must run
+// before any code follows an alias.
+func (p parser) checkAliases(root *yaml.Node) bool {
+	c := &aliasCheck{diags: p.diags, anchors: map[*yaml.Node]expandedSize{}}
+	c.measure(root)
+	if c.tooDeep != nil {
+		c.refuse(c.tooDeep, fmt.Sprintf("aliases (*name) are nested more than %d deep", maxAliasDepth), "replace the aliases by their values")
 	}
-	visit(root)
-	if deep != nil {
-		p.diags.addAt(deep, "", fmt.Sprintf("aliases (*name) are nested more than %d deep", maxAliasDepth), "replace the aliases by their values")
+	switch {
+	case c.tooMany != nil:
+		c.refuse(c.tooMany, fmt.Sprintf("aliases (*name) make this file grow to more than %d values", maxNodes), "replace the aliases by their values")
+	case c.tooLong != nil:
+		c.refuse(c.tooLong, fmt.Sprintf("aliases (*name) make this file grow to more than %d MiB of text", maxAliasText>>20),
+			"write shorter texts, or a list in a file of its own: shards: {lines: FILE}")
 	}
-	if big != nil {
-		p.diags.addAt(big, "", fmt.Sprintf("aliases (*name) make this file grow to more than %d values", maxNodes), "replace the aliases by their values")
+	return !c.hasErrors
+}
+
+func (c *aliasCheck) refuse(n *yaml.Node, message, suggestion string) {
+	c.diags.addAt(n, "", message, suggestion)
+	c.hasErrors = true
+}
+
+// measure returns the size of a node. Its sums stop just above their limits, so that they cannot overflow.
+func (c *aliasCheck) measure(n *yaml.Node) expandedSize {
+	if n.Kind == yaml.AliasNode {
+		return c.measureAlias(n)
 	}
-	if long != nil && big == nil {
-		p.diags.addAt(long, "", fmt.Sprintf("aliases (*name) make this file grow to more than %d MiB of text", maxAliasText>>20), "write shorter texts, or a list in a file of its own: shards: {lines: FILE}")
+	isKnownTag := n.Tag == "!!str" || n.Tag == "!!map" || n.Tag == "!!seq"
+	if n.Style&yaml.TaggedStyle != 0 && !isKnownTag {
+		c.refuse(n, fmt.Sprintf("the tag %s has no meaning in a job file", names.Quote(n.Tag)), "remove it")
 	}
-	return ok && deep == nil && big == nil && long == nil
+	size := expandedSize{nodes: 1, text: len(n.Value)}
+	for _, child := range n.Content {
+		inner := c.measure(child)
+		size.nodes = min(size.nodes+inner.nodes, maxNodes+1)
+		size.text = min(size.text+inner.text, maxAliasText+1)
+		size.depth = max(size.depth, inner.depth)
+		if size.nodes > maxNodes && c.tooMany == nil {
+			c.tooMany = child
+		}
+		if size.text > maxAliasText && c.tooLong == nil {
+			c.tooLong = child
+		}
+	}
+	if n.Anchor != "" {
+		c.anchors[n] = size
+	}
+	return size
+}
+
+func (c *aliasCheck) measureAlias(alias *yaml.Node) expandedSize {
+	size, isMeasured := c.anchors[alias.Alias]
+	if !isMeasured { // an anchor comes before its aliases, so this one is still being measured
+		c.refuse(alias, fmt.Sprintf("the anchor %q is used inside itself", alias.Value), "")
+		return expandedSize{nodes: 1}
+	}
+	size.depth++
+	if size.depth > maxAliasDepth && c.tooDeep == nil {
+		c.tooDeep = alias
+	}
+	return size
 }
 
 // deref follows YAML aliases to the node that they refer to. Cycles of aliases were rejected earlier.
