@@ -1,9 +1,33 @@
 // Package runner runs attempts on this machine. It starts the command of a shard, stores its output, serves the task's endpoint, and makes
 // sure that none of its processes outlives the lease.
 //
-// It is the node's side of an attempt and connects the packages below it: preflight prepares the start of a command, guard runs it,
-// endpoint answers its requests, output stores what it prints. It knows nothing of Raft, of the network, or why a lease was granted. It gets
-// an assignment, a spec and deadlines on the boot clock, and returns how the attempt ended.
+// It is the node's side of an attempt, and connects the packages below it. It knows nothing of Raft, of the network, or why a lease was
+// granted. It gets an assignment, a spec and deadlines on the boot clock, and returns how the attempt ended.
+//
+// Before the start:
+//
+//	preflight    finds the directory, environment and program of a command, with the rights of its user
+//	workspace    the private directory of an attempt whose files travel: its inputs and results
+//	sent         which files in a workdir lanjobs has written
+//	setupcache   the folders that setup scripts have made
+//	permit       the scheduled lines that the owner of a node with --run-as has typed
+//
+// Running a task, and ending it in time:
+//
+//	guard        the process that runs tasks, obeys deadlines, and outlives the node
+//	killtimer    the timers and pipes with which Linux kills the tasks of a guard that cannot run
+//	watcher      the guard's parent, which kills all tasks if the guard dies
+//	container    docker and podman, and the two processes that end a container with its lease; podmantest has a real podman for tests
+//
+// What a running task uses:
+//
+//	endpoint     answers its requests
+//	batch        hands it its items, one by one
+//	feed         gives it a file as its standard input
+//	output       what it prints: written, read, searched, copied to a second machine, and removed when space is short
+//
+// The packages files, process, cgroup and users have the runner's folder, and the processes, control groups and users of this machine.
+// Package others finds the programs that run beside lanjobs, and their load.
 //
 // # Two processes
 //
