@@ -12,6 +12,8 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/given"
+	"lanjobs/task/recipe"
 )
 
 // updateBench is a bench with one submitted job, whose fake node records the spec of a retry.
@@ -138,4 +140,42 @@ func TestTheFileOfRedirectedOutputIsNoCorrection(t *testing.T) {
 	b.save("w.py", "right", "table.txt", "output")
 	b.expect(exit.Done, "retry", "score")
 	b.told("lanjobs: w.py has changed")
+}
+
+// newFilmBench returns a bench with the video a.mkv, which its node has already.
+func newFilmBench(t *testing.T) *updateBench {
+	b := newUpdateBench(t, "submit job.yaml", "job.yaml", brokenJob, "w.py", "", "a.mkv", "video")
+	b.api.Reply(apitype.FindMissingFiles, func(*http.Request) apitype.MissingView { return apitype.MissingView{} })
+	return b
+}
+
+// The stages of today's film could not go on with what the plan of that job has made.
+func TestFilmOf050IsUpdatedWithItsOwnFile(t *testing.T) {
+	b := newFilmBench(t)
+	b.save("old.txt", string(recipe.AllVersions("film")[1]))
+	b.api.view.Level = task.Speeds.Level
+	b.expect(exit.Done, "submit", "old.txt", "a.mkv", "crf=30", "--set", "stages.encode.timeout=1h", "--set", "env.A=b")
+	b.expect(exit.Done, "retry", "film", "--update", "preset=fast")
+	b.told("keeps env.A, stages.encode.timeout")
+	value := task.Lookup(task.ParamVars(b.sent.Params))
+	crf, _ := value(task.ParamVar("crf"))
+	preset, _ := value(task.ParamVar("preset"))
+	if encode := b.sent.Stages[1]; encode.Command[0] != "ffmpeg" || encode.Timeout == 0 || crf != "30" || preset != "fast" {
+		t.Errorf("%+v", b.sent)
+	}
+}
+
+func TestFilmOfAClusterAtLevel6KeepsItsKeyAndIsUpdated(t *testing.T) {
+	b := newFilmBench(t)
+	submit := func(level int) *task.Spec {
+		b.api.view.Level = level
+		b.expect(exit.Done, "submit", "film", "a.mkv", "--set", "timeout=1h")
+		return &b.api.jobs[len(b.api.jobs)-1].spec
+	}
+	fitted := submit(6)
+	b.api.view.Level = task.Speeds.Level
+	b.expect(exit.Done, "retry", "film", "--update", "preset=fast")
+	if fitted.Newest().Level != 6 || !given.Same(fitted, submit(task.Speeds.Level)) {
+		t.Errorf("%+v", fitted)
+	}
 }

@@ -123,6 +123,9 @@ func (u *update) fromFile(ctx context.Context, file string) error {
 		return cmp.Or(context.Cause(ctx), loader.BadJobFile(loader.Unreadable(file, f.Err)))
 	}
 	text := f.Text
+	if f.IsRecipe {
+		text = recipe.TextForUpdate(f.Name, u.old)
+	}
 	set, kept := loader.KeepSet(u.old, text, u.set)
 	loader.ExpandHomes(c, f.Params, u.values)
 	options := u.loadOptions(ctx, f.Dir, set)

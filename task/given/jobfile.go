@@ -61,14 +61,17 @@ func recipeOf(spec *task.Spec) string {
 // mapping is a job file or a part of it, without comments, quotes and aliases. Its values are nil, a string, a []any or a mapping.
 type mapping map[string]any
 
-// without removes the keys of --set from a job file, and returns it. It also removes on_slow, which recipe.Fit may have done.
+// without removes the keys of --set from a job file, and returns it. It also removes the keys that recipe.Fit may have removed.
 func (file mapping) without(set map[string]string) mapping {
 	file.remove("on_slow")
-	stages, _ := file["stages"].([]any)
 	for key := range set {
 		file.remove(key)
-		for _, entry := range stages {
-			stage, _ := entry.(mapping)
+	}
+	stages, _ := file["stages"].([]any)
+	for _, entry := range stages {
+		stage, _ := entry.(mapping)
+		stage.remove("shards.weights")
+		for key := range set {
 			stage.remove(strings.TrimPrefix(key, fmt.Sprint("stages.", stage["name"], ".")))
 		}
 	}

@@ -1,9 +1,6 @@
 package recipe
 
 import (
-	"cmp"
-	"embed"
-	"io/fs"
 	"regexp"
 	"slices"
 
@@ -12,7 +9,8 @@ import (
 	"lanjobs/task/origin"
 )
 
-// videoFeature is no row of task.Features: a leader of level 6 accepts any command, so Apply must accept it too.
+// videoFeature came with level 7, and film with level 6. It is no row of task.Features: a leader of level 6 accepts any command, so
+// Apply must accept it too.
 var videoFeature = task.Feature{Key: "the recipe video (unlike film)", Level: 7}
 
 // Needs returns the feature with the highest level that a job uses. Unlike Spec.Newest, it knows what the commands of recipes need.
@@ -45,46 +43,37 @@ func isFilm(spec *task.Spec) bool {
 	return spec.BuiltIn && callsVideo(spec) && !slices.ContainsFunc(spec.Params, func(p task.Param) bool { return p.Name == "compatible" })
 }
 
-// Fit lets the recipes that level 6 has released run in a cluster of that level. It changes neither other jobs nor one that got a newer
-// key by --set: the cluster refuses those, and says what to upgrade.
+// Fit lets film and blender run in a cluster that a member with 0.5.0 holds at level 6, so that its schedules go on during an upgrade. It
+// removes the keys on_slow and weights, which only make a job faster. It changes neither other jobs nor one that got such a key by --set:
+// the cluster refuses those, and says what to upgrade.
+//
+// The commands of film need no level: the old member gets no work (task.TooOld), and every other one has them.
 func Fit(spec *task.Spec, level int) {
 	if !spec.BuiltIn || level >= task.Speeds.Level || Needs(spec).Key == videoFeature.Key {
 		return
 	}
-	set, hint := origin.Of(spec).SetKeys(), regexp.MustCompile(`(^|\.)(on_slow|weights)$`)
-	for key, value := range set {
+	from := origin.Of(spec)
+	hint := regexp.MustCompile(`(^|\.)(on_slow|weights)$`)
+	for key, value := range from.SetKeys() {
 		if hint.MatchString(key) && value != string(task.OnSlowKeep) {
 			return
 		}
 	}
-	if isFilm(spec) {
-		useReleasedFilm(spec, set)
-		return
-	}
 	for i := range spec.Stages {
-		spec.Stages[i].OnSlow = "" // it only makes the job faster
+		spec.Stages[i].OnSlow = ""
+		spec.Stages[i].WeightColumn = ""
 	}
-	// Older nodes read the file too, to run the job again with other values.
-	spec.Source = regexp.MustCompile(`(?m)^ *on_slow: move\r?\n`).ReplaceAllString(origin.Of(spec).File, "")
+	// Nodes read the file too, to run the job again with other values.
+	spec.Source = regexp.MustCompile(`(?m)^ *on_slow: move\r?\n|, weights: frames\b`).ReplaceAllString(from.File, "")
 }
 
-// useReleasedFilm gives a job the stages of level6/film.yaml. It keeps its values, its files and what it got from --set.
-func useReleasedFilm(spec *task.Spec, set map[string]string) {
-	text, _ := files.ReadFile("files/level6/film.yaml") // it is embedded
-	for _, kv := range origin.Of(spec).Variables() {
-		set["env."+kv.Name] = kv.Value
+// TextForUpdate returns the job file with which a recipe updates a stored job. That is today's, except for the film of 0.5.0. Its stages pass
+// other files and rows to each other, so such a job can only go on with the file that it has stored.
+func TextForUpdate(name string, stored *task.Spec) []byte {
+	isFirstFilm := slices.Contains(stored.Stages[0].Results, "_film/original")
+	if name == "film" && isFirstFilm {
+		return []byte(jobfile.WithoutRecord(origin.Of(stored).File))
 	}
-	earlier := &task.Spec{Params: spec.Params}
-	for _, f := range spec.AllFiles() { // only the names matter here, and the files have no checksums before they are sent
-		earlier.Files = append(earlier.Files, task.File{Name: f.Name, Mode: f.Mode})
-	}
-	released, _ := jobfile.Load("film", text, jobfile.Options{Dir: cmp.Or(spec.Dir, "/"), Set: set, Posted: true,
-		FS: func(string) fs.FS { return embed.FS{} }, Earlier: func(string) *task.Spec { return earlier }})
-	if released == nil || len(released.Stages) != len(spec.Stages) {
-		return // the cluster refuses the job as it is
-	}
-	for i := range released.Stages {
-		released.Stages[i].Files = spec.Stages[i].Files
-	}
-	spec.Stages, spec.Source = released.Stages, origin.Of(released).File
+	text, _ := Text(name)
+	return text
 }

@@ -45,34 +45,32 @@ func TestFitRemovesOnlyTheHintsOfRecipes(t *testing.T) {
 	}
 }
 
-func TestFilmIsTheReleasedJobAtLevel6(t *testing.T) {
-	disk := fstest.MapFS{"a [1].mkv": {Data: []byte("x")}, "more": {Data: []byte("y")}}
-	released, _ := files.ReadFile("files/level6/film.yaml")
-	today, _ := Text("film")
+func TestOnlyTheBuiltInFilmPassesForLevel6(t *testing.T) {
+	text, _ := Text("film")
+	disk := func(string) fs.FS { return fstest.MapFS{"a.mkv": {Data: []byte("x")}} }
+	spec, faults := jobfile.Load("film", text, jobfile.Options{Dir: "/", FS: disk, Values: map[string]string{Input: "a.mkv"}, Set: map[string]string{"name": "video"}})
+	if spec == nil {
+		t.Fatal(faults)
+	}
+	spec.BuiltIn = true
+	Fit(spec, 6)
+	if Needs(spec).Level != 6 {
+		t.Errorf("film needs %s", Needs(spec).Key)
+	}
+	spec.BuiltIn = false
+	if !strings.Contains(Needs(spec).Key, "video") {
+		t.Errorf("a copy needs %s", Needs(spec).Key)
+	}
+}
+
+func TestFilmHasTheParametersThatItWasReleasedWith(t *testing.T) {
 	withoutHelp := func(p task.ParamDef) task.ParamDef { // it may be reworded
 		p.Help = ""
 		return p
 	}
-	if !reflect.DeepEqual(task.Map(Describe(today).Params, withoutHelp), task.Map(Describe(released).Params, withoutHelp)) {
-		t.Error("film has other parameters than it was released with")
-	}
-	for _, set := range []map[string]string{nil, {"name": "video", "env.A": "b", "stages.encode.timeout": "1h", "files": "more", "schedule.cron": "0 3 * * *"}} {
-		load := func(text []byte) *task.Spec {
-			spec, faults := jobfile.Load("film", text, jobfile.Options{Dir: "/", FS: func(string) fs.FS { return disk }, Set: set,
-				Values: map[string]string{"input": "a [1].mkv", "crf": "30", "output": "x/b.mp4"}})
-			if spec == nil {
-				t.Fatal(faults)
-			}
-			spec.BuiltIn, spec.Description = true, ""
-			return spec
-		}
-		got := load(today)
-		if Fit(got, 6); !reflect.DeepEqual(got, load(released)) || Needs(got).Level != 6 {
-			t.Errorf("with --set %v, film is not the released job. It needs %s", set, Needs(got).Key)
-		}
-		copied := load(today)
-		if copied.BuiltIn = false; !strings.Contains(Needs(copied).Key, "video") {
-			t.Errorf("a copy needs %s", Needs(copied).Key)
-		}
+	versions := AllVersions("film")
+	today, released := Describe(versions[0]).Params, Describe(versions[1]).Params
+	if !reflect.DeepEqual(task.Map(today, withoutHelp), task.Map(released, withoutHelp)) {
+		t.Errorf("%+v\nwant\n%+v", today, released)
 	}
 }

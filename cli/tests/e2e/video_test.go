@@ -115,16 +115,24 @@ func TestProcVideoPartsReportTheirProgress(t *testing.T) {
 	l.Must(a, "cancel", id)
 }
 
-// A machine with 0.5.0 is off, and holds the cluster at its level. The job is then the recipe of that release, so this also shows that
-// users' copies of it work on today's nodes.
+// A machine with 0.5.0 is off, and holds the cluster at its level. Today's film runs, and so does a job that has the film of that release.
 func TestProcFilmRunsDuringAnUpgrade(t *testing.T) {
 	systemtest.NeedPrograms(t, "ffmpeg", "ffprobe")
 	t.Parallel()
 	s := source{in: "in.mkv", out: "out.mkv", script: `ff $(pic 2) $h264 "$1"`}
 	l := clusterOf(t, harness.Release(t, harness.NewestBelow(t, task.Speeds.Level)))
-	upgradeWithout(l, l.Node("c"))
 	b := l.Node("b")
 	s.make(t, l.Dir)
+	old := l.Using(b.Exe)
+	stored := old.Must(b, append([]string{"submit", "-q", "film", "--set", "stages.plan.placement.require=node=nobody"}, s.line()...)...)
+	old.Must(b, "cancel", stored)
+	upgradeWithout(l, l.Node("c"))
+
+	l.Must(b, "retry", stored, "--update", "--set", "stages.plan.placement.require=node=b")
+	l.Becomes(b, stored, task.JobSucceeded)
+	l.Must(b, "get", stored)
+	s.sameAsDirect(t, l.Dir)
+
 	encode(l, b, task.JobSucceeded, append(s.line(), "--set", "stages.plan.placement.require=node=b", "--set", "stages.encode.placement.require=node=a")...)
 	s.sameAsDirect(t, l.Dir)
 	l.Want(b, 7, "the recipe video", "submit", "video", s.in)
