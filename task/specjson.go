@@ -1,19 +1,18 @@
 package task
 
 import (
-	"bufio"
 	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"io"
-	"slices"
 	"strings"
 	"unicode/utf8"
 )
 
-// A list of items may be nearly all of a spec, and encoding/json needs several copies of it. The functions in this file give that package
-// only the outline of a spec, and handle the items themselves. Their results equal those of encoding/json.
+// A list of items may be nearly all of a spec, and json.Marshal and json.Unmarshal need several copies of it. The functions in this file
+// therefore write a spec as a stream, and read its items themselves. Their results equal those of encoding/json.
 
 const (
 	// itemsKey begins a list of items in canonical JSON. It cannot be a part of a text, because a quote in a text is escaped.
@@ -22,51 +21,9 @@ const (
 	itemsMark = itemsKey + `[""]`
 )
 
-// WriteJSON writes the canonical JSON of the spec, without holding all of it in memory.
-func (s *Spec) WriteJSON(to io.Writer) error {
-	outline := *s
-	outline.Stages = slices.Clone(s.Stages)
-	var lists [][]string
-	for i := range outline.Stages {
-		if st := &outline.Stages[i]; len(st.Items) > 0 {
-			lists, st.Items = append(lists, st.Items), []string{""}
-		}
-	}
-	rest, err := json.Marshal(&outline)
-	if err != nil {
-		return err
-	}
-	if len(lists) == 0 {
-		_, err = to.Write(rest)
-		return err
-	}
-	w := bufio.NewWriter(to) // Flush returns the first error of all writes
-	for _, items := range lists {
-		var before []byte
-		before, rest, _ = bytes.Cut(rest, []byte(itemsMark))
-		_, _ = w.Write(before)
-		writeItems(w, items)
-	}
-	_, _ = w.Write(rest)
-	return w.Flush()
-}
-
-func writeItems(w *bufio.Writer, items []string) {
-	_, _ = w.WriteString(itemsKey + "[")
-	for i, item := range items {
-		if i > 0 {
-			_ = w.WriteByte(',')
-		}
-		if !SameInJSON(item) {
-			quoted, _ := json.Marshal(item) // a string can always be encoded
-			_, _ = w.Write(quoted)
-			continue
-		}
-		_ = w.WriteByte('"')
-		_, _ = w.WriteString(item)
-		_ = w.WriteByte('"')
-	}
-	_ = w.WriteByte(']')
+// writeJSON writes the canonical JSON of the spec, without holding all of it in memory.
+func (s *Spec) writeJSON(to io.Writer) error {
+	return jsonv2.MarshalWrite(to, s, json.DefaultOptionsV1())
 }
 
 // SameInJSON reports whether canonical JSON has a text as it is, without escapes.
@@ -86,7 +43,7 @@ func SameInJSON(text string) bool {
 // JSONSize returns the length of the spec's canonical JSON.
 func (s *Spec) JSONSize() (int, error) {
 	var n byteCount
-	err := s.WriteJSON(&n)
+	err := s.writeJSON(&n)
 	return int(n), err
 }
 
@@ -107,14 +64,14 @@ func (s *Spec) CanonicalJSON() ([]byte, error) {
 		return nil, err
 	}
 	text := bytes.NewBuffer(make([]byte, 0, size))
-	err = s.WriteJSON(text)
+	err = s.writeJSON(struct{ io.Writer }{text}) // MarshalWrite would double a bytes.Buffer when it is nearly full
 	return text.Bytes(), err
 }
 
 // Sum returns the SHA-256 of the spec's canonical JSON.
 func (s *Spec) Sum() [sha256.Size]byte {
 	h := sha256.New()
-	_ = s.WriteJSON(h) // a spec has no value that JSON lacks, and writing to a hash cannot fail
+	_ = s.writeJSON(h) // a spec has no value that JSON lacks, and writing to a hash cannot fail
 	return [sha256.Size]byte(h.Sum(nil))
 }
 

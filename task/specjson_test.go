@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"unsafe"
@@ -32,6 +34,24 @@ func TestSpecJSONIsThatOfTheStandardLibrary(t *testing.T) {
 		}
 		decodesLikeTheStandardLibrary(t, string(want))
 	})
+}
+
+func TestALongListIsEncodedWithoutACopy(t *testing.T) {
+	spec := &Spec{Stages: []StageSpec{{Items: slices.Repeat([]string{"folder/a name.txt"}, 50_000)}}}
+	text, _ := spec.CanonicalJSON() // the first call also fills the caches of encoding/json
+	allocated := func(encode func()) int {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		encode()
+		runtime.ReadMemStats(&after)
+		return int(after.TotalAlloc - before.TotalAlloc)
+	}
+	if n := allocated(func() { spec.Sum() }); n > len(text)/4 {
+		t.Errorf("the sum of %d bytes takes %d", len(text), n)
+	}
+	if n := allocated(func() { _, _ = spec.CanonicalJSON() }); n > len(text)*5/4 {
+		t.Errorf("a text of %d bytes takes %d", len(text), n)
+	}
 }
 
 // Sums of specs are stored and compared between versions, so another Go must not escape texts in another way.
