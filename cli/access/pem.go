@@ -14,6 +14,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/node/machine/local"
 	"lanjobs/task/apitype"
+	"lanjobs/task/system/fsync"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
@@ -102,7 +103,7 @@ func (f loginFile) save(c *command.Call) error {
 		}
 		c.Screen.Say("lanjobs: note: %s had other content, which is kept as %s.", f.path, filepath.Base(aside))
 	}
-	return identity.WriteFile(f.path, []byte(f.text))
+	return fsync.WriteFile(f.path, []byte(f.text))
 }
 
 // isInTheWay reports whether writing the file would destroy something. A link that is replaced leaves its target as it is.

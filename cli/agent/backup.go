@@ -17,10 +17,10 @@ import (
 	"lanjobs/node/raft/recovery"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/system/fsync"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
-	"lanjobs/transport/identity"
 )
 
 func backupGroup() *command.Command {
@@ -101,7 +101,7 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	if err := identity.WriteFile(path, file); err != nil {
+	if err := fsync.WriteFile(path, file); err != nil {
 		return &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the backup could not be written: %v", err), Cause: err}
 	}
 	head.Seeds = nil

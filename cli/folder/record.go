@@ -102,7 +102,7 @@ func (r *record) save() (err error) {
 	case len(r.unsaved) == 0 && r.damaged == 0:
 		return nil
 	case r.intact && r.lines+len(r.unsaved) < len(r.entries)*3/2+100:
-		err = writeEntries(r.path, os.O_APPEND, "", r.unsaved, fsync.File)
+		err = r.appendUnsaved()
 		r.lines += len(r.unsaved)
 	default:
 		err = r.rewrite()
@@ -115,14 +115,22 @@ func (r *record) save() (err error) {
 	return nil
 }
 
-func (r *record) rewrite() error {
-	all := task.Map(slices.Sorted(maps.Keys(r.entries)), func(key string) *entry { return r.entries[key] })
-	beforeRename := func(file *os.File) error { return fsync.Contents(file) }
-	if err := writeEntries(r.path+".new", os.O_CREATE|os.O_TRUNC, fmt.Sprint(header, r.version, "\n"), all, beforeRename); err != nil {
-		_ = os.Remove(r.path + ".new") // the disk may be full
+func (r *record) appendUnsaved() error {
+	file, err := os.OpenFile(r.path, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
 		return err
 	}
-	if err := os.Rename(r.path+".new", r.path); err != nil {
+	return errors.Join(writeEntries(file, "", r.unsaved), fsync.File(file), file.Close())
+}
+
+func (r *record) rewrite() error {
+	all := task.Map(slices.Sorted(maps.Keys(r.entries)), func(key string) *entry { return r.entries[key] })
+	draft, err := os.OpenFile(r.path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o666)
+	if err != nil {
+		return err
+	}
+	fill := func() error { return writeEntries(draft, fmt.Sprint(header, r.version, "\n"), all) }
+	if err := fsync.Replace(r.path, draft, fill); err != nil {
 		return err
 	}
 	r.lines = len(all)
@@ -130,15 +138,11 @@ func (r *record) rewrite() error {
 	return fsync.UserDir(dir, filepath.Dir(dir))
 }
 
-func writeEntries(path string, flags int, first string, entries []*entry, sync func(*os.File) error) error {
-	file, err := os.OpenFile(path, os.O_WRONLY|flags, 0o666)
-	if err != nil {
-		return err
-	}
+func writeEntries(file io.Writer, first string, entries []*entry) error {
 	out := bufio.NewWriterSize(file, 64<<10)
 	_, _ = out.WriteString(first) // Flush returns the errors
 	for _, e := range entries {
 		_, _ = out.Write(e.appendLine(out.AvailableBuffer()))
 	}
-	return errors.Join(out.Flush(), sync(file), file.Close())
+	return out.Flush()
 }

@@ -14,7 +14,7 @@ const (
 	snapshot  = `\d+-\d+-\d+`
 	timestamp = `\d{8}T\d{6}Z`
 	program   = `lanjobs(\.exe)?`
-	temporary = `\.\d+\.tmp` // follows the name of a file that identity.WriteFile has not finished
+	temporary = `\.\d+\.tmp` // follows the name of a file that fsync.WriteFile has not finished
 )
 
 // The folders of the task runner.

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/system/fsync"
 )
 
 // Each login has a folder with two files: the secret credentials, and a frequently updated list of member addresses.
@@ -87,7 +88,7 @@ func (a *Access) Text() (names []string, texts [][]byte) {
 
 // SaveMembers writes the current addresses of the cluster's members to the login folder.
 func (a *Access) SaveMembers(dir string) error {
-	return WriteFile(filepath.Join(dir, MembersFile), jsonText(a.Members))
+	return fsync.WriteFile(filepath.Join(dir, MembersFile), jsonText(a.Members))
 }
 
 // LoadAccess reads a saved login from its folder. It returns fs.ErrNotExist if there is none.

@@ -18,6 +18,7 @@ import (
 	"github.com/google/uuid"
 
 	"lanjobs/task"
+	"lanjobs/task/system/fsync"
 )
 
 const caKeyFile = "ca.key"
@@ -196,7 +197,7 @@ func ParseCA(text []byte) (*CA, error) {
 
 // Save writes the CA's certificate and private key to a data folder.
 func (ca *CA) Save(dataDir string) error {
-	return WriteFile(filepath.Join(dataDir, caKeyFile), ca.Marshal())
+	return fsync.WriteFile(filepath.Join(dataDir, caKeyFile), ca.Marshal())
 }
 
 // LoadCA reads the certificate authority from a data folder. It returns fs.ErrNotExist if there is none.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/system/fsync"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
 )
@@ -59,7 +60,7 @@ func ConfirmMachine(dataDir string) error {
 		return err
 	}
 	i.Machine = MachineFingerprint()
-	return WriteFile(filepath.Join(dataDir, identityFile), jsonText(i))
+	return fsync.WriteFile(filepath.Join(dataDir, identityFile), jsonText(i))
 }
 
 func copied(dataDir string, i *Identity) *task.Problem {

@@ -1,19 +1,14 @@
 package identity
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"strings"
 
-	"github.com/rogpeppe/go-internal/robustio"
-
 	"lanjobs/task"
-	"lanjobs/task/system/fsync"
 )
 
 // MakeFolder makes a data folder that only its owner may use, unless there is one. Windows ignores file modes, so there it also replaces
@@ -53,25 +48,6 @@ func SharedWith(dir string) []string {
 		return a.strangers()
 	}
 	return nil
-}
-
-// WriteFile atomically replaces a file and makes it readable only by its owner. After a power cut the file has either the old or the new
-// content.
-func WriteFile(path string, data []byte) error {
-	dir := filepath.Dir(path)
-	f, err := os.CreateTemp(dir, filepath.Base(path)+".*.tmp") // the file gets mode 0600
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err = cmp.Or(err, f.Sync(), f.Close()); err == nil {
-		err = robustio.Rename(f.Name(), path) // Windows refuses it while another process reads the file
-	}
-	if err != nil {
-		_ = os.Remove(f.Name())
-		return err
-	}
-	return fsync.Dir(dir)
 }
 
 // jsonText returns the content of a JSON file for v.

@@ -140,10 +140,10 @@ func (i *Identity) Save(dataDir string) error {
 	if old, err := os.ReadFile(path); err == nil && !bytes.Equal(old, key) {
 		first = filepath.Join(dataDir, nextKeyFile) // keep the old key until identity.json is replaced
 	}
-	if err := WriteFile(first, key); err != nil {
+	if err := fsync.WriteFile(first, key); err != nil {
 		return fmt.Errorf("save identity: %w", err)
 	}
-	if err := WriteFile(filepath.Join(dataDir, identityFile), jsonText(i)); err != nil {
+	if err := fsync.WriteFile(filepath.Join(dataDir, identityFile), jsonText(i)); err != nil {
 		return fmt.Errorf("save identity: %w", err)
 	}
 	if first == path {

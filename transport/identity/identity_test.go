@@ -229,26 +229,6 @@ func moveKey(t *testing.T, from *identity.Identity, dir string) {
 	put(t, dir, "node.key", readFile(t, there, "node.key"))
 }
 
-func TestWriteFileIsAtomic(t *testing.T) {
-	dir := t.TempDir()
-	path := filepath.Join(dir, "f")
-	for _, text := range []string{"old", "new"} {
-		if err := identity.WriteFile(path, []byte(text)); err != nil || readFile(t, dir, "f") != text {
-			t.Fatalf("%s: %v", text, err)
-		}
-	}
-	blocked := filepath.Join(dir, "folder")
-	if err := os.MkdirAll(filepath.Join(blocked, "x"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := identity.WriteFile(blocked, []byte("new")); err == nil {
-		t.Error("a folder was replaced")
-	}
-	if files, _ := os.ReadDir(dir); len(files) != 2 {
-		t.Errorf("left behind: %v", files)
-	}
-}
-
 func TestCASaveAndLoad(t *testing.T) {
 	l := newCluster(t, "home")
 	dir := t.TempDir()

@@ -20,7 +20,6 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/system/fsync"
 	"lanjobs/task/text/version"
-	"lanjobs/transport/identity"
 )
 
 // Folder is the absolute path of the folder that holds the programs of upgrades. Each has a subfolder, so that all are called lanjobs.
@@ -121,7 +120,7 @@ func (f Folder) Read() (Record, error) {
 
 func (f Folder) write(r Record) error {
 	text, _ := json.MarshalIndent(r, "", "  ") // cannot fail for a Record
-	return identity.WriteFile(f.recordPath(), append(text, '\n'))
+	return fsync.WriteFile(f.recordPath(), append(text, '\n'))
 }
 
 // errWrongSum means that a program is not the one that the upgrade names.
@@ -153,15 +152,20 @@ func (f Folder) store(ctx context.Context, p task.Program, from io.Reader) error
 	if err != nil {
 		return err
 	}
-	defer os.Remove(part)
-	sum, _, err := filestore.Measure(ctx, io.TeeReader(io.LimitReader(from, p.Size), file))
-	if err == nil && sum != p.Sum {
-		err = errWrongSum
-	}
-	if err := cmp.Or(err, file.Sync(), file.Close(), os.Chmod(part, 0o755)); err != nil {
+	err = fsync.Replace(path, file, func() error {
+		sum, _, err := filestore.Measure(ctx, io.TeeReader(io.LimitReader(from, p.Size), file))
+		if err != nil {
+			return err
+		}
+		if sum != p.Sum {
+			return errWrongSum
+		}
+		return os.Chmod(part, 0o755)
+	})
+	if err != nil {
 		return err
 	}
-	return cmp.Or(os.Rename(part, path), fsync.Dir(dir), fsync.Dir(string(f)), fsync.Dir(filepath.Dir(string(f))))
+	return fsync.Dir(dir, string(f), filepath.Dir(string(f)))
 }
 
 // sweep deletes all programs but those with the given paths. Anything else stays: the user may have chosen a data folder that already had

@@ -11,7 +11,7 @@ import (
 
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
-	"lanjobs/transport/identity"
+	"lanjobs/task/system/fsync"
 )
 
 // offer is what this member serves for one token. The scripts are stored as text, because a later version might word them differently.
@@ -78,7 +78,7 @@ func (o *offers) change(remove []*offer, add ...*offer) error {
 	next := slices.DeleteFunc(slices.Concat(o.all, add), func(f *offer) bool { return slices.Contains(remove, f) })
 	text, err := json.Marshal(next)
 	if err == nil {
-		err = identity.WriteFile(o.path, text)
+		err = fsync.WriteFile(o.path, text)
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", o.path, err)

@@ -14,7 +14,6 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/system/fsync"
-	"lanjobs/transport/identity"
 )
 
 // ErrLost means that the Raft store lacks entries that this node has acknowledged. Voting with such a store could undo a committed lease,
@@ -156,7 +155,7 @@ func (s *Stores) writeMark(m storeMark) error {
 	if err != nil {
 		return err
 	}
-	if err := identity.WriteFile(s.markFile(), b); err != nil {
+	if err := fsync.WriteFile(s.markFile(), b); err != nil {
 		return fmt.Errorf("write raft.mark: %w", err)
 	}
 	s.mark = m

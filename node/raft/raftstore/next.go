@@ -96,7 +96,7 @@ func WriteNext(c Config, h *History) error {
 		err = next.write(h)
 	}
 	if err == nil {
-		err = errors.Join(identity.WriteFile(filepath.Join(next.DataDir, readyFile), strconv.AppendUint(nil, c.Generation, 10)), fsync.Dir(c.DataDir))
+		err = errors.Join(fsync.WriteFile(filepath.Join(next.DataDir, readyFile), strconv.AppendUint(nil, c.Generation, 10)), fsync.Dir(c.DataDir))
 	}
 	if err != nil {
 		return fmt.Errorf("prepare the raft store of the recovered cluster: %w", errors.Join(err, datadir.NextRaft.Remove(next.DataDir)))
