@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/host"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 )
 
 func TestStop(t *testing.T) {
@@ -169,5 +169,5 @@ func TestRestartRefusesSettingsForAService(t *testing.T) {
 	st.Installed, st.DataDir = true, b.w.Machine.DataDir()
 	st.User = "anna"
 	b.expect(exit.Conflict, "restart", "--refuse-queue", "video")
-	b.wants("stderr", b.err.String(), "service install --as anna --data-dir "+command.Quote(st.DataDir)+" --refuse-queue video")
+	b.wants("stderr", b.err.String(), "service install --as anna --data-dir "+paste.QuoteForSh(st.DataDir)+" --refuse-queue video")
 }

@@ -5,14 +5,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/origin"
-	"lanjobs/task/runline"
 )
-
-// Quote returns a word as a person types it in sh.
-func Quote(word string) string { return runline.Quote(word) }
-
-// Join returns the line for sh that has these words.
-func Join(words []string) string { return runline.Join(words) }
 
 // Show returns the words for a flag of the command and its value. It leaves out the value of an environment variable that may be a secret.
 func (cmd *Command) Show(flag task.KV) []string {

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/cli/command"
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/paste"
 )
 
 // target says where and as whom the lines of a crontab run.
@@ -163,7 +163,7 @@ func commandOf(l *line, env map[string]string, waits bool) []string {
 		words = slices.Concat([]string{"/usr/bin/env"}, variables, words)
 	}
 	if l.input != "" {
-		words = append([]string{"/bin/sh", "-c", "printf %s " + command.Quote(l.input) + ` | "$@"`, "sh"}, words...)
+		words = append([]string{"/bin/sh", "-c", "printf %s " + paste.QuoteForSh(l.input) + ` | "$@"`, "sh"}, words...)
 	}
 	return task.Map(words, task.EscapeVars)
 }

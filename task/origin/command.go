@@ -8,6 +8,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runline"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/paste"
 )
 
 // MaxShown is how many characters of a command or script are shown. A shell may have put thousands of names into a command. A longer one
@@ -40,12 +41,12 @@ func unescaped(word string) string { return strings.ReplaceAll(word, "$${", "${"
 
 var needsNoQuotes = lazy(`^([\pL\pN_@%+=:,./-]|\{[+#/.]*\})+$`)
 
-// quote is like runline.Quote, but leaves placeholders such as {} without quotes.
+// quote is like paste.QuoteForSh, but leaves placeholders such as {} without quotes.
 func quote(word string) string {
 	if needsNoQuotes().MatchString(word) {
 		return word
 	}
-	return runline.Quote(word)
+	return paste.QuoteForSh(word)
 }
 
 // join returns a line for sh, with each word as asTyped writes it.

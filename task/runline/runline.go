@@ -18,18 +18,8 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-var plainWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\pL\pN_@%+=:,./-]+$`) })
-
-// Quote returns a word as a person types it in sh.
-func Quote(word string) string {
-	if plainWord().MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
-
 // Join returns the line for sh that has these words.
-func Join(words []string) string { return strings.Join(task.Map(words, Quote), " ") }
+func Join(words []string) string { return strings.Join(task.Map(words, paste.QuoteForSh), " ") }
 
 // ForPasting returns a stored line as a marked command. Line ends and escape codes in its words become visible.
 func ForPasting(line string) string {
@@ -50,7 +40,7 @@ func AsTyped(line string) string {
 	}))
 }
 
-// quotedText matches what Quote writes for a text, or for a quote between two texts.
+// quotedText matches what paste.QuoteForSh writes for a text, or for a quote between two texts.
 var quotedText = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\\'|'[^']*'`) })
 
 // Split returns the words of a text that has one command, and perhaps comments.

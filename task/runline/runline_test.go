@@ -41,7 +41,7 @@ func TestWithTimeLeavesTheCommandAlone(t *testing.T) {
 }
 
 func TestAsTypedChangesOnlyWhatIsInvisible(t *testing.T) {
-	got := AsTyped("printf %s " + Quote("it's\n") + " | cat {} 'a  b'")
+	got := AsTyped("printf %s " + paste.QuoteForSh("it's\n") + " | cat {} 'a  b'")
 	if want := paste.Line(`printf %s 'it'\'` + paste.Quote("s\n") + " | cat {} 'a  b'"); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

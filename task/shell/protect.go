@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"lanjobs/task/text/paste"
 )
 
 const (
@@ -50,7 +52,7 @@ func (x *expansion) protectScript(text string) (_ string, err error) {
 		i := slices.Index(held, v.text)
 		if i < 0 {
 			i, held = len(held), append(held, v.text)
-			start.WriteString("export " + holder(i) + "='" + strings.ReplaceAll(v.text, "'", `'\''`) + "'; ") // a child shell may run a function
+			start.WriteString("export " + holder(i) + "=" + paste.SingleQuoted(v.text) + "; ") // a child shell may run a function
 		}
 		return quoted("${"+holder(i)+"?}", at.quoting) // the ? stops a shell that gets the function without the variable
 	})

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/cli/command"
 	"lanjobs/task"
+	"lanjobs/task/runline"
 	"lanjobs/task/text/names"
 )
 
@@ -86,7 +86,7 @@ func (r *Request) ScheduleLine() string {
 	for _, f := range lasting(r.line.withValues()) {
 		words = append(words, definition().Show(f)...)
 	}
-	return command.Join(append(words, r.line.operands...))
+	return runline.Join(append(words, r.line.operands...))
 }
 
 // nameBytes is how much of a line's checksum the name of its schedule has.

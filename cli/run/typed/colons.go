@@ -170,10 +170,10 @@ func inScript(word string) string {
 	if slices.Contains(shellOperators, word) {
 		return word
 	}
-	if bare := inBraces().ReplaceAllString(word, "x"); placeholder().MatchString(word) && command.Quote(bare) == bare {
+	if bare := inBraces().ReplaceAllString(word, "x"); placeholder().MatchString(word) && paste.QuoteForSh(bare) == bare {
 		return word
 	}
-	return command.Quote(word)
+	return paste.QuoteForSh(word)
 }
 
 // patternOf returns the pattern from which a shell may have made some names, such as in/*.tif, or "".

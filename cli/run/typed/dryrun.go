@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 
-	"lanjobs/cli/command"
 	"lanjobs/cli/run/request"
 	"lanjobs/task"
 	"lanjobs/task/listed"
 	"lanjobs/task/shell"
+	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
 
@@ -141,6 +141,6 @@ func commandOf(st *task.StageSpec, shard int) string {
 	if err != nil {
 		return "# refused: " + err.Error()
 	}
-	words := task.Map(out.Env, func(kv task.KV) string { return kv.Name + "=" + command.Quote(kv.Value) })
-	return strings.Join(append(words, task.Map(out.Args, command.Quote)...), " ")
+	words := task.Map(out.Env, func(kv task.KV) string { return kv.Name + "=" + paste.QuoteForSh(kv.Value) })
+	return strings.Join(append(words, task.Map(out.Args, paste.QuoteForSh)...), " ")
 }

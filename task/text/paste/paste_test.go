@@ -59,6 +59,15 @@ func TestANoncharacterOfAUserStays(t *testing.T) {
 	}
 }
 
+// Schedules store what QuoteForSh returns.
+func TestQuoteForSh(t *testing.T) {
+	for word, want := range map[string]string{"é_@%+=:,./-1": "é_@%+=:,./-1", "=ls": "=ls", "": "''", "it's": `'it'\''s'`, "a\n": "'a\n'", "\xff": "'\xff'"} {
+		if got := QuoteForSh(word); got != want {
+			t.Errorf("%q: %s, want %s", word, got, want)
+		}
+	}
+}
+
 func TestQuoteForWindows(t *testing.T) {
 	for word, want := range map[string]string{
 		`C:\Users\me`: `C:\Users\me`, `C:\Program Files\x`: `"C:\Program Files\x"`, "it's": `"it's"`, "$5, it's": `'$5, it''s'`, "": `""`,

@@ -25,16 +25,26 @@ func Join(words []string) string {
 	return strings.Join(quoted, " ")
 }
 
+// QuoteForSh returns a word for any sh, on every system. It is for lines that are stored or run, and may have invisible characters.
+func QuoteForSh(word string) string {
+	if isPlain(word, "_@%+=:,./-") {
+		return word
+	}
+	return SingleQuoted(word)
+}
+
+// SingleQuoted returns a text in the single quotes of sh, also if it needs none.
+func SingleQuoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
+
 // quoteForUnix returns a word for bash and zsh. The result has only visible characters, so it cannot control a terminal.
 func quoteForUnix(word string) string {
-	zshExpands := strings.HasPrefix(word, "=") // =ls is the path of ls
 	switch {
-	case isPlain(word, "_@%+=:,./-") && !zshExpands:
-		return word
-	case isVisible(word):
-		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	case !isVisible(word):
+		return "$'" + escape(word) + "'"
+	case strings.HasPrefix(word, "="): // for zsh, =ls is the path of ls
+		return SingleQuoted(word)
 	}
-	return "$'" + escape(word) + "'"
+	return QuoteForSh(word)
 }
 
 // quoteForWindows returns a word that cmd and PowerShell read alike. If there is none, it writes for PowerShell.
