@@ -52,7 +52,7 @@ var builds sync.Map
 const buildRelease = `mkdir "$2"; git archive -o "$2.tar" "$1"; cd "$2"; tar xf "$2.tar"
 if grep -q 'shoutrrr v0.17.0' go.mod; then
 	go mod edit -require github.com/nicholas-fedor/shoutrrr@v0.13.2 -require github.com/go-json-experiment/json@v1.27.2
-	sed -i 's/types.HTTPClientSetter/interface{ SetHTTPClient(any) }/' node/monitor/notify/*.go
+	sed -i 's/types.HTTPClientSetter/interface{ SetHTTPClient(any) }/' node/notify/*.go
 fi
 go build -mod=mod -buildvcs=false -ldflags "-s -w -X main.version=$1" -o bin/lanjobs .`
 
