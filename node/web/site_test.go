@@ -404,8 +404,10 @@ func TestScriptsAreSmall(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, f := range scripts {
-		if text, err := files.ReadFile("static/" + f.Name()); err != nil || strings.HasSuffix(f.Name(), ".js") && len(text) > 2048 {
-			t.Errorf("%s has %d bytes (%v)", f.Name(), len(text), err)
+		text, err := files.ReadFile("static/" + f.Name())
+		size := len(strings.Join(strings.Fields(string(text)), "")) // spaces are up to the formatter
+		if err != nil || strings.HasSuffix(f.Name(), ".js") && size > 2048 {
+			t.Errorf("%s has %d bytes without spaces (%v)", f.Name(), size, err)
 		}
 	}
 }
