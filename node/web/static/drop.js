@@ -1,7 +1,8 @@
 // Puts dropped files and folders into the file field under the pointer, or else into the first one that takes them.
 const entriesOf = async (folder) => {
-  const reader = folder.createReader(), all = [];
-  for (let some; (some = await new Promise((ok, fail) => reader.readEntries(ok, fail))).length;) all.push(...some);
+  const reader = folder.createReader(),
+    all = [];
+  for (let some; (some = await new Promise((ok, fail) => reader.readEntries(ok, fail))).length; ) all.push(...some);
   return all;
 };
 // collect adds the files of an entry to a list. Each is named by its path; none is read.
@@ -19,11 +20,12 @@ document.ondrop = async (e) => {
   if (!entries.length) return;
   e.preventDefault(); // the browser would open the file, and the form would be lost
   const fields = [...document.querySelectorAll('[type=file]')];
-  const takes = (f) => f.multiple || entries.length === 1 && entries[0].isDirectory === f.webkitdirectory;
-  const under = [...e.target.closest('.field')?.querySelectorAll('[type=file]') ?? []];
+  const takes = (f) => f.multiple || (entries.length === 1 && entries[0].isDirectory === f.webkitdirectory);
+  const under = [...(e.target.closest('.field')?.querySelectorAll('[type=file]') ?? [])];
   const field = under.find(takes) ?? under[0] ?? fields.find(takes) ?? fields[0];
   if (!field || field.closest('[inert]')) return;
-  const fault = field.closest('.field').querySelector('.fault'), list = new DataTransfer();
+  const fault = field.closest('.field').querySelector('.fault'),
+    list = new DataTransfer();
   try {
     if (!takes(field)) throw new Error(`This field takes one ${field.webkitdirectory ? 'folder' : 'file'}.`);
     for (const entry of entries) await collect(entry, list);

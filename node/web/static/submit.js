@@ -1,10 +1,12 @@
 // Submits the form for a new job. Before a long upload the values are checked, with empty files in place of the large ones.
-const form = byID('job-form'), large = 4 << 20;
+const form = byID('job-form'),
+  large = 4 << 20;
 let sending = false;
 
 // formData returns the form with its text first, and with at most so many bytes of files.
 const formData = (room) => {
-  const data = new FormData(), all = [...new FormData(form)];
+  const data = new FormData(),
+    all = [...new FormData(form)];
   for (const [name, value] of all) if (!(value instanceof File)) data.append(name, value);
   for (const [name, file] of all.filter(([, value]) => value.name)) {
     const fits = file.size <= room;
@@ -39,5 +41,7 @@ form.onsubmit = async (e) => {
   else (form.querySelector('[aria-invalid=true]') ?? e.submitter)?.focus();
 };
 // The same request id makes the same job, so a changed form needs a new one.
-form.oninput = () => form.elements.request.value = crypto.randomUUID();
-onbeforeunload = (e) => { if (sending) e.preventDefault(); };
+form.oninput = () => (form.elements.request.value = crypto.randomUUID());
+onbeforeunload = (e) => {
+  if (sending) e.preventDefault();
+};

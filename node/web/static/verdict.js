@@ -27,9 +27,12 @@ const showFields = (page) => {
 // showAnswer shows the page with which the server has answered, and reports whether the job has passed a check.
 const showAnswer = ({response: page, status}) => {
   const verdict = page?.getElementById('verdict');
-  if (!verdict) { // an error page, or the one for logging in
-    const lines = [...page?.querySelectorAll('main h1, main h1 + p') ?? []].map((line) => line.textContent);
-    showProblem(lines.join(' ') || `The dashboard has answered with status ${status}. Open it again in another tab, and submit here again.`);
+  if (!verdict) {
+    // an error page, or the one for logging in
+    const lines = [...(page?.querySelectorAll('main h1, main h1 + p') ?? [])].map((line) => line.textContent);
+    showProblem(
+      lines.join(' ') || `The dashboard has answered with status ${status}. Open it again in another tab, and submit here again.`,
+    );
     return false;
   }
   showFields(page);
