@@ -10,6 +10,8 @@ PACKAGES = deb rpm
 DIST    = dist
 NFPM_VERSION = v2.48.0
 NFPM    = bin/nfpm-$(NFPM_VERSION)/nfpm
+BIOME_VERSION = 2.4.10
+BIOME   ?= bin/biome-$(BIOME_VERSION)/bin/biome
 PREFIX  ?= $(if $(DESTDIR)$(filter 0,$(shell id -u)),/usr/local,$(HOME)/.local)
 TAGS    = e2e,mutants,bench
 INPUTS  ?= 20000
@@ -110,6 +112,21 @@ lint-native:
 	@files=$$("$$($(GO) env GOROOT)/bin/gofmt" -l .) && test -z "$$files" || { echo "not formatted: $$files" >&2; exit 1; }
 	$(GO) vet -tags $(TAGS) ./...
 	$(GO) tool staticcheck -tags $(TAGS) ./...
+
+# The templates are left out, because Biome does not know their syntax.
+FORMAT_WEB = "$(BIOME)" format --indent-style=space --line-width=140 --javascript-formatter-quote-style=single --bracket-spacing=false node/web/static
+
+.PHONY: format lint-web
+format: $(filter bin/biome-%,$(BIOME)) ## format the Go files, and the dashboard's CSS and JavaScript (needs micromamba, or BIOME=PROGRAM)
+	"$$($(GO) env GOROOT)/bin/gofmt" -w .
+	$(FORMAT_WEB) --write
+
+lint-web: $(filter bin/biome-%,$(BIOME))
+	@$(FORMAT_WEB) || { echo "not formatted. Type: make format" >&2; exit 1; }
+
+# Another version may format differently.
+bin/biome-$(BIOME_VERSION)/bin/biome:
+	micromamba create -q -y -p "$(CURDIR)/bin/biome-$(BIOME_VERSION)" -c conda-forge biome=$(BIOME_VERSION)
 
 # The check scannererr is newer than this Go's vet.
 vet-cross:

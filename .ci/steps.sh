@@ -35,7 +35,8 @@ declare -A debian=(
 	[vm]="$for_network qemu-system-x86 mmdebstrap ffmpeg busybox-static"
 )
 other_ffmpeg='ffmpeg=9.0.*=gpl*'
-declare -A conda=([scripts]='actionlint ruff' [programs]='ntfy powershell' [ffmpeg]=$other_ffmpeg [ffmpeg-all]=$other_ffmpeg)
+biome=biome=$(sed -n 's/^BIOME_VERSION = //p' Makefile)
+declare -A conda=([scripts]="actionlint ruff $biome" [programs]='ntfy powershell' [ffmpeg]=$other_ffmpeg [ffmpeg-all]=$other_ffmpeg)
 
 # Each change plays other seeds. The commit's files choose them, so that a run can be repeated.
 first_seed() { echo $((0x$(git rev-parse 'HEAD^{tree}' | cut -c1-4) * 30)); }
@@ -57,12 +58,13 @@ step-lint() { # gofmt, vet and staticcheck
 	nice make lint-native
 }
 
-step-scripts() { # actionlint, shellcheck and ruff
+step-scripts() { # actionlint, shellcheck, ruff, and the format of CSS and JavaScript
 	# The installer is a Go template. SC3013 is about test -ef, which dash, bash and BusyBox have; SC2088 about a ~ that is meant literally.
 	git ls-files .ci/run '*.sh' ':!.ci/steps.sh' ':!node/members/installer/install.sh' |
 		xargs shellcheck --external-sources --check-sourced --severity=warning --exclude=SC3013,SC2088
 	"$conda_bin/actionlint" .github/workflows/*
 	"$conda_bin/ruff" check --no-cache --target-version py310 --select E9,F task/recipe/files
+	make lint-web BIOME="$conda_bin/biome"
 }
 
 step-test() { # the README's make test, with a Mac's long and linked TMPDIR, Ubuntu's umask, and a space in the path
