@@ -36,7 +36,7 @@
 // Processes and files:
 //
 //	runner     runs one attempt on this machine
-//	client     `lanjobs task …` inside a running task
+//	taskclient `lanjobs task …` inside a running task
 //	video      plans, encodes, joins and checks a video with ffmpeg
 //	share      shared folders: whether they are mounted, files that appear late, and two spellings of a name
 //	listed     fingerprints of the files that a machine must have as the submitting one has them

@@ -18,8 +18,8 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	taskclient "lanjobs/task/client"
 	"lanjobs/task/recipe"
+	"lanjobs/task/taskclient"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/video"
 )

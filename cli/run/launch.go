@@ -12,9 +12,9 @@ import (
 	"lanjobs/cli/run/request"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	taskclient "lanjobs/task/client"
 	"lanjobs/task/origin"
 	"lanjobs/task/replaced"
+	"lanjobs/task/taskclient"
 	"lanjobs/task/text/paste"
 )
 

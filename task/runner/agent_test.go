@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/client"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/taskclient"
 )
 
 // order is a command that a test sends to the standard input of a node process.
@@ -202,7 +202,7 @@ func stampMain(args []string) int {
 
 // taskMain implements the subset of `lanjobs task …` that the tests need.
 func taskMain(args []string) int {
-	c, err := client.New(os.Getenv, sysclock.New())
+	c, err := taskclient.New(os.Getenv, sysclock.New())
 	if err == nil {
 		var code int
 		if code, err = taskCommand(c, args); err == nil {
@@ -216,7 +216,7 @@ func taskMain(args []string) int {
 	return 6
 }
 
-func taskCommand(c *client.Client, args []string) (int, error) {
+func taskCommand(c *taskclient.Client, args []string) (int, error) {
 	ctx := context.Background()
 	switch args[0] {
 	case "save":

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/client"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/taskclient"
 )
 
 // The examples of the manual, word for word.
@@ -203,12 +203,12 @@ func TestTaskInfo(t *testing.T) {
 	x := b.startAs(a, spec, far())
 	ask := b.ask(x)
 	_, body, _ := ask("GET", "task", "")
-	var got client.TaskInfo
+	var got taskclient.TaskInfo
 	if err := json.Unmarshal([]byte(body), &got); err != nil {
 		t.Fatal(err)
 	}
 	p := b.r.cfg.paths(x)
-	want := client.TaskInfo{JobID: "j000001", JobName: "test", Stage: "main", Shards: 1, Item: "a.mov", Attempt: 1, ExecutionID: x, Fence: a.Fence,
+	want := taskclient.TaskInfo{JobID: "j000001", JobName: "test", Stage: "main", Shards: 1, Item: "a.mov", Attempt: 1, ExecutionID: x, Fence: a.Fence,
 		Node: "nas", Queue: "default", Dir: p.Dir, Workdir: p.Dir, CheckpointSeq: 7}
 	if got != want {
 		t.Errorf("got  %+v\nwant %+v", got, want)

@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/client"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/taskclient"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/plaintext"
 )
@@ -155,7 +155,7 @@ func parseOutputs(data []byte) ([]task.KV, error) {
 			return nil, fmt.Errorf("line %d is not name=value: %.80q", n, text)
 		}
 		kv := task.KV{Name: name, Value: value}
-		if err := client.CheckOutput(kv); err != nil {
+		if err := taskclient.CheckOutput(kv); err != nil {
 			return nil, fmt.Errorf("line %d: %w: %s", n, err, task.Explain(err).Hint)
 		}
 		if i, ok := at[name]; ok {

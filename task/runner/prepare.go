@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/client"
 	"lanjobs/task/listed"
 	"lanjobs/task/runner/batch"
 	"lanjobs/task/runner/cgroup"
@@ -26,6 +25,7 @@ import (
 	"lanjobs/task/runner/users"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/taskclient"
 	"lanjobs/task/text/paste"
 )
 
@@ -33,7 +33,7 @@ import (
 // secrets. Kill is its only time that is measured since boot.
 type record struct {
 	Assignment task.Assignment // omits the checkpoint's data, which is stored in its own file
-	Info       client.TaskInfo
+	Info       taskclient.TaskInfo
 	Path       string // PATH of the command
 	// StallTimeout is the stage's stall_timeout. If it is set, the node tells the guard process about progress and checkpoints.
 	StallTimeout task.Millis `json:",omitempty"`
@@ -93,7 +93,7 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 	}
 	stage := &spec.Stages[a.Stage]
 	r := &record{Assignment: *a, StallTimeout: stage.StallTimeout, ExitCodes: stage.Retry.ExitCodes, OnOOM: stage.OnOOM, HasReader: spec.HasReader(), Batch: batch.StageOf(stage, spec.Reader), Columns: stage.Columns, Image: stage.Image,
-		Info: client.TaskInfo{JobID: a.Job, JobName: spec.Name, Stage: stage.Name, Shard: a.Shard, Shards: a.Of, Item: a.Item, Range: a.Range, Attempt: a.Attempt,
+		Info: taskclient.TaskInfo{JobID: a.Job, JobName: spec.Name, Stage: stage.Name, Shard: a.Shard, Shards: a.Of, Item: a.Item, Range: a.Range, Attempt: a.Attempt,
 			ExecutionID: a.Execution(), Fence: a.Fence, Node: node, Queue: spec.Queue, AfterJobID: a.After, Dir: dir}}
 	r.params = task.ParamVars(spec.Params)
 	if spec.Travels(stage) {

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"lanjobs/task"
-	"lanjobs/task/client"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/taskclient"
 )
 
 // A task's shard number, item and range come from the leader's assignment, not from the job spec.
@@ -61,7 +61,7 @@ func TestRangeOfATask(t *testing.T) {
 	if want := []int64{40, 41, 50}; !slices.Equal(b.backend.cursors, want) || b.backend.requests[0] != "r1" {
 		t.Errorf("cursors %v, requests %q", b.backend.cursors, b.backend.requests)
 	}
-	var info client.TaskInfo
+	var info taskclient.TaskInfo
 	if _, body, _ := ask("GET", "task", ""); json.Unmarshal([]byte(body), &info) != nil || info.Range == nil || info.Range.End != 60 {
 		t.Errorf("task info %s", body)
 	}
@@ -101,7 +101,7 @@ func TestClientReadsAndSetsTheRange(t *testing.T) {
 	a := b.assignment()
 	a.Of, a.Range = 1, &task.ShardRange{Start: 3, End: 9}
 	x := b.startAs(a, command("sleep", "600"), far())
-	c, err := client.New(func(name string) string {
+	c, err := taskclient.New(func(name string) string {
 		return map[string]string{"LANJOBS_SOCKET": b.r.cfg.paths(x).Socket}[name]
 	}, sysclock.New())
 	if err != nil {

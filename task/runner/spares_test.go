@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"lanjobs/task"
-	"lanjobs/task/client"
 	"lanjobs/task/runner/guard"
+	"lanjobs/task/taskclient"
 )
 
 // spareOf returns an attempt that was short enough to leave a spare. On a busy machine not every one is.
@@ -124,7 +124,7 @@ func askOn(conn net.Conn) (task.ExecutionID, error) {
 	if err != nil {
 		return "", err
 	}
-	var info client.TaskInfo
+	var info taskclient.TaskInfo
 	err = json.NewDecoder(reply.Body).Decode(&info)
 	return info.ExecutionID, err
 }

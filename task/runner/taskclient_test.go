@@ -12,14 +12,14 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/client"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/taskclient"
 )
 
-func (b *bench) client(x task.ExecutionID) *client.Client {
+func (b *bench) client(x task.ExecutionID) *taskclient.Client {
 	b.tb.Helper()
 	p := b.r.cfg.paths(x)
-	c, err := client.New(func(name string) string {
+	c, err := taskclient.New(func(name string) string {
 		return map[string]string{"LANJOBS_SOCKET": p.Socket, "LANJOBS_STOP": p.Stop}[name]
 	}, sysclock.New())
 	if err != nil {
@@ -88,7 +88,7 @@ func TestTaskClient(t *testing.T) {
 	if _, err := c.SaveCheckpoint(ctx, nil); !errors.Is(err, task.ErrStaleFence) {
 		t.Errorf("lost: %v", err)
 	}
-	if _, err := client.New(func(string) string { return "" }, sysclock.New()); !errors.Is(err, task.ErrInvalid) {
+	if _, err := taskclient.New(func(string) string { return "" }, sysclock.New()); !errors.Is(err, task.ErrInvalid) {
 		t.Errorf("outside a task: %v", err)
 	}
 }
@@ -122,7 +122,7 @@ func TestTaskClientRetries(t *testing.T) {
 	if !errors.Is(err, task.ErrNoLeader) || !strings.Contains(err.Error(), "about to end") {
 		t.Errorf("%v", err)
 	}
-	away, err := client.New(func(name string) string {
+	away, err := taskclient.New(func(name string) string {
 		return map[string]string{"LANJOBS_SOCKET": b.cfg.Dir + "/nobody", "LANJOBS_STOP": b.cfg.Dir + "/stop"}[name]
 	}, sysclock.New())
 	if err != nil {
@@ -138,7 +138,7 @@ func TestTaskClientRetries(t *testing.T) {
 	}
 }
 
-// A program inside a task can save checkpoints with package client.
+// A program inside a task can save checkpoints with package taskclient.
 func TestHelperCommandInsideATask(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"lanjobs/task"
-	"lanjobs/task/client"
+	"lanjobs/task/taskclient"
 )
 
 func (e *Endpoint) putOutput(req *http.Request, body []byte) (any, error) {
@@ -19,7 +19,7 @@ func (e *Endpoint) putOutput(req *http.Request, body []byte) (any, error) {
 		return nil, err
 	}
 	kv := task.KV{Name: req.PathValue("name"), Value: strings.TrimSuffix(string(body), "\n")}
-	if err := client.CheckOutput(kv); err != nil {
+	if err := taskclient.CheckOutput(kv); err != nil {
 		return nil, err
 	}
 	e.SignOfLife()

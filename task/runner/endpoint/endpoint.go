@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/client"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/system/async"
+	"lanjobs/task/taskclient"
 	"lanjobs/task/text/paste"
 )
 
@@ -49,7 +49,7 @@ type Endpoint struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
-	info  client.TaskInfo
+	info  taskclient.TaskInfo
 	begun chan struct{} // closed when info is set
 
 	saving   sync.Mutex // held while a checkpoint is written to disk
@@ -78,7 +78,7 @@ func Open(cfg Config) (*Endpoint, error) {
 }
 
 // Begin lets the endpoint answer for a task whose preparation is complete. It must be called at most once.
-func (e *Endpoint) Begin(info client.TaskInfo) {
+func (e *Endpoint) Begin(info taskclient.TaskInfo) {
 	e.info = info
 	close(e.begun)
 }
@@ -192,7 +192,7 @@ func writeResponse(w http.ResponseWriter, response any) {
 	case streamed:
 		r(w)
 	case versioned:
-		w.Header().Set("ETag", client.ETag(r.version))
+		w.Header().Set("ETag", taskclient.ETag(r.version))
 		writeResponse(w, r.body)
 	case string:
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
@@ -286,7 +286,7 @@ func writeProblem(w http.ResponseWriter, err error) {
 	p := *task.Explain(err)
 	status := cmp.Or(statuses[p.Code], http.StatusInternalServerError)
 	if p.Code == task.Explain(task.ErrStaleFence).Code {
-		p.Code = client.LeaseLost
+		p.Code = taskclient.LeaseLost
 		p.Hint = "stop the task now: its shard may already run on another machine"
 	}
 	if status == http.StatusServiceUnavailable {

@@ -17,9 +17,9 @@ import (
 	"testing/synctest"
 
 	"lanjobs/task"
-	"lanjobs/task/client"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/taskclient"
 )
 
 type leasedForever struct{ Backend }
@@ -46,7 +46,7 @@ func TestTaskThatLeavesItsConnectionsOpen(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer e.Close()
-	e.Begin(client.TaskInfo{})
+	e.Begin(taskclient.TaskInfo{})
 	for i := range maxTaskConns + 30 {
 		c := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return (&net.Dialer{}).DialContext(ctx, "unix", e.Paths.Socket)
@@ -78,7 +78,7 @@ func TestRequestWaitsUntilTheTaskIsPrepared(t *testing.T) {
 		halfClose()
 		go e.routes().ServeHTTP(reply, httptest.NewRequestWithContext(sent, "GET", "/v1/task", nil))
 		synctest.Wait()
-		e.Begin(client.TaskInfo{Workdir: "/films"})
+		e.Begin(taskclient.TaskInfo{Workdir: "/films"})
 		synctest.Wait()
 		if !strings.Contains(reply.Body.String(), `"workdir":"/films"`) {
 			t.Errorf("%d %s", reply.Code, reply.Body)

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/client"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/taskclient"
 )
 
 func (e *Endpoint) getTask(_ *http.Request) (any, error) {
@@ -31,12 +31,12 @@ func (e *Endpoint) confirmLease(req *http.Request, _ []byte) (any, error) {
 	return e.leaseInfo(d, true), err
 }
 
-func (e *Endpoint) leaseInfo(d task.Deadlines, ok bool) client.LeaseInfo {
+func (e *Endpoint) leaseInfo(d task.Deadlines, ok bool) taskclient.LeaseInfo {
 	left := d.Kill.Sub(e.Clock.Boot())
 	if !ok || left <= 0 {
-		return client.LeaseInfo{Fence: e.Assignment.Fence}
+		return taskclient.LeaseInfo{Fence: e.Assignment.Fence}
 	}
-	return client.LeaseInfo{Valid: true, RemainingSeconds: math.Floor(left.Seconds()*1000) / 1000, Fence: e.Assignment.Fence}
+	return taskclient.LeaseInfo{Valid: true, RemainingSeconds: math.Floor(left.Seconds()*1000) / 1000, Fence: e.Assignment.Fence}
 }
 
 func (e *Endpoint) lastCheckpoint() *task.Checkpoint {

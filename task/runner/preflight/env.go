@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/client"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/users"
 	"lanjobs/task/shell"
+	"lanjobs/task/taskclient"
 )
 
 // The environment of a command is built in this order. Later values replace earlier ones:
@@ -240,7 +240,7 @@ func withFolders(path, more string) string {
 
 // TaskVars returns the environment variables that tell a task about itself; `lanjobs help tasks` describes them. All of them are
 // always set, some to "". ItemVars returns the LANJOBS_ITEM variables separately.
-func TaskVars(i *client.TaskInfo, p files.Paths, url, secret string) []task.KV {
+func TaskVars(i *taskclient.TaskInfo, p files.Paths, url, secret string) []task.KV {
 	start := ""
 	end := ""
 	last := ""

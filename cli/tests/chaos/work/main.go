@@ -17,8 +17,8 @@ import (
 
 	"lanjobs/cli/tests/chaos/chaostest"
 	"lanjobs/task"
-	"lanjobs/task/client"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/taskclient"
 )
 
 // stepTime is the time between two checkpoints, and the time that an item or a file takes.
@@ -38,7 +38,7 @@ func compute() {
 
 // attempt is this process.
 type attempt struct {
-	api   *client.Client
+	api   *taskclient.Client
 	pipe  *os.File
 	fence task.Fence
 }
@@ -51,7 +51,7 @@ func number(text string) int64 {
 }
 
 func main() {
-	api, err1 := client.New(os.Getenv, sysclock.New())
+	api, err1 := taskclient.New(os.Getenv, sysclock.New())
 	pipe, err2 := os.OpenFile(os.Getenv("LEDGER"), os.O_WRONLY, 0)
 	if err := errors.Join(err1, err2); err != nil {
 		log.Fatal(err)
