@@ -108,9 +108,9 @@ func (t *target) spec(l *line, name string, now time.Time) (*task.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	spec, faults := jobfile.Load("crontab", text, jobfile.Options{Set: secret, Now: now})
-	if len(faults) > 0 {
-		return nil, errors.New(strings.TrimSuffix(faults[0].Message+"; "+faults[0].Suggestion, "; "))
+	spec, diags := jobfile.Load("crontab", text, jobfile.Options{Set: secret, Now: now})
+	if len(diags) > 0 {
+		return nil, errors.New(strings.TrimSuffix(diags[0].Message+"; "+diags[0].Suggestion, "; "))
 	}
 	return spec, nil
 }

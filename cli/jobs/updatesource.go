@@ -134,9 +134,9 @@ func (u *update) fromFile(ctx context.Context, file string) error {
 	if origin.ListIn(string(text)).IsPiped() {
 		options.List = typed.ListOf(&u.old.Stages[0])
 	}
-	jobs, faults := jobfile.LoadAll(file, text, options)
-	if len(faults) > 0 {
-		return loader.BadJobFile(jobfile.Render(file, faults))
+	jobs, diags := jobfile.LoadAll(file, text, options)
+	if len(diags) > 0 {
+		return loader.BadJobFile(jobfile.Render(file, diags))
 	}
 	i := slices.IndexFunc(jobs, func(j jobfile.Job) bool { return j.Spec.Name == u.old.Name })
 	if i < 0 {

@@ -77,7 +77,7 @@ func TestTheFormReachesTheAPI(t *testing.T) {
 func TestARefusedFormKeepsWhatWasTyped(t *testing.T) {
 	form := formOf("recipe", "film", "param.input@a.mkv", strings.Repeat("x", 10*uploadBuffer), "param.codec", "libx265", "param.crf", `<b>"high`)
 	page := postJob(siteWith(refusal(task.Diagnostic{Path: "param.crf", Message: "<b> is no number"})), "/new", strings.NewReader(form)).Body.String()
-	mustContain(t, page, `aria-invalid="true" value="&lt;b&gt;&#34;high"`, `id="fault-p-crf">&lt;b&gt; is no number`, `value="libx265" selected`, "Nothing was submitted")
+	mustContain(t, page, `aria-invalid="true" value="&lt;b&gt;&#34;high"`, `id="error-p-crf">&lt;b&gt; is no number`, `value="libx265" selected`, "Nothing was submitted")
 }
 
 func TestEmptyStandInsCauseNoRefusal(t *testing.T) {

@@ -66,7 +66,7 @@ func TestProcFilmFromABrowser(t *testing.T) {
 	b.drop("h1", film)
 	b.until("document.getElementById('p-input').files.length")
 	b.do(chromedp.SendKeys("#p-crf", "high"), chromedp.SendKeys("#p-part", "2s"), chromedp.Click(submitButton))
-	b.until("document.activeElement.id === 'p-crf' && document.getElementById('fault-p-crf').textContent.includes('high')")
+	b.until("document.activeElement.id === 'p-crf' && document.getElementById('error-p-crf').textContent.includes('high')")
 	b.picture("film-form")
 	b.do(chromedp.SetValue("#p-crf", "30"), chromedp.DoubleClick(submitButton))
 	id := b.jobOfPage()

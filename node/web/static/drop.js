@@ -24,16 +24,16 @@ document.ondrop = async (e) => {
   const under = [...(e.target.closest('.field')?.querySelectorAll('[type=file]') ?? [])];
   const field = under.find(takes) ?? under[0] ?? fields.find(takes) ?? fields[0];
   if (!field || field.closest('[inert]')) return;
-  const fault = field.closest('.field').querySelector('.fault'),
+  const note = field.closest('.field').querySelector('.error'),
     list = new DataTransfer();
   try {
     if (!takes(field)) throw new Error(`This field takes one ${field.webkitdirectory ? 'folder' : 'file'}.`);
     for (const entry of entries) await collect(entry, list);
     if (!list.files.length) throw new Error('This folder has no files.');
     field.files = list.files;
-    fault.textContent = '';
+    note.textContent = '';
     field.dispatchEvent(new Event('input', {bubbles: true}));
   } catch (error) {
-    fault.textContent = error.message;
+    note.textContent = error.message;
   }
 };

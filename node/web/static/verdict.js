@@ -6,7 +6,7 @@ const showProblem = (text) => {
   byID('verdict').replaceChildren(box);
 };
 
-// showFields shows the faults of the fields. If the job file in the editor now has other parameters, it takes the new fields.
+// showFields shows the errors of the fields. If the job file in the editor now has other parameters, it takes the new fields.
 const showFields = (page) => {
   const fields = page.getElementById('fields');
   if (fields.dataset.shape !== byID('fields').dataset.shape) {
@@ -17,10 +17,10 @@ const showFields = (page) => {
     byID('fields').replaceWith(fields);
     return;
   }
-  for (const fault of fields.querySelectorAll('.fault')) {
-    byID(fault.id.replace('fault-', '')).ariaInvalid = String(fault.hasChildNodes());
-    byID(fault.id).replaceWith(fault);
-    if (fault.hasChildNodes()) fault.closest('details')?.setAttribute('open', '');
+  for (const error of fields.querySelectorAll('.error')) {
+    byID(error.id.replace('error-', '')).ariaInvalid = String(error.hasChildNodes());
+    byID(error.id).replaceWith(error);
+    if (error.hasChildNodes()) error.closest('details')?.setAttribute('open', '');
   }
 };
 
