@@ -15,9 +15,9 @@ func TestFitRemovesOnlyTheHintsOfRecipes(t *testing.T) {
 	disk := func(string) fs.FS { return fstest.MapFS{"file": {Data: []byte("x")}} }
 	for _, v := range Views() {
 		load := func(text []byte, set map[string]string) *task.Spec {
-			spec, faults := jobfile.Load(v.Name, text, jobfile.Options{Dir: "/", FS: disk, Values: map[string]string{v.Params[0].Name: "file"}, Set: set})
+			spec, diags := jobfile.Load(v.Name, text, jobfile.Options{Dir: "/", FS: disk, Values: map[string]string{v.Params[0].Name: "file"}, Set: set})
 			if spec == nil {
-				t.Fatal(faults)
+				t.Fatal(diags)
 			}
 			return spec
 		}
@@ -48,9 +48,9 @@ func TestFitRemovesOnlyTheHintsOfRecipes(t *testing.T) {
 func TestOnlyTheBuiltInFilmPassesForLevel6(t *testing.T) {
 	text, _ := Text("film")
 	disk := func(string) fs.FS { return fstest.MapFS{"a.mkv": {Data: []byte("x")}} }
-	spec, faults := jobfile.Load("film", text, jobfile.Options{Dir: "/", FS: disk, Values: map[string]string{Input: "a.mkv"}, Set: map[string]string{"name": "video"}})
+	spec, diags := jobfile.Load("film", text, jobfile.Options{Dir: "/", FS: disk, Values: map[string]string{Input: "a.mkv"}, Set: map[string]string{"name": "video"}})
 	if spec == nil {
-		t.Fatal(faults)
+		t.Fatal(diags)
 	}
 	spec.BuiltIn = true
 	Fit(spec, 6)
