@@ -3,6 +3,7 @@ package sleepers
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/system/async"
@@ -36,6 +37,10 @@ func (t *Table) moveTo(now place) {
 // maxFirstAsked is how many members a machine asks at a time when it has just woken.
 const maxFirstAsked = 3
 
+// guessAfter is how long that machine waits for an answer to its broadcast before it calls several members that have never slept. One of them
+// may be in its first sleep, and a busy member answers late.
+const guessAfter = time.Second
+
 // firstToAsk returns whom a machine asks that has just woken. Members that answer its broadcast are certainly awake. Without them it
 // guesses, among those that have heard of its sleep. The caller holds mu.
 func (t *Table) firstToAsk(members, sleepy []task.NodeID) []task.NodeID {
@@ -48,6 +53,9 @@ func (t *Table) firstToAsk(members, sleepy []task.NodeID) []task.NodeID {
 		return mayKnow && !t.member(id).asleep()
 	})
 	alwaysOn := where(witnesses, func(id task.NodeID) bool { return t.member(id).count == 0 && !slices.Contains(sleepy, id) })
+	if len(alwaysOn) > 1 && t.cfg.Clock.Awake()-t.self.askedAt < guessAfter {
+		return nil
+	}
 	if len(alwaysOn) > 0 || len(witnesses) == 0 {
 		return alwaysOn[:min(len(alwaysOn), maxFirstAsked)]
 	}
