@@ -75,7 +75,7 @@ func TestProcEachItemHasARecord(t *testing.T) {
 	systemtest.NeedPrograms(t, "python3")
 	l := harness.Cluster(t)
 	b := l.Node("b")
-	example := regexp.MustCompile("(?s)```python\n(.*?)```\\s+```text\n(.*?)```").FindStringSubmatch(repo.ReadText(t, repo.Root, "docs/guides/pipes.md"))
+	example := regexp.MustCompile("(?s)```python\n([^`]*)```\\s+```text\n(.*?)```").FindStringSubmatch(repo.ReadText(t, repo.Root, "docs/guides/pipes.md"))
 	l.Write(filepath.Join(l.Dir, "grid.py"), example[1])
 	if got := inShell(l, b, "python3 grid.py"); got != example[2] {
 		t.Errorf("the example prints:\n%s", got)
