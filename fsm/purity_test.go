@@ -21,6 +21,7 @@ var allowedImports = map[string]string{
 	"crypto/sha256":             "digests",
 	"encoding/binary":           "varints",
 	"encoding/json":             "specs, as the job file gave them",
+	"encoding/json/v2":          "the same as a stream; the options of version 1 sort the keys of maps",
 	"errors":                    "sentinels",
 	"fmt":                       "messages for people; it prints maps sorted",
 	"hash/fnv":                  "the key of a stage's speeds",
