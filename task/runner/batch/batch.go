@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -72,9 +73,12 @@ type hand struct {
 	Item     string
 	Request  task.RequestID // the last that asked for Item
 	Fetched  bool
-	Borrowed []string `json:"BorrowedFiles,omitempty"` // the files that are in the directory for this item alone
-	Received bool     // the task has got the answer
-	Stdout   printing `json:",omitzero"`
+	// BorrowedFiles are in the directory for this item alone. Borrowed says that the item's own file is among them: versions before 0.8.0
+	// write and read only that.
+	BorrowedFiles []string `json:",omitempty"`
+	Borrowed      bool
+	Received      bool     // the task has got the answer
+	Stdout        printing `json:",omitzero"`
 	// Trouble is why the task's last request failed.
 	Trouble *task.Outcome
 }
@@ -87,6 +91,9 @@ func New(cfg Config) *Dealer {
 	}
 	if text, err := files.ReadRegular(cfg.Paths.Item, 2*task.MaxSpecBytes); err != nil || json.Unmarshal(text, &d.hand) != nil {
 		d.hand = hand{}
+	}
+	if d.Borrowed && len(d.BorrowedFiles) == 0 {
+		d.BorrowedFiles = []string{d.Item}
 	}
 	d.tellWorkspace()
 	return d
@@ -137,9 +144,11 @@ func (d *Dealer) Next(ctx context.Context, request task.RequestID, answer func(i
 		return nil
 	}
 	if (d.cfg.Travel || d.cfg.OwnFiles) && !d.Fetched {
-		if d.Borrowed, err = d.cfg.Workspace.FetchItem(ctx, d.cfg.Carrier, d.cfg.Paths.Incoming, d.Position); err != nil {
+		d.BorrowedFiles, err = d.cfg.Workspace.FetchItem(ctx, d.cfg.Carrier, d.cfg.Paths.Incoming, d.Position)
+		if err != nil {
 			return err
 		}
+		d.Borrowed = slices.Contains(d.BorrowedFiles, d.Item)
 		d.Fetched = true
 	}
 	d.Received = answer(d.shown()) == nil
@@ -200,7 +209,7 @@ var errTakenOver = errors.New("another shard has taken over the rest")
 
 // clearAway removes what belongs to a finished item.
 func (d *Dealer) clearAway() error {
-	for _, name := range d.Borrowed {
+	for _, name := range d.BorrowedFiles {
 		d.cfg.Workspace.DropItem(name)
 	}
 	if err := os.Truncate(d.cfg.Paths.Output, 0); !errors.Is(err, fs.ErrNotExist) {
