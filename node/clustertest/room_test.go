@@ -250,8 +250,13 @@ func (r *room) mustWork(deadline time.Time) {
 		stages = append(stages, on(pc.id, quickStage(quick, 1)))
 		stages[i].Name = fmt.Sprint("stage-", i)
 	}
-	job := r.submit(fmt.Sprint("all-", time.Now().Unix()), stages...)
-	r.until(time.Until(deadline), "a task on each machine", func() bool { return r.state(job) == task.JobSucceeded })
+	var jobs []task.JobID
+	for some := range slices.Chunk(stages, task.MaxStages) {
+		jobs = append(jobs, r.submit(fmt.Sprintf("all-%d-%d", time.Now().Unix(), len(jobs)), some...))
+	}
+	for _, job := range jobs {
+		r.until(time.Until(deadline), "a task on each machine", func() bool { return r.state(job) == task.JobSucceeded })
+	}
 }
 
 // leases returns how many leases the leader knows.
