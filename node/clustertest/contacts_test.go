@@ -73,6 +73,9 @@ func firewalledMembersAreReached(r *room, size int) {
 			pc.hangUp()
 		}
 		time.Sleep(30 * time.Second)
+		if size > largeRoom { // a suspicion from that time lasts up to 72 s among a hundred, and can still end in a short loss
+			time.Sleep(72 * time.Second)
+		}
 		r.untilQuiet(time.Minute)
 		r.untilAllSeeAll(time.Minute)
 		r.mustStayInTouch()
