@@ -73,15 +73,14 @@ func crowded(t testing.TB, jobs int) *cluster {
 
 var pages = strings.Fields("/ /jobs /jobs?q=huge /jobs?state=dead /jobs/old /jobs/huge /jobs/huge?skip=999990 /jobs/huge/main/0 /jobs/huge/output /schedules /queues /machines /machines/mini-1 /alerts /events")
 
-// checkSizes limits the sizes of pages, with their style sheets and scripts. The formatter's indentation of those does not count.
+// checkSizes limits the sizes of pages, with their style sheets and scripts.
 func (c *cluster) checkSizes(paths ...string) {
-	indent := regexp.MustCompile(`(?m)^ +`)
 	visit := c.browser()
 	for _, path := range paths {
 		page := visit(path, "")
 		size := len(page)
 		for _, file := range regexp.MustCompile(`/static/[^"]+`).FindAllString(page, -1) {
-			size += len(indent.ReplaceAllString(visit(file, ""), ""))
+			size += len(visit(file, ""))
 		}
 		if size > 120_000 || path == "/" && size > 40_000 {
 			c.t.Errorf("%s has %d bytes", path, size)

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"embed"
 	"fmt"
@@ -83,6 +84,14 @@ func (s *Site) ShowError(w http.ResponseWriter, r *http.Request, err error) {
 	withHeaders(s.handler(func(v *visit) { v.err = err })).ServeHTTP(w, r)
 }
 
+// withoutIndentation removes the spaces that the formatter puts at the start of a style sheet's lines.
+func withoutIndentation(text []byte) (short []byte) {
+	for line := range bytes.Lines(text) {
+		short = append(short, bytes.TrimLeft(line, " ")...)
+	}
+	return short
+}
+
 // serveStatic adds a route for each static file, and returns the URLs by file name. Each URL contains a hash of the file, so browsers may
 // cache it for ever.
 func serveStatic(mux *http.ServeMux) map[string]string {
@@ -90,6 +99,9 @@ func serveStatic(mux *http.ServeMux) map[string]string {
 	entries, _ := files.ReadDir("static") // reading embedded files cannot fail
 	for _, e := range entries {
 		text, _ := files.ReadFile("static/" + e.Name())
+		if strings.HasSuffix(e.Name(), ".css") {
+			text = withoutIndentation(text)
+		}
 		base, ext, _ := strings.Cut(e.Name(), ".")
 		urls[e.Name()] = fmt.Sprintf("/static/%s-%.6x.%s", base, sha256.Sum256(text), ext)
 		mux.HandleFunc("GET "+urls[e.Name()], func(w http.ResponseWriter, _ *http.Request) {
