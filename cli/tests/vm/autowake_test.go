@@ -129,7 +129,7 @@ func (c *vmCluster) userServiceWakesWhereSystemdAllowsIt() {
 	c.contains(c.pc.root(loggedIn("me", "lanjobs service install --user --wake auto")), "is ready")
 	const alarmSince = 254
 	c.finding("alarm", "follows the version of systemd", func(f apitype.Finding) bool { return harness.IsOK(f) == (c.system.systemd >= alarmSince) })
-	c.cures("suspend", "lanjobs service uninstall --user && lanjobs restart && sudo '/home/me/.local/bin/lanjobs' service install --wake auto")
+	c.cures("suspend", "lanjobs service uninstall --user && lanjobs restart && sudo /home/me/.local/bin/lanjobs service install --wake auto")
 	c.finding("alarm", "passes", harness.IsOK)
 }
 

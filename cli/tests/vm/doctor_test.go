@@ -117,7 +117,7 @@ func (c *vmCluster) curesAUserServiceThatMayNotBlockSleep() {
 	c.sleepsWhenIdle()
 	c.asUserService()
 	c.afterwards("lanjobs service uninstall; rm -f /usr/local/bin/lanjobs")
-	c.cures("awake", "lanjobs service uninstall --user && lanjobs restart && sudo '/home/me/.local/bin/lanjobs' service install")
+	c.cures("awake", "lanjobs service uninstall --user && lanjobs restart && sudo /home/me/.local/bin/lanjobs service install")
 }
 
 func (c *vmCluster) curesInhibitNever() {
