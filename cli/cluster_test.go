@@ -104,6 +104,23 @@ func TestNodeDoesNotStart(t *testing.T) {
 	})
 }
 
+// TestNodeStartsSlowly: a node whose disk needs a minute for the start has not failed.
+func TestNodeStartsSlowly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t)
+		b.up = false
+		b.write("job.yaml", helloFile)
+		b.w.Host.Launch = func(string, []string, string) (<-chan error, error) {
+			b.up = true
+			b.api.change(func() { b.api.gone = true })
+			time.AfterFunc(time.Minute, func() { b.api.change(func() { b.api.gone = false }) })
+			return make(chan error), nil
+		}
+		b.expect(exit.Done, "submit", "job.yaml")
+		b.says()
+	})
+}
+
 func TestInit(t *testing.T) {
 	b := newBench(t)
 	b.up = false

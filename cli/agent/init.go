@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"strconv"
 	"strings"
+	"time"
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
@@ -95,7 +96,7 @@ func initRunning(ctx context.Context, c *command.Call, name, listen string) erro
 		return err
 	}
 	// Wait until the node has restarted, so that the next command does not reach the old node. The cluster exists even if this times out.
-	_ = poll(ctx, c, host.StartTimeout, nil, func(cl *client.Client) (bool, error) {
+	_ = poll(ctx, c, restartTimeout, nil, func(cl *client.Client) (bool, error) {
 		v := cl.Status(ctx)
 		return v != nil && v.Name == name && v.Leader != "", nil
 	})
@@ -106,6 +107,9 @@ func initRunning(ctx context.Context, c *command.Call, name, listen string) erro
 	}
 	return reportCluster(c, view, listen)
 }
+
+// restartTimeout is how long init waits for the node to restart as a member of its new cluster.
+const restartTimeout = 30 * time.Second
 
 func reportCluster(c *command.Call, v *apitype.InitView, listen string) error {
 	return c.Screen.Done(v, []string{v.Cluster}, `Cluster "%s" is ready on %s (TCP and UDP port %s).  CA SHA256 %s

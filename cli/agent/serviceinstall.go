@@ -438,15 +438,12 @@ func takeOver(ctx context.Context, c *command.Call) (flags []string, err error) 
 	return v.Flags, stopProcess(ctx, c, v, apitype.StopBody{})
 }
 
-// Timeouts after a service was started: until its node responds, and then until the node knows a leader.
-const (
-	readyTimeout  = 60 * time.Second
-	leaderTimeout = 15 * time.Second
-)
+// leaderTimeout is how long a node that has just started may take until it knows a leader.
+const leaderTimeout = 15 * time.Second
 
 // awaitServiceReady waits until the service's node responds, and then briefly for a leader. It returns the result as part of a sentence.
 func awaitServiceReady(ctx context.Context, c *command.Call) (text string, err error) {
-	err = poll(ctx, c, readyTimeout, fmt.Errorf("timed out after %s", readyTimeout), func(cl *client.Client) (bool, error) {
+	err = poll(ctx, c, host.ServiceTimeout, fmt.Errorf("timed out after %s", host.ServiceTimeout), func(cl *client.Client) (bool, error) {
 		return runsAsService(ctx, cl), nil
 	})
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"lanjobs/cli/client"
@@ -30,10 +31,12 @@ import (
 // LogName is the name of a background node's log file in its data folder.
 const LogName = "node.log"
 
-// The timeout and the polling interval for a newly started node to respond.
+// The timeouts and the polling interval for a newly started node to respond. A start takes most of a minute on a very slow disk.
 const (
-	StartTimeout = 30 * time.Second // longer than a node with a lost log tries to rejoin, so that the user sees its error
-	StartPoll    = 50 * time.Millisecond
+	StartTimeout   = 2 * time.Minute  // for a process in the background, whose end is noticed at once
+	ServiceTimeout = time.Minute      // shorter, because a service that fails is noticed only by this timeout
+	slowStart      = 10 * time.Second // after this time, the user is told what the command waits for
+	StartPoll      = 50 * time.Millisecond
 )
 
 // spawner starts a program that outlives this process. The program has no terminal, and its output is appended to logFile. If it
@@ -180,10 +183,19 @@ func (h *Host) Start(ctx context.Context, flags, previous []string) (*apitype.Cl
 			return nil, fmt.Errorf("start a node: %w", err)
 		}
 	}
+	timeout := StartTimeout
+	if byService {
+		timeout = ServiceTimeout
+	}
 	var v *apitype.ClusterView
 	cl := h.Reach.Prober(h.Reach.DataDir())
-	late := fmt.Errorf("no answer within %s", StartTimeout)
-	err = client.Poll(ctx, h.Reach.Clock, StartPoll, StartTimeout, late, func() (bool, error) {
+	late := fmt.Errorf("no answer within %d s", int(timeout.Seconds()))
+	began := h.Reach.Clock.Awake()
+	sayThatItIsSlow := sync.OnceFunc(func() { h.Screen.Say("lanjobs: the node is still starting. Its disk may be slow.") })
+	err = client.Poll(ctx, h.Reach.Clock, StartPoll, timeout, late, func() (bool, error) {
+		if h.Reach.Clock.Awake()-began > slowStart {
+			sayThatItIsSlow()
+		}
 		var failed error
 		select {
 		case err := <-exited:
