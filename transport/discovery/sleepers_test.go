@@ -127,6 +127,7 @@ func TestGossipLeavesASleeperAloneUntilItCalls(t *testing.T) {
 
 		first := all[0]
 		first.Sleep(ctx)
+		synctest.Wait() // no time passes, but an answer to its last ping may have passed the gate before the announcement
 		watched.Store(new(first.host.Addr()))
 		time.Sleep(20 * time.Minute)
 		if n := sent.Load(); n > 0 || all[1].Alive(first.id) {
