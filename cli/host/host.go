@@ -32,6 +32,7 @@ import (
 const LogName = "node.log"
 
 // The timeouts and the polling interval for a newly started node to respond. A start takes most of a minute on a very slow disk.
+// Both timeouts are longer than a node with a lost log tries to rejoin, so that the user sees its error.
 const (
 	StartTimeout   = 2 * time.Minute  // for a process in the background, whose end is noticed at once
 	ServiceTimeout = time.Minute      // shorter, because a service that fails is noticed only by this timeout
@@ -191,10 +192,12 @@ func (h *Host) Start(ctx context.Context, flags, previous []string) (*apitype.Cl
 	cl := h.Reach.Prober(h.Reach.DataDir())
 	late := fmt.Errorf("no answer within %d s", int(timeout.Seconds()))
 	began := h.Reach.Clock.Awake()
-	sayThatItIsSlow := sync.OnceFunc(func() { h.Screen.Say("lanjobs: the node is still starting. Its disk may be slow.") })
+	explainWait := sync.OnceFunc(func() {
+		h.Screen.Say("lanjobs: waiting up to %d s for the node to start.", int(timeout.Seconds()))
+	})
 	err = client.Poll(ctx, h.Reach.Clock, StartPoll, timeout, late, func() (bool, error) {
 		if h.Reach.Clock.Awake()-began > slowStart {
-			sayThatItIsSlow()
+			explainWait()
 		}
 		var failed error
 		select {
