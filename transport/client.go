@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"sync"
+	"sync/atomic"
 
 	"lanjobs/task"
 	"lanjobs/transport/identity"
@@ -87,16 +88,20 @@ func (c *Client) send(ctx context.Context, to task.NodeID, method Method, body [
 		req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(smallFrames{bytes.NewReader(body)}), nil }
 		req.Body, _ = req.GetBody()
 	}
-	web, err := c.pool(to, method)
+	web, err := c.poolFor(to, method)
 	if err != nil {
 		return nil, c.unreachable(ctx, to, err)
 	}
+	earlierDials := web.dialsEnded.Load()
 	resp, err := roundTrip(web, req)
-	if method == MethodWho && !errors.Is(context.Cause(ctx), context.Canceled) {
+	isCancelled := errors.Is(context.Cause(ctx), context.Canceled)
+	if method == MethodWho && !isCancelled {
 		c.noteAsked(to, web, err == nil)
 	}
 	if err != nil {
-		if method == MethodPing {
+		// A ping that has waited for a dial shows no dead connection. On a busy machine, the next one needs that dial's handshake.
+		hasAwaitedDial := web.dialsBegun.Load() > earlierDials
+		if method == MethodPing && !isCancelled && !hasAwaitedDial {
 			c.notePingFailed(to, web)
 		}
 		return nil, c.unreachable(ctx, to, err)
@@ -172,10 +177,10 @@ func (c *Client) Close() {
 	}
 }
 
-// pool returns the connection pool for a call. Lease renewals and the calls that must precede them have their own connection, so that job
+// poolFor returns the connection pool for a call. Lease renewals and the calls that must precede them have their own connection, so that job
 // files, task output and forwarded requests cannot delay them. Pings have a third, which HTTP/2 does not check: members ping
 // their contacts now and then, and those checks would keep idle machines busy.
-func (c *Client) pool(to task.NodeID, m Method) (*http.Transport, error) {
+func (c *Client) poolFor(to task.NodeID, m Method) (*pool, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.peers == nil {
@@ -205,7 +210,7 @@ func (c *Client) pool(to task.NodeID, m Method) (*http.Transport, error) {
 
 // notePingFailed moves the pings to the connection of the renewals, until the node is dropped or returns. Their own may be dead, and
 // nothing would replace it.
-func (c *Client) notePingFailed(to task.NodeID, used *http.Transport) {
+func (c *Client) notePingFailed(to task.NodeID, used *pool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if p := c.peers[to]; p != nil && p.pings == used {
@@ -217,7 +222,7 @@ func (c *Client) notePingFailed(to task.NodeID, used *http.Transport) {
 const maxMissedAsks = 8
 
 // noteAsked counts the unanswered calls of MethodWho on the connection of the pings.
-func (c *Client) noteAsked(to task.NodeID, used *http.Transport, isAnswered bool) {
+func (c *Client) noteAsked(to task.NodeID, used *pool, isAnswered bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p := c.peers[to]
@@ -249,7 +254,7 @@ func (c *Client) PeerReturned(id task.NodeID) {
 
 // clientPeer holds the connection pools for one node. Nodes do not share a pool, because it would briefly keep using a dropped connection.
 type clientPeer struct {
-	leases, pings, others *http.Transport
+	leases, pings, others *pool
 	pingFailed            bool // guarded by Client.mu
 	missedAsks            int  // likewise
 	cancel                context.CancelFunc
@@ -262,12 +267,20 @@ func (p *clientPeer) drop() {
 	p.others.CloseIdleConnections()
 }
 
-// newPool returns a pool of one HTTP/2 connection to a node, which redials when the connection breaks. When the context ends, the
-// connection is closed, even if it is still being dialled.
-func (c *Client) newPool(dropped context.Context, to task.NodeID) *http.Transport {
-	web := &http.Transport{
+// pool holds one HTTP/2 connection to a node, and redials when that breaks.
+type pool struct {
+	*http.Transport
+	dialsBegun, dialsEnded atomic.Int64
+}
+
+// newPool returns a pool for a node. When the context ends, its connection is closed, even if it is still being dialled.
+func (c *Client) newPool(dropped context.Context, to task.NodeID) *pool {
+	web := &pool{}
+	web.Transport = &http.Transport{
 		// net/http gives the dial its own context, which can outlive the call that needed the connection.
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			web.dialsBegun.Add(1)
+			defer web.dialsEnded.Add(1)
 			conn, err := c.Dial(ctx, to)
 			if err != nil {
 				return nil, err

@@ -379,6 +379,39 @@ func TestConnectionOfPingsIsQuietAndIsReplacedWhenDead(t *testing.T) {
 	})
 }
 
+// A machine that is short of CPU time needs longer for a handshake than a ping waits. The next ping must use that connection, because one
+// more handshake could take the rest of the seconds in which the machine has to hand over its vote.
+func TestPingUsesTheHandshakeThatAnEarlierPingBegan(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := memnet.New()
+		defer n.Close()
+		clock, ln := memnet.NewClock(), n.Host("b").Listen("rpc")
+		answer := transport.HandlerFunc(func(context.Context, task.NodeID, transport.Method, []byte) (any, error) {
+			return &transport.PingReply{}, nil
+		})
+		ctx, stop := context.WithCancel(t.Context())
+		var server sync.WaitGroup
+		defer server.Wait()
+		defer stop()
+		server.Go(func() { _ = transport.ServeCalls(ctx, ln, answer, clock, discard) })
+		var dials atomic.Int64
+		c := transport.NewClient(transport.ClientConfig{Self: "a", Dial: func(ctx context.Context, id task.NodeID) (net.Conn, error) {
+			dials.Add(1)
+			time.Sleep(1500 * time.Millisecond)
+			return n.Host("a").Dial(ctx, id, "rpc")
+		}})
+		defer c.Close()
+		answers := func() bool { return transport.PingAll(ctx, c, clock, time.Second, []task.NodeID{"b"})["b"] != nil }
+		if answers() {
+			t.Fatal("an answer before the handshake has ended")
+		}
+		if !answers() || dials.Load() != 1 {
+			t.Errorf("the second ping got no answer, or needed its own handshake: %d dials", dials.Load())
+		}
+		time.Sleep(time.Minute) // until no dial is under way
+	})
+}
+
 func TestRoomAsksForTheLeaderWithoutADial(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
