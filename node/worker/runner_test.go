@@ -35,6 +35,7 @@ type fakeRunner struct {
 	nap   time.Duration // interval between reads of the boot clock, which may jump
 	deaf  bool          // the runner ignores stop orders that have a grace period
 	slow  time.Duration // how long the runner takes to accept a stop order
+	late  time.Duration // how long after the end of its grace a task is gone
 	plan  func(a *task.Assignment) work
 	onRun func(a *task.Assignment) // called as a process begins
 	asks  func(task.ExecutionID)   // the request that each task sends to a restarted node; may be nil
@@ -246,7 +247,7 @@ func (r *fakeRunner) Stop(x task.ExecutionID, reason task.StopReason, grace task
 	if p.reason == "" {
 		p.reason = reason
 	}
-	if kill := r.m.Boot().Add(grace.Duration()); p.killAt == 0 || kill < p.killAt {
+	if kill := r.m.Boot().Add(grace.Duration() + r.late); p.killAt == 0 || kill < p.killAt {
 		p.killAt = kill
 	}
 	p.change.send()

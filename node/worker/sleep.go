@@ -30,10 +30,12 @@ func (w *Worker) Sleep(ctx context.Context, budget time.Duration) error {
 	w.cfg.Log.Info("going to sleep", "stopped", stopped, "given_back", ended)
 	left := budget - (w.cfg.Clock.Awake() - began)
 	return within(ctx, w.cfg.Clock, left, func(ctx context.Context) error {
-		if err := w.signals.awaitFor(ctx, w.cfg.Clock, left-margin/2, w.atRest); err != nil {
-			w.cfg.Log.Warn("some tasks could not be stopped and reported before the machine sleeps", "error", err)
+		_ = w.signals.awaitFor(ctx, w.cfg.Clock, left-margin/2, w.atRest) // the leader must hear of the sleep even if a report is late
+		err := w.session.announceSleep(ctx)
+		if !w.signals.await(ctx, w.atRest) {
+			w.cfg.Log.Warn("some tasks could not be stopped and reported before the machine sleeps")
 		}
-		return w.session.announceSleep(ctx)
+		return err
 	})
 }
 

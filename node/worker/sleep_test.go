@@ -161,6 +161,26 @@ func TestSlowStopOrdersLeaveTimeForTheReports(t *testing.T) {
 	})
 }
 
+// On a busy machine, a killed task may be gone only after the leader was told of the sleep. Its shard must not wait for its lease.
+func TestLateReportUsesTheRestOfTheBudget(t *testing.T) {
+	bubble(t, func(t *testing.T, l *lab) {
+		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
+		n := l.node(1, 1, func(*task.Assignment) work { return work{takes: -1, ends: time.Minute, ignores: true} })
+		l.runs(n, 1)
+		l.sleep(15 * time.Second)
+		n.r.late = 800 * time.Millisecond
+		const budget = 4500 * time.Millisecond
+		began := time.Now()
+		err := n.w.Sleep(context.Background(), budget)
+		if took := time.Since(began); err != nil || took > budget {
+			t.Errorf("after %s: %v", took, err)
+		}
+		if states := l.g.tally(); states[task.ShardPending] != 1 {
+			t.Errorf("%v the moment it sleeps", states)
+		}
+	})
+}
+
 // After a sleep the worker kills tasks with expired leases before it calls the leader. It then registers with the length of the sleep.
 func TestWakingKillsTasksWithExpiredLeases(t *testing.T) {
 	bubble(t, func(t *testing.T, l *lab) {
