@@ -145,3 +145,22 @@ func TestAnImpossibleHandOverIsReportedSoon(t *testing.T) {
 		wake()
 	})
 }
+
+// The successor has its vote and crashes, just when the leader demotes itself because it could not transfer the lead.
+func TestBrokenHandOverEndsWhenBothMachinesRun(t *testing.T) {
+	run(t, 2, func(c *cluster) {
+		voter, other := c.onlyVoter()
+		if err := voter.core.Raft.SetPart(context.Background(), other.id, true, true); err != nil {
+			c.t.Fatal(err)
+		}
+		c.until(time.Second, "the successor has the whole log, as each transfer requires", func() bool { return len(other.core.Raft.Voters()) == 2 })
+		other.crash()
+		if voter.core.Raft.SetPart(context.Background(), voter.id, true, false) == nil {
+			c.t.Fatal("the demotion was committed without the other voter")
+		}
+		time.Sleep(time.Minute)
+		other.start(false)
+		c.until(10*time.Second, "the successor leads", func() bool { return other.core.Raft.LeaderID() == other.id })
+		c.untilDone(c.submit("work", stage("a", 2, task.Minute)), time.Minute)
+	})
+}

@@ -37,12 +37,19 @@ func (t *Transport) check(from task.NodeID, command any) error {
 			}
 			t.voting.Store(true)
 		}
-		if guard := t.guard.Load(); guard.leader() == "" && !guard.votes(from) {
+		guard = t.guard.Load() // not nil any more, if another request has found a log meanwhile
+		leader := guard.leader()
+		if leader == "" && !guard.votes(from) {
 			return skipVoterCheck(command)
 		}
-		if preVote, ok := command.(*raft.RequestPreVoteRequest); ok {
-			t.succession.support(from, t.guard.Load().leader(), preVote)
+		preVote, isPreVote := command.(*raft.RequestPreVoteRequest)
+		if !isPreVote {
+			return nil
 		}
+		if leader == "" && !guard.votes(t.layer.Self) {
+			t.succession.noteCandidate(preVote)
+		}
+		t.succession.support(from, leader, preVote)
 	case *raft.TimeoutNowRequest:
 		if guard == nil || guard.leader() != from {
 			return fmt.Errorf("%s cannot transfer leadership, because this node does not know it as the leader", from)

@@ -57,7 +57,8 @@ type vacancy struct {
 // Only the time of the election changes: Raft grants each vote by term and log, as always.
 type succession struct {
 	t      *Transport
-	closed chan struct{} // signals that the last stream from a peer has closed
+	closed chan struct{}                   // signals that the last stream from a peer has closed
+	asked  chan raft.RequestPreVoteRequest // see noteCandidate
 
 	mu      sync.Mutex
 	streams map[task.NodeID]int    // how many streams from each peer are open
@@ -66,15 +67,23 @@ type succession struct {
 }
 
 func newSuccession(t *Transport) *succession {
-	return &succession{t: t, closed: make(chan struct{}, 1), streams: map[task.NodeID]int{}, hosts: map[task.NodeID]string{}}
+	return &succession{t: t, closed: make(chan struct{}, 1), asked: make(chan raft.RequestPreVoteRequest, 1),
+		streams: map[task.NodeID]int{}, hosts: map[task.NodeID]string{}}
 }
 
-// ReplaceDeadLeaders makes this node stand for election as soon as a majority finds that the leader's process has ended. Call it once,
-// before Close.
+// ReplaceDeadLeaders makes this node stand for election as soon as a majority finds that the leader's process has ended, or if the
+// voters cannot elect a leader because they have missed its demotion. Call it once, before Close.
 func (t *Transport) ReplaceDeadLeaders(standing func() Standing) {
 	t.wg.Go(func() {
-		for async.Wait(t.closed, t.succession.closed) {
-			t.succession.replaceLeader(t.closed, standing)
+		for {
+			select {
+			case <-t.succession.closed:
+				t.succession.replaceLeader(t.closed, standing)
+			case req := <-t.succession.asked:
+				t.succession.finishDemotion(t.closed, standing, req)
+			case <-t.closed.Done():
+				return
+			}
 		}
 	})
 }
@@ -181,7 +190,10 @@ func (s *succession) collectPreVotes(ctx context.Context, was Standing, wanted f
 	for _, id := range others {
 		s.t.wg.Go(func() { answers <- s.retry(ctx, wanted, func() bool { return s.requestPreVote(id, was) }) })
 	}
-	votes := 1
+	votes := 0
+	if slices.Contains(was.Voters, self) {
+		votes++
+	}
 	for range others {
 		select {
 		case granted := <-answers:

@@ -38,6 +38,8 @@
 //     later stops (node/clones.go).
 //   - The leader promotes a machine and dies before the third voter knows it. That voter ignores the new one, so two of three cannot elect
 //     a leader. While no leader is known, a vote request from a non-voter is therefore judged by term and log alone.
+//   - The leader fails while only the demoted machine has the entry of a demotion. That machine does not stand, and refuses the voters for
+//     their shorter logs. If a majority grants its pre-vote, it therefore stands, and leads until the entry is committed.
 //   - A new voter acknowledges its promotion before its vote counts. Raft forgets the acknowledgement, and the change may never commit. A
 //     slow change is therefore followed by another entry (waitChange).
 //   - VerifyLeader can succeed on a replaced leader. Only a committed entry grants, renews or refuses a lease. VerifyLeader serves only
