@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"io"
 	"net"
 	"slices"
 	"strings"
@@ -165,10 +166,11 @@ func (d *Dialer) connect(ctx context.Context, addr string) (net.Conn, error) {
 	return nil, cmp.Or(context.Cause(ctx), err)
 }
 
-// secure makes the handshake on a new connection. It calls answered when only the peer's verdict is missing.
+// secure makes the handshake on a new connection. It calls answered when the peer's first bytes arrive.
 func (d *Dialer) secure(ctx context.Context, raw net.Conn, want task.NodeID, alpn string, answered func()) (net.Conn, error) {
 	var found task.NodeID
 	l := newLink(raw, "")
+	l.in = noticingReader{raw, sync.OnceFunc(answered)}
 	l.out = paced(raw, d.Clock)
 	config := d.Trust.clientConfig(alpn, want, &found)
 	if isUrgent(ctx) {
@@ -182,7 +184,6 @@ func (d *Dialer) secure(ctx context.Context, raw net.Conn, want task.NodeID, alp
 			}
 			return err
 		}
-		answered()
 		if err := d.Trust.admit(l, found); err != nil {
 			return &Refusal{By: d.Trust.Self(), To: found, Reason: err}
 		}
@@ -197,8 +198,22 @@ func (d *Dialer) secure(ctx context.Context, raw net.Conn, want task.NodeID, alp
 	return nil, err
 }
 
+// noticingReader calls arrived whenever it has read something.
+type noticingReader struct {
+	io.Reader
+	arrived func()
+}
+
+func (r noticingReader) Read(b []byte) (int, error) {
+	n, err := r.Reader.Read(b)
+	if n > 0 {
+		r.arrived()
+	}
+	return n, err
+}
+
 // withDialTimeout returns a context that ends after DialTimeout, or after HandshakeTimeout once the peer has answered. On a full link,
-// each round trip of a handshake takes half a second.
+// each round trip of a handshake takes half a second, and a machine that is short of CPU time may need seconds for its own part.
 func withDialTimeout(parent context.Context, clock task.Clock) (_ context.Context, answered, cancel func()) {
 	ctx, end := context.WithCancelCause(parent)
 	timer := clock.NewTimer(DialTimeout)

@@ -99,6 +99,35 @@ func (p *pair) flood(ctx context.Context, n int) {
 	synctest.Wait()
 }
 
+// slowCaller is a connection whose owner needs some time for what it has first read.
+type slowCaller struct {
+	net.Conn
+	needs  time.Duration
+	writes int
+}
+
+func (c *slowCaller) Write(b []byte) (int, error) {
+	c.writes++
+	if c.writes == 2 {
+		time.Sleep(c.needs)
+	}
+	return c.Conn.Write(b)
+}
+
+// A dial that is late only for lack of CPU time must not be given up, because the next one would cost as much.
+func TestDialGoesOnOnceThePeerHasAnswered(t *testing.T) {
+	playPair(t, func(t *testing.T, p *pair) {
+		connect := p.dialer.Net
+		p.dialer.Net = func(ctx context.Context, addr string) (net.Conn, error) {
+			conn, err := connect(ctx, addr)
+			return &slowCaller{Conn: conn, needs: transport.DialTimeout + time.Second}, err
+		}
+		if _, err := p.dialer.Dial(t.Context(), p.server, transport.ALPNRPC); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestHandshakesAreLimitedAtBothEndsAndRaftGoesFirst(t *testing.T) {
 	playPair(t, func(t *testing.T, p *pair) {
 		const slowness = 300 * time.Millisecond
