@@ -213,3 +213,34 @@ func leasesSurviveAFlood(r *room, size int) {
 func TestLeasesSurviveAFloodOfHandshakes(t *testing.T) {
 	inRooms(t, func(r *room) { leasesSurviveAFlood(r, smallRoom) })
 }
+
+// A slow leader may reach a restarted member before gossip tells it of the restart. It must not make those handshakes a second time.
+func TestLeaderKeepsItsNewConnectionsToARestartedMember(t *testing.T) {
+	inRooms(t, func(r *room) {
+		r.grow(2)
+		r.untilQuiet(time.Minute)
+		r.costs(100 * time.Millisecond) // slow, but no dial times out
+		leader, member := r.computer(r.leader().id), r.nonVoters()[0]
+		for round := range 20 {
+			member.crash()
+			time.Sleep(5 * time.Second)
+			member.start(false)
+			if opened, kept := leader.watchRaftDials(10 * time.Second); kept == 0 || kept != opened {
+				r.t.Fatalf("round %d: the leader has opened %d connections to the new process, and kept %d", round, opened, kept)
+			}
+		}
+	})
+}
+
+// watchRaftDials returns how many Raft connections a computer has for some time, and how many of them at its end.
+func (pc *computer) watchRaftDials(d time.Duration) (opened, kept int) {
+	seen := map[*stream]bool{}
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+		open := dialled([]*computer{pc}, transport.ALPNRaft)
+		for _, s := range open {
+			seen[s] = true
+		}
+		kept = len(open)
+	}
+	return len(seen), kept
+}

@@ -62,7 +62,9 @@ type Book struct {
 
 	mu    sync.Mutex
 	peers map[task.NodeID]Peer
-	heard map[task.NodeID]bool // the entries that have been updated since the book was opened
+	// connected has the entries to whose session this node may have connections: those that were updated since the book was opened, and since
+	// their port was last found closed.
+	connected map[task.NodeID]bool
 }
 
 // OpenBook loads the address book from its store.
@@ -71,7 +73,7 @@ func OpenBook(store BookStore, clock task.Clock, log *slog.Logger) (*Book, error
 	if err != nil {
 		return nil, fmt.Errorf("read the address book: %w", err)
 	}
-	b := &Book{clock: clock, log: log, store: store, peers: map[task.NodeID]Peer{}, heard: map[task.NodeID]bool{}}
+	b := &Book{clock: clock, log: log, store: store, peers: map[task.NodeID]Peer{}, connected: map[task.NodeID]bool{}}
 	maps.Copy(b.peers, peers)
 	return b, nil
 }
@@ -143,11 +145,10 @@ func (b *Book) enter(id task.NodeID, p Peer, earlier bool) bool {
 	longest := b.leastRecentlySeen(id)
 	delete(b.peers, longest)
 	b.peers[id] = p
-	// If the session in the store has ended, that was before this node started, and its connections lead to the new one already.
-	hasRestarted := b.heard[id] && old.Session != p.Session
-	moved := !known || hasRestarted || !slices.Equal(old.Addrs, p.Addrs)
-	delete(b.heard, longest)
-	b.heard[id] = true
+	leavesDeadConnections := b.connected[id] && old.Session != p.Session // otherwise they lead to the new session already
+	moved := !known || leavesDeadConnections || !slices.Equal(old.Addrs, p.Addrs)
+	delete(b.connected, longest)
+	b.connected[id] = true
 	b.mu.Unlock()
 
 	if longest != "" {
@@ -188,14 +189,22 @@ func (b *Book) Forget(id task.NodeID) {
 	defer b.saving.Unlock()
 	b.mu.Lock()
 	delete(b.peers, id)
-	delete(b.heard, id)
+	delete(b.connected, id)
 	b.mu.Unlock()
 	b.warnIfUnsaved(id, b.store.Delete(id))
 	b.notify(id)
 }
 
-// Watch calls f whenever a node restarts gossip or changes its addresses, until stop is called. f must not block or modify the
-// book.
+// NotePortClosed records that a node's process has ended, and its connections with it. Gossip may tell of its restart later than a dial
+// reaches it again. The watchers then hear nothing, or they would close the new connections.
+func (b *Book) NotePortClosed(id task.NodeID) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	delete(b.connected, id)
+}
+
+// Watch calls f whenever the connections to a node may be dead, because it has restarted gossip or changed its addresses, until stop is
+// called. f must not block or modify the book.
 func (b *Book) Watch(f func(task.NodeID)) (stop func()) {
 	b.watchers.Store(&f, f)
 	return func() { b.watchers.Delete(&f) }

@@ -97,7 +97,7 @@ func Open(cfg Config) (*Network, error) {
 			return nil, errors.Join(err, n.Close())
 		}
 		layer.Session = n.Gossip.Session
-		layer.Dial = n.Dialer.To(transport.ALPNRaft)
+		layer.Dial = n.dialRaft
 		layer.Gate = n.Sleepers
 		layer.Knock = n.Dialer.Knock
 		dial = n.Dialer.To(transport.ALPNRPC)

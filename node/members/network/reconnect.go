@@ -3,6 +3,7 @@ package network
 import (
 	"cmp"
 	"context"
+	"net"
 	"net/netip"
 	"slices"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/task/system/async"
+	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 )
 
@@ -79,6 +81,16 @@ func (n *Network) reconnect(id task.NodeID) {
 	if n.Removed(id) {
 		n.Trust.CloseNode(id) // connections are still open if this node learned of the peer's removal from a snapshot
 	}
+}
+
+// dialRaft opens a Raft connection, and tells the address book if the member's process has ended. Other dials do not tell it, because a
+// resting Raft may not have noticed that end, and learns of the restart only through reconnect.
+func (n *Network) dialRaft(ctx context.Context, id task.NodeID) (net.Conn, error) {
+	conn, err := n.Dialer.Dial(ctx, id, transport.ALPNRaft)
+	if transport.PortClosed(err) {
+		n.Book.NotePortClosed(id)
+	}
+	return conn, err
 }
 
 // lostAddress returns this machine's main announced address if no network interface has it any more, and otherwise "".
