@@ -40,6 +40,19 @@ func standIn(t *testing.T, flags ...string) []byte {
 	return content
 }
 
+// Only the slow tests build the stand-in, so they would fail long after the change that has raised the level.
+func TestStandInHasTodaysLevel(t *testing.T) {
+	const file = "../tests/e2e/testdata/badprogram/main.go"
+	source, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	mark := fmt.Sprintf(`the level of this lanjobs:\x%02x`, node.Level)
+	if !bytes.Contains(source, []byte(mark)) {
+		t.Errorf("raise the level in %s to %d", file, node.Level)
+	}
+}
+
 func tarOf(name string, content []byte) []byte {
 	var out bytes.Buffer
 	packed, _ := gzip.NewWriterLevel(&out, gzip.NoCompression)
@@ -109,7 +122,7 @@ func TestWhatAPersonMayName(t *testing.T) {
 		case c.refusal != "" && (!errors.Is(err, task.ErrInvalid) || !strings.Contains(err.Error(), c.refusal)):
 			t.Errorf("%s: %v, want %q", c.name, err, c.refusal)
 		case c.refusal == "" && (err != nil || b.Version != "1.2.0" || b.Level != node.Level || len(b.Programs) != 1 || b.Programs[0].System != here):
-			t.Errorf("%s: %v, %+v (after a new level, raise it in cli/tests/e2e/testdata/badprogram)", c.name, err, b)
+			t.Errorf("%s: %v, %+v", c.name, err, b)
 		}
 	}
 }
