@@ -100,11 +100,9 @@ func (e *Executor) sayWhatStays(id task.JobID, spec *task.Spec) {
 	c := e.call
 	switch {
 	case spec.Home.Offer != "":
-		c.Screen.Say("lanjobs: the job reads its files from this machine, and waits while this machine sleeps or is off. To send all files first: %s",
-			paste.Command("lanjobs run --upload"))
+		c.Screen.Say("lanjobs: the job reads its files from this machine, and waits while this machine sleeps or is off. To send all files first, add --upload.")
 	case len(spec.StoredFiles()) > 0 && !e.request.Files.Upload && !c.Reach.UsesLogin():
-		c.Screen.Say("lanjobs: the job's files may be only on this machine, so keep it awake. To copy them to another one first: %s",
-			paste.Command("lanjobs run --upload"))
+		c.Screen.Say("lanjobs: the job's files may be only on this machine, so keep it awake. To copy them to another one first, add --upload.")
 	}
 	switch into := e.request.Results.Into; {
 	case e.request.Results.Sync, recipe.IsLibrary(spec):

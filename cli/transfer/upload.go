@@ -255,7 +255,7 @@ func AwaitCopy(ctx context.Context, c *command.Call, specs []*task.Spec) {
 	for _, spec := range specs {
 		if spec.Home.Offer != "" {
 			maySleep = false
-			c.Screen.Say("lanjobs: each shard of %s reads its file from this machine, so shards cannot start while this machine sleeps. To send all files first: %s --upload", spec.Name, uploader(c))
+			c.Screen.Say("lanjobs: each shard of %s reads its file from this machine, so shards cannot start while this machine sleeps. To send all files first, add --upload.", spec.Name)
 		}
 		files := spec.StoredFiles()
 		if len(files) == 0 {
@@ -276,12 +276,4 @@ func AwaitCopy(ctx context.Context, c *command.Call, specs []*task.Spec) {
 	if maySleep {
 		c.Screen.Say("lanjobs: this machine may now sleep or shut down.")
 	}
-}
-
-// uploader returns the command to which the user can add --upload.
-func uploader(c *command.Call) string {
-	if c.Command.Name == "run" {
-		return "lanjobs run"
-	}
-	return "lanjobs submit"
 }
