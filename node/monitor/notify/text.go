@@ -156,7 +156,7 @@ func (d *draft) describe(b *strings.Builder, a *task.Alert, lines int) {
 	fmt.Fprintf(b, "Since %s.\n", since)
 	b.WriteString(d.form.quote(d.lastLines(a.Job, lines), "  "))
 	if a.Fix != "" {
-		fmt.Fprintln(b, d.form.escape(a.Fix))
+		fmt.Fprintln(b, d.form.escape(paste.InLines(a.Fix)))
 	}
 	if a.AckedBy == "" && a.ID != "" { // the "no leader" alert has no id
 		fmt.Fprintf(b, "No more reminders: lanjobs alerts ack %s\n", a.ID)

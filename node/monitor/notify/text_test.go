@@ -19,7 +19,7 @@ var noon = time.Date(2026, 12, 21, 12, 0, 0, 0, time.FixedZone("CET", 3600))
 func at(ago time.Duration) task.Moment { return task.MomentOf(noon.Add(-ago)) }
 
 func TestMessages(t *testing.T) {
-	backup := task.Alert{ID: "a17", Subject: "job=backup", Severity: task.SeverityHigh, Text: "backup failed, exit 12 on nas", Fix: "Run it again: lanjobs retry j7 --dead", Job: "j7", Since: at(5 * time.Minute)}
+	backup := task.Alert{ID: "a17", Subject: "job=backup", Severity: task.SeverityHigh, Text: "backup failed, exit 12 on nas", Fix: "lanjobs logs j7   Run it again: lanjobs retry j7 --dead", Job: "j7", Since: at(5 * time.Minute)}
 	nas := task.Alert{ID: "a18", Subject: "node=nas", Severity: task.SeverityLow, Text: "nas is silent", Fix: "Wake it: lanjobs node wake nas", Since: at(72 * time.Hour), AckedBy: "anna"}
 	ended := backup
 	ended.Until = at(0)

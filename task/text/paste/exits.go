@@ -49,3 +49,8 @@ func Stored(text string) string {
 	}
 	return storedCommand().ReplaceAllString(text, "${1}"+begin+"${2}"+end+"${3}")
 }
+
+// InLines breaks a stored text after each command, for readers who copy whole lines.
+func InLines(stored string) string {
+	return Plain(strings.ReplaceAll(Stored(stored), end+"   ", end+"\n"))
+}
