@@ -168,3 +168,15 @@ func TestAGivenUpShardNamesItsMachine(t *testing.T) {
 		t.Errorf("the note is %q", j.Note)
 	}
 }
+
+// A new leader has never heard from the machine, and marks it offline only later.
+func TestSilenceCountsFromTheLastContact(t *testing.T) {
+	c := busy(t)
+	delete(c.seen, "n2")
+	c.members[1].Away = time.Hour
+	var r apitype.SubmitReply
+	c.ask("POST", "/v1/jobs", "name: x\nplacement: {require: [laptop]}\nrun: echo\n").ok(&r)
+	if want := "no machine can run it now: laptop: mini-2 is silent for 1h, asleep?"; r.Note != want {
+		t.Errorf("note is %q, want %q", r.Note, want)
+	}
+}

@@ -205,7 +205,8 @@ func (e *Explainer) SilentFor(n *fsm.Node) (text string) {
 	if ago, heard := e.members.Heard(n.Info.ID); heard {
 		text = " for " + duration.Long(ago.Seconds())
 	} else if n.Since > 0 && !n.Online {
-		text = " for " + duration.Long(e.members.Ago(n.Since).Seconds())
+		ago := max(e.members.Ago(n.Since), e.Unheard[n.Info.ID]) // a machine is marked offline a minute after its last contact
+		text = " for " + duration.Long(ago.Seconds())
 	}
 	if n.Laptop() {
 		text += ", asleep?"
