@@ -118,11 +118,13 @@ func TestIdleMachinesWatchOnlyTheirPartners(t *testing.T) {
 
 		l.lose("m60")
 		time.Sleep(2 * time.Minute)
+		l.mu.Lock()
 		for id := range l.contacts {
 			if id != "m10" && id != l.leader {
-				t.Fatalf("%s has lost no copy, but has called %v", id, l.contacts[id])
+				t.Errorf("%s has lost no copy, but has called %v", id, l.contacts[id])
 			}
 		}
+		l.mu.Unlock()
 		time.Sleep(time.Hour)
 		l.mustContactAtMost(3, "in an hour")
 		for _, f := range append(files, lonely) {
