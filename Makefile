@@ -81,9 +81,8 @@ test-all: ## the same, and the tests that play hours or months of virtual time
 
 # Otherwise each process that a test starts sleeps for a second before it exits.
 race: export GORACE = atexit_sleep_ms=0
-# TestHundredMachines needs over ten minutes without the detector, and the tests of smaller rooms play the same code.
-race: ## make test-all with the race detector, but for the room of 100 machines (needs a C compiler)
-	CGO_ENABLED=1 $(GO) test -vet=off -race -timeout 1h -skip '^TestHundredMachines$$' ./...
+race: ## make test-all with the race detector (needs a C compiler)
+	CGO_ENABLED=1 $(GO) test -vet=off -race -timeout 3h ./...
 
 sim: ## many more seeds of the clusters in virtual time (SEEDS=200 FIRST=0)
 	LANJOBS_SEEDS=$(SEEDS) LANJOBS_FIRST_SEED=$(FIRST) $(GO) test -vet=off $(SIMULATED) -timeout 2h -run '$(RUN)'

@@ -1,6 +1,3 @@
-// The race detector makes the parser as slow as the time limit, and these tests start no goroutines.
-//go:build !race
-
 package jobfile
 
 import (
