@@ -30,6 +30,7 @@ type Gossip struct {
 	wake         chan struct{}
 	known        dialGroup // connects to nodes of the address book
 	unproven     dialGroup // connects to machines that are known only from a datagram
+	strangers    *strangers
 	timing       gossipTiming
 	packets      transport.RateLimit
 	lastDatagram atomic.Int64 // when one last arrived, by Clock.Awake
@@ -87,6 +88,7 @@ func (g *Gossip) Run(ctx context.Context) error {
 		return err
 	}
 	g.search = search
+	g.strangers = findStrangers(g.Book)
 	g.verifier = newAddrVerifier(g.Streams, g.Clock)
 	g.unproven.SetLimit(maxUnproven)
 	var readers sync.WaitGroup
@@ -126,6 +128,7 @@ func (g *Gossip) Run(ctx context.Context) error {
 			check.Reset(async.UntilTick(g.Clock, checkInterval))
 		case <-rejoin.C():
 			g.join(false)
+			g.greetStrangers()
 			rejoin.Reset(async.Jitter(g.timing.rejoin))
 		case <-g.search.timer.C():
 			g.searchForMissing()

@@ -63,6 +63,8 @@ type checkedStream struct {
 	net.Conn
 	read  int
 	begin int // the offset of the first message, which follows the optional cluster label
+	// onExchange is called if the peer sends its list of members. It has then got this node's list, or will get it in reply.
+	onExchange func()
 }
 
 func (k *checkedStream) Read(b []byte) (int, error) {
@@ -73,8 +75,10 @@ func (k *checkedStream) Read(b []byte) (int, error) {
 			k.begin = 2
 		case at == 1 && k.begin == 2:
 			k.begin += int(b[i])
+		case at == k.begin && b[i] == gossipState:
+			k.onExchange()
 		case at == k.begin:
-			if b[i] > gossipDead && b[i] != gossipState && b[i] != gossipError {
+			if b[i] > gossipDead && b[i] != gossipError {
 				return 0, errBadStream
 			}
 		}

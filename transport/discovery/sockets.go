@@ -102,8 +102,9 @@ func (g *Gossip) acceptStreams(ctx context.Context) {
 // adopt prepares a stream for memberlist and records that its peer has authenticated. The stream is closed when the gossip session ends,
 // because memberlist would leave it open until it times out.
 func (s *gossipSession) adopt(conn net.Conn) net.Conn {
-	s.gossip.gate.prove(transport.PeerID(conn))
-	return &checkedStream{Conn: transport.CloseWith(s.ended, conn)}
+	peer := transport.PeerID(conn)
+	s.gossip.gate.prove(peer)
+	return &checkedStream{Conn: transport.CloseWith(s.ended, conn), onExchange: func() { s.gossip.strangers.remove(peer) }}
 }
 
 // FinalAdvertiseAddr tells memberlist which address to announce. memberlist's own detection runs `ip route` and fails without a network.
