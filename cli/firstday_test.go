@@ -22,8 +22,20 @@ func TestInitWaitsForTheCluster(t *testing.T) {
 			b.api.change(func() { b.api.view.Name = "garage" })
 		}
 		b.expect(exit.Done, "init", "--name", "garage")
+		b.wants("stdout", b.out.String(), `Cluster "garage" is ready on`)
 		b.expect(exit.Done, "status")
 		b.wants("stdout", b.out.String(), "garage   healthy")
+	})
+}
+
+// TestInitSaysThatTheNodeIsNotBack: the cluster exists, so init succeeds, but it does not call the cluster ready.
+func TestInitSaysThatTheNodeIsNotBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t)
+		b.api.afterInit = func() {}
+		b.expect(exit.Done, "init", "--name", "garage")
+		b.wants("stdout", b.out.String(), `Cluster "garage" was created on`)
+		b.wants("stderr", b.err.String(), "the node is not back from its restart yet. To see its state: lanjobs doctor")
 	})
 }
 

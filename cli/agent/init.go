@@ -77,7 +77,7 @@ func runInit(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	return startNode(ctx, c, cfg, func() error { return reportCluster(c, view, cfg.Listen) })
+	return startNode(ctx, c, cfg, func() error { return reportCluster(c, view, clusterReady, cfg.Listen) })
 }
 
 // initRunning turns the running node into the first member of a cluster. Its jobs stay.
@@ -96,25 +96,40 @@ func initRunning(ctx context.Context, c *command.Call, name, listen string) erro
 		return err
 	}
 	// Wait until the node has restarted, so that the next command does not reach the old node. The cluster exists even if this times out.
-	_ = poll(ctx, c, restartTimeout, nil, func(cl *client.Client) (bool, error) {
+	err = poll(ctx, c, restartTimeout, errNotBack, func(cl *client.Client) (bool, error) {
 		v := cl.Status(ctx)
 		return v != nil && v.Name == name && v.Leader != "", nil
 	})
+	state := clusterReady
+	if err != nil {
+		state = clusterCreated
+		c.Screen.Say("lanjobs: %v. To see its state: %s", errNotBack, paste.Command("lanjobs doctor"))
+	}
 	if c.Machine.GOOS == "darwin" {
 		if process, err := c.API.Try(ctx, apitype.GetProcess); err != nil || !process.Service {
 			c.Host.WarnOfMac()
 		}
 	}
-	return reportCluster(c, view, listen)
+	return reportCluster(c, view, state, listen)
 }
 
 // restartTimeout is how long init waits for the node to restart as a member of its new cluster.
 const restartTimeout = 30 * time.Second
 
-func reportCluster(c *command.Call, v *apitype.InitView, listen string) error {
-	return c.Screen.Done(v, []string{v.Cluster}, `Cluster "%s" is ready on %s (TCP and UDP port %s).  CA SHA256 %s
+var errNotBack = errors.New("the node is not back from its restart yet")
+
+// clusterState is what init says of its new cluster.
+type clusterState string
+
+const (
+	clusterReady   clusterState = "is ready"
+	clusterCreated clusterState = "was created" // its node does not answer yet
+)
+
+func reportCluster(c *command.Call, v *apitype.InitView, state clusterState, listen string) error {
+	return c.Screen.Done(v, []string{v.Cluster}, `Cluster "%s" %s on %s (TCP and UDP port %s).  CA SHA256 %s
 To add a machine that lacks lanjobs: %s
-On one that has it: %s`, v.Cluster, v.Node, host.PortOf(listen), v.Fingerprint,
+On one that has it: %s`, v.Cluster, state, v.Node, host.PortOf(listen), v.Fingerprint,
 		paste.Command("lanjobs token create --install"), paste.Command("lanjobs join %s", joinWord(v)))
 }
 
