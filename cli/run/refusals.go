@@ -62,11 +62,7 @@ func (r *refusals) note(ctx context.Context, e task.Event) bool {
 		r.err = &exit.Error{Code: exit.Bad, Detail: what + ", and no other machine can run the job.", Hint: hint}
 		return true
 	}
-	if e.End == task.EndUnmet {
-		what += ", so other machines do the work."
-	} else {
-		what += ", so other machines are tried."
-	}
+	what += ", so other machines are tried."
 	now := refusal{e.NodeName, e.Lacks.Kind, hint}
 	alike := len(slices.DeleteFunc(slices.Clone(r.told), func(old refusal) bool { return old.kind != now.kind }))
 	switch {

@@ -93,7 +93,10 @@ func TestProcListPassesMachinesThatLackItsProgram(t *testing.T) {
 		t.Fatal(err)
 	}
 	line := []string{"run", "--each", "in/*.jpg", "--results", "{/.}.png", "--", "convert-it", "{}", "{/.}.png"}
-	if _, said, code := l.CLI(home, "", line...); code != 1 || !strings.Contains(said, "does not have the program convert-it, and no other machine") {
+	_, said, code := l.CLI(home, "", line...)
+	triesOthers := strings.Contains(said, "does not have the program convert-it, so other machines are tried.")
+	givesUp := strings.Contains(said, "does not have the program convert-it, and no other machine")
+	if code != 1 || !triesOthers || !givesUp {
 		t.Errorf("without the program: exit %d\n%s", code, said)
 	}
 	l.Must(home, "node", "label", home.Name, "env.TOOLS="+bin)
