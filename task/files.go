@@ -141,10 +141,20 @@ func Bytes(n int64) string {
 
 // ShowFile formats a file name for display. It quotes names with spaces, quotes or unprintable characters.
 func ShowFile(name string) string {
-	if quoted := strconv.Quote(name); len(quoted) != len(name)+2 || strings.Contains(name, " ") {
+	quoted := strconv.Quote(name)
+	if isWindowsPath(name) {
+		quoted = strings.ReplaceAll(quoted, `\\`, `\`)
+	}
+	hasEscapes := len(quoted) != len(name)+len(`""`)
+	if hasEscapes || strings.Contains(name, " ") {
 		return quoted
 	}
 	return name
+}
+
+// isWindowsPath reports whether a name begins with a drive or a share, so that its backslashes separate folders.
+func isWindowsPath(name string) bool {
+	return strings.HasPrefix(name, `\\`) || strings.Index(name, `:\`) == 1
 }
 
 // ShowFiles names the first of some files, and counts the others: "scene.blend and 41 more".
