@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -71,7 +72,7 @@ func TestLoginForCurlPrintsAnAddressThatWorks(t *testing.T) {
 	for address, check := range map[string]error{"mini-1.local:7420": nil, "lanjobs:7420": errors.New("the certificate has another name")} {
 		b.w.Machine.CheckHostName = func(context.Context, *identity.Access) error { return check }
 		b.expect(exit.Done, "login", "mini-1", "--token", loginToken, "--pem", dir)
-		if want := "curl -K '" + filepath.Join(dir, "curlrc") + "' https://" + address + "/v1/jobs\n"; b.out.String() != want {
+		if want := "curl -K " + paste.Quote(filepath.Join(dir, "curlrc")) + " https://" + address + "/v1/jobs\n"; b.out.String() != want {
 			t.Errorf("an operator gets %q, want %q", b.out.String(), want)
 		}
 	}

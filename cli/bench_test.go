@@ -26,6 +26,7 @@ import (
 	"lanjobs/node/members/joining"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/system/systemtest"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
@@ -243,7 +244,7 @@ func (b *bench) expect(code int, args ...string) {
 
 func (b *bench) wants(what, have, part string) {
 	b.t.Helper()
-	if !strings.Contains(have, part) {
+	if !systemtest.Contains(have, part) {
 		b.t.Errorf("%s has no %q:\n%s", what, part, have)
 	}
 }

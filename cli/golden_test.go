@@ -16,6 +16,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/system/systemtest"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -70,7 +71,7 @@ func said(t *testing.T, key, have string) {
 		}
 	}
 	have = strings.TrimRight(have, "\n") + "\n"
-	if s.sections[key] == have {
+	if systemtest.Comparable(s.sections[key]) == systemtest.Comparable(have) {
 		s.fresh[key] = true
 		return
 	}

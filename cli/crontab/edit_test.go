@@ -1,6 +1,7 @@
 package crontab
 
 import (
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -48,6 +49,9 @@ func (h *house) script(name string) string {
 }
 
 func TestEditOfAGuardLineIsProposedUntilItIsMade(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("the edit is printed for PowerShell, and pasteEdits reads it as sh does")
+	}
 	const crontab = "TO=~/x\n@daily [ -d \"${TO}\" ] && backup 'it''s' \\n\tBüro%input"
 	h := newHouse()
 	h.add(crontab)

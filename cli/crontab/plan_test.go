@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/system/systemtest"
 )
 
 // house is a cluster that only stores schedules.
@@ -80,7 +81,7 @@ func TestChangedLineGetsNoSecondSchedule(t *testing.T) {
 	h := newHouse()
 	h.add("0 3 * * * backup")
 	p := h.expect(t, "CRON_TZ=UTC\n0 4 * * * backup", "differs backup-nas")
-	if !strings.Contains(p.notes(), "schedule edit backup-nas --schedule '0 4 * * *' --set schedule.timezone=UTC") || p.exitStatus() == nil {
+	if !systemtest.Contains(p.notes(), "schedule edit backup-nas --schedule '0 4 * * *' --set schedule.timezone=UTC") || p.exitStatus() == nil {
 		t.Errorf("notes: %s", p.notes())
 	}
 	h.schedules[0].Schedule.Cron, h.schedules[0].Schedule.Timezone = "0 4 * * *", "UTC"
@@ -99,7 +100,7 @@ func TestSwitchOverIncludesChangedLines(t *testing.T) {
 		"differs backup-nas, exists git-gc-nas, differs echo-nas, differs rsync-nas, refused")
 	steps := p.switchSteps("crontab -e")
 	want := []string{"edit backup-nas --schedule '0 1 * * *'", "rm rsync-nas", "lines 1, 2, 5 of", "resume backup-nas git-gc-nas rsync-nas"}
-	if !slices.EqualFunc(steps, want, strings.Contains) {
+	if !slices.EqualFunc(steps, want, systemtest.Contains) {
 		t.Errorf("steps: %q", steps)
 	}
 }

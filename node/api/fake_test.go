@@ -27,6 +27,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/system/systemtest"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/memnet"
@@ -447,7 +448,7 @@ func (a *answer) golden(name string) {
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	if !bytes.Equal(want, out.Bytes()) {
+	if systemtest.Comparable(string(want)) != systemtest.Comparable(out.String()) {
 		a.t.Errorf("%s differs (go test -update writes it anew):\n%s", path, out.String())
 	}
 }

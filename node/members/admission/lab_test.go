@@ -17,6 +17,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/system/systemtest"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
@@ -249,7 +250,7 @@ func (l *pairLab) check(code identity.PairCode) (*apitype.PairingView, error) {
 func refused(t *testing.T, err, kind error, words string) {
 	t.Helper()
 	p, ok := errors.AsType[*task.Problem](err)
-	if !ok || !errors.Is(err, kind) || !strings.Contains(p.Detail+" "+p.Hint, words) {
+	if !ok || !errors.Is(err, kind) || !systemtest.Contains(p.Detail+" "+p.Hint, words) {
 		t.Errorf("%v, want %v with %q", err, kind, words)
 	}
 }
