@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest"
 )
 
 // Each of these files would need much time or memory if the parser expanded it before checking its size. A recursive YAML alias
@@ -48,11 +49,11 @@ func TestHostileFilesCostLittle(t *testing.T) {
 			var spec *task.Spec
 			var diags []task.Diagnostic
 			took := time.Hour
-			for try := 0; try < 5 && took > 3*time.Second; try++ { // other processes may slow the machine down
+			for try := 0; try < 5 && took > 3*time.Second; try++ { // another process on the same core slows this one down
 				runtime.ReadMemStats(&before)
-				start := time.Now()
+				start := systemtest.CPUTime(t)
 				spec, diags = Load("x", input, Options{})
-				took = min(took, time.Since(start))
+				took = min(took, systemtest.CPUTime(t)-start)
 				runtime.ReadMemStats(&after)
 			}
 			if mb := (after.TotalAlloc - before.TotalAlloc) >> 20; mb > 200 {
@@ -66,7 +67,7 @@ func TestHostileFilesCostLittle(t *testing.T) {
 			}
 			// The limit is ten times the duration on a slow machine, and a tenth of the duration without size checks.
 			if took > 3*time.Second {
-				t.Errorf("took %v", took)
+				t.Errorf("took %v of CPU time", took)
 			}
 		})
 	}

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest"
 )
 
 // BenchmarkAttempts runs short commands in parallel through the whole runner. It should reach half the rate of BenchmarkBareFork, which
@@ -32,7 +32,7 @@ func BenchmarkAttempts(b *testing.B) {
 					h.r.Forget(e.Assignment.Execution())
 					<-slots
 				}
-				before := usage()
+				before := systemtest.CPUTime(b)
 				b.ResetTimer()
 				for b.Loop() {
 					slots <- struct{}{}
@@ -46,17 +46,11 @@ func BenchmarkAttempts(b *testing.B) {
 					<-slots
 				}
 				h.onExit = nil
-				b.ReportMetric(float64((usage()-before).Microseconds())/float64(b.N), "agent-µs/op")
+				b.ReportMetric(float64((systemtest.CPUTime(b)-before).Microseconds())/float64(b.N), "agent-µs/op")
 				b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "attempts/s")
 			})
 		}
 	}
-}
-
-func usage() time.Duration {
-	var u syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u)
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 func BenchmarkBareFork(b *testing.B) {
