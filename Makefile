@@ -81,7 +81,7 @@ test-all: ## the same, and the tests that play hours or months of virtual time
 
 # Otherwise each process that a test starts sleeps for a second before it exits.
 race: export GORACE = atexit_sleep_ms=0
-# node/clustertest takes an hour on one CPU, so it starts first.
+# node/clustertest takes longest and uses mostly one CPU, so it starts first.
 race: ## make test-all with the race detector (needs a C compiler and 22 GB of memory)
 	CGO_ENABLED=1 $(GO) test -vet=off -race -timeout 3h ./node/clustertest ./...
 
