@@ -77,6 +77,7 @@ func TestNoCallOfTheSystemHoldsUpAHeartbeat(t *testing.T) {
 				began := time.Now()
 				before := h.Info()
 				firstWait := time.Since(began)
+				synctest.Wait() // Info does not wait for the first reading of the load
 				s.broken.Store(true)
 				if waited := max(firstWait, beat(h)); waited > c.longestWait {
 					t.Errorf("a heartbeat has waited %s", waited)
