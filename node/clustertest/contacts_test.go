@@ -25,10 +25,14 @@ func (r *room) measureIdle() idleCost {
 	return cost
 }
 
+// clockRound is the longest time between two readings of a member's clock. The first reading makes each voter dial a new member.
+const clockRound = 70 * time.Second
+
 func idleCostsDoNotGrow(r *room, size int) {
 	r.grow(10)
 	small := r.measureIdle()
 	r.grow(size - 1)
+	time.Sleep(clockRound) // or the earlier joins would be counted too
 	dials := r.dialsDuring(func() { r.grow(size) })
 	r.t.Logf("machine %d joins with %d dials", size, dials)
 	if dials > 3*size+50 {
