@@ -29,9 +29,9 @@ export GOTOOLCHAIN := $(shell sed -n 's/^toolchain //p' go.mod)
 # The program needs this flag. All targets get it, so that they share what was compiled.
 export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
-build dist cross lint quick test test-all race sim fuzz mutants: export GOGC ?= 400
+build dist cross lint quick test test-all race-packages sim fuzz mutants: export GOGC ?= 400
 
-.PHONY: help build install uninstall dist quick test test-all race sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm vm-all blender compare bench bench-files bench-rows bench-film bench-clips bench-pipe bench-sync bench-unequal bench-cpu screenshots mutants release-check clean
+.PHONY: help build install uninstall dist quick test test-all race race-packages race-hundred sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm vm-all blender compare bench bench-files bench-rows bench-film bench-clips bench-pipe bench-sync bench-unequal bench-cpu screenshots mutants release-check clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -80,10 +80,18 @@ test-all: ## the same, and the tests that play hours or months of virtual time
 	$(GO_TEST) -timeout 30m ./...
 
 # Otherwise each process that a test starts sleeps for a second before it exits.
-race: export GORACE = atexit_sleep_ms=0
+race-packages race-hundred: export GORACE = atexit_sleep_ms=0
+RACE_TEST = CGO_ENABLED=1 $(GO) test -vet=off -race -timeout 3h
+
+race: race-packages race-hundred ## make test-all with the race detector (needs a C compiler)
+
 # node/clustertest takes longest and uses mostly one CPU, so it starts first.
-race: ## make test-all with the race detector (needs a C compiler and 22 GB of memory)
-	CGO_ENABLED=1 $(GO) test -vet=off -race -timeout 3h ./node/clustertest ./...
+race-packages:
+	$(RACE_TEST) -skip '^TestHundredMachines$$' ./node/clustertest ./...
+
+# The detector multiplies the memory of the largest heap, so this test runs alone and collects its garbage early.
+race-hundred:
+	GOGC=50 $(RACE_TEST) -run '^TestHundredMachines$$' ./node/clustertest
 
 sim: ## many more seeds of the clusters in virtual time (SEEDS=200 FIRST=0)
 	LANJOBS_SEEDS=$(SEEDS) LANJOBS_FIRST_SEED=$(FIRST) $(GO) test -vet=off $(SIMULATED) -timeout 2h -run '$(RUN)'

@@ -3,7 +3,7 @@
 # $work is a temporary folder, and $conda_bin holds the step's programs from conda-forge.
 
 every_change=(readme scripts test e2e sim lint chaos programs ffmpeg vet-cross)
-before_release=(vm test-all race mutants wine wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender chaos-mutants)
+before_release=(vm test-all race race-hundred mutants wine wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender chaos-mutants)
 
 # These steps run in the background during the named ones that follow them. They wait more than they work, or use only one CPU.
 # Do not add vm: an emulated machine that waits for a CPU misses the few seconds that it has before a sleep.
@@ -30,6 +30,7 @@ declare -A debian=(
 	[blender]='blender ffmpeg'
 	[test-all]=$for_test
 	[race]="$for_test gcc libc6-dev"
+	[race-hundred]='gcc libc6-dev'
 	[mutants]=$for_test
 	[chaos-mutants]=$for_network
 	[vm]="$for_network qemu-system-x86 mmdebstrap ffmpeg busybox-static"
@@ -151,7 +152,11 @@ step-test-all() { # make test, and the tests that play hours or months of virtua
 }
 
 step-race() { # the race detector, in all packages
-	make race
+	make race-packages
+}
+
+step-race-hundred() { # the race detector, in the room of 100 machines
+	make race-hundred
 }
 
 step-sim-all() { # 200 new seeds of the clusters in virtual time
