@@ -19,20 +19,12 @@ const differencesFile = "lines/differences.txt"
 type lineDifference struct {
 	releases []string
 	today    string
-	racy     bool   // the result of these releases depends on timing, and is sometimes that of today
 	details  string // for whoever reads a failure
 }
 
 // entry returns the difference as it stands in the list.
 func (d *lineDifference) entry(line string) string {
 	return fmt.Sprintf("$ %s\n  unlike: %s\n  today: %s\n", line, strings.Join(d.releases, " "), d.today)
-}
-
-// allows reports whether this entry of the list describes a difference that was found.
-func (d *lineDifference) allows(found *lineDifference) bool {
-	isUnlisted := func(release string) bool { return !slices.Contains(d.releases, release) }
-	allDiffer := len(found.releases) == len(d.releases)
-	return found.today == d.today && !slices.ContainsFunc(found.releases, isUnlisted) && (allDiffer || d.racy)
 }
 
 // readDifferences returns the entries of the list by their lines. The head of the file describes its form.
@@ -54,8 +46,6 @@ func readDifferences(t *testing.T) map[string]*lineDifference {
 			last.releases = strings.Fields(rest)
 		case key == "today:" && last != nil:
 			last.today = rest
-		case key == "racy:" && last != nil:
-			last.racy = rest != ""
 		default:
 			t.Fatalf("%s:%d: this line is repeated, has no reason above it, or has an unknown form: %s", differencesFile, i+1, text)
 		}
@@ -79,33 +69,13 @@ func compareDifferences(t *testing.T, found, listed map[string]*lineDifference, 
 		switch got, want := found[line], listed[line]; {
 		case want == nil:
 			t.Errorf("a line has changed its meaning. Repair it; if the old result was wrong, add this to %s:\n%s%s", differencesFile, got.entry(line), got.details)
-		case !want.allows(got):
+		case got.entry(line) != want.entry(line):
 			t.Errorf("a line differs in another way than %s says:\n%slisted:\n%s%s", differencesFile, got.entry(line), want.entry(line), got.details)
 		}
 	}
 	for _, line := range slices.Sorted(maps.Keys(listed)) {
-		if allRan && found[line] == nil && !listed[line].racy {
+		if allRan && found[line] == nil {
 			t.Errorf("this line differs no more. Remove it from %s:\n$ %s", differencesFile, line)
-		}
-	}
-}
-
-func TestOnlyARacyReleaseMayAgreeWithToday(t *testing.T) {
-	for _, c := range []struct {
-		releases, today string
-		strict, racy    bool // whether such an entry allows it
-	}{
-		{"a b", "exit 0", true, true},
-		{"a", "exit 0", false, true},
-		{"a c", "exit 0", false, false},
-		{"a b", "exit 1", false, false},
-	} {
-		found := &lineDifference{releases: strings.Fields(c.releases), today: c.today}
-		strict := lineDifference{releases: []string{"a", "b"}, today: "exit 0"}
-		racy := strict
-		racy.racy = true
-		if strict.allows(found) != c.strict || racy.allows(found) != c.racy {
-			t.Errorf("%+v: got %t and %t", c, strict.allows(found), racy.allows(found))
 		}
 	}
 }
