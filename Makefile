@@ -83,7 +83,10 @@ test-all: ## the same, and the tests that play hours or months of virtual time
 race-packages race-hundred: export GORACE = atexit_sleep_ms=0
 RACE_TEST = CGO_ENABLED=1 $(GO) test -vet=off -race -timeout 3h
 
-race: race-packages race-hundred ## make test-all with the race detector (needs a C compiler)
+# One after the other, also with -j: together they need too much memory.
+race: ## make test-all with the race detector (needs a C compiler)
+	$(MAKE) race-packages
+	$(MAKE) race-hundred
 
 # node/clustertest takes longest and uses mostly one CPU, so it starts first.
 race-packages:
