@@ -145,17 +145,33 @@ func resultsOf(t *testing.T, name, exe string, lines []shellLine) map[string]lin
 		l.Exe = exe
 		env := serveWithStandIns(l)
 		serveForLogin(t, l)
+		run := func(i int) {
+			result, err := resultOf(l, lines[i], filepath.Join(l.Dir, fmt.Sprint("line", i)), env)
+			if err != nil {
+				t.Error(err)
+			}
+			results[i] = result
+		}
+
+		var retrying []int
 		var group errgroup.Group
 		group.SetLimit(6)
 		for i, line := range lines {
-			group.Go(func() (err error) {
-				if results[i], err = resultOf(l, line, filepath.Join(l.Dir, fmt.Sprint("line", i)), env); err != nil {
-					t.Error(err)
-				}
+			if line.retriesQuickly() {
+				retrying = append(retrying, i)
+				continue
+			}
+			group.Go(func() error {
+				run(i)
 				return nil
 			})
 		}
 		_ = group.Wait() // each line has reported its own error
+
+		holdFirstAttempts(l)
+		for _, i := range retrying {
+			run(i)
+		}
 	})
 	if !ran {
 		t.FailNow()
