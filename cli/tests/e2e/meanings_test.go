@@ -55,7 +55,7 @@ func compareWithReleases(t *testing.T, commits []string, lines []shellLine, allL
 	if err != nil {
 		t.Fatal(err)
 	}
-	today := resultsOf(t, "today", exe, lines)
+	today := resultsOf(t, todaysName, exe, lines)
 	found := map[string]*lineDifference{}
 	for i, commit := range commits {
 		if harness.LeftOut(t, commit) {
@@ -137,6 +137,9 @@ var standIns = map[string]string{
 	"ssh":     `while [ "${1#-}" != "$1" ]; do shift 2; done; shift; exec sh -c "$*"`, // as ssh does, it joins its words for a shell
 }
 
+// todaysName stands for today's program, where a release has its commit.
+const todaysName = "today"
+
 // resultsOf runs lines with a program and one node of it. The results have the text of their line as the key.
 func resultsOf(t *testing.T, name, exe string, lines []shellLine) map[string]lineResult {
 	results := make([]lineResult, len(lines))
@@ -153,11 +156,12 @@ func resultsOf(t *testing.T, name, exe string, lines []shellLine) map[string]lin
 			results[i] = result
 		}
 
+		isRelease := name != todaysName
 		var retrying []int
 		var group errgroup.Group
 		group.SetLimit(6)
 		for i, line := range lines {
-			if line.retriesQuickly() {
+			if isRelease && line.retriesQuickly() {
 				retrying = append(retrying, i)
 				continue
 			}

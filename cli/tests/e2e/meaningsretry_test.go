@@ -15,7 +15,7 @@ import (
 
 // The job in again.yaml prints, fails, and is retried after 100 ms. Some releases pause for 300 ms if they ask for the output too early,
 // and then get it late or never. The list of differences says what a program does when it gets both attempts in their order. So the first
-// attempt does not end until lanjobs has printed its output.
+// attempt does not end until the release has printed its output. Today's program gets no such help.
 
 // retriesQuickly reports whether a line runs that job.
 func (line shellLine) retriesQuickly() bool { return strings.Contains(line.text, "again.yaml") }
