@@ -13,8 +13,8 @@ import (
 // LackFor is how long the leader avoids a node for shards that need something that was missing there.
 const LackFor = 30 * time.Second
 
-// Lacks records what was recently missing on which nodes. Shards that need it go to other nodes until the record expires. It is not
-// replicated, so a new leader starts with an empty map.
+// Lacks records what was recently missing on which nodes. Shards that need it go to other nodes until the record expires, or a newer job
+// has no other node (recheck.go). It is not replicated, so a new leader starts with an empty map.
 type Lacks map[lackKey]Lack
 
 // lackKey names one of task.StageSpec.MachineNeeds. For what only single shards need, it has a stage and a reason instead.
@@ -46,6 +46,8 @@ type Lack struct {
 	What    task.Need
 	Message string // the node's error text
 	Failed  bool   // an attempt has failed for it; otherwise it was given back
+
+	newerJob task.JobID // the last job that needs the same, and has come after this record (recheck.go)
 
 	shard  int // whose attempt has failed
 	most   int // lackOverloaded: how many tasks of the stage the machine may run
