@@ -163,7 +163,7 @@ func TestClusterSentences(t *testing.T) {
 	}{
 		{[]m{v}, apitype.Healthy, 0, "1 voter: this machine only"},
 		{[]m{v, w}, apitype.Healthy, 0, "2 machines, not yet fault tolerant: m0 decides alone until a third one joins"},
-		{[]m{v, w, w}, apitype.Healthy, 0, "3 machines: 1 voter, not yet fault tolerant: more become voters once they are up to date"},
+		{[]m{v, w, w}, apitype.Healthy, 0, "3 machines: 1 voter, not yet fault tolerant: more become voters once they are up to date, or a minute after they have come back"},
 		{[]m{v, v}, apitype.Degraded, 0, "2 voters: survives no failure"},
 		{[]m{v, v, v}, apitype.Healthy, 1, "3 voters: survives 1 failure"},
 		{[]m{v, v, off}, apitype.Degraded, 0, "3 voters, m2 silent: survives no further failure"},

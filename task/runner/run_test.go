@@ -70,7 +70,7 @@ func TestExit127NamesMachineAndPath(t *testing.T) {
 		want []string
 	}{
 		"in a script":    {inPath("no-such-program"), []string{"nas", "/opt/own:/usr/bin:/bin", "env: {PATH:"}},
-		"as the command": {command("no-such-program"), []string{"nas", "no-such-program", "env: {PATH:"}},
+		"as the command": {command("no-such-program"), []string{"nas", "no-such-program", "--set 'env.PATH=", "env: {PATH:"}},
 		"another reason": {inPath("exit 126"), nil},
 		"a success": {job(func(s *task.StageSpec) {
 			s.Run, s.Retry.ExitCodes = "exit 127", task.ExitCodes{{From: 127, To: 127, Means: task.ExitOK}}

@@ -105,7 +105,7 @@ func (v *View) health(machines, copies int) (health, sentence string) {
 	case e.voters == 1 && awake < 3:
 		return apitype.Healthy, fmt.Sprintf("%d of %d machines are awake: 1 of them votes; %s of the state", awake, machines, wording.Plural(copies, "copy", "copies"))
 	case e.voters == 1:
-		return apitype.Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: more become voters once they are up to date", machines)
+		return apitype.Healthy, fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: more become voters once they are up to date, or a minute after they have come back", machines)
 	case e.waits():
 		return apitype.Degraded, e.sentence(v.State)
 	case len(e.away) > 0:

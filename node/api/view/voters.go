@@ -165,15 +165,15 @@ func (e *voterState) advice(longest task.Millis) string {
 	}
 	switch missing := e.needed() - e.answering; {
 	case e.voters == 1:
-		text += "Wake it, then give the vote to the machine that is switched on most of the time: " + paste.Command("lanjobs node promote NODE") + " · If it is lost permanently"
+		text += "Wake the only voter, then give the vote to the machine that is switched on most of the time: " + paste.Command("lanjobs node promote NODE") + " · If it is lost permanently"
 	case len(e.away) == 1:
-		text += "Wake it. If it is lost permanently"
+		text += "Wake the missing voter. If it is lost permanently"
 	case missing == 1 && len(e.away) == 2:
-		text += "Wake one of the two. If both are lost permanently"
+		text += "Wake one of the two missing voters. If both are lost permanently"
 	case missing == 1:
-		text += "Wake one of them. If all are lost permanently"
+		text += "Wake one of the missing voters. If all are lost permanently"
 	default:
-		text += fmt.Sprintf("Wake %d of them. If they are lost permanently", missing)
+		text += fmt.Sprintf("Wake %d of the missing voters. If they are lost permanently", missing)
 	}
 	return text + ": " + paste.Command("lanjobs help lost-quorum") + ", then " + paste.Command("lanjobs recover")
 }

@@ -336,7 +336,7 @@ func voters(f *Facts) apitype.Finding {
 	case len(f.Node.Voters) < 2:
 		return ok("one voter")
 	case untold > 0:
-		return unknown("this machine does not know where each voter runs")
+		return unknown("this machine does not know where each voter runs; the voters check that")
 	}
 	return ok("each voter runs on a separate machine")
 }

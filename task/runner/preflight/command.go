@@ -182,8 +182,8 @@ func searchPath(name, path string, v *vars) (string, error) {
 // NotFound is the exit code that a shell returns if it does not find a program.
 const NotFound = task.NotFound
 
-// addFolder tells the user how a job adds a folder to its PATH.
-const addFolder = `To add a folder: env: {PATH: "${HOME}/bin:${PATH}"}`
+// addFolder tells the user how a typed command or a job file adds a folder to its PATH.
+const addFolder = `Install it, or add its folder with --set 'env.PATH=${HOME}/bin:${PATH}'. In a job file: env: {PATH: "${HOME}/bin:${PATH}"}`
 
 // NotFoundIn explains exit code 127 of a script, which most people do not know.
 func NotFoundIn(node, path string) string {
