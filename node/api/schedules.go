@@ -167,7 +167,7 @@ func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b apitype.Tr
 		case j != nil && j.After == "" && s.Spec.Follows() != "":
 			out.Note = "no successful job " + s.Spec.Follows() + " was found for this run, so $LANJOBS_AFTER_JOB_ID is empty"
 		case j != nil:
-			out.Note = v.Why().CannotRun(&j.Spec.Spec)
+			out.Note = v.Why().CannotRunNew(&j.Spec.Spec)
 		case running != "":
 			out.Note = fmt.Sprintf("it starts when run %s has ended", running)
 		}

@@ -187,7 +187,7 @@ func submitted(v *view.View, s *submission) (*apitype.SubmitReply, error) {
 		if out.Existed {
 			out.Note = earlierJobNote(v, j)
 		} else {
-			out.Note = v.Why().CannotRun(&j.Spec.Spec)
+			out.Note = v.Why().CannotRunNew(&j.Spec.Spec)
 		}
 	}
 	return out, nil

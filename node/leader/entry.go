@@ -57,7 +57,6 @@ func (t *term) step(ctx context.Context) bool {
 		return true
 	}
 	shortened()
-	t.recheckLacks(d.Commands, results)
 	for i, r := range requests {
 		r.result = results[firstRequest+i]
 		close(r.done)

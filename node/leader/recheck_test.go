@@ -116,3 +116,28 @@ func TestNewBroadcastAsksEachMachineAgain(t *testing.T) {
 		}
 	})
 }
+
+// lanjobs run ends its job when each machine has refused it, so another job must not take all the refusals.
+func TestEachRecentJobGetsItsOwnRefusal(t *testing.T) {
+	for jobs, want := range map[int]int{3: 3, 200: 1 + 64} { // the oldest job is first in line
+		lead(t, func(o *office) {
+			for range jobs {
+				o.submitFlac()
+			}
+			refusals := 0
+			for refusals <= jobs && o.getsWork("b") {
+				refusals++
+			}
+			asked := 0
+			o.log.Read(func(s *fsm.State) {
+				s.Jobs.Each(func(j *fsm.Job) bool {
+					asked += min(int(j.Shard(0, 0).Tries), 1)
+					return true
+				})
+			})
+			if asked != want || refusals != want {
+				t.Errorf("of %d jobs, %d have asked, with %d refusals; want %d", jobs, asked, refusals, want)
+			}
+		})
+	}
+}

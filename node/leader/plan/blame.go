@@ -38,6 +38,7 @@ func (v *View) NoteReport(report *fsm.Report, awake time.Duration) {
 			v.Lacks[stageLack(j, stage, l.Node, lackUnmet)] = Lack{Until: awake + LackFor, What: o.Lacks, Message: o.Message}
 		default:
 			v.Lacks.Note(l.Node, spec, *o, awake)
+			v.Lacks.noteRefusal(j, stage, l.Node, awake)
 		}
 	}
 }

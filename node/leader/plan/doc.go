@@ -27,7 +27,7 @@
 //	placer.judgeShard   Is there room (resources.go, cards.go), and has this shard failed there (retry.go)? Is another machine better?
 //
 // The rules read Stage.Setups and Stage.Failures, which the ledger keeps, and Lacks. View.NoteReport fills Lacks when it decides that a
-// failure is the machine's (blame.go).
+// failure is the machine's (blame.go). A new job that has no other machine does not rely on what was missing for other jobs (recheck.go).
 //
 // # Choices
 //

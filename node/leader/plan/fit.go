@@ -24,6 +24,8 @@ type fit struct {
 	candidates []candidate // the leader's machine is at the end
 	// expected has the machines that meet the requirements too, but have not found a new leader yet. A shard may wait for them.
 	expected []candidate
+	// ask has the machines that count although Lacks has a record against them (recheck.go).
+	ask []task.NodeID
 }
 
 // machinesForShard returns those machines of the cursor's stage that may run the current shard.
@@ -83,20 +85,26 @@ func (p *placer) machinesFor(j *fsm.Job, stage int) *fit {
 			perMachine[m.at] = limit
 		}
 	}
-	f := p.withShare(p.fitWithout(excluded, j.Queue(), &j.Spec.Stages[stage]), j)
+	spec := &j.Spec.Stages[stage]
+	f := p.fitWithout(excluded, nil, j.Queue(), spec)
+	ask := p.machinesToAsk(j, stage, f)
+	if len(ask) > 0 {
+		f = p.fitWithout(excluded, ask, j.Queue(), spec)
+	}
+	f = p.withShare(f, j)
 	if perMachine == nil {
 		return f
 	}
 	return f.withStageLimit(&stageLimit{stageKey{j.ID, stage}, perMachine})
 }
 
-// fitWithout is like fitOf, but leaves some machines out.
-func (p *placer) fitWithout(excluded []*member, queue string, spec *task.StageSpec) *fit {
-	if len(excluded) == 0 {
+// fitWithout is like fitOf, but leaves some machines out, and ignores what those of ask have lacked.
+func (p *placer) fitWithout(excluded []*member, ask []task.NodeID, queue string, spec *task.StageSpec) *fit {
+	if len(excluded)+len(ask) == 0 {
 		return p.fitOf(queue, spec)
 	}
 	others := slices.DeleteFunc(slices.Clone(p.members), func(m *member) bool { return slices.Contains(excluded, m) })
-	return p.fitting(queue, spec, others)
+	return p.fittingDespiteLacks(ask, queue, spec, others)
 }
 
 // runsAnywhere reports whether every member may run a stage.
@@ -118,7 +126,9 @@ func (v *View) judgeStage(queue string, spec *task.StageSpec, f *fit, m *member)
 		return KindTooSmall
 	case m.unavailable != "":
 		return m.unavailable
-	case v.Lacks.of(spec, m.id) != nil, spec.Image == "" && lacksShell(f.shell, m.info):
+	case v.Lacks.of(spec, m.id) != nil && !slices.Contains(f.ask, m.id):
+		return KindLacks
+	case spec.Image == "" && lacksShell(f.shell, m.info):
 		return KindLacks
 	}
 	return ""
@@ -126,7 +136,12 @@ func (v *View) judgeStage(queue string, spec *task.StageSpec, f *fit, m *member)
 
 // fitting returns the machines that can run a stage of a job in a queue.
 func (v *View) fitting(queue string, spec *task.StageSpec, members []*member) *fit {
-	f := &fit{need: claimOf(spec), shell: shell.WrittenFor(spec), candidates: make([]candidate, 0, len(members))}
+	return v.fittingDespiteLacks(nil, queue, spec, members)
+}
+
+// fittingDespiteLacks is like fitting, but ignores what the machines of ask have lacked.
+func (v *View) fittingDespiteLacks(ask []task.NodeID, queue string, spec *task.StageSpec, members []*member) *fit {
+	f := &fit{need: claimOf(spec), shell: shell.WrittenFor(spec), candidates: make([]candidate, 0, len(members)), ask: ask}
 	f.need.limits = v.limitsOf(queue, spec)
 	var leader candidate
 	for _, m := range members {
@@ -160,7 +175,7 @@ func (f *fit) excluding(excluded func(task.NodeID) bool) *fit {
 	keep := func(machines []candidate) []candidate {
 		return slices.DeleteFunc(slices.Clone(machines), func(m candidate) bool { return excluded(m.id) })
 	}
-	return &fit{need: f.need, candidates: keep(f.candidates), expected: keep(f.expected)}
+	return &fit{need: f.need, candidates: keep(f.candidates), expected: keep(f.expected), ask: f.ask}
 }
 
 // full reports whether no machine has the capacity for one more attempt. Machines that have stopped asking for work count as full.

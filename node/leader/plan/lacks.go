@@ -13,8 +13,8 @@ import (
 // LackFor is how long the leader avoids a node for shards that need something that was missing there.
 const LackFor = 30 * time.Second
 
-// Lacks records what was recently missing on which nodes. Shards that need it go to other nodes until the record expires, or a newer job
-// has no other node (recheck.go). It is not replicated, so a new leader starts with an empty map.
+// Lacks records what was recently missing on which nodes. Shards that need it go to other nodes until the record expires; recheck.go has the
+// exception. It is not replicated, so a new leader starts with an empty map.
 type Lacks map[lackKey]Lack
 
 // lackKey names one of task.StageSpec.MachineNeeds. For what only single shards need, it has a stage and a reason instead.
@@ -34,6 +34,7 @@ const (
 	lackFailed                       // it has failed, so better machines get the stage
 	lackOverloaded                   // it has failed, so the machine runs fewer at once
 	lackPreferred                    // the machine has given it back, because it has other files than the preferred ones
+	lackRefused                      // the machine has given it back for one of task.StageSpec.MachineNeeds, which has its own record
 )
 
 func stageLack(j *fsm.Job, stage int, node task.NodeID, reason lackReason) lackKey {
@@ -46,8 +47,6 @@ type Lack struct {
 	What    task.Need
 	Message string // the node's error text
 	Failed  bool   // an attempt has failed for it; otherwise it was given back
-
-	newerJob task.JobID // the last job that needs the same, and has come after this record (recheck.go)
 
 	shard  int // whose attempt has failed
 	most   int // lackOverloaded: how many tasks of the stage the machine may run
@@ -102,6 +101,9 @@ func (l Lacks) DeleteObsolete(s *fsm.State) {
 		}
 		if key.reason == lackPreferred {
 			return key.files.outdated(j, key.stage.stage)
+		}
+		if key.reason == lackRefused {
+			return !isRecent(s, j)
 		}
 		staysLimited := key.reason == lackOverloaded && j.Stages[key.stage.stage].Counts[task.ShardSucceeded] == 0
 		if key.reason == lackUnmet || staysLimited {

@@ -124,6 +124,17 @@ func (e *Explainer) CannotRun(spec *task.Spec) string {
 	return ""
 }
 
+// CannotRunNew is like CannotRun, for a job that has just been submitted. What machines have lacked for other jobs does not count, because
+// the job asks them again.
+func (e *Explainer) CannotRunNew(spec *task.Spec) string {
+	v := *e.plan
+	v.Lacks = nil
+	fresh := *e
+	fresh.plan = &v
+	fresh.fits = map[string][]machine{}
+	return fresh.CannotRun(spec)
+}
+
 // Last says how the last attempt of a shard ended: "exit 1 on pc-win". "" means that none has ended.
 func (e *Explainer) Last(sh *fsm.Shard) string {
 	if sh.State == task.ShardSucceeded && sh.Tries > 0 && warning(sh) == "" { // a shard's history does not record attempts that exit with 0
