@@ -37,8 +37,7 @@ func (v *View) NoteReport(report *fsm.Report, awake time.Duration) {
 		case o.Lacks.Kind == task.NeedFile || len(spec.MachineNeeds()) == 0: // Note would record nothing
 			v.Lacks[stageLack(j, stage, l.Node, lackUnmet)] = Lack{Until: awake + LackFor, What: o.Lacks, Message: o.Message}
 		default:
-			v.Lacks.Note(l.Node, spec, *o, awake)
-			v.Lacks.noteRefusal(j, stage, l.Node, awake)
+			v.Lacks.NoteRefusal(j, stage, l.Node, *o, awake)
 		}
 	}
 }

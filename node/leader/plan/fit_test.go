@@ -182,7 +182,7 @@ func TestAMachineWithoutTheShellIsLeftOutForAWhile(t *testing.T) {
 	b.submit("j", zsh, 50)
 	v := b.viewOf(task.Load{})
 	v.Lacks = plan.Lacks{}
-	v.Lacks.Note("a", &b.s.Jobs.Get("j").Spec.Stages[0], task.Outcome{Message: "shell zsh: no program \"zsh\" on PATH (/bin)"}, time.Second)
+	v.Lacks.NoteRefusal(b.s.Jobs.Get("j"), 0, "a", task.Outcome{Message: "shell zsh: no program \"zsh\" on PATH (/bin)"}, time.Second)
 	if n := granted(plan.Place(v)); n != 0 {
 		t.Errorf("%d granted", n)
 	}
@@ -196,7 +196,7 @@ func TestAMachineWithoutTheShellIsLeftOutForAWhile(t *testing.T) {
 	plain := plantest.Stage("s", 1, 5000)
 	plain.Run, plain.Command, plain.Shell = "echo", nil, "auto"
 	b.submit("k", plain, 90)
-	v.Lacks.Note("a", &b.s.Jobs.Get("j").Spec.Stages[0], task.Outcome{Message: "shell zsh: no program \"zsh\" on PATH (/bin)"}, time.Minute)
+	v.Lacks.NoteRefusal(b.s.Jobs.Get("j"), 0, "a", task.Outcome{Message: "shell zsh: no program \"zsh\" on PATH (/bin)"}, time.Minute)
 	if cs := plan.Place(v); len(cs) != 1 || cs[0].(*fsm.Grant).Job != "k" {
 		t.Errorf("%+v", cs)
 	}

@@ -20,7 +20,7 @@ func TestShardsGoToTheMachineThatHasTheImage(t *testing.T) {
 
 func TestStageFailsIfNoMachineCanPullItsImage(t *testing.T) {
 	b := newSetupBoard(t, onlyImage, "a", "b")
-	b.lacks.Note("c", &b.job().Spec.Stages[0], task.Outcome{Message: "neither docker nor podman works"}, 0)
+	b.lacks.NoteRefusal(b.job(), 0, "c", task.Outcome{Message: "neither docker nor podman works"}, 0)
 	if b.run(task.Minute); b.job().State != task.JobFailed || !b.job().EndedBySetup(0) {
 		t.Errorf("the job is %s after %v pulls", b.job().State, b.rounds)
 	}

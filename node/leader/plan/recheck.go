@@ -18,8 +18,9 @@ const recentJobs = 64
 
 func isRecent(s *fsm.State, j *fsm.Job) bool { return j.Seq >= s.Jobs.NextSeq()-recentJobs }
 
-// noteRefusal records that a stage has had its own answer from a machine.
-func (l Lacks) noteRefusal(j *fsm.Job, stage int, node task.NodeID, awake time.Duration) {
+// NoteRefusal is like Note, and also records that this stage has had its own answer from the machine.
+func (l Lacks) NoteRefusal(j *fsm.Job, stage int, node task.NodeID, o task.Outcome, awake time.Duration) {
+	l.Note(node, &j.Spec.Stages[stage], o, awake)
 	l[stageLack(j, stage, node, lackRefused)] = Lack{Until: awake + MissingFor}
 }
 
@@ -31,7 +32,8 @@ func (p *placer) machinesToAsk(j *fsm.Job, stage int, f *fit) (ask []task.NodeID
 		return nil
 	}
 	for _, m := range p.members {
-		if p.Lacks.of(spec, m.id) != nil && p.Lacks.inStage(j, stage, m.id, lackRefused) == nil {
+		lackedForOthers := p.Lacks.of(spec, m.id) != nil && p.Lacks.inStage(j, stage, m.id, lackRefused) == nil
+		if lackedForOthers && m.node.Online { // PlaceIfAwake must not wake a machine only to ask it again
 			ask = append(ask, m.id)
 		}
 	}

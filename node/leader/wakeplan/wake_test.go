@@ -170,13 +170,15 @@ func TestMachineIsNotWokenForWhatItLacked(t *testing.T) {
 	h, stage := newHome(t), only(shards(1), "b")
 	stage.Paths = []string{"/mnt/films"}
 	h.job("j", nil, stage)
-	h.lacks.Note("b", &stage, task.Outcome{}, 0)
+	h.lacks.NoteRefusal(h.s.Jobs.Get("j"), 0, "b", task.Outcome{}, 0)
 	if !h.waking().Done(h.s.Nodes.Get("b"), nil) {
 		t.Error("it stays awake for a shard that it cannot start")
 	}
 	h.lacks.NoteSleep(h.s, &fsm.SetOnline{Node: "b"}, 0)
 	h.sleep("b")
 	h.lacks.Expire(10 * time.Minute)
+	h.wantCalls("")
+	h.job("new", nil, stage)
 	h.wantCalls("")
 	h.lacks.NoteSleep(h.s, &fsm.SetOnline{Node: "b", Online: true}, 10*time.Minute)
 	h.lacks.Expire(10 * time.Minute)
