@@ -232,7 +232,8 @@ func sumFindings(machines []*apitype.DoctorView) (findings []apitype.Finding) {
 		return cmp.Or(slices.Index(urgency, b.Level)-slices.Index(urgency, a.Level), cmp.Compare(a.Check, b.Check))
 	})
 	for i, f := range findings {
-		findings[i].Text = roster.Names(slices.SortedFunc(slices.Values(names[f]), roster.CompareNames)) + ": " + f.Text
+		slices.SortFunc(names[f], roster.CompareNames)
+		findings[i].Text = roster.Names(names[f]) + ": " + f.Text
 	}
 	return findings
 }
