@@ -33,9 +33,9 @@ func TestOldLogsAndSnapshotsGiveTheSameState(t *testing.T) {
 	present := filepath.Join(compatDir, compatName(Level)+*further)
 	_, missing := os.Stat(present)
 	if missing != nil && !*update {
-		t.Fatalf("level %d has no files yet: go test ./fsm -run SameState -update", Level)
+		t.Errorf("level %d has no files yet: go test ./fsm -run SameState -update", Level)
 	}
-	if missing != nil {
+	if missing != nil && *update {
 		writeCompat(t, present)
 	}
 	dirs, err := filepath.Glob(filepath.Join(compatDir, "v*"))
