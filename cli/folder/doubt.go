@@ -75,18 +75,13 @@ func (l *Line) isCleared(e *entry) bool {
 	return v.Kind == NoDoubt && v.seal == sealOf(e.Size, e.results)
 }
 
-// isEmptied reports whether a result is empty although no job has delivered it that way. size is the one that it has now.
-func (c content) isEmptied(size, sourceSize int64) bool {
-	return size == 0 && sourceSize > 0 && (c.wasAdopted() || c.Size > 0)
-}
-
 // review checks the results that a plan would keep or adopt. With Force, it lets the doubtful ones run again.
 func (f *Folder) review(ctx context.Context, p *Plan) error {
 	questioned := task.Map(p.line.suspects, func(item Item) *Step {
 		return &Step{Item: item, Action: Question, source: f.record.get(f.rel(item.Path)).content}
 	})
 	p.line.suspects = nil
-	if err := f.checkAll(ctx, &p.line, slices.Concat(questioned, p.With(Keep, Adopt))); err != nil {
+	if err := f.checkAll(ctx, p, slices.Concat(questioned, p.With(Keep, Adopt))); err != nil {
 		return err
 	}
 	questioned = slices.DeleteFunc(questioned, func(s *Step) bool { return !s.isInDoubt() })
@@ -96,6 +91,7 @@ func (f *Folder) review(ctx context.Context, p *Plan) error {
 		if s.verdict.IsAboutResult() && f.redoesDoubtful() {
 			f.loadOwners()
 			p.Steps[i] = f.look(ctx, &p.line, s.Item, true)
+			p.Steps[i].redone = s
 		}
 	}
 	return f.reviewOrphans(ctx, p)
@@ -113,7 +109,7 @@ func (f *Folder) reviewOrphans(ctx context.Context, p *Plan) error {
 		return nil
 	}
 	steps := f.orphans(p)
-	if err := f.checkAll(ctx, &p.line, steps); err != nil {
+	if err := f.checkAll(ctx, p, steps); err != nil {
 		return err
 	}
 	named := map[string]bool{}
@@ -159,10 +155,11 @@ func (f *Folder) orphans(p *Plan) (steps []*Step) {
 }
 
 // checkAll gives each step its verdict. It records those of finished entries as it goes, because a whole library may take minutes.
-func (f *Folder) checkAll(ctx context.Context, line *Line, steps []*Step) error {
+func (f *Folder) checkAll(ctx context.Context, p *Plan, steps []*Step) error {
 	const perSave = 1000
+	line, kinds := &p.line, f.kindsOf(p)
 	for some := range slices.Chunk(steps, perSave) {
-		inParallel(ctx, len(some), func(i int) { f.check(ctx, line.Checker, some[i]) })
+		inParallel(ctx, len(some), func(i int) { f.check(ctx, line, kinds, some[i]) })
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -190,14 +187,15 @@ func (f *Folder) saveVerdicts(steps []*Step) {
 }
 
 // check sets the verdict of a step. It changes nothing else, so several may run at once.
-func (f *Folder) check(ctx context.Context, checker Checker, s *Step) {
-	e := f.record.get(s.source.path)
+func (f *Folder) check(ctx context.Context, line *Line, kinds func() resultKinds, s *Step) {
+	checker, e := line.Checker, f.record.get(s.source.path)
 	results := e.results
-	if s.Action == Adopt {
-		results = task.Map(s.results, func(there found) content { return there.content })
+	if s.Action == Adopt && s.results != nil { // once they are adopted, only the record has them
+		results = s.foundContents()
 	}
+	s.verdict = verdict{}
 	if checker == nil {
-		f.checkEmpty(s, results)
+		f.checkEmpty(line, kinds, s, results)
 		return
 	}
 	earlier := parseVerdict(e.note)
@@ -217,6 +215,10 @@ func (f *Folder) check(ctx context.Context, checker Checker, s *Step) {
 	}
 }
 
+func (s *Step) foundContents() []content {
+	return task.Map(s.results, func(there found) content { return there.content })
+}
+
 // noteOutline completes a new verdict with the outline of the source, and doubts a source that has shrunk.
 func (s *Step) noteOutline(earlier outline) {
 	now := outlineOf(s.Path, s.source.Size)
@@ -227,17 +229,6 @@ func (s *Step) noteOutline(earlier outline) {
 	}
 	if s.verdict.Kind == NoDoubt {
 		s.verdict.Doubt = shrunk
-	}
-}
-
-// checkEmpty is all that can be said about the results of an unknown command.
-func (f *Folder) checkEmpty(s *Step, results []content) {
-	for _, r := range results {
-		now, err := StampOf(f.abs(r.path))
-		if err == nil && r.isEmptied(now.Size, s.source.Size) {
-			s.verdict.Doubt, s.doubted = Doubt{Damaged, "is empty"}, f.abs(r.path)
-			return
-		}
 	}
 }
 
@@ -264,10 +255,14 @@ func (f *Folder) judge(ctx context.Context, checker Checker, s *Step, results []
 	return verdict{Doubt: checker.CheckSource(s.Path)}
 }
 
-// reviewMade checks what a run has delivered, because a source may be cut off.
+// reviewMade checks what a run has delivered, because a source may be cut off. The new results may also show that empty ones are markers.
 func (r *pass) reviewMade(ctx context.Context, p *Plan) error {
-	if p.line.Checker == nil {
+	if len(r.made) == 0 {
 		return nil
 	}
-	return r.checkAll(ctx, &p.line, slices.DeleteFunc(p.With(Start), func(s *Step) bool { return !r.made[s.source.path] }))
+	isUnaffected := func(s *Step) bool {
+		isMade := s.Action == Start && r.made[s.source.path]
+		return !isMade && !s.mayBeMarker
+	}
+	return r.checkAll(ctx, p, slices.DeleteFunc(slices.Clone(p.Steps), isUnaffected))
 }

@@ -40,6 +40,8 @@ type Line struct {
 	Divide func(items []string) [][]string
 	// Checker, if set, says whether results are whole. Without one, only an empty result is in doubt.
 	Checker Checker
+	// KindOf, if set, returns the same text for the paths of results that are alike, such as the logs of all items. It must be safe for concurrent use.
+	KindOf func(result string) string
 
 	// The next fields are for rows.
 	Newest int64 // the latest date of the files that all rows get; an older result is not adopted
@@ -74,6 +76,9 @@ type Step struct {
 	results []found
 	verdict verdict
 	doubted string // the path of the result that the verdict is about
+	// mayBeMarker means that this result was adopted empty, and that no result of its kind is known to have content.
+	mayBeMarker bool
+	redone      *Step // the doubtful step that Force has replaced by this one
 }
 
 // Plan is what a run would do.

@@ -43,20 +43,24 @@ func (f *Folder) Run(ctx context.Context, p *Plan, runner Runner, perJob int) (S
 	r.printer = &printer{folder: f, line: &p.line}
 	err := r.continueJobs(ctx, p)
 	if err == nil {
-		r.note(ctx, p)
+		r.noteWork(&p.line)
+		r.noteSteps(ctx, p, p.Steps)
 		err = cmp.Or(f.save(), context.Cause(ctx))
 	}
 	if err == nil {
 		r.printer.begin(p)
 		err = r.printer.printReady()
 	}
-	steps := p.With(Start)
+	if len(p.With(Start)) > 0 && err == nil {
+		f.sayLacks(p)
+	}
+	var steps []*Step
+	if err == nil {
+		steps, err = r.tryMarker(ctx, p)
+	}
 	jobs := p.line.jobs(steps, perJob)
 	if len(jobs) > 1 && err == nil {
 		f.Say("lanjobs: %d %s run in %d jobs, one after the other.", len(steps), f.itemsWord(), len(jobs))
-	}
-	if len(jobs) > 0 && err == nil {
-		f.sayLacks(p)
 	}
 	for _, some := range jobs {
 		if err == nil {
@@ -150,11 +154,10 @@ func (r *pass) continueJobs(ctx context.Context, p *Plan) error {
 	return err
 }
 
-// note records the decisions that need no job.
-func (r *pass) note(ctx context.Context, p *Plan) {
-	r.noteWork(&p.line)
+// noteSteps records the decisions that need no job.
+func (r *pass) noteSteps(ctx context.Context, p *Plan, steps []*Step) {
 	left := r.readAhead
-	for _, s := range p.With(Keep, Adopt, Refuse) {
+	for _, s := range (&Plan{Steps: steps}).With(Keep, Adopt, Refuse) {
 		e := r.record.get(s.source.path)
 		switch s.Action {
 		case Refuse:

@@ -90,7 +90,7 @@ func (r *pass) report(p *Plan) Summary {
 			if r.made[s.source.path] {
 				sum.MadeInDoubt++
 			}
-		case s.Action == Keep, s.Action == Adopt, r.made[s.source.path]:
+		case s.Action == Keep, s.Action == Adopt, s.Action == Question, r.made[s.source.path]:
 			sum.Done++
 		default:
 			sum.Waiting++

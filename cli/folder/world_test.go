@@ -50,7 +50,9 @@ type world struct {
 	// resultsInDir puts results into cfg.Dir also if their names are those of sources.
 	resultsInDir bool
 	checker      Checker
-	plan         *Plan // of the latest run
+	// leavesEmpty, if set, reports whether the command makes a result empty.
+	leavesEmpty func(name string) bool
+	plan        *Plan // of the latest run
 }
 
 type fakeJob struct {
@@ -175,7 +177,7 @@ func (w *world) sync() (Summary, error) {
 	if !w.seesWriters {
 		f.writing = func() map[string]bool { return nil }
 	}
-	line := Line{Work: w.work, Unnamed: w.unnamed, Dirs: []string{w.in}, Checker: w.checker, Results: func(item string) ([]string, bool) {
+	line := Line{Work: w.work, Unnamed: w.unnamed, Dirs: []string{w.in}, Checker: w.checker, KindOf: filepath.Ext, Results: func(item string) ([]string, bool) {
 		if w.unpredictable {
 			return nil, false
 		}
@@ -240,14 +242,19 @@ func (w *world) Collect(ctx context.Context, id task.JobID, d *Delivery) (err er
 			step(func() { d.Failed(ctx, item, "exit 1") })
 			continue
 		}
-		text := j.work + "(" + j.read[item] + ")"
+		text := func(name string) string {
+			if w.leavesEmpty != nil && w.leavesEmpty(name) {
+				return ""
+			}
+			return j.work + "(" + j.read[item] + ")"
+		}
 		result := func(name string) Result {
-			return Result{w.resultPath(name), int64(len(text)), filestore.SumOfText(text)}
+			return Result{w.resultPath(name), int64(len(text(name))), filestore.SumOfText(text(name))}
 		}
 		step(func() { w.must(d.Expect(ctx, map[string][]Result{item: task.Map(w.resultsOf(item), result)})) })
 		complete := true
 		for _, name := range w.resultsOf(item) {
-			step(func() { complete = w.deliver(ctx, d, item, result(name), text) && complete })
+			step(func() { complete = w.deliver(ctx, d, item, result(name), text(name)) && complete })
 		}
 		if complete {
 			step(func() { w.must(d.Arrived([]string{item})) })
@@ -259,7 +266,7 @@ func (w *world) Collect(ctx context.Context, id task.JobID, d *Delivery) (err er
 // deliver does what package transfer does with a result, and reports whether it is in the folder now.
 func (w *world) deliver(ctx context.Context, d *Delivery, item string, result Result, text string) bool {
 	name := filepath.Base(result.Path)
-	if w.read(name) == text {
+	if w.read(name) == text && exists(w.path(name)) {
 		return d.Awaits(item)
 	}
 	admitted, err := false, w.refuses(name)

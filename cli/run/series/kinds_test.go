@@ -1,0 +1,25 @@
+package series
+
+import (
+	"path/filepath"
+	"testing"
+)
+
+func TestResultsOfOnePatternAreOfOneKind(t *testing.T) {
+	dir := t.TempDir()
+	kindOf := kindsIn(dir, []string{"done/${LANJOBS_ITEM}", "done/${LANJOBS_ITEM}.ok", "out/${LANJOBS_ITEM_STEM}/*"})
+	kinds := [][]string{
+		{"done/a.jpg", "done/2024/b.png"},
+		{"done/a.jpg.ok", "done/2024/b.png.ok"},
+		{"out/a/_SUCCESS", "out/b/_SUCCESS"},
+		{"out/a/1.csv", "out/b/2.csv"},
+	}
+	seen := map[string]bool{}
+	for _, pair := range kinds {
+		first, second := kindOf(filepath.Join(dir, pair[0])), kindOf(filepath.Join(dir, pair[1]))
+		if first != second || seen[first] {
+			t.Errorf("%q have the kinds %q and %q, after %v", pair, first, second, seen)
+		}
+		seen[first] = true
+	}
+}
