@@ -25,6 +25,9 @@ func JobIDFrom(text string) JobID {
 	return JobID("j" + base32.NewEncoding(JobIDChars).EncodeToString(sum[:5]))
 }
 
+// ManualRun begins the name of a scheduled run that a person has triggered.
+const ManualRun = "manual "
+
 // Follower is a schedule that runs after a job, as seen from that job.
 type Follower struct {
 	Schedule string `json:"schedule"`

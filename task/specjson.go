@@ -3,7 +3,6 @@ package task
 import (
 	"bytes"
 	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	jsonv2 "encoding/json/v2"
 	"io"
@@ -73,19 +72,6 @@ func (s *Spec) Sum() [sha256.Size]byte {
 	h := sha256.New()
 	_ = s.writeJSON(h) // a spec has no value that JSON lacks, and writing to a hash cannot fail
 	return [sha256.Size]byte(h.Sum(nil))
-}
-
-// WorkSum returns a hash of what a job does, wherever it was typed and wherever its output goes.
-func (s *Spec) WorkSum() Sum {
-	plain := s.WithoutDates().WithReader()
-	plain.Source = ""
-	plain.Home.Node = ""
-	plain.FromCommand = false
-	plain.Home.Waits, plain.Parent = false, Parent{}
-	plain.FromRun, plain.Recipe = false, ""
-	plain.Stages = Map(plain.Stages, StageSpec.withoutTrees)
-	sum := plain.Sum()
-	return Sum(hex.EncodeToString(sum[:]))
 }
 
 // DecodeSpec decodes the JSON of a spec with the function decode. If the JSON is canonical, decode gets only its outline, and the items of

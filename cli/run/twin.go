@@ -87,7 +87,7 @@ func sharedItems(ctx context.Context, c *command.Call, j *apitype.JobView, spec 
 		return 0
 	}
 	theirs, err := c.API.Read(ctx, apitype.GetJobSpec.At(j.ID))
-	if err != nil || sumWithoutList(*theirs) != sumWithoutList(*spec) {
+	if err != nil || theirs.WorkSumWithoutList() != spec.WorkSumWithoutList() {
 		return 0
 	}
 	if theirs.Home.Offer != "" && !transfer.IsOfferedFrom(theirs, spec.Dir) {
@@ -114,18 +114,4 @@ func itemsOf(st *task.StageSpec) map[string][]task.File {
 		items[item] = st.FilesAt(position)
 	}
 	return items
-}
-
-// sumWithoutList is WorkSum without what follows from the list, and from the machines that are awake.
-func sumWithoutList(spec task.Spec) task.Sum {
-	st := spec.Stages[0]
-	st.Items = nil
-	st.ItemFiles = nil
-	st.OwnFiles = task.OwnFiles{}
-	st.SameFiles = nil
-	st.Shards = 0
-	st.Parallelism = 0
-	st.Lease = task.LeaseTerms{}
-	spec.Home, spec.Stages = task.Home{}, []task.StageSpec{st}
-	return spec.WorkSum()
 }

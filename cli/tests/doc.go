@@ -12,6 +12,7 @@
 //
 //	compat       what the releases have stored and named
 //	rules        the rules of the repository and of the manual
+//	samework     the table of what makes two jobs the same work, and its stored digests
 //	mutants      breaks the laws on purpose (make mutants)
 //
 // Their tools:

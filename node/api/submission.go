@@ -185,14 +185,8 @@ func jobFileError(diags []task.Diagnostic) error {
 	return p
 }
 
-// digestOf returns a hash of a spec. It does not depend on the comments and formatting of the job file, on the machine where the job is
-// submitted, on when its files were copied there, or on whether somebody waits for its output.
+// digestOf returns the hash by which the ledger recognises a spec that is submitted again.
 func digestOf(spec *task.Spec) []byte {
-	plain := *spec.WithoutDates()
-	plain.Home = task.Home{}
-	plain.Source = ""
-	plain.Reader = ""
-	plain.FromRun, plain.Recipe = false, ""
-	sum := plain.Sum()
+	sum := spec.Only(task.ForDigest).Sum()
 	return sum[:]
 }

@@ -14,21 +14,44 @@ import (
 // Same reports whether two specs come from the same job file, recipe or typed command, with the same values and inputs. Both must be what
 // lanjobs has made of their Source: a program that writes a spec itself may put anything there.
 func Same(a, b *task.Spec) bool {
-	if a.Notify != b.Notify || !sameValues(a, b) || !sameSentFiles(a, b) {
+	these, those := a.Only(task.ForKey), b.Only(task.ForKey)
+	if !maps.Equal(givenVariables(a), givenVariables(b)) || !sameJobInputs(these, those) {
 		return false
 	}
 	name := recipeOf(a)
 	if name != "" && name == recipeOf(b) {
-		return maps.Equal(origin.Of(a).SetKeys(), origin.Of(b).SetKeys()) && sameInputsOfCommonStages(a, b)
+		return maps.Equal(origin.Of(a).SetKeys(), origin.Of(b).SetKeys()) && sameInputsOfCommonStages(these, those)
 	}
-	return sameJobFile(a, b) && slices.EqualFunc(a.Stages, b.Stages, sameStageInputs)
+	return sameJobFile(a, b) && slices.EqualFunc(these.Stages, those.Stages, sameStageInputs)
 }
 
-// sameValues compares the values of parameters and of --set env.NAME. Defaults are part of the job file.
-func sameValues(a, b *task.Spec) bool {
-	return maps.Equal(givenParams(a), givenParams(b)) && maps.Equal(givenVariables(a), givenVariables(b))
+// sameJobInputs compares the inputs that belong to no single stage.
+func sameJobInputs(a, b *task.Spec) bool {
+	return maps.Equal(givenParams(a), givenParams(b)) && sameSentFiles(a, b) && exactSum(*a) == exactSum(*b)
 }
 
+// exactSum returns a hash of those inputs of a job that every version stores alike.
+func exactSum(spec task.Spec) [sha256.Size]byte {
+	spec.Params = nil
+	spec.Files = nil
+	spec.Stages = nil
+	return spec.Sum()
+}
+
+// exactStageSum is exactSum for a stage. Its variables and files are compared with those of the whole job.
+func exactStageSum(st task.StageSpec) [sha256.Size]byte {
+	st.Env = nil
+	st.Files = nil
+	st.ItemFiles = nil
+	st.OwnFiles = task.OwnFiles{}
+	st.SameFiles = nil
+	if len(st.Items) == 0 { // the columns are those of shards.from, which differ between the versions of a recipe
+		st.Columns = nil
+	}
+	return (&task.Spec{Stages: []task.StageSpec{st}}).Sum()
+}
+
+// givenParams returns the values of parameters. Defaults are part of the job file.
 func givenParams(spec *task.Spec) map[string]string {
 	values := map[string]string{}
 	for _, p := range spec.Params {
@@ -39,6 +62,7 @@ func givenParams(spec *task.Spec) map[string]string {
 	return values
 }
 
+// givenVariables returns the values of --set env.NAME.
 func givenVariables(spec *task.Spec) map[task.KV]bool {
 	set := map[task.KV]bool{}
 	for _, kv := range origin.Of(spec).Variables() {
@@ -81,10 +105,7 @@ func sameInputsOfCommonStages(a, b *task.Spec) bool {
 
 // sameStageInputs compares what a stage has read from outside of its job file.
 func sameStageInputs(a, b task.StageSpec) bool {
-	columnsAreOfTheFile := len(a.Items) == 0 // as those of shards.from, which differ between the versions of a recipe
-	sameColumns := columnsAreOfTheFile || slices.Equal(a.Columns, b.Columns)
-	sameList := slices.Equal(a.Items, b.Items) && sameColumns
-	return a.Name == b.Name && sameList && sameFingerprints(a.SameFiles, b.SameFiles)
+	return exactStageSum(a) == exactStageSum(b) && sameFingerprints(a.SameFiles, b.SameFiles)
 }
 
 // sameFingerprints compares the files that both stages have a fingerprint of. Which files get one is up to the version.

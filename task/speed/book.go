@@ -71,7 +71,8 @@ type Key struct {
 }
 
 // KeyOf returns the key of a stage. digest is the hash of its job's spec.
-func KeyOf(st *task.StageSpec, digest string) Key {
+func KeyOf(stage *task.StageSpec, digest string) Key {
+	st := stage.Only(task.ForSpeed)
 	return Key{Work: hash(append([]string{st.Name, st.Image, st.Run}, st.Command...)...), Spec: hash(digest)}
 }
 

@@ -88,16 +88,17 @@ func (s *Series) expectedAmong(spec *task.Spec) map[string]bool {
 	return expected
 }
 
-// WorkOf returns the digest of all that the results of a job depend on, besides its items. Where and how fast it runs does not count. Records
-// store the digest, so for the same job it must stay the same in later releases.
+// WorkOf returns the digest of all that the results of a job depend on, besides its items: the fields that count for task.ForSync. Records
+// store the digest, so its text keeps this order, and a new field adds nothing while it is not set.
 func WorkOf(ctx context.Context, f *folder.Folder, spec *task.Spec) (digest string, err error) {
 	var text strings.Builder
 	add := func(kind string, values ...string) { fmt.Fprintf(&text, "%s %q\n", kind, values) }
-	files := slices.Clone(spec.Files)
-	for _, p := range spec.Params {
+	what := spec.Only(task.ForSync)
+	files := slices.Clone(what.Files)
+	for _, p := range what.Params {
 		add("param", p.Name, p.Value)
 	}
-	for _, st := range spec.Stages {
+	for _, st := range what.Stages {
 		add("stage", st.Run, st.Shell, st.Setup, st.Image, st.Workdir, st.FilesFrom)
 		add("command", st.Command...)
 		if st.ItemIsStdin {

@@ -2,13 +2,12 @@ package alerts
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strings"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
-	"lanjobs/task/listed"
 	"lanjobs/task/text/wording"
 )
 
@@ -93,17 +92,10 @@ func (l *scan) unmended() (out []fsm.FailedJob) {
 			failed, names[j.Spec.Name] = append(failed, j), true
 		}
 	}
-	byWork, bySchedule := map[work]*fsm.Job{}, map[string]*fsm.Job{}
-	for _, j := range l.finished {
-		if names[j.Spec.Name] && (j.State == task.JobSucceeded || j.State == task.JobPartial) {
-			w := l.works.of(j.Spec)
-			byWork[w], bySchedule[j.Schedule] = later(byWork[w], j), later(bySchedule[j.Schedule], j)
-		}
-	}
-	delete(bySchedule, "") // a schedule is one work whatever is changed in it, but jobs without one are not
+	succeeded := l.successesOf(names)
 	latest := map[string]*fsm.Job{}
 	for _, j := range failed {
-		if !j.State.Final() || later(later(byWork[l.works.of(j.Spec)], bySchedule[j.Schedule]), j) == j {
+		if !j.State.Final() || later(succeeded.latest(j, l.works.of(j.Spec)), j) == j {
 			latest[j.Spec.Name] = later(latest[j.Spec.Name], j)
 		}
 	}
@@ -118,6 +110,43 @@ func (l *scan) unmended() (out []fsm.FailedJob) {
 	return out
 }
 
+// successes has the latest successful job of each work, and of each schedule. A schedule stays the same work when it is edited.
+type successes struct {
+	byWork     map[work]*fsm.Job
+	bySchedule map[string]*fsm.Job
+}
+
+// successesOf returns the successes of the jobs with some names.
+func (l *scan) successesOf(names map[string]bool) successes {
+	s := successes{map[work]*fsm.Job{}, map[string]*fsm.Job{}}
+	for _, j := range l.finished {
+		if !names[j.Spec.Name] || !j.State.Successful() {
+			continue
+		}
+		for _, w := range l.works.of(j.Spec).ends() {
+			s.byWork[w] = later(s.byWork[w], j)
+		}
+		if j.Schedule != "" && !l.hasOtherValues(j) {
+			s.bySchedule[j.Schedule] = later(s.bySchedule[j.Schedule], j)
+		}
+	}
+	return s
+}
+
+// hasOtherValues reports whether a person has triggered a run with values that its schedule does not have.
+func (l *scan) hasOtherValues(j *fsm.Job) bool {
+	st := l.standings[j.Schedule]
+	if st == nil || !strings.HasPrefix(j.Nominal, task.ManualRun) {
+		return false
+	}
+	return !slices.Equal(valuesOf(j.Spec.Params), valuesOf(st.Spec.Params))
+}
+
+// latest returns the latest success that stands for the work of a job, or nil.
+func (s successes) latest(j *fsm.Job, w work) *fsm.Job {
+	return later(s.byWork[w], s.bySchedule[j.Schedule])
+}
+
 // later returns the job that has ended later. Either may be nil.
 func later(a, b *fsm.Job) *fsm.Job {
 	if a == nil || b == nil {
@@ -127,45 +156,6 @@ func later(a, b *fsm.Job) *fsm.Job {
 		return b
 	}
 	return a
-}
-
-// work identifies what a job works on: its name, arguments, variables, folder, files, items and machines. It leaves out the script and
-// the limits, because changing those is how people fix a failure.
-type work [sha256.Size]byte
-
-// works remembers the work of specs from one evaluation to the next, because a spec may be large.
-type works struct{ now, before map[*fsm.Spec]work }
-
-// next forgets the specs that the last evaluation did not ask for.
-func (ws *works) next() { ws.now, ws.before = map[*fsm.Spec]work{}, ws.now }
-
-func (ws *works) of(spec *fsm.Spec) work {
-	w, known := ws.now[spec]
-	if !known {
-		w, known = ws.before[spec]
-		if !known {
-			w = workOf(spec.WithoutDates())
-		}
-		ws.now[spec] = w
-	}
-	return w
-}
-
-func workOf(spec *task.Spec) work {
-	what := task.Spec{Name: spec.Name, Files: spec.Files}
-	for _, st := range spec.Stages {
-		_, env := listed.Take(st.Env, "", 0)
-		what.Stages = append(what.Stages, task.StageSpec{Command: st.Command, Env: env, Workdir: st.Workdir, Files: st.Files, ItemFiles: st.ItemFiles,
-			OwnFiles: st.OwnFiles, Items: st.Items, Range: st.Range, Require: st.Require})
-	}
-	if spec.HasReports() { // its files are the code under test, which people edit between a red run and a green one
-		what.Files = nil
-		for i := range what.Stages {
-			st := &what.Stages[i]
-			st.Files, st.ItemFiles, st.OwnFiles = nil, nil, task.OwnFiles{}
-		}
-	}
-	return what.Sum()
 }
 
 // missedRuns is after how many runs in a row a machine that a scheduled broadcast did not reach is an alert.

@@ -36,18 +36,6 @@ func TestFailureStaysUntilTheSameWorkSucceeds(t *testing.T) {
 	o.expect("", "closed job_failed")
 }
 
-func TestEditedFilesAreTheSameWorkOnlyWithReports(t *testing.T) {
-	for _, reports := range [][]string{nil, {"junit.xml"}} {
-		with := func(code string) work {
-			return workOf(&task.Spec{Files: []task.File{{Name: "tax.py", Data: []byte(code)}}, Stages: []task.StageSpec{{Reports: reports}}})
-		}
-		isSame := with("red") == with("green")
-		if isSame != (reports != nil) {
-			t.Errorf("with the reports %q, an edit leaves the work the same: %v", reports, isSame)
-		}
-	}
-}
-
 func TestFailureThatExpiresIsNotCalledResolved(t *testing.T) {
 	o := newOffice(t, "nas")
 	o.save("save1", "photos", "cp", 1)
