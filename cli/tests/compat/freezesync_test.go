@@ -61,6 +61,9 @@ func (f *freezer) syncFolders() {
 		lines = append(lines, s.replaced(), s.replacedVideos())
 		lines = append(lines, s.replacedByTwoLines()...)
 	}
+	if slices.Contains(releasesFrom(f.t, firstWithRows), f.commit) {
+		lines = append(lines, s.orderedSweep(), s.tableSweep(), s.rowsWithFiles(), s.reported(), s.emptyResult(), s.cutVideo())
+	}
 	stop()
 	text, err := json.MarshalIndent(lines, "", " ")
 	f.check(err)
@@ -194,15 +197,19 @@ func (s *syncFreezer) scheduled(folder string, flags ...string) syncLine {
 	return line
 }
 
-// packWithDates writes the files of a folder into an archive. Records have dates in nanoseconds, which a zip file would round.
+// packWithDates writes the files of a folder into an archive. Records have dates in nanoseconds, which a zip file would round. The archive
+// also has the folders, because the notes in .lanjobs-replaced are empty ones.
 func (f *freezer) packWithDates(dir, name string) {
 	file, err := os.Create(filepath.Join(f.out, name))
 	f.check(err)
 	compressed := gzip.NewWriter(file)
 	archive := tar.NewWriter(compressed)
 	f.check(fs.WalkDir(os.DirFS(dir), ".", func(path string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() {
+		if err != nil {
 			return err
+		}
+		if e.IsDir() {
+			return archive.WriteHeader(&tar.Header{Name: path + "/", Typeflag: tar.TypeDir, Mode: 0o755})
 		}
 		info, err := e.Info()
 		f.check(err)

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"lanjobs/cli/exit"
 	"lanjobs/cli/tests/harness"
@@ -34,6 +35,17 @@ stages:
 workdir: ROOT/shop
 files: [price.sql]
 run: cat price.sql
+`,
+	"suite/tests.yaml": `name: tests
+shards: {items: [passes, fails]}
+reports: ['junit/*.xml']
+retry: {attempts: 1}
+run: echo "$LANJOBS_ITEM" >> "$HOME/ran"; mkdir -p junit; echo "it $LANJOBS_ITEM" > "junit/$LANJOBS_ITEM.xml"; test "$LANJOBS_ITEM" = passes
+`,
+	"service/start.yaml": `name: service
+workdir: ROOT/service
+leave_running: true
+run: echo started >> starts; sleep 600 & echo $! > pid
 `,
 	"job/price.sql": "price 10\n",
 	"shop/stock":    "a file of the user\n",
@@ -68,13 +80,35 @@ func (f *freezer) workdirs() {
 	putFile(d, "shop/price.sql", "price 25, edited by hand\n")
 	d.Must("run", "job/apply.yaml")
 
+	questions := []string{"ls", "schedule ls", "schedule show " + schedule, "schedule show " + schedule + " --file",
+		"show backup", "show backup --attempts", "show backup --file"}
+	if slices.Contains(releasesFrom(f.t, firstWithRows), f.commit) {
+		f.failTests(d)
+		f.leaveServiceRunning(d)
+		questions = append(questions, "show tests", "show tests --shards", "show tests --file", "show service", "show service --attempts", "show service --file")
+	}
+
 	answers := map[string]json.RawMessage{}
-	for _, command := range []string{"ls", "schedule ls", "schedule show " + schedule, "schedule show " + schedule + " --file",
-		"show backup", "show backup --attempts", "show backup --file"} {
+	for _, command := range questions {
 		answers[command] = json.RawMessage(answer(d, command))
 	}
 	stop()
 	f.writeJSON("workdirs.json", answers)
 	f.packWithDates(d.Cwd, "workdirs.tar.gz")
 	f.pack(d.Path("data"), "workdirs.zip")
+}
+
+// failTests runs a job with reports, of which one shard fails. Nobody fetches them.
+func (f *freezer) failTests(d *harness.Desk) {
+	_, diag, code := d.Try("submit", "suite/tests.yaml", "--wait")
+	if code != exit.Bad {
+		f.t.Fatalf("the tests end with %d: %s", code, diag)
+	}
+}
+
+// leaveServiceRunning runs a job whose program is still alive when the data folder is packed.
+func (f *freezer) leaveServiceRunning(d *harness.Desk) {
+	d.Must("submit", "service/start.yaml", "--wait")
+	pid := servicePID(d)
+	f.t.Cleanup(func() { f.check(syscall.Kill(pid, syscall.SIGKILL)) })
 }

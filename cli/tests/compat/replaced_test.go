@@ -49,6 +49,23 @@ func TestReplacedFilesOfReleasesStay(t *testing.T) {
 	})
 }
 
+// The notes of a release still say which of two lines has kept a file.
+func TestReplacedFilesOfReleasesKeepTheirOwners(t *testing.T) {
+	harness.EachCommit(t, releasesFrom(t, firstWithRows), func(t *testing.T, commit string) {
+		lines := slices.DeleteFunc(frozenSyncLines(t, commit), func(l syncLine) bool { return l.Folder != "replaced-by-two-lines" })
+		line, other := lines[0], lines[1]
+		d := harness.NewDesk(t, "lanjobs")
+		d.Serve("init", "--foreground")
+		d.Cwd = filepath.Join(unpackSyncFolders(t, commit), line.Folder)
+		line.Args = slices.Insert(line.Args, 1, "--keep-replaced", "0")
+		runAgain(t, d, line)
+		left := slices.Collect(maps.Keys(replacedFiles(t, d.Cwd)))
+		if len(left) != 1 || filepath.Base(left[0]) != filepath.Base(other.ReusedResult) {
+			t.Errorf("%q are left, want only the earlier %s", left, other.ReusedResult)
+		}
+	})
+}
+
 // replacedFiles returns the content of the files in each .lanjobs-replaced below a folder.
 func replacedFiles(t *testing.T, dir string) map[string]string {
 	files := filesIn(t, dir)

@@ -4,6 +4,7 @@ package compat
 
 import (
 	"archive/tar"
+	"cmp"
 	"compress/gzip"
 	"encoding/json"
 	"errors"
@@ -27,8 +28,9 @@ import (
 
 const (
 	firstWithSync = "5d7da71e"
-	ranFile       = "ran"   // in the home folder; the commands of the frozen lines add their item to it
-	spareSource   = "spare" // in the folder of each line; no line takes it for a source
+	firstWithRows = "d7e021e3" // also the first with reports, doubts, leave_running and notes in .lanjobs-replaced
+	ranFile       = "ran"      // in the home folder; the commands of the frozen lines add their item to it
+	spareSource   = "spare"    // in the folder of each line; no line takes it for a source
 )
 
 // syncLine is a line that has kept a frozen folder up to date. sync.json lists them, so fields may only be added.
@@ -39,9 +41,13 @@ type syncLine struct {
 	IsVideo  bool     `json:"is_video,omitempty"` // its work needs ffmpeg, and notes nothing in ranFile
 	Made     []string `json:"made,omitempty"`     // the results that are neither adopted nor their own source
 	Failed   []string `json:"failed,omitempty"`   // the items that fail every time
+	Doubtful []string `json:"doubtful,omitempty"` // the results that every run names as in doubt
+	Prints   []string `json:"prints,omitempty"`   // parts of standard output that come from the record
 
-	// If spareSource gets the name NewSource, the line makes NewResult of it. Except for a video, its content is NewText.
+	// If spareSource gets the name NewSource, the line makes NewResult of it, unless it has no results. Except for a video, its content is NewText.
 	NewSource string `json:"new_source"`
+	NewItem   string `json:"new_item,omitempty"` // the row that is new, if NewSource is a list
+	NewReport string `json:"new_report,omitempty"`
 	NewResult string `json:"new_result"`
 	NewText   string `json:"new_text,omitempty"`
 
@@ -131,20 +137,26 @@ func checkStaysDone(t *testing.T, d *harness.Desk, line syncLine) {
 		if line.IsVideo {
 			systemtest.NeedPrograms(t, "ffmpeg", "ffprobe")
 		} else {
-			items = append(items, line.NewSource)
+			items = append(items, cmp.Or(line.NewItem, line.NewSource))
 		}
 		if err := os.Rename(filepath.Join(d.Cwd, spareSource), filepath.Join(d.Cwd, line.NewSource)); err != nil {
 			t.Fatal(err)
 		}
 		runAgain(t, d, line, items...)
-		result := repo.ReadText(t, d.Cwd, line.NewResult)
-		if !line.IsVideo && result != line.NewText {
+		after := userFiles(t, d.Cwd)
+		if result := after[line.NewResult].content; !line.IsVideo && result != line.NewText {
 			t.Errorf("%s has %q, want %q", line.NewResult, result, line.NewText)
 		}
-		after := userFiles(t, d.Cwd)
+		for _, name := range []string{line.NewSource, line.NewResult, line.NewReport} {
+			if name != "" && after[name].content == "" {
+				t.Errorf("%s is missing or empty", name)
+			}
+		}
 		delete(after, line.NewSource)
 		delete(after, line.NewResult)
+		delete(after, line.NewReport)
 		delete(before, spareSource)
+		delete(before, line.NewSource)
 		checkUntouched(t, before, after)
 	})
 }
@@ -158,7 +170,7 @@ func backdateResults(t *testing.T, dir string, line syncLine) {
 	}
 }
 
-// runAgain runs a line, which must process its failed items and the new ones, and no others.
+// runAgain runs a line, which must process its failed items and the new ones, and no others. It must still know its answers and doubts.
 func runAgain(t *testing.T, d *harness.Desk, line syncLine, newItems ...string) {
 	t.Helper()
 	wantCode := exit.Done
@@ -171,6 +183,19 @@ func runAgain(t *testing.T, d *harness.Desk, line syncLine, newItems ...string) 
 	items := takeRanItems(d)
 	if code != wantCode || !slices.Equal(items, wantItems) {
 		t.Errorf("exit %d after running %q, want exit %d after running %q\n%s%s", code, items, wantCode, wantItems, out, diag)
+	}
+	for _, part := range line.Prints {
+		if !strings.Contains(out, part) {
+			t.Errorf("the output lacks %q: %q", part, out)
+		}
+	}
+	if hasDoubts := strings.Contains(diag, "in doubt"); hasDoubts != (len(line.Doubtful) > 0) {
+		t.Errorf("want %q in doubt:\n%s", line.Doubtful, diag)
+	}
+	for _, result := range line.Doubtful {
+		if !strings.Contains(diag, result) {
+			t.Errorf("%s is in doubt, but not named:\n%s", result, diag)
+		}
 	}
 }
 
@@ -254,7 +279,13 @@ func unpackWithDates(t *testing.T, commit, name string) (root string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := writeWithDate(filepath.Join(root, header.Name), archive, header.ModTime); err != nil {
+		path := filepath.Join(root, header.Name)
+		if header.Typeflag == tar.TypeDir {
+			err = os.MkdirAll(path, 0o755)
+		} else {
+			err = writeWithDate(path, archive, header.ModTime)
+		}
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

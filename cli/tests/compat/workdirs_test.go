@@ -6,7 +6,10 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -29,7 +32,52 @@ func TestJobsWithWorkdirsOfReleasesOpenWhole(t *testing.T) {
 		checkImportedScheduleRuns(d)
 		checkRetryStartsAtUndoneStage(d)
 		checkWorkdirKeepsReplacedFiles(d)
+		if slices.Contains(releasesFrom(t, firstWithRows), commit) {
+			checkReportsArrive(d)
+			checkServiceStartsOnlyOnRequest(d)
+		}
 	})
+}
+
+// checkReportsArrive fetches the reports of a shard that has succeeded and of one that has failed. They replace those of an earlier run.
+func checkReportsArrive(d *harness.Desk) {
+	if err := os.Mkdir(filepath.Join(d.Cwd, "junit"), 0o755); err != nil {
+		d.T.Fatal(err)
+	}
+	putFile(d, "junit/fails.xml", "an earlier report\n")
+	_, diag, _ := d.Try("get", "tests")
+	want := map[string]string{"passes.xml": "it passes\n", "fails.xml": "it fails\n"}
+	if reports := filesIn(d.T, filepath.Join(d.Cwd, "junit")); !maps.Equal(reports, want) {
+		d.T.Errorf("the reports are %q, want %q\n%s", reports, want, diag)
+	}
+	if items := takeRanItems(d); len(items) > 0 {
+		d.T.Errorf("%q have run again", items)
+	}
+}
+
+// checkServiceStartsOnlyOnRequest checks a job with leave_running whose program was alive when it was frozen, and is gone now.
+func checkServiceStartsOnlyOnRequest(d *harness.Desk) {
+	if starts := repo.ReadText(d.T, d.Cwd, "service/starts"); starts != "started\n" {
+		d.T.Errorf("the job has run again: %q", starts)
+	}
+	frozen := servicePID(d)
+	d.Must("retry", "service", "--all", "--yes", "--wait")
+	pid := servicePID(d)
+	if pid == frozen {
+		d.T.Fatal("the retry has started no program")
+	}
+	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
+		d.T.Errorf("the program of the retry has not outlived its task: %v", err)
+	}
+}
+
+// servicePID returns the process that the job "service" has started last.
+func servicePID(d *harness.Desk) int {
+	pid, err := strconv.Atoi(strings.TrimSpace(repo.ReadText(d.T, d.Cwd, "service/pid")))
+	if err != nil {
+		d.T.Fatal(err)
+	}
+	return pid
 }
 
 // checkImportedScheduleRuns checks that the line of a crontab still has its folder, its environment, its secret and its input.
