@@ -29,9 +29,9 @@ export GOTOOLCHAIN := $(shell sed -n 's/^toolchain //p' go.mod)
 # The program needs this flag. All targets get it, so that they share what was compiled.
 export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
-build dist cross lint quick test test-all race-packages sim fuzz mutants: export GOGC ?= 400
+build dist cross lint quick test test-all race-short race-packages sim fuzz mutants: export GOGC ?= 400
 
-.PHONY: help build install uninstall dist quick test test-all race race-packages race-hundred sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm vm-all blender compare bench bench-files bench-rows bench-film bench-clips bench-pipe bench-sync bench-unequal bench-cpu screenshots mutants release-check clean
+.PHONY: help build install uninstall dist quick test test-all race race-short race-packages race-hundred sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm vm-all blender compare bench bench-files bench-rows bench-film bench-clips bench-pipe bench-sync bench-unequal bench-cpu screenshots mutants release-check clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -68,7 +68,7 @@ bin/nfpm-$(NFPM_VERSION)/nfpm:
 GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE)
 
 # The property tests get other seeds in test-all and race.
-quick test: export RAPID_SEED ?= 1
+quick test race-short: export RAPID_SEED ?= 1
 
 quick: ## all packages with few seeds and without their slow tests
 	LANJOBS_SEEDS=2 $(GO_TEST) -short -skip "$$(sh .ci/left-to.sh test test-all)" ./...
@@ -80,8 +80,14 @@ test-all: ## the same, and the tests that play hours or months of virtual time
 	$(GO_TEST) -timeout 30m ./...
 
 # Otherwise each process that a test starts sleeps for a second before it exits.
-race-packages race-hundred: export GORACE = atexit_sleep_ms=0
+race-short race-packages race-hundred: export GORACE = atexit_sleep_ms=0
 RACE_TEST = CGO_ENABLED=1 $(GO) test -vet=off -race -timeout 3h
+
+# The second command adds the tests that make quick leaves out, and in which the most goroutines meet.
+race-short: export LANJOBS_SEEDS = 2
+race-short: ## make quick with the race detector, in the packages that have goroutines (needs a C compiler)
+	packages=$$(sh .ci/concurrent.sh) && $(RACE_TEST) -short -skip "$$(sh .ci/left-to.sh test test-all)" $$packages
+	$(RACE_TEST) -run 'StormsLose|AnyOrder|ConcurrentReads|ConcurrentAttempts' ./node/clustertest ./node/api ./task/runner
 
 # One after the other, also with -j: together they need too much memory.
 race: ## make test-all with the race detector (needs a C compiler)

@@ -2,12 +2,12 @@
 # The steps of .ci/run. A step is a function that ends at its first failure. It runs tests with make or "$GO", which is cli/tests/strictgo.
 # $work is a temporary folder, and $conda_bin holds the step's programs from conda-forge.
 
-every_change=(readme scripts test e2e sim lint chaos programs ffmpeg vet-cross)
-before_release=(vm test-all race race-hundred mutants wine wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender chaos-mutants)
+every_change=(readme scripts test e2e sim lint wine race-build race-short chaos programs ffmpeg vet-cross)
+before_release=(vm test-all race race-hundred mutants wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender chaos-mutants)
 
 # These steps run in the background during the named ones that follow them. They wait more than they work, or use only one CPU.
 # Do not add vm: an emulated machine that waits for a CPU misses the few seconds that it has before a sleep.
-declare -A beside=([install]=readme [e2e]='sim lint' [chaos]='programs ffmpeg vet-cross')
+declare -A beside=([install]=readme [e2e]='sim lint' [wine]=race-build [chaos]='programs ffmpeg vet-cross')
 
 for_network='git iproute2 nftables util-linux e2fsprogs procps'
 for_tasks='curl python3 procps util-linux podman runc busybox-static'
@@ -19,6 +19,8 @@ declare -A debian=(
 	[test]=$for_test
 	[e2e]=$for_e2e
 	[wine]="$for_wine ffmpeg"
+	[race-build]='gcc libc6-dev'
+	[race-short]="$for_test gcc libc6-dev"
 	[chaos]=$for_network
 	[programs]='exim4-daemon-light prometheus util-linux'
 	[ffmpeg]=ffmpeg
@@ -88,13 +90,24 @@ step-e2e() { # real processes, network namespaces and a browser, with the newest
 	other_e2e
 }
 
-step-sim() { # three new seeds of the clusters in virtual time
+step-sim() { # three new seeds of the clusters and of the lease model, in virtual time
 	echo "to repeat: make sim SEEDS=3 FIRST=$(first_seed)"
-	nice make sim SEEDS=3 FIRST="$(first_seed)" SIMULATED=./node/clustertest RUN='Night|Storms|AnyOrder|RandomMoment|Linearizable|LastMachineAwake|LoseTheirVotes'
+	nice make sim SEEDS=3 FIRST="$(first_seed)" SIMULATED='./node/clustertest ./node/worker' \
+		RUN='Night|Storms|AnyOrder|RandomMoment|Linearizable|LastMachineAwake|LoseTheirVotes|ModelHasOne'
 }
 
 step-wine() { # the Windows program under Wine
 	.ci/windows.sh
+}
+
+step-race-build() { # compiles for race-short, while Wine waits
+	local packages
+	mapfile -t packages < <(.ci/concurrent.sh)
+	CGO_ENABLED=1 nice "$GO" build -race "${packages[@]}"
+}
+
+step-race-short() { # the race detector, with the short tests of each package that has goroutines
+	make race-short
 }
 
 step-chaos() { # one seed of faults on real nodes
@@ -151,7 +164,7 @@ step-test-all() { # make test, and the tests that play hours or months of virtua
 	make test-all
 }
 
-step-race() { # the race detector, in all packages
+step-race() { # the race detector, with the long tests of all packages
 	make race-packages
 }
 
