@@ -33,6 +33,8 @@ const (
 	OmitIgnored      OmitReason = "ignored"       // git ignores it
 	OmitHiddenFolder OmitReason = "hidden_folder" // a folder outside a git checkout whose name begins with a dot
 	OmitVenv         OmitReason = "venv"          // a virtual environment of Python
+	OmitTooLarge     OmitReason = "too_large"     // a hidden folder of node_modules for which the job has no room
+	OmitBadName      OmitReason = "bad_name"      // a file in such a folder whose name a job cannot have
 )
 
 // MaxOmissions is how many omissions the ledger keeps for the results of a shard.
@@ -52,6 +54,8 @@ var omitTexts = map[OmitReason]string{
 	OmitIgnored:      "ignored by git; to send one, name it too",
 	OmitHiddenFolder: "hidden folder; to send one, name it too",
 	OmitVenv:         "a venv works only where it was made; make it with setup",
+	OmitTooLarge:     "hidden folder for which the job has no room; if the task needs it, install the packages with setup",
+	OmitBadName:      "a job cannot have a file of this name",
 }
 
 // ShowOmissions describes omissions, with one text for each reason: "a.png, b.png (broken link)".

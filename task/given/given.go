@@ -72,7 +72,10 @@ func givenVariables(spec *task.Spec) map[task.KV]bool {
 }
 
 func sameSentFiles(a, b *task.Spec) bool {
-	return maps.EqualFunc(sentFiles(a), sentFiles(b), sameFile)
+	these, those := sentFiles(a), sentFiles(b)
+	dropUnshared(these, those)
+	dropUnshared(those, these)
+	return maps.EqualFunc(these, those, sameFile)
 }
 
 func sentFiles(spec *task.Spec) map[string]task.File {

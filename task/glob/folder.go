@@ -22,7 +22,8 @@ type folderWalk struct {
 	ask     Ignored
 	ignored map[string][]string // as git spells them, by their composed paths
 
-	packages Packages
+	packages   Packages
+	workspaces map[string]bool // the results of isInWorkspace
 }
 
 // place is what a walk knows about a folder from those above it.
@@ -36,6 +37,7 @@ type place struct {
 // ignores. Elsewhere it leaves out hidden folders, which hold caches and keys, except in a PackagesDir. ask may be nil.
 func Folder(fsys fs.FS, dir string, ask Ignored, visited *int) (Matches, Packages, error) {
 	w := &folderWalk{globber: globber{fsys: fsys, visited: visited, above: map[string][]fs.FileInfo{}}, ask: ask, ignored: map[string][]string{}}
+	w.workspaces = map[string]bool{}
 	err := w.walk(dir, true, place{packages: packagesAbove(dir)})
 	return w.Matches, w.packages, explainDenied(err)
 }
@@ -97,13 +99,18 @@ func (w *folderWalk) entry(name string, e fs.DirEntry, in place) error {
 func (w *folderWalk) file(name string, e fs.DirEntry, in place) error {
 	before := len(w.Files)
 	err := w.step(name, nil, e)
-	if in.incidental {
-		w.packages.Incidental = append(w.packages.Incidental, w.Files[before:]...)
+	if in.incidental && len(w.Files) > before {
+		if why := checkIncidental(w.fsys, name); why != "" {
+			w.Files = w.Files[:before]
+			w.omit(name, why)
+			return nil
+		}
+		w.packages.Incidental = append(w.packages.Incidental, name)
 	}
 	if in.packages == "" {
 		return err
 	}
-	if link, isLink := linkAt(w.fsys, name, e); isLink {
+	if link, isLink := linkAt(w.fsys, name, e); isLink && w.needsLink(link, in) {
 		w.packages.Followed = append(w.packages.Followed, link)
 	}
 	return err
@@ -121,7 +128,7 @@ func (w *folderWalk) subfolder(name string, e fs.DirEntry, in place) error {
 			w.packages.Unfollowed = append(w.packages.Unfollowed, link)
 			return nil
 		}
-		if isLink {
+		if isLink && w.needsLink(link, in) {
 			w.packages.Followed = append(w.packages.Followed, link)
 		}
 		if !staysInside { // somebody's project, as after npm link: its hidden folders may hold keys

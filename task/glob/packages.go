@@ -1,6 +1,7 @@
 package glob
 
 import (
+	"encoding/json"
 	"io/fs"
 	"path"
 	"path/filepath"
@@ -17,7 +18,7 @@ const PackagesDir = "node_modules"
 type Packages struct {
 	// Incidental has those of Matches.Files that are in a hidden folder which would be left out elsewhere.
 	Incidental []string
-	// Followed are the links whose files are in Matches.Files under the name of the link.
+	// Followed are the links that should arrive as links. Matches.Files has their files under the name of the link too.
 	Followed []task.Link
 	// Unfollowed are the links to folders in such a hidden folder. pnpm has one for each dependency, so copies would multiply.
 	Unfollowed []task.Link
@@ -27,6 +28,66 @@ type Packages struct {
 func packagesAbove(name string) string {
 	parts := strings.Split(name, "/")
 	return path.Join(parts[:slices.Index(parts, PackagesDir)+1]...)
+}
+
+// HiddenInPackages returns the outermost hidden folder on the path of a file that is below a PackagesDir, or "".
+func HiddenInPackages(name string) string {
+	parts := strings.Split(name, "/")
+	inPackages := false
+	for i, part := range parts[:len(parts)-1] {
+		if inPackages && strings.HasPrefix(part, ".") {
+			return path.Join(parts[:i+1]...)
+		}
+		inPackages = inPackages || part == PackagesDir
+	}
+	return ""
+}
+
+// needsLink reports whether a link in a PackagesDir should arrive as one. A package from elsewhere arrives as a copy, so that an archive
+// of the PackagesDir has it. But the members of a workspace are built in their own folders, and then used through their links.
+func (w *folderWalk) needsLink(link task.Link, in place) bool {
+	return in.incidental || packagesAbove(link.Target) != "" || w.isInWorkspace(path.Dir(in.packages))
+}
+
+// isInWorkspace reports whether a folder, or one above it, declares workspaces for npm, yarn or pnpm.
+func (w *folderWalk) isInWorkspace(dir string) bool {
+	is, known := w.workspaces[dir]
+	if !known {
+		is = declaresWorkspaces(w.fsys, dir) || dir != "." && w.isInWorkspace(path.Dir(dir))
+		w.workspaces[dir] = is
+	}
+	return is
+}
+
+func declaresWorkspaces(fsys fs.FS, dir string) bool {
+	isFile := func(name string) bool {
+		info, err := fs.Stat(fsys, path.Join(dir, name))
+		return err == nil && info.Mode().IsRegular()
+	}
+	if isFile("pnpm-workspace.yaml") {
+		return true
+	}
+	if !isFile("package.json") {
+		return false
+	}
+	var manifest struct {
+		Workspaces any `json:"workspaces"`
+	}
+	text, err := fs.ReadFile(fsys, path.Join(dir, "package.json"))
+	return err == nil && json.Unmarshal(text, &manifest) == nil && manifest.Workspaces != nil
+}
+
+// checkIncidental returns why a file that nobody has named cannot be sent, or "". It must not make the job fail.
+func checkIncidental(fsys fs.FS, name string) task.OmitReason {
+	if task.BadFileName(name) != "" {
+		return task.OmitBadName
+	}
+	file, err := fsys.Open(name)
+	if err != nil {
+		return task.OmitUnreadable
+	}
+	_ = file.Close()
+	return ""
 }
 
 // linkAt returns the link that a folder's entry is. It returns false for other files, and if the target is not inside fsys.

@@ -2,9 +2,15 @@ package glob
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
+
+	"lanjobs/task"
 )
 
 func TestNodeModulesKeepsItsHiddenFoldersAndLinks(t *testing.T) {
@@ -24,7 +30,7 @@ func TestNodeModulesKeepsItsHiddenFoldersAndLinks(t *testing.T) {
 		{found.Files, "[N/.bin/a N/.pnpm/a/N/a/cli N/.pnpm/b/N/b/lib N/a/cli N/own/main own/main]"},
 		{found.LeftOut, "[{.cache hidden_folder} {N/own/.keys hidden_folder} {own/.keys hidden_folder}]"},
 		{packages.Incidental, "[N/.bin/a N/.pnpm/a/N/a/cli N/.pnpm/b/N/b/lib]"},
-		{packages.Followed, "[{N/.bin/a N/a/cli} {N/a N/.pnpm/a/N/a} {N/own own}]"},
+		{packages.Followed, "[{N/.bin/a N/a/cli} {N/a N/.pnpm/a/N/a}]"},
 		{packages.Unfollowed, "[{N/.pnpm/a/N/b N/.pnpm/b/N/b}]"},
 	} {
 		if got := fmt.Sprint(c.got); got != inPackages.Replace(c.want) {
@@ -37,5 +43,44 @@ func TestNodeModulesKeepsItsHiddenFoldersAndLinks(t *testing.T) {
 		if _, packages, _ := Folder(disk, dir, ask, new(0)); len(packages.Incidental)+len(packages.Unfollowed) > 0 {
 			t.Errorf("%s: %+v", dir, packages)
 		}
+	}
+}
+
+func TestLinkThatLeavesNodeModulesIsACopyExceptInAWorkspace(t *testing.T) {
+	inPackages := strings.NewReplacer("N/", "node_modules/").Replace
+	const always = "{app/N/.bin/tool tool} {app/N/dep N/.pnpm/dep}"
+	for _, c := range []struct{ file, text, want string }{
+		{"package.json", `{"name": "workspaces"}`, always},
+		{"package.json", `{"workspaces": ["*"]}`, always + " {app/N/lib lib}"},
+		{"pnpm-workspace.yaml", "packages: ['*']", always + " {app/N/lib lib}"},
+	} {
+		dir := tree(t, task.Map([]string{"tool", "lib/main", "N/.pnpm/dep/main", "app/N/.bin/tool -> ../../../tool", "app/N/dep -> ../../N/.pnpm/dep",
+			"app/N/lib -> ../../lib", "app/N/self -> .."}, inPackages)...)
+		if err := os.WriteFile(filepath.Join(dir, c.file), []byte(c.text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		found, packages, err := Folder(os.DirFS(dir), ".", nil, new(0))
+		if got := fmt.Sprint(packages.Followed); err != nil || got != inPackages("["+c.want+"]") || !slices.Contains(found.Files, "app/node_modules/lib/main") {
+			t.Errorf("%s: the links are %s, and the files %q: %v", c.text, got, found.Files, err)
+		}
+	}
+}
+
+// closedFiles is a disk on which the files named "closed" cannot be opened.
+type closedFiles struct{ fstest.MapFS }
+
+func (c closedFiles) Open(name string) (fs.File, error) {
+	if strings.HasSuffix(name, "/closed") {
+		return nil, fs.ErrPermission
+	}
+	return c.MapFS.Open(name)
+}
+
+func TestFileInAHiddenFolderOfNodeModulesThatCannotBeSentIsLeftOut(t *testing.T) {
+	long := "node_modules/.cache/" + strings.Repeat("n", task.MaxFileName)
+	disk := closedFiles{fstest.MapFS{"node_modules/.cache/closed": {}, long: {}, "node_modules/.cache/x": {}}}
+	found, _, err := Folder(disk, ".", nil, new(0))
+	if err != nil || len(found.Files) != 1 || len(found.LeftOut) != 2 {
+		t.Errorf("%+v: %v", found, err)
 	}
 }

@@ -34,29 +34,32 @@ func (a *attacher) attach(spec *task.Spec, f *file) {
 	if f.stages[0] != f.top {
 		a.takeOwnPatterns(f.top, nil)
 	}
-	a.addFiles(spec, f)
+	lists := a.addFiles(spec, f)
 	for i, patterns := range own {
 		if len(patterns) > 0 {
 			a.addOwnFiles(spec, &spec.Stages[i], f.stages[i], patterns)
 		}
 	}
+	a.fitPackages(spec)
+	a.embed(spec, lists)
 	a.folder.packages.addTo(spec)
 	keepFromSetup(spec)
 	spec.Origins = a.folder.sent.origins()
 }
 
-// addFiles adds the input files of the job and of each stage to the job spec. Up to a total size limit, it embeds their content.
-// For the other files it records only name, mode and size; the submitting client uploads them later.
-func (a *attacher) addFiles(spec *task.Spec, f *file) {
-	type list struct {
-		scope *scope
-		files *[]task.File
-	}
-	lists := []list{{f.top, &spec.Files}}
+// fileList is the files of the job, or those that all shards of a stage get.
+type fileList struct {
+	scope *scope
+	files *[]task.File
+}
+
+// addFiles adds the input files of the job and of each stage to the job spec, with name, mode and size.
+func (a *attacher) addFiles(spec *task.Spec, f *file) []fileList {
+	lists := []fileList{{f.top, &spec.Files}}
 	for i, s := range f.stages {
 		st := &spec.Stages[i]
 		if s != f.top {
-			lists = append(lists, list{s, &st.Files})
+			lists = append(lists, fileList{s, &st.Files})
 		}
 		patterns, _ := s.values["shards.files"].([]string)
 		if len(patterns) > 0 && a.o.List != nil {
@@ -82,7 +85,12 @@ func (a *attacher) addFiles(spec *task.Spec, f *file) {
 		slices.Sort(sent)
 		*x.files = a.describe(join(x.scope.path, "files"), slices.Compact(sent))
 	}
-	slices.SortStableFunc(lists, func(x, y list) int { return cmp.Compare(task.TotalSize(*x.files), task.TotalSize(*y.files)) })
+	return lists
+}
+
+// embed adds the content of files, up to a total size limit. The submitting client uploads the others later.
+func (a *attacher) embed(spec *task.Spec, lists []fileList) {
+	slices.SortStableFunc(lists, func(x, y fileList) int { return cmp.Compare(task.TotalSize(*x.files), task.TotalSize(*y.files)) })
 	room := int64(task.MaxFilesBytes)
 	for _, file := range spec.AllFiles() { // a file of an earlier job stays in the form that it has
 		room -= int64(len(file.Data))

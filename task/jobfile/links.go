@@ -55,6 +55,10 @@ func (p *packageFiles) addTo(spec *task.Spec) {
 		}
 		spec.Incidental[name] = true
 	}
+	p.addLinks(spec)
+}
+
+func (p *packageFiles) addLinks(spec *task.Spec) {
 	for i := range spec.Stages {
 		if st := &spec.Stages[i]; st.Workdir == "" && len(p.targets) > 0 {
 			sent := task.Map(slices.Concat(spec.Files, st.Files, st.OwnFiles.Files), func(f task.File) string { return f.Name })

@@ -14,7 +14,7 @@ import (
 
 func TestALinkIsMadeOnlyIfItsTargetHasAllThatItsCopyHas(t *testing.T) {
 	dir, long := t.TempDir(), strings.NewReplacer("N/", "node_modules/").Replace
-	for _, entry := range []string{"N/.pnpm/a/cli", "N/.pnpm/b/lib", "own/main", "own/dist", "N/.pnpm/a/b -> ../b", "N/.bin/a -> ../a/cli", "N/a -> .pnpm/a",
+	for _, entry := range []string{"N/.pnpm/a/cli", "N/.pnpm/b/lib", "own/main", "own/dist", "pnpm-workspace.yaml", "N/.pnpm/a/b -> ../b", "N/.bin/a -> ../a/cli", "N/a -> .pnpm/a",
 		"N/own -> ../own"} {
 		name, target, isLink := strings.Cut(long(entry), " -> ")
 		name = filepath.Join(dir, name)
