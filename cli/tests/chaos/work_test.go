@@ -88,6 +88,20 @@ func newChaosJob(work chaostest.Work, dice *rand.Rand) chaosJob {
 			items, j.want["out/"+item] = append(items, item), chaostest.SumOf([]byte(item))
 		}
 		j.keys = fmt.Sprintf("shards: {items: [%s], size: %d}\nresults: ['out/*']\nPROGRAM", strings.Join(items, ", "), 3+dice.IntN(6))
+	case chaostest.Closing: // per_machine spreads the shards, so that a fault of any machine meets one
+		const shards = 4
+		size := harness.AnyOf(dice, 1, 2)
+		var items []string
+		for i := range shards * size {
+			item := fmt.Sprint("item", i)
+			items = append(items, item)
+			j.want["out/"+item] = chaostest.SumOf([]byte(item))
+		}
+		list := "items: [" + strings.Join(items, ", ") + "]"
+		if size > 1 {
+			list += fmt.Sprint(", size: ", size)
+		}
+		j.keys = fmt.Sprintf("shards: {%s}\nper_machine: 1\nresults: ['out/*']\nPROGRAM", list)
 	case chaostest.Burst:
 		j.keys = fmt.Sprintf("shards: %d\nPROGRAM", burstShards)
 		for i := range burstShards {

@@ -16,6 +16,7 @@ const (
 	Resumes          Count = "attempts that went on from a checkpoint"
 	Words            Count = "conditional writes confirmed"
 	Items            Count = "items of batches confirmed"
+	CutResults       Count = "results that a task has cut at SIGTERM"
 	Travelled        Count = "results read by a later stage"
 	ShortAttempts    Count = "attempts in bursts"
 	ListAttempts     Count = "attempts with a line of a long list"
@@ -72,7 +73,7 @@ const manySeeds = 10
 var floors = []floor{
 	{Attempts, 60, waiting}, {Checkpoints, 40, waiting}, {Resumes, 2, waiting}, {Words, 10, waiting}, {Items, 20, waiting}, {Travelled, 6, waiting},
 	{ShortAttempts, 200, waiting}, {ListAttempts, 20, waiting}, {PrintingAttempts, 30, waiting}, {CardAttempts, 5, waiting},
-	{ScheduledRuns, 10, waiting}, {FollowingRuns, 1, waiting}, {Cleanups, 2, waiting},
+	{ScheduledRuns, 10, waiting}, {FollowingRuns, 1, waiting}, {Cleanups, 2, waiting}, {CutResults, 3, waiting},
 	{UnevenAttempts, 30, waiting}, {Overgrown, 1, waiting}, {BrokenAttempts, 1, waiting}, {FilesIn, 1, waiting}, {FilesOut, 1, waiting},
 	{Jobs, 10, planning},                              // one of each kind, two bursts, and the list of the slow link
 	{Results, 30, planning}, {Events, 1000, planning}, // the bursts alone have more
@@ -87,7 +88,7 @@ var floors = []floor{
 
 // counted says which lines are counted, apart from Starts.
 var counted = map[Verb]Count{Saved: Checkpoints, Added: Words, Finished: Items, RunsAt: ScheduledRuns, RunsAfter: FollowingRuns,
-	CaughtUp: SlowLists, Grows: Overgrown, Fails: BrokenAttempts, CleansUp: Cleanups}
+	CaughtUp: SlowLists, Grows: Overgrown, Fails: BrokenAttempts, CleansUp: Cleanups, Cuts: CutResults}
 
 // shortWork says how the attempts are counted that are many and short.
 var shortWork = map[Work]Count{Burst: ShortAttempts, List: ListAttempts, Printing: PrintingAttempts, Hungry: UnevenAttempts, Picky: UnevenAttempts}

@@ -21,6 +21,7 @@ const (
 	Moving    Work = "moving"    // like Steps, with on_slow: move; in each job another machine is far slower
 	Files     Work = "files"     // two stages whose inputs and results travel
 	Batches   Work = "batches"   // shards that ask for one item after the other
+	Closing   Work = "closing"   // shards and batches that close a half-written result at SIGTERM, and exit with 0
 	Burst     Work = "burst"     // hundreds of shards that end at once, so that machines get them ahead of time
 	List      Work = "list"      // shards with the lines of a list that is committed in parts
 	Printing  Work = "printing"  // lists and batches whose output somebody waits for, with run -k
@@ -58,6 +59,7 @@ const (
 	Added     Verb = "added"     // the word Name
 	Finds     Verb = "finds"     // the last stage finds the words Name, with commas, in the list
 	Makes     Verb = "makes"     // it begins the result Name
+	Cuts      Verb = "cuts"      // it has got SIGTERM, and closes the result Name before that is whole
 	Finishing Verb = "finishing" // the item whose result is Name
 	Finished  Verb = "finished"  // the item whose result is Name
 	Reads     Verb = "reads"     // it got the result Name of the stage before, which fence N has made

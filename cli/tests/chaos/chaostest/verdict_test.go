@@ -67,6 +67,13 @@ func goodHistory() *History {
 		say(Finished, "out/item", 0)
 		succeed("out/item", "item")
 
+		attempt(Closing, id("x"), "main", "a", 0)
+		say(Makes, "out/item", 0)
+		say(Cuts, "out/item", 0)
+		attempt(Closing, id("x"), "main", "b", 0)
+		say(Makes, "out/item", 0)
+		succeed("out/item", "item")
+
 		ends := []string{"a", FirewalledMachine}
 		attempt(Files, id("f"), "first", ends[i%2], 0)
 		say(Makes, "mid/0", 0)
@@ -295,7 +302,7 @@ func TestFaultsGoOnUntilEachKindOfWorkWasDone(t *testing.T) {
 	if !WorkedEnough(goodHistory().Lines) {
 		t.Error("the good history has too little work")
 	}
-	for _, verb := range []Verb{Starts, Saved, Added, Finished, Reads, RunsAt, RunsAfter, Grows, Fails} {
+	for _, verb := range []Verb{Starts, Saved, Added, Finished, Reads, RunsAt, RunsAfter, Grows, Fails, Cuts} {
 		h := goodHistory()
 		if h.drop(verb); WorkedEnough(h.Lines) {
 			t.Errorf("no line says %s, and that is enough", verb)

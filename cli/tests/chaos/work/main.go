@@ -100,6 +100,8 @@ func (a *attempt) run(ctx context.Context) error {
 		return a.mix(stage == "first")
 	case work == chaostest.Batches:
 		return a.batch(ctx)
+	case work == chaostest.Closing:
+		return a.closing(ctx)
 	case work == chaostest.Printing:
 		return a.print(ctx)
 	case work == chaostest.Hungry:
