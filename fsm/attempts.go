@@ -83,6 +83,7 @@ var clusterEnds = []task.End{task.EndLeaseExpired, task.EndNotConfirmed, task.En
 // cleanOutcome truncates the fields of an attempt's reported outcome to the sizes that may be stored.
 func cleanOutcome(o task.Outcome) task.Outcome {
 	o.End = task.End(clip.Bytes(string(o.End), maxEndLength))
+	o.AfterStop = task.StopReason(clip.Bytes(string(o.AfterStop), maxEndLength))
 	o.Message = clipText(o.Message)
 	o.Lacks = task.Need{Kind: clipID(o.Lacks.Kind), Name: clipText(o.Lacks.Name)}
 	o.Tail = clip.LastBytes(o.Tail, task.MaxTailBytes)
@@ -134,6 +135,11 @@ func (c *Report) acceptLateSuccess(s *State, ref task.ShardRef, r *task.Report) 
 	e.dequeue()
 	e.noteKilled(r.Killed)
 	e.addUsage(r.Usage, r.Outcome)
+	if r.Outcome.AfterStop != "" {
+		o := cleanOutcome(r.Outcome)
+		e.record(o, false)
+		e.noteDoubt(o)
+	}
 	e.succeed(outputs)
 	e.emit(task.EventShardState, task.Event{From: "pending", To: "succeeded", Reason: "finished while its machine was away"})
 	e.endIfDone()
@@ -155,10 +161,14 @@ func (e shardEdit) endAttempt(o task.Outcome, made *produced) {
 	e.sh.Ended = e.s.Clock
 	e.noteSetup(o)
 	verdict := e.spec.Retry.Judge(o)
+	if e.stopsItself(o) {
+		verdict = task.VerdictPermanent
+	}
 	if verdict == task.VerdictSucceeded {
-		if o.ExitCode != 0 { // record a success with a nonzero exit code, so that users see it
+		if o.ExitCode != 0 || o.AfterStop != "" { // record an unusual success, so that users see it
 			e.recordSuccess(o)
 		}
+		e.noteDoubt(o)
 		e.succeed(made.outputs)
 	} else {
 		e = e.withRoom()
@@ -339,6 +349,8 @@ func (e shardEdit) deadReason(o task.Outcome, v task.Verdict) string {
 		return e.s.Nodes.goneReason(pin)
 	case o.End == task.EndSetupFailed:
 		return o.String()
+	case o.IsUnproven():
+		return unprovenReason(o, v == task.VerdictPermanent || e.sh.Extra.Ends >= maxNodeDowns)
 	case v == task.VerdictPermanent:
 		return o.String() + " is permanent (exit_codes)" + o.Detail()
 	case e.sh.Extra.Ends >= maxNodeDowns:

@@ -8,6 +8,9 @@ import (
 
 // Needs returns the level that the command needs.
 func (c *Report) Needs() task.Feature {
+	if slices.ContainsFunc(c.Reports, func(r task.Report) bool { return r.Outcome.AfterStop != "" }) {
+		return task.Stopping
+	}
 	if slices.ContainsFunc(c.Reports, func(r task.Report) bool { return r.Killed != "" }) {
 		return task.Leftovers
 	}

@@ -65,6 +65,9 @@ func (s *State) NeededLevel() int {
 		if level < task.Reporting.Level && j.storesReports() {
 			level = task.Reporting.Level
 		}
+		if level < task.Stopping.Level && j.storesStops() {
+			level = task.Stopping.Level
+		}
 		if len(j.Warnings) > 0 {
 			level = max(level, Warnings.Level)
 		}

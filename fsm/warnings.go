@@ -27,6 +27,7 @@ type WarningKind string
 const (
 	WarnKilled   WarningKind = "killed"   // a successful task of a cleanup or a scheduled run has left programs, which were killed
 	WarnRebooted WarningKind = "rebooted" // the machine of a preparation has restarted before the work was done
+	WarnDoubt    WarningKind = "doubt"    // the success of a shard may not be whole; see Job.FirstInDoubt
 )
 
 func (e stageEdit) warn(w Warning) {

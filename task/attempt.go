@@ -70,6 +70,9 @@ type Outcome struct {
 	// Lacks is what the machine lacked. If it is set, the shard goes to another machine and the attempt does not count. A node sets it
 	// whenever it sees its machine at fault, and the leader clears it when no machine is left that could do better.
 	Lacks Need `json:"lacks,omitzero"`
+	// AfterStop is why the task was told to stop, if it has then exited with 0 and nothing shows that it has finished. With EndExited,
+	// the success counts but is in doubt. Level 10.
+	AfterStop StopReason `json:"after_stop,omitempty"`
 }
 
 // String is the outcome in a few plain words: "exit 1", "killed by signal 9", "timed out".
@@ -137,10 +140,14 @@ var ReleaseReasons = Feature{Level: 6}
 
 // Full is Brief with the outcome's message.
 func (o Outcome) Full() string {
+	text := o.String() + o.Detail()
 	if o.released() {
-		return o.Brief()
+		text = o.Brief()
 	}
-	return o.String() + o.Detail()
+	if o.IsUnproven() {
+		text += "; exit code 0 after a stop does not count (on_stop)"
+	}
+	return text
 }
 
 // released reports whether a machine has given the attempt back for a reason of its own: it sleeps, yields, or its disk does not work.
@@ -203,16 +210,6 @@ func (r StopReason) End() End {
 		return EndShutdown
 	}
 	return EndLeaseLost
-}
-
-// MayFinish reports whether a task that was told to stop for this reason still succeeds by exiting with 0. That is true if the
-// task only had to leave its machine, because a rerun would repeat finished work. It is false after a cancel, timeout or stall.
-func (r StopReason) MayFinish() bool {
-	switch r {
-	case StopDrain, StopShutdown, StopSleep, StopLeaseLost, StopMove:
-		return true
-	}
-	return false
 }
 
 // Checkpoint is the progress that a task has saved; the next attempt gets it.

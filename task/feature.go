@@ -56,6 +56,7 @@ var Features = []Feature{
 	{Key: "on_oom", Level: 8, Used: inAnyStage(func(st *StageSpec) bool { return st.OnOOM != "" })},
 	LeaveRunning,
 	Reporting,
+	Stopping,
 }
 
 // newUses lists features that have no key or word of their own. Their Key describes them.

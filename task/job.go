@@ -116,6 +116,7 @@ type StageSpec struct {
 	// Undoes names the preparations that this cleanup stage takes back. A retry of the work between them starts with them.
 	Undoes []string `json:"undoes,omitempty"`
 	OnOOM  OnOOM    `json:"on_oom,omitempty"`
+	OnStop OnStop   `json:"on_stop,omitempty"`
 
 	// LeaveRunning lets the programs that a successful task has started live on, outside its lease and limits.
 	LeaveRunning bool `json:"leave_running,omitempty"`

@@ -116,6 +116,7 @@ func (h *fileHandlers) list(ctx context.Context, q *request) (*apitype.List[apit
 			if !selected.HasStage(j, i) || !listsResults && len(st.Reports) == 0 {
 				continue
 			}
+			inherited := j.InheritedDoubt(i)
 			for _, k := range (view.Selection{Stage: st.Name, Shards: selected.Shards}).All(j) {
 				if name != "" && !failed && len(selected.Shards) > 0 {
 					k = j.NowWith(i, k, name)
@@ -126,6 +127,7 @@ func (h *fileHandlers) list(ctx context.Context, q *request) (*apitype.List[apit
 						r.Stage = st.Name
 						r.Shard = k
 						r.NodeName = madeOn(v, sh)
+						r.Stopped = string(cmp.Or(sh.AfterStop(), inherited))
 						r.DeliveredTo = sh.DeliveredTo(r.Name)
 						out.Items = append(out.Items, r)
 						sums = append(sums, r.Sum)

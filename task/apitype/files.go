@@ -71,6 +71,9 @@ type ResultView struct {
 	Report      bool `json:"report,omitempty"`       // the key reports names the file, so its shard need not have succeeded
 	AlsoResult  bool `json:"also_result,omitempty"`  // the report is a result too
 	ShardFailed bool `json:"shard_failed,omitempty"` // the shard of the report has not succeeded
+
+	// Stopped is ShardView.Stopped of the shard, or of one in a stage that it needs.
+	Stopped string `json:"finished_after_stop,omitempty"`
 }
 
 // IsResult reports whether the file is more than a report.

@@ -180,6 +180,8 @@ type ShardView struct {
 	Pinned        task.NodeID      `json:"pinned,omitempty"` // the only machine that may run this shard of a broadcast
 	PinnedName    string           `json:"pinned_name,omitempty"`
 	Skipped       task.JobID       `json:"skipped,omitempty"` // if the shard was skipped: the earlier job in which its shard_key succeeded
+	// Stopped is set if the shard's success may not be whole: why its task was told to stop before it exited with 0, or "pipe".
+	Stopped string `json:"finished_after_stop,omitempty"`
 	// Batch is set if the shard has several items. Item is then the current one, or else the first.
 	Batch *BatchView `json:"batch,omitempty"`
 	// With items=1, a batch lists all its items, and a shard of a table names the cells of its rows.

@@ -173,6 +173,7 @@ func (b *builder) stageSpec(s *scope, set []task.KV) task.StageSpec {
 		ItemIsStdin:  get(s, "stdin", "") == "item",
 		OnSlow:       onSlow(s),
 		OnOOM:        onOOM(s),
+		OnStop:       onStop(s),
 		LeaveRunning: get(s, "leave_running", false),
 		Lease:        lease,
 		Retry:        b.retry(s),
@@ -244,6 +245,15 @@ func onSlow(s *scope) task.OnSlow {
 func onOOM(s *scope) task.OnOOM {
 	policy := task.OnOOM(get(s, "on_oom", ""))
 	if policy == task.OnOOMFail {
+		return ""
+	}
+	return policy
+}
+
+// onStop returns what exit code 0 means after a stop. The default policy, "auto", is returned as "".
+func onStop(s *scope) task.OnStop {
+	policy := task.OnStop(get(s, "on_stop", ""))
+	if policy == task.OnStopAuto {
 		return ""
 	}
 	return policy

@@ -45,6 +45,9 @@ func (c *checker) stageSpec(s *task.StageSpec) {
 	if !s.OnYield.Known() {
 		c.report(fmt.Sprintf("on_yield %s is not known", names.Quote(string(s.OnYield))), "one of release, freeze, finish; leave it out for auto", "on_yield")
 	}
+	if !s.OnStop.Known() {
+		c.report(fmt.Sprintf("on_stop %s is not known", names.Quote(string(s.OnStop))), "one of auto, rerun, trust", "on_stop")
+	}
 	if !s.OnOOM.Known() {
 		c.report(fmt.Sprintf("on_oom %s is not known", names.Quote(string(s.OnOOM))), "one of fail, continue", "on_oom")
 	}

@@ -81,8 +81,11 @@ func (c *Codec) outcome(o *task.Outcome) {
 	Signed(c, &o.Wait)
 	text(c, &o.Message)
 	text(c, &o.Tail)
-	if c.Reading || o.Lacks != (task.Need{}) {
+	if c.Reading || o.Lacks != (task.Need{}) || o.AfterStop != "" {
 		c.Fields(&o.Lacks)
+	}
+	if c.readsMore() || o.AfterStop != "" {
+		text(c, &o.AfterStop)
 	}
 }
 

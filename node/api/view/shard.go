@@ -19,6 +19,7 @@ func (v *View) ShardView(j *fsm.Job, i, k int, attempts bool) apitype.ShardView 
 	out.Item = j.Item(i, k)
 	out.Pinned = j.PinnedTo(i, k)
 	out.Skipped = sh.Skipped()
+	out.Stopped = string(sh.AfterStop())
 	if out.Pinned != "" {
 		out.PinnedName = v.Nodes.NameOf(out.Pinned)
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"lanjobs/fsm"
+	"lanjobs/task"
+	"lanjobs/task/text/clip"
 )
 
 // Warning says what may have spoiled the work of a job.
@@ -14,6 +16,8 @@ func (e *Explainer) Warning(j *fsm.Job, w fsm.Warning) string {
 		who = "stage " + stage.Name + " of " + who
 	}
 	switch {
+	case w.Kind == fsm.WarnDoubt:
+		return e.doubt(j, w.Stage, who)
 	case w.Kind == fsm.WarnRebooted:
 		return fmt.Sprintf("%s has restarted after %s, which its boot may have undone", machine, who)
 	case stage.LeaveRunning:
@@ -22,3 +26,26 @@ func (e *Explainer) Warning(j *fsm.Job, w fsm.Warning) string {
 	}
 	return fmt.Sprintf("lanjobs killed what %s left running on %s (%s). To let it live on, set leave_running: true", who, machine, w.Programs)
 }
+
+// doubt names the shards of a stage whose success may not be whole.
+func (e *Explainer) doubt(j *fsm.Job, stage int, who string) string {
+	first, count := j.FirstInDoubt(stage)
+	if count == 0 {
+		return "a task of " + who + " has run again, because its result was in doubt"
+	}
+	sh := j.Shard(stage, first)
+	if j.Stages[stage].Len() > 1 {
+		who = fmt.Sprintf("shard %d of %s", first, who)
+	}
+	if item := j.Item(stage, first); item != "" {
+		who += " (" + task.ShowFile(clip.End(item, maxDoubtedItem)) + ")"
+	}
+	text := fmt.Sprintf("%s on %s %s, so its work may be cut short", who, e.Nodes.At(sh.Node).Name(), sh.AfterStop().Doubt())
+	if count > 1 {
+		text += fmt.Sprintf(", like that of %d more", count-1)
+	}
+	return text + ". " + sh.AfterStop().Remedy()
+}
+
+// maxDoubtedItem cuts an item that is a long row or line.
+const maxDoubtedItem = 120
