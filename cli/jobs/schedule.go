@@ -184,7 +184,15 @@ func removeSchedule(ctx context.Context, c *command.Call, s *apitype.ScheduleVie
 	return s, text, err
 }
 
+// resumedText says when a schedule runs again, and what may keep it from that, such as a run that lanjobs pause has paused.
 func resumedText(s *apitype.ScheduleView) string {
+	if s.State == "active" && s.Note != "" {
+		return nextRunText(s) + ". Note: " + s.Note
+	}
+	return nextRunText(s)
+}
+
+func nextRunText(s *apitype.ScheduleView) string {
 	if len(s.Next) > 0 {
 		return fmt.Sprintf("%s runs again, next %s", s.Name, s.Next[0].Local)
 	}

@@ -82,6 +82,18 @@ func TestScheduleViews(t *testing.T) {
 	c.get("/v1/schedules/nightly?next=x").problem(400, "invalid", "is not a number")
 }
 
+func TestResumedScheduleNamesItsPausedRun(t *testing.T) {
+	c := scheduled(t)
+	var run apitype.SubmitReply
+	c.ask("POST", "/v1/schedules/nightly/trigger", "").ok(&run)
+	c.do(0, &fsm.SetJob{Job: run.ID, Action: fsm.JobPause})
+	var s apitype.ScheduleView
+	c.ask("POST", "/v1/schedules/nightly/resume", "").ok(&s)
+	if !strings.Contains(s.Note, "lanjobs resume "+string(run.ID)) || !c.state.Jobs.Get(run.ID).Paused {
+		t.Errorf("the note is %q, and the run is paused: %v", s.Note, c.state.Jobs.Get(run.ID).Paused)
+	}
+}
+
 func TestScheduleActions(t *testing.T) {
 	c := scheduled(t)
 	var s apitype.ScheduleView

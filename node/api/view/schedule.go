@@ -44,6 +44,7 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) apitype.ScheduleView {
 	if err == nil {
 		zone, out.Next = c.Zone(), nextRuns(s, c, v.now, max(n, 1))
 	}
+	paused := v.pausedRun(s)
 	switch {
 	case err != nil:
 		out.State, out.Note = ScheduleInvalid, "this machine cannot compute its next runs: "+task.Explain(err).Detail
@@ -55,6 +56,8 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) apitype.ScheduleView {
 		out.State = ScheduleBlocked
 		out.Note = "cannot run: " + v.sinceHalt() + "; what helps: " + paste.Command("lanjobs status")
 		n = 0
+	case paused != "":
+		out.Note = fmt.Sprintf("its run %s is paused: %s", paused, paste.Command("lanjobs resume %s", paused))
 	case v.isStranded(s):
 		out.Note = v.Why().CannotRun(&s.Spec.Spec)
 	case s.Waiting != nil:
@@ -82,6 +85,22 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) apitype.ScheduleView {
 		}
 	}
 	return out
+}
+
+// pausedRun returns an unfinished run of a schedule that is paused, or the paused child of one, or "".
+func (v *View) pausedRun(s *fsm.Schedule) task.JobID {
+	for _, id := range s.Recent {
+		run := v.Jobs.Get(id)
+		if run == nil || run.State.Final() {
+			continue
+		}
+		for _, j := range append(v.Jobs.Children(run), run) {
+			if j.Paused && !j.State.Final() {
+				return j.ID
+			}
+		}
+	}
+	return ""
 }
 
 // isFailing returns ScheduleView.Failing. Runs that hang or are replaced have no result, so only an alert tells of them.
