@@ -94,6 +94,18 @@ type Alert struct {
 // Open reports whether the problem still exists.
 func (a *Alert) Open() bool { return a.Until == 0 }
 
+// The rules whose alerts have no reminders, because what they find may well be meant.
+const (
+	RuleFilesInDoubt   = "files_in_doubt"
+	RuleFilesWaiting   = "files_waiting"
+	RuleProgramsKilled = "programs_killed"
+)
+
+// HasReminders reports whether an open alert is sent again each day until somebody acknowledges it.
+func (a *Alert) HasReminders() bool {
+	return a.Rule != RuleFilesInDoubt && a.Rule != RuleFilesWaiting && a.Rule != RuleProgramsKilled
+}
+
 // Matches reports whether selector names the alert's subject or its rule. An empty selector matches every alert.
 func (a *Alert) Matches(selector Subject) bool {
 	return selector == "" || selector == a.Subject || selector == SubjectRule+Subject(a.Rule)

@@ -13,8 +13,9 @@ var LauncherCommand = []string{"lanjobs", "task", "launch"}
 
 // The keys in the key-value store of a launcher.
 const (
-	ChildKey  = "child" // the id of the latest child job; the ledger writes it
-	CountsKey = "files" // FileCounts as JSON
+	ChildKey   = "child"   // the id of the latest child job; the ledger writes it
+	CountsKey  = "files"   // FileCounts as JSON
+	WaitingKey = "waiting" // a list of WaitingFile as JSON; absent if no file waits
 )
 
 // Parent names the attempt of a launcher that has submitted a job.
@@ -33,6 +34,13 @@ type FileCounts struct {
 	// Replaced counts the files that are kept in .lanjobs-replaced, because results have taken their places.
 	Replaced      int   `json:"replaced,omitempty"`
 	ReplacedBytes int64 `json:"replaced_bytes,omitempty"`
+}
+
+// WaitingFile is a source that a run has left for the next one, because a program has it open or changes it.
+type WaitingFile struct {
+	Name     string `json:"name"` // as people read it
+	Size     int64  `json:"size"`
+	Modified int64  `json:"modified"` // Unix milliseconds, by the clock of its disk
 }
 
 // IsLauncher reports whether the job is a launcher.

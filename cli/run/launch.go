@@ -1,9 +1,11 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"os"
 	"slices"
 
 	"lanjobs/cli/command"
@@ -15,6 +17,7 @@ import (
 	"lanjobs/task/origin"
 	"lanjobs/task/replaced"
 	"lanjobs/task/taskclient"
+	"lanjobs/task/text/clip"
 	"lanjobs/task/text/paste"
 )
 
@@ -28,6 +31,7 @@ type launcher struct {
 	parent   task.Parent
 	earlier  task.JobID // the job that an interrupted attempt has left
 	retried  bool
+	plan     *folder.Plan // of a line with --sync, once it is known
 }
 
 // Launch implements task.LauncherCommand. dispatch parses a command line, and runs it with a function.
@@ -125,6 +129,7 @@ func (l *launcher) notePlan(ctx context.Context, f *folder.Folder, p *folder.Pla
 	if l == nil {
 		return
 	}
+	l.plan = p
 	if due := len(p.With(folder.Start, folder.Continue)); due > 0 {
 		l.count(ctx, task.FileCounts{Done: p.UpToDate(), Doubtful: len(p.Doubts()), Waiting: due + len(p.With(folder.Wait)),
 			Failed: len(p.With(folder.Skip, folder.Refuse))}, f.Replaced().Count())
@@ -140,6 +145,45 @@ func (l *launcher) noteSummary(ctx context.Context, sum folder.Summary) {
 		_, _ = l.task.StatePut(ctx, task.ChildKey, nil, new(uint64(0)))
 	}
 	l.count(ctx, task.FileCounts{Done: sum.Done, Doubtful: sum.Doubtful, Waiting: sum.Waiting, Failed: sum.Failed}, sum.Replaced)
+	if l.plan != nil {
+		l.noteWaiting(ctx, waitingFiles(l.plan.With(folder.Wait)))
+	}
+}
+
+// noteWaiting stores the files that are left for the next run, so that the leader notices one that is left out for ever.
+func (l *launcher) noteWaiting(ctx context.Context, files []task.WaitingFile) {
+	if len(files) == 0 {
+		return
+	}
+	if text, err := json.Marshal(files); err == nil {
+		_, _ = l.task.StatePut(ctx, task.WaitingKey, text, nil) // a loss only delays an alert
+	}
+}
+
+// These limits keep the value of task.WaitingKey small.
+const (
+	maxWaitingFiles = 20
+	maxWaitingName  = 300
+)
+
+// waitingFiles returns the sources of some steps that have not changed for the longest time. A row counts as one source.
+func waitingFiles(steps []*folder.Step) []task.WaitingFile {
+	all := task.Map(steps, func(s *folder.Step) task.WaitingFile {
+		waiting := task.WaitingFile{Name: clip.LastBytes(s.Show(), maxWaitingName)}
+		files := []folder.Item{s.Item}
+		if s.Row != nil {
+			files = s.Row.Files
+		}
+		for _, file := range files {
+			if info, err := os.Stat(file.Path); err == nil { // a file that is gone does not wait in the next run
+				waiting.Size += info.Size()
+				waiting.Modified = max(waiting.Modified, info.ModTime().UnixMilli())
+			}
+		}
+		return waiting
+	})
+	slices.SortStableFunc(all, func(a, b task.WaitingFile) int { return cmp.Compare(a.Modified, b.Modified) })
+	return all[:min(len(all), maxWaitingFiles)]
 }
 
 // count stores the counts that schedule show prints.

@@ -132,18 +132,15 @@ func (w *watch) facts(now time.Duration) alerts.Facts {
 	return f
 }
 
-// ping sends a heartbeat, with any serious problems, to the watchdog channels. An isolated leader soon loses leadership, so its heartbeats
+// ping sends a heartbeat, with any urgent problems that are unattended, to the watchdog channels. An isolated leader soon loses leadership, so its heartbeats
 // stop too.
 func (w *watch) ping(ctx context.Context) {
 	var to []task.Channel
 	n := task.Notification{Kind: task.NotifyAlive}
 	w.cfg.Log.Read(func(s *fsm.State) {
-		n.Cluster, n.ID = s.PublicName(), fmt.Sprintf("%s-alive-%d", s.PublicName(), w.clock.now(s).Unix())
-		for _, a := range s.Alerts.List {
-			if a.Open() && a.Severity == task.SeverityHigh {
-				n.Alerts = append(n.Alerts, a.Alert)
-			}
-		}
+		wall := w.clock.now(s)
+		n.Cluster, n.ID = s.PublicName(), fmt.Sprintf("%s-alive-%d", s.PublicName(), wall.Unix())
+		n.Alerts = alerts.Unattended(s, wall)
 		for _, ch := range s.Alerts.Channels {
 			if ch.Watchdog() {
 				to = append(to, *ch)

@@ -160,3 +160,16 @@ func TestProcScheduledSyncReportsAFailedFileOnce(t *testing.T) {
 	}
 	l.trigger("pick", task.JobFailed)
 }
+
+func TestProcWatchedFileThatStaysOpenAlerts(t *testing.T) {
+	l := newScheduleLab(t)
+	l.put("in/home.db", "rows")
+	database, err := os.OpenFile(filepath.Join(l.Dir, "in", "home.db"), os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer database.Close()
+	l.Must(l.n, "alerts", "rule", task.RuleFilesWaiting, "--after", "1s")
+	l.Must(l.n, "run", "--schedule", "1s", "--name", "dump", "--sync", "--each", "in/*.db", "--results", "{/.}.sql", "--", "cp", "{}", "{/.}.sql")
+	l.WaitFor(time.Minute, "an alert names the file", func() bool { return strings.Contains(l.Must(l.n, "alerts", "ls", "-o", "json"), "in/home.db") })
+}

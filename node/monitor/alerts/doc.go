@@ -1,11 +1,13 @@
 // Package alerts decides which problems of a cluster become alerts, and which messages about them are due. It takes the leader's view of
 // the cluster and returns commands for the ledger. The leader sends a message only after committing its command.
 //
-//   - rules.go lists the rules. machines.go, room.go, jobs.go, failures.go, cleanup.go, files.go and notes.go implement them.
-//   - standing.go judges each schedule by its outcome, excuses.go says which delays are excused, and overdue.go reports the result.
+//   - rules.go lists the rules. machines.go, room.go, jobs.go, failures.go, cleanup.go, files.go, waitingfiles.go and notes.go
+//     implement them.
+//   - standing.go judges each schedule by its outcome, and overdue.go reports the result. stillness.go measures for how long a run has stood
+//     still, progress.go says what ends that time, and excuses.go which time does not count.
 //   - tally.go counts recent events for the rules about rates.
 //   - watch.go opens, updates and closes alerts.
-//   - messages.go groups alerts into messages, and handles reminders and silences.
+//   - messages.go groups alerts into messages, handles reminders and silences, and chooses what a watchdog hears.
 //
 // Most rules examine the current ledger instead of past events. So a new leader finds the same problems as the previous one, and an alert
 // closes once its cause is gone. A rule that can no longer see a cause keeps the alert (scan.keep), or closes it in silence (scan.forget).
@@ -17,7 +19,8 @@
 //   - The ledger keeps two extra facts for the rules, because old jobs are deleted: which job names are failing (fsm.Alerts.Failing), and
 //     why a schedule skipped its last run.
 //   - A schedule has one alert at a time for its lack of success. job_failed goes first, then an alert that is already open.
-//   - For how long a schedule has made no progress is only in the leader's memory. A new leader starts that time anew.
+//   - For how long a run has stood still, or a watched file has waited, is only in the leader's memory. A new leader starts that time
+//     anew.
 //   - Only rates come from events. Every member counts them in memory, so a new leader knows the minutes before its election. Jobs that
 //     have failed are left out of the rates: one broken job is one message.
 //   - What is stuck has one rule for each cause, so that a person can turn one of them into a message.

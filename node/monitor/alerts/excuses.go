@@ -7,13 +7,13 @@ import (
 	"lanjobs/task"
 )
 
-// This file says which delays of a job are excused: a person has paused it, or its machines are off duty. A machine is off duty while it
+// This file says which delays of a job are excused: a person has paused its queue, or its machines are off duty. A machine is off duty while it
 // is away in a way that is normal for it, such as a laptop at night.
 
 // longestTimeOff is how long time off excuses anything. A laptop that is lost, or never awake at the planned time, makes no backups.
 const longestTimeOff = 7 * task.Day
 
-// longWeekend is how long a part-time machine may hold up a schedule before that means anything.
+// longWeekend is how long a part-time machine or other work may hold up a schedule before that means anything.
 const longWeekend = 3 * task.Day
 
 // isPartTime reports whether it is normal that a machine takes no work at times.
@@ -56,13 +56,13 @@ func (l *scan) awaited(j *fsm.Job) (machines []*fsm.Node) {
 	return machines
 }
 
-// isExcused reports whether an unfinished job stands still because of a pause, or machines that are off duty.
+// isExcused reports whether an unfinished job stands still because of a paused queue, or machines that are off duty.
 func (l *scan) isExcused(j *fsm.Job) bool {
 	if leases := l.leases[j.Seq]; len(leases) > 0 {
 		return !slices.ContainsFunc(leases, l.isAtWork) || slices.ContainsFunc(l.children[j.ID], l.isExcused)
 	}
 	q := l.State.Queues.Get(j.Queue())
-	return j.Paused || q.Paused || allOf(l.awaited(j), l.isOffDuty)
+	return q.Paused || allOf(l.awaited(j), l.isOffDuty)
 }
 
 // isAtWork reports whether the attempt of a lease should be making progress.
@@ -113,13 +113,51 @@ func failedToStart(j *fsm.Job) bool {
 	return len(history) > 0 && !slices.ContainsFunc(history, wasConfirmed)
 }
 
+// machineLeft are the ends of an attempt whose machine was shut down, slept or left the network.
+var machineLeft = []task.End{task.EndShutdown, task.EndLeaseLost, task.EndLeaseExpired, task.EndNotConfirmed, task.EndNodeRestarted}
+
+// wasCutByTimeOff reports whether a scheduled run has failed only because its machines went away, and all that can run it are part-time.
+// An imported line is not repeated, so each evening may end one of its runs.
+func (l *scan) wasCutByTimeOff(j *fsm.Job) bool {
+	if j.Schedule == "" || j.State != task.JobFailed || j.Dead() == 0 {
+		return false
+	}
+	for i := range j.Stages {
+		st := &j.Stages[i]
+		if st.Counts[task.ShardFailed] == 0 {
+			continue
+		}
+		if !allOf(l.machinesFor(j.Spec, i), isPartTime) {
+			return false
+		}
+		for k := range st.Len() {
+			if sh := st.At(k); sh.State == task.ShardFailed && !lostItsMachine(sh) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func lostItsMachine(sh *fsm.Shard) bool {
+	history := sh.History()
+	if len(history) == 0 {
+		return false
+	}
+	last := history[len(history)-1].Outcome
+	return slices.Contains(machineLeft, last.End) || last.Message == task.MachineWentDown
+}
+
 // justEnded is how long after the end of a run the state of its machines still explains that end.
 const justEnded = 5 * task.Minute
 
-// sleptThrough reports whether a scheduled run has just failed to start because its machines were off duty.
+// sleptThrough reports whether a scheduled run has just failed because its machines were off duty, or went off duty.
 func (l *scan) sleptThrough(j *fsm.Job) bool {
-	if l.Uptime-j.EndedUptime > justEnded || !failedToStart(j) {
+	if l.Uptime-j.EndedUptime > justEnded {
 		return false
+	}
+	if !failedToStart(j) {
+		return l.wasCutByTimeOff(j)
 	}
 	return allOf(l.machinesFor(j.Spec, 0), func(n *fsm.Node) bool {
 		hasJustLeft := l.Nodes[n.Info.ID].Quiet || j.Started != 0

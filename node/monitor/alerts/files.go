@@ -8,10 +8,7 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-const (
-	filesFailedRule  = "files_failed"
-	filesInDoubtRule = "files_in_doubt"
-)
+const filesFailedRule = "files_failed"
 
 // filesFailed reports the watched folders that have failed files. A scheduled run skips such files and succeeds, which ends job_failed.
 // This is an alert of its own, so that a person who has acknowledged one damaged file still hears of the next failure.

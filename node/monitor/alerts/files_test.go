@@ -77,11 +77,7 @@ func TestResultsInDoubtAreToldOnce(t *testing.T) {
 
 func TestWatchedFolderWorksWhileItsJobFinishesShards(t *testing.T) {
 	h := newHome(t, 5*time.Minute)
-	h.schedule("scans", "nas", 5*time.Minute, task.OverlapSkip, func(s *task.Spec) {
-		st := &s.Stages[0]
-		st.Run, st.Command = "", task.LauncherCommand
-		st.Resources.NoSlot = true
-	})
+	h.schedule("scans", "nas", 5*time.Minute, task.OverlapSkip, watched)
 	h.runs("scans", program{takes: forever})
 	h.live(5 * time.Minute)
 	launcher := h.s.Leases.Of("nas")[0]

@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
@@ -26,7 +27,14 @@ type home struct {
 type program struct {
 	takes   time.Duration // of the time for which its machine is online
 	reports time.Duration // for how long it reports progress
+	says    string        // the progress that it reports all the time
 	exit    int
+	defers  bool   // it ends with lanjobs task defer
+	leaves  string // the programs that are killed at its end
+
+	// These are for launchers.
+	submits int                       // the shards of its child job, for which it then waits
+	waiting func() []task.WaitingFile // the files that it leaves for the next run
 }
 
 const forever = 1000 * time.Hour
@@ -34,6 +42,7 @@ const forever = 1000 * time.Hour
 type attempt struct {
 	program
 	worked time.Duration
+	child  task.JobID
 }
 
 func newHome(t *testing.T, tick time.Duration) *home {
@@ -44,10 +53,14 @@ func newHome(t *testing.T, tick time.Duration) *home {
 		return task.JobID(fmt.Sprint("run", ids))
 	})
 	h.facts.Progress = func(fence task.Fence) string {
-		if a := h.attempts[fence]; a != nil && a.reports > 0 {
+		switch a := h.attempts[fence]; {
+		case a == nil:
+			return ""
+		case a.reports > 0:
 			return min(a.worked, a.reports).String()
+		default:
+			return a.says
 		}
-		return ""
 	}
 	h.boot("nas")
 	h.boot("laptop")
@@ -64,12 +77,28 @@ func (h *home) boot(id task.NodeID) {
 
 func (h *home) sleep(id task.NodeID) { h.do(&fsm.SetOnline{Node: id, Reason: task.ReasonAsleep}) }
 
+// shutDown stops the tasks of a machine, and then the machine.
+func (h *home) shutDown(id task.NodeID) {
+	for _, ls := range slices.Clone(h.s.Leases.Of(id)) {
+		h.end(ls, task.Outcome{End: task.EndShutdown, RunMillis: task.Second})
+	}
+	h.evaluate()
+	h.online(id, false)
+}
+
+// runsOn lets a job run on one machine only.
+func runsOn(id task.NodeID) func(*task.Spec) {
+	return func(s *task.Spec) {
+		s.Stages[0].Require = []task.Requirement{{Label: "place", Op: task.OpEqual, Values: []string{string(id)}}}
+	}
+}
+
 // schedule creates a schedule that runs on one machine.
 func (h *home) schedule(name string, on task.NodeID, every time.Duration, overlap task.Overlap, changes ...func(*task.Spec)) {
 	h.submit(task.JobID(name), 1, func(s *task.Spec) {
 		s.Retain = 4 * task.Day
 		s.Schedule = &task.Schedule{Every: task.MillisOf(every), Timezone: "UTC", Overlap: overlap, Missed: task.MissedOnce}
-		s.Stages[0].Require = []task.Requirement{{Label: "place", Op: task.OpEqual, Values: []string{string(on)}}}
+		runsOn(on)(s)
 		for _, change := range changes {
 			change(s)
 		}
@@ -81,6 +110,13 @@ func imported(s *task.Spec) {
 	s.Schedule.Overlap, s.Schedule.Missed = task.OverlapAllow, task.MissedSkip
 	s.StartWithin = task.Minute
 	s.Stages[0].Resources.NoSlot = true
+}
+
+// watched gives a schedule the settings of a watched folder.
+func watched(s *task.Spec) {
+	st := &s.Stages[0]
+	st.Run, st.Command = "", task.LauncherCommand
+	st.Resources.NoSlot = true
 }
 
 // live lets some time pass.
@@ -115,18 +151,45 @@ func (h *home) eachLease(f func(*fsm.Lease, *fsm.Job)) {
 }
 
 func (h *home) end(ls *fsm.Lease, o task.Outcome) {
+	report := task.Report{Job: ls.Ref.Job, Stage: ls.Ref.Stage, Shard: ls.Ref.Shard, Fence: ls.Fence, Outcome: o}
+	if a := h.attempts[ls.Fence]; a != nil {
+		report.Killed = a.leaves
+	}
 	delete(h.attempts, ls.Fence)
-	h.do(&fsm.Report{Node: ls.Node, Reports: []task.Report{{Job: ls.Ref.Job, Stage: ls.Ref.Stage, Shard: ls.Ref.Shard, Fence: ls.Fence, Outcome: o}}})
+	h.do(&fsm.Report{Node: ls.Node, Reports: []task.Report{report}})
 }
 
 func (h *home) work() {
 	h.eachLease(func(ls *fsm.Lease, _ *fsm.Job) {
 		a := h.attempts[ls.Fence]
 		a.worked += h.tick
-		if a.worked >= a.takes {
+		switch child := h.s.Jobs.Get(a.child); {
+		case a.worked < a.takes, child != nil && !child.State.Final():
+		case a.defers:
+			h.end(ls, task.Outcome{End: task.EndDeferred, Wait: task.Second}) // a tick of the cluster clock
+		default:
+			h.storeWaiting(ls, a)
 			h.end(ls, task.Outcome{End: task.EndExited, ExitCode: a.exit})
 		}
 	})
+}
+
+func (h *home) storeWaiting(ls *fsm.Lease, a *attempt) {
+	if a.waiting != nil {
+		text, _ := json.Marshal(a.waiting())
+		h.do(&fsm.PutState{Ref: ls.Ref, Fence: ls.Fence, Key: task.WaitingKey, Value: text})
+	}
+}
+
+// submitChild submits the work of a launcher to its own machine, under the name of the schedule with "-work".
+func (h *home) submitChild(ls *fsm.Lease, launcher *fsm.Job, shards int) task.JobID {
+	id := task.JobID(fmt.Sprint(launcher.Schedule, "-work", ls.Fence))
+	h.submit(id, shards, func(s *task.Spec) {
+		s.Parent = task.Parent{Job: launcher.ID, Fence: ls.Fence}
+		s.Retain = task.Hour
+		runsOn(ls.Node)(s)
+	})
+	return id
 }
 
 func (h *home) stopCancelled() {
@@ -139,9 +202,14 @@ func (h *home) stopCancelled() {
 
 func (h *home) startGranted() {
 	h.eachLease(func(ls *fsm.Lease, j *fsm.Job) {
-		if h.attempts[ls.Fence] == nil {
-			h.attempts[ls.Fence] = &attempt{program: h.programOf(j)}
-			h.do(&fsm.Renew{Node: ls.Node, Incarnation: h.s.Nodes.Get(ls.Node).Incarnation, Fences: []task.Fence{ls.Fence}})
+		if h.attempts[ls.Fence] != nil {
+			return
+		}
+		a := &attempt{program: h.programOf(j)}
+		h.attempts[ls.Fence] = a
+		h.do(&fsm.Renew{Node: ls.Node, Incarnation: h.s.Nodes.Get(ls.Node).Incarnation, Fences: []task.Fence{ls.Fence}})
+		if a.submits > 0 {
+			a.child = h.submitChild(ls, j, a.submits)
 		}
 	})
 }

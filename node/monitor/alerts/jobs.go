@@ -19,13 +19,15 @@ const (
 	minDelay  = 10 * task.Minute // a job counts as slow only if it exceeds its usual run time by this much
 )
 
+// slowLimit returns the longest time that is not slow for a job with a usual run time.
+func slowLimit(usual task.Millis) task.Millis { return max(slowTimes*usual, usual+minDelay) }
+
 func jobSlow(l *scan) {
-	for _, al := range l.openAlerts() {
-		l.keepWhile(al, func(j *fsm.Job) bool { return !j.State.Final() })
-	}
+	l.keepWhile(func(j *fsm.Job) bool { return !j.State.Final() })
+	l.reportSlowRuns()
 	looked := 0
 	for _, j := range l.live {
-		if j.State != task.JobRunning || j.Paused || l.Uptime-j.StartedUptime <= minDelay {
+		if j.State != task.JobRunning || j.Paused || l.Uptime-j.StartedUptime <= minDelay || l.isScheduled(j) {
 			continue
 		}
 		looked++
@@ -34,9 +36,8 @@ func jobSlow(l *scan) {
 		}
 		lasted := l.Uptime - max(j.StartedUptime, l.lastReturn(j))
 		usual, runs := l.usual(j)
-		limit := max(slowTimes*usual, usual+minDelay)
-		if runs >= 2 && lasted > limit && lasted-l.State.FrozenTime(j) > limit && !l.isExcused(j) {
-			l.add(problem{subject: aboutJob(j), job: j.ID, known: l.isLeftToSchedule(j), describe: func() (string, string) {
+		if runs >= 2 && lasted-l.State.FrozenTime(j) > slowLimit(usual) && !l.isExcused(j) {
+			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) {
 				return fmt.Sprintf("%s has run for %s; the last runs took %s at most", j.Spec.Name, duration.Long(lasted.Seconds()), duration.Long(usual.Seconds())),
 					fmt.Sprintf("lanjobs logs %s   Stop it: lanjobs cancel %s", j.ID, j.ID)
 			}})
@@ -44,46 +45,29 @@ func jobSlow(l *scan) {
 	}
 }
 
-// keepWhile keeps an alert about a job that is slow or waits open while that lasts. If the job's schedule has become overdue meanwhile,
-// this alert says so, with a high severity. A job that fails or is replaced has resolved nothing.
-func (l *scan) keepWhile(al *fsm.Alert, lasts func(*fsm.Job) bool) {
-	j, st := l.State.Jobs.Get(al.Job), l.standings[al.Subject.Name()]
-	kept := *al
-	if st != nil && st.isOverdue {
-		kept.Severity = task.SeverityHigh
-	}
-	switch {
-	case j != nil && lasts(j):
-		l.keep(&kept)
-	case j != nil && hasFailed(j):
-		l.forget(al.Rule, al.Subject)
-	case st != nil && (j == nil || j.WasReplaced()):
-		l.keepUntilSuccess(&kept)
+// keepWhile keeps the open alerts about jobs that are slow or wait while that lasts. A job that fails has resolved nothing.
+func (l *scan) keepWhile(lasts func(*fsm.Job) bool) {
+	for _, al := range l.openAlerts() {
+		j, st := l.State.Jobs.Get(al.Job), l.standings[al.Subject.Name()]
+		switch {
+		case st != nil && (j == nil || l.isScheduled(j)):
+			l.keepEarlyAlert(al, st, j != nil && lasts(j))
+		case j != nil && lasts(j):
+			l.keep(al)
+		case j != nil && hasFailed(j):
+			l.forget(al.Rule, al.Subject)
+		}
 	}
 }
 
-// isLeftToSchedule reports whether another rule speaks for the schedule of a job, because its next run is due or its last one has failed.
-func (l *scan) isLeftToSchedule(j *fsm.Job) bool {
+// isScheduled reports whether a job works for a schedule that exists. Such a job is judged by its stillness.
+func (l *scan) isScheduled(j *fsm.Job) bool {
 	run := plan.RunOf(l.State, j)
-	if run == nil {
-		return false
-	}
-	st := l.standings[run.Schedule]
-	if st == nil {
-		return false
-	}
-	subject := aboutSchedule(st.Schedule)
-	return st.isNextDue || l.open(overdueRule(st.Schedule), subject) || l.hasOpenFailure(subject)
+	return run != nil && l.standings[run.Schedule] != nil
 }
 
-// isExcusedRun reports whether a job works for a schedule, and stands still because of a pause, or machines that are off duty.
-func (l *scan) isExcusedRun(j *fsm.Job) bool { return plan.RunOf(l.State, j) != nil && l.isExcused(j) }
-
-// usual returns the longest run time among the recent successful runs of the same schedule or job file, and the number of these runs.
+// usual returns the longest run time among the recent successful runs of the same job file, and the number of these runs.
 func (l *scan) usual(j *fsm.Job) (longest task.Millis, runs int) {
-	if st := l.standings[j.Schedule]; st != nil {
-		return st.longest, st.timed
-	}
 	for _, old := range l.jobs {
 		if old.Spec.Digest == j.Spec.Digest && old.State == task.JobSucceeded && !old.Idle() {
 			longest, runs = max(longest, old.EndedUptime-old.StartedUptime), runs+1
@@ -95,26 +79,13 @@ func (l *scan) usual(j *fsm.Job) (longest task.Millis, runs int) {
 // maxWaiting limits how many waiting jobs an alert rule examines.
 const maxWaiting = 100
 
-// waitsForOwnRuns reports whether a job belongs to a schedule that is working off a backlog, as after a laptop's night.
-func (l *scan) waitsForOwnRuns(j *fsm.Job) bool {
-	st := l.standings[j.Schedule]
-	if st == nil || st.success != nil && st.success.Seq > j.Seq {
-		return false
-	}
-	ago := task.Millis(l.wall.UnixMilli() - st.succeeded())
-	return ago >= 0 && ago <= st.longest+minDelay
-}
-
 func jobWaiting(l *scan) {
-	for _, al := range l.openAlerts() {
-		l.keepWhile(al, func(j *fsm.Job) bool { return j.State == task.JobPending && !j.Paused })
-	}
+	l.keepWhile(func(j *fsm.Job) bool { return j.State == task.JobPending && !j.Paused || isReady(j) })
+	l.reportUnservedRuns()
 	looked := 0
 	l.State.EachReady(math.MaxInt, 0, func(j *fsm.Job) ready.Next {
-		if j.Active() == 0 && !l.why.WaitsForFaster(j) && !l.isExcusedRun(j) && !l.waitsForOwnRuns(j) {
-			l.add(problem{subject: aboutJob(j), job: j.ID, known: l.isLeftToSchedule(j), describe: func() (string, string) {
-				return j.Spec.Name + " waits: " + cmp.Or(l.why.Note(j), "no machine has taken it"), "lanjobs show " + string(j.ID) + " --why"
-			}})
+		if j.Active() == 0 && !l.isScheduled(j) && !l.why.WaitsForFaster(j) {
+			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) { return l.describeWait(j.Spec.Name, j) }})
 		}
 		looked++
 		if looked >= maxWaiting {
@@ -124,13 +95,17 @@ func jobWaiting(l *scan) {
 	})
 }
 
+func (l *scan) describeWait(name string, j *fsm.Job) (text, fix string) {
+	return name + " waits: " + cmp.Or(l.why.Note(j), "no machine has taken it"), "lanjobs show " + string(j.ID) + " --why"
+}
+
 func backlog(l *scan) {
 	moves, waits := map[string]bool{}, map[string]bool{}
 	l.leased(func(j *fsm.Job, ls *fsm.Lease, sh *fsm.Shard) {
 		moves[j.Queue()] = moves[j.Queue()] || sh.Worked(l.Now) < 15*task.Minute || l.State.IsFrozen(ls)
 	})
 	for _, j := range l.live {
-		waits[j.Queue()] = waits[j.Queue()] || j.State == task.JobPending && !j.Paused
+		waits[j.Queue()] = waits[j.Queue()] || j.State == task.JobPending && !j.Paused && !l.isScheduled(j)
 	}
 	for _, q := range l.State.Queues {
 		if !q.Paused && q.Room() == 0 && waits[q.Name] && !moves[q.Name] {

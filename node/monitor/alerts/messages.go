@@ -78,7 +78,7 @@ func (g *group) add(al *fsm.Alert, ch *task.Channel, uptime task.Millis, silent 
 		g.gathered = g.gathered || uptime-al.Opened >= wait
 	case al.Open() && told >= 0:
 		g.known++
-		if !wanted || uptime-told < remindGap || al.Rule == filesInDoubtRule { // a result may be shorter on purpose
+		if !wanted || uptime-told < remindGap || !al.HasReminders() {
 			return
 		}
 		g.overdue++
@@ -165,6 +165,32 @@ func SubjectOf(s *fsm.State, typed task.Subject) task.Subject {
 
 func silenced(a *fsm.Alerts, al *fsm.Alert, wall time.Time) bool {
 	return slices.ContainsFunc(a.Silences, func(s *task.Silence) bool { return al.Matches(s.Only) && wall.UnixMilli() < int64(s.Until) })
+}
+
+// Unattended returns the alerts that a watchdog hears of: the urgent ones that nobody has taken care of. A watchdog that is down for a known
+// problem could not report an outage.
+func Unattended(s *fsm.State, wall time.Time) (out []task.Alert) {
+	for _, al := range s.Alerts.List {
+		isAttended := al.AckedBy != "" || silenced(&s.Alerts, al, wall) || isPausedFailure(s, al)
+		if al.Open() && al.Severity == task.SeverityHigh && !isAttended {
+			out = append(out, al.Alert)
+		}
+	}
+	return out
+}
+
+// isPausedFailure reports whether an alert is about failed work of a paused schedule. A pause does not make up for a cleanup, whose service
+// may still be down.
+func isPausedFailure(s *fsm.State, al *fsm.Alert) bool {
+	sc := s.Schedules.Get(al.Subject.Name())
+	if sc == nil || !sc.Paused || al.Subject != aboutSchedule(sc) {
+		return false
+	}
+	if j := s.Jobs.Get(al.Job); j != nil && al.Rule == failedRule {
+		_, hasBrokenCleanup := j.BrokenCleanup()
+		return !hasBrokenCleanup
+	}
+	return al.Rule == failedRule || al.Rule == filesFailedRule || slices.Contains(stallRules, al.Rule)
 }
 
 // Leaderless returns the "no leader" message and the notification channels for it. It returns no channels until waited reaches

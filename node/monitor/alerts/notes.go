@@ -15,7 +15,8 @@ func stuckJob(l *scan) {
 		if j.State != task.JobPending || j.Spec.StartWithin > 0 || l.open(waitingRule, aboutJob(j)) { // a job with start_within needs no alert, because it times out
 			continue
 		}
-		if why := l.why.CannotRun(&j.Spec.Spec); why != "" && !l.isExcusedRun(j) {
+		isExcused := l.isScheduled(j) && (j.Paused || l.isExcused(j))
+		if why := l.why.CannotRun(&j.Spec.Spec); why != "" && !isExcused {
 			l.add(problem{subject: aboutJob(j), job: j.ID, lasted: l.Uptime - j.SubmittedUptime, describe: func() (string, string) {
 				return j.Spec.Name + ": " + why, fmt.Sprintf("lanjobs show %s --why   Cancel the job: lanjobs cancel %[1]s", j.ID)
 			}})

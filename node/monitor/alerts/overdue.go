@@ -10,6 +10,9 @@ import (
 	"lanjobs/task/text/duration"
 )
 
+// This file reports the schedules that bring no success although no run has failed. It is one judgement with one alert for each
+// schedule. The alert has one of several names, because people's settings and filters for the released rules must keep their meaning.
+
 // The names of the rules that other rules refer to.
 const (
 	failedRule       = "job_failed"
@@ -23,8 +26,7 @@ const (
 // stallRules are the rules that say that a schedule brings no success, without a failure.
 var stallRules = []string{slowRule, waitingRule, missedRule, skippedRule, otherOverdueRule}
 
-// overdueRule returns the rule that reports a schedule as overdue. There are two names for one judgement, because people's settings and
-// filters for skipped runs must keep their meaning.
+// overdueRule returns the rule that reports a schedule as overdue.
 func overdueRule(sc *fsm.Schedule) string {
 	overlap := sc.Spec.Schedule.Overlap
 	if overlap == task.OverlapSkip || overlap == task.OverlapQueue || sc.LacksRoom() {
@@ -35,34 +37,82 @@ func overdueRule(sc *fsm.Schedule) string {
 
 func aboutSchedule(sc *fsm.Schedule) task.Subject { return task.SubjectJob + task.Subject(sc.Name) }
 
-// scheduleOverdue reports the schedules that are due and do not succeed.
-func scheduleOverdue(l *scan) {
-	for _, sc := range l.State.Schedules.All() {
-		st, subject := l.standings[sc.Name], aboutSchedule(sc)
-		switch {
-		case sc.Paused || overdueRule(sc) != l.rule.name:
-		case sc.LacksRoom():
-			l.report(subject, "runs of "+sc.Name+" are skipped: "+sc.SkipReason, "Its runs: lanjobs schedule show "+sc.Name)
-		case st.isOverdue && !l.hasOpenFailure(subject):
-			first := st.firstStarted()
-			lasted := max(task.Millis(l.wall.UnixMilli()-first.Submitted), l.rule.after)
-			l.add(problem{subject: subject, job: first.ID, lasted: lasted, known: l.isTold(st), changes: first.Started != 0,
-				describe: func() (string, string) { return l.describeOverdue(st) }})
-		}
+// addStall reports that a schedule brings no success, unless another alert says so.
+func (l *scan) addStall(st *standing, p problem) {
+	p.subject = aboutSchedule(st.Schedule)
+	p.known = l.isTold(st)
+	if !l.hasOpenFailure(p.subject) {
+		l.add(p)
 	}
-	l.keepAllUntilSuccess()
 }
 
-// keepAllUntilSuccess keeps the open alerts of a rule about schedules, unless job_failed has taken over. That says more, and ends with the
-// same success.
-func (l *scan) keepAllUntilSuccess() {
-	for _, al := range l.openAlerts() {
-		st := l.standings[al.Subject.Name()]
-		if st != nil && l.hasOpenFailure(al.Subject) && !l.succeededSinceAlert(st, al) {
-			l.forget(al.Rule, al.Subject)
-		} else {
-			l.keepUntilSuccess(al)
+// scheduleOverdue reports the schedules whose run stands still although a later one is due.
+func scheduleOverdue(l *scan) {
+	for _, sc := range l.State.Schedules.All() {
+		switch st := l.standings[sc.Name]; {
+		case sc.Paused || overdueRule(sc) != l.rule.name:
+		case sc.LacksRoom():
+			l.report(aboutSchedule(sc), "runs of "+sc.Name+" are skipped: "+sc.SkipReason, "Its runs: lanjobs schedule show "+sc.Name)
+		case st.isOverdue:
+			first := st.firstStarted()
+			lasted := max(task.Millis(l.wall.UnixMilli()-first.Submitted), l.rule.after)
+			l.addStall(st, problem{job: first.ID, lasted: lasted, changes: first.Started != 0, describe: func() (string, string) { return l.describeOverdue(st) }})
 		}
+	}
+	for _, al := range l.openAlerts() {
+		l.keepUntilSuccess(al)
+	}
+}
+
+// eachStillRun calls f for the measured runs of the schedules that are not overdue.
+func (l *scan) eachStillRun(f func(st *standing, run *fsm.Job, s *stillness)) {
+	for _, sc := range l.State.Schedules.All() {
+		st := l.standings[sc.Name]
+		for _, run := range st.unfinished {
+			if s := st.stillness[run.ID]; s != nil && !st.isOverdue {
+				f(st, run, s)
+			}
+		}
+	}
+}
+
+// reportUnservedRuns reports the runs that no machine starts. They need not wait for the next run, which may be a month away.
+func (l *scan) reportUnservedRuns() {
+	l.eachStillRun(func(st *standing, run *fsm.Job, s *stillness) {
+		if work := l.workOfRun(run); s.unserved >= l.rule.after {
+			l.addStall(st, problem{job: work.ID, lasted: s.unserved, describe: func() (string, string) { return l.describeWait(st.Name, work) }})
+		}
+	})
+}
+
+// reportSlowRuns does the same for the runs that seem to hang.
+func (l *scan) reportSlowRuns() {
+	l.eachStillRun(func(st *standing, run *fsm.Job, s *stillness) {
+		work := l.workOfRun(run)
+		isAtWork := work.State == task.JobRunning && !work.Paused
+		if isAtWork && st.timed >= 2 && s.still > slowLimit(st.longest)+l.patience(slowRule) {
+			l.addStall(st, problem{job: run.ID, lasted: s.still, describe: func() (string, string) {
+				return fmt.Sprintf("%s may hang: a run makes no progress, and the last runs took %s at most", st.Name, duration.Long(st.longest.Seconds())),
+					fmt.Sprintf("lanjobs logs %s   Stop it: lanjobs cancel %s", work.ID, run.ID)
+			}})
+		}
+	})
+}
+
+// keepEarlyAlert keeps an alert about a run that is slow or waits while that lasts, and until a success if the run is replaced. If the
+// schedule becomes overdue meanwhile, this alert says so, with a high severity.
+func (l *scan) keepEarlyAlert(al *fsm.Alert, st *standing, lasts bool) {
+	kept := *al
+	if st.isOverdue {
+		kept.Severity = task.SeverityHigh
+	}
+	switch j := l.State.Jobs.Get(al.Job); {
+	case lasts:
+		l.keep(&kept)
+	case j == nil || j.WasReplaced():
+		l.keepUntilSuccess(&kept)
+	case hasFailed(j):
+		l.forget(al.Rule, al.Subject)
 	}
 }
 
@@ -86,12 +136,12 @@ func (l *scan) succeededSinceAlert(st *standing, al *fsm.Alert) bool {
 	return l.succeededAfter(st, al.Opened-1)
 }
 
-// keepUntilSuccess keeps an alert about a schedule open until a run succeeds. If a person pauses or removes the schedule instead, the alert
-// ends without being called resolved.
+// keepUntilSuccess keeps an alert about a schedule open until a run succeeds. It ends without being called resolved if a person pauses or
+// removes the schedule, or job_failed takes over. That says more, and ends with the same success.
 func (l *scan) keepUntilSuccess(al *fsm.Alert) {
 	switch st := l.standings[al.Subject.Name()]; {
 	case st != nil && l.succeededSinceAlert(st, al):
-	case st == nil || st.Paused:
+	case st == nil || st.Paused || l.hasOpenFailure(al.Subject):
 		l.forget(al.Rule, al.Subject)
 	default:
 		l.keep(al)
@@ -105,9 +155,12 @@ func (l *scan) describeOverdue(st *standing) (text, fix string) {
 		return name + " does not succeed: the next run replaces each run before it ends",
 			fmt.Sprintf("See where it stopped: lanjobs logs %s   If it only needs longer: lanjobs schedule edit %s --set schedule.overlap=skip", first.ID, name)
 	}
-	work := current
-	if children := l.children[current.ID]; len(children) > 0 {
-		work = children[0]
+	work := l.workOfRun(current)
+	switch {
+	case work.Paused && work.Active() == 0:
+		return name + " does not succeed: its run " + string(work.ID) + " is paused", fmt.Sprintf("Let it go on: lanjobs resume %s   Stop it: lanjobs cancel %s", work.ID, current.ID)
+	case keepsDeferring(work):
+		return name + " does not succeed: its run keeps deferring, and makes no progress", fmt.Sprintf("See why: lanjobs logs %s   Stop it: lanjobs cancel %s", work.ID, current.ID)
 	}
 	leases := l.leases[work.Seq]
 	if len(leases) == 0 || !l.State.Nodes.Get(leases[0].Node).Online {
@@ -123,12 +176,24 @@ func (l *scan) describeOverdue(st *standing) (text, fix string) {
 		fmt.Sprintf("See where: lanjobs logs %s   %s   Limit later runs: lanjobs schedule edit %s --set timeout=%s", work.ID, stop, name, duration.Format(limit))
 }
 
+// keepsDeferring reports whether one of the first unfinished shards of a job has deferred at its last attempt.
+func keepsDeferring(j *fsm.Job) bool {
+	for i := range j.Stages {
+		for k := range min(j.Stages[i].Len(), sample) {
+			if !j.Shard(i, k).State.Done() && hasDeferred(j, i, k) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // scheduleMissed reports the schedules that have lost a run to an outage. If their machines are part-time, a lost run is normal, until
 // none has succeeded for longestTimeOff.
 func scheduleMissed(l *scan) {
 	for _, sc := range l.State.Schedules.All() {
 		st := l.standings[sc.Name]
-		if sc.Paused || !l.hasMissed(st) || l.hasOpenFailure(aboutSchedule(sc)) {
+		if sc.Paused || !l.hasMissed(st) {
 			continue
 		}
 		machines := l.machinesFor(sc.Spec, 0)
@@ -136,15 +201,19 @@ func scheduleMissed(l *scan) {
 		if allOf(machines, l.isOffDuty) || allOf(machines, isPartTime) && isRecent {
 			continue
 		}
-		l.report(aboutSchedule(sc), sc.Name+" missed a run, and no later run has succeeded yet",
-			"Its runs: lanjobs schedule show "+sc.Name+"   Run it now: lanjobs schedule trigger "+sc.Name)
+		l.addStall(st, problem{describe: func() (string, string) {
+			return sc.Name + " missed a run, and no later run has succeeded yet",
+				"Its runs: lanjobs schedule show " + sc.Name + "   Run it now: lanjobs schedule trigger " + sc.Name
+		}})
 	}
-	l.keepAllUntilSuccess()
+	for _, al := range l.openAlerts() {
+		l.keepUntilSuccess(al)
+	}
 }
 
-// hasMissed reports whether a run was not started, by the cluster or by its machine, and none has made up for it or is doing so.
+// hasMissed reports whether a run was not started or lost its machine, and none has made up for it or is doing so.
 func (l *scan) hasMissed(st *standing) bool {
-	if last := l.State.Jobs.Get(st.LastJob); last != nil && last.Seen && failedToStart(last) {
+	if last := l.State.Jobs.Get(st.LastJob); last != nil && last.Seen && (failedToStart(last) || l.wasCutByTimeOff(last)) {
 		return true
 	}
 	makesUp := func(run *fsm.Job) bool { return run != nil && run.ScheduledFor >= st.MissedDue }

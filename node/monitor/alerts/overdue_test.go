@@ -68,6 +68,7 @@ func TestProgressDoesNotHideThatEachRunIsReplaced(t *testing.T) {
 
 func TestSlowRunBecomesUrgentWithoutASecondAlert(t *testing.T) {
 	h := newHome(t, 10*time.Minute)
+	h.do(&fsm.SetAlertRule{Rule: slowRule, After: new(task.Minute)}) // in place of a day
 	h.schedule("backup", "nas", 2*time.Hour, task.OverlapReplace)
 	h.live(5 * time.Hour)
 	h.runs("backup", program{takes: forever})

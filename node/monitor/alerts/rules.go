@@ -48,13 +48,14 @@ var rules = []rule{
 	{UpgradeStuck, "a machine stopped answering during its turn in lanjobs upgrade, and the others wait for it", task.SeverityHigh, 5 * task.Minute, 0, upgradeStuck, false},
 	{failedRule, "a job failed, and the same work has not succeeded since; a failure that lanjobs run has shown does not count", task.SeverityLow, 0, 0, jobFailed, false},
 	{cleanupRule, "a cleanup stage has failed or was stopped, and has not succeeded since", task.SeverityHigh, 0, 0, cleanupFailed, false},
-	{"programs_killed", "a cleanup or a scheduled run has left programs running, and lanjobs has killed them; see leave_running", task.SeverityLow, 0, 0, programsKilled, false},
+	{task.RuleProgramsKilled, "a cleanup or a scheduled run has left programs running, and lanjobs has killed them; there are no reminders; see leave_running", task.SeverityLow, 0, 0, programsKilled, false},
 	{"preparation_restarted", "a machine has restarted between a stage and the cleanup that undoes it", task.SeverityLow, 0, 0, preparationRestarted, false},
 	{filesFailedRule, "files of a watched folder have failed, and still have no result", task.SeverityHigh, 0, 0, filesFailed, false},
-	{filesInDoubtRule, "results of a watched folder may not be whole; there are no reminders", task.SeverityLow, 0, 0, filesInDoubt, false},
-	{slowRule, "a job takes 3 times as long as its slowest recent run, and at least 10 minutes longer", task.SeverityLow, 0, 0, jobSlow, false},
+	{task.RuleFilesInDoubt, "results of a watched folder may not be whole; there are no reminders", task.SeverityLow, 0, 0, filesInDoubt, false},
+	{task.RuleFilesWaiting, "a file of a watched folder stays open without a change, or keeps changing for a day; there are no reminders", task.SeverityLow, task.Hour, 0, filesWaiting, false},
+	{slowRule, "a job takes 3 times as long as its slowest recent run, and at least 10 minutes longer; a scheduled run stands still for a day more", task.SeverityLow, 0, 0, jobSlow, false},
 	{"work_lost", "a shard has lost its work 3 times because its machine was drained, yielded or slept", task.SeverityLow, 0, 0, workLost, false},
-	{waitingRule, "a job is ready to run, but no machine starts it", task.SeverityLow, task.Hour, 0, jobWaiting, false},
+	{waitingRule, "a job is ready to run, but no machine starts it; a scheduled run may wait for its turn", task.SeverityLow, task.Hour, 0, jobWaiting, false},
 	{"backlog", "jobs wait in a full queue that has started nothing for 15 minutes", task.SeverityLow, 45 * task.Minute, 0, backlog, false},
 	{"failure_rate", "over 20 % of at least 20 attempts in 15 minutes failed", task.SeverityHigh, 5 * task.Minute, 0, failureRate, false},
 	{"retries", "over 50 attempts in 15 minutes had to be repeated", task.SeverityLow, 5 * task.Minute, 5 * task.Minute, retries, false},
@@ -87,12 +88,19 @@ func Rules(s *fsm.State) []task.AlertRule {
 
 // set returns an alert rule with the user's overrides applied, and reports whether there are any.
 func (r rule) set(a *fsm.Alerts) (rule, bool) {
-	i, changed := slices.BinarySearchFunc(a.Rules, r.name, func(s fsm.RuleSetting, name string) int { return strings.Compare(s.Rule, name) })
-	if changed {
-		r.chosen = a.Rules[i].Severity != ""
-		r.severity, r.after = cmp.Or(a.Rules[i].Severity, r.severity), cmp.Or(a.Rules[i].After, r.after)
+	o := override(r.name, a)
+	r.chosen = o.Severity != ""
+	r.severity, r.after = cmp.Or(o.Severity, r.severity), cmp.Or(o.After, r.after)
+	return r, o.Rule != ""
+}
+
+// override returns what a user has set for a rule, or the zero value.
+func override(name string, a *fsm.Alerts) fsm.RuleSetting {
+	i, found := slices.BinarySearchFunc(a.Rules, name, func(s fsm.RuleSetting, name string) int { return strings.Compare(s.Rule, name) })
+	if !found {
+		return fsm.RuleSetting{}
 	}
-	return r, changed
+	return a.Rules[i]
 }
 
 // problem is a finding of an alert rule. It becomes an alert if it lasts long enough.
@@ -121,6 +129,7 @@ type scan struct {
 	leases    map[int][]*fsm.Lease      // by the sequence number of their job
 	children  map[task.JobID][]*fsm.Job // the unfinished jobs of each launcher
 	standings map[string]*standing      // by the name of the schedule
+	readyRuns int                       // how many scheduled runs that wait for a machine were looked at
 	setting   func(name string) rule    // Go refuses a rule that calls the function setting, because that reads the list of rules
 	rule      rule                      // the one that is being evaluated
 	forgotten map[key]bool              // the alerts that must not be called resolved if they close now

@@ -2,9 +2,6 @@ package alerts
 
 import (
 	"cmp"
-	"fmt"
-	"hash/fnv"
-	"io"
 	"slices"
 	"time"
 
@@ -15,25 +12,23 @@ import (
 
 // This file judges each schedule by its outcome, and asks for no cause. See "a schedule succeeds or says so" in docs/internals/rules.md.
 
-// standing says how a schedule is doing.
+// standing says how a schedule is doing. The leader keeps it until the next evaluation.
 type standing struct {
 	*fsm.Schedule
-	success *fsm.Job    // the stored run that has succeeded last, or nil
-	longest task.Millis // the run time of the slowest recent success
-	timed   int         // how many successes longest is taken from
+	success    *fsm.Job    // the stored run that has succeeded last, or nil
+	longest    task.Millis // the run time of the slowest recent success
+	timed      int         // how many successes longest is taken from
+	unfinished []*fsm.Job  // oldest first
 	// owed has the runs that should have brought a success by now, oldest first. They are unfinished, or were replaced. A run that has
 	// failed is left to job_failed, and one that a person has cancelled is excused.
 	owed      []*fsm.Job
-	isNextDue bool // a later run is due as well
-	isOverdue bool // it also has had its time
-}
+	isOverdue bool // its current run has stood still for too long, and a later one has become due
 
-// stall is what the leader remembers of a schedule that owes a success.
-type stall struct {
-	since     task.Millis // the cluster uptime at which it was last working or excused
-	succeeded int64       // standing.succeeded when the stall began
-	progress  uint64      // see scan.progressOf
-	replaced  *fsm.Job    // the first run that was replaced; it may have been deleted since
+	// The following fields carry what the ledger does not have from one evaluation to the next.
+	stillness        map[task.JobID]*stillness
+	currentStillness *stillness    // of the current run, or nil
+	replaced         *fsm.Job      // a copy of the first owed run that was replaced, because a short retain deletes it
+	waiting          *waitingFiles // of a watched folder
 }
 
 const (
@@ -42,33 +37,25 @@ const (
 	maxUsual = 3 * task.Hour
 )
 
-// judgeSchedules fills l.standings. It takes the stalls of the last evaluation, and returns those for the next.
-func (l *scan) judgeSchedules(before map[string]stall) map[string]stall {
+// judgeSchedules fills l.standings. It takes those of the last evaluation.
+func (l *scan) judgeSchedules(last map[string]*standing) {
 	l.readRuns()
-	now := map[string]stall{}
 	for name, st := range l.standings {
+		before := last[name]
+		if before == nil || before.Created != st.Created {
+			before = &standing{}
+		}
+		st.waiting = before.waiting
 		if st.Paused || st.current() == nil {
 			st.owed = nil
-			continue
+		} else {
+			l.rememberReplaced(st, before.replaced)
 		}
-		s, known := before[name]
-		if !known || s.succeeded != st.succeeded() {
-			s = stall{since: l.Uptime, succeeded: st.succeeded()}
-		}
-		s.rememberReplaced(st)
-		progress := l.progressOf(st.current())
-		isWorking := progress != s.progress && !st.wasCutShort()
-		if isWorking || l.isExcused(st.current()) {
-			s.since = l.Uptime
-		}
-		s.progress = progress
-		now[name] = s
-
-		r := l.setting(overdueRule(st.Schedule))
-		st.isNextDue = r.severity != task.SeverityOff && l.isNextDue(st)
-		st.isOverdue = st.isNextDue && l.Uptime-s.since >= r.after+min(st.longest, maxUsual)
+		l.measureRuns(st, before)
+		r, s := l.setting(overdueRule(st.Schedule)), st.currentStillness
+		hadItsTime := s != nil && s.still >= r.after+min(st.longest, maxUsual)
+		st.isOverdue = r.severity != task.SeverityOff && hadItsTime && l.isNextDue(st)
 	}
-	return now
 }
 
 // readRuns gives each schedule a standing with its successes and its owed runs.
@@ -91,6 +78,11 @@ func (l *scan) readRuns() {
 	for _, j := range slices.Concat(l.finished, l.live) {
 		if st := l.standings[j.Schedule]; st != nil && l.isOwed(st, j) {
 			st.owed = append(st.owed, j)
+		}
+	}
+	for _, j := range slices.Backward(l.live) {
+		if st := l.standings[j.Schedule]; st != nil {
+			st.unfinished = append(st.unfinished, j)
 		}
 	}
 	for _, st := range l.standings {
@@ -140,25 +132,32 @@ func (st *standing) firstStarted() *fsm.Job {
 
 // wasCutShort reports whether a run was replaced in the middle of its work. The progress of the next one then promises nothing.
 func (st *standing) wasCutShort() bool {
+	if len(st.owed) == 0 {
+		return false
+	}
 	first := st.firstStarted()
 	return first.Started != 0 && first.WasReplaced()
 }
 
 // rememberReplaced keeps the first replaced run among the owed ones, also if the schedule has a short retain.
-func (s *stall) rememberReplaced(st *standing) {
-	if s.replaced != nil && s.replaced.Seq < st.owed[0].Seq {
-		st.owed = slices.Insert(st.owed, 0, s.replaced)
+func (l *scan) rememberReplaced(st *standing, replaced *fsm.Job) {
+	if replaced != nil && replaced.Seq < st.owed[0].Seq && l.isOwed(st, replaced) {
+		st.owed = slices.Insert(st.owed, 0, replaced)
 	}
-	if first := st.firstStarted(); first.WasReplaced() {
-		s.replaced = new(*first) // a copy, because Apply may change the record
+	if first := st.firstStarted(); first.State.Final() {
+		st.replaced = new(*first) // a copy, because Apply may change the record
 	}
 }
 
-// isNextDue reports whether another run has become due since the owed runs had their chance. It asks the calendar, because a schedule that
+// isNextDue reports whether another run has become due since the owed runs began or last moved. It asks the calendar, because a schedule that
 // catches up on missed runs records no later time while one of them hangs.
 func (l *scan) isNextDue(st *standing) bool {
 	first := st.firstStarted()
 	began := cmp.Or(first.Started, first.Submitted)
+	moved := max(first.StartedUptime, st.currentStillness.moved) // a retry changes StartedUptime, but not Started
+	if moved > 0 {
+		began = max(began, l.wall.UnixMilli()-int64(l.Uptime-moved))
+	}
 	if st.Spec.Follows() != "" {
 		return st.LastNominal != first.Nominal && st.LastNominal != "" && st.LastDue > began
 	}
@@ -168,38 +167,11 @@ func (l *scan) isNextDue(st *standing) bool {
 	}
 	from := time.UnixMilli(began)
 	returned := l.lastReturn(st.current())
-	wasOffDuty := returned > cmp.Or(first.StartedUptime, first.SubmittedUptime)
+	wasOffDuty := returned > max(first.SubmittedUptime, moved)
 	// The times at which it was off duty are excused. That has a limit, because a nightly schedule may have no others.
 	if wasOffDuty && l.wall.Sub(from) < longWeekend.Duration() {
 		from = l.wall.Add(-(l.Uptime - returned).Duration())
 	}
 	next, found := calendar.Next(from)
 	return found && !next.Due.After(l.wall)
-}
-
-// progressOf returns a number that changes when an unfinished job ends a shard or an item, saves a checkpoint, or reports other progress
-// than before. It is 0 until a job has done any of that.
-func (l *scan) progressOf(j *fsm.Job) (sum uint64) {
-	for i := range j.Stages {
-		work := j.Tally(i, l.Now)
-		sum += uint64(work.In[task.ShardSucceeded] + work.In[task.ShardFailed])
-	}
-	for _, ls := range l.leases[j.Seq] {
-		var signs string
-		if l.Progress != nil {
-			signs = l.Progress(ls.Fence)
-		}
-		if x := j.Shard(ls.Ref.Stage, ls.Ref.Shard).Extra; x != nil && (x.Checkpoint.Seq > 0 || x.HasCursor) {
-			signs += fmt.Sprint(x.Checkpoint.Seq, x.Cursor)
-		}
-		if signs != "" {
-			h := fnv.New64a()
-			_, _ = io.WriteString(h, signs)
-			sum += h.Sum64()
-		}
-	}
-	for _, child := range l.children[j.ID] {
-		sum += l.progressOf(child)
-	}
-	return sum
 }

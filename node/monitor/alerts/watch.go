@@ -17,8 +17,8 @@ import (
 // Watch, so an alert may open or close a little later.
 type Watch struct {
 	works      works
-	stalls     map[string]stall    // by the name of the schedule
-	seen, over map[key]task.Millis // when each problem began and ended, as values of State.Uptime
+	standings  map[string]*standing // of the last evaluation, by the name of the schedule
+	seen, over map[key]task.Millis  // when each problem began and ended, as values of State.Uptime
 }
 
 // key identifies a problem by its alert rule and its subject.
@@ -85,7 +85,8 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 	l := newScan(v, wall, facts)
 	l.works = &w.works
 	l.works.next()
-	w.stalls = l.judgeSchedules(w.stalls)
+	l.judgeSchedules(w.standings)
+	w.standings = l.standings
 	a := &v.State.Alerts
 	seen := map[key]task.Millis{}
 	over := map[key]task.Millis{}

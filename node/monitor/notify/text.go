@@ -158,7 +158,7 @@ func (d *draft) describe(b *strings.Builder, a *task.Alert, lines int) {
 	if a.Fix != "" {
 		fmt.Fprintln(b, d.form.escape(paste.InLines(a.Fix)))
 	}
-	if a.AckedBy == "" && a.ID != "" { // the "no leader" alert has no id
+	if a.HasReminders() && a.AckedBy == "" && a.ID != "" { // the "no leader" alert has no id
 		fmt.Fprintf(b, "No more reminders: lanjobs alerts ack %s\n", a.ID)
 	}
 }
