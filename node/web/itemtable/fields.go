@@ -20,21 +20,25 @@ var literal = sync.OnceValue(func() *regexp.Regexp {
 // otherNumber matches the further forms in which bc, printf and Python print a number.
 var otherNumber = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^-?(\.\d+|inf|nan)$`) })
 
+func isPrintedNumber(text string) bool {
+	return literal().MatchString(text) || otherNumber().MatchString(text)
+}
+
 // outputCell returns the cell for a value of `lanjobs task output`, which has no type. A number stays as it was printed.
 func outputCell(text string) sheet.Cell {
-	if literal().MatchString(text) || otherNumber().MatchString(text) {
-		return sheet.Cell(text)
+	if isPrintedNumber(text) {
+		return sheet.Cell{Text: text}
 	}
 	return sheet.Text(text)
 }
 
-// typedCell returns a cell of the list for a program. What begins with a digit, such as 007 or 0,5, is no formula and stays as it was typed.
+// typedCell returns a cell of the list for a program. What may be a number, such as 007, is not quoted.
 func typedCell(text string) sheet.Cell {
 	isDigits := text != "" && strings.Trim(text, "0123456789.,:/-") == "" && unicode.IsDigit(rune(text[0]))
-	if isDigits {
-		return sheet.Cell(text)
+	if text == "" || isDigits || isPrintedNumber(text) {
+		return sheet.Cell{Text: text}
 	}
-	return outputCell(text)
+	return sheet.Typed(text)
 }
 
 // looksLikeObject reports whether a line is probably meant as an answer in JSON, or ends one of several lines.
@@ -109,7 +113,7 @@ func unescape(escaped string) (text string, ok bool) {
 // cell reads a value that is neither a list nor an object.
 func (s *scanner) cell() (cell sheet.Cell, ok bool) {
 	if s.take("null") {
-		return "", true
+		return sheet.Cell{}, true
 	}
 	if strings.HasPrefix(s.rest, `"`) {
 		text, ok := s.text()
@@ -117,9 +121,9 @@ func (s *scanner) cell() (cell sheet.Cell, ok bool) {
 	}
 	end := strings.IndexAny(s.rest, ",}"+jsonSpace)
 	if end < 0 {
-		return "", false
+		return sheet.Cell{}, false
 	}
 	word := s.rest[:end]
 	s.rest = s.rest[end:]
-	return sheet.Cell(word), literal().MatchString(word)
+	return sheet.Cell{Text: word}, literal().MatchString(word)
 }

@@ -15,7 +15,8 @@ import (
 // memoryBytes is how much of a spool is in memory. The rest goes to a temporary file.
 const memoryBytes = 1 << 20
 
-// spool keeps rows until the header is known. A row is the number of its cells, and then the length and the text of each.
+// spool keeps rows until the header is known. A row is the number of its cells, and then the length, the text and a byte for
+// IsQuoted of each.
 type spool struct {
 	count    int
 	newest   []byte
@@ -32,8 +33,9 @@ func (s *spool) add(cells []sheet.Cell) {
 	}
 	s.newest = binary.AppendUvarint(s.newest, uint64(len(cells)))
 	for _, cell := range cells {
-		s.newest = binary.AppendUvarint(s.newest, uint64(len(cell)))
-		s.newest = append(s.newest, cell...)
+		s.newest = binary.AppendUvarint(s.newest, uint64(len(cell.Text)))
+		s.newest = append(s.newest, cell.Text...)
+		s.newest = append(s.newest, markOf(cell))
 	}
 	if len(s.newest) < memoryBytes {
 		return
@@ -41,6 +43,15 @@ func (s *spool) add(cells []sheet.Cell) {
 	if err := s.spill(); err != nil {
 		s.err = fmt.Errorf("the rows of the table cannot be kept in a temporary file (to use another folder, set TMPDIR): %w", err)
 	}
+}
+
+const quotedMark = '"'
+
+func markOf(cell sheet.Cell) byte {
+	if cell.IsQuoted {
+		return quotedMark
+	}
+	return 0
 }
 
 // spill moves the newest rows to the file.
@@ -87,11 +98,11 @@ func readRow(in *bufio.Reader, row []sheet.Cell) error {
 		if err != nil {
 			return err
 		}
-		text := make([]byte, size)
+		text := make([]byte, size+1)
 		if _, err := io.ReadFull(in, text); err != nil {
 			return err
 		}
-		row[i] = sheet.Cell(text)
+		row[i] = sheet.Cell{Text: string(text[:size]), IsQuoted: text[size] == quotedMark}
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ type Row struct {
 type Table struct {
 	Columns []string // the user's; none if the items are not the rows of a table
 	IsVideo bool     // the rows have the sizes of an original and its result
-	// KeepsNumbers leaves a cell of the list such as 1e-5 as it was typed. Programs need that, and a spreadsheet would show another spelling.
+	// KeepsNumbers leaves a cell of the list such as 1e-5 or True as it was typed. Programs need that, and a spreadsheet would show another spelling.
 	KeepsNumbers bool
 
 	further []column // in the order in which they first appear
@@ -99,20 +99,24 @@ func (t *Table) Add(r Row) {
 		seconds = strconv.FormatFloat(*r.Seconds, 'f', -1, 64)
 	}
 	cells := make([]sheet.Cell, max(len(t.Columns), 1))
-	listCell := sheet.Text
-	if t.KeepsNumbers {
-		listCell = typedCell
-	}
-	copy(cells, task.Map(r.Cells, listCell))
+	copy(cells, task.Map(r.Cells, t.listCell))
 	cells = append(cells, sheet.Text(r.State), sheet.Text(r.Machine), sheet.Measurement(seconds), sheet.Text(strings.Join(r.Results, "\n")),
 		sheet.Measurement(r.Line.Text), sheet.Text(note), sheet.Text(r.Shard))
 	switch {
 	case t.IsVideo && r.OriginalBytes > 0:
 		cells = append(cells, sheet.Text(strconv.FormatInt(r.OriginalBytes, 10)), sheet.Text(strconv.FormatInt(r.ResultBytes, 10)))
 	case t.IsVideo:
-		cells = append(cells, "", "")
+		cells = append(cells, sheet.Cell{}, sheet.Cell{})
 	}
 	t.rows.add(append(cells, further...))
+}
+
+// listCell returns the cell for a text of the user's list.
+func (t *Table) listCell(text string) sheet.Cell {
+	if t.KeepsNumbers {
+		return typedCell(text)
+	}
+	return sheet.Text(text)
 }
 
 // valuesOf returns what a row has for further columns.
@@ -149,7 +153,7 @@ func (t *Table) place(values []value) (cells []sheet.Cell, leftOut int) {
 			t.further = append(t.further, v.column)
 		}
 		for len(cells) <= at {
-			cells = append(cells, "")
+			cells = append(cells, sheet.Cell{})
 		}
 		cells[at] = v.cell
 	}
@@ -172,7 +176,7 @@ func (t *Table) header() []sheet.Cell {
 		}
 		names = append(names, name)
 	}
-	return task.Map(append(names, t.furtherNames(names)...), sheet.Text)
+	return append(task.Map(names, t.listCell), task.Map(t.furtherNames(names), sheet.Text)...)
 }
 
 // furtherNames returns the names of the further columns. An output comes before a JSON field of its name, and a name with a prefix never

@@ -11,8 +11,19 @@ import (
 	"unicode/utf8"
 )
 
-// Cell is a cell as it stands in the file.
-type Cell string
+// Cell is a cell of a file. Writer quotes it if its text needs that.
+type Cell struct {
+	Text     string
+	IsQuoted bool // it gets quotes in any case, by which some programs tell a text from a number
+}
+
+// String returns the cell as it stands in the file.
+func (c Cell) String() string {
+	if c.IsQuoted || strings.ContainsAny(c.Text, ",\"\r\n") {
+		return `"` + strings.ReplaceAll(c.Text, `"`, `""`) + `"`
+	}
+	return c.Text
+}
 
 // Writer writes rows.
 type Writer struct{ out *bufio.Writer }
@@ -29,7 +40,7 @@ func (w *Writer) Row(cells []Cell) {
 		if i > 0 {
 			_ = w.out.WriteByte(',')
 		}
-		_, _ = w.out.WriteString(string(cell))
+		_, _ = w.out.WriteString(cell.String())
 	}
 	_, _ = w.out.WriteString("\r\n")
 }
@@ -41,8 +52,9 @@ func (w *Writer) Flush() error { return w.out.Flush() }
 const keptDigits, floatDigits = 15, 17
 
 var (
-	plainNumber = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(0|-?[1-9]\d*|-?(0|[1-9]\d*)\.\d*[1-9])$`) })
-	fraction    = sync.OnceValue(func() *regexp.Regexp {
+	plainNumber  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(0|-?[1-9]\d*|-?(0|[1-9]\d*)\.\d*[1-9])$`) })
+	signedNumber = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[-+][\d.,]*\d\.?([eE][-+]?\d+)?%?$`) })
+	fraction     = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`^(-?(?:0|[1-9]\d*)\.\d+)(?:[eE][-+]\d\d?)?$|^(-?[1-9])[eE][-+]\d\d?$`)
 	})
 )
@@ -51,19 +63,29 @@ var (
 // 3.1 does, and 3.10 does not.
 func Text(text string) Cell {
 	if text == "" || plainNumber().MatchString(text) && digits(text) <= keptDigits {
-		return Cell(text)
+		return Cell{Text: text}
 	}
 	text = strings.Map(printable, text)
-	if isCommand(text) || isValue(text) {
+	return quoted(text, isCommand(text) || isValue(text))
+}
+
+// Typed returns a cell for a program. A number, date or truth value stays as it is written, and only a formula gets an apostrophe.
+func Typed(text string) Cell {
+	text = strings.Map(printable, text)
+	return quoted(text, isCommand(text) && !signedNumber().MatchString(text))
+}
+
+func quoted(text string, needsApostrophe bool) Cell {
+	if needsApostrophe {
 		text = "'" + text
 	}
-	return Cell(`"` + strings.ReplaceAll(text, `"`, `""`) + `"`)
+	return Cell{Text: text, IsQuoted: true}
 }
 
 // Measurement is like Text, but leaves fractions such as 0.910 and 1e-05 numbers too, so that a column of them can be sorted and plotted.
 func Measurement(text string) Cell {
 	if m := fraction().FindStringSubmatch(text); m != nil && digits(m[1]+m[2]) <= floatDigits {
-		return Cell(text)
+		return Cell{Text: text}
 	}
 	return Text(text)
 }
