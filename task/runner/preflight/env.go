@@ -22,6 +22,7 @@ import (
 //     On Windows also what programs need to start at all (see task.PassedOn). The command gets nothing else of the node's environment.
 //     PATH always has the folders of DefaultPath. PYTHONUNBUFFERED is 1, so that the output of Python scripts is seen at once.
 //     LANG always names UTF-8: C.UTF-8 (en_US.UTF-8 on macOS) unless the node's own does.
+//     If the stage sets resources.cpu, threadVars tell libraries that number.
 //     Then the machine variables (labels env.NAME).
 //  2. env_files: KEY=value lines of files on this machine, in the given order
 //  3. env of the job file, in the given order; ${NAME} is replaced by the value set so far
@@ -132,6 +133,7 @@ func (s *Request) withEnvFiles(without *vars) (*vars, error) {
 
 func (s *Request) environment(envFiles []string) (*vars, error) {
 	v := &vars{index: make(map[string]int, 48), list: make([]task.KV, 0, 48)}
+	v.setAll(threadVars(s.Stage.Resources))
 	for _, kv := range s.Base {
 		if err := v.setWithHome(kv.Name, kv.Value); err != nil {
 			return nil, err

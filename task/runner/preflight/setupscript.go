@@ -12,7 +12,7 @@ import (
 )
 
 // SetupStage returns a stage that runs the setup script of another. It leaves out the places that are named by a variable of lanjobs:
-// they belong to one shard, or the script has yet to make them.
+// they belong to one shard, or the script has yet to make them. It has no resources, because their threadVars would change the key of the setup.
 func SetupStage(of *task.StageSpec) task.StageSpec {
 	later := func(path string) bool { return strings.Contains(path, "${LANJOBS_") }
 	st := task.StageSpec{Run: of.Setup, Shell: of.Shell, Env: of.Env, Programs: of.Programs, Image: of.Image,
