@@ -186,6 +186,9 @@ func TestFollowEvents(t *testing.T) {
 		if fresh.status != 200 || fresh.header.Get("Content-Type") != typeLines || fresh.header.Get("X-Content-Type-Options") != "nosniff" {
 			t.Errorf("%d %v", fresh.status, fresh.header)
 		}
+		if fresh.header.Get("X-Accel-Buffering") != "no" {
+			t.Error("nginx would buffer the stream")
+		}
 		time.Sleep(keepAliveEvery + time.Second)
 		if events, empty := fresh.got(t); len(events) > 0 || empty != 1 {
 			t.Errorf("%d events, %d signs of life", len(events), empty)

@@ -27,6 +27,7 @@ func (a *API) serveClient(w http.ResponseWriter, r *http.Request) {
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'") // browsers must not render an API response as a page
 	h.Set("Cache-Control", "no-store")
+	h.Set("X-Accel-Buffering", "no") // nginx would hold back a stream of events or output
 	if err := a.checkCredentials(r); err != nil {
 		problemReply(err).send(w, r)
 		return

@@ -34,6 +34,9 @@ func TestPagesReloadWhenAMachineFallsSilent(t *testing.T) {
 			if got := strings.Count(w.Body.String(), "measured"); got != want {
 				t.Errorf("lost: %t; %d reloads, want %d", lose, got, want)
 			}
+			if w.Header().Get("X-Accel-Buffering") != "no" {
+				t.Error("nginx would buffer the stream")
+			}
 		})
 	}
 }
