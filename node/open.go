@@ -288,7 +288,7 @@ func (m *machine) openRunner(ctx context.Context, dir string, w *worker.Worker) 
 	if err != nil {
 		return nil, err
 	}
-	excludeFromBackups(m.cfg.DataDir, dir, macos.ExcludeFromBackup, reading.Process)
+	excludeFromBackups(dir, macos.ExcludeFromBackup, reading.Process)
 	m.runner, m.logs.runner = r, r
 	m.limits.Store(r.Limits())
 	m.opened.Store(r)

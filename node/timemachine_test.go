@@ -18,8 +18,8 @@ func TestBackupsSkipOnlyWhatCanBeMadeAgain(t *testing.T) {
 		got = append(got, datadir.Lookup(filepath.ToSlash(dir)))
 		return refused
 	}
-	excludeFromBackups(".", "runner", exclude, reader)
-	if !slices.Equal(got, []*datadir.Entry{datadir.Files, datadir.Attempts, datadir.Setups}) {
+	excludeFromBackups("runner", exclude, reader)
+	if !slices.Equal(got, []*datadir.Entry{datadir.Attempts, datadir.Setups}) {
 		t.Errorf("excluded %v", got)
 	}
 	if failures := reader.Failures(); len(failures) != 1 || !errors.Is(failures[0].Err, refused) {
