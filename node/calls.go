@@ -28,8 +28,8 @@ func (m backend) answerAPI(ctx context.Context, _ task.NodeID, q *transport.APIR
 }
 
 // answerDoctor runs this machine's health checks for another member.
-func (m backend) answerDoctor(ctx context.Context, _ task.NodeID, _ *transport.DoctorRequest) (*transport.DoctorReply, error) {
-	return &transport.DoctorReply{View: *m.Doctor(ctx)}, nil
+func (m backend) answerDoctor(ctx context.Context, _ task.NodeID, q *transport.DoctorRequest) (*transport.DoctorReply, error) {
+	return &transport.DoctorReply{View: *m.Doctor(ctx, q)}, nil
 }
 
 // Leading implements admission.Ledger.

@@ -59,7 +59,7 @@ func whereOf(cfg local.Config) doctor.Where {
 }
 
 // Doctor implements api.Doctor. It checks this machine and its connections to the others.
-func (m backend) Doctor(ctx context.Context) *apitype.DoctorView {
+func (m backend) Doctor(ctx context.Context, q *transport.DoctorRequest) *apitype.DoctorView {
 	f := doctor.Look(ctx, whereOf(m.cfg))
 	if cause := m.core.Ledger.Broken(); cause != nil {
 		f.Unreadable = m.brokenProblem(cause)
@@ -77,7 +77,7 @@ func (m backend) Doctor(ctx context.Context) *apitype.DoctorView {
 		f.Node.Addrs = withInterfaces(m.net.Gossip.Addrs())
 		asked := m.membersFromLeader(ctx)
 		m.addMembers(f.Node, asked)
-		f.Node.Peers = m.checkPeers(ctx, asked)
+		f.Node.Peers = m.checkPeers(ctx, asked, q.EveryPeer)
 		f.Node.Behind = m.votersBehind(ctx)
 		f.Node.Blocked = m.net.Blocked()
 		for i := range f.Node.Voters { // a voter that failed the connection test counts as unreachable, even if gossip lists it as alive
@@ -125,9 +125,9 @@ func withInterfaces(addrs []string) (out []doctor.Addr) {
 	return out
 }
 
-// checkPeers describes all other members, and tests the connections to the contacts among them in parallel. If each machine of a room
-// tested all others, the tests would fail for lack of CPU time. fromLeader lists the members if this machine has no ledger.
-func (m backend) checkPeers(ctx context.Context, fromLeader []apitype.NodeView) []doctor.Peer {
+// checkPeers describes all other members, and tests the connections to them in parallel. Without everyPeer, a member of a large cluster
+// tests only its contacts. fromLeader lists the members if this machine has no ledger.
+func (m backend) checkPeers(ctx context.Context, fromLeader []apitype.NodeView, everyPeer bool) []doctor.Peer {
 	known := map[task.NodeID]doctor.Peer{}
 	members := m.Members()
 	m.Read(func(s *fsm.State) {
@@ -142,10 +142,11 @@ func (m backend) checkPeers(ctx context.Context, fromLeader []apitype.NodeView) 
 	delete(known, m.identity.NodeID)
 	out := make([]doctor.Peer, len(known))
 	contacts := m.net.Contacts()
+	onlyContacts := !everyPeer && m.net.IsLarge()
 	var all sync.WaitGroup
 	for i, id := range slices.Sorted(maps.Keys(known)) {
 		peer := known[id]
-		peer.Untested = m.net.IsLarge() && !slices.Contains(contacts, id)
+		peer.Untested = onlyContacts && !slices.Contains(contacts, id)
 		all.Go(func() { out[i] = m.checkPeer(ctx, id, peer) })
 	}
 	all.Wait()

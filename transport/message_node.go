@@ -100,7 +100,10 @@ type ProbeReply struct {
 type ProbedAddr struct{ Addr, Err string }
 
 // DoctorRequest asks a member to check its machine and its connections to the others.
-type DoctorRequest struct{}
+type DoctorRequest struct {
+	// EveryPeer asks it to test all other members. Otherwise, in a large cluster, it tests only its contacts.
+	EveryPeer bool `codec:",omitempty"`
+}
 
 // DoctorReply has the results of a member's health checks.
 type DoctorReply struct{ View apitype.DoctorView }

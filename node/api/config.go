@@ -81,7 +81,7 @@ type Process interface {
 
 // Doctor checks this machine and its connections to the others. It may take some seconds.
 type Doctor interface {
-	Doctor(ctx context.Context) *apitype.DoctorView
+	Doctor(ctx context.Context, q *transport.DoctorRequest) *apitype.DoctorView
 }
 
 // Config has the dependencies of an API.

@@ -120,11 +120,15 @@ func (a *API) examineAll(ctx context.Context, q *request, b apitype.DoctorBody) 
 	if len(b.Nodes) == 0 {
 		b.Nodes = []task.NodeID{a.cfg.Self}
 	}
-	results := inParallel(b.Nodes, func(id task.NodeID) *apitype.DoctorView { return a.examine(ctx, id) })
+	results := inParallel(b.Nodes, func(id task.NodeID) *apitype.DoctorView {
+		// Only one machine tests all others. If each machine of a room did, the tests would fail for lack of CPU time.
+		everyPeer := len(b.Nodes) == 1 || id == a.cfg.Self
+		return a.examine(ctx, id, &transport.DoctorRequest{EveryPeer: everyPeer})
+	})
 	return &apitype.List[*apitype.DoctorView]{Kind: "DoctorList", Items: results}, nil
 }
 
-func (a *API) examine(ctx context.Context, id task.NodeID) (v *apitype.DoctorView) {
+func (a *API) examine(ctx context.Context, id task.NodeID, q *transport.DoctorRequest) (v *apitype.DoctorView) {
 	defer func() { // net/http does not recover panics in this goroutine
 		if p := recover(); p != nil {
 			a.cfg.Log.Error("internal error while checking a machine", "node", id, "panic", p, "stack", string(debug.Stack()))
@@ -132,12 +136,12 @@ func (a *API) examine(ctx context.Context, id task.NodeID) (v *apitype.DoctorVie
 		}
 	}()
 	if id == a.cfg.Self {
-		return a.cfg.Doctor.Doctor(ctx)
+		return a.cfg.Doctor.Doctor(ctx, q)
 	}
 	bound, cancel := transport.WithTimeout(ctx, a.cfg.Clock, doctorWait)
 	defer cancel()
 	var r transport.DoctorReply
-	if err := a.cfg.Peers.Call(bound, id, transport.MethodDoctor, &transport.DoctorRequest{}, &r); err != nil {
+	if err := a.cfg.Peers.Call(bound, id, transport.MethodDoctor, q, &r); err != nil {
 		return &apitype.DoctorView{Node: id, Silent: true, Why: err.Error(), Findings: []apitype.Finding{}}
 	}
 	return &r.View

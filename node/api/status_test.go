@@ -10,7 +10,10 @@ import (
 )
 
 // body is a fake Process and Doctor.
-type body struct{ stops int }
+type body struct {
+	stops          int
+	testsEveryPeer bool // at the latest call of Doctor
+}
 
 func (b *body) Process() apitype.ProcessView {
 	return apitype.ProcessView{PID: 7, Version: "1.4.0"}
@@ -19,8 +22,30 @@ func (b *body) Stop(bool) { b.stops++ }
 func (b *body) HandOver(context.Context) error {
 	return task.NewProblem(task.ErrConflict, "nobody is awake", "")
 }
-func (b *body) Doctor(context.Context) *apitype.DoctorView {
+func (b *body) Doctor(_ context.Context, q *transport.DoctorRequest) *apitype.DoctorView {
+	b.testsEveryPeer = q.EveryPeer
 	return &apitype.DoctorView{Node: "n1", Name: "mini-1", Findings: []apitype.Finding{{Check: "disk", Level: apitype.LevelOK, Text: "fine"}}}
+}
+
+func TestOneExaminedMachineTestsEveryPeer(t *testing.T) {
+	for request, want := range map[string]string{`{}`: "n1", `{"nodes":["n3"]}`: "n3", `{"nodes":["n1","n3"]}`: "n1"} {
+		c, b := newCluster(t), &body{}
+		c.rebuild(func(cfg *Config) { cfg.Doctor = b })
+		var got string
+		c.call = func(_ context.Context, to task.NodeID, _ transport.Method, q, _ any) error {
+			if doctor, is := q.(*transport.DoctorRequest); is && doctor.EveryPeer {
+				got += string(to)
+			}
+			return nil
+		}
+		c.ask("POST", "/v1/doctor", request).ok(new(apitype.List[apitype.DoctorView]))
+		if b.testsEveryPeer {
+			got += "n1"
+		}
+		if got != want {
+			t.Errorf("%s: %q tests every peer, want %s", request, got, want)
+		}
+	}
 }
 
 func TestProcessAndDoctor(t *testing.T) {

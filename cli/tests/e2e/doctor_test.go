@@ -265,3 +265,14 @@ func TestProcDoctorCuresPodman(t *testing.T) {
 	passes(a, "containers", "for jobs with an image")
 	l.Must(a, job...)
 }
+
+// A member of such a cluster has only nine contacts.
+func TestProcDoctorTestsEveryMachineOfALargeCluster(t *testing.T) {
+	t.Parallel()
+	l := harness.NewLab(t)
+	l.Found("nas")
+	for i := range 12 {
+		addMachine(l, fmt.Sprint("pc", i+1), l.Node("nas"), "--worker")
+	}
+	finding(l.Node("pc12"), "ports", "names all others", func(f apitype.Finding) bool { return strings.HasSuffix(f.Text, "both ways: nas, pc1 to pc11") })
+}
