@@ -49,11 +49,7 @@ func previewRetry(ctx context.Context, c *command.Call, j *apitype.JobView, body
 	if len(j.Stages) <= 1 { // only later stages are repeated
 		return &apitype.RetryPreview{}, nil
 	}
-	preview, err := c.API.Read(ctx, apitype.PreviewRetry.At(j.ID).With(body), client.Limit(client.TryTimeout+task.TimeToSend(len(body.Spec))))
-	if apitype.AddedRetryPreview.Unknown(err) {
-		return &apitype.RetryPreview{}, checkCanKeep(ctx, c, body)
-	}
-	return preview, err
+	return c.API.Read(ctx, apitype.PreviewRetry.At(j.ID).With(body), client.Limit(client.TryTimeout+task.TimeToSend(len(body.Spec))))
 }
 
 // explainRefusedRetry replaces the error of a node that does not know keep_finished. It returns other errors as they are.

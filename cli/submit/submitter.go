@@ -105,7 +105,6 @@ func CheckLevel(ctx context.Context, c *command.Call, specs ...*task.Spec) error
 	if p := newestFeature(specs).Unsupported(v.Oldest()); p != nil {
 		return p
 	}
-	noteUncheckedVideos(c, v, specs)
 	return nil
 }
 

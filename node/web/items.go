@@ -113,11 +113,6 @@ func loadTable(v *visit, job *apitype.JobView, stages []string) *itemTable {
 	query.Set("why", "1")
 	query.Set("limit", strconv.Itoa(itemsPerPage))
 	list := v.get(apitype.ListItems.At(job.ID).Where(query))
-	isOldLeader := apitype.UnknownRequest(v.err)
-	if isOldLeader {
-		v.err = nil
-		list = v.shardsAsItems(job, query)
-	}
 	if v.err != nil {
 		return nil
 	}
@@ -125,29 +120,11 @@ func loadTable(v *visit, job *apitype.JobView, stages []string) *itemTable {
 	t.MoreColumns = len(list.Columns) - len(t.Columns)
 	t.addGroups(job.ID, list.Items, v.linesForPage(job.ID, list.Items))
 	t.addLinks(job.ID, v.params("stage", "state"), &list)
-	if isOldLeader { // it can neither count rows nor skip them
-		t.Count, t.Last = 0, ""
-	} else {
-		t.CSV = csvLink(job.ID, stages)
-	}
+	t.CSV = csvLink(job.ID, stages)
 	if len(stages) == 1 && stageOf(job, stages[0]).Work().Total > itemsPerPage {
 		t.Grid = gridOf(v, job.ID, stages[0])
 	}
 	return t
-}
-
-// shardsAsItems keeps a job's page usable while the leader runs a version before 0.7.0. Each shard is one row, without its results.
-func (v *visit) shardsAsItems(job *apitype.JobView, query url.Values) (list apitype.ItemList) {
-	query.Del("skip")
-	query.Set("attempts", "1")
-	shards := v.get(apitype.ListShards.At(job.ID).Where(query))
-	for _, s := range shards.Items {
-		list.Items = append(list.Items, apitype.ShardItems{ShardView: s, Rows: []apitype.ItemView{{Item: nameOf(&s).Item, State: s.State}}})
-	}
-	n := stageOf(job, query.Get("stage")).Shards
-	list.Next = shards.Next
-	list.States = map[string]int{"running": n.Active(), "pending": n.Pending + n.Waiting, "failed": n.Failed, "succeeded": n.Succeeded, "cancelled": n.Cancelled}
-	return list
 }
 
 func tableTitle(job *apitype.JobView, stages []string) string {

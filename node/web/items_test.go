@@ -8,7 +8,6 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/transport"
 )
 
 // goldenItems returns the golden shards, each with one row.
@@ -58,28 +57,4 @@ func TestDeletingSaysWhichResultsNobodyHasFetched(t *testing.T) {
 	if len(api.asked) > 0 {
 		t.Errorf("the question has done %q", api.asked)
 	}
-}
-
-// A leader of 0.6.0 has no list of items.
-func TestShardsAreListedDuringAnUpgrade(t *testing.T) {
-	api := &fakeAPI{role: "viewer"}
-	h := site(oldLeader{api})
-	_, page := visitPage(t, h, "/jobs/jfilm")
-	mustContain(t, page, ">in/broken.mov</a>", "failed <b>1</b>")
-	code, page := visitPage(t, h, "/jobs/jfilm/items/download")
-	if code != http.StatusConflict || !strings.Contains(page, "help upgrade") {
-		t.Errorf("the download answers %d", code)
-	}
-}
-
-type oldLeader struct{ http.RoundTripper }
-
-func (o oldLeader) RoundTrip(r *http.Request) (*http.Response, error) {
-	if !strings.HasSuffix(r.URL.Path, "/items") {
-		return o.RoundTripper.RoundTrip(r)
-	}
-	refuse := func(w http.ResponseWriter, r *http.Request) {
-		transport.WriteProblem(w, r, task.NewProblem(task.ErrNotFound, "the API has no endpoint "+r.URL.Path, ""))
-	}
-	return transport.HandlerConn{Handler: http.HandlerFunc(refuse)}.RoundTrip(r)
 }

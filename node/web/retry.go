@@ -73,7 +73,7 @@ func (v *visit) previewRetries(retries []retry, keep bool) (all []retryNotes, ca
 	for _, r := range retries {
 		r.body.KeepFinished = keep
 		preview := v.get(apitype.PreviewRetry.At(r.job).With(r.body))
-		if apitype.AddedRetryPreview.Unknown(v.err) || errors.Is(v.err, task.ErrConflict) {
+		if errors.Is(v.err, task.ErrConflict) {
 			v.err = nil // if something stands in its way, the retry itself says so
 		}
 		if len(preview.Notes) == 0 {

@@ -28,8 +28,7 @@ func UnknownRequest(err error) bool {
 
 // Added routes, with the fallback for each.
 var (
-	AddedRetryPreview = Addition{task.ErrNotFound} // PreviewRetry: retry without it
-	AddedAllLeases    = Addition{task.ErrNotFound} // ListAllLeases: ListLeases for each busy machine
+	AddedAllLeases = Addition{task.ErrNotFound} // ListAllLeases: ListLeases for each busy machine
 )
 
 // Added parameters and fields, with the fallback for each.
