@@ -179,7 +179,10 @@ var household = map[string]func(w *week, name string){
 		w.schedule(name, "nas", 0, task.OverlapAllow, func(s *task.Spec) { s.Schedule = &task.Schedule{After: "nightly", Overlap: task.OverlapAllow} })
 	},
 	"paused-for-an-afternoon": func(w *week, name string) { // it has outlasted its interval, but the pause costs no run
-		w.schedule(name, "nas", oneDay, task.OverlapSkip, withoutSlot, func(s *task.Spec) { s.Stages[0].Shards, s.Stages[0].Parallelism = 40, 1 })
+		w.schedule(name, "nas", oneDay, task.OverlapSkip, withoutSlot, func(s *task.Spec) {
+			s.Schedule.Every, s.Schedule.Cron = 0, "0 0 * * *"
+			s.Stages[0].Shards, s.Stages[0].Parallelism = 40, 1
+		})
 		w.during(0, 3*oneDay, name, program{takes: 45 * time.Minute, reports: forever})
 		for at, action := range map[time.Duration]fsm.JobAction{41 * time.Hour: fsm.JobPause, 45 * time.Hour: fsm.JobResume} {
 			w.at(at, func() { w.do(&fsm.SetJob{Job: w.s.Schedules.Get(name).LastJob, Action: action}) })
