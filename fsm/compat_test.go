@@ -173,6 +173,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.warnings()
 	later.kept()
 	later.reports()
+	later.stops()
 	later.unwatched(apply)
 	later.bound(apply)
 	var log []byte

@@ -343,6 +343,7 @@ func (r *Runner) endLocked(a *attempt, e *guard.Exit) {
 	}
 	a.ended, a.exit = true, e
 	a.over.Notify()
+	r.endAgents(e.Agents)
 	if !a.record.SetupRun {
 		r.ended.Add(a)
 	}

@@ -150,10 +150,19 @@ func (c *containers) excuseSetup(o task.Outcome) task.Outcome {
 // addFate corrects the exit of a stand-in by what has happened to its container, which must not have been dismissed yet. It reports whether
 // the runtime has ended the container.
 func (c *containers) addFate(rec *record, e *guard.Exit) (byRuntime bool) {
-	if rec.Image == "" || !e.Began || e.Reason != "" {
+	if rec.Image == "" || !e.Began {
 		return false
 	}
 	fate := container.FateOf(c.initSocket(rec.execution()))
+	e.CutPipe = fate.CutPipe
+	looksFinished := e.Signal == 0 && rec.ExitCodes.Meaning(e.Code) == task.ExitOK
+	if e.Reason == "" && fate.Stopped && !fate.Unaware && looksFinished { // the runtime's SIGTERM cuts work like ours
+		e.Reason = task.StopShutdown
+	}
+	if e.Reason != "" {
+		e.Unaware = fate.Unaware
+		return false
+	}
 	switch {
 	case fate.Counted || fate.Stopped:
 		e.OOM = fate.OutOfMemory
@@ -200,8 +209,9 @@ func (c *containers) start(ctx context.Context, rec *record, stage *task.StageSp
 		private = append(private, cached...)
 	}
 	spec := &container.Spec{Execution: rec.execution(), Image: rec.image, Args: stage.ImageArgs, Exe: r.cfg.Exe, Socket: c.initSocket(rec.execution()), Limits: l.Limits, GPUs: rec.Assignment.GPUs,
-		Mounts:  []container.Mount{{Path: p.Shared(), ReadOnly: true}},
-		Command: container.Command{Request: found.Contained.Rest, User: envValue(r.preparer.base, "USER"), Nice: !r.cfg.NormalPriority, Private: private, OnOOM: rec.OnOOM}}
+		Mounts: []container.Mount{{Path: p.Shared(), ReadOnly: true}},
+		Command: container.Command{Request: found.Contained.Rest, User: envValue(r.preparer.base, "USER"), Nice: !r.cfg.NormalPriority, Private: private, OnOOM: rec.OnOOM,
+			StopGrace: l.StopGrace}}
 	if !rec.SetupRun {
 		spec.NodeSocket = p.Socket
 	}

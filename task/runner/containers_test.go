@@ -40,6 +40,7 @@ func TestContainers(t *testing.T) {
 		"surroundings": containerSurroundings, "exits": containerExits, "stops": containerStops, "freeze": containerFreeze, "restart": containerRestart,
 		"killed node": containerOfKilledNode, "killed guard": containerOfKilledGuard, "late start": containerStartsLate,
 		"late start without node": containerStartsAfterItsNodeWasKilled, "setup": containerSetup,
+		"zero after a stop": containerExitsWithZeroAfterAStop, "pipes": containerFinishesPipes,
 		"pull": containerPull, "leftovers": containerLeftovers, "load": containerLoad, "engine stops": containerStoppedByItsEngine, "memory": containerOutOfMemory,
 	} {
 		t.Run(name, func(t *testing.T) { t.Parallel(); test(t, podman) })
@@ -152,6 +153,32 @@ func containerExits(t *testing.T, _ *podmantest.Podman) {
 		if o := e.Outcome; o.End != c.want.End || o.ExitCode != c.want.ExitCode || o.Signal != c.want.Signal || o.Lacks.Kind == task.NeedRuntime || !strings.Contains(o.Message, c.want.Message) {
 			t.Errorf("%+v, want %+v", o, c.want)
 		}
+	}
+}
+
+func containerExitsWithZeroAfterAStop(t *testing.T, _ *podmantest.Podman) {
+	b := newBench(t)
+	const work = `; echo > "$OUT/ready"; until [ -e "$LANJOBS_STOP" ]; do sleep 0.02 || :; done; sleep 1 || :`
+	for trap, want := range map[string]task.End{`trap : TERM`: task.EndDrained, `trap '' TERM`: task.EndExited} {
+		p := newPlaceToMount(t)
+		spec := p.contained(trap + work)
+		spec.Stages[0].OnStop = task.OnStopRerun
+		x := b.start(spec, far())
+		p.wait("ready")
+		b.r.Stop(x, task.StopDrain, task.Hour)
+		if o := b.exit(x).Outcome; o.End != want || o.ExitCode != 0 {
+			t.Errorf("%s: %+v", trap, o)
+		}
+	}
+}
+
+func containerFinishesPipes(t *testing.T, _ *podmantest.Podman) {
+	b := newBench(t)
+	p := newPlaceToMount(t)
+	spec := p.contained(`mkfifo "$OUT/data"; (sleep 0.3; cat > "$OUT/copy") < "$OUT/data" & echo whole > "$OUT/data"`)
+	spec.Stages[0].Lease.StopGrace = task.Hour
+	if _, e := b.run(spec); e.Outcome.End != task.EndExited || content(p.out+"/copy") != "whole\n" || p.hidden() != "" {
+		t.Errorf("%+v, copy %q, left %q", e.Outcome, content(p.out+"/copy"), p.hidden())
 	}
 }
 

@@ -34,6 +34,7 @@ func (r *Runner) newDealer(a *attempt, resumed bool) *batch.Dealer {
 			m, _ := r.askGuard(a, guard.Message{Op: guard.OpKilled, From: position})
 			return m.OOM
 		},
+		Told:       func(position int64) bool { return r.isItemCut(a, position) },
 		ReadScript: func(name string) string { return r.readScript(rec, name) },
 		Outputs:    func() ([]task.KV, error) { return readOutputs(p.Output) },
 		ItemVars: func(item string) []task.KV {

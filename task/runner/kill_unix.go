@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"lanjobs/task"
+	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/process"
 )
 
@@ -43,6 +44,8 @@ func killTargets(targets []target, guard int, mains map[int]bool) (int, error) {
 	}
 	return n, nil
 }
+
+func killAgent(agent guard.Agent) { process.Kill(process.Info{PID: agent.Pid, Start: agent.Start}) }
 
 // pidReused reports whether the target's pid has been reused by an unrelated process.
 func pidReused(procs []process.Info, t target) bool {

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sys/windows"
 
 	"lanjobs/task"
+	"lanjobs/task/runner/guard"
 )
 
 // killTargets kills tasks whose guard process hangs. It can kill only the first process of each task, because the guard holds the Windows
@@ -41,3 +42,6 @@ func (g *guards) kill(pid int) {
 		_ = p.Kill()
 	}
 }
+
+// killAgent is never called: on Windows, all programs of a task end with it.
+func killAgent(guard.Agent) {}

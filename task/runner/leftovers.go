@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -57,14 +58,6 @@ func (a *attempt) killWaiting() {
 	}
 }
 
-// refuseStopped takes the success from a task with leave_running that has exited with 0 after SIGTERM. That signal has hit its programs too.
-func (r *record) refuseStopped(e *guard.Exit, o task.Outcome) task.Outcome {
-	if r.LeaveRunning && e.Reason != "" && o.End == task.EndExited {
-		o.End, o.Message = e.Reason.End(), task.StoppedMessage(e.Reason)
-	}
-	return o
-}
-
 // settleLeftovers adds to a final Exit what has become of the programs that its task has left, and kills them unless it is a success.
 func (r *Runner) settleLeftovers(a *attempt, left *guard.Leftovers, out *Exit) {
 	switch {
@@ -75,10 +68,36 @@ func (r *Runner) settleLeftovers(a *attempt, left *guard.Leftovers, out *Exit) {
 		a.killWaiting()
 	case a.record.LeaveRunning:
 		out.Leftovers = &waitingPrograms{r, a, left}
-	default:
+	case !left.Helpers:
 		out.Killed = left.String()
 	}
 }
+
+// endAgents notes the shared agents that an ended attempt has left, and kills all of them once no task runs. The caller holds mu, so that
+// no task starts meanwhile.
+func (r *Runner) endAgents(left []guard.Agent) {
+	for _, agent := range left {
+		if !slices.Contains(r.agents, agent) {
+			r.agents = append(r.agents, agent)
+		}
+	}
+	if len(r.agents) == 0 {
+		return
+	}
+	for _, a := range r.attempts {
+		if a.link != nil && !a.ended {
+			r.agents = r.agents[max(len(r.agents)-maxAgents, 0):]
+			return
+		}
+	}
+	for _, agent := range r.agents {
+		killAgent(agent)
+	}
+	r.agents = nil
+}
+
+// maxAgents bounds Runner.agents. The oldest are forgotten, and live on unless they have ended by themselves.
+const maxAgents = 1000
 
 // waitingPrograms implements Leftovers.
 type waitingPrograms struct {

@@ -168,11 +168,22 @@ func TestStoppedTaskWithLeaveRunningDoesNotSucceed(t *testing.T) {
 	b.nothingLeft(x)
 }
 
-func TestExitNamesKilledPrograms(t *testing.T) {
+func TestExitNamesKilledProgramsButNoHelpers(t *testing.T) {
 	t.Parallel()
+	needPrograms(t, "ps", "pgrep")
 	b := newBench(t)
-	if _, e := b.run(script("sleep 777 &")); e.Killed == "" || e.Leftovers != nil {
-		t.Errorf("%+v", e)
+	const started = `until [ -e "$OUT/up" ]; do sleep 0.01; done`
+	for text, isMissed := range map[string]bool{
+		`sh -c ': >"$OUT/up"; exec tail -f /dev/null' & ` + started:                              true,
+		`sleep 777 & until ps -o comm= -p $! | grep -q sleep; do sleep 0.01; done`:               false,
+		`(sleep 777; kill $$) & until pgrep -P $! sleep >/dev/null; do sleep 0.01; done`:         false,
+		`sh -c 'sleep 777; echo work' & until pgrep -P $! sleep >/dev/null; do sleep 0.01; done`: true,
+	} {
+		spec, _ := withOut(b, text)
+		x, e := b.run(spec)
+		if (e.Killed != "") != isMissed || e.Leftovers != nil || !strings.Contains(b.log(x, "stderr"), "lanjobs stopped") {
+			t.Errorf("%s: %+v, %q", text, e, b.log(x, "stderr"))
+		}
 	}
 }
 

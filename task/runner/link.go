@@ -142,7 +142,7 @@ func (r *Runner) handle(l *link, m *guard.Message) {
 		a.started = true
 		a.pid = m.Pid
 		a.pidHeard = r.clock.Boot()
-	case guard.OpCount, guard.OpKilled:
+	case guard.OpCount, guard.OpKilled, guard.OpTold:
 		if a.answered != nil {
 			a.answered(m)
 		}

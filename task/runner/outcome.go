@@ -34,8 +34,6 @@ func outcomeOf(e *guard.Exit) task.Outcome {
 		o.End = task.EndGuardDied
 	case e.Reason == task.StopStalled && e.Limit > 0:
 		o.End, o.Message = task.EndStalled, "no output, progress or checkpoint for "+duration.Format(e.Limit)+stallHint
-	case e.Reason.MayFinish() && e.Began && e.Code == 0 && e.Signal == 0:
-		o.End, o.Message = task.EndExited, "finished after it was told to stop: "+string(e.Reason)
 	case e.Reason == task.StopLeaseLost:
 		o.End = task.EndLeaseLost
 	case e.Reason == task.StopFenced:

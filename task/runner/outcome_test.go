@@ -32,10 +32,7 @@ func TestOutcomeOf(t *testing.T) {
 		{guard.Exit{Signal: 9, Reason: task.StopLeaseLost}, task.EndLeaseLost, ""},
 		{guard.Exit{Began: true, Reason: task.StopCancel}, task.EndCancelled, "stopped: cancel"},
 		{guard.Exit{Began: true, Reason: task.StopTimeout}, task.EndTimeout, "stopped: timeout"},
-		{guard.Exit{Began: true, Reason: task.StopDrain}, task.EndExited, "finished after it was told to stop: drain"},
-		{guard.Exit{Began: true, Reason: task.StopShutdown}, task.EndExited, "finished after it was told to stop: shutdown"},
-		{guard.Exit{Began: true, Reason: task.StopSleep}, task.EndExited, "finished after it was told to stop: sleep"},
-		{guard.Exit{Began: true, Reason: task.StopLeaseLost}, task.EndExited, "finished after it was told to stop: lease_lost"},
+		{guard.Exit{Began: true, Reason: task.StopDrain}, task.EndDrained, "stopped: drain"},
 		{guard.Exit{Began: true, Reason: task.StopDrain, Code: task.TempFail}, task.EndDrained, "stopped: drain"},
 		{guard.Exit{Began: true, Reason: task.StopDrain, Signal: 15}, task.EndDrained, "stopped: drain"},
 		{guard.Exit{Reason: task.StopShutdown}, task.EndShutdown, "stopped: shutdown"}, // the process never started

@@ -40,6 +40,7 @@ type record struct {
 	// ExitCodes says which exit codes mean success. The outputs of a task are read only after a success.
 	ExitCodes task.ExitCodes `json:",omitempty"`
 	OnOOM     task.OnOOM     `json:",omitempty"`
+	OnStop    task.OnStop    `json:",omitempty"` // the stage's StopPolicy; "" in the record of an earlier release
 	URL       string         `json:",omitempty"` // on Windows, the address of the task's endpoint, which must survive a restart
 	Secret    string         `json:",omitempty"`
 	Kill      task.Boot      `json:",omitempty"` // the attempt's initial kill deadline; see EndOverdue
@@ -95,6 +96,7 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 	r := &record{Assignment: *a, StallTimeout: stage.StallTimeout, ExitCodes: stage.Retry.ExitCodes, OnOOM: stage.OnOOM, HasReader: spec.HasReader(), Batch: batch.StageOf(stage, spec.Reader), Columns: stage.Columns, Image: stage.Image,
 		Info: taskclient.TaskInfo{JobID: a.Job, JobName: spec.Name, Stage: stage.Name, Shard: a.Shard, Shards: a.Of, Item: a.Item, Range: a.Range, Attempt: a.Attempt,
 			ExecutionID: a.Execution(), Fence: a.Fence, Node: node, Queue: spec.Queue, AfterJobID: a.After, Dir: dir}}
+	r.OnStop = stage.StopPolicy()
 	r.params = task.ParamVars(spec.Params)
 	if spec.Travels(stage) {
 		r.Workspace, r.Boot = &workspace.Workspace{Ref: a.Ref(), Fence: a.Fence, Dir: dir}, sysclock.BootID()

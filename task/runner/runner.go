@@ -118,6 +118,7 @@ type Runner struct {
 	mu       sync.Mutex
 	attempts map[task.ExecutionID]*attempt
 	links    map[string]*link // connections to the running guard processes, by guard id
+	agents   []guard.Agent    // see endAgents
 	closed   bool
 }
 

@@ -126,6 +126,7 @@ func TestStopReasons(t *testing.T) {
 		{task.StopFenced, 0, 0, task.EndLeaseLost, ""},
 	} {
 		spec, out := withOut(b, fmt.Sprintf(`trap 'cat "$LANJOBS_STOP"; echo done=yes >> "$LANJOBS_OUTPUT"; exit %d' TERM; echo > "$OUT/ready"; while :; do sleep 0.01 || :; done`, c.code))
+		spec.Stages[0].OnStop = task.OnStopTrust
 		x := b.start(spec, far())
 		b.until("ready", func() bool { return content(out+"/ready") != "" })
 		b.r.Stop(x, c.reason, c.grace)

@@ -55,6 +55,7 @@ type Config struct {
 
 	Written    func(position int64) (bytes int64, known bool) // how much standard output the task has written before an item
 	Killed     func(position int64) bool                      // the kernel has killed a process of an item for lack of memory
+	Told       func(position int64) bool                      // a stop may have cut an item short
 	ReadScript func(name string) string
 }
 
@@ -165,6 +166,9 @@ func (d *Dealer) advance(ctx context.Context) (more bool, err error) {
 			return false, nil
 		}
 		if d.cfg.Killed(d.Position) { // the attempt ends as out of memory, with this as its current item
+			return false, nil
+		}
+		if d.cfg.Told(d.Position) { // the item stays the current one, so it runs again
 			return false, nil
 		}
 		if step.Outputs, err = d.cfg.Outputs(); err != nil {

@@ -258,6 +258,13 @@ func (s *Group) Kill() {
 	}
 }
 
+// Evict moves a process out of the group of its task, into that of the caller. If that fails, it is killed with the task.
+func Evict(pid int) {
+	if own, found := ownCgroup(); found {
+		_ = write(own, "cgroup.procs", strconv.Itoa(pid))
+	}
+}
+
 // KillAll kills all processes in the control groups of a guard process.
 func KillAll(dir string) {
 	if strings.HasPrefix(filepath.Base(dir), cgroupPrefix) {

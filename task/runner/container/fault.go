@@ -15,6 +15,8 @@ import (
 // Fate is what init has seen happen to its container. It is stored beside init's socket, so that it survives a restart of the node.
 type Fate struct {
 	Stopped        bool // the runtime has told the container to stop
+	Unaware        bool // no stop can have cut the work short, because the command has ended before the signal, or ignores it
+	CutPipe        bool // a program was killed that still read a pipe of the command
 	Counted        bool // the container has its own count of kills, so that OutOfMemory is certain
 	OutOfMemory    bool // the kernel has killed one of its processes
 	LimitMB        int  // the container's own limit, if that was the cause
@@ -25,7 +27,7 @@ type Fate struct {
 
 func fateFile(socket string) string { return socket + ".fate" }
 
-// FateOf returns the fate of a container that has ended.
+// FateOf returns the fate of a container that has ended, or has been told to stop.
 func FateOf(socket string) (f Fate) {
 	text, _ := files.ReadRegular(fateFile(socket), 1<<10)
 	_ = json.Unmarshal(text, &f) // an init that was killed, or of an earlier release, may have left none

@@ -18,6 +18,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/cgroup"
+	"lanjobs/task/runner/feed"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/process"
@@ -49,7 +50,7 @@ type containerInit struct {
 
 // InitMain runs init. It returns only if no command was started.
 func InitMain(socket string) int {
-	in := &containerInit{clock: sysclock.New(), socket: socket}
+	in := &containerInit{clock: sysclock.New(), socket: socket, fate: Fate{Unaware: true}}
 	caught := make(chan os.Signal, 8)
 	signal.Notify(caught, passedOn...)
 	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: socket, Net: "unix"})
@@ -80,9 +81,42 @@ func (in *containerInit) passOn(s syscall.Signal) {
 	defer in.mu.Unlock()
 	if s == syscall.SIGTERM || s == syscall.SIGINT || s == syscall.SIGQUIT { // an image can choose its stop signal
 		in.fate.Stopped = true
-		in.noteFate() // SIGKILL may follow
 	}
+	in.signal(s)
+}
+
+// signal sends a signal to the command. It first records the fate, because SIGKILL may follow. The caller holds mu.
+func (in *containerInit) signal(s syscall.Signal) {
+	isStop := s == syscall.SIGTERM || in.fate.Stopped
+	isWrapped := feed.Wraps(in.program.Args)
+	if isStop && (s != syscall.SIGTERM || process.MayNoticeTerm(in.pid, isWrapped, process.List)) {
+		in.fate.Unaware = false
+	}
+	in.noteFate()
 	process.SignalGroup(in.pid, s)
+}
+
+// finishPipes gives the readers of the ended command's pipes its stop_grace.
+func (in *containerInit) finishPipes(session int) {
+	left := in.command.StopGrace.Duration()
+	list := func() []process.Info {
+		all, _ := process.List() // without a list, they are killed at once
+		return slices.DeleteFunc(all, func(p process.Info) bool { return p.PID == os.Getpid() })
+	}
+	pause := func() bool {
+		<-in.clock.After(min(waitPoll, left))
+		in.mu.Lock()
+		defer in.mu.Unlock()
+		hadTime := left > 0
+		if !in.frozen {
+			left -= waitPoll
+		}
+		return hadTime && in.fate.Unaware
+	}
+	_, isCut := process.Pipes{Session: session, List: list, Pause: pause}.Finish()
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.fate.CutPipe = isCut
 }
 
 // awaitStart returns when the command runs. It ends the container if the node has given up the attempt, or seems dead.
@@ -215,6 +249,7 @@ func (in *containerInit) run(conn *net.UnixConn, rights []byte) {
 	in.mu.Unlock()
 	go func() {
 		end := reapUntil(pid)
+		in.finishPipes(pid)
 		in.mu.Lock()
 		in.end(conn, end)
 	}()
@@ -223,7 +258,9 @@ func (in *containerInit) run(conn *net.UnixConn, rights []byte) {
 			in.mu.Lock()
 			in.end(nil, ending{})
 		}
-		process.SignalGroup(pid, syscall.Signal(s[0]))
+		in.mu.Lock()
+		in.signal(syscall.Signal(s[0]))
+		in.mu.Unlock()
 	}
 }
 

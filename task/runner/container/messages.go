@@ -39,6 +39,8 @@ type Command struct {
 	Private  []string // folders whose files must belong to the user of the node in the end
 	OwnGroup bool     // the runtime gives the container a control group for its memory
 	OnOOM    task.OnOOM
+	// StopGrace is how long the readers of the command's pipes may go on after its end.
+	StopGrace task.Millis
 }
 
 type prepared struct {

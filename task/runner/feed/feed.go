@@ -38,6 +38,9 @@ func Args(file string, temporary bool, program string, args []string) []string {
 	return append([]string{"lanjobs", Command, afterwards, file, program}, args...)
 }
 
+// Wraps reports whether a command line is one that Args has returned.
+func Wraps(args []string) bool { return len(args) > 1 && args[1] == Command }
+
 // Main takes the arguments after Command, and returns the exit code that a shell would.
 func Main(args []string) int {
 	code, err := run(args)

@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/cgroup"
+	"lanjobs/task/runner/feed"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/system/async"
@@ -32,6 +33,9 @@ type attempt struct {
 	survivors []int      // the processes that still ran killTimeout after SIGKILL
 	leftovers *Leftovers // nil if there were none; its Waiting is not set
 	hasWaited bool       // the leftovers were not killed at once, but have waited for OpDisown
+	finishing bool       // the command has exited, and the readers of its pipes may finish; partMain has not ended until then
+	cutPipe   bool       // they did not finish in time
+	agents    []Agent    // the shared agents that it has spared
 	output    *output.Writer
 	pipes     [2]*os.File  // the task's stdout and stderr, once goroutines read them
 	stdout    *countedPipe // nil without Launch.CountsStdout
@@ -49,6 +53,7 @@ type stopping struct {
 	reason  task.StopReason // why the task was told to stop, or "" if it was not
 	killAt  task.Boot       // when to kill the task, even if its lease is renewed
 	killing bool            // SIGKILL was sent
+	noticed bool            // the stop may have cut the task's work short
 }
 
 // part is a bit set of an attempt's processes and output pipes. The attempt ends when all of these have ended.
@@ -128,6 +133,7 @@ func (g *guard) stop(a *attempt, reason task.StopReason, grace time.Duration) {
 	case a.pid == 0: // the process has not started yet, so there is nothing to signal
 		g.withdraw(a)
 	case grace <= 0:
+		a.stop.noticed = true
 		g.kill(a)
 	case isFirst:
 		g.thaw(a)
@@ -141,6 +147,7 @@ const stopFileTimeout = 500 * time.Millisecond
 
 // term writes the reason into the stop file, waits until a frozen task is thawed, and sends SIGTERM.
 func (g *guard) term(a *attempt) {
+	g.noteNotice(a) // before the file, which a task may be watching
 	mode := os.FileMode(0o600)
 	if a.launch.User != nil {
 		mode = 0o644 // the task's user must be able to read why the task is stopped, which is not secret
@@ -163,7 +170,24 @@ func (g *guard) term(a *attempt) {
 	case <-g.clock.After(stopFileTimeout):
 	}
 	g.applyFreeze(a)
+	g.noteNotice(a) // again, because it may have started another program meanwhile
 	g.sendTerm(a)
+}
+
+// noteNotice records whether a task can notice the SIGTERM that is about to come.
+func (g *guard) noteNotice(a *attempt) {
+	g.mu.Lock()
+	isKnown := a.stop.noticed || a.done.has(partMain)
+	isWrapped := feed.Wraps(a.launch.Args)
+	g.mu.Unlock()
+	if isKnown || !g.mayNoticeTerm(a, isWrapped) {
+		return
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !a.done.has(partMain) {
+		a.stop.noticed = true
+	}
 }
 
 // sigkill is the number of SIGKILL in an Exit, on all systems.
@@ -297,6 +321,9 @@ func (g *guard) exitOf(a *attempt) *Exit {
 	defer g.mu.Unlock()
 	exit := a.status
 	exit.Reason = a.stop.reason
+	exit.Unaware = a.stop.reason != "" && !a.stop.noticed
+	exit.CutPipe = a.cutPipe
+	exit.Agents = a.agents
 	exit.Survivors = a.survivors
 	exit.NoSlot = a.noSlot
 	exit.Silent = isSilent
@@ -320,8 +347,8 @@ func (g *guard) exitOf(a *attempt) *Exit {
 		exit.Limit = a.launch.StallTimeout
 	case exit.Reason == task.StopTimeout:
 		exit.Limit = a.launch.Timeout
-	case exit.Reason != "": // the guard has stopped the task, and needs no other explanation
-	case wasKilledAtDeadline: // by the node, which was quicker than the guard
+	case exit.Reason != "" && !exit.Unaware: // the guard has stopped the task, and needs no other explanation
+	case wasKilledAtDeadline && exit.Reason == "": // by the node, which was quicker than the guard
 		exit.Reason = task.StopLeaseLost
 	default:
 		exit.OOM = memory.killed
@@ -356,6 +383,9 @@ func (g *guard) stopAll() {
 	defer g.mu.Unlock()
 	g.closing = true
 	for _, a := range g.held {
+		if a.alive() { // the sender may have signalled the tasks too, so an end just before ours proves nothing
+			a.stop.noticed = true
+		}
 		g.stop(a, task.StopShutdown, a.launch.StopGrace.Duration())
 	}
 	async.Wake(g.changed)

@@ -14,7 +14,7 @@ type children struct {
 	censuses  censuses
 
 	mains   map[int]*attempt         // running attempts, by the pid of their first process
-	orphans map[int]task.ExecutionID // by pid, the attempt of each orphaned process that this process has adopted
+	orphans map[int]task.ExecutionID // by pid, the attempt at whose end an adopted orphan must be looked at; "" for an agent
 }
 
 func newChildren() children {

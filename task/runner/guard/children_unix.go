@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"lanjobs/task"
-	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/process"
 )
@@ -61,6 +60,17 @@ type child struct {
 
 func (c child) terminate() { process.SignalGroup(c.pid, syscall.SIGTERM) }
 
+// mayNoticeTerm reports whether SIGTERM can affect the work of an attempt.
+func (g *guard) mayNoticeTerm(a *attempt, isWrapped bool) bool {
+	return process.MayNoticeTerm(a.pid, isWrapped, func() ([]process.Info, error) {
+		all, err := g.takeCensus()
+		if err != nil {
+			return nil, err
+		}
+		return all.procs, nil
+	})
+}
+
 func (c child) release() {}
 
 // wait waits for the end of the process.
@@ -99,6 +109,7 @@ func (g *guard) fork(a *attempt) (child, error) {
 		closeBoth(read)
 		return child{}, err
 	}
+	process.Tag(pid)
 	if g.cfg.LowPriority {
 		process.LowerPriority(pid)
 	}
@@ -110,19 +121,29 @@ func isExecError(err error) bool {
 	return errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ENOEXEC) || errors.Is(err, syscall.E2BIG) || errors.Is(err, syscall.ENOTDIR)
 }
 
-// mainEnded kills the processes that remain after the end of a command, and returns the parts that have ended already. It searches for
-// processes only if there can be any, because a search reads every process of the machine. The caller holds mu.
+// mainEnded ends the processes that remain after the end of a command, and returns the parts that have ended already. It searches for
+// processes only if there can be any, because a search reads every process of the machine. The caller holds mu, which is released while
+// the readers of pipes finish.
 func (g *guard) mainEnded(a *attempt) part {
+	mayLeaveRunning := a.stop.reason == "" && a.mayLeaveRunning()
+	hasLeftovers := g.leftovers(a)
+	var killed []process.Info
+	if hasLeftovers && !mayLeaveRunning && a.mayHaveReaders() {
+		killed = g.finishPipes(a)
+	}
+	if g.children.mains[a.pid] == a { // after a wait, another command may have got the pid
+		delete(g.children.mains, a.pid)
+	}
 	switch {
 	case a.stop.killing || a.stop.reason != "":
 		process.SignalGroup(a.pid, syscall.SIGKILL)
 		g.kill(a)
-	case a.mayLeaveRunning():
+	case mayLeaveRunning:
 		go g.spareLeftovers(a)
-	case g.leftovers(a):
+	case hasLeftovers:
 		a.stop.killing = true
 		g.killers++
-		go g.endLeftovers(a)
+		go g.endLeftovers(a, killed)
 	default:
 		return partMain | partTree
 	}
@@ -141,26 +162,38 @@ func (g *guard) leftovers(a *attempt) bool {
 	}
 	return slices.ContainsFunc(pids, func(pid int) bool {
 		owner, known := g.children.orphans[pid]
-		return !known || owner == a.x
+		return !known || owner == a.x || g.hasLostOwner(owner)
 	})
+}
+
+// hasLostOwner reports whether the attempt for which an orphan was spared has ended since. The caller holds mu.
+func (g *guard) hasLostOwner(owner task.ExecutionID) bool {
+	a := g.held[owner]
+	return owner != "" && (a == nil || g.children.mains[a.pid] != a)
 }
 
 // killProcesses sends SIGKILL to the processes of an attempt and returns their pids. main says whether the command's first process still
 // runs. A wide search also finds processes that are not descendants of the guard.
 func (g *guard) killProcesses(a *attempt, main, wide bool) []int {
-	a.group.Kill()
 	if main {
 		process.SignalGroup(a.pid, syscall.SIGKILL)
 	}
-	found, procs, claim, err := g.search(a, wide)
+	a.killGroup()
+	found, err := g.search(a, wide)
 	if err != nil {
 		g.log.Error("cannot list processes", "error", err)
 		return nil
 	}
-	left := process.KillAll(append(found, containerInit(a, procs)...))
+	left := process.KillAll(append(found.own, containerInit(a, found.census.procs)...))
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.children.learnOrphans(procs, left, claim)
+	g.children.orphans = found.orphans
+	for pid, owner := range found.orphans {
+		if g.hasLostOwner(owner) && !slices.Contains(left, pid) { // that attempt may have relied on this search, so it must be repeated
+			left = append(left, pid)
+		}
+	}
+	a.agents = task.Map(found.agents, func(p process.Info) Agent { return Agent{p.PID, p.Start} })
 	return left
 }
 
@@ -180,50 +213,6 @@ func containerInit(a *attempt, procs []process.Info) []process.Info {
 	return nil
 }
 
-// search returns the processes of an attempt, and all processes of the machine. The returned function claim tells which other
-// attempt owns an orphaned process, or "" if none does.
-func (g *guard) search(a *attempt, wide bool) (found, procs []process.Info, claim func(process.Info) task.ExecutionID, err error) {
-	all, err := g.takeCensus()
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	procs = all.procs
-	claim = orphanOwners(procs, all.running, func(pid int) task.ExecutionID { return process.ClaimOf(pid, files.MarkPrefix(g.cfg.Dir)) })
-	q := process.Query{
-		Guard: os.Getpid(), Main: a.pid, Mains: all.mains, Adopt: adoptsOrphans, Wide: wide,
-		Marked:  func(pid int) bool { return process.HasMark(pid, a.launch.Mark) },
-		Claimed: func(p process.Info) bool { return claim(p) != "" },
-	}
-	if a.hasWaited { // another process may have got the pid meanwhile
-		q.Main = 0
-	}
-	found = process.Find(procs, q)
-	for _, p := range g.sessions.Members(a.launch.Mark, procs) {
-		if !slices.Contains(found, p) {
-			found = append(found, p)
-		}
-	}
-	return found, procs, claim, nil
-}
-
-// orphanOwners returns a function that finds the attempt of an orphaned process from its environment. A process can forge its environment,
-// so the attempt must be running and must have started before the orphan.
-func orphanOwners(procs []process.Info, running map[int]task.ExecutionID, markOf func(pid int) task.ExecutionID) func(process.Info) task.ExecutionID {
-	began := map[task.ExecutionID]uint64{}
-	for _, p := range procs {
-		if x, ok := running[p.PID]; ok {
-			began[x] = p.Start
-		}
-	}
-	return func(p process.Info) task.ExecutionID {
-		x := markOf(p.PID)
-		if start, runs := began[x]; !runs || p.Start < start {
-			return ""
-		}
-		return x
-	}
-}
-
 func startFailure(err error, l *Launch) Exit {
 	bad := preflight.ExecError(err, l.Path, l.Dir)
 	return Exit{Code: bad.Code, StartError: bad.Text, Lacks: bad.Lacks}
@@ -240,20 +229,4 @@ func startChild(l *Launch, files []uintptr, attr *syscall.SysProcAttr, pause fun
 		}
 		return pid, err
 	}
-}
-
-// learnOrphans records the attempt to which each surviving orphaned process belongs.
-func (c *children) learnOrphans(procs []process.Info, killed []int, claim func(process.Info) task.ExecutionID) {
-	found := map[int]task.ExecutionID{}
-	for _, p := range procs {
-		if p.PPID != os.Getpid() || c.mains[p.PID] != nil || slices.Contains(killed, p.PID) {
-			continue
-		}
-		if owner := c.mains[p.SID]; owner != nil {
-			found[p.PID] = owner.x
-		} else if x := claim(p); x != "" {
-			found[p.PID] = x
-		}
-	}
-	c.orphans = found
 }

@@ -37,6 +37,9 @@ func (c child) terminate() {
 	_ = windows.GenerateConsoleCtrlEvent(windows.CTRL_BREAK_EVENT, uint32(c.pid)) // a program without a console misses CTRL_BREAK and is killed later
 }
 
+// mayNoticeTerm always returns true, because Windows does not say whether a process handles CTRL_BREAK.
+func (*guard) mayNoticeTerm(*attempt, bool) bool { return true }
+
 func (c child) release() {
 	if c.job != 0 {
 		_ = windows.CloseHandle(c.job)
@@ -127,6 +130,7 @@ func confine(pid int, job windows.Handle) error {
 
 // mainEnded kills the processes that remain after the end of a command, and returns the parts that have ended already. The caller holds mu.
 func (g *guard) mainEnded(a *attempt) part {
+	delete(g.children.mains, a.pid)
 	g.kill(a)
 	return partMain
 }

@@ -93,6 +93,8 @@ func (g *guard) handle(from *Outbox, m *Message) {
 		go g.answerCount(a, m.From)
 	case m.Op == OpKilled:
 		go g.answerKilled(a, m.From)
+	case m.Op == OpTold:
+		g.notify(&Message{Op: OpTold, X: a.x, From: m.From, Told: a.stop.noticed})
 	case m.Op == OpFreeze:
 		g.freeze(a)
 	case m.Op == OpThaw && !a.stop.killing:
@@ -104,6 +106,9 @@ func (g *guard) handle(from *Outbox, m *Message) {
 	case m.Op == OpForget && a.exit != nil:
 		if g.waiting == a {
 			g.endWaiting()
+		}
+		if len(a.agents) > 0 {
+			async.Wake(g.wake) // reaps those that the node has killed
 		}
 		g.forget(a)
 	}

@@ -13,6 +13,15 @@
 // If there are several reasons to stop, the first one is reported. An attempt has ended when its command has exited, all its other
 // processes are killed, and its log is complete. It never waits for a pipe that an unrelated process holds open.
 //
+// # Whose process it is
+//
+// A process belongs to an attempt if it descends from the command, is in its session or control group, or has inherited its mark or its tag
+// (package process). An orphan with none of these may belong to any attempt that ran when it began. It is killed when the last of them ends,
+// and named in no log (search_unix.go).
+//
+// Two kinds of process do not end with the command. The readers of its pipes get its stop_grace, because they are still doing its work.
+// Shared agents such as gpg-agent may be serving other tasks, also of other guards, so the node kills them once it runs no task.
+//
 // # Goroutines
 //
 // One goroutine starts a command and waits for its end (spawn.go). It reads the first output too; if the command outlasts that, each pipe

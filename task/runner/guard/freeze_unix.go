@@ -28,11 +28,11 @@ func (g *guard) stopProcesses(a *attempt) *stoppedProcesses {
 	s, seen := &stoppedProcesses{}, map[int]bool{}
 	giveUp := g.clock.Awake() + parentsWait
 	for range maxFreezeSearches {
-		found, _, _, err := g.search(a, true)
+		all, err := g.search(a, true)
 		if err != nil {
 			g.log.Error("cannot list processes", "error", err)
 		}
-		found = slices.DeleteFunc(found, func(p process.Info) bool { return seen[p.PID] })
+		found := slices.DeleteFunc(all.own, func(p process.Info) bool { return seen[p.PID] })
 		if len(found) == 0 {
 			break
 		}

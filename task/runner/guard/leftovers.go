@@ -14,6 +14,8 @@ import (
 // Leftovers are the programs that still ran after a command had ended by itself.
 type Leftovers struct {
 	Programs []string `json:"programs"` // their names, each once
+	// Helpers means that nobody will miss them.
+	Helpers bool `json:"helpers,omitempty"`
 	// Waiting means that they still run, under the lease of their attempt. Otherwise they were killed.
 	Waiting bool `json:"waiting,omitempty"`
 	// Sessions are their process.Sessions, if they have waited.
@@ -37,6 +39,9 @@ func (a *attempt) mayLeaveRunning() bool {
 func (a *attempt) leftoverNote() string {
 	switch {
 	case a.leftovers == nil:
+	case a.cutPipe:
+		return fmt.Sprintf("[lanjobs: a program still read from a pipe of the task after stop_grace, so its output may be cut short. lanjobs stopped: %s. %s]\n",
+			a.leftovers, task.StopPipe.Remedy())
 	case a.hasWaited:
 		return fmt.Sprintf("[lanjobs: these programs keep running: %s. What they print from now on is discarded%s]\n", a.leftovers, a.launch.LeaveCaveat)
 	case a.status.Code == 0 && a.status.Signal == 0:

@@ -8,15 +8,58 @@ import (
 	"os/exec"
 	"slices"
 	"syscall"
+	"time"
 
 	"lanjobs/task/runner/process"
+	"lanjobs/task/system/async"
 )
 
-// endLeftovers kills the processes that a command left running, and records the names of their programs.
-func (g *guard) endLeftovers(a *attempt) {
-	left, _, _, _ := g.search(a, false) // killUntilGone logs the error
+// mayHaveReaders reports whether programs of an ended command may still be working on what it has written. In a container, init waits for them.
+func (a *attempt) mayHaveReaders() bool {
+	isStopped := a.stop.killing || a.stop.noticed
+	isLeft := adoptsOrphans || process.GroupExists(a.pid) // elsewhere, the end of every task would cost another search
+	return !isStopped && isLeft && a.launch.Container == nil
+}
+
+// The waits between two looks at the readers of pipes.
+const (
+	pipeWaitFirst   = time.Millisecond
+	pipeWaitLongest = 100 * time.Millisecond
+)
+
+// finishPipes gives the readers of an ended command's pipes its stop_grace, and returns the other processes that it has killed. The lease
+// and stop orders apply meanwhile. The caller holds mu, which is released for the wait.
+func (g *guard) finishPipes(a *attempt) []process.Info {
+	a.finishing = true
+	a.timeoutAt = 0
+	g.mu.Unlock()
+	left := a.launch.StopGrace.Duration()
+	waits := async.Backoff{First: pipeWaitFirst, Limit: pipeWaitLongest}
+	list := func() []process.Info {
+		found, _ := g.search(a, false) // killUntilGone logs the error
+		return found.certain
+	}
+	pause := func() bool {
+		wait := min(waits.Next(), left)
+		<-g.clock.After(wait)
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		if a.paused == 0 && !a.frozen.on {
+			left -= wait
+		}
+		return wait > 0 && !a.stop.killing
+	}
+	killed, isCut := process.Pipes{Session: a.pid, List: list, Pause: pause}.Finish()
 	g.mu.Lock()
-	a.leftovers = leftoversOf(left)
+	a.cutPipe = isCut
+	return killed
+}
+
+// endLeftovers kills the processes that a command left running, and records the names of their programs. Some were killed before.
+func (g *guard) endLeftovers(a *attempt, killed []process.Info) {
+	found, _ := g.search(a, false) // killUntilGone logs the error
+	g.mu.Lock()
+	a.leftovers = leftoversOf(slices.Concat(killed, found.certain))
 	process.SignalGroup(a.pid, syscall.SIGKILL)
 	g.killAttached(a)
 	g.mu.Unlock()
@@ -34,7 +77,7 @@ func leftoversOf(procs []process.Info) *Leftovers {
 	if names == nil {
 		return nil
 	}
-	return &Leftovers{Programs: names}
+	return &Leftovers{Programs: names, Helpers: process.AreHelpers(procs)}
 }
 
 // spareLeftovers lets the processes that a successful command left running wait for OpDisown.
@@ -68,8 +111,8 @@ const maxLeftoverSearches = 10
 // again while the guard has an orphan.
 func (g *guard) findLeftovers(a *attempt) (procs []process.Info) {
 	for range maxLeftoverSearches {
-		var err error
-		procs, _, _, err = g.search(a, true)
+		found, err := g.search(a, true)
+		procs = slices.Concat(found.own, found.agents)
 		if err != nil {
 			g.log.Error("cannot list processes", "error", err)
 		}

@@ -30,6 +30,7 @@ const (
 	OpItem   op = "item"   // node → guard: the task has begun another item, so its timeout starts again
 	OpCount  op = "count"  // node → guard, and back with Bytes: how much standard output precedes the item at position From
 	OpKilled op = "killed" // node → guard, and back with OOM: has the kernel killed a process of the item at position From?
+	OpTold   op = "told"   // node → guard, and back with Told: can the task have noticed a stop during the item at position From?
 	OpKeep   op = "keep"   // node → guard: a reader needs all output of this stream from this offset on
 	OpFreeze op = "freeze" // node → guard: stop the attempt's processes where they are
 	OpThaw   op = "thaw"   // node → guard: let them go on
@@ -60,6 +61,7 @@ type Message struct {
 	From        int64            `json:"from,omitempty"`
 	Bytes       int64            `json:"bytes,omitempty"`
 	OOM         bool             `json:"oom,omitempty"`
+	Told        bool             `json:"told,omitempty"`
 	Ran         task.Millis      `json:"ran,omitempty"`       // how long the command has run, without frozen time
 	FrozenAt    task.Boot        `json:"frozen_at,omitempty"` // 0 if it is not frozen
 	KillTimerAt task.Boot        `json:"fuse_at,omitempty"`   // 0 if the kill timer is off
@@ -115,6 +117,8 @@ type Hello struct {
 	Counts bool `json:"counts,omitempty"`
 	// FindsKills means that the guard knows OpKilled.
 	FindsKills bool `json:"finds_kills,omitempty"`
+	// TellsStops means that the guard knows OpTold.
+	TellsStops bool `json:"tells_stops,omitempty"`
 	// HasSlotQueue means that the guard knows Launch.Turn.
 	HasSlotQueue bool `json:"has_line,omitempty"`
 	// KillTimerError says why the guard has no kill timer, on a system that should give it one.
@@ -130,6 +134,8 @@ func (h *Hello) Answers(question op) bool {
 		return h.Counts
 	case OpKilled:
 		return h.FindsKills
+	case OpTold:
+		return h.TellsStops
 	}
 	return false
 }
@@ -156,6 +162,15 @@ type Exit struct {
 	Usage       Usage           `json:"usage,omitzero"`      // zero from a guard before level 7
 	Stdout      *output.Count   `json:"stdout,omitempty"`    // nil if it was not counted, or the log is damaged
 	Leftovers   *Leftovers      `json:"leftovers,omitempty"` // nil if there were none, and on Windows
+	Unaware     bool            `json:"unaware,omitempty"`   // in spite of Reason, the command had ended before the signal, or has ignored it
+	CutPipe     bool            `json:"cut_pipe,omitempty"`  // a program was killed that still read a pipe of the command
+	Agents      []Agent         `json:"agents,omitempty"`    // they still run, and the node must end them
+}
+
+// Agent is a process that a command has left, and that other tasks may be using (process.IsSharedAgent).
+type Agent struct {
+	Pid   int    `json:"pid"`
+	Start uint64 `json:"start"` // see process.Info
 }
 
 // Usage is the part of task.Usage that the guard measures.

@@ -159,5 +159,7 @@ func (g *guard) excuseSilence(d time.Duration) {
 // stalled reports whether the attempt must be stopped because it was silent for too long.
 func (a *attempt) stalled(awake time.Duration) bool {
 	limit := a.launch.StallTimeout.Duration()
-	return limit > 0 && a.paused == 0 && !a.frozen.on && a.stop.reason == "" && !a.stop.killing && awake-a.heard >= limit
+	isExcused := a.paused > 0 || a.frozen.on
+	isEnding := a.stop.reason != "" || a.stop.killing || a.finishing
+	return limit > 0 && !isExcused && !isEnding && awake-a.heard >= limit
 }

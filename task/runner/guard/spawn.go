@@ -39,7 +39,6 @@ func (g *guard) execute(a *attempt) part {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	delete(g.children.mains, a.pid)
 	if a.done&partMain == 0 {
 		a.status = status
 	}

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/process"
 )
 
@@ -23,7 +24,7 @@ func (a *attempt) pids() []int {
 }
 
 // processGroups returns the groups of a running attempt's processes. It leaves out that of a container's process 1, which may be the
-// runtime's.
+// runtime's, and those of shared agents.
 func (a *attempt) processGroups() (groups []int) {
 	foreign := 0
 	if c := a.launch.Container; c != nil {
@@ -35,8 +36,46 @@ func (a *attempt) processGroups() (groups []int) {
 			groups = append(groups, group)
 		}
 	}
+	for _, agent := range a.sharedAgents() {
+		group, _ := syscall.Getpgid(agent.PID) // -1 if it has ended
+		groups = slices.DeleteFunc(groups, func(other int) bool { return other == group })
+	}
 	slices.Sort(groups)
 	return slices.Compact(groups)
+}
+
+// sharedAgents returns those of the attempt's pids that other tasks may be using.
+func (a *attempt) sharedAgents() []process.Info {
+	if a.launch.Container != nil {
+		return nil
+	}
+	var procs []process.Info
+	for _, pid := range a.pids() {
+		if p, runs := process.Read(pid); runs {
+			procs = append(procs, p)
+		}
+	}
+	_, agents := process.SplitAgents(procs, a.pid)
+	return agents
+}
+
+// groupMembers returns the processes in the attempt's control group.
+func (a *attempt) groupMembers() []int {
+	if a.group == nil {
+		return nil
+	}
+	return a.group.Pids()
+}
+
+// killGroup kills the processes in the attempt's control group, apart from shared agents.
+func (a *attempt) killGroup() {
+	if a.group == nil {
+		return
+	}
+	for _, agent := range a.sharedAgents() {
+		cgroup.Evict(agent.PID)
+	}
+	a.group.Kill()
 }
 
 // totalUse returns what the system has counted for all processes of an ended attempt, and reports whether it has such a count.

@@ -3,6 +3,7 @@ package process
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -16,11 +17,21 @@ const (
 	zombieState  = 5 // SZOMB
 )
 
+// execFlag is P_EXEC of sys/proc.h: the process has called exec.
+const execFlag = 0x4000
+
+// startingMicros is how long a new process counts as starting. The state does not tell, because macOS lists a sleeping process as running.
+const startingMicros = 100_000
+
+func microsOf(t unix.Timeval) uint64 { return uint64(t.Sec)*1_000_000 + uint64(t.Usec) }
+
 func List() ([]Info, error) {
 	all, err := unix.SysctlKinfoProcSlice("kern.proc.all")
 	if err != nil {
 		return nil, err
 	}
+	var now unix.Timeval
+	_ = unix.Gettimeofday(&now) // fails only for an invalid address
 	out := make([]Info, 0, len(all))
 	for _, k := range all {
 		if k.Proc.P_stat == zombieState {
@@ -31,9 +42,9 @@ func List() ([]Info, error) {
 		if err != nil {
 			continue
 		}
-		began := k.Proc.P_starttime
+		began := microsOf(k.Proc.P_starttime)
 		out = append(out, Info{PID: pid, PPID: int(k.Eproc.Ppid), pgrp: int(k.Eproc.Pgid), SID: sid, Name: unix.ByteSliceToString(k.Proc.P_comm[:]),
-			Start: uint64(began.Sec)*1_000_000 + uint64(began.Usec)})
+			Start: began, Forked: k.Proc.P_flag&execFlag == 0, Starting: microsOf(now)-began < startingMicros})
 	}
 	return out, nil
 }
@@ -50,22 +61,51 @@ func MayRun(pid int) bool {
 	return err == nil && k.Proc.P_stat != stoppedState && k.Proc.P_stat != zombieState
 }
 
-// readEnviron returns the environment of a process of the same user. The kernel returns argc, path, arguments and environment, each ending
-// with a zero byte.
+// ignoresTerm reports whether SIGTERM does nothing to a process, because it ignores the signal or has ended. fill_user64_externproc in XNU's
+// bsd/kern/kern_sysctl.c fills the field.
+func ignoresTerm(pid int) bool {
+	k, err := unix.SysctlKinfoProc("kern.proc.pid", pid)
+	if err != nil {
+		return errors.Is(unix.Kill(pid, 0), unix.ESRCH)
+	}
+	return k.Proc.P_stat == zombieState || k.Proc.P_sigignore&(1<<(unix.SIGTERM-1)) != 0
+}
+
+// readEnviron returns the environment of a process of the same user.
 func readEnviron(pid int) string {
+	_, environment := readStart(pid)
+	return environment
+}
+
+// readArguments returns the command line of a process of the same user.
+func readArguments(pid int) []string {
+	args, _ := readStart(pid)
+	return args
+}
+
+// readStart returns what a process was started with. The kernel returns argc, path, arguments and environment, each ending with a zero byte.
+func readStart(pid int) (args []string, environment string) {
 	b, err := unix.SysctlRaw("kern.procargs2", pid)
 	if err != nil || len(b) < 4 {
-		return ""
+		return nil, ""
 	}
 	rest := b[4:]
 	argc := int(binary.NativeEndian.Uint32(b))
 	_, rest, _ = bytes.Cut(rest, []byte{0}) // skip the path of the program
 	rest = bytes.TrimLeft(rest, "\x00")
 	for ; argc > 0 && len(rest) > 0; argc-- {
-		_, rest, _ = bytes.Cut(rest, []byte{0})
+		var arg []byte
+		arg, rest, _ = bytes.Cut(rest, []byte{0})
+		args = append(args, string(arg))
 	}
-	return string(rest)
+	return args, string(rest)
 }
+
+// Tag does nothing, because macOS has no limit on file locks.
+func Tag(int) {}
+
+// TagOf always returns 0.
+func TagOf(int) int { return 0 }
 
 // Signal signals a process by its pid, because macOS has no handle for a process. The list is only a moment old, and pids are not reused so
 // soon.

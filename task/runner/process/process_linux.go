@@ -89,19 +89,62 @@ func parseStat(line []byte) (p Info, ok bool) {
 	p.SID, _ = strconv.Atoi(f[3])
 	p.Start, _ = strconv.ParseUint(f[19], 10, 64)
 	p.Dying = isDying(f)
+	p.Forked = flagsOf(f)&forkedFlag != 0
+	p.Starting = isStarting(f)
 	return p, p.PID > 0
 }
 
-// isDying reads the fields of a stat line from the state on. The kernel marks every fatal signal as a pending SIGKILL.
+// The flags of a process in Linux's include/linux/sched.h.
+const (
+	exitingFlag  = 0x4   // PF_EXITING
+	forkedFlag   = 0x40  // PF_FORKNOEXEC
+	signaledFlag = 0x400 // PF_SIGNALED
+)
+
+// flagsOf reads the fields of a stat line from the state on, like the next two functions.
+func flagsOf(fields []string) uint64 {
+	const flagsAt = 6
+	flags, _ := strconv.ParseUint(fields[flagsAt], 10, 64)
+	return flags
+}
+
+// isDying uses that the kernel marks every fatal signal as a pending SIGKILL.
 func isDying(fields []string) bool {
-	const flagsAt, pendingAt = 6, 28
-	const exiting, signaled = 0x4, 0x400 // PF_EXITING and PF_SIGNALED
+	const pendingAt = 28
 	if len(fields) <= pendingAt {
 		return false
 	}
-	flags, _ := strconv.ParseUint(fields[flagsAt], 10, 64)
 	pending, _ := strconv.ParseUint(fields[pendingAt], 10, 64)
-	return flags&(exiting|signaled) != 0 || pending&(1<<(unix.SIGKILL-1)) != 0
+	return flagsOf(fields)&(exitingFlag|signaledFlag) != 0 || pending&(1<<(unix.SIGKILL-1)) != 0
+}
+
+// isStarting reports whether a process wants to run, and has hardly had a CPU.
+func isStarting(fields []string) bool {
+	const userTimeAt, systemTimeAt = 11, 12
+	const enoughTicks = 2
+	user, _ := strconv.Atoi(fields[userTimeAt])
+	system, _ := strconv.Atoi(fields[systemTimeAt])
+	return fields[0] == "R" && user+system < enoughTicks
+}
+
+// Read returns a process, unless it has ended.
+func Read(pid int) (Info, bool) {
+	return readStat("/proc/"+strconv.Itoa(pid)+"/stat", make([]byte, 1024))
+}
+
+// ignoresTerm reports whether SIGTERM does nothing to a process, because it ignores the signal or has ended.
+func ignoresTerm(pid int) bool {
+	status, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/status") // empty if the process is gone
+	_, rest, _ := strings.Cut(string(status), "\nSigIgn:")
+	mask, _, _ := strings.Cut(rest, "\n")
+	ignored, _ := strconv.ParseUint(strings.TrimSpace(mask), 16, 64)
+	return ignored&(1<<(unix.SIGTERM-1)) != 0 || IsZombie(pid) && !Ending(pid)
+}
+
+// readArguments returns the command line of a process, or nothing if it has ended.
+func readArguments(pid int) []string {
+	line, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cmdline")
+	return strings.Split(string(line), "\x00")
 }
 
 // BornAfter reports whether a process started more than a second after at. The kernel gives start times since boot, including sleep, in
@@ -113,7 +156,7 @@ func BornAfter(p Info, at task.Boot) bool {
 
 // IsZombie reports whether a process has ended; its parent may not have reaped it yet.
 func IsZombie(pid int) bool {
-	_, ok := readStat("/proc/"+strconv.Itoa(pid)+"/stat", make([]byte, 1024))
+	_, ok := Read(pid)
 	return !ok
 }
 
@@ -141,7 +184,7 @@ func Signal(p Info, sig syscall.Signal) {
 	if err != nil {
 		return
 	}
-	if now, ok := readStat("/proc/"+strconv.Itoa(p.PID)+"/stat", make([]byte, 1024)); ok && now.Start == p.Start {
+	if now, ok := Read(p.PID); ok && now.Start == p.Start {
 		_ = unix.PidfdSendSignal(fd, sig, nil, 0) // fails only if the process has ended
 	}
 	_ = unix.Close(fd)

@@ -3,6 +3,7 @@
 package process
 
 import (
+	"errors"
 	"os"
 	"strconv"
 	"strings"
@@ -18,6 +19,8 @@ type Info struct {
 	Name                 string // name of the program
 	Start                uint64 // start time of the process, used to detect a reused pid
 	Dying                bool   // it is exiting, or has got a signal that ends it; always false on macOS
+	Forked               bool   // it still runs the program of its parent, as a subshell does
+	Starting             bool   // it may not have had the time to open its files
 }
 
 // Query tells Find how to recognize the processes of one attempt.
@@ -25,15 +28,14 @@ type Query struct {
 	Guard int          // pid of the guard process, which adopts orphaned processes; 0 if it is dead
 	Main  int          // the command's first process, whose pid is also the id of its session and group; 0 if unknown
 	Mains map[int]bool // the first processes of all running commands
-	// Adopt also matches orphans that the guard process has adopted, unless another attempt owns them. Only the guard may set it.
-	Adopt bool
+	// Adopt, if set, is asked about each orphan of the guard process that nothing else shows to be the attempt's. Only the guard may set it.
+	Adopt func(orphan Info) bool
 	// Wide extends the search to all processes of the machine, which requires reading the environment of each.
-	Wide    bool
-	Marked  func(pid int) bool // reports whether a process has this attempt's LANJOBS_DIR
-	Claimed func(p Info) bool  // reports whether a process has the LANJOBS_DIR of another attempt
+	Wide   bool
+	Marked func(pid int) bool // reports whether a process has something that it has inherited from this attempt, such as its LANJOBS_DIR
 }
 
-// Find returns the processes that belong to an attempt. It calls q.Marked and q.Claimed as rarely as possible, because they read the
+// Find returns the processes that belong to an attempt. It calls q.Marked and q.Adopt as rarely as possible, because they read the
 // environment of a process.
 func Find(procs []Info, q Query) []Info {
 	byPid := make(map[int]Info, len(procs))
@@ -66,7 +68,7 @@ func (q Query) owns(p Info, byPid map[int]Info) bool {
 	case q.Marked(p.PID) || q.Marked(root.PID):
 		return true
 	}
-	return q.Adopt && !q.Claimed(p) && !q.Claimed(root)
+	return q.Adopt != nil && q.Adopt(root)
 }
 
 // ancestry walks up from process p until it reaches the first process of a task or another child of the guard process, and
@@ -117,6 +119,9 @@ func containsEntry(env, mark string) bool {
 
 // SignalGroup sends a signal to the process group of a command. It ignores errors, because the group may have exited.
 func SignalGroup(pid int, sig syscall.Signal) { _ = unix.Kill(-pid, sig) }
+
+// GroupExists reports whether the process group of a command has a member.
+func GroupExists(pid int) bool { return !errors.Is(unix.Kill(-pid, 0), unix.ESRCH) }
 
 // EachInherited calls use for each file descriptor that this process inherited. Commands must not inherit them too, because the program
 // that started the node may wait until all copies are closed. Descriptors that Go opened are close-on-exec and are skipped.

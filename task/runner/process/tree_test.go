@@ -27,15 +27,15 @@ func TestFindProcessesOfAnAttempt(t *testing.T) {
 	}
 	marks := map[int]string{24: "x", 27: "x", 31: "x", 32: "y"}
 	q := Query{Guard: 10, Main: 20, Mains: map[int]bool{20: true, 30: true},
-		Marked:  func(pid int) bool { return marks[pid] == "x" },
-		Claimed: func(p Info) bool { return marks[p.PID] != "" }}
+		Marked: func(pid int) bool { return marks[pid] == "x" }}
+	isUnclaimed := func(orphan Info) bool { return marks[orphan.PID] == "" }
 	for _, c := range []struct {
 		name   string
 		change func(q Query) Query
 		want   []int
 	}{
 		{"agent in place of the guard", func(q Query) Query { return q }, []int{20, 21, 22, 23, 24, 25}},
-		{"guard", func(q Query) Query { q.Adopt = true; return q }, []int{20, 21, 22, 23, 24, 25, 26}},
+		{"guard", func(q Query) Query { q.Adopt = isUnclaimed; return q }, []int{20, 21, 22, 23, 24, 25, 26}},
 		{"wide", func(q Query) Query { q.Wide = true; return q }, []int{20, 21, 22, 23, 24, 25, 27}},
 		{"own process gone", func(q Query) Query { q.Mains = map[int]bool{30: true}; return q }, []int{20, 21, 23, 24, 25}},
 		{"y's end", func(q Query) Query {

@@ -1,0 +1,158 @@
+//go:build unix
+
+package runner
+
+import (
+	"strings"
+	"testing"
+
+	"lanjobs/task"
+	"lanjobs/task/runner/guard"
+)
+
+// withDefaultGrace gives a job the stop_grace of a file that names none.
+func withDefaultGrace(s *task.StageSpec) { s.Lease = task.DefaultLease(task.DefaultTTL) }
+
+func TestExitCodeZeroAfterAStop(t *testing.T) {
+	t.Parallel()
+	const (
+		ready   = `echo > "$OUT/ready"; `
+		forever = `while :; do sleep 0.01 || :; done`
+		catches = `trap 'exit 0' TERM; ` + ready + forever
+		ignores = `trap '' TERM; ` + ready + `until [ -e "$LANJOBS_STOP" ]; do sleep 0.01; done; sleep 0.5`
+		// Like sox, the program installs a handler although its shell ignores the signal.
+		childCatches = `trap '' TERM; python3 -c 'import os, signal, sys, time
+signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+print(file=open(os.environ["OUT"] + "/ready", "w"), flush=True)
+time.sleep(600)'`
+	)
+	needPrograms(t, "python3")
+	b := newBench(t)
+	for _, c := range []struct {
+		name, script string
+		onStop       task.OnStop
+		hasOwnGrace  bool
+		end          task.End
+		afterStop    task.StopReason
+	}{
+		{name: "a handler", script: catches, end: task.EndDrained, afterStop: task.StopDrain},
+		{name: "the usual cleanup trap", script: `set +e; trap : EXIT INT TERM; sh -c '` + ready + `exec sleep 600'; echo done`, end: task.EndDrained, afterStop: task.StopDrain},
+		{name: "all ignore it", script: ignores, end: task.EndExited},
+		{name: "all ignore it, with rerun", script: ignores, onStop: task.OnStopRerun, end: task.EndExited},
+		{name: "only the shell ignores it", script: childCatches, end: task.EndDrained, afterStop: task.StopDrain},
+		{name: "trust", script: catches, onStop: task.OnStopTrust, hasOwnGrace: true, end: task.EndExited},
+		{name: "a stop_grace", script: catches, hasOwnGrace: true, end: task.EndExited, afterStop: task.StopDrain},
+		{name: "a stop_grace, with rerun", script: catches, hasOwnGrace: true, onStop: task.OnStopRerun, end: task.EndDrained, afterStop: task.StopDrain},
+	} {
+		spec, out := withOut(b, `echo done=yes >> "$LANJOBS_OUTPUT"; `+c.script)
+		spec.Stages[0].OnStop = c.onStop
+		if !c.hasOwnGrace {
+			withDefaultGrace(&spec.Stages[0])
+		}
+		x := b.start(spec, far())
+		b.until("ready", func() bool { return content(out+"/ready") != "" })
+		b.r.Stop(x, task.StopDrain, task.Hour)
+		e := b.exit(x)
+		if o := e.Outcome; o.End != c.end || o.AfterStop != c.afterStop || o.ExitCode != 0 || o.Signal != 0 {
+			t.Errorf("%s: %+v", c.name, o)
+		}
+		if isDone := c.end == task.EndExited; isDone != (len(e.Outputs) == 1) {
+			t.Errorf("%s: outputs %v", c.name, e.Outputs)
+		}
+	}
+}
+
+func TestNothingButZeroAfterALeaveCanCount(t *testing.T) {
+	codes := task.ExitCodes{{From: 1, To: 1, Means: task.ExitOK}}
+	for name, e := range map[string]guard.Exit{
+		"an ok code":      {Began: true, Reason: task.StopDrain, Code: 1},
+		"a signal":        {Began: true, Reason: task.StopDrain, Signal: 15},
+		"a cancel":        {Began: true, Reason: task.StopCancel, Unaware: true},
+		"a timeout":       {Began: true, Reason: task.StopTimeout, Unaware: true},
+		"no start":        {Reason: task.StopDrain, Unaware: true},
+		"a kill for room": {Began: true, Reason: task.StopDrain, Unaware: true, OOM: true},
+	} {
+		r := record{OnStop: task.OnStopTrust, ExitCodes: codes}
+		if o := r.judgeStop(&e, outcomeOf(&e)); o.End == task.EndExited || o.AfterStop != "" {
+			t.Errorf("%s: %+v", name, o)
+		}
+	}
+}
+
+func TestNextAfterAStopFinishesNoItem(t *testing.T) {
+	t.Parallel()
+	b := newBench(t)
+	for onStop, wantSteps := range map[task.OnStop]int{"": 1, task.OnStopRerun: 1, task.OnStopTrust: 2} {
+		x := b.startBatch(func(s *task.StageSpec) {
+			s.OnStop = onStop
+			s.Run = `trap : TERM; ` + eachItem(`sh -c 'echo begun; exec sleep 600' || :`)
+		})
+		b.until("it has an item", func() bool { return b.log(x, "stdout") != "" })
+		b.r.Stop(x, task.StopDrain, task.Hour)
+		o := b.exit(x).Outcome
+		if o.End != task.EndDrained || o.ExitCode != 0 || len(b.backend.steps) != wantSteps {
+			t.Errorf("on_stop %q: %+v, steps %q", onStop, o, b.backend.steps)
+		}
+	}
+}
+
+func TestReadersOfPipesFinish(t *testing.T) {
+	t.Parallel()
+	needPrograms(t, "bash")
+	const slowCopy = `sleep 0.2; cat > "$OUT/copy"`
+	bothWays(t, func(t *testing.T, change func(*Config)) {
+		b := newBench(t, change)
+		for _, text := range []string{
+			`echo whole | tee >(` + slowCopy + `)`,
+			`echo whole > >(cat > "$OUT/copy")`,
+			`echo whole > >(cat | (` + slowCopy + `))`,
+			`echo whole > >(cat > "$OUT/part"; exec <&-; sleep 0.2; mv "$OUT/part" "$OUT/copy")`,
+			`exec > >(` + slowCopy + `); sleep 600 & tail -f /dev/null & echo whole`,
+			`echo whole > >(` + slowCopy + `); tail -f /dev/null | grep x &`,
+			`exec > >(` + slowCopy + `); echo whole; exit 3`,
+		} {
+			spec, out := withOut(b, text)
+			spec.Stages[0].Shell = "bash"
+			spec.Stages[0].Lease.StopGrace = task.Hour // a wait for any other program would outlast the test
+			x, e := b.run(spec)
+			if got := content(out + "/copy"); got != "whole\n" || e.Outcome.End != task.EndExited || e.Outcome.AfterStop != "" {
+				t.Errorf("%s: the copy has %q, %+v", text, got, e.Outcome)
+			}
+			b.nothingLeft(x)
+		}
+	})
+}
+
+func TestAReaderThatDoesNotFinish(t *testing.T) {
+	t.Parallel()
+	needPrograms(t, "bash")
+	b := newBench(t)
+	endless := func(grace task.Millis) (*task.Spec, string) {
+		spec, out := withOut(b, `exec > >(cat; echo > "$OUT/read"; sleep 600; :)`)
+		spec.Stages[0].Shell = "bash"
+		spec.Stages[0].OnStop = task.OnStopRerun
+		spec.Stages[0].Lease.StopGrace = grace
+		return spec, out
+	}
+
+	spec, _ := endless(500)
+	x, e := b.run(spec)
+	if o := e.Outcome; o.End != task.EndExited || o.AfterStop != task.StopPipe {
+		t.Errorf("after stop_grace: %+v", o)
+	}
+	if log := b.log(x, "stderr"); !strings.Contains(log, "may be cut short") {
+		t.Errorf("the log has %q", log)
+	}
+	b.nothingLeft(x)
+
+	for reason, grace := range map[task.StopReason]task.Millis{task.StopDrain: task.Hour, task.StopShutdown: 0} {
+		spec, out := endless(task.Hour)
+		x := b.start(spec, far())
+		b.until("the command has ended", func() bool { return content(out+"/read") != "" })
+		b.r.Stop(x, reason, grace)
+		if o := b.exit(x).Outcome; o.End != reason.End() {
+			t.Errorf("%s: %+v", reason, o)
+		}
+		b.nothingLeft(x)
+	}
+}

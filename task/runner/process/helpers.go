@@ -1,0 +1,63 @@
+//go:build unix
+
+package process
+
+import (
+	"slices"
+	"strings"
+)
+
+// This file knows the programs that tasks leave behind without meaning to.
+
+const sleepProgram = "sleep"
+
+// gnupgAgents are the daemons that gpg starts when it needs them.
+var gnupgAgents = []string{"gpg-agent", "dirmngr", "keyboxd", "scdaemon"}
+
+// IsSharedAgent reports whether a detached process serves all programs of its user, who find it at a fixed address. Any task may be using
+// it, whichever has started it.
+func IsSharedAgent(p Info) bool {
+	switch p.Name {
+	case "ssh-agent": // without -a, only the task that has started it knows its socket
+		return slices.ContainsFunc(readArguments(p.PID), func(arg string) bool { return strings.HasPrefix(arg, "-a") })
+	case "ssh": // control_persist_detach in OpenSSH's ssh.c gives the master of ControlPersist this title
+		return slices.ContainsFunc(readArguments(p.PID), func(arg string) bool { return strings.Contains(arg, "[mux]") })
+	case "adb", "sccache":
+		return true
+	}
+	return slices.Contains(gnupgAgents, p.Name)
+}
+
+// SplitAgents takes the shared agents, with the other members of their sessions, out of the processes of a command. One that is still in the
+// command's session has not detached itself, and belongs to the command.
+func SplitAgents(procs []Info, session int) (own, agents []Info) {
+	isOfAgent := map[int]bool{}
+	for _, p := range procs {
+		if p.SID != session && IsSharedAgent(p) {
+			isOfAgent[p.SID] = true
+		}
+	}
+	for _, p := range procs {
+		if isOfAgent[p.SID] {
+			agents = append(agents, p)
+		} else {
+			own = append(own, p)
+		}
+	}
+	return own, agents
+}
+
+// otherHelpers serve only the task that has started them.
+var otherHelpers = []string{sleepProgram, "ssh-agent", "dbus-daemon", "dbus-launch"}
+
+// AreHelpers reports whether nobody will miss some processes once their task has ended.
+func AreHelpers(procs []Info) bool {
+	for _, tree := range treesOf(procs) {
+		isWatchdog := len(tree) == 2 && tree[0].Forked && tree[1].Name == sleepProgram // as in: (sleep 600; kill $$) &
+		isNeeded := func(p Info) bool { return !p.Dying && !slices.Contains(otherHelpers, p.Name) }
+		if !isWatchdog && slices.ContainsFunc(tree, isNeeded) {
+			return false
+		}
+	}
+	return true
+}

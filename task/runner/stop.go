@@ -1,0 +1,59 @@
+package runner
+
+import (
+	"lanjobs/task"
+	"lanjobs/task/runner/container"
+	"lanjobs/task/runner/guard"
+)
+
+// This file decides what a task has finished after it was told to stop. See "succeeded means finished" in docs/internals/rules.md.
+
+// judgeStop corrects the outcome of a command. o takes every stop for an interruption, and every other success for a whole one.
+func (r *record) judgeStop(e *guard.Exit, o task.Outcome) task.Outcome {
+	if e.Reason != "" {
+		o = r.judgeZeroAfterStop(e, o)
+	}
+	succeeded := o.End == task.EndExited && r.ExitCodes.Meaning(o.ExitCode) == task.ExitOK
+	if succeeded && e.CutPipe {
+		o.AfterStop = task.StopPipe
+	}
+	return o
+}
+
+func (r *record) judgeZeroAfterStop(e *guard.Exit, o task.Outcome) task.Outcome {
+	exitedWithZero := e.Began && !e.GuardDied && e.Code == 0 && e.Signal == 0
+	if !exitedWithZero || e.OOM || !e.Reason.MayFinish() {
+		return o
+	}
+	if r.LeaveRunning { // its programs were killed, so it must start them again
+		return o
+	}
+	isProven := e.Unaware || r.OnStop == task.OnStopTrust
+	if !isProven {
+		o.AfterStop = e.Reason
+	}
+	if isProven || r.OnStop == task.OnStopAssume {
+		o.End = task.EndExited
+		o.Message = "finished after it was told to stop: " + string(e.Reason)
+	}
+	return o
+}
+
+// isItemCut reports whether a stop may have cut the current item of a batch short. A stop_grace does not excuse that, because the ledger
+// keeps no doubt about single items.
+func (r *Runner) isItemCut(a *attempt, position int64) bool {
+	if a.record.OnStop == task.OnStopTrust {
+		return false
+	}
+	if a.record.Image != "" {
+		fate := container.FateOf(r.containers.initSocket(a.x))
+		if fate.Unaware || fate.Stopped {
+			return !fate.Unaware
+		}
+	}
+	answer, answered := r.askGuard(a, guard.Message{Op: guard.OpTold, From: position})
+	if answered {
+		return answer.Told
+	}
+	return exists(a.record.paths(r.cfg).Stop) // the guard is of an earlier release, or the task has ended
+}
