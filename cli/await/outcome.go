@@ -25,6 +25,13 @@ func Outcome(ctx context.Context, c *command.Call, jobs []apitype.JobView, nodeS
 	return err
 }
 
+// SayWarnings says what may have spoiled the work of a job. The exit code does not show that, so -q does not hide it.
+func SayWarnings(c *command.Call, j *apitype.JobView) {
+	for _, warning := range j.Warnings {
+		c.Screen.Warn("lanjobs: warning: %s.", screen.OneLine(warning))
+	}
+}
+
 func Succeeded(j *apitype.JobView) bool {
 	return j.State == task.JobSucceeded || j.State == task.JobPartial
 }

@@ -31,6 +31,9 @@ func Jobs(ctx context.Context, c *command.Call, ids []task.JobID, from client.Cu
 	if err != nil {
 		return Stopped(ctx, c, Unfinished(ids, jobs), err)
 	}
+	for i := range jobs {
+		SayWarnings(c, &jobs[i])
+	}
 	return Outcome(ctx, c, jobs, true)
 }
 

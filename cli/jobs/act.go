@@ -300,6 +300,7 @@ func endRetry(ctx context.Context, c *command.Call, j *apitype.JobView, from cli
 	} else if (&task.Spec{Labels: j.Labels}).HasReader() && await.Succeeded(j) {
 		c.Screen.Say("lanjobs: to print its whole output in order: %s", paste.Command("lanjobs logs %s -k", j.ID))
 	}
+	await.SayWarnings(c, j)
 	return cmp.Or(lacks, await.Outcome(ctx, c, []apitype.JobView{*j}, true))
 }
 

@@ -128,6 +128,7 @@ func reportFetched(ctx context.Context, c *command.Call, j *apitype.JobView, r *
 			j.Shards.Succeeded, wording.Count(j.Shards.Total, "shard"), paste.Command("lanjobs get %s --wait", j.ID))
 		return nil
 	}
+	await.SayWarnings(c, j)
 	return await.Outcome(ctx, c, []apitype.JobView{*j}, true)
 }
 

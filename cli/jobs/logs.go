@@ -222,6 +222,7 @@ func reportEnd(ctx context.Context, c *command.Call, j *apitype.JobView) {
 	if j.Shards.Total == 1 {
 		_ = eachShard(ctx, c, j.ID, task.Ref{}, "", func(v apitype.ShardView) error { how = v.Last; return nil }) // on an error, report the state without details
 	}
+	await.SayWarnings(c, j)
 	if !await.Succeeded(j) {
 		await.ReportFailure(ctx, c, j, how, true)
 		return

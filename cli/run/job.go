@@ -67,7 +67,7 @@ func (e *Executor) runJob(ctx context.Context, spec *task.Spec) error {
 		await.MarkSeen(ctx, c, &jobs[0])
 	}
 	e.sayFailedSetups(ctx, spec, &jobs[0])
-	sayWarnings(c, &jobs[0])
+	await.SayWarnings(c, &jobs[0])
 	if lost := cmp.Or(logs.Lost(ctx), incomplete); lost != nil {
 		_ = await.Outcome(ctx, c, jobs, !e.embedded) // it has the same exit code
 		return lost

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"lanjobs/cli/await"
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/follow"
@@ -72,7 +73,7 @@ func awaitCleanups(ctx context.Context, c *command.Call, j apitype.JobView) {
 	if len(now) > 0 && now[0].ID != "" {
 		j = now[0]
 	}
-	sayWarnings(c, &j)
+	await.SayWarnings(c, &j)
 	sayCleanupFailures(ctx, c, &j)
 	sayMissingCleanups(c, &j)
 }
@@ -88,12 +89,6 @@ func sayCleanupFailures(ctx context.Context, c *command.Call, j *apitype.JobView
 		if slices.ContainsFunc(j.Stages, isItsCleanup) {
 			c.Screen.Say("lanjobs: %s: %s", group.Stage, screen.OneLine(strings.TrimRight(group.Error+": "+group.Tail, ": \r\n")))
 		}
-	}
-}
-
-func sayWarnings(c *command.Call, j *apitype.JobView) {
-	for _, warning := range j.Warnings {
-		c.Screen.Say("lanjobs: warning: %s.", screen.OneLine(warning))
 	}
 }
 

@@ -91,10 +91,11 @@
 //   - A task that cannot stop cleanly keeps running under its guard, and the restarted node takes it over (Leave). A script that restarts
 //     its node continues with its next line. The last renewal sets the lease to one minute. If the node does not return, the guard stops
 //     the task in time and another machine gets the shard.
-//   - A task that has saved a checkpoint or handles SIGTERM (only Linux shows this) is asked to stop. It finishes, or continues elsewhere
+//   - A task that has saved a checkpoint or handles SIGTERM (only Linux shows this) is asked to stop. It continues elsewhere
 //     at once. All tasks are asked to stop if no node can take them over: when the node stays off or the machine shuts down, when the
 //     node is the first process of a container, or when it runs inside `lanjobs run`.
-//   - A task that is asked to stop and exits with 0 within its grace period has succeeded, unless it was cancelled or timed out.
+//   - A task that is asked to stop runs again even if it exits with 0 (package runner has the exceptions). If it seems to cause that stop
+//     itself three times in a row, its shard fails (fsm/stops.go).
 //   - In a broadcast with parallelism, the worker delays the report for 5 s, or until the next start if the node stops meanwhile. A task
 //     whose last line is reboot exits before its machine goes down. Its lease remains, so the next machine waits for up to lease.ttl until
 //     this one is back. No other machine may run that shard, so its success counts even after the lease has expired (fsm/attempts.go).

@@ -106,7 +106,7 @@ func TestReadersOfPipesFinish(t *testing.T) {
 			`echo whole | tee >(` + slowCopy + `)`,
 			`echo whole > >(cat > "$OUT/copy")`,
 			`echo whole > >(cat | (` + slowCopy + `))`,
-			`echo whole > >(cat > "$OUT/part"; exec <&-; sleep 0.2; mv "$OUT/part" "$OUT/copy")`,
+			`exec > >(cat > "$OUT/part"; exec <&-; sleep 0.2; mv "$OUT/part" "$OUT/copy"); sleep 600 & echo whole`,
 			`exec > >(` + slowCopy + `); sleep 600 & tail -f /dev/null & echo whole`,
 			`echo whole > >(` + slowCopy + `); tail -f /dev/null | grep x &`,
 			`exec > >(` + slowCopy + `); echo whole; exit 3`,

@@ -87,13 +87,15 @@ func (in *containerInit) passOn(s syscall.Signal) {
 
 // signal sends a signal to the command. It first records the fate, because SIGKILL may follow. The caller holds mu.
 func (in *containerInit) signal(s syscall.Signal) {
+	isIgnored := s == syscall.SIGTERM && !process.MayNoticeTerm(in.pid, feed.Wraps(in.program.Args), process.List)
 	isStop := s == syscall.SIGTERM || in.fate.Stopped
-	isWrapped := feed.Wraps(in.program.Args)
-	if isStop && (s != syscall.SIGTERM || process.MayNoticeTerm(in.pid, isWrapped, process.List)) {
+	if isStop && !isIgnored {
 		in.fate.Unaware = false
 	}
 	in.noteFate()
-	process.SignalGroup(in.pid, s)
+	if !isIgnored { // or it could hit a program that has started just now
+		process.SignalGroup(in.pid, s)
+	}
 }
 
 // finishPipes gives the readers of the ended command's pipes its stop_grace.

@@ -145,7 +145,7 @@ func (g *guard) stop(a *attempt, reason task.StopReason, grace time.Duration) {
 // period.
 const stopFileTimeout = 500 * time.Millisecond
 
-// term writes the reason into the stop file, waits until a frozen task is thawed, and sends SIGTERM.
+// term writes the reason into the stop file, waits until a frozen task is thawed, and sends SIGTERM if that can have an effect.
 func (g *guard) term(a *attempt) {
 	g.noteNotice(a) // before the file, which a task may be watching
 	mode := os.FileMode(0o600)
@@ -170,7 +170,6 @@ func (g *guard) term(a *attempt) {
 	case <-g.clock.After(stopFileTimeout):
 	}
 	g.applyFreeze(a)
-	g.noteNotice(a) // again, because it may have started another program meanwhile
 	g.sendTerm(a)
 }
 

@@ -3,11 +3,11 @@ package guard
 // A task's processes are signalled only through the methods of this file and killProcesses. They are called without guard.mu, and may take
 // time. For one attempt, sendFreeze and sendThaw alternate and never overlap. sendTerm follows the last sendThaw; a kill waits for nothing.
 
-// sendTerm asks a task to end.
+// sendTerm asks a task to end. One that ignores the signal gets none, because it may have started a program since that does not.
 func (g *guard) sendTerm(a *attempt) {
 	g.mu.Lock() // keeps the pid from being used after the command has ended
 	defer g.mu.Unlock()
-	if a.done&partMain == 0 {
+	if a.stop.noticed && !a.done.has(partMain) {
 		a.child.terminate()
 	}
 }

@@ -27,7 +27,7 @@ func (p Pipes) Finish() (killed []Info, isCut bool) {
 			case mayRead && (readers[root.PID] || readsPipe(tree)):
 				readers[root.PID] = true
 				isRead = true
-			case mayRead && root.Starting: // it may not have opened its input yet
+			case mayRead && (root.Starting || isWritingItsEnd(root.PID)):
 				isUndecided = true
 			default:
 				others = append(others, tree...)

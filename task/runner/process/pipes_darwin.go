@@ -32,3 +32,6 @@ func hasPipeAsInput(pid int) bool {
 
 // readsNamedPipe always returns false on macOS.
 func readsNamedPipe(int) bool { return false }
+
+// isWritingItsEnd always returns false on macOS.
+func isWritingItsEnd(int) bool { return false }

@@ -1,6 +1,8 @@
 package process
 
 import (
+	"bytes"
+	"errors"
 	"io/fs"
 	"os"
 	"strconv"
@@ -41,4 +43,14 @@ func isPipe(path string) bool {
 	var stat unix.Statx_t
 	err := unix.Statx(unix.AT_FDCWD, path, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE, &stat)
 	return err == nil && stat.Mode&unix.S_IFMT == unix.S_IFIFO
+}
+
+// isWritingItsEnd reports whether a process has closed its standard input, and has not come to rest since. A filter such as zstd closes its
+// input before its output.
+func isWritingItsEnd(pid int) bool {
+	_, err := os.Lstat(descriptorsOf(pid) + "0")
+	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // empty if the process has ended
+	state := string(stat[bytes.LastIndexByte(stat, ')')+1:])
+	isBusy := strings.HasPrefix(state, " R") || strings.HasPrefix(state, " D")
+	return isBusy && errors.Is(err, fs.ErrNotExist)
 }
