@@ -107,15 +107,26 @@ func unprovenReason(o task.Outcome, stopsItself bool) string {
 	return what + ", and may not run again (retry.lease_losses). " + hint
 }
 
-// storesStops reports whether the history of a shard has something that needs task.Stopping.
+// storesStops reports whether a job has something that needs task.Stopping.
 func (j *Job) storesStops() bool {
-	isAfterStop := func(r task.AttemptRecord) bool { return r.Outcome.AfterStop != "" }
 	for i := range j.Stages {
-		for k := range j.Stages[i].Len() {
-			if slices.ContainsFunc(j.Stages[i].At(k).History(), isAfterStop) {
-				return true
-			}
+		if j.Stages[i].storesStops() {
+			return true
 		}
 	}
 	return slices.ContainsFunc(j.Warnings, func(w Warning) bool { return w.Kind == WarnDoubt })
+}
+
+func (st *Stage) storesStops() bool {
+	hasStop := func(sh *Shard) bool {
+		return slices.ContainsFunc(sh.History(), func(r task.AttemptRecord) bool { return r.Outcome.AfterStop != "" })
+	}
+	for k := range st.Len() {
+		if hasStop(st.At(k)) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(st.Kept, func(kept KeptShard) bool { return hasStop(&kept.Shard) }) ||
+		slices.ContainsFunc(st.Setups, func(s Setup) bool { return s.Outcome.AfterStop != "" }) ||
+		slices.ContainsFunc(st.Failures, func(f Failures) bool { return f.Lacked.AfterStop != "" })
 }
