@@ -44,7 +44,7 @@ type fieldRow struct {
 	counts Purpose
 }
 
-// specRows and stageRows have a row for each field of Spec and StageSpec. A field counts only while it is set, so a new one changes no digest.
+// specRows and stageRows have a row for each field of Spec and StageSpec. A new field is left out of each digest while it is not set.
 var (
 	specRows = []fieldRow{
 		{"Name", asSetting | ForAlert},
@@ -186,9 +186,7 @@ func placeFields(record reflect.Type, rows []fieldRow) (fields []placedField) {
 			index = slices.Concat(index, field.Index)
 			inner = field.Type
 		}
-		if inner != nil {
-			fields = append(fields, placedField{index, row.counts})
-		}
+		fields = append(fields, placedField{index, row.counts})
 	}
 	return fields
 }

@@ -20,10 +20,15 @@ func fieldNames[T any](prefix string) (names []string) {
 }
 
 func wantRows(t *testing.T, table string, rows []fieldRow, fields []string) {
-	for _, name := range fields {
-		others := slices.DeleteFunc(slices.Clone(rows), func(row fieldRow) bool { return row.field == name })
-		if len(rows)-len(others) != 1 {
-			t.Errorf("%s in task/samework.go needs exactly one row for the field %s", table, name)
+	for _, row := range rows {
+		i := slices.Index(fields, row.field)
+		if i < 0 {
+			t.Errorf("%s in task/samework.go has a row for %s, which is no field or has a row already", table, row.field)
+			continue
 		}
+		fields = slices.Delete(fields, i, i+1)
+	}
+	for _, name := range fields {
+		t.Errorf("%s in task/samework.go needs a row for the field %s", table, name)
 	}
 }
