@@ -106,7 +106,7 @@ func (s *State) startAfter(name string, done success) {
 		sc.SkipReason = "" // the run is skipped on purpose, so it must not raise an alert
 		return
 	}
-	blocked := s.Schedules.blocked(i, s.endAbsent(name))
+	blocked := s.blocked(i, s.endAbsent(name))
 	sc := s.editSchedule(i)
 	sc.settle(o.Nominal, s.Wall, 0)
 	sc.admit(&o, blocked, 0, 0)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"lanjobs/task"
@@ -99,6 +100,13 @@ func (c *checker) job(j *Job) string {
 	}
 	if j.Priority < 0 || j.Priority > maxPriority {
 		return "the job has the invalid priority " + itoa(j.Priority)
+	}
+	mayHaveTurn := j.Schedule != "" && !j.State.Final()
+	if j.Turn > TurnTaken || j.Turn != NoTurn && !mayHaveTurn {
+		return "the job has the invalid turn " + itoa(int(j.Turn))
+	}
+	if j.AwaitsTurn() && (j.Active() > 0 || s.CurrentRun(j.Schedule) == "") {
+		return "the job awaits its turn, but it runs, or no other run does"
 	}
 	open := false
 	for i := range j.Stages {
@@ -265,6 +273,7 @@ func (c *checker) index() error {
 	same("keys", len(s.Keys.at), len(fresh.Keys.at))
 	same("leases", s.Leases.Len(), fresh.Leases.Len())
 	same("schedules with runs", len(s.Schedules.runs), len(fresh.Schedules.runs))
+	same("retries that wait", maps.EqualFunc(s.Schedules.retries, fresh.Schedules.retries, slices.Equal), true)
 	same("all timers are set", s.waits.Has(&fresh.waits) && s.Jobs.expiries.Has(&fresh.Jobs.expiries) && s.Keys.ends.Has(&fresh.Keys.ends), true)
 	if fresh.Leases.Len() > 0 {
 		same("no lease ends before Leases.due", s.Leases.due <= fresh.Leases.due, true)

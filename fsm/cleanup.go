@@ -68,7 +68,7 @@ func (e jobEdit) sparesCleanup() bool {
 		return false
 	case j.Expired: // they may report the timeout, even if nothing has run
 		return true
-	case j.State == task.JobPending: // there is nothing to clean up
+	case j.State == task.JobPending, j.AwaitsTurn(): // there is nothing to clean up
 		return false
 	case j.unfinished(false):
 		return true

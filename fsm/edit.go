@@ -176,7 +176,7 @@ func (e jobEdit) begin() {
 	}
 	e.j.queue.users++
 	if e.j.Schedule != "" {
-		e.s.Schedules.begin(e.j)
+		e.s.Schedules.listOf(e.j).add(e.j)
 	}
 }
 
@@ -190,6 +190,7 @@ func (e jobEdit) finish() {
 	e.j.queue.users--
 	if e.j.Schedule != "" {
 		e.s.Schedules.finish(e.j)
+		e.j.Turn = NoTurn
 	}
 }
 

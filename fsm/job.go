@@ -39,6 +39,7 @@ type Job struct {
 	After                        task.JobID  // the job whose success has started this run, if any; level 5
 	StartedUptime                task.Millis // start time from which the job's time limit is measured
 	Warnings                     []Warning   // replaced by a copy on every change; level 9
+	Turn                         Turn        // of a retry that could not start beside another run of its schedule; level 10
 	Stages                       []Stage
 	KV                           []StateKey // the job's key-value store, sorted by key
 	kvVersion                    uint64
@@ -170,7 +171,7 @@ func (j *Job) Dead() (n int) {
 // Grantable returns how many shards of a stage may start now without exceeding the stage's parallelism limit.
 func (j *Job) Grantable(stage int) int {
 	st := &j.Stages[stage]
-	if st.State != task.StageOpen || st.ready == nil || j.Paused {
+	if st.State != task.StageOpen || st.ready == nil || j.IsHeld() {
 		return 0
 	}
 	n := st.ready.Len()
@@ -327,7 +328,7 @@ func (j *Job) expiry() (at task.Millis, ok bool) {
 	switch {
 	case j.Closing:
 		return j.StartedUptime + cleanupTime, true
-	case j.Cancelling:
+	case j.Cancelling, j.AwaitsTurn():
 	case j.State == task.JobPending && j.Spec.StartWithin > 0:
 		return j.SubmittedUptime + j.Spec.StartWithin, true
 	case j.State == task.JobRunning && j.Spec.Deadline > 0:

@@ -71,6 +71,9 @@ func (s *State) NeededLevel() int {
 		if len(j.Warnings) > 0 {
 			level = max(level, Warnings.Level)
 		}
+		if j.Turn != NoTurn {
+			level = max(level, retriesWait.Level)
+		}
 		if j.After != "" { // an update may have removed the schedule from the job's spec
 			level = max(level, task.After.Level)
 		}

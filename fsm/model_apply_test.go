@@ -274,6 +274,8 @@ func (m *model) addJob(id task.JobID, j *mJob) {
 	for _, st := range j.spec.Stages {
 		j.stages = append(j.stages, mStage{shards: freshShards(st.Shards)})
 	}
+	m.added++
+	j.number = m.added
 	m.jobs[id] = j
 	m.progress(id)
 }
@@ -408,7 +410,7 @@ func (m *model) retry(c *RetryJob) bool {
 		return false
 	}
 	if sc := m.schedules[j.schedule]; sc != nil && j.final && j.orderly && sc.spec.Schedule.Overlap != task.OverlapAllow && len(m.runs(j.schedule)) > 0 {
-		return false
+		j.turn = TurnAwaited
 	}
 	if !reflect.DeepEqual(spec, j.spec) {
 		j.spec, j.digest = spec, string(c.Digest)
@@ -484,7 +486,7 @@ func (m *model) grant(c *Grant) (bool, string) {
 		class, _ := j.class(c.Stage)
 		if sh == nil || class != "open" || sh.state != "pending" || sh.due > m.clock || m.heldBy(c.Node) >= n.slots ||
 			spec.Parallelism > 0 && st.count((*mShard).leased) >= spec.Parallelism ||
-			j.paused || !m.room(j.queue) || len(st.pins) > 0 && st.pins[k] != c.Node {
+			j.paused || j.awaitsTurn() || !m.room(j.queue) || len(st.pins) > 0 && st.pins[k] != c.Node {
 			continue
 		}
 		if m.skipDoneShards(task.ShardRef{Job: c.Job, Stage: c.Stage, Shard: k}) {

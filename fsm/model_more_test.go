@@ -168,7 +168,7 @@ func (m *model) skipDoneShards(r task.ShardRef) bool {
 // runs are the unfinished jobs of a schedule.
 func (m *model) runs(name string) (out []*mJob) {
 	for _, j := range m.jobs {
-		if j.schedule == name && !j.final {
+		if j.schedule == name && !j.final && !j.awaitsTurn() {
 			out = append(out, j)
 		}
 	}

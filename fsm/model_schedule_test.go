@@ -45,15 +45,45 @@ func (m *model) room(queue string) bool {
 	return !q.paused && (q.max == 0 || active < q.max)
 }
 
+func (j *mJob) awaitsTurn() bool { return j.turn == TurnAwaited || j.turn == TurnOwed }
+
+// firstRetry returns the oldest job of a schedule that awaits its turn, or nil.
+func (m *model) firstRetry(name string) (first *mJob) {
+	for _, j := range m.jobs {
+		if j.schedule == name && j.awaitsTurn() && (first == nil || j.number < first.number) {
+			first = j
+		}
+	}
+	return first
+}
+
 func (m *model) fireWaiting() {
 	m.settle()
-	for name, sc := range m.schedules {
-		if sc.waiting != nil && len(m.runs(name)) == 0 {
-			c := sc.waiting
-			sc.waiting = nil
-			m.fire(sc, c)
-			m.settle()
+	for name := range m.schedules {
+		m.fireBeforeDue(name)
+	}
+	for _, j := range m.jobs {
+		sc := m.schedules[j.schedule]
+		mayOverlap := sc != nil && sc.spec.Schedule.Overlap == task.OverlapAllow
+		if j.awaitsTurn() && (mayOverlap || len(m.runs(j.schedule)) == 0 && j == m.firstRetry(j.schedule)) {
+			j.turn, j.started = TurnTaken, m.led
 		}
+	}
+}
+
+// fireBeforeDue gives a schedule without a run its overtaken retry, or else its queued run.
+func (m *model) fireBeforeDue(name string) {
+	m.settle()
+	sc, retry := m.schedules[name], m.firstRetry(name)
+	switch {
+	case len(m.runs(name)) > 0:
+	case retry != nil && retry.turn == TurnOwed:
+		retry.turn, retry.started = TurnTaken, m.led
+	case sc.waiting != nil:
+		c := sc.waiting
+		sc.waiting = nil
+		m.fire(sc, c)
+		m.settle()
 	}
 }
 
@@ -63,6 +93,9 @@ func (m *model) fire(sc *mSchedule, c *FireSchedule) {
 		id = c.Job + task.JobID(fmt.Sprint(n))
 	}
 	sc.fired++
+	if retry := m.firstRetry(c.Name); retry != nil {
+		retry.turn = TurnOwed
+	}
 	m.addJob(id, &mJob{spec: sc.spec, schedule: c.Name, due: c.Due})
 }
 
@@ -126,6 +159,10 @@ func (m *model) fireSchedule(c *FireSchedule) (bool, string) {
 	}
 	freed := (!c.Manual || sc.waiting == nil) && m.endAbsent(c.Name)
 	overlap, runs := sc.spec.Schedule.Overlap, m.runs(c.Name)
+	hasWaited := slices.ContainsFunc(runs, func(j *mJob) bool { return j.turn == TurnTaken })
+	if hasWaited && sc.waiting == nil && overlap != task.OverlapAllow {
+		overlap = task.OverlapQueue
+	}
 	blocked := len(runs) > 0 && (overlap == task.OverlapSkip && (!freed || sc.waiting != nil) || overlap == task.OverlapQueue && sc.waiting != nil)
 	if blocked && c.Manual {
 		return false, ""
@@ -159,7 +196,7 @@ func (m *model) fireSchedule(c *FireSchedule) (bool, string) {
 // endAbsent ends the runs of which nothing is left but shards whose only machines are away.
 func (m *model) endAbsent(schedule string) (ended bool) {
 	for id, j := range m.jobs {
-		if j.schedule != schedule || j.final || j.cancelling || j.paused {
+		if j.schedule != schedule || j.final || j.cancelling || j.paused || j.awaitsTurn() {
 			continue
 		}
 		away, busy, nobody := map[int]int{}, false, false
@@ -198,7 +235,7 @@ func (m *model) endAbsent(schedule string) (ended bool) {
 		m.progress(id)
 	}
 	if ended {
-		m.fireWaiting()
+		m.fireBeforeDue(schedule)
 	}
 	return ended
 }
@@ -296,7 +333,7 @@ func (m *model) expire(c *ExpireJob) bool {
 	}
 	late := !j.begun && j.spec.StartWithin > 0 && m.led-j.submitted >= j.spec.StartWithin ||
 		j.begun && j.spec.Deadline > 0 && m.led-j.started >= j.spec.Deadline
-	if j.final || j.cancelling || !late {
+	if j.final || j.cancelling || j.awaitsTurn() || !late {
 		return false
 	}
 	m.stop(j, true)

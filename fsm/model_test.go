@@ -31,6 +31,7 @@ type model struct {
 	clients   map[string]mClient
 	upgrade   mUpgrade
 	probes    map[task.NodeID]task.Probe
+	added     int // how many jobs there have been
 	audited   int // refusals of stale tokens that the audit log must show
 }
 
@@ -80,7 +81,9 @@ type mJob struct {
 	due               int64
 	cancelling, final bool
 	closing           bool // true while a cancelled job runs its cleanup stages
-	orderly           bool // true while the cluster has the features orderlyCleanup and retriesObeyOverlap
+	orderly           bool // true while the cluster has the features orderlyCleanup and retriesWait
+	turn              Turn
+	number            int // jobs that were added later have higher ones
 	acts              map[task.RequestID]bool
 	kv                map[string]mValue
 	version           uint64
@@ -211,7 +214,7 @@ func (j *mJob) spares() bool {
 		unconfirmed := j.stages[i].count(func(sh *mShard) bool { return sh.state == "pending" || sh.state == "assigned" })
 		unstarted = unstarted || j.closes(i) && (c == "waiting" || c == "open" && unconfirmed > 0)
 	}
-	return j.begun && (j.left(false) || j.orderly && unstarted)
+	return j.begun && !j.awaitsTurn() && (j.left(false) || j.orderly && unstarted)
 }
 
 func (j *mJob) over() bool {
@@ -356,6 +359,9 @@ func (m *model) settle() {
 		if over := j.over(); over != j.final {
 			j.final, j.ended = over, m.led
 		}
+		if j.final {
+			j.turn = NoTurn
+		}
 		for i := range j.stages {
 			if c, _ := j.class(i); c != "open" {
 				j.stages[i].stopping = false
@@ -396,6 +402,9 @@ func (m *mJob) compare(j *Job) error {
 	}
 	if j.Expired != m.expired || j.Paused != m.paused || j.Priority != m.priority || j.Schedule != m.schedule || j.ScheduledFor != m.due || (j.State == task.JobPending) != (!m.begun && !m.final) {
 		return fmt.Errorf("%+v, model %+v", j, m)
+	}
+	if j.Turn != m.turn {
+		return fmt.Errorf("turn %d, model %d", j.Turn, m.turn)
 	}
 	if len(j.KV) != len(m.kv) {
 		return fmt.Errorf("%d keys, model %d", len(j.KV), len(m.kv))

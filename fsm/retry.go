@@ -63,7 +63,10 @@ func (c *RetryJob) apply(s *State) Result {
 		return Result{Err: problem}
 	}
 	keepings, problem := c.planKeeping(s, j, spec, plan)
-	problem = cmp.Or(problem, s.refuseOverlap(j))
+	if problem != nil {
+		return Result{Err: problem}
+	}
+	turn, problem := s.turnOfRetry(j)
 	if problem != nil {
 		return Result{Err: problem}
 	}
@@ -83,6 +86,7 @@ func (c *RetryJob) apply(s *State) Result {
 		j.EndedUptime = 0
 		j.Fetched = false
 		j.Seen = false
+		j.Turn = turn
 		j.queue = s.Queues.Get(j.Spec.Queue)
 		e.setState(task.JobRunning, "retry")
 		e.startDeadline()
@@ -127,26 +131,6 @@ func (c *RetryJob) check(s *State, j *Job) *task.Problem {
 		return problemf(task.ErrConflict, "Cancel the job first, or retry only its failed shards.", "job %s is still running", j.ID)
 	}
 	return nil
-}
-
-// retriesObeyOverlap is the feature that a finished run of a schedule is not retried beside another run.
-var retriesObeyOverlap = task.Feature{Level: 9}
-
-// refuseOverlap returns an error if a retry would make a job run beside another run of a schedule that allows only one. The retry replaces
-// no run, because it is older than the one that it would cancel.
-func (s *State) refuseOverlap(j *Job) *task.Problem {
-	i, found := s.Schedules.find(j.Schedule)
-	if !found || !j.State.Final() || !s.Nodes.allHave(retriesObeyOverlap) {
-		return nil
-	}
-	overlap := s.Schedules.list[i].Spec.Schedule.Overlap
-	runs := s.Schedules.runs[j.Schedule]
-	if overlap == task.OverlapAllow || len(runs) == 0 {
-		return nil
-	}
-	other := s.Jobs.BySeq(runs[0]).ID
-	return problemf(task.ErrConflict, "If you still need the retry when that run has ended, repeat it. To follow the run: "+paste.Command("lanjobs logs %s -f", other),
-		"job %s cannot be retried now, because run %s of schedule %s has not finished (overlap: %s)", j.ID, other, j.Schedule, overlap)
 }
 
 // recreatesFiles reports whether the retry selects exactly one successful shard that has result files. Users do that to recreate lost files.

@@ -31,7 +31,8 @@ func (c *RetryJob) Preview(s *State, j *Job) ([]Repeat, *task.Problem) {
 	}
 	chosen, _ := c.choose(j, s.Clock)
 	plan, problem := c.plan(j, spec, chosen)
-	problem = cmp.Or(problem, s.refuseOverlap(j))
+	_, overlaps := s.turnOfRetry(j)
+	problem = cmp.Or(problem, overlaps)
 	if problem != nil {
 		return nil, problem
 	}

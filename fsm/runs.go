@@ -72,10 +72,10 @@ func (c *FireSchedule) apply(s *State) Result {
 	// Stop earlier runs from waiting for offline machines. If such a run has further stages, the new run waits for those. Do not
 	// do this for a manual run that may be refused below, because a refused command must change nothing.
 	freed := (!c.Manual || s.Schedules.list[i].Waiting == nil) && s.endAbsent(c.Name)
-	blocked := s.Schedules.blocked(i, freed)
+	blocked := s.blocked(i, freed)
 	if old := s.Schedules.list[i]; blocked && c.Manual {
 		return refuse(task.ErrConflict, "Wait for the current run to end, or cancel it.", "run %s of schedule %s has not finished (overlap: %s)",
-			s.Jobs.BySeq(s.Schedules.runs[c.Name][0]).ID, old.Name, old.Spec.Schedule.Overlap)
+			s.CurrentRun(c.Name), old.Name, old.Spec.Schedule.Overlap)
 	}
 	sc := s.editSchedule(i)
 	if !c.Manual {
@@ -96,12 +96,12 @@ func (c *FireSchedule) apply(s *State) Result {
 }
 
 // blocked reports whether a schedule's overlap setting leaves out a new run. freed is the result of endAbsent.
-func (ss *Schedules) blocked(i int, freed bool) bool {
-	sc := ss.list[i]
-	if len(ss.runs[sc.Name]) == 0 {
+func (s *State) blocked(i int, freed bool) bool {
+	sc := s.Schedules.list[i]
+	if s.CurrentRun(sc.Name) == "" {
 		return false
 	}
-	switch sc.Spec.Schedule.Overlap {
+	switch s.overlapNow(sc) {
 	case task.OverlapSkip:
 		return !freed || sc.Waiting != nil
 	case task.OverlapQueue:
@@ -114,7 +114,7 @@ func (ss *Schedules) blocked(i int, freed bool) bool {
 func (sc scheduleEdit) admit(o *Occurrence, blocked bool, missed, dropped int) task.JobID {
 	s := sc.s
 	runs := sc.s.Schedules.runs[sc.Name]
-	overlap := sc.Spec.Schedule.Overlap
+	overlap := s.overlapNow(sc.Schedule)
 	switch {
 	case blocked:
 		sc.skipRun(o.Nominal, skipOverlap(s.Jobs.BySeq(runs[0]).ID))
@@ -223,25 +223,34 @@ func (sc scheduleEdit) startRun(o *Occurrence, spec *Spec, missed, dropped int) 
 	sc.SkipReason = ""
 	sc.LastJob = id
 	sc.Recent = appendBounded(sc.Recent, id, recentRuns)
+	sc.s.overtakeRetry(sc.Name)
 	sc.s.addJob(&Job{ID: id, Spec: spec, queue: sc.s.Queues.Get(sc.Spec.Queue), By: cmp.Or(o.By, sc.By), Schedule: sc.Name, ScheduledFor: o.Due, Nominal: o.Nominal, After: o.After})
 	return id
 }
 
-// startWaitingRuns starts the queued run of each schedule whose previous run was ended by the command just applied.
+// startWaitingRuns starts what has waited for the runs that the command just applied has ended.
 func (s *State) startWaitingRuns() {
 	for len(s.Schedules.ended) > 0 {
 		name := s.Schedules.ended[0]
 		s.Schedules.ended = s.Schedules.ended[1:]
-		i, found := s.Schedules.find(name)
-		if !found || s.Schedules.list[i].Waiting == nil || len(s.Schedules.runs[name]) > 0 {
-			continue
-		}
-		sc := s.editSchedule(i)
-		o := *sc.Waiting
-		sc.Waiting = nil
-		sc.startRun(&o, sc.Spec, 0, 0)
+		s.startBeforeDueRun(name)
+		s.startRetries(name)
 	}
 	s.Schedules.ended = nil
+}
+
+// startBeforeDueRun starts what goes before a run that becomes due now: a retry that has been overtaken, or else the queued run. It starts
+// nothing while the schedule has another run.
+func (s *State) startBeforeDueRun(name string) {
+	s.startOwedRetry(name)
+	i, found := s.Schedules.find(name)
+	if !found || s.Schedules.list[i].Waiting == nil || s.CurrentRun(name) != "" {
+		return
+	}
+	sc := s.editSchedule(i)
+	o := *sc.Waiting
+	sc.Waiting = nil
+	sc.startRun(&o, sc.Spec, 0, 0)
 }
 
 // dropWaiting discards the schedule's queued run, if there is one.
@@ -312,7 +321,7 @@ func (s *State) endAbsent(schedule string) (ended bool) {
 		}
 	}
 	if ended {
-		s.startWaitingRuns() // the schedule's queued run starts before the run that is due now
+		s.startBeforeDueRun(schedule)
 	}
 	return ended
 }

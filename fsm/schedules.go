@@ -60,9 +60,10 @@ type Schedules struct {
 	list []*Schedule
 
 	// The following fields are not stored in snapshots.
-	runs    map[string][]int // sorted sequence numbers of each schedule's unfinished jobs
-	ended   []string         // names of the schedules whose job was ended by the current command
-	stopped []task.JobID     // the launchers that the current command has cancelled or ended
+	runs    runLists     // the unfinished jobs, except those in retries
+	retries runLists     // the jobs that await their turn
+	ended   []string     // names of the schedules whose job was ended by the current command
+	stopped []task.JobID // the launchers that the current command has cancelled or ended
 	changes uint64
 
 	followers map[string][]string // sorted names of the schedules that run after each job name
@@ -71,7 +72,9 @@ type Schedules struct {
 
 // index rebuilds what is not stored. The caller must then add the unfinished runs.
 func (ss *Schedules) index() {
-	ss.runs, ss.followers = map[string][]int{}, map[string][]string{}
+	ss.runs = runLists{}
+	ss.retries = runLists{}
+	ss.followers = map[string][]string{}
 	for _, sc := range ss.list {
 		ss.follow(sc.Spec)
 	}
@@ -103,23 +106,35 @@ func (ss *Schedules) write(i int) *Schedule {
 	return &clone
 }
 
-// begin adds a job to the unfinished runs of its schedule.
-func (ss *Schedules) begin(j *Job) {
-	runs := ss.runs[j.Schedule]
-	i, _ := slices.BinarySearch(runs, j.Seq)
-	ss.runs[j.Schedule] = slices.Insert(runs, i, j.Seq)
+// runLists has the sorted sequence numbers of some jobs of each schedule. It has no empty list.
+type runLists map[string][]int
+
+func (lists runLists) add(j *Job) {
+	i, _ := slices.BinarySearch(lists[j.Schedule], j.Seq)
+	lists[j.Schedule] = slices.Insert(lists[j.Schedule], i, j.Seq)
+}
+
+func (lists runLists) remove(j *Job) {
+	i, found := slices.BinarySearch(lists[j.Schedule], j.Seq)
+	if found {
+		lists[j.Schedule] = slices.Delete(lists[j.Schedule], i, i+1)
+	}
+	if len(lists[j.Schedule]) == 0 {
+		delete(lists, j.Schedule)
+	}
+}
+
+// listOf returns the lists to which an unfinished job of a schedule belongs.
+func (ss *Schedules) listOf(j *Job) runLists {
+	if j.AwaitsTurn() {
+		return ss.retries
+	}
+	return ss.runs
 }
 
 // finish removes a job from the unfinished runs of its schedule.
 func (ss *Schedules) finish(j *Job) {
-	runs := ss.runs[j.Schedule]
-	if i, found := slices.BinarySearch(runs, j.Seq); found {
-		runs = slices.Delete(runs, i, i+1)
-	}
-	ss.runs[j.Schedule] = runs
-	if len(runs) == 0 {
-		delete(ss.runs, j.Schedule)
-	}
+	ss.listOf(j).remove(j)
 	ss.ended = append(ss.ended, j.Schedule)
 }
 
@@ -175,6 +190,9 @@ func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 	sc.replaceOldRuns(c.Job)
 	if sc.Paused {
 		sc.dropWaiting("paused")
+	}
+	if spec.Schedule.Overlap == task.OverlapAllow {
+		s.startRetries(spec.Name)
 	}
 	return Result{Schedule: spec.Name, Existed: true}
 }

@@ -108,19 +108,3 @@ func TestRebootWarnsOnlyBetweenAPreparationAndItsCleanup(t *testing.T) {
 		})
 	}
 }
-
-func TestRetryOfAScheduledRunObeysOverlap(t *testing.T) {
-	for _, overlap := range []task.Overlap{task.OverlapSkip, task.OverlapQueue, task.OverlapReplace, task.OverlapAllow} {
-		for _, level := range []int{8, Level} {
-			l := newLedger(t)
-			l.ok(0, nodeAt("a", 1, level), scheduled("s", overlap, stage("main", 1)), due("s", 60_000))
-			l.ok(0, &CancelJob{Job: "s-60000"}, due("s", 120_000))
-			retry := &RetryJob{Job: "s-60000"}
-			if overlap != task.OverlapAllow && level == Level {
-				l.refused("conflict", retry)
-				l.run("s-120000")
-			}
-			l.ok(0, retry)
-		}
-	}
-}
