@@ -50,26 +50,40 @@ func (v *View) withShare(f *fit, j *fsm.Job) *fit {
 }
 
 // hasItsShare reports whether a schedule may take no further place on the machine.
-//
-// Without slots, it may hold as many places as it leaves free, beside the kept ones. Slots are few, so one run may use them all. Only runs
-// that overlap must leave some.
 func (m *member) hasItsShare(h holder) bool {
 	if h.schedule == "" {
 		return false
 	}
 	held := m.placesOf(h.allRuns())
-	if h.noSlot {
-		return held > 0 && held >= task.MaxSlotless-m.slotless-keptSlotless
-	}
 	overlaps := held > m.placesOf(h)
-	free := m.info.Slots - m.held
-	return overlaps && free <= m.info.Slots/2 && m.hasRivals(max(free, 1))
+	if h.noSlot {
+		return m.hasItsSlotless(h, held, overlaps)
+	}
+	free := m.info.Slots - m.held // slots are few, so one run may use them all
+	return overlaps && free <= m.info.Slots/2 && m.hasRivalsWithoutPlace(h, max(free, 1))
 }
 
-// hasRivals reports whether at least n active schedules may need a slot of the machine, and hold none.
-func (m *member) hasRivals(n int) bool {
+// hasItsSlotless is hasItsShare for a schedule that holds some places without a slot.
+//
+// One run leaves the kept places only for a rival. Runs that overlap may hang, so they leave them also for a schedule that is resumed or
+// added later. Beside a rival, they hold only as many of the other places as they leave free.
+func (m *member) hasItsSlotless(h holder, held int, overlaps bool) bool {
+	free := task.MaxSlotless - keptSlotless - m.slotless
+	switch {
+	case held == 0:
+		return false
+	case free <= 0:
+		return overlaps || m.hasRivalsWithoutPlace(h, 1)
+	}
+	isRival := func(sc *fsm.Schedule) bool { return m.isRival(sc, h) }
+	return overlaps && held >= free && slices.ContainsFunc(m.view.State.Schedules.All(), isRival)
+}
+
+// hasRivalsWithoutPlace reports whether at least n rivals of a holder have no place of its kind on the machine.
+func (m *member) hasRivalsWithoutPlace(h holder, n int) bool {
 	for _, sc := range m.view.State.Schedules.All() {
-		if !sc.Paused && m.placesOf(holder{schedule: sc.Name}) == 0 && m.mayNeedSlot(&sc.Spec.Spec) {
+		holdsNone := m.placesOf(holder{schedule: sc.Name, noSlot: h.noSlot}) == 0
+		if holdsNone && m.isRival(sc, h) {
 			n--
 		}
 		if n == 0 {
@@ -79,9 +93,15 @@ func (m *member) hasRivals(n int) bool {
 	return false
 }
 
-func (m *member) mayNeedSlot(spec *task.Spec) bool {
+// isRival reports whether a schedule is another than that of a holder, is active, and may need a place of the same kind on the machine.
+func (m *member) isRival(sc *fsm.Schedule, h holder) bool {
+	return sc.Name != h.schedule && !sc.Paused && m.mayNeedPlace(&sc.Spec.Spec, h.noSlot)
+}
+
+// mayNeedPlace reports whether the runs of a schedule may need a place of a kind on the machine. The work of a launcher is not known yet.
+func (m *member) mayNeedPlace(spec *task.Spec, noSlot bool) bool {
 	return spec.IsLauncher() || slices.ContainsFunc(spec.Stages, func(st task.StageSpec) bool {
-		return !st.Resources.NoSlot && fsm.Fits(m.info, spec.Queue, &st)
+		return st.Resources.NoSlot == noSlot && fsm.Fits(m.info, spec.Queue, &st)
 	})
 }
 

@@ -32,14 +32,60 @@ func (f *farm) trigger(name string, runs int) (placed int) {
 func TestSchedulesThatHangLeavePlacesForOthers(t *testing.T) {
 	f := newFarm(t, withCards("nas"))
 	for i := range 20 {
+		f.schedule(fmt.Sprint("line", i), 1, true)
+	}
+	for i := range 20 {
 		name := fmt.Sprint("line", i)
-		f.schedule(name, 1, true)
 		if f.trigger(name, 30) == 0 {
 			t.Fatalf("%s gets no place: %d are taken", name, len(f.leases()))
 		}
 	}
 	if r := f.why("line0-29"); r.Kind != plan.KindShare || r.Share != (plan.Share{Schedule: "line0", Places: 24}) {
 		t.Errorf("%+v", r)
+	}
+}
+
+func TestOneRunLeavesPlacesOnlyForARival(t *testing.T) {
+	pause := &fsm.Entry{Commands: []fsm.Command{&fsm.SetSchedule{Name: "other", Action: fsm.SchedulePause}}}
+	for name, c := range map[string]struct {
+		add  func(*farm)
+		want int
+	}{
+		"alone":                   {func(*farm) {}, 64},
+		"the other needs a slot":  {func(f *farm) { f.schedule("other", 1, false) }, 64},
+		"the other is paused":     {func(f *farm) { f.schedule("other", 1, true); f.s.ApplyEntry(f.s.Index+1, pause) }, 64},
+		"the other needs a place": {func(f *farm) { f.schedule("other", 1, true) }, 48},
+	} {
+		f := newFarm(t, withCards("nas"))
+		f.schedule("cameras", 70, true)
+		c.add(f)
+		if got := f.trigger("cameras", 1); got != c.want {
+			t.Errorf("%s: %d shards run, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestRunWithManyShardsStartsBesideOtherSchedules(t *testing.T) {
+	for name, first := range map[string]struct{ shards, runs int }{"runs that hang": {1, 70}, "one large run": {46, 1}} {
+		f := newFarm(t, withCards("nas"))
+		f.schedule("first", first.shards, true)
+		f.schedule("second", 10, true)
+		f.trigger("first", first.runs)
+		if got := f.trigger("second", 1); got != 10 {
+			t.Errorf("beside %s, %d of 10 shards run", name, got)
+		}
+	}
+}
+
+func TestRunsThatHangLeavePlacesForALaterSchedule(t *testing.T) {
+	f := newFarm(t, withCards("nas"))
+	f.schedule("line", 1, true)
+	if got := f.trigger("line", 70); got != 48 {
+		t.Errorf("the only schedule holds %d places, want 48", got)
+	}
+	f.schedule("later", 10, true)
+	if got := f.trigger("later", 1); got != 10 {
+		t.Errorf("%d of 10 shards run", got)
 	}
 }
 
