@@ -1,11 +1,9 @@
 package command
 
 import (
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
@@ -87,11 +85,9 @@ func (c *Call) retypeFlags(sorted []string) (line []string) {
 	return line
 }
 
-var urlWithPassword = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`://[^/@\s]*:[^/\s]*@`) })
-
 // maySpillSecret reports whether the value of an environment variable should stay out of a log. In a task, such as the launcher of a
 // schedule, the line has values that nobody has typed.
 func (c *Call) maySpillSecret(variable, value string) bool {
 	inTask := c.Machine.Getenv("LANJOBS_JOB_ID") != ""
-	return jobfile.LooksSecret(variable) || urlWithPassword().MatchString(value) || inTask && !origin.IsPublic(variable)
+	return jobfile.LooksSecret(variable) || origin.HasPasswordInURL(value) || inTask && !origin.IsPublic(variable)
 }

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	yaml "go.yaml.in/yaml/v4"
-
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
@@ -51,33 +49,7 @@ func writeFile(c *command.Call, spec *task.Spec) error {
 		return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s was submitted by a program, without a job file.", spec.Name),
 			Hint: "To see the job's definition, add -o json"}
 	}
-	text, err := asYAML(from.File)
-	if err != nil {
-		return err
-	}
-	return c.Screen.Write(text)
-}
-
-// asYAML converts the JSON that "lanjobs run -- COMMAND" creates into YAML. Job files that people have written stay as they are.
-func asYAML(source string) (string, error) {
-	if !strings.HasPrefix(source, "{") {
-		return strings.TrimRight(source, "\n") + "\n", nil
-	}
-	var n yaml.Node
-	if err := yaml.Unmarshal([]byte(source), &n); err != nil {
-		return "", err
-	}
-	if len(n.Content) == 1 {
-		pairs := n.Content[0].Content
-		for i := 0; i+1 < len(pairs); i += 2 {
-			if pairs[i].Value == "name" { // put the "name" key first, as in a handwritten job file
-				n.Content[0].Content = slices.Concat(pairs[i:i+2], pairs[:i], pairs[i+2:])
-				break
-			}
-		}
-	}
-	text, err := screen.WriteYAML(&n)
-	return string(text), err
+	return c.Screen.Write(jobfile.Readable(from.File))
 }
 
 // notInFile returns notes about the files and --set values that are needed, besides the job file, to submit a job again.
@@ -89,7 +61,8 @@ func notInFile(spec *task.Spec) (out []string) {
 	files = slices.DeleteFunc(slices.Clone(files), func(f task.File) bool {
 		return slices.ContainsFunc(spec.Params, func(p task.Param) bool { return p.Has(f.Name) })
 	})
-	if given := slices.DeleteFunc(slices.Clone(spec.Params), func(p task.Param) bool { return !p.Given }); len(given) > 0 {
+	given := slices.DeleteFunc(slices.Clone(spec.Params), func(p task.Param) bool { return !p.Given || origin.IsSecretParam(p) })
+	if len(given) > 0 {
 		out = append(out, "the job was submitted with "+task.ShowParams(given))
 	}
 	names := task.Map(files, func(f task.File) string { return f.Name })
@@ -104,8 +77,8 @@ func notInFile(spec *task.Spec) (out []string) {
 		out = append(out, "this job makes its shards from files, which must exist when you submit it again.")
 	}
 	// Any value may be a secret, and this text ends up on screens and in logs.
-	if set := task.Map(from.Variables(), func(kv task.KV) string { return "--set env." + kv.Name }); len(set) > 0 {
-		out = append(out, "the job was submitted with "+strings.Join(set, " ")+", which this file lacks. To see the values, add -o json")
+	if lacking := from.Lacking(); len(lacking) > 0 {
+		out = append(out, "the job was submitted with "+strings.Join(lacking, " ")+", which this file lacks. To see the values, add -o json")
 	}
 	return out
 }

@@ -31,8 +31,7 @@ func (e *scheduleEdit) text() (text, ending string, err error) {
 	case file == "":
 		return "", "", revise.NoJobFile(e.stored.Name)
 	}
-	text, err = asYAML(file)
-	return jobfile.WithoutRecord(text), ".yaml", err
+	return jobfile.WithoutRecord(jobfile.Readable(file)), ".yaml", nil
 }
 
 // saveText replaces the schedule by the content of a file.

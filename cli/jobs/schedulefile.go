@@ -34,7 +34,7 @@ func showScheduleFile(ctx context.Context, c *command.Call, name string) error {
 	if from.Kind == origin.Launcher && from.HasRunLine() {
 		return showLauncher(c, now, view)
 	}
-	lacking := task.Map(from.Variables(), func(kv task.KV) string { return "--set env." + kv.Name })
+	lacking := from.Lacking()
 	if len(lacking) > 0 && from.File != "" && !strings.Contains(from.File, lacksComment) {
 		if err := c.Screen.Write(lacksComment + task.OneLine(strings.Join(lacking, " ")) + "\n"); err != nil {
 			return err
@@ -47,7 +47,7 @@ func showScheduleFile(ctx context.Context, c *command.Call, name string) error {
 // have it, and works only where the schedule exists.
 func showLauncher(c *command.Call, now *task.Spec, view *apitype.ScheduleView) error {
 	from := origin.Of(now)
-	line := runline.ForPasting(runline.WithName(from.Line, now.Name))
+	line := runline.ForPasting(runline.WithName(from.LineWithoutSecrets(), now.Name))
 	again := paste.Command("cd %s && %s", view.Folder, paste.Raw(line))
 	hidden := from.HiddenInLine()
 	if len(hidden) > 0 {
@@ -61,7 +61,7 @@ func showLauncher(c *command.Call, now *task.Spec, view *apitype.ScheduleView) e
 	}
 	c.Screen.Say("lanjobs: this file repeats a line on %s. To make the schedule on any machine, type there: %s", view.Machine, again)
 	if len(hidden) > 0 {
-		c.Screen.Say("lanjobs: first add the values of --set %s. To see them, add -o json", strings.Join(hidden, " --set "))
+		c.Screen.Say("lanjobs: first add the values of %s. To see them, add -o json", strings.Join(hidden, " "))
 	}
 	return nil
 }

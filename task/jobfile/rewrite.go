@@ -39,15 +39,25 @@ func WithValues(source string, values Values) string {
 			e.apply(root, setting{path: []string{"env", kv.Name}, value: textNode(kv.Value)})
 		}
 		for _, kv := range values.Defaults {
-			if declared := valueOf(root, paramsKey, kv.Name); declared != nil {
-				e.put(declared, paramsKey, setting{path: []string{"default"}, value: textNode(kv.Value)})
-			}
+			e.putDefault(valueOf(root, paramsKey), kv)
 		}
 		written := cmp.Or(valueOf(root, "notify"), &yaml.Node{}).Value
 		if values.Notify != written && !strings.Contains(written, "${") {
 			e.put(root, "", setting{path: []string{"notify"}, value: textNode(values.Notify)})
 		}
 	})
+}
+
+// putDefault gives a parameter a default, if params declares it. params may be nil.
+func (e editor) putDefault(params *yaml.Node, value task.KV) {
+	if params == nil || placeIn(params, value.Name) < 0 {
+		return
+	}
+	at := placeIn(params, value.Name)
+	if empty(params.Content[at]) {
+		params.Content[at], _ = e.withMap(params.Content[at], paramsKey, typedFlag{})
+	}
+	e.put(params.Content[at], paramsKey, setting{path: []string{"default"}, value: textNode(value.Value)})
 }
 
 func rewritten(source string, change func(editor, *yaml.Node)) string {

@@ -1,14 +1,11 @@
 package jobfile
 
 import (
-	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
 
 	yaml "go.yaml.in/yaml/v4"
-
-	"lanjobs/task"
 )
 
 // setRecord is the key under which a stored job file lists what --set has changed in it. Every version ignores a key that begins with x-.
@@ -26,46 +23,6 @@ func (e editor) written(root *yaml.Node, text string, given map[string]string) s
 	}
 	e.put(root, "", setting{path: []string{setRecord}, value: record})
 	return textOf(root, text)
-}
-
-// textOf returns the text for the changed tree of a job file. JSON stays JSON, and comments stay.
-func textOf(root *yaml.Node, text string) string {
-	if json.Valid([]byte(text)) {
-		return asJSON(root)
-	}
-	doc := yaml.Node{Kind: yaml.DocumentNode, Content: []*yaml.Node{root}}
-	var original yaml.Node
-	if yaml.Unmarshal([]byte(asVersion11(text)), &original) == nil {
-		doc.HeadComment, doc.FootComment = original.HeadComment, original.FootComment
-	}
-	if out, err := yaml.Dump(&doc, yaml.WithIndent(2), yaml.WithCompactSeqIndent(false), yaml.WithLineWidth(-1)); err == nil {
-		if again := treeOf(string(out)); again != nil && sameValue(again, root) {
-			return string(out)
-		}
-	}
-	return asJSON(root) // the encoder changes a few rare texts, and the right values matter more than the comments
-}
-
-// asJSON returns a tree without aliases as one line of JSON.
-func asJSON(n *yaml.Node) string {
-	switch {
-	case n.Kind == yaml.SequenceNode:
-		return "[" + strings.Join(task.Map(n.Content, asJSON), ",") + "]"
-	case n.Kind == yaml.MappingNode:
-		var entries []string
-		for pair := range slices.Chunk(n.Content, 2) {
-			entries = append(entries, jsonText(pair[0].Value)+":"+asJSON(pair[1]))
-		}
-		return "{" + strings.Join(entries, ",") + "}"
-	case n.Tag != "!!str" && json.Valid([]byte(n.Value)):
-		return n.Value
-	}
-	return jsonText(n.Value)
-}
-
-func jsonText(s string) string {
-	text, _ := json.Marshal(s) // any string has a JSON form
-	return string(text)
 }
 
 // treeOf returns the top level of a job file, or nil if the text has none.

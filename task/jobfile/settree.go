@@ -172,6 +172,8 @@ func (e editor) placeOfRival(n *yaml.Node, field, name string) int {
 func (e editor) withMap(old *yaml.Node, name string, flag typedFlag) (value, entries *yaml.Node) {
 	n := e.diags.markSet(&yaml.Node{Kind: yaml.MappingNode, Tag: "!!map", Style: yaml.FlowStyle, LineComment: old.LineComment}, flag)
 	switch {
+	case empty(old) && !e.diags.isSet(old): // its entries may be comments below it
+		n.Style = 0
 	case empty(old):
 	case name == "shards" && old.Kind == yaml.ScalarNode:
 		old.LineComment = ""

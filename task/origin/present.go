@@ -24,8 +24,8 @@ func WithPause(stored *task.Spec, paused bool) *task.Spec {
 	return &now
 }
 
-// WithValues returns a schedule whose job file has the values that were given beside it. Values that may be secrets and parameters that
-// cannot be defaults stay out: Variables and Param.Given still tell of them.
+// WithValues returns a schedule whose job file has the values that were given beside it. Values that may be secrets, and parameters that
+// cannot be defaults, stay out: Variables and Param.Given still tell of them.
 func WithValues(stored *task.Spec) *task.Spec {
 	o, now := Of(stored), *stored
 	values := jobfile.Values{Notify: stored.Notify}
@@ -37,7 +37,7 @@ func WithValues(stored *task.Spec) *task.Spec {
 	}
 	now.Params = slices.Clone(stored.Params)
 	for i, p := range now.Params {
-		mayBeDefault := !p.Type.Sent() && !strings.Contains(p.Value, "${")
+		mayBeDefault := !p.Type.Sent() && !strings.Contains(p.Value, "${") && !IsSecretParam(p)
 		if p.Given && mayBeDefault {
 			values.Defaults = append(values.Defaults, task.KV{Name: p.Name, Value: p.Value})
 			now.Params[i].Given = false
@@ -60,13 +60,58 @@ func (o Origin) mayShow(kv task.KV, inFile []string) bool {
 	return isSetting || !IsHidden("env."+kv.Name, kv.Value)
 }
 
-// HiddenInLine returns the keys of --set whose values the line of a launcher leaves out, sorted.
-func (o Origin) HiddenInLine() (keys []string) {
+// HiddenInLine returns what LineWithoutSecrets lacks of a launcher's line, sorted: "--set KEY" or "NAME=VALUE" for each value.
+func (o Origin) HiddenInLine() (lacking []string) {
 	for key, value := range setIn(o.Arguments()) {
 		if IsHidden(key, value) {
-			keys = append(keys, key)
+			lacking = append(lacking, "--set "+key)
 		}
 	}
-	slices.Sort(keys)
-	return keys
+	for _, word := range o.secretOperands() {
+		name, _, _ := strings.Cut(word, "=")
+		lacking = append(lacking, name+"=VALUE")
+	}
+	slices.Sort(lacking)
+	return lacking
+}
+
+// LineWithoutSecrets returns Line without the secret values for the parameters of its job file.
+func (o Origin) LineWithoutSecrets() string {
+	secrets := o.secretOperands()
+	words, err := runline.Split(o.Line)
+	if err != nil || len(secrets) == 0 {
+		return o.Line
+	}
+	return runline.Join(slices.DeleteFunc(words, func(word string) bool { return slices.Contains(secrets, word) }))
+}
+
+// parameterValue matches an operand of the form NAME=VALUE.
+var parameterValue = lazy(`^[a-z][a-z0-9_]*=`)
+
+// secretOperands returns the words NAME=VALUE with which a launcher gives secret values to a job file.
+func (o Origin) secretOperands() (words []string) {
+	arguments := o.Arguments()
+	if slices.Contains(arguments, "--") { // a command has no parameters
+		return nil
+	}
+	for _, word := range arguments {
+		name, value, _ := strings.Cut(word, "=")
+		if parameterValue().MatchString(word) && IsSecretParam(task.Param{Name: name, Type: task.ParamText, Value: value}) {
+			words = append(words, word)
+		}
+	}
+	return words
+}
+
+// Lacking returns what must be typed beside a job file for the values that may be secret: "NAME=VALUE" or "--set env.NAME" for each.
+func (o Origin) Lacking() (words []string) {
+	for _, p := range o.spec.Params {
+		if p.Given && IsSecretParam(p) {
+			words = append(words, p.Name+"=VALUE")
+		}
+	}
+	for _, kv := range o.Variables() {
+		words = append(words, "--set env."+kv.Name)
+	}
+	return words
 }

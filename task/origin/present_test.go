@@ -68,10 +68,37 @@ func TestFileOfALauncherHasItsLineUnlessThatHasASecret(t *testing.T) {
 		t.Errorf("the file has the arguments %q", Of(again).Arguments())
 	}
 	present := Of(WithValues(launcher(t, "", "--set=env.DB=hush", "--", "gzip")))
-	if strings.Contains(present.File, "hush") || !slices.Equal(present.HiddenInLine(), []string{"env.DB"}) {
+	if strings.Contains(present.File, "hush") || !slices.Equal(present.HiddenInLine(), []string{"--set env.DB"}) {
 		t.Errorf("%v are hidden in:\n%s", present.HiddenInLine(), present.File)
 	}
 	if _, has := task.Lookup(present.Variables())(ArgumentsVar); !has {
 		t.Error("the variable is lost")
+	}
+}
+
+func TestFileHasNoSecretParameter(t *testing.T) {
+	const text = "name: a\nschedule: {every: 5m}\nrun: date\nparams:\n  "
+	for _, c := range []struct {
+		name, value string
+		isSecret    bool
+	}{
+		{"token", "hush", true}, {"db_password", "hush", true}, {"api_key", "hush", true}, {"url", "https://me:hush@nas/x", true},
+		{"max_tokens", "500", false}, {"sort_key", "date", false}, {"url", "https://nas:8443/x", false},
+	} {
+		stored := loadWith(t, text+c.name+": {default: old}", jobfile.Options{Values: map[string]string{c.name: c.value}})
+		present := Of(WithValues(stored))
+		if strings.Contains(present.File, c.value) == c.isSecret || slices.Contains(present.Lacking(), c.name+"=VALUE") != c.isSecret {
+			t.Errorf("with %s=%s, the file lacks %v:\n%s", c.name, c.value, present.Lacking(), present.File)
+		}
+	}
+}
+
+func TestLineOfALauncherHasNoSecretParameter(t *testing.T) {
+	present := Of(WithValues(launcher(t, "lanjobs run --schedule 5m job.yaml token=hush region=eu", "job.yaml", "token=hush", "region=eu")))
+	if strings.Contains(present.File, "hush") || !slices.Equal(present.HiddenInLine(), []string{"token=VALUE"}) {
+		t.Errorf("%v are hidden in:\n%s", present.HiddenInLine(), present.File)
+	}
+	if got := present.LineWithoutSecrets(); got != "lanjobs run --schedule 5m job.yaml region=eu" {
+		t.Errorf("the line is %s", got)
 	}
 }

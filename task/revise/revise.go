@@ -40,7 +40,7 @@ func Apply(stored *task.Spec, c Change) (*task.Spec, error) {
 	}
 	all := keptVariables(stored, text)
 	maps.Copy(all, set)
-	after, diags := load(stored, text, all)
+	after, diags := load(withoutReplacedSecrets(stored, text), text, all)
 	if len(diags) > 0 {
 		return nil, invalid(diags)
 	}
@@ -96,6 +96,30 @@ func keptVariables(stored *task.Spec, text string) map[string]string {
 		}
 	}
 	return set
+}
+
+// withoutReplacedSecrets returns a schedule that no longer passes on the secret parameters to which a new job file gives a new default. An
+// editor does not show their values, so that is the way to change one there.
+func withoutReplacedSecrets(stored *task.Spec, text string) *task.Spec {
+	out := *stored
+	out.Params = slices.Clone(stored.Params)
+	for i, p := range out.Params {
+		if p.Given && origin.IsSecretParam(p) {
+			written := defaultIn(text, p.Name)
+			out.Params[i].Given = written == "" || written == defaultIn(origin.Of(stored).File, p.Name)
+		}
+	}
+	return &out
+}
+
+// defaultIn returns the default that a job file has for a parameter, or "".
+func defaultIn(file, name string) string {
+	for _, p := range jobfile.ParamDefs([]byte(file)) {
+		if p.Name == name {
+			return p.Default
+		}
+	}
+	return ""
 }
 
 // folder stands for the folder of the job file, which is not known.
