@@ -17,11 +17,13 @@ import (
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/jobfile"
 	"lanjobs/task/recipe"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/users"
 	"lanjobs/task/system/macos"
 	"lanjobs/task/text/paste"
+	"lanjobs/task/text/plaintext"
 )
 
 // This file refuses a line with --schedule now, while somebody reads the error, if its runs could not work later.
@@ -66,11 +68,33 @@ func (e *Executor) try(ctx context.Context) error {
 	}
 	spec, err := e.outline(ctx)
 	if errors.Is(err, loader.ErrNothingLeft) {
-		return nil
+		return e.checkWithoutItems(ctx)
 	} else if err != nil {
 		return err
 	}
-	return transfer.CheckWritable(spec, e.loader.ResultDir(spec))
+	return cmp.Or(submit.CheckLevel(ctx, e.call, spec), transfer.CheckWritable(spec, e.loader.ResultDir(spec)))
+}
+
+// checkWithoutItems is submit.CheckLevel for a request that makes no job now, because its list is empty.
+func (e *Executor) checkWithoutItems(ctx context.Context) error {
+	if e.request.IsCommand() {
+		return e.checkWrittenLevel(ctx, "")
+	}
+	given, err := e.operands(ctx)
+	if err != nil {
+		return err
+	}
+	file, _ := plaintext.Decode(given.Files[0].Text) // the loader has read it
+	return e.checkWrittenLevel(ctx, file)
+}
+
+// checkWrittenLevel refuses a request whose flags or job file ask for more than the cluster can do. file is "" if there is none at hand.
+func (e *Executor) checkWrittenLevel(ctx context.Context, file string) error {
+	file, _ = jobfile.WithSet(cmp.Or(file, "{}"), e.request.Set) // the caller has checked the values
+	if p := e.call.API.Unsupported(ctx, jobfile.WrittenFeature(file, e.request.Files.Patterns)); p != nil {
+		return p
+	}
+	return nil
 }
 
 // outline returns the job of the request, in which a stand-in may replace the items.

@@ -192,14 +192,20 @@ func (v *View) levels(out *apitype.ClusterView) {
 	if highest == out.Level {
 		return
 	}
+	var older []string // also the machines that will hold the level back next
 	for _, n := range v.Nodes.Members() {
-		if n.Incarnation > 0 && max(n.Info.Level, 1) == out.Level {
-			out.HeldBackBy = append(out.HeldBackBy, apitype.HeldBack(n.Info.Name, n.Info.Version))
+		level, name := max(n.Info.Level, 1), apitype.HeldBack(n.Info.Name, n.Info.Version)
+		if n.Incarnation > 0 && level < highest {
+			older = append(older, name)
+		}
+		if n.Incarnation > 0 && level == out.Level {
+			out.HeldBackBy = append(out.HeldBackBy, name)
 		}
 	}
+	slices.Sort(older)
 	slices.Sort(out.HeldBackBy)
 	out.LevelSentence = fmt.Sprintf("An upgrade is not complete: the cluster works at level %d. Features of level %d need an upgrade of %s. See: %s",
-		out.Level, highest, wording.FirstFew(out.HeldBackBy, roster.Few, ", "), paste.Command("lanjobs help upgrade"))
+		out.Level, highest, wording.FirstFew(older, roster.Few, ", "), paste.Command("lanjobs help upgrade"))
 }
 
 // oldMembers returns a notice for each member that is too old to get work.

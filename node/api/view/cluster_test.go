@@ -1,0 +1,29 @@
+package view
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+	"lanjobs/task/apitype"
+)
+
+func TestStatusNamesEachMachineThatIsTooOld(t *testing.T) {
+	v := &View{State: fsm.New()}
+	for name, level := range map[string]int{"oldest": fsm.Level - 2, "elder": fsm.Level - 1, "current": fsm.Level} {
+		info := task.NodeInfo{ID: task.NodeID(name), Name: name, Version: "1", Slots: 4, Level: level}
+		v.ApplyEntry(v.Index+1, &fsm.Entry{Commands: []fsm.Command{&fsm.RegisterNode{Info: info, Incarnation: 1}}})
+	}
+	var status apitype.ClusterView
+	v.levels(&status)
+	for name, want := range map[string]bool{"oldest": true, "elder": true, "current": false} {
+		if strings.Contains(status.LevelSentence, name) != want {
+			t.Errorf("%s in: %s", name, status.LevelSentence)
+		}
+	}
+	if !slices.Equal(status.HeldBackBy, []string{apitype.HeldBack("oldest", "1")}) {
+		t.Errorf("held back by %v", status.HeldBackBy)
+	}
+}
