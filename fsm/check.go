@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"lanjobs/task"
@@ -273,7 +272,7 @@ func (c *checker) index() error {
 	same("keys", len(s.Keys.at), len(fresh.Keys.at))
 	same("leases", s.Leases.Len(), fresh.Leases.Len())
 	same("schedules with runs", len(s.Schedules.runs), len(fresh.Schedules.runs))
-	same("retries that wait", maps.EqualFunc(s.Schedules.retries, fresh.Schedules.retries, slices.Equal), true)
+	same("schedules with waiting retries", len(s.Schedules.retries), len(fresh.Schedules.retries))
 	same("all timers are set", s.waits.Has(&fresh.waits) && s.Jobs.expiries.Has(&fresh.Jobs.expiries) && s.Keys.ends.Has(&fresh.Keys.ends), true)
 	if fresh.Leases.Len() > 0 {
 		same("no lease ends before Leases.due", s.Leases.due <= fresh.Leases.due, true)
@@ -283,6 +282,7 @@ func (c *checker) index() error {
 		same("leases held by node "+string(n.Info.ID), len(s.Leases.Of(n.Info.ID)), len(fresh.Leases.Of(n.Info.ID)))
 	}
 	for _, sc := range s.Schedules.list {
+		same("waiting retries of schedule "+sc.Name, slices.Equal(s.Schedules.retries[sc.Name], fresh.Schedules.retries[sc.Name]), true)
 		same("unfinished runs of schedule "+sc.Name, slices.Equal(s.Schedules.runs[sc.Name], fresh.Schedules.runs[sc.Name]), true)
 	}
 	for i, q := range fresh.Queues {

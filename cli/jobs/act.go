@@ -247,7 +247,8 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return explainRefusedRetry(ctx, c, body, err)
 	}
-	if text := fmt.Sprintf("%s %s runs again: %s to do", v.Name, v.ID, todoText(v)); c.Flags.Bool("keep-order") {
+	text := retriedText(v)
+	if c.Flags.Bool("keep-order") {
 		c.Screen.Say("%s", text) // standard output is the job's
 	} else if err := Jobs.Done(c, v, "%s", text); err != nil {
 		return err
@@ -264,6 +265,15 @@ func runRetry(ctx context.Context, c *command.Call) error {
 		return nil
 	}
 	return endRetry(ctx, c, v, before)
+}
+
+// retriedText says that a job runs again, or what it waits for.
+func retriedText(j *apitype.JobView) string {
+	if j.WaitsFor == "" {
+		return fmt.Sprintf("%s %s runs again: %s to do", j.Name, j.ID, todoText(j))
+	}
+	return fmt.Sprintf("%s %s runs again after run %s of its schedule: %s to do. If that run hangs: %s",
+		j.Name, j.ID, j.WaitsFor, todoText(j), paste.Command("lanjobs cancel %s", j.WaitsFor))
 }
 
 // endRetry waits for a job that runs again, and ends as lanjobs run would have: with its result files, and with -k its whole output.

@@ -64,6 +64,7 @@ type JobView struct {
 	Transfer     string     `json:"transfer,omitempty"`      // the progress of a current file transfer or setup script of the job
 	Schedule     string     `json:"schedule,omitempty"`      // the schedule that started the job
 	ScheduledFor *time.Time `json:"scheduled_for,omitempty"` // the time for which the schedule planned this job
+	WaitsFor     task.JobID `json:"waits_for,omitempty"`     // of a retry: the run of its schedule that must end first
 	Absent       []Absence  `json:"absent,omitempty"`        // the machines that hold shards of the job and do not answer
 	// After is the job whose success has started this one. Followers are the schedules that run after this job. In a list of jobs, only
 	// unfinished jobs have them, and at most ten.

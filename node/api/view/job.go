@@ -24,6 +24,9 @@ func (v *View) JobView(j *fsm.Job) apitype.JobView {
 		HasResults: j.Spec.HasResults(), Fetched: j.Fetched, Transfer: transfer(v, j), Absent: v.Why().Absences(j),
 		After: j.After, Followers: v.listedFollowers(j), Params: slices.Clone(j.Spec.Params),
 	}
+	if j.AwaitsTurn() {
+		out.WaitsFor = v.CurrentRun(j.Schedule)
+	}
 	for _, w := range j.Warnings {
 		out.Warnings = append(out.Warnings, v.Why().Warning(j, w))
 	}
