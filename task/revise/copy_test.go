@@ -48,7 +48,9 @@ func pick[T any](r *rand.Rand, of ...T) T { return of[r.IntN(len(of))] }
 func randomFile(r *rand.Rand) string {
 	text := pick(r, jsonFiles...)
 	if r.IntN(8) > 0 {
-		parts := task.Map(spellings, func(ways []string) string { return pick(r, "", "", "\n", "# note\n", "\n# note\n\n") + pick(r, ways...) })
+		parts := task.Map(spellings, func(ways []string) string {
+			return pick(r, "", "", "\n", "# note\n", "\n# note\n\n") + pick(r, ways...)
+		})
 		r.Shuffle(len(parts), func(i, j int) { parts[i], parts[j] = parts[j], parts[i] })
 		text = pick(r, "", "", "---\n", "# note\n---\n", "%YAML 1.2\n---\n") + strings.Join(parts, "\n") + pick(r, "\n", "\n", "", "\n\n\n", "\n# note\n", "\n...\n")
 	}
