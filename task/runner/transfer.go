@@ -78,6 +78,9 @@ func (r *Runner) saveResults(a *attempt, o task.Outcome) task.Outcome {
 		o.End = task.EndCancelled
 	case errors.Is(err, task.ErrStaleFence):
 		o.End = task.EndLeaseLost
+	case a.record.Workspace.FailsPermanently(err):
+		o.Message = task.OneLine(fmt.Sprintf("exit %d, but %v", o.ExitCode, err))
+		o.ExitCode = task.DataError
 	default:
 		o.End, o.Message = task.EndBadResults, task.OneLine(fmt.Sprintf("exit %d, but %v", o.ExitCode, err))
 	}

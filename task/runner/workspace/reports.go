@@ -56,7 +56,7 @@ func stampOf(f task.File) Stamp { return Stamp{f.Size, f.Modified} }
 func (w *Workspace) SaveReports(ctx context.Context, c Carrier) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.saveReports(ctx, c)
+	return w.unlessReported(w.saveReports(ctx, c))
 }
 
 func (w *Workspace) saveReports(ctx context.Context, c Carrier) error {

@@ -140,7 +140,8 @@ func (w *Workspace) SaveFailed(ctx context.Context, c Carrier) error {
 	}
 	names, notFound := w.findAll(w.Results)
 	left, notRead := w.describeSome(names)
-	return cmp.Or(c.Save(ctx, w, FileSet{Files: w.asTheTaskLeftThem(left), Final: true, Failed: true}), notRead, notFound)
+	notSaved := c.Save(ctx, w, FileSet{Files: w.asTheTaskLeftThem(left), Final: true, Failed: true})
+	return w.unlessReported(cmp.Or(notSaved, notRead, notFound))
 }
 
 // findAll returns the sorted matches of all patterns, and the first error.
@@ -268,7 +269,23 @@ func (w *Workspace) asTheTaskLeftThem(results []task.File) []task.File {
 }
 
 func tooMany(n int) error {
-	return invalid("the task has %d result files, but at most %d are allowed; put them into an archive", n, task.MaxResults)
+	return invalid("the task has %d result files, but at most %d are allowed; %s", n, task.MaxResults, task.UseAnArchive)
+}
+
+// FailsPermanently reports whether another attempt would get the same error when it saves its files. In a batch, it may have fewer items.
+// If so, the caller reports the error, and later calls of SaveFailed and SaveReports do not repeat it.
+func (w *Workspace) FailsPermanently(err error) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.overLimit = task.IsTooManyFiles(err) && len(w.finished) == 0
+	return w.overLimit
+}
+
+func (w *Workspace) unlessReported(err error) error {
+	if w.overLimit && task.IsTooManyFiles(err) {
+		return nil
+	}
+	return err
 }
 
 func invalid(format string, args ...any) error {

@@ -78,11 +78,12 @@ type Workspace struct {
 	// OnlyItem, if set, is the position of the one item whose file Fetch must get.
 	OnlyItem *int64 `json:"-"`
 
-	mu       sync.Mutex         // held while results are saved
-	saved    map[string]version // the files that were already saved, by name
-	finished map[string]version // the results of the items that are finished
-	reported map[string]Stamp   // the reports that were already saved
-	item     []task.KV          // the variables of the current item
+	mu        sync.Mutex         // held while results are saved
+	saved     map[string]version // the files that were already saved, by name
+	finished  map[string]version // the results of the items that are finished
+	reported  map[string]Stamp   // the reports that were already saved
+	item      []task.KV          // the variables of the current item
+	overLimit bool               // see FailsPermanently
 }
 
 // Own reports whether the task runs as the user of the node.
