@@ -45,20 +45,43 @@ func (c *Deliver) apply(s *State) Result {
 		return Result{Err: problem}
 	}
 	e := s.edit(j.Seq)
+	type place struct{ stage, shard int }
+	var order []place
+	byShard := map[place][]task.ResultRef{} // each change of a shard costs as much as it has files
 	for _, r := range c.Results {
-		if i := j.Spec.Stage(r.Stage); e.j.Shard(i, r.Shard) != nil {
-			e.stage(i).shard(e.j.NowWith(i, r.Shard, r.Name)).deliver(r, c.To)
+		i := j.Spec.Stage(r.Stage)
+		if e.j.Shard(i, r.Shard) == nil {
+			continue
 		}
+		at := place{i, e.j.NowWith(i, r.Shard, r.Name)}
+		if byShard[at] == nil {
+			order = append(order, at)
+		}
+		byShard[at] = append(byShard[at], r)
+	}
+	for _, at := range order {
+		e.stage(at.stage).shard(at.shard).deliver(byShard[at], c.To)
 	}
 	return Result{Job: j.ID}
 }
 
-func (e shardEdit) deliver(r task.ResultRef, to string) {
-	f, found := FindFile(e.sh.Accepted(), r.Name)
+// isUndelivered reports whether the shard has a result or a report, and has not delivered it yet.
+func (sh *Shard) isUndelivered(r task.ResultRef) bool {
+	f, found := FindFile(sh.Accepted(), r.Name)
 	if !found {
-		f, found = FindFile(e.sh.Reports(), r.Name)
+		f, found = FindFile(sh.Reports(), r.Name)
 	}
-	if !found || f.Sum != r.Sum || e.sh.DeliveredTo(r.Name) != "" {
+	return found && f.Sum == r.Sum && sh.DeliveredTo(r.Name) == ""
+}
+
+func (e shardEdit) deliver(results []task.ResultRef, to string) {
+	var names []string
+	for _, r := range results {
+		if e.sh.isUndelivered(r) {
+			names = append(names, r.Name)
+		}
+	}
+	if len(names) == 0 {
 		return
 	}
 	all := slices.Clone(e.sh.Extra.Delivered)
@@ -66,8 +89,9 @@ func (e shardEdit) deliver(r task.ResultRef, to string) {
 	if i < 0 {
 		i, all = len(all), append(all, Delivery{To: to})
 	}
-	at, _ := slices.BinarySearch(all[i].Names, r.Name)
-	all[i].Names = slices.Insert(slices.Clip(all[i].Names), at, r.Name) // Clip makes Insert copy the list, which snapshots may share
+	names = append(names, all[i].Names...) // a new list, because snapshots may share the old one
+	slices.Sort(names)
+	all[i].Names = slices.Compact(names)
 	e.change(func(x *Extra) { x.Delivered = all })
 }
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest"
 )
 
 func deliver(stage string, shard int, f task.File) *Deliver {
@@ -64,4 +65,22 @@ func (w laterWork) deliveries() {
 	l, c := w.lease("jdeliver", 0), deliver("main", 0, out)
 	c.Job = l.Ref.Job
 	w.must(&PutResults{Ref: l.Ref, Fence: l.Fence, Files: []task.File{out, file("rest", "2")}, Final: true}, exitOf(l, 0), c)
+}
+
+func TestDeliveryCostsInProportionToItsResults(t *testing.T) {
+	systemtest.WantLinear(t, task.MaxDelivered/8, func(count int) func() {
+		l, c := filmJob(t), &Deliver{Job: "j1", To: "/out on pc"}
+		var files []task.File
+		for i := range count {
+			files = append(files, file(itoa(i), "1"))
+			c.Results = append(c.Results, deliver("split", 0, files[i]).Results...)
+		}
+		l.leave(0, 0, files...)
+		return func() {
+			c.apply(l.s)
+			if l.s.Jobs.Get("j1").Shard(0, 0).DeliveredTo("0") == "" {
+				t.Error("nothing is delivered")
+			}
+		}
+	})
 }

@@ -124,7 +124,7 @@ func (e shardEdit) checkResults(files []task.File) *task.Problem {
 	}
 	total := e.st.results.total - e.sh.extra().resultCount() + len(files)
 	if len(files) > task.MaxResults || total > task.MaxFiles {
-		return problemf(task.ErrTooLarge, "", "a shard may have %d results, and a stage %d; put them into an archive", task.MaxResults, task.MaxFiles)
+		return problemf(task.ErrTooLarge, "", "a shard may have %d results, and a stage %d; %s", task.MaxResults, task.MaxFiles, task.UseAnArchive)
 	}
 	return nil
 }
@@ -184,6 +184,17 @@ func FindFile(files []task.File, name string) (task.File, bool) {
 	return task.File{}, false
 }
 
+// FilesNamed returns the part of a sorted list that has a name, or the whole list for "".
+func FilesNamed(files []task.File, name string) []task.File {
+	if name == "" {
+		return files
+	}
+	if f, found := FindFile(files, name); found {
+		return []task.File{f}
+	}
+	return nil
+}
+
 func filesWeight(files []task.File) (n int64) {
 	for _, f := range files {
 		n += int64(len(f.Name)+len(f.Sum)) + 72
@@ -221,9 +232,12 @@ func (j *Job) hasFileFacts() bool {
 
 // FailedFiles returns the files of a shard that has not succeeded, sorted by name: those that its task left when it last failed, and those
 // that it saved. It returns nil if no attempt has ended yet.
-func (sh *Shard) FailedFiles() []task.File {
+func (sh *Shard) FailedFiles() []task.File { return sh.FailedFilesNamed("") }
+
+// FailedFilesNamed is FilesNamed for FailedFiles. It does not build the whole list to find one file.
+func (sh *Shard) FailedFilesNamed(name string) []task.File {
 	if x := sh.extra(); sh.State != task.ShardSucceeded && len(x.History) > 0 {
-		return slices.Clone(mergeFiles(x.Saved, x.Failed))
+		return slices.Clone(mergeFiles(FilesNamed(x.Saved, name), FilesNamed(x.Failed, name)))
 	}
 	return nil
 }

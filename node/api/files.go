@@ -122,16 +122,14 @@ func (h *fileHandlers) list(ctx context.Context, q *request) (*apitype.List[apit
 					k = j.NowWith(i, k, name)
 				}
 				sh := j.Shard(i, k)
-				for _, r := range filesOf(sh, failed, listsResults) {
-					if name == "" || r.Name == name {
-						r.Stage = st.Name
-						r.Shard = k
-						r.NodeName = madeOn(v, sh)
-						r.Stopped = string(cmp.Or(sh.AfterStop(), inherited))
-						r.DeliveredTo = sh.DeliveredTo(r.Name)
-						out.Items = append(out.Items, r)
-						sums = append(sums, r.Sum)
-					}
+				for _, r := range filesOf(sh, name, failed, listsResults) {
+					r.Stage = st.Name
+					r.Shard = k
+					r.NodeName = madeOn(v, sh)
+					r.Stopped = string(cmp.Or(sh.AfterStop(), inherited))
+					r.DeliveredTo = sh.DeliveredTo(r.Name)
+					out.Items = append(out.Items, r)
+					sums = append(sums, r.Sum)
 				}
 			}
 		}
@@ -147,24 +145,25 @@ func (h *fileHandlers) list(ctx context.Context, q *request) (*apitype.List[apit
 }
 
 // filesOf returns the files that a list has for a shard: its results, or with failed what its task has left instead, and then its other reports.
-func filesOf(sh *fsm.Shard, failed, withResults bool) (files []apitype.ResultView) {
+// Unless name is empty, it returns only that file. Each download asks for one, so this must not depend on how many the shard has.
+func filesOf(sh *fsm.Shard, name string, failed, withResults bool) (files []apitype.ResultView) {
 	var results []task.File
 	switch {
 	case failed && sh.State == task.ShardSucceeded:
 		return nil
 	case failed:
-		results = sh.FailedFiles()
+		results = sh.FailedFilesNamed(name)
 	case withResults:
 		results = sh.Accepted()
 	}
-	for _, f := range results {
+	for _, f := range fsm.FilesNamed(results, name) {
 		_, isReport := fsm.FindFile(sh.Reports(), f.Name)
 		files = append(files, apitype.ResultView{File: f, Report: isReport, AlsoResult: isReport && !failed})
 	}
-	if len(files) > 0 && !failed {
+	if len(files) > 0 && !failed && files[0].Name == results[0].Name {
 		files[0].LeftOut = sh.LeftOut()
 	}
-	for _, f := range sh.Reports() {
+	for _, f := range fsm.FilesNamed(sh.Reports(), name) {
 		if _, isResult := fsm.FindFile(results, f.Name); !isResult {
 			files = append(files, apitype.ResultView{File: f, Report: true, ShardFailed: sh.State != task.ShardSucceeded})
 		}
