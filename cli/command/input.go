@@ -44,7 +44,7 @@ func (in *Input) DropSaved() {
 // Line reads a line of standard input. It returns io.EOF if the input has ended before the line.
 func (in *Input) Line(ctx context.Context) (string, error) {
 	r := bufio.NewReader(io.LimitReader(in.Stdin, MaxSecret))
-	line, err := interruptible(ctx, func() ([]byte, error) { return r.ReadBytes('\n') })
+	line, err := Interruptible(ctx, func() ([]byte, error) { return r.ReadBytes('\n') })
 	if len(line) == 0 {
 		return "", err
 	}
@@ -82,10 +82,10 @@ func (in *Input) Read(ctx context.Context, name string, limit int64) ([]byte, er
 // Parse returns what parse makes of a file, or of standard input if name is "-".
 func Parse[T any](ctx context.Context, in *Input, name string, parse func(io.Reader) (T, error)) (T, error) {
 	if stdin := in.Stdin; name == "-" {
-		return interruptible(ctx, func() (T, error) { return parse(stdin) })
+		return Interruptible(ctx, func() (T, error) { return parse(stdin) })
 	}
 	file := in.Path(name)
-	return interruptible(ctx, func() (none T, _ error) {
+	return Interruptible(ctx, func() (none T, _ error) {
 		f, err := os.Open(file)
 		if err != nil {
 			return none, err
@@ -110,8 +110,9 @@ func (in *Input) Small(ctx context.Context, name string, limit int) ([]byte, err
 	return text, err
 }
 
-// interruptible calls read in a new goroutine and returns its result. It returns early if ctx ends.
-func interruptible[T any](ctx context.Context, read func() (T, error)) (none T, _ error) {
+// Interruptible calls read in a new goroutine and returns its result. It returns early if ctx ends, even if a disk hangs. read then goes on
+// until the process exits, so it must leave nothing to clean up.
+func Interruptible[T any](ctx context.Context, read func() (T, error)) (none T, _ error) {
 	type result struct {
 		text T
 		err  error
@@ -136,7 +137,7 @@ func ReadSecret(ctx context.Context) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := interruptible(ctx, func() ([]byte, error) { return term.ReadPassword(fd) })
+	text, err := Interruptible(ctx, func() ([]byte, error) { return term.ReadPassword(fd) })
 	if ctx.Err() != nil {
 		_ = term.Restore(fd, before)
 	}

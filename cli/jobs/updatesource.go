@@ -17,6 +17,7 @@ import (
 
 	yaml "go.yaml.in/yaml/v4"
 
+	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/loader"
 	"lanjobs/cli/run/typed"
@@ -134,9 +135,9 @@ func (u *update) fromFile(ctx context.Context, file string) error {
 	if origin.ListIn(string(text)).IsPiped() {
 		options.List = typed.ListOf(&u.old.Stages[0])
 	}
-	jobs, diags := jobfile.LoadAll(file, text, options)
-	if len(diags) > 0 {
-		return loader.BadJobFile(jobfile.Render(file, diags))
+	jobs, err := loader.LoadText(ctx, file, text, options)
+	if err != nil {
+		return err
 	}
 	i := slices.IndexFunc(jobs, func(j jobfile.Job) bool { return j.Spec.Name == u.old.Name })
 	if i < 0 {
@@ -221,7 +222,8 @@ func (u *update) fromCommand(ctx context.Context) error {
 			"An update keeps the job's list. Repeat your line instead: with --sync, it runs only the rows that are new, outdated or failed.")
 	}
 	set, _ := loader.KeepSet(u.old, []byte(origin.Of(u.old).File), u.set)
-	job, err := typed.Again(ctx, c, u.old, u.loadOptions(ctx, c.Input.Dir, set), c.Flags.Bool("update"))
+	options, update := u.loadOptions(ctx, c.Input.Dir, set), c.Flags.Bool("update")
+	job, err := command.Interruptible(ctx, func() (jobfile.Job, error) { return typed.Again(ctx, c, u.old, options, update) })
 	u.spec, u.notes = job.Spec, job.LeftOut
 	return err
 }

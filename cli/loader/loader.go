@@ -32,6 +32,18 @@ type Loader struct {
 
 // LoadAll reads and checks all files, and reports the errors of all files at once. files has the name of the file of each job.
 func (l *Loader) LoadAll(ctx context.Context, given *Operands) (specs []*task.Spec, files []string, err error) {
+	type loaded struct {
+		specs []*task.Spec
+		files []string
+	}
+	all, err := command.Interruptible(ctx, func() (all loaded, err error) {
+		all.specs, all.files, err = l.loadAll(ctx, given)
+		return all, err
+	})
+	return all.specs, all.files, err
+}
+
+func (l *Loader) loadAll(ctx context.Context, given *Operands) (specs []*task.Spec, files []string, err error) {
 	c := l.Call
 	if given.LibraryDir(c) != "" {
 		spec, err := l.libraryJob(given)
@@ -109,6 +121,17 @@ func (l *Loader) LoadFile(ctx context.Context, f *File, values map[string]string
 		}
 	}
 	return jobs, diags
+}
+
+// LoadText is jobfile.LoadAll for a file that must be right. It returns at once if ctx ends.
+func LoadText(ctx context.Context, name string, text []byte, options jobfile.Options) ([]jobfile.Job, error) {
+	return command.Interruptible(ctx, func() ([]jobfile.Job, error) {
+		jobs, diags := jobfile.LoadAll(name, text, options)
+		if len(diags) > 0 {
+			return nil, BadJobFile(jobfile.Render(name, diags))
+		}
+		return jobs, nil
+	})
 }
 
 // Options returns how a job file in a folder is loaded.

@@ -34,7 +34,7 @@ func (e *Executor) spec(ctx context.Context) (*task.Spec, error) {
 
 func (e *Executor) commandSpec(ctx context.Context) (*task.Spec, error) {
 	c := e.call
-	job, err := typed.NewJob(ctx, c, e.request, e.loader.Options(ctx, e.request.Dir))
+	job, err := e.typedJob(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -45,6 +45,16 @@ func (e *Executor) commandSpec(ctx context.Context) (*task.Spec, error) {
 		err = c.Screen.Write(c.Screen.Out().Text(job.Describe()))
 	}
 	return job.Spec, err
+}
+
+func (e *Executor) typedJob(ctx context.Context) (*typed.Job, error) {
+	load := func() (*typed.Job, error) {
+		return typed.NewJob(ctx, e.call, e.request, e.loader.Options(ctx, e.request.Dir))
+	}
+	if e.request.List.Repeat.HasBlocks() { // it saves its input in files that must be removed, and watches ctx itself
+		return load()
+	}
+	return command.Interruptible(ctx, load)
 }
 
 // operands reads the job file of the request, and the values for its parameters.

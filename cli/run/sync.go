@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 
+	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/folder"
 	"lanjobs/cli/follow"
@@ -71,7 +72,7 @@ func (e *Executor) syncLine(ctx context.Context, retryFailed bool) (sum folder.S
 		c.Screen.Say("lanjobs: nothing to do: no file matches %s.", strings.Join(s.Patterns, " or "))
 		return sum, nil
 	}
-	line, err := s.Line(ctx, f)
+	line, err := command.Interruptible(ctx, func() (folder.Line, error) { return s.Line(ctx, f) })
 	if err != nil {
 		return sum, err
 	}

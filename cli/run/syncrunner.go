@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/cli/await"
 	"lanjobs/cli/client"
+	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/folder"
 	"lanjobs/cli/follow"
@@ -62,7 +63,8 @@ func (r *syncRunner) Submit(ctx context.Context, items []string) (job task.JobID
 		return "", "", err
 	}
 	items = r.series.ItemsOf(items)
-	if r.spec, err = r.series.Load(items); err != nil {
+	r.spec, err = command.Interruptible(ctx, func() (*task.Spec, error) { return r.series.Load(items) })
+	if err != nil {
 		return "", "", err
 	}
 	if work, err = r.series.Work(ctx, r.folder, r.spec); err != nil {

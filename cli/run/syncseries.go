@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 
+	"lanjobs/cli/command"
 	"lanjobs/cli/loader"
 	"lanjobs/cli/run/series"
 	"lanjobs/cli/run/typed"
@@ -38,7 +39,7 @@ func (e *Executor) readSeries(ctx context.Context) (*series.Series, error) {
 	if e.request.IsCommand() {
 		read = e.commandSeries
 	}
-	s, err := read(ctx)
+	s, err := command.Interruptible(ctx, func() (*series.Series, error) { return read(ctx) })
 	if err != nil {
 		return nil, err
 	}

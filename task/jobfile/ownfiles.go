@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"lanjobs/task"
 	"lanjobs/task/glob"
@@ -16,8 +17,10 @@ import (
 
 // This file is for the patterns of files that have a placeholder. Each shard gets only what they match for its items.
 
-// maxNamedMissing is how many missing files an error names.
-const maxNamedMissing = 10
+const (
+	maxNamedMissing   = 10  // how many missing files an error names
+	maxCountedMissing = 100 // after so many, the rest of a list is not looked at
+)
 
 // takeOwnPatterns returns those patterns of a scope's files that have a placeholder, and keeps the matcher from them. A pattern that matches
 // a file as it is written has none. st is nil for the top level of a job with stages.
@@ -139,7 +142,11 @@ func (a *attacher) matchAll(finder *ownFinder, p *ownPattern, st *task.StageSpec
 	var missing []string
 	var omitted, omittedOfMissing []task.Omission
 	known, empty, total := map[string]int{}, 0, 0
+	needed := map[string]bool{}                                 // the files that the job cannot leave out
 	for position := range min(st.Positions(), task.MaxShards) { // package validate refuses more
+		if len(missing) > maxCountedMissing {
+			break
+		}
 		item := ""
 		if position < len(st.Items) {
 			item = st.Items[position]
@@ -157,8 +164,18 @@ func (a *attacher) matchAll(finder *ownFinder, p *ownPattern, st *task.StageSpec
 			found, err = finder.find(filled)
 		}
 		total += len(found.Files)
+		for _, name := range found.Files {
+			if !a.folder.packages.incidental[name] {
+				needed[name] = true
+			}
+		}
 		if total > maxOwnMatches {
 			err = errors.New("matches too many files")
+		}
+		if len(needed) > task.MaxFiles {
+			a.refuseOwn(p, fmt.Sprintf("matches more than %d files, which is the limit for a job", task.MaxFiles),
+				"add --sync, which divides a list into several jobs, or put the files into archives, or on a shared folder (workdir)")
+			return ownMatches{}
 		}
 		if err != nil {
 			a.refuseOwn(p, reason(err), a.hintForOwn(p, err))
@@ -178,12 +195,19 @@ func (a *attacher) matchAll(finder *ownFinder, p *ownPattern, st *task.StageSpec
 		what, suggestion := noColumn(p.unknown, &itemlist.List{Headings: st.Columns, Columns: st.Columns})
 		a.refuseOwn(p, "matches no file for "+missing[0]+". It "+what, suggestion)
 	case len(missing) > 0:
-		a.refuseOwn(p, "matches no file for "+wording.FirstFew(missing, maxNamedMissing, ", ")+andLeftOut(omittedOfMissing), whereLooked(a.folder.dir, ""))
+		a.refuseOwn(p, "matches no file for "+showMissing(missing)+andLeftOut(omittedOfMissing), whereLooked(a.folder.dir, ""))
 	case empty > 0:
 		a.remarks.addLeftOut(fmt.Sprintf("%s sends no file for %s with an empty cell", task.ShowFile(p.written), wording.Count(empty, "row")))
 	}
 	a.remarks.addOmissions(omitted, slices.Sorted(slices.Values(slices.Concat(m.names...))))
 	return m
+}
+
+func showMissing(missing []string) string {
+	if len(missing) <= maxCountedMissing {
+		return wording.FirstFew(missing, maxNamedMissing, ", ")
+	}
+	return fmt.Sprintf("%s and at least %d more", strings.Join(missing[:maxNamedMissing], ", "), len(missing)-maxNamedMissing)
 }
 
 // maxOwnMatches bounds the memory for a pattern whose matches overlap. A spec could not hold more.

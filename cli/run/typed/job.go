@@ -54,7 +54,7 @@ func NewJob(ctx context.Context, c *command.Call, req *request.Request, load job
 		}
 		load.List = piped.list()
 	}
-	job, err := loadFile(c, f, s.loadOptions(load))
+	job, err := command.Interruptible(ctx, func() (jobfile.Job, error) { return loadFile(c, f, s.loadOptions(load)) })
 	if err != nil {
 		return nil, err
 	}
