@@ -110,7 +110,7 @@ func (f *Folder) exist(ctx context.Context, results []content) bool {
 		}
 		replaces := func(c content) bool { return c.sum != r.sum && there.has(ctx, c) }
 		for _, other := range f.loadOwners().byResult.find(r.path) {
-			if other.path != r.path && slices.ContainsFunc(f.at(r.path, other.made()), replaces) {
+			if other.path != r.path && slices.ContainsFunc(f.madeAt(r.path, other), replaces) {
 				return false
 			}
 		}

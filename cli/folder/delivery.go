@@ -27,11 +27,13 @@ type Delivery struct {
 	steps     map[string]*Step
 	expected  map[string]*expectation
 	postponed map[string]error // why the results of an item could not be written
+	stopped   map[string]task.StopReason
 	rows      rowDelivery
 }
 
 func newDelivery(r *pass, steps []*Step) *Delivery {
 	d := &Delivery{pass: r, steps: map[string]*Step{}, expected: map[string]*expectation{}, postponed: map[string]error{}}
+	d.stopped = map[string]task.StopReason{}
 	d.rows = rowDelivery{byShard: map[int]*Step{}, answered: map[string]bool{}, arrived: map[string]bool{}, saved: r.Clock.Wall()}
 	for _, s := range steps {
 		d.steps[s.Name] = s
@@ -163,6 +165,10 @@ func (d *Delivery) expect(ctx context.Context, item string, files []Result) {
 		if inPlace && result.sum == e.sum { // an input that comes back as it was is no result
 			continue
 		}
+		if inPlace && d.stopped[item] != "" {
+			d.withhold(item, e, "it")
+			return
+		}
 		if inPlace && result.path != e.path {
 			result.path, x.doubtful = e.path, true
 		}
@@ -251,6 +257,7 @@ func (d *Delivery) Arrived(items []string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	f := d.pass
+	items = sortedSet(items)                                     // a caller may name an item once for each of its results
 	if err := fsync.UserDir(d.foldersOf(items)...); err != nil { // or a power cut could bring back the former results
 		return err
 	}
@@ -284,6 +291,7 @@ func (d *Delivery) complete(item string) {
 	}
 	e.state = stateDone
 	e.job = ""
+	e.stopped = d.stopped[item]
 	e.note = outlasting(e.note)
 	f.record.put(e)
 	f.made[e.path] = true

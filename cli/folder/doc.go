@@ -9,6 +9,7 @@
 //	decide.go               a pure function of the record and that look: which items run, and why
 //	doubt.go, verdict.go    find the results that may not be whole, and remember which were checked
 //	markers.go              tells empty results that are meant so from those that a crash has left
+//	stopped.go              doubts what a task has left after it was told to stop
 //	shrunk.go               notices a source that a broken copy has cut
 //	run.go, summary.go      hand the items to jobs, and count them
 //	delivery.go             notes the results of a job, and says which files they may replace

@@ -16,11 +16,12 @@ type DoubtKind string
 
 // The values of DoubtKind.
 const (
-	NoDoubt   DoubtKind = ""
-	Damaged   DoubtKind = "damaged"    // the result is empty, or lacks some of its bytes
-	Shorter   DoubtKind = "shorter"    // it is intact, and may be trimmed on purpose
-	Unchecked DoubtKind = "unchecked"  // this machine cannot tell, so each run tries again
-	CutSource DoubtKind = "cut-source" // it has all of its source, but that may be cut off
+	NoDoubt    DoubtKind = ""
+	Damaged    DoubtKind = "damaged"    // the result is empty, or lacks some of its bytes
+	Shorter    DoubtKind = "shorter"    // it is intact, and may be trimmed on purpose
+	Unchecked  DoubtKind = "unchecked"  // this machine cannot tell, so each run tries again
+	CutSource  DoubtKind = "cut-source" // it has all of its source, but that may be cut off
+	Unfinished DoubtKind = "unfinished" // its task has succeeded after it was told to stop
 )
 
 // Doubt says why a result may not be whole. The zero value is no doubt.
@@ -47,7 +48,7 @@ type Doubtful struct {
 	Doubt
 	Item   string // its name, or "" if the source is gone
 	Row    *Row   // nil for a file
-	Result string // the path
+	Result string // the path, or "" if the item has no results
 }
 
 // Doubts returns the results that are in doubt. After Run, it includes those that the run has made.
@@ -68,6 +69,9 @@ func (s *Step) isInDoubt() bool {
 
 // isCleared reports whether the results of an entry need no check, if they are as the entry has marked them.
 func (l *Line) isCleared(e *entry) bool {
+	if e.stopped != "" {
+		return false
+	}
 	if l.Checker == nil {
 		return true
 	}
@@ -105,7 +109,7 @@ func (f *Folder) redoesDoubtful() bool {
 
 // reviewOrphans checks the results whose sources are gone. They are the only copies, and a broken copy of the library may have cut them.
 func (f *Folder) reviewOrphans(ctx context.Context, p *Plan) error {
-	if p.line.Checker == nil {
+	if p.line.Checker == nil && !f.hasStoppedFiles() {
 		return nil
 	}
 	steps := f.orphans(p)
@@ -114,7 +118,8 @@ func (f *Folder) reviewOrphans(ctx context.Context, p *Plan) error {
 	}
 	named := map[string]bool{}
 	for _, s := range steps {
-		if s.verdict.Kind == Damaged && !named[s.doubted] {
+		outlastsSource := s.verdict.Kind == Damaged || s.verdict.Kind == Unfinished
+		if outlastsSource && s.doubted != "" && !named[s.doubted] {
 			named[s.doubted] = true
 			p.orphans = append(p.orphans, Doubtful{Doubt: s.verdict.Doubt, Result: s.doubted})
 		}
@@ -188,17 +193,22 @@ func (f *Folder) saveVerdicts(steps []*Step) {
 
 // check sets the verdict of a step. It changes nothing else, so several may run at once.
 func (f *Folder) check(ctx context.Context, line *Line, kinds func() resultKinds, s *Step) {
-	checker, e := line.Checker, f.record.get(s.source.path)
+	e := f.record.get(s.source.path)
 	results := e.results
 	if s.Action == Adopt && s.results != nil { // once they are adopted, only the record has them
 		results = s.foundContents()
 	}
 	s.verdict = verdict{}
-	if checker == nil {
+	if line.Checker == nil {
 		f.checkEmpty(line, kinds, s, results)
-		return
+	} else {
+		f.askChecker(ctx, line.Checker, s, results, parseVerdict(e.note))
 	}
-	earlier := parseVerdict(e.note)
+	f.checkStopped(ctx, s, &e)
+}
+
+// askChecker sets the verdict of a step. The earlier one stays if the files are as they were.
+func (f *Folder) askChecker(ctx context.Context, checker Checker, s *Step, results []content, earlier verdict) {
 	seal := sealOf(s.source.Size, task.Map(results, f.mark)) // before the reading, so that a later write causes another check
 	s.verdict = earlier
 	if earlier.seal != seal || earlier.Kind == Unchecked {

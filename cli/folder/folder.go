@@ -51,18 +51,20 @@ type Folder struct {
 	unlocks      []func()
 	mounts       mounts
 	paths        *spellings
-	dirs         map[string]string      // the results of rel, by folder
-	sources      map[string]*file       // the results of sourceAt
-	owners       *owners                // nil until it is needed
-	readAhead    readAhead              // readAheadBytes
-	writing      func() map[string]bool // openForWriting
-	openFiles    map[string]bool        // a result of that; nil until it is needed
+	dirs         map[string]string           // the results of rel, by folder
+	sources      map[string]*file            // the results of sourceAt
+	indexes      map[listKey]byFile[content] // the results of indexOf
+	owners       *owners                     // nil until it is needed
+	readAhead    readAhead                   // readAheadBytes
+	writing      func() map[string]bool      // openForWriting
+	openFiles    map[string]bool             // a result of that; nil until it is needed
 }
 
 // Open reads the record of a line. It waits while another run of that line uses the folder.
 func Open(ctx context.Context, cfg Config) (*Folder, error) {
 	f := &Folder{Config: cfg, mounts: mounts{cfg.Memory, share.MountOf}, paths: newSpellings(cfg.Dir), dirs: map[string]string{},
 		sources: map[string]*file{}, readAhead: readAheadBytes, writing: openForWriting}
+	f.indexes = map[listKey]byFile[content]{}
 	f.packs = newPacks(recordBase(f.Dir, f.Key) + recordSuffix)
 	if cfg.mountOf != nil {
 		f.mounts.mountOf = cfg.mountOf

@@ -3,6 +3,7 @@ package folder
 import (
 	"fmt"
 	"hash/crc32"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -60,14 +61,15 @@ func (c content) wasAdopted() bool { return c.sum == "" || c.Modified != 0 }
 type entry struct {
 	content
 	state   state
-	work    string     // see Line.Work
-	job     task.JobID // the job whose results are awaited
-	note    string     // the digest of the obstacle that was last reported, or a verdict
-	passed  []string   // after work in place: each work that has led to the new content
-	results []content  // adopted, or made from the content that has the entry's checksum
-	former  []content  // results of an earlier content that may still be in the folder
-	shard   int        // of a row: its number in its job
-	answer  *answerRef // of a row: what its task has printed, or nil
+	work    string          // see Line.Work
+	job     task.JobID      // the job whose results are awaited
+	note    string          // the digest of the obstacle that was last reported, or a verdict
+	passed  []string        // after work in place: each work that has led to the new content
+	results []content       // adopted, or made from the content that has the entry's checksum
+	former  []content       // results of an earlier content that may still be in the folder
+	stopped task.StopReason // why the success that has made the results may not be whole
+	shard   int             // of a row: its number in its job
+	answer  *answerRef      // of a row: what its task has printed, or nil
 }
 
 func (e *entry) isSource() bool {
@@ -113,8 +115,28 @@ func (e *entry) inPlace() (content, bool) {
 // The number of fields before the first content of a line, and of each content.
 const headFields, contentFields = 6, 5
 
+// stoppedMark begins the field of entry.passed if it has entry.stopped instead. No entry has both. Earlier releases read that field only after
+// work in place, and keep it until the item runs again.
+const stoppedMark = "!"
+
+func (e *entry) passedField() string {
+	if e.stopped != "" {
+		return stoppedMark + url.QueryEscape(string(e.stopped))
+	}
+	return strings.Join(e.passed, ",")
+}
+
+func (e *entry) parsePassedField(text string) {
+	if escaped, isStopped := strings.CutPrefix(text, stoppedMark); isStopped {
+		reason, _ := url.QueryUnescape(escaped) // the line has its checksum
+		e.stopped = task.StopReason(reason)
+	} else if text != "" {
+		e.passed = strings.Split(text, ",")
+	}
+}
+
 func (e *entry) appendLine(out []byte) []byte {
-	line := fmt.Appendf(nil, "%s\t%s\t%s\t%s\t%s\t%d", e.state, e.work, e.job, e.note, strings.Join(e.passed, ","), len(e.results))
+	line := fmt.Appendf(nil, "%s\t%s\t%s\t%s\t%s\t%d", e.state, e.work, e.job, e.note, e.passedField(), len(e.results))
 	for _, c := range slices.Concat([]content{e.content}, e.results, e.former) {
 		line = fmt.Appendf(line, "\t%q\t%s\t%d\t%d\t%d", c.path, c.sum, c.Size, c.Modified, c.Touched)
 	}
@@ -151,9 +173,7 @@ func parseLine(line []byte) *entry {
 		return content{path, Stamp{number(f[2]), number(f[3]), number(f[4])}, task.Sum(f[1])}
 	}
 	e := &entry{content: parse(fields[headFields:]), state: state(fields[0]), work: fields[1], job: task.JobID(fields[2]), note: fields[3]}
-	if fields[4] != "" {
-		e.passed = strings.Split(fields[4], ",")
-	}
+	e.parsePassedField(fields[4])
 	for f := range slices.Chunk(fields[headFields+contentFields:], contentFields) {
 		if int64(len(e.results)) < number(fields[5]) {
 			e.results = append(e.results, parse(f))

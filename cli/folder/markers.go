@@ -24,7 +24,7 @@ func (f *Folder) kindsOf(p *Plan) func() resultKinds {
 		kinds := resultKinds{empty: map[string]bool{}, filled: map[string]bool{}}
 		for _, e := range f.record.entries {
 			work, _, _ := strings.Cut(e.work, extraMark)
-			if e.state == stateDone && work == p.line.Work {
+			if e.state == stateDone && work == p.line.Work && e.stopped == "" {
 				f.addKinds(kinds, &p.line, e.Size, e.results)
 			}
 		}

@@ -166,10 +166,8 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *St
 		x.sameSource = e.Same(source.Stamp) || e.sum != "" && e.sum == s.source.sum
 	}
 	paths, complete := f.expectedResults(line, item)
-	for _, r := range e.results {
-		if x.sameWork && !slices.Contains(paths, r.path) {
-			paths = append(paths, r.path)
-		}
+	if x.sameWork {
+		paths = withPathsOf(paths, e.results)
 	}
 	x.complete = complete
 	if e.state == stateDone {
@@ -192,6 +190,17 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *St
 	f.refuseRowInPlace(s)
 	s.checkSendable()
 	return s
+}
+
+// withPathsOf adds the paths of some results that a list lacks.
+func withPathsOf(paths []string, results []content) []string {
+	listed := slices.Sorted(slices.Values(paths))
+	for _, r := range results {
+		if _, isListed := slices.BinarySearch(listed, r.path); !isListed {
+			paths = append(paths, r.path)
+		}
+	}
+	return paths
 }
 
 func (f *Folder) find(ctx context.Context, source, result string) found {

@@ -223,7 +223,7 @@ func (r *pass) confirm(e *entry, s *Step, line *Line) {
 	e.content = s.source
 	e.results = slices.DeleteFunc(slices.Clone(e.results), func(c content) bool { return c.path == e.path || r.isGone(c.path) })
 	e.results = append(e.results, e.content)
-	e.passed = sortedSet(r.owners.passed[e.sum])
+	e.passed, e.stopped = sortedSet(r.owners.passed[e.sum]), ""
 }
 
 func sortedSet(lists ...[]string) []string {
@@ -325,14 +325,16 @@ func (r *pass) toSend(ctx context.Context, s *Step, left *readAhead) entry {
 	case e.Same(s.source.Stamp):
 		sum = e.sum // Expect checks it
 	}
-	if _, inPlace := e.inPlace(); inPlace || sum != e.sum || slices.ContainsFunc(e.results, content.wasAdopted) {
+	_, inPlace := e.inPlace()
+	mayDiffer := e.stopped != "" || slices.ContainsFunc(e.results, content.wasAdopted) // from what the task will make
+	if inPlace || sum != e.sum || mayDiffer {
 		e.forgetContent()
 	}
 	e.content = content{path: e.path, Stamp: s.source.Stamp, sum: sum}
 	e.state = stateSent
 	e.answer = nil
 	e.note = outlasting(e.note)
-	e.passed = nil
+	e.passed, e.stopped = nil, ""
 	if passed := r.owners.passed[sum]; len(passed) > 0 { // this must outlast a job that fails
 		e.former, e.results = e.made(), []content{e.content}
 		e.passed = sortedSet(passed)

@@ -131,6 +131,7 @@ func (s *sweep) stepsOf(ctx context.Context, d *Delivery, shard int, output stri
 	answer := func() {
 		out := Printed{Stdout: strings.NewReader(text), Stderr: strings.NewReader("#" + number), IsAll: !fails && len(s.results) == 0}
 		s.must(d.Answered(ctx, shard, out))
+		d.Stopped(item, s.stop)
 	}
 	switch {
 	case fails:

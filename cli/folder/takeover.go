@@ -173,7 +173,7 @@ func (t *takeover) isStillThere(ctx context.Context, r content) bool {
 		return false
 	}
 	differs := func(c content) bool { return c.sum != r.sum || c.Size != r.Size }
-	disagrees := func(e *entry) bool { return slices.ContainsFunc(t.at(r.path, e.made()), differs) }
+	disagrees := func(e *entry) bool { return slices.ContainsFunc(t.madeAt(r.path, e), differs) }
 	if !slices.ContainsFunc(t.owners.byResult.find(r.path), disagrees) {
 		return true
 	}
@@ -237,7 +237,7 @@ func (t *takeover) claimOutdated(ctx context.Context, done *finished, files []*f
 		}
 		result := content{path: t.rel(there.path), Stamp: Stamp{Size: there.Size}, sum: there.sum}
 		isListed := func(e *entry) bool {
-			return slices.ContainsFunc(t.at(result.path, e.made()), func(c content) bool { return c.sum == result.sum })
+			return slices.ContainsFunc(t.madeAt(result.path, e), func(c content) bool { return c.sum == result.sum })
 		}
 		if !slices.ContainsFunc(t.owners.byResult.find(result.path), isListed) {
 			t.own.former = append(slices.Clip(t.own.former), result)
@@ -281,6 +281,7 @@ func (t *takeover) brought(ctx context.Context, e *entry, files []*file) (result
 func (t *takeover) take(e *entry, results []content) {
 	taken := entry{content: content{path: t.own.path, Stamp: t.source.Stamp, sum: e.sum}, state: stateDone, work: e.work, answer: e.answer}
 	taken.note = parseVerdict(e.note).String() // the user may have accepted the source
+	taken.stopped = e.stopped
 	taken.results = task.Map(results, t.mark)
 	taken.former = slices.DeleteFunc(t.own.made(), func(c content) bool { return len(t.at(c.path, results)) > 0 })
 	staysBehind := func(c content) bool { return len(t.at(c.path, results)) == 0 && !t.isGone(c.path) }

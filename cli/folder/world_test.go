@@ -52,7 +52,8 @@ type world struct {
 	checker      Checker
 	// leavesEmpty, if set, reports whether the command makes a result empty.
 	leavesEmpty func(name string) bool
-	plan        *Plan // of the latest run
+	stop        task.StopReason // why the tasks were told to stop
+	plan        *Plan           // of the latest run
 }
 
 type fakeJob struct {
@@ -251,6 +252,7 @@ func (w *world) Collect(ctx context.Context, id task.JobID, d *Delivery) (err er
 		result := func(name string) Result {
 			return Result{w.resultPath(name), int64(len(text(name))), filestore.SumOfText(text(name))}
 		}
+		d.Stopped(item, w.stop)
 		step(func() { w.must(d.Expect(ctx, map[string][]Result{item: task.Map(w.resultsOf(item), result)})) })
 		complete := true
 		for _, name := range w.resultsOf(item) {

@@ -56,7 +56,7 @@ func (e *Executor) reasonOf(d folder.Doubtful) string {
 	switch {
 	case d.Item == "":
 		return fmt.Sprintf("it %s. Its original is gone, so get one of the two from a backup, or move it away", d.Why)
-	case d.IsAboutResult():
+	case d.IsAboutResult() && d.Result != "":
 		return e.showResult(d) + " " + d.Why
 	}
 	return "it " + d.Why
@@ -73,9 +73,12 @@ func (e *Executor) showResult(d folder.Doubtful) string {
 func (e *Executor) saySettling(doubts []folder.Doubtful, hasOthers bool) {
 	warn := e.call.Screen.Warn
 	canRedo := slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Item != "" && d.IsAboutResult() })
-	if canRedo {
+	hasFiles := slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Result != "" })
+	if canRedo && hasFiles {
 		warn("lanjobs: keep the originals of those results. To make only them again, and keep the present files in %s%s", replaced.DirName,
 			e.toType(e.lineToRedo()))
+	} else if canRedo {
+		warn("lanjobs: to run only those again%s", e.toType(e.lineToRedo()))
 	}
 	const watch = "lanjobs: watch the end of each video that may be cut off, and copy its original again if a part is missing."
 	switch {

@@ -32,7 +32,7 @@ const waysToReplace = "On a line that you repeat, add --sync to replace outdated
 // verified. A name cannot escape the folder, and a symbolic link can do so only if r.Own is set.
 func (r *Results) download(ctx context.Context, v apitype.ResultView, into string) (fresh bool, err error) {
 	name, gated := r.NameOf(v), r.Gate != nil && into == r.Into && r.needsAdmission(v)
-	replace := r.replaces(v, into)
+	replace := r.replaces(v, into) && !r.endangersSource(v, into)
 	if err := names.Storable(r.Call.Machine.GOOS, name); err != nil {
 		return false, err
 	}

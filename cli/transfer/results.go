@@ -284,6 +284,8 @@ func (r *Results) notCopied(ctx context.Context, v apitype.ResultView, err error
 	case errors.Is(err, errDiffers) && !v.IsResult() && r.hasReports():
 		r.reports.refuse(r.NameOf(v))
 		return nil
+	case errors.Is(err, errDiffers) && r.endangersSource(v, r.Into):
+		return r.sourceKept(v)
 	case errors.Is(err, errDiffers):
 		return errDiffers
 	case errors.Is(err, errSourceChanged):

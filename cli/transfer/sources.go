@@ -145,7 +145,11 @@ func (s *Sources) Choose(ctx context.Context, results []apitype.ResultView) ([]a
 			s.seen[v.Name] = true
 		}
 	}
-	for _, v := range results {
+	for i, v := range results {
+		isOfSameShard := i > 0 && results[i-1].Stage == v.Stage && results[i-1].Shard == v.Shard
+		if isOfSameShard {
+			continue
+		}
 		for _, name := range s.sourcesOf(v) {
 			if !s.seen[name] && s.compare(ctx, name, v) == changed {
 				s.call.Screen.Say("lanjobs: note: %s has changed since the job was submitted, so %s may be out of date. To make it again, delete it and run the command again.",

@@ -31,7 +31,9 @@ type Gate struct {
 	series     *Series
 	sent       map[string]task.File // the files that all shards get, by path
 	hasResults map[string]bool      // by item
-	Unfinished bool                 // the job has ended without trying all shards
+	ownFiles   []task.File          // those of ownShard; the results of a shard come together
+	ownShard   int
+	Unfinished bool // the job has ended without trying all shards
 }
 
 // NewGate returns the gate for a job of a series.
@@ -62,12 +64,41 @@ func (g *Gate) isInput(ctx context.Context, v apitype.ResultView) bool {
 func (g *Gate) isOwnFile(ctx context.Context, v apitype.ResultView) bool {
 	st := &g.spec.Stages[len(g.spec.Stages)-1]
 	isItem := v.Shard < len(st.ItemFiles) && st.ItemFiles[v.Shard].Name == v.Name // the work may be in place
-	if !st.HasOwnFiles() || v.Stage != st.Name || isItem {
+	file, isOwn := g.ownFileAt(v)
+	if !isOwn || isItem || file.Size != v.Size {
 		return false
 	}
-	return slices.ContainsFunc(st.FilesAt(v.Shard), func(file task.File) bool {
-		return file.Name == v.Name && file.Size == v.Size && (file.Sum == v.Sum || folder.SumOf(ctx, g.series.PathOf(file.Name)) == v.Sum)
-	})
+	return file.Sum == v.Sum || folder.SumOf(ctx, g.series.PathOf(file.Name)) == v.Sum
+}
+
+// ownFileAt returns the file that only the shard of a result has got under the name of that result, if a placeholder sends it any.
+func (g *Gate) ownFileAt(v apitype.ResultView) (task.File, bool) {
+	st := &g.spec.Stages[len(g.spec.Stages)-1]
+	if !st.HasOwnFiles() || v.Stage != st.Name {
+		return task.File{}, false
+	}
+	if g.ownFiles == nil || g.ownShard != v.Shard {
+		g.ownFiles, g.ownShard = st.FilesAt(v.Shard), v.Shard
+	}
+	i, found := slices.BinarySearchFunc(g.ownFiles, v.File, task.ByName)
+	if !found {
+		return task.File{}, false
+	}
+	return g.ownFiles[i], true
+}
+
+// noteStopped tells the delivery about a result that may be cut off. It finds work in place itself, but knows no other input.
+func (g *Gate) noteStopped(v apitype.ResultView) {
+	if v.Stopped == "" {
+		return
+	}
+	item := g.itemOf(v.Stage, v.Shard)
+	g.delivery.Stopped(item, task.StopReason(v.Stopped))
+	_, isShared := g.sent[g.result(v).Path]
+	_, isOwn := g.ownFileAt(v)
+	if isShared || isOwn && v.Name != item {
+		g.delivery.Withhold(item, v.Name)
+	}
 }
 
 // itemOf returns the file or the id of the row on which a shard works, or "".
@@ -107,6 +138,7 @@ func (g *Gate) Choose(ctx context.Context, results []apitype.ResultView) ([]apit
 	byItem := map[string][]folder.Result{}
 	for i, v := range results {
 		item := g.itemOf(v.Stage, v.Shard)
+		g.noteStopped(v)
 		if g.series.Collection != nil { // on a full disk, a task gets a link to its file, without the date
 			source, _ := folder.StampOf(g.series.PathOf(item))
 			results[i].Modified = source.Modified
@@ -173,7 +205,9 @@ func (g *Gate) EndShards(ctx context.Context, c *command.Call, j *apitype.JobVie
 	empty := map[string][]folder.Result{}
 	var untried []string
 	_, err = client.Pages(ctx, c.API, apitype.ListShards.At(j.ID), func(v apitype.ShardView) bool {
-		switch item := g.itemOf(v.Stage, v.Shard); {
+		item := g.itemOf(v.Stage, v.Shard)
+		g.delivery.Stopped(item, task.StopReason(v.Stopped))
+		switch {
 		case v.State == task.ShardFailed.String() && g.delivery.Awaits(item):
 			g.delivery.Failed(ctx, item, g.whyFailed(ctx, c, j.ID, v, embedded))
 		case v.State == task.ShardFailed.String():

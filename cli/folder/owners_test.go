@@ -1,0 +1,25 @@
+package folder
+
+import (
+	"fmt"
+	"testing"
+
+	"lanjobs/task/system/systemtest"
+)
+
+func TestWorkForAnItemGrowsAsItsResultsDo(t *testing.T) {
+	systemtest.WantLinear(t, 100, func(count int) func() {
+		w := newWorld(t)
+		for i := range count {
+			w.results = append(w.results, fmt.Sprint("%.", i))
+		}
+		w.write("a.src", "1")
+		return func() {
+			w.wantRun(oneMade)
+			w.write("a.0", "w(1)")
+			w.wantRun(Summary{Done: 1})
+			w.work = "other"
+			w.wantRun(oneMade)
+		}
+	})
+}
