@@ -18,7 +18,7 @@ type standing struct {
 	success    *fsm.Job    // the stored run that has succeeded last, or nil
 	longest    task.Millis // the run time of the slowest recent success
 	timed      int         // how many successes longest is taken from
-	unfinished []*fsm.Job  // oldest first
+	unfinished []*fsm.Job  // oldest first, without the retries that wait for one of them
 	// owed has the runs that should have brought a success by now, oldest first. They are unfinished, or were replaced. A run that has
 	// failed is left to job_failed, and one that a person has cancelled is excused.
 	owed      []*fsm.Job
@@ -81,7 +81,7 @@ func (l *scan) readRuns() {
 		}
 	}
 	for _, j := range slices.Backward(l.live) {
-		if st := l.standings[j.Schedule]; st != nil {
+		if st := l.standings[j.Schedule]; st != nil && !j.AwaitsTurn() {
 			st.unfinished = append(st.unfinished, j)
 		}
 	}
@@ -93,6 +93,9 @@ func (l *scan) readRuns() {
 func (l *scan) isOwed(st *standing, j *fsm.Job) bool {
 	if j.State.Final() {
 		return j.State == task.JobCancelled && j.WasReplaced() && !l.succeededAfter(st, j.SubmittedUptime)
+	}
+	if j.AwaitsTurn() {
+		return false
 	}
 	holdsUpOthers := st.Spec.Schedule.Overlap != task.OverlapAllow
 	return holdsUpOthers || !l.succeededAfter(st, j.SubmittedUptime)

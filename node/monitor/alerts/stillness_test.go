@@ -59,3 +59,20 @@ func TestRetryOfAnOldRunHasTimeUntilTheNextIsDue(t *testing.T) {
 	h.live(6 * time.Hour)
 	h.expect("", "")
 }
+
+func TestRetryThatAwaitsItsTurnLeavesTheVerdictToTheCurrentRun(t *testing.T) {
+	h := newHome(t, 10*time.Minute)
+	h.schedule("backup", "nas", time.Hour, task.OverlapSkip)
+	h.live(3 * time.Hour)
+	h.runs("backup", program{takes: forever, reports: 30 * time.Hour})
+	h.live(90 * time.Minute)
+	sc := h.s.Schedules.Get("backup")
+	h.do(&fsm.RetryJob{Job: sc.Recent[0], All: true})
+	h.live(28 * time.Hour)
+	h.expect("", "")
+	h.live(4 * time.Hour)
+	h.expect("schedule_skipped job=backup", "opened schedule_skipped")
+	if al := h.alertsOf("backup")[0]; al.Job != sc.LastJob {
+		t.Errorf("the alert is about %s, want %s", al.Job, sc.LastJob)
+	}
+}
