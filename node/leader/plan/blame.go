@@ -29,15 +29,13 @@ func (v *View) NoteReport(report *fsm.Report, awake time.Duration) {
 			continue
 		}
 		j, stage := v.State.Jobs.BySeq(l.Seq), l.Ref.Stage
-		switch spec := &j.Spec.Stages[stage]; {
+		switch {
 		case o.End != task.EndUnmet:
 			v.blame(j, l, r, awake)
 		case o.Lacks.Kind == task.NeedPreferred:
 			v.Lacks.noteDistance(j, l, o)
-		case o.Lacks.Kind == task.NeedFile || len(spec.MachineNeeds()) == 0: // Note would record nothing
-			v.Lacks[stageLack(j, stage, l.Node, lackUnmet)] = Lack{Until: awake + LackFor, What: o.Lacks, Message: o.Message}
 		default:
-			v.Lacks.NoteRefusal(j, stage, l.Node, *o, awake)
+			v.noteRefusal(j, stage, l.Node, *o, awake)
 		}
 	}
 }

@@ -26,8 +26,10 @@
 //	View.restrictions   Has this stage failed there? The table in restrictions.go has all rules for that.
 //	placer.judgeShard   Is there room (resources.go, cards.go), and has this shard failed there (retry.go)? Is another machine better?
 //
-// The rules read Stage.Setups and Stage.Failures, which the ledger keeps, and Lacks. View.NoteReport fills Lacks when it decides that a
-// failure is the machine's (blame.go). A new job that has no other machine does not rely on what was missing for other jobs (recheck.go).
+// The ledger keeps what has happened when a machine ran something: Stage.Setups and Stage.Failures. What a machine lacks is only in Lacks.
+// View.NoteReport fills it when it decides that a failure is the machine's (blame.go), and when a machine refuses a shard (refusals.go).
+// A refusal answers for the stages that already wait for the same thing. For a newer stage, and for a typed command that has not had its
+// own, it only makes the machine the last choice.
 //
 // # Choices
 //

@@ -40,8 +40,8 @@ func Explain(v *View, job task.JobID, stage, shard int) []Reason {
 // works for jobs that have not been submitted.
 func Fits(v *View, queue string, spec *task.StageSpec) []Reason {
 	p := newPlacer(v)
-	job := &fsm.Job{Spec: &fsm.Spec{Spec: task.Spec{Queue: queue, Stages: []task.StageSpec{*spec}}}}
-	c := &cursor{job: job, fit: p.fitOf(job.Queue(), &job.Spec.Stages[0])}
+	job := &fsm.Job{Spec: &fsm.Spec{Spec: task.Spec{Queue: queue, Stages: []task.StageSpec{*spec}}}, Stages: make([]fsm.Stage, 1)}
+	c := &cursor{job: job, fit: p.machinesFor(job, 0)}
 	return p.perMachine(c, c.fit.judgeRoom)
 }
 
@@ -105,10 +105,9 @@ func (p *placer) perMachine(c *cursor, judge func(*member) Kind) []Reason {
 		if c.fit.need.noSlot {
 			r.Held, r.Slots = m.slotless, task.MaxSlotless
 		}
-		var limit Restriction
-		if submitted := len(c.job.Stages) > 0; submitted && r.Kind == "" {
-			r.Restriction, limit = p.restrictions(c.job, c.stage, m.id)
-			r.Kind = r.Restriction.kind
+		exclusion, limit := p.restrictions(c.job, c.stage, m.id)
+		if r.Kind == "" && !c.fit.has(m) {
+			r.Restriction, r.Kind = exclusion, exclusion.kind
 		}
 		if r.Kind == "" {
 			r.Kind = judge(m)
@@ -124,9 +123,6 @@ func (p *placer) perMachine(c *cursor, judge func(*member) Kind) []Reason {
 		case KindMemory:
 			r.NeedMB = m.memoryNeed(c.job, c.stage)
 		case KindLacks:
-			if lack := p.Lacks.of(spec, m.id); lack != nil {
-				r.Lack = *lack
-			}
 			if spec.Image == "" && lacksShell(c.fit.shell, m.info) {
 				r.Shell = c.fit.shell
 			}

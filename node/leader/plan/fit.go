@@ -24,8 +24,6 @@ type fit struct {
 	candidates []candidate // the leader's machine is at the end
 	// expected has the machines that meet the requirements too, but have not found a new leader yet. A shard may wait for them.
 	expected []candidate
-	// ask has the machines that count although Lacks has a record against them (recheck.go).
-	ask []task.NodeID
 }
 
 // machinesForShard returns those machines of the cursor's stage that may run the current shard.
@@ -71,12 +69,16 @@ func (p *placer) fitOfStage(j *fsm.Job, stage int) *fit {
 // machinesFor returns the machines that can run a stage of a job now, with their restrictions (restrictions.go).
 func (p *placer) machinesFor(j *fsm.Job, stage int) *fit {
 	var excluded []*member
+	var lastChoice []*member      // those of excluded that the stage may ask in spite of a refusal
 	var perMachine []machineLimit // by member.at; nil if no machine has a limit
 	for _, m := range p.members {
 		exclusion, learned := p.restrictions(j, stage, m.id)
 		if exclusion.kind != "" {
 			excluded = append(excluded, m)
 			p.Memory.noteExclusion(exclusion.until, p.Now)
+		}
+		if exclusion.refused && p.mayAsk(j, stage, m, &exclusion.Lack) {
+			lastChoice = append(lastChoice, m)
 		}
 		if limit := m.limitFor(j, stage, &learned); limit != (machineLimit{}) {
 			if perMachine == nil {
@@ -86,10 +88,10 @@ func (p *placer) machinesFor(j *fsm.Job, stage int) *fit {
 		}
 	}
 	spec := &j.Spec.Stages[stage]
-	f := p.fitWithout(excluded, nil, j.Queue(), spec)
-	ask := p.machinesToAsk(j, stage, f)
-	if len(ask) > 0 {
-		f = p.fitWithout(excluded, ask, j.Queue(), spec)
+	f := p.fitWithout(excluded, j.Queue(), spec)
+	hasChoice := len(f.candidates)+len(f.expected) > 0 && !spec.Broadcast // in a broadcast, no machine can stand in for another
+	if !hasChoice && len(lastChoice) > 0 {
+		f = p.fitWithout(except(excluded, lastChoice), j.Queue(), spec)
 	}
 	f = p.withShare(f, j)
 	if perMachine == nil {
@@ -98,13 +100,16 @@ func (p *placer) machinesFor(j *fsm.Job, stage int) *fit {
 	return f.withStageLimit(&stageLimit{stageKey{j.ID, stage}, perMachine})
 }
 
-// fitWithout is like fitOf, but leaves some machines out, and ignores what those of ask have lacked.
-func (p *placer) fitWithout(excluded []*member, ask []task.NodeID, queue string, spec *task.StageSpec) *fit {
-	if len(excluded)+len(ask) == 0 {
+// fitWithout is like fitOf, but leaves some machines out.
+func (p *placer) fitWithout(excluded []*member, queue string, spec *task.StageSpec) *fit {
+	if len(excluded) == 0 {
 		return p.fitOf(queue, spec)
 	}
-	others := slices.DeleteFunc(slices.Clone(p.members), func(m *member) bool { return slices.Contains(excluded, m) })
-	return p.fittingDespiteLacks(ask, queue, spec, others)
+	return p.fitting(queue, spec, except(p.members, excluded))
+}
+
+func except(all, some []*member) []*member {
+	return slices.DeleteFunc(slices.Clone(all), func(m *member) bool { return slices.Contains(some, m) })
 }
 
 // runsAnywhere reports whether every member may run a stage.
@@ -126,8 +131,6 @@ func (v *View) judgeStage(queue string, spec *task.StageSpec, f *fit, m *member)
 		return KindTooSmall
 	case m.unavailable != "":
 		return m.unavailable
-	case v.Lacks.of(spec, m.id) != nil && !slices.Contains(f.ask, m.id):
-		return KindLacks
 	case spec.Image == "" && lacksShell(f.shell, m.info):
 		return KindLacks
 	}
@@ -136,12 +139,7 @@ func (v *View) judgeStage(queue string, spec *task.StageSpec, f *fit, m *member)
 
 // fitting returns the machines that can run a stage of a job in a queue.
 func (v *View) fitting(queue string, spec *task.StageSpec, members []*member) *fit {
-	return v.fittingDespiteLacks(nil, queue, spec, members)
-}
-
-// fittingDespiteLacks is like fitting, but ignores what the machines of ask have lacked.
-func (v *View) fittingDespiteLacks(ask []task.NodeID, queue string, spec *task.StageSpec, members []*member) *fit {
-	f := &fit{need: claimOf(spec), shell: shell.WrittenFor(spec), candidates: make([]candidate, 0, len(members)), ask: ask}
+	f := &fit{need: claimOf(spec), shell: shell.WrittenFor(spec), candidates: make([]candidate, 0, len(members))}
 	f.need.limits = v.limitsOf(queue, spec)
 	var leader candidate
 	for _, m := range members {
@@ -175,7 +173,13 @@ func (f *fit) excluding(excluded func(task.NodeID) bool) *fit {
 	keep := func(machines []candidate) []candidate {
 		return slices.DeleteFunc(slices.Clone(machines), func(m candidate) bool { return excluded(m.id) })
 	}
-	return &fit{need: f.need, candidates: keep(f.candidates), expected: keep(f.expected), ask: f.ask}
+	return &fit{need: f.need, candidates: keep(f.candidates), expected: keep(f.expected)}
+}
+
+// has reports whether a machine is one of the set.
+func (f *fit) has(m *member) bool {
+	is := func(c candidate) bool { return c.member == m }
+	return slices.ContainsFunc(f.candidates, is) || slices.ContainsFunc(f.expected, is)
 }
 
 // full reports whether no machine has the capacity for one more attempt. Machines that have stopped asking for work count as full.

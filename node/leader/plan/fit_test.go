@@ -182,7 +182,7 @@ func TestAMachineWithoutTheShellIsLeftOutForAWhile(t *testing.T) {
 	b.submit("j", zsh, 50)
 	v := b.viewOf(task.Load{})
 	v.Lacks = plan.Lacks{}
-	v.Lacks.NoteRefusal(b.s.Jobs.Get("j"), 0, "a", task.Outcome{Message: "shell zsh: no program \"zsh\" on PATH (/bin)"}, time.Second)
+	v.Lacks.Note("a", &zsh, task.Outcome{Message: "shell zsh: no program \"zsh\" on PATH (/bin)"}, b.s.Clock, time.Second)
 	if n := granted(plan.Place(v)); n != 0 {
 		t.Errorf("%d granted", n)
 	}
@@ -196,7 +196,7 @@ func TestAMachineWithoutTheShellIsLeftOutForAWhile(t *testing.T) {
 	plain := plantest.Stage("s", 1, 5000)
 	plain.Run, plain.Command, plain.Shell = "echo", nil, "auto"
 	b.submit("k", plain, 90)
-	v.Lacks.NoteRefusal(b.s.Jobs.Get("j"), 0, "a", task.Outcome{Message: "shell zsh: no program \"zsh\" on PATH (/bin)"}, time.Minute)
+	v.Lacks.Note("a", &zsh, task.Outcome{Message: "shell zsh: no program \"zsh\" on PATH (/bin)"}, b.s.Clock, time.Minute)
 	if cs := plan.Place(v); len(cs) != 1 || cs[0].(*fsm.Grant).Job != "k" {
 		t.Errorf("%+v", cs)
 	}
@@ -210,7 +210,7 @@ func TestAMachineWithoutThePathIsLeftOutForAWhile(t *testing.T) {
 	spec := &b.s.Jobs.Get("j").Spec.Stages[0]
 	v := b.viewOf(task.Load{})
 	v.Lacks = plan.Lacks{}
-	v.Lacks.Note("a", spec, task.Outcome{Message: "path /mnt/nas/video is not there"}, 10*time.Second)
+	v.Lacks.Note("a", spec, task.Outcome{Message: "path /mnt/nas/video is not there"}, b.s.Clock, 10*time.Second)
 	on := func(stage task.StageSpec) map[task.NodeID]int {
 		out := map[task.NodeID]int{}
 		id := "x" + strconv.FormatUint(b.s.Index, 10)

@@ -43,7 +43,8 @@ func (v *View) FitsIfAwake(n *fsm.Node, queue string, spec *task.StageSpec) bool
 	var m member
 	v.initMember(&m, n)
 	m.assumeIdle()
-	return n.Gone == "" && n.Incarnation > 0 && v.judgeStage(queue, spec, v.fitting(queue, spec, nil), &m) == ""
+	fits := v.judgeStage(queue, spec, v.fitting(queue, spec, nil), &m) == "" && v.Lacks.of(spec, m.id) == nil
+	return n.Gone == "" && n.Incarnation > 0 && fits
 }
 
 // assumeIdle makes a machine count as awake, with no other program at work.

@@ -20,7 +20,7 @@ func TestShardsGoToTheMachineThatHasTheImage(t *testing.T) {
 
 func TestStageFailsIfNoMachineCanPullItsImage(t *testing.T) {
 	b := newSetupBoard(t, onlyImage, "a", "b")
-	b.lacks.NoteRefusal(b.job(), 0, "c", task.Outcome{Message: "neither docker nor podman works"}, 0)
+	b.lacks.Note("c", &b.job().Spec.Stages[0], task.Outcome{Message: "neither docker nor podman works"}, b.s.Clock, 0)
 	if b.run(task.Minute); b.job().State != task.JobFailed || !b.job().EndedBySetup(0) {
 		t.Errorf("the job is %s after %v pulls", b.job().State, b.rounds)
 	}
@@ -31,7 +31,7 @@ func TestShellOfAnImageIsNotAskedOfTheMachine(t *testing.T) {
 	n.Level, n.Shells = fsm.Level, []string{"sh"}
 	b := newBoard(t, n)
 	v := &plan.View{State: b.s, Nodes: map[task.NodeID]plan.Presence{"a": {Want: 1, Heard: true}}, Memory: plan.NewMemory(), Lacks: plan.Lacks{}}
-	v.Lacks.Note("a", &task.StageSpec{Run: "x", Shell: "bash"}, task.Outcome{Message: "shell bash: not found"}, 0)
+	v.Lacks.Note("a", &task.StageSpec{Run: "x", Shell: "bash"}, task.Outcome{Message: "shell bash: not found"}, b.s.Clock, 0)
 	for _, st := range []task.StageSpec{{Run: "#!/bin/bash\nx", Shell: "auto"}, {Run: "x", Shell: "bash"}} {
 		outside := plan.Fits(v, task.DefaultQueue, &st)[0].Kind
 		st.Image = "bash"

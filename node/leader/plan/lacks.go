@@ -1,9 +1,8 @@
 package plan
 
 import (
-	"cmp"
 	"maps"
-	"slices"
+	"math"
 	"time"
 
 	"lanjobs/fsm"
@@ -13,14 +12,17 @@ import (
 // LackFor is how long the leader avoids a node for shards that need something that was missing there.
 const LackFor = 30 * time.Second
 
-// Lacks records what was recently missing on which nodes. Shards that need it go to other nodes until the record expires; recheck.go has the
-// exception. It is not replicated, so a new leader starts with an empty map.
+// forever is the Lack.Until of a record that lasts until DeleteObsolete deletes it.
+const forever = math.MaxInt64
+
+// Lacks records what was recently missing on which nodes. It is not replicated, so a new leader starts with an empty map.
 type Lacks map[lackKey]Lack
 
 // lackKey names one of task.StageSpec.MachineNeeds. For what only single shards need, it has a stage and a reason instead.
 type lackKey struct {
 	node   task.NodeID
 	what   task.Need
+	search string // see searchOf
 	stage  stageKey
 	reason lackReason
 	files  filesKey // for lackPreferred
@@ -34,8 +36,12 @@ const (
 	lackFailed                       // it has failed, so better machines get the stage
 	lackOverloaded                   // it has failed, so the machine runs fewer at once
 	lackPreferred                    // the machine has given it back, because it has other files than the preferred ones
-	lackRefused                      // the machine has given it back for one of task.StageSpec.MachineNeeds, which has its own record
+	lackHeard                        // the one record of a typed command that lists the machines that have refused it
 )
+
+func needLack(spec *task.StageSpec, what task.Need, node task.NodeID) lackKey {
+	return lackKey{node: node, what: what, search: searchOf(spec, what)}
+}
 
 func stageLack(j *fsm.Job, stage int, node task.NodeID, reason lackReason) lackKey {
 	return lackKey{node: node, stage: stageKey{j.ID, stage}, reason: reason}
@@ -48,21 +54,11 @@ type Lack struct {
 	Message string // the node's error text
 	Failed  bool   // an attempt has failed for it; otherwise it was given back
 
-	shard  int // whose attempt has failed
-	most   int // lackOverloaded: how many tasks of the stage the machine may run
-	peakMB int // lackOverloaded: the largest task that was killed for memory
-}
-
-// Note records that an attempt of a stage could not start on a node. If it is not known what was missing, everything that the stage needs
-// counts as missing.
-func (l Lacks) Note(node task.NodeID, spec *task.StageSpec, o task.Outcome, awake time.Duration) {
-	missing := spec.MachineNeeds()
-	if found := spec.Lacked(o.Lacks, o.Message); slices.Contains(missing, found) {
-		missing = []task.Need{found}
-	}
-	for _, what := range missing {
-		l[lackKey{node: node, what: what}] = Lack{Until: awake + LackFor, What: what, Message: cmp.Or(o.Message, what.String())}
-	}
+	at     task.Instant  // when the machine gave the shard back
+	heard  []task.NodeID // lackHeard
+	shard  int           // whose attempt has failed
+	most   int           // lackOverloaded: how many tasks of the stage the machine may run
+	peakMB int           // lackOverloaded: the largest task that was killed for memory
 }
 
 // NoteSleep keeps what a machine lacks for longer while it sleeps, and forgets it when the machine wakes. Otherwise the machine would be
@@ -102,29 +98,13 @@ func (l Lacks) DeleteObsolete(s *fsm.State) {
 		if key.reason == lackPreferred {
 			return key.files.outdated(j, key.stage.stage)
 		}
-		if key.reason == lackRefused {
-			return !isRecent(s, j)
-		}
 		staysLimited := key.reason == lackOverloaded && j.Stages[key.stage.stage].Counts[task.ShardSucceeded] == 0
-		if key.reason == lackUnmet || staysLimited {
+		if key.reason == lackUnmet || key.reason == lackHeard || staysLimited {
 			return false
 		}
 		sh := j.Shard(key.stage.stage, lack.shard)
 		return sh == nil || sh.State == task.ShardFailed
 	})
-}
-
-// of returns what a node lacks of the things that all shards of a stage need, or nil.
-func (l Lacks) of(spec *task.StageSpec, node task.NodeID) *Lack {
-	if len(l) == 0 {
-		return nil
-	}
-	for _, what := range spec.MachineNeeds() {
-		if lack := l.get(lackKey{node: node, what: what}); lack != nil {
-			return lack
-		}
-	}
-	return nil
 }
 
 // inStage returns the record of a node for a stage and a reason, or nil.

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"math"
 	"slices"
 
 	"lanjobs/fsm"
@@ -30,7 +29,7 @@ func distanceKey(j *fsm.Job, stage, shard int, node task.NodeID) lackKey {
 
 // noteDistance records how much the files of a machine differ. The record lasts until its shard or stage ends.
 func (l Lacks) noteDistance(j *fsm.Job, lease *fsm.Lease, o *task.Outcome) {
-	l[distanceKey(j, lease.Ref.Stage, lease.Ref.Shard, lease.Node)] = Lack{Until: math.MaxInt64, What: o.Lacks, Message: o.Message}
+	l[distanceKey(j, lease.Ref.Stage, lease.Ref.Shard, lease.Node)] = Lack{Until: forever, What: o.Lacks, Message: o.Message}
 }
 
 func (k filesKey) outdated(j *fsm.Job, stage int) bool {
@@ -90,7 +89,11 @@ func (v *View) competes(j *fsm.Job, stage int, m *member) bool {
 		return false
 	}
 	hasOriginals := m.info.Name == spec.SameFiles.Home || slices.Contains(spec.SameFiles.Sharing, m.info.Name)
-	switch v.judgeStage(j.Queue(), spec, v.fitting(j.Queue(), spec, nil), m) {
+	kind := v.judgeStage(j.Queue(), spec, v.fitting(j.Queue(), spec, nil), m)
+	if kind == "" && v.Lacks.of(spec, m.id) != nil {
+		kind = KindLacks
+	}
+	switch kind {
 	case "", KindUnheard:
 		justLeft := m.quiet && len(v.State.Leases.Of(m.id)) == 0 // it counts as online for another minute
 		return !justLeft || hasOriginals || v.hasBegun(j, stage, m.id)

@@ -12,9 +12,10 @@ import (
 
 // Restriction is what one rule has found against a machine in a stage. The zero value means that no rule applies.
 type Restriction struct {
-	kind  Kind
-	until task.Instant // when an exclusion ends by the cluster clock, or 0
-	most  int          // of a limit: how many shards the machine may run at once
+	kind    Kind
+	until   task.Instant // when an exclusion ends by the cluster clock, or 0
+	most    int          // of a limit: how many shards the machine may run at once
+	refused bool         // Lack is a refusal, and no other rule excludes the machine
 
 	Lack   Lack       // KindLacks, KindOverloaded: what was missing on the machine
 	Setup  *fsm.Setup // KindSetup: how the script has failed
@@ -36,7 +37,6 @@ const (
 // rule is one reason for a Restriction.
 type rule struct {
 	effect effect
-	kind   Kind
 	check  func(stageOnMachine) (r Restriction, applies bool)
 }
 
@@ -48,21 +48,20 @@ func init() {
 	// without the rule.
 	rules = []rule{
 		// Stage.Setups. The machine would run a failing script again for each shard.
-		{unable, KindSetup, stageOnMachine.setupHasFailed},
-		// Lacks. The machine would get the same shard at once, and give it back again.
-		{unable, KindLacks, stageOnMachine.gaveShardBack},
+		{unable, stageOnMachine.setupHasFailed},
 		// Lacks. The work would run on other files than the preferred ones, although a machine may have those.
-		{unable, KindLacks, stageOnMachine.hasFartherFiles},
+		{unable, stageOnMachine.hasFartherFiles},
 		// Lacks. Each shard would first fail on the machine that lacks the program, share or device.
-		{avoided, KindLacks, stageOnMachine.failedForLack},
+		{avoided, stageOnMachine.failedForLack},
 		// Stage.Failures. A broken machine is always free, and would use up the list.
-		{avoided, KindOnlyFailed, stageOnMachine.pausesWithoutSuccess},
-		// Stage.Failures. So would a machine that breaks in the middle of the stage.
-		{avoided, KindFailureStreak, stageOnMachine.pausesAfterStreak},
+		{avoided, stageOnMachine.isPaused},
+		// Lacks. The machine would get the same shard at once, and give it back again. This is the last exclusion, because a stage
+		// may ignore it (View.mayAsk).
+		{unable, stageOnMachine.hasRefused},
 		// Lacks. The machine would run out of memory, disk space or processes again.
-		{limited, KindOverloaded, stageOnMachine.wasOverloaded},
+		{limited, stageOnMachine.wasOverloaded},
 		// Stage.Failures. After each pause, a broken machine would fail a shard in every slot.
-		{limited, KindProbation, stageOnMachine.isOnProbation},
+		{limited, stageOnMachine.isOnProbation},
 	}
 }
 
@@ -84,7 +83,6 @@ func (v *View) restrictions(j *fsm.Job, stage int, node task.NodeID) (exclusion,
 			continue
 		}
 		r, applies := rule.check(stageOnMachine{v, j, stage, node})
-		r.kind = rule.kind
 		switch {
 		case !applies:
 		case rule.effect != limited:
@@ -114,15 +112,18 @@ func (s stageOnMachine) setupHasFailed() (Restriction, bool) {
 	if setup == nil {
 		return Restriction{}, false
 	}
-	return Restriction{until: setup.Due, Setup: setup}, true
+	return Restriction{kind: KindSetup, until: setup.Due, Setup: setup}, true
 }
 
-func (s stageOnMachine) gaveShardBack() (Restriction, bool) {
-	return restrictionFor(s.Lacks.inStage(s.job, s.stage, s.node, lackUnmet))
+func (s stageOnMachine) hasRefused() (Restriction, bool) {
+	lack := later(s.Lacks.inStage(s.job, s.stage, s.node, lackUnmet), s.Lacks.of(&s.job.Spec.Stages[s.stage], s.node))
+	r, applies := restrictionFor(KindLacks, lack)
+	r.refused = true
+	return r, applies
 }
 
 func (s stageOnMachine) hasFartherFiles() (Restriction, bool) {
-	return restrictionFor(s.outdone(s.job, s.stage, wholeStage, s.node))
+	return restrictionFor(KindLacks, s.outdone(s.job, s.stage, wholeStage, s.node))
 }
 
 func (s stageOnMachine) failedForLack() (Restriction, bool) {
@@ -130,41 +131,31 @@ func (s stageOnMachine) failedForLack() (Restriction, bool) {
 	if lack == nil || s.job.Spec.Stages[s.stage].Broadcast || !slices.ContainsFunc(s.members(), s.mayDoBetter) {
 		return Restriction{}, false
 	}
-	return restrictionFor(lack)
+	return restrictionFor(KindLacks, lack)
 }
 
-func (s stageOnMachine) pausesWithoutSuccess() (Restriction, bool) {
-	st := &s.job.Stages[s.stage]
-	if !onlyFailed(st, s.node) {
-		return Restriction{}, false
+func (s stageOnMachine) isPaused() (Restriction, bool) {
+	st, until := &s.job.Stages[s.stage], s.probation().pausedUntil
+	if onlyFailed(st, s.node) {
+		return Restriction{kind: KindOnlyFailed, until: until, Failed: st.FailuresOn(s.node).OfTask}, until > s.Now
 	}
-	until := s.probation().pausedUntil
-	return Restriction{until: until, Failed: st.FailuresOn(s.node).OfTask}, until > s.Now
-}
-
-func (s stageOnMachine) pausesAfterStreak() (Restriction, bool) {
-	st := &s.job.Stages[s.stage]
-	if !onFailureStreak(st, s.node) {
-		return Restriction{}, false
-	}
-	until := s.probation().pausedUntil
-	return Restriction{until: until, Failed: st.FailuresOn(s.node).Streak.Shards}, until > s.Now
+	return Restriction{kind: KindFailureStreak, until: until, Failed: st.FailuresOn(s.node).Streak.Shards}, until > s.Now
 }
 
 func (s stageOnMachine) wasOverloaded() (Restriction, bool) {
-	return restrictionFor(s.Lacks.inStage(s.job, s.stage, s.node, lackOverloaded))
+	return restrictionFor(KindOverloaded, s.Lacks.inStage(s.job, s.stage, s.node, lackOverloaded))
 }
 
 func (s stageOnMachine) isOnProbation() (Restriction, bool) {
-	return Restriction{most: 1}, s.probation().active
+	return Restriction{kind: KindProbation, most: 1}, s.probation().active
 }
 
 // restrictionFor returns the result of a rule that applies if there is a lack.
-func restrictionFor(lack *Lack) (Restriction, bool) {
+func restrictionFor(kind Kind, lack *Lack) (Restriction, bool) {
 	if lack == nil {
 		return Restriction{}, false
 	}
-	return Restriction{most: lack.most, Lack: *lack}, true
+	return Restriction{kind: kind, most: lack.most, Lack: *lack}, true
 }
 
 // mayDoBetter reports whether the stage should be left to another machine, after this one has failed for a lack.

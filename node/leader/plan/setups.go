@@ -29,7 +29,8 @@ func (p *placer) watchSetups(c *cursor) {
 	st, spec := &c.job.Stages[c.stage], c.spec()
 	mayTry := func(m *member) bool {
 		kind, s := p.judgeStage(c.job.Queue(), spec, c.fit, m), st.SetupOn(m.id)
-		return kind.canWorkSoon() && (s == nil || !s.Spent(spec))
+		hasRefused := p.Lacks.of(spec, m.id) != nil && !c.fit.has(m)
+		return kind.canWorkSoon() && !hasRefused && (s == nil || !s.Spent(spec))
 	}
 	if c.job.SetupHopeless(c.stage) && !slices.ContainsFunc(p.members, mayTry) {
 		p.hopeless = append(p.hopeless, &fsm.ExpireJob{Job: c.job.ID, SetupOf: spec.Name})

@@ -85,7 +85,7 @@ func TestStageFailsIfNoMachineIsLeftToTryItsSetup(t *testing.T) {
 		"fails there too": func(b *setupBoard) { b.broken = append(b.broken, "c") },
 		"sleeps":          func(b *setupBoard) { b.apply(&fsm.SetOnline{Node: "c", Reason: task.ReasonAsleep}) },
 		"lacks a program": func(b *setupBoard) {
-			b.lacks.NoteRefusal(b.job(), 0, "c", task.Outcome{Message: "program cc"}, 0)
+			b.lacks.Note("c", &b.job().Spec.Stages[0], task.Outcome{Message: "program cc"}, b.s.Clock, 0)
 		},
 	} {
 		b := newSetupBoard(t, func(s *task.StageSpec) { s.Programs = []string{"cc"} }, "a", "b")

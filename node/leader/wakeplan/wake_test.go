@@ -170,7 +170,7 @@ func TestMachineIsNotWokenForWhatItLacked(t *testing.T) {
 	h, stage := newHome(t), only(shards(1), "b")
 	stage.Paths = []string{"/mnt/films"}
 	h.job("j", nil, stage)
-	h.lacks.NoteRefusal(h.s.Jobs.Get("j"), 0, "b", task.Outcome{}, 0)
+	h.lacks.Note("b", &stage, task.Outcome{}, h.s.Clock, 0)
 	if !h.waking().Done(h.s.Nodes.Get("b"), nil) {
 		t.Error("it stays awake for a shard that it cannot start")
 	}
@@ -178,6 +178,7 @@ func TestMachineIsNotWokenForWhatItLacked(t *testing.T) {
 	h.sleep("b")
 	h.lacks.Expire(10 * time.Minute)
 	h.wantCalls("")
+	h.after(task.Second)
 	h.job("new", nil, stage)
 	h.wantCalls("")
 	h.lacks.NoteSleep(h.s, &fsm.SetOnline{Node: "b", Online: true}, 10*time.Minute)

@@ -61,7 +61,7 @@ func anyAble(ms []machine) bool { return slices.ContainsFunc(ms, machine.able) }
 
 // machinesFor explains for each machine why it does not run the shards of a stage.
 func (e *Explainer) machinesFor(queue string, spec *task.StageSpec) []machine {
-	key := fmt.Sprint(queue, requirements(spec.Require), spec.Paths, spec.Programs, spec.User, spec.Image, spec.AsksShell(), shell.WrittenFor(spec), spec.Resources, spec.Broadcast)
+	key := fmt.Sprint(queue, requirements(spec.Require), plan.NeedsKey(spec), spec.Image, shell.WrittenFor(spec), spec.Resources, spec.Broadcast)
 	out, known := e.fits[key]
 	if !known {
 		out = e.describe(plan.Fits(e.plan, queue, spec), queue, spec)

@@ -1,0 +1,88 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+)
+
+// A machine refuses a shard if it lacks a folder, a program or another of task.StageSpec.MachineNeeds. Its refusal is the answer for all
+// waiting stages that look for the same thing in the same way, so thousands of them cost no more attempts than a few. For the stages that
+// it does not answer, it only makes the machine the last choice, because asking again can take long, as for a share that hangs.
+
+// noteRefusal records that a machine has given back a shard of a stage for a lack.
+func (v *View) noteRefusal(j *fsm.Job, stage int, node task.NodeID, o task.Outcome, awake time.Duration) {
+	spec := &j.Spec.Stages[stage]
+	differsByTask := strings.Contains(o.Lacks.Name+searchOf(spec, o.Lacks), "LANJOBS_")
+	if o.Lacks.Kind == task.NeedFile || differsByTask || len(spec.MachineNeeds()) == 0 {
+		v.Lacks[stageLack(j, stage, node, lackUnmet)] = Lack{Until: awake + LackFor, What: o.Lacks, Message: o.Message, at: v.Now}
+	} else {
+		v.Lacks.Note(node, spec, o, v.Now, awake)
+	}
+	key := stageLack(j, stage, "", lackHeard)
+	if heard := v.Lacks[key].heard; j.Spec.FromCommand && !slices.Contains(heard, node) {
+		v.Lacks[key] = Lack{Until: forever, heard: append(slices.Clip(heard), node)}
+	}
+}
+
+// Note records a refusal for all stages that need the same. If it is not known what was missing, everything that the stage needs counts
+// as missing.
+func (l Lacks) Note(node task.NodeID, spec *task.StageSpec, o task.Outcome, now task.Instant, awake time.Duration) {
+	missing := spec.MachineNeeds()
+	if found := spec.Lacked(o.Lacks, o.Message); slices.Contains(missing, found) {
+		missing = []task.Need{found}
+	}
+	for _, what := range missing {
+		l[needLack(spec, what, node)] = Lack{Until: awake + LackFor, What: what, Message: cmp.Or(o.Message, what.String()), at: now}
+	}
+}
+
+// searchOf returns the settings of a stage that decide whether a machine finds something. With another PATH, it may find the program.
+func searchOf(spec *task.StageSpec, what task.Need) string {
+	search := spec.User + strings.Join(spec.EnvFiles, "\n")
+	usesPath := what.Kind == task.NeedProgram || what.Kind == task.NeedShell
+	for _, v := range slices.Backward(spec.Env) { // a value may name the variables before it
+		isNamed := strings.Contains(what.Name+search, "${"+v.Name+"}")
+		if isNamed || usesPath && strings.EqualFold(v.Name, "PATH") {
+			search += "\n" + v.Name + "=" + v.Value
+		}
+	}
+	return search
+}
+
+// NeedsKey returns a text that is equal for the stages for which the same refusals count.
+func NeedsKey(spec *task.StageSpec) string {
+	return fmt.Sprint(task.Map(spec.MachineNeeds(), func(what task.Need) lackKey { return needLack(spec, what, "") }))
+}
+
+// of returns the latest refusal of a node for the things that all shards of a stage need, or nil.
+func (l Lacks) of(spec *task.StageSpec, node task.NodeID) (latest *Lack) {
+	if len(l) == 0 {
+		return nil
+	}
+	for _, what := range spec.MachineNeeds() {
+		latest = later(latest, l.get(needLack(spec, what, node)))
+	}
+	return latest
+}
+
+// later returns the later of two refusals. Each may be nil.
+func later(a, b *Lack) *Lack {
+	if a == nil || b != nil && b.at > a.at {
+		return b
+	}
+	return a
+}
+
+// mayAsk reports whether a stage that has no other machine tries one in spite of its refusal. Somebody may have installed the program
+// just before a new job. And lanjobs run ends a typed command only when each machine has refused that very job.
+func (v *View) mayAsk(j *fsm.Job, stage int, m *member, refusal *Lack) bool {
+	isNewer := j.Stages[stage].Opened > refusal.at
+	needsOwnAnswer := j.Spec.FromCommand && !slices.Contains(v.Lacks[stageLack(j, stage, "", lackHeard)].heard, m.id)
+	return m.node.Online && (isNewer || needsOwnAnswer) // PlaceIfAwake must not wake a machine only to ask it
+}
