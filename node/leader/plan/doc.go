@@ -23,7 +23,7 @@
 // Explain answers this question with the code of Place. It asks, in this order:
 //
 //	View.judgeStage     Is the machine available, and does it have what the job file requires?
-//	View.restrictions   Has this stage failed there? The table in restrictions.go has all rules for that.
+//	View.restrictions   Has the machine refused this stage, or failed in it? restrictions.go has all rules for that.
 //	placer.judgeShard   Is there room (resources.go, cards.go), and has this shard failed there (retry.go)? Is another machine better?
 //
 // The ledger keeps what has happened when a machine ran something: Stage.Setups and Stage.Failures. What a machine lacks is only in Lacks.

@@ -8,7 +8,7 @@ import (
 )
 
 // This file says why a machine that meets the requirements of a stage gets none of its shards, or only a few. View.restrictions is the
-// entry point for Place and for Explain, and the table in init has the rules.
+// entry point for Place and for Explain, and lists the rules.
 
 // Restriction is what one rule has found against a machine in a stage. The zero value means that no rule applies.
 type Restriction struct {
@@ -20,49 +20,6 @@ type Restriction struct {
 	Lack   Lack       // KindLacks, KindOverloaded: what was missing on the machine
 	Setup  *fsm.Setup // KindSetup: how the script has failed
 	Failed int        // KindOnlyFailed, KindFailureStreak: how many attempts have failed
-}
-
-// effect is what a rule does to a machine.
-type effect uint8
-
-const (
-	// unable excludes the machine, and tells the rules for other machines that it cannot take their work.
-	unable effect = iota
-	// avoided excludes the machine while another may do better.
-	avoided
-	// limited lets the machine run only some shards at once.
-	limited
-)
-
-// rule is one reason for a Restriction.
-type rule struct {
-	effect effect
-	check  func(stageOnMachine) (r Restriction, applies bool)
-}
-
-// rules is set by init, because some rules ask whether other machines are unable. Go refuses such a cycle in a declaration.
-var rules []rule
-
-func init() {
-	// The first rule that excludes a machine gives the reason. Each comment names the record that the rule reads, and what would go wrong
-	// without the rule.
-	rules = []rule{
-		// Stage.Setups. The machine would run a failing script again for each shard.
-		{unable, stageOnMachine.setupHasFailed},
-		// Lacks. The work would run on other files than the preferred ones, although a machine may have those.
-		{unable, stageOnMachine.hasFartherFiles},
-		// Lacks. Each shard would first fail on the machine that lacks the program, share or device.
-		{avoided, stageOnMachine.failedForLack},
-		// Stage.Failures. A broken machine is always free, and would use up the list.
-		{avoided, stageOnMachine.isPaused},
-		// Lacks. The machine would get the same shard at once, and give it back again. This is the last exclusion, because a stage
-		// may ignore it (View.mayAsk).
-		{unable, stageOnMachine.hasRefused},
-		// Lacks. The machine would run out of memory, disk space or processes again.
-		{limited, stageOnMachine.wasOverloaded},
-		// Stage.Failures. After each pause, a broken machine would fail a shard in every slot.
-		{limited, stageOnMachine.isOnProbation},
-	}
 }
 
 // stageOnMachine is what a rule judges.
@@ -78,84 +35,81 @@ func (v *View) restrictions(j *fsm.Job, stage int, node task.NodeID) (exclusion,
 	if st := &j.Stages[stage]; len(st.Setups)+len(st.Failures)+len(v.Lacks) == 0 {
 		return exclusion, limit // no rule has a record to read
 	}
-	for _, rule := range rules {
-		if rule.effect != limited && exclusion.kind != "" {
-			continue
-		}
-		r, applies := rule.check(stageOnMachine{v, j, stage, node})
-		switch {
-		case !applies:
-		case rule.effect != limited:
-			exclusion = r
-		case limit.kind == "" || r.most <= limit.most:
-			limit = r
-		}
+	s := stageOnMachine{v, j, stage, node}
+	onTrial := s.probation()
+	// The first rule that applies gives the reason. A refusal is the last, because a stage may ignore it (View.mayAsk).
+	exclusion = firstOf(s.setupHasFailed(), s.hasFartherFiles(), s.failedForLack(), s.isPaused(onTrial), s.hasRefused())
+	if onTrial.active { // after each pause, a broken machine would otherwise fail a shard in every slot
+		return exclusion, Restriction{kind: KindProbation, most: 1}
 	}
-	return exclusion, limit
+	return exclusion, restrictionFor(KindOverloaded, v.Lacks.inStage(j, stage, node, lackOverloaded))
 }
 
 // cannotStart reports whether a machine is excluded from a stage even if no other is better off.
 func (v *View) cannotStart(j *fsm.Job, stage int, node task.NodeID) bool {
-	for _, rule := range rules {
-		if rule.effect != unable {
-			continue
-		}
-		if _, applies := rule.check(stageOnMachine{v, j, stage, node}); applies {
-			return true
-		}
-	}
-	return false
+	s := stageOnMachine{v, j, stage, node}
+	return firstOf(s.setupHasFailed(), s.hasFartherFiles(), s.hasRefused()).kind != ""
 }
 
-func (s stageOnMachine) setupHasFailed() (Restriction, bool) {
+// firstOf returns the first result of a rule that applies.
+func firstOf(results ...Restriction) Restriction {
+	for i := range results {
+		if results[i].kind != "" {
+			return results[i]
+		}
+	}
+	return Restriction{}
+}
+
+// setupHasFailed keeps a machine from running a failing script again for each shard.
+func (s stageOnMachine) setupHasFailed() Restriction {
 	setup := s.failedSetup(s.job, s.stage, s.node)
 	if setup == nil {
-		return Restriction{}, false
+		return Restriction{}
 	}
-	return Restriction{kind: KindSetup, until: setup.Due, Setup: setup}, true
+	return Restriction{kind: KindSetup, until: setup.Due, Setup: setup}
 }
 
-func (s stageOnMachine) hasRefused() (Restriction, bool) {
-	lack := later(s.Lacks.inStage(s.job, s.stage, s.node, lackUnmet), s.Lacks.of(&s.job.Spec.Stages[s.stage], s.node))
-	r, applies := restrictionFor(KindLacks, lack)
-	r.refused = true
-	return r, applies
-}
-
-func (s stageOnMachine) hasFartherFiles() (Restriction, bool) {
+// hasFartherFiles keeps work from running on other files than the preferred ones, while a machine may have those.
+func (s stageOnMachine) hasFartherFiles() Restriction {
 	return restrictionFor(KindLacks, s.outdone(s.job, s.stage, wholeStage, s.node))
 }
 
-func (s stageOnMachine) failedForLack() (Restriction, bool) {
+// failedForLack keeps each shard from first failing on the machine that lacks the program, share or device.
+func (s stageOnMachine) failedForLack() Restriction {
 	lack := s.Lacks.inStage(s.job, s.stage, s.node, lackFailed)
 	if lack == nil || s.job.Spec.Stages[s.stage].Broadcast || !slices.ContainsFunc(s.members(), s.mayDoBetter) {
-		return Restriction{}, false
+		return Restriction{}
 	}
 	return restrictionFor(KindLacks, lack)
 }
 
-func (s stageOnMachine) isPaused() (Restriction, bool) {
-	st, until := &s.job.Stages[s.stage], s.probation().pausedUntil
-	if onlyFailed(st, s.node) {
-		return Restriction{kind: KindOnlyFailed, until: until, Failed: st.FailuresOn(s.node).OfTask}, until > s.Now
+// isPaused keeps a broken machine, which is always free, from using up the list.
+func (s stageOnMachine) isPaused(p probation) Restriction {
+	st := &s.job.Stages[s.stage]
+	switch {
+	case p.pausedUntil <= s.Now:
+		return Restriction{}
+	case onlyFailed(st, s.node):
+		return Restriction{kind: KindOnlyFailed, until: p.pausedUntil, Failed: st.FailuresOn(s.node).OfTask}
 	}
-	return Restriction{kind: KindFailureStreak, until: until, Failed: st.FailuresOn(s.node).Streak.Shards}, until > s.Now
+	return Restriction{kind: KindFailureStreak, until: p.pausedUntil, Failed: st.FailuresOn(s.node).Streak.Shards}
 }
 
-func (s stageOnMachine) wasOverloaded() (Restriction, bool) {
-	return restrictionFor(KindOverloaded, s.Lacks.inStage(s.job, s.stage, s.node, lackOverloaded))
-}
-
-func (s stageOnMachine) isOnProbation() (Restriction, bool) {
-	return Restriction{kind: KindProbation, most: 1}, s.probation().active
+// hasRefused keeps a machine from getting the same shard at once, and giving it back again.
+func (s stageOnMachine) hasRefused() Restriction {
+	lack := later(s.Lacks.inStage(s.job, s.stage, s.node, lackUnmet), s.Lacks.of(&s.job.Spec.Stages[s.stage], s.node))
+	r := restrictionFor(KindLacks, lack)
+	r.refused = lack != nil
+	return r
 }
 
 // restrictionFor returns the result of a rule that applies if there is a lack.
-func restrictionFor(kind Kind, lack *Lack) (Restriction, bool) {
+func restrictionFor(kind Kind, lack *Lack) Restriction {
 	if lack == nil {
-		return Restriction{}, false
+		return Restriction{}
 	}
-	return Restriction{kind: kind, most: lack.most, Lack: *lack}, true
+	return Restriction{kind: kind, most: lack.most, Lack: *lack}
 }
 
 // mayDoBetter reports whether the stage should be left to another machine, after this one has failed for a lack.
