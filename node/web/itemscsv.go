@@ -14,7 +14,6 @@ import (
 	"lanjobs/node/web/sheet"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
-	"lanjobs/task/text/paste"
 	"lanjobs/transport/stream"
 )
 
@@ -98,11 +97,7 @@ func (r *ItemReader) page(ctx context.Context, q TableQuery, after string) (*api
 	if after != "" {
 		query.Set("after", after)
 	}
-	list, err := r.List(ctx, apitype.ListItems.At(q.Job.ID).Where(query))
-	if apitype.UnknownRequest(err) {
-		return nil, task.NewProblem(task.ErrConflict, "The leader runs a version of lanjobs before 0.7.0, which has no table of items.", "To upgrade it, see: "+paste.Command("lanjobs help upgrade"))
-	}
-	return list, err
+	return r.List(ctx, apitype.ListItems.At(q.Job.ID).Where(query))
 }
 
 // tableFrom is like Table, after the first page was read.

@@ -152,7 +152,7 @@ func TestProcRunningClusterThatIsTooOldIsRefused(t *testing.T) {
 		was, leader := l.Using(old.Exe), l.Leader()
 		n := l.Others(leader)[0]
 		was.Ends(n, was.Submit(n, jobBefore), task.JobSucceeded, harness.Patience)
-		for _, command := range []string{"restart", "run -- true", "logs before -o json", "upgrade", "upgrade " + l.Exe} {
+		for _, command := range []string{"restart", "run -- true", "show before -o csv", "upgrade", "upgrade " + l.Exe} {
 			l.Want(n, exit.Conflict, advice, strings.Fields(command)...)
 		}
 		stranger := &harness.Member{Dir: filepath.Join(l.Dir, "d")}
