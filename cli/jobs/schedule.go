@@ -186,7 +186,8 @@ func removeSchedule(ctx context.Context, c *command.Call, s *apitype.ScheduleVie
 
 // resumedText says when a schedule runs again, and what may keep it from that, such as a run that lanjobs pause has paused.
 func resumedText(s *apitype.ScheduleView) string {
-	if s.State == "active" && s.Note != "" {
+	runsAgain := len(s.Next) > 0 || s.Schedule.After != ""
+	if runsAgain && s.Note != "" {
 		return nextRunText(s) + ". Note: " + s.Note
 	}
 	return nextRunText(s)
