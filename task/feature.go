@@ -74,6 +74,7 @@ var newUses = []Feature{
 	MissingCode,
 	MarkedRun,
 	NamedRecipe,
+	NamedProject,
 	{Key: "+ before the weekday of a cron expression", Level: 8, Used: func(s *Spec) bool { return s.Schedule != nil && strings.Contains(s.Schedule.Cron, "+") }},
 	{Key: "several # in a cron expression", Level: 9, Used: func(s *Spec) bool { return s.Schedule != nil && strings.Count(s.Schedule.Cron, "#") > 1 }},
 	{Key: "other in exit_codes", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Retry.ExitCodes) > 0 && st.Retry.ExitCodes[0].From < 0 })},

@@ -91,7 +91,12 @@ type Home struct {
 	Offer Sum `json:"offer,omitempty"`
 	// Waits says that lanjobs run waits there for the results, so nobody was told that the machine may sleep.
 	Waits bool `json:"waits,omitempty" codec:",omitempty" wire:"later"`
+	// Project is a hash of the path from which a job with reports has sent its files. It tells projects with the same test line apart.
+	Project Sum `json:"project,omitempty" codec:",omitempty" wire:"later"`
 }
+
+// NamedProject is the feature of Home.Project. No job is refused for it: below its level, the command leaves it out.
+var NamedProject = Feature{Key: "the folder of a job with reports", Level: 10, Used: func(s *Spec) bool { return s.Home.Project != "" }}
 
 // WaitingHome is the feature of Home.Waits. No job is refused for it: below its level, the command leaves it out.
 var WaitingHome = Feature{Key: "a command that waits for the results", Level: 7, Used: func(s *Spec) bool { return s.Home.Waits }}

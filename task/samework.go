@@ -63,6 +63,7 @@ var (
 		{"Home.Node", asRemark},
 		{"Home.Offer", ForTwin},
 		{"Home.Waits", asRemark},
+		{"Home.Project", ForAlert},
 		{"Dir", asRemark},
 		{"Source", asRemark},
 		{"FromCommand", ForDigest},

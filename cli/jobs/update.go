@@ -114,6 +114,7 @@ func (u *update) prepare(ctx context.Context) (json.RawMessage, error) {
 	u.spec.FromRun = origin.Of(u.old).IsFromRun() && u.job.Schedule == "" && v.Level >= task.MarkedRun.Level
 	waited := u.old.Home.Waits || u.old.HasReader()
 	u.spec.Home.Waits = waited && u.spec.HasResults() && v.Level >= task.WaitingHome.Level
+	u.spec.Home.Project = u.old.Home.Project
 	return json.Marshal(u.spec)
 }
 

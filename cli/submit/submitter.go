@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"path/filepath"
 	"slices"
 
 	"lanjobs/cli/client"
@@ -12,6 +13,7 @@ import (
 	"lanjobs/cli/loader"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/transfer"
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/given"
@@ -139,10 +141,11 @@ func (s *Submitter) postSpec(ctx context.Context, spec *task.Spec) (*apitype.Sub
 	return c.API.Write(ctx, post, limit)
 }
 
-// withOrigin returns a spec that says where it comes from, as far as a later retry or idempotency key needs that and the cluster can store it.
+// withOrigin returns a spec that says where it comes from, as far as a later retry, idempotency key or alert needs that and the cluster can store it.
 func (s *Submitter) withOrigin(ctx context.Context, spec *task.Spec) *task.Spec {
 	mustDeliver := s.FromRun && spec.HasResults() && spec.Schedule == nil
-	if !mustDeliver && spec.IdempotencyKey == "" {
+	isProject := spec.HasReports() && spec.Dir != "" && len(spec.AllFiles()) > 0
+	if !mustDeliver && !isProject && spec.IdempotencyKey == "" {
 		return spec
 	}
 	v, err := s.Call.RecentStatus(ctx)
@@ -152,5 +155,16 @@ func (s *Submitter) withOrigin(ctx context.Context, spec *task.Spec) *task.Spec 
 	marked := *spec
 	marked.FromRun = mustDeliver && v.Level >= task.MarkedRun.Level
 	given.NameRecipe(&marked, v.Level)
+	if isProject && v.Level >= task.NamedProject.Level {
+		marked.Home.Project = projectOf(spec.Dir)
+	}
 	return &marked
+}
+
+// projectOf returns task.Home.Project for a folder. A shell and cron may reach the same folder through different links.
+func projectOf(dir string) task.Sum {
+	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
+		dir = resolved
+	}
+	return filestore.SumOfText(dir)
 }

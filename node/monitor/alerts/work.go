@@ -11,10 +11,13 @@ import (
 )
 
 // work identifies what a job works on: the fields that count for task.ForAlert.
-type work [sha256.Size]byte
+type work struct {
+	sum     [sha256.Size]byte
+	project task.Sum
+}
 
-// ends returns the works whose failures a success of w ends.
-func (w work) ends() []work { return []work{w} }
+// ends returns the works whose failures a success of w ends. A job that an earlier version has submitted names no project.
+func (w work) ends() []work { return []work{w, {sum: w.sum}} }
 
 // works remembers the work of specs from one evaluation to the next, because a spec may be large.
 type works struct{ now, before map[*fsm.Spec]work }
@@ -44,7 +47,9 @@ func workOf(spec *task.Spec) work {
 	if spec.HasReports() { // its files are the code under test, which people edit between a red run and a green one
 		removeFiles(what)
 	}
-	return what.Sum()
+	project := what.Home.Project
+	what.Home.Project = ""
+	return work{what.Sum(), project}
 }
 
 // valuesOf returns the parameters that have a value, sorted by name. Whether a value was given or is the default makes no other work.

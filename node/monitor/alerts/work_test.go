@@ -68,6 +68,21 @@ func TestRunWithOtherValuesEndsNoAlertOfItsSchedule(t *testing.T) {
 	o.expect("", "closed job_failed")
 }
 
+func TestOnlyTheSameProjectEndsAnAlert(t *testing.T) {
+	in := func(project task.Sum) func(*task.Spec) {
+		return func(s *task.Spec) { s.Home.Project = project }
+	}
+	o := newOfficeAtLevel(t)
+	o.runOnce("pytest1", 1, in("shop"))
+	o.runOnce("pytest2", 0, in("blog"))
+	o.expect("job_failed job=pytest", "opened job_failed")
+	o.runOnce("pytest3", 0, in("shop"))
+	o.expect("", "closed job_failed")
+	o.runOnce("pytest4", 1, in("")) // before the upgrade
+	o.runOnce("pytest5", 0, in("shop"))
+	o.expect("", "opened job_failed, closed job_failed")
+}
+
 func TestSuccessOnOneMachineEndsNoAlertOfABroadcast(t *testing.T) {
 	on := func(all bool) work { return workOf(&task.Spec{Stages: []task.StageSpec{{Broadcast: all}}}) }
 	if on(true) == on(false) {
