@@ -5,7 +5,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync"
 )
 
 // Purpose is a reason to ask whether two jobs are the same work. The table below says which fields count for each.
@@ -143,13 +142,13 @@ var (
 // stages, and shares all other lists with s.
 func (s *Spec) Only(p Purpose) *Spec {
 	out := &Spec{Stages: Map(s.Stages, func(st StageSpec) StageSpec { return st.Only(p) })}
-	copyFields(out, s, specFields(), p)
+	copyFields(out, s, specFields, p)
 	return out.WithoutDates()
 }
 
 // Only returns a copy of the stage with only the fields that count for a purpose.
 func (s *StageSpec) Only(p Purpose) (out StageSpec) {
-	copyFields(&out, s, stageFields(), p)
+	copyFields(&out, s, stageFields, p)
 	return out
 }
 
@@ -174,8 +173,8 @@ type placedField struct {
 }
 
 var (
-	specFields  = sync.OnceValue(func() []placedField { return placeFields(reflect.TypeFor[Spec](), specRows) })
-	stageFields = sync.OnceValue(func() []placedField { return placeFields(reflect.TypeFor[StageSpec](), stageRows) })
+	specFields  = placeFields(reflect.TypeFor[Spec](), specRows)
+	stageFields = placeFields(reflect.TypeFor[StageSpec](), stageRows)
 )
 
 func placeFields(record reflect.Type, rows []fieldRow) (fields []placedField) {
