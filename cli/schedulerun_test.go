@@ -76,7 +76,9 @@ func TestLineIsRefusedIfAMachineIsTooOldForItsRuns(t *testing.T) {
 		{"--csv", "rows.csv", "--files", "{f}", "--", "cat", "{f}"},
 		{"--csv", "rows.csv", "--set", "files=['{f}']", "--", "cat", "{f}"},
 		{"--lines", "list", "--files", "{.}.yaml", "--", "cat", "{}"},
+		{"--each", "*.txt", "--files", "{.}.yaml", "--", "cat", "{}"},
 		{"job.yaml"},
+		{"own.yaml"},
 	}
 	for _, hasItems := range []bool{true, false} {
 		for _, level := range []int{task.SendingOwnFiles.Level - 1, task.SendingOwnFiles.Level} {
@@ -84,6 +86,7 @@ func TestLineIsRefusedIfAMachineIsTooOldForItsRuns(t *testing.T) {
 			b.api.view.Level = level
 			b.write("job.yaml", "name: j\nshards: {csv: rows.csv}\nreports: [out.xml]\nrun: date\n")
 			b.write("rows.csv", "")
+			b.write("own.yaml", "name: j\nshards: {csv: rows.csv}\nfiles: ['{f}']\nrun: date\n")
 			b.write("list", "")
 			if hasItems {
 				b.write("list", "job.txt\n")

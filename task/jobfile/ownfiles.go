@@ -27,7 +27,12 @@ const (
 func (a *attacher) takeOwnPatterns(s *scope, st *task.StageSpec) (own []*ownPattern) {
 	patterns, _ := s.values["files"].([]string)
 	table := cmp.Or(s.table, &itemlist.List{})
+	isEmptyNow := slices.ContainsFunc(a.diags.all, func(d task.Diagnostic) bool { return d.NoItems })
 	for i, written := range patterns {
+		if isEmptyNow && mayHavePlaceholder(written) { // the list of a schedule may get its items later
+			s.ownPatterns = append(s.ownPatterns, i)
+			continue
+		}
 		p := newOwnPattern(written, a.places.owner(s, fmt.Sprintf("files[%d]", i)), table)
 		mayBeMistyped := p.unknown != "" && st != nil && len(st.Items) > 0
 		if len(p.vars) == 0 && !mayBeMistyped || names.IsAbsolute(written) || a.matchesAsWritten(written) {
