@@ -84,12 +84,12 @@ func (v *View) QueueView(q *fsm.Queue) apitype.QueueView {
 // queuePosition counts the other jobs in a job's queue that have waiting work: ahead are those with a higher priority, beside those with the same
 // one. It returns nil if the job itself has no waiting work.
 func queuePosition(s *fsm.State, j *fsm.Job) (ahead, beside *int) {
-	if pending, _ := pendingOf(j); pending == 0 || j.Paused || j.State.Final() {
+	if pending, _ := pendingOf(j); pending == 0 || j.IsHeld() || j.State.Final() {
 		return nil, nil
 	}
 	ahead, beside = new(int), new(int)
 	unfinished(s, func(o *fsm.Job) {
-		if o == j || o.Paused || o.Queue() != j.Queue() || o.Priority < j.Priority {
+		if o == j || o.IsHeld() || o.Queue() != j.Queue() || o.Priority < j.Priority {
 			return
 		}
 		if pending, _ := pendingOf(o); pending == 0 {

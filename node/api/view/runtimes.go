@@ -114,7 +114,7 @@ func (e *estimator) estimate(out *apitype.JobView, j *fsm.Job, forecast *plan.Le
 	if earlier != nil && earlier.Started > 0 {
 		out.UsualSeconds = new(float64(earlier.Ended-earlier.Started) / 1000)
 	}
-	if j.State != task.JobRunning || j.Cancelling || j.Paused || len(out.Absent) > 0 {
+	if j.State != task.JobRunning || j.Cancelling || j.IsHeld() || len(out.Absent) > 0 {
 		return
 	}
 	var left float64

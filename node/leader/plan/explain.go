@@ -84,6 +84,8 @@ func (p *placer) forAll(j *fsm.Job, stage, shard int) Kind {
 		return KindBackoff
 	case j.Paused:
 		return KindJobPaused
+	case j.AwaitsTurn():
+		return KindTurn
 	case q.Paused:
 		return KindQueuePaused
 	case q.Room() == 0:

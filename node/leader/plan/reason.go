@@ -52,6 +52,7 @@ const (
 	KindNeeds       Kind = "needs"   // the shard's stage waits for another stage to finish
 	KindBackoff     Kind = "backoff" // the shard waits for its retry delay to pass
 	KindJobPaused   Kind = "job_paused"
+	KindTurn        Kind = "turn" // the job is a retry that waits for another run of its schedule
 	KindQueuePaused Kind = "queue_paused"
 	KindQueueFull   Kind = "queue_full"
 	KindParallelism Kind = "parallelism"

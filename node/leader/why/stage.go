@@ -97,6 +97,9 @@ func (s *Stage) generalReason(kind plan.Kind, k int) (why, fix string) {
 		return s.retryIn(s.stage.At(k)) + s.attemptsUsed(s.stage.At(k)), paste.Command("lanjobs retry %s", j.ID)
 	case plan.KindJobPaused:
 		return "the job is paused", paste.Command("lanjobs resume %s", j.ID)
+	case plan.KindTurn:
+		other := s.CurrentRun(j.Schedule)
+		return fmt.Sprintf("waits for run %s of its schedule", other), "wait, or stop that run: " + paste.Command("lanjobs cancel %s", other)
 	case plan.KindQueuePaused:
 		return "queue " + q.Name + " is paused", paste.Command("lanjobs queue resume %s", q.Name)
 	case plan.KindQueueFull:

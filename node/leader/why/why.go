@@ -59,7 +59,7 @@ const maxNotes = 500
 // Note returns the most important thing to know about a job: why it waits, or what to do next. "" means that all is well.
 func (e *Explainer) Note(j *fsm.Job) string {
 	absent, note := e.Absences(j), e.stateNote(j)
-	if hint := e.FailureHint(j); hint != "" && !j.Paused {
+	if hint := e.FailureHint(j); hint != "" && !j.IsHeld() {
 		note = strings.TrimSuffix(hint+"; "+failureFix(j)+"; "+note, "; ")
 	}
 	if len(absent) == 0 {
@@ -87,6 +87,8 @@ func (e *Explainer) stateNote(j *fsm.Job) string {
 		return fmt.Sprintf("is being cancelled: %s to stop", wording.Count(active, "shard"))
 	case j.Paused:
 		return "is paused: " + paste.Command("lanjobs resume %s", j.ID)
+	case j.AwaitsTurn():
+		return fmt.Sprintf("waits for run %s of its schedule", e.CurrentRun(j.Schedule))
 	case active > 0 && failed > 0:
 		return strings.TrimSuffix(wording.Count(failed, "dead shard")+"; "+e.frozenNote(j), "; ")
 	case active > 0:

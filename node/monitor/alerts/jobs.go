@@ -27,7 +27,7 @@ func jobSlow(l *scan) {
 	l.reportSlowRuns()
 	looked := 0
 	for _, j := range l.live {
-		if j.State != task.JobRunning || j.Paused || l.Uptime-j.StartedUptime <= minDelay || l.isScheduled(j) {
+		if j.State != task.JobRunning || j.IsHeld() || l.Uptime-j.StartedUptime <= minDelay || l.isScheduled(j) {
 			continue
 		}
 		looked++
