@@ -82,6 +82,7 @@ func newFakeAPI(t *testing.T) *fakeAPI {
 	f.Reply(apitype.ListJobs, f.listJobs)
 	f.on(apitype.GetJob, f.findJob, func(j *fakeJob, _ *http.Request) apitype.JobView { return j.view })
 	f.on(apitype.CancelJob, f.findJob, f.cancel)
+	f.Reply(apitype.PreviewRetry, func(*http.Request) apitype.RetryPreview { return apitype.RetryPreview{} })
 	f.on(apitype.RetryJob, f.findJob, func(j *fakeJob, _ *http.Request) apitype.JobView { j.view.State = task.JobRunning; return j.view })
 	f.on(apitype.ListShards, f.findJob, f.listShards)
 	f.on(apitype.ExplainShards, f.findJob, func(*fakeJob, *http.Request) apitype.List[apitype.WhyView] {
