@@ -92,9 +92,9 @@ func (e shardEdit) stopsItself(o task.Outcome) bool {
 	return true
 }
 
-// isAboutAsLong reports whether two times differ by at most a fifth of the longer one, or by 10 seconds.
+// isAboutAsLong reports whether two times differ by at most a fifth of the longer one, or by 5 seconds.
 func isAboutAsLong(a, b task.Millis) bool {
-	return max(a-b, b-a) <= max(max(a, b)/5, 10*task.Second)
+	return max(a-b, b-a) <= max(max(a, b)/5, 5*task.Second)
 }
 
 // unprovenReason explains the failure of a shard whose last attempt has exited with 0 after a stop. Apply stores it, so the words must stay.

@@ -110,6 +110,7 @@ func TestReadersOfPipesFinish(t *testing.T) {
 			`exec > >(` + slowCopy + `); sleep 600 & tail -f /dev/null & echo whole`,
 			`echo whole > >(` + slowCopy + `); tail -f /dev/null | grep x &`,
 			`exec > >(` + slowCopy + `); echo whole; exit 3`,
+			`sleep 600 & echo whole > >(sleep 0.2; kill -0 $! && cat > "$OUT/copy")`, // a reader may need another program
 		} {
 			spec, out := withOut(b, text)
 			spec.Stages[0].Shell = "bash"
@@ -121,6 +122,38 @@ func TestReadersOfPipesFinish(t *testing.T) {
 			b.nothingLeft(x)
 		}
 	})
+}
+
+func TestAKillIsNotTheEndOfABackgroundPipeline(t *testing.T) {
+	t.Parallel()
+	needPrograms(t, "bash")
+	b := newBench(t)
+	const pipeline = `(echo half; sleep 600; :) | (cat > "$OUT/part"; mv "$OUT/part" "$OUT/final") & until [ -s "$OUT/part" ]; do sleep 0.01; done`
+	for _, text := range []string{pipeline, `exec 2> >(cat); ` + pipeline} {
+		spec, out := withOut(b, text)
+		spec.Stages[0].Shell = "bash"
+		spec.Stages[0].Lease.StopGrace = task.Hour
+		x, e := b.run(spec)
+		if exists(out+"/final") || e.Outcome.AfterStop != "" {
+			t.Errorf("%s: half of the data became the final file: %+v", text, e.Outcome)
+		}
+		b.nothingLeft(x)
+	}
+}
+
+func TestTheCopiesOfZshFinish(t *testing.T) {
+	t.Parallel()
+	needPrograms(t, "zsh")
+	b := newBench(t)
+	spec, out := withOut(b, `seq 20000 > >(sleep 0.3; cat > "$OUT/copy") > "$OUT/plain"`)
+	spec.Stages[0].Shell = "zsh"
+	spec.Stages[0].Lease.StopGrace = task.Hour
+	b.run(spec)
+	for _, name := range []string{"/copy", "/plain"} {
+		if lines := strings.Count(content(out+name), "\n"); lines != 20000 {
+			t.Errorf("%s has %d lines", name, lines)
+		}
+	}
 }
 
 func TestAReaderThatDoesNotFinish(t *testing.T) {

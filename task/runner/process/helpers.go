@@ -17,33 +17,26 @@ var gnupgAgents = []string{"gpg-agent", "dirmngr", "keyboxd", "scdaemon"}
 // IsSharedAgent reports whether a detached process serves all programs of its user, who find it at a fixed address. Any task may be using
 // it, whichever has started it.
 func IsSharedAgent(p Info) bool {
-	switch p.Name {
-	case "ssh-agent": // without -a, only the task that has started it knows its socket
-		return slices.ContainsFunc(readArguments(p.PID), func(arg string) bool { return strings.HasPrefix(arg, "-a") })
-	case "ssh": // control_persist_detach in OpenSSH's ssh.c gives the master of ControlPersist this title
+	if p.Name == "ssh" { // control_persist_detach in OpenSSH's ssh.c gives the master of ControlPersist this title
 		return slices.ContainsFunc(readArguments(p.PID), func(arg string) bool { return strings.Contains(arg, "[mux]") })
-	case "adb", "sccache":
-		return true
 	}
 	return slices.Contains(gnupgAgents, p.Name)
 }
 
-// SplitAgents takes the shared agents, with the other members of their sessions, out of the processes of a command. One that is still in the
-// command's session has not detached itself, and belongs to the command.
+// SplitAgents takes the shared agents, with their descendants, out of the processes of a command. One that has a parent among them, or is in
+// the command's session, has not detached itself, and belongs to the command.
 func SplitAgents(procs []Info, session int) (own, agents []Info) {
 	isOfAgent := map[int]bool{}
-	for _, p := range procs {
-		if p.SID != session && IsSharedAgent(p) {
-			isOfAgent[p.SID] = true
+	for _, tree := range treesOf(procs) {
+		if tree[0].SID == session || !IsSharedAgent(tree[0]) {
+			continue
+		}
+		agents = append(agents, tree...)
+		for _, p := range tree {
+			isOfAgent[p.PID] = true
 		}
 	}
-	for _, p := range procs {
-		if isOfAgent[p.SID] {
-			agents = append(agents, p)
-		} else {
-			own = append(own, p)
-		}
-	}
+	own = slices.DeleteFunc(slices.Clone(procs), func(p Info) bool { return isOfAgent[p.PID] })
 	return own, agents
 }
 

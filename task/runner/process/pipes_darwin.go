@@ -1,6 +1,7 @@
 package process
 
 import (
+	"encoding/binary"
 	"sync"
 
 	"github.com/ebitengine/purego"
@@ -8,6 +9,15 @@ import (
 
 // pipeInfo is PROC_PIDFDPIPEINFO of XNU's bsd/sys/proc_info.h. The call fails for a descriptor that is no pipe.
 const pipeInfo = 6
+
+// The offsets of fields in its answer, a struct pipe_fdinfo.
+const (
+	openFlagsAt  = 0
+	handleAt     = 160
+	peerHandleAt = 168
+)
+
+const openForWriting = 2 // FWRITE
 
 // descriptorInfo returns proc_pidfdinfo of libproc, which returns 0 after an error. It is nil if the system lacks it.
 var descriptorInfo = sync.OnceValue(func() (call func(pid, fd, flavor int32, buffer *byte, size int32) int32) {
@@ -23,15 +33,27 @@ var descriptorInfo = sync.OnceValue(func() (call func(pid, fd, flavor int32, buf
 	return call
 })
 
-// hasPipeAsInput reports whether the standard input of a process is a pipe without a name.
-func hasPipeAsInput(pid int) bool {
+// pipesOf returns the pipes without a name that a process has open.
+func pipesOf(pid int) (ends []pipeEnd, isHidden bool) {
 	call := descriptorInfo()
-	buffer := make([]byte, 1024) // struct pipe_fdinfo is far smaller
-	return call != nil && call(int32(pid), 0, pipeInfo, &buffer[0], int32(len(buffer))) > 0
+	if call == nil {
+		return nil, false
+	}
+	info := make([]byte, 1024) // far more than it needs
+	for fd := range maxDescriptors {
+		if call(int32(pid), int32(fd), pipeInfo, &info[0], int32(len(info))) < peerHandleAt+8 {
+			continue
+		}
+		bothEnds := binary.NativeEndian.Uint64(info[handleAt:]) ^ binary.NativeEndian.Uint64(info[peerHandleAt:])
+		writes := binary.NativeEndian.Uint32(info[openFlagsAt:])&openForWriting != 0
+		ends = append(ends, pipeEnd{fd: fd, id: pipeID(bothEnds), writes: writes})
+	}
+	return ends, false
 }
 
-// readsNamedPipe always returns false on macOS.
-func readsNamedPipe(int) bool { return false }
+// On macOS, every program with a pipe as its input counts as a reader.
 
-// isWritingItsEnd always returns false on macOS.
-func isWritingItsEnd(int) bool { return false }
+func isInBackground(int) bool { return false }
+func isWorking(int) bool      { return false }
+func hasClosedInput(int) bool { return false }
+func hasUnreadInput(int) bool { return false }

@@ -5,52 +5,72 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
 )
 
-func descriptorsOf(pid int) string { return "/proc/" + strconv.Itoa(pid) + "/fd/" }
-
-// hasPipeAsInput reports whether the standard input of a process is a pipe without a name.
-func hasPipeAsInput(pid int) bool {
-	target, _ := os.Readlink(descriptorsOf(pid) + "0") // empty if the process has ended, or hides its files
-	return strings.HasPrefix(target, "pipe:")
+func descriptorOf(pid, fd int) string {
+	return "/proc/" + strconv.Itoa(pid) + "/fd/" + strconv.Itoa(fd)
 }
 
-// maxDescriptors limits the search for a named pipe. Shells and filters open theirs early.
-const maxDescriptors = 16
-
-// readsNamedPipe reports whether a process has a named pipe open only for reading.
-func readsNamedPipe(pid int) bool {
+// pipesOf returns the pipes that a process has open, and reports whether it hides its files.
+func pipesOf(pid int) (ends []pipeEnd, isHidden bool) {
 	for fd := range maxDescriptors {
-		path := descriptorsOf(pid) + strconv.Itoa(fd)
+		path := descriptorOf(pid, fd)
 		link, err := os.Lstat(path) // its mode says how the file was opened
-		if err != nil || link.Mode().Perm()&0o600 != fs.FileMode(0o400) {
+		if errors.Is(err, fs.ErrPermission) {
+			return nil, true
+		}
+		if err != nil {
 			continue
 		}
-		target, _ := os.Readlink(path)
-		if strings.HasPrefix(target, "/") && isPipe(path) {
+		var stat unix.Statx_t
+		err = unix.Statx(unix.AT_FDCWD, path, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE|unix.STATX_INO, &stat) // asks no share, which may hang
+		if err != nil || stat.Mode&unix.S_IFMT != unix.S_IFIFO {
+			continue
+		}
+		target, _ := os.Readlink(path) // pipe:[NUMBER] for one without a name
+		ends = append(ends, pipeEnd{fd: fd, id: pipeID(stat.Ino), isNamed: filepath.IsAbs(target), writes: link.Mode()&0o200 != 0})
+	}
+	return ends, false
+}
+
+// isInBackground reports whether a shell seems to have started a process with &. POSIX lets such a process ignore SIGQUIT.
+func isInBackground(pid int) bool { return ignores(pid, unix.SIGQUIT) }
+
+// isWorking reports whether a thread of a process wants to run, or waits for a disk.
+func isWorking(pid int) bool {
+	threads, _ := filepath.Glob("/proc/" + strconv.Itoa(pid) + "/task/*/stat") // fails only for an invalid pattern
+	for _, path := range threads {
+		stat, _ := os.ReadFile(path) // empty if the thread has ended
+		state := stat[bytes.LastIndexByte(stat, ')')+1:]
+		if bytes.HasPrefix(state, []byte(" R")) || bytes.HasPrefix(state, []byte(" D")) {
 			return true
 		}
 	}
 	return false
 }
 
-// isPipe asks no file server, because a share may hang.
-func isPipe(path string) bool {
-	var stat unix.Statx_t
-	err := unix.Statx(unix.AT_FDCWD, path, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE, &stat)
-	return err == nil && stat.Mode&unix.S_IFMT == unix.S_IFIFO
+func hasClosedInput(pid int) bool {
+	_, err := os.Lstat(descriptorOf(pid, 0))
+	return errors.Is(err, fs.ErrNotExist)
 }
 
-// isWritingItsEnd reports whether a process has closed its standard input, and has not come to rest since. A filter such as zstd closes its
-// input before its output.
-func isWritingItsEnd(pid int) bool {
-	_, err := os.Lstat(descriptorsOf(pid) + "0")
-	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // empty if the process has ended
-	state := string(stat[bytes.LastIndexByte(stat, ')')+1:])
-	isBusy := strings.HasPrefix(state, " R") || strings.HasPrefix(state, " D")
-	return isBusy && errors.Is(err, fs.ErrNotExist)
+// hasUnreadInput reports whether the standard input of a process is a pipe that holds data.
+func hasUnreadInput(pid int) bool {
+	path := descriptorOf(pid, 0)
+	target, err := os.Readlink(path)
+	if err != nil || !strings.HasPrefix(target, "pipe:") {
+		return false
+	}
+	fd, err := unix.Open(path, unix.O_RDONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return false
+	}
+	defer unix.Close(fd)
+	unread, _ := unix.IoctlGetInt(fd, unix.TIOCINQ) // 0 after an error
+	return unread > 0
 }

@@ -134,11 +134,16 @@ func Read(pid int) (Info, bool) {
 
 // ignoresTerm reports whether SIGTERM does nothing to a process, because it ignores the signal or has ended.
 func ignoresTerm(pid int) bool {
+	hasEnded := func() bool { return IsZombie(pid) && !Ending(pid) }
+	return ignores(pid, unix.SIGTERM) || hasEnded()
+}
+
+func ignores(pid int, sig syscall.Signal) bool {
 	status, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/status") // empty if the process is gone
 	_, rest, _ := strings.Cut(string(status), "\nSigIgn:")
 	mask, _, _ := strings.Cut(rest, "\n")
 	ignored, _ := strconv.ParseUint(strings.TrimSpace(mask), 16, 64)
-	return ignored&(1<<(unix.SIGTERM-1)) != 0 || IsZombie(pid) && !Ending(pid)
+	return ignored&(1<<(sig-1)) != 0
 }
 
 // readArguments returns the command line of a process, or nothing if it has ended.
