@@ -104,7 +104,21 @@ func (p namePattern) matches(name string) bool {
 		return asSpelled
 	}
 	asComposed, _ := path.Match(p.composed, composed(name))
-	return asComposed
+	return asComposed && !p.excludesLetterOf(name)
+}
+
+// excludesLetterOf reports whether a class such as [^a-z] rules out a name with u and two dots. It must, because [a-z] takes that name.
+func (p namePattern) excludesLetterOf(name string) bool {
+	if !strings.Contains(p.spelled, "[^") {
+		return false
+	}
+	matches, _ := path.Match(withoutAccents(p.spelled), withoutAccents(name))
+	return !matches
+}
+
+// withoutAccents replaces each character with the first one of its decomposed spelling.
+func withoutAccents(text string) string {
+	return strings.Map(func(r rune) rune { return []rune(norm.NFD.String(string(r)))[0] }, composed(text))
 }
 
 // matchesAny reports whether the pattern matches an entry of a folder.
