@@ -49,9 +49,11 @@ func (t *target) review(l *line, stored *task.Spec) (notes []string) {
 	}
 	stage, first := &stored.Stages[0], cmp.Or(l.asCronie, l)
 	command := t.command(l)
-	hasFirstCommand := slices.Equal(stage.Command, commandOf(first, t.environment(first), mayHaveBackground().MatchString(first.script)))
+	isOf070 := slices.Equal(stage.Command, waitingCommandOf(first, t.environment(first)))
+	isOf080 := goesOnAfterBackground(l.script) && slices.Equal(stage.Command, commandOf(l, t.environment(l), ""))
+	hasEarlierCommand := isOf070 || isOf080
 	var flags []string
-	if hasFirstCommand && !slices.Equal(stage.Command, command) {
+	if hasEarlierCommand && !slices.Equal(stage.Command, command) {
 		flags = setCommand(command)
 	}
 	if stored.Schedule.Cron == first.when && first.when != l.when {
@@ -68,7 +70,7 @@ func (t *target) review(l *line, stored *task.Spec) (notes []string) {
 		notes = append(notes, fmt.Sprintf("an earlier import has made %s, and it differs from what cron does with this line. To correct that: %s",
 			stored.Name, editCommand(stored.Name, flags...)))
 	}
-	isUnedited := hasFirstCommand || slices.Equal(stage.Command, command)
+	isUnedited := hasEarlierCommand || slices.Equal(stage.Command, command)
 	acceptsOne := stage.Retry.ExitCodes.Meaning(1) == task.ExitOK
 	if note := t.exitCodeNote(l, stored.Name); note != "" && isUnedited && !acceptsOne {
 		notes = append(notes, note)

@@ -1,15 +1,19 @@
 package crontab
 
 import (
+	"os/exec"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/revise"
 	"lanjobs/task/runline"
+	"lanjobs/task/system/systemtest"
 	"lanjobs/task/text/paste"
 )
 
@@ -95,6 +99,38 @@ func TestDaemonOutlivesItsRunIfTheClusterAllows(t *testing.T) {
 	for _, h := range []*house{h, fresh} {
 		if !h.specs["backup-nas"].Stages[0].LeaveRunning || h.script("backup-nas") != keepAlive {
 			t.Errorf("%+v", h.specs["backup-nas"].Stages[0])
+		}
+	}
+}
+
+// The end of a run that has failed stops what the run has left behind.
+func TestRunThatFailsWaitsForItsBackground(t *testing.T) {
+	systemtest.NeedPrograms(t, "sh")
+	const line = "true & (exit $1)"
+	h := newHouse()
+	name := h.add("@daily " + line).items[0].spec.Name
+	for code, want := range map[int]string{0: "", 3: "waits\n"} {
+		cmd := exec.Command("sh", "-c", "wait() { echo waits; }; "+h.script(name), "sh", strconv.Itoa(code))
+		out, _ := cmd.CombinedOutput()
+		if got := cmd.ProcessState.ExitCode(); got != code || string(out) != want {
+			t.Errorf("%s: exit %d and %q, want %d and %q", h.script(name), got, out, code, want)
+		}
+	}
+	if shown := origin.Of(h.specs[name]).Summary(); shown != line {
+		t.Errorf("the schedule shows %s", shown)
+	}
+
+	h.specs[name].Stages[0].Command[2] = line // as 0.8.0 has imported it
+	if notes := h.add("@daily " + line).notes(); !strings.Contains(notes, "|| wait") {
+		t.Errorf("notes: %s", notes)
+	}
+}
+
+func TestOnlyALineThatGoesOnAfterItsBackgroundCanFailBesideIt(t *testing.T) {
+	for script, want := range map[string]bool{"a & b": true, "for i in 1 2; do a & done; b": true, "a; b &": false, "pgrep a || (a &)": false,
+		"a & b & wait": false, "a & b | c &": false, "a && b": false} {
+		if goesOnAfterBackground(script) != want {
+			t.Errorf("%s: want %v", script, want)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/jobfile"
+	"lanjobs/task/origin"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
 )
@@ -140,19 +141,34 @@ var mayHaveBackground = lazy(`(^|[^&<>|\\])&([^&]|$)`)
 var bourneShells = []string{"sh", "dash", "bash", "zsh", "ksh", "ash"}
 
 // command returns the value of the key command for a line. The shell does not wait for what the author has started with &, since that
-// may be a daemon. It does if the end of the run would stop that.
+// may be a daemon. It does if the end of the run would stop that: after a failure, or in a cluster without leave_running.
 func (t *target) command(l *line) []string {
+	env := t.environment(l)
 	leavesRunning := t.stopsDaemons == "" && hasBackground(l.script)
-	return commandOf(l, t.environment(l), mayHaveBackground().MatchString(l.script) && !leavesRunning)
+	switch {
+	case !leavesRunning:
+		return waitingCommandOf(l, env)
+	case goesOnAfterBackground(l.script):
+		return commandOf(l, env, origin.WaitAfterFailure)
+	}
+	return commandOf(l, env, "")
 }
 
-// commandOf is like command. If waits is set, the shell waits for the commands in its background.
-func commandOf(l *line, env map[string]string, waits bool) []string {
+// waitingCommandOf is like command, but the shell always waits for the commands in its background.
+func waitingCommandOf(l *line, env map[string]string) []string {
+	if mayHaveBackground().MatchString(l.script) {
+		return commandOf(l, env, origin.WaitAlways)
+	}
+	return commandOf(l, env, "")
+}
+
+// commandOf is like command. A Bourne shell runs trap before the line.
+func commandOf(l *line, env map[string]string, trap string) []string {
 	script, shell := l.script, env["SHELL"]
 	_, _, variables := divide(env)
 	isBourne := slices.Contains(bourneShells, path.Base(shell))
-	if isBourne && waits {
-		script = "trap wait EXIT; " + script
+	if isBourne {
+		script = trap + script
 	}
 	isOnlyShell := isBourne && l.input == "" && len(variables) == 0
 	if strings.HasPrefix(script, "~/") && !isOnlyShell {

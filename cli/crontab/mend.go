@@ -38,6 +38,27 @@ func hasBackground(script string) bool {
 	return slices.ContainsFunc(everyStatement(parseScript(script)), func(s *syntax.Stmt) bool { return s.Background })
 }
 
+// goesOnAfterBackground reports whether a script ends with a command that can fail while an earlier one still runs in the background.
+func goesOnAfterBackground(script string) bool {
+	list := parseScript(script)
+	if len(list) == 0 {
+		return false
+	}
+	last := list[len(list)-1]
+	if last.Background || isWait(last) {
+		return false
+	}
+	all := everyStatement(list)
+	lastStart := all[len(all)-1].Pos()
+	return slices.ContainsFunc(all, func(s *syntax.Stmt) bool { return s.Background && !s.End().After(lastStart) })
+}
+
+// isWait reports whether a statement waits for all commands in the background.
+func isWait(s *syntax.Stmt) bool {
+	call, isCall := s.Cmd.(*syntax.CallExpr)
+	return isCall && len(call.Args) == 1 && call.Args[0].Lit() == "wait"
+}
+
 // flaw is a way in which an exit code misleads. Its text says so, and ends with a clause that the edit completes.
 type flaw string
 

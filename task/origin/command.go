@@ -145,9 +145,17 @@ func (o Origin) cronLine() (line cronLine, found bool) {
 		return line, false
 	}
 	line.shell = words[0]
-	line.script = strings.TrimPrefix(strings.TrimPrefix(words[2], " "), "trap wait EXIT; ")
+	line.script = strings.TrimPrefix(words[2], " ")
+	line.script = strings.TrimPrefix(line.script, WaitAlways)
+	line.script = strings.TrimPrefix(line.script, WaitAfterFailure)
 	return line, true
 }
+
+// An import may put one of these traps before a line of a crontab, so that the shell waits for the commands in its background.
+const (
+	WaitAlways       = "trap wait EXIT; "
+	WaitAfterFailure = "trap '[ $? = 0 ] || wait' EXIT; "
+)
 
 // cronInput returns the text that the first four words of a command pipe into the others.
 func cronInput(words []string) (input string, found bool) {
