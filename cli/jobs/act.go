@@ -245,7 +245,7 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	}
 	v, err := c.API.Write(ctx, apitype.RetryJob.At(j.ID).With(body), client.Limit(client.TryTimeout+task.TimeToSend(len(body.Spec))))
 	if err != nil {
-		return explainRefusedRetry(ctx, c, body, err)
+		return err
 	}
 	text := retriedText(v)
 	if c.Flags.Bool("keep-order") {

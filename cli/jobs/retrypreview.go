@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
@@ -50,23 +49,4 @@ func previewRetry(ctx context.Context, c *command.Call, j *apitype.JobView, body
 		return &apitype.RetryPreview{}, nil
 	}
 	return c.API.Read(ctx, apitype.PreviewRetry.At(j.ID).With(body), client.Limit(client.TryTimeout+task.TimeToSend(len(body.Spec))))
-}
-
-// explainRefusedRetry replaces the error of a node that does not know keep_finished. It returns other errors as they are.
-func explainRefusedRetry(ctx context.Context, c *command.Call, body apitype.RetryBody, err error) error {
-	if !apitype.AddedKeepFinished.Unknown(err) {
-		return err
-	}
-	return cmp.Or(checkCanKeep(ctx, c, body), err)
-}
-
-// checkCanKeep returns an error if the retry has --keep-finished, and a machine is too old for that.
-func checkCanKeep(ctx context.Context, c *command.Call, body apitype.RetryBody) error {
-	if !body.KeepFinished {
-		return nil
-	}
-	if p := c.API.Unsupported(ctx, task.KeepFinished); p != nil {
-		return p
-	}
-	return nil
 }

@@ -177,7 +177,7 @@ func (s *StoredLine) launcherFor(ctx context.Context, line *scheduledLine) (*tas
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(line.checkVersion(), s.checkRun(ctx, line, each)); err != nil {
+	if err := s.checkRun(ctx, line, each); err != nil {
 		return nil, err
 	}
 	return line.launcherOf(ctx, each)

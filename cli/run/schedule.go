@@ -1,7 +1,6 @@
 package run
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -148,7 +147,7 @@ func (s *scheduledLine) launcherJob(ctx context.Context) (*task.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(s.checkVersion(), s.executorOf(each).try(ctx)); err != nil {
+	if err := s.executorOf(each).try(ctx); err != nil {
 		return nil, err
 	}
 	return s.launcherOf(ctx, each)

@@ -18,7 +18,6 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/apitype"
 	"lanjobs/task/jobfile"
-	"lanjobs/task/recipe"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/users"
 	"lanjobs/task/system/macos"
@@ -108,19 +107,6 @@ func (e *Executor) outline(ctx context.Context) (*task.Spec, error) {
 		return nil, err
 	}
 	return s.Outline, nil
-}
-
-// checkVersion refuses a line that the node of this machine could not read. Its program repeats the line, whatever the other machines have.
-func (s *scheduledLine) checkVersion() error {
-	r := s.request
-	excludes := func(word string) bool { return strings.HasPrefix(word, recipe.Exclude+"=") }
-	isVideo := len(r.Operands) > 0 && r.Operands[0] == recipe.VideoName
-	needsNewNode := r.Results.KeepReplaced != "" || isVideo && slices.ContainsFunc(r.Operands, excludes)
-	if needsNewNode && submit.IsBefore070(s.self) {
-		return task.NewProblem(task.ErrConflict, "--keep-replaced and exclude need lanjobs 0.7.0, but the node of this machine has "+s.self.Version+".",
-			"Upgrade it first: "+paste.Command("lanjobs help upgrade"))
-	}
-	return nil
 }
 
 // checkFolder refuses a schedule whose task cannot start in its folder on this machine.

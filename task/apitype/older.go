@@ -33,6 +33,5 @@ var (
 
 // Added parameters and fields, with the fallback for each.
 var (
-	AddedStaysOff     = Addition{task.ErrInvalid} // StopBody.StaysOff: leave it out. It stays, because lanjobs stop must work with every release
-	AddedKeepFinished = Addition{task.ErrInvalid} // RetryBody.KeepFinished: name the machines to upgrade
+	AddedStaysOff = Addition{task.ErrInvalid} // StopBody.StaysOff: leave it out. It stays, because lanjobs stop must work with every release
 )

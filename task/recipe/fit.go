@@ -33,11 +33,6 @@ func videoStep(st *task.StageSpec) string {
 	return ""
 }
 
-// RefusesDamage reports whether a job fails for a video that lacks a part. film converts it.
-func RefusesDamage(spec *task.Spec) bool {
-	return callsVideo(spec) && slices.ContainsFunc(spec.Params, func(p task.Param) bool { return p.Name == "allow_incomplete" && p.Value == "false" })
-}
-
 // isFilm goes by the parameters, because --set can change the name.
 func isFilm(spec *task.Spec) bool {
 	return spec.BuiltIn && callsVideo(spec) && !slices.ContainsFunc(spec.Params, func(p task.Param) bool { return p.Name == "compatible" })
