@@ -174,6 +174,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.kept()
 	later.reports()
 	later.stops()
+	later.turns()
 	later.unwatched(apply)
 	later.bound(apply)
 	var log []byte

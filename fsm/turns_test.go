@@ -183,3 +183,16 @@ func TestHistoriesOfRetriesAgreeWithTheModel(t *testing.T) {
 		t.Errorf("the histories have only the turns %v", seen)
 	}
 }
+
+// turns adds a retry that waits for another one.
+func (w laterWork) turns() {
+	schedule := scheduled("nights", task.OverlapSkip, stage("main", 1))
+	w.must(schedule)
+	var retries []Command
+	for night := range int64(2) {
+		run := due("nights", w.s.Wall+night+1)
+		w.must(run, &CancelJob{Job: run.Job})
+		retries = append(retries, &RetryJob{Job: run.Job})
+	}
+	w.must(retries...)
+}

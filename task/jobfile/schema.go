@@ -308,7 +308,7 @@ var scheduleKeys = []key{
 }
 
 var resourceKeys = []key{
-	{name: "cpu", kind: kindCPU, in: inSub, def: "1", doc: "CPU cores, 0.001-1024; 0.5 = half of one", like: "cpu: 0.5", also: []string{"cpus", "cores"}},
+	{name: "cpu", kind: kindCPU, in: inSub, def: "1", doc: "CPU cores, 0.001-1024; 0.5 = half of one; if written, it also sets OMP_NUM_THREADS", like: "cpu: 0.5", also: []string{"cpus", "cores"}},
 	{name: "memory", kind: kindSize, in: inSub, def: "0", doc: "memory to reserve, such as 512Mi or 4Gi; 0 = none", like: "memory: 4Gi", also: []string{"mem", "ram"}},
 	{name: "gpu", kind: kindGPU, in: inSub, def: "0", doc: "GPUs to reserve: 1, 2, or 0.25 for a quarter of one; 0 = none", like: "gpu: 1", also: []string{"gpus", "num_gpus", "nvidia.com/gpu", "amd.com/gpu"}},
 	{name: "gpu_memory", kind: kindSize, in: inSub, def: "0", doc: "instead of gpu: reserve this much of one GPU, such as 6Gi", like: "gpu_memory: 6Gi", also: []string{"vram", "gpu_mem", "gpumem"}},

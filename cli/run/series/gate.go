@@ -184,6 +184,7 @@ func (g *Gate) Refused(ctx context.Context, v apitype.ResultView, err error, for
 
 // Keep implements follow.Logs.Keep.
 func (g *Gate) Keep(ctx context.Context, shard *follow.Ended) error {
+	g.delivery.Stopped(g.delivery.RowAt(shard.Shard), task.StopReason(shard.Stopped))
 	facts, err := json.Marshal(shard)
 	if err != nil {
 		return err

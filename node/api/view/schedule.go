@@ -25,7 +25,7 @@ const (
 )
 
 // ManualRun begins the name of a run that a person has triggered.
-const ManualRun = "manual "
+const ManualRun = task.ManualRun
 
 // ScheduleView returns a schedule with its next n runs. This machine computes them; the leader decides when the schedule really runs.
 func (v *View) ScheduleView(s *fsm.Schedule, n int) apitype.ScheduleView {

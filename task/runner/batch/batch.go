@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -128,7 +129,7 @@ func (d *Dealer) Next(ctx context.Context, request task.RequestID, answer func(i
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	defer func() {
-		d.Trouble = troubleOf(err)
+		d.Trouble = d.troubleOf(err)
 		d.store()
 	}()
 	if d.cfg.Range == nil {
@@ -223,7 +224,7 @@ func (d *Dealer) clearAway() error {
 }
 
 // troubleOf returns how an attempt must end whose task gives up after an error of Next. It returns nil for nil.
-func troubleOf(err error) *task.Outcome {
+func (d *Dealer) troubleOf(err error) *task.Outcome {
 	if ended, is := errors.AsType[*workspace.Ended](err); is {
 		return &ended.Outcome
 	}
@@ -232,6 +233,8 @@ func troubleOf(err error) *task.Outcome {
 		return nil
 	case errors.Is(err, task.ErrNoLeader), errors.Is(err, task.ErrStaleFence), errors.Is(err, context.Canceled):
 		return &task.Outcome{End: task.EndLeaseLost, Message: unanswered}
+	case d.cfg.Workspace != nil && d.cfg.Workspace.FailsPermanently(err):
+		return &task.Outcome{End: task.EndExited, ExitCode: task.DataError, Message: task.OneLine(err.Error())}
 	}
 	return &task.Outcome{End: task.EndBadResults, Message: task.OneLine(err.Error())}
 }
@@ -250,6 +253,7 @@ func (d *Dealer) Judge(o task.Outcome, succeeded bool, stop task.StopReason) tas
 	case o.End != task.EndExited:
 	case d.Trouble != nil:
 		o.End = d.Trouble.End
+		o.ExitCode = cmp.Or(d.Trouble.ExitCode, o.ExitCode)
 		o.Message = d.Trouble.Message
 		o.Wait = d.Trouble.Wait
 	case !succeeded || finished:
