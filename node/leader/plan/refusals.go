@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/origin"
 )
 
 // A machine refuses a shard if it lacks a folder, a program or another of task.StageSpec.MachineNeeds. Its refusal is the answer for all
@@ -25,7 +26,7 @@ func (v *View) noteRefusal(j *fsm.Job, stage int, node task.NodeID, o task.Outco
 		v.Lacks.Note(node, spec, o, v.Now, awake)
 	}
 	key := stageLack(j, stage, "", lackHeard)
-	if heard := v.Lacks[key].heard; j.Spec.FromCommand && !slices.Contains(heard, node) {
+	if heard := v.Lacks[key].heard; isTyped(j) && !slices.Contains(heard, node) {
 		v.Lacks[key] = Lack{Until: forever, heard: append(slices.Clip(heard), node)}
 	}
 }
@@ -83,6 +84,9 @@ func later(a, b *Lack) *Lack {
 // just before a new job. And lanjobs run ends a typed command only when each machine has refused that very job.
 func (v *View) mayAsk(j *fsm.Job, stage int, m *member, refusal *Lack) bool {
 	isNewer := j.Stages[stage].Opened > refusal.at
-	needsOwnAnswer := j.Spec.FromCommand && !slices.Contains(v.Lacks[stageLack(j, stage, "", lackHeard)].heard, m.id)
+	needsOwnAnswer := isTyped(j) && !slices.Contains(v.Lacks[stageLack(j, stage, "", lackHeard)].heard, m.id)
 	return m.node.Online && (isNewer || needsOwnAnswer) // PlaceIfAwake must not wake a machine only to ask it
 }
+
+// isTyped reports whether a job is a command that was typed after "run --".
+func isTyped(j *fsm.Job) bool { return origin.Of(&j.Spec.Spec).Kind == origin.Command }
