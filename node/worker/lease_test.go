@@ -157,6 +157,24 @@ func TestLateAcknowledgementsCount(t *testing.T) {
 	})
 }
 
+// The first renewals of a burst of tasks are due one after the other, faster than the leader answers.
+func TestBurstOfNewLeasesIsRenewed(t *testing.T) {
+	bubble(t, func(t *testing.T, l *lab) {
+		const tasks = 3 * maxFlights
+		n := l.node(tasks, 1, func(a *task.Assignment) work {
+			return work{takes: -1, startTime: time.Duration(a.Shard) * 2 * confirmDelay}
+		})
+		n.set(func(w *faultyLink) { w.minDelay = 400 * time.Millisecond })
+		l.g.job("j1", tasks, task.DefaultLease(task.DefaultTTL))
+		l.runs(n, tasks)
+		before := l.g.see(&l.g.renews)
+		l.sleep(time.Minute)
+		if renews := l.g.see(&l.g.renews) - before; len(n.r.stopped()) > 0 || renews > 2*tasks {
+			t.Errorf("stops %v after %d renewals", n.r.stopped(), renews)
+		}
+	})
+}
+
 func TestDeadlinesCountFromTheRequestAndNeverShrink(t *testing.T) {
 	a := newAttempt(task.Assignment{FirstTTL: 30 * task.Second})
 	a.terms = task.DefaultLease(task.Minute)

@@ -38,15 +38,18 @@ func (r *renewals) next(now task.Boot, cancel context.CancelFunc) *renewal {
 	if len(due) == 0 || !r.leases.renews() {
 		return nil
 	}
+	if len(r.pending) >= maxFlights {
+		// Cancel the oldest request, whose response would extend the leases the least. This one takes them over: in a request of their own
+		// they would cancel the next one, and so on, until no request lives to get its answer.
+		r.giveUp(r.pending[0])
+		due = r.due(now)
+	}
 	f := &renewal{cancel: cancel, due: fencesOf(due)}
 	if slices.ContainsFunc(due, func(a *attempt) bool { return a.acked }) {
 		due = append(due, r.leases.where(func(a *attempt) bool { return a.renewable() && a.flight == nil && a.due > now && a.acked })...)
 	}
 	f.fences, f.timeout = fencesOf(due), due[0].timeout()
 	f.took, r.took = r.took, 0
-	if len(r.pending) >= maxFlights {
-		r.giveUp(r.pending[0]) // cancel the oldest request, whose response would extend the leases the least
-	}
 	r.pending = append(r.pending, f)
 	for _, a := range due {
 		a.flight = f
