@@ -3,7 +3,6 @@ package task
 import (
 	"encoding/hex"
 	"reflect"
-	"slices"
 	"strings"
 )
 
@@ -166,36 +165,45 @@ func (s *Spec) twinSum() Sum {
 	return Sum(hex.EncodeToString(sum[:]))
 }
 
-// placedField is a fieldRow with the place of its field, as reflect.Value.FieldByIndex takes it.
+// placedField is a fieldRow with the place of its field. Every command makes them at its start, so they are small.
 type placedField struct {
-	index  []int
-	counts Purpose
+	outer, inner int8 // the index of the field, and of the one inside it, or notInside
+	counts       Purpose
 }
+
+const notInside = -1
 
 var (
 	specFields  = placeFields(reflect.TypeFor[Spec](), specRows)
 	stageFields = placeFields(reflect.TypeFor[StageSpec](), stageRows)
 )
 
-func placeFields(record reflect.Type, rows []fieldRow) (fields []placedField) {
-	for _, row := range rows {
-		var index []int
-		inner := record
-		for name := range strings.SplitSeq(row.field, ".") {
-			field, _ := inner.FieldByName(name) // a test finds a name that is wrong
-			index = slices.Concat(index, field.Index)
-			inner = field.Type
+func placeFields(record reflect.Type, rows []fieldRow) []placedField {
+	return Map(rows, func(row fieldRow) placedField {
+		name, innerName, isInside := strings.Cut(row.field, ".")
+		outer, _ := record.FieldByName(name) // a wrong name ends every test with a panic
+		placed := placedField{int8(outer.Index[0]), notInside, row.counts}
+		if isInside {
+			inner, _ := outer.Type.FieldByName(innerName)
+			placed.inner = int8(inner.Index[0])
 		}
-		fields = append(fields, placedField{index, row.counts})
+		return placed
+	})
+}
+
+func (f placedField) in(record reflect.Value) reflect.Value {
+	field := record.Field(int(f.outer))
+	if f.inner == notInside {
+		return field
 	}
-	return fields
+	return field.Field(int(f.inner))
 }
 
 func copyFields[T any](to, from *T, fields []placedField, p Purpose) {
 	target, source := reflect.ValueOf(to).Elem(), reflect.ValueOf(from).Elem()
 	for _, f := range fields {
 		if f.counts&p != 0 {
-			target.FieldByIndex(f.index).Set(source.FieldByIndex(f.index))
+			f.in(target).Set(f.in(source))
 		}
 	}
 }

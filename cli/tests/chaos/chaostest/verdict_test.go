@@ -242,7 +242,7 @@ func TestEachCheckFindsItsFault(t *testing.T) {
 		{"a planned time has no run", NothingLost, func(h *History) { h.line(RunsAt, 0).N -= 2 }},
 		{"a success has no follower", NothingLost, func(h *History) { h.line(RunsAfter, 0).Verb = Acts }},
 
-		{"a repeated request gets another job", NothingTwice, func(h *History) { h.Submits[3].Answers[1] = "other" }},
+		{"a repeated request gets another job", NothingTwice, func(h *History) { h.Submits[4].Answers[1] = "other" }},
 		{"an unanswered request has left a job", NothingTwice, func(h *History) {
 			h.Jobs = append(h.Jobs, apitype.JobView{ID: "other", Labels: h.Jobs[0].Labels})
 		}},
