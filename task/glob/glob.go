@@ -243,9 +243,9 @@ func Check(pattern string) error {
 }
 
 // Escape returns a pattern that matches only this name.
-func Escape(name string) string {
-	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(name)
-}
+func Escape(name string) string { return escaper.Replace(name) }
+
+var escaper = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`)
 
 var escapedWildcards = strings.NewReplacer(`\\`, "", `\*`, "", `\?`, "", `\[`, "")
 

@@ -109,3 +109,10 @@ func TestOnlyAClosedFolderOfTheSystemIsSkipped(t *testing.T) {
 		}
 	}
 }
+
+// A long list escapes several values for each of its rows.
+func TestEscapeOfAPlainNameAllocatesNoTable(t *testing.T) {
+	if n := testing.AllocsPerRun(10, func() { Escape("in/a.txt") }); n > 0 {
+		t.Errorf("%v allocations", n)
+	}
+}

@@ -55,9 +55,9 @@ func escapeOf(field string) func(string) string {
 	return func(value string) string { return value }
 }
 
-func escapePattern(value string) string {
-	return strings.NewReplacer("{", `\{`, "}", `\}`, ",", `\,`).Replace(glob.Escape(value))
-}
+func escapePattern(value string) string { return listEscaper.Replace(glob.Escape(value)) }
+
+var listEscaper = strings.NewReplacer("{", `\{`, "}", `\}`, ",", `\,`)
 
 var escaped = lazy(`(?s)\\(.)`)
 

@@ -41,8 +41,9 @@ func (f *Finder) Find(item string) (found [][]string, missing []string) {
 		var names []string
 		alternatives := glob.Alternatives(pattern)
 		for _, one := range alternatives {
-			names = append(names, f.ownFiles(one, item)...)
-			if name, whole := fixedStart(patternFor(f.stage, one, item)); whole && len(names) == 0 && len(alternatives) == 1 {
+			own := patternFor(f.stage, one, item)
+			names = append(names, f.ownFiles(own, one, item)...)
+			if name, whole := fixedStart(own); whole && len(names) == 0 && len(alternatives) == 1 {
 				missing = append(missing, name)
 			}
 		}
@@ -51,9 +52,9 @@ func (f *Finder) Find(item string) (found [][]string, missing []string) {
 	return found, missing
 }
 
-// ownFiles returns what a pattern matches for an item. Two items may differ only in their spelling of ü, and neither gets the other's results.
-func (f *Finder) ownFiles(pattern, item string) []string {
-	own := patternFor(f.stage, pattern, item)
+// ownFiles returns what own matches, which is the patternFor an item. Two items may differ only in their spelling of ü, and neither gets the
+// other's results.
+func (f *Finder) ownFiles(own, pattern, item string) []string {
 	return slices.DeleteFunc(f.files(own), func(name string) bool {
 		if !share.HasSpellings(own+name) || spells(own, name) {
 			return false

@@ -63,8 +63,11 @@ func ResultsOfItem(st *task.StageSpec, sample, pattern string) []string {
 
 // patternFor fills an item into a pattern of resultsOfOneItem.
 func patternFor(st *task.StageSpec, pattern, item string) string {
-	vars := task.Map(st.ItemVars(item, "/"), func(kv task.KV) task.KV { return task.KV{Name: kv.Name, Value: glob.Escape(kv.Value)} })
-	pattern, _ = task.ExpandVars(pattern, 4*task.MaxFileName, task.Lookup(vars))
+	value := task.Lookup(st.ItemVars(item, "/"))
+	pattern, _ = task.ExpandVars(pattern, 4*task.MaxFileName, func(name string) (string, bool) {
+		text, known := value(name)
+		return glob.Escape(text), known
+	})
 	return path.Clean(pattern)
 }
 
