@@ -22,8 +22,8 @@ type folderWalk struct {
 	ask     Ignored
 	ignored map[string][]string // as git spells them, by their composed paths
 
-	packages   Packages
-	workspaces map[string]bool // the results of isInWorkspace
+	packages Packages
+	local    map[string]bool // the results of hasLocalPackages
 }
 
 // place is what a walk knows about a folder from those above it.
@@ -37,7 +37,7 @@ type place struct {
 // ignores. Elsewhere it leaves out hidden folders, which hold caches and keys, except in a PackagesDir. ask may be nil.
 func Folder(fsys fs.FS, dir string, ask Ignored, visited *int) (Matches, Packages, error) {
 	w := &folderWalk{globber: globber{fsys: fsys, visited: visited, above: map[string][]fs.FileInfo{}}, ask: ask, ignored: map[string][]string{}}
-	w.workspaces = map[string]bool{}
+	w.local = map[string]bool{}
 	err := w.walk(dir, true, place{packages: packagesAbove(dir)})
 	return w.Matches, w.packages, explainDenied(err)
 }

@@ -3,6 +3,7 @@ package glob
 import (
 	"encoding/json"
 	"io/fs"
+	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -44,22 +45,22 @@ func HiddenInPackages(name string) string {
 }
 
 // needsLink reports whether a link in a PackagesDir should arrive as one. A package from elsewhere arrives as a copy, so that an archive
-// of the PackagesDir has it. But the members of a workspace are built in their own folders, and then used through their links.
+// of the PackagesDir has it. But the local packages of a project are built in their own folders, and then used through their links.
 func (w *folderWalk) needsLink(link task.Link, in place) bool {
-	return in.incidental || packagesAbove(link.Target) != "" || w.isInWorkspace(path.Dir(in.packages))
+	return in.incidental || packagesAbove(link.Target) != "" || w.hasLocalPackages(path.Dir(in.packages))
 }
 
-// isInWorkspace reports whether a folder, or one above it, declares workspaces for npm, yarn or pnpm.
-func (w *folderWalk) isInWorkspace(dir string) bool {
-	is, known := w.workspaces[dir]
+// hasLocalPackages reports whether a folder, or one above it, declares workspaces or a dependency by its path, for npm, yarn or pnpm.
+func (w *folderWalk) hasLocalPackages(dir string) bool {
+	is, known := w.local[dir]
 	if !known {
-		is = declaresWorkspaces(w.fsys, dir) || dir != "." && w.isInWorkspace(path.Dir(dir))
-		w.workspaces[dir] = is
+		is = declaresLocalPackages(w.fsys, dir) || dir != "." && w.hasLocalPackages(path.Dir(dir))
+		w.local[dir] = is
 	}
 	return is
 }
 
-func declaresWorkspaces(fsys fs.FS, dir string) bool {
+func declaresLocalPackages(fsys fs.FS, dir string) bool {
 	isFile := func(name string) bool {
 		info, err := fs.Stat(fsys, path.Join(dir, name))
 		return err == nil && info.Mode().IsRegular()
@@ -70,11 +71,24 @@ func declaresWorkspaces(fsys fs.FS, dir string) bool {
 	if !isFile("package.json") {
 		return false
 	}
-	var manifest struct {
-		Workspaces any `json:"workspaces"`
-	}
+	var manifest map[string]any
 	text, err := fs.ReadFile(fsys, path.Join(dir, "package.json"))
-	return err == nil && json.Unmarshal(text, &manifest) == nil && manifest.Workspaces != nil
+	if err != nil || json.Unmarshal(text, &manifest) != nil {
+		return false
+	}
+	for _, key := range []string{"dependencies", "devDependencies", "optionalDependencies"} {
+		versions, _ := manifest[key].(map[string]any)
+		if slices.ContainsFunc(slices.Collect(maps.Values(versions)), isLocalVersion) {
+			return true
+		}
+	}
+	return manifest["workspaces"] != nil
+}
+
+// isLocalVersion reports whether the version of a dependency is a path.
+func isLocalVersion(version any) bool {
+	text, _ := version.(string)
+	return slices.ContainsFunc([]string{"file:", "link:", "portal:", "./", "../"}, func(start string) bool { return strings.HasPrefix(text, start) })
 }
 
 // checkIncidental returns why a file that nobody has named cannot be sent, or "". It must not make the job fail.

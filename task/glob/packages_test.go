@@ -46,12 +46,16 @@ func TestNodeModulesKeepsItsHiddenFoldersAndLinks(t *testing.T) {
 	}
 }
 
-func TestLinkThatLeavesNodeModulesIsACopyExceptInAWorkspace(t *testing.T) {
+func TestLinkThatLeavesNodeModulesIsACopyUnlessTheProjectDeclaresLocalPackages(t *testing.T) {
 	inPackages := strings.NewReplacer("N/", "node_modules/").Replace
 	const always = "{app/N/.bin/tool tool} {app/N/dep N/.pnpm/dep}"
 	for _, c := range []struct{ file, text, want string }{
 		{"package.json", `{"name": "workspaces"}`, always},
 		{"package.json", `{"workspaces": ["*"]}`, always + " {app/N/lib lib}"},
+		{"package.json", `{"dependencies": {"dep": "~1.0.0", "file": "github:a/file"}, "scripts": {"start": "./run"}}`, always},
+		{"package.json", `{"dependencies": {"lib": "file:lib"}}`, always + " {app/N/lib lib}"},
+		{"package.json", `{"devDependencies": {"lib": "link:lib"}}`, always + " {app/N/lib lib}"},
+		{"package.json", `{"dependencies": [], "optionalDependencies": {"lib": "./lib"}}`, always + " {app/N/lib lib}"},
 		{"pnpm-workspace.yaml", "packages: ['*']", always + " {app/N/lib lib}"},
 	} {
 		dir := tree(t, task.Map([]string{"tool", "lib/main", "N/.pnpm/dep/main", "app/N/.bin/tool -> ../../../tool", "app/N/dep -> ../../N/.pnpm/dep",
