@@ -14,14 +14,13 @@ type Ended struct {
 	Record
 	Outputs []task.KV `json:"outputs,omitempty"` // the values of lanjobs task output
 	Failure string    `json:"failure,omitempty"`
-	Stopped string    `json:"-"` // see apitype.ShardView
 
 	Stdout, Stderr io.Reader `json:"-"`
 }
 
 // keep passes a shard to Logs.Keep, unless it was stopped before its end.
 func (w *recordWriter) keep(ctx context.Context, v *apitype.ShardView, rec *recording) error {
-	ended := &Ended{Record: recordOf(w.job, v, rec), Outputs: v.Outputs, Stopped: v.Stopped, Stdout: rec.tracks[0].reader(), Stderr: rec.tracks[1].reader()}
+	ended := &Ended{Record: recordOf(w.job, v, rec), Outputs: v.Outputs, Stdout: rec.tracks[0].reader(), Stderr: rec.tracks[1].reader()}
 	switch ended.State {
 	case task.ShardSucceeded.String():
 	case task.ShardFailed.String():

@@ -36,6 +36,8 @@ type Record struct {
 	Seconds  float64           `json:"seconds"`
 	// Incomplete says why the output may not be all that the task has printed.
 	Incomplete string `json:"incomplete,omitempty"`
+	// Stopped is set if the success may not be whole. See apitype.ShardView.
+	Stopped string `json:"finished_after_stop,omitempty"`
 }
 
 // writeRecords is like writeDue, for Logs.Records.
@@ -145,6 +147,7 @@ func recordOf(job task.JobID, v *apitype.ShardView, rec *recording) Record {
 	}
 	if end.State == task.ShardSucceeded.String() {
 		r.ExitCode, r.Reason = cmp.Or(r.ExitCode, new(0)), ""
+		r.Stopped = v.Stopped
 	}
 	var lost losses
 	lost.addGaps(&rec.trace, end)

@@ -32,7 +32,7 @@ func (e *Executor) noteIdleFlags(spec *task.Spec) {
 	switch {
 	case !spec.HasResults():
 		const why = "on a job without results"
-		e.noteUnused(r.Results.Force, "force", why)
+		e.noteUnused(r.Results.Force && !r.Results.Sync, "force", why) // with --sync, it runs the rows in doubt again
 		e.noteUnused(hasInto, "into", why)
 	case r.Detach:
 		const why = "with --detach, which fetches no results; give it to lanjobs get"

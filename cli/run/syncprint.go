@@ -121,6 +121,7 @@ func (p *rowPrinter) tableRow(ended *follow.Ended, row folder.Outcome) itemtable
 	shard := fmt.Sprintf("%s/%d", ended.Stage, ended.Shard)
 	r := itemtable.Row{Cells: []string{ended.Item}, State: ended.State, Machine: ended.NodeName, Shard: shard, Outputs: ended.Outputs}
 	r.Note = cmp.Or(ended.Failure, row.Why)
+	r.Stopped = task.StopReason(ended.Stopped)
 	switch {
 	case p.series.IsSingle():
 		r.Cells = []string{shard}

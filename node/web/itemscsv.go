@@ -150,6 +150,7 @@ func (t *tableRows) add(s *apitype.ShardItems, item apitype.ItemView, line itemt
 	ref := shardRef{stage: s.Stage, shard: s.Shard}
 	row := itemtable.Row{Cells: cellsOf(s, item, len(t.Columns)), State: item.State, Machine: machineOf(s, item), Shard: nameOf(&s.ShardView).Ref}
 	row.IsSkipped = s.Skipped != ""
+	row.Stopped = task.StopReason(s.Stopped)
 	files := item.Results
 	if ref == t.last {
 		row.Note = "The time and the output are in the first row of this batch."

@@ -29,6 +29,8 @@ type Row struct {
 	IsShared bool
 	// IsSkipped says that an earlier job has done the work under the same shard_key, and has the answer.
 	IsSkipped bool
+	// Stopped is set if the success may not be whole. The table adds that to the note.
+	Stopped task.StopReason
 
 	OriginalBytes, ResultBytes int64 // of a video
 }
@@ -89,7 +91,7 @@ func (t *Table) Add(r Row) {
 		t.skipped.add(number)
 	}
 	further, leftOut := t.place(t.valuesOf(r, number))
-	note := joinFacts(r.Note, r.Line.Flaw)
+	note := joinFacts(r.Note, doubtAfter(r.Stopped), r.Line.Flaw)
 	if leftOut > 0 {
 		t.crowded.add(number)
 		note = joinFacts(note, fmt.Sprintf("No column for %s: a table has at most %d further columns.", wording.Count(leftOut, "value"), MaxFurtherColumns))
@@ -109,6 +111,13 @@ func (t *Table) Add(r Row) {
 		cells = append(cells, sheet.Cell{}, sheet.Cell{})
 	}
 	t.rows.add(append(cells, further...))
+}
+
+func doubtAfter(stop task.StopReason) string {
+	if stop == "" {
+		return ""
+	}
+	return "The work may be incomplete, because the task " + stop.Doubt() + "."
 }
 
 // listCell returns the cell for a text of the user's list.

@@ -199,3 +199,14 @@ func TestNumbersOfTheListStayAsTypedForPrograms(t *testing.T) {
 		}
 	}
 }
+
+func TestNoteNamesTheDoubtAfterAStop(t *testing.T) {
+	table := &Table{}
+	table.Add(Row{State: "succeeded", Stopped: task.StopDrain})
+	table.Add(Row{State: "succeeded"})
+	rows := written(t, table)
+	note := slices.Index(rows[0], "note")
+	if !strings.Contains(rows[1][note], task.StopDrain.Doubt()) || rows[2][note] != "" {
+		t.Errorf("got %q", rows)
+	}
+}
