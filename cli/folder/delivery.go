@@ -169,6 +169,10 @@ func (d *Delivery) expect(ctx context.Context, item string, files []Result) {
 			d.withhold(item, e, "it")
 			return
 		}
+		if d.stopped[item] != "" && f.wouldDestroy(ctx, file) {
+			d.withhold(item, e, task.ShowFile(result.path)+", which --keep-replaced 0 would not keep")
+			return
+		}
 		if inPlace && result.path != e.path {
 			result.path, x.doubtful = e.path, true
 		}
@@ -195,8 +199,8 @@ func withoutAny(all, others []content) []content {
 	return slices.DeleteFunc(slices.Clone(all), func(c content) bool { return isOther[content{path: c.path, sum: c.sum}] })
 }
 
-// Admit reports whether a result may take its place now. If a file is there that could not be made again, Admit has moved it to .lanjobs-replaced.
-// If that fails, it returns a replaced.KeepError.
+// Admit reports whether a result may take its place now. If a file is there that could not be made again, or the result may be cut off, Admit
+// has moved that file to .lanjobs-replaced. If that fails, it returns a replaced.KeepError.
 func (d *Delivery) Admit(ctx context.Context, item string, result Result) (bool, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -215,7 +219,7 @@ func (d *Delivery) Admit(ctx context.Context, item string, result Result) (bool,
 		d.fail(ctx, item, e, obstacle)
 		return false, nil
 	case there.origin != theSource:
-		precious = !f.canMakeAgain(ctx, &e, path)
+		precious = d.stopped[item] != "" || !f.canMakeAgain(ctx, &e, path)
 	case !hasSum(ctx, result.Path, e.sum): // an edit may have kept the stamp
 		d.giveUpUnseen(ctx, item, e)
 		return false, nil
@@ -234,11 +238,12 @@ func (d *Delivery) Admit(ctx context.Context, item string, result Result) (bool,
 	return true, nil
 }
 
+func (f *Folder) keepsNone() bool { return f.KeepFor != nil && *f.KeepFor == 0 }
+
 // keep moves the file at a path to .lanjobs-replaced, if there is one. A folder stays, and keeps the result from getting its name.
 func (r *pass) keep(path string) error {
 	info, err := os.Lstat(path)
-	keepsNone := r.KeepFor != nil && *r.KeepFor == 0
-	if err != nil || info.IsDir() || keepsNone {
+	if err != nil || info.IsDir() || r.keepsNone() {
 		return nil
 	}
 	kept, err := r.Replaced().Keep(path)

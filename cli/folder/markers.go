@@ -13,7 +13,7 @@ import (
 // resultKinds says what a line is known to make, by Line.KindOf.
 type resultKinds struct {
 	empty  map[string]bool // its present work has delivered such a result empty
-	filled map[string]bool // such a result was delivered or adopted with content
+	filled map[string]bool // such a result was delivered or adopted with content, or takes the output of a command
 }
 
 func (k resultKinds) isMarker(kind string) bool { return k.empty[kind] && !k.filled[kind] }
@@ -22,6 +22,9 @@ func (k resultKinds) isMarker(kind string) bool { return k.empty[kind] && !k.fil
 func (f *Folder) kindsOf(p *Plan) func() resultKinds {
 	return sync.OnceValue(func() resultKinds {
 		kinds := resultKinds{empty: map[string]bool{}, filled: map[string]bool{}}
+		for _, kind := range p.line.Redirected {
+			kinds.filled[kind] = true
+		}
 		for _, e := range f.record.entries {
 			work, _, _ := strings.Cut(e.work, extraMark)
 			if e.state == stateDone && work == p.line.Work && e.stopped == "" {

@@ -70,3 +70,12 @@ func TestEmptyResultOfAnEmptySourceShowsNoMarker(t *testing.T) {
 		t.Error("any command may make nothing of nothing")
 	}
 }
+
+func TestFileThatTakesTheOutputOfACommandIsNoMarker(t *testing.T) {
+	w := markedWorld(t, "%.ok")
+	w.redirected = []string{".ok"}
+	w.write("d.src", "4")
+	w.wantRun(Summary{Done: 1, Doubtful: 3, Made: 1, Jobs: 1})
+	w.cfg.Force = true
+	w.wantRun(Summary{Done: 4, Made: 3, Jobs: 2})
+}

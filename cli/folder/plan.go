@@ -42,6 +42,8 @@ type Line struct {
 	Checker Checker
 	// KindOf, if set, returns the same text for the paths of results that are alike, such as the logs of all items. It must be safe for concurrent use.
 	KindOf func(result string) string
+	// Redirected has the kinds of results into which the command redirects output. They are no markers.
+	Redirected []string
 
 	// The next fields are for rows.
 	Newest int64 // the latest date of the files that all rows get; an older result is not adopted

@@ -8,7 +8,7 @@ import (
 )
 
 // A task may succeed although it was told to stop, or although a program that read its output was killed. What it has left may be cut off,
-// and no check would show that. So the record notes it, and such a result never replaces its source.
+// and no check would show that. So the record notes it, and such a result never replaces its source, nor any file that is not kept.
 
 // Stopped notes why the success of an item may not be whole, if reason is not empty. Call it before Expect and Answered, if possible.
 func (d *Delivery) Stopped(item string, reason task.StopReason) {
@@ -41,6 +41,11 @@ func (d *Delivery) withhold(item string, e entry, input string) {
 	d.pass.record.put(e)
 	d.pass.failed[e.path] = "its task " + d.stopped[item].Doubt() + ", so the result may be incomplete, and has not replaced " + input +
 		". To make it again, repeat this command"
+}
+
+// wouldDestroy reports whether a result would replace other content although no replaced file is kept.
+func (f *Folder) wouldDestroy(ctx context.Context, result Result) bool {
+	return f.keepsNone() && !f.isGone(f.rel(result.Path)) && !hasSum(ctx, result.Path, result.Sum)
 }
 
 // checkStopped doubts what a stopped task has left, until the user has changed or removed each result.

@@ -4,6 +4,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"lanjobs/task"
 )
@@ -65,6 +66,36 @@ func TestResultOfAStoppedTaskNeverReplacesItsSource(t *testing.T) {
 	w.stop = ""
 	w.wantRun(oneMade) // also on a schedule, which retries no failure
 	w.wantFile("a.src", "w(1)")
+}
+
+// outdatedWorld has a whole result that could be made again, and a new command whose task will be told to stop.
+func outdatedWorld(t *testing.T) *world {
+	w := newWorld(t, "%.out")
+	w.write("a.src", "1")
+	w.wantRun(oneMade)
+	w.work, w.stop = "v", task.StopDrain
+	return w
+}
+
+func TestResultOfAStoppedTaskKeepsTheFileThatItReplaces(t *testing.T) {
+	w := outdatedWorld(t)
+	_, err := w.sync()
+	w.must(err)
+	w.wantFile("a.out", "v(1)")
+	w.wantKept("w(1)")
+}
+
+func TestResultOfAStoppedTaskReplacesNothingIfNothingIsKept(t *testing.T) {
+	w := outdatedWorld(t)
+	w.cfg.KeepFor = new(time.Duration(0))
+	w.write("b.src", "2")
+	w.wantRun(Summary{Failed: 1, NewlyFailed: 1, Doubtful: 1, Made: 1, MadeInDoubt: 1, Jobs: 1})
+	w.wantFile("a.out", "w(1)")
+	w.wantFile("b.out", "v(2)")
+	w.stop = ""
+	_, err := w.sync()
+	w.must(err)
+	w.wantFile("a.out", "v(1)")
 }
 
 func TestEmptyResultOfAStoppedTaskShowsNoMarker(t *testing.T) {

@@ -52,6 +52,7 @@ type world struct {
 	checker      Checker
 	// leavesEmpty, if set, reports whether the command makes a result empty.
 	leavesEmpty func(name string) bool
+	redirected  []string        // as in Line
 	stop        task.StopReason // why the tasks were told to stop
 	plan        *Plan           // of the latest run
 }
@@ -188,6 +189,7 @@ func (w *world) sync() (Summary, error) {
 		}
 		return task.Map(w.resultsOf(item), w.resultPath), complete
 	}}
+	line.Redirected = w.redirected
 	paths, _ := filepath.Glob(w.path("*.src"))
 	line.Items = task.Map(paths, func(path string) Item { return Item{Name: filepath.Base(path), Path: path} })
 	plan, err := f.Plan(w.t.Context(), line)

@@ -36,6 +36,7 @@ func (r *Results) download(ctx context.Context, v apitype.ResultView, into strin
 	if err := names.Storable(r.Call.Machine.GOOS, name); err != nil {
 		return false, err
 	}
+	top := into
 	if r.Own && filepath.IsLocal(name) {
 		into, name = filepath.Join(into, path.Dir(name)), path.Base(name)
 	}
@@ -79,12 +80,16 @@ func (r *Results) download(ctx context.Context, v apitype.ResultView, into strin
 		return false, errors.Join(errDiffers, root.Remove(part))
 	}
 	if gated {
-		if err := r.Gate.Admit(ctx, v); err != nil {
-			if _, unmoved := errors.AsType[*replaced.KeepError](err); unmoved {
-				err = &nameError{err, false}
-			}
-			return false, errors.Join(err, root.Remove(part))
-		}
+		err = r.Gate.Admit(ctx, v)
+	}
+	if err == nil {
+		err = r.keepReplaced(ctx, v, top)
+	}
+	if _, unmoved := errors.AsType[*replaced.KeepError](err); unmoved {
+		err = &nameError{err, false}
+	}
+	if err != nil {
+		return false, errors.Join(err, root.Remove(part))
 	}
 	if err := root.Rename(part, name); err != nil {
 		_ = root.Remove(part)

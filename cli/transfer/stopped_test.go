@@ -14,6 +14,7 @@ import (
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/replaced"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"
 	"lanjobs/transport/apitest"
@@ -22,13 +23,14 @@ import (
 func TestResultOfAStoppedTaskReplacesNoInput(t *testing.T) {
 	for _, c := range []struct {
 		name, stopped string
-		force, kept   bool
+		force, stays  bool
+		moved         int
 	}{
-		{"sent", "drain", true, true},
-		{"sent", "drain", false, true},
-		{"absolute", "drain", true, true},
-		{"sent", "", true, false},
-		{"other", "drain", true, false},
+		{"sent", "drain", true, true, 0},
+		{"sent", "drain", false, true, 0},
+		{"absolute", "drain", true, true, 0},
+		{"sent", "", true, false, 0},
+		{"other", "drain", true, false, 1},
 	} {
 		into := t.TempDir()
 		path := filepath.Join(into, c.name)
@@ -48,8 +50,11 @@ func TestResultOfAStoppedTaskReplacesNoInput(t *testing.T) {
 		err := r.copyAll(t.Context(), []apitype.ResultView{result}, map[string]bool{})
 		text, _ := os.ReadFile(path)
 		namesTheStop := err != nil && strings.Contains(err.Error(), "drain")
-		if (string(text) == "whole") != c.kept || namesTheStop != c.kept {
+		if (string(text) == "whole") != c.stays || namesTheStop != c.stays {
 			t.Errorf("%+v: the file has %q: %v", c, text, err)
+		}
+		if got := (replaced.Folder{Dir: into}).Count(); got.Files != c.moved || got.Bytes != int64(c.moved*len("whole")) {
+			t.Errorf("%+v: %s are kept", c, got)
 		}
 	}
 }

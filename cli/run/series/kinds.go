@@ -7,16 +7,19 @@ import (
 	"strconv"
 	"strings"
 
+	"lanjobs/cli/folder"
 	"lanjobs/task/glob"
 )
 
 // openPart matches what differs between the results of one pattern: a variable, a wildcard, a class or a list.
 const openPart = `\$\{[^}]*\}|\*\*/|[*?]|\[[^]]*\]|\{[^}]*\}`
 
-// kindOf returns folder.Line.KindOf. Results are of one kind if the same patterns match them. Behind a wildcard, they also need the same extension.
-func (s *Series) kindOf() func(result string) string {
+// addKinds sets KindOf and Redirected. Results are of one kind if the same patterns match them. Behind a wildcard, they also need the same extension.
+func (s *Series) addKinds(line *folder.Line) {
 	patterns, _ := s.ownPatterns(s.Files)
-	return kindsIn(s.Into, patterns)
+	line.KindOf = kindsIn(s.Into, patterns)
+	script := s.Stage().Run + strings.Join(s.Stage().Command, " ")
+	line.Redirected = redirectedKinds(script, s.Into, line.KindOf)
 }
 
 func kindsIn(dir string, patterns []string) func(result string) string {
@@ -47,4 +50,26 @@ func shapeOf(pattern string) *regexp.Regexp {
 		fixed[i] = regexp.QuoteMeta(strings.ReplaceAll(text, `\`, ""))
 	}
 	return regexp.MustCompile("(?s)^" + strings.Join(fixed, ".*") + "$")
+}
+
+const (
+	shellValue  = `\$\{[^}]*\}|\$\([^)]*\)|\$\w+`
+	redirection = `([^\s;&|(>]*)[ \t]*>>?[ \t]*([^\s;&|()<>]+)` // the word before it, and its file
+)
+
+// redirectedKinds returns the kinds of the results into which a script redirects output. ": > FILE" has no output, and only leaves a marker.
+func redirectedKinds(script, dir string, kindOf func(result string) string) (kinds []string) {
+	script = regexp.MustCompile(shellValue).ReplaceAllString(script, "x")
+	script = strings.NewReplacer(`"`, "", "'", "", "&>", ">").Replace(script)
+	for _, found := range regexp.MustCompile(redirection).FindAllStringSubmatch(script, -1) {
+		before, file := found[1], found[2]
+		hasOutput := before != "" && before != ":"
+		if !hasOutput || path.IsAbs(file) {
+			continue
+		}
+		if kind := kindOf(filepath.Join(dir, file)); kind != "" {
+			kinds = append(kinds, kind)
+		}
+	}
+	return kinds
 }

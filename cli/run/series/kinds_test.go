@@ -2,6 +2,7 @@ package series
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -21,5 +22,22 @@ func TestResultsOfOnePatternAreOfOneKind(t *testing.T) {
 			t.Errorf("%q have the kinds %q and %q, after %v", pair, first, second, seen)
 		}
 		seen[first] = true
+	}
+}
+
+func TestRedirectionShowsWhichResultsTakeOutput(t *testing.T) {
+	dir := t.TempDir()
+	kindOf := kindsIn(dir, []string{"done/${LANJOBS_ITEM_NAME}", "done/${LANJOBS_ITEM_NAME}.ok"})
+	for script, want := range map[string]string{
+		`sh -c grep ERR "${LANJOBS_ITEM}" > done/"${LANJOBS_ITEM_NAME}" || true`: "/0",
+		`check 2>>"./done/$LANJOBS_ITEM_NAME"; touch done/$LANJOBS_ITEM_NAME.ok`: "/0",
+		`check >'done/'$(basename "$LANJOBS_ITEM").ok`:                           "/0/1",
+		`check >/dev/null 2>&1 >log && touch done/${LANJOBS_ITEM_NAME}.ok`:       "",
+		`check && : > done/${LANJOBS_ITEM_NAME}.ok`:                              "",
+		"check\n>done/${LANJOBS_ITEM_NAME}.ok":                                   "",
+	} {
+		if got := strings.Join(redirectedKinds(script, dir, kindOf), " "); got != want {
+			t.Errorf("%s: got %q, want %q", script, got, want)
+		}
 	}
 }

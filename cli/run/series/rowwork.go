@@ -17,7 +17,7 @@ import (
 // rowLine is Line for rows.
 func (s *Series) rowLine(ctx context.Context, f *folder.Folder) (line folder.Line, err error) {
 	line.Items = s.rowItems(f)
-	line.KindOf = s.kindOf()
+	s.addKinds(&line)
 	results := s.results()
 	line.Results = func(id string) ([]string, bool) {
 		if len(s.Stage().Results) == 0 {

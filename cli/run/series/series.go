@@ -142,7 +142,7 @@ func (s *Series) Line(ctx context.Context, f *folder.Folder) (line folder.Line, 
 		return line, nil
 	}
 	line.Results = s.results()
-	line.KindOf = s.kindOf()
+	s.addKinds(&line)
 	line.Unnamed, err = WorkOf(ctx, f, s.withoutReports(s.withoutFolderNames()))
 	return line, err
 }
