@@ -12,9 +12,6 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// lacksComment begins a schedule's file that needs values beside it. A note on the terminal would be gone when the file is used.
-const lacksComment = "# This file lacks values that may be secret. Submit it with: "
-
 // showScheduleFile prints a job file that makes a schedule again as it is now, and says what else that takes.
 func showScheduleFile(ctx context.Context, c *command.Call, name string) error {
 	get := apitype.GetScheduleSpec.At(name)
@@ -35,8 +32,8 @@ func showScheduleFile(ctx context.Context, c *command.Call, name string) error {
 		return showLauncher(c, now, view)
 	}
 	lacking := from.Lacking()
-	if len(lacking) > 0 && from.File != "" && !strings.Contains(from.File, lacksComment) {
-		if err := c.Screen.Write(lacksComment + task.OneLine(strings.Join(lacking, " ")) + "\n"); err != nil {
+	if len(lacking) > 0 && from.File != "" { // a note on the terminal would be gone when the file is used
+		if err := c.Screen.Write(origin.LacksValues + task.OneLine(strings.Join(lacking, " ")) + "\n"); err != nil {
 			return err
 		}
 	}
@@ -51,7 +48,7 @@ func showLauncher(c *command.Call, now *task.Spec, view *apitype.ScheduleView) e
 	again := paste.Command("cd %s && %s", view.Folder, paste.Raw(line))
 	hidden := from.HiddenInLine()
 	if len(hidden) > 0 {
-		comment := "# This file lacks its line, which has a secret. In a new cluster, type:\n# " + paste.Plain(again) + "\n"
+		comment := origin.LacksLine + paste.Plain(again) + "\n"
 		if err := c.Screen.Write(comment); err != nil {
 			return err
 		}

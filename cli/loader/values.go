@@ -14,6 +14,7 @@ import (
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/glob"
+	"lanjobs/task/origin"
 	"lanjobs/task/shell"
 )
 
@@ -149,6 +150,11 @@ func KeptValues(spec *task.Spec, given map[string]string) string {
 	})
 	if len(kept) == 0 {
 		return ""
+	}
+	for i, p := range kept {
+		if origin.IsSecretParam(p) { // the note may end up in a log
+			kept[i].Value = "VALUE"
+		}
 	}
 	note := spec.Name + " keeps " + task.ShowParams(kept)
 	if slices.ContainsFunc(kept, func(p task.Param) bool { return p.Type.Sent() }) {

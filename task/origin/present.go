@@ -1,6 +1,7 @@
 package origin
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -43,9 +44,18 @@ func WithValues(stored *task.Spec) *task.Spec {
 			now.Params[i].Given = false
 		}
 	}
-	now.Source = jobfile.WithValues(o.File, values)
+	now.Source = jobfile.WithValues(lackComment().ReplaceAllString(o.File, ""), values)
 	return &now
 }
+
+// The comments that begin a printed job file if it needs more than itself. The second has a command on the next line.
+const (
+	LacksValues = "# This file lacks values that may be secret. Submit it with: "
+	LacksLine   = "# This file lacks its line, which has a secret. In a new cluster, type:\n# "
+)
+
+// lackComment matches these comments. In a file that was submitted again, they tell of an earlier state.
+var lackComment = lazy(`(?m)^(` + regexp.QuoteMeta(LacksValues) + `|` + regexp.QuoteMeta(LacksLine) + `).*\n`)
 
 // plainSetting matches the values that make no password: a small number with its unit, a switch, or a path.
 var plainSetting = lazy(`^(\d{1,5}(\.\d{1,2})?[a-zA-Z%]{0,3}|true|false|yes|no|on|off|~?(/[\w .-]+)+/?)$`)

@@ -83,6 +83,9 @@ func TestFileHasNoSecretParameter(t *testing.T) {
 		isSecret    bool
 	}{
 		{"token", "hush", true}, {"db_password", "hush", true}, {"api_key", "hush", true}, {"url", "https://me:hush@nas/x", true},
+		{"access_key", "hush", true}, {"credentials", "hush", true}, {"url", "https://h/x?token=hush", true},
+		{"url", "https://h/x?a=1&X-Amz-Signature=hush", true}, {"db", "Server=nas;Password=hush", true},
+		{"url", "https://h/x?author=me&keyword=a", false}, {"options", "max_tokens=5 sort_key=date", false},
 		{"max_tokens", "500", false}, {"sort_key", "date", false}, {"url", "https://nas:8443/x", false},
 	} {
 		stored := loadWith(t, text+c.name+": {default: old}", jobfile.Options{Values: map[string]string{c.name: c.value}})
@@ -100,5 +103,15 @@ func TestLineOfALauncherHasNoSecretParameter(t *testing.T) {
 	}
 	if got := present.LineWithoutSecrets(); got != "lanjobs run --schedule 5m job.yaml region=eu" {
 		t.Errorf("the line is %s", got)
+	}
+}
+
+func TestFileForgetsWhatAnEarlierCopyLacked(t *testing.T) {
+	const text = "# every night\nname: a\nschedule: {every: 5m}\nrun: date\n"
+	for _, comment := range []string{"# This file lacks values that may be secret. Submit it with: token=VALUE\n",
+		"# This file lacks its line, which has a secret. In a new cluster, type:\n# cd /a && lanjobs run\n"} {
+		if got := Of(WithValues(load(t, comment+text, nil))).File; got != text {
+			t.Errorf("got %q", got)
+		}
 	}
 }

@@ -102,18 +102,6 @@ func IsPublic(variable string) bool {
 	return publicName().MatchString(variable) && !jobfile.LooksSecret(variable)
 }
 
-// IsSecretParam reports whether the value of a parameter stays out of a job file that lanjobs prints. Unlike environment variables, most
-// parameters are plain settings, so only a name such as token, or a password in a URL, hides one.
-func IsSecretParam(p task.Param) bool {
-	isText := p.Type == task.ParamText && p.Value != ""
-	return isText && (jobfile.LooksSecret(p.Name) || HasPasswordInURL(p.Value))
-}
-
-var passwordInURL = lazy(`://[^/@\s]*:[^/\s]*@`)
-
-// HasPasswordInURL reports whether a text has a URL such as postgres://me:PASSWORD@nas.
-func HasPasswordInURL(text string) bool { return passwordInURL().MatchString(text) }
-
 func lazy(expr string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
 }
