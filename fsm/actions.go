@@ -139,6 +139,9 @@ func (c *SetJob) apply(s *State) Result {
 	}
 	e.refreshReady()
 	e.emit(kind, ev)
+	if c.Action == JobResume && e.j.AwaitsTurn() {
+		s.startRetries(j.Schedule)
+	}
 	return Result{Job: j.ID}
 }
 

@@ -104,7 +104,7 @@ func (c *checker) job(j *Job) string {
 	if j.Turn > TurnTaken || j.Turn != NoTurn && !mayHaveTurn {
 		return "the job has the invalid turn " + itoa(int(j.Turn))
 	}
-	if j.AwaitsTurn() && (j.Active() > 0 || s.CurrentRun(j.Schedule) == "") {
+	if j.AwaitsTurn() && (j.Active() > 0 || !j.Paused && s.CurrentRun(j.Schedule) == "") {
 		return "the job awaits its turn, but it runs, or no other run does"
 	}
 	open := false

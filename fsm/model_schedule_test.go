@@ -47,10 +47,10 @@ func (m *model) room(queue string) bool {
 
 func (j *mJob) awaitsTurn() bool { return j.turn == TurnAwaited || j.turn == TurnOwed }
 
-// firstRetry returns the oldest job of a schedule that awaits its turn, or nil.
+// firstRetry returns the oldest job of a schedule that awaits its turn and is not paused, or nil.
 func (m *model) firstRetry(name string) (first *mJob) {
 	for _, j := range m.jobs {
-		if j.schedule == name && j.awaitsTurn() && (first == nil || j.number < first.number) {
+		if j.schedule == name && j.awaitsTurn() && !j.paused && (first == nil || j.number < first.number) {
 			first = j
 		}
 	}
@@ -65,7 +65,7 @@ func (m *model) fireWaiting() {
 	for _, j := range m.jobs {
 		sc := m.schedules[j.schedule]
 		mayOverlap := sc != nil && sc.spec.Schedule.Overlap == task.OverlapAllow
-		if j.awaitsTurn() && (mayOverlap || len(m.runs(j.schedule)) == 0 && j == m.firstRetry(j.schedule)) {
+		if j.awaitsTurn() && !j.paused && (mayOverlap || len(m.runs(j.schedule)) == 0 && j == m.firstRetry(j.schedule)) {
 			j.turn, j.started = TurnTaken, m.led
 		}
 	}

@@ -49,6 +49,10 @@ func (c *RetryJob) apply(s *State) Result {
 	}
 	chosen, n := c.choose(j, s.Clock)
 	if n == 0 && (spec == j.Spec || j.State.Final()) { // an update alone is of use to the shards that have not started
+		if j.AwaitsTurn() {
+			return refuse(task.ErrConflict, "To see what it waits for: "+paste.Command("lanjobs show %s --why", j.ID),
+				"nothing to retry in job %s: it was retried already, and waits for its turn", j.ID)
+		}
 		hint := ""
 		if j.State.Final() {
 			hint = "To rerun the whole job, including finished shards: " + paste.Command("lanjobs retry %s --all", j.ID)

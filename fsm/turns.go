@@ -63,12 +63,14 @@ func (s *State) turnOfRetry(j *Job) (Turn, *task.Problem) {
 }
 
 // firstRetry returns the retry of a schedule that starts next, or nil. It is the oldest run, so that later results replace earlier ones.
+// One that is paused lets the others pass, because it would hold its turn until somebody resumes it.
 func (s *State) firstRetry(schedule string) *Job {
-	retries := s.Schedules.retries[schedule]
-	if len(retries) == 0 {
-		return nil
+	for _, seq := range s.Schedules.retries[schedule] {
+		if j := s.Jobs.BySeq(seq); !j.Paused {
+			return j
+		}
 	}
-	return s.Jobs.BySeq(retries[0])
+	return nil
 }
 
 // overtakeRetry notes that a run starts before the retries that wait. Otherwise runs that follow each other without a gap would keep them

@@ -125,6 +125,16 @@ func TestWaitingRetrySurvivesChangesOfItsSchedule(t *testing.T) {
 	waiting(scheduled("s", task.OverlapAllow, stage("main", 1))).wantStartable("s-100", "s-200", "s-300")
 }
 
+func TestPausedRetryLetsOthersGoFirst(t *testing.T) {
+	l := badNights(t, Level, scheduled("s", task.OverlapSkip, stage("main", 1)))
+	l.ok(0, due("s", 400), &RetryJob{Job: "s-100"}, &RetryJob{Job: "s-200"}, &SetJob{Job: "s-100", Action: JobPause})
+	l.runInOrder("s-400", "s-200")
+	l.ok(0, due("s", 500))
+	l.runInOrder("s-500")
+	l.ok(0, &SetJob{Job: "s-100", Action: JobResume})
+	l.runInOrder("s-100")
+}
+
 func TestDeadlineOfARetryCountsFromItsTurn(t *testing.T) {
 	schedule := scheduled("s", task.OverlapSkip, stage("main", 1))
 	var spec task.Spec
@@ -173,7 +183,8 @@ func TestHistoriesOfRetriesAgreeWithTheModel(t *testing.T) {
 			fire.Job = task.JobID(fmt.Sprint("s-", w.s.Jobs.NextSeq()))
 			fire.RequestID = w.request()
 			retry := &RetryJob{Job: run, All: true, RequestID: w.request()}
-			step(pick[Command](w, change, fire, fire, retry, retry, retry, &CancelJob{Job: run, RequestID: w.request()}, w.grant(), w.report(), w.command()))
+			hold := &SetJob{Job: run, Action: pick(w, JobPause, JobResume), RequestID: w.request()}
+			step(pick[Command](w, hold, change, fire, fire, retry, retry, retry, &CancelJob{Job: run, RequestID: w.request()}, w.grant(), w.report(), w.command()))
 			for j := range w.s.Jobs.Each {
 				seen[j.Turn] = true
 			}
