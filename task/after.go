@@ -28,6 +28,9 @@ func JobIDFrom(text string) JobID {
 // ManualRun begins the name of a scheduled run that a person has triggered.
 const ManualRun = "manual "
 
+// WithOtherValues ends the name of such a run if it got values that its schedule did not have then.
+const WithOtherValues = " with other values"
+
 // Follower is a schedule that runs after a job, as seen from that job.
 type Follower struct {
 	Schedule string `json:"schedule"`

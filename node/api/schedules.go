@@ -5,12 +5,14 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/apitype"
+	"lanjobs/task/origin"
 	"lanjobs/task/schedule"
 	"lanjobs/task/text/paste"
 )
@@ -154,6 +156,9 @@ func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b apitype.Tr
 			return nil, err
 		}
 		c.Digest = digestOf(spec)
+		if !slices.Equal(origin.PlainValues(spec.Params), origin.PlainValues(stored.Params)) {
+			c.Nominal += task.WithOtherValues
+		}
 	}
 	r, err := h.leader.Propose(ctx, c)
 	if err := fsm.ErrorOf(r, err); err != nil {
@@ -169,10 +174,22 @@ func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b apitype.Tr
 		case j != nil:
 			out.Note = v.Why().CannotRunNew(&j.Spec.Spec)
 		case running != "":
-			out.Note = fmt.Sprintf("it starts when run %s has ended", running)
+			out.Note = waitingNote(s, v.Jobs.Get(running))
 		}
 		return encode(http.StatusCreated, &out)
 	})
+}
+
+// waitingNote says what becomes of a triggered run that waits for another one.
+func waitingNote(s *fsm.Schedule, running *fsm.Job) string {
+	note := fmt.Sprintf("it starts when run %s has ended", running.ID)
+	if s.Spec.Schedule.Overlap != task.OverlapReplace {
+		return note
+	}
+	if running.WasReplaced() {
+		note = fmt.Sprintf("it cancels run %s, and starts when that has stopped", running.ID)
+	}
+	return note + ", unless a later run replaces it (overlap: replace)"
 }
 
 // triggeredJobID derives the id of a triggered job from the request id.

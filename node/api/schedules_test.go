@@ -24,6 +24,18 @@ func scheduled(t *testing.T, more ...string) *cluster {
 	return c
 }
 
+// scheduledAtLevel is a cluster with one schedule, whose machines know all features.
+func scheduledAtLevel(t *testing.T, text string) *cluster {
+	c := newCluster(t)
+	for _, n := range c.state.Nodes.Members() {
+		info := n.Info
+		info.Level = fsm.Level
+		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: n.Incarnation + 1})
+	}
+	c.ask("POST", "/v1/jobs", text).ok(nil)
+	return c
+}
+
 func TestAJobWithAScheduleIsASchedule(t *testing.T) {
 	c := newCluster(t)
 	var r apitype.SubmitReply
@@ -176,6 +188,44 @@ func TestATriggeredRunWaitsForTheOneBefore(t *testing.T) {
 	if c.state.Jobs.Get(second.ID) == nil {
 		t.Error("it did not start")
 	}
+}
+
+func TestTriggerSaysWhatItReplaces(t *testing.T) {
+	c := scheduled(t, strings.NewReplacer("nightly", "latest", "Europe/Berlin", "Europe/Berlin, overlap: replace").Replace(nightly))
+	var first, second apitype.SubmitReply
+	c.ask("POST", "/v1/schedules/latest/trigger", "").ok(&first)
+	c.grant("n3", first.ID, 0, 0)
+	c.ask("POST", "/v1/schedules/latest/trigger", "").ok(&second)
+	if !strings.Contains(second.Note, "cancels run "+string(first.ID)) || !strings.Contains(second.Note, "unless a later run replaces it") {
+		t.Errorf("%+v", second)
+	}
+}
+
+func TestTriggeredRunRecordsThatItHasOtherValues(t *testing.T) {
+	c := scheduledAtLevel(t, "name: report\nschedule: {every: 24h, overlap: allow}\nparams: {month: {default: may}, token: {default: old}}\nrun: date\n")
+	for values, want := range map[string]bool{`{"month":"june"}`: true, `{"month":"may"}`: false, `{"token":"new"}`: false, `{}`: false} {
+		var run apitype.SubmitReply
+		c.ask("POST", "/v1/schedules/report/trigger", `{"params":`+values+`}`).ok(&run)
+		if name := c.state.Jobs.Get(run.ID).Nominal; strings.HasSuffix(name, task.WithOtherValues) != want {
+			t.Errorf("with %s, the run is called %q", values, name)
+		}
+	}
+}
+
+func TestRetryThatWaitsIsExplained(t *testing.T) {
+	c := scheduledAtLevel(t, "name: report\nschedule: {every: 24h}\ndeadline: 1h\nrun: date\n")
+	var first apitype.SubmitReply
+	c.ask("POST", "/v1/schedules/report/trigger", "").ok(&first)
+	c.do(0, &fsm.CancelJob{Job: first.ID})
+	c.ask("POST", "/v1/schedules/report/trigger", "").ok(nil)
+	job := "/v1/jobs/" + string(first.ID)
+	c.ask("POST", job+"/retry", "").ok(nil)
+	var why apitype.List[apitype.WhyView]
+	c.get(job + "/why").ok(&why)
+	if len(why.Items) != 1 || !strings.Contains(why.Items[0].Why, "waits for run") {
+		t.Errorf("%+v", why.Items)
+	}
+	c.ask("POST", job+"/retry", "").problem(409, "conflict", "waits for its turn")
 }
 
 func TestScheduleWithLastRunInTheFuture(t *testing.T) {

@@ -65,7 +65,7 @@ func (e *Explainer) Job(j *fsm.Job, chosen func(stage, shard int) bool) []apityp
 	switch {
 	case j.State == task.JobExpired:
 		l.add("", "", -1, "expired: "+j.CancelReason, "")
-	case j.Cancelling:
+	case j.Cancelling, j.AwaitsTurn():
 	case j.State == task.JobPending && j.Spec.StartWithin > 0:
 		l.add("", "", -1, fmt.Sprintf("expires in %s if no shard has started by then (start_within)", duration.Long((j.SubmittedUptime+j.Spec.StartWithin-e.UptimeNow()).Seconds())), "")
 	case j.State == task.JobRunning && j.Spec.Deadline > 0:

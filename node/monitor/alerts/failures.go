@@ -55,6 +55,7 @@ func (l *scan) failure(f fsm.FailedJob, j *fsm.Job) problem {
 		p.known = st != nil && l.isTold(st)
 		return p
 	}
+	p.isNews = l.isNewFailure(j)
 	if stage, only := onlyCleanupFailed(j); only && !l.hasToldOfAnother(j) { // otherwise cleanup_failed says it
 		p.raise = true
 		p.describe = func() (string, string) { return l.describeCleanup(j, stage) }
@@ -67,6 +68,20 @@ func (l *scan) failure(f fsm.FailedJob, j *fsm.Job) problem {
 		return f.Name + " " + l.why.Failure(j), fmt.Sprintf("lanjobs logs %s   Run it again: lanjobs retry %s", f.Job, f.Job)
 	}
 	return p
+}
+
+// isNewFailure reports whether a job has failed after the one that the open alert of its name is about, and at other work.
+func (l *scan) isNewFailure(j *fsm.Job) bool {
+	al := l.State.Alerts.Find(failedRule, aboutJob(j))
+	if al == nil {
+		return false
+	}
+	known := l.State.Jobs.Get(al.Job)
+	if known == nil || j.EndedUptime <= max(known.StartedUptime, known.EndedUptime) { // a retry has no end yet
+		return false
+	}
+	isSameSchedule := isOrdinaryRun(j) && isOrdinaryRun(known)
+	return !isSameSchedule && !slices.Contains(l.works.of(j.Spec).ends(), l.works.of(known.Spec))
 }
 
 // ended reports whether a job is stored, has ended, and is among those that unmended looks at. A retry that was cancelled has fixed nothing.
@@ -126,20 +141,16 @@ func (l *scan) successesOf(names map[string]bool) successes {
 		for _, w := range l.works.of(j.Spec).ends() {
 			s.byWork[w] = later(s.byWork[w], j)
 		}
-		if j.Schedule != "" && !l.hasOtherValues(j) {
+		if isOrdinaryRun(j) {
 			s.bySchedule[j.Schedule] = later(s.bySchedule[j.Schedule], j)
 		}
 	}
 	return s
 }
 
-// hasOtherValues reports whether a person has triggered a run with values that its schedule does not have.
-func (l *scan) hasOtherValues(j *fsm.Job) bool {
-	st := l.standings[j.Schedule]
-	if st == nil || !strings.HasPrefix(j.Nominal, task.ManualRun) {
-		return false
-	}
-	return !slices.Equal(valuesOf(j.Spec.Params), valuesOf(st.Spec.Params))
+// isOrdinaryRun reports whether a job is a run of a schedule, with the values that the schedule had then.
+func isOrdinaryRun(j *fsm.Job) bool {
+	return j.Schedule != "" && !strings.HasSuffix(j.Nominal, task.WithOtherValues)
 }
 
 // latest returns the latest success that stands for the work of a job, or nil.

@@ -23,7 +23,7 @@ func TestFailureStaysUntilTheSameWorkSucceeds(t *testing.T) {
 	o.expect("job_failed job=save", "opened job_failed")
 	o.save("save3", "films", "cp", 1)
 	o.save("save4", "films", "cp", 0)
-	o.expect("job_failed job=save", "")
+	o.expect("job_failed job=save", "opened job_failed")
 	if a := o.s.Alerts.List[0]; a.Job != "save1" {
 		t.Errorf("the alert names %s", a.Job)
 	}

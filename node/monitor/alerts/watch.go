@@ -135,6 +135,9 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 				text, fix := p.describe()
 				alert.Text, alert.Fix = paste.Plain(text), paste.Plain(fix)
 			}
+			if p.isNews && !p.known && needsReopening(open, v.Uptime) {
+				out = append(out, &fsm.SetAlert{Alert: task.Alert{ID: open.ID}, Action: fsm.AlertForget})
+			}
 			if open == nil || open.Text != alert.Text || open.Fix != alert.Fix || open.Severity != alert.Severity || open.Job != alert.Job {
 				out = append(out, &fsm.SetAlert{Alert: alert, Action: fsm.AlertOpen})
 			}
@@ -158,6 +161,13 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 	}
 	w.seen, w.over = seen, over
 	return append(out, l.excuseRuns()...)
+}
+
+// needsReopening reports whether an open alert must open again for people to hear of news. That clears its acknowledgement. An alert that
+// is flapping does so once an hour, so that a hundred failures are not a hundred messages.
+func needsReopening(al *fsm.Alert, uptime task.Millis) bool {
+	mayTellAgain := al.Times < flapping || uptime-al.Opened >= task.Hour
+	return al.AckedBy != "" || len(al.Told) > 0 && mayTellAgain
 }
 
 // setting returns the named alert rule with the user's overrides, or the zero value if it does not exist.

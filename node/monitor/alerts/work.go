@@ -2,12 +2,11 @@ package alerts
 
 import (
 	"crypto/sha256"
-	"slices"
-	"strings"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/listed"
+	"lanjobs/task/origin"
 )
 
 // work identifies what a job works on: the fields that count for task.ForAlert.
@@ -39,7 +38,7 @@ func (ws *works) of(spec *fsm.Spec) work {
 
 func workOf(spec *task.Spec) work {
 	what := spec.Only(task.ForAlert)
-	what.Params = task.Map(valuesOf(what.Params), func(kv task.KV) task.Param { return task.Param{Name: kv.Name, Value: kv.Value} })
+	what.Params = task.Map(origin.PlainValues(what.Params), func(kv task.KV) task.Param { return task.Param{Name: kv.Name, Value: kv.Value} })
 	for i := range what.Stages {
 		st := &what.Stages[i]
 		_, st.Env = listed.Take(st.Env, "", 0)
@@ -50,17 +49,6 @@ func workOf(spec *task.Spec) work {
 	project := what.Home.Project
 	what.Home.Project = ""
 	return work{what.Sum(), project}
-}
-
-// valuesOf returns the parameters that have a value, sorted by name. Whether a value was given or is the default makes no other work.
-func valuesOf(params []task.Param) (values []task.KV) {
-	for _, p := range params {
-		if p.Value != "" {
-			values = append(values, task.KV{Name: p.Name, Value: p.Value})
-		}
-	}
-	slices.SortFunc(values, func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })
-	return values
 }
 
 func removeFiles(spec *task.Spec) {

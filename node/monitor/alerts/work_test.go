@@ -2,6 +2,8 @@ package alerts
 
 import (
 	"encoding/json"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -37,7 +39,7 @@ func TestOnlyTheSameValuesEndAnAlert(t *testing.T) {
 	o.expect("job_failed job=report", "opened job_failed")
 	o.runOnce("report3", 1, forMonth("12"))
 	o.runOnce("report4", 0, forMonth("12"))
-	o.expect("job_failed job=report", "")
+	o.expect("job_failed job=report", "opened job_failed")
 	if al := o.s.Alerts.Find(failedRule, "job=report"); al.Job != "report1" {
 		t.Errorf("the alert names %s", al.Job)
 	}
@@ -47,25 +49,100 @@ func TestOnlyTheSameValuesEndAnAlert(t *testing.T) {
 	o.expect("", "closed job_failed")
 }
 
-func TestRunWithOtherValuesEndsNoAlertOfItsSchedule(t *testing.T) {
-	o := newOfficeAtLevel(t)
-	o.submit("report", 1, func(s *task.Spec) {
-		forMonth("11")(s)
-		s.Schedule = &task.Schedule{Every: task.Day, Timezone: "UTC", Overlap: task.OverlapSkip, Missed: task.MissedOnce}
-	})
-	trigger := func(id task.JobID, exit int, month string) {
+// scheduleReport creates or edits the schedule report.
+func (o *office) scheduleReport(month string) {
+	spec := task.Spec{Name: "report", Queue: "default", Retain: 30 * task.Day, Stages: []task.StageSpec{oneShard()},
+		Schedule: &task.Schedule{Every: task.Day, Timezone: "UTC", Overlap: task.OverlapSkip, Missed: task.MissedOnce}}
+	forMonth(month)(&spec)
+	data, _ := json.Marshal(spec)
+	o.do(&fsm.SubmitJob{Job: "unused", Spec: data, Digest: data})
+}
+
+// triggerReport runs the schedule report once, with its own values if month is "".
+func (o *office) triggerReport(id task.JobID, exit int, month string) {
+	fire := &fsm.FireSchedule{Name: "report", Job: id, Due: o.wall.UnixMilli(), Nominal: task.ManualRun + string(id), Manual: true}
+	if month != "" {
 		spec := o.s.Schedules.Get("report").Spec.Spec
 		forMonth(month)(&spec)
-		data, _ := json.Marshal(spec)
-		o.do(&fsm.FireSchedule{Name: "report", Job: id, Due: o.wall.UnixMilli(), Nominal: task.ManualRun + string(id), Manual: true, Spec: data})
-		o.start(id, 0)(exit)
-		o.pass(time.Hour)
+		fire.Spec, _ = json.Marshal(spec)
+		fire.Nominal += task.WithOtherValues
 	}
-	trigger("run1", 1, "10")
-	trigger("run2", 0, "12")
+	o.do(fire)
+	o.start(id, 0)(exit)
+	o.pass(time.Hour)
+}
+
+func TestRunWithOtherValuesEndsNoAlertOfItsSchedule(t *testing.T) {
+	o := newOfficeAtLevel(t)
+	o.scheduleReport("11")
+	o.triggerReport("run1", 1, "10")
+	o.triggerReport("run2", 0, "12")
 	o.expect("job_failed job=report", "opened job_failed")
-	trigger("run3", 0, "11")
+	o.triggerReport("run3", 0, "")
 	o.expect("", "closed job_failed")
+}
+
+func TestEditOfAScheduleChangesNoAlert(t *testing.T) {
+	o := newOfficeAtLevel(t)
+	o.scheduleReport("13")
+	o.triggerReport("run1", 1, "")
+	o.scheduleReport("14")
+	o.triggerReport("run2", 1, "")
+	o.scheduleReport("11")
+	o.triggerReport("run3", 0, "")
+	o.expect("", "opened job_failed, closed job_failed")
+	o.scheduleReport("12")
+	o.pass(time.Hour)
+	o.expect("", "")
+}
+
+func TestFailureOfOtherWorkIsNews(t *testing.T) {
+	o := newOfficeAtLevel(t)
+	o.runOnce("report1", 1, forMonth("10"))
+	o.do(&fsm.SetAlert{Alert: task.Alert{ID: "a1"}, Action: fsm.AlertAck, By: "anna"})
+	o.runOnce("report2", 1, forMonth("10"))
+	o.runOnce("report3", 0, forMonth("11"))
+	o.expect("job_failed job=report", "opened job_failed")
+	for _, month := range []string{"12", "01"} { // under the acknowledgement, and without one
+		o.runOnce(task.JobID("report"+month), 1, forMonth(month))
+		o.expect("job_failed job=report", "opened job_failed")
+		if by := o.s.Alerts.Find(failedRule, "job=report").AckedBy; by != "" {
+			t.Errorf("the failure of month %s is acknowledged by %s", month, by)
+		}
+	}
+}
+
+func TestManyFailuresOfOneNameAreFewMessages(t *testing.T) {
+	o := newOfficeAtLevel(t)
+	for i := range 110 {
+		id := task.JobID(fmt.Sprint("report", i))
+		o.submit(id, 1, forMonth(string(id)))
+		o.start(id, 0)(1)
+		o.pass(time.Minute)
+	}
+	if got, want := strings.Count(o.told(), "opened job_failed"), 1+flapping+1; got != want {
+		t.Errorf("%d messages, want %d", got, want)
+	}
+}
+
+func TestRenewedSecretIsTheSameWork(t *testing.T) {
+	for _, c := range []struct {
+		name, old, renewed string
+		isSame             bool
+	}{
+		{"token", "old", "new", true},
+		{"url", "https://h/a?token=old&n=1", "https://h/a?token=new&n=1", true},
+		{"url", "https://h/a?token=old&n=1", "https://h/a?token=new&n=2", false},
+		{"db", "postgres://me:old@nas/a", "postgres://me:new@nas/a", true},
+		{"db", "postgres://me:old@nas/a", "postgres://me:old@nas/b", false},
+	} {
+		with := func(value string) work {
+			return workOf(&task.Spec{Params: []task.Param{{Name: c.name, Type: task.ParamText, Value: value}}})
+		}
+		if isSame := with(c.old) == with(c.renewed); isSame != c.isSame {
+			t.Errorf("%s and %s are the same work: %v", c.old, c.renewed, isSame)
+		}
+	}
 }
 
 func TestOnlyTheSameProjectEndsAnAlert(t *testing.T) {
