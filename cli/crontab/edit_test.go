@@ -128,7 +128,8 @@ func TestRunThatFailsWaitsForItsBackground(t *testing.T) {
 
 func TestOnlyALineThatGoesOnAfterItsBackgroundCanFailBesideIt(t *testing.T) {
 	for script, want := range map[string]bool{"a & b": true, "for i in 1 2; do a & done; b": true, "a; b &": false, "pgrep a || (a &)": false,
-		"a & b & wait": false, "a & b | c &": false, "a && b": false} {
+		"a & b & wait": false, "a & b | c &": false, "a && b": false, "pgrep a || nohup a &": false, "for i in 1 2; do a & done": false,
+		"a & b || exit 1; wait": true, "set -e; a & b; wait": true, "a & b || exit 1; c &": true, "for i in 1 2; do b || exit; a & done": true} {
 		if goesOnAfterBackground(script) != want {
 			t.Errorf("%s: want %v", script, want)
 		}

@@ -34,23 +34,47 @@ func everyStatement(list []*syntax.Stmt) (all []*syntax.Stmt) {
 }
 
 // hasBackground reports whether the author of a script has started a command with &.
-func hasBackground(script string) bool {
-	return slices.ContainsFunc(everyStatement(parseScript(script)), func(s *syntax.Stmt) bool { return s.Background })
+func hasBackground(script string) bool { return anyInBackground(parseScript(script)) }
+
+func anyInBackground(list []*syntax.Stmt) bool {
+	return slices.ContainsFunc(everyStatement(list), func(s *syntax.Stmt) bool { return s.Background })
 }
 
-// goesOnAfterBackground reports whether a script ends with a command that can fail while an earlier one still runs in the background.
+// goesOnAfterBackground reports whether a script has a command that can fail while an earlier one still runs in the background.
 func goesOnAfterBackground(script string) bool {
-	list := parseScript(script)
-	if len(list) == 0 {
-		return false
+	started, goesOn := false, false
+	visit := func(node syntax.Node) bool {
+		s, isStatement := node.(*syntax.Stmt)
+		switch {
+		case !isStatement:
+		case s.Background:
+			started = true
+			return false
+		case started && !isWait(s):
+			goesOn = true
+		}
+		return true
 	}
-	last := list[len(list)-1]
-	if last.Background || isWait(last) {
-		return false
+	for _, outer := range parseScript(script) {
+		syntax.Walk(outer, visit)
+		for _, loop := range loopsIn(outer) { // its next round comes after the & too
+			syntax.Walk(loop, visit)
+		}
 	}
-	all := everyStatement(list)
-	lastStart := all[len(all)-1].Pos()
-	return slices.ContainsFunc(all, func(s *syntax.Stmt) bool { return s.Background && !s.End().After(lastStart) })
+	return goesOn
+}
+
+// loopsIn returns the loops in a statement that start a command in the background.
+func loopsIn(outer *syntax.Stmt) (loops []syntax.Command) {
+	for _, s := range everyStatement([]*syntax.Stmt{outer}) {
+		switch s.Cmd.(type) {
+		case *syntax.ForClause, *syntax.WhileClause:
+			if !s.Background && anyInBackground([]*syntax.Stmt{s}) {
+				loops = append(loops, s.Cmd)
+			}
+		}
+	}
+	return loops
 }
 
 // isWait reports whether a statement waits for all commands in the background.
