@@ -11,7 +11,7 @@ import (
 // This file gives each schedule only a share of a machine. Runs that hang would otherwise pile up until no other schedule can start. See
 // "one schedule cannot stop another" in docs/internals/rules.md.
 
-// keptSlotless is how many places without a slot go only to schedules that have none on the machine.
+// keptSlotless is how many places without a slot the schedules of a machine share, so that each can start while another holds the rest.
 const keptSlotless = 16
 
 // holder names the places of one kind that a run of a schedule holds. Without a run, it names those of all its runs.
@@ -65,18 +65,30 @@ func (m *member) hasItsShare(h holder) bool {
 
 // hasItsSlotless is hasItsShare for a schedule that holds some places without a slot.
 //
-// One run leaves the kept places only for a rival. Runs that overlap may hang, so they leave them also for a schedule that is resumed or
-// added later. Beside a rival, they hold only as many of the other places as they leave free.
+// One run leaves the kept places to its rivals, in equal parts, whether they run now or later. Runs that overlap may hang, so they leave them
+// also for a schedule that is resumed or added later. Beside a rival, they hold only as many of the other places as they leave free.
 func (m *member) hasItsSlotless(h holder, held int, overlaps bool) bool {
 	free := task.MaxSlotless - keptSlotless - m.slotless
 	switch {
 	case held == 0:
 		return false
-	case free <= 0:
-		return overlaps || m.hasRivalsWithoutPlace(h, 1)
+	case overlaps:
+		return free <= 0 || held >= free && m.rivalsOf(h) > 0
+	case free > 0:
+		return false
 	}
-	isRival := func(sc *fsm.Schedule) bool { return m.isRival(sc, h) }
-	return overlaps && held >= free && slices.ContainsFunc(m.view.State.Schedules.All(), isRival)
+	rivals := m.rivalsOf(h)
+	return rivals > 0 && held >= keptSlotless/rivals
+}
+
+// rivalsOf counts the rivals of a holder.
+func (m *member) rivalsOf(h holder) (n int) {
+	for _, sc := range m.view.State.Schedules.All() {
+		if m.isRival(sc, h) {
+			n++
+		}
+	}
+	return n
 }
 
 // hasRivalsWithoutPlace reports whether at least n rivals of a holder have no place of its kind on the machine.

@@ -113,3 +113,18 @@ func TestOneRunMayFillAMachineAndIsNamed(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 }
+
+func TestKeptPlacesStayWhileARivalRuns(t *testing.T) {
+	f := newFarm(t, withCards("nas"))
+	f.schedule("first", 100, true)
+	f.schedule("second", 100, true)
+	f.schedule("tiny", 1, true)
+	for _, c := range []struct {
+		name string
+		want int
+	}{{"first", 48}, {"tiny", 1}, {"second", 8}} {
+		if got := f.trigger(c.name, 1); got != c.want {
+			t.Errorf("%s is triggered, and %d shards start, want %d", c.name, got, c.want)
+		}
+	}
+}
