@@ -100,7 +100,7 @@ func isAboutAsLong(a, b task.Millis) bool {
 // unprovenReason explains the failure of a shard whose last attempt has exited with 0 after a stop. Apply stores it, so the words must stay.
 func unprovenReason(o task.Outcome, stopsItself bool) string {
 	const hint = "If it has finished its work by then, set on_stop: trust"
-	what := "it exited with 0 after it was told to stop (" + string(o.AfterStop) + ")"
+	what := "it exited with 0 after it was told to stop (" + o.AfterStop.Cause() + ")"
 	if stopsItself {
 		return what + ", 3 times in a row, so it may cause that itself. " + hint + "; to try without a limit, set on_stop: rerun"
 	}

@@ -99,11 +99,16 @@ const (
 	RuleFilesInDoubt   = "files_in_doubt"
 	RuleFilesWaiting   = "files_waiting"
 	RuleProgramsKilled = "programs_killed"
+	RuleSuccessInDoubt = "success_in_doubt"
 )
 
 // HasReminders reports whether an open alert is sent again each day until somebody acknowledges it.
 func (a *Alert) HasReminders() bool {
-	return a.Rule != RuleFilesInDoubt && a.Rule != RuleFilesWaiting && a.Rule != RuleProgramsKilled
+	switch a.Rule {
+	case RuleFilesInDoubt, RuleFilesWaiting, RuleProgramsKilled, RuleSuccessInDoubt:
+		return false
+	}
+	return true
 }
 
 // Matches reports whether selector names the alert's subject or its rule. An empty selector matches every alert.

@@ -58,15 +58,23 @@ func (r StopReason) Doubt() string {
 	if r == StopPipe {
 		return "left a program that still read from its pipe after stop_grace"
 	}
-	return "exited with 0 after it was told to stop (" + string(r) + ")"
+	return "exited with 0 after it was told to stop (" + r.Cause() + ")"
+}
+
+// Cause names a reason for people. A task gets the reason of a drain also when its machine yields.
+func (r StopReason) Cause() string {
+	if r == StopDrain {
+		return "drain or yield"
+	}
+	return string(r)
 }
 
 // Remedy says how to prevent that doubt.
 func (r StopReason) Remedy() string {
 	if r == StopPipe {
-		return "Let the script wait for that program, or set a longer stop_grace"
+		return "To give that program more time, set a longer stop_grace, together with on_stop: rerun"
 	}
-	return "To run such a task again, set on_stop: rerun; if it finishes its work first, set on_stop: trust"
+	return "For later runs, set on_stop: rerun, or on_stop: trust if the task finishes its work first"
 }
 
 // IsUnproven reports whether a task has exited with 0 after it was told to stop, and that does not count.

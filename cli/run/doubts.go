@@ -74,10 +74,18 @@ func (e *Executor) saySettling(doubts []folder.Doubtful, hasOthers bool) {
 	warn := e.call.Screen.Warn
 	canRedo := slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Item != "" && d.IsAboutResult() })
 	hasFiles := slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Result != "" })
-	if canRedo && hasFiles {
+	hasOwnFiles := slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Kind == folder.Unfinished }) // they can be made again, so they are not kept
+	if slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return strings.HasSuffix(d.Why, task.StopPipe.Doubt()) }) {
+		warn("lanjobs: a pipe may be cut again. %s.", task.StopPipe.Remedy())
+	}
+	switch {
+	case !canRedo:
+	case hasFiles && !hasOwnFiles:
 		warn("lanjobs: keep the originals of those results. To make only them again, and keep the present files in %s%s", replaced.DirName,
 			e.toType(e.lineToRedo()))
-	} else if canRedo {
+	case hasFiles:
+		warn("lanjobs: keep the originals of those results. To make only them again%s", e.toType(e.lineToRedo()))
+	default:
 		warn("lanjobs: to run only those again%s", e.toType(e.lineToRedo()))
 	}
 	const watch = "lanjobs: watch the end of each video that may be cut off, and copy its original again if a part is missing."

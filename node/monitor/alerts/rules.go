@@ -49,6 +49,7 @@ var rules = []rule{
 	{failedRule, "a job failed, and the same work has not succeeded since; a failure that lanjobs run has shown does not count", task.SeverityLow, 0, 0, jobFailed, false},
 	{cleanupRule, "a cleanup stage has failed or was stopped, and has not succeeded since", task.SeverityHigh, 0, 0, cleanupFailed, false},
 	{task.RuleProgramsKilled, "a cleanup or a scheduled run has left programs running, and lanjobs has killed them; there are no reminders; see leave_running", task.SeverityLow, 0, 0, programsKilled, false},
+	{task.RuleSuccessInDoubt, "a scheduled run has succeeded, but may have been cut short; there are no reminders; see on_stop", task.SeverityLow, 0, 0, successInDoubt, false},
 	{"preparation_restarted", "a machine has restarted between a stage and the cleanup that undoes it", task.SeverityLow, 0, 0, preparationRestarted, false},
 	{filesFailedRule, "files of a watched folder have failed, and still have no result", task.SeverityHigh, 0, 0, filesFailed, false},
 	{task.RuleFilesInDoubt, "results of a watched folder may not be whole; there are no reminders", task.SeverityLow, 0, 0, filesInDoubt, false},

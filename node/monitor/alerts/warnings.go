@@ -14,6 +14,8 @@ func programsKilled(l *scan) { l.reportWarnings(fsm.WarnKilled) }
 
 func preparationRestarted(l *scan) { l.reportWarnings(fsm.WarnRebooted) }
 
+func successInDoubt(l *scan) { l.reportWarnings(fsm.WarnDoubt) }
+
 // reportWarnings reports the newest job of each name that has a kind of warning, until a job of that name has succeeded without it.
 func (l *scan) reportWarnings(kind fsm.WarningKind) {
 	isOfKind := func(w fsm.Warning) bool { return w.Kind == kind }
@@ -29,6 +31,7 @@ func (l *scan) reportWarnings(kind fsm.WarningKind) {
 		at := slices.IndexFunc(j.Warnings, isOfKind)
 		switch {
 		case at < 0 || reported[name]:
+		case kind == fsm.WarnDoubt && j.Schedule == "": // the command that waits for it, or fetches its results, says so
 		case j.State.Final() && later(j, clean[name]) != j:
 		case j.State.Final() && l.isExpired(name, j.EndedUptime):
 			l.forget(l.rule.name, aboutJob(j))
@@ -60,6 +63,8 @@ func warningFix(j *fsm.Job, w fsm.Warning, stage *task.StageSpec) string {
 	switch {
 	case w.Kind == fsm.WarnRebooted:
 		return fmt.Sprintf("Check the result of the job. To run it again after its end: lanjobs retry %s --all", j.ID)
+	case w.Kind == fsm.WarnDoubt:
+		return fmt.Sprintf("Check the result of the run. To repeat it: lanjobs retry %s --all", j.ID)
 	case stage.LeaveRunning:
 		return fmt.Sprintf("Start it again: lanjobs retry %s/%s --all", j.ID, stage.Name)
 	case j.Schedule != "" && len(j.Stages) == 1:

@@ -68,3 +68,19 @@ func TestRestartAfterAPreparationAlertsUntilALaterSuccess(t *testing.T) {
 	o.prepare("backup2")("")
 	o.wantOpen("")
 }
+
+func TestOnlyAScheduledSuccessInDoubtAlerts(t *testing.T) {
+	o := newOfficeOfToday(t)
+	succeed := func(id task.JobID, schedule string, afterStop task.StopReason) {
+		o.submit(id, 1, func(*task.Spec) {})
+		o.s.Jobs.Get(id).Schedule = schedule
+		fence := o.do(&fsm.Grant{Node: "nas", Incarnation: o.s.Nodes.Get("nas").Incarnation, Job: id, Shards: []int{0}})[0].Fences[0]
+		o.do(&fsm.Report{Node: "nas", Reports: []task.Report{{Job: id, Fence: fence, Outcome: task.Outcome{End: task.EndExited, AfterStop: afterStop}}}})
+	}
+	succeed("typed1", "", task.StopDrain)
+	o.wantOpen("")
+	succeed("backup1", "backup", task.StopDrain)
+	o.wantOpen("success_in_doubt job=backup")
+	succeed("backup2", "backup", "")
+	o.wantOpen("")
+}
