@@ -103,7 +103,7 @@ step-wine() { # the Windows program under Wine
 step-race-build() { # compiles for race-short, while Wine waits
 	local packages
 	mapfile -t packages < <(.ci/concurrent.sh)
-	CGO_ENABLED=1 nice "$GO" build -race "${packages[@]}"
+	CGO_ENABLED=1 nice go list -race -deps -test -export "${packages[@]}" >/dev/null # unlike go build, it takes packages that have only tests
 }
 
 step-race-short() { # the race detector, with the short tests of each package that has goroutines
