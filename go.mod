@@ -4,8 +4,6 @@ go 1.27.0
 
 toolchain go1.27.3
 
-exclude github.com/hashicorp/raft-boltdb/v2 v2.3.1
-
 require (
 	github.com/KimMachineGun/automemlimit v1.0.2
 	github.com/anishathalye/porcupine v1.3.1
@@ -19,8 +17,8 @@ require (
 	github.com/hashicorp/go-hclog v1.6.3
 	github.com/hashicorp/go-msgpack/v2 v2.1.5
 	github.com/hashicorp/memberlist v0.7.0
-	github.com/hashicorp/raft v1.8.0
-	github.com/hashicorp/raft-boltdb/v2 v2.3.0
+	github.com/hashicorp/raft v1.7.3
+	github.com/hashicorp/raft-boltdb/v2 v2.3.1
 	github.com/mattn/go-runewidth v0.0.34
 	github.com/miekg/dns v1.1.74
 	github.com/nicholas-fedor/shoutrrr v0.25.1
@@ -89,3 +87,6 @@ require (
 )
 
 tool honnef.co/go/tools/cmd/staticcheck
+
+// raft and raft-boltdb import go-metrics/compat. memberlist asks for v0.7.0, which no longer has that package.
+replace github.com/hashicorp/go-metrics => github.com/hashicorp/go-metrics v0.6.0
