@@ -29,16 +29,16 @@ export GOTOOLCHAIN := $(shell sed -n 's/^toolchain //p' go.mod)
 # The program needs this flag. All targets get it, so that they share what was compiled.
 export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
-build dist cross lint quick test test-all race-short race-packages sim fuzz mutants: export GOGC ?= 400
+build dist cross lint test test-slow test-all race-short race-packages sim fuzz mutants: export GOGC ?= 400
 
-.PHONY: help build install uninstall dist quick test test-all race race-short race-packages race-clusters race-hundred sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm vm-all blender compare bench bench-files bench-rows bench-film bench-clips bench-pipe bench-sync bench-sweep bench-unequal bench-cpu screenshots mutants release-check clean
+.PHONY: help build install uninstall dist test test-slow test-all race race-short race-packages race-clusters race-hundred sim fuzz e2e chaos chaos-mutants freeze lint cross arm vm vm-all blender compare bench bench-files bench-rows bench-film bench-clips bench-pipe bench-sync bench-sweep bench-unequal bench-cpu screenshots mutants release-check clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 # Go fetches another version only from 1.21 on. An older one, such as that of Debian 12, would report errors in go.mod.
 .PHONY: need-go
-build quick test test-all: need-go
+build test test-slow test-all: need-go
 need-go:
 	@found=$$(GOTOOLCHAIN=local $(GO) version 2>/dev/null); case $$found in '' | *' go1.'?[.\ ]* | *' go1.1'?[.\ ]* | *' go1.20'[.\ ]*) \
 		echo "lanjobs needs Go 1.21 or later, but your PATH has $${found:-no Go}. Install it from https://go.dev/doc/install" >&2; exit 1;; esac
@@ -65,19 +65,19 @@ dist: build $(if $(and $(PACKAGES),$(filter linux/%,$(TARGETS))),$(NFPM)) ## dis
 bin/nfpm-$(NFPM_VERSION)/nfpm:
 	GOBIN="$(CURDIR)/$(@D)" $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION)
 
-GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE)
+test: ## go test ./...: every package, with few seeds; needs no root and no other program
+	$(GO) test ./...
 
-# The property tests get other seeds in test-all and race.
-quick test race-short: export RAPID_SEED ?= 1
+GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 30m
 
-quick: ## all packages with few seeds and without their slow tests
-	LANJOBS_SEEDS=2 $(GO_TEST) -short -skip "$$(sh .ci/left-to.sh test test-all)" ./...
+test-slow: ## the same with more seeds, and the tests that are slow or need the real clock, root or other programs
+	LANJOBS_TESTS=slow $(GO_TEST) ./...
 
-test: ## all tests that need no root and no long time
-	$(GO_TEST) -timeout 30m -skip "$$(sh .ci/left-to.sh test-all)" ./...
-
+# With the seed 0, the property tests choose a random one.
+test-all race-packages: export RAPID_SEED ?= 0
+test-all race-packages race-clusters: export LANJOBS_TESTS = long
 test-all: ## the same, and the tests that play hours or months of virtual time
-	$(GO_TEST) -timeout 30m ./...
+	$(GO_TEST) ./...
 
 # Otherwise each process that a test starts sleeps for a second before it exits.
 race-short race-packages race-clusters race-hundred: export GORACE = atexit_sleep_ms=0
@@ -86,10 +86,10 @@ RACE_LIMIT = 3h
 # A test that hangs must print its stacks before CI runs out of time.
 race-short: RACE_LIMIT = 20m
 
-# The second command adds the tests that make quick leaves out, and in which the most goroutines meet.
+# The second command adds the slow tests in which the most goroutines meet. With -short, the property tests try fewer cases.
 race-short: export LANJOBS_SEEDS = 2
-race-short: ## make quick with the race detector, in the packages that have goroutines (needs a C compiler)
-	packages=$$(sh .ci/concurrent.sh) && $(RACE_TEST) -short -skip "$$(sh .ci/left-to.sh test test-all)" $$packages
+race-short: ## the tier real with the race detector, in the packages that have goroutines (needs a C compiler)
+	packages=$$(sh .ci/concurrent.sh) && LANJOBS_TESTS=real $(RACE_TEST) -short $$packages
 	$(RACE_TEST) -run 'StormsLose|AnyOrder|ConcurrentReads|ConcurrentAttempts' ./node/clustertest ./node/api ./task/runner
 
 # One after the other, also with -j: together they need too much memory.
@@ -116,7 +116,8 @@ fuzz: ## every fuzz target for so many inputs (INPUTS=20000)
 	bash .ci/fuzz.sh $(INPUTS)
 
 e2e: ## real processes and, as root, network namespaces
-	$(GO) test -tags e2e ./cli ./cli/tests/... -timeout 40m -parallel 6
+	LANJOBS_TESTS=long $(GO) test -tags e2e ./cli ./cli/tests/... -timeout 40m -parallel 6 -skip 'AtDefaultTempo$$'
+	$(GO) test -tags e2e ./cli/tests/e2e -timeout 40m -parallel 1 -run 'AtDefaultTempo$$'
 
 # With -C, go test prints the line of each seed at once.
 chaos: SEEDS = 1

@@ -2,12 +2,12 @@
 # The steps of .ci/run. A step is a function that ends at its first failure. It runs tests with make or "$GO", which is cli/tests/strictgo.
 # $work is a temporary folder, and $conda_bin holds the step's programs from conda-forge.
 
-every_change=(readme scripts test e2e sim lint wine race-build race-short chaos programs ffmpeg vet-cross)
+every_change=(readme scripts test test-slow e2e sim lint e2e-alone wine race-build vet-cross race-short chaos programs ffmpeg)
 before_release=(vm test-all race race-clusters race-hundred mutants wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender chaos-mutants)
 
 # These steps run in the background during the named ones that follow them. They wait more than they work, or use only one CPU.
-# Do not add vm: an emulated machine that waits for a CPU misses the few seconds that it has before a sleep.
-declare -A beside=([install]=readme [e2e]='sim lint' [wine]=race-build [chaos]='programs ffmpeg vet-cross')
+# Do not add e2e-alone, chaos or vm. Their nodes have the default timeouts, so a wait for a CPU causes an election or a missed hand-over.
+declare -A beside=([install]=readme [e2e]='sim lint' [wine]='race-build vet-cross')
 
 for_network='git iproute2 nftables util-linux e2fsprogs procps'
 for_tasks='curl python3 procps util-linux podman runc busybox-static'
@@ -16,8 +16,10 @@ for_test="$for_tasks git rpm zsh ksh systemd"
 for_e2e="$for_network $for_tasks exfatprogs exfat-fuse ffmpeg gcc libc6-dev chromium npm parallel jq rpm perl time wget openssl zsh tcsh fish python3-pytest python3-requests python3-venv cron faketime strace rsync"
 declare -A debian=(
 	[scripts]=shellcheck
-	[test]=$for_test
+	[test]='make util-linux'
+	[test-slow]=$for_test
 	[e2e]=$for_e2e
+	[e2e-alone]=$for_e2e
 	[wine]="$for_wine ffmpeg"
 	[race-build]='gcc libc6-dev'
 	[race-short]="$for_test gcc libc6-dev"
@@ -46,7 +48,10 @@ declare -A conda=([scripts]="actionlint ruff $biome" [programs]='ntfy powershell
 first_seed() { echo $((0x$(git rev-parse 'HEAD^{tree}' | cut -c1-4) * 30)); }
 
 # e2e FLAGS runs the tests with real processes. They wait more than they work, so more of them than there are CPUs run side by side.
-e2e() { "$GO" test -vet=off -tags e2e ./cli/tests/e2e -timeout 40m -parallel 8 -skip '^TestARM' "$@"; }
+e2e() { "$GO" test -vet=off -tags e2e ./cli/tests/e2e -timeout 40m -parallel 8 -skip '^TestARM|AtDefaultTempo$' "$@"; }
+
+# e2e_alone runs the tests that e2e leaves out, because their nodes have the default timeouts.
+e2e_alone() { "$GO" test -vet=off -tags e2e ./cli/tests/e2e -timeout 40m -parallel 1 -run 'AtDefaultTempo$'; }
 
 # other_e2e runs the tests that have the tag e2e in any other package, so that a new one cannot be forgotten.
 other_e2e() {
@@ -71,14 +76,20 @@ step-scripts() { # actionlint, shellcheck, ruff, and the format of CSS and JavaS
 	make lint-web BIOME="$conda_bin/biome"
 }
 
-step-test() { # the README's make test, with a Mac's long and linked TMPDIR, Ubuntu's umask, and a space in the path
+step-test() { # the README's make test, without root, and with only Go, make and the basic Unix tools
+	local home=$work/user
+	bash .ci/plain-user.sh "$home" env GO="$GO" STRICTGO_STEP=test STRICTGO_SKIPS=.ci/skips.txt STRICTGO_PASSED="$home/passed" make test
+	cp "$home/passed" "$STRICTGO_PASSED"
+}
+
+step-test-slow() { # make test-slow, with a Mac's long and linked TMPDIR, Ubuntu's umask, and a space in the path
 	local folder=var/folders/zz/zyxvpxvq6csfxvn_n0000000000000/T checkout="$work/My Projects/lanjobs"
 	mkdir -p "$work/private/$folder" "$checkout"
 	ln -sfn private/var "$work/var"
 	umask 002
 	cp -R . "$checkout"
 	chmod -R g+w "$checkout"
-	TMPDIR=$work/$folder/ make -C "$checkout" test
+	TMPDIR=$work/$folder/ make -C "$checkout" test-slow
 }
 
 step-readme() { # the README's first job
@@ -88,8 +99,12 @@ step-readme() { # the README's first job
 }
 
 step-e2e() { # real processes, network namespaces and a browser, with the newest release and a few videos
-	e2e -short -parallel 12 -skip "^TestARM|$(.ci/left-to.sh e2e-all)"
+	LANJOBS_TESTS=real e2e -parallel 12
 	other_e2e
+}
+
+step-e2e-alone() { # real nodes with the default timeouts: failovers, slow links and the README
+	LANJOBS_TESTS=real e2e_alone
 }
 
 step-sim() { # three new seeds of the clusters and of the lease model, in virtual time
@@ -130,7 +145,7 @@ step-programs() { # real ntfy, Exim, PowerShell and promtool, and a user without
 }
 
 step-ffmpeg() { # two versions of ffmpeg in one job, with a few videos, and the frozen folders of videos
-	LANJOBS_OTHER_FFMPEG=$conda_bin e2e -run FromTwoVersionsOfFFmpeg -parallel 2 -short
+	LANJOBS_TESTS=real LANJOBS_OTHER_FFMPEG=$conda_bin e2e -run FromTwoVersionsOfFFmpeg -parallel 2
 	"$GO" test -vet=off ./cli/tests/compat -run TestSyncedFoldersOfReleasesStayDone
 }
 
@@ -139,7 +154,8 @@ step-cross() { # builds for every supported system
 }
 
 step-e2e-all() { # real processes, with every release and every video
-	e2e
+	LANJOBS_TESTS=long e2e
+	e2e_alone
 }
 
 step-ffmpeg-all() { # two versions of ffmpeg in one job, with every video
@@ -150,7 +166,7 @@ step-wine-units() { # the unit tests of the Windows parts under Wine, where they
 	.ci/windows.sh units
 }
 
-step-wine-all() { # the README's go test ./... for Windows, under Wine
+step-wine-all() { # all tiers of go test ./... for Windows, under Wine
 	.ci/windows.sh all
 }
 
@@ -162,7 +178,7 @@ step-blender() { # the recipe blender beside a direct render
 	make blender
 }
 
-step-test-all() { # make test, and the tests that play hours or months of virtual time
+step-test-all() { # make test-slow, and the tests that play hours or months of virtual time
 	make test-all
 }
 

@@ -2,7 +2,7 @@
 # Runs the Windows program under Debian's wine: jobs, a service, and a cluster with a Linux member.
 # It needs no Windows and no screen. Arguments go to the test of the program, as in: .ci/windows.sh -v -run TestWineRunsAService
 # ".ci/windows.sh units" runs the unit tests of the Windows parts instead.
-# ".ci/windows.sh all" runs the README's "go test ./..." for Windows. Packages or flags after "all" replace ./...
+# ".ci/windows.sh all" runs all tiers of "go test ./..." for Windows. Packages or flags after "all" replace ./...
 set -euo pipefail
 
 # Debian's wine has no preloader. If Linux happens to put the heap where Windows has its shared data, a program exits with 1 and says
@@ -14,7 +14,7 @@ fi
 
 cd "$(dirname "$0")/.."
 GOTOOLCHAIN=$(sed -n 's/^toolchain //p' go.mod) # as in the Makefile
-export GOTOOLCHAIN
+export GOTOOLCHAIN LANJOBS_TESTS=${LANJOBS_TESTS:-long}
 
 need=()
 command -v wine >/dev/null || need+=(wine wine64)
