@@ -18,8 +18,8 @@ const (
 	lookEvery = 500 * time.Millisecond // how often pending writes are checked
 	// leaderTimeout is how long a write of Raft's log may take on the leader. It is short, because the whole cluster waits for that write.
 	leaderTimeout = 2 * time.Second
-	// writeTimeout is how long a small write may take. A hard disk needs up to 10 s to spin up.
-	writeTimeout = 10 * time.Second
+	// WriteTimeout is how long a small write may take. A hard disk needs up to 10 s to spin up.
+	WriteTimeout = 10 * time.Second
 	// tryBusy is the interval of test writes while the machine holds leases. tryBroken is the interval while the disk fails.
 	tryBusy   = 5 * time.Second
 	tryBroken = 2 * time.Second
@@ -94,7 +94,7 @@ func (m *Monitor) Check() task.DiskTrouble {
 	before := m.tries
 	m.begin()
 	m.mu.Unlock()
-	for waited := time.Duration(0); waited < writeTimeout; waited += pollEvery {
+	for waited := time.Duration(0); waited < WriteTimeout; waited += pollEvery {
 		<-m.Clock.After(pollEvery)
 		m.mu.Lock()
 		trouble, over := m.troubleLocked(), m.tries > before
@@ -117,7 +117,7 @@ func (m *Monitor) begin() {
 
 // troubleLocked returns the disk's current problem. The caller holds mu.
 func (m *Monitor) troubleLocked() task.DiskTrouble {
-	if m.try.late(writeTimeout) {
+	if m.try.late(WriteTimeout) {
 		return task.DiskHangs
 	}
 	return m.trouble

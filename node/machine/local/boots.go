@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"os"
 	"strings"
-	"sync/atomic"
 
 	"go.etcd.io/bbolt"
 )
@@ -60,15 +59,7 @@ func (s *Store) RecordBoot(init string, incarnation uint64) error {
 }
 
 // FirstOfBoot returns the node's first incarnation since its machine has started, or 0 if that is not known.
-func (s *Store) FirstOfBoot() (uint64, error) {
-	var first atomic.Uint64
-	err := withTimeout(s.view, bucketMeta, func(b *bbolt.Bucket) error {
-		last, _ := lastBoot(b)
-		first.Store(last.First)
-		return nil
-	})
-	return first.Load(), err
-}
+func (s *Store) FirstOfBoot() uint64 { return s.starts.Load().firstOfBoot }
 
 func lastBoot(b *bbolt.Bucket) (last bootRecord, isKnown bool) {
 	err := json.Unmarshal(b.Get(keyBoot), &last)

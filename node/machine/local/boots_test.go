@@ -18,8 +18,8 @@ func TestFirstOfBootChangesOnlyWithTheMachine(t *testing.T) {
 		if err := errors.Join(s.RecordStart(Start{BootID: c.boot}), s.RecordBoot(c.init, uint64(i+1)), s.RecordStop()); err != nil {
 			t.Fatal(err)
 		}
-		if first, err := s.FirstOfBoot(); first != c.want || err != nil {
-			t.Errorf("start %d: %d, %v; want %d", i+1, first, err, c.want)
+		if first := s.FirstOfBoot(); first != c.want {
+			t.Errorf("start %d: %d, want %d", i+1, first, c.want)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package local
 
 import (
 	"encoding/json"
-	"sync/atomic"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -66,7 +65,7 @@ func (s *Store) RecordStart(start Start) error {
 
 // RecordStop records that the node has begun a graceful shutdown, which ends a row of crashes.
 func (s *Store) RecordStop() error {
-	return withTimeout(s.update, bucketMeta, func(b *bbolt.Bucket) error {
+	return s.updateWithin(urgentWait, bucketMeta, func(b *bbolt.Bucket) error {
 		if err := b.Delete(keyCrashRow); err != nil {
 			return err
 		}
@@ -74,18 +73,29 @@ func (s *Store) RecordStop() error {
 	})
 }
 
+// startCounts is what a node says about its starts when it registers. The Store keeps it in memory, because a registration must neither
+// wait for a slow disk nor leave these numbers out.
+type startCounts struct {
+	unreported, inARow int
+	firstOfBoot        uint64
+}
+
+func readStartCounts(tx *bbolt.Tx) *startCounts {
+	b := tx.Bucket(bucketMeta)
+	if b == nil {
+		return &startCounts{}
+	}
+	boot, _ := lastBoot(b)
+	return &startCounts{unreported: int(getNumber(b, keyCrashes)), inARow: int(getNumber(b, keyCrashRow)), firstOfBoot: boot.First}
+}
+
 // Crashes returns how often the node has ended without a shutdown since that count was reset, and how often it has now crashed in a row.
-func (s *Store) Crashes() (unreported, inARow int, err error) {
-	var all, row atomic.Uint64
-	err = withTimeout(s.view, bucketMeta, func(b *bbolt.Bucket) error {
-		all.Store(getNumber(b, keyCrashes))
-		row.Store(getNumber(b, keyCrashRow))
-		return nil
-	})
-	return int(all.Load()), int(row.Load()), err
+func (s *Store) Crashes() (unreported, inARow int) {
+	counts := s.starts.Load()
+	return counts.unreported, counts.inARow
 }
 
 // ResetCrashes sets the count of unreported crashes to zero, after the leader has accepted it.
 func (s *Store) ResetCrashes() error {
-	return withTimeout(s.update, bucketMeta, func(b *bbolt.Bucket) error { return b.Delete(keyCrashes) })
+	return s.updateWithin(urgentWait, bucketMeta, func(b *bbolt.Bucket) error { return b.Delete(keyCrashes) })
 }

@@ -46,9 +46,9 @@ func TestWhatEndsARowOfCrashes(t *testing.T) {
 			}
 			must(c.then(s, &start))
 			must(s.RecordStart(start))
-			unreported, inARow, err := s.Crashes()
-			if err != nil || unreported != 3 || inARow != c.want {
-				t.Errorf("%d crashes, %d in a row; want 3 and %d: %v", unreported, inARow, c.want, err)
+			unreported, inARow := s.Crashes()
+			if unreported != 3 || inARow != c.want {
+				t.Errorf("%d crashes, %d in a row; want 3 and %d", unreported, inARow, c.want)
 			}
 		})
 	}

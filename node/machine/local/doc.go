@@ -8,6 +8,7 @@
 //
 //   - If node.db is damaged, Replace starts a new one. Undelivered reports are lost, and their leases expire.
 //   - If the disk is full or not writable, Explain returns an error with advice.
+//   - If the disk is slow, a write may return ErrStillWriting. It goes on, and later writes and Close follow it.
 //   - If another process uses the folder, Open fails.
 //   - If the node crashes, the next start counts the crash (Store.RecordStart).
 //

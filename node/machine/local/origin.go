@@ -9,6 +9,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"lanjobs/node/machine/disk"
 	"lanjobs/task/text/names"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
@@ -104,7 +105,7 @@ func (s *Store) SetOrigin(o Origin) error {
 	if err != nil {
 		return err
 	}
-	return withTimeout(s.update, bucketMeta, func(b *bbolt.Bucket) error { return b.Put(keyOrigin, text) })
+	return s.updateWithin(disk.WriteTimeout, bucketMeta, func(b *bbolt.Bucket) error { return b.Put(keyOrigin, text) })
 }
 
 // ConfirmMachine binds the data folder of a stopped node to this machine. A node that knows that it is a copy becomes the original.

@@ -52,7 +52,7 @@ func (s Outbox) All() (map[string][]byte, error) {
 	return out, err
 }
 
-// Book stores the address book. Its writes have a timeout, because gossip holds a lock while it saves.
+// Book stores the address book. It waits only briefly for its writes, because gossip holds a lock while it saves.
 type Book struct{ *Store }
 
 // Book returns the address book in the store.
@@ -81,10 +81,10 @@ func (s Book) Save(id task.NodeID, p discovery.Peer) error {
 	if err != nil {
 		return err
 	}
-	return withTimeout(s.update, bucketBook, func(b *bbolt.Bucket) error { return b.Put([]byte(id), text) })
+	return s.updateWithin(urgentWait, bucketBook, func(b *bbolt.Bucket) error { return b.Put([]byte(id), text) })
 }
 
 // Delete removes one member from the address book.
 func (s Book) Delete(id task.NodeID) error {
-	return withTimeout(s.update, bucketBook, func(b *bbolt.Bucket) error { return b.Delete([]byte(id)) })
+	return s.updateWithin(urgentWait, bucketBook, func(b *bbolt.Bucket) error { return b.Delete([]byte(id)) })
 }

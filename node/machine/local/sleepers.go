@@ -6,6 +6,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"lanjobs/node/machine/disk"
 	"lanjobs/transport/sleepers"
 )
 
@@ -34,7 +35,7 @@ func (s *Store) SetSleepers(saved sleepers.Saved) error {
 	if err != nil {
 		return err
 	}
-	return withTimeout(s.update, bucketMeta, func(b *bbolt.Bucket) error {
+	return s.updateWithin(disk.WriteTimeout, bucketMeta, func(b *bbolt.Bucket) error {
 		return errors.Join(b.Put(keySleepers, counts), b.Put(keyWays, ways))
 	})
 }

@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
+	"sync/atomic"
 
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
@@ -17,11 +17,14 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/system/fileop"
 	"lanjobs/task/system/fsync"
-	"lanjobs/task/system/sysclock"
 )
 
 // Store is node.db, the database for a node's local data. Its file lock keeps other processes out of the data folder.
-type Store struct{ db *bbolt.DB }
+type Store struct {
+	db     *bbolt.DB
+	writes writeQueue
+	starts atomic.Pointer[startCounts] // as last written
+}
 
 var (
 	bucketMeta   = []byte("meta")
@@ -91,9 +94,11 @@ func open(dataDir string) (*Store, error) {
 	if err != nil {
 		return nil, openProblem(path, err)
 	}
+	s := &Store{db: db}
 	buckets, complete := [][]byte{bucketMeta, bucketOutbox, bucketBook}, false
 	err = db.View(func(tx *bbolt.Tx) error {
 		complete = !slices.ContainsFunc(buckets, func(name []byte) bool { return tx.Bucket(name) == nil })
+		s.starts.Store(readStartCounts(tx))
 		return checkFormat(tx)
 	})
 	if err != nil {
@@ -101,7 +106,7 @@ func open(dataDir string) (*Store, error) {
 		return nil, err
 	}
 	if complete { // even an empty transaction would change the file, and the caller may only want to read it
-		return &Store{db}, nil
+		return s, nil
 	}
 	err = db.Update(func(tx *bbolt.Tx) error {
 		for _, b := range buckets {
@@ -115,7 +120,7 @@ func open(dataDir string) (*Store, error) {
 		_ = db.Close()
 		return nil, openProblem(path, err)
 	}
-	return &Store{db}, nil
+	return s, nil
 }
 
 // openProblem returns the error, with advice, for a node.db that cannot be opened.
@@ -213,25 +218,8 @@ func (s *Store) view(bucket []byte, f func(*bbolt.Bucket) error) error {
 	return boltfile.Guard(func() error { return s.db.View(func(tx *bbolt.Tx) error { return f(tx.Bucket(bucket)) }) })
 }
 
-// update calls f with a bucket in a write transaction. If bbolt panics because its disk is gone, update returns an error.
-func (s *Store) update(bucket []byte, f func(*bbolt.Bucket) error) error {
-	return boltfile.Guard(func() error { return s.db.Update(func(tx *bbolt.Tx) error { return f(tx.Bucket(bucket)) }) })
-}
-
-// Close closes node.db and unlocks the data folder.
-func (s *Store) Close() error { return s.db.Close() }
-
-// writeTimeout limits the wait for node.db, so that a hanging disk does not block shutdown, registration or gossip.
-const writeTimeout = 2 * time.Second
-
-// withTimeout runs a transaction, and stops waiting for it if the disk hangs. The transaction may still finish later.
-func withTimeout(transaction func([]byte, func(*bbolt.Bucket) error) error, bucket []byte, f func(*bbolt.Bucket) error) error {
-	done := make(chan error, 1)
-	go func() { done <- transaction(bucket, f) }()
-	select {
-	case err := <-done:
-		return err
-	case <-sysclock.New().After(writeTimeout):
-		return errors.New("the disk does not answer")
-	}
+// Close closes node.db after the writes that have begun, and unlocks the data folder.
+func (s *Store) Close() error {
+	s.writes.drain()
+	return s.db.Close()
 }

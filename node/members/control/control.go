@@ -30,11 +30,11 @@ type Config struct {
 	CheckLeader func(task.NodeID) *task.Problem
 }
 
-// Crashes stores how often a node has crashed, and when its machine has restarted. Its methods time out if the disk hangs.
+// Crashes stores how often a node has crashed, and when its machine has restarted. Only ResetCrashes waits for the disk, and briefly.
 type Crashes interface {
-	Crashes() (unreported, inARow int, err error)
+	Crashes() (unreported, inARow int)
 	ResetCrashes() error
-	FirstOfBoot() (incarnation uint64, err error) // see transport.RegisterRequest
+	FirstOfBoot() (incarnation uint64) // see transport.RegisterRequest
 }
 
 // Control finds the cluster's leader and sends calls to it.
@@ -248,8 +248,8 @@ func (c *Control) Register(ctx context.Context, r *transport.RegisterRequest) (*
 		ctx = transport.Urgent(ctx)
 	}
 	if c.Crashes != nil {
-		told.Crashes, told.CrashesInARow, _ = c.Crashes.Crashes()
-		told.FirstOfBoot, _ = c.Crashes.FirstOfBoot()
+		told.Crashes, told.CrashesInARow = c.Crashes.Crashes()
+		told.FirstOfBoot = c.Crashes.FirstOfBoot()
 	}
 	reply, err := Ask[transport.RegisterReply](ctx, c, transport.MethodRegister, &told)
 	if err == nil && told.Crashes > 0 {

@@ -47,9 +47,9 @@ func TestLeaderIsFoundWhileOtherMachinesSleep(t *testing.T) {
 // fullDisk is a crash counter whose writes fail.
 type fullDisk struct{}
 
-func (fullDisk) Crashes() (int, int, error)   { return 1, 1, nil }
-func (fullDisk) ResetCrashes() error          { return errors.New("no space left on device") }
-func (fullDisk) FirstOfBoot() (uint64, error) { return 0, nil }
+func (fullDisk) Crashes() (int, int) { return 1, 1 }
+func (fullDisk) ResetCrashes() error { return errors.New("no space left on device") }
+func (fullDisk) FirstOfBoot() uint64 { return 0 }
 
 // A node registers even if it cannot reset its crash count. Otherwise it could not renew its leases.
 func TestRegistrationDoesNotWaitForTheDisk(t *testing.T) {
