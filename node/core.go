@@ -119,6 +119,7 @@ type Core struct {
 	clocks        *memberClocks
 	sleeper       *wake.Sleeper
 	waker         *wake.Caller
+	wakeSnapshot  *wakeSnapshot
 	noLeaderAlert *noLeaderAlert
 	broken        *brokenLedgers
 	tally         alerts.Tally
@@ -146,6 +147,7 @@ func NewCore(p Parts) (_ *Core, err error) {
 	c.sleeper, c.waker = wake.NewSleeper(c.wakeConfig()), wake.NewCaller(c.wakeConfig())
 	c.clocks = &memberClocks{clock: p.Clock, steady: c.sleeper.Clocks, caller: p.Caller, members: c.watchedOthers, seen: map[task.NodeID]clockSeen{}}
 	c.broken = &brokenLedgers{core: c, heard: map[task.NodeID]brokenReport{}}
+	c.wakeSnapshot = newWakeSnapshot(c)
 	c.messenger = c.newMessenger()
 	c.noLeaderAlert = &noLeaderAlert{core: c}
 	c.leader = leader.New(leader.Config{Self: p.Self, Log: c.Ledger, Clock: p.Clock, Slog: p.Log, NewJobID: p.NewJobID, Elected: c.Raft.Leads, Waiters: &p.Streams.Waiters, Begin: p.History.Begin, Clocks: c.clocks.times, AwaitsClocks: c.clocks.awaited.Load, Era: p.Era, Seats: c.Voters, Servers: c.servers, Committed: p.Metrics.Committed, Renewed: c.renewed, Facts: c.facts, Relay: c.relay, Notifier: p.Notifier, Outage: c.noLeaderAlert.outage})
@@ -163,7 +165,7 @@ func NewCore(p Parts) (_ *Core, err error) {
 // Run runs the worker, and the leader whenever this node is elected. It returns when ctx ends or a part fails. Tasks keep
 // running, because the separate guard process supervises them.
 func (c *Core) Run(ctx context.Context) error {
-	return services.Run(ctx, c.worker.Run, c.clocks.run, c.noLeaderAlert.run, c.broken.run, c.watchDisk, c.sleeper.Run, c.waker.Run, c.messenger.Run, c.keepWakeable, c.stalls.Run,
+	return services.Run(ctx, c.worker.Run, c.clocks.run, c.noLeaderAlert.run, c.broken.run, c.watchDisk, c.sleeper.Run, c.waker.Run, c.messenger.Run, c.wakeSnapshot.run, c.stalls.Run,
 		func(ctx context.Context) error { return c.Raft.RunTerms(ctx, c.leadTerm) },
 		func(ctx context.Context) error {
 			return c.Raft.WatchLeader(ctx, func(id task.NodeID) {

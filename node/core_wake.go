@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -12,7 +11,6 @@ import (
 	"lanjobs/node/leader/wakeplan"
 	"lanjobs/node/machine/wake"
 	"lanjobs/task"
-	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -34,46 +32,6 @@ func (c *Core) NeedLeader() bool { return c.waker.NeedLeader() }
 
 // WakeFully follows the packets that a person has had sent to a machine. It does not block.
 func (c *Core) WakeFully(id task.NodeID) { c.waker.WakeFully(id) }
-
-// keepWakeableEvery is how often a member looks whether its snapshot is out of date about waking.
-const keepWakeableEvery = 5 * time.Second
-
-// keepWakeable takes a snapshot whenever the machines that may be woken or the schedules have changed, until ctx ends. Otherwise a member
-// that starts while the voters sleep would not know how and when to wake them. A snapshot at the stop would not do: Raft refuses one
-// between a change of voters and the next entry.
-func (c *Core) keepWakeable(ctx context.Context) error {
-	var kept []string
-	var tried uint64
-	for async.Tick(ctx, c.parts.Clock, keepWakeableEvery) {
-		facts, index := c.wakeable()
-		if index == tried || slices.Equal(facts, kept) {
-			continue
-		}
-		tried = index
-		if c.Raft.Snapshot(ctx, time.Minute) == nil {
-			kept = facts
-		}
-	}
-	return nil
-}
-
-// wakeable returns the hardware addresses of the machines with --wake auto and, if there are any, the digests of the active schedules.
-func (c *Core) wakeable() (facts []string, index uint64) {
-	c.Ledger.Read(func(s *fsm.State) {
-		index = s.Index
-		for _, n := range s.Nodes.All() {
-			if n.Wake.Allowed {
-				facts = append(facts, n.Info.MACs...)
-			}
-		}
-		for _, sc := range s.Schedules.All() {
-			if len(facts) > 0 && !sc.Paused {
-				facts = append(facts, sc.Spec.Digest)
-			}
-		}
-	})
-	return facts, index
-}
 
 // servers returns the voters, and all machines that keep a copy of the ledger.
 func (c *Core) servers() (voters, copies []task.NodeID) {

@@ -67,6 +67,7 @@ func (c *Core) Depart(ctx context.Context, d Departure) {
 	if staysOff {
 		c.announceStop(ctx)
 	}
+	c.wakeSnapshot.saveBeforeStop(ctx)
 }
 
 // announceTimeout is short, because only the wording of messages depends on the announcement.

@@ -87,6 +87,7 @@ func (u upgradable) Switch(ctx context.Context) {
 		c.parts.Log.Debug("cannot transfer leadership before restarting", "error", err)
 	}
 	c.worker.Settle(ctx, orderlyTimeout)
+	c.wakeSnapshot.saveBeforeStop(ctx)
 	if err := c.Raft.PrepareRestart(ctx, orderlyTimeout); err != nil {
 		c.parts.Log.Info("cannot take a snapshot; the next start will replay the log", "error", err)
 	}

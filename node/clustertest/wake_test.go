@@ -14,6 +14,7 @@ import (
 	"lanjobs/node/machine/wake"
 	"lanjobs/task"
 	"lanjobs/task/policy/schedule"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -372,6 +373,44 @@ func TestMemberWakesTheVoterAfterAPowerCut(t *testing.T) {
 		c.machines[0].core.NeedLeader()
 		c.until(10*time.Second, "a leader", func() bool { return c.leader() != nil })
 	})
+}
+
+// A member goes away right after changes that matter for waking, and comes back without a leader. The first change is saved at once. One
+// that follows it closely is saved at the stop.
+func TestFactsForWakingSurviveAQuickEnd(t *testing.T) {
+	for name, end := range map[string]struct {
+		schedules int
+		goAway    func(*machine)
+	}{
+		"power cut": {1, (*machine).crash},
+		"stop":      {2, func(m *machine) { m.depart(host.StaysOff) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			house(t, 2, []task.NodeID{"n2"}, nil, func(c *cluster) {
+				laptop := c.machines[0]
+				knownSchedules := func() (n int) {
+					laptop.core.Ledger.Read(func(s *fsm.State) { n = len(s.Schedules.All()) })
+					return n
+				}
+				c.onlyVoter()
+				async.Tick(t.Context(), laptop.clock, time.Minute) // so that no pause ends between the changes and the end
+				time.Sleep(1500 * time.Millisecond)
+				for i := range end.schedules {
+					s := schedule.Default()
+					s.Cron = "0 12 * * *"
+					c.schedule(fmt.Sprint("noon", i), s, stage("a", 1, task.Minute))
+					c.until(time.Second, "the schedule", func() bool { return knownSchedules() > i })
+					time.Sleep(100 * time.Millisecond)
+				}
+				end.goAway(laptop)
+				c.boards["n2"].sleepBy(c.machines[1].suspend)
+				laptop.start(false)
+				if got := knownSchedules(); got != end.schedules {
+					t.Errorf("it knows %d of %d schedules", got, end.schedules)
+				}
+			})
+		})
+	}
 }
 
 func TestStoppedNodeIsNotWoken(t *testing.T) {

@@ -81,6 +81,10 @@ func (l *Ledger) Apply(e *raft.Log) any {
 	return results
 }
 
+// StoreConfiguration implements raft.ConfigurationStore. Without it, Raft refuses a snapshot between a change of voters and the next
+// command, which a member that gives up its vote and stops may never see.
+func (l *Ledger) StoreConfiguration(uint64, raft.Configuration) { l.changed.Notify() }
+
 // AwaitEvents returns when Events has got the events of every change that could be read before the call.
 func (l *Ledger) AwaitEvents() {
 	l.telling.Lock()

@@ -13,11 +13,11 @@ import (
 )
 
 // soleLeader starts a Raft in memory, with the one voter "a", and waits until it leads.
-func soleLeader(t *testing.T, snapshots raft.SnapshotStore) (*raft.Raft, *raft.InmemTransport) {
+func soleLeader(t *testing.T, machine raft.FSM, snapshots raft.SnapshotStore) (*raft.Raft, *raft.InmemTransport) {
 	cfg, store := raft.DefaultConfig(), raft.NewInmemStore()
 	cfg.LocalID, cfg.LogOutput = "a", io.Discard
 	addr, wire := raft.NewInmemTransport("a")
-	library, err := raft.NewRaft(cfg, &raft.MockFSM{}, store, store, snapshots, wire)
+	library, err := raft.NewRaft(cfg, machine, store, store, snapshots, wire)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +38,7 @@ func TestOnlyALongLogGetsASnapshotBeforeARestart(t *testing.T) {
 			}
 		}
 		snapshots := raft.NewInmemSnapshotStore()
-		library, _ := soleLeader(t, snapshots)
+		library, _ := soleLeader(t, &raft.MockFSM{}, snapshots)
 		r := &Replica{Config: Config{Clock: memnet.NewClock()}, Library: library}
 		for _, entries := range []int{1, longReplay, 1} {
 			for range entries {
@@ -55,10 +55,20 @@ func TestOnlyALongLogGetsASnapshotBeforeARestart(t *testing.T) {
 	})
 }
 
+func TestSnapshotCanFollowAChangeOfMembers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ledger := NewLedger(LedgerConfig{SyncEvents: func() error { return nil }})
+		library, _ := soleLeader(t, ledger, raft.NewInmemSnapshotStore())
+		if err := errors.Join(library.Barrier(0).Error(), library.AddVoter("a", "a", 0, 0).Error(), library.Snapshot().Error()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // Raft sets its state to follower when it answers a request of a newer term, even if it was shut down while it read that request.
 func TestClosedReplicaStaysEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		library, wire := soleLeader(t, raft.NewInmemSnapshotStore())
+		library, wire := soleLeader(t, &raft.MockFSM{}, raft.NewInmemSnapshotStore())
 		r := &Replica{Config: Config{Late: func() bool { return false }}, Library: library, end: func() error { return library.Shutdown().Error() }}
 		if r.Ended() || !r.Leads() {
 			t.Fatalf("before Close: ended %v, leads %v", r.Ended(), r.Leads())
