@@ -77,9 +77,15 @@ func sayFailuresSoFar(ctx context.Context, c *command.Call, ids []task.JobID) {
 	for _, id := range ids {
 		j, err := c.API.Try(ctx, apitype.GetJob.At(id))
 		if err != nil {
+			c.Report.Warn("lanjobs: it is not known whether tasks have failed so far, because the cluster has not answered.")
 			return
 		}
-		c.Report.Failures(failuresOf(j, failedGroups(ctx, c, j), true))
+		groups := failedGroups(ctx, c, j)
+		lacksCauses := len(groups) == 0 && j.Shards.Failed > 0
+		if lacksCauses && ctx.Err() != nil {
+			c.Report.Warn("lanjobs: %s of job %s failed so far, but the cluster has not said why.", wording.Count(j.Shards.Failed, "task"), id)
+		}
+		c.Report.Failures(failuresOf(j, groups, true))
 	}
 }
 
