@@ -129,6 +129,7 @@ func newBench(t *testing.T) *bench {
 	}
 	b.w.Host = host.Host{Abort: context.Background(),
 		Exe: "/usr/bin/lanjobs", Version: "1.4.0", Launch: b.launch,
+		Watch: func(context.Context, string, int) func() bool { return func() bool { return true } },
 		Services: host.Services{
 			Manager: func(user bool) (service.Manager, error) {
 				if b.services == nil {

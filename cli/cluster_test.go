@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"net/http"
 	"os"
@@ -315,6 +316,42 @@ func TestLeave(t *testing.T) {
 			t.Errorf("waited %s", took)
 		}
 	})
+}
+
+// The socket and the identity are gone long before the node has moved its other files.
+func TestLeaveWaitsForTheEndOfTheNode(t *testing.T) {
+	for _, isService := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			b := withServices(t)
+			home(b)
+			b.up = true
+			b.w.Clock = testClock{}
+			dir := b.w.Host.Nodes.Config().DataDir
+			b.api.process = apitype.ProcessView{PID: 7, Service: isService, DataDir: dir}
+			unit := &b.services.machine.state
+			unit.Installed, unit.Running, unit.DataDir = isService, isService, dir
+			processEnd := time.Now().Add(30 * time.Second)
+			hasEnded := func() bool {
+				if time.Since(processEnd) > 10*time.Second {
+					unit.Running = false
+				}
+				return time.Now().After(processEnd)
+			}
+			b.w.Host.Watch = func(context.Context, string, int) func() bool { return hasEnded }
+			b.expect(exit.Done, "leave", "-y")
+			if !hasEnded() || unit.Running {
+				t.Errorf("the process has ended: %t; the service runs: %t", hasEnded(), unit.Running)
+			}
+		})
+	}
+}
+
+func TestLeaveSaysIfItCannotSeeTheEndOfTheNode(t *testing.T) {
+	b := newBench(t)
+	home(b)
+	b.w.Host.Watch = func(context.Context, string, int) func() bool { return nil }
+	b.expect(exit.Done, "leave", "-y")
+	b.wants("stderr", b.err.String(), "may still be moving")
 }
 
 func TestNodeRm(t *testing.T) {

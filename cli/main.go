@@ -126,7 +126,7 @@ func thisMachine(version string, hardware host.Hardware) *command.World {
 		Machine: client.Machine{GOOS: runtime.GOOS, Root: system.Privileged, Getenv: os.Getenv, Nodes: local.Nodes, Socket: transport.SocketTransport,
 			DataDir:   func() string { return local.DefaultConfig().DataDir },
 			ConfigDir: os.UserConfigDir, LogIn: join.Login, LogInByCode: join.LoginByCode},
-		Host: host.Host{Nodes: host.RealNodes(hardware), Services: host.SystemServices(), Launch: host.LaunchDetached, Version: version},
+		Host: host.Host{Nodes: host.RealNodes(hardware), Services: host.SystemServices(), Launch: host.LaunchDetached, Watch: host.WatchProcess, Version: version},
 	}
 	w.Machine.CheckHostName = func(ctx context.Context, a *identity.Access) error {
 		return transport.CheckHostName(ctx, a, transport.DialTCP, w.Clock)

@@ -125,19 +125,51 @@ func leaveStopped(ctx context.Context, c *command.Call, noNode error) error {
 // leaveTimeout is how long a leaving node may take to stop its tasks and exit.
 const leaveTimeout = 2 * time.Minute
 
-// leaveCluster makes the local node leave its cluster and waits until its data is moved aside.
+// leaveCluster makes the local node leave its cluster, and waits until another node can start in its data folder.
 func leaveCluster(ctx context.Context, c *command.Call, force bool) error {
+	hasEnded := watchEnd(ctx, c)
 	// The node responds after it has stopped its tasks, but may exit before the response is sent.
 	_, err := c.API.Write(ctx, apitype.LeaveCluster.With(apitype.LeaveBody{Force: force}), client.Limit(leaveTimeout))
 	if err != nil && !errors.Is(err, client.ErrBroken) && !errors.Is(err, transport.ErrNoNode) {
 		return err
 	}
-	// A leaving node closes its socket and then empties its data folder. Wait for both, because a new node needs the empty folder.
 	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("the local node has not stopped within %s.", leaveTimeout),
 		Hint: "Its log says what it waits for: " + host.LogName}
-	return poll(ctx, c, leaveTimeout, late, func(cl *client.Client) (bool, error) {
+	err = poll(ctx, c, leaveTimeout, late, func(cl *client.Client) (bool, error) {
 		_, err := cl.Try(ctx, apitype.CheckHealth)
 		_, exists := client.NodeIn(c.Reach.DataDir())
 		return errors.Is(err, transport.ErrNoNode) && !exists, nil
 	})
+	if err != nil {
+		return err
+	}
+	// The node unlocks its folder before it moves the files, and moves its identity first. Only its end shows that it has moved them all.
+	if hasEnded == nil {
+		c.Report.Note("lanjobs: the node may still be moving its files, because this command cannot wait for its process from here.")
+		return nil
+	}
+	return client.Poll(ctx, c.Clock, host.StartPoll, leaveTimeout, late, func() (bool, error) { return hasEnded(), nil })
+}
+
+// watchEnd returns a function that reports whether the running node has ended, or nil if that cannot be seen. A service has ended when its
+// manager says so, which until then would ignore a request to start it.
+func watchEnd(ctx context.Context, c *command.Call) (hasEnded func() bool) {
+	p, _ := c.API.Read(ctx, apitype.GetProcess) // empty after an error, which must not keep a sick node from leaving
+	processHasEnded := c.Host.Watch(ctx, transport.SocketPath(c.Reach.DataDir()), p.PID)
+	if !p.Service {
+		return processHasEnded
+	}
+	manager, before, err := installedService(ctx, c)
+	runsThisNode := err == nil && before.Running && before.DataDir == p.DataDir
+	if !runsThisNode {
+		return processHasEnded
+	}
+	return func() bool {
+		if processHasEnded != nil && !processHasEnded() {
+			return false
+		}
+		now, err := manager.State(ctx)
+		wasRestarted := now.PID != 0 && now.PID != before.PID
+		return err == nil && (!now.Running || wasRestarted)
+	}
 }

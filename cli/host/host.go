@@ -44,11 +44,16 @@ const (
 // ends first, the channel exited receives the reason.
 type spawner func(exe string, args []string, logFile string) (exited <-chan error, err error)
 
+// watcher finds the process that listens on a socket and calls itself pid. The returned function reports whether that process has ended.
+// It is nil if the end cannot be seen from here.
+type watcher func(ctx context.Context, socket string, pid int) (hasEnded func() bool)
+
 // Host starts and stops the node of this machine.
 type Host struct {
 	Nodes        Nodes
 	Services     Services
 	Launch       spawner
+	Watch        watcher
 	Exe, Version string          // the path and version of the running program
 	Abort        context.Context // is cancelled when the user presses Ctrl-C a second time
 	HungUp       func() bool     // reports whether SIGHUP has interrupted the command; nil if it has no process of its own

@@ -114,7 +114,6 @@ func TestProcService(t *testing.T) {
 		t.Errorf("%s", out)
 	}
 	h.do(0, "leave", "--yes")
-	h.WaitFor(harness.Patience, "systemd has seen the node end for good", h.isInactive) // leave does not wait for the process
 	h.do(3, "service", "status")
 	if h.process(&p) {
 		t.Error("who left was started again")
@@ -129,12 +128,6 @@ func TestProcService(t *testing.T) {
 	if out, _ := h.do(3, "service", "status"); !strings.Contains(out, "not installed") {
 		t.Errorf("%s", out)
 	}
-}
-
-// isInactive reports whether the fake systemd has stopped restarting the node.
-func (h *userHome) isInactive() bool {
-	_, err := os.Stat(filepath.Join(h.Dir, "run", "fake", "on"))
-	return errors.Is(err, os.ErrNotExist)
 }
 
 // process returns the node's process.
