@@ -393,7 +393,7 @@ func TestFactsForWakingSurviveAQuickEnd(t *testing.T) {
 					return n
 				}
 				c.onlyVoter()
-				async.Tick(t.Context(), laptop.clock, time.Minute) // so that no pause ends between the changes and the end
+				async.Tick(c.t.Context(), laptop.clock, time.Minute) // so that no pause ends between the changes and the end
 				time.Sleep(1500 * time.Millisecond)
 				for i := range end.schedules {
 					s := schedule.Default()
@@ -406,7 +406,7 @@ func TestFactsForWakingSurviveAQuickEnd(t *testing.T) {
 				c.boards["n2"].sleepBy(c.machines[1].suspend)
 				laptop.start(false)
 				if got := knownSchedules(); got != end.schedules {
-					t.Errorf("it knows %d of %d schedules", got, end.schedules)
+					c.t.Errorf("it knows %d of %d schedules", got, end.schedules)
 				}
 			})
 		})
