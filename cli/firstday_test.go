@@ -39,6 +39,27 @@ func TestInitSaysThatTheNodeIsNotBack(t *testing.T) {
 	})
 }
 
+func TestInitWaitsForANodeThatIsStillStarting(t *testing.T) {
+	for takes, state := range map[time.Duration]string{20 * time.Second: "is ready", time.Hour: "was created"} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBench(t)
+			b.up = false
+			b.api.view.Starting = true
+			b.w.Host.Launch = func(string, []string, string) (<-chan error, error) {
+				b.up = true
+				return make(chan error), nil
+			}
+			registers := time.AfterFunc(takes, func() { b.api.change(func() { b.api.view.Starting = false }) })
+			defer registers.Stop()
+			b.expect(exit.Done, "init")
+			b.wants("stdout", b.out.String(), state)
+			if takes == time.Hour {
+				b.wants("stderr", b.err.String(), "still starting")
+			}
+		})
+	}
+}
+
 // TestLeaveWithoutACluster: a node without a cluster can leave, too. The question says what happens to its data.
 func TestLeaveWithoutACluster(t *testing.T) {
 	b := newBench(t)

@@ -57,7 +57,7 @@ func TestUnauthorizedRequestsWriteNothing(t *testing.T) {
 		}
 	}()
 	m := n.live.Load()
-	awaitLead(t, m)
+	<-m.life.started
 	authority, err := m.identity.Cluster.Fingerprint()
 	if err != nil {
 		t.Fatal(err)

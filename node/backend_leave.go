@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/api/view"
 	"lanjobs/node/machine/host"
 	"lanjobs/node/members/control"
 	"lanjobs/task"
@@ -17,6 +18,9 @@ import (
 
 // Leave implements api.Machine. If leaving the cluster fails, this machine accepts work again.
 func (m backend) Leave(ctx context.Context, b apitype.LeaveBody, by string) (err error) {
+	if m.isStarting() && !b.Force { // the ledger may still lack the jobs and files that would be lost
+		return view.StillStarting()
+	}
 	defer func() {
 		if err != nil {
 			m.core.Stay()

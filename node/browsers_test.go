@@ -81,18 +81,6 @@ func (p *phone) login(token identity.JoinToken, header ...string) int {
 	return code
 }
 
-// awaitLead waits until the only voter leads and has registered. On a slow machine, a node is ready before that.
-func awaitLead(t *testing.T, inst *instance) {
-	t.Helper()
-	<-inst.life.ready
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	inst.core.Ledger.Await(ctx, inst.hasRegistered)
-	if ctx.Err() != nil {
-		t.Fatal("the only voter does not lead")
-	}
-}
-
 // portOfCluster runs a cluster of one machine and returns its address. token creates a single-use login token.
 func portOfCluster(t *testing.T) (inst *instance, addr string, token func(fsm.Role) identity.JoinToken) {
 	t.Helper()
@@ -114,7 +102,7 @@ func portOfCluster(t *testing.T) (inst *instance, addr string, token func(fsm.Ro
 		}
 	})
 	inst = n.live.Load()
-	awaitLead(t, inst)
+	<-inst.life.started
 	authority, err := inst.identity.Cluster.Fingerprint()
 	if err != nil {
 		t.Fatal(err)

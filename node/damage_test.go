@@ -58,7 +58,7 @@ func usedFolder(t *testing.T, listen string) string {
 	}
 	done := make(chan error, 1)
 	go func() { done <- n.Run(ctx) }()
-	awaitLead(t, n.live.Load())
+	<-n.live.Load().life.started
 	if err := n.live.Load().core.Raft.Library.Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"lanjobs/node/machine/host"
 	"lanjobs/node/machine/local"
 	"lanjobs/task"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/services"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/transport"
@@ -19,11 +20,12 @@ import (
 
 // lifecycle tracks whether a node is ready for requests, and whether it was asked to stop.
 type lifecycle struct {
-	clock  task.Clock
-	socket net.Listener  // the local unix socket; nil in an embedded node
-	ready  chan struct{} // closed when the node accepts API requests
-	over   chan struct{} // closed when the node must stop
-	how    atomic.Pointer[outcome]
+	clock   task.Clock
+	socket  net.Listener  // the local unix socket; nil in an embedded node
+	ready   chan struct{} // closed when the node accepts API requests
+	started chan struct{} // closed when a node that keeps the only ledger has registered; on other nodes, as soon as they run
+	over    chan struct{} // closed when the node must stop
+	how     atomic.Pointer[outcome]
 
 	shutsDown atomic.Bool // the system has announced that it shuts down
 }
@@ -38,7 +40,7 @@ type outcome struct {
 }
 
 func newLifecycle(clock task.Clock) lifecycle {
-	return lifecycle{clock: clock, ready: make(chan struct{}), over: make(chan struct{})}
+	return lifecycle{clock: clock, ready: make(chan struct{}), started: make(chan struct{}), over: make(chan struct{})}
 }
 
 // responseDelay delays the node's stop after `lanjobs init` or `leave`, so that the client gets its answer before the socket closes.
@@ -69,8 +71,13 @@ func (inst *instance) run(ctx context.Context) error {
 		parts = append(parts, inst.net.Parts(inst.services())...)
 		parts = append(parts, inst.watch, inst.logs.run, inst.outage.Run, inst.installer.Run)
 	}
+	if inst.keepsOnlyLedger() {
+		parts = append(parts, inst.awaitRegistration)
+	} else {
+		close(inst.life.started)
+	}
 	parts = append(parts, func(ctx context.Context) error {
-		inst.awaitOwnLead(ctx)
+		async.WaitFor(ctx, inst.cfg.Clock, ownLeadTimeout, inst.life.started)
 		close(inst.life.ready)
 		if inst.life.socket == nil {
 			return nil
@@ -104,18 +111,35 @@ func (inst *instance) run(ctx context.Context) error {
 	return result
 }
 
-// ownLeadTimeout is how long the only voter of a cluster waits to become leader before it answers clients.
+// ownLeadTimeout is how long a node that is still starting keeps its socket silent. After that it answers, so that a sick node can be
+// examined and stopped. The API holds back the requests that depend on the start.
 const ownLeadTimeout = 3 * time.Second
 
-// awaitOwnLead waits until a cluster's only voter has been elected and has registered. Otherwise the first command after `lanjobs init`
-// could fail with "no leader". In larger clusters it returns at once.
-func (inst *instance) awaitOwnLead(ctx context.Context) {
-	if len(inst.core.Raft.Servers()) != 1 || !inst.core.Raft.HasCopy() {
-		return
-	}
-	ctx, cancel := transport.WithTimeout(ctx, inst.cfg.Clock, ownLeadTimeout)
-	defer cancel()
+// keepsOnlyLedger reports whether this node is the only voter, and has no stand-bys.
+func (inst *instance) keepsOnlyLedger() bool {
+	return len(inst.core.Raft.Servers()) == 1 && inst.core.Raft.HasCopy()
+}
+
+// awaitRegistration ends the start when this node has registered. Before that, a command would find a cluster without this machine, or with
+// its previous settings.
+func (inst *instance) awaitRegistration(ctx context.Context) error {
 	inst.core.Ledger.Await(ctx, inst.hasRegistered)
+	if ctx.Err() == nil {
+		close(inst.life.started)
+	}
+	return nil
+}
+
+// isStarting reports whether requests should wait for this node's registration. They do not if a known fault may prevent it, because the
+// owner needs the API to find and fix that fault.
+func (inst *instance) isStarting() bool {
+	select {
+	case <-inst.life.started:
+		return false
+	default:
+	}
+	hasFault := inst.status.excluded() || inst.disk.Trouble() != "" || inst.core.Worker().Refused()
+	return !hasFault && inst.keepsOnlyLedger()
 }
 
 // hasRegistered reports whether a state knows this start of the node.

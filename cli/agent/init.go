@@ -84,7 +84,7 @@ func runInit(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	return startNode(ctx, c, cfg, func() error { return reportCluster(c, view, clusterReady, cfg.Listen) })
+	return startNode(ctx, c, cfg, func() error { return reportCluster(c, view, stateAfterStart(ctx, c), cfg.Listen) })
 }
 
 // initRunning turns the running node into the first member of a cluster. Its jobs stay.
@@ -130,8 +130,17 @@ type clusterState string
 
 const (
 	clusterReady   clusterState = "is ready"
-	clusterCreated clusterState = "was created" // its node does not answer yet
+	clusterCreated clusterState = "was created" // its node is still starting
 )
+
+// stateAfterStart returns the state of a cluster whose node this command starts.
+func stateAfterStart(ctx context.Context, c *command.Call) clusterState {
+	v := c.Reach.Prober(c.Reach.DataDir()).Status(ctx)
+	if v != nil && v.Starting {
+		return clusterCreated
+	}
+	return clusterReady
+}
 
 func reportCluster(c *command.Call, v *apitype.InitView, state clusterState, listen string) error {
 	authority := "SHA256 " + v.Fingerprint

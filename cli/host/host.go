@@ -170,7 +170,7 @@ func (h *Host) startService(ctx context.Context, dir string) bool {
 	return false
 }
 
-// Start starts the local node and waits until it responds. It uses the installed service if there is one, and otherwise a background process.
+// Start starts the local node and waits until it has started. It uses the installed service if there is one, or else a background process.
 // flags are new flags for lanjobs serve, and previous are the flags of the node's last start.
 func (h *Host) Start(ctx context.Context, flags, previous []string) (*apitype.ClusterView, error) {
 	dir, err := filepath.Abs(h.Reach.DataDir())
@@ -224,13 +224,19 @@ func (h *Host) Start(ctx context.Context, flags, previous []string) (*apitype.Cl
 		if v == nil {
 			return false, failed
 		}
-		h.reportStart(ctx, v, byService)
-		return true, nil
+		return !v.Starting, nil
 	})
-	if err == late {
-		err = startFailed(log, before, late)
+	switch {
+	case err == late && v == nil:
+		return nil, startFailed(log, before, late)
+	case err != nil && err != late:
+		return nil, err
 	}
-	return v, err
+	h.reportStart(ctx, v, byService)
+	if v.Starting {
+		h.Report.Note("lanjobs: the node is still starting after %d s. To check the machine: %s", int(timeout.Seconds()), paste.Command("lanjobs doctor"))
+	}
+	return v, nil
 }
 
 // startFailed returns the error for a node that did not start. The error includes the last lines of the node's log.

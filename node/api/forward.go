@@ -110,8 +110,10 @@ var errNotLeading = &retryError{task.NewProblem(task.ErrNoLeader, "this machine 
 
 // read runs a read request on the leader. If there is no leader, it uses this member's copy of the ledger.
 func (a *API) read(ctx context.Context, q *request, h handler) (*reply, error) {
-	st := a.cfg.Ledger.Standing()
+	st := a.awaitStart(ctx, q)
 	switch {
+	case st.Starting:
+		return a.readWhileStarting(ctx, q, h, st)
 	case st.Leads:
 		return a.runLocally(ctx, q, h)
 	case q.current:
@@ -145,7 +147,7 @@ func (a *API) readCopy(ctx context.Context, q *request, h handler, st view.Stand
 	// Without a snapshot, the ledger is empty from the start until a leader confirms the log. That does not mean that there are no jobs.
 	empty := false
 	a.cfg.Ledger.Read(func(s *fsm.State) { empty = s.Index == 0 })
-	if path := q.http.URL.Path; empty && path != apitype.GetStatus.Path && path != apitype.ListEvents.Path { // events come from the audit log
+	if empty && q.needsLedger() {
 		return nil, a.views.NoLeader()
 	}
 	q.view.Silence = max(st.Silence, time.Millisecond)
@@ -161,11 +163,18 @@ func (a *API) readCopy(ctx context.Context, q *request, h handler, st view.Stand
 	return rep, err
 }
 
+// needsLedger reports whether an incomplete ledger would make the answer to a read wrong. The status says itself that it is old, and events
+// come from the audit log.
+func (q *request) needsLedger() bool {
+	path := q.http.URL.Path
+	return path != apitype.GetStatus.Path && path != apitype.ListEvents.Path
+}
+
 // write sends a change to the leader, which may be this member. It retries while the outcome is unknown and the caller waits. The request
 // id makes retries safe.
 func (a *API) write(ctx context.Context, q *request, h handler) (*reply, error) {
 	if q.forwarded {
-		if !a.cfg.Ledger.Standing().Leads {
+		if st := a.cfg.Ledger.Standing(); !st.Leads || st.Starting {
 			return nil, errNotLeading
 		}
 		rep, err := a.runLocally(ctx, q, h)
@@ -216,7 +225,11 @@ func electionPause(waited time.Duration) time.Duration {
 
 // writeOnce makes one attempt at a write request: locally if this member leads, and otherwise by forwarding it.
 func (a *API) writeOnce(ctx context.Context, q *request, h handler) (*reply, error) {
-	if a.cfg.Ledger.Standing().Leads {
+	st := a.cfg.Ledger.Standing()
+	if st.Starting {
+		return nil, view.StillStarting()
+	}
+	if st.Leads {
 		return a.runLocally(ctx, q, h)
 	}
 	rep, err := a.forward(ctx, q, forwardWait+q.hold+task.TimeToSend(len(q.body)))

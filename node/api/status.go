@@ -96,6 +96,8 @@ func (a *API) ready(w http.ResponseWriter, r *http.Request) {
 	status, text := http.StatusOK, "ready\n"
 	if st := a.cfg.Ledger.Standing(); st.Broken != nil {
 		status, text = http.StatusServiceUnavailable, "cannot read the cluster's state\n"
+	} else if st.Starting {
+		status, text = http.StatusServiceUnavailable, "still starting\n"
 	} else if st.LeaderFor(a.cfg.Self) == "" {
 		status, text = http.StatusServiceUnavailable, "no leader\n"
 	} else if st.Waits {

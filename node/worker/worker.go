@@ -161,6 +161,9 @@ type AttemptStatus struct {
 	Left  time.Duration // remaining time of the lease by the local clock; 0 if it has expired
 }
 
+// Refused reports whether the leader has refused this node's last registration.
+func (w *Worker) Refused() bool { return w.link.refused.Load() }
+
 // Status returns a snapshot of the worker's state.
 func (w *Worker) Status() Status {
 	now := w.cfg.Clock.Boot()

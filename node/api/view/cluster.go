@@ -18,7 +18,7 @@ import (
 // ClusterView returns the status of the cluster. It leaves the list of jobs empty; RecentJobs provides that.
 func (v *View) ClusterView() apitype.ClusterView {
 	out := apitype.ClusterView{Name: v.Cluster.Name, ID: v.Cluster.ID, Term: v.Cluster.Term, Index: v.Index, Clock: v.Clock,
-		Nodes: []apitype.NodeView{}, Jobs: []apitype.JobView{}, Voters: v.voters.voters}
+		Nodes: []apitype.NodeView{}, Jobs: []apitype.JobView{}, Voters: v.voters.voters, Starting: v.Starting}
 	for _, n := range v.Nodes.Members() {
 		out.Nodes = append(out.Nodes, v.NodeView(n))
 	}
@@ -90,6 +90,8 @@ func (v *View) health(machines, copies int) (health, sentence string) {
 	awake := len(slices.DeleteFunc(v.Nodes.Members(), v.away))
 	broken := slices.IndexFunc(v.Alerts.List, func(a *fsm.Alert) bool { return a.Open() && a.Rule == alerts.LedgerBroken })
 	switch {
+	case v.Starting:
+		return apitype.NoLeader, stillStarting
 	case v.leader == "" && v.out: // a removed machine is not told about elections
 		return apitype.NoLeader, "this machine is no longer part of the cluster"
 	case v.leader == "":
@@ -285,7 +287,7 @@ func (v *View) warnings() []string {
 
 // halted reports whether the cluster has no leader and will not elect one soon: too few voters answer, or the election is stuck.
 func (v *View) halted() bool {
-	if v.leader != "" || v.out {
+	if v.leader != "" || v.out || v.Starting {
 		return false
 	}
 	return v.voters.lost() || v.voters.stuck()

@@ -25,6 +25,8 @@ type Standing struct {
 	Fresh   bool          // no leader was known since this member started, so Silence may understate the ledger's age
 	Out     bool          // this machine is no longer part of its cluster; Notices says why
 	Waits   bool          // this member does not work for the leader, which is too old
+	// Starting is set until the only voter has registered after its start. It may lead already, but its ledger does not describe it yet.
+	Starting bool
 	// Broken is set once this member cannot apply a committed entry. Its ledger is then incomplete, and must not be shown.
 	Broken *Broken
 	Copy   bool // this member has a copy of the ledger; false on a worker without one

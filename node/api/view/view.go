@@ -31,6 +31,7 @@ type Source struct {
 type Options struct {
 	Leaderless bool          // no leader is known, so this member's copy of the ledger may be behind
 	Silence    time.Duration // time since this member last knew a leader
+	Starting   bool          // there is no leader because this member is still starting; see Standing
 	Failing    bool          // also find the machines that fail tasks which succeed elsewhere; this is slow
 	Commands   bool          // the caller may read job files, and so the commands of jobs
 }

@@ -14,10 +14,20 @@ import (
 	"lanjobs/task/text/wording"
 )
 
+const stillStarting = "the node is still starting"
+
+// StillStarting returns the error for a request that must wait until the only voter has registered.
+func StillStarting() *task.Problem {
+	return task.NewProblem(task.ErrNoLeader, stillStarting+".", "Try again in a few seconds. To check the machine: "+paste.Command("lanjobs doctor"))
+}
+
 // NoLeader returns the error for a request that needs a leader while there is none. The error says which machines are missing, how long
 // tasks keep running, and what to do.
 func (s *Source) NoLeader() (p *task.Problem) {
 	st := s.Ledger.Standing()
+	if st.Starting {
+		return StillStarting()
+	}
 	e, now := voters(s.Members(), s.Self, st.Silence), s.Clock.Wall()
 	s.Ledger.Read(func(state *fsm.State) {
 		knowsLeader := st.Leads || st.Leader != "" && st.Leader != s.Self

@@ -182,6 +182,8 @@ type ClusterView struct {
 	KnownAlerts  int          `json:"known_alerts,omitempty"`  // how many open alerts somebody has acknowledged
 	// Broken means that the answering machine cannot read the cluster's state. Nodes and Jobs are then empty.
 	Broken bool `json:"ledger_broken,omitempty"`
+	// Starting means that the answering machine is the only voter, and is still starting. Nodes and Jobs are then old or empty.
+	Starting bool `json:"starting,omitempty"`
 	// Level is the lowest feature level among the members. Commands that need a higher level are refused until all members are upgraded.
 	Level         int      `json:"level,omitempty"`
 	HeldBackBy    []string `json:"held_back_by,omitempty"` // the members that must be upgraded before Level can rise
