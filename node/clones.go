@@ -57,8 +57,13 @@ func (inst *instance) lastStart(id task.NodeID) (incarnation uint64) {
 	return incarnation
 }
 
-// startCheckTimeout limits how long a starting node waits for answers from other members, because sleeping machines never respond.
-const startCheckTimeout = time.Second
+const (
+	// startCheckTimeout limits how long a starting node waits for other members, because machines that are off never respond. The running
+	// node finds what it has missed: see clones.check, outdatedStart and generations.follow.
+	startCheckTimeout = time.Second
+	// lateCheckTimeout limits the same questions on a running node. It is long enough for a slow machine.
+	lateCheckTimeout = 5 * time.Second
+)
 
 // twin is another machine that runs under this node's id.
 type twin struct {
@@ -68,57 +73,99 @@ type twin struct {
 	through  string // the address of a member that has just answered, or ""
 }
 
+// findings is the result of a search for a twin.
+type findings struct {
+	twin      *twin  // nil if none has proved itself
+	lastStart uint64 // the highest incarnation that a member knows for this node's id
+	isUnsure  bool   // this node's id is said to run on another machine, which has not answered
+}
+
+// searchAll calls search for all places in parallel. It ends at the first twin.
+func searchAll[T any](ctx context.Context, places []T, search func(context.Context, T) findings) []findings {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	results := make([]findings, len(places))
+	var asked sync.WaitGroup
+	for i, place := range places {
+		asked.Go(func() {
+			results[i] = search(ctx, place)
+			if results[i].twin != nil {
+				cancel()
+			}
+		})
+	}
+	asked.Wait()
+	return results
+}
+
+func combine(results []findings) (all findings) {
+	for _, f := range results {
+		all.twin = cmp.Or(all.twin, f.twin)
+		all.lastStart = max(all.lastStart, f.lastStart)
+		all.isUnsure = all.isUnsure || f.isUnsure
+	}
+	return all
+}
+
 // refuse returns an error if another machine already runs under this node's id. Call it before Raft starts and the node
 // registers, because registering would end that machine's leases.
 //
 // This start needs a higher number than lastStart. A copy may have started more often than its original, and the ledger would then refuse
 // the original's registration.
 func (c *clones) refuse(ctx context.Context) (lastStart uint64, err error) {
-	found, lastStart := c.search(ctx)
+	found := c.search(ctx, startCheckTimeout)
 	switch {
-	case found != nil:
-		return 0, c.advice.refusal(*found, c.origin.likeness())
+	case found.twin != nil:
+		return 0, c.advice.refusal(*found.twin, c.origin.likeness())
 	case c.origin.kind() != "": // a stale copy must not take the place of an original that only sleeps
 		c.noteOwnCopy()
 		return 0, nil
 	}
-	return lastStart, nil
+	return found.lastStart, nil
 }
 
 // search asks the contacts where this node's id runs, and about its latest start. A twin must prove that it has this node's key,
 // because gossip may merely list this node's previous run.
-func (c *clones) search(ctx context.Context) (found *twin, lastStart uint64) {
-	ctx, cancel := transport.WithTimeout(ctx, c.clock, startCheckTimeout)
+func (c *clones) search(ctx context.Context, timeout time.Duration) findings {
+	ctx, cancel := transport.WithTimeout(ctx, c.clock, timeout)
 	defer cancel()
-	others := c.net.Contacts()
-	twins := make([]*twin, len(others))
-	starts := make([]uint64, len(others))
-	var asked sync.WaitGroup
-	for i, id := range others {
-		asked.Go(func() { twins[i], starts[i] = c.askMember(ctx, id) })
-	}
-	asked.Wait()
-	return cmp.Or(twins...), slices.Max(append(starts, 0))
+	awake := slices.DeleteFunc(c.net.Contacts(), c.net.Sleepers.Asleep)
+	return combine(searchAll(ctx, awake, c.askMember))
 }
 
-func (c *clones) askMember(ctx context.Context, id task.NodeID) (found *twin, lastStart uint64) {
-	var reply transport.TwinReply
-	if c.net.Caller.Call(ctx, id, transport.MethodTwin, &transport.TwinRequest{}, &reply) != nil {
-		return nil, 0
-	}
-	for _, addr := range slices.DeleteFunc(reply.Addrs, c.net.IsOwn) {
-		if found = c.meet(ctx, addr); found != nil {
-			found.through = cmp.Or(c.net.Book.Lookup(id)...)
-			break
+// searchAgain is like search for a running node, which also knows from gossip where its id runs.
+func (c *clones) searchAgain(ctx context.Context) findings {
+	var addrs []string
+	for _, other := range c.net.Gossip.Copies(c.self.NodeID) {
+		if other.Session != c.net.Gossip.Session() && !c.net.IsOwn(other.Addr) {
+			addrs = append(addrs, other.Addr)
 		}
 	}
-	return found, reply.Incarnation
+	results := searchAll(ctx, addrs, c.meet)
+	return combine(append(results, c.search(ctx, lateCheckTimeout)))
 }
 
-// meet returns the machine at an address if it proves that it has this node's key, and still takes part in the cluster. Otherwise it
-// returns nil.
-func (c *clones) meet(ctx context.Context, addr string) *twin {
-	ctx, cancel := transport.WithTimeout(ctx, c.clock, startCheckTimeout)
+func (c *clones) askMember(ctx context.Context, id task.NodeID) findings {
+	var reply transport.TwinReply
+	if c.net.Caller.Call(ctx, id, transport.MethodTwin, &transport.TwinRequest{}, &reply) != nil {
+		return findings{}
+	}
+	results := searchAll(ctx, slices.DeleteFunc(reply.Addrs, c.net.IsOwn), c.meet)
+	found := combine(results)
+	found.lastStart = reply.Incarnation
+	hasAnswered := slices.ContainsFunc(results, func(f findings) bool { return !f.isUnsure })
+	if hasAnswered { // the addresses belong to one machine
+		found.isUnsure = false
+	}
+	if found.twin != nil {
+		found.twin.through = cmp.Or(c.net.Book.Lookup(id)...)
+	}
+	return found
+}
+
+// meet finds a twin at an address if the machine there proves that it has this node's key, and still takes part in the cluster.
+func (c *clones) meet(ctx context.Context, addr string) findings {
+	ctx, cancel := transport.WithTimeout(ctx, c.clock, lateCheckTimeout)
 	defer cancel()
 	client := transport.NewClient(transport.ClientConfig{Dial: func(ctx context.Context, _ task.NodeID) (net.Conn, error) {
 		return c.net.Dialer.DialAddr(ctx, addr, transport.ALPNRPC)
@@ -128,9 +175,9 @@ func (c *clones) meet(ctx context.Context, addr string) *twin {
 	var reply transport.TwinReply
 	err := client.Call(ctx, c.self.NodeID, transport.MethodTwin, &transport.TwinRequest{Addrs: c.net.OwnAddresses(), Likeness: &own}, &reply)
 	if err != nil || !reply.Same || reply.Out {
-		return nil
+		return findings{isUnsure: err != nil}
 	}
-	return new(c.compare(own, addr, reply.Likeness))
+	return findings{twin: new(c.compare(own, addr, reply.Likeness))}
 }
 
 // compare finds out whether this node is the copy of the machine at an address, and remembers it if so.
@@ -173,7 +220,7 @@ func (c *clones) checkOriginal(ctx context.Context) error {
 	if c.status.excluded() {
 		return nil
 	}
-	found, _ := c.search(ctx)
+	found := c.search(ctx, lateCheckTimeout).twin
 	if found == nil || found.verdict != thisIsCopy {
 		return nil
 	}
@@ -182,8 +229,8 @@ func (c *clones) checkOriginal(ctx context.Context) error {
 		"Repeat the command. It then moves the copy aside, and "+c.self.Name+" stays a member.")
 }
 
-// check detects a clone of this node that started while the network was split. Of the original and the clone, the one that started later
-// stops.
+// check detects a clone of this node that started while the network was split, or while the answers were slow. Of the original and the
+// clone, the one that started later stops.
 func (c *clones) check(ctx context.Context) {
 	c.origin.save()
 	clones := c.net.Gossip.Copies(c.self.NodeID)
@@ -195,7 +242,7 @@ func (c *clones) check(ctx context.Context) {
 		switch {
 		case other.Session == own || c.net.IsOwn(other.Addr):
 		case !own.Less(other.Session):
-			if found := c.meet(ctx, other.Addr); found != nil {
+			if found := c.meet(ctx, other.Addr).twin; found != nil {
 				c.status.exclude(c.advice.refusal(*found, c.origin.likeness()))
 				return
 			}

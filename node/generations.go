@@ -29,7 +29,6 @@ import (
 //   - If it joined after the restored backup was made, its status tells the user how to join again.
 
 const (
-	generationTimeout  = 2 * time.Second
 	checksBeforeSwitch = 3 // a running node joins a recovered cluster after this many checks find no leader in its own
 	// For switchAfterStart after it starts, a node joins a recovered cluster even if the old cluster still has a leader.
 	switchAfterStart = time.Minute
@@ -132,7 +131,7 @@ func (h *generations) follow(ctx context.Context) {
 		return
 	}
 	others := h.others()
-	replies := h.net.AskHistories(ctx, generationTimeout, slices.Collect(maps.Keys(others)))
+	replies := h.net.AskHistories(ctx, lateCheckTimeout, slices.Collect(maps.Keys(others)))
 	id, r := h.latest(replies)
 	if r == nil {
 		h.checkOlder(others, replies)

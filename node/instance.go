@@ -323,8 +323,10 @@ const watchEvery = 2 * time.Second
 // watch regularly checks for clones of this node, a newer cluster generation, an old leader, a wrong clock and blocked UDP, until ctx ends.
 func (inst *instance) watch(ctx context.Context) error {
 	clock := clockWatch{clock: inst.cfg.Clock, status: inst.status, clocks: inst.core.clocks, name: inst.net.Name}
+	outdated := inst.newOutdatedStart()
 	for async.Tick(ctx, inst.cfg.Clock, watchEvery) {
 		inst.clones.check(ctx)
+		outdated.check(ctx)
 		inst.generations.follow(ctx)
 		clock.check()
 		inst.status.note(aboutOldLeader, inst.oldLeaderNotice())

@@ -57,10 +57,13 @@ func (s *status) note(about topic, text string) {
 }
 
 // noted reports whether `lanjobs status` currently shows a notice about a topic.
-func (s *status) noted(about topic) bool {
+func (s *status) noted(about topic) bool { return s.notice(about) != "" }
+
+// notice returns what `lanjobs status` currently shows about a topic, or "".
+func (s *status) notice(about topic) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.notices[about] != ""
+	return s.notices[about]
 }
 
 // topic is what a status notice is about. lanjobs status shows the notices in the order of their topics.

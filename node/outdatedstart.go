@@ -1,0 +1,71 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"lanjobs/task"
+)
+
+const (
+	// A refused node waits for firstOutdatedPause before it asks why. Gossip has then found a twin that still runs, and one of the two has stopped.
+	firstOutdatedPause = 30 * time.Second
+	// A node may be refused for days, for example because of its version. So the pauses grow up to maxOutdatedPause.
+	maxOutdatedPause = 10 * time.Minute
+)
+
+// outdatedStart restarts a node that the leader refuses because the ledger has a later start of its id. That happens if no member has
+// told the starting node that number in time, or if a clone has registered before it was detected.
+type outdatedStart struct {
+	clock       task.Clock
+	incarnation uint64
+	isShutOut   func() bool // reports whether the leader refuses this node, although it runs on the member's own machine
+	search      func(context.Context) findings
+	restart     func(lastStart uint64) // restarts the node with a higher incarnation
+
+	pause time.Duration // 0 while the node is not shut out
+	due   time.Duration // when the pause ends, by Clock.Awake
+}
+
+func (inst *instance) newOutdatedStart() *outdatedStart {
+	return &outdatedStart{clock: inst.cfg.Clock, incarnation: inst.core.parts.Incarnation, isShutOut: inst.isShutOut,
+		search: inst.clones.searchAgain, restart: inst.restartAbove}
+}
+
+// isShutOut implements outdatedStart.isShutOut. A stale copy must not take the place of an original that only sleeps.
+func (inst *instance) isShutOut() bool {
+	return inst.core.Worker().Refused() && !inst.status.excluded() && inst.clones.origin.kind() == ""
+}
+
+// restartAbove implements outdatedStart.restart. It stores the number first, because the members may again be too slow for the start.
+func (inst *instance) restartAbove(lastStart uint64) {
+	if _, err := inst.store.NextIncarnation(lastStart); err != nil {
+		inst.cfg.Log.Error("cannot store the number of this node's next start", "error", err)
+		return
+	}
+	inst.cfg.Log.Warn("the cluster knows a later start of this node; restarting to register again", "incarnation", lastStart)
+	keepNotice := func() (string, error) { return inst.status.notice(aboutClone), nil }
+	inst.life.end(0, outcome{restart: true, before: keepNotice})
+}
+
+// check must be called regularly. It asks nobody unless the node is shut out.
+func (o *outdatedStart) check(ctx context.Context) {
+	switch {
+	case !o.isShutOut():
+		o.pause = 0
+	case o.pause == 0:
+		o.waitFor(firstOutdatedPause)
+	case o.clock.Awake() >= o.due:
+		o.waitFor(min(2*o.pause, maxOutdatedPause))
+		found := o.search(ctx)
+		isAlone := found.twin == nil && !found.isUnsure // two running twins would outbid each other without end
+		if isAlone && found.lastStart > o.incarnation {
+			o.restart(found.lastStart)
+		}
+	}
+}
+
+func (o *outdatedStart) waitFor(pause time.Duration) {
+	o.pause = pause
+	o.due = o.clock.Awake() + pause
+}

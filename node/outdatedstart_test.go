@@ -1,0 +1,48 @@
+package node
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"lanjobs/transport/memnet"
+)
+
+func TestOnlyAnOutdatedStartWithoutATwinRestarts(t *testing.T) {
+	for name, c := range map[string]struct {
+		isShutOut bool
+		found     findings
+		restarts  bool
+	}{
+		"later start":  {true, findings{lastStart: 8}, true},
+		"own start":    {true, findings{lastStart: 7}, false},
+		"no answer":    {true, findings{}, false},
+		"running twin": {true, findings{lastStart: 8, twin: &twin{}}, false},
+		"silent twin":  {true, findings{lastStart: 8, isUnsure: true}, false},
+		"registered":   {false, findings{lastStart: 8}, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			searches := 0
+			restarted := false
+			o := outdatedStart{clock: memnet.NewClock(), incarnation: 7}
+			o.isShutOut = func() bool { return c.isShutOut }
+			o.restart = func(uint64) { restarted = true }
+			o.search = func(context.Context) findings {
+				searches++
+				if searches == 1 { // the members are too slow once more
+					return findings{}
+				}
+				return c.found
+			}
+			for range time.Hour / watchEvery {
+				o.check(t.Context())
+				time.Sleep(watchEvery)
+			}
+			asksTooOften := searches > 10 || searches > 0 && !c.isShutOut
+			if restarted != c.restarts || asksTooOften {
+				t.Errorf("%s: restarted: %v, after %d searches", name, restarted, searches)
+			}
+		})
+	}
+}
