@@ -6,7 +6,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -46,16 +45,46 @@ func begin(ctx context.Context, h *http.Transport, url string, size int64) {
 type hostile struct {
 	*station
 	lan     *lan
-	url     string
+	url     string       // for the attackers
 	parked  atomic.Int32 // the number of pairing polls that the server is holding
 	caller  *transport.Client
 	clients http.RoundTripper
 }
 
+// connFrom is a connection that seems to come from a given address.
+type connFrom struct {
+	net.Conn
+	source net.IP
+}
+
+func (c connFrom) RemoteAddr() net.Addr { return &net.TCPAddr{IP: c.source} }
+
+// passOn offers the connections of a port to a queue, as if they came from source. Not all systems have a second loopback address.
+func passOn(t *testing.T, port net.Listener, to *transport.ConnQueue, source net.IP) {
+	background(t, func(ctx context.Context) error {
+		context.AfterFunc(ctx, func() { _ = port.Close() })
+		for ctx.Err() == nil {
+			conn, err := port.Accept()
+			if err == nil {
+				to.Offer(ctx, connFrom{conn, source})
+			}
+		}
+		return nil
+	})
+}
+
+// underAttack gives the attackers an address of their own. From that of another caller, their newer connections would rightly displace
+// the caller's.
 func underAttack(t *testing.T) *hostile {
+	forCallers := loopbackPort(t)
+	forAttackers := loopbackPort(t)
+	both := transport.NewConnQueue(context.Background(), forCallers.Addr())
+	passOn(t, forCallers, both, net.IPv4(127, 0, 0, 1))
+	passOn(t, forAttackers, both, net.IPv4(127, 0, 0, 2))
 	l := newLAN(t, "home")
-	a, b := l.station(t, "a"), l.station(t, "b")
-	h := &hostile{station: b, lan: l, url: "https://" + b.addr}
+	a := l.station(t, "a")
+	b := l.stationAt(t, both, l.member(t, "b"), nil)
+	h := &hostile{station: b, lan: l, url: "https://" + forAttackers.Addr().String()}
 	background(t, func(ctx context.Context) error {
 		return transport.Serve(ctx, b.mux, transport.Services{
 			Calls: transport.HandlerFunc(func(ctx context.Context, _ task.NodeID, m transport.Method, _ []byte) (any, error) {
@@ -126,13 +155,8 @@ func TestAnonymousConnectionsAreLimited(t *testing.T) {
 	defer cancel()
 	const connections, streams = 20, 50
 	question := `{"id":"0123456789abcdef","share":"` + strings.Repeat("A", 43) + `="}`
-	var elsewhere net.Dialer     // from the stranger's address, newer connections would rightly displace the stranger's
-	if runtime.GOOS == "linux" { // other systems may have only one loopback address
-		elsewhere.LocalAddr = &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2)}
-	}
 	for range connections {
 		evil := attacker(t)
-		evil.DialContext = elsewhere.DialContext
 		for range streams {
 			all.Go(func() {
 				r, err := http.NewRequestWithContext(ctx, http.MethodPost, h.url+"/v1/pair", strings.NewReader(question))

@@ -141,15 +141,26 @@ func (l *lan) station(t testing.TB, name string) *station {
 // stationOf starts a node with the given identity. With a nil clock its time stands still, so no timeout fires even on a slow machine.
 func (l *lan) stationOf(t testing.TB, i *identity.Identity, clock task.Clock) *station {
 	t.Helper()
+	return l.stationAt(t, loopbackPort(t), i, clock)
+}
+
+func loopbackPort(t testing.TB) net.Listener {
+	t.Helper()
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return ln
+}
+
+// stationAt is like stationOf for a node that accepts the connections of ln.
+func (l *lan) stationAt(t testing.TB, ln net.Listener, i *identity.Identity, clock task.Clock) *station {
+	t.Helper()
 	if clock == nil {
 		clock = newHandClock()
 	}
 	s := &station{id: i.NodeID, identity: i, clock: clock}
 	trust, err := transport.NewTrust(i, clock, l.isRemoved)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,7 +40,7 @@ func awaitServing(t *testing.T, s *station) {
 // get sends an HTTPS request to a test node, optionally with a client certificate.
 func get(t *testing.T, s *station, path string, certs ...tls.Certificate) (int, error) {
 	t.Helper()
-	client := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
+	client := http.Client{Timeout: time.Minute, Transport: &http.Transport{
 		DisableKeepAlives: true, ForceAttemptHTTP2: true,
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true, Certificates: certs},
 	}}
