@@ -16,8 +16,15 @@ import (
 	"lanjobs/task/runner/cgroup"
 )
 
-// smallBench has a runner whose guard and tasks share 300 MiB.
+// smallBench has a runner whose guard and tasks share 300 MiB, and whose guard survives a greedy task.
 func smallBench(t *testing.T) *bench {
+	group := smallGroup(t)
+	addSecondVictim(t, group)
+	return benchInGroup(t, group)
+}
+
+// smallGroup returns the folder of a new control group with 300 MiB.
+func smallGroup(t *testing.T) string {
 	dir, err := os.MkdirTemp(filepath.Dir(string(cgroup.KillsAround(""))), "small")
 	if err == nil {
 		t.Cleanup(func() { until(t, "the group is empty", func() bool { return unix.Rmdir(dir) == nil }) })
@@ -29,10 +36,13 @@ func smallBench(t *testing.T) *bench {
 	if err != nil {
 		t.Skipf("needs root and the memory controller of cgroup v1: %v", err)
 	}
-	addSecondVictim(t, dir)
+	return dir
+}
+
+func benchInGroup(t *testing.T, group string) *bench {
 	exe := filepath.Join(t.TempDir(), "lanjobs")
 	syscall.ForkLock.RLock() // a child that inherits the open file would keep it from being executed
-	err = os.WriteFile(exe, []byte("#!/bin/sh\necho $$ > "+dir+"/cgroup.procs; exec "+self(t)+` "$@"`), 0o700)
+	err := os.WriteFile(exe, []byte("#!/bin/sh\necho $$ > "+group+"/cgroup.procs; exec "+self(t)+` "$@"`), 0o700)
 	syscall.ForkLock.RUnlock()
 	if err != nil {
 		t.Fatal(err)
@@ -90,6 +100,28 @@ func TestKillForTheMemoryOfTheMachineIsItsFault(t *testing.T) {
 	})
 	if o := b.exit(x).Outcome; o.End != task.EndOutOfMemory || o.Lacks.Kind != task.NeedMemory || len(b.backend.steps) != 2 {
 		t.Errorf("a batch: %#v after the items %v", o, b.backend.steps)
+	}
+}
+
+// Without a second victim, the kernel may kill the guard too. Either way the shard is not blamed, and the machine goes on working.
+func TestGreedyTaskAloneWithItsGuard(t *testing.T) {
+	t.Parallel()
+	group := smallGroup(t)
+	b := benchInGroup(t, group)
+	x, e := b.run(script("sleep 600 & exec dd if=/dev/zero bs=500M count=1"))
+	kills := cgroup.KillCounter(filepath.Join(group, "memory.oom_control")).Count()
+	lackedMemory := e.Outcome.End == task.EndOutOfMemory && e.Outcome.Lacks.Kind == task.NeedMemory
+	lostItsGuard := e.Outcome.End == task.EndGuardDied && kills > 1
+	t.Logf("%s after %d kills", e.Outcome.End, kills)
+	if !lackedMemory && !lostItsGuard {
+		t.Errorf("%#v", e.Outcome)
+	}
+	if left := marked(b.cfg.Dir, x); len(left) > 0 {
+		t.Errorf("processes of the task still run: %v", left)
+	}
+	_, e = b.run(command("true"))
+	if task.DefaultRetry().Judge(e.Outcome) != task.VerdictSucceeded {
+		t.Errorf("the next task: %#v", e.Outcome)
 	}
 }
 
