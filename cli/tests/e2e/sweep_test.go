@@ -90,10 +90,22 @@ func TestProcRows(t *testing.T) {
 		"single command": {`echo "$count; cp input \$1; cat input" > make.sh; echo 1 > input; line() { lanjobs run --sync -- sh make.sh output input; ran; }
 			line; line; echo 2 > input; line; cp -r ../work ../moved; cd ../moved; line`,
 			"1\nran 1\n1\nran 0\n2\nran 1\n2\nran 0\n"},
-		// The rows do not empty the file that they share. An empty one counts as an edit (TestFileThatTheCommandWritesAgain).
-		"outputs of a plain run": {`echo "$count; echo \$1 > \$2; echo same 1<> \$3" > fit.sh; set -- --csv grid.csv -j 1 -- sh fit.sh {x} {x}.out all.out
-			lanjobs run "$@"; ran; for run in 1 2 3; do lanjobs run --sync "$@"; ran; done`,
+		// lanjobs looks at the shared file before it prints a row. The next two scripts put the second row's write after and around that look.
+		"outputs of a plain run": {`echo "$count; until [ \$1 = 1 -o -s $log.printed ]; do sleep 0.05; done; echo \$1 | tee \$2; echo same > \$3" > fit.sh
+			line() { lanjobs run "$@" -k --csv grid.csv -- sh fit.sh {x} {x}.out all.out > $log.printed; ran; }
+			line; for run in 1 2 3; do line --sync; done`,
 			"ran 2\nran 2\nran 2\nran 0\n"},
+		"shared output is empty when a row ends": {`echo same > all.out; echo "$count; echo \$1; case \$1 in
+				1) until [ -e \$2 -a ! -s \$2 ]; do sleep 0.05; done;;
+				2) { until [ -s $log.printed ]; do sleep 0.05; done; echo same; } > \$2;; esac" > fit.sh
+			line() { lanjobs run --sync -k --csv grid.csv -- sh fit.sh {x} all.out 2>&1 > $log.printed | grep -o 'note: all.out changed'; ran; }
+			line; line; line; rm all.out; line; line`,
+			strings.Repeat("note: all.out changed\nran 2\n", 3) + "ran 2\nran 0\n"},
+		// In any order, rows run again exactly if the run before has said so.
+		"shared output in any order": {`echo same > all.out; echo "$count; echo same > \$2" > fit.sh; announced=1; for run in 1 2 3 4; do
+			lanjobs run --sync --csv grid.csv -- sh fit.sh {x} all.out 2> $log.said && [ $(ran | grep -vc 'ran 0') = $announced ] && echo right
+			announced=$(grep -c 'note: all.out changed' $log.said); done; cat all.out`,
+			strings.Repeat("right\n", 4) + "same\n"},
 		"plain run, and one more row": {`echo "$count; echo \$1 > \$1.out" > fit.sh; set -- --csv grid.csv --files . --results {x}.out -- sh fit.sh {x}
 			lanjobs run "$@"; ran; echo 3,c >> grid.csv; lanjobs run --sync "$@"; ran`,
 			"ran 2\nran 1\n"},
