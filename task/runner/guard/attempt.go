@@ -55,6 +55,9 @@ type stopping struct {
 	killAt  task.Boot       // when to kill the task, even if its lease is renewed
 	killing bool            // SIGKILL was sent
 	noticed bool            // the stop may have cut the task's work short
+
+	hasFile     bool // the reason is in the stop file
+	unexplained bool // SIGTERM was sent before that
 }
 
 // part is a bit set of an attempt's processes and output pipes. The attempt ends when all of these have ended.
@@ -146,32 +149,40 @@ func (g *guard) stop(a *attempt, reason task.StopReason, grace time.Duration) {
 // period.
 const stopFileTimeout = 500 * time.Millisecond
 
-// term writes the reason into the stop file, waits until a frozen task is thawed, and sends SIGTERM if that can have an effect.
+// term writes the reason into the stop file, waits until a frozen task is thawed, and sends SIGTERM if that can have an effect. A write
+// that outlasts stopFileTimeout goes on after the signal.
 func (g *guard) term(a *attempt) {
 	g.noteNotice(a) // before the file, which a task may be watching
-	mode := os.FileMode(0o600)
-	if a.launch.User != nil {
-		mode = 0o644 // the task's user must be able to read why the task is stopped, which is not secret
-	}
-	written := make(chan struct{})
+	prepared := make(chan struct{})
 	go func() {
-		defer close(written)
-		if err := files.WriteWhole(a.launch.StopFile, []byte(string(a.stop.reason)+"\n"), mode); err != nil {
-			g.log.Warn("cannot write the LANJOBS_STOP file of a task", "execution", a.x, "error", err)
-		}
+		defer close(prepared)
+		g.writeStopFile(a)
 		g.sample(a, a.pids()) // the signal may end processes that nobody waits for
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		if a.done.has(partMain) { // the task exited during the write, so the node may already have cleaned up its files
-			_ = fileop.TryRemove(a.launch.StopFile) // a wait with the mutex would delay the deadlines of all tasks
-		}
 	}()
 	select {
-	case <-written:
+	case <-prepared:
 	case <-g.clock.After(stopFileTimeout):
 	}
 	g.applyFreeze(a)
 	g.sendTerm(a)
+}
+
+// writeStopFile does not flush the file, which only has to outlive the task.
+func (g *guard) writeStopFile(a *attempt) {
+	mode := os.FileMode(0o600)
+	if a.launch.User != nil {
+		mode = 0o644 // the task's user must be able to read why the task is stopped, which is not secret
+	}
+	err := files.WriteWhole(a.launch.StopFile, []byte(string(a.stop.reason)+"\n"), mode)
+	if err != nil {
+		g.log.Warn("cannot write the LANJOBS_STOP file of a task", "execution", a.x, "error", err)
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	a.stop.hasFile = err == nil
+	if a.done.has(partMain) { // the task exited during the write, so the node may already have cleaned up its files
+		_ = fileop.TryRemove(a.launch.StopFile) // a wait with the mutex would delay the deadlines of all tasks
+	}
 }
 
 // noteNotice records whether a task can notice the SIGTERM that is about to come.
@@ -367,6 +378,9 @@ func (g *guard) exitOf(a *attempt) *Exit {
 func (a *attempt) closeLog() []byte {
 	if a.output == nil {
 		return nil
+	}
+	if a.stop.unexplained { // only now, because the log is on the same disk, and the signal must not wait for it
+		a.output.Note("[lanjobs: the task was told to stop before the file LANJOBS_STOP could be written. The reason was: " + string(a.stop.reason) + "]\n")
 	}
 	if note := a.leftoverNote(); note != "" {
 		a.output.Note(note)

@@ -7,17 +7,77 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/runner/files"
+	"lanjobs/task/runner/output"
 	"lanjobs/task/system/sysclock"
 )
+
+// timeoutClock ends all waits when its channel is closed, and none before.
+type timeoutClock struct {
+	task.Clock
+	expired chan time.Time
+}
+
+func (c timeoutClock) After(time.Duration) <-chan time.Time { return c.expired }
+
+// logAfterTerm tells a task to stop for a drain, and returns its log. If timesOut is true, the wait for the stop file ends at once.
+func logAfterTerm(t *testing.T, stopFile string, timesOut bool) string {
+	const nobody = 1 << 22 // higher than any real pid
+	clock := timeoutClock{sysclock.New(), make(chan time.Time)}
+	if timesOut {
+		close(clock.expired)
+	}
+	logs := t.TempDir()
+	g := &guard{clock: clock, log: testLog(t)}
+	a := &attempt{x: "x1", pid: nobody, child: child{pid: nobody}, launch: Launch{StopFile: stopFile}}
+	a.stop = stopping{reason: task.StopDrain, noticed: true}
+	a.output = output.NewWriter(logs, a.x, clock, 0)
+	g.term(a)
+	a.closeLog()
+	return content(filepath.Join(logs, "x1.0"))
+}
+
+func TestLogHasTheReasonThatTheStopFileLacked(t *testing.T) {
+	t.Run("written in time", func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "stop")
+		log := logAfterTerm(t, path, false)
+		if strings.Contains(log, "drain") || content(path) != "drain\n" {
+			t.Errorf("log %q, stop file %q", log, content(path))
+		}
+	})
+	t.Run("the write fails", func(t *testing.T) {
+		log := logAfterTerm(t, filepath.Join(t.TempDir(), "missing", "stop"), false)
+		if !strings.Contains(log, "drain") {
+			t.Errorf("log %q", log)
+		}
+	})
+	t.Run("the disk hangs", func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "stop")
+		if err := syscall.Mkfifo(path+files.Unfinished, 0o600); err != nil { // opening a named pipe blocks until it is read
+			t.Fatal(err)
+		}
+		log := logAfterTerm(t, path, true)
+		late := content(path + files.Unfinished)
+		if !strings.Contains(log, "drain") || late != "drain\n" {
+			t.Errorf("log %q, written later: %q", log, late)
+		}
+		until(t, "the stop file appears", func() bool {
+			_, err := os.Stat(path)
+			return err == nil
+		})
+	})
+}
 
 // On a slow disk the file that says why a command is stopped may come after the command has ended and its files were removed.
 func TestALateStopFileIsNotLeftBehind(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "x1.stop")
-	g := &guard{clock: sysclock.New(), log: testLog(t)}
+	g := &guard{clock: timeoutClock{Clock: sysclock.New()}, log: testLog(t)}
 	g.term(&attempt{x: "x1", stop: stopping{reason: task.StopDrain}, done: partMain, launch: Launch{StopFile: path}})
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("%s is still there: %v", path, err)

@@ -8,6 +8,7 @@ func (g *guard) sendTerm(a *attempt) {
 	g.mu.Lock() // keeps the pid from being used after the command has ended
 	defer g.mu.Unlock()
 	if a.stop.noticed && !a.done.has(partMain) {
+		a.stop.unexplained = !a.stop.hasFile
 		a.child.terminate()
 	}
 }
