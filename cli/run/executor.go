@@ -40,6 +40,7 @@ type Executor struct {
 
 	scheduling *request.Request // the line with --schedule from which the request follows, or nil
 	embedded   bool             // the node runs in this process, so Ctrl-C stops the job
+	unanswered []string         // the machines that have not answered about the folder of a typed command
 	prefixNote sync.Once
 	alertNote  sync.Once
 }
@@ -110,7 +111,7 @@ func (e *Executor) detach(ctx context.Context, spec *task.Spec) error {
 	e.mentionAlert(ctx)
 	var tie *typed.Tie
 	if spec.Schedule == nil {
-		tie = typed.FindTie(ctx, e.call, e.request, spec)
+		tie = typed.FindTie(ctx, e.call, e.request, spec, e.unanswered)
 	}
 	replies, err := e.submitter.Announce(ctx, specs, nil)
 	if err != nil {

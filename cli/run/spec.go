@@ -33,6 +33,7 @@ func (e *Executor) commandSpec(ctx context.Context) (*task.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
+	e.unanswered = job.Unanswered()
 	if e.scheduling != nil { // people know the work by the name of its schedule
 		job.Spec.Name = cmp.Or(e.scheduling.Name, job.Spec.Name)
 	}

@@ -31,6 +31,7 @@ func Again(ctx context.Context, c *command.Call, old *task.Spec, load jobfile.Op
 	}
 	if updates && listed.Compares(st) && filepath.IsAbs(folderOf(st)) {
 		s.compareFolders(ctx, c, folderOf(st), false)
+		s.sayUnanswered(c)
 	}
 	load.List = ListOf(st)
 	file := origin.Of(old).File

@@ -4,7 +4,7 @@
 // never changes a result.
 //
 //	list.go      each list flag becomes one list
-//	look.go      what is there: the files that the command names, the machines, and which of them have the folder
+//	look.go      what is there: the files that the command names, the machines, and which of them have the folder. ask.go asks them
 //	synced.go    whether the machines that a line with --sync names have the files that its record compares
 //	jobfile.go   a pure function of the request and these two writes a job file, with placeholders.go and place.go
 //	job.go       package jobfile loads it like any other. Nothing changes the spec afterwards

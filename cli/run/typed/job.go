@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/loader"
 	"lanjobs/cli/run/request"
 	"lanjobs/task"
+	"lanjobs/task/folders/listed"
 	"lanjobs/task/spec/jobfile"
 )
 
@@ -70,12 +71,19 @@ func NewJob(ctx context.Context, c *command.Call, req *request.Request, load job
 	return &Job{Spec: job.Spec, request: req, surroundings: s}, nil
 }
 
+// Unanswered returns the names of the machines that have not said what they have in the job's folder.
+func (j *Job) Unanswered() []string { return j.surroundings.unanswered() }
+
 // advise says what a line probably does not do as its author expects. It returns an error only for a job that cannot start anywhere.
 func advise(c *command.Call, req *request.Request, l *list, s *surroundings, f *file, spec *task.Spec) error {
 	if err := checkProgram(c, req, spec); err != nil {
 		return err
 	}
 	say(c, hints(c, req, l, s, spec))
+	answersMatter := !req.NamesMachines() || listed.Compares(&spec.Stages[len(spec.Stages)-1])
+	if answersMatter && !req.Place.Here { // the notice names the machines that --here leaves out
+		s.sayUnanswered(c)
+	}
 	if notice := f.notice(req, s); notice != "" {
 		c.Report.Note("lanjobs: %s", notice)
 	}

@@ -45,7 +45,8 @@ type machine struct {
 	ready  bool // it takes work now
 	folder folderKind
 
-	isWindows bool
+	isWindows  bool
+	unanswered bool // a question about its files has timed out or failed (ask.go)
 }
 
 // folderKind says what a machine has at the path of the command's folder.
@@ -136,12 +137,6 @@ func variablesIn(labels []task.KV) (names []string) {
 	return names
 }
 
-// How long a machine may take to say what it has at a path. With --here, the answer decides whether the machine gets work.
-const (
-	briefWait = time.Second
-	fullWait  = 5 * time.Second
-)
-
 // compareFolders finds out what the other machines have at the path of a folder. Only a file that appears on both sides proves that a folder
 // is shared. To leave other folders untouched, it makes that file only if the dates are equal, or if sure is true.
 func (s *surroundings) compareFolders(ctx context.Context, c *command.Call, folder string, sure bool) {
@@ -149,17 +144,13 @@ func (s *surroundings) compareFolders(ctx context.Context, c *command.Call, fold
 	if err != nil {
 		return
 	}
-	wait := briefWait
-	if sure {
-		wait = fullWait
-	}
 	var others, alike []*machine
 	for i := range s.machines {
 		if m := &s.machines[i]; m.awake && m.folder == unknownFolder {
 			others = append(others, m)
 		}
 	}
-	askForPath(ctx, c, others, folder, wait, func(m *machine, has apitype.PathView) {
+	askForPath(ctx, c, others, folder, func(m *machine, has apitype.PathView) {
 		switch {
 		case !has.Exists:
 			m.folder = noFolder
@@ -174,31 +165,10 @@ func (s *surroundings) compareFolders(ctx context.Context, c *command.Call, fold
 		return
 	}
 	defer fileop.Remove(marker)
-	askForPath(ctx, c, alike, marker, wait, func(m *machine, has apitype.PathView) {
+	askForPath(ctx, c, alike, marker, func(m *machine, has apitype.PathView) {
 		m.folder = ownFolder
 		if has.Exists {
 			m.folder = sameFolder
 		}
 	})
-}
-
-// askForPath calls use for each of the machines that answers. Older versions do not.
-func askForPath(ctx context.Context, c *command.Call, machines []*machine, path string, wait time.Duration, use func(*machine, apitype.PathView)) {
-	ask(ctx, c, machines, apitype.PathBody{Path: path, WaitSeconds: wait.Seconds()}, use)
-}
-
-func ask(ctx context.Context, c *command.Call, machines []*machine, body apitype.PathBody, use func(*machine, apitype.PathView)) {
-	if len(machines) == 0 {
-		return
-	}
-	body.Nodes = task.Map(machines, func(m *machine) task.NodeID { return m.id })
-	answers, err := c.API.Try(ctx, apitype.CheckPath.With(body))
-	if err != nil {
-		return
-	}
-	for _, has := range answers.Items {
-		if i := slices.IndexFunc(machines, func(m *machine) bool { return m.id == has.Node }); i >= 0 && has.Problem == "" {
-			use(machines[i], has)
-		}
-	}
 }

@@ -30,6 +30,10 @@ func (f *file) place(req *request.Request, l *list, s *surroundings) error {
 	}
 	if req.Place.Here {
 		sharing := s.named(sameFolder)
+		unanswered := s.unanswered()
+		if len(sharing) == 0 && len(unanswered) > 0 {
+			return fmt.Errorf("--here: %s did not answer, so it is not known whether this folder is shared there. Try again", andList(unanswered))
+		}
 		if len(sharing) == 0 {
 			return errors.New("--here: no machine that may run the command shares this folder. To send the folder, write --files . instead; to run in this process, --local")
 		}

@@ -26,7 +26,7 @@ func (s *surroundings) findPreferred(ctx context.Context, c *command.Call, req *
 	}
 	// A machine that shares this folder meets every condition, so none has to be dropped while it can take the job.
 	mayLackTaker := len(s.named(sameFolder)) == 0 || req.Needs.GPU+req.Needs.GPUMemory != ""
-	asking, stop := context.WithTimeout(ctx, fullWait)
+	asking, stop := context.WithTimeout(ctx, 2*answerWait) // longer than one question, whose reply tells which machine hangs
 	defer stop()
 	written := namesIn(req.Command)
 	for _, name := range s.files {
@@ -120,8 +120,11 @@ func isScriptOf(words []string, name string) bool {
 
 // allLack reports whether each machine answers that it has nothing at a path.
 func (s *surroundings) allLack(ctx context.Context, c *command.Call, place string) bool {
+	if slices.ContainsFunc(s.machines, func(m machine) bool { return m.unanswered }) {
+		return false
+	}
 	lacking := 0
-	askForPath(ctx, c, task.Map(s.machines, func(m machine) *machine { return &m }), place, fullWait, func(_ *machine, has apitype.PathView) {
+	askForPath(ctx, c, s.all(), place, func(_ *machine, has apitype.PathView) {
 		if !has.Exists {
 			lacking++
 		}

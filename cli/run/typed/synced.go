@@ -37,8 +37,8 @@ func (f *file) compareCopies(ctx context.Context, c *command.Call, folder string
 	here := listed.Survey(folder, query)
 	var others []*OtherCopy
 	equal := 0
-	machines := task.Map(s.machines, func(m machine) *machine { return &m })
-	ask(ctx, c, machines, apitype.PathBody{Path: folder, WaitSeconds: fullWait.Seconds(), Survey: query}, func(m *machine, has apitype.PathView) {
+	machines := s.all()
+	ask(ctx, c, machines, apitype.PathBody{Path: folder, Survey: query}, func(m *machine, has apitype.PathView) {
 		there := cmp.Or(has.Survey, &task.Survey{})
 		names := slices.Concat(differing(here.Files, there.Files), otherScripts(here, there))
 		switch {

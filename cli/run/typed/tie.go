@@ -20,10 +20,11 @@ import (
 
 // Tie is the reason why a job waits while this machine sleeps: no other machine is known to have its files (placement.prefer_same_files).
 type Tie struct {
-	closest *otherCopy // of the machines that have answered; nil if none has
-	unknown []string   // the machines that have not
-	workdir string
-	file    string // the job file; "" for a command
+	closest    *otherCopy // of the machines that have answered; nil if none has
+	unknown    []string   // the machines that have not
+	unanswered []string   // those of them that are awake, and whose answer has timed out or failed
+	workdir    string
+	file       string // the job file; "" for a command
 }
 
 // otherCopy says how the files of a machine differ from those here.
@@ -39,10 +40,11 @@ func closerFirst(a, b *otherCopy) int {
 }
 
 // FindTie asks the other machines for their files. It returns nil if the job can go on without this machine. Call it before the submit,
-// because tasks may change the files. The events of the job would not do: a machine compares only when it gets a shard.
-func FindTie(ctx context.Context, c *command.Call, req *request.Request, spec *task.Spec) *Tie {
+// because tasks may change the files. The events of the job would not do: a machine compares only when it gets a shard. It does not
+// wait again for the machines in unanswered.
+func FindTie(ctx context.Context, c *command.Call, req *request.Request, spec *task.Spec, unanswered []string) *Tie {
 	for i := range spec.Stages {
-		if t := tieOf(ctx, c, &spec.Stages[i]); t != nil {
+		if t := tieOf(ctx, c, &spec.Stages[i], unanswered); t != nil {
 			if !req.IsCommand() {
 				t.file = req.Operands[0]
 			}
@@ -52,7 +54,7 @@ func FindTie(ctx context.Context, c *command.Call, req *request.Request, spec *t
 	return nil
 }
 
-func tieOf(ctx context.Context, c *command.Call, st *task.StageSpec) *Tie {
+func tieOf(ctx context.Context, c *command.Call, st *task.StageSpec, unanswered []string) *Tie {
 	s := &surroundings{}
 	if !st.PrefersFiles() || st.Broadcast || s.findMachines(ctx, c, st.Require) != nil {
 		return nil
@@ -63,16 +65,18 @@ func tieOf(ctx context.Context, c *command.Call, st *task.StageSpec) *Tie {
 	}
 	t := &Tie{workdir: folderOf(st)}
 	var awake []*machine
-	for _, m := range s.machines {
+	for _, m := range s.all() {
 		if m.name == s.home {
 			continue
 		}
 		t.unknown = append(t.unknown, m.name)
+		m.unanswered = slices.Contains(unanswered, m.name)
 		if m.awake && filepath.IsAbs(folderOf(st)) {
-			awake = append(awake, &m)
+			awake = append(awake, m)
 		}
 	}
 	copies := t.compare(ctx, c, st, awake)
+	t.unanswered = s.unanswered()
 	if len(copies) > 0 {
 		t.closest = slices.MinFunc(copies, closerFirst)
 	}
@@ -99,7 +103,7 @@ func (t *Tie) compare(ctx context.Context, c *command.Call, st *task.StageSpec, 
 	files := slices.Concat(firstHalf(required), firstHalf(task.Map(preference.Files, nameOf)))
 	query := &task.SurveyQuery{Files: files, Trees: task.Map(preference.Trees, nameOf)}
 	here := listed.Survey(folderOf(st), query)
-	body := apitype.PathBody{Path: folderOf(st), WaitSeconds: briefWait.Seconds(), Survey: query}
+	body := apitype.PathBody{Path: folderOf(st), Survey: query}
 	ask(ctx, c, machines, body, func(m *machine, has apitype.PathView) {
 		if has.Exists && has.Survey == nil {
 			return
@@ -147,6 +151,9 @@ func differing(here, there []task.KV) []string {
 func (t *Tie) Say(c *command.Call, job task.JobID) {
 	const waits = "waits while this machine sleeps or is off"
 	names := func(files []string) string { return wording.FirstFew(task.Map(files, task.ShowFile), 3, ", ") }
+	if t.closest != nil && len(t.unanswered) > 0 {
+		c.Report.Note("lanjobs: note: the files could not be compared with those on %s, so lanjobs assumes that they differ.", andList(t.unanswered))
+	}
 	switch other := t.closest; {
 	case other == nil:
 		c.Report.Note("lanjobs: note: the files in %s could not be compared with those on %s. If they differ, the job %s.",
