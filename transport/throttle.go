@@ -90,7 +90,7 @@ func (d *Dialer) isLarge() bool { return d.IsLarge != nil && d.IsLarge() }
 func (t *throttle) beginDial(ctx context.Context, clock task.Clock, addr string) (end func(), err error) {
 	for !isUrgent(ctx) {
 		answered := t.answered.Changed()
-		pause := t.pauseBefore(addr, clock.Awake())
+		pause := t.pauseBefore(addr, clock)
 		if pause == 0 {
 			break
 		}
@@ -114,7 +114,8 @@ type heldBackError struct{ error }
 func (e heldBackError) Unwrap() []error { return []error{ErrHeldBack, e.error} }
 
 // pauseBefore returns how long a dial to an address must wait. If that is 0 and the address is silent, the next pause begins.
-func (t *throttle) pauseBefore(addr string, now time.Duration) time.Duration {
+func (t *throttle) pauseBefore(addr string, clock task.Clock) time.Duration {
+	now := clock.Awake()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s := t.silent[addr]
@@ -124,7 +125,7 @@ func (t *throttle) pauseBefore(addr string, now time.Duration) time.Duration {
 	if now < s.next {
 		return s.next - now
 	}
-	s.next = now + s.pauses.Next()
+	s.next = now + s.pauses.NextJittered(clock)
 	return 0
 }
 
@@ -156,7 +157,7 @@ func (t *throttle) beginHandshake(ctx context.Context, clock task.Clock, addr st
 		case ctx.Err() == nil: // the peer has refused or closed the connection
 			t.endSilence(addr)
 		case took >= silentAfter:
-			t.noteSilence(addr, now)
+			t.noteSilence(addr, clock)
 		}
 	}, nil
 }
@@ -180,15 +181,16 @@ func (t *throttle) noteSlow(now time.Duration) {
 	t.slowUntil = now + slowFor
 }
 
-func (t *throttle) noteSilence(addr string, now time.Duration) {
+func (t *throttle) noteSilence(addr string, clock task.Clock) {
+	now := clock.Awake()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.silent == nil || len(t.silent) >= maxSilent {
 		t.silent = map[string]*silence{}
 	}
 	if t.silent[addr] == nil {
-		s := &silence{pauses: async.Backoff{First: firstSilentPause, Limit: longestSilentPause, Jitter: true}}
-		s.next = now + s.pauses.Next()
+		s := &silence{pauses: async.Backoff{First: firstSilentPause, Limit: longestSilentPause}}
+		s.next = now + s.pauses.NextJittered(clock)
 		t.silent[addr] = s
 		if t.lastSilence > 0 && now-t.lastSilence < longestSilentPause {
 			t.busyUntil = now + slowFor

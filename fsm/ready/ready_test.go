@@ -118,7 +118,7 @@ func TestNextGoesByNumberInEveryOrder(t *testing.T) {
 
 func BenchmarkNextInAnOrderedSet(b *testing.B) {
 	const n = 20_000
-	s := NewSet(n, ByWeight(rand.Perm(n)))
+	s := NewSet(n, ByWeight(rand.New(rand.NewPCG(1, 0)).Perm(n)))
 	s.Fill(n)
 	for k := range n - 1 {
 		s.Remove(k)

@@ -211,6 +211,7 @@ type node struct {
 type lab struct {
 	t     *testing.T
 	g     *granter
+	seed  int64 // of the workers' random numbers
 	nodes []*node
 	stop  chan struct{}
 	wg    sync.WaitGroup
@@ -248,6 +249,7 @@ func (l *lab) node(slots int, rate float64, plan func(a *task.Assignment) work) 
 func (l *lab) bareNode(slots int, rate float64, plan func(a *task.Assignment) work) *node {
 	m := newMachine(rate)
 	id := task.NodeID(fmt.Sprintf("node-%d", len(l.nodes)))
+	m.Seed(l.seed, id)
 	n := &node{machine: m, slots: slots, r: newFakeRunner(m, plan), store: &memStore{data: map[string][]byte{}}, awake: &fakeAwake{}, clock: m}
 	n.faultyLink = &faultyLink{g: l.g, id: id, m: m, seed: rand.New(rand.NewPCG(uint64(len(l.nodes)), 7)), minDelay: time.Millisecond}
 	n.control = n.faultyLink

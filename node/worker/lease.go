@@ -68,10 +68,10 @@ func (l *lease) extend(sent task.Boot, ttl task.Millis) {
 }
 
 // miss counts a failed renewal and schedules the retry. The delay grows from 1/60 to 1/15 of the lease duration.
-func (l *lease) miss(now task.Boot) {
+func (l *lease) miss(clock task.Clock, now task.Boot) {
 	l.failures++
 	l.misses++
-	l.due = now.Add(async.Jitter(task.RenewRetry(l.ttl, l.failures).Duration()))
+	l.due = now.Add(async.Jitter(clock, task.RenewRetry(l.ttl, l.failures).Duration()))
 }
 
 // tooManyFailures reports whether the number of consecutive failed renewals has reached the stage's limit, which ends the attempt.

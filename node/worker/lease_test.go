@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/transport/memnet"
 )
 
 // stubborn is a fake task that runs forever and ignores SIGTERM.
@@ -219,7 +220,7 @@ func TestAcknowledgementResetsTheFailureCount(t *testing.T) {
 	second := func(n int) task.Boot { return task.Boot(time.Duration(n) * time.Second) }
 	for i, missed := range []bool{false, true, true, false, true, true} {
 		if missed {
-			a.miss(second(i))
+			a.miss(memnet.NewClock(), second(i))
 		} else {
 			a.extend(second(i), strict.TTL)
 		}
@@ -227,7 +228,7 @@ func TestAcknowledgementResetsTheFailureCount(t *testing.T) {
 			t.Fatalf("stopped after turn %d, two failures in a row", i)
 		}
 	}
-	a.miss(second(7))
+	a.miss(memnet.NewClock(), second(7))
 	if reason, _, act := a.lapse(second(7)); !act || reason != task.StopLeaseLost {
 		t.Errorf("three failures in a row: %q %v", reason, act)
 	}

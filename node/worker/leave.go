@@ -71,7 +71,7 @@ func (w *Worker) handOver(ctx context.Context) {
 				}
 				w.stopper.obey(reply.Orders)
 			}
-			if err == nil || !retryable(err) || !async.WaitFor(ctx, w.cfg.Clock, wait.Next(), nil) {
+			if err == nil || !retryable(err) || !async.WaitFor(ctx, w.cfg.Clock, wait.NextJittered(w.cfg.Clock), nil) {
 				return err
 			}
 		}

@@ -62,9 +62,9 @@ const (
 
 // fastBackoff and slowBackoff return the delays between retries of calls to the leader.
 func fastBackoff() async.Backoff {
-	return async.Backoff{First: 50 * time.Millisecond, Limit: time.Second, Jitter: true}
+	return async.Backoff{First: 50 * time.Millisecond, Limit: time.Second}
 }
 
 func slowBackoff() async.Backoff {
-	return async.Backoff{First: 100 * time.Millisecond, Limit: 2 * time.Second, Jitter: true}
+	return async.Backoff{First: 100 * time.Millisecond, Limit: 2 * time.Second}
 }

@@ -88,6 +88,7 @@ func runModel(t *testing.T, seed uint64, opt modelOptions, seen *modelTally) (fa
 		ttl := ttls[rng.IntN(len(ttls))]
 		m := &model{lab: newLab(t), rng: rng, ttl: ttl.Duration(), opt: opt, lastAck: map[task.ShardRef]int{}, seen: seen}
 		defer m.close()
+		m.seed = int64(seed)
 		m.g.rate = drift(rng)
 		if opt.granterCut != 0 {
 			m.g.cut = opt.granterCut

@@ -155,11 +155,12 @@ func (o *outbox) take(now time.Duration) (group []*delivery, wait time.Duration)
 }
 
 // requeue schedules reports for a retry. Each has its own backoff, so that a failing report does not delay the others.
-func (o *outbox) requeue(es []*delivery, now time.Duration) {
+func (o *outbox) requeue(es []*delivery, clock task.Clock) {
+	now := clock.Awake()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, e := range es {
-		e.ready = now + e.retry.Next()
+		e.ready = now + e.retry.NextJittered(clock)
 	}
 	o.waiting = append(o.waiting, es...)
 }

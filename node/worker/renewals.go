@@ -23,6 +23,7 @@ type renewal struct {
 
 // renewals tracks the renewal requests in flight. Each lease is in at most one of them. The mutex of leases guards all fields.
 type renewals struct {
+	clock   task.Clock
 	leases  *leases
 	pending []*renewal  // unanswered renewal requests, oldest first
 	took    task.Millis // round-trip time of the last successful lease renewal; 0 once the leader has been told
@@ -111,7 +112,7 @@ func (r *renewals) countMisses(f *renewal, now task.Boot, renewed []transport.Re
 	for _, t := range f.due {
 		done := slices.ContainsFunc(renewed, func(n transport.Renewal) bool { return n.Fence == t })
 		if a := r.leases.attempts[t]; a != nil && !done && a.flight == f {
-			a.miss(now)
+			a.miss(r.clock, now)
 		}
 	}
 	r.release(f)

@@ -164,7 +164,7 @@ func (r *reporter) send(ctx context.Context, group []*delivery, answered func())
 	}
 	if again := r.settle(group, codes); len(again) > 0 {
 		r.notes.keep(again)
-		r.outbox.requeue(again, r.cfg.Clock.Awake())
+		r.outbox.requeue(again, r.cfg.Clock)
 		r.signals.report.send()
 	}
 }

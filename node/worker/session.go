@@ -38,7 +38,7 @@ func (s *session) run(ctx context.Context) {
 		found := s.signals.leader.Changed() // subscribe first, so that an election during the call is not missed
 		if s.link.mustRegister() || s.link.slept(task.TotalSleep(s.cfg.Clock)) > 0 || s.shellsHaveChanged() {
 			if err := s.register(ctx); err != nil {
-				async.WaitFor(ctx, s.cfg.Clock, wait.Next(), found)
+				async.WaitFor(ctx, s.cfg.Clock, wait.NextJittered(s.cfg.Clock), found)
 				continue
 			}
 			wait.Reset()
@@ -47,11 +47,11 @@ func (s *session) run(ctx context.Context) {
 		switch {
 		case errors.Is(err, errPollRestarted):
 		case err != nil:
-			async.WaitFor(ctx, s.cfg.Clock, wait.Next(), found)
+			async.WaitFor(ctx, s.cfg.Clock, wait.NextJittered(s.cfg.Clock), found)
 		case !news:
 			// Back off if the leader answers a poll early with nothing new. Otherwise the worker would poll in a busy loop.
 			wait.Reset()
-			async.WaitFor(ctx, s.cfg.Clock, pace.Next(), found)
+			async.WaitFor(ctx, s.cfg.Clock, pace.NextJittered(s.cfg.Clock), found)
 		default:
 			wait.Reset()
 			pace.Reset()
@@ -156,7 +156,7 @@ func (s *session) watchesStarts() bool {
 
 // announceSleep tells the leader that the machine is going to sleep. It retries until the leader answers or ctx ends.
 func (s *session) announceSleep(ctx context.Context) error {
-	wait := async.Backoff{First: 20 * time.Millisecond, Limit: 200 * time.Millisecond, Jitter: true}
+	wait := async.Backoff{First: 20 * time.Millisecond, Limit: 200 * time.Millisecond}
 	for {
 		found := s.signals.leader.Changed()
 		req := &transport.SleepRequest{Incarnation: s.cfg.Incarnation, Holding: s.reporter.known()}
@@ -164,7 +164,7 @@ func (s *session) announceSleep(ctx context.Context) error {
 		if err == nil || !retryable(err) {
 			return err
 		}
-		if !async.WaitFor(ctx, s.cfg.Clock, wait.Next(), found) {
+		if !async.WaitFor(ctx, s.cfg.Clock, wait.NextJittered(s.cfg.Clock), found) {
 			return fmt.Errorf("tell the leader that this machine is going to sleep: %w", err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner"
 	"lanjobs/transport"
+	"lanjobs/transport/memnet"
 )
 
 // A small world is a step-by-step simulation of one shard, two machines and a leader. It uses the real lease code and the real replicated
@@ -114,7 +115,7 @@ func (m *smallMachine) info() task.NodeInfo {
 
 func (m *smallMachine) newAgent() {
 	m.leases, m.waiting = newLeases(&link{}, nil, nil), map[task.Fence]<-chan struct{}{}
-	m.requests = &renewals{leases: m.leases}
+	m.requests = &renewals{clock: memnet.NewClock(), leases: m.leases}
 }
 
 func (w *smallWorld) shard() *fsm.Shard {

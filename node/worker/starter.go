@@ -148,7 +148,7 @@ func (s *starter) spec(ctx context.Context, a *attempt) (*task.Spec, error) {
 		case ctx.Err() == nil && !retryable(err) && !errors.Is(err, task.ErrNotFound): // an outdated leader may not know the job yet
 			return nil, err
 		}
-		if !async.WaitFor(ctx, s.cfg.Clock, wait.Next(), nil) || s.starts.isOver(a) {
+		if !async.WaitFor(ctx, s.cfg.Clock, wait.NextJittered(s.cfg.Clock), nil) || s.starts.isOver(a) {
 			return nil, nil
 		}
 	}

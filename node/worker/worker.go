@@ -91,7 +91,7 @@ func New(cfg Config) *Worker {
 	}
 	s := &shared{cfg: &cfg, link: &link{}, signals: &signals{renew: newSignal(), start: newSignal(), report: newSignal()}}
 	s.leases = newLeases(s.link, cfg.Awake, s.signals.renew)
-	w := &Worker{shared: s, renewals: &renewals{leases: s.leases}, copier: newLogCopier(s.cfg, s.leases)}
+	w := &Worker{shared: s, renewals: &renewals{clock: s.cfg.Clock, leases: s.leases}, copier: newLogCopier(s.cfg, s.leases)}
 	w.reporter = &reporter{shared: s, outbox: newOutbox(), notes: notes{cfg.Store, cfg.Log}, copier: w.copier}
 	w.stopper = &stopper{shared: s, reporter: w.reporter}
 	w.starter = &starter{shared: s, starts: starts{s.leases}, reporter: w.reporter, stopper: w.stopper, specs: &specs{}, copier: w.copier}

@@ -1,10 +1,10 @@
 package discovery
 
 import (
-	"math/rand/v2"
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/system/async"
 )
 
 const (
@@ -88,7 +88,7 @@ func (g *Gossip) fewOf(ids []task.NodeID) []task.NodeID {
 	}
 	voters := g.voters()
 	few := slices.DeleteFunc(slices.Clone(ids), func(id task.NodeID) bool { return !slices.Contains(voters, id) })
-	for _, i := range rand.Perm(len(ids)) {
+	for _, i := range async.Dice(g.Clock).Perm(len(ids)) {
 		if len(few) < MaxContacts && !slices.Contains(voters, ids[i]) {
 			few = append(few, ids[i])
 		}
@@ -106,5 +106,5 @@ func (g *Gossip) isAmongFew() bool {
 			alive++
 		}
 	}
-	return rand.N(alive) <= MaxContacts
+	return async.Dice(g.Clock).IntN(alive) <= MaxContacts
 }

@@ -43,8 +43,8 @@ func QueryTargets(table []Interface, listen netip.Addr, ports []uint16) (out []s
 }
 
 // SearchWaits returns the backoff before each of n unsuccessful queries.
-func SearchWaits(alone bool, n int) []time.Duration {
-	var w searchBackoff
+func SearchWaits(clock task.Clock, alone bool, n int) []time.Duration {
+	w := searchBackoff{clock: clock}
 	out := []time.Duration{w.restart()}
 	for range n - 1 {
 		out = append(out, w.next(alone))

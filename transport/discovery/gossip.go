@@ -97,7 +97,7 @@ func (g *Gossip) Run(ctx context.Context) error {
 	readers.Go(func() { g.readPackets(ctx) })
 	readers.Go(func() { g.acceptStreams(ctx) })
 	check := g.Clock.NewTimer(checkInterval)
-	rejoin := g.Clock.NewTimer(async.Jitter(g.timing.rejoin))
+	rejoin := g.Clock.NewTimer(async.Jitter(g.Clock, g.timing.rejoin))
 	defer func() {
 		check.Stop()
 		rejoin.Stop()
@@ -128,7 +128,7 @@ func (g *Gossip) Run(ctx context.Context) error {
 		case <-rejoin.C():
 			g.join(false)
 			g.greetStrangers()
-			rejoin.Reset(async.Jitter(g.timing.rejoin))
+			rejoin.Reset(async.Jitter(g.Clock, g.timing.rejoin))
 		case <-g.search.timer.C():
 			g.searchForMissing()
 		case m := <-g.search.members:

@@ -124,7 +124,7 @@ var gossipKey = []byte("0123456789abcdef0123456789abcdef")
 func newGossiper(t *testing.T, n *memnet.Network, k int, cluster string, seeds ...string) *gossiper {
 	t.Helper()
 	id := task.NodeID(fmt.Sprintf("node-%d", k))
-	clock := memnet.NewClock()
+	clock := memnet.NewClock().Seed(0, id)
 	book, err := discovery.OpenBook(&memBook{}, clock, discard)
 	if err != nil {
 		t.Fatal(err)

@@ -47,7 +47,7 @@ type openQuery struct {
 func newLANSearch(cfg Config) (lanSearch, error) {
 	seal, err := newQuerySeal(cfg.SearchKey, cfg.Cluster)
 	s := lanSearch{seal: seal, members: make(chan missingMember, queryQueue), open: make(chan openQuery, queryQueue),
-		timer: cfg.Clock.NewTimer(maxWait)}
+		wait: searchBackoff{clock: cfg.Clock}, timer: cfg.Clock.NewTimer(maxWait)}
 	s.timer.Stop() // the timer runs only while a search is scheduled
 	return s, err
 }
@@ -257,12 +257,15 @@ func isLocalNetwork(table []Interface, from netip.Addr) bool {
 }
 
 // searchBackoff is the backoff between a node's searches for missing members.
-type searchBackoff struct{ waits async.Backoff }
+type searchBackoff struct {
+	clock task.Clock
+	waits async.Backoff
+}
 
 // restart resets the backoff and returns the first wait.
 func (w *searchBackoff) restart() time.Duration {
-	w.waits = async.Backoff{First: firstWait, Limit: maxWait, Jitter: true}
-	return w.waits.Next()
+	w.waits = async.Backoff{First: firstWait, Limit: maxWait}
+	return w.waits.NextJittered(w.clock)
 }
 
 // next returns the wait after an unsuccessful search.
@@ -274,5 +277,5 @@ func (w *searchBackoff) next(isUrgent bool) time.Duration {
 	if isUrgent {
 		w.waits.Limit = maxWaitUrgent
 	}
-	return w.waits.Next()
+	return w.waits.NextJittered(w.clock)
 }

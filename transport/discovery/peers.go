@@ -3,7 +3,6 @@ package discovery
 import (
 	"context"
 	"iter"
-	"math/rand/v2"
 	"net"
 	"net/netip"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"lanjobs/task"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -226,7 +226,7 @@ func (g *Gossip) join(all bool) {
 	}
 	wanted = g.fewOf(wanted)
 	if g.busy() && !alone && len(wanted) > 1 { // most of them are only late, and one exchange tells of all
-		wanted = []task.NodeID{wanted[rand.N(len(wanted))]}
+		wanted = []task.NodeID{wanted[async.Dice(g.Clock).IntN(len(wanted))]}
 	}
 	for _, id := range wanted {
 		g.dialPeer(&g.known, id, g.Book.Lookup(id))

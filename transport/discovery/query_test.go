@@ -11,6 +11,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
+	"lanjobs/transport/memnet"
 )
 
 const missingNode = task.NodeID("3f0c4d52-6f0e-4d0c-9d53-2b1a6f1f8a11")
@@ -113,11 +114,12 @@ func TestQueryTargets(t *testing.T) {
 }
 
 func TestSearchBacksOff(t *testing.T) {
+	clock := memnet.NewClock()
 	for _, c := range []struct {
 		alone bool
 		most  time.Duration
 	}{{true, discovery.MaxWaitUrgent}, {false, discovery.MaxWait}} {
-		waits := discovery.SearchWaits(c.alone, 20)
+		waits := discovery.SearchWaits(clock, c.alone, 20)
 		want := discovery.FirstWait
 		for i, w := range waits {
 			if w < want*4/5 || w > want*6/5 {
@@ -125,7 +127,7 @@ func TestSearchBacksOff(t *testing.T) {
 			}
 			want = min(2*want, c.most)
 		}
-		if again := discovery.SearchWaits(c.alone, 20); slices.Equal(again, waits) {
+		if again := discovery.SearchWaits(clock, c.alone, 20); slices.Equal(again, waits) {
 			t.Errorf("alone %v: no jitter", c.alone)
 		}
 	}

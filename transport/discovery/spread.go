@@ -2,7 +2,6 @@ package discovery
 
 import (
 	"maps"
-	"math/rand/v2"
 	"net"
 	"slices"
 	"time"
@@ -38,8 +37,8 @@ func (s *gossipSession) spread() {
 func (s *gossipSession) pingSome() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	names := slices.Collect(maps.Keys(s.peers))
-	rand.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
+	names := slices.Sorted(maps.Keys(s.peers))
+	async.Dice(s.gossip.Clock).Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
 	for _, name := range names[:min(len(names), spreadTo)] {
 		go s.list.Ping(name, s.peers[name]) // the regular probes find the members that do not answer
 	}

@@ -23,6 +23,8 @@ type Clock struct {
 	slept   time.Duration // the total length of all completed suspensions
 	resumed async.Signal
 	timers  map[*timer]bool
+
+	source lockedSource
 }
 
 type state int

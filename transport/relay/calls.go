@@ -3,11 +3,11 @@ package relay
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"net"
 	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -46,7 +46,7 @@ func (c *calls) answer(t ticket, raw net.Conn) {
 func (r *Relay) call(ctx context.Context, id task.NodeID) (net.Conn, error) {
 	ctx, cancel := transport.WithTimeout(ctx, r.cfg.Clock, transport.HandshakeTimeout)
 	defer cancel()
-	t, answer := ticket{id, rand.Uint64()}, make(chan net.Conn)
+	t, answer := ticket{id, async.Dice(r.cfg.Clock).Uint64()}, make(chan net.Conn)
 	r.calls.waiting.Store(t, pendingCall{answer, ctx.Done()})
 	defer r.calls.waiting.Delete(t)
 	var asked *controlConn

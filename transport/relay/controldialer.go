@@ -43,7 +43,7 @@ type controlDialer struct {
 // run opens a control connection whenever there is none. When it is woken, it tests the port, and replaces the connection only if it was
 // asked to. The member closes the previous connection when it has the new one.
 func (d *controlDialer) run(ctx context.Context) {
-	pauses := async.Backoff{First: minRedial, Limit: maxRedial, Jitter: true}
+	pauses := async.Backoff{First: minRedial, Limit: maxRedial}
 	var current *controlConn
 	for {
 		replaces := d.replace.Swap(false)
@@ -54,7 +54,7 @@ func (d *controlDialer) run(ctx context.Context) {
 		d.hasFailed.Store(err != nil)
 		if err != nil {
 			d.failures++
-			async.WaitFor(ctx, d.cfg.Clock, pauses.Next(), d.wake)
+			async.WaitFor(ctx, d.cfg.Clock, pauses.NextJittered(d.cfg.Clock), d.wake)
 		} else {
 			d.failures = 0
 			pauses.Reset()

@@ -3,7 +3,6 @@ package relay
 import (
 	"context"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -56,7 +55,7 @@ type Relay struct {
 
 // New returns a Relay, which knows no detours until Run is called.
 func New(cfg Config) *Relay {
-	r := &Relay{cfg: cfg, firstRelay: rand.N(1 << 16), tests: transport.RateLimit{Max: 1, Period: maxRedial, Clock: cfg.Clock},
+	r := &Relay{cfg: cfg, firstRelay: async.Dice(cfg.Clock).IntN(1 << 16), tests: transport.RateLimit{Max: 1, Period: maxRedial, Clock: cfg.Clock},
 		listener: cfg.Mux.Open(transport.ALPNRelay), review: make(chan struct{}, 1),
 		relayed: transport.NewConnSet(2*maxRelayed, maxRelayedPerMember)}
 	r.voters.seenAt = cfg.Clock.Awake()

@@ -102,7 +102,7 @@ func (l *lan) must(err error) {
 }
 
 func (l *lan) add(self *identity.Identity, w wall) {
-	clock, log := memnet.NewClock(), slog.New(slog.DiscardHandler)
+	clock, log := memnet.NewClock().Seed(0, self.NodeID), slog.New(slog.DiscardHandler)
 	m := &machine{id: self.NodeID, host: l.net.Host(self.NodeID), datagrams: make(chan string, 1)}
 	m.wall.Store(w)
 	trust, err := transport.NewTrust(self, clock, func(id task.NodeID) bool { _, gone := l.removed.Load([2]task.NodeID{m.id, id}); return gone })

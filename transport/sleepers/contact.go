@@ -3,6 +3,7 @@ package sleepers
 import (
 	"time"
 
+	"lanjobs/task"
 	"lanjobs/task/system/async"
 )
 
@@ -28,7 +29,7 @@ type contact struct {
 
 func (c *contact) askAt(at, nextPause time.Duration) {
 	c.wanted, c.at = true, at
-	c.pauses = async.Backoff{First: nextPause, Limit: longestPause, Jitter: true}
+	c.pauses = async.Backoff{First: nextPause, Limit: longestPause}
 }
 
 func (c *contact) askNow(now time.Duration) { c.askAt(now, firstPause) }
@@ -60,9 +61,10 @@ func (c *contact) answered(now time.Duration) {
 }
 
 // failed records an exchange that got no answer.
-func (c *contact) failed(now time.Duration) {
+func (c *contact) failed(clock task.Clock) {
+	now := clock.Awake()
 	c.vanished = c.lost && now-c.lostAt >= patience
 	if !c.wanted { // otherwise there was a new reason to ask during the call
-		c.wanted, c.at = true, now+c.pauses.Next()
+		c.wanted, c.at = true, now+c.pauses.NextJittered(clock)
 	}
 }

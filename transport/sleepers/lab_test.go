@@ -53,7 +53,7 @@ func inLab(t *testing.T, play func(*lab)) {
 		l := &lab{t: t, net: memnet.New(), members: map[task.NodeID]*member{}}
 		defer l.net.Close()
 		for _, id := range names {
-			l.members[id] = &member{lab: l, id: id, clock: memnet.NewClock()}
+			l.members[id] = &member{lab: l, id: id, clock: memnet.NewClock().Seed(0, id)}
 		}
 		l.nas, l.mini, l.book = l.members["nas"], l.members["mini"], l.members["book"]
 		for _, m := range l.members {

@@ -194,7 +194,7 @@ func (m *Messenger) ask(ctx context.Context, id task.NodeID) {
 	c := &t.member(id).contact
 	c.busy = false
 	if errors.Is(err, task.ErrNoLeader) {
-		c.failed(t.cfg.Clock.Awake())
+		c.failed(t.cfg.Clock)
 	}
 }
 

@@ -1,7 +1,6 @@
 package sleepers
 
 import (
-	"math/rand/v2"
 	"time"
 
 	"lanjobs/task"
@@ -65,7 +64,7 @@ func (t *Table) reviewSought(informed []task.NodeID) {
 		m.tries.soughtAt = t.cfg.Clock.Boot()
 		asked := informed
 		if !m.asleep() && len(informed) > 1 { // a whole room may ask at once, and a needless dial wakes nobody
-			asked = []task.NodeID{informed[rand.N(len(informed))]}
+			asked = []task.NodeID{informed[async.Dice(t.cfg.Clock).IntN(len(informed))]}
 		}
 		for _, id := range asked {
 			t.member(id).contact.askNow(t.cfg.Clock.Awake())

@@ -107,7 +107,7 @@ func (l *lan) add(id task.NodeID) {
 		return 1e9, 1e9, nil
 	}
 	var err error
-	m.Service, err = Open(Config{Self: id, Store: filestore.Config{Dir: m.dir, Space: space}, Rate: rate, Clock: memnet.NewClock(), Log: slog.New(slog.DiscardHandler),
+	m.Service, err = Open(Config{Self: id, Store: filestore.Config{Dir: m.dir, Space: space}, Rate: rate, Clock: memnet.NewClock().Seed(0, id), Log: slog.New(slog.DiscardHandler),
 		Caller: countedCaller{l, id}, Others: others, Answering: answering, Name: func(id task.NodeID) string { return string(id) },
 		Leader: func(ctx context.Context, method transport.Method, request, reply any) error {
 			if method == transport.MethodFind {

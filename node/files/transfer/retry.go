@@ -47,9 +47,9 @@ type round struct {
 // retry repeats a download until it succeeds, as long as data keeps arriving or a sender reports that it is busy.
 func (f *fetcher) retry(ctx context.Context, m *meter, try func(round) error) error {
 	wait := async.Backoff{First: 20 * time.Millisecond, Limit: 250 * time.Millisecond}
-	if !f.isSmall() { // all machines may be waiting for the same sender
+	isCrowded := !f.isSmall() // all machines may be waiting for the same sender
+	if isCrowded {
 		wait.Limit = time.Second
-		wait.Jitter = true
 	}
 	lastProgress := f.Clock.Awake()
 	wrongSums := 0
@@ -68,8 +68,12 @@ func (f *fetcher) retry(ctx context.Context, m *meter, try func(round) error) er
 		if err == errMore {
 			continue
 		}
+		pause := wait.Next()
+		if isCrowded {
+			pause = async.Jitter(f.Clock, pause)
+		}
 		isFinal := err == nil || isLocalDiskError(err) || errors.Is(err, errChanged) || wrongSums == maxWrongSums
-		if isFinal || stalledFor >= f.patienceAfter(err) || !f.pause(ctx, wait.Next()) {
+		if isFinal || stalledFor >= f.patienceAfter(err) || !f.pause(ctx, pause) {
 			return err
 		}
 	}

@@ -64,7 +64,7 @@ func (s *searcher) searchThroughLeader(ctx context.Context, in *inquiry) (alive,
 		return nil, nil
 	}
 	rest := s.Others()
-	shuffle(rest)
+	shuffle(s.Clock, rest)
 	var reply transport.FindReply
 	if s.askLeader(ctx, transport.MethodFind, &transport.FindRequest{Sums: in.missing(), Except: in.except}, &reply) != nil {
 		return in.byGossip(rest)
@@ -94,7 +94,7 @@ func (s *searcher) searchFor(ctx context.Context, q *transport.FindRequest) *tra
 	in.stopWhen(hasFoundAll)
 	in.add(s.Self, &transport.HaveReply{Sums: own})
 	all := s.Others()
-	shuffle(all)
+	shuffle(s.Clock, all)
 	alive, lost := in.byGossip(all)
 	in.ask(ctx, s.partners.recent(), likelyWait)
 	in.askInWaves(ctx, alive, likelyWait)

@@ -2,13 +2,13 @@ package transfer
 
 import (
 	"context"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
 
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -56,7 +56,7 @@ func (s *sources) find(ctx context.Context, files []task.File, t *trail) choice 
 	}
 	found := s.findAmongAll(ctx, files, t)
 	senders := found.of(files[0].Sum)
-	shuffle(senders)
+	shuffle(s.Clock, senders)
 	return choice{found: found, senders: senders}
 }
 
@@ -107,7 +107,7 @@ func (s *sources) findAmongFew(ctx context.Context, files []task.File, t *trail)
 	holders := in.found.of(first.Sum)
 	c.senders = slices.DeleteFunc(slices.Clone(holders), func(id task.NodeID) bool { return isBusy(in, id) })
 	c.othersAreBusy = len(c.senders) < len(holders)
-	shuffle(c.senders)
+	shuffle(s.Clock, c.senders)
 	poor := slices.DeleteFunc(slices.Clone(c.senders), func(id task.NodeID) bool { return !isPoor(id) })
 	c.senders = append(slices.DeleteFunc(c.senders, isPoor), poor...)
 	return c
@@ -122,6 +122,6 @@ func (s *sources) check(ctx context.Context, files []task.File, t *trail) {
 	s.survey(ctx, suspects, transport.HaveRequest{Sums: task.Sums(files), Check: true}, nil)
 }
 
-func shuffle(ids []task.NodeID) {
-	rand.Shuffle(len(ids), func(i, k int) { ids[i], ids[k] = ids[k], ids[i] })
+func shuffle(clock task.Clock, ids []task.NodeID) {
+	async.Dice(clock).Shuffle(len(ids), func(i, k int) { ids[i], ids[k] = ids[k], ids[i] })
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"net/netip"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/system/async"
 	"lanjobs/task/system/services"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
@@ -156,7 +156,7 @@ func (n *Network) listen() error {
 		Self: cfg.Self.NodeID, Cluster: c.ID, Key: c.GossipKey, SearchKey: c.SearchKey,
 		NextSession: func() (identity.Session, error) {
 			count, err := cfg.Store.NextSession()
-			return identity.Session{Counter: count, Random: rand.Uint32()}, err
+			return identity.Session{Counter: count, Random: async.Dice(cfg.Clock).Uint32()}, err
 		},
 		About: func() discovery.About {
 			i := cfg.About()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lanjobs/task/system/async"
+	"lanjobs/transport/memnet"
 )
 
 func TestBackoffDoublesUpToItsLimit(t *testing.T) {
@@ -20,10 +21,11 @@ func TestBackoffDoublesUpToItsLimit(t *testing.T) {
 }
 
 func TestJitterVariesAPauseByAFifth(t *testing.T) {
-	b := async.Backoff{First: 10, Limit: 10, Jitter: true}
+	b := async.Backoff{First: 10, Limit: 10}
+	clock := memnet.NewClock()
 	var got []time.Duration
 	for range 1000 {
-		got = append(got, b.Next())
+		got = append(got, b.NextJittered(clock))
 	}
 	if slices.Min(got) != 8 || slices.Max(got) != 12 {
 		t.Errorf("the pauses go from %d to %d, want from 8 to 12", slices.Min(got), slices.Max(got))
