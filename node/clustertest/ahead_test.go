@@ -91,7 +91,7 @@ func TestStormsLoseNoShortShard(t *testing.T) {
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewSource(seed))
-			runWith(t, 3, func(c *cluster) { c.rough, c.rand = true, r }, func(c *cluster) {
+			runSeed(t, seed, 3, func(c *cluster) { c.rough, c.rand = true, r }, func(c *cluster) {
 				id := c.submit("j1", quickStage(mixed, 3000))
 				c.storm(r, 10*time.Second)
 				c.untilDone(id, 10*time.Minute)

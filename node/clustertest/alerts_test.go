@@ -129,7 +129,7 @@ func TestNoMessageIsLostAtARandomMoment(t *testing.T) {
 				}
 				return true, nil
 			}}
-			runWith(t, 3, func(c *cluster) { c.phone = p }, func(c *cluster) {
+			runSeed(t, seed, 3, func(c *cluster) { c.phone = p }, func(c *cluster) {
 				c.propose(&fsm.SetChannel{Name: "phone", URL: new("https://example.com/x")})
 				c.fail("backup")
 				first := 45 * time.Second

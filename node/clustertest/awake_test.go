@@ -25,7 +25,7 @@ func nights(t *testing.T, f func(e *evening)) {
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewSource(seed))
-			run(t, 2+r.Intn(6), func(c *cluster) {
+			runSeed(t, seed, 2+r.Intn(6), func(*cluster) {}, func(c *cluster) {
 				c.until(time.Minute, "a copy on each machine", func() bool { return c.leader() != nil && len(c.leader().core.Raft.Servers()) == len(c.machines) })
 				time.Sleep(10 * time.Second) // let the remaining log entries replicate
 				s := schedule.Default()

@@ -26,7 +26,7 @@ func (m *machine) plugCable(parts *node.Parts) (serve func(context.Context)) {
 	layer := raftnet.NewLayer(raftnet.LayerConfig{
 		Self: m.id, Cluster: "virtual", Gate: table, Session: func() identity.Session { return identity.Session{} },
 		Dial:  func(ctx context.Context, id task.NodeID) (conn, error) { return m.dialRaft(ctx, table, id) },
-		Clock: m.clock, Log: m.c.logger,
+		Clock: m.clock, Log: m.logger,
 	})
 	parts.Caller = beforeGate{m, table.Caller(pingFilter{cable{m}, &m.c.noPings}, func(task.NodeID) string { return "" })}
 	parts.Streams = layer
@@ -50,7 +50,7 @@ func (m *machine) plugCable(parts *node.Parts) (serve func(context.Context)) {
 
 func (m *machine) newSleepers() *sleepers.Table {
 	saved := *cmp.Or(m.saved.Load(), &sleepers.Saved{})
-	return sleepers.NewTable(sleepers.Config{Self: m.id, Clock: m.clock, Log: m.c.logger.With("node", m.id), Saved: saved, Members: m.c.ids,
+	return sleepers.NewTable(sleepers.Config{Self: m.id, Clock: m.clock, Log: m.logger, Saved: saved, Members: m.c.ids,
 		Disconnect: func(id task.NodeID) { m.layer.DropPeer(id) }, Reopened: func() {}, Found: func(task.NodeID) {}, CallBack: m.callBack})
 }
 

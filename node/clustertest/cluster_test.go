@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand"
-	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -36,6 +35,7 @@ type cluster struct {
 	t        *testing.T
 	net      *memnet.Network
 	oracle   *oracle
+	diary    *diary
 	rand     *rand.Rand
 	blind    atomic.Bool                   // if true, gossip has found no member
 	noPings  atomic.Bool                   // if true, no machine learns the time of another
@@ -48,7 +48,6 @@ type cluster struct {
 	phone    *phone                        // receives the alert notifications; may be nil
 	boards   map[task.NodeID]*board        // the machines with --wake auto
 	macs     map[task.NodeID]*mac          // the machines that sleep as Macs do
-	logger   *slog.Logger
 
 	mu       sync.Mutex // guards machines, which nodes read while a test may replace one
 	machines []*machine
@@ -56,11 +55,12 @@ type cluster struct {
 
 // machine is one node, with what survives its crash: disk and incarnation.
 type machine struct {
-	c     *cluster
-	id    task.NodeID
-	clock *memnet.Clock
-	still func() // resumes a machine that is suspended or frozen; nil while it runs
-	host  *memnet.Host
+	c      *cluster
+	id     task.NodeID
+	clock  *memnet.Clock
+	still  func() // resumes a machine that is suspended or frozen; nil while it runs
+	host   *memnet.Host
+	logger *slog.Logger
 
 	log   *raft.InmemStore
 	snaps *raft.InmemSnapshotStore
@@ -90,13 +90,21 @@ func run(t *testing.T, n int, f func(c *cluster)) {
 // runWith is like run, but calls prepare before it creates the first machine.
 func runWith(t *testing.T, n int, prepare, f func(c *cluster)) {
 	t.Helper()
+	runSeed(t, firstSeed(), n, prepare, f)
+}
+
+// runSeed is like runWith, for a test that chooses its seeds. The nodes' own random numbers follow the seed.
+func runSeed(t *testing.T, seed int64, n int, prepare, f func(c *cluster)) {
+	t.Helper()
+	d := newDiary(t, seed)
 	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t)
+		c := newCluster(t, d)
 		prepare(c)
 		for i := range n {
 			c.add(task.NodeID(fmt.Sprintf("n%d", i+1)))
 		}
 		defer c.close() // leftover goroutines would make synctest panic and hide a test failure
+		defer c.closeDiary()
 		for i, m := range c.machines {
 			m.start(i == 0)
 		}
@@ -107,9 +115,11 @@ func runWith(t *testing.T, n int, prepare, f func(c *cluster)) {
 }
 
 // newCluster returns a cluster without machines.
-func newCluster(t *testing.T) *cluster {
-	return &cluster{t: t, pace: 1, guardLag: 150 * time.Millisecond, net: memnet.New(), oracle: newOracle(t), rand: rand.New(rand.NewSource(1)),
-		logger: slog.New(logHandler())}
+func newCluster(t *testing.T, d *diary) *cluster {
+	d.begin()
+	c := &cluster{t: t, diary: d, pace: 1, guardLag: 150 * time.Millisecond, net: memnet.New(), oracle: newOracle(t, d), rand: rand.New(rand.NewSource(1))}
+	c.net.OnFault(d.note)
+	return c
 }
 
 func (c *cluster) close() {
@@ -120,27 +130,36 @@ func (c *cluster) close() {
 	synctest.Wait()
 }
 
-// logHandler shows what the nodes log when LANJOBS_TEST_LOG is set.
-func logHandler() slog.Handler {
-	if os.Getenv("LANJOBS_TEST_LOG") != "" {
-		return slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})
-	}
-	return slog.DiscardHandler
-}
-
 func (c *cluster) add(id task.NodeID) *machine {
 	rate := 1.0
 	if c.rough {
 		rate = []float64{0.9, 1.1, 0.9 + 0.2*c.rand.Float64()}[c.rand.Intn(3)] // clock rates are often at the limit of the allowed drift
+		c.diary.note("%s has a clock with the rate %.3f", id, rate)
 	}
-	m := &machine{c: c, id: id, clock: memnet.NewDriftingClock(rate), host: c.net.Host(id), log: raft.NewInmemStore(), snaps: raft.NewInmemSnapshotStore(), disk: &faultyDisk{}}
+	m := &machine{c: c, id: id, clock: memnet.NewDriftingClock(rate), host: c.net.Host(id), log: raft.NewInmemStore(), snaps: raft.NewInmemSnapshotStore()}
+	m.clock.Seed(c.diary.seed, id)
+	m.logger = c.diary.newLogger(id)
+	m.disk = &faultyDisk{note: m.note}
 	m.connect = m.plugCable
 	m.reboot()
-	m.clock.Shift(c.wrong[id])
+	if c.wrong[id] != 0 {
+		m.shiftClock(c.wrong[id])
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.machines = append(c.machines, m)
 	return m
+}
+
+// note records in the diary what the test does to the machine.
+func (m *machine) note(format string, values ...any) {
+	m.c.diary.note("%s %s", m.id, fmt.Sprintf(format, values...))
+}
+
+// shiftClock moves the wall clock.
+func (m *machine) shiftClock(d time.Duration) {
+	m.note("has its wall clock moved by %s", d)
+	m.clock.Shift(d)
 }
 
 // reboot sets the boot clock to any time: boot times are never compared with those of an earlier boot.
@@ -153,14 +172,15 @@ func (m *machine) reboot() {
 // start starts the node with what its disk holds.
 func (m *machine) start(found bool) {
 	m.inc++
+	m.note("starts as incarnation %d", m.inc)
 	m.runner = newFakeRunner(m)
 	m.awake = &inhibitor{}
-	awake := power.NewAwake(power.AwakeConfig{Policy: power.InhibitMains, Inhibitor: m.awake, Clock: m.clock, Log: m.c.logger.With("node", m.id)})
+	awake := power.NewAwake(power.AwakeConfig{Policy: power.InhibitMains, Inhibitor: m.awake, Clock: m.clock, Log: m.logger})
 	watched := disk.NewMonitor(m.clock, m.disk.write)
 	var broken atomic.Pointer[error]
 	parts := node.Parts{
 		Disk: watched,
-		Self: m.id, Incarnation: m.inc, Clock: m.clock, Log: m.c.logger.With("node", m.id),
+		Self: m.id, Incarnation: m.inc, Clock: m.clock, Log: m.logger,
 		Info: func() task.NodeInfo {
 			return task.NodeInfo{ID: m.id, Name: string(m.id), Slots: slots, CPUs: 2, OS: m.os(), Arch: "amd64", Voter: true, Level: fsm.Level, Version: m.version, Host: string(m.id), MACs: []string{m.mac()}}
 		},
@@ -209,7 +229,7 @@ func (m *machine) tell(events []task.Event) { m.c.oracle.audit(m.id, events) }
 
 // openRaft starts Raft on the stores, which survive a crash.
 func (m *machine) openRaft(f raft.FSM, found bool, watched *disk.Monitor) (*raft.Raft, func() error, error) {
-	cfg := consensus.RaftConfig(m.id, 1, 0, m.c.logger.With("node", m.id))
+	cfg := consensus.RaftConfig(m.id, 1, 0, m.logger)
 	trans := raftnet.NewTransport(m.layer)
 	if found && m.inc == 1 {
 		first := raft.Configuration{Servers: []raft.Server{{Suffrage: raft.Voter, ID: cfg.LocalID, Address: raft.ServerAddress(cfg.LocalID)}}}
@@ -383,38 +403,9 @@ func (c *cluster) state(id task.JobID) (st task.JobState) {
 func (c *cluster) untilDone(id task.JobID, limit time.Duration) {
 	c.t.Helper()
 	var st task.JobState
-	defer func() {
-		if c.t.Failed() {
-			c.dump()
-		}
-	}()
 	c.until(limit, "job "+string(id)+" done", func() bool { st = c.state(id); return st != "" && st.Final() })
 	if st != task.JobSucceeded {
 		c.t.Fatalf("job %s is %s", id, st)
-	}
-}
-
-// dump logs what every machine knows, after a failure.
-func (c *cluster) dump() {
-	for _, m := range c.machines {
-		if m.core == nil {
-			c.t.Logf("%s is off", m.id)
-			continue
-		}
-		c.t.Logf("%s leads=%v leader=%q worker=%+v", m.id, m.core.Raft.Leads(), m.core.Raft.LeaderID(), m.core.Worker().Status())
-		m.core.Ledger.Read(func(s *fsm.State) {
-			c.t.Logf("   index %d term %d clock %d leases %d", s.Index, s.Cluster.Term, s.Clock, s.Leases.Len())
-			for _, n := range s.Nodes.All() {
-				c.t.Logf("   node %s incarnation %d online %v held %d", n.Info.ID, n.Incarnation, n.Online, len(s.Leases.Of(n.Info.ID)))
-			}
-			for seq := range s.Jobs.NextSeq() {
-				if j := s.Jobs.BySeq(seq); j != nil {
-					for i := range j.Stages {
-						c.t.Logf("   %s stage %d %s %v", j.ID, i, j.Stages[i].State, j.Stages[i].Counts)
-					}
-				}
-			}
-		})
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 
 // faultyDisk is the disk of a machine. Its writes can hang or fail.
 type faultyDisk struct {
+	note   func(format string, values ...any)
 	takes  atomic.Int64 // the nanoseconds of a write
 	mu     sync.Mutex
 	hangs  chan struct{} // closed when the disk responds again; nil while it works
@@ -37,13 +38,20 @@ func (d *faultyDisk) write() error {
 	}
 }
 
+func (d *faultyDisk) slowDown(write time.Duration) {
+	d.note("has a disk that needs %s for a write", write)
+	d.takes.Store(int64(write))
+}
+
 func (d *faultyDisk) hang() {
+	d.note("has a disk that hangs")
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.hangs = make(chan struct{})
 }
 
 func (d *faultyDisk) fail(err error) {
+	d.note("has a disk that fails: %v", err)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.refuse = err
@@ -53,6 +61,9 @@ func (d *faultyDisk) fail(err error) {
 func (d *faultyDisk) mend() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.refuse != nil || d.hangs != nil {
+		d.note("has a working disk again")
+	}
 	d.refuse = nil
 	if d.hangs != nil {
 		close(d.hangs)

@@ -93,12 +93,13 @@ func TestOneWayCuts(t *testing.T) {
 }
 
 // suspend stops a machine as sleep does: nothing of it runs, its awake clock stands still, its boot clock goes on.
-func (m *machine) suspend() (wake func()) { return m.stand(m.clock.Suspend) }
+func (m *machine) suspend() (wake func()) { return m.stand("suspended", m.clock.Suspend) }
 
 // freeze stops all processes of a machine; its clocks go on.
-func (m *machine) freeze() (thaw func()) { return m.stand(m.clock.Freeze) }
+func (m *machine) freeze() (thaw func()) { return m.stand("frozen", m.clock.Freeze) }
 
-func (m *machine) stand(stop func()) (undo func()) {
+func (m *machine) stand(state string, stop func()) (undo func()) {
+	m.note("is %s", state)
 	m.c.net.Freeze(m.id)
 	stop()
 	m.still = func() {
@@ -129,11 +130,11 @@ func TestAMachineThatSleptPastItsLeaseHasNoEffect(t *testing.T) {
 func TestWallClocksDaysApartChangeNothing(t *testing.T) {
 	run(t, 3, func(c *cluster) {
 		for i, m := range c.machines {
-			m.clock.Shift(time.Duration(i-1) * 400 * 24 * time.Hour)
+			m.shiftClock(time.Duration(i-1) * 400 * 24 * time.Hour)
 		}
 		id := c.submit("j1", stage("a", 12, 10*task.Second))
 		time.Sleep(2 * time.Second)
-		c.machines[0].clock.Shift(-90 * 365 * 24 * time.Hour)
+		c.machines[0].shiftClock(-90 * 365 * 24 * time.Hour)
 		c.untilDone(id, 5*time.Minute)
 	})
 }

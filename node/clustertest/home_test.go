@@ -25,7 +25,6 @@ type home struct {
 	hosts     map[subnet]int // how many addresses each subnet has given out
 	began     time.Time
 	lastEvent time.Time
-	diary     []string
 }
 
 // subnet is the third byte of the addresses in a part of the home.
@@ -79,9 +78,11 @@ type resident struct {
 
 // inHome calls play with a home that has one machine. If the test fails, it prints what has happened and what each machine knows.
 func inHome(t *testing.T, seed int64, founder setup, play func(h *home, founder *resident)) {
+	d := newDiary(t, seed)
 	synctest.Test(t, func(t *testing.T) {
-		h := &home{room: newRoom(t, seed), hosts: map[subnet]int{}, began: time.Now()}
+		h := &home{room: newRoom(t, d), hosts: map[subnet]int{}, began: time.Now()}
 		defer h.close()
+		defer h.closeDiary()
 		h.costs(0)
 		h.net.AddNAT(netip.PrefixFrom(secondRouter.address(0), 24), mainNetwork.address(254))
 		h.net.AddRouter(netip.PrefixFrom(guestNetwork.address(0), 24))
@@ -95,10 +96,8 @@ func inHome(t *testing.T, seed int64, founder setup, play func(h *home, founder 
 }
 
 func (h *home) close() {
-	if h.t.Failed() {
+	if h.diary.hasFailed() {
 		h.t.Log(h.report())
-	} else {
-		h.t.Log("\n" + strings.Join(h.diary, "\n"))
 	}
 	for _, r := range h.residents {
 		if r.endSleep != nil {
@@ -109,13 +108,9 @@ func (h *home) close() {
 	h.room.close()
 }
 
-func (h *home) note(format string, values ...any) {
-	h.diary = append(h.diary, fmt.Sprintf("%8.1fs  ", time.Since(h.began).Seconds())+fmt.Sprintf(format, values...))
-}
-
 // event records a change, from which the time limits count.
 func (h *home) event(format string, values ...any) {
-	h.note(format, values...)
+	h.diary.note(format, values...)
 	h.lastEvent = time.Now()
 	for _, r := range h.residents {
 		r.noteEvent()
@@ -124,11 +119,6 @@ func (h *home) event(format string, values ...any) {
 
 func (h *home) where(match func(*resident) bool) []*resident {
 	return slices.DeleteFunc(slices.Clone(h.residents), func(r *resident) bool { return !match(r) })
-}
-
-func (h *home) dropBroadcasts() {
-	h.net.DropBroadcasts()
-	h.note("the network passes no broadcasts")
 }
 
 func (h *home) newResident(s setup) *resident {
@@ -265,7 +255,7 @@ func (r *resident) restart() {
 }
 
 func (r *resident) upgrade() {
-	r.home.note("%s gets today's version", r)
+	r.home.diary.note("%s gets today's version", r)
 	r.isOld = false
 	r.restart()
 }
@@ -315,10 +305,9 @@ func (h *home) plugIn(residents ...*resident) {
 	}
 }
 
-// report returns the events so far, and the view of each machine.
+// report returns the view of each machine.
 func (h *home) report() string {
-	lines := slices.Concat([]string{"what has happened:"}, h.diary)
-	lines = append(lines, fmt.Sprintf("the machines at %.1fs:", time.Since(h.began).Seconds()))
+	lines := []string{fmt.Sprintf("the home at %.3fs:", time.Since(h.began).Seconds())}
 	for _, r := range h.residents {
 		lines = append(lines, fmt.Sprintf("%s (%.8s) is %s, unplugged: %v; %s", r, r.id, r.activity, r.unplugged, r.kind()))
 		lines = append(lines, r.view()...)

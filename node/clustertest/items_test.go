@@ -77,7 +77,7 @@ func TestStormsLoseNoItem(t *testing.T) {
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewSource(seed))
-			runWith(t, 3, func(c *cluster) { c.rough, c.rand = true, r }, func(c *cluster) {
+			runSeed(t, seed, 3, func(c *cluster) { c.rough, c.rand = true, r }, func(c *cluster) {
 				st := stage("a", 3, []task.Millis{5, 10}[seed%2]*task.Second)
 				st.Size, st.Items, st.Success = 40, task.Map(r.Perm(120), strconv.Itoa), task.Success{Count: 118}
 				st.Items[r.Intn(60)], st.Items[60+r.Intn(60)] = badItem, badItem

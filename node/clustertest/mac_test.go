@@ -87,7 +87,7 @@ func (m *machine) os() string {
 // install gives a node the parts that it has on a Mac.
 func (x *mac) install(m *machine, parts *node.Parts) {
 	x.m = m
-	log := m.c.logger.With("node", m.id)
+	log := m.logger
 	x.watch = sleepwatch.New(sleepwatch.Config{Node: macNode{x}, Dark: x.askDark, Clock: m.clock, Log: log})
 	parts.Sleeping.WakeFully = func() { x.requests <- x.wakeFully }
 	if x.wakesForWork {

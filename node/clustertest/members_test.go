@@ -76,7 +76,6 @@ func (p *people) live(d time.Duration) {
 			p.pursue(w)
 		}
 		if p.c.t.Failed() {
-			p.c.dump()
 			p.c.t.FailNow()
 		}
 	}
@@ -268,11 +267,6 @@ func (p *people) switchOff() {
 // agree waits until Raft's configuration has exactly the members of the ledger.
 func (p *people) agree() {
 	c := p.c
-	defer func() {
-		if c.t.Failed() {
-			c.dump()
-		}
-	}()
 	var servers []raft.Server
 	c.until(2*time.Minute, "ledger and configuration agree", func() bool {
 		l := c.leader()
@@ -314,7 +308,7 @@ func TestMembersChangeInAnyOrder(t *testing.T) {
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewSource(seed))
-			run(t, 3+r.Intn(5), func(c *cluster) {
+			runSeed(t, seed, 3+r.Intn(5), func(*cluster) {}, func(c *cluster) {
 				p := &people{c: c, r: r}
 				var jobs []task.JobID
 				for k := range 4 {

@@ -36,7 +36,7 @@ const (
 func atHome(t *testing.T, seed int64, prepare, play func(h *household)) {
 	t.Helper()
 	h := &household{}
-	runWith(t, 3, func(c *cluster) {
+	runSeed(t, seed, 3, func(c *cluster) {
 		h.cluster, h.mini, h.book = c, newMac(2*seed), newMac(2*seed+1)
 		h.mini.wakesForWork = true
 		prepare(h)

@@ -25,7 +25,8 @@ const (
 // oracle sees every step of every simulated process and every event of every machine. It checks the rules (docs/internals/rules.md) that no single node
 // can check, because they are about what happens elsewhere at the same moment.
 type oracle struct {
-	t *testing.T
+	t     *testing.T
+	diary *diary
 
 	mu     sync.Mutex // guards all below
 	acting map[task.ShardRef]map[*process]bool
@@ -63,8 +64,8 @@ type shardKey struct {
 // tally counts what happened, to show that a test did anything.
 type tally struct{ grants, expiries, refusals, saves, lateWrites, thawed int }
 
-func newOracle(t *testing.T) *oracle {
-	return &oracle{t: t, acting: map[task.ShardRef]map[*process]bool{}, begun: map[task.ShardRef]task.Fence{}, saved: map[task.ShardRef]uint64{},
+func newOracle(t *testing.T, d *diary) *oracle {
+	return &oracle{t: t, diary: d, acting: map[task.ShardRef]map[*process]bool{}, begun: map[task.ShardRef]task.Fence{}, saved: map[task.ShardRef]uint64{},
 		starts: map[task.ExecutionID]int{}, late: map[task.Fence]bool{}, worked: map[task.Fence][]int64{}, events: map[place]task.Event{}, due: map[task.Fence]task.Instant{},
 		holder: map[shardKey]task.Fence{}, done: map[shardKey]bool{}, saves: map[shardKey]uint64{}}
 }
@@ -167,6 +168,7 @@ func (o *oracle) audit(m task.NodeID, events []task.Event) {
 			o.t.Errorf("only %s has an event at %v: %+v", m, at, e)
 		}
 		o.events[at], o.last = e, at
+		o.diary.noteEvent(&e)
 		o.law(&e)
 		if o.hear != nil {
 			o.hear(&e)

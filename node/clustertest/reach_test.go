@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -232,7 +231,7 @@ func (h *home) awaitGroup(group []*resident, limit time.Duration) {
 		}
 	}
 	if len(group) > 1 {
-		h.note("    %v are one cluster after %.1fs of %s", group, time.Since(h.lastEvent).Seconds(), limit)
+		h.diary.note("    %v are one cluster after %.1fs of %s", group, time.Since(h.lastEvent).Seconds(), limit)
 	}
 }
 
@@ -324,7 +323,7 @@ func callFault(group []*resident) string {
 	var calls sync.WaitGroup
 	for _, from := range group {
 		others := slices.DeleteFunc(slices.Clone(group), func(r *resident) bool { return r == from })
-		for _, i := range rand.Perm(len(others))[:min(len(others), callsPerMachine)] {
+		for _, i := range from.clock.Dice().Perm(len(others))[:min(len(others), callsPerMachine)] {
 			calls.Go(func() {
 				_, err := transport.Ping(ctx, from.net.Caller, others[i].id)
 				mu.Lock()

@@ -44,7 +44,7 @@ func TestLeadPassesOverAnUnfitVoter(t *testing.T) {
 			c.propose(&fsm.SetYield{Node: "n3", Rules: task.YieldRules{Programs: []string{"game"}}})
 		},
 		"disk": func(c *cluster) {
-			c.machines[2].disk.takes.Store(int64(30 * time.Millisecond))
+			c.machines[2].disk.slowDown(30 * time.Millisecond)
 			c.untilDone(c.submit("j1", stage("a", 8, task.Minute)), time.Minute)
 		},
 	} {

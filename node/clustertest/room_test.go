@@ -41,9 +41,11 @@ func inRooms(t *testing.T, play func(r *room)) {
 		seed += firstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
+			d := newDiary(t, seed)
 			synctest.Test(t, func(t *testing.T) {
-				r := newRoom(t, seed)
+				r := newRoom(t, d)
 				defer r.close()
+				defer r.closeDiary()
 				r.newComputer().start(true)
 				r.untilFounded()
 				play(r)
@@ -53,13 +55,13 @@ func inRooms(t *testing.T, play func(r *room)) {
 	}
 }
 
-func newRoom(t *testing.T, seed int64) *room {
+func newRoom(t *testing.T, d *diary) *room {
 	info, ca, err := identity.NewCluster("room")
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &room{cluster: newCluster(t), info: info, ca: ca}
-	r.rand = rand.New(rand.NewSource(seed))
+	r := &room{cluster: newCluster(t, d), info: info, ca: ca}
+	r.rand = rand.New(rand.NewSource(d.seed))
 	r.costs(slowHandshake)
 	return r
 }
@@ -71,10 +73,14 @@ func (r *room) close() {
 }
 
 // costs sets the CPU time of one end of a handshake.
-func (r *room) costs(handshake time.Duration) { r.handshake.Store(int64(handshake)) }
+func (r *room) costs(handshake time.Duration) {
+	r.diary.note("one end of a handshake takes %s", handshake)
+	r.handshake.Store(int64(handshake))
+}
 
 // shareCPU makes all machines take turns on one CPU.
 func (r *room) shareCPU() {
+	r.diary.note("all machines share one CPU")
 	var cpu memnet.CPU
 	for _, pc := range r.computers {
 		pc.host.RunOn(&cpu)
@@ -166,6 +172,7 @@ func (r *room) switchOn(computers ...*computer) {
 
 // hangUp breaks all connections of a computer, and both ends notice it.
 func (pc *computer) hangUp() {
+	pc.note("loses all its connections")
 	for _, s := range pc.meter.streams() {
 		_ = s.Close()
 	}

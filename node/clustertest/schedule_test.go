@@ -76,12 +76,12 @@ func TestLeaderWithWrongClockStartsRunsOnTime(t *testing.T) {
 		for _, off := range []time.Duration{24 * time.Hour, -2 * time.Hour, time.Hour} {
 			time.Sleep(70 * time.Second) // wait until the leader has learned the other machines' clocks
 			l := c.leader()
-			l.clock.Shift(off)
+			l.shiftClock(off)
 			time.Sleep(100 * time.Second)
 			l.crash()
 			c.until(time.Minute, "another leader", func() bool { return c.leader() != nil })
 			time.Sleep(time.Minute)
-			l.clock.Shift(-off)
+			l.shiftClock(-off)
 			l.start(false)
 		}
 		c.everyMinuteHasItsRun("minutely", start, 10*time.Second)
@@ -109,6 +109,7 @@ func TestNewLeaderStartsNoRunBeforeItKnowsOtherClocks(t *testing.T) {
 		s.Overlap = task.OverlapAllow
 		c.schedule("minutely", s, stage("a", 1, task.Minute))
 		before := len(c.runs("minutely"))
+		c.diary.note("no machine learns the time of another")
 		c.noPings.Store(true)
 		for _, m := range c.machines {
 			m.crash()
@@ -120,6 +121,7 @@ func TestNewLeaderStartsNoRunBeforeItKnowsOtherClocks(t *testing.T) {
 		if started := len(c.runs("minutely")) - before; started > 0 {
 			c.t.Errorf("%d runs have started by the leader's clock alone", started)
 		}
+		c.diary.note("no machine learns the time of another")
 		c.noPings.Store(false)
 		c.until(15*time.Second, "a run", func() bool { return len(c.runs("minutely")) > before })
 	})
@@ -134,11 +136,11 @@ func TestAWrongClockOfOneMachineAlone(t *testing.T) {
 		time.Sleep(3 * time.Minute)
 		m := c.machines[0]
 		m.crash()
-		m.clock.Shift(time.Hour) // a dual-boot system has set the clock to local time
+		m.shiftClock(time.Hour) // a dual-boot system has set the clock to local time
 		time.Sleep(time.Minute)
 		m.start(false)
 		time.Sleep(30 * time.Second)
-		m.clock.Shift(-time.Hour)
+		m.shiftClock(-time.Hour)
 		time.Sleep(11 * time.Second)
 		right := time.Now()
 		time.Sleep(2 * time.Hour)

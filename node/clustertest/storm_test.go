@@ -47,7 +47,7 @@ func (c *cluster) strike(r *rand.Rand) (undo func()) {
 			return m.freeze()
 		}
 	case 6:
-		m.clock.Shift(time.Duration(r.Intn(2_000_000)-1_000_000) * time.Second)
+		m.shiftClock(time.Duration(r.Intn(2_000_000)-1_000_000) * time.Second)
 	case 7:
 		if o != m {
 			c.net.Delay(m.id, o.id, time.Duration(r.Intn(800))*time.Millisecond)
@@ -137,7 +137,7 @@ func TestStorms(t *testing.T) {
 				t.Parallel()
 				r := rand.New(rand.NewSource(seed))
 				rough := func(c *cluster) { c.rough, c.rand = true, r }
-				runWith(t, 3, rough, func(c *cluster) {
+				runSeed(t, seed, 3, rough, func(c *cluster) {
 					ttl := []task.Millis{2, 5, 10, 60}[seed%4] * task.Second
 					id := c.submit("j1", stage("a", 20, ttl), stage("b", 3, ttl, "a"))
 					c.storm(r, 60*time.Second)

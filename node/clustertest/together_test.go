@@ -148,7 +148,7 @@ func TestSleeperIsFoundAgain(t *testing.T) {
 			t.Parallel()
 			inHome(t, firstSeed(), setup{}, func(h *home, first *resident) {
 				if s.noBroadcasts {
-					h.dropBroadcasts()
+					h.net.DropBroadcasts()
 				}
 				s.play(h, first)
 				h.mustAllBeOneCluster(s.limit)
@@ -161,7 +161,7 @@ func TestSleeperIsFoundAgain(t *testing.T) {
 func TestOlderSleeperThatHasHeardOfASleepIsFound(t *testing.T) {
 	t.Parallel()
 	inHome(t, firstSeed(), setup{old: true}, func(h *home, older *resident) {
-		h.dropBroadcasts()
+		h.net.DropBroadcasts()
 		joined := h.joinAll(older, 2, setup{})
 		mini, third := joined[0], joined[1]
 		h.settle()
@@ -237,7 +237,7 @@ func (f *fate) between(least, most time.Duration) time.Duration {
 func (f *fate) play(h *home, founder *resident) {
 	f.home = h
 	if f.chance(0.4) {
-		h.dropBroadcasts()
+		h.net.DropBroadcasts()
 	}
 	for len(h.residents) < f.size {
 		h.joinAll(founder, 1, f.newSetup())

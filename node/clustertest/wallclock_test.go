@@ -37,7 +37,7 @@ func TestFirstLeaderAfterABlackoutAsksForTheTime(t *testing.T) {
 			for _, m := range c.machines {
 				m.crash()
 			}
-			wrong.clock.Shift(72 * time.Hour)
+			wrong.shiftClock(72 * time.Hour)
 			wrong.start(false)
 			time.Sleep(100 * time.Millisecond) // it asks for the time before the others are up
 			for _, m := range c.machines[1:] {
@@ -48,7 +48,7 @@ func TestFirstLeaderAfterABlackoutAsksForTheTime(t *testing.T) {
 				led++
 			}
 			time.Sleep(5 * time.Second)
-			wrong.clock.Shift(-72 * time.Hour)
+			wrong.shiftClock(-72 * time.Hour)
 		}
 		time.Sleep(time.Until(time.Now().Truncate(time.Minute).Add(90 * time.Second)))
 		c.everyMinuteHasItsRun("minutely", start, 30*time.Second)
@@ -110,12 +110,13 @@ func TestOnlyVoterAsksForTheTimeAfterARestart(t *testing.T) {
 		start := time.Now()
 		c.schedule("minutely", s, stage("a", 1, task.Minute))
 		wrong.crash()
-		wrong.clock.Shift(72 * time.Hour)
+		wrong.shiftClock(72 * time.Hour)
+		c.diary.note("gossip finds no member")
 		c.blind.Store(true)
 		wrong.start(false)
 		time.Sleep(5 * time.Second)
 		c.blind.Store(false)
-		wrong.clock.Shift(-72 * time.Hour)
+		wrong.shiftClock(-72 * time.Hour)
 		time.Sleep(time.Until(time.Now().Truncate(time.Minute).Add(90 * time.Second)))
 		c.everyMinuteHasItsRun("minutely", start, 30*time.Second)
 	})

@@ -153,7 +153,7 @@ func TestConditionalWritesAreLinearizable(t *testing.T) {
 		seed += firstSeed()
 		w := &writers{rand: rand.New(rand.NewSource(seed))}
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			runWith(t, 3, func(c *cluster) { c.between = w.some }, func(c *cluster) {
+			runSeed(t, seed, 3, func(c *cluster) { c.between = w.some }, func(c *cluster) {
 				w.mu.Lock()
 				w.start = time.Now()
 				w.mu.Unlock()
@@ -183,16 +183,16 @@ func TestConditionalWritesAreLinearizable(t *testing.T) {
 				}
 				c.untilDone(id, 5*time.Minute)
 			})
-		})
-		switch result, _ := porcupine.CheckOperationsVerbose(putModel, w.history, time.Minute); result {
-		case porcupine.Illegal:
-			for _, op := range w.history {
-				t.Logf("%v … %v: %s", time.Duration(op.Call), time.Duration(op.Return), putModel.DescribeOperation(op.Input, op.Output))
+			switch result, _ := porcupine.CheckOperationsVerbose(putModel, w.history, time.Minute); result {
+			case porcupine.Illegal:
+				for _, op := range w.history {
+					t.Logf("%v … %v: %s", time.Duration(op.Call), time.Duration(op.Return), putModel.DescribeOperation(op.Input, op.Output))
+				}
+				t.Errorf("seed %d: no order explains these %d writes", seed, len(w.history))
+			case porcupine.Unknown:
+				t.Errorf("seed %d: no verdict on %d writes within a minute", seed, len(w.history))
 			}
-			t.Errorf("seed %d: no order explains these %d writes", seed, len(w.history))
-		case porcupine.Unknown:
-			t.Errorf("seed %d: no verdict on %d writes within a minute", seed, len(w.history))
-		}
+		})
 		repeats += w.repeats
 		for _, op := range w.history {
 			writes++

@@ -33,7 +33,10 @@ const (
 )
 
 // SetFirewall changes the host's firewall. It stays when the host gets another address.
-func (h *Host) SetFirewall(kind Firewall) { h.net.change(func() { h.firewall = kind }) }
+func (h *Host) SetFirewall(kind Firewall) {
+	h.net.note("%s has %s", h.id, kind)
+	h.net.change(func() { h.firewall = kind })
+}
 
 // Firewall returns the kind of the host's firewall.
 func (h *Host) Firewall() Firewall {
@@ -51,7 +54,10 @@ func (n *Network) AddNAT(inside netip.Prefix, outside netip.Addr) {
 }
 
 // DropBroadcasts makes the network lose all broadcasts, as many wireless ones do.
-func (n *Network) DropBroadcasts() { n.change(func() { n.dropsBroadcasts = true }) }
+func (n *Network) DropBroadcasts() {
+	n.note("the network passes no broadcasts")
+	n.change(func() { n.dropsBroadcasts = true })
+}
 
 // Admits reports whether the firewalls and routers let another host dial this one. It ignores faults.
 func (h *Host) Admits(from *Host) bool {

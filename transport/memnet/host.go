@@ -56,6 +56,7 @@ func (h *Host) ID() task.NodeID { return h.id }
 // Move gives the host another address ("ip:port"). Open streams hang without an error. A dial to the old address hangs too, or reaches the
 // host that has it now.
 func (h *Host) Move(addr string) {
+	h.net.note("%s has the address %q", h.id, addr)
 	h.net.change(func() {
 		if h.addr != "" {
 			h.net.lose(h.id, true)

@@ -18,6 +18,7 @@ type Network struct {
 	done context.CancelFunc
 	ctx  context.Context // the parent context of all call handlers, cancelled by Close
 	wg   sync.WaitGroup  // counts the calls in progress
+	note func(format string, values ...any)
 
 	mu       sync.Mutex // guards the following fields and all connections
 	hosts    map[task.NodeID]*Host
@@ -40,12 +41,15 @@ type Network struct {
 func New() *Network {
 	ctx, done := context.WithCancel(context.Background())
 	return &Network{
-		ctx: ctx, done: done,
+		ctx: ctx, done: done, note: func(string, ...any) {},
 		hosts: map[task.NodeID]*Host{}, addrs: map[string]task.NodeID{},
 		cut: map[link]bool{}, delay: map[link]time.Duration{}, slow: map[task.NodeID]*slowLink{},
 		isolated: map[task.NodeID]bool{}, black: map[task.NodeID]bool{}, frozen: map[task.NodeID]bool{},
 		conns: map[*conn]struct{}{}, routers: map[netip.Prefix]netip.Addr{}}
 }
+
+// OnFault makes the network describe each fault that begins or ends. It must be called before the network is used.
+func (n *Network) OnFault(note func(format string, values ...any)) { n.note = note }
 
 // Close closes all listeners and connections, cancels the calls in progress, and waits for them.
 func (n *Network) Close() {
@@ -79,22 +83,31 @@ func (n *Network) change(alter func()) {
 
 // Cut drops all packets between two hosts, in both directions.
 func (n *Network) Cut(a, b task.NodeID) {
+	n.note("the link between %s and %s is cut", a, b)
 	n.change(func() { n.cut[link{a, b}], n.cut[link{b, a}] = true, true })
 }
 
 // CutOneWay drops all packets from one host to another. The opposite direction keeps working.
 func (n *Network) CutOneWay(from, to task.NodeID) {
+	n.note("the link from %s to %s is cut", from, to)
 	n.change(func() { n.cut[link{from, to}] = true })
 }
 
 // Isolate disconnects a host from all other hosts, including those created later.
-func (n *Network) Isolate(id task.NodeID) { n.change(func() { n.isolated[id] = true }) }
+func (n *Network) Isolate(id task.NodeID) {
+	n.note("%s is isolated", id)
+	n.change(func() { n.isolated[id] = true })
+}
 
 // Rejoin reconnects an isolated host.
-func (n *Network) Rejoin(id task.NodeID) { n.change(func() { delete(n.isolated, id) }) }
+func (n *Network) Rejoin(id task.NodeID) {
+	n.note("%s is no longer isolated", id)
+	n.change(func() { delete(n.isolated, id) })
+}
 
 // HealLink restores the link between two hosts in both directions.
 func (n *Network) HealLink(a, b task.NodeID) {
+	n.note("the link between %s and %s is healed", a, b)
 	n.change(func() {
 		delete(n.cut, link{a, b})
 		delete(n.cut, link{b, a})
@@ -103,6 +116,7 @@ func (n *Network) HealLink(a, b task.NodeID) {
 
 // Heal ends all cuts and isolations. Delays, frozen and black-holed hosts stay as they are.
 func (n *Network) Heal() {
+	n.note("all cuts and isolations end")
 	n.change(func() {
 		clear(n.cut)
 		clear(n.isolated)
@@ -117,17 +131,25 @@ func (n *Network) Delay(a, b task.NodeID, d time.Duration) {
 
 // DelayOneWay sets the latency from one host to another.
 func (n *Network) DelayOneWay(from, to task.NodeID, d time.Duration) {
+	n.note("the delay from %s to %s is %s", from, to, d)
 	n.change(func() { n.delay[link{from, to}] = d })
 }
 
 // Freeze stops a host as SIGSTOP does: its kernel still receives data.
-func (n *Network) Freeze(id task.NodeID) { n.change(func() { n.frozen[id] = true }) }
+func (n *Network) Freeze(id task.NodeID) {
+	n.note("%s stops sending and reading", id)
+	n.change(func() { n.frozen[id] = true })
+}
 
 // Thaw resumes a frozen host and delivers the data that was sent to it in the meantime.
-func (n *Network) Thaw(id task.NodeID) { n.change(func() { delete(n.frozen, id) }) }
+func (n *Network) Thaw(id task.NodeID) {
+	n.note("%s sends and reads again", id)
+	n.change(func() { delete(n.frozen, id) })
+}
 
 // BlackHole drops all packets from and to a host. Its open connections never recover, and their peers get no error.
 func (n *Network) BlackHole(id task.NodeID) {
+	n.note("%s vanishes from the network", id)
 	n.change(func() {
 		n.black[id] = true
 		n.lose(id, false)
@@ -135,10 +157,14 @@ func (n *Network) BlackHole(id task.NodeID) {
 }
 
 // Restore makes a black-holed host reachable again.
-func (n *Network) Restore(id task.NodeID) { n.change(func() { delete(n.black, id) }) }
+func (n *Network) Restore(id task.NodeID) {
+	n.note("%s is back on the network", id)
+	n.change(func() { delete(n.black, id) })
+}
 
 // Kill ends a host's process: listeners and connections close, calls are no longer served. The other ends see a reset if their link works.
 func (n *Network) Kill(id task.NodeID) {
+	n.note("the process of %s is killed", id)
 	n.change(func() {
 		if h := n.hosts[id]; h != nil {
 			h.closeListeners()

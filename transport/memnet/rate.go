@@ -30,6 +30,7 @@ type slowLink struct {
 // Slow limits the link of a host to rate bytes per second in each direction, and loses a share of its packets. A loss delays the data
 // of its stream or call. A rate of 0 makes the link fast again. Datagrams are not affected.
 func (n *Network) Slow(id task.NodeID, rate int, loss float64) {
+	n.note("the link of %s has the rate %d B/s and the loss %g", id, rate, loss)
 	n.change(func() {
 		delete(n.slow, id)
 		if rate > 0 {
