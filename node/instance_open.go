@@ -246,9 +246,6 @@ func (inst *instance) openRaft(f raft.FSM) (*raft.Raft, func() error, error) {
 	if err != nil {
 		return nil, nil, errors.Join(err, trans.Close(), stores.Close())
 	}
-	if !inst.net.Joined() {
-		trans.Stand()
-	}
 	end := func() error {
 		close(ending)
 		// The node's context is already cancelled, and would interrupt Raft's shutdown.

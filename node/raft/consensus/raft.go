@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"reflect"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -32,13 +34,18 @@ const (
 	raftSnapshotEach = 2 * time.Minute
 )
 
+// TestTempoVariable names the environment variable with which tests set the lowest tempo of real nodes. Unlike --tempo, it also reaches the
+// nodes that init, join and the installer start.
+const TestTempoVariable = "LANJOBS_TEST_TEMPO"
+
 // RaftConfig returns Raft's settings, with the default timeouts multiplied by tempo. On a slow disk it raises them until the
 // leader lease is more than twice worstSync, because heartbeats wait for the follower's disk writes (see raftnet.Transport).
 func RaftConfig(self task.NodeID, tempo float64, worstSync time.Duration, log *slog.Logger) *raft.Config {
 	if tempo <= 0 {
 		tempo = 1
 	}
-	tempo = max(tempo, float64(worstSync)/float64(raftSync))
+	testTempo, _ := strconv.Atoi(os.Getenv(TestTempoVariable)) // 0 outside tests
+	tempo = max(tempo, float64(testTempo), float64(worstSync)/float64(raftSync))
 	scaled := func(d time.Duration) time.Duration { return time.Duration(float64(d) * tempo) }
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(self)
@@ -66,7 +73,8 @@ func Bootstrap(cfg *raft.Config, stores *raftstore.Stores, trans raft.Transport)
 	return nil
 }
 
-// Start starts Raft. It returns a *raftstore.LostError if damaged stores make Raft panic.
+// Start starts Raft. The only voter of a cluster stands for election at once, because no other leader can call.
+// Start returns a *raftstore.LostError if damaged stores make Raft panic.
 func Start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *raftnet.Transport) (*raft.Raft, error) {
 	return start(cfg, machine, stores, trans, defaultLogLimits)
 }
@@ -86,6 +94,10 @@ func start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *
 	}
 	log.raft.Store(r)
 	Guard(trans, r, stores.HasLog)
+	isOnlyVoter := slices.Equal(votersIn(r.GetConfiguration()), []task.NodeID{task.NodeID(cfg.LocalID)})
+	if isOnlyVoter {
+		trans.Stand()
+	}
 	return r, nil
 }
 

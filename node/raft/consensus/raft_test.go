@@ -93,6 +93,46 @@ func TestRaftConfigFollowsTempoAndDisk(t *testing.T) {
 	}
 }
 
+func TestVariableOfTestsRaisesTheTempo(t *testing.T) {
+	for value, want := range map[string]float64{"5": 5, "1": 2, "": 2, "fast": 2} {
+		t.Setenv(TestTempoVariable, value)
+		if got := Tempo(RaftConfig("n1", 2, 0, silent)); got != want {
+			t.Errorf("%q: tempo %v, want %v", value, got, want)
+		}
+	}
+}
+
+func TestOnlyVoterLeadsWithoutWaitingForATimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLab(t, true, "a", "b")
+		defer l.close()
+		voter, standBy := l.nodes["a"], l.nodes["b"]
+		l.bootstrap("a")
+		l.start("a", "b")
+		synctest.Wait()
+		if l.leads() != voter {
+			t.Fatal("the founder does not lead at once")
+		}
+
+		err := voter.raft.AddNonvoter("b", "b", 0, 0).Error()
+		if err != nil || !l.level(time.Minute) {
+			t.Fatalf("b has not become a stand-by: %v", err)
+		}
+		voter.crash()
+		standBy.crash()
+		l.start("b")
+		synctest.Wait()
+		if state := standBy.raft.State(); state != raft.Follower {
+			t.Errorf("the stand-by starts as a %s", state)
+		}
+		l.start("a")
+		synctest.Wait()
+		if l.leads() != voter {
+			t.Error("the only voter does not lead at once after a restart")
+		}
+	})
+}
+
 // badStore has a log whose entries make bbolt panic.
 type badStore struct{ raftstore.Backend }
 
