@@ -16,11 +16,13 @@ type wayToGo struct {
 	starves bool // an emulated CPU is too slow to promise the task its 2 s; the vote and the shard must move anyway
 }
 
-// calmSleep is apart from the other ways, because its machine has two CPUs.
-var calmSleep = wayToGo{name: "sleep", leave: (*vmCluster).suspend}
+// waysToSleep are apart from the other ways, because their machine has two CPUs.
+var waysToSleep = []wayToGo{
+	{name: "sleep", leave: (*vmCluster).suspend},
+	{name: "busy-sleep", prepare: (*vmCluster).keepBusy, leave: (*vmCluster).suspend, starves: true},
+}
 
 var waysToGo = []wayToGo{
-	{name: "busy-sleep", prepare: (*vmCluster).keepBusy, leave: (*vmCluster).suspend, starves: true},
 	{name: "poweroff", leave: func(c *vmCluster) { c.pc.goes(vmOff, "systemctl poweroff") }},
 	{name: "reboot", leave: func(c *vmCluster) { c.pc.goes(vmOff, "systemctl reboot") }},
 	{name: "stop", prepare: func(c *vmCluster) { c.inBackground("") }, leave: func(c *vmCluster) { c.me("lanjobs stop") }},
@@ -30,7 +32,7 @@ var waysToGo = []wayToGo{
 }
 
 // goingAwaySteps returns some rounds of each way to go, for a cluster of two.
-func goingAwaySteps(rounds int, ways ...wayToGo) (steps []vmStep) {
+func goingAwaySteps(rounds int, ways []wayToGo) (steps []vmStep) {
 	for round := 1; round <= rounds; round++ {
 		for _, way := range ways {
 			steps = append(steps, vmStep{fmt.Sprintf("away/%s/%d", way.name, round), way.handsOver})
@@ -59,16 +61,18 @@ func (way wayToGo) handsOver(c *vmCluster) {
 	c.handedOver(job)
 }
 
-// keepBusy gives pc's only CPU four tasks and another service that compute. One slot stays free.
+// keepBusy gives each of pc's two CPUs four tasks and another service that compute. One slot stays free.
 func (c *vmCluster) keepBusy() {
 	c.afterwards(as("me", "sudo lanjobs service install --slots 0"))
-	c.me("sudo lanjobs service install --slots 5")
+	c.me("sudo lanjobs service install --slots 9")
 	c.jobs++
 	name := fmt.Sprintf("busy%d", c.jobs)
-	c.Submit(c.a, c.File(name, harness.Lease(harness.LongLease)+"\nshards: 4\nplacement: {require: [node=pc]}", "say start; while :; do :; done"))
-	c.Starts(name, 4, vmPatience)
-	c.afterwards("systemctl stop busy")
-	c.pc.root("systemd-run --unit busy sh -c 'while :; do :; done'")
+	c.Submit(c.a, c.File(name, harness.Lease(harness.LongLease)+"\nshards: 8\nplacement: {require: [node=pc]}", "say start; while :; do :; done"))
+	c.Starts(name, 8, vmPatience)
+	for _, unit := range []string{"busy1", "busy2"} {
+		c.afterwards("systemctl stop " + unit)
+		c.pc.root("systemd-run --unit " + unit + " sh -c 'while :; do :; done'")
+	}
 }
 
 // suspend sends pc to sleep although tasks run, as closing a lid does.

@@ -51,12 +51,12 @@ func vmParts(rounds int) []vmPart {
 		},
 		{
 			others: []string{"a"},
-			steps:  goingAwaySteps(rounds, waysToGo...),
+			steps:  goingAwaySteps(rounds, waysToGo),
 			home:   "debian12/NetworkManager",
 		},
 		{
 			others: []string{"a"},
-			steps:  goingAwaySteps(rounds, calmSleep),
+			steps:  goingAwaySteps(rounds, waysToSleep),
 			home:   "debian12/NetworkManager",
 			// After the announcement of a sleep, systemd, NetworkManager and the hand-over of the vote keep one emulated CPU busy for
 			// more than 2 s. The task has a low priority, and would lose the 1.4 s that its grace period leaves to spare.
