@@ -44,8 +44,7 @@ func TestProcLastCheckpoint(t *testing.T) {
 	l.Whole(60 * time.Second)
 
 	old := l.Leader()
-	elsewhere := "\nplacement: {require: [node!=" + old.Name + "]}" // a machine that has just lost the lead gets work like any other
-	id = l.Submit(old, l.File("leaderless", harness.Lease(harness.LongLease)+elsewhere+"\nretry: {attempts: 2, initial: 100ms}", twenty+"sleep 1\nexit 1"))
+	id = l.Submit(old, l.File("leaderless", harness.Lease(harness.LongLease)+"\nretry: {attempts: 2, initial: 100ms}", twenty+"sleep 1\nexit 1"))
 	awaitSaved(l, "leaderless", 20)
 	old.Kill(syscall.SIGKILL)
 	l.Ends(l.Others(old)[0], id, task.JobSucceeded, 60*time.Second)

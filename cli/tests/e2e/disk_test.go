@@ -108,10 +108,9 @@ func TestProcReadOnlyFolder(t *testing.T) {
 	}
 }
 
-// TestProcDiskHangs: a machine with a hanging disk loses its work and its leadership, and the others say why. When the disk answers again,
+// A machine with a hanging disk loses its work and its leadership, and the others say why. When the disk answers again,
 // the machine takes part by itself.
-func TestProcDiskHangs(t *testing.T) {
-	t.Parallel()
+func TestProcDiskHangsAtDefaultTempo(t *testing.T) {
 	l := harness.NewLab(t)
 	for i, name := range []string{"a", "b", "c"} {
 		l.Add(name, fmt.Sprintf("127.0.0.%d:%d", i+1, l.Port))
@@ -121,8 +120,7 @@ func TestProcDiskHangs(t *testing.T) {
 	}
 	l.Start()
 	lead := l.Leader()
-	elsewhere := "\nplacement: {require: [node!=" + lead.Name + "]}" // a machine that has just lost the lead gets work like any other
-	id := l.Submit(lead, l.File("long", harness.Lease(20*time.Second)+elsewhere, harness.UntilGate))
+	id := l.Submit(lead, l.File("long", harness.Lease(20*time.Second), harness.UntilGate))
 	var stuck *harness.Member
 	l.WaitFor(60*time.Second, "it runs on a machine that does not lead", func() bool {
 		for _, n := range l.Others(lead) {

@@ -2,4 +2,8 @@
 // Wine, and the ARM programs under qemu. The tests need the tag e2e; run them with make e2e.
 //
 // They wait for conditions, use leases longer than any wait, and check the order of events instead of durations.
+//
+// Their nodes run as with --tempo 5, so that a stall of the machine causes no election, and no test allows for one. Earlier releases keep
+// the default. So do the tests whose names end in AtDefaultTempo: those of failover times, slow links and the README. These run one at a
+// time, and need a machine that is otherwise idle.
 package e2e

@@ -174,8 +174,7 @@ func TestNetDoctorCuresTheQuorum(t *testing.T) {
 	passes(a, "network", "")
 }
 
-func TestNetDoctorCuresAVoterThatLags(t *testing.T) {
-	t.Parallel()
+func TestNetDoctorCuresAVoterThatLagsAtDefaultTempo(t *testing.T) {
 	l, w := harness.LAN(t)
 	systemtest.NeedPrograms(t, "tc")
 	w.Cluster()

@@ -169,11 +169,10 @@ func TestProcNoRoomForAFile(t *testing.T) {
 	l.Want(a, 0, "a, c", "get", "big", "-n")
 }
 
-// TestNetTransferKeepsTheLeader: the leader sends two videos through a slow link whose router buffers seconds of data.
-func TestNetTransferKeepsTheLeader(t *testing.T) {
-	t.Parallel()
+// The leader sends two videos through a slow link whose router buffers seconds of data.
+func TestNetTransferKeepsTheLeaderAtDefaultTempo(t *testing.T) {
 	l, w := harness.LAN(t)
-	for _, name := range []string{"a", "b", "c"} { // only the link may delay a heartbeat, and not the tests that run beside this one
+	for _, name := range []string{"a", "b", "c"} { // only the link may delay a heartbeat, and not other programs
 		n := w.Host(name)
 		n.Wrap = append(n.Wrap, "nice", "-n", "-15")
 		n.SmallDisk(1024)

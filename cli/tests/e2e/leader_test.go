@@ -32,15 +32,10 @@ func TestProcLeaderKilled(t *testing.T) {
 	id := l.Submit(other, l.File("goeson", harness.Lease(harness.LongLease)+"\nshards: 2", harness.UntilGate))
 	starts := l.Starts("goeson", 2, 20*time.Second)
 	l.Renewed(id, harness.LongLease)
-	// A machine that has lost the lead in a stall gets work like any other. Those tasks die with it, and must start again.
-	dying := 0
 	for _, e := range starts {
 		if e.Node == old.Name {
-			dying++
+			t.Errorf("the leader runs a task while others could")
 		}
-	}
-	if dying > 0 && l.Leader() == old {
-		t.Errorf("the leader runs a task while others could")
 	}
 	old.Poweroff()
 	// There is no leader yet, so the command retries.
@@ -50,7 +45,7 @@ func TestProcLeaderKilled(t *testing.T) {
 	l.WaitFor(40*time.Second, "all three are back", func() bool { v := l.Status(other); return v.Health == "healthy" && l.Ready(v) == 3 })
 	l.Open("goeson")
 	l.Ends(other, id, task.JobSucceeded, 30*time.Second)
-	l.Ledger.OneStart(t, "goeson", 2+dying)
+	l.Ledger.OneStart(t, "goeson", 2)
 	l.Ledger.OneStart(t, "waits", 1)
 	if lost := l.Events(other, id, "lease.expire"); len(lost) > 0 {
 		t.Errorf("expired: %+v", lost)
@@ -165,10 +160,9 @@ func socket(l *harness.Lab, n *harness.Member) string {
 	return found[0]
 }
 
-// TestProcInstantJobs: hundreds of short jobs run while the leader freezes and dies twice. None keeps running, none is lost, and the audit
+// Hundreds of short jobs run while the leader freezes and dies twice. None keeps running, none is lost, and the audit
 // log explains each additional start.
-func TestProcInstantJobs(t *testing.T) {
-	t.Parallel()
+func TestProcInstantJobsAtDefaultTempo(t *testing.T) {
 	const jobs, lots = 500, 5
 	l := harness.Cluster(t)
 	door := l.Nodes[2]

@@ -13,9 +13,8 @@ import (
 	"lanjobs/task"
 )
 
-// TestNetMillionLinesOnASlowLink: the list needs longer to reach the voters than Raft waits for one entry.
-func TestNetMillionLinesOnASlowLink(t *testing.T) {
-	t.Parallel()
+// The list needs longer to reach the voters than Raft waits for one entry.
+func TestNetMillionLinesOnASlowLinkAtDefaultTempo(t *testing.T) {
 	l, w := harness.LAN(t)
 	w.Cluster()
 	leader := l.Leader()

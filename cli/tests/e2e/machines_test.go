@@ -39,10 +39,9 @@ func TestNetWorkerCut(t *testing.T) {
 	l.Ledger.OneStart(t, "cut", 2)
 }
 
-// TestNetLeaderCut: a leader without a connection grants and expires no leases. The others elect a new leader, running tasks continue, and
+// A leader without a connection grants and expires no leases. The others elect a new leader, running tasks continue, and
 // the old leader returns as a follower.
-func TestNetLeaderCut(t *testing.T) {
-	t.Parallel()
+func TestNetLeaderCutAtDefaultTempo(t *testing.T) {
 	l, w := harness.LAN(t)
 	w.Cluster()
 	old := l.Leader()

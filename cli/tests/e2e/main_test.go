@@ -8,4 +8,7 @@ import (
 	"lanjobs/cli/tests/harness"
 )
 
-func TestMain(m *testing.M) { harness.Main(m) }
+func TestMain(m *testing.M) {
+	harness.UseCalmTempo()
+	harness.Main(m)
+}

@@ -81,7 +81,7 @@ func (m *newcomer) paste(shell, line string, code int, words ...string) {
 	proxy := fmt.Sprintf("http://127.0.0.254:%d", m.Port)
 	cmd.Dir, cmd.SysProcAttr = m.home, &syscall.SysProcAttr{Setsid: true}
 	cmd.Env = []string{"HOME=" + m.home, "PATH=" + m.tools, "LANG=C.UTF-8", "NO_COLOR=1", "LANJOBS_NODES_DIR=" + m.home, "http_proxy=" + proxy, "ALL_PROXY=" + proxy,
-		"POWERSHELL_TELEMETRY_OPTOUT=1", "POWERSHELL_UPDATECHECK=Off"}
+		"POWERSHELL_TELEMETRY_OPTOUT=1", "POWERSHELL_UPDATECHECK=Off", harness.TempoSetting()}
 	if os.Geteuid() == 0 {
 		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: unprivileged, Gid: unprivileged}
 	}

@@ -13,9 +13,6 @@ import (
 	"lanjobs/task"
 )
 
-// electionNote is what a command says once if it reads while a slow leader is being replaced.
-const electionNote = "lanjobs: no leader answers, so this information may be out of date. More: lanjobs status\n"
-
 // Redirected output arrives whole, although a machine keeps only a part of it. lanjobs logs then says that it cannot give all of it.
 func TestProcOutputIsData(t *testing.T) {
 	t.Parallel()
@@ -27,7 +24,6 @@ func TestProcOutputIsData(t *testing.T) {
 	}
 	for _, where := range []string{"--on=c", "--local"} {
 		out, diag, code := l.CLI(l.Node("b"), "", "run", where, "--", "sh", "-c", "cat dump & cat dump >&2; wait")
-		diag = strings.Replace(diag, electionNote, "", 1)
 		if code != 0 || out != string(want) || diag != string(want) {
 			same := 0
 			for same < min(len(diag), len(want)) && diag[same] == want[same] {

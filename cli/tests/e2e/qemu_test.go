@@ -36,7 +36,6 @@ func TestARMCluster(t *testing.T) {
 	for i, arch := range []string{"arm", "arm64"} {
 		n := l.Add(arch, fmt.Sprintf("127.0.0.%d:%d", i+1, l.Port))
 		n.Wrap, n.Exe = b.Enter, filepath.Join(l.Dir, "for-"+arch, "lanjobs")
-		n.Flags = []string{"--tempo", "5"} // under qemu, a restarted node cannot connect as fast as it would call elections
 		build := exec.Command("go", "build", "-o", n.Exe, ".")
 		build.Dir, build.Env = repo.Root, append(os.Environ(), "GOARCH="+arch)
 		if out, err := build.CombinedOutput(); err != nil {

@@ -102,7 +102,7 @@ func newUserTerminal(n *harness.Member, hosts string) userTerminal {
 		printf '127.0.0.1 localhost\n%s' "$4" >/run/hosts; chmod 644 /run/hosts; mount --bind /run/hosts /etc/hosts`,
 		n.Name, homes, user, hosts, n.Lab.Dir+"/mnt")
 	enterAsRoot := slices.Concat(box.Enter, []string{"--net=/run/netns/" + n.Space,
-		"env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8", power.PretendVariable + "=" + os.DevNull})
+		"env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8", power.PretendVariable + "=" + os.DevNull, harness.TempoSetting()})
 	asUser := []string{"setpriv", "--reuid", user, "--regid", user, "--clear-groups",
 		"env", "HOME=/home/me", "PATH=/home/me/.local/bin:/usr/bin:/bin"}
 	return userTerminal{t: t, enter: slices.Concat(enterAsRoot, asUser), enterAsRoot: enterAsRoot}

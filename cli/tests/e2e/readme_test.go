@@ -11,13 +11,12 @@ import (
 	"lanjobs/cli/tests/repo"
 )
 
-// TestNetReadme follows the README's section "Three machines, one job" on new machines. The words after a block's backticks say what it is:
+// The test follows the README's section "Three machines, one job" on new machines. The words after a block's backticks say what it is:
 //
 //	sh on NAME…      commands for each of these machines, which must succeed
 //	yaml file NAME   a file to save on pc, beside some logs
 //	text             lines that the previous commands have printed
-func TestNetReadme(t *testing.T) {
-	t.Parallel()
+func TestNetReadmeAtDefaultTempo(t *testing.T) {
 	_, section, _ := strings.Cut(repo.ReadText(t, repo.Root, "README.md"), "\n## Three machines, one job\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	l, w := harness.LAN(t)

@@ -113,9 +113,6 @@ var byChance = []struct {
 	// These lines appear only if the machine of the test is slow.
 	{regexp.MustCompile(`(?m)^(.*contacting .*|\S+ waits: .*(\n  .*)*)\n`), ""},
 	{regexp.MustCompile(`(?m)^lanjobs: .* may lack this folder, .*(\n  .*)*\n`), ""}, // a machine has not answered within a second
-	// These appear while the leader changes.
-	{regexp.MustCompile(`(?m)^\S.*(\n  .*)*;\s+trying\s+again(\s+for\s+\S+)?\s+…\n`), ""},
-	{regexp.MustCompile(`(?m)^lanjobs: no leader answers, so this information .*(\n  .*)*\n`), ""},
 	{regexp.MustCompile(`\bj[0-9a-z]{6}\b`), "JOB-ID"},
 	{regexp.MustCompile(`(?m)^j[0-9a-z]{8}$`), "JOB-ID"}, // a scheduled run has a longer id
 	{regexp.MustCompile(`\b(ash|elm|oak)\b`), "PC"},

@@ -119,9 +119,8 @@ func TestProcSleep(t *testing.T) {
 	}
 }
 
-// TestProcSleepOfTheLeader: a leader hands over leadership before it sleeps.
-func TestProcSleepOfTheLeader(t *testing.T) {
-	t.Parallel()
+// A leader hands over leadership before it sleeps.
+func TestProcSleepOfTheLeaderAtDefaultTempo(t *testing.T) {
 	l, buses := bedded(t)
 	old := l.Leader()
 	asked := l.Others(old)[0]

@@ -296,8 +296,7 @@ func cutPower(l *harness.Lab, nodes ...*harness.Member) {
 }
 
 // A leader calls itself leader for a moment after its voters have died. That must not refuse a recovery.
-func TestProcRecoverOnALeaderThatHasJustLostItsVoters(t *testing.T) {
-	t.Parallel()
+func TestProcRecoverOnALeaderThatHasJustLostItsVotersAtDefaultTempo(t *testing.T) {
 	l := harness.Cluster(t)
 	leader := l.Leader()
 	for _, n := range l.Others(leader) {

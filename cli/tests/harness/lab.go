@@ -46,6 +46,7 @@ func NewLab(t *testing.T) *Lab {
 // NewLabFor is like NewLab, for a program that the caller has built.
 func NewLabFor(t *testing.T, exe string) *Lab {
 	t.Helper()
+	followTempoInName(t)
 	dir, err := os.MkdirTemp("/tmp", "lj")
 	if err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@
 // and checks that they have reached their goal. A page that names TestNetSlowExamplesOfTheManual is followed in the same way, but not in CI.
 // Two marks take examples away from that test. Each is about the next block, the rest of the section, or the rest of the page:
 //
-//	<!-- TestNetReadme runs this section. -->
+//	<!-- TestNetReadmeAtDefaultTempo runs this section. -->
 //	<!-- No test runs this block: it needs a Mac. -->
 //
 // A test that a mark names reads the example from the page, and has no copy of it.

@@ -16,7 +16,7 @@ cp /run/hosts /etc/hosts
 
 usermod --login anna --home /home/me --shell /bin/sh "$(id -nu 65534)"
 echo 'anna ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/anna
-echo 'Defaults env_keep += LANJOBS_PRETEND_WAKE' >/etc/sudoers.d/pretend
+echo 'Defaults env_keep += "LANJOBS_PRETEND_WAKE LANJOBS_TEST_TEMPO"' >/etc/sudoers.d/pretend
 
 # systemd is the stand-in for a user's systemd, which runs as the user of the unit. A reboot is only noted.
 rm -f /etc/systemd/system/lanjobs.service
