@@ -36,6 +36,7 @@ func TestFreeze(t *testing.T) {
 		f.cluster()
 		f.syncFolders()
 		f.workdirs()
+		f.unfinished()
 		f.check(os.CopyFS(final, os.DirFS(f.out)))
 	}
 }
