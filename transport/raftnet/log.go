@@ -2,6 +2,7 @@ package raftnet
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -9,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 )
 
 // Logger sends hashicorp/raft's log to slog. Info lines become debug lines. So do lines about silent machines, because sleeping
@@ -30,11 +32,18 @@ var unreachablePrefixes = []string{
 	"failed to get previous log", "previous log term mis-match", "not part of stable configuration", "no known peers",
 }
 
+// isNeedlessSnapshot reports whether an argument of a log line says that no entry has been applied yet. Raft logs that as a failed snapshot.
+func isNeedlessSnapshot(arg any) bool {
+	err, _ := arg.(error)
+	return errors.Is(err, raft.ErrNothingNewToSnapshot)
+}
+
 // Accept implements hclog.SinkAdapter.
 func (r logSink) Accept(_ string, l hclog.Level, msg string, args ...any) {
 	level := slog.LevelDebug
 	switch {
 	case slices.ContainsFunc(unreachablePrefixes, func(prefix string) bool { return strings.HasPrefix(msg, prefix) }):
+	case slices.ContainsFunc(args, isNeedlessSnapshot):
 	case l == hclog.Error:
 		level = slog.LevelError
 	case l == hclog.Warn:
