@@ -25,7 +25,16 @@ type linked struct {
 	Module   struct {
 		Path, Version, Dir string
 		Main               bool
+		Replace            *struct{ Path, Version string }
 	}
+}
+
+// source returns the module and version whose code the program contains.
+func (p linked) source() string {
+	if other := p.Module.Replace; other != nil {
+		return other.Path + "@" + other.Version
+	}
+	return p.Module.Path + "@" + p.Module.Version
 }
 
 // licences returns the licences of all code of others that the program for a system contains.
@@ -48,7 +57,7 @@ func (r *release) licences(goos, goarch string) ([]byte, error) {
 func licenceText(packages []linked) ([]byte, error) {
 	folders := map[string][]string{} // where each module may have licences
 	for _, p := range packages {
-		switch name := p.Module.Path + "@" + p.Module.Version; {
+		switch name := p.source(); {
 		case p.Standard: // some distributions remove the licence at the top of GOROOT; the vendored copy has the same text
 			folders["Go"] = []string{p.Root, filepath.Join(p.Root, "src", "vendor", "golang.org", "x", "text")}
 		case !p.Module.Main: // a folder inside a module can have a licence of its own

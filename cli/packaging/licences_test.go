@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -22,6 +23,18 @@ func TestLicencesOfLinkedFoldersOnly(t *testing.T) {
 		if got := strings.Count(string(text), part); got != want {
 			t.Errorf("%s appears %d times, want %d", part, got, want)
 		}
+	}
+}
+
+func TestLicencesNameTheVersionThatReplacesAnother(t *testing.T) {
+	const listed = `{"Module": {"Replace": {"Path": "example.com/m", "Version": "v0.6.0"}}}`
+	p := packageOf("example.com/m", folder(t, "LICENSE"), ".")
+	if err := json.Unmarshal([]byte(listed), &p); err != nil {
+		t.Fatal(err)
+	}
+	text, err := licenceText([]linked{p})
+	if err != nil || !strings.Contains(string(text), "example.com/m@v0.6.0") {
+		t.Errorf("%v: %s", err, text)
 	}
 }
 
