@@ -51,23 +51,6 @@ func TestPsNeedsOneRequest(t *testing.T) {
 	}
 }
 
-func TestPsAsksAnOlderNodeForEachMachine(t *testing.T) {
-	b := newBench(t)
-	atWork(b)
-	b.api.Handle(apitype.ListAllLeases, func(*http.Request) (none apitype.List[apitype.LeaseView], _ error) {
-		return none, task.NewProblem(task.ErrNotFound, "the API has no endpoint", "")
-	})
-	for i := range b.api.leases {
-		b.api.leases[i].By, b.api.leases[i].ElapsedSeconds = "", nil
-	}
-	b.api.view.Nodes[2].Absence = &apitype.Absence{Text: "nas does not answer"}
-	b.expect(exit.Done, "ps")
-	for _, part := range []string{"d.wav", "30%; nas does not answer", "train"} {
-		b.wants("the table", b.out.String(), part)
-	}
-	b.wants("the hint", b.err.String(), "older lanjobs")
-}
-
 func TestWatchDoesNotRepeatATaskAsTimePasses(t *testing.T) {
 	for _, line := range []string{"ps", "ps -o json", "node show nas"} {
 		synctest.Test(t, func(t *testing.T) {

@@ -60,31 +60,8 @@ func runPs(ctx context.Context, c *command.Call) error {
 func clusterWorkload(ctx context.Context, c *command.Call) (workload, error) {
 	l, err := client.Gather(ctx, c.API, apitype.ListAllLeases)
 	w := workload{index: l.Index, leases: l.Items}
-	if apitype.AddedAllLeases.Unknown(err) {
-		w, err = workloadByMachine(ctx, c)
-	}
 	slices.SortStableFunc(w.leases, func(a, b apitype.LeaseView) int { return cmp.Compare(a.NodeName, b.NodeName) })
 	return w, err
-}
-
-// workloadByMachine is clusterWorkload for an older node. It needs a request for each busy machine.
-func workloadByMachine(ctx context.Context, c *command.Call) (workload, error) {
-	l, err := client.Gather(ctx, c.API, apitype.ListNodes.Set("all", "1"))
-	if err != nil {
-		return workload{}, err
-	}
-	all := workload{index: l.Index}
-	for _, n := range l.Items {
-		if n.Running == 0 {
-			continue
-		}
-		w, err := machineWorkload(ctx, c, &n)
-		if err != nil {
-			return workload{}, err
-		}
-		all.leases = append(all.leases, w.leases...)
-	}
-	return all, nil
 }
 
 func namedWorkload(ctx context.Context, c *command.Call, name string) (workload, error) {
@@ -97,11 +74,6 @@ func namedWorkload(ctx context.Context, c *command.Call, name string) (workload,
 
 func machineWorkload(ctx context.Context, c *command.Call, n *apitype.NodeView) (workload, error) {
 	l, err := c.API.Read(ctx, apitype.ListLeases.At(n.ID))
-	if n.Absence != nil {
-		for i := range l.Items {
-			l.Items[i].Why = cmp.Or(l.Items[i].Why, n.Absence.Text) // an older node sends no Why
-		}
-	}
 	return workload{node: n, index: l.Index, leases: l.Items}, err
 }
 
@@ -142,22 +114,19 @@ func (w workload) table(c *command.Call) screen.Table {
 }
 
 // hints says what the table leaves out, and how the owner of a machine gets it back.
-func (w workload) hints() (hints []string) {
+func (w workload) hints() []string {
 	if len(w.leases) == 0 {
 		return []string{"Not listed: programs that finished tasks have left running (leave_running), and jobs that wait. For those jobs: " + paste.Command("lanjobs ls")}
-	}
-	if w.leases[0].ElapsedSeconds == nil {
-		hints = append(hints, "BY and ELAPSED are unknown, because a machine with an older lanjobs has answered. Who submitted a job: "+paste.Command("lanjobs ls -o wide"))
 	}
 	const stopJob = " · to stop a job: "
 	cancel := paste.Command("lanjobs cancel ID")
 	switch n := w.node; {
 	case n == nil:
-		return append(hints, "To get a machine back: "+paste.Command("lanjobs node yield NODE --for 2h")+stopJob+cancel)
+		return []string{"To get a machine back: " + paste.Command("lanjobs node yield NODE --for 2h") + stopJob + cancel}
 	case n.Away(), n.State == apitype.NodeLeft, n.State == apitype.NodeDraining: // the rows say what happens
-		return hints
+		return nil
 	case n.State == task.NodeYielding:
-		return append(hints, n.Name+" yields already. To move these tasks away too: "+paste.Command("lanjobs node drain %s", n.Name)+stopJob+cancel)
+		return []string{n.Name + " yields already. To move these tasks away too: " + paste.Command("lanjobs node drain %s", n.Name) + stopJob + cancel}
 	}
-	return append(hints, "To get "+w.node.Name+" back: "+paste.Command("lanjobs node yield %s --for 2h", w.node.Name)+stopJob+cancel)
+	return []string{"To get " + w.node.Name + " back: " + paste.Command("lanjobs node yield %s --for 2h", w.node.Name) + stopJob + cancel}
 }

@@ -58,7 +58,7 @@ func compareWithReleases(t *testing.T, commits []string, lines []shellLine, allL
 	today := resultsOf(t, todaysName, exe, lines)
 	found := map[string]*lineDifference{}
 	for i, commit := range commits {
-		if harness.LeftOut(t, commit) {
+		if testing.Short() && commit != harness.Newest(t) {
 			forgetRelease(listed, commit)
 			continue
 		}

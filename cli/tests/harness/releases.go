@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/tests/repo"
+	"lanjobs/fsm"
 	"lanjobs/task"
 )
 
@@ -71,9 +72,11 @@ func LevelOf(t *testing.T, commit string) int {
 	return answers.Status.Level
 }
 
-// LeftOut reports whether -short leaves out the program of a commit. It keeps only the newest release, because each has to be built.
+// LeftOut reports whether -short leaves out the program of a commit, because each has to be built. It keeps the newest release, and the newest
+// from which an upgrade raises the level. These are often the same.
 func LeftOut(t *testing.T, commit string) bool {
-	return testing.Short() && commit != Newest(t)
+	isKept := commit == Newest(t) || commit == NewestBelow(t, fsm.Level)
+	return testing.Short() && !isKept
 }
 
 func skipIfLeftOut(t *testing.T, commit string) {

@@ -13,7 +13,7 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// LeaseView describes a shard that is currently leased to a machine. A node of 0.7.0 sends no Why, and none of the fields after ShardView.
+// LeaseView describes a shard that is currently leased to a machine.
 type LeaseView struct {
 	Job     task.JobID `json:"job"`
 	JobName string     `json:"job_name"`

@@ -26,11 +26,6 @@ func UnknownRequest(err error) bool {
 	return false
 }
 
-// Added routes, with the fallback for each.
-var (
-	AddedAllLeases = Addition{task.ErrNotFound} // ListAllLeases: ListLeases for each busy machine
-)
-
 // Added parameters and fields, with the fallback for each.
 var (
 	AddedStaysOff = Addition{task.ErrInvalid} // StopBody.StaysOff: leave it out. It stays, because lanjobs stop must work with every release
