@@ -173,7 +173,8 @@ func (inst *instance) recordStart(again bool) error {
 		return nil
 	}
 	if again { // do not count a restart within the process as a crash, even if recording the stop failed
-		if err := inst.store.RecordStop(); err != nil {
+		err := inst.store.RecordStop()
+		if err != nil && !errors.Is(err, local.ErrStillWriting) {
 			return err
 		}
 	}
@@ -187,6 +188,6 @@ func (inst *instance) recordStop() {
 		return
 	}
 	if err := inst.store.RecordStop(); err != nil {
-		inst.cfg.Log.Warn("cannot record the shutdown; the next start will count it as a crash", "error", err)
+		inst.cfg.Log.Warn("cannot record the shutdown; the next start may count it as a crash", "error", err)
 	}
 }

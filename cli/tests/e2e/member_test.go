@@ -229,6 +229,10 @@ func TestProcCopiedFolderDetectedLater(t *testing.T) {
 		v := l.Status(other)
 		return v.LeaderName != "" && v.Voters == 3
 	})
+	// The copy has registered with a later start. The original gets work again all the same.
+	id := l.Submit(other, l.File("there", "placement: {require: [node="+n.Name+"]}", "true"))
+	l.Ends(other, id, task.JobSucceeded, 4*time.Minute)
+	says(l, n, 60*time.Second, "A copy of this machine's data folder")
 }
 
 // TestProcLostLog: a machine that has lost its Raft log does not vote under its old name. It returns by itself as a new member and gets all

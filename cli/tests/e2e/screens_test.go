@@ -112,7 +112,6 @@ var byChance = []struct {
 }{
 	// These lines appear only if the machine of the test is slow.
 	{regexp.MustCompile(`(?m)^(.*contacting .*|\S+ waits: .*(\n  .*)*)\n`), ""},
-	{regexp.MustCompile(`(?m)^lanjobs: .* may lack this folder, .*(\n  .*)*\n`), ""}, // a machine has not answered within a second
 	{regexp.MustCompile(`\bj[0-9a-z]{6}\b`), "JOB-ID"},
 	{regexp.MustCompile(`(?m)^j[0-9a-z]{8}$`), "JOB-ID"}, // a scheduled run has a longer id
 	{regexp.MustCompile(`\b(ash|elm|oak)\b`), "PC"},
