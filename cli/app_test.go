@@ -16,6 +16,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/screen"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // leaves returns every command of the tree by its path.
@@ -81,6 +82,7 @@ func valueOf(v *urfave.Context, f command.Flag) any {
 
 // Every flag of every command may stand at any place between the operands, in any of its forms.
 func TestFlagAtEachPlace(t *testing.T) {
+	tier.Slow(t)
 	tried := 0
 	for path, cmd := range leaves(tree(), "") {
 		n := max(cmd.Min, 3)

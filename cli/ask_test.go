@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // keyboard is the input of a terminal. It fails the test if a read would block.
@@ -140,6 +141,7 @@ func TestALateQuestionNeverStopsAScript(t *testing.T) {
 }
 
 func TestAQuestionOfEveryReleaseStillTakesItsAnswer(t *testing.T) {
+	tier.Slow(t)
 	const never = -1
 	for _, c := range []struct {
 		situation     string

@@ -8,9 +8,11 @@ import (
 	"time"
 
 	"lanjobs/cli/exit"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestAFailingListIsCancelledOnlyAfterAYes(t *testing.T) {
+	tier.Slow(t)
 	for name, c := range map[string]struct {
 		terminal, pager bool
 		typed           string

@@ -14,12 +14,14 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/exit"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/identity"
 )
 
 // TestGrantedLoginBelongsToItsUser: files that root creates in a home folder belong to its owner and are closed to others. Links out of the
 // folder are not followed.
 func TestGrantedLoginBelongsToItsUser(t *testing.T) {
+	tier.Real(t)
 	if os.Getuid() != 0 {
 		t.Skip("needs root")
 	}

@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"lanjobs/cli/exit"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestHelpFindsWhatUsersSearchFor(t *testing.T) {
+	tier.Slow(t)
 	b := newBench(t)
 	for query, want := range map[string]string{
 		"cron":            "lanjobs help schedules",

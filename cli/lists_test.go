@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/apitest"
 )
 
@@ -69,6 +70,7 @@ func TestRunTakesTheNamesThatAShellMakesOfAPattern(t *testing.T) {
 }
 
 func TestRunTakesMoreNamesThanAJobFileHolds(t *testing.T) {
+	tier.Slow(t)
 	b := newBench(t)
 	line := []string{"--each"}
 	for i := range 2000 {

@@ -23,6 +23,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
@@ -126,6 +127,7 @@ func (b *bench) logins() string {
 const loginToken = "LJ1-AAAA"
 
 func TestLoginIsUsedWhereNoNodeRuns(t *testing.T) {
+	tier.Slow(t)
 	home := newRemoteCluster(t, "home")
 	b := away(t, home)
 	b.write("job.yaml", helloFile)

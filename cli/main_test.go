@@ -13,6 +13,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"lanjobs/cli/command"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // TestMain registers the program, so that scripts run it as a process of its own.
@@ -30,6 +31,7 @@ func TestMain(m *testing.M) {
 
 // TestScripts runs scripts of commands and checks what they print.
 func TestScripts(t *testing.T) {
+	tier.Slow(t)
 	testscript.Run(t, testscript.Params{
 		Dir: "../testdata/script",
 		Setup: func(e *testscript.Env) error {

@@ -17,6 +17,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -198,6 +199,7 @@ func (p *printingJob) serveLog(w http.ResponseWriter, r *http.Request) {
 
 // Whatever happens to attempts, ranges and the logs of failed attempts, each number is printed once and in order.
 func TestKeepOrderInRandomHistories(t *testing.T) {
+	tier.Slow(t)
 	for seed := range uint64(20) {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))

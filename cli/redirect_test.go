@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -69,6 +70,7 @@ func redirected(t *testing.T, attempts int, answer func(attempt int, r *http.Req
 var gapped = logAnswer{text: "head" + task.DroppedNote(5000) + "tail", skipped: 5000 - len(task.DroppedNote(5000))}
 
 func TestRunFailsIfRedirectedOutputIsNotRight(t *testing.T) {
+	tier.Slow(t)
 	away := logAnswer{err: task.NewProblem(task.ErrNoLeader, "nas does not answer", "")}
 	gone := logAnswer{err: task.NewProblem(task.ErrNotFound, "nas no longer has it", "")}
 	copyOf := func(cut string) logAnswer {

@@ -12,12 +12,14 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/node/machine/local"
 	"lanjobs/node/raft/recovery"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
 // TestRestoreConfirmsMachinesAndClients: a backup does not know who was removed after it was made. So restore shows the names and asks before it
 // changes anything. --without leaves names out.
 func TestRestoreConfirmsMachinesAndClients(t *testing.T) {
+	tier.Slow(t)
 	head := transport.BackupHead{Format: transport.BackupFormat, Cluster: "home", ClusterID: "c1", Created: time.Unix(1e9, 0)}
 	file, err := transport.SealBackup([]byte(`{"format":1,"cluster":"home","cluster_id":"c1"}`+"\nstate"), []byte("four words make one"))
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // advised returns the rest of the line of standard error that follows a text.
@@ -41,6 +42,7 @@ func (b *bench) pasteInto(shell, line string) {
 }
 
 func TestTheLineForColonsMeansWhatWasTyped(t *testing.T) {
+	tier.Real(t)
 	const value = "3 'x' 100%s !! \x1b[2J"
 	lists := [][]string{
 		{"a b", "it's", `"`, "%s", "-n", "--", `\n`, "*", "=ls", "$HOME", "!!", "~", " x "},

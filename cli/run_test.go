@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/system"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // TestRunEmbedded: without a node the job runs in this process, and its result is the exit code.
@@ -50,6 +51,7 @@ func TestRunEmbedded(t *testing.T) {
 
 // TestRunEmbeddedWaits: the job is submitted only when the machine is ready. Before that, no machine could run it.
 func TestRunEmbeddedWaits(t *testing.T) {
+	tier.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.up = false

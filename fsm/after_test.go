@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // edited returns a submit whose spec has been changed.
@@ -312,6 +313,7 @@ func decided(sc *Schedule) int {
 // In random histories with elections, repeated commands and restarts from snapshots, each success gives each follower exactly one run, in
 // the same entry. Only a pause or the follower's overlap setting may skip or delay it, and that is counted.
 func TestEachSuccessHasOneRun(t *testing.T) {
+	tier.Slow(t)
 	started, held := 0, 0
 	for seed := range int64(10) {
 		w, twin := &world{chooser: seeded(seed), s: New(), upgraded: true}, New()

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // testBound has room for three jobs of wideJob, and not for four.
@@ -162,6 +163,7 @@ func TestOnlyALargeLedgerOfNewMembersHasABound(t *testing.T) {
 }
 
 func TestFiveLongListsFit(t *testing.T) {
+	tier.Slow(t)
 	st := stage("main", task.MaxShards)
 	st.Items = slices.Repeat([]string{strings.Repeat("x", 27)}, st.Shards)
 	spec, _ := newSpec(string(submit("j1", st).Spec), "")
@@ -176,6 +178,7 @@ type anyLevel struct{ c RemoveJob }
 func (a *anyLevel) apply(s *State) Result { return a.c.apply(s) }
 
 func TestReplicasAgreeWhileJobsAreDeletedEarly(t *testing.T) {
+	tier.Slow(t)
 	deleted, removed := 0, 0
 	for seed := range int64(12) {
 		w := &world{chooser: seeded(seed), s: New()}

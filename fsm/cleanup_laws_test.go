@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // See "Jobs" in docs/internals/rules.md. cleanup_story_test.go makes the jobs and what happens to them.
 func TestCleanupAndRetryKeepTheirLaws(t *testing.T) {
+	tier.Slow(t)
 	seen := map[string]int{}
 	for seed := range int64(300) {
 		t.Run(itoa(seed), func(t *testing.T) {

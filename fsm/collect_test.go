@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // ended adds finished jobs of one name.
@@ -19,6 +20,7 @@ func (l *ledger) ended(name string, n int) {
 }
 
 func TestTheNameWithTheMostFinishedJobsGivesWay(t *testing.T) {
+	tier.Slow(t)
 	for _, c := range []struct {
 		name            string
 		level           int

@@ -17,6 +17,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/wire"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 var (
@@ -30,6 +31,7 @@ const compatDir = "../testdata/compat"
 func compatName(level int) string { return "v" + itoa(level) }
 
 func TestOldLogsAndSnapshotsGiveTheSameState(t *testing.T) {
+	tier.Slow(t)
 	present := filepath.Join(compatDir, compatName(Level)+*further)
 	_, missing := os.Stat(present)
 	if missing != nil && !*update {

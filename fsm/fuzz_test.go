@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/wire"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // compatLog returns the entries of the compatibility logs as fuzzing seeds.
@@ -44,6 +45,7 @@ func allocates(t *testing.T, input int, f func()) {
 }
 
 func FuzzDecodeBatch(f *testing.F) {
+	tier.Slow(f)
 	for _, entry := range compatLog(f, "v*") {
 		f.Add(entry)
 	}
@@ -67,6 +69,7 @@ func FuzzDecodeBatch(f *testing.F) {
 
 // FuzzApply applies logs of damaged and forged entries to a state in which much is going on.
 func FuzzApply(f *testing.F) {
+	tier.Slow(f)
 	log := compatLog(f, compatName(task.FirstLevel))
 	var base bytes.Buffer
 	s := New()

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func card(index, gib int) task.GPU {
@@ -101,6 +102,7 @@ func (m *cardModel) book(r task.Resources, indexes []int) (map[task.GPU]*big.Rat
 
 // The grants come from leaders that know nothing, and the machine comes back with other GPUs while its tasks run on.
 func TestNoCardIsBookedBeyondItsSize(t *testing.T) {
+	tier.Slow(t)
 	asks := []task.Resources{{}, {MilliGPU: 250}, {MilliGPU: 334}, {MilliGPU: 1000}, {MilliGPU: 2000}, {GPUMemoryMB: 4 << 10}, {GPUMemoryMB: 2<<10 + 1}}
 	swapped := []task.GPU{card(1, 6), card(0, 12)}
 	swapped[0].Index, swapped[1].Index = 0, 1

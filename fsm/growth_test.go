@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // shardWork lists what a shard may send. None of it may cost more in a stage with many shards.
@@ -54,6 +55,7 @@ func runShards(t testing.TB, shards, n int, work func(*Lease) Command) time.Dura
 
 // A busy machine does not slow down the fastest of many shards, but a scan of the stage makes it a hundred times slower.
 func TestACommandOfAShardReadsNoOtherShards(t *testing.T) {
+	tier.Slow(t)
 	for name, work := range shardWork {
 		if small, large := runShards(t, 200, 200, work), runShards(t, 100_000, 200, work); large > 10*max(small, time.Microsecond) {
 			t.Errorf("%s: %v in a small stage, %v in a large one", name, small, large)

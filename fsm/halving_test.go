@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func submitArguments(t *testing.T, level, items, size int, change func(*task.StageSpec)) *ledger {
@@ -72,6 +73,7 @@ func TestWhenEveryItemIsTried(t *testing.T) {
 }
 
 func TestBadItemsDoNotStopTheGoodOnes(t *testing.T) {
+	tier.Slow(t)
 	for name, bad := range map[string]func(int64) bool{
 		"every 2nd":               func(i int64) bool { return i%2 == 0 },
 		"every 4th and the first": func(i int64) bool { return i%4 == 3 || i < 70 },
@@ -87,6 +89,7 @@ func TestBadItemsDoNotStopTheGoodOnes(t *testing.T) {
 }
 
 func TestAFewGoodItemsAreAllDone(t *testing.T) {
+	tier.Slow(t)
 	bad := func(i int64) bool { return i != 136 && i != 261 }
 	for _, size := range []int{2, 7, 100, 300} {
 		for _, tries := range []int{1, 3} {
@@ -100,6 +103,7 @@ func TestAFewGoodItemsAreAllDone(t *testing.T) {
 }
 
 func TestNearlyAllFailIsKnownEarlyAndOnlyIfTrue(t *testing.T) {
+	tier.Slow(t)
 	for name, c := range map[string]struct {
 		size int
 		bad  func(int64) bool

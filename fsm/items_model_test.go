@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // itemModel knows only items, and nothing of the shards into which the ledger divides them.
@@ -162,6 +163,7 @@ func (m *itemModel) step() {
 
 // See "each item counts once" in docs/internals/rules.md.
 func TestEachItemCountsOnce(t *testing.T) {
+	tier.Slow(t)
 	for seed := range int64(150) {
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			m := newItemModel(t, seed)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // probes runs random histories and calls f with each state and a further command. f applies the command without advancing clocks or index, so
@@ -31,6 +32,7 @@ func probes(t *testing.T, f func(w *world, c Command, apply func() (Result, []ta
 }
 
 func TestRefusedCommandChangesNothing(t *testing.T) {
+	tier.Slow(t)
 	refused := map[string]int{}
 	probes(t, func(w *world, c Command, apply func() (Result, []task.Event)) {
 		before := w.s.Digest()
@@ -64,6 +66,7 @@ func TestRefusedCommandChangesNothing(t *testing.T) {
 }
 
 func TestARepeatedCommandIsHarmless(t *testing.T) {
+	tier.Slow(t)
 	repeated := map[string]int{}
 	probes(t, func(w *world, c Command, apply func() (Result, []task.Event)) {
 		first, _ := apply()
@@ -113,6 +116,7 @@ func TestARepeatedCommandIsHarmless(t *testing.T) {
 }
 
 func TestReplicasAgreeAfterEverySnapshot(t *testing.T) {
+	tier.Slow(t)
 	for seed := range int64(4) {
 		w := &world{chooser: seeded(100 + seed), s: New()}
 		var twins []*State // twins[i] was read from a snapshot before entry i+1

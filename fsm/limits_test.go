@@ -15,9 +15,11 @@ import (
 	"lanjobs/fsm/cow"
 	"lanjobs/task"
 	"lanjobs/task/format/wire"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestCountersDoNotWrap(t *testing.T) {
+	tier.Slow(t)
 	st := stage("main", 1)
 	st.Retry.LeaseLosses, st.Retry.Attempts, st.Retry.Initial = maxRetries, maxRetries, 0
 	l := &ledger{t: t, s: New()}
@@ -274,6 +276,7 @@ func TestSpecsOutOfBoundsAreRefused(t *testing.T) {
 }
 
 func TestAForgedSpecTakesLittleMemory(t *testing.T) {
+	tier.Slow(t)
 	for _, forged := range []string{
 		`{"stages":[` + strings.Repeat("{},", 300_000) + `{}]}`,
 		`{"stages":[` + strings.Repeat("{},", 300_000) + `{}],"Stages":[{}]}`,

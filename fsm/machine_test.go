@@ -11,6 +11,8 @@ import (
 	"pgregory.net/rapid"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/property"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // machine runs a random history through a state, a twin of it that is now and then restored from its snapshot, and the
@@ -192,7 +194,7 @@ type drawn struct{ t *rapid.T }
 func (d drawn) Intn(n int) int { return rapid.IntRange(0, n-1).Draw(d.t, "choice") }
 
 func TestRandomHistoriesKeepInvariants(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		m := newMachine(t, drawn{t})
 		m.upgraded = m.one(2)
 		actions := map[string]func(*rapid.T){"restore": func(*rapid.T) { m.restore() }}
@@ -213,10 +215,8 @@ func TestRandomHistoriesKeepInvariants(t *testing.T) {
 
 // These histories have hundreds of entries each. Set FSM_SEED to run a single history, or FSM_RUNS to choose how many run.
 func TestLongHistoriesKeepInvariants(t *testing.T) {
+	tier.Slow(t)
 	first, runs := int64(1), 12
-	if testing.Short() {
-		runs = 4
-	}
 	if v := os.Getenv("FSM_RUNS"); v != "" {
 		runs, _ = strconv.Atoi(v)
 	}

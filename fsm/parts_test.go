@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // longJob returns a job whose spec has somewhat more than size bytes.
@@ -33,6 +34,7 @@ func commit(t *testing.T, s *State, c Command) *task.Problem {
 
 // A member may restart from a snapshot between any two parts.
 func TestASpecInPartsArrivesWhole(t *testing.T) {
+	tier.Slow(t)
 	s := New()
 	commit(t, s, nodeAt("a", 1, Level))
 	first, second := longJob("j1", "false", task.MaxSpecBytes), longJob("j1", "true", task.MaxSpecBytes)

@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/fsm/ready"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // inQueue is a submit to a queue.
@@ -80,6 +81,7 @@ func TestQueueLimitIsAlwaysEnforced(t *testing.T) {
 }
 
 func TestQueuesAreBounded(t *testing.T) {
+	tier.Slow(t)
 	l := &ledger{t: t, s: New()}
 	for i := range task.MaxQueues {
 		r, _ := l.s.ApplyEntry(1, &Entry{Commands: []Command{&SetQueue{Name: fmt.Sprint("q", i)}}})

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // conflictByScan returns the facts of the error for a shard's files, or "". It reads every other shard.
@@ -27,6 +28,7 @@ func conflictByScan(st *Stage, shard int, files []task.File) string {
 }
 
 func TestResultIndexAgreesWithAScan(t *testing.T) {
+	tier.Slow(t)
 	conflicts := 0
 	for seed := range int64(30) {
 		l, w, spec := newLedger(t), &world{chooser: seeded(seed)}, batchStage(4, 0)
@@ -77,6 +79,7 @@ func (l *ledger) wantResultsOfAScan() {
 }
 
 func TestAStageHasExactlyItsLimitOfFiles(t *testing.T) {
+	tier.Slow(t)
 	const full = task.MaxFiles / task.MaxResults
 	var files []task.File
 	for i := range task.MaxResults {

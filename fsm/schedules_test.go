@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/fsm/cow"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // scheduled returns a command that submits a schedule with the given name.
@@ -220,10 +221,8 @@ func TestFullLedgerSkipsScheduledRun(t *testing.T) {
 
 // TestAYearOfAScheduleEveryMinute keeps the state bounded, and each of its half a million runs is made once.
 func TestAYearOfAScheduleEveryMinute(t *testing.T) {
+	tier.Long(t)
 	minutes := 365 * 24 * 60
-	if testing.Short() {
-		minutes /= 12
-	}
 	s := New()
 	c := scheduled("s", task.OverlapSkip, stage("main", 1))
 	c.Spec = []byte(strings.Replace(string(c.Spec), `"retain":3600000`, `"retain":2592000000`, 1)) // 30 days

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func from(name, source string, needs ...string) task.StageSpec {
@@ -229,6 +230,7 @@ func TestSplitMovesOnlyUnstartedNumbers(t *testing.T) {
 
 // Workers crash and restart, and their shards are split at random times. In the end, exactly one successful shard has done each number.
 func TestEveryNumberOfARangeIsDone(t *testing.T) {
+	tier.Slow(t)
 	const numbers = 300
 	for seed := range int64(40) {
 		r := rand.New(rand.NewSource(seed))

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // aboutYield reports whether a command changes nothing that the general model knows.
@@ -48,6 +49,7 @@ func (w *world) yieldCommand() Command {
 
 // The model: a lease is frozen if the last current report of its own node says so, and works for all other time.
 func TestRandomHistoriesCountFrozenTime(t *testing.T) {
+	tier.Slow(t)
 	freezes := 0
 	for seed := range int64(8) {
 		m := newMachine(t, seeded(seed))

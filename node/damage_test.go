@@ -17,6 +17,7 @@ import (
 	"lanjobs/node/machine/local"
 	"lanjobs/node/members/joining"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/identity"
 )
 
@@ -96,9 +97,7 @@ func lastMatch(t *testing.T, pattern string) string {
 // Whichever file in the data folder is damaged, the node either starts with its old identity or fails with a helpful error. It never
 // panics, hangs or silently starts empty.
 func TestDamagedFilesGiveHelpfulErrors(t *testing.T) {
-	if testing.Short() {
-		t.Skip("opens a node about sixty times")
-	}
+	tier.Slow(t)
 	listen := loopbackPort(t)
 	whole := usedFolder(t, listen)
 	files := map[string]string{"identity": "identity.json", "key": "node.key", "store": "node.db", "log": "raft/raft.db", "mark": "raft.mark",

@@ -19,6 +19,7 @@ import (
 	"lanjobs/node/members/joining"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // A node refuses to start, and changes nothing, if a newer version wrote node.db, identity.json, the log or a snapshot.
@@ -74,6 +75,7 @@ func TestNewerFormatIsRefusedWithoutChanges(t *testing.T) {
 
 // A node refuses to start, and changes nothing, if an entry or a snapshot does not decode although its file is intact.
 func TestUnreadableLedgerIsRefusedWithoutChanges(t *testing.T) {
+	tier.Slow(t)
 	listen := loopbackPort(t)
 	used := usedFolder(t, listen)
 	whole := (&fsm.Entry{Commands: []fsm.Command{&fsm.Elected{Node: "a"}}}).Encode()

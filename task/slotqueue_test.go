@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"lanjobs/task/system/systemtest/property"
 )
 
 func TestSlotQueueStartsAttemptsInOrder(t *testing.T) {
@@ -26,7 +28,7 @@ func TestSlotQueueStartsAttemptsInOrder(t *testing.T) {
 }
 
 func TestSlotQueueUsesItsWidthAndNoMore(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		var l SlotQueue
 		width := rapid.IntRange(1, 3).Draw(t, "width")
 		running, waiting := map[Fence]bool{}, map[Fence]bool{}

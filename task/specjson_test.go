@@ -11,6 +11,8 @@ import (
 	"unsafe"
 
 	"pgregory.net/rapid"
+
+	"lanjobs/task/system/systemtest/property"
 )
 
 func unmarshalSpec(data []byte, into *Spec) error { return json.Unmarshal(data, into) }
@@ -22,7 +24,7 @@ var awkwardText = rapid.Custom(func(t *rapid.T) string {
 })
 
 func TestSpecJSONIsThatOfTheStandardLibrary(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		spec := &Spec{Name: awkwardText.Draw(t, "name"), Source: awkwardText.Draw(t, "source")}
 		for range rapid.IntRange(0, 3).Draw(t, "stages") {
 			spec.Stages = append(spec.Stages, StageSpec{Command: []string{awkwardText.Draw(t, "word"), "items"}, Items: rapid.SliceOfN(awkwardText, 0, 4).Draw(t, "items")})

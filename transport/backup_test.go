@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestABackupFileOpensWithItsPassphraseOnly(t *testing.T) {
+	tier.Slow(t)
 	plain := []byte(`{"format":1,"cluster":"home","cluster_id":"c1","index":7,"seeds":["10.0.0.1:7420"],"version":"0.1.0"}` + "\nthe state, with a PRIVATE KEY")
 	file, err := SealBackup(plain, []byte("four words make one"))
 	if err != nil {
@@ -49,6 +51,7 @@ func TestABackupFileOpensWithItsPassphraseOnly(t *testing.T) {
 }
 
 func TestNewerBackupFormatIsRefused(t *testing.T) {
+	tier.Slow(t)
 	plain := []byte(`{"format":1,"cluster":"home","cluster_id":"c1","version":"9.9.9"}` + "\nstate")
 	file, err := SealBackup(plain, []byte("four words make one"))
 	if err != nil {
@@ -68,6 +71,7 @@ func TestNewerBackupFormatIsRefused(t *testing.T) {
 
 // A wrong file may be larger than the memory, so only its beginning is read.
 func TestWrongFileIsRefusedByItsBeginning(t *testing.T) {
+	tier.Slow(t)
 	wrong := bytes.NewReader(make([]byte, 1<<20))
 	if _, err := ReadBackup(wrong); !errors.Is(err, task.ErrInvalid) || wrong.Size()-int64(wrong.Len()) > 2*maxBackupHead {
 		t.Errorf("%d bytes are left: %v", wrong.Len(), err)

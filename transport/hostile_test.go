@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 	"lanjobs/transport/join"
 )
@@ -128,6 +129,7 @@ func (h *hostile) serves(t *testing.T) {
 
 // Resetting a request while its body is being read must not crash the process.
 func TestResetRequestsDoNotCrashTheServer(t *testing.T) {
+	tier.Slow(t)
 	h := underAttack(t)
 	for _, path := range []string{"/healthz", "/v1/join", "/v1/pair"} {
 		var all sync.WaitGroup
@@ -148,6 +150,7 @@ func TestResetRequestsDoNotCrashTheServer(t *testing.T) {
 
 // The server handles only a few anonymous requests at a time, and they do not delay other callers.
 func TestAnonymousConnectionsAreLimited(t *testing.T) {
+	tier.Slow(t)
 	h := underAttack(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	var all sync.WaitGroup
@@ -199,6 +202,7 @@ func TestAnonymousRequestsAreLimited(t *testing.T) {
 
 // A client with too many connections loses its oldest one. Other callers lose none.
 func TestClientOverItsLimitLosesOnlyItsOwnConnections(t *testing.T) {
+	tier.Slow(t)
 	h := underAttack(t)
 	greedy := tlsPair(t, h.lan.client(t, "greedy@pc"))
 	var open []net.Conn

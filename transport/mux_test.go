@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 	"lanjobs/transport/join"
 )
@@ -150,6 +151,7 @@ func TestHandshakeHasADeadline(t *testing.T) {
 
 // A node can still connect while an attacker at the same address holds 200 idle connections.
 func TestIdleConnectionsStarveNobody(t *testing.T) {
+	tier.Slow(t)
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")
 	countAt(t, b.mux.Open(transport.ALPNRaft))
@@ -191,6 +193,7 @@ func TestIdleConnectionsStarveNobody(t *testing.T) {
 
 // A connection that is closed or displaced is forgotten, so that the count does not creep up.
 func TestClosedConnectionsAreNotCounted(t *testing.T) {
+	tier.Slow(t)
 	l := newLAN(t, "home")
 	b := l.station(t, "b")
 	serveWeb(t, b, nil)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 	"lanjobs/transport/memnet"
 )
@@ -95,6 +96,7 @@ func TestLocalAndRemoteCallsBehaveAlike(t *testing.T) {
 }
 
 func TestMessagesAreBounded(t *testing.T) {
+	tier.Slow(t)
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")
 	big := make([]byte, transport.MaxMessageBytes)

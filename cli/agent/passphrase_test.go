@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -67,6 +68,7 @@ func TestPassphraseFilesSealAndOpen(t *testing.T) {
 }
 
 func TestBackupSealedWithRawBytesOpens(t *testing.T) {
+	tier.Slow(t)
 	const plain = `{"cluster_id":"c1"}` + "\nstate"
 	file, err := transport.SealBackup([]byte(plain), []byte(wideWords))
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/system/fsync"
 	"lanjobs/task/system/fsync/fsynctest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // allAtOnce is a cluster whose results arrive together, each in a folder of its own.
@@ -52,6 +53,7 @@ func (c allAtOnce) flushed(step string, times int) {
 }
 
 func TestMacFlushesNoMoreOftenForManyResults(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t)
 	w.cfg.Sources = []Pattern{{w.in, "*.src"}}
 	line := Line{Work: w.work, Dirs: []string{w.in}, Results: func(string) ([]string, bool) { return nil, false }}

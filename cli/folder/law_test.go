@@ -8,9 +8,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestOneMoreRunEqualsAFreshRun(t *testing.T) {
@@ -28,7 +29,7 @@ func TestMovingRunsNothingAndRefusesNothing(t *testing.T) {
 }
 
 func TestUpToDateIsSaidOnlyOfWholeResults(t *testing.T) {
-	for seed := range seeds(20) {
+	for seed := range tier.Seeds(20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			newStory(t, seed*int(layouts)+int(apart), t.TempDir()).playForDoubts()
@@ -36,14 +37,8 @@ func TestUpToDateIsSaidOnlyOfWholeResults(t *testing.T) {
 	}
 }
 
-// seeds returns how many stories a test plays.
-func seeds(usual int) int {
-	n, _ := strconv.Atoi(os.Getenv("LANJOBS_SEEDS"))
-	return cmp.Or(n, usual)
-}
-
 func eachStory(t *testing.T, play func(*story)) {
-	for seed := range seeds(60) {
+	for seed := range tier.Seeds(60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			play(newStory(t, seed, t.TempDir()))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"lanjobs/task/folders/replaced"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestOnlyWhatCannotBeMadeAgainIsKept(t *testing.T) {
@@ -286,7 +287,7 @@ func (h *household) step() {
 }
 
 func TestLineExpiresOnlyItsOwnFiles(t *testing.T) {
-	for seed := range seeds(12) {
+	for seed := range tier.Seeds(12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			h := newHousehold(t, seed)

@@ -15,6 +15,7 @@ import (
 
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // sweep is a world with rows. The row x reads the file x.src if there is one. Its command prints WORK(x:CONTENT) and the number of its run,
@@ -278,7 +279,7 @@ func (s *sweep) troubledRuns(n int, check func(change func())) {
 }
 
 func eachSweep(t *testing.T, play func(*sweep)) {
-	for seed := range seeds(16) {
+	for seed := range tier.Seeds(16) {
 		t.Run(fmt.Sprint("rows/", seed), func(t *testing.T) {
 			t.Parallel()
 			s := newSweep(t, seed, []string{"%.out"}[:seed%2]...)

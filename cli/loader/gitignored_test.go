@@ -9,9 +9,11 @@ import (
 	"testing"
 
 	"lanjobs/task/spec/glob"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestGitSaysWhatItIgnores(t *testing.T) {
+	tier.Real(t)
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("needs git")
 	}

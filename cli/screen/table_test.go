@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"lanjobs/task/system/systemtest/property"
 )
 
 // TestTablesKeepTheirText: tables of any width show all their text in lines that fit.
 func TestTablesKeepTheirText(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		s := &Stream{utf8: true, Width: rapid.IntRange(2, 90).Draw(t, "width")}
 		text := rapid.StringMatching(`([a-z日本語é\-/]{1,30} ?){0,4}`)
 		n := rapid.IntRange(1, 9).Draw(t, "columns")

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -122,6 +124,7 @@ func TestUnits(t *testing.T) {
 
 // TestSystemdAcceptsTheUnit asks the real systemd, where it is installed, whether it understands every line.
 func TestSystemdAcceptsTheUnit(t *testing.T) {
+	tier.Real(t)
 	tool, err := exec.LookPath("systemd-analyze")
 	if err != nil {
 		t.Skip("no systemd-analyze here")

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // TestLargeSubmitsAreSplitIntoBatches: no request is larger than allowed, and each job is in exactly one.
 func TestLargeSubmitsAreSplitIntoBatches(t *testing.T) {
+	tier.Slow(t)
 	var specs []*task.Spec
 	for range 2500 {
 		specs = append(specs, &task.Spec{Name: "x"})

@@ -18,6 +18,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/task/text/plaintext"
 )
 
@@ -73,6 +74,7 @@ func zipOf(name string, content []byte) []byte {
 }
 
 func TestWhatAPersonMayName(t *testing.T) {
+	tier.Long(t)
 	stamped := standIn(t, "-trimpath=false", "-ldflags", "-s -X main.version=1.2.0 -X main.fault=mute")
 	trimmed := standIn(t, "-trimpath", "-ldflags", "-s -X main.version=1.2.0")
 	archive, name := tarOf("./lanjobs", stamped), "lanjobs_1.2.0_"+strings.Replace(here, "/", "_", 1)

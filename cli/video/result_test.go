@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/task/video/measure"
 )
 
@@ -45,6 +46,7 @@ func TestResultMustHaveTheLengthAndTheAudioOfItsOriginal(t *testing.T) {
 }
 
 func TestResultsOfFFmpegAreJudgedWithAndWithoutFFprobe(t *testing.T) {
+	tier.Real(t)
 	systemtest.NeedPrograms(t, "ffmpeg", "ffprobe")
 	dir := t.TempDir()
 	kinds := []string{"mp4", "mkv", "avi", "flv", "wmv", "ts", "mpg"}

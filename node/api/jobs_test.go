@@ -12,6 +12,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -223,6 +224,7 @@ func TestShardPagesAndFilters(t *testing.T) {
 
 // A page of shards ends early if they are large. Otherwise it could have hundreds of megabytes.
 func TestALargePageEndsEarly(t *testing.T) {
+	tier.Slow(t)
 	c := newCluster(t)
 	c.submit("name: big\nshards: 200\nrun: echo\n")
 	for k := range 200 {
@@ -286,6 +288,7 @@ func TestASkippedStageCountsNothing(t *testing.T) {
 
 // A page scans a limited number of jobs, and the next page continues after them.
 func TestARareFilterEndsItsPageEarly(t *testing.T) {
+	tier.Slow(t)
 	c := newCluster(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	written := make(chan error, 1)

@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -140,6 +141,7 @@ func TestSearchSaysWhatIsMissing(t *testing.T) {
 
 // Whatever the limit, and wherever a page ends, the lines are the first ones by shard, attempt and offset.
 func TestSearchFindsTheFirstLinesInRandomJobs(t *testing.T) {
+	tier.Slow(t)
 	for seed := range uint64(20) {
 		dice, c := rand.New(rand.NewPCG(seed, 0)), newCluster(t)
 		const shards = 20

@@ -16,6 +16,7 @@ import (
 	"lanjobs/node/web"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -89,6 +90,7 @@ func (c *cluster) checkSizes(paths ...string) {
 }
 
 func TestPagesStaySmall(t *testing.T) {
+	tier.Slow(t)
 	c := crowded(t, 300)
 	var failed apitype.JobList
 	c.get("/v1/jobs?state=failed").ok(&failed)

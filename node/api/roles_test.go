@@ -15,6 +15,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
@@ -75,6 +76,7 @@ func TestEveryRouteHasARole(t *testing.T) {
 // TestEveryRouteChecksTheRole calls every route with every role. A role that is too low is refused before the body is read, and the error names the
 // required role.
 func TestEveryRouteChecksTheRole(t *testing.T) {
+	tier.Slow(t)
 	for _, rt := range newCluster(t).api.routes() {
 		method, path := rt.example()
 		for _, role := range []fsm.Role{fsm.RoleViewer, fsm.RoleOperator, fsm.RoleAdmin} {

@@ -17,6 +17,7 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/task/text/typo"
 )
 
@@ -82,6 +83,7 @@ func TestOverARealServer(t *testing.T) {
 
 // TestConcurrentReadsAndWrites reads every view while jobs are submitted, run and cancelled; run it with -race.
 func TestConcurrentReadsAndWrites(t *testing.T) {
+	tier.Slow(t)
 	c := newCluster(t)
 	c.submit("name: work\nshards: 50\nparallelism: 2\nretry: {attempts: 2, initial: 0, jitter: 0%}\nrun: echo\n")
 	stop := make(chan struct{})
@@ -136,6 +138,7 @@ func TestConcurrentReadsAndWrites(t *testing.T) {
 
 // FuzzRequests sends arbitrary requests. Every response must be JSON or plain text, and never an internal error.
 func FuzzRequests(f *testing.F) {
+	tier.Slow(f)
 	for _, rt := range (&API{}).routes() {
 		method, path, _ := strings.Cut(rt.pattern, " ")
 		path = strings.NewReplacer("{ref}", "transcode", "{stage}", "segments", "{n}", "3", "{k}", "1", "{id}", "t1").Replace(path)

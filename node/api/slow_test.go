@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // handClock is a clock whose timers of one particular duration fire only when the test triggers them.
@@ -86,6 +87,7 @@ func TestSlowBodiesTimeOut(t *testing.T) {
 
 // An HTTP/2 stream that is reset while it sends a job file ends only its request, and does not crash the process.
 func TestResetStreamsDoNotCrashTheServer(t *testing.T) {
+	tier.Slow(t)
 	c := newCluster(t)
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c.api.ServeHTTP(w, r.WithContext(WithBy(r.Context(), "anna")))

@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestOnlyItemsMakeASpecLong(t *testing.T) {
+	tier.Slow(t)
 	list := func(element string, n int) string { return "[" + strings.Repeat(element+",", n-1) + element + "]" }
 	for name, c := range map[string]struct {
 		json string

@@ -8,10 +8,12 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
 func TestWaitOutlastsTheLeaderAndKeepsItsJob(t *testing.T) {
+	tier.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		l := newCluster(t)
 		f := follower(t, l)

@@ -15,6 +15,7 @@ import (
 	"lanjobs/node/leader/why"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // why gives a job's reasons as lines.
@@ -194,6 +195,7 @@ func TestManyReasonsAreBounded(t *testing.T) {
 // TestReasonsAgreeWithThePlan compares explanations with the planner's decisions in random clusters. A granted shard must have no obstacle.
 // If nothing is granted, every shard must have one.
 func TestReasonsAgreeWithThePlan(t *testing.T) {
+	tier.Slow(t)
 	granted, kept := 0, 0
 	for seed := range int64(800) {
 		r := rand.New(rand.NewSource(seed))

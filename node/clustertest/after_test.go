@@ -10,6 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/policy/schedule"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func (c *cluster) follow(name, first string, overlap task.Overlap) {
@@ -33,6 +34,7 @@ func (c *cluster) eachHasOneRun(name string, jobs []task.JobID) []task.JobID {
 
 // The leader dies right after each run of a chain is created, and then machines crash, freeze and lose their network at random.
 func TestLeadersDieAndEverySuccessHasItsRun(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		c.schedule("import", task.Schedule{At: "2099-01-01T00:00:00Z", Timezone: "UTC", Overlap: task.OverlapAllow, Missed: task.MissedOnce}, stage("a", 2, 5*task.Second))
 		c.follow("report", "import", task.OverlapAllow)

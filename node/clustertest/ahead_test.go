@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // The scripts of very short tasks. In mixed, four shards from firstSlow on are slow, so they fill machines.
@@ -39,6 +40,7 @@ func quickStage(script string, shards int) task.StageSpec {
 func (c *cluster) read(f func(*fsm.State)) { c.leader().core.Ledger.Read(f) }
 
 func TestShortShardsShareLogEntries(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		var before uint64
 		c.read(func(s *fsm.State) { before = s.Index })
@@ -62,6 +64,7 @@ func TestShortShardsShareLogEntries(t *testing.T) {
 
 // The shards that were handed out behind slow ones go to another machine, and lose nothing by it.
 func TestShardsDoNotWaitBehindSlowOnes(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		id := c.submit("j1", quickStage(mixed, 1000))
 		c.until(slowTask/2, "all short shards have succeeded", func() (done bool) {
@@ -86,8 +89,9 @@ func TestShardsDoNotWaitBehindSlowOnes(t *testing.T) {
 
 // The oracle checks "one holder per shard" (docs/internals/rules.md) meanwhile.
 func TestStormsLoseNoShortShard(t *testing.T) {
-	for seed := range int64(seeds(2)) {
-		seed += firstSeed()
+	tier.Slow(t)
+	for seed := range int64(tier.Seeds(2)) {
+		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewSource(seed))

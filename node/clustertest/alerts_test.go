@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // phone is a fake notification service that records the ids of its messages.
@@ -66,6 +67,7 @@ func (c *cluster) fail(name string) {
 
 // A leader dies at each step of a delivery, and so does its successor. The message arrives, and always under one id.
 func TestNoMessageIsLostWithItsLeader(t *testing.T) {
+	tier.Slow(t)
 	for step, meet := range map[string]func(c *cluster, ctx context.Context, m *machine) (bool, error){
 		"before the service has it": func(_ *cluster, ctx context.Context, _ *machine) (bool, error) { <-ctx.Done(); return false, ctx.Err() },
 		"before the answer":         func(_ *cluster, ctx context.Context, _ *machine) (bool, error) { <-ctx.Done(); return true, ctx.Err() },
@@ -110,8 +112,8 @@ func TestNoMessageIsLostWithItsLeader(t *testing.T) {
 
 // Two leaders die at random moments between the failure of a job and the end of its message. Some are cut off first.
 func TestNoMessageIsLostAtARandomMoment(t *testing.T) {
-	for seed := range int64(seeds(6)) {
-		seed += firstSeed()
+	for seed := range int64(tier.Seeds(6)) {
+		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewSource(seed))
@@ -173,6 +175,7 @@ func (c *cluster) wantOneMessage(repeatsWithin time.Duration) {
 
 // A message that no service accepts waits for the network.
 func TestAMessageWaitsForTheNetwork(t *testing.T) {
+	tier.Slow(t)
 	p := &phone{got: map[string]int{}, down: true}
 	runWith(t, 1, func(c *cluster) { c.phone = p }, func(c *cluster) {
 		c.propose(&fsm.SetChannel{Name: "phone", URL: new("https://example.com/x")})
@@ -195,6 +198,7 @@ func TestAMessageWaitsForTheNetwork(t *testing.T) {
 
 // Users are notified once that there is no leader, although nothing can be committed and two machines notice the outage.
 func TestUsersAreNotifiedWithoutLeader(t *testing.T) {
+	tier.Slow(t)
 	p := &phone{got: map[string]int{}}
 	runWith(t, 5, func(c *cluster) { c.phone = p }, func(c *cluster) {
 		c.propose(&fsm.SetChannel{Name: "phone", URL: new("https://example.com/x")})
@@ -234,6 +238,7 @@ func TestUsersAreNotifiedWithoutLeader(t *testing.T) {
 
 // Each new leader knows the elections before its own.
 func TestLostLeadersRaiseAnAlert(t *testing.T) {
+	tier.Slow(t)
 	runWith(t, 3, func(*cluster) {}, func(c *cluster) {
 		for range 3 {
 			c.until(time.Minute, "a leader", func() bool { return c.leader() != nil })

@@ -10,6 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/policy/schedule"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // evening is a cluster whose machines fall asleep one after the other, while it has jobs and a schedule.
@@ -20,8 +21,8 @@ type evening struct {
 }
 
 func nights(t *testing.T, f func(e *evening)) {
-	for seed := range int64(max(seeds(12)/3, 1)) {
-		seed += firstSeed()
+	for seed := range int64(max(tier.Seeds(12)/3, 1)) {
+		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewSource(seed))
@@ -97,6 +98,7 @@ func TestTheLastMachineAwakeGoesOn(t *testing.T) {
 
 // Machines that fall silent unannounced, two minutes apart, lose their votes, until one voter is left.
 func TestSilentMachinesLoseTheirVotes(t *testing.T) {
+	tier.Long(t)
 	nights(t, func(e *evening) {
 		awake := append([]*machine{}, e.machines...)
 		var wakes []func()
@@ -117,6 +119,7 @@ func TestSilentMachinesLoseTheirVotes(t *testing.T) {
 
 // A network link that comes and goes for an hour changes no leader, and the voters only a few times.
 func TestFlappingLinkCausesFewVoterChanges(t *testing.T) {
+	tier.Long(t)
 	run(t, 4, func(c *cluster) {
 		r := rand.New(rand.NewSource(1))
 		before, term := c.leader().changes(), uint64(0)

@@ -9,6 +9,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/monitor/alerts"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // undecodable is an entry that ends in the middle of its header.
@@ -16,6 +17,7 @@ var undecodable = []byte{task.FirstLevel, 9, 1}
 
 // A member that cannot apply an entry stops leading and voting. The others go on, and send one message about it.
 func TestBrokenLedgerStopsItsMemberAndRaisesAnAlert(t *testing.T) {
+	tier.Slow(t)
 	for _, role := range []string{"leader", "follower"} {
 		t.Run(role, func(t *testing.T) {
 			p := &phone{got: map[string]int{}}

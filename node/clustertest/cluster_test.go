@@ -25,6 +25,7 @@ import (
 	"lanjobs/node/worker"
 	"lanjobs/task"
 	"lanjobs/task/system/power"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/memnet"
 	"lanjobs/transport/raftnet"
 	"lanjobs/transport/sleepers"
@@ -90,7 +91,7 @@ func run(t *testing.T, n int, f func(c *cluster)) {
 // runWith is like run, but calls prepare before it creates the first machine.
 func runWith(t *testing.T, n int, prepare, f func(c *cluster)) {
 	t.Helper()
-	runSeed(t, firstSeed(), n, prepare, f)
+	runSeed(t, tier.FirstSeed(), n, prepare, f)
 }
 
 // runSeed is like runWith, for a test that chooses its seeds. The nodes' own random numbers follow the seed.

@@ -3,6 +3,8 @@ package clustertest
 import (
 	"testing"
 	"time"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // idleCost is what a machine without a vote causes on average when there is nothing to do.
@@ -45,6 +47,7 @@ func idleCostsDoNotGrow(r *room, size int) {
 }
 
 func TestIdleCostsDoNotGrowWithTheRoom(t *testing.T) {
+	tier.Slow(t)
 	inRooms(t, func(r *room) { idleCostsDoNotGrow(r, largeRoom) })
 }
 
@@ -94,6 +97,7 @@ func firewalledMembersAreReached(r *room, size int) {
 }
 
 func TestFirewalledMembersOfARoomAreReached(t *testing.T) {
+	tier.Slow(t)
 	inRooms(t, func(r *room) { firewalledMembersAreReached(r, smallRoom) })
 }
 
@@ -119,5 +123,6 @@ func movedMembersAreReached(r *room, size int) {
 }
 
 func TestMovedMembersOfARoomAreReached(t *testing.T) {
+	tier.Slow(t)
 	inRooms(t, func(r *room) { movedMembersAreReached(r, smallRoom) })
 }

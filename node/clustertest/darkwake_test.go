@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // waking is a packet that has woken a Mac.
@@ -104,10 +105,11 @@ func (r *resident) mustSleepWell(since time.Time, excuses []time.Time) {
 
 // On a plain LAN, only the last resort wakes a Mac, and once a node that starts, joins or gets a new address. The first machine stays awake.
 func TestMacOnAPlainLANIsWokenOnlyAsALastResort(t *testing.T) {
+	tier.Slow(t)
 	for _, size := range []int{2, 4, 12} {
 		t.Run(fmt.Sprint(size, " machines"), func(t *testing.T) {
 			t.Parallel()
-			inHome(t, firstSeed(), setup{}, func(h *home, nas *resident) {
+			inHome(t, tier.FirstSeed(), setup{}, func(h *home, nas *resident) {
 				mac := h.joinAll(nas, 1, setup{mac: true})[0]
 				others := h.joinAll(nas, size-2, setup{})
 				h.settle()

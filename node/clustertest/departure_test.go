@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/node/machine/host"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // saveTime is how long the tasks of these tests need to end after SIGTERM.
@@ -48,6 +49,7 @@ func (c *cluster) occupy(m *machine) {
 
 // The only voter goes away ten times, each time a moment after the other machine has come back from the same.
 func TestWhoGoesAwayHandsOver(t *testing.T) {
+	tier.Slow(t)
 	for name, goAway := range waysToGo {
 		t.Run(name, func(t *testing.T) {
 			run(t, 2, func(c *cluster) {
@@ -71,6 +73,7 @@ func TestWhoGoesAwayHandsOver(t *testing.T) {
 
 // The network may go down before the tasks have ended. A third machine that is switched off must not slow the vote down either.
 func TestTheVoteGoesBeforeAnythingSlow(t *testing.T) {
+	tier.Slow(t)
 	for name, goAway := range waysToGo {
 		for machines, network := range map[int]time.Duration{2: 500 * time.Millisecond, 3: 2500 * time.Millisecond} {
 			t.Run(fmt.Sprint(name, machines), func(t *testing.T) {

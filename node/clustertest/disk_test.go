@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -122,6 +123,7 @@ func (c *cluster) heldBy(m *machine) (held int) {
 // A machine whose disk hangs still answers calls. Its tasks are killed before their leases end, the shards move to other machines, and it
 // gets no new work until the disk works again.
 func TestWorkerWithHungDiskLosesItsLeases(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		c.pace = 20
 		id := c.submit("j1", stage("a", 6, 20*task.Second))
@@ -142,6 +144,7 @@ func TestWorkerWithHungDiskLosesItsLeases(t *testing.T) {
 
 // Raft sends heartbeats even while the leader's log hangs. Another machine must take over anyway.
 func TestALeaderWhoseDiskHangsOrFailsGivesUpItsLead(t *testing.T) {
+	tier.Slow(t)
 	for name, harm := range map[string]func(*faultyDisk){
 		"hangs": (*faultyDisk).hang, "fails": func(d *faultyDisk) { d.fail(syscall.EIO) }, "is full": func(d *faultyDisk) { d.fail(syscall.ENOSPC) },
 	} {

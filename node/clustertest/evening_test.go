@@ -7,10 +7,12 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/machine/host"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // A dozen machines are switched off with their voters, and start again one by one. The server stays on, and has a copy of the ledger.
 func TestAnEveningSendsOneMessage(t *testing.T) {
+	tier.Long(t)
 	const pcs, overTenMinutes = 12, 50 * time.Second
 	for _, way := range []struct {
 		name string

@@ -11,6 +11,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/worker"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // busyWorker returns a machine that runs a task and does not lead.
@@ -141,6 +142,7 @@ func TestWallClocksDaysApartChangeNothing(t *testing.T) {
 
 // Without faults no lease ends early. (node/leader/plan simulates ten hours.)
 func TestNoLeaseExpiresWithoutFaults(t *testing.T) {
+	tier.Long(t)
 	run(t, 3, func(c *cluster) {
 		long := stage("a", 4, task.Minute)
 		long.Timeout = 0
@@ -165,6 +167,7 @@ func TestNoLeaseExpiresWithoutFaults(t *testing.T) {
 
 // A change of leader ends no lease of a machine that goes on working.
 func TestFailoversExpireNothing(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		c.pace = 40 // a step takes 20 s and more
 		// The lease lasts 10 s. It would end if the time before the election counted.

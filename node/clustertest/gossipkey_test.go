@@ -6,10 +6,12 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // The cluster gets a new gossip key after each removal. The removed machine never gets that key, although it runs on.
 func TestARemovedMachineDoesNotLearnTheNewGossipKey(t *testing.T) {
+	tier.Slow(t)
 	run(t, 4, func(c *cluster) {
 		key := func(id task.NodeID) (key string) {
 			c.machine(id).core.Ledger.Read(func(s *fsm.State) { key = string(s.Cluster.GossipKey) })

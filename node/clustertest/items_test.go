@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 const badItem = "bad"
@@ -72,8 +73,9 @@ func (o *oracle) worksOn(p *process, position int64) {
 
 // See "each item counts once" in docs/internals/rules.md.
 func TestStormsLoseNoItem(t *testing.T) {
-	for seed := range int64(seeds(4)) {
-		seed += firstSeed()
+	tier.Slow(t)
+	for seed := range int64(tier.Seeds(4)) {
+		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewSource(seed))

@@ -15,6 +15,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -303,8 +304,9 @@ func (m *machine) changes() (n int) {
 // Several people remove, demote, promote and drain members at once, and machines join and leave, while others sleep, crash or are cut off.
 // The cluster keeps a leader, loses no job, and changes its voters only as often as needed.
 func TestMembersChangeInAnyOrder(t *testing.T) {
-	for seed := range int64(seeds(8)) {
-		seed += firstSeed()
+	tier.Slow(t)
+	for seed := range int64(tier.Seeds(8)) {
+		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewSource(seed))

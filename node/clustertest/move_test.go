@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -12,7 +13,7 @@ func TestMachineWithANewAddressReplacesItsConnections(t *testing.T) {
 	for name, gossipIsFirst := range map[string]bool{"gossip notices first": true, "gossip notices in its own time": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			inHome(t, firstSeed(), setup{}, func(h *home, first *resident) {
+			inHome(t, tier.FirstSeed(), setup{}, func(h *home, first *resident) {
 				mover := h.joinAll(first, 1, setup{})[0]
 				h.settle()
 				h.mustBeOneCluster() // its pings leave connections open

@@ -15,6 +15,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/policy/schedule"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // household is a NAS and two Macs.
@@ -157,8 +158,9 @@ func (h *household) wantEachRunOnce(name string, every time.Duration, since, unt
 
 // A night is an hour long here, and has about as many wakings as a real one.
 func TestMacsSleepThroughTheNight(t *testing.T) {
-	for seed := range int64(seeds(2)) {
-		seed += firstSeed()
+	tier.Slow(t)
+	for seed := range int64(tier.Seeds(2)) {
+		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewSource(seed))
@@ -194,6 +196,7 @@ func TestMacsSleepThroughTheNight(t *testing.T) {
 
 // Nobody asks for the Macs. Their dark wakes add up to many minutes, and change nothing.
 func TestDarkWakesGiveNoVoteAndNoTask(t *testing.T) {
+	tier.Slow(t)
 	for name, mute := range map[string]bool{"the system answers": false, "pmset fails": true} {
 		t.Run(name, func(t *testing.T) {
 			atHome(t, 1, func(h *household) { h.book.mute, h.mini.mute = mute, mute }, func(h *household) {

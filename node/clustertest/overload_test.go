@@ -13,6 +13,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/system/async"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -73,6 +74,7 @@ func overloadEnds(r *room, size int) {
 }
 
 func TestOverloadEndsByItself(t *testing.T) {
+	tier.Slow(t)
 	inRooms(t, func(r *room) { overloadEnds(r, largeRoom) })
 }
 
@@ -87,6 +89,7 @@ func blackoutEnds(r *room, size int) {
 }
 
 func TestRoomWorksSoonAfterABlackout(t *testing.T) {
+	tier.Long(t)
 	inRooms(t, func(r *room) { blackoutEnds(r, largeRoom) })
 }
 
@@ -136,6 +139,7 @@ func slowMachinesKeepConnections(r *room, size int) {
 }
 
 func TestSlowMachinesKeepTheirConnections(t *testing.T) {
+	tier.Slow(t)
 	inRooms(t, func(r *room) { slowMachinesKeepConnections(r, smallRoom) })
 }
 
@@ -211,6 +215,7 @@ func leasesSurviveAFlood(r *room, size int) {
 }
 
 func TestLeasesSurviveAFloodOfHandshakes(t *testing.T) {
+	tier.Slow(t)
 	inRooms(t, func(r *room) { leasesSurviveAFlood(r, smallRoom) })
 }
 

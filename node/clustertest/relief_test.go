@@ -7,6 +7,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/policy/speed"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // makeUnequal makes the leader n1 the fastest of three voters, and n3 the slowest.
@@ -19,6 +20,7 @@ func (c *cluster) makeUnequal() {
 }
 
 func TestFastestLeaderPassesTheLeadOnceItIsIdle(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		term := func() uint64 { _, _, term := c.machines[0].core.Raft.Progress(); return term }
 		first := term()
@@ -38,6 +40,7 @@ func TestFastestLeaderPassesTheLeadOnceItIsIdle(t *testing.T) {
 }
 
 func TestLeadPassesOverAnUnfitVoter(t *testing.T) {
+	tier.Slow(t)
 	for name, spoil := range map[string]func(c *cluster){
 		"link": func(c *cluster) { c.net.Delay("n1", "n3", 10*time.Millisecond) },
 		"yield": func(c *cluster) {
@@ -59,6 +62,7 @@ func TestLeadPassesOverAnUnfitVoter(t *testing.T) {
 }
 
 func TestLeadStaysWhileVersionsDiffer(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		m := c.machines[1]
 		m.crash()

@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
@@ -37,8 +38,8 @@ const slowHandshake = 10 * time.Millisecond
 
 // inRooms calls play for each seed with a room that has one machine. With many seeds it plays fewer than other tests, because TLS takes real time.
 func inRooms(t *testing.T, play func(r *room)) {
-	for seed := range int64(max(seeds(1)/50, 1)) {
-		seed += firstSeed()
+	for seed := range int64(max(tier.Seeds(1)/50, 1)) {
+		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			d := newDiary(t, seed)
@@ -278,6 +279,7 @@ const smallRoom, largeRoom = 14, 25
 
 // Filling a room takes long, so each is used for several rules.
 func TestHundredMachines(t *testing.T) {
+	tier.Long(t)
 	const size = 100
 	t.Run("contacts", func(t *testing.T) {
 		inRooms(t, func(r *room) {

@@ -10,6 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/policy/schedule"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -43,6 +44,7 @@ func (c *cluster) runs(name string) (out []*fsm.Job) {
 
 // Leaders die around the full minute again and again. Each minute still gets exactly one run, at most late by the time of an election.
 func TestLeadersDieAndEveryMinuteHasItsRun(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		s := schedule.Default()
 		s.Cron = "* * * * *"
@@ -68,6 +70,7 @@ func TestLeadersDieAndEveryMinuteHasItsRun(t *testing.T) {
 
 // The clock of each leader is wrong by hours. Scheduled runs start in time anyway.
 func TestLeaderWithWrongClockStartsRunsOnTime(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		s := schedule.Default()
 		s.Cron, s.Overlap = "* * * * *", task.OverlapAllow
@@ -129,6 +132,7 @@ func TestNewLeaderStartsNoRunBeforeItKnowsOtherClocks(t *testing.T) {
 
 // A single machine cannot compare its clock. Once the clock is right again, runs that started early do not start again, and all others start.
 func TestAWrongClockOfOneMachineAlone(t *testing.T) {
+	tier.Slow(t)
 	run(t, 1, func(c *cluster) {
 		s := schedule.Default()
 		s.Cron, s.Overlap = "* * * * *", task.OverlapAllow
@@ -174,6 +178,7 @@ func (c *cluster) everyMinuteHasItsRun(name string, start time.Time, atMost time
 
 // Runs last longer than their interval and must not overlap, while leaders die.
 func TestLeadersDieAndRunsDoNotOverlap(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		c.pace = 10 // about 30 s a run
 		s := schedule.Default()
@@ -210,6 +215,7 @@ func TestLeadersDieAndRunsDoNotOverlap(t *testing.T) {
 
 // An idle cluster writes nothing between two scheduled runs.
 func TestAnIdleClusterWithASchedule(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		s := schedule.Default()
 		s.Cron = "0 3 * * *"

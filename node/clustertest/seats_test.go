@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // voting returns the voters that the leader knows, none without a leader.
@@ -31,6 +32,7 @@ func (c *cluster) untilVoting(limit time.Duration, ids ...task.NodeID) {
 
 // Each of three machines sleeps for a while, the leader too. The others go on with one voter, and when all are back, all vote again.
 func TestSleepingMachinesDoNotBreakQuorum(t *testing.T) {
+	tier.Long(t)
 	run(t, 3, func(c *cluster) {
 		for _, m := range c.machines {
 			wake := m.suspend()
@@ -45,6 +47,7 @@ func TestSleepingMachinesDoNotBreakQuorum(t *testing.T) {
 
 // A fourth machine replaces a lost Raft voter. When the lost machine returns, it is a non-voter until a user promotes it.
 func TestStandbyReplacesLostVoter(t *testing.T) {
+	tier.Slow(t)
 	run(t, 4, func(c *cluster) {
 		all := c.ids()
 		first := c.voting()

@@ -3,10 +3,13 @@ package clustertest
 import (
 	"testing"
 	"time"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // The time without a leader counts from the loss of the leader, not from the previous call of Leaderless.
 func TestLeaderlessTimeCountsFromLossOfLeader(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		l := c.leader()
 		time.Sleep(10 * time.Minute)

@@ -11,6 +11,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/system/power"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // inhibitor keeps a simulated machine awake.
@@ -86,6 +87,7 @@ func sleeping(name string, shards int, ttl task.Millis, on task.OnSleep) task.St
 // A machine releases its work before it sleeps. Another machine continues from the checkpoint long before the lease would have ended, and the
 // shard loses no attempt. The machine gets no new work until it is back.
 func TestWorkMovesBeforeASleep(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		c.pace = 10
 		id := c.submit("j1", sleeping("a", 2, 5*task.Minute, task.OnSleepRelease))
@@ -148,6 +150,7 @@ func TestALeaderHandsOverBeforeItSleeps(t *testing.T) {
 // With on_sleep: keep, a task goes on if its machine wakes up before the lease ends. If not, the shard moves, and the old task has no effect
 // any more.
 func TestOnSleepKeepResumesWithinLease(t *testing.T) {
+	tier.Slow(t)
 	for _, away := range []time.Duration{30 * time.Second, 3 * time.Minute} {
 		run(t, 3, func(c *cluster) {
 			c.pace = 10
@@ -215,6 +218,7 @@ func TestAbortedSleepKeepsLease(t *testing.T) {
 
 // Where a sleep is not announced (macOS), the machine notices it after waking up, and reports how long it slept.
 func TestASleepWithoutNotice(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		w := c.machines[2]
 		if w == c.leader() {

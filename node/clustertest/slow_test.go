@@ -11,12 +11,14 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 	"lanjobs/transport/raftnet"
 )
 
 // A machine whose network is too slow for a short lease must not keep the shard from the others.
 func TestALinkTooSlowForTheLeaseDoesNotHoldUpTheJob(t *testing.T) {
+	tier.Slow(t)
 	for _, delay := range []time.Duration{100, 300, 500, 600, 700, 800} {
 		t.Run((delay * time.Millisecond).String(), func(t *testing.T) {
 			run(t, 3, func(c *cluster) {
@@ -117,6 +119,7 @@ func (c *cluster) wantLinkSpeed(m *machine, size int, took time.Duration) {
 }
 
 func TestSlowVoterThatIsNeededCatchesUpAtTheSpeedOfItsLink(t *testing.T) {
+	tier.Slow(t)
 	const size = 6_000_000
 	for _, by := range []string{"entries", "snapshot"} {
 		t.Run(by, func(t *testing.T) {
@@ -143,6 +146,7 @@ func TestSlowVoterThatIsNeededCatchesUpAtTheSpeedOfItsLink(t *testing.T) {
 }
 
 func TestSlowVoterElectsALeaderWhileASnapshotArrives(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		l, slow, fast := c.leader(), c.followers()[0], c.followers()[1]
 		slow.crash()
@@ -173,6 +177,7 @@ func TestSlowOnlyVoterAndItsStandByShareALongList(t *testing.T) {
 
 // Each part of the list goes to five followers, and so needs longer than a commit may stand still.
 func TestSlowLeaderCommitsALongListAndExpiresNoLease(t *testing.T) {
+	tier.Slow(t)
 	const size = 1_000_000
 	runWith(t, 6, func(c *cluster) { c.pace = 20 }, func(c *cluster) {
 		l, job := c.leader(), c.submit("work", stage("a", 12, 5*task.Minute))
@@ -218,6 +223,7 @@ func (c *cluster) alertAbout(rule string, m *machine) (open bool) {
 }
 
 func TestLaggingVoterRaisesAnAlertUntilItHasCaughtUp(t *testing.T) {
+	tier.Slow(t)
 	const size = 10_000_000
 	run(t, 3, func(c *cluster) {
 		l, slow := c.leader(), c.followers()[0]
@@ -237,6 +243,7 @@ func TestLaggingVoterRaisesAnAlertUntilItHasCaughtUp(t *testing.T) {
 }
 
 func TestLaggingVoterGivesItsVoteToAStandBy(t *testing.T) {
+	tier.Slow(t)
 	run(t, 4, func(c *cluster) {
 		l, slow, standBy := c.leader(), c.followers()[0], c.followers()[2]
 		c.net.Slow(slow.id, slowRate, 0)
@@ -250,6 +257,7 @@ func TestLaggingVoterGivesItsVoteToAStandBy(t *testing.T) {
 }
 
 func TestNobodyLagsInABusyCluster(t *testing.T) {
+	tier.Slow(t)
 	run(t, 4, func(c *cluster) {
 		l := c.leader()
 		c.net.Slow(c.followers()[0].id, 2_000_000, 0.01) // ordinary Wi-Fi

@@ -3,7 +3,6 @@ package clustertest
 import (
 	"fmt"
 	"math/rand"
-	"os"
 	"strconv"
 	"sync"
 	"testing"
@@ -11,6 +10,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // strike causes a random fault and returns what ends it, nil if it ends by itself.
@@ -113,26 +113,13 @@ func (c *cluster) replace(m *machine) {
 	c.untilVoters()
 }
 
-func seeds(normal int) int {
-	if n, err := strconv.Atoi(os.Getenv("LANJOBS_SEEDS")); err == nil {
-		return n
-	}
-	return normal
-}
-
-// firstSeed returns the number of the first seed: LANJOBS_FIRST_SEED, or 0.
-func firstSeed() int64 {
-	first, _ := strconv.ParseInt(os.Getenv("LANJOBS_FIRST_SEED"), 10, 64)
-	return first
-}
-
 func TestStorms(t *testing.T) {
 	var mu sync.Mutex
 	var all tally
-	n := seeds(8)
+	n := tier.Seeds(8)
 	t.Run("seeds", func(t *testing.T) {
 		for seed := range int64(n) {
-			seed += firstSeed()
+			seed += tier.FirstSeed()
 			t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 				t.Parallel()
 				r := rand.New(rand.NewSource(seed))
@@ -166,6 +153,7 @@ func (t *tally) add(u *tally) {
 
 // The leader dies right after each kind of entry. What it committed stays, and the next leader goes on from there.
 func TestTheLeaderDiesAtEveryStep(t *testing.T) {
+	tier.Slow(t)
 	for _, kind := range []task.EventKind{task.EventJobSubmit, task.EventStageState, task.EventLeaseGrant, task.EventLeaseConfirm,
 		task.EventLeaseRenew, task.EventCheckpoint, task.EventLeaseRelease, task.EventLeaseExpire, task.EventLeaderElected} {
 		t.Run(string(kind), func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 	"lanjobs/transport/memnet"
 )
@@ -69,6 +70,7 @@ func napAmong(count int, s setup) func(*home, *resident) {
 
 // In each of these situations, a sleeper cannot call the others when it wakes, or both sides have waited for long.
 func TestSleeperIsFoundAgain(t *testing.T) {
+	tier.Slow(t)
 	strict, windows := setup{firewall: memnet.StrictFirewall}, setup{firewall: memnet.WindowsFirewall}
 	situations := []struct {
 		name         string
@@ -146,7 +148,7 @@ func TestSleeperIsFoundAgain(t *testing.T) {
 	for _, s := range situations {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
-			inHome(t, firstSeed(), setup{}, func(h *home, first *resident) {
+			inHome(t, tier.FirstSeed(), setup{}, func(h *home, first *resident) {
 				if s.noBroadcasts {
 					h.net.DropBroadcasts()
 				}
@@ -160,7 +162,7 @@ func TestSleeperIsFoundAgain(t *testing.T) {
 // The older machine hears of mini's sleep from the third one, and then waits for mini's call.
 func TestOlderSleeperThatHasHeardOfASleepIsFound(t *testing.T) {
 	t.Parallel()
-	inHome(t, firstSeed(), setup{old: true}, func(h *home, older *resident) {
+	inHome(t, tier.FirstSeed(), setup{old: true}, func(h *home, older *resident) {
 		h.net.DropBroadcasts()
 		joined := h.joinAll(older, 2, setup{})
 		mini, third := joined[0], joined[1]
@@ -177,7 +179,7 @@ func TestOlderSleeperThatHasHeardOfASleepIsFound(t *testing.T) {
 // No broadcast tells a strict firewall of the new address, so the oracle expects nothing. But gossip does, once one member has found it.
 func TestSleepersNewAddressIsLearntFromGossip(t *testing.T) {
 	t.Parallel()
-	inHome(t, firstSeed(), setup{}, func(h *home, open *resident) {
+	inHome(t, tier.FirstSeed(), setup{}, func(h *home, open *resident) {
 		h.joinAll(open, 1, setup{firewall: memnet.WindowsFirewall})
 		h.joinAll(open, 2, setup{firewall: memnet.StrictFirewall})
 		h.settle()
@@ -190,8 +192,9 @@ func TestSleepersNewAddressIsLearntFromGossip(t *testing.T) {
 // Seeded households of 2 to 14 machines go through random events. Whenever the awake machines could be connected, they become one cluster.
 // reach_test.go has the time limits, and old_test.go the members that imitate 0.8.0.
 func TestHouseholdsFindEachOther(t *testing.T) {
-	for seed := range int64(seeds(6)) {
-		seed += firstSeed()
+	tier.Slow(t)
+	for seed := range int64(tier.Seeds(6)) {
+		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			f := newFate(seed)

@@ -15,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/policy/schedule"
 	"lanjobs/task/system/async"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -206,6 +207,7 @@ func (c *cluster) wantWakings(want map[task.NodeID]int) {
 
 // All machines sleep, in any order. Only the last voter and the machine that does the work wake, on time, and both sleep again.
 func TestRunHappensOnTimeWhileAllMachinesSleep(t *testing.T) {
+	tier.Slow(t)
 	all := []task.NodeID{"n1", "n2", "n3"}
 	for name, wrong := range map[string]map[task.NodeID]time.Duration{
 		"right clocks": nil, "the worker is behind": {"n2": -303 * time.Minute}, "the voter is ahead": {"n3": 47 * time.Minute}, "the voter is behind": {"n3": -64 * time.Minute},
@@ -232,6 +234,7 @@ func TestRunHappensOnTimeWhileAllMachinesSleep(t *testing.T) {
 
 // Machines that sleep without warning keep their votes, so the run needs two of them.
 func TestVotersThatSleptWithoutWarningWakeTogether(t *testing.T) {
+	tier.Slow(t)
 	all := []task.NodeID{"n1", "n2", "n3"}
 	house(t, 3, all, map[task.NodeID]time.Duration{"n1": 183 * time.Minute}, func(c *cluster) {
 		due := c.nightly(stage("a", 1, task.Minute))
@@ -254,6 +257,7 @@ func TestVotersThatSleptWithoutWarningWakeTogether(t *testing.T) {
 
 // The only voter cannot wake itself, and goes away after the machine that can. It wakes that machine and leaves it the vote.
 func TestLastVoterWakesAnHeir(t *testing.T) {
+	tier.Slow(t)
 	for name, goAway := range map[string]func(*machine) func(){
 		"stop":  func(m *machine) func() { return m.depart(host.StaysOff) },
 		"sleep": (*machine).fallAsleep,
@@ -285,6 +289,7 @@ func TestScheduleMadeDuringASleepWakesByPacket(t *testing.T) {
 
 // A new leader knows from the ledger that it may wake a machine. The machine stays awake between the stages, and sleeps after them.
 func TestWaitingShardWakesOneMachine(t *testing.T) {
+	tier.Slow(t)
 	house(t, 4, []task.NodeID{"n3", "n4"}, nil, func(c *cluster) {
 		c.boards["n3"].sleep()
 		c.boards["n4"].sleep()
@@ -312,6 +317,7 @@ func TestShortTasksKeepAWokenMachineAwake(t *testing.T) {
 }
 
 func TestMachineThatDoesNotWakeIsReplacedAndReported(t *testing.T) {
+	tier.Slow(t)
 	house(t, 3, []task.NodeID{"n2", "n3"}, nil, func(c *cluster) {
 		c.boards["n2"].deaf = true
 		c.boards["n2"].sleep()

@@ -8,11 +8,13 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/policy/schedule"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // One clock of three is 30 years behind or 73 years ahead, on the machine that founds the cluster or on another. Leases, tokens and jobs do
 // not care, and scheduled runs start at the right times, whichever machine leads.
 func TestStartsWithTheClockYearsOff(t *testing.T) {
+	tier.Long(t)
 	const year = 365 * 24 * time.Hour
 	for _, who := range []task.NodeID{"n1", "n2"} {
 		for _, off := range []time.Duration{-30 * year, 73 * year} {

@@ -13,6 +13,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // Conditional writes of a job's shared keys are linearizable: one order of all writes explains every answer, and each write takes effect
@@ -147,10 +148,11 @@ func (p *process) read(key int) (uint64, error) {
 }
 
 func TestConditionalWritesAreLinearizable(t *testing.T) {
+	tier.Slow(t)
 	var repeats, unknown, conflicts, writes int
-	n := max(seeds(24)/4, 6)
+	n := max(tier.Seeds(24)/4, 6)
 	for seed := range int64(n) {
-		seed += firstSeed()
+		seed += tier.FirstSeed()
 		w := &writers{rand: rand.New(rand.NewSource(seed))}
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			runSeed(t, seed, 3, func(c *cluster) { c.between = w.some }, func(c *cluster) {

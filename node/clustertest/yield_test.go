@@ -9,6 +9,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/policy/yield"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // Freeze pauses all tasks of the machine.
@@ -58,6 +59,7 @@ func yielding(on task.OnYield) task.StageSpec {
 }
 
 func TestFrozenAttemptOutlivesItsLeaseALeaderAndAShortSleep(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		c.pace = 10
 		id := c.submit("j1", yielding(task.OnYieldFreeze))
@@ -117,6 +119,7 @@ func TestWorkWithACheckpointMovesWhenItsMachineYields(t *testing.T) {
 }
 
 func TestResumeHoldsUntilARuleBeginsAgain(t *testing.T) {
+	tier.Slow(t)
 	run(t, 3, func(c *cluster) {
 		c.pace = 100
 		id := c.submit("j1", yielding(task.OnYieldFreeze))

@@ -9,6 +9,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/leader/plan"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -78,6 +79,7 @@ func TestPollResponseSizeIsLimited(t *testing.T) {
 }
 
 func TestInputsAreBoundedByBytes(t *testing.T) {
+	tier.Slow(t)
 	lead(t, func(o *office) {
 		const each = task.MaxShardOutputBytes / 2
 		n := maxInputsBytes/task.MaxShardOutputBytes + 2

@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // sleepyClock is the clock of a machine that can sleep, and whose time of day can be set.
@@ -81,6 +82,7 @@ func TestTokenLastsAnHourWhateverHappensToLeaders(t *testing.T) {
 }
 
 func TestIdleLeaderDeletesOldJobs(t *testing.T) {
+	tier.Slow(t)
 	const day = 24 * time.Hour
 	for name, pass := range map[string]func(*office){
 		"one term": func(*office) { time.Sleep(day / 2) },

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -21,6 +22,7 @@ var (
 
 // The newest output comes first. Links lead through everything, back and forth, without a script.
 func TestOutputPageByPage(t *testing.T) {
+	tier.Slow(t)
 	var text strings.Builder
 	const lines = 20_000
 	for i := range lines {

@@ -17,6 +17,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 	"lanjobs/transport/apitest"
 )
@@ -161,6 +162,7 @@ var (
 
 // Every page renders from the API's responses, and links only to pages and actions that exist.
 func TestPagesHaveNoBrokenLinks(t *testing.T) {
+	tier.Slow(t)
 	api := &fakeAPI{role: "admin"}
 	h := site(api)
 	seen := map[string]bool{}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 	"lanjobs/transport/memnet"
 )
@@ -101,6 +102,7 @@ func TestTheNoteOfASubmitIsShown(t *testing.T) {
 
 // However the browser's form ends early, the API must not take what it has got for a whole form.
 func TestABrokenUploadBreaksForTheAPI(t *testing.T) {
+	tier.Slow(t)
 	form := formOf("recipe", "film", "param.input@a.mkv", "film", "param.crf", "30")
 	for cut := range len(form) - len("--\r\n") {
 		h := siteWith(func(w http.ResponseWriter, r *http.Request) {

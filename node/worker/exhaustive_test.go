@@ -5,13 +5,12 @@ import (
 	"fmt"
 	"hash/maphash"
 	"maps"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // play makes one move and checks the invariants.
@@ -244,12 +243,13 @@ func (w *smallWorld) shape() []byte {
 // This test simulates every order of events for one lease and its successor, with arbitrary message delays. Runs with more faults cover
 // fewer clock ticks, to limit the test's time.
 func TestEveryHistoryOfASmallWorld(t *testing.T) {
+	tier.Slow(t)
 	all := []bounds{
 		{ticks: 4, faults: 0, leaderRate: 1.1, holderRate: 1},
 		{ticks: 2, faults: 1, leaderRate: 1.1, holderRate: 1},
 		{ticks: 4, faults: 0, leaderRate: 1.1, holderRate: 1, grown: 6},
 	}
-	if n, err := strconv.Atoi(os.Getenv("LANJOBS_SEEDS")); err == nil && n >= 100 {
+	if tier.AskedSeeds() >= 100 {
 		all = []bounds{
 			{ticks: 4, faults: 1, leaderRate: 1.1, holderRate: 1},
 			{ticks: 4, faults: 0, leaderRate: 1, holderRate: 1.1},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/memnet"
 )
 
@@ -36,6 +37,7 @@ func (l *lab) confirmed(n int) {
 }
 
 func TestTaskStopsBeforeItsLeaseExpiresAtTheLeader(t *testing.T) {
+	tier.Slow(t)
 	for _, ttl := range []task.Millis{2 * task.Second, task.Minute, task.DefaultTTL} {
 		for _, r := range []struct{ holder, granter float64 }{{1, 1}, {0.9, 1.1}, {1.1, 0.9}, {0.9, 0.9}} {
 			t.Run(fmt.Sprintf("ttl %v holder %v granter %v", ttl.Duration(), r.holder, r.granter), func(t *testing.T) {
@@ -72,6 +74,7 @@ func TestTaskStopsBeforeItsLeaseExpiresAtTheLeader(t *testing.T) {
 
 // No lease expires on a healthy network, even if the leader changes.
 func TestNothingExpiresWithoutFaults(t *testing.T) {
+	tier.Long(t)
 	for _, failover := range []bool{false, true} {
 		hours := map[bool]int{false: 10, true: 3}[failover]
 		bubble(t, func(t *testing.T, l *lab) {
@@ -100,6 +103,7 @@ func TestNothingExpiresWithoutFaults(t *testing.T) {
 }
 
 func TestHeartbeatFollowsTheShortestLease(t *testing.T) {
+	tier.Slow(t)
 	bubble(t, func(t *testing.T, l *lab) {
 		n := l.node(4, 1, endless)
 		for i := range 3 { // leases that start at different times must still be renewed together
@@ -394,6 +398,7 @@ func TestShortWorkWithAnAutomaticLeaseMovesWithin30Seconds(t *testing.T) {
 
 // Each gap begins at another moment between two renewals. Requests get no answer, so each waits for its whole timeout.
 func TestAutomaticLeaseSurvivesGapsInTheNetwork(t *testing.T) {
+	tier.Slow(t)
 	for _, c := range []struct{ age, gap, step time.Duration }{
 		{time.Second, 12 * time.Second, 500 * time.Millisecond}, // long enough for a change of leader
 		{2 * time.Minute, 50 * time.Second, 2 * time.Second},

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // The model runs real workers against a fake leader. Machines sleep, freeze and drift, and the network loses, delays and duplicates
@@ -41,13 +41,8 @@ type model struct {
 type modelTally struct{ starts, renewedFirst, expired, saves, stale int }
 
 func TestModelHasOneHolderPerShard(t *testing.T) {
-	first, n := uint64(1), uint64(24)
-	if s := os.Getenv("LANJOBS_SEEDS"); s != "" {
-		n, _ = strconv.ParseUint(s, 10, 64)
-	}
-	if s := os.Getenv("LANJOBS_FIRST_SEED"); s != "" {
-		first, _ = strconv.ParseUint(s, 10, 64)
-	}
+	first := uint64(max(tier.FirstSeed(), 1))
+	n := uint64(tier.Seeds(24))
 	var seen modelTally
 	for seed := first; seed < first+n; seed++ {
 		if faults := runModel(t, seed, modelOptions{guard: seed%3 == 0}, &seen); len(faults) > 0 {
@@ -62,6 +57,7 @@ func TestModelHasOneHolderPerShard(t *testing.T) {
 
 // This test breaks the assumptions of leases one at a time. The model must detect each, or its passing proves nothing.
 func TestModelDetectsViolations(t *testing.T) {
+	tier.Slow(t)
 	for name, opt := range map[string]modelOptions{
 		"a granter that expires early":     {granterCut: 0.7},
 		"a boot clock that stops in sleep": {clock: func(m *machine) task.Clock { return sleepless{m} }},

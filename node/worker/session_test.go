@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -138,6 +139,7 @@ func TestVeryShortAttemptsNeverRenew(t *testing.T) {
 
 // Short attempts are delayed only by network round trips, and never outnumber the node's slots.
 func TestShortAttemptsKeepSlotsBusy(t *testing.T) {
+	tier.Slow(t)
 	bubble(t, func(t *testing.T, l *lab) {
 		const shards, slots = 4000, 8
 		n := l.node(slots, 1, lasting(2*time.Millisecond)) // a round trip takes 2 ms as well

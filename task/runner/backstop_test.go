@@ -11,11 +11,13 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // A task's deadline passes while the node is dead and its guard process is frozen. The restarted node kills the task before it waits for
 // the guard.
 func TestOverdueAttemptsAreKilledBeforeTheGuardAnswers(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := newPlace(t)
 	a := newAgent(t, p.dir)
@@ -34,6 +36,7 @@ func TestOverdueAttemptsAreKilledBeforeTheGuardAnswers(t *testing.T) {
 }
 
 func TestTheLatestDeadlineOnDiskCounts(t *testing.T) {
+	tier.Real(t)
 	dir := t.TempDir()
 	if err := os.MkdirAll(files.GuardDir(dir), 0o700); err != nil {
 		t.Fatal(err)

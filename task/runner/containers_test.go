@@ -19,6 +19,7 @@ import (
 	"lanjobs/task/runner/container/podmantest"
 	"lanjobs/task/runner/others"
 	"lanjobs/task/runner/process"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // lateStart makes the container of a job with image_args: [--env=HOLD=DIR] come after its client has ended, as a daemon may do. It waits
@@ -31,6 +32,7 @@ esac; done`
 
 // TestContainers shares one podman among its parts, so each of them is a node on the same machine.
 func TestContainers(t *testing.T) {
+	tier.Slow(t)
 	podman := podmantest.New(t, self(t), lateStart)
 	for _, entry := range podman.Env {
 		name, value, _ := strings.Cut(entry, "=")
@@ -466,6 +468,7 @@ func TestRunAsRefusesImages(t *testing.T) {
 }
 
 func TestEngineThatRestartsDuringAPullUsesNoTryOfTheSetup(t *testing.T) {
+	tier.Real(t)
 	dir := t.TempDir()
 	const docker = `[ $1 != info ] || exec echo '{"ServerVersion": "28"}'; echo error during connect: EOF >&2; exit 1`
 	for name, text := range map[string]string{"docker": docker, "podman": "exit 1"} {
@@ -483,6 +486,7 @@ func TestEngineThatRestartsDuringAPullUsesNoTryOfTheSetup(t *testing.T) {
 }
 
 func TestNodeWithoutImagesCallsNoRuntime(t *testing.T) {
+	tier.Real(t)
 	dir := t.TempDir()
 	for _, name := range []string{"docker", "podman"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\necho > "+dir+"/called\n"), 0o700); err != nil {

@@ -21,6 +21,7 @@ import (
 	"lanjobs/task/runner/process"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // place holds the folders of a test that kills node processes: one for the runner, and one for files that tasks write.
@@ -188,6 +189,7 @@ func first() *task.Assignment { return &task.Assignment{Job: "j000001", Attempt:
 
 // A task survives when its node is killed. The restarted node finds the same process and receives its exit.
 func TestTaskSurvivesAKilledNode(t *testing.T) {
+	tier.Real(t)
 	needPrograms(t, "curl")
 	t.Parallel()
 	p := newPlace(t)
@@ -236,6 +238,7 @@ echo n=1 >> "$LANJOBS_OUTPUT"; echo after`), far())
 // An exit that happens while the node is down is delivered after every restart until Forget is called, even if the guard process has
 // exited.
 func TestTaskExitsWhileTheNodeIsDown(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := newPlace(t)
 	mkfifo(t, p.out+"/gate")
@@ -268,6 +271,7 @@ func TestTaskExitsWhileTheNodeIsDown(t *testing.T) {
 
 // If the node is frozen and renews no leases, the guard process still stops tasks at their deadlines.
 func TestDeadlinesApplyWhileTheNodeIsFrozen(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := newPlace(t)
 	a := newAgent(t, p.dir)
@@ -291,6 +295,7 @@ func TestDeadlinesApplyWhileTheNodeIsFrozen(t *testing.T) {
 
 // A task that kept running while the node and its guard process were frozen is killed as soon as the guard resumes.
 func TestNodeAndGuardFrozen(t *testing.T) {
+	tier.Slow(t)
 	for _, who := range []string{"both", "guard"} {
 		t.Run(who, func(t *testing.T) {
 			t.Parallel()
@@ -320,6 +325,7 @@ func TestNodeAndGuardFrozen(t *testing.T) {
 
 // If only the guard process is frozen, the node kills the task at its deadline and reports the exit exactly once.
 func TestGuardFrozen(t *testing.T) {
+	tier.Slow(t)
 	needSetsid(t)
 	t.Parallel()
 	p := newPlace(t)
@@ -351,6 +357,7 @@ func TestGuardFrozen(t *testing.T) {
 
 // A stopped guard kills no task, because it reads queued lease renewals before it checks deadlines. On Linux it continues by itself.
 func TestGuardFrozenForAMoment(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := newPlace(t)
 	mkfifo(t, p.out+"/gate")
@@ -370,6 +377,7 @@ func TestGuardFrozenForAMoment(t *testing.T) {
 
 // When a guard is killed, its commands and their children die. The next attempt starts a new guard.
 func TestGuardKilled(t *testing.T) {
+	tier.Real(t)
 	needSetsid(t)
 	t.Parallel()
 	p := newPlace(t)
@@ -406,6 +414,7 @@ func (p *place) watcher() int {
 
 // The node, its guard and the watcher are all killed. After the node has restarted, none of the old processes runs.
 func TestNodeAndGuardKilled(t *testing.T) {
+	tier.Real(t)
 	needSetsid(t)
 	t.Parallel()
 	p := newPlace(t)
@@ -431,6 +440,7 @@ func TestNodeAndGuardKilled(t *testing.T) {
 
 // A restarted node kills the tasks of a frozen guard.
 func TestGuardFrozenAtOpen(t *testing.T) {
+	tier.Real(t)
 	needSetsid(t)
 	t.Parallel()
 	p := newPlace(t)
@@ -448,6 +458,7 @@ func TestGuardFrozenAtOpen(t *testing.T) {
 
 // An idle guard exits at once when its node stops cleanly. After a crash of the node it waits a little.
 func TestIdleGuardLeaves(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := newPlace(t)
 	a := newAgent(t, p.dir, "6s")
@@ -460,6 +471,7 @@ func TestIdleGuardLeaves(t *testing.T) {
 
 // An updated binary starts a new guard process. The old guard finishes its tasks and then exits.
 func TestUpgrade(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	spec, out := withOut(b, `echo $$ > "$OUT/pid"; read go < "$OUT/gate"; exit 6`)
@@ -502,6 +514,7 @@ func copyOf(t *testing.T, path, dir string) string {
 
 // While the binary is being replaced, no new guard can start. Tasks then start under the existing guard.
 func TestStartWhileTheBinaryIsReplaced(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t, func(c *Config) { c.Exe = copyOf(t, c.Exe, systemtest.SocketDir(t)) })
 	b.run(command("true"))

@@ -12,10 +12,12 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // The journal contains no boot clock values except the initial kill deadline, which EndOverdue needs.
 func TestNoBootValueOnDisk(t *testing.T) {
+	tier.Real(t)
 	spec := &task.Spec{Stages: []task.StageSpec{{Name: "main", Shards: 1}}}
 	rec, _, err := newRecord(&task.Assignment{Job: "j1", Fence: 9, Checkpoint: &task.Checkpoint{Seq: 1, Data: []byte("large")}}, spec, "nas", "")
 	if err != nil {
@@ -46,6 +48,7 @@ func TestNoBootValueOnDisk(t *testing.T) {
 
 // A task may replace the files that the runner reads with special files.
 func TestSpecialFilesAreNotRead(t *testing.T) {
+	tier.Real(t)
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "d"), 0o700); err != nil {
 		t.Fatal(err)

@@ -19,6 +19,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/taskclient"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // The examples of the manual, word for word.
@@ -37,6 +38,7 @@ n = int(call("GET", "checkpoint") or 0); call("PUT", "checkpoint", str(n + 1))
 `
 
 func TestExamplesOfTheManual(t *testing.T) {
+	tier.Slow(t)
 	needPrograms(t, "curl", "python3")
 	t.Parallel()
 	b := newBench(t)
@@ -229,6 +231,7 @@ func TestTaskInfo(t *testing.T) {
 
 // Each accepted checkpoint is written to the local checkpoint file, where a restarted node finds it.
 func TestCheckpointFileIsUpdated(t *testing.T) {
+	tier.Real(t)
 	needPrograms(t, "curl")
 	t.Parallel()
 	b := newBench(t)
@@ -244,6 +247,7 @@ cat "$LANJOBS_CHECKPOINT"; exit 1`))
 }
 
 func TestProgressIsThrottled(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	ask := b.ask(b.sleeper())
@@ -268,6 +272,7 @@ func TestProgressIsThrottled(t *testing.T) {
 
 // A task's connections to the node are closed when its attempt ends. A task may also remove its socket file.
 func TestConnectionsEndWithTheirAttempt(t *testing.T) {
+	tier.Real(t)
 	needPrograms(t, "curl")
 	t.Parallel()
 	b := newBench(t)
@@ -294,6 +299,7 @@ func TestConnectionsEndWithTheirAttempt(t *testing.T) {
 
 // If the path of the data folder is too long for Unix sockets, the sockets are created in another folder.
 func TestLongDataFolder(t *testing.T) {
+	tier.Real(t)
 	needPrograms(t, "curl")
 	t.Parallel()
 	b := newBench(t, func(c *Config) {

@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/cgroup"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // smallBench has a runner whose guard and tasks share 300 MiB, and whose guard survives a greedy task.
@@ -74,6 +75,7 @@ func addSecondVictim(t *testing.T, group string) {
 }
 
 func TestKillForTheMemoryOfTheMachineIsItsFault(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	b := smallBench(t)
 	const greedy = "dd if=/dev/zero bs=500M count=1"
@@ -105,6 +107,7 @@ func TestKillForTheMemoryOfTheMachineIsItsFault(t *testing.T) {
 
 // Without a second victim, the kernel may kill the guard too. Either way the shard is not blamed, and the machine goes on working.
 func TestGreedyTaskAloneWithItsGuard(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	group := smallGroup(t)
 	b := benchInGroup(t, group)
@@ -126,6 +129,7 @@ func TestGreedyTaskAloneWithItsGuard(t *testing.T) {
 }
 
 func TestOnOOMContinueLetsTheExitCodeCount(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	b := smallBench(t)
 	const fallback = "dd if=/dev/zero bs=500M count=1 || echo frugal"
@@ -152,6 +156,7 @@ func TestOnOOMContinueLetsTheExitCodeCount(t *testing.T) {
 }
 
 func TestGuardWithoutFileDescriptorsIsAFaultOfTheMachine(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	b.run(command("true"))

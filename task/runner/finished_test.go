@@ -8,12 +8,14 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/guard"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // withDefaultGrace gives a job the stop_grace of a file that names none.
 func withDefaultGrace(s *task.StageSpec) { s.Lease = task.DefaultLease(task.DefaultTTL) }
 
 func TestExitCodeZeroAfterAStop(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	const (
 		ready   = `echo > "$OUT/ready"; `
@@ -80,6 +82,7 @@ func TestNothingButZeroAfterALeaveCanCount(t *testing.T) {
 }
 
 func TestNextAfterAStopFinishesNoItem(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	for onStop, wantSteps := range map[task.OnStop]int{"": 1, task.OnStopRerun: 1, task.OnStopTrust: 2} {
@@ -97,6 +100,7 @@ func TestNextAfterAStopFinishesNoItem(t *testing.T) {
 }
 
 func TestReadersOfPipesFinish(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	needPrograms(t, "bash")
 	const slowCopy = `sleep 0.2; cat > "$OUT/copy"`
@@ -125,6 +129,7 @@ func TestReadersOfPipesFinish(t *testing.T) {
 }
 
 func TestAKillIsNotTheEndOfABackgroundPipeline(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	needPrograms(t, "bash")
 	b := newBench(t)
@@ -142,6 +147,7 @@ func TestAKillIsNotTheEndOfABackgroundPipeline(t *testing.T) {
 }
 
 func TestTheCopiesOfZshFinish(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	needPrograms(t, "zsh")
 	b := newBench(t)
@@ -157,6 +163,7 @@ func TestTheCopiesOfZshFinish(t *testing.T) {
 }
 
 func TestAReaderThatDoesNotFinish(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	needPrograms(t, "bash")
 	b := newBench(t)

@@ -17,10 +17,12 @@ import (
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // A guard process that freezes during the handshake must not block the start of the node forever.
 func TestGuardThatStopsInTheMiddleOfAHandshake(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	if err := b.r.Close(); err != nil {
@@ -65,6 +67,7 @@ func TestGuardThatStopsInTheMiddleOfAHandshake(t *testing.T) {
 
 // A machine that is swapping can stall a guard that has just started. That must not cost the task an attempt.
 func TestSlowNewGuardIsNotKilled(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	exe := filepath.Join(t.TempDir(), "lanjobs")
 	mkfifo(t, exe+".out")
@@ -90,6 +93,7 @@ kill -CONT $!
 
 // A restarted node hears the pid of a command that ended long ago. If the guard then dies, that pid says nothing.
 func TestPidOfAnEndedAttemptIsNotKilled(t *testing.T) {
+	tier.Real(t)
 	b, other := newBench(t), exec.Command("sleep", "600")
 	if err := other.Start(); err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func (f *fakeBackend) Next(_ context.Context, _ *task.Assignment, step task.Step) (task.Handout, error) {
@@ -94,6 +95,7 @@ func TestBatchSucceedsOnlyWithAllItems(t *testing.T) {
 }
 
 func TestBatchThatIsToldToStopFinishesItsItemAndMoves(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	x := b.startBatch(func(s *task.StageSpec) {
@@ -117,6 +119,7 @@ func forEveryUser(t *testing.T, exe string) string {
 }
 
 func TestFilesOfItemsComeAndGoOneByOne(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	for _, user := range []string{"", "nobody"} {
 		t.Run(user, func(t *testing.T) {
@@ -150,6 +153,7 @@ func TestFilesOfItemsComeAndGoOneByOne(t *testing.T) {
 }
 
 func TestItemWhoseFileIsAwayIsGivenBack(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t, func(c *Config) {
 		c.Carrier = &carrier{fetch: func(_ context.Context, w *workspace.Workspace) error {

@@ -18,6 +18,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func fenced(n task.Fence) *task.Assignment {
@@ -47,6 +48,7 @@ func (p *place) stopWatcher() {
 
 // Neither node nor guard nor watcher gets to run. The kernel ends all programs of a task, also those in other process groups.
 func TestKernelEndsTasksOfAStalledGuard(t *testing.T) {
+	tier.Slow(t)
 	needPrograms(t, "setsid", "timeout")
 	t.Parallel()
 	p := newPlace(t)
@@ -82,6 +84,7 @@ timeout 300 sh -c "$stay" "$OUT/timeout" &
 
 // The guard has not read the renewal. Its death must not count as a crash, although the node's deadlines are far away.
 func TestStalledGuardLosesARenewedLease(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := newPlace(t)
 	a := newAgent(t, p.dir)
@@ -95,6 +98,7 @@ func TestStalledGuardLosesARenewedLease(t *testing.T) {
 }
 
 func TestStallWithinTheLeaseCostsNoTask(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := newPlace(t)
 	a := newAgent(t, p.dir)
@@ -112,6 +116,7 @@ func TestStallWithinTheLeaseCostsNoTask(t *testing.T) {
 
 // The kernel continues a stopped guard, which ends only the task whose lease ends, and gives it its grace period.
 func TestStoppedGuardContinuesInTime(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := newPlace(t)
 	a := newAgent(t, p.dir)
@@ -134,6 +139,7 @@ func TestStoppedGuardContinuesInTime(t *testing.T) {
 }
 
 func TestFrozenTaskOutlastsItsFirstLease(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p, b := newPlace(t), newBench(t)
 	lease := b.pace(3 * time.Second)
@@ -150,6 +156,7 @@ func TestFrozenTaskOutlastsItsFirstLease(t *testing.T) {
 // A process that was killed but has not ended, as on a share that hangs, must not cost the other tasks. The guard cannot reap a process
 // that is traced.
 func TestKilledTaskDoesNotFireTheKillTimer(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p, b := newPlace(t), newBench(t)
 	other := b.start(p.spec(waiting), far())
@@ -168,6 +175,7 @@ func TestKilledTaskDoesNotFireTheKillTimer(t *testing.T) {
 }
 
 func TestKernelEndsTheTaskOfAnotherUser(t *testing.T) {
+	tier.Slow(t)
 	user, _ := asRoot(t)
 	t.Parallel()
 	p := newPlace(t)
@@ -215,6 +223,7 @@ func refuseTimers(t *testing.T) {
 }
 
 func TestNodeWarnsOfAGuardWithoutTimers(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	const sandboxed = "LANJOBS_TEST_SANDBOXED"
 	if os.Getenv(sandboxed) == "" { // any thread may start the guard, so the test runs in a process of its own

@@ -13,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // attemptFiles lists the files of one attempt, or of all attempts if x is "".
@@ -32,6 +33,7 @@ func (b *bench) attemptFiles(x task.ExecutionID) (out []string) {
 
 // All files of an attempt are removed, whichever shell ran its script.
 func TestAllFilesOfAnAttemptAreRemoved(t *testing.T) {
+	tier.Real(t)
 	needPrograms(t, "python3")
 	t.Parallel()
 	b := newBench(t)
@@ -99,6 +101,7 @@ func TestJournalWithATruncatedRecordIsRemoved(t *testing.T) {
 
 // The attempts of a dead guard end even if its journal cannot be read. Otherwise their leases would be renewed forever.
 func TestGuardDiesAndItsJournalCannotBeRead(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	x := b.start(script("sleep 600"), far())
@@ -122,6 +125,7 @@ func TestGuardDiesAndItsJournalCannotBeRead(t *testing.T) {
 
 // A task's background processes are killed when it ends. Its log mentions this only if there were any.
 func TestProcessesLeftRunningAreNamed(t *testing.T) {
+	tier.Real(t)
 	needSetsid(t)
 	needPrograms(t, "ps")
 	t.Parallel()

@@ -15,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/process"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // service is a program that a test task leaves. For each line on the pipe "ask" it prints to both streams, and then answers in its directory.
@@ -72,6 +73,7 @@ func (b *bench) reopen() {
 }
 
 func TestDisownedProgramsOutliveGuardAndNode(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
 		b := newBench(t, change)
@@ -108,6 +110,7 @@ func TestDisownedProgramsOutliveGuardAndNode(t *testing.T) {
 }
 
 func TestProgramsOutliveOnlyAnAcceptedSuccess(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, end := range map[string]string{
 		"exit code":       "exit 3",
@@ -155,6 +158,7 @@ func (b *bench) onlyGuard() (pid int) {
 }
 
 func TestStoppedTaskWithLeaveRunningDoesNotSucceed(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	spec := script("trap 'exit 0' TERM; sleep 777 & echo started; wait")
@@ -169,6 +173,7 @@ func TestStoppedTaskWithLeaveRunningDoesNotSucceed(t *testing.T) {
 }
 
 func TestExitNamesKilledProgramsButNoHelpers(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	needPrograms(t, "ps", "pgrep")
 	b := newBench(t)

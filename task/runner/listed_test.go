@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/folders/listed"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestShardRunsOnlyOnTheListedFile(t *testing.T) {
@@ -68,6 +69,7 @@ func TestShardRunsOnlyWithTheSameFiles(t *testing.T) {
 }
 
 func TestPreferredFilesAreComparedUntilATaskStarts(t *testing.T) {
+	tier.Real(t)
 	b := newBench(t)
 	spec := job(func(s *task.StageSpec) {
 		s.Run, s.Workdir, s.SameFiles = "true", t.TempDir(), &task.SameFiles{Home: "elsewhere", Preferred: []task.SamePath{{Path: "log", Prints: "AAAA"}}}

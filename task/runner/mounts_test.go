@@ -9,10 +9,12 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // A shard waits for a network share that is not mounted, even though the empty mount point exists.
 func TestEmptyMountPointIsWaitedFor(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	nas := filepath.Join(b.cfg.Dir, "nas")

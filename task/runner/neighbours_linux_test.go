@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/process"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // neighbour is a task that runs until the test lets it end.
@@ -72,6 +73,7 @@ func isAlive(pid int) bool {
 }
 
 func TestAHiddenDaemonEndsWithItsOwnTask(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	needPrograms(t, "setsid")
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -89,6 +91,7 @@ func TestAHiddenDaemonEndsWithItsOwnTask(t *testing.T) {
 }
 
 func TestADaemonOfNoKnownTaskEndsWithTheLastThatMayOwnIt(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	needPrograms(t, "setsid", "prlimit")
 	b := newBench(t, func(c *Config) { c.NoCgroups = true })
@@ -111,6 +114,7 @@ func TestADaemonOfNoKnownTaskEndsWithTheLastThatMayOwnIt(t *testing.T) {
 }
 
 func TestASharedAgentEndsWithTheLastTask(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	needPrograms(t, "setsid")
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -132,6 +136,7 @@ func TestASharedAgentEndsWithTheLastTask(t *testing.T) {
 
 // The guard takes samples of a task's processes, the first after 100 ms. Here they find an agent that does not have its name yet.
 func TestASharedAgentThatStartsSlowlyIsSpared(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	needPrograms(t, "setsid")
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -149,6 +154,7 @@ func TestASharedAgentThatStartsSlowlyIsSpared(t *testing.T) {
 }
 
 func TestAServerThatHasReadItsInputCostsNoWait(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	server := sleepNamed(t, "server")

@@ -9,9 +9,11 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestWatchOfALogEndsWithOutputOrWithTheTask(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	first, second := b.cfg.Dir+"/first", b.cfg.Dir+"/second"

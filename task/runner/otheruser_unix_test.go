@@ -9,10 +9,12 @@ import (
 	"testing"
 
 	"lanjobs/task/runner/process"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // The helper process for another user is restarted if that user kills it. The test runs alone, because it kills all such processes.
 func TestProcessOfAnotherUserIsReplaced(t *testing.T) {
+	tier.Real(t)
 	asRoot(t)
 	b := newBench(t, func(c *Config) { c.RunAs = "nobody" })
 	b.run(script("true"))

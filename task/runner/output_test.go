@@ -12,10 +12,12 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // A task prints quickly to stdout and stderr in turn. Its log is readable both while it runs and afterwards.
 func TestFastOutput(t *testing.T) {
+	tier.Slow(t)
 	needPrograms(t, "python3")
 	b := newBench(t)
 	const lines = 200_000
@@ -117,6 +119,7 @@ func guardMemory(b *bench) int {
 }
 
 func TestReadLogWhileItRuns(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	gate := b.cfg.Dir + "/gate"

@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // logBytes returns how much disk space the log of an attempt takes.
@@ -32,6 +33,7 @@ func (b *bench) untilLogIsFull(x task.ExecutionID) {
 }
 
 func TestTaskWaitsForItsReader(t *testing.T) {
+	tier.Slow(t)
 	b := newBench(t)
 	want := make([]byte, 3*task.MaxLogBytes)
 	_, _ = rand.Read(want)
@@ -56,6 +58,7 @@ func TestTaskWaitsForItsReader(t *testing.T) {
 
 // A task that waits for its reader has not stalled. Its timeout still ends it, and the report does not wait for the reader.
 func TestPausedTaskIsStoppedInTime(t *testing.T) {
+	tier.Real(t)
 	b := newBench(t)
 	stall := task.MillisOf(b.pace(time.Second))
 	began := time.Now()
@@ -71,6 +74,7 @@ func TestPausedTaskIsStoppedInTime(t *testing.T) {
 
 // A filter such as tee may still wait to print when the command ends. It is killed, so the log must not count as complete.
 func TestLogIsNotCompleteIfAPausedProgramIsKilled(t *testing.T) {
+	tier.Real(t)
 	b := newBench(t)
 	gate := filepath.Join(t.TempDir(), "gate")
 	mkfifo(t, gate)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestFailuresOnAMacNameFullDiskAccess(t *testing.T) {
@@ -30,6 +31,7 @@ func TestFailuresOnAMacNameFullDiskAccess(t *testing.T) {
 }
 
 func TestScriptThatCallsApplesStubFailsForItsMachine(t *testing.T) {
+	tier.Real(t)
 	const notice = "xcode-select: note: No developer tools were found, requesting install.\nSee `man xcode-select`."
 	for _, c := range []struct {
 		goos, tail string

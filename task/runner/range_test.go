@@ -13,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/taskclient"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // A task's shard number, item and range come from the leader's assignment, not from the job spec.
@@ -34,6 +35,7 @@ func TestEnvironmentOfAnAssignment(t *testing.T) {
 
 // A task learns that its range has shrunk only from the responses to its own requests. The new range survives a restart of the node.
 func TestRangeOfATask(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	a := b.assignment()

@@ -7,10 +7,13 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // Cleanup removes the user's read-only folders, but not other users' files that were moved into the task's directory.
 func TestCleanupHasOnlyTheRightsOfTheTasksUser(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	nobody, _ := asRoot(t)
 	b := newBench(t, func(c *Config) { c.RunAs = "nobody" })

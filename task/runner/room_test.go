@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // fixedRoom is a Room whose answers never change.
@@ -24,6 +25,7 @@ func (r fixedRoom) Overflowed(context.Context, task.Fence, int64) bool { return 
 func (fixedRoom) Release(task.Fence)                                   {}
 
 func TestFullDiskIsTheFaultOfTheMachine(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	for _, c := range []struct {
 		script string
@@ -47,6 +49,7 @@ func TestFullDiskIsTheFaultOfTheMachine(t *testing.T) {
 }
 
 func TestAttemptThatCannotBePreparedWaitsForRoom(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t, func(cfg *Config) {
 		cfg.Room, cfg.LedgerInDanger = fixedRoom{}, func() bool { return false }

@@ -9,12 +9,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // These tests need /proc and the out-of-memory killer.
 
 // Tasks and the guard process do not inherit the node's protection from the out-of-memory killer.
 func TestOOMScoreIsReset(t *testing.T) {
+	tier.Real(t)
 	const own = "/proc/self/oom_score_adj"
 	before, err := os.ReadFile(own)
 	if err != nil {
@@ -33,6 +35,7 @@ func TestOOMScoreIsReset(t *testing.T) {
 
 // A command that exceeds the memory of its control group is reported as out of memory, not just as killed.
 func TestOutOfMemory(t *testing.T) {
+	tier.Slow(t)
 	needPrograms(t, "python3")
 	t.Parallel()
 	group := filepath.Join("/sys/fs/cgroup/memory", "lanjobs-test-"+itoa(os.Getpid()))
@@ -57,6 +60,7 @@ func TestOutOfMemory(t *testing.T) {
 
 // Each attempt gets a new directory and default signal handlers, and inherits no open files.
 func TestNextAttemptStartsFresh(t *testing.T) {
+	tier.Real(t)
 	inherited, err := unix.Dup(0) // not closed on exec, as a careless parent may leave it
 	if err != nil {
 		t.Fatal(err)

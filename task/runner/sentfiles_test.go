@@ -16,6 +16,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"
 	"lanjobs/task/runner/sent"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // shop is a workdir that several machines share. Its jobs send the file price.sql.
@@ -89,6 +90,7 @@ func (s *shop) wantKept(want ...string) {
 
 // Jobs with new and old versions run on two machines, a user edits the file between them, and some jobs edit it themselves.
 func TestWorkdirKeepsEachFileOfTheUserOnceAndNoneThatWasSent(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -143,6 +145,7 @@ func TestJobThatSendsNewVersionsLeavesOnlyItsFile(t *testing.T) {
 }
 
 func TestFileOfAStoredJobIsTheUsersIfTheJobHasFoundItThere(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	for _, mode := range []uint32{0o644, 0o755} { // with another mode, the job writes the same content anew
 		s := newShop(t, 1)
@@ -162,6 +165,7 @@ func TestFileOfAStoredJobIsTheUsersIfTheJobHasFoundItThere(t *testing.T) {
 }
 
 func TestFileThatAnEarlierReleaseHasSentIsNotKept(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	s := newShop(t, 1)
 	submitted := s.store(s.job("10", "true"))
@@ -176,6 +180,7 @@ func TestFileThatAnEarlierReleaseHasSentIsNotKept(t *testing.T) {
 }
 
 func TestFileThatARunWithoutANodeHasSentIsNotKept(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	s := newShop(t, 1)
 	s.run(s.machines[0], s.job("10", "true"))
@@ -186,6 +191,7 @@ func TestFileThatARunWithoutANodeHasSentIsNotKept(t *testing.T) {
 
 // The task stands in for a person who saves the file while it runs.
 func TestEditDuringATaskStaysOnceATaskHasMadeNone(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	s := newShop(t, 1)
 	for _, script := range []string{"printf monday > price.sql", "true", "printf friday > price.sql", "true"} {
@@ -195,6 +201,7 @@ func TestEditDuringATaskStaysOnceATaskHasMadeNone(t *testing.T) {
 }
 
 func TestShardsAtOnceThatEditTheirFileKeepOneCopy(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	s := newShop(t, 1)
 	b := s.machines[0]
@@ -214,6 +221,7 @@ func TestShardsAtOnceThatEditTheirFileKeepOneCopy(t *testing.T) {
 }
 
 func TestProcessOfAnotherUserKeepsTheFilesOfItsWorkdir(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	nobody, _ := asRoot(t)
 	s := newShop(t, 1, func(c *Config) { c.RunAs = nobody.Name })

@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // setupBench counts how often setup scripts begin. Each adds a line to $RUNS, and can wait for the file $GO.
@@ -106,6 +107,7 @@ func TestSetupRunsOnceForAttemptsThatStartTogether(t *testing.T) {
 }
 
 func TestSetupFolderDependsOnWhatTheScriptGets(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newSetupBench(t, func(c *Config) {
 		c.Carrier = &carrier{fetch: func(_ context.Context, w *workspace.Workspace) error {
@@ -188,6 +190,7 @@ func TestTaskMayUsePlacesThatSetupMakes(t *testing.T) {
 }
 
 func TestFailedSetupEndsTheAttemptsThatWereGrantedBefore(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	spec := b.job(`touch "$LANJOBS_SETUP_DIR/$$"; echo no network; [ -e "$GO" ] || exit 75`, `ls "$LANJOBS_SETUP_DIR" | grep -c .`)
@@ -209,6 +212,7 @@ func TestFailedSetupEndsTheAttemptsThatWereGrantedBefore(t *testing.T) {
 }
 
 func TestMachineThatLacksAProgramRunsNoSetup(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	_, e := b.run(b.job("true", "true", func(s *task.StageSpec) { s.Programs = []string{"no-such-program"} }))
@@ -218,6 +222,7 @@ func TestMachineThatLacksAProgramRunsNoSetup(t *testing.T) {
 }
 
 func TestInterruptedSetupIsMadeAnew(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		interrupt func(setupBench, task.ExecutionID)
@@ -258,6 +263,7 @@ func TestInterruptedSetupIsMadeAnew(t *testing.T) {
 }
 
 func TestWaitingAttemptIsStoppedAloneAndRenewalsReachTheSetup(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	spec := b.job(waitForGo, "echo ran")
@@ -280,6 +286,7 @@ func TestWaitingAttemptIsStoppedAloneAndRenewalsReachTheSetup(t *testing.T) {
 }
 
 func TestSetupDoesNotUseUpTheTimeout(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	_, e := b.run(b.job("sleep 0.3; echo finished", "sleep 60", func(s *task.StageSpec) { s.Timeout, s.StallTimeout = 50, 100 }))
@@ -290,6 +297,7 @@ func TestSetupDoesNotUseUpTheTimeout(t *testing.T) {
 
 // sh remembers where it has found python3 before the environment existed.
 func TestSetupFindsThePythonThatItHasMade(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	fake := "#!/bin/sh\necho system; " + strings.ReplaceAll(installTool, "bin/tool", "bin/python3")
@@ -308,6 +316,7 @@ func TestSetupFindsThePythonThatItHasMade(t *testing.T) {
 }
 
 func TestEachUserHasASetupFolderOfTheirOwn(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	asRoot(t)
 	b := newSetupBench(t, func(c *Config) { c.RunAs, c.AllowUsers = "nobody", []string{"daemon"} })
@@ -328,6 +337,7 @@ func TestEachUserHasASetupFolderOfTheirOwn(t *testing.T) {
 }
 
 func TestSetupFolderOfARunningTaskStaysAfterARestart(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	x := b.start(b.job(installTool, `echo >> "$RUNS"; `+waitForGo+"; tool"), far())
@@ -346,6 +356,7 @@ func TestSetupFolderOfARunningTaskStaysAfterARestart(t *testing.T) {
 }
 
 func TestSetupFollowsMissingWorkdir(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	for missing, want := range map[task.MissingWorkdir]task.End{"": task.EndSetupFailed, task.WorkdirElsewhere: task.EndUnmet, task.WorkdirPrivate: task.EndExited} {

@@ -2,9 +2,14 @@
 
 package runner
 
-import "testing"
+import (
+	"testing"
+
+	"lanjobs/task/system/systemtest/tier"
+)
 
 func TestHandlesSIGTERM(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	for script, want := range map[string]bool{

@@ -3,9 +3,12 @@ package runner
 import (
 	"os"
 	"testing"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestTasksGetTheUsualTimerSlack(t *testing.T) {
+	tier.Real(t)
 	if _, err := os.Stat("/proc/self/timerslack_ns"); err != nil {
 		t.Skip(err)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // enqueue puts an attempt into a slot queue of the given width, where it may wait for so long.
@@ -46,6 +47,7 @@ func (b *bench) untilHanded(x task.ExecutionID) {
 
 // Some tasks print nothing, some a little and some more than a pipe holds. Each fails if another runs beside it.
 func TestSlotQueueRunsOneAfterTheOtherAndKeepsAllOutput(t *testing.T) {
+	tier.Real(t)
 	b, dir := newBench(t), t.TempDir()
 	first := b.blockQueue()
 	sizes := map[task.ExecutionID]int{}
@@ -67,6 +69,7 @@ func TestSlotQueueRunsOneAfterTheOtherAndKeepsAllOutput(t *testing.T) {
 }
 
 func TestAttemptThatWaitsTooLongIsGivenBack(t *testing.T) {
+	tier.Real(t)
 	b, mark := newBench(t), filepath.Join(t.TempDir(), "mark")
 	b.blockQueue()
 	if e := b.exit(b.enqueue(command("touch", mark), 1, 300*time.Millisecond)); !e.NoSlot || e.Outcome.End != task.EndDrained {
@@ -78,6 +81,7 @@ func TestAttemptThatWaitsTooLongIsGivenBack(t *testing.T) {
 }
 
 func TestStoppedAttemptLeavesTheQueueAndFreesNoSlot(t *testing.T) {
+	tier.Real(t)
 	b, mark := newBench(t), filepath.Join(t.TempDir(), "mark")
 	b.blockQueue()
 	stopped, next := b.enqueue(command("touch", mark), 1, time.Hour), b.enqueue(command("touch", mark), 1, time.Hour)
@@ -95,6 +99,7 @@ func TestStoppedAttemptLeavesTheQueueAndFreesNoSlot(t *testing.T) {
 
 // The end of a success may wait for further ones, but not for a long task.
 func TestEndIsToldWhileALongTaskHoldsTheQueue(t *testing.T) {
+	tier.Real(t)
 	b := newBench(t)
 	first := b.blockQueue()
 	short, last := b.enqueue(command("true"), 1, time.Hour), first
@@ -109,6 +114,7 @@ func TestEndIsToldWhileALongTaskHoldsTheQueue(t *testing.T) {
 }
 
 func TestSlotQueueGoesOnAfterARestartOfTheNode(t *testing.T) {
+	tier.Real(t)
 	b := newBench(t)
 	first := b.blockQueue()
 	next := b.enqueue(command("echo", "next"), 1, time.Hour)

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/task/text/duration"
 )
 
@@ -23,6 +24,7 @@ func stalling(text string, after time.Duration) *task.Spec {
 }
 
 func TestSilentAttemptIsStopped(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	after := b.pace(time.Second)
@@ -49,6 +51,7 @@ func TestSilentAttemptIsStopped(t *testing.T) {
 
 // Each kind of activity alone keeps an attempt alive for much longer than stall_timeout.
 func TestSignsOfLife(t *testing.T) {
+	tier.Slow(t)
 	needPrograms(t, "curl")
 	t.Parallel()
 	b := newBench(t)
@@ -71,6 +74,7 @@ func TestSignsOfLife(t *testing.T) {
 
 // The guard process enforces stall_timeout while the node is down, and the restarted node gets the result.
 func TestStallTimeoutAppliesWhileTheNodeIsDown(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	p := newPlace(t)
 	pace := newBench(t).pace(300 * time.Millisecond)
@@ -91,6 +95,7 @@ func TestStallTimeoutAppliesWhileTheNodeIsDown(t *testing.T) {
 
 // Time in which the guard was frozen too does not count as a stall.
 func TestFrozenTimeIsNoStall(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := newPlace(t)
 	pace := newBench(t).pace(1250 * time.Millisecond)

@@ -7,12 +7,14 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // These tests need /proc, and a guard that adopts orphans.
 
 // A daemon is killed with its attempt even if it forks twice, starts a new session and clears its environment.
 func TestHiddenDaemonDiesWithItsAttempt(t *testing.T) {
+	tier.Real(t)
 	needPrograms(t, "setsid")
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -34,6 +36,7 @@ until [ -s "$OUT/ticks" ]; do sleep 0.01; done
 
 // Killing one attempt spares the processes of another, even if the guard has adopted orphans of both.
 func TestDaemonOfAnotherAttemptSurvives(t *testing.T) {
+	tier.Real(t)
 	needPrograms(t, "setsid")
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -62,6 +65,7 @@ read x < "$OUT/gate"`)
 
 // An unrelated process that holds a task's output pipe open delays the attempt's end only briefly. Earlier output is kept.
 func TestUnrelatedProcessHoldsTheOutputPipe(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	spec, out := withOut(b, `echo $$ > "$OUT/pid"; read x < "$OUT/gate"; yes line | head -n 5000; exit 4`)

@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // family is a script that starts three children: a plain one, one that ignores SIGTERM, and one in a new session. All of them keep
@@ -53,6 +54,7 @@ func silent(tb testing.TB, path string) {
 }
 
 func TestTimeoutKillsTheWholeTree(t *testing.T) {
+	tier.Slow(t)
 	needSetsid(t)
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -81,6 +83,7 @@ func TestTimeoutKillsTheWholeTree(t *testing.T) {
 
 // An attempt ends when its main process does, even if child processes remain.
 func TestAttemptEndsWithItsMainProcess(t *testing.T) {
+	tier.Real(t)
 	needSetsid(t)
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -106,6 +109,7 @@ func TestAttemptEndsWithItsMainProcess(t *testing.T) {
 }
 
 func TestStopReasons(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	for _, c := range []struct {
@@ -146,6 +150,7 @@ func TestStopReasons(t *testing.T) {
 }
 
 func TestShorterGraceCounts(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	spec, out := withOut(b, `trap '' TERM; echo > "$OUT/ready"; while :; do sleep 0.01 || :; done`)
@@ -159,6 +164,7 @@ func TestShorterGraceCounts(t *testing.T) {
 }
 
 func TestStopBeforeItStarts(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	b.run(command("true"))
@@ -180,6 +186,7 @@ func TestStopBeforeItStarts(t *testing.T) {
 
 // A task gets SIGTERM at Deadlines.Term and SIGKILL at Deadlines.Kill. A lease renewal postpones both.
 func TestDeadlines(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	b := newBench(t)
 	b.run(command("true"))
@@ -208,6 +215,7 @@ func TestDeadlines(t *testing.T) {
 }
 
 func TestConcurrentAttemptsEndExactlyOnce(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	b := newBench(t)
 	var xs []task.ExecutionID
@@ -234,6 +242,7 @@ func TestConcurrentAttemptsEndExactlyOnce(t *testing.T) {
 
 // When the guard process gets SIGTERM, as at a system shutdown, it stops each task with the grace period of its job.
 func TestSIGTERMToTheGuardStopsAllTasks(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t)
 	spec, out := withOut(b, `trap 'cat "$LANJOBS_STOP"; exit 5' TERM; echo > "$OUT/ready"; while :; do sleep 0.01 || :; done`)

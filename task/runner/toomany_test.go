@@ -10,9 +10,11 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestTaskWithTooManyResultsIsNotRetried(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	tooMany := fmt.Sprintf("seq -f out%%g %d | xargs touch", task.MaxResults+1)
 	for _, c := range []struct {

@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // carrier is a workspace.Carrier of two functions, which may be nil.
@@ -40,6 +41,7 @@ func leaving(pattern, text string) *task.Spec {
 }
 
 func TestOnlyFilesOfTheTaskBecomeResults(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	asRoot(t)
 	var secret string
@@ -69,6 +71,7 @@ func TestOneAlternativeOfARequiredResultMustMatch(t *testing.T) {
 }
 
 func TestNothingIsFetchedWithoutTheProgram(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	b := newBench(t, func(c *Config) {
 		c.Carrier = &carrier{fetch: func(context.Context, *workspace.Workspace) error { return workspace.End(task.EndNoFile, 0, "away") }}
@@ -83,6 +86,7 @@ func TestNothingIsFetchedWithoutTheProgram(t *testing.T) {
 }
 
 func TestCancelStopsTransfers(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	begun := make(chan bool)
 	hang := func(ctx context.Context) error { begun <- true; <-ctx.Done(); return ctx.Err() }
@@ -105,6 +109,7 @@ func TestCancelStopsTransfers(t *testing.T) {
 }
 
 func TestRestartedNodeSavesResultsUnlessTheMachineRebooted(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	begun := make(chan bool)
 	b := newBench(t, func(c *Config) {
@@ -126,6 +131,7 @@ func TestRestartedNodeSavesResultsUnlessTheMachineRebooted(t *testing.T) {
 }
 
 func TestOnlyAHomeThatMustStayAwakeIsAnAnchor(t *testing.T) {
+	tier.Real(t)
 	for _, c := range []struct {
 		spec  *task.Spec
 		offer task.Sum

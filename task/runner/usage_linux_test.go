@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // These tests need the counters in /proc.
@@ -12,6 +13,7 @@ import (
 const burn = `sh -c 'until read -r s < /proc/$$/stat; set -- $s; [ $((${14} + ${15})) -ge 20 ]; do :; done'`
 
 func TestUsageIsThatOfTheTaskAlone(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
 		b := newBench(t, change)
@@ -27,6 +29,7 @@ func TestUsageIsThatOfTheTaskAlone(t *testing.T) {
 }
 
 func TestMovedTaskReportsTheUsageOfAllItsProcesses(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const hold = `hold() { dd if=/dev/zero bs=40M count=1 | { head -c1 >/dev/null; echo full > "$OUT/$1"; sleep 600; }; }; `
 	bothWays(t, func(t *testing.T, change func(*Config)) {

@@ -10,9 +10,11 @@ import (
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestAttemptThatMovesBeforeItsStartReportsOnlyItsDownload(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	fetched := task.Transfer{Bytes: 1, Took: 2, Rate: 3}
 	var b *bench
@@ -35,6 +37,7 @@ func TestAttemptThatMovesBeforeItsStartReportsOnlyItsDownload(t *testing.T) {
 }
 
 func TestOlderGuardGivesOnlyTheRunTime(t *testing.T) {
+	tier.Real(t)
 	for ran, want := range map[task.Millis]task.Millis{0: 1, 70: 70} {
 		if u := new(Runner).usageOf(&attempt{record: &record{}}, &guard.Exit{Began: true, RunMillis: ran}); u != (task.Usage{Run: want}) {
 			t.Errorf("%+v", u)

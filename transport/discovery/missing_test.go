@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/memnet"
 )
@@ -77,6 +78,7 @@ func TestGossipFindsMachinesThatAllMoved(t *testing.T) {
 }
 
 func TestCompleteClusterSendsNoQueries(t *testing.T) {
+	tier.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()

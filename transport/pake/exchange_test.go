@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"lanjobs/task/system/systemtest/property"
 )
 
 func terms(code string) Terms {
@@ -157,7 +159,7 @@ func TestInvalidKeySharesAreRefused(t *testing.T) {
 
 // Both sides derive the same keys if and only if their code, channel and claim are equal.
 func TestAgreement(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	property.Check(t, func(rt *rapid.T) {
 		text := rapid.SliceOfN(rapid.Byte(), 0, 200)
 		draw := func(name string) []byte { return text.Draw(rt, name) }
 		a := Terms{Code: draw("code"), Channel: draw("channel"), Session: draw("session")}

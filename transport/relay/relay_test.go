@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/memnet"
@@ -195,6 +196,7 @@ func (l *lan) allSee(m *machine, want Port) {
 }
 
 func TestMembersWithoutAnOpenPortAreReachedAtOnce(t *testing.T) {
+	tier.Slow(t)
 	for _, w := range []wall{drop, reject, nat, mute} {
 		play(t, []wall{none, w, w}, func(l *lan, m []*machine) {
 			l.allSee(m[0], Open)
@@ -239,6 +241,7 @@ func TestFirewallComesAndGoesBesideABlockedMember(t *testing.T) {
 }
 
 func TestAnotherRelayTakesOver(t *testing.T) {
+	tier.Slow(t)
 	for _, fault := range []func(*memnet.Network, task.NodeID){(*memnet.Network).BlackHole, (*memnet.Network).Kill, (*memnet.Network).Freeze} {
 		play(t, []wall{drop, drop, none, none}, func(l *lan, m []*machine) {
 			fault(l.net, m[0].detours(m[1].id)[0])
@@ -351,6 +354,7 @@ func TestDetourAuthenticatesBothEnds(t *testing.T) {
 }
 
 func TestRelayedConnectionsAreLimitedAndDelayNoOther(t *testing.T) {
+	tier.Slow(t)
 	play(t, []wall{none, drop, drop}, func(l *lan, m []*machine) {
 		lease, oldest := l.talk(m[1], m[0], 0), l.talk(m[1], m[2], 0)
 		go l.talk(m[1], m[2], 0).Write(make([]byte, 8<<20)) // nobody reads the echo

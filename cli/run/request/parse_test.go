@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/command"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // typedAt is the environment of the person who types a line. A launcher has none of its variables.
@@ -91,6 +92,7 @@ func randomLine(random *rand.Rand) (words []string) {
 // Args repeats the words of the line. So this shows that they mean the same without the person's variables, and not what they mean:
 // flags_test.go does that.
 func TestParsingTheArgumentsOfARequestGivesTheSameRequest(t *testing.T) {
+	tier.Slow(t)
 	random := rand.New(rand.NewPCG(51, 1))
 	valid, scheduled := 0, 0
 	for range 10_000 {

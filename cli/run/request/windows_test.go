@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestWindowsPathsBecomePatterns(t *testing.T) {
@@ -18,6 +19,7 @@ func TestWindowsPathsBecomePatterns(t *testing.T) {
 }
 
 func TestPowerShellKeepsOnlyQuotedPlaceholders(t *testing.T) {
+	tier.Real(t)
 	systemtest.NeedUnixPrograms(t, "pwsh", "printf")
 	words := func(line string) []string {
 		out, err := exec.Command("pwsh", "-NoProfile", "-Command", `& (Get-Command printf -CommandType Application)[0] '%s\n' `+line).Output()

@@ -21,6 +21,7 @@ import (
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/format/legacy"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // These tests hold the two promises of docs/reference/releases.md against what earlier versions wrote (testdata/compat/README.md). They only read
@@ -272,6 +273,7 @@ func filesIn(t *testing.T, dir string) map[string]string {
 }
 
 func TestLegacyFolderIsLeftUntouched(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	d := harness.NewDesk(t, "lanjobs")
 	unpack(d, legacy.Commit, "log.zip", "data")

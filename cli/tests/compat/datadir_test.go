@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/folders/datadir"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func putMine(d *harness.Desk, folder string, names ...string) {
@@ -66,6 +67,7 @@ func TestNamesThatANodeWritesAreListed(t *testing.T) {
 }
 
 func TestNewFolderWithForeignFilesIsRefused(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	backup, _ := filepath.Abs(filepath.Join(harness.CompatDir, harness.Releases(t)[0], "home.backup"))
 	for _, foreign := range []string{"runner/bin/tool", "identity.json"} {
@@ -95,6 +97,7 @@ func TestNewFolderWithForeignFilesIsRefused(t *testing.T) {
 }
 
 func TestUsedFolderLosesNoForeignFile(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	d := harness.NewDesk(t, "lanjobs")
 	releases := harness.Releases(t)

@@ -24,6 +24,7 @@ import (
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/origin"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 const (
@@ -72,6 +73,7 @@ func releasesFrom(t *testing.T, first string) []string {
 
 // The lines of a release that were typed with --sync find their work done, in a folder that has moved since.
 func TestSyncedFoldersOfReleasesStayDone(t *testing.T) {
+	tier.Slow(t)
 	harness.EachCommit(t, releasesFrom(t, firstWithSync), func(t *testing.T, commit string) {
 		for _, line := range frozenSyncLines(t, commit) {
 			if line.Schedule != "" {
@@ -91,6 +93,7 @@ func TestSyncedFoldersOfReleasesStayDone(t *testing.T) {
 // The schedules that a release has stored find their work done. 0.6.0 left --name out of what it stored, so the record of a named
 // schedule has the name of the program.
 func TestScheduledLinesOfReleasesStayDone(t *testing.T) {
+	tier.Slow(t)
 	harness.EachCommit(t, releasesFrom(t, firstWithSync), func(t *testing.T, commit string) {
 		root := unpackSyncFolders(t, commit)
 		systemtest.Symlink(t, root, claimPlace(t, commit)) // a schedule stores the path of its folder

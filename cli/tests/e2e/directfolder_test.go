@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // folderLine is a line for lanjobs, and one that does the same directly. $B is the folder of the machine b.
@@ -75,6 +77,7 @@ var folderLines = []folderLine{
 
 // A line gives what it gives without lanjobs, although b has other files under the same names or lacks the folder.
 func TestProcAnotherFolderChangesNoResult(t *testing.T) {
+	tier.Long(t) // other tests check the same with other lines
 	t.Parallel()
 	m := machinesApart(t)
 	other := otherFiles(partFiles())

@@ -17,6 +17,7 @@ import (
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/runner/container/podmantest"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // These tests cause a fault, follow the fix that lanjobs doctor names, and see the check pass. The fixes that need systemd are in make vm.
@@ -205,6 +206,7 @@ func TestNetDoctorAcceptsATunnelThatTheMembersUse(t *testing.T) {
 }
 
 func TestProcDoctorCuresDifferentVersions(t *testing.T) {
+	tier.Long(t) // it varies TestProcUpgradeWorkersFirst
 	t.Parallel()
 	l := harness.NewLab(t)
 	old := harness.Release(t, harness.Newest(t))

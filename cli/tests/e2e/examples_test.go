@@ -15,10 +15,12 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // TestProcSources runs the example as a new user does, and compares its result with a count of its own.
 func TestProcSources(t *testing.T) {
+	tier.Long(t) // other steps of CI check the same
 	t.Parallel()
 	for _, tool := range []string{"sha256sum", "xargs", "awk"} {
 		if _, err := exec.LookPath(tool); err != nil {
@@ -64,6 +66,7 @@ func TestProcTaskProtocol(t *testing.T) {
 }
 
 func TestProcTaskProtocolInGo(t *testing.T) {
+	tier.Long(t)
 	runProtocolExamples(t, map[string]string{"go": "go"})
 }
 

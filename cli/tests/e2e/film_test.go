@@ -11,6 +11,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // filmDesk returns a machine without a node, on which a video lies.
@@ -35,9 +36,9 @@ func (s source) line() []string {
 	return line
 }
 
-// chosenSources returns all sources, or with -short one for each of the beginnings of a name.
+// chosenSources returns all sources, or below the tier slow one for each of the beginnings of a name.
 func chosenSources(t *testing.T, short ...string) (chosen []source) {
-	if !testing.Short() {
+	if tier.PlaysSlow() {
 		return sources
 	}
 	for _, name := range short {
@@ -66,6 +67,7 @@ func TestProcFilmIsThatOfADirectEncode(t *testing.T) {
 }
 
 func TestProcFilmOfAnotherKindBecomesMKV(t *testing.T) {
+	tier.Long(t)
 	s := source{in: "in.webm", out: "in-small.mkv", script: `ff $(pic 1) $(tone 1) -c:v libvpx -b:v 1M -c:a libvorbis "$1"`}
 	d := filmDesk(t, s)
 	d.Must("run", "film", s.in, "crf=10")
@@ -74,6 +76,7 @@ func TestProcFilmOfAnotherKindBecomesMKV(t *testing.T) {
 
 // ffmpeg 5 drops this in a direct encode.
 func TestProcFilmKeepsTheBrightnessOfHDR(t *testing.T) {
+	tier.Long(t)
 	s := source{in: "in.mkv", out: "in-small.mkv", script: `ff $(pic 2) -pix_fmt yuv420p10le -c:v libx265 -preset ultrafast \
 		-x265-params 'log-level=error:master-display=G(13250,34500)B(7500,3000)R(34000,16000)WP(15635,16450)L(10000000,1):max-cll=1000,400' "$1"`}
 	d := filmDesk(t, s)
@@ -87,6 +90,7 @@ func TestProcFilmKeepsTheBrightnessOfHDR(t *testing.T) {
 }
 
 func TestProcFilmRefusesBeforeItEncodes(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	for _, s := range []source{
 		{name: "text", in: "in.mp4", out: "out.mp4", says: "is not a video", script: `echo hello >"$1"`},

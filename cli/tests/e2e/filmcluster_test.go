@@ -19,6 +19,7 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // longFilm has parts enough for several machines.
@@ -81,6 +82,7 @@ func partsOn(l *harness.Lab, asked *harness.Member) map[string]int {
 }
 
 func TestProcFilmLosesOnlyThePartsOfALostMachine(t *testing.T) {
+	tier.Long(t)
 	l := filmLab(t, longFilm, "a", "b", "c")
 	lost := l.Others(l.Leader())[0]
 	home := l.Others(lost)[0]
@@ -110,6 +112,7 @@ func TestProcFilmLosesOnlyThePartsOfALostMachine(t *testing.T) {
 }
 
 func TestProcFilmAvoidsAnFFmpegWithoutTheCodec(t *testing.T) {
+	tier.Long(t)
 	const lacking = `for word; do shift; [ "$word" = libx264 ] && word=libx26; set -- "$@" "$word"; done
 		case "$*" in *-encoders*) $real "$@" | grep -v libx264; exit; esac
 		exec $real "$@"`
@@ -127,6 +130,7 @@ func TestProcFilmAvoidsAnFFmpegWithoutTheCodec(t *testing.T) {
 }
 
 func TestProcFilmCutsForItsMachines(t *testing.T) {
+	tier.Long(t)
 	s := source{in: "in.mkv", script: `ff $(pic 130 25 16x16) -c:v libx264 -preset ultrafast "$1"`}
 	l := filmLab(t, s, "a", "b")
 	a := l.Node("a")

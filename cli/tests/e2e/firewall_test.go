@@ -10,10 +10,12 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // Two machines that let no connection in exchange files and output, get the log and an upgrade, and get no vote.
 func TestNetMembersNeedNoOpenPort(t *testing.T) {
+	tier.Long(t) // chaos or cli/tests/compat checks the same
 	t.Parallel()
 	l, w := harness.LAN(t)
 	newer := l.Program(repo.Root, "90.1.0")

@@ -17,6 +17,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -163,6 +164,7 @@ tar -czf files.tgz in lib; api jobs -F job=@job.yaml -F tar=@files.tgz`)
 
 // TestProcAPIPageUnderAnOldLeader follows docs/guides/http-api.md at the only machine of today's version.
 func TestProcAPIPageUnderAnOldLeader(t *testing.T) {
+	tier.Long(t) // it varies TestProcUpgradeWorkersFirst
 	needHTTPPrograms(t)
 	harness.EachCommit(t, harness.Mixing(t), func(t *testing.T, commit string) {
 		l := harness.NewLab(t)

@@ -20,6 +20,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // terminal runs lines as a person types them, in the folder of a test.
@@ -74,6 +75,7 @@ func (s *terminal) usesLanjobs(commit string) {
 }
 
 func TestProcInstallFromGit(t *testing.T) {
+	tier.Long(t) // it builds the program again
 	t.Parallel()
 	s := &terminal{Lab: harness.NewLab(t)}
 	prefix := filepath.Join(s.Dir, "my programs")
@@ -106,6 +108,7 @@ func TestProcInstallFromGit(t *testing.T) {
 type packageManager struct{ program, install, upgrade, remove string }
 
 func TestProcInstallPackages(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	if os.Getuid() != 0 {
 		t.Skip("needs root")

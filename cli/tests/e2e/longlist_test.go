@@ -11,10 +11,12 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // The list needs longer to reach the voters than Raft waits for one entry.
 func TestNetMillionLinesOnASlowLinkAtDefaultTempo(t *testing.T) {
+	tier.Long(t) // other steps of CI check the same
 	l, w := harness.LAN(t)
 	w.Cluster()
 	leader := l.Leader()

@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // TestNetWorkerCut: a worker that loses the network stops its shard before the lease ends. Another machine continues from the last
@@ -243,6 +244,7 @@ func movesOnce(l *harness.Lab, job string, ttl time.Duration) {
 
 // TestNetWallClocks: wall clocks that differ by days, or change while a node runs, change no decision.
 func TestNetWallClocks(t *testing.T) {
+	tier.Long(t) // chaos or cli/tests/compat checks the same
 	t.Parallel()
 	l, w := harness.LAN(t)
 	skew := buildSkew(t, l.Dir)

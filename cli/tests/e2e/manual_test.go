@@ -18,6 +18,7 @@ import (
 	"lanjobs/cli/tests/manual"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // TestNetExamplesOfTheManual follows each page on a new cluster of mini, nas and pc. The reader sits at mini. Every example must succeed,
@@ -25,7 +26,10 @@ import (
 func TestNetExamplesOfTheManual(t *testing.T) { followPages(t) }
 
 // TestNetSlowExamplesOfTheManual does the same with the examples that take too long for CI.
-func TestNetSlowExamplesOfTheManual(t *testing.T) { followPages(t) }
+func TestNetSlowExamplesOfTheManual(t *testing.T) {
+	tier.Long(t) // these examples are slow, or need sudo, a server or an image
+	followPages(t)
+}
 
 // ownValues has, for each page, pairs of a word and of what the reader writes in its place.
 var ownValues = map[string][]string{

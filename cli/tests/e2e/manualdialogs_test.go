@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/tests/harness"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 const (
@@ -73,6 +74,7 @@ func (u userTerminal) seesDashboard(link string) {
 }
 
 func TestNetCopiedDiskAsInTheGuide(t *testing.T) {
+	tier.Long(t) // these examples are slow, or need sudo, a server or an image
 	t.Parallel()
 	example := ownExamples(t)
 	l, w := harness.LAN(t)
@@ -93,6 +95,7 @@ func TestNetCopiedDiskAsInTheGuide(t *testing.T) {
 
 // The variables of make restrict it to one system, and give the new program a higher version.
 func TestProcUpgradeGuide(t *testing.T) {
+	tier.Long(t) // these examples are slow, or need sudo, a server or an image
 	t.Parallel()
 	example := ownExamples(t)
 	s := &terminal{Lab: harness.NewLab(t)}

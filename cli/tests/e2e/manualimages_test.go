@@ -12,6 +12,7 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/runner/container/podmantest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // terminalWithPodman returns root's terminal in the network of a machine, from which no registry can be reached.
@@ -32,6 +33,7 @@ func (s *terminal) imitateImage(name string, scripts map[string]string) {
 }
 
 func TestNetContainersGuide(t *testing.T) {
+	tier.Long(t) // these examples are slow, or need sudo, a server or an image
 	t.Parallel()
 	example := ownExamples(t)
 	l, w := harness.LAN(t)
@@ -56,6 +58,7 @@ func TestNetContainersGuide(t *testing.T) {
 
 // The page says that Podman takes the same commands. The base image is an imitation, whose apt-get does nothing.
 func TestNetDockerAsInTheGuide(t *testing.T) {
+	tier.Long(t) // these examples are slow, or need sudo, a server or an image
 	t.Parallel()
 	example := ownExamples(t)
 	l, w := harness.LAN(t)

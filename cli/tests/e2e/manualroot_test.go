@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // This file runs the examples of the manual that need root. testdata/machine.sh keeps their changes away from the host.
@@ -36,6 +37,7 @@ func machinesWithSudo(t *testing.T, names ...string) (*harness.Lab, map[string]u
 const installForAll = "sudo install /mnt/lanjobs /usr/local/bin/; "
 
 func TestNetInstallGuide(t *testing.T) {
+	tier.Long(t) // these examples are slow, or need sudo, a server or an image
 	example := ownExamples(t)
 	l, terminals := machinesWithSudo(t, "mini", "pc", "nas")
 	mini, pc, nas := terminals["mini"], terminals["pc"], terminals["nas"]
@@ -67,6 +69,7 @@ func TestNetInstallGuide(t *testing.T) {
 }
 
 func TestNetTasksOfAnotherUserAsInTheGuide(t *testing.T) {
+	tier.Long(t) // these examples are slow, or need sudo, a server or an image
 	example := ownExamples(t)
 	_, terminals := machinesWithSudo(t, "mini", "pc")
 	mini, pc := terminals["mini"], terminals["pc"]
@@ -79,6 +82,7 @@ func TestNetTasksOfAnotherUserAsInTheGuide(t *testing.T) {
 
 // The node only pretends to set alarms.
 func TestNetWakeGuide(t *testing.T) {
+	tier.Long(t) // these examples are slow, or need sudo, a server or an image
 	example := ownExamples(t)
 	_, terminals := machinesWithSudo(t, "pc")
 	pc := terminals["pc"]
@@ -88,6 +92,7 @@ func TestNetWakeGuide(t *testing.T) {
 }
 
 func TestNetUpdateAndRebootAsInTheGuide(t *testing.T) {
+	tier.Long(t) // these examples are slow, or need sudo, a server or an image
 	example := ownExamples(t)
 	_, terminals := machinesWithSudo(t, "mini", "nas")
 	mini, nas := terminals["mini"], terminals["nas"]
@@ -105,6 +110,7 @@ func TestNetUpdateAndRebootAsInTheGuide(t *testing.T) {
 }
 
 func TestNetPrometheusGuide(t *testing.T) {
+	tier.Long(t) // these examples are slow, or need sudo, a server or an image
 	systemtest.NeedPrograms(t, "prometheus")
 	example := ownExamples(t)
 	l, terminals := machinesWithSudo(t, "nas", "monitor")
@@ -141,6 +147,7 @@ func (d dialog) logIn() {
 }
 
 func TestNetExamplesWithSSH(t *testing.T) {
+	tier.Long(t) // these examples are slow, or need sudo, a server or an image
 	example := ownExamples(t)
 	l, terminals := machinesWithSudo(t, "mini", "nas", "server")
 	mini, nas, server := terminals["mini"], terminals["nas"], terminals["server"]

@@ -23,6 +23,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // A line keeps its meaning: it prints the same, leaves the same files and has the same exit code as with each release. What differs on
@@ -32,14 +33,14 @@ func TestProcLinesKeepTheirMeaning(t *testing.T) {
 	commits := harness.Releases(t)
 	generated, usualSeeds := generatedLines(commits)
 	const sampleStep = 3
-	lines := sampleIfShort(append(linesOfReleases(t, commits), generated...), sampleStep)
-	compareWithReleases(t, commits, lines, usualSeeds && !testing.Short())
+	lines := sampleLines(append(linesOfReleases(t, commits), generated...), sampleStep)
+	compareWithReleases(t, commits, lines, usualSeeds && tier.PlaysSlow())
 }
 
-// sampleIfShort returns one line in step with -short, and otherwise all.
-func sampleIfShort(all []shellLine, step int) (lines []shellLine) {
+// sampleLines returns one line in step below the tier slow, and otherwise all.
+func sampleLines(all []shellLine, step int) (lines []shellLine) {
 	for i, line := range all {
-		if !testing.Short() || i%step == 0 {
+		if tier.PlaysSlow() || i%step == 0 {
 			lines = append(lines, line)
 		}
 	}
@@ -58,7 +59,7 @@ func compareWithReleases(t *testing.T, commits []string, lines []shellLine, allL
 	today := resultsOf(t, todaysName, exe, lines)
 	found := map[string]*lineDifference{}
 	for i, commit := range commits {
-		if testing.Short() && commit != harness.Newest(t) {
+		if !tier.PlaysSlow() && commit != harness.Newest(t) {
 			forgetRelease(listed, commit)
 			continue
 		}

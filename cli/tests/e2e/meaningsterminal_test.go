@@ -26,7 +26,7 @@ func TestProcLinesKeepTheirMeaningAtATerminal(t *testing.T) {
 	const sampleStep = 16
 	commits := harness.Releases(t)
 	generated, _ := generatedLines(commits)
-	lines := append(linesWithQuestions(commits), sampleIfShort(append(linesOfReleases(t, commits), generated...), sampleStep)...)
+	lines := append(linesWithQuestions(commits), sampleLines(append(linesOfReleases(t, commits), generated...), sampleStep)...)
 	for i := range lines {
 		lines[i].atTerminal = true
 	}

@@ -23,6 +23,7 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 const submitButton = "#job-form button.main"
@@ -53,6 +54,7 @@ func (b *tab) jobOfPage() string {
 
 // A person drops a video on the recipe's form, corrects a value, watches the job, plays the result and downloads it.
 func TestProcFilmFromABrowser(t *testing.T) {
+	tier.Long(t)
 	if _, err := exec.LookPath("ffmpeg"); err != nil {
 		t.Skip("needs ffmpeg")
 	}

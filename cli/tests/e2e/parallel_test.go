@@ -20,6 +20,7 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func needParallel(t *testing.T) {
@@ -52,6 +53,7 @@ func typeLine(l *harness.Lab, n *harness.Member, dir, line string) *typed {
 
 // TestProcParallelPage runs each pair of lines in docs/guides/run.md, on two machines, and compares what they print and leave.
 func TestProcParallelPage(t *testing.T) {
+	tier.Long(t) // other tests check the same with other lines
 	t.Parallel()
 	needParallel(t)
 	_, section, _ := strings.Cut(repo.ReadText(t, repo.Root+"/docs/guides/run.md"), "\n## Coming from GNU parallel or xargs\n")
@@ -110,6 +112,7 @@ printf 'end %s' $1
 
 // TestProcKeepOrderEqualsParallel: a machine loses its processes and all its logs in the middle of the job.
 func TestProcKeepOrderEqualsParallel(t *testing.T) {
+	tier.Long(t) // other tests check the same with other lines
 	t.Parallel()
 	needParallel(t)
 	m := machinesApart(t)

@@ -17,6 +17,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/format/legacy"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // clusterOf starts the voters a, b and c with an earlier version, and with its commands.
@@ -39,6 +40,7 @@ func TestProcUpgradeWorkersFirst(t *testing.T) {
 
 // TestProcUpgradeLeaderFirst: the leader is first, and each agent is stopped. Running tasks are returned with their last checkpoint.
 func TestProcUpgradeLeaderFirst(t *testing.T) {
+	tier.Long(t) // it varies TestProcUpgradeWorkersFirst
 	harness.EachCommit(t, harness.Mixing(t), func(t *testing.T, commit string) { rollingUpgrade(t, harness.Release(t, commit), syscall.SIGTERM) })
 }
 

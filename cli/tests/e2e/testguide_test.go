@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // suite is a small project for a line of docs/guides/tests.md.
@@ -44,6 +45,7 @@ func TestProcTestGuideWithPytest(t *testing.T) {
 }
 
 func TestProcTestGuideWithGo(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	goGreenRedGreen(t, suite{
 		program: "go", source: "tax/tax.go", item: "shop/tax", report: "cover/shop/tax.out",

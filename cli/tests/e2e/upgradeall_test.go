@@ -14,10 +14,12 @@ import (
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // A broken program is rolled back, and a good one reaches all machines. Their tasks and the processes that a service manager watches stay.
 func TestProcUpgradeAllMachines(t *testing.T) {
+	tier.Long(t) // it builds the program again
 	t.Parallel()
 	l := harness.NewLab(t)
 	broken, good := l.Program("testdata/badprogram", "90.0.0"), l.Program(repo.Root, "90.1.0")

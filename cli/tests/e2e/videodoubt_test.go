@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/spec/runline"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 var printedCommand = regexp.MustCompile(`(?m)(?:` + string(report.RedoDoubtful+"|"+report.AcceptCut) + `): lanjobs (.*)$`)
@@ -72,6 +73,7 @@ func TestProcVideoLosesNothingInAFolderThatFFmpegHasBegun(t *testing.T) {
 }
 
 func TestProcVideoComparesAResultWithEachKindOfOriginal(t *testing.T) {
+	tier.Long(t)
 	d := filmDesk(t, source{in: "V", script: `mkdir V S; ff $(pic 3) $(tone 3) $h264 clip.mov
 		ff -i clip.mov -c copy mkv.mkv -c copy ts.ts -c copy flv.flv avi.avi wmv.wmv vob.vob -c copy -live 1 live.mkv \
 			-c copy -movflags frag_keyframe+empty_moov fragments.mp4 -c copy whole.out.mp4 -c copy -t 2 short.out.mp4

@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestProcVideoKeepsAFolderConverted(t *testing.T) {
@@ -41,6 +42,7 @@ func TestProcVideoKeepsAFolderConverted(t *testing.T) {
 }
 
 func TestProcVideoEncodesAnOrdinaryClipWithOneFFmpeg(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	for _, s := range sources {
 		if !strings.HasPrefix(s.name, "a phone") && !strings.HasPrefix(s.name, "a clip") && !strings.HasPrefix(s.name, "HDR") {
@@ -65,6 +67,7 @@ func TestProcVideoChecksAClipToo(t *testing.T) {
 }
 
 func TestProcVideoOnAScheduleConvertsWhatArrives(t *testing.T) {
+	tier.Long(t)
 	systemtest.NeedPrograms(t, "ffmpeg", "ffprobe")
 	l := newScheduleLab(t)
 	name := l.schedule("video", "in", "output=Small", "preset=veryfast", "crf=10")

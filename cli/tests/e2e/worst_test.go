@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -148,6 +149,7 @@ func TestProcTwoRecoveries(t *testing.T) {
 // TestProcOldMembersAllAtOnce: a cluster is restored on a new machine, and its old members are switched on at the same time. They elect a
 // leader of the old generation, learn of the new one, and join it.
 func TestProcOldMembersAllAtOnce(t *testing.T) {
+	tier.Long(t) // chaos or cli/tests/compat checks the same
 	t.Parallel()
 	l := harness.Cluster(t)
 	old := []*harness.Member{l.Nodes[0], l.Nodes[1], l.Nodes[2]}
@@ -184,6 +186,7 @@ func TestProcOldMembersAllAtOnce(t *testing.T) {
 // TestProcRestore: a backup restores the cluster on a machine that was never a member. It is refused while the cluster works, and on a
 // machine with a node. Old members return by themselves. One that joined after the backup does not, and says so. Fences grow.
 func TestProcRestore(t *testing.T) {
+	tier.Long(t) // chaos or cli/tests/compat checks the same
 	t.Parallel()
 	l := harness.Cluster(t)
 	a, b, c := l.Nodes[0], l.Nodes[1], l.Nodes[2]

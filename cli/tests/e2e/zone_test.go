@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // zoneFile returns a time zone whose clocks show 02:00 at a given moment and are changed by some seconds right then, in the format of RFC
@@ -37,6 +38,7 @@ func zoneFile(at time.Time, change int32) []byte {
 // TestProcClocksChange: nodes run in time zones whose clocks change. A run in the skipped hour starts right after it, and a run of every
 // minute is not affected.
 func TestProcClocksChange(t *testing.T) {
+	tier.Long(t) // other steps of CI check the same
 	t.Parallel()
 	l := harness.NewLab(t)
 	zones := filepath.Join(l.Dir, "zones", "Made")

@@ -56,8 +56,7 @@ if grep -q 'shoutrrr v0.17.0' go.mod; then
 fi
 go build -mod=mod -buildvcs=false -ldflags "-s -w -X main.version=$1" -o bin/lanjobs .`
 
-// Release builds a commit once for all tests. The program calls itself by the commit. With -short, it skips the test if LeftOut
-// says so.
+// Release builds a commit once for all tests. The program calls itself by the commit. It skips the test if LeftOut says so.
 func Release(t *testing.T, commit string) Build {
 	t.Helper()
 	skipIfLeftOut(t, commit)

@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/tests/repo"
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 const (
@@ -72,17 +73,17 @@ func LevelOf(t *testing.T, commit string) int {
 	return answers.Status.Level
 }
 
-// LeftOut reports whether -short leaves out the program of a commit, because each has to be built. It keeps the newest release, and the newest
-// from which an upgrade raises the level. These are often the same.
+// LeftOut reports whether the tier leaves out a release, because each takes time. The tiers below slow keep the newest release, and the
+// newest from which an upgrade raises the level. These are often the same.
 func LeftOut(t *testing.T, commit string) bool {
 	isKept := commit == Newest(t) || commit == NewestBelow(t, fsm.Level)
-	return testing.Short() && !isKept
+	return !tier.PlaysSlow() && !isKept
 }
 
 func skipIfLeftOut(t *testing.T, commit string) {
 	t.Helper()
 	if LeftOut(t, commit) {
-		t.Skip("-short leaves out older releases")
+		tier.Slow(t)
 	}
 }
 

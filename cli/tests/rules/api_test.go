@@ -15,10 +15,12 @@ import (
 
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // Commands and pages name an endpoint of package apitype, so that the compiler checks their types. Help texts may mention a path.
 func TestCallersUseEndpoints(t *testing.T) {
+	tier.Slow(t)
 	route := regexp.MustCompile(`^.([A-Z]+ |%s|https?://[^/ ]*)?/(v1|healthz|readyz)\b`)
 	wildcards := wildcardsOfEndpoints(t)
 	for _, p := range packages(t) {
@@ -75,6 +77,7 @@ func callOfAt(n ast.Node) (endpoint string, values int) {
 
 // The test adds a file to package api, and expects an error in exactly the lines that are marked as wrong.
 func TestWrongTypesDoNotCompile(t *testing.T) {
+	tier.Slow(t)
 	systemtest.NeedPrograms(t, "go")
 	source, _ := filepath.Abs("testdata/wrongtypes.go")
 	overlay, _ := json.Marshal(map[string]any{"Replace": map[string]string{"node/api/wrongtypes.go": source}})

@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/screen"
 	"lanjobs/task/spec/runline"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/task/text/paste"
 )
 
@@ -100,6 +101,7 @@ func show(command string, columns int, language string) map[string]string {
 }
 
 func TestEveryPrintedCommandCanBePasted(t *testing.T) {
+	tier.Slow(t)
 	all := printedCommands(t)
 	t.Run("screen", func(t *testing.T) {
 		for i, p := range all {

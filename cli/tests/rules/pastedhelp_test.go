@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/task/text/paste"
 )
 
@@ -100,6 +101,7 @@ func sortedCalls(calls string) []string {
 
 // Each example runs whole in both shells, with recorders in the place of its programs.
 func TestPowerShellRunsTheHelpAsBashDoes(t *testing.T) {
+	tier.Real(t)
 	systemtest.NeedPrograms(t, "bash")
 	examples, folder := helpExamples(t), withRecorders(t)
 	var forBash strings.Builder

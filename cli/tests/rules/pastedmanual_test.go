@@ -16,6 +16,7 @@ import (
 
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/task/text/paste"
 )
 
@@ -226,6 +227,7 @@ func printedScripts(t *testing.T) (all []example) {
 
 // No program of an example runs. The shells parse each example whole, and then give each of its commands to the stand-in.
 func TestExamplesMeanTheSameInBashAndZsh(t *testing.T) {
+	tier.Real(t)
 	systemtest.NeedPrograms(t, "bash", "zsh")
 	var commands []example
 	var typed strings.Builder
@@ -273,6 +275,7 @@ func TestExamplesMeanTheSameInBashAndZsh(t *testing.T) {
 
 // A Mac's zsh has not loaded the completion system, unless its owner has asked for it.
 func TestCompletionLoadsIntoABareZsh(t *testing.T) {
+	tier.Slow(t)
 	systemtest.NeedPrograms(t, "zsh")
 	script, err := filepath.Abs(filepath.Join(repo.Root, "cli/completion/zsh"))
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/task/text/paste"
 )
 
@@ -52,6 +53,7 @@ func typeIntoPowerShell(t *testing.T, folder, prelude string, lines []string) []
 const printWords = `printf '%s\000' `
 
 func TestPowerShellPassesOnEveryWord(t *testing.T) {
+	tier.Real(t)
 	var lines []string
 	for _, value := range awkwardOnWindows {
 		lines = append(lines, printWords+paste.PowerShell.Join([]string{value, "--", value, "next word"}))
@@ -66,6 +68,7 @@ func TestPowerShellPassesOnEveryWord(t *testing.T) {
 // No PowerShell for Linux passes words on as 5.1 does, not even with the value Legacy (issue 26432 of github.com/PowerShell/PowerShell).
 // So the real one only reads the words here, and a model passes them on.
 func TestPowerShell5PassesOnEveryWord(t *testing.T) {
+	tier.Real(t)
 	const prelude = `$PSNativeCommandArgumentPassing = 'Legacy'; function show { [Console]::Write($args[0]) }`
 	var values, lines []string
 	for _, value := range awkwardOnWindows {
@@ -133,6 +136,7 @@ func argumentsOnWindows(line string) (words []string) {
 }
 
 func TestPowerShellLoopsOverEveryFile(t *testing.T) {
+	tier.Real(t)
 	files := []string{"a.mov", "My Film [2024].mov", "Anna’s $5, 100%.mov", `.\in\b.mov`}
 	loop := paste.Plain(paste.PowerShell.ForEach(files, printWords+`input="$f"`))
 	want := "input=" + strings.Join(files, "\x00input=") + "\x00"
@@ -142,6 +146,7 @@ func TestPowerShellLoopsOverEveryFile(t *testing.T) {
 }
 
 func TestPowerShellChangesFolderAndVariable(t *testing.T) {
+	tier.Real(t)
 	top := t.TempDir()
 	const folder = "Anna’s [2024] $videos"
 	if err := os.MkdirAll(filepath.Join(top, folder, "inside"), 0o700); err != nil {

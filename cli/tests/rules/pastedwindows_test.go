@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"lanjobs/task/spec/runline"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/task/text/paste"
 )
 
@@ -70,6 +71,7 @@ func TestCommandsForWindowsNeedNeitherUnixNorPowerShell7(t *testing.T) {
 
 // No command runs. PowerShell passes on the words of a simple one, and only parses the others.
 func TestPowerShellReadsEveryPrintedCommand(t *testing.T) {
+	tier.Real(t)
 	const standIn = "STAND_IN"
 	var lines, wants, places []string
 	seen := map[string]bool{}

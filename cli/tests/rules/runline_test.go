@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/tests/repo"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // sourcesIn returns the Go files in some folders and below them, by path. It leaves out tests.
@@ -55,6 +56,7 @@ func TestOnlyTheParserKnowsTheFlagsOfRun(t *testing.T) {
 // A field is used if another package of cli/run reads it, itself or through functions of package request. The parser does not count,
 // although it reads fields to check them.
 func TestEveryFieldOfARunRequestIsUsed(t *testing.T) {
+	tier.Slow(t)
 	code := checkRun(t)
 	request := code.checked["lanjobs/cli/run/request"]
 	parse := request.Scope().Lookup("read")

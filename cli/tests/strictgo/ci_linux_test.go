@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // fakeSteps replaces .ci/steps.sh. Its go builds a strictgo whose "finish" fails in the step lazy.
@@ -25,6 +27,7 @@ step-endless() { sleep 1000; }
 `
 
 func TestCIFailsIfAnyStepFails(t *testing.T) {
+	tier.Slow(t)
 	if _, err := exec.LookPath("bash"); err != nil {
 		t.Skip(err)
 	}

@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // Each case is a step "unit" that runs the real go test on testdata/sample.
 func TestStep(t *testing.T) {
+	tier.Slow(t)
 	systemtest.NeedPrograms(t, "go")
 	for _, c := range []struct {
 		name, list, pattern, says string

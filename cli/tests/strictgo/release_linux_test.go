@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // fakeReleaseSteps replaces .ci/steps.sh. Each step writes its name to $PLAYED. The step $FAILS fails, the step $STOPS gets a Ctrl-C,
@@ -38,6 +39,7 @@ step-vm() {
 `
 
 func TestReleaseCheckContinuesWhereItStopped(t *testing.T) {
+	tier.Slow(t)
 	systemtest.NeedPrograms(t, "bash", "git", "setsid")
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt) // otherwise the scripts would ignore Ctrl-C if this test has been started in the background

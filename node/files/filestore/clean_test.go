@@ -11,11 +11,13 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // TestCleanUpKeepsWhatIsNeeded checks random operations against a model. The leader may be absent or deposed, and other operations run while
 // its response is in transit.
 func TestCleanUpKeepsWhatIsNeeded(t *testing.T) {
+	tier.Slow(t)
 	deleted := 0
 	for seed := range uint64(30) {
 		random, clock := rand.New(rand.NewPCG(seed, 0)), &handClock{}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // handClock moves only when a test says so.
@@ -55,6 +56,7 @@ func put(s *Store, content string, upTo int) error {
 }
 
 func TestFileIsStoredOnlyWithTheRightChecksum(t *testing.T) {
+	tier.Slow(t)
 	content := "begin" + string(zeros[:]) + string(zeros[5:]) + "middle" + string(zeros[6:]) + string(zeros[:])
 	sum := SumOfText(content)
 	for _, cut := range []int{3, 2 * blockSize, len(content) - 1} {

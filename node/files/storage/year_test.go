@@ -12,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 const (
@@ -151,9 +152,10 @@ func (h *household) levels() map[string]int64 {
 // TestSchedulesLevelOff plays a year with LANJOBS_SEEDS (make sim), and otherwise until two periods can be compared. With -v it prints the
 // levels of DESIGN.md.
 func TestSchedulesLevelOff(t *testing.T) {
+	tier.Long(t)
 	systemtest.SkipUnderWine(t, "needs many minutes for the files of 40,000 runs")
 	days := fillDays + 2*periodDays
-	if os.Getenv("LANJOBS_SEEDS") != "" {
+	if tier.AskedSeeds() > 0 {
 		days = 365
 	}
 	h := newHousehold(t)

@@ -12,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/task/system/fsync/fsynctest"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -32,6 +33,7 @@ func (m macs) confirmed(step string, id task.NodeID, files []task.File) {
 }
 
 func TestMacFlushesOnceForFilesThatAreConfirmedTogether(t *testing.T) {
+	tier.Slow(t)
 	onLAN(t, "ab", func(t *testing.T, l *lan) {
 		a := l.machines["a"]
 		m := macs{fsynctest.Use(t, a.dir, l.machines["b"].dir), l}

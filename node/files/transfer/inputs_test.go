@@ -15,6 +15,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func (l *lan) sentOnce() {
@@ -25,6 +26,7 @@ func (l *lan) sentOnce() {
 }
 
 func TestDownloadContinuesFromAnotherMachine(t *testing.T) {
+	tier.Slow(t)
 	for _, silently := range []bool{false, true} {
 		onLAN(t, "abc", func(t *testing.T, l *lan) {
 			l.store("film", film, "a", "b")
@@ -46,6 +48,7 @@ func TestDownloadContinuesFromAnotherMachine(t *testing.T) {
 }
 
 func TestShardsOfOneMachineShareADownload(t *testing.T) {
+	tier.Slow(t)
 	onLAN(t, "ab", func(t *testing.T, l *lan) {
 		for i := range maxPieces + 2 {
 			l.store(fmt.Sprint("small/", i), strings.Repeat("x", i), "a")
@@ -61,6 +64,7 @@ func TestShardsOfOneMachineShareADownload(t *testing.T) {
 }
 
 func TestNineMachinesAreServedInFourRounds(t *testing.T) {
+	tier.Slow(t)
 	onLAN(t, "abcdefghij", func(t *testing.T, l *lan) {
 		l.store("film", film, "a")
 		begin := time.Now()

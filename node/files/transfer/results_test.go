@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -28,6 +29,7 @@ func (l *lan) save() (copies []task.NodeID, err error) {
 
 // At each step of saving a result, the test switches off the machine that ran the task or the one that gets the second copy.
 func TestAcceptedResultIsOnTwoMachines(t *testing.T) {
+	tier.Slow(t)
 	for _, lost := range []task.NodeID{"a", "b"} {
 		for _, ms := range []time.Duration{0, 15, 35, 55, 2000, 3800, 3820, 3840, 3860, 9000} {
 			onLAN(t, "abc", func(t *testing.T, l *lan) {
@@ -121,6 +123,7 @@ func TestFailedTaskMayLeaveNoFile(t *testing.T) {
 }
 
 func TestOnlyLargeResultsOnTheAnchorDoNotWaitForASlowCopy(t *testing.T) {
+	tier.Slow(t)
 	onLAN(t, "ab", func(t *testing.T, l *lan) {
 		a := l.machines["a"]
 		go a.Run(t.Context())

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -58,6 +59,7 @@ func (l *lan) produce(id task.NodeID, fence task.Fence, size int) error {
 }
 
 func TestResultsOfTenDisksPassThrough(t *testing.T) {
+	tier.Slow(t)
 	for _, letters := range []string{"a", "abc"} {
 		onLAN(t, letters, func(t *testing.T, l *lan) {
 			l.smallDisks()

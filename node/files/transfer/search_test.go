@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // inRoom runs a test with the machines m00, m01 and so on. The first one leads.
@@ -69,6 +70,7 @@ func (l *lan) holdersOf(f task.File) []task.NodeID {
 }
 
 func TestHundredMachinesAskOnlyAFewForFiles(t *testing.T) {
+	tier.Slow(t)
 	inRoom(t, 100, func(t *testing.T, l *lan) {
 		mustFetch := func(id task.NodeID) {
 			if err := l.fetches(id); err != nil {
@@ -104,6 +106,7 @@ func TestHundredMachinesAskOnlyAFewForFiles(t *testing.T) {
 }
 
 func TestIdleMachinesWatchOnlyTheirPartners(t *testing.T) {
+	tier.Slow(t)
 	inRoom(t, 100, func(t *testing.T, l *lan) {
 		var files []task.File // one for each pair of machines, which know nothing of each other, as after a restart
 		for i := range 50 {

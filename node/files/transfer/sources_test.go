@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestSlowSourceIsUsedOnlyIfNoOtherHasTheFile(t *testing.T) {
@@ -49,6 +50,7 @@ func (l *lan) spread(to []task.NodeID) float64 {
 }
 
 func TestLargeFileSpreadsAmongHundredMachines(t *testing.T) {
+	tier.Slow(t)
 	inRoom(t, 100, func(t *testing.T, l *lan) {
 		rounds := l.spread(l.ids)
 		if rounds > 13 || l.dials.Load() > 400 { // seven rounds are the least

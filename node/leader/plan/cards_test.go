@@ -10,6 +10,7 @@ import (
 	"lanjobs/node/leader/plan"
 	"lanjobs/node/leader/plan/plantest"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // withCards returns a machine with 16 slots, and GPUs of the given sizes in GiB.
@@ -257,7 +258,7 @@ func TestQueueLimitPerMachine(t *testing.T) {
 // Each plan is accepted whole, no GPU stands idle while all jobs wait, and every job ends.
 func TestRandomJobsOnCardsAllEnd(t *testing.T) {
 	for seed := range int64(plantest.Seeds(40)) {
-		r := rand.New(rand.NewSource(seed + plantest.FirstSeed()))
+		r := rand.New(rand.NewSource(seed + tier.FirstSeed()))
 		f := newFarm(t, withCards("leader", 8), withCards("pc", 12, 6), withCards("nas"), withCards("other"))
 		f.apply(&fsm.SetNode{Node: "other", Action: fsm.NodeLabel, Labels: []task.KV{{Name: "gpu", Value: "true"}}},
 			&fsm.SetQueue{Name: "default", Balance: &task.Balances[r.Intn(len(task.Balances))], PerMachine: new(r.Intn(2) * 3)})
@@ -284,11 +285,12 @@ func TestRandomJobsOnCardsAllEnd(t *testing.T) {
 // The machines sleep, crash and come back with other GPUs, while leaders change. The sim fails if the processes that act on a GPU
 // have more than all of it.
 func TestCardsAreNeverOverusedWhateverHappens(t *testing.T) {
+	tier.Slow(t)
 	shared := 0
 	for seed := range int64(plantest.Seeds(30)) {
 		stages := []task.StageSpec{plantest.Stage("a", 6, 5000), plantest.Stage("b", 3, 5000), plantest.Stage("c", 4, 5000)}
 		stages[0].Resources.MilliGPU, stages[1].Resources.MilliGPU, stages[2].Resources.GPUMemoryMB = 400, 1000, 5<<10
-		s := newSim(seed+plantest.FirstSeed(), rough, 2, stages...)
+		s := newSim(seed+tier.FirstSeed(), rough, 2, stages...)
 		for _, m := range s.machines {
 			m.slots, m.cards = 4, [][]task.GPU{withCards("m", 12).GPUs, withCards("m", 8).GPUs, withCards("m", 12, 6).GPUs}
 			m.start()

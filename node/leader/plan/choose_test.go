@@ -10,6 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/leader/plan"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 var (
@@ -73,6 +74,7 @@ func overHouseholds(t *testing.T, ratio func(r *rand.Rand) float64) (median, p95
 }
 
 func TestHouseholdsComeCloseToAGoodPlan(t *testing.T) {
+	tier.Slow(t)
 	for name, prepare := range map[string]func(*testing.T, []computer) *household{
 		"first job":         func(t *testing.T, cs []computer) *household { return newHousehold(t, cs...) },
 		"known work":        func(t *testing.T, cs []computer) *household { return newHousehold(t, cs...).practise() },
@@ -90,6 +92,7 @@ func TestHouseholdsComeCloseToAGoodPlan(t *testing.T) {
 }
 
 func TestKnownWorkIsNoSlowerThanOnTheBestMachine(t *testing.T) {
+	tier.Slow(t)
 	overHouseholds(t, func(r *rand.Rand) float64 {
 		h, job := newHousehold(t, disguised(randomHousehold(r)...)...).practise(), randomFiles(r, 0)
 		took := h.run(job)
@@ -100,6 +103,7 @@ func TestKnownWorkIsNoSlowerThanOnTheBestMachine(t *testing.T) {
 }
 
 func TestSizesThatSayNothingDoNoHarm(t *testing.T) {
+	tier.Slow(t)
 	median, p95 := overHouseholds(t, func(r *rand.Rand) float64 {
 		h := newHousehold(t, randomHousehold(r)...)
 		list := func(n int) chore {
@@ -174,6 +178,7 @@ func TestNoShardStarvesForAnEstimate(t *testing.T) {
 }
 
 func TestSeveralJobsCountEachOthersWork(t *testing.T) {
+	tier.Slow(t)
 	median, p95 := overHouseholds(t, func(r *rand.Rand) float64 {
 		h := newHousehold(t, randomHousehold(r)...).practise()
 		var all chore
@@ -258,6 +263,7 @@ func TestPreferAndOtherStrategiesIgnoreSpeed(t *testing.T) {
 
 // Each task could use all cores of its machine, as a video encoder does.
 func TestTasksThatShareTheCoresUseTheSummedSpeed(t *testing.T) {
+	tier.Slow(t)
 	for _, cores := range [][]float64{{1.5, 0.25}, {1, 0.5, 0.25}, {8, 4, 2}, {12, 2}} {
 		for _, parts := range []int{1, 12, 36, 100} {
 			var computers []computer

@@ -9,6 +9,7 @@ import (
 	"lanjobs/node/leader/plan"
 	"lanjobs/node/leader/plan/plantest"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // kinds returns what Explain says, by machine ("" = about all).
@@ -137,7 +138,7 @@ func TestFollowerExplainsFromLedger(t *testing.T) {
 func TestExplainAndPlaceAgree(t *testing.T) {
 	taken, kept := 0, 0
 	for seed := range int64(plantest.Seeds(300)) {
-		seed += plantest.FirstSeed()
+		seed += tier.FirstSeed()
 		r := rand.New(rand.NewSource(seed))
 		b := newBoard(t, plantest.Node("leader"), big("a"), plantest.Node("b", task.KV{Name: "ssd", Value: "true"}), big("c"))
 		b.queue("default", task.Balances[r.Intn(len(task.Balances))], r.Intn(3)*4)

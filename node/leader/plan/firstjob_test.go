@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // misjudged returns a random household in which each probe is too high or too low by a factor of up to most.
@@ -28,6 +29,7 @@ func heavierItems(r *rand.Rand) (c chore) {
 }
 
 func TestFirstJobsOfMisjudgedHouseholds(t *testing.T) {
+	tier.Long(t)
 	files := func(r *rand.Rand) chore { return randomFiles(r, 0.2) }
 	for _, c := range []struct {
 		name        string

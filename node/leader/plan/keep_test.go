@@ -10,6 +10,7 @@ import (
 	"lanjobs/node/leader/plan"
 	"lanjobs/node/leader/plan/plantest"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 const gib = 1 << 10
@@ -72,7 +73,7 @@ func TestLargeJobsDoNotStarveForAnyResource(t *testing.T) {
 	const patience = 3*longestTask + 2*loadLag
 	waited := 0
 	for seed := range int64(plantest.Seeds(60)) {
-		seed += plantest.FirstSeed()
+		seed += tier.FirstSeed()
 		r := rand.New(rand.NewSource(seed))
 		pick := func(choices ...int) int { return choices[r.Intn(len(choices))] }
 		var nodes []task.NodeInfo
@@ -157,6 +158,7 @@ func TestNoRoomIsKeptBesideTheJobsOwnShard(t *testing.T) {
 }
 
 func TestNoRoomIsKeptWhileOtherProgramsAreInTheWay(t *testing.T) {
+	tier.Slow(t)
 	for name, resources := range map[string][2]task.Resources{
 		"processors": {{MilliCPU: 12_000}, {}},
 		"memory":     {{MemoryMB: 12 * gib}, {MemoryMB: gib}},

@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/node/leader/plan"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestSlowLinkCostsAtMostSeconds(t *testing.T) {
@@ -77,6 +78,7 @@ func TestMachineThatWasSlowGetsAnotherChance(t *testing.T) {
 
 // Speeds, links and leaders change all the time, so that the estimates are always wrong.
 func TestNothingMovesBackAndForth(t *testing.T) {
+	tier.Long(t)
 	moves := 0
 	for seed := range uint64(100) {
 		r := rand.New(rand.NewPCG(seed, 1))
@@ -112,6 +114,7 @@ func TestNothingMovesBackAndForth(t *testing.T) {
 
 // The API asks without the leader's Memory, and on a member that hears no heartbeats.
 func TestEstimatesCanBeReadAtAnyTime(t *testing.T) {
+	tier.Slow(t)
 	kinds := []func(*task.Spec){
 		moving,
 		func(s *task.Spec) { s.Stages[0].Resources.MilliCPU = 1500 },

@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/node/leader/plan"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func memoryBoard(t *testing.T, peakMB func(shard int) int, ids ...string) *listBoard {
@@ -17,6 +18,7 @@ func memoryBoard(t *testing.T, peakMB func(shard int) int, ids ...string) *listB
 }
 
 func TestOnlyTasksThatFitNowhereFail(t *testing.T) {
+	tier.Slow(t)
 	for seed := range uint64(150) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		ids := []string{"nas", "mini", "pc"}[:1+r.IntN(3)]

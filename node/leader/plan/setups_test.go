@@ -8,6 +8,7 @@ import (
 	"lanjobs/node/leader/plan"
 	"lanjobs/node/leader/plan/plantest"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // setupBoard runs job j, whose stage has a setup script, on machines a, b and c.
@@ -68,6 +69,7 @@ func TestShardsAvoidAMachineWhoseSetupFails(t *testing.T) {
 }
 
 func TestMachineTriesItsSetupAgainWhileOthersWork(t *testing.T) {
+	tier.Slow(t)
 	b := newSetupBoard(t, func(s *task.StageSpec) { s.Shards = 6000 }, "b")
 	b.run(fsm.SetupAgain)
 	if b.rounds["b"] != 3 {

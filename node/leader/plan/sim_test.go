@@ -10,6 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/leader/plan/plantest"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // The simulation runs the real ledger and the real plan with model machines in true time, single-threaded and seeded: same
@@ -148,7 +149,7 @@ var rough = faults{drift: 0.1, loss: 0.15, sleep: 0.3, crash: 0.1, leader: 0.7}
 func TestNoTwoProcessesActOnAShardWhateverHappens(t *testing.T) {
 	moved := 0
 	for seed := range int64(plantest.Seeds(400)) {
-		seed += plantest.FirstSeed()
+		seed += tier.FirstSeed()
 		ttl := []task.Millis{2000, 5000, 10000, 60000}[seed%4]
 		s := newSim(seed, rough, 3, plantest.Stage("a", 4, ttl), plantest.Stage("b", 2, ttl, "a"))
 		if broken := s.run(300_000, 3_600_000); broken != "" {
@@ -166,9 +167,10 @@ func TestNoTwoProcessesActOnAShardWhateverHappens(t *testing.T) {
 
 // The steps between two checkpoints take up to 100 s, so the leases grow and shrink again.
 func TestAutomaticLeasesKeepOneProcessPerShard(t *testing.T) {
+	tier.Slow(t)
 	moved := 0
 	for seed := range int64(plantest.Seeds(30)) {
-		seed += plantest.FirstSeed()
+		seed += tier.FirstSeed()
 		st := plantest.Stage("a", 4, 0)
 		st.Lease = task.AutoLease()
 		s := newSim(seed, rough, 3, st)
@@ -187,6 +189,7 @@ func TestAutomaticLeasesKeepOneProcessPerShard(t *testing.T) {
 }
 
 func TestWithoutFaultsNothingExpiresInTenHours(t *testing.T) {
+	tier.Long(t)
 	for _, leader := range []float64{0, 0.01} { // without and with occasional leader changes
 		auto := plantest.Stage("b", 10, 0)
 		auto.Lease = task.AutoLease()
@@ -206,6 +209,7 @@ func TestWithoutFaultsNothingExpiresInTenHours(t *testing.T) {
 
 // The simulation must detect workers with deliberate lease bugs. Otherwise the tests above prove nothing.
 func TestSimulationDetectsWorkerLeaseBugs(t *testing.T) {
+	tier.Slow(t)
 	for name, f := range map[string]faults{
 		"counts from the answer": {drift: 0.1, loss: 0.15, sleep: 0.6, leader: 0.7, fromReply: true},
 		"believes 1.3 TTL":       {drift: 0.1, loss: 0.3, sleep: 0.3, leader: 0.7, share: 1.3},

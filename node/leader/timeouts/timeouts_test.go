@@ -9,6 +9,7 @@ import (
 	"lanjobs/node/leader/plan/plantest"
 	"lanjobs/node/leader/timeouts"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // viewOf returns the view of the leader "a", with every machine asking for work.
@@ -73,6 +74,7 @@ func TestFailFastStopsTheRest(t *testing.T) {
 }
 
 func TestOldJobsAreCollectedByAgeAndByNumber(t *testing.T) {
+	tier.Slow(t)
 	s := plantest.NewLedger(t, plantest.Node("a"))
 	n := task.MaxFinishedJobs + 10
 	for i := range n {

@@ -13,6 +13,7 @@ import (
 	"lanjobs/node/leader/timetable"
 	"lanjobs/task"
 	"lanjobs/task/policy/schedule"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // Every planned time starts one run, also with another time zone than that of the machines and with elections in between.
@@ -140,7 +141,7 @@ func TestRunsDoNotOverlap(t *testing.T) {
 // Despite elections, lost entries and wrong clocks, no run starts twice. The schedule returns to normal once the clocks are right.
 func TestSchedulesUnderRandomLeaders(t *testing.T) {
 	for seed := range int64(plantest.Seeds(60)) {
-		seed += plantest.FirstSeed()
+		seed += tier.FirstSeed()
 		r := rand.New(rand.NewSource(seed))
 		o := newOffice(t, "2026-10-24T20:00:00Z")
 		o.lost = func() bool { return r.Intn(10) == 0 }
@@ -181,6 +182,7 @@ func TestSchedulesUnderRandomLeaders(t *testing.T) {
 
 // The only machine's clock is wrong for a while. Afterwards every planned run has happened exactly once, either early, late or on time.
 func TestWrongClockLosesNoRun(t *testing.T) {
+	tier.Slow(t)
 	const day = 24 * time.Hour
 	for _, off := range []time.Duration{time.Minute, time.Hour, 2 * time.Hour, day, 400 * day, -time.Hour, -day, -400 * day} {
 		for _, lasts := range []time.Duration{6 * time.Second, 30 * time.Second, 50 * time.Minute} {

@@ -12,6 +12,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/machine/upgrade"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 var (
@@ -46,6 +47,7 @@ func TestMachinesUpgradeOneAtATimeAndTheLeaderLast(t *testing.T) {
 }
 
 func TestABrokenProgramIsRolledBackAndStopsTheUpgrade(t *testing.T) {
+	tier.Slow(t)
 	for f, says := range map[fault]string{
 		mute: "does not run there", exits: "did not come up (exits", hangs: "did not come up within 60 s", crashes: "came up, and then ended (crashes",
 		freezes: "came up, and then hung", isolated: "did not work with the cluster for 60 s", unhealthy: "(gets no log entries)",
@@ -111,6 +113,7 @@ func TestAProgramThatIsNotWhatItShouldBeRestartsNothing(t *testing.T) {
 
 // Each step takes at least a second, and the cuts cover the whole upgrade of a machine.
 func TestPowerCutAtEveryStep(t *testing.T) {
+	tier.Slow(t)
 	for _, f := range []fault{"", crashes} {
 		for at := 4500 * time.Millisecond; at < 16*time.Second; at += time.Second {
 			t.Run(fmt.Sprint(f, at), func(t *testing.T) {

@@ -3,9 +3,7 @@ package alerts
 import (
 	"fmt"
 	"math/rand"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +11,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/leader/plan"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // classroom is an office whose PCs are switched off and on. It has a leader while a majority of the voters is on.
@@ -125,10 +124,7 @@ func (c *classroom) expectAtMost(messages int, when string) {
 }
 
 func TestARoomIsOneMessage(t *testing.T) {
-	seeds, err := strconv.Atoi(os.Getenv("LANJOBS_SEEDS"))
-	if err != nil {
-		seeds = 3
-	}
+	seeds := tier.Seeds(3)
 	for _, room := range []struct {
 		name                   string
 		hasServer, serverLeads bool

@@ -11,6 +11,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/leader/failing"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // submit submits a job that is named like its id without the digits.
@@ -59,6 +60,7 @@ func (o *office) later(c fsm.Command) func() { return func() { o.do(c) } }
 
 // Each rule opens only its own alert, and closes it when the problem is fixed.
 func TestRulesOpenAndClose(t *testing.T) {
+	tier.Slow(t)
 	const day = 24 * time.Hour
 	for _, c := range []struct {
 		open  string

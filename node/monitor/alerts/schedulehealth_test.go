@@ -9,6 +9,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/leader/plan/plantest"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 var overlaps = []task.Overlap{task.OverlapSkip, task.OverlapQueue, task.OverlapReplace, task.OverlapAllow}
@@ -57,7 +58,7 @@ type story struct {
 // eachStory plays every trouble with every overlap setting. The seed chooses the rest.
 func eachStory(t *testing.T, play func(*story)) {
 	for seed := range int64(max(plantest.Seeds(0), len(troubles)*len(overlaps))) {
-		seed += plantest.FirstSeed()
+		seed += tier.FirstSeed()
 		overlap, trouble := overlaps[int(seed)%len(overlaps)], int(seed)/len(overlaps)%len(troubles)
 		t.Run(fmt.Sprint(seed, " ", overlap, " ", troubles[trouble].name), func(t *testing.T) {
 			s := &story{home: newHome(t, 2*time.Minute), random: rand.New(rand.NewPCG(uint64(seed), 0)), trouble: trouble}
@@ -105,6 +106,7 @@ func TestScheduleSucceedsOrSaysSo(t *testing.T) {
 }
 
 func TestResolvedMeansEnded(t *testing.T) {
+	tier.Slow(t)
 	eachStory(t, func(s *story) {
 		end := troubles[s.trouble].begin(s.home)
 		s.live(s.patience())
@@ -136,6 +138,7 @@ func TestResolvedMeansEnded(t *testing.T) {
 }
 
 func TestOneScheduleCannotStopAnother(t *testing.T) {
+	tier.Slow(t)
 	eachStory(t, func(s *story) {
 		troubles[s.trouble].begin(s.home)
 		if !s.s.Nodes.Get("nas").Online {
@@ -149,11 +152,9 @@ func TestOneScheduleCannotStopAnother(t *testing.T) {
 }
 
 func TestHealthyMonthSendsNothing(t *testing.T) {
+	tier.Slow(t)
 	h := newHome(t, 30*time.Minute)
 	days := 30
-	if testing.Short() {
-		days = 8
-	}
 	for _, overlap := range overlaps {
 		h.schedule("sync-"+string(overlap), "laptop", 3*time.Hour, overlap)
 		h.runs("sync-"+string(overlap), program{takes: 30 * time.Minute})
@@ -166,7 +167,7 @@ func TestHealthyMonthSendsNothing(t *testing.T) {
 	h.runs("photos", program{takes: 20 * time.Hour, reports: forever})
 	h.schedule("documents", "laptop", 24*time.Hour, task.OverlapSkip)
 	h.runs("documents", program{takes: 16 * time.Hour}) // in silence, and over a night
-	random := rand.New(rand.NewPCG(uint64(plantest.FirstSeed()), 0))
+	random := rand.New(rand.NewPCG(uint64(tier.FirstSeed()), 0))
 	for day := range days {
 		if day == 2 {
 			h.runs("photos", program{})

@@ -178,7 +178,7 @@ func TestSilentMailServerIsHungUpOn(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	ended := make(chan error, 1)
 	server := serve(t, func(c net.Conn) {
-		_ = c.SetDeadline(time.Now().Add(5 * time.Second))
+		_ = c.SetDeadline(time.Now().Add(time.Minute))
 		_, _ = io.WriteString(c, "220 hello\r\n")
 		_, _ = textproto.NewConn(c).ReadLine()
 		cancel(context.DeadlineExceeded)

@@ -19,6 +19,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // realServer is a server program that listens on two ports of loopback. The second port speaks TLS, with a self-signed certificate.
@@ -93,6 +95,7 @@ func (r *realServer) start(t *testing.T, args string) {
 }
 
 func TestRealNtfy(t *testing.T) {
+	tier.Real(t)
 	r := newRealServer(t, "ntfy")
 	r.write(t, "server.yml", `{listen-http: "{plain}", listen-https: "{secure}", key-file: "{dir}/key.pem", cert-file: "{dir}/cert.pem"}`)
 	r.start(t, "serve --config {dir}/server.yml")
@@ -156,6 +159,7 @@ login:
 `
 
 func TestRealMailServer(t *testing.T) {
+	tier.Real(t)
 	if os.Geteuid() != 0 {
 		t.Skip("only root may start Exim as a server")
 	}

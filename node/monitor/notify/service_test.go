@@ -108,7 +108,7 @@ func TestMQTTConnectionsAreClosed(t *testing.T) {
 	var published atomic.Int32
 	ended := make(chan bool, 2*messages) // for each connection, whether the client has said goodbye
 	broker := serve(t, func(c net.Conn) {
-		_ = c.SetDeadline(time.Now().Add(5 * time.Second))
+		_ = c.SetDeadline(time.Now().Add(time.Minute))
 		for in := bufio.NewReader(c); ; {
 			first, err := in.ReadByte()
 			if err != nil || first>>4 == disconnect {

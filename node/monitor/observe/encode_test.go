@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/property"
 )
 
 func TestLineOfAnEvent(t *testing.T) {
@@ -31,7 +32,7 @@ func TestLineOfAnEvent(t *testing.T) {
 // A field that is added to task.Event fails this test until lineEncoder writes it.
 func TestLineEqualsEncodingJSON(t *testing.T) {
 	var lines lineEncoder
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		e := rapid.Make[task.Event]().Draw(t, "event")
 		e.Kind = cmp.Or(e.Kind, EventGap)
 		line := struct {

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/node/raft/raftstore"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/memnet"
 	"lanjobs/transport/raftnet"
@@ -64,6 +65,7 @@ func writeLog(t *testing.T, dir string, machine raft.FSM, limits logLimits, entr
 }
 
 func TestLogIsBoundedInBytes(t *testing.T) {
+	tier.Slow(t)
 	for name, c := range map[string]struct{ snapshot, least, most uint64 }{
 		"a small ledger": {1, 10, 23},
 		"a slow member finds as many entries as it took for the snapshot": {20, 20, 33},

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 	"lanjobs/transport/raftnet"
 )
@@ -119,6 +120,7 @@ func (l *lab) killLeader(limit time.Duration) *labNode {
 }
 
 func TestKilledLeaderIsReplacedAtOnce(t *testing.T) {
+	tier.Slow(t)
 	for _, ids := range [][]task.NodeID{threeVoters, fiveVoters} {
 		for _, latency := range []time.Duration{0, time.Millisecond, 15 * time.Millisecond} {
 			t.Run(fmt.Sprint(len(ids), " voters ", latency), func(t *testing.T) {
@@ -169,6 +171,7 @@ func TestTwoLeadersKilledInARowAreReplacedAtOnce(t *testing.T) {
 }
 
 func TestBrokenConnectionsDeposeNoHealthyLeader(t *testing.T) {
+	tier.Slow(t)
 	type fault func(l *lab, w *wiring, follower task.NodeID)
 	reset := func(_ *lab, w *wiring, id task.NodeID) { w.reset("a", id) }
 	rejectIn := func(_ *lab, w *wiring, id task.NodeID) { w.reject(id, "a") }
@@ -248,6 +251,7 @@ func TestIdleLeaderNoticesALostMajorityWithinItsLease(t *testing.T) {
 }
 
 func TestRepeatedResetsDeposeNoIdleLeader(t *testing.T) {
+	tier.Slow(t)
 	ledByA(t, threeVoters, time.Millisecond, func(l *lab, w *wiring) {
 		term := l.nodes["a"].raft.CurrentTerm()
 		for i := range 40 {

@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func seats(n int, f func(i int, s *seat)) []seat {
@@ -257,6 +258,7 @@ func TestPromotionComesBeforeDemotion(t *testing.T) {
 
 // If a majority of the voters answers before a step, a majority also answers after it.
 func TestNoStepLosesTheQuorum(t *testing.T) {
+	tier.Slow(t)
 	r := rand.New(rand.NewSource(1))
 	quorum := func(ss []seat) bool {
 		v, a := 0, 0

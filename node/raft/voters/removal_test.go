@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // leave applies the steps of one removal. It returns why the removal failed, or "" if it succeeded.
@@ -107,6 +108,7 @@ func TestLastAwakeMachineIsVoter(t *testing.T) {
 // Machines are removed in random order while some are unreachable. After each step a majority of the voters is reachable. A
 // forced removal fails only if no remaining machine could be the leader.
 func TestNoRemovalLosesTheQuorum(t *testing.T) {
+	tier.Slow(t)
 	r := rand.New(rand.NewSource(1))
 	for range 20000 {
 		ss := seats(1+r.Intn(9), func(i int, s *seat) {

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"os"
 	"testing"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // frozenState returns the state of a random history. The tests of node/raft/recovery and cli check what the conversion makes of such states.
@@ -16,6 +18,7 @@ func frozenState(t testing.TB) []byte {
 }
 
 func TestSnapshotThatIsCutOrTooLongIsRefused(t *testing.T) {
+	tier.Slow(t)
 	data := frozenState(t)
 	if _, err := Snapshot(data); err != nil {
 		t.Fatal(err)

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func compiledSpec(t testing.TB, start time.Time, change func(*Spec)) *Calendar {
@@ -89,6 +91,7 @@ func TestElections(t *testing.T) {
 }
 
 func TestClockJumps(t *testing.T) {
+	tier.Real(t)
 	for _, change := range []func(*Spec){
 		func(s *Spec) { s.Cron = "* * * * *" },
 		func(s *Spec) { s.Cron, s.Timezone = "*/2 0-5 * * *", "Europe/Berlin" },
@@ -98,15 +101,11 @@ func TestClockJumps(t *testing.T) {
 	} {
 		for _, missed := range []task.Missed{task.MissedSkip, task.MissedOnce, task.MissedAll} {
 			c := compiledSpec(t, day0, func(s *Spec) { s.Missed, s.MissedWithin = missed, MaxGrace; change(s) })
-			var d Decision
-			took := time.Hour
-			for try := 0; try < 5 && took > time.Second; try++ { // retry, because other processes may slow the machine down
-				begin := time.Now()
-				d = c.Decide(Occurrence{}, day0.AddDate(70, 0, 0), nil)
-				took = min(took, time.Since(begin))
-			}
+			before := systemtest.CPUTime(t)
+			d := c.Decide(Occurrence{}, day0.AddDate(70, 0, 0), nil)
+			took := systemtest.CPUTime(t) - before
 			if took > time.Second || len(d.Fire) > MaxMissed || missed != task.MissedAll && len(d.Fire) > 3 || d.Missed > MaxCount {
-				t.Errorf("%v %s: 70 years ahead gave %d runs after %v", c.spec, missed, len(d.Fire), took)
+				t.Errorf("%v %s: 70 years ahead gave %d runs after %v of CPU time", c.spec, missed, len(d.Fire), took)
 			}
 			if back := c.Decide(d.Last, day0.Add(time.Hour), nil); back.Settled() || d.Last.Nominal != "" && back.Ahead < 60*365*task.Day {
 				t.Errorf("%v %s: clock right again: %+v", c.spec, missed, back)
@@ -117,7 +116,7 @@ func TestClockJumps(t *testing.T) {
 
 // However the clock jumps, each scheduled run is fired or dropped exactly once, in order, and never early.
 func TestRunsFireOnceDespiteRandomClockJumps(t *testing.T) {
-	for seed := range seeds(60) {
+	for seed := range tier.Seeds(60) {
 		r := rand.New(rand.NewPCG(uint64(seed), 99))
 		exprs := append(sparse[:len(sparse):len(sparse)], dense...)
 		start := day0.Add(time.Duration(r.IntN(365*24)) * time.Hour)

@@ -5,13 +5,13 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // The oracle is a simple reference implementation of cron. It steps through time minute by minute and remembers each local
@@ -185,6 +185,7 @@ func load(t testing.TB, name string) *time.Location {
 // These time zones have unusual clock changes: across the date line, by half an hour or two hours, at midnight, to a new standard
 // offset, or for Ramadan.
 func TestOddZones(t *testing.T) {
+	tier.Slow(t)
 	for _, tt := range []struct {
 		zone string
 		year int
@@ -200,20 +201,12 @@ func TestOddZones(t *testing.T) {
 	}
 }
 
-// seeds returns the number of random cases to test: LANJOBS_SEEDS if set, otherwise few. 598 or more covers all zones in all
-// years.
-func seeds(few int) int {
-	if n, err := strconv.Atoi(os.Getenv("LANJOBS_SEEDS")); err == nil {
-		return n
-	}
-	return few
-}
-
+// LANJOBS_SEEDS=598 covers all zones in all years.
 func TestAllZones(t *testing.T) {
 	var done sync.Map
 	names := strings.Fields(zoneList)
 	years := []int{2011, 2026, 2027, 2028}
-	n := seeds(4)
+	n := tier.Seeds(4)
 	whole := n >= len(names)
 	r := rand.New(rand.NewPCG(uint64(n), 32))
 	r.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })

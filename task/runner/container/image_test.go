@@ -16,6 +16,7 @@ import (
 	"lanjobs/task/runner/container/podmantest"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // fakes stands in for both runtimes. Each logs its calls, and has the image if the file NAME.has exists.
@@ -92,6 +93,7 @@ func TestPull(t *testing.T) {
 
 // Podman lets a short name match any image whose name ends with it.
 func TestAShortNameMeansNoImageOfAnotherRegistry(t *testing.T) {
+	tier.Slow(t)
 	busybox, _ := exec.LookPath("busybox") // New skips the test without it
 	podman := podmantest.New(t, busybox, "")
 	for _, entry := range podman.Env {

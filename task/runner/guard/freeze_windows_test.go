@@ -9,10 +9,13 @@ import (
 	"time"
 
 	"golang.org/x/sys/windows"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // The test binary is the task. It repeats its input.
 func TestSuspendedJobAnswersOnlyAfterItsThaw(t *testing.T) {
+	tier.Real(t)
 	if os.Getenv("GUARD_TEST_ECHO") != "" {
 		_, _ = io.Copy(os.Stdout, os.Stdin)
 		return

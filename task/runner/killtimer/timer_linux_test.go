@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // moment is long enough for a timer that is due to fire.
@@ -72,6 +73,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestOnlyTheEndOfALeaseKillsTheProcess(t *testing.T) {
+	tier.Real(t)
 	ahead := []string{"--time", "--boottime", "3600"}
 	if out, err := exec.Command("unshare", append(ahead, "true")...).CombinedOutput(); err != nil {
 		t.Skipf("no time namespaces here: %v: %s", err, out)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func storeOne(dir string, p task.LogPart) (size int64, err error) {
@@ -51,6 +52,7 @@ func sameLog(t *testing.T, a, b string) {
 
 // A copy matches its log, even if the log files have rotated between two copies.
 func TestCopyFollowsTheLog(t *testing.T) {
+	tier.Slow(t)
 	from, to := t.TempDir(), t.TempDir()
 	w := NewWriter(from, "x1", &handClock{}, granted)
 	var at Copied

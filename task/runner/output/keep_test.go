@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestALogKeepsAsMuchAsItIsTold(t *testing.T) {
+	tier.Slow(t)
 	const lines, width = 17_000, 1000
 	for keep, whole := range map[int64]bool{0: false, 20 << 20: true} {
 		dir, copies := t.TempDir(), t.TempDir()

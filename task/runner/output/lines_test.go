@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // handClock moves only when a test moves it. Its wall clock is not used.
@@ -51,6 +52,7 @@ func TestTimesBeforeLines(t *testing.T) {
 
 // Going back from the end shows every stored line once, also across the gap where output was dropped.
 func TestOlderOutput(t *testing.T) {
+	tier.Slow(t)
 	dir := t.TempDir()
 	w := NewWriter(dir, "x1", &handClock{}, granted)
 	const lines = 15_000

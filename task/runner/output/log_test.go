@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func folder(dir string) *Folder { return &Folder{Dir: dir} }
@@ -74,6 +75,7 @@ func TestPromptWithoutNewlineAppears(t *testing.T) {
 
 // A long log keeps its start and its end, with a notice between them. Byte offsets stay valid across the gap.
 func TestLogHeadAndTail(t *testing.T) {
+	tier.Slow(t)
 	dir := t.TempDir()
 	w := NewWriter(dir, "x1", sysclock.New(), 0)
 	var all bytes.Buffer

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // shortLog returns the log of a task that has printed a text.
@@ -56,6 +57,7 @@ func filesIn(dir string) []string {
 
 // No reader can tell whether a log is in a pack.
 func TestLogReadsTheSameWhereverItIs(t *testing.T) {
+	tier.Slow(t)
 	packed := 0
 	for seed := range uint64(200) {
 		random, clock := rand.New(rand.NewPCG(seed, 0)), &handClock{}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // checkingScripts says for each script whether it looks at exit codes. ´ stands for the backtick.
@@ -62,6 +63,7 @@ func TestOnlyCodeChecksExitCodes(t *testing.T) {
 }
 
 func TestPowerShellsParserAgreesWhichScriptsCheckExitCodes(t *testing.T) {
+	tier.Real(t)
 	systemtest.NeedUnixPrograms(t, "pwsh") // on Windows it would not read its input as UTF-8
 	var scripts []string
 	for script := range checkingScripts {

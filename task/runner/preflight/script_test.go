@@ -11,6 +11,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // runStage sets up a stage in dir and runs it. The error is that of the setup.
@@ -35,6 +36,7 @@ func runStage(t *testing.T, dir string, stage task.StageSpec, item string) (outp
 }
 
 func TestTheFirstLineChoosesTheInterpreter(t *testing.T) {
+	tier.Real(t)
 	for name, c := range map[string]struct {
 		needs, shell, script, want string
 		code                       int
@@ -69,6 +71,7 @@ func TestWindowsGivesNoScriptForShToPowerShell(t *testing.T) {
 }
 
 func TestPowerShellFailsWhenItsScriptFails(t *testing.T) {
+	tier.Real(t)
 	systemtest.NeedUnixPrograms(t, "pwsh", "sh")
 	for name, c := range map[string]struct {
 		script, want string
@@ -101,6 +104,7 @@ func TestPowerShellFailsWhenItsScriptFails(t *testing.T) {
 }
 
 func TestPowerShellLoopsOverABatch(t *testing.T) {
+	tier.Real(t)
 	systemtest.NeedUnixPrograms(t, "pwsh", "sh")
 	bin := t.TempDir()
 	if err := os.WriteFile(filepath.Join(bin, "lanjobs"), []byte("#!/bin/sh\nmkdir \"$HOME/asked\" 2>/dev/null || exit $LAST\necho Größe\n"), 0o700); err != nil {
@@ -128,6 +132,7 @@ func TestPowerShellLoopsOverABatch(t *testing.T) {
 
 // Windows PowerShell reads a script without the mark in the system's old code page.
 func TestPowerShellScriptsHaveOneByteOrderMark(t *testing.T) {
+	tier.Real(t)
 	file, err := WriteScript(files.Paths{Script: filepath.Join(t.TempDir(), "script")}, &task.StageSpec{Shell: "pwsh", Run: "\ufeffecho Größe"})
 	if text, _ := os.ReadFile(file); err != nil || !strings.HasPrefix(string(text), "\ufeffecho Größe\n") {
 		t.Errorf("%q, %v", text, err)

@@ -8,10 +8,13 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // The session list is for macOS, but works on Linux too.
 func TestSessionListFindsOrphansWithoutTheirEnvironment(t *testing.T) {
+	tier.Real(t)
 	if _, err := exec.LookPath("setsid"); err != nil {
 		t.Skip(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/task/text/plaintext"
 )
 
@@ -75,6 +76,7 @@ func (e *endless) Read(p []byte) (int, error) {
 }
 
 func TestEndlessInputIsRefusedAtTheLimit(t *testing.T) {
+	tier.Slow(t)
 	for _, c := range []struct {
 		text, want string
 		format     Format

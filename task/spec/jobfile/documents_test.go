@@ -10,6 +10,7 @@ import (
 	"testing/fstest"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/task/text/plaintext"
 )
 
@@ -53,6 +54,7 @@ func TestListsAsPeopleSaveThem(t *testing.T) {
 }
 
 func TestTooLargeFilesNameTheLimit(t *testing.T) {
+	tier.Slow(t)
 	for _, size := range []int{task.MaxListBytes + 1, 3 * task.MaxListBytes} {
 		_, diags := Load("job.yaml", []byte(listJob), withList([]byte(strings.Repeat("a", size))))
 		if len(diags) != 1 || !strings.Contains(diags[0].Message, "more than 32 MiB") || diags[0].Suggestion == "" {

@@ -9,11 +9,13 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // Each of these files would need much time or memory if the parser expanded it before checking its size. A recursive YAML alias
 // is tested in testdata/refused.
 func TestHostileFilesCostLittle(t *testing.T) {
+	tier.Slow(t)
 	lines := func(n int, format string) string {
 		var b strings.Builder
 		for i := range n {
@@ -46,16 +48,11 @@ func TestHostileFilesCostLittle(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			input := []byte(data)
 			var before, after runtime.MemStats
-			var spec *task.Spec
-			var diags []task.Diagnostic
-			took := time.Hour
-			for try := 0; try < 5 && took > 3*time.Second; try++ { // another process on the same core slows this one down
-				runtime.ReadMemStats(&before)
-				start := systemtest.CPUTime(t)
-				spec, diags = Load("x", input, Options{})
-				took = min(took, systemtest.CPUTime(t)-start)
-				runtime.ReadMemStats(&after)
-			}
+			runtime.ReadMemStats(&before)
+			start := systemtest.CPUTime(t)
+			spec, diags := Load("x", input, Options{})
+			took := systemtest.CPUTime(t) - start
+			runtime.ReadMemStats(&after)
 			if mb := (after.TotalAlloc - before.TotalAlloc) >> 20; mb > 200 {
 				t.Errorf("allocated %d MB", mb)
 			}

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/property"
 )
 
 func loadWith(text string, words ...string) (*task.Spec, []task.Diagnostic) {
@@ -74,7 +75,7 @@ func TestSetMeansTheSameAsAKeyInTheFile(t *testing.T) {
 }
 
 func TestSetKeepsAnyTextAsTyped(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	property.Check(t, func(rt *rapid.T) {
 		text := strings.Join(rapid.SliceOfN(rapid.SampledFrom([]string{"null", "~", "010", "1e3", "no", ",", ": ", " #", "'", `"`, `\`, "\n", "\t", " ", "{", "]", "*", "é", "😀", "<<", "=", "-"}), 0, 5).Draw(rt, "text"), "")
 		if strings.TrimSpace(text) == "" { // a script needs a command
 			text += "x"
@@ -167,7 +168,7 @@ func TestEveryKeyCanBeSet(t *testing.T) {
 	values := []string{"", "1", "2", "1h", "true", "a", "a", "p.csv", "[a]", "[]", "{}", "{a: b}", "{count: 2}", "{from: a}", "a=b", "[{name: z, run: x}]", "~/x", "*a", "[&a x, *a]", "null"}
 	files := []string{"name: j\nrun: x | y", `{"name":"j","command":["x"],"shards":2}`, "name: j\nidempotency_window: 1h\njobs: {a: {run: x, files: [p.csv]}}",
 		"name: j\nx-b: &b {retry: {max: 1h}}\nstages:\n- {name: a, run: x, <<: *b}\n- name: b\n  command: [y]\n  shards: {csv: p.csv}"}
-	rapid.Check(t, func(rt *rapid.T) {
+	property.Check(t, func(rt *rapid.T) {
 		o, file := withTable, rapid.SampledFrom(files).Draw(rt, "file")
 		o.Set = rapid.MapOfN(rapid.SampledFrom(keys), rapid.SampledFrom(values), 1, 2).Draw(rt, "set")
 		job, diags := LoadJob("job.yaml", []byte(file), o)

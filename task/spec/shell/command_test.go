@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // expand expands a command in which {} is the item.
@@ -28,6 +29,7 @@ var awkward = []string{"plain.gz", "Blue  Sky.gz", "A$AP", "a$(touch ran)", "a`t
 
 // Each script must print the name between brackets, in each shell.
 func TestAFileNameStaysDataInEveryQuoting(t *testing.T) {
+	tier.Slow(t)
 	scripts := []string{
 		`printf '[%s]' {}`,
 		`printf '[%s]' "{}"`,

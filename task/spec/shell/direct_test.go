@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // runIn returns what a command prints, followed by its error and the files that it has made.
@@ -55,6 +56,7 @@ func randomScript(r *rand.Rand, program string) (script, byHand string) {
 
 // A random script gives for a random file what it gives when a person passes the name in a variable, behind any other program.
 func TestAScriptDoesWhatItDoesByHand(t *testing.T) {
+	tier.Slow(t)
 	for _, program := range []string{"dash", "bash", "zsh", "ksh"} {
 		t.Run(program, func(t *testing.T) {
 			t.Parallel()

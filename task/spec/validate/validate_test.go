@@ -11,6 +11,7 @@ import (
 	"lanjobs/task/policy/schedule"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/validate"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // good returns a valid job spec, as a client might send it.
@@ -29,6 +30,7 @@ func good(t *testing.T) *task.Spec {
 
 // A client can send invalid job specs that no job file could produce.
 func TestInvalidSpecsFromClientsAreRefused(t *testing.T) {
+	tier.Slow(t)
 	for _, c := range []struct {
 		want   string // part of the error, formatted as "path: message"
 		damage func(s *task.Spec, a, b *task.StageSpec)

@@ -5,10 +5,13 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // os.Open forbids a deletion, as a virus scanner may. Wine enforces that as Windows does, but only among its own programs.
 func TestAFileIsRenamedOrRemovedAfterAScannerHasItsFileOpen(t *testing.T) {
+	tier.Real(t)
 	dir := t.TempDir()
 	root, err := os.OpenRoot(dir)
 	if err != nil {

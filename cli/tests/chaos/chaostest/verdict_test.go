@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // goodHistory returns a run without a violation. It has the same small story many times, with the jobs s0, b0, f0, c0, s1 …
@@ -170,6 +171,7 @@ func leaseEvent(kind task.EventKind, shards string, fence task.Fence) task.Event
 }
 
 func TestEachCheckFindsItsFault(t *testing.T) {
+	tier.Slow(t)
 	const grant, release = task.EventLeaseGrant, task.EventLeaseRelease
 	for _, c := range []struct {
 		story  string

@@ -3,12 +3,11 @@ package plantest
 
 import (
 	"encoding/json"
-	"os"
-	"strconv"
 	"testing"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // NewLedger returns a ledger in which the nodes have registered.
@@ -76,16 +75,14 @@ func Stage(name string, shards int, ttl task.Millis, needs ...string) task.Stage
 	return task.StageSpec{Name: name, Shards: shards, Needs: needs, When: task.WhenSuccess, Run: "x", Lease: task.DefaultLease(ttl), Retry: retry}
 }
 
-// Seeds returns how many seeds a simulation plays: ten times LANJOBS_SEEDS, or else normal.
-func Seeds(normal int) int {
-	if n, err := strconv.Atoi(os.Getenv("LANJOBS_SEEDS")); err == nil {
-		return n * 10
+// Seeds is like tier.Seeds, but plays ten seeds for each that is asked for, because these simulations are cheap.
+func Seeds(usual int) int {
+	const factor = 10
+	switch {
+	case tier.AskedSeeds() > 0:
+		return factor * tier.AskedSeeds()
+	case tier.PlaysSlow():
+		return usual
 	}
-	return normal
-}
-
-// FirstSeed returns the number of the first seed: LANJOBS_FIRST_SEED, or 0.
-func FirstSeed() int64 {
-	first, _ := strconv.ParseInt(os.Getenv("LANJOBS_FIRST_SEED"), 10, 64)
-	return first
+	return min(usual, factor*tier.FewSeeds)
 }
