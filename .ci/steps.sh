@@ -12,7 +12,7 @@ declare -A beside=([install]=readme [e2e]='sim lint' [wine]='race-build vet-cros
 for_network='git iproute2 nftables util-linux e2fsprogs procps'
 for_tasks='curl python3 procps util-linux podman runc busybox-static'
 for_wine='wine wine64 gcc-mingw-w64-x86-64-win32'
-for_test="$for_tasks git rpm zsh ksh systemd"
+for_test="$for_tasks git rpm zsh ksh systemd ffmpeg"
 for_e2e="$for_network $for_tasks exfatprogs exfat-fuse ffmpeg gcc libc6-dev chromium npm parallel jq rpm perl time wget openssl zsh tcsh fish python3-pytest python3-requests python3-venv cron faketime strace rsync"
 declare -A debian=(
 	[scripts]=shellcheck

@@ -14,7 +14,7 @@ fi
 
 cd "$(dirname "$0")/.."
 GOTOOLCHAIN=$(sed -n 's/^toolchain //p' go.mod) # as in the Makefile
-export GOTOOLCHAIN LANJOBS_TESTS=${LANJOBS_TESTS:-long}
+export GOTOOLCHAIN LANJOBS_TESTS=${LANJOBS_TESTS:-long} RAPID_SEED=${RAPID_SEED:-0}
 
 need=()
 command -v wine >/dev/null || need+=(wine wine64)

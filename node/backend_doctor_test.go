@@ -7,9 +7,11 @@ import (
 
 	"lanjobs/node/machine/doctor"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestAFrozenProgramIsToldFromOneThatRunsOrIsGone(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	port, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -1,4 +1,4 @@
-# The README's two commands, doctor --test and a tiny video on Linux, macOS and Windows. For a tag, also the release files.
+# The README's two commands, the slower tests, doctor --test and a tiny video on Linux, macOS and Windows. For a tag, also the release files.
 # See .ci/README.md#github-actions.
 name: test
 
@@ -24,7 +24,7 @@ jobs:
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 45
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
         with:
@@ -35,11 +35,15 @@ jobs:
       - if: runner.os != 'Windows'
         run: make build && bin/lanjobs run testdata/jobs/sources.yaml
       - if: runner.os != 'Windows'
-        run: make test
+        run: make test && make test-slow
       - if: runner.os == 'Windows'
         run: go run . run testdata/jobs/sources-windows.yaml
       - if: runner.os == 'Windows'
         run: go test ./...
+      - if: runner.os == 'Windows'
+        run: go test -timeout 30m ./...
+        env:
+          LANJOBS_TESTS: long
 
   # Each step has one command, because PowerShell would go on after a program has failed.
   node:

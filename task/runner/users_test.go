@@ -246,6 +246,7 @@ func TestUsersAreCheckedBeforeTheNodeStarts(t *testing.T) {
 
 // Each attempt gets a new directory, which no earlier task can own or have open.
 func TestPrivateDirectoryIsNew(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	asRoot(t)
 	b := newBench(t, func(c *Config) { c.AllowUsers = []string{"nobody"} })

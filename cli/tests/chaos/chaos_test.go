@@ -165,7 +165,7 @@ func (r *chaosRun) leftOfRelease() string {
 
 // chaosPrograms are the paths of the programs of a run.
 type chaosPrograms struct {
-	release     string // the last one
+	release     string // the last one of a lower level, so that the upgrade raises the level
 	today, next string // the same source with two versions, and with testdata/wrongclock.go
 	work        string
 }
@@ -178,7 +178,7 @@ const (
 // buildChaosPrograms builds the programs. overlay replaces files of today's source, as in go build -overlay.
 func buildChaosPrograms(t *testing.T, overlay map[string]string) chaosPrograms {
 	dir := t.TempDir()
-	p := chaosPrograms{release: harness.Release(t, harness.Newest(t)).Exe,
+	p := chaosPrograms{release: harness.Release(t, harness.NewestBelow(t, fsm.Level)).Exe,
 		today: filepath.Join(dir, "today", "lanjobs"), next: filepath.Join(dir, "next", "lanjobs"), work: filepath.Join(dir, "work")}
 	root, err := filepath.Abs(repo.Root)
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // firstWithReplaced is the first release with .lanjobs-replaced, schedule import and undoes.
@@ -30,6 +31,7 @@ func TestReplacedFilesOfReleasesStay(t *testing.T) {
 				t.Parallel()
 				var items []string
 				if line.IsVideo {
+					tier.Slow(t)
 					systemtest.NeedPrograms(t, "ffmpeg", "ffprobe")
 				} else {
 					items = append(items, line.ReusedSource)

@@ -22,10 +22,9 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-// TestProcLeaderKilled: running tasks continue when the leader dies. A job that is submitted meanwhile waits for the next leader. Nothing
+// Running tasks continue when the leader dies. A job that is submitted meanwhile waits for the next leader. Nothing
 // starts twice.
-func TestProcLeaderKilled(t *testing.T) {
-	t.Parallel()
+func TestProcLeaderKilledAtDefaultTempo(t *testing.T) {
 	l := harness.Cluster(t)
 	old := l.Leader()
 	other := l.Others(old)[0]
@@ -52,10 +51,9 @@ func TestProcLeaderKilled(t *testing.T) {
 	}
 }
 
-// TestProcLeaderFrozen: a leader that was frozen until another one led becomes a follower. It grants and expires no leases, even if it is
+// A leader that was frozen until another one led becomes a follower. It grants and expires no leases, even if it is
 // asked right after the thaw.
-func TestProcLeaderFrozen(t *testing.T) {
-	t.Parallel()
+func TestProcLeaderFrozenAtDefaultTempo(t *testing.T) {
 	l := harness.Cluster(t)
 	old := l.Leader()
 	other := l.Others(old)[0]

@@ -53,9 +53,9 @@ func (list skips) checkSkipped(step string, results []result, out io.Writer) err
 			continue
 		}
 		i := slices.IndexFunc(list, func(s skip) bool {
-			return s.runsIn != step && s.tests.MatchString(r.String()) && strings.Contains(r.output, s.message)
+			return s.tests.MatchString(r.String()) && strings.Contains(r.output, s.message)
 		})
-		if i < 0 {
+		if i < 0 || list[i].runsIn == step {
 			errs = append(errs, fmt.Errorf("unexpected skip: %s\n%s", r.id, r.output))
 		} else if list[i].runsIn == onOtherHosts {
 			fmt.Fprintf(out, "this host cannot run %s: %s\n", r.id, list[i].message)

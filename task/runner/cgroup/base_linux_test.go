@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // These folders do not exist, so they lack the mark of a delegated group, like those of a user's systemd.
@@ -25,6 +27,7 @@ func TestBaseOf(t *testing.T) {
 }
 
 func TestOnlyTheGroupOfTheNodeIsSparedFromOomd(t *testing.T) {
+	tier.Real(t)
 	top := t.TempDir()
 	err := unix.Setxattr(top, "user.test", []byte("1"), 0)
 	if err != nil {

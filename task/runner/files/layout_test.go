@@ -3,9 +3,12 @@ package files
 import (
 	"os"
 	"testing"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestFolderOfAnotherUserIsNotPrivate(t *testing.T) {
+	tier.Real(t)
 	dir := t.TempDir()
 	if err := os.Chmod(dir, 0o700); err != nil {
 		t.Fatal(err)

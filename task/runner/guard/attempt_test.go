@@ -16,6 +16,7 @@ import (
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // timeoutClock ends all waits when its channel is closed, and none before.
@@ -114,6 +115,7 @@ func TestDueAtDeadlines(t *testing.T) {
 }
 
 func TestFirstReasonAndShortestGraceCount(t *testing.T) {
+	tier.Real(t)
 	g := &guard{clock: sysclock.New(), wake: make(chan struct{}, 1)}
 	a := &attempt{} // the attempt has no process, so no signal is sent
 	now := g.clock.Boot()

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/task"
 	"lanjobs/task/system/systemtest"
 	"lanjobs/task/system/systemtest/tier"
 )

@@ -14,6 +14,7 @@ import (
 	"lanjobs/task/system/power/logindtest"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // login starts a fake D-Bus system bus for the test, which must not be parallel.
@@ -119,6 +120,7 @@ func (l *listener) Watching(err error) {
 
 // The machine waits for lanjobs before it sleeps or shuts down, and no longer than lanjobs needs.
 func TestSleepIsDelayedUntilReady(t *testing.T) {
+	tier.Real(t)
 	b := login(t)
 	l := &listener{ready: make(chan struct{}), heard: make(chan string, 8)}
 	ctx, stop := context.WithCancel(t.Context())

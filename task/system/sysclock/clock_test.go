@@ -7,9 +7,11 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestClock(t *testing.T) {
+	tier.Real(t)
 	systemtest.SkipUnderWine(t, "has no boot clock, and its tick count lags")
 	var tick time.Duration
 	if runtime.GOOS == "windows" {
