@@ -78,5 +78,8 @@ func threeRealNodes(t *testing.T) *harness.Lab {
 	}
 	l.Start()
 	l.Whole(harness.Patience)
+	if l.Nodes[0].Logged("leader refuses this node") {
+		t.Error("the founder was refused by its own cluster")
+	}
 	return l
 }
