@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 )
 
 // CallAll sends one request to several nodes in parallel and returns their replies. Nodes that fail or time out are left out.
+// The request must be safe to repeat.
 func CallAll[R any](ctx context.Context, c Caller, clock task.Clock, timeout time.Duration, to []task.NodeID, method Method, request any) map[task.NodeID]*R {
 	ctx, cancel := WithTimeout(ctx, clock, timeout)
 	defer cancel()
@@ -17,7 +19,12 @@ func CallAll[R any](ctx context.Context, c Caller, clock task.Clock, timeout tim
 	replies := map[task.NodeID]*R{}
 	for _, id := range to {
 		calls.Go(func() {
-			if reply := new(R); c.Call(ctx, id, method, request, reply) == nil {
+			reply := new(R)
+			err := c.Call(ctx, id, method, request, reply)
+			if errors.Is(err, errDropped) { // or news of a node's start would make it count as silent
+				err = c.Call(ctx, id, method, request, reply)
+			}
+			if err == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				replies[id] = reply

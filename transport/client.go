@@ -107,7 +107,7 @@ func (c *Client) send(ctx context.Context, to task.NodeID, method Method, body [
 		if method == MethodPing && !isCancelled && !hasAwaitedDial {
 			c.notePingFailed(to, web)
 		}
-		return nil, c.unreachable(ctx, to, err)
+		return nil, c.unreachable(ctx, to, web.causeOf(err))
 	}
 	defer resp.Body.Close()
 	if err := c.checkResponse(to, method, resp.Header); err != nil {
@@ -121,7 +121,7 @@ func (c *Client) send(ctx context.Context, to task.NodeID, method Method, body [
 		return nil, err
 	}
 	if err != nil {
-		return nil, c.unreachable(ctx, to, err)
+		return nil, c.unreachable(ctx, to, web.causeOf(err))
 	}
 	return answer, nil
 }
@@ -274,6 +274,7 @@ type clientPeer struct {
 func (p *clientPeer) drop() {
 	pools := []*pool{p.leases, p.pings, p.others}
 	for _, web := range pools {
+		web.dropped.Store(true)
 		web.cancel()
 	}
 	for _, web := range pools { // this may wait for the peer
@@ -288,6 +289,18 @@ type pool struct {
 	cancel                 context.CancelFunc // closes the connection, even if it is still being dialled; it does not block
 	clock                  task.Clock         // may be nil
 	heardAt                atomic.Int64       // when the last bytes arrived or the last dial began, by Clock.Awake
+	dropped                atomic.Bool
+}
+
+// errDropped is the cause of a call that this node has cut off itself. It says nothing about the other node.
+var errDropped = fmt.Errorf("%w", net.ErrClosed)
+
+// causeOf returns why a call on this pool has failed with err.
+func (p *pool) causeOf(err error) error {
+	if p.dropped.Load() {
+		return errDropped
+	}
+	return err
 }
 
 func (p *pool) now() time.Duration {

@@ -151,14 +151,14 @@ func (b *Book) enter(id task.NodeID, p Peer, earlier bool) bool {
 	b.connected[id] = true
 	b.mu.Unlock()
 
+	if moved { // before the disk, or the watchers would close the connections that are made meanwhile
+		b.notify(id)
+	}
 	if longest != "" {
 		b.warnIfUnsaved(longest, b.store.Delete(longest))
 	}
 	if !known || !old.same(p) {
 		b.warnIfUnsaved(id, b.store.Save(id, p))
-	}
-	if moved {
-		b.notify(id)
 	}
 	return true
 }

@@ -125,3 +125,14 @@ func TestAddressBookSizeIsLimited(t *testing.T) {
 		}
 	})
 }
+
+func TestWatchersDoNotWaitForTheDisk(t *testing.T) {
+	store := &memBook{}
+	b := openBook(t, store)
+	var savesBefore []int
+	b.Watch(func(task.NodeID) { savesBefore = append(savesBefore, store.saves) })
+	b.Update("n", discovery.Peer{Session: session(1), Addrs: []string{"new:1"}})
+	if !slices.Equal(savesBefore, []int{0}) {
+		t.Errorf("the watcher was called after %v saves", savesBefore)
+	}
+}
