@@ -86,10 +86,10 @@ RACE_LIMIT = 3h
 # A test that hangs must print its stacks before CI runs out of time.
 race-short: RACE_LIMIT = 20m
 
-# The second command adds the slow tests in which the most goroutines meet. With -short, the property tests try fewer cases.
+# The second command adds the slow tests in which the most goroutines meet.
 race-short: export LANJOBS_SEEDS = 2
 race-short: ## the tier real with the race detector, in the packages that have goroutines (needs a C compiler)
-	packages=$$(sh .ci/concurrent.sh) && LANJOBS_TESTS=real $(RACE_TEST) -short $$packages
+	packages=$$(sh .ci/concurrent.sh) && LANJOBS_TESTS=real $(RACE_TEST) $$packages
 	$(RACE_TEST) -run 'StormsLose|AnyOrder|ConcurrentReads|ConcurrentAttempts' ./node/clustertest ./node/api ./task/runner
 
 # One after the other, also with -j: together they need too much memory.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/tests/repo"
-	"lanjobs/fsm"
+	"lanjobs/node"
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest/tier"
 )
@@ -76,7 +76,7 @@ func LevelOf(t *testing.T, commit string) int {
 // LeftOut reports whether the tier leaves out a release, because each takes time. The tiers below slow keep the newest release, and the
 // newest from which an upgrade raises the level. These are often the same.
 func LeftOut(t *testing.T, commit string) bool {
-	isKept := commit == Newest(t) || commit == NewestBelow(t, fsm.Level)
+	isKept := commit == Newest(t) || commit == NewestBelow(t, node.Level)
 	return !tier.PlaysSlow() && !isKept
 }
 
@@ -87,12 +87,15 @@ func skipIfLeftOut(t *testing.T, commit string) {
 	}
 }
 
-// EachCommit runs a test for each commit that is not left out, side by side.
+// EachCommit runs a test for each commit that is not left out, side by side. The default tier has only the newest release.
 func EachCommit(t *testing.T, commits []string, test func(t *testing.T, commit string)) {
 	t.Parallel()
 	for _, commit := range commits {
 		t.Run(commit, func(t *testing.T) {
 			skipIfLeftOut(t, commit)
+			if commit != Newest(t) {
+				tier.Real(t)
+			}
 			t.Parallel()
 			test(t, commit)
 		})

@@ -1,27 +1,44 @@
-// Package property runs property tests with a fixed seed, so that a test that passes once passes always. RAPID_SEED or -rapid.seed
-// chooses another seed, and 0 a random one.
+// Package property runs property tests with a fixed seed, so that a test that passes once passes always. Below the tier slow it tries few
+// cases. RAPID_CHECKS chooses another number of cases. RAPID_SEED chooses another seed, and 0 a random one.
 package property
 
 import (
+	"errors"
 	"flag"
 	"os"
+	"strings"
+	"sync"
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
-// rapid takes its seed only from a flag. This runs before the command line is parsed.
-func init() {
-	if os.Getenv("RAPID_SEED") != "" {
-		return
-	}
-	if err := flag.Set("rapid.seed", "1"); err != nil {
-		panic(err)
-	}
-}
-
-// Check is rapid.Check with the fixed seed.
+// Check is rapid.Check with these defaults.
 func Check(t *testing.T, law func(*rapid.T)) {
 	t.Helper()
+	if err := setDefaults(); err != nil {
+		t.Fatal(err)
+	}
 	rapid.Check(t, law)
+}
+
+var setDefaults = sync.OnceValue(func() error {
+	err := setDefault("seed", "1")
+	if tier.PlaysSlow() {
+		return err
+	}
+	return errors.Join(err, setDefault("checks", "20"))
+})
+
+// setDefault changes a setting of rapid, unless its flag or its environment variable is given.
+func setDefault(setting, value string) error {
+	name := "rapid." + setting
+	isGiven := os.Getenv("RAPID_"+strings.ToUpper(setting)) != ""
+	flag.Visit(func(f *flag.Flag) { isGiven = isGiven || f.Name == name })
+	if isGiven {
+		return nil
+	}
+	return flag.Set(name, value)
 }
