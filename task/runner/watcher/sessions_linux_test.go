@@ -12,6 +12,24 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
+func TestSessionListIsReadBackAfterItHasShrunk(t *testing.T) {
+	file, err := os.CreateTemp(t.TempDir(), "sessions")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	ofGuard := newSessionList(file)
+	ofGuard.Add("MARK=running", 10)
+	ofGuard.Add("MARK=ended", 20)
+	ofGuard.Remove("MARK=ended")
+
+	ofWatcher := newSessionList(file)
+	ofWatcher.load()
+	if len(ofWatcher.tasks) != 1 || ofWatcher.tasks["MARK=running"] == nil {
+		t.Errorf("the watcher has read %v", ofWatcher.tasks)
+	}
+}
+
 // The session list is for macOS, but works on Linux too.
 func TestSessionListFindsOrphansWithoutTheirEnvironment(t *testing.T) {
 	tier.Real(t)

@@ -10,6 +10,15 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
+func TestClocksDoNotGoBack(t *testing.T) {
+	c := New()
+	boot := c.Boot()
+	awake := c.Awake()
+	if c.Boot() < boot || c.Awake() < awake {
+		t.Errorf("the clocks went back from %v and %v", boot, awake)
+	}
+}
+
 func TestClock(t *testing.T) {
 	tier.Real(t)
 	systemtest.SkipUnderWine(t, "has no boot clock, and its tick count lags")
