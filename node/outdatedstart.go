@@ -39,7 +39,12 @@ func (inst *instance) isShutOut() bool {
 
 // restartAbove implements outdatedStart.restart. It stores the number first, because the members may again be too slow for the start.
 func (inst *instance) restartAbove(lastStart uint64) {
-	if _, err := inst.store.NextIncarnation(lastStart); err != nil {
+	// A clone that stays out still gossips, and the members dial the address of the highest session.
+	var lastSession uint64
+	for _, clone := range inst.net.Gossip.Copies(inst.identity.NodeID) {
+		lastSession = max(lastSession, clone.Session.Counter)
+	}
+	if err := inst.store.RaiseCounters(lastStart, lastSession); err != nil {
 		inst.cfg.Log.Error("cannot store the number of this node's next start", "error", err)
 		return
 	}

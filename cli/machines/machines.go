@@ -111,7 +111,7 @@ func statusLine(v *apitype.ClusterView, health string, calm bool) string {
 	if v.Name != "" {
 		words = append(words, "leader "+cmp.Or(v.LeaderName, "none"))
 	}
-	needsSentence := v.Name != "" || v.Health == apitype.Degraded
+	needsSentence := v.Name != "" || v.Health == apitype.Degraded || v.Starting
 	if needsSentence && health != "" {
 		words = append(words, health)
 	}

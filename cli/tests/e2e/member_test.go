@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -232,6 +233,7 @@ func TestProcCopiedFolderDetectedLater(t *testing.T) {
 	// The copy has registered with a later start. The original gets work again all the same.
 	id := l.Submit(other, l.File("there", "placement: {require: [node="+n.Name+"]}", "true"))
 	l.Ends(other, id, task.JobSucceeded, 4*time.Minute)
+	l.WaitFor(time.Minute, "the members dial the original", func() bool { return slices.Contains(l.NodeView(other, n.Name).Addresses, n.Listen) })
 	says(l, n, 60*time.Second, "A copy of this machine's data folder")
 }
 

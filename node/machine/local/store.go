@@ -193,6 +193,15 @@ func (s *Store) NextIncarnation(after uint64) (uint64, error) { return s.count(k
 // NextSession increments and returns the gossip session counter, which rises with each restart or change of address.
 func (s *Store) NextSession() (uint64, error) { return s.count(keySession, 0) }
 
+// RaiseCounters makes the next incarnation and the next gossip session higher than these.
+func (s *Store) RaiseCounters(incarnation, session uint64) error {
+	if _, err := s.count(keyIncarnation, incarnation); err != nil {
+		return err
+	}
+	_, err := s.count(keySession, session)
+	return err
+}
+
 // count raises a counter above its value and above after, and stores it before returning it.
 func (s *Store) count(key []byte, after uint64) (n uint64, err error) {
 	err = s.update(bucketMeta, func(b *bbolt.Bucket) error {
