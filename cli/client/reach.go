@@ -168,6 +168,11 @@ func (r *Reach) Explain(err error) error {
 		return &exit.Error{Code: exit.NoNode, Detail: fmt.Sprintf("no node is running on this machine, and you have no login called %q.", r.Cluster),
 			Hint: r.loginsHint("Log in: " + paste.Command("lanjobs login MACHINE")), Cause: err}
 	}
+	if inUse, _ := InUse(r.DataDir()); inUse {
+		return &exit.Error{Code: exit.NoNode, Cause: transport.ErrNoNode,
+			Detail: "no node answers on this machine, but a process uses " + r.DataDir() + ". The node is probably starting or stopping.",
+			Hint:   "Try again in a moment."}
+	}
 	if other := r.OtherNode(); other != nil {
 		return other
 	}

@@ -302,20 +302,14 @@ const stopTimeout = 2 * time.Minute
 
 // AwaitFree waits until no process uses a data folder.
 func (h *Host) AwaitFree(ctx context.Context, dataDir string) error {
-	cl, file := h.Reach.Prober(dataDir), filepath.Join(dataDir, "node.db")
+	cl := h.Reach.Prober(dataDir)
 	late := &exit.Error{Code: exit.Unreachable, Detail: fmt.Sprintf("the node with data folder %s has not stopped within %s.", dataDir, stopTimeout)}
 	return client.Poll(ctx, h.Reach.Clock, 200*time.Millisecond, stopTimeout, late, func() (bool, error) {
 		if _, err := cl.Try(ctx, apitype.CheckHealth); !errors.Is(err, transport.ErrNoNode) {
 			return false, nil
 		}
-		if fileSize(file) == 0 {
-			return true, nil
-		}
-		unlock, free, err := system.LockFile(file)
-		if free {
-			unlock()
-		}
-		return free, err
+		inUse, err := client.InUse(dataDir)
+		return !inUse && err == nil, err
 	})
 }
 

@@ -44,7 +44,9 @@ func (e *Executor) withNode(ctx context.Context, work func(context.Context) erro
 		case c.Reach.Cluster != "", e.launcher != nil:
 			return err // never run a job locally that was meant for a cluster
 		}
-		if other := c.Reach.OtherNode(); other != nil {
+		if inUse, _ := client.InUse(c.Reach.DataDir()); inUse {
+			c.Report.Note("lanjobs: this job runs in this process, because the node of this machine does not answer. It is probably starting or stopping.")
+		} else if other := c.Reach.OtherNode(); other != nil {
 			c.Report.Note("lanjobs: %v This job runs in this process.", other)
 		} else if _, exists := client.NodeIn(c.Reach.DataDir()); exists {
 			start := report.Typing(report.StartOwnNode, c.Reach.WithDataDir("lanjobs restart"))
