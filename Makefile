@@ -88,8 +88,8 @@ race-short: RACE_LIMIT = 20m
 
 # The second command adds the slow tests in which the most goroutines meet.
 race-short: export LANJOBS_SEEDS = 2
-race-short: ## the tier real with the race detector, in the packages that have goroutines (needs a C compiler)
-	packages=$$(sh .ci/concurrent.sh) && LANJOBS_TESTS=real $(RACE_TEST) $$packages
+race-short: ## the tier medium with the race detector, in the packages that have goroutines (needs a C compiler)
+	packages=$$(sh .ci/concurrent.sh) && LANJOBS_TESTS=medium $(RACE_TEST) $$packages
 	$(RACE_TEST) -run 'StormsLose|AnyOrder|ConcurrentReads|ConcurrentAttempts' ./node/clustertest ./node/api ./task/runner
 
 # One after the other, also with -j: together they need too much memory.

@@ -99,12 +99,12 @@ step-readme() { # the README's first job
 }
 
 step-e2e() { # real processes, network namespaces and a browser, with the newest release and a few videos
-	LANJOBS_TESTS=real e2e -parallel 12
+	LANJOBS_TESTS=medium e2e -parallel 12
 	other_e2e
 }
 
 step-e2e-alone() { # real nodes with the default timeouts: failovers, slow links and the README
-	LANJOBS_TESTS=real e2e_alone
+	LANJOBS_TESTS=medium e2e_alone
 }
 
 step-sim() { # three new seeds of the clusters and of the lease model, in virtual time
@@ -145,7 +145,7 @@ step-programs() { # real ntfy, Exim, PowerShell and promtool, and a user without
 }
 
 step-ffmpeg() { # two versions of ffmpeg in one job, with a few videos, and the frozen folders of videos
-	LANJOBS_TESTS=real LANJOBS_OTHER_FFMPEG=$conda_bin e2e -run FromTwoVersionsOfFFmpeg -parallel 2
+	LANJOBS_TESTS=medium LANJOBS_OTHER_FFMPEG=$conda_bin e2e -run FromTwoVersionsOfFFmpeg -parallel 2
 	"$GO" test -vet=off ./cli/tests/compat -run TestSyncedFoldersOfReleasesStayDone
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // The scenes in cli/tests/e2e/advice_test.go follow each advice. These tests are about when it is given.
@@ -46,6 +47,7 @@ func TestRunNamesExportedVariablesThatTasksLack(t *testing.T) {
 }
 
 func TestOnlyAWaitingPersonIsSparedAJobThatCannotStart(t *testing.T) {
+	tier.Medium(t)
 	for _, c := range []struct {
 		flags          string
 		atTerminal     bool

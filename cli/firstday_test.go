@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/identity"
 )
 
@@ -40,6 +41,7 @@ func TestInitSaysThatTheNodeIsNotBack(t *testing.T) {
 }
 
 func TestInitWaitsForANodeThatIsStillStarting(t *testing.T) {
+	tier.Medium(t)
 	for takes, state := range map[time.Duration]string{20 * time.Second: "is ready", time.Hour: "was created"} {
 		synctest.Test(t, func(t *testing.T) {
 			b := newBench(t)

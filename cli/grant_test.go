@@ -21,7 +21,7 @@ import (
 // TestGrantedLoginBelongsToItsUser: files that root creates in a home folder belong to its owner and are closed to others. Links out of the
 // folder are not followed.
 func TestGrantedLoginBelongsToItsUser(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	if os.Getuid() != 0 {
 		t.Skip("needs root")
 	}

@@ -235,6 +235,7 @@ func TestKeepOrderInRandomHistories(t *testing.T) {
 }
 
 func TestKeepOrderNamesLostOutputAndRunsNothingAgain(t *testing.T) {
+	tier.Medium(t)
 	for fault, says := range map[logFault]string{machineOff: "nas does not answer", logDeleted: "no longer has it", copyIsCut: "This is a copy", middleDropped: "middle is missing"} {
 		synctest.Test(t, func(t *testing.T) {
 			b, _ := printing(t, "", backwards(func(shard, _ int) (string, logFault) {

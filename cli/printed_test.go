@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/command"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // sourceText is a string in the program's source: advice, help, or a line of a log.
@@ -65,6 +66,7 @@ var verbsOfProse = []string{"cannot", "has", "needs"}
 
 // Advice that names a command or a flag which does not exist is worse than none.
 func TestEveryPrintedCommandExists(t *testing.T) {
+	tier.Medium(t)
 	start := regexp.MustCompile("(^|[\\s(`'\"])lanjobs ")
 	end := regexp.MustCompile("[\n;|()`<>·]|&&|  |[,.:](\\s|$)| lanjobs ")
 	commands := tree()

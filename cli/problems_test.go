@@ -7,6 +7,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // troubled returns a bench whose cluster has a notice, a high alert and a low one.
@@ -35,6 +36,7 @@ func TestFirstLineOfStatusCountsProblems(t *testing.T) {
 }
 
 func TestRunCountsAnUrgentAlertInItsClosingLine(t *testing.T) {
+	tier.Medium(t)
 	b := troubled(t)
 	b.api.view.Alerts[1].Since = task.MomentOf(b.w.Clock.Wall())
 	b.w.Screen.ErrTTY = true

@@ -42,7 +42,7 @@ func (b *bench) pasteInto(shell, line string) {
 }
 
 func TestTheLineForColonsMeansWhatWasTyped(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	const value = "3 'x' 100%s !! \x1b[2J"
 	lists := [][]string{
 		{"a b", "it's", `"`, "%s", "-n", "--", `\n`, "*", "=ls", "$HOME", "!!", "~", " x "},

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 var oneAtATime = []task.Overlap{task.OverlapSkip, task.OverlapQueue, task.OverlapReplace}
@@ -168,6 +169,7 @@ func TestCancelledRetryRunsNoCleanupBesideAnotherRun(t *testing.T) {
 
 // The usual histories seldom retry a run beside another one.
 func TestHistoriesOfRetriesAgreeWithTheModel(t *testing.T) {
+	tier.Medium(t)
 	seen := map[Turn]bool{}
 	for seed := range int64(6) {
 		m := newMachine(t, seeded(seed))

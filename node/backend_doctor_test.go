@@ -11,7 +11,7 @@ import (
 )
 
 func TestAFrozenProgramIsToldFromOneThatRunsOrIsGone(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	port, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -210,6 +210,7 @@ func TestStartFlagsAreKept(t *testing.T) {
 
 // The Raft of a plain worker never knows a leader. That is no outage.
 func TestAWorkerReportsNoOutage(t *testing.T) {
+	tier.Medium(t)
 	_, addr, token := portOfCluster(t)
 	cfg := founderConfig(t, t.TempDir(), loopbackPort(t))
 	cfg.Name = "worker"

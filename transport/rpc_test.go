@@ -208,6 +208,7 @@ func TestCancellingACallCancelsItsHandler(t *testing.T) {
 }
 
 func TestCallsShareOneConnection(t *testing.T) {
+	tier.Medium(t)
 	l := newLAN(t, "home")
 	a, b := l.station(t, "a"), l.station(t, "b")
 	serveCalls(t, b, transport.HandlerFunc(echo))

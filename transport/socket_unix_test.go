@@ -19,7 +19,7 @@ import (
 // A user must not connect to another user's node, or to a socket in a folder that another user created. The test needs a second user, so it
 // runs itself as nobody.
 func TestSocketOfAnotherUser(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	if path := os.Getenv("LANJOBS_TEST_SOCKET"); path != "" {
 		_, err := transport.DialSocket(t.Context(), path)
 		if !errors.Is(err, transport.ErrSocketPermission) {
@@ -95,7 +95,7 @@ func TestSocketLeavesOnlyATMPDIRThatIsTooLong(t *testing.T) {
 }
 
 func TestRootRefusesATemporarySocketFolderOfAnotherUser(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	if os.Getuid() != 0 {
 		t.Skip("needs root to become another user")
 	}

@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestWorkForAnItemGrowsAsItsResultsDo(t *testing.T) {
+	tier.Medium(t)
 	systemtest.WantLinear(t, 100, func(count int) func() {
 		w := newWorld(t)
 		for i := range count {

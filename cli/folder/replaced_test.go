@@ -287,6 +287,7 @@ func (h *household) step() {
 }
 
 func TestLineExpiresOnlyItsOwnFiles(t *testing.T) {
+	tier.Medium(t)
 	for seed := range tier.Seeds(12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()

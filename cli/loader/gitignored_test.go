@@ -13,7 +13,7 @@ import (
 )
 
 func TestGitSaysWhatItIgnores(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("needs git")
 	}

@@ -114,7 +114,7 @@ func TestLaterSourcesHaveLaterVersions(t *testing.T) {
 }
 
 func TestCommitsAfterACandidateAreNewerThanIt(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	s := newSources(t)
 	s.commit("2026-12-25T00:00:00Z")
 	s.run("git tag v0.3.0-beta.1")
@@ -129,7 +129,7 @@ func TestCommitsAfterACandidateAreNewerThanIt(t *testing.T) {
 
 // Each of them has its own rules. For rpm, "+" is a separator like ".", and a number is newer than a word.
 func TestSemverDpkgAndRpmAgreeOnTheOrder(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	s := newSources(t)
 	ordered := []string{"0.3.0-dev.20261226083921+805378e8", "0.3.0-dev.20261226083922.1+1e6bdfbb"} // as earlier releases wrote them
 	for _, tag := range []string{"", "", "", "v0.3.0-rc.1", "", "", "v0.3.0-rc.2", "", "v0.3.0"} {

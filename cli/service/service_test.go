@@ -124,7 +124,7 @@ func TestUnits(t *testing.T) {
 
 // TestSystemdAcceptsTheUnit asks the real systemd, where it is installed, whether it understands every line.
 func TestSystemdAcceptsTheUnit(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	tool, err := exec.LookPath("systemd-analyze")
 	if err != nil {
 		t.Skip("no systemd-analyze here")

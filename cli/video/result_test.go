@@ -46,7 +46,7 @@ func TestResultMustHaveTheLengthAndTheAudioOfItsOriginal(t *testing.T) {
 }
 
 func TestResultsOfFFmpegAreJudgedWithAndWithoutFFprobe(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	systemtest.NeedPrograms(t, "ffmpeg", "ffprobe")
 	dir := t.TempDir()
 	kinds := []string{"mp4", "mkv", "avi", "flv", "wmv", "ts", "mpg"}

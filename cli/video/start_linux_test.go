@@ -11,7 +11,7 @@ import (
 )
 
 func TestAProgramCannotTakeRealTimePriority(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	var limit unix.Rlimit
 	if unix.Getrlimit(unix.RLIMIT_RTPRIO, &limit) != nil || limit.Cur > 0 || os.Geteuid() != 0 || exec.Command("chrt", "-f", "1", "true").Run() != nil {
 		t.Skip("needs chrt, and a system in which only root gets real-time priority")

@@ -9,6 +9,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestResultsOfABatchAppearItemByItem(t *testing.T) {
@@ -40,6 +41,7 @@ func TestResultsOfABatchAppearItemByItem(t *testing.T) {
 
 // A download asks for one result by its name, and deliveries are confirmed in groups.
 func TestResultsOfOneTaskCostInProportionToTheirNumber(t *testing.T) {
+	tier.Medium(t)
 	for _, failed := range []bool{false, true} {
 		systemtest.WantLinear(t, 250, func(count int) func() {
 			c := newCluster(t)

@@ -19,6 +19,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/recipe"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -226,6 +227,7 @@ type transportFunc func(*http.Request) (*http.Response, error)
 func (f transportFunc) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
 func TestCSVHasEveryRowOrBreaksTheConnection(t *testing.T) {
+	tier.Medium(t)
 	const items = 5001 // more than one request lists
 	c := newestCluster(t)
 	c.printsItsName()

@@ -31,6 +31,7 @@ func (c *cluster) server() *httptest.Server {
 }
 
 func TestOverARealServer(t *testing.T) {
+	tier.Medium(t)
 	c := newCluster(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	written := make(chan error, 1)

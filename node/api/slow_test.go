@@ -41,6 +41,7 @@ func (c *handClock) NewTimer(d time.Duration) task.Timer {
 
 // Clients that stop in the middle of sending a job block other clients only until the timeout.
 func TestSlowBodiesTimeOut(t *testing.T) {
+	tier.Medium(t)
 	c := newCluster(t)
 	places := cap(c.api.allowed.Owner.Submits)
 	hand := &handClock{clock: newClock(), length: bodyWait, timers: make(chan *handTimer, 2*places)}

@@ -11,6 +11,7 @@ import (
 	"lanjobs/node"
 	"lanjobs/task"
 	"lanjobs/task/policy/schedule"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // This file tests "a frozen machine steps back" (docs/internals/rules.md).
@@ -85,6 +86,7 @@ func (c *cluster) mustLeaveOut(frozen *machine) {
 }
 
 func TestFrozenMachineStepsBackAndReturns(t *testing.T) {
+	tier.Medium(t)
 	for name, at := range map[string]int{"leader": 0, "follower": 2} {
 		t.Run(name, func(t *testing.T) {
 			run(t, 3, func(c *cluster) {
@@ -107,6 +109,7 @@ func TestFrozenMachineStepsBackAndReturns(t *testing.T) {
 
 // Nothing says whether the clock of the awake time runs during a standby.
 func TestFrozenMachineStepsBackIfItsAwakeClockStands(t *testing.T) {
+	tier.Medium(t)
 	run(t, 3, func(c *cluster) {
 		laptop := c.machines[2]
 		defer stopOften((*machine).suspend, 29*time.Second, time.Second, laptop)()
@@ -117,6 +120,7 @@ func TestFrozenMachineStepsBackIfItsAwakeClockStands(t *testing.T) {
 
 // The whole hand-over must fit into one second, although a ping to a machine that is off takes as long.
 func TestFrozenOnlyVoterHandsOver(t *testing.T) {
+	tier.Medium(t)
 	for _, machines := range []int{2, 3} {
 		t.Run(fmt.Sprint(machines, " machines"), func(t *testing.T) {
 			run(t, machines, func(c *cluster) {
@@ -137,6 +141,7 @@ func TestFrozenOnlyVoterHandsOver(t *testing.T) {
 }
 
 func TestNewLeaderLeavesOutAFrozenMachine(t *testing.T) {
+	tier.Medium(t)
 	run(t, 5, func(c *cluster) {
 		laptop := c.machine(c.voting()[2])
 		defer standBy(laptop)()
@@ -169,6 +174,7 @@ func TestFrozenWorkerGetsNoWork(t *testing.T) {
 }
 
 func TestFrozenMachineBehindAFirewallGetsNoWork(t *testing.T) {
+	tier.Medium(t)
 	inRooms(t, func(r *room) {
 		r.grow(2)
 		laptop := r.nonVoters()[0]
@@ -180,6 +186,7 @@ func TestFrozenMachineBehindAFirewallGetsNoWork(t *testing.T) {
 }
 
 func TestFrozenMachineGetsWhatNoOtherCanRun(t *testing.T) {
+	tier.Medium(t)
 	run(t, 3, func(c *cluster) {
 		laptop := c.machines[2]
 		defer standBy(laptop)()
@@ -209,6 +216,7 @@ func TestSleepingMachineIsWokenBesideAFrozenOne(t *testing.T) {
 }
 
 func TestMachinesThatStallTogetherKeepTheirVotes(t *testing.T) {
+	tier.Medium(t)
 	for name, lasts := range map[string]time.Duration{"once": 20 * time.Second, "again and again": 3 * time.Minute} {
 		t.Run(name, func(t *testing.T) {
 			drift := func(c *cluster) { c.rough = true } // so that they do not run freely again in the same moment

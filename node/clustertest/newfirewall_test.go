@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/node/files/transfer"
 	"lanjobs/task/system/async"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -45,6 +46,7 @@ func (r *room) twoStrangers() (a, b *computer) {
 
 // A download goes on for transfer.RetrySilentFor while gossip finds its sender. That must be enough to reach the sender.
 func TestNewlyFirewalledMembersMeetBeforeADownloadGivesUp(t *testing.T) {
+	tier.Medium(t)
 	const signOfLife = 10 * time.Second // how often a control connection carries one
 	inRooms(t, func(r *room) {
 		r.grow(12)

@@ -232,6 +232,7 @@ func TestMacWorksAgainIfTheNoticeOfItsWakingIsLost(t *testing.T) {
 }
 
 func TestWorkWakesAMacFully(t *testing.T) {
+	tier.Medium(t)
 	for name, c := range map[string]struct {
 		state powerState
 		moves bool
@@ -281,6 +282,7 @@ func withClosedMacBook(t *testing.T, onSleep task.OnSleep, pace int, check func(
 
 // A closed MacBook sleeps again before a task gets anywhere. lanjobs soon leaves it alone, and the job succeeds when the lid is opened.
 func TestClosedMacBookIsNotWokenOverAndOver(t *testing.T) {
+	tier.Medium(t)
 	const mostWakes = 2 * task.WakeTries // each call wakes the model twice, since its node still asks to stay awake when the lid puts it to sleep
 	const pace = 150                     // the first checkpoint comes after 75 s
 	for _, onSleep := range []task.OnSleep{task.OnSleepRelease, task.OnSleepFinish} {
@@ -298,6 +300,7 @@ func TestClosedMacBookIsNotWokenOverAndOver(t *testing.T) {
 
 // With on_sleep: finish, a task also has the time in which the Mac goes to sleep. If that is enough for a checkpoint, the wakings are not in vain.
 func TestClosedMacBookFinishesTasksThatSaveCheckpoints(t *testing.T) {
+	tier.Medium(t)
 	const pace = 60 // a checkpoint comes every 30 s
 	withClosedMacBook(t, task.OnSleepFinish, pace, func(c *cluster, _ *mac, id task.JobID) {
 		c.read(func(s *fsm.State) {

@@ -221,6 +221,7 @@ func TestLeasesSurviveAFloodOfHandshakes(t *testing.T) {
 
 // A slow leader may reach a restarted member before gossip tells it of the restart. It must not make those handshakes a second time.
 func TestLeaderKeepsItsNewConnectionsToARestartedMember(t *testing.T) {
+	tier.Medium(t)
 	inRooms(t, func(r *room) {
 		r.grow(2)
 		r.untilQuiet(time.Minute)

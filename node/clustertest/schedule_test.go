@@ -239,6 +239,7 @@ func TestAnIdleClusterWithASchedule(t *testing.T) {
 
 // The leader of an idle cluster wakes up exactly on time for the next scheduled run.
 func TestASleepingLeaderWakesForASchedule(t *testing.T) {
+	tier.Medium(t)
 	run(t, 1, func(c *cluster) {
 		s := schedule.Default()
 		s.Cron = "7-59/10 * * * *"

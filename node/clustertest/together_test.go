@@ -161,6 +161,7 @@ func TestSleeperIsFoundAgain(t *testing.T) {
 
 // The older machine hears of mini's sleep from the third one, and then waits for mini's call.
 func TestOlderSleeperThatHasHeardOfASleepIsFound(t *testing.T) {
+	tier.Medium(t)
 	t.Parallel()
 	inHome(t, tier.FirstSeed(), setup{old: true}, func(h *home, older *resident) {
 		h.net.DropBroadcasts()
@@ -178,6 +179,7 @@ func TestOlderSleeperThatHasHeardOfASleepIsFound(t *testing.T) {
 
 // No broadcast tells a strict firewall of the new address, so the oracle expects nothing. But gossip does, once one member has found it.
 func TestSleepersNewAddressIsLearntFromGossip(t *testing.T) {
+	tier.Medium(t)
 	t.Parallel()
 	inHome(t, tier.FirstSeed(), setup{}, func(h *home, open *resident) {
 		h.joinAll(open, 1, setup{firewall: memnet.WindowsFirewall})

@@ -97,6 +97,7 @@ func TestFrozenAttemptOutlivesItsLeaseALeaderAndAShortSleep(t *testing.T) {
 }
 
 func TestWorkWithACheckpointMovesWhenItsMachineYields(t *testing.T) {
+	tier.Medium(t)
 	run(t, 3, func(c *cluster) {
 		c.pace = 10
 		id := c.submit("j1", yielding(""))

@@ -13,6 +13,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/leader/plan"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -257,6 +258,7 @@ func TestEachOfManyTypedCommandsHearsFromEachMachine(t *testing.T) {
 }
 
 func TestWaitingJobsCostFewAttemptsAndStartWhenTheyCan(t *testing.T) {
+	tier.Medium(t)
 	const jobs = 1200
 	round := 4 * len(workshopMachines) // an attempt in each slot
 	inWorkshop(t, func(w *workshop) {
@@ -281,6 +283,7 @@ func TestWaitingJobsCostFewAttemptsAndStartWhenTheyCan(t *testing.T) {
 
 // Commands with --detach wait for the program, like job files.
 func TestTypedCommandsAskOutOfTurnOnlyOnce(t *testing.T) {
+	tier.Medium(t)
 	const jobs = 200
 	machines := len(workshopMachines)
 	inWorkshop(t, func(w *workshop) {

@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/policy/yield"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -112,6 +113,7 @@ func (l *lab) play(n *node, programs ...string) {
 func asIs(*task.StageSpec) {}
 
 func TestFateOfATaskWhenItsMachineYields(t *testing.T) {
+	tier.Medium(t)
 	for name, c := range map[string]struct {
 		change          func(*task.StageSpec)
 		ran             time.Duration

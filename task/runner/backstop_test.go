@@ -36,7 +36,7 @@ func TestOverdueAttemptsAreKilledBeforeTheGuardAnswers(t *testing.T) {
 }
 
 func TestTheLatestDeadlineOnDiskCounts(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	dir := t.TempDir()
 	if err := os.MkdirAll(files.GuardDir(dir), 0o700); err != nil {
 		t.Fatal(err)

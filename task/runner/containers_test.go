@@ -468,7 +468,7 @@ func TestRunAsRefusesImages(t *testing.T) {
 }
 
 func TestEngineThatRestartsDuringAPullUsesNoTryOfTheSetup(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	dir := t.TempDir()
 	const docker = `[ $1 != info ] || exec echo '{"ServerVersion": "28"}'; echo error during connect: EOF >&2; exit 1`
 	for name, text := range map[string]string{"docker": docker, "podman": "exit 1"} {
@@ -486,7 +486,7 @@ func TestEngineThatRestartsDuringAPullUsesNoTryOfTheSetup(t *testing.T) {
 }
 
 func TestNodeWithoutImagesCallsNoRuntime(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	dir := t.TempDir()
 	for _, name := range []string{"docker", "podman"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\necho > "+dir+"/called\n"), 0o700); err != nil {

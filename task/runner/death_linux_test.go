@@ -20,7 +20,7 @@ import (
 // Only on Linux does the guard adopt orphans, and can it read the environment and the start time of every program.
 
 func TestNoProcessOutlivesNodeAndGuard(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needPrograms(t, "setsid", "timeout")
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -48,7 +48,7 @@ timeout 300 sh -c "$stay" "$OUT/timeout" | sh -c "$stay" "$OUT/pipe"`), far())
 
 // Even if the journal file is lost, leftover task processes are found by their environment and killed.
 func TestJournalLost(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needPrograms(t, "setsid")
 	t.Parallel()
 	p := newPlace(t)
@@ -79,7 +79,7 @@ func TestJournalLost(t *testing.T) {
 
 // The node must not kill an unrelated process that has reused the pid of a dead guard's command.
 func TestReusedPidIsNotKilled(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	cmd := exec.Command("sleep", "600")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {

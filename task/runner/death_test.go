@@ -189,7 +189,7 @@ func first() *task.Assignment { return &task.Assignment{Job: "j000001", Attempt:
 
 // A task survives when its node is killed. The restarted node finds the same process and receives its exit.
 func TestTaskSurvivesAKilledNode(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needPrograms(t, "curl")
 	t.Parallel()
 	p := newPlace(t)
@@ -377,7 +377,7 @@ func TestGuardFrozenForAMoment(t *testing.T) {
 
 // When a guard is killed, its commands and their children die. The next attempt starts a new guard.
 func TestGuardKilled(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needSetsid(t)
 	t.Parallel()
 	p := newPlace(t)
@@ -414,7 +414,7 @@ func (p *place) watcher() int {
 
 // The node, its guard and the watcher are all killed. After the node has restarted, none of the old processes runs.
 func TestNodeAndGuardKilled(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needSetsid(t)
 	t.Parallel()
 	p := newPlace(t)
@@ -440,7 +440,7 @@ func TestNodeAndGuardKilled(t *testing.T) {
 
 // A restarted node kills the tasks of a frozen guard.
 func TestGuardFrozenAtOpen(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needSetsid(t)
 	t.Parallel()
 	p := newPlace(t)
@@ -471,7 +471,7 @@ func TestIdleGuardLeaves(t *testing.T) {
 
 // An updated binary starts a new guard process. The old guard finishes its tasks and then exits.
 func TestUpgrade(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	spec, out := withOut(b, `echo $$ > "$OUT/pid"; read go < "$OUT/gate"; exit 6`)
@@ -514,7 +514,7 @@ func copyOf(t *testing.T, path, dir string) string {
 
 // While the binary is being replaced, no new guard can start. Tasks then start under the existing guard.
 func TestStartWhileTheBinaryIsReplaced(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t, func(c *Config) { c.Exe = copyOf(t, c.Exe, systemtest.SocketDir(t)) })
 	b.run(command("true"))

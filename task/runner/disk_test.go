@@ -17,7 +17,7 @@ import (
 
 // The journal contains no boot clock values except the initial kill deadline, which EndOverdue needs.
 func TestNoBootValueOnDisk(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	spec := &task.Spec{Stages: []task.StageSpec{{Name: "main", Shards: 1}}}
 	rec, _, err := newRecord(&task.Assignment{Job: "j1", Fence: 9, Checkpoint: &task.Checkpoint{Seq: 1, Data: []byte("large")}}, spec, "nas", "")
 	if err != nil {
@@ -48,7 +48,7 @@ func TestNoBootValueOnDisk(t *testing.T) {
 
 // A task may replace the files that the runner reads with special files.
 func TestSpecialFilesAreNotRead(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "d"), 0o700); err != nil {
 		t.Fatal(err)

@@ -231,7 +231,7 @@ func TestTaskInfo(t *testing.T) {
 
 // Each accepted checkpoint is written to the local checkpoint file, where a restarted node finds it.
 func TestCheckpointFileIsUpdated(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needPrograms(t, "curl")
 	t.Parallel()
 	b := newBench(t)
@@ -247,7 +247,7 @@ cat "$LANJOBS_CHECKPOINT"; exit 1`))
 }
 
 func TestProgressIsThrottled(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	ask := b.ask(b.sleeper())
@@ -272,7 +272,7 @@ func TestProgressIsThrottled(t *testing.T) {
 
 // A task's connections to the node are closed when its attempt ends. A task may also remove its socket file.
 func TestConnectionsEndWithTheirAttempt(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needPrograms(t, "curl")
 	t.Parallel()
 	b := newBench(t)
@@ -299,7 +299,7 @@ func TestConnectionsEndWithTheirAttempt(t *testing.T) {
 
 // If the path of the data folder is too long for Unix sockets, the sockets are created in another folder.
 func TestLongDataFolder(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needPrograms(t, "curl")
 	t.Parallel()
 	b := newBench(t, func(c *Config) {

@@ -107,7 +107,7 @@ func TestKillForTheMemoryOfTheMachineIsItsFault(t *testing.T) {
 
 // Without a second victim, the kernel may kill the guard too. Either way the shard is not blamed, and the machine goes on working.
 func TestGreedyTaskAloneWithItsGuard(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	group := smallGroup(t)
 	b := benchInGroup(t, group)
@@ -156,7 +156,7 @@ func TestOnOOMContinueLetsTheExitCodeCount(t *testing.T) {
 }
 
 func TestGuardWithoutFileDescriptorsIsAFaultOfTheMachine(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	b.run(command("true"))

@@ -15,7 +15,7 @@ import (
 func withDefaultGrace(s *task.StageSpec) { s.Lease = task.DefaultLease(task.DefaultTTL) }
 
 func TestExitCodeZeroAfterAStop(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	const (
 		ready   = `echo > "$OUT/ready"; `
@@ -82,7 +82,7 @@ func TestNothingButZeroAfterALeaveCanCount(t *testing.T) {
 }
 
 func TestNextAfterAStopFinishesNoItem(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	for onStop, wantSteps := range map[task.OnStop]int{"": 1, task.OnStopRerun: 1, task.OnStopTrust: 2} {
@@ -100,7 +100,7 @@ func TestNextAfterAStopFinishesNoItem(t *testing.T) {
 }
 
 func TestReadersOfPipesFinish(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "bash")
 	const slowCopy = `sleep 0.2; cat > "$OUT/copy"`
@@ -129,7 +129,7 @@ func TestReadersOfPipesFinish(t *testing.T) {
 }
 
 func TestAKillIsNotTheEndOfABackgroundPipeline(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "bash")
 	b := newBench(t)
@@ -147,7 +147,7 @@ func TestAKillIsNotTheEndOfABackgroundPipeline(t *testing.T) {
 }
 
 func TestTheCopiesOfZshFinish(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "zsh")
 	b := newBench(t)
@@ -163,7 +163,7 @@ func TestTheCopiesOfZshFinish(t *testing.T) {
 }
 
 func TestAReaderThatDoesNotFinish(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "bash")
 	b := newBench(t)

@@ -21,7 +21,7 @@ func inSpacedFolder(c *Config) {
 const printFolders = `printf '%s\n' "$(pwd -P)" "$LANJOBS_DIR" "$LANJOBS_SETUP_DIR" "$PATH"; env | grep -E '^LANJOBS_\w+=/'`
 
 func TestUpgradeKeepsTasksAndSetupsAndThenDropsTheSpace(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newSetupBench(t, inSpacedFolder)
 	const setup = `echo kept > "$LANJOBS_SETUP_DIR/made"; ln -s "$LANJOBS_SETUP_DIR/made" "$LANJOBS_SETUP_DIR/by-old-path"`
@@ -48,7 +48,7 @@ func TestUpgradeKeepsTasksAndSetupsAndThenDropsTheSpace(t *testing.T) {
 }
 
 func TestTaskOfAnotherUserInAnOutsideFolderOutlivesARestart(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	asRoot(t)
 	b := newSetupBench(t, inSpacedFolder, func(c *Config) { c.AvoidSpaces, c.RunAs = true, "nobody" })

@@ -47,7 +47,7 @@ func openGate(t *testing.T, p *place) {
 }
 
 func TestFrozenTaskGoesOnAfterItsThaw(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
 		p, b := newPlace(t), newBench(t, change)
@@ -72,7 +72,7 @@ func TestFrozenTaskGoesOnAfterItsThaw(t *testing.T) {
 }
 
 func TestFrozenTaskIsThawedForItsGracePeriod(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	for reason, stop := range map[task.StopReason]func(*bench, task.ExecutionID){
 		task.StopCancel:    func(b *bench, x task.ExecutionID) { b.r.Stop(x, task.StopCancel, task.Hour) },
@@ -90,7 +90,7 @@ func TestFrozenTaskIsThawedForItsGracePeriod(t *testing.T) {
 }
 
 func TestFrozenTaskStaysFrozenWhileTheNodeRestarts(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	p, b := newPlace(t), newBench(t)
 	x := b.start(p.spec(scattered), far())
@@ -111,7 +111,7 @@ func TestFrozenTaskStaysFrozenWhileTheNodeRestarts(t *testing.T) {
 }
 
 func TestFrozenTaskEndsWhenNodeAndGuardAreGone(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	p := newPlace(t)
 	b := &bench{tb: t, cfg: Config{Dir: p.dir, Exe: self(t), Backend: &fakeBackend{}}, onExit: func(Exit) {}}
@@ -137,7 +137,7 @@ func TestFrozenTaskEndsWhenNodeAndGuardAreGone(t *testing.T) {
 
 // A shell with job control runs its next command when it sees a child stop.
 func TestShellDoesNotNoticeAFreeze(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needPrograms(t, "bash")
 	t.Parallel()
 	p, b := newPlace(t), newBench(t, func(c *Config) { c.NormalPriority = true })
@@ -152,7 +152,7 @@ func TestShellDoesNotNoticeAFreeze(t *testing.T) {
 }
 
 func TestGuardOfAnEarlierVersionCannotFreeze(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	r := &Runner{attempts: map[task.ExecutionID]*attempt{"x": {started: true, link: &link{hello: guard.Hello{ID: "old"}}}}}
 	if r.Freeze("x") {
 		t.Error("the task counts as frozen, but its guard ignores the message")

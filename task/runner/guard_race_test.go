@@ -22,7 +22,7 @@ import (
 
 // A guard process that freezes during the handshake must not block the start of the node forever.
 func TestGuardThatStopsInTheMiddleOfAHandshake(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	if err := b.r.Close(); err != nil {
@@ -93,7 +93,7 @@ kill -CONT $!
 
 // A restarted node hears the pid of a command that ended long ago. If the guard then dies, that pid says nothing.
 func TestPidOfAnEndedAttemptIsNotKilled(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b, other := newBench(t), exec.Command("sleep", "600")
 	if err := other.Start(); err != nil {
 		t.Fatal(err)

@@ -37,6 +37,7 @@ func (b *bench) startBatch(change func(*task.StageSpec)) task.ExecutionID {
 func eachItem(body string) string { return `while f=$(lanjobs task next); do ` + body + `; done` }
 
 func TestRepeatedRequestSkipsNoItem(t *testing.T) {
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	x := b.startBatch(func(s *task.StageSpec) { s.Run = "sleep 600" })
@@ -69,6 +70,7 @@ func TestRepeatedRequestSkipsNoItem(t *testing.T) {
 }
 
 func TestBatchSucceedsOnlyWithAllItems(t *testing.T) {
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t, func(c *Config) { c.Carrier = &carrier{} })
 	for _, c := range []struct {
@@ -95,7 +97,7 @@ func TestBatchSucceedsOnlyWithAllItems(t *testing.T) {
 }
 
 func TestBatchThatIsToldToStopFinishesItsItemAndMoves(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	x := b.startBatch(func(s *task.StageSpec) {
@@ -119,7 +121,7 @@ func forEveryUser(t *testing.T, exe string) string {
 }
 
 func TestFilesOfItemsComeAndGoOneByOne(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	for _, user := range []string{"", "nobody"} {
 		t.Run(user, func(t *testing.T) {
@@ -153,7 +155,7 @@ func TestFilesOfItemsComeAndGoOneByOne(t *testing.T) {
 }
 
 func TestItemWhoseFileIsAwayIsGivenBack(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t, func(c *Config) {
 		c.Carrier = &carrier{fetch: func(_ context.Context, w *workspace.Workspace) error {

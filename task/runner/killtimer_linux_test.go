@@ -223,7 +223,7 @@ func refuseTimers(t *testing.T) {
 }
 
 func TestNodeWarnsOfAGuardWithoutTimers(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	const sandboxed = "LANJOBS_TEST_SANDBOXED"
 	if os.Getenv(sandboxed) == "" { // any thread may start the guard, so the test runs in a process of its own

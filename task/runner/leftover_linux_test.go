@@ -16,7 +16,7 @@ import (
 // A program may change its environment, and with it the mark by which the processes of its task are known. It must end with its task all the
 // same.
 func TestProcessWithAnotherMarkEndsWithItsTask(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needPrograms(t, "setsid")
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -37,7 +37,7 @@ func TestProcessWithAnotherMarkEndsWithItsTask(t *testing.T) {
 
 // The guard adopts the orphans of a task. Those that end must not stay as zombies, or a long task could use up the pids of the machine.
 func TestEndedOrphansAreReapedWhileTheirTaskRuns(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	x := b.start(script(`(sleep 0.05 & echo $!); sleep 1000`), far())

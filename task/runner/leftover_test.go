@@ -33,7 +33,7 @@ func (b *bench) attemptFiles(x task.ExecutionID) (out []string) {
 
 // All files of an attempt are removed, whichever shell ran its script.
 func TestAllFilesOfAnAttemptAreRemoved(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needPrograms(t, "python3")
 	t.Parallel()
 	b := newBench(t)
@@ -101,7 +101,7 @@ func TestJournalWithATruncatedRecordIsRemoved(t *testing.T) {
 
 // The attempts of a dead guard end even if its journal cannot be read. Otherwise their leases would be renewed forever.
 func TestGuardDiesAndItsJournalCannotBeRead(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	x := b.start(script("sleep 600"), far())
@@ -125,7 +125,7 @@ func TestGuardDiesAndItsJournalCannotBeRead(t *testing.T) {
 
 // A task's background processes are killed when it ends. Its log mentions this only if there were any.
 func TestProcessesLeftRunningAreNamed(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needSetsid(t)
 	needPrograms(t, "ps")
 	t.Parallel()

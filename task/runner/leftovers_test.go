@@ -158,7 +158,7 @@ func (b *bench) onlyGuard() (pid int) {
 }
 
 func TestStoppedTaskWithLeaveRunningDoesNotSucceed(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	spec := script("trap 'exit 0' TERM; sleep 777 & echo started; wait")
@@ -173,7 +173,7 @@ func TestStoppedTaskWithLeaveRunningDoesNotSucceed(t *testing.T) {
 }
 
 func TestExitNamesKilledProgramsButNoHelpers(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "ps", "pgrep")
 	b := newBench(t)

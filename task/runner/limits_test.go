@@ -55,7 +55,7 @@ show() { for f; do cat "$group/$f" 2>/dev/null || echo none; done; }
 
 // Only the limits that a job states are enforced.
 func TestLimitsOfTheKernel(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := limitedBench(t)
 	x, e := b.run(withResources(script(ownGroup+"show memory.max cpu.max pids.max memory.oom.group"), task.Resources{MilliCPU: 500, MemoryMB: 64}))
@@ -74,7 +74,7 @@ func TestLimitsOfTheKernel(t *testing.T) {
 
 // A grandchild that takes too much memory ends its attempt, says why, and harms nobody else.
 func TestMemoryLimit(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := limitedBench(t)
 	spec, out := withOut(b, `read x < "$OUT/gate"; echo alive`)

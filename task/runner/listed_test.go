@@ -69,7 +69,7 @@ func TestShardRunsOnlyWithTheSameFiles(t *testing.T) {
 }
 
 func TestPreferredFilesAreComparedUntilATaskStarts(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b := newBench(t)
 	spec := job(func(s *task.StageSpec) {
 		s.Run, s.Workdir, s.SameFiles = "true", t.TempDir(), &task.SameFiles{Home: "elsewhere", Preferred: []task.SamePath{{Path: "log", Prints: "AAAA"}}}

@@ -14,7 +14,7 @@ import (
 
 // A shard waits for a network share that is not mounted, even though the empty mount point exists.
 func TestEmptyMountPointIsWaitedFor(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	nas := filepath.Join(b.cfg.Dir, "nas")

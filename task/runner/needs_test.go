@@ -92,7 +92,7 @@ func (c quickBound) After(d time.Duration) <-chan time.Time {
 
 // An offline share delays only the attempts that need it, and blocks only one thread.
 func TestHungPath(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	clock := quickBound{sysclock.New(), make(chan time.Time)}
 	b := newBench(t, func(c *Config) { c.Clock = clock })
@@ -126,7 +126,7 @@ func TestHungPath(t *testing.T) {
 // The same timeout applies to programs and env files on a dead share. Otherwise such attempts could not be cancelled, and a few would block
 // all starts.
 func TestHungEnvFileAndProgram(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	clock := quickBound{sysclock.New(), make(chan time.Time)}
 	b := newBench(t, func(c *Config) { c.Clock = clock })
@@ -162,7 +162,7 @@ func TestHungEnvFileAndProgram(t *testing.T) {
 
 // Disks are often mounted a minute after the machine has started: until then a missing folder is waited for.
 func TestMissingFolderIsWaitedForAfterABoot(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	for _, c := range []struct {
 		settle time.Duration
@@ -183,7 +183,7 @@ func TestMissingFolderIsWaitedForAfterABoot(t *testing.T) {
 }
 
 func TestShareThatFailsDuringATaskIsAFaultOfTheMachine(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	clock := quickBound{sysclock.New(), make(chan time.Time)}
 	b := newBench(t, func(c *Config) { c.Clock = clock })

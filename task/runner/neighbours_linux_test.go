@@ -73,7 +73,7 @@ func isAlive(pid int) bool {
 }
 
 func TestAHiddenDaemonEndsWithItsOwnTask(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "setsid")
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -91,7 +91,7 @@ func TestAHiddenDaemonEndsWithItsOwnTask(t *testing.T) {
 }
 
 func TestADaemonOfNoKnownTaskEndsWithTheLastThatMayOwnIt(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "setsid", "prlimit")
 	b := newBench(t, func(c *Config) { c.NoCgroups = true })
@@ -114,7 +114,7 @@ func TestADaemonOfNoKnownTaskEndsWithTheLastThatMayOwnIt(t *testing.T) {
 }
 
 func TestASharedAgentEndsWithTheLastTask(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "setsid")
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -136,7 +136,7 @@ func TestASharedAgentEndsWithTheLastTask(t *testing.T) {
 
 // The guard takes samples of a task's processes, the first after 100 ms. Here they find an agent that does not have its name yet.
 func TestASharedAgentThatStartsSlowlyIsSpared(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "setsid")
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -154,7 +154,7 @@ func TestASharedAgentThatStartsSlowlyIsSpared(t *testing.T) {
 }
 
 func TestAServerThatHasReadItsInputCostsNoWait(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	server := sleepNamed(t, "server")

@@ -13,7 +13,7 @@ import (
 )
 
 func TestWatchOfALogEndsWithOutputOrWithTheTask(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	first, second := b.cfg.Dir+"/first", b.cfg.Dir+"/second"

@@ -14,7 +14,7 @@ import (
 
 // The helper process for another user is restarted if that user kills it. The test runs alone, because it kills all such processes.
 func TestProcessOfAnotherUserIsReplaced(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	asRoot(t)
 	b := newBench(t, func(c *Config) { c.RunAs = "nobody" })
 	b.run(script("true"))

@@ -119,7 +119,7 @@ func guardMemory(b *bench) int {
 }
 
 func TestReadLogWhileItRuns(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	gate := b.cfg.Dir + "/gate"

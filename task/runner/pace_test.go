@@ -58,7 +58,7 @@ func TestTaskWaitsForItsReader(t *testing.T) {
 
 // A task that waits for its reader has not stalled. Its timeout still ends it, and the report does not wait for the reader.
 func TestPausedTaskIsStoppedInTime(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b := newBench(t)
 	stall := task.MillisOf(b.pace(time.Second))
 	began := time.Now()
@@ -74,7 +74,7 @@ func TestPausedTaskIsStoppedInTime(t *testing.T) {
 
 // A filter such as tee may still wait to print when the command ends. It is killed, so the log must not count as complete.
 func TestLogIsNotCompleteIfAPausedProgramIsKilled(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b := newBench(t)
 	gate := filepath.Join(t.TempDir(), "gate")
 	mkfifo(t, gate)

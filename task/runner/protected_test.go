@@ -31,7 +31,7 @@ func TestFailuresOnAMacNameFullDiskAccess(t *testing.T) {
 }
 
 func TestScriptThatCallsApplesStubFailsForItsMachine(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	const notice = "xcode-select: note: No developer tools were found, requesting install.\nSee `man xcode-select`."
 	for _, c := range []struct {
 		goos, tail string

@@ -35,7 +35,7 @@ func TestEnvironmentOfAnAssignment(t *testing.T) {
 
 // A task learns that its range has shrunk only from the responses to its own requests. The new range survives a restart of the node.
 func TestRangeOfATask(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	a := b.assignment()

@@ -13,7 +13,7 @@ import (
 
 // Cleanup removes the user's read-only folders, but not other users' files that were moved into the task's directory.
 func TestCleanupHasOnlyTheRightsOfTheTasksUser(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	nobody, _ := asRoot(t)
 	b := newBench(t, func(c *Config) { c.RunAs = "nobody" })

@@ -25,7 +25,7 @@ func (r fixedRoom) Overflowed(context.Context, task.Fence, int64) bool { return 
 func (fixedRoom) Release(task.Fence)                                   {}
 
 func TestFullDiskIsTheFaultOfTheMachine(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	for _, c := range []struct {
 		script string
@@ -49,7 +49,7 @@ func TestFullDiskIsTheFaultOfTheMachine(t *testing.T) {
 }
 
 func TestAttemptThatCannotBePreparedWaitsForRoom(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t, func(cfg *Config) {
 		cfg.Room, cfg.LedgerInDanger = fixedRoom{}, func() bool { return false }

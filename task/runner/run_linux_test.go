@@ -16,7 +16,7 @@ import (
 
 // Tasks and the guard process do not inherit the node's protection from the out-of-memory killer.
 func TestOOMScoreIsReset(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	const own = "/proc/self/oom_score_adj"
 	before, err := os.ReadFile(own)
 	if err != nil {
@@ -60,7 +60,7 @@ func TestOutOfMemory(t *testing.T) {
 
 // Each attempt gets a new directory and default signal handlers, and inherits no open files.
 func TestNextAttemptStartsFresh(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	inherited, err := unix.Dup(0) // not closed on exec, as a careless parent may leave it
 	if err != nil {
 		t.Fatal(err)

@@ -91,7 +91,7 @@ func TestExit127NamesMachineAndPath(t *testing.T) {
 
 // The guard lowers the priority right after the start, so a script may see it change.
 func TestCommandsHaveALowPriority(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	if _, e := b.run(script(`until [ "$(` + printNice + `)" -ge 10 ]; do :; done`)); e.Outcome.ExitCode != 0 {
@@ -108,7 +108,7 @@ func TestCommandsHaveALowPriority(t *testing.T) {
 }
 
 func TestCommandsHaveTheUmaskOfTheNode(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	defer unix.Umask(unix.Umask(0o027)) // the umask is process-wide, so this test cannot be parallel
 	b := newBench(t)
 	if x, _ := b.run(script("umask")); b.log(x, "stdout") != "0027\n" {
@@ -166,7 +166,7 @@ func TestScriptsWithForeignLineEnds(t *testing.T) {
 }
 
 func TestScriptsRunInTheShellOfTheirStage(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	for shell, text := range map[string]string{"bash": "[[ a < b ]] && echo yes", "python3": "print('yes')"} {
 		t.Run(shell, func(t *testing.T) {
@@ -242,7 +242,7 @@ func TestStartFailures(t *testing.T) {
 
 // A task gets the documented environment, whatever environment the node has.
 func TestEnvironmentOfATask(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Setenv("SECRET_OF_THE_NODE", "x")
 	t.Setenv("LANG", "de_DE@euro")
 	t.Setenv("HOME", "")
@@ -288,6 +288,7 @@ func TestEnvironmentOfATask(t *testing.T) {
 
 // The size of the environment is limited, because a few variables that refer to each other can expand to gigabytes.
 func TestEnvironmentHasALimit(t *testing.T) {
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	doubling := []task.KV{{Name: "A0", Value: strings.Repeat("x", 1000)}}
@@ -320,7 +321,7 @@ func TestEnvironmentHasALimit(t *testing.T) {
 
 // A script is not passed as an argument, because every user of a machine can see the arguments of all processes.
 func TestScriptIsNotAnArgument(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	for _, shell := range []string{"sh", "bash"} {
 		t.Run(shell, func(t *testing.T) {

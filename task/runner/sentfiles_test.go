@@ -135,6 +135,7 @@ func (s *shop) checkKept(users []string) {
 }
 
 func TestJobThatSendsNewVersionsLeavesOnlyItsFile(t *testing.T) {
+	tier.Medium(t)
 	t.Parallel()
 	s := newShop(t, 1)
 	for _, text := range []string{"10", "20", "30"} {
@@ -145,7 +146,7 @@ func TestJobThatSendsNewVersionsLeavesOnlyItsFile(t *testing.T) {
 }
 
 func TestFileOfAStoredJobIsTheUsersIfTheJobHasFoundItThere(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	for _, mode := range []uint32{0o644, 0o755} { // with another mode, the job writes the same content anew
 		s := newShop(t, 1)
@@ -165,7 +166,7 @@ func TestFileOfAStoredJobIsTheUsersIfTheJobHasFoundItThere(t *testing.T) {
 }
 
 func TestFileThatAnEarlierReleaseHasSentIsNotKept(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	s := newShop(t, 1)
 	submitted := s.store(s.job("10", "true"))
@@ -180,7 +181,7 @@ func TestFileThatAnEarlierReleaseHasSentIsNotKept(t *testing.T) {
 }
 
 func TestFileThatARunWithoutANodeHasSentIsNotKept(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	s := newShop(t, 1)
 	s.run(s.machines[0], s.job("10", "true"))
@@ -191,7 +192,7 @@ func TestFileThatARunWithoutANodeHasSentIsNotKept(t *testing.T) {
 
 // The task stands in for a person who saves the file while it runs.
 func TestEditDuringATaskStaysOnceATaskHasMadeNone(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	s := newShop(t, 1)
 	for _, script := range []string{"printf monday > price.sql", "true", "printf friday > price.sql", "true"} {
@@ -201,7 +202,7 @@ func TestEditDuringATaskStaysOnceATaskHasMadeNone(t *testing.T) {
 }
 
 func TestShardsAtOnceThatEditTheirFileKeepOneCopy(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	s := newShop(t, 1)
 	b := s.machines[0]
@@ -221,7 +222,7 @@ func TestShardsAtOnceThatEditTheirFileKeepOneCopy(t *testing.T) {
 }
 
 func TestProcessOfAnotherUserKeepsTheFilesOfItsWorkdir(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	nobody, _ := asRoot(t)
 	s := newShop(t, 1, func(c *Config) { c.RunAs = nobody.Name })

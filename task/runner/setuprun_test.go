@@ -76,6 +76,7 @@ func (b setupBench) printed(x task.ExecutionID) string {
 const installTool = `mkdir "$LANJOBS_SETUP_DIR/bin"; printf '#!/bin/sh\necho tool\n' > "$LANJOBS_SETUP_DIR/bin/tool"; chmod +x "$LANJOBS_SETUP_DIR/bin/tool"`
 
 func TestSetupRunsOnceForAttemptsThatStartTogether(t *testing.T) {
+	tier.Medium(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	spec := b.job("echo installing; "+waitForGo+"; "+installTool, "", func(s *task.StageSpec) { s.Command = []string{"tool"} })
@@ -107,7 +108,7 @@ func TestSetupRunsOnceForAttemptsThatStartTogether(t *testing.T) {
 }
 
 func TestSetupFolderDependsOnWhatTheScriptGets(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newSetupBench(t, func(c *Config) {
 		c.Carrier = &carrier{fetch: func(_ context.Context, w *workspace.Workspace) error {
@@ -154,6 +155,7 @@ func TestSetupFolderDependsOnWhatTheScriptGets(t *testing.T) {
 
 // lanjobs does not know what the script reads in a workdir, so the next job must not get a folder that may be outdated.
 func TestSetupInAWorkdirRunsOnceForEachJob(t *testing.T) {
+	tier.Medium(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	spec := b.job(`pwd > "$LANJOBS_SETUP_DIR/where"`, `cat "$LANJOBS_SETUP_DIR/where"`, func(s *task.StageSpec) { s.Workdir = b.dir })
@@ -190,7 +192,7 @@ func TestTaskMayUsePlacesThatSetupMakes(t *testing.T) {
 }
 
 func TestFailedSetupEndsTheAttemptsThatWereGrantedBefore(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	spec := b.job(`touch "$LANJOBS_SETUP_DIR/$$"; echo no network; [ -e "$GO" ] || exit 75`, `ls "$LANJOBS_SETUP_DIR" | grep -c .`)
@@ -212,7 +214,7 @@ func TestFailedSetupEndsTheAttemptsThatWereGrantedBefore(t *testing.T) {
 }
 
 func TestMachineThatLacksAProgramRunsNoSetup(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	_, e := b.run(b.job("true", "true", func(s *task.StageSpec) { s.Programs = []string{"no-such-program"} }))
@@ -263,7 +265,7 @@ func TestInterruptedSetupIsMadeAnew(t *testing.T) {
 }
 
 func TestWaitingAttemptIsStoppedAloneAndRenewalsReachTheSetup(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	spec := b.job(waitForGo, "echo ran")
@@ -286,7 +288,7 @@ func TestWaitingAttemptIsStoppedAloneAndRenewalsReachTheSetup(t *testing.T) {
 }
 
 func TestSetupDoesNotUseUpTheTimeout(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	_, e := b.run(b.job("sleep 0.3; echo finished", "sleep 60", func(s *task.StageSpec) { s.Timeout, s.StallTimeout = 50, 100 }))
@@ -297,7 +299,7 @@ func TestSetupDoesNotUseUpTheTimeout(t *testing.T) {
 
 // sh remembers where it has found python3 before the environment existed.
 func TestSetupFindsThePythonThatItHasMade(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	fake := "#!/bin/sh\necho system; " + strings.ReplaceAll(installTool, "bin/tool", "bin/python3")
@@ -316,7 +318,7 @@ func TestSetupFindsThePythonThatItHasMade(t *testing.T) {
 }
 
 func TestEachUserHasASetupFolderOfTheirOwn(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	asRoot(t)
 	b := newSetupBench(t, func(c *Config) { c.RunAs, c.AllowUsers = "nobody", []string{"daemon"} })
@@ -337,7 +339,7 @@ func TestEachUserHasASetupFolderOfTheirOwn(t *testing.T) {
 }
 
 func TestSetupFolderOfARunningTaskStaysAfterARestart(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	x := b.start(b.job(installTool, `echo >> "$RUNS"; `+waitForGo+"; tool"), far())
@@ -356,7 +358,7 @@ func TestSetupFolderOfARunningTaskStaysAfterARestart(t *testing.T) {
 }
 
 func TestSetupFollowsMissingWorkdir(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newSetupBench(t)
 	for missing, want := range map[task.MissingWorkdir]task.End{"": task.EndSetupFailed, task.WorkdirElsewhere: task.EndUnmet, task.WorkdirPrivate: task.EndExited} {

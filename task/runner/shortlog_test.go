@@ -27,7 +27,7 @@ func (b *bench) packedRun(spec *task.Spec) *task.Assignment {
 }
 
 func TestShortLogIsInAPackBeforeItsExitIsReported(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b := newBench(t)
 	x := b.packedRun(command("echo", "short")).Execution()
 	if p, err := (&output.Folder{Dir: files.LogDir(b.cfg.Dir)}).Read(output.Query{Execution: x}); string(p.Data) != "short\n" || !p.Ended {
@@ -37,7 +37,7 @@ func TestShortLogIsInAPackBeforeItsExitIsReported(t *testing.T) {
 
 // While the cluster can still go back to an older version, every log has the files that this version reads.
 func TestNoPacksBelowTheirLevel(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b := newBench(t, func(c *Config) { c.Level = func() int { return output.Packs.Level - 1 } })
 	for _, spec := range []*task.Spec{command("echo", "short"), command("true")} {
 		if x, _ := b.run(spec); b.logBytes(x) == 0 {
@@ -48,7 +48,7 @@ func TestNoPacksBelowTheirLevel(t *testing.T) {
 
 // The journal of the guard keeps the short log of a task that ends while the node is down.
 func TestShortLogOfATaskThatEndsWithoutTheNode(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b, gate := newBench(t), filepath.Join(t.TempDir(), "gate")
 	x := b.start(script("while [ ! -e "+gate+" ]; do sleep 0.01; done; echo last"), far())
 	b.untilHanded(x)
@@ -67,7 +67,7 @@ func TestShortLogOfATaskThatEndsWithoutTheNode(t *testing.T) {
 
 // A node that has lost its ledger counts fences from the beginning.
 func TestOldShortLogDoesNotHideANewLog(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b := newBench(t)
 	a := b.packedRun(command("echo", "old"))
 	b.r.Forget(a.Execution())
@@ -83,7 +83,7 @@ func TestOldShortLogDoesNotHideANewLog(t *testing.T) {
 
 // A task may close its output, or be silent at first, and go on.
 func TestOutputAroundTheFirstMoments(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b := newBench(t)
 	for text, want := range map[string][]string{
 		"echo a; exec >&- 2>&-; sleep 0.1; exit 3":      {"a\n", ""},

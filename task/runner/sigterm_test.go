@@ -9,7 +9,7 @@ import (
 )
 
 func TestHandlesSIGTERM(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	for script, want := range map[string]bool{

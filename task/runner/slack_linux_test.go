@@ -8,7 +8,7 @@ import (
 )
 
 func TestTasksGetTheUsualTimerSlack(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	if _, err := os.Stat("/proc/self/timerslack_ns"); err != nil {
 		t.Skip(err)
 	}

@@ -47,7 +47,7 @@ func (b *bench) untilHanded(x task.ExecutionID) {
 
 // Some tasks print nothing, some a little and some more than a pipe holds. Each fails if another runs beside it.
 func TestSlotQueueRunsOneAfterTheOtherAndKeepsAllOutput(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b, dir := newBench(t), t.TempDir()
 	first := b.blockQueue()
 	sizes := map[task.ExecutionID]int{}
@@ -69,7 +69,7 @@ func TestSlotQueueRunsOneAfterTheOtherAndKeepsAllOutput(t *testing.T) {
 }
 
 func TestAttemptThatWaitsTooLongIsGivenBack(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b, mark := newBench(t), filepath.Join(t.TempDir(), "mark")
 	b.blockQueue()
 	if e := b.exit(b.enqueue(command("touch", mark), 1, 300*time.Millisecond)); !e.NoSlot || e.Outcome.End != task.EndDrained {
@@ -81,7 +81,7 @@ func TestAttemptThatWaitsTooLongIsGivenBack(t *testing.T) {
 }
 
 func TestStoppedAttemptLeavesTheQueueAndFreesNoSlot(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b, mark := newBench(t), filepath.Join(t.TempDir(), "mark")
 	b.blockQueue()
 	stopped, next := b.enqueue(command("touch", mark), 1, time.Hour), b.enqueue(command("touch", mark), 1, time.Hour)
@@ -99,7 +99,7 @@ func TestStoppedAttemptLeavesTheQueueAndFreesNoSlot(t *testing.T) {
 
 // The end of a success may wait for further ones, but not for a long task.
 func TestEndIsToldWhileALongTaskHoldsTheQueue(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b := newBench(t)
 	first := b.blockQueue()
 	short, last := b.enqueue(command("true"), 1, time.Hour), first
@@ -114,7 +114,7 @@ func TestEndIsToldWhileALongTaskHoldsTheQueue(t *testing.T) {
 }
 
 func TestSlotQueueGoesOnAfterARestartOfTheNode(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b := newBench(t)
 	first := b.blockQueue()
 	next := b.enqueue(command("echo", "next"), 1, time.Hour)

@@ -30,7 +30,7 @@ func (b *bench) spareOf(spec *task.Spec) task.ExecutionID {
 }
 
 func TestAShortTaskPassesItsDirectoryAndSocketOn(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b := newBench(t)
 	first := b.r.cfg.paths(b.spareOf(command("true")))
 	dir, _ := os.Stat(first.Dir)
@@ -52,7 +52,7 @@ func TestAShortTaskPassesItsDirectoryAndSocketOn(t *testing.T) {
 
 // A connection that a process of the earlier task has opened must not be answered under the fence of the next.
 func TestASocketWithACallerIsNotPassedOn(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b := newBench(t)
 	stale, err := net.Dial("unix", b.r.cfg.paths(b.spareOf(command("true"))).Socket)
 	if err != nil {
@@ -89,7 +89,7 @@ func TestOnlyAnUntouchedDirectoryIsPassedOn(t *testing.T) {
 }
 
 func TestASpareStaysInItsJobAndGoesWithItsAttempt(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b := newBench(t)
 	x := b.spareOf(command("true"))
 	first, other := b.r.cfg.paths(x), b.assignment()

@@ -24,7 +24,7 @@ func stalling(text string, after time.Duration) *task.Spec {
 }
 
 func TestSilentAttemptIsStopped(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	after := b.pace(time.Second)
@@ -74,7 +74,7 @@ func TestSignsOfLife(t *testing.T) {
 
 // The guard process enforces stall_timeout while the node is down, and the restarted node gets the result.
 func TestStallTimeoutAppliesWhileTheNodeIsDown(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	p := newPlace(t)
 	pace := newBench(t).pace(300 * time.Millisecond)

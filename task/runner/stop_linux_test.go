@@ -14,7 +14,7 @@ import (
 
 // A daemon is killed with its attempt even if it forks twice, starts a new session and clears its environment.
 func TestHiddenDaemonDiesWithItsAttempt(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needPrograms(t, "setsid")
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -36,7 +36,7 @@ until [ -s "$OUT/ticks" ]; do sleep 0.01; done
 
 // Killing one attempt spares the processes of another, even if the guard has adopted orphans of both.
 func TestDaemonOfAnotherAttemptSurvives(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needPrograms(t, "setsid")
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -65,7 +65,7 @@ read x < "$OUT/gate"`)
 
 // An unrelated process that holds a task's output pipe open delays the attempt's end only briefly. Earlier output is kept.
 func TestUnrelatedProcessHoldsTheOutputPipe(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	spec, out := withOut(b, `echo $$ > "$OUT/pid"; read x < "$OUT/gate"; yes line | head -n 5000; exit 4`)

@@ -83,7 +83,7 @@ func TestTimeoutKillsTheWholeTree(t *testing.T) {
 
 // An attempt ends when its main process does, even if child processes remain.
 func TestAttemptEndsWithItsMainProcess(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needSetsid(t)
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
@@ -109,7 +109,7 @@ func TestAttemptEndsWithItsMainProcess(t *testing.T) {
 }
 
 func TestStopReasons(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	for _, c := range []struct {
@@ -150,7 +150,7 @@ func TestStopReasons(t *testing.T) {
 }
 
 func TestShorterGraceCounts(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	spec, out := withOut(b, `trap '' TERM; echo > "$OUT/ready"; while :; do sleep 0.01 || :; done`)
@@ -164,7 +164,7 @@ func TestShorterGraceCounts(t *testing.T) {
 }
 
 func TestStopBeforeItStarts(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	b.run(command("true"))
@@ -242,7 +242,7 @@ func TestConcurrentAttemptsEndExactlyOnce(t *testing.T) {
 
 // When the guard process gets SIGTERM, as at a system shutdown, it stops each task with the grace period of its job.
 func TestSIGTERMToTheGuardStopsAllTasks(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	spec, out := withOut(b, `trap 'cat "$LANJOBS_STOP"; exit 5' TERM; echo > "$OUT/ready"; while :; do sleep 0.01 || :; done`)

@@ -31,7 +31,7 @@ func (b *bench) client(x task.ExecutionID) *taskclient.Client {
 }
 
 func TestTaskClient(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	x := b.sleeper()
@@ -97,7 +97,7 @@ func TestTaskClient(t *testing.T) {
 
 // The client retries while the leader or the node is unavailable, but stops before the lease ends.
 func TestTaskClientRetries(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	c, ctx := b.client(b.sleeper()), context.Background()
@@ -152,7 +152,7 @@ func TestHelperCommandInsideATask(t *testing.T) {
 }
 
 func TestTaskGuard(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t)
 	guard := self(t) + ` task guard `

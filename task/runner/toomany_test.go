@@ -14,7 +14,7 @@ import (
 )
 
 func TestTaskWithTooManyResultsIsNotRetried(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	tooMany := fmt.Sprintf("seq -f out%%g %d | xargs touch", task.MaxResults+1)
 	for _, c := range []struct {

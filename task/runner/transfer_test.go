@@ -41,7 +41,7 @@ func leaving(pattern, text string) *task.Spec {
 }
 
 func TestOnlyFilesOfTheTaskBecomeResults(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	asRoot(t)
 	var secret string
@@ -71,7 +71,7 @@ func TestOneAlternativeOfARequiredResultMustMatch(t *testing.T) {
 }
 
 func TestNothingIsFetchedWithoutTheProgram(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	b := newBench(t, func(c *Config) {
 		c.Carrier = &carrier{fetch: func(context.Context, *workspace.Workspace) error { return workspace.End(task.EndNoFile, 0, "away") }}
@@ -86,7 +86,7 @@ func TestNothingIsFetchedWithoutTheProgram(t *testing.T) {
 }
 
 func TestCancelStopsTransfers(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	begun := make(chan bool)
 	hang := func(ctx context.Context) error { begun <- true; <-ctx.Done(); return ctx.Err() }
@@ -109,7 +109,7 @@ func TestCancelStopsTransfers(t *testing.T) {
 }
 
 func TestRestartedNodeSavesResultsUnlessTheMachineRebooted(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	begun := make(chan bool)
 	b := newBench(t, func(c *Config) {
@@ -131,7 +131,7 @@ func TestRestartedNodeSavesResultsUnlessTheMachineRebooted(t *testing.T) {
 }
 
 func TestOnlyAHomeThatMustStayAwakeIsAnAnchor(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	for _, c := range []struct {
 		spec  *task.Spec
 		offer task.Sum

@@ -14,7 +14,7 @@ import (
 )
 
 func TestAttemptThatMovesBeforeItsStartReportsOnlyItsDownload(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	fetched := task.Transfer{Bytes: 1, Took: 2, Rate: 3}
 	var b *bench
@@ -37,7 +37,7 @@ func TestAttemptThatMovesBeforeItsStartReportsOnlyItsDownload(t *testing.T) {
 }
 
 func TestOlderGuardGivesOnlyTheRunTime(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	for ran, want := range map[task.Millis]task.Millis{0: 1, 70: 70} {
 		if u := new(Runner).usageOf(&attempt{record: &record{}}, &guard.Exit{Began: true, RunMillis: ran}); u != (task.Usage{Run: want}) {
 			t.Errorf("%+v", u)

@@ -44,7 +44,7 @@ func asking(name, text string) *task.Spec {
 
 // The task's user owns the attempt's files and none of the node's, and can use the task's socket.
 func TestAttemptsRunAsAnotherUser(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needPrograms(t, "curl")
 	t.Parallel()
 	asRoot(t)
@@ -92,7 +92,7 @@ printf saved | api checkpoint -T - >/dev/null && cat "$LANJOBS_CHECKPOINT"`
 
 // If the job's user is not allowed on this machine, the shard is given back. The attempt counts neither as failed nor as lost.
 func TestUserThatIsNotAllowedIsUnmet(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	asRoot(t)
 	b := newBench(t, func(c *Config) { c.AllowUsers = []string{"daemon", "no-such-user"} })
@@ -114,7 +114,7 @@ func TestUserThatIsNotAllowedIsUnmet(t *testing.T) {
 
 // Env files are read, and the job's files are written, with the permissions of the task's user.
 func TestSetupHasOnlyTheRightsOfTheTasksUser(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	asRoot(t)
 	b := newBench(t, func(c *Config) { c.RunAs = "nobody" })
@@ -166,7 +166,7 @@ func TestSetupHasOnlyTheRightsOfTheTasksUser(t *testing.T) {
 
 // A task of another user gets SIGTERM, can read its stop file, and is killed if it ignores the signal.
 func TestTaskOfAnotherUserIsStopped(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needPrograms(t, "setsid")
 	t.Parallel()
 	asRoot(t)
@@ -186,7 +186,7 @@ func TestTaskOfAnotherUserIsStopped(t *testing.T) {
 
 // A restarted node reopens a task's socket with the same owner.
 func TestEndpointKeepsItsOwnerAfterARestart(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	needPrograms(t, "curl")
 	t.Parallel()
 	nobody, _ := asRoot(t)
@@ -211,7 +211,7 @@ func TestEndpointKeepsItsOwnerAfterARestart(t *testing.T) {
 }
 
 func TestUsersAreCheckedBeforeTheNodeStarts(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	nobody, _ := asRoot(t)
 	open := systemtest.SocketDir(t)
@@ -246,7 +246,7 @@ func TestUsersAreCheckedBeforeTheNodeStarts(t *testing.T) {
 
 // Each attempt gets a new directory, which no earlier task can own or have open.
 func TestPrivateDirectoryIsNew(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	asRoot(t)
 	b := newBench(t, func(c *Config) { c.AllowUsers = []string{"nobody"} })
@@ -263,7 +263,7 @@ func TestPrivateDirectoryIsNew(t *testing.T) {
 
 // A user cannot read root's files through an env file path in /proc, whose real name is too long to be checked beforehand.
 func TestEnvFileThroughAnotherProcess(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	asRoot(t)
 	b := newBench(t, func(c *Config) { c.AllowUsers = []string{"nobody"} })
@@ -288,7 +288,7 @@ func TestEnvFileThroughAnotherProcess(t *testing.T) {
 
 // The search on PATH skips a folder that the task's user may not enter, and reveals nothing about it.
 func TestProgramsAreLookedUpAsTheirUser(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	asRoot(t)
 	b := newBench(t, func(c *Config) { c.RunAs = "nobody" })
@@ -315,7 +315,7 @@ func TestProgramsAreLookedUpAsTheirUser(t *testing.T) {
 
 // In a world-writable folder, another user's identical copy of a job file must not be run, because that user could change it later.
 func TestFileOfAnotherUserIsNotRun(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	nobody, _ := asRoot(t)
 	b := newBench(t)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/memnet"
 )
@@ -58,6 +59,7 @@ func (m removedMachine) raw(datagram []byte) {
 
 // A holder of the gossip key can announce fake nodes, and false addresses for real nodes. Neither may change the address book.
 func TestGossipIgnoresUnauthenticatedNodes(t *testing.T) {
+	tier.Medium(t)
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()

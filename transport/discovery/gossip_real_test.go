@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/memnet"
@@ -56,6 +57,7 @@ func listenOnBoth(t *testing.T) (net.Listener, net.PacketConn) {
 
 // Over real sockets, two nodes find each other and notice when one leaves.
 func TestGossipOverRealSockets(t *testing.T) {
+	tier.Medium(t)
 	type machine struct {
 		id    task.NodeID
 		addr  netip.AddrPort

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/memnet"
@@ -111,6 +112,7 @@ func (s *sleeper) install(n *memnet.Network) {
 
 // The sleeper is the machine through which the others have joined. It sleeps for an hour, and every address changes meanwhile.
 func TestGossipLeavesASleeperAloneUntilItCalls(t *testing.T) {
+	tier.Medium(t)
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()

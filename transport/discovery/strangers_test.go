@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/discovery"
 	"lanjobs/transport/memnet"
 )
@@ -49,6 +50,7 @@ func newcomer(t *testing.T, n *memnet.Network, members []*gossiper) *gossiper {
 }
 
 func TestMembersThatMissTheNewsOfAJoinAreGreeted(t *testing.T) {
+	tier.Medium(t)
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()
@@ -72,6 +74,7 @@ func TestMembersThatMissTheNewsOfAJoinAreGreeted(t *testing.T) {
 }
 
 func TestMembersThatHaveCalledAreNotGreeted(t *testing.T) {
+	tier.Medium(t)
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
@@ -232,6 +233,7 @@ func TestUnusableJoinReplyIsRefused(t *testing.T) {
 
 // Raw requests that anybody could send to /v1/join.
 func TestHandlerRefusesBadRequests(t *testing.T) {
+	tier.Medium(t)
 	l := newLAN(t, "home")
 	r := newReception(l)
 	addr := l.serve(t, transport.Services{Join: join.Handler(r.admit)})
@@ -313,6 +315,7 @@ func TestUnknownNameIsNotBlamedOnAFirewall(t *testing.T) {
 
 // A second command would have another key, and find the token used up and the name taken.
 func TestJoinIsRepeatedIfItsAnswerIsLost(t *testing.T) {
+	tier.Medium(t)
 	l := newLAN(t, "home")
 	r := newReception(l)
 	conns := make(chan net.Conn, 8)

@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
 func TestBlockedMembersThatAreNoContactsMeetAtTheHub(t *testing.T) {
+	tier.Medium(t)
 	for _, w := range []wall{drop, reject, nat, mute} {
 		playAroundHub(t, []wall{none, w, w, none}, func(l *lan, m []*machine) {
 			l.allSee(m[1], Blocked)

@@ -5,11 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 	"lanjobs/transport/sleepers"
 )
 
 func TestOneMemberMakesTheLastResortForAll(t *testing.T) {
+	tier.Medium(t)
 	inLab(t, func(l *lab) {
 		l.book.doze()
 		l.wantPackets(l.book, 14*time.Minute, 0, 0)

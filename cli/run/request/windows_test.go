@@ -19,7 +19,7 @@ func TestWindowsPathsBecomePatterns(t *testing.T) {
 }
 
 func TestPowerShellKeepsOnlyQuotedPlaceholders(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	systemtest.NeedUnixPrograms(t, "pwsh", "printf")
 	words := func(line string) []string {
 		out, err := exec.Command("pwsh", "-NoProfile", "-Command", `& (Get-Command printf -CommandType Application)[0] '%s\n' `+line).Output()

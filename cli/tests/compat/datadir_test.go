@@ -38,6 +38,7 @@ func checkAllListed(t *testing.T, dir string) {
 }
 
 func TestNamesInDataFoldersOfReleasesAreListed(t *testing.T) {
+	tier.Medium(t)
 	t.Parallel()
 	archives, _ := fs.Glob(os.DirFS(harness.CompatDir), "*/*.zip")
 	d := harness.NewDesk(t, "lanjobs")
@@ -51,6 +52,7 @@ func TestNamesInDataFoldersOfReleasesAreListed(t *testing.T) {
 }
 
 func TestNamesThatANodeWritesAreListed(t *testing.T) {
+	tier.Medium(t)
 	t.Parallel()
 	d := harness.NewDesk(t, "lanjobs")
 	d.Serve("init", "--foreground")

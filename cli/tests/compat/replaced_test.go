@@ -21,6 +21,7 @@ const firstWithReplaced = "f6fd07de"
 
 // A source gets another content once more. Its line keeps the earlier result beside those that a release has kept.
 func TestReplacedFilesOfReleasesStay(t *testing.T) {
+	tier.Medium(t)
 	harness.EachCommit(t, releasesFrom(t, firstWithReplaced), func(t *testing.T, commit string) {
 		lines := slices.DeleteFunc(frozenSyncLines(t, commit), func(l syncLine) bool { return l.ReusedSource == "" })
 		if len(lines) == 0 {

@@ -16,10 +16,12 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/system/systemtest"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // The jobs of a release that work in folders of the user go on where they were frozen.
 func TestJobsWithWorkdirsOfReleasesOpenWhole(t *testing.T) {
+	tier.Medium(t)
 	harness.EachCommit(t, releasesFrom(t, firstWithReplaced), func(t *testing.T, commit string) {
 		root := unpackWithDates(t, commit, "workdirs.tar.gz")
 		systemtest.Symlink(t, root, claimWorkdirs(t, commit)) // a job stores the path of its workdir

@@ -94,7 +94,7 @@ func EachCommit(t *testing.T, commits []string, test func(t *testing.T, commit s
 		t.Run(commit, func(t *testing.T) {
 			skipIfLeftOut(t, commit)
 			if commit != Newest(t) {
-				tier.Real(t)
+				tier.Medium(t)
 			}
 			t.Parallel()
 			test(t, commit)

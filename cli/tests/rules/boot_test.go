@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // bootless are the packages that must not use a boot clock: their data is read on other machines or after a restart.
@@ -40,6 +42,7 @@ var bootTypes = map[string][]string{
 }
 
 func TestBootClocksStayOnTheirMachine(t *testing.T) {
+	tier.Medium(t)
 	for _, p := range packages(t) {
 		for _, name := range p.GoFiles {
 			f, err := parser.ParseFile(token.NewFileSet(), filepath.Join(p.Dir, name), nil, 0)

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/tests/repo"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/task/text/paste"
 )
 
@@ -116,6 +117,7 @@ var noAdvice = map[string]string{
 
 // A command without its mark would be broken at the terminal's width, and its values would not be quoted.
 func TestEveryPrintedCommandIsMarked(t *testing.T) {
+	tier.Medium(t)
 	var names []string
 	for _, heading := range regexp.MustCompile(`(?m)^### lanjobs (\w+)$`).FindAllStringSubmatch(repo.ReadText(t, repo.Root, "docs/reference/commands.md"), -1) {
 		names = append(names, heading[1])

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"lanjobs/task/folders/datadir"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // placesInDataFolder says how the code calls the data folder and its subfolders, in the packages that a pattern matches.
@@ -30,6 +31,7 @@ var placesInDataFolder = []struct{ packages, expression, folder string }{
 
 // TestEveryNameInTheDataFolderIsListed reads the code, so it also finds the names that a node writes only after a rare failure.
 func TestEveryNameInTheDataFolderIsListed(t *testing.T) {
+	tier.Medium(t)
 	sources := map[string][]*ast.File{}
 	constants := map[string]string{} // by PACKAGE.NAME
 	for _, p := range packages(t) {

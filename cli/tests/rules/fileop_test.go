@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 var (
@@ -15,6 +17,7 @@ var (
 )
 
 func TestEveryRenameAndDeleteCanRetry(t *testing.T) {
+	tier.Medium(t)
 	// The last two are the build of a release and the files of systemd and launchd.
 	const exempt = "task/system/fileop cli/tests cli/packaging cli/service/unit.go"
 	for name, text := range sourcesIn(t, "cli fsm node task transport") {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/tests/repo"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 var (
@@ -115,6 +116,7 @@ func TestMessagesAndCommentsNamePagesThatExist(t *testing.T) {
 // The manual calls a release by its version. Job ids and checksums look like commits, so a hash counts only if it is that of a release, or
 // follows the word "commit".
 func TestCommitHashesStandOnOnePage(t *testing.T) {
+	tier.Medium(t)
 	const releases = "docs/reference/releases.md"
 	hash := regexp.MustCompile(`\b([0-9a-f]{7})[0-9a-f]?\b`)
 	patterns := []string{"[Cc]ommit `?[0-9a-f]{7}"}

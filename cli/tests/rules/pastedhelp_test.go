@@ -101,7 +101,7 @@ func sortedCalls(calls string) []string {
 
 // Each example runs whole in both shells, with recorders in the place of its programs.
 func TestPowerShellRunsTheHelpAsBashDoes(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	systemtest.NeedPrograms(t, "bash")
 	examples, folder := helpExamples(t), withRecorders(t)
 	var forBash strings.Builder

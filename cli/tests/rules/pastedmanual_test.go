@@ -227,7 +227,7 @@ func printedScripts(t *testing.T) (all []example) {
 
 // No program of an example runs. The shells parse each example whole, and then give each of its commands to the stand-in.
 func TestExamplesMeanTheSameInBashAndZsh(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	systemtest.NeedPrograms(t, "bash", "zsh")
 	var commands []example
 	var typed strings.Builder

@@ -53,7 +53,7 @@ func typeIntoPowerShell(t *testing.T, folder, prelude string, lines []string) []
 const printWords = `printf '%s\000' `
 
 func TestPowerShellPassesOnEveryWord(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	var lines []string
 	for _, value := range awkwardOnWindows {
 		lines = append(lines, printWords+paste.PowerShell.Join([]string{value, "--", value, "next word"}))
@@ -68,7 +68,7 @@ func TestPowerShellPassesOnEveryWord(t *testing.T) {
 // No PowerShell for Linux passes words on as 5.1 does, not even with the value Legacy (issue 26432 of github.com/PowerShell/PowerShell).
 // So the real one only reads the words here, and a model passes them on.
 func TestPowerShell5PassesOnEveryWord(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	const prelude = `$PSNativeCommandArgumentPassing = 'Legacy'; function show { [Console]::Write($args[0]) }`
 	var values, lines []string
 	for _, value := range awkwardOnWindows {
@@ -136,7 +136,7 @@ func argumentsOnWindows(line string) (words []string) {
 }
 
 func TestPowerShellLoopsOverEveryFile(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	files := []string{"a.mov", "My Film [2024].mov", "Anna’s $5, 100%.mov", `.\in\b.mov`}
 	loop := paste.Plain(paste.PowerShell.ForEach(files, printWords+`input="$f"`))
 	want := "input=" + strings.Join(files, "\x00input=") + "\x00"
@@ -146,7 +146,7 @@ func TestPowerShellLoopsOverEveryFile(t *testing.T) {
 }
 
 func TestPowerShellChangesFolderAndVariable(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	top := t.TempDir()
 	const folder = "Anna’s [2024] $videos"
 	if err := os.MkdirAll(filepath.Join(top, folder, "inside"), 0o700); err != nil {

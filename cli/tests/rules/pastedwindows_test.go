@@ -60,6 +60,7 @@ var faultsOnWindows = map[string]*regexp.Regexp{
 }
 
 func TestCommandsForWindowsNeedNeitherUnixNorPowerShell7(t *testing.T) {
+	tier.Medium(t)
 	for _, l := range commandsForWindows(t) {
 		for fault, pattern := range faultsOnWindows {
 			if pattern.MatchString(l.text) {
@@ -71,7 +72,7 @@ func TestCommandsForWindowsNeedNeitherUnixNorPowerShell7(t *testing.T) {
 
 // No command runs. PowerShell passes on the words of a simple one, and only parses the others.
 func TestPowerShellReadsEveryPrintedCommand(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	const standIn = "STAND_IN"
 	var lines, wants, places []string
 	seen := map[string]bool{}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // asksByItself matches what prints a question, reads the terminal, or finds out whether there is one.
@@ -31,6 +33,7 @@ var atTheTerminal = map[string]struct{ uses, why string }{
 }
 
 func TestOneFunctionDecidesWhoCanAnswer(t *testing.T) {
+	tier.Medium(t)
 	unused := maps.Clone(atTheTerminal)
 	for name, text := range sourcesIn(t, "cli") {
 		if within(name, "cli/tests") {

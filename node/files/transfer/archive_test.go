@@ -14,6 +14,7 @@ import (
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )
 
@@ -35,6 +36,7 @@ func archiveOf(t *testing.T, entries ...entry) []byte {
 }
 
 func TestManySmallFilesTravelFromAnArchiveToAnAttempt(t *testing.T) {
+	tier.Medium(t)
 	onLAN(t, "ab", func(t *testing.T, l *lan) {
 		var entries []entry
 		for i := range filestore.MaxGroup + 40 {

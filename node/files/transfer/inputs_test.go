@@ -79,6 +79,7 @@ func TestNineMachinesAreServedInFourRounds(t *testing.T) {
 }
 
 func TestDamagedCopyIsDeletedAndFetchedElsewhere(t *testing.T) {
+	tier.Medium(t)
 	onLAN(t, "abc", func(t *testing.T, l *lan) {
 		path := filepath.Join(l.machines["a"].dir, string(l.store("film", film, "a", "b").Sum))
 		info, err := os.Stat(path)

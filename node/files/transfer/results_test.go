@@ -44,6 +44,7 @@ func TestAcceptedResultIsOnTwoMachines(t *testing.T) {
 }
 
 func TestMissingCopyIsMadeLater(t *testing.T) {
+	tier.Medium(t)
 	onLAN(t, "abc", func(t *testing.T, l *lan) {
 		go l.machines["a"].Run(t.Context())
 		time.Sleep(90 * time.Second) // wait until the first periodic check has run

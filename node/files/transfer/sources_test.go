@@ -10,6 +10,7 @@ import (
 )
 
 func TestSlowSourceIsUsedOnlyIfNoOtherHasTheFile(t *testing.T) {
+	tier.Medium(t)
 	onLAN(t, "abc", func(t *testing.T, l *lan) {
 		l.machines["b"].cluster.Rate = 0
 		l.net.Delay("b", "c", time.Millisecond) // the slow machine answers first

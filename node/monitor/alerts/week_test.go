@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // This file plays a week of a household, from Monday at 09:00. Its laptop is away from 22:00 to 08:00, and over the weekend.
@@ -241,6 +242,7 @@ var brokenSchedules = map[string]struct {
 }
 
 func TestHealthyHouseholdHearsNothing(t *testing.T) {
+	tier.Medium(t)
 	w := newWeek(t)
 	for _, name := range slices.Sorted(maps.Keys(household)) {
 		household[name](w, name)
@@ -256,6 +258,7 @@ func TestHealthyHouseholdHearsNothing(t *testing.T) {
 }
 
 func TestEachBrokenScheduleSendsOneMessage(t *testing.T) {
+	tier.Medium(t)
 	w := newWeek(t)
 	for _, name := range slices.Sorted(maps.Keys(brokenSchedules)) {
 		brokenSchedules[name].begin(w, name)

@@ -95,7 +95,7 @@ func (r *realServer) start(t *testing.T, args string) {
 }
 
 func TestRealNtfy(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	r := newRealServer(t, "ntfy")
 	r.write(t, "server.yml", `{listen-http: "{plain}", listen-https: "{secure}", key-file: "{dir}/key.pem", cert-file: "{dir}/cert.pem"}`)
 	r.start(t, "serve --config {dir}/server.yml")
@@ -159,7 +159,7 @@ login:
 `
 
 func TestRealMailServer(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	if os.Geteuid() != 0 {
 		t.Skip("only root may start Exim as a server")
 	}

@@ -96,7 +96,7 @@ func TestNamesOfMetrics(t *testing.T) {
 }
 
 func TestPromtoolAcceptsTheMetrics(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	promtool, err := exec.LookPath("promtool")
 	if err != nil {
 		t.Skip("needs promtool (Debian package prometheus)")

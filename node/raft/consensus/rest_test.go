@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/raftnet"
 )
 
@@ -104,6 +105,7 @@ func TestRestDelaysAFailoverLittle(t *testing.T) {
 }
 
 func TestResetsAndDelaysDeposeNoRestingLeader(t *testing.T) {
+	tier.Medium(t)
 	resting(t, func(l *lab, w *wiring) {
 		w.reset("a", "b")
 		w.reset("a", "c")

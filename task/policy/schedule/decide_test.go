@@ -91,7 +91,7 @@ func TestElections(t *testing.T) {
 }
 
 func TestClockJumps(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	for _, change := range []func(*Spec){
 		func(s *Spec) { s.Cron = "* * * * *" },
 		func(s *Spec) { s.Cron, s.Timezone = "*/2 0-5 * * *", "Europe/Berlin" },

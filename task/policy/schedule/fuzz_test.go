@@ -8,11 +8,13 @@ import (
 	"unicode/utf8"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // FuzzParse checks that the cron parser never panics and that its errors are printable. A valid expression must keep its meaning
 // when it is formatted and parsed again, and must fire only at matching times.
 func FuzzParse(f *testing.F) {
+	tier.Medium(f)
 	for _, expr := range slices.Concat(sparse, dense, []string{"@daily", "TZ=", "TZ=\t", "@every 0s", "0 0 L * *", "0 0 ? * 5#3", "*/0 * * * *", "5-1 * * * *", ", * * * *",
 		"0 0 * * fri-sun", "1 2 3 4 5 6", "*-5 * * * *", "0 0 30 2 *", "\x00", "９ * * * *"}) {
 		f.Add(expr)

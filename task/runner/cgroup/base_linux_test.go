@@ -27,7 +27,7 @@ func TestBaseOf(t *testing.T) {
 }
 
 func TestOnlyTheGroupOfTheNodeIsSparedFromOomd(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	top := t.TempDir()
 	err := unix.Setxattr(top, "user.test", []byte("1"), 0)
 	if err != nil {

@@ -68,7 +68,7 @@ func TestCountOfMemoryKills(t *testing.T) {
 
 // The control groups of dead guard processes are removed. Groups that have a running guard or are in use stay.
 func TestGroupsOfDeadGuardsAreSwept(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	own, ok := ownCgroup()
 	if !ok {
@@ -110,7 +110,7 @@ func TestGroupsOfDeadGuardsAreSwept(t *testing.T) {
 // A killed guard process leaves its control group unlocked, so the restarted node removes the group. The test runs alone, because
 // it would also remove the group that another test is just making.
 func TestControlGroupOfAKilledGuardIsRemoved(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	probe := Open("", "probe-killed"+strconv.Itoa(os.Getpid()))
 	if probe == nil {
 		t.Skip("no control groups of version 2 for us here")
@@ -133,7 +133,7 @@ func TestControlGroupOfAKilledGuardIsRemoved(t *testing.T) {
 
 // systemd removes the empty groups of a service when it restarts it. The guard lives on, and must still start tasks.
 func TestGroupsThatSystemdRemovedAreMadeAgain(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	t.Parallel()
 	p := Open("", "probe-trimmed"+strconv.Itoa(os.Getpid()))
 	if p == nil {

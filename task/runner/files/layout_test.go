@@ -8,7 +8,7 @@ import (
 )
 
 func TestFolderOfAnotherUserIsNotPrivate(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	dir := t.TempDir()
 	if err := os.Chmod(dir, 0o700); err != nil {
 		t.Fatal(err)

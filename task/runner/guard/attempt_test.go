@@ -115,7 +115,7 @@ func TestDueAtDeadlines(t *testing.T) {
 }
 
 func TestFirstReasonAndShortestGraceCount(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	g := &guard{clock: sysclock.New(), wake: make(chan struct{}, 1)}
 	a := &attempt{} // the attempt has no process, so no signal is sent
 	now := g.clock.Boot()

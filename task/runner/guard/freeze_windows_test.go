@@ -15,7 +15,7 @@ import (
 
 // The test binary is the task. It repeats its input.
 func TestSuspendedJobAnswersOnlyAfterItsThaw(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	if os.Getenv("GUARD_TEST_ECHO") != "" {
 		_, _ = io.Copy(os.Stdout, os.Stdin)
 		return

@@ -73,7 +73,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestOnlyTheEndOfALeaseKillsTheProcess(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	ahead := []string{"--time", "--boottime", "3600"}
 	if out, err := exec.Command("unshare", append(ahead, "true")...).CombinedOutput(); err != nil {
 		t.Skipf("no time namespaces here: %v: %s", err, out)

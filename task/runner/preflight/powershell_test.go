@@ -63,7 +63,7 @@ func TestOnlyCodeChecksExitCodes(t *testing.T) {
 }
 
 func TestPowerShellsParserAgreesWhichScriptsCheckExitCodes(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	systemtest.NeedUnixPrograms(t, "pwsh") // on Windows it would not read its input as UTF-8
 	var scripts []string
 	for script := range checkingScripts {

@@ -36,7 +36,7 @@ func runStage(t *testing.T, dir string, stage task.StageSpec, item string) (outp
 }
 
 func TestTheFirstLineChoosesTheInterpreter(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	for name, c := range map[string]struct {
 		needs, shell, script, want string
 		code                       int
@@ -71,7 +71,7 @@ func TestWindowsGivesNoScriptForShToPowerShell(t *testing.T) {
 }
 
 func TestPowerShellFailsWhenItsScriptFails(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	systemtest.NeedUnixPrograms(t, "pwsh", "sh")
 	for name, c := range map[string]struct {
 		script, want string
@@ -104,7 +104,7 @@ func TestPowerShellFailsWhenItsScriptFails(t *testing.T) {
 }
 
 func TestPowerShellLoopsOverABatch(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	systemtest.NeedUnixPrograms(t, "pwsh", "sh")
 	bin := t.TempDir()
 	if err := os.WriteFile(filepath.Join(bin, "lanjobs"), []byte("#!/bin/sh\nmkdir \"$HOME/asked\" 2>/dev/null || exit $LAST\necho Größe\n"), 0o700); err != nil {
@@ -132,7 +132,7 @@ func TestPowerShellLoopsOverABatch(t *testing.T) {
 
 // Windows PowerShell reads a script without the mark in the system's old code page.
 func TestPowerShellScriptsHaveOneByteOrderMark(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	file, err := WriteScript(files.Paths{Script: filepath.Join(t.TempDir(), "script")}, &task.StageSpec{Shell: "pwsh", Run: "\ufeffecho Größe"})
 	if text, _ := os.ReadFile(file); err != nil || !strings.HasPrefix(string(text), "\ufeffecho Größe\n") {
 		t.Errorf("%q, %v", text, err)

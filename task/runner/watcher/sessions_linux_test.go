@@ -32,7 +32,7 @@ func TestSessionListIsReadBackAfterItHasShrunk(t *testing.T) {
 
 // The session list is for macOS, but works on Linux too.
 func TestSessionListFindsOrphansWithoutTheirEnvironment(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	if _, err := exec.LookPath("setsid"); err != nil {
 		t.Skip(err)
 	}

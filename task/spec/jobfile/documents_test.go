@@ -86,6 +86,7 @@ func TestLaterJobsHaveTheLinesOfTheFile(t *testing.T) {
 }
 
 func TestCostGrowsWithTheNumberOfJobs(t *testing.T) {
+	tier.Medium(t)
 	allocated := func(n int) uint64 {
 		var data []byte
 		for i := range n {

@@ -12,9 +12,11 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestHiddenFoldersOfNodeModulesGiveWayWhenTheJobIsTooLarge(t *testing.T) {
+	tier.Medium(t)
 	const all, withoutCache = ".bin .cache .pnpm .vite", ".bin .pnpm .vite"
 	for _, c := range []struct {
 		name, keys, large string

@@ -16,6 +16,7 @@ import (
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/origin"
 	"lanjobs/task/spec/revise"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // spellings has ways to write each part of a job file. Every "# note" gets a number, and must stay. So must the quotes of 'kept' and "kept".
@@ -96,6 +97,7 @@ func meaning(spec *task.Spec) string {
 var mustStay = regexp.MustCompile(`# N\d+\.|'kept'|"kept"`)
 
 func TestPrintedScheduleMeansTheSame(t *testing.T) {
+	tier.Medium(t)
 	for seed := range uint64(100) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		text := randomFile(r)

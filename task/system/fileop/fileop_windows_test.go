@@ -11,7 +11,7 @@ import (
 
 // os.Open forbids a deletion, as a virus scanner may. Wine enforces that as Windows does, but only among its own programs.
 func TestAFileIsRenamedOrRemovedAfterAScannerHasItsFileOpen(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	dir := t.TempDir()
 	root, err := os.OpenRoot(dir)
 	if err != nil {

@@ -120,7 +120,7 @@ func (l *listener) Watching(err error) {
 
 // The machine waits for lanjobs before it sleeps or shuts down, and no longer than lanjobs needs.
 func TestSleepIsDelayedUntilReady(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	b := login(t)
 	l := &listener{ready: make(chan struct{}), heard: make(chan string, 8)}
 	ctx, stop := context.WithCancel(t.Context())

@@ -20,7 +20,7 @@ func TestClocksDoNotGoBack(t *testing.T) {
 }
 
 func TestClock(t *testing.T) {
-	tier.Real(t)
+	tier.Medium(t)
 	systemtest.SkipUnderWine(t, "has no boot clock, and its tick count lags")
 	var tick time.Duration
 	if runtime.GOOS == "windows" {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"lanjobs/task/system/power"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/memnet"
 )
 
@@ -145,6 +146,7 @@ func (p *pc) goesBack() bool {
 }
 
 func TestOnlyAWokenMachineIsPutToSleep(t *testing.T) {
+	tier.Medium(t)
 	const s, m, h = time.Second, time.Minute, time.Hour
 	for _, c := range []struct {
 		name  string

@@ -1,7 +1,7 @@
 // Package tier chooses which tests run, and with how many seeds.
 //
 // A plain "go test ./..." plays the default tier, which passes on any machine, however busy. A test that does not belong there calls
-// Real, Slow or Long in its first line. The environment variable LANJOBS_TESTS names a tier, and each tier includes the ones before it.
+// Medium, Slow or Long in its first line. The environment variable LANJOBS_TESTS names a tier, and each tier includes the ones before it.
 // Without the variable, the tests that -run or -fuzz chooses run in full.
 package tier
 
@@ -20,20 +20,21 @@ type tier int
 
 const (
 	defaultTier tier = iota
-	realTier
+	mediumTier
 	slowTier
 	longTier
 )
 
-var names = []string{"default", "real", "slow", "long"}
+var names = []string{"default", "medium", "slow", "long"}
 
-// Real marks a test that depends on its machine: on the real clock, on root, or on a program other than Go and the basic Unix tools.
-func Real(t testing.TB) {
+// Medium marks a test that takes more than a third of a second, or that depends on its machine: on the real clock, on root, or on a program
+// other than Go and the basic Unix tools.
+func Medium(t testing.TB) {
 	t.Helper()
-	skipBelow(t, realTier)
+	skipBelow(t, mediumTier)
 }
 
-// Slow marks a test that needs more than a third of a second of CPU time, or waits for seconds.
+// Slow marks a test that is too slow for the race detector in CI.
 func Slow(t testing.TB) {
 	t.Helper()
 	skipBelow(t, slowTier)

@@ -16,19 +16,19 @@ func (n *skipNoter) Skipf(string, ...any) { n.skipped = true }
 func TestEachTierIncludesTheOnesBeforeIt(t *testing.T) {
 	for name, want := range map[string][]bool{
 		"default": {false, false, false},
-		"real":    {true, false, false},
+		"medium":  {true, false, false},
 		"slow":    {true, true, false},
 		"long":    {true, true, true},
 	} {
 		t.Setenv(variable, name)
 		var runs []bool
-		for _, mark := range []func(testing.TB){Real, Slow, Long} {
+		for _, mark := range []func(testing.TB){Medium, Slow, Long} {
 			test := &skipNoter{TB: t}
 			mark(test)
 			runs = append(runs, !test.skipped)
 		}
 		if !slices.Equal(runs, want) {
-			t.Errorf("%s runs the real, slow and long tests: %v, want %v", name, runs, want)
+			t.Errorf("%s runs the medium, slow and long tests: %v, want %v", name, runs, want)
 		}
 	}
 }
@@ -56,7 +56,7 @@ func TestSeedsFollowTheTierUnlessTheyAreAskedFor(t *testing.T) {
 	for _, c := range []struct {
 		tier, asked string
 		want        int
-	}{{"default", "", FewSeeds}, {"real", "", FewSeeds}, {"slow", "", 8}, {"default", "50", 50}, {"long", "1", 1}} {
+	}{{"default", "", FewSeeds}, {"medium", "", FewSeeds}, {"slow", "", 8}, {"default", "50", 50}, {"long", "1", 1}} {
 		t.Setenv(variable, c.tier)
 		t.Setenv("LANJOBS_SEEDS", c.asked)
 		if got := Seeds(8); got != c.want {
