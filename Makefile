@@ -31,42 +31,37 @@ export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
 build dist cross lint test test-slow test-all race-short race-packages sim fuzz mutants: export GOGC ?= 400
 
-.PHONY: help build install uninstall dist test test-slow test-all race race-short race-packages race-clusters race-hundred sim fuzz e2e chaos chaos-mutants interruptions freeze lint cross arm vm vm-all blender compare bench bench-files bench-rows bench-film bench-clips bench-pipe bench-sync bench-checkpoints bench-sweep bench-unequal bench-cpu screenshots mutants release-check clean
+.PHONY: help
+help:
+	@awk -F':.*## ' '/^##@ /{printf "%s%s\n", gap, substr($$0, 5); gap = "\n"} /^[a-z0-9-]+:.*## /{printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-help: ## list the targets
-	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
-
-# Go fetches another version only from 1.21 on. An older one, such as that of Debian 12, would report errors in go.mod.
-.PHONY: need-go
-build test test-slow test-all: need-go
-need-go:
-	@found=$$(GOTOOLCHAIN=local $(GO) version 2>/dev/null); case $$found in '' | *' go1.'?[.\ ]* | *' go1.1'?[.\ ]* | *' go1.20'[.\ ]*) \
-		echo "lanjobs needs Go 1.21 or later, but your PATH has $${found:-no Go}. Install it from https://go.dev/doc/install" >&2; exit 1;; esac
+##@ Every day
+.PHONY: build test lint format install clean
 
 build: ## bin/lanjobs for this machine, static
 	$(GO) build $(GOFLAGS_BUILD) -o bin/ .
+
+test: ## go test ./...: every package, with few seeds; needs no root and no other program
+	$(GO) test ./...
+
+lint: lint-native vet-cross ## gofmt, vet and staticcheck, with all tags; vet also for macOS and Windows
+
+# The templates are left out, because Biome does not know their syntax.
+FORMAT_WEB = "$(BIOME)" format --indent-style=space --line-width=140 --javascript-formatter-quote-style=single --bracket-spacing=false node/web/static
+
+format: $(filter bin/biome-%,$(BIOME)) ## format the Go files, and the dashboard's CSS and JavaScript (needs micromamba, or BIOME=PROGRAM)
+	"$$($(GO) env GOROOT)/bin/gofmt" -w .
+	$(FORMAT_WEB) --write
 
 # sudo often has a PATH without Go. Then "make build && sudo make install" installs what was built.
 install: $(if $(shell command -v $(GO) 2>/dev/null),build) ## the program, its manual page and completions (PREFIX=~/.local; for root /usr/local)
 	@sh cli/packaging/install.sh install "$(PREFIX)" "$(DESTDIR)"
 
-uninstall: ## remove what make install has put into PREFIX
-	@sh cli/packaging/install.sh uninstall "$(PREFIX)" "$(DESTDIR)"
+clean: ## remove what was built
+	rm -rf bin dist
 
-dist: build $(if $(and $(PACKAGES),$(filter linux/%,$(TARGETS))),$(NFPM)) ## dist/: archives, packages and checksums (TARGETS=linux/amd64 PACKAGES=deb)
-	@programs=$$(mktemp -d) && trap 'rm -rf "$$programs"' EXIT && set -- && \
-	for t in $(sort $(TARGETS)); do \
-		echo "  $$t"; GOOS=$${t%/*} GOARCH=$${t#*/} $(GO) build $(GOFLAGS_BUILD) -o "$$programs/$$t/" . || exit 1; \
-		set -- "$$@" "$$programs/$$t"/*; \
-	done && \
-	$(GO) run ./cli/packaging -version "$(VERSION)" -native bin/lanjobs -packages "$(PACKAGES)" -nfpm "$(NFPM)" -go "$(GO)" -out "$(DIST)" "$$@"
-
-# Installed with a version, so that its modules stay out of go.mod.
-bin/nfpm-$(NFPM_VERSION)/nfpm:
-	GOBIN="$(CURDIR)/$(@D)" $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION)
-
-test: ## go test ./...: every package, with few seeds; needs no root and no other program
-	$(GO) test ./...
+##@ Slower tests
+.PHONY: test-slow test-all race-short race race-packages race-clusters race-hundred sim fuzz mutants
 
 GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 30m
 
@@ -115,6 +110,12 @@ sim: ## many more seeds of the clusters in virtual time (SEEDS=200 FIRST=0)
 fuzz: ## every fuzz target for so many inputs (INPUTS=20000)
 	bash .ci/fuzz.sh $(INPUTS)
 
+mutants: ## break laws on purpose: a test must notice
+	$(GO) test -vet=off -tags mutants ./cli/tests/mutants -run TestMutantsAreCaught -count=1 -timeout 3h -v
+
+##@ Tests with real processes
+.PHONY: e2e chaos chaos-mutants interruptions arm vm vm-all blender
+
 e2e: ## real processes and, as root, network namespaces
 	LANJOBS_TESTS=long $(GO) test -tags e2e ./cli ./cli/tests/... -timeout 40m -parallel 6 -skip 'AtDefaultTempo$$'
 	$(GO) test -tags e2e ./cli/tests/e2e -timeout 40m -parallel 1 -run 'AtDefaultTempo$$'
@@ -133,84 +134,6 @@ interruptions: ## a job undisturbed and interrupted, byte by byte, as root (SEED
 	LANJOBS_INTERRUPTIONS=1 LANJOBS_SEEDS=$(SEEDS) LANJOBS_FIRST_SEED=$(FIRST) LANJOBS_PROGRAM="$(abspath $(PROGRAM))" \
 		$(GO) test -C cli/tests/interruptions -vet=off -tags e2e -run '^TestInterruptions$$' -parallel $(BESIDE) -timeout 0
 
-freeze: ## keep the data and the names of each new release in testdata/compat/releases.txt
-	LANJOBS_FREEZE=1 $(GO) test -tags e2e ./cli/tests/compat -run TestFreeze -count=1
-	$(GO) test ./fsm -run 'SameState|NewFields' -update
-
-lint: lint-native vet-cross ## gofmt, vet and staticcheck, with all tags; vet also for macOS and Windows
-
-.PHONY: lint-native vet-cross
-lint-native:
-	@files=$$("$$($(GO) env GOROOT)/bin/gofmt" -l .) && test -z "$$files" || { echo "not formatted: $$files" >&2; exit 1; }
-	$(GO) vet -tags $(TAGS) ./...
-	$(GO) tool staticcheck -tags $(TAGS) ./...
-
-# The templates are left out, because Biome does not know their syntax.
-FORMAT_WEB = "$(BIOME)" format --indent-style=space --line-width=140 --javascript-formatter-quote-style=single --bracket-spacing=false node/web/static
-
-.PHONY: format lint-web
-format: $(filter bin/biome-%,$(BIOME)) ## format the Go files, and the dashboard's CSS and JavaScript (needs micromamba, or BIOME=PROGRAM)
-	"$$($(GO) env GOROOT)/bin/gofmt" -w .
-	$(FORMAT_WEB) --write
-
-lint-web: $(filter bin/biome-%,$(BIOME))
-	@$(FORMAT_WEB) || { echo "not formatted. Type: make format" >&2; exit 1; }
-
-# Another version may format differently.
-bin/biome-$(BIOME_VERSION)/bin/biome:
-	micromamba create -q -y -p "$(CURDIR)/bin/biome-$(BIOME_VERSION)" -c conda-forge biome=$(BIOME_VERSION)
-
-# The check scannererr is newer than this Go's vet.
-vet-cross:
-	$(GO) run -exec 'env GOOS=darwin' ./cli/tests/crossvet -scannererr=false ./...
-	$(GO) run -exec 'env GOOS=windows' ./cli/tests/crossvet -scannererr=false ./...
-
-cross: ## build for every supported system
-	@for t in $(TARGETS); do echo "  $$t"; GOOS=$${t%/*} GOARCH=$${t#*/} $(GO) build -o /dev/null . || exit 1; done
-
-compare bench bench-checkpoints bench-sweep: export LANJOBS_BENCH_PROGRAM = $(CURDIR)/bin/lanjobs
-compare: build ## lanjobs beside xargs, GNU parallel, gearman and celery (Linux; some rates: ROWS=file,ordered TURNS=9)
-	LANJOBS_BENCH_ROWS=$(ROWS) LANJOBS_BENCH_TURNS=$(TURNS) $(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestCompare$$'
-
-bench: build ## a cluster of three, and the ledger alone (Linux; some of it: PARTS=idle,leaders; idle machines beside an older program, as root: PARTS=quiet BEFORE=FILE)
-	LANJOBS_BENCH=$(PARTS) LANJOBS_BENCH_BEFORE=$(abspath $(BEFORE)) bash .ci/bench.sh
-
-bench-files: ## file transfers beside rsync, scp and cp (as root; needs rsync, sshd and 20 GB; one part: RUN=small)
-	$(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestFileSpeed/$(RUN)' -timeout 1h
-
-bench-rows: ## a table whose rows name their files, beside --each (as root; needs 9 GB; smaller files: SCALE=0.1)
-	LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestRowFiles -timeout 1h
-
-bench-film: ## the recipe film on two machines beside one ffmpeg (as root; about ten minutes; a shorter film: LENGTH=20)
-	LANJOBS_FILM_SECONDS=$(LENGTH) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestFilmSpeed -timeout 1h
-
-bench-pipe: ## run --pipe beside GNU parallel, and its memory (as root; needs 25 GB; one part: RUN=gzip or memory)
-	$(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestPipe/$(RUN)' -timeout 1h
-
-bench-clips: ## a folder of 100 clips on two machines beside a shell loop (as root; about nine minutes; a shorter loop: LOOP=15)
-	LANJOBS_LOOP_CLIPS=$(LOOP) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestClipsSpeed -timeout 1h
-
-bench-sync: ## run --sync with 100,000 files or rows (as root; one part: RUN=unchanged, rows or first)
-	$(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestSync/$(RUN)' -timeout 1h
-
-bench-checkpoints: build ## the cost of checkpoints, beside an earlier program (Linux; needs python3; BEFORE=FILE)
-	LANJOBS_BENCH_BEFORE=$(abspath $(BEFORE)) $(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestCheckpoints$$' -timeout 1h
-
-bench-sweep: build ## a numpy sweep with and without resources.cpu, beside GNU parallel (Linux; needs parallel and python3-numpy with OpenBLAS)
-	$(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestSweep$$'
-
-bench-unequal: ## machines of different speed (as root; needs ffmpeg and parallel; a part: RUN=scenes, film/three or link; less work: SCALE=0.1)
-	LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestUnequal/$(RUN)' -parallel 5 -timeout 1h
-
-bench-cpu: ## the CPU test in llvm-mca's models, beside published scores (needs llvm-mca and llvm-objdump of LLVM 22)
-	$(GO) test -C node/machine/host -vet=off -tags bench -run TestModelled
-
-screenshots: ## docs/images, from a real video job (as root, on two idle cores; needs chromium and ffmpeg; a shorter video: LENGTH=60)
-	LANJOBS_SCREENSHOT_SECONDS=$(LENGTH) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestScreenshots -timeout 1h
-
-mutants: ## break laws on purpose: a test must notice
-	$(GO) test -vet=off -tags mutants ./cli/tests/mutants -run TestMutantsAreCaught -count=1 -timeout 3h -v
-
 arm: ## the ARM programs under qemu-user: the stored histories, and a cluster (Linux 6.7 or later)
 	GOARCH=arm $(GO) test -vet=off -exec qemu-arm-static ./fsm -run SameState
 	GOARCH=arm64 $(GO) test -vet=off -exec qemu-aarch64-static ./fsm -run SameState
@@ -227,8 +150,58 @@ vm-all: vm ## the same, with each step on all four systems; for a machine with K
 blender: ## the recipe blender beside a direct render (needs Debian's blender and ffmpeg)
 	LANJOBS_BLENDER=1 $(GO) test -vet=off -tags e2e ./cli/tests/e2e -run '^TestBlender' -count=1 -timeout 30m -v
 
+##@ Release
+.PHONY: release-check freeze cross dist uninstall
+
 release-check: ## what is too slow for every change, as root; continues where it stopped (again: STEPS='arm sleep'; keep the passes of earlier commits: SINCE=COMMIT)
 	SINCE='$(SINCE)' bash .ci/release.sh $(STEPS)
 
-clean: ## remove what was built
-	rm -rf bin dist
+freeze: ## keep the data and the names of each new release in testdata/compat/releases.txt
+	LANJOBS_FREEZE=1 $(GO) test -tags e2e ./cli/tests/compat -run TestFreeze -count=1
+	$(GO) test ./fsm -run 'SameState|NewFields' -update
+
+cross: ## build for every supported system
+	@for t in $(TARGETS); do echo "  $$t"; GOOS=$${t%/*} GOARCH=$${t#*/} $(GO) build -o /dev/null . || exit 1; done
+
+dist: build $(if $(and $(PACKAGES),$(filter linux/%,$(TARGETS))),$(NFPM)) ## dist/: archives, packages and checksums (TARGETS=linux/amd64 PACKAGES=deb)
+	@programs=$$(mktemp -d) && trap 'rm -rf "$$programs"' EXIT && set -- && \
+	for t in $(sort $(TARGETS)); do \
+		echo "  $$t"; GOOS=$${t%/*} GOARCH=$${t#*/} $(GO) build $(GOFLAGS_BUILD) -o "$$programs/$$t/" . || exit 1; \
+		set -- "$$@" "$$programs/$$t"/*; \
+	done && \
+	$(GO) run ./cli/packaging -version "$(VERSION)" -native bin/lanjobs -packages "$(PACKAGES)" -nfpm "$(NFPM)" -go "$(GO)" -out "$(DIST)" "$$@"
+
+uninstall: ## remove what make install has put into PREFIX
+	@sh cli/packaging/install.sh uninstall "$(PREFIX)" "$(DESTDIR)"
+
+# The targets above use these.
+.PHONY: need-go lint-native vet-cross lint-web
+
+# Go fetches another version only from 1.21 on. An older one, such as that of Debian 12, would report errors in go.mod.
+build test test-slow test-all: need-go
+need-go:
+	@found=$$(GOTOOLCHAIN=local $(GO) version 2>/dev/null); case $$found in '' | *' go1.'?[.\ ]* | *' go1.1'?[.\ ]* | *' go1.20'[.\ ]*) \
+		echo "lanjobs needs Go 1.21 or later, but your PATH has $${found:-no Go}. Install it from https://go.dev/doc/install" >&2; exit 1;; esac
+
+lint-native:
+	@files=$$("$$($(GO) env GOROOT)/bin/gofmt" -l .) && test -z "$$files" || { echo "not formatted: $$files" >&2; exit 1; }
+	$(GO) vet -tags $(TAGS) ./...
+	$(GO) tool staticcheck -tags $(TAGS) ./...
+
+# The check scannererr is newer than this Go's vet.
+vet-cross:
+	$(GO) run -exec 'env GOOS=darwin' ./cli/tests/crossvet -scannererr=false ./...
+	$(GO) run -exec 'env GOOS=windows' ./cli/tests/crossvet -scannererr=false ./...
+
+lint-web: $(filter bin/biome-%,$(BIOME))
+	@$(FORMAT_WEB) || { echo "not formatted. Type: make format" >&2; exit 1; }
+
+# Another version may format differently.
+bin/biome-$(BIOME_VERSION)/bin/biome:
+	micromamba create -q -y -p "$(CURDIR)/bin/biome-$(BIOME_VERSION)" -c conda-forge biome=$(BIOME_VERSION)
+
+# Installed with a version, so that its modules stay out of go.mod.
+bin/nfpm-$(NFPM_VERSION)/nfpm:
+	GOBIN="$(CURDIR)/$(@D)" $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION)
+
+include cli/tests/bench/bench.mk

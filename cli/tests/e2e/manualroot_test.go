@@ -43,7 +43,7 @@ func TestNetInstallGuide(t *testing.T) {
 	mini, pc, nas := terminals["mini"], terminals["pc"], terminals["nas"]
 
 	// TestProcInstallFromGit compiles the sources. Here a stand-in for Go delivers the program.
-	sources, err := exec.Command("tar", "-cC", repo.Root, "Makefile", "go.mod", "cli/packaging").Output()
+	sources, err := exec.Command("tar", "-cC", repo.Root, "Makefile", "go.mod", "cli/packaging", "cli/tests/bench/bench.mk").Output()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,44 @@
+# The Makefile includes this file. README.md says what each benchmark measures.
+
+##@ Benchmarks
+.PHONY: compare bench bench-files bench-rows bench-film bench-pipe bench-clips bench-sync bench-checkpoints bench-sweep bench-unequal bench-cpu screenshots
+
+compare bench bench-checkpoints bench-sweep: export LANJOBS_BENCH_PROGRAM = $(CURDIR)/bin/lanjobs
+compare: build ## lanjobs beside xargs, GNU parallel, gearman and celery (Linux; some rates: ROWS=file,ordered TURNS=9)
+	LANJOBS_BENCH_ROWS=$(ROWS) LANJOBS_BENCH_TURNS=$(TURNS) $(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestCompare$$'
+
+bench: build ## a cluster of three, and the ledger alone (Linux; some of it: PARTS=idle,leaders; idle machines beside an older program, as root: PARTS=quiet BEFORE=FILE)
+	LANJOBS_BENCH=$(PARTS) LANJOBS_BENCH_BEFORE=$(abspath $(BEFORE)) bash .ci/bench.sh
+
+bench-files: ## file transfers beside rsync, scp and cp (as root; needs rsync, sshd and 20 GB; one part: RUN=small)
+	$(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestFileSpeed/$(RUN)' -timeout 1h
+
+bench-rows: ## a table whose rows name their files, beside --each (as root; needs 9 GB; smaller files: SCALE=0.1)
+	LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestRowFiles -timeout 1h
+
+bench-film: ## the recipe film on two machines beside one ffmpeg (as root; about ten minutes; a shorter film: LENGTH=20)
+	LANJOBS_FILM_SECONDS=$(LENGTH) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestFilmSpeed -timeout 1h
+
+bench-pipe: ## run --pipe beside GNU parallel, and its memory (as root; needs 25 GB; one part: RUN=gzip or memory)
+	$(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestPipe/$(RUN)' -timeout 1h
+
+bench-clips: ## a folder of 100 clips on two machines beside a shell loop (as root; about nine minutes; a shorter loop: LOOP=15)
+	LANJOBS_LOOP_CLIPS=$(LOOP) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestClipsSpeed -timeout 1h
+
+bench-sync: ## run --sync with 100,000 files or rows (as root; one part: RUN=unchanged, rows or first)
+	$(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestSync/$(RUN)' -timeout 1h
+
+bench-checkpoints: build ## the cost of checkpoints, beside an earlier program (Linux; needs python3; BEFORE=FILE)
+	LANJOBS_BENCH_BEFORE=$(abspath $(BEFORE)) $(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestCheckpoints$$' -timeout 1h
+
+bench-sweep: build ## a numpy sweep with and without resources.cpu, beside GNU parallel (Linux; needs parallel and python3-numpy with OpenBLAS)
+	$(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestSweep$$'
+
+bench-unequal: ## machines of different speed (as root; needs ffmpeg and parallel; a part: RUN=scenes, film/three or link; less work: SCALE=0.1)
+	LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestUnequal/$(RUN)' -parallel 5 -timeout 1h
+
+bench-cpu: ## the CPU test in llvm-mca's models, beside published scores (needs llvm-mca and llvm-objdump of LLVM 22)
+	$(GO) test -C node/machine/host -vet=off -tags bench -run TestModelled
+
+screenshots: ## docs/images, from a real video job (as root, on two idle cores; needs chromium and ffmpeg; a shorter video: LENGTH=60)
+	LANJOBS_SCREENSHOT_SECONDS=$(LENGTH) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestScreenshots -timeout 1h
