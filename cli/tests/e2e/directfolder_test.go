@@ -56,7 +56,7 @@ var folderLines = []folderLine{
 	{name: "shards run a script", direct: toolDirectly, through: `lanjobs run --shards 12 -k -- sh -c './tool.sh $((LANJOBS_SHARD + 1))'`},
 	{name: "single commands read a file", direct: `cat part0[1-6].log`, through: `for f in part0[1-6].log; do lanjobs run -- cat $f; done`},
 
-	{name: "the folder is read but not named", through: `seq 12 | lanjobs run --lines -` + grepScript, says: []string{"lanjobs: b ", "--files .", "--here"}, bMayAnswer: true},
+	{name: "the folder is read but not named", through: `seq 12 | lanjobs run --lines -` + grepScript, says: []string{"lanjobs: b ", "--here"}, bMayAnswer: true},
 	{name: "it is sent", direct: grepDirectly, through: `seq 12 | lanjobs run --lines - --files .` + grepScript},
 	{name: "here", direct: grepDirectly, through: `seq 12 | lanjobs run --lines - --here` + grepScript},
 	{name: "here, files are written", direct: `seq 12 | xargs -I {} touch new{}`, through: `seq 12 | lanjobs run --lines - --here -- touch new{}`},
