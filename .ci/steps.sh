@@ -4,6 +4,7 @@
 
 every_change=(readme scripts test test-slow e2e sim lint e2e-alone wine race-build vet-cross race-short chaos interruptions programs ffmpeg)
 before_release=(vm test-all race race-clusters race-hundred mutants wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender chaos-mutants interruptions-all)
+with_internet=(vulnerabilities)
 
 # These steps run in the background during the named ones that follow them. They wait more than they work, or use only one CPU.
 # Do not add e2e-alone, chaos or vm. Their nodes have the default timeouts, so a wait for a CPU causes an election or a missed hand-over.
@@ -68,6 +69,10 @@ other_e2e() {
 
 step-lint() { # gofmt, vet and staticcheck
 	nice make lint-native
+}
+
+step-vulnerabilities() { # govulncheck, with the Go project's database
+	go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 . # with a version, so that its modules stay out of go.mod
 }
 
 step-scripts() { # actionlint, shellcheck, ruff, and the format of CSS and JavaScript

@@ -1,5 +1,4 @@
-# The README's two commands, the slower tests, doctor --test and a tiny video on Linux, macOS and Windows. For a tag, also the release files.
-# See .ci/README.md#github-actions.
+# .ci/README.md#github-actions describes these jobs.
 name: test
 
 on:
@@ -17,6 +16,25 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  ci:
+    name: .ci/run ${{ matrix.steps }}
+    strategy:
+      fail-fast: false
+      matrix:
+        steps: [lint vet-cross, race-short, sim, vulnerabilities]
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # some tests read earlier releases
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+          cache: false # root has a cache of its own
+      - run: sudo env "PATH=$PATH" bash .ci/run ${{ matrix.steps }}
+
   readme:
     name: README (${{ matrix.os }})
     strategy:
