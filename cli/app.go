@@ -7,10 +7,10 @@ import (
 
 	urfave "github.com/urfave/cli/v2"
 
-	"lanjobs/cli/access"
 	"lanjobs/cli/agent"
 	"lanjobs/cli/alerts"
 	"lanjobs/cli/command"
+	"lanjobs/cli/commands/access"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/intask"
 	"lanjobs/cli/jobs"

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/cli/access"
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
+	"lanjobs/cli/commands/access"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/host"
 	"lanjobs/cli/screen"

@@ -22,7 +22,7 @@ var atTheTerminal = map[string]struct{ uses, why string }{
 	"cli/command/unread.go":       {"in.Stdin in.TTY", "it looks into a pipe"},
 	"cli/command/slowinput.go":    {"Input.TTY", "it does not call a person's typing slow"},
 	"cli/main.go":                 {"os.Stdin ReadSecret", "it describes the real terminal"},
-	"cli/access/code.go":          {"Input.TTY Input.Line", "--token-file - names standard input"},
+	"cli/commands/access/code.go": {"Input.TTY Input.Line", "--token-file - names standard input"},
 	"cli/agent/serviceaccount.go": {"Input.TTY", "a script pipes the password"},
 	"cli/intask/task.go":          {"Input.TTY", "it refuses to wait for a checkpoint from a terminal"},
 	"cli/run/typed/list.go":       {"Input.TTY", "--lines - names standard input"},
@@ -56,20 +56,20 @@ var asksWithoutLimit = regexp.MustCompile(`\b(c|call|Call)\.(Confirm|ConfirmIfAs
 
 // releasedQuestions counts the questions that wait for a person without a limit. Each was a part of its command or flag from the start.
 var releasedQuestions = map[string]int{
-	"cli/access/approve.go":       1,
-	"cli/agent/leave.go":          2,
-	"cli/agent/backup.go":         1,
-	"cli/agent/join.go":           1,
-	"cli/agent/passphrase.go":     1,
-	"cli/agent/recover.go":        1,
-	"cli/agent/serviceaccount.go": 1,
-	"cli/command/kind.go":         1,
-	"cli/jobs/retrypreview.go":    2,
-	"cli/jobs/rm.go":              2,
-	"cli/jobs/rmold.go":           2,
-	"cli/jobs/scheduledraft.go":   1,
-	"cli/machines/node.go":        1,
-	"cli/submit/replace.go":       1,
+	"cli/commands/access/approve.go": 1,
+	"cli/agent/leave.go":             2,
+	"cli/agent/backup.go":            1,
+	"cli/agent/join.go":              1,
+	"cli/agent/passphrase.go":        1,
+	"cli/agent/recover.go":           1,
+	"cli/agent/serviceaccount.go":    1,
+	"cli/command/kind.go":            1,
+	"cli/jobs/retrypreview.go":       2,
+	"cli/jobs/rm.go":                 2,
+	"cli/jobs/rmold.go":              2,
+	"cli/jobs/scheduledraft.go":      1,
+	"cli/machines/node.go":           1,
+	"cli/submit/replace.go":          1,
 }
 
 func TestANewQuestionWaitsOnlyForAMinute(t *testing.T) {
