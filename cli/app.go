@@ -8,9 +8,9 @@ import (
 	urfave "github.com/urfave/cli/v2"
 
 	"lanjobs/cli/agent"
-	"lanjobs/cli/alerts"
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/access"
+	"lanjobs/cli/commands/alerts"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/intask"
 	"lanjobs/cli/jobs"
