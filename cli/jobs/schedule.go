@@ -10,7 +10,7 @@ import (
 
 	"lanjobs/cli/await"
 	"lanjobs/cli/command"
-	"lanjobs/cli/crontab"
+	"lanjobs/cli/commands/crontab"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/loader"
 	"lanjobs/cli/report"

@@ -26,7 +26,7 @@ var notForWindows = map[string][]string{
 	"node/members/admission":       {"sudo "},
 	"task/spec/jobfile/disk.go":    {"ln "},
 	"task/system/firewall":         {"sudo "},
-	"cli/crontab":                  {"crontab ", "sudo crontab "},
+	"cli/commands/crontab":         {"crontab ", "sudo crontab "},
 	"task/spec/validate/batch.go":  {"while "}, // a line for a script of sh
 	"task/window.go":               {"sudo "},  // the system of a member that is too old is not known there
 }

@@ -124,7 +124,7 @@ func firstLine(script string) string {
 // cronLine is a line of a crontab without its times.
 type cronLine struct{ shell, script, input string }
 
-// cronLine takes apart the command that cli/crontab has made of a line. It reports false for other jobs, and if a person has changed the
+// cronLine takes apart the command that cli/commands/crontab has made of a line. It reports false for other jobs, and if a person has changed the
 // form of that command.
 func (o Origin) cronLine() (line cronLine, found bool) {
 	if o.Kind != Crontab || len(o.spec.Stages) != 1 {
