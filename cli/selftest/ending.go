@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"lanjobs/cli/commands/intask"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/intask"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

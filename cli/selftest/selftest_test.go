@@ -18,9 +18,9 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
+	"lanjobs/cli/commands/intask"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/host"
-	"lanjobs/cli/intask"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/task"

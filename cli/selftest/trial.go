@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"lanjobs/cli/client"
-	"lanjobs/cli/intask"
+	"lanjobs/cli/commands/intask"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )

@@ -90,7 +90,7 @@ var rooms = []struct{ pkg, imports, why string }{
 	{"cli/report", "cli/exit cli/screen task", "what a person sees follows from the facts, whichever command reports them"},
 	{"cli/video", "task", "a conversion knows neither jobs nor clusters"},
 	{"cli/resolver", "task", "a lookup needs only the system"},
-	{"cli/intask", "cli/command cli/exit cli/report cli/screen cli/video task", "a task speaks to its own node only"},
+	{"cli/commands/intask", "cli/command cli/exit cli/report cli/screen cli/video task", "a task speaks to its own node only"},
 }
 
 // within reports whether a package is one of the names, or inside one of them.

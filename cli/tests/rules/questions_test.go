@@ -24,7 +24,7 @@ var atTheTerminal = map[string]struct{ uses, why string }{
 	"cli/main.go":                 {"os.Stdin ReadSecret", "it describes the real terminal"},
 	"cli/commands/access/code.go": {"Input.TTY Input.Line", "--token-file - names standard input"},
 	"cli/agent/serviceaccount.go": {"Input.TTY", "a script pipes the password"},
-	"cli/intask/task.go":          {"Input.TTY", "it refuses to wait for a checkpoint from a terminal"},
+	"cli/commands/intask/task.go": {"Input.TTY", "it refuses to wait for a checkpoint from a terminal"},
 	"cli/run/typed/list.go":       {"Input.TTY", "--lines - names standard input"},
 	"cli/run/typed/pipe.go":       {"Input.TTY", "--stdin and --pipe name standard input"},
 	"cli/agent/launch.go":         {"os.Stdin", "the parent process closes this pipe"},
