@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/commands/jobs"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/jobs"
 	"lanjobs/cli/screen"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/policy/roster"

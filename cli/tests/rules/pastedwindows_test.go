@@ -20,7 +20,7 @@ var notForWindows = map[string][]string{
 	"cli/agent":                    {"sudo ", "%slanjobs ", "crontab ", "export "},
 	"cli/client":                   {"sudo "},
 	"cli/host/host.go":             {"sudo "},
-	"cli/jobs/logs.go":             {"lanjobs logs ... | grep "},
+	"cli/commands/jobs/logs.go":    {"lanjobs logs ... | grep "},
 	"cli/run/typed":                {"printf ", "chmod "},
 	"node/machine/doctor":          {"sudo ", "chmod ", "xattr ", "lanjobs service uninstall --user && "},
 	"node/members/admission":       {"sudo "},

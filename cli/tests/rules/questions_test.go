@@ -56,20 +56,20 @@ var asksWithoutLimit = regexp.MustCompile(`\b(c|call|Call)\.(Confirm|ConfirmIfAs
 
 // releasedQuestions counts the questions that wait for a person without a limit. Each was a part of its command or flag from the start.
 var releasedQuestions = map[string]int{
-	"cli/commands/access/approve.go": 1,
-	"cli/agent/leave.go":             2,
-	"cli/agent/backup.go":            1,
-	"cli/agent/join.go":              1,
-	"cli/agent/passphrase.go":        1,
-	"cli/agent/recover.go":           1,
-	"cli/agent/serviceaccount.go":    1,
-	"cli/command/kind.go":            1,
-	"cli/jobs/retrypreview.go":       2,
-	"cli/jobs/rm.go":                 2,
-	"cli/jobs/rmold.go":              2,
-	"cli/jobs/scheduledraft.go":      1,
-	"cli/machines/node.go":           1,
-	"cli/submit/replace.go":          1,
+	"cli/commands/access/approve.go":     1,
+	"cli/agent/leave.go":                 2,
+	"cli/agent/backup.go":                1,
+	"cli/agent/join.go":                  1,
+	"cli/agent/passphrase.go":            1,
+	"cli/agent/recover.go":               1,
+	"cli/agent/serviceaccount.go":        1,
+	"cli/command/kind.go":                1,
+	"cli/commands/jobs/retrypreview.go":  2,
+	"cli/commands/jobs/rm.go":            2,
+	"cli/commands/jobs/rmold.go":         2,
+	"cli/commands/jobs/scheduledraft.go": 1,
+	"cli/machines/node.go":               1,
+	"cli/submit/replace.go":              1,
 }
 
 func TestANewQuestionWaitsOnlyForAMinute(t *testing.T) {
