@@ -68,7 +68,7 @@ var releasedQuestions = map[string]int{
 	"cli/commands/jobs/rm.go":            2,
 	"cli/commands/jobs/rmold.go":         2,
 	"cli/commands/jobs/scheduledraft.go": 1,
-	"cli/machines/node.go":               1,
+	"cli/commands/machines/node.go":      1,
 	"cli/submit/replace.go":              1,
 }
 
