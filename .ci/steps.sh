@@ -151,7 +151,7 @@ step-vet-cross() { # vet for macOS and Windows
 step-programs() { # real ntfy, Exim, PowerShell and promtool, and a user without root
 	PATH=$PATH:$conda_bin
 	promtool check rules cli/topics/prometheus-rules.yaml
-	"$GO" test -vet=off ./node/monitor/notify ./node/monitor/observe ./task/runner/preflight ./cli/run/request ./cli/tests/rules -run 'TestReal|TestPromtool|TestPowerShell'
+	"$GO" test -vet=off ./node/monitor/notify ./node/monitor/observe ./task/runner/preflight ./cli/commands/run/request ./cli/tests/rules -run 'TestReal|TestPromtool|TestPowerShell'
 	e2e -run TestPowerShell
 	"$GO" test -vet=off -exec 'setpriv --reuid=65534 --regid=65534 --clear-groups' ./task/runner/preflight -run OnlyRootMayEnter
 }

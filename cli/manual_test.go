@@ -16,7 +16,7 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/run/request"
+	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/tests/manual"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/system/power"

@@ -15,7 +15,7 @@ const (
 	ForKey                           // an idempotency key comes with the same inputs; package given compares the job file too
 	ForTwin                          // lanjobs run finds that its job is already running (WorkSum)
 	ForOtherList                     // the same, but the job may have other items (WorkSumWithoutList)
-	ForSync                          // the result of an item is up to date (cli/run/series)
+	ForSync                          // the result of an item is up to date (cli/commands/run/series)
 	ForAlert                         // a success ends the alert about a failure (node/monitor/alerts)
 	ForSpeed                         // the times of one stage predict those of another (package speed)
 )

@@ -10,9 +10,9 @@ import (
 
 	"lanjobs/cli/await"
 	"lanjobs/cli/command"
+	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/follow"
-	"lanjobs/cli/run/request"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

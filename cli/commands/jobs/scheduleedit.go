@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/commands/run"
+	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/loader"
-	"lanjobs/cli/run"
-	"lanjobs/cli/run/request"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/jobfile"

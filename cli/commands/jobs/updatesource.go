@@ -18,10 +18,10 @@ import (
 	yaml "go.yaml.in/yaml/v4"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/commands/run/typed"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/loader"
 	"lanjobs/cli/report"
-	"lanjobs/cli/run/typed"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/jobfile"

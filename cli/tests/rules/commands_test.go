@@ -105,8 +105,8 @@ var noAdvice = map[string]string{
 	"cli/help.go":                         "First steps",           // help
 	"cli/helpshort.go":                    "Help: ",                // help
 	"cli/helpsearch.go":                   "lanjobs ",              // the titles of help pages
-	"cli/run/request/check.go":            "lanjobs run",           // the start of error messages
-	"cli/run/request/flags.go":            "",                      // help
+	"cli/commands/run/request/check.go":   "lanjobs run",           // the start of error messages
+	"cli/commands/run/request/flags.go":   "",                      // help
 	"cli/service/scm_windows.go":          "lanjobs node",          // the name of the service
 	"cli/transfer/upload.go":              "lanjobs ",              // the subject of a sentence
 	"task/spec/jobfile/help.go":           "",                      // help

@@ -21,7 +21,7 @@ var notForWindows = map[string][]string{
 	"cli/client":                   {"sudo "},
 	"cli/host/host.go":             {"sudo "},
 	"cli/commands/jobs/logs.go":    {"lanjobs logs ... | grep "},
-	"cli/run/typed":                {"printf ", "chmod "},
+	"cli/commands/run/typed":       {"printf ", "chmod "},
 	"node/machine/doctor":          {"sudo ", "chmod ", "xattr ", "lanjobs service uninstall --user && "},
 	"node/members/admission":       {"sudo "},
 	"task/spec/jobfile/disk.go":    {"ln "},

@@ -16,21 +16,21 @@ var asksByItself = regexp.MustCompile(`\b(Screen|s)\.Ask\(|\b(Input|in|input)\.(
 
 // atTheTerminal lists the files that may do so, with what they may use and why.
 var atTheTerminal = map[string]struct{ uses, why string }{
-	"cli/command/audience.go":     {"in.TTY in.ErrTerminal in.ErrPipe Input.TTY", "it decides who can answer"},
-	"cli/command/ask.go":          {"Screen.Ask( Input.Line Input.Secret Input.HasTyped", "it asks"},
-	"cli/command/input.go":        {"in.Stdin os.Stdin term.ReadPassword ReadSecret", "it reads"},
-	"cli/command/unread.go":       {"in.Stdin in.TTY", "it looks into a pipe"},
-	"cli/command/slowinput.go":    {"Input.TTY", "it does not call a person's typing slow"},
-	"cli/main.go":                 {"os.Stdin ReadSecret", "it describes the real terminal"},
-	"cli/commands/access/code.go": {"Input.TTY Input.Line", "--token-file - names standard input"},
-	"cli/agent/serviceaccount.go": {"Input.TTY", "a script pipes the password"},
-	"cli/commands/intask/task.go": {"Input.TTY", "it refuses to wait for a checkpoint from a terminal"},
-	"cli/run/typed/list.go":       {"Input.TTY", "--lines - names standard input"},
-	"cli/run/typed/pipe.go":       {"Input.TTY", "--stdin and --pipe name standard input"},
-	"cli/agent/launch.go":         {"os.Stdin", "the parent process closes this pipe"},
-	"cli/handover_windows.go":     {"os.Stdin", "another version of lanjobs takes over"},
-	"cli/help.go":                 {"os.Stdin", "lanjobs man starts man"},
-	"cli/system/editor.go":        {"os.Stdin", "its caller asks Call.CanShowProgram"},
+	"cli/command/audience.go":        {"in.TTY in.ErrTerminal in.ErrPipe Input.TTY", "it decides who can answer"},
+	"cli/command/ask.go":             {"Screen.Ask( Input.Line Input.Secret Input.HasTyped", "it asks"},
+	"cli/command/input.go":           {"in.Stdin os.Stdin term.ReadPassword ReadSecret", "it reads"},
+	"cli/command/unread.go":          {"in.Stdin in.TTY", "it looks into a pipe"},
+	"cli/command/slowinput.go":       {"Input.TTY", "it does not call a person's typing slow"},
+	"cli/main.go":                    {"os.Stdin ReadSecret", "it describes the real terminal"},
+	"cli/commands/access/code.go":    {"Input.TTY Input.Line", "--token-file - names standard input"},
+	"cli/agent/serviceaccount.go":    {"Input.TTY", "a script pipes the password"},
+	"cli/commands/intask/task.go":    {"Input.TTY", "it refuses to wait for a checkpoint from a terminal"},
+	"cli/commands/run/typed/list.go": {"Input.TTY", "--lines - names standard input"},
+	"cli/commands/run/typed/pipe.go": {"Input.TTY", "--stdin and --pipe name standard input"},
+	"cli/agent/launch.go":            {"os.Stdin", "the parent process closes this pipe"},
+	"cli/handover_windows.go":        {"os.Stdin", "another version of lanjobs takes over"},
+	"cli/help.go":                    {"os.Stdin", "lanjobs man starts man"},
+	"cli/system/editor.go":           {"os.Stdin", "its caller asks Call.CanShowProgram"},
 }
 
 func TestOneFunctionDecidesWhoCanAnswer(t *testing.T) {

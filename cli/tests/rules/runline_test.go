@@ -40,8 +40,8 @@ var (
 )
 
 func TestOnlyTheParserKnowsTheFlagsOfRun(t *testing.T) {
-	const parsers = "cli/run/request cli/submit/command.go"
-	for name, text := range sourcesIn(t, "cli/run cli/loader cli/submit cli/await cli/transfer") {
+	const parsers = "cli/commands/run/request cli/submit/command.go"
+	for name, text := range sourcesIn(t, "cli/commands/run cli/loader cli/submit cli/await cli/transfer") {
 		if found := readsLine.FindString(text); found != "" && !within(name, parsers) {
 			t.Errorf("%s uses %s: take it from request.Request, or from a field that the command sets", name, found)
 		}
@@ -53,12 +53,12 @@ func TestOnlyTheParserKnowsTheFlagsOfRun(t *testing.T) {
 	}
 }
 
-// A field is used if another package of cli/run reads it, itself or through functions of package request. The parser does not count,
+// A field is used if another package of cli/commands/run reads it, itself or through functions of package request. The parser does not count,
 // although it reads fields to check them.
 func TestEveryFieldOfARunRequestIsUsed(t *testing.T) {
 	tier.Slow(t)
 	code := checkRun(t)
-	request := code.checked["lanjobs/cli/run/request"]
+	request := code.checked["lanjobs/cli/commands/run/request"]
 	parse := request.Scope().Lookup("read")
 	if parse == nil {
 		t.Fatal("package request has no function read: name the function that parses a line here")
@@ -72,7 +72,7 @@ func TestEveryFieldOfARunRequestIsUsed(t *testing.T) {
 			}
 			selector := path + "." + field.Name()
 			if !used[field] {
-				t.Errorf("no code in cli/run reads %s, so its flag does nothing", selector)
+				t.Errorf("no code in cli/commands/run reads %s, so its flag does nothing", selector)
 			}
 			inner, isGroup := field.Type().Underlying().(*types.Struct)
 			if isGroup {
@@ -83,7 +83,7 @@ func TestEveryFieldOfARunRequestIsUsed(t *testing.T) {
 	check(request.Scope().Lookup("Request").Type().Underlying().(*types.Struct), "Request")
 }
 
-// runCode is cli/run and the packages below it, with their types. All other packages stay unknown, which saves compiling them. That can
+// runCode is cli/commands/run and the packages below it, with their types. All other packages stay unknown, which saves compiling them. That can
 // hide a use of a field, but cannot invent one.
 type runCode struct {
 	positions *token.FileSet
@@ -100,7 +100,7 @@ func checkRun(t *testing.T) *runCode {
 		info:      &types.Info{Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{}},
 	}
 	for _, p := range packages(t) {
-		if !within(p.ImportPath, "lanjobs/cli/run") {
+		if !within(p.ImportPath, "lanjobs/cli/commands/run") {
 			continue
 		}
 		for _, name := range p.GoFiles {
@@ -122,7 +122,7 @@ func checkRun(t *testing.T) *runCode {
 // Import implements types.Importer.
 func (c *runCode) Import(path string) (*types.Package, error) {
 	if c.files[path] == nil {
-		return nil, errors.New("outside cli/run")
+		return nil, errors.New("outside cli/commands/run")
 	}
 	if c.checked[path] == nil {
 		config := types.Config{Importer: c, Error: func(error) {}} // the unknown packages cause errors

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/run/series"
+	"lanjobs/cli/commands/run/series"
 	"lanjobs/task"
 	"lanjobs/task/policy/speed"
 )

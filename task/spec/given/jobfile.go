@@ -15,7 +15,7 @@ import (
 	"lanjobs/task/spec/recipe"
 )
 
-// chosenKeys are those that lanjobs run chooses by itself for a typed command (cli/run/typed/place.go). If the person has given one of them with
+// chosenKeys are those that lanjobs run chooses by itself for a typed command (cli/commands/run/typed/place.go). If the person has given one of them with
 // --set, the record of --set in the job file still has it.
 var chosenKeys = []string{"placement.programs", "placement.same_files", "placement.prefer_same_files", "missing_workdir", "exit_codes", "lease.ttl"}
 

@@ -8,7 +8,7 @@ import (
 	"lanjobs/task/spec/itemlist"
 )
 
-// This file undoes what cli/run/typed does to the placeholders of a command.
+// This file undoes what cli/commands/run/typed does to the placeholders of a command.
 
 var plainPlaceholders = map[string]string{"LANJOBS_ITEM": "{}", task.ItemsVar: "{+}", "LANJOBS_SHARD": "{#}"}
 

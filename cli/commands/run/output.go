@@ -1,0 +1,144 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"syscall"
+
+	"lanjobs/cli/await"
+	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/follow"
+	"lanjobs/cli/report"
+	"lanjobs/cli/transfer"
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+	"lanjobs/task/text/paste"
+)
+
+// keepsOrder reports whether each shard's output is printed whole and in order. Only then do the bytes of a pipeline survive a lost machine.
+func (e *Executor) keepsOrder() bool {
+	r := e.request
+	inPipeline := r.List.Repeat == request.EachBlock || r.List.Repeat == request.WholeInput && !e.call.Screen.OutTTY
+	return r.Output.KeepOrder || r.Output.Records || inPipeline
+}
+
+// hidesAttempts reports whether the output has only the attempts that count, and each only at its turn.
+func (e *Executor) hidesAttempts() bool { return e.keepsOrder() || e.request.Output.Table }
+
+// outputOf returns what prints the output of a job for lanjobs run.
+func (e *Executor) outputOf(spec *task.Spec) *follow.Logs {
+	c := e.call
+	if c.Screen.ErrTTY {
+		c.Screen.StatusLine() // before the sinks take the streams of the screen
+	}
+	if e.keepsOrder() {
+		logs := await.InOrder(c)
+		logs.Data, logs.Records = true, e.request.Output.Records
+		return logs
+	}
+	several := len(spec.Stages) > 1 || spec.Stages[0].Shards > 1 || spec.Stages[0].Size > 0 || spec.Stages[0].Broadcast
+	// The output of these jobs is a log of their attempts, so a repeated shard is not even worth a note.
+	isLog := spec.HasResults() || several && !e.request.IsCommand()
+	sinks := follow.Sinks(c.Screen)
+	mayBeData := !c.Screen.OutTTY && !c.Screen.OutLog && e.launcher == nil
+	if mayBeData {
+		sinks["stdout"].OnPrefix = e.notePrefix
+	}
+	return &follow.Logs{API: c.API, Report: c.Report, Sinks: sinks, Prefix: several, Fold: several && !spec.Stages[0].Broadcast,
+		Data: !c.Screen.OutTTY || !c.Screen.ErrTTY, Once: !isLog}
+}
+
+// submitForReader submits a job whose output this command reads. A task can fill its log before the first request for it arrives, so the
+// submit must say that a reader is coming.
+func (e *Executor) submitForReader(ctx context.Context, spec task.Spec) (*apitype.SubmitReply, error) {
+	if v, err := e.call.RecentStatus(ctx); err == nil && e.request.Output.Records && v.Level < follow.RecordsLevel {
+		return nil, follow.ErrNoRecords
+	}
+	spec.Reader = task.ReaderLive
+	if e.keepsOrder() {
+		spec.Reader = task.ReaderInOrder
+	}
+	if v, err := e.call.RecentStatus(ctx); err == nil && v.Level >= spec.Newest().Level {
+		return e.submitter.Submit(ctx, &spec)
+	}
+	if spec.IdempotencyKey != "" {
+		spec.Reader = "" // with the label, the same file would count as a different one
+	}
+	return e.submitter.Submit(ctx, spec.WithReaderAsLabel())
+}
+
+// submitForResults submits a job whose results this command waits for. Those that are made here then do not wait for a slow second copy.
+func (e *Executor) submitForResults(ctx context.Context, spec task.Spec) (*apitype.SubmitReply, error) {
+	if spec.HasResults() && !e.request.Files.Upload {
+		v, err := e.call.RecentStatus(ctx)
+		spec.Home.Waits = err == nil && v.Level >= task.WaitingHome.Level
+	}
+	return e.submitter.Submit(ctx, &spec)
+}
+
+// followOutput copies the output of a job to standard output and shows its progress on standard error. results names the job, and
+// copies its result files.
+func (e *Executor) followOutput(ctx context.Context, logs *follow.Logs, spec *task.Spec, results *transfer.Results) ([]apitype.JobView, error) {
+	c := e.call
+	id := results.Job
+	if e.request.Files.Upload && spec.Dir != "" { // the spec of an earlier run has no folder
+		transfer.AwaitCopy(ctx, c, []*task.Spec{spec})
+	}
+	refused := &refusals{call: c, request: e.request, stage: &spec.Stages[0], by: map[string]bool{}}
+	progress := follow.Except(follow.Brief(c.Report), func(event task.Event) bool { return refused.note(ctx, event) })
+	progress = follow.WithMoveHint(progress, func(hint string) { c.Report.Note("lanjobs: note: %s", hint) })
+	if e.hidesAttempts() {
+		progress = await.WithFirstError(c, progress)
+	}
+	progress = await.WatchFailures(ctx, c, progress, e.embedded)
+	if !spec.HasResults() {
+		jobs, err := logs.Follow(ctx, id, progress)
+		e.sayLikelyCause(spec, jobs)
+		return jobs, cmp.Or(err, refused.err)
+	}
+	stop := results.Follow(ctx)
+	jobs, err := logs.Follow(ctx, id, progress)
+	stop()
+	if err != nil {
+		return jobs, err
+	}
+	e.sayLikelyCause(spec, jobs)
+	return jobs, cmp.Or(results.Finish(ctx), refused.err)
+}
+
+// brokenPipe is the exit code that a shell reports for a program that SIGPIPE has ended.
+const brokenPipe = 128 + 13
+
+// leaveJob returns the error of a run that err has ended early. It stops the job if its node runs in this process.
+func (e *Executor) leaveJob(ctx context.Context, id task.JobID, spec *task.Spec, last []apitype.JobView, err error) error {
+	c := e.call
+	ended, unwritten := len(last) > 0 && last[0].State.Final(), follow.CannotWrite(err)
+	if ctx.Err() == nil && !unwritten {
+		return err
+	}
+	fate, hint := "job "+string(id)+" keeps running", report.Typing(report.Stop, paste.Command("lanjobs cancel %s", id)).String()
+	switch {
+	case ended:
+		fate, hint = spec.Name+" has ended, but not all of its output or results were written", ""
+	case e.embedded:
+		stopJob(ctx, c, id)
+		fate, hint = spec.Name+" was stopped", ""
+	case e.launcher != nil:
+		fate, hint = "this run was stopped; job "+string(id)+" goes on only if the run does", ""
+	case !unwritten:
+		e.sayWhatStays(id, spec)
+		return await.Stopped(ctx, c, []task.JobID{id}, err)
+	}
+	switch {
+	case !unwritten:
+		return await.EndedEarly(ctx, c, context.Cause(ctx), fate, hint)
+	case !errors.Is(err, syscall.EPIPE):
+		return &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("%v; %s.", err, fate), Hint: hint}
+	case ended || e.embedded: // the reader has all that it wants, as with | head, and nothing is left running
+		return exit.Silently(brokenPipe)
+	}
+	return &exit.Error{Code: brokenPipe, Detail: "the reader of the output has closed the pipe; " + fate + ".", Hint: hint}
+}

@@ -1,0 +1,158 @@
+package run
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+
+	"lanjobs/cli/client"
+	"lanjobs/cli/command"
+	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/commands/run/typed"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/report"
+	"lanjobs/cli/screen"
+	"lanjobs/task"
+	"lanjobs/task/folders/listed"
+	"lanjobs/task/format/apitype"
+	"lanjobs/task/policy/roster"
+	"lanjobs/task/spec/validate"
+)
+
+// refusals watches for machines that do not take the shards of a typed command, because they lack something that it needs.
+type refusals struct {
+	call    *command.Call
+	request *request.Request
+	stage   *task.StageSpec
+	by      map[string]bool // the names of the machines whose latest attempt was refused
+	told    []refusal
+	copies  otherCopies
+	err     error // set if the job was cancelled because no machine is left
+}
+
+// refusal is what the user has been told of a machine.
+type refusal struct {
+	machine string
+	kind    task.NeedKind
+}
+
+// note reports whether an event is such a refusal. While other machines are left, that is a detail. If none is left, it cancels the job.
+func (r *refusals) note(ctx context.Context, e task.Event) bool {
+	if !r.request.IsCommand() || e.End == "" || e.End == task.EndUnstarted { // the job of a job file waits for a machine instead
+		return false
+	}
+	if r.copies.note(r.call, e) {
+		r.by[e.NodeName] = false
+		return true
+	}
+	need := e.Lacks
+	if e.End == task.EndUnmet {
+		need = r.stage.Lacked(e.Lacks, e.Reason)
+	}
+	what := r.describe(e, need)
+	// After an exit code, the cluster itself fails the shard once it has tried all machines.
+	r.by[e.NodeName] = what != "" && e.End == task.EndUnmet
+	if what == "" || r.err != nil {
+		return what != ""
+	}
+	if r.by[e.NodeName] && r.noneLeft(ctx) && r.cancel(ctx, e.Job) {
+		r.err = &exit.Error{Code: exit.Bad, Detail: what + ", and no other machine can run the job.", Hint: r.advice(ctx, need)}
+		return true
+	}
+	now := refusal{e.NodeName, e.Lacks.Kind}
+	alike := len(slices.DeleteFunc(slices.Clone(r.told), func(old refusal) bool { return old.kind != now.kind }))
+	switch {
+	case slices.Contains(r.told, now):
+		return true
+	case alike > roster.Few:
+	case alike == roster.Few:
+		r.call.Report.Detail("lanjobs: further machines lack the same, and are not named.")
+	default:
+		r.call.Report.Detail("lanjobs: %s, so other machines are tried.", what)
+	}
+	r.told = append(r.told, now)
+	return true
+}
+
+// describe says what the machine of an event lacks. It returns "" if it lacks nothing, or something that the job waits for.
+func (r *refusals) describe(e task.Event, need task.Need) string {
+	st := r.stage
+	name, reason := task.ShowFile(need.Name), screen.OneLine(e.Reason)
+	switch {
+	case need.Kind == task.NeedFile:
+		return fmt.Sprintf("%s does not have the same %s as this machine", e.NodeName, name)
+	case need.Kind == task.NeedProgram && need.Name == "":
+		return fmt.Sprintf("%s does not find a program of the command (%s)", e.NodeName, reason)
+	case need.Kind == task.NeedProgram && (e.End != task.EndUnmet || slices.Contains(st.Programs, need.Name)):
+		return fmt.Sprintf("%s does not have the program %s", e.NodeName, name)
+	case e.End != task.EndUnmet: // the job's progress tells of other failures of a machine
+		return ""
+	case need.Kind == task.NeedRuntime:
+		return fmt.Sprintf("%s cannot run images (%s)", e.NodeName, reason)
+	case need.Kind != task.NeedFolder || !slices.Contains(st.MachineNeeds(), need):
+		return ""
+	case listed.Has(st.Env), need.Name == st.Workdir && len(st.Items) > 0 && st.MissingWorkdir == "":
+		return fmt.Sprintf("%s does not have the files of the list (%s)", e.NodeName, reason)
+	case need.Name == st.Workdir && st.MissingWorkdir == task.WorkdirElsewhere:
+		return fmt.Sprintf("%s does not have the folder %s", e.NodeName, name)
+	}
+	return ""
+}
+
+// advice is for a job that all machines have refused. It returns "" if nothing is known to help.
+func (r *refusals) advice(ctx context.Context, need task.Need) string {
+	req := r.request
+	switch {
+	case need.Kind == task.NeedRuntime:
+		return "" // the reason says what the machine lacks
+	case need.Kind == task.NeedProgram:
+		return r.programStep(ctx, need.Name).String()
+	case need.Kind == task.NeedFile && filepath.IsAbs(need.Name):
+		return fmt.Sprintf("Only files with relative paths are sent: change to %s, and name them from there.", task.ShowFile(filepath.Dir(need.Name)))
+	case !req.InCurrentFolder() || req.Place.Here:
+		return ""
+	}
+	return typed.Correction{With: []string{"--files", "."}}.Step(report.SendFolder, r.call, req).String()
+}
+
+// programStep is for a program that no machine has on its PATH.
+func (r *refusals) programStep(ctx context.Context, program string) report.Step {
+	step := r.ownPathStep(ctx, program)
+	status := r.call.API.Status(ctx)
+	if step.Command != "" || status == nil || program != r.request.Command[0] {
+		return step
+	}
+	onWindows := slices.ContainsFunc(status.Nodes, func(n apitype.NodeView) bool { return r.by[n.Name] && n.OS == "windows" })
+	return typed.ProgramStep(r.call, r.request, onWindows)
+}
+
+// ownPathStep is for a program that the person's shell finds, although the node on the same machine does not.
+func (r *refusals) ownPathStep(ctx context.Context, program string) report.Step {
+	path, err := exec.LookPath(program)
+	status := r.call.API.Status(ctx)
+	isRefusedHere := status != nil && !r.call.Reach.UsesLogin() && r.by[client.Self(status).Name]
+	if err != nil || !isRefusedHere || r.request.Sets("env.PATH") {
+		return report.Step{}
+	}
+	setting := fmt.Sprintf("env.PATH=%s%c${PATH}", task.EscapeVars(filepath.Dir(path)), os.PathListSeparator)
+	return typed.Correction{With: []string{"--set", setting}}.Step(report.UseOwnPath, r.call, r.request)
+}
+
+func (r *refusals) cancel(ctx context.Context, job task.JobID) bool {
+	_, err := r.call.API.Write(ctx, apitype.CancelJob.At(job).Set("reason", "no machine has what it needs"))
+	return err == nil
+}
+
+// noneLeft reports whether every machine that may run the job has refused it.
+func (r *refusals) noneLeft(ctx context.Context) bool {
+	v := r.call.API.Status(ctx)
+	return v != nil && !slices.ContainsFunc(v.Nodes, func(n apitype.NodeView) bool {
+		info := &task.NodeInfo{Name: n.Name, OS: n.OS, Arch: n.Arch, Laptop: n.Laptop, Labels: n.Labels,
+			Shells: validate.Shells} // the view does not say which shells a machine has
+		hasCards := r.stage.Resources.Suits(task.Map(n.GPUs, func(g apitype.GPUView) task.GPU { return g.GPU }))
+		return !r.by[n.Name] && hasCards && n.Slots > 0 && n.State != apitype.NodeLeft && len(task.Unmatched(r.stage.Require, info)) == 0
+	})
+}

@@ -1,0 +1,76 @@
+package run
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/folder"
+	"lanjobs/cli/transfer"
+	"lanjobs/task"
+	"lanjobs/task/folders/replaced"
+)
+
+// This file has --keep-replaced for a line without --sync, and what a schedule tells about its replaced files.
+
+// keepFor returns the time of --keep-replaced, or nil if the line has none that is valid.
+func (e *Executor) keepFor() *time.Duration {
+	keepFor, _ := e.request.KeepFor() // warnOfBadKeepTime reports the error
+	return keepFor
+}
+
+// warnOfBadKeepTime is for a line without --sync. Releases before 0.10.0 have run it with any text, so it must not fail.
+func (e *Executor) warnOfBadKeepTime() {
+	if _, err := request.ParseKeepFor(e.request.Results.KeepReplaced); err != nil {
+		e.call.Report.Warn("lanjobs: warning: no replaced file expires, because %v", err)
+	}
+}
+
+// expiringWithoutSync is a feature only of schedules, because the program of a node repeats their lines.
+var expiringWithoutSync = task.Feature{Key: "--keep-replaced without --sync", Level: 11}
+
+// noteOldLauncher says if the runs of a new schedule without --sync may ignore the time of --keep-replaced.
+func (e *Executor) noteOldLauncher(ctx context.Context) {
+	keepFor := e.keepFor()
+	if keepFor != nil && *keepFor > 0 {
+		isTooOld := e.call.API.Unsupported(ctx, expiringWithoutSync) != nil
+		e.noteUnused(isTooOld, "keep-replaced", "on a schedule whose machine has a version before 0.10.0")
+	}
+}
+
+// notePile names --keep-replaced to the author of a schedule that may keep a file at each run.
+func (e *Executor) notePile() {
+	r := e.request
+	mayReplaceEachTime := r.Results.Force || r.SyncsRows() // the files of a watched folder are mostly new
+	if mayReplaceEachTime && r.Results.KeepReplaced == "" {
+		e.call.Report.Note("lanjobs: note: if a run replaces a result that cannot be made again, that file stays in %s until you delete it. "+
+			"With --keep-replaced 30d, such files expire after 30 days.", replaced.DirName)
+	}
+}
+
+// checkReplaced is transfer.Results.CheckReplaced for a line with --sync.
+func (e *Executor) checkReplaced(ctx context.Context, f *folder.Folder, sum folder.Summary) {
+	kept := replaced.Folder{Dir: f.Dir}.Weigh(sum.Replaced)
+	if sum.Made > 0 {
+		transfer.WarnOfReplaced(e.call, kept, f.Dir)
+	}
+	e.launcher.noteReplaced(ctx, kept)
+}
+
+// noteReplacedWithoutWork is for a scheduled run whose list is empty. It succeeds, which would otherwise close the alert.
+func (e *Executor) noteReplacedWithoutWork(ctx context.Context) {
+	if e.launcher != nil {
+		e.launcher.noteReplaced(ctx, replaced.Folder{Dir: e.request.ResultDir()}.Measure())
+	}
+}
+
+// noteReplaced stores what the folder of a scheduled line keeps, for schedule show and for the alert.
+func (l *launcher) noteReplaced(ctx context.Context, kept task.ReplacedFiles) {
+	if l == nil || kept.Files == 0 {
+		return
+	}
+	if text, err := json.Marshal(kept); err == nil {
+		_, _ = l.task.StatePut(ctx, task.ReplacedKey, text, nil) // the next run stores it again
+	}
+}

@@ -1,0 +1,172 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/loader"
+	"lanjobs/cli/submit"
+	"lanjobs/cli/transfer"
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+	"lanjobs/task/policy/schedule"
+	"lanjobs/task/runner/preflight"
+	"lanjobs/task/runner/users"
+	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/system/macos"
+	"lanjobs/task/text/plaintext"
+)
+
+// This file refuses a line with --schedule now, while somebody reads the error, if its runs could not work later.
+
+// checkInputs refuses a list or a job file that a run could not read again.
+func (s *scheduledLine) checkInputs() error {
+	c, r := s.call, s.request
+	inputs := slices.Concat(r.List.Sources, r.Operands[:min(len(r.Operands), 1)])
+	for _, name := range append(inputs, r.Set["shards.lines"], r.Set["shards.csv"]) {
+		if isPipe(c, name) {
+			return c.Usage("%q is a pipe or standard input, which a scheduled run cannot read again. Name a file, or a pattern in quotes: --each 'in/*.png'", name)
+		}
+	}
+	if r.List.Repeat == request.EachFile && !strings.ContainsAny(strings.Join(r.List.Sources, ""), "*?{") {
+		c.Report.Note("lanjobs: note: --each has no *, so runs may never see a new file. Put a pattern in quotes, so that the shell leaves it alone: --each '*.png'")
+	}
+	return nil
+}
+
+func isPipe(c *command.Call, name string) bool {
+	if name == "-" || name == "/dev/stdin" || strings.HasPrefix(name, "/dev/fd/") || strings.HasPrefix(name, "/proc/self/") {
+		return true
+	}
+	info, err := os.Stat(c.Input.Path(name))
+	return err == nil && !info.IsDir() && !info.Mode().IsRegular()
+}
+
+// syncingRows is a feature only of schedules, because the program of a node repeats their lines.
+var syncingRows = task.Feature{Key: "--sync without --each", Level: 9}
+
+// try returns the error that the request would have if it ran now. An empty list is none. It also returns the outline of the job, or
+// nil if the list is empty.
+func (e *Executor) try(ctx context.Context) (*task.Spec, error) {
+	if e.request.HasReports() { // the schedule itself only stores the line
+		if p := e.call.API.Unsupported(ctx, task.Reporting); p != nil {
+			return nil, p
+		}
+	}
+	if e.request.SyncsRows() {
+		if p := e.call.API.Unsupported(ctx, syncingRows); p != nil {
+			return nil, p
+		}
+	}
+	spec, err := e.outline(ctx)
+	if errors.Is(err, loader.ErrNothingLeft) {
+		if len(e.request.Results.Required)+len(e.request.Results.Optional) > 0 {
+			e.notePile()
+		}
+		return nil, e.checkWithoutItems(ctx)
+	} else if err != nil {
+		return nil, err
+	}
+	err = cmp.Or(submit.CheckLevel(ctx, e.call, spec), transfer.CheckWritable(spec, e.loader.ResultDir(spec)))
+	if err == nil && spec.HasResults() {
+		e.notePile()
+	}
+	return spec, err
+}
+
+// checkWithoutItems is submit.CheckLevel for a request that makes no job now, because its list is empty.
+func (e *Executor) checkWithoutItems(ctx context.Context) error {
+	if e.request.IsCommand() {
+		return e.checkWrittenLevel(ctx, "")
+	}
+	given, err := e.operands(ctx)
+	if err != nil {
+		return err
+	}
+	file, _ := plaintext.Decode(given.Files[0].Text) // the loader has read it
+	return e.checkWrittenLevel(ctx, file)
+}
+
+// checkWrittenLevel refuses a request whose flags or job file ask for more than the cluster can do. file is "" if there is none at hand.
+func (e *Executor) checkWrittenLevel(ctx context.Context, file string) error {
+	file, _ = jobfile.WithSet(cmp.Or(file, "{}"), e.request.Set) // the caller has checked the values
+	if p := e.call.API.Unsupported(ctx, jobfile.WrittenFeature(file, e.request.Files.Patterns)); p != nil {
+		return p
+	}
+	return nil
+}
+
+// outline returns the job of the request, in which a stand-in may replace the items.
+func (e *Executor) outline(ctx context.Context) (*task.Spec, error) {
+	if !e.syncs(ctx) {
+		e.warnOfBadKeepTime()
+		e.noteOldLauncher(ctx)
+		return e.spec(ctx)
+	}
+	s, err := e.readSeries(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if s.IsSingle() {
+		e.noteRareRuns(ctx, s)
+	}
+	return s.Outline, nil
+}
+
+// checkFolder refuses a schedule whose task cannot start in its folder on this machine.
+func (s *scheduledLine) checkFolder(ctx context.Context, spec *task.Spec) error {
+	c, st := s.call, &spec.Stages[0]
+	folder, isKnown := task.Literal(st.Workdir)
+	switch {
+	case !s.needsThisMachine():
+		return nil
+	case slices.Contains(s.self.Rules.RefuseQueues, spec.Queue):
+		return c.Usage("each run starts on this machine, but %s refuses the queue %s. Choose another one: --set queue=NAME", s.self.Name, spec.Queue)
+	case !filepath.IsAbs(folder) || !isKnown:
+		return nil
+	}
+	body := apitype.PathBody{Path: folder, WaitSeconds: 5, Nodes: []task.NodeID{s.self.ID}}
+	seen, err := c.API.Try(ctx, apitype.CheckPath.With(body))
+	if err == nil && len(seen.Items) == 1 && !seen.Items[0].Exists && seen.Items[0].Problem == "" {
+		return c.Usage("the node of this machine cannot see the folder %s. A service has other rights and drives than you. Work in a folder that it can use.", folder)
+	}
+	user := users.OwnerOf(c.Reach.DataDir())
+	if name := cmp.Or(st.User, s.self.Rules.RunAs); name != "" && !spec.IsLauncher() {
+		if user, err = users.Lookup(name); err != nil {
+			return c.Usage("the command would run as the user %s: %v.", name, err)
+		}
+	}
+	writes := spec.IsLauncher() && s.request.MovesFiles() && s.request.Results.Into == ""
+	if user != nil && !user.CanUse(ctx, folder, writes) {
+		return c.Usage("the command would run as the user %s, who cannot use the folder %s. Give that user access, or work in another folder.", user.Name, folder)
+	}
+	return nil
+}
+
+// noteMissingProgram warns of a mistyped program. That is no error, because the node has its own PATH.
+func (s *scheduledLine) noteMissingProgram(spec *task.Spec) {
+	st := &spec.Stages[0]
+	if s.request.NeedsLauncher() || !s.request.StaysHere() || st.Setup+st.Image != "" {
+		return
+	}
+	if _, err := macos.SystemStubs.LookPath(st.Command[0], preflight.JobPath()); err != nil {
+		s.call.Report.Note("lanjobs: note: there is no program %q here, so the runs will probably fail.", st.Command[0])
+	}
+}
+
+// inTermsOfFlag lets an error about the times name the flag that the person has typed.
+func inTermsOfFlag(err error) error {
+	if e, is := errors.AsType[*exit.Error](err); is {
+		e.Detail = strings.NewReplacer("--set schedule.cron=", "--schedule ", "--set schedule.every=", "--schedule ",
+			schedule.ZoneInFile, schedule.ZoneInLine).Replace(e.Detail)
+	}
+	return err
+}

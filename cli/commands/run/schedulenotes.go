@@ -1,0 +1,179 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"lanjobs/cli/client"
+	"lanjobs/cli/command"
+	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/commands/run/series"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/folder"
+	"lanjobs/cli/report"
+	"lanjobs/cli/screen"
+	"lanjobs/cli/transfer"
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+	"lanjobs/task/policy/rival"
+	"lanjobs/task/text/paste"
+)
+
+// This file has the notes about a line with --schedule that probably does not do what its author expects. They are guesses, and change
+// nothing.
+
+// noteFrozenDate points out a date that the person's shell has filled in. earlier is the line that r replaces in an edit, or nil.
+func noteFrozenDate(c *command.Call, r, earlier *request.Request) {
+	words := slices.DeleteFunc(r.Args(), func(word string) bool {
+		isOld := earlier != nil && slices.Contains(earlier.Args(), word)
+		return isOld || strings.HasPrefix(word, "--schedule=") || strings.HasPrefix(word, "--data-dir=")
+	})
+	date := currentDateIn(strings.Join(words, " "), c.Clock.Wall().Local())
+	if date == "" {
+		return
+	}
+	c.Report.Note("lanjobs: note: every run will use the same date, %s. If your shell has filled in $(date), let each run do that: "+
+		"put the command into sh -c '…'", date)
+}
+
+// The usual ways to write a day, and a month or weekday. A time may follow a day without a gap.
+var (
+	dayLayouts = []string{"2006-01-02", "20060102", "2006_01_02", "2006.01.02", "2006/01/02", "02-01-2006", "02.01.2006", "02_01_2006", "02/01/2006",
+		"02012006", "01-02-2006", "01_02_2006", "01/02/2006", "01022006", "06-01-02", "02-01-06", "02.01.06", "01-02-06", "01/02/06", "02Jan2006", "02-Jan-2006", "Jan _2"}
+	wordLayouts = []string{"060102", "020106", "010206", "2006-01", "2006_01", "2006/01", "200601", "Monday", "January"}
+)
+
+// currentDateIn returns the part of a text that date has probably printed just now, or "". Reports often ask for yesterday.
+func currentDateIn(text string, now time.Time) string {
+	find := func(before, date, after string) bool {
+		return strings.Contains(text, date) && regexp.MustCompile(before+regexp.QuoteMeta(date)+after).MatchString(text)
+	}
+	for _, day := range []time.Time{now, now.UTC(), now.AddDate(0, 0, -1)} {
+		for _, layout := range dayLayouts {
+			if date := day.Format(layout); find(`(^|\D)`, date, "") {
+				return date
+			}
+		}
+	}
+	for _, layout := range wordLayouts {
+		if date := now.Format(layout); find(`(^|[\W_])`, date, `($|[^\w-]|[_-]\D)`) {
+			return date
+		}
+	}
+	for ago := range int64(60) {
+		if seconds := strconv.FormatInt(now.Unix()-ago, 10); find(`(^|\D)`, seconds, "") {
+			return seconds
+		}
+	}
+	return ""
+}
+
+// noteRivals names the schedules that make the results of a new or edited one in another way, and reports whether there are any.
+func noteRivals(ctx context.Context, c *command.Call, spec *task.Spec) (found bool) {
+	if !spec.IsLauncher() {
+		return false
+	}
+	all, err := client.Gather(ctx, c.API, apitype.ListSchedules)
+	if err != nil {
+		return false // storing the schedule reports the error
+	}
+	line := rival.LineOf(spec)
+	dir, _ := task.Literal(spec.Stages[0].Workdir)
+	for _, other := range all.Items {
+		mayBeRival := other.Name != spec.Name && other.Folder == dir && !other.Schedule.Paused
+		if !mayBeRival {
+			continue
+		}
+		stored, err := c.API.Read(ctx, apitype.GetScheduleSpec.At(other.Name))
+		if err != nil || !line.IsRivalOf(rival.LineOf(stored)) {
+			continue
+		}
+		found = true
+		c.Report.Note("lanjobs: note: the schedule %s makes the same results in another way, so the two would replace them in turn.%s",
+			other.Name, howToRemove(c, other.Name))
+	}
+	return found
+}
+
+// noteSameWork names the other schedules with the command of a new one. Whoever types a line again with another hour means to change it.
+func (s *scheduledLine) noteSameWork(ctx context.Context, name string) {
+	c := s.call
+	all, err := client.Gather(ctx, c.API, apitype.ListSchedules)
+	if err != nil || slices.ContainsFunc(all.Items, func(v apitype.ScheduleView) bool { return v.Name == name }) {
+		return // the submit reports an error, and a schedule that it replaces
+	}
+	others := slices.DeleteFunc(all.Items, func(v apitype.ScheduleView) bool { return !s.request.IsWorkOf(v.Line) })
+	if len(others) == 0 {
+		return
+	}
+	other := others[0]
+	place := screen.Optional(" on %s", other.Machine) + screen.Optional(" in %s", other.Folder)
+	c.Report.Note("lanjobs: note: the schedule %s already has this command%s, %s. This line adds another one.%s",
+		other.Name, place, other.When, howToRemove(c, other.Name))
+}
+
+// noteNameless says how to name a new schedule whose generated name does not tell what it runs.
+func (s *scheduledLine) noteNameless(ctx context.Context, name string) {
+	c := s.call
+	if !s.request.IsNameless() {
+		return
+	}
+	if _, err := c.API.Read(ctx, apitype.GetScheduleSpec.At(name)); err == nil {
+		return // the person has read the note when the schedule was new
+	}
+	c.Report.Note("lanjobs: note: the schedule is called %s, because a generated name takes only a-z and 0-9 from the program's name. "+
+		"For a name in any script, type the line with --name NAME.%s", name, howToRemove(c, name))
+}
+
+// howToRemove returns a further line for a note about an earlier schedule. After a dry run, nothing would be left in its place.
+func howToRemove(c *command.Call, name string) string {
+	if c.Opt.DryRun {
+		return ""
+	}
+	return "\n" + exit.Indent + report.Typing(report.RemoveReplaced, paste.Command("lanjobs schedule rm %s", name)).String()
+}
+
+// meetsOwnResults reports whether each run of the request makes a result of the same name again, and may not replace it.
+func (e *Executor) meetsOwnResults(ctx context.Context, spec *task.Spec) bool {
+	if e.request.Results.Force || e.request.Results.SkipExisting || e.syncs(ctx) {
+		return false
+	}
+	mayChange := func(variable string) bool { return !task.IsItemVar(variable) }
+	isFixed := func(pattern string) bool {
+		return !transfer.HasOwnWildcard(pattern) && !slices.ContainsFunc(task.VarsIn(pattern), mayChange)
+	}
+	return slices.ContainsFunc(spec.Stages[len(spec.Stages)-1].Results, isFixed)
+}
+
+// noteRareRuns says which changes a scheduled single command waits for. The author of a backup script expects it to run each time.
+func (e *Executor) noteRareRuns(ctx context.Context, s *series.Series) {
+	cfg, err := e.folderConfig(ctx, s)
+	if err != nil {
+		return
+	}
+	cfg.DryRun = true
+	f, err := folder.Open(ctx, cfg)
+	if err != nil {
+		return // each run reports it
+	}
+	defer f.Close()
+	_, err = s.Line(ctx, f)
+	c := s.Compared
+	if err == nil && !c.IsAlwaysDue && (c.IsPartial || len(c.Unseen) > 0) {
+		files := task.Map(s.Outline.AllFiles(), func(file task.File) string { return file.Name })
+		e.call.Report.Note("lanjobs: note: with --sync, this runs once, and then only after a change of %s. To run it each time, leave out --sync%s.",
+			cmp.Or(showFew(slices.Concat(c.Files, files)), "the command"), forceFor(s.Outline))
+	}
+}
+
+func forceFor(spec *task.Spec) string {
+	if len(spec.Stages[0].Results) == 0 {
+		return ""
+	}
+	return " and add --force"
+}

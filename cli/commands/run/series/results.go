@@ -1,0 +1,111 @@
+package series
+
+import (
+	"cmp"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/commands/run/typed"
+	"lanjobs/task"
+	"lanjobs/task/spec/glob"
+	"lanjobs/task/spec/jobfile"
+)
+
+// ResultDir returns the deepest folder that contains all results.
+func (s *Series) ResultDir() string {
+	if s.Collection != nil {
+		return s.Collection.Dir()
+	}
+	if s.Rows != nil && len(s.Stage().Results) == 0 {
+		return s.Rows.Dir
+	}
+	return filepath.Join(s.Into, s.resultDirName())
+}
+
+// resultDirName is ResultDir as the patterns of the results name it.
+func (s *Series) resultDirName() string {
+	common := ""
+	for _, pattern := range s.Stage().Results {
+		dir := glob.Dir(pattern[:strings.IndexAny(pattern+"$", "${")])
+		common = cmp.Or(common, dir)
+		for common != path.Dir(common) && !strings.HasPrefix(dir+"/", common+"/") {
+			common = path.Dir(common)
+		}
+	}
+	return common
+}
+
+// ownPatterns returns the patterns for the results of one item. all is false if some results cannot be named before the work.
+func (s *Series) ownPatterns(files []string) (patterns []string, all bool) {
+	st := s.Stage()
+	sample := jobfile.StandIn
+	if len(files) > 0 {
+		sample = files[0]
+	}
+	required := st.RequiredResults()
+	if len(required) == 0 {
+		required = st.Results
+	}
+	all = true
+	for _, pattern := range required {
+		var own []string
+		if s.Rows != nil {
+			own = s.Rows.ResultsOf(pattern)
+		} else {
+			own = typed.ResultsOfItem(st, sample, pattern)
+		}
+		patterns, all = append(patterns, own...), all && len(own) > 0
+	}
+	slices.Sort(patterns)
+	return slices.Compact(patterns), all
+}
+
+// PerJob returns how many files one job gets, so that its results stay below task.MaxFiles. A wildcard is taken for 100 results, and so
+// is a name that may be a folder.
+func (s *Series) PerJob() int {
+	patterns, all := s.ownPatterns(s.Files)
+	if !all || strings.ContainsAny(strings.Join(patterns, ""), "*?[") || slices.ContainsFunc(patterns, looksLikeFolder) {
+		return task.MaxFiles / 100
+	}
+	return task.MaxFiles / max(len(patterns), 10)
+}
+
+// looksLikeFolder reports whether a pattern has no extension, and does not end with the name of a file of the list either.
+func looksLikeFolder(pattern string) bool {
+	endsWithItem := strings.HasSuffix(pattern, "${LANJOBS_ITEM}") || strings.HasSuffix(pattern, "${LANJOBS_ITEM_NAME}")
+	return path.Ext(pattern) == "" && !endsWithItem
+}
+
+// results returns folder.Line.Results.
+func (s *Series) results() func(item string) ([]string, bool) {
+	finder, all := s.finder()
+	return func(item string) ([]string, bool) {
+		found, missing := finder.Find(item)
+		lacksResult := slices.ContainsFunc(found, func(names []string) bool { return len(names) == 0 })
+		complete := all && !lacksResult && !finder.HasPartialFolder(s.History, item, found)
+		names := s.withoutBystanders(slices.Concat(found...), finder.Folders(item))
+		return task.Map(append(missing, names...), func(name string) string { return filepath.Join(s.Into, name) }), complete
+	}
+}
+
+// withoutBystanders leaves out the files that only happen to lie in a folder among the results, so that they are not in the way. These are the
+// hidden files that lanjobs has not delivered, such as .gitkeep. For a single command, any such file may be an input.
+func (s *Series) withoutBystanders(names, folders []string) []string {
+	return slices.DeleteFunc(names, func(name string) bool {
+		isBystanderIn := func(dir string) bool {
+			below, isInside := strings.CutPrefix(name, dir+"/")
+			return isInside && (s.IsSingle() || strings.Contains("/"+below, "/."))
+		}
+		return slices.ContainsFunc(folders, isBystanderIn) && !s.History.HasDelivered(filepath.Join(s.Into, name))
+	})
+}
+
+// finder returns a Finder for the ownPatterns.
+func (s *Series) finder() (finder *typed.Finder, all bool) {
+	patterns, all := s.ownPatterns(s.Files)
+	finder = typed.NewFinder(s.Into, s.Stage(), patterns, s.Files, s.PathOf)
+	finder.ItemAsSpelled = true
+	return finder, all
+}

@@ -1,0 +1,180 @@
+package run
+
+import (
+	"bufio"
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"hash"
+	"io"
+	"path/filepath"
+
+	"lanjobs/cli/await"
+	"lanjobs/cli/commands/run/series"
+	"lanjobs/cli/folder"
+	"lanjobs/cli/follow"
+	"lanjobs/node/web/itemtable"
+	"lanjobs/task"
+)
+
+// rowPrinter prints the answers of all rows from the record of --sync, in the form that the line asks for.
+type rowPrinter struct {
+	executor *Executor
+	series   *series.Series
+	table    *itemtable.Table // with -o csv
+	out      *bufio.Writer
+	sum      hash.Hash // of all that out has got, with -o
+	buffer   []byte
+	printed  int  // rows
+	shown    bool // a single command has run, and its output was printed as it came
+}
+
+// newRowPrinter returns nil if the line prints only what its tasks print now. A single command always prints its answer, or its second run
+// would empty the file behind a >.
+func (e *Executor) newRowPrinter(s *series.Series) *rowPrinter {
+	o := e.request.Output
+	printsAll := e.keepsOrder() || o.Table || s.IsSingle() && e.launcher == nil
+	if s.Rows == nil || !printsAll {
+		return nil
+	}
+	p := &rowPrinter{executor: e, series: s, buffer: make([]byte, 64<<10)}
+	p.out = bufio.NewWriterSize(writerFunc(p.write), 64<<10)
+	if o.Table || o.Records {
+		p.sum = sha256.New()
+	}
+	if o.Table {
+		p.table = &itemtable.Table{Columns: s.Rows.Columns, Headings: s.Rows.Headings, KeepsNumbers: true}
+	}
+	return p
+}
+
+type writerFunc func([]byte) (int, error)
+
+func (w writerFunc) Write(b []byte) (int, error) { return w(b) }
+
+// write asks the screen for its stream each time, because a status line replaces that.
+func (p *rowPrinter) write(b []byte) (int, error) {
+	if p.sum != nil {
+		p.sum.Write(b)
+	}
+	return follow.DataWriter{Out: p.executor.call.Screen.Stdout}.Write(b)
+}
+
+// AtEnd implements folder.Printer. A table has the names of results, which may arrive after the output.
+func (p *rowPrinter) AtEnd() bool { return p.table != nil }
+
+// Flush implements folder.Printer.
+func (p *rowPrinter) Flush() error { return p.out.Flush() }
+
+// Print implements folder.Printer.
+func (p *rowPrinter) Print(row folder.Outcome) error {
+	p.printed++
+	o := p.executor.request.Output
+	if !o.Table && !o.Records {
+		return p.printText(row.Answer)
+	}
+	ended := follow.Ended{Record: follow.Record{State: task.ShardPending.String()}}
+	if row.Answer != nil {
+		if err := json.Unmarshal(row.Answer.Facts, &ended); err != nil {
+			return fmt.Errorf("the record of --sync cannot be read: %w", err)
+		}
+	}
+	if row.Failed {
+		ended.State = task.ShardFailed.String()
+	}
+	ended.Stage, ended.Shard = p.series.Stage().Name, row.Place
+	ended.Item = p.series.Files[row.Place]
+	if o.Table {
+		p.table.Add(p.tableRow(&ended, row))
+		return nil
+	}
+	ended.Reason = cmp.Or(ended.Reason, row.Why)
+	var stdout, stderr *io.SectionReader
+	if row.Answer != nil {
+		stdout, stderr = row.Answer.Stdout, row.Answer.Stderr
+	}
+	return follow.WriteRecord(p.out, ended.Record, p.series.Rows.Columns, stdout, stderr)
+}
+
+func (p *rowPrinter) printText(a *folder.Answer) error {
+	if a == nil || p.shown {
+		return nil
+	}
+	screen := p.executor.call.Screen
+	if err := p.copy(p.out, screen.OutTTY, a.Stdout); err != nil || a.Stderr.Size() == 0 {
+		return err
+	}
+	if err := p.out.Flush(); err != nil { // both streams may lead to one file, and must keep their order
+		return err
+	}
+	return p.copy(screen.Stderr, screen.ErrTTY, a.Stderr)
+}
+
+func (p *rowPrinter) copy(to io.Writer, isTerminal bool, from io.Reader) error {
+	_, err := io.CopyBuffer(&follow.Source{Sink: &follow.Sink{Out: to, TTY: isTerminal}}, from, p.buffer)
+	return err
+}
+
+func (p *rowPrinter) tableRow(ended *follow.Ended, row folder.Outcome) itemtable.Row {
+	shard := fmt.Sprintf("%s/%d", ended.Stage, ended.Shard)
+	r := itemtable.Row{Cells: []string{ended.Item}, State: ended.State, Machine: ended.NodeName, Shard: shard, Outputs: ended.Outputs}
+	r.Note = cmp.Or(ended.Failure, row.Why)
+	r.Stopped = task.StopReason(ended.Stopped)
+	switch {
+	case p.series.IsSingle():
+		r.Cells = []string{shard}
+	case len(p.table.Columns) > 0:
+		r.Cells = task.SplitRow(ended.Item)
+	}
+	for _, path := range row.Results {
+		name, _ := filepath.Rel(p.series.Into, path) // all results are below that folder
+		r.Results = append(r.Results, filepath.ToSlash(name))
+	}
+	if row.Answer == nil {
+		return r
+	}
+	first, second := row.Answer.Stdout, row.Answer.Stderr
+	if ended.Failure != "" {
+		first, second = second, first
+	}
+	r.Seconds = &ended.Seconds
+	r.Line = itemtable.LastLine(tailOf(first), tailOf(second))
+	r.Line.Flaw = cmp.Or(ended.Incomplete, r.Line.Flaw)
+	return r
+}
+
+func tailOf(output *io.SectionReader) string {
+	tail := make([]byte, min(output.Size(), itemtable.TailBytes))
+	n, _ := output.ReadAt(tail, output.Size()-int64(len(tail))) // the run has read or written these bytes before
+	return string(tail[:n])
+}
+
+// end prints what is left.
+func (p *rowPrinter) end() (incomplete, err error) {
+	if p == nil || p.wasInterrupted() {
+		return nil, nil
+	}
+	if p.table != nil {
+		err = await.WriteTable(p.executor.call, p.out, p.table)
+		incomplete = await.Incomplete(p.table)
+	}
+	return incomplete, cmp.Or(err, p.out.Flush())
+}
+
+func (p *rowPrinter) wasInterrupted() bool { return p.printed < len(p.series.Files) }
+
+// tableSum returns the checksum of all that was printed with -o, or "".
+func (p *rowPrinter) tableSum() task.Sum {
+	if p == nil || p.sum == nil || p.wasInterrupted() {
+		return ""
+	}
+	return task.Sum(hex.EncodeToString(p.sum.Sum(nil)))
+}
+
+func (p *rowPrinter) close() {
+	if p.table != nil {
+		p.table.Close()
+	}
+}

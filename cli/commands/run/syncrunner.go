@@ -1,0 +1,237 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"slices"
+
+	"lanjobs/cli/await"
+	"lanjobs/cli/client"
+	"lanjobs/cli/command"
+	"lanjobs/cli/commands/run/series"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/folder"
+	"lanjobs/cli/follow"
+	"lanjobs/cli/transfer"
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+)
+
+// syncRunner implements folder.Runner with jobs that have one shard for each file or row.
+type syncRunner struct {
+	executor *Executor
+	series   *series.Series
+	folder   *folder.Folder
+	plan     *folder.Plan
+	printer  *rowPrinter // may be nil
+
+	// The job that was submitted last.
+	job  task.JobID
+	spec *task.Spec
+	logs *follow.Logs
+}
+
+// An upload leaves most of the data disk to the copies that tasks get, and to their results. Clips are many and small, so the work on them
+// begins after clipBytes.
+const (
+	uploadShare = 4
+	clipBytes   = 1e9
+)
+
+// MaxBytes implements folder.Runner. Only files that must be uploaded have a limit.
+func (r *syncRunner) MaxBytes(ctx context.Context, items []string) int64 {
+	c, limit := r.executor.call, int64(math.MaxInt64)
+	sent := r.series.SentFor(items)
+	if len(sent) == 0 || len(items) == 1 || r.executor.request.Files.Upload || transfer.IsReadInPlace(ctx, c, r.series.Outline, sent) {
+		return limit
+	}
+	if r.series.Collection != nil {
+		limit = clipBytes
+	}
+	if v := c.API.Status(ctx); v != nil {
+		if load := client.Self(v).Load; load != nil && load.DiskFreeMB > 0 {
+			limit = min(limit, int64(load.DiskFreeMB)<<20/uploadShare)
+		}
+	}
+	return limit
+}
+
+// Submit implements folder.Runner.
+func (r *syncRunner) Submit(ctx context.Context, items []string) (job task.JobID, work string, err error) {
+	if err := r.checkLevel(ctx); err != nil {
+		return "", "", err
+	}
+	items = r.series.ItemsOf(items)
+	r.spec, err = command.Interruptible(ctx, func() (*task.Spec, error) { return r.series.Load(items) })
+	if err != nil {
+		return "", "", err
+	}
+	if work, err = r.series.Work(ctx, r.folder, r.spec); err != nil {
+		return "", "", err
+	}
+	if err := r.executor.sendJob(ctx, r.spec); err != nil {
+		return "", "", err
+	}
+	r.series.BeforeJob(r.folder, items)
+	r.logs = r.outputOf(r.spec)
+	reply, err := r.executor.startJob(ctx, r.logs, r.spec)
+	if err != nil {
+		return "", "", err
+	}
+	r.job = reply.ID
+	return r.job, work, nil
+}
+
+func (r *syncRunner) checkLevel(ctx context.Context) error {
+	if v, err := r.executor.call.RecentStatus(ctx); err == nil && r.series.Rows != nil && v.Level < follow.RecordsLevel {
+		return task.NewProblem(task.ErrConflict, "--sync with rows needs a later version of lanjobs on every machine", "")
+	}
+	return nil
+}
+
+// outputOf returns what reads the output of a job. That of rows goes into the record, and is shown as it comes unless it has an order.
+func (r *syncRunner) outputOf(spec *task.Spec) *follow.Logs {
+	e := r.executor
+	shown := e.outputOf(spec)
+	if r.series.Rows == nil {
+		return shown
+	}
+	logs := await.InOrder(e.call)
+	logs.Data, logs.Records = true, true
+	if !e.keepsOrder() && !e.request.Output.Table {
+		logs.Live = shown
+		if shown.Sinks[""] != nil { // the record has the streams apart
+			shown.Sinks = follow.SeparateSinks(e.call.Screen)
+		}
+	}
+	return logs
+}
+
+// keep returns follow.Logs.Keep.
+func (r *syncRunner) keep(logs *follow.Logs, gate *series.Gate) func(context.Context, *follow.Ended) error {
+	return func(ctx context.Context, shard *follow.Ended) error {
+		if r.printer != nil && logs.Live != nil {
+			r.printer.shown = true
+		}
+		if r.printer != nil && shard.Incomplete != "" {
+			r.executor.call.Report.Warn("lanjobs: note: the output of %s/%s/%d is incomplete: %s", shard.Job, shard.Stage, shard.Shard, exit.Sentence(shard.Incomplete))
+		}
+		return gate.Keep(ctx, shard)
+	}
+}
+
+// Cancel implements folder.Runner.
+func (r *syncRunner) Cancel(ctx context.Context, job task.JobID) {
+	c := r.executor.call
+	if j, err := c.API.Read(ctx, apitype.GetJob.At(job)); err != nil || j.State.Final() || j.Name != r.series.Outline.Name {
+		return
+	}
+	if _, err := c.API.Write(ctx, apitype.CancelJob.At(job).Set("reason", "a later run of --sync replaces it")); err == nil {
+		c.Report.Detail("lanjobs: cancelled %s of an earlier run, because its inputs have changed since.", job)
+	}
+}
+
+// outdatedShards returns follow.Logs.Omits for the job of an earlier run, some of whose files may have changed or gone since.
+func (r *syncRunner) outdatedShards(gate *series.Gate) func(stage string, shard int) bool {
+	isCurrent := map[string]bool{}
+	for _, name := range r.series.Files {
+		isCurrent[name] = true
+	}
+	for _, step := range r.plan.With(folder.Start, folder.Wait) {
+		delete(isCurrent, step.Name)
+	}
+	return func(stage string, shard int) bool {
+		item := gate.ItemOf(stage, shard)
+		return item != "" && !isCurrent[item]
+	}
+}
+
+// sourcesOf returns the inputs of a job of this run or an earlier one. The cluster does not say where those of a stored job are.
+func (r *syncRunner) sourcesOf(spec *task.Spec) *transfer.Sources {
+	here := *spec
+	if here.Dir == "" {
+		here.Dir, here.Origins = r.series.Outline.Dir, r.series.Outline.Origins
+	}
+	return transfer.CheckedSources(r.executor.call, &here, r.series.Into)
+}
+
+// hasUploadedItems reports whether the cluster has got the files of a job's items at its submit.
+func hasUploadedItems(spec *task.Spec) bool {
+	sendsFiles := func(st task.StageSpec) bool { return len(st.ItemFiles)+len(st.OwnFiles.Files) > 0 }
+	return spec.Home.Offer == "" && slices.ContainsFunc(spec.Stages, sendsFiles)
+}
+
+// Collect implements folder.Runner.
+func (r *syncRunner) Collect(ctx context.Context, job task.JobID, d *folder.Delivery) error {
+	c := r.executor.call
+	spec := r.spec
+	logs := r.logs
+	earlier := job != r.job
+	if earlier {
+		var err error
+		if spec, err = c.API.Read(ctx, apitype.GetJobSpec.At(job)); errors.Is(err, task.ErrNotFound) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		j, err := c.API.Read(ctx, apitype.GetJob.At(job))
+		notBegun := err == nil && j.State == task.JobPending // this line may correct where it runs
+		if notBegun || !r.series.IsAwaited(spec, d) {
+			r.Cancel(ctx, job)
+			return nil
+		}
+		say := c.Report.Note
+		if err == nil && j.State.Final() { // only its results are left to fetch
+			say = c.Report.Detail
+		}
+		say("lanjobs: continuing with job %s, which has the settings of an earlier run.", job)
+		logs = r.outputOf(spec)
+		if r.printer != nil && !c.Screen.OutTTY { // the command may run again, and a file must get only one output
+			logs.Live = nil
+		}
+	}
+	gate := series.NewGate(d, spec, r.series)
+	if r.series.Rows != nil {
+		logs.Keep = r.keep(logs, gate)
+	} else if earlier {
+		logs.Omits = r.outdatedShards(gate)
+	}
+	results := &transfer.Results{Call: c, Job: job, Into: r.series.Into, Own: true, Gate: gate, Rename: gate.NameOf}
+	results.Sources = r.sourcesOf(spec)
+	results.History = r.series.History
+	if hasUploadedItems(spec) {
+		d.SourcesAreCopies()
+	}
+	jobs, err := r.executor.followOutput(ctx, logs, spec, results)
+	gate.NoteReports(results.Done)
+	if errors.Is(err, transfer.ErrPostponed) { // the summary names those files
+		err = nil
+	}
+	if ctx.Err() != nil || follow.CannotWrite(err) || len(jobs) == 0 || !jobs[0].State.Final() {
+		return r.executor.leaveJob(ctx, job, spec, jobs, cmp.Or(err, context.Cause(ctx)))
+	}
+	j := &jobs[0]
+	if failed := gate.EndShards(ctx, c, j, r.executor.embedded); failed != nil {
+		return failed
+	}
+	if !r.executor.embedded {
+		await.MarkSeen(ctx, c, j)
+	}
+	r.executor.sayFailedSetups(ctx, spec, j)
+	switch {
+	case earlier && err != nil: // those files run again
+		c.Report.Note("lanjobs: %v", err)
+	case earlier:
+	case err != nil:
+		return err
+	case gate.Unfinished: // the job was cancelled or gave up, so the next one must not start
+		return cmp.Or(await.Outcome(ctx, c, jobs, !r.executor.embedded), exit.Silently(exit.Bad))
+	case logs.Live != nil:
+		return logs.Live.Lost(ctx)
+	case r.series.Rows == nil: // the summary names the rows whose output is incomplete
+		return logs.Lost(ctx)
+	}
+	return nil
+}

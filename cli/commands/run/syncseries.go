@@ -1,0 +1,138 @@
+package run
+
+import (
+	"context"
+	"io"
+	"io/fs"
+	"os"
+	"sync"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/commands/run/series"
+	"lanjobs/cli/commands/run/typed"
+	"lanjobs/cli/loader"
+	"lanjobs/cli/transfer"
+	"lanjobs/task"
+	"lanjobs/task/spec/itemlist"
+	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/spec/recipe"
+)
+
+// syncs reports whether the request works with --sync. A folder of videos does so without the flag.
+func (e *Executor) syncs(ctx context.Context) bool {
+	r := e.request
+	if r.Results.Sync {
+		return true
+	}
+	mayNameVideos := len(r.Operands) >= 2 && r.Operands[0] == recipe.VideoName
+	if r.Detach || !mayNameVideos {
+		return false
+	}
+	given, err := e.loader.ReadOperands(ctx, r.Operands, false)
+	return err == nil && given.LibraryDir(e.call) != ""
+}
+
+// readSeries finds and checks the files of a request that syncs.
+func (e *Executor) readSeries(ctx context.Context) (*series.Series, error) {
+	if _, err := e.request.KeepFor(); err != nil {
+		return nil, err
+	}
+	read := e.fileSeries
+	if e.request.IsCommand() {
+		read = e.commandSeries
+	}
+	s, err := command.Interruptible(ctx, func() (*series.Series, error) { return read(ctx) })
+	if err != nil {
+		return nil, err
+	}
+	s.History = transfer.NewHistory(e.call)
+	s.Streams = e.streams()
+	isLibrary := !e.request.Results.Sync
+	if isLibrary && e.request.Output.Table {
+		return nil, e.call.Usage("a folder of videos may take several jobs, so it has no single table. Leave out -o csv.")
+	}
+	if s.Rows == nil && e.request.Output.Table {
+		return nil, e.call.Usage("--sync keeps no output of files, so -o csv would lack those that are up to date. " +
+			`Instead of --each, list them as lines: --lines FILE --files "{}"`)
+	}
+	return s, s.Check(e.call)
+}
+
+func (e *Executor) commandSeries(ctx context.Context) (*series.Series, error) {
+	job, err := typed.NewOutline(ctx, e.call, e.request, e.loader.Options(ctx, e.request.Dir))
+	if err != nil {
+		return nil, err
+	}
+	s := &series.Series{Survey: job.Survey, Outline: job.Spec, Load: job.Load, Into: e.request.ResultDir()}
+	if job.Rows != nil {
+		s.Rows = e.rowsOf(job.Rows)
+	}
+	return s, nil
+}
+
+// rowsOf adds to some rows which files have the list and the output of this command.
+func (e *Executor) rowsOf(line *typed.Rows) *series.Rows {
+	c := e.call
+	rows := &series.Rows{Rows: line, Dir: e.request.Dir, Patterns: e.request.Files.Patterns, OutPipe: c.Screen.OutPipe}
+	rows.Streams = e.streams()
+	if line.List != "" {
+		rows.ListFile, _ = c.Input.Stat(line.List) // the list was read before
+	}
+	return rows
+}
+
+func (e *Executor) streams() series.Streams {
+	c := e.call
+	return series.Streams{Stdout: fileOf(c.Screen.Stdout), Stderr: fileOf(c.Screen.Stderr)}
+}
+
+func fileOf(stream io.Writer) fs.FileInfo {
+	file, isFile := stream.(*os.File)
+	if !isFile {
+		return nil
+	}
+	info, _ := file.Stat() // without it, no file is the same
+	return info
+}
+
+func (e *Executor) fileSeries(ctx context.Context) (*series.Series, error) {
+	given, err := e.operands(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if given.LibraryDir(e.call) != "" {
+		return e.librarySeries(given)
+	}
+	s, file := &series.Series{}, &given.Files[0]
+	file.Adjust = func(o *jobfile.Options) { o.Survey = &s.Survey }
+	s.Outline, err = e.loadOne(ctx, given)
+	if err != nil {
+		return nil, err
+	}
+	s.Into = e.loader.ResultDir(s.Outline)
+	var linted sync.Once
+	s.Load = func(items []string) (*task.Spec, error) {
+		file.Adjust = func(o *jobfile.Options) { o.List = &itemlist.List{Items: items} }
+		jobs, diags := e.loader.LoadFile(ctx, file, given.ValuesFor(0))
+		if len(diags) > 0 {
+			return nil, loader.BadJobFile(loader.RenderDiagnostics(e.call, file, diags))
+		}
+		linted.Do(func() { e.loader.LintItems(ctx, file, jobs[0]) })
+		jobs[0].Spec.Into = s.Outline.Into
+		return jobs[0].Spec, nil
+	}
+	return s, nil
+}
+
+// librarySeries is fileSeries for a folder of videos.
+func (e *Executor) librarySeries(given *loader.Operands) (*series.Series, error) {
+	l, err := e.loader.ReadLibrary(given)
+	if err != nil {
+		return nil, err
+	}
+	s := &series.Series{Survey: l.Survey(), Outline: l.Outline(), Load: l.Load, Into: l.Into(), Collection: l}
+	if s.Outline.Schedule != nil {
+		return nil, e.call.Usage("to keep a folder converted, write --schedule WHEN instead of --set schedule.…")
+	}
+	return s, nil
+}

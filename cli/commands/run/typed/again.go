@@ -1,0 +1,106 @@
+package typed
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/commands/run/request"
+	"lanjobs/task"
+	"lanjobs/task/folders/listed"
+	"lanjobs/task/spec/itemlist"
+	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/spec/origin"
+)
+
+// ListOf returns the list of a stored stage, or nil if it has none.
+func ListOf(st *task.StageSpec) *itemlist.List {
+	l := list{List: *itemlist.Of(st)}
+	return l.forLoader()
+}
+
+// Again loads the job file of a typed command again, with the files as they are now. The job keeps its list: that may have come from a
+// pipe, and a pattern may match the job's results by now. updates is false if the caller only wants to know what has changed.
+func Again(ctx context.Context, c *command.Call, old *task.Spec, load jobfile.Options, updates bool) (jobfile.Job, error) {
+	st, s := &old.Stages[len(old.Stages)-1], &surroundings{}
+	if err := s.findMachines(ctx, c, st.Require); err != nil {
+		return jobfile.Job{}, err
+	}
+	if updates && listed.Compares(st) && filepath.IsAbs(folderOf(st)) {
+		s.compareFolders(ctx, c, folderOf(st), false)
+		s.sayUnanswered(c)
+	}
+	load.List = listWithHeadings(ctx, c, old, st)
+	file := origin.Of(old).File
+	if listed.Has(st.Env) && !strings.Contains(file, "same_files") && updates { // the job file of an earlier version does not say that it compares files
+		load.Set["placement.same_files"] = listed.ItemAlone
+	}
+	job, err := loadText(c, []byte(file), s.loadOptions(load))
+	if err != nil {
+		return job, err
+	}
+	inputOf(st).attach(job.Spec)
+	if now := &job.Spec.Stages[len(job.Spec.Stages)-1]; listed.Compares(st) && !listed.Compares(now) { // this machine lacks the files, so the earlier fingerprints stay
+		now.SameFiles, now.Paths = st.SameFiles, st.Paths
+		now.Env = append(now.Env, slices.DeleteFunc(slices.Clone(st.Env), func(kv task.KV) bool { return !listed.Has([]task.KV{kv}) })...)
+	}
+	return job, nil
+}
+
+// listWithHeadings is ListOf, but takes the headings from the file of --csv if the job has stored none. Patterns of --files may name them.
+func listWithHeadings(ctx context.Context, c *command.Call, old *task.Spec, st *task.StageSpec) *itemlist.List {
+	stored := ListOf(st)
+	if stored == nil || len(st.Columns) == 0 || len(st.Headings) > 0 {
+		return stored
+	}
+	_, now := readListAgain(ctx, c, old)
+	if now != nil && slices.Equal(now.Columns, st.Columns) {
+		stored.Headings = now.Headings
+	}
+	return stored
+}
+
+// readListAgain reads the file of a job's --lines or --csv as it is now. The list is nil if the file cannot be read again.
+func readListAgain(ctx context.Context, c *command.Call, old *task.Spec) (name string, now *itemlist.List) {
+	written := origin.ListIn(origin.Of(old).File)
+	list := request.List{Repeat: request.EachLine, Sources: []string{written.Lines}}
+	if written.CSV != "" {
+		list = request.List{Repeat: request.EachRow, Sources: []string{written.CSV}}
+		list.Table = itemlist.TableOptions{NoHeader: written.Header != nil && !*written.Header, Separator: written.Colsep}
+	}
+	name = list.Sources[0]
+	if info, err := os.Lstat(c.Input.Path(name)); err != nil || name == request.Stdin || !info.Mode().IsRegular() {
+		return name, nil
+	}
+	now, err := readItems(ctx, c.Input, &request.Request{List: list})
+	if err != nil {
+		return name, nil
+	}
+	return name, now
+}
+
+// OtherList says how the file of --lines or --csv differs from the items of a job. It returns "" if it does not, or cannot be read again.
+func OtherList(ctx context.Context, c *command.Call, old *task.Spec) string {
+	name, now := readListAgain(ctx, c, old)
+	if now == nil {
+		return ""
+	}
+	st := &old.Stages[0]
+	if !slices.Equal(st.Columns, now.Columns) {
+		return task.ShowFile(name) + " has other columns"
+	}
+	rest := st.Items
+	for _, item := range now.Items {
+		if len(rest) > 0 && rest[0] == item {
+			rest = rest[1:]
+		}
+	}
+	// With results, --skip-existing may have left out some items.
+	if why := task.OtherItems(st.Items, now.Items); why != "" && (len(rest) > 0 || len(st.Results) == 0) {
+		return task.ShowFile(name) + ": " + why
+	}
+	return ""
+}

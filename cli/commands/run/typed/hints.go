@@ -1,0 +1,105 @@
+package typed
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/report"
+	"lanjobs/task"
+	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/spec/shell"
+)
+
+// hints returns what a line probably does not do as its author expects. They are guesses, so they refuse nothing and change nothing.
+func hints(c *command.Call, req *request.Request, s *surroundings, spec *task.Spec) []string {
+	st := &spec.Stages[len(spec.Stages)-1] // a stage that lists the files comes first
+	all := []string{colonsHint(c, req), cmp.Or(noListHint(req), stdinHint(c.Input, req)), promptHint(c, req)}
+	forReports := unsentFolder(req).String()
+	notes := lintNotes(c, req, s, spec, forReports != "" || lacksProgram(req, spec))
+	all = append(append(all, forReports), notes...)
+	if r, found := jobfile.UnreservedCard(st); found {
+		all = append(all, fmt.Sprintf("--require %s: this reserves no GPU. %s", r, report.Adding(report.ReserveGPU, "--gpu", "1")))
+	}
+	returnsSomething := req.HasResults() || req.HasReports() || req.Output.KeepOrder || req.Output.Table || req.SyncsRows()
+	if len(req.Files.Patterns) > 0 && req.Place.Workdir == nil && !returnsSomething && !hearsOfDroppedFiles(c, req, s) {
+		all = append(all, `the command runs in a private folder, and files that it writes there are lost. To keep them, add --results GLOB; if it only prints, add --workdir= instead.`)
+	}
+	if !req.Results.Force && !req.SyncsRows() { // with --force, the command may be meant to change its inputs; --sync sends no results
+		all = append(all, jobfile.SentResultNotes(os.DirFS(req.Dir), spec, st)...)
+	}
+	return slices.DeleteFunc(all, func(hint string) bool { return hint == "" })
+}
+
+// hearsOfDroppedFiles reports whether the command will print the job's own warning, which needs no guess.
+func hearsOfDroppedFiles(c *command.Call, req *request.Request, s *surroundings) bool {
+	waitsForJob := !req.Detach && !c.Opt.DryRun && req.Schedule == nil
+	isOldCluster := s.inCluster() && s.level < task.Dropping.Level
+	return waitsForJob && !isOldCluster
+}
+
+// ownPlaceholders are programs in whose arguments {} or ::: has a meaning.
+var ownPlaceholders = []string{"find", "fd", "fdfind", "xargs", "parallel", "rush", "jq"}
+
+func hasOwnPlaceholders(words []string) bool {
+	return slices.ContainsFunc(strings.Fields(strings.Join(words, " ")), func(word string) bool {
+		return slices.Contains(ownPlaceholders, strings.TrimSuffix(filepath.Base(word), ".exe"))
+	})
+}
+
+// noListHint is for a placeholder in a command without a list.
+func noListHint(req *request.Request) string {
+	if req.List.Repeat.HasList() || hasOwnPlaceholders(req.Command) {
+		return ""
+	}
+	for i, word := range req.Command {
+		for _, at := range inBraces().FindAllStringIndex(word, -1) {
+			b := braces{req.Command, i, at[0], at[1]}
+			name, _ := cutPart(b.inside())
+			isCode := b.text() == "{}" && strings.ContainsAny(word, `"'(:=$`) // the {} of JSON or of a program
+			isPartOfFirstColumn := name == "1" && name != b.inside()
+			switch {
+			case b.follows("$"), b.doubled(), isCode:
+			case name == "#" && req.List.Repeat != request.Once:
+				return "there is no list, so {#} stays as it is. The number of the shard is " + shardVar
+			case name == "", plain[name] != "", isPartOfFirstColumn:
+				return fmt.Sprintf("there is no list, so %s stays as it is. To run the command for each line of standard input, add --lines -; for each file, --each GLOB.", b.text())
+			}
+		}
+	}
+	return ""
+}
+
+func stdinHint(in *command.Input, req *request.Request) string {
+	if req.ReadsStdin() || !in.HasUnread() {
+		return ""
+	}
+	return "standard input is not passed on to the command. To pass it on, add --stdin; to split it into blocks, --pipe; to run the command for each line, --lines -."
+}
+
+// unsentFolder is for a command that --reports alone has moved to a private folder, if it seems to need files of the current one.
+func unsentFolder(req *request.Request) Finding {
+	sendsFiles := len(req.Files.Patterns)+len(req.Needs.SetupFiles) > 0 || req.Sets("files")
+	if !req.HasReports() || req.HasResults() || sendsFiles || req.Place.Workdir != nil {
+		return Finding{}
+	}
+	namesFile := slices.ContainsFunc(req.Command, func(word string) bool { return isLocalFile(req.Dir, word) })
+	if req.List.Repeat.HasList() && !namesFile {
+		return Finding{}
+	}
+	return Finding{"with --reports, the command runs in a private folder.", report.Adding(report.SendFolder, "--files", ".")}
+}
+
+// promptHint is for a shell or another interpreter that is typed alone at a terminal. It finds no input, and ends at once without a word.
+func promptHint(c *command.Call, req *request.Request) string {
+	isAlone := len(req.Command) == 1 && req.List.Repeat == request.Once
+	if !c.Screen.ErrTTY || !isAlone || !shell.IsInterpreter(req.Command[0]) {
+		return ""
+	}
+	return req.Command[0] + " gets no input. " + command.NoTerminal
+}

@@ -1,0 +1,88 @@
+package typed
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/report"
+	"lanjobs/task"
+	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/spec/lint"
+)
+
+// This file words the findings of package lint for a typed line: their fixes are flags.
+
+// lintNotes returns the findings of a line with their fixes. namesUnsent says that another note has named the files which all tasks lack.
+func lintNotes(c *command.Call, req *request.Request, s *surroundings, spec *task.Spec, namesUnsent bool) (notes []string) {
+	job := &lint.Job{Spec: spec, Cluster: func() lint.Cluster { return lint.Cluster{Exists: s.inCluster(), Self: s.home, Variables: s.variables} }}
+	if !isLauncher(c) {
+		job.Getenv = c.Machine.Getenv
+	}
+	for _, f := range job.Findings() {
+		switch {
+		case f.Kind == lint.UnsentFiles && namesUnsent:
+		case f.Kind == lint.ActivePython:
+			notes = append(notes, strings.Join(append([]string{f.What}, pythonSteps(req, job, f.Names[0])...), "\n"+exit.Indent))
+		default:
+			notes = append(notes, Finding{f.What, stepFor(req, f)}.String())
+		}
+	}
+	return notes
+}
+
+// makesSchedule reports whether the line is checked for a new schedule, and not run by one.
+func makesSchedule(c *command.Call, load jobfile.Options) bool {
+	return load.Repeated && !isLauncher(c)
+}
+
+// expandedNotes is for a schedule whose command has the files that a pattern matches today.
+func expandedNotes(req *request.Request) []string {
+	pattern := lint.ExpandedPattern(req.Dir, req.Command[1:])
+	if pattern == "" {
+		return nil
+	}
+	return []string{fmt.Sprintf("every run will get the same names. If your shell has filled in %s, let each run do that: put the command into sh -c '…'", pattern)}
+}
+
+// stepFor returns the flags that fix a finding, or no step if there are none.
+func stepFor(req *request.Request, f lint.Finding) report.Step {
+	maySend := !req.Sets("files") // it excludes --files
+	switch {
+	case f.Kind == lint.ShellVariables:
+		return report.Adding(report.PassVariables, lint.SetFlags(f.Names)...)
+	case f.Kind == lint.SharedPython && !req.Sets("setup") && req.Needs.Setup == "" && req.Folder() == "":
+		return report.Adding(report.MakePython, "--setup", lint.PythonSetup(f.Names...))
+	case f.Kind == lint.UnsentForSetup && !req.Sets("setup_files"):
+		return report.Adding(report.SendFiles, eachWith("--setup-files", f.Names)...)
+	case f.Kind == lint.UnsentFiles && maySend:
+		return report.Adding(report.SendFiles, eachWith("--files", f.Names)...)
+	case f.Kind == lint.UnsentItems && maySend, f.Kind == lint.UnsentCompanion && maySend:
+		return report.Adding(report.SendItems, eachWith("--files", f.Names)...)
+	}
+	return report.Step{}
+}
+
+// eachWith returns a flag before each of some values.
+func eachWith(flag string, values []string) (words []string) {
+	for _, value := range values {
+		words = append(words, flag, value)
+	}
+	return words
+}
+
+// pythonSteps returns the ways in which tasks get an environment. program is a path in the active one.
+func pythonSteps(req *request.Request, job *lint.Job, program string) []string {
+	path := fmt.Sprintf("env.PATH=%s%c${PATH}", task.EscapeVars(filepath.Dir(program)), os.PathListSeparator)
+	steps := []string{report.Adding(report.UseOwnPython, "--set", path).String()}
+	maySendFolder := !req.Place.Here && req.Place.Workdir == nil && !req.Sets("files", "setup_files")
+	if !maySendFolder || !job.HasRequirements() {
+		return steps
+	}
+	setup := lint.PythonSetup("-r", lint.Requirements)
+	return append(steps, report.Adding(report.MakePython, "--files", ".", "--setup-files", lint.Requirements, "--setup", setup).String())
+}

@@ -1,0 +1,229 @@
+package typed
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/loader"
+	"lanjobs/cli/report"
+	"lanjobs/task"
+	"lanjobs/task/folders/share"
+	"lanjobs/task/spec/glob"
+	"lanjobs/task/spec/itemlist"
+	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/text/wording"
+)
+
+// list is what each list flag becomes. The zero value stands for a command without a list.
+type list struct {
+	itemlist.List
+	name string // what messages call the list
+	// patterns are set if --each has found the files itself. Items is then empty if only a machine of the cluster can list them.
+	patterns []string
+	namesIn  map[string][]string // as in jobfile.Job, for Notes
+	empty    bool                // the patterns of a scheduled line match nothing now
+}
+
+func (l *list) isTable() bool { return len(l.Columns) > 0 }
+
+// cells returns the cells of a row. Any other item is its own only cell.
+func (l *list) cells(item string) []string {
+	if l.isTable() {
+		return task.SplitRow(item)
+	}
+	return []string{item}
+}
+
+// forLoader returns the value of jobfile.Options.List.
+func (l *list) forLoader() *itemlist.List {
+	if len(l.Items) == 0 {
+		return nil
+	}
+	return &l.List
+}
+
+// readList reads the list of a line.
+func readList(ctx context.Context, c *command.Call, req *request.Request, load jobfile.Options) (*list, error) {
+	switch {
+	case !req.List.Repeat.HasList():
+		return &list{}, nil
+	case req.List.Repeat == request.EachFile && req.List.Sources[0] != request.Stdin:
+		if err := checkShares(c, req); err != nil {
+			return nil, err
+		}
+		l, err := findFiles(c, req, load)
+		if err != nil {
+			return nil, withFolderStep(c, req, explainFolder(req, err))
+		}
+		return l, checkItemsAreRelative(c, req)
+	}
+	l := &list{name: task.ShowFile(req.List.Sources[0])}
+	if req.List.Sources[0] == request.Stdin {
+		l.name = "standard input"
+		if c.Input.TTY {
+			c.Report.Note("lanjobs: type one item on each line, and then Ctrl-D.")
+		}
+	}
+	done := c.NoteSlowInput(ctx, req.List.Sources[0])
+	read, err := readItems(ctx, c.Input, req)
+	done()
+	if load.Repeated && itemlist.IsEmpty(err) {
+		return nil, loader.ErrNothingLeft
+	}
+	if bad, ok := errors.AsType[*itemlist.Error](err); ok {
+		return nil, l.refuse(bad.What, bad.Advice)
+	}
+	if unreadable, ok := errors.AsType[*fs.PathError](err); ok {
+		return nil, c.Usage("--%s %s: cannot be read: %v.", req.List.Repeat, l.name, unreadable.Err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	l.List = *read
+	if c.Machine.GOOS == "windows" && req.List.Sources[0] == request.Stdin {
+		l.Notes = append(l.Notes, lostLetterNotes(l.Items)...)
+	}
+	if req.List.Repeat == request.EachFile {
+		if err := l.checkFiles(c, req); err != nil {
+			return nil, err
+		}
+	}
+	l.Notes = task.Map(l.Notes, func(note string) string { return l.name + ": " + note })
+	return l, nil
+}
+
+// readItems reads the file or the standard input that has a list.
+func readItems(ctx context.Context, in *command.Input, req *request.Request) (*itemlist.List, error) {
+	return command.Parse(ctx, in, req.List.Sources[0], func(r io.Reader) (*itemlist.List, error) { return parseList(r, req) })
+}
+
+func parseList(r io.Reader, req *request.Request) (*itemlist.List, error) {
+	switch {
+	case req.List.Repeat == request.EachRow:
+		return itemlist.ReadTable(r, req.List.Table)
+	case req.List.Null:
+		return itemlist.Read(r, itemlist.Null)
+	case req.List.Repeat == request.EachLine && req.List.Sources[0] == request.Stdin:
+		return itemlist.Read(r, itemlist.PipedLines)
+	}
+	return itemlist.Read(r, itemlist.SavedLines)
+}
+
+func (l *list) refuse(what, advice string) error {
+	return &exit.Error{Code: exit.BadUsage, Detail: l.name + ": " + what + ". Nothing was submitted.", Hint: advice}
+}
+
+// findFiles returns the files of --each GLOB. Package jobfile finds them, so that a pattern means the same as in a job file.
+func findFiles(c *command.Call, req *request.Request, load jobfile.Options) (*list, error) {
+	l := &list{name: "--each"}
+	var folders []string
+	for _, word := range req.List.Sources {
+		switch info, err := os.Stat(filepath.Join(startOf(req, word), word)); {
+		case err != nil:
+			l.patterns = append(l.patterns, word)
+		case info.IsDir() && len(req.List.Sources) > 1: // a shell has expanded *
+			folders = append(folders, task.ShowFile(word))
+		case len(req.List.Sources) == 1 && matchesAFile(req, word):
+			l.patterns = append(l.patterns, word)
+		default: // a name such as "film [2024].mov"
+			l.patterns = append(l.patterns, glob.Escape(word))
+		}
+	}
+	if len(l.patterns) == 0 {
+		return nil, c.Usage("--each takes files, but got only folders: %s. For the files in them, add /* to the pattern.", wording.FirstFew(folders, 5, ", "))
+	}
+	l.namesIn = map[string][]string{}
+	for some := range slices.Chunk(l.patterns, maxPatterns) { // a shell may have made more names than a job file can hold
+		job, err := loadFile(c, &file{Name: "list", Command: []string{"true"}, Workdir: req.Workdir(), Shards: shards{Files: some}, Retry: retry{1}}, onlyEnv(load))
+		l.empty = errors.Is(err, loader.ErrNothingLeft) && len(l.Items) == 0
+		if errors.Is(err, loader.ErrNothingLeft) {
+			continue // the rest of the line must still be checked
+		}
+		if err != nil {
+			return nil, err
+		}
+		l.Items, l.Notes = append(l.Items, job.Spec.Stages[0].Items...), append(l.Notes, job.LeftOut...)
+		maps.Copy(l.namesIn, job.NamesIn)
+	}
+	if len(l.patterns) > maxPatterns {
+		slices.Sort(l.Items)
+		l.Items = slices.Compact(l.Items)
+	}
+	if len(folders) > 0 {
+		l.Notes = append(l.Notes, "left out: "+wording.FirstFew(folders, 5, ", ")+" (--each takes files, not folders)")
+	}
+	return l, nil
+}
+
+// startOf returns the folder in which a name of --each starts.
+func startOf(req *request.Request, name string) string {
+	switch {
+	case filepath.IsAbs(name):
+		return ""
+	case filepath.IsAbs(req.Folder()):
+		return req.Folder()
+	}
+	return req.Dir
+}
+
+func matchesAFile(req *request.Request, pattern string) bool {
+	root := startOf(req, pattern)
+	if root == "" {
+		root = filepath.VolumeName(pattern) + "/"
+	}
+	found, _ := glob.Files(os.DirFS(root), strings.TrimPrefix(strings.TrimPrefix(pattern, root), "./"), new(0)) // a bad pattern matches nothing
+	return len(found) > 0
+}
+
+// checkFiles checks the list of --each -, and makes it like the matches of a pattern.
+func (l *list) checkFiles(c *command.Call, req *request.Request) error {
+	in := c.Input
+	sent := req.Folder() == ""
+	var files []string
+	seen := map[string]bool{}
+	mustBeRelative := needsRelativeItems(req)
+	for _, name := range l.Items {
+		if mustBeRelative {
+			name = relativeTo(req.Dir, name)
+		}
+		name = share.Spelling(in.Dir, name)
+		switch info, err := os.Stat(in.Path(name)); {
+		case err != nil:
+			asText := Correction{Without: []string{"each"}, With: []string{"--lines", request.Stdin}}
+			return l.refuse(task.ShowFile(name)+" cannot be read: "+errors.Unwrap(err).Error(), asText.Step(report.ItemsAsText, c, req).String())
+		case info.IsDir() && l.hasOnlyFolders(in):
+			return l.refuse(task.ShowFile(name)+" is a folder, and --each takes files", asLines(req).Step(report.EachFolder, c, req).String())
+		case !info.Mode().IsRegular():
+			return l.refuse(task.ShowFile(name)+" is not a regular file", "List only files, as with find -type f")
+		case sent && !filepath.IsLocal(name):
+			return l.refuse(task.ShowFile(name)+" cannot be sent, because it is not a relative path inside the current folder",
+				"Change to a folder that contains all files, and list them with find .")
+		case sent:
+			name = filepath.ToSlash(filepath.Clean(name))
+		case strings.HasPrefix(name, "-"): // a program would take it for a flag
+			name = "./" + name
+		}
+		if !seen[name] {
+			files, seen[name] = append(files, name), true
+		}
+	}
+	if twice := len(l.Items) - len(files); twice > 0 {
+		l.Notes = append(l.Notes, fmt.Sprintf("it repeats %s; each file runs once.", wording.Count(twice, "name")))
+	}
+	l.Items = files
+	if sent && !req.Output.KeepOrder { // the first release takes only a sorted list
+		slices.Sort(l.Items)
+	}
+	return nil
+}

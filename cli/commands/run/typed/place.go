@@ -1,0 +1,182 @@
+package typed
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/report"
+	"lanjobs/task"
+	"lanjobs/task/policy/roster"
+	"lanjobs/task/spec/shell"
+)
+
+// workdirLevel is the level from which all machines know missing_workdir, and lease.ttl: auto.
+const workdirLevel = 4
+
+// place decides which machines may run the command, and what those do that lack something.
+func (f *file) place(req *request.Request, l *list, s *surroundings) error {
+	compared := f.filesToCompare(req, l, s)
+	f.Placement.SameFiles = slices.DeleteFunc(compared, func(path string) bool { return slices.Contains(s.preferred, path) })
+	f.Placement.PreferSameFiles = s.preferred
+	if program := f.Command[0]; req.List.Repeat.HasList() && !req.Detach && f.Setup+f.Image == "" && !strings.ContainsAny(program, `/\$~ |<>;&`) {
+		f.Placement.Programs = []string{program} // not with --detach: if no machine has it, lanjobs run must end the job
+	}
+	if !s.inCluster() {
+		return nil
+	}
+	if req.Place.Here {
+		sharing := s.named(sameFolder)
+		unanswered := s.unanswered()
+		if len(sharing) == 0 && len(unanswered) > 0 {
+			return fmt.Errorf("--here: %s did not answer, so it is not known whether this folder is shared there. Try again", andList(unanswered))
+		}
+		if len(sharing) == 0 {
+			return errors.New("--here: no machine that may run the command shares this folder. To send the folder, write --files . instead; to run in this process, --local")
+		}
+		f.Placement.Require = append(f.Placement.Require, "node in ("+strings.Join(sharing, ",")+")")
+	}
+	f.chooseFolder(req, s)
+	repeats := req.List.Repeat.HasList() || req.List.Repeat == request.EachBlock || req.List.Count > 1
+	// A script may have done some work before it misses a program, and a single one is not started twice for that.
+	isScript := strings.ContainsAny(f.Command[0], `/\`) || shell.IsInterpreter(f.Command[0])
+	mayStartAgain := repeats || !isScript
+	hasOtherMachines := len(s.machines) > 1 && !f.Broadcast
+	if s.level >= task.MissingCode.Level && hasOtherMachines && mayStartAgain {
+		f.ExitCodes = map[int]task.ExitMeaning{task.NotFound: task.ExitMissing}
+	}
+	// A short lease moves work away from a lost machine sooner. If the work cannot move, it would only end the task in a gap of the network.
+	if repeats && s.level >= workdirLevel && f.takers(req, s) > 1 {
+		f.Lease.TTL = "auto"
+	}
+	return nil
+}
+
+// chooseFolder decides what a machine does that lacks the current folder. A command that needs the folder goes to another machine. --all,
+// and a list that names nothing in the folder, are meant for all machines, which then use an empty one.
+func (f *file) chooseFolder(req *request.Request, s *surroundings) {
+	repeat := req.List.Repeat
+	itemsAreText := repeat == request.EachLine || repeat == request.EachRow || repeat == request.EachBlock
+	needsNoFolder := itemsAreText && !s.usesFolder
+	anywhere := !req.Place.Here && (f.Broadcast || needsNoFolder)
+	hasOtherMachines := s.members > 1 && !f.Broadcast
+	mayBeRefused := req.Place.On == "" || repeat == request.EachFile
+	switch {
+	case !req.InCurrentFolder():
+	case anywhere && s.level >= workdirLevel:
+		f.MissingWorkdir = task.WorkdirPrivate
+	case anywhere:
+		f.Workdir = ""
+	case s.level >= workdirLevel && hasOtherMachines && mayBeRefused:
+		f.MissingWorkdir = task.WorkdirElsewhere
+	}
+}
+
+// takers counts the machines that are awake and can be expected to take shards.
+func (f *file) takers(req *request.Request, s *surroundings) (n int) {
+	namesOwnFiles := s.usesFolder && !req.NamesMachines()
+	needsFiles := req.Place.Here || namesOwnFiles || req.List.Repeat == request.EachFile
+	for _, m := range s.machines {
+		switch {
+		case !m.ready:
+		case f.Workdir == "", m.folder == sameFolder, m.folder == unknownFolder && !req.Place.Here:
+			n++
+		case !needsFiles && (m.folder == ownFolder || f.MissingWorkdir == task.WorkdirPrivate):
+			n++
+		}
+	}
+	return n
+}
+
+// filesToCompare returns the paths at which a machine must have the same file as this one. Those that name no file here do not count.
+func (f *file) filesToCompare(req *request.Request, l *list, s *surroundings) (paths []string) {
+	switch {
+	case !s.inCluster(), f.Workdir != "" && !filepath.IsAbs(f.Workdir): // each machine says where it has the files
+		return nil
+	case req.List.Repeat == request.EachFile && req.NamesMachines():
+		return []string{itemVar}
+	case req.NamesMachines() && !comparesForRecord(req):
+		return nil
+	case l.isTable():
+		paths = l.columnVars()
+	case req.List.Repeat.HasList():
+		paths = []string{itemVar}
+	}
+	for _, name := range namesIn(f.Command) {
+		name = strings.ReplaceAll(name, itemsVar, itemVar)
+		vars := task.VarsIn(name)
+		onlyItem := len(vars) > 0 && !slices.ContainsFunc(vars, func(v string) bool { return !task.IsItemVar(v) })
+		isScript := strings.ContainsAny(name, "|;<>'")
+		if req.List.Repeat.HasList() && onlyItem && !isScript && !slices.Contains(paths, name) {
+			paths = append(paths, name)
+		}
+	}
+	return append(paths, s.files...)
+}
+
+// notice returns the line that names the machines which will not work in this very folder, or "" if there are none.
+func (f *file) notice(req *request.Request, s *surroundings) string {
+	var facts []string
+	add := func(kind folderKind, one, many string) {
+		switch who := s.named(kind); {
+		case len(who) == 1:
+			facts = append(facts, who[0]+" "+one)
+		case len(who) > 1:
+			facts = append(facts, andList(who)+" "+many)
+		}
+	}
+	switch {
+	case req.Place.Here:
+		if unknown := s.named(unknownFolder); len(unknown) > 0 {
+			return fmt.Sprintf("--here leaves out %s: it is not known whether this folder is shared there.", andList(unknown))
+		}
+		return ""
+	case f.Workdir == "" && req.InCurrentFolder():
+		const what = "until all machines are upgraded, the command runs in a private folder, and files that it writes there are deleted."
+		return Finding{what, folderStep(req, s)}.String()
+	case f.MissingWorkdir == task.WorkdirPrivate:
+		add(noFolder, "lacks this folder and uses an empty one", "lack this folder and use an empty one")
+		if !f.Broadcast {
+			add(unknownFolder, "may lack this folder, and then uses an empty one", "may lack this folder, and then use an empty one")
+		}
+	}
+	if !req.NamesMachines() {
+		add(ownFolder, "has its own folder at this path and may work there", "have their own folders at this path and may work there")
+	}
+	if len(facts) == 0 {
+		return ""
+	}
+	return Finding{strings.Join(facts, "; ") + ".", folderStep(req, s)}.String()
+}
+
+// folderStep is for a command that some machines would run in another folder. --here would leave out the machines that a line names.
+func folderStep(req *request.Request, s *surroundings) report.Step {
+	switch {
+	case !req.NamesMachines() && len(s.named(sameFolder)) > 0:
+		return report.Adding(report.StayHere, "--here")
+	case s.usesFolder && req.Place.Workdir == nil:
+		return report.Adding(report.SendFolder, "--files", ".")
+	}
+	return report.Step{}
+}
+
+// andList returns a text such as "mini, nas and pc".
+func andList(words []string) string {
+	if len(words) > roster.Few {
+		return roster.Names(words)
+	}
+	last := len(words) - 1
+	if last < 1 {
+		return strings.Join(words, "")
+	}
+	return strings.Join(words[:last], ", ") + " and " + words[last]
+}
+
+// folderOf returns the working directory of a stage as a path. Its variables stay, if it has any.
+func folderOf(st *task.StageSpec) string {
+	folder, _ := task.Literal(st.Workdir)
+	return folder
+}

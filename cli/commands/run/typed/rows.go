@@ -1,0 +1,109 @@
+package typed
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/commands/run/request"
+	"lanjobs/task"
+	"lanjobs/task/spec/glob"
+	"lanjobs/task/spec/shell"
+)
+
+// Rows describes a line with --sync whose items are no files: the rows of --csv, the lines of --lines, or a single command.
+type Rows struct {
+	List     string   // the value of --csv or --lines; "" for a single command
+	Columns  []string // none unless it is a table
+	Headings []string // see task.StageSpec.Headings
+	Script   string   // the first script that the command names, or ""
+	// Workdir is where the command runs, in a form that stays the same when the current folder moves.
+	Workdir string
+	Folder  string // the same as a path, if the command runs in a folder of this machine
+	// Names are the words of the command that may name files. OwnNames are those that have a variable of the item.
+	Names, OwnNames []string
+	InHome          []string // the words that begin with ~/ or $HOME/, in the first form
+
+	// OtherCopy is set if the line names its machines, and each of them is known to have other files than these.
+	OtherCopy *OtherCopy
+
+	results map[string][]string // by pattern
+}
+
+func newRows(req *request.Request, l *list, f *file) *Rows {
+	r := &Rows{Columns: l.Columns, Headings: l.KeptHeadings(), results: map[string][]string{}}
+	switch {
+	case req.InCurrentFolder():
+		r.Workdir = "."
+	case req.Place.Workdir != nil:
+		r.Workdir = *req.Place.Workdir
+	}
+	if filepath.IsAbs(req.Folder()) {
+		r.Folder = req.Folder()
+	}
+	command := req.Command
+	if req.List.Repeat.HasList() {
+		r.List = req.List.Sources[0]
+		command, _ = (&filler{list: l}).command(req.Command, false) // newFile has reported any error, but has quoted the items
+		r.OwnNames = []string{itemVar}
+	}
+	if l.isTable() {
+		r.OwnNames = l.columnVars() // a script may read them from its environment
+	}
+	for _, name := range namesIn(command) {
+		r.addName(name, command[0])
+	}
+	for _, pattern := range slices.Concat(f.Results, f.OptionalResults) {
+		r.addResult(pattern, l, f)
+	}
+	return r
+}
+
+func (r *Rows) addName(name, program string) {
+	if r.Script == "" && shell.LooksLikeScript(name) {
+		r.Script = name
+	}
+	for _, home := range []string{"~/", "$HOME/", "${HOME}/"} {
+		if below, isInHome := strings.CutPrefix(name, home); isInHome {
+			r.InHome = append(r.InHome, "~/"+below)
+		}
+	}
+	vars := task.VarsIn(name)
+	isOfMachine := func(variable string) bool { return !task.IsItemVar(variable) }
+	isInstalled := name == program && isOfSystem(name)
+	switch {
+	case isInstalled, slices.ContainsFunc(vars, isOfMachine), strings.ContainsAny(name, "|<>"):
+	case len(vars) == 0:
+		r.Names = append(r.Names, name)
+	case r.List != "" && !slices.Contains(r.OwnNames, name):
+		r.OwnNames = append(r.OwnNames, name)
+	}
+}
+
+func (r *Rows) addResult(pattern string, l *list, f *file) {
+	isLiteral := !glob.HasWildcard(pattern) && len(task.VarsIn(pattern)) == 0
+	switch {
+	case r.List != "":
+		r.results[pattern] = f.resultsOfOneItem(l, pattern)
+	case isLiteral: // a wildcard may match the inputs too
+		r.results[pattern] = []string{pattern}
+	}
+}
+
+// ResultsOf is ResultsOfItem for rows.
+func (r *Rows) ResultsOf(pattern string) []string { return r.results[pattern] }
+
+// isOfSystem reports whether a path leads to a machine's own programs or settings.
+func isOfSystem(name string) bool {
+	top, _, _ := strings.Cut(strings.TrimPrefix(filepath.ToSlash(name[len(filepath.VolumeName(name)):]), "/"), "/")
+	return filepath.IsAbs(name) && slices.Contains(systemFolders, top)
+}
+
+// AbsoluteNamesIn returns the absolute paths that the command of a stage names, but for its program and the system's files.
+func AbsoluteNamesIn(st *task.StageSpec) []string {
+	words := st.Command
+	if len(words) == 0 {
+		words = []string{"sh", st.Run}
+	}
+	return slices.DeleteFunc(namesIn(words), func(name string) bool { return !filepath.IsAbs(name) || name == words[0] || isOfSystem(name) })
+}

@@ -1,0 +1,61 @@
+package typed
+
+import (
+	"slices"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/report"
+	"lanjobs/task/spec/origin"
+	"lanjobs/task/text/paste"
+)
+
+// This file builds next steps from the line that was typed.
+
+// Finding is something that a line probably does not do as its author expects. The zero value stands for none.
+type Finding struct {
+	What string      // a sentence
+	Step report.Step // may be empty
+}
+
+// String returns the sentence and its step.
+func (f Finding) String() string {
+	if f.Step.Command == "" {
+		return f.What
+	}
+	return f.What + " " + f.Step.String()
+}
+
+// asError returns a finding as the error of a command.
+func (f Finding) asError(code int) error { return &exit.Error{Code: code, Detail: f.String()} }
+
+// Correction says how a line must differ from the one that was typed.
+type Correction struct {
+	Without []string // the names of flags
+	With    []string // flags and their values
+	Command []string // nil if the command stays
+}
+
+// Step returns the corrected line. It may print a note about a secret that it leaves out, so call it only for a step that is shown.
+func (fix Correction) Step(kind report.StepKind, c *command.Call, req *request.Request) report.Step {
+	if isLauncher(c) { // the line of a schedule is changed where it was typed
+		return report.Step{}
+	}
+	step := report.Step{Kind: kind, Command: paste.Words(fix.words(c)...)}
+	if req.ReadsStdin() {
+		step.Use = report.BehindPipe
+	}
+	return step
+}
+
+func (fix Correction) words(c *command.Call) []string {
+	line, operands := c.RetypeWithout(fix.Without...)
+	if fix.Command != nil {
+		operands = append([]string{"--"}, fix.Command...)
+	}
+	return slices.Concat(line, fix.With, operands)
+}
+
+// isLauncher reports whether a schedule runs the line, and not a person or a script.
+func isLauncher(c *command.Call) bool { return c.Machine.Getenv(origin.ArgumentsVar) != "" }

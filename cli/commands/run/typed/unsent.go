@@ -1,0 +1,98 @@
+package typed
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/exit"
+	"lanjobs/cli/report"
+	"lanjobs/task"
+	"lanjobs/task/spec/glob"
+	"lanjobs/task/spec/lint"
+	"lanjobs/task/spec/shell"
+	"lanjobs/task/text/paste"
+)
+
+// This file is for a command that cannot start, or has failed, in a private folder. It gives the whole line that sends the missing files.
+
+// checkProgram is for a program such as ./clean.sh that is not sent. No machine can start it, so it returns an error if a person waits for
+// the job. Any other line gets a note, because a script may read the id of the job or the records of its failure.
+func checkProgram(c *command.Call, req *request.Request, spec *task.Spec) error {
+	if !lacksProgram(req, spec) {
+		return nil
+	}
+	found := unsentFinding(c, req, unsentFiles(req, spec))
+	waitsForJob := !req.Detach && !c.Opt.DryRun && req.Schedule == nil
+	waitsForText := waitsForJob && !req.Output.Records && !req.Output.Table && !spec.HasSetup()
+	mayCountAsSuccess := req.SetsWithin("success", "exit_codes")
+	mayNeedNoJob := req.Results.Sync
+	if c.Report.Calm() && waitsForText && !mayCountAsSuccess && !mayNeedNoJob {
+		return found.asError(exit.Bad)
+	}
+	c.Report.Note("lanjobs: note: %s", found)
+	return nil
+}
+
+// lacksProgram reports whether the program is a file of the current folder that the tasks do not get.
+func lacksProgram(req *request.Request, spec *task.Spec) bool {
+	program := req.Command[0]
+	return strings.Contains(filepath.ToSlash(program), "/") && slices.Contains(unsentFiles(req, spec), cleanName(program))
+}
+
+func cleanName(name string) string { return filepath.ToSlash(filepath.Clean(name)) }
+
+// unsentFiles returns the files of the current folder that a command names anywhere, and that its tasks neither get nor make.
+func unsentFiles(req *request.Request, spec *task.Spec) []string {
+	if req.Folder() != "" {
+		return nil
+	}
+	return (&lint.Job{Spec: spec}).Lacking(namesIn(req.Command))
+}
+
+// unsentFinding returns the line that sends some files. If one of them is the program, the line also lets it start.
+func unsentFinding(c *command.Call, req *request.Request, files []string) Finding {
+	what := lint.NotSent(files)
+	if req.Sets("files") { // it excludes --files
+		return Finding{What: what}
+	}
+	fix := Correction{With: eachWith("--files", task.Map(files, glob.Escape))}
+	program := req.Command[0]
+	startsByItself := slices.Contains(files, cleanName(program)) && c.Machine.GOOS != "windows"
+	if startsByItself && lacksShebang(req.Dir, program) {
+		fix.Command = append([]string{"sh"}, req.Command...)
+	}
+	step := fix.Step(report.SendFiles, c, req)
+	needsMode := startsByItself && fix.Command == nil && !isExecutable(filepath.Join(req.Dir, program))
+	switch {
+	case !needsMode:
+	case step.Use == report.AsLine && step.Command != "":
+		step.Command = paste.Command("chmod +x %s && %s", program, paste.Raw(step.Command))
+	default:
+		what += " The program must also be executable."
+	}
+	return Finding{what, step}
+}
+
+// lacksShebang reports whether a file is a script for sh without a #! line. A shell starts such a file, but the system does not.
+func lacksShebang(dir, name string) bool {
+	if filepath.Ext(name) != ".sh" {
+		return false
+	}
+	text, _ := os.ReadFile(filepath.Join(dir, name)) // the upload reports a file that cannot be read
+	_, found := shell.Shebang(string(text))
+	return !found
+}
+
+func isRegular(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
+}
+
+func isExecutable(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode()&0o100 != 0
+}
