@@ -14,9 +14,9 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
+	"lanjobs/cli/commands/selftest"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
-	"lanjobs/cli/selftest"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/policy/roster"

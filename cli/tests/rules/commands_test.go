@@ -100,7 +100,7 @@ const writeStoredTexts = "node/monitor/alerts node/monitor/notify/text.go node/w
 // noAdvice lists the strings that only look like a command to type, by their file and start.
 var noAdvice = map[string]string{
 	"cli/commands/crontab/job.go":         "printf",                // a script
-	"cli/selftest/job.go":                 "name:",                 // a job file
+	"cli/commands/selftest/job.go":        "name:",                 // a job file
 	"node/machine/doctor/sleep.go":        "p",                     // sentences about pmset and powercfg
 	"cli/help.go":                         "First steps",           // help
 	"cli/helpshort.go":                    "Help: ",                // help
