@@ -9,9 +9,9 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
+	"lanjobs/cli/commands/submit"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/loader"
-	"lanjobs/cli/submit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

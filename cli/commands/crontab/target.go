@@ -14,10 +14,10 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
+	"lanjobs/cli/commands/submit"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/host"
 	"lanjobs/cli/loader"
-	"lanjobs/cli/submit"
 	"lanjobs/cli/system"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -8,8 +8,8 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/commands/run/typed"
+	"lanjobs/cli/commands/submit"
 	"lanjobs/cli/loader"
-	"lanjobs/cli/submit"
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 )

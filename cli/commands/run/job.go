@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"lanjobs/cli/await"
+	"lanjobs/cli/commands/submit"
 	"lanjobs/cli/follow"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
-	"lanjobs/cli/submit"
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

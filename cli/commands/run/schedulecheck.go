@@ -11,9 +11,9 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/commands/submit"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/loader"
-	"lanjobs/cli/submit"
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -69,7 +69,7 @@ var releasedQuestions = map[string]int{
 	"cli/commands/jobs/rmold.go":         2,
 	"cli/commands/jobs/scheduledraft.go": 1,
 	"cli/commands/machines/node.go":      1,
-	"cli/submit/replace.go":              1,
+	"cli/commands/submit/replace.go":     1,
 }
 
 func TestANewQuestionWaitsOnlyForAMinute(t *testing.T) {
