@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/commands/upgrade"
 	"lanjobs/cli/screen"
-	"lanjobs/cli/upgrade"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
 )

@@ -30,7 +30,7 @@ func standIn(t *testing.T, flags ...string) []byte {
 	systemtest.NeedPrograms(t, "go")
 	file := filepath.Join(t.TempDir(), "lanjobs")
 	cmd := exec.Command("go", append([]string{"build", "-buildvcs=false", "-o", file}, flags...)...)
-	cmd.Dir = "../tests/e2e/testdata/badprogram"
+	cmd.Dir = "../../tests/e2e/testdata/badprogram"
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -43,7 +43,7 @@ func standIn(t *testing.T, flags ...string) []byte {
 
 // Only the slow tests build the stand-in, so they would fail long after the change that has raised the level.
 func TestStandInHasTodaysLevel(t *testing.T) {
-	const file = "../tests/e2e/testdata/badprogram/main.go"
+	const file = "../../tests/e2e/testdata/badprogram/main.go"
 	source, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
