@@ -7,13 +7,13 @@ import (
 
 	urfave "github.com/urfave/cli/v2"
 
-	"lanjobs/cli/agent"
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/access"
 	"lanjobs/cli/commands/alerts"
 	"lanjobs/cli/commands/intask"
 	"lanjobs/cli/commands/jobs"
 	"lanjobs/cli/commands/machines"
+	"lanjobs/cli/commands/nodeadmin"
 	"lanjobs/cli/commands/run"
 	"lanjobs/cli/commands/submit"
 	"lanjobs/cli/commands/upgrade"
@@ -180,7 +180,7 @@ func tree() *command.Command {
 			[]*command.Command{run.Command(), submit.Command()},
 			jobs.Commands(),
 			[]*command.Command{jobs.RecipeGroup()},
-			agent.Commands(),
+			nodeadmin.Commands(),
 			machines.Commands(),
 			[]*command.Command{alerts.Group(), upgrade.Command()},
 			access.Commands(),

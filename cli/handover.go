@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/cli/agent"
 	"lanjobs/cli/command"
+	"lanjobs/cli/commands/nodeadmin"
 	"lanjobs/cli/host"
 	"lanjobs/cli/report"
 	"lanjobs/node/machine/upgrade"
@@ -36,14 +36,14 @@ func handOver(ctx context.Context, w *command.World, args []string) (handed bool
 	if upgrade.Launched() || isOwnCommand || slices.Equal(args, []string{"--version"}) {
 		return false, nil
 	}
-	dataDir := cmp.Or(agent.FlagValue(args, "data-dir"), os.Getenv("LANJOBS_DATA_DIR"), w.Machine.DataDir())
+	dataDir := cmp.Or(nodeadmin.FlagValue(args, "data-dir"), os.Getenv("LANJOBS_DATA_DIR"), w.Machine.DataDir())
 	folder := upgrade.FolderIn(dataDir)
 	record, _ := folder.Read() // the node reports a damaged record, and other users cannot read it
 	if _, help, _ := cmd.Sort(rest); path == "lanjobs serve" && !help {
 		if p := record.Wanted(w.Host.Version); p == nil || !mayLaunch(w, folder, p) {
 			return false, nil
 		}
-		return true, agent.Launch(ctx, command.NewCall(w, cmd, path), dataDir, args)
+		return true, nodeadmin.Launch(ctx, command.NewCall(w, cmd, path), dataDir, args)
 	}
 	kept := record.Kept(w.Host.Version)
 	if kept == nil {

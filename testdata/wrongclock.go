@@ -1,7 +1,7 @@
-// make chaos lays this file into package cli/agent, so that each node has a wall clock that the test can set at any moment. skew.c does that
+// make chaos lays this file into package cli/commands/nodeadmin, so that each node has a wall clock that the test can set at any moment. skew.c does that
 // for an unchanged program, but a traced process cannot be frozen or killed like an ordinary one.
 
-package agent
+package nodeadmin
 
 import (
 	"os"

@@ -185,12 +185,12 @@ func buildChaosPrograms(t *testing.T, overlay map[string]string) chaosPrograms {
 	if err != nil {
 		t.Fatal(err)
 	}
-	config, _, found := repo.Function(t, filepath.Join(root, "cli", "agent"), "nodeConfig")
+	config, _, found := repo.Function(t, filepath.Join(root, "cli", "commands", "nodeadmin"), "nodeConfig")
 	if !found {
-		t.Fatal("testdata/wrongclock.go needs the function nodeConfig in cli/agent")
+		t.Fatal("testdata/wrongclock.go needs the function nodeConfig in cli/commands/nodeadmin")
 	}
 	replace := map[string]string{config: filepath.Join(dir, "config.go"),
-		filepath.Join(root, "cli", "agent", "wrongclock.go"): filepath.Join(root, "testdata", "wrongclock.go")}
+		filepath.Join(root, "cli", "commands", "nodeadmin", "wrongclock.go"): filepath.Join(root, "testdata", "wrongclock.go")}
 	maps.Copy(replace, overlay)
 	files, _ := json.Marshal(map[string]map[string]string{"Replace": replace}) // only strings
 	if err := cmp.Or(os.WriteFile(filepath.Join(dir, "overlay.json"), files, 0o600),

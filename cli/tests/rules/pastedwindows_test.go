@@ -17,7 +17,7 @@ import (
 var notForWindows = map[string][]string{
 	// Windows gets another text, or never gets there.
 	"cli/commands/access/login.go": {"sudo "},
-	"cli/agent":                    {"sudo ", "%slanjobs ", "crontab ", "export "},
+	"cli/commands/nodeadmin":       {"sudo ", "%slanjobs ", "crontab ", "export "},
 	"cli/client":                   {"sudo "},
 	"cli/host/host.go":             {"sudo "},
 	"cli/commands/jobs/logs.go":    {"lanjobs logs ... | grep "},

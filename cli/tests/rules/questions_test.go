@@ -16,21 +16,21 @@ var asksByItself = regexp.MustCompile(`\b(Screen|s)\.Ask\(|\b(Input|in|input)\.(
 
 // atTheTerminal lists the files that may do so, with what they may use and why.
 var atTheTerminal = map[string]struct{ uses, why string }{
-	"cli/command/audience.go":        {"in.TTY in.ErrTerminal in.ErrPipe Input.TTY", "it decides who can answer"},
-	"cli/command/ask.go":             {"Screen.Ask( Input.Line Input.Secret Input.HasTyped", "it asks"},
-	"cli/command/input.go":           {"in.Stdin os.Stdin term.ReadPassword ReadSecret", "it reads"},
-	"cli/command/unread.go":          {"in.Stdin in.TTY", "it looks into a pipe"},
-	"cli/command/slowinput.go":       {"Input.TTY", "it does not call a person's typing slow"},
-	"cli/main.go":                    {"os.Stdin ReadSecret", "it describes the real terminal"},
-	"cli/commands/access/code.go":    {"Input.TTY Input.Line", "--token-file - names standard input"},
-	"cli/agent/serviceaccount.go":    {"Input.TTY", "a script pipes the password"},
-	"cli/commands/intask/task.go":    {"Input.TTY", "it refuses to wait for a checkpoint from a terminal"},
-	"cli/commands/run/typed/list.go": {"Input.TTY", "--lines - names standard input"},
-	"cli/commands/run/typed/pipe.go": {"Input.TTY", "--stdin and --pipe name standard input"},
-	"cli/agent/launch.go":            {"os.Stdin", "the parent process closes this pipe"},
-	"cli/handover_windows.go":        {"os.Stdin", "another version of lanjobs takes over"},
-	"cli/help.go":                    {"os.Stdin", "lanjobs man starts man"},
-	"cli/system/editor.go":           {"os.Stdin", "its caller asks Call.CanShowProgram"},
+	"cli/command/audience.go":                  {"in.TTY in.ErrTerminal in.ErrPipe Input.TTY", "it decides who can answer"},
+	"cli/command/ask.go":                       {"Screen.Ask( Input.Line Input.Secret Input.HasTyped", "it asks"},
+	"cli/command/input.go":                     {"in.Stdin os.Stdin term.ReadPassword ReadSecret", "it reads"},
+	"cli/command/unread.go":                    {"in.Stdin in.TTY", "it looks into a pipe"},
+	"cli/command/slowinput.go":                 {"Input.TTY", "it does not call a person's typing slow"},
+	"cli/main.go":                              {"os.Stdin ReadSecret", "it describes the real terminal"},
+	"cli/commands/access/code.go":              {"Input.TTY Input.Line", "--token-file - names standard input"},
+	"cli/commands/nodeadmin/serviceaccount.go": {"Input.TTY", "a script pipes the password"},
+	"cli/commands/intask/task.go":              {"Input.TTY", "it refuses to wait for a checkpoint from a terminal"},
+	"cli/commands/run/typed/list.go":           {"Input.TTY", "--lines - names standard input"},
+	"cli/commands/run/typed/pipe.go":           {"Input.TTY", "--stdin and --pipe name standard input"},
+	"cli/commands/nodeadmin/launch.go":         {"os.Stdin", "the parent process closes this pipe"},
+	"cli/handover_windows.go":                  {"os.Stdin", "another version of lanjobs takes over"},
+	"cli/help.go":                              {"os.Stdin", "lanjobs man starts man"},
+	"cli/system/editor.go":                     {"os.Stdin", "its caller asks Call.CanShowProgram"},
 }
 
 func TestOneFunctionDecidesWhoCanAnswer(t *testing.T) {
@@ -56,20 +56,20 @@ var asksWithoutLimit = regexp.MustCompile(`\b(c|call|Call)\.(Confirm|ConfirmIfAs
 
 // releasedQuestions counts the questions that wait for a person without a limit. Each was a part of its command or flag from the start.
 var releasedQuestions = map[string]int{
-	"cli/commands/access/approve.go":     1,
-	"cli/agent/leave.go":                 2,
-	"cli/agent/backup.go":                1,
-	"cli/agent/join.go":                  1,
-	"cli/agent/passphrase.go":            1,
-	"cli/agent/recover.go":               1,
-	"cli/agent/serviceaccount.go":        1,
-	"cli/command/kind.go":                1,
-	"cli/commands/jobs/retrypreview.go":  2,
-	"cli/commands/jobs/rm.go":            2,
-	"cli/commands/jobs/rmold.go":         2,
-	"cli/commands/jobs/scheduledraft.go": 1,
-	"cli/commands/machines/node.go":      1,
-	"cli/commands/submit/replace.go":     1,
+	"cli/commands/access/approve.go":           1,
+	"cli/commands/nodeadmin/leave.go":          2,
+	"cli/commands/nodeadmin/backup.go":         1,
+	"cli/commands/nodeadmin/join.go":           1,
+	"cli/commands/nodeadmin/passphrase.go":     1,
+	"cli/commands/nodeadmin/recover.go":        1,
+	"cli/commands/nodeadmin/serviceaccount.go": 1,
+	"cli/command/kind.go":                      1,
+	"cli/commands/jobs/retrypreview.go":        2,
+	"cli/commands/jobs/rm.go":                  2,
+	"cli/commands/jobs/rmold.go":               2,
+	"cli/commands/jobs/scheduledraft.go":       1,
+	"cli/commands/machines/node.go":            1,
+	"cli/commands/submit/replace.go":           1,
 }
 
 func TestANewQuestionWaitsOnlyForAMinute(t *testing.T) {

@@ -16,20 +16,20 @@ var besideTheReporter = map[string]struct {
 	uses int
 	why  string
 }{
-	"cli/main.go":                    {8, "it describes the real terminal, and prints the final error"},
-	"cli/command/ask.go":             {3, "it ends the line of a question"},
-	"cli/agent/recover.go":           {1, "its question has a table"},
-	"cli/agent/joininstall.go":       {2, "another lanjobs installs the service"},
-	"cli/agent/launch.go":            {1, "the log of the node"},
-	"cli/agent/serve.go":             {4, "the log of the node"},
-	"cli/commands/machines/ui.go":    {1, "the log of the dashboard"},
-	"cli/follow/sink.go":             {1, "the output of tasks"},
-	"cli/commands/run/syncprint.go":  {1, "the output of tasks"},
-	"cli/commands/run/syncseries.go": {1, "it asks which file that is"},
-	"cli/commands/run/series/log.go": {2, "it compares that file with the inputs"},
-	"cli/handover_windows.go":        {1, "another version of lanjobs takes over"},
-	"cli/help.go":                    {1, "lanjobs man starts man"},
-	"cli/system/editor.go":           {2, "the editor uses the terminal"},
+	"cli/main.go":                           {8, "it describes the real terminal, and prints the final error"},
+	"cli/command/ask.go":                    {3, "it ends the line of a question"},
+	"cli/commands/nodeadmin/recover.go":     {1, "its question has a table"},
+	"cli/commands/nodeadmin/joininstall.go": {2, "another lanjobs installs the service"},
+	"cli/commands/nodeadmin/launch.go":      {1, "the log of the node"},
+	"cli/commands/nodeadmin/serve.go":       {4, "the log of the node"},
+	"cli/commands/machines/ui.go":           {1, "the log of the dashboard"},
+	"cli/follow/sink.go":                    {1, "the output of tasks"},
+	"cli/commands/run/syncprint.go":         {1, "the output of tasks"},
+	"cli/commands/run/syncseries.go":        {1, "it asks which file that is"},
+	"cli/commands/run/series/log.go":        {2, "it compares that file with the inputs"},
+	"cli/handover_windows.go":               {1, "another version of lanjobs takes over"},
+	"cli/help.go":                           {1, "lanjobs man starts man"},
+	"cli/system/editor.go":                  {2, "the editor uses the terminal"},
 }
 
 func TestOnlyTheReporterWritesToStandardError(t *testing.T) {

@@ -1,4 +1,4 @@
-package agent
+package nodeadmin
 
 // packagedProgram is where the deb and rpm packages put lanjobs. Their scripts in cli/packaging/linux look for it in the service's unit.
 const packagedProgram = "/usr/bin/lanjobs"
