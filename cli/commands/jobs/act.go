@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/transfer"

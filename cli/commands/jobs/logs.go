@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"time"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"strings"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/loader"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/crontab"
 	"lanjobs/cli/exit"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/loader"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"

@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"strings"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/command"
 	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/command"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

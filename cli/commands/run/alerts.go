@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/command"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/task"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/commands/submit"
 	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/transfer"

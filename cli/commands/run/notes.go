@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/command"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"syscall"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/report"
 	"lanjobs/cli/transfer"
 	"lanjobs/task"

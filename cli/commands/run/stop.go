@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

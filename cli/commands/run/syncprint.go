@@ -11,10 +11,10 @@ import (
 	"io"
 	"path/filepath"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/commands/run/series"
 	"lanjobs/cli/folder"
 	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/node/web/itemtable"
 	"lanjobs/task"
 )

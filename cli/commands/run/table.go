@@ -3,8 +3,8 @@ package run
 import (
 	"context"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"lanjobs/cli/await"
 	"lanjobs/cli/command"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/loader"
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
