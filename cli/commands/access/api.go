@@ -12,7 +12,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/follow"
 	"lanjobs/task/format/apitype"
 	"lanjobs/transport"
 )

@@ -12,7 +12,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -11,8 +11,8 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/follow"
 	"lanjobs/cli/jobwork/await"
+	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"lanjobs/cli/commands/submit"
-	"lanjobs/cli/follow"
 	"lanjobs/cli/jobwork/await"
+	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/transfer"

@@ -9,8 +9,8 @@ import (
 
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/follow"
 	"lanjobs/cli/jobwork/await"
+	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/report"
 	"lanjobs/cli/transfer"
 	"lanjobs/task"

@@ -13,7 +13,7 @@ import (
 	"lanjobs/cli/commands/run/series"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/folder"
-	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/loader"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"

@@ -13,8 +13,8 @@ import (
 
 	"lanjobs/cli/commands/run/series"
 	"lanjobs/cli/folder"
-	"lanjobs/cli/follow"
 	"lanjobs/cli/jobwork/await"
+	"lanjobs/cli/jobwork/follow"
 	"lanjobs/node/web/itemtable"
 	"lanjobs/task"
 )

@@ -3,8 +3,8 @@ package run
 import (
 	"context"
 
-	"lanjobs/cli/follow"
 	"lanjobs/cli/jobwork/await"
+	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

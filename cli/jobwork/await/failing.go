@@ -6,7 +6,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/screen"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/termtext"

@@ -8,7 +8,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/cli/follow"
+	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/system/systemtest"

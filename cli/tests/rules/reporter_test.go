@@ -23,7 +23,7 @@ var besideTheReporter = map[string]struct {
 	"cli/commands/nodeadmin/launch.go":      {1, "the log of the node"},
 	"cli/commands/nodeadmin/serve.go":       {4, "the log of the node"},
 	"cli/commands/machines/ui.go":           {1, "the log of the dashboard"},
-	"cli/follow/sink.go":                    {1, "the output of tasks"},
+	"cli/jobwork/follow/sink.go":            {1, "the output of tasks"},
 	"cli/commands/run/syncprint.go":         {1, "the output of tasks"},
 	"cli/commands/run/syncseries.go":        {1, "it asks which file that is"},
 	"cli/commands/run/series/log.go":        {2, "it compares that file with the inputs"},
