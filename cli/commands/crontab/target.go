@@ -17,7 +17,7 @@ import (
 	"lanjobs/cli/commands/submit"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/host"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/system"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

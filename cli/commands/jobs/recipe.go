@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/screen"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/recipe"

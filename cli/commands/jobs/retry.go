@@ -11,7 +11,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/follow"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/transfer"

@@ -12,7 +12,7 @@ import (
 	"lanjobs/cli/commands/crontab"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/jobwork/await"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/task"

@@ -13,7 +13,7 @@ import (
 	"lanjobs/cli/commands/run"
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/jobfile"

@@ -20,7 +20,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/typed"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

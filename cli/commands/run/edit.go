@@ -11,7 +11,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/runner/permit"

@@ -9,7 +9,7 @@ import (
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/commands/run/typed"
 	"lanjobs/cli/commands/submit"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 )

@@ -13,7 +13,7 @@ import (
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/commands/run/typed"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/report"
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"

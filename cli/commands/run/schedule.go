@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/commands/run/request"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/report"
 	"lanjobs/cli/transfer"
 	"lanjobs/task"

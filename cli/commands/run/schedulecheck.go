@@ -13,7 +13,7 @@ import (
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/commands/submit"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/typed"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/report"
 	"lanjobs/task"
 	"lanjobs/task/spec/origin"

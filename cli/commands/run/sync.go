@@ -14,7 +14,7 @@ import (
 	"lanjobs/cli/exit"
 	"lanjobs/cli/folder"
 	"lanjobs/cli/jobwork/follow"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/transfer"

@@ -10,7 +10,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/series"
 	"lanjobs/cli/commands/run/typed"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/spec/itemlist"

@@ -7,7 +7,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/jobwork/await"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -10,7 +10,7 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/transfer"
 	"lanjobs/node/files/filestore"

@@ -9,7 +9,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/task"
 	"lanjobs/task/folders/listed"
 	"lanjobs/task/spec/jobfile"

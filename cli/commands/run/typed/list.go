@@ -15,7 +15,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/report"
 	"lanjobs/task"
 	"lanjobs/task/folders/share"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/loader"
+	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
