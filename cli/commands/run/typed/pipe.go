@@ -8,10 +8,10 @@ import (
 	"os"
 	"strings"
 
-	"lanjobs/cli/blocks"
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/exit"
+	"lanjobs/cli/files/blocks"
 	"lanjobs/task"
 	"lanjobs/task/spec/itemlist"
 )
