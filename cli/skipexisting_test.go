@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/exit"
-	"lanjobs/cli/receipts"
+	"lanjobs/cli/files/receipts"
 	"lanjobs/task/system/sysclock"
 )
 

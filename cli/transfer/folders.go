@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/cli/receipts"
+	"lanjobs/cli/files/receipts"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/glob"

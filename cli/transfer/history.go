@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/files/receipts"
 	"lanjobs/cli/folder"
-	"lanjobs/cli/receipts"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )

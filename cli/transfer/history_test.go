@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"testing"
 
-	"lanjobs/cli/receipts"
+	"lanjobs/cli/files/receipts"
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

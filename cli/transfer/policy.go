@@ -3,7 +3,7 @@ package transfer
 import (
 	"errors"
 
-	"lanjobs/cli/receipts"
+	"lanjobs/cli/files/receipts"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )

@@ -14,7 +14,7 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/receipts"
+	"lanjobs/cli/files/receipts"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/node/files/filestore"

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
+	"lanjobs/cli/files/receipts"
 	"lanjobs/cli/folder"
-	"lanjobs/cli/receipts"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"unicode"
 
+	"lanjobs/cli/files/receipts"
 	"lanjobs/cli/folder"
-	"lanjobs/cli/receipts"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/origin"

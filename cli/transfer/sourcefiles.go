@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"lanjobs/cli/receipts"
+	"lanjobs/cli/files/receipts"
 )
 
 // SourceFiles are the sources of one task. It looks at them once, because a task may have thousands of sources and as many results. It is

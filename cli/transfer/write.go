@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"lanjobs/cli/files/receipts"
 	"lanjobs/cli/folder"
-	"lanjobs/cli/receipts"
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"sync"
 
+	"lanjobs/cli/files/receipts"
 	"lanjobs/cli/folder"
-	"lanjobs/cli/receipts"
 	"lanjobs/cli/transfer"
 	"lanjobs/task"
 )
