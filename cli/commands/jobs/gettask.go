@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/transfer"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/runner/taskclient"

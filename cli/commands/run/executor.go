@@ -9,8 +9,8 @@ import (
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/commands/run/typed"
 	"lanjobs/cli/commands/submit"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/loader"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 )
 

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"lanjobs/cli/commands/submit"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )

@@ -9,10 +9,10 @@ import (
 
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/exit"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/report"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/folder"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"
 )

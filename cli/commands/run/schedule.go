@@ -9,9 +9,9 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/report"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/policy/schedule"

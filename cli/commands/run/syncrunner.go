@@ -11,10 +11,10 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/series"
 	"lanjobs/cli/exit"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/folder"
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/follow"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )

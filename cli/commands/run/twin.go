@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/report"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

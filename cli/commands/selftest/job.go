@@ -14,7 +14,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/intask"
-	"lanjobs/cli/transfer"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/jobfile"

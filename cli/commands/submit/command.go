@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/loader"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/jobfile"

@@ -10,9 +10,9 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/screen"
-	"lanjobs/cli/transfer"
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/transfer"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/node/machine/upgrade"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

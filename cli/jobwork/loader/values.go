@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/folder"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/origin"

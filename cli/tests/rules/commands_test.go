@@ -108,7 +108,7 @@ var noAdvice = map[string]string{
 	"cli/commands/run/request/check.go":   "lanjobs run",           // the start of error messages
 	"cli/commands/run/request/flags.go":   "",                      // help
 	"cli/service/scm_windows.go":          "lanjobs node",          // the name of the service
-	"cli/transfer/upload.go":              "lanjobs ",              // the subject of a sentence
+	"cli/files/transfer/upload.go":        "lanjobs ",              // the subject of a sentence
 	"task/spec/jobfile/help.go":           "",                      // help
 	"task/runner/preflight/powershell.go": "$PSNative",             // a script
 	"transport/identity/token.go":         "lanjobs join token",    // an input of a hash

@@ -27,7 +27,7 @@
 //
 // # The way of a file
 //
-// The command submit uploads the files of a job to the machine that it talks to, the home of the job (cli/transfer). For shards.files the
+// The command submit uploads the files of a job to the machine that it talks to, the home of the job (cli/files/transfer). For shards.files the
 // home only notes an offer: the list of originals that others may read there.
 //
 // Before the runner starts a command, Attempts asks the leader for the inputs, finds out who has them, fetches them and puts them

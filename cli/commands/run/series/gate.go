@@ -13,11 +13,11 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/folder"
 	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/runner/files"

@@ -6,8 +6,8 @@ import (
 	"os"
 	"slices"
 
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/folder"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 )
 

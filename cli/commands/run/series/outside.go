@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"lanjobs/cli/files/receipts"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/folder"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 )
 

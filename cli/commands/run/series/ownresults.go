@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sync"
 
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/folder"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 )
 

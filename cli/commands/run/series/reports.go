@@ -4,7 +4,7 @@ import (
 	"path"
 	"slices"
 
-	"lanjobs/cli/transfer"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/glob"

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/folder"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/spec/shell"
 )

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/folder"
 	"lanjobs/cli/report"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/folders/share"
 	"lanjobs/task/spec/glob"

@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/folder"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
 )

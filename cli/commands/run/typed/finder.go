@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"lanjobs/cli/transfer"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/task"
 	"lanjobs/task/folders/share"
 	"lanjobs/task/spec/glob"

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/loader"
-	"lanjobs/cli/transfer"
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/itemlist"
