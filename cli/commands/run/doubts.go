@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/commands/run/series"
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/report"
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"
@@ -23,7 +23,7 @@ import (
 const shownEmpty = 20
 
 // sayAdopted says how many results a run has taken over.
-func (e *Executor) sayAdopted(s *series.Series, p *folder.Plan) {
+func (e *Executor) sayAdopted(s *series.Series, p *syncer.Plan) {
 	switch adopted := p.Adopted(); {
 	case adopted == 0:
 	case s.Collection != nil:
@@ -36,7 +36,7 @@ func (e *Executor) sayAdopted(s *series.Series, p *folder.Plan) {
 }
 
 // sayDoubts names the doubtful results.
-func (e *Executor) sayDoubts(s *series.Series, doubts []folder.Doubtful) {
+func (e *Executor) sayDoubts(s *series.Series, doubts []syncer.Doubtful) {
 	for i, d := range doubts {
 		if i == shownEmpty && s.Collection == nil {
 			e.call.Report.Warn("lanjobs: there are more such files. %s", report.Adding(report.ListDoubtful, "--dry-run"))
@@ -46,14 +46,14 @@ func (e *Executor) sayDoubts(s *series.Series, doubts []folder.Doubtful) {
 	}
 }
 
-func (e *Executor) subjectOf(d folder.Doubtful) string {
+func (e *Executor) subjectOf(d syncer.Doubtful) string {
 	if d.Item == "" {
 		return e.showResult(d)
 	}
-	return folder.Item{Name: d.Item, Row: d.Row}.Show()
+	return syncer.Item{Name: d.Item, Row: d.Row}.Show()
 }
 
-func (e *Executor) reasonOf(d folder.Doubtful) string {
+func (e *Executor) reasonOf(d syncer.Doubtful) string {
 	switch {
 	case d.Item == "":
 		return fmt.Sprintf("it %s. Its original is gone, so get one of the two from a backup, or move it away", d.Why)
@@ -63,7 +63,7 @@ func (e *Executor) reasonOf(d folder.Doubtful) string {
 	return "it " + d.Why
 }
 
-func (e *Executor) showResult(d folder.Doubtful) string { return e.showPath(d.Result) }
+func (e *Executor) showResult(d syncer.Doubtful) string { return e.showPath(d.Result) }
 
 // showPath returns a path as short as the folder of the command allows.
 func (e *Executor) showPath(path string) string {
@@ -74,12 +74,12 @@ func (e *Executor) showPath(path string) string {
 }
 
 // saySettling prints the commands that settle some doubts. hasOthers says that further files have failed or are still to run.
-func (e *Executor) saySettling(doubts []folder.Doubtful, hasOthers bool) {
+func (e *Executor) saySettling(doubts []syncer.Doubtful, hasOthers bool) {
 	warn := e.call.Report.Warn
-	canRedo := slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Item != "" && d.IsAboutResult() })
-	hasFiles := slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Result != "" })
-	hasOwnFiles := slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Kind == folder.Unfinished }) // they can be made again, so they are not kept
-	if slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return strings.HasSuffix(d.Why, task.StopPipe.Doubt()) }) {
+	canRedo := slices.ContainsFunc(doubts, func(d syncer.Doubtful) bool { return d.Item != "" && d.IsAboutResult() })
+	hasFiles := slices.ContainsFunc(doubts, func(d syncer.Doubtful) bool { return d.Result != "" })
+	hasOwnFiles := slices.ContainsFunc(doubts, func(d syncer.Doubtful) bool { return d.Kind == syncer.Unfinished }) // they can be made again, so they are not kept
+	if slices.ContainsFunc(doubts, func(d syncer.Doubtful) bool { return strings.HasSuffix(d.Why, task.StopPipe.Doubt()) }) {
 		warn("lanjobs: a pipe may be cut again. %s.", task.StopPipe.Remedy())
 	}
 	switch {
@@ -93,7 +93,7 @@ func (e *Executor) saySettling(doubts []folder.Doubtful, hasOthers bool) {
 	}
 	const watch = "lanjobs: watch the end of each video that may be cut off, and copy its original again if a part is missing."
 	switch {
-	case !slices.ContainsFunc(doubts, func(d folder.Doubtful) bool { return d.Kind == folder.CutSource }):
+	case !slices.ContainsFunc(doubts, func(d syncer.Doubtful) bool { return d.Kind == syncer.CutSource }):
 	case hasOthers, canRedo: // the command would also convert those that lack a part for certain
 		warn("%s Once all other videos are converted, a run says how to accept it as it is.", watch)
 	default:

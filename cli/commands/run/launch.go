@@ -12,7 +12,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"
 	"lanjobs/task/format/apitype"
@@ -31,7 +31,7 @@ type launcher struct {
 	parent   task.Parent
 	earlier  task.JobID // the job that an interrupted attempt has left
 	retried  bool
-	plan     *folder.Plan // of a line with --sync, once it is known
+	plan     *syncer.Plan // of a line with --sync, once it is known
 }
 
 // Launch implements task.LauncherCommand. dispatch parses a command line, and runs it with a function.
@@ -125,21 +125,21 @@ func (l *launcher) givenName(r *request.Request) string {
 }
 
 // notePlan stores the counts of a folder before its work.
-func (l *launcher) notePlan(ctx context.Context, f *folder.Folder, p *folder.Plan) {
+func (l *launcher) notePlan(ctx context.Context, f *syncer.Folder, p *syncer.Plan) {
 	if l == nil {
 		return
 	}
 	l.plan = p
-	if due := len(p.With(folder.Start, folder.Continue)); due > 0 {
-		counts := task.FileCounts{Done: p.UpToDate(), Doubtful: len(p.Doubts()), Waiting: due + len(p.With(folder.Wait)),
-			Failed: len(p.With(folder.Skip, folder.Refuse))}
+	if due := len(p.With(syncer.Start, syncer.Continue)); due > 0 {
+		counts := task.FileCounts{Done: p.UpToDate(), Doubtful: len(p.Doubts()), Waiting: due + len(p.With(syncer.Wait)),
+			Failed: len(p.With(syncer.Skip, syncer.Refuse))}
 		_ = l.count(ctx, counts, f.Replaced().Count()) // these are only shown, until noteSummary replaces them
 	}
 }
 
 // noteSummary stores the counts of a folder after its work. The alerts about failed files and results in doubt read those of the latest
 // successful run, so a run must not succeed without them.
-func (l *launcher) noteSummary(ctx context.Context, sum folder.Summary) error {
+func (l *launcher) noteSummary(ctx context.Context, sum syncer.Summary) error {
 	if l == nil {
 		return nil
 	}
@@ -147,7 +147,7 @@ func (l *launcher) noteSummary(ctx context.Context, sum folder.Summary) error {
 		_, _ = l.task.StatePut(ctx, task.ChildKey, nil, new(uint64(0)))
 	}
 	if l.plan != nil {
-		l.noteWaiting(ctx, waitingFiles(l.plan.With(folder.Wait)))
+		l.noteWaiting(ctx, waitingFiles(l.plan.With(syncer.Wait)))
 	}
 	err := l.count(ctx, task.FileCounts{Done: sum.Done, Doubtful: sum.Doubtful, Waiting: sum.Waiting, Failed: sum.Failed}, sum.Replaced)
 	if err != nil {
@@ -173,8 +173,8 @@ const (
 )
 
 // waitingFiles returns the sources of some steps that have not changed for the longest time. A row counts as one source.
-func waitingFiles(steps []*folder.Step) []task.WaitingFile {
-	all := task.Map(steps, func(s *folder.Step) task.WaitingFile {
+func waitingFiles(steps []*syncer.Step) []task.WaitingFile {
+	all := task.Map(steps, func(s *syncer.Step) task.WaitingFile {
 		waiting := task.WaitingFile{Name: clip.LastBytes(s.Show(), maxWaitingName)}
 		for _, file := range slices.Concat(s.Inputs()...) {
 			if info, err := os.Stat(file.Path); err == nil { // a file that is gone does not wait in the next run

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/files/transfer"
-	"lanjobs/cli/folder"
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"
 )
@@ -50,7 +50,7 @@ func (e *Executor) notePile() {
 }
 
 // checkReplaced is transfer.Results.CheckReplaced for a line with --sync.
-func (e *Executor) checkReplaced(ctx context.Context, f *folder.Folder, sum folder.Summary) {
+func (e *Executor) checkReplaced(ctx context.Context, f *syncer.Folder, sum syncer.Summary) {
 	kept := replaced.Folder{Dir: f.Dir}.Weigh(sum.Replaced)
 	if sum.Made > 0 {
 		transfer.WarnOfReplaced(e.call, kept, f.Dir)

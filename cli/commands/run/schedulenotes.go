@@ -14,8 +14,8 @@ import (
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/commands/run/series"
 	"lanjobs/cli/exit"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/files/transfer"
-	"lanjobs/cli/folder"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
@@ -157,7 +157,7 @@ func (e *Executor) noteRareRuns(ctx context.Context, s *series.Series) {
 		return
 	}
 	cfg.DryRun = true
-	f, err := folder.Open(ctx, cfg)
+	f, err := syncer.Open(ctx, cfg)
 	if err != nil {
 		return // each run reports it
 	}

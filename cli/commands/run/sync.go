@@ -12,8 +12,8 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/series"
 	"lanjobs/cli/exit"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/files/transfer"
-	"lanjobs/cli/folder"
 	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/report"
@@ -40,7 +40,7 @@ func (e *Executor) runSync(ctx context.Context) error {
 }
 
 // syncLine brings the results of a line up to date. A failed file is no error.
-func (e *Executor) syncLine(ctx context.Context, retryFailed bool) (sum folder.Summary, err error) {
+func (e *Executor) syncLine(ctx context.Context, retryFailed bool) (sum syncer.Summary, err error) {
 	c := e.call
 	s, err := e.readSeries(ctx)
 	if errors.Is(err, loader.ErrNothingLeft) { // the list of a schedule is empty
@@ -57,7 +57,7 @@ func (e *Executor) syncLine(ctx context.Context, retryFailed bool) (sum folder.S
 		return sum, err
 	}
 	cfg.RetryFailed = retryFailed
-	f, err := folder.Open(ctx, cfg)
+	f, err := syncer.Open(ctx, cfg)
 	if err != nil {
 		return sum, err
 	}
@@ -78,7 +78,7 @@ func (e *Executor) syncLine(ctx context.Context, retryFailed bool) (sum folder.S
 		c.Report.Note("lanjobs: nothing to do: no file matches %s.", strings.Join(s.Patterns, " or "))
 		return sum, nil
 	}
-	line, err := command.Interruptible(ctx, func() (folder.Line, error) { return s.Line(ctx, f) })
+	line, err := command.Interruptible(ctx, func() (syncer.Line, error) { return s.Line(ctx, f) })
 	if err != nil {
 		return sum, err
 	}
@@ -98,7 +98,7 @@ func (e *Executor) syncLine(ctx context.Context, retryFailed bool) (sum folder.S
 	c.Report.ExplainNew(f.IsNewer)
 	if c.Opt.DryRun {
 		err = c.Screen.Write(c.Screen.Out().Text(e.describePlan(s, plan)))
-		e.saySettling(plan.Doubts(), len(plan.With(folder.Start, folder.Continue, folder.Wait, folder.Skip, folder.Refuse)) > 0)
+		e.saySettling(plan.Doubts(), len(plan.With(syncer.Start, syncer.Continue, syncer.Wait, syncer.Skip, syncer.Refuse)) > 0)
 		return sum, err
 	}
 	f.Expire() // after the plan, which follows a library that has moved, and before the work, whose results may need the space
@@ -133,14 +133,14 @@ func (e *Executor) syncLine(ctx context.Context, retryFailed bool) (sum folder.S
 }
 
 // folderConfig returns how the folder of a line is kept.
-func (e *Executor) folderConfig(ctx context.Context, s *series.Series) (cfg folder.Config, err error) {
+func (e *Executor) folderConfig(ctx context.Context, s *series.Series) (cfg syncer.Config, err error) {
 	c := e.call
-	cfg = folder.Config{Dir: s.ResultDir(), Key: s.Key(), Memory: c.Reach.OwnDir(), Force: e.request.Results.Force, Clock: c.Clock, Say: c.Report.Note,
+	cfg = syncer.Config{Dir: s.ResultDir(), Key: s.Key(), Memory: c.Reach.OwnDir(), Force: e.request.Results.Force, Clock: c.Clock, Say: c.Report.Note,
 		Detail: c.Report.Detail, Warn: c.Report.Warn}
 	if name := e.launcher.givenName(e.request); name != "" { // it may have been typed with the name or without, and 0.6.0 has scheduled it without
 		cfg.Key, cfg.FormerKey = s.KeyFor(name), s.Key()
 	}
-	cfg.DryRun = c.Opt.DryRun || s.IsEmpty() && !folder.HasRecord(cfg.Dir, cfg.Key) // a line without sources creates no folder
+	cfg.DryRun = c.Opt.DryRun || s.IsEmpty() && !syncer.HasRecord(cfg.Dir, cfg.Key) // a line without sources creates no folder
 	cfg.HasRows = s.Rows != nil
 	if !cfg.HasRows {
 		cfg.Sources = s.Sources()
@@ -150,7 +150,7 @@ func (e *Executor) folderConfig(ctx context.Context, s *series.Series) (cfg fold
 }
 
 // sayReplaced says what .lanjobs-replaced has. keptNow names the files that this run has moved there.
-func (e *Executor) sayReplaced(f *folder.Folder, kept replaced.Amount, keptNow []string) {
+func (e *Executor) sayReplaced(f *syncer.Folder, kept replaced.Amount, keptNow []string) {
 	if kept.Files == 0 {
 		return
 	}
@@ -182,12 +182,12 @@ func (e *Executor) sayReplaced(f *folder.Folder, kept replaced.Amount, keptNow [
 }
 
 // describePlan returns the text of --dry-run.
-func (e *Executor) describePlan(s *series.Series, p *folder.Plan) string {
-	verbs := map[folder.Action]string{folder.Start: "run", folder.Continue: "continue", folder.Wait: "wait for", folder.Skip: "skip",
-		folder.Refuse: "cannot run", folder.LeaveOut: "leave out"}
+func (e *Executor) describePlan(s *series.Series, p *syncer.Plan) string {
+	verbs := map[syncer.Action]string{syncer.Start: "run", syncer.Continue: "continue", syncer.Wait: "wait for", syncer.Skip: "skip",
+		syncer.Refuse: "cannot run", syncer.LeaveOut: "leave out"}
 	doubts := p.Doubts()
 	text := fmt.Appendf(nil, "# %s would run for %s; %d up to date%s. Nothing was submitted.\n", s.Outline.Name,
-		wording.Count(len(p.With(folder.Start, folder.Continue)), nounOf(s)), p.UpToDate(), screen.Optional(", %d in doubt", len(doubts)))
+		wording.Count(len(p.With(syncer.Start, syncer.Continue)), nounOf(s)), p.UpToDate(), screen.Optional(", %d in doubt", len(doubts)))
 	for _, step := range p.Steps {
 		if step.Why != "" {
 			text = fmt.Appendf(text, "%s %s: %s\n", verbs[step.Action], step.Show(), step.Why)

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/commands/run/series"
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
@@ -29,7 +29,7 @@ func nounOf(s *series.Series) string {
 }
 
 // saySummary ends a run. Scripts read its last line. changed has the inputs of all items that have changed during the run.
-func (e *Executor) saySummary(s *series.Series, p *folder.Plan, sum folder.Summary, changed []string) {
+func (e *Executor) saySummary(s *series.Series, p *syncer.Plan, sum syncer.Summary, changed []string) {
 	const shownGrown = 20
 	r := e.call.Report
 	if s.Collection != nil && len(p.Grown) > 0 {
@@ -54,8 +54,8 @@ func (e *Executor) saySummary(s *series.Series, p *folder.Plan, sum folder.Summa
 }
 
 // sayFailures tells why items have failed in this run.
-func (e *Executor) sayFailures(s *series.Series, p *folder.Plan) {
-	e.call.Report.Failures(task.Map(p.Failures, func(failed folder.Failure) report.Failure {
+func (e *Executor) sayFailures(s *series.Series, p *syncer.Plan) {
+	e.call.Report.Failures(task.Map(p.Failures, func(failed syncer.Failure) report.Failure {
 		f, hasRun := s.FailedTasks[failed.Item.Name]
 		if !hasRun {
 			f.Cause = strings.TrimPrefix(failed.Why, failed.Item.Show()+" ")
@@ -67,7 +67,7 @@ func (e *Executor) sayFailures(s *series.Series, p *folder.Plan) {
 }
 
 // caveatOf returns the sentence that says why "up to date" may not mean what a fresh run would give, or "".
-func caveatOf(s *series.Series, sum folder.Summary, changed []string) string {
+func caveatOf(s *series.Series, sum syncer.Summary, changed []string) string {
 	c := s.Compared
 	switch {
 	case s.Rows != nil && s.Rows.OtherCopy != nil && sum.Jobs > 0:

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 
 	"lanjobs/cli/commands/run/series"
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/follow"
 	"lanjobs/node/web/itemtable"
@@ -62,14 +62,14 @@ func (p *rowPrinter) write(b []byte) (int, error) {
 	return follow.DataWriter{Out: p.executor.call.Screen.Stdout}.Write(b)
 }
 
-// AtEnd implements folder.Printer. A table has the names of results, which may arrive after the output.
+// AtEnd implements syncer.Printer. A table has the names of results, which may arrive after the output.
 func (p *rowPrinter) AtEnd() bool { return p.table != nil }
 
-// Flush implements folder.Printer.
+// Flush implements syncer.Printer.
 func (p *rowPrinter) Flush() error { return p.out.Flush() }
 
-// Print implements folder.Printer.
-func (p *rowPrinter) Print(row folder.Outcome) error {
+// Print implements syncer.Printer.
+func (p *rowPrinter) Print(row syncer.Outcome) error {
 	p.printed++
 	o := p.executor.request.Output
 	if !o.Table && !o.Records {
@@ -98,7 +98,7 @@ func (p *rowPrinter) Print(row folder.Outcome) error {
 	return follow.WriteRecord(p.out, ended.Record, p.series.Rows.Columns, stdout, stderr)
 }
 
-func (p *rowPrinter) printText(a *folder.Answer) error {
+func (p *rowPrinter) printText(a *syncer.Answer) error {
 	if a == nil || p.shown {
 		return nil
 	}
@@ -117,7 +117,7 @@ func (p *rowPrinter) copy(to io.Writer, isTerminal bool, from io.Reader) error {
 	return err
 }
 
-func (p *rowPrinter) tableRow(ended *follow.Ended, row folder.Outcome) itemtable.Row {
+func (p *rowPrinter) tableRow(ended *follow.Ended, row syncer.Outcome) itemtable.Row {
 	shard := fmt.Sprintf("%s/%d", ended.Stage, ended.Shard)
 	r := itemtable.Row{Cells: []string{ended.Item}, State: ended.State, Machine: ended.NodeName, Shard: shard, Outputs: ended.Outputs}
 	r.Note = cmp.Or(ended.Failure, row.Why)

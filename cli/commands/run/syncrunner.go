@@ -11,20 +11,20 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/series"
 	"lanjobs/cli/exit"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/files/transfer"
-	"lanjobs/cli/folder"
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/follow"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )
 
-// syncRunner implements folder.Runner with jobs that have one shard for each file or row.
+// syncRunner implements syncer.Runner with jobs that have one shard for each file or row.
 type syncRunner struct {
 	executor *Executor
 	series   *series.Series
-	folder   *folder.Folder
-	plan     *folder.Plan
+	folder   *syncer.Folder
+	plan     *syncer.Plan
 	printer  *rowPrinter // may be nil
 
 	// The job that was submitted last.
@@ -40,7 +40,7 @@ const (
 	clipBytes   = 1e9
 )
 
-// MaxBytes implements folder.Runner. Only files that must be uploaded have a limit.
+// MaxBytes implements syncer.Runner. Only files that must be uploaded have a limit.
 func (r *syncRunner) MaxBytes(ctx context.Context, items []string) int64 {
 	c, limit := r.executor.call, int64(math.MaxInt64)
 	sent := r.series.SentFor(items)
@@ -58,7 +58,7 @@ func (r *syncRunner) MaxBytes(ctx context.Context, items []string) int64 {
 	return limit
 }
 
-// Submit implements folder.Runner.
+// Submit implements syncer.Runner.
 func (r *syncRunner) Submit(ctx context.Context, items []string) (job task.JobID, work string, err error) {
 	if err := r.checkLevel(ctx); err != nil {
 		return "", "", err
@@ -122,7 +122,7 @@ func (r *syncRunner) keep(logs *follow.Logs, gate *series.Gate) func(context.Con
 	}
 }
 
-// Cancel implements folder.Runner.
+// Cancel implements syncer.Runner.
 func (r *syncRunner) Cancel(ctx context.Context, job task.JobID) {
 	c := r.executor.call
 	if j, err := c.API.Read(ctx, apitype.GetJob.At(job)); err != nil || j.State.Final() || j.Name != r.series.Outline.Name {
@@ -139,7 +139,7 @@ func (r *syncRunner) outdatedShards(gate *series.Gate) func(stage string, shard 
 	for _, name := range r.series.Files {
 		isCurrent[name] = true
 	}
-	for _, step := range r.plan.With(folder.Start, folder.Wait) {
+	for _, step := range r.plan.With(syncer.Start, syncer.Wait) {
 		delete(isCurrent, step.Name)
 	}
 	return func(stage string, shard int) bool {
@@ -163,8 +163,8 @@ func hasUploadedItems(spec *task.Spec) bool {
 	return spec.Home.Offer == "" && slices.ContainsFunc(spec.Stages, sendsFiles)
 }
 
-// Collect implements folder.Runner.
-func (r *syncRunner) Collect(ctx context.Context, job task.JobID, d *folder.Delivery) error {
+// Collect implements syncer.Runner.
+func (r *syncRunner) Collect(ctx context.Context, job task.JobID, d *syncer.Delivery) error {
 	c := r.executor.call
 	spec := r.spec
 	logs := r.logs

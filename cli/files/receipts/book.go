@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 )
@@ -71,10 +71,10 @@ func (b *Book) placeOf(path string) (file, key string) {
 	spelled, name := filepath.Split(path)
 	dir, isKnown := b.realDirs[spelled]
 	if !isKnown {
-		dir = folder.WithoutLinks(filepath.Clean(spelled))
+		dir = syncer.WithoutLinks(filepath.Clean(spelled))
 		b.realDirs[spelled] = dir
 	}
-	return filepath.Join(b.dir, filePrefix+folder.Digest(dir)[:2]), folder.Digest(filepath.Join(dir, name))
+	return filepath.Join(b.dir, filePrefix+syncer.Digest(dir)[:2]), syncer.Digest(filepath.Join(dir, name))
 }
 
 // Find returns the latest receipt for a path. The file may have changed since.

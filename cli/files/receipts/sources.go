@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 )
 
 // Sources is a fingerprint of the files of one item, without their names. The zero value stands for no files.
@@ -31,7 +31,7 @@ func SourcesAt(ctx context.Context, paths []string) Sources {
 	s := Sources{Count: len(paths)}
 	var dates, sums []string
 	for _, path := range paths {
-		stamp, err := folder.StampOf(path)
+		stamp, err := syncer.StampOf(path)
 		if err != nil {
 			return Outdated()
 		}
@@ -43,7 +43,7 @@ func SourcesAt(ctx context.Context, paths []string) Sources {
 		return s
 	}
 	for _, path := range paths {
-		sums = append(sums, string(folder.SumOf(ctx, path)))
+		sums = append(sums, string(syncer.SumOf(ctx, path)))
 	}
 	if !slices.Contains(sums, "") {
 		s.Sums = digestOf(sums)
@@ -53,7 +53,7 @@ func SourcesAt(ctx context.Context, paths []string) Sources {
 
 func digestOf(texts []string) string {
 	slices.Sort(texts)
-	return folder.Digest(fmt.Sprintf("%q", texts))
+	return syncer.Digest(fmt.Sprintf("%q", texts))
 }
 
 // SizesOnly returns the fingerprint for files that may have been edited.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lanjobs/cli/client"
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
@@ -24,7 +24,7 @@ func (r *Results) download(ctx context.Context, a *arrival) (part string, err er
 	if err := a.root.MkdirAll(path.Dir(a.name), 0o777); err != nil {
 		return "", err
 	}
-	part = path.Join(path.Dir(a.name), ".lanjobs-"+folder.Digest(a.Name+string(a.Sum))+".part")
+	part = path.Join(path.Dir(a.name), ".lanjobs-"+syncer.Digest(a.Name+string(a.Sum))+".part")
 	for try, check := 1, false; ; try++ {
 		err := r.resumePart(ctx, a.root, part, a.ResultView, check)
 		if err == nil {
@@ -33,7 +33,7 @@ func (r *Results) download(ctx context.Context, a *arrival) (part string, err er
 		wrong := errors.Is(err, filestore.ErrWrongSum)
 		info, failed := a.root.Stat(part)
 		empty := failed == nil && info.Size() == 0
-		if wrong || empty || folder.IsFull(err) { // smaller results and the record of --sync may fit without it
+		if wrong || empty || syncer.IsFull(err) { // smaller results and the record of --sync may fit without it
 			_ = fileop.RemoveIn(a.root, part)
 		}
 		mayPass := wrong && !check || r.Call.API.Retryable(err)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"
 	"lanjobs/task/spec/origin"
@@ -38,8 +38,8 @@ func NewExpiry(c *command.Call, spec *task.Spec, after *time.Duration) *Expiry {
 	values := task.Map(spec.Params, func(p task.Param) string { return p.Value })
 	return &Expiry{
 		after:   *after,
-		results: folder.Digest(fmt.Sprintf("%q", patterns)),
-		line:    folder.Digest(fmt.Sprintf("%q %q %q %q", c.Path, c.Input.Dir, origin.Of(spec).File, values)),
+		results: syncer.Digest(fmt.Sprintf("%q", patterns)),
+		line:    syncer.Digest(fmt.Sprintf("%q %q %q %q", c.Path, c.Input.Dir, origin.Of(spec).File, values)),
 	}
 }
 

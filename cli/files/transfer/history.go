@@ -11,7 +11,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/files/receipts"
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )
@@ -60,11 +60,11 @@ type Made struct {
 // the reading of a file that could only have the checksum except.
 func (h *History) Find(ctx context.Context, into, name string, except task.Sum) *Made {
 	path := filepath.Join(into, name)
-	stamp, err := folder.StampOf(path)
+	stamp, err := syncer.StampOf(path)
 	if h == nil || err != nil {
 		return nil
 	}
-	sumNow := sync.OnceValue(func() task.Sum { return folder.SumOf(ctx, path) })
+	sumNow := sync.OnceValue(func() task.Sum { return syncer.SumOf(ctx, path) })
 	has := func(size int64, sum task.Sum) bool { return size == stamp.Size && sum != except && sum == sumNow() }
 	receipt, isKnown := h.book.Find(path)
 	if isKnown && has(receipt.Size, receipt.Sum) {

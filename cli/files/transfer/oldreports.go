@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/glob"
@@ -22,7 +22,7 @@ func (r *Results) oldReports(j *apitype.JobView, list []apitype.ResultView) []st
 	search := &oldSearch{dir: os.DirFS(r.Into), made: map[string]bool{}}
 	written := map[string]map[int][]string{} // the names of the reports, by stage and shard
 	for _, v := range list {
-		search.made[folder.Fold(v.Name)] = true
+		search.made[syncer.Fold(v.Name)] = true
 		if written[v.Stage] == nil {
 			written[v.Stage] = map[int][]string{}
 		}
@@ -137,7 +137,7 @@ func (s *oldSearch) ofAllTasks(pattern string, shards int, written map[int][]str
 	}
 }
 
-func (s *oldSearch) isMade(name string) bool { return s.made[folder.Fold(name)] }
+func (s *oldSearch) isMade(name string) bool { return s.made[syncer.Fold(name)] }
 
 // find returns the matches of a pattern. After an error, such as too many searched files, it tries only patterns without wildcards.
 func (s *oldSearch) find(pattern string) []string {

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 )
 
 // pathIndex finds the input files of a job by any path that leads to them. After the last add, it is safe for concurrent use.
@@ -28,9 +28,9 @@ type namesakes struct {
 // files named index.html, and as many results.
 const fewNamesakes = 8
 
-func lastPart(path string) string { return folder.Fold(filepath.Base(path)) }
+func lastPart(path string) string { return syncer.Fold(filepath.Base(path)) }
 
-func realPath(path string) string { return folder.Fold(folder.WithoutLinks(path)) }
+func realPath(path string) string { return syncer.Fold(syncer.WithoutLinks(path)) }
 
 func (x *pathIndex) add(name, path string) {
 	if x.byLastPart == nil {
@@ -53,7 +53,7 @@ func (x *pathIndex) namesAt(path string) (names []string) {
 		return nil
 	}
 	for _, f := range all.candidatesFor(path) {
-		if folder.SameFile(path, f.path) {
+		if syncer.SameFile(path, f.path) {
 			names = append(names, f.name)
 		}
 	}

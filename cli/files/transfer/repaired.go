@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lanjobs/cli/files/receipts"
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )
@@ -30,7 +30,7 @@ func (s *Sources) changeSinceRead(ctx context.Context, name string, v apitype.Re
 	if change != receipts.Changed || !isReadAtStart || !s.isReadBy(ctx, name, v) {
 		return change
 	}
-	now, err := folder.StampOf(s.pathOf(name))
+	now, err := syncer.StampOf(s.pathOf(name))
 	if err != nil {
 		return change
 	}

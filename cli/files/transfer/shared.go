@@ -11,7 +11,7 @@ import (
 	"unicode"
 
 	"lanjobs/cli/files/receipts"
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/origin"
@@ -62,9 +62,9 @@ func (s *Sources) hasOwnFiles(stage string) bool {
 
 func (s *Sources) findShared(ctx context.Context, v apitype.ResultView, h *History) *sharedSources {
 	files := s.sharedFiles(h)
-	stamps := map[string]folder.Stamp{}
+	stamps := map[string]syncer.Stamp{}
 	for _, f := range files {
-		stamps[f.Name], _ = folder.StampOf(s.pathOf(f.Name)) // a wrong order only keeps one more file
+		stamps[f.Name], _ = syncer.StampOf(s.pathOf(f.Name)) // a wrong order only keeps one more file
 	}
 	slices.SortFunc(files, func(a, b task.File) int {
 		first, second := stamps[a.Name], stamps[b.Name]

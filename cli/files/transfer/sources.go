@@ -11,7 +11,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/files/receipts"
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/origin"
@@ -25,7 +25,7 @@ type Sources struct {
 	spec *task.Spec
 	into string
 	// byStamp says what the stamp of an input shows about the time since the shard of a result got it.
-	byStamp func(ctx context.Context, name string, now folder.Stamp, v apitype.ResultView) receipts.Change
+	byStamp func(ctx context.Context, name string, now syncer.Stamp, v apitype.ResultView) receipts.Change
 
 	offered *offeredJob // nil unless the job is stored, and its shards read their files when they start
 
@@ -59,7 +59,7 @@ type shardOf struct {
 
 // CheckedSources is for a job of --sync, whose record compares the inputs.
 func CheckedSources(c *command.Call, spec *task.Spec, into string) *Sources {
-	byStamp := func(context.Context, string, folder.Stamp, apitype.ResultView) receipts.Change {
+	byStamp := func(context.Context, string, syncer.Stamp, apitype.ResultView) receipts.Change {
 		return receipts.Unchanged
 	}
 	return &Sources{call: c, spec: spec, into: into, byStamp: byStamp}
@@ -67,13 +67,13 @@ func CheckedSources(c *command.Call, spec *task.Spec, into string) *Sources {
 
 // WatchSources notes how the inputs of a job are now. Call it before Send.
 func WatchSources(c *command.Call, spec *task.Spec, into string) *Sources {
-	before := map[string]folder.Stamp{}
+	before := map[string]syncer.Stamp{}
 	if spec.HasResults() {
 		for _, f := range spec.AllFiles() {
-			before[f.Name], _ = folder.StampOf(PathOf(spec, f.Name)) // Send reports a missing file
+			before[f.Name], _ = syncer.StampOf(PathOf(spec, f.Name)) // Send reports a missing file
 		}
 	}
-	byStamp := func(_ context.Context, name string, now folder.Stamp, _ apitype.ResultView) receipts.Change {
+	byStamp := func(_ context.Context, name string, now syncer.Stamp, _ apitype.ResultView) receipts.Change {
 		switch {
 		case now == before[name]:
 			return receipts.Unchanged
@@ -106,7 +106,7 @@ func SourcesOf(ctx context.Context, c *command.Call, job task.JobID, into string
 	}
 	spec.Dir = into
 	s, isHome := &Sources{call: c, spec: spec, into: into}, IsOfferedFrom(spec, into)
-	s.byStamp = func(ctx context.Context, name string, now folder.Stamp, v apitype.ResultView) receipts.Change {
+	s.byStamp = func(ctx context.Context, name string, now syncer.Stamp, v apitype.ResultView) receipts.Change {
 		f := s.files[name]
 		resized := now.Size != f.Size+int64(len(f.Data))
 		lastTouch := time.Unix(0, cmp.Or(now.Touched, now.Modified))
@@ -226,7 +226,7 @@ func (s *Sources) hasSent(v apitype.ResultView) bool {
 // compare goes by the checksum of an input whose stamp has changed, if the job has one.
 func (s *Sources) compare(ctx context.Context, name string, v apitype.ResultView) receipts.Change {
 	f, path := s.files[name], s.pathOf(name)
-	now, err := folder.StampOf(path)
+	now, err := syncer.StampOf(path)
 	if err != nil {
 		return receipts.Unchanged
 	}
@@ -236,7 +236,7 @@ func (s *Sources) compare(ctx context.Context, name string, v apitype.ResultView
 	switch seen := s.byStamp(ctx, name, now, v); {
 	case seen == receipts.Unchanged || f.Sum == "":
 		return seen
-	case folder.SumOf(ctx, path) == f.Sum:
+	case syncer.SumOf(ctx, path) == f.Sum:
 		return receipts.Unchanged
 	}
 	return receipts.Changed

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/folders/listed"
@@ -49,14 +49,14 @@ func DigestOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 			add("file", file.Name, string(sumOf(file)))
 		}
 	}
-	return folder.Digest(text.String())
+	return syncer.Digest(text.String())
 }
 
 // WorkOf is DigestOf for a comparison of two commands, such as one with --sync and one without. It leaves out how they name their results,
 // and what --files . sends along: the list, earlier results and reports, and the empty file behind a >.
 func WorkOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 	if look, isVideo := recipe.LookOfJob(spec); isVideo {
-		return folder.Digest(look)
+		return syncer.Digest(look)
 	}
 	var patterns []string
 	var commands string
@@ -117,5 +117,5 @@ func RowOf(st *task.StageSpec, item string) string {
 		}
 		slices.Sort(cells)
 	}
-	return folder.Digest(fmt.Sprintf("%q", cells))
+	return syncer.Digest(fmt.Sprintf("%q", cells))
 }

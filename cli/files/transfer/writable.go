@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/exit"
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/spec/glob"
@@ -24,7 +24,7 @@ func CheckWritable(spec *task.Spec, into string) error {
 			}
 			fixed, _, hasVariable := strings.Cut(pattern, "$")
 			dir := filepath.Join(into, glob.Dir(fixed))
-			err := folder.TryWriting(dir)
+			err := syncer.TryWriting(dir)
 			mayGoDeeper := hasVariable || strings.Contains(pattern, "**") || filepath.Join(into, filepath.Dir(pattern)) != dir
 			if err != nil && !(mayGoDeeper && hasSubfolder(dir)) {
 				return &exit.Error{Code: exit.Code(err), Detail: fmt.Sprintf("cannot write the results into %s: %v. Nothing was started.", dir, files.Reason(err)),

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"lanjobs/cli/files/receipts"
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"
@@ -157,7 +157,7 @@ func (r *Results) judge(ctx context.Context, a *arrival, refusal error) (mustKee
 		return false, nil
 	case refusal != nil: // it has appeared during the download
 		return false, refusal
-	case there.IsDir(), there.Size() == a.Size && folder.SumOf(ctx, a.path) == a.Sum: // a folder keeps the file from getting its name
+	case there.IsDir(), there.Size() == a.Size && syncer.SumOf(ctx, a.path) == a.Sum: // a folder keeps the file from getting its name
 		return false, nil
 	}
 	o := occupant{role: a.role, isEmpty: there.Size() == 0, wouldBeEmptied: a.Size == 0}

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/folders/share"
@@ -75,7 +75,7 @@ func (l *Loader) ReadLibrary(given *Operands) (*Library, error) {
 }
 
 func (l *Library) isOutput(dir string) bool {
-	return folder.SameFile(filepath.Join(l.dir, dir), l.Dir())
+	return syncer.SameFile(filepath.Join(l.dir, dir), l.Dir())
 }
 
 func (l *Library) list(c *command.Call) error {
@@ -83,7 +83,7 @@ func (l *Library) list(c *command.Call) error {
 		if l.isOutput(dir) {
 			return true
 		}
-		converted := folder.HasRecord(filepath.Join(l.dir, dir), l.Key()) // two lines would otherwise convert each other's results for ever
+		converted := syncer.HasRecord(filepath.Join(l.dir, dir), l.Key()) // two lines would otherwise convert each other's results for ever
 		if converted {
 			c.Report.LeftOut([]string{dir}, "lanjobs: left out, because it has converted videos: "+task.ShowFile(dir))
 		}
@@ -172,7 +172,7 @@ func (l *Library) Dir() string { return filepath.Join(l.into, l.Output) }
 func (l *Library) Key() string { return recipe.VideoName }
 
 // Work implements series.Collection.
-func (l *Library) Work() string { return folder.Digest(l.Look()) }
+func (l *Library) Work() string { return syncer.Digest(l.Look()) }
 
 // Results implements series.Collection.
 func (l *Library) Results(name string) (paths []string, complete bool) {
@@ -207,7 +207,7 @@ func (l *Library) Divide(names []string) (jobs [][]string) {
 }
 
 // Summary implements series.Collection.
-func (l *Library) Summary(sum folder.Summary, grown int) string {
+func (l *Library) Summary(sum syncer.Summary, grown int) string {
 	doneBefore := sum.Done - (sum.Made - sum.MadeInDoubt)
 	rest := screen.Optional(", %d failed", sum.Failed) + screen.Optional(", %d waiting", sum.Waiting) +
 		screen.Optional(", %d in doubt", sum.Doubtful) + screen.Optional(", %d up to date", doneBefore)

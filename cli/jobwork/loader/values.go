@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/files/transfer"
-	"lanjobs/cli/folder"
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/origin"
@@ -117,7 +117,7 @@ func (l *Loader) checkResults(spec *task.Spec, typed map[string]string) error {
 			if err != nil || p.Type != task.ParamFile || p.Value == "" {
 				continue
 			}
-			if folder.SameFile(target, transfer.PathOf(spec, p.Value)) { // with --force the original would be lost
+			if syncer.SameFile(target, transfer.PathOf(spec, p.Value)) { // with --force the original would be lost
 				return c.Usage("%s is the same file as %s. Give %[1]s another value.", result.Name, p.Name)
 			}
 		}

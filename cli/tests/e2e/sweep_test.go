@@ -49,7 +49,7 @@ func TestProcSweepGuide(t *testing.T) {
 	}
 }
 
-// The laws for rows are tested in package folder. These scripts prove that lines, jobs and their output fit to them.
+// The laws for rows are tested in package syncer. These scripts prove that lines, jobs and their output fit to them.
 func TestProcRows(t *testing.T) {
 	t.Parallel()
 	l := harness.NewLab(t)

@@ -9,7 +9,7 @@ import (
 	"lanjobs/cli/tests/harness"
 )
 
-// The law of --sync is tested in package folder. These scripts prove that lines, jobs and deliveries fit to it.
+// The law of --sync is tested in package syncer. These scripts prove that lines, jobs and deliveries fit to it.
 func TestProcFolders(t *testing.T) {
 	t.Parallel()
 	l := harness.NewLab(t)

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/commands/run/typed"
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 )
 
@@ -25,7 +25,7 @@ type Compared struct {
 }
 
 // compare sets s.Compared. named has the files that all rows read from the folder.
-func (s *Series) compare(ctx context.Context, f *folder.Folder, named []folder.File) {
+func (s *Series) compare(ctx context.Context, f *syncer.Folder, named []syncer.File) {
 	if s.Collection != nil {
 		return
 	}
@@ -34,7 +34,7 @@ func (s *Series) compare(ctx context.Context, f *folder.Folder, named []folder.F
 		return
 	}
 	c := &s.Compared
-	c.Files = task.Map(named, func(file folder.File) string { return file.Name })
+	c.Files = task.Map(named, func(file syncer.File) string { return file.Name })
 	c.Unseen = slices.Concat(s.Rows.namedFolders(), s.Rows.InHome) // each machine has another home
 	sendsFiles := len(s.Rows.Patterns)+len(s.Outline.AllFiles()) > 0
 	c.IsPartial = !sendsFiles || s.Stage().Workdir != ""
@@ -74,7 +74,7 @@ func (s *Series) absoluteNames() []string {
 }
 
 // inputsLikeReports returns the sent files that are not compared because they have the names of reports, although lanjobs has not delivered them.
-func (s *Series) inputsLikeReports(ctx context.Context, f *folder.Folder) (names []string) {
+func (s *Series) inputsLikeReports(ctx context.Context, f *syncer.Folder) (names []string) {
 	for _, file := range s.sharedFiles() {
 		if !s.mayBeReport(file.Name) || s.isExpectedReport(file.Name) {
 			continue
@@ -96,7 +96,7 @@ func (s *Series) sharedFiles() []task.File {
 	return all
 }
 
-// sharedTest returns folder.Line.IsShared.
+// sharedTest returns syncer.Line.IsShared.
 func (s *Series) sharedTest() func(path string) bool {
 	isShared := map[string]bool{}
 	for _, file := range s.sharedFiles() {
@@ -108,12 +108,12 @@ func (s *Series) sharedTest() func(path string) bool {
 // sentInput is a file that all tasks get, as it was when the run began.
 type sentInput struct {
 	name  string
-	stamp folder.Stamp
+	stamp syncer.Stamp
 	sum   task.Sum
 }
 
 // noteSent remembers the sent files that the work of the line depends on.
-func (s *Series) noteSent(ctx context.Context, f *folder.Folder, overwritable map[string]task.Sum) {
+func (s *Series) noteSent(ctx context.Context, f *syncer.Folder, overwritable map[string]task.Sum) {
 	if s.Collection != nil {
 		return
 	}
@@ -125,7 +125,7 @@ func (s *Series) noteSent(ctx context.Context, f *folder.Folder, overwritable ma
 			continue
 		}
 		sum, _ := sumOfSent(ctx, f, file, path) // Line has read it
-		s.sent = append(s.sent, sentInput{file.Name, folder.Stamp{Size: info.Size(), Modified: info.ModTime().UnixNano()}, sum})
+		s.sent = append(s.sent, sentInput{file.Name, syncer.Stamp{Size: info.Size(), Modified: info.ModTime().UnixNano()}, sum})
 	}
 }
 
@@ -136,8 +136,8 @@ func (s *Series) ChangedInputs(ctx context.Context) (names []string) {
 	}
 	for _, file := range s.sent {
 		path := s.PathOf(file.name)
-		now, _ := folder.StampOf(path) // a file that is gone has changed
-		if !now.Same(file.stamp) && folder.SumOf(ctx, path) != file.sum {
+		now, _ := syncer.StampOf(path) // a file that is gone has changed
+		if !now.Same(file.stamp) && syncer.SumOf(ctx, path) != file.sum {
 			names = append(names, task.WithoutParamsDir(file.name))
 		}
 	}

@@ -1,4 +1,4 @@
-// Package series describes a line with --sync to package folder, which decides what runs: the files of the line, the results of each, and
+// Package series describes a line with --sync to package syncer, which decides what runs: the files of the line, the results of each, and
 // the digest of its work. A Gate then tells that package whose results arrive.
 //
 // The rows of --csv and --lines, and a single command, are Rows: rows.go names them, and rowwork.go and named.go find their inputs.

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"sync"
 
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 )
 
 // addOwnFiles tells the items of a line about the files that placeholders in --files send for them.
-func (s *Series) addOwnFiles(ctx context.Context, f *folder.Folder, line *folder.Line) error {
+func (s *Series) addOwnFiles(ctx context.Context, f *syncer.Folder, line *syncer.Line) error {
 	x := newExtras(func(path string) (task.Sum, error) { return s.inputSum(ctx, f, path) })
 	former := newExtras(func(path string) (task.Sum, error) { return f.SharedSum(ctx, path) })
 	filter := s.newInputFilter(ctx, f)
@@ -42,7 +42,7 @@ func (s *Series) addOwnFiles(ctx context.Context, f *folder.Folder, line *folder
 	return nil
 }
 
-// extras computes folder.Item.Extra, a digest of the contents of an item's other files. It leaves out their names, which change when the
+// extras computes syncer.Item.Extra, a digest of the contents of an item's other files. It leaves out their names, which change when the
 // sources move. Records store it in one of two forms:
 //
 //   - The plain form is the digest of all their checksums, in the order of their names.
@@ -52,27 +52,27 @@ type extras struct {
 	readSum func(path string) (task.Sum, error)
 	sums    map[string]task.Sum // of the files in long lists, by their paths
 	// The keys of these maps are the first files of long lists.
-	plain  map[*folder.File]string
-	chains map[*folder.File]*chain
+	plain  map[*syncer.File]string
+	chains map[*syncer.File]*chain
 }
 
 // chainedMark begins the chained form. No digest has this letter.
 const chainedMark = "x"
 
 func newExtras(readSum func(path string) (task.Sum, error)) *extras {
-	return &extras{readSum: readSum, sums: map[string]task.Sum{}, plain: map[*folder.File]string{}, chains: map[*folder.File]*chain{}}
+	return &extras{readSum: readSum, sums: map[string]task.Sum{}, plain: map[*syncer.File]string{}, chains: map[*syncer.File]*chain{}}
 }
 
-func isLong(files []folder.File) bool { return len(files) >= longList }
+func isLong(files []syncer.File) bool { return len(files) >= longList }
 
 // placeOf returns the index of an item in a sorted list, and whether the list has it.
-func placeOf(item *folder.Item, files []folder.File) (int, bool) {
-	byName := func(file folder.File, name string) int { return strings.Compare(file.Name, name) }
+func placeOf(item *syncer.Item, files []syncer.File) (int, bool) {
+	byName := func(file syncer.File, name string) int { return strings.Compare(file.Name, name) }
 	return slices.BinarySearchFunc(files, item.Name, byName)
 }
 
 // describe sets the Extra of an item that gets some lists of files.
-func (x *extras) describe(item *folder.Item, lists [][]folder.File) (err error) {
+func (x *extras) describe(item *syncer.Item, lists [][]syncer.File) (err error) {
 	if !slices.ContainsFunc(lists, isLong) {
 		item.Extra, err = x.plainForm(item.Path, joinSent(lists))
 		return err
@@ -96,10 +96,10 @@ func (x *extras) describe(item *folder.Item, lists [][]folder.File) (err error) 
 }
 
 // acceptUnfiltered lets an item also have the Extra of some lists with the line's own files in them, which versions up to 0.9.0 have stored.
-func (x *extras) acceptUnfiltered(item *folder.Item, lists [][]folder.File) {
+func (x *extras) acceptUnfiltered(item *syncer.Item, lists [][]syncer.File) {
 	filtered := *item
-	unfiltered := sync.OnceValues(func() (folder.Item, error) {
-		former := folder.Item{Name: filtered.Name, Path: filtered.Path}
+	unfiltered := sync.OnceValues(func() (syncer.Item, error) {
+		former := syncer.Item{Name: filtered.Name, Path: filtered.Path}
 		err := x.describe(&former, lists)
 		return former, err
 	})
@@ -113,7 +113,7 @@ func (x *extras) acceptUnfiltered(item *folder.Item, lists [][]folder.File) {
 }
 
 // plainForm returns the plain form for all files but the one at a path.
-func (x *extras) plainForm(except string, files []folder.File) (string, error) {
+func (x *extras) plainForm(except string, files []syncer.File) (string, error) {
 	sumOf := x.readSum
 	if isLong(files) {
 		sumOf = x.keptSum
@@ -132,11 +132,11 @@ func (x *extras) plainForm(except string, files []folder.File) (string, error) {
 	if len(sums) == 0 {
 		return "", nil
 	}
-	return folder.Digest(fmt.Sprint(sums)), nil
+	return syncer.Digest(fmt.Sprint(sums)), nil
 }
 
 // sharedPlainForm is plainForm for a long list that has none of its items.
-func (x *extras) sharedPlainForm(item string, files []folder.File) (extra string, err error) {
+func (x *extras) sharedPlainForm(item string, files []syncer.File) (extra string, err error) {
 	extra = x.plain[&files[0]]
 	if extra == "" {
 		extra, err = x.plainForm(item, files)
@@ -157,9 +157,9 @@ func (x *extras) keptSum(path string) (sum task.Sum, err error) {
 
 // chainedForm returns a digest of the digests of the lists. They are in the order of their files' names, so the order of the patterns does
 // not matter, but two lists cannot swap their contents unnoticed.
-func (x *extras) chainedForm(item *folder.Item, lists [][]folder.File) (string, error) {
+func (x *extras) chainedForm(item *syncer.Item, lists [][]syncer.File) (string, error) {
 	lists = slices.Clone(lists)
-	slices.SortStableFunc(lists, func(a, b []folder.File) int { return strings.Compare(firstOther(item, a), firstOther(item, b)) })
+	slices.SortStableFunc(lists, func(a, b []syncer.File) int { return strings.Compare(firstOther(item, a), firstOther(item, b)) })
 	digests := make([]string, len(lists))
 	for i, files := range lists {
 		var err error
@@ -168,11 +168,11 @@ func (x *extras) chainedForm(item *folder.Item, lists [][]folder.File) (string, 
 			return "", err
 		}
 	}
-	return chainedMark + folder.Digest(strings.Join(digests, " ")), nil
+	return chainedMark + syncer.Digest(strings.Join(digests, " ")), nil
 }
 
 // firstOther returns the name of the first file of a list that is not the item, or "".
-func firstOther(item *folder.Item, files []folder.File) string {
+func firstOther(item *syncer.Item, files []syncer.File) string {
 	for _, file := range files {
 		if file.Name != item.Name {
 			return file.Name
@@ -183,7 +183,7 @@ func firstOther(item *folder.Item, files []folder.File) string {
 
 // digestWithout returns a digest of a list without an item. For a long list, it joins the tallies of the files before the item and of those
 // after it, which the other items mostly share. It does not depend on the place of the item, which changes when the item is renamed.
-func (x *extras) digestWithout(item *folder.Item, files []folder.File) (string, error) {
+func (x *extras) digestWithout(item *syncer.Item, files []syncer.File) (string, error) {
 	if !isLong(files) {
 		return x.plainForm(item.Path, files)
 	}
@@ -212,7 +212,7 @@ func (x *extras) digestWithout(item *folder.Item, files []folder.File) (string, 
 type tally [sha256.Size]byte
 
 // tallyOf returns the tally of one file.
-func (x *extras) tallyOf(file folder.File, place int) (tally, error) {
+func (x *extras) tallyOf(file syncer.File, place int) (tally, error) {
 	sum, err := x.keptSum(file.Path)
 	return sha256.Sum256(fmt.Appendf(nil, "%d %s", place, sum)), err
 }

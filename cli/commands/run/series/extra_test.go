@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest"
 )
@@ -15,11 +15,11 @@ import (
 // contents has the checksums of some files by their paths. A file without one cannot be read.
 type contents map[string]task.Sum
 
-func (c contents) add(dir string, count int) (files []folder.File) {
+func (c contents) add(dir string, count int) (files []syncer.File) {
 	for i := range count {
 		name := fmt.Sprintf("%s/%05d", dir, i)
 		c[name] = task.Sum("sum of " + name)
-		files = append(files, folder.File{Name: name, Path: name})
+		files = append(files, syncer.File{Name: name, Path: name})
 	}
 	return files
 }
@@ -32,10 +32,10 @@ func (c contents) sumOf(path string) (task.Sum, error) {
 }
 
 // describeAll returns an item for each source. All get the same lists.
-func (c contents) describeAll(sources []folder.File, lists ...[]folder.File) []folder.Item {
+func (c contents) describeAll(sources []syncer.File, lists ...[]syncer.File) []syncer.Item {
 	x := newExtras(c.sumOf)
-	return task.Map(sources, func(source folder.File) folder.Item {
-		item := folder.Item{Name: source.Name, Path: source.Path}
+	return task.Map(sources, func(source syncer.File) syncer.Item {
+		item := syncer.Item{Name: source.Name, Path: source.Path}
 		if err := x.describe(&item, lists); err != nil {
 			item.Lack = err.Error()
 		}
@@ -46,7 +46,7 @@ func (c contents) describeAll(sources []folder.File, lists ...[]folder.File) []f
 func TestExtraChangesWithEachOtherFileAndNotWithTheSource(t *testing.T) {
 	c := contents{}
 	sources, long, short := c.add("in", longList), c.add("long", longList), c.add("short", 2)
-	for name, lists := range map[string][][]folder.File{
+	for name, lists := range map[string][][]syncer.File{
 		"its own folder": {sources},
 		"another folder": {long},
 		"both":           {sources, long},
@@ -57,7 +57,7 @@ func TestExtraChangesWithEachOtherFileAndNotWithTheSource(t *testing.T) {
 		for path := range c {
 			edited, unreadable := maps.Clone(c), maps.Clone(c)
 			edited[path], unreadable[path] = "edited", ""
-			isSent := slices.Contains(slices.Concat(lists...), folder.File{Name: path, Path: path})
+			isSent := slices.Contains(slices.Concat(lists...), syncer.File{Name: path, Path: path})
 			lacking := unreadable.describeAll(sources, lists...)
 			for i, item := range edited.describeAll(sources, lists...) {
 				depends := isSent && path != item.Path
@@ -100,8 +100,8 @@ func TestExtraStaysWhenItsSourceIsRenamedInItsFolder(t *testing.T) {
 	c := contents{}
 	others, short := c.add("in", longList), c.add("in/m", 1)
 	extraAs := func(name string) string {
-		source := []folder.File{{Name: name, Path: name}}
-		return c.describeAll(source, joinSent([][]folder.File{source, others}), short)[0].Extra
+		source := []syncer.File{{Name: name, Path: name}}
+		return c.describeAll(source, joinSent([][]syncer.File{source, others}), short)[0].Extra
 	}
 	for _, name := range []string{"in/00007b", "in/z"} {
 		if extraAs(name) != extraAs("in/0") {
@@ -117,7 +117,7 @@ func TestThePlainExtraOfEarlierReleasesStillCounts(t *testing.T) {
 	for _, file := range slices.Concat(short, sources[1:]) {
 		others = append(others, c[file.Path])
 	}
-	stored := folder.Digest(fmt.Sprint(others))
+	stored := syncer.Digest(fmt.Sprint(others))
 	if !c.describeAll(sources, sources, short)[0].WasExtra(stored) {
 		t.Error("unchanged files count as changed")
 	}
@@ -145,9 +145,9 @@ func TestExtraThatHadTheLinesOwnFilesStillCounts(t *testing.T) {
 		c := contents{}
 		all := c.add("in", count)
 		stored := c.describeAll(all[:1], all)[0].Extra
-		now := func() folder.Item {
+		now := func() syncer.Item {
 			item := c.describeAll(all[:1], all[:count-1])[0]
-			newExtras(c.sumOf).acceptUnfiltered(&item, [][]folder.File{all})
+			newExtras(c.sumOf).acceptUnfiltered(&item, [][]syncer.File{all})
 			return item
 		}
 		if item := now(); item.Extra == stored || !item.HasExtra(stored) {

@@ -13,8 +13,8 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/files/transfer"
-	"lanjobs/cli/folder"
 	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
@@ -23,9 +23,9 @@ import (
 	"lanjobs/task/runner/files"
 )
 
-// Gate implements transfer.Gate. It tells a folder.Delivery whose results arrive.
+// Gate implements transfer.Gate. It tells a syncer.Delivery whose results arrive.
 type Gate struct {
-	delivery   *folder.Delivery
+	delivery   *syncer.Delivery
 	spec       *task.Spec
 	series     *Series
 	sent       map[string]task.File // the files that all shards get, by path
@@ -36,7 +36,7 @@ type Gate struct {
 }
 
 // NewGate returns the gate for a job of a series.
-func NewGate(d *folder.Delivery, spec *task.Spec, s *Series) *Gate {
+func NewGate(d *syncer.Delivery, spec *task.Spec, s *Series) *Gate {
 	g := &Gate{delivery: d, spec: spec, series: s, sent: map[string]task.File{}, hasResults: map[string]bool{}}
 	for _, f := range slices.Concat(spec.Files, spec.Stages[len(spec.Stages)-1].Files) {
 		g.sent[s.PathOf(f.Name)] = f
@@ -65,7 +65,7 @@ func (g *Gate) isOwnFile(ctx context.Context, v apitype.ResultView) bool {
 	if !isOwn || isItem || file.Size != v.Size || g.delivery.HasMade(g.ItemOf(v.Stage, v.Shard), g.result(v)) {
 		return false
 	}
-	return file.Sum == v.Sum || folder.SumOf(ctx, g.series.PathOf(file.Name)) == v.Sum
+	return file.Sum == v.Sum || syncer.SumOf(ctx, g.series.PathOf(file.Name)) == v.Sum
 }
 
 // ownFileAt returns the file that only the shard of a result has got under the name of that result, if a placeholder sends it any.
@@ -122,9 +122,9 @@ func (g *Gate) NameOf(result string) string {
 	return g.series.Collection.ResultName(g.spec, result)
 }
 
-func (g *Gate) result(v apitype.ResultView) folder.Result {
+func (g *Gate) result(v apitype.ResultView) syncer.Result {
 	path := filepath.Join(g.series.Into, g.NameOf(v.Name))
-	return folder.Result{Path: path, Size: v.Size, Sum: v.Sum, IsInput: g.series.namedInputs[path]}
+	return syncer.Result{Path: path, Size: v.Size, Sum: v.Sum, IsInput: g.series.namedInputs[path]}
 }
 
 // isUntouched reports whether a result is a file that a placeholder has swept up, with the content and date that it has here.
@@ -134,7 +134,7 @@ func (g *Gate) isUntouched(item string, v apitype.ResultView) bool {
 	if !wasSent || result.IsInput || v.Name == item {
 		return false
 	}
-	here, err := folder.StampOf(result.Path)
+	here, err := syncer.StampOf(result.Path)
 	return err == nil && here.Modified == v.Modified && g.delivery.HasMade(item, result)
 }
 
@@ -144,12 +144,12 @@ func (g *Gate) Choose(ctx context.Context, results []apitype.ResultView) ([]apit
 		return !v.IsResult() || !g.delivery.Awaits(g.ItemOf(v.Stage, v.Shard)) || g.isInput(ctx, v)
 	}
 	results = slices.DeleteFunc(results, unwanted)
-	byItem := map[string][]folder.Result{}
+	byItem := map[string][]syncer.Result{}
 	for i, v := range results {
 		item := g.ItemOf(v.Stage, v.Shard)
 		g.noteStopped(v)
 		if g.series.Collection != nil { // on a full disk, a task gets a link to its file, without the date
-			source, _ := folder.StampOf(g.series.PathOf(item))
+			source, _ := syncer.StampOf(g.series.PathOf(item))
 			results[i].Modified = source.Modified
 		}
 		result := g.result(v)
@@ -164,10 +164,10 @@ func (g *Gate) Choose(ctx context.Context, results []apitype.ResultView) ([]apit
 // Admit implements transfer.Gate.
 func (g *Gate) Admit(ctx context.Context, v apitype.ResultView) (mustKeep bool, err error) {
 	admission := g.delivery.Admit(ctx, g.ItemOf(v.Stage, v.Shard), g.result(v))
-	if admission == folder.Unwanted {
+	if admission == syncer.Unwanted {
 		return false, transfer.ErrUnwanted
 	}
-	return admission == folder.KeepFirst, nil
+	return admission == syncer.KeepFirst, nil
 }
 
 // MoveAside implements transfer.Gate.
@@ -204,7 +204,7 @@ func (g *Gate) Keep(ctx context.Context, shard *follow.Ended) error {
 	if err != nil {
 		return err
 	}
-	out := folder.Printed{Facts: facts, Stdout: shard.Stdout, Stderr: shard.Stderr, Partial: shard.Incomplete != ""}
+	out := syncer.Printed{Facts: facts, Stdout: shard.Stdout, Stderr: shard.Stderr, Partial: shard.Incomplete != ""}
 	out.IsAll = shard.State == task.ShardSucceeded.String() && !g.spec.HasResults()
 	return g.delivery.Answered(ctx, shard.Shard, out)
 }
@@ -218,7 +218,7 @@ func (g *Gate) EndShards(ctx context.Context, c *command.Call, j *apitype.JobVie
 	if err != nil {
 		return err
 	}
-	empty := map[string][]folder.Result{}
+	empty := map[string][]syncer.Result{}
 	var untried []string
 	_, err = client.Pages(ctx, c.API, apitype.ListShards.At(j.ID), func(v apitype.ShardView) bool {
 		item := g.ItemOf(v.Stage, v.Shard)

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task/spec/glob"
 )
 
@@ -15,7 +15,7 @@ import (
 const openPart = `\$\{[^}]*\}|\*\*/|[*?]|\[[^]]*\]|\{[^}]*\}`
 
 // addKinds sets KindOf and Redirected. Results are of one kind if the same patterns match them. Behind a wildcard, they also need the same extension.
-func (s *Series) addKinds(line *folder.Line) {
+func (s *Series) addKinds(line *syncer.Line) {
 	patterns, _ := s.ownPatterns(s.Files)
 	line.KindOf = kindsIn(s.Into, patterns)
 	script := s.Stage().Run + strings.Join(s.Stage().Command, " ")

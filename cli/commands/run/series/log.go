@@ -6,8 +6,8 @@ import (
 	"os"
 	"slices"
 
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/files/transfer"
-	"lanjobs/cli/folder"
 	"lanjobs/task"
 )
 
@@ -37,7 +37,7 @@ func (s Streams) isLog(path string) bool {
 }
 
 // lineWork is Work for the outline. Versions up to 0.9.0 have recorded the content of the log, which holds until the log changes.
-func (s *Series) lineWork(ctx context.Context, f *folder.Folder) (string, error) {
+func (s *Series) lineWork(ctx context.Context, f *syncer.Folder) (string, error) {
 	s.countsLog = false
 	work, err := s.Work(ctx, f, s.Outline)
 	if err != nil || !s.Streams.haveLog() || f.HasWork(work) {
@@ -76,7 +76,7 @@ func (s *Series) withEmptyLog(spec *task.Spec) *task.Spec {
 }
 
 // inputSum returns the checksum with which a file counts for an item.
-func (s *Series) inputSum(ctx context.Context, f *folder.Folder, path string) (task.Sum, error) {
+func (s *Series) inputSum(ctx context.Context, f *syncer.Folder, path string) (task.Sum, error) {
 	if s.Streams.isLog(path) {
 		return transfer.SumInSpec(task.File{}), nil
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
 )
@@ -66,12 +66,12 @@ func (r *Rows) isSurelyAbsent(name string) bool {
 		if list, err := os.ReadDir(r.Folder); err == nil {
 			r.named.inFolder = map[string]bool{"": true, ".": true, "..": true}
 			for _, file := range list {
-				r.named.inFolder[folder.Fold(file.Name())] = true
+				r.named.inFolder[syncer.Fold(file.Name())] = true
 			}
 		}
 	}
 	top, _, _ := strings.Cut(filepath.ToSlash(name), "/")
-	return r.named.inFolder != nil && !filepath.IsAbs(name) && !r.named.inFolder[folder.Fold(top)]
+	return r.named.inFolder != nil && !filepath.IsAbs(name) && !r.named.inFolder[syncer.Fold(top)]
 }
 
 // lookAnew forgets what the folder had. Call it before each pass over the rows.
@@ -81,12 +81,12 @@ func (r *Rows) lookAnew() {
 
 // wordFiles are the files that one word stands for, also as a pattern of a shell. Those that the line writes are not among them.
 type wordFiles struct {
-	found  []folder.File // the file of that very name, and then the matches
-	sorted []folder.File
+	found  []syncer.File // the file of that very name, and then the matches
+	sorted []syncer.File
 }
 
 // lookUp returns the files of those words that stand for some. The caller must not change the lists.
-func (r *Rows) lookUp(f *folder.Folder, words []string) (all []wordFiles) {
+func (r *Rows) lookUp(f *syncer.Folder, words []string) (all []wordFiles) {
 	for _, word := range words {
 		if w := r.filesOf(f, word); len(w.found) > 0 {
 			all = append(all, w)
@@ -95,7 +95,7 @@ func (r *Rows) lookUp(f *folder.Folder, words []string) (all []wordFiles) {
 	return all
 }
 
-func (r *Rows) filesOf(f *folder.Folder, word string) wordFiles {
+func (r *Rows) filesOf(f *syncer.Folder, word string) wordFiles {
 	w, isKnown := r.named.long[word]
 	if isKnown || !isPattern(word) && r.isSurelyAbsent(word) || r.pathOf(word) == "" {
 		return w
@@ -108,7 +108,7 @@ func (r *Rows) filesOf(f *folder.Folder, word string) wordFiles {
 		names = append(names, r.matches(word)...)
 	}
 	for _, name := range names {
-		file := folder.File{Name: name, Path: r.pathOf(name)}
+		file := syncer.File{Name: name, Path: r.pathOf(name)}
 		matchesItself := len(w.found) > 0 && w.found[0].Path == file.Path
 		if !matchesItself && r.isInput(f, file.Path) {
 			w.found = append(w.found, file)
@@ -125,10 +125,10 @@ func (r *Rows) filesOf(f *folder.Folder, word string) wordFiles {
 }
 
 // joinNamed makes one list of the files of so many words. It drops a file only if that repeats one of the last few. Records depend on that.
-func joinNamed(all []wordFiles, words int) (files []folder.File) {
+func joinNamed(all []wordFiles, words int) (files []syncer.File) {
 	for _, w := range all {
 		for _, file := range w.found {
-			isListed := slices.ContainsFunc(files[max(len(files)-words, 0):], func(last folder.File) bool { return last.Path == file.Path })
+			isListed := slices.ContainsFunc(files[max(len(files)-words, 0):], func(last syncer.File) bool { return last.Path == file.Path })
 			if !isListed {
 				files = append(files, file)
 			}
@@ -139,7 +139,7 @@ func joinNamed(all []wordFiles, words int) (files []folder.File) {
 }
 
 // isInput reports whether a path leads to a file that the line does not write.
-func (r *Rows) isInput(f *folder.Folder, path string) bool {
+func (r *Rows) isInput(f *syncer.Folder, path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular() && !r.takesOutput(info) && !f.IsWritten(path)
 }
@@ -165,7 +165,7 @@ func (r *Rows) matches(pattern string) []string {
 }
 
 // BeforeJob tells a folder which files the command may write in a job for some items.
-func (s *Series) BeforeJob(f *folder.Folder, items []string) {
+func (s *Series) BeforeJob(f *syncer.Folder, items []string) {
 	r := s.Rows
 	if r == nil {
 		return

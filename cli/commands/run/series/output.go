@@ -3,7 +3,7 @@ package series
 import (
 	"context"
 
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 )
 
@@ -15,11 +15,11 @@ type outFile struct {
 
 // NoteOutput tells the record how later runs of this command know its output. table is the checksum of what it has printed with -o, or "".
 // A log gets further lines after this call, so it is known by its name.
-func (s *Series) NoteOutput(ctx context.Context, f *folder.Folder, table task.Sum) error {
+func (s *Series) NoteOutput(ctx context.Context, f *syncer.Folder, table task.Sum) error {
 	r := s.Rows
 	for _, file := range r.outFiles {
 		if !file.isLog {
-			f.NoteOutput(r.command, folder.Output{Name: file.name, Sum: folder.SumOf(ctx, s.PathOf(file.name))})
+			f.NoteOutput(r.command, syncer.Output{Name: file.name, Sum: syncer.SumOf(ctx, s.PathOf(file.name))})
 		}
 	}
 	return f.NotePrinted(r.command, table)

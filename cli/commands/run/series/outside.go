@@ -6,13 +6,13 @@ import (
 	"sync"
 
 	"lanjobs/cli/files/receipts"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/files/transfer"
-	"lanjobs/cli/folder"
 	"lanjobs/task"
 )
 
-// madeOutside returns folder.Line.MadeOutside.
-func (s *Series) madeOutside(ctx context.Context, f *folder.Folder) func(context.Context, folder.Item, string, task.Sum) *folder.Outside {
+// madeOutside returns syncer.Line.MadeOutside.
+func (s *Series) madeOutside(ctx context.Context, f *syncer.Folder) func(context.Context, syncer.Item, string, task.Sum) *syncer.Outside {
 	work := sync.OnceValue(func() string {
 		if s.Collection != nil {
 			return s.Collection.Work()
@@ -21,7 +21,7 @@ func (s *Series) madeOutside(ctx context.Context, f *folder.Folder) func(context
 		return work
 	})
 	sourcesOf := s.sourceFinder()
-	return func(ctx context.Context, item folder.Item, path string, except task.Sum) *folder.Outside {
+	return func(ctx context.Context, item syncer.Item, path string, except task.Sum) *syncer.Outside {
 		name, err := filepath.Rel(s.Into, path)
 		isTuned := s.Collection != nil && except != "" // whoever converts one video of a library again means that as an edit
 		if err != nil || isTuned {
@@ -33,15 +33,15 @@ func (s *Series) madeOutside(ctx context.Context, f *folder.Folder) func(context
 		}
 		isOtherRow := item.Row != nil && made.Row != "" && made.Row != transfer.RowOf(s.Stage(), item.Row.Text)
 		isOutdated := made.Work != work() || isOtherRow || made.ChangeOf(ctx, sourcesOf(item)) == receipts.Changed
-		return &folder.Outside{Sum: made.Sum, IsOutdated: isOutdated, IsInDoubt: made.IsInDoubt}
+		return &syncer.Outside{Sum: made.Sum, IsOutdated: isOutdated, IsInDoubt: made.IsInDoubt}
 	}
 }
 
 // sourceFinder returns a function that gives all results of an item the same sources, so that those are looked at once.
-func (s *Series) sourceFinder() func(folder.Item) *transfer.SourceFiles {
+func (s *Series) sourceFinder() func(syncer.Item) *transfer.SourceFiles {
 	var mu sync.Mutex
 	byItem := map[string]*transfer.SourceFiles{}
-	return func(item folder.Item) *transfer.SourceFiles {
+	return func(item syncer.Item) *transfer.SourceFiles {
 		mu.Lock()
 		defer mu.Unlock()
 		if byItem[item.Name] == nil {
@@ -52,7 +52,7 @@ func (s *Series) sourceFinder() func(folder.Item) *transfer.SourceFiles {
 }
 
 // sentPathsOf returns the paths of the files that a job sends for an item, and of those of its parameters.
-func (s *Series) sentPathsOf(item folder.Item) []string {
+func (s *Series) sentPathsOf(item syncer.Item) []string {
 	paths := task.Map(transfer.CommonSources(s.Outline), s.PathOf)
 	if item.Row == nil {
 		paths = append(paths, item.Path)

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sync"
 
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/files/transfer"
-	"lanjobs/cli/folder"
 	"lanjobs/task"
 )
 
@@ -18,20 +18,20 @@ import (
 // that very file.
 type inputFilter struct {
 	series   *Series
-	isOwn    func(folder.File) bool
-	isResult func(folder.File) bool
-	long     map[*folder.File][]folder.File // the results for long lists, by their first files
+	isOwn    func(syncer.File) bool
+	isResult func(syncer.File) bool
+	long     map[*syncer.File][]syncer.File // the results for long lists, by their first files
 }
 
-func (s *Series) newInputFilter(ctx context.Context, f *folder.Folder) *inputFilter {
+func (s *Series) newInputFilter(ctx context.Context, f *syncer.Folder) *inputFilter {
 	named := sync.OnceValue(s.namedResults)
-	isResult := func(file folder.File) bool {
+	isResult := func(file syncer.File) bool {
 		if !s.mayBeResult(task.File{Name: file.Name}) {
 			return false
 		}
 		return f.Made(file.Path) || s.Rows == nil && named()[file.Path] // a row is refused if its result would replace a file of the user's
 	}
-	isReport := func(file folder.File) bool {
+	isReport := func(file syncer.File) bool {
 		if !s.mayBeReport(file.Name) {
 			return false
 		}
@@ -41,12 +41,12 @@ func (s *Series) newInputFilter(ctx context.Context, f *folder.Folder) *inputFil
 		sum, _ := f.SharedSum(ctx, file.Path) // the plan reports an input that cannot be read
 		return s.History.HasReceipt(file.Path, sum)
 	}
-	isOwn := func(file folder.File) bool { return isRecord(file.Name) || isResult(file) || isReport(file) }
-	return &inputFilter{series: s, isOwn: isOwn, isResult: isResult, long: map[*folder.File][]folder.File{}}
+	isOwn := func(file syncer.File) bool { return isRecord(file.Name) || isResult(file) || isReport(file) }
+	return &inputFilter{series: s, isOwn: isOwn, isResult: isResult, long: map[*syncer.File][]syncer.File{}}
 }
 
 // inputsAmong returns the lists without the line's own files, and whether they had any.
-func (x *inputFilter) inputsAmong(lists [][]folder.File) (inputs [][]folder.File, hadOwn bool) {
+func (x *inputFilter) inputsAmong(lists [][]syncer.File) (inputs [][]syncer.File, hadOwn bool) {
 	for _, files := range lists {
 		rest := x.inputsOf(files)
 		hadOwn = hadOwn || len(rest) < len(files)
@@ -57,7 +57,7 @@ func (x *inputFilter) inputsAmong(lists [][]folder.File) (inputs [][]folder.File
 	return inputs, hadOwn
 }
 
-func (x *inputFilter) inputsOf(files []folder.File) []folder.File {
+func (x *inputFilter) inputsOf(files []syncer.File) []syncer.File {
 	if len(files) == 1 {
 		x.series.noteNamedInput(files[0])
 		return files
@@ -74,7 +74,7 @@ func (x *inputFilter) inputsOf(files []folder.File) []folder.File {
 }
 
 // noteNamedInput remembers an input that a result may replace.
-func (s *Series) noteNamedInput(file folder.File) {
+func (s *Series) noteNamedInput(file syncer.File) {
 	if !s.mayBeResult(task.File{Name: file.Name}) {
 		return
 	}

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/system/sysclock"
 )
@@ -46,7 +46,7 @@ func (w *sweep) outdatesMain(name string) bool {
 }
 
 func (w *sweep) workOfMain() string {
-	f, err := folder.Open(w.t.Context(), folder.Config{Dir: w.dir, DryRun: true, Clock: sysclock.New(), Say: w.t.Logf})
+	f, err := syncer.Open(w.t.Context(), syncer.Config{Dir: w.dir, DryRun: true, Clock: sysclock.New(), Say: w.t.Logf})
 	w.must(err)
 	defer f.Close()
 	log, err := os.Stat(filepath.Join(w.dir, "log"))

@@ -11,7 +11,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/typed"
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 )
 
@@ -27,7 +27,7 @@ type Rows struct {
 	ids      []string          // of Series.Files
 	byID     map[string]string // the rows; nil until it is needed
 	named    namedFiles
-	command  string // see folder.Inputs
+	command  string // see syncer.Inputs
 	outFiles []outFile
 }
 
@@ -78,7 +78,7 @@ func newDigester(columns []string) digester {
 // of returns the digest of a row. Records store it.
 func (d digester) of(row string) string {
 	if len(d.columns) == 0 {
-		return folder.Digest("\x00" + row)
+		return syncer.Digest("\x00" + row)
 	}
 	var text strings.Builder
 	text.Grow(2 * len(row))
@@ -91,7 +91,7 @@ func (d digester) of(row string) string {
 		}
 		text.WriteByte(0)
 	}
-	return folder.Digest(text.String())
+	return syncer.Digest(text.String())
 }
 
 // IDsOf returns the id of each row: its digest, and for each repetition also a number.
@@ -107,7 +107,7 @@ func IDsOf(columns, rows []string) []string {
 	})
 }
 
-// itemOf returns what a job has for an item of package folder.
+// itemOf returns what a job has for an item of package syncer.
 func (s *Series) itemOf(name string) string {
 	r := s.Rows
 	if r == nil {
@@ -122,11 +122,11 @@ func (s *Series) itemOf(name string) string {
 	return r.byID[name]
 }
 
-// ItemsOf returns the items of the job for some items of package folder.
+// ItemsOf returns the items of the job for some items of package syncer.
 func (s *Series) ItemsOf(names []string) []string { return task.Map(names, s.itemOf) }
 
 // IsAwaited reports whether an earlier job has the items that a delivery awaits.
-func (s *Series) IsAwaited(job *task.Spec, d *folder.Delivery) bool {
+func (s *Series) IsAwaited(job *task.Spec, d *syncer.Delivery) bool {
 	if s.Rows == nil {
 		return slices.ContainsFunc(job.Stages, func(st task.StageSpec) bool { return slices.ContainsFunc(st.Items, d.Awaits) })
 	}
@@ -145,14 +145,14 @@ func (s *Series) IsAwaited(job *task.Spec, d *folder.Delivery) bool {
 	return found
 }
 
-// rowItems returns folder.Line.Items for rows.
-func (s *Series) rowItems(ctx context.Context, f *folder.Folder) []folder.Item {
+// rowItems returns syncer.Line.Items for rows.
+func (s *Series) rowItems(ctx context.Context, f *syncer.Folder) []syncer.Item {
 	r := s.Rows
 	r.ids = IDsOf(r.Columns, s.Files)
-	rows, items := make([]folder.Row, len(s.Files)), make([]folder.Item, len(s.Files))
+	rows, items := make([]syncer.Row, len(s.Files)), make([]syncer.Item, len(s.Files))
 	filter := s.newInputFilter(ctx, f)
 	for i, text := range s.Files {
-		rows[i] = folder.Row{Text: text, IsCommand: s.IsSingle()}
+		rows[i] = syncer.Row{Text: text, IsCommand: s.IsSingle()}
 		items[i] = f.RowItem(r.ids[i], &rows[i])
 		sent, err := s.ownLists(text)
 		if err != nil {
@@ -166,7 +166,7 @@ func (s *Series) rowItems(ctx context.Context, f *folder.Folder) []folder.Item {
 }
 
 // addFiles gives a row the files that are sent for it, and those that its words name.
-func (s *Series) addFiles(f *folder.Folder, row *folder.Row, sent [][]folder.File) {
+func (s *Series) addFiles(f *syncer.Folder, row *syncer.Row, sent [][]syncer.File) {
 	r := s.Rows
 	words := r.ownNames(s.Stage(), row.Text)
 	named := r.lookUp(f, words)
@@ -177,19 +177,19 @@ func (s *Series) addFiles(f *folder.Folder, row *folder.Row, sent [][]folder.Fil
 	case len(sent) == 0 && len(named) == 1:
 		row.Files = named[0].sorted
 	default:
-		join := func() []folder.File { return slices.Concat(joinSent(sent), joinNamed(named, len(words))) }
-		lists := slices.Concat(sent, task.Map(named, func(w wordFiles) []folder.File { return w.sorted }))
-		if slices.ContainsFunc(lists, func(files []folder.File) bool { return len(files) >= longList }) {
-			row.Parts = &folder.Parts{Lists: lists, Join: join}
+		join := func() []syncer.File { return slices.Concat(joinSent(sent), joinNamed(named, len(words))) }
+		lists := slices.Concat(sent, task.Map(named, func(w wordFiles) []syncer.File { return w.sorted }))
+		if slices.ContainsFunc(lists, func(files []syncer.File) bool { return len(files) >= longList }) {
+			row.Parts = &syncer.Parts{Lists: lists, Join: join}
 		} else {
 			row.Files = join()
 		}
 	}
 }
 
-func byName(a, b folder.File) int { return strings.Compare(a.Name, b.Name) }
+func byName(a, b syncer.File) int { return strings.Compare(a.Name, b.Name) }
 
-func joinSent(lists [][]folder.File) []folder.File {
+func joinSent(lists [][]syncer.File) []syncer.File {
 	if len(lists) == 1 {
 		return lists[0]
 	}
@@ -202,7 +202,7 @@ func joinSent(lists [][]folder.File) []folder.File {
 const longList = 16
 
 // ownLists returns the files that each placeholder in --files sends for an item, if it sends any. The caller must not change the lists.
-func (s *Series) ownLists(item string) (lists [][]folder.File, err error) {
+func (s *Series) ownLists(item string) (lists [][]syncer.File, err error) {
 	if s.OwnFiles == nil {
 		return nil, nil
 	}
@@ -218,13 +218,13 @@ func (s *Series) ownLists(item string) (lists [][]folder.File, err error) {
 	return lists, nil
 }
 
-func (s *Series) filesOf(names []string) []folder.File {
+func (s *Series) filesOf(names []string) []syncer.File {
 	if known := s.longLists[&names[0]]; known != nil {
 		return known
 	}
-	files := task.Map(names, func(name string) folder.File { return folder.File{Name: name, Path: s.PathOf(name)} })
+	files := task.Map(names, func(name string) syncer.File { return syncer.File{Name: name, Path: s.PathOf(name)} })
 	if s.longLists == nil {
-		s.longLists = map[*string][]folder.File{}
+		s.longLists = map[*string][]syncer.File{}
 	}
 	if len(names) >= longList {
 		s.longLists[&names[0]] = files
@@ -233,7 +233,7 @@ func (s *Series) filesOf(names []string) []folder.File {
 }
 
 // ownFiles is ownLists as one sorted list.
-func (s *Series) ownFiles(item string) ([]folder.File, error) {
+func (s *Series) ownFiles(item string) ([]syncer.File, error) {
 	lists, err := s.ownLists(item)
 	return joinSent(lists), err
 }
@@ -243,13 +243,13 @@ func (s *Series) SentFor(items []string) (names []string) {
 	if len(s.Stage().ItemFiles) > 0 {
 		return items
 	}
-	isListed := map[*folder.File]bool{}
+	isListed := map[*syncer.File]bool{}
 	for _, item := range items {
 		lists, _ := s.ownLists(s.itemOf(item)) // the plan has left out an item that lacks one
 		for _, files := range lists {
 			if !isListed[&files[0]] {
 				isListed[&files[0]] = true
-				names = append(names, task.Map(files, func(file folder.File) string { return file.Name })...)
+				names = append(names, task.Map(files, func(file syncer.File) string { return file.Name })...)
 			}
 		}
 	}

@@ -9,14 +9,14 @@ import (
 	"slices"
 	"strings"
 
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/files/transfer"
-	"lanjobs/cli/folder"
 	"lanjobs/task"
 	"lanjobs/task/spec/shell"
 )
 
 // rowLine is Line for rows.
-func (s *Series) rowLine(ctx context.Context, f *folder.Folder) (line folder.Line, err error) {
+func (s *Series) rowLine(ctx context.Context, f *syncer.Folder) (line syncer.Line, err error) {
 	s.Rows.command, err = s.rowWork(ctx, f, s.withoutFolderNames(), "")
 	if err != nil {
 		return line, err
@@ -47,7 +47,7 @@ func (s *Series) rowLine(ctx context.Context, f *folder.Folder) (line folder.Lin
 }
 
 // rowWork is WorkOf for rows. inputs stands for the files of the job.
-func (s *Series) rowWork(ctx context.Context, f *folder.Folder, spec *task.Spec, inputs string) (string, error) {
+func (s *Series) rowWork(ctx context.Context, f *syncer.Folder, spec *task.Spec, inputs string) (string, error) {
 	bare, st := *spec, spec.Stages[0]
 	bare.Files, st.Files = nil, nil
 	st.Workdir = s.Rows.Workdir
@@ -57,7 +57,7 @@ func (s *Series) rowWork(ctx context.Context, f *folder.Folder, spec *task.Spec,
 	if slices.ContainsFunc(st.Texts(), namesWholeRow) {
 		order = s.Rows.Columns
 	}
-	return folder.Digest(fmt.Sprintf("%s %s %q", command, inputs, order)), err
+	return syncer.Digest(fmt.Sprintf("%s %s %q", command, inputs, order)), err
 }
 
 // namesWholeRow reports whether a text has $LANJOBS_ITEM, whose value depends on the order of the columns.
@@ -69,14 +69,14 @@ func namesWholeRow(text string) bool {
 type shared struct {
 	digest       string
 	newest       int64               // the latest of their dates
-	named        []folder.File       // those that the command names, and that are not sent
-	overwritable map[string]task.Sum // as in folder.Line
+	named        []syncer.File       // those that the command names, and that are not sent
+	overwritable map[string]task.Sum // as in syncer.Line
 	mayBeOutputs map[string]task.Sum // the same
 }
 
 // sharedInputs looks at the files that all rows read. It removes those from the job that the line itself writes.
-func (s *Series) sharedInputs(ctx context.Context, f *folder.Folder, spec *task.Spec) (all shared, err error) {
-	in := folder.Inputs{Command: s.Rows.command, Sums: map[string]task.Sum{}}
+func (s *Series) sharedInputs(ctx context.Context, f *syncer.Folder, spec *task.Spec) (all shared, err error) {
+	in := syncer.Inputs{Command: s.Rows.command, Sums: map[string]task.Sum{}}
 	all.overwritable = map[string]task.Sum{}
 	all.mayBeOutputs = map[string]task.Sum{}
 	s.Rows.outFiles = nil
@@ -102,7 +102,7 @@ func (s *Series) sharedInputs(ctx context.Context, f *folder.Folder, spec *task.
 			case roleList, roleMade:
 				in.Own = append(in.Own, file.Name)
 			case rolePrinted:
-				in.Printed = append(in.Printed, folder.Output{Name: file.Name, Sum: seen.sum})
+				in.Printed = append(in.Printed, syncer.Output{Name: file.Name, Sum: seen.sum})
 			}
 			if seen.role == roleInput || seen.role == roleList || seen.wasInput {
 				sent = append(sent, file)
@@ -113,7 +113,7 @@ func (s *Series) sharedInputs(ctx context.Context, f *folder.Folder, spec *task.
 	s.Rows.lookAnew()
 	all.named = joinNamed(s.Rows.lookUp(f, s.Rows.Names), len(s.Rows.Names))
 	for _, file := range all.named {
-		stamp, _ := folder.StampOf(file.Path) // SharedSum reports a file that is gone
+		stamp, _ := syncer.StampOf(file.Path) // SharedSum reports a file that is gone
 		all.newest = max(all.newest, stamp.Modified)
 		sum, err := f.SharedSum(ctx, file.Path)
 		if err != nil {
@@ -148,7 +148,7 @@ type seenFile struct {
 }
 
 // lookAt finds the role of a file. expected has the paths of the rows' results.
-func (s *Series) lookAt(ctx context.Context, f *folder.Folder, file task.File, expected map[string]bool) (seenFile, error) {
+func (s *Series) lookAt(ctx context.Context, f *syncer.Folder, file task.File, expected map[string]bool) (seenFile, error) {
 	r, path := s.Rows, s.PathOf(file.Name)
 	info, err := os.Stat(path)
 	switch {
@@ -184,7 +184,7 @@ func (s *Series) lookAt(ctx context.Context, f *folder.Folder, file task.File, e
 }
 
 // sumOfSent returns the checksum of a file that a job has in its spec, or will read from a path.
-func sumOfSent(ctx context.Context, f *folder.Folder, file task.File, path string) (task.Sum, error) {
+func sumOfSent(ctx context.Context, f *syncer.Folder, file task.File, path string) (task.Sum, error) {
 	if file.Size > 0 {
 		return f.SharedSum(ctx, path)
 	}
@@ -194,7 +194,7 @@ func sumOfSent(ctx context.Context, f *folder.Folder, file task.File, path strin
 func isRecord(name string) bool { return strings.Contains("/"+name, "/.lanjobs-") }
 
 func (s *Series) isInResultDir(path string) bool {
-	return len(s.Stage().Results) > 0 && strings.HasPrefix(folder.Fold(path), folder.Fold(s.ResultDir()))
+	return len(s.Stage().Results) > 0 && strings.HasPrefix(syncer.Fold(path), syncer.Fold(s.ResultDir()))
 }
 
 // sendsByName reports whether --files names a file literally. It is then an input, even if it is a result too.

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/files/transfer"
-	"lanjobs/cli/folder"
 	"lanjobs/cli/report"
 	"lanjobs/task"
 	"lanjobs/task/folders/share"
@@ -36,21 +36,21 @@ type Series struct {
 
 	countsLog   bool // see lineWork
 	sent        []sentInput
-	longLists   map[*string][]folder.File // those of Survey.OwnFiles, by their first names
+	longLists   map[*string][]syncer.File // those of Survey.OwnFiles, by their first names
 	reports     map[string]bool           // see isExpectedReport; nil until it is needed
 	namedInputs map[string]bool           // see noteNamedInput; by their paths
 }
 
 // Collection is a folder that a recipe knows itself. Each file has one result, with the date of the file, and may pass through several stages.
 type Collection interface {
-	Dir() string // as in folder.Config
+	Dir() string // as in syncer.Config
 	Key() string
-	Work() string // as in folder.Line
+	Work() string // as in syncer.Line
 	Results(item string) (paths []string, complete bool)
 	Divide(items []string) [][]string
-	folder.Checker
+	syncer.Checker
 	// Summary returns the last line of a run. grown counts Plan.Grown.
-	Summary(sum folder.Summary, grown int) string
+	Summary(sum syncer.Summary, grown int) string
 	// ResultName returns the name that a result of an earlier job has now. The folder of the results may have moved since.
 	ResultName(job *task.Spec, name string) string
 }
@@ -119,7 +119,7 @@ func (s *Series) SourceDirs() (dirs []string) {
 	return slices.Compact(dirs)
 }
 
-// Key returns folder.Config.Key. Stored records are named after it, so it must stay as it is.
+// Key returns syncer.Config.Key. Stored records are named after it, so it must stay as it is.
 func (s *Series) Key() string { return s.KeyFor(s.Outline.Name) }
 
 // KeyFor returns the Key that the line has with --name.
@@ -134,8 +134,8 @@ func (s *Series) KeyFor(name string) string {
 	return fmt.Sprintf("%s %q %q", name, s.Stage().Results, own)
 }
 
-// Line returns what package folder must know about the line.
-func (s *Series) Line(ctx context.Context, f *folder.Folder) (folder.Line, error) {
+// Line returns what package syncer must know about the line.
+func (s *Series) Line(ctx context.Context, f *syncer.Folder) (syncer.Line, error) {
 	describe := s.fileLine
 	if s.Rows != nil {
 		describe = s.rowLine
@@ -157,8 +157,8 @@ func (s *Series) Line(ctx context.Context, f *folder.Folder) (folder.Line, error
 }
 
 // fileLine is Line for files.
-func (s *Series) fileLine(ctx context.Context, f *folder.Folder) (line folder.Line, err error) {
-	item := func(name string) folder.Item { return folder.Item{Name: name, Path: s.PathOf(name)} }
+func (s *Series) fileLine(ctx context.Context, f *syncer.Folder) (line syncer.Line, err error) {
+	item := func(name string) syncer.Item { return syncer.Item{Name: name, Path: s.PathOf(name)} }
 	line.Items = task.Map(s.Files, item)
 	line.Unreadable = task.Map(s.Closed, item)
 	line.Dirs = s.SourceDirs()

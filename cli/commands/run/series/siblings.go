@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 )
 
 // An item may read the result of another one, as main.tex includes fig.pdf. So it catches up when a result among its files has changed. But
@@ -16,7 +16,7 @@ import (
 // maxCatchUps is how often in a row an item runs only because results have changed.
 const maxCatchUps = 3
 
-// catchUp is the folder.Item.Extra of an item that gets results of other items.
+// catchUp is the syncer.Item.Extra of an item that gets results of other items.
 type catchUp struct {
 	inputs  string // the Extra without the line's results
 	results string // the Extra of those results
@@ -61,11 +61,11 @@ type siblings struct {
 	filter    *inputFilter // leaves only the results
 	resultsOf func(item string) ([]string, bool)
 	isInPlace func() bool
-	digests   map[*folder.Item]string // see catchUp.results
+	digests   map[*syncer.Item]string // see catchUp.results
 }
 
 func (s *Series) newSiblings(inputs *inputFilter, x *extras) *siblings {
-	isNoResult := func(file folder.File) bool { return !inputs.isResult(file) }
+	isNoResult := func(file syncer.File) bool { return !inputs.isResult(file) }
 	isInPlace := func() bool {
 		named := s.namedResults()
 		return slices.ContainsFunc(s.Files, func(item string) bool { return named[s.PathOf(item)] })
@@ -73,30 +73,30 @@ func (s *Series) newSiblings(inputs *inputFilter, x *extras) *siblings {
 	finder := sync.OnceValue(s.results)
 	return &siblings{
 		extras:    x,
-		filter:    &inputFilter{series: s, isOwn: isNoResult, long: map[*folder.File][]folder.File{}},
+		filter:    &inputFilter{series: s, isOwn: isNoResult, long: map[*syncer.File][]syncer.File{}},
 		resultsOf: func(item string) ([]string, bool) { return finder()(item) },
 		isInPlace: sync.OnceValue(isInPlace),
-		digests:   map[*folder.Item]string{},
+		digests:   map[*syncer.Item]string{},
 	}
 }
 
 // note looks for results of other items in the lists of an item. Work in place never catches up, because that would be a second pass.
-func (b *siblings) note(item *folder.Item, lists [][]folder.File) error {
+func (b *siblings) note(item *syncer.Item, lists [][]syncer.File) error {
 	if b.isInPlace() {
 		return nil
 	}
-	isOnlyMatch := func(files []folder.File) bool { return len(files) == 1 } // it is an input already
+	isOnlyMatch := func(files []syncer.File) bool { return len(files) == 1 } // it is an input already
 	results, _ := b.filter.inputsAmong(slices.DeleteFunc(slices.Clone(lists), isOnlyMatch))
 	own, _ := b.resultsOf(item.Name)
 	slices.Sort(own)
-	isOfAnother := func(file folder.File) bool {
+	isOfAnother := func(file syncer.File) bool {
 		_, isOwn := slices.BinarySearch(own, file.Path)
 		return !isOwn
 	}
-	if !slices.ContainsFunc(results, func(files []folder.File) bool { return slices.ContainsFunc(files, isOfAnother) }) {
+	if !slices.ContainsFunc(results, func(files []syncer.File) bool { return slices.ContainsFunc(files, isOfAnother) }) {
 		return nil
 	}
-	described := folder.Item{Name: item.Name, Path: item.Path}
+	described := syncer.Item{Name: item.Name, Path: item.Path}
 	err := b.extras.describe(&described, results)
 	b.digests[item] = described.Extra
 	item.WasExtra = nil // it would accept an Extra without these results
@@ -104,16 +104,16 @@ func (b *siblings) note(item *folder.Item, lists [][]folder.File) error {
 }
 
 // addTo gives the noted items of a line their catchUp.
-func (b *siblings) addTo(f *folder.Folder, line *folder.Line) {
+func (b *siblings) addTo(f *syncer.Folder, line *syncer.Line) {
 	if len(b.digests) == 0 {
 		return
 	}
 	causes := []string{line.Work}
 	for _, item := range line.Items {
-		stamp, _ := folder.StampOf(item.Path) // the plan leaves out a source that is gone
+		stamp, _ := syncer.StampOf(item.Path) // the plan leaves out a source that is gone
 		causes = append(causes, fmt.Sprint(stamp.Size, stamp.Modified, item.Extra))
 	}
-	cause := folder.Digest(fmt.Sprintf("%q", causes))
+	cause := syncer.Digest(fmt.Sprintf("%q", causes))
 	for item, results := range b.digests {
 		now := catchUp{inputs: item.Extra, results: results, cause: cause}
 		wasExtra := item.WasExtra

@@ -5,17 +5,17 @@ import (
 	"path/filepath"
 	"strings"
 
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task/spec/glob"
 )
 
-// Sources returns folder.Config.Sources.
-func (s *Series) Sources() (all []folder.Pattern) {
-	seen := map[folder.Pattern]bool{}
+// Sources returns syncer.Config.Sources.
+func (s *Series) Sources() (all []syncer.Pattern) {
+	seen := map[syncer.Pattern]bool{}
 	add := func(pattern string) {
 		p := splitPattern(pattern)
 		if !seen[p] {
-			all = append(all, folder.Pattern{Dir: s.sourceDir(p.Dir), Below: p.Below})
+			all = append(all, syncer.Pattern{Dir: s.sourceDir(p.Dir), Below: p.Below})
 		}
 		seen[p] = true
 	}
@@ -34,19 +34,19 @@ func (s *Series) Sources() (all []folder.Pattern) {
 
 // splitPattern divides a pattern at its first wildcard. A plain name comes from a shell or from find, which list other files at each run.
 // So it stands for all files of its kind below its first folder.
-func splitPattern(pattern string) folder.Pattern {
+func splitPattern(pattern string) syncer.Pattern {
 	dir := glob.Dir(pattern)
 	parts := strings.Split(pattern, "/")
 	for i, part := range parts {
 		if glob.HasWildcard(part) {
-			return folder.Pattern{Dir: dir, Below: strings.Join(parts[i:], "/")}
+			return syncer.Pattern{Dir: dir, Below: strings.Join(parts[i:], "/")}
 		}
 	}
 	if filepath.IsLocal(dir) {
 		dir, _, _ = strings.Cut(dir, "/")
 	}
 	if dir == "." {
-		return folder.Pattern{Dir: dir, Below: "*" + path.Ext(pattern)}
+		return syncer.Pattern{Dir: dir, Below: "*" + path.Ext(pattern)}
 	}
-	return folder.Pattern{Dir: dir, Below: "**/*" + path.Ext(pattern)}
+	return syncer.Pattern{Dir: dir, Below: "**/*" + path.Ext(pattern)}
 }

@@ -3,11 +3,11 @@ package series
 import (
 	"testing"
 
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 )
 
 func TestPatternIsDividedAtItsFirstWildcard(t *testing.T) {
-	for pattern, want := range map[string]folder.Pattern{
+	for pattern, want := range map[string]syncer.Pattern{
 		"scans/2020/**/*.png": {Dir: "scans/2020", Below: "**/*.png"},
 		"*.wav":               {Dir: ".", Below: "*.wav"},
 		`Cam \[1]/**`:         {Dir: "Cam [1]", Below: "**"},

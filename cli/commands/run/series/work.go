@@ -8,15 +8,15 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/files/transfer"
-	"lanjobs/cli/folder"
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
 )
 
-// Work returns folder.Line.Work for a job of the series. It removes the record and the results from the files that the job sends, as with
+// Work returns syncer.Line.Work for a job of the series. It removes the record and the results from the files that the job sends, as with
 // --files . each run would otherwise outdate its own results.
-func (s *Series) Work(ctx context.Context, f *folder.Folder, spec *task.Spec) (string, error) {
+func (s *Series) Work(ctx context.Context, f *syncer.Folder, spec *task.Spec) (string, error) {
 	if s.Collection != nil {
 		return s.Collection.Work(), nil
 	}
@@ -66,7 +66,7 @@ func (s *Series) mayBeResult(f task.File) bool {
 		isInFolder := !transfer.HasOwnWildcard(pattern) && strings.Contains(name, ending+"/")
 		return isInFolder || strings.HasSuffix(name, ending)
 	}
-	inResultDir := strings.HasPrefix(folder.Fold(s.PathOf(f.Name)), folder.Fold(s.ResultDir()))
+	inResultDir := strings.HasPrefix(syncer.Fold(s.PathOf(f.Name)), syncer.Fold(s.ResultDir()))
 	return inResultDir && slices.ContainsFunc(s.Stage().Results, endsAlike)
 }
 
@@ -96,11 +96,11 @@ func (s *Series) expectedOf(item string, results func(item string) ([]string, bo
 }
 
 // WorkOf is transfer.DigestOf for a job whose files need not have their checksums yet.
-func WorkOf(ctx context.Context, f *folder.Folder, spec *task.Spec) (string, error) {
+func WorkOf(ctx context.Context, f *syncer.Folder, spec *task.Spec) (string, error) {
 	return digestWith(ctx, f, spec, transfer.DigestOf)
 }
 
-func digestWith(ctx context.Context, f *folder.Folder, spec *task.Spec, digest func(*task.Spec, func(task.File) task.Sum) string) (string, error) {
+func digestWith(ctx context.Context, f *syncer.Folder, spec *task.Spec, digest func(*task.Spec, func(task.File) task.Sum) string) (string, error) {
 	var failure error
 	text := digest(spec, func(file task.File) task.Sum {
 		sum, err := sumOfSent(ctx, f, file, transfer.PathOf(spec, file.Name))

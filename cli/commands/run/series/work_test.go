@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/folder"
+	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 )
 
@@ -39,7 +39,7 @@ func TestDigestsOfALineAreFrozen(t *testing.T) {
 	spec.Files = append(spec.Files, task.File{Name: "node_modules/.bin/tool"}) // version 0.7.0 has not sent it
 	spec.Incidental = map[string]bool{"node_modules/.bin/tool": true}
 	work, err := WorkOf(t.Context(), nil, spec)
-	if got := work + " " + folder.Digest((&Series{Outline: spec}).Key()); got != "b1babe7d13c4daa0 c940b27660e45a51" || err != nil {
+	if got := work + " " + syncer.Digest((&Series{Outline: spec}).Key()); got != "b1babe7d13c4daa0 c940b27660e45a51" || err != nil {
 		t.Errorf("got %q, %v", got, err)
 	}
 }

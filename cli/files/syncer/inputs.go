@@ -1,0 +1,230 @@
+package syncer
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+
+	"lanjobs/task"
+)
+
+// A sweep writes into the folder from which it reads: its results, its table, and whatever its command saves. This file keeps such files
+// from counting as inputs, or each run would outdate the one before.
+
+// Inputs describes the files that all rows of a line get, by their names in the job.
+type Inputs struct {
+	Command string // a digest of the line without its files. Several commands may share a record
+	Sums    map[string]task.Sum
+	// Own names further files, which are the line's own: its results, its reports and its list.
+	Own []string
+	// Printed has the files that take the output of this run, or have that of an earlier one.
+	Printed []Output
+}
+
+// Output is a file that has the output of a command, or one of its reports.
+type Output struct {
+	Name string
+	Sum  task.Sum // "" for a log, and while it is being written
+}
+
+// anyCommand is the command of a report, which is known by its content alone. 0.8.0 has noted neither a command nor a content.
+const anyCommand = ""
+
+func (e *entry) isOf(command string) bool {
+	return e != nil && (e.work == command || e.work == anyCommand)
+}
+
+// OutputAt returns how a file is known as the output of a command, and whether it is.
+func (f *Folder) OutputAt(command, name string, sum task.Sum) (Output, bool) {
+	e := f.record.about(name, statePrinted)
+	switch {
+	case e.isOf(command) && e.note == "" && e.work != anyCommand:
+		return Output{Name: name}, true
+	case e.isOf(command) && (e.note == "" || e.note == string(sum)), f.record.about(string(sum), stateTable).isOf(command):
+		return Output{name, sum}, true
+	}
+	return Output{}, false
+}
+
+// IsReport reports whether a report has had a name, and whether that file was an input before.
+func (f *Folder) IsReport(name string) (is, wasInput bool) {
+	e := f.record.about(name, statePrinted)
+	is = e != nil && e.work == anyCommand && e.note != ""
+	return is, is && e.sum != ""
+}
+
+// NoteOutput records the content of a file that has the output of a command. If it was an input until now, it keeps that checksum in
+// DigestOf, because its absence would be a change.
+func (f *Folder) NoteOutput(command string, out Output) {
+	e := entry{content: content{path: out.Name}, state: statePrinted, work: command, note: string(out.Sum)}
+	old := f.record.about(out.Name, statePrinted)
+	if old.isOf(command) || old != nil && command == anyCommand {
+		e.sum = old.sum
+	}
+	if old != nil && old.work == anyCommand && out.Sum != "" {
+		e.work = anyCommand
+	}
+	if input := f.record.about(out.Name, stateInput); input.isOf(command) || input != nil && command == anyCommand {
+		e.sum = input.sum
+	}
+	if old == nil || old.work != e.work || old.note != e.note || old.sum != e.sum {
+		f.record.put(e)
+	}
+}
+
+// NotePrinted records the checksum of a table that a command has printed, unless that is "", and saves the record. Other output may be equal
+// to an input by chance.
+func (f *Folder) NotePrinted(command string, table task.Sum) error {
+	if table != "" && !f.record.about(string(table), stateTable).isOf(command) {
+		f.record.put(entry{content: content{path: string(table)}, state: stateTable, work: command})
+	}
+	return f.save()
+}
+
+// IsBeingWritten reports whether a program has a file open for writing, as far as the system tells.
+func (f *Folder) IsBeingWritten(path string) bool {
+	if f.openFiles == nil {
+		f.openFiles = f.writing()
+	}
+	return f.openFiles[WithoutLinks(path)]
+}
+
+// DigestOf returns the part of Line.Work that some inputs make up. A file that the line overwrites for the first time may have counted as
+// an input before. It then keeps its last checksum, because its absence would be a change.
+func (f *Folder) DigestOf(in Inputs) string {
+	for _, out := range in.Printed {
+		f.NoteOutput(in.Command, out)
+	}
+	for _, name := range in.Own {
+		input := f.record.about(name, stateInput)
+		if input != nil && f.record.about(name, stateRetired) == nil {
+			f.record.put(entry{content: content{path: name, sum: input.sum}, state: stateRetired})
+		}
+	}
+	sums := map[string]task.Sum{}
+	var gone []entry
+	for _, e := range f.record.entries {
+		_, isInput := in.Sums[e.path]
+		switch {
+		case e.state == stateInput && !isInput:
+			gone = append(gone, *e)
+		case (e.state == statePrinted || e.state == stateRetired) && e.sum != "" && e.isOf(in.Command):
+			sums[e.path] = e.sum
+		}
+	}
+	for _, e := range gone {
+		f.record.drop(e)
+	}
+	for name, sum := range in.Sums {
+		sums[name] = sum
+		if old := f.record.about(name, stateInput); !old.isOf(in.Command) || old.sum != sum {
+			f.record.put(entry{content: content{path: name, sum: sum}, state: stateInput, work: in.Command})
+		}
+	}
+	var text []byte
+	for _, name := range slices.Sorted(maps.Keys(sums)) {
+		text = fmt.Appendf(text, "%q %s\n", name, sums[name])
+	}
+	return Digest(string(text))
+}
+
+// A command that runs in this folder may name a file in order to write it, as in --out fit.json. Only a file that appears during a job is
+// known to be such a one. If it changes outside a job, somebody else has written it, and it is an input from then on.
+
+// jobRuns is the note of a written file while a task may write it.
+const jobRuns = "open"
+
+// IsWritten reports whether a file or folder that the command names is one that it writes.
+func (f *Folder) IsWritten(path string) bool {
+	e := f.record.about(f.rel(path), stateWritten)
+	if e == nil || e.note == jobRuns {
+		return e != nil
+	}
+	now, err := StampOf(path)
+	if err != nil || now.Same(e.Stamp) || now.Size == 0 && !isDir(path) {
+		return true
+	}
+	isCopy := now.Size == e.Size && hasSum(context.Background(), path, e.sum)
+	if isCopy { // or each run would read it
+		copied := *e
+		copied.Stamp = now
+		f.record.put(copied)
+	}
+	return isCopy
+}
+
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+func (f *Folder) hasWrittenFiles() bool {
+	for _, e := range f.record.entries {
+		if e.state == stateWritten && exists(f.abs(e.path)) {
+			return true
+		}
+	}
+	return false
+}
+
+// unsure is the work of a written file that has got another date, and of which 0.8.0 has noted no checksum. It stays a written file only if
+// the next job writes it.
+const unsure = "unsure"
+
+// MayWrite notes the paths that the command of the next job names.
+func (f *Folder) MayWrite(paths []string) {
+	for _, path := range paths {
+		old := f.record.about(f.rel(path), stateWritten)
+		e := entry{content: content{path: f.rel(path)}, state: stateWritten, note: jobRuns}
+		switch {
+		case old != nil && old.note == jobRuns:
+			continue
+		case !exists(path):
+		case f.IsWritten(path):
+			e.content = f.record.about(e.path, stateWritten).content // its checksum holds if the job leaves it alone
+		case old != nil && old.sum == "" && old.Size > smallFile:
+			e.Stamp, _ = StampOf(path)
+			e.work = unsure
+		default:
+			continue
+		}
+		f.record.put(e)
+	}
+}
+
+// noteWritten records which files the jobs so far have written. None of them may still run.
+func (f *Folder) noteWritten(ctx context.Context) {
+	var open, unread []entry
+	for _, e := range f.record.entries {
+		switch {
+		case e.state != stateWritten:
+		case e.note == jobRuns:
+			open = append(open, *e)
+		case e.sum == "":
+			unread = append(unread, *e)
+		}
+	}
+	for _, e := range open {
+		stamp, err := StampOf(f.abs(e.path))
+		if err != nil || e.work == unsure && stamp.Same(e.Stamp) {
+			f.record.drop(e)
+			continue
+		}
+		if stamp != e.Stamp {
+			e.sum = SumOf(ctx, f.abs(e.path))
+		}
+		e.Stamp, e.note, e.work = stamp, "", ""
+		f.record.put(e)
+	}
+	left := f.readAhead
+	for _, e := range unread { // 0.8.0 has read no large one
+		if now, _ := StampOf(f.abs(e.path)); now.Same(e.Stamp) {
+			e.sum = left.sumOf(ctx, f.abs(e.path), e.Size)
+		}
+		if e.sum != "" {
+			f.record.put(e)
+		}
+	}
+}

@@ -1,0 +1,107 @@
+package syncer
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Some commands only leave a marker, as "touch done/a.ok" does. Others make an empty result now and then, as grep does, and a crash or a
+// full disk leaves the same. This file tells the two apart, so that adopted markers are not in doubt.
+
+// resultKinds says what a line is known to make, by Line.KindOf.
+type resultKinds struct {
+	empty  map[string]bool // its present work has delivered such a result empty
+	filled map[string]bool // such a result was delivered or adopted with content, or takes the output of a command
+}
+
+func (k resultKinds) isMarker(kind string) bool { return k.empty[kind] && !k.filled[kind] }
+
+// kindsOf returns a function that gathers the resultKinds of a plan when it is first called. Most runs never need them.
+func (f *Folder) kindsOf(p *Plan) func() resultKinds {
+	return sync.OnceValue(func() resultKinds {
+		kinds := resultKinds{empty: map[string]bool{}, filled: map[string]bool{}}
+		for _, kind := range p.line.Redirected {
+			kinds.filled[kind] = true
+		}
+		for _, e := range f.record.entries {
+			work, _, _ := strings.Cut(e.work, extraMark)
+			if e.state == stateDone && work == p.line.Work && e.stopped == "" {
+				f.addKinds(kinds, &p.line, e.Size, e.results)
+			}
+		}
+		for _, s := range p.With(Adopt) {
+			f.addKinds(kinds, &p.line, s.source.Size, s.foundContents())
+		}
+		return kinds
+	})
+}
+
+func (f *Folder) addKinds(kinds resultKinds, line *Line, sourceSize int64, results []content) {
+	for _, r := range results {
+		switch {
+		case r.Size > 0:
+			kinds.filled[f.kindOf(line, r.path)] = true
+		case sourceSize > 0 && !r.wasAdopted():
+			kinds.empty[f.kindOf(line, r.path)] = true
+		}
+	}
+}
+
+func (f *Folder) kindOf(line *Line, result string) string {
+	if line.KindOf == nil {
+		return ""
+	}
+	return line.KindOf(f.abs(result))
+}
+
+// isEmptied reports whether a result is empty although no job has delivered it that way. size is the one that it has now.
+func (c content) isEmptied(size, sourceSize int64) bool {
+	return size == 0 && sourceSize > 0 && (c.wasAdopted() || c.Size > 0)
+}
+
+// checkEmpty is all that can be said about the results of an unknown command.
+func (f *Folder) checkEmpty(line *Line, kinds func() resultKinds, s *Step, results []content) {
+	for _, r := range results {
+		now, err := StampOf(f.abs(r.path))
+		if err != nil || !r.isEmptied(now.Size, s.source.Size) {
+			continue
+		}
+		kind := f.kindOf(line, r.path)
+		if r.Size == 0 && kinds().isMarker(kind) {
+			continue
+		}
+		s.verdict.Doubt, s.doubted = Doubt{Damaged, "is empty"}, f.abs(r.path)
+		s.mayBeMarker = r.Size == 0 && !kinds().filled[kind]
+		return
+	}
+}
+
+// tryMarker runs one of the items that Force would make again only because their results may be markers. If they are, it spares the
+// others. It returns the steps that are still to run.
+func (r *pass) tryMarker(ctx context.Context, p *Plan) ([]*Step, error) {
+	steps := p.With(Start)
+	first := slices.IndexFunc(steps, func(s *Step) bool { return s.redone != nil && s.redone.mayBeMarker })
+	if first < 0 {
+		return steps, nil
+	}
+	if err := r.startAll(ctx, steps[first:first+1]); err != nil {
+		return nil, err
+	}
+	var rest, spared []*Step
+	kinds := r.kindsOf(p)
+	for _, s := range slices.Delete(steps, first, first+1) {
+		if s.redone != nil && s.redone.mayBeMarker {
+			r.check(ctx, &p.line, kinds, s.redone)
+		}
+		if s.redone == nil || s.redone.isInDoubt() {
+			rest = append(rest, s)
+			continue
+		}
+		*s = *s.redone
+		spared = append(spared, s)
+	}
+	r.noteSteps(ctx, p, spared)
+	return rest, r.save()
+}

@@ -1,0 +1,220 @@
+package syncer
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+)
+
+// owners says where the files of a folder come from, by the records of all its lines. A run with nothing to do does not need it.
+type owners struct {
+	byResult  byFile[*entry]
+	passed    map[task.Sum][]string // the work in place that has led to a content
+	processed map[task.Sum]bool     // the contents that any work in place has led to, even if the record no longer says which
+	unnamed   map[string]string     // Line.Unnamed, by Line.Work
+	others    []*record             // of the other lines
+}
+
+func (f *Folder) loadOwners() *owners {
+	if f.owners != nil {
+		return f.owners
+	}
+	f.owners = &owners{byResult: newByFile[*entry](f.paths), passed: map[task.Sum][]string{}, unnamed: map[string]string{}, others: f.otherRecords()}
+	f.owners.processed = map[task.Sum]bool{}
+	f.owners.add(f.record)
+	for _, other := range f.owners.others {
+		f.owners.add(other)
+	}
+	return f.owners
+}
+
+func (f *Folder) otherRecords() (others []*record) {
+	dir := filepath.Dir(f.record.path)
+	list, _ := os.ReadDir(dir) // without a record, a file counts as the user's, which is safe
+	for _, file := range list {
+		path := filepath.Join(dir, file.Name())
+		if path == f.record.path || !strings.HasSuffix(path, recordSuffix) {
+			continue
+		}
+		if other, err := readRecord(path); err == nil {
+			others = append(others, other)
+		}
+	}
+	return others
+}
+
+func (o *owners) add(r *record) {
+	for _, e := range r.entries {
+		if e.state == stateWork {
+			o.unnamed[e.path] = e.note
+			continue
+		}
+		for _, made := range e.made() {
+			o.byResult.add(made.path, e)
+			if made.path == e.path && made.sum != "" {
+				o.processed[made.sum] = true
+			}
+		}
+		if made, is := e.inPlace(); is {
+			o.passed[made.sum] = append(o.passed[made.sum], e.passed...)
+		}
+	}
+}
+
+// isWorkOf reports whether the work of an entry is that of a line for an item, perhaps under other names of its folders.
+func (o *owners) isWorkOf(line *Line, item Item, work string) bool {
+	work, extra, _ := strings.Cut(work, extraMark)
+	isOfLine := work == line.Work || line.Unnamed != "" && o.unnamed[work] == line.Unnamed
+	return isOfLine && item.HasExtra(extra)
+}
+
+// hasPassed reports whether the work of a line has led to a content in place.
+func (o *owners) hasPassed(line *Line, item Item, sum task.Sum) bool {
+	return slices.ContainsFunc(o.passed[sum], func(work string) bool { return o.isWorkOf(line, item, work) })
+}
+
+// listKey identifies a list of contents. Such lists never change, and the key keeps their memory from being used again.
+type listKey struct {
+	first *content
+	len   int
+}
+
+// minIndexed is the length from which at builds an index. An item may have thousands of results, and each is looked up.
+const minIndexed = 16
+
+// at returns those of some contents that were at a path. Pass the list of an entry, and no copy that each call makes anew.
+func (f *Folder) at(path string, all []content) (there []content) {
+	if len(all) >= minIndexed {
+		return f.indexOf(all).find(path)
+	}
+	for _, c := range all {
+		if f.paths.same(c.path, path) {
+			there = append(there, c)
+		}
+	}
+	return there
+}
+
+func (f *Folder) indexOf(all []content) byFile[content] {
+	key := listKey{&all[0], len(all)}
+	index, known := f.indexes[key]
+	if known {
+		return index
+	}
+	if len(f.indexes) == maxIndexes {
+		clear(f.indexes)
+	}
+	index = newByFile[content](f.paths)
+	for _, c := range all {
+		index.add(c.path, c)
+	}
+	f.indexes[key] = index
+	return index
+}
+
+// maxIndexes bounds the memory of a large library. The results of one item are looked at together, so few indexes are in use at a time.
+const maxIndexes = 64
+
+// madeAt returns what an entry has made at a path.
+func (f *Folder) madeAt(path string, e *entry) []content {
+	return slices.Concat(f.at(path, e.results), f.at(path, e.former))
+}
+
+// Made reports whether this line has made a file from another one.
+func (f *Folder) Made(path string) bool {
+	path = f.rel(path)
+	return slices.ContainsFunc(f.loadOwners().byResult.find(path), func(e *entry) bool {
+		own := f.record.get(e.path)
+		return !f.paths.same(e.path, path) && len(f.madeAt(path, &own)) > 0
+	})
+}
+
+// origin says whose file is at the path of a result.
+type origin int
+
+const (
+	absent    origin = iota
+	ours             // it is the result of this source, or of one that is gone, and nobody has changed it
+	edited           // it was a result, and somebody has changed it
+	foreign          // no record has it
+	taken            // it is the result of another source
+	theSource        // the work is in place
+	anInput          // all tasks get it
+)
+
+// originOf looks at the path of a result of a source. If the result is taken, it also returns the other source.
+func (f *Folder) originOf(ctx context.Context, source, result string) (origin, string) {
+	if f.paths.same(result, source) {
+		return theSource, ""
+	}
+	if f.overwritable[result] != "" {
+		return anInput, ""
+	}
+	file, err := f.fileAt(result)
+	if err != nil {
+		return absent, ""
+	}
+	found, other := foreign, ""
+	for _, e := range f.owners.byResult.find(result) {
+		unchanged := slices.ContainsFunc(f.madeAt(result, e), func(c content) bool { return file.mayHave(ctx, c) })
+		switch {
+		case unchanged && f.paths.same(e.path, source):
+			return ours, ""
+		case unchanged && f.isGone(e.path):
+			found = ours
+		case unchanged:
+			other = e.path
+		case found == foreign:
+			found = edited
+		}
+	}
+	if other != "" {
+		return taken, other
+	}
+	return found, ""
+}
+
+// canMakeAgain reports whether lanjobs has made the file at the path of a result from the content that the source of an entry has now.
+func (f *Folder) canMakeAgain(ctx context.Context, e *entry, result string) bool {
+	file, err := f.fileAt(result)
+	if err != nil || e.sum == "" {
+		return false
+	}
+	isThatFile := func(c content) bool { return !c.wasAdopted() && file.has(ctx, c) }
+	madeIt := func(owner *entry) bool {
+		inPlace := len(f.at(owner.path, owner.results)) > 0 // its source is not what the results were made from
+		return owner.sum == e.sum && !inPlace && slices.ContainsFunc(f.at(result, owner.results), isThatFile)
+	}
+	return slices.ContainsFunc(f.owners.byResult.find(result), madeIt) && file.isUnchanged()
+}
+
+func (f *Folder) isGone(path string) bool {
+	if f.rows[path] != nil {
+		return false
+	}
+	_, err := StampOf(f.abs(path))
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// HasWork reports whether the record has an item with a Line.Work.
+func (f *Folder) HasWork(work string) bool {
+	for _, e := range f.record.entries {
+		recorded, _, _ := strings.Cut(e.work, extraMark)
+		if recorded == work {
+			return true
+		}
+	}
+	return false
+}
+
+// RecordedExtra returns the Item.Extra that the record has for a source.
+func (f *Folder) RecordedExtra(source string) string {
+	_, extra, _ := strings.Cut(f.record.get(f.rel(source)).work, extraMark)
+	return extra
+}

@@ -1,0 +1,171 @@
+package syncer
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"lanjobs/task/folders/replaced"
+	"lanjobs/task/spec/glob"
+)
+
+// Pattern says where a line looks for sources.
+type Pattern struct {
+	Dir   string
+	Below string // a glob for the paths in Dir
+}
+
+// patternIndex has the globs of some patterns by their folders. A list of files may give thousands.
+type patternIndex map[string][]string
+
+func indexPatterns(all []Pattern) patternIndex {
+	index := patternIndex{}
+	for _, p := range all {
+		index[p.Dir] = append(index[p.Dir], p.Below)
+	}
+	return index
+}
+
+func (index patternIndex) matches(path string) bool {
+	for inner, dir := path, filepath.Dir(path); dir != inner; inner, dir = dir, filepath.Dir(dir) {
+		name := strings.TrimPrefix(filepath.ToSlash(path[len(dir):]), "/")
+		if slices.ContainsFunc(index[dir], func(below string) bool { return glob.Match(below, name) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// Replaced is .lanjobs-replaced of a folder, as one line sees it. Other lines, workdirs and lanjobs get may keep files there too.
+//
+// Lines that differ only in their sources have the same key and share a record, such as those for the videos of two cameras. So the owner
+// of a kept file names the key and the sources. If only the sources differ, the line may also have been edited, or its library moved. The
+// record tells these cases apart: it follows a library that moves.
+type Replaced struct {
+	folder *Folder
+	store  replaced.Folder
+}
+
+// Replaced returns the files whose places results have taken.
+func (f *Folder) Replaced() Replaced {
+	return Replaced{folder: f, store: replaced.Folder{Dir: f.Dir, Clock: f.Clock}}
+}
+
+// Path returns where the files are kept.
+func (r Replaced) Path() string { return r.store.Path() }
+
+// Count returns how much is kept, by anybody.
+func (r Replaced) Count() replaced.Amount { return r.store.Count() }
+
+// CountOwn returns how much of that this line may let expire.
+func (r Replaced) CountOwn() replaced.Amount { return r.store.CountOwn(r.ownTest()) }
+
+// Keep moves a file out of the way, and returns its new path.
+func (r Replaced) Keep(path string) (string, error) {
+	return r.store.Keep(path, replaced.Owner(Digest(r.folder.Key)+"-"+r.sourcesID()))
+}
+
+// Expire deletes the files that this line has kept for at least some time, and returns how much that was.
+func (r Replaced) Expire(after time.Duration) (replaced.Amount, error) {
+	return r.store.Expire(after, r.ownTest())
+}
+
+// sourcesID stands for the patterns of the line. It stays the same if sources and results move together.
+func (r Replaced) sourcesID() string {
+	var all []string
+	for _, p := range r.folder.Sources {
+		all = append(all, r.folder.prefixOf(p.Dir)+p.Below)
+	}
+	return Digest(fmt.Sprintf("%q", sortedSet(all)))
+}
+
+// ownTest returns a function that reports whether this line has kept a file.
+func (r Replaced) ownTest() func(replaced.File) bool {
+	f := r.folder
+	keyIDs := []string{Digest(f.Key)}
+	if f.FormerKey != "" {
+		keyIDs = append(keyIDs, Digest(f.FormerKey))
+	}
+	ownSources := r.sourcesID()
+	soleExtensions := sync.OnceValue(f.extensionsIfSoleLine) // most runs need neither
+	isOwnResult := sync.OnceValue(f.ownResults)
+	return func(file replaced.File) bool {
+		key, sources, _ := strings.Cut(string(file.Owner), "-")
+		switch {
+		case file.Owner == replaced.Unknown: // a kind of file that the line does not make comes from one whose record has been deleted
+			return soleExtensions()[path.Ext(file.Name)]
+		case !slices.Contains(keyIDs, key):
+			return false
+		}
+		return sources == ownSources || isOwnResult()[file.Name]
+	}
+}
+
+// eachResult calls visit for the results in the line's record, and in its former one. isOwn says whether the line looks for their source.
+func (f *Folder) eachResult(visit func(result string, isOwn bool)) error {
+	records := []*record{f.record}
+	if f.formerRecord != "" {
+		former, err := readRecord(f.formerRecord)
+		if err != nil {
+			return err
+		}
+		records = append(records, former)
+	}
+	sources := indexPatterns(f.Sources)
+	for _, r := range records {
+		for _, e := range r.entries {
+			if !e.isSource() {
+				continue
+			}
+			isOwn := sources.matches(f.abs(e.path))
+			for _, result := range e.made() {
+				visit(result.path, isOwn)
+			}
+		}
+	}
+	return nil
+}
+
+// ownResults returns the results that only the sources of this line have had.
+func (f *Folder) ownResults() map[string]bool {
+	own := map[string]bool{}
+	_ = f.eachResult(func(result string, isOwn bool) { // after an error, there are none
+		wasOwn, isListed := own[result]
+		own[result] = isOwn && (wasOwn || !isListed)
+	})
+	return own
+}
+
+// extensionsIfSoleLine returns the extensions of the line's results, or none if another line may use the folder.
+func (f *Folder) extensionsIfSoleLine() map[string]bool {
+	if f.mayHaveOtherRecords() {
+		return nil
+	}
+	extensions := map[string]bool{}
+	hasOtherSources := false
+	err := f.eachResult(func(result string, isOwn bool) {
+		extensions[path.Ext(result)] = true
+		hasOtherSources = hasOtherSources || !isOwn
+	})
+	if err != nil || hasOtherSources {
+		return nil
+	}
+	return extensions
+}
+
+func (f *Folder) mayHaveOtherRecords() bool {
+	dir := filepath.Dir(f.record.path)
+	list, err := os.ReadDir(dir)
+	return err != nil || slices.ContainsFunc(list, func(file os.DirEntry) bool {
+		path := filepath.Join(dir, file.Name())
+		return strings.HasSuffix(path, recordSuffix) && path != f.record.path && path != f.formerRecord
+	})
+}
+
+// isKept reports whether a path leads to or into .lanjobs-replaced. A list from find has such paths, although nobody means them.
+func isKept(path string) bool { return replaced.Contains(filepath.ToSlash(path)) }

@@ -1,0 +1,92 @@
+package syncer
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"lanjobs/task"
+)
+
+// rowDelivery is what a Delivery knows about rows. A row is done when its results and its answer have arrived, in either order.
+type rowDelivery struct {
+	byShard     map[int]*Step // equal rows differ only in that
+	answered    map[string]bool
+	arrived     map[string]bool
+	saved       time.Time
+	interrupted bool // the run has ended, and takes no more answers
+}
+
+// Printed is the output of a task that has ended.
+type Printed struct {
+	Facts          []byte // see Answer
+	Stdout, Stderr io.Reader
+	Partial        bool // the task may have printed more
+	IsAll          bool // it has succeeded, and its job has no results
+}
+
+// saveAnswersEvery is how often answers are made to survive a power cut. Until then, the next run would fetch them from their job again.
+const saveAnswersEvery = time.Second
+
+// RowAt returns the name of the row that a shard has, or "" if the run does not await it.
+func (d *Delivery) RowAt(shard int) string {
+	if s := d.rows.byShard[shard]; s != nil {
+		return s.Name
+	}
+	return ""
+}
+
+// Answered records what the task of a shard has printed, and prints the rows whose turn has come. Only one goroutine at a time may call it.
+func (d *Delivery) Answered(ctx context.Context, shard int, out Printed) error {
+	if err := d.recordAnswer(ctx, shard, out); err != nil {
+		return err
+	}
+	return d.pass.printer.printReady()
+}
+
+func (d *Delivery) recordAnswer(ctx context.Context, shard int, out Printed) (err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	f, s := d.pass, d.rows.byShard[shard]
+	if s == nil || d.rows.interrupted {
+		return nil
+	}
+	e := f.record.get(s.source.path)
+	e.answer, err = f.packs.add(e.work, out.Facts, out.Stdout, out.Stderr)
+	if err != nil {
+		return fmt.Errorf("the output of %s cannot be kept in %s: %w", s.Show(), task.ShowFile(f.packs.dir), err)
+	}
+	e.answer.partial = out.Partial
+	f.record.put(e)
+	f.printer.add(s.Name, e.answer)
+	d.rows.answered[s.Name] = true
+	if out.IsAll {
+		d.expect(ctx, s.Name, nil)
+	}
+	if out.IsAll || d.rows.arrived[s.Name] {
+		d.complete(s.Name)
+	}
+	if now := f.Clock.Wall(); now.Sub(d.rows.saved).Abs() >= saveAnswersEvery {
+		d.rows.saved = now
+		return d.save()
+	}
+	return nil
+}
+
+// Reported notes that a report has arrived. While it has this content, it is no input.
+func (d *Delivery) Reported(name string, sum task.Sum) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.pass.NoteOutput(anyCommand, Output{name, sum})
+}
+
+// interrupt saves the answers so far, because their job may be deleted before the next run.
+func (d *Delivery) interrupt() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.rows.interrupted = true
+	if d.pass.HasRows {
+		_ = d.save() // the run reports the error that has ended it
+	}
+}

@@ -1,0 +1,218 @@
+package syncer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"io/fs"
+	"path/filepath"
+	"strings"
+
+	"lanjobs/node/files/filestore"
+	"lanjobs/task"
+)
+
+// A row of a table, a line of a list and a single command are sources without a file. This file gives them what the other files of the
+// package ask of a source: a path, a stamp and a checksum. The last two stand for the row's own files.
+
+// Row is what an item has in place of a file.
+type Row struct {
+	Text      string // as the list has it
+	IsCommand bool   // the line has no list
+	Files     []File // the inputs that other rows need not have. Rows with the same long list should share it
+	// Parts is set instead of Files if the row shares a long list with others, but not all its files.
+	Parts *Parts
+}
+
+// Parts are the files of a row in several lists, which may overlap.
+type Parts struct {
+	Lists [][]File
+	Join  func() []File // returns what Row.Files would be. The checksum of a row depends on that order
+}
+
+func (r *Row) joined() []File {
+	if r.Parts != nil {
+		return r.Parts.Join()
+	}
+	return r.Files
+}
+
+// File is an input.
+type File struct {
+	Name string // as the line has it
+	Path string
+}
+
+// RowItem returns the item for a row. id tells it from all other rows of the list, and must not depend on its place. No file has its path.
+func (f *Folder) RowItem(id string, row *Row) Item {
+	const separator = string(filepath.Separator)
+	path := strings.TrimSuffix(f.Dir, separator) + separator + RecordDir + separator + id
+	return Item{Name: path[len(path)-len(id):], Path: path, Row: row}
+}
+
+// Show returns what a message calls an item.
+func (i Item) Show() string {
+	switch {
+	case i.Row == nil:
+		return task.ShowFile(i.Name)
+	case i.Row.IsCommand:
+		return "the command"
+	}
+	return task.ShowFile(i.Row.Text)
+}
+
+func (f *Folder) stampOf(i Item) (Stamp, error) {
+	if i.Row != nil {
+		return f.stampOfRow(i.Row).Stamp, nil
+	}
+	return StampOf(i.Path)
+}
+
+// isRowWithLack reports whether the item is a row that is refused, whatever the record and its results say. A run does not look at those,
+// because a wrong folder can leave a million rows without their files. A file is different: it may be gone, or be a result.
+func (i Item) isRowWithLack() bool { return i.Row != nil && i.Lack != "" }
+
+// hasFiles reports whether somebody may be writing to the item.
+func (i Item) hasFiles() bool { return i.Row == nil || len(i.Row.Files) > 0 || i.Row.Parts != nil }
+
+// Inputs returns the lists of the files that a task reads for the item.
+func (i Item) Inputs() [][]File {
+	switch {
+	case i.Row == nil:
+		return [][]File{{{i.Name, i.Path}}}
+	case i.Row.Parts != nil:
+		return i.Row.Parts.Lists
+	}
+	return [][]File{i.Row.Files}
+}
+
+// listStamp describes the files of a row.
+type listStamp struct {
+	Stamp        // it changes whenever that of a file does. Its date is no time, and can only be compared for equality
+	newest int64 // the latest date of the files
+}
+
+// noFiles is the stamp of a row without files. An empty source may have an empty result, but no row is empty.
+var noFiles = listStamp{Stamp: Stamp{Size: 1}}
+
+func (f *Folder) stampOfRow(r *Row) listStamp {
+	if r.Parts == nil {
+		return f.stampOfList(r.Files, f.seenOf(r.Files))
+	}
+	all, dates := noFiles, fnv.New64a()
+	for _, files := range r.Parts.Lists {
+		part := f.stampOfList(files, f.seenOf(files))
+		fmt.Fprintln(dates, part.Modified)
+		all.Size += part.Size - noFiles.Size
+		all.Touched += part.Touched
+		all.newest = max(all.newest, part.newest)
+	}
+	all.Modified = -int64(dates.Sum64() >> 1) // that of one list is never negative
+	return all
+}
+
+// hasJoinedStamp reports whether a row with Parts is as 0.8.0 has recorded it, which made one list of them.
+func (f *Folder) hasJoinedStamp(item Item, e *entry) bool {
+	if item.Row == nil || item.Row.Parts == nil || e.state == stateNew || e.Modified < 0 {
+		return false
+	}
+	return f.stampOfList(item.Row.joined(), f.seen.byPath()).Same(e.Stamp)
+}
+
+func (f *Folder) stampOfList(files []File, seen seen) listStamp {
+	if len(files) == 0 {
+		return noFiles
+	}
+	return seen.listStamps.get(idOf(files), func() listStamp {
+		all, dates := noFiles, fnv.New64a()
+		for _, file := range files {
+			one := seen.stamps.get(file.Path, func() fileStamp {
+				stamp, err := StampOf(file.Path)
+				return fileStamp{stamp, err == nil}
+			})
+			fmt.Fprintln(dates, file.Name, one.Size, one.Modified, one.exists)
+			all.Size += one.Size
+			all.Touched += one.Touched
+			all.newest = max(all.newest, one.Modified)
+		}
+		all.Modified = int64(dates.Sum64() >> 1)
+		return all
+	})
+}
+
+// indexRows lets fileAt find the rows of a line by their paths in the record. A run with nothing to do does not need that.
+func (f *Folder) indexRows(line *Line) {
+	if !f.HasRows || f.rows != nil {
+		return
+	}
+	f.rows = make(map[string]*Row, len(line.Items))
+	for _, item := range line.Items {
+		f.rows[f.rel(item.Path)] = item.Row
+	}
+}
+
+// listSum has the names and checksums of the files of a row.
+type listSum struct {
+	text       string
+	isReadable bool
+}
+
+// sumOfRow returns the checksum of the row at a path of the record, or "" if one of its files cannot be read.
+func (f *Folder) sumOfRow(ctx context.Context, path string, row *Row) task.Sum {
+	list := row.joined()
+	seen := f.seenOf(list)
+	if row.Parts != nil {
+		seen = seen.byPath()
+	}
+	files := seen.listSums.get(idOf(list), func() listSum {
+		var text []byte
+		for _, own := range list {
+			one := seen.sums.get(own.Path, func() fileSum { return f.sumOfInput(ctx, own.Path) })
+			if !one.isReadable {
+				return listSum{}
+			}
+			text = fmt.Appendf(text, " %q %s", own.Name, one.sum)
+		}
+		return listSum{string(text), true}
+	})
+	if !files.isReadable {
+		return ""
+	}
+	return filestore.SumOfText(path + files.text)
+}
+
+func (f *Folder) sumOfInput(ctx context.Context, path string) fileSum {
+	file, err := f.sourceAt(path) // many rows may name the same large file
+	if errors.Is(err, fs.ErrNotExist) {
+		return fileSum{isReadable: true}
+	}
+	sum := file.checksum(ctx)
+	return fileSum{sum, sum != ""}
+}
+
+// refuseRowInPlace stops a row whose result would replace one of its own files. Each run would then change that file once more.
+func (f *Folder) refuseRowInPlace(s *Step) {
+	if s.Row == nil || len(s.results) == 0 || s.Action == Keep || s.Action == Continue {
+		return
+	}
+	for _, files := range s.Inputs() {
+		inputs := f.placesOf(files)
+		for _, r := range s.results {
+			for _, own := range inputs.find(r.path) {
+				s.Action = Refuse
+				s.Why = "its result would replace its input " + task.ShowFile(own.Name) + ". To change files in place, list them with --each"
+			}
+		}
+	}
+}
+
+func (f *Folder) placesOf(files []File) byFile[File] {
+	return f.seenOf(files).listPlaces.get(idOf(files), func() byFile[File] {
+		index := newByFile[File](f.paths)
+		for _, own := range files {
+			index.add(f.rel(own.Path), own)
+		}
+		return index
+	})
+}

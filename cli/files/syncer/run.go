@@ -1,0 +1,391 @@
+package syncer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"lanjobs/cli/exit"
+	"lanjobs/task"
+	"lanjobs/task/text/wording"
+)
+
+// Runner does the work.
+type Runner interface {
+	// MaxBytes returns how large the sources of one job may be together, if it is for some of these items.
+	MaxBytes(ctx context.Context, items []string) int64
+	// Submit starts a job for some items. Each row must be the shard with the number of its place among them. work is Line.Work as it is now.
+	Submit(ctx context.Context, items []string) (job task.JobID, work string, err error)
+	// Collect hands the results and failures of a job to d, until the job has ended. For the job of an earlier run, it is no error if the job
+	// or its results are gone. Results that were postponed are no error either.
+	Collect(ctx context.Context, job task.JobID, d *Delivery) error
+	// Cancel stops a job whose results are out of date, if it still runs.
+	Cancel(ctx context.Context, job task.JobID)
+}
+
+// pass is one run over a folder.
+type pass struct {
+	*Folder
+	line           *Line
+	runner         Runner
+	printer        *printer
+	jobs           int
+	kept           []string          // files that it has moved to .lanjobs-replaced
+	made           map[string]bool   // by source
+	changed        []string          // the watched files that have changed during a job
+	isOfEarlierRun bool              // as in Summary
+	hasOtherWork   bool              // a job has got other inputs than the plan had
+	undelivered    map[string]bool   // the sources whose results wait in their jobs
+	failed         map[string]string // the failures to report, by source
+
+	// The next fields have paths of the record.
+	unannounced  []string // the files that have got a second pass which the plan has not foreseen
+	movedSurplus []string
+	leftSurplus  []string
+	maybeSurplus []string // earlier versions, and results with IsUntouched
+}
+
+// Run carries out a plan, in jobs of at most perJob items. The summary is valid also with an error. A failed item is no error.
+func (f *Folder) Run(ctx context.Context, p *Plan, runner Runner, perJob int) (Summary, error) {
+	r := &pass{Folder: f, line: &p.line, runner: runner, made: map[string]bool{}, undelivered: map[string]bool{}, failed: map[string]string{}}
+	r.printer = &printer{folder: f, line: &p.line}
+	err := r.continueJobs(ctx, p)
+	if err == nil {
+		r.noteWork(&p.line)
+		r.noteSteps(ctx, p, p.Steps)
+		err = cmp.Or(f.save(), context.Cause(ctx))
+	}
+	if err == nil {
+		r.printer.begin(p)
+		err = r.printer.printReady()
+	}
+	if len(p.With(Start)) > 0 && err == nil {
+		f.sayLacks(p)
+		f.announceSecondPass(p)
+	}
+	var steps []*Step
+	if err == nil {
+		steps, err = r.tryMarker(ctx, p)
+	}
+	jobs := p.line.jobs(steps, perJob)
+	if len(jobs) > 1 && err == nil {
+		f.Detail("lanjobs: %d %s run in %d jobs, one after the other.", len(steps), f.itemsWord(), len(jobs))
+	}
+	for _, some := range jobs {
+		if err == nil {
+			err = r.startAll(ctx, some)
+		}
+	}
+	if err == nil {
+		err = r.reviewMade(ctx, p)
+	}
+	if err == nil || r.jobs > 0 && ctx.Err() == nil { // a job that was cancelled must not hide the other answers
+		err = cmp.Or(err, r.printRest(p))
+	}
+	if err == nil && f.HasRows && !f.DryRun {
+		r.tidy(ctx)
+	}
+	return r.report(p), err
+}
+
+// sayLacks names the missing inputs before the work, which may take hours.
+func (f *Folder) sayLacks(p *Plan) {
+	const shown = 5
+	lacking := slices.DeleteFunc(p.With(Refuse), func(s *Step) bool { return s.Lack == "" })
+	if len(lacking) > 0 {
+		f.Say("lanjobs: note: %s. The rest runs.", wording.FirstFew(task.Map(lacking, func(s *Step) string { return s.Lack }), shown, "; "))
+	}
+}
+
+// tidy ends a run over rows, whose jobs have all ended.
+func (r *pass) tidy(ctx context.Context) {
+	r.noteWritten(ctx)
+	if err := r.tidyAnswers(); err != nil {
+		r.Say("lanjobs: note: outdated output stays in %s: %v", task.ShowFile(r.packs.dir), err)
+	}
+}
+
+// Expire deletes the replaced files that have been kept for KeepFor, and says so.
+func (f *Folder) Expire() {
+	if f.KeepFor == nil {
+		return
+	}
+	replaced := f.Replaced()
+	deleted, err := replaced.Expire(*f.KeepFor)
+	replaced.store.SayExpired(deleted, err, f.Say)
+}
+
+// jobs divides the steps that run into jobs.
+func (l *Line) jobs(steps []*Step, perJob int) [][]*Step {
+	if l.Divide == nil {
+		return slices.Collect(slices.Chunk(steps, perJob))
+	}
+	byName := map[string]*Step{}
+	for _, s := range steps {
+		byName[s.Name] = s
+	}
+	return task.Map(l.Divide(slices.Sorted(maps.Keys(byName))), func(names []string) []*Step {
+		return task.Map(names, func(name string) *Step { return byName[name] })
+	})
+}
+
+// continueJobs ends the jobs of earlier runs, and then renews the plan.
+func (r *pass) continueJobs(ctx context.Context, p *Plan) error {
+	wanted := map[task.JobID][]*Step{}
+	for _, s := range p.With(Continue) {
+		job := r.record.get(s.source.path).job
+		wanted[job] = append(wanted[job], s)
+	}
+	cancelled := map[task.JobID]bool{"": true}
+	outdated := task.Map(p.With(Start), func(s *Step) task.JobID { return r.record.get(s.source.path).job })
+	for _, job := range slices.Concat(outdated, p.abandoned) {
+		if wanted[job] == nil && !cancelled[job] {
+			r.runner.Cancel(ctx, job)
+			cancelled[job] = true
+		}
+	}
+	if len(wanted) == 0 {
+		return nil
+	}
+	for _, job := range slices.Sorted(maps.Keys(wanted)) {
+		if err := r.collect(ctx, job, wanted[job], p.line.watch); err != nil {
+			return err
+		}
+	}
+	if len(r.made) > 0 { // that job was this run, and a second one would repeat what the command does
+		r.isOfEarlierRun, p.line.IsAlwaysDue = p.line.IsAlwaysDue, false
+	}
+	next, err := r.Plan(ctx, p.line)
+	if err == nil {
+		*p = *next
+	}
+	return err
+}
+
+// noteSteps records the decisions that need no job.
+func (r *pass) noteSteps(ctx context.Context, p *Plan, steps []*Step) {
+	defer r.lookOnce()()
+	left := r.readAhead
+	for _, s := range (&Plan{Steps: steps}).With(Keep, Adopt, Refuse) {
+		e := r.record.get(s.source.path)
+		switch s.Action {
+		case Refuse:
+			if ctx.Err() == nil { // Ctrl-C must not wait for a million of them
+				r.failOnce(e, s.Why, fmt.Sprint(s.source.Size, s.source.Modified, p.line.Work))
+			}
+			continue
+		case Adopt:
+			if !s.isInDoubt() {
+				p.adopted += len(s.results)
+			}
+			r.adopt(ctx, &e, s, &left)
+		default:
+			r.confirm(&e, s, &p.line)
+		}
+		r.dropEarlier(e.path)
+		e.state = stateDone
+		e.work = s.workIn(p.line.Work)
+		e.job = ""
+		e.note = s.verdict.String()
+		r.record.put(e)
+	}
+}
+
+// noteWork lets a later run know the work of this one under other names of its folders.
+func (r *pass) noteWork(line *Line) {
+	e := entry{content: content{path: line.Work}, state: stateWork, note: line.Unnamed}
+	if old := r.record.entries[e.key()]; line.Unnamed != "" && (old == nil || old.note != e.note) {
+		r.record.put(e)
+	}
+}
+
+// failOnce reports a failure that needs no job to be found. A scheduled run does so again only if the reason or the circumstances are new.
+func (r *pass) failOnce(e entry, why, circumstances string) {
+	note := Digest(why + circumstances)
+	if e.note == note && !r.RetryFailed {
+		return
+	}
+	r.failed[e.path] = why
+	e.note = note
+	r.record.put(e)
+}
+
+// adopt makes the files that a step has found the results of an entry.
+func (r *pass) adopt(ctx context.Context, e *entry, s *Step, left *readAhead) {
+	e.content = s.source
+	e.answer = nil
+	if e.sum == "" {
+		e.sum = r.sumAhead(ctx, s, left)
+	}
+	e.results = task.Map(s.results, func(there found) content {
+		if there.Modified != 0 { // see wasAdopted
+			there.sum = left.sumOf(ctx, r.abs(there.path), there.Size)
+		}
+		return r.mark(there.content)
+	})
+	s.results = nil // a whole library may be adopted at once
+}
+
+// confirm gives an entry the present stamp of a source whose results are up to date.
+func (r *pass) confirm(e *entry, s *Step, line *Line) {
+	if !r.owners.hasPassed(line, s.Item, s.source.sum) {
+		e.Stamp = s.source.Stamp
+		return
+	}
+	e.content = s.source
+	e.results = slices.DeleteFunc(slices.Clone(e.results), func(c content) bool { return c.path == e.path || r.isGone(c.path) })
+	e.results = append(e.results, e.content)
+	e.passed, e.stopped = sortedSet(r.owners.passed[e.sum]), ""
+}
+
+func sortedSet(lists ...[]string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
+}
+
+// stillReady returns the steps whose sources have not changed since the plan, which may be hours old.
+func (f *Folder) stillReady(steps []*Step) []*Step {
+	defer f.lookOnce()()
+	for _, s := range steps {
+		f.checkAgain(s)
+		f.checkSendable(s)
+	}
+	return (&Plan{Steps: steps}).With(Start)
+}
+
+func namesOf(steps []*Step) []string { return task.Map(steps, func(s *Step) string { return s.Name }) }
+
+// startAll runs some steps in one job, or in several if their sources are too large for one.
+func (r *pass) startAll(ctx context.Context, steps []*Step) error {
+	steps = r.readyAmong(steps)
+	if len(steps) == 0 {
+		return nil
+	}
+	maxBytes := r.runner.MaxBytes(ctx, namesOf(steps))
+	for len(steps) > 0 {
+		n, left := 1, maxBytes-steps[0].source.Size
+		for ; n < len(steps) && steps[n].source.Size <= left; n++ {
+			left -= steps[n].source.Size
+		}
+		if err := r.start(ctx, steps[:n]); err != nil {
+			return err
+		}
+		steps = r.readyAmong(steps[n:])
+	}
+	return nil
+}
+
+// readyAmong is stillReady, and reports the steps that have been refused.
+func (r *pass) readyAmong(steps []*Step) []*Step {
+	ready := r.stillReady(steps)
+	for _, s := range steps {
+		if s.Action == Refuse {
+			r.failed[s.source.path] = s.Why
+		}
+	}
+	return ready
+}
+
+// start runs one job.
+func (r *pass) start(ctx context.Context, steps []*Step) error {
+	left, endLook := r.readAhead, r.lookOnce()
+	sent := task.Map(steps, func(s *Step) entry { return r.toSend(ctx, s, &left) })
+	endLook()
+	watch := newWatch(r.line.Watched) // before Submit reads them
+	job, work, err := r.runner.Submit(ctx, namesOf(steps))
+	if err != nil {
+		return r.startRest(ctx, steps, err)
+	}
+	r.hasOtherWork = r.hasOtherWork || work != r.line.Work
+	canUndo := r.canUndo(r.line)
+	for shard, e := range sent {
+		e.work, e.job = steps[shard].workIn(work), job
+		if r.HasRows {
+			e.shard, e.note = shard, watch.note
+		}
+		if canUndo {
+			r.keepEarlier(&e)
+		}
+		r.record.put(e)
+		delete(r.failed, e.path)
+	}
+	if err := r.save(); err != nil {
+		r.runner.Cancel(ctx, job) // no run would know that it awaits these results
+		return err
+	}
+	err = r.collect(ctx, job, steps, watch)
+	if err == nil && r.HasRows {
+		r.noteWritten(ctx)
+	}
+	return err
+}
+
+// startRest tries a job again without the sources that have changed during its upload. If none has, it returns the error of the submit.
+func (r *pass) startRest(ctx context.Context, steps []*Step, err error) error {
+	rest := r.readyAmong(steps)
+	switch {
+	case len(rest) == len(steps) || ctx.Err() != nil:
+		return err
+	case len(rest) == 0:
+		return nil
+	}
+	return r.start(ctx, rest)
+}
+
+// toSend returns the entry of a step whose job is about to start. Its checksum tells later whether a source that was touched has changed.
+func (r *pass) toSend(ctx context.Context, s *Step, left *readAhead) entry {
+	e := r.record.get(s.source.path)
+	sum := r.sumAhead(ctx, s, left)
+	mayBeInPlace := s.inPlace() || r.Force && len(s.results) == 0 && s.Row == nil // a wildcard does not tell which files come back
+	switch {
+	case sum != "":
+	case s.source.sum != "":
+		sum = s.source.sum
+	case mayBeInPlace:
+		sum = SumOf(ctx, s.Path)
+	case e.Same(s.source.Stamp):
+		sum = e.sum // Expect checks it
+	}
+	if e.state == stateDone && e.stopped == "" {
+		e.former = asHistory(e.former)
+	}
+	_, inPlace := e.inPlace()
+	mayDiffer := e.stopped != "" || slices.ContainsFunc(e.results, content.wasAdopted) // from what the task will make
+	if inPlace || sum != e.sum || mayDiffer {
+		e.forgetContent()
+	}
+	e.content = content{path: e.path, Stamp: s.source.Stamp, sum: sum}
+	e.state = stateSent
+	e.answer = nil
+	e.note = outlasting(e.note)
+	e.passed, e.stopped = nil, ""
+	if passed := r.owners.passed[sum]; len(passed) > 0 { // this must outlast a job that fails
+		e.former, e.results = e.made(), []content{e.content}
+		e.passed = sortedSet(passed)
+	}
+	return e
+}
+
+func (r *pass) collect(ctx context.Context, job task.JobID, steps []*Step, w watch) error {
+	r.jobs++
+	d := newDelivery(r, steps, w)
+	if err := cmp.Or(r.runner.Collect(ctx, job, d), context.Cause(ctx)); err != nil {
+		d.interrupt()
+		return err
+	}
+	full := d.finish(steps)
+	saveErr := d.save()
+	if full != nil { // further jobs would fill the disks of the cluster too
+		return &exit.Error{Code: exit.Bad, Detail: "the disk of " + task.ShowFile(r.Dir) + " is full. The cluster keeps the results that are ready.", Hint: r.roomHint()}
+	}
+	return saveErr
+}
+
+func (r *pass) roomHint() string {
+	hint := "Make room, and run the command again: it fetches them, and does the rest."
+	if kept := r.Replaced().Count(); kept.Files > 0 {
+		hint += fmt.Sprintf(" %s has %s.", task.ShowFile(r.Replaced().Path()), kept)
+	}
+	return hint
+}

@@ -1,0 +1,70 @@
+package syncer
+
+import (
+	"context"
+	"slices"
+
+	"lanjobs/task"
+)
+
+// Work in place keeps no copy, because the user has asked for that. But after a change of the command or of a sent file, it runs on files
+// that it has changed before, and may shrink a photo twice. This file announces such a second pass, and lets it keep what it replaces.
+
+// noteSecondPass marks a step that is about to change its source in place once more.
+func (f *Folder) noteSecondPass(s *Step, e *entry, redo bool) {
+	_, wasInPlace := e.inPlace() // a wildcard does not tell which files come back
+	isInPlace := s.inPlace() || wasInPlace && e.state == stateDone
+	s.isSecondPass = s.Action == Start && isInPlace && f.owners.processed[s.source.sum]
+	switch {
+	case !s.isSecondPass, redo:
+	case wasInPlace:
+		s.Why = otherWork
+	default:
+		s.Why = "the earlier pass had another command or other sent files"
+	}
+}
+
+// announceSecondPass warns before the work, while Ctrl-C still helps.
+func (f *Folder) announceSecondPass(p *Plan) {
+	steps := slices.DeleteFunc(p.With(Start), func(s *Step) bool { return !s.isSecondPass })
+	if len(steps) == 0 {
+		return
+	}
+	var size int64
+	for _, s := range steps {
+		size += s.source.Size
+	}
+	fate := "The earlier content moves to " + task.ShowFile(f.Replaced().Path()) + "; to keep none, add --keep-replaced 0"
+	if f.keepsNone() {
+		fate = "With --keep-replaced 0, the earlier content is not kept."
+	}
+	f.Warn("lanjobs: warning: a second pass in place changes %s (%s) again, because %s. %s", showSome(steps), task.Bytes(size), steps[0].Why, fate)
+}
+
+// replacesOwnWork reports whether a result takes the place of a file that its task has read, and that is a result already.
+func (d *Delivery) replacesOwnWork(ctx context.Context, e *entry, there found, result Result) bool {
+	f := d.pass
+	switch {
+	case there.origin == theSource:
+		return f.owners.processed[e.sum]
+	case there.origin != anInput && !result.IsInput:
+		return false
+	}
+	file, err := f.fileAt(there.path)
+	hasMadeIt := func(owner *entry) bool {
+		return slices.ContainsFunc(f.madeAt(there.path, owner), func(c content) bool { return file.has(ctx, c) })
+	}
+	return err == nil && slices.ContainsFunc(f.owners.byResult.find(there.path), hasMadeIt)
+}
+
+// warnOfUnannounced names the second passes that the plan has not foreseen.
+func (r *pass) warnOfUnannounced() {
+	if len(r.unannounced) == 0 {
+		return
+	}
+	fate := "The earlier content is in " + task.ShowFile(r.Replaced().Path()) + "."
+	if r.keepsNone() {
+		fate = "With --keep-replaced 0, the earlier content is not kept."
+	}
+	r.Warn("lanjobs: warning: a second pass in place has changed %s again. %s", showPaths(r.unannounced), fate)
+}

@@ -1,0 +1,156 @@
+package syncer
+
+import (
+	"fmt"
+	"math"
+
+	"lanjobs/task"
+	"lanjobs/task/folders/replaced"
+	"lanjobs/task/text/wording"
+)
+
+// Summary counts the files of a folder after a run.
+type Summary struct {
+	Done        int // up to date
+	Doubtful    int // their results may not be whole; see Plan.Doubts
+	Made        int // those of Done and Doubtful whose results this run has delivered
+	MadeInDoubt int // those of Made that are Doubtful
+	Waiting     int // left for a later run
+	Failed      int
+	NewlyFailed int // those of Failed that this run has reported
+	Jobs        int // started or continued
+	Unanswered  int // the rows for which Line.Printer has got no answer
+
+	// IsMixed means that the inputs of all items have changed during the run, so that its results may come from different ones.
+	IsMixed bool
+	// IsOfEarlierRun means that a command with Line.IsAlwaysDue has only continued the job of an earlier run.
+	IsOfEarlierRun bool
+
+	SourceBytes, ResultBytes int64 // of the files of Made
+
+	Replaced replaced.Amount // all that is in .lanjobs-replaced
+}
+
+// Failure is an item that has failed.
+type Failure struct {
+	Item Item
+	Why  string
+}
+
+// Idle reports whether the run had nothing to do and nothing to report.
+func (s Summary) Idle() bool { return s.Jobs == 0 && s.NewlyFailed == 0 }
+
+// shownFiles is how many files of each kind a run names.
+const shownFiles = 20
+
+// namedAtTerminal is how many of them a terminal gets.
+const namedAtTerminal = 3
+
+func (f *Folder) itemsWord() string {
+	if f.HasRows {
+		return "rows"
+	}
+	return "files"
+}
+
+// weigh adds up the sizes of what a run has made, and finds the items that have grown.
+func (r *pass) weigh(p *Plan, sum *Summary) {
+	if len(r.made) == 0 {
+		return
+	}
+	for _, item := range p.line.Items {
+		path := r.rel(item.Path)
+		if !r.made[path] {
+			continue
+		}
+		e := r.record.get(path)
+		var size int64
+		for _, result := range e.results {
+			size += result.Size
+		}
+		sum.SourceBytes += e.Size
+		sum.ResultBytes += size
+		if size > e.Size {
+			p.Grown = append(p.Grown, item.Name)
+		}
+	}
+}
+
+// report counts the items, and names those that are not done.
+func (r *pass) report(p *Plan) Summary {
+	sum := Summary{Done: p.Current, Doubtful: len(p.orphans), Made: len(r.made), Jobs: r.jobs, Replaced: r.Replaced().Count()}
+	sum.Unanswered = r.printer.missing
+	sum.IsMixed, sum.IsOfEarlierRun = r.hasOtherWork, r.isOfEarlierRun
+	p.Changed = sortedSet(r.changed, namesOfFiles(p.line.withoutRewritten(p.line.watch.changed())))
+	p.Kept = r.kept
+	r.weigh(p, &sum)
+	named := map[string]int{}
+	name := func(s *Step, verb, why string, atTerminal int) {
+		named[verb]++
+		say := r.Say
+		if named[verb] > atTerminal {
+			say = r.Detail
+		}
+		if named[verb] <= shownFiles {
+			say("lanjobs: %s %s: %s.", s.Show(), verb, why)
+		} else if named[verb] == shownFiles+1 {
+			say("lanjobs: there are more such %s. To list all, add --dry-run", r.itemsWord())
+		}
+	}
+	var disturbed []*Step
+	for _, s := range p.Steps {
+		switch why, isNew := r.failed[s.source.path]; {
+		case s.Action == LeaveOut && s.Why != "":
+			name(s, "is left out", s.Why, math.MaxInt) // no count has these
+		case s.Action == LeaveOut:
+		case isNew:
+			sum.Failed++
+			sum.NewlyFailed++
+			p.Failures = append(p.Failures, Failure{Item: s.Item, Why: why})
+			name(s, "failed", why, 0) // a terminal gets p.Failures
+		case s.Action == Wait && s.wasDisturbed:
+			sum.Waiting++
+			disturbed = append(disturbed, s)
+		case s.Action == Wait:
+			sum.Waiting++
+			name(s, "waits for the next run", s.Why, namedAtTerminal)
+		case s.Action == Skip, s.Action == Refuse, r.undelivered[s.source.path]:
+			sum.Failed++
+		case s.isInDoubt():
+			sum.Doubtful++
+			if r.made[s.source.path] {
+				sum.MadeInDoubt++
+			}
+		case s.Action == Keep, s.Action == Adopt, s.Action == Question, r.made[s.source.path]:
+			sum.Done++
+		default:
+			sum.Waiting++
+		}
+	}
+	r.warnOfDisturbed(disturbed)
+	r.warnOfUnannounced()
+	r.saySurplus()
+	return sum
+}
+
+// warnOfDisturbed names the items whose sources have changed during their job. They get one line, because cron mails it after each run.
+func (r *pass) warnOfDisturbed(steps []*Step) {
+	if len(steps) == 0 {
+		return
+	}
+	text := fmt.Sprintf("lanjobs: %s waits for the next run: %s.", steps[0].Show(), steps[0].Why)
+	if len(steps) > 1 {
+		text += " The same holds for " + showSome(steps[1:]) + "."
+	}
+	r.Warn("%s", text)
+}
+
+// showSome names the first few of some steps, and counts the others.
+func showSome(steps []*Step) string {
+	return wording.FirstFew(task.Map(steps, (*Step).Show), namedAtTerminal, ", ")
+}
+
+// showPaths is showSome for paths of the record.
+func showPaths(paths []string) string {
+	return wording.FirstFew(task.Map(sortedSet(paths), task.ShowFile), namedAtTerminal, ", ")
+}

@@ -1,0 +1,117 @@
+package syncer
+
+import (
+	"context"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"lanjobs/task"
+)
+
+// shrinkingWorld has made three pages of a source, which has changed since, and now yields one.
+func shrinkingWorld(t *testing.T) *world {
+	w := newWorld(t, "%-1", "%-2", "%-3")
+	w.unpredictable = true
+	w.write("a.src", "1")
+	w.wantRun(oneMade)
+	w.write("a.src", "2")
+	w.results = w.results[:1]
+	return w
+}
+
+func TestResultsThatAreNoLongerMadeMoveAway(t *testing.T) {
+	for name, change := range map[string]func(w *world){
+		"source":  func(*world) {},
+		"command": func(w *world) { w.write("a.src", "1"); w.work = "v" },
+	} {
+		w := shrinkingWorld(t)
+		change(w)
+		w.wantRun(oneMade)
+		w.wantWarning()
+		w.wantFile("a-2", "")
+		w.wantFile("a-3", "")
+		kept := contentsIn(w.path(".lanjobs-replaced"))
+		if len(kept) < 2 || !strings.Contains(w.said.String(), "a-2, a-3") {
+			t.Errorf("another %s: %q are kept\n%s", name, kept, &w.said)
+		}
+		w.wantRun(Summary{Done: 1})
+	}
+}
+
+func TestSurplusThatMayBeWantedStaysAndIsNamedOnce(t *testing.T) {
+	for name, change := range map[string]func(w *world){
+		"it was edited":     func(w *world) { w.write("a-2", "mine"); w.cfg.Force = true },
+		"nothing is kept":   func(w *world) { w.cfg.KeepFor = new(time.Duration(0)) },
+		"the names are new": func(w *world) { w.results = []string{"%-1", "%-v2"} },
+		"nothing is made":   func(w *world) { w.results = nil },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := shrinkingWorld(t)
+			change(w)
+			before := w.read("a-2")
+			w.wantRun(oneMade)
+			w.wantWarning("a-2")
+			w.write("a.src", "3")
+			w.wantRun(oneMade)
+			w.wantWarning()
+			w.wantFile("a-2", before)
+		})
+	}
+}
+
+func TestSurplusOfAStoppedTaskStaysUntilAWholeRun(t *testing.T) {
+	w := shrinkingWorld(t)
+	w.stop = task.StopDrain
+	w.wantRun(Summary{Doubtful: 1, Made: 1, MadeInDoubt: 1, Jobs: 1})
+	w.wantFile("a-2", "w(1)")
+	w.stop, w.cfg.Force, w.cfg.RetryFailed = "", true, true
+	w.wantRun(oneMade)
+	w.wantFile("a-2", "")
+}
+
+func TestSurplusThatAnotherItemHasStays(t *testing.T) {
+	w := newWorld(t, "%-1", "common")
+	w.unpredictable = true
+	w.write("a.src", "1")
+	w.write("b.src", "1")
+	w.wantRun(Summary{Done: 2, Made: 2, Jobs: 1})
+	w.write("a.src", "2")
+	w.results = w.results[:1]
+	w.wantRun(Summary{Done: 2, Made: 1, Jobs: 1})
+	w.wantWarning()
+	w.wantFile("common", "w(1)")
+}
+
+func TestAdoptedSurplusMovesOnlyIfAJobHasMadeIt(t *testing.T) {
+	w := newWorld(t, "%-1", "%-2", "%-3")
+	w.write("a.src", "1")
+	w.write("a-1", "w(1)")
+	w.write("a-2", "w(1)")
+	w.write("a-3", "mine")
+	w.madeOutside = func(ctx context.Context, _ Item, path string, _ task.Sum) *Outside {
+		if w.read(filepath.Base(path)) != "w(1)" {
+			return nil
+		}
+		return &Outside{Sum: SumOf(ctx, path)}
+	}
+	w.wantRun(Summary{Done: 1})
+	w.write("a.src", "2")
+	w.results = w.results[:1]
+	w.wantRun(oneMade)
+	w.wantWarning("a-3")
+	w.wantFile("a-2", "")
+	w.wantFile("a-3", "mine")
+}
+
+func TestEarlierVersionsGetOnlyANote(t *testing.T) {
+	w := shrinkingWorld(t)
+	w.results = []string{"%-tuesday"}
+	w.wantRun(oneMade)
+	w.wantWarning()
+	w.wantFile("a-2", "w(1)")
+	if !strings.Contains(w.said.String(), "a-1, a-2, a-3") {
+		t.Errorf("it says %q", &w.said)
+	}
+}
