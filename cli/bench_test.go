@@ -19,7 +19,7 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/service"
 	"lanjobs/node/machine/local"

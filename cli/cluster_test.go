@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/transport"

@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/nodeadmin"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/report"
 	"lanjobs/node/machine/upgrade"
 )

@@ -17,7 +17,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/resolver"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/system"

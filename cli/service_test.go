@@ -14,7 +14,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/service"
 	"lanjobs/node/machine/local"
 	"lanjobs/task/format/apitype"

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/service"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

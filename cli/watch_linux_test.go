@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 )
 
 // The child closes its socket before it ends, as a node does, and is not reaped.

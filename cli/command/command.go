@@ -12,7 +12,7 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/task"

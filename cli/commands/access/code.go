@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/screen"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/plaintext"

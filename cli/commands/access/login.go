@@ -18,7 +18,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

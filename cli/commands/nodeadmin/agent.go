@@ -6,7 +6,7 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/node/machine/local"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/node/machine/gpus"
 	"lanjobs/node/machine/local"
 	"lanjobs/task"

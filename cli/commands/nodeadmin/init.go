@@ -14,7 +14,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"

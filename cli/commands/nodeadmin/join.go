@@ -13,7 +13,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/access"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/screen"
 	"lanjobs/node/machine/local"
 	"lanjobs/node/members/joining"

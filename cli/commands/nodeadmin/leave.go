@@ -9,7 +9,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/node/machine/local"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/task/system/fileop"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 )
 
 // TestNodeLogStaysSmall: the log and its predecessor stay below their limit. The newest lines are kept, and so is the text of a crash.

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/service"
 )
 

@@ -15,7 +15,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/service"
 	"lanjobs/node/machine/local"
 	"lanjobs/node/machine/upgrade"

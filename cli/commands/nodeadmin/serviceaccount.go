@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/service"
 	"lanjobs/task/system/reading"
 )

@@ -20,7 +20,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/intask"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/task"

@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"lanjobs/cli/host"
+	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/tests/wrongclock"
 	"lanjobs/task"
 	"lanjobs/task/system/sysclock"

@@ -19,7 +19,7 @@ import (
 // placesInDataFolder says how the code calls the data folder and its subfolders, in the packages that a pattern matches.
 var placesInDataFolder = []struct{ packages, expression, folder string }{
 	{`.`, `(?i)datadir(\(\))?$`, "."},
-	{`^lanjobs/(node|node/machine/local|cli/commands/nodeadmin|cli/host)$`, `^dir$`, "."},
+	{`^lanjobs/(node|node/machine/local|cli/commands/nodeadmin|cli/localnode/host)$`, `^dir$`, "."},
 	{`^lanjobs/node/machine/disk$`, `^(f\.Dir|dir)$`, "."},
 	{`^lanjobs/node$`, `^dir$`, "runner"},
 	{`^lanjobs/task/runner(/files)?$`, `^dir$|cfg\.Dir$`, "runner"},

@@ -19,7 +19,7 @@ var notForWindows = map[string][]string{
 	"cli/commands/access/login.go": {"sudo "},
 	"cli/commands/nodeadmin":       {"sudo ", "%slanjobs ", "crontab ", "export "},
 	"cli/client":                   {"sudo "},
-	"cli/host/host.go":             {"sudo "},
+	"cli/localnode/host/host.go":   {"sudo "},
 	"cli/commands/jobs/logs.go":    {"lanjobs logs ... | grep "},
 	"cli/commands/run/typed":       {"printf ", "chmod "},
 	"node/machine/doctor":          {"sudo ", "chmod ", "xattr ", "lanjobs service uninstall --user && "},
