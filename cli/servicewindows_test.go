@@ -7,7 +7,7 @@ import (
 
 	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
-	"lanjobs/cli/service"
+	"lanjobs/cli/localnode/service"
 )
 
 // fakeWindows is a service manager that knows the password of every user.

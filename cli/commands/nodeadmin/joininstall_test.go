@@ -9,8 +9,8 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
+	"lanjobs/cli/localnode/service"
 	"lanjobs/cli/screen"
-	"lanjobs/cli/service"
 )
 
 func TestInstallerSaysWhenANodeWithoutAServiceEnds(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/service"
+	"lanjobs/cli/localnode/service"
 	"lanjobs/cli/system"
 	"lanjobs/node/machine/host"
 	"lanjobs/node/machine/local"

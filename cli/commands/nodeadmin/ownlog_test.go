@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/localnode/host"
-	"lanjobs/cli/service"
+	"lanjobs/cli/localnode/service"
 )
 
 // TestServiceLogFollowsNoLink: root creates the log in a folder that may belong to another user.

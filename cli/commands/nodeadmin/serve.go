@@ -16,7 +16,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
-	"lanjobs/cli/service"
+	"lanjobs/cli/localnode/service"
 	"lanjobs/node/machine/local"
 	"lanjobs/node/machine/upgrade"
 	"lanjobs/task/runner/output"

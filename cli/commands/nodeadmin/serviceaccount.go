@@ -10,7 +10,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
-	"lanjobs/cli/service"
+	"lanjobs/cli/localnode/service"
 	"lanjobs/task/system/reading"
 )
 

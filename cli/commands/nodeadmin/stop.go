@@ -11,7 +11,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
-	"lanjobs/cli/service"
+	"lanjobs/cli/localnode/service"
 	"lanjobs/node/machine/host"
 	"lanjobs/node/machine/local"
 	"lanjobs/task"

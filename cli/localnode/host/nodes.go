@@ -9,7 +9,7 @@ import (
 	"runtime"
 	"strconv"
 
-	"lanjobs/cli/service"
+	"lanjobs/cli/localnode/service"
 	"lanjobs/node"
 	"lanjobs/node/machine/local"
 	"lanjobs/node/members/joining"

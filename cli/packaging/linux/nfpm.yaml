@@ -23,7 +23,7 @@ contents:
   - {src: "${STAGE}/lanjobs.fish", dst: /usr/share/fish/vendor_completions.d/lanjobs.fish, expand: true, file_info: *text}
   - {src: "${STAGE}/_lanjobs", dst: /usr/share/zsh/vendor-completions/_lanjobs, expand: true, file_info: *text, packager: deb}
   - {src: "${STAGE}/_lanjobs", dst: /usr/share/zsh/site-functions/_lanjobs, expand: true, file_info: *text, packager: rpm}
-  - {src: cli/service/networkmanager.sh, dst: /usr/lib/NetworkManager/dispatcher.d/pre-down.d/50-lanjobs, file_info: {mode: 0755}}
+  - {src: cli/localnode/service/networkmanager.sh, dst: /usr/lib/NetworkManager/dispatcher.d/pre-down.d/50-lanjobs, file_info: {mode: 0755}}
   - {dst: /usr/share/doc/lanjobs, type: dir}
   - {src: "${STAGE}/LICENSE", dst: /usr/share/doc/lanjobs/copyright, expand: true, file_info: *text}
   - {src: "${STAGE}/THIRD-PARTY-LICENSES.txt", dst: /usr/share/doc/lanjobs/THIRD-PARTY-LICENSES.txt, expand: true, file_info: *text}

@@ -99,20 +99,20 @@ const writeStoredTexts = "node/monitor/alerts node/monitor/notify/text.go node/w
 
 // noAdvice lists the strings that only look like a command to type, by their file and start.
 var noAdvice = map[string]string{
-	"cli/commands/crontab/job.go":         "printf",                // a script
-	"cli/commands/selftest/job.go":        "name:",                 // a job file
-	"node/machine/doctor/sleep.go":        "p",                     // sentences about pmset and powercfg
-	"cli/help.go":                         "First steps",           // help
-	"cli/helpshort.go":                    "Help: ",                // help
-	"cli/helpsearch.go":                   "lanjobs ",              // the titles of help pages
-	"cli/commands/run/request/check.go":   "lanjobs run",           // the start of error messages
-	"cli/commands/run/request/flags.go":   "",                      // help
-	"cli/service/scm_windows.go":          "lanjobs node",          // the name of the service
-	"cli/files/transfer/upload.go":        "lanjobs ",              // the subject of a sentence
-	"task/spec/jobfile/help.go":           "",                      // help
-	"task/runner/preflight/powershell.go": "$PSNative",             // a script
-	"transport/identity/token.go":         "lanjobs join token",    // an input of a hash
-	"transport/join/pair.go":              "lanjobs login pairing", // the same
+	"cli/commands/crontab/job.go":          "printf",                // a script
+	"cli/commands/selftest/job.go":         "name:",                 // a job file
+	"node/machine/doctor/sleep.go":         "p",                     // sentences about pmset and powercfg
+	"cli/help.go":                          "First steps",           // help
+	"cli/helpshort.go":                     "Help: ",                // help
+	"cli/helpsearch.go":                    "lanjobs ",              // the titles of help pages
+	"cli/commands/run/request/check.go":    "lanjobs run",           // the start of error messages
+	"cli/commands/run/request/flags.go":    "",                      // help
+	"cli/localnode/service/scm_windows.go": "lanjobs node",          // the name of the service
+	"cli/files/transfer/upload.go":         "lanjobs ",              // the subject of a sentence
+	"task/spec/jobfile/help.go":            "",                      // help
+	"task/runner/preflight/powershell.go":  "$PSNative",             // a script
+	"transport/identity/token.go":          "lanjobs join token",    // an input of a hash
+	"transport/join/pair.go":               "lanjobs login pairing", // the same
 }
 
 // A command without its mark would be broken at the terminal's width, and its values would not be quoted.

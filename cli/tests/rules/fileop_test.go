@@ -19,7 +19,7 @@ var (
 func TestEveryRenameAndDeleteCanRetry(t *testing.T) {
 	tier.Medium(t)
 	// The last two are the build of a release and the files of systemd and launchd.
-	const exempt = "task/system/fileop cli/tests cli/packaging cli/service/unit.go"
+	const exempt = "task/system/fileop cli/tests cli/packaging cli/localnode/service/unit.go"
 	for name, text := range sourcesIn(t, "cli fsm node task transport") {
 		helpsTests := strings.HasSuffix(path.Dir(name), "test") && path.Base(path.Dir(name)) != "selftest"
 		if within(name, exempt) || helpsTests || isNotForWindows.MatchString(name) {

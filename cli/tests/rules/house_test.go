@@ -86,7 +86,7 @@ var rooms = []struct{ pkg, imports, why string }{
 	{"node/machine/doctor", "node/machine/gpus node/machine/disk task", "a diagnosis needs a machine and no cluster"},
 	{"cli", "cli node transport task", "commands ask the API or start a node; they never touch the ledger"},
 	{"cli/packaging", "", "archives and packages are made from built programs"},
-	{"cli/service", "task/text/paste", "service managers run a command line, whatever it does"},
+	{"cli/localnode/service", "task/text/paste", "service managers run a command line, whatever it does"},
 	{"cli/report", "cli/exit cli/screen task", "what a person sees follows from the facts, whichever command reports them"},
 	{"cli/video", "task", "a conversion knows neither jobs nor clusters"},
 	{"cli/resolver", "task", "a lookup needs only the system"},

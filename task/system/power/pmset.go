@@ -12,7 +12,7 @@ import (
 type mac struct {
 	// run runs a program and returns its output.
 	run func(program string, args ...string) (string, error)
-	// sudo is true if the node is not root. Then the rule of lanjobs service install must allow each change (cli/service/sudoers.go).
+	// sudo is true if the node is not root. Then the rule of lanjobs service install must allow each change (cli/localnode/service/sudoers.go).
 	sudo bool
 	// allowed reports whether that rule exists.
 	allowed func() bool

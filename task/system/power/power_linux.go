@@ -207,7 +207,7 @@ func watchLogind(ctx context.Context, s Sleeper) error {
 	}
 }
 
-// delay takes a lock that delays a sleep or a shutdown. NetworkManager's hook looks for it (cli/service/networkmanager.sh).
+// delay takes a lock that delays a sleep or a shutdown. NetworkManager's hook looks for it (cli/localnode/service/networkmanager.sh).
 func (l *logind) delay(what string) (*os.File, error) {
 	return l.inhibit(what, "moves its tasks to other machines first", "delay")
 }
