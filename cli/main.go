@@ -18,7 +18,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
-	"lanjobs/cli/resolver"
+	"lanjobs/cli/localnode/resolver"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/system"
 	"lanjobs/node/machine/local"

@@ -89,7 +89,7 @@ var rooms = []struct{ pkg, imports, why string }{
 	{"cli/localnode/service", "task/text/paste", "service managers run a command line, whatever it does"},
 	{"cli/report", "cli/exit cli/screen task", "what a person sees follows from the facts, whichever command reports them"},
 	{"cli/video", "task", "a conversion knows neither jobs nor clusters"},
-	{"cli/resolver", "task", "a lookup needs only the system"},
+	{"cli/localnode/resolver", "task", "a lookup needs only the system"},
 	{"cli/commands/intask", "cli/command cli/exit cli/report cli/screen cli/video task", "a task speaks to its own node only"},
 }
 
