@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/system/systemtest"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/systemtest"

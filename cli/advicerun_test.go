@@ -10,8 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"lanjobs/cli/exit"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

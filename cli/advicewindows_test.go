@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"lanjobs/cli/exit"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/runline"

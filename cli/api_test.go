@@ -12,7 +12,7 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

@@ -13,8 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/transport"

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/identity"

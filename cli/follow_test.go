@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 )
 

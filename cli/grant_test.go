@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/client"
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/identity"
 )

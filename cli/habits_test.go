@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 )
 

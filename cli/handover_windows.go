@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"os/signal"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 )
 
 // replaceProcess runs another program as if it had taken the place of this one. It reports false if that program cannot be started.

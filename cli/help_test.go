@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 )
 
 // TestHelpNamesExistingMetrics reads the list that a test of node/monitor/observe keeps.

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/spec/jobfile"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 )
 
 // TestShowFile: the printed file can be submitted again.

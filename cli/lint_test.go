@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/exit"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 )
 
 func newLintBench(t *testing.T) *bench {

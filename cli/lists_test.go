@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport/apitest"

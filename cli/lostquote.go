@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/text/paste"
 )
 

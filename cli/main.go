@@ -16,11 +16,11 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/localnode/resolver"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/system"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/node/machine/local"
 	"lanjobs/task/runner"
 	"lanjobs/task/runner/feed"

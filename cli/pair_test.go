@@ -5,7 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/node/members/joining"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

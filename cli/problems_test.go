@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/systemtest/tier"

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )

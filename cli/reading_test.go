@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 )
 
 // stuck is a pipe without a writer.

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/systemtest/tier"

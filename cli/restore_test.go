@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/node/machine/local"
 	"lanjobs/node/raft/recovery"
 	"lanjobs/task/system/systemtest/tier"

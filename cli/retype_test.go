@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest"
 	"lanjobs/task/system/systemtest/tier"

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/transport/apitest"

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 )
 
 // Commands in a task ask the node that runs the task, wherever it keeps its data; --data-dir names another one.

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"lanjobs/cli/exit"
 	"lanjobs/cli/system"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest/tier"
 )

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/localnode/service"
+	"lanjobs/cli/terminal/exit"
 )
 
 // fakeWindows is a service manager that knows the password of every user.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/exit"
 	"lanjobs/cli/files/receipts"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/system/sysclock"
 )
 

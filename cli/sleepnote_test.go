@@ -3,7 +3,7 @@ package cli
 import (
 	"testing"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 )
 
 // TestInhibitReachesTheNode: --inhibit is passed on to a node in the background.

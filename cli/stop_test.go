@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

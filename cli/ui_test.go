@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/system/sysclock"
 )
 

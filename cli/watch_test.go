@@ -5,7 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 )
 
 // The empty line between two tables must not confuse the comparison with the previous output.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 )
 
 // Several files are one request. A refused job does not stop the others, and its error names its file.

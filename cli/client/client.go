@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/async"

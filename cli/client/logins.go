@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/system/fileop"
 	"lanjobs/task/text/names"

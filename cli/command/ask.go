@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 )
 
 // This file has all questions of the program. docs/guides/scripts.md lists them.

@@ -11,10 +11,10 @@ import (
 	urfave "github.com/urfave/cli/v2"
 
 	"lanjobs/cli/client"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

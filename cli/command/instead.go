@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/cli/exit"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
 )

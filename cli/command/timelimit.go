@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 )
 
 // timeLimit is the running --timeout of a command. The zero value is no limit.

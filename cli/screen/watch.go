@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/system/async"
 	"lanjobs/task/text/termtext"

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/jobwork/follow"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/format/apitype"
 	"lanjobs/transport"
 )

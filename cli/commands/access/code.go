@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/plaintext"
 	"lanjobs/transport/identity"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/runner/taskclient"
 	"lanjobs/task/system/async"
 )

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/folders/share"
 	"lanjobs/task/runner/taskclient"

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/video"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -10,10 +10,10 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/duration"

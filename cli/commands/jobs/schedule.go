@@ -10,11 +10,11 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/crontab"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"
 	"lanjobs/task/format/apitype"

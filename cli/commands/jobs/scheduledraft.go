@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/system"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/origin"

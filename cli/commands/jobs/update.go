@@ -12,11 +12,11 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -19,9 +19,9 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/typed"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/jobfile"

@@ -21,8 +21,8 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/node/web"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

@@ -13,8 +13,8 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"

@@ -13,9 +13,9 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/service"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/node/machine/local"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/fileop"

@@ -13,9 +13,9 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/service"
 	"lanjobs/cli/system"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/node/machine/host"
 	"lanjobs/node/machine/local"
 	"lanjobs/node/machine/upgrade"

@@ -8,8 +8,8 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/node/machine/local"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

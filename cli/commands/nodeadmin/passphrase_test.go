@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )

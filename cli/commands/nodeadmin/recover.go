@@ -10,9 +10,9 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/paste"

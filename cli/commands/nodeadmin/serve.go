@@ -14,9 +14,9 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/localnode/service"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/node/machine/local"
 	"lanjobs/node/machine/upgrade"
 	"lanjobs/task/runner/output"

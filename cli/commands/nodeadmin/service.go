@@ -9,10 +9,10 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/localnode/service"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/localnode/service"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/system/reading"
 )
 

@@ -17,11 +17,11 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/localnode/service"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/system"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/node/machine/doctor"
 	"lanjobs/node/machine/local"
 	"lanjobs/task"

@@ -10,8 +10,8 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/localnode/service"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/node/machine/host"
 	"lanjobs/node/machine/local"
 	"lanjobs/task"

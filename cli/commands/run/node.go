@@ -12,9 +12,9 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/report"
 	"lanjobs/cli/system"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -8,11 +8,11 @@ import (
 	"syscall"
 
 	"lanjobs/cli/commands/run/request"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

@@ -10,11 +10,11 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/series"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/follow"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )

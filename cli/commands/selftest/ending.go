@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/commands/intask"
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

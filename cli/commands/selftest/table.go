@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/format/apitype"
 )
 

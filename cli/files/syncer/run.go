@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/text/wording"
 )

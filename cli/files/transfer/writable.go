@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/cli/exit"
 	"lanjobs/cli/files/syncer"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/spec/glob"

@@ -5,9 +5,9 @@ import (
 	"sync"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

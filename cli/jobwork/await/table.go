@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/node/web"
 	"lanjobs/node/web/itemtable"
 	"lanjobs/task"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"lanjobs/cli/client"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/async"

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/async"

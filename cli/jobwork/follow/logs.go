@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"lanjobs/cli/client"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/async"

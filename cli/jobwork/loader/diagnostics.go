@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/recipe"

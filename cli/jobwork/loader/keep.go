@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/origin"

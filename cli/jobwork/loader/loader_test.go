@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/system/sysclock"
 )

@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"lanjobs/cli/client"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/report"
 	"lanjobs/cli/system"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

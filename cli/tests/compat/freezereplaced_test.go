@@ -5,7 +5,7 @@ package compat
 import (
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 )
 
 // replaced has a name that a scanner has used three times in one day, so two results of that name are kept.

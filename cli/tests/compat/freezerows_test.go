@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 )
 
 // sweep has a table whose rows have printed their answers, in two runs. One row has failed.

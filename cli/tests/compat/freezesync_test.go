@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/tests/harness"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/tests/harness"
 )
 

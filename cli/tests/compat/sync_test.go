@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/spec/jobfile"

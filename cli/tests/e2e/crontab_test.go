@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

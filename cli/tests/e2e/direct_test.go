@@ -21,7 +21,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
 )

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/tests/harness"
 )
 

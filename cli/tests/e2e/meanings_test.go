@@ -20,7 +20,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task/system/systemtest"
 	"lanjobs/task/system/systemtest/tier"

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"lanjobs/cli/exit"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest"

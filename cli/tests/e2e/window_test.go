@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"lanjobs/cli/exit"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task"

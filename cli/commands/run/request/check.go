@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/spec/itemlist"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/text/names"

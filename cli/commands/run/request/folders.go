@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/cli/exit"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
 )

@@ -12,8 +12,8 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/text/paste"

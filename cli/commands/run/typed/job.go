@@ -8,8 +8,8 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/jobwork/loader"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/folders/listed"
 	"lanjobs/task/spec/jobfile"

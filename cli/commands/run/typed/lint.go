@@ -8,8 +8,8 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/lint"

@@ -14,9 +14,9 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
-	"lanjobs/cli/exit"
 	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/folders/share"
 	"lanjobs/task/spec/glob"
