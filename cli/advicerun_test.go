@@ -10,8 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"lanjobs/cli/report"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

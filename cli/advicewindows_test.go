@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"lanjobs/cli/report"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/runline"

@@ -10,7 +10,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/nodeadmin"
 	"lanjobs/cli/localnode/host"
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/node/machine/upgrade"
 )
 

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/report"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 )
 
 func newLintBench(t *testing.T) *bench {

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/report"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task/text/paste"
 )
 

@@ -6,7 +6,7 @@ import (
 	"unicode"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task/text/paste"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/cli/report"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
 )

@@ -8,8 +8,8 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/jobwork/await"
-	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/text/paste"
 )

@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/cli/commands/run/series"
 	"lanjobs/cli/files/syncer"
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"
 	"lanjobs/task/spec/recipe"

@@ -12,9 +12,9 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/report"
 	"lanjobs/cli/system"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/jobwork/await"
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/recipe"

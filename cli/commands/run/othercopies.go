@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/policy/roster"
 )

@@ -11,7 +11,7 @@ import (
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/loader"
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/policy/schedule"

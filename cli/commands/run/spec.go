@@ -9,7 +9,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/typed"
 	"lanjobs/cli/jobwork/loader"
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/spec/origin"
 	"lanjobs/task/text/paste"

@@ -7,8 +7,8 @@ import (
 
 	"lanjobs/cli/commands/run/series"
 	"lanjobs/cli/files/syncer"
-	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/text/wording"
 )

@@ -5,7 +5,7 @@ import (
 
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/follow"
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

@@ -9,7 +9,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/files/transfer"
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

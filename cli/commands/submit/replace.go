@@ -9,9 +9,9 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/jobwork/loader"
-	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/jobfile"

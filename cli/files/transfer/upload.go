@@ -18,8 +18,8 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/report"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

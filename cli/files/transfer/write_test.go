@@ -10,8 +10,8 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"

@@ -6,8 +6,8 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/jobwork/follow"
-	"lanjobs/cli/report"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

@@ -10,8 +10,8 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/jobwork/follow"
-	"lanjobs/cli/report"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/node/web"
 	"lanjobs/node/web/itemtable"
 	"lanjobs/task"

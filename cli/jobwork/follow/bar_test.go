@@ -11,8 +11,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/transport/memnet"

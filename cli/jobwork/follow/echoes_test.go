@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"lanjobs/cli/client"
-	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )

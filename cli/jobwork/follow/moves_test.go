@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 )
 

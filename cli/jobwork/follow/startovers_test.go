@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task/format/apitype"
 )
 

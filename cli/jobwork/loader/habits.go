@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/report"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/spec/recipe"
 	"lanjobs/task/text/paste"

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/recipe"

@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"lanjobs/cli/client"
-	"lanjobs/cli/report"
 	"lanjobs/cli/system"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/cli/tests/harness"
 )
 

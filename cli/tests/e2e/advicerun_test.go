@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"lanjobs/cli/report"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest"

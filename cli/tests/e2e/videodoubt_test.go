@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/spec/runline"

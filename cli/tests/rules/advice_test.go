@@ -18,7 +18,7 @@ func TestEveryKindOfAdviceHasAScene(t *testing.T) {
 			scenes += repo.ReadText(t, file)
 		}
 	}
-	kinds := regexp.MustCompile(`(?m)^\t(\w+) +(StepKind )?= "`).FindAllStringSubmatch(repo.ReadText(t, repo.Root, "cli/report/kinds.go"), -1)
+	kinds := regexp.MustCompile(`(?m)^\t(\w+) +(StepKind )?= "`).FindAllStringSubmatch(repo.ReadText(t, repo.Root, "cli/terminal/report/kinds.go"), -1)
 	if len(kinds) == 0 {
 		t.Fatal("no kind of advice was found")
 	}

@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"testing"
 
-	"lanjobs/cli/report"
 	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task/spec/runline"
 	"lanjobs/task/system/systemtest"
 	"lanjobs/task/system/systemtest/tier"

@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/report"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task/spec/itemlist"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/text/names"

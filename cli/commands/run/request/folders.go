@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/cli/report"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
 )

@@ -11,7 +11,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/files/transfer"
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/folders/share"
 	"lanjobs/task/spec/glob"

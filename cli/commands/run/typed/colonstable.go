@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/commands/run/request"
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/text/paste"
 )

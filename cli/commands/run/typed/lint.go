@@ -8,8 +8,8 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
-	"lanjobs/cli/report"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/lint"

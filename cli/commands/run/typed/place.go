@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/commands/run/request"
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/policy/roster"
 	"lanjobs/task/spec/shell"

@@ -8,7 +8,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
-	"lanjobs/cli/report"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task/system/mswin"
 )
 
