@@ -15,7 +15,7 @@ import (
 	urfave "github.com/urfave/cli/v2"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/system/systemtest/tier"
 )
 

@@ -21,7 +21,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/localnode/service"
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/node/machine/local"
 	"lanjobs/node/members/joining"
 	"lanjobs/task"

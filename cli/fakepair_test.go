@@ -3,7 +3,7 @@ package cli
 import (
 	"net/http"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/transport/apitest"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/format/legacy"

@@ -14,8 +14,8 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/system/fileop"
 	"lanjobs/task/text/paste"

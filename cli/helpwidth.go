@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 )
 
 // The layout of help, in columns.

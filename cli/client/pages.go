@@ -11,7 +11,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )

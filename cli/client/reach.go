@@ -13,9 +13,9 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"lanjobs/cli/screen"
 	"lanjobs/cli/system"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -14,8 +14,8 @@ import (
 	"strconv"
 	"time"
 
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"

@@ -12,9 +12,9 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/localnode/host"
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

@@ -15,7 +15,7 @@ import (
 	"github.com/dustin/go-humanize"
 	urfave "github.com/urfave/cli/v2"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"lanjobs/cli/client"
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
 )

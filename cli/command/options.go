@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/spec/validate"
 	"lanjobs/task/text/paste"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/paste"

@@ -8,8 +8,8 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/localnode/host"
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/plaintext"
 	"lanjobs/transport/identity"

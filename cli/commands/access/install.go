@@ -6,7 +6,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/upgrade"
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
 )

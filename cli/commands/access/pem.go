@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/node/machine/local"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/fileop"

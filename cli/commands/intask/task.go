@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/folders/share"
 	"lanjobs/task/runner/taskclient"

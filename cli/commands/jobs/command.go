@@ -4,7 +4,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/origin"
 	"lanjobs/task/spec/runline"

@@ -6,7 +6,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/jobwork/loader"
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/recipe"
 	"lanjobs/task/text/paste"

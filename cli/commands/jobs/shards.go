@@ -13,7 +13,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/follow"
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/duration"

@@ -7,7 +7,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/jobwork/await"
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/sysclock"

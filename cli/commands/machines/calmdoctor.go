@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"

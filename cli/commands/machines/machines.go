@@ -9,8 +9,8 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/jobs"
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/policy/roster"
 	"lanjobs/task/text/duration"

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/policy/roster"

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/policy/roster"
 	"lanjobs/task/text/paste"

@@ -21,8 +21,8 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/node/web"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"

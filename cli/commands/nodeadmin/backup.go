@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/node/raft/recovery"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -10,7 +10,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/localnode/service"
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 )
 
 func TestInstallerSaysWhenANodeWithoutAServiceEnds(t *testing.T) {

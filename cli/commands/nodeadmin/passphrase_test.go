@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 )

@@ -7,8 +7,8 @@ import (
 
 	"lanjobs/cli/commands/run/series"
 	"lanjobs/cli/files/syncer"
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/report"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/text/wording"
 )

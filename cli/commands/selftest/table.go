@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/format/apitype"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/jobwork/loader"
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/jobfile"

@@ -12,7 +12,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/loader"
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/command"
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/sysclock"

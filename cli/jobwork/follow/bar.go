@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/duration"

@@ -11,8 +11,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/report"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/transport/memnet"

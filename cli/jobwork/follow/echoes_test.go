@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"lanjobs/cli/client"
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/report"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )

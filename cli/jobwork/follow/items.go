@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"lanjobs/cli/client"
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/report"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/report"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 )
 

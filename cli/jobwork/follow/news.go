@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/text/termtext"
 )

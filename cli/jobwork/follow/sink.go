@@ -6,7 +6,7 @@ import (
 	"io"
 	"sync"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 )
 
 // Sinks returns the destinations for the output of tasks. A terminal that shows both streams gets them together, which keeps the order of

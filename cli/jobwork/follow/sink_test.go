@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 )
 
 func TestSource(t *testing.T) {

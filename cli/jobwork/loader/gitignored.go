@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/system/macos"
 )

@@ -11,7 +11,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/files/syncer"
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/folders/share"
 	"lanjobs/task/spec/glob"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/text/wording"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/text/paste"
 )

@@ -3,7 +3,7 @@ package report
 import (
 	"fmt"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 )
 
 // progress is what the last line of a terminal shows while a command works.

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 )
 
 // Reporter takes the facts of one command. Its methods may be called from several goroutines.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/cli/screen"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/system/sysclock"
 )
 

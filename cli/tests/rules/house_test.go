@@ -87,10 +87,10 @@ var rooms = []struct{ pkg, imports, why string }{
 	{"cli", "cli node transport task", "commands ask the API or start a node; they never touch the ledger"},
 	{"cli/packaging", "", "archives and packages are made from built programs"},
 	{"cli/localnode/service", "task/text/paste", "service managers run a command line, whatever it does"},
-	{"cli/terminal/report", "cli/terminal/exit cli/screen task", "what a person sees follows from the facts, whichever command reports them"},
+	{"cli/terminal/report", "cli/terminal/exit cli/terminal/screen task", "what a person sees follows from the facts, whichever command reports them"},
 	{"cli/video", "task", "a conversion knows neither jobs nor clusters"},
 	{"cli/localnode/resolver", "task", "a lookup needs only the system"},
-	{"cli/commands/intask", "cli/command cli/terminal/exit cli/terminal/report cli/screen cli/video task", "a task speaks to its own node only"},
+	{"cli/commands/intask", "cli/command cli/terminal/exit cli/terminal/report cli/terminal/screen cli/video task", "a task speaks to its own node only"},
 }
 
 // within reports whether a package is one of the names, or inside one of them.

@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"testing"
 
-	"lanjobs/cli/screen"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/spec/runline"
 	"lanjobs/task/system/systemtest"
 	"lanjobs/task/system/systemtest/tier"

@@ -35,7 +35,7 @@ var besideTheReporter = map[string]struct {
 func TestOnlyTheReporterWritesToStandardError(t *testing.T) {
 	sources := sourcesIn(t, "cli")
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
-		if within(name, "cli/tests cli/packaging cli/terminal/report cli/screen") {
+		if within(name, "cli/tests cli/packaging cli/terminal/report cli/terminal/screen") {
 			continue
 		}
 		found := namesStandardError.FindAllString(sources[name], -1)

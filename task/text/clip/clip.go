@@ -1,4 +1,4 @@
-// Package clip shortens texts without splitting a UTF-8 character. To fit the columns of a terminal, see cli/screen.
+// Package clip shortens texts without splitting a UTF-8 character. To fit the columns of a terminal, see cli/terminal/screen.
 //
 // The ledger stores what Bytes and LastBytes return, so their results must never change, not even for invalid UTF-8.
 package clip
