@@ -1,6 +1,6 @@
 // Package cli reads a command line, runs its command and returns the exit code.
 //
-// It contains the command tree, help (topics), shell completion (completion) and the manual page. These subpackages are the commands:
+// It contains the command tree, help (topics), shell completion (completion) and the manual page. The commands are in the folder commands:
 //
 //	run        lanjobs run
 //	submit     lanjobs submit; it also hands the jobs of run to the cluster
@@ -8,34 +8,22 @@
 //	crontab    schedule import: the rules of cron, and a job file for each line
 //	machines   status, ps, ui, doctor and node
 //	selftest   doctor --test: one ordinary job for each machine
-//	agent      the local node: init, join, serve, service, backup and others
+//	nodeadmin  the local node: init, join, serve, service, backup and others
 //	upgrade    lanjobs upgrade: finds, checks and sends the programs
 //	access     tokens, approvals and logins
 //	alerts     alerts, their rules and their channels
 //	intask     the commands for a running task
-//	video      the converter behind lanjobs task video
 //
-// These take a job from its file to its results:
+// The other folders have what the commands use. Each may import only those below it in this list:
 //
-//	loader     job files, recipes and their values, as this machine sees them
-//	blocks     cuts standard input into files
-//	folder     run --sync: the record beside the results, which files run, and the files that they replace
-//	transfer   uploads the files of a job, and downloads its results
-//	receipts   which files this machine has delivered, and what they were made from
-//	follow     the progress and output of running jobs
-//	await      waits for jobs, reports their failures, and sets the exit code
-//
-// The commands share these:
-//
+//	jobwork    loads job files (loader), shows running jobs (follow), and waits for their end (await)
+//	files      uploads and downloads (transfer), run --sync (syncer), what was delivered (receipts), and cutting standard input (blocks)
 //	command    what a command is, and what it gets when it runs
+//	localnode  starts this machine's node (host), installs it as a service (service), and looks up host names on a Mac (resolver)
 //	client     connects to a node by socket or login, and retries during elections
-//	host       starts and stops the node of this machine
-//	screen     tables, colours, JSON and --watch; what tasks may write to a terminal
-//	report     what a person sees of the facts that a command reports
-//	exit       exit codes and the texts of errors
+//	terminal   tables and colours (screen), what a person is told (report), and exit codes (exit)
 //	system     what Unix and Windows do differently
-//	service    systemd, launchd and Windows' service manager; it knows no node
-//	resolver   looks up host names in a helper process, on a Mac
+//	video      the converter behind lanjobs task video
 //
 // Two folders are not a part of the program: tests, and packaging, which makes the version, the archives and the deb and rpm packages.
 //

@@ -52,9 +52,9 @@ func packages(t *testing.T) []pkg {
 	}
 }
 
-// rooms lists which packages each package may import, and why. A name includes its subpackages. The row with the longest matching name
+// importRules lists which packages each package may import, and why. A name includes its subpackages. The row with the longest matching name
 // applies.
-var rooms = []struct{ pkg, imports, why string }{
+var importRules = []struct{ pkg, imports, why string }{
 	{"", "cli", "main starts the command line and nothing else"},
 	{"task", "task", "everybody may use the words and rules of jobs, so they know nobody"},
 	{"fsm", "fsm task task/format/wire", "the ledger is pure: all replicas must agree on what it imports"},
@@ -85,6 +85,13 @@ var rooms = []struct{ pkg, imports, why string }{
 	{"node/web", "node/web transport task", "pages are a client of the API: they can do nothing that a command cannot"},
 	{"node/machine/doctor", "node/machine/gpus node/machine/disk task", "a diagnosis needs a machine and no cluster"},
 	{"cli", "cli node transport task", "commands ask the API or start a node; they never touch the ledger"},
+	{"cli/jobwork", "cli/jobwork cli/files cli/command cli/client cli/terminal cli/video node transport task", "a job is loaded and followed alike, whichever command asks"},
+	{"cli/files", "cli/files cli/command cli/client cli/terminal cli/system node/files/filestore transport task", "files travel alike, whichever command asks"},
+	{"cli/command", "cli/localnode cli/client cli/terminal cli/system node transport task", "it knows no single command"},
+	{"cli/localnode", "cli/localnode cli/client cli/terminal cli/system node transport task", "a node starts alike, whichever command needs it"},
+	{"cli/client", "cli/terminal cli/system node transport task", "a connection needs no command"},
+	{"cli/terminal", "cli/terminal cli/system transport task", "printing needs no connection"},
+	{"cli/system", "task", "it knows only the operating system"},
 	{"cli/packaging", "", "archives and packages are made from built programs"},
 	{"cli/localnode/service", "task/text/paste", "service managers run a command line, whatever it does"},
 	{"cli/terminal/report", "cli/terminal/exit cli/terminal/screen task", "what a person sees follows from the facts, whichever command reports them"},
@@ -101,21 +108,21 @@ func within(pkg, names string) bool {
 func TestImportsFollowTheLayers(t *testing.T) {
 	short := func(path string) string { return strings.TrimPrefix(strings.TrimPrefix(path, "lanjobs"), "/") }
 	for _, p := range packages(t) {
-		room := rooms[0]
-		for _, r := range rooms {
-			if len(r.pkg) > len(room.pkg) && within(short(p.ImportPath), r.pkg) {
-				room = r
+		rule := importRules[0]
+		for _, r := range importRules {
+			if len(r.pkg) > len(rule.pkg) && within(short(p.ImportPath), r.pkg) {
+				rule = r
 			}
 		}
-		if room.pkg == "" && p.ImportPath != "lanjobs" {
-			t.Errorf("%s belongs to no room: a new folder at the top needs a row here, with its reason", p.ImportPath)
+		if rule.pkg == "" && p.ImportPath != "lanjobs" {
+			t.Errorf("%s has no rule: a new folder at the top needs a row here, with its reason", p.ImportPath)
 		}
 		for _, imp := range p.Imports {
 			if within(short(imp), "cli/tests") && !within(short(p.ImportPath), "cli/tests") {
 				t.Errorf("%s imports %s, which is not a part of the program", p.ImportPath, imp)
 			}
-			if strings.HasPrefix(imp, "lanjobs/") && !within(short(imp), room.imports) {
-				t.Errorf("%s imports %s: %s", p.ImportPath, imp, room.why)
+			if strings.HasPrefix(imp, "lanjobs/") && !within(short(imp), rule.imports) {
+				t.Errorf("%s imports %s: %s", p.ImportPath, imp, rule.why)
 			}
 		}
 	}
@@ -124,7 +131,7 @@ func TestImportsFollowTheLayers(t *testing.T) {
 // A rule about a package that has moved would pass without checking anything.
 func TestRulesNamePackagesThatExist(t *testing.T) {
 	named := slices.Concat(bootless, slices.Collect(maps.Keys(bootTypes)))
-	for _, r := range rooms {
+	for _, r := range importRules {
 		named = append(named, strings.Fields(r.pkg+" "+r.imports)...)
 	}
 	for _, name := range named {
