@@ -31,4 +31,4 @@ stages:
       if errorlevel 1 exit 1
       rem Each line has a shard, a name and a value.
       for /f "tokens=2,3" %%a in (sums.txt) do set /a %%a+=%%b
-      echo files=%files% bytes=%bytes%
+      echo The source code of Go has %files% files and %bytes% bytes.

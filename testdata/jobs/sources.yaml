@@ -29,7 +29,11 @@ stages:
       test "$(wc -l < "$list")" -eq "$total" || { echo "this machine has another toolchain" >&2; exit 69; }
 
       part=$(cat "$LANJOBS_CHECKPOINT" 2>/dev/null || echo 0)    # parts finished by earlier attempts
-      echo "shard $LANJOBS_SHARD of $LANJOBS_SHARDS starts at part $part"
+      if [ "$part" -eq 0 ]; then
+        echo "counting the lines of about $((total / LANJOBS_SHARDS)) Go source files"
+      else
+        echo "continuing from a checkpoint: $part of $PARTS parts are done"
+      fi
       while [ "$part" -lt "$PARTS" ]; do
         mine=$((LANJOBS_SHARD * PARTS + part))
         out=$LANJOBS_DIR/part.$part                              # lanjobs removes this folder, on each machine
@@ -50,4 +54,8 @@ stages:
       test "$files" -eq "$(lanjobs task input init.files)"
       printf 'files=%s\nlines=%s\nwords=%s\n' "$files" "$lines" "$words" >> "$LANJOBS_OUTPUT"
   - name: report
-    run: echo "files=$(lanjobs task input merge.files) lines=$(lanjobs task input merge.lines) words=$(lanjobs task input merge.words)"
+    run: |
+      files=$(lanjobs task input merge.files)
+      lines=$(lanjobs task input merge.lines)
+      words=$(lanjobs task input merge.words)
+      echo "The source code of Go has $files files, $lines lines and $words words."

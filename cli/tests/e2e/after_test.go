@@ -72,5 +72,5 @@ func TestProcSourcesWithoutSha256sum(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := &harness.Member{Lab: l, Name: "alone", Dir: filepath.Join(l.Dir, "alone")}
-	l.Want(n, 0, "files=8 lines=8 words=16", "run", l.Example("sources.yaml"), "--set", "env.PARTS=1", "--set", "env.PATH="+bin)
+	l.Want(n, 0, "has 8 files, 8 lines and 16 words", "run", l.Example("sources.yaml"), "--set", "env.PARTS=1", "--set", "env.PATH="+bin)
 }

@@ -58,7 +58,7 @@ func countSources(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return fmt.Sprintf("files=%d lines=%d", files, lines)
+	return fmt.Sprintf("has %d files, %d lines", files, lines)
 }
 
 func TestProcTaskProtocol(t *testing.T) {
@@ -130,9 +130,5 @@ func TestProcSourcesMoves(t *testing.T) {
 	if moved == 0 {
 		t.Error("no shard moved: the machine was switched off too late to show anything")
 	}
-	for line := range strings.Lines(l.Want(rest, 0, "", "logs", id+"/count")) {
-		if _, part, ok := strings.Cut(line, "starts at part "); ok {
-			t.Logf("%s", strings.TrimSpace(part))
-		}
-	}
+	l.Want(rest, 0, "continuing from a checkpoint", "logs", id+"/count")
 }

@@ -144,7 +144,7 @@ func TestWineRunsTheFirstJob(t *testing.T) {
 		p.write("../Program Files/Go/src/"+name, "package p\n")
 	}
 	job := "Z:" + (&harness.Lab{T: t}).Example("sources-windows.yaml")
-	p.want(0, "files=5 bytes=50", "run", job, "--set", `env.PATH=${PATH};C:\`+filepath.Base(p.dir)+`\bin`)
+	p.want(0, "has 5 files and 50 bytes", "run", job, "--set", `env.PATH=${PATH};C:\`+filepath.Base(p.dir)+`\bin`)
 }
 
 func TestWineRunsJobFiles(t *testing.T) {

@@ -130,7 +130,7 @@ var excuses = []struct {
 	places []place
 }{
 	{"it makes no files", []place{
-		{"concepts.md", "name: count"}, {"alerts.md", "task progress"}, {"alerts.md", "name: notify"}, {"checkpoints.md", "name: greet"},
+		{"README.md", "name: count"}, {"alerts.md", "task progress"}, {"alerts.md", "name: notify"}, {"checkpoints.md", "name: greet"},
 		{"environment.md", "printenv MODE"}, {"environment.md", "printenv OMP"}, {"environment.md", "ssh"}, {"gpus.md", "vllm"},
 		{"job-files.md", "name: hello"}, {"machines.md", "hostname"}, {"queues.md", "sleep"},
 		{"run.md", "seq 100"}, {"run.md", "basename"}, {"run.md", "wc -l"}, {"run.md", "cut -d"}, {"run.md", "echo {+}"}, {"run.md", "{model}"},
