@@ -1,29 +1,9 @@
 package task
 
 import (
-	"fmt"
 	"slices"
 	"strings"
-
-	"lanjobs/task/text/paste"
 )
-
-// FirstLevel is the feature level of the first release. A level numbers what a version of lanjobs can do, and a cluster works at the
-// lowest level of its members.
-const FirstLevel = 1
-
-// RetiredLevel reports whether a level belongs to version 0.0.1, whose formats no release reads (package legacy). No release may use
-// these numbers for a level or a snapshot format.
-func RetiredLevel(level int) bool { return level == 2 || level == 3 }
-
-// Feature is something that a job may use and that earlier versions do not know. They would run the job as if it were absent, so the
-// cluster refuses the job until all its members have the feature's level.
-type Feature struct {
-	Key   string // the key in a job file, followed by ": VALUE" if only that value is new
-	Level int
-	// Used reports whether a spec needs the feature. It is nil if the key only makes specs that earlier versions understand.
-	Used func(*Spec) bool
-}
 
 // Features lists what was added to jobs after the first release. Apply reads this list, so a released row never changes. Tests fail if a
 // key of a job file or a field of Spec is neither here nor in the first release.
@@ -118,40 +98,4 @@ func inAnyStage(uses func(*StageSpec) bool) func(*Spec) bool {
 		}
 		return false
 	}
-}
-
-// Newest returns the feature with the highest level that a spec uses. If it uses none, the result has FirstLevel and no key.
-func (s *Spec) Newest() Feature {
-	newest := Feature{Level: FirstLevel}
-	for _, list := range [][]Feature{Features, newUses} {
-		for _, f := range list {
-			if f.Level > newest.Level && f.Used != nil && f.Used(s) {
-				newest = f
-			}
-		}
-	}
-	return newest
-}
-
-// Unsupported returns the error for a cluster in which some of the machines are too old for the feature, or nil if none is.
-func (f Feature) Unsupported(machines []NodeInfo) *Problem {
-	var names, versions []string
-	for _, m := range machines {
-		if max(m.Level, FirstLevel) < f.Level {
-			names, versions = append(names, m.Name), append(versions, m.Name+" runs "+m.Version)
-		}
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	what := f.Key
-	if what == "" {
-		what = "this command"
-	}
-	how := "with " + paste.Command("lanjobs upgrade FOLDER")
-	if slices.ContainsFunc(machines, func(m NodeInfo) bool { return m.Level < OldestLevel }) {
-		how = "by hand"
-	}
-	return NewProblem(ErrConflict, fmt.Sprintf("%s needs a newer lanjobs (level %d) on every machine, but %s. Nothing was changed.", what, f.Level, strings.Join(versions, ", ")),
-		"Upgrade "+strings.Join(names, ", ")+" "+how+". See: "+paste.Command("lanjobs help upgrade"))
 }

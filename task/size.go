@@ -8,14 +8,6 @@ import (
 // LongList is the feature of a spec whose items take its JSON beyond MaxSpecBytes.
 var LongList = Feature{Key: "a list of more than 4 MiB", Level: 5}
 
-// Needs returns the feature with the highest level that a spec uses, if its JSON has size bytes.
-func (s *Spec) Needs(size int) Feature {
-	if newest := s.Newest(); size <= MaxSpecBytes || newest.Level >= LongList.Level {
-		return newest
-	}
-	return LongList
-}
-
 // WithoutItems returns a copy of the spec whose stages have no lists of items.
 func (s *Spec) WithoutItems() *Spec {
 	out := *s
