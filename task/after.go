@@ -5,9 +5,6 @@ import (
 	"encoding/base32"
 )
 
-// After is the feature of a schedule that runs after another job.
-var After = Feature{Key: "schedule.after", Level: 5, Used: func(s *Spec) bool { return s.Follows() != "" }}
-
 // Follows returns the name of the job after which this one runs, or "".
 func (s *Spec) Follows() string {
 	if s.Schedule == nil {

@@ -1,9 +1,5 @@
 package task
 
-// Ahead is the feature by which a machine gets very short shards before it has a slot for them. It can then start one after the other
-// without waiting for the leader, and report many in one log entry.
-var Ahead = Feature{Level: 5}
-
 // AheadPerSlot is how many shards may wait on a machine for each of its slots.
 const AheadPerSlot = 24
 

@@ -135,9 +135,6 @@ func (o Outcome) Brief() string {
 	return o.String()
 }
 
-// ReleaseReasons is the feature that events say why a machine has released an attempt.
-var ReleaseReasons = Feature{Level: 6}
-
 // Full is Brief with the outcome's message.
 func (o Outcome) Full() string {
 	text := o.String() + o.Detail()

@@ -8,12 +8,6 @@ import (
 // A batch is a shard with several items. Its range says which: the places in the stage's list, from 0. The task gets them one by one from
 // `lanjobs task next`, or all at once as arguments. A task may also take the numbers of an ordinary range one by one.
 
-// NextItem is the feature of taking items or numbers one by one.
-var NextItem = Feature{Key: "lanjobs task next", Level: 4}
-
-// ItemOutput is the feature of Printed.
-var ItemOutput = Feature{Level: 7}
-
 // Printed says which part of a failed attempt's standard output is the complete output of its finished items.
 type Printed struct {
 	Current int64 `json:"hand" codec:"Hand"` // the position of the current item

@@ -1,8 +1,5 @@
 package task
 
-// MachineFailures is the feature that a machine's failure uses no attempt, whatever the machine has lacked.
-var MachineFailures = Feature{Level: 7}
-
 // Blame says whether the task or its machine has failed.
 type Blame string
 

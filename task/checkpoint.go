@@ -1,8 +1,5 @@
 package task
 
-// Checkpointing is the feature of checkpoints that include files, and of the warnings about those that leave files behind.
-var Checkpointing = Feature{Key: "checkpoint_files", Level: 11, Used: inAnyStage((*StageSpec).ChoosesCheckpointFiles)}
-
 // ChoosesCheckpointFiles reports whether the stage has the key checkpoint_files, even with an empty list.
 func (s *StageSpec) ChoosesCheckpointFiles() bool { return s.CheckpointFiles != nil }
 

@@ -2,9 +2,6 @@ package task
 
 import "strings"
 
-// Dropping is the feature of Report.Dropped, and of the warnings that follow from it.
-var Dropping = Feature{Level: 11}
-
 // Dropped is what a successful task has made, and nobody gets.
 type Dropped struct {
 	File   string // one of the files that it has written into its private folder, in a stage that returns none

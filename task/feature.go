@@ -68,8 +68,91 @@ var newUses = []Feature{
 	NameInAnyScript,
 }
 
+// NextItem is the feature of taking items or numbers one by one.
+var NextItem = Feature{Key: "lanjobs task next", Level: 4}
+
 // Optional is the feature of results that need not match a file.
 var Optional = Feature{Key: "optional_results", Level: 4, Used: (*Spec).hasOptionalResults}
+
+// FileFacts is what earlier versions cannot store about files: their dates, what patterns of results left out, and the files of failed
+// tasks. No job is refused for it. Until the cluster has this level, commands and workers leave these facts out.
+var FileFacts = Feature{Key: "a file's date", Level: 4}
+
+// Update is the feature of giving a stored job a corrected spec.
+var Update = Feature{Key: "retry --update", Level: 4}
+
+// After is the feature of a schedule that runs after another job.
+var After = Feature{Key: "schedule.after", Level: 5, Used: func(s *Spec) bool { return s.Follows() != "" }}
+
+// Ahead is the feature by which a machine gets very short shards before it has a slot for them. It can then start one after the other
+// without waiting for the leader, and report many in one log entry.
+var Ahead = Feature{Level: 5}
+
+// GPUs is the feature that a cluster needs before its ledger may store GPUs.
+var GPUs = Feature{Key: "a machine's GPUs", Level: 5}
+
+// PerMachine is the feature that lets a queue limit its shards on each machine.
+var PerMachine = Feature{Key: "--per-machine", Level: 5}
+
+// LongList is the feature of a spec whose items take its JSON beyond MaxSpecBytes.
+var LongList = Feature{Key: "a list of more than 4 MiB", Level: 5}
+
+// Upgrades is the feature of lanjobs upgrade.
+var Upgrades = Feature{Key: "lanjobs upgrade", Level: 5}
+
+// Yielding is the feature of giving a machine rules for when it yields.
+var Yielding = Feature{Key: "lanjobs node yield", Level: 5}
+
+// ReleaseReasons is the feature that events say why a machine has released an attempt.
+var ReleaseReasons = Feature{Level: 6}
+
+// Typed is the feature of marking the job of a typed command.
+var Typed = Feature{Key: "the mark of a typed command", Level: 6, Used: func(s *Spec) bool { return s.FromCommand }}
+
+// MissingCode is the feature of an exit code that says that the machine lacks a program.
+var MissingCode = Feature{Key: "missing in exit_codes", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return st.Retry.ExitCodes.HasMissing() })}
+
+// TypedLacks is the feature of storing what a machine has lacked as a Need. Below its level, only the outcome's message says so.
+var TypedLacks = Feature{Level: 6}
+
+// Parameters is the feature of a job file with the key params.
+var Parameters = Feature{Key: "params", Level: 6, Used: func(s *Spec) bool { return len(s.Params) > 0 }}
+
+// CellParts is the feature of variables that hold a part of a cell.
+var CellParts = Feature{Key: "a part of a cell, as in {file.},", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return slices.ContainsFunc(st.NewVars, st.HasPartVar) })}
+
+// Removal is the feature of deleting a job before its time.
+var Removal = Feature{Key: "deleting a job", Level: 6}
+
+// Comparing is the feature of giving a shard only to machines that have the same files as the submitting one.
+var Comparing = Feature{Key: "placement.same_files", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return st.SameFiles != nil })}
+
+// Waking is the feature of waking machines for their work.
+var Waking = Feature{Key: "--wake auto", Level: 6}
+
+// ItemOutput is the feature of Printed.
+var ItemOutput = Feature{Level: 7}
+
+// MachineFailures is the feature that a machine's failure uses no attempt, whatever the machine has lacked.
+var MachineFailures = Feature{Level: 7}
+
+// WaitingHome is the feature of Home.Waits. No job is refused for it: below its level, the command leaves it out.
+var WaitingHome = Feature{Key: "a command that waits for the results", Level: 7, Used: func(s *Spec) bool { return s.Home.Waits }}
+
+// Delivering is the feature that the ledger knows which results their owner has downloaded.
+var Delivering = Feature{Key: "marking results as delivered", Level: 7}
+
+// ScheduledLine is the feature of lanjobs run --schedule.
+var ScheduledLine = Feature{Key: "--schedule", Level: 7, Used: func(s *Spec) bool { return s.Line != "" || s.Parent != Parent{} }}
+
+// Preferring is the feature of giving a shard to the machines whose files differ least from those of the submitting one.
+var Preferring = Feature{Key: "placement.prefer_same_files", Level: 7, Used: inAnyStage((*StageSpec).PrefersFiles)}
+
+// Piping is the feature of giving a task standard input.
+var Piping = Feature{Key: "stdin", Level: 7, Used: inAnyStage(func(st *StageSpec) bool { return st.ItemIsStdin })}
+
+// Speeds is the feature of measuring attempts and machines, and of moving attempts to faster machines.
+var Speeds = Feature{Level: 7}
 
 // KeepFinished is the feature of a retry that spares the finished shards of later stages.
 var KeepFinished = Feature{Key: "retry --keep-finished", Level: 8}
@@ -77,17 +160,72 @@ var KeepFinished = Feature{Key: "retry --keep-finished", Level: 8}
 // ScheduleEdit is the feature of replacing a schedule only if nobody else has changed it.
 var ScheduleEdit = Feature{Key: "editing a schedule", Level: 8}
 
-// Typed is the feature of marking the job of a typed command.
-var Typed = Feature{Key: "the mark of a typed command", Level: 6, Used: func(s *Spec) bool { return s.FromCommand }}
-
 // MarkedRun is the feature of Spec.FromRun. No job is refused for it: below its level, the command leaves it out.
 var MarkedRun = Feature{Key: "the mark of lanjobs run", Level: 8, Used: func(s *Spec) bool { return s.FromRun }}
 
 // NamedRecipe is the feature of Spec.Recipe. Like MarkedRun, it is left out below its level.
 var NamedRecipe = Feature{Key: "the name of a job's recipe", Level: 8, Used: func(s *Spec) bool { return s.Recipe != "" }}
 
-// MissingCode is the feature of an exit code that says that the machine lacks a program.
-var MissingCode = Feature{Key: "missing in exit_codes", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return st.Retry.ExitCodes.HasMissing() })}
+// RemovalByAge is the feature of lanjobs rm --older-than.
+var RemovalByAge = Feature{Key: "rm --older-than", Level: 8}
+
+// Scores is the feature of comparing machines by Probe.Score and Probe.TotalScore, and of learning whether the items of a list get heavier.
+var Scores = Feature{Level: 8}
+
+// LeaveRunning is the feature that the programs of a successful task live on.
+var LeaveRunning = Feature{Key: "leave_running", Level: 9, Used: inAnyStage(func(st *StageSpec) bool { return st.LeaveRunning })}
+
+// Leftovers is the feature of Report.Killed.
+var Leftovers = Feature{Level: 9}
+
+// Linking is the feature of StageSpec.Links. No job is refused for it: below its level, the command leaves them out.
+var Linking = Feature{Key: "a link in node_modules", Level: 9, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Links) > 0 })}
+
+// SendingOwnFiles is the feature of OwnFiles.
+var SendingOwnFiles = Feature{Key: "a placeholder in files", Level: 9, Used: inAnyStage((*StageSpec).HasOwnFiles)}
+
+// Reporting is the feature of files that come back whether their task succeeds or fails.
+var Reporting = Feature{Key: "reports", Level: 9, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Reports)+len(st.NamedFiles) > 0 })}
+
+// NamedProject is the feature of Home.Project. No job is refused for it: below its level, the command leaves it out.
+var NamedProject = Feature{Key: "the folder of a job with reports", Level: 10, Used: func(s *Spec) bool { return s.Home.Project != "" }}
+
+// Stopping is the feature of the key on_stop, and of Outcome.AfterStop.
+var Stopping = Feature{Key: "on_stop", Level: 10, Used: inAnyStage(func(st *StageSpec) bool { return st.OnStop != "" })}
+
+// Checkpointing is the feature of checkpoints that include files, and of the warnings about those that leave files behind.
+var Checkpointing = Feature{Key: "checkpoint_files", Level: 11, Used: inAnyStage((*StageSpec).ChoosesCheckpointFiles)}
+
+// Dropping is the feature of Report.Dropped, and of the warnings that follow from it.
+var Dropping = Feature{Level: 11}
+
+// JobFileProject is the feature that a job file without reports names its project. An earlier leader would no longer let the same job
+// from another folder end its alert.
+var JobFileProject = Feature{Level: 11}
+
+// NameInAnyScript is the feature of a job or schedule whose name is not ASCII, or that runs after such a job.
+var NameInAnyScript = Feature{Key: "a job name with letters other than a-z", Level: 11, Used: func(s *Spec) bool {
+	return !IsASCII(s.Name) || !IsASCII(s.Follows())
+}}
+
+// KeptHeadings is the feature of StageSpec.Headings. No job is refused for it: below its level, FitHeadings leaves them out.
+var KeptHeadings = Feature{Key: "the headings of a table", Level: 11, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Headings) > 0 })}
+
+// Repeats is the feature that a job names the work that has run more than once in a workdir, and of Report.Changed.
+var Repeats = Feature{Level: 11}
+
+// UntouchedInputs is the feature that a common input which a task has not written gives way to a file that a task has made. No job is
+// refused for it: below its level, such an input is a result like any other.
+var UntouchedInputs = Feature{Key: "an input that is passed on as a result", Level: 11}
+
+// FolderResults is the feature that a result may be a folder. A job needs it only if it says so, with a final slash. Otherwise workers
+// go by the cluster's level.
+var FolderResults = Feature{Key: "a folder as a result", Level: 11, Used: inAnyStage(func(st *StageSpec) bool {
+	return slices.ContainsFunc(st.Results, func(pattern string) bool { return strings.HasSuffix(pattern, "/") })
+})}
+
+// SeveralFileStages is the feature of StageSpec.MoreFilesFrom.
+var SeveralFileStages = Feature{Key: "several stages in files.from", Level: 11, Used: inAnyStage(func(st *StageSpec) bool { return len(st.MoreFilesFrom) > 0 })}
 
 func inAnyStage(uses func(*StageSpec) bool) func(*Spec) bool {
 	return func(s *Spec) bool {

@@ -22,10 +22,6 @@ type File struct {
 	Modified int64 `json:"modified_ns,omitempty" codec:",omitempty" wire:"later"`
 }
 
-// FileFacts is what earlier versions cannot store about files: their dates, what patterns of results left out, and the files of failed
-// tasks. No job is refused for it. Until the cluster has this level, commands and workers leave these facts out.
-var FileFacts = Feature{Key: "a file's date", Level: 4}
-
 var epoch = time.UnixMilli(0)
 
 // DateOf returns the value of File.Modified for a time. It is 0 outside the years 1678 to 2262, which the number cannot hold.
@@ -95,16 +91,6 @@ type Home struct {
 	// projects with the same job apart (package repair).
 	Project Sum `json:"project,omitempty" codec:",omitempty" wire:"later"`
 }
-
-// JobFileProject is the feature that a job file without reports names its project. An earlier leader would no longer let the same job
-// from another folder end its alert.
-var JobFileProject = Feature{Level: 11}
-
-// NamedProject is the feature of Home.Project. No job is refused for it: below its level, the command leaves it out.
-var NamedProject = Feature{Key: "the folder of a job with reports", Level: 10, Used: func(s *Spec) bool { return s.Home.Project != "" }}
-
-// WaitingHome is the feature of Home.Waits. No job is refused for it: below its level, the command leaves it out.
-var WaitingHome = Feature{Key: "a command that waits for the results", Level: 7, Used: func(s *Spec) bool { return s.Home.Waits }}
 
 // BadFileName returns why name is invalid for an input or result file, or "" if it is valid.
 func BadFileName(name string) string {
@@ -234,9 +220,6 @@ func (s *Spec) AllFiles() []File {
 	}
 	return all
 }
-
-// Delivering is the feature that the ledger knows which results their owner has downloaded.
-var Delivering = Feature{Key: "marking results as delivered", Level: 7}
 
 // MaxDelivered is how many results one request may mark as delivered.
 const MaxDelivered = 500

@@ -47,12 +47,6 @@ const (
 	MaxGPUText = 100
 )
 
-// GPUs is the feature that a cluster needs before its ledger may store GPUs.
-var GPUs = Feature{Key: "a machine's GPUs", Level: 5}
-
-// PerMachine is the feature that lets a queue limit its shards on each machine.
-var PerMachine = Feature{Key: "--per-machine", Level: 5}
-
 // Variable returns the variable by which the vendor's libraries are told which GPUs to use, or "" if there is none.
 func (v GPUVendor) Variable() string {
 	switch v {

@@ -5,9 +5,6 @@ import "slices"
 // A launcher is the job of a line with --schedule whose list or files must be read again for each run. Its only task repeats the line on
 // the machine where it was typed: it submits the work as child jobs, and writes their results into the folder.
 
-// ScheduledLine is the feature of lanjobs run --schedule.
-var ScheduledLine = Feature{Key: "--schedule", Level: 7, Used: func(s *Spec) bool { return s.Line != "" || s.Parent != Parent{} }}
-
 // LauncherCommand is the command of a launcher.
 var LauncherCommand = []string{"lanjobs", "task", "launch"}
 

@@ -2,9 +2,6 @@ package task
 
 import "slices"
 
-// TypedLacks is the feature of storing what a machine has lacked as a Need. Below its level, only the outcome's message says so.
-var TypedLacks = Feature{Level: 6}
-
 // Need is something that a shard needs on its machine.
 type Need struct {
 	Kind NeedKind `json:"kind"`

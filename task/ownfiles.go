@@ -2,9 +2,6 @@ package task
 
 import "slices"
 
-// SendingOwnFiles is the feature of OwnFiles.
-var SendingOwnFiles = Feature{Key: "a placeholder in files", Level: 9, Used: inAnyStage((*StageSpec).HasOwnFiles)}
-
 // OwnFiles holds what the patterns of files match that have a placeholder, such as {reads}. A shard gets only the files of its items. They
 // travel as ItemFiles do.
 type OwnFiles struct {

@@ -7,9 +7,6 @@ import (
 	"lanjobs/task/text/clip"
 )
 
-// Parameters is the feature of a job file with the key params.
-var Parameters = Feature{Key: "params", Level: 6, Used: func(s *Spec) bool { return len(s.Params) > 0 }}
-
 const (
 	// ParamPrefix begins the name of each variable that comes from a parameter.
 	ParamPrefix = "LANJOBS_PARAM_"

@@ -21,9 +21,6 @@ var parts = []Part{PartName, PartStem, PartDir, PartRoot}
 // partMark stands between a column and a part in the name of a variable. No heading of a table becomes a name with it before a letter.
 const partMark = "__"
 
-// CellParts is the feature of variables that hold a part of a cell.
-var CellParts = Feature{Key: "a part of a cell, as in {file.},", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return slices.ContainsFunc(st.NewVars, st.HasPartVar) })}
-
 // of returns the part of a name, as GNU parallel has it. But a leading dot marks a hidden file, not an extension. Apply calls it for the
 // cells in shard_key, so its results must stay as they are.
 func (p Part) of(file, separators string) string {

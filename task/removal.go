@@ -2,17 +2,11 @@ package task
 
 import "lanjobs/task/text/paste"
 
-// Removal is the feature of deleting a job before its time.
-var Removal = Feature{Key: "deleting a job", Level: 6}
-
 // NotFinished returns the error for an attempt to delete a job that has not ended.
 func NotFinished(id JobID, name string, state JobState) *Problem {
 	return NewProblem(ErrConflict, name+" "+string(id)+" is still "+string(state)+", and only a finished job can be deleted. Nothing was deleted.",
 		"Stop it first: "+paste.Command("lanjobs cancel --wait %s", id))
 }
-
-// RemovalByAge is the feature of lanjobs rm --older-than.
-var RemovalByAge = Feature{Key: "rm --older-than", Level: 8}
 
 // KeepReason says why a clean-up keeps an old job.
 type KeepReason string

@@ -1,8 +1,5 @@
 package task
 
-// Repeats is the feature that a job names the work that has run more than once in a workdir, and of Report.Changed.
-var Repeats = Feature{Level: 11}
-
 // ProtectsItemFiles reports whether the item files that a failed batch has changed fail with it. A stage with several attempts has said
 // that its command may be repeated.
 func (s *StageSpec) ProtectsItemFiles() bool { return s.Retry.Attempts <= 1 && s.TakesAllItems() }

@@ -1,8 +1,5 @@
 package task
 
-// Reporting is the feature of files that come back whether their task succeeds or fails.
-var Reporting = Feature{Key: "reports", Level: 9, Used: inAnyStage(func(st *StageSpec) bool { return len(st.Reports)+len(st.NamedFiles) > 0 })}
-
 // KeepsFiles reports whether the cluster keeps files that the stage's tasks write: results or reports.
 func (s *StageSpec) KeepsFiles() bool { return len(s.Results)+len(s.Reports) > 0 }
 

@@ -5,9 +5,6 @@ import (
 	"strconv"
 )
 
-// Comparing is the feature of giving a shard only to machines that have the same files as the submitting one.
-var Comparing = Feature{Key: "placement.same_files", Level: 6, Used: inAnyStage(func(st *StageSpec) bool { return st.SameFiles != nil })}
-
 // SameFiles holds what placement.same_files has found on the submitting machine. Package listed makes and checks the fingerprints.
 type SameFiles struct {
 	Home    string     `json:"home,omitempty"`    // the name of that machine, which compares nothing
@@ -29,9 +26,6 @@ type SamePath struct {
 
 // UsesItem reports whether the path names another file for each item.
 func (p SamePath) UsesItem() bool { return slices.ContainsFunc(VarsIn(p.Path), IsItemVar) }
-
-// Preferring is the feature of giving a shard to the machines whose files differ least from those of the submitting one.
-var Preferring = Feature{Key: "placement.prefer_same_files", Level: 7, Used: inAnyStage((*StageSpec).PrefersFiles)}
 
 // PrefersFiles reports whether placement.prefer_same_files has found anything.
 func (s *StageSpec) PrefersFiles() bool {

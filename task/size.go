@@ -5,9 +5,6 @@ import (
 	"time"
 )
 
-// LongList is the feature of a spec whose items take its JSON beyond MaxSpecBytes.
-var LongList = Feature{Key: "a list of more than 4 MiB", Level: 5}
-
 // WithoutItems returns a copy of the spec whose stages have no lists of items.
 func (s *Spec) WithoutItems() *Spec {
 	out := *s

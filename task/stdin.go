@@ -2,9 +2,6 @@ package task
 
 import "strings"
 
-// Piping is the feature of giving a task standard input.
-var Piping = Feature{Key: "stdin", Level: 7, Used: inAnyStage(func(st *StageSpec) bool { return st.ItemIsStdin })}
-
 // BlockPrefix begins the names of the files into which lanjobs run has cut its standard input.
 const BlockPrefix = "stdin-block-"
 

@@ -20,9 +20,6 @@ func (o OnStop) Known() bool {
 	return o == "" || o == OnStopAuto || o == OnStopRerun || o == OnStopTrust
 }
 
-// Stopping is the feature of the key on_stop, and of Outcome.AfterStop.
-var Stopping = Feature{Key: "on_stop", Level: 10, Used: inAnyStage(func(st *StageSpec) bool { return st.OnStop != "" })}
-
 // StopPolicy returns OnStopRerun, OnStopTrust or OnStopAssume.
 func (s *StageSpec) StopPolicy() OnStop {
 	switch {

@@ -7,9 +7,6 @@ import (
 	"slices"
 )
 
-// Update is the feature of giving a stored job a corrected spec.
-var Update = Feature{Key: "retry --update", Level: 4}
-
 // CannotBecome says why a job that was submitted with s cannot go on with another spec, or returns "" if it can. An update may change how
 // the work is done. It may not change what the job's records refer to: its stages, their shards and their keys. Apply calls it, so a released
 // level keeps its conditions.

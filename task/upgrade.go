@@ -2,9 +2,6 @@ package task
 
 import "slices"
 
-// Upgrades is the feature of lanjobs upgrade.
-var Upgrades = Feature{Key: "lanjobs upgrade", Level: 5}
-
 // AllowsUpgrade is the label of a machine whose owner has given --allow-upgrade.
 var AllowsUpgrade = KV{Name: "upgrade.allowed", Value: "true"}
 

@@ -1,11 +1,5 @@
 package task
 
-// Speeds is the feature of measuring attempts and machines, and of moving attempts to faster machines.
-var Speeds = Feature{Level: 7}
-
-// Scores is the feature of comparing machines by Probe.Score and Probe.TotalScore, and of learning whether the items of a list get heavier.
-var Scores = Feature{Level: 8}
-
 // Usage is what an attempt has used of its machine. A field is 0 if it was not measured.
 type Usage struct {
 	Run    Millis // how long the task ran, without its setup script and the time for which it was frozen or its machine slept

@@ -1,8 +1,5 @@
 package task
 
-// Waking is the feature of waking machines for their work.
-var Waking = Feature{Key: "--wake auto", Level: 6}
-
 // WakeReport is what a machine says about how it can be woken. The cluster keeps it while the machine sleeps. It is zero unless the owner
 // has chosen --wake auto.
 type WakeReport struct {

@@ -5,9 +5,6 @@ import "slices"
 // A machine yields when it gives way to its owner: it gets no new work, and each of its tasks is released, frozen or left to finish. The
 // ledger holds the rules. The machine checks them itself (package yield), and reports what it has found.
 
-// Yielding is the feature of giving a machine rules for when it yields.
-var Yielding = Feature{Key: "lanjobs node yield", Level: 5}
-
 // OnYield says what happens to an attempt when its machine yields. If it is empty, lanjobs chooses what loses the least work.
 type OnYield string
 
