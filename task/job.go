@@ -119,39 +119,3 @@ func (b Balance) Fixed() bool { return b == BalanceModulo || b == BalanceConsist
 
 // Known reports whether b is one of Balances.
 func (b Balance) Known() bool { return slices.Contains(Balances, b) }
-
-// Schedule says when a job runs. Exactly one of Cron, Every, At and After is set. Package task/policy/schedule validates it and computes the run times.
-type Schedule struct {
-	Cron         string  `json:"cron,omitempty"` // five fields, or a word such as @daily
-	Every        Millis  `json:"every,omitempty"`
-	At           string  `json:"at,omitempty"`            // RFC 3339, or a local date and time in Timezone
-	Timezone     string  `json:"timezone"`                // an IANA name such as Europe/Berlin
-	Overlap      Overlap `json:"overlap"`                 // what to do if the previous run is still going
-	Missed       Missed  `json:"missed"`                  // what to do about runs that could not start on time
-	MissedWithin Millis  `json:"missed_within,omitempty"` // a missed run is dropped once it is this late; 0 means no limit
-	MissedMax    int     `json:"missed_max,omitempty"`    // how many missed runs MissedAll starts; 0 means schedule.MaxMissed
-	Jitter       Millis  `json:"jitter,omitempty"`
-	Paused       bool    `json:"paused,omitempty"`
-	After        string  `json:"after,omitempty"` // a job name: each success of such a job starts a run
-}
-
-// Overlap says what to do when a scheduled run is due while the previous run is still going.
-type Overlap string
-
-// The values of Overlap.
-const (
-	OverlapSkip    Overlap = "skip"
-	OverlapQueue   Overlap = "queue"   // the new run waits; at most one run waits at a time
-	OverlapReplace Overlap = "replace" // the previous run is cancelled
-	OverlapAllow   Overlap = "allow"
-)
-
-// Missed says what to do about scheduled runs that could not start on time.
-type Missed string
-
-// The values of Missed.
-const (
-	MissedSkip Missed = "skip"
-	MissedOnce Missed = "once" // only the latest missed run is started
-	MissedAll  Missed = "all"  // all missed runs are started, up to Schedule.MissedMax
-)

@@ -13,12 +13,6 @@ type WakeReport struct {
 	Schedule string // the schedule for which the alarm is set
 }
 
-// Run is one future run of a schedule.
-type Run struct {
-	Schedule string
-	Due      Moment
-}
-
 // How the cluster wakes a machine by Wake-on-LAN.
 const (
 	WakeTries = 3           // after so many tries the machine counts as not waking
