@@ -1,7 +1,5 @@
 package task
 
-import "slices"
-
 // Spec is a parsed and validated job file, with all defaults filled in. The cluster stores the JSON of each distinct spec once, so later
 // versions may add fields but not remove them. A new field is left out of the JSON while it is zero, and has a row in Features.
 type Spec struct {
@@ -96,26 +94,3 @@ func (s ShardState) Leased() bool { return s == ShardAssigned || s == ShardRunni
 
 // Done reports whether the shard will not run any more.
 func (s ShardState) Done() bool { return s >= ShardSucceeded }
-
-// DefaultQueue is the queue of a job file that names none. It is always there.
-const DefaultQueue = "default"
-
-// Balance is a queue's strategy for choosing among the machines that can run a shard.
-type Balance string
-
-// The values of Balance.
-const (
-	BalanceLeastLoaded    Balance = "least-loaded" // the default
-	BalanceRoundRobin     Balance = "round-robin"
-	BalanceModulo         Balance = "modulo"          // shard number modulo number of machines
-	BalanceConsistentHash Balance = "consistent-hash" // a shard always goes to the same machine while that machine is available
-)
-
-// Balances lists all balance strategies, the default first.
-var Balances = []Balance{BalanceLeastLoaded, BalanceRoundRobin, BalanceModulo, BalanceConsistentHash}
-
-// Fixed reports whether the strategy maps each shard to one machine, whatever the load and placement.prefer say.
-func (b Balance) Fixed() bool { return b == BalanceModulo || b == BalanceConsistentHash }
-
-// Known reports whether b is one of Balances.
-func (b Balance) Known() bool { return slices.Contains(Balances, b) }
