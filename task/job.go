@@ -71,26 +71,3 @@ var JobStates = []JobState{JobPending, JobRunning, JobSucceeded, JobPartial, Job
 
 // Final reports whether the state never changes again (except by a person's retry).
 func (s JobState) Final() bool { return s != JobPending && s != JobRunning }
-
-type ShardState uint8
-
-// The shard states. A pending shard that waits for its retry time is shown as "backoff".
-const (
-	ShardPending ShardState = iota
-	ShardAssigned
-	ShardRunning
-	ShardSucceeded
-	ShardFailed // failed permanently; only a user's retry runs it again
-	ShardCancelled
-	ShardStates = int(ShardCancelled) + 1
-)
-
-func (s ShardState) String() string {
-	return [...]string{"pending", "assigned", "running", "succeeded", "failed", "cancelled"}[s]
-}
-
-// Leased reports whether a node holds a lease on the shard.
-func (s ShardState) Leased() bool { return s == ShardAssigned || s == ShardRunning }
-
-// Done reports whether the shard will not run any more.
-func (s ShardState) Done() bool { return s >= ShardSucceeded }
