@@ -38,49 +38,6 @@ func ParseNodeReason(text string) NodeReason {
 	return NodeOtherReason
 }
 
-// Awake says whether lanjobs keeps a machine awake. Load.Awake carries it as text.
-type Awake struct {
-	Kind   AwakeKind
-	Detail string // what is prevented for AwakeHeld, the system's error for AwakeRefused, and the whole text for AwakeOther
-}
-
-// AwakeKind says whether a machine is kept awake, or why it is not.
-type AwakeKind uint8
-
-// The values of AwakeKind.
-const (
-	AwakeIdle      AwakeKind = iota // no task runs, and the machine could be kept awake
-	AwakeHeld                       // the machine is kept awake now
-	AwakeRefused                    // the system does not let lanjobs prevent sleep
-	AwakeNever                      // the machine's owner has set --inhibit never
-	AwakeOnBattery                  // the machine runs on its battery, and its owner has set --inhibit mains
-	AwakeOther                      // the text is from a later version
-)
-
-var awakePrefixes = [...]string{
-	AwakeHeld:      "prevents: ",
-	AwakeRefused:   "cannot prevent sleep: ",
-	AwakeNever:     "may sleep (--inhibit never)",
-	AwakeOnBattery: "may sleep: on battery (--inhibit mains)",
-	AwakeOther:     "",
-}
-
-// String returns the text for Load.Awake.
-func (a Awake) String() string { return awakePrefixes[a.Kind] + a.Detail }
-
-// ParseAwake reads the text of Load.Awake.
-func ParseAwake(text string) Awake {
-	if text == "" {
-		return Awake{}
-	}
-	for kind := AwakeHeld; kind < AwakeOther; kind++ {
-		if detail, ok := strings.CutPrefix(text, awakePrefixes[kind]); ok {
-			return Awake{kind, detail}
-		}
-	}
-	return Awake{AwakeOther, text}
-}
-
 // Limits says whether a node enforces the resources of a job file. NodeInfo.Limits carries it as text.
 type Limits struct {
 	Kind   LimitsKind
@@ -144,12 +101,6 @@ const (
 func IsTransfer(progress string) bool {
 	return strings.HasPrefix(progress, Fetching) || strings.HasPrefix(progress, Saving)
 }
-
-// WentToSleep is the message of an attempt that ended because its machine went to sleep. Such an attempt counts toward no retry limit.
-const WentToSleep = "its machine goes to sleep"
-
-// Slept reports whether an attempt was released because its machine went to sleep.
-func (o Outcome) Slept() bool { return o.End == EndDrained && o.Message == WentToSleep }
 
 // StoppedMessage returns the message of an attempt that lanjobs has stopped.
 func StoppedMessage(r StopReason) string { return "stopped: " + string(r) }

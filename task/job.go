@@ -43,16 +43,6 @@ type Spec struct {
 	Incidental map[string]bool `json:"-"`
 }
 
-// OnSleep says what happens to an attempt when its machine goes to sleep.
-type OnSleep string
-
-// The values of OnSleep.
-const (
-	OnSleepRelease OnSleep = "release" // the task is stopped and resumes from its checkpoint on another machine
-	OnSleepKeep    OnSleep = "keep"    // the task continues after the sleep, unless its lease has ended
-	OnSleepFinish  OnSleep = "finish"  // the machine is kept awake until the task ends, if the system allows that
-)
-
 type JobState string
 
 // The job states; all but pending and running are final.
