@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
+	"unicode/utf8"
 
 	"lanjobs/task/text/paste"
 )
@@ -203,3 +205,8 @@ const slowRate = 64 << 10
 
 // TimeToSend returns the time, in whole seconds, that a request with so many bytes gets in addition to that of a small one.
 func TimeToSend(bytes int) time.Duration { return time.Duration(bytes/slowRate) * time.Second }
+
+// IsASCII reports whether a text has only ASCII. It needs no Unicode tables, so Apply may call it.
+func IsASCII(text string) bool {
+	return !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })
+}
