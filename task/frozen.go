@@ -1,9 +1,6 @@
 package task
 
-import (
-	"fmt"
-	"strings"
-)
+import "strings"
 
 // This file holds the texts that released nodes send or store and that code must recognise. They are frozen, because nodes of different
 // versions read each other's texts. Each is written and parsed only here; all other code uses the types. Add none: send a new fact as a
@@ -89,33 +86,6 @@ func ParseLimits(text string) Limits {
 		return NotEnforced(why)
 	}
 	return Limits{LimitsEnforced, text}
-}
-
-// The prefixes of an attempt's progress text while it fetches inputs or saves results.
-const (
-	Fetching = "fetching "
-	Saving   = "saving "
-)
-
-// IsTransfer reports whether an attempt's progress text is about a file transfer.
-func IsTransfer(progress string) bool {
-	return strings.HasPrefix(progress, Fetching) || strings.HasPrefix(progress, Saving)
-}
-
-// StoppedMessage returns the message of an attempt that lanjobs has stopped.
-func StoppedMessage(r StopReason) string { return "stopped: " + string(r) }
-
-// SignalMessage returns the message of an attempt that a signal has killed.
-func SignalMessage(signal int) string { return fmt.Sprintf("killed by signal %d", signal) }
-
-// messageRepeatsEnd reports whether an outcome's message says nothing that its other fields do not say.
-func (o Outcome) messageRepeatsEnd() bool {
-	for _, r := range []StopReason{StopCancel, StopStalled, StopDrain, StopShutdown, StopMove} {
-		if o.End == r.End() && o.Message == StoppedMessage(r) {
-			return true
-		}
-	}
-	return o.End == EndSignal && o.Message == SignalMessage(o.Signal)
 }
 
 var needWords = map[NeedKind]string{NeedFolder: "path ", NeedFile: "file ", NeedProgram: "program ", NeedUser: "user ", NeedShell: "shell ",

@@ -31,34 +31,6 @@ func TestLimitsKeepTheirReleasedTexts(t *testing.T) {
 	}
 }
 
-func TestIsTransfer(t *testing.T) {
-	for text, want := range map[string]bool{"fetching a.mov (2 GB)": true, "saving 3 files": true, "frame 12": false, "": false} {
-		if IsTransfer(text) != want {
-			t.Errorf("%q: want %v", text, want)
-		}
-	}
-}
-
-func TestDetailOmitsWhatTheOutcomeAlreadySays(t *testing.T) {
-	for _, c := range []struct {
-		outcome Outcome
-		shown   bool
-	}{
-		{Outcome{End: EndExited, ExitCode: 1}, false},
-		{Outcome{End: EndExited, ExitCode: 1, Message: "no such program"}, true},
-		{Outcome{End: EndStartFailed, Message: "no such folder"}, false},
-		{Outcome{End: EndCancelled, Message: "stopped: cancel"}, false},
-		{Outcome{End: EndDrained, Message: "its machine goes to sleep"}, false},
-		{Outcome{End: EndSignal, Signal: 9, Message: "killed by signal 9"}, false},
-		{Outcome{End: EndSignal, Signal: 9, Message: "killed by signal 9; processes that survived SIGKILL: [7]"}, true},
-		{Outcome{End: EndTimeout, Message: "the job allows 1m (timeout)"}, true},
-	} {
-		if got := c.outcome.Detail(); (got != "") != c.shown {
-			t.Errorf("%#v: detail %q", c.outcome, got)
-		}
-	}
-}
-
 func TestMessageOfAnOlderNodeBecomesANeed(t *testing.T) {
 	st := StageSpec{Paths: []string{"/mnt", "/mnt/nas"}, Programs: []string{"cc"}, User: "anna", Run: "x", Shell: "zsh"}
 	for message, want := range map[string]Need{"path /mnt/nas does not exist": {NeedFolder, "/mnt/nas"}, "user anna: unknown": {NeedUser, "anna"},
