@@ -161,3 +161,41 @@ func (c ExitCodes) Meaning(code int) ExitMeaning {
 	}
 	return ExitRetry
 }
+
+// Blame says whether the task or its machine has failed.
+type Blame string
+
+// The values of Blame.
+const (
+	BlameNone    Blame = ""        // the attempt has succeeded, was put off, or was stopped on purpose
+	BlameTask    Blame = "task"    // counts toward retry.attempts
+	BlameMachine Blame = "machine" // the machine has lacked something, or was lost
+)
+
+// Blame returns whose fault the end of an attempt is.
+func (p RetryPolicy) Blame(o Outcome) Blame {
+	switch p.Judge(o) {
+	case VerdictRetry, VerdictElsewhere, VerdictPermanent:
+		return BlameTask
+	case VerdictUnmet:
+		return BlameMachine
+	}
+	if o.End.MachineLost() {
+		return BlameMachine
+	}
+	return BlameNone
+}
+
+// MachineLost reports whether an attempt ended because its machine crashed or could not be reached.
+func (e End) MachineLost() bool {
+	return e == EndLeaseLost || e == EndLeaseExpired || e == EndNotConfirmed || e.Crashed()
+}
+
+// ProtectsItemFiles reports whether the item files that a failed batch has changed fail with it. A stage with several attempts has said
+// that its command may be repeated.
+func (s *StageSpec) ProtectsItemFiles() bool { return s.Retry.Attempts <= 1 && s.TakesAllItems() }
+
+// MayHaveRun reports whether the task of an attempt may have started. Nobody knows that of a machine that was lost.
+func (o Outcome) MayHaveRun() bool {
+	return o.RunMillis > 0 || o.End == EndExited || o.End.MachineLost() || o.End.LostInRestart()
+}
