@@ -180,20 +180,6 @@ func (s *Spec) Travels(st *StageSpec) bool {
 	return st.ItemsTravel() || st.HasOwnFiles() || st.FilesFrom != "" || st.StoresFiles() || TotalSize(st.Files) > 0 || TotalSize(s.Files) > 0
 }
 
-// HasResults reports whether any stage leaves files to fetch: results, or reports.
-func (s *Spec) HasResults() bool {
-	for i := range s.Stages {
-		if s.Stages[i].KeepsFiles() {
-			return true
-		}
-	}
-	return false
-}
-
-func (s *Spec) hasOptionalResults() bool {
-	return slices.ContainsFunc(s.Stages, func(st StageSpec) bool { return len(st.OptionalResults) > 0 })
-}
-
 // FeedsLaterStage reports whether a later stage uses a stage's result files as input. If not, they are final results of the job.
 func (s *Spec) FeedsLaterStage(stage int) bool {
 	for i := range s.Stages {
@@ -219,17 +205,6 @@ func (s *Spec) AllFiles() []File {
 		all = append(all, s.Stages[i].OwnFiles.Files...)
 	}
 	return all
-}
-
-// MaxDelivered is how many results one request may mark as delivered.
-const MaxDelivered = 500
-
-// ResultRef identifies a result of a job.
-type ResultRef struct {
-	Stage string `json:"stage"`
-	Shard int    `json:"shard"`
-	Name  string `json:"name"`
-	Sum   Sum    `json:"sha256"`
 }
 
 // WaitingForRoom begins the progress text of an attempt that waits for disk space.

@@ -1,11 +1,75 @@
 package task
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
 	"lanjobs/task/text/wording"
 )
+
+// ResultRef identifies a result of a job.
+type ResultRef struct {
+	Stage string `json:"stage"`
+	Shard int    `json:"shard"`
+	Name  string `json:"name"`
+	Sum   Sum    `json:"sha256"`
+}
+
+// MaxDelivered is how many results one request may mark as delivered.
+const MaxDelivered = 500
+
+// HasResults reports whether any stage leaves files to fetch: results, or reports.
+func (s *Spec) HasResults() bool {
+	for i := range s.Stages {
+		if s.Stages[i].KeepsFiles() {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *Spec) hasOptionalResults() bool {
+	return slices.ContainsFunc(s.Stages, func(st StageSpec) bool { return len(st.OptionalResults) > 0 })
+}
+
+// RequiredResults returns the patterns of the key results: those before the optional ones. A pattern with a list, as *.{png,jpg}, is among
+// the optional ones too, and so is each of its alternatives. One of them must match. Versions before level 6 check none of them.
+func (s *StageSpec) RequiredResults() []string {
+	n := len(s.Results) - len(s.OptionalResults)
+	if n < 0 || !slices.Equal(s.Results[n:], s.OptionalResults) { // a program has written the spec, in any order
+		return slices.DeleteFunc(slices.Clone(s.Results), func(pattern string) bool { return slices.Contains(s.OptionalResults, pattern) })
+	}
+	return s.Results[:n]
+}
+
+// FileStages returns the stages whose results each task of this stage gets: all that files.from lists.
+func (s *StageSpec) FileStages() []string {
+	if s.FilesFrom == "" {
+		return nil
+	}
+	return slices.Concat([]string{s.FilesFrom}, s.MoreFilesFrom)
+}
+
+// KeepsFiles reports whether the cluster keeps files that the stage's tasks write: results or reports.
+func (s *StageSpec) KeepsFiles() bool { return len(s.Results)+len(s.Reports) > 0 }
+
+// Sources returns the names of the input files that no report replaces: NamedFiles, the items, and each file that a placeholder names alone.
+// A folder of an item is no source, because the item's last report may lie in it.
+func (s *StageSpec) Sources() []string {
+	names := append(Map(s.ItemFiles, func(f File) string { return f.Name }), s.NamedFiles...)
+	for _, p := range s.OwnFiles.Patterns {
+		for _, match := range p.Matches {
+			if len(match) == 1 {
+				names = append(names, s.OwnFiles.Files[match[0]].Name)
+			}
+		}
+	}
+	return names
+}
+
+// HasReports reports whether any stage has reports.
+func (s *Spec) HasReports() bool { return Reporting.Used(s) }
 
 // Omission is a file or folder that a pattern leaves out, although its author may expect it to match.
 type Omission struct {
@@ -108,4 +172,14 @@ func CutClosed(all []Omission) (closed []string, others []Omission) {
 	}
 	slices.Sort(closed)
 	return slices.Compact(closed), others
+}
+
+// UseAnArchive ends each error about more results or reports than a shard or a stage may have. All releases write it, so it also tells such
+// a refusal by an older leader from one for a ledger that is full now.
+const UseAnArchive = "put them into an archive"
+
+// IsTooManyFiles reports whether an error says that a task has left more results or reports than the limits allow.
+func IsTooManyFiles(err error) bool {
+	problem, is := errors.AsType[*Problem](err)
+	return is && strings.HasSuffix(problem.Detail, UseAnArchive)
 }
