@@ -87,23 +87,3 @@ func ParseLimits(text string) Limits {
 	}
 	return Limits{LimitsEnforced, text}
 }
-
-var needWords = map[NeedKind]string{NeedFolder: "path ", NeedFile: "file ", NeedProgram: "program ", NeedUser: "user ", NeedShell: "shell ",
-	NeedRuntime: "neither docker nor podman"}
-
-// String returns the words that the message of an attempt with EndUnmet must contain, because released leaders search it for them.
-func (n Need) String() string { return needWords[n.Kind] + n.Name }
-
-// Lacked returns what an attempt of the stage that ended with EndUnmet has lacked. That is typed, unless a node or the cluster is below
-// the level of Lacking. Then it is the longest of the stage's needs that the message names, or zero if it names none.
-func (s *StageSpec) Lacked(typed Need, message string) (found Need) {
-	if typed != (Need{}) {
-		return typed
-	}
-	for _, need := range s.MachineNeeds() {
-		if len(need.String()) > len(found.String()) && strings.Contains(message, need.String()) {
-			found = need
-		}
-	}
-	return found
-}

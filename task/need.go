@@ -1,6 +1,9 @@
 package task
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Need is something that a shard needs on its machine.
 type Need struct {
@@ -54,4 +57,74 @@ func (s *StageSpec) MachineNeeds() (all []Need) {
 // would return.
 func (p RetryPolicy) SaysMissing(o Outcome) bool {
 	return slices.Contains([]End{EndExited, EndStartFailed}, o.End) && p.ExitCodes.Meaning(o.ExitCode) == ExitMissing
+}
+
+var needWords = map[NeedKind]string{NeedFolder: "path ", NeedFile: "file ", NeedProgram: "program ", NeedUser: "user ", NeedShell: "shell ",
+	NeedRuntime: "neither docker nor podman"}
+
+// String returns the words that the message of an attempt with EndUnmet must contain, because released leaders search it for them.
+func (n Need) String() string { return needWords[n.Kind] + n.Name }
+
+// Lacked returns what an attempt of the stage that ended with EndUnmet has lacked. That is typed, unless a node or the cluster is below
+// the level of Lacking. Then it is the longest of the stage's needs that the message names, or zero if it names none.
+func (s *StageSpec) Lacked(typed Need, message string) (found Need) {
+	if typed != (Need{}) {
+		return typed
+	}
+	for _, need := range s.MachineNeeds() {
+		if len(need.String()) > len(found.String()) && strings.Contains(message, need.String()) {
+			found = need
+		}
+	}
+	return found
+}
+
+// HasImage reports whether any stage runs in a container.
+func (s *Spec) HasImage() bool {
+	return slices.ContainsFunc(s.Stages, func(st StageSpec) bool { return st.Image != "" })
+}
+
+// ImageFlag returns the value that image_args give a flag of docker or podman, written as "--flag value" or "--flag=value". The last one
+// counts, as it does for them.
+func ImageFlag(args []string, flag string) (value string, given bool) {
+	for i, arg := range args {
+		switch name, rest, joined := strings.Cut(arg, "="); {
+		case name != flag:
+		case joined:
+			value, given = rest, true
+		case i+1 < len(args) && !strings.HasPrefix(args[i+1], "-"):
+			value, given = args[i+1], true
+		default:
+			value, given = "", true
+		}
+	}
+	return value, given
+}
+
+// WithoutImageFlag returns image_args without a flag that takes a value, and without that value.
+func WithoutImageFlag(args []string, flag string) (rest []string) {
+	for i, arg := range args {
+		isValue := i > 0 && args[i-1] == flag
+		if !isValue && arg != flag && !strings.HasPrefix(arg, flag+"=") {
+			rest = append(rest, arg)
+		}
+	}
+	return rest
+}
+
+// RuntimeStatus is what a node knows about an installed docker or podman.
+type RuntimeStatus struct {
+	Name    string
+	Works   string // its name and version, if it has answered
+	Failure string // why it does not work. If both are empty, no job has needed it yet.
+}
+
+func (s RuntimeStatus) String() string {
+	switch {
+	case s.Works != "":
+		return s.Works
+	case s.Failure != "":
+		return s.Name + " does not work: " + s.Failure
+	}
+	return s.Name + " (not tried yet)"
 }
