@@ -6,12 +6,12 @@ import (
 	"lanjobs/task"
 )
 
-// This file holds the sentences that Apply writes into the state. They are frozen for level 1: each is part of the state's digest, so a
+// This file holds the sentences that Apply writes into the state. They are fixed for level 1: each is part of the state's digest, so a
 // node that worded one differently would diverge from the other members and from its own log. Do not change them, and add none. Store a new
 // reason as a code with values, and write its sentence in node/api/view or node/leader/why.
 //
 // The sentences of events and refusals are not stored, so they stay beside their code and may change. Node.Reason and the messages of
-// attempts arrive in commands; task/frozen.go holds those that code reads.
+// attempts arrive in commands; those that code reads are the fixed texts of package task.
 
 // Values of Job.CancelReason.
 const (

@@ -235,10 +235,10 @@ func (e End) Interrupted() bool {
 	return verdict == VerdictCancelled || verdict == VerdictDefer || verdict == VerdictUnmet || verdict == VerdictReassign
 }
 
-// StoppedMessage returns the message of an attempt that lanjobs has stopped.
+// StoppedMessage returns the message of an attempt that lanjobs has stopped. It is a fixed text.
 func StoppedMessage(r StopReason) string { return "stopped: " + string(r) }
 
-// SignalMessage returns the message of an attempt that a signal has killed.
+// SignalMessage returns the message of an attempt that a signal has killed. It is a fixed text.
 func SignalMessage(signal int) string { return fmt.Sprintf("killed by signal %d", signal) }
 
 // messageRepeatsEnd reports whether an outcome's message says nothing that its other fields do not say.
@@ -251,7 +251,7 @@ func (o Outcome) messageRepeatsEnd() bool {
 	return o.End == EndSignal && o.Message == SignalMessage(o.Signal)
 }
 
-// The prefixes of an attempt's progress text while it fetches inputs or saves results.
+// The prefixes of an attempt's progress text while it fetches inputs or saves results. They are fixed texts.
 const (
 	Fetching = "fetching "
 	Saving   = "saving "
@@ -283,7 +283,7 @@ func (o Outcome) HasHiddenKill() bool {
 	return o.Lacks.Kind == NeedMemory && o.Signal == 0 && o.ExitCode != KilledExitCode
 }
 
-// This file says what exit code 0 proves once a task has been told to stop. See "succeeded means finished" in docs/internals/rules.md.
+// The rest of this file says what exit code 0 proves once a task has been told to stop. See "succeeded means finished" in docs/internals/rules.md.
 
 // OnStop says whether a task that was told to leave its machine can still succeed.
 type OnStop string

@@ -1,9 +1,14 @@
 // Package task defines the basic types of lanjobs: Job, Stage, Shard, Attempt, Lease, Fence, Checkpoint, Node, and the pure rules that
 // follow from these alone, such as the deadlines of a lease, the waits between attempts, and which node meets a requirement.
-// docs/reference/glossary.md has one meaning for each word.
+// docs/reference/glossary.md has one meaning for each word, and each file is named after such a word. feature.go lists what each level
+// has added.
 //
-// Of lanjobs it imports only helpers in task/text. It opens no file, reads no clock, uses no random numbers and starts no goroutine, so
-// that the ledger (package fsm) may use all of it.
+// A fixed text is one that released nodes send or store, and that code must recognise. It never changes, because nodes of different
+// versions read each other's texts. It is written and parsed only beside its type, which all other code uses. Add none: send a new fact as
+// a typed field. fsm/reasons.go holds the sentences that the ledger itself writes.
+//
+// Of lanjobs this package imports only helpers in task/text. It opens no file, reads no clock, uses no random numbers and starts no
+// goroutine, so that the ledger (package fsm) may use all of it.
 //
 // That holds for this package, not for its folder. The packages below it have what one machine can know and do about a job, without a cluster.
 //

@@ -5,6 +5,10 @@ import (
 	"strings"
 )
 
+// This file is the table of features and their levels. The order of the two lists is fixed, because Newest returns the first feature of the
+// highest level, and refusals name it. The named features follow by level. One that is in neither list is checked where it is used.
+// A change that concerns only one package, such as a rule of Apply in fsm, has its Feature there.
+
 // Features lists what was added to jobs after the first release. Apply reads this list, so a released row never changes. Tests fail if a
 // key of a job file or a field of Spec is neither here nor in the first release.
 var Features = []Feature{

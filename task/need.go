@@ -59,6 +59,7 @@ func (p RetryPolicy) SaysMissing(o Outcome) bool {
 	return slices.Contains([]End{EndExited, EndStartFailed}, o.End) && p.ExitCodes.Meaning(o.ExitCode) == ExitMissing
 }
 
+// needWords are fixed texts.
 var needWords = map[NeedKind]string{NeedFolder: "path ", NeedFile: "file ", NeedProgram: "program ", NeedUser: "user ", NeedShell: "shell ",
 	NeedRuntime: "neither docker nor podman"}
 

@@ -228,11 +228,7 @@ func (d DiskTrouble) Fix() string {
 	return "look at its system log, repair or replace the disk, then restart the machine"
 }
 
-// This file holds the texts that released nodes send or store and that code must recognise. They are frozen, because nodes of different
-// versions read each other's texts. Each is written and parsed only here; all other code uses the types. Add none: send a new fact as a
-// typed field. fsm/reasons.go holds the sentences that the ledger itself writes.
-
-// NodeReason says why a node went offline or came back. The ledger stores it as text, in fsm.Node.Reason.
+// NodeReason says why a node went offline or came back. The ledger stores it as a fixed text, in fsm.Node.Reason.
 type NodeReason uint8
 
 // The values of NodeReason.
@@ -261,7 +257,7 @@ func ParseNodeReason(text string) NodeReason {
 	return NodeOtherReason
 }
 
-// Limits says whether a node enforces the resources of a job file. NodeInfo.Limits carries it as text.
+// Limits says whether a node enforces the resources of a job file. NodeInfo.Limits carries it as a fixed text.
 type Limits struct {
 	Kind   LimitsKind
 	Detail string // how the limits are enforced, or why they are not

@@ -2,8 +2,7 @@ package task
 
 import "testing"
 
-// The texts in these tests are those that released nodes send.
-
+// The texts are those that released nodes send.
 func TestParseNodeReason(t *testing.T) {
 	for text, want := range map[string]NodeReason{"": NodeOtherReason, "no answer for 1 minute": NodeOtherReason, "asleep": NodeFellAsleep, "slept 7h12m": NodeWokeUp} {
 		if got := ParseNodeReason(text); got != want {

@@ -5,6 +5,8 @@ import (
 	"strconv"
 )
 
+// This file has what tells whether a machine sees the same files as the submitting one, on a share or in a copy of its own.
+
 // SameFiles holds what placement.same_files has found on the submitting machine. Package listed makes and checks the fingerprints.
 type SameFiles struct {
 	Home    string     `json:"home,omitempty"`    // the name of that machine, which compares nothing

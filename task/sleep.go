@@ -12,13 +12,13 @@ const (
 	OnSleepFinish  OnSleep = "finish"  // the machine is kept awake until the task ends, if the system allows that
 )
 
-// WentToSleep is the message of an attempt that ended because its machine went to sleep. Such an attempt counts toward no retry limit.
+// WentToSleep is the fixed text of an attempt that ended because its machine went to sleep. Such an attempt counts toward no retry limit.
 const WentToSleep = "its machine goes to sleep"
 
 // Slept reports whether an attempt was released because its machine went to sleep.
 func (o Outcome) Slept() bool { return o.End == EndDrained && o.Message == WentToSleep }
 
-// Awake says whether lanjobs keeps a machine awake. Load.Awake carries it as text.
+// Awake says whether lanjobs keeps a machine awake. Load.Awake carries it as a fixed text.
 type Awake struct {
 	Kind   AwakeKind
 	Detail string // what is prevented for AwakeHeld, the system's error for AwakeRefused, and the whole text for AwakeOther

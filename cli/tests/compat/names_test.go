@@ -20,13 +20,14 @@ import (
 // tasks, job-file keys with their defaults and words, routes with their parameters and fields. source is the version's checkout.
 func namesOf(d *harness.Desk, source string) []string {
 	names := commandNames(d.Must("man"))
-	for _, file := range slices.Concat(sourceFiles(source, "task/runner/preflight/*.go"), sourceFiles(source, "task/runner/setup/*.go"), // its name in earlier releases
-		sourceFiles(source, "task/itemvars.go")) {
-		for _, variable := range regexp.MustCompile(`"(LANJOBS_[A-Z_]+)"`).FindAllStringSubmatch(repo.ReadText(d.T, file), -1) {
+	for _, file := range slices.Concat(sourceFiles(source, "task/runner/preflight/*.go"), sourceFiles(source, "task/item.go"),
+		sourceFiles(source, "task/runner/setup/*.go"), sourceFiles(source, "task/itemvars.go")) { // their names in earlier releases
+		for _, variable := range regexp.MustCompile(`"(LANJOBS_[A-Z_]*[A-Z])"`).FindAllStringSubmatch(repo.ReadText(d.T, file), -1) {
 			names = append(names, "task "+variable[1])
 		}
 	}
-	if len(sourceFiles(source, "task/parts.go")) > 0 { // these versions put the names of an item's parts together
+	composesNames := len(sourceFiles(source, "task/item.go"))+len(sourceFiles(source, "task/parts.go")) > 0
+	if composesNames { // the names of an item's parts are no literals in these versions
 		for _, variable := range new(task.StageSpec).ItemVars("item", "/") {
 			names = append(names, "task "+variable.Name)
 		}

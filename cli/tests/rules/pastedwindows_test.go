@@ -28,7 +28,7 @@ var notForWindows = map[string][]string{
 	"task/system/firewall":         {"sudo "},
 	"cli/commands/crontab":         {"crontab ", "sudo crontab "},
 	"task/spec/validate/batch.go":  {"while "}, // a line for a script of sh
-	"task/window.go":               {"sudo "},  // the system of a member that is too old is not known there
+	"task/level.go":                {"sudo "},  // the system of a member that is too old is not known there
 }
 
 // commandsForWindows returns the literal commands of the program that a Windows PC may show.

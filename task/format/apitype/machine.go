@@ -61,7 +61,7 @@ type RecoverView struct {
 }
 
 // RecoveryFailed is the prefix of the status message that reports a failed cluster recovery. The reason follows it. It is
-// frozen like the texts in task/frozen.go, because released commands search for it.
+// a fixed text, because released commands search for it.
 const RecoveryFailed = "The recovery failed, and nothing was changed: "
 
 // RecoverBody asks this machine to recover the cluster as its only voter.
