@@ -6,10 +6,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"lanjobs/cli/command"
 	"lanjobs/task/spec/recipe"
+	"lanjobs/task/text/lazy"
 )
 
 // helpPage is the help of a recipe, topic or command.
@@ -93,7 +93,7 @@ func mentionOf(word string) *regexp.Regexp {
 }
 
 // exampleLine matches an indented command line that is complete, with no description beside it.
-var exampleLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^  ((\S+ )+\| )?lanjobs( \S+)*[^\\\s]$`) })
+var exampleLine = lazy.Regexp(`(?m)^  ((\S+ )+\| )?lanjobs( \S+)*[^\\\s]$`)
 
 // example returns the first command line of the page that mentions all words of a query, or "".
 func (p helpPage) example(query string) string {

@@ -1,13 +1,12 @@
 package cli
 
 import (
-	"regexp"
 	"strings"
-	"sync"
 	"unicode"
 	"unicode/utf8"
 
 	"lanjobs/cli/terminal/screen"
+	"lanjobs/task/text/lazy"
 )
 
 // The layout of help, in columns.
@@ -52,7 +51,7 @@ func foldHelp(text string) string {
 }
 
 // termOf matches what stands before the words that may flow: an indented term with its gap, the mark of a list, or only the indentation.
-var termOf = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^( +(- |\d\. |\S.*?  +)| *)`) })
+var termOf = lazy.Regexp(`^( +(- |\d\. |\S.*?  +)| *)`)
 
 // continues reports whether the next line goes on with the sentence in words.
 func continues(words, next, indent string) bool {

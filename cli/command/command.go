@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +16,7 @@ import (
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
@@ -120,7 +120,7 @@ func (c *Call) Read(u *urfave.Context) error {
 	return cmp.Or(c.countOperands(), c.refuseDryRun())
 }
 
-var operandNames = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\b[A-Z]{2,}(\.[A-Z]+)?|bash\|zsh\|fish\|pwsh`) })
+var operandNames = lazy.Regexp(`\b[A-Z]{2,}(\.[A-Z]+)?|bash\|zsh\|fish\|pwsh`)
 
 func (c *Call) countOperands() error {
 	n, most := len(c.Args), c.Command.Max

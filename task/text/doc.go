@@ -7,6 +7,7 @@
 //	version     orders the versions of lanjobs
 //	plaintext   text files in UTF-8 or UTF-16, with any line ends
 //	typo        the word that a person has probably meant
+//	lazy        regular expressions that are compiled at their first use
 //
 // What people read:
 //

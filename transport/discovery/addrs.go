@@ -7,15 +7,14 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 	"lanjobs/transport"
 )
 
@@ -79,17 +78,12 @@ func LocalToward(peer netip.AddrPort) (netip.Addr, bool) {
 var (
 	// guestNames match the networks that a machine makes for its own containers and virtual machines. Their addresses are often the same
 	// on every machine.
-	guestNames = lazyPattern(`(?i)^(docker|br-[0-9a-f]{4,}$|veth[0-9a-f]+$|virbr|vmnet|vboxnet|cni|flannel|cali|lxc|lxdbr|podman|` +
+	guestNames = lazy.Regexp(`(?i)^(docker|br-[0-9a-f]{4,}$|veth[0-9a-f]+$|virbr|vmnet|vboxnet|cni|flannel|cali|lxc|lxdbr|podman|` +
 		`vethernet \((wsl|default switch))`)
 	// switchNames match virtual switches, which may lead to guests or to the LAN.
-	switchNames = lazyPattern(`(?i)^(br-|veth)`)
-	tunnelNames = lazyPattern(`(?i)^(utun|tun|tap|zt|tailscale|wg|ppp|ipsec|nordlynx|awdl|llw)`)
+	switchNames = lazy.Regexp(`(?i)^(br-|veth)`)
+	tunnelNames = lazy.Regexp(`(?i)^(utun|tun|tap|zt|tailscale|wg|ppp|ipsec|nordlynx|awdl|llw)`)
 )
-
-// lazyPattern compiles a pattern at its first use, so that commands start quickly.
-func lazyPattern(pattern string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
-}
 
 // virtualBoxHost is the address that VirtualBox gives to every PC. On Windows its adapter has a name like that of any card.
 var virtualBoxHost = netip.AddrFrom4([4]byte{192, 168, 56, 1})

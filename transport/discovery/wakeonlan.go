@@ -9,6 +9,8 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+
+	"lanjobs/task/text/lazy"
 )
 
 // A Wake-on-LAN packet is a broadcast with six 0xff bytes followed by the card's MAC address sixteen times. There is no answer and no
@@ -27,7 +29,7 @@ func WakePacket(mac net.HardwareAddr) []byte {
 }
 
 // virtualCardNames match virtual network interfaces, which cannot receive Wake-on-LAN packets.
-var virtualCardNames = lazyPattern(`(?i)^(br|bond|dummy|anpi|ap|p2p|macvtap|ifb|sit|gre)`)
+var virtualCardNames = lazy.Regexp(`(?i)^(br|bond|dummy|anpi|ap|p2p|macvtap|ifb|sit|gre)`)
 
 // mayBeCard reports whether an interface may have the MAC address of a network card. A virtual switch in the LAN has that of the card
 // below it, which Windows then hides.

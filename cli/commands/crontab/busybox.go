@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/plaintext"
 )
 
@@ -54,8 +55,8 @@ func continuedLines(text string) iter.Seq2[int, string] {
 
 var (
 	// endsAtSeven matches a weekday field with a 7 that BusyBox cannot read. It then takes all days.
-	endsAtSeven = lazy(`(^|[,-])7($|[,/])`)
-	wholeWeek   = lazy(`^[01]-7$`)
+	endsAtSeven = lazy.Regexp(`(^|[,-])7($|[,/])`)
+	wholeWeek   = lazy.Regexp(`^[01]-7$`)
 )
 
 // busyBoxDoubts says what the schedule of a line does and BusyBox's crond does not.

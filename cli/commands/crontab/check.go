@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 )
 
@@ -16,13 +17,13 @@ type lookup struct {
 }
 
 var (
-	bareWord = lazy(`^\w[\w.-]*$`)
-	builtin  = lazy(`^(cd|source|export|set|unset|umask|ulimit|exec|eval|command|type|trap|read|exit|time|if|for|while|until|case|test|echo|printf|true|false)$`)
+	bareWord = lazy.Regexp(`^\w[\w.-]*$`)
+	builtin  = lazy.Regexp(`^(cd|source|export|set|unset|umask|ulimit|exec|eval|command|type|trap|read|exit|time|if|for|while|until|case|test|echo|printf|true|false)$`)
 	// detaching matches the programs that leave a process behind for which no shell can wait.
-	detaching   = lazy(`\b(setsid|disown|daemonize|start-stop-daemon|tmux new|screen -\w*d)`)
-	barePercent = lazy(`^(\\.|[^\\])*%`)
+	detaching   = lazy.Regexp(`\b(setsid|disown|daemonize|start-stop-daemon|tmux new|screen -\w*d)`)
+	barePercent = lazy.Regexp(`^(\\.|[^\\])*%`)
 	// pastedSyntax matches a no-break space, and a typographic dash or quote where a flag or a quoted word begins.
-	pastedSyntax = lazy(`[\x{a0}\x{202f}]|\s[\x{2010}-\x{2014}\x{2212}\x{2018}\x{201c}\x{201e}]\S`)
+	pastedSyntax = lazy.Regexp(`[\x{a0}\x{202f}]|\s[\x{2010}-\x{2014}\x{2212}\x{2018}\x{201c}\x{201e}]\S`)
 )
 
 func startsDaemon(script string) bool {

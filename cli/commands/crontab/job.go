@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/origin"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
 )
@@ -136,7 +137,7 @@ func divide(env map[string]string) (plain, secret map[string]string, literal []s
 }
 
 // mayHaveBackground matches an & that may start a command in the background. For Debian's sh, that includes &>.
-var mayHaveBackground = lazy(`(^|[^&<>|\\])&([^&]|$)`)
+var mayHaveBackground = lazy.Regexp(`(^|[^&<>|\\])&([^&]|$)`)
 
 var bourneShells = []string{"sh", "dash", "bash", "zsh", "ksh", "ash"}
 

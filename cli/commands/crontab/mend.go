@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"mvdan.cc/sh/v3/syntax"
+
+	"lanjobs/task/text/lazy"
 )
 
 // This file finds the scripts whose exit code does not say whether they have done their work. Cron ignores exit codes, but alerts follow
@@ -274,12 +276,12 @@ func programOf(s *syntax.Stmt) string {
 }
 
 var (
-	grep = lazy(`^z?[ef]?grep$`)
+	grep = lazy.Regexp(`^z?[ef]?grep$`)
 	// question matches the commands whose exit code is an answer.
-	question = lazy(`^(\[|test|command -[vV]|which|type|hash|z?[ef]?grep|pgrep|pidof|kill -0|mountpoint|findmnt|ping6?|nc -z\w*|cmp|diff|on_ac_power|` +
+	question = lazy.Regexp(`^(\[|test|command -[vV]|which|type|hash|z?[ef]?grep|pgrep|pidof|kill -0|mountpoint|findmnt|ping6?|nc -z\w*|cmp|diff|on_ac_power|` +
 		`systemctl( -\S+)* is-\w+)( |$)`)
-	quietFlag = lazy(`^(-[a-zA-Z]*q[a-zA-Z]*|--quiet|--silent)$`)
-	countFlag = lazy(`^(-[a-zA-Z]*c[a-zA-Z]*|--count)$`)
+	quietFlag = lazy.Regexp(`^(-[a-zA-Z]*q[a-zA-Z]*|--quiet|--silent)$`)
+	countFlag = lazy.Regexp(`^(-[a-zA-Z]*c[a-zA-Z]*|--count)$`)
 )
 
 // isTest reports whether an exit code other than 0 means "no" and not "failed".

@@ -9,17 +9,18 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 )
 
 var (
-	separator = lazy(`[;&|()]+`)
+	separator = lazy.Regexp(`[;&|()]+`)
 	// preparation matches the programs that only lead up to the work of a line.
-	preparation = lazy(`^(cd|test|\[+|sleep|\.|source|export|set|umask|pgrep|pidof|mountpoint|command|if|for|while|!)$`)
+	preparation = lazy.Regexp(`^(cd|test|\[+|sleep|\.|source|export|set|umask|pgrep|pidof|mountpoint|command|if|for|while|!)$`)
 	// wrapper matches the words that may come before the program that does the work.
-	wrapper    = lazy(`^(nice|ionice|nohup|env|sudo|flock|timeout|chronic|exec|time|then|do|\{|(ba|z|da)?sh|python[\d.]*|perl|php[\d.]*|node|ruby|-.*|\d+\w?|.*\.(lock|lck|pid))$`)
-	subcommand = lazy(`^[a-z]+$`)
-	localPath  = lazy(`^(/|~/|\$\{?HOME)`)
+	wrapper    = lazy.Regexp(`^(nice|ionice|nohup|env|sudo|flock|timeout|chronic|exec|time|then|do|\{|(ba|z|da)?sh|python[\d.]*|perl|php[\d.]*|node|ruby|-.*|\d+\w?|.*\.(lock|lck|pid))$`)
+	subcommand = lazy.Regexp(`^[a-z]+$`)
+	localPath  = lazy.Regexp(`^(/|~/|\$\{?HOME)`)
 )
 
 // newName returns a name that is not taken, such as backup-nas. It ends with the machine, so that imports on two machines at the same

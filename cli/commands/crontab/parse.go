@@ -5,11 +5,10 @@ import (
 	"errors"
 	"iter"
 	"maps"
-	"regexp"
 	"strings"
-	"sync"
 
 	"lanjobs/task/policy/schedule"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/plaintext"
 )
@@ -31,16 +30,12 @@ type line struct {
 	asCronie *line
 }
 
-func lazy(pattern string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
-}
-
 var (
-	settingLine = lazy(`^("[^"=]+"|'[^'=]+'|[^\s="']+)[ \t]*=(.*)$`)
+	settingLine = lazy.Regexp(`^("[^"=]+"|'[^'=]+'|[^\s="']+)[ \t]*=(.*)$`)
 	// closedValue matches a value without a quote at its start, or one that ends where that quote is closed.
-	closedValue = lazy(`^[ \t]*("[^"]*"[ \t]*|'[^']*'[ \t]*|[^"' \t].*)?$`)
+	closedValue = lazy.Regexp(`^[ \t]*("[^"]*"[ \t]*|'[^']*'[ \t]*|[^"' \t].*)?$`)
 	// commandLine matches the time and the command. In cronie, a - in front only keeps the line out of the system log.
-	commandLine = lazy(`^-?(@\S+|[\d*~]\S*(?:[ \t]+\S+){4})[ \t]+(\S.*)$`)
+	commandLine = lazy.Regexp(`^-?(@\S+|[\d*~]\S*(?:[ \t]+\S+){4})[ \t]+(\S.*)$`)
 )
 
 // parse returns the lines of a crontab.

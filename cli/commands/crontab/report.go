@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
 )
@@ -108,7 +109,7 @@ To get a mail when a run fails:
 `, paste.Command("lanjobs logs SCHEDULE"), paste.Command("lanjobs alerts channel add email %s", "smtps://USER:PASSWORD@SERVER?to="+address))
 }
 
-var mailAddress = lazy(`^[\w.-]+@[\w.-]+$`)
+var mailAddress = lazy.Regexp(`^[\w.-]+@[\w.-]+$`)
 
 // explainSwitch prints the steps from cron to lanjobs. Cron must stop first, or both could start a line.
 func (p plan) explainSwitch(c *command.Call, t *target) {

@@ -1,11 +1,10 @@
 package jobs
 
 import (
-	"regexp"
 	"strings"
-	"sync"
 
 	"lanjobs/cli/command"
+	"lanjobs/task/text/lazy"
 )
 
 // The sentences of the API say "shard" and "dead", and scripts look for those words. A person reads "task" and "failed".
@@ -28,11 +27,9 @@ func explanation(c *command.Call, sentence string) string {
 
 var (
 	// shardInProse matches the word where the API uses it, and not in a name such as shards.from or shard_key.
-	shardInProse = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`((?:^|[ (])(?:\d+|the|its|this|one|no|own|many|finished|failed) )shard(s?(?:[ ,;)]|\.?$))`)
-	})
-	failedShards = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([\w ]*: )?(\d+ of \d+) shards of `) })
-	deadShards   = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\d+) dead shard`) })
+	shardInProse = lazy.Regexp(`((?:^|[ (])(?:\d+|the|its|this|one|no|own|many|finished|failed) )shard(s?(?:[ ,;)]|\.?$))`)
+	failedShards = lazy.Regexp(`^([\w ]*: )?(\d+ of \d+) shards of `)
+	deadShards   = lazy.Regexp(`^(\d+) dead shard`)
 )
 
 // inPlainWords rewrites a sentence of the API. One about a failure goes on with the user's own text, so only its start changes.

@@ -5,11 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"lanjobs/cli/client"
@@ -20,6 +18,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/policy/roster"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
@@ -101,9 +100,7 @@ func runDoctor(ctx context.Context, c *command.Call) error {
 }
 
 // aboutThisNode matches the fixes that act on the node of a data folder.
-var aboutThisNode = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^lanjobs (restart|stop|init|join|doctor --fix)| service install`)
-})
+var aboutThisNode = lazy.Regexp(`^lanjobs (restart|stop|init|join|doctor --fix)| service install`)
 
 // aimAtDataDir adds --data-dir to the fixes for this machine. The node that has written them does not know how it was reached.
 func aimAtDataDir(c *command.Call, findings []apitype.Finding) {

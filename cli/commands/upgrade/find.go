@@ -6,12 +6,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/plaintext"
 )
@@ -20,9 +19,7 @@ import (
 const sumsName = "SHA256SUMS"
 
 // archiveName matches the archives of make dist. Its groups are the version, the operating system and the CPU.
-var archiveName = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^lanjobs_(.+)_([a-z0-9]+)_([a-z0-9]+)\.(?:tar\.gz|zip)$`)
-})
+var archiveName = lazy.Regexp(`^lanjobs_(.+)_([a-z0-9]+)_([a-z0-9]+)\.(?:tar\.gz|zip)$`)
 
 // source is a file that should be a program or hold one.
 type source struct {
@@ -115,7 +112,7 @@ func withSums(dir string, names []string, all bool) (found []source, err error) 
 	return found, err
 }
 
-var sumsLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([0-9A-Fa-f]{64})[ \t]+\*?(?:\./)?(.+)$`) })
+var sumsLine = lazy.Regexp(`^([0-9A-Fa-f]{64})[ \t]+\*?(?:\./)?(.+)$`)
 
 // readSums returns the checksums in a file by name, or nil if the file does not exist.
 func readSums(path string) (map[string]task.Sum, error) {

@@ -15,19 +15,18 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
-	"sync"
 
 	"lanjobs/node"
 	"lanjobs/node/machine/upgrade"
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
 // levelMark is text in every program whose last byte is the program's level. So the level of a program for another system can be read.
 var levelMark = "\x00the level of this lanjobs:" + string(rune(node.Level))
 
-var versionFlag = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`-X[ =]['"]?main\.version=([^\s'"]+)`) })
+var versionFlag = lazy.Regexp(`-X[ =]['"]?main\.version=([^\s'"]+)`)
 
 // program is a program with what its bytes say about it. Its version is empty if Go has not recorded the linker's flags, and its level is
 // 0 if it is older than lanjobs upgrade.

@@ -3,15 +3,14 @@ package follow
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strings"
-	"sync"
 	"time"
 
 	"lanjobs/cli/terminal/report"
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/text/lazy"
 )
 
 // Progress returns a display that draws a progress bar on a terminal, and prints lines elsewhere. With -q it shows nothing. Call it before
@@ -240,9 +239,9 @@ type waits struct {
 const waitsAfter = 2 * time.Second
 
 // durations matches the numbers and times in a sentence, but not the digits in the name of a machine.
-var durations = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\s\d\S*`) })
+var durations = lazy.Regexp(`\s\d\S*`)
 
-var digits = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\d`) })
+var digits = lazy.Regexp(`\d`)
 
 // update returns the reason why a job waits if it is time to print it, and "" otherwise.
 func (w *waits) update(j *apitype.JobView, now time.Duration) string {

@@ -4,11 +4,10 @@ import (
 	"context"
 	"fmt"
 	"path"
-	"regexp"
 	"strconv"
-	"sync"
 	"time"
 
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
@@ -178,7 +177,7 @@ func (l *launchd) Stop(ctx context.Context) error {
 	return l.awaitUnloaded(ctx)
 }
 
-var launchdPID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^\s*pid = (\d+)`) })
+var launchdPID = lazy.Regexp(`(?m)^\s*pid = (\d+)`)
 
 func (l *launchd) State(ctx context.Context) (State, error) {
 	st := State{Manager: "launchd", Unit: l.path(), OfUser: l.user}

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"strconv"
 	"strings"
-	"sync"
+
+	"lanjobs/task/text/lazy"
 )
 
 // systemd implements Manager for Linux.
@@ -22,7 +22,7 @@ type systemd struct {
 // its guard process still supervises tasks. There lanjobs enforces no resource limits, so that tasks can survive a restart.
 const subgroupSince = 254
 
-var systemdVersion = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`systemd (\d+)`) })
+var systemdVersion = lazy.Regexp(`systemd (\d+)`)
 
 // version returns systemd's version, or 0 if it is unknown. Then no newer features are used.
 func (s *systemd) version() (n int) {

@@ -2,13 +2,12 @@ package report
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
@@ -109,7 +108,7 @@ func (f Failure) names() string {
 }
 
 // attemptFolder matches the path of an attempt's private folder, which differs for each task and machine.
-var attemptFolder = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[^\s"']*[/\\]attempt[/\\]x[0-9a-z]+[/\\]`) })
+var attemptFolder = lazy.Regexp(`[^\s"']*[/\\]attempt[/\\]x[0-9a-z]+[/\\]`)
 
 // missingResult is in the cause of a task that has not made a result. What follows names the files of its own item.
 const missingResult = `but results: "`

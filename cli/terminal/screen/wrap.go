@@ -1,11 +1,10 @@
 package screen
 
 import (
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
@@ -26,7 +25,7 @@ func (s *Stream) Wrap(text string) (lines []string) {
 }
 
 // excerpt matches a quoted line of a job file and the line below it, which points at a column.
-var excerpt = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[ 0-9]{5} \| `) })
+var excerpt = lazy.Regexp(`^[ 0-9]{5} \| `)
 
 // Fill breaks a text between words into lines of at most width columns. The first line begins with first, and the others with others.
 // Words and marked commands are never broken. The lines have no marks.

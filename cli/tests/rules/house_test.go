@@ -93,7 +93,7 @@ var importRules = []struct{ pkg, imports, why string }{
 	{"cli/terminal", "cli/terminal cli/system transport task", "printing needs no connection"},
 	{"cli/system", "task", "it knows only the operating system"},
 	{"cli/packaging", "", "archives and packages are made from built programs"},
-	{"cli/localnode/service", "task/text/paste", "service managers run a command line, whatever it does"},
+	{"cli/localnode/service", "task/text/paste task/text/lazy", "service managers run a command line, whatever it does"},
 	{"cli/terminal/report", "cli/terminal/exit cli/terminal/screen task", "what a person sees follows from the facts, whichever command reports them"},
 	{"cli/video", "task", "a conversion knows neither jobs nor clusters"},
 	{"cli/localnode/resolver", "task", "a lookup needs only the system"},

@@ -3,13 +3,13 @@ package doctor
 import (
 	"context"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
+
+	"lanjobs/task/text/lazy"
 )
 
 // lookSleep asks the operating system whether it goes to sleep when idle.
@@ -76,7 +76,7 @@ func idleAction(h Host) (action string, found bool) {
 	return action, found
 }
 
-var pmsetSleep = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^\s*sleep\s+(\d+)`) })
+var pmsetSleep = lazy.Regexp(`(?m)^\s*sleep\s+(\d+)`)
 
 // macSleep reads the idle time before sleep from pmset. The value is in minutes, and 0 means never.
 func macSleep(ctx context.Context, h Host) Sleep {
@@ -89,7 +89,7 @@ func macSleep(ctx context.Context, h Host) Sleep {
 	return Sleep{Known: true, Sleeps: minutes > 0, After: time.Duration(minutes) * time.Minute, How: "pmset"}
 }
 
-var powercfgIndex = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`0x([0-9a-fA-F]{8})\s*$`) })
+var powercfgIndex = lazy.Regexp(`0x([0-9a-fA-F]{8})\s*$`)
 
 // windowsSleep reads the idle time before sleep from powercfg. The output is translated, but its last two numbers are always the seconds on
 // mains and on battery. 0 means never.

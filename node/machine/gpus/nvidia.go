@@ -8,12 +8,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -21,6 +19,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/system/reading"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/termtext"
 )
 
@@ -78,12 +77,10 @@ func (h *head) Write(p []byte) (int, error) {
 
 // smiLine matches the line of one GPU. Its groups are the index, the UUID, the name, and the memory in MiB. In the place of a
 // value, there may be words such as [N/A].
-var smiLine = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(\d{1,4}), *([^,]*), *(.*), *([^,]*?)(?: MiB)?$`)
-})
+var smiLine = lazy.Regexp(`^(\d{1,4}), *([^,]*), *(.*), *([^,]*?)(?: MiB)?$`)
 
 // cudaID matches a UUID in the form that CUDA_VISIBLE_DEVICES takes.
-var cudaID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Z]{3}-[\w-]{1,80}$`) })
+var cudaID = lazy.Regexp(`^[A-Z]{3}-[\w-]{1,80}$`)
 
 // nvidiaCard returns the GPU in one line of nvidia-smi's output. machineMB is the memory of the machine.
 func nvidiaCard(line string, machineMB int) (c card, ok bool) {

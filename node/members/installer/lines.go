@@ -2,7 +2,6 @@ package installer
 
 import (
 	"embed"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -11,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/macos"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/transport"
 )
@@ -45,7 +45,7 @@ var scriptFiles embed.FS
 var scripts = sync.OnceValue(func() *template.Template { return template.Must(template.ParseFS(scriptFiles, "*")) })
 
 // systemName matches systems such as linux/arm64. Only those get into a script.
-var systemName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z0-9]{1,16}/[a-z0-9]{1,16}$`) })
+var systemName = lazy.Regexp(`^[a-z0-9]{1,16}/[a-z0-9]{1,16}$`)
 
 // scriptFacts is what a script knows. No value has a character that a shell would interpret.
 type scriptFacts struct {

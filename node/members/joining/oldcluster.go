@@ -2,17 +2,14 @@ package joining
 
 import (
 	"errors"
-	"regexp"
 	"strconv"
-	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 )
 
 // levelRefusal matches the words with which every release refuses a machine that does not work at the cluster's level.
-var levelRefusal = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`but (cluster ".*") runs (.*) \(level (\d+)\) on every machine`)
-})
+var levelRefusal = lazy.Regexp(`but (cluster ".*") runs (.*) \(level (\d+)\) on every machine`)
 
 // explainOldCluster replaces the refusal of a cluster that is too old for this version, which cannot know how to upgrade to it. It returns
 // other errors as they are.

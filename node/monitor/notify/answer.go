@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/termtext"
 )
 
@@ -17,7 +18,7 @@ func (e *exchange) quote(answer string) string {
 	return line(text, maxReason)
 }
 
-var jsonEscapes = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(\\u[0-9a-fA-F]{4}|\\[/nrt\\])+`) })
+var jsonEscapes = lazy.Regexp(`(\\u[0-9a-fA-F]{4}|\\[/nrt\\])+`)
 
 // unescapeJSON replaces escapes such as \u4e2d, which people cannot read and which would disguise a secret. Quotes stay escaped.
 func unescapeJSON(text string) string {
@@ -47,7 +48,7 @@ var (
 			regexp.MustCompile(`(://)[^\s/@"]+@`), // the login in a URL
 		}
 	})
-	longWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[A-Za-z0-9_+-]{20,}`) })
+	longWord = lazy.Regexp(`[A-Za-z0-9_+-]{20,}`)
 )
 
 // hideCredentials hides what looks like a secret of the service itself, which redact cannot know. It can only guess.

@@ -2,9 +2,9 @@ package notify
 
 import (
 	"net/url"
-	"regexp"
 	"strings"
-	"sync"
+
+	"lanjobs/task/text/lazy"
 )
 
 // form is how a notification service needs its text. The zero value is plain text.
@@ -59,9 +59,7 @@ func serviceForm(to *url.URL) form {
 }
 
 // chatHook matches the paths of the incoming webhooks of Mattermost and Rocket.Chat.
-var chatHook = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`/hooks/([a-z0-9]{26}|[A-Za-z0-9]{17,24}/[A-Za-z0-9]{48})$`)
-})
+var chatHook = lazy.Regexp(`/hooks/([a-z0-9]{26}|[A-Za-z0-9]{17,24}/[A-Za-z0-9]{48})$`)
 
 // webhookForm returns the form for the "text" field of a webhook. An unknown receiver may be a chat or a program, so its text changes as
 // little as possible.
@@ -107,14 +105,12 @@ const zeroWidthSpace = "\u200b"
 
 var (
 	// groupMentions matches the mentions that notify everybody in a chat.
-	groupMentions = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`(?i)\B@(channel|here|all|everyone|room)\b|<!(channel|here|all|everyone|subteam)|<users/`)
-	})
+	groupMentions = lazy.Regexp(`(?i)\B@(channel|here|all|everyone|room)\b|<!(channel|here|all|everyone|subteam)|<users/`)
 	// chatMarkup matches the start of mentions, of links that hide their target, and of code blocks.
-	chatMarkup = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("<([!@#]|users/|at?\\b)|\\]\\(|``+") })
-	namedLink  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`<([a-z]+:[^\s<>|]*\|)`) })
+	chatMarkup = lazy.Regexp("<([!@#]|users/|at?\\b)|\\]\\(|``+")
+	namedLink  = lazy.Regexp(`<([a-z]+:[^\s<>|]*\|)`)
 	// mention matches an @ at the start of a word, so that user@host stays as it is.
-	mention = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|[^\pL\pN@])(@+)`) })
+	mention = lazy.Regexp(`(^|[^\pL\pN@])(@+)`)
 )
 
 func defuseGroupMentions(text string) string {

@@ -3,10 +3,10 @@ package notify
 import (
 	"encoding/base64"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
+
+	"lanjobs/task/text/lazy"
 )
 
 const hidden = "••••"
@@ -39,7 +39,7 @@ func redact(text, secretURL string) string {
 	})
 }
 
-var wordPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[\pL\p{Nd}]+`) })
+var wordPattern = lazy.Regexp(`[\pL\p{Nd}]+`)
 
 // secretsOf returns the secret parts of a URL, both escaped and unescaped. Except in web and mail URLs the host is secret too, because many
 // services put an API key there.

@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"net"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/nicholas-fedor/shoutrrr/pkg/format"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 )
 
 // serviceURL converts the URL of a notification service into the format of the shoutrrr library. The URL of a plain JSON webhook stays as it is.
@@ -64,9 +63,7 @@ func serviceURL(pasted string) (*url.URL, error) {
 }
 
 // workflowHost matches the hosts of Microsoft's workflows, through which messages reach Teams.
-var workflowHost = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`\.logic\.azure\.[a-z]+$|\.environment\.api\.powerplatform\.com$`)
-})
+var workflowHost = lazy.Regexp(`\.logic\.azure\.[a-z]+$|\.environment\.api\.powerplatform\.com$`)
 
 // mailURL fills in the default sender, port and encryption of an SMTP URL. TLS is required unless the URL turns it off.
 func mailURL(u *url.URL) (*url.URL, error) {

@@ -2,23 +2,20 @@ package itemtable
 
 import (
 	"encoding/json"
-	"regexp"
 	"strings"
-	"sync"
 	"unicode"
 
 	"lanjobs/node/web/sheet"
+	"lanjobs/task/text/lazy"
 )
 
 const jsonSpace = " \t\r\n"
 
 // literal matches a truth value or a number of JSON, and the three further numbers that Python's json module writes.
-var literal = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(true|false|NaN|-?Infinity|-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?)$`)
-})
+var literal = lazy.Regexp(`^(true|false|NaN|-?Infinity|-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?)$`)
 
 // otherNumber matches the further forms in which bc, printf and Python print a number.
-var otherNumber = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^-?(\.\d+|inf|nan)$`) })
+var otherNumber = lazy.Regexp(`^-?(\.\d+|inf|nan)$`)
 
 func isPrintedNumber(text string) bool {
 	return literal().MatchString(text) || otherNumber().MatchString(text)

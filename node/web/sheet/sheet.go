@@ -3,12 +3,12 @@ package sheet
 import (
 	"bufio"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"unicode"
 	"unicode/utf8"
+
+	"lanjobs/task/text/lazy"
 )
 
 // Cell is a cell of a file. Writer quotes it if its text needs that.
@@ -52,11 +52,9 @@ func (w *Writer) Flush() error { return w.out.Flush() }
 const keptDigits, floatDigits = 15, 17
 
 var (
-	plainNumber  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(0|-?[1-9]\d*|-?(0|[1-9]\d*)\.\d*[1-9])$`) })
-	signedNumber = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[-+][\d.,]*\d\.?([eE][-+]?\d+)?%?$`) })
-	fraction     = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`^(-?(?:0|[1-9]\d*)\.\d+)(?:[eE][-+]\d\d?)?$|^(-?[1-9])[eE][-+]\d\d?$`)
-	})
+	plainNumber  = lazy.Regexp(`^(0|-?[1-9]\d*|-?(0|[1-9]\d*)\.\d*[1-9])$`)
+	signedNumber = lazy.Regexp(`^[-+][\d.,]*\d\.?([eE][-+]?\d+)?%?$`)
+	fraction     = lazy.Regexp(`^(-?(?:0|[1-9]\d*)\.\d+)(?:[eE][-+]\d\d?)?$|^(-?[1-9])[eE][-+]\d\d?$`)
 )
 
 // Text returns a cell that keeps a text as it is written. A number stays a number only if a spreadsheet writes it in the same way, so

@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"slices"
 	"unicode/utf8"
+
+	"lanjobs/task/text/lazy"
 )
 
 // test recognises a file of lanjobs by its first bytes.
@@ -38,7 +40,7 @@ func beginsWith(starts ...string) test {
 }
 
 func matches(expression string) test {
-	compiled := lazily(expression)
+	compiled := lazy.Regexp(expression)
 	return func(head []byte) bool { return compiled().Match(head) }
 }
 

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"sync"
 
 	"lanjobs/task/system/fileop"
+	"lanjobs/task/text/lazy"
 )
 
 // Entry describes the files or folders that lanjobs keeps under one pattern of names.
@@ -31,13 +31,8 @@ const (
 	aTree         // a file, or a folder with any content
 )
 
-// lazily compiles a regular expression at its first use. Most commands never look at a data folder.
-func lazily(expression string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) })
-}
-
 func file(name string) *Entry {
-	whole := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:` + name + `)$`) })
+	whole := lazy.Regexp(`^(?:` + name + `)$`)
 	return &Entry{pattern: name, name: whole}
 }
 

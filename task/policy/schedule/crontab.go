@@ -3,10 +3,10 @@ package schedule
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
-	"sync"
+
+	"lanjobs/task/text/lazy"
 )
 
 // FromCrontab returns the cron expression that fires when a crontab line with these time fields does. The two differ in a few rare forms.
@@ -51,7 +51,7 @@ func rewriteItems(written []string, rewrite func(f *field, item string) (string,
 	return parts, isFull, nil
 }
 
-var paddedNumber = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\b0+(\d\d)\b`) })
+var paddedNumber = lazy.Regexp(`\b0+(\d\d)\b`)
 
 // fromCrontab rewrites an item of a list that cron accepts and lanjobs does not. It refuses an item that crons read in different ways.
 func (f *field) fromCrontab(item string) (string, error) {

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"math/bits"
-	"regexp"
 	"strings"
-	"sync"
 	"time"
+
+	"lanjobs/task/text/lazy"
 )
 
 // days is what the two day fields of a dialect select together. For each weekday from Sunday on, it has a bit set of days of the month.
@@ -37,8 +37,8 @@ func (d dialect) days(domField, weekdayField string, monthLength int) (days, err
 }
 
 var (
-	lastDay        = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^l(?:-(\d\d?))?$`) })
-	nearestWorkday = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(l|l-\d\d?|\d\d?)w$`) })
+	lastDay        = lazy.Regexp(`^l(?:-(\d\d?))?$`)
+	nearestWorkday = lazy.Regexp(`^(l|l-\d\d?|\d\d?)w$`)
 )
 
 func (d dialect) daysOfMonth(list string, monthLength int) (set uint64, err error) {
@@ -145,7 +145,7 @@ func (selected days) fields(writtenDOM, writtenWeekday string) (domField, weekda
 	return fields[2].formatLike(writtenDOM, dom), weekdayField, nil
 }
 
-var weekdayNumber = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`#?\d`) })
+var weekdayNumber = lazy.Regexp(`#?\d`)
 
 // withDayNames replaces the numbers of weekdays in a canonical weekday field by names, which mean the same to every scheduler.
 func withDayNames(text string) string {

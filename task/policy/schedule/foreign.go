@@ -8,6 +8,7 @@ import (
 	"sync"
 	"unicode"
 
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 )
 
@@ -76,8 +77,8 @@ func fromCalendar(text string) (expression string, isCalendar bool) {
 }
 
 var (
-	leadingZero = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\b0(\d)`) })
-	longName    = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`([a-z]{3})[a-z]+`) })
+	leadingZero = lazy.Regexp(`\b0(\d)`)
+	longName    = lazy.Regexp(`([a-z]{3})[a-z]+`)
 )
 
 // fromCalendar rewrites a component of a calendar event as a cron field.

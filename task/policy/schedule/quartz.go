@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
+
+	"lanjobs/task/text/lazy"
 )
 
 // This file proposes our expression for one of Quartz, PowerJob or Spring. Such an expression is never accepted, because they read the
@@ -62,7 +62,7 @@ const noEqual = "no cron expression of lanjobs has the same times as this one of
 
 var (
 	everyYear = []string{"*", "*/1", anyDay}
-	someYears = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\d{4}([-,/]\d+)*$`) })
+	someYears = lazy.Regexp(`^\d{4}([-,/]\d+)*$`)
 )
 
 // splitForeign names the fields of an expression. The place of the ? tells whether it begins with seconds.

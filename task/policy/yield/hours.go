@@ -2,14 +2,13 @@ package yield
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 )
 
 const (
@@ -32,8 +31,8 @@ func weekOf(hours []string) (*week, error) {
 }
 
 var (
-	dash = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\s*[-–—]\s*`) })
-	span = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\d\d?):([0-5]\d)-(\d\d?):([0-5]\d)$`) })
+	dash = lazy.Regexp(`\s*[-–—]\s*`)
+	span = lazy.Regexp(`^(\d\d?):([0-5]\d)-(\d\d?):([0-5]\d)$`)
 )
 
 // add adds days, followed by times of day. Either may be missing. A time that crosses midnight begins on the named days.

@@ -5,15 +5,15 @@ package others
 import (
 	"errors"
 	"path"
-	"regexp"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
+
+	"lanjobs/task/text/lazy"
 )
 
 // psLine is a line of macOS's ps: pid, parent, CPU time as minutes:seconds, and the path of the program.
-var psLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^ *(\d+) +(\d+) +(\d+):(\d\d\.\d\d) +(.*)$`) })
+var psLine = lazy.Regexp(`(?m)^ *(\d+) +(\d+) +(\d+):(\d\d\.\d\d) +(.*)$`)
 
 // parsePS reads the output of ps. The program of an application also gets the application's name.
 func parsePS(text string) (out []proc, err error) {

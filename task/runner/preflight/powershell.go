@@ -1,10 +1,10 @@
 package preflight
 
 import (
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
+
+	"lanjobs/task/text/lazy"
 )
 
 // By itself PowerShell ends a script with exit code 0 even if a command has failed. So lanjobs starts the script from a line that stops at
@@ -45,9 +45,7 @@ func powerShellLine(file, script string) string {
 const nextItemFunction = "function lanjobs-next-item { if ($LASTEXITCODE -and $PSVersionTable.PSVersion -lt [version]'7.4') { exit $LASTEXITCODE }; " +
 	"$PSNativeCommandUseErrorActionPreference = $false; lanjobs task next; if ($LASTEXITCODE -gt 1) { exit $LASTEXITCODE }; $global:LASTEXITCODE = 0 }; "
 
-var assignsNext = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`\$\w+\s*=[\s$(&]*(lanjobs(?:\.exe)? +task +next)\b`)
-})
+var assignsNext = lazy.Regexp(`\$\w+\s*=[\s$(&]*(lanjobs(?:\.exe)? +task +next)\b`)
 
 // withNextItem lets a script call nextItemFunction wherever it assigns the answer of lanjobs task next, as in while ($item = lanjobs task next).
 // A script that checks exit codes itself stays as it is.
@@ -72,9 +70,7 @@ func checksExitCodes(script string) bool {
 }
 
 // evaluates matches the commands that take a string for code, or for the name of a variable.
-var evaluates = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)\b(Invoke-Expression|iex|Get-Variable|gv)\b|ScriptBlock\]::Create`)
-})
+var evaluates = lazy.Regexp(`(?i)\b(Invoke-Expression|iex|Get-Variable|gv)\b|ScriptBlock\]::Create`)
 
 // runnableCode returns the parts of a script that PowerShell may run. These include its strings if it evaluates any.
 func runnableCode(script string) string {

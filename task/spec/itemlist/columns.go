@@ -2,21 +2,20 @@ package itemlist
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/wording"
 )
 
-var number = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[-+]?[\d.,]*\d([eE][-+]?\d+)?$`) })
+var number = lazy.Regexp(`^[-+]?[\d.,]*\d([eE][-+]?\d+)?$`)
 
 // nameColumns sets Headings and Columns. It returns the places of the columns that count: those with a heading or with data.
 func (l *List) nameColumns(header row, filled []bool) (kept []int, err error) {

@@ -2,15 +2,14 @@ package itemlist
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/typo"
 )
@@ -55,6 +54,6 @@ func isCode(text, heading string) bool {
 }
 
 // unit matches the brackets at the end of a heading such as "Price (USD)". U+3010 and U+3011 are Chinese brackets.
-var unit = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[(\[\x{3010}][^()\[\]]*[)\]\x{3011}]$`) })
+var unit = lazy.Regexp(`[(\[\x{3010}][^()\[\]]*[)\]\x{3011}]$`)
 
 func withoutUnit(text string) string { return unit().ReplaceAllString(text, "") }

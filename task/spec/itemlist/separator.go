@@ -2,10 +2,9 @@ package itemlist
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
-	"sync"
 
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/plaintext"
 	"lanjobs/task/text/wording"
@@ -28,7 +27,7 @@ func separatorName(separator string) string {
 }
 
 // separatorLine is the first line with which a file tells Excel its separator.
-var separatorLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^"?(?i:sep)=([,;\t|: ])"?[,;\t]*$`) })
+var separatorLine = lazy.Regexp(`^"?(?i:sep)=([,;\t|: ])"?[,;\t]*$`)
 
 // withSeparator finds the separator of a table: the one that its first line names, or else the one that divides its header.
 func withSeparator(text string, noHeader bool) (table, error) {

@@ -7,12 +7,11 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/plaintext"
 	"lanjobs/task/text/wording"
@@ -183,7 +182,7 @@ func (t table) list() (*List, error) {
 	return list, nil
 }
 
-var decimalComma = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[-+]?[\d.]*\d,\d+([eE][-+]?\d+)?$`) })
+var decimalComma = lazy.Regexp(`^[-+]?[\d.]*\d,\d+([eE][-+]?\d+)?$`)
 
 // filledColumns reports for each cell of the header whether its column has data. It returns an error for a row that does not fit the header.
 func (t table) filledColumns(header row) ([]bool, error) {

@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
 )
@@ -28,7 +29,7 @@ func (a adviser) inertNotes(spec *task.Spec, st *task.StageSpec) []string {
 }
 
 // bareVariable matches a $NAME without braces in a word such as $HOME/x, --to=$HOME or bin:$PATH.
-var bareVariable = lazy(`^(?:\S*[=:/])?\$([A-Z_][A-Z0-9_]*)\S*$`)
+var bareVariable = lazy.Regexp(`^(?:\S*[=:/])?\$([A-Z_][A-Z0-9_]*)\S*$`)
 
 // maxVariableNotes bounds the notes about the variables of one stage. The others appear when these are fixed.
 const maxVariableNotes = 5

@@ -3,10 +3,8 @@ package jobfile
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"unicode"
 
 	yaml "go.yaml.in/yaml/v4"
@@ -14,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/policy/schedule"
 	"lanjobs/task/spec/shell"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
 )
@@ -147,12 +146,7 @@ func brokenDrive(text string) bool {
 	return len(text) > 3 && unicode.IsLetter(rune(text[0])) && text[1] == ':' && text[2] < ' '
 }
 
-var secretName = lazy(`(?i)(^|_)([A-Z]*PASSWORD|PASS|PASSWD|PASSPHRASE|SECRET|TOKEN|API_?KEY|PRIVATE_?KEY)(_|$)`)
-
-// lazy compiles a regular expression on first use. Most commands need none, and compiling them all would slow down each start.
-func lazy(expr string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
-}
+var secretName = lazy.Regexp(`(?i)(^|_)([A-Z]*PASSWORD|PASS|PASSWD|PASSPHRASE|SECRET|TOKEN|API_?KEY|PRIVATE_?KEY)(_|$)`)
 
 // headings are words that often appear in the header line of a table.
 var headings = []string{"address", "customer", "customers", "date", "email", "file", "filename", "files", "host", "hostname", "id", "ids", "invoice", "ip", "item", "items",
@@ -216,7 +210,7 @@ func (a adviser) joinedLines(n *yaml.Node) string {
 }
 
 // comment matches a YAML comment that was probably meant as part of a value, because no space follows the #, as in "color: #fff".
-var comment = lazy(`^\s*:(?:\s+[^\s"'#]+)?\s+(#[^\s#]\S*)`)
+var comment = lazy.Regexp(`^\s*:(?:\s+[^\s"'#]+)?\s+(#[^\s#]\S*)`)
 
 // lostComments warns about variables that lose a part of their value because YAML reads it as a comment.
 func (a adviser) lostComments(s *scope) []string {

@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/itemlist"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/typo"
 	"lanjobs/task/text/wording"
@@ -35,9 +36,9 @@ type ownPattern struct {
 
 var (
 	// inBraces matches a text in braces, with what may make it plain text: a backslash, a dollar sign or further braces.
-	inBraces = lazy(`\\.|\$?\$\{[^{}]*\}|\{\{[^{}]*\}\}|\{[^{}]*\}`)
+	inBraces = lazy.Regexp(`\\.|\$?\$\{[^{}]*\}|\{\{[^{}]*\}\}|\{[^{}]*\}`)
 	// likeColumn matches what a person may have meant as a column, unlike {a,b}.
-	likeColumn = lazy(`^[\pL\pN_]([\pL\pM\pN_ -]*[\pL\pM\pN_])?$`)
+	likeColumn = lazy.Regexp(`^[\pL\pN_]([\pL\pM\pN_ -]*[\pL\pM\pN_])?$`)
 )
 
 // newOwnPattern reads the placeholders of a pattern. They are those of lanjobs run, or the variables that stand for them.

@@ -9,11 +9,12 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 )
 
 // paramUse matches the variable of a parameter in braces, and its escaped form with two dollar signs.
-var paramUse = lazy(`\$?\$\{` + task.ParamPrefix + `\w*\}`)
+var paramUse = lazy.Regexp(`\$?\$\{` + task.ParamPrefix + `\w*\}`)
 
 // replaceParams replaces each ${LANJOBS_PARAM_…} in a text. It does not look at what it has inserted.
 func replaceParams(text string, with func(variable string) string) string {
@@ -59,7 +60,7 @@ func escapePattern(value string) string { return listEscaper.Replace(glob.Escape
 
 var listEscaper = strings.NewReplacer("{", `\{`, "}", `\}`, ",", `\,`)
 
-var escaped = lazy(`(?s)\\(.)`)
+var escaped = lazy.Regexp(`(?s)\\(.)`)
 
 // unescapePattern undoes escapePattern.
 func unescapePattern(pattern string) string {

@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/shell"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
@@ -17,12 +18,12 @@ var ofPlaceholder = map[string]string{
 
 var (
 	// placeholder matches braces with a name and a part of it. It leaves out those that follow what JSON, code and a shell have before their own.
-	placeholder = lazy(`(?:^|[^$%@\\{(\[,:=\s]|[^,:=)\s]\s+|^\s+|\w=)(\{(\w*)(\.|/|/\.|//|#|\+)?\})`)
+	placeholder = lazy.Regexp(`(?:^|[^$%@\\{(\[,:=\s]|[^,:=)\s]\s+|^\s+|\w=)(\{(\w*)(\.|/|/\.|//|#|\+)?\})`)
 	// ownBraces matches the programs that have such placeholders themselves.
-	ownBraces = lazy(`\s-(exec|execdir|ok|okdir)\s|\b(xargs|parallel|fd|fdfind|fzf|jq|awk|lanjobs run)\s|\.format\(`)
+	ownBraces = lazy.Regexp(`\s-(exec|execdir|ok|okdir)\s|\b(xargs|parallel|fd|fdfind|fzf|jq|awk|lanjobs run)\s|\.format\(`)
 	// likeJSON matches an empty object that is posted, or written into a file.
-	likeJSON   = lazy(`(\s-d|--data\S*|--json)[ =]['"]?\{\}|['"]\{\}['"]\s*>.*\.json`)
-	loneBraces = lazy(`[\s='"]\{\}([\s'"]|$)`)
+	likeJSON   = lazy.Regexp(`(\s-d|--data\S*|--json)[ =]['"]?\{\}|['"]\{\}['"]\s*>.*\.json`)
+	loneBraces = lazy.Regexp(`[\s='"]\{\}([\s'"]|$)`)
 )
 
 // placeholderNotes warns about a placeholder of lanjobs run in a job file with a list. There it stays as it is.

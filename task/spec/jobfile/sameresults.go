@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 )
 
@@ -58,7 +59,7 @@ func findClash(dir fs.FS, st *task.StageSpec, pattern string, texts []string) *C
 	return c
 }
 
-var wholeItem = lazy(`LANJOBS_ITEM\b`)
+var wholeItem = lazy.Regexp(`LANJOBS_ITEM\b`)
 
 // clashOf returns two items that have the same result, but differ in one of the variables in used.
 func clashOf(dir fs.FS, st *task.StageSpec, pattern string, used []string) *Clash {

@@ -11,6 +11,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/validate"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 )
 
@@ -302,7 +303,7 @@ func textNode(text string) *yaml.Node {
 	return n
 }
 
-var plainWord = lazy(`^[\w/][\w./=%-]*$`)
+var plainWord = lazy.Regexp(`^[\w/][\w./=%-]*$`)
 
 // wordNode returns a node for a number, a duration or a word.
 func wordNode(text string) *yaml.Node {
@@ -313,7 +314,7 @@ func wordNode(text string) *yaml.Node {
 	return n
 }
 
-var otherType = lazy(`^((0|[1-9]\d*)(\.\d+)?|true|false)$`)
+var otherType = lazy.Regexp(`^((0|[1-9]\d*)(\.\d+)?|true|false)$`)
 
 // sameValue reports whether two nodes without aliases mean the same in a job file.
 func sameValue(a, b *yaml.Node) bool {

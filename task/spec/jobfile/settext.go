@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/itemlist"
+	"lanjobs/task/text/lazy"
 )
 
 // This file works on the text of a job file alone, for callers that lack the files which it names.
@@ -98,4 +99,4 @@ func mayHavePlaceholder(pattern string) bool {
 // WithoutRecord returns a job file without its list of the keys that --set has changed. Their values stay.
 func WithoutRecord(source string) string { return recordBlock().ReplaceAllString(source, "") }
 
-var recordBlock = lazy(`(?m)^` + setRecord + `:.*\n?(?:[ \t].*\n?)*`)
+var recordBlock = lazy.Regexp(`(?m)^` + setRecord + `:.*\n?(?:[ \t].*\n?)*`)

@@ -11,6 +11,7 @@ import (
 	yaml "go.yaml.in/yaml/v4"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/plaintext"
 )
@@ -56,7 +57,7 @@ func jsonComment(text string) int {
 }
 
 // lineStart matches the part of a line in which YAML needs plain spaces: the indentation, dashes, and the blanks after the first key.
-var lineStart = lazy(`(?m)^[-\t\p{Zs}\x{200B}\x{FEFF}]*(?:"?[\w.-]+"?\p{Zs}*:[\t\p{Zs}\x{200B}]*)?`)
+var lineStart = lazy.Regexp(`(?m)^[-\t\p{Zs}\x{200B}\x{FEFF}]*(?:"?[\w.-]+"?\p{Zs}*:[\t\p{Zs}\x{200B}]*)?`)
 
 func isFalseSpace(r rune) bool { return r >= utf8.RuneSelf }
 

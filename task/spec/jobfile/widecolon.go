@@ -2,19 +2,19 @@ package jobfile
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
-	"sync"
 	"unicode/utf8"
 
 	yaml "go.yaml.in/yaml/v4"
+
+	"lanjobs/task/text/lazy"
 )
 
 // This file explains the errors that follow from the colon of a Chinese or Japanese keyboard after a key. YAML takes it for text.
 
 const wideColonMessage = `this key has U+FF1A (full-width colon) in place of ":"`
 
-var keyWithWideColon = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^( *(?:- +)?)([A-Za-z_][\w.-]*) *\x{ff1a}`) })
+var keyWithWideColon = lazy.Regexp(`^( *(?:- +)?)([A-Za-z_][\w.-]*) *\x{ff1a}`)
 
 // A wideColon is a full-width colon after the key with which a line begins.
 type wideColon struct {

@@ -7,6 +7,7 @@ import (
 	yaml "go.yaml.in/yaml/v4"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 )
 
 // This file is for advice that says what to write in a job file.
@@ -50,7 +51,7 @@ func insteadOfCommand(line string) string {
 	return "for a shell, write run: " + AsValue(line)
 }
 
-var plainEntry = lazy(`^(\.|[A-Za-z_][\w./-]*)$`)
+var plainEntry = lazy.Regexp(`^(\.|[A-Za-z_][\w./-]*)$`)
 
 // AsList returns some texts as a list in one line.
 func AsList(texts []string) string {

@@ -2,10 +2,8 @@ package lint
 
 import (
 	"os"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
@@ -89,11 +87,6 @@ func (j *Job) isTyped() bool { return j.Written == nil }
 func isRegular(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular()
-}
-
-// lazy compiles a regular expression on first use, so that it does not slow down the start of each command.
-func lazy(expr string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
 }
 
 // listed reports whether a word is in a list that has spaces between its words.

@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
+	"lanjobs/task/text/lazy"
 )
 
 // This file is for what a stage expects of the stages before it.
@@ -71,7 +72,7 @@ func (s *stage) unreceived() (all []Finding) {
 }
 
 // dataFile matches a name that is hardly that of a host or a setting.
-var dataFile = lazy(`\.(csv|tsv|json|jsonl|txt|bin|pt|pkl|joblib|npy|npz|parquet|db|sqlite|gz|tgz|tar|zip)$`)
+var dataFile = lazy.Regexp(`\.(csv|tsv|json|jsonl|txt|bin|pt|pkl|joblib|npy|npz|parquet|db|sqlite|gz|tgz|tar|zip)$`)
 
 // writerOf returns the needed stage that writes a file into its private folder, and does not have it as a result. It returns "" for none.
 func (s *stage) writerOf(name string) (writer string) {

@@ -11,16 +11,17 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/shell"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
 var (
-	pythonComment = lazy(`(?m)^[ \t]*#.*`)
-	pythonImport  = lazy(`(?m)^\s*(?:from\s+(\w+)[\w.]*\s+import\b|import\s+([\w., ]+))`)
+	pythonComment = lazy.Regexp(`(?m)^[ \t]*#.*`)
+	pythonImport  = lazy.Regexp(`(?m)^\s*(?:from\s+(\w+)[\w.]*\s+import\b|import\s+([\w., ]+))`)
 	// pythonRead matches a call that reads a file, such as read_csv("a.csv"), or open("a") without a mode that writes.
-	pythonRead = lazy(`\b(?:(?:read|load|imread)\w*\(\s*["']([^"'\n{]+)["']|open\(\s*["']([^"'\n{]+)["']\s*(?:\)|,\s*(?:["']r[bt]?["']|newline|encoding)))`)
+	pythonRead = lazy.Regexp(`\b(?:(?:read|load|imread)\w*\(\s*["']([^"'\n{]+)["']|open\(\s*["']([^"'\n{]+)["']\s*(?:\)|,\s*(?:["']r[bt]?["']|newline|encoding)))`)
 	// pythonWrite matches a call that writes a file, such as to_csv("a.csv"), save(model, "a.pt") or open("a", "w").
-	pythonWrite = lazy(`\b(?:(?:to_|save|dump|imwrite|write_)\w*\((?:[\w.()]+,)?\s*["']([\w/-]+\.[\w.]+)["']|open\(\s*["']([^"'\n{]+)["']\s*,\s*(?:mode=)?["'][wax])`)
+	pythonWrite = lazy.Regexp(`\b(?:(?:to_|save|dump|imwrite|write_)\w*\((?:[\w.()]+,)?\s*["']([\w/-]+\.[\w.]+)["']|open\(\s*["']([^"'\n{]+)["']\s*,\s*(?:mode=)?["'][wax])`)
 )
 
 // imports returns the packages that the Python code of a call imports.

@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/shell"
+	"lanjobs/task/text/lazy"
 )
 
 // script is what a task runs: its own commands, and those of the scripts, Makefiles and exported functions that they start.
@@ -147,7 +148,7 @@ func (s *script) inCall(written shell.Call) {
 	}
 }
 
-var isOneVariable = lazy(`^\$\{\w+\}$`)
+var isOneVariable = lazy.Regexp(`^\$\{\w+\}$`)
 
 // textOf reads the file that a call runs. It returns a text of sh, and stores one of another language in the call.
 func (s *script) textOf(c *call) string {
@@ -221,7 +222,7 @@ func (s *script) assign(name, value string) {
 }
 
 // makeLine matches the command of a rule, and the value in a line such as PYTHON ?= python3.
-var makeLine = lazy(`(?m)^(?:\w+ *[:?]?=|\t[@+-]*)(.*)`)
+var makeLine = lazy.Regexp(`(?m)^(?:\w+ *[:?]?=|\t[@+-]*)(.*)`)
 
 // inMakefile adds the programs that any rule may start. It takes neither their files nor their variables, which make fills in.
 func (s *script) inMakefile() {
@@ -255,7 +256,7 @@ func (s *script) inFunction(name string) {
 }
 
 // withoutExtension matches ${NAME%.mp4} and ${NAME%.*}.
-var withoutExtension = lazy(`\$\{(\w+)%\.(?:\w+|\*)\}`)
+var withoutExtension = lazy.Regexp(`\$\{(\w+)%\.(?:\w+|\*)\}`)
 
 // rootOf has the variable that has the value of another one without its extension.
 var rootOf = map[string]string{"${LANJOBS_ITEM}": "${LANJOBS_ITEM_ROOT}", "${LANJOBS_ITEM_NAME}": "${LANJOBS_ITEM_STEM}"}

@@ -12,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/shell"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 )
 
@@ -104,7 +105,7 @@ func NotSent(files []string) string {
 }
 
 // frameNumber matches the place of the number in a name such as frames/%04d.png.
-var frameNumber = lazy(`%\d*d`)
+var frameNumber = lazy.Regexp(`%\d*d`)
 
 // localFiles returns what the name of a use means in the job's folder, and the pattern that sends it.
 func (s *stage) localFiles(u use, name string) (pattern string, matches []string) {

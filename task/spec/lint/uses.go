@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/shell"
+	"lanjobs/task/text/lazy"
 )
 
 // role says what a command does with a name.
@@ -170,7 +171,7 @@ func sortArguments(c call) (inputs, outputs, operands []string) {
 
 func isPip(name string) bool { return name == "pip" || name == "pip3" }
 
-var quotedName = lazy(`["']([\w./*-][\w./* -]*)["']`)
+var quotedName = lazy.Regexp(`["']([\w./*-][\w./* -]*)["']`)
 
 // quotedIn returns the texts in quotes that may be names of files, in a program of any language.
 func quotedIn(code string) (names []string) {

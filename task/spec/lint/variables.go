@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 )
 
 // shellVariables is for a script that relies on what the person's shell has exported. Tasks do not inherit that, and an empty variable
@@ -47,7 +48,7 @@ func (s *stage) shellVariables() []Finding {
 }
 
 // ownVariable matches the variables that each task or shell has by itself, and those that describe the person's session.
-var ownVariable = lazy(`^(LANJOBS\w*|LANG|LC_\w+|PYTHONUNBUFFERED|_|PWD|OLDPWD|SHLVL|HOSTNAME|IFS|PS\d|TERM|COLUMNS|LINES|XDG_\w+|CI)$`)
+var ownVariable = lazy.Regexp(`^(LANJOBS\w*|LANG|LC_\w+|PYTHONUNBUFFERED|_|PWD|OLDPWD|SHLVL|HOSTNAME|IFS|PS\d|TERM|COLUMNS|LINES|XDG_\w+|CI)$`)
 
 // provides reports whether the tasks have their own value of a variable.
 func (s *stage) provides(name string) bool {

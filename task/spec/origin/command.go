@@ -8,6 +8,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/spec/runline"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
@@ -39,7 +40,7 @@ func (o Origin) commandOf(st *task.StageSpec) string {
 
 func unescaped(word string) string { return strings.ReplaceAll(word, "$${", "${") }
 
-var needsNoQuotes = lazy(`^([\pL\pN_@%+=:,./-]|\{[+#/.]*\})+$`)
+var needsNoQuotes = lazy.Regexp(`^([\pL\pN_@%+=:,./-]|\{[+#/.]*\})+$`)
 
 // quote is like paste.QuoteForSh, but leaves placeholders such as {} without quotes.
 func quote(word string) string {
@@ -106,7 +107,7 @@ func operandsIn(arguments []string) []string {
 }
 
 // preamble matches the lines of a script that say nothing about its work.
-var preamble = lazy(`^(#.*|set -.*|)$`)
+var preamble = lazy.Regexp(`^(#.*|set -.*|)$`)
 
 // firstLine returns the first line of a script that does something. An ellipsis stands for further ones.
 func firstLine(script string) string {
@@ -172,7 +173,7 @@ func cronInput(words []string) (input string, found bool) {
 
 // readOtherwise matches what a prompt reads in another way than a script: zsh knows no comments there, ! names an earlier command, and
 // a character that is not visible gets lost.
-var readOtherwise = lazy(`(^|[\s;&|])#|![^\s=]|[^\pL\pM\pN\pP\pS ]`)
+var readOtherwise = lazy.Regexp(`(^|[\s;&|])#|![^\s=]|[^\pL\pM\pN\pP\pS ]`)
 
 // forPrompt returns the script if a prompt would read it as cron's shell does, and otherwise a command that starts this shell.
 func (l cronLine) forPrompt() string {

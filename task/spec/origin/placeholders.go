@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/itemlist"
+	"lanjobs/task/text/lazy"
 )
 
 // This file undoes what cli/commands/run/typed does to the placeholders of a command.
@@ -18,9 +19,9 @@ var partSuffixes = map[task.Part]string{task.PartStem: "/.", task.PartDir: "//",
 const rootOfEach = "${LANJOBS_ITEM_DIR}/${LANJOBS_ITEM_STEM}"
 
 // inBraces matches a name in braces, with the signs before it that make it a variable, or keep it from being a placeholder.
-var inBraces = lazy(`(\$+|[%@^\\])?\{([\pL\pM\pN_]+)\}`)
+var inBraces = lazy.Regexp(`(\$+|[%@^\\])?\{([\pL\pM\pN_]+)\}`)
 
-var needsNoQuotesInTable = lazy(`^([\pL\pN_@%+=:,./-]|\{[\pL\pM\pN_+#]*/*\.?\})+$`)
+var needsNoQuotesInTable = lazy.Regexp(`^([\pL\pN_@%+=:,./-]|\{[\pL\pM\pN_+#]*/*\.?\})+$`)
 
 // typedWord returns a word of a typed command with a list, as a person writes it for sh.
 func (o Origin) typedWord(st *task.StageSpec, word string) string {

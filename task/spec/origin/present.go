@@ -8,6 +8,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/runline"
+	"lanjobs/task/text/lazy"
 )
 
 // A schedule changes after its job file was written. This file writes these changes into a copy of its spec, for people to read or edit.
@@ -55,10 +56,10 @@ const (
 )
 
 // lackComment matches these comments. In a file that was submitted again, they tell of an earlier state.
-var lackComment = lazy(`(?m)^(` + regexp.QuoteMeta(LacksValues) + `|` + regexp.QuoteMeta(LacksLine) + `).*\n`)
+var lackComment = lazy.Regexp(`(?m)^(` + regexp.QuoteMeta(LacksValues) + `|` + regexp.QuoteMeta(LacksLine) + `).*\n`)
 
 // plainSetting matches the values that make no password: a small number with its unit, a switch, or a path.
-var plainSetting = lazy(`^(\d{1,5}(\.\d{1,2})?[a-zA-Z%]{0,3}|true|false|yes|no|on|off|~?(/[\w .-]+)+/?)$`)
+var plainSetting = lazy.Regexp(`^(\d{1,5}(\.\d{1,2})?[a-zA-Z%]{0,3}|true|false|yes|no|on|off|~?(/[\w .-]+)+/?)$`)
 
 // mayShow reports whether the value of a variable may stand in a job file. inFile has the values that the file gives to it. Such a value
 // may be a placeholder for a password, so only a plain setting replaces it.
@@ -96,7 +97,7 @@ func (o Origin) LineWithoutSecrets() string {
 }
 
 // parameterValue matches an operand of the form NAME=VALUE.
-var parameterValue = lazy(`^[a-z][a-z0-9_]*=`)
+var parameterValue = lazy.Regexp(`^[a-z][a-z0-9_]*=`)
 
 // secretOperands returns the words NAME=VALUE with which a launcher gives secret values to a job file.
 func (o Origin) secretOperands() (words []string) {

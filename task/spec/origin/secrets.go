@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/text/lazy"
 )
 
 // This file finds the secrets among the values of parameters. Unlike environment variables, most parameters are plain settings, so only a
@@ -52,13 +53,13 @@ func namesSecret(name string) bool {
 
 var (
 	// credentialName matches further names than jobfile.LooksSecret, which also decides what a schedule keeps of an earlier --set.
-	credentialName = lazy(`(?i)(^|_)((ACCESS|ACCOUNT|APP|AUTH|ENCRYPTION|LICEN[CS]E|MASTER|SECRET|SIGNING)_?KEY|` +
+	credentialName = lazy.Regexp(`(?i)(^|_)((ACCESS|ACCOUNT|APP|AUTH|ENCRYPTION|LICEN[CS]E|MASTER|SECRET|SIGNING)_?KEY|` +
 		`[A-Z]*(TOKEN|SECRET)|AUTH|AUTHORIZATION|COOKIE|CREDENTIALS?|PWD|SIGNATURE|WEBHOOK)(_|$)`)
 	// setting matches a NAME=VALUE in the query of a URL, in a connection string, or among flags.
-	setting = lazy(`[\w-]+=[^&;?#\s]+`)
+	setting = lazy.Regexp(`[\w-]+=[^&;?#\s]+`)
 	// keyInQuery matches the names that mean a secret only in a URL.
-	keyInQuery    = lazy(`(?i)[?&](key|sig)=[^&#\s]+`)
-	passwordInURL = lazy(`://[^/@\s]*:[^/\s]*@`)
+	keyInQuery    = lazy.Regexp(`(?i)[?&](key|sig)=[^&#\s]+`)
+	passwordInURL = lazy.Regexp(`://[^/@\s]*:[^/\s]*@`)
 )
 
 // HasPasswordInURL reports whether a text has a URL such as postgres://me:PASSWORD@nas.

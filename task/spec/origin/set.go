@@ -2,14 +2,13 @@ package origin
 
 import (
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"lanjobs/task"
 	"lanjobs/task/folders/listed"
 	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/text/lazy"
 )
 
 // SetKeys returns the keys outside env that the job got from --set, and that its file still has with these values.
@@ -95,13 +94,9 @@ func IsHidden(key, value string) bool {
 	return isVariable && value != "" && !IsPublic(strings.TrimSuffix(variable, "."))
 }
 
-var publicName = lazy(`^(\w*PATH|(\w+_)?(HOME|DIR|THREADS)|TMPDIR|LANG|LANGUAGE|LC_\w+|TZ|SHELL|TERM|VIRTUAL_ENV|CUDA_VISIBLE_DEVICES)$`)
+var publicName = lazy.Regexp(`^(\w*PATH|(\w+_)?(HOME|DIR|THREADS)|TMPDIR|LANG|LANGUAGE|LC_\w+|TZ|SHELL|TERM|VIRTUAL_ENV|CUDA_VISIBLE_DEVICES)$`)
 
 // IsPublic reports whether an environment variable is known to hold no secret. An unknown one may: DATABASE often has a password.
 func IsPublic(variable string) bool {
 	return publicName().MatchString(variable) && !jobfile.LooksSecret(variable)
-}
-
-func lazy(expr string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
 }

@@ -6,15 +6,14 @@ package runline
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"unicode"
 
 	"mvdan.cc/sh/v3/syntax"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
@@ -53,7 +52,7 @@ func forUnixPrompt(line string) string {
 }
 
 // quotedText matches what paste.QuoteForSh writes for a text, or for a quote between two texts. It also matches a bare word such as ==.
-var quotedText = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\\'|'[^']*'| =[^ ']+`) })
+var quotedText = lazy.Regexp(`\\'|'[^']*'| =[^ ']+`)
 
 // Split returns the words of a text that has one command, and perhaps comments.
 func Split(text string) ([]string, error) {

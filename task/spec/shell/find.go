@@ -3,6 +3,8 @@ package shell
 import (
 	"slices"
 	"strings"
+
+	"lanjobs/task/text/lazy"
 )
 
 // code says which words of a command are program text. It is zero if none is.
@@ -52,11 +54,11 @@ func searches(word string) bool {
 }
 
 var (
-	placeOfValue = lazy(`\x00\d+\x00|\$\{\w+\}`)
-	shortFlags   = lazy(`^[-+]\w+$`)
-	flagOfLine   = lazy(`^(-[a-z]*c|(?i:--?command|-com\w*|-c|/[ck]))$`)
-	flagOfCode   = lazy(`^(-[A-Za-z]*c|-[0-9alnpstwBNT]*[eE]|-[pr]|--(eval|print|execute|command))$`)
-	scriptFile   = lazy(`^-m$|\.(py|pl|rb|js|php|ps1|R)$`)
+	placeOfValue = lazy.Regexp(`\x00\d+\x00|\$\{\w+\}`)
+	shortFlags   = lazy.Regexp(`^[-+]\w+$`)
+	flagOfLine   = lazy.Regexp(`^(-[a-z]*c|(?i:--?command|-com\w*|-c|/[ck]))$`)
+	flagOfCode   = lazy.Regexp(`^(-[A-Za-z]*c|-[0-9alnpstwBNT]*[eE]|-[pr]|--(eval|print|execute|command))$`)
+	scriptFile   = lazy.Regexp(`^-m$|\.(py|pl|rb|js|php|ps1|R)$`)
 )
 
 // looksLikeProgram reports whether the author has written more around the values than a path, such as in/{}.txt.

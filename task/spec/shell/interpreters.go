@@ -3,6 +3,8 @@ package shell
 import (
 	"strings"
 	"sync"
+
+	"lanjobs/task/text/lazy"
 )
 
 // An interpreter is a program that takes program text as an argument.
@@ -78,4 +80,4 @@ func programName(word string) string {
 // LooksLikeScript goes by the name of a file alone. The key of a record of --sync depends on it, so it must stay as it is.
 func LooksLikeScript(name string) bool { return scriptName().MatchString(name) }
 
-var scriptName = lazy(`^[^\s$]+\.(?i:py|ipynb|sh|bash|zsh|ps1|r|jl|m|js|mjs|ts|rb|pl|php|lua|go|java|jar)$`)
+var scriptName = lazy.Regexp(`^[^\s$]+\.(?i:py|ipynb|sh|bash|zsh|ps1|r|jl|m|js|mjs|ts|rb|pl|php|lua|go|java|jar)$`)

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"mvdan.cc/sh/v3/syntax"
+
+	"lanjobs/task/text/lazy"
 )
 
 // parse reads a script of sh. Which shell sh is depends on the machine, so the first grammar that fits counts.
@@ -19,7 +21,7 @@ func parse(text string) (file *syntax.File, err error) {
 }
 
 // expression matches ${{ … }} of GitHub Actions, at which every grammar fails.
-var expression = lazy(`\$\{\{[^\n]*?\}\}`)
+var expression = lazy.Regexp(`\$\{\{[^\n]*?\}\}`)
 
 // Expressions returns each ${{ … }} in a text.
 func Expressions(text string) []string { return expression().FindAllString(text, -1) }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 )
 
 // UsesItemInCode reports whether a command may put the item into program text.
@@ -28,7 +29,7 @@ func FirstLiteral(st *task.StageSpec) string {
 	return item
 }
 
-var letters = lazy(`(\w)\w+`)
+var letters = lazy.Regexp(`(\w)\w+`)
 
 func preview(st *task.StageSpec, chars string, wanted func(Expanded) bool) (first string, err error) {
 	if !UsesItemInCode(st) {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
@@ -120,18 +120,13 @@ func quoted(variable string, q quoting) string {
 
 var (
 	// substitution matches a variable or a command that sh replaces; quotation matches a word in quotes.
-	substitution = lazy("\\$[A-Za-z_{(]|`.*`")
-	quotation    = lazy(`".*"|(^|[\s=])'.*'`)
+	substitution = lazy.Regexp("\\$[A-Za-z_{(]|`.*`")
+	quotation    = lazy.Regexp(`".*"|(^|[\s=])'.*'`)
 	// setting matches what sets variables in a script of sh. Its groups are the name of an assignment or loop, the operands of read, and cd.
-	setting = lazy(`(?:^|[\s;&|(])(?:(\w+)\+?=|for\s+(\w+)|read\s([^;&|<\n]*)|(cd|pushd)\b)`)
+	setting = lazy.Regexp(`(?:^|[\s;&|(])(?:(\w+)\+?=|for\s+(\w+)|read\s([^;&|<\n]*)|(cd|pushd)\b)`)
 )
 
 type pattern = func() *regexp.Regexp
-
-// lazy compiles a regular expression on first use, because most commands need none.
-func lazy(expr string) pattern {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
-}
 
 // wouldBeRead reports whether a text has quotes or variables that would work if it were typed at this place.
 func wouldBeRead(text string, q quoting) bool {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 )
 
@@ -51,9 +52,9 @@ func (x *expansion) check(words []string, c code, depth int) error {
 	return nil
 }
 
-var stringLiteral = lazy(`(?s)'(\\.|[^'\\])*'|"(\\.|[^"\\])*"`)
+var stringLiteral = lazy.Regexp(`(?s)'(\\.|[^'\\])*'|"(\\.|[^"\\])*"`)
 
-var commentStart = lazy(`#|//|--`)
+var commentStart = lazy.Regexp(`#|//|--`)
 
 // read finds the values that stand in quotes. A command line is read as sh reads it; of other programs only the strings are known.
 func (c code) read(text string) *script {
@@ -79,7 +80,7 @@ func (c code) read(text string) *script {
 }
 
 // readsStrings matches what makes a program read its own strings again: an f-string of Python, or the call of a shell.
-var readsStrings = lazy(`\b(?i:r?f|fr)['"]|\b(system|popen|exec\w*|eval|getoutput)\b|shell ?=`)
+var readsStrings = lazy.Regexp(`\b(?i:r?f|fr)['"]|\b(system|popen|exec\w*|eval|getoutput)\b|shell ?=`)
 
 // specialInQuotes returns the characters that could end a string of a program, or run something in it.
 func (c code) specialInQuotes(text string, q quoting) string {
@@ -107,7 +108,7 @@ func (c code) specialInQuotes(text string, q quoting) string {
 	return special
 }
 
-var sedCommand = lazy(`(?:^|[;\s])[\d,$]*s([^\w\s\x00])`)
+var sedCommand = lazy.Regexp(`(?:^|[;\s])[\d,$]*s([^\w\s\x00])`)
 
 // delimiters returns the characters that separate the parts of the s commands in a script of sed.
 func delimiters(text string) (out string) {

@@ -7,6 +7,7 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 )
 
 // quoting says how sh reads the text at some place of a script.
@@ -45,7 +46,7 @@ type script struct {
 // While a script is parsed, a mark is a name that begins with tag, because a name is valid in nearly every place.
 const tag = "LanjobsMark"
 
-var tagged = lazy(`(\\*)` + tag + `(\d+)_`)
+var tagged = lazy.Regexp(`(\\*)` + tag + `(\d+)_`)
 
 // scan finds the marks and calls of a script.
 func scan(text string) *script {
@@ -148,7 +149,7 @@ func callOf(statement *syntax.Stmt) (c call) {
 	return c
 }
 
-var escapeOutside, escapeInside = lazy(`\\(.)`), lazy("\\\\([$`\"\\\\])")
+var escapeOutside, escapeInside = lazy.Regexp(`\\(.)`), lazy.Regexp("\\\\([$`\"\\\\])")
 
 // unquoted returns the text of a word as a program gets it, with its marks. A letter stands for the result of each substitution.
 func unquoted(parts []syntax.WordPart, escape pattern) (text string) {

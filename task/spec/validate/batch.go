@@ -5,15 +5,15 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
 var (
-	oneItem  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|[^$])(\$\{?|\$env:|%)LANJOBS_ITEM(_\w+)?\b`) })
-	allItems = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|[^$])(\$\{?|\$env:|%)` + task.ItemsVar + `\b`) })
+	oneItem  = lazy.Regexp(`(^|[^$])(\$\{?|\$env:|%)LANJOBS_ITEM(_\w+)?\b`)
+	allItems = lazy.Regexp(`(^|[^$])(\$\{?|\$env:|%)` + task.ItemsVar + `\b`)
 )
 
 // NoCellsInBatch says how a task with several rows gets their cells.

@@ -2,21 +2,20 @@ package validate
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/typo"
 	"lanjobs/task/text/wording"
 )
 
 var (
-	columnName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z0-9_]{1,63}$`) })
-	columnUse  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\b` + task.ColumnPrefix + `\w+`) })
+	columnName = lazy.Regexp(`^[a-z0-9_]{1,63}$`)
+	columnUse  = lazy.Regexp(`\b` + task.ColumnPrefix + `\w+`)
 )
 
 // table checks that each item of a stage with columns is a row, and that the stage names no other column.

@@ -1,10 +1,9 @@
 package systemtest
 
 import (
-	"regexp"
 	"strings"
-	"sync"
 
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
@@ -29,7 +28,7 @@ func Contains(text, part string) bool {
 }
 
 // unixWord matches what paste writes for a word on Unix.
-var unixWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:(?:'[^'\n]*'|\\')+|[^\s'"]+)`) })
+var unixWord = lazy.Regexp(`^(?:(?:'[^'\n]*'|\\')+|[^\s'"]+)`)
 
 func cutPrefix(shell paste.Shell, text, want string) (rest string, found bool) {
 	if shell == paste.Unix {

@@ -2,12 +2,12 @@ package names
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
-	"sync"
+
+	"lanjobs/task/text/lazy"
 )
 
-var windowsDevice = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)^(con|prn|aux|nul|com\d|lpt\d) *(\.|$)`) })
+var windowsDevice = lazy.Regexp(`(?i)^(con|prn|aux|nul|com\d|lpt\d) *(\.|$)`)
 
 // Storable returns an error if an operating system refuses the name of a file, or would silently store the file under another name.
 func Storable(goos, name string) error {

@@ -3,9 +3,9 @@ package paste
 import (
 	"bytes"
 	"log/slog"
-	"regexp"
 	"strings"
-	"sync"
+
+	"lanjobs/task/text/lazy"
 )
 
 // Plain returns a text without its marks.
@@ -37,9 +37,7 @@ func PlainAttr(_ []string, a slog.Attr) slog.Attr {
 }
 
 // storedCommand is how a command stands in a stored text: first or after a colon, and last or before a gap.
-var storedCommand = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(^|: )((?:sudo )?lanjobs [a-z].*?)(   | · |$)`)
-})
+var storedCommand = lazy.Regexp(`(^|: )((?:sudo )?lanjobs [a-z].*?)(   | · |$)`)
 
 // Stored marks the commands in a line from the ledger, such as the fix of an alert. The ledger holds no marks, because older versions
 // read it too. These lines have a fixed form instead, which TestEveryPrintedCommandIsMarked checks.

@@ -16,6 +16,7 @@ import (
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
@@ -177,7 +178,7 @@ func (l colons) program(item string) []string {
 }
 
 // placeholder matches {}, {/.}, {2} and the like, but not ${1}.
-var placeholder = lazy(`(^|[^$])\{(\d*(\.|//?|/\.)?|[#+])\}`)
+var placeholder = lazy.Regexp(`(^|[^$])\{(\d*(\.|//?|/\.)?|[#+])\}`)
 
 // inScript returns a word of a command for a script of sh.
 func inScript(word string) string {

@@ -8,13 +8,14 @@ import (
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
 // This file is for several lists after :::, which become the columns of a table.
 
 // wholeRow matches the placeholders that stand for all columns in GNU parallel, and have another meaning or none for a table.
-var wholeRow = lazy(`\{(\.|//?|/\.)?\}`)
+var wholeRow = lazy.Regexp(`\{(\.|//?|/\.)?\}`)
 
 func (l colons) forTable() string {
 	rows := rowsOf(l.request.Command[l.at:])

@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/task"
 	"lanjobs/task/spec/shell"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 )
 
@@ -189,7 +190,7 @@ func (f *file) json() ([]byte, error) {
 }
 
 // notInYAML matches the characters that JSON leaves as they are, and that a YAML reader refuses or takes for a line break.
-var notInYAML = lazy(`[\x7f-\x9f\x{feff}\x{fffe}\x{ffff}]`)
+var notInYAML = lazy.Regexp(`[\x7f-\x9f\x{feff}\x{fffe}\x{ffff}]`)
 
 // yaml returns the job file as a person would write it.
 func (f *file) yaml() ([]byte, error) {
@@ -212,7 +213,7 @@ func (f *file) yaml() ([]byte, error) {
 	return out.Bytes(), err
 }
 
-var needsNoQuotes = lazy(`^-{0,2}[\w./][\w./=-]*$`)
+var needsNoQuotes = lazy.Regexp(`^-{0,2}[\w./][\w./=-]*$`)
 
 // tidy removes JSON's braces, and the quotes that no text needs. The encoder quotes a text again that looks like a number.
 func tidy(n *yaml.Node) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/task/text/lazy"
 )
 
 // This file finds the files that a line names. It knows no program, so it tries each word.
@@ -17,8 +18,8 @@ import (
 
 var (
 	// token matches a word of a script, with the > before it.
-	token  = lazy(`(>\s*)?[^\s"'=<>|;&()]+`)
-	quoted = lazy(`(>\s*)?("[^"]*"|'[^']*')`)
+	token  = lazy.Regexp(`(>\s*)?[^\s"'=<>|;&()]+`)
+	quoted = lazy.Regexp(`(>\s*)?("[^"]*"|'[^']*')`)
 )
 
 // words returns the texts in a command that may be the names of files: its arguments, and their pieces. One that follows > keeps it.

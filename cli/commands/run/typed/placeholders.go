@@ -2,13 +2,12 @@ package typed
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"lanjobs/task"
 	"lanjobs/task/spec/shell"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/typo"
 	"lanjobs/task/text/wording"
@@ -48,18 +47,14 @@ func cutPart(text string) (string, *part) {
 	return text, nil
 }
 
-func lazy(expr string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
-}
-
 var (
-	inBraces = lazy(`\{(-?\d+)?=.*?=\}|\{\{[^{}]*\}\}|\{[^{}]*\}`)
+	inBraces = lazy.Regexp(`\{(-?\d+)?=.*?=\}|\{\{[^{}]*\}\}|\{[^{}]*\}`)
 	// likeColumn matches what a person may have meant as a column, unlike {a,b}, {1..9} or {"a": 1}.
-	likeColumn = lazy(`^[\pL\pN_]([\pL\pM\pN_ -]*[\pL\pM\pN_])?$`)
+	likeColumn = lazy.Regexp(`^[\pL\pN_]([\pL\pM\pN_ -]*[\pL\pM\pN_])?$`)
 	// ofParallel matches the placeholders of GNU parallel that lanjobs lacks: {..}, {+.}, {%}, {##}, {-1}, {2.}, {%.mov}, {:-x}, {= … =}.
-	ofParallel = lazy(`^(\d*(/?\.\.\.?|\+/|\+\.{1,3}|\^\^?)|0?%|##|0#|-\d+(\.|//?|/\.)?|\d+(\.|//?|/\.)|%%?\.\pL\w+|:-.+|(-?\d+)?=.*=)$`)
+	ofParallel = lazy.Regexp(`^(\d*(/?\.\.\.?|\+/|\+\.{1,3}|\^\^?)|0?%|##|0#|-\d+(\.|//?|/\.)?|\d+(\.|//?|/\.)|%%?\.\pL\w+|:-.+|(-?\d+)?=.*=)$`)
 	// likeParallel matches those that are ordinary text too, as in printf '{%s}', and slips such as {./}.
-	likeParallel = lazy(`^([#%:^][^\s,]+|/[^/\s]+/\S*|[./+#]{2,4})$`)
+	likeParallel = lazy.Regexp(`^([#%:^][^\s,]+|/[^/\s]+/\S*|[./+#]{2,4})$`)
 )
 
 // filler replaces placeholders, such as {} and {lr}, with variables, such as ${LANJOBS_ITEM}.

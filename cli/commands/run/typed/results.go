@@ -18,6 +18,7 @@ import (
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/itemlist"
 	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/wording"
 )
@@ -57,7 +58,7 @@ func (f *file) resultsOfOneItem(l *list, pattern string) (out []string) {
 	return out
 }
 
-var unbracedItemVar = lazy(`\$(LANJOBS_ITEM\w*)`)
+var unbracedItemVar = lazy.Regexp(`\$(LANJOBS_ITEM\w*)`)
 
 // ResultsOfItem is resultsOfOneItem for the stage of any job file. sample is one of its items.
 func ResultsOfItem(st *task.StageSpec, sample, pattern string) []string {
