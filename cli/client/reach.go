@@ -126,7 +126,7 @@ func (r *Reach) needsNode(err error) error {
 	if _, exists := NodeIn(r.DataDir()); exists || len(names) == 0 || r.OtherNode() != nil {
 		return err
 	}
-	return &exit.Error{Code: exit.NoNode, Detail: fmt.Sprintf("no node is running on this machine, and %s needs one: your login to %s is not enough.", r.Command, screen.AndList(names)),
+	return &exit.Error{Code: exit.NoNode, Detail: fmt.Sprintf("no node is running on this machine, and %s needs one: your login to %s is not enough.", r.Command, screen.QuoteAll(names)),
 		Hint: "On a machine of the cluster, as its owner: " + r.Command, Cause: err}
 }
 

@@ -109,7 +109,7 @@ func (r *Reach) TakeLogin(name string) (_ *Login, err error) {
 	case name == "" && len(names) == 1:
 		name = names[0]
 	case name == "" && len(names) > 1:
-		return nil, &exit.Error{Code: exit.BadUsage, Detail: "you are logged in to " + screen.AndList(names) + ": choose one.",
+		return nil, &exit.Error{Code: exit.BadUsage, Detail: "you are logged in to " + screen.QuoteAll(names) + ": choose one.",
 			Hint: paste.Command("--cluster %s", names[0]) + ", or for this shell: " + paste.ShellOf(r.Machine.GOOS).SetVariable("LANJOBS_CLUSTER", names[0])}
 	case !slices.Contains(names, name):
 		return nil, nil

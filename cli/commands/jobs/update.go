@@ -175,7 +175,7 @@ func (u *update) changes(ctx context.Context) string {
 	case n == 1:
 		return names[0] + " has changed"
 	case n <= 5:
-		return strings.Join(names[:n-1], ", ") + " and " + names[n-1] + " have changed"
+		return wording.AndList(names) + " have changed"
 	}
 	return fmt.Sprintf("%s and %d more have changed", strings.Join(names[:4], ", "), len(names)-4)
 }

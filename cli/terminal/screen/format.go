@@ -42,8 +42,8 @@ func LabelText(labels []task.KV) string {
 	return strings.Join(task.Map(labels, func(l task.KV) string { return l.Name + "=" + l.Value }), " ")
 }
 
-// AndList quotes words and joins them with "and".
-func AndList(words []string) string { return strings.Join(task.Map(words, strconv.Quote), " and ") }
+// QuoteAll quotes words and joins them with "and".
+func QuoteAll(words []string) string { return strings.Join(task.Map(words, strconv.Quote), " and ") }
 
 // OrNone joins names with commas. It returns "none" if there are no names.
 func OrNone(names []string) string { return cmp.Or(strings.Join(names, ", "), "none") }

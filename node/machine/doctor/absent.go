@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/policy/roster"
 	"lanjobs/task/system/firewall"
 	"lanjobs/task/text/paste"
 )
@@ -103,10 +104,10 @@ func silenceFix(f *Facts, silent []Peer) string {
 	}
 	var wake []string
 	if len(frozen) > 0 {
-		wake = append(wake, "Wake "+andList(frozen)+" from standby")
+		wake = append(wake, "Wake "+roster.AndList(frozen)+" from standby")
 	}
 	if len(names) > 0 {
-		wake = append(wake, "Wake "+andList(names)+", or start lanjobs there; "+otherSide)
+		wake = append(wake, "Wake "+roster.AndList(names)+", or start lanjobs there; "+otherSide)
 	}
 	return firstFew(slices.Concat(wake, ports, removals), " · ")
 }
@@ -134,7 +135,7 @@ func lostQuorumFix(n *Node, away []string) string {
 		verb = "are"
 	}
 	const danger = "A recovery while a missing voter still runs makes two clusters that both run the schedules"
-	offer := fmt.Sprintf("Only if %s %s gone permanently: %s, then %s", andList(gone), verb, help, paste.Command("lanjobs recover"))
+	offer := fmt.Sprintf("Only if %s %s gone permanently: %s, then %s", roster.AndList(gone), verb, help, paste.Command("lanjobs recover"))
 	return fix + "; " + otherSide + " · " + danger + ". " + offer
 }
 
@@ -149,7 +150,7 @@ func bringBack(n *Node, away []string, separator string) string {
 			wake = append(wake, name)
 		}
 	}
-	follow := "the advice above for " + andList(repair)
+	follow := "the advice above for " + roster.AndList(repair)
 	switch {
 	case len(repair) == 0:
 		return "Wake " + firstFew(wake, separator)

@@ -133,14 +133,14 @@ func ports(f *Facts) apitype.Finding {
 	fix := firstFew(distinct(fixes), " · ")
 	calls := ""
 	if len(sought) > 0 {
-		calls = "this machine dials the sleeping " + andList(sought) + " twice a minute, because a call from there may not get through"
+		calls = "this machine dials the sleeping " + roster.AndList(sought) + " twice a minute, because a call from there may not get through"
 	}
 	withCalls := func(text string) string { return strings.TrimSuffix(text+"; "+calls, "; ") }
 	switch {
 	case len(tcp) > 0:
 		return bad(withCalls(firstFew(tcp, "; ")), "If lanjobs runs on both, open the port. "+fix)
 	case len(blocked) > 0:
-		text := "a firewall or NAT blocks incoming connections to " + andList(distinct(blocked)) + "; such a machine runs jobs, but " + blockedVote(n, blocked)
+		text := "a firewall or NAT blocks incoming connections to " + roster.AndList(distinct(blocked)) + "; such a machine runs jobs, but " + blockedVote(n, blocked)
 		return warn(withCalls(text), fix+sameRouter)
 	case len(udp) > 0:
 		text := fmt.Sprintf("%d/udp is blocked %s; the cluster still works over TCP, but changes are noticed later", n.Port, firstFew(udp, ", "))
@@ -204,7 +204,7 @@ func network(f *Facts) apitype.Finding {
 	isUnexplained := func(p Peer) bool { return !p.Stopped }
 	switch {
 	case len(silent) > 0 && !slices.ContainsFunc(silent, isUnexplained):
-		names := andList(task.Map(silent, func(p Peer) string { return p.Name }))
+		names := roster.AndList(task.Map(silent, func(p Peer) string { return p.Name }))
 		return warn("lanjobs was stopped on "+names, "Start it there: "+paste.Command("lanjobs restart")+", or start its service")
 	case len(silent) > 0:
 		return warn("silent: "+firstFew(task.Map(silent, Peer.silence), ", "), silenceFix(f, silent))
@@ -291,8 +291,8 @@ func quorum(f *Facts) apitype.Finding {
 		p := n.Peers[blockedLeader]
 		return bad("the leader "+p.Name+" accepts no new connection: nothing can be changed from this machine", "Open its port. "+openPort(f, p))
 	case len(behind) > 0:
-		text += "; not up to date: " + andList(behind)
-		fix := "Connect " + andList(behind) + " by cable, or check the disk there"
+		text += "; not up to date: " + roster.AndList(behind)
+		fix := "Connect " + roster.AndList(behind) + " by cable, or check the disk there"
 		if spare := answering - len(behind) - need; spare >= 0 {
 			return warn(text+". The cluster survives "+failures(spare), fix)
 		}
@@ -311,17 +311,6 @@ func quorum(f *Facts) apitype.Finding {
 		return ok("1 voter: this machine only")
 	}
 	return ok(fmt.Sprintf("%d voters: survives %s", all, failures(answering-need)))
-}
-
-// andList joins names as in "a, b and c".
-func andList(names []string) string {
-	if len(names) > roster.Few {
-		return roster.Names(names)
-	}
-	if n := len(names) - 1; n > 0 {
-		return strings.Join(names[:n], ", ") + " and " + names[n]
-	}
-	return strings.Join(names, "")
 }
 
 func failures(n int) string {
@@ -345,7 +334,7 @@ func voters(f *Facts) apitype.Finding {
 	var shared []string
 	for _, names := range by {
 		if len(names) > 1 {
-			shared = append(shared, andList(names))
+			shared = append(shared, roster.AndList(names))
 		}
 	}
 	slices.Sort(shared)

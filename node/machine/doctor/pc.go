@@ -11,6 +11,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/policy/roster"
 	"lanjobs/task/system/firewall"
 	"lanjobs/task/system/power"
 	"lanjobs/task/text/paste"
@@ -68,7 +69,7 @@ func blockRules(f *Facts) apitype.Finding {
 
 func describeBlocks(blocks []firewall.Block) string {
 	names := distinct(task.Map(blocks, func(b firewall.Block) string { return strconv.Quote(b.Name) }))
-	return "the Windows firewall's rule " + andList(names) + " blocks " + blocks[0].Program
+	return "the Windows firewall's rule " + roster.AndList(names) + " blocks " + blocks[0].Program
 }
 
 // removeBlocks removes the rules that block a copy of lanjobs on private networks. The node may run from another copy than this command.

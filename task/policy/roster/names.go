@@ -6,10 +6,20 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"lanjobs/task/text/wording"
 )
 
 // longestNames is the length in bytes from which a long list names no further machine.
 const longestNames = 120
+
+// AndList joins the names of machines as in "mini, nas and pc". It shortens a long list as Names does.
+func AndList(names []string) string {
+	if len(names) > Few {
+		return Names(names)
+	}
+	return wording.AndList(names)
+}
 
 // Names joins the names of machines. A long list becomes "nas, pc01 to pc40, pc42 and 7 more".
 func Names(names []string) string {

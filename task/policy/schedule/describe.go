@@ -125,12 +125,12 @@ func (c *cron) timesInWords() string {
 			}
 		}
 	}
-	return and(out)
+	return wording.AndList(out)
 }
 
 func (c *cron) daysInWords() string {
 	var ways []string
-	months := and(pick(monthNames, c.month))
+	months := wording.AndList(pick(monthNames, c.month))
 	if c.dom != allDays {
 		of := "every month"
 		if c.month != allMonths {
@@ -139,7 +139,7 @@ func (c *cron) daysInWords() string {
 		ways = append(ways, "on day "+numbers(c.dom)+" of "+of)
 	}
 	if c.weekday != allWeekdays {
-		week := "every " + and(pick(dayNames, c.weekday))
+		week := "every " + wording.AndList(pick(dayNames, c.weekday))
 		switch {
 		case !c.weeks.isZero():
 			week = "on " + c.weeks.inWords() + " of the month"
@@ -174,19 +174,7 @@ func pick(names []string, set uint64) []string {
 
 func numbers(set uint64) string {
 	f := field{high: 63}
-	return and(strings.Split(f.format(set, false), ","))
-}
-
-func and(words []string) string { return enumerate(words, " and ") }
-
-// or is like and, for alternatives.
-func or(words []string) string { return enumerate(words, " or ") }
-
-func enumerate(words []string, beforeLast string) string {
-	if n := len(words); n > 1 {
-		return strings.Join(words[:n-1], ", ") + beforeLast + words[n-1]
-	}
-	return words[0]
+	return wording.AndList(strings.Split(f.format(set, false), ","))
 }
 
 // one turns "1 minutes" into "minute".

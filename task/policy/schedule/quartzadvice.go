@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"lanjobs/task/text/wording"
 )
 
 // This file words the error for an expression that quartz.go has translated.
@@ -33,7 +35,7 @@ func (c *foreignCron) advice(found []translation) (message, suggestion string) {
 	if interval := intervalOf(first.seconds); interval > 0 && first.expression == "* * * * *" {
 		return message, fmt.Sprintf("use the interval %ds, which counts from the start of the schedule; a job file has it as  every: %[1]ds", interval)
 	}
-	return message, "to run " + and(changes) + " instead: " + c.proposal(found)
+	return message, "to run " + wording.AndList(changes) + " instead: " + c.proposal(found)
 }
 
 // equalAdvice is advice for translations that have the same times. An expression without seconds may be one that has lost another field,
@@ -48,7 +50,7 @@ func (c *foreignCron) equalAdvice(found []translation) (message, suggestion stri
 	for _, t := range found {
 		names = append(names, t.dialect.String())
 	}
-	return "this is an expression of " + or(names) + "; lanjobs has five fields, without seconds, year or ?", suggestion
+	return "this is an expression of " + wording.OrList(names) + "; lanjobs has five fields, without seconds, year or ?", suggestion
 }
 
 // proposal says what to write. It has several expressions only if the dialects differ.
@@ -69,11 +71,11 @@ func (c *foreignCron) proposal(found []translation) string {
 		choice := fmt.Sprintf("write %q", expression)
 		switch {
 		case len(expressions) > 1 && explainsNumbers:
-			choice += fmt.Sprintf(" if it is from %s, where 1 is %s", or(names), dayOne)
+			choice += fmt.Sprintf(" if it is from %s, where 1 is %s", wording.OrList(names), dayOne)
 		case len(expressions) > 1:
-			choice += " if it is from " + or(names)
+			choice += " if it is from " + wording.OrList(names)
 		case explainsNumbers:
-			choice += fmt.Sprintf(" (in %s, 1 is %s)", and(names), dayOne)
+			choice += fmt.Sprintf(" (in %s, 1 is %s)", wording.AndList(names), dayOne)
 		}
 		choices = append(choices, choice)
 	}

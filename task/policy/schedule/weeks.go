@@ -3,6 +3,8 @@ package schedule
 import (
 	"fmt"
 	"strings"
+
+	"lanjobs/task/text/wording"
 )
 
 // weeks limits weekdays to certain weeks of the month, as in sun#1,sun#3. For each weekday it has a bit set of the weeks 1 to 5. The zero
@@ -82,8 +84,8 @@ func (w weeks) inWords() string {
 	var days []string
 	for weekday, set := range w {
 		if set != 0 {
-			days = append(days, "the "+and(pick(ordinals, set))+" "+dayNames[weekday])
+			days = append(days, "the "+wording.AndList(pick(ordinals, set))+" "+dayNames[weekday])
 		}
 	}
-	return and(days)
+	return wording.AndList(days)
 }

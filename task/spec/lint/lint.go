@@ -92,13 +92,13 @@ func isRegular(path string) bool {
 // listed reports whether a word is in a list that has spaces between its words.
 func listed(list, word string) bool { return slices.Contains(strings.Fields(list), word) }
 
-func andList(words []string) string {
+// shortList joins words as in "a, b and c". Of a long list it names only the first few.
+func shortList(words []string) string {
 	const most = 5
-	last := len(words) - 1
-	if last < 1 || len(words) > most {
+	if len(words) > most {
 		return wording.FirstFew(words, most, ", ")
 	}
-	return strings.Join(words[:last], ", ") + " and " + words[last]
+	return wording.AndList(words)
 }
 
 // appendNew appends the values that a list lacks.

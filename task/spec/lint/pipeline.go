@@ -67,7 +67,7 @@ func (s *stage) unreceived() (all []Finding) {
 		return all
 	}
 	slices.SortFunc(makers, func(a, b string) int { return s.job.Spec.Stage(a) - s.job.Spec.Stage(b) })
-	what := fmt.Sprintf("the script names %s, but the results of %s do not reach it: needs passes no files.", andList(files), andList(makers))
+	what := fmt.Sprintf("the script names %s, but the results of %s do not reach it: needs passes no files.", shortList(files), shortList(makers))
 	return append(all, Finding{Kind: UnreceivedFile, What: what, Names: makers})
 }
 

@@ -99,7 +99,7 @@ func NotSent(files []string) string {
 		return "a task starts in an empty folder, and does not get the files of this one."
 	}
 	if len(files) > 1 {
-		return andList(task.Map(files, task.ShowFile)) + " are here, but the tasks do not get them."
+		return shortList(task.Map(files, task.ShowFile)) + " are here, but the tasks do not get them."
 	}
 	return task.ShowFile(files[0]) + " is here, but the tasks do not get it."
 }
@@ -277,5 +277,5 @@ func (s *stage) unsentForSetup() []Finding {
 	if s.SetupFiles == nil { // the setup gets all files that are sent
 		kind = UnsentFiles
 	}
-	return []Finding{{Kind: kind, What: "setup needs " + andList(task.Map(unsent, task.ShowFile)) + ", which it does not get.", Names: task.Map(unsent, glob.Escape)}}
+	return []Finding{{Kind: kind, What: "setup needs " + shortList(task.Map(unsent, task.ShowFile)) + ", which it does not get.", Names: task.Map(unsent, glob.Escape)}}
 }

@@ -40,7 +40,7 @@ func (s *stage) shellVariables() []Finding {
 	if len(shown) == 0 {
 		return nil
 	}
-	found.What = fmt.Sprintf("the command uses %s from your shell, which tasks do not get.", andList(shown))
+	found.What = fmt.Sprintf("the command uses %s from your shell, which tasks do not get.", shortList(shown))
 	if needsBash {
 		found.What += " Only a script of bash -c can call a function."
 	}

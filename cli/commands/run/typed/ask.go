@@ -10,6 +10,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/policy/roster"
 )
 
 // This file asks other machines what they have at a path, and keeps track of those that do not answer.
@@ -71,6 +72,6 @@ func (s *surroundings) unanswered() (names []string) {
 // sayUnanswered says what a job assumes in place of the missing answers.
 func (s *surroundings) sayUnanswered(c *command.Call) {
 	if names := s.unanswered(); len(names) > 0 {
-		c.Report.Note("lanjobs: note: %s did not answer about this folder, so lanjobs assumes that the files there may differ from yours.", andList(names))
+		c.Report.Note("lanjobs: note: %s did not answer about this folder, so lanjobs assumes that the files there may differ from yours.", roster.AndList(names))
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/task"
 	"lanjobs/task/folders/listed"
+	"lanjobs/task/policy/roster"
 	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
@@ -71,7 +72,7 @@ func places(req *request.Request, s *surroundings, st *task.StageSpec) (out []st
 	case len(s.machines) == 0:
 		return []string{"no machine may run it now"}
 	case st.Workdir == "":
-		return []string{"on " + andList(task.Map(s.machines, func(m machine) string { return m.name })) + ": in " + folder}
+		return []string{"on " + roster.AndList(task.Map(s.machines, func(m machine) string { return m.name })) + ": in " + folder}
 	}
 	missing := "no work, for lack of " + folder
 	switch st.MissingWorkdir {
@@ -96,7 +97,7 @@ func places(req *request.Request, s *surroundings, st *task.StageSpec) (out []st
 				way += ", unless another machine's copy differs less from this one"
 			}
 		}
-		out = append(out, "on "+andList(who)+": "+way)
+		out = append(out, "on "+roster.AndList(who)+": "+way)
 	}
 	return out
 }

@@ -32,7 +32,7 @@ func (f *file) place(req *request.Request, l *list, s *surroundings) error {
 		sharing := s.named(sameFolder)
 		unanswered := s.unanswered()
 		if len(sharing) == 0 && len(unanswered) > 0 {
-			return fmt.Errorf("--here: %s did not answer, so it is not known whether this folder is shared there. Try again", andList(unanswered))
+			return fmt.Errorf("--here: %s did not answer, so it is not known whether this folder is shared there. Try again", roster.AndList(unanswered))
 		}
 		if len(sharing) == 0 {
 			return errors.New("--here: no machine that may run the command shares this folder. To send the folder, write --files . instead; to run in this process, --local")
@@ -125,13 +125,13 @@ func (f *file) notice(req *request.Request, s *surroundings) string {
 		case len(who) == 1:
 			facts = append(facts, who[0]+" "+one)
 		case len(who) > 1:
-			facts = append(facts, andList(who)+" "+many)
+			facts = append(facts, roster.AndList(who)+" "+many)
 		}
 	}
 	switch {
 	case req.Place.Here:
 		if unknown := s.named(unknownFolder); len(unknown) > 0 {
-			return fmt.Sprintf("--here leaves out %s: it is not known whether this folder is shared there.", andList(unknown))
+			return fmt.Sprintf("--here leaves out %s: it is not known whether this folder is shared there.", roster.AndList(unknown))
 		}
 		return ""
 	case f.Workdir == "" && req.InCurrentFolder():
@@ -161,18 +161,6 @@ func folderStep(req *request.Request, s *surroundings) report.Step {
 		return report.Adding(report.SendFolder, "--files", ".")
 	}
 	return report.Step{}
-}
-
-// andList returns a text such as "mini, nas and pc".
-func andList(words []string) string {
-	if len(words) > roster.Few {
-		return roster.Names(words)
-	}
-	last := len(words) - 1
-	if last < 1 {
-		return strings.Join(words, "")
-	}
-	return strings.Join(words[:last], ", ") + " and " + words[last]
 }
 
 // folderOf returns the working directory of a stage as a path. Its variables stay, if it has any.

@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/folders/listed"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/policy/roster"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
@@ -152,12 +153,12 @@ func (t *Tie) Say(c *command.Call, job task.JobID) {
 	const waits = "waits while this machine sleeps or is off"
 	names := func(files []string) string { return wording.FirstFew(task.Map(files, task.ShowFile), 3, ", ") }
 	if t.closest != nil && len(t.unanswered) > 0 {
-		c.Report.Note("lanjobs: note: the files could not be compared with those on %s, so lanjobs assumes that they differ.", andList(t.unanswered))
+		c.Report.Note("lanjobs: note: the files could not be compared with those on %s, so lanjobs assumes that they differ.", roster.AndList(t.unanswered))
 	}
 	switch other := t.closest; {
 	case other == nil:
 		c.Report.Note("lanjobs: note: the files in %s could not be compared with those on %s. If they differ, the job %s.",
-			task.ShowFile(cmp.Or(t.workdir, "its folder")), andList(t.unknown), waits)
+			task.ShowFile(cmp.Or(t.workdir, "its folder")), roster.AndList(t.unknown), waits)
 	case len(other.required) > 0:
 		c.Report.Note("lanjobs: note: the job %s, because %s does not have the same %s.", waits, other.machine, names(other.required))
 		c.Report.Note("%sTo free it, copy that there.", exit.Indent)
