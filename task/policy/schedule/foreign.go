@@ -3,9 +3,7 @@ package schedule
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strings"
-	"sync"
 	"unicode"
 
 	"lanjobs/task/text/lazy"
@@ -39,12 +37,13 @@ func explainForeign(text string, say func(message, suggestion string)) bool {
 	return true
 }
 
+// calendarValue matches one number of a calendar event, or a list or range of them.
+const calendarValue = `([\d*][\d*,./]*)`
+
 // calendarEvent matches the weekdays, date, time and zone of systemd's OnCalendar. Each part may be missing.
-var calendarEvent = sync.OnceValue(func() *regexp.Regexp {
-	const value = `([\d*][\d*,./]*)`
-	return regexp.MustCompile(`^(?:OnCalendar=)?(?:([A-Za-z][A-Za-z,.-]*) )?(?:(?:` + value + `-)?` + value + `([-~])` + value + ` )?` +
-		`(?:` + value + `:` + value + `(?::` + value + `)? )?([A-Z][\w/+-]* )?$`)
-})
+var calendarEvent = lazy.Regexp(`^(?:OnCalendar=)?(?:([A-Za-z][A-Za-z,.-]*) )?` +
+	`(?:(?:` + calendarValue + `-)?` + calendarValue + `([-~])` + calendarValue + ` )?` +
+	`(?:` + calendarValue + `:` + calendarValue + `(?::` + calendarValue + `)? )?([A-Z][\w/+-]* )?$`)
 
 // fromCalendar reports whether a text is a calendar event of systemd. expression has the same times, or is "" if cron cannot say them.
 func fromCalendar(text string) (expression string, isCalendar bool) {

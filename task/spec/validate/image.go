@@ -2,12 +2,11 @@ package validate
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 )
 
@@ -16,14 +15,14 @@ const (
 	maxImageArgs = 256
 )
 
+const (
+	imageRegistry = `(?:[a-zA-Z0-9][a-zA-Z0-9.-]*|\[[0-9a-fA-F:]+\])(?::[0-9]+)?/`
+	imageWord     = `[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*`
+)
+
 // imageName matches [REGISTRY[:PORT]/]PATH[:TAG][@DIGEST].
-var imageName = sync.OnceValue(func() *regexp.Regexp {
-	const (
-		registry = `(?:[a-zA-Z0-9][a-zA-Z0-9.-]*|\[[0-9a-fA-F:]+\])(?::[0-9]+)?/`
-		word     = `[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*`
-	)
-	return regexp.MustCompile(`^(?:` + registry + `)?` + word + `(?:/` + word + `)*(?::\w[\w.-]{0,127})?(?:@sha(?:256|512):[0-9a-f]{64,128})?$`)
-})
+var imageName = lazy.Regexp(`^(?:` + imageRegistry + `)?` + imageWord + `(?:/` + imageWord + `)*` +
+	`(?::\w[\w.-]{0,127})?(?:@sha(?:256|512):[0-9a-f]{64,128})?$`)
 
 // image checks the image of a stage and its image_args.
 func (c *checker) image(s *task.StageSpec) {
