@@ -169,7 +169,7 @@ func commandOf(j apitype.JobView) string {
 }
 
 // noteOf returns why a job waits, or how long it still takes.
-func noteOf(j apitype.JobView) string { return joinFacts(remarkOf(j), timeLeftOf(j)) }
+func noteOf(j apitype.JobView) string { return wording.JoinFacts(remarkOf(j), timeLeftOf(j)) }
 
 // remarkOf returns the API's note about a job, unless that is the command to retry, for which the page shows a button. It leaves out
 // how many shards have failed, because the job's bar says that.
@@ -190,7 +190,7 @@ func timeLeftOf(j apitype.JobView) string {
 	if j.UsualSeconds != nil {
 		facts = append(facts, "usually "+duration.Short(*j.UsualSeconds))
 	}
-	return joinFacts(facts...)
+	return wording.JoinFacts(facts...)
 }
 
 // againLabel returns the label of the button that retries what has failed or was cancelled in a job, or "" if there is nothing.
@@ -206,11 +206,6 @@ func againLabel(j apitype.JobView) string {
 		return "Run " + wording.Count(j.Items.Failed, "item") + " again"
 	}
 	return "Run " + wording.Count(j.Shards.Failed, "task") + " again"
-}
-
-// joinFacts joins those texts that are not empty.
-func joinFacts(facts ...string) string {
-	return strings.Join(slices.DeleteFunc(facts, func(f string) bool { return f == "" }), " · ")
 }
 
 // took formats how long something ran. Short work gets tenths of a second, because a column of 0s says nothing.
@@ -283,5 +278,5 @@ func shardFacts(s *apitype.ShardView) string {
 	if s.CheckpointSeq > 0 {
 		facts = append(facts, fmt.Sprintf("checkpoint %d", s.CheckpointSeq))
 	}
-	return joinFacts(facts...)
+	return wording.JoinFacts(facts...)
 }

@@ -12,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/wording"
 )
 
 // Limits that keep the table small. A job may have a million items, with a thousand columns or results each.
@@ -160,7 +161,7 @@ func (t *itemTable) addGroups(job task.JobID, shards []apitype.ShardItems, lines
 		s := &shards[i]
 		g := &itemGroup{ShardItems: s, Link: shardLink(job, s.Stage, s.Shard), Time: shardTime(&s.ShardView), Line: lines[i], Files: fileCellOf(job, s, s.BatchResults)}
 		g.Line.Text = clip.Middle(g.Line.Text, maxLine)
-		g.Note = joinFacts(batchNote(s), noteBelow(above, &s.ShardView))
+		g.Note = wording.JoinFacts(batchNote(s), noteBelow(above, &s.ShardView))
 		above = shardNote(&s.ShardView)
 		for _, item := range s.Rows {
 			cells := shownCells(cellsOf(s, item, len(t.Columns)+t.MoreColumns))

@@ -14,6 +14,7 @@ import (
 	"lanjobs/node/web/sheet"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport/stream"
 )
 
@@ -160,7 +161,7 @@ func (t *tableRows) add(s *apitype.ShardItems, item apitype.ItemView, line itemt
 		row.Note = "The time and the output are in the first row of this batch."
 	} else {
 		files = slices.Concat(files, s.BatchResults)
-		row.Note = joinFacts(batchNote(s), wholeNote(&s.ShardView))
+		row.Note = wording.JoinFacts(batchNote(s), wholeNote(&s.ShardView))
 		row.Line = line
 		row.Outputs = s.Outputs
 		row.IsShared = sharesOutput(s)

@@ -12,6 +12,7 @@ import (
 	"lanjobs/task/spec/origin"
 	"lanjobs/task/spec/recipe"
 	"lanjobs/task/text/paste"
+	"lanjobs/task/text/wording"
 )
 
 // The fields of the form for a new job. All but fieldRequest are those of POST /v1/jobs.
@@ -86,9 +87,9 @@ func (p *formField) Options() []string {
 func (p *formField) Explained() string {
 	saysNothing := p.Default == "" && p.Help == ""
 	if !p.Required && (saysNothing || p.IsUpload()) {
-		return joinFacts(p.Help, p.takes(), "optional")
+		return wording.JoinFacts(p.Help, p.takes(), "optional")
 	}
-	return joinFacts(p.Help, p.takes())
+	return wording.JoinFacts(p.Help, p.takes())
 }
 
 // takes says which values the field takes, unless it lists them.
@@ -222,7 +223,7 @@ func (f *jobForm) blame(refusal *task.Problem, valuesOnly bool) {
 			if f.Fields[i].OrFolder && strings.HasPrefix(d.Suggestion, "add ") { // that advice is for a command line
 				d = task.Diagnostic{Message: "Choose a video or a folder."}
 			}
-			f.Fields[i].Errors = append(f.Fields[i].Errors, joinFacts(d.Message, d.Suggestion))
+			f.Fields[i].Errors = append(f.Fields[i].Errors, wording.JoinFacts(d.Message, d.Suggestion))
 			atFields = true
 		default:
 			p.Diagnostics = append(p.Diagnostics, d)

@@ -11,6 +11,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/wording"
 )
 
 // shardName is what a page calls a shard. People think of broken.mov, and commands want main/2.
@@ -69,7 +70,7 @@ func wholeNote(s *apitype.ShardView) string {
 	case s.State == task.ShardRunning.String() && s.Why == "" && s.Last != "":
 		why = "before: " + s.Last
 	}
-	return joinFacts(s.Headway(), attempt, why)
+	return wording.JoinFacts(s.Headway(), attempt, why)
 }
 
 // shardRef identifies a shard in the pages' terms.

@@ -222,7 +222,7 @@ func (p *picture) drawBars(l *lane, a axis, attempts []attempt) {
 			b.Y = y
 			p.Used[b.Class] = true
 			if at.named {
-				b.Ref, b.Title = at.name.Ref, joinFacts(at.name.String(), clip.End(cmp.Or(at.Reason, at.State), 40), took(cmp.Or(at.To, a.to).Sub(at.From).Seconds()))
+				b.Ref, b.Title = at.name.Ref, wording.JoinFacts(at.name.String(), clip.End(cmp.Or(at.Reason, at.State), 40), took(cmp.Or(at.To, a.to).Sub(at.From).Seconds()))
 			}
 			l.Bars = append(l.Bars, b)
 		}

@@ -92,10 +92,10 @@ func (t *Table) Add(r Row) {
 		t.skipped.add(number)
 	}
 	further, leftOut := t.place(t.valuesOf(r, number))
-	note := joinFacts(r.Note, doubtAfter(r.Stopped), r.Line.Flaw)
+	note := wording.JoinFacts(r.Note, doubtAfter(r.Stopped), r.Line.Flaw)
 	if leftOut > 0 {
 		t.crowded.add(number)
-		note = joinFacts(note, fmt.Sprintf("No column for %s: a table has at most %d further columns.", wording.Count(leftOut, "value"), MaxFurtherColumns))
+		note = wording.JoinFacts(note, fmt.Sprintf("No column for %s: a table has at most %d further columns.", wording.Count(leftOut, "value"), MaxFurtherColumns))
 	}
 	seconds := ""
 	if r.Seconds != nil {
@@ -271,7 +271,3 @@ func (t *Table) LacksValues() bool { return t.lost.rows > 0 || t.crowded.rows > 
 
 // Close removes the temporary file, if there is one.
 func (t *Table) Close() { t.rows.close() }
-
-func joinFacts(facts ...string) string {
-	return strings.Join(slices.DeleteFunc(facts, func(f string) bool { return f == "" }), " · ")
-}

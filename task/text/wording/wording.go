@@ -3,6 +3,7 @@ package wording
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -38,4 +39,9 @@ func FirstFew(texts []string, most int, separator string) string {
 		return strings.Join(texts, separator)
 	}
 	return strings.Join(texts[:most], separator) + fmt.Sprintf(" and %d more", len(texts)-most)
+}
+
+// JoinFacts joins those facts that are not empty, with a dot between them.
+func JoinFacts(facts ...string) string {
+	return strings.Join(slices.DeleteFunc(facts, func(fact string) bool { return fact == "" }), " · ")
 }
