@@ -7,7 +7,7 @@ import (
 )
 
 // The recorded history in testdata/compat does not reach every stored sentence, so this test spells them out.
-func TestStoredSentencesAreFrozen(t *testing.T) {
+func TestStoredSentencesNeverChange(t *testing.T) {
 	crowded := New()
 	crowded.Jobs.shards = maxTotalShards + 1
 	for _, c := range []struct{ got, want string }{

@@ -11,7 +11,7 @@ import (
 const Name = "lanjobs"
 
 // Mark is the text in the first line of every unit file that lanjobs writes. lanjobs never changes a unit file without it. It is
-// frozen, because installed services contain it.
+// fixed, because installed services contain it.
 const Mark = "Written by lanjobs service install"
 
 // ExitLeft is the exit code of a node that has left its cluster. It tells systemd not to restart the node.

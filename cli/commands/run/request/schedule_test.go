@@ -7,7 +7,7 @@ import (
 )
 
 // Schedules store these texts. Other ones would make a second schedule of a line that is typed again. They are those of version 0.6.0.
-func TestNamesAndArgumentsOfSchedulesAreFrozen(t *testing.T) {
+func TestNamesAndArgumentsOfSchedulesNeverChange(t *testing.T) {
 	for _, c := range []struct{ typed, name, shown, stored string }{
 		{
 			"--schedule 5m --sync --each in/*.mov --results out/{/.}.mp4 -kj4 -- ./enc.sh {}",

@@ -33,7 +33,7 @@ func TestOnlyTheNameOfAFolderIsLeftOutOfTheWork(t *testing.T) {
 }
 
 // Records store both digests. If one of them changed, an upgrade would make all results of all users again.
-func TestDigestsOfALineAreFrozen(t *testing.T) {
+func TestDigestsOfALineNeverChange(t *testing.T) {
 	spec := &task.Spec{Name: "sh", Params: []task.Param{{Name: "q", Value: "1"}}, Files: []task.File{{Name: "f", Data: []byte("x")}},
 		Stages: []task.StageSpec{{Command: []string{"sh", "-c", "./f > out/${LANJOBS_ITEM_STEM}.txt"}, Results: []string{"out/*"}, Env: []task.KV{{Name: "A", Value: "b"}}}}}
 	spec.Files = append(spec.Files, task.File{Name: "node_modules/.bin/tool"}) // version 0.7.0 has not sent it
