@@ -118,7 +118,7 @@ func (s *StoredLine) specFor(ctx context.Context, r *request.Request) (spec *tas
 	if err != nil {
 		return nil, err
 	}
-	noteFrozenDate(s.call, r, s.line)
+	noteFilledInDate(s.call, r, s.line)
 	noteRivals(ctx, s.call, spec)
 	spec.Line = r.ScheduleLine()
 	return spec, nil

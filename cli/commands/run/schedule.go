@@ -57,7 +57,7 @@ func (e *Executor) schedule(ctx context.Context) error {
 		return err
 	}
 	s.noteMissingProgram(spec)
-	noteFrozenDate(c, r, nil)
+	noteFilledInDate(c, r, nil)
 	hasRivals := noteRivals(ctx, c, spec)
 	if !hasRivals {
 		s.noteSameWork(ctx, spec.Name)

@@ -27,8 +27,8 @@ import (
 // This file has the notes about a line with --schedule that probably does not do what its author expects. They are guesses, and change
 // nothing.
 
-// noteFrozenDate points out a date that the person's shell has filled in. earlier is the line that r replaces in an edit, or nil.
-func noteFrozenDate(c *command.Call, r, earlier *request.Request) {
+// noteFilledInDate points out a date that the person's shell has filled in. earlier is the line that r replaces in an edit, or nil.
+func noteFilledInDate(c *command.Call, r, earlier *request.Request) {
 	words := slices.DeleteFunc(r.Args(), func(word string) bool {
 		isOld := earlier != nil && slices.Contains(earlier.Args(), word)
 		return isOld || strings.HasPrefix(word, "--schedule=") || strings.HasPrefix(word, "--data-dir=")

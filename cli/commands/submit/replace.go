@@ -33,8 +33,8 @@ func (s *Submitter) confirmReplace(ctx context.Context, specs []*task.Spec) erro
 		if r.isSame {
 			s.unchanged = append(s.unchanged, spec.Name)
 		}
-		if !r.keepsFiles && lint.FrozenFiles(spec) != "" {
-			c.Report.Note("lanjobs: %s: %s", spec.Name, lint.FrozenFiles(spec))
+		if !r.keepsFiles && lint.StoredFilesNote(spec) != "" {
+			c.Report.Note("lanjobs: %s: %s", spec.Name, lint.StoredFilesNote(spec))
 		}
 		if r.text == "" {
 			continue

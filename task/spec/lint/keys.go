@@ -93,8 +93,8 @@ func (j *Job) writtenFiles(st *task.StageSpec) []string {
 func (j *Job) filesKey(st *task.StageSpec, all []Finding) string {
 	patterns, sources := j.writtenFiles(st), st.FileStages()
 	for _, f := range all {
-		isFrozenData := f.IsData && j.Spec.Schedule != nil
-		if f.Stage != st.Name || isFrozenData {
+		isStoredData := f.IsData && j.Spec.Schedule != nil
+		if f.Stage != st.Name || isStoredData {
 			continue
 		}
 		switch f.Kind {

@@ -12,8 +12,8 @@ import (
 
 // This file says what a schedule fixes when it is submitted. That is often meant, so it is said once and is no finding.
 
-// FrozenFiles returns a sentence about the files that a schedule stores, or "" if it has none.
-func FrozenFiles(spec *task.Spec) string {
+// StoredFilesNote returns a sentence about the files that a schedule stores, or "" if it has none.
+func StoredFilesNote(spec *task.Spec) string {
 	files := spec.AllFiles()
 	if spec.Schedule == nil || len(files) == 0 {
 		return ""
