@@ -145,12 +145,12 @@ func TestASnapshotIsWrittenWhileEntriesAreApplied(t *testing.T) {
 	w := &world{chooser: seeded(5), s: New()}
 	for i := range 400 {
 		if i%40 == 20 {
-			frozen, want := w.s.Snapshot(), w.s.Digest()
+			snapshot, want := w.s.Snapshot(), w.s.Digest()
 			done := make(chan [32]byte)
-			go func() { done <- frozen.s.Digest() }()
+			go func() { done <- snapshot.s.Digest() }()
 			defer func() {
 				if got := <-done; got != want {
-					t.Errorf("the snapshot before entry %d is not what was frozen", i)
+					t.Errorf("the snapshot before entry %d has changed", i)
 				}
 			}()
 		}

@@ -457,7 +457,7 @@ func TestJobsAreRenumberedBeforeOverflow(t *testing.T) {
 	}
 	far := (maxJobSeq - w.s.Jobs.table.Len()) / cow.PageSize * cow.PageSize // simulate a cluster that has run 2^30 jobs
 	shift := func(s *State) {
-		frozen, before := s.Snapshot(), s.Digest()
+		snapshot, before := s.Snapshot(), s.Digest()
 		old := s.Jobs.table
 		s.Jobs.table = cow.From[*Job](far, far)
 		for i := range old.Len() {
@@ -475,7 +475,7 @@ func TestJobsAreRenumberedBeforeOverflow(t *testing.T) {
 		if err := s.Check(); err != nil {
 			t.Fatal(err)
 		}
-		if frozen.s.Digest() != before {
+		if snapshot.s.Digest() != before {
 			t.Fatal("an earlier snapshot changed")
 		}
 	}

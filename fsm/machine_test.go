@@ -26,8 +26,8 @@ type machine struct {
 	log   [][]byte
 	audit *audit
 
-	frozen     *Snapshot // an earlier snapshot, which must never change
-	frozenSeen [sha256.Size]byte
+	snapshot    *Snapshot // an earlier snapshot, which must never change
+	snapshotSum [sha256.Size]byte
 }
 
 func newMachine(t interface{ Fatalf(string, ...any) }, c chooser) *machine {
@@ -114,10 +114,10 @@ func (m *machine) laws(events []task.Event, given, audited int) {
 
 // restore rebuilds the twin from its snapshot. It checks that the previous snapshot is unchanged and takes a new one.
 func (m *machine) restore() {
-	if m.frozen != nil && m.frozen.s.Digest() != m.frozenSeen {
+	if m.snapshot != nil && m.snapshot.s.Digest() != m.snapshotSum {
 		m.t.Fatalf("a snapshot from before entry %d was changed by later entries", m.index)
 	}
-	m.frozen, m.frozenSeen = m.s.Snapshot(), m.s.Digest()
+	m.snapshot, m.snapshotSum = m.s.Snapshot(), m.s.Digest()
 	m.twin = reread(m.t, m.twin)
 	if m.s.Digest() != m.twin.Digest() {
 		m.t.Fatalf("after entry %d: the restored twin differs", m.index)

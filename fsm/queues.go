@@ -70,8 +70,8 @@ func (qs *Queues) index() {
 	qs.add(task.DefaultQueue)
 }
 
-// freeze copies the queues for a snapshot, without derived data. The copy is needed because queues are changed in place.
-func (qs Queues) freeze() Queues {
+// forSnapshot copies the queues for a snapshot, without derived data. The copy is needed because queues are changed in place.
+func (qs Queues) forSnapshot() Queues {
 	out := make(Queues, len(qs))
 	for i, q := range qs {
 		out[i] = &Queue{Name: q.Name, Max: q.Max, Paused: q.Paused, Balance: q.Balance, By: q.By, PerMachine: q.PerMachine}

@@ -31,7 +31,7 @@ func (s *State) Snapshot() *Snapshot {
 // change them.
 func (s *State) records() State {
 	return State{Clock: s.Clock, Uptime: s.Uptime, Wall: s.Wall, steps: s.steps, Index: s.Index, Cluster: s.Cluster, Tokens: s.Tokens, Clients: s.Clients, Alerts: s.Alerts, acts: s.acts, parts: s.parts, Removals: s.Removals, Speeds: s.Speeds,
-		Nodes: Nodes{list: slices.Clone(s.Nodes.list)}, Schedules: Schedules{list: slices.Clone(s.Schedules.list)}, Queues: s.Queues.freeze(),
+		Nodes: Nodes{list: slices.Clone(s.Nodes.list)}, Schedules: Schedules{list: slices.Clone(s.Schedules.list)}, Queues: s.Queues.forSnapshot(),
 		Jobs: Jobs{table: s.Jobs.table}, Keys: Keys{table: s.Keys.table}}
 }
 

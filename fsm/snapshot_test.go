@@ -213,7 +213,7 @@ func TestEveryFieldSurvivesASnapshot(t *testing.T) {
 		t.Fatal(c.Err)
 	}
 	for _, field := range lostFields(reflect.ValueOf(want).Elem(), reflect.ValueOf(got).Elem(), "") {
-		t.Errorf("%s is lost in a snapshot. Write it in snapshot.go or its record's Code, and copy it in State.records or freeze; if it is derived, add it to notStored", field)
+		t.Errorf("%s is lost in a snapshot. Write it in snapshot.go or its record's Code, and copy it in State.records or forSnapshot; if it is derived, add it to notStored", field)
 	}
 	for field := range notStored {
 		if !f.used[field] && !strings.HasPrefix(field, "Spec.") {

@@ -112,7 +112,7 @@ func TestSharesCountEachMeasuredAttemptOnce(t *testing.T) {
 	l.ok(0, newest("a"), newest("b"), submit("j1", stage("main", 4)))
 	first := measured(exit("j1", 0, 0, l.one("j1", 0, 0), 0), someUsage)
 	l.ok(1, first, first)
-	frozen, digest := l.s.Snapshot(), l.s.Digest()
+	snapshot, digest := l.s.Snapshot(), l.s.Digest()
 	l.ok(1, measured(exit("j1", 0, 1, l.one("j1", 0, 1), 1), task.Usage{Run: 100, CPU: -5, PeakMB: 10}))
 	want := []Share{{Node: "a", Succeeded: 1, Run: 1000, CPU: 700, Transfer: 23, PeakMB: 30, Ended: l.s.Clock, SumMB: 30}}
 	l.ok(1, exitOf(l.s.Leases.Get(l.at("j1", "b", 2)), 0), measured(exit("j1", 0, 3, 99, 0), someUsage)) // not measured, and stale
@@ -120,7 +120,7 @@ func TestSharesCountEachMeasuredAttemptOnce(t *testing.T) {
 	if !slices.Equal(st.Shares, want) || st.ShareOf("a") != want[0] || st.ShareOf("b") != (Share{}) {
 		t.Errorf("got %+v, want %+v", st.Shares, want)
 	}
-	if frozen.s.Digest() != digest {
+	if snapshot.s.Digest() != digest {
 		t.Error("a report changed an earlier snapshot")
 	}
 }
@@ -159,12 +159,12 @@ func TestLateSuccessOfABroadcastHasItsShare(t *testing.T) {
 func TestSpeedsSurviveASnapshot(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, newest("a"), newsOf("a", 1))
-	frozen := l.s.Snapshot()
+	snapshot := l.s.Snapshot()
 	l.ok(0, newsOf("a", 2))
 	if got := reread(t, l.s).Speeds; !reflect.DeepEqual(got, newsOf("a", 1).News.With(newsOf("a", 2).News)) {
 		t.Errorf("%+v", got)
 	}
-	if !reflect.DeepEqual(frozen.s.Speeds, newsOf("a", 1).News) {
+	if !reflect.DeepEqual(snapshot.s.Speeds, newsOf("a", 1).News) {
 		t.Error("news changed an earlier snapshot")
 	}
 }

@@ -11,9 +11,9 @@ func TestWritingAKeyChangesNoEarlierSnapshot(t *testing.T) {
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
 	fence := l.one("j1", 0, 0)
 	for _, key := range []string{"d", "d", "c", "b", "a"} {
-		frozen, digest := l.s.Snapshot(), l.s.Digest()
+		snapshot, digest := l.s.Snapshot(), l.s.Digest()
 		l.ok(0, &PutState{Ref: ref, Fence: fence, Key: key})
-		if frozen.s.Digest() != digest {
+		if snapshot.s.Digest() != digest {
 			t.Fatalf("the write of %s changed the snapshot", key)
 		}
 	}
