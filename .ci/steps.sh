@@ -156,7 +156,7 @@ step-programs() { # real ntfy, Exim, PowerShell and promtool, and a user without
 	"$GO" test -vet=off -exec 'setpriv --reuid=65534 --regid=65534 --clear-groups' ./task/runner/preflight -run OnlyRootMayEnter
 }
 
-step-ffmpeg() { # two versions of ffmpeg in one job, with a few videos, and the frozen folders of videos
+step-ffmpeg() { # two versions of ffmpeg in one job, with a few videos, and the captured folders of videos
 	LANJOBS_TESTS=medium LANJOBS_OTHER_FFMPEG=$conda_bin e2e -run FromTwoVersionsOfFFmpeg -parallel 2
 	"$GO" test -vet=off ./cli/tests/compat -run TestSyncedFoldersOfReleasesStayDone
 }

@@ -13,7 +13,7 @@ import (
 	"lanjobs/task"
 )
 
-// releasedFieldsFile lists the fields of the ledger in the newest release. It is not among the frozen files, because a Go field may be renamed.
+// releasedFieldsFile lists the fields of the ledger in the newest release. It is not among the captured files, because a Go field may be renamed.
 const releasedFieldsFile = "testdata/released-fields.txt"
 
 const (

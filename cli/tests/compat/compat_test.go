@@ -35,7 +35,7 @@ func decodeJSON(t *testing.T, text string) (v any) {
 	return v
 }
 
-// unpack puts a frozen folder into the home folder, closed to other users as lanjobs made it.
+// unpack puts a captured folder into the home folder, closed to other users as lanjobs made it.
 func unpack(d *harness.Desk, commit, archive, folder string) {
 	d.T.Helper()
 	files, err := zip.OpenReader(filepath.Join(harness.CompatDir, commit, archive))
@@ -55,7 +55,7 @@ func unpack(d *harness.Desk, commit, archive, folder string) {
 	}
 }
 
-// restore restores a frozen backup, and leaves its node running.
+// restore restores a captured backup, and leaves its node running.
 func restore(d *harness.Desk, commit string, flags ...string) {
 	backup, _ := filepath.Abs(filepath.Join(harness.CompatDir, commit, "home.backup"))
 	d.Must("backup", "show", backup, "--passphrase-file", "passphrase")
@@ -105,7 +105,7 @@ func answer(d *harness.Desk, command string) string {
 	return "[" + strings.ReplaceAll(strings.TrimSpace(out), "\n", ",") + "]"
 }
 
-// sameAnswers asks what the frozen node was asked, except the commands in without.
+// sameAnswers asks what the captured node was asked, except the commands in without.
 func sameAnswers(d *harness.Desk, commit string, skip []string, without ...string) {
 	d.T.Helper()
 	sameAnswersAs(d, filepath.Join(harness.CompatDir, commit, "answers.json"), skip, without...)
@@ -126,8 +126,8 @@ func sameAnswersAs(d *harness.Desk, file string, skip []string, without ...strin
 	}
 }
 
-// frozenAt returns when a commit has written its data.
-func frozenAt(t *testing.T, commit string) time.Time {
+// capturedAt returns when a commit has written its data.
+func capturedAt(t *testing.T, commit string) time.Time {
 	var answers struct {
 		Job apitype.JobView `json:"show done"`
 	}
@@ -142,7 +142,7 @@ func hasSpeeds(t *testing.T, commit string) bool {
 	return strings.Contains(repo.ReadText(t, harness.CompatDir, commit, "answers.json"), `"one_task"`)
 }
 
-// worksOn checks that the frozen work goes on: from its checkpoint, with its shard keys, and by its schedule.
+// worksOn checks that the captured work goes on: from its checkpoint, with its shard keys, and by its schedule.
 func worksOn(d *harness.Desk) {
 	d.T.Helper()
 	d.Must("resume", "halfway")
@@ -163,7 +163,7 @@ func TestDataFoldersOfReleasesOpenWhole(t *testing.T) {
 		for _, archive := range []string{"log.zip", "snapshot.zip"} {
 			t.Run(archive, func(t *testing.T) {
 				d := harness.NewDesk(t, "lanjobs")
-				d.Behind = time.Since(frozenAt(t, commit)) - time.Hour // the frozen token expires after a day
+				d.Behind = time.Since(capturedAt(t, commit)) - time.Hour // the captured token expires after a day
 				d.HideCPUSpeed = hasSpeeds(t, commit)
 				unpack(d, commit, archive, "data")
 				d.Serve("serve")
@@ -214,7 +214,7 @@ func TestBackupsAndLoginsOfReleasesOpenWhole(t *testing.T) {
 		unpack(client, commit, "login.zip", "config")
 		logins, _ := filepath.Glob(client.Path("config/lanjobs/logins/*/*"))
 		for _, file := range logins { // the node listens on another port now
-			if err := os.WriteFile(file, []byte(strings.ReplaceAll(repo.ReadText(t, file), harness.FrozenAddress, d.Listen)), 0o600); err != nil {
+			if err := os.WriteFile(file, []byte(strings.ReplaceAll(repo.ReadText(t, file), harness.CapturedAddress, d.Listen)), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -233,7 +233,7 @@ func TestJobFilesOfReleasesMeanTheSame(t *testing.T) {
 		if commit == legacy.Commit {
 			skip = append(skip, changedDefaults...)
 		}
-		d.Cwd = frozenJobs(t, commit)
+		d.Cwd = capturedJobs(t, commit)
 		specs := decodeJSON(t, repo.ReadText(t, harness.CompatDir, commit, "specs.json")).(map[string]any)
 		for _, file := range slices.Sorted(maps.Keys(specs)) {
 			for _, difference := range missing(specs[file], decodeJSON(t, d.Must("submit", "--dry-run", "-o", "json", file)), "", skip) {
@@ -243,8 +243,8 @@ func TestJobFilesOfReleasesMeanTheSame(t *testing.T) {
 	})
 }
 
-// frozenJobs returns a copy of a release's folder of jobs, with the file modes that its specs record. In a checkout they depend on the umask.
-func frozenJobs(t *testing.T, commit string) (dir string) {
+// capturedJobs returns a copy of a release's folder of jobs, with the file modes that its specs record. In a checkout they depend on the umask.
+func capturedJobs(t *testing.T, commit string) (dir string) {
 	dir = filepath.Join(t.TempDir(), "jobs")
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join(harness.CompatDir, commit, "jobs"))); err != nil {
 		t.Fatal(err)

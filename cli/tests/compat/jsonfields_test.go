@@ -28,7 +28,7 @@ import (
 func TestJSONFieldsOfReleasesStay(t *testing.T) {
 	today := jsonStructsOf(t, repo.Root)
 	harness.EachCommit(t, harness.Releases(t), func(t *testing.T, commit string) {
-		for _, line := range frozenLines(t, commit, "jsonfields.txt") {
+		for _, line := range capturedLines(t, commit, "jsonfields.txt") {
 			hasAll := func(s jsonStruct) bool {
 				return !slices.ContainsFunc(strings.Fields(line), func(word string) bool { return !slices.Contains(s.words, word) })
 			}

@@ -24,7 +24,7 @@ var retiredMessages = []string{"Node Executions Text Limit", "Found Missing", "F
 func TestMessagesOfReleasesStay(t *testing.T) {
 	today := messagesOf(t, repo.Root)
 	harness.EachCommit(t, harness.Releases(t), func(t *testing.T, commit string) {
-		for _, message := range frozenLines(t, commit, "messages.txt") {
+		for _, message := range capturedLines(t, commit, "messages.txt") {
 			if slices.Contains(retiredMessages, message) {
 				continue
 			}
@@ -59,7 +59,7 @@ func messagesOf(t *testing.T, source string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(w.lines)))
 }
 
-// apiMessages are the types of the HTTP API that releases have frozen with their messages. A packed OutputPage is encoded like one.
+// apiMessages are the types of the HTTP API that releases have captured with their messages. A packed OutputPage is encoded like one.
 const apiMessages = "OutputPage FoundLine DeliveredBody OfferBody MissingView CopyView PathBody PathView UpgradeBody YieldBody"
 
 // otherMessages has the types that transport.Encode writes outside of calls, by folder.

@@ -132,14 +132,14 @@ func schemaNames(root map[string]any, v any, path string, inside []string) (name
 	return names
 }
 
-func frozenLines(t *testing.T, commit, file string) []string {
+func capturedLines(t *testing.T, commit, file string) []string {
 	return strings.Split(strings.TrimSpace(repo.ReadText(t, harness.CompatDir, commit, file)), "\n")
 }
 
 func TestNamesOfReleasesStay(t *testing.T) {
 	harness.EachCommit(t, harness.Releases(t), func(t *testing.T, commit string) {
 		names := namesOf(harness.NewDesk(t, "lanjobs"), repo.Root)
-		for _, name := range frozenLines(t, commit, "names.txt") {
+		for _, name := range capturedLines(t, commit, "names.txt") {
 			if _, found := slices.BinarySearch(names, name); !found {
 				t.Errorf("gone or changed: %s", name)
 			}
@@ -149,7 +149,7 @@ func TestNamesOfReleasesStay(t *testing.T) {
 
 // A machine of an earlier version would run a job as if a key that it does not know were absent.
 func TestEveryKeyHasALevel(t *testing.T) {
-	first := frozenLines(t, harness.Releases(t)[0], "names.txt")
+	first := capturedLines(t, harness.Releases(t)[0], "names.txt")
 	keys := map[string]bool{}
 	for _, name := range namesOf(harness.NewDesk(t, "lanjobs"), repo.Root) {
 		if key, is := strings.CutPrefix(name, "key "); is && !strings.Contains(key, " = ") && !slices.Contains(first, name) {
@@ -173,7 +173,7 @@ func TestEveryKeyHasALevel(t *testing.T) {
 
 func TestEverySpecFieldHasALevel(t *testing.T) {
 	const route = "route POST /v1/jobs takes "
-	first, spec := frozenLines(t, harness.Releases(t)[0], "names.txt"), &task.Spec{}
+	first, spec := capturedLines(t, harness.Releases(t)[0], "names.txt"), &task.Spec{}
 	var visit func(v reflect.Value, path string)
 	visit = func(v reflect.Value, path string) {
 		for _, f := range reflect.VisibleFields(v.Type()) {

@@ -23,9 +23,9 @@ const firstWithReplaced = "f6fd07de"
 func TestReplacedFilesOfReleasesStay(t *testing.T) {
 	tier.Medium(t)
 	harness.EachCommit(t, releasesFrom(t, firstWithReplaced), func(t *testing.T, commit string) {
-		lines := slices.DeleteFunc(frozenSyncLines(t, commit), func(l syncLine) bool { return l.ReusedSource == "" })
+		lines := slices.DeleteFunc(capturedSyncLines(t, commit), func(l syncLine) bool { return l.ReusedSource == "" })
 		if len(lines) == 0 {
-			t.Fatal("no frozen line has replaced a file")
+			t.Fatal("no captured line has replaced a file")
 		}
 		for _, line := range lines {
 			t.Run(line.Folder, func(t *testing.T) {
@@ -55,7 +55,7 @@ func TestReplacedFilesOfReleasesStay(t *testing.T) {
 // The notes of a release still say which of two lines has kept a file.
 func TestReplacedFilesOfReleasesKeepTheirOwners(t *testing.T) {
 	harness.EachCommit(t, releasesFrom(t, firstWithRows), func(t *testing.T, commit string) {
-		lines := slices.DeleteFunc(frozenSyncLines(t, commit), func(l syncLine) bool { return l.Folder != "replaced-by-two-lines" })
+		lines := slices.DeleteFunc(capturedSyncLines(t, commit), func(l syncLine) bool { return l.Folder != "replaced-by-two-lines" })
 		line, other := lines[0], lines[1]
 		d := harness.NewDesk(t, "lanjobs")
 		d.Serve("init", "--foreground")

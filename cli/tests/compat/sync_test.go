@@ -30,11 +30,11 @@ import (
 const (
 	firstWithSync = "5d7da71e"
 	firstWithRows = "d7e021e3" // also the first with reports, doubts, leave_running and notes in .lanjobs-replaced
-	ranFile       = "ran"      // in the home folder; the commands of the frozen lines add their item to it
+	ranFile       = "ran"      // in the home folder; the commands of the captured lines add their item to it
 	spareSource   = "spare"    // in the folder of each line; no line takes it for a source
 )
 
-// syncLine is a line that has kept a frozen folder up to date. sync.json lists them, so fields may only be added.
+// syncLine is a line that has kept a captured folder up to date. sync.json lists them, so fields may only be added.
 type syncLine struct {
 	Folder   string   `json:"folder"`
 	Args     []string `json:"args"`
@@ -75,7 +75,7 @@ func releasesFrom(t *testing.T, first string) []string {
 func TestSyncedFoldersOfReleasesStayDone(t *testing.T) {
 	tier.Slow(t)
 	harness.EachCommit(t, releasesFrom(t, firstWithSync), func(t *testing.T, commit string) {
-		for _, line := range frozenSyncLines(t, commit) {
+		for _, line := range capturedSyncLines(t, commit) {
 			if line.Schedule != "" {
 				continue // TestScheduledLinesOfReleasesStayDone has it
 			}
@@ -97,7 +97,7 @@ func TestScheduledLinesOfReleasesStayDone(t *testing.T) {
 	harness.EachCommit(t, releasesFrom(t, firstWithSync), func(t *testing.T, commit string) {
 		root := unpackSyncFolders(t, commit)
 		systemtest.Symlink(t, root, claimPlace(t, commit)) // a schedule stores the path of its folder
-		for _, line := range frozenSyncLines(t, commit) {
+		for _, line := range capturedSyncLines(t, commit) {
 			if line.Schedule == "" {
 				continue // TestSyncedFoldersOfReleasesStayDone has it
 			}
@@ -113,7 +113,7 @@ func TestScheduledLinesOfReleasesStayDone(t *testing.T) {
 	})
 }
 
-// checkFileHasLineAndPause checks that the printed job file of a frozen schedule is enough to make it again.
+// checkFileHasLineAndPause checks that the printed job file of a captured schedule is enough to make it again.
 func checkFileHasLineAndPause(d *harness.Desk, line syncLine) {
 	file := d.Must("schedule", "show", line.Schedule, "--file")
 	spec, diags := jobfile.Load("job.yaml", []byte(file), jobfile.Options{})
@@ -254,19 +254,19 @@ func checkUntouched(t *testing.T, before, after map[string]userFile) {
 	}
 }
 
-func frozenSyncLines(t *testing.T, commit string) (lines []syncLine) {
+func capturedSyncLines(t *testing.T, commit string) (lines []syncLine) {
 	if err := json.Unmarshal([]byte(repo.ReadText(t, harness.CompatDir, commit, "sync.json")), &lines); err != nil {
 		t.Fatal(err)
 	}
 	return lines
 }
 
-// unpackSyncFolders returns a new folder that has the folder of each line. The files have their frozen dates.
+// unpackSyncFolders returns a new folder that has the folder of each line. The files have their captured dates.
 func unpackSyncFolders(t *testing.T, commit string) (root string) {
 	return unpackWithDates(t, commit, "sync.tar.gz")
 }
 
-// unpackWithDates returns a new folder that has the files of a frozen archive.
+// unpackWithDates returns a new folder that has the files of a captured archive.
 func unpackWithDates(t *testing.T, commit, name string) (root string) {
 	root = t.TempDir()
 	compressed, err := gzip.NewReader(strings.NewReader(repo.ReadText(t, harness.CompatDir, commit, name)))
@@ -308,7 +308,7 @@ func writeWithDate(path string, from io.Reader, date time.Time) error {
 	return os.Chtimes(path, date, date)
 }
 
-// claimPlace returns the path at which frozen schedules and jobs look for their folders. Nothing is there at first, and the test has the
+// claimPlace returns the path at which captured schedules and jobs look for their folders. Nothing is there at first, and the test has the
 // path until it ends. It waits while the tests of another checkout use it.
 func claimPlace(t *testing.T, name string) (place string) {
 	place = "/tmp/lanjobs-frozen-" + name

@@ -13,7 +13,7 @@ import (
 	"lanjobs/cli/tests/harness"
 )
 
-// firstWithUnfinished is the first release whose frozen tasks have saved results. It is also the first that keeps what a report replaces.
+// firstWithUnfinished is the first release whose captured tasks have saved results. It is also the first that keeps what a report replaces.
 const firstWithUnfinished = "b8f7b7d5"
 
 const (
@@ -34,7 +34,7 @@ func TestUnfinishedWorkOfReleasesOpensWhole(t *testing.T) {
 	harness.EachCommit(t, releasesFrom(t, firstWithUnfinished), func(t *testing.T, commit string) {
 		d := harness.NewDesk(t, "lanjobs")
 		d.Cwd = unpackWithDates(t, commit, "unfinished.tar.gz")
-		d.Behind = time.Since(frozenAt(t, commit)) - time.Hour // finished jobs expire
+		d.Behind = time.Since(capturedAt(t, commit)) - time.Hour // finished jobs expire
 		unpack(d, commit, "unfinished.zip", "data")
 		d.Serve("serve")
 		d.Must("resume", pausedJob)
@@ -45,7 +45,7 @@ func TestUnfinishedWorkOfReleasesOpensWhole(t *testing.T) {
 	})
 }
 
-// checkTaskResumes fetches the results of a frozen job. Its task writes the third from the checkpoint and the saved results that it gets.
+// checkTaskResumes fetches the results of a captured job. Its task writes the third from the checkpoint and the saved results that it gets.
 func checkTaskResumes(d *harness.Desk, job string) {
 	d.Await("succeeded", "ls", "--name", job)
 	d.Must("get", job, "--into", job)

@@ -19,7 +19,7 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// The jobs of a release that work in folders of the user go on where they were frozen.
+// The jobs of a release that work in folders of the user go on where they were captured.
 func TestJobsWithWorkdirsOfReleasesOpenWhole(t *testing.T) {
 	tier.Medium(t)
 	harness.EachCommit(t, releasesFrom(t, firstWithReplaced), func(t *testing.T, commit string) {
@@ -27,7 +27,7 @@ func TestJobsWithWorkdirsOfReleasesOpenWhole(t *testing.T) {
 		systemtest.Symlink(t, root, claimWorkdirs(t, commit)) // a job stores the path of its workdir
 		d := harness.NewDesk(t, "lanjobs")
 		d.Cwd = root
-		d.Behind = time.Since(frozenAt(t, commit)) - time.Hour // finished jobs expire
+		d.Behind = time.Since(capturedAt(t, commit)) - time.Hour // finished jobs expire
 		unpack(d, commit, "workdirs.zip", "data")
 		d.Serve("serve")
 		sameAnswersAs(d, filepath.Join(harness.CompatDir, commit, "workdirs.json"), nil)
@@ -57,15 +57,15 @@ func checkReportsArrive(d *harness.Desk) {
 	}
 }
 
-// checkServiceStartsOnlyOnRequest checks a job with leave_running whose program was alive when it was frozen, and is gone now.
+// checkServiceStartsOnlyOnRequest checks a job with leave_running whose program was alive when it was captured, and is gone now.
 func checkServiceStartsOnlyOnRequest(d *harness.Desk) {
 	if starts := repo.ReadText(d.T, d.Cwd, "service/starts"); starts != "started\n" {
 		d.T.Errorf("the job has run again: %q", starts)
 	}
-	frozen := servicePID(d)
+	captured := servicePID(d)
 	d.Must("retry", "service", "--all", "--yes", "--wait")
 	pid := servicePID(d)
-	if pid == frozen {
+	if pid == captured {
 		d.T.Fatal("the retry has started no program")
 	}
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
@@ -91,17 +91,17 @@ func checkImportedScheduleRuns(d *harness.Desk) {
 	}
 	d.Must("schedule", "trigger", schedule, "--wait")
 	if notes := repo.ReadText(d.T, d.Cwd, "cron/notes"); notes != note+note {
-		d.T.Errorf("the frozen run and today's have written %q, want %q from each", notes, note)
+		d.T.Errorf("the captured run and today's have written %q, want %q from each", notes, note)
 	}
 }
 
 // checkRetryStartsAtUndoneStage retries a backup whose cleanup has run after the copy had failed.
 func checkRetryStartsAtUndoneStage(d *harness.Desk) {
-	const frozen, retried = "check\nstop\ncopy\nstart\n", "stop\ncopy\nstart\n"
+	const captured, retried = "check\nstop\ncopy\nstart\n", "stop\ncopy\nstart\n"
 	putFile(d, "wiki/disk", "")
 	d.Must("retry", "backup", "--wait")
-	if steps := repo.ReadText(d.T, d.Cwd, "wiki/steps"); steps != frozen+retried {
-		d.T.Errorf("the stages have run as %q, want %q", steps, frozen+retried)
+	if steps := repo.ReadText(d.T, d.Cwd, "wiki/steps"); steps != captured+retried {
+		d.T.Errorf("the stages have run as %q, want %q", steps, captured+retried)
 	}
 }
 
@@ -121,7 +121,7 @@ func checkWorkdirKeepsReplacedFiles(d *harness.Desk) {
 	checkKeptOneMore(d.T, before, replacedFiles(d.T, d.Cwd), edited)
 }
 
-// claimWorkdirs returns the path that the frozen workdirs of a release are below.
+// claimWorkdirs returns the path that the captured workdirs of a release are below.
 func claimWorkdirs(t *testing.T, commit string) string { return claimPlace(t, commit+"-workdirs") }
 
 // putFile writes a file in the current folder of a desk.

@@ -36,7 +36,7 @@ func NewDesk(t *testing.T, exe string) *Desk {
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(home) })
 	d := &Desk{T: t, exe: exe, Home: home, Listen: "127.0.0.1:" + strconv.Itoa(FreePort(t))}
-	err = os.WriteFile(d.Path("passphrase"), []byte(FrozenPassphrase), 0o600)
+	err = os.WriteFile(d.Path("passphrase"), []byte(CapturedPassphrase), 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +52,7 @@ func (d *Desk) command(args ...string) *exec.Cmd {
 		cmd.Dir = d.Cwd
 	}
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + d.Home, "XDG_CONFIG_HOME=" + d.Path("config"), "TZ=UTC", "LANG=C.UTF-8",
-		"LANJOBS_NODES_DIR=" + d.Home, "LANJOBS_MACHINE_ID=" + frozenMachine, behindVariable + "=" + d.Behind.String(),
+		"LANJOBS_NODES_DIR=" + d.Home, "LANJOBS_MACHINE_ID=" + capturedMachine, behindVariable + "=" + d.Behind.String(),
 		hideCPUVariable + "=" + strconv.FormatBool(d.HideCPUSpeed)}
 	if !d.ByLogin {
 		cmd.Env = append(cmd.Env, "LANJOBS_DATA_DIR="+d.Path("data"))

@@ -25,7 +25,7 @@ func Main(m *testing.M) {
 		}
 		os.Setenv(power.PretendVariable, os.DevNull) // no node of a test may set this machine's alarm, or put it to sleep
 	}
-	time.Local = time.UTC // the frozen answers of releases need a fixed time zone
+	time.Local = time.UTC // the captured answers of releases need a fixed time zone
 	testscript.Main(m, map[string]func(){
 		"lanjobs": func() { os.Exit(cli.MainOn(deskHardware(), os.Args, "0.0.0-test")) },
 	})

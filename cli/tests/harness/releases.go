@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	CompatDir        = repo.Root + "/testdata/compat"
-	frozenMachine    = "frozen" // the machine id in the frozen data folders
-	FrozenPassphrase = "frozen passphrase"
-	FrozenAddress    = "127.0.0.1:17420" // where the frozen node listened
+	CompatDir          = repo.Root + "/testdata/compat"
+	capturedMachine    = "frozen" // the machine id in the captured data folders
+	CapturedPassphrase = "frozen passphrase"
+	CapturedAddress    = "127.0.0.1:17420" // where the captured node listened
 )
 
 // Releases returns the commits of all releases, the oldest first.
@@ -62,7 +62,7 @@ func NewestBelow(t *testing.T, level int) string {
 	return ""
 }
 
-// LevelOf returns the level that the frozen cluster of a release has reported.
+// LevelOf returns the level that the captured cluster of a release has reported.
 func LevelOf(t *testing.T, commit string) int {
 	var answers struct {
 		Status struct{ Level int }

@@ -102,7 +102,7 @@ func TestIndexLinksToEveryPage(t *testing.T) {
 
 func TestMessagesAndCommentsNamePagesThatExist(t *testing.T) {
 	for _, file := range filesEnding(t, ".go", ".html", ".txt", ".yaml") {
-		if strings.HasPrefix(file, "testdata/compat/") { // what the releases have said is frozen
+		if strings.HasPrefix(file, "testdata/compat/") { // what the releases have said cannot change
 			continue
 		}
 		for _, target := range pageInSource.FindAllString(repo.ReadText(t, repo.Root, file), -1) {

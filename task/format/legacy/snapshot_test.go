@@ -8,8 +8,8 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// frozenState returns the state of a random history. The tests of node/raft/recovery and cli check what the conversion makes of such states.
-func frozenState(t testing.TB) []byte {
+// capturedState returns the state of a random history. The tests of node/raft/recovery and cli check what the conversion makes of such states.
+func capturedState(t testing.TB) []byte {
 	data, err := os.ReadFile("../../../testdata/compat/901d0a1/format3.snapshot")
 	if err != nil {
 		t.Fatal(err)
@@ -19,7 +19,7 @@ func frozenState(t testing.TB) []byte {
 
 func TestSnapshotThatIsCutOrTooLongIsRefused(t *testing.T) {
 	tier.Slow(t)
-	data := frozenState(t)
+	data := capturedState(t)
 	if _, err := Snapshot(data); err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func TestSnapshotThatIsCutOrTooLongIsRefused(t *testing.T) {
 }
 
 func FuzzSnapshot(f *testing.F) {
-	f.Add(frozenState(f))
+	f.Add(capturedState(f))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if out, err := Snapshot(data); err == nil && !bytes.HasPrefix(out, []byte(snapshotMagic+"\x01")) {
 			t.Errorf("the result begins with %q", out[:min(len(out), 10)])

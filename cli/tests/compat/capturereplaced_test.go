@@ -9,7 +9,7 @@ import (
 )
 
 // replaced has a name that a scanner has used three times in one day, so two results of that name are kept.
-func (s *syncFreezer) replaced() syncLine {
+func (s *syncCapturer) replaced() syncLine {
 	line := scanLine("replaced")
 	line.ReusedSource, line.ReusedResult = "scans/a.png", "text/a.txt"
 	s.enter(line)
@@ -23,7 +23,7 @@ func (s *syncFreezer) replaced() syncLine {
 }
 
 // replacedVideos has a name that a camera has used twice.
-func (s *syncFreezer) replacedVideos() syncLine {
+func (s *syncCapturer) replacedVideos() syncLine {
 	line := s.videos("replaced-videos")
 	line.ReusedSource, line.ReusedResult = "Videos/2019/b.mkv", "Small/2019/b.mp4"
 	s.putClip(line.ReusedSource, "yellow")
@@ -32,7 +32,7 @@ func (s *syncFreezer) replacedVideos() syncLine {
 }
 
 // replacedByTwoLines has two lines that have each kept a file in the same .lanjobs-replaced.
-func (s *syncFreezer) replacedByTwoLines() []syncLine {
+func (s *syncCapturer) replacedByTwoLines() []syncLine {
 	const toCopy = noteItem + `mkdir -p text; cp "$1" "$2"`
 	texts := scanLine("replaced-by-two-lines", "--name", "texts")
 	texts.ReusedSource, texts.ReusedResult = "scans/a.png", "text/a.txt"

@@ -28,7 +28,7 @@ run: |
 `
 
 // unfinished stops a node of the release in the middle of its work, and stores its data folder with the folder of its user.
-func (f *freezer) unfinished() {
+func (f *capturer) unfinished() {
 	if !slices.Contains(releasesFrom(f.t, firstWithUnfinished), f.commit) {
 		return
 	}

@@ -29,7 +29,7 @@ func TestFreeze(t *testing.T) {
 		if _, err := os.Stat(final); err == nil {
 			continue
 		}
-		f := &freezer{t: t, commit: commit, out: t.TempDir(), old: harness.Release(t, commit)}
+		f := &capturer{t: t, commit: commit, out: t.TempDir(), old: harness.Release(t, commit)}
 		f.names()
 		f.jobFiles()
 		f.snapshots()
@@ -41,32 +41,32 @@ func TestFreeze(t *testing.T) {
 	}
 }
 
-// freezer writes the files of one commit, by running its program.
-type freezer struct {
+// capturer writes the files of one commit, by running its program.
+type capturer struct {
 	t           *testing.T
 	commit, out string
 	old         harness.Build
 }
 
-func (f *freezer) check(err error) {
+func (f *capturer) check(err error) {
 	f.t.Helper()
 	if err != nil {
 		f.t.Fatal(err)
 	}
 }
 
-func (f *freezer) write(name, text string) {
+func (f *capturer) write(name, text string) {
 	f.check(os.WriteFile(filepath.Join(f.out, name), []byte(text+"\n"), 0o644))
 }
 
-func (f *freezer) writeJSON(name string, v map[string]json.RawMessage) {
+func (f *capturer) writeJSON(name string, v map[string]json.RawMessage) {
 	text, err := json.MarshalIndent(v, "", " ")
 	f.check(err)
 	f.write(name, string(text))
 }
 
 // pack writes the files of a folder into an archive.
-func (f *freezer) pack(dir, name string) {
+func (f *capturer) pack(dir, name string) {
 	file, err := os.Create(filepath.Join(f.out, name))
 	f.check(err)
 	archive := zip.NewWriter(file)
@@ -83,7 +83,7 @@ func (w withoutSockets) ReadDir(name string) ([]fs.DirEntry, error) {
 	}), err
 }
 
-func (f *freezer) names() {
+func (f *capturer) names() {
 	if f.commit != legacy.Commit { // it has no description of its API, and its nodes do not work with today's
 		f.write("names.txt", strings.Join(namesOf(harness.NewDesk(f.t, f.old.Exe), f.old.Source), "\n"))
 		f.write("jsonfields.txt", strings.Join(jsonFieldsOf(f.t, f.old.Source), "\n"))
@@ -92,7 +92,7 @@ func (f *freezer) names() {
 }
 
 // snapshots keeps the states of random histories that the tests of version 0.0.1 wrote. Those of releases are in the folders of their levels.
-func (f *freezer) snapshots() {
+func (f *capturer) snapshots() {
 	for format := 1; format <= 3 && f.commit == legacy.Commit; format++ {
 		state := repo.ReadText(f.t, f.old.Source, fmt.Sprintf("testdata/compat/v%d/ledger.snapshot", format))
 		f.check(os.WriteFile(filepath.Join(f.out, fmt.Sprintf("format%d.snapshot", format)), []byte(state), 0o644))
@@ -100,7 +100,7 @@ func (f *freezer) snapshots() {
 }
 
 // jobFiles keeps the commit's example jobs, and the spec that it made of each.
-func (f *freezer) jobFiles() {
+func (f *capturer) jobFiles() {
 	d, specs := harness.NewDesk(f.t, f.old.Exe), map[string]json.RawMessage{}
 	d.Cwd = filepath.Join(f.out, "jobs")
 	f.check(os.CopyFS(d.Cwd, os.DirFS(filepath.Join(f.old.Source, "testdata", "jobs"))))
@@ -115,8 +115,8 @@ func (f *freezer) jobFiles() {
 	f.writeJSON("specs.json", specs)
 }
 
-// jobs returns the job files of the frozen cluster, by name.
-func (f *freezer) jobs() map[string]string {
+// jobs returns the job files of the captured cluster, by name.
+func (f *capturer) jobs() map[string]string {
 	results, window, codes, missed := "    results: ['*.txt']\n", "key_window", "retry: {attempts: 2, initial: 0}\nexit_codes: {3: fail, 4: elsewhere}", "missed: all, missed_within: 6h"
 	graph := "stages:\n  - {name: a, run: echo a}\n  - {name: b, needs: [], run: echo b}\n  - {name: c, needs: [a, b], run: echo c}\n"
 	if f.commit == legacy.Commit {
@@ -157,14 +157,14 @@ func (f *freezer) jobs() map[string]string {
 	}
 }
 
-// frozenQuestions are the commands whose JSON answers are kept.
-var frozenQuestions = []string{"status", "ls", "ls --dead", "node ls", "node show mini", "node show nas", "queue ls", "queue show video", "schedule ls",
+// capturedQuestions are the commands whose JSON answers are kept.
+var capturedQuestions = []string{"status", "ls", "ls --dead", "node ls", "node show mini", "node show nas", "queue ls", "queue show video", "schedule ls",
 	"schedule show nightly", "schedule show nightly --file", "token ls", "client ls", "events --job done"}
 
 // cluster plays a day in a cluster of two machines, and keeps what is left of it.
-func (f *freezer) cluster() {
+func (f *capturer) cluster() {
 	d, client := harness.NewDesk(f.t, f.old.Exe), harness.NewDesk(f.t, f.old.Exe)
-	d.Listen = harness.FrozenAddress
+	d.Listen = harness.CapturedAddress
 	stop := d.Serve("init", "--name", "home", "--node-name", "mini", "--foreground")
 	client.Must("login", d.Listen, "--token", strings.TrimSpace(d.Must("token", "create", "--role", "operator", "-q")))
 	f.pack(client.Path("config"), "login.zip")
@@ -174,7 +174,7 @@ func (f *freezer) cluster() {
 
 	stop = d.Serve("serve")
 	d.Await(" silent ", "node", "ls")
-	questions, answers := slices.Clone(frozenQuestions), map[string]json.RawMessage{}
+	questions, answers := slices.Clone(capturedQuestions), map[string]json.RawMessage{}
 	for name := range f.jobs() {
 		questions = append(questions, "show "+name, "show "+name+" --shards", "show "+name+" --attempts", "show "+name+" --file")
 	}
@@ -204,8 +204,8 @@ func (f *freezer) cluster() {
 	f.pack(d.Path("data"), "snapshot.zip")
 }
 
-// work submits the jobs, and brings each into the state in which it is frozen.
-func (f *freezer) work(d *harness.Desk) {
+// work submits the jobs, and brings each into the state in which it is captured.
+func (f *capturer) work(d *harness.Desk) {
 	nas := harness.NewDesk(f.t, f.old.Exe)
 	stopNAS := nas.Serve("join", d.Listen, "--token", strings.TrimSpace(d.Must("token", "create", "-q")), "--node-name", "nas", "--foreground")
 	d.Must("token", "create", "--ttl", "24h")

@@ -19,7 +19,7 @@ import (
 	"lanjobs/cli/tests/harness"
 )
 
-// The scripts of the frozen lines. Each notes its item in ranFile.
+// The scripts of the captured lines. Each notes its item in ranFile.
 const (
 	noteItem = `echo "$1" >> "$HOME/` + ranFile + `"; `
 	toUpper  = noteItem + `! grep -q damaged "$1" || exit 3; mkdir -p text; tr a-z A-Z < "$1" > "$2"`
@@ -40,7 +40,7 @@ func scanLine(folder string, flags ...string) syncLine {
 }
 
 // syncFolders lets the release keep some folders up to date, and stores them with the data folder that has their schedules.
-func (f *freezer) syncFolders() {
+func (f *capturer) syncFolders() {
 	if !slices.Contains(releasesFrom(f.t, firstWithSync), f.commit) {
 		return
 	}
@@ -48,7 +48,7 @@ func (f *freezer) syncFolders() {
 	f.check(os.Mkdir(root, 0o755))
 	d := harness.NewDesk(f.t, f.old.Exe)
 	stop := d.Serve("init", "--name", "home", "--node-name", "mini", "--foreground")
-	s := &syncFreezer{freezer: f, desk: d, root: root}
+	s := &syncCapturer{capturer: f, desk: d, root: root}
 	lines := []syncLine{
 		s.mixed(),
 		s.inPlace(),
@@ -72,42 +72,42 @@ func (f *freezer) syncFolders() {
 	f.pack(d.Path("data"), "schedules.zip")
 }
 
-// syncFreezer fills one folder for each line, and runs the line there.
-type syncFreezer struct {
-	*freezer
+// syncCapturer fills one folder for each line, and runs the line there.
+type syncCapturer struct {
+	*capturer
 	desk *harness.Desk
 	root string
 }
 
 // enter makes the folder of a line the current one.
-func (s *syncFreezer) enter(line syncLine) {
+func (s *syncCapturer) enter(line syncLine) {
 	s.desk.Cwd = filepath.Join(s.root, line.Folder)
 	s.check(os.Mkdir(s.desk.Cwd, 0o755))
 }
 
 // create returns the path of a new file in the current folder, after making its parents.
-func (s *syncFreezer) create(name string) string {
+func (s *syncCapturer) create(name string) string {
 	path := filepath.Join(s.desk.Cwd, name)
 	s.check(os.MkdirAll(filepath.Dir(path), 0o755))
 	return path
 }
 
 // put writes a file that was last changed so long ago.
-func (s *syncFreezer) put(name, text string, age time.Duration) {
+func (s *syncCapturer) put(name, text string, age time.Duration) {
 	path := s.create(name)
 	date := time.Now().Add(-age).Truncate(time.Second) // every disk that the tests may run on can store it
 	s.check(os.WriteFile(path, []byte(text), 0o644))
 	s.check(os.Chtimes(path, date, date))
 }
 
-func (s *syncFreezer) putScans() {
+func (s *syncCapturer) putScans() {
 	s.put("scans/a.png", "first scan\n", time.Hour)
 	s.put("scans/b c.png", "second scan\n", time.Hour)
 	s.put(spareSource, "new\n", time.Hour)
 }
 
 // run runs a command, and checks its exit code and the items that it has processed.
-func (s *syncFreezer) run(args []string, wantCode int, wantItems ...string) {
+func (s *syncCapturer) run(args []string, wantCode int, wantItems ...string) {
 	_, diag, code := s.desk.Try(args...)
 	items := takeRanItems(s.desk)
 	if code != wantCode || !slices.Equal(items, wantItems) {
@@ -116,7 +116,7 @@ func (s *syncFreezer) run(args []string, wantCode int, wantItems ...string) {
 }
 
 // mixed has results that the line has made, one that it has adopted, and an item that has failed.
-func (s *syncFreezer) mixed() syncLine {
+func (s *syncCapturer) mixed() syncLine {
 	line := scanLine("mixed")
 	line.Failed = []string{"scans/damaged.png"}
 	s.enter(line)
@@ -128,7 +128,7 @@ func (s *syncFreezer) mixed() syncLine {
 	return line
 }
 
-func (s *syncFreezer) inPlace() syncLine {
+func (s *syncCapturer) inPlace() syncLine {
 	line := syncLine{
 		Folder:    "in-place",
 		Args:      []string{"run", "--sync", "--force", "--each", "scans/*.png", "--results", "{}", "--", "sh", "-c", optimize, "sh", "{}"},
@@ -142,7 +142,7 @@ func (s *syncFreezer) inPlace() syncLine {
 	return line
 }
 
-func (s *syncFreezer) named() syncLine {
+func (s *syncCapturer) named() syncLine {
 	line := scanLine("named", "--name", "invoices")
 	s.enter(line)
 	s.putScans()
@@ -150,7 +150,7 @@ func (s *syncFreezer) named() syncLine {
 	return line
 }
 
-func (s *syncFreezer) videos(folder string) syncLine {
+func (s *syncCapturer) videos(folder string) syncLine {
 	line := syncLine{
 		Folder:    folder,
 		Args:      []string{"run", "video", "Videos", "output=Small"},
@@ -168,7 +168,7 @@ func (s *syncFreezer) videos(folder string) syncLine {
 }
 
 // putClip writes a tiny video in one colour.
-func (s *syncFreezer) putClip(name, colour string) {
+func (s *syncCapturer) putClip(name, colour string) {
 	format := "matroska"
 	if filepath.Ext(name) == ".mov" {
 		format = "mov"
@@ -181,7 +181,7 @@ func (s *syncFreezer) putClip(name, colour string) {
 }
 
 // scheduled lets a schedule run once. It is paused, because a node that opens it later would at once make up the missed run.
-func (s *syncFreezer) scheduled(folder string, flags ...string) syncLine {
+func (s *syncCapturer) scheduled(folder string, flags ...string) syncLine {
 	line := scanLine(folder, append([]string{"--schedule", "1h"}, flags...)...)
 	s.enter(line)
 	s.putScans()
@@ -199,7 +199,7 @@ func (s *syncFreezer) scheduled(folder string, flags ...string) syncLine {
 
 // packWithDates writes the files of a folder into an archive. Records have dates in nanoseconds, which a zip file would round. The archive
 // also has the folders, because the notes in .lanjobs-replaced are empty ones.
-func (f *freezer) packWithDates(dir, name string) {
+func (f *capturer) packWithDates(dir, name string) {
 	file, err := os.Create(filepath.Join(f.out, name))
 	f.check(err)
 	compressed := gzip.NewWriter(file)

@@ -11,7 +11,7 @@ import (
 )
 
 // sweep has a table whose rows have printed their answers, in two runs. One row has failed.
-func (s *syncFreezer) sweep(folder string, flags ...string) syncLine {
+func (s *syncCapturer) sweep(folder string, flags ...string) syncLine {
 	const (
 		fit       = noteItem + `test "$2" != 0 || exit 3; echo "fitting $1"; echo "{\"loss\": $(($2 * 2))}"` + "\n"
 		firstRows = "model,steps\nsmall,10\nbroken,0\n"
@@ -35,21 +35,21 @@ func (s *syncFreezer) sweep(folder string, flags ...string) syncLine {
 }
 
 // orderedSweep prints all that its rows have printed. They run in the current folder.
-func (s *syncFreezer) orderedSweep() syncLine {
+func (s *syncCapturer) orderedSweep() syncLine {
 	line := s.sweep("sweep-ordered", "-k")
 	line.Prints = []string{"fitting small\n{\"loss\": 20}\nfitting large\n{\"loss\": 40}\n"}
 	return line
 }
 
 // tableSweep prints the answers as a table. Its rows run in private folders.
-func (s *syncFreezer) tableSweep() syncLine {
+func (s *syncCapturer) tableSweep() syncLine {
 	line := s.sweep("sweep-table", "--files", "fit.sh", "-o", "csv")
 	line.Prints = []string{"mini", ",20\r\n", ",40\r\n"} // the machine, and the last column
 	return line
 }
 
 // rowsWithFiles has rows that each get a file of their own, and make a result.
-func (s *syncFreezer) rowsWithFiles() syncLine {
+func (s *syncCapturer) rowsWithFiles() syncLine {
 	const rows = "name,scan\nfirst,scans/a.png\nsecond,scans/b c.png\n"
 	line := syncLine{
 		Folder: "rows-with-files",
@@ -71,7 +71,7 @@ func (s *syncFreezer) rowsWithFiles() syncLine {
 }
 
 // reported has a report beside each result.
-func (s *syncFreezer) reported() syncLine {
+func (s *syncCapturer) reported() syncLine {
 	line := syncLine{
 		Folder: "reported",
 		Args: []string{"run", "--sync", "--each", "scans/*.png", "--results", "text/{/.}.txt", "--reports", "text/{/.}.log", "--",
@@ -89,7 +89,7 @@ func (s *syncFreezer) reported() syncLine {
 }
 
 // emptyResult has an empty result that another program has left.
-func (s *syncFreezer) emptyResult() syncLine {
+func (s *syncCapturer) emptyResult() syncLine {
 	line := scanLine("doubt-empty")
 	line.Doubtful = []string{"text/empty.txt"}
 	s.enter(line)
@@ -101,7 +101,7 @@ func (s *syncFreezer) emptyResult() syncLine {
 }
 
 // cutVideo has a result that was cut off. Its source is gone, so only the record knows of the doubt.
-func (s *syncFreezer) cutVideo() syncLine {
+func (s *syncCapturer) cutVideo() syncLine {
 	const source, result = "Videos/a.mov", "Small/a.mp4"
 	line := s.videos("doubt-video")
 	line.Doubtful = []string{result}

@@ -14,7 +14,7 @@ import (
 	"lanjobs/cli/tests/harness"
 )
 
-// workdirFiles are the files with which the frozen jobs begin. ROOT stands for their folder.
+// workdirFiles are the files with which the captured jobs begin. ROOT stands for their folder.
 var workdirFiles = map[string]string{
 	"cron/crontab": `HOME=ROOT/cron
 CRON_TZ=Europe/Berlin
@@ -52,7 +52,7 @@ run: echo started >> starts; sleep 600 & echo $! > pid
 }
 
 // workdirs lets the release run jobs that work in folders of the user, and stores these folders with the data folder.
-func (f *freezer) workdirs() {
+func (f *capturer) workdirs() {
 	if !slices.Contains(releasesFrom(f.t, firstWithReplaced), f.commit) {
 		return
 	}
@@ -99,7 +99,7 @@ func (f *freezer) workdirs() {
 }
 
 // failTests runs a job with reports, of which one shard fails. Nobody fetches them.
-func (f *freezer) failTests(d *harness.Desk) {
+func (f *capturer) failTests(d *harness.Desk) {
 	_, diag, code := d.Try("submit", "suite/tests.yaml", "--wait")
 	if code != exit.Bad {
 		f.t.Fatalf("the tests end with %d: %s", code, diag)
@@ -107,7 +107,7 @@ func (f *freezer) failTests(d *harness.Desk) {
 }
 
 // leaveServiceRunning runs a job whose program is still alive when the data folder is packed.
-func (f *freezer) leaveServiceRunning(d *harness.Desk) {
+func (f *capturer) leaveServiceRunning(d *harness.Desk) {
 	d.Must("submit", "service/start.yaml", "--wait")
 	pid := servicePID(d)
 	f.t.Cleanup(func() { f.check(syscall.Kill(pid, syscall.SIGKILL)) })
