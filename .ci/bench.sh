@@ -3,7 +3,7 @@
 # 100,000 jobs in a queue, placing on 10 machines (ns per decision must not grow with what is stored), 10,000 schedules.
 # LANJOBS_BENCH selects some parts of the first table, and nothing else: idle, jobs, bulk, shards, leaders, lists, skew.
 # The part quiet is a table of its own, and needs root and a quarter of an hour. LANJOBS_BENCH_BEFORE names a program to compare with.
-# So is the part classroom, which needs root and about as long. LANJOBS_BENCH_MACHINES has the sizes of its two rooms.
+# So is the part classroom, which needs root and about as long. LANJOBS_BENCH_MACHINES has the sizes of its two classrooms.
 set -euo pipefail
 if [ -z "${LANJOBS_BENCH:-}" ] || tr , '\n' <<<"$LANJOBS_BENCH" | grep -qvx 'quiet\|classroom'; then
 	go test -C cli/tests/bench -vet=off -tags bench -run '^TestRatios$' -timeout 30m

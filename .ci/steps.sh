@@ -202,7 +202,7 @@ step-race-clusters() { # the race detector, in the clusters in virtual time
 	make race-clusters
 }
 
-step-race-hundred() { # the race detector, in the room of 100 machines
+step-race-hundred() { # the race detector, in the classroom of 100 machines
 	make race-hundred
 }
 

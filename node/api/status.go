@@ -128,7 +128,7 @@ func (a *API) examineAll(ctx context.Context, q *request, b apitype.DoctorBody) 
 		tried = a.cfg.Doctor.TryAbsent(ctx, apitype.Asker(asker))
 	}
 	results := inParallel(b.Nodes, func(id task.NodeID) *apitype.DoctorView {
-		// Only one machine tests all others. If each machine of a room did, the tests would fail for lack of CPU time.
+		// Only one machine tests all others. If each machine of a classroom did, the tests would fail for lack of CPU time.
 		everyPeer := len(b.Nodes) == 1 || id == a.cfg.Self
 		return a.examine(ctx, id, &transport.DoctorRequest{EveryPeer: everyPeer, Tried: tried})
 	})

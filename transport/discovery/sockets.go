@@ -30,7 +30,7 @@ const socketPause = 50 * time.Millisecond
 const readFailures = 100
 
 // maxPacketRate limits the packets per second that memberlist gets, because each indirect probe costs it a timer and a goroutine. A node gets
-// about a tenth of that while a whole room starts.
+// about a tenth of that while a whole classroom starts.
 const maxPacketRate = 1000
 
 // readPackets reads the UDP socket until it is closed. It passes gossip to the current memberlist, and search queries to Run.

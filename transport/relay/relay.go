@@ -47,9 +47,9 @@ type Relay struct {
 	offer    atomic.Pointer[offer]
 	offered  async.Signal // is notified for each new offer
 	work     sync.WaitGroup
-	// tests limits the port tests after failed dials to members that are no contacts, because a whole room may have been switched off.
+	// tests limits the port tests after failed dials to members that are no contacts, because a whole classroom may have been switched off.
 	tests transport.RateLimit
-	// firstRelay differs from node to node, so that a room of blocked members does not use only one voter as its relay.
+	// firstRelay differs from node to node, so that a classroom of blocked members does not use only one voter as its relay.
 	firstRelay int
 }
 

@@ -10,7 +10,7 @@ import (
 	"lanjobs/task/system/async"
 )
 
-// pausePerMember is the least time between two offers, for each member that gets them. When a whole room starts, the changes then
+// pausePerMember is the least time between two offers, for each member that gets them. When a whole classroom starts, the changes then
 // share messages.
 const pausePerMember = 10 * time.Millisecond
 

@@ -63,7 +63,7 @@ func (t *Table) reviewSought(informed []task.NodeID) {
 		}
 		m.tries.soughtAt = t.cfg.Clock.Boot()
 		asked := informed
-		if !m.asleep() && len(informed) > 1 { // a whole room may ask at once, and a needless dial wakes nobody
+		if !m.asleep() && len(informed) > 1 { // a whole classroom may ask at once, and a needless dial wakes nobody
 			asked = []task.NodeID{informed[async.Dice(t.cfg.Clock).IntN(len(informed))]}
 		}
 		for _, id := range asked {

@@ -31,7 +31,7 @@ func TestWhenAnAbsenceIsPrinted(t *testing.T) {
 	}
 }
 
-func TestARoomThatGoesIsOneLine(t *testing.T) {
+func TestAClassroomThatGoesIsOneLine(t *testing.T) {
 	said, j := absences{}, &apitype.JobView{ID: "a"}
 	var lines []string
 	for i := range 100 {

@@ -20,31 +20,31 @@ import (
 )
 
 const (
-	// idleGrowth is how many times as much CPU time an idle machine may need in the large room as in the small one.
+	// idleGrowth is how many times as much CPU time an idle machine may need in the large classroom as in the small one.
 	idleGrowth = 1.5
 	// A list has listRounds rounds of tasks that sleep for 3 s, on all slots.
-	listRounds, roomSlots = 4, 2
-	listLimit             = 30 * time.Second
+	listRounds, classroomSlots = 4, 2
+	listLimit                  = 30 * time.Second
 )
 
-// TestClassroom lets a small and a large room of machines join, rest, run a list, go without CPU time and lose the power. It needs root and
+// TestClassroom lets a small and a large classroom of machines join, rest, run a list, go without CPU time and lose the power. It needs root and
 // an otherwise idle machine. LANJOBS_BENCH_MACHINES sets the two sizes.
 func TestClassroom(t *testing.T) {
 	needAll(t, "ip", "nft")
 	var small, large int
 	sizes := cmp.Or(os.Getenv("LANJOBS_BENCH_MACHINES"), "10,100")
 	if _, err := fmt.Sscanf(sizes, "%d,%d", &small, &large); err != nil || small < 2 || large < small || large > 250 {
-		t.Fatalf("MACHINES=%s: give the sizes of a small and a large room, from 2 to 250, such as 10,100", sizes)
+		t.Fatalf("MACHINES=%s: give the sizes of a small and a large classroom, from 2 to 250, such as 10,100", sizes)
 	}
 	needNeighbours(t, large)
 	exe := newBench(t).exe
-	rooms := []*classroom{{size: small}, {size: large}}
-	for _, room := range rooms {
-		t.Run(strconv.Itoa(room.size), func(t *testing.T) { room.play(t, exe) })
+	classrooms := []*classroom{{size: small}, {size: large}}
+	for _, c := range classrooms {
+		t.Run(strconv.Itoa(c.size), func(t *testing.T) { c.play(t, exe) })
 	}
-	printRooms(rooms[0], rooms[1])
-	if !t.Failed() && float64(rooms[1].idle) > idleGrowth*float64(rooms[0].idle) {
-		t.Errorf("an idle machine needs %s of CPU time in 10 s at %d machines, and %s at %d", rooms[1].idle, large, rooms[0].idle, small)
+	printClassrooms(classrooms[0], classrooms[1])
+	if !t.Failed() && float64(classrooms[1].idle) > idleGrowth*float64(classrooms[0].idle) {
+		t.Errorf("an idle machine needs %s of CPU time in 10 s at %d machines, and %s at %d", classrooms[1].idle, large, classrooms[0].idle, small)
 	}
 }
 
@@ -64,25 +64,25 @@ type classroom struct {
 	lan  *harness.Network
 	size int
 
-	rows []roomRow
+	rows []classroomRow
 	idle time.Duration // the CPU time of one machine in 10 s
 }
 
-type roomRow struct{ what, measured string }
+type classroomRow struct{ what, measured string }
 
 func (c *classroom) note(what, format string, values ...any) {
-	c.rows = append(c.rows, roomRow{what, fmt.Sprintf(format, values...)})
+	c.rows = append(c.rows, classroomRow{what, fmt.Sprintf(format, values...)})
 }
 
-// printRooms prints the rows side by side. A room that has failed lacks the last ones.
-func printRooms(small, large *classroom) {
+// printClassrooms prints the rows side by side. A classroom that has failed lacks the last ones.
+func printClassrooms(small, large *classroom) {
 	fmt.Printf("\nA classroom, on %s:\n", machine())
 	printHead("what", fmt.Sprint(small.size, " machines"), fmt.Sprint(large.size, " machines"))
 	for i := range max(len(small.rows), len(large.rows)) {
 		what, cells := "", []string{"failed", "failed"}
-		for column, room := range []*classroom{small, large} {
-			if i < len(room.rows) {
-				what, cells[column] = room.rows[i].what, room.rows[i].measured
+		for column, c := range []*classroom{small, large} {
+			if i < len(c.rows) {
+				what, cells[column] = c.rows[i].what, c.rows[i].measured
 			}
 		}
 		fmt.Printf("| %s | %s |\n", what, strings.Join(cells, " | "))
@@ -93,7 +93,7 @@ func (c *classroom) play(t *testing.T, exe string) {
 	c.Lab, c.lan = harness.LAN(t)
 	c.Exe = exe
 	for i := range c.size {
-		c.lan.Host(fmt.Sprintf("pc%03d", i+1)).Flags = []string{"--slots", strconv.Itoa(roomSlots)}
+		c.lan.Host(fmt.Sprintf("pc%03d", i+1)).Flags = []string{"--slots", strconv.Itoa(classroomSlots)}
 	}
 	c.joinAll()
 	c.rest()
@@ -109,11 +109,11 @@ func (c *classroom) start(n *harness.Member, command ...string) {
 	c.WaitFor(time.Minute, n.Name+" has registered", func() bool { return n.Logged("registered") })
 }
 
-// joinAll founds the cluster and lets the others join one by one. The room must be quiet after each ten. It measures the last of these groups.
+// joinAll founds the cluster and lets the others join one by one. The classroom must be quiet after each ten. It measures the last of these groups.
 func (c *classroom) joinAll() {
 	const group = 10
 	first, token := c.Nodes[0], filepath.Join(c.Dir, "token")
-	c.start(first, "init", "--name", "room")
+	c.start(first, "init", "--name", "classroom")
 	if err := os.WriteFile(token, []byte(c.Must(first, "token", "create", "-q", "--uses", strconv.Itoa(c.size))), 0o600); err != nil {
 		c.T.Fatal(err)
 	}
@@ -146,7 +146,7 @@ func (c *classroom) rest() {
 }
 
 func (c *classroom) runList(what string) {
-	tasks, began := c.size*roomSlots*listRounds, time.Now()
+	tasks, began := c.size*classroomSlots*listRounds, time.Now()
 	var lines strings.Builder
 	for i := range tasks {
 		fmt.Fprintln(&lines, i)
@@ -188,12 +188,12 @@ func (c *classroom) blackout() {
 		n.Restart()
 	}
 	c.untilQuiet(2*time.Minute, "after a blackout")
-	c.note("time until the room is quiet after a blackout", "%.0f s", time.Since(began).Seconds())
+	c.note("time until the classroom is quiet after a blackout", "%.0f s", time.Since(began).Seconds())
 	c.note("CPU time of each machine until then", "%s", ms(c.cpuTime()/time.Duration(c.size)))
 	c.note("new connections of each machine until then", "%d", (c.dials()-before)/c.size)
 }
 
-// untilQuiet waits for 5 s in which the room opens fewer connections than it has machines.
+// untilQuiet waits for 5 s in which the classroom opens fewer connections than it has machines.
 func (c *classroom) untilQuiet(limit time.Duration, when string) {
 	for began := time.Now(); ; {
 		before := c.dials()

@@ -15,20 +15,20 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// room has a hundred machines, of which some have a copy of every log.
-type room struct {
+// classroom has a hundred machines, of which some have a copy of every log.
+type classroom struct {
 	copies map[task.NodeID]transport.LogReply
 	calls  atomic.Int64
 }
 
-func (r *room) Members() (all []view.Member) {
+func (r *classroom) Members() (all []view.Member) {
 	for i := range 100 {
 		all = append(all, view.Member{ID: task.NodeID(fmt.Sprint("m", i))})
 	}
 	return all
 }
 
-func (r *room) Call(_ context.Context, to task.NodeID, _ transport.Method, _, reply any) error {
+func (r *classroom) Call(_ context.Context, to task.NodeID, _ transport.Method, _, reply any) error {
 	r.calls.Add(1)
 	piece, has := r.copies[to]
 	if !has {
@@ -42,7 +42,7 @@ func TestAllMachinesAreAskedForALogOnlyIfTheNearOnesLackIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		whole := transport.LogReply{Data: []byte("whole"), Done: true, Ended: true}
 		part := transport.LogReply{Data: []byte("wh"), Done: true}
-		peers := &room{}
+		peers := &classroom{}
 		reader := &Reader{Clock: memnet.NewClock(), Peers: peers}
 		for _, step := range []struct {
 			what   string

@@ -20,30 +20,30 @@ import (
 )
 
 const (
-	roomSecret = "secret"
-	roomUses   = 30
-	commitTime = 50 * time.Millisecond
+	tokenSecret = "secret"
+	tokenUses   = 30
+	commitTime  = 50 * time.Millisecond
 )
 
-// room is the leader of a cluster with one join token. Its commits take time, and go on when their caller gives up.
-type room struct {
+// reception is the leader of a cluster with one join token. Its commits take time, and go on when their caller gives up.
+type reception struct {
 	*Admission
 	t     *testing.T
 	mu    sync.Mutex
 	state *fsm.State
 }
 
-func inRoom(t *testing.T, members int, test func(r *room)) {
+func atReception(t *testing.T, members int, test func(r *reception)) {
 	synctest.Test(t, func(t *testing.T) {
 		info, ca, err := identity.NewCluster("room")
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := &room{t: t, state: fsm.New()}
+		r := &reception{t: t, state: fsm.New()}
 		r.apply(&fsm.InitCluster{ID: info.ID, Name: "room", CACert: []byte(info.CACert), CAKey: ca.Marshal()})
-		r.apply(&fsm.CreateToken{ID: "t1", Hash: identity.HashSecret(roomSecret), TTL: task.Hour, Uses: roomUses})
+		r.apply(&fsm.CreateToken{ID: "t1", Hash: identity.HashSecret(tokenSecret), TTL: task.Hour, Uses: tokenUses})
 		fill(r.state, members)
-		r.Admission = New(Config{Cluster: info, Ledger: roomLedger{r}, Clock: memnet.NewClock(), Log: silent,
+		r.Admission = New(Config{Cluster: info, Ledger: slowLedger{r}, Clock: memnet.NewClock(), Log: silent,
 			Addresses: func(task.NodeID) []identity.Member { return nil }, Met: func(task.NodeID, discovery.Peer) {}})
 		test(r)
 	})
@@ -58,24 +58,24 @@ func fill(s *fsm.State, members int) {
 	s.ApplyEntry(s.Index+1, entry)
 }
 
-func (r *room) apply(c fsm.Command) fsm.Result {
+func (r *reception) apply(c fsm.Command) fsm.Result {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	results, _ := r.state.ApplyEntry(r.state.Index+1, &fsm.Entry{Commands: []fsm.Command{c}})
 	return results[0]
 }
 
-type roomLedger struct{ *room }
+type slowLedger struct{ *reception }
 
-func (roomLedger) Leading() bool { return true }
+func (slowLedger) Leading() bool { return true }
 
-func (l roomLedger) Read(f func(*fsm.State)) {
+func (l slowLedger) Read(f func(*fsm.State)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	f(l.state)
 }
 
-func (l roomLedger) Propose(ctx context.Context, c fsm.Command) (fsm.Result, error) {
+func (l slowLedger) Propose(ctx context.Context, c fsm.Command) (fsm.Result, error) {
 	applied := make(chan fsm.Result, 1)
 	time.AfterFunc(commitTime, func() { applied <- l.apply(c) })
 	select {
@@ -86,7 +86,7 @@ func (l roomLedger) Propose(ctx context.Context, c fsm.Command) (fsm.Result, err
 	}
 }
 
-func (r *room) request(name string) *join.Request {
+func (r *reception) request(name string) *join.Request {
 	i, err := identity.New(name)
 	if err != nil {
 		r.t.Fatal(err)
@@ -95,13 +95,13 @@ func (r *room) request(name string) *join.Request {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	return &join.Request{TokenSecret: roomSecret, CSR: csr, NewestLevel: fsm.Level, Info: task.NodeInfo{ID: i.NodeID, Name: name, Level: task.OldestLevel}}
+	return &join.Request{TokenSecret: tokenSecret, CSR: csr, NewestLevel: fsm.Level, Info: task.NodeInfo{ID: i.NodeID, Name: name, Level: task.OldestLevel}}
 }
 
-func (r *room) expect(members, usesSpent int) {
+func (r *reception) expect(members, usesSpent int) {
 	r.t.Helper()
 	r.Ledger.Read(func(s *fsm.State) {
-		if got, spent := len(s.Nodes.Members()), roomUses-s.Tokens[0].Uses; got != members || spent != usesSpent {
+		if got, spent := len(s.Nodes.Members()), tokenUses-s.Tokens[0].Uses; got != members || spent != usesSpent {
 			r.t.Errorf("%d members and %d uses spent, want %d and %d", got, spent, members, usesSpent)
 		}
 	})
@@ -118,7 +118,7 @@ func TestTwentyMachinesJoinAtOnce(t *testing.T) {
 		"for the last seats": {members: MaxMachines - 5, names: 20, admitted: 5, refusal: task.ErrNotAllowed, words: "at most 256"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inRoom(t, c.members, func(r *room) {
+			atReception(t, c.members, func(r *reception) {
 				var joins sync.WaitGroup
 				for i := range 20 {
 					q := r.request(fmt.Sprint("pc", i%c.names))
@@ -136,7 +136,7 @@ func TestTwentyMachinesJoinAtOnce(t *testing.T) {
 }
 
 func TestAJoinThatIsGivenUpStillCounts(t *testing.T) {
-	inRoom(t, MaxMachines-1, func(r *room) {
+	atReception(t, MaxMachines-1, func(r *reception) {
 		ctx, cancel := context.WithTimeout(r.t.Context(), commitTime/2)
 		defer cancel()
 		_, _ = r.Join(ctx, "", r.request("first"))
@@ -147,7 +147,7 @@ func TestAJoinThatIsGivenUpStillCounts(t *testing.T) {
 }
 
 func TestAFullClusterRefusesOnlyNewMachines(t *testing.T) {
-	inRoom(t, MaxMachines-1, func(r *room) {
+	atReception(t, MaxMachines-1, func(r *reception) {
 		ctx, last, next := r.t.Context(), r.request("last"), r.request("next")
 		for range 2 { // the first answer is lost
 			if _, err := r.Join(ctx, "", last); err != nil {

@@ -52,7 +52,7 @@ func (k *Manager) look(ctx context.Context, skip skipFunc, started time.Duration
 		s.Write = k.WriteTime()
 	}
 	for id, s := range seats {
-		// The ledger says that it is online, which is enough to count it. A room would otherwise get a hundred pings at each look.
+		// The ledger says that it is online, which is enough to count it. A classroom would otherwise get a hundred pings at each look.
 		if logs >= MaxLogs && !s.Member && s.Seat != fsm.NodePromote {
 			s.Reached, skipped[id] = !s.Asleep, true
 		}
