@@ -76,7 +76,7 @@ func TestOriginalOutlastsANewFirewall(t *testing.T) {
 func TestStoredFileOutlastsANewFirewall(t *testing.T) {
 	for _, size := range []int{3, 12} {
 		for _, hasCalls := range []bool{false, true} {
-			inRoom(t, size, func(t *testing.T, l *lan) {
+			inClassroom(t, size, func(t *testing.T, l *lan) {
 				l.only("text", "m01", "m01")
 				o := l.cutOff("m02", "m01", newFirewall)
 				o.hasCalls = hasCalls

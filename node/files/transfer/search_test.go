@@ -15,8 +15,8 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// inRoom runs a test with the machines m00, m01 and so on. The first one leads.
-func inRoom(t *testing.T, size int, test func(*testing.T, *lan)) {
+// inClassroom runs a test with the machines m00, m01 and so on. The first one leads.
+func inClassroom(t *testing.T, size int, test func(*testing.T, *lan)) {
 	var ids []task.NodeID
 	for i := range size {
 		ids = append(ids, task.NodeID(fmt.Sprintf("m%02d", i)))
@@ -71,7 +71,7 @@ func (l *lan) holdersOf(f task.File) []task.NodeID {
 
 func TestHundredMachinesAskOnlyAFewForFiles(t *testing.T) {
 	tier.Slow(t)
-	inRoom(t, 100, func(t *testing.T, l *lan) {
+	inClassroom(t, 100, func(t *testing.T, l *lan) {
 		mustFetch := func(id task.NodeID) {
 			if err := l.fetches(id); err != nil {
 				t.Errorf("%s: %v", id, err)
@@ -107,7 +107,7 @@ func TestHundredMachinesAskOnlyAFewForFiles(t *testing.T) {
 
 func TestIdleMachinesWatchOnlyTheirPartners(t *testing.T) {
 	tier.Slow(t)
-	inRoom(t, 100, func(t *testing.T, l *lan) {
+	inClassroom(t, 100, func(t *testing.T, l *lan) {
 		var files []task.File // one for each pair of machines, which know nothing of each other, as after a restart
 		for i := range 50 {
 			files = append(files, l.store("result", fmt.Sprint(i), l.ids[i], l.ids[50+i]))
@@ -165,7 +165,7 @@ func TestFileIsFoundWhereverItLies(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inRoom(t, 16, func(t *testing.T, l *lan) {
+			inClassroom(t, 16, func(t *testing.T, l *lan) {
 				spoil(l, l.only("text", "m01", "m13"))
 				check(t, l.fetches("m05"))
 				check(t, l.machines["m05"].MayLeave(t.Context()))
@@ -176,7 +176,7 @@ func TestFileIsFoundWhereverItLies(t *testing.T) {
 
 // A machine must not leave because the leader has found its own copy, or one that it cannot confirm.
 func TestOnlyAConfirmedCopyCounts(t *testing.T) {
-	inRoom(t, 16, func(t *testing.T, l *lan) {
+	inClassroom(t, 16, func(t *testing.T, l *lan) {
 		l.store("note", "text", "m05", "m13")
 		l.net.Cut("m05", "m13")
 		if err := l.machines["m05"].MayLeave(t.Context()); !errors.Is(err, task.ErrConflict) {

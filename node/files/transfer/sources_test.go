@@ -52,7 +52,7 @@ func (l *lan) spread(to []task.NodeID) float64 {
 
 func TestLargeFileSpreadsAmongHundredMachines(t *testing.T) {
 	tier.Slow(t)
-	inRoom(t, 100, func(t *testing.T, l *lan) {
+	inClassroom(t, 100, func(t *testing.T, l *lan) {
 		rounds := l.spread(l.ids)
 		if rounds > 13 || l.dials.Load() > 400 { // seven rounds are the least
 			t.Errorf("%.1f rounds, %d connections for downloads", rounds, l.dials.Load())
@@ -62,7 +62,7 @@ func TestLargeFileSpreadsAmongHundredMachines(t *testing.T) {
 }
 
 func TestLargeFileSpreadsAmongThoseThatWantIt(t *testing.T) {
-	inRoom(t, 100, func(t *testing.T, l *lan) {
+	inClassroom(t, 100, func(t *testing.T, l *lan) {
 		rounds := l.spread([]task.NodeID{"m03", "m14", "m25", "m36", "m47", "m58", "m69", "m70", "m81", "m92"})
 		if rounds > 7 {
 			t.Errorf("%.1f rounds", rounds)
@@ -72,7 +72,7 @@ func TestLargeFileSpreadsAmongThoseThatWantIt(t *testing.T) {
 }
 
 func TestLargeFileSpreadsAmongEarlierReleases(t *testing.T) {
-	inRoom(t, 16, func(t *testing.T, l *lan) {
+	inClassroom(t, 16, func(t *testing.T, l *lan) {
 		for _, m := range l.machines {
 			m.old.Store(true)
 		}
