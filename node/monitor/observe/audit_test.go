@@ -18,7 +18,7 @@ import (
 )
 
 func TestLinesAreJSONThatGrepCanRead(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	e := entry(7, task.EventLeaseExpire)
 	e[0].Reason, e[0].By = "<script>alert(1)</script>\nnew line", "anna"
 	e[0].Load = &task.Load{CPU: math.NaN()}
@@ -41,13 +41,13 @@ func TestLinesAreJSONThatGrepCanRead(t *testing.T) {
 }
 
 func TestQueryWaitsForEventsThatAreOnTheirWay(t *testing.T) {
-	var b *bench
-	b = newBench(t, func(c *Config) { c.Await = sync.OnceFunc(func() { b.Append(grants(1, 1)[0]) }) })
+	var b *auditFolder
+	b = newAuditFolder(t, func(c *Config) { c.Await = sync.OnceFunc(func() { b.Append(grants(1, 1)[0]) }) })
 	b.wantPositions(Filter{}, "1.0 1.1")
 }
 
 func TestReplayAfterARestartIsSkipped(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	b.append(grants(1, 5))
 	b.restart()
 	b.log.Reset()
@@ -59,7 +59,7 @@ func TestReplayAfterARestartIsSkipped(t *testing.T) {
 }
 
 func TestReplayAfterAnEntryWrittenInPart(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	b.append(grants(1, 2))
 	b.stop()
 	text := b.content()
@@ -81,7 +81,7 @@ func TestReplayAfterAnEntryWrittenInPart(t *testing.T) {
 }
 
 func TestADamagedFileIsPutAsideAndItsLinesAreStillRead(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	b.append(grants(1, 6))
 	b.stop()
 	text := []byte(b.content())
@@ -105,7 +105,7 @@ func TestADamagedFileIsPutAsideAndItsLinesAreStillRead(t *testing.T) {
 }
 
 func TestCompletelyDamagedFileIsKept(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	b.stop()
 	if err := os.WriteFile(b.path(), []byte("what is\nthis\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -116,7 +116,7 @@ func TestCompletelyDamagedFileIsKept(t *testing.T) {
 }
 
 func TestWhatWasSyncedSurvivesACrash(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	b.append(grants(1, 100))
 	if err := b.Sync(); err != nil {
 		t.Fatal(err)
@@ -129,7 +129,7 @@ func TestWhatWasSyncedSurvivesACrash(t *testing.T) {
 }
 
 func TestSnapshotGapAppearsInEveryQuery(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	b.append(grants(1, 2))
 	b.Jumped(50)
 	b.append(grants(50, 51)) // events of entries inside the snapshot are ignored
@@ -145,7 +145,7 @@ func TestSnapshotGapAppearsInEveryQuery(t *testing.T) {
 }
 
 func TestWritingResumesAfterDiskFailure(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	b.append(grants(1, 1))
 	b.query(Filter{})
 	b.writing.Lock()
@@ -180,7 +180,7 @@ func TestWritingResumesAfterDiskFailure(t *testing.T) {
 }
 
 func TestPartialLineIsTruncated(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	b.append(grants(1, 1))
 	b.query(Filter{})
 	b.writing.Lock()
@@ -233,7 +233,7 @@ func TestAFullQueueMakesApplyWait(t *testing.T) {
 
 func TestLinesAreOnDiskWithinASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newAuditFolder(t)
 		b.append(grants(1, 3))
 		synctest.Wait()
 		if n := strings.Count(b.content(), "\n"); n != 6 {

@@ -19,7 +19,7 @@ import (
 )
 
 func TestQueryFilters(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	at := func(index uint64) int64 { return 1_700_000_000_000 + int64(index)*60_000 }
 	add := func(index uint64, e ...task.Event) {
 		for i := range e {
@@ -76,7 +76,7 @@ func TestQueryFilters(t *testing.T) {
 
 // TestQueryAcrossFiles compares forward and backward reading with the same events in memory, over many small files.
 func TestQueryAcrossFiles(t *testing.T) {
-	b := newBench(t, func(c *Config) { c.MaxBytes, c.Keep = 900, 1000 })
+	b := newAuditFolder(t, func(c *Config) { c.MaxBytes, c.Keep = 900, 1000 })
 	var all []task.Event
 	for i := uint64(1); i <= 300; i++ {
 		g := entry(i, []task.EventKind{task.EventLeaseGrant, task.EventLeaseRenew, task.EventJobState}[:1+i%3]...)
@@ -106,7 +106,7 @@ func TestQueryAcrossFiles(t *testing.T) {
 }
 
 func TestLinesLongerThanTheBuffer(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	for i := uint64(1); i <= 3; i++ {
 		g := entry(i, task.EventLeaseGrant)
 		g[0].Shards = strings.Repeat("1,3,5,7,", readBytes/6) + "9"
@@ -121,7 +121,7 @@ func TestLinesLongerThanTheBuffer(t *testing.T) {
 }
 
 func TestAnUnfinishedLineIsNotRead(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	b.append(grants(1, 1))
 	b.query(Filter{})
 	b.writing.Lock()
@@ -134,7 +134,7 @@ func TestAnUnfinishedLineIsNotRead(t *testing.T) {
 }
 
 func TestQueryEndsWithItsContext(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	b.append(grants(1, 3000))
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("client left"))
@@ -153,7 +153,7 @@ type reader struct {
 	done   chan error
 }
 
-func (b *bench) follow(f Filter) *reader {
+func (b *auditFolder) follow(f Filter) *reader {
 	ctx, cancel := context.WithCancel(context.Background())
 	fl := &reader{cancel: cancel, done: make(chan error, 1)}
 	go func() {
@@ -183,7 +183,7 @@ func (f *reader) stop(t *testing.T) {
 
 func TestFollowGoesOnThroughRotations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t, func(c *Config) { c.MaxBytes, c.Keep = 900, 1000 })
+		b := newAuditFolder(t, func(c *Config) { c.MaxBytes, c.Keep = 900, 1000 })
 		b.append(grants(1, 2))
 		all, late := b.follow(Filter{}), b.follow(Filter{After: Position{2, 0}, Kinds: []task.EventKind{"lease.grant"}})
 		synctest.Wait()
@@ -211,7 +211,7 @@ func TestFollowGoesOnThroughRotations(t *testing.T) {
 
 func TestSlowReaderGetsGapEvent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t, small)
+		b := newAuditFolder(t, small)
 		b.append(grants(1, 1))
 		var got []task.Event
 		hold := make(chan struct{})
@@ -245,7 +245,7 @@ func TestSlowReaderGetsGapEvent(t *testing.T) {
 }
 
 func TestFromAnEntryThatIsNoLongerKept(t *testing.T) {
-	b := newBench(t, small)
+	b := newAuditFolder(t, small)
 	for i := uint64(1); i <= 60; i++ {
 		b.append(grants(i, i))
 		b.query(Filter{Limit: 1})
@@ -260,7 +260,7 @@ func TestFromAnEntryThatIsNoLongerKept(t *testing.T) {
 }
 
 func TestFollowEndsWhenItsReaderFails(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	b.append(grants(1, 1))
 	gone := errors.New("pipe closed")
 	if err := b.Follow(t.Context(), Filter{}, func([]task.Event) error { return gone }); !errors.Is(err, gone) {
@@ -270,7 +270,7 @@ func TestFollowEndsWhenItsReaderFails(t *testing.T) {
 
 // TestConcurrentWritersAndReaders runs a writer, syncs, queries and followers together over rotations; run it with -race.
 func TestConcurrentWritersAndReaders(t *testing.T) {
-	b := newBench(t, func(c *Config) {
+	b := newAuditFolder(t, func(c *Config) {
 		c.MaxBytes, c.Keep, c.Log = 20_000, 1000, slog.New(slog.DiscardHandler)
 	})
 	const entries = 600
@@ -340,7 +340,7 @@ func TestNamesOfRotatedFiles(t *testing.T) {
 }
 
 func TestOthersFilesInTheFolderAreLeftAlone(t *testing.T) {
-	b := newBench(t, small)
+	b := newAuditFolder(t, small)
 	note := filepath.Join(b.cfg.Dir, "audit-notes.txt")
 	if err := os.WriteFile(note, []byte("mine"), 0o600); err != nil {
 		t.Fatal(err)
@@ -356,7 +356,7 @@ func TestOthersFilesInTheFolderAreLeftAlone(t *testing.T) {
 
 // A query finds the few events of a job among thousands, wherever it starts.
 func TestQuerySkipsBlocksWithoutMatches(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	b.append(grants(1, 3000))
 	for i := uint64(3001); i <= 3002; i++ {
 		e := entry(i, task.EventLeaseGrant)

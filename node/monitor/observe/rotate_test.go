@@ -14,7 +14,7 @@ import (
 func small(c *Config) { c.MaxBytes, c.Keep = 1000, 3 }
 
 func TestRotationBySizeKeepsEntriesTogether(t *testing.T) {
-	b := newBench(t, small)
+	b := newAuditFolder(t, small)
 	for i := uint64(1); i <= 24; i++ {
 		b.append(grants(i, i))
 		b.query(Filter{})
@@ -56,7 +56,7 @@ func cmpPos(a, b Position) int {
 }
 
 func TestRotationByAgeUsesThisMachinesWallClock(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	b.append(grants(1, 1))
 	b.query(Filter{})
 	b.clock.Shift(8 * 24 * time.Hour)
@@ -84,7 +84,7 @@ func TestRotationByAgeUsesThisMachinesWallClock(t *testing.T) {
 }
 
 func TestCrashBetweenRenameAndTheNewFile(t *testing.T) {
-	b := newBench(t)
+	b := newAuditFolder(t)
 	b.append(grants(1, 3))
 	b.stop()
 	if err := os.Rename(b.path(), filepath.Join(b.cfg.Dir, oldName(1, b.clock.Wall()))); err != nil {

@@ -14,8 +14,8 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// bench is an audit log in a folder of its own that may be closed and opened again.
-type bench struct {
+// auditFolder is an audit log in a folder of its own that may be closed and opened again.
+type auditFolder struct {
 	*Audit
 	t     *testing.T
 	cfg   Config
@@ -24,8 +24,8 @@ type bench struct {
 	end   func() error
 }
 
-func newBench(t *testing.T, change ...func(*Config)) *bench {
-	b := &bench{t: t, clock: memnet.NewClock(), log: &bytes.Buffer{}}
+func newAuditFolder(t *testing.T, change ...func(*Config)) *auditFolder {
+	b := &auditFolder{t: t, clock: memnet.NewClock(), log: &bytes.Buffer{}}
 	b.cfg = DefaultConfig(filepath.Join(t.TempDir(), "audit"), b.clock, slog.New(slog.NewTextHandler(b.log, &slog.HandlerOptions{Level: slog.LevelDebug})))
 	for _, f := range change {
 		f(&b.cfg)
@@ -35,7 +35,7 @@ func newBench(t *testing.T, change ...func(*Config)) *bench {
 	return b
 }
 
-func (b *bench) open() {
+func (b *auditFolder) open() {
 	b.t.Helper()
 	a, err := Open(b.cfg)
 	if err != nil {
@@ -48,7 +48,7 @@ func (b *bench) open() {
 	b.end = sync.OnceValue(func() error { cancel(); return <-done })
 }
 
-func (b *bench) stop() {
+func (b *auditFolder) stop() {
 	b.t.Helper()
 	if err := b.end(); err != nil {
 		b.t.Error(err)
@@ -56,7 +56,7 @@ func (b *bench) stop() {
 }
 
 // crash simulates a crash by discarding the buffered lines.
-func (b *bench) crash() {
+func (b *auditFolder) crash() {
 	b.t.Helper()
 	b.writing.Lock()
 	b.file.buf = nil
@@ -65,7 +65,7 @@ func (b *bench) crash() {
 }
 
 // restart closes the audit log and opens it again.
-func (b *bench) restart() { b.t.Helper(); b.stop(); b.open() }
+func (b *auditFolder) restart() { b.t.Helper(); b.stop(); b.open() }
 
 // entry returns the audit events of one Raft entry.
 func entry(index uint64, kinds ...task.EventKind) []task.Event {
@@ -83,13 +83,13 @@ func grants(from, to uint64) (out [][]task.Event) {
 	return out
 }
 
-func (b *bench) append(groups [][]task.Event) {
+func (b *auditFolder) append(groups [][]task.Event) {
 	for _, g := range groups {
 		b.Append(g)
 	}
 }
 
-func (b *bench) query(f Filter) []task.Event {
+func (b *auditFolder) query(f Filter) []task.Event {
 	b.t.Helper()
 	events, _, err := b.Query(b.t.Context(), f)
 	if err != nil {
@@ -106,16 +106,16 @@ func positions(events []task.Event) string {
 	return strings.Join(out, " ")
 }
 
-func (b *bench) wantPositions(f Filter, want string) {
+func (b *auditFolder) wantPositions(f Filter, want string) {
 	b.t.Helper()
 	if got := positions(b.query(f)); got != want {
 		b.t.Errorf("query %+v gives %s, want %s", f, got, want)
 	}
 }
 
-func (b *bench) path() string { return filepath.Join(b.cfg.Dir, currentName) }
+func (b *auditFolder) path() string { return filepath.Join(b.cfg.Dir, currentName) }
 
-func (b *bench) content() string {
+func (b *auditFolder) content() string {
 	b.t.Helper()
 	data, err := os.ReadFile(b.path())
 	if err != nil {
@@ -124,7 +124,7 @@ func (b *bench) content() string {
 	return string(data)
 }
 
-func (b *bench) oldFiles() []string {
+func (b *auditFolder) oldFiles() []string {
 	b.t.Helper()
 	names, err := filepath.Glob(filepath.Join(b.cfg.Dir, "audit-*.jsonl"))
 	if err != nil {
