@@ -12,7 +12,7 @@ import (
 )
 
 func TestWokenMachineLearnsWhoSleepsBeforeItCalls(t *testing.T) {
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		l.book.sleep()
 		l.mini.sleep()
 		l.book.wake()
@@ -24,7 +24,7 @@ func TestWokenMachineLearnsWhoSleepsBeforeItCalls(t *testing.T) {
 }
 
 func TestMemberThatMissesTheAnnouncementAsksAnother(t *testing.T) {
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		l.net.Cut("book", "mini")
 		l.book.sleep()
 		l.net.HealLink("book", "mini")
@@ -43,7 +43,7 @@ func TestTwoSleepersDoNotWaitForEachOther(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inLab(t, func(l *lab) {
+			inLAN(t, func(l *lan) {
 				l.book.sleep()
 				l.mini.sleep()
 				l.book.wake()
@@ -57,7 +57,7 @@ func TestTwoSleepersDoNotWaitForEachOther(t *testing.T) {
 }
 
 func TestNodeThatHasLostItsCountIsBelievedAgain(t *testing.T) {
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		for range 3 {
 			l.book.sleep()
 			l.book.wake()
@@ -76,7 +76,7 @@ func TestNodeThatHasLostItsCountIsBelievedAgain(t *testing.T) {
 }
 
 func TestVanishedMemberIsTriedEverMoreRarely(t *testing.T) {
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		l.mini.sleep()
 		l.book.vanish()
 		time.Sleep(50 * time.Second)
@@ -105,7 +105,7 @@ func TestVanishedMemberIsTriedEverMoreRarely(t *testing.T) {
 }
 
 func TestMachineInADarkWakeSendsOnlyWhatIsRequested(t *testing.T) {
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		l.net.Isolate("book") // nobody hears the announcement
 		l.book.Sleep(context.Background())
 		l.net.Rejoin("book")

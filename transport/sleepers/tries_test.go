@@ -12,7 +12,7 @@ import (
 
 func TestOneMemberMakesTheLastResortForAll(t *testing.T) {
 	tier.Medium(t)
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		l.book.doze()
 		l.wantPackets(l.book, 14*time.Minute, 0, 0)
 		l.wantPackets(l.book, time.Minute, 1, 1)
@@ -22,7 +22,7 @@ func TestOneMemberMakesTheLastResortForAll(t *testing.T) {
 
 // Both members get a firewall that nobody notices, and the one whose turn is first cannot dial the sleeper either.
 func TestLastResortFindsAMemberThatCannotCall(t *testing.T) {
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		l.book.sleep()
 		l.nas.blocked.Store(true)
 		l.mini.blocked.Store(true)
@@ -37,7 +37,7 @@ func TestLastResortFindsAMemberThatCannotCall(t *testing.T) {
 }
 
 func TestFailedCallBackRevealsANewFirewall(t *testing.T) {
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		l.mini.sleep()
 		l.book.doze()
 		l.nas.blocked.Store(true)
@@ -50,12 +50,12 @@ func TestFailedCallBackRevealsANewFirewall(t *testing.T) {
 }
 
 func TestAnswerOfAWokenMachineIsBelieved(t *testing.T) {
-	for name, dial := range map[string]func(*lab) error{
-		"doctor":    func(l *lab) error { return l.nas.Try(l.t.Context(), "book") },
-		"node wake": func(l *lab) error { return l.nas.ping(sleepers.ToWake(l.t.Context()), l.book) },
+	for name, dial := range map[string]func(*lan) error{
+		"doctor":    func(l *lan) error { return l.nas.Try(l.t.Context(), "book") },
+		"node wake": func(l *lan) error { return l.nas.ping(sleepers.ToWake(l.t.Context()), l.book) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inLab(t, func(l *lab) {
+			inLAN(t, func(l *lan) {
 				l.book.sleep()
 				l.mini.sleep()
 				l.nas.blocked.Store(true)
@@ -72,7 +72,7 @@ func TestAnswerOfAWokenMachineIsBelieved(t *testing.T) {
 
 // The laptop leads, and wakes while the network is down. The NAS takes it for asleep, and waits for its call.
 func TestWokenLeaderKeepsCallingThoseThatWaitForIt(t *testing.T) {
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		l.mini.sleep()
 		l.book.sleep()
 		l.book.clock.Resume()

@@ -13,7 +13,7 @@ func TestRestartedNodeDialsEachSleeperOnce(t *testing.T) {
 		"after an upgrade of 0.8.0": func(saved *sleepers.Saved) { saved.Ways = nil },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inLab(t, func(l *lab) {
+			inLAN(t, func(l *lan) {
 				l.book.sleep()
 				l.mini.sleep()
 				l.nas.stop()
@@ -30,7 +30,7 @@ func TestRestartedNodeDialsEachSleeperOnce(t *testing.T) {
 }
 
 func TestMemberBehindAFirewallDialsWhileNobodyCanBeCalled(t *testing.T) {
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		l.mini.blocked.Store(true)
 		l.mini.Table.Unreached("nas")
 		l.book.sleep()
@@ -44,7 +44,7 @@ func TestMemberBehindAFirewallDialsWhileNobodyCanBeCalled(t *testing.T) {
 }
 
 func TestCallBackEndsTheDialsFromANewAddress(t *testing.T) {
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		l.mini.sleep()
 		l.book.doze()
 		time.Sleep(time.Minute)
@@ -57,7 +57,7 @@ func TestCallBackEndsTheDialsFromANewAddress(t *testing.T) {
 
 // The NAS has told mini that it expects the call, and then learns of its own new firewall.
 func TestWithdrawnPromiseMakesOthersDial(t *testing.T) {
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		l.mini.Table.Unreached("nas")
 		l.mini.stop()
 		l.book.sleep()
@@ -79,7 +79,7 @@ func TestWithdrawnPromiseMakesOthersDial(t *testing.T) {
 
 // The sleeper knows only the old port, and its search goes only to the ports that it knows.
 func TestRestartOnAnotherPortEndsTheWait(t *testing.T) {
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		l.mini.sleep()
 		l.book.sleep()
 		l.nas.stop()
@@ -93,12 +93,12 @@ func TestRestartOnAnotherPortEndsTheWait(t *testing.T) {
 
 // A member that has lost its leader pings it, and asks it who sleeps, in the seconds before the machine really stops.
 func TestSleeperHidesItsSleepFromAMemberThatWouldWait(t *testing.T) {
-	for name, ask := range map[string]func(*lab) error{
-		"ping":     func(l *lab) error { return l.mini.ping(l.t.Context(), l.book) },
-		"exchange": func(l *lab) error { return l.mini.Try(l.t.Context(), "book") },
+	for name, ask := range map[string]func(*lan) error{
+		"ping":     func(l *lan) error { return l.mini.ping(l.t.Context(), l.book) },
+		"exchange": func(l *lan) error { return l.mini.Try(l.t.Context(), "book") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inLab(t, func(l *lab) {
+			inLAN(t, func(l *lan) {
 				l.mini.wouldWait.Store(true)
 				l.book.doze()
 				_ = ask(l)
@@ -112,7 +112,7 @@ func TestSleeperHidesItsSleepFromAMemberThatWouldWait(t *testing.T) {
 
 // Gossip's datagrams may pass between two firewalls that let no call through, so nobody can pass the news on.
 func TestSleeperThatGossipFindsAgainIsDialled(t *testing.T) {
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		l.book.sleep()
 		l.nas.blocked.Store(true)
 		l.nas.getsGossip.Store(true)
@@ -123,7 +123,7 @@ func TestSleeperThatGossipFindsAgainIsDialled(t *testing.T) {
 }
 
 func TestMemberThatIsOffIsTriedRarelyAlsoAfterASleep(t *testing.T) {
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		l.mini.sleep()
 		l.book.vanish()
 		time.Sleep(5 * time.Minute)
@@ -136,12 +136,12 @@ func TestMemberThatIsOffIsTriedRarelyAlsoAfterASleep(t *testing.T) {
 
 // Each has last heard that the other sleeps. The NAS cannot be dialled, so it promises no call, and then loses book and the news of its waking.
 func TestSleeperThatTakesThisNodeForAsleepIsSought(t *testing.T) {
-	for name, sleep := range map[string]func(*lab){
-		"one after the other": func(l *lab) {
+	for name, sleep := range map[string]func(*lan){
+		"one after the other": func(l *lan) {
 			l.book.sleep()
 			l.mini.sleep()
 		},
-		"during an outage": func(l *lab) {
+		"during an outage": func(l *lan) {
 			l.mini.away.Store(true)
 			l.net.Cut("book", "mini")
 			time.Sleep(5 * time.Minute)
@@ -151,7 +151,7 @@ func TestSleeperThatTakesThisNodeForAsleepIsSought(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inLab(t, func(l *lab) {
+			inLAN(t, func(l *lan) {
 				sleep(l)
 				l.nas.Table.Unreached("mini")
 				l.book.wake()
@@ -172,7 +172,7 @@ func TestSleeperThatTakesThisNodeForAsleepIsSought(t *testing.T) {
 func TestOneAnswerEndsTheDialsAfterThisNodesSleep(t *testing.T) {
 	for name, callsBack := range map[string]bool{"of this version": true, "of 0.8.0": false} {
 		t.Run(name, func(t *testing.T) {
-			inLab(t, func(l *lab) {
+			inLAN(t, func(l *lan) {
 				l.book.neverCallsBack.Store(!callsBack)
 				l.mini.sleep()
 				l.book.doze()
@@ -189,7 +189,7 @@ func TestOneAnswerEndsTheDialsAfterThisNodesSleep(t *testing.T) {
 }
 
 func TestSleepsOfWhichASleeperHasNotHeardCauseNoDial(t *testing.T) {
-	inLab(t, func(l *lab) {
+	inLAN(t, func(l *lan) {
 		l.book.sleep()
 		for range 2 {
 			for _, m := range []*member{l.mini, l.nas} {
@@ -211,7 +211,7 @@ func TestOlderSleeperIsSoughtAfterThisNodesSleepIfItCanAnswer(t *testing.T) {
 		packets     int64
 	}{"open": {false, 4}, "with a firewall": {true, 0}} {
 		t.Run(name, func(t *testing.T) {
-			inLab(t, func(l *lab) {
+			inLAN(t, func(l *lan) {
 				l.book.isOlder.Store(true)
 				l.book.wouldWait.Store(c.hasFirewall)
 				l.book.sleep()

@@ -19,8 +19,8 @@ import (
 
 var names = []task.NodeID{"nas", "mini", "book"}
 
-// lab is three members in virtual time. Gossip finds the members that run and are awake, and there is no broadcast.
-type lab struct {
+// lan is three members in virtual time. Gossip finds the members that run and are awake, and there is no broadcast.
+type lan struct {
 	t               *testing.T
 	net             *memnet.Network
 	nas, mini, book *member
@@ -30,7 +30,7 @@ type lab struct {
 
 type member struct {
 	*sleepers.Messenger
-	lab            *lab
+	lan            *lan
 	id             task.NodeID
 	clock          *memnet.Clock
 	stop           func()
@@ -48,12 +48,12 @@ type member struct {
 	packets        atomic.Int64 // the calls that others have sent to it
 }
 
-func inLab(t *testing.T, play func(*lab)) {
+func inLAN(t *testing.T, play func(*lan)) {
 	synctest.Test(t, func(t *testing.T) {
-		l := &lab{t: t, net: memnet.New(), members: map[task.NodeID]*member{}}
+		l := &lan{t: t, net: memnet.New(), members: map[task.NodeID]*member{}}
 		defer l.net.Close()
 		for _, id := range names {
-			l.members[id] = &member{lab: l, id: id, clock: memnet.NewClock().Seed(0, id)}
+			l.members[id] = &member{lan: l, id: id, clock: memnet.NewClock().Seed(0, id)}
 		}
 		l.nas, l.mini, l.book = l.members["nas"], l.members["mini"], l.members["book"]
 		for _, m := range l.members {
@@ -74,13 +74,13 @@ func inLab(t *testing.T, play func(*lab)) {
 func (m *member) start() {
 	table := sleepers.NewTable(sleepers.Config{Self: m.id, Clock: m.clock, Log: slog.New(slog.DiscardHandler), Saved: *m.saved.Load(),
 		Members: func() []task.NodeID { return names }, Disconnect: func(task.NodeID) {}, Reopened: func() {},
-		Found: func(task.NodeID) {}, CallBack: m.callBack, WouldWait: func(id task.NodeID) bool { return m.lab.members[id].wouldWait.Load() },
-		IsOlder: func(id task.NodeID) bool { return m.lab.members[id].isOlder.Load() }})
+		Found: func(task.NodeID) {}, CallBack: m.callBack, WouldWait: func(id task.NodeID) bool { return m.lan.members[id].wouldWait.Load() },
+		IsOlder: func(id task.NodeID) bool { return m.lan.members[id].isOlder.Load() }})
 	messenger := &sleepers.Messenger{
 		Table:  table,
 		Caller: table.Caller(m, func(task.NodeID) string { return "" }),
 		Answering: func() []task.NodeID {
-			return slices.DeleteFunc(slices.Clone(names), func(id task.NodeID) bool { return m.lab.members[id].away.Load() || m.missesReturnOf(table, id) })
+			return slices.DeleteFunc(slices.Clone(names), func(id task.NodeID) bool { return m.lan.members[id].away.Load() || m.missesReturnOf(table, id) })
 		},
 		Contacts:  func() []task.NodeID { return names },
 		HasLeader: func() bool { return !m.leaderless.Load() },
@@ -94,7 +94,7 @@ func (m *member) start() {
 		},
 	}
 	m.Messenger = messenger
-	m.lab.net.Serve(m.id, transport.HandlerFunc(func(ctx context.Context, from task.NodeID, method transport.Method, body []byte) (any, error) {
+	m.lan.net.Serve(m.id, transport.HandlerFunc(func(ctx context.Context, from task.NodeID, method transport.Method, body []byte) (any, error) {
 		_ = table.Admit(from, transport.ALPNRPC, m.address())
 		if method == transport.MethodPing {
 			return &transport.PingReply{Sleep: table.OwnSleep(from)}, nil
@@ -113,19 +113,19 @@ func (m *member) start() {
 // missesReturnOf reports whether a sleeper's gossip cannot get to this member.
 func (m *member) missesReturnOf(table *sleepers.Table, id task.NodeID) bool {
 	isCutOff := m.blocked.Load() && !m.getsGossip.Load() || m.address() != addressAfter(0)
-	return (isCutOff || m.lab.isGossipSplit.Load()) && table.Asleep(id)
+	return (isCutOff || m.lan.isGossipSplit.Load()) && table.Asleep(id)
 }
 
 // Call implements transport.Caller beneath the gate.
 func (m *member) Call(ctx context.Context, to task.NodeID, method transport.Method, request, reply any) error {
-	receiver := m.lab.members[to]
+	receiver := m.lan.members[to]
 	receiver.packets.Add(1)
 	known, _ := m.known.LoadOrStore(to, addressAfter(0))
 	if receiver.blocked.Load() || known != receiver.address() {
 		time.Sleep(transport.DialTimeout)
 		return &transport.Unreachable{Node: to, Err: context.DeadlineExceeded}
 	}
-	return m.lab.net.Caller(m.id).Call(ctx, to, method, request, reply)
+	return m.lan.net.Caller(m.id).Call(ctx, to, method, request, reply)
 }
 
 func addressAfter(moves int32) netip.AddrPort {
@@ -155,7 +155,7 @@ func (m *member) doze() {
 }
 
 // wantPackets checks how many calls a member gets within some time.
-func (l *lab) wantPackets(to *member, within time.Duration, least, most int64) {
+func (l *lan) wantPackets(to *member, within time.Duration, least, most int64) {
 	l.t.Helper()
 	to.packets.Store(0)
 	time.Sleep(within)
@@ -169,12 +169,12 @@ func (m *member) vanish() {
 	synctest.Wait()
 	m.away.Store(true)
 	m.clock.Suspend()
-	m.lab.net.Isolate(m.id)
+	m.lan.net.Isolate(m.id)
 	m.packets.Store(0)
 }
 
 func (m *member) appear() {
-	m.lab.net.Rejoin(m.id)
+	m.lan.net.Rejoin(m.id)
 	m.clock.Resume()
 	m.away.Store(false)
 }
@@ -198,7 +198,7 @@ func (m *member) ping(ctx context.Context, to *member) error {
 }
 
 // wantContact checks that two members may send to each other after some time.
-func (l *lab) wantContact(after time.Duration, a, b *member) {
+func (l *lan) wantContact(after time.Duration, a, b *member) {
 	l.t.Helper()
 	time.Sleep(after)
 	if !a.Table.MayReach(b.id) || !b.Table.MayReach(a.id) {
@@ -207,7 +207,7 @@ func (l *lab) wantContact(after time.Duration, a, b *member) {
 }
 
 // wantLeftAlone lets some members try to ping a sleeper, and checks that it has got no packet since it went away.
-func (l *lab) wantLeftAlone(sleeper *member, by ...*member) {
+func (l *lan) wantLeftAlone(sleeper *member, by ...*member) {
 	l.t.Helper()
 	time.Sleep(10 * time.Minute)
 	for _, m := range by {
