@@ -24,15 +24,15 @@ const (
 	periodDays = 14
 )
 
-// household has three schedules. The NAS runs them, and a laptop that is off for weeks has copies of their output.
-type household struct {
+// scheduledHouse has three schedules. The NAS runs them, and a laptop that is off for weeks has copies of their output.
+type scheduledHouse struct {
 	*house
 	nas, laptop *machine
 	runs        int
 }
 
-func newHousehold(t *testing.T) *household {
-	h := &household{house: newHouse(t)}
+func newScheduledHouse(t *testing.T) *scheduledHouse {
+	h := &scheduledHouse{house: newHouse(t)}
 	h.nas = h.newMachine()
 	h.laptop = h.newMachine()
 	for name, cron := range map[string]string{"check": "*/5 * * * *", "watch": "*/5 * * * *", "nightly": "0 3 * * *"} {
@@ -50,12 +50,12 @@ func newHousehold(t *testing.T) *household {
 	return h
 }
 
-func (h *household) newID() task.JobID {
+func (h *scheduledHouse) newID() task.JobID {
 	h.runs++
 	return task.JobID(fmt.Sprintf("j%08d", h.runs))
 }
 
-func (h *household) fire(schedule string) (task.JobID, task.Fence) {
+func (h *scheduledHouse) fire(schedule string) (task.JobID, task.Fence) {
 	id := h.newID()
 	h.apply(&fsm.FireSchedule{Name: schedule, Nominal: fmt.Sprint(h.wall), Due: h.wall, Job: id})
 	return id, h.start(id)
@@ -63,7 +63,7 @@ func (h *household) fire(schedule string) (task.JobID, task.Fence) {
 
 // playDay plays a day. Each check leaves a new result of 100 bytes, which is fetched. The watch folder has a new file every two hours, with a
 // result of 2 kB. Nobody fetches the 100 kB of the nightly job.
-func (h *household) playDay(awake ...*machine) {
+func (h *scheduledHouse) playDay(awake ...*machine) {
 	finish := func(id task.JobID, fence task.Fence, size int) {
 		h.nas.putResult(id, fence, size)
 		h.end(id, fence, awake...)
@@ -94,7 +94,7 @@ func (h *household) playDay(awake ...*machine) {
 }
 
 // cutPower stops all machines for three hours. Only their disks remain.
-func (h *household) cutPower() {
+func (h *scheduledHouse) cutPower() {
 	h.restore(h.snapshot())
 	h.wall += int64(3 * task.Hour)
 	h.nas.boot()
@@ -102,7 +102,7 @@ func (h *household) cutPower() {
 }
 
 // checkStored checks that the NAS has the output and the results of each stored job, and that no machine has other output.
-func (h *household) checkStored(day int, awake ...*machine) {
+func (h *scheduledHouse) checkStored(day int, awake ...*machine) {
 	printed := h.nas.printed()
 	stored := map[task.Fence]bool{}
 	for j := range h.ledger.Jobs.Each {
@@ -127,7 +127,7 @@ func (h *household) checkStored(day int, awake ...*machine) {
 }
 
 // levels returns all that must level off.
-func (h *household) levels() map[string]int64 {
+func (h *scheduledHouse) levels() map[string]int64 {
 	levels := map[string]int64{"jobs": int64(h.ledger.Jobs.Len()), "snapshot bytes": int64(len(h.snapshot()))}
 	meter := Meter{DataDir: h.nas.dir, Clock: h.clock}
 	kinds, err := meter.Measure(h.t.Context(), func(context.Context) []apitype.StoredKind {
@@ -158,7 +158,7 @@ func TestSchedulesLevelOff(t *testing.T) {
 	if tier.AskedSeeds() > 0 {
 		days = 365
 	}
-	h := newHousehold(t)
+	h := newScheduledHouse(t)
 	first, later := map[string]int64{}, map[string]int64{}
 	for day := range days {
 		// The second half has a power cut only at its end, because restarts would hide a leak of memory.
