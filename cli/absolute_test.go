@@ -20,7 +20,7 @@ func TestAbsoluteItemsBecomeRelativeOnlyIfTheirResultsNeedThat(t *testing.T) {
 		"--optional-results {.}.mkv":      false,
 		"--results {/} --reports {.}.log": false,
 	} {
-		b := newAdviceBench(t)
+		b := newAdviceMachine(t)
 		line := append([]string{"run", "--detach", "--upload", "--each", filepath.Join(b.w.Input.Dir, "in", "*.mov")}, strings.Fields(flags)...)
 		b.expect(exit.Done, append(line, "--", "tool")...)
 		if strings.Contains(b.outcome(), relative) != isRelative {
@@ -31,7 +31,7 @@ func TestAbsoluteItemsBecomeRelativeOnlyIfTheirResultsNeedThat(t *testing.T) {
 
 func TestAbsoluteItemsAreKnownThroughALinkAndFromAPipe(t *testing.T) {
 	for _, isPiped := range []bool{false, true} {
-		b := newAdviceBench(t)
+		b := newAdviceMachine(t)
 		link := filepath.Join(t.TempDir(), "link [1]")
 		systemtest.Symlink(t, b.w.Input.Dir, link)
 		each := filepath.Join(link, "in", "a.mov")
@@ -45,7 +45,7 @@ func TestAbsoluteItemsAreKnownThroughALinkAndFromAPipe(t *testing.T) {
 }
 
 func TestResultsThatWouldBeAbsoluteAreRefusedBeforeAnyWork(t *testing.T) {
-	outside := newAdviceBench(t).w.Input.Dir
+	outside := newAdviceMachine(t).w.Input.Dir
 	pattern := filepath.ToSlash(outside) + "/*.mov"
 	for _, line := range [][]string{
 		{"--each", pattern, "--results", "{.}.mkv", "--", "tool"},
@@ -56,7 +56,7 @@ func TestResultsThatWouldBeAbsoluteAreRefusedBeforeAnyWork(t *testing.T) {
 		{"absolute.yaml"},
 		{"--sync", "--dry-run", "absolute.yaml"},
 	} {
-		b := newAdviceBench(t)
+		b := newAdviceMachine(t)
 		b.write("paths", "file\na.mov\n"+filepath.Join(outside, "a.mov")+"\n")
 		b.write("absolute.yaml", "{name: absolute, command: [tool], shards: {files: ['"+pattern+"']}, results: ['${LANJOBS_ITEM}']}")
 		code := b.run(append([]string{"run"}, line...)...)
@@ -68,8 +68,8 @@ func TestResultsThatWouldBeAbsoluteAreRefusedBeforeAnyWork(t *testing.T) {
 }
 
 func TestOptionalResultsInPlaceOutsideTheFolderOnlyWarn(t *testing.T) {
-	pattern := filepath.ToSlash(newAdviceBench(t).w.Input.Dir) + "/*.mov"
-	b := newAdviceBench(t)
+	pattern := filepath.ToSlash(newAdviceMachine(t).w.Input.Dir) + "/*.mov"
+	b := newAdviceMachine(t)
 	b.expect(exit.Done, "run", "-q", "--dry-run", "--each", pattern, "--sync", "--force", "--optional-results", "{}", "--", "tool")
 	b.wants("stderr", b.err.String(), "the tasks change the originals")
 }

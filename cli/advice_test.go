@@ -30,7 +30,7 @@ func TestRunNamesExportedVariablesThatTasksLack(t *testing.T) {
 		{"", `echo \$suffix $suffixes # $suffix`, false},
 		{"", `echo $HOME $PWD $LANG $MEDIA`, false},
 	} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.write("uses.sh", "echo $suffix\n")
 		b.write("sets.sh", "export suffix=.a\n")
 		b.api.view.Nodes[0].Slots = 1
@@ -62,7 +62,7 @@ func TestOnlyAWaitingPersonIsSparedAJobThatCannotStart(t *testing.T) {
 		{"--files=.", true, false, false},
 		{"", true, false, false},
 	} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.write("clean.sh", "#!/bin/sh\n")
 		b.w.Screen.ErrTTY = c.atTerminal
 		b.api.view.Level = task.ScheduledLine.Level

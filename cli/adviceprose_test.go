@@ -19,7 +19,7 @@ import (
 // is followed in testdata/script/advice.txtar.
 
 // isRefused types a line, which must fail with some advice.
-func (b *bench) isRefused(line, advice string) {
+func (b *fakeMachine) isRefused(line, advice string) {
 	b.t.Helper()
 	if b.types(line) == exit.Done {
 		b.t.Fatalf("%s\nis not refused:\n%s", line, b.transcript())
@@ -28,7 +28,7 @@ func (b *bench) isRefused(line, advice string) {
 }
 
 // succeeds types a line, which must succeed.
-func (b *bench) succeeds(line string) {
+func (b *fakeMachine) succeeds(line string) {
 	b.t.Helper()
 	if b.types(line) != exit.Done {
 		b.t.Fatalf("%s\n%s", line, b.transcript())
@@ -36,7 +36,7 @@ func (b *bench) succeeds(line string) {
 }
 
 // withLogin returns another machine, which has no node and is logged in to the cluster of this one.
-func (b *bench) withLogin() *bench {
+func (b *fakeMachine) withLogin() *fakeMachine {
 	b.t.Helper()
 	cluster := newRemoteCluster(b.t, "home")
 	cluster.api = b.api
@@ -51,22 +51,22 @@ func TestAnUnknownTimeZoneCanBeNamed(t *testing.T) {
 	t.Setenv("TZ", "Nowhere/Land")
 	const line, advice = `lanjobs run --schedule '0 3 * * *' `, `--set schedule.timezone=Europe/Berlin`
 	for _, command := range []string{` -- true`, ` --each '*.mov' -- wc`} {
-		b := newAdviceBench(t)
+		b := newAdviceMachine(t)
 		b.isRefused(line+command, advice)
 		b.reaches(line+advice+command, `"timezone":"Europe/Berlin"`)
 	}
 }
 
 func TestAScheduleFromALoginCanNameItsMachine(t *testing.T) {
-	laptop := newAdviceBench(t).withLogin()
+	laptop := newAdviceMachine(t).withLogin()
 	laptop.isRefused(`lanjobs run --schedule 1h -- true`, "--on NODE")
 	laptop.reaches(`lanjobs run --schedule 1h --on mini-1 -- true`, `"values":\["mini-1"\]`)
 }
 
 func TestWhatReplacesHereWithoutASharedFolderWorks(t *testing.T) {
 	const line = `lanjobs run --here -- cat notes`
-	newLaptop := func(t *testing.T) *bench {
-		b := newAdviceBench(t)
+	newLaptop := func(t *testing.T) *fakeMachine {
+		b := newAdviceMachine(t)
 		b.api.Reply(apitype.CheckPath, func(*http.Request) apitype.List[apitype.PathView] {
 			return apitype.List[apitype.PathView]{Items: []apitype.PathView{{Node: "n1"}}}
 		})
@@ -95,7 +95,7 @@ func TestWhatReplacesHereWithoutASharedFolderWorks(t *testing.T) {
 
 func TestAValueThatAScheduleKeepsCanBeRemoved(t *testing.T) {
 	const line = `lanjobs submit --yes night.yaml `
-	b := newAdviceBench(t)
+	b := newAdviceMachine(t)
 	hasPassword := func() bool { return strings.Contains(b.outcome(), "hunter2") }
 	b.succeeds(line + `--set env.PASSWORD=hunter2`)
 	b.succeeds(line)
@@ -110,9 +110,9 @@ func TestAValueThatAScheduleKeepsCanBeRemoved(t *testing.T) {
 	}
 }
 
-// newEditBench returns a machine whose cluster has the schedule n from a line, and lets it be edited.
-func newEditBench(t *testing.T, runAs, line string) *bench {
-	b := newAdviceBench(t)
+// newEditMachine returns a machine whose cluster has the schedule n from a line, and lets it be edited.
+func newEditMachine(t *testing.T, runAs, line string) *fakeMachine {
+	b := newAdviceMachine(t)
 	b.mkdir("data")
 	b.api.view.Nodes[0].Rules.RunAs = runAs
 	b.api.on(apitype.EditSchedule, b.api.findSchedule, func(s *apitype.ScheduleView, r *http.Request) apitype.ScheduleView {
@@ -131,7 +131,7 @@ func newEditBench(t *testing.T, runAs, line string) *bench {
 func TestWhatAnEditRefusesCanBeDoneAsItSays(t *testing.T) {
 	const edit = `lanjobs schedule edit n `
 	t.Run("the machine of a job file", func(t *testing.T) {
-		b := newEditBench(t, "", `job.yaml`)
+		b := newEditMachine(t, "", `job.yaml`)
 		b.isRefused(edit+`--on mini-1`, "--set")
 		b.succeeds(edit + b.advised("To replace its placement: "))
 		launcher := b.api.specs["n"]
@@ -142,7 +142,7 @@ func TestWhatAnEditRefusesCanBeDoneAsItSays(t *testing.T) {
 	})
 	t.Run("a list for a single command", func(t *testing.T) {
 		const changed = `--schedule 1h --each '*.mov' -- wc`
-		b := newEditBench(t, "", `-- wc`)
+		b := newEditMachine(t, "", `-- wc`)
 		b.write("edited", "lanjobs run "+changed)
 		b.isRefused(edit+`--file edited`, "Type the new line on mini-1, in the schedule's folder, with --name n")
 		b.reaches(`lanjobs run --name n `+changed, `--each=\*.mov`)
@@ -151,14 +151,14 @@ func TestWhatAnEditRefusesCanBeDoneAsItSays(t *testing.T) {
 		}
 	})
 	t.Run("a folder for a command without one", func(t *testing.T) {
-		b := newEditBench(t, "", `--workdir= -- wc`)
+		b := newEditMachine(t, "", `--workdir= -- wc`)
 		b.write("edited", `lanjobs run --schedule 1h -- wc`)
 		b.isRefused(edit+`--file edited`, "Give --workdir a whole path")
 		b.write("edited", `lanjobs run --schedule 1h --workdir `+paste.SingleQuoted(b.w.Input.Path("in"))+` -- wc`)
 		b.reaches(edit+`--file edited`, `"workdir":"[^"]+in"`)
 	})
 	t.Run("a machine with --run-as", func(t *testing.T) {
-		b := newEditBench(t, "jobs", `--each '*.mov' -- wc`)
+		b := newEditMachine(t, "jobs", `--each '*.mov' -- wc`)
 		laptop := b.withLogin()
 		laptop.isRefused(edit+`--set env.K=v`, "Edit it on mini-1. Its times can be changed from any machine.")
 		laptop.reaches(edit+`--schedule '0 4 * * *'`, `"cron":"0 4 \* \* \*"`)
@@ -166,9 +166,9 @@ func TestWhatAnEditRefusesCanBeDoneAsItSays(t *testing.T) {
 	})
 }
 
-// newLibraryBench returns a machine with a folder V that has one video.
-func newLibraryBench(t *testing.T) *bench {
-	b := newAdviceBench(t)
+// newLibraryMachine returns a machine with a folder V that has one video.
+func newLibraryMachine(t *testing.T) *fakeMachine {
+	b := newAdviceMachine(t)
 	b.api.Reply(apitype.OfferFiles, func(*http.Request) task.Home { return task.Home{} })
 	b.mkdir("V")
 	b.write("V/a.mov", "x")
@@ -178,7 +178,7 @@ func newLibraryBench(t *testing.T) *bench {
 const submitLibrary = `lanjobs submit video V `
 
 func TestTheVideosOfAnEditorCanBeExcluded(t *testing.T) {
-	b := newLibraryBench(t)
+	b := newLibraryMachine(t)
 	b.mkdir("V/My Film.fcpbundle")
 	b.write("V/My Film.fcpbundle/clip.mov", "x")
 	hasVideo := func(name string) bool {
@@ -200,7 +200,7 @@ func TestWhatCannotBeReadCanBeExcluded(t *testing.T) {
 	tooLong := strings.Repeat("x", 300) // not even root can follow a link to such a name
 	for _, name := range []string{"secret", "my films", "Anna's", "Paris, 2019", "old(1)", "$old", "[raw]", "a{b,c}", "a{b", `a\b`, "*.mov"} {
 		t.Run(name, func(t *testing.T) {
-			b := newLibraryBench(t)
+			b := newLibraryMachine(t)
 			systemtest.Symlink(t, tooLong, b.w.Input.Path("V/"+name))
 			b.isRefused(submitLibrary, "exclude=")
 			b.pasteInto("sh", submitLibrary+b.advised("or add "))
@@ -211,7 +211,7 @@ func TestWhatCannotBeReadCanBeExcluded(t *testing.T) {
 
 func TestFilesLetSyncRecordWhatRunsOnAnotherCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newAdviceBench(t)
+		b := newAdviceMachine(t)
 		b.api.onSubmit = func(j *fakeJob) {
 			b.api.change(func() {
 				b.api.begin(j)
@@ -246,7 +246,7 @@ func TestRedirectedOutputThatWasDroppedLeadsToResults(t *testing.T) {
 }
 
 func TestAPatternThatShouldBeAListCanBeWrittenAsItSays(t *testing.T) {
-	b := newAdviceBench(t)
+	b := newAdviceMachine(t)
 	b.write("job.yaml", helloFile+`results: "*.txt"`)
 	b.isRefused(`lanjobs submit job.yaml`, "takes a list")
 	b.write("job.yaml", helloFile+b.advised("write "))

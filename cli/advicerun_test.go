@@ -20,9 +20,9 @@ import (
 
 // These tests follow the advice of run and submit that needs no machine. The goal is a fact about what the fake cluster has got.
 
-// newAdviceBench returns a machine with the files that the lines of these tests name.
-func newAdviceBench(t *testing.T) *bench {
-	b := newBench(t)
+// newAdviceMachine returns a machine with the files that the lines of these tests name.
+func newAdviceMachine(t *testing.T) *fakeMachine {
+	b := newFakeMachine(t)
 	b.api.view.Level = fsm.Level
 	b.api.Reply(apitype.FindMissingFiles, func(*http.Request) apitype.MissingView { return apitype.MissingView{} })
 	b.env["NO_COLOR"] = "1"
@@ -37,7 +37,7 @@ func newAdviceBench(t *testing.T) *bench {
 }
 
 // types runs a line that is written for a shell, and has no operator but a last "< FILE". Otherwise the input is an n, for no.
-func (b *bench) types(line string) int {
+func (b *fakeMachine) types(line string) int {
 	b.t.Helper()
 	b.w.Input.Stdin = strings.NewReader("n\n")
 	line, input, hasInput := strings.Cut(line, " < ")
@@ -57,7 +57,7 @@ func (b *bench) types(line string) int {
 }
 
 // outcome returns the output of the last command, and the jobs and schedules of the cluster.
-func (b *bench) outcome() string {
+func (b *fakeMachine) outcome() string {
 	specs := task.Map(b.api.jobs, func(j *fakeJob) task.Spec { return j.spec })
 	for _, s := range b.api.schedules {
 		specs = append(specs, b.api.specs[s.Name])
@@ -70,7 +70,7 @@ func (b *bench) outcome() string {
 }
 
 // reaches types a line, which must succeed and bring about a goal. That is a regular expression for the outcome.
-func (b *bench) reaches(line, goal string) {
+func (b *fakeMachine) reaches(line, goal string) {
 	b.t.Helper()
 	isReached := regexp.MustCompile(goal).MatchString
 	if isReached(b.outcome()) {
@@ -82,7 +82,7 @@ func (b *bench) reaches(line, goal string) {
 }
 
 // stepOf returns the line that a kind of advice in the last output tells the user to type.
-func (b *bench) stepOf(kind report.StepKind, line string) string {
+func (b *fakeMachine) stepOf(kind report.StepKind, line string) string {
 	b.t.Helper()
 	if adding := string(kind) + string(report.AsFlags) + ": "; strings.Contains(b.err.String(), adding) {
 		return strings.Replace(line, "lanjobs run", "lanjobs run "+b.advised(adding), 1)
@@ -96,10 +96,10 @@ var fillIn = strings.NewReplacer("env.NAME=VALUE", "env.K=v", "NAME", "other", "
 
 func TestStepsThatNeedNoMachineReachTheGoal(t *testing.T) {
 	const syncing = `--schedule 1h --sync --each '*.mov' --results '{.}.out' -- head`
-	atTerminal := func(b *bench) { b.atTerminal("") }
+	atTerminal := func(b *fakeMachine) { b.atTerminal("") }
 	for _, scene := range []struct {
 		kind       report.StepKind
-		setup      func(*bench)
+		setup      func(*fakeMachine)
 		line, goal string
 	}{
 		{kind: report.ReserveGPU, line: `lanjobs run --detach --require gpu=true -- train`, goal: `"milli_gpu":1000`},
@@ -112,11 +112,11 @@ func TestStepsThatNeedNoMachineReachTheGoal(t *testing.T) {
 		{kind: report.ReadKeys, line: `lanjobs run --shards 3 job.yaml`, goal: `shards`},
 		{kind: report.SubmitSchedule, line: `lanjobs run --schedule 1h night.yaml`, goal: `0 3 \* \* \*`},
 		{kind: report.ReadAlerts, setup: raiseAlert, line: `lanjobs run --detach -- true`, goal: `lanjobs retry j7`},
-		{kind: report.RemoveReplaced, setup: func(b *bench) { b.types(`lanjobs run --name old ` + syncing + ` -n 1`) },
+		{kind: report.RemoveReplaced, setup: func(b *fakeMachine) { b.types(`lanjobs run --name old ` + syncing + ` -n 1`) },
 			line: `lanjobs run --name new ` + syncing + ` -n 2`, goal: `^old is removed`},
 	} {
 		t.Run(string(scene.kind), func(t *testing.T) {
-			b := newAdviceBench(t)
+			b := newAdviceMachine(t)
 			if scene.setup != nil {
 				scene.setup(b)
 			}
@@ -126,27 +126,27 @@ func TestStepsThatNeedNoMachineReachTheGoal(t *testing.T) {
 				step = fillIn.Replace(step)
 			}
 			if strings.Contains(step, "$PSNativeCommandArgumentPassing") {
-				t.Skip("the bench splits lines as sh does, and only PowerShell can read this one")
+				t.Skip("the fake machine splits lines as sh does, and only PowerShell can read this one")
 			}
 			b.reaches(step, scene.goal)
 		})
 	}
 }
 
-func activateVenv(b *bench) {
+func activateVenv(b *fakeMachine) {
 	b.mkdir("bin")
 	b.write("bin/python3", "")
 	b.env["VIRTUAL_ENV"] = b.w.Input.Dir
 }
 
-func raiseAlert(b *bench) {
+func raiseAlert(b *fakeMachine) {
 	b.w.Screen.ErrTTY = true
 	b.api.view.Alerts = watched(b).alerts
 }
 
 func TestTheStepForAStoppedNodeStartsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newAdviceBench(t)
+		b := newAdviceMachine(t)
 		b.up = false
 		b.settle("home")
 		b.w.Host.Nodes.StartFlags = func(string) ([]string, error) { return nil, nil }
@@ -159,7 +159,7 @@ func TestTheStepForAStoppedNodeStartsIt(t *testing.T) {
 }
 
 func TestTheStepForAFirstScheduleAddsAChannel(t *testing.T) {
-	b := newAdviceBench(t)
+	b := newAdviceMachine(t)
 	alerts := watched(b)
 	b.api.noChannel = true
 	b.types(`lanjobs submit night.yaml`)
@@ -201,7 +201,7 @@ func TestFlagsInASentenceReachTheGoal(t *testing.T) {
 		{`--schedule 1h --into in «» -- true`, `--each 'in/*.mov' --results 'out/{/.}.mkv'`, `--into=in`},
 	} {
 		t.Run(scene.line, func(t *testing.T) {
-			b := newAdviceBench(t)
+			b := newAdviceMachine(t)
 			b.api.view.Nodes[0].Rules.RefuseQueues = []string{"refused"}
 			line := "lanjobs run --detach " + scene.line
 			b.types(brackets.ReplaceAllString(line, "$1"))
@@ -214,7 +214,7 @@ func TestFlagsInASentenceReachTheGoal(t *testing.T) {
 func TestWhatReplacesAFlagOfAnotherToolWorks(t *testing.T) {
 	written := regexp.MustCompile(`[wW]rite: (.*)\. All flags`)
 	for flag := range tree().Find("run").Instead {
-		b := newAdviceBench(t)
+		b := newAdviceMachine(t)
 		b.write("in/a.wav", "x")
 		b.expect(exit.BadUsage, "run", "--"+flag, "--", "echo")
 		found := written.FindStringSubmatch(b.err.String())
@@ -235,7 +235,7 @@ func TestWhatReplacesAFlagOfAnotherToolWorks(t *testing.T) {
 }
 
 func TestAScheduleThatIsSubmittedAgainGetsNoNews(t *testing.T) {
-	b := newAdviceBench(t)
+	b := newAdviceMachine(t)
 	b.w.Screen.ErrTTY = true
 	b.api.view.Nodes = slices.Repeat(b.api.view.Nodes, 2)
 	const anywhere = "may run on any machine"
@@ -253,7 +253,7 @@ func TestAScheduleThatIsSubmittedAgainGetsNoNews(t *testing.T) {
 
 func TestAJobFileThatMayBeStartedIsToldItsOwnMistake(t *testing.T) {
 	for text, want := range map[string]string{"run: echo\n": "has no name", "name: [\nrun: echo\n": "problem in"} {
-		b := newAdviceBench(t)
+		b := newAdviceMachine(t)
 		b.write("job", text)
 		if err := os.Chmod(b.w.Input.Path("job"), 0o755); err != nil {
 			t.Fatal(err)
@@ -264,7 +264,7 @@ func TestAJobFileThatMayBeStartedIsToldItsOwnMistake(t *testing.T) {
 }
 
 func TestGetSaysHowAJobComesToHaveResults(t *testing.T) {
-	b := newAdviceBench(t)
+	b := newAdviceMachine(t)
 	b.types(`lanjobs run --detach --name bare -- true`)
 	b.expect(exit.NotFound, "get", "bare")
 	b.wants("the message", b.err.String(), "--results GLOB")

@@ -19,7 +19,7 @@ import (
 // These tests follow the advice for the habits of people who work on Windows.
 
 // advisedWords returns the words of a step in the last output, with their backslashes.
-func (b *bench) advisedWords(kind report.StepKind) []string {
+func (b *fakeMachine) advisedWords(kind report.StepKind) []string {
 	b.t.Helper()
 	step := b.stepOf(kind, "")
 	if runtime.GOOS == "windows" { // a backslash escapes nothing in PowerShell, and these lines have only double quotes
@@ -39,7 +39,7 @@ func TestAFolderThatTabHasCompletedLeadsToItsFiles(t *testing.T) {
 		{"windows", "--reports", `.\out\`, `"reports":["out/**"]`},
 		{"linux", "--reports", `out/`, `"reports":["out/**"]`},
 	} {
-		b := newAdviceBench(t)
+		b := newAdviceMachine(t)
 		b.w.Machine.GOOS = c.goos
 		b.mkdir("in put")
 		b.write("in put/a.mov", "x")
@@ -54,7 +54,7 @@ func TestAFolderThatTabHasCompletedIsAResult(t *testing.T) {
 		"--results":          `"results":["./out/"]`,
 		"--optional-results": `"optional_results":["./out/"]`,
 	} {
-		b := newAdviceBench(t)
+		b := newAdviceMachine(t)
 		b.w.Machine.GOOS = "windows"
 		b.expect(exit.Done, "run", "--detach", flag, `.\out\`, "--", "tool")
 		b.wants("the job", b.outcome(), goal)
@@ -63,7 +63,7 @@ func TestAFolderThatTabHasCompletedIsAResult(t *testing.T) {
 
 // The test has no share, so a folder stands in for it when the advice is followed.
 func TestAPatternOnAShareLeadsToAWorkdir(t *testing.T) {
-	b := newAdviceBench(t)
+	b := newAdviceMachine(t)
 	b.w.Machine.GOOS, b.api.view.Nodes[0].OS = "windows", "windows"
 	const pattern = `\\nas\media\my clips\*.txt`
 	b.expect(exit.BadUsage, "run", "--each", pattern, "--results", "{/.}.out", "--", "tool")
@@ -93,7 +93,7 @@ func TestAProgramThatIsOnNoPathLeadsToItsFileOrToCmd(t *testing.T) {
 		{system: "linux", program: "mklink"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			b := newAdviceBench(t)
+			b := newAdviceMachine(t)
 			b.write("conv.bat", "")
 			b.api.view.Nodes[0].Slots = 0
 			b.api.view.Nodes = append(b.api.view.Nodes, apitype.NodeView{Name: "pc", OS: c.system, Slots: 1})
@@ -136,7 +136,7 @@ func TestAWorkdirOfAnotherSystemStaysAsItWasTyped(t *testing.T) {
 		{"node in (mini-1,other)", true, false},
 		{"node=mini-1", false, false},
 	} {
-		b := newAdviceBench(t)
+		b := newAdviceMachine(t)
 		b.api.view.Nodes[0].OS = here
 		b.api.view.Nodes = append(b.api.view.Nodes, apitype.NodeView{Name: "other", OS: other, Slots: 1})
 		if c.isHere {

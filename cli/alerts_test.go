@@ -25,7 +25,7 @@ type fakeAlerts struct {
 }
 
 // watched sets up a cluster with two open alerts.
-func watched(b *bench) *fakeAlerts {
+func watched(b *fakeMachine) *fakeAlerts {
 	now := b.w.Clock.Wall()
 	ago := func(d time.Duration) task.Moment { return task.MomentOf(now.Add(-d)) }
 	f := &fakeAlerts{alerts: []task.Alert{
@@ -78,7 +78,7 @@ func watched(b *bench) *fakeAlerts {
 }
 
 func TestAlerts(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	watched(b)
 	for _, line := range []string{"alerts", "alerts --since 1h", "alerts ack a17", "alerts silence node=pc-win --for 2d --reason holiday", "alerts ls", "alerts silence pc-win --for 0", "alerts ls",
 		"alerts rule", "alerts rule job_waiting --after 4h --severity high"} {
@@ -92,7 +92,7 @@ func TestAlerts(t *testing.T) {
 }
 
 func TestChannels(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	f := watched(b)
 	b.expect(exit.Done, "alerts", "channel", "ls")
 	b.says()

@@ -21,7 +21,7 @@ import (
 )
 
 func TestAPICommandSendsWhatWasTyped(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.api.HandleRaw(apitype.Request{Path: "/v1/echo/"}, func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		fmt.Fprintf(w, "%s %s %s %s", r.Method, r.URL.RequestURI(), r.Header.Get("Content-Type"), body)
@@ -46,7 +46,7 @@ func TestAPICommandSendsWhatWasTyped(t *testing.T) {
 }
 
 func TestAPICommandFailsWithItsRequest(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	for code, kind := range map[int]error{exit.BadUsage: task.ErrInvalid, exit.NotAllowed: task.ErrNotAllowed, exit.NotFound: task.ErrNotFound,
 		exit.Unreachable: task.ErrNoLeader, exit.Conflict: task.ErrConflict} {
 		path := fmt.Sprintf("/v1/refuse/%d", code)

@@ -53,8 +53,8 @@ func (k *keyboard) Read(p []byte) (int, error) {
 	return copy(p, line), nil
 }
 
-// openTerminal puts the commands of a bench at a terminal, in one of the situations that the tests name.
-func (b *bench) openTerminal(situation string) (k *keyboard, flags []string) {
+// openTerminal puts the commands of a fake machine at a terminal, in one of the situations that the tests name.
+func (b *fakeMachine) openTerminal(situation string) (k *keyboard, flags []string) {
 	k = &keyboard{t: b.t}
 	in, s := &b.w.Input, &b.w.Screen
 	in.TTY, in.Stdin, in.HasTyped = true, k, k.hasTyped
@@ -78,18 +78,18 @@ func (b *bench) openTerminal(situation string) (k *keyboard, flags []string) {
 }
 
 // lateQuestions are those that some release did not ask. Each prepares a line, and returns how to tell that it did what that release did.
-var lateQuestions = map[string]func(t *testing.T) (b *bench, line string, wentOn func() bool){
-	"retry": func(t *testing.T) (*bench, string, func() bool) {
-		b := repeatingBench(t, apitype.RetryPreview{Notes: []string{repeatsAlign}})
+var lateQuestions = map[string]func(t *testing.T) (b *fakeMachine, line string, wentOn func() bool){
+	"retry": func(t *testing.T) (*fakeMachine, string, func() bool) {
+		b := repeatingMachine(t, apitype.RetryPreview{Notes: []string{repeatsAlign}})
 		return b, "retry v", func() bool { return b.retryBody() != "" }
 	},
-	"colons": func(t *testing.T) (*bench, string, func() bool) {
-		b := newBench(t)
+	"colons": func(t *testing.T) (*fakeMachine, string, func() bool) {
+		b := newFakeMachine(t)
 		return b, "run --detach -- awk -F ::: 1 file", func() bool { return len(b.api.jobs) == 1 }
 	},
-	"move": func(t *testing.T) (*bench, string, func() bool) {
+	"move": func(t *testing.T) (*fakeMachine, string, func() bool) {
 		const line = "run --name report --schedule 1h -- true"
-		b := newScheduleBench(t)
+		b := newScheduleMachine(t)
 		b.expect(exit.Done, strings.Fields(line)...)
 		b.w.Input.Dir = t.TempDir()
 		return b, line, func() bool { return b.api.specs["report"].Stages[0].Workdir == b.w.Input.Dir }
@@ -169,7 +169,7 @@ func TestAQuestionOfEveryReleaseStillTakesItsAnswer(t *testing.T) {
 		for line, want := range map[string]int{"rm twice": c.one, "rm j000001 j000002": c.multiple} {
 			t.Run(line+"/"+c.situation+"/"+strings.TrimSpace(c.typed), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					b := newBench(t)
+					b := newFakeMachine(t)
 					deleted := false
 					b.api.on(apitype.DeleteJob, b.api.findJob, func(j *fakeJob, _ *http.Request) apitype.JobView {
 						deleted = true
@@ -195,7 +195,7 @@ func TestAQuestionOfEveryReleaseStillTakesItsAnswer(t *testing.T) {
 
 func TestTimeoutGoesOnAfterAQuestion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.openTerminal("person")
 		start := time.Now()
 		b.expect(exit.TimedOut, "run", "--timeout", "20s", "--", "echo", ":::", "a")
@@ -222,7 +222,7 @@ func TestAQuestionReadsNothingAfterCtrlZAndBg(t *testing.T) {
 func TestOnlyAnAnswerFollowsAnEqualJob(t *testing.T) {
 	for situation, takes := range map[string]time.Duration{"person": time.Minute, "--yes": 0, "background": 0, "-q": 0} {
 		synctest.Test(t, func(t *testing.T) {
-			b := newBench(t)
+			b := newFakeMachine(t)
 			quick(t, b, "--", "sleep", "1")
 			b.api.onSubmit = b.api.play(-1)
 			_, flags := b.openTerminal(situation)
@@ -238,7 +238,7 @@ func TestOnlyAnAnswerFollowsAnEqualJob(t *testing.T) {
 func TestYesCancelsNoFailingJob(t *testing.T) {
 	t.Setenv("LANJOBS_YES", "1")
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		k, _ := b.openTerminal("person")
 		k.typeAfter(0, "y\n")
 		b.api.onSubmit = func(j *fakeJob) {
@@ -255,7 +255,7 @@ func TestYesCancelsNoFailingJob(t *testing.T) {
 }
 
 func TestAScheduleDoesNotKeepYes(t *testing.T) {
-	b := newScheduleBench(t)
+	b := newScheduleMachine(t)
 	b.write("a.txt", "x")
 	for _, flag := range []string{"--yes", "-y", "--quiet"} {
 		b.expect(exit.Done, "run", flag, "--schedule", "1h", "--each", "*.txt", "--", "wc")
@@ -270,7 +270,7 @@ func TestAScheduleDoesNotKeepYes(t *testing.T) {
 
 func TestAnInvalidYesFailsOnlyWhatItHasAlwaysFailed(t *testing.T) {
 	t.Setenv("LANJOBS_YES", "yes")
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.expect(exit.Done, "run", "--detach", "--", "true")
 	b.wants("stderr", b.err.String(), "LANJOBS_YES has no effect")
 	b.expect(exit.BadUsage, "cancel", "j000001")

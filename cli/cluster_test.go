@@ -22,7 +22,7 @@ import (
 )
 
 func TestStatusHealth(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.expect(exit.Done, "status")
 	b.says()
 	home(b)
@@ -37,7 +37,7 @@ func TestStatusHealth(t *testing.T) {
 }
 
 func TestSubmitStartsNode(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.up = false
 	b.write("job.yaml", helloFile)
 	b.expect(exit.NoNode, "submit", "--no-start", "job.yaml")
@@ -58,7 +58,7 @@ func TestSubmitStartsNode(t *testing.T) {
 
 // TestDryRun: a dry run also asks the node here, and submits nothing.
 func TestDryRun(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.write("job.yaml", helloFile)
 	b.api.note = "no machine can run it now: gpu=true, 0 of 4"
 	b.expect(exit.Done, "submit", "job.yaml", "--dry-run")
@@ -71,7 +71,7 @@ func TestDryRun(t *testing.T) {
 // TestNodeDoesNotStart: the error shows what the node has logged since this start.
 func TestNodeDoesNotStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.up = false
 		b.write("job.yaml", helloFile)
 		log := filepath.Join(b.w.Host.Nodes.Config().DataDir, host.LogName)
@@ -108,7 +108,7 @@ func TestNodeDoesNotStart(t *testing.T) {
 // TestNodeStartsSlowly: a node whose disk needs a minute for the start has not failed.
 func TestNodeStartsSlowly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.up = false
 		b.write("job.yaml", helloFile)
 		b.w.Host.Launch = func(string, []string, string) (<-chan error, error) {
@@ -123,7 +123,7 @@ func TestNodeStartsSlowly(t *testing.T) {
 }
 
 func TestInit(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.up = false
 	b.expect(exit.Done, "init", "--name", "garage", "--listen", "192.168.1.5", "--node-name", "mini")
 	b.says()
@@ -136,23 +136,23 @@ func TestInit(t *testing.T) {
 
 // TestInitTakesTheNameAsAnOperand: "lanjobs init garage" is what people type first.
 func TestInitTakesTheNameAsAnOperand(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.expect(exit.Done, "init", "garage")
 	if b.api.view.Name != "garage" {
 		t.Errorf("the cluster is called %q", b.api.view.Name)
 	}
-	newBench(t).expect(exit.BadUsage, "init", "garage", "--name", "home")
-	newBench(t).expect(exit.BadUsage, "init", "My garage")
+	newFakeMachine(t).expect(exit.BadUsage, "init", "garage", "--name", "home")
+	newFakeMachine(t).expect(exit.BadUsage, "init", "My garage")
 }
 
 // TestInitKeepsJobs: init turns a running node into a cluster and does not replace it.
 func TestInitKeepsJobs(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.expect(exit.Done, "init")
 	if b.created != nil || len(b.launched) > 0 || b.api.view.Name != "home" {
 		t.Errorf("created %v, started %q", b.created, b.launched)
 	}
-	b = newBench(t)
+	b = newFakeMachine(t)
 	b.up = false
 	b.settle("")
 	b.expect(exit.Done, "init", "-o", "json")
@@ -164,7 +164,7 @@ func TestInitKeepsJobs(t *testing.T) {
 
 func TestInitForeground(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.up = false
 		time.AfterFunc(time.Second, func() { b.breakDown() })
 		b.expect(exit.Bad, "init", "--foreground")
@@ -174,7 +174,7 @@ func TestInitForeground(t *testing.T) {
 }
 
 func TestJoin(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.up = false
 	b.api.view.Sentence = "2 machines: not yet fault tolerant, a third one makes it so"
 	b.api.view.Nodes = []apitype.NodeView{{ID: "n1", Name: "pc-win", Role: "worker", State: "ready"}}
@@ -196,7 +196,7 @@ func TestJoinPrintsTheRole(t *testing.T) {
 		{"standby", 1, 1}, {"standby", 2, 1}, {"voter", 2, 3}, {"standby", 3, 3},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			b := newBench(t)
+			b := newFakeMachine(t)
 			b.up = false
 			b.api.view.Sentence, b.api.view.Voters = "x", 1
 			b.api.view.Nodes = []apitype.NodeView{{ID: "n1", Name: "pc-win", Role: "worker", State: "ready"}}
@@ -222,7 +222,7 @@ func TestJoinPrintsTheRole(t *testing.T) {
 // TestJoinReplacesAStandaloneNode: a machine whose own node has unfinished jobs does not join.
 func TestJoinReplacesAStandaloneNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.api.view.Nodes = []apitype.NodeView{{ID: "n1", Name: "mini-1", Role: "voter", State: "ready"}}
 		j := b.api.add(task.Spec{Name: "a"})
 		b.expect(exit.Conflict, "join", "nas", "--token", "LJ1-abc")
@@ -248,7 +248,7 @@ func TestJoinReplacesAStandaloneNode(t *testing.T) {
 
 func TestJoinOverStoppedNode(t *testing.T) {
 	for _, cluster := range []string{"", "garage"} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.up = false
 		b.settle(cluster)
 		b.expect(exit.Conflict, "join", "nas", "--token", "LJ1-abc")
@@ -261,7 +261,7 @@ func TestJoinOverStoppedNode(t *testing.T) {
 }
 
 // settle writes the identity of a node that does not run to the data folder.
-func (b *bench) settle(cluster string) {
+func (b *fakeMachine) settle(cluster string) {
 	b.t.Helper()
 	self, err := identity.New("mini-1")
 	if err != nil {
@@ -292,7 +292,7 @@ func (b *bench) settle(cluster string) {
 
 func TestLeave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		home(b)
 		b.w.Clock = testClock{}
 		b.expect(exit.BadUsage, "leave")
@@ -347,7 +347,7 @@ func TestLeaveWaitsForTheEndOfTheNode(t *testing.T) {
 }
 
 func TestLeaveSaysIfItCannotSeeTheEndOfTheNode(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	home(b)
 	b.w.Host.Watch = func(context.Context, string, int) func() bool { return nil }
 	b.expect(exit.Done, "leave", "-y")
@@ -355,7 +355,7 @@ func TestLeaveSaysIfItCannotSeeTheEndOfTheNode(t *testing.T) {
 }
 
 func TestNodeRm(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	home(b)
 	b.expect(exit.NotFound, "node", "rm", "nass", "-y")
 	b.wants("stderr", b.err.String(), `no node "nass".`)
@@ -367,7 +367,7 @@ func TestNodeRm(t *testing.T) {
 
 func TestDrainWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		home(b)
 		b.w.Clock = testClock{}
 		time.AfterFunc(10*time.Second, func() { b.api.change(func() { b.api.view.Nodes[2].Running = 0 }) })
@@ -389,7 +389,7 @@ func TestDrainWait(t *testing.T) {
 }
 
 func TestCancel(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	for _, name := range []string{"a", "b", "c"} {
 		b.api.add(task.Spec{Name: name})
 	}
@@ -419,7 +419,7 @@ func TestRetryBody(t *testing.T) {
 		"retry v --all -y":            `{"all":true}`,
 		"retry v/b/1,3-5":             `{"stage":"b","shards":[{"first":1,"last":1},{"first":3,"last":5}]}`,
 	} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.api.add(task.Spec{Name: "v", Stages: []task.StageSpec{{Name: "a", Shards: 1}, {Name: "b", Shards: 9}}})
 		b.expect(exit.Done, strings.Fields(line)...)
 		if last := b.api.Requests[len(b.api.Requests)-1]; last.Body != want || last.Path != "/v1/jobs/j000001/retry" || last.ID == "" {
@@ -430,7 +430,7 @@ func TestRetryBody(t *testing.T) {
 
 func TestServe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		time.AfterFunc(time.Second, func() { b.breakDown() })
 		b.expect(exit.Bad, "serve", "--label", "gpu=true", "--slots", "3", "--tempo", "2.5", "--log-format", "json", "--listen", ":7421", "--node-name", "nas")
 		cfg := b.inside.cfg
@@ -443,7 +443,7 @@ func TestServe(t *testing.T) {
 // TestStuckNode: a command gives up on a node that accepts requests and never answers.
 func TestStuckNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.w.Machine.Socket = func(string) http.RoundTripper {
 			return transport.HandlerConn{Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })}
 		}
@@ -461,7 +461,7 @@ func TestStuckNode(t *testing.T) {
 func TestCompletionLive(t *testing.T) { synctest.Test(t, testCompletionLive) }
 
 func testCompletionLive(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	home(b)
 	calendar(b)
 	for line, want := range map[string]string{
@@ -497,7 +497,7 @@ func testCompletionLive(t *testing.T) {
 
 func TestCompletionDoesNotWaitForAStuckNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.w.Machine.Socket = func(string) http.RoundTripper {
 			return transport.HandlerConn{Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })}
 		}

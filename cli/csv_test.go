@@ -11,7 +11,7 @@ import (
 )
 
 // sweep adds a finished job whose stage fit has two rows. answers are their logs; a row without one has lost it.
-func sweep(b *bench, answers ...string) {
+func sweep(b *fakeMachine, answers ...string) {
 	j := b.api.add(task.Spec{Name: "sweep"})
 	j.view.State = task.JobSucceeded
 	one, two := apitype.Counts{Total: 1}, apitype.Counts{Total: 2}
@@ -35,7 +35,7 @@ func sweep(b *bench, answers ...string) {
 }
 
 func TestShowPrintsTheTableOfTheList(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	sweep(b, `{"loss": -1}`, `{"loss": 2}`)
 	b.expect(exit.Done, "show", "sweep", "-o", "csv")
 	rows := strings.Split(b.out.String(), "\r\n")
@@ -46,7 +46,7 @@ func TestShowPrintsTheTableOfTheList(t *testing.T) {
 }
 
 func TestATableThatLacksAnAnswerIsPrintedButFails(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	sweep(b, `{"loss": -1}`)
 	b.expect(exit.Bad, "show", "sweep", "-o", "csv", "-q")
 	b.wants("stdout", b.out.String(), `"fit/0",-1`)
@@ -55,7 +55,7 @@ func TestATableThatLacksAnAnswerIsPrintedButFails(t *testing.T) {
 }
 
 func TestCSVIsRefusedWhereThereIsNoTable(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	sweep(b)
 	for line, want := range map[string]string{
 		"show -o csv sweep --watch":      "--watch",
@@ -72,7 +72,7 @@ func TestCSVIsRefusedWhereThereIsNoTable(t *testing.T) {
 }
 
 func TestRunRefusesCSVBeforeTheWorkIfALeaderMayBeTooOld(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.api.view.Level = 7
 	b.expect(exit.Conflict, "run", "-o", "csv", "--", "ls")
 	if len(b.api.jobs) > 0 {

@@ -9,7 +9,7 @@ import (
 )
 
 func TestCommandsThatOnlyListIgnoreADryRunInTheEnvironment(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	watched(b)
 	b.env["LANJOBS_DRY_RUN"] = "1"
 	for _, line := range []string{"alerts", "alerts rule", "alerts channel", "login", "approve", "api -X get status", "schedule ls", "token ls"} {

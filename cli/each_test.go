@@ -14,7 +14,7 @@ import (
 )
 
 func TestEachSendsAFingerprintOfEachFile(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.write("a.txt", "a")
 	b.write("b.txt", "b")
 	st := quick(t, b, "--each", "*.txt", "--", "wc").Stages[0]
@@ -27,7 +27,7 @@ func TestEachSendsAFingerprintOfEachFile(t *testing.T) {
 func TestEachOnAMachineThatLacksTheFiles(t *testing.T) {
 	for on, code := range map[string]int{"--on=nas": exit.Bad, "--require=node!=none": exit.Done} {
 		synctest.Test(t, func(t *testing.T) {
-			b := newBench(t)
+			b := newFakeMachine(t)
 			b.write("a.txt", "a")
 			b.api.view.Nodes[0].Slots = 1
 			b.api.view.Nodes = append(b.api.view.Nodes, apitype.NodeView{Name: "nas", Slots: 1})

@@ -13,44 +13,44 @@ import (
 // TestLikelyMistakes: likely mistakes, with their exit codes and messages.
 func TestLikelyMistakes(t *testing.T) {
 	for name, c := range map[string]struct {
-		set  func(*bench)
+		set  func(*fakeMachine)
 		line string
 		code int
 	}{
-		"no node": {func(b *bench) { b.up = false }, "status", 3},
-		"peer refuses": {func(b *bench) {
+		"no node": {func(b *fakeMachine) { b.up = false }, "status", 3},
+		"peer refuses": {func(b *fakeMachine) {
 			b.up, b.joinErr = false, task.NewProblem(task.ErrNoLeader, "cannot reach mini-1:7420 (connection refused). If you have no cluster yet, first type \"lanjobs init\" on mini-1.",
 				"Otherwise see whether lanjobs runs there (lanjobs status). A firewall must let in TCP and UDP 7420.")
 		}, "join mini-1 --token LJ1-x", 6},
-		"member elsewhere": {func(b *bench) {
+		"member elsewhere": {func(b *fakeMachine) {
 			b.api.view.Name = "garage"
 			b.api.add(task.Spec{Name: "a"})
 			b.api.add(task.Spec{Name: "b"})
 		}, "join mini-1 --token LJ1-x", 7},
-		"other CA": {func(b *bench) {
+		"other CA": {func(b *fakeMachine) {
 			b.up, b.joinErr = false, task.NewProblem(task.ErrNotAllowed, "mini-1 is not the cluster this token was made for (token: CA 3F9A-7C21…, mini-1: CA 81C0-44D2…).", "Nothing was sent. Create a new token on a member: lanjobs token create")
 		}, "join mini-1 --token LJ1-x", 4},
-		"old token": {func(b *bench) {
+		"old token": {func(b *fakeMachine) {
 			b.up, b.joinErr = false, task.NewProblem(task.ErrNotAllowed, "this token ended at 14:02 (tokens last 1h, 1 use). On a member: lanjobs token create", "")
 		}, "join mini-1 --token LJ1-x", 4},
-		"unknown key": {func(b *bench) { b.write("video.yaml", "name: v\nrun: x\nretry:\n  atempts: 3\n") }, "submit video.yaml", 2},
-		"no machine": {func(b *bench) {
+		"unknown key": {func(b *fakeMachine) { b.write("video.yaml", "name: v\nrun: x\nretry:\n  atempts: 3\n") }, "submit video.yaml", 2},
+		"no machine": {func(b *fakeMachine) {
 			b.write("job.yaml", helloFile)
 			b.api.note = "no machine can run it now: gpu=true, 0 of 4 (pc-win has gpu=yes)"
 		}, "submit job.yaml", 0},
-		"same key": {func(b *bench) {
+		"same key": {func(b *fakeMachine) {
 			b.write("job.yaml", helloFile)
 			b.api.refuse = task.NewProblem(task.ErrConflict, `idempotency key "invoices-2026-11" was used 3h ago by j7h2aa with a different file. Other work needs another key.`, "")
 		}, "submit job.yaml", 7},
-		"no such job":  {func(b *bench) { j := b.api.add(task.Spec{Name: "transcode"}); j.view.State = task.JobRunning }, "show transcod", 5},
+		"no such job":  {func(b *fakeMachine) { j := b.api.add(task.Spec{Name: "transcode"}); j.view.State = task.JobRunning }, "show transcod", 5},
 		"no such flag": {nil, "submit --wiat job.yaml", 2},
-		"not yours":    {func(b *bench) { b.denied = true }, "status", 4},
-		"other version": {func(b *bench) {
+		"not yours":    {func(b *fakeMachine) { b.denied = true }, "status", 4},
+		"other version": {func(b *fakeMachine) {
 			b.up, b.joinErr = false, task.NewProblem(task.ErrConflict, `this is lanjobs 1.7, "home" runs 1.4; 1.7 works with 1.6 and 1.7 only. Nothing was changed.`, "Use 1.4 here, or upgrade the cluster one minor version at a time.")
 		}, "join mini-1 --token LJ1-x", 7},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newBench(t)
+			b := newFakeMachine(t)
 			if c.set != nil {
 				c.set(b)
 			}
@@ -63,7 +63,7 @@ func TestLikelyMistakes(t *testing.T) {
 // TestNoQuorum: a write is retried for 30 s with the same request id. Then the error names the voters that are missing.
 func TestNoQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.api.leader = false
 		b.write("job.yaml", helloFile)
 		start := time.Now()
@@ -87,7 +87,7 @@ func TestNoQuorum(t *testing.T) {
 // TestLeaderChange: a write during an election happens exactly once.
 func TestLeaderChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.write("job.yaml", helloFile)
 		b.expect(exit.Done, "status")
 		b.api.outages = 4
@@ -101,7 +101,7 @@ func TestLeaderChange(t *testing.T) {
 // TestTimeoutWithoutLeader: if --timeout passes without any answer, the missing leader is the error.
 func TestTimeoutWithoutLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.api.leader = false
 		b.write("job.yaml", helloFile)
 		b.expect(exit.Unreachable, "submit", "job.yaml", "--timeout", "3s")
@@ -109,7 +109,7 @@ func TestTimeoutWithoutLeader(t *testing.T) {
 }
 
 func TestUsageErrors(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.write("job.yaml", helloFile)
 	b.write("night.yaml", nightFile)
 	for _, line := range []string{

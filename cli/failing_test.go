@@ -27,7 +27,7 @@ func TestAFailingListIsCancelledOnlyAfterAYes(t *testing.T) {
 		for _, line := range []string{"run job.yaml", "submit job.yaml --wait"} {
 			t.Run(name+"/"+line, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					b := newBench(t)
+					b := newFakeMachine(t)
 					silence, keyboard := io.Pipe()
 					defer keyboard.Close()
 					b.w.Input.Stdin, b.w.Input.TTY = io.MultiReader(strings.NewReader(c.typed), silence), c.terminal

@@ -135,7 +135,7 @@ func (f *fakeAPI) submitted(spec task.Spec) *apitype.SubmitReply {
 }
 
 // calendar adds schedules, queues and failed shards to the fake cluster that the function home sets up.
-func calendar(b *bench) {
+func calendar(b *fakeMachine) {
 	at := func(ago time.Duration) time.Time { return b.w.Clock.Wall().Add(-ago).UTC() }
 	night := time.Date(2026, 11, 30, 2, 0, 0, 0, time.UTC)
 	next := func(days int) apitype.OccurrenceView {

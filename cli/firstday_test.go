@@ -17,7 +17,7 @@ import (
 // TestInitWaitsForTheCluster: the node restarts during an init. The next command must see the new cluster.
 func TestInitWaitsForTheCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.api.afterInit = func() {
 			time.Sleep(time.Second)
 			b.api.change(func() { b.api.view.Name = "garage" })
@@ -32,7 +32,7 @@ func TestInitWaitsForTheCluster(t *testing.T) {
 // TestInitSaysThatTheNodeIsNotBack: the cluster exists, so init succeeds, but it does not call the cluster ready.
 func TestInitSaysThatTheNodeIsNotBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.api.afterInit = func() {}
 		b.expect(exit.Done, "init", "--name", "garage")
 		b.wants("stdout", b.out.String(), `Cluster "garage" was created on`)
@@ -44,7 +44,7 @@ func TestInitWaitsForANodeThatIsStillStarting(t *testing.T) {
 	tier.Medium(t)
 	for takes, state := range map[time.Duration]string{20 * time.Second: "is ready", time.Hour: "was created"} {
 		synctest.Test(t, func(t *testing.T) {
-			b := newBench(t)
+			b := newFakeMachine(t)
 			b.up = false
 			b.api.view.Starting = true
 			b.w.Host.Launch = func(string, []string, string) (<-chan error, error) {
@@ -64,7 +64,7 @@ func TestInitWaitsForANodeThatIsStillStarting(t *testing.T) {
 
 // TestLeaveWithoutACluster: a node without a cluster can leave, too. The question says what happens to its data.
 func TestLeaveWithoutACluster(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.expect(exit.BadUsage, "leave")
 	b.says()
 }
@@ -77,7 +77,7 @@ func TestDrainExplainsWhatHappensToTasks(t *testing.T) {
 	}{
 		{0, nil}, {1, nil}, {2, []string{"--deadline", "1h"}},
 	} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.api.view.Nodes[0].Running = c.running
 		b.expect(exit.Done, append([]string{"node", "drain", "mini-1"}, c.args...)...)
 		b.says(fmt.Sprintf("with %d running", c.running))

@@ -13,7 +13,7 @@ import (
 
 func TestSubmitWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.write("score.yaml", scoreFile)
 		b.api.onSubmit = b.api.play(-1)
 		b.expect(exit.Done, "submit", "--wait", "score.yaml")
@@ -28,7 +28,7 @@ func TestSubmitWait(t *testing.T) {
 // A command that waits for a job returns as soon as it ends, not at the next poll.
 func TestSubmitWaitEndsWithTheJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.write("score.yaml", scoreFile)
 		b.api.live = true
 		var end time.Time
@@ -46,7 +46,7 @@ func TestSubmitWaitEndsWithTheJob(t *testing.T) {
 
 func TestSubmitWaitFailed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.write("score.yaml", scoreFile)
 		b.api.onSubmit = b.api.play(2)
 		b.expect(exit.Bad, "submit", "score.yaml", "--wait")
@@ -58,7 +58,7 @@ func TestSubmitWaitFailed(t *testing.T) {
 
 func TestSubmitWaitSeveral(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.write("a.yaml", helloFile)
 		b.write("b.yaml", scoreFile)
 		b.api.onSubmit = b.api.play(-1)
@@ -73,7 +73,7 @@ func TestSubmitWaitSeveral(t *testing.T) {
 // TestSubmitWaitWithoutProgress: a job without progress prints a line every 30 s and no more.
 func TestSubmitWaitWithoutProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.write("score.yaml", scoreFile)
 		b.expect(exit.TimedOut, "submit", "score.yaml", "--wait", "--timeout", "95s")
 		if n := strings.Count(b.err.String(), "main 0/4 done"); n != 4 {
@@ -85,7 +85,7 @@ func TestSubmitWaitWithoutProgress(t *testing.T) {
 
 func TestWaitInterrupted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.write("score.yaml", scoreFile)
 		ctx, cancel := context.WithCancelCause(t.Context())
 		time.AfterFunc(3*time.Second, func() { cancel(exit.ErrInterrupted) })
@@ -99,7 +99,7 @@ func TestWaitInterrupted(t *testing.T) {
 // TestWaitThroughElection: waiting for a job continues while there is no leader, and says so once.
 func TestWaitThroughElection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.write("score.yaml", scoreFile)
 		b.api.onSubmit = func(j *fakeJob) {
 			b.api.change(func() { b.api.leader = false })
@@ -116,7 +116,7 @@ func TestWaitThroughElection(t *testing.T) {
 
 func TestWaitAtATerminal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		home(b)
 		b.w.Screen.ErrTTY, b.w.Screen.Size = true, func() (int, int) { return 79, 24 }
 		b.env["NO_COLOR"] = "1"

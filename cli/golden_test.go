@@ -91,8 +91,8 @@ func said(t *testing.T, key, have string) {
 
 func ptr[T any](v T) *T { return &v }
 
-// home gives a bench a cluster with four machines and three jobs.
-func home(b *bench) {
+// home gives a fake machine a cluster with four machines and three jobs.
+func home(b *fakeMachine) {
 	at := func(ago time.Duration) time.Time { return b.w.Clock.Wall().Add(-ago).UTC() }
 	b.api.view.Name, b.api.view.Sentence = "home", "3 voters: survives 1 failure"
 	b.api.view.Health, b.api.view.Term, b.api.view.Voters, b.api.view.Survives = "healthy", 7, 3, 1
@@ -177,7 +177,7 @@ func TestGolden(t *testing.T) {
 		"events.txt":   {"events", "events --audit", "events --kind lease.renew", "events -o json", "events -o yaml --kind leader.elected"},
 		"json.txt":     {"status -o json", "ls -o json -l team=a", "show transcode/segments/9 -o json", "node show nas -o yaml", "ls -o yaml -l team=a", "token ls -o json", "version -o json"},
 	} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		home(b)
 		if withCalendar[file] {
 			calendar(b)
@@ -197,7 +197,7 @@ func TestGolden(t *testing.T) {
 
 // TestGoldenHelp compares the help of every command.
 func TestGoldenHelp(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	var all strings.Builder
 	b.expect(exit.Done)
 	all.WriteString("$ lanjobs\n" + b.out.String() + "\n")

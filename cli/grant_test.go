@@ -93,6 +93,6 @@ func TestNoLoginWithoutAHomeFolder(t *testing.T) {
 	if _, err := os.Stat(nobody.HomeDir); err == nil {
 		t.Skip("nobody has a home folder here")
 	}
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.expect(exit.Conflict, "login", "localhost", "--grant", "nobody")
 }

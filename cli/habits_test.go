@@ -13,7 +13,7 @@ import (
 )
 
 // atTerminal lets a person type an answer.
-func (b *bench) atTerminal(answer string) {
+func (b *fakeMachine) atTerminal(answer string) {
 	b.w.Input.TTY = true
 	b.w.Screen.ErrTTY = true
 	b.w.Input.Stdin = strings.NewReader(answer + "\n")
@@ -33,7 +33,7 @@ func TestAListAfterColonsRunsOnlyIfThePersonAgrees(t *testing.T) {
 		"--schedule,1h,--,ping,:::,nas,pc":       "--schedule 1h --lines FILE -- ping",
 		"--schedule,1h,--,gzip,:::,a.tif,b.tif":  "--schedule 1h --each '*.tif' -- gzip",
 	} {
-		b := newScheduleBench(t)
+		b := newScheduleMachine(t)
 		for _, name := range []string{"a.tif", "b.tif", "list"} {
 			b.write(name, "x")
 		}
@@ -51,7 +51,7 @@ func TestColonsAreArgumentsInScriptsAndIfThePersonAgrees(t *testing.T) {
 		program, answer string
 		terminal        bool
 	}{{"echo", "y", true}, {"echo", "", false}, {"parallel", "n", true}} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		if c.terminal {
 			b.atTerminal(c.answer)
 		}
@@ -76,7 +76,7 @@ func TestRedirectedOutputWithPrefixesNamesKeepOrder(t *testing.T) {
 		{line: "run --shards 3 -- x", log: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			b := newBench(t)
+			b := newFakeMachine(t)
 			b.write("score.yaml", scoreFile)
 			b.w.Screen.OutTTY, b.w.Screen.OutLog = c.terminal, c.log
 			b.api.onSubmit = b.api.play(-1)
@@ -89,7 +89,7 @@ func TestRedirectedOutputWithPrefixesNamesKeepOrder(t *testing.T) {
 }
 
 func TestAFlagOfAnotherToolNamesWhatDoesTheSame(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	for flag, want := range map[string]string{
 		"--tag": "-o json", "--bar": "progress", "--joblog=log": "-o json", "--resume": "--sync", "-a": "--lines FILE",
 		"-N": "--size", "-N2": "--size", "-I{}": "--lines -", "-P4": "-j 4", "--watch": "--sync --schedule",
@@ -100,7 +100,7 @@ func TestAFlagOfAnotherToolNamesWhatDoesTheSame(t *testing.T) {
 }
 
 func TestOperandsFromHabitGetTheLineThatWorks(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.write("a.mov", "a")
 	b.write("b's.mov", "b")
 	for line, want := range map[string]string{
@@ -119,7 +119,7 @@ func TestOperandsFromHabitGetTheLineThatWorks(t *testing.T) {
 
 func TestTheNameOfTheCurrentFolderStaysText(t *testing.T) {
 	for _, name := range []string{"${HOME}", "${LANJOBS_ITEM}", "a$${b}", "${"} {
-		b := newScheduleBench(t)
+		b := newScheduleMachine(t)
 		b.w.Input.Dir = filepath.Join(b.w.Input.Dir, name)
 		if err := os.MkdirAll(filepath.Join(b.w.Input.Dir, "sub"), 0o700); err != nil {
 			t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 
 func TestTableInAnotherScriptRunsBelowTheLevelOfHeadings(t *testing.T) {
 	for level, want := range map[int][]string{task.KeptHeadings.Level: {"样本", "grosse"}, task.KeptHeadings.Level - 1: nil} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.api.view.Level = level
 		b.write("t.csv", "样本,Größe\na,b\n")
 		if got := quick(t, b, "--csv", "t.csv", "--", "echo", "{样本}").Stages[0].Headings; !slices.Equal(got, want) {
@@ -22,7 +22,7 @@ func TestTableInAnotherScriptRunsBelowTheLevelOfHeadings(t *testing.T) {
 }
 
 func TestUpdateOfAJobWithoutHeadingsSendsTheFilesOfTheNamedColumn(t *testing.T) {
-	b := newUpdateBench(t, "version", "t.csv", "样本,文件1\na.txt,b.txt\n", "a.txt", "other", "b.txt", "wrong")
+	b := newUpdateMachine(t, "version", "t.csv", "样本,文件1\na.txt,b.txt\n", "a.txt", "other", "b.txt", "wrong")
 	b.api.view.Level = task.KeptHeadings.Level - 1
 	b.api.Reply(apitype.OfferFiles, func(*http.Request) task.Home { return task.Home{} })
 	b.api.Reply(apitype.FindMissingFiles, func(*http.Request) apitype.MissingView { return apitype.MissingView{} })

@@ -55,7 +55,7 @@ func TestHelpNamesExistingMetrics(t *testing.T) {
 
 // cli/tests/rules runs the examples in PowerShell. This shows that each way to the help rewrites them.
 func TestHelpOnWindowsIsWrittenForPowerShell(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.w.Machine.GOOS = "windows"
 	for line, example := range map[string]string{
 		"run --help":     `-- ffmpeg -i "{}" "{/.}.mp4"`,
@@ -78,7 +78,7 @@ func TestHelpOnWindowsIsWrittenForPowerShell(t *testing.T) {
 
 // The manual page has every command that is not hidden.
 func TestManPageHasEveryCommand(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.expect(exit.Done, "man")
 	page := b.out.String()
 	if !strings.HasPrefix(page, ".TH lanjobs 1\n") {

@@ -11,7 +11,7 @@ import (
 
 func TestHelpFindsWhatUsersSearchFor(t *testing.T) {
 	tier.Slow(t)
-	b := newBench(t)
+	b := newFakeMachine(t)
 	for query, want := range map[string]string{
 		"cron":            "lanjobs help schedules",
 		"daylight saving": "lanjobs help schedules",
@@ -39,7 +39,7 @@ func TestHelpFindsWhatUsersSearchFor(t *testing.T) {
 }
 
 func TestHelpLeadsToTheLineToType(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	for query, line := range map[string]string{
 		"crontab":   "crontab -l | lanjobs schedule import -",
 		"watch":     "lanjobs run --schedule 5m --sync",

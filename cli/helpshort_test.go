@@ -11,7 +11,7 @@ import (
 )
 
 // helpShown returns what a line prints at a terminal, or into a pipe.
-func (b *bench) helpShown(atTerminal bool, line string) string {
+func (b *fakeMachine) helpShown(atTerminal bool, line string) string {
 	b.t.Helper()
 	b.w.Screen.OutTTY = atTerminal
 	b.expect(exit.Done, strings.Fields(line)...)
@@ -32,7 +32,7 @@ func mustFitLines(t *testing.T, line, shown string, most int) {
 }
 
 func TestMainHelpFitsOneScreen(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	whole := b.helpShown(false, "help")
 	for _, line := range []string{"", "help", "--help"} {
 		shown := b.helpShown(true, line)
@@ -47,7 +47,7 @@ func TestMainHelpFitsOneScreen(t *testing.T) {
 }
 
 func TestShortHelpOfACommandLeadsToAllOfIt(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	for path := range leaves(tree(), "") {
 		whole := b.helpShown(false, path+" --help")
 		shown := b.helpShown(true, path+" --help")
@@ -66,7 +66,7 @@ func TestShortHelpOfACommandLeadsToAllOfIt(t *testing.T) {
 }
 
 func TestGoldenShortHelp(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	var all strings.Builder
 	for _, line := range []string{"help", "run --help", "join --help", "help slurm"} {
 		all.WriteString("$ lanjobs " + line + "\n" + b.helpShown(true, line) + "\n")
@@ -80,7 +80,7 @@ func TestHelpOnJobFilesBeginsWithTheJobOfTheReadme(t *testing.T) {
 		t.Fatal(err)
 	}
 	job := regexp.MustCompile("```yaml file job.yaml\r?\n([^`]*)").FindStringSubmatch(string(readme))[1]
-	paragraphs := strings.Split(newBench(t).helpShown(true, "help job.yaml"), "\n\n")
+	paragraphs := strings.Split(newFakeMachine(t).helpShown(true, "help job.yaml"), "\n\n")
 	if strings.Join(strings.Fields(paragraphs[1]), " ") != strings.Join(strings.Fields(job), " ") {
 		t.Errorf("the help has:\n%s\nThe README has:\n%s", paragraphs[1], job)
 	}

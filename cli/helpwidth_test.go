@@ -29,7 +29,7 @@ func TestAllHelpFits80Columns(t *testing.T) {
 		}
 	}
 	for _, lang := range []string{"C.UTF-8", "C"} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.env["LANG"] = lang
 		for _, args := range pages {
 			b.expect(exit.Done, args...)

@@ -15,7 +15,7 @@ import (
 // A person reads the item wherever a shard is named. A script finds the numbers where they have always been.
 func TestShardsAreNamedByTheirItems(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.env["NO_COLOR"] = "1"
 		b.write("film.yaml", "{name: film, shards: {items: [a.mov, broken.mov]}, run: encode}")
 		b.api.onSubmit = func(j *fakeJob) {
@@ -61,7 +61,7 @@ func TestEqualOutputOfFailedAttemptsIsShownOnce(t *testing.T) {
 		times    int
 	}{{"failed", true, 1}, {"succeeded", true, 5}, {"failed", false, 5}} {
 		synctest.Test(t, func(t *testing.T) {
-			b := newBench(t)
+			b := newFakeMachine(t)
 			b.w.Screen.OutTTY, b.w.Screen.ErrTTY = c.terminal, c.terminal
 			b.api.onSubmit = func(j *fakeJob) {
 				b.api.change(func() {

@@ -9,7 +9,7 @@ import (
 
 // TestShowFile: the printed file can be submitted again.
 func TestShowFile(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.write("job.yaml", "# a remark\n"+helloFile)
 	b.write("night.yaml", nightFile)
 	b.expect(exit.Done, "submit", "job.yaml", "night.yaml")
@@ -28,7 +28,7 @@ func TestShowFile(t *testing.T) {
 
 // TestShowFileSaysWhatElseWasSubmitted: hints name the files beside the job file and the variables of --set.
 func TestShowFileSaysWhatElseWasSubmitted(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.write("score.py", "print()")
 	b.write("job.yaml", "name: a\nfiles: [score.py]\nrun: python3 score.py\n")
 	b.write("set.yaml", "name: b\nrun: echo $X\n")

@@ -11,7 +11,7 @@ import (
 
 func TestRunOnANodeThatHasJustStartedBuildsTheSameJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.api.view.Level = task.Typed.Level
 		b.api.view.Nodes = append(b.api.view.Nodes, apitype.NodeView{Name: "nas", Slots: 1})
 		for _, b.api.justStarted = range []bool{false, true} {

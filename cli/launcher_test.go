@@ -34,7 +34,7 @@ func taskServer(t *testing.T, writeStatus int) (url string) {
 
 // The alert about failed files reads the counts of the latest successful run. A success without counts would end that alert.
 func TestScheduledSyncFailsIfItCannotStoreItsCounts(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.env["LANJOBS_NODE_DIR"] = b.w.Machine.DataDir()
 	b.env[origin.ArgumentsVar] = origin.EncodeArguments([]string{"--sync", "--each", "*.mov", "--results", "{.}.out", "--", "head"})
 	b.env["LANJOBS_URL"] = taskServer(t, http.StatusOK)

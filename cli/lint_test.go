@@ -8,8 +8,8 @@ import (
 	"lanjobs/cli/terminal/report"
 )
 
-func newLintBench(t *testing.T) *bench {
-	b := newAdviceBench(t)
+func newLintMachine(t *testing.T) *fakeMachine {
+	b := newAdviceMachine(t)
 	for _, name := range []string{"work.py", "a.srt", "b.srt", "c.srt", "in/b.mov"} {
 		b.write(name, name)
 	}
@@ -31,7 +31,7 @@ func TestEveryWayToSubmitChecksTheJob(t *testing.T) {
 		`lanjobs run --schedule 1h -- tar czf /tmp/in.tgz in/a.mov in/b.mov`: "filled in in/*",
 		`lanjobs submit nightly.yaml`:                                        "each run gets work.py as of now",
 	} {
-		b := newLintBench(t)
+		b := newLintMachine(t)
 		if b.types(line) != exit.Done || strings.Count(b.err.String(), want) != 1 {
 			t.Errorf("%s must say %s once: %s", line, want, b.transcript())
 		}
@@ -40,7 +40,7 @@ func TestEveryWayToSubmitChecksTheJob(t *testing.T) {
 
 func TestTheFlagForACompanionEndsItsNote(t *testing.T) {
 	const line = `lanjobs run --dry-run --each '*.mov' --results '{.}.mkv' -- mux {} -i {.}.srt`
-	b := newLintBench(t)
+	b := newLintMachine(t)
 	b.types(line)
 	if b.types(b.stepOf(report.SendItems, line)) != exit.Done || strings.Contains(b.err.String(), "do not get") {
 		t.Error(b.transcript())
@@ -48,7 +48,7 @@ func TestTheFlagForACompanionEndsItsNote(t *testing.T) {
 }
 
 func TestAScheduleSaysThatItsFilesAreFixedOnlyWhenTheyChange(t *testing.T) {
-	b := newLintBench(t)
+	b := newLintMachine(t)
 	for i, step := range []struct {
 		script, flags string
 		says          bool

@@ -18,13 +18,13 @@ import (
 )
 
 // piped submits a command with a text on standard input, and returns the job's stage.
-func piped(t *testing.T, b *bench, stdin string, line ...string) task.StageSpec {
+func piped(t *testing.T, b *fakeMachine, stdin string, line ...string) task.StageSpec {
 	t.Helper()
 	b.w.Input.Stdin = strings.NewReader(stdin)
 	return quick(t, b, line...).Stages[0]
 }
 
-func (b *bench) mkdir(name string) string {
+func (b *fakeMachine) mkdir(name string) string {
 	b.t.Helper()
 	if err := os.Mkdir(filepath.Join(b.w.Input.Dir, name), 0o700); err != nil {
 		b.t.Fatal(err)
@@ -33,7 +33,7 @@ func (b *bench) mkdir(name string) string {
 }
 
 func TestRunReadsAList(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	st := piped(t, b, "a b\r\nc", "--lines", "-", "-j9", "--", "echo")
 	if !slices.Equal(st.Items, []string{"a b", "c"}) || st.Parallelism != 2 || !slices.Equal(st.Command, []string{"echo", "${LANJOBS_ITEM}"}) {
 		t.Errorf("%+v", st)
@@ -48,7 +48,7 @@ func TestRunReadsAList(t *testing.T) {
 }
 
 func TestRunTakesTheNamesThatAShellMakesOfAPattern(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	for _, name := range []string{"a.png", "b [1].png", "b 1.png", "c.jpg"} {
 		b.write(name, "")
 	}
@@ -71,7 +71,7 @@ func TestRunTakesTheNamesThatAShellMakesOfAPattern(t *testing.T) {
 
 func TestRunTakesMoreNamesThanAJobFileHolds(t *testing.T) {
 	tier.Slow(t)
-	b := newBench(t)
+	b := newFakeMachine(t)
 	line := []string{"--each"}
 	for i := range 2000 {
 		line = append(line, b.write(fmt.Sprintf("%0200d", i), ""))
@@ -82,7 +82,7 @@ func TestRunTakesMoreNamesThanAJobFileHolds(t *testing.T) {
 }
 
 func TestRunRefusesWhatIsUnclear(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.write("a.txt", "1\n")
 	b.write(b.mkdir("x")+"/clip.mov", "x")
 	b.write(b.mkdir("y")+"/clip.mov", "y")
@@ -114,7 +114,7 @@ func TestRunRefusesWhatIsUnclear(t *testing.T) {
 }
 
 func TestRunSetsAnyKey(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.api.view.Level = task.Typed.Level
 	st := piped(t, b, "a\nb\nc\n", strings.Fields("--lines - --set retry.attempts=3 --set timeout=1h --set resources.cpu=4 --set shards.size=2 --set env.KEY=secret -- echo")...)
 	if st.Retry.Attempts != 3 || st.Timeout != task.Hour || st.Resources.MilliCPU != 4000 || st.Shards != 2 || !st.TakesAllItems() {
@@ -126,7 +126,7 @@ func TestRunSetsAnyKey(t *testing.T) {
 }
 
 func TestDryRunPrintsTheCommandsAndSubmitsNothing(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.write("w.sh", "echo")
 	b.mkdir("in")
 	b.write("in/b c.mov", "film")
@@ -143,7 +143,7 @@ func TestDryRunPrintsTheCommandsAndSubmitsNothing(t *testing.T) {
 }
 
 func TestSkipExistingNamesInputsThatAreNewerThanTheirResults(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	for name, date := range map[string]int64{"old.in": 1, "old.out": 2, "edited.in": 3, "edited.out": 2, "new.in": 1} {
 		b.write(name, "")
 		if err := os.Chtimes(filepath.Join(b.w.Input.Dir, name), time.Time{}, time.Unix(1e9+date, 0)); err != nil {
@@ -157,7 +157,7 @@ func TestSkipExistingNamesInputsThatAreNewerThanTheirResults(t *testing.T) {
 }
 
 func TestSkipExistingRunsAnItemWhosePatternMatchesOnlyResultsOfAnother(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	for _, name := range []string{"scan.txt", "scan-2.txt", "scan-2-1.png"} {
 		b.write(name, "")
 	}
@@ -169,7 +169,7 @@ func TestSkipExistingRunsAnItemWhosePatternMatchesOnlyResultsOfAnother(t *testin
 }
 
 func TestHelpOfRunFitsATerminal(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.expect(exit.Done, "run", "--help")
 	for line := range strings.Lines(b.out.String()) {
 		if utf8.RuneCountInString(line) > 81 {
@@ -180,7 +180,7 @@ func TestHelpOfRunFitsATerminal(t *testing.T) {
 
 func TestRunNamesAnEqualJobThatHasNotEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		quick(t, b, "--", "sleep", "1")
 		first := string(b.api.jobs[0].view.ID)
 		b.api.onSubmit = b.api.play(-1)

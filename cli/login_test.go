@@ -87,8 +87,8 @@ func (a *remoteCluster) admit(t *testing.T, name string) *identity.Access {
 }
 
 // away returns a simulated machine that has no node and can log in to clusters.
-func away(t *testing.T, clusters ...*remoteCluster) *bench {
-	b := newBench(t)
+func away(t *testing.T, clusters ...*remoteCluster) *fakeMachine {
+	b := newFakeMachine(t)
 	b.up = false
 	config := t.TempDir()
 	b.w.Machine.ConfigDir = func() (string, error) { return config, nil }
@@ -119,7 +119,7 @@ type doorFunc func(*http.Request) (*http.Response, error)
 
 func (f doorFunc) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-func (b *bench) logins() string {
+func (b *fakeMachine) logins() string {
 	dir, _ := b.w.Machine.ConfigDir()
 	return filepath.Join(dir, "lanjobs", "logins")
 }
@@ -385,7 +385,7 @@ func TestClientCommands(t *testing.T) {
 // TestRulesReachTheBackgroundNode: the flags with the owner's rules are passed on. An empty value is passed on, too: it removes a saved
 // rule.
 func TestRulesReachTheBackgroundNode(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.up = false
 	b.expect(exit.Done, "join", "mini-1", "--token", loginToken, "--refuse-queue", "heavy", "--refuse-queue", "night", "--run-as", "nobody", "--allow-user", "")
 	b.wants("started", strings.Join(b.launched[0], "|"), "|--refuse-queue|heavy|--refuse-queue|night|--run-as|nobody|--allow-user|")
@@ -405,7 +405,7 @@ func TestLoginRejectsPathsAsClusterNames(t *testing.T) {
 
 // TestLoginFindsAMachineByName: login finds a node by its name even if DNS does not know it, as join does.
 func TestLoginFindsAMachineByName(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.located = map[string]string{"mac:7420": "192.168.1.9:7420"}
 	asked := ""
 	b.w.Machine.LogIn = func(_ context.Context, cfg join.LoginConfig) (*identity.Access, error) {

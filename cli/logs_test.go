@@ -16,7 +16,7 @@ import (
 )
 
 // video adds a finished job with two stages. Shard b/1 ran twice.
-func video(b *bench) *fakeJob {
+func video(b *fakeMachine) *fakeJob {
 	j := b.api.add(task.Spec{Name: "video", Stages: []task.StageSpec{{Name: "a", Shards: 1}, {Name: "b", Shards: 3}}})
 	j.view.State = task.JobSucceeded
 	j.logs = map[string]string{"a/0/1": "a0\n", "b/0/1": "b0 one\nb0 two\nb0 three\n", "b/1/1": "b1 first try\n", "b/1/2": "b1 second try\n", "b/2/1": "b2 without end"}
@@ -30,7 +30,7 @@ func video(b *bench) *fakeJob {
 }
 
 func TestLogs(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	video(b)
 	one := b.api.add(task.Spec{Name: "one", Stages: []task.StageSpec{{Name: "main", Shards: 1}}})
 	one.logs, one.shards = map[string]string{"main/0/1": "just this\nand that"}, []apitype.ShardView{{Stage: "main", Attempt: 1}}
@@ -66,7 +66,7 @@ func TestLogs(t *testing.T) {
 // TestLogsFollow: -f shows the output of each attempt once, until the job has ended.
 func TestLogsFollow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		j := b.api.add(task.Spec{Name: "score", Stages: []task.StageSpec{{Name: "main", Shards: 3}}})
 		go b.api.play(-1)(j)
 		b.expect(exit.Done, "logs", "score", "-f")
@@ -82,7 +82,7 @@ func TestLogsFollow(t *testing.T) {
 // TestLogsFollowRetry: the output of a second attempt follows that of the first, even if its event has no attempt number.
 func TestLogsFollowRetry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		j := b.api.add(task.Spec{Name: "hello", Stages: []task.StageSpec{{Name: "main", Shards: 1}}})
 		go func() {
 			time.Sleep(time.Second)
@@ -108,7 +108,7 @@ func TestLogsFollowRetry(t *testing.T) {
 // TestLogsSwitchToANewerAttempt: a new attempt is shown from its beginning.
 func TestLogsSwitchToANewerAttempt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		j := b.api.add(task.Spec{Name: "hello", Stages: []task.StageSpec{{Name: "main", Shards: 1}}})
 		j.logs["main/0/1"], j.running["main/0/1"] = "one one one\n", true
 		b.api.emit(j, task.Event{Kind: task.EventLeaseGrant, Stage: "main", Shards: "0"})
@@ -124,7 +124,7 @@ func TestLogsSwitchToANewerAttempt(t *testing.T) {
 // TestLogsOfRunning: without -f the command ends after the output so far.
 func TestLogsOfRunning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		j := b.api.add(task.Spec{Name: "hello", Stages: []task.StageSpec{{Name: "main", Shards: 1}}})
 		j.logs["main/0/1"], j.running["main/0/1"] = "one\n", true
 		b.expect(exit.Done, "logs", "hello", "--timeout", "1m")
@@ -139,7 +139,7 @@ func (brokenPipe) Write([]byte) (int, error) { return 0, errors.New("broken pipe
 // TestLogsStopOnABrokenPipe: the command ends if its output cannot be written, even if the job continues.
 func TestLogsStopOnABrokenPipe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		j := b.api.add(task.Spec{Name: "hello", Stages: []task.StageSpec{{Name: "main", Shards: 1}}})
 		j.logs["main/0/1"], j.running["main/0/1"] = "one\n", true
 		b.api.emit(j, task.Event{Kind: task.EventLeaseGrant, Stage: "main", Shards: "0", Attempt: 1})
@@ -160,7 +160,7 @@ func (slowFullDisk) Write([]byte) (int, error) {
 
 func TestLogsFollowFailsIfAWriteFailsAfterTheJobHasEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		video(b)
 		b.w.Screen.Stdout = slowFullDisk{}
 		b.expect(exit.Bad, "logs", "video/a", "-f")
@@ -171,7 +171,7 @@ func TestLogsFollowFailsIfAWriteFailsAfterTheJobHasEnded(t *testing.T) {
 // TestLogsNoMachine: if the machine with the output does not answer, the command says so once and waits.
 func TestLogsNoMachine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		j := b.api.add(task.Spec{Name: "hello", Stages: []task.StageSpec{{Name: "main", Shards: 1}}})
 		b.api.emit(j, task.Event{Kind: task.EventLeaseGrant, Stage: "main", Shards: "0", Attempt: 1})
 		j.logs["main/0/1"] = "one\n"
@@ -192,7 +192,7 @@ func TestLogsNoMachine(t *testing.T) {
 // TestLogsFollowSaysHowTheJobEnded: the result goes to standard error, so that standard output has only the output of the job.
 func TestLogsFollowSaysHowTheJobEnded(t *testing.T) {
 	for state, want := range map[task.JobState]string{task.JobSucceeded: "exit 0 on nas", task.JobFailed: "exit 3 on nas"} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		j := b.api.add(task.Spec{Name: "hello", Stages: []task.StageSpec{{Name: "main", Shards: 1}}})
 		j.view.State, j.shards = state, []apitype.ShardView{{Stage: "main", Last: want}}
 		b.expect(exit.Done, "logs", "-f", "hello")
@@ -211,7 +211,7 @@ func TestLogsFilterControlSequences(t *testing.T) {
 	for _, line := range []string{"logs one", "logs one -f", "run hello.yaml"} {
 		for _, tty := range []bool{false, true} {
 			synctest.Test(t, func(t *testing.T) {
-				b := newBench(t)
+				b := newFakeMachine(t)
 				b.write("hello.yaml", helloFile)
 				b.w.Screen.OutTTY = tty
 				b.api.onSubmit = func(j *fakeJob) {
@@ -235,7 +235,7 @@ func TestLogsFilterControlSequences(t *testing.T) {
 }
 
 func TestLogsOfACopySayWhatMayBeMissing(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	j := video(b)
 	j.copied = "nas is silent. This is the copy on mini-1."
 	b.expect(exit.Done, "logs", "video/a")
@@ -245,7 +245,7 @@ func TestLogsOfACopySayWhatMayBeMissing(t *testing.T) {
 }
 
 func TestLogsGrep(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	video(b)
 	for line, want := range map[string]string{
 		"logs video --grep try":     "b/1#1 | b1 first try\nb/1#2 | b1 second try\n",
@@ -260,7 +260,7 @@ func TestLogsGrep(t *testing.T) {
 }
 
 func TestWhoHadAShard(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.api.Reply(apitype.GetJob.At("film"), func(*http.Request) apitype.JobView {
 		return apitype.JobView{ID: "j1", Stages: []apitype.StageView{{Name: "segments"}}}
 	})

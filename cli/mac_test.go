@@ -21,7 +21,7 @@ func TestAMacIsToldThatAMemberNeedsTheService(t *testing.T) {
 		{"join", "darwin", false, false, []string{"join", "mini", "--token-file", "-", "--worker"}, true},
 		{"init on Linux", "linux", false, false, []string{"init"}, false},
 	} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.w.Machine.GOOS, b.up, b.api.process.Service = c.goos, c.up, c.service
 		b.api.view.Nodes = []apitype.NodeView{{ID: "n1", Name: "mini-1", Role: "worker", State: "ready"}}
 		b.w.Input.Stdin = strings.NewReader("LJ1-abc\n")

@@ -72,7 +72,7 @@ func callsOfLanjobs(script string) (calls [][]string, err error) {
 }
 
 // parseScript gives each call of lanjobs in a script to the program's parser. It carries out no command.
-func (b *bench) parseScript(place, script string) (parsed int) {
+func (b *fakeMachine) parseScript(place, script string) (parsed int) {
 	calls, err := callsOfLanjobs(script)
 	if err != nil {
 		b.t.Errorf("%s: %v", place, err)
@@ -93,7 +93,7 @@ func (b *bench) parseScript(place, script string) (parsed int) {
 }
 
 func TestCommandsOfTheManualParse(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	parsed := 0
 	for _, page := range pagesOfTheManual(t) {
 		for _, e := range page.Examples() {
@@ -135,7 +135,7 @@ func TestCommandsInTheManualsSentencesExist(t *testing.T) {
 }
 
 func TestJobFilesOfTheManualAreValid(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	files := manual.ReaderFiles()
 	options := jobfile.Options{
 		Dir:        b.w.Input.Dir,

@@ -13,8 +13,8 @@ import (
 )
 
 // hundredMachines returns a cluster in which a row of machines is off, and one is unstable.
-func hundredMachines(t *testing.T) *bench {
-	b := newBench(t)
+func hundredMachines(t *testing.T) *fakeMachine {
+	b := newFakeMachine(t)
 	b.w.Screen.OutTTY, b.w.Screen.Size = true, func() (int, int) { return 100, 40 }
 	b.api.view.Name, b.api.view.LeaderName, b.api.view.Nodes = "room", "pc001", nil
 	for i := 1; i <= 100; i++ {
@@ -31,7 +31,7 @@ func hundredMachines(t *testing.T) *bench {
 }
 
 // wantsShort checks that the output fits on a screen, and has some texts in order.
-func (b *bench) wantsShort(texts ...string) {
+func (b *fakeMachine) wantsShort(texts ...string) {
 	b.t.Helper()
 	rest := b.out.String()
 	for _, text := range texts {

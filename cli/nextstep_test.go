@@ -12,7 +12,7 @@ import (
 
 func TestStatusWithoutJobsShowsTheNextRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		home(b)
 		calendar(b)
 		b.api.jobs = nil
@@ -31,7 +31,7 @@ func TestStatusWithoutJobsShowsTheNextRun(t *testing.T) {
 func TestASlowListIsMentionedOnlyAtATerminal(t *testing.T) {
 	for _, atTerminal := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
-			b := newBench(t)
+			b := newFakeMachine(t)
 			b.w.Clock = testClock{}
 			b.w.Screen.ErrTTY = atTerminal
 			list, pipe := io.Pipe()

@@ -55,9 +55,9 @@ func numbers(from, to int64) (text string) {
 	return text
 }
 
-// printing returns a bench with the job file count.yaml. play runs when the job is submitted.
-func printing(t *testing.T, keys string, play func(*printingJob)) (*bench, *printingJob) {
-	b := newBench(t)
+// printing returns a fake machine with the job file count.yaml. play runs when the job is submitted.
+func printing(t *testing.T, keys string, play func(*printingJob)) (*fakeMachine, *printingJob) {
+	b := newFakeMachine(t)
 	b.write("count.yaml", "{name: count, run: count, shards: {range: 0-39, size: 10}, "+keys+"}")
 	p := &printingJob{api: b.api, logs: map[string]*printedLog{}}
 	b.api.onSubmit = func(j *fakeJob) {

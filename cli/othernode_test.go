@@ -11,9 +11,9 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-// ofRoot returns a bench on which root runs the node.
-func ofRoot(t *testing.T) *bench {
-	b := newBench(t)
+// ofRoot returns a fake machine on which root runs the node.
+func ofRoot(t *testing.T) *fakeMachine {
+	b := newFakeMachine(t)
 	b.up = false
 	b.local = []local.Node{{Name: "mini-1", Cluster: "home", DataDir: "/root/.local/share/lanjobs", Owner: "root"}}
 	b.write("job.yaml", helloFile)
@@ -90,12 +90,12 @@ func TestNoSecondNodeBesideAServiceThatIsDown(t *testing.T) {
 // TestJoinAsRootWarns: a node of root runs the tasks of others as root. join and init warn about that.
 func TestJoinAsRootWarns(t *testing.T) {
 	for _, caller := range []string{"anna", ""} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.up, b.root, b.env["SUDO_USER"] = false, true, caller
 		b.api.view.Nodes = []apitype.NodeView{{ID: "n1", Name: "mini-1", Role: "voter", State: "ready"}}
 		b.expect(exit.Done, "join", "nas", "--token", "LJ1-x")
 		b.says("as root, called by", cmp.Or(caller, "root"))
-		b = newBench(t)
+		b = newFakeMachine(t)
 		b.up, b.root = false, true
 		b.expect(exit.Done, "init", "--run-as", "tasks")
 		if strings.Contains(b.err.String(), "you are root") {

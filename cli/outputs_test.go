@@ -9,7 +9,7 @@ import (
 )
 
 func TestShowOutputs(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.write("job.yaml", helloFile)
 	b.expect(exit.Done, "submit", "job.yaml")
 	b.expect(exit.Done, "show", "hello", "--outputs")

@@ -20,7 +20,7 @@ func waiter() apitype.PairingView {
 func TestJoinByCode(t *testing.T) { synctest.Test(t, testJoinByCode) }
 
 func testJoinByCode(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.up = false
 	b.api.view.Sentence = "1 voter, not yet fault tolerant: a third machine makes it 3"
 	b.api.view.Nodes = []apitype.NodeView{{ID: "n1", Name: "pc-win", Role: "worker", State: "ready"}}
@@ -51,7 +51,7 @@ func testJoinByCode(t *testing.T) {
 
 // TestJoinChangesNothingBeforeApproval: the old node keeps running until this machine is approved.
 func TestJoinChangesNothingBeforeApproval(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.paired = func(joining.Talk) error {
 		for _, r := range b.api.Requests {
 			if r.Path == "/v1/leave" {
@@ -71,7 +71,7 @@ func TestJoinChangesNothingBeforeApproval(t *testing.T) {
 }
 
 func TestJoinDiscoversClusters(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.up = false
 	b.expect(exit.Unreachable, "join")
 	b.says()
@@ -108,7 +108,7 @@ func TestJoinDiscoversClusters(t *testing.T) {
 
 // TestJoinLooksForTheClusterOfItsToken: a token belongs to one cluster, so join does not ask which.
 func TestJoinLooksForTheClusterOfItsToken(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.up = false
 	token := identity.NewJoinToken(identity.Fingerprint{0x3f, 0x9a, 0x7c, 0x21, 1, 2, 3, 4, 5})
 	b.found = []discovery.Found{
@@ -125,7 +125,7 @@ func TestJoinLooksForTheClusterOfItsToken(t *testing.T) {
 }
 
 func TestApprove(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	home(b)
 	b.expect(exit.Done, "approve")
 	b.says()
@@ -158,7 +158,7 @@ func TestApprove(t *testing.T) {
 
 // TestApproveTakesACodeInTwoHalves: people may type a space in the middle of a code.
 func TestApproveTakesACodeInTwoHalves(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.expect(exit.BadUsage, "approve", "yngz", "emha") // the code is valid, but there is no terminal for the confirmation
 	b.wants("stderr", b.err.String(), "--yes")
 }

@@ -17,8 +17,8 @@ import (
 	"lanjobs/transport/join"
 )
 
-// byCode lets a bench log in with a code. answer is the reply of the cluster.
-func (b *bench) byCode(home *remoteCluster, answer func(join.CodeLogin) (*join.PairGrant, error)) {
+// byCode lets a fake machine log in with a code. answer is the reply of the cluster.
+func (b *fakeMachine) byCode(home *remoteCluster, answer func(join.CodeLogin) (*join.PairGrant, error)) {
 	b.w.Machine.LogInByCode = func(_ context.Context, cfg join.CodeLogin) (*identity.Access, error) {
 		cfg.Show("K7QF2M9X", 10*time.Minute)
 		g, err := answer(cfg)
@@ -83,7 +83,7 @@ func TestLoginByCodeRefused(t *testing.T) {
 }
 
 func TestApproveAPerson(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	home(b)
 	anna := apitype.PairingView{Name: "anna@laptop", OS: "darwin", Arch: "arm64", Version: "1.4.0", Address: "192.168.1.30", AskedSeconds: 5, Role: "viewer"}
 	b.api.waiting = []apitype.PairingView{waiter(), anna}
@@ -111,7 +111,7 @@ func TestApproveAPerson(t *testing.T) {
 
 // TestApproveRejectsAMismatchedRole: a role for people does not fit a machine, and the other way round. The code stays valid.
 func TestApproveRejectsAMismatchedRole(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	home(b)
 	anna := apitype.PairingView{Name: "anna@laptop", OS: "darwin", Arch: "arm64", Version: "1.4.0", Role: "viewer"}
 	for _, c := range []struct {

@@ -10,7 +10,7 @@ import (
 )
 
 func TestAQuoteThatPowerShell5HasLostIsExplained(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	if err := os.Mkdir(b.w.Input.Path("My Videos"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func TestAQuoteThatPowerShell5HasLostIsExplained(t *testing.T) {
 }
 
 func TestAFlagThatPowerShellHasSplitIsExplained(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	for line, advice := range map[string]string{
 		"-- ffmpeg -c: v libx264": `"-c:v"`,
 		"-- ffmpeg -c:v libx264":  "",
@@ -59,7 +59,7 @@ func TestAFlagThatPowerShellHasSplitIsExplained(t *testing.T) {
 }
 
 func TestANodeWithoutAServiceEndsAtTheSignOutOfWindows(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.w.Machine.GOOS, b.up = "windows", false
 	b.api.view.Nodes = []apitype.NodeView{{ID: "n1", Name: "mini-1", Role: "worker", State: "ready"}}
 	b.expect(exit.Done, "init")
@@ -77,7 +77,7 @@ func TestLettersThatPowerShell5MayHaveLostGetANote(t *testing.T) {
 		{"windows", "https://nas/?page=1\r\n", false},
 		{"linux", "Gr??e\n", false},
 	} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.w.Machine.GOOS, b.w.Input.Stdin = c.goos, strings.NewReader(c.list)
 		b.expect(exit.Done, "run", "--dry-run", "--lines", "-", "--", "gzip", "{}")
 		if noted := strings.Contains(b.err.String(), "PowerShell 5.1"); noted != c.noted {

@@ -10,9 +10,9 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// troubled returns a bench whose cluster has a notice, a high alert and a low one.
-func troubled(t *testing.T) *bench {
-	b := newBench(t)
+// troubled returns a fake machine whose cluster has a notice, a high alert and a low one.
+func troubled(t *testing.T) *fakeMachine {
+	b := newFakeMachine(t)
 	home(b)
 	b.api.view.Notices = []string{"Runs did not start when they were due."}
 	b.api.view.Alerts = []task.Alert{

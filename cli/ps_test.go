@@ -11,8 +11,8 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-// atWork gives a bench the cluster of home, with tasks of each kind.
-func atWork(b *bench) {
+// atWork gives a fake machine the cluster of home, with tasks of each kind.
+func atWork(b *fakeMachine) {
 	home(b)
 	add := func(node int, job task.JobID, name string, shard apitype.ShardView) *apitype.LeaseView {
 		n := b.api.view.Nodes[node]
@@ -31,7 +31,7 @@ func atWork(b *bench) {
 }
 
 func TestGoldenPs(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	atWork(b)
 	var all strings.Builder
 	for _, line := range []string{"ps", "ps nas -o wide", "ps -o name", "ps pc-win -o json", "ps nas -q", "ps mini-2", "node show nas",
@@ -43,7 +43,7 @@ func TestGoldenPs(t *testing.T) {
 }
 
 func TestPsNeedsOneRequest(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	atWork(b)
 	b.expect(exit.Done, "ps")
 	if len(b.api.Requests) != 1 {
@@ -54,7 +54,7 @@ func TestPsNeedsOneRequest(t *testing.T) {
 func TestWatchDoesNotRepeatATaskAsTimePasses(t *testing.T) {
 	for _, line := range []string{"ps", "ps -o json", "node show nas"} {
 		synctest.Test(t, func(t *testing.T) {
-			b := newBench(t)
+			b := newFakeMachine(t)
 			atWork(b)
 			b.api.Refuse = func(*http.Request) error {
 				*b.api.leases[0].ElapsedSeconds++
@@ -74,7 +74,7 @@ func TestAShellAloneAtATerminalGetsANote(t *testing.T) {
 
 func testAShellAloneAtATerminalGetsANote(t *testing.T) {
 	for line, noted := range map[string]bool{"-- bash": true, "-- python3": true, "-- bash x.sh": false, "-- hostname": false} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.atTerminal("")
 		quick(t, b, strings.Fields(line)...)
 		if strings.Contains(b.err.String(), "ssh") != noted {

@@ -18,7 +18,7 @@ func (s stuck) Read([]byte) (int, error) { s.asked(); select {} }
 func TestCtrlCEndsReading(t *testing.T) {
 	for _, line := range []string{"submit -", "submit job.yaml -", "run -", "simulate -", "join m --token-file -"} {
 		t.Run(line, func(t *testing.T) {
-			b := newBench(t)
+			b := newFakeMachine(t)
 			b.write("job.yaml", helloFile)
 			ctx, cancel := context.WithCancelCause(t.Context())
 			b.w.Input.Stdin = stuck{func() { cancel(exit.ErrInterrupted) }}
@@ -31,7 +31,7 @@ func TestCtrlCEndsReading(t *testing.T) {
 
 // A file with a secret is read only up to a limit, since a device has no end.
 func TestSecretFilesHaveASizeLimit(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.write("large", strings.Repeat("x", command.MaxSecret+1))
 	b.expect(exit.BadUsage, "join", "m", "--token-file", "large")
 	b.says()

@@ -28,9 +28,9 @@ type logAnswer struct {
 	err     *task.Problem
 }
 
-// redirected returns a bench whose jobs succeed after a second, in the given number of attempts.
-func redirected(t *testing.T, attempts int, answer func(attempt int, r *http.Request) logAnswer) *bench {
-	b := newBench(t)
+// redirected returns a fake machine whose jobs succeed after a second, in the given number of attempts.
+func redirected(t *testing.T, attempts int, answer func(attempt int, r *http.Request) logAnswer) *fakeMachine {
+	b := newFakeMachine(t)
 	b.api.onSubmit = func(j *fakeJob) {
 		b.api.change(func() {
 			for k := range attempts {

@@ -31,7 +31,7 @@ func TestRunSaysOnceWhatAMachineLacks(t *testing.T) {
 		"only exit codes":     {[]task.Event{ended("nas", task.EndStartFailed, program), ended("pc", task.EndStartFailed, program)}, exit.Done, "nas does not have the program enc"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			b := newBench(t)
+			b := newFakeMachine(t)
 			b.api.view.Nodes[0].Slots = 0
 			b.api.view.Nodes = append(b.api.view.Nodes, apitype.NodeView{Name: "nas", Slots: 1}, apitype.NodeView{Name: "pc", Slots: 1})
 			b.api.onSubmit = func(j *fakeJob) {

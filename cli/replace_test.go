@@ -11,7 +11,7 @@ import (
 
 // TestSubmitSaysWhatItReplaces: two files may have the same name by accident.
 func TestSubmitSaysWhatItReplaces(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.write("night.yaml", nightFile)
 	b.expect(exit.Done, "submit", "night.yaml")
 	b.expect(exit.Done, "submit", "night.yaml")

@@ -37,7 +37,7 @@ func TestRestoreConfirmsMachinesAndClients(t *testing.T) {
 		{"y\n", exit.Done, []string{"--keep-clients"}, "Clients that keep their access: anna@laptop.\n", true},
 		{"", exit.Done, []string{"--yes"}, "", true},
 	} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.up = false
 		dir := t.TempDir()
 		path, pass := filepath.Join(dir, "f"), filepath.Join(dir, "pass")

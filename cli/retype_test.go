@@ -16,7 +16,7 @@ import (
 )
 
 // advised returns the rest of the line of standard error that follows a text.
-func (b *bench) advised(after string) string {
+func (b *fakeMachine) advised(after string) string {
 	b.t.Helper()
 	_, rest, found := strings.Cut(b.err.String(), after)
 	if !found {
@@ -26,8 +26,8 @@ func (b *bench) advised(after string) string {
 	return line
 }
 
-// pasteInto lets a shell read a line, and runs the one call of lanjobs in it on the bench.
-func (b *bench) pasteInto(shell, line string) {
+// pasteInto lets a shell read a line, and runs the one call of lanjobs in it on the fake machine.
+func (b *fakeMachine) pasteInto(shell, line string) {
 	b.t.Helper()
 	dir := b.t.TempDir()
 	cmd := exec.Command(shell, "-fc", `lanjobs() { printf '%s\0' "$@" > args; cat > input; }; `+line)
@@ -52,8 +52,8 @@ func TestTheLineForColonsMeansWhatWasTyped(t *testing.T) {
 	for _, shell := range []string{"bash", "zsh"} {
 		t.Run(shell, func(t *testing.T) {
 			systemtest.NeedPrograms(t, shell)
-			ask := func(list ...string) (*bench, string) {
-				b := newScheduleBench(t)
+			ask := func(list ...string) (*fakeMachine, string) {
+				b := newScheduleMachine(t)
 				b.write("a.tif", "x")
 				b.write("b.tif", "x")
 				b.atTerminal("n")
@@ -94,7 +94,7 @@ func TestARetypedLineKeepsItsFlagsAndWords(t *testing.T) {
 		"run,--set,env.TOKEN=hunter2,hostname":              "lacks the value of --set env.TOKEN",
 		"run,--set,env.DB=pg://me:hunter2@nas,hostname":     "lacks the value of --set env.DB",
 	} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.write("a.mov", "x")
 		b.write("b.mov", "x")
 		b.write("two.yaml", "name: a\nrun: echo\n---\nname: b\nrun: echo\n")

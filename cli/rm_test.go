@@ -17,7 +17,7 @@ import (
 )
 
 func TestRmAsksBeforeItLosesSomethingUnexpected(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	var deleted []task.JobID
 	b.api.on(apitype.DeleteJob, b.api.findJob, func(j *fakeJob, _ *http.Request) apitype.JobView {
 		deleted = append(deleted, j.view.ID)
@@ -57,7 +57,7 @@ func TestRmTrustsTheClockOnlyIfAPersonDoes(t *testing.T) {
 		{"n\ny\n", exit.Done, []bool{false, false}},
 		{"y\nn\n", exit.Bad, nil},
 	} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		var requests []bool
 		b.api.Handle(apitype.DeleteOldJobs, func(r *http.Request) (apitype.OldJobsReply, error) {
 			var body apitype.OldJobsBody
@@ -87,7 +87,7 @@ func TestRmTrustsTheClockOnlyIfAPersonDoes(t *testing.T) {
 
 func TestRmSaysThatMinutesAreNoMonths(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.w.Clock = testClock{}
 		var ages []float64
 		b.api.Reply(apitype.DeleteOldJobs, func(r *http.Request) apitype.OldJobsReply {
@@ -120,7 +120,7 @@ func TestEveryAgeIsExplainedInDays(t *testing.T) {
 		"run --detach --set retain=1m -- true":      exit.Done,
 		"submit job.yaml":                           exit.Done,
 	} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.write("job.yaml", "name: j\nrun: echo\nretain: 1m\n")
 		b.expect(code, strings.Fields(line)...)
 		if said := b.err.String(); !strings.Contains(said, "write 30d") || strings.Contains(said, "30m") {

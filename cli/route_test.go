@@ -10,7 +10,7 @@ import (
 
 // Commands in a task ask the node that runs the task, wherever it keeps its data; --data-dir names another one.
 func TestCommandsInATaskAskItsNode(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	asked := ""
 	b.w.Machine.Socket = func(socket string) http.RoundTripper { asked = filepath.Dir(socket); return b }
 	own, _ := filepath.Abs("/srv/jobs") // with a drive on Windows
@@ -24,7 +24,7 @@ func TestCommandsInATaskAskItsNode(t *testing.T) {
 }
 
 func TestRequestsNeverGoToAnotherClusterThanTheNamedOne(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.api.view.Name = "home"
 	b.write("job.yaml", helloFile)
 	b.expect(exit.NotFound, "submit", "job.yaml", "--dry-run", "--cluster", "garage")
@@ -35,7 +35,7 @@ func TestRequestsNeverGoToAnotherClusterThanTheNamedOne(t *testing.T) {
 }
 
 func TestSubmitToANamedClusterRequestsTheStatusOnce(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.api.view.Name = "home"
 	b.write("job.yaml", helloFile)
 	b.expect(exit.Done, "submit", "job.yaml", "--cluster", "home")

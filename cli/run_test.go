@@ -19,7 +19,7 @@ import (
 // TestRunEmbedded: without a node the job runs in this process, and its result is the exit code.
 func TestRunEmbedded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.up = false
 		b.write("job.yaml", helloFile)
 		b.api.onSubmit = b.api.play(-1)
@@ -53,7 +53,7 @@ func TestRunEmbedded(t *testing.T) {
 func TestRunEmbeddedWaits(t *testing.T) {
 	tier.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.up = false
 		b.write("job.yaml", helloFile)
 		b.api.view.Nodes[0].State = "silent"
@@ -75,7 +75,7 @@ func TestRunEmbeddedWaits(t *testing.T) {
 // TestConcurrentRunsUseSeparateFolders: two runs at the same time use two data folders.
 func TestConcurrentRunsUseSeparateFolders(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.up = false
 		b.write("job.yaml", helloFile)
 		dir := b.w.Host.Nodes.Config().DataDir + "-run"
@@ -102,7 +102,7 @@ func TestConcurrentRunsUseSeparateFolders(t *testing.T) {
 // TestRunEmbeddedInterrupted: Ctrl-C cancels the job, waits for its tasks and stops the node.
 func TestRunEmbeddedInterrupted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.up = false
 		b.write("job.yaml", helloFile)
 		ctx, cancel := context.WithCancelCause(t.Context())
@@ -121,7 +121,7 @@ func TestRunEmbeddedInterrupted(t *testing.T) {
 func TestRunEmbeddedKeepsOrNamesItsCleanup(t *testing.T) {
 	for _, hungUp := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
-			b := newBench(t)
+			b := newFakeMachine(t)
 			b.up = false
 			b.write("job.yaml", helloFile)
 			b.w.Host.HungUp = func() bool { return hungUp }
@@ -148,7 +148,7 @@ func TestRunEmbeddedKeepsOrNamesItsCleanup(t *testing.T) {
 // TestRunEmbeddedKilled: the second Ctrl-C kills the tasks at once.
 func TestRunEmbeddedKilled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.up = false
 		b.write("job.yaml", helloFile)
 		again, hurry := context.WithCancel(t.Context())
@@ -169,7 +169,7 @@ func TestRunEmbeddedKilled(t *testing.T) {
 // TestRunEmbeddedReportsNodeFailure: if the node in this process fails, the command ends with its error.
 func TestRunEmbeddedReportsNodeFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.up = false
 		b.write("job.yaml", helloFile)
 		time.AfterFunc(3*time.Second, func() { b.breakDown() })
@@ -181,7 +181,7 @@ func TestRunEmbeddedReportsNodeFailure(t *testing.T) {
 // TestRunEmbeddedCancelsLeftoverJobs: jobs of a killed run are cancelled by the next one.
 func TestRunEmbeddedCancelsLeftoverJobs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.up = false
 		old := b.api.add(task.Spec{Name: "old"})
 		b.write("job.yaml", helloFile)
@@ -196,7 +196,7 @@ func TestRunEmbeddedCancelsLeftoverJobs(t *testing.T) {
 
 func TestRunOnTheLocalNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.write("score.yaml", scoreFile)
 		b.api.onSubmit = b.api.play(-1)
 		b.expect(exit.Done, "run", "score.yaml")
@@ -219,7 +219,7 @@ func TestRunOnTheLocalNode(t *testing.T) {
 }
 
 // quick returns the job that "run -- COMMAND" creates.
-func quick(t *testing.T, b *bench, line ...string) *task.Spec {
+func quick(t *testing.T, b *fakeMachine, line ...string) *task.Spec {
 	t.Helper()
 	b.expect(exit.Done, append([]string{"run", "--detach"}, line...)...)
 	var spec task.Spec
@@ -230,7 +230,7 @@ func quick(t *testing.T, b *bench, line ...string) *task.Spec {
 }
 
 func TestRunCommand(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	spec := quick(t, b, "--", "/usr/bin/Echo.sh", "hi", "--wait", "{}")
 	if st := spec.Stages[0]; spec.Name != "echo" || st.Workdir != b.w.Input.Dir || st.Shards != 1 || !slices.Equal(st.Command, []string{"/usr/bin/Echo.sh", "hi", "--wait", "{}"}) {
 		t.Errorf("%s %+v", spec.Name, st)
@@ -256,7 +256,7 @@ func TestRunCommand(t *testing.T) {
 }
 
 func TestSetTakesAValueFromTheEnvironment(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.w.Machine.Getenv = func(name string) string { return map[string]string{"TOKEN": "a=b"}[name] }
 	if env := quick(t, b, "--set", "env.TOKEN", "--", "x").Stages[0].Env; !slices.Equal(env, []task.KV{{Name: "TOKEN", Value: "a=b"}}) {
 		t.Errorf("%+v", env)
@@ -267,7 +267,7 @@ func TestSetTakesAValueFromTheEnvironment(t *testing.T) {
 
 // TestRunSuggestsDashesForAProgram: a program in the place of a job file gives a hint about "run --".
 func TestRunSuggestsDashesForAProgram(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.expect(exit.BadUsage, "run", "hostname")
 	b.wants("stderr", b.err.String(), "lanjobs run -- hostname")
 	b.expect(exit.BadUsage, "run", "echo", "hi")

@@ -26,7 +26,7 @@ func TestALineThatWorksWorksWithScheduleToo(t *testing.T) {
 		"resources={slot: true}":                    {"node=mini-1", 0, true},
 	} {
 		for _, files := range [][]string{nil, {"--files", "job.sh"}} {
-			b := newScheduleBench(t)
+			b := newScheduleMachine(t)
 			b.write("job.sh", "")
 			b.expect(exit.Done, slices.Concat([]string{"run", "--name", "nightly", "--schedule", "1d", "--set", set}, files, []string{"--", "sh", "job.sh"})...)
 			spec := b.api.specs["nightly"]
@@ -45,7 +45,7 @@ func TestALineThatWorksWorksWithScheduleToo(t *testing.T) {
 
 func TestAScheduleIsRefusedInTermsOfWhatWasTyped(t *testing.T) {
 	for _, set := range []string{"placement=sh", "placement={programs: [sh}", "placement={program: [sh]}"} {
-		b := newScheduleBench(t)
+		b := newScheduleMachine(t)
 		b.write("job.sh", "")
 		b.expect(exit.BadUsage, "run", "--schedule", "1d", "--set", set, "--files", "job.sh", "--", "sh", "job.sh")
 		if said := b.err.String(); !strings.Contains(said, "--set placement") || strings.Contains(said, "--on") {
@@ -54,9 +54,9 @@ func TestAScheduleIsRefusedInTermsOfWhatWasTyped(t *testing.T) {
 	}
 }
 
-// newScheduleBench returns a machine whose cluster knows --schedule.
-func newScheduleBench(t *testing.T) *bench {
-	b := newBench(t)
+// newScheduleMachine returns a machine whose cluster knows --schedule.
+func newScheduleMachine(t *testing.T) *fakeMachine {
+	b := newFakeMachine(t)
 	b.api.view.Level = task.ScheduledLine.Level
 	return b
 }
@@ -82,7 +82,7 @@ func TestLineIsRefusedIfAMachineIsTooOldForItsRuns(t *testing.T) {
 	}
 	for _, hasItems := range []bool{true, false} {
 		for _, level := range []int{task.SendingOwnFiles.Level - 1, task.SendingOwnFiles.Level} {
-			b := newBench(t)
+			b := newFakeMachine(t)
 			b.api.view.Level = level
 			b.write("job.yaml", "name: j\nshards: {csv: rows.csv}\nreports: [out.xml]\nrun: date\n")
 			b.write("rows.csv", "")
@@ -106,7 +106,7 @@ func TestLineIsRefusedIfAMachineIsTooOldForItsRuns(t *testing.T) {
 }
 
 func TestLineThatIsTypedAgainWithAnotherOptionNamesItsRival(t *testing.T) {
-	b := newScheduleBench(t)
+	b := newScheduleMachine(t)
 	b.write("a.txt", "text")
 	namesOld := func(name, lines string) bool {
 		b.expect(exit.Done, "run", "--name", name, "--schedule", "1h", "--sync", "--each", "*.txt", "--results", "{.}.out", "--", "head", "-n", lines, "{}")
@@ -123,7 +123,7 @@ func TestLineThatIsTypedAgainWithAnotherOptionNamesItsRival(t *testing.T) {
 }
 
 func TestJobFileKeepsNothingOfTheLineThatItReplaces(t *testing.T) {
-	b := newScheduleBench(t)
+	b := newScheduleMachine(t)
 	b.write("a.txt", "x")
 	b.expect(exit.Done, "run", "--name", "nightly", "--schedule", "1h", "--each", "*.txt", "--", "wc")
 	b.write("job.yaml", "name: nightly\nschedule: {every: 1h}\nrun: date\n")

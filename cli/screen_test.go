@@ -20,7 +20,7 @@ func TestColourRules(t *testing.T) {
 		{"TERM=dumb", "", true, false}, {"CLICOLOR_FORCE=1", "", false, true}, {"CLICOLOR_FORCE=0", "", false, false}, {"NO_COLOR=1", "always", false, true},
 		{"CLICOLOR_FORCE=1", "never", true, false}, {"CLICOLOR_FORCE=1", "auto", false, true},
 	} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		home(b)
 		name, value, _ := strings.Cut(c.env, "=")
 		b.env[name] = value
@@ -37,7 +37,7 @@ func TestColourRules(t *testing.T) {
 }
 
 func TestTerminal(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	home(b)
 	b.w.Screen.OutTTY, b.w.Screen.Size, b.env["NO_COLOR"] = true, func() (int, int) { return 60, 24 }, "1"
 	b.expect(exit.Done, "ls")
@@ -54,7 +54,7 @@ func TestTerminal(t *testing.T) {
 
 // TestControlCharactersAreFiltered: texts of tasks and people are shown without control characters.
 func TestControlCharactersAreFiltered(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	j := b.api.add(task.Spec{Name: "x", Stages: []task.StageSpec{{Name: "main", Shards: 1}}})
 	j.view.Note, j.view.Reason, j.view.State = "a\x1b[2Jb\nc", "\x07", task.JobRunning
 	j.shards = []apitype.ShardView{{Stage: "main", State: "running", Progress: "\x1b]0;x\x07"}}
@@ -69,7 +69,7 @@ func TestControlCharactersAreFiltered(t *testing.T) {
 // TestWatch: --watch redraws on a terminal. Elsewhere it adds the rows that have changed, and none because of its age.
 func TestWatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		home(b)
 		b.w.Clock = testClock{}
 		go func() {
@@ -91,7 +91,7 @@ func TestWatch(t *testing.T) {
 		}
 	})
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		home(b)
 		b.w.Clock = testClock{}
 		time.AfterFunc(5*time.Second, func() {
@@ -103,7 +103,7 @@ func TestWatch(t *testing.T) {
 		}
 	})
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		home(b)
 		b.w.Clock, b.w.Screen.OutTTY = testClock{}, true
 		b.expect(exit.TimedOut, "status", "-w", "--timeout", "3s", "--color", "never")
@@ -116,7 +116,7 @@ func TestWatch(t *testing.T) {
 // TestWatchThroughElection: --watch keeps the last rows while no leader answers, then continues.
 func TestWatchThroughElection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		home(b)
 		b.w.Clock = testClock{}
 		time.AfterFunc(5*time.Second, func() { b.api.change(func() { b.api.leader = false }) })

@@ -20,7 +20,7 @@ func TestAFailureIsSeenOnlyAtATerminal(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				b := newBench(t)
+				b := newFakeMachine(t)
 				b.w.Screen.OutTTY, b.w.Screen.ErrTTY = c.outTTY, c.errTTY
 				b.w.Screen.Background = func() bool { return c.background }
 				b.write("job.yaml", helloFile)

@@ -20,7 +20,7 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-// fakeServices are the service managers of a bench: for the machine and for its user.
+// fakeServices are the service managers of a fake machine: for the machine and for its user.
 type fakeServices struct{ machine, user fakeManager }
 
 func (s *fakeServices) of(user bool) service.Manager {
@@ -70,8 +70,8 @@ func (m *fakeManager) Stop(context.Context) error { return m.act("stop", false) 
 
 func (m *fakeManager) State(context.Context) (service.State, error) { return m.state, nil }
 
-// account returns a user of the bench. The caller is anna, or root.
-func (b *bench) account(name string) (*host.Account, error) {
+// account returns a user of the fake machine. The caller is anna, or root.
+func (b *fakeMachine) account(name string) (*host.Account, error) {
 	switch {
 	case name == "" && b.root:
 		return &host.Account{Name: "root", Home: "/root"}, nil
@@ -84,8 +84,8 @@ func (b *bench) account(name string) (*host.Account, error) {
 }
 
 // withServices returns a simulated machine with fake service managers. Starting the service starts its fake node.
-func withServices(t *testing.T) *bench {
-	b := newBench(t)
+func withServices(t *testing.T) *fakeMachine {
+	b := newFakeMachine(t)
 	b.services = &fakeServices{}
 	b.up = false
 	for _, m := range []*fakeManager{&b.services.machine, &b.services.user} {
@@ -256,7 +256,7 @@ func TestServiceWarns(t *testing.T) {
 }
 
 func TestDoctorWithoutANode(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.up = false
 	b.findings = []apitype.Finding{{Check: "ports", Level: apitype.LevelBad, Text: "nas does not reach it", Fix: "sudo ufw allow 7420"}, {Check: "disk", Level: apitype.LevelOK, Text: "fine"}}
 	b.expect(exit.Bad, "doctor")
@@ -272,7 +272,7 @@ func TestDoctorWithoutANode(t *testing.T) {
 }
 
 func TestDoctorChecksOtherMachines(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	home(b)
 	b.api.change(func() {
 		b.api.doctors = []*apitype.DoctorView{{Node: "n1", Name: "mini-1", Findings: []apitype.Finding{{Check: "disk", Level: apitype.LevelWarn, Text: "slow"}}},
@@ -313,7 +313,7 @@ func TestServiceStaysDownAfterLeavingItsCluster(t *testing.T) {
 		t.Skip("serve --service would connect to the real service manager")
 	}
 	for goos, code := range map[string]int{"linux": service.ExitLeft, "darwin": exit.Done} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.w.Machine.GOOS = goos
 		b.w.Host.Nodes.StartFlags = local.StartFlags
 		b.w.Host.Nodes.Open = func(context.Context, local.Config) (host.Node, error) { return leavingNode{}, nil }
@@ -326,7 +326,7 @@ func TestServiceKeepsTheSlotsOfAStoppedNode(t *testing.T) {
 		t.Skip("serve --service would connect to the real service manager")
 	}
 	for given, want := range map[string]int{"": 77, "--slots 3": 3, "--slots 0": 0} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.w.Machine.GOOS = "darwin"
 		b.w.Host.Nodes.StartFlags = func(string) ([]string, error) { return []string{"--slots", "77", "--tempo", "2"}, nil }
 		var got local.Config

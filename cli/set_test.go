@@ -9,7 +9,7 @@ import (
 )
 
 func TestAnUpdateKeepsTheKeysOfAnEarlierSet(t *testing.T) {
-	b := newUpdateBench(t, "submit job.yaml --set timeout=1h --set retry.attempts=7 --set shards=5", "job.yaml", brokenJob, "w.py", "")
+	b := newUpdateMachine(t, "submit job.yaml --set timeout=1h --set retry.attempts=7 --set shards=5", "job.yaml", brokenJob, "w.py", "")
 	b.expect(exit.Done, "retry", "score", "--update", "--set", "retry.attempts=2")
 	b.told("keeps shards, timeout from an earlier --set")
 	if st := b.sent.Stages[0]; st.Timeout != task.Hour || st.Retry.Attempts != 2 || st.Shards != 5 || len(st.Env) > 0 {
@@ -24,7 +24,7 @@ func TestAnUpdateKeepsTheKeysOfAnEarlierSet(t *testing.T) {
 }
 
 func TestSetBesideTheFlagForTheSameKeyIsRefused(t *testing.T) {
-	b := newUpdateBench(t, "submit job.yaml", "job.yaml", brokenJob, "w.py", "")
+	b := newUpdateMachine(t, "submit job.yaml", "job.yaml", brokenJob, "w.py", "")
 	b.expect(exit.BadUsage, "submit", "job.yaml", "--key", "a", "--set", "idempotency_key=b")
 	b.told("cannot be used together")
 }

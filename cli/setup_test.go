@@ -8,7 +8,7 @@ import (
 
 func TestRunTakesASetupScript(t *testing.T) {
 	const script = `python3 -m venv "${LANJOBS_SETUP_DIR}" && echo {}`
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.api.view.Level = 4
 	if st := quick(t, b, "--setup", script, "--", "python3", "x.py").Stages[0]; st.Setup != script {
 		t.Errorf("%+v", st)
@@ -16,7 +16,7 @@ func TestRunTakesASetupScript(t *testing.T) {
 }
 
 func TestRunSaysThatTasksLackTheActiveVenv(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.api.view.Level = 4
 	if err := os.MkdirAll(b.w.Input.Path("venv/bin"), 0o700); err != nil {
 		t.Fatal(err)

@@ -24,7 +24,7 @@ func TestOnlyALaterCtrlCAborts(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			interrupted, interrupt := context.WithCancel(t.Context())
 			aborted, abort := context.WithCancel(t.Context())
-			in := &interrupts{clock: newBench(t).w.Clock, interrupt: interrupt, abort: abort}
+			in := &interrupts{clock: newFakeMachine(t).w.Clock, interrupt: interrupt, abort: abort}
 			signals := make(chan os.Signal)
 			go in.count(t.Context(), signals)
 			signals <- c.first

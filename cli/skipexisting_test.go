@@ -12,7 +12,7 @@ import (
 
 func TestSkipExistingBelievesAReceiptMoreThanALongerName(t *testing.T) {
 	for source, isSkipped := range map[string]bool{"scan.txt": true, "scan-1.txt": false} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		for _, name := range []string{"scan.txt", "scan-1.txt", "new.txt", "scan-1.png", "scan-1-1.png"} {
 			b.write(name, name)
 		}

@@ -8,17 +8,17 @@ import (
 
 // TestInhibitReachesTheNode: --inhibit is passed on to a node in the background.
 func TestInhibitReachesTheNode(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.up = false
 	b.expect(exit.Done, "init", "--inhibit", "always")
 	if len(b.launched) != 1 || b.launched[0][len(b.launched[0])-1] != "always" || b.launched[0][len(b.launched[0])-2] != "--inhibit" {
 		t.Errorf("started %q", b.launched)
 	}
-	b = newBench(t)
+	b = newFakeMachine(t)
 	b.up = false
 	b.expect(exit.BadUsage, "init", "--inhibit", "sometimes")
 	b.says()
-	b = newBench(t)
+	b = newFakeMachine(t)
 	b.expect(exit.BadUsage, "init", "--inhibit", "never")
 	b.wants("stderr", b.err.String(), "lanjobs restart --inhibit never")
 }
@@ -28,7 +28,7 @@ func TestResumeAndClearNameRemainingObstacles(t *testing.T) {
 	for _, c := range []struct{ act, state string }{
 		{"clear", "unstable"}, {"clear", "draining"}, {"resume", "draining"}, {"resume", "unstable"},
 	} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		home(b)
 		b.api.change(func() {
 			for i := range b.api.view.Nodes {

@@ -13,12 +13,12 @@ import (
 
 // slowShare is a cluster whose machine nas shares the current folder, but takes its time to say so.
 type slowShare struct {
-	*bench
+	*fakeMachine
 	timeouts int
 }
 
 func newSlowShare(t *testing.T, delay time.Duration) *slowShare {
-	s := &slowShare{bench: newAdviceBench(t)}
+	s := &slowShare{fakeMachine: newAdviceMachine(t)}
 	s.write("work.sh", "true\n")
 	nas := apitype.NodeView{ID: "n2", Name: "nas", State: apitype.NodeReady, OS: "linux", Slots: 4}
 	s.api.view.Nodes = append(s.api.view.Nodes, nas)

@@ -15,7 +15,7 @@ import (
 )
 
 func TestStop(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.expect(exit.Done, "stop")
 	if b.api.count("POST", "/v1/process/stop") != 1 || len(b.launched) != 0 {
 		t.Errorf("requests %v, started %v", b.api.Requests, b.launched)
@@ -69,7 +69,7 @@ func TestATaskThatStopsItsNodeIsKept(t *testing.T) {
 }
 
 func TestRestartReplacesTheFlagsOfTheNode(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.api.process = apitype.ProcessView{PID: 7, Flags: []string{"--slots", "3", "--tempo", "2", "--label", "a=b"}}
 	b.expect(exit.Done, "restart", "--slots", "5", "--tempo", "3")
 	if got := strings.Join(b.launched[0][3:], " "); got != "--slots 5 --tempo 3 --label a=b" {
@@ -100,7 +100,7 @@ func TestASecondServiceIsRefused(t *testing.T) {
 }
 
 func TestRestartKeepsTheFlagsOfTheNode(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.api.process = apitype.ProcessView{PID: 7, Version: "1.3.0", Flags: []string{"--label", "gpu=true", "--slots", "3"}}
 	b.expect(exit.Done, "restart")
 	if b.api.count("POST", "/v1/process/stop") != 1 || len(b.launched) != 1 || strings.Join(b.launched[0][3:], " ") != "--label gpu=true --slots 3" {
@@ -111,7 +111,7 @@ func TestRestartKeepsTheFlagsOfTheNode(t *testing.T) {
 
 // TestRestartStartsAStoppedNode: restart uses the flags of the last start, and creates no new node.
 func TestRestartStartsAStoppedNode(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.up = false
 	b.expect(exit.NoNode, "restart")
 	b.settle("home")
@@ -124,7 +124,7 @@ func TestRestartStartsAStoppedNode(t *testing.T) {
 
 // TestRestartAfterReinstallingTheOS: --same-machine confirms that a data folder is not a copy.
 func TestRestartAfterReinstallingTheOS(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.up = false
 	b.settle("home")
 	b.w.Host.Nodes.StartFlags = func(string) ([]string, error) { return nil, nil }
@@ -152,7 +152,7 @@ func TestStopLeavesServicesToTheirManager(t *testing.T) {
 }
 
 func TestRestartChangesSettings(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.api.process = apitype.ProcessView{PID: 7, Flags: []string{"--label", "gpu=true", "--slots", "3"}}
 	b.expect(exit.BadUsage, "restart", "--reserve", "200")
 	b.expect(exit.Done, "restart", "--label", "disk=big", "--refuse-queue", "")

@@ -14,7 +14,7 @@ import (
 
 // TestNarrowTables: a narrow terminal shows all text, above all the commands to type.
 func TestNarrowTables(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	home(b)
 	b.api.view.Nodes[0].Name = "laptop-of-the-marketing-department-in-berlin"
 	b.api.why = []apitype.WhyView{
@@ -42,7 +42,7 @@ func TestNarrowTables(t *testing.T) {
 
 // TestNotesKeepCommands: a command in a note stays on one line on a narrow terminal.
 func TestNotesKeepCommands(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	note := "lanjobs schedule resume a-rather-long-name"
 	b.api.add(task.Spec{Name: "transcode"}).view.Note = paste.Line(note)
 	b.w.Screen.OutTTY, b.w.Screen.Size = true, func() (int, int) { return 60, 40 }

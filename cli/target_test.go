@@ -14,7 +14,7 @@ import (
 
 // Without the flag, a pasted command would reach the default cluster.
 func TestSuggestedCommandsKeepTheDataFolder(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	home(b)
 	folder := t.TempDir()
 	b.expect(exit.Done, "pause", "transcode", "--data-dir", folder)

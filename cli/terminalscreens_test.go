@@ -26,7 +26,7 @@ func lastingText(written string) string {
 }
 
 // typeAtTerminal runs commands at a terminal of 80 columns, and returns its screen.
-func typeAtTerminal(b *bench, lines ...string) string {
+func typeAtTerminal(b *fakeMachine, lines ...string) string {
 	var all strings.Builder
 	b.env["NO_COLOR"] = "1"
 	s := &b.w.Screen
@@ -43,7 +43,7 @@ func typeAtTerminal(b *bench, lines ...string) string {
 func TestScreensOfACluster(t *testing.T) { synctest.Test(t, testScreensOfACluster) }
 
 func testScreensOfACluster(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	home(b)
 	calendar(b)
 	b.api.view.Nodes[1].Stopped, b.api.view.Nodes[1].Note = true, ""
@@ -66,7 +66,7 @@ func TestScreensOfANewMachine(t *testing.T) { synctest.Test(t, testScreensOfANew
 func testScreensOfANewMachine(t *testing.T) {
 	var all strings.Builder
 	for _, line := range []string{"init", "join nas"} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.up = false
 		all.WriteString(typeAtTerminal(b, line))
 	}
@@ -75,7 +75,7 @@ func testScreensOfANewMachine(t *testing.T) {
 
 func TestAProgramThatWaitsForARetryGetsItsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		home(b)
 		b.w.Clock = testClock{}
 		time.AfterFunc(time.Second, func() { b.api.change(func() { b.api.end(b.api.jobs[2], -1) }) })
@@ -89,7 +89,7 @@ func TestAProgramThatWaitsForARetryGetsItsEnd(t *testing.T) {
 }
 
 func TestInitOnAStoppedMemberSaysHowToStartIt(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.up = false
 	b.settle("home")
 	b.expect(exit.Conflict, "init")

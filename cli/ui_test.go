@@ -16,7 +16,7 @@ import (
 
 // The link of "lanjobs ui" opens the dashboard. A second "lanjobs ui" finds the first one. Ctrl-C ends it without an error.
 func TestUIServesTheDashboard(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	home(b)
 	config := t.TempDir()
 	b.w.Clock, b.w.Machine.ConfigDir = sysclock.New(), func() (string, error) { return config, nil }
@@ -32,7 +32,7 @@ func TestUIServesTheDashboard(t *testing.T) {
 			link = regexp.MustCompile(`http://\S+t=\S+`).FindString(b.out.String())
 		}
 	}
-	second := newBench(t)
+	second := newFakeMachine(t)
 	home(second)
 	second.w.Clock, second.w.Machine.ConfigDir = b.w.Clock, b.w.Machine.ConfigDir
 	second.expect(0, "ui")
@@ -63,7 +63,7 @@ func TestUIServesTheDashboard(t *testing.T) {
 
 // The code for a phone leads to the address of the member that was asked, with a token that lets in one viewer.
 func TestUIForAPhone(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.expect(exit.Bad, "ui", "--phone")
 	home(b)
 	b.api.view.Self = "n1"

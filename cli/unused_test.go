@@ -14,10 +14,10 @@ import (
 )
 
 // lastSpec returns the job that was submitted last.
-func (b *bench) lastSpec() *task.Spec { return &b.api.jobs[len(b.api.jobs)-1].spec }
+func (b *fakeMachine) lastSpec() *task.Spec { return &b.api.jobs[len(b.api.jobs)-1].spec }
 
 // lastQuery returns the parameters of the last request with this method that had a given one.
-func (b *bench) lastQuery(method, name string) string {
+func (b *fakeMachine) lastQuery(method, name string) string {
 	for _, r := range slices.Backward(b.api.Requests) {
 		if q, _ := url.ParseQuery(r.Query); r.Method == method && q.Has(name) {
 			return q.Get(name)
@@ -27,7 +27,7 @@ func (b *bench) lastQuery(method, name string) string {
 }
 
 func TestAListFlagThatIsGivenTwiceGetsBothValues(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.expect(exit.Done, "run", "--detach", "--require", "gpu", "--require", "os in (linux,darwin)", "--", "true")
 	if got := task.Map(b.lastSpec().Stages[0].Require, func(r task.Requirement) string { return r.Label }); !slices.Equal(got, []string{"gpu", "os"}) {
 		t.Errorf("the job requires %q", got)
@@ -42,7 +42,7 @@ func TestAListFlagThatIsGivenTwiceGetsBothValues(t *testing.T) {
 }
 
 func TestNumbersOnTheCommandLineAreDecimal(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	for text, want := range map[string]int{"010": 10, "08": 8, "0x10": 16} {
 		if b.expect(exit.Done, "run", "--detach", "--shards", text, "--", "true"); b.lastSpec().Stages[0].Shards != want {
 			t.Errorf("--shards %s makes %d shards", text, b.lastSpec().Stages[0].Shards)
@@ -51,7 +51,7 @@ func TestNumbersOnTheCommandLineAreDecimal(t *testing.T) {
 }
 
 func TestCancelWithoutGraceDoesNotWait(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.expect(exit.Done, "run", "--detach", "--", "true")
 	if b.expect(exit.Done, "cancel", "true", "--grace", "0"); b.lastQuery("DELETE", "grace") != "0.001" {
 		t.Errorf("the grace is %q", b.lastQuery("DELETE", "grace"))
@@ -60,7 +60,7 @@ func TestCancelWithoutGraceDoesNotWait(t *testing.T) {
 
 // Each line has a part that lanjobs does not use, or none if the note is empty.
 func TestUnusedPartsOfACommandLineAreNamed(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	watched(b)
 	b.write("a.txt", "a")
 	b.api.view.Level = 4
@@ -101,7 +101,7 @@ func TestUnusedPartsOfACommandLineAreNamed(t *testing.T) {
 
 func TestAnUnknownSubjectOfAlertsIsNamed(t *testing.T) {
 	for subject, unknown := range map[string]bool{"node=mini-1": false, "node=mini": true, "job=true": false, "queue=vidoe": true, "rule=job_failed": false} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		watched(b)
 		b.expect(exit.Done, "run", "--detach", "--", "true")
 		if b.expect(exit.Done, "alerts", "silence", subject); strings.Contains(b.err.String(), "there is no") != unknown {
@@ -111,7 +111,7 @@ func TestAnUnknownSubjectOfAlertsIsNamed(t *testing.T) {
 }
 
 func TestTouchingAFileDoesNotChangeASchedule(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.api.view.Level = 4
 	b.write("night.yaml", "name: night\nschedule: {every: 1h}\nfiles: [w.sh]\nrun: sh w.sh\n")
 	b.write("w.sh", "echo")
@@ -128,7 +128,7 @@ func TestTouchingAFileDoesNotChangeASchedule(t *testing.T) {
 }
 
 func TestADryRunInTheEnvironmentChangesNothing(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.env["LANJOBS_DRY_RUN"] = "1"
 	for _, line := range []string{"queue set small", "api -X DELETE jobs/x", "stop", "doctor --fix"} {
 		if b.expect(exit.BadUsage, strings.Fields(line)...); !strings.Contains(b.err.String(), "LANJOBS_DRY_RUN is set") || len(b.api.Requests) > 0 {

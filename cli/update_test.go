@@ -16,15 +16,15 @@ import (
 	"lanjobs/task/spec/recipe"
 )
 
-// updateBench is a bench with one submitted job, whose fake node records the spec of a retry.
-type updateBench struct {
-	*bench
+// updateMachine is a fake machine with one submitted job, whose fake node records the spec of a retry.
+type updateMachine struct {
+	*fakeMachine
 	sent *task.Spec
 }
 
-// newUpdateBench writes files, given as names and contents, and runs the command that submits the job.
-func newUpdateBench(t *testing.T, submit string, files ...string) *updateBench {
-	b := &updateBench{bench: newBench(t)}
+// newUpdateMachine writes files, given as names and contents, and runs the command that submits the job.
+func newUpdateMachine(t *testing.T, submit string, files ...string) *updateMachine {
+	b := &updateMachine{fakeMachine: newFakeMachine(t)}
 	b.api.view.Level = task.Update.Level
 	b.api.on(apitype.RetryJob, b.api.findJob, func(j *fakeJob, r *http.Request) apitype.JobView {
 		var body apitype.RetryBody
@@ -38,7 +38,7 @@ func newUpdateBench(t *testing.T, submit string, files ...string) *updateBench {
 	return b
 }
 
-func (b *updateBench) save(files ...string) {
+func (b *updateMachine) save(files ...string) {
 	for pair := range slices.Chunk(files, 2) {
 		path := filepath.Join(b.w.Input.Dir, pair[0])
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -48,7 +48,7 @@ func (b *updateBench) save(files ...string) {
 	}
 }
 
-func (b *updateBench) told(part string) {
+func (b *updateMachine) told(part string) {
 	b.t.Helper()
 	b.wants("stderr", b.err.String(), part)
 }
@@ -56,7 +56,7 @@ func (b *updateBench) told(part string) {
 const brokenJob = "name: score\nshards: {items: [a, b]}\nfiles: [w.py]\nrun: python3 w.py\n"
 
 func TestRetrySaysWhatHasChanged(t *testing.T) {
-	b := newUpdateBench(t, "submit job.yaml --set env.A=1 --key k", "job.yaml", brokenJob, "w.py", "wrong")
+	b := newUpdateMachine(t, "submit job.yaml --set env.A=1 --key k", "job.yaml", brokenJob, "w.py", "wrong")
 	if b.expect(exit.Done, "retry", "score"); strings.Contains(b.err.String(), "--update") {
 		t.Errorf("nothing has changed, but: %s", b.err)
 	}
@@ -92,7 +92,7 @@ func TestUpdateFindsTheJobFile(t *testing.T) {
 		"with other items":    {[]string{"x.yaml", strings.Replace(brokenJob, "a, b", "a, b, c", 1)}, exit.Conflict, `the item "c" is not in the job`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newUpdateBench(t, "submit job.txt", "job.txt", brokenJob, "w.py", "")
+			b := newUpdateMachine(t, "submit job.txt", "job.txt", brokenJob, "w.py", "")
 			b.save(c.files...)
 			b.expect(c.code, "retry", "score", "--update")
 			if b.told(c.want); (b.sent != nil) != (c.code == exit.Done) {
@@ -103,7 +103,7 @@ func TestUpdateFindsTheJobFile(t *testing.T) {
 }
 
 func TestUpdateOfATypedCommand(t *testing.T) {
-	b := newUpdateBench(t, "run --detach --name score --lines list --files *.py -- python3 w.py", "list", "1\n2\n", "w.py", "wrong")
+	b := newUpdateMachine(t, "run --detach --name score --lines list --files *.py -- python3 w.py", "list", "1\n2\n", "w.py", "wrong")
 	b.save("list", "1\ntwo\n")
 	b.expect(exit.Conflict, "retry", "score", "--update")
 	b.told(`list: item 2 was "2" and is now "two"`)
@@ -118,7 +118,7 @@ func TestUpdateOfATypedCommand(t *testing.T) {
 }
 
 func TestUpdateWaitsForTheLastUpgrade(t *testing.T) {
-	b := newUpdateBench(t, "submit job.yaml", "job.yaml", brokenJob, "w.py", "")
+	b := newUpdateMachine(t, "submit job.yaml", "job.yaml", brokenJob, "w.py", "")
 	b.api.view.Level = task.FirstLevel
 	b.expect(exit.Conflict, "retry", "score", "--update")
 	b.told("retry --update needs a newer lanjobs")
@@ -126,7 +126,7 @@ func TestUpdateWaitsForTheLastUpgrade(t *testing.T) {
 
 // The list cannot be read again, so the job file that show --file prints is read with the job's items.
 func TestUpdateOfACommandWithAPipedList(t *testing.T) {
-	b := newUpdateBench(t, "run --detach --name score --lines list -- wrong", "list", "1\n2\n")
+	b := newUpdateMachine(t, "run --detach --name score --lines list -- wrong", "list", "1\n2\n")
 	b.save("job.yaml", "name: score\nshards: {lines: '-'}\ncommand: [right, '${LANJOBS_ITEM}']\n")
 	b.expect(exit.Done, "retry", "score", "--update", "job.yaml")
 	if st := b.sent.Stages[0]; st.Command[0] != "right" || !slices.Equal(st.Items, []string{"1", "2"}) {
@@ -135,23 +135,23 @@ func TestUpdateOfACommandWithAPipedList(t *testing.T) {
 }
 
 func TestTheFileOfRedirectedOutputIsNoCorrection(t *testing.T) {
-	b := newUpdateBench(t, "run --detach --name score --files . -- python3 w.py", "w.py", "wrong", "table.txt", "")
+	b := newUpdateMachine(t, "run --detach --name score --files . -- python3 w.py", "w.py", "wrong", "table.txt", "")
 	b.api.jobs[0].spec = *b.api.jobs[0].spec.WithReader()
 	b.save("w.py", "right", "table.txt", "output")
 	b.expect(exit.Done, "retry", "score")
 	b.told("lanjobs: w.py has changed")
 }
 
-// newFilmBench returns a bench with the video a.mkv, which its node has already.
-func newFilmBench(t *testing.T) *updateBench {
-	b := newUpdateBench(t, "submit job.yaml", "job.yaml", brokenJob, "w.py", "", "a.mkv", "video")
+// newFilmMachine returns a fake machine with the video a.mkv, which its node has already.
+func newFilmMachine(t *testing.T) *updateMachine {
+	b := newUpdateMachine(t, "submit job.yaml", "job.yaml", brokenJob, "w.py", "", "a.mkv", "video")
 	b.api.Reply(apitype.FindMissingFiles, func(*http.Request) apitype.MissingView { return apitype.MissingView{} })
 	return b
 }
 
 // The stages of today's film could not go on with what the plan of that job has made.
 func TestFilmOf050IsUpdatedWithItsOwnFile(t *testing.T) {
-	b := newFilmBench(t)
+	b := newFilmMachine(t)
 	b.save("old.txt", string(recipe.AllVersions("film")[1]))
 	b.api.view.Level = task.Speeds.Level
 	b.expect(exit.Done, "submit", "old.txt", "a.mkv", "crf=30", "--set", "stages.encode.timeout=1h", "--set", "env.A=b")
@@ -166,7 +166,7 @@ func TestFilmOf050IsUpdatedWithItsOwnFile(t *testing.T) {
 }
 
 func TestFilmOfAClusterAtLevel6KeepsItsKeyAndIsUpdated(t *testing.T) {
-	b := newFilmBench(t)
+	b := newFilmMachine(t)
 	submit := func(level int) *task.Spec {
 		b.api.view.Level = level
 		b.expect(exit.Done, "submit", "film", "a.mkv", "--set", "timeout=1h")
@@ -181,7 +181,7 @@ func TestFilmOfAClusterAtLevel6KeepsItsKeyAndIsUpdated(t *testing.T) {
 }
 
 func TestUpdateNamesTheTasksThatKeepSavedState(t *testing.T) {
-	b := newUpdateBench(t, "submit job.yaml", "job.yaml", brokenJob, "w.py", "wrong")
+	b := newUpdateMachine(t, "submit job.yaml", "job.yaml", brokenJob, "w.py", "wrong")
 	b.api.Reply(apitype.PreviewRetry, func(*http.Request) apitype.RetryPreview {
 		return apitype.RetryPreview{Resuming: 1, FirstResuming: []string{"main/1"}, Shadowed: "saved.py"}
 	})

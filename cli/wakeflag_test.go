@@ -10,7 +10,7 @@ import (
 )
 
 func TestWakeReachesTheNode(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.up = false
 	b.expect(exit.BadUsage, "init", "--wake", "always")
 	b.wants("stderr", b.err.String(), "use auto or never")

@@ -11,7 +11,7 @@ import (
 // The empty line between two tables must not confuse the comparison with the previous output.
 func TestWatchOfSeveralTablesIntoAPipe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		home(b)
 		calendar(b)
 		b.expect(exit.TimedOut, "schedule", "show", "nightly-backup", "--watch", "--timeout", "5s")

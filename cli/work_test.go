@@ -9,7 +9,7 @@ import (
 
 // Several files are one request. A refused job does not stop the others, and its error names its file.
 func TestSubmitMany(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	for _, name := range []string{"a", "bad", "c"} {
 		b.write(name+".yaml", "name: "+name+"\nrun: echo\n")
 	}
@@ -38,7 +38,7 @@ func TestSubmitMany(t *testing.T) {
 }
 
 func TestSubmitScheduled(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.write("night.yaml", nightFile)
 	b.api.note = "no machine can run it now: node=nas, 0 of 1"
 	b.expect(exit.Done, "submit", "night.yaml")
@@ -55,13 +55,13 @@ func TestHistoryQuery(t *testing.T) {
 		"ls --label team=a --label ssd -l os!=windows":         "label=os%21%3Dwindows%2Cteam%3Da%2Cssd&limit=1000",
 		"ls --dead --queue video":                              "queue=video",
 	} {
-		b := newBench(t)
+		b := newFakeMachine(t)
 		b.expect(exit.Done, strings.Fields(line)...)
 		if last := b.api.Requests[len(b.api.Requests)-1]; last.Query != want {
 			t.Errorf("%s asks %q, want %q", line, last.Query, want)
 		}
 	}
-	b := newBench(t)
+	b := newFakeMachine(t)
 	home(b)
 	b.expect(exit.Done, "ls", "--limit", "1", "-o", "name")
 	if got := b.out.String(); got != "j7jw01\n" {
@@ -71,7 +71,7 @@ func TestHistoryQuery(t *testing.T) {
 
 // TestNothingIsChangedByAWrongName: if one of several names does not exist, nothing is changed.
 func TestNothingIsChangedByAWrongName(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	home(b)
 	calendar(b)
 	for _, line := range []string{"pause score nonsense", "schedule pause nightly-backup nonsense", "schedule rm nightly-backup nonsense -y", "queue pause video nonsense", "queue rm video nonsense -y"} {
@@ -85,7 +85,7 @@ func TestNothingIsChangedByAWrongName(t *testing.T) {
 }
 
 func TestRunIgnoresTheSchedule(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.write("night.yaml", nightFile)
 	b.expect(exit.Done, "run", "night.yaml", "--detach")
 	b.says()
@@ -96,7 +96,7 @@ func TestRunIgnoresTheSchedule(t *testing.T) {
 
 // TestSimulate: the scenario in the help text works.
 func TestSimulate(t *testing.T) {
-	b := newBench(t)
+	b := newFakeMachine(t)
 	b.up = false // simulate needs no node
 	b.expect(exit.Done, "simulate")
 	book := b.out.String()

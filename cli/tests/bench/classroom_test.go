@@ -131,8 +131,8 @@ func (c *classroom) joinAll() {
 		used, dials = (c.cpuTime()-usedBefore)/time.Duration(len(next)), (c.dials()-dialsBefore)/len(next)
 	}
 	c.note("time for one of the last joins", "%.1f s", took.Seconds())
-	c.note("CPU time of the whole room for it", "%s", ms(used))
-	c.note("new connections in the whole room for it", "%d", dials)
+	c.note("CPU time of the whole classroom for it", "%s", ms(used))
+	c.note("new connections in the whole classroom for it", "%d", dials)
 }
 
 func (c *classroom) rest() {

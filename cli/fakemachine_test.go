@@ -60,8 +60,8 @@ type stillClock struct{ testClock }
 
 func (stillClock) Wall() time.Time { return time.Date(2026, 11, 29, 12, 4, 11, 0, time.Local) }
 
-// bench simulates a machine on which tests run commands. It has a terminal, and optionally a fake node.
-type bench struct {
+// fakeMachine simulates a machine on which tests run commands. It has a terminal, and optionally a fake node.
+type fakeMachine struct {
 	t        *testing.T
 	w        *command.World
 	api      *fakeAPI
@@ -109,9 +109,9 @@ func (b *safeBuffer) Reset() {
 	b.b.Reset()
 }
 
-// newBench returns a machine with a node that answers.
-func newBench(t *testing.T) *bench {
-	b := &bench{t: t, said: map[string]int{}, api: newFakeAPI(t), out: &safeBuffer{}, err: &safeBuffer{}, up: true, env: map[string]string{"LANG": "en_US.UTF-8"}}
+// newFakeMachine returns a machine with a node that answers.
+func newFakeMachine(t *testing.T) *fakeMachine {
+	b := &fakeMachine{t: t, said: map[string]int{}, api: newFakeAPI(t), out: &safeBuffer{}, err: &safeBuffer{}, up: true, env: map[string]string{"LANG": "en_US.UTF-8"}}
 	dir := t.TempDir()
 	env := func(k string) string { return b.env[k] }
 	b.w = &command.World{
@@ -197,7 +197,7 @@ func newBench(t *testing.T) *bench {
 }
 
 // RoundTrip sends a request to the node here.
-func (b *bench) RoundTrip(r *http.Request) (*http.Response, error) {
+func (b *fakeMachine) RoundTrip(r *http.Request) (*http.Response, error) {
 	b.api.Lock()
 	gone := b.api.gone
 	b.api.Unlock()
@@ -210,7 +210,7 @@ func (b *bench) RoundTrip(r *http.Request) (*http.Response, error) {
 	return transport.HandlerConn{Handler: b.api}.RoundTrip(r)
 }
 
-func (b *bench) launch(_ string, args []string, _ string) (<-chan error, error) {
+func (b *fakeMachine) launch(_ string, args []string, _ string) (<-chan error, error) {
 	b.launched = append(b.launched, args)
 	b.up = true
 	b.api.change(func() { b.api.gone = false })
@@ -218,12 +218,12 @@ func (b *bench) launch(_ string, args []string, _ string) (<-chan error, error) 
 }
 
 // run runs a command line and returns its exit code.
-func (b *bench) run(args ...string) int {
+func (b *fakeMachine) run(args ...string) int {
 	b.t.Helper()
 	return b.runCtx(b.t.Context(), args...)
 }
 
-func (b *bench) runCtx(ctx context.Context, args ...string) int {
+func (b *fakeMachine) runCtx(ctx context.Context, args ...string) int {
 	b.t.Helper()
 	b.out.Reset()
 	b.err.Reset()
@@ -236,14 +236,14 @@ func (b *bench) runCtx(ctx context.Context, args ...string) int {
 }
 
 // expect runs a command line and compares its exit code.
-func (b *bench) expect(code int, args ...string) {
+func (b *fakeMachine) expect(code int, args ...string) {
 	b.t.Helper()
 	if got := b.run(args...); got != code {
 		b.t.Fatalf("lanjobs %s: exit %d, want %d\nstdout: %s\nstderr: %s", strings.Join(args, " "), got, code, b.out, b.err)
 	}
 }
 
-func (b *bench) wants(what, have, part string) {
+func (b *fakeMachine) wants(what, have, part string) {
 	b.t.Helper()
 	if !systemtest.Contains(have, part) {
 		b.t.Errorf("%s has no %q:\n%s", what, part, have)
@@ -252,7 +252,7 @@ func (b *bench) wants(what, have, part string) {
 
 // says compares the last command's output with its section in testdata/golden/said.txt. The section is named after the test and the command
 // line. The argument distinguishes several runs of the same command line in one test.
-func (b *bench) says(which ...string) {
+func (b *fakeMachine) says(which ...string) {
 	b.t.Helper()
 	test, _, _ := strings.Cut(b.t.Name(), "/")
 	key := strings.Join(slices.Concat([]string{test + ": lanjobs"}, b.typed, which), " ")
@@ -263,16 +263,16 @@ func (b *bench) says(which ...string) {
 	said(b.t, asOnUnix(same.Replace(key)), asOnUnix(same.Replace(b.transcript())))
 }
 
-var pathInBench = regexp.MustCompile(`\b(DIR|TMP)\\\S+`)
+var pathInMachine = regexp.MustCompile(`\b(DIR|TMP)\\\S+`)
 
 // asOnUnix replaces what Windows writes differently, so that one golden file serves all systems.
 func asOnUnix(text string) string {
 	text = strings.ReplaceAll(text, syscall.ENOENT.Error(), "no such file or directory")
-	return pathInBench.ReplaceAllStringFunc(text, filepath.ToSlash)
+	return pathInMachine.ReplaceAllStringFunc(text, filepath.ToSlash)
 }
 
 // transcript returns what the last command has printed, and its exit code.
-func (b *bench) transcript() string {
+func (b *fakeMachine) transcript() string {
 	text := b.out.String()
 	for line := range strings.Lines(b.err.String()) {
 		text += "stderr: " + line
@@ -284,7 +284,7 @@ func (b *bench) transcript() string {
 }
 
 // write puts a file into the working directory.
-func (b *bench) write(name, text string) string {
+func (b *fakeMachine) write(name, text string) string {
 	b.t.Helper()
 	if err := os.WriteFile(filepath.Join(b.w.Input.Dir, name), []byte(text), 0o600); err != nil {
 		b.t.Fatal(err)
@@ -321,7 +321,7 @@ func (n *fakeNode) Stop(ctx context.Context) error {
 }
 
 // breakDown makes the embedded node fail.
-func (b *bench) breakDown() {
+func (b *fakeMachine) breakDown() {
 	b.api.change(func() {
 		b.inside.fault = errors.New("disk full")
 		b.inside.once.Do(func() { close(b.inside.stop) })
