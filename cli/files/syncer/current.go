@@ -25,7 +25,7 @@ const (
 
 // withoutCurrent returns the items that are not as the record says, or lack a result. Of the others, it notes the suspects.
 func (f *Folder) withoutCurrent(ctx context.Context, line *Line, items []Item) (rest []Item) {
-	entries := task.Map(items, func(item Item) *entry { return f.record.entries[f.rel(item.Path)] })
+	entries := task.Map(items, func(item Item) *entry { return f.record.entries[f.paths.rel(item.Path)] })
 	glances := make([]glance, len(items))
 	inParallel(ctx, len(items), func(i int) { glances[i] = f.glanceAt(items[i], entries[i], line) })
 	for i, item := range items {
@@ -70,7 +70,7 @@ func (f *Folder) glanceAt(item Item, e *entry, line *Line) glance {
 	}
 	isSuspect := !line.isCleared(e)
 	for _, r := range e.results {
-		now, err := StampOf(f.abs(r.path))
+		now, err := StampOf(f.paths.abs(r.path))
 		if err != nil || r.marked(now) != r {
 			return resultsTouched
 		}
@@ -85,7 +85,7 @@ func (f *Folder) glanceAt(item Item, e *entry, line *Line) glance {
 // mark sets Touched of a result to a number that any change alters, or to 0 if it is missing. While that stays, it needs no closer look.
 // A result without a checksum also gets its present date, so that a later run sees whether it was copied together with its source.
 func (f *Folder) mark(r content) content {
-	stamp, err := StampOf(f.abs(r.path))
+	stamp, err := StampOf(f.paths.abs(r.path))
 	if err != nil {
 		r.Touched = 0
 		return r
@@ -110,7 +110,7 @@ func (f *Folder) exist(ctx context.Context, line *Line, item Item, results []con
 		}
 		replaces := func(c content) bool { return c.sum != r.sum && there.has(ctx, c) }
 		for _, other := range f.loadOwners().byResult.find(r.path) {
-			if other.path != r.path && slices.ContainsFunc(f.madeAt(r.path, other), replaces) {
+			if other.path != r.path && slices.ContainsFunc(f.paths.madeAt(r.path, other), replaces) {
 				return false
 			}
 		}

@@ -45,7 +45,7 @@ type Delivery struct {
 func newDelivery(r *pass, steps []*Step, w watch) *Delivery {
 	d := &Delivery{pass: r, watch: w, steps: map[string]*Step{}, expected: map[string]*expectation{}, postponed: map[string]error{}}
 	d.stopped = map[string]task.StopReason{}
-	d.expectedFor = newByFile[string](r.paths)
+	d.expectedFor = newByFile[string](r.paths.spellings)
 	d.rows = rowDelivery{byShard: map[int]*Step{}, answered: map[string]bool{}, arrived: map[string]bool{}, saved: r.Clock.Wall()}
 	for _, s := range steps {
 		d.steps[s.Name] = s
@@ -201,7 +201,7 @@ func (d *Delivery) expect(ctx context.Context, item string, files []Result) {
 		return
 	}
 	for _, file := range files {
-		result := content{path: f.rel(file.Path), Stamp: Stamp{Size: file.Size}, sum: file.Sum}
+		result := content{path: f.paths.rel(file.Path), Stamp: Stamp{Size: file.Size}, sum: file.Sum}
 		inPlace := f.paths.same(result.path, e.path)
 		x.hasSource = x.hasSource || inPlace
 		if inPlace && result.sum == e.sum { // an input that comes back as it was is no result
@@ -265,7 +265,7 @@ func (d *Delivery) Admit(ctx context.Context, item string, result Result) Admiss
 	if !wanted || d.expected[item] == nil {
 		return Unwanted
 	}
-	path := f.rel(result.Path)
+	path := f.paths.rel(result.Path)
 	there := f.find(ctx, e.path, path)
 	obstacle := there.obstacle(f.Force)
 	isEqual := there.Size == result.Size && hasSum(ctx, result.Path, result.Sum)
@@ -315,9 +315,9 @@ func (d *Delivery) MoveAside(path string) error {
 	if err != nil {
 		return err
 	}
-	r.kept = append(r.kept, r.rel(path))
+	r.kept = append(r.kept, r.paths.rel(path))
 	if len(r.kept) <= shownFiles {
-		r.Detail("lanjobs: a new result replaces %s; the earlier file is kept as %s", task.ShowFile(r.rel(path)), task.ShowFile(kept))
+		r.Detail("lanjobs: a new result replaces %s; the earlier file is kept as %s", task.ShowFile(r.paths.rel(path)), task.ShowFile(kept))
 	}
 	return nil
 }
@@ -393,7 +393,7 @@ func (d *Delivery) foldersOf(items []string) []string {
 			continue
 		}
 		for _, r := range d.expected[item].results {
-			dirs = append(dirs, filepath.Dir(d.pass.abs(r.path)))
+			dirs = append(dirs, filepath.Dir(d.pass.paths.abs(r.path)))
 		}
 	}
 	slices.Sort(dirs)

@@ -82,7 +82,7 @@ func (l *Line) isCleared(e *entry) bool {
 // review checks the results that a plan would keep or adopt. With Force, it lets the doubtful ones run again.
 func (f *Folder) review(ctx context.Context, p *Plan) error {
 	questioned := task.Map(p.line.suspects, func(item Item) *Step {
-		return &Step{Item: item, Action: Question, source: f.record.get(f.rel(item.Path)).content}
+		return &Step{Item: item, Action: Question, source: f.record.get(f.paths.rel(item.Path)).content}
 	})
 	p.line.suspects = nil
 	if err := f.checkAll(ctx, p, slices.Concat(questioned, p.With(Keep, Adopt))); err != nil {
@@ -138,7 +138,7 @@ func (f *Folder) orphans(p *Plan) (steps []*Step) {
 	if finished == p.Current {
 		return nil
 	}
-	isItem, isUsed := f.itemPaths(&p.line), map[string]bool{}
+	isItem, isUsed := f.paths.itemPaths(&p.line), map[string]bool{}
 	for path := range isItem {
 		for _, r := range f.record.get(path).results {
 			isUsed[r.path] = true
@@ -221,7 +221,7 @@ func (f *Folder) askChecker(ctx context.Context, checker Checker, s *Step, resul
 		s.verdict = verdict{seal: seal, accepted: true, source: s.verdict.source}
 	}
 	if s.verdict.Kind != NoDoubt && s.verdict.result < len(results) {
-		s.doubted = f.abs(results[s.verdict.result].path)
+		s.doubted = f.paths.abs(results[s.verdict.result].path)
 	}
 }
 

@@ -39,12 +39,12 @@ func (f *Folder) dropEarlier(path string) {
 // restoreEarlier gives some items their earlier entries back, if their inputs are as they were then. It returns the items that are still
 // pending, and the jobs that had the others.
 func (f *Folder) restoreEarlier(ctx context.Context, line *Line, pending []Item) (rest []Item, abandoned []task.JobID) {
-	hasEarlier := func(item Item) bool { return f.earlierOf(f.rel(item.Path)) != nil }
+	hasEarlier := func(item Item) bool { return f.earlierOf(f.paths.rel(item.Path)) != nil }
 	if !slices.ContainsFunc(pending, hasEarlier) || !f.canUndo(line) {
 		return pending, nil
 	}
 	for _, item := range pending {
-		now := f.record.get(f.rel(item.Path))
+		now := f.record.get(f.paths.rel(item.Path))
 		earlier := f.earlierOf(now.path)
 		if earlier == nil || !f.holdsAgain(ctx, line, item, earlier) {
 			continue
@@ -64,7 +64,7 @@ func (f *Folder) restoreEarlier(ctx context.Context, line *Line, pending []Item)
 
 // holdsAgain reports whether an item has the work, the source and the results of its earlier entry.
 func (f *Folder) holdsAgain(ctx context.Context, line *Line, item Item, earlier *entry) bool {
-	source, err := f.sourceAt(f.rel(item.Path))
+	source, err := f.sourceAt(f.paths.rel(item.Path))
 	if err != nil || item.Lack != "" || !f.loadOwners().isWorkOf(line, item, earlier.work) {
 		return false
 	}

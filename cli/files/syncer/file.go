@@ -24,9 +24,9 @@ type file struct {
 func (f *Folder) fileAt(path string) (*file, error) {
 	if row := f.rows[path]; row != nil {
 		sum := func(ctx context.Context) task.Sum { return f.sumOfRow(ctx, path, row) }
-		return &file{path: f.abs(path), Stamp: f.stampOfRow(row).Stamp, sumOfRow: sum}, nil
+		return &file{path: f.paths.abs(path), Stamp: f.stampOfRow(row).Stamp, sumOfRow: sum}, nil
 	}
-	path = f.abs(path)
+	path = f.paths.abs(path)
 	stamp, err := StampOf(path)
 	return &file{path: path, Stamp: stamp}, err
 }

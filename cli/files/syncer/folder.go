@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"lanjobs/cli/system"
@@ -53,11 +52,9 @@ type Folder struct {
 	formerRecord string          // the path of the record of FormerKey
 	unlocks      []func()
 	mounts       mounts
-	paths        *spellings
-	dirs         map[string]string           // the results of rel, by folder
-	sources      map[string]*file            // the results of sourceAt
-	indexes      map[listKey]byFile[content] // the results of indexOf
-	owners       *owners                     // nil until it is needed
+	paths        *locator
+	sources      map[string]*file // the results of sourceAt
+	owners       *owners          // nil until it is needed
 	seen         seen
 	overwritable map[string]task.Sum    // Line.Overwritable, by paths of the record
 	readAhead    readAhead              // readAheadBytes
@@ -67,7 +64,7 @@ type Folder struct {
 
 // Open reads the record of a line. It waits while another run of that line uses the folder.
 func Open(ctx context.Context, cfg Config) (*Folder, error) {
-	f := &Folder{Config: cfg, mounts: mounts{cfg.Memory, share.MountOf}, paths: newSpellings(cfg.Dir), dirs: map[string]string{},
+	f := &Folder{Config: cfg, mounts: mounts{cfg.Memory, share.MountOf}, paths: newLocator(cfg.Dir),
 		sources: map[string]*file{}, readAhead: readAheadBytes, writing: openForWriting}
 	if f.Detail == nil {
 		f.Detail = f.Say
@@ -75,7 +72,6 @@ func Open(ctx context.Context, cfg Config) (*Folder, error) {
 	if f.Warn == nil {
 		f.Warn = f.Say
 	}
-	f.indexes = map[listKey]byFile[content]{}
 	f.packs = newPacks(recordBase(f.Dir, f.Key) + recordSuffix)
 	if cfg.mountOf != nil {
 		f.mounts.mountOf = cfg.mountOf
@@ -187,41 +183,10 @@ func (f *Folder) save() error {
 	return f.record.save()
 }
 
-// rel returns a path as the record has it. So sources and results can move together.
-func (f *Folder) rel(path string) string {
-	dir, name := filepath.Split(path)
-	return f.prefixOf(dir) + name
-}
-
-// prefixOf returns how the record's paths of the files in a folder begin.
-func (f *Folder) prefixOf(dir string) string {
-	prefix, known := f.dirs[dir]
-	if known {
-		return prefix
-	}
-	rel, err := filepath.Rel(f.Dir, dir)
-	if err != nil { // it is on another drive
-		rel = dir
-	}
-	prefix = strings.TrimSuffix(filepath.ToSlash(rel), "/") + "/"
-	prefix = strings.TrimPrefix(prefix, "./")
-	f.dirs[dir] = prefix
-	return prefix
-}
-
-func (f *Folder) abs(path string) string { return pathIn(f.Dir, path) }
-
-func pathIn(dir, path string) string {
-	if filepath.IsAbs(path) {
-		return filepath.Clean(path)
-	}
-	return filepath.Join(dir, path)
-}
-
 // SharedSum returns the checksum of a file that all tasks get. It reads the file only if that has changed.
 func (f *Folder) SharedSum(ctx context.Context, path string) (task.Sum, error) {
 	stamp, err := StampOf(path)
-	e := entry{content: content{path: f.rel(path), Stamp: stamp}, state: stateShared}
+	e := entry{content: content{path: f.paths.rel(path), Stamp: stamp}, state: stateShared}
 	if old := f.record.entries[e.key()]; err == nil && old != nil && old.Stamp == stamp {
 		return old.sum, nil
 	}

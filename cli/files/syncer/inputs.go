@@ -138,7 +138,7 @@ const jobRuns = "open"
 
 // IsWritten reports whether a file or folder that the command names is one that it writes.
 func (f *Folder) IsWritten(path string) bool {
-	e := f.record.about(f.rel(path), stateWritten)
+	e := f.record.about(f.paths.rel(path), stateWritten)
 	if e == nil || e.note == jobRuns {
 		return e != nil
 	}
@@ -162,7 +162,7 @@ func isDir(path string) bool {
 
 func (f *Folder) hasWrittenFiles() bool {
 	for _, e := range f.record.entries {
-		if e.state == stateWritten && exists(f.abs(e.path)) {
+		if e.state == stateWritten && exists(f.paths.abs(e.path)) {
 			return true
 		}
 	}
@@ -176,8 +176,8 @@ const unsure = "unsure"
 // MayWrite notes the paths that the command of the next job names.
 func (f *Folder) MayWrite(paths []string) {
 	for _, path := range paths {
-		old := f.record.about(f.rel(path), stateWritten)
-		e := entry{content: content{path: f.rel(path)}, state: stateWritten, note: jobRuns}
+		old := f.record.about(f.paths.rel(path), stateWritten)
+		e := entry{content: content{path: f.paths.rel(path)}, state: stateWritten, note: jobRuns}
 		switch {
 		case old != nil && old.note == jobRuns:
 			continue
@@ -207,21 +207,21 @@ func (f *Folder) noteWritten(ctx context.Context) {
 		}
 	}
 	for _, e := range open {
-		stamp, err := StampOf(f.abs(e.path))
+		stamp, err := StampOf(f.paths.abs(e.path))
 		if err != nil || e.work == unsure && stamp.Same(e.Stamp) {
 			f.record.drop(e)
 			continue
 		}
 		if stamp != e.Stamp {
-			e.sum = SumOf(ctx, f.abs(e.path))
+			e.sum = SumOf(ctx, f.paths.abs(e.path))
 		}
 		e.Stamp, e.note, e.work = stamp, "", ""
 		f.record.put(e)
 	}
 	left := f.readAhead
 	for _, e := range unread { // 0.8.0 has read no large one
-		if now, _ := StampOf(f.abs(e.path)); now.Same(e.Stamp) {
-			e.sum = left.sumOf(ctx, f.abs(e.path), e.Size)
+		if now, _ := StampOf(f.paths.abs(e.path)); now.Same(e.Stamp) {
+			e.sum = left.sumOf(ctx, f.paths.abs(e.path), e.Size)
 		}
 		if e.sum != "" {
 			f.record.put(e)

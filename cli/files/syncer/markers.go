@@ -53,7 +53,7 @@ func (f *Folder) kindOf(line *Line, result string) string {
 	if line.KindOf == nil {
 		return ""
 	}
-	return line.KindOf(f.abs(result))
+	return line.KindOf(f.paths.abs(result))
 }
 
 // isEmptied reports whether a result is empty although no job has delivered it that way. size is the one that it has now.
@@ -64,7 +64,7 @@ func (c content) isEmptied(size, sourceSize int64) bool {
 // checkEmpty is all that can be said about the results of an unknown command.
 func (f *Folder) checkEmpty(line *Line, kinds func() resultKinds, s *Step, results []content) {
 	for _, r := range results {
-		now, err := StampOf(f.abs(r.path))
+		now, err := StampOf(f.paths.abs(r.path))
 		if err != nil || !r.isEmptied(now.Size, s.source.Size) {
 			continue
 		}
@@ -72,7 +72,7 @@ func (f *Folder) checkEmpty(line *Line, kinds func() resultKinds, s *Step, resul
 		if r.Size == 0 && kinds().isMarker(kind) {
 			continue
 		}
-		s.verdict.Doubt, s.doubted = Doubt{Damaged, "is empty"}, f.abs(r.path)
+		s.verdict.Doubt, s.doubted = Doubt{Damaged, "is empty"}, f.paths.abs(r.path)
 		s.mayBeMarker = r.Size == 0 && !kinds().filled[kind]
 		return
 	}

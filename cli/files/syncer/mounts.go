@@ -126,7 +126,7 @@ func (f *Folder) CheckMounted(dir string) error {
 		return err
 	}
 	_ = file.Close()
-	now := entry{content: content{path: f.rel(dir)}, state: stateFolder, note: inodeText(dir), work: inodeText(filepath.Dir(dir))}
+	now := entry{content: content{path: f.paths.rel(dir)}, state: stateFolder, note: inodeText(dir), work: inodeText(filepath.Dir(dir))}
 	old := f.record.entries[now.key()]
 	empty := isEmpty(dir)
 	if empty && (f.mounts.missing(dir) != "" || f.wasSwapped(dir, old, &now)) {

@@ -26,10 +26,10 @@ func (f *Folder) followMoves(ctx context.Context, line *Line, pending []Item) []
 	if len(pending) == 0 {
 		return nil
 	}
-	m := &mover{Folder: f, line: line, pending: pending, isItem: f.itemPaths(line)}
+	m := &mover{Folder: f, line: line, pending: pending, isItem: f.paths.itemPaths(line)}
 	for _, from := range m.formerDirs() {
 		for _, dir := range line.Dirs {
-			m.followDir(ctx, from, f.prefixOf(dir))
+			m.followDir(ctx, from, f.paths.prefixOf(dir))
 		}
 	}
 	m.lookAgain(ctx)
@@ -47,24 +47,16 @@ func (m *mover) lookAgain(ctx context.Context) {
 	m.changed = false
 }
 
-func (f *Folder) itemPaths(line *Line) map[string]bool {
-	paths := make(map[string]bool, len(line.Items))
-	for _, item := range line.Items {
-		paths[f.rel(item.Path)] = true
-	}
-	return paths
-}
-
 // formerDirs returns the prefixes of the folders that had sources, and that the line does not name now.
 func (m *mover) formerDirs() []string {
 	prefixes := map[string]bool{}
 	for _, e := range m.record.entries {
 		if e.state == stateFolder {
-			prefixes[m.prefixOf(m.abs(e.path))] = true
+			prefixes[m.paths.prefixOf(m.paths.abs(e.path))] = true
 		}
 	}
 	for _, dir := range m.line.Dirs {
-		delete(prefixes, m.prefixOf(dir))
+		delete(prefixes, m.paths.prefixOf(dir))
 	}
 	return slices.Sorted(maps.Keys(prefixes))
 }
@@ -121,7 +113,7 @@ func (m *mover) followDir(ctx context.Context, from, to string) {
 	seen := evidence{sizes: map[int64]bool{}}
 	stamps, doubtful := map[string]Stamp{}, map[string]Stamp{} // of the files that are alike, and of those that have the same size
 	for _, item := range m.pending {
-		path := m.rel(item.Path)
+		path := m.paths.rel(item.Path)
 		below, isBelow := cutDir(path, to)
 		e := m.record.entries[from+below]
 		if !isBelow || e == nil || !m.mayMove(e, path) || !m.hasResultsFor(e, item) {
@@ -195,8 +187,8 @@ func (m *mover) mayMove(e *entry, to string) bool {
 
 // hasResultsFor reports whether an entry has its results where an item would put them, as far as both are known.
 func (m *mover) hasResultsFor(e *entry, item Item) bool {
-	expected, _ := m.expectedResults(m.line, item)
+	expected, _ := m.paths.expectedResults(m.line, item)
 	made := e.made()
-	isMade := func(path string) bool { return len(m.at(path, made)) > 0 }
+	isMade := func(path string) bool { return len(m.paths.at(path, made)) > 0 }
 	return len(expected) == 0 || len(made) == 0 || slices.ContainsFunc(expected, isMade)
 }

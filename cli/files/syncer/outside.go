@@ -23,13 +23,13 @@ func (f *Folder) madeOutside(ctx context.Context, line *Line, item Item, path st
 	if line.MadeOutside == nil {
 		return nil
 	}
-	return line.MadeOutside(ctx, item, f.abs(path), except)
+	return line.MadeOutside(ctx, item, f.paths.abs(path), except)
 }
 
 // wasOverwritten reports whether a job has replaced one of the results of an item with a file that must be made again.
 func (f *Folder) wasOverwritten(ctx context.Context, line *Line, item Item, results []content) bool {
 	return slices.ContainsFunc(results, func(r content) bool {
-		isSource := f.paths.same(r.path, f.rel(item.Path))
+		isSource := f.paths.same(r.path, f.paths.rel(item.Path))
 		if isSource || f.mark(r) == r {
 			return false
 		}

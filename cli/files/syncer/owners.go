@@ -25,7 +25,7 @@ func (f *Folder) loadOwners() *owners {
 	if f.owners != nil {
 		return f.owners
 	}
-	f.owners = &owners{byResult: newByFile[*entry](f.paths), passed: map[task.Sum][]string{}, unnamed: map[string]string{}, others: f.otherRecords()}
+	f.owners = &owners{byResult: newByFile[*entry](f.paths.spellings), passed: map[task.Sum][]string{}, unnamed: map[string]string{}, others: f.otherRecords()}
 	f.owners.processed = map[task.Sum]bool{}
 	f.owners.add(f.record)
 	for _, other := range f.owners.others {
@@ -79,59 +79,12 @@ func (o *owners) hasPassed(line *Line, item Item, sum task.Sum) bool {
 	return slices.ContainsFunc(o.passed[sum], func(work string) bool { return o.isWorkOf(line, item, work) })
 }
 
-// listKey identifies a list of contents. Such lists never change, and the key keeps their memory from being used again.
-type listKey struct {
-	first *content
-	len   int
-}
-
-// minIndexed is the length from which at builds an index. An item may have thousands of results, and each is looked up.
-const minIndexed = 16
-
-// at returns those of some contents that were at a path. Pass the list of an entry, and no copy that each call makes anew.
-func (f *Folder) at(path string, all []content) (there []content) {
-	if len(all) >= minIndexed {
-		return f.indexOf(all).find(path)
-	}
-	for _, c := range all {
-		if f.paths.same(c.path, path) {
-			there = append(there, c)
-		}
-	}
-	return there
-}
-
-func (f *Folder) indexOf(all []content) byFile[content] {
-	key := listKey{&all[0], len(all)}
-	index, known := f.indexes[key]
-	if known {
-		return index
-	}
-	if len(f.indexes) == maxIndexes {
-		clear(f.indexes)
-	}
-	index = newByFile[content](f.paths)
-	for _, c := range all {
-		index.add(c.path, c)
-	}
-	f.indexes[key] = index
-	return index
-}
-
-// maxIndexes bounds the memory of a large library. The results of one item are looked at together, so few indexes are in use at a time.
-const maxIndexes = 64
-
-// madeAt returns what an entry has made at a path.
-func (f *Folder) madeAt(path string, e *entry) []content {
-	return slices.Concat(f.at(path, e.results), f.at(path, e.former))
-}
-
 // Made reports whether this line has made a file from another one.
 func (f *Folder) Made(path string) bool {
-	path = f.rel(path)
+	path = f.paths.rel(path)
 	return slices.ContainsFunc(f.loadOwners().byResult.find(path), func(e *entry) bool {
 		own := f.record.get(e.path)
-		return !f.paths.same(e.path, path) && len(f.madeAt(path, &own)) > 0
+		return !f.paths.same(e.path, path) && len(f.paths.madeAt(path, &own)) > 0
 	})
 }
 
@@ -162,7 +115,7 @@ func (f *Folder) originOf(ctx context.Context, source, result string) (origin, s
 	}
 	found, other := foreign, ""
 	for _, e := range f.owners.byResult.find(result) {
-		unchanged := slices.ContainsFunc(f.madeAt(result, e), func(c content) bool { return file.mayHave(ctx, c) })
+		unchanged := slices.ContainsFunc(f.paths.madeAt(result, e), func(c content) bool { return file.mayHave(ctx, c) })
 		switch {
 		case unchanged && f.paths.same(e.path, source):
 			return ours, ""
@@ -188,8 +141,8 @@ func (f *Folder) canMakeAgain(ctx context.Context, e *entry, result string) bool
 	}
 	isThatFile := func(c content) bool { return !c.wasAdopted() && file.has(ctx, c) }
 	madeIt := func(owner *entry) bool {
-		inPlace := len(f.at(owner.path, owner.results)) > 0 // its source is not what the results were made from
-		return owner.sum == e.sum && !inPlace && slices.ContainsFunc(f.at(result, owner.results), isThatFile)
+		inPlace := len(f.paths.at(owner.path, owner.results)) > 0 // its source is not what the results were made from
+		return owner.sum == e.sum && !inPlace && slices.ContainsFunc(f.paths.at(result, owner.results), isThatFile)
 	}
 	return slices.ContainsFunc(f.owners.byResult.find(result), madeIt) && file.isUnchanged()
 }
@@ -198,7 +151,7 @@ func (f *Folder) isGone(path string) bool {
 	if f.rows[path] != nil {
 		return false
 	}
-	_, err := StampOf(f.abs(path))
+	_, err := StampOf(f.paths.abs(path))
 	return errors.Is(err, fs.ErrNotExist)
 }
 
@@ -215,6 +168,6 @@ func (f *Folder) HasWork(work string) bool {
 
 // RecordedExtra returns the Item.Extra that the record has for a source.
 func (f *Folder) RecordedExtra(source string) string {
-	_, extra, _ := strings.Cut(f.record.get(f.rel(source)).work, extraMark)
+	_, extra, _ := strings.Cut(f.record.get(f.paths.rel(source)).work, extraMark)
 	return extra
 }

@@ -13,11 +13,6 @@ import (
 	"lanjobs/task/runner/files"
 )
 
-func (f *Folder) expectedResults(line *Line, item Item) (paths []string, complete bool) {
-	paths, complete = line.Results(item.Name)
-	return task.Map(paths, f.rel), complete
-}
-
 // Step is what happens to one item.
 type Step struct {
 	Item
@@ -72,7 +67,7 @@ func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
 	f.owners = nil
 	f.overwritable = map[string]task.Sum{}
 	for path, sum := range line.Overwritable {
-		f.overwritable[f.rel(path)] = sum
+		f.overwritable[f.paths.rel(path)] = sum
 	}
 	line.watch = newWatch(line.Watched)
 	pending := f.withoutCurrent(ctx, &line, line.Items)
@@ -96,7 +91,7 @@ func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
 	f.refuseUndeliverable(p)
 	for _, item := range line.Unreadable {
 		why := "it cannot be read. Give this user access, or leave it out"
-		p.Steps = append(p.Steps, &Step{Item: item, Action: Refuse, Why: why, source: content{path: f.rel(item.Path)}})
+		p.Steps = append(p.Steps, &Step{Item: item, Action: Refuse, Why: why, source: content{path: f.paths.rel(item.Path)}})
 	}
 	if f.record.damaged > 0 && slices.ContainsFunc(p.With(Start), (*Step).inPlace) {
 		return nil, task.NewProblem(task.ErrConflict, "the record is damaged, so files may be changed in place a second time. Nothing was started.",
@@ -111,7 +106,7 @@ func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
 
 // look gathers the facts about an item, and decides. redo is as in facts.
 func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *Step {
-	path := f.rel(item.Path)
+	path := f.paths.rel(item.Path)
 	if item.isRowWithLack() {
 		return &Step{Item: item, Action: Refuse, Why: item.Lack, source: content{path: path, Stamp: f.stampOfRow(item.Row).Stamp}}
 	}
@@ -147,7 +142,7 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *St
 	default:
 		x.sameSource = e.Same(source.Stamp) || e.sum != "" && e.sum == s.source.sum
 	}
-	paths, complete := f.expectedResults(line, item)
+	paths, complete := f.paths.expectedResults(line, item)
 	if x.sameWork {
 		paths = withPathsOf(paths, e.results)
 	}
@@ -193,7 +188,7 @@ func withPathsOf(paths []string, results []content) []string {
 
 func (f *Folder) find(ctx context.Context, source, result string) found {
 	r := found{content: content{path: result}, dir: f.Dir, source: source}
-	r.Stamp, _ = StampOf(f.abs(result))
+	r.Stamp, _ = StampOf(f.paths.abs(result))
 	r.origin, r.other = f.originOf(ctx, source, result)
 	r.rival = f.rows[r.other]
 	return r
@@ -207,7 +202,7 @@ func (f *Folder) refuseUndeliverable(p *Plan) {
 	errs := map[string]error{}
 	for _, s := range p.With(Start) {
 		for _, r := range s.results {
-			dir := filepath.Dir(f.abs(r.path))
+			dir := filepath.Dir(f.paths.abs(r.path))
 			if _, tried := errs[dir]; !tried {
 				errs[dir] = TryWriting(dir)
 			}
@@ -224,8 +219,8 @@ func (f *Folder) separate(p *Plan) {
 	if len(p.Steps) == 0 {
 		return
 	}
-	isItem := f.itemPaths(&p.line)
-	expectedBy := newByFile[*Step](f.paths) // only the results that exist
+	isItem := f.paths.itemPaths(&p.line)
+	expectedBy := newByFile[*Step](f.paths.spellings) // only the results that exist
 	for _, s := range p.Steps {
 		for _, r := range s.results {
 			if r.origin != absent && r.origin != theSource {
@@ -233,7 +228,7 @@ func (f *Folder) separate(p *Plan) {
 			}
 		}
 	}
-	claimed := newByFile[*Step](f.paths)
+	claimed := newByFile[*Step](f.paths.spellings)
 	for _, s := range p.Steps {
 		// The results of other lines count too, or two lines in one folder would feed each other for ever.
 		isOtherItem := func(e *entry) bool { return e.path != s.source.path && isItem[e.path] }
@@ -257,7 +252,7 @@ func (f *Folder) claimResults(s *Step, claimed byFile[*Step]) {
 		switch {
 		case len(others) == 0:
 			claimed.add(r.path, s)
-		case others[0] != s && len(f.at(r.path, had)) == 0:
+		case others[0] != s && len(f.paths.at(r.path, had)) == 0:
 			r.origin, r.other = taken, others[0].source.path
 			r.rival = others[0].Row
 			s.Action, s.Why = Refuse, r.obstacle(f.Force)

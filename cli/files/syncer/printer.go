@@ -49,7 +49,7 @@ func (w *printer) begin(p *Plan) {
 	f := w.folder
 	w.current = make([]*answerRef, len(w.line.Items))
 	for i, item := range w.line.Items {
-		w.current[i] = f.record.get(f.rel(item.Path)).answer
+		w.current[i] = f.record.get(f.paths.rel(item.Path)).answer
 	}
 	w.fresh = map[string]*answerRef{}
 	for _, s := range p.Steps {
@@ -129,13 +129,13 @@ func (r *pass) printRest(p *Plan) error {
 		stopped[s.Name] = s
 	}
 	for _, item := range p.line.Items[w.next:] {
-		e := r.record.get(r.rel(item.Path))
+		e := r.record.get(r.paths.rel(item.Path))
 		o := Outcome{Why: r.failed[e.path]}
 		o.Failed = o.Why != ""
 		if s := stopped[item.Name]; s != nil {
 			o.Failed, o.Why = s.Action != Wait, s.Why
 		} else if e.state == stateDone {
-			o.Results = task.Map(e.results, func(c content) string { return r.abs(c.path) })
+			o.Results = task.Map(e.results, func(c content) string { return r.paths.abs(c.path) })
 		}
 		if err := w.printNext(o); err != nil {
 			return err

@@ -79,7 +79,7 @@ func (r Replaced) Expire(after time.Duration) (replaced.Amount, error) {
 func (r Replaced) sourcesID() string {
 	var all []string
 	for _, p := range r.folder.Sources {
-		all = append(all, r.folder.prefixOf(p.Dir)+p.Below)
+		all = append(all, r.folder.paths.prefixOf(p.Dir)+p.Below)
 	}
 	return Digest(fmt.Sprintf("%q", sortedSet(all)))
 }
@@ -122,7 +122,7 @@ func (f *Folder) eachResult(visit func(result string, isOwn bool)) error {
 			if !e.isSource() {
 				continue
 			}
-			isOwn := sources.matches(f.abs(e.path))
+			isOwn := sources.matches(f.paths.abs(e.path))
 			for _, result := range e.made() {
 				visit(result.path, isOwn)
 			}

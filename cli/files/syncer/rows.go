@@ -148,7 +148,7 @@ func (f *Folder) indexRows(line *Line) {
 	}
 	f.rows = make(map[string]*Row, len(line.Items))
 	for _, item := range line.Items {
-		f.rows[f.rel(item.Path)] = item.Row
+		f.rows[f.paths.rel(item.Path)] = item.Row
 	}
 }
 
@@ -209,9 +209,9 @@ func (f *Folder) refuseRowInPlace(s *Step) {
 
 func (f *Folder) placesOf(files []File) byFile[File] {
 	return f.seenOf(files).listPlaces.get(idOf(files), func() byFile[File] {
-		index := newByFile[File](f.paths)
+		index := newByFile[File](f.paths.spellings)
 		for _, own := range files {
-			index.add(f.rel(own.Path), own)
+			index.add(f.paths.rel(own.Path), own)
 		}
 		return index
 	})

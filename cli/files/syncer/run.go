@@ -221,7 +221,7 @@ func (r *pass) adopt(ctx context.Context, e *entry, s *Step, left *readAhead) {
 	}
 	e.results = task.Map(s.results, func(there found) content {
 		if there.Modified != 0 { // see wasAdopted
-			there.sum = left.sumOf(ctx, r.abs(there.path), there.Size)
+			there.sum = left.sumOf(ctx, r.paths.abs(there.path), there.Size)
 		}
 		return r.mark(there.content)
 	})

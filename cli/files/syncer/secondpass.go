@@ -52,7 +52,7 @@ func (d *Delivery) replacesOwnWork(ctx context.Context, e *entry, there found, r
 	}
 	file, err := f.fileAt(there.path)
 	hasMadeIt := func(owner *entry) bool {
-		return slices.ContainsFunc(f.madeAt(there.path, owner), func(c content) bool { return file.has(ctx, c) })
+		return slices.ContainsFunc(f.paths.madeAt(there.path, owner), func(c content) bool { return file.has(ctx, c) })
 	}
 	return err == nil && slices.ContainsFunc(f.owners.byResult.find(there.path), hasMadeIt)
 }

@@ -45,7 +45,7 @@ func (d *Delivery) withhold(item string, e entry, input string) {
 
 // wouldDestroy reports whether a result would replace other content although no replaced file is kept.
 func (f *Folder) wouldDestroy(ctx context.Context, result Result) bool {
-	return f.keepsNone() && !f.isGone(f.rel(result.Path)) && !hasSum(ctx, result.Path, result.Sum)
+	return f.keepsNone() && !f.isGone(f.paths.rel(result.Path)) && !hasSum(ctx, result.Path, result.Sum)
 }
 
 // checkStopped doubts what a stopped task has left, until the user has changed or removed each result.
@@ -62,7 +62,7 @@ func (f *Folder) checkStopped(ctx context.Context, s *Step, e *entry) {
 	}
 	s.verdict.Doubt = Doubt{Unfinished, "may be incomplete, because its task " + e.stopped.Doubt()}
 	if unchanged >= 0 {
-		s.verdict.result, s.doubted = unchanged, f.abs(e.results[unchanged].path)
+		s.verdict.result, s.doubted = unchanged, f.paths.abs(e.results[unchanged].path)
 	}
 }
 

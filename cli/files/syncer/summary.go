@@ -59,7 +59,7 @@ func (r *pass) weigh(p *Plan, sum *Summary) {
 		return
 	}
 	for _, item := range p.line.Items {
-		path := r.rel(item.Path)
+		path := r.paths.rel(item.Path)
 		if !r.made[path] {
 			continue
 		}

@@ -42,15 +42,15 @@ type surplus struct {
 func (d *Delivery) surplusOf(ctx context.Context, item string, e *entry, results []content) (all []surplus) {
 	f, last := d.pass, e.lastResults()
 	results = slices.DeleteFunc(slices.Clone(results), func(c content) bool { return c.path == e.path })
-	hasNewName := func(c content) bool { return len(f.at(c.path, last)) == 0 }
+	hasNewName := func(c content) bool { return len(f.paths.at(c.path, last)) == 0 }
 	isFewerOfTheSame := len(results) > 0 && !slices.ContainsFunc(results, hasNewName)
 	mayMove := isFewerOfTheSame && d.stopped[item] == "" && !f.keepsNone()
 	hasOldName := func(c content) bool { return !hasNewName(c) }
 	isVersion := len(results) > 0 && !slices.ContainsFunc(results, hasOldName)
 	seen := map[string]bool{}
 	for _, old := range last {
-		isInput := f.line.IsShared != nil && f.line.IsShared(f.abs(old.path))
-		if seen[old.path] || isInput || len(f.at(old.path, results)) > 0 {
+		isInput := f.line.IsShared != nil && f.line.IsShared(f.paths.abs(old.path))
+		if seen[old.path] || isInput || len(f.paths.at(old.path, results)) > 0 {
 			continue
 		}
 		seen[old.path] = true
@@ -58,7 +58,7 @@ func (d *Delivery) surplusOf(ctx context.Context, item string, e *entry, results
 		if err != nil {
 			continue
 		}
-		all = append(all, surplus{there, old.path, mayMove && d.isAsDelivered(ctx, item, there, f.at(old.path, last)), isVersion})
+		all = append(all, surplus{there, old.path, mayMove && d.isAsDelivered(ctx, item, there, f.paths.at(old.path, last)), isVersion})
 	}
 	return all
 }
@@ -99,7 +99,7 @@ func (d *Delivery) clearSurplus(e *entry, all []surplus) {
 
 // isResultOfAnother reports whether another item has a result at a path, or is about to get one.
 func (d *Delivery) isResultOfAnother(e *entry, path string) bool {
-	hasIt := func(other *entry) bool { return other.path != e.path && len(d.pass.at(path, other.results)) > 0 }
+	hasIt := func(other *entry) bool { return other.path != e.path && len(d.pass.paths.at(path, other.results)) > 0 }
 	return len(d.expectedFor.find(path)) > 0 || slices.ContainsFunc(d.pass.owners.byResult.find(path), hasIt)
 }
 
@@ -109,7 +109,7 @@ func (d *Delivery) HasMade(item string, result Result) bool {
 	defer d.mu.Unlock()
 	e, wanted := d.awaited(item)
 	hasIt := func(c content) bool { return c.sum == result.Sum }
-	return wanted && slices.ContainsFunc(d.pass.madeAt(d.pass.rel(result.Path), &e), hasIt)
+	return wanted && slices.ContainsFunc(d.pass.paths.madeAt(d.pass.paths.rel(result.Path), &e), hasIt)
 }
 
 // saySurplus says what has become of the results that were not made again.

@@ -25,13 +25,13 @@ func (m *mover) followFiles(ctx context.Context) {
 		if item.isRowWithLack() {
 			continue
 		}
-		own := m.record.get(m.rel(item.Path))
+		own := m.record.get(m.paths.rel(item.Path))
 		source, err := m.sourceAt(own.path)
 		if err != nil || ctx.Err() != nil {
 			continue
 		}
 		t := &takeover{mover: m, item: item, own: own, source: source}
-		t.expected, t.complete = m.expectedResults(m.line, item)
+		t.expected, t.complete = m.paths.expectedResults(m.line, item)
 		if item.Row != nil { // it has the same path in every record
 			t.fromOtherLines(ctx)
 			continue
@@ -93,7 +93,7 @@ func (t *takeover) fromCopy() bool {
 
 func (t *takeover) wereCopied(results []content) bool {
 	for _, r := range results {
-		now, err := StampOf(t.abs(r.path))
+		now, err := StampOf(t.paths.abs(r.path))
 		if err != nil || !r.wasAdopted() || now.Size != r.Size || now.Same(r.Stamp) {
 			return false
 		}
@@ -163,7 +163,7 @@ func (t *takeover) mayTake(e *entry) bool {
 // cameras can be equal in name, size and date.
 func (t *takeover) isSourceOf(ctx context.Context, e *entry) bool {
 	if t.isItem[e.path] && e.path != t.own.path {
-		return SameFile(t.abs(e.path), t.source.path) && e.Same(t.source.Stamp) || t.source.has(ctx, e.content)
+		return SameFile(t.paths.abs(e.path), t.source.path) && e.Same(t.source.Stamp) || t.source.has(ctx, e.content)
 	}
 	like := compare(ctx, e, t.source)
 	return like == alike || like == sameSize && t.wereCopied(e.results)
@@ -176,7 +176,7 @@ func (t *takeover) isStillThere(ctx context.Context, r content) bool {
 		return false
 	}
 	differs := func(c content) bool { return c.sum != r.sum || c.Size != r.Size }
-	disagrees := func(e *entry) bool { return slices.ContainsFunc(t.madeAt(r.path, e), differs) }
+	disagrees := func(e *entry) bool { return slices.ContainsFunc(t.paths.madeAt(r.path, e), differs) }
 	if !slices.ContainsFunc(t.owners.byResult.find(r.path), disagrees) {
 		return true
 	}
@@ -238,9 +238,9 @@ func (t *takeover) claimOutdated(ctx context.Context, done *finished, files []*f
 		if len(sums) == 0 || !sums[there.checksum(ctx)] {
 			continue
 		}
-		result := content{path: t.rel(there.path), Stamp: Stamp{Size: there.Size}, sum: there.sum}
+		result := content{path: t.paths.rel(there.path), Stamp: Stamp{Size: there.Size}, sum: there.sum}
 		isListed := func(e *entry) bool {
-			return slices.ContainsFunc(t.madeAt(result.path, e), func(c content) bool { return c.sum == result.sum })
+			return slices.ContainsFunc(t.paths.madeAt(result.path, e), func(c content) bool { return c.sum == result.sum })
 		}
 		if !slices.ContainsFunc(t.owners.byResult.find(result.path), isListed) {
 			t.own.former = append(slices.Clip(t.own.former), result)
@@ -274,7 +274,7 @@ func (t *takeover) brought(ctx context.Context, e *entry, files []*file) (result
 			return nil, false
 		}
 		r := e.results[i]
-		r.path = t.rel(there.path)
+		r.path = t.paths.rel(there.path)
 		results = append(results, r)
 	}
 	return results, len(results) > 0
@@ -286,8 +286,8 @@ func (t *takeover) take(e *entry, results []content) {
 	taken.note = parseVerdict(e.note).String() // the user may have accepted the source
 	taken.stopped = e.stopped
 	taken.results = task.Map(results, t.mark)
-	taken.former = slices.DeleteFunc(t.own.made(), func(c content) bool { return len(t.at(c.path, results)) > 0 })
-	staysBehind := func(c content) bool { return len(t.at(c.path, results)) == 0 && !t.isGone(c.path) }
+	taken.former = slices.DeleteFunc(t.own.made(), func(c content) bool { return len(t.paths.at(c.path, results)) > 0 })
+	staysBehind := func(c content) bool { return len(t.paths.at(c.path, results)) == 0 && !t.isGone(c.path) }
 	if t.record.entries[e.path] == e && !t.isItem[e.path] && !slices.ContainsFunc(e.made(), staysBehind) {
 		t.record.remove(e.path)
 	}
