@@ -37,7 +37,7 @@ func (f *Folder) withoutCurrent(ctx context.Context, line *Line, items []Item) (
 			line.suspects = append(line.suspects, item)
 		case glances[i] == resultsTouched && f.exist(ctx, line, item, entries[i].results):
 			e := *entries[i]
-			e.results = task.Map(e.results, f.mark)
+			e.results = task.Map(e.results, f.scanner.mark)
 			f.record.put(e)
 			line.suspects = append(line.suspects, item)
 		default:
@@ -64,7 +64,7 @@ func (f *Folder) glanceAt(item Item, e *entry, line *Line) glance {
 	if e == nil || e.state != stateDone || e.work != item.workIn(line.Work) || item.Lack != "" || line.IsAlwaysDue {
 		return pending
 	}
-	stamp, err := f.stampOf(item)
+	stamp, err := f.scanner.stampOf(item)
 	if err != nil || !stamp.Same(e.Stamp) {
 		return pending
 	}
@@ -82,30 +82,11 @@ func (f *Folder) glanceAt(item Item, e *entry, line *Line) glance {
 	return current
 }
 
-// mark sets Touched of a result to a number that any change alters, or to 0 if it is missing. While that stays, it needs no closer look.
-// A result without a checksum also gets its present date, so that a later run sees whether it was copied together with its source.
-func (f *Folder) mark(r content) content {
-	stamp, err := StampOf(f.paths.abs(r.path))
-	if err != nil {
-		r.Touched = 0
-		return r
-	}
-	return r.marked(stamp)
-}
-
-func (c content) marked(now Stamp) content {
-	c.Touched = now.Touched + now.Modified + now.Size
-	if c.sum == "" && c.Size == now.Size {
-		c.Modified = now.Modified
-	}
-	return c
-}
-
 // exist reports whether results are there. The user may have edited them, but no other line, source or job may have replaced them.
 func (f *Folder) exist(ctx context.Context, line *Line, item Item, results []content) bool {
 	for _, r := range results {
-		there, err := f.fileAt(r.path)
-		if err != nil && f.isGone(r.path) {
+		there, err := f.scanner.fileAt(r.path)
+		if err != nil && f.scanner.isGone(r.path) {
 			return false
 		}
 		replaces := func(c content) bool { return c.sum != r.sum && there.has(ctx, c) }

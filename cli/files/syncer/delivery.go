@@ -85,20 +85,6 @@ func (d *Delivery) Awaits(item string) bool {
 	return wanted
 }
 
-// isAsSent reports whether a source is what its job got, or has been replaced by its own result.
-func (f *Folder) isAsSent(ctx context.Context, e *entry) bool {
-	source, err := f.sourceAt(e.path)
-	switch {
-	case err != nil:
-		return false
-	case source.Stamp == e.Stamp, e.isReplacedByResult(ctx, source):
-		return true
-	case e.sum == "" || source.Size != e.Size || source.checksum(ctx) == "":
-		return source.Same(e.Stamp)
-	}
-	return source.has(ctx, e.content)
-}
-
 // isReplacedByResult reports whether the work of an entry has been delivered in place.
 func (e *entry) isReplacedByResult(ctx context.Context, source *file) bool {
 	result, inPlace := e.inPlace()
@@ -108,7 +94,7 @@ func (e *entry) isReplacedByResult(ctx context.Context, source *file) bool {
 // check is awaited, and gives up an item whose source has changed.
 func (d *Delivery) check(ctx context.Context, item string) (entry, bool) {
 	e, wanted := d.awaited(item)
-	if !wanted || d.pass.isAsSent(ctx, &e) {
+	if !wanted || d.pass.scanner.isAsSent(ctx, &e) {
 		return e, wanted
 	}
 	d.giveUp(ctx, item)
@@ -149,7 +135,7 @@ func (d *Delivery) giveUp(ctx context.Context, item string) {
 	case s.isReadWhereItIs():
 		s.Why += ". If the command changes it, each run does so again. To change it once, name it by a relative path, and add --results {} --force"
 	}
-	if d.pass.isGone(s.source.path) {
+	if d.pass.scanner.isGone(s.source.path) {
 		s.Action, s.Why = LeaveOut, "it was removed during its job"
 	}
 	delete(d.steps, item)
@@ -170,7 +156,7 @@ func (d *Delivery) giveUpUnseen(ctx context.Context, item string, e entry) {
 func (d *Delivery) Expect(ctx context.Context, results map[string][]Result) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	defer d.pass.lookOnce()()
+	defer d.pass.scanner.lookOnce()()
 	for item, files := range results {
 		if d.expected[item] == nil {
 			d.expect(ctx, item, files)
@@ -185,7 +171,7 @@ func (d *Delivery) expect(ctx context.Context, item string, files []Result) {
 	if !wanted {
 		return
 	}
-	source, _ := f.fileAt(e.path) // check reports one that is gone
+	source, _ := f.scanner.fileAt(e.path) // check reports one that is gone
 	sum := source.checksum(ctx)
 	if _, wanted := d.check(ctx, item); !wanted || ctx.Err() != nil {
 		return
@@ -359,7 +345,7 @@ func (d *Delivery) complete(item string) {
 	e.former = slices.DeleteFunc(e.made(), func(old content) bool { return isNew[old.path] })
 	d.clearSurplus(&e, d.expected[item].surplus)
 	f.maybeSurplus = append(f.maybeSurplus, d.expected[item].untouched...)
-	e.results = task.Map(results, f.mark)
+	e.results = task.Map(results, f.scanner.mark)
 	if result, inPlace := e.inPlace(); inPlace {
 		e.content = content{path: e.path, Stamp: Stamp{Size: result.Size}, sum: result.sum} // without a date, so the next run reads it once
 	}
@@ -422,9 +408,9 @@ func (d *Delivery) Failed(ctx context.Context, item, why string) {
 	hadCopy := s.Row == nil && !s.isReadWhereItIs()
 	isUnattended := !d.pass.RetryFailed // a scanner that pauses in a watched folder must cause no alert
 	switch {
-	case d.pass.isAsSent(ctx, &e):
+	case d.pass.scanner.isAsSent(ctx, &e):
 		d.fail(ctx, item, e, why)
-	case hadCopy && (isUnattended || d.pass.isGone(e.path)):
+	case hadCopy && (isUnattended || d.pass.scanner.isGone(e.path)):
 		d.giveUp(ctx, item)
 	default:
 		d.fail(ctx, item, e, why+", and "+s.subject()+" changed during its job")

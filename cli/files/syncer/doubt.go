@@ -152,7 +152,7 @@ func (f *Folder) orphans(p *Plan) (steps []*Step) {
 	for _, path := range slices.Sorted(maps.Keys(f.record.entries)) {
 		e := f.record.entries[path]
 		isLeft := e.state == stateDone && !isItem[path] && !slices.ContainsFunc(e.results, func(r content) bool { return isUsed[r.path] })
-		if isLeft && f.isGone(path) {
+		if isLeft && f.scanner.isGone(path) {
 			steps = append(steps, &Step{Action: Question, source: content{path: path, Stamp: Stamp{Size: -1}}})
 		}
 	}
@@ -209,7 +209,7 @@ func (f *Folder) check(ctx context.Context, line *Line, kinds func() resultKinds
 
 // askChecker sets the verdict of a step. The earlier one stays if the files are as they were.
 func (f *Folder) askChecker(ctx context.Context, checker Checker, s *Step, results []content, earlier verdict) {
-	seal := sealOf(s.source.Size, task.Map(results, f.mark)) // before the reading, so that a later write causes another check
+	seal := sealOf(s.source.Size, task.Map(results, f.scanner.mark)) // before the reading, so that a later write causes another check
 	s.verdict = earlier
 	if earlier.seal != seal || earlier.Kind == Unchecked {
 		s.verdict = f.judge(ctx, checker, s, results)
@@ -245,7 +245,7 @@ func (s *Step) noteOutline(earlier outline) {
 // judge asks a checker about the results of a step, and then about its source.
 func (f *Folder) judge(ctx context.Context, checker Checker, s *Step, results []content) verdict {
 	for i, r := range results {
-		there, err := f.fileAt(r.path)
+		there, err := f.scanner.fileAt(r.path)
 		if err != nil && s.Path == "" { // the user has deleted both
 			continue
 		}

@@ -64,12 +64,12 @@ func (f *Folder) restoreEarlier(ctx context.Context, line *Line, pending []Item)
 
 // holdsAgain reports whether an item has the work, the source and the results of its earlier entry.
 func (f *Folder) holdsAgain(ctx context.Context, line *Line, item Item, earlier *entry) bool {
-	source, err := f.sourceAt(f.paths.rel(item.Path))
+	source, err := f.scanner.sourceAt(f.paths.rel(item.Path))
 	if err != nil || item.Lack != "" || !f.loadOwners().isWorkOf(line, item, earlier.work) {
 		return false
 	}
 	hasChanged := func(r content) bool {
-		there, err := f.fileAt(r.path)
+		there, err := f.scanner.fileAt(r.path)
 		return err != nil || !there.isResult(ctx, r)
 	}
 	isSameSource := source.Same(earlier.Stamp) || source.has(ctx, earlier.content)

@@ -21,32 +21,6 @@ type file struct {
 	sumOfRow func(context.Context) task.Sum
 }
 
-func (f *Folder) fileAt(path string) (*file, error) {
-	if row := f.rows[path]; row != nil {
-		sum := func(ctx context.Context) task.Sum { return f.sumOfRow(ctx, path, row) }
-		return &file{path: f.paths.abs(path), Stamp: f.stampOfRow(row).Stamp, sumOfRow: sum}, nil
-	}
-	path = f.paths.abs(path)
-	stamp, err := StampOf(path)
-	return &file{path: path, Stamp: stamp}, err
-}
-
-// smallFile is the size up to which reading a file takes hardly longer than looking at its date.
-const smallFile = 1 << 20
-
-// sourceAt is fileAt for a source, which may be a long video. A run reads a large one again only if its stamp has changed.
-func (f *Folder) sourceAt(path string) (*file, error) {
-	now, err := f.fileAt(path)
-	if err != nil || now.Size <= smallFile {
-		return now, err
-	}
-	if known := f.sources[path]; known != nil && known.Stamp == now.Stamp {
-		return known, nil
-	}
-	f.sources[path] = now
-	return now, nil
-}
-
 func (f *file) checksum(ctx context.Context) task.Sum {
 	switch {
 	case f.read:
@@ -104,22 +78,6 @@ func (left *readAhead) spend(size int64) bool {
 	}
 	*left -= cost
 	return true
-}
-
-// sumAhead is readAhead.sumOf for the source of a step.
-func (f *Folder) sumAhead(ctx context.Context, s *Step, left *readAhead) task.Sum {
-	if s.hasFiles() && !left.spend(s.source.Size) {
-		return ""
-	}
-	return f.sumNow(ctx, s)
-}
-
-// sumNow reads the source of a step, and returns its checksum.
-func (f *Folder) sumNow(ctx context.Context, s *Step) task.Sum {
-	if s.Row != nil {
-		return f.sumOfRow(ctx, s.source.path, s.Row)
-	}
-	return SumOf(ctx, s.Path)
 }
 
 // TryWriting creates and removes a file in a folder, or in its nearest parent that exists.

@@ -46,16 +46,14 @@ type Config struct {
 // Folder is a folder of results, locked for one line.
 type Folder struct {
 	Config
+	scanner      *scanner
 	record       *record
 	packs        *packs
-	rows         map[string]*Row // by their paths in the record; nil until it is needed
-	formerRecord string          // the path of the record of FormerKey
+	formerRecord string // the path of the record of FormerKey
 	unlocks      []func()
 	mounts       mounts
 	paths        *locator
-	sources      map[string]*file // the results of sourceAt
-	owners       *owners          // nil until it is needed
-	seen         seen
+	owners       *owners                // nil until it is needed
 	overwritable map[string]task.Sum    // Line.Overwritable, by paths of the record
 	readAhead    readAhead              // readAheadBytes
 	writing      func() map[string]bool // openForWriting
@@ -65,13 +63,14 @@ type Folder struct {
 // Open reads the record of a line. It waits while another run of that line uses the folder.
 func Open(ctx context.Context, cfg Config) (*Folder, error) {
 	f := &Folder{Config: cfg, mounts: mounts{cfg.Memory, share.MountOf}, paths: newLocator(cfg.Dir),
-		sources: map[string]*file{}, readAhead: readAheadBytes, writing: openForWriting}
+		readAhead: readAheadBytes, writing: openForWriting}
 	if f.Detail == nil {
 		f.Detail = f.Say
 	}
 	if f.Warn == nil {
 		f.Warn = f.Say
 	}
+	f.scanner = newScanner(f.paths)
 	f.packs = newPacks(recordBase(f.Dir, f.Key) + recordSuffix)
 	if cfg.mountOf != nil {
 		f.mounts.mountOf = cfg.mountOf

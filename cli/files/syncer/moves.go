@@ -119,7 +119,7 @@ func (m *mover) followDir(ctx context.Context, from, to string) {
 		if !isBelow || e == nil || !m.mayMove(e, path) || !m.hasResultsFor(e, item) {
 			continue
 		}
-		source, err := m.sourceAt(path)
+		source, err := m.scanner.sourceAt(path)
 		if err != nil {
 			continue
 		}
@@ -159,7 +159,7 @@ func (m *mover) followDir(ctx context.Context, from, to string) {
 
 // isCopyOf reports whether a file is equal to what a former source has now. That may have changed before it was copied.
 func (m *mover) isCopyOf(ctx context.Context, source *file, former string) bool {
-	original, err := m.fileAt(former)
+	original, err := m.scanner.fileAt(former)
 	if err != nil || original.Size != source.Size {
 		return false
 	}

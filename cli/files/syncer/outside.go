@@ -30,7 +30,7 @@ func (f *Folder) madeOutside(ctx context.Context, line *Line, item Item, path st
 func (f *Folder) wasOverwritten(ctx context.Context, line *Line, item Item, results []content) bool {
 	return slices.ContainsFunc(results, func(r content) bool {
 		isSource := f.paths.same(r.path, f.paths.rel(item.Path))
-		if isSource || f.mark(r) == r {
+		if isSource || f.scanner.mark(r) == r {
 			return false
 		}
 		made := f.madeOutside(ctx, line, item, r.path, r.sum)

@@ -2,8 +2,6 @@ package syncer
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -109,7 +107,7 @@ func (f *Folder) originOf(ctx context.Context, source, result string) (origin, s
 	if f.overwritable[result] != "" {
 		return anInput, ""
 	}
-	file, err := f.fileAt(result)
+	file, err := f.scanner.fileAt(result)
 	if err != nil {
 		return absent, ""
 	}
@@ -119,7 +117,7 @@ func (f *Folder) originOf(ctx context.Context, source, result string) (origin, s
 		switch {
 		case unchanged && f.paths.same(e.path, source):
 			return ours, ""
-		case unchanged && f.isGone(e.path):
+		case unchanged && f.scanner.isGone(e.path):
 			found = ours
 		case unchanged:
 			other = e.path
@@ -135,7 +133,7 @@ func (f *Folder) originOf(ctx context.Context, source, result string) (origin, s
 
 // canMakeAgain reports whether lanjobs has made the file at the path of a result from the content that the source of an entry has now.
 func (f *Folder) canMakeAgain(ctx context.Context, e *entry, result string) bool {
-	file, err := f.fileAt(result)
+	file, err := f.scanner.fileAt(result)
 	if err != nil || e.sum == "" {
 		return false
 	}
@@ -145,14 +143,6 @@ func (f *Folder) canMakeAgain(ctx context.Context, e *entry, result string) bool
 		return owner.sum == e.sum && !inPlace && slices.ContainsFunc(f.paths.at(result, owner.results), isThatFile)
 	}
 	return slices.ContainsFunc(f.owners.byResult.find(result), madeIt) && file.isUnchanged()
-}
-
-func (f *Folder) isGone(path string) bool {
-	if f.rows[path] != nil {
-		return false
-	}
-	_, err := StampOf(f.paths.abs(path))
-	return errors.Is(err, fs.ErrNotExist)
 }
 
 // HasWork reports whether the record has an item with a Line.Work.

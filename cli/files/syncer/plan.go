@@ -63,7 +63,7 @@ func (p *Plan) With(actions ...Action) []*Step {
 
 // Plan decides what happens to each item.
 func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
-	defer f.lookOnce()()
+	defer f.scanner.lookOnce()()
 	f.owners = nil
 	f.overwritable = map[string]task.Sum{}
 	for path, sum := range line.Overwritable {
@@ -71,8 +71,8 @@ func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
 	}
 	line.watch = newWatch(line.Watched)
 	pending := f.withoutCurrent(ctx, &line, line.Items)
-	if len(pending)+len(line.suspects) > 0 {
-		f.indexRows(&line)
+	if f.HasRows && len(pending)+len(line.suspects) > 0 {
+		f.scanner.indexRows(&line)
 	}
 	pending, abandoned := f.restoreEarlier(ctx, &line, pending)
 	pending = f.followMoves(ctx, &line, pending)
@@ -87,7 +87,7 @@ func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
 	if err := f.review(ctx, p); err != nil {
 		return nil, err
 	}
-	clear(f.sources) // they were read before they had settled
+	f.scanner.forgetSources() // they were read before they had settled
 	f.refuseUndeliverable(p)
 	for _, item := range line.Unreadable {
 		why := "it cannot be read. Give this user access, or leave it out"
@@ -108,9 +108,9 @@ func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
 func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *Step {
 	path := f.paths.rel(item.Path)
 	if item.isRowWithLack() {
-		return &Step{Item: item, Action: Refuse, Why: item.Lack, source: content{path: path, Stamp: f.stampOfRow(item.Row).Stamp}}
+		return &Step{Item: item, Action: Refuse, Why: item.Lack, source: content{path: path, Stamp: f.scanner.stampOfRow(item.Row).Stamp}}
 	}
-	source, err := f.sourceAt(path)
+	source, err := f.scanner.sourceAt(path)
 	s := &Step{Item: item, Action: LeaveOut, source: content{path: path, Stamp: source.Stamp}}
 	if f.Made(item.Path) || errors.Is(err, fs.ErrNotExist) {
 		return s
@@ -120,7 +120,7 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *St
 		return s
 	}
 	e := f.record.get(path)
-	if !e.Same(source.Stamp) && f.hasJoinedStamp(item, &e) {
+	if !e.Same(source.Stamp) && f.scanner.hasJoinedStamp(item, &e) {
 		e.Stamp = source.Stamp
 		f.record.put(e)
 	}
@@ -136,7 +136,7 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *St
 	x.passed = f.owners.hasPassed(line, item, s.source.sum)
 	switch {
 	case x.hasJob:
-		x.sameSource = f.isAsSent(ctx, &e)
+		x.sameSource = f.scanner.isAsSent(ctx, &e)
 	case e.state == stateFailed: // any change may be the fix, even chmod
 		x.sameSource = e.Stamp == source.Stamp || e.isReplacedByResult(ctx, source)
 	default:
@@ -152,7 +152,7 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *St
 	}
 	date := source.Stamp
 	if item.Row != nil {
-		date = Stamp{Modified: max(line.Newest, f.stampOfRow(item.Row).newest)}
+		date = Stamp{Modified: max(line.Newest, f.scanner.stampOfRow(item.Row).newest)}
 	}
 	for _, path := range paths {
 		r := f.find(ctx, e.path, path)
@@ -170,7 +170,7 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *St
 		s.Action, s.Why = Refuse, item.Lack
 	}
 	f.refuseRowInPlace(s)
-	f.checkSendable(s)
+	f.scanner.checkSendable(s)
 	f.noteSecondPass(s, &e, redo)
 	return s
 }
@@ -190,7 +190,7 @@ func (f *Folder) find(ctx context.Context, source, result string) found {
 	r := found{content: content{path: result}, dir: f.Dir, source: source}
 	r.Stamp, _ = StampOf(f.paths.abs(result))
 	r.origin, r.other = f.originOf(ctx, source, result)
-	r.rival = f.rows[r.other]
+	r.rival = f.scanner.rows[r.other]
 	return r
 }
 

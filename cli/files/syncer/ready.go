@@ -16,7 +16,7 @@ import (
 // This file holds back the items whose files cannot be read, or are still being written.
 
 // checkSendable changes the action if a job cannot have the item. One such file must not stop the others.
-func (f *Folder) checkSendable(s *Step) {
+func (sc *scanner) checkSendable(s *Step) {
 	if s.Action != Start {
 		return
 	}
@@ -29,7 +29,7 @@ func (f *Folder) checkSendable(s *Step) {
 	var first unopened
 	for _, files := range s.Inputs() {
 		if first.err == nil {
-			first = f.firstUnopened(files)
+			first = sc.firstUnopened(files)
 		}
 	}
 	subject := "it"
@@ -51,8 +51,8 @@ type unopened struct {
 	err error
 }
 
-func (f *Folder) firstUnopened(all []File) unopened {
-	seen := f.seenOf(all)
+func (sc *scanner) firstUnopened(all []File) unopened {
+	seen := sc.seenOf(all)
 	return seen.listOpenErrors.get(idOf(all), func() unopened {
 		for _, file := range all {
 			if err := seen.openErrors.get(file.Path, func() error { return tryOpening(file.Path) }); err != nil {
@@ -78,7 +78,7 @@ func (f *Folder) settle(ctx context.Context, p *Plan) {
 	if len(steps) == 0 || !f.DryRun && !async.Sleep(ctx, f.Clock, dateStep) {
 		return
 	}
-	defer f.lookOnce()()
+	defer f.scanner.lookOnce()()
 	open := f.writing()
 	openNames := map[string]bool{}
 	for path := range open {
@@ -92,16 +92,16 @@ func (f *Folder) settle(ctx context.Context, p *Plan) {
 		return open[real]
 	}
 	hasOpen := func(files []File) bool {
-		return f.seenOf(files).listWriters.get(idOf(files), func() bool { return slices.ContainsFunc(files, isOpen) })
+		return f.scanner.seenOf(files).listWriters.get(idOf(files), func() bool { return slices.ContainsFunc(files, isOpen) })
 	}
 	for _, s := range steps {
-		if s.Action == Keep && s.source.sum != "" && f.sumNow(ctx, s) != s.source.sum { // it was read before it had settled
+		if s.Action == Keep && s.source.sum != "" && f.scanner.sumNow(ctx, s) != s.source.sum { // it was read before it had settled
 			s.wait()
 		}
 		if slices.ContainsFunc(s.Inputs(), hasOpen) {
 			s.wait()
 		}
-		f.checkAgain(s)
+		f.scanner.checkAgain(s)
 	}
 }
 
@@ -124,8 +124,8 @@ func (s *Step) subject() string {
 }
 
 // checkAgain changes the action if the source has changed since the decision.
-func (f *Folder) checkAgain(s *Step) {
-	switch stamp, err := f.stampOf(s.Item); {
+func (sc *scanner) checkAgain(s *Step) {
+	switch stamp, err := sc.stampOf(s.Item); {
 	case errors.Is(err, fs.ErrNotExist):
 		s.Action, s.Why = LeaveOut, ""
 	case !stamp.Same(s.source.Stamp):

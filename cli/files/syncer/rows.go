@@ -62,9 +62,9 @@ func (i Item) Show() string {
 	return task.ShowFile(i.Row.Text)
 }
 
-func (f *Folder) stampOf(i Item) (Stamp, error) {
+func (sc *scanner) stampOf(i Item) (Stamp, error) {
 	if i.Row != nil {
-		return f.stampOfRow(i.Row).Stamp, nil
+		return sc.stampOfRow(i.Row).Stamp, nil
 	}
 	return StampOf(i.Path)
 }
@@ -96,13 +96,13 @@ type listStamp struct {
 // noFiles is the stamp of a row without files. An empty source may have an empty result, but no row is empty.
 var noFiles = listStamp{Stamp: Stamp{Size: 1}}
 
-func (f *Folder) stampOfRow(r *Row) listStamp {
+func (sc *scanner) stampOfRow(r *Row) listStamp {
 	if r.Parts == nil {
-		return f.stampOfList(r.Files, f.seenOf(r.Files))
+		return sc.stampOfList(r.Files, sc.seenOf(r.Files))
 	}
 	all, dates := noFiles, fnv.New64a()
 	for _, files := range r.Parts.Lists {
-		part := f.stampOfList(files, f.seenOf(files))
+		part := sc.stampOfList(files, sc.seenOf(files))
 		fmt.Fprintln(dates, part.Modified)
 		all.Size += part.Size - noFiles.Size
 		all.Touched += part.Touched
@@ -113,14 +113,14 @@ func (f *Folder) stampOfRow(r *Row) listStamp {
 }
 
 // hasJoinedStamp reports whether a row with Parts is as 0.8.0 has recorded it, which made one list of them.
-func (f *Folder) hasJoinedStamp(item Item, e *entry) bool {
+func (sc *scanner) hasJoinedStamp(item Item, e *entry) bool {
 	if item.Row == nil || item.Row.Parts == nil || e.state == stateNew || e.Modified < 0 {
 		return false
 	}
-	return f.stampOfList(item.Row.joined(), f.seen.byPath()).Same(e.Stamp)
+	return sc.stampOfList(item.Row.joined(), sc.seen.byPath()).Same(e.Stamp)
 }
 
-func (f *Folder) stampOfList(files []File, seen seen) listStamp {
+func (sc *scanner) stampOfList(files []File, seen seen) listStamp {
 	if len(files) == 0 {
 		return noFiles
 	}
@@ -142,13 +142,13 @@ func (f *Folder) stampOfList(files []File, seen seen) listStamp {
 }
 
 // indexRows lets fileAt find the rows of a line by their paths in the record. A run with nothing to do does not need that.
-func (f *Folder) indexRows(line *Line) {
-	if !f.HasRows || f.rows != nil {
+func (sc *scanner) indexRows(line *Line) {
+	if sc.rows != nil {
 		return
 	}
-	f.rows = make(map[string]*Row, len(line.Items))
+	sc.rows = make(map[string]*Row, len(line.Items))
 	for _, item := range line.Items {
-		f.rows[f.paths.rel(item.Path)] = item.Row
+		sc.rows[sc.paths.rel(item.Path)] = item.Row
 	}
 }
 
@@ -159,16 +159,16 @@ type listSum struct {
 }
 
 // sumOfRow returns the checksum of the row at a path of the record, or "" if one of its files cannot be read.
-func (f *Folder) sumOfRow(ctx context.Context, path string, row *Row) task.Sum {
+func (sc *scanner) sumOfRow(ctx context.Context, path string, row *Row) task.Sum {
 	list := row.joined()
-	seen := f.seenOf(list)
+	seen := sc.seenOf(list)
 	if row.Parts != nil {
 		seen = seen.byPath()
 	}
 	files := seen.listSums.get(idOf(list), func() listSum {
 		var text []byte
 		for _, own := range list {
-			one := seen.sums.get(own.Path, func() fileSum { return f.sumOfInput(ctx, own.Path) })
+			one := seen.sums.get(own.Path, func() fileSum { return sc.sumOfInput(ctx, own.Path) })
 			if !one.isReadable {
 				return listSum{}
 			}
@@ -182,8 +182,8 @@ func (f *Folder) sumOfRow(ctx context.Context, path string, row *Row) task.Sum {
 	return filestore.SumOfText(path + files.text)
 }
 
-func (f *Folder) sumOfInput(ctx context.Context, path string) fileSum {
-	file, err := f.sourceAt(path) // many rows may name the same large file
+func (sc *scanner) sumOfInput(ctx context.Context, path string) fileSum {
+	file, err := sc.sourceAt(path) // many rows may name the same large file
 	if errors.Is(err, fs.ErrNotExist) {
 		return fileSum{isReadable: true}
 	}
@@ -197,7 +197,7 @@ func (f *Folder) refuseRowInPlace(s *Step) {
 		return
 	}
 	for _, files := range s.Inputs() {
-		inputs := f.placesOf(files)
+		inputs := f.scanner.placesOf(files)
 		for _, r := range s.results {
 			for _, own := range inputs.find(r.path) {
 				s.Action = Refuse
@@ -207,11 +207,11 @@ func (f *Folder) refuseRowInPlace(s *Step) {
 	}
 }
 
-func (f *Folder) placesOf(files []File) byFile[File] {
-	return f.seenOf(files).listPlaces.get(idOf(files), func() byFile[File] {
-		index := newByFile[File](f.paths.spellings)
+func (sc *scanner) placesOf(files []File) byFile[File] {
+	return sc.seenOf(files).listPlaces.get(idOf(files), func() byFile[File] {
+		index := newByFile[File](sc.paths.spellings)
 		for _, own := range files {
-			index.add(f.paths.rel(own.Path), own)
+			index.add(sc.paths.rel(own.Path), own)
 		}
 		return index
 	})

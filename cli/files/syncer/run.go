@@ -166,7 +166,7 @@ func (r *pass) continueJobs(ctx context.Context, p *Plan) error {
 
 // noteSteps records the decisions that need no job.
 func (r *pass) noteSteps(ctx context.Context, p *Plan, steps []*Step) {
-	defer r.lookOnce()()
+	defer r.scanner.lookOnce()()
 	left := r.readAhead
 	for _, s := range (&Plan{Steps: steps}).With(Keep, Adopt, Refuse) {
 		e := r.record.get(s.source.path)
@@ -217,13 +217,13 @@ func (r *pass) adopt(ctx context.Context, e *entry, s *Step, left *readAhead) {
 	e.content = s.source
 	e.answer = nil
 	if e.sum == "" {
-		e.sum = r.sumAhead(ctx, s, left)
+		e.sum = r.scanner.sumAhead(ctx, s, left)
 	}
 	e.results = task.Map(s.results, func(there found) content {
 		if there.Modified != 0 { // see wasAdopted
 			there.sum = left.sumOf(ctx, r.paths.abs(there.path), there.Size)
 		}
-		return r.mark(there.content)
+		return r.scanner.mark(there.content)
 	})
 	s.results = nil // a whole library may be adopted at once
 }
@@ -235,7 +235,7 @@ func (r *pass) confirm(e *entry, s *Step, line *Line) {
 		return
 	}
 	e.content = s.source
-	e.results = slices.DeleteFunc(slices.Clone(e.results), func(c content) bool { return c.path == e.path || r.isGone(c.path) })
+	e.results = slices.DeleteFunc(slices.Clone(e.results), func(c content) bool { return c.path == e.path || r.scanner.isGone(c.path) })
 	e.results = append(e.results, e.content)
 	e.passed, e.stopped = sortedSet(r.owners.passed[e.sum]), ""
 }
@@ -245,11 +245,11 @@ func sortedSet(lists ...[]string) []string {
 }
 
 // stillReady returns the steps whose sources have not changed since the plan, which may be hours old.
-func (f *Folder) stillReady(steps []*Step) []*Step {
-	defer f.lookOnce()()
+func (sc *scanner) stillReady(steps []*Step) []*Step {
+	defer sc.lookOnce()()
 	for _, s := range steps {
-		f.checkAgain(s)
-		f.checkSendable(s)
+		sc.checkAgain(s)
+		sc.checkSendable(s)
 	}
 	return (&Plan{Steps: steps}).With(Start)
 }
@@ -278,7 +278,7 @@ func (r *pass) startAll(ctx context.Context, steps []*Step) error {
 
 // readyAmong is stillReady, and reports the steps that have been refused.
 func (r *pass) readyAmong(steps []*Step) []*Step {
-	ready := r.stillReady(steps)
+	ready := r.scanner.stillReady(steps)
 	for _, s := range steps {
 		if s.Action == Refuse {
 			r.failed[s.source.path] = s.Why
@@ -289,7 +289,7 @@ func (r *pass) readyAmong(steps []*Step) []*Step {
 
 // start runs one job.
 func (r *pass) start(ctx context.Context, steps []*Step) error {
-	left, endLook := r.readAhead, r.lookOnce()
+	left, endLook := r.readAhead, r.scanner.lookOnce()
 	sent := task.Map(steps, func(s *Step) entry { return r.toSend(ctx, s, &left) })
 	endLook()
 	watch := newWatch(r.line.Watched) // before Submit reads them
@@ -336,7 +336,7 @@ func (r *pass) startRest(ctx context.Context, steps []*Step, err error) error {
 // toSend returns the entry of a step whose job is about to start. Its checksum tells later whether a source that was touched has changed.
 func (r *pass) toSend(ctx context.Context, s *Step, left *readAhead) entry {
 	e := r.record.get(s.source.path)
-	sum := r.sumAhead(ctx, s, left)
+	sum := r.scanner.sumAhead(ctx, s, left)
 	mayBeInPlace := s.inPlace() || r.Force && len(s.results) == 0 && s.Row == nil // a wildcard does not tell which files come back
 	switch {
 	case sum != "":

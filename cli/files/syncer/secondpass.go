@@ -50,7 +50,7 @@ func (d *Delivery) replacesOwnWork(ctx context.Context, e *entry, there found, r
 	case there.origin != anInput && !result.IsInput:
 		return false
 	}
-	file, err := f.fileAt(there.path)
+	file, err := f.scanner.fileAt(there.path)
 	hasMadeIt := func(owner *entry) bool {
 		return slices.ContainsFunc(f.paths.madeAt(there.path, owner), func(c content) bool { return file.has(ctx, c) })
 	}

@@ -69,9 +69,9 @@ type fileSum struct {
 }
 
 // lookOnce begins a pass, in which each file of a long list counts as it was first seen. The function that it returns ends the pass.
-func (f *Folder) lookOnce() (end func()) {
-	outer := f.seen
-	f.seen = seen{
+func (sc *scanner) lookOnce() (end func()) {
+	outer := sc.seen
+	sc.seen = seen{
 		stamps:         new(memo[string, fileStamp]),
 		sums:           new(memo[string, fileSum]),
 		openErrors:     new(memo[string, error]),
@@ -81,15 +81,15 @@ func (f *Folder) lookOnce() (end func()) {
 		listPlaces:     new(memo[listID, byFile[File]]),
 		listWriters:    new(memo[listID, bool]),
 	}
-	return func() { f.seen = outer }
+	return func() { sc.seen = outer }
 }
 
 // seenOf remembers nothing of a short list, because each of a million rows may have one.
-func (f *Folder) seenOf(files []File) seen {
+func (sc *scanner) seenOf(files []File) seen {
 	if len(files) < minIndexed {
 		return seen{}
 	}
-	return f.seen
+	return sc.seen
 }
 
 // byPath is for a list that no other row has.

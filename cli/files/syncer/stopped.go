@@ -45,7 +45,7 @@ func (d *Delivery) withhold(item string, e entry, input string) {
 
 // wouldDestroy reports whether a result would replace other content although no replaced file is kept.
 func (f *Folder) wouldDestroy(ctx context.Context, result Result) bool {
-	return f.keepsNone() && !f.isGone(f.paths.rel(result.Path)) && !hasSum(ctx, result.Path, result.Sum)
+	return f.keepsNone() && !f.scanner.isGone(f.paths.rel(result.Path)) && !hasSum(ctx, result.Path, result.Sum)
 }
 
 // checkStopped doubts what a stopped task has left, until the user has changed or removed each result.
@@ -54,7 +54,7 @@ func (f *Folder) checkStopped(ctx context.Context, s *Step, e *entry) {
 		return
 	}
 	unchanged := slices.IndexFunc(e.results, func(r content) bool {
-		there, err := f.fileAt(r.path)
+		there, err := f.scanner.fileAt(r.path)
 		return err == nil && there.mayHave(ctx, r)
 	})
 	if unchanged < 0 && len(e.results) > 0 {

@@ -54,7 +54,7 @@ func (d *Delivery) surplusOf(ctx context.Context, item string, e *entry, results
 			continue
 		}
 		seen[old.path] = true
-		there, err := f.fileAt(old.path)
+		there, err := f.scanner.fileAt(old.path)
 		if err != nil {
 			continue
 		}

@@ -26,7 +26,7 @@ func (m *mover) followFiles(ctx context.Context) {
 			continue
 		}
 		own := m.record.get(m.paths.rel(item.Path))
-		source, err := m.sourceAt(own.path)
+		source, err := m.scanner.sourceAt(own.path)
 		if err != nil || ctx.Err() != nil {
 			continue
 		}
@@ -64,7 +64,7 @@ type takeover struct {
 
 func (t *takeover) existingResults() (results []*file) {
 	for _, path := range t.expected {
-		there, err := t.fileAt(path)
+		there, err := t.scanner.fileAt(path)
 		if err == nil && !t.paths.same(path, t.own.path) {
 			results = append(results, there)
 		}
@@ -171,7 +171,7 @@ func (t *takeover) isSourceOf(ctx context.Context, e *entry) bool {
 
 // isStillThere reports whether a result exists. If entries disagree on its content, it must be unchanged too.
 func (t *takeover) isStillThere(ctx context.Context, r content) bool {
-	there, err := t.fileAt(r.path)
+	there, err := t.scanner.fileAt(r.path)
 	if err != nil {
 		return false
 	}
@@ -285,9 +285,9 @@ func (t *takeover) take(e *entry, results []content) {
 	taken := entry{content: content{path: t.own.path, Stamp: t.source.Stamp, sum: e.sum}, state: stateDone, work: e.work, answer: e.answer}
 	taken.note = parseVerdict(e.note).String() // the user may have accepted the source
 	taken.stopped = e.stopped
-	taken.results = task.Map(results, t.mark)
+	taken.results = task.Map(results, t.scanner.mark)
 	taken.former = slices.DeleteFunc(t.own.made(), func(c content) bool { return len(t.paths.at(c.path, results)) > 0 })
-	staysBehind := func(c content) bool { return len(t.paths.at(c.path, results)) == 0 && !t.isGone(c.path) }
+	staysBehind := func(c content) bool { return len(t.paths.at(c.path, results)) == 0 && !t.scanner.isGone(c.path) }
 	if t.record.entries[e.path] == e && !t.isItem[e.path] && !slices.ContainsFunc(e.made(), staysBehind) {
 		t.record.remove(e.path)
 	}

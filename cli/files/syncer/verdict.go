@@ -19,7 +19,7 @@ type verdict struct {
 // outlasting returns what stays of a note while its item runs again.
 func outlasting(note string) string { return verdict{source: parseVerdict(note).source}.String() }
 
-// sealOf returns a number that changes with the size of a source, and with any change to some results that Folder.mark has marked.
+// sealOf returns a number that changes with the size of a source, and with any change to some results that scanner.mark has marked.
 func sealOf(sourceSize int64, results []content) uint64 {
 	const prime = 1099511628211
 	seal := uint64(sourceSize)

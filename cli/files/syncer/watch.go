@@ -150,7 +150,7 @@ func (d *Delivery) wasTouched(s *Step, e *entry) bool {
 	if d.hasCopies || inPlace || isOwnOutput {
 		return false
 	}
-	now, err := d.pass.stampOf(s.Item)
+	now, err := d.pass.scanner.stampOf(s.Item)
 	return err == nil && !now.Same(e.Stamp)
 }
 
