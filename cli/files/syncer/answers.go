@@ -207,67 +207,67 @@ func (p *packs) stopReading() {
 
 // tidyAnswers deletes the packs that no row needs. Before that, it moves the answers out of packs that have mostly outdated ones, and out of
 // those of other records, which may delete them.
-func (f *Folder) tidyAnswers() error {
+func (st *store) tidyAnswers() error {
 	needed := map[string]int64{}
-	for _, e := range f.record.entries {
+	for _, e := range st.record.entries {
 		if e.answer != nil {
 			needed[e.answer.pack] += e.answer.size()
 		}
 	}
-	sizes := f.packs.sizes()
+	sizes := st.packs.sizes()
 	stays := func(pack string) bool {
 		size, isOurs := sizes[pack]
 		return isOurs && needed[pack] > 0 && 2*needed[pack] >= size
 	}
 	moving := map[string][]entry{} // by work
-	for _, e := range f.record.entries {
+	for _, e := range st.record.entries {
 		if e.answer != nil && !stays(e.answer.pack) {
 			moving[e.work] = append(moving[e.work], *e)
 		}
 	}
 	for work, entries := range moving {
-		if err := f.moveAnswers(work, entries); err != nil {
+		if err := st.moveAnswers(work, entries); err != nil {
 			return err
 		}
 	}
-	f.packs.stopReading() // Windows deletes no open file
-	if err := errors.Join(f.packs.stopWriting(), f.save()); err != nil {
+	st.packs.stopReading() // Windows deletes no open file
+	if err := errors.Join(st.packs.stopWriting(), st.save()); err != nil {
 		return err
 	}
 	for pack := range sizes {
 		if !stays(pack) {
-			_ = fileop.Remove(filepath.Join(f.packs.dir, pack)) // the next run tries again
+			_ = fileop.Remove(filepath.Join(st.packs.dir, pack)) // the next run tries again
 		}
 	}
 	return nil
 }
 
 // moveAnswers copies the answers of some entries into a new pack. It forgets those that are damaged.
-func (f *Folder) moveAnswers(work string, entries []entry) error {
-	if err := f.packs.writeTo(work, true); err != nil {
+func (st *store) moveAnswers(work string, entries []entry) error {
+	if err := st.packs.writeTo(work, true); err != nil {
 		return err
 	}
 	for _, e := range entries {
 		old := e.answer
 		e.answer = nil
-		if f.packs.has(old) {
-			answer, err := f.packs.read(old)
+		if st.packs.has(old) {
+			answer, err := st.packs.read(old)
 			if err == nil {
-				e.answer, err = f.packs.add(work, answer.Facts, answer.Stdout, answer.Stderr)
+				e.answer, err = st.packs.add(work, answer.Facts, answer.Stdout, answer.Stderr)
 			}
 			if err != nil {
 				return err
 			}
 			e.answer.partial = old.partial
 		}
-		f.record.put(e)
+		st.record.put(e)
 	}
 	return nil
 }
 
 // lacksAnswer reports whether a line prints answers, and an entry does not have all of one.
-func (f *Folder) lacksAnswer(line *Line, e *entry) bool {
-	return line.Printer != nil && !(e.state == stateDone && e.answer.isWhole() && f.packs.has(e.answer))
+func (st *store) lacksAnswer(line *Line, e *entry) bool {
+	return line.Printer != nil && !(e.state == stateDone && e.answer.isWhole() && st.packs.has(e.answer))
 }
 
 // rowField returns the last field of a row's line in the record: the shard, and then where the answer is.

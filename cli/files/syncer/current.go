@@ -30,7 +30,7 @@ func (f *Folder) withoutCurrent(ctx context.Context, line *Line, items []Item) (
 	inParallel(ctx, len(items), func(i int) { glances[i] = f.glanceAt(items[i], entries[i], line) })
 	for i, item := range items {
 		switch {
-		case glances[i] != pending && f.lacksAnswer(line, entries[i]):
+		case glances[i] != pending && f.store.lacksAnswer(line, entries[i]):
 			rest = append(rest, item)
 		case glances[i] == current:
 		case glances[i] == suspect:

@@ -186,7 +186,7 @@ func (f *Folder) saveVerdicts(steps []*Step) {
 			f.record.put(e)
 		}
 	}
-	if len(f.record.unsaved) > needed && f.save() != nil {
+	if len(f.record.unsaved) > needed && f.store.save() != nil {
 		f.record.unsaved = f.record.unsaved[:needed]
 	}
 }

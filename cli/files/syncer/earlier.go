@@ -13,39 +13,39 @@ import (
 // earlierMark begins the path of such an entry. It has the state stateWork, so no release takes it for a source.
 const earlierMark = "earlier "
 
-func (f *Folder) earlierOf(path string) *entry { return f.record.about(earlierMark+path, stateWork) }
+func (r *record) earlierOf(path string) *entry { return r.about(earlierMark+path, stateWork) }
 
 // canUndo reports false if a task that fails may have overwritten its reports, or something that the command names.
 func (f *Folder) canUndo(line *Line) bool { return !line.WritesMore && !f.hasWrittenFiles() }
 
 // keepEarlier keeps the entry of an item that a job is about to get as next.
-func (f *Folder) keepEarlier(next *entry) {
-	e := f.record.get(next.path)
+func (r *record) keepEarlier(next *entry) {
+	e := r.get(next.path)
 	_, inPlace := e.inPlace()
 	isOutdated := e.work != next.work || e.sum != next.sum
 	if e.state != stateDone || e.hasUnknownWork() || inPlace || !isOutdated {
 		return
 	}
 	e.path, e.state, e.former = earlierMark+e.path, stateWork, nil
-	f.record.put(e)
+	r.put(e)
 }
 
-func (f *Folder) dropEarlier(path string) {
-	if e := f.earlierOf(path); e != nil {
-		f.record.drop(*e)
+func (r *record) dropEarlier(path string) {
+	if e := r.earlierOf(path); e != nil {
+		r.drop(*e)
 	}
 }
 
 // restoreEarlier gives some items their earlier entries back, if their inputs are as they were then. It returns the items that are still
 // pending, and the jobs that had the others.
 func (f *Folder) restoreEarlier(ctx context.Context, line *Line, pending []Item) (rest []Item, abandoned []task.JobID) {
-	hasEarlier := func(item Item) bool { return f.earlierOf(f.paths.rel(item.Path)) != nil }
+	hasEarlier := func(item Item) bool { return f.record.earlierOf(f.paths.rel(item.Path)) != nil }
 	if !slices.ContainsFunc(pending, hasEarlier) || !f.canUndo(line) {
 		return pending, nil
 	}
 	for _, item := range pending {
 		now := f.record.get(f.paths.rel(item.Path))
-		earlier := f.earlierOf(now.path)
+		earlier := f.record.earlierOf(now.path)
 		if earlier == nil || !f.holdsAgain(ctx, line, item, earlier) {
 			continue
 		}
@@ -53,7 +53,7 @@ func (f *Folder) restoreEarlier(ctx context.Context, line *Line, pending []Item)
 		e.path, e.state = now.path, stateDone
 		e.former = withoutAny(now.made(), e.results)
 		f.record.put(e)
-		f.dropEarlier(e.path)
+		f.record.dropEarlier(e.path)
 		if now.job != "" && !slices.Contains(abandoned, now.job) {
 			abandoned = append(abandoned, now.job)
 		}

@@ -6,21 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"slices"
 	"time"
 
-	"lanjobs/cli/system"
 	"lanjobs/task"
 	"lanjobs/task/folders/share"
-	"lanjobs/task/system/async"
-	"lanjobs/task/text/paste"
 )
-
-// RecordDir is the folder beside the results that has one record for each line.
-const RecordDir = ".lanjobs-sync"
-
-const recordSuffix = ".record"
 
 // Config says which folder is kept up to date, and how. All paths that this package takes are absolute and clean.
 type Config struct {
@@ -46,11 +36,9 @@ type Config struct {
 // Folder is a folder of results, locked for one line.
 type Folder struct {
 	Config
+	store        *store
 	scanner      *scanner
 	record       *record
-	packs        *packs
-	formerRecord string // the path of the record of FormerKey
-	unlocks      []func()
 	mounts       mounts
 	paths        *locator
 	owners       *owners                // nil until it is needed
@@ -71,7 +59,7 @@ func Open(ctx context.Context, cfg Config) (*Folder, error) {
 		f.Warn = f.Say
 	}
 	f.scanner = newScanner(f.paths)
-	f.packs = newPacks(recordBase(f.Dir, f.Key) + recordSuffix)
+	f.store = newStore(&f.Config)
 	if cfg.mountOf != nil {
 		f.mounts.mountOf = cfg.mountOf
 	}
@@ -82,44 +70,23 @@ func Open(ctx context.Context, cfg Config) (*Folder, error) {
 	return f, nil
 }
 
-func (f *Folder) open(ctx context.Context) (err error) {
+func (f *Folder) open(ctx context.Context) error {
 	if err := f.checkResultDisk(); err != nil {
 		return err
 	}
-	keys := []string{f.Key}
-	if f.FormerKey != "" && f.FormerKey != f.Key {
-		keys = append(keys, f.FormerKey)
-		f.formerRecord = recordBase(f.Dir, f.FormerKey) + recordSuffix
-	}
-	slices.Sort(keys) // or two runs could each wait for the other's lock
-	for _, key := range keys {
-		if err := f.lock(ctx, recordBase(f.Dir, key)+".lock"); err != nil {
-			return fmt.Errorf("cannot keep the record of --sync in %s: %w", f.Dir, err)
-		}
-	}
-	f.rememberDisk(f.Dir)
-	f.record, err = readRecord(recordBase(f.Dir, f.Key) + recordSuffix)
-	if err != nil {
+	if err := f.store.lockAll(ctx); err != nil {
 		return err
 	}
-	fate := "Results that it no longer lists count as done if they are newer than their sources."
-	if f.HasRows {
-		f.record.version = rowsVersion
-		fate = "Output that it no longer lists is made again."
+	f.rememberDisk(f.Dir)
+	if err := f.store.read(); err != nil {
+		return err
 	}
-	if f.record.damaged > 0 {
-		f.Say("lanjobs: note: %s is damaged. %s", f.record.path, fate)
-	}
+	f.record = f.store.record
 	return nil
 }
 
-func recordBase(dir, key string) string { return filepath.Join(dir, RecordDir, Digest(key)) }
-
-// HasRecord reports whether a line with this key has written results into a folder.
-func HasRecord(dir, key string) bool {
-	_, err := os.Stat(recordBase(dir, key) + recordSuffix)
-	return err == nil
-}
+// Close releases the locks.
+func (f *Folder) Close() { f.store.close() }
 
 // IsNewer reports whether a file has arrived or changed since the last change of the record. A folder never is, because its date follows
 // the work in it.
@@ -131,55 +98,6 @@ func (f *Folder) IsNewer(path string) bool {
 	file, _ := StampOf(path)            // it has just been seen
 	record, _ := StampOf(f.record.path) // without a record, all files are newer
 	return cmp.Or(file.Touched, file.Modified) > record.Modified
-}
-
-func (f *Folder) lock(ctx context.Context, path string) error {
-	if f.DryRun {
-		return nil
-	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
-		return err
-	}
-	if file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o666); err == nil { // LockFile would keep out the folder's other users
-		_ = file.Close()
-	}
-	for first := true; ; first = false {
-		switch unlock, free, err := system.LockFile(path); {
-		case errors.Is(err, errors.ErrUnsupported):
-			f.Say("lanjobs: note: the disk of %s has no locks. Do not run this command twice at once.", f.Dir)
-			return nil
-		case err != nil:
-			return err
-		case free:
-			f.unlocks = append(f.unlocks, unlock)
-			return nil
-		case first:
-			f.Say("lanjobs: another %s is making these results in %s; waiting for it to end …", paste.Command("lanjobs run --sync"), f.Dir)
-		}
-		if !async.Sleep(ctx, f.Clock, time.Second/4) {
-			return context.Cause(ctx)
-		}
-	}
-}
-
-// Close releases the locks.
-func (f *Folder) Close() {
-	f.packs.stopReading()
-	_ = f.packs.stopWriting() // the record has no answer that was not synced
-	for _, unlock := range f.unlocks {
-		unlock()
-	}
-	f.unlocks = nil
-}
-
-func (f *Folder) save() error {
-	if f.DryRun {
-		return nil
-	}
-	if err := f.packs.sync(); err != nil {
-		return fmt.Errorf("cannot write the record of --sync: %w", err)
-	}
-	return f.record.save()
 }
 
 // SharedSum returns the checksum of a file that all tasks get. It reads the file only if that has changed.

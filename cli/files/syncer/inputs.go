@@ -80,7 +80,7 @@ func (f *Folder) NotePrinted(command string, table task.Sum) error {
 	if table != "" && !f.record.about(string(table), stateTable).isOf(command) {
 		f.record.put(entry{content: content{path: string(table)}, state: stateTable, work: command})
 	}
-	return f.save()
+	return f.store.save()
 }
 
 // IsBeingWritten reports whether a program has a file open for writing, as far as the system tells.

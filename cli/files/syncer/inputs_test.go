@@ -14,7 +14,7 @@ func (w *world) inRun(do func(*Folder)) {
 	w.must(err)
 	defer f.Close()
 	do(f)
-	w.must(f.save())
+	w.must(f.store.save())
 }
 
 func TestFileThatALineBeginsToWriteOutdatesNothing(t *testing.T) {

@@ -103,5 +103,5 @@ func (r *pass) tryMarker(ctx context.Context, p *Plan) ([]*Step, error) {
 		spared = append(spared, s)
 	}
 	r.noteSteps(ctx, p, spared)
-	return rest, r.save()
+	return rest, r.store.save()
 }

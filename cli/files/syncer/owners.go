@@ -2,8 +2,6 @@ package syncer
 
 import (
 	"context"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -23,28 +21,13 @@ func (f *Folder) loadOwners() *owners {
 	if f.owners != nil {
 		return f.owners
 	}
-	f.owners = &owners{byResult: newByFile[*entry](f.paths.spellings), passed: map[task.Sum][]string{}, unnamed: map[string]string{}, others: f.otherRecords()}
+	f.owners = &owners{byResult: newByFile[*entry](f.paths.spellings), passed: map[task.Sum][]string{}, unnamed: map[string]string{}, others: f.store.otherRecords()}
 	f.owners.processed = map[task.Sum]bool{}
 	f.owners.add(f.record)
 	for _, other := range f.owners.others {
 		f.owners.add(other)
 	}
 	return f.owners
-}
-
-func (f *Folder) otherRecords() (others []*record) {
-	dir := filepath.Dir(f.record.path)
-	list, _ := os.ReadDir(dir) // without a record, a file counts as the user's, which is safe
-	for _, file := range list {
-		path := filepath.Join(dir, file.Name())
-		if path == f.record.path || !strings.HasSuffix(path, recordSuffix) {
-			continue
-		}
-		if other, err := readRecord(path); err == nil {
-			others = append(others, other)
-		}
-	}
-	return others
 }
 
 func (o *owners) add(r *record) {

@@ -128,7 +128,7 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *St
 	if onlyDateDiffers || len(f.owners.processed) > 0 {
 		s.source.sum = source.checksum(ctx)
 	}
-	x := facts{state: e.state, hasJob: e.job != "", redo: redo, isRow: item.Row != nil, lacksAnswer: f.lacksAnswer(line, &e)}
+	x := facts{state: e.state, hasJob: e.job != "", redo: redo, isRow: item.Row != nil, lacksAnswer: f.store.lacksAnswer(line, &e)}
 	s.wasRewritten = e.work == rewrittenWork
 	x.isAlwaysDue = line.IsAlwaysDue
 	x.wasDisturbed = e.hasUnknownWork() || x.hasJob && line.wasDisturbed(&e)

@@ -58,7 +58,7 @@ func (w *printer) begin(p *Plan) {
 		case Keep, Question:
 		case Skip, Continue: // its task has failed, or its results could not be written
 			w.fresh[s.Name] = nil
-			if f.packs.has(recorded) {
+			if f.store.packs.has(recorded) {
 				w.fresh[s.Name] = recorded
 			}
 		default:
@@ -109,7 +109,7 @@ func (w *printer) printNext(o Outcome) (err error) {
 		w.missing++
 		return w.line.Printer.Print(o)
 	}
-	o.Answer, err = w.folder.packs.read(a)
+	o.Answer, err = w.folder.store.packs.read(a)
 	if err != nil {
 		return fmt.Errorf("the recorded output of %s cannot be read: %w", w.line.Items[o.Place].Show(), err)
 	}

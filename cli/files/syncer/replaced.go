@@ -2,7 +2,6 @@ package syncer
 
 import (
 	"fmt"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -109,8 +108,8 @@ func (r Replaced) ownTest() func(replaced.File) bool {
 // eachResult calls visit for the results in the line's record, and in its former one. isOwn says whether the line looks for their source.
 func (f *Folder) eachResult(visit func(result string, isOwn bool)) error {
 	records := []*record{f.record}
-	if f.formerRecord != "" {
-		former, err := readRecord(f.formerRecord)
+	if f.store.formerRecord != "" {
+		former, err := readRecord(f.store.formerRecord)
 		if err != nil {
 			return err
 		}
@@ -143,7 +142,7 @@ func (f *Folder) ownResults() map[string]bool {
 
 // extensionsIfSoleLine returns the extensions of the line's results, or none if another line may use the folder.
 func (f *Folder) extensionsIfSoleLine() map[string]bool {
-	if f.mayHaveOtherRecords() {
+	if f.store.mayHaveOtherRecords() {
 		return nil
 	}
 	extensions := map[string]bool{}
@@ -156,15 +155,6 @@ func (f *Folder) extensionsIfSoleLine() map[string]bool {
 		return nil
 	}
 	return extensions
-}
-
-func (f *Folder) mayHaveOtherRecords() bool {
-	dir := filepath.Dir(f.record.path)
-	list, err := os.ReadDir(dir)
-	return err != nil || slices.ContainsFunc(list, func(file os.DirEntry) bool {
-		path := filepath.Join(dir, file.Name())
-		return strings.HasSuffix(path, recordSuffix) && path != f.record.path && path != f.formerRecord
-	})
 }
 
 // isKept reports whether a path leads to or into .lanjobs-replaced. A list from find has such paths, although nobody means them.

@@ -53,9 +53,9 @@ func (d *Delivery) recordAnswer(ctx context.Context, shard int, out Printed) (er
 		return nil
 	}
 	e := f.record.get(s.source.path)
-	e.answer, err = f.packs.add(e.work, out.Facts, out.Stdout, out.Stderr)
+	e.answer, err = f.store.packs.add(e.work, out.Facts, out.Stdout, out.Stderr)
 	if err != nil {
-		return fmt.Errorf("the output of %s cannot be kept in %s: %w", s.Show(), task.ShowFile(f.packs.dir), err)
+		return fmt.Errorf("the output of %s cannot be kept in %s: %w", s.Show(), task.ShowFile(f.store.packs.dir), err)
 	}
 	e.answer.partial = out.Partial
 	f.record.put(e)

@@ -55,7 +55,7 @@ func (f *Folder) Run(ctx context.Context, p *Plan, runner Runner, perJob int) (S
 	if err == nil {
 		r.noteWork(&p.line)
 		r.noteSteps(ctx, p, p.Steps)
-		err = cmp.Or(f.save(), context.Cause(ctx))
+		err = cmp.Or(f.store.save(), context.Cause(ctx))
 	}
 	if err == nil {
 		r.printer.begin(p)
@@ -102,8 +102,8 @@ func (f *Folder) sayLacks(p *Plan) {
 // tidy ends a run over rows, whose jobs have all ended.
 func (r *pass) tidy(ctx context.Context) {
 	r.noteWritten(ctx)
-	if err := r.tidyAnswers(); err != nil {
-		r.Say("lanjobs: note: outdated output stays in %s: %v", task.ShowFile(r.packs.dir), err)
+	if err := r.store.tidyAnswers(); err != nil {
+		r.Say("lanjobs: note: outdated output stays in %s: %v", task.ShowFile(r.store.packs.dir), err)
 	}
 }
 
@@ -184,7 +184,7 @@ func (r *pass) noteSteps(ctx context.Context, p *Plan, steps []*Step) {
 		default:
 			r.confirm(&e, s, &p.line)
 		}
-		r.dropEarlier(e.path)
+		r.record.dropEarlier(e.path)
 		e.state = stateDone
 		e.work = s.workIn(p.line.Work)
 		e.job = ""
@@ -305,12 +305,12 @@ func (r *pass) start(ctx context.Context, steps []*Step) error {
 			e.shard, e.note = shard, watch.note
 		}
 		if canUndo {
-			r.keepEarlier(&e)
+			r.record.keepEarlier(&e)
 		}
 		r.record.put(e)
 		delete(r.failed, e.path)
 	}
-	if err := r.save(); err != nil {
+	if err := r.store.save(); err != nil {
 		r.runner.Cancel(ctx, job) // no run would know that it awaits these results
 		return err
 	}

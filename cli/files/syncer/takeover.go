@@ -120,7 +120,7 @@ func (t *takeover) fromOtherLines(ctx context.Context) bool {
 		if e == nil {
 			continue
 		}
-		wasOurs := other.path == t.formerRecord && t.own.state == stateNew && t.owners.isWorkOf(t.line, t.item, e.work)
+		wasOurs := other.path == t.store.formerRecord && t.own.state == stateNew && t.owners.isWorkOf(t.line, t.item, e.work)
 		if wasOurs {
 			t.record.put(*e)
 			t.changed = true
@@ -152,7 +152,7 @@ func (t *takeover) mayTake(e *entry) bool {
 	_, inPlace := e.inPlace()
 	isOurLine := t.record.entries[e.path] == e
 	isOwnEntry := isOurLine && e.path == t.own.path
-	if e.state != stateDone || inPlace || isOwnEntry || t.lacksAnswer(t.line, e) {
+	if e.state != stateDone || inPlace || isOwnEntry || t.store.lacksAnswer(t.line, e) {
 		return false
 	}
 	sameWork := t.owners.isWorkOf(t.line, t.item, e.work)

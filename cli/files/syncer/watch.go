@@ -95,7 +95,7 @@ func (d *Delivery) confirmEnded() {
 			d.outdate(s, rewrittenWork)
 			d.sayChanged()
 		case d.pass.made[s.source.path]:
-			d.pass.dropEarlier(s.source.path)
+			d.pass.record.dropEarlier(s.source.path)
 		}
 	}
 	d.unconfirmed = nil
@@ -157,5 +157,5 @@ func (d *Delivery) wasTouched(s *Step, e *entry) bool {
 // save makes the record survive a power cut.
 func (d *Delivery) save() error {
 	d.confirmEnded()
-	return d.pass.save()
+	return d.pass.store.save()
 }
