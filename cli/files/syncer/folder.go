@@ -36,10 +36,10 @@ type Config struct {
 // Folder is a folder of results, locked for one line.
 type Folder struct {
 	Config
+	mountCheck   *mountCheck
 	store        *store
 	scanner      *scanner
 	record       *record
-	mounts       mounts
 	paths        *locator
 	owners       *owners                // nil until it is needed
 	overwritable map[string]task.Sum    // Line.Overwritable, by paths of the record
@@ -50,7 +50,7 @@ type Folder struct {
 
 // Open reads the record of a line. It waits while another run of that line uses the folder.
 func Open(ctx context.Context, cfg Config) (*Folder, error) {
-	f := &Folder{Config: cfg, mounts: mounts{cfg.Memory, share.MountOf}, paths: newLocator(cfg.Dir),
+	f := &Folder{Config: cfg, paths: newLocator(cfg.Dir),
 		readAhead: readAheadBytes, writing: openForWriting}
 	if f.Detail == nil {
 		f.Detail = f.Say
@@ -60,9 +60,7 @@ func Open(ctx context.Context, cfg Config) (*Folder, error) {
 	}
 	f.scanner = newScanner(f.paths)
 	f.store = newStore(&f.Config)
-	if cfg.mountOf != nil {
-		f.mounts.mountOf = cfg.mountOf
-	}
+	f.mountCheck = newMountCheck(&f.Config, f.paths)
 	if err := f.open(ctx); err != nil {
 		f.Close()
 		return nil, err
@@ -71,13 +69,13 @@ func Open(ctx context.Context, cfg Config) (*Folder, error) {
 }
 
 func (f *Folder) open(ctx context.Context) error {
-	if err := f.checkResultDisk(); err != nil {
+	if err := f.mountCheck.checkResultDisk(); err != nil {
 		return err
 	}
 	if err := f.store.lockAll(ctx); err != nil {
 		return err
 	}
-	f.rememberDisk(f.Dir)
+	f.mountCheck.rememberDisk(f.Dir)
 	if err := f.store.read(); err != nil {
 		return err
 	}
@@ -87,6 +85,9 @@ func (f *Folder) open(ctx context.Context) error {
 
 // Close releases the locks.
 func (f *Folder) Close() { f.store.close() }
+
+// CheckMounted returns an error if a folder of sources is empty, and is not the folder that had files before.
+func (f *Folder) CheckMounted(dir string) error { return f.mountCheck.checkSourceDisk(dir, f.record) }
 
 // IsNewer reports whether a file has arrived or changed since the last change of the record. A folder never is, because its date follows
 // the work in it.

@@ -99,37 +99,52 @@ func isEmpty(dir string) bool {
 	return len(names) == 0
 }
 
+// mountCheck stops a run whose sources or results are on a disk that is not mounted.
+type mountCheck struct {
+	cfg    *Config
+	paths  *locator
+	mounts mounts
+}
+
+func newMountCheck(cfg *Config, paths *locator) *mountCheck {
+	c := &mountCheck{cfg: cfg, paths: paths, mounts: mounts{dir: cfg.Memory, mountOf: share.MountOf}}
+	if cfg.mountOf != nil {
+		c.mounts.mountOf = cfg.mountOf
+	}
+	return c
+}
+
 // checkResultDisk returns an error if the results were on a disk that is not mounted now.
-func (f *Folder) checkResultDisk() error {
-	point := f.mounts.missing(f.Dir)
+func (c *mountCheck) checkResultDisk() error {
+	point := c.mounts.missing(c.cfg.Dir)
 	if point == "" {
 		return nil
 	}
 	return task.NewProblem(task.ErrNotFound,
-		"the results in "+task.ShowFile(f.Dir)+" were on a disk at "+task.ShowFile(point)+", which is not mounted. Nothing was started.",
-		"Mount the disk. To make all results again without it, create "+task.ShowFile(filepath.Join(f.Dir, RecordDir)))
+		"the results in "+task.ShowFile(c.cfg.Dir)+" were on a disk at "+task.ShowFile(point)+", which is not mounted. Nothing was started.",
+		"Mount the disk. To make all results again without it, create "+task.ShowFile(filepath.Join(c.cfg.Dir, RecordDir)))
 }
 
-func (f *Folder) rememberDisk(dir string) {
-	if f.DryRun {
+func (c *mountCheck) rememberDisk(dir string) {
+	if c.cfg.DryRun {
 		return
 	}
-	if err := f.mounts.remember(dir); err != nil {
-		f.Say("lanjobs: note: a later run may not notice if the disk of %s is not mounted: %v", task.ShowFile(dir), err)
+	if err := c.mounts.remember(dir); err != nil {
+		c.cfg.Say("lanjobs: note: a later run may not notice if the disk of %s is not mounted: %v", task.ShowFile(dir), err)
 	}
 }
 
-// CheckMounted returns an error if a folder of sources is empty, and is not the folder that had files before.
-func (f *Folder) CheckMounted(dir string) error {
+// checkSourceDisk returns an error if a folder of sources is empty, and is not the folder that had files before.
+func (c *mountCheck) checkSourceDisk(dir string, record *record) error {
 	file, err := os.Open(dir)
 	if err != nil {
 		return err
 	}
 	_ = file.Close()
-	now := entry{content: content{path: f.paths.rel(dir)}, state: stateFolder, note: inodeText(dir), work: inodeText(filepath.Dir(dir))}
-	old := f.record.entries[now.key()]
+	now := entry{content: content{path: c.paths.rel(dir)}, state: stateFolder, note: inodeText(dir), work: inodeText(filepath.Dir(dir))}
+	old := record.entries[now.key()]
 	empty := isEmpty(dir)
-	if empty && (f.mounts.missing(dir) != "" || f.wasSwapped(dir, old, &now)) {
+	if empty && (c.mounts.missing(dir) != "" || c.mounts.wasSwapped(dir, old, &now)) {
 		return task.NewProblem(task.ErrNotFound, task.ShowFile(dir)+" is empty, and is not the folder that had the sources. Is its disk mounted?",
 			"If you have recreated the folder, put any file into it.")
 	}
@@ -137,9 +152,9 @@ func (f *Folder) CheckMounted(dir string) error {
 		return nil // it may be a mount point whose disk has not been there yet
 	}
 	if old == nil || old.note != now.note || old.work != now.work {
-		f.record.put(now)
+		record.put(now)
 	}
-	f.rememberDisk(dir)
+	c.rememberDisk(dir)
 	return nil
 }
 
@@ -150,12 +165,12 @@ var renumbering = []string{"vfat", "msdos", "exfat", "fuseblk"}
 
 // wasSwapped reports whether another folder has taken the place of one in the record, while all around it has stayed. A library that was
 // copied, or whose disk was mounted again, has other inodes too.
-func (f *Folder) wasSwapped(dir string, old, now *entry) bool {
+func (m mounts) wasSwapped(dir string, old, now *entry) bool {
 	if old == nil || old.note == now.note {
 		return false
 	}
 	sameParent := cmp.Or(old.work, now.work) == now.work // records of 0.6.0 lack it
-	system := f.mounts.mountOf(dir).System
+	system := m.mountOf(dir).System
 	keepsInodes := !slices.Contains(renumbering, system) && !share.IsNetwork(system)
-	return sameParent && keepsInodes && !f.mounts.isPoint(dir)
+	return sameParent && keepsInodes && !m.isPoint(dir)
 }
