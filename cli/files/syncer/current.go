@@ -90,7 +90,7 @@ func (f *Folder) exist(ctx context.Context, line *Line, item Item, results []con
 			return false
 		}
 		replaces := func(c content) bool { return c.sum != r.sum && there.has(ctx, c) }
-		for _, other := range f.loadOwners().byResult.find(r.path) {
+		for _, other := range f.owners.load().byResult.find(r.path) {
 			if other.path != r.path && slices.ContainsFunc(f.paths.madeAt(r.path, other), replaces) {
 				return false
 			}

@@ -252,7 +252,7 @@ func (d *Delivery) Admit(ctx context.Context, item string, result Result) Admiss
 		return Unwanted
 	}
 	path := f.paths.rel(result.Path)
-	there := f.find(ctx, e.path, path)
+	there := f.owners.find(ctx, e.path, path)
 	obstacle := there.obstacle(f.Force)
 	isEqual := there.Size == result.Size && hasSum(ctx, result.Path, result.Sum)
 	var precious bool
@@ -262,9 +262,9 @@ func (d *Delivery) Admit(ctx context.Context, item string, result Result) Admiss
 		d.fail(ctx, item, e, obstacle)
 		return Unwanted
 	case there.origin == anInput:
-		precious = !hasSum(ctx, result.Path, f.overwritable[path])
+		precious = !hasSum(ctx, result.Path, f.owners.overwritable[path])
 	case there.origin != theSource:
-		precious = d.stopped[item] != "" || !f.canMakeAgain(ctx, &e, path)
+		precious = d.stopped[item] != "" || !f.owners.canMakeAgain(ctx, &e, path)
 	case !hasSum(ctx, result.Path, e.sum): // an edit may have kept the stamp
 		d.giveUpUnseen(ctx, item, e)
 		return Unwanted

@@ -93,7 +93,7 @@ func (f *Folder) review(ctx context.Context, p *Plan) error {
 	p.Steps = append(p.Steps, questioned...)
 	for i, s := range p.Steps {
 		if s.verdict.IsAboutResult() && f.redoesDoubtful() {
-			f.loadOwners()
+			f.owners.load()
 			p.Steps[i] = f.look(ctx, &p.line, s.Item, true)
 			p.Steps[i].redone = s
 		}

@@ -58,14 +58,14 @@ func (f *Folder) restoreEarlier(ctx context.Context, line *Line, pending []Item)
 			abandoned = append(abandoned, now.job)
 		}
 	}
-	f.owners = nil
+	f.owners.forget()
 	return f.withoutCurrent(ctx, line, pending), abandoned
 }
 
 // holdsAgain reports whether an item has the work, the source and the results of its earlier entry.
 func (f *Folder) holdsAgain(ctx context.Context, line *Line, item Item, earlier *entry) bool {
 	source, err := f.scanner.sourceAt(f.paths.rel(item.Path))
-	if err != nil || item.Lack != "" || !f.loadOwners().isWorkOf(line, item, earlier.work) {
+	if err != nil || item.Lack != "" || !f.owners.load().isWorkOf(line, item, earlier.work) {
 		return false
 	}
 	hasChanged := func(r content) bool {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"lanjobs/task"
@@ -36,16 +37,15 @@ type Config struct {
 // Folder is a folder of results, locked for one line.
 type Folder struct {
 	Config
-	mountCheck   *mountCheck
-	store        *store
-	scanner      *scanner
-	record       *record
-	paths        *locator
-	owners       *owners                // nil until it is needed
-	overwritable map[string]task.Sum    // Line.Overwritable, by paths of the record
-	readAhead    readAhead              // readAheadBytes
-	writing      func() map[string]bool // openForWriting
-	openFiles    map[string]bool        // a result of that; nil until it is needed
+	mountCheck *mountCheck
+	store      *store
+	scanner    *scanner
+	record     *record
+	paths      *locator
+	owners     *owners
+	readAhead  readAhead              // readAheadBytes
+	writing    func() map[string]bool // openForWriting
+	openFiles  map[string]bool        // a result of that; nil until it is needed
 }
 
 // Open reads the record of a line. It waits while another run of that line uses the folder.
@@ -60,6 +60,7 @@ func Open(ctx context.Context, cfg Config) (*Folder, error) {
 	}
 	f.scanner = newScanner(f.paths)
 	f.store = newStore(&f.Config)
+	f.owners = &owners{store: f.store, paths: f.paths, scanner: f.scanner}
 	f.mountCheck = newMountCheck(&f.Config, f.paths)
 	if err := f.open(ctx); err != nil {
 		f.Close()
@@ -88,6 +89,26 @@ func (f *Folder) Close() { f.store.close() }
 
 // CheckMounted returns an error if a folder of sources is empty, and is not the folder that had files before.
 func (f *Folder) CheckMounted(dir string) error { return f.mountCheck.checkSourceDisk(dir, f.record) }
+
+// Made reports whether this line has made a file from another one.
+func (f *Folder) Made(path string) bool { return f.owners.isOwnResult(f.paths.rel(path)) }
+
+// HasWork reports whether the record has an item with a Line.Work.
+func (f *Folder) HasWork(work string) bool {
+	for _, e := range f.record.entries {
+		recorded, _, _ := strings.Cut(e.work, extraMark)
+		if recorded == work {
+			return true
+		}
+	}
+	return false
+}
+
+// RecordedExtra returns the Item.Extra that the record has for a source.
+func (f *Folder) RecordedExtra(source string) string {
+	_, extra, _ := strings.Cut(f.record.get(f.paths.rel(source)).work, extraMark)
+	return extra
+}
 
 // IsNewer reports whether a file has arrived or changed since the last change of the record. A folder never is, because its date follows
 // the work in it.

@@ -41,7 +41,7 @@ func (f *Folder) followMoves(ctx context.Context, line *Line, pending []Item) []
 // lookAgain sorts out the items that have become up to date.
 func (m *mover) lookAgain(ctx context.Context) {
 	if m.changed {
-		m.owners = nil
+		m.owners.forget()
 		m.pending = m.withoutCurrent(ctx, m.line, m.pending)
 	}
 	m.changed = false

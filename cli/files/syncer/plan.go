@@ -64,11 +64,7 @@ func (p *Plan) With(actions ...Action) []*Step {
 // Plan decides what happens to each item.
 func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
 	defer f.scanner.lookOnce()()
-	f.owners = nil
-	f.overwritable = map[string]task.Sum{}
-	for path, sum := range line.Overwritable {
-		f.overwritable[f.paths.rel(path)] = sum
-	}
+	f.owners.reset(&line)
 	line.watch = newWatch(line.Watched)
 	pending := f.withoutCurrent(ctx, &line, line.Items)
 	if f.HasRows && len(pending)+len(line.suspects) > 0 {
@@ -112,7 +108,7 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *St
 	}
 	source, err := f.scanner.sourceAt(path)
 	s := &Step{Item: item, Action: LeaveOut, source: content{path: path, Stamp: source.Stamp}}
-	if f.Made(item.Path) || errors.Is(err, fs.ErrNotExist) {
+	if f.owners.isOwnResult(path) || errors.Is(err, fs.ErrNotExist) {
 		return s
 	}
 	if isKept(path) && !slices.ContainsFunc(line.Dirs, isKept) {
@@ -155,7 +151,7 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *St
 		date = Stamp{Modified: max(line.Newest, f.scanner.stampOfRow(item.Row).newest)}
 	}
 	for _, path := range paths {
-		r := f.find(ctx, e.path, path)
+		r := f.owners.find(ctx, e.path, path)
 		r.fresh = r.notBefore(date)
 		x.results = append(x.results, r)
 	}
@@ -184,14 +180,6 @@ func withPathsOf(paths []string, results []content) []string {
 		}
 	}
 	return paths
-}
-
-func (f *Folder) find(ctx context.Context, source, result string) found {
-	r := found{content: content{path: result}, dir: f.Dir, source: source}
-	r.Stamp, _ = StampOf(f.paths.abs(result))
-	r.origin, r.other = f.originOf(ctx, source, result)
-	r.rival = f.scanner.rows[r.other]
-	return r
 }
 
 // refuseUndeliverable spares the work for results that their folder would not take.

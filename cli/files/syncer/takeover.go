@@ -14,7 +14,7 @@ func (m *mover) followFiles(ctx context.Context) {
 	if len(m.pending) == 0 {
 		return
 	}
-	m.loadOwners()
+	m.owners.load()
 	before := slices.Collect(maps.Values(m.record.entries)) // two files may have swapped their names
 	hasNoSources := !slices.ContainsFunc(before, (*entry).isSource)
 	if hasNoSources && len(m.owners.others) == 0 {
