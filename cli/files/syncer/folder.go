@@ -3,8 +3,6 @@ package syncer
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"os"
 	"strings"
 	"time"
@@ -37,6 +35,7 @@ type Config struct {
 // Folder is a folder of results, locked for one line.
 type Folder struct {
 	Config
+	Inputs     *InputNotes
 	mountCheck *mountCheck
 	store      *store
 	scanner    *scanner
@@ -61,6 +60,7 @@ func Open(ctx context.Context, cfg Config) (*Folder, error) {
 	f.scanner = newScanner(f.paths)
 	f.store = newStore(&f.Config)
 	f.owners = &owners{store: f.store, paths: f.paths, scanner: f.scanner}
+	f.Inputs = &InputNotes{store: f.store, paths: f.paths, clock: cfg.Clock}
 	f.mountCheck = newMountCheck(&f.Config, f.paths)
 	if err := f.open(ctx); err != nil {
 		f.Close()
@@ -110,6 +110,14 @@ func (f *Folder) RecordedExtra(source string) string {
 	return extra
 }
 
+// IsBeingWritten reports whether a program has a file open for writing, as far as the system tells.
+func (f *Folder) IsBeingWritten(path string) bool {
+	if f.openFiles == nil {
+		f.openFiles = f.writing()
+	}
+	return f.openFiles[WithoutLinks(path)]
+}
+
 // IsNewer reports whether a file has arrived or changed since the last change of the record. A folder never is, because its date follows
 // the work in it.
 func (f *Folder) IsNewer(path string) bool {
@@ -120,22 +128,4 @@ func (f *Folder) IsNewer(path string) bool {
 	file, _ := StampOf(path)            // it has just been seen
 	record, _ := StampOf(f.record.path) // without a record, all files are newer
 	return cmp.Or(file.Touched, file.Modified) > record.Modified
-}
-
-// SharedSum returns the checksum of a file that all tasks get. It reads the file only if that has changed.
-func (f *Folder) SharedSum(ctx context.Context, path string) (task.Sum, error) {
-	stamp, err := StampOf(path)
-	e := entry{content: content{path: f.paths.rel(path), Stamp: stamp}, state: stateShared}
-	if old := f.record.entries[e.key()]; err == nil && old != nil && old.Stamp == stamp {
-		return old.sum, nil
-	}
-	settled := f.Clock.Wall().Sub(time.Unix(0, stamp.Modified)).Abs() > dateStep
-	e.sum = SumOf(ctx, path)
-	if e.sum == "" {
-		return "", errors.Join(fmt.Errorf("%s cannot be read", task.ShowFile(path)), context.Cause(ctx))
-	}
-	if settled {
-		f.record.put(e)
-	}
-	return e.sum, nil
 }

@@ -2,10 +2,12 @@ package syncer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"slices"
+	"time"
 
 	"lanjobs/task"
 )
@@ -36,76 +38,93 @@ func (e *entry) isOf(command string) bool {
 	return e != nil && (e.work == command || e.work == anyCommand)
 }
 
+// InputNotes is what the record says about the files that all tasks get, and about the line's own output among them.
+type InputNotes struct {
+	store *store
+	paths *locator
+	clock task.Clock
+}
+
 // OutputAt returns how a file is known as the output of a command, and whether it is.
-func (f *Folder) OutputAt(command, name string, sum task.Sum) (Output, bool) {
-	e := f.record.about(name, statePrinted)
+func (n *InputNotes) OutputAt(command, name string, sum task.Sum) (Output, bool) {
+	e := n.store.record.about(name, statePrinted)
 	switch {
 	case e.isOf(command) && e.note == "" && e.work != anyCommand:
 		return Output{Name: name}, true
-	case e.isOf(command) && (e.note == "" || e.note == string(sum)), f.record.about(string(sum), stateTable).isOf(command):
+	case e.isOf(command) && (e.note == "" || e.note == string(sum)), n.store.record.about(string(sum), stateTable).isOf(command):
 		return Output{name, sum}, true
 	}
 	return Output{}, false
 }
 
 // IsReport reports whether a report has had a name, and whether that file was an input before.
-func (f *Folder) IsReport(name string) (is, wasInput bool) {
-	e := f.record.about(name, statePrinted)
+func (n *InputNotes) IsReport(name string) (is, wasInput bool) {
+	e := n.store.record.about(name, statePrinted)
 	is = e != nil && e.work == anyCommand && e.note != ""
 	return is, is && e.sum != ""
 }
 
 // NoteOutput records the content of a file that has the output of a command. If it was an input until now, it keeps that checksum in
 // DigestOf, because its absence would be a change.
-func (f *Folder) NoteOutput(command string, out Output) {
+func (n *InputNotes) NoteOutput(command string, out Output) {
 	e := entry{content: content{path: out.Name}, state: statePrinted, work: command, note: string(out.Sum)}
-	old := f.record.about(out.Name, statePrinted)
+	old := n.store.record.about(out.Name, statePrinted)
 	if old.isOf(command) || old != nil && command == anyCommand {
 		e.sum = old.sum
 	}
 	if old != nil && old.work == anyCommand && out.Sum != "" {
 		e.work = anyCommand
 	}
-	if input := f.record.about(out.Name, stateInput); input.isOf(command) || input != nil && command == anyCommand {
+	if input := n.store.record.about(out.Name, stateInput); input.isOf(command) || input != nil && command == anyCommand {
 		e.sum = input.sum
 	}
 	if old == nil || old.work != e.work || old.note != e.note || old.sum != e.sum {
-		f.record.put(e)
+		n.store.record.put(e)
 	}
 }
 
 // NotePrinted records the checksum of a table that a command has printed, unless that is "", and saves the record. Other output may be equal
 // to an input by chance.
-func (f *Folder) NotePrinted(command string, table task.Sum) error {
-	if table != "" && !f.record.about(string(table), stateTable).isOf(command) {
-		f.record.put(entry{content: content{path: string(table)}, state: stateTable, work: command})
+func (n *InputNotes) NotePrinted(command string, table task.Sum) error {
+	if table != "" && !n.store.record.about(string(table), stateTable).isOf(command) {
+		n.store.record.put(entry{content: content{path: string(table)}, state: stateTable, work: command})
 	}
-	return f.store.save()
+	return n.store.save()
 }
 
-// IsBeingWritten reports whether a program has a file open for writing, as far as the system tells.
-func (f *Folder) IsBeingWritten(path string) bool {
-	if f.openFiles == nil {
-		f.openFiles = f.writing()
+// SharedSum returns the checksum of a file that all tasks get. It reads the file only if that has changed.
+func (n *InputNotes) SharedSum(ctx context.Context, path string) (task.Sum, error) {
+	stamp, err := StampOf(path)
+	e := entry{content: content{path: n.paths.rel(path), Stamp: stamp}, state: stateShared}
+	if old := n.store.record.entries[e.key()]; err == nil && old != nil && old.Stamp == stamp {
+		return old.sum, nil
 	}
-	return f.openFiles[WithoutLinks(path)]
+	settled := n.clock.Wall().Sub(time.Unix(0, stamp.Modified)).Abs() > dateStep
+	e.sum = SumOf(ctx, path)
+	if e.sum == "" {
+		return "", errors.Join(fmt.Errorf("%s cannot be read", task.ShowFile(path)), context.Cause(ctx))
+	}
+	if settled {
+		n.store.record.put(e)
+	}
+	return e.sum, nil
 }
 
 // DigestOf returns the part of Line.Work that some inputs make up. A file that the line overwrites for the first time may have counted as
 // an input before. It then keeps its last checksum, because its absence would be a change.
-func (f *Folder) DigestOf(in Inputs) string {
+func (n *InputNotes) DigestOf(in Inputs) string {
 	for _, out := range in.Printed {
-		f.NoteOutput(in.Command, out)
+		n.NoteOutput(in.Command, out)
 	}
 	for _, name := range in.Own {
-		input := f.record.about(name, stateInput)
-		if input != nil && f.record.about(name, stateRetired) == nil {
-			f.record.put(entry{content: content{path: name, sum: input.sum}, state: stateRetired})
+		input := n.store.record.about(name, stateInput)
+		if input != nil && n.store.record.about(name, stateRetired) == nil {
+			n.store.record.put(entry{content: content{path: name, sum: input.sum}, state: stateRetired})
 		}
 	}
 	sums := map[string]task.Sum{}
 	var gone []entry
-	for _, e := range f.record.entries {
+	for _, e := range n.store.record.entries {
 		_, isInput := in.Sums[e.path]
 		switch {
 		case e.state == stateInput && !isInput:
@@ -115,12 +134,12 @@ func (f *Folder) DigestOf(in Inputs) string {
 		}
 	}
 	for _, e := range gone {
-		f.record.drop(e)
+		n.store.record.drop(e)
 	}
 	for name, sum := range in.Sums {
 		sums[name] = sum
-		if old := f.record.about(name, stateInput); !old.isOf(in.Command) || old.sum != sum {
-			f.record.put(entry{content: content{path: name, sum: sum}, state: stateInput, work: in.Command})
+		if old := n.store.record.about(name, stateInput); !old.isOf(in.Command) || old.sum != sum {
+			n.store.record.put(entry{content: content{path: name, sum: sum}, state: stateInput, work: in.Command})
 		}
 	}
 	var text []byte

@@ -22,7 +22,7 @@ func TestFileThatALineBeginsToWriteOutdatesNothing(t *testing.T) {
 	w := newWorld(t)
 	digest := func(in Inputs) (digest string) {
 		in.Command = "fit"
-		w.inRun(func(f *Folder) { digest = f.DigestOf(in) })
+		w.inRun(func(f *Folder) { digest = f.Inputs.DigestOf(in) })
 		return digest
 	}
 	first := digest(Inputs{Sums: sums{"fit.py": "1", "out.csv": "2", "a.out": "3"}})
@@ -43,11 +43,11 @@ func TestFileThatALineBeginsToWriteOutdatesNothing(t *testing.T) {
 func TestOnlyTheSameCommandsOwnOutputIsLeftOut(t *testing.T) {
 	w := newWorld(t)
 	w.inRun(func(f *Folder) {
-		f.NoteOutput("prep", Output{"new.dat", "1"})
-		f.NoteOutput("prep", Output{Name: "log"})
-		f.NoteOutput(anyCommand, Output{"report", "2"})
+		f.Inputs.NoteOutput("prep", Output{"new.dat", "1"})
+		f.Inputs.NoteOutput("prep", Output{Name: "log"})
+		f.Inputs.NoteOutput(anyCommand, Output{"report", "2"})
 		f.record.put(entry{content: content{path: "of-0.8.0"}, state: statePrinted})
-		w.must(f.NotePrinted("prep", "3"))
+		w.must(f.Inputs.NotePrinted("prep", "3"))
 	})
 	for _, c := range []struct {
 		command, name string
@@ -67,12 +67,12 @@ func TestOnlyTheSameCommandsOwnOutputIsLeftOut(t *testing.T) {
 		{"prep", "of-0.8.0", "5", false}, // the run before has noted its content
 	} {
 		w.inRun(func(f *Folder) {
-			out, isOutput := f.OutputAt(c.command, c.name, c.sum)
+			out, isOutput := f.Inputs.OutputAt(c.command, c.name, c.sum)
 			if isOutput != c.isOutput {
 				t.Errorf("%+v", c)
 			}
 			if isOutput {
-				f.NoteOutput(c.command, out)
+				f.Inputs.NoteOutput(c.command, out)
 			}
 		})
 	}

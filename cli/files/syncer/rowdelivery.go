@@ -78,7 +78,7 @@ func (d *Delivery) recordAnswer(ctx context.Context, shard int, out Printed) (er
 func (d *Delivery) Reported(name string, sum task.Sum) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.pass.NoteOutput(anyCommand, Output{name, sum})
+	d.pass.Inputs.NoteOutput(anyCommand, Output{name, sum})
 }
 
 // interrupt saves the answers so far, because their job may be deleted before the next run.

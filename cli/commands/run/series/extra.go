@@ -15,7 +15,7 @@ import (
 // addOwnFiles tells the items of a line about the files that placeholders in --files send for them.
 func (s *Series) addOwnFiles(ctx context.Context, f *syncer.Folder, line *syncer.Line) error {
 	x := newExtras(func(path string) (task.Sum, error) { return s.inputSum(ctx, f, path) })
-	former := newExtras(func(path string) (task.Sum, error) { return f.SharedSum(ctx, path) })
+	former := newExtras(func(path string) (task.Sum, error) { return f.Inputs.SharedSum(ctx, path) })
 	filter := s.newInputFilter(ctx, f)
 	siblings := s.newSiblings(filter, x)
 	for i := range line.Items {

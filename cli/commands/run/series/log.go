@@ -80,5 +80,5 @@ func (s *Series) inputSum(ctx context.Context, f *syncer.Folder, path string) (t
 	if s.Streams.isLog(path) {
 		return transfer.SumInSpec(task.File{}), nil
 	}
-	return f.SharedSum(ctx, path)
+	return f.Inputs.SharedSum(ctx, path)
 }

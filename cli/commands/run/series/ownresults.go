@@ -38,7 +38,7 @@ func (s *Series) newInputFilter(ctx context.Context, f *syncer.Folder) *inputFil
 		if s.isExpectedReport(file.Name) {
 			return true
 		}
-		sum, _ := f.SharedSum(ctx, file.Path) // the plan reports an input that cannot be read
+		sum, _ := f.Inputs.SharedSum(ctx, file.Path) // the plan reports an input that cannot be read
 		return s.History.HasReceipt(file.Path, sum)
 	}
 	isOwn := func(file syncer.File) bool { return isRecord(file.Name) || isResult(file) || isReport(file) }

@@ -115,7 +115,7 @@ func (s *Series) sharedInputs(ctx context.Context, f *syncer.Folder, spec *task.
 	for _, file := range all.named {
 		stamp, _ := syncer.StampOf(file.Path) // SharedSum reports a file that is gone
 		all.newest = max(all.newest, stamp.Modified)
-		sum, err := f.SharedSum(ctx, file.Path)
+		sum, err := f.Inputs.SharedSum(ctx, file.Path)
 		if err != nil {
 			return all, err
 		}
@@ -125,7 +125,7 @@ func (s *Series) sharedInputs(ctx context.Context, f *syncer.Folder, spec *task.
 			all.mayBeOutputs[file.Name] = sum
 		}
 	}
-	all.digest = f.DigestOf(in)
+	all.digest = f.Inputs.DigestOf(in)
 	return all, nil
 }
 
@@ -163,8 +163,8 @@ func (s *Series) lookAt(ctx context.Context, f *syncer.Folder, file task.File, e
 	}
 	seen := seenFile{date: info.ModTime().UnixNano()}
 	seen.sum, err = sumOfSent(ctx, f, file, path)
-	output, isOutput := f.OutputAt(r.command, file.Name, seen.sum)
-	isReport, wasInput := f.IsReport(file.Name)
+	output, isOutput := f.Inputs.OutputAt(r.command, file.Name, seen.sum)
+	isReport, wasInput := f.Inputs.IsReport(file.Name)
 	switch {
 	case err != nil, r.sendsByName(file.Name):
 	case s.isExpectedReport(file.Name):
@@ -186,7 +186,7 @@ func (s *Series) lookAt(ctx context.Context, f *syncer.Folder, file task.File, e
 // sumOfSent returns the checksum of a file that a job has in its spec, or will read from a path.
 func sumOfSent(ctx context.Context, f *syncer.Folder, file task.File, path string) (task.Sum, error) {
 	if file.Size > 0 {
-		return f.SharedSum(ctx, path)
+		return f.Inputs.SharedSum(ctx, path)
 	}
 	return transfer.SumInSpec(file), nil
 }
