@@ -16,7 +16,7 @@ const earlierMark = "earlier "
 func (r *record) earlierOf(path string) *entry { return r.about(earlierMark+path, stateWork) }
 
 // canUndo reports false if a task that fails may have overwritten its reports, or something that the command names.
-func (f *Folder) canUndo(line *Line) bool { return !line.WritesMore && !f.hasWrittenFiles() }
+func (l *Line) canUndo(written *WrittenFiles) bool { return !l.WritesMore && !written.anyExists() }
 
 // keepEarlier keeps the entry of an item that a job is about to get as next.
 func (r *record) keepEarlier(next *entry) {
@@ -40,7 +40,7 @@ func (r *record) dropEarlier(path string) {
 // pending, and the jobs that had the others.
 func (f *Folder) restoreEarlier(ctx context.Context, line *Line, pending []Item) (rest []Item, abandoned []task.JobID) {
 	hasEarlier := func(item Item) bool { return f.record.earlierOf(f.paths.rel(item.Path)) != nil }
-	if !slices.ContainsFunc(pending, hasEarlier) || !f.canUndo(line) {
+	if !slices.ContainsFunc(pending, hasEarlier) || !line.canUndo(f.Written) {
 		return pending, nil
 	}
 	for _, item := range pending {

@@ -35,6 +35,7 @@ type Config struct {
 // Folder is a folder of results, locked for one line.
 type Folder struct {
 	Config
+	Written    *WrittenFiles
 	Inputs     *InputNotes
 	mountCheck *mountCheck
 	store      *store
@@ -81,6 +82,7 @@ func (f *Folder) open(ctx context.Context) error {
 		return err
 	}
 	f.record = f.store.record
+	f.Written = &WrittenFiles{record: f.record, paths: f.paths}
 	return nil
 }
 

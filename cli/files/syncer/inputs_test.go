@@ -83,18 +83,18 @@ func TestNamedFileIsWrittenOnlyIfItAppearsInAJob(t *testing.T) {
 	want := func(name string, written bool) {
 		t.Helper()
 		w.inRun(func(f *Folder) {
-			if f.IsWritten(w.path(name)) != written {
+			if f.Written.Has(w.path(name)) != written {
 				t.Errorf("%s: want %v", name, written)
 			}
 		})
 	}
 	w.write("input", "1")
-	w.inRun(func(f *Folder) { f.MayWrite(task.Map([]string{"input", "output", "later"}, w.path)) })
+	w.inRun(func(f *Folder) { f.Written.MayWrite(task.Map([]string{"input", "output", "later"}, w.path)) })
 	w.write("input", "2")
 	large := strings.Repeat("x", smallFile)
 	w.write("output", large+"3")
 	want("output", true) // after Ctrl-C
-	w.inRun(func(f *Folder) { f.noteWritten(t.Context()) })
+	w.inRun(func(f *Folder) { f.Written.noteAfterJobs(t.Context(), f.readAhead) })
 	w.write("later", "4")
 	want("input", false)
 	want("output", true)

@@ -101,7 +101,7 @@ func (f *Folder) sayLacks(p *Plan) {
 
 // tidy ends a run over rows, whose jobs have all ended.
 func (r *pass) tidy(ctx context.Context) {
-	r.noteWritten(ctx)
+	r.Written.noteAfterJobs(ctx, r.readAhead)
 	if err := r.store.tidyAnswers(); err != nil {
 		r.Say("lanjobs: note: outdated output stays in %s: %v", task.ShowFile(r.store.packs.dir), err)
 	}
@@ -298,7 +298,7 @@ func (r *pass) start(ctx context.Context, steps []*Step) error {
 		return r.startRest(ctx, steps, err)
 	}
 	r.hasOtherWork = r.hasOtherWork || work != r.line.Work
-	canUndo := r.canUndo(r.line)
+	canUndo := r.line.canUndo(r.Written)
 	for shard, e := range sent {
 		e.work, e.job = steps[shard].workIn(work), job
 		if r.HasRows {
@@ -316,7 +316,7 @@ func (r *pass) start(ctx context.Context, steps []*Step) error {
 	}
 	err = r.collect(ctx, job, steps, watch)
 	if err == nil && r.HasRows {
-		r.noteWritten(ctx)
+		r.Written.noteAfterJobs(ctx, r.readAhead)
 	}
 	return err
 }

@@ -39,7 +39,7 @@ func (s *Series) compare(ctx context.Context, f *syncer.Folder, named []syncer.F
 	sendsFiles := len(s.Rows.Patterns)+len(s.Outline.AllFiles()) > 0
 	c.IsPartial = !sendsFiles || s.Stage().Workdir != ""
 	isBare := s.IsSingle() && !sendsFiles && len(s.Stage().Results) == 0
-	mayHaveInputs := func(word string) bool { return !f.IsWritten(s.Rows.pathOf(word)) }
+	mayHaveInputs := func(word string) bool { return !f.Written.Has(s.Rows.pathOf(word)) }
 	c.IsAlwaysDue = isBare && (slices.ContainsFunc(c.Unseen, mayHaveInputs) || len(named) == 0)
 }
 

@@ -141,7 +141,7 @@ func joinNamed(all []wordFiles, words int) (files []syncer.File) {
 // isInput reports whether a path leads to a file that the line does not write.
 func (r *Rows) isInput(f *syncer.Folder, path string) bool {
 	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular() && !r.takesOutput(info) && !f.IsWritten(path)
+	return err == nil && info.Mode().IsRegular() && !r.takesOutput(info) && !f.Written.Has(path)
 }
 
 // matches returns the sorted names that a shell would put in the place of a pattern. A word that is no pattern matches nothing.
@@ -171,7 +171,7 @@ func (s *Series) BeforeJob(f *syncer.Folder, items []string) {
 		return
 	}
 	note := func(names []string) {
-		f.MayWrite(slices.DeleteFunc(task.Map(names, r.pathOf), func(path string) bool { return path == "" }))
+		f.Written.MayWrite(slices.DeleteFunc(task.Map(names, r.pathOf), func(path string) bool { return path == "" }))
 	}
 	note(r.Names)
 	for _, row := range items {
