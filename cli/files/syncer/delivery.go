@@ -285,8 +285,6 @@ func (d *Delivery) Admit(ctx context.Context, item string, result Result) Admiss
 	return Admitted
 }
 
-func (f *Folder) keepsNone() bool { return f.KeepFor != nil && *f.KeepFor == 0 }
-
 // MoveAside moves the file at a path to .lanjobs-replaced, if there is one. A folder stays, and keeps the result from getting its name.
 // An error is a *replaced.KeepError.
 func (d *Delivery) MoveAside(path string) error {

@@ -101,12 +101,6 @@ func (f *Folder) review(ctx context.Context, p *Plan) error {
 	return f.reviewOrphans(ctx, p)
 }
 
-// redoesDoubtful reports whether doubtful results are made again. One may be trimmed on purpose, so a person must ask, and it must be kept.
-func (f *Folder) redoesDoubtful() bool {
-	keepsNone := f.KeepFor != nil && *f.KeepFor == 0
-	return f.Force && f.RetryFailed && !keepsNone
-}
-
 // reviewOrphans checks the results whose sources are gone. They are the only copies, and a broken copy of the library may have cut them.
 func (f *Folder) reviewOrphans(ctx context.Context, p *Plan) error {
 	if p.line.Checker == nil && !f.hasStoppedFiles() {

@@ -32,6 +32,21 @@ type Config struct {
 	mountOf func(dir string) share.Mount // for tests
 }
 
+// keepsNone reports whether a replaced file is deleted at once.
+func (c *Config) keepsNone() bool { return c.KeepFor != nil && *c.KeepFor == 0 }
+
+func (c *Config) itemsWord() string {
+	if c.HasRows {
+		return "rows"
+	}
+	return "files"
+}
+
+// redoesDoubtful reports whether doubtful results are made again. One may be trimmed on purpose, so a person must ask, and it must be kept.
+func (c *Config) redoesDoubtful() bool {
+	return c.Force && c.RetryFailed && !c.keepsNone()
+}
+
 // Folder is a folder of results, locked for one line.
 type Folder struct {
 	Config

@@ -46,53 +46,64 @@ func (index patternIndex) matches(path string) bool {
 // of a kept file names the key and the sources. If only the sources differ, the line may also have been edited, or its library moved. The
 // record tells these cases apart: it follows a library that moves.
 type Replaced struct {
-	folder *Folder
-	store  replaced.Folder
+	cfg   *Config
+	store *store
+	paths *locator
+	kept  replaced.Folder
 }
 
 // Replaced returns the files whose places results have taken.
 func (f *Folder) Replaced() Replaced {
-	return Replaced{folder: f, store: replaced.Folder{Dir: f.Dir, Clock: f.Clock}}
+	return Replaced{cfg: &f.Config, store: f.store, paths: f.paths, kept: replaced.Folder{Dir: f.Dir, Clock: f.Clock}}
+}
+
+// Expire deletes the replaced files that have been kept for KeepFor, and says so.
+func (f *Folder) Expire() {
+	if f.KeepFor == nil {
+		return
+	}
+	own := f.Replaced()
+	deleted, err := own.Expire(*f.KeepFor)
+	own.kept.SayExpired(deleted, err, f.Say)
 }
 
 // Path returns where the files are kept.
-func (r Replaced) Path() string { return r.store.Path() }
+func (r Replaced) Path() string { return r.kept.Path() }
 
 // Count returns how much is kept, by anybody.
-func (r Replaced) Count() replaced.Amount { return r.store.Count() }
+func (r Replaced) Count() replaced.Amount { return r.kept.Count() }
 
 // CountOwn returns how much of that this line may let expire.
-func (r Replaced) CountOwn() replaced.Amount { return r.store.CountOwn(r.ownTest()) }
+func (r Replaced) CountOwn() replaced.Amount { return r.kept.CountOwn(r.ownTest()) }
 
 // Keep moves a file out of the way, and returns its new path.
 func (r Replaced) Keep(path string) (string, error) {
-	return r.store.Keep(path, replaced.Owner(Digest(r.folder.Key)+"-"+r.sourcesID()))
+	return r.kept.Keep(path, replaced.Owner(Digest(r.cfg.Key)+"-"+r.sourcesID()))
 }
 
 // Expire deletes the files that this line has kept for at least some time, and returns how much that was.
 func (r Replaced) Expire(after time.Duration) (replaced.Amount, error) {
-	return r.store.Expire(after, r.ownTest())
+	return r.kept.Expire(after, r.ownTest())
 }
 
 // sourcesID stands for the patterns of the line. It stays the same if sources and results move together.
 func (r Replaced) sourcesID() string {
 	var all []string
-	for _, p := range r.folder.Sources {
-		all = append(all, r.folder.paths.prefixOf(p.Dir)+p.Below)
+	for _, p := range r.cfg.Sources {
+		all = append(all, r.paths.prefixOf(p.Dir)+p.Below)
 	}
 	return Digest(fmt.Sprintf("%q", sortedSet(all)))
 }
 
 // ownTest returns a function that reports whether this line has kept a file.
 func (r Replaced) ownTest() func(replaced.File) bool {
-	f := r.folder
-	keyIDs := []string{Digest(f.Key)}
-	if f.FormerKey != "" {
-		keyIDs = append(keyIDs, Digest(f.FormerKey))
+	keyIDs := []string{Digest(r.cfg.Key)}
+	if r.cfg.FormerKey != "" {
+		keyIDs = append(keyIDs, Digest(r.cfg.FormerKey))
 	}
 	ownSources := r.sourcesID()
-	soleExtensions := sync.OnceValue(f.extensionsIfSoleLine) // most runs need neither
-	isOwnResult := sync.OnceValue(f.ownResults)
+	soleExtensions := sync.OnceValue(r.extensionsIfSoleLine) // most runs need neither
+	isOwnResult := sync.OnceValue(r.ownResults)
 	return func(file replaced.File) bool {
 		key, sources, _ := strings.Cut(string(file.Owner), "-")
 		switch {
@@ -106,22 +117,22 @@ func (r Replaced) ownTest() func(replaced.File) bool {
 }
 
 // eachResult calls visit for the results in the line's record, and in its former one. isOwn says whether the line looks for their source.
-func (f *Folder) eachResult(visit func(result string, isOwn bool)) error {
-	records := []*record{f.record}
-	if f.store.formerRecord != "" {
-		former, err := readRecord(f.store.formerRecord)
+func (r Replaced) eachResult(visit func(result string, isOwn bool)) error {
+	records := []*record{r.store.record}
+	if r.store.formerRecord != "" {
+		former, err := readRecord(r.store.formerRecord)
 		if err != nil {
 			return err
 		}
 		records = append(records, former)
 	}
-	sources := indexPatterns(f.Sources)
-	for _, r := range records {
-		for _, e := range r.entries {
+	sources := indexPatterns(r.cfg.Sources)
+	for _, one := range records {
+		for _, e := range one.entries {
 			if !e.isSource() {
 				continue
 			}
-			isOwn := sources.matches(f.paths.abs(e.path))
+			isOwn := sources.matches(r.paths.abs(e.path))
 			for _, result := range e.made() {
 				visit(result.path, isOwn)
 			}
@@ -131,9 +142,9 @@ func (f *Folder) eachResult(visit func(result string, isOwn bool)) error {
 }
 
 // ownResults returns the results that only the sources of this line have had.
-func (f *Folder) ownResults() map[string]bool {
+func (r Replaced) ownResults() map[string]bool {
 	own := map[string]bool{}
-	_ = f.eachResult(func(result string, isOwn bool) { // after an error, there are none
+	_ = r.eachResult(func(result string, isOwn bool) { // after an error, there are none
 		wasOwn, isListed := own[result]
 		own[result] = isOwn && (wasOwn || !isListed)
 	})
@@ -141,13 +152,13 @@ func (f *Folder) ownResults() map[string]bool {
 }
 
 // extensionsIfSoleLine returns the extensions of the line's results, or none if another line may use the folder.
-func (f *Folder) extensionsIfSoleLine() map[string]bool {
-	if f.store.mayHaveOtherRecords() {
+func (r Replaced) extensionsIfSoleLine() map[string]bool {
+	if r.store.mayHaveOtherRecords() {
 		return nil
 	}
 	extensions := map[string]bool{}
 	hasOtherSources := false
-	err := f.eachResult(func(result string, isOwn bool) {
+	err := r.eachResult(func(result string, isOwn bool) {
 		extensions[path.Ext(result)] = true
 		hasOtherSources = hasOtherSources || !isOwn
 	})

@@ -107,16 +107,6 @@ func (r *pass) tidy(ctx context.Context) {
 	}
 }
 
-// Expire deletes the replaced files that have been kept for KeepFor, and says so.
-func (f *Folder) Expire() {
-	if f.KeepFor == nil {
-		return
-	}
-	replaced := f.Replaced()
-	deleted, err := replaced.Expire(*f.KeepFor)
-	replaced.store.SayExpired(deleted, err, f.Say)
-}
-
 // jobs divides the steps that run into jobs.
 func (l *Line) jobs(steps []*Step, perJob int) [][]*Step {
 	if l.Divide == nil {

@@ -46,13 +46,6 @@ const shownFiles = 20
 // namedAtTerminal is how many of them a terminal gets.
 const namedAtTerminal = 3
 
-func (f *Folder) itemsWord() string {
-	if f.HasRows {
-		return "rows"
-	}
-	return "files"
-}
-
 // weigh adds up the sizes of what a run has made, and finds the items that have grown.
 func (r *pass) weigh(p *Plan, sum *Summary) {
 	if len(r.made) == 0 {
