@@ -79,35 +79,26 @@ func (l *Line) isCleared(e *entry) bool {
 	return v.Kind == NoDoubt && v.seal == sealOf(e.Size, e.results)
 }
 
-// review checks the results that a plan would keep or adopt. With Force, it lets the doubtful ones run again.
-func (f *Folder) review(ctx context.Context, p *Plan) error {
-	questioned := task.Map(p.line.suspects, func(item Item) *Step {
-		return &Step{Item: item, Action: Question, source: f.record.get(f.paths.rel(item.Path)).content}
-	})
-	p.line.suspects = nil
-	if err := f.checkAll(ctx, p, slices.Concat(questioned, p.With(Keep, Adopt))); err != nil {
-		return err
-	}
-	questioned = slices.DeleteFunc(questioned, func(s *Step) bool { return !s.isInDoubt() })
-	p.Current -= len(questioned)
-	p.Steps = append(p.Steps, questioned...)
-	for i, s := range p.Steps {
-		if s.verdict.IsAboutResult() && f.redoesDoubtful() {
-			f.owners.load()
-			p.Steps[i] = f.look(ctx, &p.line, s.Item, true)
-			p.Steps[i].redone = s
-		}
-	}
-	return f.reviewOrphans(ctx, p)
+// reviewer gives the steps of one plan their verdicts. markers.go and stopped.go have some of its checks.
+type reviewer struct {
+	plan    *Plan
+	store   *store
+	paths   *locator
+	scanner *scanner
+	hasRows bool // as in Config
+}
+
+func (f *Folder) reviewerOf(p *Plan) *reviewer {
+	return &reviewer{plan: p, store: f.store, paths: f.paths, scanner: f.scanner, hasRows: f.HasRows}
 }
 
 // reviewOrphans checks the results whose sources are gone. They are the only copies, and a broken copy of the library may have cut them.
-func (f *Folder) reviewOrphans(ctx context.Context, p *Plan) error {
-	if p.line.Checker == nil && !f.hasStoppedFiles() {
+func (rv *reviewer) reviewOrphans(ctx context.Context) error {
+	if rv.plan.line.Checker == nil && !rv.hasStoppedFiles() {
 		return nil
 	}
-	steps := f.orphans(p)
-	if err := f.checkAll(ctx, p, steps); err != nil {
+	steps := rv.orphans()
+	if err := rv.checkAll(ctx, steps); err != nil {
 		return err
 	}
 	named := map[string]bool{}
@@ -115,38 +106,38 @@ func (f *Folder) reviewOrphans(ctx context.Context, p *Plan) error {
 		outlastsSource := s.verdict.Kind == Damaged || s.verdict.Kind == Unfinished
 		if outlastsSource && s.doubted != "" && !named[s.doubted] {
 			named[s.doubted] = true
-			p.orphans = append(p.orphans, Doubtful{Doubt: s.verdict.Doubt, Result: s.doubted})
+			rv.plan.orphans = append(rv.plan.orphans, Doubtful{Doubt: s.verdict.Doubt, Result: s.doubted})
 		}
 	}
 	return nil
 }
 
 // orphans returns a step without an item for each source that is gone, unless an item has the places of its results now.
-func (f *Folder) orphans(p *Plan) (steps []*Step) {
+func (rv *reviewer) orphans() (steps []*Step) {
 	finished := 0
-	for _, e := range f.record.entries {
+	for _, e := range rv.store.record.entries {
 		if e.state == stateDone {
 			finished++
 		}
 	}
-	if finished == p.Current {
+	if finished == rv.plan.Current {
 		return nil
 	}
-	isItem, isUsed := f.paths.itemPaths(&p.line), map[string]bool{}
+	isItem, isUsed := rv.paths.itemPaths(&rv.plan.line), map[string]bool{}
 	for path := range isItem {
-		for _, r := range f.record.get(path).results {
+		for _, r := range rv.store.record.get(path).results {
 			isUsed[r.path] = true
 		}
 	}
-	for _, s := range p.Steps {
+	for _, s := range rv.plan.Steps {
 		for _, r := range s.results {
 			isUsed[r.path] = true
 		}
 	}
-	for _, path := range slices.Sorted(maps.Keys(f.record.entries)) {
-		e := f.record.entries[path]
+	for _, path := range slices.Sorted(maps.Keys(rv.store.record.entries)) {
+		e := rv.store.record.entries[path]
 		isLeft := e.state == stateDone && !isItem[path] && !slices.ContainsFunc(e.results, func(r content) bool { return isUsed[r.path] })
-		if isLeft && f.scanner.isGone(path) {
+		if isLeft && rv.scanner.isGone(path) {
 			steps = append(steps, &Step{Action: Question, source: content{path: path, Stamp: Stamp{Size: -1}}})
 		}
 	}
@@ -154,16 +145,16 @@ func (f *Folder) orphans(p *Plan) (steps []*Step) {
 }
 
 // checkAll gives each step its verdict. It records those of finished entries as it goes, because a whole library may take minutes.
-func (f *Folder) checkAll(ctx context.Context, p *Plan, steps []*Step) error {
+func (rv *reviewer) checkAll(ctx context.Context, steps []*Step) error {
 	const perSave = 1000
-	line, kinds := &p.line, f.kindsOf(p)
+	kinds := rv.lazyKinds()
 	for some := range slices.Chunk(steps, perSave) {
-		inParallel(ctx, len(some), func(i int) { f.check(ctx, line, kinds, some[i]) })
+		inParallel(ctx, len(some), func(i int) { rv.check(ctx, kinds, some[i]) })
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		if line.Checker != nil {
-			f.saveVerdicts(some)
+		if rv.plan.line.Checker != nil {
+			rv.saveVerdicts(some)
 		}
 	}
 	return nil
@@ -171,42 +162,42 @@ func (f *Folder) checkAll(ctx context.Context, p *Plan, steps []*Step) error {
 
 // saveVerdicts spares later runs the same checks, so it is no error if the disk refuses. A run notes the verdicts on Keep and Adopt
 // together with these decisions.
-func (f *Folder) saveVerdicts(steps []*Step) {
-	needed := len(f.record.unsaved)
+func (rv *reviewer) saveVerdicts(steps []*Step) {
+	needed := len(rv.store.record.unsaved)
 	for _, s := range steps {
-		e, note := f.record.get(s.source.path), s.verdict.String()
+		e, note := rv.store.record.get(s.source.path), s.verdict.String()
 		if s.Action != Keep && s.Action != Adopt && e.note != note {
 			e.note = note
-			f.record.put(e)
+			rv.store.record.put(e)
 		}
 	}
-	if len(f.record.unsaved) > needed && f.store.save() != nil {
-		f.record.unsaved = f.record.unsaved[:needed]
+	if len(rv.store.record.unsaved) > needed && rv.store.save() != nil {
+		rv.store.record.unsaved = rv.store.record.unsaved[:needed]
 	}
 }
 
 // check sets the verdict of a step. It changes nothing else, so several may run at once.
-func (f *Folder) check(ctx context.Context, line *Line, kinds func() resultKinds, s *Step) {
-	e := f.record.get(s.source.path)
+func (rv *reviewer) check(ctx context.Context, kinds func() resultKinds, s *Step) {
+	e := rv.store.record.get(s.source.path)
 	results := e.results
 	if s.Action == Adopt && s.results != nil { // once they are adopted, only the record has them
 		results = s.foundContents()
 	}
 	s.verdict = verdict{}
-	if line.Checker == nil {
-		f.checkEmpty(line, kinds, s, results)
+	if rv.plan.line.Checker == nil {
+		rv.checkEmpty(kinds, s, results)
 	} else {
-		f.askChecker(ctx, line.Checker, s, results, parseVerdict(e.note))
+		rv.askChecker(ctx, rv.plan.line.Checker, s, results, parseVerdict(e.note))
 	}
-	f.checkStopped(ctx, s, &e)
+	rv.checkStopped(ctx, s, &e)
 }
 
 // askChecker sets the verdict of a step. The earlier one stays if the files are as they were.
-func (f *Folder) askChecker(ctx context.Context, checker Checker, s *Step, results []content, earlier verdict) {
-	seal := sealOf(s.source.Size, task.Map(results, f.scanner.mark)) // before the reading, so that a later write causes another check
+func (rv *reviewer) askChecker(ctx context.Context, checker Checker, s *Step, results []content, earlier verdict) {
+	seal := sealOf(s.source.Size, task.Map(results, rv.scanner.mark)) // before the reading, so that a later write causes another check
 	s.verdict = earlier
 	if earlier.seal != seal || earlier.Kind == Unchecked {
-		s.verdict = f.judge(ctx, checker, s, results)
+		s.verdict = rv.judge(ctx, checker, s, results)
 		s.verdict.seal, s.verdict.accepted = seal, earlier.accepted
 		s.noteOutline(earlier.source)
 		s.verdict.Why = strings.Join(strings.Fields(s.verdict.Why), " ") // a tab would end its field in the record
@@ -215,7 +206,7 @@ func (f *Folder) askChecker(ctx context.Context, checker Checker, s *Step, resul
 		s.verdict = verdict{seal: seal, accepted: true, source: s.verdict.source}
 	}
 	if s.verdict.Kind != NoDoubt && s.verdict.result < len(results) {
-		s.doubted = f.paths.abs(results[s.verdict.result].path)
+		s.doubted = rv.paths.abs(results[s.verdict.result].path)
 	}
 }
 
@@ -237,9 +228,9 @@ func (s *Step) noteOutline(earlier outline) {
 }
 
 // judge asks a checker about the results of a step, and then about its source.
-func (f *Folder) judge(ctx context.Context, checker Checker, s *Step, results []content) verdict {
+func (rv *reviewer) judge(ctx context.Context, checker Checker, s *Step, results []content) verdict {
 	for i, r := range results {
-		there, err := f.scanner.fileAt(r.path)
+		there, err := rv.scanner.fileAt(r.path)
 		if err != nil && s.Path == "" { // the user has deleted both
 			continue
 		}
@@ -268,5 +259,5 @@ func (r *pass) reviewMade(ctx context.Context, p *Plan) error {
 		isMade := s.Action == Start && r.made[s.source.path]
 		return !isMade && !s.mayBeMarker
 	}
-	return r.checkAll(ctx, p, slices.DeleteFunc(slices.Clone(p.Steps), isUnaffected))
+	return r.reviewer.checkAll(ctx, slices.DeleteFunc(slices.Clone(p.Steps), isUnaffected))
 }

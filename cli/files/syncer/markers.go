@@ -18,42 +18,42 @@ type resultKinds struct {
 
 func (k resultKinds) isMarker(kind string) bool { return k.empty[kind] && !k.filled[kind] }
 
-// kindsOf returns a function that gathers the resultKinds of a plan when it is first called. Most runs never need them.
-func (f *Folder) kindsOf(p *Plan) func() resultKinds {
+// lazyKinds returns a function that gathers the resultKinds of the plan when it is first called. Most runs never need them.
+func (rv *reviewer) lazyKinds() func() resultKinds {
 	return sync.OnceValue(func() resultKinds {
 		kinds := resultKinds{empty: map[string]bool{}, filled: map[string]bool{}}
-		for _, kind := range p.line.Redirected {
+		for _, kind := range rv.plan.line.Redirected {
 			kinds.filled[kind] = true
 		}
-		for _, e := range f.record.entries {
+		for _, e := range rv.store.record.entries {
 			work, _, _ := strings.Cut(e.work, extraMark)
-			if e.state == stateDone && work == p.line.Work && e.stopped == "" {
-				f.addKinds(kinds, &p.line, e.Size, e.results)
+			if e.state == stateDone && work == rv.plan.line.Work && e.stopped == "" {
+				rv.addKinds(kinds, e.Size, e.results)
 			}
 		}
-		for _, s := range p.With(Adopt) {
-			f.addKinds(kinds, &p.line, s.source.Size, s.foundContents())
+		for _, s := range rv.plan.With(Adopt) {
+			rv.addKinds(kinds, s.source.Size, s.foundContents())
 		}
 		return kinds
 	})
 }
 
-func (f *Folder) addKinds(kinds resultKinds, line *Line, sourceSize int64, results []content) {
+func (rv *reviewer) addKinds(kinds resultKinds, sourceSize int64, results []content) {
 	for _, r := range results {
 		switch {
 		case r.Size > 0:
-			kinds.filled[f.kindOf(line, r.path)] = true
+			kinds.filled[rv.kindOf(r.path)] = true
 		case sourceSize > 0 && !r.wasAdopted():
-			kinds.empty[f.kindOf(line, r.path)] = true
+			kinds.empty[rv.kindOf(r.path)] = true
 		}
 	}
 }
 
-func (f *Folder) kindOf(line *Line, result string) string {
-	if line.KindOf == nil {
+func (rv *reviewer) kindOf(result string) string {
+	if rv.plan.line.KindOf == nil {
 		return ""
 	}
-	return line.KindOf(f.paths.abs(result))
+	return rv.plan.line.KindOf(rv.paths.abs(result))
 }
 
 // isEmptied reports whether a result is empty although no job has delivered it that way. size is the one that it has now.
@@ -62,17 +62,17 @@ func (c content) isEmptied(size, sourceSize int64) bool {
 }
 
 // checkEmpty is all that can be said about the results of an unknown command.
-func (f *Folder) checkEmpty(line *Line, kinds func() resultKinds, s *Step, results []content) {
+func (rv *reviewer) checkEmpty(kinds func() resultKinds, s *Step, results []content) {
 	for _, r := range results {
-		now, err := StampOf(f.paths.abs(r.path))
+		now, err := StampOf(rv.paths.abs(r.path))
 		if err != nil || !r.isEmptied(now.Size, s.source.Size) {
 			continue
 		}
-		kind := f.kindOf(line, r.path)
+		kind := rv.kindOf(r.path)
 		if r.Size == 0 && kinds().isMarker(kind) {
 			continue
 		}
-		s.verdict.Doubt, s.doubted = Doubt{Damaged, "is empty"}, f.paths.abs(r.path)
+		s.verdict.Doubt, s.doubted = Doubt{Damaged, "is empty"}, rv.paths.abs(r.path)
 		s.mayBeMarker = r.Size == 0 && !kinds().filled[kind]
 		return
 	}
@@ -90,10 +90,10 @@ func (r *pass) tryMarker(ctx context.Context, p *Plan) ([]*Step, error) {
 		return nil, err
 	}
 	var rest, spared []*Step
-	kinds := r.kindsOf(p)
+	kinds := r.reviewer.lazyKinds()
 	for _, s := range slices.Delete(steps, first, first+1) {
 		if s.redone != nil && s.redone.mayBeMarker {
-			r.check(ctx, &p.line, kinds, s.redone)
+			r.reviewer.check(ctx, kinds, s.redone)
 		}
 		if s.redone == nil || s.redone.isInDoubt() {
 			rest = append(rest, s)

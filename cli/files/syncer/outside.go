@@ -18,12 +18,12 @@ type Outside struct {
 
 func (o *Outside) mustBeMadeAgain() bool { return o.IsOutdated || o.IsInDoubt }
 
-// madeOutside is Line.MadeOutside for a path of the record.
-func (f *Folder) madeOutside(ctx context.Context, line *Line, item Item, path string, except task.Sum) *Outside {
-	if line.MadeOutside == nil {
+// madeOutside is MadeOutside for a line that may have none.
+func (l *Line) madeOutside(ctx context.Context, item Item, path string, except task.Sum) *Outside {
+	if l.MadeOutside == nil {
 		return nil
 	}
-	return line.MadeOutside(ctx, item, f.paths.abs(path), except)
+	return l.MadeOutside(ctx, item, path, except)
 }
 
 // wasOverwritten reports whether a job has replaced one of the results of an item with a file that must be made again.
@@ -33,7 +33,7 @@ func (f *Folder) wasOverwritten(ctx context.Context, line *Line, item Item, resu
 		if isSource || f.scanner.mark(r) == r {
 			return false
 		}
-		made := f.madeOutside(ctx, line, item, r.path, r.sum)
+		made := line.madeOutside(ctx, item, f.paths.abs(r.path), r.sum)
 		return made != nil && made.mustBeMadeAgain()
 	})
 }
@@ -45,7 +45,7 @@ func (f *Folder) claimOutside(ctx context.Context, line *Line, item Item, result
 		if r.origin != foreign && r.origin != edited {
 			continue
 		}
-		made := f.madeOutside(ctx, line, item, r.path, "")
+		made := line.madeOutside(ctx, item, f.paths.abs(r.path), "")
 		if made == nil || adoptable && !made.mustBeMadeAgain() {
 			continue
 		}

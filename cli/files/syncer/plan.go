@@ -171,6 +171,29 @@ func (f *Folder) look(ctx context.Context, line *Line, item Item, redo bool) *St
 	return s
 }
 
+// review checks the results that a plan would keep or adopt. With Force, it lets the doubtful ones run again.
+func (f *Folder) review(ctx context.Context, p *Plan) error {
+	reviewer := f.reviewerOf(p)
+	questioned := task.Map(p.line.suspects, func(item Item) *Step {
+		return &Step{Item: item, Action: Question, source: f.record.get(f.paths.rel(item.Path)).content}
+	})
+	p.line.suspects = nil
+	if err := reviewer.checkAll(ctx, slices.Concat(questioned, p.With(Keep, Adopt))); err != nil {
+		return err
+	}
+	questioned = slices.DeleteFunc(questioned, func(s *Step) bool { return !s.isInDoubt() })
+	p.Current -= len(questioned)
+	p.Steps = append(p.Steps, questioned...)
+	for i, s := range p.Steps {
+		if s.verdict.IsAboutResult() && f.redoesDoubtful() {
+			f.owners.load()
+			p.Steps[i] = f.look(ctx, &p.line, s.Item, true)
+			p.Steps[i].redone = s
+		}
+	}
+	return reviewer.reviewOrphans(ctx)
+}
+
 // withPathsOf adds the paths of some results that a list lacks.
 func withPathsOf(paths []string, results []content) []string {
 	listed := slices.Sorted(slices.Values(paths))

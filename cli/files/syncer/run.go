@@ -30,6 +30,7 @@ type pass struct {
 	*Folder
 	line           *Line
 	runner         Runner
+	reviewer       *reviewer
 	printer        *printer
 	jobs           int
 	kept           []string          // files that it has moved to .lanjobs-replaced
@@ -50,6 +51,7 @@ type pass struct {
 // Run carries out a plan, in jobs of at most perJob items. The summary is valid also with an error. A failed item is no error.
 func (f *Folder) Run(ctx context.Context, p *Plan, runner Runner, perJob int) (Summary, error) {
 	r := &pass{Folder: f, line: &p.line, runner: runner, made: map[string]bool{}, undelivered: map[string]bool{}, failed: map[string]string{}}
+	r.reviewer = f.reviewerOf(p)
 	r.printer = &printer{folder: f, line: &p.line}
 	err := r.continueJobs(ctx, p)
 	if err == nil {

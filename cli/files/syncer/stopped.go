@@ -49,12 +49,12 @@ func (f *Folder) wouldDestroy(ctx context.Context, result Result) bool {
 }
 
 // checkStopped doubts what a stopped task has left, until the user has changed or removed each result.
-func (f *Folder) checkStopped(ctx context.Context, s *Step, e *entry) {
+func (rv *reviewer) checkStopped(ctx context.Context, s *Step, e *entry) {
 	if e.stopped == "" || s.verdict.IsAboutResult() {
 		return
 	}
 	unchanged := slices.IndexFunc(e.results, func(r content) bool {
-		there, err := f.scanner.fileAt(r.path)
+		there, err := rv.scanner.fileAt(r.path)
 		return err == nil && there.mayHave(ctx, r)
 	})
 	if unchanged < 0 && len(e.results) > 0 {
@@ -62,15 +62,15 @@ func (f *Folder) checkStopped(ctx context.Context, s *Step, e *entry) {
 	}
 	s.verdict.Doubt = Doubt{Unfinished, "may be incomplete, because its task " + e.stopped.Doubt()}
 	if unchanged >= 0 {
-		s.verdict.result, s.doubted = unchanged, f.paths.abs(e.results[unchanged].path)
+		s.verdict.result, s.doubted = unchanged, rv.paths.abs(e.results[unchanged].path)
 	}
 }
 
 // hasStoppedFiles reports whether a stopped task has made the results of a file, which may be gone by now.
-func (f *Folder) hasStoppedFiles() bool {
-	for _, e := range f.record.entries {
+func (rv *reviewer) hasStoppedFiles() bool {
+	for _, e := range rv.store.record.entries {
 		if e.stopped != "" {
-			return !f.HasRows
+			return !rv.hasRows
 		}
 	}
 	return false

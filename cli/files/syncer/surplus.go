@@ -67,7 +67,7 @@ func (d *Delivery) surplusOf(ctx context.Context, item string, e *entry, results
 func (d *Delivery) isAsDelivered(ctx context.Context, item string, there *file, recorded []content) bool {
 	return slices.ContainsFunc(recorded, func(c content) bool {
 		if c.wasAdopted() {
-			return d.pass.madeOutside(ctx, d.pass.line, d.steps[item].Item, c.path, "") != nil
+			return d.pass.line.madeOutside(ctx, d.steps[item].Item, d.pass.paths.abs(c.path), "") != nil
 		}
 		return there.has(ctx, c)
 	})
