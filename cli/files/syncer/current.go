@@ -23,23 +23,33 @@ const (
 	resultsTouched        // so is the source, but the results need a closer look
 )
 
+// sorter sorts out the items of a line that are as the record says.
+type sorter struct {
+	line     *Line
+	store    *store
+	paths    *locator
+	scanner  *scanner
+	owners   *owners
+	suspects []Item // the items that it has sorted out, but whose results must be checked
+}
+
 // withoutCurrent returns the items that are not as the record says, or lack a result. Of the others, it notes the suspects.
-func (f *Folder) withoutCurrent(ctx context.Context, line *Line, items []Item) (rest []Item) {
-	entries := task.Map(items, func(item Item) *entry { return f.record.entries[f.paths.rel(item.Path)] })
+func (so *sorter) withoutCurrent(ctx context.Context, items []Item) (rest []Item) {
+	entries := task.Map(items, func(item Item) *entry { return so.store.record.entries[so.paths.rel(item.Path)] })
 	glances := make([]glance, len(items))
-	inParallel(ctx, len(items), func(i int) { glances[i] = f.glanceAt(items[i], entries[i], line) })
+	inParallel(ctx, len(items), func(i int) { glances[i] = so.glanceAt(items[i], entries[i]) })
 	for i, item := range items {
 		switch {
-		case glances[i] != pending && f.store.lacksAnswer(line, entries[i]):
+		case glances[i] != pending && so.store.lacksAnswer(so.line, entries[i]):
 			rest = append(rest, item)
 		case glances[i] == current:
 		case glances[i] == suspect:
-			line.suspects = append(line.suspects, item)
-		case glances[i] == resultsTouched && f.exist(ctx, line, item, entries[i].results):
+			so.suspects = append(so.suspects, item)
+		case glances[i] == resultsTouched && so.exist(ctx, item, entries[i].results):
 			e := *entries[i]
-			e.results = task.Map(e.results, f.scanner.mark)
-			f.record.put(e)
-			line.suspects = append(line.suspects, item)
+			e.results = task.Map(e.results, so.scanner.mark)
+			so.store.record.put(e)
+			so.suspects = append(so.suspects, item)
 		default:
 			rest = append(rest, item)
 		}
@@ -60,17 +70,17 @@ func inParallel(ctx context.Context, count int, do func(i int)) {
 	all.Wait()
 }
 
-func (f *Folder) glanceAt(item Item, e *entry, line *Line) glance {
-	if e == nil || e.state != stateDone || e.work != item.workIn(line.Work) || item.Lack != "" || line.IsAlwaysDue {
+func (so *sorter) glanceAt(item Item, e *entry) glance {
+	if e == nil || e.state != stateDone || e.work != item.workIn(so.line.Work) || item.Lack != "" || so.line.IsAlwaysDue {
 		return pending
 	}
-	stamp, err := f.scanner.stampOf(item)
+	stamp, err := so.scanner.stampOf(item)
 	if err != nil || !stamp.Same(e.Stamp) {
 		return pending
 	}
-	isSuspect := !line.isCleared(e)
+	isSuspect := !so.line.isCleared(e)
 	for _, r := range e.results {
-		now, err := StampOf(f.paths.abs(r.path))
+		now, err := StampOf(so.paths.abs(r.path))
 		if err != nil || r.marked(now) != r {
 			return resultsTouched
 		}
@@ -83,18 +93,18 @@ func (f *Folder) glanceAt(item Item, e *entry, line *Line) glance {
 }
 
 // exist reports whether results are there. The user may have edited them, but no other line, source or job may have replaced them.
-func (f *Folder) exist(ctx context.Context, line *Line, item Item, results []content) bool {
+func (so *sorter) exist(ctx context.Context, item Item, results []content) bool {
 	for _, r := range results {
-		there, err := f.scanner.fileAt(r.path)
-		if err != nil && f.scanner.isGone(r.path) {
+		there, err := so.scanner.fileAt(r.path)
+		if err != nil && so.scanner.isGone(r.path) {
 			return false
 		}
 		replaces := func(c content) bool { return c.sum != r.sum && there.has(ctx, c) }
-		for _, other := range f.owners.load().byResult.find(r.path) {
-			if other.path != r.path && slices.ContainsFunc(f.paths.madeAt(r.path, other), replaces) {
+		for _, other := range so.owners.load().byResult.find(r.path) {
+			if other.path != r.path && slices.ContainsFunc(so.paths.madeAt(r.path, other), replaces) {
 				return false
 			}
 		}
 	}
-	return !f.wasOverwritten(ctx, line, item, results)
+	return !so.wasOverwritten(ctx, item, results)
 }

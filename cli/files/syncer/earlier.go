@@ -38,38 +38,38 @@ func (r *record) dropEarlier(path string) {
 
 // restoreEarlier gives some items their earlier entries back, if their inputs are as they were then. It returns the items that are still
 // pending, and the jobs that had the others.
-func (f *Folder) restoreEarlier(ctx context.Context, line *Line, pending []Item) (rest []Item, abandoned []task.JobID) {
-	hasEarlier := func(item Item) bool { return f.record.earlierOf(f.paths.rel(item.Path)) != nil }
-	if !slices.ContainsFunc(pending, hasEarlier) || !line.canUndo(f.Written) {
+func (pl *planner) restoreEarlier(ctx context.Context, pending []Item) (rest []Item, abandoned []task.JobID) {
+	hasEarlier := func(item Item) bool { return pl.record.earlierOf(pl.paths.rel(item.Path)) != nil }
+	if !slices.ContainsFunc(pending, hasEarlier) || !pl.line.canUndo(pl.written) {
 		return pending, nil
 	}
 	for _, item := range pending {
-		now := f.record.get(f.paths.rel(item.Path))
-		earlier := f.record.earlierOf(now.path)
-		if earlier == nil || !f.holdsAgain(ctx, line, item, earlier) {
+		now := pl.record.get(pl.paths.rel(item.Path))
+		earlier := pl.record.earlierOf(now.path)
+		if earlier == nil || !pl.holdsAgain(ctx, item, earlier) {
 			continue
 		}
 		e := *earlier
 		e.path, e.state = now.path, stateDone
 		e.former = withoutAny(now.made(), e.results)
-		f.record.put(e)
-		f.record.dropEarlier(e.path)
+		pl.record.put(e)
+		pl.record.dropEarlier(e.path)
 		if now.job != "" && !slices.Contains(abandoned, now.job) {
 			abandoned = append(abandoned, now.job)
 		}
 	}
-	f.owners.forget()
-	return f.withoutCurrent(ctx, line, pending), abandoned
+	pl.owners.forget()
+	return pl.sorter.withoutCurrent(ctx, pending), abandoned
 }
 
 // holdsAgain reports whether an item has the work, the source and the results of its earlier entry.
-func (f *Folder) holdsAgain(ctx context.Context, line *Line, item Item, earlier *entry) bool {
-	source, err := f.scanner.sourceAt(f.paths.rel(item.Path))
-	if err != nil || item.Lack != "" || !f.owners.load().isWorkOf(line, item, earlier.work) {
+func (pl *planner) holdsAgain(ctx context.Context, item Item, earlier *entry) bool {
+	source, err := pl.scanner.sourceAt(pl.paths.rel(item.Path))
+	if err != nil || item.Lack != "" || !pl.owners.load().isWorkOf(pl.line, item, earlier.work) {
 		return false
 	}
 	hasChanged := func(r content) bool {
-		there, err := f.scanner.fileAt(r.path)
+		there, err := pl.scanner.fileAt(r.path)
 		return err != nil || !there.isResult(ctx, r)
 	}
 	isSameSource := source.Same(earlier.Stamp) || source.has(ctx, earlier.content)

@@ -135,6 +135,18 @@ func (f *Folder) IsBeingWritten(path string) bool {
 	return f.openFiles[WithoutLinks(path)]
 }
 
+// Plan decides what happens to each item.
+func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
+	pl := newPlanner(f, line)
+	if err := pl.decideAll(ctx); err != nil {
+		return nil, err
+	}
+	if f.DryRun { // otherwise Run does, once the jobs of earlier runs have ended
+		pl.plan.announceSecondPass(&f.Config, f.Replaced().Path())
+	}
+	return pl.plan, context.Cause(ctx)
+}
+
 // IsNewer reports whether a file has arrived or changed since the last change of the record. A folder never is, because its date follows
 // the work in it.
 func (f *Folder) IsNewer(path string) bool {

@@ -58,8 +58,7 @@ type Line struct {
 	// Printer, if set, gets the answers of all rows, old and new. A row is then up to date only if the record has all that it has printed.
 	Printer Printer
 
-	watch    watch  // of Watched, when the plan was made
-	suspects []Item // the items that are as the record says, and whose results review has yet to check
+	watch watch // of Watched, when the plan was made
 }
 
 // isReadWhereItIs reports whether a task gets the user's own file, and no copy.

@@ -12,24 +12,31 @@ import (
 // This file finds the entries of sources that have another path than in the record, because they or their results were moved, copied,
 // linked or mounted elsewhere. It changes only the record. A source is known by its content.
 
-// mover holds what followDir and followFiles (takeover.go) have to know.
+// mover gives entries the paths that their sources have now: by whole folders here, and file by file in takeover.go.
 type mover struct {
-	*Folder
 	line    *Line
+	store   *store
+	record  *record // that of store
+	paths   *locator
+	scanner *scanner
+	owners  *owners
+	sorter  *sorter
+
 	pending []Item          // the items that are not up to date by the record
 	isItem  map[string]bool // by their paths in the record
 	changed bool            // an entry has got another path
 }
 
 // followMoves gives the pending items the entries that they had under other paths. It returns those that are still not up to date.
-func (f *Folder) followMoves(ctx context.Context, line *Line, pending []Item) []Item {
+func (m *mover) followMoves(ctx context.Context, pending []Item) []Item {
 	if len(pending) == 0 {
 		return nil
 	}
-	m := &mover{Folder: f, line: line, pending: pending, isItem: f.paths.itemPaths(line)}
+	m.pending = pending
+	m.isItem = m.paths.itemPaths(m.line)
 	for _, from := range m.formerDirs() {
-		for _, dir := range line.Dirs {
-			m.followDir(ctx, from, f.paths.prefixOf(dir))
+		for _, dir := range m.line.Dirs {
+			m.followDir(ctx, from, m.paths.prefixOf(dir))
 		}
 	}
 	m.lookAgain(ctx)
@@ -42,7 +49,7 @@ func (f *Folder) followMoves(ctx context.Context, line *Line, pending []Item) []
 func (m *mover) lookAgain(ctx context.Context) {
 	if m.changed {
 		m.owners.forget()
-		m.pending = m.withoutCurrent(ctx, m.line, m.pending)
+		m.pending = m.sorter.withoutCurrent(ctx, m.pending)
 	}
 	m.changed = false
 }

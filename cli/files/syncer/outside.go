@@ -27,32 +27,32 @@ func (l *Line) madeOutside(ctx context.Context, item Item, path string, except t
 }
 
 // wasOverwritten reports whether a job has replaced one of the results of an item with a file that must be made again.
-func (f *Folder) wasOverwritten(ctx context.Context, line *Line, item Item, results []content) bool {
+func (so *sorter) wasOverwritten(ctx context.Context, item Item, results []content) bool {
 	return slices.ContainsFunc(results, func(r content) bool {
-		isSource := f.paths.same(r.path, f.paths.rel(item.Path))
-		if isSource || f.scanner.mark(r) == r {
+		isSource := so.paths.same(r.path, so.paths.rel(item.Path))
+		if isSource || so.scanner.mark(r) == r {
 			return false
 		}
-		made := line.madeOutside(ctx, item, f.paths.abs(r.path), r.sum)
+		made := so.line.madeOutside(ctx, item, so.paths.abs(r.path), r.sum)
 		return made != nil && made.mustBeMadeAgain()
 	})
 }
 
 // claimOutside notes those of the found results as earlier ones of the item that lanjobs has made, and reports whether there are any. If the
 // results could be adopted, it claims only those that must be made again.
-func (f *Folder) claimOutside(ctx context.Context, line *Line, item Item, results []found, adoptable bool) (claimed bool) {
+func (pl *planner) claimOutside(ctx context.Context, item Item, results []found, adoptable bool) (claimed bool) {
 	for i, r := range results {
 		if r.origin != foreign && r.origin != edited {
 			continue
 		}
-		made := line.madeOutside(ctx, item, f.paths.abs(r.path), "")
+		made := pl.line.madeOutside(ctx, item, pl.paths.abs(r.path), "")
 		if made == nil || adoptable && !made.mustBeMadeAgain() {
 			continue
 		}
-		e := f.record.get(r.source)
+		e := pl.record.get(r.source)
 		e.former = append(slices.Clip(e.former), content{path: r.path, Stamp: Stamp{Size: r.Size}, sum: made.Sum})
-		f.record.put(e)
-		f.owners.byResult.add(r.path, f.record.entries[e.path])
+		pl.record.put(e)
+		pl.owners.byResult.add(r.path, pl.record.entries[e.path])
 		results[i].origin, claimed = ours, true
 	}
 	return claimed

@@ -73,13 +73,13 @@ func tryOpening(path string) error {
 
 // settle lets the items wait that are being written. It watches them for one step of a coarse date, and does not ask how old they are: the
 // clock of a share may be wrong. Any later write then changes the stamp.
-func (f *Folder) settle(ctx context.Context, p *Plan) {
-	steps := slices.DeleteFunc(p.With(Start, Adopt, Keep), func(s *Step) bool { return !s.hasFiles() })
-	if len(steps) == 0 || !f.DryRun && !async.Sleep(ctx, f.Clock, dateStep) {
+func (pl *planner) settle(ctx context.Context) {
+	steps := slices.DeleteFunc(pl.plan.With(Start, Adopt, Keep), func(s *Step) bool { return !s.hasFiles() })
+	if len(steps) == 0 || !pl.cfg.DryRun && !async.Sleep(ctx, pl.cfg.Clock, dateStep) {
 		return
 	}
-	defer f.scanner.lookOnce()()
-	open := f.writing()
+	defer pl.scanner.lookOnce()()
+	open := pl.writing()
 	openNames := map[string]bool{}
 	for path := range open {
 		openNames[filepath.Base(path)] = true
@@ -92,16 +92,16 @@ func (f *Folder) settle(ctx context.Context, p *Plan) {
 		return open[real]
 	}
 	hasOpen := func(files []File) bool {
-		return f.scanner.seenOf(files).listWriters.get(idOf(files), func() bool { return slices.ContainsFunc(files, isOpen) })
+		return pl.scanner.seenOf(files).listWriters.get(idOf(files), func() bool { return slices.ContainsFunc(files, isOpen) })
 	}
 	for _, s := range steps {
-		if s.Action == Keep && s.source.sum != "" && f.scanner.sumNow(ctx, s) != s.source.sum { // it was read before it had settled
+		if s.Action == Keep && s.source.sum != "" && pl.scanner.sumNow(ctx, s) != s.source.sum { // it was read before it had settled
 			s.wait()
 		}
 		if slices.ContainsFunc(s.Inputs(), hasOpen) {
 			s.wait()
 		}
-		f.scanner.checkAgain(s)
+		pl.scanner.checkAgain(s)
 	}
 }
 

@@ -192,12 +192,12 @@ func (sc *scanner) sumOfInput(ctx context.Context, path string) fileSum {
 }
 
 // refuseRowInPlace stops a row whose result would replace one of its own files. Each run would then change that file once more.
-func (f *Folder) refuseRowInPlace(s *Step) {
+func (pl *planner) refuseRowInPlace(s *Step) {
 	if s.Row == nil || len(s.results) == 0 || s.Action == Keep || s.Action == Continue {
 		return
 	}
 	for _, files := range s.Inputs() {
-		inputs := f.scanner.placesOf(files)
+		inputs := pl.scanner.placesOf(files)
 		for _, r := range s.results {
 			for _, own := range inputs.find(r.path) {
 				s.Action = Refuse

@@ -65,7 +65,7 @@ func (f *Folder) Run(ctx context.Context, p *Plan, runner Runner, perJob int) (S
 	}
 	if len(p.With(Start)) > 0 && err == nil {
 		f.sayLacks(p)
-		f.announceSecondPass(p)
+		p.announceSecondPass(&f.Config, f.Replaced().Path())
 	}
 	var steps []*Step
 	if err == nil {

@@ -11,10 +11,10 @@ import (
 // that it has changed before, and may shrink a photo twice. This file announces such a second pass, and lets it keep what it replaces.
 
 // noteSecondPass marks a step that is about to change its source in place once more.
-func (f *Folder) noteSecondPass(s *Step, e *entry, redo bool) {
+func (pl *planner) noteSecondPass(s *Step, e *entry, redo bool) {
 	_, wasInPlace := e.inPlace() // a wildcard does not tell which files come back
 	isInPlace := s.inPlace() || wasInPlace && e.state == stateDone
-	s.isSecondPass = s.Action == Start && isInPlace && f.owners.processed[s.source.sum]
+	s.isSecondPass = s.Action == Start && isInPlace && pl.owners.processed[s.source.sum]
 	switch {
 	case !s.isSecondPass, redo:
 	case wasInPlace:
@@ -24,8 +24,8 @@ func (f *Folder) noteSecondPass(s *Step, e *entry, redo bool) {
 	}
 }
 
-// announceSecondPass warns before the work, while Ctrl-C still helps.
-func (f *Folder) announceSecondPass(p *Plan) {
+// announceSecondPass warns before the work, while Ctrl-C still helps. keptIn is Replaced.Path.
+func (p *Plan) announceSecondPass(cfg *Config, keptIn string) {
 	steps := slices.DeleteFunc(p.With(Start), func(s *Step) bool { return !s.isSecondPass })
 	if len(steps) == 0 {
 		return
@@ -34,11 +34,11 @@ func (f *Folder) announceSecondPass(p *Plan) {
 	for _, s := range steps {
 		size += s.source.Size
 	}
-	fate := "The earlier content moves to " + task.ShowFile(f.Replaced().Path()) + "; to keep none, add --keep-replaced 0"
-	if f.keepsNone() {
+	fate := "The earlier content moves to " + task.ShowFile(keptIn) + "; to keep none, add --keep-replaced 0"
+	if cfg.keepsNone() {
 		fate = "With --keep-replaced 0, the earlier content is not kept."
 	}
-	f.Warn("lanjobs: warning: a second pass in place changes %s (%s) again, because %s. %s", showSome(steps), task.Bytes(size), steps[0].Why, fate)
+	cfg.Warn("lanjobs: warning: a second pass in place changes %s (%s) again, because %s. %s", showSome(steps), task.Bytes(size), steps[0].Why, fate)
 }
 
 // replacesOwnWork reports whether a result takes the place of a file that its task has read, and that is a result already.

@@ -101,7 +101,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"no command destroys what it cannot make again", "cli/files/syncer", "owners.canMakeAgain", "return true"},
 	{"no command destroys what it cannot make again", "cli/files/syncer", "entry.forgetContent", "return"},
 	{"a line expires only its own files", "cli/files/syncer", "Replaced.ownTest", "return func(replaced.File) bool { return true }"},
-	{"moving changes nothing", "cli/files/syncer", "Folder.followMoves", "return pending"},
+	{"moving changes nothing", "cli/files/syncer", "mover.followMoves", "return pending"},
 	{"moving changes nothing", "cli/files/syncer", "mounts.missing", "return \"\""},
 	{"up to date means whole", "cli/files/syncer", "sealOf", "return 1"},
 	{"one more run equals a fresh run", "cli/files/syncer", "scanner.isAsSent", "return true"},
