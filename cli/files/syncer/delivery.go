@@ -46,7 +46,7 @@ func newDelivery(r *pass, steps []*Step, w watch) *Delivery {
 	d := &Delivery{pass: r, watch: w, steps: map[string]*Step{}, expected: map[string]*expectation{}, postponed: map[string]error{}}
 	d.stopped = map[string]task.StopReason{}
 	d.expectedFor = newByFile[string](r.paths.spellings)
-	d.rows = rowDelivery{byShard: map[int]*Step{}, answered: map[string]bool{}, arrived: map[string]bool{}, saved: r.Clock.Wall()}
+	d.rows = rowDelivery{byShard: map[int]*Step{}, answered: map[string]bool{}, arrived: map[string]bool{}, saved: r.cfg.Clock.Wall()}
 	for _, s := range steps {
 		d.steps[s.Name] = s
 		if s.Row != nil {
@@ -166,12 +166,12 @@ func (d *Delivery) Expect(ctx context.Context, results map[string][]Result) erro
 }
 
 func (d *Delivery) expect(ctx context.Context, item string, files []Result) {
-	f := d.pass
+	run := d.pass
 	e, wanted := d.awaited(item)
 	if !wanted {
 		return
 	}
-	source, _ := f.scanner.fileAt(e.path) // check reports one that is gone
+	source, _ := run.scanner.fileAt(e.path) // check reports one that is gone
 	sum := source.checksum(ctx)
 	if _, wanted := d.check(ctx, item); !wanted || ctx.Err() != nil {
 		return
@@ -187,8 +187,8 @@ func (d *Delivery) expect(ctx context.Context, item string, files []Result) {
 		return
 	}
 	for _, file := range files {
-		result := content{path: f.paths.rel(file.Path), Stamp: Stamp{Size: file.Size}, sum: file.Sum}
-		inPlace := f.paths.same(result.path, e.path)
+		result := content{path: run.paths.rel(file.Path), Stamp: Stamp{Size: file.Size}, sum: file.Sum}
+		inPlace := run.paths.same(result.path, e.path)
 		x.hasSource = x.hasSource || inPlace
 		if inPlace && result.sum == e.sum { // an input that comes back as it was is no result
 			continue
@@ -197,7 +197,7 @@ func (d *Delivery) expect(ctx context.Context, item string, files []Result) {
 			d.withhold(item, e, "it")
 			return
 		}
-		if d.stopped[item] != "" && f.wouldDestroy(ctx, file) {
+		if d.stopped[item] != "" && run.wouldDestroy(ctx, file) {
 			d.withhold(item, e, task.ShowFile(result.path)+", which --keep-replaced 0 would not keep")
 			return
 		}
@@ -215,11 +215,11 @@ func (d *Delivery) expect(ctx context.Context, item string, files []Result) {
 		e.former, e.results = withoutAny(e.made(), x.results), nil
 	}
 	e.results = slices.Concat(x.results, withoutAny(e.results, x.results))
-	e.passed = sortedSet(e.passed, f.owners.passed[e.sum], []string{e.work})
+	e.passed = sortedSet(e.passed, run.owners.passed[e.sum], []string{e.work})
 	if _, inPlace := e.inPlace(); !inPlace {
 		e.passed = nil
 	}
-	f.record.put(e)
+	run.record.put(e)
 	d.expected[item] = x
 }
 
@@ -246,14 +246,14 @@ const (
 func (d *Delivery) Admit(ctx context.Context, item string, result Result) Admission {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	f := d.pass
+	run := d.pass
 	e, wanted := d.checkForResult(ctx, item)
 	if !wanted || d.expected[item] == nil {
 		return Unwanted
 	}
-	path := f.paths.rel(result.Path)
-	there := f.owners.find(ctx, e.path, path)
-	obstacle := there.obstacle(f.Force)
+	path := run.paths.rel(result.Path)
+	there := run.owners.find(ctx, e.path, path)
+	obstacle := there.obstacle(run.cfg.Force)
 	isEqual := there.Size == result.Size && hasSum(ctx, result.Path, result.Sum)
 	var precious bool
 	switch {
@@ -262,9 +262,9 @@ func (d *Delivery) Admit(ctx context.Context, item string, result Result) Admiss
 		d.fail(ctx, item, e, obstacle)
 		return Unwanted
 	case there.origin == anInput:
-		precious = !hasSum(ctx, result.Path, f.owners.overwritable[path])
+		precious = !hasSum(ctx, result.Path, run.owners.overwritable[path])
 	case there.origin != theSource:
-		precious = d.stopped[item] != "" || !f.owners.canMakeAgain(ctx, &e, path)
+		precious = d.stopped[item] != "" || !run.owners.canMakeAgain(ctx, &e, path)
 	case !hasSum(ctx, result.Path, e.sum): // an edit may have kept the stamp
 		d.giveUpUnseen(ctx, item, e)
 		return Unwanted
@@ -276,9 +276,9 @@ func (d *Delivery) Admit(ctx context.Context, item string, result Result) Admiss
 		return Unwanted
 	}
 	if isSecondPass && !d.steps[item].isSecondPass {
-		f.unannounced = append(f.unannounced, path)
+		run.unannounced = append(run.unannounced, path)
 	}
-	f.owners.byResult.add(path, f.record.entries[e.path])
+	run.owners.byResult.add(path, run.record.entries[e.path])
 	if precious || isSecondPass {
 		return KeepFirst
 	}
@@ -292,16 +292,16 @@ func (d *Delivery) MoveAside(path string) error {
 	defer d.mu.Unlock()
 	r := d.pass
 	info, err := os.Lstat(path)
-	if err != nil || info.IsDir() || r.keepsNone() {
+	if err != nil || info.IsDir() || r.cfg.keepsNone() {
 		return nil
 	}
-	kept, err := r.Replaced().Keep(path)
+	kept, err := r.replaced.Keep(path)
 	if err != nil {
 		return err
 	}
 	r.kept = append(r.kept, r.paths.rel(path))
 	if len(r.kept) <= shownFiles {
-		r.Detail("lanjobs: a new result replaces %s; the earlier file is kept as %s", task.ShowFile(r.paths.rel(path)), task.ShowFile(kept))
+		r.cfg.Detail("lanjobs: a new result replaces %s; the earlier file is kept as %s", task.ShowFile(r.paths.rel(path)), task.ShowFile(kept))
 	}
 	return nil
 }
@@ -310,13 +310,13 @@ func (d *Delivery) MoveAside(path string) error {
 func (d *Delivery) Arrived(items []string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	f := d.pass
+	run := d.pass
 	items = sortedSet(items)                                     // a caller may name an item once for each of its results
 	if err := fsync.UserDir(d.foldersOf(items)...); err != nil { // or a power cut could bring back the former results
 		return err
 	}
 	for _, item := range items {
-		if f.HasRows && !d.rows.answered[item] { // its job stays in the record, so that a later run can fetch the answer
+		if run.cfg.HasRows && !d.rows.answered[item] { // its job stays in the record, so that a later run can fetch the answer
 			d.rows.arrived[item] = true
 			delete(d.postponed, item)
 			continue
@@ -328,7 +328,7 @@ func (d *Delivery) Arrived(items []string) error {
 
 // complete notes that an item is done.
 func (d *Delivery) complete(item string) {
-	f := d.pass
+	run := d.pass
 	e, wanted := d.awaited(item)
 	if !wanted || d.expected[item] == nil {
 		return
@@ -342,8 +342,8 @@ func (d *Delivery) complete(item string) {
 	}
 	e.former = slices.DeleteFunc(e.made(), func(old content) bool { return isNew[old.path] })
 	d.clearSurplus(&e, d.expected[item].surplus)
-	f.maybeSurplus = append(f.maybeSurplus, d.expected[item].untouched...)
-	e.results = task.Map(results, f.scanner.mark)
+	run.maybeSurplus = append(run.maybeSurplus, d.expected[item].untouched...)
+	e.results = task.Map(results, run.scanner.mark)
 	if result, inPlace := e.inPlace(); inPlace {
 		e.content = content{path: e.path, Stamp: Stamp{Size: result.Size}, sum: result.sum} // without a date, so the next run reads it once
 	}
@@ -351,11 +351,11 @@ func (d *Delivery) complete(item string) {
 	e.job = ""
 	e.stopped = d.stopped[item]
 	e.note = outlasting(e.note)
-	f.record.put(e)
-	f.made[e.path] = true
+	run.record.put(e)
+	run.made[e.path] = true
 	delete(d.postponed, item)
 	for _, r := range e.results {
-		f.owners.byResult.add(r.path, f.record.entries[e.path])
+		run.owners.byResult.add(r.path, run.record.entries[e.path])
 	}
 	if wasTouched {
 		d.outdate(s, rewrittenWork)
@@ -363,8 +363,8 @@ func (d *Delivery) complete(item string) {
 		s.wasDisturbed = true
 	}
 	d.noteEnded(s)
-	if f.line.Printer != nil && !e.answer.isWhole() {
-		f.failed[e.path] = "its output has not arrived whole, so it runs again next time"
+	if run.line.Printer != nil && !e.answer.isWhole() {
+		run.failed[e.path] = "its output has not arrived whole, so it runs again next time"
 	}
 }
 
@@ -404,7 +404,7 @@ func (d *Delivery) Failed(ctx context.Context, item, why string) {
 	}
 	s := d.steps[item]
 	hadCopy := s.Row == nil && !s.isReadWhereItIs()
-	isUnattended := !d.pass.RetryFailed // a scanner that pauses in a watched folder must cause no alert
+	isUnattended := !d.pass.cfg.RetryFailed // a scanner that pauses in a watched folder must cause no alert
 	switch {
 	case d.pass.scanner.isAsSent(ctx, &e):
 		d.fail(ctx, item, e, why)
@@ -427,24 +427,24 @@ func (d *Delivery) fail(ctx context.Context, item string, e entry, why string) {
 
 // finish ends the delivery of a job that has ended. Only the postponed items stay with the job. It returns an error if the disk is full.
 func (d *Delivery) finish(steps []*Step) (full error) {
-	f := d.pass
+	run := d.pass
 	for item := range d.rows.arrived { // the cluster has lost their output
 		d.complete(item)
 	}
 	for _, s := range steps {
-		e := f.record.get(s.source.path)
+		e := run.record.get(s.source.path)
 		why := d.postponed[s.Name]
 		switch {
 		case why != nil:
 			if len(d.changed)+len(d.watch.changed()) > 0 { // the note that tells a later run so is about to be replaced
 				e.work = unknownWork
-				f.record.put(e)
+				run.record.put(e)
 			}
-			f.undelivered[e.path] = true
-			f.failOnce(e, why.Error()+". The result is ready, and the next run only fetches it", "")
+			run.undelivered[e.path] = true
+			run.failOnce(e, why.Error()+". The result is ready, and the next run only fetches it", "")
 		case e.job != "":
 			e.job = ""
-			f.record.put(e)
+			run.record.put(e)
 		}
 		if IsFull(why) {
 			full = cmp.Or(full, why)

@@ -147,6 +147,11 @@ func (f *Folder) Plan(ctx context.Context, line Line) (*Plan, error) {
 	return pl.plan, context.Cause(ctx)
 }
 
+// Run carries out a plan, in jobs of at most perJob items. The summary is valid also with an error. A failed item is no error.
+func (f *Folder) Run(ctx context.Context, p *Plan, runner Runner, perJob int) (Summary, error) {
+	return newPass(f, p, runner).run(ctx, p, perJob)
+}
+
 // IsNewer reports whether a file has arrived or changed since the last change of the record. A folder never is, because its date follows
 // the work in it.
 func (f *Folder) IsNewer(path string) bool {

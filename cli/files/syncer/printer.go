@@ -28,8 +28,9 @@ type Outcome struct {
 
 // printer hands the answers of a line to its Printer in the order of its rows, each as soon as all before it are there.
 type printer struct {
-	folder *Folder
-	line   *Line
+	line  *Line
+	store *store
+	paths *locator
 
 	printing sync.Mutex // held during Printer.Print, which may wait for a slow reader
 	next     int        // the place of the first row that is not printed
@@ -46,19 +47,18 @@ func (w *printer) begin(p *Plan) {
 	if w.line.Printer == nil {
 		return
 	}
-	f := w.folder
 	w.current = make([]*answerRef, len(w.line.Items))
 	for i, item := range w.line.Items {
-		w.current[i] = f.record.get(f.paths.rel(item.Path)).answer
+		w.current[i] = w.store.record.get(w.paths.rel(item.Path)).answer
 	}
 	w.fresh = map[string]*answerRef{}
 	for _, s := range p.Steps {
-		recorded := f.record.get(s.source.path).answer
+		recorded := w.store.record.get(s.source.path).answer
 		switch s.Action {
 		case Keep, Question:
 		case Skip, Continue: // its task has failed, or its results could not be written
 			w.fresh[s.Name] = nil
-			if f.store.packs.has(recorded) {
+			if w.store.packs.has(recorded) {
 				w.fresh[s.Name] = recorded
 			}
 		default:
@@ -109,7 +109,7 @@ func (w *printer) printNext(o Outcome) (err error) {
 		w.missing++
 		return w.line.Printer.Print(o)
 	}
-	o.Answer, err = w.folder.store.packs.read(a)
+	o.Answer, err = w.store.packs.read(a)
 	if err != nil {
 		return fmt.Errorf("the recorded output of %s cannot be read: %w", w.line.Items[o.Place].Show(), err)
 	}

@@ -48,18 +48,18 @@ func (d *Delivery) Answered(ctx context.Context, shard int, out Printed) error {
 func (d *Delivery) recordAnswer(ctx context.Context, shard int, out Printed) (err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	f, s := d.pass, d.rows.byShard[shard]
+	run, s := d.pass, d.rows.byShard[shard]
 	if s == nil || d.rows.interrupted {
 		return nil
 	}
-	e := f.record.get(s.source.path)
-	e.answer, err = f.store.packs.add(e.work, out.Facts, out.Stdout, out.Stderr)
+	e := run.record.get(s.source.path)
+	e.answer, err = run.store.packs.add(e.work, out.Facts, out.Stdout, out.Stderr)
 	if err != nil {
-		return fmt.Errorf("the output of %s cannot be kept in %s: %w", s.Show(), task.ShowFile(f.store.packs.dir), err)
+		return fmt.Errorf("the output of %s cannot be kept in %s: %w", s.Show(), task.ShowFile(run.store.packs.dir), err)
 	}
 	e.answer.partial = out.Partial
-	f.record.put(e)
-	f.printer.add(s.Name, e.answer)
+	run.record.put(e)
+	run.printer.add(s.Name, e.answer)
 	d.rows.answered[s.Name] = true
 	if out.IsAll {
 		d.expect(ctx, s.Name, nil)
@@ -67,7 +67,7 @@ func (d *Delivery) recordAnswer(ctx context.Context, shard int, out Printed) (er
 	if out.IsAll || d.rows.arrived[s.Name] {
 		d.complete(s.Name)
 	}
-	if now := f.Clock.Wall(); now.Sub(d.rows.saved).Abs() >= saveAnswersEvery {
+	if now := run.cfg.Clock.Wall(); now.Sub(d.rows.saved).Abs() >= saveAnswersEvery {
 		d.rows.saved = now
 		return d.save()
 	}
@@ -78,7 +78,7 @@ func (d *Delivery) recordAnswer(ctx context.Context, shard int, out Printed) (er
 func (d *Delivery) Reported(name string, sum task.Sum) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.pass.Inputs.NoteOutput(anyCommand, Output{name, sum})
+	d.pass.inputs.NoteOutput(anyCommand, Output{name, sum})
 }
 
 // interrupt saves the answers so far, because their job may be deleted before the next run.
@@ -86,7 +86,7 @@ func (d *Delivery) interrupt() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.rows.interrupted = true
-	if d.pass.HasRows {
+	if d.pass.cfg.HasRows {
 		_ = d.save() // the run reports the error that has ended it
 	}
 }

@@ -25,13 +25,25 @@ type Runner interface {
 	Cancel(ctx context.Context, job task.JobID)
 }
 
-// pass is one run over a folder.
+// pass carries out one plan, and gathers what has happened for the summary.
 type pass struct {
-	*Folder
-	line           *Line
-	runner         Runner
-	reviewer       *reviewer
-	printer        *printer
+	cfg       *Config
+	line      *Line
+	runner    Runner
+	planAgain func(context.Context, Line) (*Plan, error)
+	readAhead readAhead // for each job
+
+	store    *store
+	record   *record // that of store
+	paths    *locator
+	scanner  *scanner
+	owners   *owners
+	inputs   *InputNotes
+	written  *WrittenFiles
+	replaced Replaced
+	reviewer *reviewer
+	printer  *printer
+
 	jobs           int
 	kept           []string          // files that it has moved to .lanjobs-replaced
 	made           map[string]bool   // by source
@@ -48,24 +60,44 @@ type pass struct {
 	maybeSurplus []string // earlier versions, and results with IsUntouched
 }
 
-// Run carries out a plan, in jobs of at most perJob items. The summary is valid also with an error. A failed item is no error.
-func (f *Folder) Run(ctx context.Context, p *Plan, runner Runner, perJob int) (Summary, error) {
-	r := &pass{Folder: f, line: &p.line, runner: runner, made: map[string]bool{}, undelivered: map[string]bool{}, failed: map[string]string{}}
-	r.reviewer = f.reviewerOf(p)
-	r.printer = &printer{folder: f, line: &p.line}
+func newPass(f *Folder, p *Plan, runner Runner) *pass {
+	return &pass{
+		cfg:         &f.Config,
+		line:        &p.line,
+		runner:      runner,
+		planAgain:   f.Plan,
+		readAhead:   f.readAhead,
+		store:       f.store,
+		record:      f.record,
+		paths:       f.paths,
+		scanner:     f.scanner,
+		owners:      f.owners,
+		inputs:      f.Inputs,
+		written:     f.Written,
+		replaced:    f.Replaced(),
+		reviewer:    f.reviewerOf(p),
+		printer:     &printer{line: &p.line, store: f.store, paths: f.paths},
+		made:        map[string]bool{},
+		undelivered: map[string]bool{},
+		failed:      map[string]string{},
+	}
+}
+
+// run implements Folder.Run.
+func (r *pass) run(ctx context.Context, p *Plan, perJob int) (Summary, error) {
 	err := r.continueJobs(ctx, p)
 	if err == nil {
 		r.noteWork(&p.line)
 		r.noteSteps(ctx, p, p.Steps)
-		err = cmp.Or(f.store.save(), context.Cause(ctx))
+		err = cmp.Or(r.store.save(), context.Cause(ctx))
 	}
 	if err == nil {
 		r.printer.begin(p)
 		err = r.printer.printReady()
 	}
 	if len(p.With(Start)) > 0 && err == nil {
-		f.sayLacks(p)
-		p.announceSecondPass(&f.Config, f.Replaced().Path())
+		r.sayLacks(p)
+		p.announceSecondPass(r.cfg, r.replaced.Path())
 	}
 	var steps []*Step
 	if err == nil {
@@ -73,7 +105,7 @@ func (f *Folder) Run(ctx context.Context, p *Plan, runner Runner, perJob int) (S
 	}
 	jobs := p.line.jobs(steps, perJob)
 	if len(jobs) > 1 && err == nil {
-		f.Detail("lanjobs: %d %s run in %d jobs, one after the other.", len(steps), f.itemsWord(), len(jobs))
+		r.cfg.Detail("lanjobs: %d %s run in %d jobs, one after the other.", len(steps), r.cfg.itemsWord(), len(jobs))
 	}
 	for _, some := range jobs {
 		if err == nil {
@@ -86,26 +118,26 @@ func (f *Folder) Run(ctx context.Context, p *Plan, runner Runner, perJob int) (S
 	if err == nil || r.jobs > 0 && ctx.Err() == nil { // a job that was cancelled must not hide the other answers
 		err = cmp.Or(err, r.printRest(p))
 	}
-	if err == nil && f.HasRows && !f.DryRun {
+	if err == nil && r.cfg.HasRows && !r.cfg.DryRun {
 		r.tidy(ctx)
 	}
 	return r.report(p), err
 }
 
 // sayLacks names the missing inputs before the work, which may take hours.
-func (f *Folder) sayLacks(p *Plan) {
+func (r *pass) sayLacks(p *Plan) {
 	const shown = 5
 	lacking := slices.DeleteFunc(p.With(Refuse), func(s *Step) bool { return s.Lack == "" })
 	if len(lacking) > 0 {
-		f.Say("lanjobs: note: %s. The rest runs.", wording.FirstFew(task.Map(lacking, func(s *Step) string { return s.Lack }), shown, "; "))
+		r.cfg.Say("lanjobs: note: %s. The rest runs.", wording.FirstFew(task.Map(lacking, func(s *Step) string { return s.Lack }), shown, "; "))
 	}
 }
 
 // tidy ends a run over rows, whose jobs have all ended.
 func (r *pass) tidy(ctx context.Context) {
-	r.Written.noteAfterJobs(ctx, r.readAhead)
+	r.written.noteAfterJobs(ctx, r.readAhead)
 	if err := r.store.tidyAnswers(); err != nil {
-		r.Say("lanjobs: note: outdated output stays in %s: %v", task.ShowFile(r.store.packs.dir), err)
+		r.cfg.Say("lanjobs: note: outdated output stays in %s: %v", task.ShowFile(r.store.packs.dir), err)
 	}
 }
 
@@ -149,7 +181,7 @@ func (r *pass) continueJobs(ctx context.Context, p *Plan) error {
 	if len(r.made) > 0 { // that job was this run, and a second one would repeat what the command does
 		r.isOfEarlierRun, p.line.IsAlwaysDue = p.line.IsAlwaysDue, false
 	}
-	next, err := r.Plan(ctx, p.line)
+	next, err := r.planAgain(ctx, p.line)
 	if err == nil {
 		*p = *next
 	}
@@ -196,7 +228,7 @@ func (r *pass) noteWork(line *Line) {
 // failOnce reports a failure that needs no job to be found. A scheduled run does so again only if the reason or the circumstances are new.
 func (r *pass) failOnce(e entry, why, circumstances string) {
 	note := Digest(why + circumstances)
-	if e.note == note && !r.RetryFailed {
+	if e.note == note && !r.cfg.RetryFailed {
 		return
 	}
 	r.failed[e.path] = why
@@ -290,10 +322,10 @@ func (r *pass) start(ctx context.Context, steps []*Step) error {
 		return r.startRest(ctx, steps, err)
 	}
 	r.hasOtherWork = r.hasOtherWork || work != r.line.Work
-	canUndo := r.line.canUndo(r.Written)
+	canUndo := r.line.canUndo(r.written)
 	for shard, e := range sent {
 		e.work, e.job = steps[shard].workIn(work), job
-		if r.HasRows {
+		if r.cfg.HasRows {
 			e.shard, e.note = shard, watch.note
 		}
 		if canUndo {
@@ -307,8 +339,8 @@ func (r *pass) start(ctx context.Context, steps []*Step) error {
 		return err
 	}
 	err = r.collect(ctx, job, steps, watch)
-	if err == nil && r.HasRows {
-		r.Written.noteAfterJobs(ctx, r.readAhead)
+	if err == nil && r.cfg.HasRows {
+		r.written.noteAfterJobs(ctx, r.readAhead)
 	}
 	return err
 }
@@ -329,7 +361,7 @@ func (r *pass) startRest(ctx context.Context, steps []*Step, err error) error {
 func (r *pass) toSend(ctx context.Context, s *Step, left *readAhead) entry {
 	e := r.record.get(s.source.path)
 	sum := r.scanner.sumAhead(ctx, s, left)
-	mayBeInPlace := s.inPlace() || r.Force && len(s.results) == 0 && s.Row == nil // a wildcard does not tell which files come back
+	mayBeInPlace := s.inPlace() || r.cfg.Force && len(s.results) == 0 && s.Row == nil // a wildcard does not tell which files come back
 	switch {
 	case sum != "":
 	case s.source.sum != "":
@@ -369,15 +401,15 @@ func (r *pass) collect(ctx context.Context, job task.JobID, steps []*Step, w wat
 	full := d.finish(steps)
 	saveErr := d.save()
 	if full != nil { // further jobs would fill the disks of the cluster too
-		return &exit.Error{Code: exit.Bad, Detail: "the disk of " + task.ShowFile(r.Dir) + " is full. The cluster keeps the results that are ready.", Hint: r.roomHint()}
+		return &exit.Error{Code: exit.Bad, Detail: "the disk of " + task.ShowFile(r.cfg.Dir) + " is full. The cluster keeps the results that are ready.", Hint: r.roomHint()}
 	}
 	return saveErr
 }
 
 func (r *pass) roomHint() string {
 	hint := "Make room, and run the command again: it fetches them, and does the rest."
-	if kept := r.Replaced().Count(); kept.Files > 0 {
-		hint += fmt.Sprintf(" %s has %s.", task.ShowFile(r.Replaced().Path()), kept)
+	if kept := r.replaced.Count(); kept.Files > 0 {
+		hint += fmt.Sprintf(" %s has %s.", task.ShowFile(r.replaced.Path()), kept)
 	}
 	return hint
 }

@@ -43,18 +43,18 @@ func (p *Plan) announceSecondPass(cfg *Config, keptIn string) {
 
 // replacesOwnWork reports whether a result takes the place of a file that its task has read, and that is a result already.
 func (d *Delivery) replacesOwnWork(ctx context.Context, e *entry, there found, result Result) bool {
-	f := d.pass
+	run := d.pass
 	switch {
 	case there.origin == theSource:
-		return f.owners.processed[e.sum]
+		return run.owners.processed[e.sum]
 	case there.origin != anInput && !result.IsInput:
 		return false
 	}
-	file, err := f.scanner.fileAt(there.path)
+	file, err := run.scanner.fileAt(there.path)
 	hasMadeIt := func(owner *entry) bool {
-		return slices.ContainsFunc(f.paths.madeAt(there.path, owner), func(c content) bool { return file.has(ctx, c) })
+		return slices.ContainsFunc(run.paths.madeAt(there.path, owner), func(c content) bool { return file.has(ctx, c) })
 	}
-	return err == nil && slices.ContainsFunc(f.owners.byResult.find(there.path), hasMadeIt)
+	return err == nil && slices.ContainsFunc(run.owners.byResult.find(there.path), hasMadeIt)
 }
 
 // warnOfUnannounced names the second passes that the plan has not foreseen.
@@ -62,9 +62,9 @@ func (r *pass) warnOfUnannounced() {
 	if len(r.unannounced) == 0 {
 		return
 	}
-	fate := "The earlier content is in " + task.ShowFile(r.Replaced().Path()) + "."
-	if r.keepsNone() {
+	fate := "The earlier content is in " + task.ShowFile(r.replaced.Path()) + "."
+	if r.cfg.keepsNone() {
 		fate = "With --keep-replaced 0, the earlier content is not kept."
 	}
-	r.Warn("lanjobs: warning: a second pass in place has changed %s again. %s", showPaths(r.unannounced), fate)
+	r.cfg.Warn("lanjobs: warning: a second pass in place has changed %s again. %s", showPaths(r.unannounced), fate)
 }

@@ -44,8 +44,8 @@ func (d *Delivery) withhold(item string, e entry, input string) {
 }
 
 // wouldDestroy reports whether a result would replace other content although no replaced file is kept.
-func (f *Folder) wouldDestroy(ctx context.Context, result Result) bool {
-	return f.keepsNone() && !f.scanner.isGone(f.paths.rel(result.Path)) && !hasSum(ctx, result.Path, result.Sum)
+func (r *pass) wouldDestroy(ctx context.Context, result Result) bool {
+	return r.cfg.keepsNone() && !r.scanner.isGone(r.paths.rel(result.Path)) && !hasSum(ctx, result.Path, result.Sum)
 }
 
 // checkStopped doubts what a stopped task has left, until the user has changed or removed each result.

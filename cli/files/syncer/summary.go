@@ -71,7 +71,7 @@ func (r *pass) weigh(p *Plan, sum *Summary) {
 
 // report counts the items, and names those that are not done.
 func (r *pass) report(p *Plan) Summary {
-	sum := Summary{Done: p.Current, Doubtful: len(p.orphans), Made: len(r.made), Jobs: r.jobs, Replaced: r.Replaced().Count()}
+	sum := Summary{Done: p.Current, Doubtful: len(p.orphans), Made: len(r.made), Jobs: r.jobs, Replaced: r.replaced.Count()}
 	sum.Unanswered = r.printer.missing
 	sum.IsMixed, sum.IsOfEarlierRun = r.hasOtherWork, r.isOfEarlierRun
 	p.Changed = sortedSet(r.changed, namesOfFiles(p.line.withoutRewritten(p.line.watch.changed())))
@@ -80,14 +80,14 @@ func (r *pass) report(p *Plan) Summary {
 	named := map[string]int{}
 	name := func(s *Step, verb, why string, atTerminal int) {
 		named[verb]++
-		say := r.Say
+		say := r.cfg.Say
 		if named[verb] > atTerminal {
-			say = r.Detail
+			say = r.cfg.Detail
 		}
 		if named[verb] <= shownFiles {
 			say("lanjobs: %s %s: %s.", s.Show(), verb, why)
 		} else if named[verb] == shownFiles+1 {
-			say("lanjobs: there are more such %s. To list all, add --dry-run", r.itemsWord())
+			say("lanjobs: there are more such %s. To list all, add --dry-run", r.cfg.itemsWord())
 		}
 	}
 	var disturbed []*Step
@@ -135,7 +135,7 @@ func (r *pass) warnOfDisturbed(steps []*Step) {
 	if len(steps) > 1 {
 		text += " The same holds for " + showSome(steps[1:]) + "."
 	}
-	r.Warn("%s", text)
+	r.cfg.Warn("%s", text)
 }
 
 // showSome names the first few of some steps, and counts the others.

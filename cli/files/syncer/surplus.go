@@ -40,25 +40,25 @@ type surplus struct {
 
 // surplusOf returns the files of an entry's last results that are not among its new ones.
 func (d *Delivery) surplusOf(ctx context.Context, item string, e *entry, results []content) (all []surplus) {
-	f, last := d.pass, e.lastResults()
+	run, last := d.pass, e.lastResults()
 	results = slices.DeleteFunc(slices.Clone(results), func(c content) bool { return c.path == e.path })
-	hasNewName := func(c content) bool { return len(f.paths.at(c.path, last)) == 0 }
+	hasNewName := func(c content) bool { return len(run.paths.at(c.path, last)) == 0 }
 	isFewerOfTheSame := len(results) > 0 && !slices.ContainsFunc(results, hasNewName)
-	mayMove := isFewerOfTheSame && d.stopped[item] == "" && !f.keepsNone()
+	mayMove := isFewerOfTheSame && d.stopped[item] == "" && !run.cfg.keepsNone()
 	hasOldName := func(c content) bool { return !hasNewName(c) }
 	isVersion := len(results) > 0 && !slices.ContainsFunc(results, hasOldName)
 	seen := map[string]bool{}
 	for _, old := range last {
-		isInput := f.line.IsShared != nil && f.line.IsShared(f.paths.abs(old.path))
-		if seen[old.path] || isInput || len(f.paths.at(old.path, results)) > 0 {
+		isInput := run.line.IsShared != nil && run.line.IsShared(run.paths.abs(old.path))
+		if seen[old.path] || isInput || len(run.paths.at(old.path, results)) > 0 {
 			continue
 		}
 		seen[old.path] = true
-		there, err := f.scanner.fileAt(old.path)
+		there, err := run.scanner.fileAt(old.path)
 		if err != nil {
 			continue
 		}
-		all = append(all, surplus{there, old.path, mayMove && d.isAsDelivered(ctx, item, there, f.paths.at(old.path, last)), isVersion})
+		all = append(all, surplus{there, old.path, mayMove && d.isAsDelivered(ctx, item, there, run.paths.at(old.path, last)), isVersion})
 	}
 	return all
 }
@@ -82,7 +82,7 @@ func (d *Delivery) clearSurplus(e *entry, all []surplus) {
 			continue
 		}
 		if s.mayMove && s.isUnchanged() {
-			_, err := r.Replaced().Keep(s.path)
+			_, err := r.replaced.Keep(s.path)
 			isMoved[s.name] = err == nil // otherwise it is named like the others that stay
 		}
 		switch {
@@ -115,15 +115,15 @@ func (d *Delivery) HasMade(item string, result Result) bool {
 // saySurplus says what has become of the results that were not made again.
 func (r *pass) saySurplus() {
 	if len(r.movedSurplus) > 0 {
-		r.Say("lanjobs: moved %s that the command no longer makes to %s: %s.", wording.Count(len(r.movedSurplus), "earlier result"),
-			task.ShowFile(r.Replaced().Path()), showPaths(r.movedSurplus))
+		r.cfg.Say("lanjobs: moved %s that the command no longer makes to %s: %s.", wording.Count(len(r.movedSurplus), "earlier result"),
+			task.ShowFile(r.replaced.Path()), showPaths(r.movedSurplus))
 	}
 	if len(r.maybeSurplus) > 0 {
-		r.Say("lanjobs: note: %s keeps %s that the command seems not to have made again: %s.", task.ShowFile(r.Dir),
+		r.cfg.Say("lanjobs: note: %s keeps %s that the command seems not to have made again: %s.", task.ShowFile(r.cfg.Dir),
 			wording.Count(len(r.maybeSurplus), "earlier result"), showPaths(r.maybeSurplus))
 	}
 	if len(r.leftSurplus) > 0 {
-		r.Warn("lanjobs: warning: %s keeps %s that the command has not made again: %s. Delete what is out of date.", task.ShowFile(r.Dir),
+		r.cfg.Warn("lanjobs: warning: %s keeps %s that the command has not made again: %s. Delete what is out of date.", task.ShowFile(r.cfg.Dir),
 			wording.Count(len(r.leftSurplus), "earlier result"), showPaths(r.leftSurplus))
 	}
 }
