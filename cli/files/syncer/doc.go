@@ -1,28 +1,28 @@
 // Package syncer keeps a folder of results up to date with its sources, for "lanjobs run --sync". It knows files and rows, and neither stages nor
-// the API: a Runner does the work.
+// the API: a Runner does the work. The caller opens a Folder, describes its work as a Line, asks for a Plan, and runs that.
 //
-//	line.go                 what the caller says about a line
-//	record.go, format.go    which source and which command made each result
-//	mounts.go               stops a run whose disk is not mounted
-//	current.go              sorts out the items that are as the record says
-//	moves.go, takeover.go   find the entries of folders and files that have moved
-//	plan.go, owners.go      look at the other items, and at the files in the places of their results; seen.go looks at shared files once
-//	outside.go              knows the results of jobs without --sync
-//	earlier.go              keeps the last good entry of an item until it has succeeded again
-//	ready.go, watch.go      hold back the items whose files are being written, and outdate those whose inputs change during their job
-//	decide.go               a pure function of the record and that look: which items run, and why
-//	doubt.go, verdict.go    find the results that may not be whole, and remember which were checked
-//	markers.go              tells empty results that are meant so from those that a crash has left
-//	stopped.go              doubts what a task has left after it was told to stop
-//	shrunk.go               notices a source that a broken copy has cut
-//	run.go, summary.go      hand the items to jobs, and count them
-//	delivery.go             notes the results of a job, and says which files they may replace
-//	secondpass.go           warns of work in place on a file that has had some, and keeps that file
-//	surplus.go              moves away or names the results that an item no longer makes
-//	replaced.go             says which of the replaced files are the line's; package replaced keeps them
-//	rows.go, inputs.go      let a row stand for a source file, and keep what a sweep writes from counting as its input
-//	answers.go, printer.go  keep what rows have printed, and hand it out in their order; rowdelivery.go takes it from a job
-//	file.go, spelling.go    compare files by their content, and paths by the files that they name
+// A Folder has these parts while it is open:
+//
+//	store         the locks, the record of what made each result (record.go, format.go), and what rows have printed (answers.go)
+//	locator        paths as the record has them, under any spelling (spelling.go)
+//	scanner       what files and rows are like now (file.go, rows.go, seen.go, ready.go)
+//	owners        whose file is in the place of a result, by the records of all lines
+//	mountCheck    stops a run whose disk is not mounted (mounts.go)
+//	InputNotes    keeps a line's own output from counting as its input (inputs.go)
+//	WrittenFiles  does so for the files that its command names and writes (written.go)
+//	Replaced      the line's files in .lanjobs-replaced
+//
+// A planner makes one Plan, in this order:
+//
+//	sorter        sorts out the items that are as the record says (current.go); earlier.go adds those whose edit was undone
+//	mover         finds the entries of folders and files that have moved (moves.go, takeover.go)
+//	decide        a pure function of the facts about an item: whether it runs, and why; outside.go knows results of other jobs
+//	reviewer      finds results that may not be whole (doubt.go, verdict.go, markers.go, stopped.go, shrunk.go)
+//
+// A pass carries out one Plan (run.go, summary.go):
+//
+//	Delivery      takes the results of one job, and says which files they may replace (secondpass.go, surplus.go, watch.go)
+//	printer       hands out what rows have printed, in their order; rowdelivery.go takes it from a job
 //
 // It keeps four laws (docs/internals/rules.md): one more run equals a fresh run, no command destroys what it cannot make again, moving
 // changes nothing, and up to date means whole. An edited source and a name that is used again look the same, so it does not guess: the new

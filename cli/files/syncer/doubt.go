@@ -88,7 +88,7 @@ type reviewer struct {
 	hasRows bool // as in Config
 }
 
-func (f *Folder) reviewerOf(p *Plan) *reviewer {
+func newReviewer(f *Folder, p *Plan) *reviewer {
 	return &reviewer{plan: p, store: f.store, paths: f.paths, scanner: f.scanner, hasRows: f.HasRows}
 }
 

@@ -47,32 +47,34 @@ func (c *Config) redoesDoubtful() bool {
 	return c.Force && c.RetryFailed && !c.keepsNone()
 }
 
-// Folder is a folder of results, locked for one line.
+// Folder is a folder of results, locked for one line. It holds the parts that last as long as the lock, and hands them to a planner and to
+// a pass.
 type Folder struct {
 	Config
-	Written    *WrittenFiles
-	Inputs     *InputNotes
-	mountCheck *mountCheck
+	Inputs  *InputNotes
+	Written *WrittenFiles
+
 	store      *store
-	scanner    *scanner
-	record     *record
 	paths      *locator
+	scanner    *scanner
 	owners     *owners
-	readAhead  readAhead              // readAheadBytes
-	writing    func() map[string]bool // openForWriting
-	openFiles  map[string]bool        // a result of that; nil until it is needed
+	mountCheck *mountCheck
+
+	readAhead readAhead              // readAheadBytes
+	writing   func() map[string]bool // openForWriting
+	openFiles map[string]bool        // a result of that; nil until it is needed
 }
 
 // Open reads the record of a line. It waits while another run of that line uses the folder.
 func Open(ctx context.Context, cfg Config) (*Folder, error) {
-	f := &Folder{Config: cfg, paths: newLocator(cfg.Dir),
-		readAhead: readAheadBytes, writing: openForWriting}
+	f := &Folder{Config: cfg, readAhead: readAheadBytes, writing: openForWriting}
 	if f.Detail == nil {
 		f.Detail = f.Say
 	}
 	if f.Warn == nil {
 		f.Warn = f.Say
 	}
+	f.paths = newLocator(f.Dir)
 	f.scanner = newScanner(f.paths)
 	f.store = newStore(&f.Config)
 	f.owners = &owners{store: f.store, paths: f.paths, scanner: f.scanner}
@@ -96,8 +98,7 @@ func (f *Folder) open(ctx context.Context) error {
 	if err := f.store.read(); err != nil {
 		return err
 	}
-	f.record = f.store.record
-	f.Written = &WrittenFiles{record: f.record, paths: f.paths}
+	f.Written = &WrittenFiles{record: f.store.record, paths: f.paths}
 	return nil
 }
 
@@ -105,34 +106,8 @@ func (f *Folder) open(ctx context.Context) error {
 func (f *Folder) Close() { f.store.close() }
 
 // CheckMounted returns an error if a folder of sources is empty, and is not the folder that had files before.
-func (f *Folder) CheckMounted(dir string) error { return f.mountCheck.checkSourceDisk(dir, f.record) }
-
-// Made reports whether this line has made a file from another one.
-func (f *Folder) Made(path string) bool { return f.owners.isOwnResult(f.paths.rel(path)) }
-
-// HasWork reports whether the record has an item with a Line.Work.
-func (f *Folder) HasWork(work string) bool {
-	for _, e := range f.record.entries {
-		recorded, _, _ := strings.Cut(e.work, extraMark)
-		if recorded == work {
-			return true
-		}
-	}
-	return false
-}
-
-// RecordedExtra returns the Item.Extra that the record has for a source.
-func (f *Folder) RecordedExtra(source string) string {
-	_, extra, _ := strings.Cut(f.record.get(f.paths.rel(source)).work, extraMark)
-	return extra
-}
-
-// IsBeingWritten reports whether a program has a file open for writing, as far as the system tells.
-func (f *Folder) IsBeingWritten(path string) bool {
-	if f.openFiles == nil {
-		f.openFiles = f.writing()
-	}
-	return f.openFiles[WithoutLinks(path)]
+func (f *Folder) CheckMounted(dir string) error {
+	return f.mountCheck.checkSourceDisk(dir, f.store.record)
 }
 
 // Plan decides what happens to each item.
@@ -152,6 +127,34 @@ func (f *Folder) Run(ctx context.Context, p *Plan, runner Runner, perJob int) (S
 	return newPass(f, p, runner).run(ctx, p, perJob)
 }
 
+// Made reports whether this line has made a file from another one.
+func (f *Folder) Made(path string) bool { return f.owners.isOwnResult(f.paths.rel(path)) }
+
+// HasWork reports whether the record has an item with a Line.Work.
+func (f *Folder) HasWork(work string) bool {
+	for _, e := range f.store.record.entries {
+		recorded, _, _ := strings.Cut(e.work, extraMark)
+		if recorded == work {
+			return true
+		}
+	}
+	return false
+}
+
+// RecordedExtra returns the Item.Extra that the record has for a source.
+func (f *Folder) RecordedExtra(source string) string {
+	_, extra, _ := strings.Cut(f.store.record.get(f.paths.rel(source)).work, extraMark)
+	return extra
+}
+
+// IsBeingWritten reports whether a program has a file open for writing, as far as the system tells.
+func (f *Folder) IsBeingWritten(path string) bool {
+	if f.openFiles == nil {
+		f.openFiles = f.writing()
+	}
+	return f.openFiles[WithoutLinks(path)]
+}
+
 // IsNewer reports whether a file has arrived or changed since the last change of the record. A folder never is, because its date follows
 // the work in it.
 func (f *Folder) IsNewer(path string) bool {
@@ -159,7 +162,7 @@ func (f *Folder) IsNewer(path string) bool {
 	if err != nil || info.IsDir() {
 		return false
 	}
-	file, _ := StampOf(path)            // it has just been seen
-	record, _ := StampOf(f.record.path) // without a record, all files are newer
+	file, _ := StampOf(path)                  // it has just been seen
+	record, _ := StampOf(f.store.record.path) // without a record, all files are newer
 	return cmp.Or(file.Touched, file.Modified) > record.Modified
 }

@@ -37,7 +37,7 @@ func newPlanner(f *Folder, line Line) *planner {
 		plan:    &Plan{line: line},
 		cfg:     &f.Config,
 		store:   f.store,
-		record:  f.record,
+		record:  f.store.record,
 		paths:   f.paths,
 		scanner: f.scanner,
 		owners:  f.owners,
@@ -46,8 +46,8 @@ func newPlanner(f *Folder, line Line) *planner {
 	}
 	pl.line = &pl.plan.line
 	pl.sorter = &sorter{line: pl.line, store: f.store, paths: f.paths, scanner: f.scanner, owners: f.owners}
-	pl.mover = &mover{line: pl.line, store: f.store, record: f.record, paths: f.paths, scanner: f.scanner, owners: f.owners, sorter: pl.sorter}
-	pl.reviewer = f.reviewerOf(pl.plan)
+	pl.mover = &mover{line: pl.line, store: f.store, record: pl.record, paths: f.paths, scanner: f.scanner, owners: f.owners, sorter: pl.sorter}
+	pl.reviewer = newReviewer(f, pl.plan)
 	return pl
 }
 

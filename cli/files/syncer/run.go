@@ -68,14 +68,14 @@ func newPass(f *Folder, p *Plan, runner Runner) *pass {
 		planAgain:   f.Plan,
 		readAhead:   f.readAhead,
 		store:       f.store,
-		record:      f.record,
+		record:      f.store.record,
 		paths:       f.paths,
 		scanner:     f.scanner,
 		owners:      f.owners,
 		inputs:      f.Inputs,
 		written:     f.Written,
 		replaced:    f.Replaced(),
-		reviewer:    f.reviewerOf(p),
+		reviewer:    newReviewer(f, p),
 		printer:     &printer{line: &p.line, store: f.store, paths: f.paths},
 		made:        map[string]bool{},
 		undelivered: map[string]bool{},
@@ -401,7 +401,8 @@ func (r *pass) collect(ctx context.Context, job task.JobID, steps []*Step, w wat
 	full := d.finish(steps)
 	saveErr := d.save()
 	if full != nil { // further jobs would fill the disks of the cluster too
-		return &exit.Error{Code: exit.Bad, Detail: "the disk of " + task.ShowFile(r.cfg.Dir) + " is full. The cluster keeps the results that are ready.", Hint: r.roomHint()}
+		detail := "the disk of " + task.ShowFile(r.cfg.Dir) + " is full. The cluster keeps the results that are ready."
+		return &exit.Error{Code: exit.Bad, Detail: detail, Hint: r.roomHint()}
 	}
 	return saveErr
 }

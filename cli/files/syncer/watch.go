@@ -128,7 +128,8 @@ func (d *Delivery) sayChanged() {
 		return
 	}
 	d.pass.changed = d.changed
-	d.pass.cfg.Warn("lanjobs: note: %s changed during the job, so what ends from now on runs again next time. If the command writes that file, delete it, or name it with --results.",
+	d.pass.cfg.Warn("lanjobs: note: %s changed during the job, so what ends from now on runs again next time. "+
+		"If the command writes that file, delete it, or name it with --results.",
 		wording.FirstFew(task.Map(d.changed, task.ShowFile), shown, ", "))
 }
 
