@@ -79,7 +79,7 @@ func (e *Executor) saySettling(doubts []syncer.Doubtful, hasOthers bool) {
 	canRedo := slices.ContainsFunc(doubts, func(d syncer.Doubtful) bool { return d.Item != "" && d.IsAboutResult() })
 	hasFiles := slices.ContainsFunc(doubts, func(d syncer.Doubtful) bool { return d.Result != "" })
 	hasOwnFiles := slices.ContainsFunc(doubts, func(d syncer.Doubtful) bool { return d.Kind == syncer.Unfinished }) // they can be made again, so they are not kept
-	if slices.ContainsFunc(doubts, func(d syncer.Doubtful) bool { return strings.HasSuffix(d.Why, task.StopPipe.Doubt()) }) {
+	if slices.ContainsFunc(doubts, func(d syncer.Doubtful) bool { return d.Stopped == task.StopPipe }) {
 		warn("lanjobs: a pipe may be cut again. %s.", task.StopPipe.Remedy())
 	}
 	switch {

@@ -4,7 +4,7 @@
 // A Folder has these parts while it is open:
 //
 //	store         the locks, the record of what made each result (record.go, format.go), and what rows have printed (answers.go)
-//	locator        paths as the record has them, under any spelling (spelling.go)
+//	locator       paths as the record has them, under any spelling (spelling.go)
 //	scanner       what files and rows are like now (file.go, rows.go, seen.go, ready.go)
 //	owners        whose file is in the place of a result, by the records of all lines
 //	mountCheck    stops a run whose disk is not mounted (mounts.go)

@@ -49,6 +49,8 @@ type Doubtful struct {
 	Item   string // its name, or "" if the source is gone
 	Row    *Row   // nil for a file
 	Result string // the path, or "" if the item has no results
+	// Stopped says why the task was told to stop, if the kind of the doubt is Unfinished.
+	Stopped task.StopReason
 }
 
 // Doubts returns the results that are in doubt. After Run, it includes those that the run has made.
@@ -56,10 +58,18 @@ func (p *Plan) Doubts() []Doubtful {
 	var all []Doubtful
 	for _, s := range p.Steps {
 		if s.isInDoubt() {
-			all = append(all, Doubtful{s.verdict.Doubt, s.Name, s.Row, s.doubted})
+			all = append(all, s.doubtful())
 		}
 	}
 	return append(all, p.orphans...)
+}
+
+func (s *Step) doubtful() Doubtful {
+	d := Doubtful{Doubt: s.verdict.Doubt, Item: s.Name, Row: s.Row, Result: s.doubted}
+	if d.Kind == Unfinished {
+		d.Stopped = s.stopped
+	}
+	return d
 }
 
 func (s *Step) isInDoubt() bool {
@@ -106,7 +116,7 @@ func (rv *reviewer) reviewOrphans(ctx context.Context) error {
 		outlastsSource := s.verdict.Kind == Damaged || s.verdict.Kind == Unfinished
 		if outlastsSource && s.doubted != "" && !named[s.doubted] {
 			named[s.doubted] = true
-			rv.plan.orphans = append(rv.plan.orphans, Doubtful{Doubt: s.verdict.Doubt, Result: s.doubted})
+			rv.plan.orphans = append(rv.plan.orphans, s.doubtful())
 		}
 	}
 	return nil
@@ -184,6 +194,7 @@ func (rv *reviewer) check(ctx context.Context, kinds func() resultKinds, s *Step
 		results = s.foundContents()
 	}
 	s.verdict = verdict{}
+	s.stopped = e.stopped
 	if rv.plan.line.Checker == nil {
 		rv.checkEmpty(kinds, s, results)
 	} else {

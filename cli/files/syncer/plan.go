@@ -15,7 +15,8 @@ type Step struct {
 	source  content
 	results []found
 	verdict verdict
-	doubted string // the path of the result that the verdict is about
+	doubted string          // the path of the result that the verdict is about
+	stopped task.StopReason // that of its entry, when it got its verdict
 	// mayBeMarker means that this result was adopted empty, and that no result of its kind is known to have content.
 	mayBeMarker  bool
 	wasRewritten bool  // its last job has ended with rewrittenWork
