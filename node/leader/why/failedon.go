@@ -2,7 +2,6 @@ package why
 
 import (
 	"slices"
-	"strings"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
@@ -42,14 +41,11 @@ func WithMachinesOf(state *fsm.State, sh *fsm.Shard, names []string) []string {
 // lastOnAll is Last for a failed shard, with all machines that have had that error. One name alone would blame that machine.
 func (e *Explainer) lastOnAll(sh *fsm.Shard) string {
 	const mostNamed = 3
-	last, machines := e.Last(sh), WithMachinesOf(e.State, sh, nil)
-	if len(machines) < 2 {
-		return last
+	last := e.lastEnding(sh)
+	machines := WithMachinesOf(e.State, sh, nil)
+	if last.on != "" && len(machines) > 1 {
+		slices.Sort(machines)
+		last.on = wording.FirstFew(machines, mostNamed, ", ")
 	}
-	how, namesMachine := strings.CutSuffix(last, " on "+machines[0])
-	if !namesMachine {
-		return last
-	}
-	slices.Sort(machines)
-	return how + " on " + wording.FirstFew(machines, mostNamed, ", ")
+	return last.String()
 }

@@ -138,23 +138,39 @@ func (e *Explainer) CannotRunNew(spec *task.Spec) string {
 }
 
 // Last says how the last attempt of a shard ended: "exit 1 on pc-win". "" means that none has ended.
-func (e *Explainer) Last(sh *fsm.Shard) string {
+func (e *Explainer) Last(sh *fsm.Shard) string { return e.lastEnding(sh).String() }
+
+// ending is how an attempt has ended, and where.
+type ending struct {
+	how string
+	on  string // one or several machines; "" if how is complete
+}
+
+func (end ending) String() string {
+	if end.on == "" {
+		return end.how
+	}
+	return end.how + " on " + end.on
+}
+
+func (e *Explainer) lastEnding(sh *fsm.Shard) ending {
 	if sh.State == task.ShardSucceeded && sh.Tries > 0 && warning(sh) == "" { // a shard's history does not record attempts that exit with 0
-		return "exit 0 on " + e.Nodes.At(sh.Node).Name()
+		return ending{how: "exit 0", on: e.Nodes.At(sh.Node).Name()}
 	}
 	if sh.ChangedByBatch() {
-		return ChangedByBatch
+		return ending{how: ChangedByBatch}
 	}
 	h := sh.History()
 	if len(h) == 0 {
-		return ""
+		return ending{}
 	}
 	a := &h[len(h)-1]
 	if end := a.Outcome.End; end == task.EndNoFile || end == task.EndNoRoom || end == task.EndBadResults { // the messages of these outcomes are complete sentences
-		return paste.Stored(a.Outcome.Message)
+		return ending{how: paste.Stored(a.Outcome.Message)}
 	}
-	on := " on " + e.Nodes.NameOf(a.Node)
-	return paste.Stored(strings.TrimSuffix(a.Outcome.Brief(), on)) + on // some outcome texts already end with the machine's name
+	machine := e.Nodes.NameOf(a.Node)
+	how := strings.TrimSuffix(a.Outcome.Brief(), " on "+machine) // some stored messages already end with the machine's name
+	return ending{how: paste.Stored(how), on: machine}
 }
 
 // Failure says how a job failed: "failed: exit 12 on nas", "failed: 2 of 20 shards of segments, the first with exit 1 on pc-win".
