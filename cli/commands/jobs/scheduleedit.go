@@ -189,8 +189,8 @@ func (e *scheduleEdit) explain(file string, err error) error {
 	if !is {
 		return err
 	}
-	if rest, isOfRun := strings.CutPrefix(refusal.Detail, "lanjobs run: "); isOfRun {
-		refusal.Detail = e.call.Path + ": " + rest
+	if refusal.Command != "" { // it may be the stored "lanjobs run"
+		refusal.Command = e.call.Path
 	}
 	if e.call.Flags.String("schedule") != "" {
 		refusal.Detail = strings.NewReplacer("--set schedule.cron=", "--schedule ", "--set schedule.every=", "--schedule ").Replace(refusal.Detail)

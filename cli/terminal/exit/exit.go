@@ -32,9 +32,16 @@ type Error struct {
 	Detail, Hint string
 	Bare         bool // print the message without the prefix "lanjobs: "
 	Cause        error
+	// Command is set for an invalid command line. It is the command that the message begins with, such as "lanjobs node drain".
+	Command string
 }
 
-func (e *Error) Error() string { return e.Detail }
+func (e *Error) Error() string {
+	if e.Command != "" {
+		return e.Command + ": " + e.Detail
+	}
+	return e.Detail
+}
 
 func (e *Error) Unwrap() error { return e.Cause }
 
@@ -82,7 +89,7 @@ func Early(err, cause error) error {
 
 // Usage returns the error for an invalid command line. path is the command, such as "lanjobs node drain".
 func Usage(path, format string, args ...any) error {
-	return &Error{Code: BadUsage, Bare: true, Detail: path + ": " + fmt.Sprintf(format, args...)}
+	return &Error{Code: BadUsage, Bare: true, Command: path, Detail: fmt.Sprintf(format, args...)}
 }
 
 // Causes for which a command's context ends.
@@ -98,7 +105,7 @@ const Indent = "      "
 func Explain(err error) string {
 	if e, ok := errors.AsType[*Error](err); ok {
 		if e.Bare || e.Detail == "" {
-			return withHint(e.Detail, e.Hint)
+			return withHint(e.Error(), e.Hint)
 		}
 		return withHint("lanjobs: "+e.Detail, e.Hint)
 	}
