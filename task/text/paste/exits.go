@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"log/slog"
 	"strings"
-
-	"lanjobs/task/text/lazy"
 )
 
 // Plain returns a text without its marks.
@@ -34,21 +32,4 @@ func PlainAttr(_ []string, a slog.Attr) slog.Attr {
 		return slog.String(a.Key, Plain(text))
 	}
 	return a
-}
-
-// storedCommand is how a command stands in a stored text: first or after a colon, and last or before a gap.
-var storedCommand = lazy.Regexp(`(^|: )((?:sudo )?lanjobs [a-z].*?)(   | · |$)`)
-
-// Stored marks the commands in a line from the ledger, such as the fix of an alert. The ledger holds no marks, because older versions
-// read it too. These lines have a fixed form instead, which TestEveryPrintedCommandIsMarked checks.
-func Stored(text string) string {
-	if !strings.Contains(text, "lanjobs ") || strings.Contains(text, begin) {
-		return text
-	}
-	return storedCommand().ReplaceAllString(text, "${1}"+begin+"${2}"+end+"${3}")
-}
-
-// InLines breaks a stored text after each command, for readers who copy whole lines.
-func InLines(stored string) string {
-	return Plain(strings.ReplaceAll(Stored(stored), end+"   ", end+"\n"))
 }
