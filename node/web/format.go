@@ -7,7 +7,6 @@ import (
 	"html/template"
 	"math"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -177,8 +176,7 @@ func remarkOf(j apitype.JobView) string {
 	if hasFailed(&j) && j.Shards.Failed > 0 {
 		return ""
 	}
-	failed := wording.Count(j.Shards.Failed, "dead shard")
-	return strings.Join(slices.DeleteFunc(strings.Split(j.Note, "; "), func(part string) bool { return part == failed }), "; ")
+	return j.NoteWith("")
 }
 
 // timeLeftOf returns how long a job still takes, and how long it usually takes.

@@ -245,7 +245,7 @@ func reasons(v *visit, job task.JobID) []reason {
 	items := v.itemsOf(task.Map(list, func(w apitype.WhyView) shardSet { return shardSet{job, w.Stage, w.Shards} }))
 	out := make([]reason, len(list))
 	for i, w := range list {
-		w.Why = whyText(w.Why)
+		w.Why, _ = apitype.CutDead(w.Why)
 		out[i] = reason{w, cmp.Or(items[i], w.Stage+"/"+clip.End(w.Shards, 40))}
 	}
 	return out

@@ -42,16 +42,16 @@ func noteBelow(above string, s *apitype.ShardView) string {
 // shardNote is wholeNote, cut for a page.
 func shardNote(s *apitype.ShardView) string {
 	shown := *s
-	shown.Why = whyText(s.Why)
+	shown.Why = whyText(s)
 	return clip.End(wholeNote(&shown), 140)
 }
 
-// whyText returns the API's reason for the state of a shard, without its old word for one that has failed. The state stands beside it.
-func whyText(why string) string {
-	if why == "dead" {
-		return ""
+// whyText returns the reason for the state of a shard, without the API's word for one that has failed. The state stands beside it.
+func whyText(s *apitype.ShardView) string {
+	if s.Why != "" && s.State == task.ShardFailed.String() {
+		return s.Failure()
 	}
-	return strings.TrimPrefix(why, "dead: ")
+	return s.Why
 }
 
 // wholeNote says in a table what the other columns do not: how far a shard is, why it waits, or what went wrong.

@@ -43,7 +43,7 @@ func announceRerun(ctx context.Context, c *command.Call, j *apitype.JobView, bod
 func sayNotes(c *command.Call, preview *apitype.RetryPreview) {
 	for _, note := range preview.Notes {
 		if c.Report.Calm() {
-			note = inPlainWords(note)
+			note = apitype.ForPeople(note)
 		}
 		c.Report.Note("lanjobs: %s", note)
 	}

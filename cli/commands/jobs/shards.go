@@ -113,7 +113,7 @@ func shardAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref
 			return nil
 		}
 		hasCheckpoint = hasCheckpoint || v.CheckpointSeq > 0
-		v.Why = explanation(c, v.Why)
+		v.Why = shardWhy(c, &v)
 		row := shardRow(v)
 		if single && v.State == task.ShardSucceeded.String() && v.NodeName != "" && v.Skipped == "" {
 			row = succeededRow(ctx, c, job.ID, v)

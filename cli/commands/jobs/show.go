@@ -166,7 +166,7 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 		note = cmp.Or(j.Note, note)
 	}
 	if note != j.Reason {
-		a.Fact("note", explanation(c, note))
+		a.Fact("note", noteText(c, j, note))
 	}
 	t := screen.NewTable("STAGE", "STATE", "DONE", "RUN", "WAIT", "RETRY", "DEAD", "P50", "P99", "TIMEOUT", "SUGGESTED", "NEEDS")
 	for _, st := range j.Stages {

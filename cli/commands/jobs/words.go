@@ -1,10 +1,9 @@
 package jobs
 
 import (
-	"strings"
-
 	"lanjobs/cli/command"
-	"lanjobs/task/text/lazy"
+	"lanjobs/task/format/apitype"
+	"lanjobs/task/text/wording"
 )
 
 // The sentences of the API say "shard" and "dead", and scripts look for those words. A person reads "task" and "failed".
@@ -20,26 +19,23 @@ func taskWord(c *command.Call) string {
 // explanation returns a sentence of the API for standard output.
 func explanation(c *command.Call, sentence string) string {
 	if c.Screen.CalmOut() {
-		return inPlainWords(sentence)
+		return apitype.ForPeople(sentence)
 	}
 	return sentence
 }
 
-var (
-	// shardInProse matches the word where the API uses it, and not in a name such as shards.from or shard_key.
-	shardInProse = lazy.Regexp(`((?:^|[ (])(?:\d+|the|its|this|one|no|own|many|finished|failed) )shard(s?(?:[ ,;)]|\.?$))`)
-	failedShards = lazy.Regexp(`^([\w ]*: )?(\d+ of \d+) shards of `)
-	deadShards   = lazy.Regexp(`^(\d+) dead shard`)
-)
-
-// inPlainWords rewrites a sentence of the API. One about a failure goes on with the user's own text, so only its start changes.
-func inPlainWords(sentence string) string {
-	switch {
-	case sentence == "dead", strings.HasPrefix(sentence, "dead: "):
-		return "failed" + strings.TrimPrefix(sentence, "dead")
-	case failedShards().MatchString(sentence), strings.HasPrefix(sentence, "failed: "):
-		return failedShards().ReplaceAllString(sentence, "${1}${2} tasks of ")
+// shardWhy returns the reason for the state of a shard for standard output.
+func shardWhy(c *command.Call, s *apitype.ShardView) string {
+	if c.Screen.CalmOut() {
+		return s.WhyForPeople()
 	}
-	sentence = deadShards().ReplaceAllString(sentence, "${1} failed task")
-	return shardInProse().ReplaceAllString(sentence, "${1}task${2}")
+	return s.Why
+}
+
+// noteText returns the note of a job for standard output, or another sentence that stands in its place.
+func noteText(c *command.Call, j *apitype.JobView, note string) string {
+	if c.Screen.CalmOut() && note == j.Note {
+		note = j.NoteWith(wording.Count(j.Shards.Failed, "failed task"))
+	}
+	return explanation(c, note)
 }

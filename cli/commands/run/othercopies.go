@@ -2,13 +2,13 @@ package run
 
 import (
 	"slices"
-	"strings"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
+	"lanjobs/task/format/apitype"
 	"lanjobs/task/policy/roster"
 )
 
@@ -23,7 +23,7 @@ func (told *otherCopies) note(c *command.Call, e task.Event) bool {
 	if slices.Contains(*told, e.NodeName) {
 		return true
 	}
-	difference := strings.TrimPrefix(screen.OneLine(e.Reason), "given back: ")
+	difference := screen.OneLine(apitype.Unmet(e))
 	switch before := len(*told); {
 	case before == 0: // the results may come from other files than the user's
 		c.Report.Note("lanjobs: note: %s: %s.", e.NodeName, difference)

@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/leader/plan"
 	"lanjobs/task"
+	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
@@ -170,11 +171,11 @@ func (s *Stage) Shard(k int) (why, fix string) {
 	case sh.State == task.ShardSucceeded:
 		return warning(sh), ""
 	case sh.State == task.ShardFailed:
-		text := "dead" // scripts look for this word, also in JSON
-		if last := s.Last(sh); last != "" {
-			text += ": " + last + s.attemptsUsed(sh)
+		how := s.Last(sh)
+		if how != "" {
+			how += s.attemptsUsed(sh)
 		}
-		return text, paste.Command("lanjobs retry %s", s.job.ID)
+		return apitype.Dead(how), paste.Command("lanjobs retry %s", s.job.ID)
 	case s.stage.State == task.StageWaiting, s.ready(sh), s.waits(sh):
 		return s.sentence(s.ask(k), sh)
 	}
@@ -262,10 +263,7 @@ func (s *Stage) deferNote(sh *fsm.Shard) string {
 
 // attemptsUsed says how many of the allowed attempts are used up.
 func (s *Stage) attemptsUsed(sh *fsm.Shard) string {
-	if sh.Fails == 0 {
-		return ""
-	}
-	return fmt.Sprintf(" (%d of %d attempts used)", sh.Fails, s.spec.Retry.Attempts)
+	return apitype.AttemptsUsed(int(sh.Fails), s.spec.Retry.Attempts)
 }
 
 // assignedLong is how long a machine may take to confirm an assigned shard before users are told about the delay.

@@ -90,7 +90,7 @@ func (e *Explainer) stateNote(j *fsm.Job) string {
 	case j.AwaitsTurn():
 		return fmt.Sprintf("waits for run %s of its schedule", e.CurrentRun(j.Schedule))
 	case active > 0 && failed > 0:
-		return strings.TrimSuffix(wording.Count(failed, "dead shard")+"; "+e.frozenNote(j), "; ")
+		return strings.TrimSuffix(apitype.DeadShards(failed)+"; "+e.frozenNote(j), "; ")
 	case active > 0:
 		return e.frozenNote(j)
 	}
@@ -168,9 +168,9 @@ func (e *Explainer) lastEnding(sh *fsm.Shard) ending {
 	if end := a.Outcome.End; end == task.EndNoFile || end == task.EndNoRoom || end == task.EndBadResults { // the messages of these outcomes are complete sentences
 		return ending{how: paste.Stored(a.Outcome.Message)}
 	}
-	machine := e.Nodes.NameOf(a.Node)
-	how := strings.TrimSuffix(a.Outcome.Brief(), " on "+machine) // some stored messages already end with the machine's name
-	return ending{how: paste.Stored(how), on: machine}
+	name := e.Nodes.NameOf(a.Node)
+	how := strings.TrimSuffix(a.Outcome.Brief(), " on "+name) // some stored messages already end with the machine's name
+	return ending{how: paste.Stored(how), on: name}
 }
 
 // Failure says how a job failed: "failed: exit 12 on nas", "failed: 2 of 20 shards of segments, the first with exit 1 on pc-win".

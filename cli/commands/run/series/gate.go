@@ -246,7 +246,7 @@ func (g *Gate) noteFailure(ctx context.Context, c *command.Call, job task.JobID,
 		}
 	}
 	why := screen.OneLine(v.Last)
-	failure := report.Failure{Cause: strings.Replace(why, " on "+v.NodeName, "", 1)} // the same error on another machine is the same cause
+	failure := report.Failure{Cause: screen.OneLine(v.Cause())}
 	if !embedded {
 		failure.First = report.Task{Job: job, Stage: v.Stage, Shard: v.Shard}
 		why += " (" + failure.First.ReadOutput().Command + ")"
