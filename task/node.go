@@ -299,7 +299,12 @@ func (l Limits) String() string {
 	return l.Detail
 }
 
-// ParseLimits reads the text of NodeInfo.Limits.
+// LacksMemory reports whether a node enforces other limits, but not that of memory. Its text then reads like "cgroup: cpu, pids only".
+func (l Limits) LacksMemory() bool {
+	return l.Kind == LimitsEnforced && strings.HasSuffix(l.Detail, " only") && !strings.Contains(l.Detail, "memory")
+}
+
+// ParseLimits decodes NodeInfo.Limits. The ledger and older nodes have only that text.
 func ParseLimits(text string) Limits {
 	if text == "" {
 		return Limits{}

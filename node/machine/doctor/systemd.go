@@ -69,9 +69,8 @@ func service(f *Facts) apitype.Finding {
 func limits(f *Facts) apitype.Finding {
 	l := f.Node.Limits
 	text := "resource limits of jobs are " + l.String()
-	lacksMemory := strings.HasSuffix(l.Detail, " only") && !strings.Contains(l.Detail, "memory") // as in "cgroup: cpu, pids only"
 	switch {
-	case l.Kind == task.LimitsEnforced && lacksMemory:
+	case l.LacksMemory():
 		return warn("resources.memory is not enforced ("+l.Detail+"). If the kernel's memory controller is off, as on Raspberry Pi OS, "+
 			"add cgroup_enable=memory to the kernel's command line, and reboot", "")
 	case l.Kind == task.LimitsUnknown:
