@@ -2,8 +2,8 @@ package fsm
 
 import "lanjobs/task"
 
-// GiveBack ends leases whose tasks have not started, because they waited too long for a slot. A shard that had no attempt before is as if
-// it had never been granted, so its next attempt is still the first.
+// GiveBack ends leases whose tasks have not started, because they waited too long for a slot. A shard that had no earlier attempt is reset as
+// if it had never been granted, so its next attempt is still the first.
 type GiveBack struct {
 	Node   task.NodeID
 	Fences []task.Fence
@@ -47,7 +47,7 @@ func (c *Grant) hasRoom(e stageEdit, n *Node) bool {
 	return e.s.Leases.InSlots(c.Node) < n.Info.Slots
 }
 
-// AtWork returns how many attempts a node runs, without those that can only be waiting for a slot.
+// AtWork returns how many attempts a node runs. It leaves out those that were granted ahead of time and must still be waiting for a slot.
 func (s *State) AtWork(n *Node) int {
 	leases, started := s.Leases.Of(n.Info.ID), 0
 	for _, l := range leases {

@@ -74,7 +74,7 @@ func (e shardEdit) finalOutputs(more []task.KV) ([]task.KV, *task.Problem) {
 	}
 	old := e.sh.extra()
 	heavier := kvWeight(outputs) - kvWeight(old.Outputs) - int64(len(old.Checkpoint.Data))
-	return outputs, cmp.Or(checkOutputs(joinOutputs(old.finished().Outputs, outputs)), e.s.full(heavier))
+	return outputs, cmp.Or(checkOutputs(joinOutputs(old.finished().Outputs, outputs)), e.s.checkSpace(heavier))
 }
 
 // clusterEnds lists the outcomes of attempts that only the cluster may decide, such as an expired lease. Workers must not report
@@ -186,7 +186,7 @@ func (e shardEdit) endAttempt(o task.Outcome, made *produced) {
 	case task.ShardPending:
 		e.enqueue()
 	case task.ShardFailed:
-		e.emit(task.EventShardState, task.Event{From: "running", To: "failed", Reason: e.deadReason(o, verdict)})
+		e.emit(task.EventShardState, task.Event{From: "running", To: "failed", Reason: e.failureReason(o, verdict)})
 		e.failFast()
 		e.stopIfAllFail()
 	}
@@ -199,14 +199,14 @@ func (e shardEdit) endAttempt(o task.Outcome, made *produced) {
 	e.refreshReady()
 }
 
-// itemsSurviveOK is the feature that a batch which succeeds with a nonzero exit code keeps what its finished items have produced.
-var itemsSurviveOK = task.Feature{Level: 7}
+// keepingItemsOfSuccess is the level from which a batch keeps the results of its finished items if it succeeds with a nonzero exit code.
+var keepingItemsOfSuccess = task.Feature{Level: 7}
 
-// recordSuccess is like record, but leaves the finished items for succeed.
+// recordSuccess is like record, but keeps Extra.Taken, from which succeed takes the results of the finished items.
 func (e shardEdit) recordSuccess(o task.Outcome) {
 	taken := e.sh.extra().Taken
 	e.record(o, false)
-	if e.s.Nodes.allHave(itemsSurviveOK) {
+	if e.s.Nodes.allHave(keepingItemsOfSuccess) {
 		e.change(func(x *Extra) { x.Taken = taken })
 	}
 }
@@ -280,7 +280,7 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 		verdict = task.VerdictRetry
 		fallthrough
 	default:
-		if left, is := e.unsettled(); is {
+		if left, is := e.mayFailFromWaking(); is {
 			wait = left
 			break
 		}
@@ -307,14 +307,18 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 	} else if to == task.ShardPending && e.s.Nodes.gone(e.j.PinnedTo(e.i, e.k)) {
 		to = task.ShardFailed
 	}
-	e.leave(o, counted, to, wait)
+	e.endWithoutSuccess(o, counted, to, wait)
 }
 
-// leave records an unsuccessful attempt, and gives the shard its next state. A pending shard starts after wait.
-func (e shardEdit) leave(o task.Outcome, counted bool, to task.ShardState, wait task.Millis) {
+// endWithoutSuccess records an unsuccessful attempt, and gives the shard its next state. A pending shard starts after wait.
+func (e shardEdit) endWithoutSuccess(o task.Outcome, counted bool, to task.ShardState, wait task.Millis) {
 	e.record(o, counted)
 	if e.sh.Extra.Results != nil || e.sh.Extra.Untouched != nil || e.sh.Extra.Delivered != nil {
-		e.change(func(x *Extra) { x.Results, x.Untouched, x.Delivered = nil, nil, nil })
+		e.change(func(x *Extra) {
+			x.Results = nil
+			x.Untouched = nil
+			x.Delivered = nil
+		})
 	}
 	e.move(to)
 	e.sh.Due = 0
@@ -333,7 +337,7 @@ func (e shardEdit) record(o task.Outcome, counted bool) {
 	}
 	e.change(func(x *Extra) {
 		h := x.History
-		if n := len(h); n > 0 && repeats(&h[n-1], &r) {
+		if n := len(h); n > 0 && repeatsFailedStart(&h[n-1], &r) {
 			h = h[:n-1] // keep only the latest failure to start, so that repeats do not evict real attempts from the history
 		}
 		x.History = e.appendAttempt(h, r, keep)
@@ -353,8 +357,8 @@ func (x *Extra) endAttempt() {
 	x.GPUs = nil
 }
 
-// deadReason explains why a shard has failed permanently.
-func (e shardEdit) deadReason(o task.Outcome, v task.Verdict) string {
+// failureReason explains why a shard has failed permanently.
+func (e shardEdit) failureReason(o task.Outcome, v task.Verdict) string {
 	pin := e.j.PinnedTo(e.i, e.k)
 	switch {
 	case e.sh.ChangedByBatch():

@@ -7,8 +7,9 @@ import (
 	"lanjobs/task"
 )
 
-// This file keeps shard_key from hiding unfinished work. A skipped shard gives a shards.from stage no items, because those were done with
-// it. If a job ends before they are done, they stay with the shard's key, and the next job that skips the shard takes them over.
+// This file keeps shard_key from hiding unfinished work. A skipped shard normally gives a shards.from stage no items, because the job that
+// ran the shard has also run those items. If that job ends before it has finished them, they are stored with the shard's key as its backlog.
+// The next job that skips the shard takes them over.
 
 // keepingBacklogs is the feature that keys have backlogs, and that a shards.from stage succeeds if all shards before it were skipped.
 var keepingBacklogs = task.Feature{Level: 11}
@@ -25,7 +26,7 @@ type backlog struct {
 
 func (b backlog) weight() int64 { return int64(len(b.Stage)+len(b.Job)+len(b.Lines)) + 4*itemSize }
 
-// backlogs has those of one key. It is never changed, because snapshots share it.
+// backlogs holds the backlogs of one key. It is never changed, because snapshots share it.
 type backlogs struct{ List []backlog }
 
 func (bs *backlogs) all() []backlog {
@@ -74,8 +75,8 @@ func (e stageEdit) takeBacklog(key string) []string {
 		return nil
 	}
 	holder := e.s.Jobs.Get(b.Job)
-	isInOtherHands := b.Job != e.j.ID && holder != nil && !holder.State.Final()
-	if isInOtherHands {
+	belongsToUnfinishedJob := b.Job != e.j.ID && holder != nil && !holder.State.Final()
+	if belongsToUnfinishedJob {
 		return nil
 	}
 	if holder != nil && b.Job != e.j.ID {
@@ -108,16 +109,16 @@ func (c *RetryJob) checkBacklogs(s *State, j *Job, plan []retryExtent) *task.Pro
 		if !repeatsItems {
 			continue
 		}
-		if heir := s.heirOf(j, later); heir != "" {
+		if other := s.backlogTakenBy(j, later); other != "" {
 			return problemf(task.ErrConflict, "Run the job again instead. It does only what is unfinished.",
-				"job %s has taken over the unfinished items of stage %s from job %s, so a retry would run them twice", heir, spec.Name, j.ID)
+				"job %s has taken over the unfinished items of stage %s from job %s, so a retry would run them twice", other, spec.Name, j.ID)
 		}
 	}
 	return nil
 }
 
-// heirOf returns a job that has taken over a backlog of a job's shards.from stage, or "".
-func (s *State) heirOf(j *Job, later int) task.JobID {
+// backlogTakenBy returns a job that has taken over a backlog of a job's shards.from stage, or "".
+func (s *State) backlogTakenBy(j *Job, later int) task.JobID {
 	spec := &j.Spec.Stages[later]
 	from, _ := source(&j.Spec.Spec, spec)
 	for k := range j.Stages[from].Len() {
@@ -165,7 +166,7 @@ func (e jobEdit) settleBacklog(key string, later int, lines []string) {
 	}
 	b.Stage = stage
 	b.Job = e.j.ID
-	if e.s.full(b.weight()) != nil {
+	if e.s.checkSpace(b.weight()) != nil {
 		keys.forget(key) // the shard runs again, and makes the lines anew
 		return
 	}
@@ -199,7 +200,7 @@ func (e jobEdit) finishedItems(stage int) map[string]bool {
 	return finished
 }
 
-// unfinishedItems returns what a successful shard has for a later stage, without the finishedItems of that stage.
+// unfinishedItems returns the items that a successful shard gives a later stage, except those in finished.
 func (e jobEdit) unfinishedItems(later, shard int, finished map[string]bool) []string {
 	spec, st := &e.j.Spec.Stages[later], &e.j.Stages[later]
 	from, output := source(&e.j.Spec.Spec, spec)

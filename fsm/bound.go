@@ -14,7 +14,7 @@ import (
 // size below that bound: a command is refused unless it fits, or would fit without old finished jobs. Those are deleted after the command,
 // so that a refusal deletes nothing. Entries without a bound have only the far higher limits of limits.go.
 
-// Bound is the most bytes that a leader lets the ledger have. A node with 1 GB of memory starts with such a ledger, and takes a submit.
+// Bound is the most bytes that a leader lets the ledger have. A node with 1 GB of memory can start with such a ledger, and still handle a submit.
 const Bound = 600 << 20
 
 // The sizes of records in bytes, without their texts and lists. Apply depends on them, so they change only with a new Level.
@@ -103,8 +103,8 @@ func (s *State) NoRoomFor(c *SubmitJob, spec *task.Spec) *task.Problem {
 	return s.exceeds(forNewJobs(bound), c.size, nil)
 }
 
-// full returns an error if running work cannot store so many more bytes. Shrinking is always allowed.
-func (s *State) full(more int64) *task.Problem {
+// checkSpace returns an error if the ledger cannot take more bytes for running work. Shrinking is always allowed.
+func (s *State) checkSpace(more int64) *task.Problem {
 	switch {
 	case more <= 0:
 	case s.bound > 0:
@@ -115,13 +115,13 @@ func (s *State) full(more int64) *task.Problem {
 	return nil
 }
 
-// fullFor returns an error if there is no room for a spec, and for a job of so many bytes that uses it.
-func (s *State) fullFor(spec *Spec, job int64) *task.Problem {
+// checkSpaceForSpec returns an error if the ledger cannot take a spec, together with a job that uses it. job is the size of that job in bytes, or 0.
+func (s *State) checkSpaceForSpec(spec *Spec, job int64) *task.Problem {
 	switch {
 	case s.bound == 0 && spec.users > 0:
 		return nil
 	case s.bound == 0:
-		return s.full(spec.weight())
+		return s.checkSpace(spec.weight())
 	case spec.users == 0:
 		job += spec.size
 	case job == 0:
@@ -130,30 +130,31 @@ func (s *State) fullFor(spec *Spec, job int64) *task.Problem {
 	return s.exceeds(forNewJobs(s.bound), job, spec)
 }
 
-// fullForStage returns an error if a stage that opens cannot have its items and so many shards.
-func (s *State) fullForStage(st *Stage, shards int) *task.Problem {
+// checkSpaceForStage returns an error if the ledger cannot take the items and shards of a stage that opens.
+func (s *State) checkSpaceForStage(st *Stage, shards int) *task.Problem {
 	if s.bound == 0 {
-		return s.full(st.weight())
+		return s.checkSpace(st.weight())
 	}
-	return s.full(st.weight() + recordsSize(0, 0, shards, 0))
+	return s.checkSpace(st.weight() + recordsSize(0, 0, shards, 0))
 }
 
-// exceeds returns an error if so many more bytes take the ledger above a limit, even without the jobs that may give way. The spec kept
-// stays in any case.
+// exceeds returns an error if more bytes would take the ledger above a limit, even after all deletable jobs were deleted. The spec kept is
+// about to be used, so it does not count as freed.
 func (s *State) exceeds(limit, more int64, kept *Spec) *task.Problem {
-	if _, short := s.givingWay(s.Size()+more-limit, kept); short > 0 {
+	if _, short := s.jobsToDelete(s.Size()+more-limit, kept); short > 0 {
 		return task.NewProblem(task.ErrTooLarge, ledgerFull(limit, short), s.roomHint())
 	}
 	return nil
 }
 
-// givingWay returns the jobs that have ended first, as many as free so many bytes. If they do not suffice, short is what is missing.
-func (s *State) givingWay(bytes int64, kept *Spec) (jobs []*Job, short int64) {
+// jobsToDelete returns the deletable jobs that must go to free the given bytes, in the order in which they ended. If all of them free too
+// little, short is how many bytes are missing.
+func (s *State) jobsToDelete(bytes int64, kept *Spec) (jobs []*Job, short int64) {
 	if bytes <= 0 || len(s.Jobs.at) == s.Jobs.live {
 		return nil, bytes
 	}
 	for j := range s.Jobs.Each {
-		if j.givesWay(s.Uptime) {
+		if j.isDeletable(s.Uptime) {
 			jobs = append(jobs, j)
 		}
 	}
@@ -172,12 +173,12 @@ func (s *State) givingWay(bytes int64, kept *Spec) (jobs []*Job, short int64) {
 	return jobs, bytes
 }
 
-// largeJob is the size from which even a job that was just submitted gives way. Deleting smaller ones would free little, while people
+// largeJob is the size from which even a job that was just submitted may be deleted. Deleting smaller ones would free little, while people
 // still wait for their output.
 const largeJob = 1 << 20
 
-// givesWay reports whether a job may be deleted to make room. See "needed files stay" in docs/internals/rules.md.
-func (j *Job) givesWay(uptime task.Millis) bool {
+// isDeletable reports whether a job may be deleted to make room. See "needed files stay" in cli/tests/rules/LAWS.md.
+func (j *Job) isDeletable(uptime task.Millis) bool {
 	if !j.State.Final() || j.EndedUptime == uptime || j.holdsKey(uptime) {
 		return false
 	}
@@ -196,8 +197,8 @@ func (j *Job) leftNoFiles() bool {
 // makeRoom deletes finished jobs until the ledger has room for running work again, and returns their ids.
 func (s *State) makeRoom() (deleted []task.JobID) {
 	excess := s.Size() - forNewJobs(s.bound)
-	jobs, _ := s.givingWay(excess, nil)
-	if len(jobs) > 1 && s.Nodes.allHave(sparing) {
+	jobs, _ := s.jobsToDelete(excess, nil)
+	if len(jobs) > 1 && s.Nodes.allHave(deletingOnlyNeeded) {
 		jobs = onlyNeeded(jobs, excess)
 	}
 	for _, j := range jobs {
@@ -208,11 +209,11 @@ func (s *State) makeRoom() (deleted []task.JobID) {
 	return deleted
 }
 
-// sparing is the level from which makeRoom uses onlyNeeded.
-var sparing = task.Feature{Level: 7}
+// deletingOnlyNeeded is the level from which makeRoom uses onlyNeeded.
+var deletingOnlyNeeded = task.Feature{Level: 7}
 
-// onlyNeeded leaves out each job without which the others still free so many bytes. It spares small jobs first, so that many stay, and
-// among equal ones the last.
+// onlyNeeded removes from a list of jobs to delete each one without which the others still free the given bytes. It tries small jobs first,
+// so that many jobs stay. Of equal ones, it tries the last of the list first.
 func onlyNeeded(jobs []*Job, bytes int64) []*Job {
 	going := map[*Spec]int{}
 	frees := func(j *Job) int64 {
@@ -241,16 +242,16 @@ func onlyNeeded(jobs []*Job, bytes int64) []*Job {
 	return slices.DeleteFunc(jobs, func(j *Job) bool { return spared[j] })
 }
 
-// roomHint tells a person how to make room. It names the largest jobs, those that have ended first.
+// roomHint tells a person how to make room. It names the largest finished job that is not deletable, and then the largest unfinished job.
 func (s *State) roomHint() string {
-	var largest [2]*Job // of the unfinished jobs, and of the finished ones that do not give way
+	var largest [2]*Job // of the unfinished jobs, and of the finished ones that are not deletable
 	sizeOf := func(j *Job) int64 { return j.size() + j.Spec.size }
 	for j := range s.Jobs.Each {
 		at := &largest[0]
 		if j.State.Final() {
 			at = &largest[1]
 		}
-		if !j.givesWay(s.Uptime) && (*at == nil || sizeOf(j) > sizeOf(*at)) {
+		if !j.isDeletable(s.Uptime) && (*at == nil || sizeOf(j) > sizeOf(*at)) {
 			*at = j
 		}
 	}
@@ -268,12 +269,12 @@ func (s *State) roomHint() string {
 	return strings.Join(append(ways, "A long list needs less room with --size. Schedules and shard keys take room too: "+paste.Command("lanjobs schedule ls")), " ")
 }
 
-// pauseIfFull pauses a job whose failed attempts have filled the ledger. Their reports cannot be refused, so only that ends the growth.
+// pauseIfFull pauses a job whose failed attempts have filled the ledger. Reports of failures cannot be refused, so only a pause ends the growth.
 func (e jobEdit) pauseIfFull() {
 	if e.s.bound == 0 || e.j.Paused || e.j.Cancelling || int64(e.j.extras)*extraSize < largeJob {
 		return
 	}
-	if problem := e.s.full(extraSize); problem != nil {
+	if problem := e.s.checkSpace(extraSize); problem != nil {
 		e.j.Paused = true
 		e.refreshReady()
 		e.emit(task.EventJobPause, task.Event{Reason: problem.Detail})

@@ -38,7 +38,7 @@ func (e shardEdit) failChanged(o task.Outcome, changed []int64) shardEdit {
 	e = e.shard(e.k)
 	e.markChanged()
 	e.change(func(x *Extra) { x.Saved, x.Outputs = nil, nil }) // they may be of any part
-	e.leave(o, true, task.ShardFailed, 0)
+	e.endWithoutSuccess(o, true, task.ShardFailed, 0)
 	return e
 }
 

@@ -104,7 +104,8 @@ func (c *checker) job(j *Job) string {
 	if j.Turn > TurnTaken || j.Turn != NoTurn && !mayHaveTurn {
 		return "the job has the invalid turn " + itoa(int(j.Turn))
 	}
-	if j.AwaitsTurn() && (j.Active() > 0 || !j.Paused && s.CurrentRun(j.Schedule) == "") {
+	couldTakeTurn := !j.Paused && s.CurrentRun(j.Schedule) == ""
+	if j.AwaitsTurn() && (j.Active() > 0 || couldTakeTurn) {
 		return "the job awaits its turn, but it runs, or no other run does"
 	}
 	open := false

@@ -8,7 +8,7 @@ import (
 	"lanjobs/task"
 )
 
-// This file stores checkpoints. See "a checkpoint includes its files" in docs/internals/rules.md.
+// This file stores checkpoints. See "a checkpoint includes its files" in cli/tests/rules/LAWS.md.
 
 // Checkpoint saves the progress of a running attempt, and replaces the earlier checkpoint whole. It requires a valid lease.
 type Checkpoint struct {
@@ -62,7 +62,7 @@ func (c *Checkpoint) apply(s *State) Result {
 	if c.Unsaved.Kind > x.Unsaved.Kind {
 		x.Unsaved = c.Unsaved
 	}
-	if problem := s.full(x.checkpointWeight() - old.checkpointWeight()); problem != nil {
+	if problem := s.checkSpace(x.checkpointWeight() - old.checkpointWeight()); problem != nil {
 		return Result{Err: problem}
 	}
 	e.change(func(stored *Extra) { *stored = x })

@@ -50,7 +50,8 @@ func (e stageEdit) mustWait() bool {
 	return len(e.j.Awaited(e.i)) > 0 && e.s.Nodes.allHave(orderlyCleanup)
 }
 
-// waitsForIndirectNeed reports whether a stage waits although its direct needs have ended. Lower levels take that for a damaged state.
+// waitsForIndirectNeed reports whether a stage waits although its direct needs have ended. A version without orderlyCleanup would refuse such
+// a snapshot as damaged.
 func (j *Job) waitsForIndirectNeed() bool {
 	for i := range min(len(j.Stages), len(j.Spec.needs)) {
 		if j.Cancelling && j.Stages[i].State == task.StageWaiting && !j.hasUnfinishedNeed(i) {
@@ -93,7 +94,7 @@ func (j *Job) SparesStage(stage int) bool {
 	return j.Closing && j.IsCleanup(stage) && !j.Stages[stage].State.Done()
 }
 
-// hasCleanedUp reports whether a cleanup stage may have taken something back. A failed attempt counts, because it may have got halfway.
+// hasCleanedUp reports whether a cleanup stage may have undone something. A failed attempt counts, because it may have got halfway.
 func (j *Job) hasCleanedUp(stage int) bool {
 	st := &j.Stages[stage]
 	if !j.IsCleanup(stage) || st.State == task.StageWaiting {

@@ -10,7 +10,8 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// See "Jobs" in docs/internals/rules.md. cleanup_story_test.go makes the jobs and what happens to them.
+// See "needs come first", "cleanup is not dropped", "work is prepared" and "a retry keeps its word" in cli/tests/rules/LAWS.md.
+// cleanup_story_test.go makes the jobs and what happens to them.
 func TestCleanupAndRetryKeepTheirLaws(t *testing.T) {
 	tier.Slow(t)
 	seen := map[string]int{}

@@ -9,7 +9,7 @@ import (
 
 // This file marks a node that keeps crashing as unstable, and says when it gets work again.
 
-// CrashRows is the feature that a node says which of its crashes are in a row, and that the wait of an unstable node grows.
+// CrashRows is the level from which a node reports how often it has crashed in a row, and an unstable node waits longer each time.
 var CrashRows = task.Feature{Level: 8}
 
 const (
@@ -17,11 +17,12 @@ const (
 	firstCrashWait = 10 * task.Minute
 	maxCrashWait   = task.Day
 	maxMarks       = 10 // enough to reach maxCrashWait
-	// marksForgottenAfter is how long after the last crash of an unstable node a new mark is no repeat.
+	// marksForgottenAfter is how long an unstable node must go without a crash until its wait starts again at firstCrashWait.
 	marksForgottenAfter = 7 * task.Day
 )
 
-// CrashRow is what a node knows about its crashes. The ledger cannot tell them from losses of power, and its uptime misses idle times.
+// CrashRow is what a node knows about its crashes. The ledger cannot count them itself: it cannot tell a crash from a loss of power, and its
+// uptime advances only with entries.
 type CrashRow struct {
 	Length int // how often the node has now crashed in a row
 }

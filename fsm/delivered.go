@@ -41,7 +41,7 @@ func (c *Deliver) apply(s *State) Result {
 	for _, r := range c.Results {
 		most += Delivery{c.To, []string{r.Name}}.weight()
 	}
-	if problem := cmp.Or(c.Check(), s.full(most)); problem != nil {
+	if problem := cmp.Or(c.Check(), s.checkSpace(most)); problem != nil {
 		return Result{Err: problem}
 	}
 	e := s.edit(j.Seq)

@@ -11,7 +11,7 @@ import (
 // maxDroppedName bounds Warning.Name, which the weight of a job leaves out.
 const maxDroppedName = 200
 
-// noteDropped records what a successful attempt has made in vain.
+// noteDropped warns of a file that a successful attempt has written but not returned, and of an output that it has replaced.
 func (e shardEdit) noteDropped(r *task.Report) {
 	d := r.Dropped
 	if d.Output != "" {
@@ -22,8 +22,8 @@ func (e shardEdit) noteDropped(r *task.Report) {
 	}
 }
 
-// isScratch reports whether a shard has outputs, of which none can name a file. The worker judges that more exactly, but does not know the
-// outputs from before a checkpoint or its own restart.
+// isScratch reports whether a dropped file was probably temporary: the shard has outputs, and none of them mentions the file or its top
+// folder. The worker judges that more exactly, but does not know the outputs from before a checkpoint or its own restart.
 func (e shardEdit) isScratch(file string, lastOutputs []task.KV) bool {
 	top, _, _ := strings.Cut(file, "/")
 	outputs := slices.Concat(e.sh.extra().finished().Outputs, e.sh.Outputs(), lastOutputs)

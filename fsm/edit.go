@@ -114,7 +114,8 @@ func (e shardEdit) move(to task.ShardState) {
 	e.count(1)
 }
 
-// count adds the shard to the counts of its stage (1), or takes it out (-1). What it reads must not change while the shard is in that state.
+// count adds the shard to the counts of its stage (1), or takes it out (-1). The range of a failed or cancelled shard must not change between
+// the two calls, nor whether a pending one is touched.
 func (e shardEdit) count(by int32) {
 	e.st.Counts[e.sh.State] += by
 	switch state := e.sh.State; {

@@ -54,7 +54,7 @@ func (e shardEdit) addFailure(o task.Outcome) {
 	node := e.node().Info.ID
 	f := e.st.FailuresOn(node)
 	f.Node = node
-	switch _, justWoken := e.unsettled(); {
+	switch _, justWoken := e.mayFailFromWaking(); {
 	case blame == task.BlameMachine:
 		f.Lacked = o
 		f.Lacked.Tail = ""

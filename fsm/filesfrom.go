@@ -99,7 +99,7 @@ func (e stageEdit) failForClash() {
 	e.setState(task.StageFailed, e.j.StageReason(e.i))
 }
 
-// StageReason returns why a stage has failed, for people. It is "" if its shards say it.
+// StageReason returns why a stage has failed, for people. It is "" if the failures of its shards are the only reason.
 func (j *Job) StageReason(stage int) string {
 	reason := j.Stages[stage].Reason
 	if reason != stageFileClash {
@@ -109,7 +109,8 @@ func (j *Job) StageReason(stage int) string {
 	if clash == nil { // an update has changed files.from since
 		return "files.from: two stages returned different files of one name"
 	}
-	one, other, name := j.Spec.Stages[clash.one].Name, j.Spec.Stages[clash.other].Name, task.ShowFile(clash.name)
+	one, other := j.Spec.Stages[clash.one].Name, j.Spec.Stages[clash.other].Name
+	name := task.ShowFile(clash.name)
 	if clash.otherHasDir {
 		return fmt.Sprintf("files.from: %s is a file of the stage %s, but a folder of the stage %s. Rename one of them", name, one, other)
 	}

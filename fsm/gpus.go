@@ -66,7 +66,7 @@ func MayOverlap(a, b task.GPU) bool {
 func (sh *Shard) GPUs() []task.GPU { return sh.extra().GPUs }
 
 // cardsFor returns the GPUs that the grant names, and whether they have room for one more attempt of the stage. See "no GPU is
-// booked beyond its size" in docs/internals/rules.md.
+// booked beyond its size" in cli/tests/rules/LAWS.md.
 func (c *Grant) cardsFor(e stageEdit, n *Node) (held []task.GPU, ok bool) {
 	r := e.spec.Resources
 	if len(c.GPUs) != r.Cards() || len(c.GPUs) == 0 {
@@ -120,8 +120,9 @@ func cardsFit(n *task.NodeInfo) bool {
 	return true
 }
 
-// getsGPULabel reports whether a node that registers with info gets the label gpu=true for its GPUs. Where people have set the label
-// gpu on other machines, they have left it off this one, and jobs that require it must stay where they run today.
+// getsGPULabel reports whether a node that registers with info gets the label gpu=true for its GPUs. An existing member does not get it if
+// people have set the label gpu on another machine. They have then left it off this one on purpose, and jobs that require it must stay where
+// they run today.
 func (ns *Nodes) getsGPULabel(n *Node, info *task.NodeInfo) bool {
 	if n.GPULabel || len(info.GPUs) == 0 {
 		return n.GPULabel

@@ -12,9 +12,9 @@ var tryingEveryItem = task.Feature{Level: 8}
 
 // These numbers change what Apply does, so they are fixed.
 const (
-	shortList     = 200 // so many items are all tried
-	plainHalvings = 16  // so many divisions come before the first pick
-	sampleParts   = 48  // the sample is an item of each batch, and of so many parts that were cut from them
+	shortList     = 200 // a list of up to this many items takes no sample
+	plainHalvings = 16  // how often batches are halved before single items are picked
+	sampleParts   = 48  // the sample has one item of each batch, and one of each of this many parts that were cut from them
 )
 
 // halve divides a failed shard that got all its items at once, and reports whether it did. Nobody knows which item is to blame until one
@@ -24,7 +24,7 @@ func (e shardEdit) halve() bool {
 		return false
 	}
 	r, _ := e.j.RangeOf(e.i, e.k)
-	if e.inDoubt() && e.st.Len() >= e.batches()+plainHalvings {
+	if e.commandMayBeWrong() && e.st.Len() >= e.batches()+plainHalvings {
 		e.keepOnly(e.pick(r))
 	} else {
 		e.handOver(r.Start + (r.Len()+1)/2)
@@ -37,8 +37,8 @@ func (e shardEdit) halve() bool {
 	return true
 }
 
-// inDoubt reports whether the command of a long list may be wrong, because nothing has succeeded.
-func (e stageEdit) inDoubt() bool {
+// commandMayBeWrong reports whether the command of a long list may be wrong, because nothing has succeeded.
+func (e stageEdit) commandMayBeWrong() bool {
 	if e.st.Counts[task.ShardSucceeded] > 0 || e.st.GaveUp {
 		return false
 	}
@@ -85,7 +85,7 @@ func (e shardEdit) keepOnly(position int64) {
 // wholeSample reports whether a failed sample would stop the stage, and f is true for each shard of the sample. These are fixed shards and
 // not the first that end, because a failure is often much quicker than a success.
 func (e stageEdit) wholeSample(f func(*Shard) bool) bool {
-	if !e.inDoubt() || e.s.Nodes.allHave(tryingEveryItem) {
+	if !e.commandMayBeWrong() || e.s.Nodes.allHave(tryingEveryItem) {
 		return false
 	}
 	for k := e.batches() + sampleParts - 1; k >= 0; k-- {
@@ -124,7 +124,7 @@ func (e stageEdit) stopIfAllFail() {
 // These numbers only decide about a warning.
 const (
 	warningSample     = 100 // the most shards that must have been tried, so that a list of many batches gets its warning early too
-	failuresToSuccess = 9   // "nearly all" means so many failed items for each good one
+	failuresToSuccess = 9   // "nearly all" means more than this many failed items for each good one
 )
 
 // NearlyAllFail reports whether nearly all items of an open stage have failed so far. A failure is often much quicker than a success,

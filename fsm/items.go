@@ -8,7 +8,7 @@ import (
 	"lanjobs/task"
 )
 
-// Taken is how far an attempt has come that takes its items one by one. It is replaced by a copy on every change.
+// Taken is the progress of an attempt that takes its items one by one. It is replaced by a copy on every change.
 type Taken struct {
 	Current int64 // the position of the current item; all before it are finished
 	// What the finished items have produced. An output has the values of all of them, each on its own lines.
@@ -24,7 +24,7 @@ type Pace struct {
 }
 
 // Next is the command with which a task finishes the current item and takes another. It requires a valid lease, and is idempotent because
-// it names the position. See "each item counts once" in docs/internals/rules.md.
+// it names the position. See "each item counts once" in cli/tests/rules/LAWS.md.
 type Next struct {
 	Ref   task.ShardRef
 	Fence task.Fence
@@ -109,7 +109,7 @@ func (e shardEdit) finishItem(x *Extra, step *task.Step) *task.Problem {
 	x.Failed = nil
 	x.CheckpointAt = e.s.Clock
 	x.Ends = 0
-	return cmp.Or(checkOutputs(done.Outputs), e.s.full(x.weight()-e.sh.Extra.weight()))
+	return cmp.Or(checkOutputs(done.Outputs), e.s.checkSpace(x.weight()-e.sh.Extra.weight()))
 }
 
 // joinOutputs returns the outputs of earlier items together with those of a later one.
@@ -214,7 +214,7 @@ func (e shardEdit) appendAttempt(history []task.AttemptRecord, r task.AttemptRec
 	return slices.Concat(without(dropped, func(a task.AttemptRecord) bool { return !needed[a.Fence] }), newest)
 }
 
-// isolate leaves a shard with only the current item, so that the others need not share its fate.
+// isolate moves the items after the current one into a new shard, so that they do not fail or wait with it.
 func (e shardEdit) isolate() {
 	if taken := e.sh.extra().Taken; taken != nil {
 		e.handOver(taken.Current + 1)
@@ -291,8 +291,8 @@ func (st *Stage) Tally() Tally {
 	return t
 }
 
-// Tally counts the items of a Batched stage, and the shards of any other. Of a batch that takes its items one by one, only the item in
-// hand is running.
+// Tally counts the items of a Batched stage, and the shards of any other. Of a batch that takes its items one by one, only the current item
+// is running.
 func (j *Job) Tally(stage int, now task.Instant) (t Tally) {
 	st := &j.Stages[stage]
 	if !j.Batched(stage) {
@@ -335,7 +335,7 @@ func (sh *Shard) Accepted() []task.File {
 	return sh.Results()
 }
 
-// NowWith returns the shard that has a result which was listed for another. They differ if the attempt of that one has failed or moved
+// NowWith returns the number of the shard that now has a result of the given shard. That is another shard if the attempt has failed or moved
 // since, because its finished items then become a new shard.
 func (j *Job) NowWith(stage, shard int, name string) int {
 	has := func(sh *Shard) bool {

@@ -134,7 +134,7 @@ type Extra struct {
 	Reports    []task.File     `wire:"later"` // of the current or last attempt, sorted by name
 
 	CheckpointFiles *task.CheckpointFiles `wire:"later"` // see Shard.CheckpointFiles
-	// Unsaved is the worst that any checkpoint has left behind. It stays, because the later checkpoints stand for the same work.
+	// Unsaved is the most serious thing that any checkpoint has failed to include. It stays, because later checkpoints build on that one.
 	Unsaved        task.Unsaved `wire:"later"`
 	ResumedWithout bool         `wire:"later"` // an attempt has started without Unsaved
 	SavedAt        task.Instant `wire:"later"` // when Saved last got new content
@@ -242,7 +242,7 @@ func (j *Job) RangeOf(stage, shard int) (r task.ShardRange, ok bool) {
 	return j.Span(stage).Shard(shard), true
 }
 
-// LeftOut reports whether the job has a shard for a machine that was given up before it ever started.
+// LeftOut reports whether a broadcast shard of the job for a machine was cancelled before it ever started.
 func (j *Job) LeftOut(node task.NodeID) bool {
 	for i := range j.Stages {
 		if k := slices.Index(j.Stages[i].Pins, node); k >= 0 && j.Shard(i, k).State == task.ShardCancelled && j.Shard(i, k).Tries == 0 {
@@ -265,8 +265,12 @@ func (j *Job) PinnedTo(stage, shard int) task.NodeID {
 func (j *Job) Splittable(stage, shard int) (left int64, ok bool) {
 	sh := j.Shard(stage, shard)
 	r, ranged := j.RangeOf(stage, shard)
-	if !ranged || !sh.State.Leased() || sh.Extra == nil || !sh.Extra.HasCursor || sh.Extra.SplitWanted ||
-		j.Spec.Stages[stage].ShardKey != "" || j.Stops(stage) || j.Stages[stage].Stopping {
+	if !ranged || !sh.State.Leased() {
+		return 0, false
+	}
+	hasToldPosition := sh.Extra != nil && sh.Extra.HasCursor
+	isStopping := j.Stops(stage) || j.Stages[stage].Stopping
+	if !hasToldPosition || sh.Extra.SplitWanted || j.Spec.Stages[stage].ShardKey != "" || isStopping {
 		return 0, false
 	}
 	left = r.End - sh.Extra.Cursor

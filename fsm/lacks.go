@@ -32,9 +32,9 @@ func (c *Report) Needs() task.Feature {
 	return task.Feature{}
 }
 
-// repeats reports whether an attempt could not start, like the one before it. Each machine that lacks a file of the shard keeps its record,
-// because the scheduler avoids them all.
-func repeats(last, r *task.AttemptRecord) bool {
+// repeatsFailedStart reports whether an attempt could not start, like the one before it, so that it replaces that one in the history. Each
+// machine that lacks a file of the shard keeps its record, because the scheduler avoids them all.
+func repeatsFailedStart(last, r *task.AttemptRecord) bool {
 	if last.Outcome.Lacks.Kind == task.NeedFile && last.Node != r.Node {
 		return false
 	}

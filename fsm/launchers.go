@@ -38,7 +38,7 @@ func (js *Jobs) Children(launcher *Job) (out []*Job) {
 	return out
 }
 
-// addChild notes a new job in its launcher, if it has one, where a later attempt finds it. It cancels what earlier attempts have left,
+// addChild notes a new job in its launcher, if it has one, where a later attempt finds it. It cancels the children of earlier attempts,
 // so that no item runs in two jobs.
 func (s *State) addChild(parent task.Parent, child task.JobID) *task.Problem {
 	if parent == (task.Parent{}) {

@@ -311,7 +311,7 @@ func (c *Renew) apply(s *State) Result {
 
 func (e shardEdit) renew(l *Lease, c *Renew) task.Millis {
 	// A checkpoint lowers the work at risk, but the holder may still count on its earlier deadline. See "no deadline moves back" in
-	// docs/internals/rules.md.
+	// cli/tests/rules/LAWS.md.
 	ttl := max(e.spec.Lease.Length(e.atRisk()), l.Due.Sub(e.s.Clock))
 	if e.spec.Broadcast || slices.Contains(c.Full, l.Fence) { // no other machine waits for the shard of a broadcast
 		ttl = e.spec.Lease.TTL
@@ -356,7 +356,7 @@ func (c *Expire) apply(s *State) Result {
 }
 
 // holder returns an editor for a shard if the fence belongs to the shard's current lease. Otherwise it logs an audit event and returns an
-// error. See "an old fence changes nothing" in docs/internals/rules.md.
+// error. See "an old fence changes nothing" in cli/tests/rules/LAWS.md.
 func (s *State) holder(ref task.ShardRef, fence task.Fence, what string) (shardEdit, *task.Problem) {
 	l := s.Leases.Get(fence)
 	if l == nil || l.Ref != ref {

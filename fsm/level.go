@@ -43,7 +43,7 @@ func (s *State) NeededLevel() int {
 	level := max(s.gpuLevel(), s.Cluster.Upgrade.level())
 	for j := range s.Jobs.Each {
 		level = max(level, j.Spec.newest.Level)
-		if level < 4 && (j.Seen || j.hasFileFacts() || j.usesPositions()) {
+		if level < 4 && j.storesLevel4() {
 			level = 4
 		}
 		if level < task.TypedLacks.Level && j.storesLacks() {
@@ -122,6 +122,9 @@ func (s *State) NeededLevel() int {
 	}
 	return level
 }
+
+// storesLevel4 reports whether the job has something that needs level 4, apart from its spec.
+func (j *Job) storesLevel4() bool { return j.Seen || j.hasFileFacts() || j.usesPositions() }
 
 // Unsupported returns an error that names the members that are too old for a feature, or nil if none is. Members that sleep count too.
 func (ns *Nodes) Unsupported(f task.Feature) *task.Problem {

@@ -19,7 +19,7 @@ type Move struct {
 // Needs returns task.Speeds.
 func (*MoveShard) Needs() task.Feature { return task.Speeds }
 
-// apply records the request. See "a task moves once" in docs/internals/rules.md.
+// apply records the request. See "a task moves once" in cli/tests/rules/LAWS.md.
 func (c *MoveShard) apply(s *State) Result {
 	l := s.Leases.Get(c.Fence)
 	if l == nil {

@@ -26,7 +26,7 @@ func (s *State) EachNeeded(f func(task.Sum)) {
 	})
 }
 
-// EachUse calls f for each use of a file, with the job if the file is a result. See "needed files stay" in docs/internals/rules.md. The files of
+// EachUse calls f for each use of a file, with the job if the file is a result. See "needed files stay" in cli/tests/rules/LAWS.md. The files of
 // failed tasks have no use: a half-written video must not take the space of other work for weeks.
 func (s *State) EachUse(f func(task.Sum, FileUse, task.JobID)) {
 	inputs := func(files []task.File) {

@@ -29,7 +29,7 @@ func (j *Job) BrokenCleanup() (stage int, found bool) {
 	return 0, false
 }
 
-// hasTriedBefore reports whether a machine has got a shard of an earlier stage. Otherwise there is nothing to clean up.
+// hasTriedBefore reports whether any shard of an earlier stage was ever granted. Otherwise there is nothing to clean up.
 func (j *Job) hasTriedBefore(stage int) bool {
 	for i := range stage {
 		st := &j.Stages[i]

@@ -76,7 +76,7 @@ func (e shardEdit) split() task.ShardRange {
 	return r
 }
 
-// withRoom returns an editor that stays valid while the shard is divided twice.
+// withRoom returns an editor that stays valid while the shard is divided twice. Without the reserve, adding a shard may move the records.
 func (e shardEdit) withRoom() shardEdit {
 	if e.j.Span(e.i) != nil {
 		e.st.shards.Reserve(2)
@@ -97,7 +97,7 @@ func (e shardEdit) handOver(from int64) bool {
 
 // mayDivide reports whether the stage may get another shard. A deduplication key covers the whole range of its shard.
 func (e stageEdit) mayDivide() bool {
-	return e.spec.ShardKey == "" && e.j.shardCount() < task.MaxShards && e.s.Jobs.shards < maxTotalShards && e.s.full(2*rangeWeight) == nil
+	return e.spec.ShardKey == "" && e.j.shardCount() < task.MaxShards && e.s.Jobs.shards < maxTotalShards && e.s.checkSpace(2*rangeWeight) == nil
 }
 
 // divide cuts the shard's range in two. It returns the new shard, which is pending but not ready. e must come from withRoom.

@@ -7,7 +7,7 @@ import (
 )
 
 // This file records which work has run more than once in a workdir. lanjobs cannot take back what a task has written there, so the second
-// run may find half a file, or change a file again. See "nothing is repeated in silence" in docs/internals/rules.md.
+// run may find half a file, or change a file again. See "nothing is repeated in silence" in cli/tests/rules/LAWS.md.
 
 // Positions lists work of a stage: places in its list, numbers of its range, or else the numbers of its shards. It is never modified.
 type Positions struct {
@@ -87,8 +87,8 @@ func (e shardEdit) noteFinishedItemsRepeat(end task.End, items task.ShardRange) 
 	}
 }
 
-// isInterruption reports whether a task was stopped, or its machine has failed it. A task that puts itself off expects another start. One
-// that misses a program is tried on each machine, and the job says so in other ways.
+// isInterruption reports whether a task was stopped, or its machine has failed it. A task that defers itself is not interrupted, because it
+// expects another start. Nor is one that lacks a program: it is tried on each machine, and the job reports that in other ways.
 func isInterruption(o task.Outcome) bool {
 	if o.Lacks != (task.Need{}) {
 		return o.Lacks.Kind != task.NeedProgram

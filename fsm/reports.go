@@ -17,14 +17,14 @@ func (e shardEdit) putReports(files []task.File) *task.Problem {
 	case x.reportCount()+added > task.MaxResults || e.st.results.reports+added > task.MaxFiles:
 		return problemf(task.ErrTooLarge, "", "a shard may have %d reports, and a stage %d; %s", task.MaxResults, task.MaxFiles, task.UseAnArchive)
 	}
-	if problem := e.s.full(filesWeight(all) - filesWeight(x.Reports)); problem != nil {
+	if problem := e.s.checkSpace(filesWeight(all) - filesWeight(x.Reports)); problem != nil {
 		return problem
 	}
 	e.change(func(x *Extra) { x.Reports = all })
 	return nil
 }
 
-// dropReports forgets the reports of the previous attempt. An attempt that writes none must not pass those off as its own.
+// dropReports forgets the reports of the previous attempt. Otherwise an attempt that writes none would seem to have written those.
 func (e shardEdit) dropReports() {
 	if e.sh.extra().Reports != nil {
 		e.change(func(x *Extra) { x.Reports, x.Delivered = nil, nil })

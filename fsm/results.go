@@ -73,7 +73,7 @@ func (c *PutResults) apply(s *State) Result {
 		}
 		x.Saved = mergeFiles(x.Saved, c.Files)
 	}
-	if problem := cmp.Or(e.checkResults(mergeFiles(x.Saved, x.Results)), s.full(x.weight()-e.sh.Extra.weight())); problem != nil {
+	if problem := cmp.Or(e.checkResults(mergeFiles(x.Saved, x.Results)), s.checkSpace(x.weight()-e.sh.Extra.weight())); problem != nil {
 		return Result{Err: problem}
 	}
 	e.change(func(old *Extra) { *old = x })
@@ -108,7 +108,7 @@ func (e shardEdit) putFailed(files []task.File) *task.Problem {
 	if len(e.spec.Results) == 0 || len(files) > task.MaxResults || total > task.MaxFiles {
 		return problemf(task.ErrTooLarge, "", "a stage with results keeps up to %d files of failed tasks, and %d for each shard", task.MaxFiles, task.MaxResults)
 	}
-	if problem := e.s.full(filesWeight(files) - filesWeight(old)); problem != nil {
+	if problem := e.s.checkSpace(filesWeight(files) - filesWeight(old)); problem != nil {
 		return problem
 	}
 	e.change(func(x *Extra) { x.Failed = files })

@@ -43,7 +43,7 @@ func (c *RetryJob) apply(s *State) Result {
 	if problem != nil {
 		return Result{Err: problem}
 	}
-	spec, problem := c.corrected(s, j, data)
+	spec, problem := c.updatedSpec(s, j, data)
 	if problem != nil {
 		return Result{Err: problem}
 	}
@@ -320,7 +320,8 @@ func (e stageEdit) resetShard(k int, fromStart bool) {
 	if sh.ChangedByBatch() {
 		shard.noteRepeat(WarnRanAgain, shard.work())
 	}
-	if sh.Extra != nil && (fromStart || sh.Extra.Ends > 0 || sh.ChangedByBatch()) {
+	hasFailureMarks := sh.extra().Ends > 0 || sh.ChangedByBatch()
+	if sh.Extra != nil && (fromStart || hasFailureMarks) {
 		shard.change(func(x *Extra) {
 			x.Ends = 0
 			x.ChangedByBatch = false

@@ -42,7 +42,7 @@ func (c *RetryJob) obstacle(j *Job, spec *Spec, plan []retryExtent, stage int) O
 	return NoObstacle
 }
 
-// getsNewList reports whether a retry drops all that a stage has, unless it keeps it.
+// getsNewList reports whether a retry discards all shards of a stage, unless KeepFinished spares them.
 func getsNewList(st *Stage, extent retryExtent) bool {
 	return extent == retryStage || extent == retryShards && len(st.Kept) > 0
 }
@@ -66,7 +66,7 @@ func (c *RetryJob) planKeeping(s *State, j *Job, spec *Spec, plan []retryExtent)
 			checksums += int64(len(input) - len(st.Items[k]))
 		}
 	}
-	return keepings, s.full(checksums)
+	return keepings, s.checkSpace(checksums)
 }
 
 // keep sets the shards of a stage aside. Those that were chosen or have not succeeded will run again.

@@ -25,7 +25,7 @@ func (c *RetryJob) Preview(s *State, j *Job) ([]Repeat, *task.Problem) {
 	if problem != nil {
 		return nil, problem
 	}
-	spec, problem := c.corrected(s, j, string(c.Spec))
+	spec, problem := c.updatedSpec(s, j, string(c.Spec))
 	if problem != nil {
 		return nil, problem
 	}

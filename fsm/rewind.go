@@ -7,10 +7,11 @@ import (
 	"lanjobs/task"
 )
 
-// When the wall clock goes back, schedules go back with it (walltime.go), because it may have been ahead. But it may as well be behind now,
-// as after a boot with an old date. That shows when it jumps forward again. This file then returns the schedules to where they were, so that
-// they do not catch up on times at which they were paused, had other times or did not exist.
+// When the wall clock is set back, the schedules go back with it (walltime.go), because the clock may have been ahead. But the new time may
+// be the wrong one, as after a boot with an old date. The clock then jumps forward again later, and this file restores the schedules.
+// Otherwise they would catch up on times at which they were paused, had other times or did not exist.
 
+// rewinding is the level that Cluster.Rewind needs.
 var rewinding = task.Feature{Level: 8}
 
 // Rewind remembers the schedules from before the wall clock went back. It is never modified.
@@ -27,7 +28,7 @@ type rewoundSchedule struct {
 	LastNominal      string
 }
 
-// rememberSchedules must be called when the wall clock has gone back from a time, before the schedules follow it.
+// rememberSchedules stores a Rewind after the wall clock has gone back from the time from. Call it before the schedules go back too.
 func (s *State) rememberSchedules(from int64) {
 	if !s.Nodes.allHave(rewinding) {
 		return
@@ -54,16 +55,16 @@ func (sc *Schedule) beganAfter(wall int64) bool {
 // maxBehind is how long a wall clock may stay at an old date. After that, the old date is taken to be the right one.
 const maxBehind = 30 * task.Day
 
-// isStillBehind reports whether the wall clock may yet return from a reading to where it was.
+// isStillBehind reports whether a reading of the wall clock is still before r.From, and has not been so for maxBehind.
 func (r *Rewind) isStillBehind(wall int64) bool {
 	return wall < r.From && task.Millis(wall-r.To) < maxBehind
 }
 
 // Returns reports whether the wall clock has jumped forward since the last Raft entry, to the time from which it once went back or beyond.
 // If so, schedules wait until a new entry records the change.
-func (s *State) Returns(wall int64, led task.Millis) bool {
+func (s *State) Returns(wall int64, elapsed task.Millis) bool {
 	r := s.Cluster.Rewind
-	return r != nil && wall >= r.From && task.Millis(wall-s.Wall)-led > ClockStep
+	return r != nil && wall >= r.From && task.Millis(wall-s.Wall)-elapsed > ClockStep
 }
 
 // restoreSchedules undoes the step back of the schedules, after the wall clock has returned by a jump of the given size.

@@ -26,7 +26,8 @@ type FireSchedule struct {
 	Spec, Digest []byte `wire:"later"`
 }
 
-// ownSpec returns the spec of a run with other values, or nil for any other run. Such a run cannot wait, because only a job holds a spec.
+// ownSpec returns the spec of a run that has its own values for the parameters, or nil for any other run. Such a run cannot be queued,
+// because a queued run stores no spec.
 func (c *FireSchedule) ownSpec(s *State, sc *Schedule) (*Spec, *task.Problem) {
 	if len(c.Spec) == 0 {
 		return nil, nil
@@ -228,7 +229,8 @@ func (sc scheduleEdit) startRun(o *Occurrence, spec *Spec, missed, dropped int) 
 	return id
 }
 
-// startWaitingRuns starts what has waited for the runs that the command just applied has ended.
+// startWaitingRuns is called after each command. For each schedule of which the command has ended a run, it starts the queued run or a
+// waiting retry.
 func (s *State) startWaitingRuns() {
 	for len(s.Schedules.ended) > 0 {
 		name := s.Schedules.ended[0]

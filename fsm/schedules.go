@@ -152,7 +152,7 @@ func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 	if !found && len(s.Schedules.list) >= task.MaxSchedules {
 		return refuse(task.ErrTooLarge, "", "the cluster has reached its limit of %d schedules", task.MaxSchedules)
 	}
-	if problem := s.fullFor(spec, 0); problem != nil {
+	if problem := s.checkSpaceForSpec(spec, 0); problem != nil {
 		return Result{Err: problem}
 	}
 	s.acts.add(c.RequestID, "", s.Uptime)

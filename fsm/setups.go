@@ -9,10 +9,10 @@ import (
 // Setup records how the setup script of a stage has fared on one machine. Pulling an image and starting its container count as part of that script.
 type Setup struct {
 	Node    task.NodeID
-	Fails   int          // how often in a row the script has failed; 0 means that it works, for all that is known
+	Fails   int          // how often in a row the script has failed; 0 means that it works, as far as is known
 	Due     task.Instant // the machine gets no shard of the stage before this time
-	Known   task.Fence   // the attempts up to this fence may have waited for the run that failed last, so they do not count again
-	Outcome task.Outcome // of that run
+	Known   task.Fence   // attempts up to this fence may have waited for the same failed run of the script, so their ends do not count again
+	Outcome task.Outcome // of the script's last failed run
 }
 
 // SetupAgain is how long a machine that has used up its tries of a setup script is left out, while the script works on others.

@@ -207,7 +207,7 @@ func (e stageEdit) createShards() (empty bool, reason string) {
 	if e.spec.ShardKey != "" && e.s.Keys.Len()+n > maxKeys {
 		return false, e.s.Keys.tooMany()
 	}
-	if problem := e.s.fullForStage(&st, n); problem != nil {
+	if problem := e.s.checkSpaceForStage(&st, n); problem != nil {
 		return false, problem.Detail
 	}
 	e.st.Items = st.Items

@@ -8,7 +8,7 @@ import (
 
 // This file handles the attempts that have exited with 0 after they were told to stop (task.Outcome.AfterStop).
 
-// noteDoubt records a success that may not be whole.
+// noteDoubt warns if an attempt has succeeded after it was told to stop, because its work may be incomplete.
 func (e shardEdit) noteDoubt(o task.Outcome) {
 	if o.AfterStop == "" {
 		return
@@ -17,7 +17,7 @@ func (e shardEdit) noteDoubt(o task.Outcome) {
 	e.emit(task.EventShardState, task.Event{From: "running", To: "succeeded", Reason: "in doubt: it " + o.AfterStop.Doubt()})
 }
 
-// AfterStop returns why the success of a shard may not be whole, or "".
+// AfterStop returns why the successful attempt of a shard had been told to stop, or "" if it had not.
 func (sh *Shard) AfterStop() task.StopReason {
 	history := sh.History()
 	if sh.State != task.ShardSucceeded || len(history) == 0 {
@@ -30,7 +30,7 @@ func (sh *Shard) AfterStop() task.StopReason {
 	return last.Outcome.AfterStop
 }
 
-// FirstInDoubt returns the first shard of a stage whose success may not be whole, and how many there are.
+// FirstInDoubt returns the first shard of a stage that has succeeded after it was told to stop, and how many there are.
 func (j *Job) FirstInDoubt(stage int) (first, count int) {
 	isDoubt := func(w Warning) bool { return w.Kind == WarnDoubt && w.Stage == stage }
 	if !slices.ContainsFunc(j.Warnings, isDoubt) {
@@ -46,7 +46,7 @@ func (j *Job) FirstInDoubt(stage int) (first, count int) {
 	return first, count
 }
 
-// InheritedDoubt returns why the inputs of a stage may not be whole, or "". Any shard may have used what an earlier stage has made.
+// InheritedDoubt returns why the inputs of a stage may be incomplete, or "". Any shard may have used what an earlier stage has made.
 func (j *Job) InheritedDoubt(stage int) task.StopReason {
 	if len(j.Warnings) == 0 {
 		return ""

@@ -13,7 +13,7 @@ type SubmitJob struct {
 	Spec      []byte // the job spec as canonical JSON
 	Digest    []byte // hash of the job spec, excluding the job file's source text
 	By        string
-	Parts     int `wire:"later"` // if set, Spec is empty, and PutSpecPart has stored its so many bytes. Level 5.
+	Parts     int `wire:"later"` // if set, Spec is empty, and this is the size of the spec that PutSpecPart has stored. Level 5.
 	// Replaces, if set, is the Revision that the schedule of the spec's name must have. Level 8.
 	Replaces string `wire:"later"`
 
@@ -120,7 +120,7 @@ func (s *State) room(spec *Spec) *task.Problem {
 	case s.Jobs.table.Span() >= maxJobSpan:
 		return task.NewProblem(task.ErrTooLarge, tableFull, "Cancel the oldest job, or wait until its retention ends.")
 	}
-	return s.fullFor(spec, newJobSize(&spec.Spec))
+	return s.checkSpaceForSpec(spec, newJobSize(&spec.Spec))
 }
 
 // sameKey returns the result for a submit that reuses an unexpired idempotency key. It returns false if the key is not in use.

@@ -28,7 +28,7 @@ func (c *PutOutput) apply(s *State) Result {
 		return Result{Existed: true}
 	}
 	outputs := putKVs(e.sh.Outputs(), []task.KV{c.Output})
-	if problem := cmp.Or(checkOutputs(joinOutputs(e.sh.extra().finished().Outputs, outputs)), s.full(kvWeight([]task.KV{c.Output}))); problem != nil {
+	if problem := cmp.Or(checkOutputs(joinOutputs(e.sh.extra().finished().Outputs, outputs)), s.checkSpace(kvWeight([]task.KV{c.Output}))); problem != nil {
 		return Result{Err: problem}
 	}
 	e.change(func(x *Extra) { x.Outputs = outputs })
@@ -107,7 +107,7 @@ func (c *PutState) apply(s *State) Result {
 	if j.kvWeight+heavier > task.MaxJobStateBytes || !found && len(j.KV) >= maxStateKeys {
 		return refuse(task.ErrTooLarge, "", "a job may store at most %d keys with %d bytes together", maxStateKeys, task.MaxJobStateBytes)
 	}
-	if problem := s.full(heavier); problem != nil {
+	if problem := s.checkSpace(heavier); problem != nil {
 		return Result{Err: problem}
 	}
 	if found { // no snapshot shares the list, because Job.fork copies it

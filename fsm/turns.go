@@ -7,8 +7,9 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// This file makes the retries of a schedule's runs take turns with its other runs. Beside another run, the cleanup of a retry would start a
-// service under that run's copy. See "a retry is a run" in docs/internals/rules.md.
+// This file makes the retries of a schedule's runs take turns with its other runs. Take a backup that stops a service, copies its files and
+// starts it again: the cleanup of a retry would start the service while the other run still copies. See "a retry is a run" in
+// cli/tests/rules/LAWS.md.
 
 var (
 	// retriesObeyOverlap is the feature that a finished run of a schedule is not retried beside another run.
@@ -24,7 +25,7 @@ type Turn uint8
 const (
 	NoTurn      Turn = iota // the job has ended, or did not have to wait
 	TurnAwaited             // it starts no shard, and does not count as a run of its schedule
-	TurnOwed                // it waits too, but a due run has gone first, so no further one may
+	TurnOwed                // like TurnAwaited, but a due run has overtaken it, and no further run may do so
 	TurnTaken               // it has waited, and runs now
 )
 
@@ -115,7 +116,7 @@ func (e jobEdit) takeTurn() {
 }
 
 // overlapNow returns what becomes of a run that is due while another has not ended. A retry that has waited runs at a time that nobody has
-// chosen, so the first run that is due neither is skipped for it nor cancels it.
+// chosen, so the first run that is due meanwhile is queued. It is not skipped, and does not cancel the retry.
 func (s *State) overlapNow(sc *Schedule) task.Overlap {
 	hasWaited := func(seq int) bool { return s.Jobs.BySeq(seq).Turn == TurnTaken }
 	overlap := sc.Spec.Schedule.Overlap

@@ -2,7 +2,7 @@ package fsm
 
 import "lanjobs/task"
 
-// This file records the work that a task takes for saved, although its next attempt would not get it.
+// This file warns of work that a task believes its checkpoint has saved, although its next attempt would not get it.
 
 // noteResume records that an attempt starts from a checkpoint that has left something behind.
 func (e shardEdit) noteResume() {

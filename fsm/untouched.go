@@ -20,7 +20,7 @@ func (e shardEdit) putUntouched(c *PutResults) *task.Problem {
 	if len(e.spec.Results) == 0 || len(all) > task.MaxFiles {
 		return problemf(task.ErrTooLarge, "", "a stage with results passes on up to %d of its inputs; %s", task.MaxFiles, task.UseAnArchive)
 	}
-	if problem := e.s.full(filesWeight(all) - filesWeight(old)); problem != nil {
+	if problem := e.s.checkSpace(filesWeight(all) - filesWeight(old)); problem != nil {
 		return problem
 	}
 	e.change(func(x *Extra) {
@@ -73,8 +73,9 @@ func (sh *Shard) IsUntouched(name string) bool {
 
 // offerUntouched adds the untouched inputs to the results of a stage that ends.
 //
-// A task that has not succeeded may have been about to replace one of them. So in such a stage, they stay back in each folder in which another
-// task has replaced one, unless the stage's results name the very file.
+// A task that has not succeeded may have been about to replace one of them. So if a shard has not succeeded, the untouched inputs are
+// withheld in each top folder in which another task has replaced an input. A file is still added if the stage's results name it without a
+// wildcard.
 func (e stageEdit) offerUntouched() {
 	if e.st.results.untouched == 0 {
 		return
@@ -129,9 +130,9 @@ func withoutNamesOf(files, others []task.File) (rest []task.File) {
 	return rest
 }
 
-// FinalUntouched returns a function that reports whether an untouched input of a stage is a final result of the job. It is none if another
-// stage with final results has made a file of its name, or may still make one. If such a stage has failed, it may have been about to, so only
-// a file that the results name exactly is final.
+// FinalUntouched returns a function that reports whether an untouched input of a stage is a final result of the job. It is not final if
+// another stage with final results has made a file of its name, or has not ended. If such a stage has failed, it may have been about to make
+// one. Then only a file that the results name without a wildcard is final.
 func (j *Job) FinalUntouched(stage int) func(name string) bool {
 	isMade := map[string]bool{}
 	hasFailed := false

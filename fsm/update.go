@@ -21,8 +21,8 @@ func (c *RetryJob) Needs() task.Feature {
 	return task.Feature{}
 }
 
-// corrected returns the spec with which a retried job goes on, or an error if the job cannot take it. It changes nothing.
-func (c *RetryJob) corrected(s *State, j *Job, data string) (*Spec, *task.Problem) {
+// updatedSpec returns the spec with which a retried job goes on, or an error if the job cannot take it. It changes nothing.
+func (c *RetryJob) updatedSpec(s *State, j *Job, data string) (*Spec, *task.Problem) {
 	if len(data) == 0 {
 		return j.Spec, nil
 	}
@@ -37,7 +37,7 @@ func (c *RetryJob) corrected(s *State, j *Job, data string) (*Spec, *task.Proble
 		return nil, task.UpdateRefused(j.ID, why)
 	}
 	for i := range j.Stages {
-		if key := heldKey(&j.Spec.Stages[i], &spec.Stages[i], j.Stages[i].Active()); key != "" {
+		if key := changedKeyInUse(&j.Spec.Stages[i], &spec.Stages[i], j.Stages[i].Active()); key != "" {
 			return nil, problemf(task.ErrConflict, "Wait until they have ended, or stop them: "+paste.Command("lanjobs cancel %s", j.ID),
 				"%s cannot change while shards of stage %s of job %s are running. Nothing was changed.", key, spec.Stages[i].Name, j.ID)
 		}
@@ -45,12 +45,12 @@ func (c *RetryJob) corrected(s *State, j *Job, data string) (*Spec, *task.Proble
 	if spec.Notify != j.Spec.Notify {
 		problem = s.Alerts.CanNotify(&spec.Spec)
 	}
-	return spec, cmp.Or(problem, s.fullFor(spec, 0), s.Nodes.Unsupported(spec.newest))
+	return spec, cmp.Or(problem, s.checkSpaceForSpec(spec, 0), s.Nodes.Unsupported(spec.newest))
 }
 
-// heldKey returns a changed key on which the leases of a stage's running shards depend, or "". These shards keep the spec that they
-// started with, while the ledger knows only the new one.
-func heldKey(was, is *task.StageSpec, running int) string {
+// changedKeyInUse returns a job-file key that the update changes and on which the leases of a stage's running shards depend, or "". These
+// shards keep the spec that they started with, while the ledger knows only the new one.
+func changedKeyInUse(was, is *task.StageSpec, running int) string {
 	switch {
 	case running == 0:
 	case was.Resources != is.Resources:
@@ -63,7 +63,7 @@ func heldKey(was, is *task.StageSpec, running int) string {
 	return ""
 }
 
-// update gives the job a spec that corrected has returned.
+// update gives the job a spec that updatedSpec has returned.
 func (e jobEdit) update(spec *Spec) {
 	e.s.specs.use(spec)
 	e.s.specs.drop(e.j.Spec)

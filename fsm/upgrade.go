@@ -74,7 +74,7 @@ func (c *SetUpgrade) apply(s *State) Result {
 		next = Upgrade{Version: c.Version, Programs: slices.Clone(c.Programs), HealthyFor: clampDuration(c.HealthyFor), By: event.By, Since: s.Wall}
 		event.Kind, event.Reason = task.EventUpgradeStart, c.Version
 	}
-	if n := s.Upgrading(); n != nil && n.Online { // so a person can make the others go on without a silent machine
+	if n := s.Upgrading(); n != nil && n.Online { // a silent machine loses its turn, so that a person can make the others go on
 		next.Turn = n.Info.ID
 	}
 	s.Cluster.Upgrade = next
@@ -99,7 +99,7 @@ type StepUpgrade struct {
 	Action  UpgradeAction
 	Version string // the wanted version that the leader has seen
 	// Level is the machine's level after UpgradeKeep. A machine on trial registers with the level of its old program, so that the cluster
-	// stores nothing that would bar its way back.
+	// stores nothing that would prevent a rollback.
 	Level   int
 	Problem string
 }

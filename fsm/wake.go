@@ -106,8 +106,10 @@ func (c *NodeWoke) apply(s *State) Result {
 // slowFailure is how long a program may need to give up on a network or share that is missing.
 const slowFailure = 5 * task.Minute
 
-// unsettled reports whether an attempt may have failed because its machine had just woken. wait is the time until the machine has settled.
-func (e shardEdit) unsettled() (wait task.Millis, is bool) {
+// mayFailFromWaking reports whether an attempt may have failed because its machine had just woken. wait is the time until its network and shares
+// should be back.
+func (e shardEdit) mayFailFromWaking() (wait task.Millis, is bool) {
 	settled, took := e.node().Wake.Settled, e.s.Clock.Sub(e.sh.Granted)
-	return max(settled-e.s.Uptime, 0), settled > 0 && e.s.Uptime-took < settled && e.s.Uptime < settled+slowFailure
+	beganTooEarly := settled > 0 && e.s.Uptime-took < settled
+	return max(settled-e.s.Uptime, 0), beganTooEarly && e.s.Uptime < settled+slowFailure
 }

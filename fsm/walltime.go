@@ -24,13 +24,13 @@ type clockStep struct {
 	By       task.Millis // size of the jump, excluding normally elapsed time
 }
 
-// setWall records the wall clock time of a Raft entry and detects clock jumps. led is the time that the leader measured since the
+// setWall records the wall clock time of a Raft entry and detects clock jumps. elapsed is the time that the leader measured since the
 // previous entry.
-func (s *State) setWall(wall int64, led task.Millis) {
+func (s *State) setWall(wall int64, elapsed task.Millis) {
 	before := s.Wall
-	moved := task.Millis(wall-s.Wall) - led
-	back := s.WentBack(wall, led)
-	returns := s.Returns(wall, led)
+	moved := task.Millis(wall-s.Wall) - elapsed
+	back := s.WentBack(wall, elapsed)
+	returns := s.Returns(wall, elapsed)
 	s.Wall = wall
 	if returns {
 		s.restoreSchedules(moved)
@@ -49,8 +49,8 @@ func (s *State) setWall(wall int64, led task.Millis) {
 
 // WentBack reports whether the wall clock has been set back since the last Raft entry. If so, schedules wait until a new entry
 // records the change.
-func (s *State) WentBack(wall int64, led task.Millis) bool {
-	return task.Millis(s.Wall-wall)+led > ClockStep
+func (s *State) WentBack(wall int64, elapsed task.Millis) bool {
+	return task.Millis(s.Wall-wall)+elapsed > ClockStep
 }
 
 // stepBack rewinds the schedules after a wall clock that was ahead has been corrected. The argument is the size of the

@@ -63,7 +63,8 @@ func (e stageEdit) dropWarning(kind WarningKind) {
 // maxProgramsLength bounds Warning.Programs, which the weight of a job leaves out.
 const maxProgramsLength = 100
 
-// noteKilled records the programs that a successful attempt has left, if nobody is likely to read its log, or they were to live on.
+// noteKilled warns that the programs which a successful attempt left running were killed. It does so only if nobody is likely to read the
+// log, or if the stage has leave_running.
 func (e shardEdit) noteKilled(programs string) {
 	isUnwatched := e.j.Schedule != "" || e.j.IsCleanup(e.i)
 	if programs != "" && (isUnwatched || e.spec.LeaveRunning) {
@@ -81,7 +82,7 @@ func (s *State) noteKilledLater(ref task.ShardRef, r *task.Report) {
 	}
 }
 
-// noteReboot warns the jobs whose preparation a restart of a machine may have taken back, as a boot starts a stopped service.
+// noteReboot warns the jobs whose preparation a restart of a machine may have undone. For example, a boot starts a stopped service.
 func (s *State) noteReboot(node task.NodeID) {
 	var running []*Job
 	for j := range s.Jobs.Each {
@@ -110,7 +111,8 @@ func (j *Job) preparationsInUse(node int32) (stages []int) {
 	return stages
 }
 
-// hasPrepared reports whether a machine that has just booted has finished a shard of a stage. If it still holds one, it has its report.
+// hasPrepared reports whether a machine that has just booted has finished a shard of a stage. A shard that it still holds counts too: after a
+// boot, that can only be one whose report has yet to arrive.
 func (j *Job) hasPrepared(stage int, node int32) bool {
 	st := &j.Stages[stage]
 	for k := range st.Len() {

@@ -107,7 +107,7 @@ func (s *State) setCauses(n *Node, causes []task.YieldCause, by string) {
 	}
 }
 
-// resume ends --for, and sets the other present causes aside until their rules next begin to apply.
+// resume ends --for. The machine ignores its other present causes until their rules begin to apply again.
 func (y *Yield) resume() {
 	if len(y.Causes) == 0 {
 		return

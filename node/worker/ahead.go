@@ -6,36 +6,39 @@ import (
 	"lanjobs/task"
 )
 
-// The leader hands out very short shards before the node has a slot for them (task.Ahead). The runner prepares them, and they wait in
-// the guard's slot queue (task.SlotQueue), which has the slots that no other attempt has. Without any such slot they wait in the worker's
-// queue.
+// The leader hands out very short shards before the node has a slot for them (task.Ahead). The runner prepares them, and they wait in the
+// guard's slot queue (task.SlotQueue). That queue may use the slots that no other attempt occupies. If there is no such slot, they wait in
+// the worker's queue.
 const (
 	// maxQueued is how long an attempt waits for a slot. It is then given back, because the tasks before it are not short after all, and
 	// another machine may be idle.
 	maxQueued = 300 * time.Millisecond
 	// giveBackTime is how much longer the runner may take to tell the worker.
 	giveBackTime = 100 * time.Millisecond
-	// gatherFor is the longest time that the report of a success waits for others. The ends of the slot queue arrive in groups.
+	// gatherFor is the longest time that the report of a success waits for others. Attempts of the slot queue end in groups.
 	gatherFor = 2 * time.Millisecond
 )
 
-// stuck ends the attempts that have waited too long for a slot, and returns their reports. Only first attempts are handed out ahead of
-// time. A later one waits for a task whose lease has ended, and would get a higher number each time that it went back.
-func (l *leases) stuck(now task.Boot) (ends []task.Report) {
+// endOverdueQueued ends the attempts that have waited too long for a slot, and returns their reports. It ends only first attempts, because
+// only those are handed out ahead of time. A later attempt is queued only behind a task whose lease has ended, and would get a higher number
+// each time that it was given back.
+func (l *leases) endOverdueQueued(now task.Boot) (ends []task.Report) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.counts.queued == 0 || l.counts.busy < l.slots {
 		return nil
 	}
-	for _, a := range l.where(func(a *attempt) bool { return a.phase == phaseQueued && !a.NoSlot && a.Attempt == 1 && now >= a.noSlot }) {
+	for _, a := range l.where(func(a *attempt) bool {
+		return a.phase == phaseQueued && !a.NoSlot && a.Attempt == 1 && now >= a.giveBackAt
+	}) {
 		l.endUnstarted(a)
 		ends = append(ends, endReport(&a.Assignment, task.NoSlot()))
 	}
 	return ends
 }
 
-// supplied reports whether the node has work for the time that a report waits for others.
-func (l *leases) supplied() bool {
+// hasSpareWork reports whether so many attempts wait for a slot that the node stays busy while a report waits for others.
+func (l *leases) hasSpareWork() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.counts.queued+l.counts.busy > 2*l.slots

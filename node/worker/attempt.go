@@ -37,17 +37,17 @@ type attempt struct {
 	pinned  bool // no other machine may run the attempt's shard
 	rolling bool // the stage is a broadcast that runs on a few machines at a time
 
-	noSlot   task.Boot     // the attempt is given back if it is still queued at this time
-	width    int           // if it is not 0, the attempt is in the guard's slot queue, where so many may run at once
-	giveUp   task.Boot     // the attempt is abandoned if it has not started by this time
-	renewed  chan struct{} // wakes the goroutine that waits for the first lease renewal
-	left     bool          // the task keeps running while the node restarts
-	lapsed   bool          // the task was told to stop because its lease could not be renewed
-	killed   bool          // the task was killed at the deadline of its lease
-	stop     stopping
-	yield    yieldState
-	deferred *task.Millis // the delay after which the task asked to be run again, or nil
-	writes   *writes
+	giveBackAt      task.Boot     // the attempt is given back if it is still queued at this time
+	width           int           // how many attempts of the guard's slot queue may run at once; 0 if this one is not in that queue
+	giveUp          task.Boot     // the attempt is abandoned if it has not started by this time
+	renewed         chan struct{} // wakes the goroutine that waits for the first lease renewal
+	survivesRestart bool          // the task keeps running while the node restarts
+	lapsed          bool          // the task was told to stop because its lease could not be renewed
+	killed          bool          // the task was killed at the deadline of its lease
+	stop            stopping
+	yield           yieldState
+	deferred        *task.Millis // the delay after which the task asked to be run again, or nil
+	writes          *writes
 }
 
 // stopping records the most urgent request to stop an attempt: the one that kills the task first.
@@ -58,7 +58,7 @@ type stopping struct {
 }
 
 func newAttempt(a task.Assignment) *attempt {
-	return &attempt{Assignment: a, lease: lease{ttl: a.FirstTTL, terms: task.DefaultLease(a.FirstTTL), guessed: true}, writes: newWrites(a.Checkpoint)}
+	return &attempt{Assignment: a, lease: lease{ttl: a.FirstTTL, terms: task.DefaultLease(a.FirstTTL), lacksSpec: true}, writes: newWrites(a.Checkpoint)}
 }
 
 // reattached returns an attempt that was started before the node restarted. Its spec is not known yet, so its grace period is derived from
@@ -104,7 +104,7 @@ func (a *attempt) renewable() bool {
 // stopsOnSleep reports whether the attempt is stopped when the machine goes to sleep. It returns false until the job spec with
 // the on_sleep setting has arrived, because an unwanted stop does more harm than an expired lease.
 func (a *attempt) stopsOnSleep() bool {
-	return !a.guessed && a.onSleep != task.OnSleepKeep && a.onSleep != task.OnSleepFinish
+	return !a.lacksSpec && a.onSleep != task.OnSleepKeep && a.onSleep != task.OnSleepFinish
 }
 
 // lapse decides how to stop an attempt whose lease is expiring: not yet, by SIGTERM with the remaining grace period, or by SIGKILL. It

@@ -30,8 +30,8 @@
 //	                v
 //	              gone: Runner.Forget
 //
-// An attempt that the leader has handed out ahead of time leaves the queue without a free slot, and waits in the runner's line (ahead.go).
-// To the worker it then runs, but its lease is not renewed before it has started or come back.
+// An attempt that the leader has handed out ahead of time leaves the queue without a free slot, and waits in the guard's slot queue (ahead.go).
+// The worker then counts it as running. It starts or is given back before its first renewal is due.
 //
 // # Parts
 //

@@ -10,7 +10,7 @@ import (
 // lease is this node's view of one attempt's lease. leases.mu guards it.
 type lease struct {
 	terms     task.LeaseTerms // the lease settings of the attempt's stage
-	guessed   bool            // the lease settings are safe defaults, because the job spec has not arrived yet
+	lacksSpec bool            // the lease settings are safe defaults, because the job spec has not arrived yet
 	ttl       task.Millis     // duration of the lease at its last grant or renewal
 	sent      task.Boot       // when the poll that fetched the assignment was sent
 	deadlines task.Deadlines  // when the task must stop; zero until its start is prepared

@@ -18,15 +18,15 @@ type leases struct {
 	awake Awake  // keeps the machine awake while tasks run; may be nil
 	due   signal // wakes the goroutine that renews leases
 
-	mu       sync.Mutex // guards the fields below and the fields of every attempt
-	attempts map[task.Fence]*attempt
-	slots    int
-	closing  bool // the node is stopping and accepts no work
-	yields   bool // the machine gives way to its owner
-	disk     task.DiskTrouble
-	short    shortLease
-	counts   counts
-	look     nextCheck
+	mu        sync.Mutex // guards the fields below and the fields of every attempt
+	attempts  map[task.Fence]*attempt
+	slots     int
+	closing   bool // the node is stopping and accepts no work
+	yields    bool // the machine gives way to its owner
+	disk      task.DiskTrouble
+	short     shortLease
+	counts    counts
+	nextCheck nextCheck
 }
 
 // counts caches the numbers of attempts by state. Counting them at each start and end would be too slow.
@@ -103,7 +103,10 @@ func (l *leases) change(a *attempt, f func()) {
 	l.count(a, -1)
 	f()
 	l.count(a, 1)
-	if now := l.counts; l.awake != nil && (now.live > 0 != (before.live > 0) || now.finishing > 0 != (before.finishing > 0)) {
+	now := l.counts
+	liveChanged := (now.live > 0) != (before.live > 0)
+	finishingChanged := (now.finishing > 0) != (before.finishing > 0)
+	if l.awake != nil && (liveChanged || finishingChanged) {
 		l.awake.Want(now.live > 0, now.finishing > 0)
 	}
 }
@@ -203,13 +206,15 @@ func (l *leases) admit(as []task.Assignment, sent, now task.Boot, known func(tas
 			declined = append(declined, endReport(&a, o))
 			continue
 		}
-		if !a.NoSlot && l.counts.queued+max(l.counts.busy-l.slots, 0) >= l.slots+task.MaxAhead(l.slots) {
+		waiting := l.counts.queued + max(l.counts.busy-l.slots, 0)
+		queueIsFull := waiting >= l.slots+task.MaxAhead(l.slots)
+		if !a.NoSlot && queueIsFull {
 			left++
 			continue
 		}
 		at := newAttempt(a)
 		at.sent = sent
-		at.noSlot = now.Add(maxQueued)
+		at.giveBackAt = now.Add(maxQueued)
 		at.giveUp = now.Add(a.FirstTTL.Duration())
 		l.put(at)
 		l.short.note(a.FirstTTL, now)
@@ -258,7 +263,7 @@ func (l *leases) report(e *runner.Exit) (r task.Report, turn time.Duration) {
 		r.Outcome.Message = yieldOutcome().Message
 	}
 	if a.rolling && !a.fenced && r.Outcome.End != task.EndCancelled {
-		turn = min(turnTime, a.ttl.Duration()/4)
+		turn = min(rebootWait, a.ttl.Duration()/4)
 	}
 	return r, turn
 }

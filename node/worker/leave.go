@@ -18,9 +18,9 @@ const (
 	// restartLease is how long a lease lasts after its node has stopped: long enough for a restart and a leader election. If the
 	// node does not renew the lease by then, the guard process stops the task and another machine gets the shard.
 	restartLease = task.Minute
-	// turnTime delays reporting a task's end in a stage that runs on all machines, a few at a time. A task that reboots its machine exits
+	// rebootWait delays reporting a task's end in a stage that runs on all machines, a few at a time. A task that reboots its machine exits
 	// before the machine goes down, and the next machine must not start yet. The delay is at most a quarter of the lease.
-	turnTime = 5 * time.Second
+	rebootWait = 5 * time.Second
 )
 
 // Leave prepares for a stop of the node. It stops tasks with a grace period of at most longest. If a restart follows, tasks that
@@ -28,21 +28,22 @@ const (
 // that restarts its own node is neither killed nor run again. If a broadcast runs on a few machines at a time, the next machine
 // waits until this node has restarted or the lease has ended.
 func (w *Worker) Leave(ctx context.Context, longest task.Millis, follows bool) error {
-	w.close(turnsKept)
-	_ = w.signals.awaitFor(ctx, w.cfg.Clock, exitWait, w.left)
+	w.close(reportAfterRestart)
+	_ = w.signals.awaitFor(ctx, w.cfg.Clock, exitWait, w.mayExit)
 	if follows {
 		w.handOver(ctx)
 	}
-	w.stopper.halt(func(a *attempt) bool { return !a.left }, task.StopShutdown, func(a *attempt) task.Millis { return min(ownGrace(a), longest) })
+	mustStop := func(a *attempt) bool { return !a.survivesRestart }
+	w.stopper.halt(mustStop, task.StopShutdown, func(a *attempt) task.Millis { return min(ownGrace(a), longest) })
 	return w.awaitEnds(ctx, longest, w.tasksSettled, w.reporter.outbox.empty)
 }
 
-// left reports whether the node may exit: all remaining attempts and reports can wait until it restarts.
-func (w *Worker) left() bool { return w.tasksSettled() && w.reporter.outbox.empty() }
+// mayExit reports whether the node may exit: all remaining attempts and reports can wait until it restarts.
+func (w *Worker) mayExit() bool { return w.tasksSettled() && w.reporter.outbox.empty() }
 
 // tasksSettled reports whether all remaining attempts can run on while the node restarts.
 func (w *Worker) tasksSettled() bool {
-	return w.leases.none(func(a *attempt) bool { return !a.left || a.fenced })
+	return w.leases.none(func(a *attempt) bool { return !a.survivesRestart || a.fenced })
 }
 
 // handOver leaves attempts running during a restart of the node, and shortens their leases. It shortens the guard's deadlines
@@ -82,7 +83,7 @@ func (w *Worker) handOver(ctx context.Context) {
 // out a few seconds after the grace period, or after the last task if the leader refuses this node. Unacknowledged reports are sent after the next
 // start. The worker then accepts no work until Reopen is called.
 func (w *Worker) Shutdown(ctx context.Context, grace task.Millis) error {
-	w.close(turnsPassed)
+	w.close(reportAtOnce)
 	grace = max(grace, 0)
 	w.stopper.halt(everyAttempt, task.StopShutdown, func(*attempt) task.Millis { return grace })
 	ended := func() bool { return w.leases.none(everyAttempt) }
@@ -122,9 +123,9 @@ func (w *Worker) awaitReports(ctx context.Context, done func() bool) error {
 }
 
 // close stops accepting work. It restarts the long poll, so that the leader sends no more assignments.
-func (w *Worker) close(t turns) {
+func (w *Worker) close(t rollingReports) {
 	w.leases.setClosing(true)
-	w.reporter.outbox.setTurns(t)
+	w.reporter.outbox.setRollingReports(t)
 	w.signals.changed.Notify()
 	w.link.restartPoll()
 }
@@ -132,7 +133,7 @@ func (w *Worker) close(t turns) {
 // Reopen accepts work again after Shutdown. It is called if the node failed to leave its cluster.
 func (w *Worker) Reopen() {
 	was := w.leases.setClosing(false)
-	w.reporter.outbox.setTurns(turnsSettle)
+	w.reporter.outbox.setRollingReports(reportAfterDelay)
 	if was {
 		w.signals.changed.Notify()
 		w.link.restartPoll()

@@ -36,8 +36,8 @@ type logCopier struct {
 	short   map[task.ExecutionID]task.LogPart // logs that wait for their report; bounded by the outbox
 
 	// The fields below need no mutex, because only one goroutine uses them.
-	sender logSender
-	look   time.Duration // when the logs of running attempts are copied next, by Clock.Awake
+	sender   logSender
+	nextCopy time.Duration // when the logs of running attempts are copied next, by Clock.Awake
 }
 
 func newLogCopier(c *Config, l *leases) *logCopier {
@@ -84,7 +84,7 @@ func (c *logCopier) run(ctx context.Context) {
 	}
 	last, cancel := transport.WithTimeout(context.WithoutCancel(ctx), c.cfg.Clock, lastCopyTimeout)
 	defer cancel()
-	c.copy(last, c.todo(c.look))
+	c.copy(last, c.todo(c.nextCopy))
 }
 
 // idle returns how long the log copier may wait before the next copy is due.
@@ -94,7 +94,7 @@ func (c *logCopier) idle() time.Duration {
 	if c.to == "" || len(c.ended) == 0 && c.leases.none((*attempt).live) {
 		return time.Hour
 	}
-	return max(c.look-c.cfg.Clock.Awake(), 0)
+	return max(c.nextCopy-c.cfg.Clock.Awake(), 0)
 }
 
 // todo returns the attempts whose logs are due to be copied to the backup machine.
@@ -102,7 +102,7 @@ func (c *logCopier) todo(now time.Duration) []task.ExecutionID {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.to != c.sender.to {
-		c.sender, c.look = logSender{cfg: c.cfg, to: c.to, copied: map[task.ExecutionID]output.Copied{}, speed: copySpeed}, now
+		c.sender, c.nextCopy = logSender{cfg: c.cfg, to: c.to, copied: map[task.ExecutionID]output.Copied{}, speed: copySpeed}, now
 	}
 	if c.to == "" {
 		return nil
@@ -111,8 +111,8 @@ func (c *logCopier) todo(now time.Duration) []task.ExecutionID {
 		clear(c.sender.copied)
 	}
 	list := slices.Clone(c.ended)
-	if now >= c.look {
-		c.look = now + copyEvery
+	if now >= c.nextCopy {
+		c.nextCopy = now + copyEvery
 		for _, a := range c.leases.find((*attempt).live) {
 			list = append(list, a.Execution())
 		}

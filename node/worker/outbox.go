@@ -19,30 +19,30 @@ type outbox struct {
 	mu      sync.Mutex
 	waiting []*delivery // reports that are not part of a request in flight
 	all     map[task.Fence]*delivery
-	turns   turns
+	rolling rollingReports
 }
 
-// turns says when to report a task's end in a stage that runs on all machines, a few at a time. The leader starts the stage on
+// rollingReports says when to report a task's end in a stage that runs on all machines, a few at a time. The leader starts the stage on
 // the next machine when it receives the report.
-type turns uint8
+type rollingReports uint8
 
 const (
-	turnsSettle turns = iota // send the report after a delay, in case the task is rebooting the machine
-	turnsKept                // send the report after the node has restarted
-	turnsPassed              // send the report at once, because the node will not be back soon
+	reportAfterDelay   rollingReports = iota // send the report after a delay, in case the task is rebooting the machine
+	reportAfterRestart                       // send the report after the node has restarted
+	reportAtOnce                             // send the report at once, because the node will not be back soon
 )
 
 // delivery is a report that waits for the leader's acknowledgement. Only the goroutine that sends it may change its flags.
 type delivery struct {
-	report    task.Report
-	recorded  bool // the runner has stored on disk how the attempt ended
-	stored    bool // the worker has written this report, or the task's defer request, to disk
-	alone     bool // the leader refused a group with this report, so it is retried alone
-	unstarted bool // the attempt waited too long for a slot; such reports are sent apart from others
-	retry     async.Backoff
-	gathers   time.Duration // until then, by Clock.Awake, the report is sent only together with one that cannot wait
-	ready     time.Duration // earliest time for the next retry, by Clock.Awake
-	settled   time.Duration // the report is delayed until then, in case the task reboots the machine; 0 for no delay
+	report      task.Report
+	recorded    bool // the runner has stored on disk how the attempt ended
+	stored      bool // the worker has written this report, or the task's defer request, to disk
+	alone       bool // the leader refused a group with this report, so it is retried alone
+	unstarted   bool // the attempt waited too long for a slot; such reports are sent apart from others
+	retry       async.Backoff
+	gatherUntil time.Duration // until then, by Clock.Awake, the report is sent only together with one that cannot wait
+	ready       time.Duration // earliest time for the next retry, by Clock.Awake
+	heldUntil   time.Duration // the report is delayed until then, in case the task reboots the machine; 0 for no delay
 
 	leftovers runner.Leftovers // the programs that wait for the leader to accept this success; usually nil
 }
@@ -50,21 +50,21 @@ type delivery struct {
 func newOutbox() *outbox { return &outbox{all: map[task.Fence]*delivery{}} }
 
 // add queues a report for the leader, unless the attempt already has one. recorded says whether the runner has stored how the
-// attempt ended. If settled is not 0, the report is delayed until Clock.Awake reaches that time.
-func (o *outbox) add(r task.Report, recorded bool, settled time.Duration) {
-	o.insert(&delivery{report: r, recorded: recorded, stored: r.Outcome.End == task.EndDeferred, retry: slowBackoff(), settled: settled})
+// attempt ended. If heldUntil is not 0, the report is delayed until Clock.Awake reaches that time.
+func (o *outbox) add(r task.Report, recorded bool, heldUntil time.Duration) {
+	o.insert(&delivery{report: r, recorded: recorded, stored: r.Outcome.End == task.EndDeferred, retry: slowBackoff(), heldUntil: heldUntil})
 }
 
 // gather queues the report of a success that may wait for others until the given time. It reports whether it is the first to wait.
 func (o *outbox) gather(r task.Report, until time.Duration) (first bool) {
-	return o.insert(&delivery{report: r, recorded: true, retry: slowBackoff(), gathers: until})
+	return o.insert(&delivery{report: r, recorded: true, retry: slowBackoff(), gatherUntil: until})
 }
 
-// setTurns sets when to report the end of tasks whose stage runs on all machines, a few at a time.
-func (o *outbox) setTurns(t turns) {
+// setRollingReports sets when to report the end of tasks whose stage runs on all machines, a few at a time.
+func (o *outbox) setRollingReports(t rollingReports) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.turns = t
+	o.rolling = t
 }
 
 // empty reports whether the outbox has no more reports to send before the node exits.
@@ -72,7 +72,7 @@ func (o *outbox) empty() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, e := range o.all {
-		if e.settled == 0 || o.turns != turnsKept {
+		if e.heldUntil == 0 || o.rolling != reportAfterRestart {
 			return false
 		}
 	}
@@ -92,7 +92,7 @@ func (o *outbox) insert(e *delivery) (first bool) {
 	if o.all[r.Fence] != nil {
 		return true
 	}
-	first = !slices.ContainsFunc(o.waiting, func(e *delivery) bool { return e.gathers > 0 })
+	first = !slices.ContainsFunc(o.waiting, func(e *delivery) bool { return e.gatherUntil > 0 })
 	o.all[r.Fence] = e
 	o.waiting = append(o.waiting, e)
 	return first
@@ -121,20 +121,20 @@ func (o *outbox) fences() []task.Fence {
 func (o *outbox) take(now time.Duration) (group []*delivery, wait time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if len(o.waiting) > 0 && !slices.ContainsFunc(o.waiting, func(e *delivery) bool { return e.gathers <= now }) {
-		return nil, o.waiting[0].gathers - now
+	if len(o.waiting) > 0 && !slices.ContainsFunc(o.waiting, func(e *delivery) bool { return e.gatherUntil <= now }) {
+		return nil, o.waiting[0].gatherUntil - now
 	}
 	wait = -1
 	bytes := 0
 	rest := o.waiting[:0]
 	for _, e := range o.waiting {
-		if e.settled > 0 && o.turns == turnsKept {
+		if e.heldUntil > 0 && o.rolling == reportAfterRestart {
 			rest = append(rest, e)
 			continue
 		}
 		ready := e.ready
-		if o.turns == turnsSettle {
-			ready = max(ready, e.settled)
+		if o.rolling == reportAfterDelay {
+			ready = max(ready, e.heldUntil)
 		}
 		needsOwnRequest := len(group) > 0 && e.staysApartFrom(group[0])
 		full := len(group) == maxReports || bytes >= maxReportBytes || needsOwnRequest

@@ -40,8 +40,8 @@ func (r *renewals) next(now task.Boot, cancel context.CancelFunc) *renewal {
 		return nil
 	}
 	if len(r.pending) >= maxFlights {
-		// Cancel the oldest request, whose response would extend the leases the least. This one takes them over: in a request of their own
-		// they would cancel the next one, and so on, until no request lives to get its answer.
+		// Cancel the oldest request, whose response would extend the leases the least. The new request takes over its leases. A separate request
+		// for them would cancel the next oldest, and so on, until no request lasted long enough to get its answer.
 		r.giveUp(r.pending[0])
 		due = r.due(now)
 	}

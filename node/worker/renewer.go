@@ -19,7 +19,7 @@ type renewer struct {
 }
 
 // run renews leases until ctx ends. Each round first stops the tasks whose leases have expired, because after the machine has
-// slept the kill must not wait for the network (see "deadlines before everything" in docs/internals/rules.md).
+// slept the kill must not wait for the network (see "deadlines before everything" in cli/tests/rules/LAWS.md).
 func (r *renewer) run(ctx context.Context) {
 	var requests sync.WaitGroup
 	defer requests.Wait()
@@ -55,7 +55,7 @@ func (r *renewer) run(ctx context.Context) {
 func (r *renewer) enforce() {
 	stops, dropped, ends := r.leases.enforce(r.cfg.Clock.Boot())
 	r.stopper.do(stops, ends)
-	r.stopper.reporter.giveBack(r.leases.stuck(r.cfg.Clock.Boot()))
+	r.stopper.reporter.giveBack(r.leases.endOverdueQueued(r.cfg.Clock.Boot()))
 	if dropped+len(ends) > 0 {
 		r.cfg.Log.Warn("gave up assigned tasks that did not start in time", "dropped", dropped, "given_back", len(ends))
 		r.signals.start.send()

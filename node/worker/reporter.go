@@ -32,7 +32,7 @@ func (r *reporter) collect(ctx context.Context) {
 	for r.signals.await(ctx, func() bool { return r.outbox.len() < maxOutbox }) {
 		select {
 		case e := <-exits:
-			if long := r.copier.takeAwaited(&e); !long {
+			if long := r.copier.queueEndedLog(&e); !long {
 				r.ended(&e)
 				continue
 			}
@@ -49,20 +49,20 @@ func (r *reporter) collect(ctx context.Context) {
 // ended queues the report of an attempt whose process has exited.
 func (r *reporter) ended(e *runner.Exit) {
 	report, turn := r.leases.report(e)
-	settled := turn
+	heldUntil := turn
 	if turn > 0 {
-		settled += r.cfg.Clock.Awake()
+		heldUntil += r.cfg.Clock.Awake()
 	}
 	hurry := true
 	switch o := &report.Outcome; {
 	case e.NoSlot:
 		r.outbox.insert(&delivery{report: report, recorded: true, unstarted: true, retry: slowBackoff()})
 	case e.Leftovers != nil && o.End == task.EndExited:
-		r.outbox.insert(&delivery{report: report, recorded: true, retry: slowBackoff(), settled: settled, leftovers: e.Leftovers})
-	case turn == 0 && o.End == task.EndExited && o.ExitCode == 0 && r.leases.supplied():
+		r.outbox.insert(&delivery{report: report, recorded: true, retry: slowBackoff(), heldUntil: heldUntil, leftovers: e.Leftovers})
+	case turn == 0 && o.End == task.EndExited && o.ExitCode == 0 && r.leases.hasSpareWork():
 		hurry = r.outbox.gather(report, r.cfg.Clock.Awake()+gatherFor)
 	default:
-		r.outbox.add(report, true, settled)
+		r.outbox.add(report, true, heldUntil)
 	}
 	if r.cfg.debugEnabled() {
 		r.cfg.Log.Debug("attempt ended", attrs(&e.Assignment, "end", report.Outcome.String())...)

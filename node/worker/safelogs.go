@@ -10,20 +10,23 @@ import (
 	"lanjobs/transport"
 )
 
-// Output that somebody waits for is a result: the backup machine gets it before the leader hears that the task has exited. A short log
+// If somebody waits for a task's output, the backup machine gets a copy before the leader hears that the task has exited. A short log
 // is sent together with those of the other reports of a request. A long one is sent while the attempt still has its lease and its slot.
-// As with result files, one copy must do if the backup machine fails.
+// If the backup machine fails, the report is sent without the copy.
 const (
 	shortLog = 16 << 10
 	// shortLogTimeout is how long the request for short logs may make no progress. Their leases are no longer renewed meanwhile.
 	shortLogTimeout = time.Second
 )
 
-// takeAwaited takes care of the log of an attempt that has ended. It reports whether the caller must call copyNow before the attempt is
-// reported.
-func (c *logCopier) takeAwaited(e *runner.Exit) (long bool) {
+// queueEndedLog queues the log of an ended attempt for copying: before the report if somebody waits for it, or else in the background. It
+// returns true for an awaited log that is long. The caller must then call copyNow before it reports the attempt.
+func (c *logCopier) queueEndedLog(e *runner.Exit) (long bool) {
 	x := e.Assignment.Execution()
-	if to, refused := c.backup(); !e.HasReader || !e.Outcome.End.ByItself() || to == "" || refused || c.cfg.Logs == nil {
+	to, refused := c.backup()
+	isAwaited := e.HasReader && e.Outcome.End.ByItself()
+	canCopy := to != "" && !refused && c.cfg.Logs != nil
+	if !isAwaited || !canCopy {
 		if !e.Silent {
 			c.attemptEnded(x)
 		}

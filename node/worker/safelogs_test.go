@@ -18,7 +18,7 @@ func (l *copyLab) exits(fence task.Fence, text string) *delivery {
 	w.Append(output.StreamOut, []byte(text))
 	w.Close()
 	e := &runner.Exit{Assignment: task.Assignment{Fence: fence}, Outcome: task.Outcome{End: task.EndExited}, Silent: text == "", HasReader: true}
-	if l.takeAwaited(e) {
+	if l.queueEndedLog(e) {
 		l.copyNow(context.Background(), fence.Execution())
 	}
 	return &delivery{report: task.Report{Fence: fence}}

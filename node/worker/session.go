@@ -77,7 +77,7 @@ func (s *session) register(ctx context.Context) error {
 		return fmt.Errorf("register: %w", err)
 	}
 	stops := s.leases.registered(held, reply.Keep, s.cfg.Clock.Boot())
-	s.yielder.hear(reply.Yield)
+	s.yielder.setRules(reply.Yield)
 	s.link.answered(count, true)
 	s.shells = info.Shells
 	s.cfg.Log.Info("registered", "incarnation", s.cfg.Incarnation, "held", len(held), "kept", len(reply.Keep), "slept", req.Slept.Duration())
@@ -125,7 +125,7 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 		return false, nil // pause, to avoid a busy loop if the leader keeps asking for a registration
 	}
 	if reply.Yield != nil {
-		s.yielder.hear(reply.Yield)
+		s.yielder.setRules(reply.Yield)
 	}
 	s.link.level.Store(int64(reply.Level))
 	s.copier.setBackup(reply.LogBackup)
@@ -142,7 +142,8 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 		s.cfg.Log.Warn("the leader assigned more shards than this node has slots", "left", left)
 	}
 	s.signals.start.send()
-	return obeyed || now.Sub(sent) >= hold.Duration()/2 || taken+len(declined) > 0, nil
+	hasWaited := now.Sub(sent) >= hold.Duration()/2
+	return obeyed || hasWaited || taken+len(declined) > 0, nil
 }
 
 // watchesStarts reports whether a task is about to start, or has just started.

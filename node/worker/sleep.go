@@ -22,7 +22,7 @@ const sleepMargin = 1500 * time.Millisecond
 func (w *Worker) Sleep(ctx context.Context, budget time.Duration) error {
 	began := w.cfg.Clock.Awake()
 	w.setAsleep(true)
-	w.reporter.outbox.setTurns(turnsPassed)
+	w.reporter.outbox.setRollingReports(reportAtOnce)
 	w.signals.report.send()
 	margin := min(budget/4, sleepMargin)
 	stopped, ended := w.stopper.halt(func(a *attempt) bool { return !a.live() || a.stopsOnSleep() }, task.StopSleep,
@@ -51,7 +51,7 @@ func (w *Worker) Woke() {
 	w.renewals.all(w.cfg.Clock.Boot())
 	w.link.again.Store(true)
 	w.setAsleep(false)
-	w.reporter.outbox.setTurns(turnsSettle)
+	w.reporter.outbox.setRollingReports(reportAfterDelay)
 	w.signals.renew.send()
 	w.LeaderFound() // retry calls to the leader at once
 }

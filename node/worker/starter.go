@@ -30,7 +30,7 @@ type starter struct {
 func (s *starter) run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	for _, a := range s.leases.find(func(a *attempt) bool { return a.phase == phaseRunning && a.guessed }) {
+	for _, a := range s.leases.find(func(a *attempt) bool { return a.phase == phaseRunning && a.lacksSpec }) {
 		wg.Go(func() {
 			if spec, _ := s.spec(ctx, a); spec != nil { // without the job spec, the default lease settings stay in effect
 				s.starts.learn(a, &spec.Stages[a.Stage])
@@ -99,7 +99,7 @@ func (s *starter) confirmAndStart(ctx context.Context, a *attempt, spec *task.Sp
 func (s *starter) start(a *attempt, spec *task.Spec, d task.Deadlines) {
 	var err error
 	if a.width > 0 {
-		err = s.cfg.Runner.Enqueue(&a.Assignment, spec, d, task.Turn{Width: a.width, Until: a.noSlot})
+		err = s.cfg.Runner.Enqueue(&a.Assignment, spec, d, task.Turn{Width: a.width, Until: a.giveBackAt})
 	} else {
 		err = s.cfg.Runner.Start(&a.Assignment, spec, d)
 	}
@@ -208,7 +208,7 @@ func (s starts) learn(a *attempt, stage *task.StageSpec) {
 	s.leases.mu.Lock()
 	defer s.leases.mu.Unlock()
 	s.leases.change(a, func() {
-		a.terms, a.guessed = stage.Lease, false
+		a.terms, a.lacksSpec = stage.Lease, false
 		a.onSleep = stage.OnSleep
 		a.pinned = stage.Broadcast
 		a.rolling = stage.Broadcast && stage.Parallelism > 0

@@ -149,7 +149,7 @@ func (l *leases) handOver(handlesStop map[task.Fence]bool, now task.Boot) (short
 		if !a.pinned && !a.yield.frozen && canResume {
 			continue
 		}
-		a.left = true
+		a.survivesRestart = true
 		if a.pinned {
 			continue
 		}
@@ -170,7 +170,7 @@ type nextCheck struct {
 
 // checkSooner wakes the goroutine that renews leases if it would sleep past a new attempt's renewal or deadline. Callers hold mu.
 func (l *leases) checkSooner(a *attempt) {
-	if at, _ := a.nextDeadline(); l.look.wait > tick || l.look.at > min(a.due, at) {
+	if at, _ := a.nextDeadline(); l.nextCheck.wait > tick || l.nextCheck.at > min(a.due, at) {
 		l.due.send()
 	}
 }
@@ -192,6 +192,6 @@ func (l *leases) untilNext(now task.Boot) time.Duration {
 			upTo(a.due)
 		}
 	}
-	l.look = nextCheck{wait, now.Add(wait)}
+	l.nextCheck = nextCheck{wait, now.Add(wait)}
 	return wait
 }

@@ -7,7 +7,7 @@ import (
 	"lanjobs/task/policy/yield"
 )
 
-// yieldState is what decides an attempt's fate when its machine yields. leases.mu guards it.
+// yieldState holds the facts that decide what happens to an attempt when its machine yields. leases.mu guards it.
 type yieldState struct {
 	onYield    task.OnYield
 	holdsGPU   bool
@@ -29,7 +29,7 @@ type yieldStep struct {
 	attempt     *attempt
 	do          task.OnYield
 	grace       task.Millis // for a release, which also replaces a freeze that is not possible
-	provisional bool        // the job's wish is not known, so the attempt must not be released
+	provisional bool        // the stage's on_yield is not known yet, so the attempt must not be released
 }
 
 // specWait is how long a restarted node that yields waits for the spec of a running task. Then it freezes the task, which loses no work.
@@ -63,7 +63,7 @@ func (l *leases) yieldSteps(causes []task.YieldCause, now task.Boot) (steps []yi
 		case !l.yields:
 		case !a.live():
 			step.do = task.OnYieldRelease
-		case !a.guessed:
+		case !a.lacksSpec:
 			step.do, step.grace = yield.Choose(t, causes)
 		case y.frozen || now.Sub(y.since) >= specWait:
 			step.do, step.provisional = task.OnYieldFreeze, true
@@ -108,7 +108,7 @@ func (l *leases) release(a *attempt, grace task.Millis, now task.Boot) ([]stopOr
 	return a.orderStop(task.StopDrain, grace, now), nil
 }
 
-// tookItem notes that a task has asked for an item, which its script may not have shown.
+// tookItem records that a task takes its items one by one. The text of its script may not have shown that.
 func (l *leases) tookItem(t task.Fence) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -42,12 +42,12 @@ const (
 	yieldKey = "yield"
 	// lookWait is how long a check of the rules waits for the list of processes. A later list is used by the next check.
 	lookWait = 500 * time.Millisecond
-	// lookHangs is how long that list may take before the machine counts as unable to see its processes.
+	// lookHangs is how long listing the processes may take before it counts as failed.
 	lookHangs = time.Minute
 )
 
-// hear takes the machine's rules from the leader. nil means that it has none.
-func (y *yielder) hear(news *transport.YieldNews) {
+// setRules takes the machine's rules from the leader. nil means that it has none.
+func (y *yielder) setRules(news *transport.YieldNews) {
 	if news == nil {
 		news = &transport.YieldNews{}
 	}
@@ -122,7 +122,7 @@ func (y *yielder) giveWay(causes []task.YieldCause) (frozen []task.Fence) {
 	return frozen
 }
 
-// look tells the watch what runs on the machine. It returns why that is not known, if it is not.
+// look passes the machine's processes to the watch. If they cannot be listed, it returns the reason.
 func (y *yielder) look(ctx context.Context) (problem string) {
 	sight, err := y.lookout.look(ctx, y.cfg)
 	switch {

@@ -16,7 +16,7 @@ import (
 // askAllEvery is how often all members of a large cluster are asked for the same log. A reader that waits for it asks several times a second.
 const askAllEvery = 10 * time.Second
 
-// lacksNothing reports whether no other copy can give a better piece: this one is complete, or goes on after the piece.
+// lacksNothing reports whether no other copy of a log can give a better reply: this copy is complete, or has more output after the reply.
 func lacksNothing(c *transport.LogReply) bool { return c.Ended || !c.Done }
 
 // askForCopies asks the machines that probably have a log, and the others only if no reply suffices. Then it calls use with each reply that
@@ -76,7 +76,7 @@ func (h *Reader) askEach(ctx context.Context, r *transport.LogRequest, members [
 	return replies
 }
 
-// copyNotes remembers what came of asking all members for a log.
+// copyNotes remembers for which logs all members were asked, and which members had a copy.
 type copyNotes struct {
 	mu      sync.Mutex
 	keepers map[task.NodeID][]task.NodeID      // for each machine, those that had copies of its logs, the latest first
@@ -91,8 +91,9 @@ func (c *copyNotes) keepersOf(host task.NodeID) []task.NodeID {
 	return c.keepers[host]
 }
 
-// isDue reports whether all members should be asked for the log of an attempt. Those of running attempts share one turn, because the
-// copies have only their beginnings, and a busy room has hundreds whose machines are late.
+// isDue reports whether all members may be asked now for the log of an attempt. Each ended attempt allows that once in askAllEvery. All
+// running attempts together allow it only once in that time: a copy has only the beginning of a running log, and in a large cluster under
+// load, hundreds of attempts run on machines that answer late.
 func (c *copyNotes) isDue(x task.ExecutionID, isRunning bool, now time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -108,7 +109,7 @@ func (c *copyNotes) isDue(x task.ExecutionID, isRunning bool, now time.Duration)
 	return !isRecent
 }
 
-// add notes that all members were asked for a log, and which had it.
+// add records that all members were asked for a log. keepers are those that had a copy.
 func (c *copyNotes) add(r *transport.LogRequest, keepers []task.NodeID, now time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -14,7 +14,8 @@ import (
 // aheadFor is for how long the shards that wait on a machine should keep it busy.
 const aheadFor = task.Millis(64)
 
-// supply says how many shards of a stage may wait on a machine. It grows by one with each short success there, and ends with anything else.
+// supply says how many shards of a stage may wait on a machine for a slot. Each short success there adds one. A failure, a shard that is
+// given back, or a report of another stage resets it.
 type supply struct {
 	stage stageKey
 	size  int
@@ -49,7 +50,7 @@ func (s supply) after(reports []task.Report, slots int) supply {
 	return s
 }
 
-// handAhead adds shards for the machines that are full and have earned a supply. It returns the grants.
+// handAhead returns grants of further shards for the machines that are full and have a supply.
 func (p *placer) handAhead() (out []*fsm.Grant) {
 	j := p.onlyReadyJob()
 	for _, m := range p.members {
@@ -81,7 +82,7 @@ func (p *placer) onlyReadyJob() (only *fsm.Job) {
 		return nil
 	}
 	n := 0
-	p.State.EachReady(first.priority, first.seq, func(j *fsm.Job) ready.Next {
+	p.State.EachReady(firstJob.priority, firstJob.seq, func(j *fsm.Job) ready.Next {
 		n++
 		if n > 1 {
 			only = nil

@@ -6,11 +6,11 @@ import (
 	"lanjobs/task"
 )
 
-// This file keeps shards for the machines of placement.prefer. A machine gets work only in reply to its request, and each reply is followed
-// by a moment without one. A shard that becomes ready just then must not go to a less preferred machine.
+// This file keeps shards for the machines of placement.prefer. A machine gets work only in reply to its request, and after each reply it
+// needs a moment to send the next request. A shard that becomes ready in that moment must not go to a less preferred machine.
 
-// awaited returns the machines that are preferred to the chosen one and are about to ask for work. It returns none if more shards are ready
-// than these have slots for, so that the chosen machine stays busy.
+// awaited returns the machines that are preferred to the chosen one and are about to ask for work. It returns none if they have too few slots
+// for the ready shards, so that the chosen machine stays busy.
 func (c *cursor) awaited(may *fit, chosen *member) (machines []*member) {
 	if len(c.spec().Prefer) == 0 || c.queue.Balance.Fixed() {
 		return nil
@@ -28,10 +28,10 @@ func (c *cursor) awaited(may *fit, chosen *member) (machines []*member) {
 	return machines
 }
 
-// startable returns how many more shards of the stage its own limit and that of its queue let start.
+// startable returns how many more shards of the stage may start, within the limits of the stage and of its queue.
 func (c *cursor) startable() int { return min(c.left, c.queue.room) }
 
-// unpromised returns for how many more attempts a machine has slots, beside the shards that await it.
+// unpromised returns how many more attempts a machine can take, after the shards that already wait for its next request.
 func (m *member) unpromised(need *claim) int {
 	if need.noSlot {
 		return task.MaxSlotless - m.slotless

@@ -2,9 +2,9 @@ package plan
 
 import "slices"
 
-// This file lets a machine on battery come last. That is an order and no protection: the machine works when those on mains are full.
+// This file gives work to machines on mains power first. A machine on battery still gets work when those are full.
 
-// sparingBatteries returns the machines without those on battery that leave the next shard to a machine on mains.
+// sparingBatteries returns f without the machines on battery, if a machine on mains has capacity and is preferred at least as much.
 func (f *fit) sparingBatteries() *fit {
 	if !slices.ContainsFunc(f.candidates, func(m candidate) bool { return m.onBattery }) {
 		return f

@@ -9,18 +9,19 @@ import (
 	"lanjobs/task"
 )
 
-// This file decides whose fault the end of an attempt is. See "a machine's failure uses no attempt" in docs/internals/rules.md.
+// This file decides whose fault the end of an attempt is. See "a machine's failure uses no attempt" in cli/tests/rules/LAWS.md.
 //
-// A node cannot tell whether it lacks a program or the shard names one that does not exist, nor whether it is too small or the task too
-// large for any machine. So a shard tries each machine that may run it, and only the last of these attempts is the task's fault.
+// A node cannot tell whether it lacks a program, or whether no machine has it. Nor can it tell whether it is too small, or whether the task
+// is too large for any machine. So a shard tries each machine that may run it, and only the last of these attempts is the task's fault.
 
 // MissingFor is how long a machine that has failed an attempt is left out of the stage. Somebody may fix it meanwhile.
 const MissingFor = 10 * time.Minute
 
-// maxPassing is how often in a row a shard is repeated for free after a failure that may pass by itself.
-const maxPassing = 5
+// maxTransient is how often in a row a shard is repeated after a failure that may be transient, without using an attempt.
+const maxTransient = 5
 
-// NoteReport decides whose fault each attempt of a report is. Those of the machine keep Outcome.Lacks, and a record in Lacks restricts the machine.
+// NoteReport decides whose fault each attempt of a report is. If it is the machine's, the attempt keeps its Outcome.Lacks, and a record in
+// Lacks may restrict the machine.
 func (v *View) NoteReport(report *fsm.Report, awake time.Duration) {
 	for i := range report.Ended {
 		r := &report.Ended[i]
@@ -50,23 +51,23 @@ func (v *View) blame(j *fsm.Job, l *fsm.Lease, r *task.Report, awake time.Durati
 	}
 	lack := Lack{Until: awake + MissingFor, What: o.Lacks, Message: cmp.Or(o.Message, o.String()), Failed: true, shard: l.Ref.Shard}
 	key, sh := stageLack(j, stage, l.Node, lackFailed), j.Shard(stage, l.Ref.Shard)
-	kind, passed := o.Lacks.Kind, passingInARow(sh)
+	kind, passed := o.Lacks.Kind, transientInARow(sh)
 	usedUp := kind == task.NeedMemory || kind == task.NeedDisk || kind == task.NeedSystem
 	if usedUp {
 		v.noteOverload(j, l, r.Usage, lack, awake)
 	}
 	switch {
-	case passed < maxPassing && usedUp && v.hadCompany(l, r.Usage):
+	case passed < maxTransient && usedUp && v.sharedItsMachine(l, r.Usage):
 		o.Wait = task.Second << passed
-	case passed < maxPassing && kind == task.NeedRuntime:
+	case passed < maxTransient && kind == task.NeedRuntime:
 		o.Wait = 2 * task.Second << passed
 		lack.Until = awake + LackFor
 		v.Lacks[key] = lack
-	case v.othersMayTry(j, l), v.fartherMayTry(j, l, o.Lacks):
+	case v.othersMayTry(j, l), v.mayTryWithWorseFiles(j, l, o.Lacks):
 		v.Lacks[key] = lack
 	case o.HasHiddenKill() && !hadHiddenKill(sh): // the victim may have been another program
 		o.Wait = task.Second
-	case passed < maxPassing && kind == task.NeedFolder && j.Stages[stage].ShareOf(l.Node).Succeeded > 0:
+	case passed < maxTransient && kind == task.NeedFolder && j.Stages[stage].ShareOf(l.Node).Succeeded > 0:
 		o.Wait = 10 * task.Second << passed // the share has worked, so its server may be restarting
 		v.Lacks[key] = lack
 	default:
@@ -90,16 +91,16 @@ func (v *View) possibleLack(policy task.RetryPolicy, o task.Outcome) task.Need {
 	return task.Need{}
 }
 
-// hadCompany reports whether other tasks have shared the machine with an attempt.
-func (v *View) hadCompany(l *fsm.Lease, u task.Usage) bool {
+// sharedItsMachine reports whether other tasks have shared the machine with an attempt.
+func (v *View) sharedItsMachine(l *fsm.Lease, u task.Usage) bool {
 	const alone = 100
 	return u.Concurrency > alone || v.State.Leases.InSlots(l.Node) > 1
 }
 
-// passingInARow counts the failures that might have passed, since the last attempt of a shard that counted.
-func passingInARow(sh *fsm.Shard) (n int) {
-	if forgetful(sh) {
-		return maxPassing
+// transientInARow counts the failures of a shard that were taken as transient, since its last attempt that counted against retry.attempts.
+func transientInARow(sh *fsm.Shard) (n int) {
+	if historyIsCut(sh) {
+		return maxTransient
 	}
 	for _, a := range slices.Backward(sh.History()) {
 		if a.Counted {
@@ -112,13 +113,14 @@ func passingInARow(sh *fsm.Shard) (n int) {
 	return n
 }
 
-// hadHiddenKill reports whether a shard has been repeated for free after a kill that its exit status did not show.
+// hadHiddenKill reports whether a shard has been repeated, without using an attempt, after a kill that its exit status did not show.
 func hadHiddenKill(sh *fsm.Shard) bool {
-	return forgetful(sh) || slices.ContainsFunc(sh.History(), func(a task.AttemptRecord) bool { return a.Outcome.HasHiddenKill() })
+	return historyIsCut(sh) || slices.ContainsFunc(sh.History(), func(a task.AttemptRecord) bool { return a.Outcome.HasHiddenKill() })
 }
 
-// forgetful reports whether a shard has had more attempts than a history holds. It could then go round the machines for ever.
-func forgetful(sh *fsm.Shard) bool { return sh.Tries > task.MaxHistory }
+// historyIsCut reports whether a shard has had more attempts than a history holds. The history then no longer shows which machines were tried,
+// so the shard could try them in turn for ever.
+func historyIsCut(sh *fsm.Shard) bool { return sh.Tries > task.MaxHistory }
 
 // othersMayTry reports whether the shard of a lease has another machine left that is not ruled out.
 func (v *View) othersMayTry(j *fsm.Job, l *fsm.Lease) bool {
@@ -132,7 +134,7 @@ func (v *View) othersMayTry(j *fsm.Job, l *fsm.Lease) bool {
 		if m.id == l.Node || slices.ContainsFunc(sh.History(), ruledOut) || other.isBroken {
 			return false
 		}
-		mayTryNow := !forgetful(sh) && other.canWork(m)
+		mayTryNow := !historyIsCut(sh) && other.canWork(m)
 		return mayTryNow || v.worthWaitingFor(j, stage, m, l.Node)
 	})
 }

@@ -37,7 +37,7 @@ func Broken(st *fsm.Stage, node task.NodeID) bool {
 	return math.Pow(float64(failed)/float64(failed+succeeded), float64(here)) < unlikely
 }
 
-// FailsAlone reports whether a machine is worth naming: it is Broken, or the stage has ended with failures on it alone.
+// FailsAlone reports whether the user should hear of a machine's failures: it is Broken, or the stage has ended with failures on it alone.
 func FailsAlone(st *fsm.Stage, node task.NodeID) bool {
 	alone := st.State.Done() && len(st.Failures) == 1 && st.Counts[task.ShardSucceeded] > 0
 	failedRepeatedly := onlyFailed(st, node) && st.FailuresOn(node).OfTask > 1

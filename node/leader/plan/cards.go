@@ -109,13 +109,13 @@ func (m *member) cardMemory(need *claim) int {
 // choice names the GPUs of one machine for an attempt.
 type choice struct {
 	at []int // positions in member.cards
-	// missing is how much of these GPUs running tasks must give back before the attempt fits, where 1 is a whole GPU. It is never if
+	// missing is how much of these GPUs running tasks must give back before the attempt fits, where 1 is a whole GPU. It is neverFits if
 	// the machine has too few GPUs that could take the attempt.
 	missing float64
 }
 
-// never is more than a machine can ever give back.
-const never = 2 * task.MaxGPUs
+// neverFits is a choice.missing that is more than all GPUs of a machine.
+const neverFits = 2 * task.MaxGPUs
 
 // choose returns the GPUs on which an attempt is closest to fitting, beside the room that is kept for others. Of the GPUs with room
 // it takes the fullest, so that the rest stay whole, and then the largest.
@@ -148,7 +148,7 @@ func (m *member) choose(asks task.Resources, ahead []*waiter) choice {
 		options = append(options, o)
 	}
 	if len(options) < asks.Cards() {
-		return choice{missing: never}
+		return choice{missing: neverFits}
 	}
 	slices.SortStableFunc(options, func(a, b option) int {
 		return cmp.Or(cmp.Compare(a.missing, b.missing), cmp.Compare(b.full, a.full), cards[b.at].MemoryMB-cards[a.at].MemoryMB)

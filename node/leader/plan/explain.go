@@ -15,7 +15,7 @@ func Explain(v *View, job task.JobID, stage, shard int) []Reason {
 		return nil
 	}
 	p := newPlacer(v)
-	if kind := p.forAll(j, stage, shard); kind != "" {
+	if kind := p.reasonForAllMachines(j, stage, shard); kind != "" {
 		return []Reason{{Kind: kind}}
 	}
 	c := new(p.begin(j))
@@ -65,8 +65,8 @@ func (f *fit) judgeRoom(m *member) Kind {
 	return ""
 }
 
-// forAll returns the reason that prevents a shard from starting on any machine, or "" if there is none.
-func (p *placer) forAll(j *fsm.Job, stage, shard int) Kind {
+// reasonForAllMachines returns the reason that prevents a shard from starting on any machine, or "" if there is none.
+func (p *placer) reasonForAllMachines(j *fsm.Job, stage, shard int) Kind {
 	st := &j.Stages[stage]
 	spec := &j.Spec.Stages[stage]
 	sh := j.Shard(stage, shard)

@@ -40,7 +40,8 @@ func (c *cursor) spec() *task.StageSpec { return &c.job.Spec.Stages[c.stage] }
 
 func (c *cursor) stageKey() stageKey { return stageKey{c.job.ID, c.stage} }
 
-// largestFirst reports whether the stage's shards start by size and not by number. Files decide that only if the order cannot matter.
+// largestFirst reports whether the stage's shards start by size and not by number. They always do with weights. The sizes of their files
+// decide only if the order cannot matter to the user.
 func (c *cursor) largestFirst() bool {
 	st := &c.job.Stages[c.stage]
 	if st.Weighted() {

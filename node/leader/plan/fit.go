@@ -8,7 +8,7 @@ import (
 	"lanjobs/task/spec/shell"
 )
 
-// This file is the first step of placement: which machines may run a shard? No estimate has a say in it.
+// This file is the first step of placement: which machines may run a shard? It uses no estimate of speed.
 
 // candidate is a machine that meets the requirements of a stage.
 type candidate struct {

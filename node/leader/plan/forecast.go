@@ -30,7 +30,7 @@ type forecast struct {
 	machines []*machineForecast // by member.at
 }
 
-// onMachine is the forecast of a stage for one machine.
+// machineForecast is the forecast of a stage for one machine.
 type machineForecast struct {
 	*forecast
 	on   *member

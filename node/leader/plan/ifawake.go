@@ -10,8 +10,8 @@ import (
 // This file says what placement would do with machines that sleep. Package wakeplan asks, so that every rule of placement also applies to
 // waking.
 
-// PlaceIfAwake returns what Place would grant if some machines were awake and idle, one were asleep, and all asked for work. asleep may be
-// nil. It leaves the Memory of the view unchanged.
+// PlaceIfAwake returns what Place would grant if the machines in awake were awake and idle, the machine asleep were asleep, and all available
+// machines asked for work. asleep may be nil. It leaves the Memory of the view unchanged.
 func PlaceIfAwake(v *View, awake []*fsm.Node, asleep *fsm.Node) []*fsm.Grant {
 	assumed := *v
 	assumed.Memory = NewMemory()

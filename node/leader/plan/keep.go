@@ -35,7 +35,7 @@ func (p *placer) keepRoom(w *waiter, ahead []*waiter) {
 		if l := w.need.limits; l != nil {
 			cards = m.choose(l.asks, ahead)
 			isLimited := m.atLimit(l) || m.hasItsShare(l.holder) || m.stageLimitedBy(l.stage) != ""
-			if cards.missing >= never || isLimited {
+			if cards.missing >= neverFits || isLimited {
 				continue
 			}
 		}

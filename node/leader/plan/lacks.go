@@ -18,7 +18,8 @@ const forever = math.MaxInt64
 // Lacks records what was recently missing on which nodes. It is not replicated, so a new leader starts with an empty map.
 type Lacks map[lackKey]Lack
 
-// lackKey names one of task.StageSpec.MachineNeeds. For what only single shards need, it has a stage and a reason instead.
+// lackKey is the key of a Lack. For one of task.StageSpec.MachineNeeds it has what and search, so that stages share the record. For anything
+// else it has stage and reason.
 type lackKey struct {
 	node   task.NodeID
 	what   task.Need
@@ -36,7 +37,7 @@ const (
 	lackFailed                       // it has failed, so better machines get the stage
 	lackOverloaded                   // it has failed, so the machine runs fewer at once
 	lackPreferred                    // the machine has given it back, because it has other files than the preferred ones
-	lackHeard                        // the one record of a typed command that lists the machines that have refused it
+	lackRefusedBy                    // it has no node; its Lack lists the machines that have refused a typed command
 )
 
 func needLack(spec *task.StageSpec, what task.Need, node task.NodeID) lackKey {
@@ -54,15 +55,15 @@ type Lack struct {
 	Message string // the node's error text
 	Failed  bool   // an attempt has failed for it; otherwise it was given back
 
-	at     task.Instant  // when the machine gave the shard back
-	heard  []task.NodeID // lackHeard
-	shard  int           // whose attempt has failed
-	most   int           // lackOverloaded: how many tasks of the stage the machine may run
-	peakMB int           // lackOverloaded: the largest task that was killed for memory
+	at        task.Instant  // when the machine gave the shard back
+	refusedBy []task.NodeID // lackRefusedBy
+	shard     int           // whose attempt has failed
+	most      int           // lackOverloaded: how many tasks of the stage the machine may run
+	peakMB    int           // lackOverloaded: the largest task that was killed for memory
 }
 
-// NoteSleep keeps what a machine lacks for longer while it sleeps, and forgets it when the machine wakes. Otherwise the machine would be
-// woken every few minutes, only to lack the same again.
+// NoteSleep keeps the records of a machine that may be woken for task.WakeAgain when it goes offline, and ends them when it is back.
+// Otherwise the machine would be woken every few minutes, only to refuse the same work again.
 func (l Lacks) NoteSleep(s *fsm.State, c *fsm.SetOnline, awake time.Duration) {
 	if n := s.Nodes.Get(c.Node); n == nil || !n.Wake.Allowed || n.Online == c.Online {
 		return
@@ -99,7 +100,7 @@ func (l Lacks) DeleteObsolete(s *fsm.State) {
 			return key.files.outdated(j, key.stage.stage)
 		}
 		staysLimited := key.reason == lackOverloaded && j.Stages[key.stage.stage].Counts[task.ShardSucceeded] == 0
-		if key.reason == lackUnmet || key.reason == lackHeard || staysLimited {
+		if key.reason == lackUnmet || key.reason == lackRefusedBy || staysLimited {
 			return false
 		}
 		sh := j.Shard(key.stage.stage, lack.shard)

@@ -59,7 +59,8 @@ func (l *learner) fromProbes() {
 	}
 }
 
-// fromDownloads learns the rate of each link from its oldest running transfer. Two transfers would overwrite each other for ever.
+// fromDownloads learns the rate of each link from its oldest running transfer. With two transfers, each call would replace the rate of one by
+// that of the other.
 func (l *learner) fromDownloads() {
 	var seen [][2]task.NodeID
 	for _, fence := range slices.Sorted(maps.Keys(l.Downloads)) {
@@ -98,8 +99,8 @@ func (l *learner) fromReport(node task.NodeID, r *task.Report) {
 	}
 	// A failed or resumed attempt has done an unknown part of the work, and each machine of a broadcast has other work.
 	resumed := sh.Tries > 1 && sh.Checkpoint() != nil
-	telling := a.Stopped || spec.Retry.Judge(r.Outcome) == task.VerdictSucceeded
-	if telling && !resumed && !spec.Broadcast {
+	showsSpeed := a.Stopped || spec.Retry.Judge(r.Outcome) == task.VerdictSucceeded
+	if showsSpeed && !resumed && !spec.Broadcast {
 		l.add(l.book.LearnAttempt(j.Spec.SpeedKey(stage), a, l.Uptime))
 	}
 }

@@ -8,20 +8,20 @@ import (
 	"lanjobs/task"
 )
 
-// Left estimates how long stages still take, from the forecasts and workloads of placement. It books into lanes of its own, so one Left
+// Left estimates how long stages still take, from the forecasts and workloads of placement. An estimate changes no workload, so one Left
 // serves a whole list of jobs. It is valid as long as its View.
 type Left struct{ p *placer }
 
 // NewLeft returns the estimator for a view.
 func NewLeft(v *View) *Left { return &Left{newPlacer(v)} }
 
-// maxPlayed is how many shards of a stage are booked one by one. Of more, a sample gives the rate of each machine.
+// maxPlayed is how many shards of a stage are simulated one by one. For the rest, a sample gives the rate of each machine.
 const maxPlayed = 256
 
-// Stage returns the seconds that an unfinished stage still takes. If it has no shards yet, it takes those of the same stage of an earlier
-// job, which may be nil. ok is false if the forecast cannot tell.
+// Stage returns the seconds that an unfinished stage still takes. If the stage has no shards yet, the estimate uses those of the same stage
+// in the job earlier, which may be nil. ok is false if the forecast cannot tell.
 func (l *Left) Stage(j *fsm.Job, stage int, earlier *fsm.Job) (seconds float64, ok bool) {
-	if !l.covers(j, stage) {
+	if !l.canSimulate(j, stage) {
 		return 0, false
 	}
 	source, state := j, task.ShardPending
@@ -40,8 +40,8 @@ func (l *Left) Stage(j *fsm.Job, stage int, earlier *fsm.Job) (seconds float64, 
 	return seconds, seconds < unknown
 }
 
-// covers reports whether lanes can describe a stage. They know neither GPUs nor shards that are bound to a machine.
-func (l *Left) covers(j *fsm.Job, stage int) bool {
+// canSimulate reports whether lanes can simulate a stage. Lanes know neither GPUs nor shards that are bound to a machine.
+func (l *Left) canSimulate(j *fsm.Job, stage int) bool {
 	spec, q := &j.Spec.Stages[stage], l.p.State.Queues.Get(j.Queue())
 	return q != nil && !q.Balance.Fixed() && !spec.Broadcast && spec.Resources.Cards() == 0
 }
@@ -160,7 +160,7 @@ func (n *lane) perSecond(sample []piece) float64 {
 	return float64(len(sample)) / seconds
 }
 
-// play returns when the lanes have finished their work and count more shards like those of a sample.
+// play simulates count further shards like those of the sample, and returns when the lanes have finished all their work.
 func play(lanes []*lane, sample []piece, count int) (end float64) {
 	lanes = slices.DeleteFunc(lanes, func(n *lane) bool { return len(n.free) == 0 })
 	if len(lanes) == 0 {
@@ -204,7 +204,7 @@ func (l *Left) Alone(j *fsm.Job) (best task.NodeID, seconds float64) {
 		retried := slices.ContainsFunc(sampleOf(st, task.ShardSucceeded), func(x piece) bool {
 			return st.At(x.shard).Tries > 0 && st.At(x.shard).Granted < st.Opened
 		})
-		if !follows || retried || !l.covers(j, i) {
+		if !follows || retried || !l.canSimulate(j, i) {
 			return "", 0
 		}
 		for _, s := range st.Shares {
@@ -233,7 +233,7 @@ func (l *Left) stageAlone(j *fsm.Job, stage int) map[task.NodeID]float64 {
 	}
 	sample := sampleOf(st, task.ShardSucceeded)
 	for i, x := range sample {
-		sample[i].factor = l.measured(f, x.shard)
+		sample[i].factor = l.measuredFactor(f, x.shard)
 	}
 	may, times := l.p.machinesFor(j, stage), map[task.NodeID]float64{}
 	for _, m := range l.p.members {
@@ -245,8 +245,8 @@ func (l *Left) stageAlone(j *fsm.Job, stage int) map[task.NodeID]float64 {
 	return times
 }
 
-// measured returns the piece.factor of a finished shard, without its transfers and the delay by its neighbours.
-func (l *Left) measured(f *forecast, shard int) float64 {
+// measuredFactor returns the piece.factor of a finished shard. It leaves out the time of transfers, and the delay by other tasks on the machine.
+func (l *Left) measuredFactor(f *forecast, shard int) float64 {
 	st := &f.job.Stages[f.stage]
 	sh := st.At(shard)
 	if sh.Tries == 0 || sh.Skipped() != "" {

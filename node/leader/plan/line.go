@@ -10,8 +10,9 @@ import (
 )
 
 // A stage that needs much memory or a whole GPU would wait for ever if each bit that becomes free went to the next small task. So the
-// stages that wait for more than a slot form a line. Each has room kept for its next shard (keep.go). Stages behind it may not use that
-// room if their priority is lower, or if it is equal and the stage in front runs nothing. A stage that starts a shard goes to the back.
+// stages that wait for more than a slot form a line. Each has room kept for its next shard (keep.go). A later stage may not use that room if
+// its priority is lower. With equal priority, it may not use it while the stage in front runs nothing. A stage that starts a shard goes to
+// the back.
 const (
 	maxLine     = 64   // how many stages the line has; the others are behind all of them
 	maxLineScan = 1024 // how many ready jobs are searched for them
@@ -61,7 +62,7 @@ func (p *placer) inLine(f *fit, j *fsm.Job, stage int) *fit {
 func (p *placer) formLine() {
 	p.line = []*waiter{}
 	scanned, anyBig := 0, slices.ContainsFunc(p.members, func(m *member) bool { return m.claimed.big > 0 })
-	p.State.EachReady(first.priority, first.seq, func(j *fsm.Job) ready.Next {
+	p.State.EachReady(firstJob.priority, firstJob.seq, func(j *fsm.Job) ready.Next {
 		for i := range j.Stages {
 			if anyBig || asksForRoom(&j.Spec.Stages[i]) {
 				p.joinLine(j, i)
@@ -92,8 +93,8 @@ func asksForRoom(spec *task.StageSpec) bool {
 	return !spec.Resources.Ordinary() || spec.Resources.Cards() > 0
 }
 
-// joinLine puts a stage at the end of the line if it could starve. A stage that asks for nothing can, if big attempts have booked the
-// CPUs of all its machines.
+// joinLine puts a stage at the end of the line if it could starve. Even a stage that asks for no resources can starve, if big attempts have
+// booked the CPUs of all its machines.
 func (p *placer) joinLine(j *fsm.Job, stage int) {
 	if j.Grantable(stage) == 0 {
 		return

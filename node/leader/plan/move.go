@@ -168,12 +168,13 @@ func (p *placer) betterMachine(c *cursor, a attempt) (best *finish) {
 	toBeat := prefers(c.spec(), from)
 	for _, m := range others.sparingBatteries().candidates {
 		leavesMains := m.onBattery && !from.load.Battery && m.prefers == toBeat
-		if m.prefers < toBeat || leavesMains || !mayQueue && !m.room(&c.fit.need) {
+		isWorseChoice := m.prefers < toBeat || leavesMains
+		if isWorseChoice || !mayQueue && !m.room(&c.fit.need) {
 			continue
 		}
 		f := p.finishOn(m, c.forecast, &c.fit.need, c.shard)
 		if !fetching {
-			f.end += (p.toRepeat(a) - 1) * f.onMachine.alone(c.shard)
+			f.end += (p.workAfterMove(a) - 1) * f.onMachine.alone(c.shard)
 		}
 		best = earlier(best, &f)
 	}
@@ -185,9 +186,10 @@ func (p *placer) betterMachine(c *cursor, a attempt) (best *finish) {
 	return best
 }
 
-// toRepeat returns how much work another machine would have with the shard of a running task, as a multiple of the estimate. A task that
-// is late has a large shard, unless its machine is the only one that has finished nothing for as long.
-func (p *placer) toRepeat(a attempt) float64 {
+// workAfterMove returns how much work another machine would have with the shard of a running task, as a multiple of the estimate. A task that is
+// overdue is taken to have a large shard. But if shards succeed on other machines, and its own machine has finished none since the task
+// began, that machine is taken to be slow instead, and the estimate stands.
+func (p *placer) workAfterMove(a attempt) float64 {
 	o := a.onMachine
 	st := &o.job.Stages[o.stage]
 	sh, share := st.At(a.Ref.Shard), st.ShareOf(a.Node)

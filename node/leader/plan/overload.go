@@ -22,7 +22,8 @@ func (v *View) noteOverload(j *fsm.Job, l *fsm.Lease, u task.Usage, lack Lack, a
 	if old := v.Lacks.get(key); old != nil {
 		lack.most, lack.peakMB = min(lack.most, old.most), max(lack.peakMB, old.peakMB)
 	}
-	// The limit ends, because the cause may have been one large item or another program. Finding out costs a small part of the work.
+	// The limit ends, because the cause may have been one large item or another program. It lasts at least ten times as long as the failed
+	// attempt, so that another failure costs only a small part of the work.
 	lack.Until = max(lack.Until, awake+10*u.Run.Duration())
 	v.Lacks[key] = lack
 }
@@ -52,7 +53,8 @@ func (m *member) unstatedMemoryNeed(j *fsm.Job, stage int) int {
 	return m.memoryNeed(j, stage)
 }
 
-// usualPeak returns the mean peak memory of a stage's successful attempts. A machine's own go first: many programs use more with more cores.
+// usualPeak returns the mean peak memory of a stage's successful attempts. It uses only those of the given machine if there are any, because
+// many programs use more memory with more cores.
 func usualPeak(st *fsm.Stage, node task.NodeID) int {
 	var sum, count int64
 	for _, s := range st.Shares {

@@ -18,7 +18,8 @@ type machineLimit struct {
 	most   int
 	kind   Kind // the reason for most
 	needMB int  // see memoryNeed
-	// starving means that the first shard need not fit beside other stages. They could fill the memory for ever.
+	// starving means that the stage runs nothing, so its first shard may start although its expected memory is not free. Other stages could keep
+	// the memory full for ever.
 	starving bool
 }
 

@@ -94,7 +94,7 @@ func (p *placer) grantOne(c *cursor) bool {
 		if !c.begun {
 			p.beginStage(c)
 		}
-		if c.left > 0 && p.grantOf(c) {
+		if c.left > 0 && p.grantInStage(c) {
 			return true
 		}
 		c.begun = false
@@ -129,11 +129,11 @@ const maxMisses = 4096
 // maxBooked is how far one decision looks ahead, in shards that wait for a busy machine.
 const maxBooked = 1024
 
-// grantOf grants or books one more shard of the job's current stage, and reports whether it could.
+// grantInStage grants or books one more shard of the job's current stage, and reports whether it could.
 //
-// Each booked shard makes the busy machines later, until a slow machine with a free slot is the first to finish one. If the stage starts
-// in order, that machine gets the first booked shard instead.
-func (p *placer) grantOf(c *cursor) bool {
+// A booked shard waits for a busy machine, and so delays the next shard there. After enough of them, a slow machine with a free slot would
+// finish the next shard first. If the stage starts in order, that machine gets the first booked shard instead.
+func (p *placer) grantInStage(c *cursor) bool {
 	for c.fit.anyRoom() {
 		next := c.nextShard()
 		if next < 0 {
@@ -187,7 +187,8 @@ func (p *placer) book(c *cursor, m candidate, shard int) bool {
 		w.kept = keptRoom{} // the stage does not want that room
 	}
 	// If a limit lets only the booked shards run, one of them on a slow machine would hold up all that follow.
-	limited := c.job.Stages[c.stage].Active()+len(c.grants) == 0 && len(c.booked) >= c.startable()
+	runsNothing := c.job.Stages[c.stage].Active()+len(c.grants) == 0
+	limited := runsNothing && len(c.booked) >= c.startable()
 	return p.booked <= maxBooked && !limited
 }
 

@@ -7,8 +7,9 @@ import (
 	"lanjobs/task"
 )
 
-// This file handles placement.prefer_same_files. A machine whose files differ gives its shard back, and says by how much. It gets no work
-// while another machine may be closer. Otherwise it gets the work at once, with a tolerance for that distance.
+// This file handles placement.prefer_same_files. A machine whose files differ from the preferred ones gives its shard back, and reports the
+// distance: how much they differ. It gets no work while another machine may have a smaller distance. Otherwise it gets the work at once, with
+// a tolerance for its distance.
 
 // filesKey names what a distance was measured for.
 type filesKey struct {
@@ -51,15 +52,15 @@ func (l Lacks) Tolerance(j *fsm.Job, lease *fsm.Lease) task.Tolerance {
 	return task.Tolerance{Distance: l[distanceKey(j, lease.Ref.Stage, lease.Ref.Shard, lease.Node)].What.Distance(), Since: j.Submitted}
 }
 
-// outdone returns how the files of a machine differ, if it must leave a shard or the wholeStage to one that may be closer. Otherwise it
-// returns nil. A machine that has given nothing back counts as having the same files.
-func (v *View) outdone(j *fsm.Job, stage, shard int, node task.NodeID) *Lack {
+// worseFiles returns how the files of a machine differ, if a shard or the wholeStage should go to a machine whose files differ less. Otherwise
+// it returns nil. A machine that has given nothing back counts as having the preferred files.
+func (v *View) worseFiles(j *fsm.Job, stage, shard int, node task.NodeID) *Lack {
 	if !j.Spec.Stages[stage].PrefersFiles() {
 		return nil
 	}
 	own := v.Lacks.get(distanceKey(j, stage, shard, node))
 	closer := func(m *member) bool {
-		return v.Lacks[distanceKey(j, stage, shard, m.id)].What.Distance() < own.What.Distance() && v.competes(j, stage, m)
+		return v.Lacks[distanceKey(j, stage, shard, m.id)].What.Distance() < own.What.Distance() && v.waitsForItsFiles(j, stage, m)
 	}
 	if own != nil && slices.ContainsFunc(v.members(), closer) {
 		return own
@@ -67,25 +68,26 @@ func (v *View) outdone(j *fsm.Job, stage, shard int, node task.NodeID) *Lack {
 	return nil
 }
 
-// closest returns those of some machines that need not leave the cursor's shard to one with closer files.
+// closest returns f without the machines that have worse files than another for the cursor's shard.
 func (c *cursor) closest(f *fit) *fit {
 	if len(f.candidates) == 0 || !c.spec().PrefersByItem() {
 		return f
 	}
 	v := f.candidates[0].view
-	return f.excluding(func(node task.NodeID) bool { return v.outdone(c.job, c.stage, c.shard, node) != nil })
+	return f.excluding(func(node task.NodeID) bool { return v.worseFiles(c.job, c.stage, c.shard, node) != nil })
 }
 
-// competes reports whether the work of a stage waits for a machine with closer files. One that is away counts only if its files are known
-// to be good. Otherwise one closed laptop would stop every job.
-func (v *View) competes(j *fsm.Job, stage int, m *member) bool {
+// waitsForItsFiles reports whether a stage waits for a machine instead of running on worse files. It waits for a machine that is away only if its
+// files are known to be good. Otherwise one closed laptop would stop every job.
+func (v *View) waitsForItsFiles(j *fsm.Job, stage int, m *member) bool {
 	spec, st := &j.Spec.Stages[stage], &j.Stages[stage]
 	s := v.standing(j, stage, m.id)
 	if m.info.Slots == 0 || s.setupHasFailed() || s.ownRefusal != nil {
 		return false
 	}
-	// With files by item, leavesToOthers takes the farther machines for better off. Each would then wait for the other.
-	if s.failedFor != nil && (spec.PrefersByItem() || givesWay(st, m.id, s.failedFor.What)) {
+	// If the files depend on the item, isExcludedForLack expects a machine with worse files to take over. If that machine waited for this one,
+	// neither would run the shard.
+	if s.failedFor != nil && (spec.PrefersByItem() || cannotRunStage(st, m.id, s.failedFor.What)) {
 		return false
 	}
 	hasOriginals := m.info.Name == spec.SameFiles.Home || slices.Contains(spec.SameFiles.Sharing, m.info.Name)
@@ -105,8 +107,9 @@ func (v *View) competes(j *fsm.Job, stage int, m *member) bool {
 	return false
 }
 
-// idleForFiles reports whether, and since when, each machine that has succeeded in a stage runs nothing of it and has given work back for
-// its files. That work may wait for a Broken machine. It must get its try there, because other files could give a wrong result.
+// idleForFiles reports whether all machines that have succeeded in a stage are idle in it, and have worse files for some shard.
+// since is when their last attempt ended. Such a shard may be waiting for a Broken machine. It must be tried there, because worse files could
+// give a wrong result.
 func (v *View) idleForFiles(j *fsm.Job, stage int) (since task.Instant, is bool) {
 	if !j.Spec.Stages[stage].PrefersFiles() {
 		return 0, false
@@ -115,7 +118,7 @@ func (v *View) idleForFiles(j *fsm.Job, stage int) (since task.Instant, is bool)
 		if s.Succeeded == 0 {
 			continue
 		}
-		if v.running(j, stage, s.Node, 0) > 0 || !v.leavesWork(j, stage, s.Node) {
+		if v.running(j, stage, s.Node, 0) > 0 || !v.hasWorseFilesForAnyShard(j, stage, s.Node) {
 			return 0, false
 		}
 		since = max(since, s.Ended)
@@ -123,29 +126,33 @@ func (v *View) idleForFiles(j *fsm.Job, stage int) (since task.Instant, is bool)
 	return since, true
 }
 
-// leavesWork reports whether a machine leaves any shard of a stage to one with closer files.
-func (v *View) leavesWork(j *fsm.Job, stage int, node task.NodeID) bool {
+// hasWorseFilesForAnyShard reports whether a machine has worse files than another for any shard of a stage.
+func (v *View) hasWorseFilesForAnyShard(j *fsm.Job, stage int, node task.NodeID) bool {
 	for key := range v.Lacks {
-		if key == distanceKey(j, stage, key.files.shard, node) && v.outdone(j, stage, key.files.shard, node) != nil {
+		if key == distanceKey(j, stage, key.files.shard, node) && v.worseFiles(j, stage, key.files.shard, node) != nil {
 			return true
 		}
 	}
 	return false
 }
 
-// givesWay reports whether a failure shows that a machine cannot run a stage at all, so that its files do not matter.
-func givesWay(st *fsm.Stage, node task.NodeID, lacked task.Need) bool {
+// cannotRunStage reports whether a failure shows that a machine cannot run a stage at all, so that its files do not matter.
+func cannotRunStage(st *fsm.Stage, node task.NodeID, lacked task.Need) bool {
 	return lacked.Kind == task.NeedProgram && st.ShareOf(node).Succeeded == 0
 }
 
-// fartherMayTry reports whether the machine of a failed attempt gives way to one that has left the stage to it.
-func (v *View) fartherMayTry(j *fsm.Job, l *fsm.Lease, lacked task.Need) bool {
+// mayTryWithWorseFiles reports whether a failed attempt shows that its machine cannot run the stage, and a machine with worse files may still try
+// the shard.
+func (v *View) mayTryWithWorseFiles(j *fsm.Job, l *fsm.Lease, lacked task.Need) bool {
 	stage, sh := l.Ref.Stage, j.Shard(l.Ref.Stage, l.Ref.Shard)
 	mayTry := func(m *member) bool {
 		ruledOut := func(a task.AttemptRecord) bool { return a.Node == m.id && rulesOut(a) }
-		return m.id != l.Node && v.outdone(j, stage, wholeStage, m.id) != nil && v.competes(j, stage, m) && !slices.ContainsFunc(sh.History(), ruledOut)
+		if m.id == l.Node || v.worseFiles(j, stage, wholeStage, m.id) == nil {
+			return false
+		}
+		return v.waitsForItsFiles(j, stage, m) && !slices.ContainsFunc(sh.History(), ruledOut)
 	}
-	return givesWay(&j.Stages[stage], l.Node, lacked) && !forgetful(sh) && slices.ContainsFunc(v.members(), mayTry)
+	return cannotRunStage(&j.Stages[stage], l.Node, lacked) && !historyIsCut(sh) && slices.ContainsFunc(v.members(), mayTry)
 }
 
 // hasBegun reports whether a machine has started a task of a stage.

@@ -6,7 +6,8 @@ import (
 )
 
 // A plain exit 1 may be due to the item, the job or the machine. It counts as an attempt, because the task has run. But a broken machine
-// is always free, and would use up the list. So a machine that keeps failing in a stage is on probation while another may do better.
+// fails fast, so it always has a free slot, and would fail most items of the list. So a machine that keeps failing in a stage is on probation
+// while another may do better.
 
 const (
 	// resultsWait is how long a machine with few failures waits for the first results of the others.
@@ -40,7 +41,7 @@ func (s standing) probation() probation {
 // probationWithoutSuccess judges a machine that has only failed, by how far the other machines have come with the stage.
 func (s standing) probationWithoutSuccess() (p probation) {
 	f := s.failures
-	if healthy := s.running(s.job, s.stage, s.node, outlasting(f)); 2*healthy >= f.OfTask {
+	if healthy := s.running(s.job, s.stage, s.node, healthyAge(f)); 2*healthy >= f.OfTask {
 		return probation{}
 	}
 	// Each further try may cost an item, so they become rarer.
@@ -78,7 +79,7 @@ func (s standing) probationAfterStreak() (p probation) {
 	st := &s.job.Stages[s.stage]
 	f := s.failures
 	olderThanFailure := s.running(s.job, s.stage, s.node, s.Now.Sub(f.Last)+1)
-	if s.running(s.job, s.stage, s.node, outlasting(f)) > olderThanFailure {
+	if s.running(s.job, s.stage, s.node, healthyAge(f)) > olderThanFailure {
 		return probation{}
 	}
 	pause := max(firstPause, 3*f.Last.Sub(f.Streak.Since))
@@ -122,8 +123,9 @@ func (s standing) bestProgress() (best progress) {
 	return best
 }
 
-// outlasting returns the age at which a task is well beyond the point of the failures. It speaks for its machine long before it succeeds.
-func outlasting(f fsm.Failures) task.Millis { return 2*f.Longest + 5*task.Second }
+// healthyAge returns an age of a task that is well above that at which the machine's tasks have failed. A task that has reached it suggests
+// that the machine works, long before the task succeeds.
+func healthyAge(f fsm.Failures) task.Millis { return 2*f.Longest + 5*task.Second }
 
 // running counts the leases of a stage that a machine has held for at least some time.
 func (v *View) running(j *fsm.Job, stage int, node task.NodeID, atLeast task.Millis) (n int) {

@@ -12,9 +12,9 @@ import (
 	"lanjobs/task/spec/origin"
 )
 
-// A machine refuses a shard if it lacks a folder, a program or another of task.StageSpec.MachineNeeds. Its refusal is the answer for all
-// waiting stages that look for the same thing in the same way, so thousands of them cost no more attempts than a few. For the stages that
-// it does not answer, it only makes the machine the last choice, because asking again can take long, as for a share that hangs.
+// A machine refuses a shard if it lacks a folder, a program or another of task.StageSpec.MachineNeeds. The refusal counts for all waiting
+// stages that look for the same thing in the same way, so thousands of them cost no more attempts than a few. Other stages that need the same
+// thing try this machine last (mayAsk), because its check can take long, as for a share that hangs.
 
 // noteRefusal records that a machine has given back a shard of a stage for a lack.
 func (v *View) noteRefusal(j *fsm.Job, stage int, node task.NodeID, o task.Outcome, awake time.Duration) {
@@ -25,9 +25,9 @@ func (v *View) noteRefusal(j *fsm.Job, stage int, node task.NodeID, o task.Outco
 	} else {
 		v.Lacks.Note(node, spec, o, v.Now, awake)
 	}
-	key := stageLack(j, stage, "", lackHeard)
-	if heard := v.Lacks[key].heard; isTyped(j) && !slices.Contains(heard, node) {
-		v.Lacks[key] = Lack{Until: forever, heard: append(slices.Clip(heard), node)}
+	key := stageLack(j, stage, "", lackRefusedBy)
+	if refusedBy := v.Lacks[key].refusedBy; isTyped(j) && !slices.Contains(refusedBy, node) {
+		v.Lacks[key] = Lack{Until: forever, refusedBy: append(slices.Clip(refusedBy), node)}
 	}
 }
 
@@ -84,7 +84,7 @@ func later(a, b *Lack) *Lack {
 // just before a new job. And lanjobs run ends a typed command only when each machine has refused that very job.
 func (s standing) mayAsk(refusal *Lack) bool {
 	isNewer := s.job.Stages[s.stage].Opened > refusal.at
-	needsOwnAnswer := isTyped(s.job) && !slices.Contains(s.Lacks[stageLack(s.job, s.stage, "", lackHeard)].heard, s.node)
+	needsOwnAnswer := isTyped(s.job) && !slices.Contains(s.Lacks[stageLack(s.job, s.stage, "", lackRefusedBy)].refusedBy, s.node)
 	return s.State.Nodes.Get(s.node).Online && (isNewer || needsOwnAnswer) // PlaceIfAwake must not wake a machine only to ask it
 }
 

@@ -77,7 +77,7 @@ func (m *member) enough(need *claim) bool {
 // It is not known how much running attempts have written to disk, so their whole reservation is subtracted from the free space.
 func (m *member) shortageNow(need *claim) Shortage { return m.shortageBeside(need, amounts{}) }
 
-// shortageBeside is like lacking, but counts further amounts as taken.
+// shortageBeside is like shortageNow, but counts further amounts as taken.
 func (m *member) shortageBeside(need *claim, further amounts) Shortage {
 	used, available := m.claimed.amounts.plus(further), m.size()
 	if m.load != (task.Load{}) {

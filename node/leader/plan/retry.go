@@ -57,8 +57,8 @@ func troubled(history []task.AttemptRecord, node task.NodeID) bool {
 // HasFailedOn reports whether the history of a shard has a failure on a node.
 func HasFailedOn(sh *fsm.Shard, node task.NodeID) bool { return failures(sh.History(), node) > 0 }
 
-// failures counts a shard's failed attempts on a node. A lasting lack counts twice, so that the shard waits for
-// another machine.
+// failures counts a shard's failed attempts on a node. An attempt that rules the machine out, or has found too little disk space, counts
+// twice, so that the shard waits for another machine.
 func failures(history []task.AttemptRecord, node task.NodeID) int {
 	n := 0
 	for _, a := range history {

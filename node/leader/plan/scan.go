@@ -30,14 +30,14 @@ func (m mark) after(o mark) bool {
 	return m.priority < o.priority || m.priority == o.priority && m.seq > o.seq
 }
 
-// first is the position at which a scan of all ready jobs starts.
-var first = mark{math.MaxInt, 0}
+// firstJob is the position at which a scan of all ready jobs starts.
+var firstJob = mark{math.MaxInt, 0}
 
 // scan goes through the jobs that are ready to run and assigns their shards to machines.
 func (p *placer) scan() {
 	sc := &p.Memory.scan
 	sc.more = false
-	head, all := p.walk(first, maxHead)
+	head, all := p.walk(firstJob, maxHead)
 	if all {
 		*sc = scan{more: sc.more}
 		return

@@ -9,12 +9,12 @@ import (
 )
 
 // This file gives each schedule only a share of a machine. Runs that hang would otherwise pile up until no other schedule can start. See
-// "one schedule cannot stop another" in docs/internals/rules.md.
+// "one schedule cannot stop another" in cli/tests/rules/LAWS.md.
 
 // keptSlotless is how many tasks without a slot a machine keeps room for, so that each schedule can start while another holds the rest.
 const keptSlotless = 16
 
-// holder names the tasks of one kind that a run of a schedule has. Without a run, it names those of all its runs.
+// holder names the tasks of one run of a schedule: those with a slot, or those without. If run is empty, it names those of all runs.
 type holder struct {
 	schedule string
 	run      task.JobID
@@ -57,17 +57,18 @@ func (m *member) hasItsShare(h holder) bool {
 	held := m.tasksOf(h.allRuns())
 	overlaps := held > m.tasksOf(h)
 	if h.noSlot {
-		return m.hasItsSlotless(h, held, overlaps)
+		return m.hasItsSlotlessShare(h, held, overlaps)
 	}
 	free := m.info.Slots - m.held // slots are few, so one run may use them all
 	return overlaps && free <= m.info.Slots/2 && m.hasRivalsWithoutTask(h, max(free, 1))
 }
 
-// hasItsSlotless is hasItsShare for a schedule that has some tasks without a slot.
+// hasItsSlotlessShare is hasItsShare for tasks without a slot. held is how many of them the schedule has on the machine.
 //
-// One run leaves the kept room to its rivals, in equal parts, whether they run now or later. Runs that overlap may hang, so they leave it
-// also for a schedule that is resumed or added later. Beside a rival, they take only as much of the other room as they leave free.
-func (m *member) hasItsSlotless(h holder, held int, overlaps bool) bool {
+// A single run leaves keptSlotless places to its rivals (isRival), in equal parts, even if they run nothing yet. Runs that overlap may hang,
+// so they leave those places free even without a rival: a schedule may be resumed or added later. With a rival, they also take no more of the
+// other places than they leave free.
+func (m *member) hasItsSlotlessShare(h holder, held int, overlaps bool) bool {
 	free := task.MaxSlotless - keptSlotless - m.slotless
 	switch {
 	case held == 0:
@@ -105,7 +106,7 @@ func (m *member) hasRivalsWithoutTask(h holder, n int) bool {
 	return false
 }
 
-// isRival reports whether a schedule is another than that of a holder, is active, and may need a task of the same kind on the machine.
+// isRival reports whether another schedule competes with a holder: it is not paused, and may need a task of the same kind on the machine.
 func (m *member) isRival(sc *fsm.Schedule, h holder) bool {
 	return sc.Name != h.schedule && !sc.Paused && m.mayRunHere(&sc.Spec.Spec, h.noSlot)
 }

@@ -63,8 +63,10 @@ func worthSplitting(sh *fsm.Shard, left int64, now task.Instant) bool {
 	if x.Taken != nil {
 		position = x.Taken.Current
 	}
-	each := float64(now.Sub(x.Pace.Began)) / float64(max(position-x.Pace.Position, 1)) // before the first is done, a lower bound
-	return each*float64(left/2) > 2*float64(x.Pace.Began.Sub(sh.Granted))
+	finished := max(position-x.Pace.Position, 1) // until the first number is done, perNumber is a lower bound
+	perNumber := float64(now.Sub(x.Pace.Began)) / float64(finished)
+	startUp := float64(x.Pace.Began.Sub(sh.Granted))
+	return perNumber*float64(left/2) > 2*startUp
 }
 
 // idleFor returns how many extra shards of a stage idle machines could start now. It returns 0 if the stage still has ready shards.

@@ -7,8 +7,8 @@ import (
 	"lanjobs/task"
 )
 
-// standing is the one record of whether a machine that meets the requirements of a stage can run it. Whoever wants to know that asks this
-// record, and not the places in which the ledger and the leader store its parts.
+// standing says whether a machine that meets the requirements of a stage can run it. It collects the failures and refusals from the ledger
+// and from the leader's memory, so that no other code has to read both.
 type standing struct {
 	*View
 	job   *fsm.Job
@@ -16,7 +16,7 @@ type standing struct {
 	node  task.NodeID
 
 	setup         *fsm.Setup // how the setup script has fared, or nil
-	failedFor     *Lack      // an attempt has failed for it
+	failedFor     *Lack      // what the machine lacked when an attempt of the stage failed
 	ownRefusal    *Lack      // the machine has given back a shard for something that other stages do not need
 	sharedRefusal *Lack      // it has given back a shard of any stage for something that this one needs
 
@@ -49,7 +49,7 @@ type Restriction struct {
 	kind   Kind
 	until  task.Instant // when an exclusion ends by the cluster clock; 0 if Lack.Until says it
 	most   int          // of a limit: how many shards the machine may run at once
-	mayAsk bool         // the stage tries the machine all the same if it has no other
+	mayAsk bool         // the stage tries the machine anyway if it has no other
 
 	Lack   Lack       // KindLacks, KindOverloaded: what was missing on the machine
 	Setup  *fsm.Setup // KindSetup: how the script has failed
@@ -65,14 +65,14 @@ func (s standing) restrictions() (exclusion, limit Restriction) {
 		limit = Restriction{kind: KindOverloaded, most: lack.most, Lack: *lack}
 	}
 	isPaused := onTrial.pausedUntil > s.Now
-	farther := s.fartherFiles()
+	worse := s.worseFilesForStage()
 	refusal := later(s.ownRefusal, s.sharedRefusal)
 	switch {
 	case s.setupHasFailed():
 		exclusion = Restriction{kind: KindSetup, until: s.setup.Due, Setup: s.setup}
-	case farther != nil:
-		exclusion = Restriction{kind: KindLacks, Lack: *farther}
-	case s.leavesToOthers():
+	case worse != nil:
+		exclusion = Restriction{kind: KindLacks, Lack: *worse}
+	case s.isExcludedForLack():
 		exclusion = Restriction{kind: KindLacks, Lack: *s.failedFor}
 	case isPaused && s.onlyFailed:
 		exclusion = Restriction{kind: KindOnlyFailed, until: onTrial.pausedUntil, Failed: s.failures.OfTask}
@@ -84,16 +84,18 @@ func (s standing) restrictions() (exclusion, limit Restriction) {
 	return exclusion, limit
 }
 
-// canWork reports whether the machine, which is m, could run shards of the stage now if no other were better off, and it were not full.
+// canWork reports whether the machine could run shards of the stage now. It ignores failed tasks, and whether the machine is full. m must be
+// the machine of s.
 func (s standing) canWork(m *member) bool {
 	spec := &s.job.Spec.Stages[s.stage]
 	kind := s.judgeStage(s.job.Queue(), spec, s.fitting(s.job.Queue(), spec, nil), m)
 	hasRefused := s.ownRefusal != nil || s.sharedRefusal != nil
-	return kind.canWorkSoon() && m.info.Slots > 0 && !hasRefused && !s.setupHasFailed() && s.fartherFiles() == nil
+	return kind.canWorkSoon() && m.info.Slots > 0 && !hasRefused && !s.setupHasFailed() && s.worseFilesForStage() == nil
 }
 
-// setupHasFailed keeps a machine from running a failing script again for each shard. One that has used up its tries gets another only if
-// the script works elsewhere. Otherwise slow failures could take turns for ever.
+// setupHasFailed reports whether a failure of the setup script keeps the machine from the stage, so that the script does not run again for
+// each shard. A machine that has used up its tries gets another only if the script works elsewhere. Otherwise machines on which it fails
+// slowly could take turns for ever.
 func (s standing) setupHasFailed() bool {
 	waitsForRetry := s.setup != nil && s.setup.Due > s.Now
 	return waitsForRetry || s.setupIsSpent() && !s.job.Stages[s.stage].SetupWorks()
@@ -103,11 +105,12 @@ func (s standing) setupIsSpent() bool {
 	return s.setup != nil && s.setup.Spent(&s.job.Spec.Stages[s.stage])
 }
 
-// fartherFiles keeps work from running on other files than the preferred ones, while a machine may have those.
-func (s standing) fartherFiles() *Lack { return s.outdone(s.job, s.stage, wholeStage, s.node) }
+// worseFilesForStage returns how the machine's files differ, if the whole stage should go to a machine whose files differ less, or else nil.
+func (s standing) worseFilesForStage() *Lack { return s.worseFiles(s.job, s.stage, wholeStage, s.node) }
 
-// leavesToOthers keeps each shard from first failing on the machine that lacks the program, share or device, while another may do better.
-func (s standing) leavesToOthers() bool {
+// isExcludedForLack reports whether the machine has failed for lack of a program, share or device, and another machine may do better. It then
+// gets no shard, because each would fail there first.
+func (s standing) isExcludedForLack() bool {
 	mayDoBetter := func(m *member) bool {
 		other := s.of(m)
 		failsToo := other.failedFor != nil || other.isBroken || other.stoppedWorking
@@ -119,8 +122,8 @@ func (s standing) leavesToOthers() bool {
 // maxSuccessLooks is how many shards worthWaitingFor reads.
 const maxSuccessLooks = 4096
 
-// worthWaitingFor reports whether shards of a stage have succeeded on a machine, and none on the node that has failed. The stage
-// then waits for that machine even while it is away, because the node would fail all that is left.
+// worthWaitingFor reports whether shards of a stage have succeeded on m, and none on node, where an attempt has failed. The stage then waits
+// for m even while m is away, because node would fail all remaining shards.
 func (v *View) worthWaitingFor(j *fsm.Job, stage int, m *member, node task.NodeID) (worth bool) {
 	st := &j.Stages[stage]
 	for k := range min(st.Len(), maxSuccessLooks) {

@@ -26,7 +26,7 @@ type slot struct {
 // freeSlot stands for a slot that has no work.
 const freeSlot = -1
 
-// attempt says how far a running attempt has come. Its amounts of work are the seconds that they take with the machine to themselves.
+// attempt says how far a running attempt has come. Work is measured in the seconds that it would take if the task ran alone on the machine.
 type attempt struct {
 	*fsm.Lease
 	onMachine *machineForecast
@@ -41,8 +41,9 @@ func (a attempt) left() float64 { return max(a.expected-a.done, a.done-a.expecte
 // overdue reports whether the attempt has run for so long that its estimate says nothing.
 func (a attempt) overdue() bool { return a.expected == 0 || a.done > 2*a.expected+1 }
 
-// Until a shard of a stage has succeeded, its running tasks are taken to be as long as the waiting ones. That is trusted for a short
-// time only, because they may be waiting for the network, or for each other. It is trusted for longer while they compute.
+// Until a shard of a stage has succeeded, its running tasks are assumed to end as soon as a new shard would. That is trusted only for
+// idlePatience, because they may be waiting for the network, or for each other. While the machine's CPU is busy, it is trusted for
+// busyPatience.
 const (
 	idlePatience = 4 * task.Second
 	busyPatience = 2 * task.Minute
@@ -143,8 +144,9 @@ func (a *workload) cpuShare(o *machineForecast) float64 {
 	return min(max(unused, equal), 1)
 }
 
-// nextSlot returns the first slot that a shard of a stage could get, and when. A shard that needs more than a slot can count only on
-// following one of its own stage. Work that is not timed may be over in a moment, so it does not wait long for other stages.
+// nextSlot returns the first slot that a shard of a stage could get, and when. A shard that lacks resources there can only take the slot of a
+// shard of its own stage, which frees the same resources. Work that is not timed may be over in a moment, so it does not wait long for other
+// stages.
 func (a *workload) nextSlot(o *machineForecast, need *claim) (position int, free float64) {
 	m := o.on
 	if m.quiet && m.free == 0 {
