@@ -28,7 +28,7 @@ type Departure struct {
 	AllTasks bool // also the tasks that lose their work; otherwise they wait for the node to return (worker.Leave)
 }
 
-// DepartureFor implements "who goes away hands over" (docs/internals/rules.md).
+// DepartureFor implements "who goes away hands over" (cli/tests/rules/LAWS.md).
 func (c *Core) DepartureFor(next host.Sequel) Departure {
 	switch next {
 	case host.Restarts:

@@ -283,7 +283,7 @@ func (o Outcome) HasHiddenKill() bool {
 	return o.Lacks.Kind == NeedMemory && o.Signal == 0 && o.ExitCode != KilledExitCode
 }
 
-// The rest of this file says what exit code 0 proves once a task has been told to stop. See "succeeded means finished" in docs/internals/rules.md.
+// The rest of this file says what exit code 0 proves once a task has been told to stop. See "succeeded means finished" in cli/tests/rules/LAWS.md.
 
 // OnStop says whether a task that was told to leave its machine can still succeed.
 type OnStop string

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// LawsFile lists the laws to which docs/internals/rules.md refers.
+// LawsFile lists the laws. Comments cite them by name.
 const LawsFile = "cli/tests/rules/LAWS.md"
 
 // Law is one rule from the tables in LawsFile.
