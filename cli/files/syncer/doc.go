@@ -24,10 +24,10 @@
 //	Delivery      takes the results of one job, and says which files they may replace (secondpass.go, surplus.go, watch.go)
 //	printer       hands out what rows have printed, in their order; rowdelivery.go takes it from a job
 //
-// It keeps four laws (docs/internals/rules.md): one more run equals a fresh run, no command destroys what it cannot make again, moving
-// changes nothing, and up to date means whole. An edited source and a name that is used again look the same, so it does not guess: the new
-// result gets the name, and the earlier one is kept.
-// Dates are compared only for equality, except to adopt a result, so wrong clocks do no harm.
+// It keeps the laws "one more run equals a fresh run", "no command destroys what it cannot make again", "moving changes nothing" and "up to
+// date means whole" (cli/tests/rules/LAWS.md). An edited source and a name that is used again look the same, so it does not guess: the new
+// result gets the name, and the earlier one is kept. Dates are compared only for equality, except to adopt a result, so wrong clocks do no
+// harm.
 //
 // # When something fails
 //
