@@ -12,7 +12,6 @@ import (
 	"net/url"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"lanjobs/task"
 	"lanjobs/transport/identity"
@@ -97,15 +96,12 @@ func (c *Client) send(ctx context.Context, to task.NodeID, method Method, body [
 	}
 	earlierDials := web.dialsEnded.Load()
 	resp, err := roundTrip(web, req)
-	isCancelled := errors.Is(context.Cause(ctx), context.Canceled)
-	if method == MethodWho && !isCancelled {
-		c.noteAsked(to, web, err == nil)
-	}
 	if err != nil {
-		// A ping that has waited for a dial shows no dead connection. On a busy machine, the next one needs that dial's handshake.
+		// A call that has waited for a dial shows no dead connection. On a busy machine, the next one needs that dial's handshake.
 		hasAwaitedDial := web.dialsBegun.Load() > earlierDials
-		if method == MethodPing && !isCancelled && !hasAwaitedDial {
-			c.notePingFailed(to, web)
+		isCancelled := errors.Is(context.Cause(ctx), context.Canceled)
+		if !isCancelled && !hasAwaitedDial {
+			web.sign.noteFailedCall(method)
 		}
 		return nil, c.unreachable(ctx, to, web.causeOf(err))
 	}
@@ -182,7 +178,7 @@ func (c *Client) Close() {
 
 // poolFor returns the connection pool for a call. Lease renewals and the calls that must precede them have their own connection, so that job
 // files, task output and forwarded requests cannot delay them. Pings have a third, which HTTP/2 does not check: members ping
-// their contacts now and then, and those checks would keep idle machines busy. A call replaces it if it has been silent for too long.
+// their contacts now and then, and those checks would keep idle machines busy. signOfLife says when it is avoided or replaced.
 func (c *Client) poolFor(to task.NodeID, m Method) (*pool, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -196,12 +192,15 @@ func (c *Client) poolFor(to task.NodeID, m Method) (*pool, error) {
 	}
 	// When the leader is lost, a whole room asks the voters at once. Their handshakes would delay the election.
 	sparesDial := m == MethodWho && c.IsLarge != nil && c.IsLarge()
-	if (m == MethodPing || sparesDial) && !p.pingFailed {
-		if p.pings.silence() > longestSilence {
+	if m == MethodPing || sparesDial {
+		switch late := p.pings.sign.overdue(); {
+		case late < 0:
+			return p.pings, nil
+		case late >= replaceAfter:
 			p.pings.cancel()
 			p.pings = c.newPingPool(to)
+			return p.pings, nil
 		}
-		return p.pings, nil
 	}
 	switch m {
 	case MethodRenew, MethodRegister, MethodWho, MethodPing:
@@ -212,63 +211,10 @@ func (c *Client) poolFor(to task.NodeID, m Method) (*pool, error) {
 	return p.others, nil
 }
 
-// longestSilence is how long a connection of calls may be silent before it counts as dead. Its server pings after callersPingAfter, and has
-// hung up long before this time if that got no answer.
-const longestSilence = callersPingAfter + 2*pingWait
-
-// notePingFailed moves the pings to the connection of the renewals, until the node is dropped or returns. Their own may be dead, and
-// they cannot wait for longestSilence.
-func (c *Client) notePingFailed(to task.NodeID, used *pool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if p := c.peers[to]; p != nil && p.pings == used {
-		p.pingFailed = true
-	}
-}
-
-// maxMissedAsks is how many calls of MethodWho in a row may go unanswered on the connection of the pings before it counts as dead.
-const maxMissedAsks = 8
-
-// noteAsked counts the unanswered calls of MethodWho on the connection of the pings.
-func (c *Client) noteAsked(to task.NodeID, used *pool, isAnswered bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	p := c.peers[to]
-	switch {
-	case p == nil || p.pings != used:
-	case isAnswered:
-		p.missedAsks = 0
-	default:
-		p.missedAsks++
-		p.pingFailed = p.pingFailed || p.missedAsks >= maxMissedAsks
-	}
-}
-
-// PeerReturned tells the client that a node answers again after an absence. Pings then get a new connection of their own.
-func (c *Client) PeerReturned(id task.NodeID) {
-	c.mu.Lock()
-	p := c.peers[id]
-	if p == nil || !p.pingFailed {
-		c.mu.Unlock()
-		return
-	}
-	failed := p.pings
-	c.mu.Unlock()
-	failed.CloseIdleConnections()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	p.pingFailed = false
-	p.missedAsks = 0
-}
-
 // clientPeer holds the connection pools for one node. Nodes do not share a pool, because it would briefly keep using a dropped connection.
 type clientPeer struct {
 	leases, others *pool
-
-	// Client.mu guards these fields while the client has the peer.
-	pings      *pool
-	pingFailed bool
-	missedAsks int
+	pings          *pool // Client.mu guards it while the client has the peer
 }
 
 func (p *clientPeer) drop() {
@@ -287,8 +233,7 @@ type pool struct {
 	*http.Transport
 	dialsBegun, dialsEnded atomic.Int64
 	cancel                 context.CancelFunc // closes the connection, even if it is still being dialled; it does not block
-	clock                  task.Clock         // may be nil
-	heardAt                atomic.Int64       // when the last bytes arrived or the last dial began, by Clock.Awake
+	sign                   signOfLife         // matters only for the pings
 	dropped                atomic.Bool
 }
 
@@ -303,17 +248,6 @@ func (p *pool) causeOf(err error) error {
 	return err
 }
 
-func (p *pool) now() time.Duration {
-	if p.clock == nil {
-		return 0
-	}
-	return p.clock.Awake()
-}
-
-func (p *pool) endSilence() { p.heardAt.Store(int64(p.now())) }
-
-func (p *pool) silence() time.Duration { return p.now() - time.Duration(p.heardAt.Load()) }
-
 // newPingPool returns a pool that has no timers, and sends nothing by itself.
 func (c *Client) newPingPool(to task.NodeID) *pool {
 	web := c.newPool(to)
@@ -325,20 +259,20 @@ func (c *Client) newPingPool(to task.NodeID) *pool {
 // newPool returns a pool for a node.
 func (c *Client) newPool(to task.NodeID) *pool {
 	dropped, cancel := context.WithCancel(context.Background())
-	web := &pool{cancel: cancel, clock: c.Clock}
-	web.endSilence()
+	web := &pool{cancel: cancel, sign: signOfLife{clock: c.Clock}}
+	web.sign.renew()
 	web.Transport = &http.Transport{
 		// net/http gives the dial its own context, which can outlive the call that needed the connection.
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			web.dialsBegun.Add(1)
 			defer web.dialsEnded.Add(1)
-			web.endSilence()
+			web.sign.renew()
 			conn, err := c.Dial(ctx, to)
 			if err != nil {
 				return nil, err
 			}
 			watched := newLink(conn, to)
-			watched.in = noticingReader{conn, web.endSilence}
+			watched.in = noticingReader{conn, web.sign.renew}
 			return CloseWith(dropped, watched), nil
 		},
 		Protocols:          &http.Protocols{},

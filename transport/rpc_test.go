@@ -349,8 +349,9 @@ func TestConnectionOfPingsIsQuietAndIsReplacedWhenDead(t *testing.T) {
 		defer stop()
 		server.Go(func() { _ = transport.ServeCalls(ctx, ln, answer, clock, discard) })
 		a := n.Host("a")
+		a.Move("10.0.0.1:7420")
 		var writes, dials atomic.Int64
-		c := transport.NewClient(transport.ClientConfig{Self: "a", Dial: func(ctx context.Context, id task.NodeID) (net.Conn, error) {
+		c := transport.NewClient(transport.ClientConfig{Self: "a", Clock: clock, Dial: func(ctx context.Context, id task.NodeID) (net.Conn, error) {
 			dials.Add(1)
 			conn, err := a.Dial(ctx, id, "rpc")
 			return countedConn{conn, &writes}, err
@@ -372,13 +373,29 @@ func TestConnectionOfPingsIsQuietAndIsReplacedWhenDead(t *testing.T) {
 			t.Fatal("an answer across a cut")
 		}
 		n.Heal()
-		synctest.Wait() // until net/http has forgotten the failed ping
-		if !answers() || dials.Load() != 2 {
-			t.Errorf("after a failed ping: %d connections, want a second one", dials.Load())
+		time.Sleep(time.Second) // the late answer arrives
+		if !answers() || dials.Load() != 1 {
+			t.Errorf("after a late answer: %d connections, want no new one", dials.Load())
 		}
-		c.PeerReturned("b")
-		if !answers() || dials.Load() != 3 {
-			t.Errorf("after the return: %d connections, want a third one", dials.Load())
+
+		a.Move("10.0.0.2:7420")
+		if answers() {
+			t.Fatal("an answer on a dead connection")
+		}
+		if !answers() || dials.Load() != 2 {
+			t.Errorf("right after a failed ping: no answer, or %d connections instead of a second one", dials.Load())
+		}
+		for range 30 {
+			time.Sleep(10 * time.Second)
+			if !answers() || dials.Load() != 3 {
+				t.Fatalf("later: no answer, or %d connections instead of a third one", dials.Load())
+			}
+		}
+		synctest.Wait()
+		before = writes.Load()
+		time.Sleep(time.Minute)
+		if sent := writes.Load() - before; sent > 1 {
+			t.Errorf("%d writes in an idle minute after the failure", sent)
 		}
 	})
 }
@@ -476,7 +493,7 @@ func TestRoomAsksForTheLeaderWithoutADial(t *testing.T) {
 		defer stop()
 		server.Go(func() { _ = transport.ServeCalls(ctx, ln, answer, clock, discard) })
 		var dials atomic.Int64
-		c := transport.NewClient(transport.ClientConfig{Self: "a", IsLarge: func() bool { return true },
+		c := transport.NewClient(transport.ClientConfig{Self: "a", Clock: clock, IsLarge: func() bool { return true },
 			Dial: func(ctx context.Context, id task.NodeID) (net.Conn, error) {
 				dials.Add(1)
 				return n.Host("a").Dial(ctx, id, "rpc")
@@ -489,12 +506,16 @@ func TestRoomAsksForTheLeaderWithoutADial(t *testing.T) {
 			t.Fatalf("a ping and a question have taken %d dials", dials.Load())
 		}
 		n.Cut("a", "voter")
-		for range 8 {
+		for range 5 {
 			answers(transport.MethodWho)
 		}
+		if dials.Load() != 1 {
+			t.Errorf("a voter that is 5 s late was dialled %d times", dials.Load()-1)
+		}
+		answers(transport.MethodWho)
 		n.Heal()
 		if !answers(transport.MethodWho) || dials.Load() != 2 {
-			t.Errorf("after eight questions without an answer: %d dials, want a second one", dials.Load())
+			t.Errorf("after six questions without an answer: %d dials, want a second one", dials.Load())
 		}
 	})
 }

@@ -39,7 +39,7 @@ const (
 	pingAfter = 5 * time.Second
 	pingWait  = 5 * time.Second
 	// The server of calls pings later, so that an unused connection rarely wakes a machine. No call holds anything scarce for that long.
-	// Clients rely on these pings (longestSilence), so later versions must not ping more rarely.
+	// Clients rely on these pings (signEvery), so later versions must not ping more rarely.
 	callersPingAfter = 45 * time.Second
 	// The client closes an idle connection before the server does. Otherwise the close could race with a new call.
 	idleClient = 2 * time.Minute

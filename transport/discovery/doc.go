@@ -11,9 +11,9 @@
 //
 // # Contacts
 //
-// Gossip costs each member the same in a cluster of any size, so it alone tells who is alive. For all else a member talks to its contacts
-// (contacts.go), and to others only for a reason such as a file. Where any member could answer, as after a search, only a few do.
-// A new node also calls the members that the news of its join has missed (strangers.go).
+// Gossip costs each member the same in a cluster of any size, so only gossip watches all members. For all else a member talks to its
+// contacts (contacts.go), and to others only for a reason such as a file. Where any member could answer, as after a search, only a few
+// do. A new node also calls the members that the news of its join has missed (strangers.go).
 //
 // # Addresses
 //

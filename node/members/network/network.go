@@ -168,7 +168,6 @@ func (n *Network) listen() error {
 		Changed: func(id task.NodeID, alive bool) {
 			n.presence.note(id, alive)
 			if alive {
-				n.client.PeerReturned(id)
 				n.relay.Seen(id)
 			}
 			n.relay.Review()
