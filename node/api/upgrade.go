@@ -115,14 +115,18 @@ func refuseVersion(next *rollout.Upgrade, level int) error {
 			"Use "+newest.Info.Version+" or a newer version. To go back: "+paste.Command("lanjobs help upgrade"))
 	}
 	for _, n := range next.Members {
-		hint := fmt.Sprintf("First upgrade to a version of level %d. CHANGELOG.md gives the level of each.", n.Info.Level+1)
-		if level < n.Info.Level {
-			hint = fmt.Sprintf("Use a version of level %d or %d.", n.Info.Level, n.Info.Level+1)
+		highest := version.HighestLevelAfter(n.Info.Level)
+		var hint string
+		switch {
+		case level < n.Info.Level:
+			hint = fmt.Sprintf("Use a version of level %d to %d.", n.Info.Level, highest)
+		case level > highest:
+			hint = fmt.Sprintf("First upgrade to a version of level %d. CHANGELOG.md gives the level of each. Or upgrade by hand: %s", highest, paste.Command("lanjobs help upgrade"))
+		default:
+			continue
 		}
-		if level < n.Info.Level || level > n.Info.Level+1 {
-			return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s has level %d, but %s runs %s with level %d; an upgrade keeps the level or raises it by one. Nothing was changed.",
-				next.Version, level, n.Name(), n.Info.Version, n.Info.Level), hint)
-		}
+		return task.NewProblem(task.ErrConflict, fmt.Sprintf("%s has level %d, but %s runs %s, which accepts only the levels %d to %d. Nothing was changed.",
+			next.Version, level, n.Name(), n.Info.Version, n.Info.Level, highest), hint)
 	}
 	return nil
 }

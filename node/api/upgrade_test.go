@@ -40,7 +40,7 @@ func TestRefusedUpgradesChangeNothing(t *testing.T) {
 	mixed.ask("POST", "/v1/upgrade?dry_run=1", good).problem(409, "conflict", "nas gets no work")
 	c := upgradable(t)
 	c.ask("POST", "/v1/upgrade", upgradeBody("1.3.9", fsm.Level, allSystems...)).problem(409, "conflict", "Use 1.4.0 or a newer version")
-	c.ask("POST", "/v1/upgrade", upgradeBody("3.0.0", fsm.Level+2, allSystems...)).problem(409, "conflict", fmt.Sprintf("a version of level %d", fsm.Level+1))
+	c.ask("POST", "/v1/upgrade", upgradeBody("3.0.0", fsm.Level+3, allSystems...)).problem(409, "conflict", fmt.Sprintf("a version of level %d", fsm.Level+2))
 	c.ask("POST", "/v1/upgrade", upgradeBody("3.0.0", fsm.Level-1, allSystems...)).problem(409, "conflict", fmt.Sprintf("a version of level %d", fsm.Level))
 	for body, words := range map[string]string{
 		upgradeBody("1.5.0", fsm.Level, "linux/amd64"):                "no program for darwin/amd64 (mini-1, mini-2), windows/amd64 (pc-win)",
@@ -60,6 +60,16 @@ func TestRefusedUpgradesChangeNothing(t *testing.T) {
 	if v.State != task.UpgradeRunning || c.state.Cluster.Upgrade.Version != "" {
 		t.Errorf("a dry run shows %+v, and the ledger has %+v", v, c.state.Cluster.Upgrade)
 	}
+}
+
+// The node of 0.9.0 would fetch the program, refuse it, and stop the upgrade half-way.
+func TestUpgradeSkipsALevelOnlyIfEveryMemberCan(t *testing.T) {
+	c := upgradable(t)
+	c.ask("POST", "/v1/upgrade?dry_run=1", upgradeBody("1.6.0", fsm.Level+2, allSystems...)).ok(nil)
+	old := c.state.Nodes.Get("n3").Info
+	old.Level = 10
+	c.do(0, &fsm.RegisterNode{Info: old, Incarnation: 3})
+	c.ask("POST", "/v1/upgrade?dry_run=1", upgradeBody("1.6.0", 12, allSystems...)).problem(409, "conflict", "First upgrade to a version of level 11")
 }
 
 func TestAnUpgradeShowsInStatus(t *testing.T) {

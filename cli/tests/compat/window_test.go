@@ -15,8 +15,8 @@ import (
 func TestVersionMixesWithTheTwoReleasesBeforeIt(t *testing.T) {
 	releases := harness.Releases(t)
 	oldest := releases[len(releases)-2]
-	// lanjobs upgrade accepts a program of the next level, so the level below today's mixes even if neither release has it.
-	if level := min(harness.LevelOf(t, oldest), fsm.Level-1); task.OldestLevel != level {
+	// lanjobs upgrade may skip a level, so the two levels below today's mix even if neither release has them.
+	if level := min(harness.LevelOf(t, oldest), fsm.Level-2); task.OldestLevel != level {
 		t.Errorf("task.OldestLevel is %d, but releases.txt makes it %d. See Release in docs/internals/development.md", task.OldestLevel, level)
 	}
 	_, row, _ := strings.Cut(repo.ReadText(t, repo.Root, "docs/reference/releases.md"), "\n| "+task.OldestRelease+" | ")

@@ -86,10 +86,45 @@ func TestTheLastMachineCanGoBack(t *testing.T) {
 	})
 }
 
+// The lab fails if a program starts in a cluster of a higher level than its own.
+func TestUpgradeThatSkipsALevelIsRolledBackOrKept(t *testing.T) {
+	run(t, two, func(l *lab) {
+		wantLevel := func(want int) {
+			l.set(func() {
+				if level := l.state.Nodes.Level(); level != want {
+					l.t.Errorf("the cluster has level %d, want %d", level, want)
+				}
+			})
+		}
+		next := good("1.2.0")
+		next.Level += 2
+		bad := next
+		bad.Fault = crashes
+		l.want(bad)
+		l.await(task.UpgradeStopped)
+		l.check("1.0.0", "1.0.0")
+		if problem := l.upgrade().Problem; !strings.Contains(problem, "came up, and then ended") {
+			l.t.Errorf("it has stopped because %s", problem)
+		}
+
+		next.Version = "1.2.1"
+		l.want(next)
+		l.until("the last trial", func() bool { return l.awaitTrial().id == "mini" })
+		l.do(&fsm.SetUpgrade{})
+		l.check("1.0.0", "1.2.1")
+		wantLevel(fsm.Level)
+
+		l.want(next)
+		l.await(task.UpgradeDone)
+		l.check("1.2.1", "1.2.1")
+		wantLevel(fsm.Level + 2)
+	})
+}
+
 func TestAProgramThatIsNotWhatItShouldBeRestartsNothing(t *testing.T) {
 	for says, spoil := range map[string]func(*lab){
 		"is 1.1.0 for darwin/amd64": func(l *lab) { p := good("1.1.0"); p.OS = "darwin"; l.want(p) },
-		"cannot follow":             func(l *lab) { p := good("1.1.0"); p.Level += 2; l.want(p) },
+		"cannot follow":             func(l *lab) { p := good("1.1.0"); p.Level += 3; l.want(p) },
 		"checksum is wrong":         func(l *lab) { sum := l.want(good("1.1.0")); l.set(func() { l.files[sum][0]++ }) },
 		"no machine that answers":   func(l *lab) { l.want(good("1.1.0")); l.set(func() { clear(l.files) }) },
 		"no way back":               func(l *lab) { l.must(os.Remove(filepath.Join(l.machines[0].dir, "installed"))); l.want(good("1.1.0")) },

@@ -302,7 +302,7 @@ func (u *Upgrader) check(ctx context.Context, order *task.UpgradeOrder) error {
 		return fmt.Errorf("the new program does not run there (%w)", err)
 	case about.Version != order.Version || about.System() != self.System():
 		return fmt.Errorf("the new program is %s for %s, not %s for %s", about.Version, about.System(), order.Version, self.System())
-	case about.Level < self.Level || about.Level > self.Level+1:
+	case about.Level < self.Level || about.Level > version.HighestLevelAfter(self.Level):
 		return fmt.Errorf("the new program has level %d, and cannot follow one of level %d", about.Level, self.Level)
 	}
 	return nil
