@@ -92,6 +92,8 @@ type History struct {
 	Other func(from task.NodeID, generation uint64)
 	// Begin is the command that records a recovery or restore in the ledger. It is nil if there was none.
 	Begin *fsm.NewGeneration
+	// LeftBehind is optional. It returns the members that stay in an older generation.
+	LeftBehind func() map[task.NodeID]alerts.Split
 }
 
 // Work holds the dependencies of the node's worker.
@@ -301,7 +303,7 @@ func (c *Core) applied(events []task.Event) {
 func (c *Core) facts() alerts.Facts {
 	clocks := c.clocks.current()
 	clocks[c.parts.Self] = c.parts.Clock.Wall()
-	return alerts.Facts{Recent: c.tally.Until(commonClock{c.parts.Clock, c.clocks}.Wall()), Clocks: clocks, Differs: c.digests.Differs(), Broken: c.broken.causes(), Lagging: c.laggingVoters()}
+	return alerts.Facts{Recent: c.tally.Until(commonClock{c.parts.Clock, c.clocks}.Wall()), Clocks: clocks, Differs: c.digests.Differs(), Broken: c.broken.causes(), Lagging: c.laggingVoters(), LeftBehind: c.leftBehind()}
 }
 
 // Propose commits a command to the ledger. It fails if this node is not the leader.

@@ -167,7 +167,7 @@ func (inst *instance) openCore(ctx context.Context, incarnation uint64, audit *o
 		Sleeping: Sleeping{Save: inst.store.SetSleepers, WakeFully: inst.wakeFully},
 		Events:   EventSink{Append: inst.events(audit), Sync: audit.Sync, Restored: audit.Jumped},
 		Founding: Founding{Init: founding, Done: inst.founded, Replaces: inst.settings.Begin.Replaces},
-		History:  History{Generation: inst.identity.Cluster.Generation, Other: inst.generations.record, Begin: inst.newGeneration()},
+		History:  History{Generation: inst.identity.Cluster.Generation, Other: inst.generations.record, Begin: inst.newGeneration(), LeftBehind: inst.newLeftBehind().find},
 		Work: Work{Runner: func(w *worker.Worker) (worker.Runner, error) { return inst.openRunner(ctx, dir, w) },
 			Outbox: inst.store.Outbox(), Crashes: inst.store, Load: inst.load, Awake: inst.awake, Logs: inst.logs.own},
 		Notifier: notify.New(notify.Config{API: transport.HandlerConn{Handler: inst.actingAs("alerts")}, Clock: inst.cfg.Clock, Zone: time.Local}),

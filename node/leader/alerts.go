@@ -50,6 +50,7 @@ type watch struct {
 	problems alerts.Watch
 	checked  time.Duration
 	index    uint64 // Raft index at the last check of the alert rules
+	behind   int    // how many members were left behind then; meeting one writes no entry
 	clock    wallClock
 	pinged   time.Duration // when the last watchdog heartbeat was sent
 	old      uint64        // notifications up to this number were queued by an earlier leader
@@ -101,8 +102,10 @@ func (w *watch) check(ctx context.Context) {
 	facts := w.facts(now)
 	w.cfg.Log.Read(func(s *fsm.State) {
 		wall, uptime := w.clock.now(s), w.uptime(s)
-		if s.Index != w.index || now-w.checked >= watchIdle || justFailedToWake(s, uptime) {
+		hasNews := s.Index != w.index || len(facts.LeftBehind) != w.behind
+		if hasNews || now-w.checked >= watchIdle || justFailedToWake(s, uptime) {
 			w.index, w.checked = s.Index, now
+			w.behind = len(facts.LeftBehind)
 			commands = w.problems.Alerts(w.view(s), wall, facts)
 		}
 		if w.cfg.Notifier != nil && len(commands) == 0 {

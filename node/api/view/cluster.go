@@ -34,6 +34,9 @@ func (v *View) ClusterView() apitype.ClusterView {
 		names := task.Map(absences, func(a apitype.Absence) string { return a.NodeName })
 		out.Health, out.Sentence = apitype.Degraded, "work is held up on "+wording.FirstFew(names, MaxNamed, ", ")+"; "+out.Sentence
 	}
+	if names := v.notRejoined(); out.Health != apitype.NoLeader && names != "" {
+		out.Health, out.Sentence = apitype.Degraded, "the cluster from before the recovery is still on "+names
+	}
 	if faults := v.faultsThatStopAllWork(out.Nodes); faults != "" && out.Health != apitype.NoLeader {
 		out.Health, out.Sentence = apitype.Degraded, "no machine can take work ("+faults+"); "+out.Sentence
 	}
@@ -57,6 +60,17 @@ func (v *View) ClusterView() apitype.ClusterView {
 	}
 	out.Notices = append(out.Notices, v.upgradeNotice(out.Alerts)...)
 	return out
+}
+
+// notRejoined names the machines that stay in the cluster from before a recovery or restore, or returns "".
+func (v *View) notRejoined() string {
+	var names []string
+	for _, a := range v.Alerts.List {
+		if a.Open() && a.Rule == alerts.NotRejoined {
+			names = append(names, a.Subject.Name())
+		}
+	}
+	return wording.FirstFew(names, MaxNamed, ", ")
 }
 
 func absenceNotices(absences []apitype.Absence) []string {

@@ -24,6 +24,10 @@ func missing(n *fsm.Node) bool { return !n.Online && !n.Asleep() && expected(n) 
 const askDoctor = "If that does not help, run on another member: lanjobs doctor"
 
 func machineSilent(l *scan, n *fsm.Node) {
+	if l.alerted[key{NotRejoined, l.machine(n)}] { // starting or waking it would not help
+		l.forget(l.rule.name, l.machine(n))
+		return
+	}
 	isCovered := l.lost[n.Info.ID] && !l.open(l.rule.name, l.machine(n))
 	if missing(n) && !isCovered {
 		l.add(problem{subject: l.machine(n), lasted: l.Uptime - n.Care.Changed, describe: func() (string, string) {

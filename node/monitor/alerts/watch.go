@@ -37,6 +37,9 @@ type Facts struct {
 	Broken  map[task.NodeID]string    // why members cannot apply the ledger's entries, as they have reported lately
 	Lagging map[task.NodeID]bool      // true for the voters whose logs are not up to date
 
+	// LeftBehind has the members that were met in an older generation, and have not joined this one by themselves.
+	LeftBehind map[task.NodeID]Split
+
 	// Progress returns the last progress text of a running attempt. It may be nil.
 	Progress func(task.Fence) string
 }

@@ -1,0 +1,28 @@
+package api
+
+import (
+	"strings"
+	"testing"
+
+	"lanjobs/fsm"
+	"lanjobs/node/monitor/alerts"
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+)
+
+func TestClusterIsNotHealthyWhileAMemberHasNotRejoined(t *testing.T) {
+	c := threeVoters(t)
+	c.members[2].Behind = 0
+	alert := task.Alert{Rule: alerts.NotRejoined, Subject: "node=nas", Severity: task.SeverityHigh, Text: "nas still has the old cluster"}
+	var v apitype.ClusterView
+	c.do(0, &fsm.SetAlert{Alert: alert, Action: fsm.AlertOpen})
+	c.get("/v1/status").ok(&v)
+	if v.Health != apitype.Degraded || !strings.Contains(v.Sentence, "nas") {
+		t.Errorf("with the alert: %s, %s", v.Health, v.Sentence)
+	}
+	c.do(0, &fsm.SetAlert{Alert: alert, Action: fsm.AlertClose})
+	c.get("/v1/status").ok(&v)
+	if v.Health != apitype.Healthy {
+		t.Errorf("after the alert: %s, %s", v.Health, v.Sentence)
+	}
+}
