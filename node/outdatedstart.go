@@ -8,18 +8,20 @@ import (
 )
 
 const (
-	// A refused node waits for firstOutdatedPause before it asks why. Gossip has then found a twin that still runs, and one of the two has stopped.
-	firstOutdatedPause = 30 * time.Second
+	// A node that has lost its place to a later start waits for displacedPause before it asks why. Gossip has then found a twin that still
+	// runs, and one of the two has stopped.
+	displacedPause = 30 * time.Second
 	// A node may be refused for days, for example because of its version. So the pauses grow up to maxOutdatedPause.
 	maxOutdatedPause = 10 * time.Minute
 )
 
-// outdatedStart restarts a node that the leader refuses because the ledger has a later start of its id. That happens if no member has
-// told the starting node that number in time, or if a clone has registered before it was detected.
+// outdatedStart restarts a node that the leader refuses because the ledger has a later start of its id. That happens if a restored data
+// folder starts while no member can tell it that number, or if a clone has registered before it was detected.
 type outdatedStart struct {
 	clock       task.Clock
 	incarnation uint64
 	isShutOut   func() bool // reports whether the leader refuses this node, although it runs on the member's own machine
+	wasAccepted func() bool // reports whether this start has ever registered
 	search      func(context.Context) findings
 	restart     func(lastStart uint64) // restarts the node with a higher incarnation
 
@@ -29,7 +31,7 @@ type outdatedStart struct {
 
 func (inst *instance) newOutdatedStart() *outdatedStart {
 	return &outdatedStart{clock: inst.cfg.Clock, incarnation: inst.core.parts.Incarnation, isShutOut: inst.isShutOut,
-		search: inst.clones.searchAgain, restart: inst.restartAbove}
+		wasAccepted: inst.core.Worker().WasAccepted, search: inst.clones.searchAgain, restart: inst.restartAbove}
 }
 
 // isShutOut implements outdatedStart.isShutOut. A stale copy must not take the place of an original that only sleeps.
@@ -53,15 +55,16 @@ func (inst *instance) restartAbove(lastStart uint64) {
 	inst.life.end(0, outcome{restart: true, before: keepNotice})
 }
 
-// check must be called regularly. It asks nobody unless the node is shut out.
+// check must be called regularly. It asks nobody unless the node is shut out. A start that has never registered repeats the checks
+// of its start at once, because the refusal shows that the members can now answer them.
 func (o *outdatedStart) check(ctx context.Context) {
 	switch {
 	case !o.isShutOut():
-		o.pause = 0
-	case o.pause == 0:
-		o.waitFor(firstOutdatedPause)
+		o.waitFor(0)
+	case o.pause == 0 && o.wasAccepted():
+		o.waitFor(displacedPause)
 	case o.clock.Awake() >= o.due:
-		o.waitFor(min(2*o.pause, maxOutdatedPause))
+		o.waitFor(min(max(2*o.pause, watchEvery), maxOutdatedPause))
 		found := o.search(ctx)
 		isAlone := found.twin == nil && !found.isUnsure // two running twins would outbid each other without end
 		if isAlone && found.lastStart > o.incarnation {

@@ -27,6 +27,7 @@ func TestOnlyAnOutdatedStartWithoutATwinRestarts(t *testing.T) {
 			restarted := false
 			o := outdatedStart{clock: memnet.NewClock(), incarnation: 7}
 			o.isShutOut = func() bool { return c.isShutOut }
+			o.wasAccepted = func() bool { return false }
 			o.restart = func(uint64) { restarted = true }
 			o.search = func(context.Context) findings {
 				searches++
@@ -39,9 +40,30 @@ func TestOnlyAnOutdatedStartWithoutATwinRestarts(t *testing.T) {
 				o.check(t.Context())
 				time.Sleep(watchEvery)
 			}
-			asksTooOften := searches > 10 || searches > 0 && !c.isShutOut
+			asksTooOften := searches > 15 || searches > 0 && !c.isShutOut
 			if restarted != c.restarts || asksTooOften {
 				t.Errorf("%s: restarted: %v, after %d searches", name, restarted, searches)
+			}
+		})
+	}
+}
+
+// A restored member has started before its network. A displaced one must first give gossip the time to find its twin.
+func TestOnlyADisplacedStartWaitsBeforeItRestarts(t *testing.T) {
+	for wasAccepted, want := range map[bool]time.Duration{false: 0, true: displacedPause} {
+		synctest.Test(t, func(t *testing.T) {
+			hasNetwork := time.Now().Add(10 * watchEvery)
+			restarted := false
+			o := outdatedStart{clock: memnet.NewClock(), incarnation: 2}
+			o.isShutOut = func() bool { return !time.Now().Before(hasNetwork) }
+			o.wasAccepted = func() bool { return wasAccepted }
+			o.search = func(context.Context) findings { return findings{lastStart: 5} }
+			o.restart = func(uint64) { restarted = true }
+			for o.check(t.Context()); !restarted && time.Since(hasNetwork) < time.Hour; o.check(t.Context()) {
+				time.Sleep(watchEvery)
+			}
+			if waited := time.Since(hasNetwork); waited != want {
+				t.Errorf("was accepted: %v; it has waited %s, want %s", wasAccepted, waited, want)
 			}
 		})
 	}

@@ -231,7 +231,7 @@ func TestTheLostLeaderDoesNotCountUntilItCalls(t *testing.T) {
 func TestAMachineThatIsRefusedIsNotStopped(t *testing.T) {
 	c := newCluster(t)
 	c.do(0, &fsm.SetOnline{Node: "n4", Reason: fsm.ReasonStopped})
-	c.seen["n4"] = leader.Seen{Stopped: true, Refused: true}
+	c.seen["n4"] = leader.Seen{Stopped: true, Refusal: "its lanjobs is too old"}
 	var v apitype.ClusterView
 	c.get("/v1/status").ok(&v)
 	if n := v.Nodes[3]; n.Condition() != apitype.NodeSilent || !strings.Contains(n.Note, "too old") {

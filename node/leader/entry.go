@@ -59,6 +59,7 @@ func (t *term) step(ctx context.Context) bool {
 	shortened()
 	for i, r := range requests {
 		r.result = results[firstRequest+i]
+		t.hearRegistration(r)
 		close(r.done)
 	}
 	t.deliver(d, results)
@@ -69,6 +70,15 @@ func (t *term) step(ctx context.Context) bool {
 	}
 	t.announceYield(d)
 	return true
+}
+
+// hearRegistration counts a registration as a heartbeat if the ledger has accepted it. A refused node asks again every few seconds, and
+// would seem ready while it takes no work. The writer does this itself, or its next entry would mark the node offline again.
+func (t *term) hearRegistration(r *request) {
+	c, isRegistration := r.cmd.(*fsm.RegisterNode)
+	if isRegistration && r.result.Err == nil && !task.TooOld(c.Info.Level) {
+		t.sessions.welcome(c.Info.ID, c.Load)
+	}
 }
 
 // write stores in an entry the time since the previous one, and commits the entry. Time above fsm.MaxElapsed goes into the

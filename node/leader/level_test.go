@@ -149,13 +149,13 @@ func TestDowngradeIsRefusedAfterUpgrade(t *testing.T) {
 		if err := o.registerAt("b", 3, fsm.Level, "1.0.0"); !errors.Is(err, task.ErrConflict) || !strings.Contains(err.Error(), "this is lanjobs 1.0.0") {
 			t.Fatalf("%v", err)
 		}
-		if seen, _ := o.l.Seen("b"); !seen.Refused {
+		if seen, _ := o.l.Seen("b"); !strings.Contains(seen.Refusal, "too old") {
 			t.Error("the refusal is not known")
 		}
 		if err := errors.Join(o.registerAt("nas", 1, fsm.Level, "1.0.0"), o.registerAt("b", 3, fsm.Level, "1.0.0")); err != nil {
 			t.Fatal(err)
 		}
-		if seen, _ := o.l.Seen("b"); seen.Refused {
+		if seen, _ := o.l.Seen("b"); seen.Refusal != "" {
 			t.Error("the refusal outlasts a registration")
 		}
 	})

@@ -75,30 +75,38 @@ func (c *calls) register(ctx context.Context, from task.NodeID, q *transport.Reg
 		return nil, task.NewProblem(task.ErrNotAllowed, fmt.Sprintf("node %s may not register under the id %s", from, q.Info.ID), "")
 	}
 	if err := c.checkVersion(ctx, q); err != nil {
-		c.sessions.noteRefusal(from)
+		c.sessions.noteRefusal(from, tooOldRefusal)
 		return nil, err
 	}
 	if task.TooOld(q.Info.Level) {
-		c.sessions.noteRefusal(from)
+		c.sessions.noteRefusal(from, tooOldRefusal)
 		return c.registerOld(ctx, q)
 	}
 	c.withholdGPUs(&q.Info)
-	c.sessions.touch(from, q.Load) // record the heartbeat first, or the node would be marked offline right after registering
-	c.sessions.expectPoll(from)
 	if err := c.noteWaking(ctx, from, q); err != nil {
 		return nil, err
 	}
 	keep, back, err := c.reconnect(ctx, from, q)
 	if err == nil && !back {
-		var r fsm.Result
-		r, err = c.commit(ctx, c.registration(q))
-		keep = r.Fences
+		keep, err = c.recordStart(ctx, q)
 	}
 	if err != nil {
 		return nil, err
 	}
 	c.sessions.restarted(from)
 	return &transport.RegisterReply{Keep: keep, Yield: c.yieldNews(from, nil)}, nil
+}
+
+// tooOldRefusal is the Seen.Refusal of a node whose version may not register.
+const tooOldRefusal = "its lanjobs is too old for this cluster"
+
+// recordStart commits a registration, and returns the leases that the node keeps. It records no heartbeat: see term.hearRegistration.
+func (c *calls) recordStart(ctx context.Context, q *transport.RegisterRequest) ([]task.Fence, error) {
+	r, err := c.propose(ctx, c.registration(q))
+	if err == nil && r.Err != nil {
+		c.sessions.noteRefusal(q.Info.ID, "the cluster refuses its node: "+task.Explain(r.Err).Detail)
+	}
+	return r.Fences, fsm.ErrorOf(r, err)
 }
 
 // registration returns the command that records the start of a node.

@@ -28,7 +28,7 @@ type session struct {
 	tooOld  bool          // true once this leader has refused the node for its version
 	frozen  bool          // what the node's last request for work has said (transport.PollRequest.Frozen)
 	stops   bool          // the node has announced its stop, and has not registered since
-	refused bool          // its latest registration has failed because of its version
+	refusal string        // see Seen.Refusal
 	load    task.Load
 	orders  map[task.Fence]time.Duration // when the node was last told to stop each attempt, by fence
 	specs   map[string]bool              // digests of the job specs that were already sent to the node
@@ -49,9 +49,9 @@ func (n *session) quietAt() time.Duration { return max(n.heard, n.polled) + plan
 type Seen struct {
 	Ago     time.Duration
 	Load    task.Load
-	Frozen  bool // the machine runs, but is stopped again and again without notice
-	Stopped bool // the node has announced its stop
-	Refused bool // it has started again, with a version that the cluster refuses
+	Frozen  bool   // the machine runs, but is stopped again and again without notice
+	Stopped bool   // the node has announced its stop
+	Refusal string // tells people why its registration was refused; "" if it was not, or if a heartbeat has come since
 }
 
 // lateGrant is how much longer a worker's timed-out request for work waits if new leases for that worker are being committed.
@@ -80,6 +80,13 @@ func (s *sessions) touch(id task.NodeID, load task.Load) {
 	n.heard = s.cfg.Clock.Awake()
 	n.load = load
 	n.ever = true
+	n.refusal = ""
+}
+
+// welcome records the heartbeat of a node that registers, and expects its request for work.
+func (s *sessions) welcome(id task.NodeID, load task.Load) {
+	s.touch(id, load)
+	s.expectPoll(id)
 }
 
 // noteFrozen records whether a node says that it is frozen.
@@ -96,11 +103,11 @@ func (s *sessions) noteStop(id task.NodeID) {
 	s.session(id).stops = true
 }
 
-// noteRefusal records that a node has started with a version that may not register.
-func (s *sessions) noteRefusal(id task.NodeID) {
+// noteRefusal records why a node may not register.
+func (s *sessions) noteRefusal(id task.NodeID, why string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.session(id).refused = true
+	s.session(id).refusal = why
 }
 
 // expectPoll records that a node has registered or freed a slot. It must not seem gone in the moment before it asks for work.
@@ -214,7 +221,6 @@ func (s *sessions) restarted(id task.NodeID) {
 	defer s.mu.Unlock()
 	n := s.session(id)
 	n.stops = false
-	n.refused = false
 	clear(n.specs)
 }
 
@@ -233,7 +239,7 @@ func (s *sessions) offers() (map[task.NodeID]plan.Presence, map[task.NodeID]*pol
 	defer s.mu.Unlock()
 	out, polls := make(map[task.NodeID]plan.Presence, len(s.nodes)), make(map[task.NodeID]*poll, len(s.nodes))
 	for id, n := range s.nodes {
-		p := plan.Presence{Heard: n.ever, Load: n.load, Frozen: n.frozen, Stopped: n.stops && !n.refused, Quiet: n.poll == nil && s.cfg.Clock.Awake() >= n.quietAt()}
+		p := plan.Presence{Heard: n.ever, Load: n.load, Frozen: n.frozen, Stopped: n.stops && n.refusal == "", Quiet: n.poll == nil && s.cfg.Clock.Awake() >= n.quietAt()}
 		if n.poll != nil && !n.poll.granting {
 			p.Want = n.poll.want
 			polls[id] = n.poll
@@ -305,10 +311,13 @@ func (s *sessions) seen(id task.NodeID) (Seen, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n := s.nodes[id]
-	if n == nil || !n.ever {
-		return Seen{Ago: s.cfg.Clock.Awake() - s.started, Stopped: n != nil && n.stops, Refused: n != nil && n.refused}, false
+	switch {
+	case n == nil:
+		return Seen{Ago: s.cfg.Clock.Awake() - s.started}, false
+	case !n.ever:
+		return Seen{Ago: s.cfg.Clock.Awake() - s.started, Stopped: n.stops, Refusal: n.refusal}, false
 	}
-	return Seen{Ago: s.cfg.Clock.Awake() - n.heard, Load: n.load, Frozen: n.frozen, Stopped: n.stops, Refused: n.refused}, true
+	return Seen{Ago: s.cfg.Clock.Awake() - n.heard, Load: n.load, Frozen: n.frozen, Stopped: n.stops, Refusal: n.refusal}, true
 }
 
 func (s *sessions) setProgress(tok task.Fence, text string) {

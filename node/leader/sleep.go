@@ -46,6 +46,7 @@ func (c *calls) reconnect(ctx context.Context, from task.NodeID, q *transport.Re
 	if registered, online := c.status(from, q.Incarnation); !registered || online {
 		return nil, false, nil
 	}
+	c.sessions.welcome(from, q.Load) // before the commit, or the writer's next entry would mark the node offline again
 	back := &fsm.SetOnline{Node: from, Online: true}
 	if q.Slept > 0 {
 		back.Reason = task.ReasonSlept(duration.Long(q.Slept.Seconds()))

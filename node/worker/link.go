@@ -15,6 +15,7 @@ var errPollRestarted = errors.New("the poll was replaced by a newer one")
 // link tracks whether this node is registered with the leader and can reach it.
 type link struct {
 	registered atomic.Bool  // the leader has accepted this node's registration and has not asked for a new one
+	accepted   atomic.Bool  // a leader has accepted a registration since the node's start
 	again      atomic.Bool  // the node must register with the leader again before it polls for work
 	asleep     atomic.Bool  // set from Worker.Sleep until Worker.Woke; the node does not poll for work meanwhile
 	failing    atomic.Bool  // the last call to the leader failed
@@ -40,6 +41,7 @@ func (l *link) mustRegister() bool { return !l.registered.Load() || l.again.Load
 func (l *link) setRegistered() {
 	l.again.Store(false)
 	l.registered.Store(true)
+	l.accepted.Store(true)
 }
 
 // unregister records that the leader has no current registration of this node, and makes the worker register again at once.

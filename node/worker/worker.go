@@ -164,6 +164,9 @@ type AttemptStatus struct {
 // Refused reports whether the leader has refused this node's last registration.
 func (w *Worker) Refused() bool { return w.link.refused.Load() }
 
+// WasAccepted reports whether a leader has accepted a registration of this node since its start.
+func (w *Worker) WasAccepted() bool { return w.link.accepted.Load() }
+
 // Status returns a snapshot of the worker's state.
 func (w *Worker) Status() Status {
 	now := w.cfg.Clock.Boot()

@@ -51,7 +51,7 @@ func (v *View) noticedAway(id task.NodeID, leaderless time.Duration) time.Durati
 func (v *View) stopped(n *fsm.Node) bool {
 	seen, _ := v.seen(n.Info.ID)
 	wasStopped := seen.Stopped || n.Stopped() && v.Silent(n)
-	return wasStopped && n.Gone == "" && !v.asleep(n) && !seen.Refused
+	return wasStopped && n.Gone == "" && !v.asleep(n) && seen.Refusal == ""
 }
 
 // unheard returns the time since the last contact with each machine that does not answer, including removed ones.

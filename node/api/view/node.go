@@ -179,8 +179,8 @@ func (v *View) asleep(n *fsm.Node) bool {
 func (v *View) awayNote(n *fsm.Node) (string, *apitype.SleepView) {
 	var parts []string
 	seen, _ := v.seen(n.Info.ID)
-	if seen.Refused {
-		parts = append(parts, "its lanjobs is too old for this cluster")
+	if seen.Refusal != "" {
+		parts = append(parts, seen.Refusal)
 	}
 	if n.Care.Unstable {
 		parts = append(parts, fmt.Sprintf("crashed %d times in a row", n.CrashesInARow()))
@@ -193,7 +193,7 @@ func (v *View) awayNote(n *fsm.Node) (string, *apitype.SleepView) {
 		parts = append(parts, fates)
 	}
 	other := strings.Join(parts, ", ")
-	if !n.Laptop() || v.asleep(n) || v.stopped(n) || seen.Refused {
+	if !n.Laptop() || v.asleep(n) || v.stopped(n) || seen.Refusal != "" {
 		return other, nil
 	}
 	return strings.Join(slices.Insert(parts, beforeLeases, "asleep?"), ", "), &apitype.SleepView{Kind: apitype.SleepSuspected, OtherNote: other}
