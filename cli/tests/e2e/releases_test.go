@@ -148,7 +148,7 @@ func TestProcLegacyClusterIsCarriedOver(t *testing.T) {
 	if _, said, code := l.CLI(b, "", "restart"); code != 7 || !strings.Contains(said, "backup save") || was.Status(b).Self == "" {
 		t.Fatalf("restart must refuse and leave the old node running: exit %d: %s", code, said)
 	}
-	l.Write(filepath.Join(l.Dir, "passphrase"), harness.FrozenPassphrase)
+	l.Write(filepath.Join(l.Dir, "passphrase"), harness.CapturedPassphrase)
 	l.Must(a, "backup", "save", "--out", "old.backup", "--passphrase-file", "passphrase")
 	for _, n := range l.Nodes {
 		l.Must(n, "stop")
