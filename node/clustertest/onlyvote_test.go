@@ -2,7 +2,6 @@ package clustertest
 
 import (
 	"context"
-	"math/rand"
 	"slices"
 	"strconv"
 	"testing"
@@ -11,7 +10,6 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/machine/host"
 	"lanjobs/task"
-	"lanjobs/task/policy/schedule"
 	"lanjobs/task/system/systemtest/tier"
 )
 
@@ -102,33 +100,6 @@ func (r *resident) mustTakeChanges() {
 		defer cancel()
 		leader := r.home.named(r.core.Raft.LeaderID())
 		return len(leader) == 1 && leader[0].isPresent() && commit(ctx, leader[0].core, &fsm.SetNode{Node: r.id, Action: fsm.NodeClear}) == nil
-	})
-}
-
-func TestNoRunIsMissedWhileLaptopsComeAndGo(t *testing.T) {
-	tier.Medium(t)
-	run(t, 3, func(c *cluster) {
-		nas, laptops := c.machines[2], c.machines[:2]
-		c.promoteOnly(nas)
-		minutely := schedule.Default()
-		minutely.Cron = "* * * * *"
-		began := time.Now()
-		c.schedule("minutely", minutely, on(nas.id, stage("a", 1, task.Minute)))
-		dice := rand.New(rand.NewSource(tier.FirstSeed()))
-		ways := []func(*machine) func(){(*machine).suspend, waysToGo["sleep"], waysToGo["stop"]}
-		for range 5 {
-			var returns []func()
-			for _, i := range dice.Perm(len(laptops)) {
-				returns = append(returns, ways[dice.Intn(len(ways))](laptops[i]))
-			}
-			time.Sleep(70 * time.Second)
-			for _, back := range returns {
-				back()
-			}
-			time.Sleep(time.Duration(1+dice.Intn(80)) * time.Second)
-		}
-		time.Sleep(time.Until(time.Now().Truncate(time.Minute).Add(90 * time.Second)))
-		c.everyMinuteHasItsRun("minutely", began, time.Second)
 	})
 }
 

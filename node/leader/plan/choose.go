@@ -14,7 +14,7 @@ type verdict struct {
 	start *member // the machine that gets it
 	// wait is set if the shard leaves a slot free, because a busy machine would finish it sooner.
 	wait *finish
-	// later means that only the leader's machine or one on battery could take it now, but another is about to ask for work.
+	// later means that only a machine that comes last could take it now, such as the leader's, but another is about to ask for work.
 	later bool
 	// awaited has the preferred machines for whose next request the shard waits (awaited.go).
 	awaited []*member
@@ -28,7 +28,7 @@ func (p *placer) decide(c *cursor) verdict {
 	if !may.anyRoom() {
 		return verdict{}
 	}
-	may = may.sparingBatteries()
+	may = p.mostPermanent(c, may).sparingBatteries()
 	if !may.anyRoom() {
 		return verdict{later: true}
 	}
@@ -145,8 +145,11 @@ func (c *cursor) goesBySpeed() bool {
 	if c.spec().Broadcast || c.spec().Resources.NoSlot {
 		return false
 	}
-	return !c.queue.Balance.Fixed() && c.queue.Balance != task.BalanceRoundRobin
+	return c.queue.leavesChoice()
 }
+
+// leavesChoice reports whether the queue's strategy neither ties shards to machines nor lets the machines take turns.
+func (q *queue) leavesChoice() bool { return !q.Balance.Fixed() && q.Balance != task.BalanceRoundRobin }
 
 // machinesAreAlike reports whether all machines have about the same speed, and no transfer is known to take time.
 func (f *forecast) machinesAreAlike() bool {

@@ -11,7 +11,7 @@
 //  1. Which machines may run it? See the next section.
 //  2. When would each finish it? forecast.go adds up waiting, transfer and run time, from package speed and each machine's workload.go.
 //  3. Which one takes it? choose.go drops the machines that another outruns, and balance.go chooses among the rest.
-//     awaited.go keeps the shard if a preferred machine is about to ask for work.
+//     awaited.go keeps the shard if a preferred machine is about to ask for work. battery.go and frequent.go let laptops come last.
 //
 // line.go and keep.go keep room for large stages, which would otherwise starve. ahead.go gives full machines a supply of very short
 // shards. share.go keeps one schedule from filling a machine. Learn turns measurements into estimates, and Move takes shards back from slow machines.

@@ -1,0 +1,92 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"lanjobs/fsm"
+	"lanjobs/task/policy/schedule"
+)
+
+// This file keeps the runs of a frequent schedule on a machine that stays. A machine that leaves without notice holds its task until the
+// lease ends. The runs that are due meanwhile are skipped, and the task starts again although it may have finished.
+
+// permanence says how sure it is that a machine stays in the cluster for the next minutes.
+type permanence int
+
+const (
+	mayLeave  permanence = iota // a laptop, or a machine on battery
+	staysHome                   // any other machine
+	isNeeded                    // the machine holds the only vote, so no run starts without it anyway
+)
+
+func (p *placer) permanenceOf(m candidate) permanence {
+	switch {
+	case m.id == p.State.Cluster.OnlyVoter:
+		return isNeeded
+	case m.onBattery || m.node.Laptop():
+		return mayLeave
+	}
+	return staysHome
+}
+
+// mostPermanent returns the machines without those that leave the run of a frequent schedule to one that is surer to stay. That machine
+// must have capacity, be preferred as much, and not be too slow for the schedule.
+func (p *placer) mostPermanent(c *cursor, may *fit) *fit {
+	if !c.isPlainRun() {
+		return may
+	}
+	all := slices.Concat(may.candidates, may.expected)
+	differs := func(m candidate) bool { return p.permanenceOf(m) != p.permanenceOf(all[0]) }
+	if !slices.ContainsFunc(all, differs) {
+		return may
+	}
+	interval, isDueAgain := untilNextRun(p.State, c.job)
+	if !isDueAgain || interval > c.spec().Lease.TTL.Duration() {
+		return may
+	}
+	able := slices.DeleteFunc(all, func(m candidate) bool {
+		hasCapacity := m.room(&may.need) || m.asksSoon(&may.need)
+		return !hasCapacity || c.outlasts(m, interval)
+	})
+	isPassedOver := func(m candidate) bool {
+		return slices.ContainsFunc(able, func(other candidate) bool {
+			return p.permanenceOf(other) > p.permanenceOf(m) && other.prefers >= m.prefers
+		})
+	}
+	rest := *may
+	rest.candidates = slices.DeleteFunc(slices.Clone(may.candidates), isPassedOver)
+	rest.expected = slices.DeleteFunc(slices.Clone(may.expected), isPassedOver)
+	return &rest
+}
+
+// isPlainRun reports whether the stage is a single task of a scheduled run, and its queue leaves the choice of the machine open. Work with
+// items may be of any size, and needs the fast machines.
+func (c *cursor) isPlainRun() bool {
+	spec := c.spec()
+	isSingle := spec.Shards == 1 && len(spec.Items) == 0 && spec.Range == nil
+	return c.job.Schedule != "" && isSingle && c.queue.leavesChoice()
+}
+
+// outlasts reports whether the current shard is known to take longer on a machine than the given time.
+func (c *cursor) outlasts(m candidate, d time.Duration) bool {
+	return c.forecast != nil && c.forecast.Timed() && c.forecast.machines[m.at].alone(c.shard) >= d.Seconds()
+}
+
+// untilNextRun returns the time between a scheduled run and the next one. ok is false if none is planned.
+func untilNextRun(s *fsm.State, run *fsm.Job) (interval time.Duration, ok bool) {
+	sc := s.Schedules.Get(run.Schedule)
+	if sc == nil || sc.Paused {
+		return 0, false
+	}
+	spec := *sc.Spec.Schedule
+	spec.Paused = false // the ledger's flag overrides that of the job file
+	spec.Jitter = 0
+	calendar, err := schedule.Compile(spec, sc.Name, time.UnixMilli(sc.Created))
+	if err != nil {
+		return 0, false // such a schedule never runs again
+	}
+	planned := time.UnixMilli(run.ScheduledFor)
+	next, ok := calendar.Next(planned)
+	return next.Planned.Sub(planned), ok
+}
