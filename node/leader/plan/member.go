@@ -17,6 +17,7 @@ type member struct {
 	quiet       bool    // true if the machine has not asked for work recently
 	returning   bool    // see Presence
 	frozen      bool    // see Presence
+	stopped     bool    // see Presence
 	promised    int     // slots for which shards await the machine (awaited.go)
 	free        int     // number of shards that the machine can still accept
 	held        int     // slots used by existing leases and by the shards being assigned now
@@ -93,6 +94,7 @@ func (v *View) initMember(m *member, n *fsm.Node) {
 	}
 	m.quiet, m.returning = p.Quiet, p.Returning
 	m.frozen = p.Frozen
+	m.stopped = p.Stopped
 	b := v.State.Leases.Booked(m.id)
 	m.booked = amounts{b.MilliCPU, b.MemoryMB, b.DiskMB}
 	if len(n.Info.GPUs) > 0 && n.Info.GPUs[0].SharesMemory() {
