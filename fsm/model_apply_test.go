@@ -220,6 +220,9 @@ func (m *model) setNode(c *SetNode) bool {
 	case NodeAuto:
 		n.seat = ""
 	case NodeOnly:
+		if former := m.nodes[m.onlyVoter]; former != nil {
+			former.seat = ""
+		}
 		n.seat, m.onlyVoter = NodePromote, c.Node
 	default:
 		return false

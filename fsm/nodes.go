@@ -438,7 +438,7 @@ func (c *SetNode) apply(s *State) Result {
 	default:
 		return refuse(task.ErrInvalid, "", "unknown action %q for a node", clipID(c.Action))
 	}
-	s.Cluster.updateOnlyVoter(c.Node, c.Action)
+	s.updateOnlyVoter(c.Node, c.Action)
 	*s.Nodes.write(c.Node) = n
 	s.emit(ev)
 	if n.Gone != "" {

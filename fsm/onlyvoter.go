@@ -15,13 +15,17 @@ func (c *SetNode) Needs() task.Feature {
 
 // updateOnlyVoter follows an action on a node. The choice is not a part of the node's record, so that a node which replaces the machine
 // with an empty log does not inherit it.
-func (c *Cluster) updateOnlyVoter(id task.NodeID, action NodeAction) {
+func (s *State) updateOnlyVoter(id task.NodeID, action NodeAction) {
+	former := s.Cluster.OnlyVoter
 	switch action {
 	case NodeOnly:
-		c.OnlyVoter = id
+		if former != "" && former != id { // it would otherwise be preferred as a voter once the new choice is undone
+			s.Nodes.write(former).Care.Seat = ""
+		}
+		s.Cluster.OnlyVoter = id
 	case NodeAuto, NodeDemote, NodeRemove, NodeLeave:
-		if c.OnlyVoter == id {
-			c.OnlyVoter = ""
+		if former == id {
+			s.Cluster.OnlyVoter = ""
 		}
 	}
 }

@@ -47,3 +47,11 @@ func TestOnlyVoterWaitsForEveryMachinesUpgrade(t *testing.T) {
 		t.Errorf("%q is chosen beside an old machine", l.s.Cluster.OnlyVoter)
 	}
 }
+
+func TestReplacedOnlyVoterIsNoLongerPromoted(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, nodeAt("laptop", 1, Level), nodeAt("nas", 1, Level), &SetNode{Node: "laptop", Action: NodeOnly}, &SetNode{Node: "nas", Action: NodeOnly})
+	if seat := l.s.Nodes.Get("laptop").Care.Seat; seat != "" {
+		t.Errorf("the former only voter has the seat %q", seat)
+	}
+}
