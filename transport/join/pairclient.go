@@ -129,7 +129,7 @@ func (p *pairing) run(ctx context.Context) (*PairGrant, error) {
 			p.explainWait(answered)
 			pause = pairRetry
 		case err != nil:
-			return nil, unwrapNoLeader(err)
+			return nil, p.explainNoLeader(err)
 		default:
 			p.waitsFor = ""
 			done, err := p.handle(reply, left)

@@ -51,7 +51,7 @@ func (m *member) askByToken(ctx context.Context, token identity.JoinToken, path 
 			again, err = true, task.NewProblem(task.ErrNoLeader, lost.Detail+" The token may be used up.", m.lostHint(path))
 		}
 		if !again || m.Clock.Awake()-start >= leaderWait || !async.Sleep(ctx, m.Clock, pairRetry) {
-			return unwrapNoLeader(err)
+			return m.explainNoLeader(err)
 		}
 	}
 }
@@ -199,10 +199,15 @@ type noLeaderError struct{ *task.Problem }
 
 func (l noLeaderError) Unwrap() error { return l.Problem }
 
-// unwrapNoLeader returns the problem inside a noLeaderError, for callers that do not retry.
-func unwrapNoLeader(err error) error {
-	if l, ok := errors.AsType[noLeaderError](err); ok {
-		return l.Problem
+// explainNoLeader returns the problem inside a noLeaderError, for callers that no longer retry. Its advice names the member, because this
+// machine knows nothing about the cluster.
+func (m *member) explainNoLeader(err error) error {
+	l, ok := errors.AsType[noLeaderError](err)
+	if !ok {
+		return err
 	}
-	return err
+	problem := *l.Problem
+	problem.Hint = cmp.Or(problem.Hint, fmt.Sprintf("To see which voters are missing, type on %s: %s · If this machine was one of them, and has lost its data: %s",
+		m.host, paste.Command("lanjobs status"), paste.Command("lanjobs help lost-quorum")))
+	return &problem
 }

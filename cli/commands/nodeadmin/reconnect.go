@@ -20,7 +20,7 @@ func reconnect(ctx context.Context, c *command.Call) (handled bool, err error) {
 	if err != nil || v.Name == "" { // checkOldNode reports the error
 		return false, nil
 	}
-	found, err := c.API.Write(ctx, apitype.ConnectMember.With(apitype.ConnectBody{Address: c.Args[0]}))
+	found, err := c.API.Try(ctx, apitype.ConnectMember.With(apitype.ConnectBody{Address: c.Args[0]})) // no election helps a wrong address
 	if apitype.UnknownRequest(err) {
 		return false, nil
 	}

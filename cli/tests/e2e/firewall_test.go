@@ -68,7 +68,7 @@ func TestNetJoinFindsAMovedMember(t *testing.T) {
 	l.Whole(0)
 	at := func(i int) string { return netip.AddrPortFrom(w.Addr(i), uint16(l.Port)).String() }
 	w.Move(nas, w.Addr(41))
-	if out, code := w.Inside(laptop, "join", at(42)); code != 6 || !strings.Contains(out, "no member") {
+	if out, code := w.Inside(laptop, "join", at(42)); code != 6 || !strings.Contains(out, "no member") || strings.Contains(out, "trying again") {
 		t.Errorf("an address without a machine: exit %d, %s", code, out)
 	}
 	if out, code := w.Inside(laptop, "join", at(41)); code != 0 {

@@ -317,6 +317,20 @@ func TestPairingWithoutLeader(t *testing.T) {
 	})
 }
 
+// A reinstalled only voter cannot join its former cluster, and must learn what to do on the machine that is left.
+func TestPairingWithALeaderlessClusterNamesTheWayOut(t *testing.T) {
+	pairing(t, func(t *testing.T, l *pairLab) {
+		l.mu.Lock()
+		l.leads = false
+		l.mu.Unlock()
+		_, err := l.joinAs("nas", "nas", "mini-1").outcome()
+		problem, ok := errors.AsType[*task.Problem](err)
+		if !ok || !errors.Is(err, task.ErrNoLeader) || !strings.Contains(problem.Hint, "lost-quorum") {
+			t.Errorf("%#v", err)
+		}
+	})
+}
+
 // A machine's code is compared with a limited number of typed codes.
 func TestPairingManyCodes(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairLab) {
