@@ -93,6 +93,10 @@ func awaitOnlyVote(ctx context.Context, c *command.Call, chosen *apitype.NodeVie
 			return nil, context.Cause(ctx)
 		}
 	}
+	if n, err := c.API.Try(ctx, apitype.GetNode.At(chosen.ID)); err == nil && !n.OnlyVoter {
+		return nil, task.NewProblem(task.ErrConflict, n.Name+" does not get the only vote, because another command has changed that choice meanwhile.",
+			"To see who votes: "+paste.Command("lanjobs status"))
+	}
 	return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("%s does not hold the only vote yet. It gets it as soon as it can.", chosen.Name),
 		"To see why: "+paste.Command("lanjobs status")+" · Undo: "+undoOnly(chosen.Name))
 }

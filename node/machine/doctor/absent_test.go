@@ -156,6 +156,10 @@ func TestALeaderBehindANewFirewall(t *testing.T) {
 	if got := ports(f); !strings.Contains(got.Text, "gives up its vote") {
 		t.Errorf("it votes: %+v", got)
 	}
+	f.Node.OnlyVoter = "nas"
+	if got := ports(f); !strings.Contains(got.Text, "nas keeps the only one") {
+		t.Errorf("a user has chosen it: %+v", got)
+	}
 	f.Node.LeaderFailed = true
 	if got := quorum(f); got.Level != apitype.LevelBad || !strings.Contains(got.Fix, "On nas") {
 		t.Errorf("only old connections work: %+v", got)

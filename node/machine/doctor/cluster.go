@@ -162,7 +162,10 @@ func ports(f *Facts) apitype.Finding {
 // blockedVote says what a blocked port means for the votes of these machines.
 func blockedVote(n *Node, blocked []string) string {
 	hasVoter := slices.ContainsFunc(n.Voters, func(v Voter) bool { return slices.Contains(blocked, v.Name) })
-	if hasVoter {
+	switch {
+	case hasVoter && slices.Contains(blocked, n.OnlyVoter):
+		return "gets no new vote; " + n.OnlyVoter + " keeps the only one"
+	case hasVoter:
 		return "gets no new vote, and gives up its vote if another machine can take over"
 	}
 	return "cannot vote"
