@@ -180,7 +180,7 @@ func (inst *instance) openCore(ctx context.Context, incarnation uint64, audit *o
 	inst.onClose(inst.core.Close)
 	inst.built.Store(inst.core)
 	inst.outage = &voters.Outage{Clock: inst.cfg.Clock, Log: inst.cfg.Log, Name: inst.net.Name, Others: inst.core.Raft.OtherVoters,
-		Leaderless: inst.core.leaderless, Caller: inst.net.Caller}
+		Leaderless: inst.core.leaderless, Caller: inst.net.Caller, Ledger: inst.core.Ledger}
 	return nil
 }
 

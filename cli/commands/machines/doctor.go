@@ -206,7 +206,10 @@ func addProblems(l *apitype.List[*apitype.DoctorView], status *apitype.ClusterVi
 	}
 	self := l.Items[i]
 	for _, text := range status.Notices {
-		self.Findings = append(self.Findings, apitype.Finding{Check: "status", Level: apitype.LevelWarn, Text: text})
+		saysIt := func(f apitype.Finding) bool { return f.Fix != "" && strings.HasSuffix(f.Text+". "+f.Fix, text) }
+		if !slices.ContainsFunc(self.Findings, saysIt) {
+			self.Findings = append(self.Findings, apitype.Finding{Check: "status", Level: apitype.LevelWarn, Text: text})
+		}
 	}
 	for _, a := range status.Alerts {
 		self.Findings = append(self.Findings, apitype.Finding{Check: alertsCheck, Level: apitype.LevelWarn, Text: a.ID + ": " + a.Text, Fix: a.Fix})

@@ -36,26 +36,52 @@ func TestOnlyVoteIsOfferedToAMachineThatStaysOn(t *testing.T) {
 	}
 }
 
-// A desktop that is alone in the morning has not stayed on.
-func TestOnlyAnOutageThatBeginsWhileTheNodeRunsCounts(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		leaderless := time.Minute
-		o := &Outage{Clock: memnet.NewClock(), Log: slog.New(slog.DiscardHandler), Name: func(id task.NodeID) string { return string(id) },
-			Others: func() []task.NodeID { return []task.NodeID{"c"} }, Leaderless: func() time.Duration { return leaderless }, Caller: stoppedNode("c")}
-		for _, step := range []struct{ leaderless, later, want time.Duration }{
-			{leaderless: time.Minute},
-			{},
-			{leaderless: 15 * time.Second},
-			{leaderless: time.Minute, want: time.Minute},
-			{later: time.Hour, want: time.Minute},
-			{later: standstillKept},
-		} {
-			leaderless = step.leaderless
-			time.Sleep(step.later)
-			o.check(t.Context())
-			if got := o.StoodStill(); got != step.want {
-				t.Errorf("%+v: %s", step, got)
+// stillLedger is a Ledger that only the test changes.
+type stillLedger struct{ *fsm.State }
+
+func (l stillLedger) Read(f func(*fsm.State)) { f(l.State) }
+
+func TestWhichWaitIsAStandstill(t *testing.T) {
+	const wait = 2 * time.Minute
+	for name, c := range map[string]struct {
+		sinceStart bool
+		waits      time.Duration
+		gained     task.Millis // the cluster's uptime during the wait
+		isChosen   bool        // a user types --only afterwards, and then --auto
+		later      time.Duration
+		want       time.Duration
+	}{
+		"the voters were away":               {waits: wait, gained: 1, later: time.Hour, want: wait - time.Millisecond},
+		"a restart":                          {waits: 15 * time.Second, gained: 1},
+		"this machine was cut off":           {waits: wait, gained: 2 * task.Minute, later: time.Hour},
+		"the ledger has not caught up":       {waits: wait},
+		"the first after a power cut":        {sinceStart: true, waits: wait, gained: 1},
+		"the others worked for a part of it": {waits: wait, gained: 30 * task.Second, want: 90 * time.Second},
+		"the user has decided":               {waits: wait, gained: 1, isChosen: true},
+		"long ago":                           {waits: wait, gained: 1, later: standstillKept},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := fsm.New()
+			var leaderless time.Duration
+			o := &Outage{Clock: memnet.NewClock(), Log: slog.New(slog.DiscardHandler), Name: s.Nodes.NameOf, Ledger: stillLedger{s},
+				Others: func() []task.NodeID { return []task.NodeID{"c"} }, Leaderless: func() time.Duration { return leaderless }, Caller: stoppedNode("c")}
+			if !c.sinceStart {
+				o.check(t.Context())
 			}
-		}
-	})
+			time.Sleep(c.waits)
+			leaderless = c.waits
+			o.check(t.Context())
+			leaderless = 0
+			s.Uptime += c.gained
+			if c.isChosen {
+				s.Cluster.OnlyVoter = "a"
+			}
+			o.check(t.Context())
+			s.Cluster.OnlyVoter = ""
+			time.Sleep(c.later)
+			if got := o.StoodStill(); got != c.want {
+				t.Errorf("%s: %s, want %s", name, got, c.want)
+			}
+		})
+	}
 }

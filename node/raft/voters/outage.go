@@ -17,9 +17,6 @@ const (
 	// outageAfter is how long the cluster may be without a leader before this node checks which voters are missing.
 	outageAfter = 10 * time.Second
 	outageEvery = 5 * time.Second
-	// An outage of standstillAfter is more than a restart. It is remembered for standstillKept.
-	standstillAfter = time.Minute
-	standstillKept  = 3 * 24 * time.Hour
 )
 
 // Outage tracks which voters are unreachable while the cluster has no leader. It pings them, because gossip also reports machines as alive
@@ -32,14 +29,14 @@ type Outage struct {
 	Others     func() []task.NodeID // returns all voters except this node
 	Caller     transport.Caller
 	Name       func(task.NodeID) string
+	Ledger     Ledger
 
 	mu     sync.Mutex
 	silent map[task.NodeID]time.Duration // when each voter became unreachable (Clock.Awake)
 	told   string
 
-	hadLeader  bool          // this node has known a leader since its start
-	stoodStill time.Duration // see StoodStill
-	stoodUntil time.Duration // when that outage was last seen (Clock.Awake)
+	hadLeader  bool // this node has known a leader since its start
+	standstill standstill
 }
 
 // Run pings the other voters while there is no leader, until ctx ends.
@@ -56,16 +53,6 @@ func (o *Outage) check(ctx context.Context) {
 		return
 	}
 	o.look(ctx)
-}
-
-// StoodStill returns for how long this node has lately waited for missing voters, or 0. A wait that began with its own start does not count.
-func (o *Outage) StoodStill() time.Duration {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.Clock.Awake()-o.stoodUntil >= standstillKept {
-		return 0
-	}
-	return o.stoodStill
 }
 
 // Away returns how long a voter has been unreachable. It returns 0 if the voter responds or the cluster has a leader.
@@ -87,6 +74,7 @@ func (o *Outage) over() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.hadLeader = o.hadLeader || hasLeader
+	o.reviewStandstill()
 	if o.told != "" {
 		o.Log.Info("a leader is known again")
 	}
@@ -112,9 +100,8 @@ func (o *Outage) look(ctx context.Context) {
 		o.silent[id] = since
 		names = append(names, o.Name(id))
 	}
-	lasted := o.Leaderless()
-	if o.hadLeader && len(names) > 0 && lasted >= standstillAfter {
-		o.stoodStill, o.stoodUntil = lasted, o.Clock.Awake()
+	if len(names) > 0 {
+		o.noteStandstill()
 	}
 	if missing := cmp.Or(strings.Join(names, ", "), "none"); missing != o.told {
 		o.told = missing

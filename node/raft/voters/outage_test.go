@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/memnet"
@@ -33,7 +34,7 @@ func TestOutageListsUnreachableVoters(t *testing.T) {
 				}
 				return clock.Awake() - time.Duration(since)
 			},
-			Caller: stoppedNode("c")}
+			Caller: stoppedNode("c"), Ledger: stillLedger{fsm.New()}}
 		ctx, stop := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() { done <- o.Run(ctx) }()
