@@ -25,6 +25,9 @@ type verdict struct {
 // decide takes the current shard through the three steps of placement.
 func (p *placer) decide(c *cursor) verdict {
 	may := c.machinesForShard(p.Now)
+	if p.wasLostWithOnlyVoter(c) {
+		may = c.fit
+	}
 	if !may.anyRoom() {
 		return verdict{}
 	}

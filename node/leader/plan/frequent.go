@@ -60,6 +60,16 @@ func (p *placer) mostPermanent(c *cursor, may *fit) *fit {
 	return &rest
 }
 
+// wasLostWithOnlyVoter reports whether a run has had one attempt, which ended with a crash or reboot of the only voter. The retry need not
+// avoid that machine, since any other is less sure to stay.
+func (p *placer) wasLostWithOnlyVoter(c *cursor) bool {
+	if !c.isPlainRun() || len(c.history()) != 1 {
+		return false
+	}
+	first := c.history()[0]
+	return first.Node == p.State.Cluster.OnlyVoter && first.Outcome.End.MachineLost() && !first.Counted
+}
+
 // isPlainRun reports whether the stage is a single task of a scheduled run, and its queue leaves the choice of the machine open. Work with
 // items may be of any size, and needs the fast machines.
 func (c *cursor) isPlainRun() bool {

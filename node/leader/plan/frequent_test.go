@@ -19,11 +19,11 @@ func every(interval task.Millis) *task.Schedule {
 	return &s
 }
 
-// firstRun returns the command that starts the first run of a schedule with an interval.
+// firstRun returns the command that starts the first run of a schedule with an interval, as the job "j".
 func firstRun(s *fsm.State, name string) *fsm.FireSchedule {
 	sc := s.Schedules.Get(name)
 	due := time.UnixMilli(sc.Created).Truncate(time.Second).Add(sc.Spec.Schedule.Every.Duration())
-	return &fsm.FireSchedule{Name: name, Nominal: "first", Due: due.UnixMilli(), Job: "run"}
+	return &fsm.FireSchedule{Name: name, Nominal: "first", Due: due.UnixMilli(), Job: "j"}
 }
 
 func TestRunOfAFrequentScheduleGoesToAMachineThatStays(t *testing.T) {
@@ -80,6 +80,21 @@ func TestRunOfAFrequentScheduleGoesToAMachineThatStays(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s: the run goes to %q, not to %q", name, got, c.want)
+		}
+	}
+}
+
+func TestFrequentRunReturnsToTheOnlyVoterAfterItsRebootButNotAfterAFailure(t *testing.T) {
+	for end, want := range map[task.End]task.NodeID{task.EndLeaseExpired: "nas", task.EndExited: "laptop"} {
+		b := newBoard(t, plantest.Node("nas"), plantest.Node("laptop"))
+		b.s.Cluster.OnlyVoter = "nas"
+		spec := plantest.Job(plantest.Stage("s", 1, task.DefaultTTL))
+		spec.Schedule = every(task.Minute)
+		b.submitSpec("often", spec)
+		b.apply(firstRun(b.s, "often"))
+		b.fail("nas", task.Outcome{End: end, ExitCode: 1})
+		if got := grantsIn(b.viewOf(task.Load{})); len(got[want]) != 1 {
+			t.Errorf("after %s, the retry goes to %v, not to %s", end, got, want)
 		}
 	}
 }
