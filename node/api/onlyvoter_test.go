@@ -65,6 +65,10 @@ func TestStatusOfAClusterWithAChosenVoter(t *testing.T) {
 	if n.OnlyVoterName != "mini-1" {
 		t.Errorf("%+v", n)
 	}
+	c.ask("POST", "/v1/nodes/mini-1/drain", "").ok(&n)
+	if !strings.Contains(n.Note, "the cluster waits") {
+		t.Errorf("after a drain: %s", n.Note)
+	}
 }
 
 func TestChosenVoterIsDemotedOnlyIfASuccessorExists(t *testing.T) {

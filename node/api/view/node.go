@@ -163,6 +163,8 @@ func (v *View) drainNote(n *fsm.Node, held int) string {
 		return "stops its tasks in " + duration.Long(n.DrainUntil.Sub(v.Clock).Seconds())
 	case held > 0:
 		return "stops its tasks"
+	case v.Cluster.OnlyVoter == n.Info.ID:
+		return "runs nothing, but the cluster waits while it is off"
 	}
 	return "runs nothing: you can switch it off"
 }
