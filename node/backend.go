@@ -133,7 +133,7 @@ func (m backend) Standing() view.Standing {
 		leader = m.leader()
 	}
 	return view.Standing{Leads: c.leader.Leading(), Leader: leader, Former: c.Raft.FormerLeader(), Silence: c.Raft.Leaderless(), Fresh: !c.Raft.KnewLeader(), Copy: known, Out: out,
-		Waits: m.checkLeader(leader) != nil, Starting: m.isStarting()}
+		Waits: m.checkLeader(leader) != nil, Starting: m.isStarting(), Split: c.splits.alert.Load()}
 }
 
 // Process implements api.Process. It includes the flags needed to restart this node with the same settings.

@@ -89,7 +89,17 @@ func (m backend) Doctor(ctx context.Context, q *transport.DoctorRequest) *apityp
 		believeTests(f.Node)
 	}
 	f.Failed = reading.Process.Failures()
-	return &apitype.DoctorView{Node: m.identity.NodeID, Name: m.identity.Name, Findings: append(doctor.Judge(f), m.upgradeFindings(doctor.Restart(f))...)}
+	findings := append(doctor.Judge(f), m.upgradeFindings(doctor.Restart(f))...)
+	if split := m.core.SplitProblem(); split != nil {
+		findings = withSplit(findings, split)
+	}
+	return &apitype.DoctorView{Node: m.identity.NodeID, Name: m.identity.Name, Findings: findings}
+}
+
+// withSplit replaces the findings that would blame the network for the silence of stopped machines.
+func withSplit(findings []apitype.Finding, split *task.Problem) []apitype.Finding {
+	misleads := func(f apitype.Finding) bool { return f.Check == "ports" || f.Check == "quorum" }
+	return append(slices.DeleteFunc(findings, misleads), apitype.Finding{Check: "ledger", Level: apitype.LevelBad, Text: split.Detail, Fix: split.Hint})
 }
 
 // believeTests replaces what gossip says about each voter by the result of its test, if there was one.

@@ -54,9 +54,10 @@ func (m backend) noBackup(cause error) error {
 
 // wholeLedger returns all that this machine knows of the ledger. Raft applies an entry only when a leader says that it is committed, so a
 // machine that has started without a leader has applied none since its snapshot. So only the leader uses its applied state, and others read their log.
+// A machine that has stopped because of a split has read it already.
 func (m backend) wholeLedger() (*fsm.Snapshot, error) {
 	applied, err := m.core.Ledger.Freeze()
-	if m.core.leader.Leading() {
+	if m.core.leader.Leading() || m.core.Split() != nil {
 		return applied, err
 	}
 	h, err := m.stores.History(cmp.Or(applied, fsm.New().Snapshot()))
@@ -104,7 +105,11 @@ func (m backend) Survey(ctx context.Context) (*apitype.RecoverView, error) {
 		}
 		members = append(members, s)
 	}
-	return recovery.Survey(ctx, m.identity.Cluster, members, m.net.Caller, m.cfg.Clock)
+	v, err := recovery.Survey(ctx, m.identity.Cluster, members, m.net.Caller, m.cfg.Clock)
+	if split := m.core.Split(); err == nil && split != nil {
+		recovery.JudgeSplit(v, m.identity.NodeID, split)
+	}
+	return v, err
 }
 
 // Recover implements api.Machine. It checks again that the majority is lost, and then restarts the node as the cluster's only voter.
@@ -124,11 +129,15 @@ func (m backend) Recover(ctx context.Context, b apitype.RecoverBody, by string) 
 	}
 	m.status.note(aboutRecovery, "") // lanjobs recover would mistake an earlier failure for the result of this recovery
 	d := &recovery.Decision{By: by, Above: v.Above, Reason: fmt.Sprintf("lost quorum, recovered on %s: %d of %d voters answered", m.identity.Name, v.Answering, v.Voters)}
+	if v.ExistsTwice {
+		d.Split, d.Reason = m.core.Split(), "two histories, kept that of "+m.identity.Name
+	}
 	m.life.end(responseDelay, outcome{restart: true, before: func() (string, error) {
-		if err := recovery.Begin(m.cfg, d); err != nil { // if the recovery fails, the node restarts unchanged
+		notice, err := recovery.Begin(m.cfg, d)
+		if err != nil { // if the recovery fails, the node restarts unchanged
 			return apitype.RecoveryFailed + err.Error(), nil
 		}
-		return "", nil
+		return notice, nil
 	}})
 	return v, nil
 }

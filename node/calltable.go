@@ -22,6 +22,7 @@ var calls = map[transport.Method]call{
 	transport.MethodCalled: {core: answer(sleeperOf, (*wake.Sleeper).Called)},
 	transport.MethodBroken: {core: answer(brokenOf, (*brokenLedgers).hear)},
 
+	transport.MethodCompare:   {core: answer(splitsOf, (*splits).answer)},
 	transport.MethodSleepers:  {core: answer(sleepersOf, (*sleepers.Table).Answer)},
 	transport.MethodWakeFully: {core: answer(itself, (*Core).wakeFully)},
 
@@ -68,6 +69,7 @@ func answer[O, P, Q, R any](part func(O) P, f func(P, context.Context, task.Node
 func itself[O any](owner O) O                    { return owner }
 func digestsOf(c *Core) *consensus.Digests       { return c.digests }
 func brokenOf(c *Core) *brokenLedgers            { return c.broken }
+func splitsOf(c *Core) *splits                   { return &c.splits }
 func sleeperOf(c *Core) *wake.Sleeper            { return c.sleeper }
 func sleepersOf(c *Core) *sleepers.Table         { return c.parts.Sleeping.Table }
 func clonesOf(m backend) *clones                 { return m.clones }

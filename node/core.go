@@ -19,6 +19,7 @@ import (
 	"lanjobs/node/monitor/alerts"
 	"lanjobs/node/monitor/observe"
 	"lanjobs/node/raft/consensus"
+	"lanjobs/node/raft/histories"
 	"lanjobs/node/raft/voters"
 	"lanjobs/node/worker"
 	"lanjobs/task"
@@ -124,6 +125,7 @@ type Core struct {
 	wakeSnapshot  *wakeSnapshot
 	noLeaderAlert *noLeaderAlert
 	broken        *brokenLedgers
+	splits        splits
 	tally         alerts.Tally
 	messenger     *sleepers.Messenger
 	sleep         ownSleep
@@ -138,7 +140,8 @@ var (
 // NewCore builds a Core and starts Raft. Run starts its leader and worker, and Close stops Raft.
 func NewCore(p Parts) (_ *Core, err error) {
 	c := &Core{parts: p}
-	c.Ledger = consensus.NewLedger(consensus.LedgerConfig{Clock: p.Clock, Log: p.Log, Events: c.applied, SyncEvents: p.Events.Sync, Restored: p.Events.Restored})
+	c.splits = splits{core: c, witness: histories.NewWitness(p.Self, p.Info().Name, p.Log), stopped: make(chan struct{})}
+	c.Ledger = consensus.NewLedger(consensus.LedgerConfig{Clock: p.Clock, Log: p.Log, Events: c.applied, SyncEvents: p.Events.Sync, Restored: p.Events.Restored, Witness: c.splits.witness})
 	c.Raft, err = consensus.Open(consensus.Config{Self: p.Self, Clock: p.Clock, Log: p.Log, Start: p.OpenRaft, Streams: p.Streams, Late: p.Disk.Late, LastIndex: c.lastIndexOf}, c.Ledger)
 	if err != nil {
 		return nil, err
@@ -161,13 +164,16 @@ func NewCore(p Parts) (_ *Core, err error) {
 		return nil, errors.Join(err, c.Close())
 	}
 	c.worker.Attach(diskRunner{r, p.Disk})
+	if c.Split() != nil {
+		c.splits.stop(context.Background())
+	}
 	return c, nil
 }
 
 // Run runs the worker, and the leader whenever this node is elected. It returns when ctx ends or a part fails. Tasks keep
 // running, because the separate guard process supervises them.
 func (c *Core) Run(ctx context.Context) error {
-	return services.Run(ctx, c.worker.Run, c.clocks.run, c.noLeaderAlert.run, c.broken.run, c.watchDisk, c.sleeper.Run, c.waker.Run, c.messenger.Run, c.wakeSnapshot.run, c.stalls.Run,
+	return services.Run(ctx, c.worker.Run, c.clocks.run, c.noLeaderAlert.run, c.broken.run, c.splits.run, c.watchDisk, c.sleeper.Run, c.waker.Run, c.messenger.Run, c.wakeSnapshot.run, c.stalls.Run,
 		func(ctx context.Context) error { return c.Raft.RunTerms(ctx, c.leadTerm) },
 		func(ctx context.Context) error {
 			return c.Raft.WatchLeader(ctx, func(id task.NodeID) {

@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/node/machine/local"
 	"lanjobs/node/members/network"
+	"lanjobs/node/raft/recovery"
 	"lanjobs/task"
 	"lanjobs/task/system/fileop"
 	"lanjobs/task/text/paste"
@@ -66,6 +67,7 @@ type generations struct {
 	clock            task.Clock
 	started          task.Boot
 	leader           func() task.NodeID        // returns the leader that this node follows, or "" if none is known
+	isSplit          func() bool               // reports whether this node waits for a user to choose between two histories
 	switchGeneration func(*newGenerationError) // restarts the node as a member of the recovered cluster
 
 	mu         sync.Mutex
@@ -127,7 +129,8 @@ func (h *generations) latest(replies map[task.NodeID]*transport.HistoryReply) (f
 
 // follow checks once for a newer generation of the cluster. If there is one, the node joins it, stops or shows a warning.
 func (h *generations) follow(ctx context.Context) {
-	if h.status.excluded() {
+	isSplit := h.isSplit()
+	if h.status.excluded() && !isSplit {
 		return
 	}
 	others := h.others()
@@ -137,7 +140,7 @@ func (h *generations) follow(ctx context.Context) {
 		h.checkOlder(others, replies)
 		return
 	}
-	hasLeader := h.leader() != ""
+	hasLeader := h.leader() != "" && !isSplit
 	if hasLeader {
 		h.leaderless = 0
 	}
@@ -149,7 +152,7 @@ func (h *generations) follow(ctx context.Context) {
 		h.warnNotMember(id)
 	case stepSwitch:
 		h.leaderless++
-		if !hasLeader && h.leaderless < checksBeforeSwitch {
+		if !hasLeader && !isSplit && h.leaderless < checksBeforeSwitch {
 			return
 		}
 		h.switchGeneration(&newGenerationError{r.Cluster, h.net.Name(id)})
@@ -232,16 +235,19 @@ func maySwitch(own uint64, r *transport.HistoryReply) bool {
 }
 
 // switchGeneration switches a stopped node to a newer cluster generation by updating its identity file. The next start archives the old Raft log.
-// The node keeps its id, its work and its settings.
-func switchGeneration(cfg local.Config, over *newGenerationError) error {
+// The node keeps its id, its work and its settings. notice says where its history is kept after a split.
+func switchGeneration(cfg local.Config, over *newGenerationError) (notice string, err error) {
 	store, self, _, err := local.OpenStopped(cfg.DataDir)
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer store.Close()
+	if notice, err = recovery.KeepHistory(cfg, self); err != nil {
+		return "", fmt.Errorf("keep this machine's history as a backup file in %s: %w", cfg.DataDir, err)
+	}
 	from := self.Cluster.Generation
 	if err := self.Adopt(over.to, self.Cert); err != nil {
-		return fmt.Errorf("switch to the new generation of the cluster: %w", err)
+		return "", fmt.Errorf("switch to the new generation of the cluster: %w", err)
 	}
 	// Move the audit log aside. The recovered cluster may reuse log indexes, and its events would then be skipped as duplicates.
 	name := fmt.Sprintf("%s.generation-%d", cfg.AuditDir(), identity.GenerationNumber(from))
@@ -252,9 +258,9 @@ func switchGeneration(cfg local.Config, over *newGenerationError) error {
 		return fmt.Sprintf("%s.%d", name, n)
 	})
 	if err := fileop.Rename(cfg.AuditDir(), aside); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("switch to the new generation of the cluster: %w", err)
+		return "", fmt.Errorf("switch to the new generation of the cluster: %w", err)
 	}
 	cfg.Log.Warn("the cluster was recovered or restored while this machine was away; joining the new generation",
 		"from", identity.GenerationNumber(from), "to", identity.GenerationNumber(over.to.Generation), "told_by", over.from)
-	return self.Save(cfg.DataDir)
+	return notice, self.Save(cfg.DataDir)
 }

@@ -74,7 +74,9 @@ func (n *Node) Run(ctx context.Context) error {
 		if m, err = openInstance(ctx, n.cfg, true); err != nil {
 			return err
 		}
-		m.status.note(aboutRecovery, notice)
+		if notice != "" {
+			m.status.note(aboutRecovery, notice)
+		}
 		n.live.Store(m)
 	}
 }
@@ -84,10 +86,13 @@ func (n *Node) Run(ctx context.Context) error {
 func openInstance(ctx context.Context, cfg local.Config, again bool) (*instance, error) {
 	m, err := buildInstance(ctx, cfg, again)
 	if over, is := errors.AsType[*newGenerationError](err); is {
-		if err := switchGeneration(cfg, over); err != nil {
+		var notice string
+		if notice, err = switchGeneration(cfg, over); err != nil {
 			return nil, err
 		}
-		m, err = buildInstance(ctx, cfg, again)
+		if m, err = buildInstance(ctx, cfg, again); err == nil {
+			m.status.note(aboutRecovery, notice)
+		}
 	}
 	lost, is := errors.AsType[*raftstore.LostError](err)
 	if !is {

@@ -160,12 +160,15 @@ func (a *API) respond(w http.ResponseWriter, r *http.Request, rt *route, c Calle
 		}
 		defer limits.Bulks.Leave()
 	}
-	broken := a.cfg.Ledger.Standing().Broken
+	standing := a.cfg.Ledger.Standing()
+	broken := standing.Broken
 	switch q, err := a.accept(w, r, rt, c); {
 	case err != nil:
 		return nil, err
 	case broken != nil && (rt.where != here || c.Client != ""): // the ledger no longer says which clients have access
 		return a.answerBroken(q, broken)
+	case standing.Split != nil && asksForOpenAlerts(q):
+		return onlyAlert(*standing.Split)
 	case q.forwarded && rt.where == here:
 		return nil, invalidf("this request is about one machine and cannot be forwarded")
 	case rt.raw != nil:

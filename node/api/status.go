@@ -63,10 +63,19 @@ func (a *API) answerBroken(q *request, b *view.Broken) (*reply, error) {
 		return jsonReply(http.StatusOK, apitype.ClusterView{Name: a.cfg.Cluster, Health: apitype.Degraded, Sentence: "this machine cannot read the cluster's state", Broken: true,
 			Version: a.cfg.Version, Self: a.cfg.Self, SelfName: a.cfg.Name, Nodes: []apitype.NodeView{}, Jobs: []apitype.JobView{},
 			Notices: []string{b.Problem.Detail + " " + b.Problem.Hint}})
-	case path == apitype.ListAlerts.Path && q.query.Get("state") != "ended":
-		return jsonReply(http.StatusOK, apitype.List[task.Alert]{Kind: "AlertList", Items: []task.Alert{view.Alert(b.Alert)}})
+	case asksForOpenAlerts(q):
+		return onlyAlert(b.Alert)
 	}
 	return nil, b.Problem
+}
+
+func asksForOpenAlerts(q *request) bool {
+	return q.http.URL.Path == apitype.ListAlerts.Path && q.query.Get("state") != "ended"
+}
+
+// onlyAlert lists the alert about a member that can commit none.
+func onlyAlert(alert task.Alert) (*reply, error) {
+	return jsonReply(http.StatusOK, apitype.List[task.Alert]{Kind: "AlertList", Items: []task.Alert{view.Alert(alert)}})
 }
 
 // addNotices adds this machine's own notices and version to a status response. The response may have come from the leader, which learns of

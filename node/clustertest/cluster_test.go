@@ -50,6 +50,9 @@ type cluster struct {
 	boards   map[task.NodeID]*board        // the machines with --wake auto
 	macs     map[task.NodeID]*mac          // the machines that sleep as Macs do
 
+	restored   atomic.Bool // a data folder has been restored, so there may be two histories
+	keepsNotes bool        // a crash loses no unsynced write
+
 	mu       sync.Mutex // guards machines, which nodes read while a test may replace one
 	machines []*machine
 }
@@ -63,8 +66,7 @@ type machine struct {
 	host   *memnet.Host
 	logger *slog.Logger
 
-	log   *raft.InmemStore
-	snaps *raft.InmemSnapshotStore
+	folder
 	inc   uint64
 	disk  *faultyDisk
 	saved atomic.Pointer[sleepers.Saved]
@@ -137,7 +139,7 @@ func (c *cluster) add(id task.NodeID) *machine {
 		rate = []float64{0.9, 1.1, 0.9 + 0.2*c.rand.Float64()}[c.rand.Intn(3)] // clock rates are often at the limit of the allowed drift
 		c.diary.note("%s has a clock with the rate %.3f", id, rate)
 	}
-	m := &machine{c: c, id: id, clock: memnet.NewDriftingClock(rate), host: c.net.Host(id), log: raft.NewInmemStore(), snaps: raft.NewInmemSnapshotStore()}
+	m := &machine{c: c, id: id, clock: memnet.NewDriftingClock(rate), host: c.net.Host(id), folder: newFolder()}
 	m.clock.Seed(c.diary.seed, id)
 	m.logger = c.diary.newLogger(id)
 	m.disk = &faultyDisk{note: m.note}
@@ -226,7 +228,11 @@ func (m *machine) start(found bool) {
 }
 
 // tell gives the events of committed entries to the oracle.
-func (m *machine) tell(events []task.Event) { m.c.oracle.audit(m.id, events) }
+func (m *machine) tell(events []task.Event) {
+	if !m.c.restored.Load() { // otherwise histories_test.go has the law
+		m.c.oracle.audit(m.id, events)
+	}
+}
 
 // openRaft starts Raft on the stores, which survive a crash.
 func (m *machine) openRaft(f raft.FSM, found bool, watched *disk.Monitor) (*raft.Raft, func() error, error) {
@@ -241,7 +247,11 @@ func (m *machine) openRaft(f raft.FSM, found bool, watched *disk.Monitor) (*raft
 	trans.Mute(watched.Late)
 	ending := make(chan struct{})
 	store := raftstore.Watch(diskStore{m.log, m.disk}, watched, m.clock, ending)
-	r, err := raft.NewRaft(cfg, f, trans.WatchLog(store), store, m.snaps, trans)
+	cfg, err := consensus.Prepare(cfg, f, &raftstore.Stores{Store: store, Snapshots: m.snaps, Notes: m.notes}, trans)
+	if err != nil {
+		return nil, nil, err
+	}
+	r, err := raft.NewRaft(cfg, recordingLedger{f.(raft.ConfigurationStore), m.commands}, trans.WatchLog(store), store, m.snaps, trans)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -265,6 +275,12 @@ func (m *machine) crash() {
 	m.done.Wait()
 	if err := m.core.Close(); err != nil {
 		m.c.t.Errorf("%s: %v", m.id, err)
+	}
+	if split := m.core.Split(); split != nil && !m.c.restored.Load() {
+		m.c.t.Errorf("%s reports two histories, although no data folder was restored: %+v", m.id, split)
+	}
+	if !m.c.keepsNotes {
+		m.notes.loseUnsynced()
 	}
 	m.core = nil
 	m.reboot()

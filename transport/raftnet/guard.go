@@ -28,6 +28,9 @@ func (t *Transport) check(from task.NodeID, command any) error {
 	if h := request.GetRPCHeader(); string(h.ID) != string(from) || string(h.Addr) != string(from) {
 		return fmt.Errorf("the Raft request claims to come from %q at %q, but was sent by %s", h.ID, h.Addr, from)
 	}
+	if err := t.refusal(); err != nil {
+		return err
+	}
 	guard := t.guard.Load()
 	switch command.(type) {
 	case *raft.RequestVoteRequest, *raft.RequestPreVoteRequest:

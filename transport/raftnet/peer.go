@@ -2,6 +2,7 @@ package raftnet
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -16,6 +17,8 @@ const (
 
 // peer is what the sender of Raft's requests knows about one receiver and the link to it. Times are those of Clock.Awake.
 type peer struct {
+	comparedIn atomic.Uint64 // the term in which its history was found to fit; 0 if it must be compared (witness.go)
+
 	mu        sync.Mutex
 	heard     time.Duration // when the peer last answered, or took a piece of a large request
 	slowUntil time.Duration

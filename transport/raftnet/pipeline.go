@@ -160,6 +160,7 @@ func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.answers }
 
 // Close closes the pipeline and waits for its goroutine.
 func (p *pipeline) Close() error {
+	p.t.compareAgain(p.to)
 	err := p.inner.Close()
 	p.once.Do(func() { close(p.done) })
 	p.wg.Wait()

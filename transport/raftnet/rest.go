@@ -134,9 +134,10 @@ func (t *Transport) deliverEntries(from task.NodeID, rpc raft.RPC, req *raft.App
 // rest is the follower's side of a rest. It suspends Raft's timeouts, and restores them when the rest ends. Raft then looks at once when it
 // has last heard of the leader, and starts an election if that is too long ago.
 type rest struct {
-	raft     atomic.Pointer[raft.Raft] // nil until AllowRest is called
-	began    chan struct{}             // signals the beginning of a rest
-	extended chan struct{}             // signals that until has moved
+	raft     atomic.Pointer[raft.Raft]   // nil until AllowRest is called
+	held     atomic.Pointer[raft.Config] // the usual configuration while Raft is held (Transport.Hold); no rest begins then
+	began    chan struct{}               // signals the beginning of a rest
+	extended chan struct{}               // signals that until has moved
 
 	mu                  sync.Mutex
 	until               time.Duration // when the leader counts as silent, by Clock.Awake; 0 outside a rest
@@ -147,7 +148,7 @@ func newRest() *rest {
 	return &rest{began: make(chan struct{}, 1), extended: make(chan struct{}, 1)}
 }
 
-func (r *rest) allowed() bool { return r.raft.Load() != nil }
+func (r *rest) allowed() bool { return r.raft.Load() != nil && r.held.Load() == nil }
 
 func (r *rest) active() bool {
 	r.mu.Lock()

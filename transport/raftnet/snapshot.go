@@ -12,7 +12,13 @@ import (
 
 // InstallSnapshot sends a snapshot on a stream of its own, which may stand still for longer than the others.
 func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	if err := t.compare(id, target, req.RPCHeader, req.Term); err != nil {
+		return err
+	}
 	err := t.snapshots.InstallSnapshot(id, target, req, resp, data)
+	if err != nil {
+		t.compareAgain(id)
+	}
 	if err == nil && resp.Success {
 		t.lags.confirmed(id, req.Term, req.LastLogIndex)
 	}

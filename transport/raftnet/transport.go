@@ -51,6 +51,7 @@ type Transport struct {
 	guard   atomic.Pointer[guards]
 	voting  atomic.Bool // set once this node's Raft log is known not to be empty
 	mute    atomic.Pointer[func() bool]
+	witness atomic.Pointer[Witness]
 	leads   atomic.Pointer[func(follower task.NodeID, term uint64) bool] // see WatchFollowers
 
 	succession *succession
@@ -113,7 +114,7 @@ func (t *Transport) muted() error {
 	if when := t.mute.Load(); when != nil && (*when)() {
 		return errMute
 	}
-	return nil
+	return t.refusal()
 }
 
 // inbox returns the listener for the incoming Raft streams of one peer. After Close it returns a closed listener.
@@ -143,7 +144,9 @@ func (t *Transport) forward(from task.NodeID, requests <-chan raft.RPC) {
 			case *raft.InstallSnapshotRequest:
 				go t.receiveSnapshot(rpc, req.Size) // Close does not wait for it, because the disk may hang
 			case *raft.AppendEntriesRequest:
-				t.deliverEntries(from, rpc, req)
+				if !t.testify(rpc, req) {
+					t.deliverEntries(from, rpc, req)
+				}
 			case *raft.TimeoutNowRequest:
 				t.deliver(rpc)
 				t.rest.end()
@@ -226,11 +229,15 @@ func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, r
 	if err := t.awaitGate(task.NodeID(id), req.Term); err != nil {
 		return err
 	}
-	err := t.NetworkTransport.AppendEntries(id, target, req, resp)
-	if err == nil {
-		t.lags.answered(id, req, resp)
+	if err := t.compare(id, target, req.RPCHeader, req.Term); err != nil {
+		return err
 	}
-	return err
+	if err := t.NetworkTransport.AppendEntries(id, target, req, resp); err != nil {
+		t.compareAgain(id)
+		return err
+	}
+	t.lags.answered(id, req, resp)
+	return nil
 }
 
 // AppendEntriesPipeline opens a pipeline that sends log entries to a follower, with up to two requests in flight.

@@ -74,6 +74,10 @@ A recovery while it still runs makes two clusters that both run the schedules.
 Otherwise this machine continues alone. Changes stored only on the lost machines are discarded, even if those machines return.
 Type the name of the cluster to continue:`
 
+const splitQuestion = `The cluster has two histories, and continues with that of this machine. The other one is kept as a backup file.
+Jobs that have finished only in the other history may run again.
+Type the name of the cluster to continue:`
+
 // confirmByName asks the user to type the name of the cluster. With --yes, the name must be given in --cluster instead.
 func confirmByName(ctx context.Context, c *command.Call, v *apitype.RecoverView) error {
 	if c.Opt.Yes {
@@ -91,7 +95,11 @@ func confirmByName(ctx context.Context, c *command.Call, v *apitype.RecoverView)
 	for _, line := range a.Foot {
 		c.Report.Warn("%s", line)
 	}
-	name, err := c.Ask(ctx, recoverQuestion)
+	question := recoverQuestion
+	if v.ExistsTwice {
+		question = splitQuestion
+	}
+	name, err := c.Ask(ctx, question)
 	switch {
 	case command.IsUnanswered(err):
 		return unanswered
@@ -118,6 +126,9 @@ func recoverAnswer(v *apitype.RecoverView) screen.Answer {
 		t.Add(s.Name, s.Role, screen.YesNo(s.Answers), log, behind, screen.InParens(note))
 	}
 	foot := fmt.Sprintf("Voters that answer: %d of %d. The cluster needs %d.", v.Answering, v.Voters, v.Needed)
+	if v.ExistsTwice {
+		foot = fmt.Sprintf("The cluster has two histories. The newer one is on %s.", v.Best)
+	}
 	return screen.Answer{Value: v, Names: []string{v.Best}, Table: t, Foot: []string{foot}}
 }
 
@@ -147,6 +158,10 @@ func awaitRecovered(ctx context.Context, c *command.Call, was *apitype.RecoverVi
 	}
 	if err := c.Screen.Done(now, []string{now.Cluster}, "✓ %q is recovered on %s (generation %d)", now.Cluster, v.SelfName, now.Generation); err != nil {
 		return err
+	}
+	if was.ExistsTwice {
+		c.Report.Note("The other machines rejoin automatically. On each of them, %s says where its own history is kept.", paste.Command("lanjobs status"))
+		return nil
 	}
 	c.Report.Note("Surviving machines rejoin automatically. Remove lost ones: %s · Add new ones: %s",
 		paste.Command("lanjobs node rm NAME"), paste.Command("lanjobs token create"))

@@ -29,7 +29,9 @@ type Standing struct {
 	Starting bool
 	// Broken is set once this member cannot apply a committed entry. Its ledger is then incomplete, and must not be shown.
 	Broken *Broken
-	Copy   bool // this member has a copy of the ledger; false on a worker without one
+	// Split is set once this member has stopped because the cluster has two histories. No leader is left to commit this alert.
+	Split *task.Alert
+	Copy  bool // this member has a copy of the ledger; false on a worker without one
 }
 
 // Broken describes a ledger that lacks a committed entry.

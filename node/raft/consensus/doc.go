@@ -36,6 +36,7 @@
 //   - A copied data folder votes twice. The folder records its machine and path (transport/identity/copies.go). To detect cloned machines,
 //     a node asks the others before it starts Raft whether a holder of its key is running. If two copies meet later, the one that started
 //     later stops (node/clones.go).
+//   - An only voter with a restored log overwrites committed entries. Members compare their histories (node/raft/histories).
 //   - The leader promotes a machine and dies before the third voter knows it. That voter ignores the new one, so two of three cannot elect
 //     a leader. While no leader is known, a vote request from a non-voter is therefore judged by term and log alone.
 //   - The leader fails while only the demoted machine has the entry of a demotion. That machine does not stand, and refuses the voters for

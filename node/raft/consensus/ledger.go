@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"lanjobs/fsm"
+	"lanjobs/node/raft/histories"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/system/async"
@@ -44,6 +45,8 @@ type LedgerConfig struct {
 	SyncEvents func() error
 	// Restored is called when the ledger was loaded from a snapshot that covers all Raft entries up to index.
 	Restored func(index uint64)
+	// Witness is optional. It is told of all that is applied, and is opened when Raft starts.
+	Witness *histories.Witness
 }
 
 // NewLedger returns an empty ledger.
@@ -55,6 +58,9 @@ func NewLedger(cfg LedgerConfig) *Ledger {
 func (l *Ledger) Apply(e *raft.Log) any {
 	if e.Type != raft.LogCommand {
 		return nil
+	}
+	if l.Witness != nil {
+		l.Witness.NoteCommand(e)
 	}
 	l.mu.Lock()
 	if l.broken != nil {
@@ -182,11 +188,19 @@ func (l *Ledger) Restore(r io.ReadCloser) error {
 		return err
 	}
 	l.Restored(s.Index)
+	if l.Witness != nil {
+		l.Witness.NoteSnapshot(s.Index)
+	}
+	l.Replace(s)
+	return nil
+}
+
+// Replace makes the ledger show another state. Except for Restore, it may be called only after Raft has stopped.
+func (l *Ledger) Replace(s *fsm.State) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.state = s
 	l.changed.Notify()
-	return nil
 }
 
 // notingReader remembers why a read has failed, so that a failing disk is not taken for a damaged snapshot.

@@ -73,13 +73,18 @@ func Bootstrap(cfg *raft.Config, stores *raftstore.Stores, trans raft.Transport)
 	return nil
 }
 
-// Start starts Raft. The only voter of a cluster stands for election at once, because no other leader can call.
+// Start starts Raft. The only voter of a cluster stands for election at once, because no other leader can call, unless Prepare holds it.
 // Start returns a *raftstore.LostError if damaged stores make Raft panic.
 func Start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *raftnet.Transport) (*raft.Raft, error) {
 	return start(cfg, machine, stores, trans, defaultLogLimits)
 }
 
 func start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *raftnet.Transport, limits logLimits) (r *raft.Raft, err error) {
+	usual := cfg
+	if cfg, err = Prepare(usual, machine, stores, trans); err != nil {
+		return nil, err
+	}
+	isHeld := cfg != usual
 	log := newBoundedLog(stores, limits, cfg.Logger)
 	trans.Guard(func() task.NodeID { return "" }, stores.HasLog, func(task.NodeID) bool { return true })
 	err = boltfile.Guard(func() (err error) {
@@ -94,8 +99,7 @@ func start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *
 	}
 	log.raft.Store(r)
 	Guard(trans, r, stores.HasLog)
-	isOnlyVoter := slices.Equal(votersIn(r.GetConfiguration()), []task.NodeID{task.NodeID(cfg.LocalID)})
-	if isOnlyVoter {
+	if !isHeld && votesAlone(cfg.LocalID, r.GetConfiguration().Configuration().Servers) {
 		trans.Stand()
 	}
 	return r, nil

@@ -51,6 +51,7 @@ type Stores struct {
 	Config
 	Store     Backend
 	Snapshots raft.SnapshotStore
+	Notes     Notes
 
 	sizes   []EntrySize
 	marking sync.Mutex
@@ -102,7 +103,7 @@ func open(cfg Config) (*Stores, error) {
 	if err != nil {
 		return nil, explainOpen(err)
 	}
-	s := &Stores{Config: cfg, Store: store, sizes: scan.sizes}
+	s := &Stores{Config: cfg, Store: store, Notes: &noteFiles{dir: cfg.dir()}, sizes: scan.sizes}
 	if !fresh {
 		err = s.checkGeneration()
 	}
@@ -149,19 +150,19 @@ func (s *Stores) TakeSizes() (sizes []EntrySize) {
 }
 
 // HasLog reports whether the store has any log entry or snapshot.
-func (s *Stores) HasLog() bool {
-	if last, err := s.Store.LastIndex(); err == nil && last > 0 {
-		return true
-	}
-	list, err := s.Snapshots.List()
-	return err == nil && len(list) > 0
-}
+func (s *Stores) HasLog() bool { return s.LastIndex() > 0 }
 
 // Damaged returns a *LostError for stores with which Raft cannot start.
 func (s *Stores) Damaged(err error) error { return s.lost(Damaged, err.Error()) }
 
 // Close closes the log. Raft must be stopped first.
-func (s *Stores) Close() error { return s.Store.Close() }
+func (s *Stores) Close() error {
+	err := s.Store.Close()
+	if files, isOpen := s.Notes.(io.Closer); isOpen {
+		err = errors.Join(err, files.Close())
+	}
+	return err
+}
 
 // setDamagedAside moves unreadable snapshots out of the snapshot folder. Raft refuses to start if all snapshots are unreadable, even when
 // the log is complete.

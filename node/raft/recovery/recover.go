@@ -9,6 +9,7 @@ import (
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/text/paste"
+	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
 
@@ -16,41 +17,50 @@ import (
 type Decision struct {
 	By     string
 	Reason string
-	Above  []uint64 // the generation numbers of the surviving machines; the new one must be higher
+	Above  []uint64        // the generation numbers of the surviving machines; the new one must be higher
+	Split  transport.Split // set if the user has chosen between two histories
 }
 
 // Begin makes a stopped node the only voter of a new generation of its cluster. It keeps every log entry, because even those not known to
 // be committed may have been confirmed to a client. The identity file is written last, so an error leaves the node in its old generation.
-func Begin(cfg local.Config, d *Decision) error {
+// notice is for lanjobs status.
+func Begin(cfg local.Config, d *Decision) (notice string, err error) {
 	store, self, settings, err := local.OpenStopped(cfg.DataDir)
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer store.Close()
 	raft := raftstore.Config{DataDir: cfg.DataDir, Self: self.NodeID, Generation: self.Cluster.Generation, Log: cfg.Log}
 	h, err := raftstore.ReadHistory(raft)
 	if err != nil {
-		return fmt.Errorf("recover: %w", err)
+		return "", fmt.Errorf("recover: %w", err)
 	}
 	if h.Index == 0 {
-		return task.NewProblem(task.ErrConflict, "this machine keeps no copy of the cluster's state", "Recover on a machine that has a copy, or: "+paste.Command("lanjobs backup restore FILE"))
+		return "", task.NewProblem(task.ErrConflict, "this machine keeps no copy of the cluster's state", "Recover on a machine that has a copy, or: "+paste.Command("lanjobs backup restore FILE"))
+	}
+	if d.Split != nil {
+		withdrawn, err := carryRevocations(h, self.NodeID, d.Split, cfg.Clock.Wall())
+		if err != nil {
+			return "", fmt.Errorf("recover: %w", err)
+		}
+		notice = chosenNotice(withdrawn)
 	}
 	if err := writeAudit(cfg, h.Events); err != nil { // the audit log lacks the events of entries that were not known to be committed
-		return fmt.Errorf("recover: %w", err)
+		return "", fmt.Errorf("recover: %w", err)
 	}
 	raft.Generation = identity.NextGeneration(append(d.Above, h.State.Cluster.Generation, identity.GenerationNumber(raft.Generation))...)
 	h.Term++
 	if err := raftstore.WriteNext(raft, h); err != nil {
-		return err
+		return "", err
 	}
 	settings.Begin = local.Begin{By: d.By, Reason: d.Reason}
 	if err := store.SetSettings(settings); err != nil {
-		return err
+		return "", err
 	}
 	self.Cluster.Generation = raft.Generation
 	cfg.Log.Warn("recovering from a lost majority: this machine becomes the only voter", "cluster", self.Cluster.Name, "entry", h.Index,
 		"generation", identity.GenerationNumber(raft.Generation), "by", d.By)
-	return self.Save(cfg.DataDir)
+	return notice, self.Save(cfg.DataDir)
 }
 
 // auditGroup is the number of Raft entries whose events are written to the audit log in one group.

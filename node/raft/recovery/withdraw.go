@@ -33,7 +33,7 @@ func withdraw(state *fsm.State, how How, removed []task.NodeID, wall int64) (nam
 	for _, n := range state.Nodes.Members() {
 		if slices.Contains(how.Without, n.Info.Name) || slices.Contains(removed, n.Info.ID) {
 			names = append(names, n.Info.Name)
-			entry.Commands = append(entry.Commands, &fsm.SetNode{Node: n.Info.ID, Action: fsm.NodeRemove, By: by, Reason: "access was revoked when the backup was restored"})
+			entry.Commands = append(entry.Commands, &fsm.SetNode{Node: n.Info.ID, Action: fsm.NodeRemove, By: by, Reason: "access was revoked when an earlier state was restored"})
 		}
 	}
 	if len(entry.Commands) == 0 {

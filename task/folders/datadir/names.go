@@ -52,7 +52,7 @@ var (
 	Spool     = folder("incoming", file(`snapshot-\d+`))
 
 	raftMark  = file(`raft\.mark`).with(beginsWith(`{"node":"`))
-	raftFiles = []*Entry{Snapshots, Spool, tree("damaged-" + snapshot)}
+	raftFiles = []*Entry{Snapshots, Spool, tree("damaged-" + snapshot), file(`applied`), file(`split(` + temporary + `)?`)}
 	raft      = folder("raft", append(raftFiles, file(`raft\.db(\.compact)?`).with(isBolt))...)
 
 	NextRaft = folder(`raft\.next`, raft, raftMark, file(`raft\.mark`+temporary), file(`ready(`+temporary+`)?`).with(matches(`^\d+$`)))
@@ -93,6 +93,7 @@ var (
 var top = folder("", append(ofNode,
 	aside,
 	LostRaft,
+	file(`history-`+timestamp+`\.(backup|passphrase)(`+temporary+`)?`),
 	folder(`audit\.generation-\d+(\.\d+)?`, auditFiles...),
 	Files,
 	file(`files\.orphans`).with(beginsWith(`{"at":`)).replaced(),

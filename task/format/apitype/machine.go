@@ -54,10 +54,12 @@ type RecoverView struct {
 	Machines   []Survivor `json:"machines"`
 	// Refusal says why this machine may not recover the cluster, and is empty if it may. Older is true if the only obstacle is
 	// that another machine has a newer Raft log.
-	Refusal string   `json:"refusal,omitempty"`
-	Hint    string   `json:"hint,omitempty"`
-	Older   bool     `json:"older,omitempty"`
-	Above   []uint64 `json:"-"` // the cluster generation numbers in use; a recovery picks a higher one
+	Refusal string `json:"refusal,omitempty"`
+	Hint    string `json:"hint,omitempty"`
+	Older   bool   `json:"older,omitempty"`
+	// ExistsTwice is true if the cluster has stopped because it has two histories. A recovery then chooses this machine's.
+	ExistsTwice bool     `json:"exists_twice,omitempty"`
+	Above       []uint64 `json:"-"` // the cluster generation numbers in use; a recovery picks a higher one
 }
 
 // RecoveryFailed is the prefix of the status message that reports a failed cluster recovery. The reason follows it. It is

@@ -1,0 +1,107 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"lanjobs/cli/tests/harness"
+)
+
+// TestProcRestoredVoter: the data folder of the only voter is restored. Both machines stop, and stay stopped. Each of the two commands that
+// status prints keeps one history and saves the other, and a revoked login stays revoked.
+func TestProcRestoredVoter(t *testing.T) {
+	t.Parallel()
+	for choice, want := range map[string]struct{ winner, schedules, lost string }{
+		"the newer history": {"pc", "first second", "first"},
+		"the older one":     {"nas", "first", "first second"},
+	} {
+		t.Run(choice, func(t *testing.T) {
+			t.Parallel()
+			l := harness.NewLab(t)
+			l.Found("nas", "pc")
+			nas, pc := l.Node("nas"), l.Node("pc")
+			l.WaitFor(30*time.Second, "a stand-by", func() bool { return l.NodeView(nas, "pc").Role == "standby" })
+			schedule := func(name string) { l.Must(nas, "run", "--name", name, "--schedule", "0 3 1 1 *", "--", "true") }
+			schedule("first")
+			trusted, thief := login(l, "trusted", "viewer", nas, nas), login(l, "thief", "admin", nas, nas)
+			restore := copyDataFolder(nas)
+			l.Must(nas, "client", "rm", thief.id())
+			schedule("second")
+			l.Must(pc, "backup", "save", "--out", pc.Dir+".backup", "--passphrase-file", passphraseIn(l)) // it waits until the PC has applied all
+			nas.Poweroff()
+			pc.Poweroff()
+			restore()
+			pc.Restart()
+			l.WaitFor(30*time.Second, "the PC answers", func() bool { return l.Status(pc).SelfName == "pc" })
+			nas.Restart()
+			for _, n := range l.Nodes {
+				says(l, n, time.Minute, "exists twice")
+			}
+			for _, n := range l.Nodes {
+				n.Kill(syscall.SIGTERM)
+				n.Restart()
+				says(l, n, time.Minute, "exists twice")
+			}
+			l.Want(pc, 0, "exists twice", "alerts")
+			l.Want(pc, 1, "lanjobs recover --older", "doctor")
+			l.Want(nas, 7, "pc has the newer history", "recover", "--yes", "--cluster", "home")
+			thief.want(7, "exists twice", "", "token", "create")
+
+			cure := regexp.MustCompile(`To keep ` + choice + `, type on (\w+): lanjobs ([a-z -]+) ·`).FindStringSubmatch(notices(l, nas))
+			if cure == nil || cure[1] != want.winner {
+				t.Fatalf("status says: %s", notices(l, nas))
+			}
+			winner := l.Node(cure[1])
+			loser := l.Others(winner)[0]
+			l.Must(winner, append(strings.Fields(cure[2]), "--yes", "--cluster", "home")...)
+			says(l, loser, time.Minute, "kept as a backup")
+			l.WaitFor(time.Minute, "both machines work", func() bool { v := l.Status(loser); return v.Health == "healthy" && l.Ready(v) == 2 })
+			if got := schedulesOn(l, loser); got != want.schedules || survey(l, loser).Generation != 2 {
+				t.Errorf("generation %d has the schedules %q", survey(l, loser).Generation, got)
+			}
+			thief.want(4, "it was removed", "", "status")
+			trusted.want(0, "home", "", "status")
+
+			_, show, _ := strings.Cut(notices(l, loser), "To look at it: lanjobs ")
+			words := strings.Fields(show)[:5]
+			l.Want(loser, 0, "the backup is intact", words...)
+			for _, n := range l.Nodes {
+				n.Kill(syscall.SIGTERM)
+			}
+			loser.Spawn("backup", "restore", words[2], "--passphrase-file", words[4], "--replace", "--foreground", "--node-name", loser.Name, "--listen", loser.Listen)
+			l.WaitFor(time.Minute, "the restored backup leads", func() bool { return l.Status(loser).Leader != "" })
+			if got := schedulesOn(l, loser); got != want.lost {
+				t.Errorf("the history that lost has the schedules %q", got)
+			}
+		})
+	}
+}
+
+// copyDataFolder copies the folder of a running node, like a snapshot of its disk. restore puts the copy back.
+func copyDataFolder(n *harness.Member) (restore func()) {
+	saved := n.Dir + ".saved"
+	n.Freeze()
+	n.Check(exec.Command("cp", "-a", n.Dir, saved).Run())
+	n.Thaw()
+	return func() { n.Check(os.RemoveAll(n.Dir), os.Rename(saved, n.Dir)) }
+}
+
+func passphraseIn(l *harness.Lab) (file string) {
+	file = l.Dir + "/passphrase"
+	l.Write(file, "four words or more")
+	return file
+}
+
+func schedulesOn(l *harness.Lab, n *harness.Member) string {
+	names := strings.Fields(l.Must(n, "schedule", "ls", "-o", "name"))
+	slices.Sort(names)
+	return strings.Join(names, " ")
+}

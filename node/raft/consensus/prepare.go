@@ -1,0 +1,61 @@
+package consensus
+
+import (
+	"github.com/hashicorp/raft"
+
+	"lanjobs/node/raft/boltfile"
+	"lanjobs/node/raft/raftstore"
+	"lanjobs/transport/raftnet"
+)
+
+// Prepare opens the witness of a Ledger, and returns the configuration with which Raft must start. An only voter that has stand-bys is held
+// until it has asked them (raftnet.Layer.Release), because its data folder may have been restored.
+func Prepare(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *raftnet.Transport) (*raft.Config, error) {
+	ledger, isLedger := machine.(*Ledger)
+	if !isLedger || ledger.Witness == nil {
+		return cfg, nil
+	}
+	if err := ledger.Witness.Open(stores); err != nil {
+		return nil, err
+	}
+	trans.SetWitness(ledger.Witness)
+	var servers []raft.Server
+	_ = boltfile.Guard(func() error { // Raft's own start reports a damaged store
+		servers = storedServers(stores.Unwatched())
+		return nil
+	})
+	hasWitnesses := len(servers) > 1 && votesAlone(cfg.LocalID, servers)
+	if hasWitnesses || ledger.Witness.Refusal() != nil {
+		return trans.Hold(cfg), nil
+	}
+	return cfg, nil
+}
+
+// storedServers returns the newest configuration in the stores, or nil if it cannot be read.
+func storedServers(stores *raftstore.Stores) []raft.Server {
+	snapshot := &raft.SnapshotMeta{}
+	if list, err := stores.Snapshots.List(); err == nil && len(list) > 0 {
+		snapshot = list[0]
+	}
+	for index := stores.LastIndex(); index > snapshot.Index; index-- {
+		var e raft.Log
+		if stores.Store.GetLog(index, &e) != nil {
+			return nil
+		}
+		if e.Type == raft.LogConfiguration {
+			return raft.DecodeConfiguration(e.Data).Servers
+		}
+	}
+	return snapshot.Configuration.Servers
+}
+
+// votesAlone reports whether a node is the only voter among the servers.
+func votesAlone(self raft.ServerID, servers []raft.Server) (votes bool) {
+	for _, s := range servers {
+		if s.Suffrage == raft.Voter && s.ID != self {
+			return false
+		}
+		votes = votes || s.Suffrage == raft.Voter
+	}
+	return votes
+}
