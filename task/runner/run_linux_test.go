@@ -27,7 +27,8 @@ func TestOOMScoreIsReset(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = os.WriteFile(own, before, 0) })
 	b := newBench(t)
-	x, _ := b.run(script("cat /proc/$PPID/oom_score_adj /proc/self/oom_score_adj"))
+	const untilForked = "while grep -qx 500 /proc/$PPID/oom_score_adj; do :; done; " // the guard has the task's score during the fork
+	x, _ := b.run(script(untilForked + "cat /proc/$PPID/oom_score_adj /proc/self/oom_score_adj"))
 	if got := b.log(x, "stdout"); got != "0\n500\n" {
 		t.Errorf("oom_score_adj %q", got)
 	}

@@ -3,11 +3,10 @@ package process
 import (
 	"errors"
 	"io"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -38,7 +37,7 @@ func expendableOutput(t *testing.T, script string) string {
 func ownOOMScore(t *testing.T) int {
 	text, err := os.ReadFile("/proc/self/oom_score_adj")
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	score, _ := strconv.Atoi(strings.TrimSpace(string(text)))
 	return score
@@ -47,21 +46,36 @@ func ownOOMScore(t *testing.T) int {
 func TestFirstChildOfACommandHasTheScore(t *testing.T) {
 	tier.Medium(t)
 	own := ownOOMScore(t)
-	for range 50 {
-		got := expendableOutput(t, "cat /proc/self/oom_score_adj & wait")
-		if tracingIsRefused.Load() {
-			t.Skip("this system forbids ptrace")
-		}
-		if got != strconv.Itoa(max(own, taskOOMScore)) {
-			t.Fatalf("the child has %q", got)
-		}
+	var starters sync.WaitGroup
+	for range 4 { // the end of one fork must not take the score from another
+		starters.Go(func() {
+			for range 25 {
+				got := expendableOutput(t, "cat /proc/self/oom_score_adj & wait")
+				if got != strconv.Itoa(max(own, taskOOMScore)) {
+					t.Errorf("the child has %q", got)
+				}
+			}
+		})
 	}
+	starters.Wait()
 	if now := ownOOMScore(t); now != own {
 		t.Errorf("the caller's score went from %d to %d", own, now)
 	}
 }
 
-func TestCommandIsUntracedAndMayLowerItsScore(t *testing.T) {
+func TestScoreStaysRaisedUntilTheLastForkEnds(t *testing.T) {
+	own := ownOOMScore(t)
+	ownScore.raise()
+	_, err := StartExpendable("/no/such/program", nil, nil)
+	during := ownOOMScore(t)
+	ownScore.restore()
+	after := ownOOMScore(t)
+	if err == nil || during != max(own, taskOOMScore) || after != own {
+		t.Errorf("the score went from %d to %d and %d; error %v", own, during, after, err)
+	}
+}
+
+func TestCommandMayLowerItsScore(t *testing.T) {
 	tier.Medium(t)
 	own := strconv.Itoa(ownOOMScore(t))
 	// Without its capabilities, as with --run-as, root too is bound by the lowest score.
@@ -69,31 +83,7 @@ func TestCommandIsUntracedAndMayLowerItsScore(t *testing.T) {
 	if _, err := os.Stat("/usr/bin/setpriv"); err == nil && os.Getuid() == 0 {
 		lower = "setpriv --bounding-set=-sys_resource " + lower
 	}
-	got := strings.Join(strings.Fields(expendableOutput(t, "grep TracerPid /proc/$$/status; "+lower)), " ")
-	if got != "TracerPid: 0 "+own {
+	if got := expendableOutput(t, lower); got != own {
 		t.Errorf("the command prints %q", got)
-	}
-}
-
-func TestProgramsThatGainRightsAreNotTraced(t *testing.T) {
-	dir := t.TempDir()
-	write := func(name, text string, mode fs.FileMode) string {
-		path := filepath.Join(dir, name)
-		if err := errors.Join(os.WriteFile(path, []byte(text), 0o700), os.Chmod(path, mode)); err != nil {
-			t.Fatal(err)
-		}
-		return path
-	}
-	plain, setuid := write("plain", "\x7fELF", 0o700), write("setuid", "\x7fELF", 0o700|fs.ModeSetuid)
-	for path, want := range map[string]bool{
-		plain:  false,
-		setuid: true,
-		write("script", "#!"+plain+" -e\n", 0o700):   false,
-		write("by-setuid", "#! "+setuid+"\n", 0o700): true,
-		write("loop", "#!"+dir+"/loop\n", 0o700):     true,
-	} {
-		if got := mayGainRights(path); got != want {
-			t.Errorf("%s: %t", filepath.Base(path), got)
-		}
 	}
 }
