@@ -44,6 +44,7 @@ type attempt struct {
 	child     child
 	group     *cgroup.Group
 	meter     meter
+	priority  priorityState
 	killTimer killTimerState
 }
 
@@ -131,6 +132,7 @@ func (g *guard) stop(a *attempt, reason task.StopReason, grace time.Duration) {
 	if isFirst {
 		a.stop.reason = reason
 		a.stop.killAt = killAt
+		g.restorePriority(a)
 	}
 	a.stop.killAt = min(a.stop.killAt, killAt)
 	async.Wake(g.wake)

@@ -45,6 +45,12 @@
 //	 6 %  the node's timers may be half a millisecond late
 //	 5 %  the guard collects its garbage less often
 //
+// # The owner comes first
+//
+// A command starts with nice 10 and, on Linux, with a raised score for the out-of-memory killer (package process). There, a task that has
+// run for a second and computes also gets nice 10 for the autogroups of its sessions (priority.go). A stop takes that back, because beside a
+// busy program the task would need five times as long for its last checkpoint. Without root, each change takes 100 ms.
+//
 // # Programs that live on
 //
 // A command with Launch.LeaveRunning has a guard and a watcher of its own. After its success, its other programs wait: they stay under the

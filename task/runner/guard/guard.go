@@ -40,6 +40,8 @@ type guard struct {
 	wake    chan struct{} // signals that the deadlines must be checked
 	stale   chan struct{} // signals that incomplete log lines may need flushing
 
+	prioritiesDue chan struct{} // signals that the priority of an attempt must be adjusted
+
 	mu          sync.Mutex
 	held        map[task.ExecutionID]*attempt
 	children    children
@@ -96,7 +98,8 @@ func runGuard(c Config, log *slog.Logger) error {
 		cfg: c, sessions: sessions, clock: sysclock.New(), log: log,
 		forking: make(chan struct{}, max(4, 2*runtime.NumCPU())),
 		changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stale: make(chan struct{}, 1),
-		held: map[task.ExecutionID]*attempt{}, children: newChildren(),
+		prioritiesDue: make(chan struct{}, 1),
+		held:          map[task.ExecutionID]*attempt{}, children: newChildren(),
 	}
 	tuneRuntime()
 	if err := prepareProcess(log); err != nil {
@@ -137,6 +140,7 @@ func runGuard(c Config, log *slog.Logger) error {
 	defer stop()
 	go g.watchWhileBusy(ctx)
 	go g.flushAndSample(ctx)
+	go g.adjustPriorities(ctx)
 	go g.accept(listener, hello)
 	fmt.Println("ready")
 	g.waitIdle()

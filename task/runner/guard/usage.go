@@ -37,7 +37,7 @@ func (m *meter) note(u process.Use) {
 	m.most = process.Use{CPU: max(m.most.CPU, u.CPU), Memory: max(m.most.Memory, u.Memory)}
 }
 
-// sampleDue samples the tasks whose turn it is, and attaches their new process groups to the kill timer.
+// sampleDue samples the tasks whose turn it is, attaches their new process groups to the kill timer, and lowers their priority.
 func (g *guard) sampleDue() {
 	var due []*attempt
 	g.mu.Lock()
@@ -46,6 +46,7 @@ func (g *guard) sampleDue() {
 		if age := now.Sub(a.began); age >= sampleSoonest && now >= a.meter.nextSample {
 			a.meter.nextSample = now.Add(min(age, sampleLatest))
 			due = append(due, a)
+			g.lowerPriority(a, age)
 		}
 	}
 	g.mu.Unlock()

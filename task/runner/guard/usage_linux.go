@@ -50,13 +50,17 @@ func (a *attempt) splitAgents(pids []int) (own, agents []process.Info) {
 	if a.launch.Container != nil {
 		return nil, nil
 	}
-	var procs []process.Info
+	return process.SplitAgents(readAll(pids), a.pid)
+}
+
+// readAll returns those of some processes that have not ended.
+func readAll(pids []int) (procs []process.Info) {
 	for _, pid := range pids {
 		if p, runs := process.Read(pid); runs {
 			procs = append(procs, p)
 		}
 	}
-	return process.SplitAgents(procs, a.pid)
+	return procs
 }
 
 // groupMembers returns the processes in the attempt's control group.
