@@ -400,7 +400,7 @@ func (c *SetNode) apply(s *State) Result {
 		n.DrainUntil = s.Clock.Add(clampDuration(c.After))
 		ev.Kind = task.EventNodeDrain
 	case NodeResume:
-		if !n.Draining { // whoever ends a drain does not mean to overrule the owner
+		if !n.Draining { // ending a drain must not also end the machine's yielding
 			n.Yield.resume()
 		}
 		n.Draining = false

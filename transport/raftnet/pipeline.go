@@ -55,8 +55,8 @@ func (p *pipeline) pass() {
 			p.noteAnswer(answer)
 		case <-p.timer.C():
 			isResting := p.tick()
-			// Raft steps down without answers, so it gets the last one again. That is safe: it confirms no entry, and only an entry is
-			// proof (docs/internals/rules.md).
+			// Raft steps down without answers, so it gets the last one again. That is safe: it confirms no entry, and
+			// "only an entry is proof" (cli/tests/rules/LAWS.md).
 			if isResting && len(queue) == 0 {
 				queue = append(queue, p.pause.answer)
 			}

@@ -40,7 +40,11 @@ func TestEveryCitedLawExists(t *testing.T) {
 			continue
 		}
 		for _, match := range citation.FindAllStringSubmatch(commentBreak.ReplaceAllString(source, " "), -1) {
-			for _, name := range quotedName.FindAllStringSubmatch(match[1], -1) {
+			names, page := match[1], match[2]
+			if page != repo.LawsFile {
+				t.Errorf("%s cites %s in %s, but the laws are in %s", file, names, page, repo.LawsFile)
+			}
+			for _, name := range quotedName.FindAllStringSubmatch(names, -1) {
 				cited++
 				if !isLaw[name[1]] {
 					t.Errorf("%s cites %s, but %s has no law of that name", file, name[0], repo.LawsFile)

@@ -54,7 +54,7 @@ func (c *cursor) owner(f *fit) *member {
 func (f *fit) leastLoaded(home task.NodeID) (best *member) {
 	least := 0.0
 	for _, m := range f.candidates {
-		if !m.accepts(&f.need) || !m.plain(&f.need) && !m.enough(&f.need) { // skip full machines (member.room, inlined for speed)
+		if !m.accepts(&f.need) || !m.needsOnlySlot(&f.need) && !m.enough(&f.need) { // skip full machines (member.room, inlined for speed)
 			continue
 		}
 		load := m.full - m.prefers

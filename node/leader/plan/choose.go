@@ -61,7 +61,8 @@ func (p *placer) finishes(c *cursor, may *fit) []finish {
 	return all
 }
 
-// choose gives the current shard to a machine that no other outruns. If all of those are busy, the shard waits for the first to finish it.
+// choose gives the current shard to a machine that no other outruns (isOutrunBy). If all of those are busy, the shard waits for the busy
+// machine that would finish it first.
 func (p *placer) choose(c *cursor, may *fit, all []finish) verdict {
 	good := fit{need: may.need}
 	var busy, idle *finish
@@ -102,12 +103,12 @@ func (f *finish) isOutrunBy(other finish) bool {
 	return other.end < f.end+risk && other.prefers >= f.prefers && clearlyLess(other.takes(), f.takes())
 }
 
-// staleAfter is the age from which a machine may show that it is no longer as slow as it was.
+// staleAfter is the age of a measurement from which a slow machine gets another try, because it may have become faster.
 const staleAfter = task.Hour
 
 // startsAnyway reports whether a shard takes a free slot although a busy machine is expected to finish it sooner.
 func (p *placer) startsAnyway(c *cursor, idle, busy *finish) bool {
-	// Other jobs may take the busy machine's slots for ever. See "no shard starves for an estimate" in docs/internals/rules.md.
+	// Other jobs may take the busy machine's slots for ever. See "no shard starves for an estimate" in cli/tests/rules/LAWS.md.
 	limit := idle.end
 	if !c.forecast.Timed() {
 		limit = busyPatience.Seconds()
@@ -170,8 +171,8 @@ func (f *forecast) machinesAreAlike() bool {
 	return slices.Max(alone) <= alike*slices.Min(alone) && slices.Max(together) <= alike*slices.Min(together)
 }
 
-// hasPlenty reports whether so many shards like this one wait that even the slowest machine ends its own before the others run out. Then
-// every free slot helps, and a million shards cost no more to place than a few.
+// hasPlenty reports whether so many shards like this one wait that even the slowest machine would finish one long before the stage ends.
+// Every free slot then helps and no forecast is needed, so a million shards cost no more to place than a few.
 func (c *cursor) hasPlenty(f *forecast, shard int) bool {
 	var perSecond, slowest float64
 	for _, machines := range [][]candidate{c.fit.expected, c.fit.candidates} {

@@ -28,14 +28,14 @@
 //
 // View.standing makes the record from what is stored: Stage.Setups and Stage.Failures in the ledger, and Lacks in the leader's memory.
 // View.NoteReport fills Lacks when it decides that a failure is the machine's (blame.go), and when a machine refuses a shard (refusals.go).
-// A refusal answers for the stages that already wait for the same thing. For a newer stage, and for a typed command that has not had its
-// own, it only makes the machine the last choice.
+// A refusal also excludes the machine from the other stages that already wait for the same thing. A newer stage still tries that machine if
+// it has no other, and so does a typed command that the machine has not refused itself.
 //
 // # Choices
 //
 //   - Jobs of equal priority share the machines according to their number of active shards.
 //   - No plan is kept. Each call books waiting shards again, only until the free slots are used, so a wrong estimate never binds a machine.
-//   - Having the files of a shard counts as much as their transfer would take. As a full preference it would run eight videos on the
-//     laptop that has them, beside idle machines.
+//   - A machine that has the files of a shard gains only the time of their transfer. If it always came first, eight videos would run on
+//     the laptop that has them, beside idle machines.
 //   - The last shard on a slow machine is never started a second time, because tasks with side effects rely on one holder per shard.
 package plan

@@ -36,7 +36,7 @@ func (c *cursor) machinesForShard(now task.Instant) *fit {
 		return c.fit.excluding(func(node task.NodeID) bool { return node != c.job.PinnedTo(c.stage, c.shard) })
 	}
 	if history := c.history(); len(history) > 0 {
-		return c.forRetry(c.closest(c.fitForRetry()).afterMoves(history, now), history)
+		return c.forRetry(c.withBestFiles(c.fitForRetry()).afterMoves(history, now), history)
 	}
 	return c.fit
 }

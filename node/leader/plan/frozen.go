@@ -23,7 +23,7 @@ func (c *cursor) fitForRetry() *fit {
 		return c.fit
 	}
 	mayRetry := func(m candidate) bool { return !mustAvoid(c.job, c.stage, c.history(), m.id) }
-	if slices.ContainsFunc(c.closest(c.fit).candidates, mayRetry) {
+	if slices.ContainsFunc(c.withBestFiles(c.fit).candidates, mayRetry) {
 		return c.fit
 	}
 	return &fit{need: c.fit.need, candidates: c.fit.withFrozen, expected: c.fit.expected}

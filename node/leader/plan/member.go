@@ -131,7 +131,7 @@ func (m *member) give(need *claim, data int) {
 
 // room reports whether a machine has a free slot and enough resources for one more attempt.
 func (m *member) room(need *claim) bool {
-	return m.accepts(need) && (m.plain(need) || m.enough(need))
+	return m.accepts(need) && (m.needsOnlySlot(need) || m.enough(need))
 }
 
 // reportsFailure reports whether the next entry records a failure on the machine. It gets no work until the ledger knows of that.

@@ -68,8 +68,8 @@ func (v *View) worseFiles(j *fsm.Job, stage, shard int, node task.NodeID) *Lack 
 	return nil
 }
 
-// closest returns f without the machines that have worse files than another for the cursor's shard.
-func (c *cursor) closest(f *fit) *fit {
+// withBestFiles returns f without the machines that have worse files than another for the cursor's shard.
+func (c *cursor) withBestFiles(f *fit) *fit {
 	if len(f.candidates) == 0 || !c.spec().PrefersByItem() {
 		return f
 	}

@@ -60,8 +60,10 @@ func (c *claim) add(o *claim) {
 // limitedByCPU reports whether an attempt waits for CPUs. One that asks only for memory or disk does not.
 func (c *claim) limitedByCPU() bool { return c.statesCPU || c.big == 0 }
 
-// plain reports whether a free slot is all that an attempt needs on a machine.
-func (m *member) plain(need *claim) bool { return need.big+m.claimed.big == 0 && need.limits == nil }
+// needsOnlySlot reports whether a free slot is all that an attempt needs on a machine.
+func (m *member) needsOnlySlot(need *claim) bool {
+	return need.big+m.claimed.big == 0 && need.limits == nil
+}
 
 // enough reports whether a machine has enough of all resources for one more attempt.
 func (m *member) enough(need *claim) bool {

@@ -60,7 +60,7 @@ func NewMemory() *Memory {
 		waiting: map[stageKey]task.Instant{}}
 }
 
-// tidy forgets what has passed.
+// tidy forgets an exclusion that has ended, and the stages of jobs that have ended.
 func (m *Memory) tidy(v *View) {
 	if m.exclusionEnds <= v.Now {
 		m.exclusionEnds = 0
