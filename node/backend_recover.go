@@ -56,7 +56,7 @@ func (m backend) noBackup(cause error) error {
 // machine that has started without a leader has applied none since its snapshot. So only the leader uses its applied state, and others read their log.
 // A machine that has stopped because of a split has read it already.
 func (m backend) wholeLedger() (*fsm.Snapshot, error) {
-	applied, err := m.core.Ledger.Freeze()
+	applied, err := m.core.Ledger.TakeSnapshot()
 	if m.core.leader.Leading() || m.core.Split() != nil {
 		return applied, err
 	}

@@ -12,12 +12,12 @@ import (
 
 func TestRestoreIsRefusedWhileTheClusterHasALeader(t *testing.T) {
 	m, addr, _ := portOfCluster(t)
-	frozen, err := m.core.Ledger.Freeze()
+	snapshot, err := m.core.Ledger.TakeSnapshot()
 	if err != nil {
 		t.Fatal(err)
 	}
 	plain, err := recovery.Pack(transport.BackupHead{Format: transport.BackupFormat, ClusterID: m.identity.Cluster.ID, Seeds: []string{loopbackPort(t), addr}},
-		frozen, m.identity.Cluster.Generation)
+		snapshot, m.identity.Cluster.Generation)
 	if err != nil {
 		t.Fatal(err)
 	}

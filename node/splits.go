@@ -167,7 +167,7 @@ func (s *splits) stop(ctx context.Context) {
 }
 
 func (s *splits) wholeLedger() (*fsm.State, error) {
-	applied, err := s.core.Ledger.Freeze()
+	applied, err := s.core.Ledger.TakeSnapshot()
 	if err != nil {
 		return nil, err
 	}

@@ -47,28 +47,28 @@ func (d *Digests) Differs() map[task.NodeID]bool {
 	return maps.Clone(*cmp.Or(d.differs.Load(), &map[task.NodeID]bool{}))
 }
 
-// frozenState holds a snapshot of the ledger until its digest is computed.
-type frozenState struct {
-	mu     sync.Mutex
-	at     uint64 // the log index at which to take a snapshot, or 0 for none
-	frozen *fsm.Snapshot
-	index  uint64 // the log index of the snapshot
+// pendingDigest holds a snapshot of the ledger until its digest is computed.
+type pendingDigest struct {
+	mu       sync.Mutex
+	at       uint64 // the log index at which to take a snapshot, or 0 for none
+	snapshot *fsm.Snapshot
+	index    uint64 // the log index of the snapshot
 }
 
 // want requests a snapshot of the ledger for hashing. Every member takes it at the same point, after the first command at or
 // after the log index. Index 0 cancels the request and frees the snapshot.
-func (f *frozenState) want(index uint64) {
+func (f *pendingDigest) want(index uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.at, f.frozen = index, nil
+	f.at, f.snapshot = index, nil
 }
 
 // passed takes a snapshot if the ledger has reached the requested log index. It does not hash the snapshot, because the ledger is locked.
-func (f *frozenState) passed(s *fsm.State) {
+func (f *pendingDigest) passed(s *fsm.State) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.at != 0 && s.Index >= f.at {
-		f.frozen = s.Snapshot()
+		f.snapshot = s.Snapshot()
 		f.index = s.Index
 		f.at = 0
 	}
@@ -79,14 +79,14 @@ func (d *Digests) await(ctx context.Context, wanted uint64) (digest string, inde
 	d.Ledger.Await(ctx, func(s *fsm.State) bool { return s.Index >= wanted })
 	f := &d.Ledger.digest
 	f.mu.Lock()
-	frozen, index := f.frozen, f.index
-	f.at, f.frozen = 0, nil
+	snapshot, index := f.snapshot, f.index
+	f.at, f.snapshot = 0, nil
 	f.mu.Unlock()
-	if frozen == nil {
+	if snapshot == nil {
 		return "", 0
 	}
 	h := sha256.New()
-	_ = frozen.Write(h) // writing to a hash cannot fail
+	_ = snapshot.Write(h) // writing to a hash cannot fail
 	digest = hex.EncodeToString(h.Sum(nil))
 	d.last.Store(&transport.DigestReply{Digest: digest, Index: index})
 	return digest, index

@@ -102,8 +102,8 @@ func TestAbandonedDigestFreesItsSnapshot(t *testing.T) {
 	} {
 		ask()
 		entry(uint64(2 + i))
-		if d.Ledger.digest.frozen != nil {
-			t.Errorf("case %d: a state is frozen for nobody", i)
+		if d.Ledger.digest.snapshot != nil {
+			t.Errorf("case %d: a snapshot is kept for nobody", i)
 		}
 	}
 }

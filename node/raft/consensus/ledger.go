@@ -30,7 +30,7 @@ type Ledger struct {
 
 	changed async.Signal // wakes waiting goroutines after each applied Raft entry
 	telling async.Turn   // is held from before an entry's changes can be read until Events has its events
-	digest  frozenState
+	digest  pendingDigest
 	raft    *raft.Raft         // set when Raft has started, before any entry is proposed
 	waiters *transport.Waiters // likewise
 }
@@ -152,15 +152,15 @@ func (l *Ledger) Snapshot() (raft.FSMSnapshot, error) {
 	if err := l.SyncEvents(); err != nil {
 		return nil, fmt.Errorf("sync the audit log before a snapshot: %w", err)
 	}
-	frozen, err := l.Freeze()
+	snapshot, err := l.TakeSnapshot()
 	if err != nil {
 		return nil, err
 	}
-	return raftstore.Snapshot{Snapshot: frozen}, nil
+	return raftstore.Snapshot{Snapshot: snapshot}, nil
 }
 
-// Freeze returns a snapshot of the ledger that can be encoded without holding a lock. It fails if the ledger is broken.
-func (l *Ledger) Freeze() (*fsm.Snapshot, error) {
+// TakeSnapshot returns a snapshot of the ledger that can be encoded without holding a lock. It fails if the ledger is broken.
+func (l *Ledger) TakeSnapshot() (*fsm.Snapshot, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.broken != nil {
