@@ -157,7 +157,7 @@ release-check: ## what is too slow for every change, as root; continues where it
 	SINCE='$(SINCE)' bash .ci/release.sh $(STEPS)
 
 freeze: ## keep the data and the names of each new release in testdata/compat/releases.txt
-	LANJOBS_FREEZE=1 $(GO) test -tags e2e ./cli/tests/compat -run TestFreeze -count=1
+	LANJOBS_CAPTURE=1 $(GO) test -tags e2e ./cli/tests/compat -run TestCapture -count=1
 	$(GO) test ./fsm -run 'SameState|NewFields' -update
 
 cross: ## build for every supported system

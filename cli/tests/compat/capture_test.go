@@ -19,9 +19,9 @@ import (
 	"lanjobs/task/format/legacy"
 )
 
-// TestFreeze lets each release that has no folder in testdata/compat write one. It never touches a folder that exists. `make freeze` runs it.
-func TestFreeze(t *testing.T) {
-	if os.Getenv("LANJOBS_FREEZE") == "" {
+// TestCapture lets each release that has no folder in testdata/compat write one. It never touches a folder that exists. `make freeze` runs it.
+func TestCapture(t *testing.T) {
+	if os.Getenv("LANJOBS_CAPTURE") == "" {
 		t.Skip("run by: make freeze")
 	}
 	for _, commit := range append(harness.Releases(t), legacy.Commit) {
