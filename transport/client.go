@@ -190,7 +190,7 @@ func (c *Client) poolFor(to task.NodeID, m Method) (*pool, error) {
 		p = &clientPeer{leases: c.newPool(to), pings: c.newPingPool(to), others: c.newPool(to)}
 		c.peers[to] = p
 	}
-	// When the leader is lost, a whole room asks the voters at once. Their handshakes would delay the election.
+	// When the leader is lost, a whole classroom asks the voters at once. Their handshakes would delay the election.
 	sparesDial := m == MethodWho && c.IsLarge != nil && c.IsLarge()
 	if m == MethodPing || sparesDial {
 		switch late := p.pings.sign.overdue(); {
