@@ -154,7 +154,7 @@ func failureRate(l *scan) {
 }
 
 func retries(l *scan) {
-	isExplained := l.exists[key{rule: "failure_rate"}] || len(l.lost) > 0 || l.isRoomSwitched()
+	isExplained := l.exists[key{rule: "failure_rate"}] || len(l.lost) > 0 || l.isClassroomSwitched()
 	if l.attempts().repeated > 50 && !isExplained {
 		l.report("", "many attempts have to be repeated", whyAttemptsEnd)
 	}

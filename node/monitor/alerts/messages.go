@@ -201,7 +201,7 @@ func Leaderless(s *fsm.State, self string, silence, waited time.Duration, wall t
 		return n, nil
 	}
 	n, to = Direct(s, task.Alert{Rule: NoLeader, Since: task.MomentOf(wall.Add(-silence)), Text: self + " finds no leader: nothing can be started or changed", Fix: "lanjobs status"}, wall)
-	return n, slices.DeleteFunc(to, func(ch task.Channel) bool { return roomExplainsOutage(s, ch.Name, silence, wall) })
+	return n, slices.DeleteFunc(to, func(ch task.Channel) bool { return classroomExplainsOutage(s, ch.Name, silence, wall) })
 }
 
 // Direct returns the message about an alert that cannot be committed, and the channels to send it to.

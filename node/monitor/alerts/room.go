@@ -17,11 +17,11 @@ const lostRule = "machines_lost"
 const (
 	lostWithin = 5 * task.Minute  // several machines must go within this time
 	waveGap    = 10 * task.Minute // a machine that goes within this time of another one belongs to the same wave
-	settleTime = 15 * task.Minute // how long the effects of a wave last, and how long a room may take to start
+	settleTime = 15 * task.Minute // how long the effects of a wave last, and how long a classroom may take to start
 )
 
-// isRoom reports whether a cluster has so many machines that people switch them off and on together.
-func isRoom(s *fsm.State) bool { return len(s.Nodes.Members()) > roster.Few }
+// isClassroom reports whether a cluster has so many machines that people switch them off and on together.
+func isClassroom(s *fsm.State) bool { return len(s.Nodes.Members()) > roster.Few }
 
 // isStarting reports whether several machines have just been switched on, so that others may follow.
 func isStarting(s *fsm.State, uptime task.Millis) bool {
@@ -64,13 +64,13 @@ func (w wave) text() string {
 	return roster.Names(names) + " stopped answering within 5 minutes"
 }
 
-// waves returns the waves in which several machines went at once. In a room, machines that are often off count too: the few others
+// waves returns the waves in which several machines went at once. In a classroom, machines that are often off count too: the few others
 // that go with them would each get a message.
 func (l *scan) waves(leftOut func(*fsm.Node) bool) (waves []wave) {
-	inRoom := isRoom(l.State)
+	inClassroom := isClassroom(l.State)
 	off := slices.DeleteFunc(slices.Clone(l.members), func(n *fsm.Node) bool {
-		isOffWithRoom := inRoom && !n.Online && !n.Asleep()
-		return leftOut(n) || !missing(n) && !isOffWithRoom
+		isOffWithClassroom := inClassroom && !n.Online && !n.Asleep()
+		return leftOut(n) || !missing(n) && !isOffWithClassroom
 	})
 	slices.SortStableFunc(off, func(a, b *fsm.Node) int { return cmp.Compare(a.Care.Changed, b.Care.Changed) })
 	for _, n := range off {
@@ -85,7 +85,7 @@ func (l *scan) waves(leftOut func(*fsm.Node) bool) (waves []wave) {
 	return slices.DeleteFunc(waves, func(w wave) bool { return !w.hasAtOnce(several) })
 }
 
-// machinesLost reports the wave with the most machines that should be online. While a room starts, it waits for those that are still off.
+// machinesLost reports the wave with the most machines that should be online. While a classroom starts, it waits for those that are still off.
 func machinesLost(l *scan) {
 	open := l.State.Alerts.Find(lostRule, "")
 	starting := isStarting(l.State, l.Uptime)
@@ -112,27 +112,27 @@ func machinesLost(l *scan) {
 	}
 }
 
-// isRoomSwitched reports whether a room has just been switched off or on, which ends many leases.
-func (l *scan) isRoomSwitched() bool {
-	if !isRoom(l.State) {
+// isClassroomSwitched reports whether a classroom has just been switched off or on, which ends many leases.
+func (l *scan) isClassroomSwitched() bool {
+	if !isClassroom(l.State) {
 		return false
 	}
 	isRecent := func(w wave) bool { return l.Uptime-w.end() < settleTime }
 	return isStarting(l.State, l.Uptime) || slices.ContainsFunc(l.waves(func(*fsm.Node) bool { return false }), isRecent)
 }
 
-// wasSwitchedOff reports whether a machine is off, or belongs to a room and has started within the last hour.
+// wasSwitchedOff reports whether a machine is off, or belongs to a classroom and has started within the last hour.
 func (l *scan) wasSwitchedOff(id task.NodeID) bool {
 	n := l.State.Nodes.Get(id)
 	if n == nil || !n.Online {
 		return true
 	}
-	return isRoom(l.State) && l.Uptime-n.Care.Registered < task.Hour
+	return isClassroom(l.State) && l.Uptime-n.Care.Registered < task.Hour
 }
 
-// knowsOfRoom reports whether an alert says that machines of a room are lost, and a channel has got that message.
-func knowsOfRoom(s *fsm.State, al *fsm.Alert, channel string) bool {
-	if al == nil || al.Rule != lostRule || !al.Open() || !isRoom(s) {
+// knowsOfClassroom reports whether an alert says that machines of a classroom are lost, and a channel has got that message.
+func knowsOfClassroom(s *fsm.State, al *fsm.Alert, channel string) bool {
+	if al == nil || al.Rule != lostRule || !al.Open() || !isClassroom(s) {
 		return false
 	}
 	wasTold := slices.ContainsFunc(al.Told, func(t fsm.Told) bool { return t.Channel == channel })
@@ -140,25 +140,25 @@ func knowsOfRoom(s *fsm.State, al *fsm.Alert, channel string) bool {
 	return wasTold && !isQueued
 }
 
-// needsNoReminder reports whether an alert only says again that a room is off, as over a weekend.
+// needsNoReminder reports whether an alert only says again that a classroom is off, as over a weekend.
 func needsNoReminder(s *fsm.State, al *fsm.Alert, channel string, uptime task.Millis) bool {
-	if !knowsOfRoom(s, al, channel) {
+	if !knowsOfClassroom(s, al, channel) {
 		return false
 	}
 	off := count(s.Nodes.Members(), func(n *fsm.Node) bool { return !n.Online })
 	return off >= roster.Few || isStarting(s, uptime)
 }
 
-// sameEvening is how long after the first machines of a room its voters may go, and still belong to the same message.
+// sameEvening is how long after the first machines of a classroom its voters may go, and still belong to the same message.
 const sameEvening = 30 * time.Minute
 
-// roomExplainsOutage reports whether a channel needs no message that there is no leader: the voters went with their room, or they may be
+// classroomExplainsOutage reports whether a channel needs no message that there is no leader: the voters went with their classroom, or they may be
 // about to start with it. silence is the time without a leader.
-func roomExplainsOutage(s *fsm.State, channel string, silence time.Duration, wall time.Time) bool {
+func classroomExplainsOutage(s *fsm.State, channel string, silence time.Duration, wall time.Time) bool {
 	lost := s.Alerts.Find(lostRule, "")
-	if !knowsOfRoom(s, lost, channel) {
+	if !knowsOfClassroom(s, lost, channel) {
 		return false
 	}
-	wentWithRoom := wall.Add(-silence).Sub(lost.Since.Time()) < sameEvening
-	return wentWithRoom || silence < settleTime.Duration()
+	wentWithClassroom := wall.Add(-silence).Sub(lost.Since.Time()) < sameEvening
+	return wentWithClassroom || silence < settleTime.Duration()
 }

@@ -125,14 +125,14 @@ func (c *classroom) expectAtMost(messages int, when string) {
 
 func TestARoomIsOneMessage(t *testing.T) {
 	seeds := tier.Seeds(3)
-	for _, room := range []struct {
+	for _, setting := range []struct {
 		name                   string
 		hasServer, serverLeads bool
 	}{{"alone", false, false}, {"beside a server", true, false}, {"under a server", true, true}} {
 		for _, minutes := range []int{0, 10} {
 			for seed := range int64(seeds) {
-				t.Run(fmt.Sprint(room.name, "/", minutes, " minutes/", seed), func(t *testing.T) {
-					c := newClassroom(t, seed, 11+int(seed%3)*7, room.hasServer, room.serverLeads)
+				t.Run(fmt.Sprint(setting.name, "/", minutes, " minutes/", seed), func(t *testing.T) {
+					c := newClassroom(t, seed, 11+int(seed%3)*7, setting.hasServer, setting.serverLeads)
 					c.rest(4 + c.rand.Intn(300)) // so that the PCs become "often off" on different days
 					for day, night := range []int{63, 15, 15} {
 						c.turn(false, minutes, c.pcs...)
