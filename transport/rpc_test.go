@@ -479,7 +479,7 @@ func TestPingUsesTheHandshakeThatAnEarlierPingBegan(t *testing.T) {
 	})
 }
 
-func TestRoomAsksForTheLeaderWithoutADial(t *testing.T) {
+func TestClassroomAsksForTheLeaderWithoutADial(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		defer n.Close()

@@ -46,7 +46,7 @@ func idleCostsDoNotGrow(r *room, size int) {
 	}
 }
 
-func TestIdleCostsDoNotGrowWithTheRoom(t *testing.T) {
+func TestIdleCostsDoNotGrowWithTheClassroom(t *testing.T) {
 	tier.Slow(t)
 	inRooms(t, func(r *room) { idleCostsDoNotGrow(r, largeRoom) })
 }
@@ -96,7 +96,7 @@ func firewalledMembersAreReached(r *room, size int) {
 	}
 }
 
-func TestFirewalledMembersOfARoomAreReached(t *testing.T) {
+func TestFirewalledMembersOfAClassroomAreReached(t *testing.T) {
 	tier.Slow(t)
 	inRooms(t, func(r *room) { firewalledMembersAreReached(r, smallRoom) })
 }
@@ -122,7 +122,7 @@ func movedMembersAreReached(r *room, size int) {
 	r.mustStayInTouch()
 }
 
-func TestMovedMembersOfARoomAreReached(t *testing.T) {
+func TestMovedMembersOfAClassroomAreReached(t *testing.T) {
 	tier.Slow(t)
 	inRooms(t, func(r *room) { movedMembersAreReached(r, smallRoom) })
 }

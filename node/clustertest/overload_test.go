@@ -88,7 +88,7 @@ func blackoutEnds(r *room, size int) {
 	r.mustBoundHandshakes(mostBegun)
 }
 
-func TestRoomWorksSoonAfterABlackout(t *testing.T) {
+func TestClassroomWorksSoonAfterABlackout(t *testing.T) {
 	tier.Long(t)
 	inRooms(t, func(r *room) { blackoutEnds(r, largeRoom) })
 }

@@ -123,7 +123,7 @@ func (c *classroom) expectAtMost(messages int, when string) {
 	}
 }
 
-func TestARoomIsOneMessage(t *testing.T) {
+func TestAClassroomIsOneMessage(t *testing.T) {
 	seeds := tier.Seeds(3)
 	for _, setting := range []struct {
 		name                   string
@@ -149,7 +149,7 @@ func TestARoomIsOneMessage(t *testing.T) {
 	}
 }
 
-func TestASmallRoomIsOneMessage(t *testing.T) {
+func TestASmallClassroomIsOneMessage(t *testing.T) {
 	c := newClassroom(t, 1, 8, true, true)
 	c.turn(false, 10, c.pcs...)
 	c.rest(15)
@@ -158,7 +158,7 @@ func TestASmallRoomIsOneMessage(t *testing.T) {
 	c.expect("", "closed machines_lost")
 }
 
-func TestLeadersThatGoWithARoomAreNotLost(t *testing.T) {
+func TestLeadersThatGoWithAClassroomAreNotLost(t *testing.T) {
 	c := newClassroom(t, 1, 12, false, false)
 	for i, id := range c.pcs[:4] {
 		c.voters = c.pcs[i+1 : i+2] // each hands over to the next
@@ -170,7 +170,7 @@ func TestLeadersThatGoWithARoomAreNotLost(t *testing.T) {
 	c.expect("", "opened machines_lost, closed machines_lost")
 }
 
-func TestARoomHidesNoOtherLoss(t *testing.T) {
+func TestAClassroomHidesNoOtherLoss(t *testing.T) {
 	c := newClassroom(t, 1, 120, true, true)
 	c.turn(false, 10, c.pcs[:118]...)
 	if text := c.s.Alerts.List[0].Text; !strings.HasPrefix(text, "pc001 to pc118 stopped") {
@@ -188,7 +188,7 @@ func TestAMachineThatStaysOffAfterABlackoutIsReported(t *testing.T) {
 	c.expect("machine_silent node=pc012", "opened machine_silent")
 }
 
-func TestALeaderThatIsLostLongAfterARoomIsReported(t *testing.T) {
+func TestALeaderThatIsLostLongAfterAClassroomIsReported(t *testing.T) {
 	c := newClassroom(t, 1, 20, true, false)
 	c.turn(false, 0, c.pcs[5:]...)
 	c.rest(3)
@@ -196,7 +196,7 @@ func TestALeaderThatIsLostLongAfterARoomIsReported(t *testing.T) {
 	c.expect("machines_lost", "opened machines_lost, opened no_leader")
 }
 
-func TestLeasesThatEndWithARoomAreNoRetries(t *testing.T) {
+func TestLeasesThatEndWithAClassroomAreNoRetries(t *testing.T) {
 	c := newClassroom(t, 1, 12, true, true)
 	for range 2 { // the second time, the PCs count as often off
 		c.told()
