@@ -18,14 +18,14 @@ import (
 	"lanjobs/transport/sleepers"
 )
 
-// computer is a machine in a room. Its node has the real network.Network.
+// computer is a machine in a classroom. Its node has the real network.Network.
 type computer struct {
 	*machine
-	room     *room
-	identity *identity.Identity
-	seeds    []string
-	store    networkStore
-	meter    meter
+	classroom *classroom
+	identity  *identity.Identity
+	seeds     []string
+	store     networkStore
+	meter     meter
 
 	isWorker bool // it has joined with --worker
 	isMac    bool

@@ -12,7 +12,7 @@ type idleCost struct {
 	connections, bytesPerMinute, dialsPerHour int
 }
 
-func (r *room) measureIdle() idleCost {
+func (r *classroom) measureIdle() idleCost {
 	const minutes = 3
 	time.Sleep(150 * time.Second) // unused connections close
 	others := r.nonVoters()
@@ -30,7 +30,7 @@ func (r *room) measureIdle() idleCost {
 // clockRound is the longest time between two readings of a member's clock. The first reading makes each voter dial a new member.
 const clockRound = 70 * time.Second
 
-func idleCostsDoNotGrow(r *room, size int) {
+func idleCostsDoNotGrow(r *classroom, size int) {
 	r.grow(10)
 	small := r.measureIdle()
 	r.grow(size - 1)
@@ -48,11 +48,11 @@ func idleCostsDoNotGrow(r *room, size int) {
 
 func TestIdleCostsDoNotGrowWithTheClassroom(t *testing.T) {
 	tier.Slow(t)
-	inRooms(t, func(r *room) { idleCostsDoNotGrow(r, largeRoom) })
+	inClassrooms(t, func(r *classroom) { idleCostsDoNotGrow(r, largeClassroom) })
 }
 
 // mustStayInTouch checks that gossip loses nobody for a while, and that each machine reaches a random other one.
-func (r *room) mustStayInTouch() {
+func (r *classroom) mustStayInTouch() {
 	r.t.Helper()
 	for range 30 {
 		if pairs := r.unseen(); pairs > 0 {
@@ -75,7 +75,7 @@ func (r *room) mustStayInTouch() {
 const longestSuspicion = 72 * time.Second
 
 // A third of the machines get a firewall, and one joins from behind its own. Later all but the voters have one.
-func firewalledMembersAreReached(r *room, size int) {
+func firewalledMembersAreReached(r *classroom, size int) {
 	r.grow(size)
 	late := r.newComputer()
 	late.closePort()
@@ -87,7 +87,7 @@ func firewalledMembersAreReached(r *room, size int) {
 			pc.hangUp()
 		}
 		time.Sleep(30 * time.Second)
-		if size > largeRoom {
+		if size > largeClassroom {
 			time.Sleep(longestSuspicion)
 		}
 		r.untilQuiet(time.Minute)
@@ -98,11 +98,11 @@ func firewalledMembersAreReached(r *room, size int) {
 
 func TestFirewalledMembersOfAClassroomAreReached(t *testing.T) {
 	tier.Slow(t)
-	inRooms(t, func(r *room) { firewalledMembersAreReached(r, smallRoom) })
+	inClassrooms(t, func(r *classroom) { firewalledMembersAreReached(r, smallClassroom) })
 }
 
 // The leader and two other machines get new addresses. All reach them, also the members that rarely talk to them.
-func movedMembersAreReached(r *room, size int) {
+func movedMembersAreReached(r *classroom, size int) {
 	r.grow(size)
 	moved := append(r.nonVoters()[:2], r.computer(r.leader().id))
 	dials := r.dialsDuring(func() {
@@ -124,5 +124,5 @@ func movedMembersAreReached(r *room, size int) {
 
 func TestMovedMembersOfAClassroomAreReached(t *testing.T) {
 	tier.Slow(t)
-	inRooms(t, func(r *room) { movedMembersAreReached(r, smallRoom) })
+	inClassrooms(t, func(r *classroom) { movedMembersAreReached(r, smallClassroom) })
 }

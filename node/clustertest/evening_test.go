@@ -29,9 +29,9 @@ func TestAnEveningSendsOneMessage(t *testing.T) {
 				runWith(t, pcs+servers, func(c *cluster) { c.phone = p }, func(c *cluster) {
 					c.propose(&fsm.SetChannel{Name: "phone", URL: new("https://example.com/x")})
 					time.Sleep(time.Minute)
-					room := c.machines[servers:]
+					desktops := c.machines[servers:]
 					for _, i := range c.rand.Perm(pcs) {
-						way.off(room[i])
+						way.off(desktops[i])
 						time.Sleep(way.gap)
 					}
 					time.Sleep(25 * time.Minute)
@@ -40,7 +40,7 @@ func TestAnEveningSendsOneMessage(t *testing.T) {
 						t.Errorf("in the evening: %v", p.got)
 					}
 					for _, i := range c.rand.Perm(pcs) {
-						room[i].start(false)
+						desktops[i].start(false)
 						time.Sleep(overTenMinutes)
 					}
 					time.Sleep(10 * time.Minute)

@@ -175,7 +175,7 @@ func TestFrozenWorkerGetsNoWork(t *testing.T) {
 
 func TestFrozenMachineBehindAFirewallGetsNoWork(t *testing.T) {
 	tier.Medium(t)
-	inRooms(t, func(r *room) {
+	inClassrooms(t, func(r *classroom) {
 		r.grow(2)
 		laptop := r.nonVoters()[0]
 		laptop.closePort()

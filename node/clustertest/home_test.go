@@ -18,9 +18,9 @@ import (
 
 // This file has a home, and what can happen in it. reach_test.go says what its machines must then achieve.
 
-// home is a room with routers and firewalls, whose machines come and go. Handshakes cost no virtual time.
+// home is a classroom with routers and firewalls, whose machines come and go. Handshakes cost no virtual time.
 type home struct {
-	*room
+	*classroom
 	residents []*resident
 	hosts     map[subnet]int // how many addresses each subnet has given out
 	began     time.Time
@@ -80,7 +80,7 @@ type resident struct {
 func inHome(t *testing.T, seed int64, founder setup, play func(h *home, founder *resident)) {
 	d := newDiary(t, seed)
 	synctest.Test(t, func(t *testing.T) {
-		h := &home{room: newRoom(t, d), hosts: map[subnet]int{}, began: time.Now()}
+		h := &home{classroom: newClassroom(t, d), hosts: map[subnet]int{}, began: time.Now()}
 		defer h.close()
 		defer h.closeDiary()
 		h.costs(0)
@@ -105,7 +105,7 @@ func (h *home) close() {
 			r.endSleep()
 		}
 	}
-	h.room.close()
+	h.classroom.close()
 }
 
 // event records a change, from which the time limits count.
@@ -131,7 +131,7 @@ func (h *home) newResident(s setup) *resident {
 }
 
 func (r *resident) takeAddress(in subnet) {
-	const firstHost = 100 // above the addresses that a room gives out
+	const firstHost = 100 // above the addresses that a classroom gives out
 	r.home.hosts[in]++
 	r.subnet = in
 	r.host.Move(netip.AddrPortFrom(in.address(firstHost+r.home.hosts[in]), transport.DefaultPort).String())

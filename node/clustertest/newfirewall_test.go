@@ -35,7 +35,7 @@ func (s *stream) Read(b []byte) (int, error) {
 }
 
 // twoStrangers returns two computers without a vote, of which neither is a contact of the other.
-func (r *room) twoStrangers() (a, b *computer) {
+func (r *classroom) twoStrangers() (a, b *computer) {
 	others := r.nonVoters()
 	a = others[0]
 	i := slices.IndexFunc(others, func(pc *computer) bool {
@@ -48,7 +48,7 @@ func (r *room) twoStrangers() (a, b *computer) {
 func TestNewlyFirewalledMembersMeetBeforeADownloadGivesUp(t *testing.T) {
 	tier.Medium(t)
 	const signOfLife = 10 * time.Second // how often a control connection carries one
-	inRooms(t, func(r *room) {
+	inClassrooms(t, func(r *classroom) {
 		r.grow(12)
 		receiver, sender := r.twoStrangers()
 		time.Sleep(async.UntilTick(sender.clock, signOfLife) + 100*time.Millisecond) // the worst moment

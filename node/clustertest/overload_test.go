@@ -17,7 +17,7 @@ import (
 	"lanjobs/transport"
 )
 
-// How many handshakes may use or wait for the CPU of one machine, whatever the size of the room. Each of the two lanes has its own turns.
+// How many handshakes may use or wait for the CPU of one machine, whatever the size of the classroom. Each of the two lanes has its own turns.
 const (
 	mostAnswered = 2 * transport.MaxAnswers
 	// A handshake that a machine has begun passes its turn on after half a second. On a busy CPU, it takes up to three times as long.
@@ -27,15 +27,15 @@ const (
 )
 
 // crowd puts all machines on one CPU, which needs 50 ms for one end of a handshake on each machine. It returns the cost of that end.
-func (r *room) crowd() time.Duration {
+func (r *classroom) crowd() time.Duration {
 	cost := 50 * time.Millisecond / time.Duration(len(r.computers))
 	r.shareCPU()
 	r.costs(cost)
 	return cost
 }
 
-// mustRecover fails the test unless the room is quiet and works within a minute.
-func (r *room) mustRecover() {
+// mustRecover fails the test unless the classroom is quiet and works within a minute.
+func (r *classroom) mustRecover() {
 	r.t.Helper()
 	began := time.Now()
 	dials := r.dialsDuring(func() {
@@ -46,7 +46,7 @@ func (r *room) mustRecover() {
 	r.untilAllSeeAll(time.Minute)
 }
 
-func (r *room) mustBoundHandshakes(limit int) {
+func (r *classroom) mustBoundHandshakes(limit int) {
 	r.t.Helper()
 	begun, answered := 0, 0
 	for _, pc := range r.computers {
@@ -60,7 +60,7 @@ func (r *room) mustBoundHandshakes(limit int) {
 }
 
 // All connections break while handshakes cost twenty times as much.
-func overloadEnds(r *room, size int) {
+func overloadEnds(r *classroom, size int) {
 	r.grow(size)
 	usual := r.crowd()
 	r.costs(20 * usual)
@@ -75,10 +75,10 @@ func overloadEnds(r *room, size int) {
 
 func TestOverloadEndsByItself(t *testing.T) {
 	tier.Slow(t)
-	inRooms(t, func(r *room) { overloadEnds(r, largeRoom) })
+	inClassrooms(t, func(r *classroom) { overloadEnds(r, largeClassroom) })
 }
 
-func blackoutEnds(r *room, size int) {
+func blackoutEnds(r *classroom, size int) {
 	r.grow(size)
 	r.crowd()
 	r.switchOff(r.computers...)
@@ -90,7 +90,7 @@ func blackoutEnds(r *room, size int) {
 
 func TestClassroomWorksSoonAfterABlackout(t *testing.T) {
 	tier.Long(t)
-	inRooms(t, func(r *room) { blackoutEnds(r, largeRoom) })
+	inClassrooms(t, func(r *classroom) { blackoutEnds(r, largeClassroom) })
 }
 
 // stall stops the processes of computers five times for 4 s, and lets them run for a moment in between.
@@ -120,7 +120,7 @@ func dialled(computers []*computer, protocols ...string) (streams []*stream) {
 }
 
 // First one machine barely runs, and then all.
-func slowMachinesKeepConnections(r *room, size int) {
+func slowMachinesKeepConnections(r *classroom, size int) {
 	r.grow(size)
 	r.crowd()
 	for _, slow := range [][]*computer{r.nonVoters()[:1], r.computers} {
@@ -140,7 +140,7 @@ func slowMachinesKeepConnections(r *room, size int) {
 
 func TestSlowMachinesKeepTheirConnections(t *testing.T) {
 	tier.Slow(t)
-	inRooms(t, func(r *room) { slowMachinesKeepConnections(r, smallRoom) })
+	inClassrooms(t, func(r *classroom) { slowMachinesKeepConnections(r, smallClassroom) })
 }
 
 // firstMessage returns the message with which a client of a protocol begins its handshake.
@@ -155,7 +155,7 @@ func firstMessage(alpn string) []byte {
 
 // flood begins handshakes for file transfers with a computer, from the addresses of all others, until ctx ends. Each is abandoned after the
 // timeout of a dial.
-func (r *room) flood(ctx context.Context, target *computer, every time.Duration) {
+func (r *classroom) flood(ctx context.Context, target *computer, every time.Duration) {
 	hello := firstMessage(transport.ALPNFiles)
 	var callers sync.WaitGroup
 	defer callers.Wait()
@@ -175,7 +175,7 @@ func (r *room) flood(ctx context.Context, target *computer, every time.Duration)
 }
 
 // The leader is asked for three times the handshakes that it can make. Meanwhile a voter and some other machines lose their connections.
-func leasesSurviveAFlood(r *room, size int) {
+func leasesSurviveAFlood(r *classroom, size int) {
 	const cost = 50 * time.Millisecond
 	r.grow(size)
 	r.pace = 40
@@ -216,13 +216,13 @@ func leasesSurviveAFlood(r *room, size int) {
 
 func TestLeasesSurviveAFloodOfHandshakes(t *testing.T) {
 	tier.Slow(t)
-	inRooms(t, func(r *room) { leasesSurviveAFlood(r, smallRoom) })
+	inClassrooms(t, func(r *classroom) { leasesSurviveAFlood(r, smallClassroom) })
 }
 
 // A slow leader may reach a restarted member before gossip tells it of the restart. It must not make those handshakes a second time.
 func TestLeaderKeepsItsNewConnectionsToARestartedMember(t *testing.T) {
 	tier.Medium(t)
-	inRooms(t, func(r *room) {
+	inClassrooms(t, func(r *classroom) {
 		r.grow(2)
 		r.untilQuiet(time.Minute)
 		r.costs(100 * time.Millisecond) // slow, but no dial times out

@@ -21,7 +21,7 @@ const (
 	shownColumns  = 400
 )
 
-// computerID matches the id of a computer in a room, which ends in its number. The report calls the third one m3, as a home does.
+// computerID matches the id of a computer in a classroom, which ends in its number. The report calls the third one m3, as a home does.
 var computerID = regexp.MustCompile(`[0-9a-f]{8}-0000-4000-8000-0*(\d+)`)
 
 func (d *diary) report() string {

@@ -16,9 +16,9 @@ import (
 	"lanjobs/transport/discovery"
 )
 
-// This file has the sockets of a computer in a room. They count its traffic, and charge its CPU for each TLS handshake.
+// This file has the sockets of a computer in a classroom. They count its traffic, and charge its CPU for each TLS handshake.
 
-// traffic is what a computer has caused since the room was set up.
+// traffic is what a computer has caused since the classroom was set up.
 type traffic struct {
 	dials int // without those that a firewall drops, which cost no CPU time
 	bytes int
@@ -75,7 +75,7 @@ func (w wire) system() network.System {
 }
 
 func (w wire) dial(ctx context.Context, addr string) (net.Conn, error) {
-	target := w.room.net.HostAt(addr)
+	target := w.classroom.net.HostAt(addr)
 	isDropped := target != nil && !target.Admits(w.host)
 	if !isDropped {
 		w.meter.update(func() { w.meter.total.dials++ })
@@ -141,8 +141,8 @@ func (s *stream) Write(b []byte) (int, error) {
 }
 
 func (s *stream) pay(message []byte, quarters int) {
-	room := s.wire.room
-	if _, relayed := room.paid.LoadOrStore([uniqueBytes]byte(message), true); relayed {
+	classroom := s.wire.classroom
+	if _, relayed := classroom.paid.LoadOrStore([uniqueBytes]byte(message), true); relayed {
 		return
 	}
 	s.wire.meter.update(func() {
@@ -156,7 +156,7 @@ func (s *stream) pay(message []byte, quarters int) {
 	if quarters == answerQuarters {
 		count = &s.wire.meter.answered
 	}
-	s.wire.compute(time.Duration(room.handshake.Load())*time.Duration(quarters)/4, count)
+	s.wire.compute(time.Duration(classroom.handshake.Load())*time.Duration(quarters)/4, count)
 }
 
 func (s *stream) Close() error {

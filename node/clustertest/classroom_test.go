@@ -21,8 +21,8 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// room is a cluster whose nodes have the real network: TLS, relays, gossip and HTTP/2. Each handshake costs virtual CPU time at both ends.
-type room struct {
+// classroom is a cluster whose nodes have the real network: TLS, relays, gossip and HTTP/2. Each handshake costs virtual CPU time at both ends.
+type classroom struct {
 	*cluster
 	info      identity.ClusterInfo
 	ca        *identity.CA
@@ -36,15 +36,15 @@ type room struct {
 // slowHandshake is what one end of a handshake takes on a small, busy machine.
 const slowHandshake = 10 * time.Millisecond
 
-// inRooms calls play for each seed with a room that has one machine. With many seeds it plays fewer than other tests, because TLS takes real time.
-func inRooms(t *testing.T, play func(r *room)) {
+// inClassrooms calls play for each seed with a classroom that has one machine. With many seeds it plays fewer than other tests, because TLS takes real time.
+func inClassrooms(t *testing.T, play func(r *classroom)) {
 	for seed := range int64(max(tier.Seeds(1)/50, 1)) {
 		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			d := newDiary(t, seed)
 			synctest.Test(t, func(t *testing.T) {
-				r := newRoom(t, d)
+				r := newClassroom(t, d)
 				defer r.close()
 				defer r.closeDiary()
 				r.newComputer().start(true)
@@ -56,31 +56,31 @@ func inRooms(t *testing.T, play func(r *room)) {
 	}
 }
 
-func newRoom(t *testing.T, d *diary) *room {
+func newClassroom(t *testing.T, d *diary) *classroom {
 	info, ca, err := identity.NewCluster("room")
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &room{cluster: newCluster(t, d), info: info, ca: ca}
+	r := &classroom{cluster: newCluster(t, d), info: info, ca: ca}
 	r.rand = rand.New(rand.NewSource(d.seed))
 	r.costs(slowHandshake)
 	return r
 }
 
-func (r *room) close() {
+func (r *classroom) close() {
 	r.switchOff(r.computers...)
 	r.cluster.close()
 	time.Sleep(time.Minute) // memberlist does not wait for its goroutines
 }
 
 // costs sets the CPU time of one end of a handshake.
-func (r *room) costs(handshake time.Duration) {
+func (r *classroom) costs(handshake time.Duration) {
 	r.diary.note("one end of a handshake takes %s", handshake)
 	r.handshake.Store(int64(handshake))
 }
 
 // shareCPU makes all machines take turns on one CPU.
-func (r *room) shareCPU() {
+func (r *classroom) shareCPU() {
 	r.diary.note("all machines share one CPU")
 	var cpu memnet.CPU
 	for _, pc := range r.computers {
@@ -88,13 +88,13 @@ func (r *room) shareCPU() {
 	}
 }
 
-func (r *room) newAddress() string {
+func (r *classroom) newAddress() string {
 	r.addresses++
 	return fmt.Sprintf("10.0.0.%d:%d", r.addresses, transport.DefaultPort)
 }
 
 // newComputer returns a computer with a certificate. As with real ids, the order of the ids is not that of the joins.
-func (r *room) newComputer() *computer {
+func (r *classroom) newComputer() *computer {
 	id := task.NodeID(fmt.Sprintf("%08x-0000-4000-8000-%012d", r.rand.Uint32(), len(r.computers)+1))
 	self, err := identity.New(string(id))
 	if err == nil {
@@ -104,7 +104,7 @@ func (r *room) newComputer() *computer {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	pc := &computer{machine: r.add(id), room: r, identity: self}
+	pc := &computer{machine: r.add(id), classroom: r, identity: self}
 	pc.store.peers = map[task.NodeID]discovery.Peer{}
 	pc.meter.open = map[*stream]bool{}
 	pc.connect = pc.openNetwork
@@ -113,12 +113,12 @@ func (r *room) newComputer() *computer {
 	return pc
 }
 
-func (r *room) computer(id task.NodeID) *computer {
+func (r *classroom) computer(id task.NodeID) *computer {
 	return r.computers[slices.IndexFunc(r.computers, func(pc *computer) bool { return pc.id == id })]
 }
 
 // join admits a computer, exchanges addresses with the leader as `lanjobs join` does, and waits until the node has registered.
-func (r *room) join(pc *computer) {
+func (r *classroom) join(pc *computer) {
 	r.t.Helper()
 	r.admit(pc.machine)
 	r.until(time.Minute, "a leader", func() bool { return r.leader() != nil })
@@ -138,8 +138,8 @@ func (pc *computer) entry() discovery.Peer {
 	return discovery.Peer{About: discovery.About{Name: string(pc.id)}, Addrs: []string{pc.host.Addr()}}
 }
 
-// grow lets computers join until the room has that size, and waits until it is quiet.
-func (r *room) grow(size int) {
+// grow lets computers join until the classroom has that size, and waits until it is quiet.
+func (r *classroom) grow(size int) {
 	r.t.Helper()
 	for len(r.computers) < size {
 		r.join(r.newComputer())
@@ -153,7 +153,7 @@ func (r *room) grow(size int) {
 func (pc *computer) closePort() { pc.host.SetFirewall(memnet.StrictFirewall) }
 
 // switchOff cuts the power of computers at the same moment.
-func (r *room) switchOff(computers ...*computer) {
+func (r *classroom) switchOff(computers ...*computer) {
 	for _, pc := range computers {
 		r.net.BlackHole(pc.id)
 	}
@@ -164,7 +164,7 @@ func (r *room) switchOff(computers ...*computer) {
 	all.Wait()
 }
 
-func (r *room) switchOn(computers ...*computer) {
+func (r *classroom) switchOn(computers ...*computer) {
 	for _, pc := range computers {
 		r.net.Restore(pc.id)
 		pc.start(false)
@@ -180,7 +180,7 @@ func (pc *computer) hangUp() {
 }
 
 // nonVoters returns the computers that do not vote, in a random order.
-func (r *room) nonVoters() []*computer {
+func (r *classroom) nonVoters() []*computer {
 	voting := r.voting()
 	others := slices.DeleteFunc(slices.Clone(r.computers), func(pc *computer) bool { return slices.Contains(voting, pc.id) })
 	r.rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
@@ -197,14 +197,14 @@ func trafficOf(computers []*computer) (sum traffic) {
 }
 
 // dialsDuring returns how many connections all computers dial while f runs.
-func (r *room) dialsDuring(f func()) int {
+func (r *classroom) dialsDuring(f func()) int {
 	before := trafficOf(r.computers).dials
 	f()
 	return trafficOf(r.computers).dials - before
 }
 
 // untilQuiet waits for five seconds with fewer dials than machines.
-func (r *room) untilQuiet(limit time.Duration) {
+func (r *classroom) untilQuiet(limit time.Duration) {
 	r.t.Helper()
 	const window = 5 * time.Second
 	for began := time.Now(); ; {
@@ -219,7 +219,7 @@ func (r *room) untilQuiet(limit time.Duration) {
 }
 
 // unseen returns how often gossip on one computer takes another for dead.
-func (r *room) unseen() (pairs int) {
+func (r *classroom) unseen() (pairs int) {
 	for _, pc := range r.computers {
 		for _, other := range r.computers {
 			if other != pc && !pc.net.Gossip.Alive(other.id) {
@@ -230,7 +230,7 @@ func (r *room) unseen() (pairs int) {
 	return pairs
 }
 
-func (r *room) untilAllSeeAll(limit time.Duration) {
+func (r *classroom) untilAllSeeAll(limit time.Duration) {
 	r.t.Helper()
 	for began := time.Now(); r.unseen() > 0; time.Sleep(time.Second) {
 		if time.Since(began) >= limit {
@@ -240,7 +240,7 @@ func (r *room) untilAllSeeAll(limit time.Duration) {
 }
 
 // mustReach fails the test unless one computer can call another.
-func (r *room) mustReach(from, to *computer) {
+func (r *classroom) mustReach(from, to *computer) {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.t.Context(), 15*time.Second)
 	defer cancel()
@@ -250,7 +250,7 @@ func (r *room) mustReach(from, to *computer) {
 }
 
 // mustWork fails the test unless each machine takes a task of a new job, and the job succeeds by a deadline.
-func (r *room) mustWork(deadline time.Time) {
+func (r *classroom) mustWork(deadline time.Time) {
 	r.t.Helper()
 	var stages []task.StageSpec
 	for i, pc := range r.computers {
@@ -267,29 +267,29 @@ func (r *room) mustWork(deadline time.Time) {
 }
 
 // leases returns how many leases the leader knows.
-func (r *room) leases() (count int) {
+func (r *classroom) leases() (count int) {
 	if l := r.leader(); l != nil {
 		l.core.Ledger.Read(func(s *fsm.State) { count = s.Leases.Len() })
 	}
 	return count
 }
 
-// The sizes of rooms. In both, a member has fewer contacts than there are others. Costs that grow with the room need the larger one to show.
-const smallRoom, largeRoom = 14, 25
+// The sizes of classrooms. In both, a member has fewer contacts than there are others. Costs that grow with the classroom need the larger one to show.
+const smallClassroom, largeClassroom = 14, 25
 
-// Filling a room takes long, so each is used for several rules.
+// Filling a classroom takes long, so each is used for several rules.
 func TestHundredMachines(t *testing.T) {
 	tier.Long(t)
 	const size = 100
 	t.Run("contacts", func(t *testing.T) {
-		inRooms(t, func(r *room) {
+		inClassrooms(t, func(r *classroom) {
 			idleCostsDoNotGrow(r, size)
 			movedMembersAreReached(r, size)
 			firewalledMembersAreReached(r, size)
 		})
 	})
 	t.Run("overload", func(t *testing.T) {
-		inRooms(t, func(r *room) {
+		inClassrooms(t, func(r *classroom) {
 			leasesSurviveAFlood(r, size)
 			blackoutEnds(r, size)
 			slowMachinesKeepConnections(r, size)
