@@ -15,7 +15,7 @@ import (
 )
 
 func TestPairingAdmitsAMachine(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		s := l.join("pc-win", "mini-1")
 		if w := l.desk.Waiting(); len(w) != 1 || w[0].Name != "pc-win" || w[0].OS != "windows" || w[0].Version != "1.4.0" || w[0].Address != "pc-win" || w[0].ID != "" || w[0].AskedSeconds != 1 {
 			t.Fatalf("waiting: %+v", w)
@@ -59,7 +59,7 @@ func TestPairingAdmitsAMachine(t *testing.T) {
 
 // If several machines wait, the code selects one. The other is not disturbed and keeps its code.
 func TestPairingOneOfTwo(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		a, b := l.join("pc-a", "mini-1"), l.join("pc-b", "mini-1")
 		v, err := l.check(b.code(t))
 		if err != nil || v.Name != "pc-b" {
@@ -81,7 +81,7 @@ func TestPairingOneOfTwo(t *testing.T) {
 }
 
 func TestPairingWrongCode(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		_, err := l.check("00000000")
 		refused(t, err, task.ErrNotAllowed, "No machine is waiting")
 		s := l.join("pc-win", "mini-1")
@@ -102,7 +102,7 @@ func TestPairingWrongCode(t *testing.T) {
 
 // Five wrong codes in a row lock pairing for a minute. A retried request counts only once.
 func TestPairingLocksAfterWrongCodes(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		s := l.join("pc-win", "mini-1")
 		code := s.code(t)
 		for range wrongCodes - 1 {
@@ -126,7 +126,7 @@ func TestPairingLocksAfterWrongCodes(t *testing.T) {
 }
 
 func TestPairingRepeatedRequest(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		s := l.join("pc-win", "mini-1")
 		first, err := l.desk.Check(t.Context(), s.code(t), "one")
 		if err != nil {
@@ -140,7 +140,7 @@ func TestPairingRepeatedRequest(t *testing.T) {
 }
 
 func TestPairingRefused(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		s := l.join("pc-win", "mini-1")
 		v, err := l.check(s.code(t))
 		if err != nil {
@@ -161,7 +161,7 @@ func TestPairingRefused(t *testing.T) {
 
 // If the token cannot be committed, the machine is not approved. Approving it again works.
 func TestPairingUncommitted(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		s := l.join("pc-win", "mini-1")
 		v, err := l.check(s.code(t))
 		if err != nil {
@@ -182,7 +182,7 @@ func TestPairingUncommitted(t *testing.T) {
 
 // After Ctrl-C on the new machine, the leader drops it from the waiting list at once.
 func TestPairingGivesUp(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		s := l.join("pc-win", "mini-1")
 		s.cancel()
 		if _, err := s.outcome(); !errors.Is(err, context.Canceled) {
@@ -196,7 +196,7 @@ func TestPairingGivesUp(t *testing.T) {
 
 // A machine waits for ten minutes. One that has vanished is forgotten within half a minute.
 func TestPairingExpires(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		s, gone := l.join("pc-win", "mini-1"), l.join("pc-gone", "mini-1")
 		l.net.Isolate("pc-gone")
 		time.Sleep(30 * time.Second)
@@ -222,7 +222,7 @@ func TestPairingExpires(t *testing.T) {
 
 // If the user types a code and never decides, the same code can be typed again later.
 func TestPairingUndecided(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		s := l.join("pc-win", "mini-1")
 		v, err := l.check(s.code(t))
 		if err != nil {
@@ -239,7 +239,7 @@ func TestPairingUndecided(t *testing.T) {
 
 // At most eight machines can wait, and four per address. A duplicate name is refused before anybody types a code.
 func TestPairingLimits(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		l.net.Host("pc-0").Move("crowd:1")
 		for _, name := range []string{"pc-1", "pc-2", "pc-3", "pc-4"} {
 			l.net.Host(task.NodeID(name)).Move("crowd:" + name[3:] + "000")
@@ -261,7 +261,7 @@ func TestPairingLimits(t *testing.T) {
 		_, err = l.join("mini-1x", "mini-1").outcome()
 		refused(t, err, task.ErrConflict, "too many")
 	})
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		l.net.Host("mini-1") // the new machine has the same name as the member
 		s := l.joinAs("mini-1", "other", "mini-1")
 		_, err := s.outcome()
@@ -271,7 +271,7 @@ func TestPairingLimits(t *testing.T) {
 
 // A new leader rebuilds the waiting list from the machines' requests.
 func TestPairingNewLeader(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		s := l.join("pc-win", "mini-1")
 		l.elect()
 		time.Sleep(join.PairHold + time.Second)
@@ -298,7 +298,7 @@ func TestPairingNewLeader(t *testing.T) {
 
 // A machine keeps waiting while there is no leader. A former leader ends blocked requests within a second.
 func TestPairingWithoutLeader(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		s := l.join("pc-win", "mini-1")
 		l.mu.Lock()
 		l.leads = false
@@ -319,7 +319,7 @@ func TestPairingWithoutLeader(t *testing.T) {
 
 // A reinstalled only voter cannot join its former cluster, and must learn what to do on the machine that is left.
 func TestPairingWithALeaderlessClusterNamesTheWayOut(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		l.mu.Lock()
 		l.leads = false
 		l.mu.Unlock()
@@ -333,7 +333,7 @@ func TestPairingWithALeaderlessClusterNamesTheWayOut(t *testing.T) {
 
 // A machine's code is compared with a limited number of typed codes.
 func TestPairingManyCodes(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		s := l.join("pc-win", "mini-1")
 		first := s.code(t)
 		for range join.MaxPairTries {
@@ -359,7 +359,7 @@ func TestPairingManyCodes(t *testing.T) {
 
 // An applicant's description of itself is validated before a user sees it.
 func TestPairingValidatesJoinClaims(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		id := strings.Repeat("a", 32)
 		for what, claim := range map[string]string{
 			"control signs":  `{"node":"3f0c4d52-6f0e-4d0c-9d53-2b1a6f1f8a11","name":"pc","os":"linux\u001b[2J","arch":"amd64","version":"1"}`,

@@ -13,7 +13,7 @@ import (
 
 // An interceptor with its own authority makes even the right code fail, and both sides warn about it.
 func TestPairingInterceptor(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		l.interceptor("evil", nil)
 		s := l.join("pc-win", "evil")
 		_, err := l.check(s.code(t))
@@ -30,7 +30,7 @@ func TestPairingInterceptor(t *testing.T) {
 
 // Control run: the same relay works without its own authority, so the authority is what the exchange detects.
 func TestPairingWorksThroughAnHonestRelay(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		l.serve("relay", l.info, l.ca, l.desk.Ask)
 		s := l.join("pc-win", "relay")
 		if _, err := l.check(s.code(t)); err != nil {
@@ -62,7 +62,7 @@ func TestPairingAltered(t *testing.T) {
 		"a reflected share":  {reply: func(r *join.PairReply) { r.Share = make([]byte, 32) }},
 	} {
 		t.Run(what, func(t *testing.T) {
-			pairing(t, func(t *testing.T, l *pairLab) {
+			pairing(t, func(t *testing.T, l *pairingLAN) {
 				l.serve("relay", l.info, l.ca, l.tamperingRelay(bend.request, bend.reply))
 				s := l.join("pc-win", "relay")
 				_, err := l.check(s.code(t))
@@ -74,7 +74,7 @@ func TestPairingAltered(t *testing.T) {
 
 // The machine accepts the leader's proof, but its own proof is altered on the way, and the leader refuses it.
 func TestPairingAlteredProof(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		l.serve("relay", l.info, l.ca, l.tamperingRelay(func(q *join.PairRequest) { swap(q.Proof) }, nil))
 		s := l.join("pc-win", "relay")
 		_, err := l.check(s.code(t))
@@ -84,7 +84,7 @@ func TestPairingAlteredProof(t *testing.T) {
 
 // The new machine rejects a token that the leader did not encrypt, and reports why.
 func TestPairingAlteredGrant(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		l.serve("relay", l.info, l.ca, l.tamperingRelay(nil, func(r *join.PairReply) { swap(r.Sealed) }))
 		s := l.join("pc-win", "relay")
 		v, err := l.check(s.code(t))
@@ -101,7 +101,7 @@ func TestPairingAlteredGrant(t *testing.T) {
 
 // The machine rejects an approval that comes without a proof of the code.
 func TestPairingEarlyApproval(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		l.interceptor("evil", func(r *join.PairReply) {
 			*r = join.PairReply{State: join.PairApproved, Round: r.Round, Sealed: make([]byte, 80), By: "anna"}
 		})
@@ -117,7 +117,7 @@ func TestPairingEarlyApproval(t *testing.T) {
 
 // The pairing fails if the member suddenly presents a different authority.
 func TestPairingFailsIfTheAuthorityChanges(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		s := l.join("pc-win", "mini-1")
 		s.code(t)
 		l.stop[0]()

@@ -13,7 +13,7 @@ import (
 // During an election, a new machine waits and then shows its code. It gives up if no leader is elected, and fails at once if no member
 // answers.
 func TestPairingBeforeALeader(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		lead := func(now bool) {
 			l.mu.Lock()
 			defer l.mu.Unlock()
@@ -54,7 +54,7 @@ func TestPairingBeforeALeader(t *testing.T) {
 
 // A login with a token waits for an election to end.
 func TestLoginBeforeALeader(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		token := identity.NewJoinToken(l.ca.Fingerprint())
 		cfg := join.LoginConfig{Peer: "mini-1", Token: token.String(), Name: "anna@laptop", Clock: l.clock, Net: l.from("laptop")}
 		l.unled = 3

@@ -174,7 +174,7 @@ func TestAFullClusterRefusesOnlyNewMachines(t *testing.T) {
 }
 
 func TestAFullClusterShowsNoCode(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		early := l.join("early", "mini-1")
 		v, err := l.check(early.code(t))
 		if err != nil {

@@ -16,7 +16,7 @@ import (
 )
 
 // login lets a person on a machine ask for access at peer.
-func (l *pairLab) login(name, role, peer string) *stranger {
+func (l *pairingLAN) login(name, role, peer string) *stranger {
 	l.t.Helper()
 	dial := l.from("laptop")
 	return l.stranger("", func(ctx context.Context, s *stranger) {
@@ -34,7 +34,7 @@ func (l *pairLab) login(name, role, peer string) *stranger {
 }
 
 // admit lets a client in by a token that the desk has made, as the ledger would.
-func (l *pairLab) admit(_ context.Context, q join.LoginRequest) (r join.LoginReply, err error) {
+func (l *pairingLAN) admit(_ context.Context, q join.LoginRequest) (r join.LoginReply, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.unled > 0 {
@@ -60,7 +60,7 @@ func (l *pairLab) admit(_ context.Context, q join.LoginRequest) (r join.LoginRep
 
 // A person asks for one role and is given another. The admitted key is the one from the pairing.
 func TestPairingLogin(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		var key []byte
 		l.serve("relay", l.info, l.ca, l.tamperingRelay(func(q *join.PairRequest) { key, _ = identity.CSRKeyHash(q.CSR) }, nil))
 		s := l.login("anna@laptop", "viewer", "relay")
@@ -96,7 +96,7 @@ func TestPairingLogin(t *testing.T) {
 
 // An approval for a machine cannot admit a person, and vice versa. The code stays valid after such a mistake.
 func TestPairingSeparatesJoinFromLogin(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		person, machine := l.login("anna@laptop", "viewer", "mini-1"), l.join("pc-win", "mini-1")
 		for s, wrong := range map[*stranger][]apitype.PairDecision{
 			person:  {{}, {Worker: true}, {Worker: true, Role: "viewer"}, {Role: "boss"}},
@@ -147,7 +147,7 @@ func TestPairingAlteredKind(t *testing.T) {
 		"a role twice": {person: true, alter: change(`"role":"viewer"`, `"role":"admin","role":"viewer"`), shown: "viewer"},
 	} {
 		t.Run(what, func(t *testing.T) {
-			pairing(t, func(t *testing.T, l *pairLab) {
+			pairing(t, func(t *testing.T, l *pairingLAN) {
 				l.serve("relay", l.info, l.ca, l.tamperingRelay(func(q *join.PairRequest) { q.Claim = c.alter(q.Claim) }, nil))
 				var s *stranger
 				if c.person {
@@ -167,7 +167,7 @@ func TestPairingAlteredKind(t *testing.T) {
 
 // An approved or refused applicant no longer occupies a place on the waiting list.
 func TestPairingRoomAfterDecision(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		for range maxApplicantsPerHost + 1 { // all from one host
 			s := l.login("anna@laptop", "viewer", "mini-1")
 			v, err := l.check(s.code(t))
@@ -185,7 +185,7 @@ func TestPairingRoomAfterDecision(t *testing.T) {
 }
 
 func TestPairingLoginRefused(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		s := l.login("anna@laptop", "admin", "mini-1")
 		v, err := l.check(s.code(t))
 		if err != nil {
@@ -204,7 +204,7 @@ func TestPairingLoginRefused(t *testing.T) {
 
 // A login request with an invalid or misleading name or role is refused before anybody types a code.
 func TestPairingValidatesLoginClaims(t *testing.T) {
-	pairing(t, func(t *testing.T, l *pairLab) {
+	pairing(t, func(t *testing.T, l *pairingLAN) {
 		i, err := identity.New("x")
 		if err != nil {
 			t.Fatal(err)

@@ -24,8 +24,8 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// pairLab runs a leader's Desk and joining machines with real TLS and HTTP, on an in-memory network and in virtual time.
-type pairLab struct {
+// pairingLAN runs a leader's Desk and joining machines with real TLS and HTTP, on an in-memory network and in virtual time.
+type pairingLAN struct {
 	t     *testing.T
 	net   *memnet.Network
 	clock *memnet.Clock
@@ -44,11 +44,11 @@ type pairLab struct {
 
 var silent = slog.New(slog.DiscardHandler)
 
-// pairing runs a test with a new pairLab.
-func pairing(t *testing.T, test func(t *testing.T, l *pairLab)) {
+// pairing runs a test with a new pairingLAN.
+func pairing(t *testing.T, test func(t *testing.T, l *pairingLAN)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		l := &pairLab{t: t, net: memnet.New(), clock: memnet.NewClock(), leads: true}
+		l := &pairingLAN{t: t, net: memnet.New(), clock: memnet.NewClock(), leads: true}
 		l.info, l.ca = l.cluster("home")
 		l.state = fsm.New()
 		l.state.ApplyEntry(1, &fsm.Entry{Commands: []fsm.Command{&fsm.InitCluster{ID: l.info.ID, Name: "home", CACert: []byte(l.info.CACert)}, &fsm.AdmitNode{Node: "n1", Name: "mini-1"}}})
@@ -65,7 +65,7 @@ func pairing(t *testing.T, test func(t *testing.T, l *pairLab)) {
 	})
 }
 
-func (l *pairLab) cluster(name string) (identity.ClusterInfo, *identity.CA) {
+func (l *pairingLAN) cluster(name string) (identity.ClusterInfo, *identity.CA) {
 	info, ca, err := identity.NewCluster(name)
 	if err != nil {
 		l.t.Fatal(err)
@@ -74,16 +74,16 @@ func (l *pairLab) cluster(name string) (identity.ClusterInfo, *identity.CA) {
 }
 
 // newDesk returns the empty Desk of a newly elected leader.
-func (l *pairLab) newDesk() *Desk { return newDesk(Config{Clock: l.clock, Log: silent, Ledger: l}) }
+func (l *pairingLAN) newDesk() *Desk { return newDesk(Config{Clock: l.clock, Log: silent, Ledger: l}) }
 
 // Leading implements Ledger.
-func (l *pairLab) Leading() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.leads }
+func (l *pairingLAN) Leading() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.leads }
 
 // Read implements Ledger.
-func (l *pairLab) Read(f func(*fsm.State)) { f(l.state) }
+func (l *pairingLAN) Read(f func(*fsm.State)) { f(l.state) }
 
 // Propose implements Ledger: it keeps the tokens.
-func (l *pairLab) Propose(_ context.Context, c fsm.Command) (fsm.Result, error) {
+func (l *pairingLAN) Propose(_ context.Context, c fsm.Command) (fsm.Result, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err := l.fail; err != nil {
@@ -94,21 +94,21 @@ func (l *pairLab) Propose(_ context.Context, c fsm.Command) (fsm.Result, error) 
 	return fsm.Result{}, nil
 }
 
-func (l *pairLab) at() *Desk {
+func (l *pairingLAN) at() *Desk {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.desk
 }
 
 // elect simulates a leader change by replacing the Desk with an empty one.
-func (l *pairLab) elect() {
+func (l *pairingLAN) elect() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.desk = l.newDesk()
 }
 
 // serve starts a machine's server with the given handler for /v1/pair.
-func (l *pairLab) serve(name string, info identity.ClusterInfo, ca *identity.CA, ask func(context.Context, join.PairRequest, string) (join.PairReply, error)) {
+func (l *pairingLAN) serve(name string, info identity.ClusterInfo, ca *identity.CA, ask func(context.Context, join.PairRequest, string) (join.PairReply, error)) {
 	l.t.Helper()
 	i, err := identity.New(name)
 	if err != nil {
@@ -157,10 +157,13 @@ type stranger struct {
 }
 
 // join starts a machine that asks peer to join the cluster. Each machine has its own address.
-func (l *pairLab) join(name, peer string) *stranger { l.t.Helper(); return l.joinAs(name, name, peer) }
+func (l *pairingLAN) join(name, peer string) *stranger {
+	l.t.Helper()
+	return l.joinAs(name, name, peer)
+}
 
 // joinAs is like join, but the host name differs from the node name.
-func (l *pairLab) joinAs(name, from, peer string) *stranger {
+func (l *pairingLAN) joinAs(name, from, peer string) *stranger {
 	l.t.Helper()
 	i, err := identity.New(name)
 	if err != nil {
@@ -177,7 +180,7 @@ func (l *pairLab) joinAs(name, from, peer string) *stranger {
 }
 
 // from returns the settings with which a host connects.
-func (l *pairLab) from(name string) transport.NetDial {
+func (l *pairingLAN) from(name string) transport.NetDial {
 	host := l.net.Host(task.NodeID(name))
 	if host.Addr() == "" {
 		host.Move(name + ":9999")
@@ -186,7 +189,7 @@ func (l *pairLab) from(name string) transport.NetDial {
 }
 
 // stranger starts an applicant that runs until the test ends.
-func (l *pairLab) stranger(id task.NodeID, ask func(context.Context, *stranger)) *stranger {
+func (l *pairingLAN) stranger(id task.NodeID, ask func(context.Context, *stranger)) *stranger {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &stranger{id: id, cancel: cancel, ended: make(chan struct{})}
 	go func() {
@@ -241,7 +244,7 @@ func (s *stranger) outcome() (*join.PairGrant, error) {
 var requests int
 
 // check types a code on a member.
-func (l *pairLab) check(code identity.PairCode) (*apitype.PairingView, error) {
+func (l *pairingLAN) check(code identity.PairCode) (*apitype.PairingView, error) {
 	requests++
 	return l.at().Check(l.t.Context(), code, task.RequestID(fmt.Sprint("r", requests)))
 }
@@ -266,13 +269,13 @@ func wrongCode(code identity.PairCode) identity.PairCode {
 }
 
 // interceptor is a man in the middle between a new machine and the cluster, with its own certificate authority.
-func (l *pairLab) interceptor(name string, reply func(*join.PairReply)) {
+func (l *pairingLAN) interceptor(name string, reply func(*join.PairReply)) {
 	info, ca := l.cluster("home")
 	l.serve(name, info, ca, l.tamperingRelay(nil, reply))
 }
 
 // tamperingRelay returns a relay that alters pairing messages on their way to and from the leader.
-func (l *pairLab) tamperingRelay(request func(*join.PairRequest), reply func(*join.PairReply)) func(context.Context, join.PairRequest, string) (join.PairReply, error) {
+func (l *pairingLAN) tamperingRelay(request func(*join.PairRequest), reply func(*join.PairReply)) func(context.Context, join.PairRequest, string) (join.PairReply, error) {
 	return func(ctx context.Context, q join.PairRequest, remote string) (join.PairReply, error) {
 		if request != nil {
 			request(&q)
