@@ -180,8 +180,8 @@ func TestScheduledLineExpiresWhatItHasKeptWhenItWasTyped(t *testing.T) {
 	w.wantKept()
 }
 
-// household is a folder of results that several lines use. Each kept file has a text of its own.
-type household struct {
+// commonFolder is a folder of results that several lines use. Each kept file has a text of its own.
+type commonFolder struct {
 	*testing.T
 	rand   *rand.Rand
 	top    string
@@ -192,8 +192,8 @@ type household struct {
 	since  map[string]time.Time // when it was kept
 }
 
-func newHousehold(t *testing.T, seed int) *household {
-	h := &household{T: t, rand: rand.New(rand.NewPCG(uint64(seed), 4)), top: t.TempDir(), now: time.Now(), keeper: map[string]*world{},
+func newCommonFolder(t *testing.T, seed int) *commonFolder {
+	h := &commonFolder{T: t, rand: rand.New(rand.NewPCG(uint64(seed), 4)), top: t.TempDir(), now: time.Now(), keeper: map[string]*world{},
 		since: map[string]time.Time{}}
 	for i := range 2 + h.rand.IntN(2) {
 		w := newWorld(t, "%.out")
@@ -209,17 +209,17 @@ func newHousehold(t *testing.T, seed int) *household {
 	return h
 }
 
-func (h *household) newText() string {
+func (h *commonFolder) newText() string {
 	h.texts++
 	return fmt.Sprintf("%04d", h.texts) // of equal size, so that only a note tells two files apart
 }
 
-func (h *household) kept() []string {
+func (h *commonFolder) kept() []string {
 	return slices.Collect(maps.Values(contentsIn(h.lines[0].path(replaced.DirName))))
 }
 
 // run runs a line, and checks that it has deleted all of its own files that are old enough, and no others.
-func (h *household) run(w *world) {
+func (h *commonFolder) run(w *world) {
 	w.now = h.now
 	_, err := w.sync()
 	w.must(err)
@@ -243,7 +243,7 @@ func (h *household) run(w *world) {
 }
 
 // copyLibrary goes on with a copy that has new dates.
-func (h *household) copyLibrary() {
+func (h *commonFolder) copyLibrary() {
 	to := h.TempDir()
 	h.lines[0].must(os.CopyFS(to, os.DirFS(h.top)))
 	for _, w := range h.lines {
@@ -253,7 +253,7 @@ func (h *household) copyLibrary() {
 	h.top = to
 }
 
-func (h *household) step() {
+func (h *commonFolder) step() {
 	i := h.rand.IntN(len(h.lines))
 	w := h.lines[i]
 	w.now = h.now
@@ -291,7 +291,7 @@ func TestLineExpiresOnlyItsOwnFiles(t *testing.T) {
 	for seed := range tier.Seeds(12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			h := newHousehold(t, seed)
+			h := newCommonFolder(t, seed)
 			for range 30 {
 				h.step()
 			}
