@@ -27,7 +27,7 @@ func nextLevel() program {
 }
 
 func TestMachinesUpgradeOneAtATimeAndTheLeaderLast(t *testing.T) {
-	run(t, three, func(l *lab) {
+	run(t, three, func(l *upgradeCluster) {
 		l.want(nextLevel())
 		l.until("the leader's trial", func() bool { return l.awaitTrial().id == "mini" })
 		began := time.Now()
@@ -53,7 +53,7 @@ func TestABrokenProgramIsRolledBackAndStopsTheUpgrade(t *testing.T) {
 		freezes: "came up, and then hung", isolated: "did not work with the cluster for 60 s", unhealthy: "(gets no log entries)",
 	} {
 		t.Run(string(f), func(t *testing.T) {
-			run(t, three, func(l *lab) {
+			run(t, three, func(l *upgradeCluster) {
 				l.want(good("1.0.5")) // so the way back leads to a stored program
 				l.await(task.UpgradeDone)
 				bad := nextLevel()
@@ -77,7 +77,7 @@ func TestABrokenProgramIsRolledBackAndStopsTheUpgrade(t *testing.T) {
 
 // The last machine's trial must not raise the level, or the old program could not return.
 func TestTheLastMachineCanGoBack(t *testing.T) {
-	run(t, two[:1], func(l *lab) {
+	run(t, two[:1], func(l *upgradeCluster) {
 		bad := nextLevel()
 		bad.Fault = crashes
 		l.want(bad)
@@ -86,9 +86,9 @@ func TestTheLastMachineCanGoBack(t *testing.T) {
 	})
 }
 
-// The lab fails if a program starts in a cluster of a higher level than its own.
+// The upgradeCluster fails if a program starts in a cluster of a higher level than its own.
 func TestUpgradeThatSkipsALevelIsRolledBackOrKept(t *testing.T) {
-	run(t, two, func(l *lab) {
+	run(t, two, func(l *upgradeCluster) {
 		wantLevel := func(want int) {
 			l.set(func() {
 				if level := l.state.Nodes.Level(); level != want {
@@ -122,19 +122,22 @@ func TestUpgradeThatSkipsALevelIsRolledBackOrKept(t *testing.T) {
 }
 
 func TestAProgramThatIsNotWhatItShouldBeRestartsNothing(t *testing.T) {
-	for says, spoil := range map[string]func(*lab){
-		"is 1.1.0 for darwin/amd64": func(l *lab) { p := good("1.1.0"); p.OS = "darwin"; l.want(p) },
-		"cannot follow":             func(l *lab) { p := good("1.1.0"); p.Level += 3; l.want(p) },
-		"checksum is wrong":         func(l *lab) { sum := l.want(good("1.1.0")); l.set(func() { l.files[sum][0]++ }) },
-		"no machine that answers":   func(l *lab) { l.want(good("1.1.0")); l.set(func() { clear(l.files) }) },
-		"no way back":               func(l *lab) { l.must(os.Remove(filepath.Join(l.machines[0].dir, "installed"))); l.want(good("1.1.0")) },
-		"cannot be fetched": func(l *lab) {
+	for says, spoil := range map[string]func(*upgradeCluster){
+		"is 1.1.0 for darwin/amd64": func(l *upgradeCluster) { p := good("1.1.0"); p.OS = "darwin"; l.want(p) },
+		"cannot follow":             func(l *upgradeCluster) { p := good("1.1.0"); p.Level += 3; l.want(p) },
+		"checksum is wrong":         func(l *upgradeCluster) { sum := l.want(good("1.1.0")); l.set(func() { l.files[sum][0]++ }) },
+		"no machine that answers":   func(l *upgradeCluster) { l.want(good("1.1.0")); l.set(func() { clear(l.files) }) },
+		"no way back": func(l *upgradeCluster) {
+			l.must(os.Remove(filepath.Join(l.machines[0].dir, "installed")))
+			l.want(good("1.1.0"))
+		},
+		"cannot be fetched": func(l *upgradeCluster) {
 			l.must(os.WriteFile(filepath.Join(l.machines[0].dir, "programs"), nil, 0o600))
 			l.want(good("1.1.0"))
 		},
 	} {
 		t.Run(says, func(t *testing.T) {
-			run(t, two[:1], func(l *lab) {
+			run(t, two[:1], func(l *upgradeCluster) {
 				spoil(l)
 				l.await(task.UpgradeStopped)
 				l.check("1.0.0")
@@ -152,7 +155,7 @@ func TestPowerCutAtEveryStep(t *testing.T) {
 	for _, f := range []fault{"", crashes} {
 		for at := 4500 * time.Millisecond; at < 16*time.Second; at += time.Second {
 			t.Run(fmt.Sprint(f, at), func(t *testing.T) {
-				run(t, two, func(l *lab) {
+				run(t, two, func(l *upgradeCluster) {
 					p := nextLevel()
 					p.Fault = f
 					l.want(p)
@@ -176,7 +179,7 @@ func TestPowerCutAtEveryStep(t *testing.T) {
 func TestOnlyUnexplainedEndsCountAgainstATrial(t *testing.T) {
 	for ends, end := range map[task.UpgradeState]func(*machine){task.UpgradeStopped: (*machine).cutPower, task.UpgradeDone: (*machine).stopNode} {
 		t.Run(string(ends), func(t *testing.T) {
-			run(t, two[:1], func(l *lab) {
+			run(t, two[:1], func(l *upgradeCluster) {
 				l.want(good("1.1.0"))
 				m := l.awaitTrial()
 				for range 3 {
@@ -191,7 +194,7 @@ func TestOnlyUnexplainedEndsCountAgainstATrial(t *testing.T) {
 }
 
 func TestMachinesThatAreAwayOrNewFollow(t *testing.T) {
-	run(t, three, func(l *lab) {
+	run(t, three, func(l *upgradeCluster) {
 		pc := l.machine("pc")
 		pc.stopNode()
 		l.do(&fsm.SetOnline{Node: "pc", Reason: task.ReasonAsleep})
@@ -208,7 +211,7 @@ func TestMachinesThatAreAwayOrNewFollow(t *testing.T) {
 func TestOthersWaitForAMachineThatFellSilentInItsTrial(t *testing.T) {
 	for reason, leader := range map[string]string{"silent": "1.0.0", task.ReasonAsleep: "1.1.0"} {
 		t.Run(reason, func(t *testing.T) {
-			run(t, two, func(l *lab) {
+			run(t, two, func(l *upgradeCluster) {
 				l.want(good("1.1.0"))
 				m := l.awaitTrial()
 				m.cutPower()
@@ -226,7 +229,7 @@ func TestOthersWaitForAMachineThatFellSilentInItsTrial(t *testing.T) {
 }
 
 func TestCancelSendsBackOnlyTheMachineOnTrial(t *testing.T) {
-	run(t, two, func(l *lab) {
+	run(t, two, func(l *upgradeCluster) {
 		l.want(good("1.1.0"))
 		l.until("the second trial", func() bool { return l.awaitTrial().id == "mini" })
 		l.do(&fsm.SetUpgrade{})
@@ -238,7 +241,7 @@ func TestCancelSendsBackOnlyTheMachineOnTrial(t *testing.T) {
 }
 
 func TestASecondUpgradeWaitsForTheTrialOfTheFirst(t *testing.T) {
-	run(t, three, func(l *lab) {
+	run(t, three, func(l *upgradeCluster) {
 		l.want(good("1.1.0"))
 		l.awaitTrial()
 		l.do(&fsm.SetUpgrade{})
@@ -248,7 +251,7 @@ func TestASecondUpgradeWaitsForTheTrialOfTheFirst(t *testing.T) {
 }
 
 func TestCrashesAfterATrialStopTheUpgrade(t *testing.T) {
-	run(t, two, func(l *lab) {
+	run(t, two, func(l *upgradeCluster) {
 		l.machines[0].stopNode()
 		l.want(good("1.1.0"))
 		l.check("1.0.0", "1.1.0")
@@ -263,7 +266,7 @@ func TestCrashesAfterATrialStopTheUpgrade(t *testing.T) {
 }
 
 func TestAMachineWithRunAsNeedsItsOwnersPermission(t *testing.T) {
-	run(t, two, func(l *lab) {
+	run(t, two, func(l *upgradeCluster) {
 		nas := l.machine("nas")
 		nas.stopNode()
 		nas.runAs = "tasks"
@@ -291,7 +294,7 @@ func TestAMachineWithRunAsNeedsItsOwnersPermission(t *testing.T) {
 }
 
 func TestTheNewerOfTheInstalledAndTheStoredProgramRuns(t *testing.T) {
-	run(t, two[:1], func(l *lab) {
+	run(t, two[:1], func(l *upgradeCluster) {
 		m := l.machines[0]
 		l.want(good("1.2.0"))
 		l.await(task.UpgradeDone)
@@ -311,7 +314,7 @@ func TestTheNewerOfTheInstalledAndTheStoredProgramRuns(t *testing.T) {
 }
 
 func TestOldProgramsStayWhileTasksRun(t *testing.T) {
-	run(t, two[:1], func(l *lab) {
+	run(t, two[:1], func(l *upgradeCluster) {
 		m := l.machines[0]
 		l.set(func() { m.busy = true })
 		for _, version := range []string{"1.1.0", "1.2.0"} {
@@ -330,7 +333,7 @@ func TestOldProgramsStayWhileTasksRun(t *testing.T) {
 func TestADamagedFolderIsUpgradedAgain(t *testing.T) {
 	for _, pattern := range []string{"record.json", "*/lanjobs*"} {
 		t.Run(pattern, func(t *testing.T) {
-			run(t, two[:1], func(l *lab) {
+			run(t, two[:1], func(l *upgradeCluster) {
 				m := l.machines[0]
 				l.want(good("1.1.0"))
 				l.check("1.1.0")

@@ -23,8 +23,8 @@ import (
 	"lanjobs/transport/memnet"
 )
 
-// lab runs the real ledger, plan, shims and followers in virtual time, on real folders. Programs are files that say how they behave.
-type lab struct {
+// upgradeCluster runs the real ledger, plan, shims and followers in virtual time, on real folders. Programs are files that say how they behave.
+type upgradeCluster struct {
 	t        *testing.T
 	clock    task.Clock
 	machines []*machine // the first one leads
@@ -63,7 +63,7 @@ func readProgram(path string) (p program, err error) {
 }
 
 type machine struct {
-	*lab
+	*upgradeCluster
 	id          task.NodeID
 	runAs       string
 	allowed     bool
@@ -87,11 +87,11 @@ type boot struct {
 const healthyFor = 3 * time.Second
 
 // run calls f with machines that have version 1.0.0 installed.
-func run(t *testing.T, names []task.NodeID, f func(*lab)) {
+func run(t *testing.T, names []task.NodeID, f func(*upgradeCluster)) {
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		l := &lab{t: t, clock: memnet.NewClock(), state: fsm.New(), files: map[task.Sum][]byte{}}
+		l := &upgradeCluster{t: t, clock: memnet.NewClock(), state: fsm.New(), files: map[task.Sum][]byte{}}
 		defer func() {
 			for _, m := range l.machines {
 				m.cutPower()
@@ -105,8 +105,8 @@ func run(t *testing.T, names []task.NodeID, f func(*lab)) {
 	})
 }
 
-func (l *lab) add(id task.NodeID) *machine {
-	m := &machine{lab: l, id: id, dir: l.t.TempDir()}
+func (l *upgradeCluster) add(id task.NodeID) *machine {
+	m := &machine{upgradeCluster: l, id: id, dir: l.t.TempDir()}
 	m.install(good("1.0.0"))
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -114,7 +114,7 @@ func (l *lab) add(id task.NodeID) *machine {
 	return m
 }
 
-func (l *lab) must(err error) {
+func (l *upgradeCluster) must(err error) {
 	l.t.Helper()
 	if err != nil {
 		l.t.Fatal(err)
@@ -127,7 +127,7 @@ func (m *machine) install(p program) {
 }
 
 // apply applies a command. The caller holds the mutex.
-func (l *lab) apply(c fsm.Command) error {
+func (l *upgradeCluster) apply(c fsm.Command) error {
 	results, events, err := l.state.Apply(l.state.Index+1, (&fsm.Entry{Commands: []fsm.Command{c}}).Encode())
 	l.events = append(l.events, events...)
 	if err != nil {
@@ -136,7 +136,7 @@ func (l *lab) apply(c fsm.Command) error {
 	return fsm.ErrorOf(results[0], nil)
 }
 
-func (l *lab) do(c fsm.Command) {
+func (l *upgradeCluster) do(c fsm.Command) {
 	l.t.Helper()
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -144,7 +144,7 @@ func (l *lab) do(c fsm.Command) {
 }
 
 // want starts an upgrade.
-func (l *lab) want(p program) task.Sum {
+func (l *upgradeCluster) want(p program) task.Sum {
 	text, _ := json.Marshal(p)
 	sum := filestore.SumOfText(string(text))
 	l.set(func() { l.files[sum] = text })
@@ -154,18 +154,18 @@ func (l *lab) want(p program) task.Sum {
 }
 
 // set calls f with the mutex held.
-func (l *lab) set(f func()) {
+func (l *upgradeCluster) set(f func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	f()
 }
 
-func (l *lab) upgrade() (u rollout.Upgrade) {
+func (l *upgradeCluster) upgrade() (u rollout.Upgrade) {
 	l.set(func() { u = rollout.Of(l.state) })
 	return u
 }
 
-func (l *lab) until(what string, ok func() bool) {
+func (l *upgradeCluster) until(what string, ok func() bool) {
 	l.t.Helper()
 	for end := time.Now().Add(10 * time.Minute); !ok(); time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(end) {
@@ -174,13 +174,13 @@ func (l *lab) until(what string, ok func() bool) {
 	}
 }
 
-func (l *lab) await(state task.UpgradeState) {
+func (l *upgradeCluster) await(state task.UpgradeState) {
 	l.t.Helper()
 	l.until(string(state), func() bool { u := l.upgrade(); return u.State() == state })
 }
 
 // awaitTrial waits until a machine has registered with the program that it tries, and returns it.
-func (l *lab) awaitTrial() *machine {
+func (l *upgradeCluster) awaitTrial() *machine {
 	l.t.Helper()
 	var u rollout.Upgrade // it is not read again, because the trial may end in the same instant
 	l.until("a trial", func() bool {
@@ -190,12 +190,12 @@ func (l *lab) awaitTrial() *machine {
 	return l.machine(u.Turn)
 }
 
-func (l *lab) machine(id task.NodeID) *machine {
+func (l *upgradeCluster) machine(id task.NodeID) *machine {
 	return l.machines[slices.IndexFunc(l.machines, func(m *machine) bool { return m.id == id })]
 }
 
 // check lets the cluster come to rest, and then compares the version that each machine runs, and has registered.
-func (l *lab) check(versions ...string) {
+func (l *upgradeCluster) check(versions ...string) {
 	l.t.Helper()
 	time.Sleep(3 * time.Minute)
 	l.mu.Lock()
@@ -207,7 +207,7 @@ func (l *lab) check(versions ...string) {
 	}
 }
 
-func (l *lab) nodesOf(kind task.EventKind) (ids []task.NodeID) {
+func (l *upgradeCluster) nodesOf(kind task.EventKind) (ids []task.NodeID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, e := range l.events {
