@@ -17,7 +17,7 @@ func TestLeaderLosesTheLeadWhileItDemotesItself(t *testing.T) {
 		for _, guarded := range []bool{true, false} {
 			t.Run(fmt.Sprint("restarts ", restarts, ", guarded ", guarded), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					l := newLab(t, guarded, "a", "b")
+					l := newRaftCluster(t, guarded, "a", "b")
 					defer l.close()
 					a := l.leadWithVoters("a", "b")
 					l.nodes["b"].crash()
@@ -40,7 +40,7 @@ func TestLeaderDiesWhileItDemotesAnother(t *testing.T) {
 	for _, guarded := range []bool{true, false} {
 		t.Run(fmt.Sprint("guarded ", guarded), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := newLab(t, guarded, "a", "b", "c", "d")
+				l := newRaftCluster(t, guarded, "a", "b", "c", "d")
 				defer l.close()
 				a := l.leadWithVoters("a", "b", "c", "d")
 				l.net.Cut("a", "b")
@@ -59,7 +59,7 @@ func TestLeaderDiesWhileItDemotesAnother(t *testing.T) {
 // A machine whose demotion is committed must not stand, even if a voter that has missed it asks for its vote.
 func TestDemotedMachineLeavesASettledClusterAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLab(t, true, "a", "b", "c", "d")
+		l := newRaftCluster(t, true, "a", "b", "c", "d")
 		defer l.close()
 		a := l.leadWithVoters("a", "b", "c", "d")
 		l.net.Cut("a", "b")
@@ -79,7 +79,7 @@ func TestDemotedMachineLeavesASettledClusterAlone(t *testing.T) {
 }
 
 // leadWithVoters starts a cluster of voters that all have the whole log, and returns its leader, which is the first of them.
-func (l *lab) leadWithVoters(ids ...task.NodeID) *labNode {
+func (l *raftCluster) leadWithVoters(ids ...task.NodeID) *testNode {
 	l.t.Helper()
 	l.bootstrap(ids...)
 	l.start(ids...)
@@ -90,7 +90,7 @@ func (l *lab) leadWithVoters(ids ...task.NodeID) *labNode {
 }
 
 // expectLeader checks whether one of the voters comes to lead and commits an entry, and that the demotion has then taken effect.
-func (l *lab) expectLeader(want bool, voters ...task.NodeID) {
+func (l *raftCluster) expectLeader(want bool, voters ...task.NodeID) {
 	l.t.Helper()
 	voterLeads := func() bool {
 		leader := l.leads()

@@ -37,7 +37,7 @@ func sleeper(c *raft.Config) {
 // entry then looks as if the new leader had written it. Workaround: heartbeats go through the main loop.
 func TestHeartbeatUnderADeposedLeader(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
-		l := newLab(t, guarded, "a", "b", "c", "forger")
+		l := newRaftCluster(t, guarded, "a", "b", "c", "forger")
 		defer l.close()
 		l.nodes["a"].tune = sleeper
 		l.bootstrap("a", "b", "c")
@@ -78,7 +78,7 @@ func TestHeartbeatUnderADeposedLeader(t *testing.T) {
 }
 
 // ready returns the function with which a machine's Transfer asks voters for their last index.
-func (l *lab) ready(from task.NodeID) func(context.Context, task.NodeID) (uint64, error) {
+func (l *raftCluster) ready(from task.NodeID) func(context.Context, task.NodeID) (uint64, error) {
 	for id, n := range l.nodes {
 		l.net.Serve(id, transport.HandlerFunc(func(context.Context, task.NodeID, transport.Method, []byte) (any, error) {
 			return transport.PingReply{LastIndex: n.raft.LastIndex()}, nil
@@ -95,7 +95,7 @@ func (l *lab) ready(from task.NodeID) func(context.Context, task.NodeID) (uint64
 // when it leads again. Workaround: only to a voter that answers, and one try per term. Fix: restart Raft.
 func TestTransferToUnreachableVoter(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
-		l := newLab(t, guarded, "a", "b", "c")
+		l := newRaftCluster(t, guarded, "a", "b", "c")
 		defer l.close()
 		l.inFlight = 1 // with pipelining, the run without workarounds would depend on a random select
 		l.bootstrap("a", "b", "c")
@@ -166,7 +166,7 @@ func stuckTransfers(r *raft.Raft, to raft.ServerID) (free func()) {
 }
 
 // runTerms runs Terms on a machine for a while. It returns in how many terms the machine led, and the error of Stuck.
-func runTerms(n *labNode, d time.Duration) (led int, stuck error) {
+func runTerms(n *testNode, d time.Duration) (led int, stuck error) {
 	ctx, cancel := context.WithTimeout(context.Background(), d)
 	defer cancel()
 	terms := &Terms{
@@ -182,7 +182,7 @@ func runTerms(n *labNode, d time.Duration) (led int, stuck error) {
 // endlessly. Workaround: keep enough log entries after a snapshot (TrailingLogs).
 func TestSnapshotInstalledForEver(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
-		l := newLab(t, true, "a", "b", "c") // the only protection here is the TrailingLogs setting
+		l := newRaftCluster(t, true, "a", "b", "c") // the only protection here is the TrailingLogs setting
 		defer l.close()
 		for _, n := range l.nodes {
 			n.tune = func(c *raft.Config) {
@@ -227,7 +227,7 @@ func TestSnapshotInstalledForEver(t *testing.T) {
 // the stream's prologue names the receiver.
 func TestRequestsThatReachTheWrongNode(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
-		l := newLab(t, guarded, "a", "b")
+		l := newRaftCluster(t, guarded, "a", "b")
 		defer l.close()
 		l.resolve = func(from, to task.NodeID) task.NodeID {
 			switch {
@@ -255,7 +255,7 @@ func TestRequestsThatReachTheWrongNode(t *testing.T) {
 // of its stream, as id and as address.
 func TestTwoCandidatesAtOneAddress(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
-		l := newLab(t, guarded, "a", "b", "c")
+		l := newRaftCluster(t, guarded, "a", "b", "c")
 		defer l.close()
 		l.bootstrap("a", "b", "c")
 		l.start("c")
@@ -289,7 +289,7 @@ func TestTwoCandidatesAtOneAddress(t *testing.T) {
 // (grafana/pyroscope#5518 had the same). Workaround: answers are always read.
 func TestPipelineStuck(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
-		l := newLab(t, guarded, "a", "b", "c")
+		l := newRaftCluster(t, guarded, "a", "b", "c")
 		defer l.close()
 		full := &fullStore{Backend: l.nodes["b"].store}
 		l.nodes["b"].store = full

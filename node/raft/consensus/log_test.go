@@ -22,7 +22,7 @@ type sizedFSM int
 func (sizedFSM) Apply(*raft.Log) any           { return nil }
 func (sizedFSM) Restore(r io.ReadCloser) error { return r.Close() }
 func (f sizedFSM) Snapshot() (raft.FSMSnapshot, error) {
-	return labSnapshot(make([]byte, f)), nil
+	return testSnapshot(make([]byte, f)), nil
 }
 
 const testEntry = 10_000

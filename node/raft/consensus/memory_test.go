@@ -19,7 +19,7 @@ import (
 // (raftstore.Open also finds the loss at the start.)
 func TestVoterWithLostLogDoesNotVote(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
-		l := newLab(t, guarded, "a", "b", "c")
+		l := newRaftCluster(t, guarded, "a", "b", "c")
 		defer l.close()
 		l.bootstrap("a", "b", "c")
 		l.start("a", "b", "c")
@@ -53,14 +53,14 @@ func TestVoterWithLostLogDoesNotVote(t *testing.T) {
 // and mixes the two logs. Workaround: each stream begins with the name of the cluster.
 func TestLogsOfTwoClustersDoNotMix(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
-		l := newLab(t, guarded, "x", "y")
+		l := newRaftCluster(t, guarded, "x", "y")
 		defer l.close()
 		l.nodes["y"].cluster = "cluster-y"
 		l.bootstrap("x")
 		l.bootstrap("y")
 		l.start("x", "y")
 		x, y := l.nodes["x"], l.nodes["y"]
-		leads := func(n *labNode) bool { _, ok := leadership(n.raft); return ok }
+		leads := func(n *testNode) bool { _, ok := leadership(n.raft); return ok }
 		until(10*time.Second, func() bool { return leads(x) && leads(y) })
 		x.mustApply("of x")
 		y.mustApply("of y")
@@ -82,7 +82,7 @@ func TestLogsOfTwoClustersDoNotMix(t *testing.T) {
 // VerifyLeader is no proof, since it counts answers to earlier requests. Only a committed entry proves who leads.
 func TestVerifyLeaderIsNoProof(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLab(t, true, "a", "b", "c")
+		l := newRaftCluster(t, true, "a", "b", "c")
 		defer l.close()
 		l.nodes["a"].tune = sleeper
 		for _, id := range []task.NodeID{"b", "c"} { // the followers must elect a new leader before the delayed responses arrive
@@ -133,7 +133,7 @@ func TestRemovedWhileAway(t *testing.T) {
 	for _, told := range []bool{true, false} {
 		t.Run(fmt.Sprint("told ", told), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := newLab(t, true, "a", "b", "c", "d")
+				l := newRaftCluster(t, true, "a", "b", "c", "d")
 				defer l.close()
 				var removed atomic.Bool
 				l.admit = func(id task.NodeID, _ identity.Session) error {

@@ -26,13 +26,13 @@ func (noStore) Delete(task.NodeID) error                         { return nil }
 
 // movers is a test cluster whose machines can change their addresses, and find each other through address books.
 type movers struct {
-	*lab
+	*raftCluster
 	books    map[task.NodeID]*discovery.Book
 	sessions uint64
 }
 
 func newMovers(t *testing.T, ids ...task.NodeID) *movers {
-	m := &movers{lab: newLab(t, true, ids...), books: map[task.NodeID]*discovery.Book{}}
+	m := &movers{raftCluster: newRaftCluster(t, true, ids...), books: map[task.NodeID]*discovery.Book{}}
 	m.dialer = func(ctx context.Context, from, to task.NodeID) (net.Conn, error) {
 		for _, addr := range m.books[from].Lookup(to) {
 			return m.nodes[from].host.DialAddr(ctx, addr, "raft")
@@ -70,7 +70,7 @@ func (m *movers) follow() {
 }
 
 // configured returns Raft's configuration as text.
-func (n *labNode) configured() string {
+func (n *testNode) configured() string {
 	c := n.raft.GetConfiguration()
 	return fmt.Sprint(c.Configuration().Servers, c.Error())
 }
@@ -181,7 +181,7 @@ func TestAddressesAreExchanged(t *testing.T) {
 func TestReturnAfterALongAbsence(t *testing.T) {
 	for _, away := range []time.Duration{2 * time.Second, 45 * time.Second, 3 * time.Minute} {
 		synctest.Test(t, func(t *testing.T) {
-			l := newLab(t, true, "a", "b", "c")
+			l := newRaftCluster(t, true, "a", "b", "c")
 			defer l.close()
 			l.bootstrap("a", "b", "c")
 			l.start("a", "b", "c")

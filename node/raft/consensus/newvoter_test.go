@@ -18,7 +18,7 @@ func TestLeaderDiesBeforeVoterLearnsOfPromotion(t *testing.T) {
 		for _, guarded := range []bool{true, false} {
 			t.Run(fmt.Sprint(name, ", guarded ", guarded), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					l := newLab(t, guarded, "a", "b", "c", "d")
+					l := newRaftCluster(t, guarded, "a", "b", "c", "d")
 					defer l.close()
 					l.bootstrap("a")
 					l.start("a", "b", "c", "d")

@@ -28,7 +28,7 @@ func TestRaftOnRealStores(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		run := func(first bool) (*labFSM, error) {
+		run := func(first bool) (*testFSM, error) {
 			layer := raftnet.NewLayer(raftnet.LayerConfig{
 				Self: "n1", Session: func() identity.Session { return identity.Session{} }, Clock: clock, Log: silent,
 			})
@@ -43,7 +43,7 @@ func TestRaftOnRealStores(t *testing.T) {
 			if err := Bootstrap(conf, stores, trans); (err == nil) != first {
 				t.Errorf("founded, the first time: %v: %v", first, err)
 			}
-			machine := &labFSM{}
+			machine := &testFSM{}
 			r, err := Start(conf, machine, stores, trans)
 			if err != nil {
 				return nil, err
@@ -104,7 +104,7 @@ func TestVariableOfTestsRaisesTheTempo(t *testing.T) {
 
 func TestOnlyVoterLeadsWithoutWaitingForATimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLab(t, true, "a", "b")
+		l := newRaftCluster(t, true, "a", "b")
 		defer l.close()
 		voter, standBy := l.nodes["a"], l.nodes["b"]
 		l.bootstrap("a")
@@ -146,7 +146,7 @@ func TestStartReturnsAnErrorWhereRaftPanics(t *testing.T) {
 		trans := raftnet.NewTransport(layer)
 		defer trans.Close()
 		stores := &raftstore.Stores{Store: badStore{ramStore{raft.NewInmemStore()}}, Snapshots: raft.NewInmemSnapshotStore()}
-		_, err := Start(RaftConfig("n1", 1, 0, silent), &labFSM{}, stores, trans)
+		_, err := Start(RaftConfig("n1", 1, 0, silent), &testFSM{}, stores, trans)
 		if lost, ok := errors.AsType[*raftstore.LostError](err); !ok || lost.Reason != raftstore.Damaged {
 			t.Errorf("%v", err)
 		}

@@ -14,10 +14,10 @@ import (
 const untilRest = 15 * time.Second
 
 // resting runs f on three voters that have rested for a while, at several moments between two requests of the leader a.
-func resting(t *testing.T, f func(*lab, *wiring)) {
+func resting(t *testing.T, f func(*raftCluster, *wiring)) {
 	t.Helper()
 	for phase := time.Duration(0); phase < time.Second; phase += 190 * time.Millisecond {
-		ledByA(t, threeVoters, time.Millisecond, func(l *lab, w *wiring) {
+		ledByA(t, threeVoters, time.Millisecond, func(l *raftCluster, w *wiring) {
 			time.Sleep(untilRest + phase)
 			f(l, w)
 		})
@@ -25,7 +25,7 @@ func resting(t *testing.T, f func(*lab, *wiring)) {
 }
 
 // keepsLeading fails the test if a does not lead, or the voters do not follow it, at any moment of the next while.
-func (l *lab) keepsLeading(watch time.Duration) {
+func (l *raftCluster) keepsLeading(watch time.Duration) {
 	l.t.Helper()
 	lost := until(watch, func() bool {
 		for _, n := range l.nodes {
@@ -41,7 +41,7 @@ func (l *lab) keepsLeading(watch time.Duration) {
 }
 
 func TestRestingLeaderSendsLittle(t *testing.T) {
-	ledByA(t, threeVoters, time.Millisecond, func(l *lab, w *wiring) {
+	ledByA(t, threeVoters, time.Millisecond, func(l *raftCluster, w *wiring) {
 		l.add("d").start()
 		if err := l.nodes["a"].raft.AddNonvoter("d", "d", 0, 0).Error(); err != nil {
 			l.t.Fatal(err)
@@ -56,7 +56,7 @@ func TestRestingLeaderSendsLittle(t *testing.T) {
 }
 
 func TestFollowerThatCannotRestIsServedAsAlways(t *testing.T) {
-	ledByA(t, threeVoters, time.Millisecond, func(l *lab, _ *wiring) {
+	ledByA(t, threeVoters, time.Millisecond, func(l *raftCluster, _ *wiring) {
 		old := l.nodes["b"]
 		old.crash()
 		old.connect()
@@ -74,7 +74,7 @@ func TestFollowerThatCannotRestIsServedAsAlways(t *testing.T) {
 }
 
 func TestFirstEntryAfterARestDoesNotWait(t *testing.T) {
-	resting(t, func(l *lab, _ *wiring) {
+	resting(t, func(l *raftCluster, _ *wiring) {
 		if err := l.nodes["a"].apply("first", 10*time.Millisecond); err != nil {
 			l.t.Fatal(err)
 		}
@@ -90,7 +90,7 @@ func TestFirstEntryAfterARestDoesNotWait(t *testing.T) {
 
 // Without a rest, the leader steps down within 0.5 s, and the voters give up on it within 1.5 s.
 func TestRestDelaysAFailoverLittle(t *testing.T) {
-	resting(t, func(l *lab, _ *wiring) {
+	resting(t, func(l *raftCluster, _ *wiring) {
 		old := l.nodes["a"].raft
 		term, start := old.CurrentTerm(), time.Now()
 		l.net.Isolate("a")
@@ -106,7 +106,7 @@ func TestRestDelaysAFailoverLittle(t *testing.T) {
 
 func TestResetsAndDelaysDeposeNoRestingLeader(t *testing.T) {
 	tier.Medium(t)
-	resting(t, func(l *lab, w *wiring) {
+	resting(t, func(l *raftCluster, w *wiring) {
 		w.reset("a", "b")
 		w.reset("a", "c")
 		l.keepsLeading(untilRest)
@@ -117,7 +117,7 @@ func TestResetsAndDelaysDeposeNoRestingLeader(t *testing.T) {
 }
 
 func TestVoterThatIsCutOffEndsNobodysRest(t *testing.T) {
-	resting(t, func(l *lab, _ *wiring) {
+	resting(t, func(l *raftCluster, _ *wiring) {
 		l.net.Cut("a", "b")
 		if until(10*time.Second, func() bool { _, leader := l.nodes["c"].raft.LeaderWithID(); return leader != "a" }) {
 			l.t.Error("the other voter has lost the leader too")
@@ -126,7 +126,7 @@ func TestVoterThatIsCutOffEndsNobodysRest(t *testing.T) {
 }
 
 func TestRestingLeaderHandsOverAtOnce(t *testing.T) {
-	resting(t, func(l *lab, _ *wiring) {
+	resting(t, func(l *raftCluster, _ *wiring) {
 		start := time.Now()
 		next := l.leadBy("b").raft
 		if took := time.Since(start); took > 100*time.Millisecond {

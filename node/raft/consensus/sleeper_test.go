@@ -53,9 +53,9 @@ func (g *sleepGate) mustHaveLoops(t *testing.T, want int32) {
 }
 
 // withSleeper runs f on three voters that a leads, and a stand-by that sleeps.
-func withSleeper(t *testing.T, f func(*testing.T, *lab, *sleepGate)) {
+func withSleeper(t *testing.T, f func(*testing.T, *raftCluster, *sleepGate)) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLab(t, true, "a", "b", "c", sleeperID)
+		l := newRaftCluster(t, true, "a", "b", "c", sleeperID)
 		defer l.close()
 		gate := &sleepGate{woken: make(chan struct{})}
 		l.gate = gate
@@ -75,7 +75,7 @@ func withSleeper(t *testing.T, f func(*testing.T, *lab, *sleepGate)) {
 }
 
 func TestReplicationToASleeperEndsWithItsTerm(t *testing.T) {
-	withSleeper(t, func(t *testing.T, l *lab, gate *sleepGate) {
+	withSleeper(t, func(t *testing.T, l *raftCluster, gate *sleepGate) {
 		for range 6 {
 			l.leadBy("b").mustApply("by b")
 			l.leadBy("a").mustApply("by a")
@@ -88,7 +88,7 @@ func TestReplicationToASleeperEndsWithItsTerm(t *testing.T) {
 }
 
 func TestReplicationToASleeperEndsWithItsRemoval(t *testing.T) {
-	withSleeper(t, func(t *testing.T, l *lab, gate *sleepGate) {
+	withSleeper(t, func(t *testing.T, l *raftCluster, gate *sleepGate) {
 		gate.mustHaveLoops(t, 1)
 		if err := l.nodes["a"].raft.RemoveServer("s", 0, 0).Error(); err != nil {
 			t.Fatal(err)
@@ -99,7 +99,7 @@ func TestReplicationToASleeperEndsWithItsRemoval(t *testing.T) {
 
 func TestWokenFollowerGetsTheLogAtOnce(t *testing.T) {
 	for night := time.Minute; night < 72*time.Second; night += 2500 * time.Millisecond {
-		withSleeper(t, func(t *testing.T, l *lab, gate *sleepGate) {
+		withSleeper(t, func(t *testing.T, l *raftCluster, gate *sleepGate) {
 			l.leadBy("b").mustApply("in the night")
 			time.Sleep(night)
 			close(gate.woken)

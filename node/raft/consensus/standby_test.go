@@ -27,8 +27,8 @@ func (s *usedStream) Write(b []byte) (int, error) {
 }
 
 // busyWithAStandBy runs f on the only voter a and the stand-by d, while an entry comes twice a second, as the renewals of tasks do.
-func busyWithAStandBy(t *testing.T, f func(*lab, *wiring, *streamUse)) {
-	ledByA(t, []task.NodeID{"a"}, time.Millisecond, func(l *lab, w *wiring) {
+func busyWithAStandBy(t *testing.T, f func(*raftCluster, *wiring, *streamUse)) {
+	ledByA(t, []task.NodeID{"a"}, time.Millisecond, func(l *raftCluster, w *wiring) {
 		use, dial := &streamUse{}, l.dialer
 		l.dialer = func(ctx context.Context, from, to task.NodeID) (net.Conn, error) {
 			conn, err := dial(ctx, from, to)
@@ -38,7 +38,7 @@ func busyWithAStandBy(t *testing.T, f func(*lab, *wiring, *streamUse)) {
 			return &usedStream{conn, use}, nil
 		}
 		l.add("d").start()
-		leader := l.nodes["a"].raft // the lab drops its own pointer at the end
+		leader := l.nodes["a"].raft // the cluster drops its own pointer at the end
 		if err := leader.AddNonvoter("d", "d", 0, 0).Error(); err != nil {
 			l.t.Fatal(err)
 		}
@@ -60,7 +60,7 @@ func busyWithAStandBy(t *testing.T, f func(*lab, *wiring, *streamUse)) {
 }
 
 func TestStandByThatAnswersGetsNoHeartbeats(t *testing.T) {
-	busyWithAStandBy(t, func(l *lab, w *wiring, _ *streamUse) {
+	busyWithAStandBy(t, func(l *raftCluster, w *wiring, _ *streamUse) {
 		before := w.writes.Load()
 		silence := l.nodes["d"].longestSilence(20 * time.Second)
 		if each := (w.writes.Load() - before) / 20; each > 9 {
@@ -73,7 +73,7 @@ func TestStandByThatAnswersGetsNoHeartbeats(t *testing.T) {
 }
 
 func TestStandByGetsHeartbeatsWhileItsPipelineHangs(t *testing.T) {
-	busyWithAStandBy(t, func(l *lab, _ *wiring, use *streamUse) {
+	busyWithAStandBy(t, func(l *raftCluster, _ *wiring, use *streamUse) {
 		use.hung.Store(use.last.Load())
 		if silence := l.nodes["d"].longestSilence(3 * time.Second); silence > 2*idleSilence {
 			l.t.Errorf("it heard nothing for %s", silence)

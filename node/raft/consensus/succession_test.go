@@ -18,7 +18,7 @@ import (
 	"lanjobs/transport/raftnet"
 )
 
-// wiring opens the streams of a lab, so that a test can reset them or reject new ones as a firewall does.
+// wiring opens the streams of a cluster, so that a test can reset them or reject new ones as a firewall does.
 type wiring struct {
 	mu       sync.Mutex
 	streams  map[[2]task.NodeID][]net.Conn
@@ -53,10 +53,10 @@ func (w *wiring) fail(from, to task.NodeID, err error) {
 }
 
 // ledByA runs f on a cluster of voters that a leads, with the given latency between all of them.
-func ledByA(t *testing.T, ids []task.NodeID, latency time.Duration, f func(*lab, *wiring)) {
+func ledByA(t *testing.T, ids []task.NodeID, latency time.Duration, f func(*raftCluster, *wiring)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		l := newLab(t, true, ids...)
+		l := newRaftCluster(t, true, ids...)
 		defer l.close()
 		w := &wiring{streams: map[[2]task.NodeID][]net.Conn{}, rejected: map[[2]task.NodeID]error{}}
 		l.dialer = func(ctx context.Context, from, to task.NodeID) (net.Conn, error) {
@@ -92,14 +92,14 @@ func ledByA(t *testing.T, ids []task.NodeID, latency time.Duration, f func(*lab,
 var threeVoters, fiveVoters = []task.NodeID{"a", "b", "c"}, []task.NodeID{"a", "b", "c", "d", "e"}
 
 // killLeader ends the leader's process, and returns its successor. That one must be elected in the next term, and within the limit.
-func (l *lab) killLeader(limit time.Duration) *labNode {
+func (l *raftCluster) killLeader(limit time.Duration) *testNode {
 	l.t.Helper()
 	old := l.leader()
 	term, start := old.raft.CurrentTerm(), time.Now()
 	var dying sync.WaitGroup
 	defer dying.Wait()
 	dying.Go(old.crash)
-	var next *labNode
+	var next *testNode
 	until(10*time.Second, func() bool {
 		for id, n := range l.nodes {
 			if id != old.id && n.raft != nil {
@@ -124,7 +124,7 @@ func TestKilledLeaderIsReplacedAtOnce(t *testing.T) {
 	for _, ids := range [][]task.NodeID{threeVoters, fiveVoters} {
 		for _, latency := range []time.Duration{0, time.Millisecond, 15 * time.Millisecond} {
 			t.Run(fmt.Sprint(len(ids), " voters ", latency), func(t *testing.T) {
-				ledByA(t, ids, latency, func(l *lab, _ *wiring) {
+				ledByA(t, ids, latency, func(l *raftCluster, _ *wiring) {
 					for range 4 { // later rounds find connections to a process that has ended
 						old := l.leader()
 						next := l.killLeader(60*time.Millisecond + 20*latency)
@@ -142,7 +142,7 @@ func TestKilledLeaderIsReplacedAtOnce(t *testing.T) {
 }
 
 func TestVoterWithTheNewestLogSucceedsAKilledLeader(t *testing.T) {
-	ledByA(t, threeVoters, time.Millisecond, func(l *lab, w *wiring) {
+	ledByA(t, threeVoters, time.Millisecond, func(l *raftCluster, w *wiring) {
 		w.reject("a", "b") // b has the first turn, but misses an entry
 		w.reset("a", "b")
 		l.nodes["a"].mustApply("only on a and c")
@@ -153,7 +153,7 @@ func TestVoterWithTheNewestLogSucceedsAKilledLeader(t *testing.T) {
 }
 
 func TestRefusedCandidateMakesWay(t *testing.T) {
-	ledByA(t, threeVoters, time.Millisecond, func(l *lab, w *wiring) {
+	ledByA(t, threeVoters, time.Millisecond, func(l *raftCluster, w *wiring) {
 		w.fail("b", "c", &transport.Refusal{By: "c", To: "b", Reason: transport.ErrCopied})
 		w.reset("b", "c")
 		if next := l.killLeader(100 * time.Millisecond); next.id != "c" {
@@ -163,7 +163,7 @@ func TestRefusedCandidateMakesWay(t *testing.T) {
 }
 
 func TestTwoLeadersKilledInARowAreReplacedAtOnce(t *testing.T) {
-	ledByA(t, fiveVoters, time.Millisecond, func(l *lab, _ *wiring) {
+	ledByA(t, fiveVoters, time.Millisecond, func(l *raftCluster, _ *wiring) {
 		l.killLeader(100 * time.Millisecond).mustApply("between")
 		time.Sleep(20 * time.Millisecond)
 		l.killLeader(100 * time.Millisecond).mustApply("after")
@@ -172,12 +172,12 @@ func TestTwoLeadersKilledInARowAreReplacedAtOnce(t *testing.T) {
 
 func TestBrokenConnectionsDeposeNoHealthyLeader(t *testing.T) {
 	tier.Slow(t)
-	type fault func(l *lab, w *wiring, follower task.NodeID)
-	reset := func(_ *lab, w *wiring, id task.NodeID) { w.reset("a", id) }
-	rejectIn := func(_ *lab, w *wiring, id task.NodeID) { w.reject(id, "a") }
-	rejectOut := func(_ *lab, w *wiring, id task.NodeID) { w.reject("a", id) }
-	cutIn := func(l *lab, _ *wiring, id task.NodeID) { l.net.CutOneWay(id, "a") }
-	cutOut := func(l *lab, _ *wiring, id task.NodeID) { l.net.CutOneWay("a", id) }
+	type fault func(l *raftCluster, w *wiring, follower task.NodeID)
+	reset := func(_ *raftCluster, w *wiring, id task.NodeID) { w.reset("a", id) }
+	rejectIn := func(_ *raftCluster, w *wiring, id task.NodeID) { w.reject(id, "a") }
+	rejectOut := func(_ *raftCluster, w *wiring, id task.NodeID) { w.reject("a", id) }
+	cutIn := func(l *raftCluster, _ *wiring, id task.NodeID) { l.net.CutOneWay(id, "a") }
+	cutOut := func(l *raftCluster, _ *wiring, id task.NodeID) { l.net.CutOneWay("a", id) }
 	for name, c := range map[string]struct{ minority, all []fault }{
 		"all streams are reset":                         {all: []fault{reset}},
 		"the leader's firewall rejects everybody":       {all: []fault{rejectIn}},
@@ -190,7 +190,7 @@ func TestBrokenConnectionsDeposeNoHealthyLeader(t *testing.T) {
 	} {
 		for _, ids := range [][]task.NodeID{threeVoters, fiveVoters} {
 			t.Run(fmt.Sprint(name, " of ", len(ids)), func(t *testing.T) {
-				ledByA(t, ids, time.Millisecond, func(l *lab, w *wiring) {
+				ledByA(t, ids, time.Millisecond, func(l *raftCluster, w *wiring) {
 					leader := l.nodes["a"]
 					term := leader.raft.CurrentTerm()
 					for i, id := range ids[1:] {
@@ -219,7 +219,7 @@ func TestBrokenConnectionsDeposeNoHealthyLeader(t *testing.T) {
 const idleSilence = 2*raftnet.CommitTimeout + 20*time.Millisecond
 
 // longestSilence watches a follower for some time, and returns the longest pause between two messages from its leader.
-func (n *labNode) longestSilence(watch time.Duration) (silence time.Duration) {
+func (n *testNode) longestSilence(watch time.Duration) (silence time.Duration) {
 	until(watch, func() bool {
 		silence = max(silence, time.Since(n.raft.LastContact()))
 		return false
@@ -228,7 +228,7 @@ func (n *labNode) longestSilence(watch time.Duration) (silence time.Duration) {
 }
 
 func TestIdleLeaderSendsLittleAndStaysInContact(t *testing.T) {
-	ledByA(t, threeVoters, time.Millisecond, func(l *lab, w *wiring) {
+	ledByA(t, threeVoters, time.Millisecond, func(l *raftCluster, w *wiring) {
 		before := w.writes.Load()
 		silence := l.nodes["b"].longestSilence(5 * time.Second) // until shortly before a rest
 		if each := (w.writes.Load() - before) / 5 / 2; each > 10 {
@@ -241,7 +241,7 @@ func TestIdleLeaderSendsLittleAndStaysInContact(t *testing.T) {
 }
 
 func TestIdleLeaderNoticesALostMajorityWithinItsLease(t *testing.T) {
-	ledByA(t, threeVoters, time.Millisecond, func(l *lab, _ *wiring) {
+	ledByA(t, threeVoters, time.Millisecond, func(l *raftCluster, _ *wiring) {
 		l.net.Isolate("a")
 		if !until(raftLease+20*time.Millisecond, func() bool { _, leads := leadership(l.nodes["a"].raft); return !leads }) {
 			l.t.Error("the leader has not stepped down")
@@ -252,7 +252,7 @@ func TestIdleLeaderNoticesALostMajorityWithinItsLease(t *testing.T) {
 
 func TestRepeatedResetsDeposeNoIdleLeader(t *testing.T) {
 	tier.Slow(t)
-	ledByA(t, threeVoters, time.Millisecond, func(l *lab, w *wiring) {
+	ledByA(t, threeVoters, time.Millisecond, func(l *raftCluster, w *wiring) {
 		term := l.nodes["a"].raft.CurrentTerm()
 		for i := range 40 {
 			l.nodes["a"].mustApply("no rest")

@@ -17,7 +17,7 @@ import (
 // Every request to a leader without a majority ends within the caller's deadline.
 func TestFuturesWithoutAQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLab(t, true, "a", "b", "c")
+		l := newRaftCluster(t, true, "a", "b", "c")
 		defer l.close()
 		l.nodes["a"].tune = sleeper // the leader must not step down, or the requests would fail by themselves
 		l.bootstrap("a", "b", "c")
@@ -74,7 +74,7 @@ func (h *hangingStore) StoreLogs(logs []*raft.Log) error {
 // waits without a timeout.
 func TestFutureOfAHangingDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLab(t, true, "a", "b", "c")
+		l := newRaftCluster(t, true, "a", "b", "c")
 		defer l.close()
 		disk := &hangingStore{Backend: l.nodes["a"].store}
 		l.nodes["a"].store = disk
@@ -126,7 +126,7 @@ func TestSlowDiskLengthensLeaderLease(t *testing.T) {
 	for _, known := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			const worst = 700 * time.Millisecond
-			l := newLab(t, true, "a", "b", "c")
+			l := newRaftCluster(t, true, "a", "b", "c")
 			defer l.close()
 			for _, n := range l.nodes {
 				n.store = slowStore{n.store, worst}
@@ -157,7 +157,7 @@ func TestSlowDiskLengthensLeaderLease(t *testing.T) {
 	}
 }
 
-func highestTerm(l *lab) (term uint64) {
+func highestTerm(l *raftCluster) (term uint64) {
 	for _, n := range l.nodes {
 		term = max(term, n.raft.CurrentTerm())
 	}
@@ -167,7 +167,7 @@ func highestTerm(l *lab) (term uint64) {
 // The transport answers heartbeats in the place of followers behind a slow link. VerifyLeader must not take that for a refusal.
 func TestVerifyingALeaderOnSlowLinksKeepsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLab(t, true, "a", "b", "c")
+		l := newRaftCluster(t, true, "a", "b", "c")
 		defer l.close()
 		l.bootstrap("a", "b", "c")
 		l.start("a", "b", "c")
@@ -186,7 +186,7 @@ func TestVerifyingALeaderOnSlowLinksKeepsIt(t *testing.T) {
 // A stopped Raft takes about every second of these requests into its queue, and never answers it. synctest fails if a goroutine still waits.
 func TestUnansweredFutureLeaksNoGoroutine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLab(t, true, "a")
+		l := newRaftCluster(t, true, "a")
 		l.bootstrap("a")
 		l.start("a")
 		r := l.leader().raft

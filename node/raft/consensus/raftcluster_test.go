@@ -29,14 +29,14 @@ import (
 
 var silent = slog.New(slog.DiscardHandler)
 
-// lab is a test cluster of Raft nodes on an in-memory network.
-type lab struct {
+// raftCluster is a test cluster of Raft nodes on an in-memory network.
+type raftCluster struct {
 	t       *testing.T
 	net     *memnet.Network
 	guarded bool // false in a control run without our protections
 	// inFlight is MaxRPCsInFlight of the library's transport; 1 = no pipelines.
 	inFlight int
-	nodes    map[task.NodeID]*labNode
+	nodes    map[task.NodeID]*testNode
 	// resolve optionally redirects a connection to another machine than the one that was dialled.
 	resolve func(from, to task.NodeID) task.NodeID
 	admit   func(task.NodeID, identity.Session) error
@@ -45,18 +45,18 @@ type lab struct {
 	gate   transport.Gate // optional; all machines share it
 }
 
-// labNode is one machine. Store and snapshots survive its crash.
-type labNode struct {
-	lab     *lab
-	id      task.NodeID
-	cluster string
-	host    *memnet.Host
-	store   raftstore.Backend
-	snaps   raft.SnapshotStore
-	tune    func(*raft.Config)
+// testNode is one machine. Store and snapshots survive its crash.
+type testNode struct {
+	raftCluster *raftCluster
+	id          task.NodeID
+	cluster     string
+	host        *memnet.Host
+	store       raftstore.Backend
+	snaps       raft.SnapshotStore
+	tune        func(*raft.Config)
 
 	raft    *raft.Raft
-	fsm     *labFSM
+	fsm     *testFSM
 	trans   raft.Transport
 	layer   *raftnet.Layer
 	serving sync.WaitGroup
@@ -65,23 +65,23 @@ type labNode struct {
 	refusals []*transport.Refusal
 }
 
-func newLab(t *testing.T, guarded bool, ids ...task.NodeID) *lab {
-	l := &lab{t: t, net: memnet.New(), guarded: guarded, nodes: map[task.NodeID]*labNode{}}
+func newRaftCluster(t *testing.T, guarded bool, ids ...task.NodeID) *raftCluster {
+	l := &raftCluster{t: t, net: memnet.New(), guarded: guarded, nodes: map[task.NodeID]*testNode{}}
 	for _, id := range ids {
 		l.add(id)
 	}
 	return l
 }
 
-func (l *lab) add(id task.NodeID) *labNode {
-	n := &labNode{lab: l, id: id, cluster: "cluster-x", host: l.net.Host(id)}
+func (l *raftCluster) add(id task.NodeID) *testNode {
+	n := &testNode{raftCluster: l, id: id, cluster: "cluster-x", host: l.net.Host(id)}
 	n.wipe()
 	l.nodes[id] = n
 	return n
 }
 
 // wipe gives the machine empty disks.
-func (n *labNode) wipe() {
+func (n *testNode) wipe() {
 	n.store = ramStore{raft.NewInmemStore()}
 	n.snaps = raft.NewInmemSnapshotStore()
 }
@@ -90,7 +90,7 @@ type ramStore struct{ *raft.InmemStore }
 
 func (ramStore) Close() error { return nil }
 
-func (n *labNode) config() *raft.Config {
+func (n *testNode) config() *raft.Config {
 	c := RaftConfig(n.id, 1, 0, silent)
 	if n.tune != nil {
 		n.tune(c)
@@ -99,7 +99,7 @@ func (n *labNode) config() *raft.Config {
 }
 
 // bootstrap writes the same first entry on all these machines.
-func (l *lab) bootstrap(voters ...task.NodeID) {
+func (l *raftCluster) bootstrap(voters ...task.NodeID) {
 	l.t.Helper()
 	var c raft.Configuration
 	for _, id := range voters {
@@ -117,16 +117,16 @@ func (l *lab) bootstrap(voters ...task.NodeID) {
 	}
 }
 
-func (l *lab) start(ids ...task.NodeID) {
+func (l *raftCluster) start(ids ...task.NodeID) {
 	l.t.Helper()
 	for _, id := range ids {
 		l.nodes[id].start()
 	}
 }
 
-func (n *labNode) start() {
-	n.lab.t.Helper()
-	n.fsm = &labFSM{}
+func (n *testNode) start() {
+	n.raftCluster.t.Helper()
+	n.fsm = &testFSM{}
 	n.connect()
 	var err error
 	if g, ok := n.trans.(*raftnet.Transport); ok {
@@ -136,17 +136,17 @@ func (n *labNode) start() {
 		n.raft, err = raft.NewRaft(n.config(), n.fsm, n.store, n.store, n.snaps, n.trans)
 	}
 	if err != nil {
-		n.lab.t.Fatal(err)
+		n.raftCluster.t.Fatal(err)
 	}
 }
 
 // connect creates the machine's transport: ours, or the library's own.
-func (n *labNode) connect() {
+func (n *testNode) connect() {
 	ln := n.host.Listen("raft")
-	if !n.lab.guarded {
+	if !n.raftCluster.guarded {
 		n.trans = &plainTransport{NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream: plainStream{ln, n}, MaxPool: 3, Timeout: raftnet.Timeout, Logger: raftnet.Logger(silent),
-			MaxRPCsInFlight: n.lab.inFlight,
+			MaxRPCsInFlight: n.raftCluster.inFlight,
 		})}
 		return
 	}
@@ -154,8 +154,8 @@ func (n *labNode) connect() {
 		Self: n.id, Cluster: n.cluster, Generation: 1,
 		Session: func() identity.Session { return identity.Session{Counter: 1} },
 		Dial:    n.dial,
-		Gate:    n.lab.gate,
-		Admit:   n.lab.admit,
+		Gate:    n.raftCluster.gate,
+		Admit:   n.raftCluster.admit,
 		Refused: func(r *transport.Refusal) {
 			n.mu.Lock()
 			defer n.mu.Unlock()
@@ -168,18 +168,18 @@ func (n *labNode) connect() {
 }
 
 // heard reports whether a stream from or to the machine was refused for that reason.
-func (n *labNode) heard(reason error) bool {
+func (n *testNode) heard(reason error) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.ContainsFunc(n.refusals, func(r *transport.Refusal) bool { return errors.Is(r, reason) })
 }
 
-func (n *labNode) dial(ctx context.Context, id task.NodeID) (net.Conn, error) {
-	if n.lab.dialer != nil {
-		return n.lab.dialer(ctx, n.id, id)
+func (n *testNode) dial(ctx context.Context, id task.NodeID) (net.Conn, error) {
+	if n.raftCluster.dialer != nil {
+		return n.raftCluster.dialer(ctx, n.id, id)
 	}
-	if n.lab.resolve != nil {
-		id = n.lab.resolve(n.id, id)
+	if n.raftCluster.resolve != nil {
+		id = n.raftCluster.resolve(n.id, id)
 	}
 	return n.host.Dial(ctx, id, "raft")
 }
@@ -212,7 +212,7 @@ func (p *plainTransport) free() {
 // plainStream is the stream layer that users of the library usually write.
 type plainStream struct {
 	net.Listener
-	node *labNode
+	node *testNode
 }
 
 func (s plainStream) Dial(id raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
@@ -222,8 +222,8 @@ func (s plainStream) Dial(id raft.ServerAddress, timeout time.Duration) (net.Con
 }
 
 // crash ends the machine's process; its disks stay.
-func (n *labNode) crash() {
-	n.lab.net.Kill(n.id)
+func (n *testNode) crash() {
+	n.raftCluster.net.Kill(n.id)
 	if p, ok := n.trans.(*plainTransport); ok {
 		p.free()
 	}
@@ -243,7 +243,7 @@ func (n *labNode) crash() {
 }
 
 // close ends all machines. The test fails if a goroutine is left.
-func (l *lab) close() {
+func (l *raftCluster) close() {
 	l.net.Heal()
 	for id := range l.nodes {
 		l.net.Thaw(id)
@@ -269,16 +269,16 @@ func until(limit time.Duration, ok func() bool) bool {
 }
 
 // leader waits up to 10 s for a leader that is none of these nodes, and returns the one with the highest term.
-func (l *lab) leader(without ...task.NodeID) *labNode {
+func (l *raftCluster) leader(without ...task.NodeID) *testNode {
 	l.t.Helper()
-	var best *labNode
+	var best *testNode
 	if !until(10*time.Second, func() bool { best = l.leads(without...); return best != nil }) {
 		l.t.Fatal("no leader within 10 s")
 	}
 	return best
 }
 
-func (l *lab) leads(without ...task.NodeID) (best *labNode) {
+func (l *raftCluster) leads(without ...task.NodeID) (best *testNode) {
 	for _, n := range l.nodes {
 		if n.raft == nil || slices.Contains(without, n.id) {
 			continue
@@ -291,7 +291,7 @@ func (l *lab) leads(without ...task.NodeID) (best *labNode) {
 }
 
 // leadBy makes a machine lead, by the library's own transfer between healthy machines.
-func (l *lab) leadBy(id task.NodeID) *labNode {
+func (l *raftCluster) leadBy(id task.NodeID) *testNode {
 	l.t.Helper()
 	moved := until(20*time.Second, func() bool {
 		now := l.leads()
@@ -308,19 +308,19 @@ func (l *lab) leadBy(id task.NodeID) *labNode {
 }
 
 // apply commits a command within d.
-func (n *labNode) apply(command string, d time.Duration) error {
+func (n *testNode) apply(command string, d time.Duration) error {
 	return waitFuture(context.Background(), memnet.NewClock(), n.raft.Apply([]byte(command), d), d)
 }
 
-func (n *labNode) mustApply(command string) {
-	n.lab.t.Helper()
+func (n *testNode) mustApply(command string) {
+	n.raftCluster.t.Helper()
 	if err := n.apply(command, 5*time.Second); err != nil {
-		n.lab.t.Fatalf("apply %q on %s: %v", command, n.id, err)
+		n.raftCluster.t.Fatalf("apply %q on %s: %v", command, n.id, err)
 	}
 }
 
 // level waits until all running machines have applied the same entries.
-func (l *lab) level(limit time.Duration) bool {
+func (l *raftCluster) level(limit time.Duration) bool {
 	return until(limit, func() bool {
 		var most uint64
 		for _, n := range l.nodes {
@@ -342,21 +342,21 @@ func header(id task.NodeID) raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte(id)}
 }
 
-// labFSM remembers the commands it applied, with their indices.
-type labFSM struct {
+// testFSM remembers the commands it applied, with their indices.
+type testFSM struct {
 	mu       sync.Mutex
 	applied  []string
 	restores int
 }
 
-func (f *labFSM) Apply(e *raft.Log) any {
+func (f *testFSM) Apply(e *raft.Log) any {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.applied = append(f.applied, fmt.Sprintf("%d=%s", e.Index, e.Data))
 	return nil
 }
 
-func (f *labFSM) has(command string) bool {
+func (f *testFSM) has(command string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.ContainsFunc(f.applied, func(a string) bool {
@@ -365,26 +365,26 @@ func (f *labFSM) has(command string) bool {
 	})
 }
 
-func (f *labFSM) state() string {
+func (f *testFSM) state() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return fmt.Sprint(f.applied)
 }
 
-func (f *labFSM) restored() int {
+func (f *testFSM) restored() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.restores
 }
 
-func (f *labFSM) Snapshot() (raft.FSMSnapshot, error) {
+func (f *testFSM) Snapshot() (raft.FSMSnapshot, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	b, err := json.Marshal(f.applied)
-	return labSnapshot(b), err
+	return testSnapshot(b), err
 }
 
-func (f *labFSM) Restore(r io.ReadCloser) error {
+func (f *testFSM) Restore(r io.ReadCloser) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.restores++
@@ -392,13 +392,13 @@ func (f *labFSM) Restore(r io.ReadCloser) error {
 	return json.NewDecoder(r).Decode(&f.applied)
 }
 
-type labSnapshot []byte
+type testSnapshot []byte
 
-func (s labSnapshot) Persist(sink raft.SnapshotSink) error {
+func (s testSnapshot) Persist(sink raft.SnapshotSink) error {
 	if _, err := sink.Write(s); err != nil {
 		return err
 	}
 	return sink.Close()
 }
 
-func (labSnapshot) Release() {}
+func (testSnapshot) Release() {}
