@@ -13,7 +13,7 @@ import (
 )
 
 // held starts one endless attempt and returns it.
-func (l *lab) held(ttl task.Millis) (*node, *task.Assignment) {
+func (l *leaseCluster) held(ttl task.Millis) (*node, *task.Assignment) {
 	l.g.job("j1", 1, task.DefaultLease(ttl))
 	n := l.node(1, 1, func(*task.Assignment) work { return work{takes: -1, ends: time.Second} })
 	l.runs(n, 1)
@@ -24,7 +24,7 @@ func (l *lab) held(ttl task.Millis) (*node, *task.Assignment) {
 
 // Checkpoint returns only after the leader has stored it. Sequence numbers continue from the assignment's checkpoint.
 func TestCheckpointReturnsAfterTheAcknowledgement(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		ctx := context.Background()
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		l.g.shards[0].last = &task.Checkpoint{Seq: 50, Data: []byte("fifty")}
@@ -54,7 +54,7 @@ func TestCheckpointReturnsAfterTheAcknowledgement(t *testing.T) {
 
 // An attempt saves one checkpoint at a time. It never reuses the sequence number of a save whose outcome is unknown.
 func TestCheckpointNumbers(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n, a := l.held(task.DefaultTTL)
 		n.set(func(w *faultyLink) { w.delay = 50 * time.Millisecond })
 		var wg sync.WaitGroup
@@ -88,7 +88,7 @@ func TestCheckpointNumbers(t *testing.T) {
 
 // A restarted node knows only the assignment's sequence number. The leader must not discard its checkpoints as duplicates.
 func TestCheckpointAfterARestart(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n, a := l.held(task.DefaultTTL)
 		for i := range 100 {
 			if _, err := n.w.tasks.Checkpoint(context.Background(), a, task.CheckpointSave{Data: []byte(fmt.Sprint(i))}); err != nil {
@@ -106,7 +106,7 @@ func TestCheckpointAfterARestart(t *testing.T) {
 
 // A task's writes are not sent after its lease has expired locally. If the leader rejects the lease, the task is killed.
 func TestExpiredLeaseSendsNoWrites(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n, a := l.held(20 * task.Second)
 		n.r.set(func(r *fakeRunner) { r.deaf = true })
 		writes := 0
@@ -146,7 +146,7 @@ func TestExpiredLeaseSendsNoWrites(t *testing.T) {
 }
 
 func TestRefusedWriteKillsTheTask(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n, a := l.held(task.DefaultTTL)
 		l.g.look(func() { l.g.end(l.g.shards[0], task.EndLeaseExpired, task.ShardFailed) })
 		if err := n.w.tasks.Output(context.Background(), a, task.KV{Name: "n"}, ""); !errors.Is(err, task.ErrStaleFence) {
@@ -160,7 +160,7 @@ func TestRefusedWriteKillsTheTask(t *testing.T) {
 
 // The endpoint sends progress once a second. A second limit here would drop the last text of a task if it came a moment early.
 func TestProgressIsNeverDropped(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n, a := l.held(task.DefaultTTL)
 		writes := 0
 		l.g.look(func() { l.g.onWrite = func(task.Fence, string) { writes++ } })
@@ -178,7 +178,7 @@ func TestProgressIsNeverDropped(t *testing.T) {
 
 // An identical conditional write after a timeout reuses the request id. A different write gets a new id.
 func TestStatePutRetryReusesItsRequestID(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n, a := l.held(task.DefaultTTL)
 		var ids []string
 		l.g.look(func() { l.g.onWrite = func(_ task.Fence, what string) { ids = append(ids, what) } })
@@ -210,7 +210,7 @@ func TestStatePutRetryReusesItsRequestID(t *testing.T) {
 
 // A task's own request id is used as it is. Without one, each output is a separate write.
 func TestRequestIDsOfTheTask(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n, a := l.held(task.DefaultTTL)
 		var ids []string
 		l.g.look(func() { l.g.onWrite = func(_ task.Fence, what string) { ids = append(ids, what) } })
@@ -241,7 +241,7 @@ func TestRequestIDsOfTheTask(t *testing.T) {
 }
 
 func TestConfirm(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n, a := l.held(task.DefaultTTL)
 		l.sleep(20 * time.Second)
 		asked := n.Boot()
@@ -287,7 +287,7 @@ func TestConfirm(t *testing.T) {
 // A task that asks to run later is stopped and runs again after the delay, even if the node restarts in between.
 func TestDefer(t *testing.T) {
 	for _, restart := range []bool{false, true} {
-		bubble(t, func(t *testing.T, l *lab) {
+		bubble(t, func(t *testing.T, l *leaseCluster) {
 			n, a := l.held(task.DefaultTTL)
 			var got []task.Outcome
 			l.g.answer = func(r task.Report) (string, bool) { got = append(got, r.Outcome); return "", false }
@@ -369,7 +369,7 @@ func TestSpecsThatComeWithAssignments(t *testing.T) {
 }
 
 func TestStatus(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n, a := l.held(task.DefaultTTL)
 		l.sleep(10 * time.Second)
 		n.set(func(w *faultyLink) { w.cutOut = true })

@@ -9,7 +9,7 @@ import (
 
 // A machine whose disk fails kills its tasks before their leases end, and other machines take over.
 func TestNodeWithAHungDiskRenewsNoLeases(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.Minute))
 		n := l.node(1, 1, stubborn)
 		l.runs(n, 1)
@@ -28,7 +28,7 @@ func TestNodeWithAHungDiskRenewsNoLeases(t *testing.T) {
 }
 
 func TestNodeWithAFullDiskKeepsItsTasksButTakesNoMore(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.Minute))
 		n := l.node(2, 1, endless)
 		l.runs(n, 1)

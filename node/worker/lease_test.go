@@ -15,23 +15,23 @@ import (
 func stubborn(*task.Assignment) work { return work{takes: -1, ignores: true} }
 
 // bubble runs a test in virtual time.
-func bubble(t *testing.T, f func(t *testing.T, l *lab)) {
+func bubble(t *testing.T, f func(t *testing.T, l *leaseCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		l := newLab(t)
+		l := newLeaseCluster(t)
 		defer l.close()
 		f(t, l)
 	})
 }
 
 // runs waits until a node runs n processes.
-func (l *lab) runs(n *node, count int) {
+func (l *leaseCluster) runs(n *node, count int) {
 	l.t.Helper()
 	l.until(30*time.Second, fmt.Sprintf("%d running", count), func() bool { return len(n.r.alive()) == count })
 }
 
 // confirmed waits until n leases are confirmed.
-func (l *lab) confirmed(n int) {
+func (l *leaseCluster) confirmed(n int) {
 	l.t.Helper()
 	l.until(10*time.Second, "confirmed", func() bool { return l.g.tally()[task.ShardRunning] == n })
 }
@@ -41,7 +41,7 @@ func TestTaskStopsBeforeItsLeaseExpiresAtTheLeader(t *testing.T) {
 	for _, ttl := range []task.Millis{2 * task.Second, task.Minute, task.DefaultTTL} {
 		for _, r := range []struct{ holder, granter float64 }{{1, 1}, {0.9, 1.1}, {1.1, 0.9}, {0.9, 0.9}} {
 			t.Run(fmt.Sprintf("ttl %v holder %v granter %v", ttl.Duration(), r.holder, r.granter), func(t *testing.T) {
-				bubble(t, func(t *testing.T, l *lab) {
+				bubble(t, func(t *testing.T, l *leaseCluster) {
 					l.g.rate = r.granter
 					l.g.job("j1", 1, task.DefaultLease(ttl))
 					n := l.node(1, r.holder, stubborn)
@@ -77,7 +77,7 @@ func TestNothingExpiresWithoutFaults(t *testing.T) {
 	tier.Long(t)
 	for _, failover := range []bool{false, true} {
 		hours := map[bool]int{false: 10, true: 3}[failover]
-		bubble(t, func(t *testing.T, l *lab) {
+		bubble(t, func(t *testing.T, l *leaseCluster) {
 			l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))
 			l.g.job("j2", 1, task.DefaultLease(10*task.Second))
 			a, b := l.node(2, 1.05, endless), l.node(1, 0.95, endless)
@@ -104,7 +104,7 @@ func TestNothingExpiresWithoutFaults(t *testing.T) {
 
 func TestHeartbeatFollowsTheShortestLease(t *testing.T) {
 	tier.Slow(t)
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.node(4, 1, endless)
 		for i := range 3 { // leases that start at different times must still be renewed together
 			l.g.job(task.JobID(fmt.Sprintf("j%d", i)), 1, task.DefaultLease(task.DefaultTTL))
@@ -130,7 +130,7 @@ func TestHeartbeatFollowsTheShortestLease(t *testing.T) {
 
 // Renewals reach the leader, but the responses are lost. The node must stop the task although the leader has extended the lease.
 func TestOneWayLoss(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.Minute))
 		n := l.node(1, 1, func(*task.Assignment) work { return work{takes: -1, ends: time.Second} })
 		l.runs(n, 1)
@@ -150,7 +150,7 @@ func TestOneWayLoss(t *testing.T) {
 
 // A short lease survives a leader whose disk is slower than the first renewal timeout.
 func TestLateAcknowledgementsCount(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(2*task.Second))
 		n := l.node(1, 1, endless)
 		n.set(func(w *faultyLink) { w.minDelay = 275 * time.Millisecond }) // 550 ms a round trip; the time-out is 500 ms
@@ -164,7 +164,7 @@ func TestLateAcknowledgementsCount(t *testing.T) {
 
 // The first renewals of a burst of tasks are due one after the other, faster than the leader answers.
 func TestBurstOfNewLeasesIsRenewed(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		const tasks = 3 * maxFlights
 		n := l.node(tasks, 1, func(a *task.Assignment) work {
 			return work{takes: -1, startTime: time.Duration(a.Shard) * 2 * confirmDelay}
@@ -197,7 +197,7 @@ func TestDeadlinesCountFromTheRequestAndNeverShrink(t *testing.T) {
 
 // A renewed lease counts from before the request was sent, however long the answer takes.
 func TestRenewalCountsFromBeforeItWasSent(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		n := l.node(1, 1, endless)
 		l.runs(n, 1)
@@ -241,7 +241,7 @@ func TestAcknowledgementResetsTheFailureCount(t *testing.T) {
 // With a limit of three failed renewals, an attempt ends long before its lease does. A failed request counts only against leases that
 // were due for renewal.
 func TestTooManyFailedRenewalsStopTheTask(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		strict := task.DefaultLease(task.DefaultTTL)
 		strict.MaxRenewFailures = 3
 		l.g.job("j1", 1, strict)
@@ -272,7 +272,7 @@ func TestTooManyFailedRenewalsStopTheTask(t *testing.T) {
 }
 
 func TestRenewalRetriesBackOff(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		n := l.node(1, 1, endless)
 		l.runs(n, 1)
@@ -299,7 +299,7 @@ func TestRenewalRetriesBackOff(t *testing.T) {
 // If the leader has ended a lease, the task is killed at once, the lease is not renewed again, and its report is refused. The next
 // attempt is not affected.
 func TestLostLeaseIsFenced(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.Minute))
 		n := l.node(2, 1, endless)
 		l.runs(n, 1)
@@ -323,7 +323,7 @@ func TestLostLeaseIsFenced(t *testing.T) {
 
 // A process that survives the loss of its lease still occupies its slot, although the leader counts the slot as free.
 func TestProcessWithALostLeaseKeepsItsSlot(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.Minute))
 		n := l.node(1, 1, endless)
 		l.runs(n, 1)
@@ -382,7 +382,7 @@ func TestStopOrdersAtLeaseDeadlines(t *testing.T) {
 }
 
 func TestShortWorkWithAnAutomaticLeaseMovesWithin30Seconds(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.AutoLease())
 		lost := l.node(1, 1, stubborn)
 		l.runs(lost, 1)
@@ -405,7 +405,7 @@ func TestAutomaticLeaseSurvivesGapsInTheNetwork(t *testing.T) {
 		{5 * time.Minute, 2 * time.Minute, 5 * time.Second},
 	} {
 		for i := range 7 {
-			bubble(t, func(t *testing.T, l *lab) {
+			bubble(t, func(t *testing.T, l *leaseCluster) {
 				l.g.job("j1", 1, task.AutoLease())
 				n := l.node(1, 1, endless)
 				l.runs(n, 1)
@@ -425,7 +425,7 @@ func TestAutomaticLeaseSurvivesGapsInTheNetwork(t *testing.T) {
 
 // "lanjobs task guard --need 60s" must work in a task whose automatic lease is still short.
 func TestConfirmedAutomaticLeaseIsWhole(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.AutoLease())
 		n := l.node(1, 1, endless)
 		l.runs(n, 1)

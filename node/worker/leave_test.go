@@ -33,7 +33,7 @@ func (g *granter) broadcast(id task.JobID) {
 	st.Broadcast, st.Parallelism = true, 1
 }
 
-func (l *lab) state(shard int) task.ShardState {
+func (l *leaseCluster) state(shard int) task.ShardState {
 	l.g.mu.Lock()
 	defer l.g.mu.Unlock()
 	return l.g.shards[shard].state
@@ -43,7 +43,7 @@ func (l *lab) state(shard int) task.ShardState {
 func TestCleanRestartInterruptsNoTask(t *testing.T) {
 	for name, rolling := range map[string]bool{"anywhere": false, "broadcast": true} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, l *lab) {
+			bubble(t, func(t *testing.T, l *leaseCluster) {
 				l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 				if rolling {
 					l.g.broadcast("j1")
@@ -77,7 +77,7 @@ func TestCleanRestartInterruptsNoTask(t *testing.T) {
 
 // If a stopped node does not restart, its task is killed and the shard moves after about a minute, however long the lease was.
 func TestShardMovesIfTheNodeDoesNotRestart(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(10*task.Hour))
 		n := l.node(1, 1, endless)
 		n.r.guard = true
@@ -94,7 +94,7 @@ func TestShardMovesIfTheNodeDoesNotRestart(t *testing.T) {
 
 // When the node stops, a task that handles SIGTERM gets the full grace period of its job.
 func TestLeaveGrantsTheStopGrace(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		terms := task.DefaultLease(task.DefaultTTL)
 		terms.StopGrace = 50 * task.Second
 		l.g.job("j1", 1, terms)
@@ -119,7 +119,7 @@ func TestStopWaitsOnlyForALeaderThatCanListen(t *testing.T) {
 		"shutdown": func(w *Worker) error { return w.Shutdown(context.Background(), task.Minute) },
 	}
 	troubles := map[string]struct {
-		begin   func(*lab, *node)
+		begin   func(*leaseCluster, *node)
 		reports bool
 	}{
 		"a reboot":      {begin: leaderReturnsAfter(20 * time.Second), reports: true},
@@ -130,7 +130,7 @@ func TestStopWaitsOnlyForALeaderThatCanListen(t *testing.T) {
 	for how, stop := range stops {
 		for name, trouble := range troubles {
 			t.Run(how+"/"+name, func(t *testing.T) {
-				bubble(t, func(t *testing.T, l *lab) {
+				bubble(t, func(t *testing.T, l *leaseCluster) {
 					l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 					n := l.node(1, 1, endless)
 					n.r.heeds = true
@@ -154,29 +154,29 @@ func TestStopWaitsOnlyForALeaderThatCanListen(t *testing.T) {
 }
 
 // refuseRegistration lets the leader refuse a node, as if one of the two were too old for the other.
-func refuseRegistration(l *lab, n *node) {
+func refuseRegistration(l *leaseCluster, n *node) {
 	l.g.mu.Lock()
 	l.g.nodes[n.id].incarnation++
 	l.g.mu.Unlock()
 	n.w.link.unregister()
 }
 
-func leaderReturnsAfter(away time.Duration) func(*lab, *node) {
-	return func(l *lab, _ *node) {
+func leaderReturnsAfter(away time.Duration) func(*leaseCluster, *node) {
+	return func(l *leaseCluster, _ *node) {
 		l.g.setDown(true)
 		time.AfterFunc(away, func() { l.g.setDown(false) })
 	}
 }
 
 // registerSlowly makes a registration and a report take 8 s together.
-func registerSlowly(_ *lab, n *node) {
+func registerSlowly(_ *leaseCluster, n *node) {
 	n.set(func(w *faultyLink) { w.minDelay = 2 * time.Second })
 	n.w.link.unregister()
 }
 
 // A renewal that is in flight when the node stops must not extend the deadlines that Leave has shortened.
 func TestLateRenewalKeepsShortenedDeadlines(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(10*task.Hour))
 		n := l.node(1, 1, endless)
 		n.r.guard = true
@@ -199,7 +199,7 @@ func TestLateRenewalKeepsShortenedDeadlines(t *testing.T) {
 func TestLeaveStopsTasksThatCanResume(t *testing.T) {
 	for name, c := range map[string]struct{ saves, heeds, follows bool }{"checkpoint": {true, false, true}, "handles SIGTERM": {false, true, true}, "nobody follows": {false, false, false}} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, l *lab) {
+			bubble(t, func(t *testing.T, l *leaseCluster) {
 				l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 				n := l.node(1, 1, endless)
 				n.r.heeds = c.heeds
@@ -222,7 +222,7 @@ func TestLeaveStopsTasksThatCanResume(t *testing.T) {
 // In a broadcast with limited parallelism, the next machine starts only if this one stays up for a moment after its task. A task that
 // reboots its machine is reported after the reboot.
 func TestBroadcastWaitsForARebootingMachine(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		l.g.broadcast("j1")
 		n := l.node(1, 1, lasting(10*time.Second))

@@ -35,7 +35,7 @@ func TestLeftoversAreDisownedOnlyByTheLeader(t *testing.T) {
 		{name: "accepted too late", expires: true, killed: "wiki"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, l *lab) {
+			bubble(t, func(t *testing.T, l *leaseCluster) {
 				l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 				left := &fakeLeftovers{}
 				n := l.bareNode(1, 1, func(*task.Assignment) work { return work{leftovers: left} })

@@ -50,8 +50,8 @@ func (s *copyStores) Call(_ context.Context, to task.NodeID, _ transport.Method,
 	return err
 }
 
-// copyLab is a machine whose tasks print.
-type copyLab struct {
+// copyCluster is a machine whose tasks print.
+type copyCluster struct {
 	t      *testing.T
 	stores *copyStores
 	clock  *memnet.Clock
@@ -59,10 +59,10 @@ type copyLab struct {
 	*logCopier
 }
 
-func copies(t *testing.T, f func(*copyLab)) {
+func copies(t *testing.T, f func(*copyCluster)) {
 	dir, stores := t.TempDir(), t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		l := &copyLab{t: t, stores: &copyStores{dir: stores, off: map[task.NodeID]bool{}}, clock: memnet.NewClock(), logs: dir}
+		l := &copyCluster{t: t, stores: &copyStores{dir: stores, off: map[task.NodeID]bool{}}, clock: memnet.NewClock(), logs: dir}
 		cfg := &Config{Clock: l.clock, Log: slog.New(slog.DiscardHandler), Logs: &output.Folder{Dir: dir}, Caller: l.stores}
 		l.logCopier = newLogCopier(cfg, newLeases(&link{}, nil, newSignal()))
 		ctx, stop := context.WithCancel(t.Context())
@@ -75,7 +75,7 @@ func copies(t *testing.T, f func(*copyLab)) {
 }
 
 // starts adds a running attempt and returns the writer of its log.
-func (l *copyLab) starts(t task.Fence) *output.Writer {
+func (l *copyCluster) starts(t task.Fence) *output.Writer {
 	a := newAttempt(task.Assignment{Fence: t})
 	l.leases.mu.Lock()
 	l.leases.put(a)
@@ -85,19 +85,19 @@ func (l *copyLab) starts(t task.Fence) *output.Writer {
 	return output.NewWriter(l.logs, t.Execution(), l.clock, 1)
 }
 
-func (l *copyLab) ends(t task.Fence, w *output.Writer) {
+func (l *copyCluster) ends(t task.Fence, w *output.Writer) {
 	w.Close()
 	l.leases.end(t)
 	l.attemptEnded(t.Execution())
 }
 
 // has returns a machine's copy of an attempt's log.
-func (l *copyLab) has(on task.NodeID, t task.Fence) string {
+func (l *copyCluster) has(on task.NodeID, t task.Fence) string {
 	p, _ := (&output.Folder{Dir: filepath.Join(l.stores.dir, string(on))}).Read(output.Query{Execution: t.Execution(), Limit: 4 << 20})
 	return string(p.Data)
 }
 
-func (l *copyLab) expect(what string, on task.NodeID, t task.Fence, want string) {
+func (l *copyCluster) expect(what string, on task.NodeID, t task.Fence, want string) {
 	l.t.Helper()
 	synctest.Wait()
 	if got := l.has(on, t); got != want {
@@ -106,7 +106,7 @@ func (l *copyLab) expect(what string, on task.NodeID, t task.Fence, want string)
 }
 
 func TestOutputIsCopiedWhileItIsWritten(t *testing.T) {
-	copies(t, func(l *copyLab) {
+	copies(t, func(l *copyCluster) {
 		l.setBackup("nas")
 		w := l.starts(1)
 		time.Sleep(time.Second)
@@ -131,7 +131,7 @@ func TestOutputIsCopiedWhileItIsWritten(t *testing.T) {
 
 // If the machine with the log copies is lost, its replacement gets the full logs of running tasks and of those that ended meanwhile.
 func TestLostSecondMachineIsReplaced(t *testing.T) {
-	copies(t, func(l *copyLab) {
+	copies(t, func(l *copyCluster) {
 		l.setBackup("nas")
 		w, short := l.starts(1), l.starts(2)
 		defer w.Close()
@@ -156,7 +156,7 @@ func TestLostSecondMachineIsReplaced(t *testing.T) {
 }
 
 func TestLogCopiesAreRateLimited(t *testing.T) {
-	copies(t, func(l *copyLab) {
+	copies(t, func(l *copyCluster) {
 		l.setBackup("nas")
 		w := l.starts(1)
 		line := append(bytes.Repeat([]byte("x"), 999), '\n')
@@ -179,7 +179,7 @@ func TestLogCopiesAreRateLimited(t *testing.T) {
 // A machine that shuts down sends what its tasks have printed to the end.
 func TestLastOutputIsCopiedWhenTheNodeStops(t *testing.T) {
 	var stores *copyStores
-	copies(t, func(l *copyLab) {
+	copies(t, func(l *copyCluster) {
 		stores = l.stores
 		l.setBackup("nas")
 		w := l.starts(1)

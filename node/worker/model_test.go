@@ -27,7 +27,7 @@ type modelOptions struct {
 }
 
 type model struct {
-	*lab
+	*leaseCluster
 	rng     *rand.Rand // used only by the goroutine that sets up the model
 	ttl     time.Duration
 	opt     modelOptions
@@ -82,7 +82,7 @@ func runModel(t *testing.T, seed uint64, opt modelOptions, seen *modelTally) (fa
 		rng := rand.New(rand.NewPCG(seed, 1))
 		ttls := []task.Millis{2 * task.Second, 5 * task.Second, 10 * task.Second, task.Minute}
 		ttl := ttls[rng.IntN(len(ttls))]
-		m := &model{lab: newLab(t), rng: rng, ttl: ttl.Duration(), opt: opt, lastAck: map[task.ShardRef]int{}, seen: seen}
+		m := &model{leaseCluster: newLeaseCluster(t), rng: rng, ttl: ttl.Duration(), opt: opt, lastAck: map[task.ShardRef]int{}, seen: seen}
 		defer m.close()
 		m.seed = int64(seed)
 		m.g.rate = drift(rng)

@@ -17,7 +17,7 @@ import (
 
 // If responses are lost, a report is retried and takes effect once. The runner keeps the attempt until the leader has acknowledged it.
 func TestReportsAreRepeatedUntilAcknowledged(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 20, task.DefaultLease(task.DefaultTTL))
 		n := l.node(4, 1, lasting(100*time.Millisecond))
 		l.runs(n, 4)
@@ -44,7 +44,7 @@ func TestReportsAreRepeatedUntilAcknowledged(t *testing.T) {
 
 // The answer to one report does not affect the others in its group.
 func TestReportCodes(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 4, task.DefaultLease(task.DefaultTTL))
 		n := l.bareNode(4, 1, lasting(100*time.Millisecond))
 		tries := map[int]int{}
@@ -78,7 +78,7 @@ func TestReportCodes(t *testing.T) {
 // A success whose outputs are refused must be reported as a failure. If the report were dropped, the leader would resend the assignment for
 // ever.
 func TestASuccessWhoseOutputsAreRefusedIsAFailure(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		n := l.bareNode(4, 1, func(*task.Assignment) work { return work{outputs: []task.KV{{Name: "big", Value: "x"}}} })
 		var last task.Report
@@ -137,7 +137,7 @@ func (c *groupControl) Poll(ctx context.Context, _ *transport.PollRequest) (*tra
 }
 
 // alone runs a worker that calls c instead of the fake leader.
-func (l *lab) alone(c Control, store Store) *Worker {
+func (l *leaseCluster) alone(c Control, store Store) *Worker {
 	m := newMachine(1)
 	r := newFakeRunner(m, endless)
 	w := New(Config{NodeInfo: func() task.NodeInfo { return task.NodeInfo{ID: "alone", Slots: 2} }, Incarnation: 1, Clock: m, Control: c, Runner: r, Store: store})
@@ -152,7 +152,7 @@ func (l *lab) alone(c Control, store Store) *Worker {
 }
 
 func TestReportsAreSentInGroups(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		c := &groupControl{delay: 10 * time.Millisecond, bad: 700}
 		w := l.alone(c, nil)
 		l.sleep(time.Second)
@@ -173,7 +173,7 @@ func TestReportsAreSentInGroups(t *testing.T) {
 
 // Reports that the leader cannot accept yet are retried with a backoff and do not delay other reports.
 func TestFailingReportsDoNotDelayOthers(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 100, task.DefaultLease(task.DefaultTTL))
 		n := l.bareNode(8, 1, instant)
 		stuck := 0
@@ -213,7 +213,7 @@ func TestGroupsOfReportsHaveASizeLimit(t *testing.T) {
 
 // Reports of attempts that never started are stored when they need a retry. They survive a restart and are removed once acknowledged.
 func TestUnsentReportsSurviveARestart(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 3, task.DefaultLease(task.DefaultTTL))
 		n := l.bareNode(3, 1, func(*task.Assignment) work { return work{fail: "no shell"} })
 		n.r.onRun = nil
@@ -247,7 +247,7 @@ func TestUnsentReportsSurviveARestart(t *testing.T) {
 
 // Tasks still run and are reported if the Store fails.
 func TestBrokenStore(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))
 		n := l.node(1, 1, func(a *task.Assignment) work {
 			if a.Attempt == 1 {
@@ -263,7 +263,7 @@ func TestBrokenStore(t *testing.T) {
 }
 
 func TestStoreThatCannotBeReadStopsTheStart(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.bareNode(1, 1, endless)
 		n.store.fail(errors.New("disk gone"))
 		n.start()
@@ -275,7 +275,7 @@ func TestStoreThatCannotBeReadStopsTheStart(t *testing.T) {
 }
 
 func TestUnknownStoreRecordsAreRemoved(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.bareNode(1, 1, endless)
 		n.store.data = map[string][]byte{"defer/1f": []byte("5"), "defer/x": nil, "what/1": nil, "report/2": []byte("{")}
 		n.store.data[noteKey(3)] = wire.Append(nil, &task.Report{Fence: 3, Outcome: task.Outcome{End: task.EndDeferred}}) // a record of an unknown attempt

@@ -12,7 +12,7 @@ import (
 
 // Reporting a cursor is a write with a request id. Reading the range is not, and a refused read does not end the lease.
 func TestRange(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n, a := l.held(task.DefaultTTL)
 		var got []transport.RangeRequest
 		l.g.look(func() { l.g.onRange = func(r transport.RangeRequest) { got = append(got, r) } })

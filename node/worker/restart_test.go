@@ -11,7 +11,7 @@ import (
 
 // Tasks keep running when the node stops. The restarted node takes them over with the same leases, and nothing runs twice.
 func TestRestartReattaches(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 2, task.DefaultLease(20*task.Second))
 		n := l.node(2, 1, lasting(2*time.Minute))
 		n.r.guard = true
@@ -45,7 +45,7 @@ func TestRestartReattaches(t *testing.T) {
 
 // A restarted node fetches the lease settings of its running tasks again, so the renewal interval and failure limit still apply.
 func TestRestartFetchesTheLeaseSettings(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		strict := task.DefaultLease(task.DefaultTTL)
 		strict.MaxRenewFailures = 3
 		l.g.job("j1", 1, strict)
@@ -66,7 +66,7 @@ func TestRestartFetchesTheLeaseSettings(t *testing.T) {
 
 // A restarted node first kills the tasks whose leases expired while it was down.
 func TestRestartKillsTasksWithExpiredLeases(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(20*task.Second))
 		n := l.node(1, 1, stubborn)
 		l.runs(n, 1)
@@ -85,7 +85,7 @@ func TestRestartKillsTasksWithExpiredLeases(t *testing.T) {
 
 // A restarted node kills the tasks whose leases the leader rejects, before it accepts new work.
 func TestLeaseRejectedAtRegistrationKillsTheTask(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		n := l.node(1, 1, stubborn)
 		l.runs(n, 1)
@@ -110,7 +110,7 @@ func TestLeaseRejectedAtRegistrationKillsTheTask(t *testing.T) {
 
 // A task ends while both the leader and the node are down. The restarted node reports it, and the report is accepted once.
 func TestExitsAreReportedAfterARestart(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))
 		plan := func(a *task.Assignment) work { return work{takes: time.Duration(a.Shard+1) * 10 * time.Second} }
 		n := l.node(2, 1, plan)
@@ -136,7 +136,7 @@ func TestExitsAreReportedAfterARestart(t *testing.T) {
 
 // No report is lost, in whatever order tasks end, the node restarts and leaders change.
 func TestManyRestarts(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 40, task.DefaultLease(task.DefaultTTL))
 		n := l.node(4, 1, lasting(3*time.Second))
 		for i := range 20 {

@@ -86,7 +86,7 @@ func TestChangesDuringTheStart(t *testing.T) {
 
 // Renewals and stop orders also reach a runner whose Start is slow.
 func TestSlowStart(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))
 		n := l.node(2, 1, func(*task.Assignment) work { return work{takes: -1, startTime: 5 * time.Second} })
 		l.confirmed(2) // the leases are renewed while the tasks are still starting
@@ -153,7 +153,7 @@ func TestUselessResponsesCauseNoBusyLoop(t *testing.T) {
 		"same order":     {Orders: []transport.StopOrder{{Fence: 99}}},
 		"nothing":        {},
 	} {
-		bubble(t, func(t *testing.T, l *lab) {
+		bubble(t, func(t *testing.T, l *leaseCluster) {
 			polls, registers := 0, 0
 			l.alone(&oddControl{
 				poll: func(context.Context, *transport.PollRequest) (*transport.PollReply, error) {
@@ -175,7 +175,7 @@ func TestUselessResponsesCauseNoBusyLoop(t *testing.T) {
 
 // A refused read does not prove that the lease is lost, because a former leader may have answered. A renewal decides.
 func TestRefusedReadKeepsTheLease(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		past := false
 		n := l.bareNode(1, 1, endless)
 		n.control = &oddControl{faultyLink: n.faultyLink, do: func(m transport.Method) (err error) {
@@ -205,7 +205,7 @@ func TestRefusedReadKeepsTheLease(t *testing.T) {
 
 // An outdated leader does not know the job yet: the spec is asked for again, and the attempt has not failed.
 func TestSpecNotFoundIsAskedForAgain(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		misses := 0
 		n := l.bareNode(1, 1, instant)
 		n.control = &oddControl{faultyLink: n.faultyLink, do: func(m transport.Method) (err error) {
@@ -227,7 +227,7 @@ func TestSpecNotFoundIsAskedForAgain(t *testing.T) {
 
 // A worker gives a job back if it has a field of a later version, and the shard loses no attempt.
 func TestSpecWithAnUnknownFieldIsGivenBack(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.bareNode(1, 1, instant)
 		n.control = laterSpecs{n.faultyLink}
 		n.start()
@@ -256,7 +256,7 @@ func (c laterSpecs) Do(ctx context.Context, m transport.Method, request, reply a
 
 // If the leader refuses a whole renewal request, the node's registration is outdated, and it registers again at once.
 func TestRefusedRenewalRegisters(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		refuse := false
 		n := l.bareNode(1, 1, endless)
 		n.control = &oddControl{faultyLink: n.faultyLink, renew: func() (err error) {
@@ -287,7 +287,7 @@ func TestRefusedRenewalRegisters(t *testing.T) {
 // A node that the leader does not know registers again at once, whether a poll or a renewal reveals that.
 func TestUnregisteredRegistersAgain(t *testing.T) {
 	for _, ttl := range []task.Millis{2 * task.Second, 20 * task.Second} {
-		bubble(t, func(t *testing.T, l *lab) {
+		bubble(t, func(t *testing.T, l *leaseCluster) {
 			l.g.job("j1", 1, task.DefaultLease(ttl))
 			n := l.node(1, 1, endless)
 			l.runs(n, 1)
@@ -302,7 +302,7 @@ func TestUnregisteredRegistersAgain(t *testing.T) {
 			}
 		})
 	}
-	bubble(t, func(t *testing.T, l *lab) { // a lease renewal reveals the lost registration before the next poll does
+	bubble(t, func(t *testing.T, l *leaseCluster) { // a lease renewal reveals the lost registration before the next poll does
 		l.g.job("j1", 1, task.DefaultLease(2*task.Second))
 		n := l.node(1, 1, endless)
 		l.runs(n, 1)
@@ -315,7 +315,7 @@ func TestUnregisteredRegistersAgain(t *testing.T) {
 			t.Errorf("stops %v", n.r.stopped())
 		}
 	})
-	bubble(t, func(t *testing.T, l *lab) { // an idle node also registers again
+	bubble(t, func(t *testing.T, l *leaseCluster) { // an idle node also registers again
 		n := l.node(1, 1, endless)
 		l.sleep(10 * time.Second)
 		l.g.look(func() { delete(l.g.nodes, n.id) })

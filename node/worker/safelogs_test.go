@@ -13,7 +13,7 @@ import (
 )
 
 // exits lets an attempt print a text and end. It returns what the reporter would queue, after it has copied a long log.
-func (l *copyLab) exits(fence task.Fence, text string) *delivery {
+func (l *copyCluster) exits(fence task.Fence, text string) *delivery {
 	w := output.NewWriter(l.logs, fence.Execution(), l.clock, 1)
 	w.Append(output.StreamOut, []byte(text))
 	w.Close()
@@ -25,7 +25,7 @@ func (l *copyLab) exits(fence task.Fence, text string) *delivery {
 }
 
 func TestAwaitedOutputIsCopiedBeforeItsReport(t *testing.T) {
-	copies(t, func(l *copyLab) {
+	copies(t, func(l *copyCluster) {
 		l.setBackup("nas")
 		start, texts := time.Now(), []string{strings.Repeat("a long log\n", 300_000), "", "one\n", "two"}
 		var group []*delivery
@@ -46,7 +46,7 @@ func TestAwaitedOutputIsCopiedBeforeItsReport(t *testing.T) {
 }
 
 func TestReportsGoOnWithoutABackupMachine(t *testing.T) {
-	copies(t, func(l *copyLab) {
+	copies(t, func(l *copyCluster) {
 		l.stores.off["nas"] = true
 		l.setBackup("nas")
 		l.copyShort(context.Background(), []*delivery{l.exits(1, "one\n")})

@@ -14,7 +14,7 @@ import (
 
 // A task with a new lease starts without a renewal. The lease is measured from before the poll was sent.
 func TestStartsOnAFreshFirstLease(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.bareNode(1, 1, endless)
 		var renews int
 		var at, granted time.Time
@@ -39,7 +39,7 @@ func TestStartsOnAFreshFirstLease(t *testing.T) {
 
 // A 2 s lease is too short for the time that the first poll has waited. The worker renews it before it starts the task.
 func TestStaleFirstLeaseRenewsBeforeItStarts(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.bareNode(1, 1, endless)
 		renews := -1
 		n.r.onRun = func(*task.Assignment) { l.g.look(func() { renews = l.g.renews }) }
@@ -58,7 +58,7 @@ func TestStaleFirstLeaseRenewsBeforeItStarts(t *testing.T) {
 
 // The answer with an assignment is lost: it comes again with MustRenew and starts only after its first renewal.
 func TestMustRenewStartsAfterTheFirstRenewal(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.bareNode(1, 1, endless)
 		renews := -1
 		n.r.onRun = func(*task.Assignment) { l.g.look(func() { renews = l.g.renews }) }
@@ -84,7 +84,7 @@ func TestMustRenewStartsAfterTheFirstRenewal(t *testing.T) {
 
 // An assignment with MustRenew does not start while lease renewals fail, however long its lease is.
 func TestMustRenewNeverStartsUnrenewed(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.bareNode(1, 1, endless)
 		n.set(func(w *faultyLink) { w.renewGate = func() bool { return false } })
 		n.start()
@@ -103,7 +103,7 @@ func TestMustRenewNeverStartsUnrenewed(t *testing.T) {
 // Renewals reach the leader, but the responses are lost. The worker must give the assignment back, or it would renew forever a shard that
 // it cannot start.
 func TestShardWithAnUnconfirmedLeaseIsGivenBack(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.node(1, 1, endless)
 		n.set(func(w *faultyLink) { w.renewGate = func() bool { return false } })
 		l.sleep(4 * time.Second)
@@ -127,7 +127,7 @@ func TestShardWithAnUnconfirmedLeaseIsGivenBack(t *testing.T) {
 
 // Attempts that end at once are reported without a lease renewal.
 func TestVeryShortAttemptsNeverRenew(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 500, task.DefaultLease(task.DefaultTTL))
 		n := l.node(4, 1, instant)
 		l.until(time.Minute, "all done", l.succeeded(500))
@@ -140,7 +140,7 @@ func TestVeryShortAttemptsNeverRenew(t *testing.T) {
 // Short attempts are delayed only by network round trips, and never outnumber the node's slots.
 func TestShortAttemptsKeepSlotsBusy(t *testing.T) {
 	tier.Slow(t)
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		const shards, slots = 4000, 8
 		n := l.node(slots, 1, lasting(2*time.Millisecond)) // a round trip takes 2 ms as well
 		l.sleep(time.Second)
@@ -159,7 +159,7 @@ func TestShortAttemptsKeepSlotsBusy(t *testing.T) {
 
 // An idle node sends nothing but its polls, and rarely wakes up.
 func TestIdleNodeOnlyPolls(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.bareNode(4, 1, endless)
 		counter := &countingClock{Clock: n.machine}
 		n.clock = counter
@@ -177,7 +177,7 @@ func TestIdleNodeOnlyPolls(t *testing.T) {
 }
 
 func TestANewShellIsRegisteredOnce(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.bareNode(1, 1, endless)
 		heard := &shellsHeard{Control: n.control, lists: make(chan []string, 100)}
 		n.control = heard
@@ -288,7 +288,7 @@ func TestAdmit(t *testing.T) {
 
 func TestStopOrders(t *testing.T) {
 	for _, deaf := range []bool{false, true} { // if polls hang (deaf), the stop order arrives with a lease renewal
-		bubble(t, func(t *testing.T, l *lab) {
+		bubble(t, func(t *testing.T, l *leaseCluster) {
 			l.g.job("j1", 1, task.DefaultLease(10*task.Second))
 			hang := false
 			n := l.bareNode(1, 1, stubborn)
@@ -324,7 +324,7 @@ func TestStopOrders(t *testing.T) {
 
 // A stop order for an attempt that has not started ends it without starting it.
 func TestOrderBeforeTheStart(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))
 		n := l.bareNode(1, 1, func(*task.Assignment) work { return work{takes: -1, ends: time.Second} })
 		n.start()
@@ -348,7 +348,7 @@ func TestOrderBeforeTheStart(t *testing.T) {
 
 // An attempt is reported as not started if its stage or job does not exist, or its command cannot start.
 func TestStartFailures(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		l.g.job("j2", 1, task.DefaultLease(task.DefaultTTL))
 		n := l.bareNode(1, 1, func(*task.Assignment) work { return work{fail: "no such directory"} })
@@ -374,7 +374,7 @@ func TestStartFailures(t *testing.T) {
 
 func TestHeartbeatsAreFrequentOnlyAroundTheStartOfATask(t *testing.T) {
 	for _, fetches := range []bool{false, true} {
-		bubble(t, func(t *testing.T, l *lab) {
+		bubble(t, func(t *testing.T, l *leaseCluster) {
 			n := l.node(1, 1, endless)
 			polls := func(when string, d time.Duration, least, most int64) {
 				n.polls.Store(0)

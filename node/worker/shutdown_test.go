@@ -11,7 +11,7 @@ import (
 
 // A stopping node gives newly assigned shards back at once instead of letting their leases expire.
 func TestShutdownDeclinesAssignmentsInFlight(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.node(2, 1, endless)
 		n.set(func(w *faultyLink) { w.minDelay = 200 * time.Millisecond })
 		l.sleep(10 * time.Second)
@@ -32,7 +32,7 @@ func TestShutdownDeclinesAssignmentsInFlight(t *testing.T) {
 
 // A shutdown releases every lease as soon as its process is gone.
 func TestShutdownReleasesAtOnce(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 3, task.DefaultLease(task.DefaultTTL))
 		plan := func(a *task.Assignment) work { return work{takes: -1, ends: 2 * time.Second, ignores: a.Shard == 0} }
 		n := l.node(3, 1, plan)
@@ -58,7 +58,7 @@ func TestShutdownReleasesAtOnce(t *testing.T) {
 
 // A node accepts work again after it has failed to leave its cluster.
 func TestReopenAcceptsWorkAgain(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))
 		n := l.node(2, 1, endless)
 		l.runs(n, 2)
@@ -76,7 +76,7 @@ func TestReopenAcceptsWorkAgain(t *testing.T) {
 
 // Without a leader, a shutdown times out. The unsent reports are kept for the next start.
 func TestShutdownWithoutLeader(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		n := l.node(1, 1, endless)
 		l.runs(n, 1)

@@ -43,7 +43,7 @@ func (g *granter) toldOf() task.Millis { g.mu.Lock(); defer g.mu.Unlock(); retur
 
 // The machine is kept awake from before the first task starts until the last one has ended, also across a restart of the node.
 func TestMachineIsKeptAwakeWhileTasksRun(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.node(2, 1, lasting(30*time.Second))
 		started := false
 		n.r.onRun = func(*task.Assignment) { started, _ = n.awake.see() }
@@ -92,7 +92,7 @@ func TestSleepReleasesOrKeeps(t *testing.T) {
 		{task.OnSleepKeep, 0, false, 0, 100 * time.Millisecond},
 		{task.OnSleepFinish, 0, false, 0, 100 * time.Millisecond},
 	} {
-		bubble(t, func(t *testing.T, l *lab) {
+		bubble(t, func(t *testing.T, l *leaseCluster) {
 			l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))
 			l.g.on("j1", c.on)
 			n := l.node(2, 1, func(*task.Assignment) work { return work{takes: -1, ends: c.ends, ignores: c.ignores} })
@@ -142,7 +142,7 @@ func TestSleepReleasesOrKeeps(t *testing.T) {
 
 // A busy machine takes long to pass on each stop order. The last task must not get its kill later for that, or its report misses the sleep.
 func TestSlowStopOrdersLeaveTimeForTheReports(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		const tasks = 5
 		l.g.job("j1", tasks, task.DefaultLease(task.DefaultTTL))
 		n := l.node(tasks, 1, func(*task.Assignment) work { return work{takes: -1, ends: time.Minute, ignores: true} })
@@ -163,7 +163,7 @@ func TestSlowStopOrdersLeaveTimeForTheReports(t *testing.T) {
 
 // On a busy machine, a killed task may be gone only after the leader was told of the sleep. Its shard must not wait for its lease.
 func TestLateReportUsesTheRestOfTheBudget(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		n := l.node(1, 1, func(*task.Assignment) work { return work{takes: -1, ends: time.Minute, ignores: true} })
 		l.runs(n, 1)
@@ -183,7 +183,7 @@ func TestLateReportUsesTheRestOfTheBudget(t *testing.T) {
 
 // After a sleep the worker kills tasks with expired leases before it calls the leader. It then registers with the length of the sleep.
 func TestWakingKillsTasksWithExpiredLeases(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.Minute))
 		l.g.on("j1", task.OnSleepKeep)
 		n := l.node(1, 1, stubborn)

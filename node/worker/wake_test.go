@@ -12,7 +12,7 @@ import (
 // If a machine sleeps or freezes past a task's deadline, the task is killed within 250 ms of resuming and can write nothing.
 func TestSleepOrFreezePastTheDeadlineKillsTheTask(t *testing.T) {
 	for _, state := range []machineState{asleep, frozen} {
-		bubble(t, func(t *testing.T, l *lab) {
+		bubble(t, func(t *testing.T, l *leaseCluster) {
 			l.g.job("j1", 1, task.DefaultLease(20*task.Second))
 			n := l.node(1, 1, stubborn)
 			other := l.bareNode(1, 1, stubborn)
@@ -52,7 +52,7 @@ func TestShortSleepKeepsTheLease(t *testing.T) {
 		state machineState
 		away  time.Duration
 	}{{asleep, 10 * time.Second}, {asleep, 2 * time.Minute}, {frozen, 10 * time.Second}, {frozen, 2 * time.Minute}} {
-		bubble(t, func(t *testing.T, l *lab) {
+		bubble(t, func(t *testing.T, l *leaseCluster) {
 			l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 			n := l.node(1, 1, endless)
 			l.runs(n, 1)
@@ -79,7 +79,7 @@ func TestShortSleepKeepsTheLease(t *testing.T) {
 
 // A renewal that was under way when the machine fell asleep does not keep the next from being sent at once.
 func TestWakesOverADeadConnection(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		n := l.node(1, 1, endless)
 		l.runs(n, 1)
@@ -101,7 +101,7 @@ func TestWakesOverADeadConnection(t *testing.T) {
 
 // If the machine wakes between a task's SIGTERM and SIGKILL deadlines, the task gets the rest of its grace period.
 func TestWakesBetweenTermAndKill(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		n := l.node(1, 1, stubborn)
 		l.runs(n, 1)
@@ -120,7 +120,7 @@ func TestWakesBetweenTermAndKill(t *testing.T) {
 
 // After a long sleep or freeze the node registers and polls again, because the connection of its pending poll is dead.
 func TestLongAbsenceRegistersAgain(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.node(1, 1, endless)
 		l.sleep(time.Second)
 		n.pause(asleep)

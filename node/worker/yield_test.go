@@ -93,7 +93,7 @@ func (c *ruler) Poll(ctx context.Context, q *transport.PollRequest) (*transport.
 }
 
 // gamer returns a machine that runs one endless task and yields while "game" runs.
-func (l *lab) gamer(change func(*task.StageSpec)) (*node, *ruler) {
+func (l *leaseCluster) gamer(change func(*task.StageSpec)) (*node, *ruler) {
 	n := l.bareNode(1, 1, endless)
 	c := &ruler{Control: n.control}
 	c.news.Store(&transport.YieldNews{Order: task.YieldOrder{Version: 1, Rules: task.YieldRules{Programs: []string{"game"}}}})
@@ -105,7 +105,7 @@ func (l *lab) gamer(change func(*task.StageSpec)) (*node, *ruler) {
 	return n, c
 }
 
-func (l *lab) play(n *node, programs ...string) {
+func (l *leaseCluster) play(n *node, programs ...string) {
 	n.r.set(func(r *fakeRunner) { r.owner.programs = programs })
 	l.sleep(yield.Every + time.Second)
 }
@@ -131,7 +131,7 @@ func TestFateOfATaskWhenItsMachineYields(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, l *lab) {
+			bubble(t, func(t *testing.T, l *leaseCluster) {
 				n, leader := l.gamer(c.change)
 				if l.sleep(c.ran); c.before != nil {
 					c.before(n)
@@ -150,7 +150,7 @@ func TestFateOfATaskWhenItsMachineYields(t *testing.T) {
 }
 
 func TestReportOfAReleasedTaskSaysThatTheMachineYields(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n, leader := l.gamer(asIs)
 		l.play(n, "game")
 		if l.sleep(time.Minute); !leader.yields.Load() {
@@ -160,7 +160,7 @@ func TestReportOfAReleasedTaskSaysThatTheMachineYields(t *testing.T) {
 }
 
 func TestTaskStaysFrozenThroughARestartWithoutALeader(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n, _ := l.gamer(asIs)
 		n.r.heeds = true
 		l.sleep(yield.Young)
@@ -184,7 +184,7 @@ func TestTaskStaysFrozenThroughARestartWithoutALeader(t *testing.T) {
 }
 
 func TestMachineFreezesWithoutALeaderAndTheLeaseStillEnds(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n, _ := l.gamer(func(s *task.StageSpec) { s.OnYield = task.OnYieldFreeze })
 		l.g.setDown(true)
 		if l.play(n, "game"); n.r.frozen() != 1 {
@@ -199,7 +199,7 @@ func TestMachineFreezesWithoutALeaderAndTheLeaseStillEnds(t *testing.T) {
 
 func TestMachineThatCannotSeeItsProgramsSaysSoAndWorksAgain(t *testing.T) {
 	for _, fault := range []owner{{blind: errors.New("no /proc")}, {hangs: true}} {
-		bubble(t, func(t *testing.T, l *lab) {
+		bubble(t, func(t *testing.T, l *leaseCluster) {
 			n, leader := l.gamer(func(s *task.StageSpec) { s.OnYield = task.OnYieldFreeze })
 			l.play(n, "game")
 			n.r.set(func(r *fakeRunner) { r.owner = fault })
@@ -212,7 +212,7 @@ func TestMachineThatCannotSeeItsProgramsSaysSoAndWorksAgain(t *testing.T) {
 }
 
 func TestMachineWithoutRulesNeitherLooksNorStores(t *testing.T) {
-	bubble(t, func(t *testing.T, l *lab) {
+	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.node(1, 1, endless)
 		l.sleep(time.Minute)
 		n.r.set(func(r *fakeRunner) {

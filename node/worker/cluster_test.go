@@ -207,8 +207,8 @@ type node struct {
 	ended       chan error
 }
 
-// lab is a test cluster of a fake leader and some nodes, in virtual time.
-type lab struct {
+// leaseCluster is a test cluster of a fake leader and some nodes, in virtual time.
+type leaseCluster struct {
 	t     *testing.T
 	g     *granter
 	seed  int64 // of the workers' random numbers
@@ -217,14 +217,14 @@ type lab struct {
 	wg    sync.WaitGroup
 }
 
-func newLab(t *testing.T) *lab {
-	l := &lab{t: t, g: newGranter(), stop: make(chan struct{})}
+func newLeaseCluster(t *testing.T) *leaseCluster {
+	l := &leaseCluster{t: t, g: newGranter(), stop: make(chan struct{})}
 	l.every(100*time.Millisecond, l.g.tend)
 	return l
 }
 
 // every calls f periodically until the test ends.
-func (l *lab) every(d time.Duration, f func()) {
+func (l *leaseCluster) every(d time.Duration, f func()) {
 	l.wg.Go(func() {
 		tick := time.NewTicker(d)
 		defer tick.Stop()
@@ -240,13 +240,13 @@ func (l *lab) every(d time.Duration, f func()) {
 }
 
 // node adds a machine and starts its worker.
-func (l *lab) node(slots int, rate float64, plan func(a *task.Assignment) work) *node {
+func (l *leaseCluster) node(slots int, rate float64, plan func(a *task.Assignment) work) *node {
 	n := l.bareNode(slots, rate, plan)
 	n.start()
 	return n
 }
 
-func (l *lab) bareNode(slots int, rate float64, plan func(a *task.Assignment) work) *node {
+func (l *leaseCluster) bareNode(slots int, rate float64, plan func(a *task.Assignment) work) *node {
 	m := newMachine(rate)
 	id := task.NodeID(fmt.Sprintf("node-%d", len(l.nodes)))
 	m.Seed(l.seed, id)
@@ -335,7 +335,7 @@ func (n *node) bounce() (up func()) {
 func (n *node) restart() { n.bounce()() }
 
 // close stops all nodes and waits for their goroutines, because synctest fails a test that leaks one.
-func (l *lab) close() {
+func (l *leaseCluster) close() {
 	close(l.stop)
 	l.wg.Wait()
 	for _, n := range l.nodes {
@@ -352,7 +352,7 @@ func (l *lab) close() {
 }
 
 // until waits on the test's clock until a condition is true.
-func (l *lab) until(limit time.Duration, what string, ok func() bool) {
+func (l *leaseCluster) until(limit time.Duration, what string, ok func() bool) {
 	l.t.Helper()
 	for end := time.Now().Add(limit); !ok(); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(end) {
@@ -363,12 +363,12 @@ func (l *lab) until(limit time.Duration, what string, ok func() bool) {
 }
 
 // sleep advances virtual time and then waits until all goroutines are blocked.
-func (l *lab) sleep(d time.Duration) {
+func (l *leaseCluster) sleep(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-func (l *lab) succeeded(n int) func() bool {
+func (l *leaseCluster) succeeded(n int) func() bool {
 	return func() bool { return l.g.tally()[task.ShardSucceeded] == n }
 }
 
