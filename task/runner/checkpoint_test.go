@@ -51,7 +51,7 @@ func TestCheckpointSaysWhatItLeavesBehind(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := newBench(t, func(c *Config) { c.Carrier = &carrier{} })
+			b := newTestRunner(t, func(c *Config) { c.Carrier = &carrier{} })
 			x, e := b.run(saving(t, c.script+"; task save 1", c.results, c.key))
 			saves := b.backend.saved()
 			if len(saves) != 1 || saves[0].Unsaved != c.want {
@@ -66,7 +66,7 @@ func TestCheckpointSaysWhatItLeavesBehind(t *testing.T) {
 
 func TestOutputLinesTravelWithTheCheckpoint(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	a := b.assignment()
 	a.Checkpoint = &task.Checkpoint{Seq: 1, Output: []byte("a=1\n")}
 	e := b.exit(b.startAs(a, saving(t, `echo b=2 >> "$LANJOBS_OUTPUT"; task save 2`, nil, []string{}), far()))
@@ -81,7 +81,7 @@ func TestOutputLinesTravelWithTheCheckpoint(t *testing.T) {
 // The script makes the stop file itself, so that the test need not meet the right moment with a signal.
 func TestStoppedTaskSavesFilesOnlyWithANewText(t *testing.T) {
 	t.Parallel()
-	b := newBench(t, func(c *Config) { c.Carrier = &carrier{} })
+	b := newTestRunner(t, func(c *Config) { c.Carrier = &carrier{} })
 	b.run(saving(t, `echo 1 > rows; task save 1; task save 1; echo drain > "$LANJOBS_STOP"; echo half >> rows; task save 1; task save 2`, nil, []string{"rows"}))
 	texts := task.Map(b.backend.saved(), func(s task.CheckpointSave) string { return string(s.Data) })
 	if !slices.Equal(texts, []string{"1", "1", "2"}) {
@@ -91,7 +91,7 @@ func TestStoppedTaskSavesFilesOnlyWithANewText(t *testing.T) {
 
 func TestFirstCheckpointAfterAStopIsMarked(t *testing.T) {
 	t.Parallel()
-	b := newBench(t, func(c *Config) { c.Carrier = &carrier{} })
+	b := newTestRunner(t, func(c *Config) { c.Carrier = &carrier{} })
 	b.run(saving(t, `echo half > rows; echo drain > "$LANJOBS_STOP"; task save 0`, nil, []string{"rows"}))
 	if saves := b.backend.saved(); len(saves) != 1 || saves[0].Unsaved.Kind != task.UnsavedStep || len(saves[0].Files.Files) != 1 {
 		t.Errorf("saved %+v", saves)
@@ -100,7 +100,7 @@ func TestFirstCheckpointAfterAStopIsMarked(t *testing.T) {
 
 func TestCheckpointNamesALinkThatItCannotSave(t *testing.T) {
 	t.Parallel()
-	b := newBench(t, func(c *Config) { c.Carrier = &carrier{} })
+	b := newTestRunner(t, func(c *Config) { c.Carrier = &carrier{} })
 	x, _ := b.run(saving(t, `mkdir state; ln -s ../input.txt state/near; task save 1; ln -s "$PWD/input.txt" state/far; task save 2`, nil, []string{"state"}))
 	if said := b.log(x, "stderr"); len(b.backend.saved()) != 1 || !strings.Contains(said, "state/far is a link") {
 		t.Errorf("saved %+v, and said %q", b.backend.saved(), said)
@@ -110,7 +110,7 @@ func TestCheckpointNamesALinkThatItCannotSave(t *testing.T) {
 func TestWritingTheCheckpointFileIsNoticedWhileTheTaskRuns(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	x := b.start(script(`echo 1 > "$LANJOBS_CHECKPOINT"; sleep 600`), far())
 	b.until("the leader is told", func() bool {
 		b.backend.mu.Lock()

@@ -92,7 +92,7 @@ func newPlaceToMount(t *testing.T) *place {
 }
 
 func containerSurroundings(t *testing.T, podman *podmantest.Podman) {
-	p, b := newPlaceToMount(t), newBench(t)
+	p, b := newPlaceToMount(t), newTestRunner(t)
 	workdir := filepath.Join(p.out, `a,b:c "d`)
 	if err := os.Mkdir(workdir, 0o700); err != nil {
 		t.Fatal(err)
@@ -146,7 +146,7 @@ func initOf(t *testing.T, podman *podmantest.Podman, x task.ExecutionID, p *plac
 }
 
 func containerExits(t *testing.T, _ *podmantest.Podman) {
-	b := newBench(t)
+	b := newTestRunner(t)
 	inBash := script("true")
 	inBash.Stages[0].Shell = "bash"
 	for _, c := range []struct {
@@ -169,7 +169,7 @@ func containerExits(t *testing.T, _ *podmantest.Podman) {
 }
 
 func containerExitsWithZeroAfterAStop(t *testing.T, _ *podmantest.Podman) {
-	b := newBench(t)
+	b := newTestRunner(t)
 	const (
 		catches = `trap told=1 TERM; echo > "$OUT/ready"; until [ -n "${told:-}" ]; do sleep 0.02 || :; done`
 		ignores = `trap '' TERM; echo > "$OUT/ready"; until [ -e "$LANJOBS_STOP" ]; do sleep 0.02 || :; done; sleep 1 || :`
@@ -188,7 +188,7 @@ func containerExitsWithZeroAfterAStop(t *testing.T, _ *podmantest.Podman) {
 }
 
 func containerFinishesPipes(t *testing.T, _ *podmantest.Podman) {
-	b := newBench(t)
+	b := newTestRunner(t)
 	p := newPlaceToMount(t)
 	spec := p.contained(`mkfifo "$OUT/data"; (sleep 0.3; cat > "$OUT/copy") < "$OUT/data" & echo whole > "$OUT/data"`)
 	spec.Stages[0].Lease.StopGrace = task.Hour
@@ -198,7 +198,7 @@ func containerFinishesPipes(t *testing.T, _ *podmantest.Podman) {
 }
 
 func containerStops(t *testing.T, _ *podmantest.Podman) {
-	b := newBench(t)
+	b := newTestRunner(t)
 	const polite = `trap 'cat "$LANJOBS_STOP"; exit 3' TERM; echo > "$OUT/ready"; while :; do sleep 600 & wait; done`
 	for _, c := range []struct {
 		stop   func(task.ExecutionID)
@@ -227,7 +227,7 @@ func containerStops(t *testing.T, _ *podmantest.Podman) {
 }
 
 func containerStoppedByItsEngine(t *testing.T, podman *podmantest.Podman) {
-	p, b := newPlaceToMount(t), newBench(t)
+	p, b := newPlaceToMount(t), newTestRunner(t)
 	x := b.start(p.contained("sleep 600"), far())
 	p.signal(initOf(t, podman, x, p), syscall.SIGTERM)
 	if o := b.exit(x).Outcome; o.Lacks.Kind != task.NeedRuntime || !strings.Contains(o.Message, "Podman") {
@@ -239,7 +239,7 @@ func containerOutOfMemory(t *testing.T, podman *podmantest.Podman) {
 	if !strings.Contains(podman.Must("info", "--format={{.Host.CgroupControllers}}"), "memory") {
 		t.Skip("podman cannot limit memory here")
 	}
-	b := newBench(t)
+	b := newTestRunner(t)
 	const greedy = "busybox dd if=/dev/zero bs=200M count=1 | cat > /dev/null"
 	limited := func(text string) *task.Spec {
 		return withResources(inImage(script(text)), task.Resources{MemoryMB: 96})
@@ -271,7 +271,7 @@ func containerOutOfMemory(t *testing.T, podman *podmantest.Podman) {
 }
 
 func containerFreeze(t *testing.T, _ *podmantest.Podman) {
-	p, b := newPlaceToMount(t), newBench(t)
+	p, b := newPlaceToMount(t), newTestRunner(t)
 	x := b.start(p.contained(`trap 'exit 3' TERM; echo > "$OUT/ready"; while :; do sleep 600 & wait; done`), far())
 	pid := p.awaitHidden()
 	p.wait("ready")
@@ -287,7 +287,7 @@ func containerFreeze(t *testing.T, _ *podmantest.Podman) {
 
 // A batch goes on in its container while the node restarts, and finds the new socket.
 func containerRestart(t *testing.T, _ *podmantest.Podman) {
-	p, b := newPlaceToMount(t), newBench(t)
+	p, b := newPlaceToMount(t), newTestRunner(t)
 	x := b.startBatch(func(s *task.StageSpec) {
 		s.Image, s.Paths, s.Env = podmantest.Image, []string{p.out}, []task.KV{{Name: "OUT", Value: p.out}}
 		s.Run = eachItem(`lanjobs task save "$f" > "$OUT/saved"; until [ -e "$OUT/gate" ]; do sleep 0.02; done; cat "$LANJOBS_CHECKPOINT"`)
@@ -304,8 +304,8 @@ func containerRestart(t *testing.T, _ *podmantest.Podman) {
 }
 
 // nodeToLose returns a runner that the test closes while its task runs.
-func (p *place) nodeToLose(change ...func(*Config)) *bench {
-	b := &bench{tb: p.t, cfg: Config{Dir: p.dir, Exe: self(p.t), Backend: &fakeBackend{}}, onExit: func(Exit) {}}
+func (p *place) nodeToLose(change ...func(*Config)) *testRunner {
+	b := &testRunner{tb: p.t, cfg: Config{Dir: p.dir, Exe: self(p.t), Backend: &fakeBackend{}}, onExit: func(Exit) {}}
 	for _, f := range change {
 		f(&b.cfg)
 	}
@@ -347,7 +347,7 @@ func waitsIn(dir string) bool {
 }
 
 func containerStartsLate(t *testing.T, _ *podmantest.Podman) {
-	p, b := newPlaceToMount(t), newBench(t)
+	p, b := newPlaceToMount(t), newTestRunner(t)
 	x := b.start(p.contained("true", "--env=HOLD="+p.out), far())
 	p.wait("held")
 	b.r.Stop(x, task.StopLeaseLost, 0)
@@ -377,7 +377,7 @@ func containerStartsAfterItsNodeWasKilled(t *testing.T, _ *podmantest.Podman) {
 }
 
 func containerSetup(t *testing.T, _ *podmantest.Podman) {
-	p, b := newPlaceToMount(t), newBench(t)
+	p, b := newPlaceToMount(t), newTestRunner(t)
 	spec := func(args ...string) *task.Spec {
 		s := inImage(p.spec("made"), args...)
 		s.Stages[0].Paths = []string{p.out}
@@ -413,7 +413,7 @@ func containerPull(t *testing.T, _ *podmantest.Podman) {
 		}
 	}))
 	defer registry.Close()
-	b := newBench(t)
+	b := newTestRunner(t)
 	pulling := func(name string) *task.Spec {
 		s := inImage(script("true"), "--tls-verify=false")
 		s.Stages[0].Image, s.Stages[0].Timeout = registry.Listener.Addr().String()+"/"+name, 1
@@ -436,7 +436,7 @@ func containerPull(t *testing.T, _ *podmantest.Podman) {
 }
 
 func containerLeftovers(t *testing.T, podman *podmantest.Podman) {
-	p, b := newPlaceToMount(t), newBench(t)
+	p, b := newPlaceToMount(t), newTestRunner(t)
 	x := b.start(p.contained("sleep 600"), far())
 	running := ownContainer(t, podman, x, p)
 	owner := strings.Split(running, "-")[1]
@@ -478,7 +478,7 @@ func TestEngineThatRestartsDuringAPullUsesNoTryOfTheSetup(t *testing.T) {
 	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 	for level, want := range map[int]task.End{task.MachineFailures.Level - 1: task.EndSetupFailed, task.MachineFailures.Level: task.EndStartFailed} {
-		_, e := newBench(t, func(c *Config) { c.Level = func() int { return level } }).run(inImage(script("true")))
+		_, e := newTestRunner(t, func(c *Config) { c.Level = func() int { return level } }).run(inImage(script("true")))
 		if o := e.Outcome; o.End != want || o.Lacks.Kind != task.NeedRuntime || !strings.HasPrefix(o.Message, "Docker") {
 			t.Errorf("level %d: %#v", level, o)
 		}
@@ -494,7 +494,7 @@ func TestNodeWithoutImagesCallsNoRuntime(t *testing.T) {
 		}
 	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
-	b := newBench(t)
+	b := newTestRunner(t)
 	b.run(script("true"))
 	b.until("both are seen", func() bool {
 		return strings.Contains(b.r.Containers(), "docker") && strings.Contains(b.r.Containers(), "podman")
@@ -505,7 +505,7 @@ func TestNodeWithoutImagesCallsNoRuntime(t *testing.T) {
 }
 
 func containerLoad(t *testing.T, _ *podmantest.Podman) {
-	p, b := newPlaceToMount(t), newBench(t)
+	p, b := newPlaceToMount(t), newTestRunner(t)
 	own := func() (o others.Own) {
 		b.r.mu.Lock()
 		defer b.r.mu.Unlock()

@@ -473,7 +473,7 @@ func TestIdleGuardLeaves(t *testing.T) {
 func TestUpgrade(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	spec, out := withOut(b, `echo $$ > "$OUT/pid"; read go < "$OUT/gate"; exit 6`)
 	mkfifo(t, out+"/gate")
 	x := b.start(spec, far())
@@ -516,7 +516,7 @@ func copyOf(t *testing.T, path, dir string) string {
 func TestStartWhileTheBinaryIsReplaced(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t, func(c *Config) { c.Exe = copyOf(t, c.Exe, systemtest.SocketDir(t)) })
+	b := newTestRunner(t, func(c *Config) { c.Exe = copyOf(t, c.Exe, systemtest.SocketDir(t)) })
 	b.run(command("true"))
 	if err := replaceFile(b.cfg.Exe); err != nil {
 		t.Fatal(err)

@@ -42,7 +42,7 @@ func TestSuccessNamesAFileThatItDrops(t *testing.T) {
 			if c.change != nil {
 				c.change(spec)
 			}
-			b := newBench(t, func(c *Config) { c.Carrier = &carrier{} })
+			b := newTestRunner(t, func(c *Config) { c.Carrier = &carrier{} })
 			x, e := b.run(spec)
 			hasFailed := e.Outcome.End != task.EndExited || e.Outcome.ExitCode != 0
 			if e.Dropped.File != c.want || hasFailed != strings.HasSuffix(c.script, "false") {
@@ -66,7 +66,7 @@ func TestSuccessNamesAReplacedListOfShards(t *testing.T) {
 			t.Parallel()
 			spec := saving(t, script, nil, nil)
 			spec.Stages = append(spec.Stages, task.StageSpec{Name: "encode", ShardsFrom: spec.Stages[0].Name + ".clip"})
-			_, e := newBench(t, func(*Config) {}).run(spec)
+			_, e := newTestRunner(t, func(*Config) {}).run(spec)
 			if e.Dropped.Output != want || e.Outcome.ExitCode != 0 {
 				t.Errorf("replaced %q, want %q; the task: %+v", e.Dropped.Output, want, e.Outcome)
 			}

@@ -41,7 +41,7 @@ func TestExamplesOfTheManual(t *testing.T) {
 	tier.Slow(t)
 	needPrograms(t, "curl", "python3")
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	if x, e := b.run(script(shExample)); e.Outcome.ExitCode != 0 || b.log(x, "") != `{"seq":1}`+"\n" {
 		t.Errorf("sh: %+v %q", e.Outcome, b.log(x, ""))
 	}
@@ -66,7 +66,7 @@ func TestExamplesOfTheManual(t *testing.T) {
 }
 
 // ask opens a client to an attempt's socket, made as the Go example of the manual makes it.
-func (b *bench) ask(x task.ExecutionID) func(method, path, body string, header ...string) (int, string, http.Header) {
+func (b *testRunner) ask(x task.ExecutionID) func(method, path, body string, header ...string) (int, string, http.Header) {
 	task := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "unix", b.r.cfg.paths(x).Socket)
 	}}}
@@ -94,7 +94,7 @@ func (b *bench) ask(x task.ExecutionID) func(method, path, body string, header .
 }
 
 // sleeper is an attempt that lasts as long as the test.
-func (b *bench) sleeper() task.ExecutionID {
+func (b *testRunner) sleeper() task.ExecutionID {
 	b.tb.Helper()
 	x := b.start(command("sleep", "600"), far())
 	b.tb.Cleanup(func() { b.r.Stop(x, task.StopCancel, 0) })
@@ -103,7 +103,7 @@ func (b *bench) sleeper() task.ExecutionID {
 
 func TestEndpointAnswers(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	ask := b.ask(b.sleeper())
 	b.backend.inputs = []task.Input{{Shard: 0, Name: "part0", Value: "a"}, {Shard: 0, Name: "part1", Value: "b"}, {Shard: 2, Name: "part0", Value: "c d"}}
 	big := strings.Repeat("x", task.MaxCheckpointBytes)
@@ -171,7 +171,7 @@ func TestEndpointAnswers(t *testing.T) {
 
 func TestEndpointWithoutLeaseOrLeader(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	ask := b.ask(b.sleeper())
 	writes := [][2]string{{"PUT", "checkpoint"}, {"PUT", "outputs/a"}, {"PUT", "state/k"}, {"POST", "lease"}, {"POST", "defer"}}
 	b.backend.set(func(f *fakeBackend) { f.noLeader = -1 })
@@ -197,7 +197,7 @@ func TestEndpointWithoutLeaseOrLeader(t *testing.T) {
 
 func TestTaskInfo(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	spec := command("sleep", "600")
 	a := b.assignment()
 	a.Item = "a.mov"
@@ -234,7 +234,7 @@ func TestCheckpointFileIsUpdated(t *testing.T) {
 	tier.Medium(t)
 	needPrograms(t, "curl")
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	x, e := b.run(script(`[ ! -e "$LANJOBS_CHECKPOINT" ]
 for i in 1 2 3; do echo $i | curl -fsS --unix-socket "$LANJOBS_SOCKET" http://task/v1/checkpoint -T - > /dev/null; done
 cat "$LANJOBS_CHECKPOINT"; exit 1`))
@@ -249,7 +249,7 @@ cat "$LANJOBS_CHECKPOINT"; exit 1`))
 func TestProgressIsThrottled(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	ask := b.ask(b.sleeper())
 	begin := time.Now()
 	for _, p := range []string{"1/10", "2/10", "3/10", "4/10 almost"} {
@@ -275,7 +275,7 @@ func TestConnectionsEndWithTheirAttempt(t *testing.T) {
 	tier.Medium(t)
 	needPrograms(t, "curl")
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	x := b.sleeper()
 	conn, err := net.Dial("unix", b.r.cfg.paths(x).Socket)
 	if err != nil {
@@ -302,7 +302,7 @@ func TestLongDataFolder(t *testing.T) {
 	tier.Medium(t)
 	needPrograms(t, "curl")
 	t.Parallel()
-	b := newBench(t, func(c *Config) {
+	b := newTestRunner(t, func(c *Config) {
 		c.Dir = filepath.Join(c.Dir, strings.Repeat("deep/", 20), "runner")
 	})
 	t.Cleanup(func() { _ = os.RemoveAll(b.r.cfg.sockets) })

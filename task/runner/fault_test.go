@@ -17,11 +17,11 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// smallBench has a runner whose guard and tasks share 300 MiB, and whose guard survives a greedy task.
-func smallBench(t *testing.T) *bench {
+// smallRunner has a runner whose guard and tasks share 300 MiB, and whose guard survives a greedy task.
+func smallRunner(t *testing.T) *testRunner {
 	group := smallGroup(t)
 	addSecondVictim(t, group)
-	return benchInGroup(t, group)
+	return runnerInGroup(t, group)
 }
 
 // smallGroup returns the folder of a new control group with 300 MiB.
@@ -40,7 +40,7 @@ func smallGroup(t *testing.T) string {
 	return dir
 }
 
-func benchInGroup(t *testing.T, group string) *bench {
+func runnerInGroup(t *testing.T, group string) *testRunner {
 	exe := filepath.Join(t.TempDir(), "lanjobs")
 	syscall.ForkLock.RLock() // a child that inherits the open file would keep it from being executed
 	err := os.WriteFile(exe, []byte("#!/bin/sh\necho $$ > "+group+"/cgroup.procs; exec "+self(t)+` "$@"`), 0o700)
@@ -48,7 +48,7 @@ func benchInGroup(t *testing.T, group string) *bench {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return newBench(t, func(c *Config) { c.Exe, c.NoCgroups = exe, true })
+	return newTestRunner(t, func(c *Config) { c.Exe, c.NoCgroups = exe, true })
 }
 
 // addSecondVictim starts a process in a control group, which the kernel kills after a greedy task, but before the guard. The kernel kills
@@ -77,7 +77,7 @@ func addSecondVictim(t *testing.T, group string) {
 func TestKillForTheMemoryOfTheMachineIsItsFault(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	b := smallBench(t)
+	b := smallRunner(t)
 	const greedy = "dd if=/dev/zero bs=500M count=1"
 	for _, c := range []struct {
 		script string
@@ -110,7 +110,7 @@ func TestGreedyTaskAloneWithItsGuard(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	group := smallGroup(t)
-	b := benchInGroup(t, group)
+	b := runnerInGroup(t, group)
 	x, e := b.run(script("sleep 600 & exec dd if=/dev/zero bs=500M count=1"))
 	kills := cgroup.KillCounter(filepath.Join(group, "memory.oom_control")).Count()
 	lackedMemory := e.Outcome.End == task.EndOutOfMemory && e.Outcome.Lacks.Kind == task.NeedMemory
@@ -131,7 +131,7 @@ func TestGreedyTaskAloneWithItsGuard(t *testing.T) {
 func TestOnOOMContinueLetsTheExitCodeCount(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	b := smallBench(t)
+	b := smallRunner(t)
 	const fallback = "dd if=/dev/zero bs=500M count=1 || echo frugal"
 	_, e := b.run(script(fallback))
 	said := e.Outcome.String()
@@ -158,7 +158,7 @@ func TestOnOOMContinueLetsTheExitCodeCount(t *testing.T) {
 func TestGuardWithoutFileDescriptorsIsAFaultOfTheMachine(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	b.run(command("true"))
 	pid := guardPids(b.cfg.Dir)[0]
 	var before unix.Rlimit

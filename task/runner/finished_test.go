@@ -31,7 +31,7 @@ print(file=open(os.environ["OUT"] + "/ready", "w"), flush=True)
 while True: time.sleep(0.01)'`
 	)
 	needPrograms(t, "python3")
-	b := newBench(t)
+	b := newTestRunner(t)
 	for _, c := range []struct {
 		name, script string
 		onStop       task.OnStop
@@ -86,7 +86,7 @@ func TestNothingButZeroAfterALeaveCanCount(t *testing.T) {
 func TestNextAfterAStopFinishesNoItem(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	for onStop, wantSteps := range map[task.OnStop]int{"": 1, task.OnStopRerun: 1, task.OnStopTrust: 2} {
 		x := b.startBatch(func(s *task.StageSpec) {
 			s.OnStop = onStop
@@ -107,7 +107,7 @@ func TestReadersOfPipesFinish(t *testing.T) {
 	needPrograms(t, "bash")
 	const slowCopy = `sleep 0.2; cat > "$OUT/copy"`
 	bothWays(t, func(t *testing.T, change func(*Config)) {
-		b := newBench(t, change)
+		b := newTestRunner(t, change)
 		for _, text := range []string{
 			`echo whole | tee >(` + slowCopy + `)`,
 			`echo whole > >(cat > "$OUT/copy")`,
@@ -134,7 +134,7 @@ func TestAKillIsNotTheEndOfABackgroundPipeline(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "bash")
-	b := newBench(t)
+	b := newTestRunner(t)
 	const pipeline = `(echo half; sleep 600; :) | (cat > "$OUT/part"; mv "$OUT/part" "$OUT/final") & until [ -s "$OUT/part" ]; do sleep 0.01; done`
 	for _, text := range []string{pipeline, `exec 2> >(cat); ` + pipeline} {
 		spec, out := withOut(b, text)
@@ -152,7 +152,7 @@ func TestTheCopiesOfZshFinish(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "zsh")
-	b := newBench(t)
+	b := newTestRunner(t)
 	spec, out := withOut(b, `seq 20000 > >(sleep 0.3; cat > "$OUT/copy") > "$OUT/plain"`)
 	spec.Stages[0].Shell = "zsh"
 	spec.Stages[0].Lease.StopGrace = task.Hour
@@ -171,7 +171,7 @@ func TestAnIdleServerIsNoReader(t *testing.T) {
 		t.Skip("elsewhere, every program with a pipe as its input counts as a reader")
 	}
 	needPrograms(t, "python3")
-	b := newBench(t)
+	b := newTestRunner(t)
 	const filter = `import os, socket, sys
 server = socket.create_server(("127.0.0.1", 0))
 if os.fork() == 0:
@@ -193,7 +193,7 @@ func TestAReaderThatDoesNotFinish(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "bash")
-	b := newBench(t)
+	b := newTestRunner(t)
 	endless := func(grace task.Millis) (*task.Spec, string) {
 		spec, out := withOut(b, `exec > >(echo > "$OUT/up"; cat; echo > "$OUT/read"; sleep 600; :); until [ -e "$OUT/up" ]; do sleep 0.01; done`)
 		spec.Stages[0].Shell = "bash"

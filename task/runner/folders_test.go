@@ -23,7 +23,7 @@ const printFolders = `printf '%s\n' "$(pwd -P)" "$LANJOBS_DIR" "$LANJOBS_SETUP_D
 func TestUpgradeKeepsTasksAndSetupsAndThenDropsTheSpace(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newSetupBench(t, inSpacedFolder)
+	b := newSetupRunner(t, inSpacedFolder)
 	const setup = `echo kept > "$LANJOBS_SETUP_DIR/made"; ln -s "$LANJOBS_SETUP_DIR/made" "$LANJOBS_SETUP_DIR/by-old-path"`
 	old := b.start(b.job(setup, `echo work > mine; echo >> "$RUNS"; `+waitForGo+`; cat "$LANJOBS_DIR/mine"`), far())
 	b.awaitRuns(2)
@@ -51,7 +51,7 @@ func TestTaskOfAnotherUserInAnOutsideFolderOutlivesARestart(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	asRoot(t)
-	b := newSetupBench(t, inSpacedFolder, func(c *Config) { c.AvoidSpaces, c.RunAs = true, "nobody" })
+	b := newSetupRunner(t, inSpacedFolder, func(c *Config) { c.AvoidSpaces, c.RunAs = true, "nobody" })
 	x := b.start(b.job("true", `touch $LANJOBS_DIR/a $LANJOBS_SETUP_DIR/b; echo "$LANJOBS_DIR" > $GO.dir; echo >> "$RUNS"; `+waitForGo+"; "+printFolders), far())
 	b.awaitRuns(2)
 	_ = b.r.Close()

@@ -33,7 +33,7 @@ func states(pids string) (out string) {
 	return out
 }
 
-func (b *bench) freeze(x task.ExecutionID, pids string) {
+func (b *testRunner) freeze(x task.ExecutionID, pids string) {
 	b.tb.Helper()
 	b.until("the freeze is accepted", func() bool { return b.r.Freeze(x) })
 	b.until("all processes are stopped", func() bool { return strings.Trim(states(pids), "T") == "" })
@@ -50,7 +50,7 @@ func TestFrozenTaskGoesOnAfterItsThaw(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
-		p, b := newPlace(t), newBench(t, change)
+		p, b := newPlace(t), newTestRunner(t, change)
 		x := b.start(p.spec(scattered), far())
 		pids := p.wait("pids")
 		for range 2 {
@@ -74,11 +74,11 @@ func TestFrozenTaskGoesOnAfterItsThaw(t *testing.T) {
 func TestFrozenTaskIsThawedForItsGracePeriod(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	for reason, stop := range map[task.StopReason]func(*bench, task.ExecutionID){
-		task.StopCancel:    func(b *bench, x task.ExecutionID) { b.r.Stop(x, task.StopCancel, task.Hour) },
-		task.StopLeaseLost: func(b *bench, x task.ExecutionID) { b.r.Shorten(x, deadlinesIn(0, time.Hour)) },
+	for reason, stop := range map[task.StopReason]func(*testRunner, task.ExecutionID){
+		task.StopCancel:    func(b *testRunner, x task.ExecutionID) { b.r.Stop(x, task.StopCancel, task.Hour) },
+		task.StopLeaseLost: func(b *testRunner, x task.ExecutionID) { b.r.Shorten(x, deadlinesIn(0, time.Hour)) },
 	} {
-		p, b := newPlace(t), newBench(t)
+		p, b := newPlace(t), newTestRunner(t)
 		x := b.start(p.spec(`trap 'cat "$LANJOBS_STOP"; exit 3' TERM; `+scattered), far())
 		b.freeze(x, p.wait("pids"))
 		stop(b, x)
@@ -92,7 +92,7 @@ func TestFrozenTaskIsThawedForItsGracePeriod(t *testing.T) {
 func TestFrozenTaskStaysFrozenWhileTheNodeRestarts(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	p, b := newPlace(t), newBench(t)
+	p, b := newPlace(t), newTestRunner(t)
 	x := b.start(p.spec(scattered), far())
 	pids := p.wait("pids")
 	b.freeze(x, pids)
@@ -114,7 +114,7 @@ func TestFrozenTaskEndsWhenNodeAndGuardAreGone(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	p := newPlace(t)
-	b := &bench{tb: t, cfg: Config{Dir: p.dir, Exe: self(t), Backend: &fakeBackend{}}, onExit: func(Exit) {}}
+	b := &testRunner{tb: t, cfg: Config{Dir: p.dir, Exe: self(t), Backend: &fakeBackend{}}, onExit: func(Exit) {}}
 	b.open()
 	x := b.start(p.spec(scattered), far())
 	pids := p.wait("pids")
@@ -140,7 +140,7 @@ func TestShellDoesNotNoticeAFreeze(t *testing.T) {
 	tier.Medium(t)
 	needPrograms(t, "bash")
 	t.Parallel()
-	p, b := newPlace(t), newBench(t, func(c *Config) { c.NormalPriority = true })
+	p, b := newPlace(t), newTestRunner(t, func(c *Config) { c.NormalPriority = true })
 	x := b.start(p.spec(`exec bash -c 'set -m; sh -c "echo \$PPID \$\$ > $OUT/pids; until [ -e $OUT/gate ]; do sleep 0.02 & wait; done"; echo $?'`), far())
 	pids := p.wait("pids")
 	b.freeze(x, pids)

@@ -24,7 +24,7 @@ import (
 func TestGuardThatStopsInTheMiddleOfAHandshake(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	if err := b.r.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ kill -CONT $!
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := newBench(t, func(c *Config) { c.Exe = exe })
+	b := newTestRunner(t, func(c *Config) { c.Exe = exe })
 	if _, e := b.run(script("true")); e.Outcome.End != task.EndExited || e.Outcome.ExitCode != 0 {
 		t.Errorf("outcome %+v", e.Outcome)
 	}
@@ -94,7 +94,7 @@ kill -CONT $!
 // A restarted node hears the pid of a command that ended long ago. If the guard then dies, that pid says nothing.
 func TestPidOfAnEndedAttemptIsNotKilled(t *testing.T) {
 	tier.Medium(t)
-	b, other := newBench(t), exec.Command("sleep", "600")
+	b, other := newTestRunner(t), exec.Command("sleep", "600")
 	if err := other.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -91,8 +91,8 @@ func needSetsid(t *testing.T) {
 	needPrograms(t, strings.Fields(setsid)...)
 }
 
-// bench is a test runner that collects exits and checks that no process is left behind.
-type bench struct {
+// testRunner is a test runner that collects exits and checks that no process is left behind.
+type testRunner struct {
 	tb      testing.TB
 	r       *Runner
 	cfg     Config
@@ -106,9 +106,9 @@ type bench struct {
 
 func newestLevel() int { return output.Packs.Level }
 
-func newBench(tb testing.TB, change ...func(*Config)) *bench {
+func newTestRunner(tb testing.TB, change ...func(*Config)) *testRunner {
 	tb.Helper()
-	b := &bench{tb: tb, backend: &fakeBackend{}, ended: map[task.ExecutionID]Exit{}, news: make(chan struct{}, 1), fences: 1000}
+	b := &testRunner{tb: tb, backend: &fakeBackend{}, ended: map[task.ExecutionID]Exit{}, news: make(chan struct{}, 1), fences: 1000}
 	b.cfg = Config{Dir: systemtest.SocketDir(tb), Exe: self(tb), DisksReady: -1, NodeName: "nas", Backend: b.backend, Log: testLog(tb), Level: newestLevel}
 	for _, f := range change {
 		f(&b.cfg)
@@ -142,7 +142,7 @@ func (s *logSink) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func (b *bench) open() {
+func (b *testRunner) open() {
 	b.tb.Helper()
 	r, err := Open(context.Background(), b.cfg)
 	if err != nil {
@@ -172,7 +172,7 @@ func (b *bench) open() {
 	}()
 }
 
-func (b *bench) close() {
+func (b *testRunner) close() {
 	b.r.KillAll()
 	b.until("everything ended", func() bool {
 		b.r.mu.Lock()
@@ -226,7 +226,7 @@ func until(tb testing.TB, what string, ok func() bool) {
 	}
 }
 
-func (b *bench) until(what string, ok func() bool) { b.tb.Helper(); until(b.tb, what, ok) }
+func (b *testRunner) until(what string, ok func() bool) { b.tb.Helper(); until(b.tb, what, ok) }
 
 // far returns deadlines that no test reaches.
 func far() task.Deadlines { return deadlinesIn(time.Hour, time.Hour) }
@@ -248,17 +248,17 @@ func script(text string) *task.Spec { return job(func(s *task.StageSpec) { s.Run
 
 func command(args ...string) *task.Spec { return job(func(s *task.StageSpec) { s.Command = args }) }
 
-func (b *bench) assignment() *task.Assignment {
+func (b *testRunner) assignment() *task.Assignment {
 	b.fences++
 	return &task.Assignment{Job: "j000001", Attempt: 1, Of: 1, Fence: b.fences}
 }
 
-func (b *bench) start(spec *task.Spec, d task.Deadlines) task.ExecutionID {
+func (b *testRunner) start(spec *task.Spec, d task.Deadlines) task.ExecutionID {
 	b.tb.Helper()
 	return b.startAs(b.assignment(), spec, d)
 }
 
-func (b *bench) startAs(a *task.Assignment, spec *task.Spec, d task.Deadlines) task.ExecutionID {
+func (b *testRunner) startAs(a *task.Assignment, spec *task.Spec, d task.Deadlines) task.ExecutionID {
 	b.tb.Helper()
 	if err := b.r.Start(a, spec, d); err != nil {
 		b.tb.Fatal(err)
@@ -267,7 +267,7 @@ func (b *bench) startAs(a *task.Assignment, spec *task.Spec, d task.Deadlines) t
 }
 
 // exit waits for an attempt's end.
-func (b *bench) exit(x task.ExecutionID) Exit {
+func (b *testRunner) exit(x task.ExecutionID) Exit {
 	b.tb.Helper()
 	for end := time.After(untilBound); ; {
 		b.mu.Lock()
@@ -285,14 +285,14 @@ func (b *bench) exit(x task.ExecutionID) Exit {
 }
 
 // run starts an attempt and waits for its exit.
-func (b *bench) run(spec *task.Spec) (task.ExecutionID, Exit) {
+func (b *testRunner) run(spec *task.Spec) (task.ExecutionID, Exit) {
 	b.tb.Helper()
 	x := b.start(spec, far())
 	return x, b.exit(x)
 }
 
 // log is the whole output of an ended or running attempt.
-func (b *bench) log(x task.ExecutionID, stream string) string {
+func (b *testRunner) log(x task.ExecutionID, stream string) string {
 	b.tb.Helper()
 	p, err := b.r.ReadLog(context.Background(), output.Query{Execution: x, Stream: stream})
 	if err != nil {
@@ -308,7 +308,7 @@ func mkfifo(t *testing.T, path string) {
 	}
 }
 
-func (b *bench) file(name, text string) string {
+func (b *testRunner) file(name, text string) string {
 	b.tb.Helper()
 	path := filepath.Join(b.cfg.Dir, name)
 	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
@@ -319,7 +319,7 @@ func (b *bench) file(name, text string) string {
 
 // pace returns a time unit that grows with the time that an empty task takes. Tests use multiples of it for their timeouts, so that they
 // also pass on a busy machine.
-func (b *bench) pace(least time.Duration) time.Duration {
+func (b *testRunner) pace(least time.Duration) time.Duration {
 	b.tb.Helper()
 	b.run(command("true"))
 	begin := time.Now()
@@ -327,7 +327,7 @@ func (b *bench) pace(least time.Duration) time.Duration {
 	return max(least, 20*time.Since(begin))
 }
 
-func (b *bench) nothingLeft(x task.ExecutionID) {
+func (b *testRunner) nothingLeft(x task.ExecutionID) {
 	b.tb.Helper()
 	if left := marked(b.cfg.Dir, x); len(left) > 0 {
 		b.tb.Errorf("processes of %s left: %v", x, left)

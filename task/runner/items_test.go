@@ -27,7 +27,7 @@ func (f *fakeBackend) Next(_ context.Context, _ *task.Assignment, step task.Step
 func itemAt(position int64) string { return fmt.Sprintf("in/sub/%d x.wav", position) }
 
 // startBatch starts a task that has the items 0 to 2.
-func (b *bench) startBatch(change func(*task.StageSpec)) task.ExecutionID {
+func (b *testRunner) startBatch(change func(*task.StageSpec)) task.ExecutionID {
 	a := b.assignment()
 	a.Range = &task.ShardRange{End: 3}
 	b.backend.set(func(f *fakeBackend) { f.rng, f.steps = *a.Range, nil })
@@ -39,7 +39,7 @@ func eachItem(body string) string { return `while f=$(lanjobs task next); do ` +
 func TestRepeatedRequestSkipsNoItem(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	x := b.startBatch(func(s *task.StageSpec) { s.Run = "sleep 600" })
 	ask := b.ask(x)
 	next := func(request string, wantStatus int, want string) {
@@ -72,7 +72,7 @@ func TestRepeatedRequestSkipsNoItem(t *testing.T) {
 func TestBatchSucceedsOnlyWithAllItems(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t, func(c *Config) { c.Carrier = &carrier{} })
+	b := newTestRunner(t, func(c *Config) { c.Carrier = &carrier{} })
 	for _, c := range []struct {
 		script, results string
 		end             task.End
@@ -99,7 +99,7 @@ func TestBatchSucceedsOnlyWithAllItems(t *testing.T) {
 func TestBatchThatIsToldToStopFinishesItsItemAndMoves(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	x := b.startBatch(func(s *task.StageSpec) {
 		s.Run = `trap "" TERM; ` + eachItem(`echo "$f"; until [ -e "$LANJOBS_STOP" ]; do sleep 0.01; done`)
 	})
@@ -129,7 +129,7 @@ func TestFilesOfItemsComeAndGoOneByOne(t *testing.T) {
 				asRoot(t)
 			}
 			var last []task.File
-			b := newBench(t, func(c *Config) {
+			b := newTestRunner(t, func(c *Config) {
 				c.Exe = forEveryUser(t, c.Exe)
 				c.RunAs, c.Carrier = user, &carrier{save: func(_ context.Context, files []task.File) error { last = files; return nil },
 					fetch: func(_ context.Context, w *workspace.Workspace) error {
@@ -157,7 +157,7 @@ func TestFilesOfItemsComeAndGoOneByOne(t *testing.T) {
 func TestItemWhoseFileIsAwayIsGivenBack(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t, func(c *Config) {
+	b := newTestRunner(t, func(c *Config) {
 		c.Carrier = &carrier{fetch: func(_ context.Context, w *workspace.Workspace) error {
 			if w.OnlyItem != nil && *w.OnlyItem == 2 {
 				return workspace.End(task.EndNoFile, task.Minute, "away")

@@ -141,7 +141,7 @@ func TestStoppedGuardContinuesInTime(t *testing.T) {
 func TestFrozenTaskOutlastsItsFirstLease(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	p, b := newPlace(t), newBench(t)
+	p, b := newPlace(t), newTestRunner(t)
 	lease := b.pace(3 * time.Second)
 	d := deadlinesIn(lease, lease)
 	x := b.start(p.spec(waiting), d)
@@ -158,7 +158,7 @@ func TestFrozenTaskOutlastsItsFirstLease(t *testing.T) {
 func TestKilledTaskDoesNotFireTheKillTimer(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	p, b := newPlace(t), newBench(t)
+	p, b := newPlace(t), newTestRunner(t)
 	other := b.start(p.spec(waiting), far())
 	lease := b.pace(3 * time.Second)
 	d := deadlinesIn(lease, lease)
@@ -183,7 +183,7 @@ func TestKernelEndsTheTaskOfAnotherUser(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := p.nodeToLose(func(c *Config) { c.RunAs = user.Name })
-	lease := newBench(t).pace(3 * time.Second)
+	lease := newTestRunner(t).pace(3 * time.Second)
 	x := b.start(p.spec(`sleep 300 & echo $! > "$OUT/child"; wait`), far())
 	child := p.wait("child")
 	d := deadlinesIn(lease, lease)
@@ -236,7 +236,7 @@ func TestNodeWarnsOfAGuardWithoutTimers(t *testing.T) {
 		return
 	}
 	var log bytes.Buffer
-	b := newBench(t, func(c *Config) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) })
+	b := newTestRunner(t, func(c *Config) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) })
 	_, e := b.run(command("true"))
 	mustSucceed(t, e)
 	b.close()

@@ -20,7 +20,7 @@ func TestProcessWithAnotherMarkEndsWithItsTask(t *testing.T) {
 	needPrograms(t, "setsid")
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
-		b := newBench(t, change)
+		b := newTestRunner(t, change)
 		for _, mark := range []string{"LANJOBS_DIR=$LANJOBS_DIR-2", "LANJOBS_DIR=${LANJOBS_DIR%/*}/x1", "LANJOBS_DIR=", "-i"} {
 			x, e := b.run(script(`setsid env ` + mark + ` $(command -v sleep) 1000 >/dev/null 2>&1 & echo $!; sleep 0.1`))
 			pid, err := strconv.Atoi(strings.TrimSpace(b.log(x, "stdout")))
@@ -39,7 +39,7 @@ func TestProcessWithAnotherMarkEndsWithItsTask(t *testing.T) {
 func TestEndedOrphansAreReapedWhileTheirTaskRuns(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	x := b.start(script(`(sleep 0.05 & echo $!); sleep 1000`), far())
 	b.until("the orphan has started", func() bool { return b.log(x, "stdout") != "" })
 	orphan := "/proc/" + strings.TrimSpace(b.log(x, "stdout"))

@@ -18,7 +18,7 @@ import (
 )
 
 // attemptFiles lists the files of one attempt, or of all attempts if x is "".
-func (b *bench) attemptFiles(x task.ExecutionID) (out []string) {
+func (b *testRunner) attemptFiles(x task.ExecutionID) (out []string) {
 	b.tb.Helper()
 	entries, err := os.ReadDir(filepath.Join(b.cfg.Dir, "attempt"))
 	if err != nil {
@@ -37,7 +37,7 @@ func TestAllFilesOfAnAttemptAreRemoved(t *testing.T) {
 	tier.Medium(t)
 	needPrograms(t, "python3")
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	spec := script("print('hi')")
 	spec.Stages[0].Shell = "python3"
 	x, e := b.run(spec)
@@ -60,7 +60,7 @@ func TestAllFilesOfAnAttemptAreRemoved(t *testing.T) {
 // A node or guard that is killed while it writes leaves an unfinished file. The next start keeps it if the attempt goes on.
 func TestForgetRemovesTheUnfinishedFilesOfAnAttempt(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	x, _ := b.run(command("true"))
 	for _, kind := range []string{"checkpoint", "seq", "range", "item", "output", "stop", "left", "script", "script.py"} {
 		b.file("attempt/"+string(x)+"."+kind+files.Unfinished, "half")
@@ -77,7 +77,7 @@ func TestForgetRemovesTheUnfinishedFilesOfAnAttempt(t *testing.T) {
 // Files that a killed node left incomplete are removed at its next start.
 func TestUnfinishedFilesAreRemovedAtTheNextStart(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	x, _ := b.run(command("true"))
 	b.r.Forget(x)
 	if err := b.r.Close(); err != nil {
@@ -100,7 +100,7 @@ func TestUnfinishedFilesAreRemovedAtTheNextStart(t *testing.T) {
 // A journal with only a truncated record is removed, so that it is not read again at every start.
 func TestJournalWithATruncatedRecordIsRemoved(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	if err := b.r.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func TestJournalWithATruncatedRecordIsRemoved(t *testing.T) {
 func TestGuardDiesAndItsJournalCannotBeRead(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	x := b.start(script("sleep 600"), far())
 	b.until("it runs", func() bool { return len(marked(b.cfg.Dir, x)) > 0 })
 	guards := guardPids(b.cfg.Dir)
@@ -149,7 +149,7 @@ func TestProcessesLeftRunningAreNamed(t *testing.T) {
 	t.Parallel()
 	const untilNamed = `until ps -o comm= -p $! | grep -q sleep; do sleep 0.01; done; `
 	bothWays(t, func(t *testing.T, change func(*Config)) {
-		b := newBench(t, change)
+		b := newTestRunner(t, change)
 		for text, want := range map[string]string{
 			setsid + `sleep 777 & ` + untilNamed + `echo ok`: "sleep",
 			`sleep 777 & ` + untilNamed + `printf ok`:        "sleep",

@@ -21,14 +21,14 @@ import (
 
 // service is a program that a test task leaves. For each line on the pipe "ask" it prints to both streams, and then answers in its directory.
 type service struct {
-	b   *bench
+	b   *testRunner
 	x   task.ExecutionID
 	pid int
 	ask *os.File
 }
 
 // startService runs a task with leave_running that starts a service, and ends with the given lines.
-func (b *bench) startService(t *testing.T, d task.Deadlines, end string) (*service, Exit) {
+func (b *testRunner) startService(t *testing.T, d task.Deadlines, end string) (*service, Exit) {
 	t.Helper()
 	ask := filepath.Join(t.TempDir(), "ask")
 	mkfifo(t, ask)
@@ -62,7 +62,7 @@ func (s *service) answers(word string) {
 	}
 }
 
-func (b *bench) reopen() {
+func (b *testRunner) reopen() {
 	b.tb.Helper()
 	if err := b.r.Close(); err != nil {
 		b.tb.Fatal(err)
@@ -77,7 +77,7 @@ func TestDisownedProgramsOutliveGuardAndNode(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
-		b := newBench(t, change)
+		b := newTestRunner(t, change)
 		s, e := b.startService(t, far(), "")
 		if e.Leftovers == nil || e.Killed != "" || !strings.Contains(b.log(s.x, "stderr"), "keep running") {
 			t.Fatalf("%+v, %q", e, b.log(s.x, "stderr"))
@@ -120,7 +120,7 @@ func TestProgramsOutliveOnlyAnAcceptedSuccess(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := newBench(t)
+			b := newTestRunner(t)
 			s, e := b.startService(t, far(), end)
 			if e.Leftovers != nil {
 				t.Errorf("%+v", e)
@@ -128,15 +128,15 @@ func TestProgramsOutliveOnlyAnAcceptedSuccess(t *testing.T) {
 			b.until("the service has ended", s.hasEnded)
 		})
 	}
-	for name, fault := range map[string]func(*bench, task.ExecutionID){
-		"refused report": func(b *bench, x task.ExecutionID) { b.r.Forget(x) },
-		"cancel":         func(b *bench, x task.ExecutionID) { b.r.Stop(x, task.StopCancel, task.Second) },
-		"end of lease":   func(b *bench, x task.ExecutionID) { b.r.Shorten(x, deadlinesIn(0, 0)) },
-		"dead guard":     func(b *bench, _ task.ExecutionID) { b.r.guards.kill(b.onlyGuard()) },
+	for name, fault := range map[string]func(*testRunner, task.ExecutionID){
+		"refused report": func(b *testRunner, x task.ExecutionID) { b.r.Forget(x) },
+		"cancel":         func(b *testRunner, x task.ExecutionID) { b.r.Stop(x, task.StopCancel, task.Second) },
+		"end of lease":   func(b *testRunner, x task.ExecutionID) { b.r.Shorten(x, deadlinesIn(0, 0)) },
+		"dead guard":     func(b *testRunner, _ task.ExecutionID) { b.r.guards.kill(b.onlyGuard()) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := newBench(t)
+			b := newTestRunner(t)
 			s, e := b.startService(t, far(), "")
 			s.answers("waiting")
 			fault(b, s.x)
@@ -149,7 +149,7 @@ func TestProgramsOutliveOnlyAnAcceptedSuccess(t *testing.T) {
 	}
 }
 
-func (b *bench) onlyGuard() (pid int) {
+func (b *testRunner) onlyGuard() (pid int) {
 	b.r.mu.Lock()
 	defer b.r.mu.Unlock()
 	for _, l := range b.r.links {
@@ -161,7 +161,7 @@ func (b *bench) onlyGuard() (pid int) {
 func TestStoppedTaskWithLeaveRunningDoesNotSucceed(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	spec := script("trap 'exit 0' TERM; sleep 777 & echo started; wait")
 	spec.Stages[0].LeaveRunning = true
 	x := b.start(spec, far())
@@ -177,7 +177,7 @@ func TestExitNamesKilledProgramsButNoHelpers(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "ps", "pgrep")
-	b := newBench(t)
+	b := newTestRunner(t)
 	const started = `until [ -e "$OUT/up" ]; do sleep 0.01; done`
 	for text, isMissed := range map[string]bool{
 		`sh -c ': >"$OUT/up"; exec tail -f /dev/null' & ` + started:                              true,
@@ -198,7 +198,7 @@ func TestServiceKeepsItsOOMScore(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux has the score")
 	}
-	b := newBench(t)
+	b := newTestRunner(t)
 	spec := script("cat /proc/$PPID/oom_score_adj /proc/self/oom_score_adj")
 	spec.Stages[0].LeaveRunning = true
 	x, _ := b.run(spec)

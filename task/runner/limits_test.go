@@ -31,10 +31,10 @@ func TestOutOfMemoryNamesTheLimit(t *testing.T) {
 	}
 }
 
-// limitedBench has a runner on a machine that enforces limits.
-func limitedBench(t *testing.T) *bench {
+// limitedRunner has a runner on a machine that enforces limits.
+func limitedRunner(t *testing.T) *testRunner {
 	t.Helper()
-	b := newBench(t)
+	b := newTestRunner(t)
 	if b.r.Limits() != "cgroup" {
 		t.Skipf("limits cannot be tested on this machine (they need root and control groups of version 2 with their controllers): %s", b.r.Limits())
 	}
@@ -57,7 +57,7 @@ show() { for f; do cat "$group/$f" 2>/dev/null || echo none; done; }
 func TestLimitsOfTheKernel(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := limitedBench(t)
+	b := limitedRunner(t)
 	x, e := b.run(withResources(script(ownGroup+"show memory.max cpu.max pids.max memory.oom.group"), task.Resources{MilliCPU: 500, MemoryMB: 64}))
 	if got, want := b.log(x, ""), fmt.Sprintf("67108864\n50000 100000\n%d\n1\n", 16384); e.Outcome.ExitCode != 0 || got != want {
 		t.Errorf("%+v: %q, want %q", e.Outcome, got, want)
@@ -76,7 +76,7 @@ func TestLimitsOfTheKernel(t *testing.T) {
 func TestMemoryLimit(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := limitedBench(t)
+	b := limitedRunner(t)
 	spec, out := withOut(b, `read x < "$OUT/gate"; echo alive`)
 	mkfifo(t, out+"/gate")
 	neighbour := b.start(spec, far())

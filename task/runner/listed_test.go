@@ -13,7 +13,7 @@ import (
 )
 
 func TestShardRunsOnlyOnTheListedFile(t *testing.T) {
-	b := newBench(t)
+	b := newTestRunner(t)
 	dir := t.TempDir()
 	for name, text := range map[string]string{"same": "new", "other": "old"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
@@ -37,7 +37,7 @@ func TestShardRunsOnlyOnTheListedFile(t *testing.T) {
 }
 
 func TestShardRunsOnlyWithTheSameFiles(t *testing.T) {
-	b := newBench(t)
+	b := newTestRunner(t)
 	here, there := t.TempDir(), t.TempDir()
 	for path, text := range map[string]string{here + "/a": "1", here + "/b": "2", here + "/c": "3", there + "/a": "1", there + "/b": "other"} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -70,7 +70,7 @@ func TestShardRunsOnlyWithTheSameFiles(t *testing.T) {
 
 func TestPreferredFilesAreComparedUntilATaskStarts(t *testing.T) {
 	tier.Medium(t)
-	b := newBench(t)
+	b := newTestRunner(t)
 	spec := job(func(s *task.StageSpec) {
 		s.Run, s.Workdir, s.SameFiles = "true", t.TempDir(), &task.SameFiles{Home: "elsewhere", Preferred: []task.SamePath{{Path: "log", Prints: "AAAA"}}}
 	})

@@ -16,7 +16,7 @@ import (
 func TestEmptyMountPointIsWaitedFor(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	nas := filepath.Join(b.cfg.Dir, "nas")
 	if err := os.Mkdir(nas, 0o700); err != nil {
 		t.Fatal(err)

@@ -17,7 +17,7 @@ import (
 
 func TestUnmetPathsAndPrograms(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	file := b.file("file", "")
 	for _, c := range []struct {
 		paths, programs []string
@@ -53,7 +53,7 @@ func TestUnmetPathsAndPrograms(t *testing.T) {
 // If a shell that the stage names is missing, another machine gets the shard. If the default shell is missing, the attempt fails.
 func TestUnmetShell(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	for _, c := range []struct {
 		shell string
 		end   task.End
@@ -95,7 +95,7 @@ func TestHungPath(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	clock := quickBound{sysclock.New(), make(chan time.Time)}
-	b := newBench(t, func(c *Config) { c.Clock = clock })
+	b := newTestRunner(t, func(c *Config) { c.Clock = clock })
 	share := filepath.Join(b.cfg.Dir, "share")
 	mkfifo(t, share) // opening a named pipe blocks, like an offline network share
 	spec := command("true")
@@ -129,7 +129,7 @@ func TestHungEnvFileAndProgram(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	clock := quickBound{sysclock.New(), make(chan time.Time)}
-	b := newBench(t, func(c *Config) { c.Clock = clock })
+	b := newTestRunner(t, func(c *Config) { c.Clock = clock })
 	gone := filepath.Join(b.cfg.Dir, "gone")
 	never := make(chan struct{})
 	defer close(never)
@@ -168,7 +168,7 @@ func TestMissingFolderIsWaitedForAfterABoot(t *testing.T) {
 		settle time.Duration
 		end    task.End
 	}{{-1, task.EndStartFailed}, {1 << 62, task.EndUnmet}} {
-		b := newBench(t, func(cfg *Config) { cfg.DisksReady = c.settle })
+		b := newTestRunner(t, func(cfg *Config) { cfg.DisksReady = c.settle })
 		inFolder := command("/bin/sh", "-c", ":")
 		inFolder.Stages[0].Workdir = "/mnt/nowhere/video"
 		for _, spec := range []*task.Spec{inFolder, command("/mnt/nowhere/bin/encode")} {
@@ -186,7 +186,7 @@ func TestShareThatFailsDuringATaskIsAFaultOfTheMachine(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	clock := quickBound{sysclock.New(), make(chan time.Time)}
-	b := newBench(t, func(c *Config) { c.Clock = clock })
+	b := newTestRunner(t, func(c *Config) { c.Clock = clock })
 	share := filepath.Join(t.TempDir(), "share")
 	if err := os.Mkdir(share, 0o700); err != nil {
 		t.Fatal(err)

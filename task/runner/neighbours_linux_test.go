@@ -15,12 +15,12 @@ import (
 
 // neighbour is a task that runs until the test lets it end.
 type neighbour struct {
-	b   *bench
+	b   *testRunner
 	x   task.ExecutionID
 	out string
 }
 
-func (b *bench) startNeighbour(first string) neighbour {
+func (b *testRunner) startNeighbour(first string) neighbour {
 	b.tb.Helper()
 	spec, out := withOut(b, first+"\n"+`echo > "$OUT/ready"; until [ -e "$OUT/go" ]; do sleep 0.01; done`)
 	n := neighbour{b, b.start(spec, far()), out}
@@ -77,7 +77,7 @@ func TestAHiddenDaemonEndsWithItsOwnTask(t *testing.T) {
 	t.Parallel()
 	needPrograms(t, "setsid")
 	bothWays(t, func(t *testing.T, change func(*Config)) {
-		b := newBench(t, change)
+		b := newTestRunner(t, change)
 		older := b.startNeighbour("")
 		owner := b.startNeighbour(startDaemon(sleepNamed(t, "cache"), ""))
 		if _, e := b.run(script("true")); e.Killed != "" || !isAlive(owner.daemon()) {
@@ -94,7 +94,7 @@ func TestADaemonOfNoKnownTaskEndsWithTheLastThatMayOwnIt(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "setsid", "prlimit")
-	b := newBench(t, func(c *Config) { c.NoCgroups = true })
+	b := newTestRunner(t, func(c *Config) { c.NoCgroups = true })
 	older := b.startNeighbour("")
 	owner := b.startNeighbour(startDaemon(sleepNamed(t, "cache"), "prlimit --locks=unlimited"))
 	pid := owner.daemon()
@@ -118,7 +118,7 @@ func TestASharedAgentEndsWithTheLastTask(t *testing.T) {
 	t.Parallel()
 	needPrograms(t, "setsid")
 	bothWays(t, func(t *testing.T, change func(*Config)) {
-		b := newBench(t, change)
+		b := newTestRunner(t, change)
 		starter := b.startNeighbour(startDaemon(sleepNamed(t, "gpg-agent"), ""))
 		pid := starter.daemon()
 		user := b.startNeighbour("")
@@ -140,7 +140,7 @@ func TestASharedAgentThatStartsSlowlyIsSpared(t *testing.T) {
 	t.Parallel()
 	needPrograms(t, "setsid")
 	bothWays(t, func(t *testing.T, change func(*Config)) {
-		b := newBench(t, change)
+		b := newTestRunner(t, change)
 		slowly := strings.Replace(startDaemon(sleepNamed(t, "gpg-agent"), ""), `exec "$1"`, `sleep 1; exec "$1"`, 1)
 		starter := b.startNeighbour(slowly)
 		pid := starter.daemon()
@@ -156,7 +156,7 @@ func TestASharedAgentThatStartsSlowlyIsSpared(t *testing.T) {
 func TestAServerThatHasReadItsInputCostsNoWait(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	server := sleepNamed(t, "server")
 	spec, _ := withOut(b, `echo secret | sh -c 'read -r word; exec "$0" 600' '`+server+`' &
 until grep -q '(server) S' /proc/$!/stat; do sleep 0.01; done`)

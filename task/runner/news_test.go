@@ -15,7 +15,7 @@ import (
 func TestWatchOfALogEndsWithOutputOrWithTheTask(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	first, second := b.cfg.Dir+"/first", b.cfg.Dir+"/second"
 	mkfifo(t, first)
 	mkfifo(t, second)

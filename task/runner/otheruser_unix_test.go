@@ -16,7 +16,7 @@ import (
 func TestProcessOfAnotherUserIsReplaced(t *testing.T) {
 	tier.Medium(t)
 	asRoot(t)
-	b := newBench(t, func(c *Config) { c.RunAs = "nobody" })
+	b := newTestRunner(t, func(c *Config) { c.RunAs = "nobody" })
 	b.run(script("true"))
 	procs, err := process.List()
 	if err != nil {

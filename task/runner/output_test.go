@@ -19,7 +19,7 @@ import (
 func TestFastOutput(t *testing.T) {
 	tier.Slow(t)
 	needPrograms(t, "python3")
-	b := newBench(t)
+	b := newTestRunner(t)
 	const lines = 200_000
 	before := guardMemory(b)
 	x := b.start(command("python3", "-c", fmt.Sprintf(`
@@ -102,7 +102,7 @@ func checkLines(t *testing.T, name, text, key string, first, last int) {
 }
 
 // guardMemory is the resident size of the guard in KiB; the first call makes one.
-func guardMemory(b *bench) int {
+func guardMemory(b *testRunner) int {
 	b.tb.Helper()
 	if len(guardPids(b.cfg.Dir)) == 0 {
 		b.run(command("true"))
@@ -121,7 +121,7 @@ func guardMemory(b *bench) int {
 func TestReadLogWhileItRuns(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	gate := b.cfg.Dir + "/gate"
 	mkfifo(t, gate)
 	x := b.start(script(`echo before; read x < "`+gate+`"; echo after`), far())
@@ -149,7 +149,7 @@ func TestReadLogWhileItRuns(t *testing.T) {
 // The worker does not copy the log of a silent task to a second machine.
 func TestOnlyATaskWithoutOutputIsSilent(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	for text, silent := range map[string]bool{"true": true, "echo line": false, "printf 'no line end' >&2": false} {
 		if _, e := b.run(script(text)); e.Silent != silent {
 			t.Errorf("%s: Silent is %v", text, e.Silent)

@@ -18,7 +18,7 @@ import (
 )
 
 // logBytes returns how much disk space the log of an attempt takes.
-func (b *bench) logBytes(x task.ExecutionID) (n int64) {
+func (b *testRunner) logBytes(x task.ExecutionID) (n int64) {
 	paths, _ := filepath.Glob(filepath.Join(files.LogDir(b.cfg.Dir), string(x)+".*"))
 	for _, path := range paths {
 		if info, err := os.Stat(path); err == nil {
@@ -28,13 +28,13 @@ func (b *bench) logBytes(x task.ExecutionID) (n int64) {
 	return n
 }
 
-func (b *bench) untilLogIsFull(x task.ExecutionID) {
+func (b *testRunner) untilLogIsFull(x task.ExecutionID) {
 	b.until("the log is full", func() bool { return b.logBytes(x) > task.MaxLogBytes*19/20 })
 }
 
 func TestTaskWaitsForItsReader(t *testing.T) {
 	tier.Slow(t)
-	b := newBench(t)
+	b := newTestRunner(t)
 	want := make([]byte, 3*task.MaxLogBytes)
 	_, _ = rand.Read(want)
 	x := b.start(command("cat", b.file("data", string(want))).WithReader(), far())
@@ -59,7 +59,7 @@ func TestTaskWaitsForItsReader(t *testing.T) {
 // A task that waits for its reader has not stalled. Its timeout still ends it, and the report does not wait for the reader.
 func TestPausedTaskIsStoppedInTime(t *testing.T) {
 	tier.Medium(t)
-	b := newBench(t)
+	b := newTestRunner(t)
 	stall := task.MillisOf(b.pace(time.Second))
 	began := time.Now()
 	x, e := b.run(job(func(s *task.StageSpec) { s.Command, s.StallTimeout, s.Timeout = []string{"yes"}, stall, 4*stall }).WithReader())
@@ -75,7 +75,7 @@ func TestPausedTaskIsStoppedInTime(t *testing.T) {
 // A filter such as tee may still wait to print when the command ends. It is killed, so the log must not count as complete.
 func TestLogIsNotCompleteIfAPausedProgramIsKilled(t *testing.T) {
 	tier.Medium(t)
-	b := newBench(t)
+	b := newTestRunner(t)
 	gate := filepath.Join(t.TempDir(), "gate")
 	mkfifo(t, gate)
 	x := b.start(script("yes & read line < "+gate).WithReader(), far())

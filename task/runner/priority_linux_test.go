@@ -24,7 +24,7 @@ func TestTaskThatComputesYieldsTheCPUUntilItIsStopped(t *testing.T) {
 	needAutogroups(t)
 	needSetsid(t)
 	bothWays(t, func(t *testing.T, change func(*Config)) {
-		b := newBench(t, change)
+		b := newTestRunner(t, change)
 		x := b.start(script(`
 			trap 'until grep -q "nice 0" /proc/self/autogroup; do sleep 0.02; done; echo restored; exit' TERM
 			(`+setsid+`sh -c '`+computeUntilLowered+`' &) | cat # an orphan in a session of its own
@@ -47,10 +47,10 @@ func TestWaitingTasksAndServicesKeepTheirAutogroup(t *testing.T) {
 	computes := `timeout 4 sh -c '` + computeUntilLowered + `' || :; cat /proc/self/autogroup`
 	service := script(computes)
 	service.Stages[0].LeaveRunning = true
-	low := newBench(t)
-	normal := newBench(t, func(c *Config) { c.NormalPriority = true })
+	low := newTestRunner(t)
+	normal := newTestRunner(t, func(c *Config) { c.NormalPriority = true })
 	tasks := map[string]struct {
-		*bench
+		*testRunner
 		x task.ExecutionID
 	}{
 		"waits":           {low, low.start(script("sleep 4; cat /proc/self/autogroup"), far())},

@@ -19,7 +19,7 @@ import (
 // A task's shard number, item and range come from the leader's assignment, not from the job spec.
 func TestEnvironmentOfAnAssignment(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	a := b.assignment()
 	a.Shard, a.Of, a.Item, a.Range = 5, 7, "in/a.mov", &task.ShardRange{Start: -10, End: 20}
 	x := b.startAs(a, command("sh", "-c", `echo "$LANJOBS_SHARD/$LANJOBS_SHARDS $LANJOBS_ITEM_STEM $LANJOBS_RANGE_START $LANJOBS_RANGE_END"`), far())
@@ -37,7 +37,7 @@ func TestEnvironmentOfAnAssignment(t *testing.T) {
 func TestRangeOfATask(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	a := b.assignment()
 	a.Of, a.Range = 1, &task.ShardRange{Start: 0, End: 100}
 	x := b.startAs(a, script("sleep 600"), far())
@@ -83,7 +83,7 @@ func TestRangeOfATask(t *testing.T) {
 
 func TestShardWithoutARange(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	x := b.start(command("sleep", "600"), far())
 	ask := b.ask(x)
 	for _, method := range []string{"GET", "PUT"} {
@@ -98,7 +98,7 @@ func TestShardWithoutARange(t *testing.T) {
 
 func TestClientReadsAndSetsTheRange(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	b.backend.rng = task.ShardRange{Start: 3, End: 8}
 	a := b.assignment()
 	a.Of, a.Range = 1, &task.ShardRange{Start: 3, End: 9}

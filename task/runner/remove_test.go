@@ -16,7 +16,7 @@ func TestCleanupHasOnlyTheRightsOfTheTasksUser(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	nobody, _ := asRoot(t)
-	b := newBench(t, func(c *Config) { c.RunAs = "nobody" })
+	b := newTestRunner(t, func(c *Config) { c.RunAs = "nobody" })
 	x, _ := b.run(script("mkdir -p a/b; touch a/b/c; chmod 500 a/b a; ln -s " + b.cfg.Dir + " link; chmod 0 ."))
 	b.r.Forget(x)
 	b.until("all is gone", func() bool { return len(b.attemptFiles(x)) == 0 })

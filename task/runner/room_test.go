@@ -41,7 +41,7 @@ func TestFullDiskIsTheFaultOfTheMachine(t *testing.T) {
 		{script: "exit 1", end: task.EndExited},
 		{script: "echo No space left on device; exit 1", room: fixedRoom{free: 1 << 30}, end: task.EndExited}, // another disk
 	} {
-		b := newBench(t, func(cfg *Config) { cfg.Room, cfg.LedgerInDanger = c.room, func() bool { return c.danger } })
+		b := newTestRunner(t, func(cfg *Config) { cfg.Room, cfg.LedgerInDanger = c.room, func() bool { return c.danger } })
 		if _, e := b.run(job(func(s *task.StageSpec) { s.Run = c.script })); e.Outcome.End != c.end || e.Outcome.Lacks.Kind != c.lacks {
 			t.Errorf("%+v: %+v", c, e.Outcome)
 		}
@@ -51,7 +51,7 @@ func TestFullDiskIsTheFaultOfTheMachine(t *testing.T) {
 func TestAttemptThatCannotBePreparedWaitsForRoom(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t, func(cfg *Config) {
+	b := newTestRunner(t, func(cfg *Config) {
 		cfg.Room, cfg.LedgerInDanger = fixedRoom{}, func() bool { return false }
 		cfg.Carrier = &carrier{fetch: func(context.Context, *workspace.Workspace) error { return syscall.ENOSPC }}
 	})

@@ -26,7 +26,7 @@ func TestOOMScoreIsReset(t *testing.T) {
 		t.Skip("may not lower the kill score:", err)
 	}
 	t.Cleanup(func() { _ = os.WriteFile(own, before, 0) })
-	b := newBench(t)
+	b := newTestRunner(t)
 	const untilForked = "while grep -qx 500 /proc/$PPID/oom_score_adj; do :; done; " // the guard has the task's score during the fork
 	x, _ := b.run(script(untilForked + "cat /proc/$PPID/oom_score_adj /proc/self/oom_score_adj"))
 	if got := b.log(x, "stdout"); got != "0\n500\n" {
@@ -47,7 +47,7 @@ func TestOutOfMemory(t *testing.T) {
 	if err := os.WriteFile(group+"/memory.limit_in_bytes", []byte("50000000"), 0); err != nil {
 		t.Skip(err)
 	}
-	b := newBench(t)
+	b := newTestRunner(t)
 	grab := ` echo $$ > ` + group + `/cgroup.procs; `
 	_, e := b.run(script(grab + `exec python3 -c 'x = bytearray(300 << 20)'`))
 	if o := e.Outcome; o.End != task.EndOutOfMemory || o.Message != "killed by signal 9 (out of memory)" {
@@ -67,7 +67,7 @@ func TestNextAttemptStartsFresh(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer unix.Close(inherited)
-	b := newBench(t)
+	b := newTestRunner(t)
 	x, _ := b.run(script(`touch junk; chmod 755 .`))
 	b.r.Forget(x)
 	x, _ = b.run(script(`ls -A; stat -c %a .; sh -c 'ls /proc/self/fd | grep -c .'; grep -E 'SigIgn|SigBlk' /proc/self/status`))

@@ -20,7 +20,7 @@ import (
 
 func TestScriptRunsWithOutputAndLogs(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	x, e := b.run(script(`echo hello; echo oops >&2; echo "n=42" >> "$LANJOBS_OUTPUT"; pwd; cat`))
 	if e.Outcome.End != task.EndExited || e.Outcome.ExitCode != 0 {
 		t.Fatalf("outcome %+v", e.Outcome)
@@ -44,7 +44,7 @@ func TestScriptRunsWithOutputAndLogs(t *testing.T) {
 
 func TestOutputsAreTakenOnSuccessOnly(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	_, e := b.run(script(`echo "n=42" >> "$LANJOBS_OUTPUT"; exit 3`))
 	if e.Outcome.ExitCode != 3 || e.Outputs != nil {
 		t.Errorf("outcome %+v, outputs %v", e.Outcome, e.Outputs)
@@ -60,7 +60,7 @@ func TestOutputsAreTakenOnSuccessOnly(t *testing.T) {
 
 func TestExit127NamesMachineAndPath(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	inPath := func(text string) *task.Spec {
 		return job(func(s *task.StageSpec) {
 			s.Run, s.Env = text, []task.KV{{Name: "PATH", Value: "/opt/own:/usr/bin:/bin"}}
@@ -93,11 +93,11 @@ func TestExit127NamesMachineAndPath(t *testing.T) {
 func TestCommandsHaveALowPriority(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	if _, e := b.run(script(`until [ "$(` + printNice + `)" -ge 10 ]; do :; done`)); e.Outcome.ExitCode != 0 {
 		t.Errorf("outcome %+v", e.Outcome)
 	}
-	own := newBench(t, func(c *Config) { c.NormalPriority = true })
+	own := newTestRunner(t, func(c *Config) { c.NormalPriority = true })
 	want, err := exec.Command("sh", "-c", printNice).Output()
 	if err != nil {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ func TestCommandsHaveALowPriority(t *testing.T) {
 func TestCommandsHaveTheUmaskOfTheNode(t *testing.T) {
 	tier.Medium(t)
 	defer unix.Umask(unix.Umask(0o027)) // the umask is process-wide, so this test cannot be parallel
-	b := newBench(t)
+	b := newTestRunner(t)
 	if x, _ := b.run(script("umask")); b.log(x, "stdout") != "0027\n" {
 		t.Errorf("umask %q", b.log(x, "stdout"))
 	}
@@ -119,7 +119,7 @@ func TestCommandsHaveTheUmaskOfTheNode(t *testing.T) {
 // `run` uses a POSIX shell, and `command` uses no shell.
 func TestQuoting(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	x, e := b.run(script(`echo "a  b" | tr a-z A-Z > out && echo 'it'"'"'s' && false || echo ok; cat out`))
 	if got := b.log(x, "stdout"); got != "it's\nok\nA  B\n" || e.Outcome.ExitCode != 0 {
 		t.Errorf("%q, %+v", got, e.Outcome)
@@ -148,7 +148,7 @@ func TestQuoting(t *testing.T) {
 // Scripts that were written on Windows also run on Unix.
 func TestScriptsWithForeignLineEnds(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	for name, text := range map[string]string{
 		"CRLF":           "if true\r\nthen\r\n  echo yes\r\nfi\r\n",
 		"mark before #!": "\ufeff#!/bin/sh\necho yes\n",
@@ -171,7 +171,7 @@ func TestScriptsRunInTheShellOfTheirStage(t *testing.T) {
 	for shell, text := range map[string]string{"bash": "[[ a < b ]] && echo yes", "python3": "print('yes')"} {
 		t.Run(shell, func(t *testing.T) {
 			needPrograms(t, shell)
-			b, spec := newBench(t), script(text)
+			b, spec := newTestRunner(t), script(text)
 			spec.Stages[0].Shell = shell
 			if x, e := b.run(spec); b.log(x, "stdout") != "yes\n" {
 				t.Errorf("%+v %q", e.Outcome, b.log(x, ""))
@@ -183,7 +183,7 @@ func TestScriptsRunInTheShellOfTheirStage(t *testing.T) {
 // A command that cannot start is reported with the reason.
 func TestStartFailures(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	plain := b.file("plain", "echo never\n")
 	noInterpreter := b.file("crlf.sh", "#!/bin/sh\r\necho never\n")
 	garbage := b.file("garbage", "\x01\x02\x03")
@@ -246,7 +246,7 @@ func TestEnvironmentOfATask(t *testing.T) {
 	t.Setenv("SECRET_OF_THE_NODE", "x")
 	t.Setenv("LANG", "de_DE@euro")
 	t.Setenv("HOME", "")
-	b := newBench(t, func(c *Config) { c.NodeDir = "/srv/lanjobs" })
+	b := newTestRunner(t, func(c *Config) { c.NodeDir = "/srv/lanjobs" })
 	spec := script("env | sort")
 	spec.Stages[0].EnvFiles = []string{b.file("a.env", "\ufeff# restic\r\nexport TOKEN='a b'\r\nMODE=file\n")}
 	spec.Stages[0].Env = []task.KV{{Name: "MODE", Value: "job"}, {Name: "PATH", Value: "${PATH}:/opt/x"}, {Name: "OUT", Value: "${LANJOBS_JOB_ID}-${MODE}"}}
@@ -290,7 +290,7 @@ func TestEnvironmentOfATask(t *testing.T) {
 func TestEnvironmentHasALimit(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	doubling := []task.KV{{Name: "A0", Value: strings.Repeat("x", 1000)}}
 	var many []task.KV
 	for i := range 30 {
@@ -326,7 +326,7 @@ func TestScriptIsNotAnArgument(t *testing.T) {
 	for _, shell := range []string{"sh", "bash"} {
 		t.Run(shell, func(t *testing.T) {
 			needPrograms(t, shell)
-			b, spec := newBench(t), script("secret=word; "+printArguments)
+			b, spec := newTestRunner(t), script("secret=word; "+printArguments)
 			spec.Stages[0].Shell = shell
 			if x, e := b.run(spec); e.Outcome.ExitCode != 0 || strings.Contains(b.log(x, ""), "word") || !strings.HasPrefix(b.log(x, ""), shell+" -e ") {
 				t.Errorf("%+v %q", e.Outcome, b.log(x, ""))
@@ -338,7 +338,7 @@ func TestScriptIsNotAnArgument(t *testing.T) {
 // Tasks can run `lanjobs` even if the binary has another name, as the test binary does.
 func TestCommandsFindLanjobs(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	if x, e := b.run(script("lanjobs args found")); b.log(x, "stdout") != `["found"]`+"\n" {
 		t.Errorf("%+v %q", e.Outcome, b.log(x, ""))
 	}
@@ -355,7 +355,7 @@ func homeOfUser(t *testing.T) string {
 
 func TestFilesAndWorkdir(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	files := []task.File{{Name: "bin/tool.sh", Mode: 0o755, Data: []byte("#!/bin/sh\necho tool $1\n")}, {Name: "data", Mode: 0o640, Data: []byte{0, 255, 13, 10}}}
 	spec := command("bin/tool.sh", "x")
 	spec.Files = files
@@ -401,7 +401,7 @@ func TestFilesAndWorkdir(t *testing.T) {
 
 // This test is not parallel: others make the kernel kill for lack of memory, and the guard sees only the count for the whole machine.
 func TestSignalThatWeDidNotSend(t *testing.T) {
-	b := newBench(t)
+	b := newTestRunner(t)
 	_, e := b.run(script(`echo last words; kill -9 $$`))
 	if o := e.Outcome; o.End != task.EndSignal || o.Signal != 9 || o.Message != "killed by signal 9" || o.Tail != "last words\n" {
 		t.Errorf("%+v", o)

@@ -23,7 +23,7 @@ import (
 type shop struct {
 	*testing.T
 	dir      string
-	machines []*bench
+	machines []*testRunner
 	stored   []sent.Jobs // it changes only while no task starts
 }
 
@@ -31,7 +31,7 @@ func newShop(t *testing.T, machines int, change ...func(*Config)) *shop {
 	s := &shop{T: t, dir: t.TempDir()}
 	knowsJobs := func(c *Config) { c.JobsWithWorkdirs = func() []sent.Jobs { return s.stored } }
 	for range machines {
-		s.machines = append(s.machines, newBench(t, append(change, knowsJobs)...))
+		s.machines = append(s.machines, newTestRunner(t, append(change, knowsJobs)...))
 	}
 	return s
 }
@@ -50,7 +50,7 @@ func (s *shop) store(spec *task.Spec) (submitted time.Time) {
 }
 
 // run runs a job, and returns what its task has on standard error.
-func (s *shop) run(b *bench, spec *task.Spec) string {
+func (s *shop) run(b *testRunner, spec *task.Spec) string {
 	s.Helper()
 	x, exit := b.run(spec)
 	if exit.Outcome.End != task.EndExited || exit.Outcome.ExitCode != 0 {
@@ -185,7 +185,7 @@ func TestFileThatARunWithoutANodeHasSentIsNotKept(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, 1)
 	s.run(s.machines[0], s.job("10", "true"))
-	node := newBench(t, func(c *Config) { c.Siblings = func() []string { return []string{s.machines[0].cfg.Dir} } })
+	node := newTestRunner(t, func(c *Config) { c.Siblings = func() []string { return []string{s.machines[0].cfg.Dir} } })
 	s.run(node, s.job("20", "true"))
 	s.wantKept()
 }

@@ -17,14 +17,14 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// setupBench counts how often setup scripts begin. Each adds a line to $RUNS, and can wait for the file $GO.
-type setupBench struct {
-	*bench
+// setupRunner counts how often setup scripts begin. Each adds a line to $RUNS, and can wait for the file $GO.
+type setupRunner struct {
+	*testRunner
 	dir string
 }
 
-func newSetupBench(t *testing.T, change ...func(*Config)) setupBench {
-	b := setupBench{newBench(t, change...), systemtest.SocketDir(t)}
+func newSetupRunner(t *testing.T, change ...func(*Config)) setupRunner {
+	b := setupRunner{newTestRunner(t, change...), systemtest.SocketDir(t)}
 	if err := os.Chmod(b.dir, 0o777); err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +33,7 @@ func newSetupBench(t *testing.T, change ...func(*Config)) setupBench {
 
 const waitForGo = `until [ -e "$GO" ]; do sleep 0.02; done`
 
-func (b setupBench) job(setup, run string, change ...func(*task.StageSpec)) *task.Spec {
+func (b setupRunner) job(setup, run string, change ...func(*task.StageSpec)) *task.Spec {
 	return job(func(s *task.StageSpec) {
 		s.Setup, s.Run = `(umask 0; echo >> "$RUNS")`+"\n"+setup, run
 		s.Env = []task.KV{{Name: "RUNS", Value: b.dir + "/runs"}, {Name: "GO", Value: b.dir + "/go"}}
@@ -43,29 +43,29 @@ func (b setupBench) job(setup, run string, change ...func(*task.StageSpec)) *tas
 	})
 }
 
-func (b setupBench) runs() int {
+func (b setupRunner) runs() int {
 	data, _ := os.ReadFile(b.dir + "/runs")
 	return len(data)
 }
 
-func (b setupBench) awaitRuns(n int) {
+func (b setupRunner) awaitRuns(n int) {
 	b.tb.Helper()
 	b.until("the setup has begun", func() bool { return b.runs() == n })
 }
 
-func (b setupBench) goOn() {
+func (b setupRunner) goOn() {
 	if err := os.WriteFile(b.dir+"/go", nil, 0o644); err != nil {
 		b.tb.Fatal(err)
 	}
 }
 
 // prints runs a job that must succeed, and returns its standard output.
-func (b setupBench) prints(spec *task.Spec) string {
+func (b setupRunner) prints(spec *task.Spec) string {
 	b.tb.Helper()
 	return b.printed(b.start(spec, far()))
 }
 
-func (b setupBench) printed(x task.ExecutionID) string {
+func (b setupRunner) printed(x task.ExecutionID) string {
 	b.tb.Helper()
 	if o := b.exit(x).Outcome; o.End != task.EndExited || o.ExitCode != 0 {
 		b.tb.Fatalf("%+v", o)
@@ -78,7 +78,7 @@ const installTool = `mkdir "$LANJOBS_SETUP_DIR/bin"; printf '#!/bin/sh\necho too
 func TestSetupRunsOnceForAttemptsThatStartTogether(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newSetupBench(t)
+	b := newSetupRunner(t)
 	spec := b.job("echo installing; "+waitForGo+"; "+installTool, "", func(s *task.StageSpec) { s.Command = []string{"tool"} })
 	var xs []task.ExecutionID
 	for shard := range 4 {
@@ -110,7 +110,7 @@ func TestSetupRunsOnceForAttemptsThatStartTogether(t *testing.T) {
 func TestSetupFolderDependsOnWhatTheScriptGets(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newSetupBench(t, func(c *Config) {
+	b := newSetupRunner(t, func(c *Config) {
 		c.Carrier = &carrier{fetch: func(_ context.Context, w *workspace.Workspace) error {
 			for _, f := range w.Only {
 				return os.WriteFile(filepath.Join(w.Dir, f.Name), []byte(f.Sum), 0o644)
@@ -157,7 +157,7 @@ func TestSetupFolderDependsOnWhatTheScriptGets(t *testing.T) {
 func TestSetupInAWorkdirRunsOnceForEachJob(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newSetupBench(t)
+	b := newSetupRunner(t)
 	spec := b.job(`pwd > "$LANJOBS_SETUP_DIR/where"`, `cat "$LANJOBS_SETUP_DIR/where"`, func(s *task.StageSpec) { s.Workdir = b.dir })
 	for _, id := range []task.JobID{"j1", "j1", "j2"} {
 		a := b.assignment()
@@ -182,7 +182,7 @@ func TestSetupInAWorkdirRunsOnceForEachJob(t *testing.T) {
 
 func TestTaskMayUsePlacesThatSetupMakes(t *testing.T) {
 	t.Parallel()
-	b := newSetupBench(t)
+	b := newSetupRunner(t)
 	got := b.prints(b.job(`cd "$LANJOBS_SETUP_DIR"; mkdir src; touch src/main.c; echo A=1 > env`, "ls; echo $A", func(s *task.StageSpec) {
 		s.Workdir, s.EnvFiles = "${LANJOBS_SETUP_DIR}/src", []string{"${LANJOBS_SETUP_DIR}/env"}
 	}))
@@ -194,7 +194,7 @@ func TestTaskMayUsePlacesThatSetupMakes(t *testing.T) {
 func TestFailedSetupEndsTheAttemptsThatWereGrantedBefore(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newSetupBench(t)
+	b := newSetupRunner(t)
 	spec := b.job(`touch "$LANJOBS_SETUP_DIR/$$"; echo no network; [ -e "$GO" ] || exit 75`, `ls "$LANJOBS_SETUP_DIR" | grep -c .`)
 	for i := range 3 {
 		x, e := b.run(spec)
@@ -216,7 +216,7 @@ func TestFailedSetupEndsTheAttemptsThatWereGrantedBefore(t *testing.T) {
 func TestMachineThatLacksAProgramRunsNoSetup(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newSetupBench(t)
+	b := newSetupRunner(t)
 	_, e := b.run(b.job("true", "true", func(s *task.StageSpec) { s.Programs = []string{"no-such-program"} }))
 	if e.Outcome.End != task.EndUnmet || b.runs() != 0 {
 		t.Errorf("%d runs: %+v", b.runs(), e.Outcome)
@@ -227,14 +227,14 @@ func TestInterruptedSetupIsMadeAnew(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
-		interrupt func(setupBench, task.ExecutionID)
+		interrupt func(setupRunner, task.ExecutionID)
 		want      task.End
 	}{
-		"cancel":     {func(b setupBench, x task.ExecutionID) { b.r.Stop(x, task.StopCancel, task.Hour) }, task.EndCancelled},
-		"drain":      {func(b setupBench, x task.ExecutionID) { b.r.Stop(x, task.StopDrain, task.Hour) }, task.EndDrained},
-		"lease ends": {func(b setupBench, x task.ExecutionID) { b.r.Shorten(x, deadlinesIn(0, time.Hour)) }, task.EndLeaseLost},
-		"guard dies": {func(b setupBench, _ task.ExecutionID) { b.r.guards.kill(guardPids(b.cfg.Dir)[0]) }, task.EndGuardDied},
-		"node restarts": {func(b setupBench, _ task.ExecutionID) {
+		"cancel":     {func(b setupRunner, x task.ExecutionID) { b.r.Stop(x, task.StopCancel, task.Hour) }, task.EndCancelled},
+		"drain":      {func(b setupRunner, x task.ExecutionID) { b.r.Stop(x, task.StopDrain, task.Hour) }, task.EndDrained},
+		"lease ends": {func(b setupRunner, x task.ExecutionID) { b.r.Shorten(x, deadlinesIn(0, time.Hour)) }, task.EndLeaseLost},
+		"guard dies": {func(b setupRunner, _ task.ExecutionID) { b.r.guards.kill(guardPids(b.cfg.Dir)[0]) }, task.EndGuardDied},
+		"node restarts": {func(b setupRunner, _ task.ExecutionID) {
 			_ = b.r.Close()
 			if b.open(); len(b.r.Held()) > 0 {
 				b.tb.Errorf("the worker is told of %+v", b.r.Held())
@@ -243,7 +243,7 @@ func TestInterruptedSetupIsMadeAnew(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := newSetupBench(t)
+			b := newSetupRunner(t)
 			spec := b.job("", `ls "$LANJOBS_SETUP_DIR" | grep -c .`, func(s *task.StageSpec) {
 				s.Setup = `trap "exit 0" TERM; touch "$LANJOBS_SETUP_DIR/$$"; ` + s.Setup + waitForGo
 			})
@@ -267,7 +267,7 @@ func TestInterruptedSetupIsMadeAnew(t *testing.T) {
 func TestWaitingAttemptIsStoppedAloneAndRenewalsReachTheSetup(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newSetupBench(t)
+	b := newSetupRunner(t)
 	spec := b.job(waitForGo, "echo ran")
 	first := b.start(spec, far())
 	b.awaitRuns(1)
@@ -290,7 +290,7 @@ func TestWaitingAttemptIsStoppedAloneAndRenewalsReachTheSetup(t *testing.T) {
 func TestSetupDoesNotUseUpTheTimeout(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newSetupBench(t)
+	b := newSetupRunner(t)
 	_, e := b.run(b.job("sleep 0.3; echo finished", "sleep 60", func(s *task.StageSpec) { s.Timeout, s.StallTimeout = 50, 100 }))
 	if o := e.Outcome; o.End != task.EndTimeout && o.End != task.EndStalled || !strings.Contains(o.Tail, "finished") {
 		t.Errorf("%+v", o)
@@ -301,7 +301,7 @@ func TestSetupDoesNotUseUpTheTimeout(t *testing.T) {
 func TestSetupFindsThePythonThatItHasMade(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newSetupBench(t)
+	b := newSetupRunner(t)
 	fake := "#!/bin/sh\necho system; " + strings.ReplaceAll(installTool, "bin/tool", "bin/python3")
 	if err := os.WriteFile(b.dir+"/python3", []byte(fake), 0o755); err != nil {
 		t.Fatal(err)
@@ -321,7 +321,7 @@ func TestEachUserHasASetupFolderOfTheirOwn(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	asRoot(t)
-	b := newSetupBench(t, func(c *Config) { c.RunAs, c.AllowUsers = "nobody", []string{"daemon"} })
+	b := newSetupRunner(t, func(c *Config) { c.RunAs, c.AllowUsers = "nobody", []string{"daemon"} })
 	const setup = `id -un > "$LANJOBS_SETUP_DIR/maker"; touch beside-the-files; chmod 500 "$LANJOBS_SETUP_DIR"`
 	dir := strings.TrimSpace(b.prints(b.job(setup, `echo "$LANJOBS_SETUP_DIR"`)))
 	top := filepath.Dir(dir)
@@ -341,7 +341,7 @@ func TestEachUserHasASetupFolderOfTheirOwn(t *testing.T) {
 func TestSetupFolderOfARunningTaskStaysAfterARestart(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newSetupBench(t)
+	b := newSetupRunner(t)
 	x := b.start(b.job(installTool, `echo >> "$RUNS"; `+waitForGo+"; tool"), far())
 	b.awaitRuns(2)
 	_ = b.r.Close()
@@ -360,7 +360,7 @@ func TestSetupFolderOfARunningTaskStaysAfterARestart(t *testing.T) {
 func TestSetupFollowsMissingWorkdir(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newSetupBench(t)
+	b := newSetupRunner(t)
 	for missing, want := range map[task.MissingWorkdir]task.End{"": task.EndSetupFailed, task.WorkdirElsewhere: task.EndUnmet, task.WorkdirPrivate: task.EndExited} {
 		a := b.assignment()
 		a.Job = task.JobID("j" + missing)

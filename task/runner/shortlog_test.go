@@ -16,7 +16,7 @@ import (
 )
 
 // packedRun runs a command until one of its attempts has no log file of its own. On a busy machine not every one is short enough.
-func (b *bench) packedRun(spec *task.Spec) *task.Assignment {
+func (b *testRunner) packedRun(spec *task.Spec) *task.Assignment {
 	for range 1000 {
 		if x, exit := b.run(spec); b.logBytes(x) == 0 {
 			return &exit.Assignment
@@ -28,7 +28,7 @@ func (b *bench) packedRun(spec *task.Spec) *task.Assignment {
 
 func TestShortLogIsInAPackBeforeItsExitIsReported(t *testing.T) {
 	tier.Medium(t)
-	b := newBench(t)
+	b := newTestRunner(t)
 	x := b.packedRun(command("echo", "short")).Execution()
 	if p, err := (&output.Folder{Dir: files.LogDir(b.cfg.Dir)}).Read(output.Query{Execution: x}); string(p.Data) != "short\n" || !p.Ended {
 		t.Errorf("when the exit is reported, the disk has %+v, %v", p, err)
@@ -38,7 +38,7 @@ func TestShortLogIsInAPackBeforeItsExitIsReported(t *testing.T) {
 // While the cluster can still go back to an older version, every log has the files that this version reads.
 func TestNoPacksBelowTheirLevel(t *testing.T) {
 	tier.Medium(t)
-	b := newBench(t, func(c *Config) { c.Level = func() int { return output.Packs.Level - 1 } })
+	b := newTestRunner(t, func(c *Config) { c.Level = func() int { return output.Packs.Level - 1 } })
 	for _, spec := range []*task.Spec{command("echo", "short"), command("true")} {
 		if x, _ := b.run(spec); b.logBytes(x) == 0 {
 			t.Errorf("%q has no log file", spec.Stages[0].Command)
@@ -49,7 +49,7 @@ func TestNoPacksBelowTheirLevel(t *testing.T) {
 // The journal of the guard keeps the short log of a task that ends while the node is down.
 func TestShortLogOfATaskThatEndsWithoutTheNode(t *testing.T) {
 	tier.Medium(t)
-	b, gate := newBench(t), filepath.Join(t.TempDir(), "gate")
+	b, gate := newTestRunner(t), filepath.Join(t.TempDir(), "gate")
 	x := b.start(script("while [ ! -e "+gate+" ]; do sleep 0.01; done; echo last"), far())
 	b.untilHanded(x)
 	if err := b.r.Close(); err != nil {
@@ -68,7 +68,7 @@ func TestShortLogOfATaskThatEndsWithoutTheNode(t *testing.T) {
 // A node that has lost its ledger counts fences from the beginning.
 func TestOldShortLogDoesNotHideANewLog(t *testing.T) {
 	tier.Medium(t)
-	b := newBench(t)
+	b := newTestRunner(t)
 	a := b.packedRun(command("echo", "old"))
 	b.r.Forget(a.Execution())
 	b.until("its files are gone", func() bool { return len(b.attemptFiles(a.Execution())) == 0 })
@@ -84,7 +84,7 @@ func TestOldShortLogDoesNotHideANewLog(t *testing.T) {
 // A task may close its output, or be silent at first, and go on.
 func TestOutputAroundTheFirstMoments(t *testing.T) {
 	tier.Medium(t)
-	b := newBench(t)
+	b := newTestRunner(t)
 	for text, want := range map[string][]string{
 		"echo a; exec >&- 2>&-; sleep 0.1; exit 3":      {"a\n", ""},
 		"exec >&-; sleep 0.1; echo b >&2; exit 3":       {"", "b\n"},

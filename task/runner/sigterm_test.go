@@ -11,7 +11,7 @@ import (
 func TestHandlesSIGTERM(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	for script, want := range map[string]bool{
 		`trap 'exit 0' TERM; echo > "$OUT/ready"; while :; do sleep 0.01 || :; done`: true,
 		`echo > "$OUT/ready"; sleep 600`:                                             false,

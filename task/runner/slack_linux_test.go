@@ -12,7 +12,7 @@ func TestTasksGetTheUsualTimerSlack(t *testing.T) {
 	if _, err := os.Stat("/proc/self/timerslack_ns"); err != nil {
 		t.Skip(err)
 	}
-	b := newBench(t)
+	b := newTestRunner(t)
 	if x, _ := b.run(command("cat", "/proc/self/timerslack_ns")); b.log(x, "stdout") != "50000\n" {
 		t.Errorf("the slack is %q", b.log(x, "stdout"))
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // enqueue puts an attempt into a slot queue of the given width, where it may wait for so long.
-func (b *bench) enqueue(spec *task.Spec, width int, wait time.Duration) task.ExecutionID {
+func (b *testRunner) enqueue(spec *task.Spec, width int, wait time.Duration) task.ExecutionID {
 	b.tb.Helper()
 	a := b.assignment()
 	if err := b.r.Enqueue(a, spec, far(), task.Turn{Width: width, Until: sysclock.New().Boot().Add(wait)}); err != nil {
@@ -27,17 +27,17 @@ func (b *bench) enqueue(spec *task.Spec, width int, wait time.Duration) task.Exe
 }
 
 // blockQueue fills a slot queue of width 1 with a task that runs until it is stopped.
-func (b *bench) blockQueue() task.ExecutionID {
+func (b *testRunner) blockQueue() task.ExecutionID {
 	x := b.enqueue(script("echo runs; sleep 1000"), 1, time.Hour)
 	b.untilPrinted(x)
 	return x
 }
 
-func (b *bench) untilPrinted(x task.ExecutionID) {
+func (b *testRunner) untilPrinted(x task.ExecutionID) {
 	b.until("the task has printed something", func() bool { return b.logBytes(x) > 0 })
 }
 
-func (b *bench) untilHanded(x task.ExecutionID) {
+func (b *testRunner) untilHanded(x task.ExecutionID) {
 	b.until("the guard has the attempt", func() bool {
 		b.r.mu.Lock()
 		defer b.r.mu.Unlock()
@@ -48,7 +48,7 @@ func (b *bench) untilHanded(x task.ExecutionID) {
 // Some tasks print nothing, some a little and some more than a pipe holds. Each fails if another runs beside it.
 func TestSlotQueueRunsOneAfterTheOtherAndKeepsAllOutput(t *testing.T) {
 	tier.Medium(t)
-	b, dir := newBench(t), t.TempDir()
+	b, dir := newTestRunner(t), t.TempDir()
 	first := b.blockQueue()
 	sizes := map[task.ExecutionID]int{}
 	var order string
@@ -70,7 +70,7 @@ func TestSlotQueueRunsOneAfterTheOtherAndKeepsAllOutput(t *testing.T) {
 
 func TestAttemptThatWaitsTooLongIsGivenBack(t *testing.T) {
 	tier.Medium(t)
-	b, mark := newBench(t), filepath.Join(t.TempDir(), "mark")
+	b, mark := newTestRunner(t), filepath.Join(t.TempDir(), "mark")
 	b.blockQueue()
 	if e := b.exit(b.enqueue(command("touch", mark), 1, 300*time.Millisecond)); !e.NoSlot || e.Outcome.End != task.EndDrained {
 		t.Errorf("%+v", e)
@@ -82,7 +82,7 @@ func TestAttemptThatWaitsTooLongIsGivenBack(t *testing.T) {
 
 func TestStoppedAttemptLeavesTheQueueAndFreesNoSlot(t *testing.T) {
 	tier.Medium(t)
-	b, mark := newBench(t), filepath.Join(t.TempDir(), "mark")
+	b, mark := newTestRunner(t), filepath.Join(t.TempDir(), "mark")
 	b.blockQueue()
 	stopped, next := b.enqueue(command("touch", mark), 1, time.Hour), b.enqueue(command("touch", mark), 1, time.Hour)
 	b.untilHanded(next)
@@ -100,7 +100,7 @@ func TestStoppedAttemptLeavesTheQueueAndFreesNoSlot(t *testing.T) {
 // The end of a success may wait for further ones, but not for a long task.
 func TestEndIsToldWhileALongTaskHoldsTheQueue(t *testing.T) {
 	tier.Medium(t)
-	b := newBench(t)
+	b := newTestRunner(t)
 	first := b.blockQueue()
 	short, last := b.enqueue(command("true"), 1, time.Hour), first
 	for range 8 {
@@ -115,7 +115,7 @@ func TestEndIsToldWhileALongTaskHoldsTheQueue(t *testing.T) {
 
 func TestSlotQueueGoesOnAfterARestartOfTheNode(t *testing.T) {
 	tier.Medium(t)
-	b := newBench(t)
+	b := newTestRunner(t)
 	first := b.blockQueue()
 	next := b.enqueue(command("echo", "next"), 1, time.Hour)
 	b.untilHanded(next)

@@ -19,7 +19,7 @@ import (
 )
 
 // spareOf returns an attempt that was short enough to leave a spare. On a busy machine not every one is.
-func (b *bench) spareOf(spec *task.Spec) task.ExecutionID {
+func (b *testRunner) spareOf(spec *task.Spec) task.ExecutionID {
 	for range 1000 {
 		if x, exit := b.run(spec); exit.Outcome.RunMillis < spareWithin {
 			return x
@@ -31,7 +31,7 @@ func (b *bench) spareOf(spec *task.Spec) task.ExecutionID {
 
 func TestAShortTaskPassesItsDirectoryAndSocketOn(t *testing.T) {
 	tier.Medium(t)
-	b := newBench(t)
+	b := newTestRunner(t)
 	first := b.r.cfg.paths(b.spareOf(command("true")))
 	dir, _ := os.Stat(first.Dir)
 	socket, _ := os.Stat(first.Socket)
@@ -53,7 +53,7 @@ func TestAShortTaskPassesItsDirectoryAndSocketOn(t *testing.T) {
 // A connection that a process of the earlier task has opened must not be answered under the fence of the next.
 func TestASocketWithACallerIsNotPassedOn(t *testing.T) {
 	tier.Medium(t)
-	b := newBench(t)
+	b := newTestRunner(t)
 	stale, err := net.Dial("unix", b.r.cfg.paths(b.spareOf(command("true"))).Socket)
 	if err != nil {
 		t.Fatal(err)
@@ -90,7 +90,7 @@ func TestOnlyAnUntouchedDirectoryIsPassedOn(t *testing.T) {
 
 func TestASpareStaysInItsJobAndGoesWithItsAttempt(t *testing.T) {
 	tier.Medium(t)
-	b := newBench(t)
+	b := newTestRunner(t)
 	x := b.spareOf(command("true"))
 	first, other := b.r.cfg.paths(x), b.assignment()
 	other.Job = "j000002"

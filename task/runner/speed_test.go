@@ -22,7 +22,7 @@ func BenchmarkAttempts(b *testing.B) {
 	}{{"true", command("/usr/bin/true")}, {"sh", script("echo hi")}} {
 		for _, groups := range []bool{true, false} {
 			b.Run(fmt.Sprintf("%s/cgroups=%t", spec.name, groups), func(b *testing.B) {
-				h := newBench(b, func(c *Config) { c.NoCgroups = !groups })
+				h := newTestRunner(b, func(c *Config) { c.NoCgroups = !groups })
 				h.run(spec.spec) // start the guard before the measurement
 				slots := make(chan struct{}, 16)
 				h.onExit = func(e Exit) {

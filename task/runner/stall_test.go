@@ -26,7 +26,7 @@ func stalling(text string, after time.Duration) *task.Spec {
 func TestSilentAttemptIsStopped(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	after := b.pace(time.Second)
 	x, e := b.run(stalling(`trap 'cat "$LANJOBS_STOP"; exit 3' TERM; echo begun; sleep 600 & wait`, after))
 	if o := e.Outcome; o.End != task.EndStalled || !strings.Contains(o.Message, "for "+duration.Format(task.MillisOf(after))) || !strings.Contains(o.Message, "stdbuf -oL") {
@@ -54,7 +54,7 @@ func TestSignsOfLife(t *testing.T) {
 	tier.Slow(t)
 	needPrograms(t, "curl")
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	after := 2 * b.pace(2*time.Second)
 	api := `api() { p=$1; shift; curl -fsS -o /dev/null --unix-socket "$LANJOBS_SOCKET" "http://task/v1/$p" "$@"; }; `
 	var started []task.ExecutionID
@@ -77,7 +77,7 @@ func TestStallTimeoutAppliesWhileTheNodeIsDown(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	p := newPlace(t)
-	pace := newBench(t).pace(300 * time.Millisecond)
+	pace := newTestRunner(t).pace(300 * time.Millisecond)
 	first := newAgent(t, p.dir)
 	spec := p.spec("sleep 600")
 	spec.Stages[0].StallTimeout = task.MillisOf(pace)
@@ -98,7 +98,7 @@ func TestFrozenTimeIsNoStall(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	p := newPlace(t)
-	pace := newBench(t).pace(1250 * time.Millisecond)
+	pace := newTestRunner(t).pace(1250 * time.Millisecond)
 	stall := pollGap + 4*pace
 	a := newAgent(t, p.dir)
 	spec := p.spec(`echo $$ > "$OUT/pid"; until [ -e "$OUT/gate" ]; do sleep 0.02; done`)

@@ -18,7 +18,7 @@ func TestHiddenDaemonDiesWithItsAttempt(t *testing.T) {
 	needPrograms(t, "setsid")
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
-		b := newBench(t, change)
+		b := newTestRunner(t, change)
 		for _, end := range []string{"exit 0", "sleep 60"} {
 			spec, out := withOut(b, `
 env -i OUT="$OUT" setsid sh -c '(while :; do echo hidden >> "$OUT/ticks"; sleep 0.02 || :; done) &'
@@ -40,7 +40,7 @@ func TestDaemonOfAnotherAttemptSurvives(t *testing.T) {
 	needPrograms(t, "setsid")
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
-		b := newBench(t, change)
+		b := newTestRunner(t, change)
 		spec, out := withOut(b, `
 setsid sh -c '(echo $$ > "$OUT/pid"; while :; do echo daemon >> "$OUT/ticks"; sleep 0.02 || :; done) &'
 read x < "$OUT/gate"`)
@@ -67,7 +67,7 @@ read x < "$OUT/gate"`)
 func TestUnrelatedProcessHoldsTheOutputPipe(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	spec, out := withOut(b, `echo $$ > "$OUT/pid"; read x < "$OUT/gate"; yes line | head -n 5000; exit 4`)
 	mkfifo(t, out+"/gate")
 	x := b.start(spec, far())

@@ -27,7 +27,7 @@ export OUT
 ` + setsid + `sh -c 'while :; do echo session >> "$OUT/ticks"; sleep 0.02 || :; done' &
 `
 
-func withOut(b *bench, text string) (*task.Spec, string) {
+func withOut(b *testRunner, text string) (*task.Spec, string) {
 	b.tb.Helper()
 	out := filepath.Join(b.cfg.Dir, "out"+itoa(int(b.fences)))
 	if err := os.Mkdir(out, 0o755); err != nil {
@@ -58,7 +58,7 @@ func TestTimeoutKillsTheWholeTree(t *testing.T) {
 	needSetsid(t)
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
-		b := newBench(t, change)
+		b := newTestRunner(t, change)
 		for name, main := range map[string]string{
 			"shell dies of SIGTERM": `echo shell >> "$OUT/ticks"; wait`,
 			"shell ignores SIGTERM": `trap 'cat "$LANJOBS_STOP"' TERM; echo shell >> "$OUT/ticks"; while :; do wait || :; done`,
@@ -87,7 +87,7 @@ func TestAttemptEndsWithItsMainProcess(t *testing.T) {
 	needSetsid(t)
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
-		b := newBench(t, change)
+		b := newTestRunner(t, change)
 		for _, c := range []struct {
 			text string
 			code int
@@ -111,7 +111,7 @@ func TestAttemptEndsWithItsMainProcess(t *testing.T) {
 func TestStopReasons(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	for _, c := range []struct {
 		reason task.StopReason
 		grace  task.Millis
@@ -152,7 +152,7 @@ func TestStopReasons(t *testing.T) {
 func TestShorterGraceCounts(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	spec, out := withOut(b, `trap '' TERM; echo > "$OUT/ready"; while :; do sleep 0.01 || :; done`)
 	x := b.start(spec, far())
 	b.until("ready", func() bool { return content(out+"/ready") != "" })
@@ -166,7 +166,7 @@ func TestShorterGraceCounts(t *testing.T) {
 func TestStopBeforeItStarts(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	b.run(command("true"))
 	x := b.start(script(`echo never > "$LANJOBS_DIR/../never"; sleep 60`), far())
 	b.r.Stop(x, task.StopCancel, 0)
@@ -188,7 +188,7 @@ func TestStopBeforeItStarts(t *testing.T) {
 func TestDeadlines(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	b.run(command("true"))
 	spec, out := withOut(b, `trap 'lanjobs now > "$OUT/term"; cat "$LANJOBS_STOP"' TERM; `+self(t)+` stamp "$OUT/stamps" & while :; do wait || :; done`)
 	d := deadlinesIn(5*time.Second, 5500*time.Millisecond)
@@ -217,7 +217,7 @@ func TestDeadlines(t *testing.T) {
 func TestConcurrentAttemptsEndExactlyOnce(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	var xs []task.ExecutionID
 	for i := range 200 {
 		xs = append(xs, b.start(script(fmt.Sprintf(`echo %d; [ %d -lt 190 ]`, i, i)), far()))
@@ -244,7 +244,7 @@ func TestConcurrentAttemptsEndExactlyOnce(t *testing.T) {
 func TestSIGTERMToTheGuardStopsAllTasks(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	spec, out := withOut(b, `trap 'cat "$LANJOBS_STOP"; exit 5' TERM; echo > "$OUT/ready"; while :; do sleep 0.01 || :; done`)
 	x := b.start(spec, far())
 	b.until("ready", func() bool { return content(out+"/ready") != "" })

@@ -11,7 +11,7 @@ import (
 
 func TestMissingWorkdir(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	for _, c := range []struct {
 		missing         task.MissingWorkdir
 		workdir, script string

@@ -17,7 +17,7 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-func (b *bench) client(x task.ExecutionID) *taskclient.Client {
+func (b *testRunner) client(x task.ExecutionID) *taskclient.Client {
 	b.tb.Helper()
 	p := b.r.cfg.paths(x)
 	c, err := taskclient.New(func(name string) string {
@@ -33,7 +33,7 @@ func (b *bench) client(x task.ExecutionID) *taskclient.Client {
 func TestTaskClient(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	x := b.sleeper()
 	c, ctx := b.client(x), context.Background()
 	if info, err := c.Info(ctx); err != nil || info.ExecutionID != x {
@@ -99,7 +99,7 @@ func TestTaskClient(t *testing.T) {
 func TestTaskClientRetries(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	c, ctx := b.client(b.sleeper()), context.Background()
 	b.backend.set(func(f *fakeBackend) { f.noLeader = 2 })
 	if reply, err := c.SaveCheckpoint(ctx, []byte("x")); reply.Seq != 1 || err != nil {
@@ -144,7 +144,7 @@ func TestTaskClientRetries(t *testing.T) {
 // A program inside a task can save checkpoints with package taskclient.
 func TestHelperCommandInsideATask(t *testing.T) {
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	x, e := b.run(script(`for i in 1 2 3; do ` + self(t) + ` task save $i; done; exit 1`))
 	if got := b.log(x, "stdout"); got != "saved 1\nsaved 2\nsaved 3\n" || string(b.backend.checkpoint.Data) != "3" {
 		t.Errorf("%+v %q, checkpoint %q", e.Outcome, b.log(x, ""), b.backend.checkpoint.Data)
@@ -154,7 +154,7 @@ func TestHelperCommandInsideATask(t *testing.T) {
 func TestTaskGuard(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t)
+	b := newTestRunner(t)
 	guard := self(t) + ` task guard `
 	if x, e := b.run(script(guard + `sh -c 'echo moved; exit 5'`)); e.Outcome.ExitCode != 5 || b.log(x, "stdout") != "moved\n" {
 		t.Errorf("%+v %q", e.Outcome, b.log(x, ""))

@@ -28,7 +28,7 @@ func TestTaskWithTooManyResultsIsNotRetried(t *testing.T) {
 		{tooMany + "; exit 1", nil, task.VerdictRetry},
 		{"true", nil, task.VerdictRetry},
 	} {
-		b := newBench(t, func(cfg *Config) {
+		b := newTestRunner(t, func(cfg *Config) {
 			cfg.Carrier = &carrier{fetch: withFacts, save: func(context.Context, []task.File) error { return c.refusal }}
 		})
 		_, e := b.run(leaving("out*", c.script))

@@ -45,7 +45,7 @@ func TestOnlyFilesOfTheTaskBecomeResults(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
 	var secret string
-	b := newBench(t, func(c *Config) {
+	b := newTestRunner(t, func(c *Config) {
 		c.RunAs, c.Carrier = "nobody", &carrier{fetch: func(_ context.Context, w *workspace.Workspace) error { return os.Link(secret, w.Dir+"/roots") }}
 	})
 	secret = b.file("secret", "key")
@@ -58,7 +58,7 @@ func TestOnlyFilesOfTheTaskBecomeResults(t *testing.T) {
 
 func TestOneAlternativeOfARequiredResultMustMatch(t *testing.T) {
 	t.Parallel()
-	b := newBench(t, func(c *Config) { c.Carrier = &carrier{} })
+	b := newTestRunner(t, func(c *Config) { c.Carrier = &carrier{} })
 	for text, want := range map[string]string{"touch a.jpg": "", "touch 'a.{png,jpg}'": "", "touch a.gif": `"*.{png,jpg}" matches no file`} {
 		spec := leaving("*.{png,jpg}", text)
 		st := &spec.Stages[0]
@@ -73,7 +73,7 @@ func TestOneAlternativeOfARequiredResultMustMatch(t *testing.T) {
 func TestNothingIsFetchedWithoutTheProgram(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newBench(t, func(c *Config) {
+	b := newTestRunner(t, func(c *Config) {
 		c.Carrier = &carrier{fetch: func(context.Context, *workspace.Workspace) error { return workspace.End(task.EndNoFile, 0, "away") }}
 	})
 	for program, want := range map[string]task.End{"sh": task.EndNoFile, "no-such-program": task.EndUnmet} {
@@ -94,7 +94,7 @@ func TestCancelStopsTransfers(t *testing.T) {
 		{fetch: func(ctx context.Context, _ *workspace.Workspace) error { return hang(ctx) }},
 		{save: func(ctx context.Context, _ []task.File) error { return hang(ctx) }},
 	} {
-		b := newBench(t, func(c *Config) { c.Carrier = slow })
+		b := newTestRunner(t, func(c *Config) { c.Carrier = slow })
 		x := b.start(leaving("out", "touch out"), far())
 		<-begun
 		b.run(script("true")) // the hung file transfer must not delay other attempts
@@ -112,7 +112,7 @@ func TestRestartedNodeSavesResultsUnlessTheMachineRebooted(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	begun := make(chan bool)
-	b := newBench(t, func(c *Config) {
+	b := newTestRunner(t, func(c *Config) {
 		c.Carrier = &carrier{save: func(ctx context.Context, _ []task.File) error { begun <- true; <-ctx.Done(); return ctx.Err() }}
 	})
 	x := b.start(leaving("out", "touch out"), far())

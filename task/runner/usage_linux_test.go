@@ -16,7 +16,7 @@ func TestUsageIsThatOfTheTaskAlone(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	bothWays(t, func(t *testing.T, change func(*Config)) {
-		b := newBench(t, change)
+		b := newTestRunner(t, change)
 		_, e := b.run(script(burn + "; dd if=/dev/zero of=/dev/null bs=80M count=1"))
 		if u := e.Usage; u.CPU < 200 || u.Run < 190 || u.PeakMB < 78 || u.PeakMB > 100 || u.Concurrency != 100 {
 			t.Errorf("a large task: %+v", u)
@@ -33,7 +33,7 @@ func TestMovedTaskReportsTheUsageOfAllItsProcesses(t *testing.T) {
 	t.Parallel()
 	const hold = `hold() { dd if=/dev/zero bs=40M count=1 | { head -c1 >/dev/null; echo full > "$OUT/$1"; sleep 600; }; }; `
 	bothWays(t, func(t *testing.T, change func(*Config)) {
-		p, b := newPlace(t), newBench(t, change)
+		p, b := newPlace(t), newTestRunner(t, change)
 		x := b.start(p.spec(hold+`trap 'cat "$LANJOBS_STOP" > "$OUT/why"; exit 1' TERM; hold a & (`+burn+`; hold b) & wait`), far())
 		p.wait("a")
 		p.wait("b")

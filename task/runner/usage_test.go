@@ -17,8 +17,8 @@ func TestAttemptThatMovesBeforeItsStartReportsOnlyItsDownload(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	fetched := task.Transfer{Bytes: 1, Took: 2, Rate: 3}
-	var b *bench
-	b = newBench(t, func(c *Config) {
+	var b *testRunner
+	b = newTestRunner(t, func(c *Config) {
 		c.Carrier = &carrier{fetch: func(_ context.Context, w *workspace.Workspace) error {
 			if !b.r.Preparing() {
 				t.Error("an attempt that fetches does not count as preparing")

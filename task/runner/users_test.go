@@ -48,7 +48,7 @@ func TestAttemptsRunAsAnotherUser(t *testing.T) {
 	needPrograms(t, "curl")
 	t.Parallel()
 	asRoot(t)
-	b := newBench(t, func(c *Config) { c.RunAs, c.AllowUsers = "nobody", []string{"daemon"} })
+	b := newTestRunner(t, func(c *Config) { c.RunAs, c.AllowUsers = "nobody", []string{"daemon"} })
 	secret := b.file("secret", "K=v\n")
 	if err := os.Chmod(secret, 0o600); err != nil {
 		t.Fatal(err)
@@ -95,7 +95,7 @@ func TestUserThatIsNotAllowedIsUnmet(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	asRoot(t)
-	b := newBench(t, func(c *Config) { c.AllowUsers = []string{"daemon", "no-such-user"} })
+	b := newTestRunner(t, func(c *Config) { c.AllowUsers = []string{"daemon", "no-such-user"} })
 	for name, want := range map[string]string{"nobody": "nas does not run tasks as that user. To allow it, type there: lanjobs restart --allow-user nobody", "root": "does not run tasks as that user",
 		"no-such-user": "this machine has no user"} {
 		ran := filepath.Join(b.cfg.Dir, "ran")
@@ -117,7 +117,7 @@ func TestSetupHasOnlyTheRightsOfTheTasksUser(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	asRoot(t)
-	b := newBench(t, func(c *Config) { c.RunAs = "nobody" })
+	b := newTestRunner(t, func(c *Config) { c.RunAs = "nobody" })
 	closed := filepath.Join(b.cfg.Dir, "closed")
 	if err := os.Mkdir(closed, 0o700); err != nil {
 		t.Fatal(err)
@@ -170,7 +170,7 @@ func TestTaskOfAnotherUserIsStopped(t *testing.T) {
 	needPrograms(t, "setsid")
 	t.Parallel()
 	asRoot(t)
-	b := newBench(t, func(c *Config) { c.RunAs = "nobody" })
+	b := newTestRunner(t, func(c *Config) { c.RunAs = "nobody" })
 	x := b.start(script(`trap 'cat "$LANJOBS_STOP"; exit 5' TERM; echo up; while :; do sleep 0.05; done`), far())
 	b.until("it is up", func() bool { return b.log(x, "stdout") == "up\n" })
 	b.r.Stop(x, task.StopCancel, 10*task.Second)
@@ -190,7 +190,7 @@ func TestEndpointKeepsItsOwnerAfterARestart(t *testing.T) {
 	needPrograms(t, "curl")
 	t.Parallel()
 	nobody, _ := asRoot(t)
-	b := newBench(t, func(c *Config) { c.RunAs = "nobody" })
+	b := newTestRunner(t, func(c *Config) { c.RunAs = "nobody" })
 	x := b.start(script(`echo up; while ! [ -e go ]; do sleep 0.05; done; curl -fsS --unix-socket "$LANJOBS_SOCKET" http://task/v1/lease >/dev/null && echo heard`), far())
 	b.until("it is up", func() bool { return b.log(x, "stdout") == "up\n" })
 	if err := b.r.Close(); err != nil {
@@ -249,7 +249,7 @@ func TestPrivateDirectoryIsNew(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	asRoot(t)
-	b := newBench(t, func(c *Config) { c.AllowUsers = []string{"nobody"} })
+	b := newTestRunner(t, func(c *Config) { c.AllowUsers = []string{"nobody"} })
 	x, _ := b.run(asking("nobody", ":")) // this task leaves its directory empty
 	b.r.Forget(x)
 	b.until("its directory is gone", func() bool { return len(b.attemptFiles(x)) == 0 })
@@ -266,7 +266,7 @@ func TestEnvFileThroughAnotherProcess(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	asRoot(t)
-	b := newBench(t, func(c *Config) { c.AllowUsers = []string{"nobody"} })
+	b := newTestRunner(t, func(c *Config) { c.AllowUsers = []string{"nobody"} })
 	secret := b.file("secret", "K=secret\n")
 	if err := os.Chmod(secret, 0o600); err != nil {
 		t.Fatal(err)
@@ -291,7 +291,7 @@ func TestProgramsAreLookedUpAsTheirUser(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	asRoot(t)
-	b := newBench(t, func(c *Config) { c.RunAs = "nobody" })
+	b := newTestRunner(t, func(c *Config) { c.RunAs = "nobody" })
 	closed, open := filepath.Join(b.cfg.Dir, "closed"), filepath.Join(b.cfg.Dir, "open")
 	for dir, mode := range map[string]os.FileMode{closed: 0o700, open: 0o755} {
 		tool := filepath.Join(dir, "tool")
@@ -318,7 +318,7 @@ func TestFileOfAnotherUserIsNotRun(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	nobody, _ := asRoot(t)
-	b := newBench(t)
+	b := newTestRunner(t)
 	dir, data := filepath.Join(b.cfg.Dir, "all"), []byte("stat -c %U tool\n")
 	path := filepath.Join(dir, "tool")
 	if err := errors.Join(os.Mkdir(dir, 0o755), os.Chmod(dir, 0o777|os.ModeSticky), os.WriteFile(path, data, 0o644), os.Chown(path, int(nobody.UID), -1)); err != nil {
