@@ -91,7 +91,7 @@ func launch(ctx context.Context, w *command.World, do command.RunFunc) error {
 	})
 }
 
-// paramAsFlag returns the first of some parameters that a command line has with dashes before it, or "".
+// paramAsFlag returns the first parameter that the command line writes as a flag, or "".
 func paramAsFlag(params []task.ParamDef, words []string) string {
 	for _, word := range words {
 		if name, _, _ := strings.Cut(strings.TrimLeft(word, "-"), "="); command.IsFlag(word) && jobfile.Declares(params, name) {

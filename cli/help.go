@@ -129,7 +129,7 @@ func commandHelp(b *strings.Builder, cmd *command.Command, path string) {
 	b.WriteString(flagList("Flags", cmd.Flags) + commonFlagList(cmd.Takes))
 }
 
-// explainCommand writes the part of a command's help that stands before its flags.
+// explainCommand writes the part of a command's help that comes before its flags.
 func explainCommand(b *strings.Builder, cmd *command.Command, path string) {
 	if len(cmd.Examples) > 0 {
 		fmt.Fprintf(b, "  %s\n\n", strings.Join(cmd.Examples, "\n  "))

@@ -50,7 +50,7 @@ func foldHelp(text string) string {
 	return strings.Join(out, "\n")
 }
 
-// termOf matches what stands before the words that may flow: an indented term with its gap, the mark of a list, or only the indentation.
+// termOf matches the start of a line, before the words that may wrap: an indented term with its gap, the mark of a list, or only the indentation.
 var termOf = lazy.Regexp(`^( +(- |\d\. |\S.*?  +)| *)`)
 
 // continues reports whether the next line goes on with the sentence in words.

@@ -42,7 +42,7 @@ func (e shardEdit) failChanged(o task.Outcome, changed []int64) shardEdit {
 	return e
 }
 
-// cutAround divides the shard so that each of some sorted positions is alone. The shard keeps the first. e is not valid afterwards.
+// cutAround divides the shard so that each of the sorted positions is alone in a shard. The shard keeps the first. e is not valid afterwards.
 func (e shardEdit) cutAround(positions []int64) {
 	rest := e.withRoom()
 	if r := rest.work(); positions[0] > r.Start && e.mayDivide() {

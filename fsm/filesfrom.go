@@ -15,8 +15,8 @@ type StageFile struct {
 	isUntouched  bool
 }
 
-// FilesFrom returns the files that a stage gets by files.from, sorted by name. A file that one of the listed stages has made takes the place
-// of an input that another has passed on. The job must be unfinished.
+// FilesFrom returns the files that a stage gets by files.from, sorted by name. If two have the same name, a file that a stage has made
+// wins over an input that a stage has only passed on. The job must be unfinished.
 func (j *Job) FilesFrom(stage int) []StageFile {
 	var all []StageFile
 	for _, name := range j.Spec.Stages[stage].FileStages() {

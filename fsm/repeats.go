@@ -12,10 +12,10 @@ import (
 // Positions lists work of a stage: places in its list, numbers of its range, or else the numbers of its shards. It is never modified.
 type Positions struct {
 	Ranges []task.ShardRange // sorted; they neither overlap nor touch
-	IsCut  bool              // further ones are not listed
+	IsCut  bool              // some ranges are missing, because of maxPositionRanges
 }
 
-// maxPositionRanges bounds Positions, which the weight of a job leaves out. It changes what Apply does, so it is fixed.
+// maxPositionRanges bounds Positions, because they do not count toward a job's weight. It changes what Apply does, so it is fixed.
 const maxPositionRanges = 1000
 
 // with returns the positions together with those of a range.
@@ -87,7 +87,7 @@ func (e shardEdit) noteFinishedItemsRepeat(end task.End, items task.ShardRange) 
 	}
 }
 
-// isInterruption reports whether a task was stopped, or its machine has failed it. A task that defers itself is not interrupted, because it
+// isInterruption reports whether a task was stopped, or failed because of its machine. A task that defers itself is not interrupted, because it
 // expects another start. Nor is one that lacks a program: it is tried on each machine, and the job reports that in other ways.
 func isInterruption(o task.Outcome) bool {
 	if o.Lacks != (task.Need{}) {

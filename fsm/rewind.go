@@ -52,7 +52,7 @@ func (sc *Schedule) beganAfter(wall int64) bool {
 	return sc.Created > wall || !hasRunSince && sc.LastDue > wall
 }
 
-// maxBehind is how long a wall clock may stay at an old date. After that, the old date is taken to be the right one.
+// maxBehind is how long a wall clock may stay at an old date. After that, the old date is accepted as correct.
 const maxBehind = 30 * task.Day
 
 // isStillBehind reports whether a reading of the wall clock is still before r.From, and has not been so for maxBehind.

@@ -29,7 +29,7 @@ func (m backend) answerPath(ctx context.Context, _ task.NodeID, q *transport.Pat
 	return &transport.PathReply{Exists: true, Modified: modified.Unix(), Survey: m.survey(ctx, q)}, err
 }
 
-// survey returns the fingerprints that a request asks for, or nil. A node with --run-as tells none, because it can read files that its
+// survey returns the fingerprints that a request asks for, or nil. A node with --run-as returns none, because it can read files that its
 // tasks may not.
 func (m backend) survey(ctx context.Context, q *transport.PathRequest) *task.Survey {
 	if q.Survey == nil || m.settings.Rules.User() != "" {

@@ -74,7 +74,8 @@ func (a cloneAdvice) joinCommand(t twin, own transport.Likeness) string {
 	addresses := task.Map(others, func(m otherMember) string { return m.addr })
 	words := []string{"join", cmp.Or(t.through, cmp.Or(addresses...), "MACHINE"), "--replace"}
 	twinHasName := t.likeness == nil || t.likeness.NamedAfter
-	needsName := t.verdict != otherIsCopy && own.NamedAfter || t.verdict != thisIsCopy && twinHasName
+	thisMayBeCopy, otherMayBeCopy := t.verdict != otherIsCopy, t.verdict != thisIsCopy
+	needsName := thisMayBeCopy && own.NamedAfter || otherMayBeCopy && twinHasName
 	if needsName {
 		words = append(words, "--node-name", freeName(a.name, others))
 	}

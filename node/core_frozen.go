@@ -17,7 +17,7 @@ func (c *Core) Frozen(id task.NodeID) bool {
 	return seen.Frozen
 }
 
-// unstalled returns for how long this node has run without a stall.
+// unstalled returns how long this node has run without a stall.
 func (c *Core) unstalled() time.Duration { return c.stalls.Unstalled() }
 
 // sleptSince implements stalls.Config.SleptSince.

@@ -90,7 +90,7 @@ func (c *Core) Woke() {
 	}
 }
 
-// listened returns for how long this node has been able to hear its leader. A node that sleeps hears nothing, even in a dark wake.
+// listened returns how long this node has been able to hear its leader. A node that sleeps hears nothing, even in a dark wake.
 func (c *Core) listened() time.Duration {
 	if c.parts.Sleeping.Table.Asleep(c.parts.Self) {
 		return 0

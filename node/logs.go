@@ -138,7 +138,7 @@ func (l *logs) readMany(ctx context.Context, from task.NodeID, q *transport.Logs
 	return r, nil
 }
 
-// watch waits until one of some logs of this machine may have news.
+// watch waits until one of the requested logs on this machine may have news.
 func (l *logs) watch(ctx context.Context, _ task.NodeID, q *transport.WatchLogsRequest) (*transport.Ack, error) {
 	places := task.Map(q.Logs, func(r transport.LogRequest) output.Query {
 		return output.Query{Execution: r.Execution, Stream: r.Stream, From: r.From}

@@ -19,7 +19,7 @@ type Checkpoint struct {
 type CheckpointFiles struct {
 	Patterns []string // the stage's checkpoint_files at that time, with their variables expanded
 	Files    []File   // sorted by name
-	Folders  []string // those that are empty
+	Folders  []string // the empty folders
 	Keepers  []NodeID // the machines that stored the files
 }
 

@@ -153,7 +153,7 @@ func isWindowsPath(name string) bool {
 	return strings.HasPrefix(name, `\\`) || strings.Index(name, `:\`) == 1
 }
 
-// ShowFiles names the first of some files, and counts the others: "scene.blend and 41 more".
+// ShowFiles names the first file, and counts the others: "scene.blend and 41 more".
 func ShowFiles(files []File) string {
 	switch len(files) {
 	case 0:

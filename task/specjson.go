@@ -168,7 +168,7 @@ func (s *Spec) putItems(outline []byte, lists [][]string) bool {
 	return true
 }
 
-// markBefore returns what stands before an entry of a JSON list.
+// markBefore returns the text before an entry of a JSON list.
 func markBefore(entry int) string {
 	if entry == 0 {
 		return "["

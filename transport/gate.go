@@ -13,7 +13,7 @@ type Gate interface {
 	// Await returns when this node may send to a member, or to whoever has an address if the id is empty. It fails if that takes longer than
 	// a dial may.
 	Await(ctx context.Context, to task.NodeID) error
-	// Admit is told of each connection that a member has opened. at is the address of this machine that the member has dialled, or the zero
+	// Admit is called for each connection that a member has opened. at is the address of this machine that the member has dialled, or the zero
 	// value for a detour. If Admit returns an error, the connection is closed without an answer.
 	Admit(from task.NodeID, alpn string, at netip.AddrPort) error
 }

@@ -27,7 +27,7 @@ func (a *LogAnswer) HasNews() bool {
 	return len(a.Piece.Data) > 0 || a.Piece.Dropped > 0 || a.Piece.Done
 }
 
-// MethodWatchLogs returns when one of some running attempts has printed more or has ended, and at the latest after a given time.
+// MethodWatchLogs returns when one of the listed running attempts has printed more or has ended, and at the latest after a given time.
 const MethodWatchLogs Method = "log.watch"
 
 // WatchLogsRequest names the logs by Execution, Stream and From. The reply is an Ack.

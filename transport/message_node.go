@@ -64,7 +64,7 @@ type TwinRequest struct {
 	Likeness *Likeness // of the caller; nil before version 0.8.0
 }
 
-// Likeness says in what a machine is like the one on which its node first ran. It tells an original from a copy of its disk.
+// Likeness says how a machine resembles the one on which its node first ran. It distinguishes an original from a copy of its disk.
 type Likeness struct {
 	KnownCopy  bool // an earlier comparison has shown that the machine is a copy
 	Hardware   bool // it has one of the MAC addresses

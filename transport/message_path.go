@@ -15,5 +15,5 @@ type PathRequest struct {
 type PathReply struct {
 	Exists   bool
 	Modified int64        // Unix time in seconds
-	Survey   *task.Survey // nil if the member does not tell
+	Survey   *task.Survey // nil if none was requested, or the member cannot or may not make it
 }

@@ -45,5 +45,5 @@ func (s *signOfLife) noteFailedCall(m Method) {
 	}
 }
 
-// overdue returns for how long a sign has been due. It is negative before that.
+// overdue returns how long a sign has been due. It is negative before that.
 func (s *signOfLife) overdue() time.Duration { return s.now() - time.Duration(s.due.Load()) }

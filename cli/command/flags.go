@@ -31,7 +31,7 @@ type Flag struct {
 	Min, Max    int      // the allowed range of an int flag; Max 0 means no upper limit
 	MayBeEmpty  bool     // a text flag accepts ""; otherwise that is refused, because it usually comes from an unset variable
 	List        bool     // the value is a list with commas, so giving the flag again adds to it
-	// Names means that the flag also takes the operands that follow it before "--": a shell makes them of a pattern without quotes.
+	// Names means that the flag also takes the operands that follow it before "--", because a shell expands an unquoted pattern into many.
 	Names  bool
 	Group  string // starts a group of flags with this heading in the help
 	Rare   bool   // at a terminal, a long help shows the flag only with --verbose
@@ -100,15 +100,15 @@ func (s *Size) Set(text string) error {
 // durationValue is a flag value for a duration that also accepts days, such as 7d.
 type durationValue time.Duration
 
-func (l *durationValue) String() string { return time.Duration(*l).String() }
+func (v *durationValue) String() string { return time.Duration(*v).String() }
 
-func (l *durationValue) Set(text string) error {
+func (v *durationValue) Set(text string) error {
 	d, err := ParseDuration(text)
-	*l = durationValue(d)
+	*v = durationValue(d)
 	return err
 }
 
-// Age is a flag value for how old something is. It differs from a duration in its advice. Read it with Flags.Duration.
+// Age is a flag value for how old something is. It is a duration with other advice in its errors. Read it with Flags.Duration.
 type Age time.Duration
 
 func (a *Age) String() string { return time.Duration(*a).String() }
@@ -175,7 +175,7 @@ func (cmd *Command) Sort(words []string) (sorted []string, help bool, err error)
 	flags := cmd.AllFlags()
 	var operands []string
 	mayLackDashes := cmd.Line && !slices.Contains(words, "--")
-	followsV := false // -v stands behind an operand
+	followsV := false // -v was given after an operand
 	for len(words) > 0 {
 		word := words[0]
 		words = words[1:]
@@ -217,7 +217,8 @@ func (cmd *Command) Sort(words []string) (sorted []string, help bool, err error)
 		help = help || f.Name == "help"
 		err = cmp.Or(err, f.Check(text))
 		sorted = append(sorted, "--"+f.Name+"="+text)
-		for more := f.Names && slices.Contains(words, "--"); more && !strings.HasPrefix(words[0], "-"); {
+		takesOperands := f.Names && slices.Contains(words, "--")
+		for takesOperands && !strings.HasPrefix(words[0], "-") {
 			sorted, words = append(sorted, "--"+f.Name+"="+words[0]), words[1:]
 		}
 	}

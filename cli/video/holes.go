@@ -71,7 +71,7 @@ func newRuler(s *source) *ruler {
 		}
 	}
 	r.byteSeconds = played / float64(max(last.at+last.size-brokenBytes, 1))
-	// Nothing tells a long dropout from a jump of the clock, but that a jump is mostly far longer than the recording.
+	// A long dropout looks like a jump of the clock. The only difference is that a jump is usually far longer than the recording.
 	longestGap := max(shortestJump, played) + 2*float64(brokenBytes)*r.byteSeconds
 	r.gaps, r.times = make([]float64, len(own)), make([]float64, len(own))
 	r.times[0] = own[0] - s.Format.Start

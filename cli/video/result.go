@@ -195,7 +195,8 @@ func (s *source) playedVideo() (lastFrame, lasts float64) {
 	for _, k := range s.video {
 		hasKey = hasKey || k.key
 		t := known(k.shown, k.decoded)
-		isShown := !k.hidden && !math.IsNaN(t) && (hasKey || !s.isRecording())
+		awaitsKey := !hasKey && s.isRecording()
+		isShown := !k.hidden && !math.IsNaN(t) && !awaitsKey
 		if isShown {
 			times = append(times, t)
 			lasts = k.lasts
@@ -207,7 +208,7 @@ func (s *source) playedVideo() (lastFrame, lasts float64) {
 	return s.played(times), lasts
 }
 
-// played returns the seconds from the first of some packets to the last one. It closes the jumps in a recording, as every encode does.
+// played returns the seconds from the first of the given packet times to the last. It closes the jumps in a recording, as every encode does.
 func (s *source) played(times []float64) (seconds float64) {
 	const back, forward = 1, 10 // seconds. Frames are stored a little out of order
 	clock := times[0]

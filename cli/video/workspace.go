@@ -78,7 +78,7 @@ func (w *Workspace) ffmpeg(ctx context.Context, options ...[]string) (string, er
 	return run(ctx, "ffmpeg", slices.Concat(words("-nostdin -hide_banner -v error -y"), slices.Concat(options...)), func(string) {})
 }
 
-// ffmpegWithProgress is like ffmpeg, and reports how many of some frames are done.
+// ffmpegWithProgress is like ffmpeg, and reports how many of total frames are done.
 func (w *Workspace) ffmpegWithProgress(ctx context.Context, total int, options ...[]string) (string, error) {
 	return run(ctx, "ffmpeg", slices.Concat(words("-nostdin -v error -y -progress pipe:1"), slices.Concat(options...)), func(line string) {
 		if done, err := strconv.Atoi(strings.TrimPrefix(line, "frame=")); err == nil && total > 0 {

@@ -47,21 +47,21 @@ var retryDelays = []time.Duration{5 * time.Second, 30 * time.Second, 5 * time.Mi
 // (Clock.Awake).
 type watch struct {
 	*term
-	problems alerts.Watch
-	checked  time.Duration
-	index    uint64 // Raft index at the last check of the alert rules
-	behind   int    // how many members were left behind then; meeting one writes no entry
-	clock    wallClock
-	pinged   time.Duration // when the last watchdog heartbeat was sent
-	old      uint64        // notifications up to this number were queued by an earlier leader
-	failing  map[task.NodeID]failing.Count
-	scanned  uint64        // Raft index at the last scan for failing machines
-	scanAt   time.Duration // earliest time of the next scan for failing machines
-	sends    sync.WaitGroup
+	problems  alerts.Watch
+	checked   time.Duration
+	index     uint64 // Raft index at the last check of the alert rules
+	behind    int    // len(Facts.LeftBehind) at that check; it can change without a Raft entry
+	clock     wallClock
+	pinged    time.Duration // when the last watchdog heartbeat was sent
+	inherited uint64        // notifications up to this number were queued by an earlier leader
+	failing   map[task.NodeID]failing.Count
+	scanned   uint64        // Raft index at the last scan for failing machines
+	scanAt    time.Duration // earliest time of the next scan for failing machines
+	sends     sync.WaitGroup
 
 	mu         sync.Mutex
 	deliveries map[uint64]*delivery             // retry state of the queued notifications, by message number
-	pauses     map[task.SecretURL]time.Duration // until when the services that have asked for a pause get nothing
+	pauses     map[task.SecretURL]time.Duration // the end of each pause that a service has asked for
 }
 
 // delivery is the retry state of an undelivered notification.
@@ -76,7 +76,7 @@ type delivery struct {
 func (t *term) watchAlerts(ctx context.Context) {
 	w := &watch{term: t, deliveries: map[uint64]*delivery{}, pauses: map[task.SecretURL]time.Duration{}, pinged: -pingEvery, clock: wallClock{cfg: &t.cfg}}
 	w.checked = w.began - watchIdle
-	t.cfg.Log.Read(func(s *fsm.State) { w.old = s.Alerts.Sent })
+	t.cfg.Log.Read(func(s *fsm.State) { w.inherited = s.Alerts.Sent })
 	defer w.sends.Wait()
 	w.recordOutage(ctx)
 	for async.Sleep(ctx, t.cfg.Clock, watchEvery) {
@@ -202,35 +202,35 @@ func (w *watch) send(ctx context.Context, now time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.cfg.Log.Read(func(s *fsm.State) {
-		maps.DeleteFunc(w.deliveries, func(number uint64, t *delivery) bool {
-			return !t.busy && !slices.ContainsFunc(s.Alerts.Sending, func(m *fsm.Message) bool { return m.Number == number })
+		maps.DeleteFunc(w.deliveries, func(number uint64, d *delivery) bool {
+			return !d.busy && !slices.ContainsFunc(s.Alerts.Sending, func(m *fsm.Message) bool { return m.Number == number })
 		})
 		maps.DeleteFunc(w.pauses, func(_ task.SecretURL, until time.Duration) bool { return until <= now })
 		busy := map[string]int{} // by channel, so that a silent service cannot delay the others
 		for _, m := range s.Alerts.Sending {
-			t, ch := w.deliveries[m.Number], s.Alerts.Channel(m.Channel)
-			if t == nil {
-				t = &delivery{url: ch.URL}
-				if m.Number <= w.old {
-					t.next = w.began + repeatAfter
+			d, ch := w.deliveries[m.Number], s.Alerts.Channel(m.Channel)
+			if d == nil {
+				d = &delivery{url: ch.URL}
+				if m.Number <= w.inherited {
+					d.next = w.began + repeatAfter
 				}
-				w.deliveries[m.Number] = t
+				w.deliveries[m.Number] = d
 			}
-			if t.busy {
+			if d.busy {
 				busy[ch.Name]++
 			}
 			channelWaits := busy[ch.Name] >= maxSending || now < w.pauses[ch.URL]
-			retryNotDue := now < t.next && t.url == ch.URL
-			if t.busy || channelWaits || retryNotDue {
+			retryNotDue := now < d.next && d.url == ch.URL
+			if d.busy || channelWaits || retryNotDue {
 				continue
 			}
 			busy[ch.Name]++
-			t.busy, t.url = true, ch.URL
+			d.busy, d.url = true, ch.URL
 			n := s.Notification(m)
-			n.Repeat = m.Number <= w.old || t.failed > 0
+			n.Repeat = m.Number <= w.inherited || d.failed > 0
 			number := m.Number
 			channel := *ch
-			failed := t.failed
+			failed := d.failed
 			w.sends.Go(func() { w.sendOne(ctx, number, channel, n, failed) })
 		}
 	})
@@ -265,9 +265,9 @@ func (w *watch) sendOne(ctx context.Context, number uint64, ch task.Channel, n t
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	t := w.deliveries[number]
-	t.busy, t.next = false, w.cfg.Clock.Awake()+retryDelays[min(failed, len(retryDelays)-1)]
-	t.failed++
+	d := w.deliveries[number]
+	d.busy, d.next = false, w.cfg.Clock.Awake()+retryDelays[min(failed, len(retryDelays)-1)]
+	d.failed++
 }
 
 // notify sends one message with a timeout.

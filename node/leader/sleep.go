@@ -62,7 +62,7 @@ func (c *calls) reconnect(ctx context.Context, from task.NodeID, q *transport.Re
 	return keep, handled, nil
 }
 
-// leasedTo returns those of some fences for which a node has a lease.
+// leasedTo returns the given fences whose leases the node holds.
 func leasedTo(s *fsm.State, id task.NodeID, fences []task.Fence) (leased []task.Fence) {
 	for _, fence := range fences {
 		if l := s.Leases.Get(fence); l != nil && l.Node == id {

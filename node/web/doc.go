@@ -20,7 +20,7 @@
 //
 // # The form for a new job
 //
-// The form has the fields of POST /v1/jobs, and submit passes it on while it arrives. The API alone checks values. Before a long upload,
+// The form has the fields of POST /v1/jobs, and submit streams it to the API as it arrives. The API alone checks values. Before a long upload,
 // static/submit.js posts the form as a dry run, with empty files in place of the large ones. Every answer is the whole page again, from which
 // static/verdict.js takes the errors. So there is one way to render a form, with and without JavaScript.
 //

@@ -21,7 +21,7 @@ var filmTypes = map[string]string{
 // filmType returns the content type of a video, or "" for the name of another file.
 func filmType(name string) string { return filmTypes[strings.ToLower(path.Ext(name))] }
 
-// minBroadcast is the size from which a file with the extension ts is taken for a video, and not for TypeScript.
+// minBroadcast is the size from which a file with the extension ts counts as a video, and not as TypeScript.
 const minBroadcast = 1 << 20
 
 // IsFilm reports whether the file is worth a player.

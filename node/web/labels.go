@@ -8,7 +8,7 @@ import (
 )
 
 // label is the text in a bar of the timeline. Where room is short, the browser cuts Rest first, and then Head. Key stays: it is the word
-// that tells the bar from its neighbours, such as the 17 of holiday-take-17.mov.
+// that distinguishes the bar from its neighbours, such as the 17 of holiday-take-17.mov.
 type label struct{ Sign, Head, Key, Rest string }
 
 // maxKey is how many characters the key of a label has at most.

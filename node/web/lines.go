@@ -29,7 +29,7 @@ func lineOf(j *apitype.JobView) line {
 // jobRow is a job in a list.
 type jobRow struct {
 	apitype.JobView
-	Gist       string     // tells it from other lines of its name
+	Gist       string     // distinguishes it from other lines of its name
 	RepairedBy task.JobID // the later run that has succeeded at the same work
 	IsEarlier  bool       // it stands below a newer run of its line
 	Earlier    *fold      // set in the first row of a line that has earlier finished runs

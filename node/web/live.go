@@ -23,7 +23,7 @@ const (
 	batchDelay = 250 * time.Millisecond
 	// refreshEvery is how often pages reload values that change without an event, such as load, progress and remaining time.
 	refreshEvery = 10 * time.Second
-	// watchEvery is how often the machines' states are compared. No event tells of a lost machine during its first minute.
+	// watchEvery is how often the machines' states are compared. No event reports a lost machine during its first minute.
 	watchEvery = time.Second
 )
 

@@ -109,7 +109,7 @@ func (v *visit) lookUp(refs []shardRef) map[shardRef]*apitype.ShardView {
 	return found
 }
 
-// names returns the name of each of some shards.
+// names returns the name of each given shard.
 func (v *visit) names(refs []shardRef) []shardName {
 	found := v.lookUp(refs)
 	return task.Map(refs, func(r shardRef) shardName {

@@ -37,8 +37,8 @@ type containers struct {
 }
 
 const (
-	// sweepDelay gives the runtime time to remove a container by itself, and lets many attempts share one sweep. It also spares a short
-	// `lanjobs run` the sweep at its start.
+	// sweepDelay gives the runtime time to remove a container by itself, and lets many attempts share one sweep. It also lets a short
+	// `lanjobs run` skip the sweep at its start.
 	sweepDelay = 5 * time.Second
 	lookEvery  = 10 * time.Second // for runtimes that were installed or removed
 )

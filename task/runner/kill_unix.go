@@ -71,7 +71,7 @@ func killStrays(prefix string, keep func(task.ExecutionID) bool) (int, error) {
 	return n, nil
 }
 
-// mayHaveProcesses reports whether a process is in one of some sessions or has a mark, or whether that cannot be found out.
+// mayHaveProcesses reports whether a process is in one of the sessions or has the mark. It also returns true if it cannot list them.
 func mayHaveProcesses(sessions process.Sessions, mark string) bool {
 	procs, err := process.List()
 	_, members := sessions.Follow(procs)

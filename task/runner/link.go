@@ -215,7 +215,8 @@ func (r *Runner) linkOf(build string) *link {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, l := range r.links {
-		if (build == "" || l.hello.Build == build) && !l.hello.Single && l.out.Alive() {
+		buildFits := build == "" || l.hello.Build == build
+		if buildFits && !l.hello.Single && l.out.Alive() {
 			return l
 		}
 	}

@@ -18,7 +18,7 @@ func (r *Runner) CanWatchLog(x task.ExecutionID) bool {
 	return r.attempts[x].canWatchLog()
 }
 
-// WatchLogs waits until one of some logs may have output from Query.From on, or its attempt has ended, but at most for hold. It returns at
+// WatchLogs waits until one of the logs may have output from Query.From on, or its attempt has ended, but at most for hold. It returns at
 // once unless CanWatchLog holds for all of them.
 func (r *Runner) WatchLogs(ctx context.Context, logs []output.Query, hold time.Duration) {
 	ctx, cancel := context.WithCancel(ctx)

@@ -195,7 +195,7 @@ func (b *Book) Forget(id task.NodeID) {
 	b.notify(id)
 }
 
-// NotePortClosed records that a node's process has ended, and its connections with it. Gossip may tell of its restart later than a dial
+// NotePortClosed records that a node's process has ended, and its connections with it. Gossip may report its restart later than a dial
 // reaches it again. The watchers then hear nothing, or they would close the new connections.
 func (b *Book) NotePortClosed(id task.NodeID) {
 	b.mu.Lock()

@@ -225,7 +225,7 @@ func (g *Gossip) join(all bool) {
 		}
 	}
 	wanted = g.fewOf(wanted)
-	if g.busy() && !alone && len(wanted) > 1 { // most of them are only late, and one exchange tells of all
+	if g.busy() && !alone && len(wanted) > 1 { // most of them are only late, and one exchange brings news of all
 		wanted = []task.NodeID{wanted[async.Dice(g.Clock).IntN(len(wanted))]}
 	}
 	for _, id := range wanted {

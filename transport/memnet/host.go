@@ -87,7 +87,7 @@ func (n *Network) HostAt(addr string) *Host {
 	return n.hosts[n.addrs[addr]]
 }
 
-// OnDisturbance sets a function that is told of each packet for an open port of the host while it is frozen, except for broadcasts. Such a
+// OnDisturbance sets a function that is called for each packet for an open port of the host while it is frozen, except for broadcasts. Such a
 // packet wakes some machines. The function must neither block nor use the network.
 func (h *Host) OnDisturbance(f func(from task.NodeID, what string)) {
 	h.net.change(func() { h.disturbed = f })

@@ -15,7 +15,7 @@ import (
 // Raft's author therefore lets a server stand until its demotion is committed (Ongaro's dissertation, section 4.2.2), which hashicorp/raft
 // does not. The library does the rest correctly: such a candidate does not count its own vote, and steps down once it has committed the entry.
 
-// noteCandidate is told of each pre-vote request that arrives while this node has no leader and no vote.
+// noteCandidate is called for each pre-vote request that arrives while this node has no leader and no vote.
 func (s *succession) noteCandidate(req *raft.RequestPreVoteRequest) {
 	select {
 	case s.asked <- *req:

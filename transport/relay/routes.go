@@ -78,7 +78,7 @@ func (t *routes) movePort(id task.NodeID, from []Port, to Port) (moved bool) {
 	return moved
 }
 
-// noteLate records a dial that seemed late and has failed, and returns for how long that has gone on.
+// noteLate records a dial that seemed late and has failed, and returns how long that has gone on.
 func (t *routes) noteLate(id task.NodeID, now time.Duration) time.Duration {
 	since := t.get(id).lateSince
 	if since != 0 {

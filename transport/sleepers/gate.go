@@ -122,7 +122,8 @@ func (t *Table) Await(ctx context.Context, to task.NodeID) error {
 // announcement it also accepts the connections with which members behind a firewall answer.
 func (t *Table) Admit(from task.NodeID, alpn string, at netip.AddrPort) error {
 	t.mu.Lock()
-	isWelcome := !t.self.count.Asleep() || alpn == transport.ALPNRPC || alpn == transport.ALPNRelay && t.self.announces
+	answersAnnouncement := alpn == transport.ALPNRelay && t.self.announces
+	isWelcome := !t.self.count.Asleep() || alpn == transport.ALPNRPC || answersAnnouncement
 	if !isWelcome {
 		t.mu.Unlock()
 		return transport.ErrSelfAsleep

@@ -308,7 +308,8 @@ func isSearch(s *syntax.Stmt) bool {
 	last := lastOfPipe(s)
 	program := programOf(last)
 	isSilent := slices.ContainsFunc(wordsOf(last), quietFlag().MatchString) || outputOf(last) == "/dev/null"
-	return program == "pkill" || program == "killall" || grep().MatchString(program) && !isSilent
+	kills := program == "pkill" || program == "killall"
+	return kills || grep().MatchString(program) && !isSilent
 }
 
 // isReport reports whether a command is a grep whose matches cron would mail.

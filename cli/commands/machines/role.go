@@ -18,7 +18,7 @@ import (
 const (
 	// voteMovesWithin is how long promote --only waits. The move takes a few seconds.
 	voteMovesWithin = 30 * time.Second
-	voteLookEvery   = 250 * time.Millisecond
+	votePollEvery   = 250 * time.Millisecond
 )
 
 func runNodePromote(ctx context.Context, c *command.Call) error {
@@ -89,7 +89,7 @@ func awaitOnlyVote(ctx context.Context, c *command.Call, chosen *apitype.NodeVie
 		if err == nil && status.Leader == chosen.ID && status.Voters == 1 {
 			return c.API.Read(ctx, apitype.GetNode.At(chosen.ID))
 		}
-		if !async.Sleep(ctx, c.Clock, voteLookEvery) {
+		if !async.Sleep(ctx, c.Clock, votePollEvery) {
 			return nil, context.Cause(ctx)
 		}
 	}

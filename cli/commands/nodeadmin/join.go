@@ -242,7 +242,9 @@ func hasRole(v *apitype.ClusterView) bool {
 	candidates := slices.DeleteFunc(slices.Clone(v.Nodes), blocked)
 	getsNoVote := v.Voters >= 3 || len(candidates) < 3 || client.Self(v).Incoming == apitype.IncomingBlocked
 	votes := role == "voter" || role == "leader"
-	return votes || role == "standby" && getsNoVote || role == "worker" && hasEnoughLogs(v)
+	staysStandby := role == "standby" && getsNoVote
+	staysWorker := role == "worker" && hasEnoughLogs(v)
+	return votes || staysStandby || staysWorker
 }
 
 // hasEnoughLogs reports whether no further machine gets a copy of the ledger.

@@ -21,7 +21,7 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// This file is for people who have left out the "--" before a command, so that its program is taken for a job file.
+// This file is for people who have left out the "--" before a command, so that its program is mistaken for a job file.
 
 // suggestList replaces the error about the operands if they have a list as GNU parallel takes it. Its advice corrects both mistakes at once.
 func (e *Executor) suggestList(err error) error {

@@ -33,7 +33,7 @@ type refusals struct {
 	err     error // set if the job was cancelled because no machine is left
 }
 
-// refusal is what the user has been told of a machine.
+// refusal is what the user has been told about a machine.
 type refusal struct {
 	machine string
 	kind    task.NeedKind
@@ -88,7 +88,7 @@ func (r *refusals) describe(e task.Event, need task.Need) string {
 		return fmt.Sprintf("%s does not find a program of the command (%s)", e.NodeName, reason)
 	case need.Kind == task.NeedProgram && (e.End != task.EndUnmet || slices.Contains(st.Programs, need.Name)):
 		return fmt.Sprintf("%s does not have the program %s", e.NodeName, name)
-	case e.End != task.EndUnmet: // the job's progress tells of other failures of a machine
+	case e.End != task.EndUnmet: // the job's progress reports other failures of a machine
 		return ""
 	case need.Kind == task.NeedRuntime:
 		return fmt.Sprintf("%s cannot run images (%s)", e.NodeName, reason)

@@ -164,7 +164,8 @@ func (e *Executor) noteRareRuns(ctx context.Context, s *series.Series) {
 	defer f.Close()
 	_, err = s.Line(ctx, f)
 	c := s.Compared
-	if err == nil && !c.IsAlwaysDue && (c.IsPartial || len(c.Unseen) > 0) {
+	missesInputs := c.IsPartial || len(c.Unseen) > 0
+	if err == nil && !c.IsAlwaysDue && missesInputs {
 		files := task.Map(s.Outline.AllFiles(), func(file task.File) string { return file.Name })
 		e.call.Report.Note("lanjobs: note: with --sync, this runs once, and then only after a change of %s. To run it each time, leave out --sync%s.",
 			cmp.Or(showFew(slices.Concat(c.Files, files)), "the command"), forceFor(s.Outline))

@@ -160,7 +160,9 @@ func (s *Submitter) withOrigin(ctx context.Context, spec *task.Spec) *task.Spec 
 	marked := *spec
 	marked.FromRun = mustDeliver && v.Level >= task.MarkedRun.Level
 	given.NameRecipe(&marked, v.Level)
-	if isProject && v.Level >= task.NamedProject.Level || isJobFile && v.Level >= task.JobFileProject.Level {
+	namesProject := isProject && v.Level >= task.NamedProject.Level
+	namesJobFileProject := isJobFile && v.Level >= task.JobFileProject.Level
+	if namesProject || namesJobFileProject {
 		marked.Home.Project = projectOf(spec.Dir)
 	}
 	return &marked

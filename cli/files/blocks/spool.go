@@ -28,7 +28,7 @@ type Spool struct {
 	room, taken int64
 }
 
-// Open makes a spool in the first of some folders that allows it.
+// Open makes a spool in the first parent folder that allows it.
 func Open(parents ...string) (s *Spool, err error) {
 	for _, parent := range parents {
 		if s, err = open(parent); err == nil {

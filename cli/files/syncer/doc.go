@@ -1,5 +1,5 @@
-// Package syncer keeps a folder of results up to date with its sources, for "lanjobs run --sync". It knows files and rows, and neither stages nor
-// the API: a Runner does the work. The caller opens a Folder, describes its work as a Line, asks for a Plan, and runs that.
+// Package syncer keeps a folder of results up to date with its sources, for "lanjobs run --sync". It knows neither stages nor the API: a Runner
+// does the work. The caller lists the files (jobfile.Survey), opens a Folder, describes its work as a Line, and runs a Plan.
 //
 // A Folder has these parts while it is open:
 //

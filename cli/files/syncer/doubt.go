@@ -170,7 +170,7 @@ func (rv *reviewer) checkAll(ctx context.Context, steps []*Step) error {
 	return nil
 }
 
-// saveVerdicts spares later runs the same checks, so it is no error if the disk refuses. A run notes the verdicts on Keep and Adopt
+// saveVerdicts only lets later runs skip the same checks, so a failed write is no error. A run notes the verdicts on Keep and Adopt
 // together with these decisions.
 func (rv *reviewer) saveVerdicts(steps []*Step) {
 	needed := len(rv.store.record.unsaved)

@@ -14,10 +14,10 @@ import (
 // Config says which folder is kept up to date, and how. All paths that this package takes are absolute and clean.
 type Config struct {
 	Dir string // contains all results
-	Key string // tells the line from others that write into Dir; it stays the same when the command is corrected
+	Key string // distinguishes the line from others that write into Dir; it stays the same when the command is corrected
 	// FormerKey, if set, is a key under which the line may have run before. It takes over the entries of that record, and shares its lock.
 	FormerKey   string
-	Sources     []Pattern      // tell the line from others with the same key
+	Sources     []Pattern      // distinguish the line from others with the same key
 	Memory      string         // a folder of this machine, in which it remembers the disks of sources and results
 	KeepFor     *time.Duration // how long replaced files are kept; nil means until the user deletes them
 	HasRows     bool           // the items are rows, and no files

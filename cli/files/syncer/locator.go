@@ -72,7 +72,7 @@ type listKey struct {
 // minIndexed is the length from which at builds an index. An item may have thousands of results, and each is looked up.
 const minIndexed = 16
 
-// at returns those of some contents that were at a path. Pass the list of an entry, and no copy that each call makes anew.
+// at returns the contents in all that were at path. Pass an entry's own list, not a new copy for each call.
 func (l *locator) at(path string, all []content) (there []content) {
 	if len(all) >= minIndexed {
 		return l.indexOf(all).find(path)

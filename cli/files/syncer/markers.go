@@ -58,7 +58,8 @@ func (rv *reviewer) kindOf(result string) string {
 
 // isEmptied reports whether a result is empty although no job has delivered it that way. size is the one that it has now.
 func (c content) isEmptied(size, sourceSize int64) bool {
-	return size == 0 && sourceSize > 0 && (c.wasAdopted() || c.Size > 0)
+	wasDeliveredEmpty := !c.wasAdopted() && c.Size <= 0
+	return size == 0 && sourceSize > 0 && !wasDeliveredEmpty
 }
 
 // checkEmpty is all that can be said about the results of an unknown command.
@@ -78,8 +79,8 @@ func (rv *reviewer) checkEmpty(kinds func() resultKinds, s *Step, results []cont
 	}
 }
 
-// tryMarker runs one of the items that Force would make again only because their results may be markers. If they are, it spares the
-// others. It returns the steps that are still to run.
+// tryMarker runs one of the items that Force would make again only because their results may be markers. If they are, the others
+// do not run. It returns the steps that are still to run.
 func (r *pass) tryMarker(ctx context.Context, p *Plan) ([]*Step, error) {
 	steps := p.With(Start)
 	first := slices.IndexFunc(steps, func(s *Step) bool { return s.redone != nil && s.redone.mayBeMarker })

@@ -191,7 +191,7 @@ func withPathsOf(paths []string, results []content) []string {
 	return paths
 }
 
-// refuseUndeliverable spares the work for results that their folder would not take.
+// refuseUndeliverable avoids making results that cannot be written to their folder.
 func (pl *planner) refuseUndeliverable() {
 	if pl.cfg.DryRun {
 		return

@@ -44,7 +44,7 @@ type File struct {
 	Path string
 }
 
-// RowItem returns the item for a row. id tells it from all other rows of the list, and must not depend on its place. No file has its path.
+// RowItem returns the item for a row. id must be unique in the list, and must not depend on the row's position. No file has the item's path.
 func (f *Folder) RowItem(id string, row *Row) Item {
 	const separator = string(filepath.Separator)
 	path := strings.TrimSuffix(f.Dir, separator) + separator + RecordDir + separator + id

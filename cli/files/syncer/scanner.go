@@ -8,7 +8,7 @@ import (
 	"lanjobs/task"
 )
 
-// scanner tells what sources and results are like now. It lets a row stand for a file (rows.go), and spares the disk a second look at large
+// scanner tells what sources and results are like now. It lets a row stand for a file (rows.go), and avoids a second look at large
 // sources and at long lists of files (seen.go). It writes nothing.
 type scanner struct {
 	paths   *locator

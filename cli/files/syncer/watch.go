@@ -112,7 +112,7 @@ func (d *Delivery) lookAtWatched() {
 	d.isDisturbed = len(d.pass.line.withoutRewritten(changed)) > 0
 }
 
-// withoutRewritten returns those of some watched files that the command cannot have written again with the same content.
+// withoutRewritten removes the files that the command may have written again with the same content.
 func (l *Line) withoutRewritten(files []File) []File {
 	return slices.DeleteFunc(files, func(file File) bool { return hasSum(context.Background(), file.Path, l.MayBeOutputs[file.Name]) })
 }

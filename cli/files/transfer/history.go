@@ -16,7 +16,7 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-// History tells the files that lanjobs has made from the user's. It asks the receipts of this machine, and then the stored jobs, which also
+// History knows which files lanjobs has made, and which are the user's. It asks the receipts of this machine, and then the stored jobs, which also
 // know what other machines and earlier releases have fetched. A nil History knows no file.
 type History struct {
 	call *command.Call
@@ -50,14 +50,14 @@ type Made struct {
 	Row             string // see RowOf
 	IsDeliveredHere bool   // otherwise somebody has copied it to its place
 	IsInDoubt       bool   // its task has succeeded after it was told to stop
-	// ChangeOf compares some files with those of the item from which it was made.
+	// ChangeOf compares the given source files with those from which this file was made.
 	ChangeOf func(ctx context.Context, now *SourceFiles) receipts.Change
 
 	shared func(ctx context.Context) receipts.Shared
 }
 
-// Find returns how the file with a name in a folder was made, or nil if lanjobs is not known to have made its present content. It spares
-// the reading of a file that could only have the checksum except.
+// Find returns how the file into/name was made, or nil if lanjobs is not known to have made its present content. It ignores
+// records whose checksum is except, and does not read the file for them.
 func (h *History) Find(ctx context.Context, into, name string, except task.Sum) *Made {
 	path := filepath.Join(into, name)
 	stamp, err := syncer.StampOf(path)
@@ -65,19 +65,19 @@ func (h *History) Find(ctx context.Context, into, name string, except task.Sum) 
 		return nil
 	}
 	sumNow := sync.OnceValue(func() task.Sum { return syncer.SumOf(ctx, path) })
-	has := func(size int64, sum task.Sum) bool { return size == stamp.Size && sum != except && sum == sumNow() }
+	hasContent := func(size int64, sum task.Sum) bool { return size == stamp.Size && sum != except && sum == sumNow() }
 	receipt, isKnown := h.book.Find(path)
-	if isKnown && has(receipt.Size, receipt.Sum) {
+	if isKnown && hasContent(receipt.Size, receipt.Sum) {
 		changeOf := func(ctx context.Context, now *SourceFiles) receipts.Change {
 			return now.changeSince(ctx, receipt.Sources)
 		}
 		shared := func(context.Context) receipts.Shared { return receipt.Shared }
 		return &Made{Sum: receipt.Sum, Work: receipt.Work, Row: receipt.Row, IsDeliveredHere: true, IsInDoubt: receipt.IsInDoubt, ChangeOf: changeOf, shared: shared}
 	}
-	return h.findStored(ctx, into, filepath.ToSlash(name), has)
+	return h.findStored(ctx, into, filepath.ToSlash(name), hasContent)
 }
 
-// HasReceipt reports whether this machine has delivered some content to a path. It does not ask the cluster.
+// HasReceipt reports whether this machine has delivered a file with this checksum to path. It does not ask the cluster.
 func (h *History) HasReceipt(path string, sum task.Sum) bool {
 	if h == nil {
 		return false
@@ -96,7 +96,7 @@ const (
 	SameItem // the row, or the content and the date
 )
 
-// EvidenceOf returns what speaks for an item having made the file at a path. The item is the file source, or has row as its RowOf.
+// EvidenceOf returns the evidence that an item has made the file at path. The item is given as a source file, or as a row (see RowOf).
 func (h *History) EvidenceOf(ctx context.Context, path, source, row string) Evidence {
 	receipt, isKnown := h.book.Find(path)
 	if !isKnown {
@@ -115,13 +115,13 @@ func (h *History) EvidenceOf(ctx context.Context, path, source, row string) Evid
 	return SameItem
 }
 
-func (h *History) findStored(ctx context.Context, into, name string, has func(int64, task.Sum) bool) *Made {
+func (h *History) findStored(ctx context.Context, into, name string, hasContent func(int64, task.Sum) bool) *Made {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.stored == nil {
 		h.stored = h.readStored(ctx)
 	}
-	equal := slices.DeleteFunc(slices.Clone(h.stored[name]), func(f storedFile) bool { return !has(f.Size, f.Sum) })
+	equal := slices.DeleteFunc(slices.Clone(h.stored[name]), func(f storedFile) bool { return !hasContent(f.Size, f.Sum) })
 	if len(equal) == 0 {
 		return nil
 	}
@@ -149,7 +149,7 @@ func (h *History) jobOf(ctx context.Context, id task.JobID, into string) *stored
 		return h.sources[id]
 	}
 	job := &storedJob{}
-	job.sources, _ = SourcesOf(ctx, h.call, id, into, time.Time{}) // its files then count as the user's
+	job.sources, _ = SourcesOf(ctx, h.call, id, into, time.Time{}) // after an error, the job's files count as the user's
 	if job.sources != nil {
 		job.work = WorkOf(job.sources.spec, SumInSpec)
 	}

@@ -97,7 +97,7 @@ func (l *lines) tell(jobs []apitype.JobView) {
 }
 
 // tellStartOvers keeps a restart in a workdir on the terminal, where other news only pass through the progress line. A log has all news,
-// and flushCalmly tells of a single task.
+// and flushCalmly reports on a single task.
 func (l *lines) tellStartOvers(jobs []apitype.JobView, j *apitype.JobView) {
 	if !l.report.Calm() || l.isSingle {
 		return

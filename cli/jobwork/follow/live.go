@@ -183,7 +183,7 @@ func (p *livePrinter) finish(ctx context.Context, whole bool) (err error) {
 	return err
 }
 
-// NameFor returns what stands before the lines of a shard. A person at a terminal sees the item, and a program the shard's number.
+// NameFor returns the prefix for the lines of a shard. A person at a terminal sees the item, and a program the shard's number.
 func (l *Logs) NameFor(ctx context.Context, k ShardKey, to *Sink) string {
 	name := (&apitype.OutputRecord{Stage: k.Stage, Shard: k.Shard}).Name()
 	if !to.TTY {

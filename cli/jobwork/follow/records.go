@@ -170,7 +170,7 @@ func cellsOf(columns []string, row string) map[string]string {
 	return cells
 }
 
-// readers spares each item the buffers for its streams.
+// readers lets items reuse the buffers for their streams.
 var readers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, 64<<10) }}
 
 // writeField writes a stream as a JSON string. Unless it is UTF-8, its exact bytes follow in a second field.

@@ -6,7 +6,7 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// startOvers tells of each piece of work once that it starts over in a workdir. The view of a job lists a limited number.
+// startOvers remembers the work whose restart in a workdir was reported, so that each is reported once. A job's view limits their number.
 type startOvers map[startOver]bool
 
 type startOver struct {

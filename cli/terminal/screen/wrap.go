@@ -39,7 +39,8 @@ func fill(pieces []string, width int, first, others string) (lines []string) {
 	for i, marked := range pieces {
 		piece := paste.Plain(marked)
 		isTooLong := textWidth(line+strings.TrimRight(piece, " ")) > width
-		if (isTooLong || isClosed) && !empty && strings.TrimSpace(piece) != "" {
+		needsNewLine := isTooLong || isClosed
+		if needsNewLine && !empty && strings.TrimSpace(piece) != "" {
 			lines = append(lines, strings.TrimSuffix(strings.TrimRight(line, " "), " ·"))
 			line = others
 			isClosed = false

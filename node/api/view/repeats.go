@@ -20,7 +20,7 @@ func (v *View) addRepeats(out *apitype.JobView, j *fsm.Job) {
 	}
 }
 
-// repeatNote names the newest recent run of a schedule that has repeated work in a workdir, or returns "". No alert tells of that.
+// repeatNote names the newest recent run of a schedule that has repeated work in a workdir, or returns "". No alert reports that.
 func (v *View) repeatNote(s *fsm.Schedule) string {
 	for _, id := range slices.Backward(s.Recent) {
 		run := v.Jobs.Get(id)

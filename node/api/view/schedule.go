@@ -106,7 +106,7 @@ func (v *View) pausedRun(s *fsm.Schedule) task.JobID {
 	return ""
 }
 
-// isFailing returns ScheduleView.Failing. Runs that hang or are replaced have no result, so only an alert tells of them.
+// isFailing returns ScheduleView.Failing. Runs that hang or are replaced have no result, so only an alert reports them.
 func (v *View) isFailing(s *fsm.Schedule) bool {
 	subject := task.SubjectJob + task.Subject(s.Name)
 	isAlarm := func(a *fsm.Alert) bool { return a.Subject == subject && a.Open() && a.Severity == task.SeverityHigh }

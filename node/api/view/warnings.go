@@ -36,7 +36,7 @@ func shownWarnings(j *fsm.Job) (shown []fsm.Warning) {
 	return shown
 }
 
-// droppedByLastRun returns ScheduleView.Warnings. Nobody watches a run at night, and no alert tells of them.
+// droppedByLastRun returns ScheduleView.Warnings. Nobody watches a run at night, and no alert reports these warnings.
 func (v *View) droppedByLastRun(s *fsm.Schedule) (texts []string) {
 	for _, id := range slices.Backward(s.Recent) {
 		run := v.Jobs.Get(id)

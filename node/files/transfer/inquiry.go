@@ -25,12 +25,12 @@ func (h holdings) of(sum task.Sum) []task.NodeID {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(h)), func(id task.NodeID) bool { return !h[id][sum] })
 }
 
-// lacksAnswersOf returns those of some machines that have not responded.
+// lacksAnswersOf returns the given machines that have not responded.
 func (h holdings) lacksAnswersOf(machines []task.NodeID) []task.NodeID {
 	return slices.DeleteFunc(slices.Clone(machines), func(id task.NodeID) bool { return h[id] != nil })
 }
 
-// inquiry asks machines which of some files they store, each machine once. An answer counts also if it comes after its wave.
+// inquiry asks machines which of the requested files they store, each machine once. An answer counts even if it comes after its wave.
 type inquiry struct {
 	*cluster
 	request transport.HaveRequest
@@ -87,7 +87,7 @@ func (in *inquiry) stopWhen(enough func(*inquiry) bool) {
 
 func hasFoundAll(in *inquiry) bool { return len(in.wanted) == 0 }
 
-// start asks those of some machines that are other members and have not been asked.
+// start asks each given machine that is another member and has not been asked.
 func (in *inquiry) start(ctx context.Context, machines []task.NodeID) {
 	if ctx.Err() != nil {
 		return

@@ -25,7 +25,7 @@ const (
 // errMore tells the retry loop to continue with the remaining files without a pause.
 var errMore = errors.New("the download is not finished: more files remain")
 
-// silentError is a failure that may end as soon as one of some machines answers.
+// silentError is a failure that may end as soon as one of its machines answers.
 type silentError struct {
 	error
 	machines []task.NodeID

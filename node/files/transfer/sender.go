@@ -44,8 +44,8 @@ type piece struct {
 	From, Size int64
 }
 
-func (o *fileRequest) size() (n int64) {
-	for _, p := range o.Pieces {
+func (q *fileRequest) size() (n int64) {
+	for _, p := range q.Pieces {
 		n += p.Size - p.From
 	}
 	return n
@@ -77,15 +77,15 @@ type outgoing struct {
 
 // ServeHTTP sends the requested files to another machine.
 func (s *sender) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	var o fileRequest
-	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<20)).Decode(&o); err != nil || len(o.Pieces) == 0 {
+	var q fileRequest
+	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<20)).Decode(&q); err != nil || len(q.Pieces) == 0 {
 		transport.WriteProblem(w, r, task.NewProblem(task.ErrInvalid, "the download request is malformed or names no files", ""))
 		return
 	}
-	ctx, alive, cancel := s.untilStalled(r.Context(), &o)
+	ctx, alive, cancel := s.untilStalled(r.Context(), &q)
 	defer cancel()
-	out := &outgoing{first: o.Pieces[0].Sum, began: s.Clock.Awake()}
-	if o.size() >= s.largeFrom && !o.Now {
+	out := &outgoing{first: q.Pieces[0].Sum, began: s.Clock.Awake()}
+	if q.size() >= s.largeFrom && !q.Now {
 		if !s.enter(out) {
 			transport.WriteProblem(w, r, errBusy)
 			return
@@ -94,7 +94,7 @@ func (s *sender) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	defer s.sent.begin()()
 	defer transport.StopWriting(ctx, w)()
-	err := s.send(ctx, &o, writerFunc(func(b []byte) (int, error) {
+	err := s.send(ctx, &q, writerFunc(func(b []byte) (int, error) {
 		if wait := s.count(out, len(b)); wait > 0 {
 			s.pause(ctx, wait)
 		}
@@ -160,15 +160,15 @@ func (s *sender) count(out *outgoing, n int) time.Duration {
 }
 
 // send writes the contents of the requested files to w.
-func (s *sender) send(ctx context.Context, o *fileRequest, w io.Writer) error {
-	if o.Original != nil {
-		return s.sendOriginal(ctx, o, w)
+func (s *sender) send(ctx context.Context, q *fileRequest, w io.Writer) error {
+	if q.Original != nil {
+		return s.sendOriginal(ctx, q, w)
 	}
-	if len(o.Pieces) > 1 { // otherwise each small file would be a write of its own
+	if len(q.Pieces) > 1 { // otherwise each small file would be a write of its own
 		buffered := bufio.NewWriterSize(w, 64<<10)
-		return cmp.Or(s.sendStored(ctx, o.Pieces, buffered), buffered.Flush())
+		return cmp.Or(s.sendStored(ctx, q.Pieces, buffered), buffered.Flush())
 	}
-	return s.sendStored(ctx, o.Pieces, w)
+	return s.sendStored(ctx, q.Pieces, w)
 }
 
 func (s *sender) sendStored(ctx context.Context, pieces []piece, w io.Writer) error {
@@ -185,20 +185,20 @@ func (s *sender) sendStored(ctx context.Context, pieces []piece, w io.Writer) er
 	return nil
 }
 
-func (s *sender) sendOriginal(ctx context.Context, o *fileRequest, w io.Writer) error {
-	file, _, err := s.offers.open(o.Original)
+func (s *sender) sendOriginal(ctx context.Context, q *fileRequest, w io.Writer) error {
+	file, _, err := s.offers.open(q.Original)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	hash, p := sha256.New(), o.Pieces[0]
+	hash, p := sha256.New(), q.Pieces[0]
 	if err := filestore.CopyN(ctx, hash, file, p.From); err != nil {
 		return err
 	}
 	if err := filestore.CopyN(ctx, io.MultiWriter(w, hash), file, p.Size-p.From); err != nil {
 		return err
 	}
-	if now, err := versionOf(file); err != nil || now != o.Version {
+	if now, err := versionOf(file); err != nil || now != q.Version {
 		return errChanged
 	}
 	_, err = io.WriteString(w, string(filestore.SumOf(hash)))
@@ -210,10 +210,10 @@ var errStalled = errors.New("the file transfer made no progress for a minute")
 // untilStalled returns a context that is cancelled when a transfer makes no progress for a minute. The caller reports progress by
 // calling alive. A resumed transfer from the submitter's folder gets extra time, because the sender must first hash the bytes
 // that it skips.
-func (c *cluster) untilStalled(parent context.Context, o *fileRequest) (ctx context.Context, alive, cancel func()) {
+func (c *cluster) untilStalled(parent context.Context, q *fileRequest) (ctx context.Context, alive, cancel func()) {
 	first := stallAfter
-	if o.Original != nil {
-		first += time.Duration(o.Pieces[0].From/slowRate) * time.Second
+	if q.Original != nil {
+		first += time.Duration(q.Pieces[0].From/slowRate) * time.Second
 	}
 	ctx, end := context.WithCancelCause(parent)
 	timer := c.Clock.NewTimer(first)

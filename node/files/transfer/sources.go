@@ -49,7 +49,7 @@ type choice struct {
 	othersAreBusy bool          // further machines have it, but would refuse now
 }
 
-// find returns the machines from which the first of some files can be downloaded.
+// find returns the machines from which files[0] can be downloaded.
 func (s *sources) find(ctx context.Context, files []task.File, t *trail) choice {
 	if !s.isSmall() {
 		return s.findAmongFew(ctx, files, t)
@@ -78,7 +78,7 @@ func (s *sources) findAmongAll(ctx context.Context, files []task.File, t *trail)
 	return s.survey(ctx, all, q, enough)
 }
 
-// findAmongFew asks the machines that probably have the first of some files, and others only if none of those has it. If the holders are
+// findAmongFew asks the machines that probably have files[0], and others only if none of those has it. If the holders are
 // busy or slow, it also asks a few machines that download the same file, so that it spreads.
 func (s *sources) findAmongFew(ctx context.Context, files []task.File, t *trail) choice {
 	first := files[0]

@@ -32,7 +32,7 @@ func newTrail(keepers func(task.Sum) []task.NodeID) *trail {
 // tried returns the machines from which a download was begun.
 func (t *trail) tried() []task.NodeID { return slices.Sorted(maps.Keys(t.outcomes)) }
 
-// mayDeliver reports whether nothing speaks against a machine. One that has sent a damaged file has checked its copies since.
+// mayDeliver reports whether a machine's last download, if any, succeeded or was only damaged. After damage, it has checked its copies.
 func (t *trail) mayDeliver(id task.NodeID) bool {
 	return t.outcomes[id] == nil || errors.Is(t.outcomes[id], filestore.ErrWrongSum)
 }

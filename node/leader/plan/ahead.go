@@ -11,7 +11,7 @@ import (
 // This file hands out very short shards ahead of time (task.Ahead). Otherwise a slot would spend most of its time waiting for the disks
 // of the voters. It does so only where the order cannot matter: one job has ready shards, and nothing but slots limits it.
 
-// aheadFor is for how long the shards that wait on a machine should keep it busy.
+// aheadFor is how long the shards that wait on a machine should keep it busy.
 const aheadFor = task.Millis(64)
 
 // supply says how many shards of a stage may wait on a machine for a slot. Each short success there adds one. A failure, a shard that is

@@ -188,7 +188,7 @@ func ownerOf(c *cursor) *member {
 	if c.spec().Broadcast {
 		return nil
 	}
-	if clean, _ := c.fit.without(c.history()).splitOffLeader(); len(clean.candidates) > 0 {
+	if clean, _ := c.fit.untroubled(c.history()).splitOffLeader(); len(clean.candidates) > 0 {
 		return c.owner(&clean)
 	}
 	return nil

@@ -16,7 +16,7 @@ var unknown = math.Inf(1)
 const (
 	// overhead is about what a shard costs besides its task and its files: the grant, the start and the report.
 	overhead = 0.05
-	// guess is how long a task is taken to last while nothing is known of its work.
+	// guess is the assumed duration of a task while nothing is known of its work.
 	guess = 2.0
 )
 
@@ -40,8 +40,8 @@ type machineForecast struct {
 	// The workload of the machine keeps the following fields.
 	running int     // how many attempts of the stage the machine has
 	timed   int     // how many of its attempts and booked shards have a known end
-	backlog float64 // for how long these need the machine's whole CPU
-	load    float64 // the part of workload.load that is theirs
+	backlog float64 // how long the timed ones would need the machine's whole CPU
+	load    float64 // their share of workload.load
 }
 
 // forecastOf returns the estimates for a stage.
@@ -54,7 +54,7 @@ func (p *placer) forecastOf(j *fsm.Job, stage int) *forecast {
 	if !f.Timed() || j.Stages[stage].Counts[task.ShardSucceeded] == 0 {
 		f.oldest = p.oldestAttempt(j, stage)
 	}
-	if !f.Timed() { // a task that still runs is taken to be half done
+	if !f.Timed() { // assume that a running task is half done
 		f.scale = max(guess, 2*f.oldest.Seconds()) / f.typicalSize()
 	}
 	f.machines = make([]*machineForecast, len(p.State.Nodes.All()))
@@ -65,7 +65,7 @@ func (p *placer) forecastOf(j *fsm.Job, stage int) *forecast {
 	return f
 }
 
-// guessThreads returns how many cores a task is taken to use until one was measured. People set per_machine for tasks that use many.
+// guessThreads returns how many cores to assume for a task until one has been measured. People set per_machine for tasks that use many.
 func (p *placer) guessThreads(j *fsm.Job, stage int) float64 {
 	spec := &j.Spec.Stages[stage]
 	milliCPU := max(spec.Resources.MilliCPU, 1000)
@@ -77,7 +77,7 @@ func (p *placer) guessThreads(j *fsm.Job, stage int) float64 {
 	return float64(milliCPU) / 1000
 }
 
-// oldestAttempt returns for how long the oldest running task of a stage has worked.
+// oldestAttempt returns how long the oldest running task of a stage has worked.
 func (p *placer) oldestAttempt(j *fsm.Job, stage int) (age task.Millis) {
 	if j.Stages[stage].Active() == 0 {
 		return 0
@@ -93,7 +93,7 @@ func (p *placer) oldestAttempt(j *fsm.Job, stage int) (age task.Millis) {
 	return age
 }
 
-// worked returns for how long the task of a lease has run.
+// worked returns how long the task of a lease has run.
 func (v *View) worked(l *fsm.Lease) task.Millis {
 	sh := v.State.Jobs.BySeq(l.Seq).Shard(l.Ref.Stage, l.Ref.Shard)
 	return max(sh.Worked(v.Now)-v.Downloads[l.Fence].Done.Took, 0)
@@ -110,8 +110,8 @@ func (f *forecast) typicalSize() (mean float64) {
 }
 
 // alone returns how long the task of a shard runs if it has the machine to itself.
-func (o *machineForecast) alone(shard int) float64 {
-	return o.scale * o.pace.Seconds(float64(o.job.SizeOf(o.stage, shard))) * o.Weight(positionOf(o.job, o.stage, shard))
+func (mf *machineForecast) alone(shard int) float64 {
+	return mf.scale * mf.pace.Seconds(float64(mf.job.SizeOf(mf.stage, shard))) * mf.Weight(positionOf(mf.job, mf.stage, shard))
 }
 
 // positionOf returns speed.Attempt.Position. A shard that was split off has a high number, so its range tells where it belongs.
@@ -128,16 +128,16 @@ func positionOf(j *fsm.Job, stage, shard int) float64 {
 }
 
 // transfer returns how long the files of a shard occupy the machine's link. Files that all shards get cross it only once.
-func (o *machineForecast) transfer(shard int) float64 {
-	if o.rate == 0 {
+func (mf *machineForecast) transfer(shard int) float64 {
+	if mf.rate == 0 {
 		return 0
 	}
-	st := &o.job.Stages[o.stage]
-	bytes := float64(o.job.OwnBytes(o.stage, shard)) + o.Results()
-	if o.running+o.timed == 0 && st.ShareOf(o.on.id).Run == 0 {
+	st := &mf.job.Stages[mf.stage]
+	bytes := float64(mf.job.OwnBytes(mf.stage, shard)) + mf.Results()
+	if mf.running+mf.timed == 0 && st.ShareOf(mf.on.id).Run == 0 {
 		bytes += float64(st.SharedBytes())
 	}
-	return bytes / o.rate
+	return bytes / mf.rate
 }
 
 // finish says when a shard would start and end on one machine.
@@ -151,15 +151,15 @@ type finish struct {
 // finishOn returns when a machine would finish a shard, after the work that it has and that is booked for it. The shard needs a slot,
 // then the link, and then its share of the CPU.
 func (p *placer) finishOn(m candidate, f *forecast, need *claim, shard int) finish {
-	a, o := p.workloadOf(m.member), f.machines[m.at]
-	slot, start := a.nextSlot(o, need)
+	w, mf := p.workloadOf(m.member), f.machines[m.at]
+	slot, start := w.nextSlot(mf, need)
 	begins := start
-	if transfer := o.transfer(shard); transfer > 0 {
-		begins = max(start, a.link) + transfer
+	if transfer := mf.transfer(shard); transfer > 0 {
+		begins = max(start, w.link) + transfer
 	}
-	alone := o.alone(shard)
-	computed := (o.backlog + alone*o.pace.Load) / a.cpuShare(o)
-	return finish{candidate: m, onMachine: o, slot: slot, start: start, end: max(begins+alone, computed) + overhead}
+	alone := mf.alone(shard)
+	cpuDone := (mf.backlog + alone*mf.pace.Load) / w.cpuShare(mf)
+	return finish{candidate: m, onMachine: mf, slot: slot, start: start, end: max(begins+alone, cpuDone) + overhead}
 }
 
 // takes returns the time from the shard's start to its end.
@@ -167,18 +167,18 @@ func (f finish) takes() float64 { return f.end - f.start }
 
 // book enters the shard into the machine's workload, so that later shards count it as work ahead of them.
 func (f finish) book(shard int) {
-	a, o := f.workload, f.onMachine
-	if transfer := o.transfer(shard); transfer > 0 {
-		a.link = max(f.start, a.link) + transfer
+	w, mf := f.workload, f.onMachine
+	if transfer := mf.transfer(shard); transfer > 0 {
+		w.link = max(f.start, w.link) + transfer
 	}
-	o.backlog += o.alone(shard) * o.pace.Load
-	o.timed++
+	mf.backlog += mf.alone(shard) * mf.pace.Load
+	mf.timed++
 	if f.slot != freeSlot {
-		a.slots[f.slot] = slot{free: f.end, stage: o.forecast}
+		w.slots[f.slot] = slot{free: f.end, stage: mf.forecast}
 		return
 	}
-	a.slots = append(a.slots, slot{free: f.end, stage: o.forecast})
-	a.taken++
-	a.load += o.pace.Load
-	o.load += o.pace.Load
+	w.slots = append(w.slots, slot{free: f.end, stage: mf.forecast})
+	w.taken++
+	w.load += mf.pace.Load
+	mf.load += mf.pace.Load
 }

@@ -71,7 +71,7 @@ func (p *placer) destinations(w *waiter, f *fit) []candidate {
 	if owner := ownerOf(&c); owner != nil {
 		return []candidate{{member: owner}}
 	}
-	if clean := f.without(c.history()); len(clean.candidates) > 0 {
+	if clean := f.untroubled(c.history()); len(clean.candidates) > 0 {
 		return clean.candidates
 	}
 	return f.candidates

@@ -71,7 +71,7 @@ func (l *Left) width(j *fsm.Job, stage int, m *member) int {
 	return most
 }
 
-// busyLanes returns a lane for each machine of a stage, and how many running attempts with a known end they have. Other jobs are taken to
+// busyLanes returns a lane for each machine of a stage, and how many running attempts with a known end they have. Other jobs are assumed to
 // keep their slots. If not all free slots may be used, the fastest machines get them.
 func (l *Left) busyLanes(j *fsm.Job, f *forecast) (lanes []*lane, running int) {
 	for _, m := range l.p.machinesFor(j, f.stage).candidates {
@@ -127,7 +127,7 @@ type lane struct {
 	cpu, link float64   // when the CPU and the link are free
 }
 
-// needs returns for how long a piece occupies a slot, the whole CPU, and the link.
+// needs returns how long a piece occupies a slot, the whole CPU, and the link.
 func (n *lane) needs(x piece) (slot, cpu, link float64) {
 	run := x.factor * n.alone(x.shard)
 	if n.rate > 0 {

@@ -163,7 +163,7 @@ func (p *placer) betterMachine(c *cursor, a attempt) (best *finish) {
 	if movedFrom(c.history(), from.id) || fetching && a.fetches == 0 {
 		return nil
 	}
-	others := c.fit.without(c.history()).excluding(func(node task.NodeID) bool { return node == from.id || movedFrom(c.history(), node) })
+	others := c.fit.untroubled(c.history()).excluding(func(node task.NodeID) bool { return node == from.id || movedFrom(c.history(), node) })
 	mayQueue := fetching && c.forecast.Timed()
 	toBeat := prefers(c.spec(), from)
 	for _, m := range others.sparingBatteries().candidates {
@@ -187,8 +187,8 @@ func (p *placer) betterMachine(c *cursor, a attempt) (best *finish) {
 }
 
 // workAfterMove returns how much work another machine would have with the shard of a running task, as a multiple of the estimate. A task that is
-// overdue is taken to have a large shard. But if shards succeed on other machines, and its own machine has finished none since the task
-// began, that machine is taken to be slow instead, and the estimate stands.
+// overdue is assumed to have a large shard. But if shards succeed on other machines, and its own machine has finished none since the task
+// began, that machine is assumed to be slow instead, and the estimate stands.
 func (p *placer) workAfterMove(a attempt) float64 {
 	o := a.onMachine
 	st := &o.job.Stages[o.stage]

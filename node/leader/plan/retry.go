@@ -7,13 +7,13 @@ import (
 	"lanjobs/task"
 )
 
-// forRetry returns the machines for a shard that has run before. That is the first of these sets in which a machine has room:
+// forRetry returns the machines for a shard that has run before. It uses the first of these sets in which a machine has room, or else the last:
 //
 //  1. machines on which the shard has neither failed nor lost its lease
 //  2. machines on which it has not failed
-//  3. all machines, except those on probation and those that mustAvoid forbids while another one fits
+//  3. all machines. If set 2 is not empty, a machine on which the shard has failed is left out if it is on probation or mustAvoid forbids it
 func (c *cursor) forRetry(all *fit, history []task.AttemptRecord) *fit {
-	if clean := all.without(history); clean.anyRoom() {
+	if clean := all.untroubled(history); clean.anyRoom() {
 		return clean
 	}
 	unfailed := all.excluding(func(node task.NodeID) bool { return failures(history, node) > 0 })
@@ -34,8 +34,8 @@ func (f *fit) onProbation(node task.NodeID) bool {
 	})
 }
 
-// without returns the machines on which a shard has neither failed nor lost its lease.
-func (f *fit) without(history []task.AttemptRecord) *fit {
+// untroubled returns the machines on which a shard has neither failed nor lost its lease.
+func (f *fit) untroubled(history []task.AttemptRecord) *fit {
 	return f.excluding(func(node task.NodeID) bool { return troubled(history, node) })
 }
 

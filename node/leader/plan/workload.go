@@ -35,7 +35,7 @@ type attempt struct {
 	fetches   float64 // how long it will still fetch its files
 }
 
-// left returns the work that remains. The longer a task is late, the longer it is taken to go on.
+// left returns the work that remains. A late task is assumed to need as long again as it is late.
 func (a attempt) left() float64 { return max(a.expected-a.done, a.done-a.expected) }
 
 // overdue reports whether the attempt has run for so long that its estimate says nothing.
@@ -54,76 +54,76 @@ func (p *placer) workloadOf(m *member) *workload {
 	if m.workload != nil {
 		return m.workload
 	}
-	a, ending := &workload{taken: m.held}, m.ending()
-	m.workload = a
+	w, ending := &workload{taken: m.held}, m.ending()
+	m.workload = w
 	for _, l := range p.State.Leases.Of(m.id) {
 		j := p.State.Jobs.BySeq(l.Seq)
-		o := p.forecastOf(j, l.Ref.Stage).machines[m.at]
+		mf := p.forecastOf(j, l.Ref.Stage).machines[m.at]
 		switch {
 		case l.NoSlot: // its end frees no slot
 		case slices.Contains(ending, l.Fence):
 			if !j.Spec.Stages[l.Ref.Stage].Resources.Ordinary() { // its resources are free only after the next entry
-				a.slots = append(a.slots, slot{stage: o.forecast})
+				w.slots = append(w.slots, slot{stage: mf.forecast})
 			}
 		case !p.isMoving(l):
-			a.attempts = append(a.attempts, attempt{Lease: l, onMachine: o})
-			a.load += o.pace.Load
-			o.running++
+			w.attempts = append(w.attempts, attempt{Lease: l, onMachine: mf})
+			w.load += mf.pace.Load
+			mf.running++
 		}
 	}
-	p.addDownloads(a)
-	for i := range a.attempts {
-		p.addAttempt(a, &a.attempts[i])
+	p.addDownloads(w)
+	for i := range w.attempts {
+		p.addAttempt(w, &w.attempts[i])
 	}
-	return a
+	return w
 }
 
 // addDownloads sets how long the attempts of a workload will still fetch. They share the link, and the files that all of them get.
-func (p *placer) addDownloads(a *workload) {
+func (p *placer) addDownloads(w *workload) {
 	var shared, fetching float64
-	for i, at := range a.attempts {
+	for i, at := range w.attempts {
 		d := p.Downloads[at.Fence]
 		if d.Left <= 0 || d.Done.Rate <= 0 {
 			continue
 		}
 		own, rate := min(at.onMachine.job.OwnBytes(at.Ref.Stage, at.Ref.Shard), d.Left), float64(d.Done.Rate)
-		a.attempts[i].fetches = float64(d.Left) / rate
-		a.link += float64(own) / rate
+		w.attempts[i].fetches = float64(d.Left) / rate
+		w.link += float64(own) / rate
 		shared = max(shared, float64(d.Left-own)/rate)
 		fetching++
 	}
-	a.link += shared
-	for i := range a.attempts {
-		a.attempts[i].fetches = min(a.attempts[i].fetches*fetching, a.link)
+	w.link += shared
+	for i := range w.attempts {
+		w.attempts[i].fetches = min(w.attempts[i].fetches*fetching, w.link)
 	}
 }
 
 // addAttempt estimates how far an attempt has come, and gives it a slot in the workload.
-func (p *placer) addAttempt(a *workload, at *attempt) {
-	o := at.onMachine
-	st, worked := &o.job.Stages[o.stage], p.worked(at.Lease)
-	if o.Timed() {
-		at.expected = o.alone(at.Ref.Shard)
+func (p *placer) addAttempt(w *workload, at *attempt) {
+	mf := at.onMachine
+	st, worked := &mf.job.Stages[mf.stage], p.worked(at.Lease)
+	if mf.Timed() {
+		at.expected = mf.alone(at.Ref.Shard)
 	}
 	if at.fetches == 0 {
-		at.done = worked.Seconds() / a.slowdown(o)
+		at.done = worked.Seconds() / w.slowdown(mf)
 	}
 	left := at.left()
 	switch unproven := st.Counts[task.ShardSucceeded] == 0; {
 	case !at.overdue():
-	case unproven && o.oldest < p.patience(o.on):
-		left = o.alone(at.Ref.Shard)
+	case unproven && mf.oldest < p.patience(mf.on):
+		left = mf.alone(at.Ref.Shard)
 	default:
-		a.slots = append(a.slots, slot{free: unknown, stage: o.forecast})
+		w.slots = append(w.slots, slot{free: unknown, stage: mf.forecast})
 		return
 	}
-	a.slots = append(a.slots, slot{free: at.fetches + left*a.slowdown(o), stage: o.forecast})
-	o.timed++
-	o.backlog += left * o.pace.Load
-	o.load += o.pace.Load
+	w.slots = append(w.slots, slot{free: at.fetches + left*w.slowdown(mf), stage: mf.forecast})
+	mf.timed++
+	mf.backlog += left * mf.pace.Load
+	mf.load += mf.pace.Load
 }
 
-// patience returns for how long the first tasks of a stage on a machine are waited for.
+// patience returns how long to wait for the first tasks of a stage on a machine.
 func (p *placer) patience(m *member) task.Millis {
 	usable := min(float64(p.speeds.Probe(m.id).MilliCPU)/1000, float64(m.held))
 	if usable > 0 && m.load.CPU > usable/2 {
@@ -134,32 +134,32 @@ func (p *placer) patience(m *member) task.Millis {
 
 // slowdown returns by which factor the tasks on the machine slow down one of a stage. The system gives each task an equal share of the
 // CPU, so one that needs less than that is not slowed down.
-func (a *workload) slowdown(o *machineForecast) float64 {
-	return max(min(a.load, o.pace.Load*float64(a.taken)), 1)
+func (w *workload) slowdown(mf *machineForecast) float64 {
+	return max(min(w.load, mf.pace.Load*float64(w.taken)), 1)
 }
 
 // cpuShare returns the fraction of the machine's CPU that the backlog of a stage gets beside all other tasks.
-func (a *workload) cpuShare(o *machineForecast) float64 {
-	unused, equal := 1-(a.load-o.load), float64(o.timed+1)/float64(a.taken+1)
+func (w *workload) cpuShare(mf *machineForecast) float64 {
+	unused, equal := 1-(w.load-mf.load), float64(mf.timed+1)/float64(w.taken+1)
 	return min(max(unused, equal), 1)
 }
 
 // nextSlot returns the first slot that a shard of a stage could get, and when. A shard that lacks resources there can only take the slot of a
 // shard of its own stage, which frees the same resources. Work that is not timed may be over in a moment, so it does not wait long for other
 // stages.
-func (a *workload) nextSlot(o *machineForecast, need *claim) (position int, free float64) {
-	m := o.on
+func (w *workload) nextSlot(mf *machineForecast, need *claim) (position int, free float64) {
+	m := mf.on
 	if m.quiet && m.free == 0 {
 		return freeSlot, unknown
 	}
 	enough := m.enough(need)
-	if m.room(need) || enough && max(a.taken, m.held) < m.info.Slots {
+	if m.room(need) || enough && max(w.taken, m.held) < m.info.Slots {
 		return freeSlot, 0
 	}
 	position, free = freeSlot, unknown
-	for i, s := range a.slots {
-		worthWaiting := s.stage.Timed() && (o.Timed() || s.free < idlePatience.Seconds())
-		mayFollow := s.stage == o.forecast || enough && worthWaiting
+	for i, s := range w.slots {
+		worthWaiting := s.stage.Timed() && (mf.Timed() || s.free < idlePatience.Seconds())
+		mayFollow := s.stage == mf.forecast || enough && worthWaiting
 		if mayFollow && s.free < free {
 			position, free = i, s.free
 		}

@@ -22,7 +22,7 @@ const (
 	maxLeftAlone = 5000
 )
 
-// AlarmFor returns when a machine must wake for the first of some runs. If it is too late for the usual lead, the alarm rings shortly
+// AlarmFor returns when a machine must wake for the first of the runs. If it is too late for the usual lead, the alarm rings shortly
 // before the run or after it, so that a sleep which begins now does not lose the run.
 func AlarmFor(runs []task.Run, now time.Time) (at time.Time, run task.Run, ok bool) {
 	const soonest = 10 * time.Second // a machine needs time to fall asleep

@@ -11,7 +11,7 @@ import (
 // shortestSleep is the least time until its alarm for which a woken machine goes back to sleep.
 const shortestSleep = time.Minute
 
-// RunIsNear reports whether one of some runs is too near for a sleep.
+// RunIsNear reports whether one of the runs is so near that the machine should not sleep.
 func RunIsNear(runs []task.Run, now time.Time) bool {
 	return slices.ContainsFunc(runs, func(r task.Run) bool {
 		left := r.Due.Time().Sub(now)

@@ -98,7 +98,7 @@ func (w *Watch) look() {
 	}
 }
 
-// runNeeded returns for how long the machine must run until its stalls are forgotten.
+// runNeeded returns how long the machine must run until its stalls are forgotten.
 func (w *Watch) runNeeded() time.Duration {
 	if w.frozen() {
 		return freeAfter

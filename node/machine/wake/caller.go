@@ -144,7 +144,7 @@ func (c *Caller) votersToWake(answering []task.NodeID) (voters []task.NodeID) {
 	return voters
 }
 
-// exhausted reports whether one of some voters has answered none of its tries. The caller must hold c.mu.
+// exhausted reports whether one of the given voters has answered none of its tries. The caller must hold c.mu.
 func (c *Caller) exhausted(voters []task.NodeID) bool {
 	w := fsm.Wake{Tried: task.MillisOf(c.tried)}
 	return slices.ContainsFunc(voters, func(id task.NodeID) bool {

@@ -126,7 +126,7 @@ func (n *Network) dialRaft(ctx context.Context, id task.NodeID) (net.Conn, error
 // mainAddress returns the first address that this node announces. It is invalid if there is none.
 func (n *Network) mainAddress() netip.Addr { return cmp.Or(n.Announced()...).Addr() }
 
-// lostAddress returns the first of some addresses that no network interface has any more. It is invalid if there is none.
+// lostAddress returns the first address in own that no network interface has any more. The result is invalid if there is none.
 func (n *Network) lostAddress(own ...netip.Addr) netip.Addr {
 	table, err := n.cfg.System.Interfaces()
 	if err != nil {

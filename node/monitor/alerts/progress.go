@@ -84,7 +84,7 @@ func (l *scan) signOf(ls *fsm.Lease) sign {
 	return s
 }
 
-// sumOfSigns returns a number that changes when one of some attempts makes progress, or another takes its place.
+// sumOfSigns returns a number that changes when one of the given attempts makes progress, or another takes its place.
 func (l *scan) sumOfSigns(leases []*fsm.Lease) (sum uint64) {
 	for _, ls := range leases {
 		sum += maphash.Comparable(signSeed, l.signOf(ls))

@@ -114,7 +114,7 @@ type problem struct {
 	lasted   task.Millis // how long the problem has lasted, or 0 if the ledger does not say
 	raise    bool        // use high severity, unless a user has set the alert rule's severity
 	known    bool        // another alert covers this problem, so it opens none of its own
-	isNews   bool        // the open alert has told of another problem with this subject
+	isNews   bool        // the open alert has reported another problem with this subject
 	changes  bool        // the text has no duration, and may change although the job stays the same
 	describe func() (text, fix string)
 }

@@ -31,7 +31,7 @@ type turn struct {
 // maxMeasured is how many runs of one schedule are measured. The later runs of a backlog only wait for those.
 const maxMeasured = 10
 
-// quietWork is how long work may show no progress if nothing else speaks for a hang. A render or a backup may well be silent for hours.
+// quietWork is how long work may show no progress if nothing else suggests a hang. A render or a backup may well be silent for hours.
 const quietWork = task.Day
 
 // measureRuns gives the oldest unfinished runs of a schedule their stillness. before is its health at the last evaluation.

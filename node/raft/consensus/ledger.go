@@ -45,7 +45,7 @@ type LedgerConfig struct {
 	SyncEvents func() error
 	// Restored is called when the ledger was loaded from a snapshot that covers all Raft entries up to index.
 	Restored func(index uint64)
-	// Witness is optional. It is told of all that is applied, and is opened when Raft starts.
+	// Witness is optional. It is notified of everything that is applied, and is opened when Raft starts.
 	Witness *histories.Witness
 }
 

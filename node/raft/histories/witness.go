@@ -175,5 +175,6 @@ func (w *Witness) forgot(tail transport.Point, term uint64) bool {
 	}
 	found := w.Find(transport.Applied{Last: tail})
 	now, err := w.stores.Term() // a later leader may have removed the command
-	return (found == Missing || found == Differs) && err == nil && now == term
+	isSameTerm := err == nil && now == term
+	return isSameTerm && (found == Missing || found == Differs)
 }

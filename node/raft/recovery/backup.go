@@ -73,7 +73,7 @@ func read(plain []byte) (*transport.BackupHead, *fsm.State, error) {
 	return head, state, nil
 }
 
-// decode reads the state in a backup. That of version 0.0.1 is converted first; only the header's level tells it from today's.
+// decode reads the state in a backup. It first converts a state of version 0.0.1, which it can recognise only by the header's level.
 func decode(head *transport.BackupHead, data []byte) (_ *fsm.State, err error) {
 	if task.RetiredLevel(head.Level) {
 		if data, err = legacy.Snapshot(data); err != nil {

@@ -22,7 +22,7 @@ type seat struct {
 	LagMs        task.Millis // for how long it has lagged
 	AwayMs       task.Millis // time since the machine last answered
 	Asleep       bool        // the machine has announced that it sleeps
-	JustReturned bool        // the machine was unreachable within the last minute, so it gets no vote yet
+	JustReturned bool        // the machine was unreachable within voteGrace, so it gets no vote yet
 	Rebooted     bool        // it has answered ever since it came back from an announced stop
 	Blocked      bool        // the machine accepts no incoming connections, so it gets no vote
 	BlockedMs    task.Millis // for how long
@@ -154,7 +154,10 @@ func chooseVoters(seats []seat) []seat {
 	eligible = withoutFrozen(eligible)
 	machines := len(where(eligible, func(s seat) bool { return s.Member || s.Reached }))
 	alone := wantVoters(machines) == 1
-	fit := where(eligible, func(s seat) bool { return s.Member && s.Voter || s.promotable() || alone && s.mayVoteAfterReboot() })
+	fit := where(eligible, func(s seat) bool {
+		votes := s.Member && s.Voter
+		return votes || s.promotable() || alone && s.mayVoteAfterReboot()
+	})
 	slices.SortStableFunc(fit, func(a, b seat) int { return cmp.Compare(b.score(alone), a.score(alone)) })
 	if alone {
 		fit = homeFirst(fit)
@@ -227,7 +230,8 @@ func addSeat(seats []seat) seatChange {
 	blocked := len(where(seats, func(s seat) bool { return s.Member && s.Blocked }))
 	hasRoom := func(s seat) bool {
 		mustVote := s.Seat == fsm.NodePromote && !s.Blocked
-		return mustVote || logs < MaxLogs && (!s.Blocked || blocked < maxBlockedLogs)
+		tooManyBlocked := s.Blocked && blocked >= maxBlockedLogs
+		return mustVote || logs < MaxLogs && !tooManyBlocked
 	}
 	return first(seatAdd, seats, func(s seat) bool { return s.Eligible && !s.Member && s.Reached && hasRoom(s) })
 }

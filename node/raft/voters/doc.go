@@ -21,7 +21,7 @@
 // The user's `node promote` and `node demote` count first, then how much of the last two weeks a machine was online (fsm.Node.Presence).
 // Laptops come last (choose.go). A voter is replaced only by a clearly better machine, which is promoted before the voter is demoted. If
 // only one or two machines are awake, the one that is online most is the only voter. Demoted machines keep the log, and can vote again
-// after they have been back for a minute. A single vote returns from a laptop to a machine that is online about as much, and does not wait
+// a minute after their return (voteGrace). A single vote returns from a laptop to a machine that is online about as much, and does not wait
 // that minute after an announced stop (home.go).
 //
 // A machine that stops gives its vote away as before a sleep. A restart keeps the vote, because an upgrade should not leave a single

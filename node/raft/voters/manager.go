@@ -59,7 +59,7 @@ type Config struct {
 	Blocked func(task.NodeID) bool
 	// Frozen reports whether a member has said that it is stopped again and again without notice.
 	Frozen func(task.NodeID) bool
-	// Unstalled returns for how long this node has run without such a stop.
+	// Unstalled returns how long this node has run without being frozen.
 	Unstalled func() time.Duration
 	// TooOld is optional. It reports whether a member runs a version that is too old for this leader.
 	TooOld func(task.NodeID) bool

@@ -23,7 +23,7 @@ type standstill struct {
 	length       time.Duration // the part of the wait for which the cluster has gained no uptime
 }
 
-// StoodStill returns for how long the cluster has lately had no leader while this node waited for missing voters, or 0.
+// StoodStill returns how long the cluster has lately had no leader while this node waited for missing voters, or 0.
 func (o *Outage) StoodStill() time.Duration {
 	o.mu.Lock()
 	defer o.mu.Unlock()

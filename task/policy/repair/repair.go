@@ -117,5 +117,6 @@ func takeCode(spec *task.Spec, params []task.Param) (names []uint64) {
 
 // sends reports whether a file of a job is the value of a parameter, or lies in that folder.
 func sends(p task.Param, name string) bool {
-	return p.Type.Sent() && (name == p.Value || p.Value == "." || strings.HasPrefix(name, p.Value+"/"))
+	isInFolder := p.Value == "." || strings.HasPrefix(name, p.Value+"/")
+	return p.Type.Sent() && (name == p.Value || isInFolder)
 }

@@ -65,7 +65,7 @@ func (a arguments) last(flag string) string {
 	return values[len(values)-1]
 }
 
-// values returns those of some flags, and of the keys of --set that stand for them.
+// values returns the values of the given flags, and of the matching keys of --set.
 func (a arguments) values(flags ...string) (all []string) {
 	for _, flag := range flags {
 		all = append(all, a.flags[flag]...)

@@ -6,5 +6,5 @@ package roster
 // Few is the largest number of machines that are listed one by one.
 const Few = 10
 
-// examples is how many of a larger number are still described singly.
+// examples is how many machines or jobs of a large group are still described one by one.
 const examples = 3

@@ -113,7 +113,8 @@ func (d dialect) value(f *field, text string) (int, bool) {
 	}
 	n, isNumber := number(text)
 	isSundayZero := f == &springWeek && n == 0
-	return n, isNumber && (n >= f.low && n <= f.high || isSundayZero)
+	isInRange := n >= f.low && n <= f.high
+	return n, isNumber && (isInRange || isSundayZero)
 }
 
 // weekdays is item for the weekday field. Its result has our numbers, with Sunday as 0.

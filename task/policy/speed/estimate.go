@@ -14,7 +14,7 @@ type Estimate struct {
 	now    task.Millis
 }
 
-// Estimate returns the estimate for a stage. now is the cluster uptime. Unknown work is taken to compute with so many threads, and to
+// Estimate returns the estimate for a stage. now is the cluster uptime. Unknown work is assumed to use the given threads, and to
 // need about a second for each unit of size on the fastest machine.
 func (b Book) Estimate(key Key, threads float64, now task.Millis) Estimate {
 	r := b.closest(key)

@@ -61,7 +61,7 @@ const (
 	priorVariance = 0.25
 	// slopeWeight is the weight of PriorSlope, in the unit of Sample.SizeSize.
 	slopeWeight = 0.1
-	// saturated is the share of a machine's cores from which its tasks are taken to have slowed each other down.
+	// saturated is the share of a machine's cores from which its tasks are assumed to have slowed each other down.
 	saturated = 0.7
 )
 

@@ -16,7 +16,7 @@ func LimitMemory(total, available uint64) (uint64, uint64) {
 	return membership{mountsAtStart(), string(groups)}.limitMemory(total, available)
 }
 
-// mountsAtStart spares each reading of the memory the list of all mounts, which is long and slow on a machine with containers.
+// mountsAtStart is read once, not at each reading of the memory: on a machine with containers, the list of all mounts is long and slow.
 var mountsAtStart = sync.OnceValue(func() string { return ownMembership().mounts })
 
 func (m membership) limitMemory(total, available uint64) (uint64, uint64) {

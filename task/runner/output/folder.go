@@ -67,7 +67,7 @@ func (f *Folder) forget(fences []task.Fence) {
 	}
 }
 
-// Drop removes the short logs of some attempts, if they have any.
+// Drop removes the short logs of the given attempts, if they have any.
 func (f *Folder) Drop(fences ...task.Fence) error {
 	f.disk.Lock()
 	defer f.disk.Unlock()
@@ -75,7 +75,7 @@ func (f *Folder) Drop(fences ...task.Fence) error {
 	return f.eachPack(fences, (*pack).remove)
 }
 
-// short returns the short log of an attempt, or nil if it has none or the disk does not give it.
+// short returns the short log of an attempt, or nil if it has none or it cannot be read.
 func (f *Folder) short(x task.ExecutionID) []byte {
 	if !isOfTask(x) {
 		return nil
@@ -99,7 +99,7 @@ func (f *Folder) short(x task.ExecutionID) []byte {
 // isOfTask reports whether x is the id of an attempt, as opposed to that of its setup script or a malformed one.
 func isOfTask(x task.ExecutionID) bool { return x.Fence() != 0 && x.Fence().Execution() == x }
 
-// eachPack calls use once for each pack that some fences belong to. The caller holds disk.
+// eachPack calls use once for each pack to which the given fences belong. The caller holds disk.
 func (f *Folder) eachPack(fences []task.Fence, use func(*pack, []task.Fence) error) error {
 	var errs []error
 	for fences = slices.Sorted(slices.Values(fences)); len(fences) > 0; {

@@ -56,7 +56,7 @@ func (s *powerShellScanner) mask(n int, with byte) {
 	s.rest = s.rest[n:]
 }
 
-// lengthTo returns the number of bytes before the first of some characters, or else all that are left.
+// lengthTo returns the number of bytes before the first character that is in chars, or else all that are left.
 func (s *powerShellScanner) lengthTo(chars string) int {
 	if n := strings.IndexAny(s.rest, chars); n >= 0 {
 		return n

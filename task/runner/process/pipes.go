@@ -19,7 +19,7 @@ type Pipes struct {
 	Session int           // the command's. A daemon has left it, and is not waited for
 	List    func() []Info // returns the processes that the command has left
 	Grace   time.Duration // the command's stop_grace
-	// Pause waits a moment. It returns for how long the processes could run, and reports whether there is more time.
+	// Pause waits a moment. It returns how long the processes could run, and reports whether there is more time.
 	Pause func() (ran time.Duration, hasTime bool)
 }
 

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file tells a server without clients from a program that waits for an answer.
+// This file distinguishes a server without clients from a program that waits for an answer.
 
 // inodes is a set of sockets.
 type inodes map[uint64]bool

@@ -13,7 +13,7 @@ import (
 	"lanjobs/task/spec/glob"
 )
 
-// This file tells the results that a task has made from the common inputs that it has left as they were. The ledger lets those give way.
+// This file finds the results that are only common inputs, which the task has not changed. The ledger prefers a result that a task has made.
 
 // NoteCommon remembers the stamps of the common inputs that match the results. Call it after NoteStart, and before the task starts.
 func (w *Workspace) NoteCommon() {

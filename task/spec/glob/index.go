@@ -80,7 +80,7 @@ func (x *Index) candidates(dir, part string, list []fs.DirEntry) (found []fs.Dir
 	return found
 }
 
-// narrowed returns, in their order, a short list with all entries whose keys begin with the first of some texts and contain the others.
+// narrowed returns, in their order, a short list with all entries whose keys begin with texts[0] and contain the other texts.
 func (f *indexedFolder) narrowed(texts []string) []keyedEntry {
 	order := func(e keyedEntry, start string) int {
 		return strings.Compare(e.key[:min(len(e.key), len(start))], start)

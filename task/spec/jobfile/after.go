@@ -17,7 +17,7 @@ func (b *builder) after(s *task.Schedule) *task.Schedule {
 	if s.Cron != "" || s.Every != 0 || s.At != "" {
 		return s // the check of the schedule refuses this, and the other keys may be meant for the time
 	}
-	// A spec does not tell a default from the same value in the file, so the keys are refused here.
+	// In a spec, a default looks like the same value written in the file, so the keys are refused here.
 	for _, key := range schedule.TimeKeys {
 		if b.places["schedule."+key] != nil {
 			message, suggestion := schedule.NotWithAfter(key)

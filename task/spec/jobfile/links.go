@@ -87,7 +87,7 @@ func (p *packageFiles) linksAmong(sent []string) (links []task.Link) {
 	return links
 }
 
-// atOrBelow returns those of some sorted files that have a name, or are in a folder of that name.
+// atOrBelow returns the file called name, or the files in the folder of that name. files must be sorted.
 func atOrBelow(files []string, name string) []string {
 	if i, found := slices.BinarySearch(files, name); found {
 		return files[i : i+1]

@@ -87,7 +87,7 @@ func ParamDefs(data []byte) (defs []task.ParamDef) {
 	return defs
 }
 
-// Declares reports whether one of some parameters has this name.
+// Declares reports whether one of the parameters has this name.
 func Declares(defs []task.ParamDef, name string) bool {
 	return slices.ContainsFunc(defs, func(p task.ParamDef) bool { return p.Name == name })
 }

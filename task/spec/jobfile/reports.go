@@ -51,7 +51,7 @@ func literalNames(f *file) map[string]bool {
 	return named
 }
 
-// MatchesReports reports whether a pattern of a stage's reports matches a name, if each variable is taken for a *.
+// MatchesReports reports whether a pattern of a stage's reports matches a name, if each variable is replaced by *.
 func MatchesReports(st *task.StageSpec, name string) bool {
 	return slices.ContainsFunc(st.Reports, func(pattern string) bool {
 		pattern, _ = task.ExpandVars(pattern, maxPath, func(string) (string, bool) { return "*", true })

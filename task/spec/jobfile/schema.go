@@ -54,7 +54,7 @@ type key struct {
 	words   []string // allowed values of kindWord; for kindLength, words that are allowed too
 	also    []string // names of this key in other tools
 	sub     []key
-	former  bool   // see withFormer
+	former  bool   // the key is deprecated; see withFormer
 	instead string // if set, the key is a common mistake, and this is the advice to show
 	isAge   bool   // a key of kindLength says how long something is kept
 	// orOne is true if a key of kindTexts also takes a single text.

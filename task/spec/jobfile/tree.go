@@ -129,14 +129,14 @@ func (p parser) entries(n *yaml.Node, path string) []entry {
 		}
 		if k.Tag == "!!merge" {
 			if merge != nil {
-				p.twice(k, merge, path)
+				p.refuseDuplicate(k, merge, path)
 				continue
 			}
-			merge, merges = k, p.merged(v, path)
+			merge, merges = k, p.mapsToMerge(v, path)
 			continue
 		}
 		if f := first[k.Value]; f != nil {
-			p.twice(k, f, path)
+			p.refuseDuplicate(k, f, path)
 			continue
 		}
 		first[k.Value] = k
@@ -153,12 +153,12 @@ func (p parser) entries(n *yaml.Node, path string) []entry {
 	return out
 }
 
-func (p parser) twice(second, first *yaml.Node, path string) {
+func (p parser) refuseDuplicate(second, first *yaml.Node, path string) {
 	p.diags.addAt(second, join(path, second.Value),
 		fmt.Sprintf("key %s is given twice, first at line %d", names.Quote(second.Value), first.Line), "remove one of them")
 }
 
-func (p parser) merged(v *yaml.Node, path string) []*yaml.Node {
+func (p parser) mapsToMerge(v *yaml.Node, path string) []*yaml.Node {
 	list := []*yaml.Node{v}
 	if n := deref(v); n.Kind == yaml.SequenceNode {
 		list = n.Content
@@ -232,7 +232,7 @@ func join(path, name string) string {
 	return path + "." + name
 }
 
-// spelledOut returns a copy of a node in which values stand for all aliases and merges.
+// spelledOut returns a copy of a node with all aliases and merges replaced by their values.
 func (p parser) spelledOut(n *yaml.Node) *yaml.Node {
 	out := *deref(n)
 	out.Anchor = ""

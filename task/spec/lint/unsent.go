@@ -180,7 +180,7 @@ func (s *stage) isNamedBySetup(name string) bool {
 	return slices.ContainsFunc(s.setupUses, func(u use) bool { return u.role > asInput && isWithin(name, u.name) })
 }
 
-// Lacking returns those of some names that are files here, and that the tasks of the last stage neither get nor keep. It is for a job
+// Lacking returns the candidates that are files here, and that the tasks of the last stage neither get nor keep. It is for a job
 // that has failed, where a rough guess is better than none.
 func (j *Job) Lacking(candidates []string) (lacking []string) {
 	s := j.stage(len(j.Spec.Stages) - 1)

@@ -27,7 +27,7 @@ func WithPause(stored *task.Spec, paused bool) *task.Spec {
 }
 
 // WithValues returns a schedule whose job file has the values that were given beside it. Values that may be secrets, and parameters that
-// cannot be defaults, stay out: Variables and Param.Given still tell of them.
+// cannot be defaults, stay out: Variables and Param.Given still record them.
 func WithValues(stored *task.Spec) *task.Spec {
 	o, now := Of(stored), *stored
 	values := jobfile.Values{Notify: stored.Notify}
@@ -55,7 +55,7 @@ const (
 	LacksLine   = "# This file lacks its line, which has a secret. In a new cluster, type:\n# "
 )
 
-// lackComment matches these comments. In a file that was submitted again, they tell of an earlier state.
+// lackComment matches these comments. In a file that was submitted again, they describe an earlier state.
 var lackComment = lazy.Regexp(`(?m)^(` + regexp.QuoteMeta(LacksValues) + `|` + regexp.QuoteMeta(LacksLine) + `).*\n`)
 
 // plainSetting matches the values that make no password: a small number with its unit, a switch, or a path.

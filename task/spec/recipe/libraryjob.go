@@ -158,7 +158,7 @@ func (l *Library) stagesFor(v Video, n int) []task.StageSpec {
 	return []task.StageSpec{plan, encode, join}
 }
 
-// wholeStage returns the stage that converts each of some videos on one machine, if there are any. It has the keys of the stage encode.
+// wholeStage returns the stage that converts each of the videos on one machine, if there are any. It has the keys of the stage encode.
 func (l *Library) wholeStage(name string, videos []Video) []task.StageSpec {
 	if len(videos) == 0 {
 		return nil

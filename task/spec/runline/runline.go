@@ -176,7 +176,8 @@ func isName(flag, value string) bool {
 // WithoutSchedule returns the line that does once what the line of a schedule repeats.
 func WithoutSchedule(line string) string {
 	return without(line, func(flag, value string) bool {
-		return flag == "--schedule" || isName(flag, value) || flag == "--set" && strings.HasPrefix(value, "schedule.")
+		setsScheduleKey := flag == "--set" && strings.HasPrefix(value, "schedule.")
+		return flag == "--schedule" || isName(flag, value) || setsScheduleKey
 	})
 }
 

@@ -92,7 +92,7 @@ func OfMachine(host string) string {
 	return fmt.Sprintf("%s-%x", name, sum[:3])
 }
 
-// IsFromHost reports whether this or an earlier version gives a name to a machine with that host name.
+// IsFromHost reports whether name is what this or an earlier version derives from host.
 func IsFromHost(name, host string) bool { return name == Clean(host) || name == OfMachine(host) }
 
 // Unfit returns why a string cannot be stored or passed to a program, or "" if it can.

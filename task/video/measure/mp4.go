@@ -263,7 +263,7 @@ func (f *File) flawInTrack(t track) Flaw {
 	return ""
 }
 
-// hasBlankAmong reports whether zeros or other data have replaced one of some frames.
+// hasBlankAmong reports whether zeros or other data have replaced one of the given frames.
 func (f *File) hasBlankAmong(frames []frame, codec string) bool {
 	headOf := func(k frame, offset int64) (head framing.FrameHead) {
 		copy(head[:], f.read(k.at+offset, int64(len(head))))

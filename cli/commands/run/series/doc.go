@@ -1,5 +1,5 @@
-// Package series describes a line with --sync to package syncer, which decides what runs: the files of the line, the results of each, and
-// the digest of its work. A Gate then tells that package whose results arrive.
+// Package series describes a line with --sync to package syncer, which decides what runs: the files that jobfile.Survey lists, their results, and
+// the digest of the work. A Gate then tells that package whose results arrive.
 //
 // The rows of --csv and --lines, and a single command, are Rows: rows.go names them, and rowwork.go and named.go find their inputs.
 // compared.go says which inputs a line cannot compare, and outside.go which of its results other jobs have made. ownresults.go keeps what

@@ -14,7 +14,7 @@ import (
 // This file finds the files that the command of some rows names, and that no job sends. A word that names one by chance only makes a row run
 // again.
 
-// namedFiles spares a long list a system call for each of its cells.
+// namedFiles avoids a system call for each cell of a long list.
 type namedFiles struct {
 	inFolder map[string]bool // the folded names in Rows.Folder; nil if it cannot be listed
 	listed   bool
@@ -56,7 +56,8 @@ func (r *Rows) pathOf(name string) string {
 // isDevice reports whether a path describes the machine, although it may look like a file.
 func isDevice(path string) bool {
 	under := func(dir string) bool { return strings.HasPrefix(path, dir) }
-	return under("/proc/") || under("/sys/") || under("/dev/") && !under("/dev/shm/")
+	isInDev := under("/dev/") && !under("/dev/shm/")
+	return isInDev || under("/proc/") || under("/sys/")
 }
 
 // isSurelyAbsent reports whether the listing of the folder shows that a name stands for nothing.

@@ -62,8 +62,8 @@ func (s *Series) ownPatterns(files []string) (patterns []string, all bool) {
 	return slices.Compact(patterns), all
 }
 
-// PerJob returns how many files one job gets, so that its results stay below task.MaxFiles. A wildcard is taken for 100 results, and so
-// is a name that may be a folder.
+// PerJob returns how many files one job gets, so that its results stay below task.MaxFiles. A wildcard counts as 100 results, and so
+// does a name that may be a folder.
 func (s *Series) PerJob() int {
 	patterns, all := s.ownPatterns(s.Files)
 	if !all || strings.ContainsAny(strings.Join(patterns, ""), "*?[") || slices.ContainsFunc(patterns, looksLikeFolder) {

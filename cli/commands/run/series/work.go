@@ -58,7 +58,7 @@ func (s *Series) withoutReports(spec *task.Spec) *task.Spec {
 	return &out
 }
 
-// mayBeResult reports whether a sent file has the folder and the ending of a result. It spares most lines a look at all their results.
+// mayBeResult reports whether a sent file has the folder and the ending of a result. Most lines then need not check all their results.
 func (s *Series) mayBeResult(f task.File) bool {
 	endsAlike := func(pattern string) bool {
 		ending := norm.NFD.String(pattern[strings.LastIndexAny(pattern, `*?]}\/`)+1:])

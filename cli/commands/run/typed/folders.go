@@ -69,7 +69,7 @@ func foldersOf(req *request.Request) (folders []string) {
 	return folders
 }
 
-// hasOnlyFolders tells a list of folders from the output of find, which has files too.
+// hasOnlyFolders distinguishes a list of folders from the output of find, which has files too.
 func (l *list) hasOnlyFolders(in *command.Input) bool {
 	return !slices.ContainsFunc(l.Items, func(name string) bool {
 		info, err := os.Stat(in.Path(name))

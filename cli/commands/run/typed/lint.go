@@ -67,7 +67,7 @@ func stepFor(req *request.Request, f lint.Finding) report.Step {
 	return report.Step{}
 }
 
-// eachWith returns a flag before each of some values.
+// eachWith returns the values, each preceded by flag.
 func eachWith(flag string, values []string) (words []string) {
 	for _, value := range values {
 		words = append(words, flag, value)

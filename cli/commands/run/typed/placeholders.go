@@ -120,7 +120,7 @@ func (b braces) inside() string  { return strings.Trim(b.text(), "{}") }
 func (b braces) doubled() bool   { return strings.HasPrefix(b.text(), "{{") }
 func (b braces) inProgram() bool { return shell.InProgram(b.words, b.word, b.from) }
 
-// follows reports whether one of some characters stands directly before the braces.
+// follows reports whether one of the characters comes directly before the braces.
 func (b braces) follows(characters string) bool {
 	return b.from > 0 && strings.IndexByte(characters, b.words[b.word][b.from-1]) >= 0
 }

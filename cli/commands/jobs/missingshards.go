@@ -8,7 +8,7 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-// noteMissingShards says if a reference such as JOB/main/0,77 names shards that the stage does not have. Where it has none of them,
+// noteMissingShards prints a note if a reference such as JOB/main/0,77 names shards that the stage does not have. If it has none of them,
 // the commands fail instead, unless they follow the job.
 func noteMissingShards(c *command.Call, job *apitype.JobView, ref task.Ref) {
 	i := slices.IndexFunc(job.Stages, func(st apitype.StageView) bool { return st.Name == ref.Stage })
@@ -16,10 +16,10 @@ func noteMissingShards(c *command.Call, job *apitype.JobView, ref task.Ref) {
 		return
 	}
 	total := job.Stages[i].Shards.Total
-	some := slices.ContainsFunc(ref.Shards, func(r task.Range) bool { return r.First < total })
-	beyond := slices.ContainsFunc(ref.Shards, func(r task.Range) bool { return r.Last >= total })
-	goesOn := some || c.Flags.Bool("follow")
-	if total > 0 && beyond && goesOn {
+	someExist := slices.ContainsFunc(ref.Shards, func(r task.Range) bool { return r.First < total })
+	someAreMissing := slices.ContainsFunc(ref.Shards, func(r task.Range) bool { return r.Last >= total })
+	commandContinues := someExist || c.Flags.Bool("follow")
+	if total > 0 && someAreMissing && commandContinues {
 		c.Report.Note("lanjobs: note: the stage %s has no %s after number %d.", ref.Stage, c.Report.TaskWord(), total-1)
 	}
 }
