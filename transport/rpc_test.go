@@ -513,9 +513,13 @@ func TestClassroomAsksForTheLeaderWithoutADial(t *testing.T) {
 			t.Errorf("a voter that is 5 s late was dialled %d times", dials.Load()-1)
 		}
 		answers(transport.MethodWho)
-		n.Heal()
-		if !answers(transport.MethodWho) || dials.Load() != 2 {
+		answers(transport.MethodWho) // before the network heals, because a late answer would spare the dial
+		if dials.Load() != 2 {
 			t.Errorf("after six questions without an answer: %d dials, want a second one", dials.Load())
+		}
+		n.Heal()
+		if !answers(transport.MethodWho) {
+			t.Error("no answer after the network has healed")
 		}
 	})
 }
