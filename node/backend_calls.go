@@ -71,6 +71,7 @@ func (m backend) answerHistory(ctx context.Context, from task.NodeID, q *transpo
 		r.Leader = "" // an excluded node stops Raft, so its view of the leader is stale
 	}
 	r.LastTerm, r.LastIndex = core.Raft.Newest()
+	_, r.Votes = core.Raft.Part(from)
 	r.Cluster.GossipKey, r.Cluster.SearchKey = nil, nil // only members may get the cluster's keys
 	core.Ledger.Read(func(s *fsm.State) {
 		n := s.Nodes.Get(from)

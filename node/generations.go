@@ -28,6 +28,8 @@ import (
 //   - If its own generation has a leader or the same number, it stops its tasks and Raft but keeps its log. Only a user can choose between
 //     the two generations, and no job may run in both meanwhile.
 //   - If it joined after the restored backup was made, its status tells the user how to join again.
+//
+// A newer generation without a leader stops only a node that it lists as a voter (awaitsCaller).
 
 const (
 	checksBeforeSwitch = 3 // a running node joins a recovered cluster after this many checks find no leader in its own
@@ -49,6 +51,8 @@ const (
 // cluster generation, and hasLeader says whether that generation has a leader.
 func stepOf(own uint64, r *transport.HistoryReply, hasLeader, justStarted bool) generationStep {
 	switch {
+	case hasLeader && awaitsCaller(r):
+		return stepStop
 	case r.Leader == "":
 		return stepWait
 	case !maySwitch(own, r), hasLeader && !(justStarted && r.Member):
@@ -58,6 +62,10 @@ func stepOf(own uint64, r *transport.HistoryReply, hasLeader, justStarted bool) 
 	}
 	return stepSwitch
 }
+
+// awaitsCaller reports whether a newer generation has no leader, and counts on the vote of the node that has asked. That node has been in
+// this generation before, so its data folder was restored from a copy.
+func awaitsCaller(r *transport.HistoryReply) bool { return r.Leader == "" && r.Votes }
 
 // generations tracks which cluster generation each member is in, and moves this node to the newest one.
 type generations struct {
@@ -208,6 +216,10 @@ func (h *generations) duplicateProblem(id task.NodeID, r *transport.HistoryReply
 		what, help = fmt.Sprintf("Cluster %q exists twice: %s and this machine were recovered independently of each other (generation %d).", cluster, name, own), again
 	case !r.Member:
 		help = again // a restart would not make this node a member of the restored cluster
+	case awaitsCaller(r):
+		what = fmt.Sprintf("Cluster %q exists twice: %s is in generation %d, but this machine's data folder was restored from a copy of generation %d.", cluster, name, other, own)
+		help = fmt.Sprintf("To keep the newer history, type on %s: %s · Then type here: %s · To keep the older one, stop %s, restart this node, and type on the stopped machine: %s",
+			name, paste.Command("lanjobs recover"), paste.Command("lanjobs restart"), name, paste.Command("lanjobs join MACHINE --replace"))
 	}
 	return task.NewProblem(task.ErrConflict, what+" This machine has stopped its tasks, so that no job runs twice. No data is lost.", help)
 }
@@ -242,8 +254,11 @@ func switchGeneration(cfg local.Config, over *newGenerationError) (notice string
 		return "", err
 	}
 	defer store.Close()
-	if notice, err = recovery.KeepHistory(cfg, self); err != nil {
-		return "", fmt.Errorf("keep this machine's history as a backup file in %s: %w", cfg.DataDir, err)
+	if over.to.IsChosen { // a machine that was away knows of no split, but may have the newest history
+		notice, err = recovery.KeepHistory(cfg, self, store.Book())
+		if err != nil {
+			return "", fmt.Errorf("keep this machine's history as a backup file in %s: %w", cfg.DataDir, err)
+		}
 	}
 	from := self.Cluster.Generation
 	if err := self.Adopt(over.to, self.Cert); err != nil {

@@ -45,6 +45,17 @@ func TestReactionToNewerGeneration(t *testing.T) {
 	}
 }
 
+// A voter is restored from a copy that is older than a recovery. The newer generation may never get a leader without it.
+func TestVoterFromBeforeARecoveryStops(t *testing.T) {
+	r := &transport.HistoryReply{Cluster: identity.ClusterInfo{Generation: 2<<32 | 7}, Member: true, Votes: true}
+	if got := stepOf(1, r, true, true); got != stepStop {
+		t.Errorf("a voter that leads the old generation takes step %d", got)
+	}
+	if got := stepOf(1, r, false, true); got != stepWait {
+		t.Errorf("a voter without a leader takes step %d", got)
+	}
+}
+
 // The node that stays warns of an independent recovery even if the other node does not reply.
 func TestWarningOfOlderCopy(t *testing.T) {
 	const own, independent, first = 2<<32 | 7, 2<<32 | 3, 1

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -93,38 +94,50 @@ func (s *splits) compareAtStart(ctx context.Context) {
 	if !c.parts.Streams.Held() {
 		return
 	}
-	var newest *transport.CompareReply
-	for _, r := range s.compare(ctx, startCheckTimeout, c.othersWithLog()) {
+	defer s.awaited.Store(nil)
+	replies := s.compare(ctx, startCheckTimeout, c.othersWithLog())
+	for ctx.Err() == nil && s.witness.Refusal() == nil {
+		newest := s.furthestAhead(replies)
+		switch {
+		case newest == nil:
+			c.parts.Streams.Release()
+			return
+		case s.isOnlySelf(newest.Voters):
+			own := s.witness.Side()
+			own.IsCopy = newest.Holds
+			s.witness.Report(own, newest.Side)
+			return
+		case !s.catchUp(ctx, newest.Side): // a member that was away may know that the vote has returned, and that no leader will come
+			maps.Copy(replies, s.compare(ctx, lateCheckTimeout, s.listeners()))
+		}
+	}
+}
+
+// furthestAhead returns the reply with the latest command that this member lacks, or nil if it lacks none.
+func (s *splits) furthestAhead(replies map[task.NodeID]*transport.CompareReply) (newest *transport.CompareReply) {
+	for _, r := range replies {
 		isFurther := newest == nil || r.Side.Applied.Last.Index > newest.Side.Applied.Last.Index
 		if isFurther && s.witness.Find(r.Side.Applied) == histories.Missing {
 			newest = r
 		}
 	}
-	switch {
-	case newest == nil:
-	case s.isOnlySelf(newest.Voters):
-		own := s.witness.Side()
-		own.IsCopy = newest.Holds
-		s.witness.Report(own, newest.Side)
-	default:
-		s.catchUp(ctx, newest.Side)
-	}
-	if s.witness.Refusal() == nil && ctx.Err() == nil {
-		c.parts.Streams.Release()
-	}
+	return newest
 }
 
-// catchUp waits until a leader has sent this member what another one has applied.
-func (s *splits) catchUp(ctx context.Context, other transport.Side) {
+// catchUp reports whether a leader sends this member within compareEvery what another one has applied.
+func (s *splits) catchUp(ctx context.Context, other transport.Side) bool {
 	p := &s.core.parts
-	p.Log.Warn("this machine's log is outdated, and the vote has moved since; waiting for the leader", "node", other.Name)
-	s.awaited.Store(&other.Name)
-	defer s.awaited.Store(nil)
+	if s.awaited.Swap(&other.Name) == nil {
+		p.Log.Warn("this machine's log is outdated, and the vote has moved since; waiting for the leader", "node", other.Name)
+	}
+	ctx, cancel := transport.WithTimeout(ctx, p.Clock, compareEvery)
+	defer cancel()
 	for s.witness.Find(other.Applied) == histories.Missing {
 		if !async.Sleep(ctx, p.Clock, catchUpPoll) {
-			return
+			return false
 		}
 	}
+	return true
 }
 
 // compareWhileLeaderless finds a restored leader that never calls this member, because its copy is older than the membership.
@@ -153,7 +166,8 @@ func (s *splits) stop(ctx context.Context) {
 		own := s.witness.Side()
 		if readErr == nil {
 			own.Access = &transport.Access{Clients: task.Map(whole.Clients, func(c *fsm.Client) string { return c.ID }), Gone: network.RemovedNodes(whole)}
-			whole.Clients = nil // the other history may have revoked any of them
+			own.IsCopy = whole.Cluster.ID == "" // a worker has no log, and so has revoked nobody
+			whole.Clients = nil                 // the other history may have revoked any of them
 			c.Ledger.Replace(whole)
 		} else {
 			p.Log.Error("cannot read this machine's history", "error", readErr)

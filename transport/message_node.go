@@ -51,6 +51,7 @@ type HistoryRequest struct {
 type HistoryReply struct {
 	Cluster identity.ClusterInfo
 	Member  bool // the responding node knows the caller as a member
+	Votes   bool // the caller is a voter in the responding node's log
 	Leader  task.NodeID
 	// The term and index of the responding node's last Raft entry, which may be uncommitted. Both are 0 if the node has no log.
 	LastTerm, LastIndex uint64

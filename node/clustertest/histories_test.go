@@ -155,6 +155,23 @@ func TestRestoredVoterStopsTheCluster(t *testing.T) {
 			pc.change(2)
 			goOnAlone(nas, saved, 40)
 		},
+		"the vote has left and returned, and only a machine that missed the return answers": func(h *home, nas, pc *resident, saved folder) {
+			lagging := h.joinAll(nas, 1, setup{})[0]
+			h.until(time.Minute, "a second stand-by", lagging.core.Raft.HasCopy)
+			nas.change(1)
+			saved = nas.copyFolder()
+			h.promoteOnly(pc.machine)
+			pc.change(2)
+			lagging.losePower()
+			h.promoteOnly(nas.machine)
+			nas.change(2)
+			nas.restore(saved)
+			pc.losePower()
+			lagging.boot()
+			nas.boot()
+			time.Sleep(time.Minute)
+			pc.boot()
+		},
 		"a third machine returns later": func(h *home, nas, _ *resident, saved folder) {
 			late := h.joinAll(nas, 1, setup{})[0]
 			nas.change(1)
@@ -246,6 +263,26 @@ func TestBothSidesOfASplitAlertAndTellTheirLogins(t *testing.T) {
 				}
 			})
 		}
+	})
+}
+
+// Two restored voters are a majority. They work until they meet the third, and then all stop.
+func TestTwoOfThreeVotersAreRestored(t *testing.T) {
+	inHome(t, 1, setup{}, func(h *home, nas *resident) {
+		h.keepsNotes = true
+		others := h.joinAll(nas, 2, setup{})
+		pc, laptop := others[0], others[1]
+		h.untilVoters()
+		ofNAS, ofPC := nas.copyFolder(), pc.copyFolder()
+		h.named(h.leader().id)[0].change(10)
+		laptop.losePower()
+		nas.restore(ofNAS)
+		pc.restore(ofPC)
+		nas.boot()
+		pc.boot()
+		h.until(time.Minute, "a change", func() bool { return slices.ContainsFunc(leadersIn([]*resident{nas, pc}), (*resident).tryChange) })
+		laptop.boot()
+		h.mustAllStop()
 	})
 }
 

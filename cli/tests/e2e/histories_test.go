@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
@@ -83,6 +84,48 @@ func TestProcRestoredVoter(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestProcChoiceWhileTheNewestHistoryIsAway: a laptop misses the split and the choice, and still saves its history. That backup cannot be
+// restored beside the running cluster. A worker has no history, and so costs no login.
+func TestProcChoiceWhileTheNewestHistoryIsAway(t *testing.T) {
+	t.Parallel()
+	l := harness.NewLab(t)
+	l.Found("nas", "pc", "laptop")
+	nas, pc, laptop := l.Node("nas"), l.Node("pc"), l.Node("laptop")
+	l.Must(nas, "node", "promote", "nas", "--only")
+	worker := addMachine(l, "worker", nas, "--worker")
+	trusted := login(l, "trusted", "viewer", nas, nas)
+	change := func(name string, witness *harness.Member) {
+		l.Must(nas, "run", "--name", name, "--schedule", "0 3 1 1 *", "--", "true")
+		l.Must(witness, "backup", "save", "--out", witness.Dir+".backup", "--passphrase-file", passphraseIn(l)) // it waits until all is applied
+	}
+	restore := copyDataFolder(nas)
+	change("first", pc)
+	pc.Poweroff()
+	change("second", laptop)
+	laptop.Poweroff()
+	nas.Poweroff()
+	restore()
+	pc.Restart()
+	l.WaitFor(30*time.Second, "the PC answers", func() bool { return l.Status(pc).SelfName == "pc" })
+	nas.Restart()
+	says(l, worker, time.Minute, "exists twice")
+	worker.Kill(syscall.SIGTERM)
+	worker.Restart() // it tells the others at once
+	says(l, worker, time.Minute, "exists twice")
+	says(l, pc, time.Minute, "exists twice")
+	l.Must(pc, "recover", "--yes", "--cluster", "home")
+	says(l, nas, time.Minute, "kept as a backup")
+	laptop.Restart()
+	says(l, laptop, time.Minute, "kept as a backup")
+	l.WaitFor(time.Minute, "all machines work", func() bool { return l.Ready(l.Status(nas)) == len(l.Nodes) })
+	trusted.want(0, "home", "", "status")
+
+	_, show, _ := strings.Cut(notices(l, laptop), "To look at it: lanjobs ")
+	words := strings.Fields(show)
+	spare := l.Add("spare", fmt.Sprintf("127.0.0.9:%d", l.Port))
+	l.Want(spare, 7, "is still running", "backup", "restore", words[2], "--passphrase-file", words[4], "--foreground", "--node-name", spare.Name, "--listen", spare.Listen)
 }
 
 // copyDataFolder copies the folder of a running node, like a snapshot of its disk. restore puts the copy back.

@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -22,18 +23,34 @@ type Notes interface {
 	SetSplit([]byte) error
 }
 
-// noteFiles implements Notes with the files applied and split in Raft's folder.
+// noteFiles implements Notes with the files applied and split in Raft's folder. Each begins with the id of its store, because lanjobs 0.9
+// leaves these files behind when it sets a store aside. The notes about another cluster would stop this one.
 type noteFiles struct {
-	dir string
+	dir     string
+	storeID string
 
 	mu       sync.Mutex
 	applied  *os.File // nil until the first write
+	buffer   []byte
 	isClosed bool
+}
+
+// read returns nil if the file is missing, or belongs to another store.
+func (n *noteFiles) read(name string) ([]byte, error) {
+	data, err := os.ReadFile(filepath.Join(n.dir, name))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, err
+	}
+	note, isOurs := bytes.CutPrefix(data, []byte(n.storeID))
+	if !isOurs {
+		return nil, nil
+	}
+	return note, nil
 }
 
 // Applied implements Notes.
 func (n *noteFiles) Applied() []byte {
-	data, _ := os.ReadFile(filepath.Join(n.dir, "applied"))
+	data, _ := n.read("applied")
 	return data
 }
 
@@ -45,22 +62,18 @@ func (n *noteFiles) SetApplied(data []byte) {
 		n.applied, _ = os.OpenFile(filepath.Join(n.dir, "applied"), os.O_WRONLY|os.O_CREATE, 0o600)
 	}
 	if n.applied != nil {
-		_, _ = n.applied.WriteAt(data, 0)
+		n.buffer = append(n.buffer[:0], n.storeID...)
+		n.buffer = append(n.buffer, data...)
+		_, _ = n.applied.WriteAt(n.buffer, 0)
 	}
 }
 
 // Split implements Notes.
-func (n *noteFiles) Split() ([]byte, error) {
-	data, err := os.ReadFile(filepath.Join(n.dir, "split"))
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil
-	}
-	return data, err
-}
+func (n *noteFiles) Split() ([]byte, error) { return n.read("split") }
 
 // SetSplit implements Notes.
 func (n *noteFiles) SetSplit(data []byte) error {
-	return fsync.WriteFile(filepath.Join(n.dir, "split"), data)
+	return fsync.WriteFile(filepath.Join(n.dir, "split"), append([]byte(n.storeID), data...))
 }
 
 // Close implements io.Closer.
@@ -73,12 +86,6 @@ func (n *noteFiles) Close() error {
 		return nil
 	}
 	return file.Close()
-}
-
-// HasSplit reports whether a node has stopped because its cluster has two histories.
-func HasSplit(c Config) (bool, error) {
-	data, err := (&noteFiles{dir: c.dir()}).Split()
-	return data != nil, err
 }
 
 // Unwatched returns the same stores for a reader outside Raft, which gets errors where Raft would wait for the disk.

@@ -103,7 +103,7 @@ func open(cfg Config) (*Stores, error) {
 	if err != nil {
 		return nil, explainOpen(err)
 	}
-	s := &Stores{Config: cfg, Store: store, Notes: &noteFiles{dir: cfg.dir()}, sizes: scan.sizes}
+	s := &Stores{Config: cfg, Store: store, sizes: scan.sizes}
 	if !fresh {
 		err = s.checkGeneration()
 	}
@@ -114,6 +114,7 @@ func open(cfg Config) (*Stores, error) {
 		_ = store.Close()
 		return nil, err
 	}
+	s.Notes = &noteFiles{dir: cfg.dir(), storeID: s.mark.Store}
 	return s, nil
 }
 

@@ -58,6 +58,7 @@ func Begin(cfg local.Config, d *Decision) (notice string, err error) {
 		return "", err
 	}
 	self.Cluster.Generation = raft.Generation
+	self.Cluster.IsChosen = d.Split != nil
 	cfg.Log.Warn("recovering from a lost majority: this machine becomes the only voter", "cluster", self.Cluster.Name, "entry", h.Index,
 		"generation", identity.GenerationNumber(raft.Generation), "by", d.By)
 	return notice, self.Save(cfg.DataDir)

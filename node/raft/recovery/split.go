@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -14,9 +15,11 @@ import (
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/fileop"
 	"lanjobs/task/system/fsync"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
+	"lanjobs/transport/discovery"
 	"lanjobs/transport/identity"
 )
 
@@ -85,20 +88,25 @@ func chosenNotice(withdrawn []string) string {
 		text, strings.Join(withdrawn, ", "), paste.Command("lanjobs login"), paste.Command("lanjobs join MACHINE --replace"))
 }
 
-// KeepHistory writes the history of a stopped node into a backup file, if that node has stopped because of a split. It returns what to
-// tell the user, or "" if there was no split. The passphrase is in a file beside the backup, because the data folder has the same secrets anyway.
-func KeepHistory(cfg local.Config, self *identity.Identity) (notice string, err error) {
-	store := raftstore.Config{DataDir: cfg.DataDir, Self: self.NodeID, Generation: self.Cluster.Generation, Log: cfg.Log}
-	isSplit, err := raftstore.HasSplit(store)
-	if err != nil || !isSplit {
-		return "", err
+// KeepHistory writes the history of a stopped node into a backup file, and returns what to tell the user. The passphrase is in a file
+// beside the backup, because the data folder has the same secrets anyway.
+func KeepHistory(cfg local.Config, self *identity.Identity, book discovery.BookStore) (notice string, err error) {
+	h, err := raftstore.ReadHistory(raftstore.Config{DataDir: cfg.DataDir, Self: self.NodeID, Generation: self.Cluster.Generation, Log: cfg.Log})
+	if err != nil { // a retry would fail too, and keep the machine out for ever
+		return fmt.Sprintf("This machine has joined the history that was chosen. Its own cannot be read (%v). The files are kept in the newest folder raft.lost-N of %s.", err, cfg.DataDir), nil
 	}
-	h, err := raftstore.ReadHistory(store)
-	if err != nil || h.State.Cluster.ID == "" { // a new member may have received nothing
+	if h.State.Cluster.ID == "" { // a worker or a new member
+		return "", nil
+	}
+	peers, err := book.Load(discovery.MaxPeers)
+	if err != nil {
 		return "", err
 	}
 	head := transport.BackupHead{Format: transport.BackupFormat, Cluster: self.Cluster.Name, ClusterID: self.Cluster.ID,
 		Created: cfg.Clock.Wall().UTC().Truncate(time.Second), Node: self.Name, Version: cfg.Version}
+	for _, n := range h.State.Nodes.Members() { // a restore asks them whether the cluster still runs, and whom it has removed
+		head.Seeds = append(head.Seeds, peers[n.Info.ID].Addrs...)
+	}
 	plain, err := Pack(head, h.State.Snapshot(), self.Cluster.Generation)
 	if err != nil {
 		return "", err
@@ -114,7 +122,7 @@ func KeepHistory(cfg local.Config, self *identity.Identity) (notice string, err 
 		return "", err
 	}
 	if err := fsync.WriteFile(backupFile, sealed); err != nil {
-		return "", err
+		return "", errors.Join(err, fileop.Remove(passphraseFile)) // on a full disk, each start would leave another one
 	}
 	return "This machine has joined the history that was chosen. Its own is kept as a backup. To look at it: " +
 		paste.Command("lanjobs backup show %s --passphrase-file %s", backupFile, passphraseFile), nil
