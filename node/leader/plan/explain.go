@@ -154,7 +154,7 @@ func (p *placer) perMachine(c *cursor, judge func(*member) Kind) []Reason {
 
 // judgeShard returns why a suitable machine does not get a particular shard, or "" if it gets the shard.
 func (p *placer) judgeShard(c *cursor, m *member, decided verdict) Kind {
-	_, leader := c.fit.sparingBatteries().splitOffLeader()
+	_, leader := p.mostPermanent(c, c.fit).sparingBatteries().splitOffLeader()
 	switch {
 	case m == decided.start:
 		return ""

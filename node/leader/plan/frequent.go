@@ -31,7 +31,7 @@ func (p *placer) permanenceOf(m candidate) permanence {
 }
 
 // mostPermanent returns the machines without those that leave the run of a frequent schedule to one that is surer to stay. That machine
-// must have capacity, be preferred as much, and not be too slow for the schedule.
+// must have capacity and be preferred as much. If it is short of time for the run, it must also be about as fast.
 func (p *placer) mostPermanent(c *cursor, may *fit) *fit {
 	if !c.isPlainRun() {
 		return may
@@ -41,17 +41,15 @@ func (p *placer) mostPermanent(c *cursor, may *fit) *fit {
 	if !slices.ContainsFunc(all, differs) {
 		return may
 	}
-	interval, isDueAgain := untilNextRun(p.State, c.job)
-	if !isDueAgain || interval > c.spec().Lease.TTL.Duration() {
+	interval, isFrequent := p.frequentInterval(c)
+	if !isFrequent {
 		return may
 	}
-	able := slices.DeleteFunc(all, func(m candidate) bool {
-		hasCapacity := m.room(&may.need) || m.asksSoon(&may.need)
-		return !hasCapacity || c.outlasts(m, interval)
-	})
+	able := slices.DeleteFunc(all, func(m candidate) bool { return !m.room(&may.need) && !m.asksSoon(&may.need) })
 	isPassedOver := func(m candidate) bool {
 		return slices.ContainsFunc(able, func(other candidate) bool {
-			return p.permanenceOf(other) > p.permanenceOf(m) && other.prefers >= m.prefers
+			isSurer := p.permanenceOf(other) > p.permanenceOf(m) && other.prefers >= m.prefers
+			return isSurer && !p.needsFasterMachine(c, interval, other, m)
 		})
 	}
 	rest := *may
@@ -60,14 +58,25 @@ func (p *placer) mostPermanent(c *cursor, may *fit) *fit {
 	return &rest
 }
 
-// wasLostWithOnlyVoter reports whether a run has had one attempt, which ended with a crash or reboot of the only voter. The retry need not
-// avoid that machine, since any other is less sure to stay.
+// wasLostWithOnlyVoter reports whether a frequent run has had one attempt, which ended with a crash or reboot of the only voter. The retry
+// need not avoid that machine, since any other is less sure to stay.
 func (p *placer) wasLostWithOnlyVoter(c *cursor) bool {
 	if !c.isPlainRun() || len(c.history()) != 1 {
 		return false
 	}
 	first := c.history()[0]
-	return first.Node == p.State.Cluster.OnlyVoter && first.Outcome.End.MachineLost() && !first.Counted
+	wasLost := first.Node == p.State.Cluster.OnlyVoter && first.Outcome.End.MachineLost() && !first.Counted
+	if !wasLost {
+		return false
+	}
+	_, isFrequent := p.frequentInterval(c)
+	return isFrequent
+}
+
+// frequentInterval returns the time from a scheduled run to the next, and reports whether that is within the lease of the stage.
+func (p *placer) frequentInterval(c *cursor) (interval time.Duration, isFrequent bool) {
+	interval, isDueAgain := untilNextRun(p.State, c.job)
+	return interval, isDueAgain && interval <= c.spec().Lease.TTL.Duration()
 }
 
 // isPlainRun reports whether the stage is a single task of a scheduled run, and its queue leaves the choice of the machine open. Work with
@@ -78,9 +87,28 @@ func (c *cursor) isPlainRun() bool {
 	return c.job.Schedule != "" && isSingle && c.queue.leavesChoice()
 }
 
-// outlasts reports whether the current shard is known to take longer on a machine than the given time.
-func (c *cursor) outlasts(m candidate, d time.Duration) bool {
-	return c.forecast != nil && c.forecast.Timed() && c.forecast.machines[m.at].alone(c.shard) >= d.Seconds()
+// needsFasterMachine reports whether the current shard may miss its time on one machine, and another would clearly finish it sooner.
+func (p *placer) needsFasterMachine(c *cursor, interval time.Duration, on, other candidate) bool {
+	if c.forecast == nil {
+		return false
+	}
+	end := p.finishOn(on, c.forecast, &c.fit.need, c.shard).end
+	otherEnd := p.finishOn(other, c.forecast, &c.fit.need, c.shard).end
+	return c.mayMissItsTime(end, interval) && clearlyLess(otherEnd, end)
+}
+
+// mayMissItsTime reports whether a task that is expected to end in so many seconds may reach its timeout, or make its run last until the
+// next. It may use half of that time, because estimates err and other tasks may join it.
+func (c *cursor) mayMissItsTime(end float64, interval time.Duration) bool {
+	timeout := c.spec().Timeout
+	if !c.forecast.Timed() {
+		return timeout > 0 // an attempt that times out is not measured, so each run would fail on the same machine
+	}
+	allowed := interval.Seconds() / float64(len(c.job.Stages))
+	if timeout > 0 {
+		allowed = min(allowed, timeout.Seconds())
+	}
+	return end > allowed/2
 }
 
 // untilNextRun returns the time between a scheduled run and the next one. ok is false if none is planned.

@@ -257,7 +257,7 @@ func (h *household) reportsOf(c *computer) (reports []task.Report) {
 		if p.run > 0 {
 			usage.Run, usage.CPU, usage.Concurrency = task.Millis(p.run*1000), task.Millis(p.cpu*1000)+1, int(100*p.concurrency/p.run)
 		}
-		reports = append(reports, task.Report{Job: ref.Job, Shard: ref.Shard, Fence: p.lease.Fence, Usage: usage,
+		reports = append(reports, task.Report{Job: ref.Job, Stage: ref.Stage, Shard: ref.Shard, Fence: p.lease.Fence, Usage: usage,
 			Outcome: task.Outcome{End: end, RunMillis: usage.Run}})
 		return true
 	})
