@@ -56,7 +56,7 @@ func (g *guard) adjustPriority(a *attempt) error {
 		return process.RestoreAutogroups(procs)
 	}
 	if !a.priority.noneEscaped {
-		a.priority.noneEscaped = !process.LowerEscaped(procs)
+		a.priority.noneEscaped = !process.LowerEscaped(procs, a.pid)
 	}
 	if !computes {
 		return nil

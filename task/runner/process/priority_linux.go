@@ -109,13 +109,17 @@ func parseAutogroup(r io.Reader) (group autogroup, err error) {
 }
 
 // LowerEscaped lowers the threads that LowerPriority has missed, because their process had already left the command's group, as timeout
-// does. It reports whether there were any: they may have started others meanwhile.
-func LowerEscaped(procs []Info) (found bool) {
+// does. It reports whether there were any: they may have started others meanwhile. A process in that group was lowered with it, so a higher
+// priority there is the choice of a task of root.
+func LowerEscaped(procs []Info, group int) (found bool) {
 	inherited, err := niceOf(0)
 	if err != nil {
 		return false
 	}
 	for _, p := range procs {
+		if p.pgrp == group {
+			continue
+		}
 		threads, _ := os.ReadDir("/proc/" + strconv.Itoa(p.PID) + "/task") // none if the process has ended
 		for _, thread := range threads {
 			id, _ := strconv.Atoi(thread.Name())

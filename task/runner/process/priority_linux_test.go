@@ -43,7 +43,11 @@ func TestEscapedProcessIsLoweredButNeverRaised(t *testing.T) {
 		}
 		pid := cmd.Process.Pid
 		err := unix.Setpriority(unix.PRIO_PROCESS, pid, before)
-		found := LowerEscaped([]Info{{PID: pid}})
+		const commandGroup = 1 << 22
+		if LowerEscaped([]Info{{PID: pid, pgrp: commandGroup}}, commandGroup) {
+			t.Errorf("a process of the command's group may not keep the nice value %d", before)
+		}
+		found := LowerEscaped([]Info{{PID: pid, pgrp: pid}}, commandGroup)
 		after, _ := niceOf(pid)
 		if err != nil || after != max(before, taskNice) || found != (after != before) {
 			t.Errorf("from %d to %d; found %t, error %v", before, after, found, err)
