@@ -195,8 +195,9 @@ func (h *generations) warnDuplicate(id task.NodeID, generation uint64) {
 	own, other := identity.GenerationNumber(h.self.Cluster.Generation), identity.GenerationNumber(generation)
 	text := fmt.Sprintf("Cluster %q exists twice: this machine is in generation %d after a recovery or restore, but %s still runs generation %d with its own leader. The two do not share changes. The older generation's machines stop when they reach this one; restart each of them to join it.", h.self.Cluster.Name, own, h.net.Name(id), other)
 	if own == other {
-		text = fmt.Sprintf("Cluster %q exists twice: %s and this machine were recovered independently of each other (generation %d). The two do not share changes. %s stops when it finds this machine. To add it to this cluster, run %s here, and there: %s",
-			h.self.Cluster.Name, h.net.Name(id), own, h.net.Name(id), paste.Command("lanjobs token create"), paste.Command("lanjobs join MACHINE --replace"))
+		text = fmt.Sprintf("Cluster %q exists twice: %s and this machine were recovered independently of each other (generation %d). The two do not share changes. %s stops when it finds this machine. To add it to this cluster, run %s and %s here, and there: %s",
+			h.self.Cluster.Name, h.net.Name(id), own, h.net.Name(id), paste.Command("lanjobs node rm %s", h.net.Name(id)),
+			paste.Command("lanjobs token create"), paste.Command("lanjobs join MACHINE --replace"))
 	}
 	h.status.note(aboutGeneration, text)
 }
@@ -207,10 +208,14 @@ func (h *generations) duplicateProblem(id task.NodeID, r *transport.HistoryReply
 	cluster, name := h.self.Cluster.Name, h.net.Name(id)
 	own, other := identity.GenerationNumber(h.self.Cluster.Generation), identity.GenerationNumber(r.Cluster.Generation)
 	what := fmt.Sprintf("Cluster %q exists twice: %s is in generation %d after a recovery or restore, but this machine still ran generation %d with its own leader.", cluster, name, other, own)
-	help := fmt.Sprintf("To keep the cluster of %s, restart this node. It then joins that cluster and archives its own copy of the state. To keep this machine's cluster, stop %s, restart this node, and run on the stopped machine: %s",
-		name, name, paste.Command("lanjobs join MACHINE --replace"))
-	again := fmt.Sprintf("To keep the cluster of %s, run here: %s, with a token from %s there. To keep this machine's cluster, make that machine join this one instead, then restart this node.",
-		name, paste.Command("lanjobs join %s --replace", name), paste.Command("lanjobs token create"))
+	help := fmt.Sprintf("To keep the cluster of %s, restart this node. It then joins that cluster and archives its own copy of the state. To keep this machine's cluster, stop %s, restart this node, run %s, and run on the stopped machine: %s",
+		name, name, paste.Command("lanjobs node rm %s", name), paste.Command("lanjobs join MACHINE --replace"))
+	there := paste.Command("lanjobs token create")
+	if r.Member { // its name is taken there
+		there = paste.Command("lanjobs node rm %s", h.self.Name) + " and " + there
+	}
+	again := fmt.Sprintf("To keep the cluster of %s, run %s there, and here: %s. To keep this machine's cluster, stop %s, restart this node, and let that machine join this one in the same way.",
+		name, there, paste.Command("lanjobs join %s --replace", name), name)
 	switch {
 	case other == own:
 		what, help = fmt.Sprintf("Cluster %q exists twice: %s and this machine were recovered independently of each other (generation %d).", cluster, name, own), again

@@ -144,6 +144,20 @@ func TestProcTwoRecoveries(t *testing.T) {
 	if _, diag, code := l.CLI(ended, "", "submit", third, "--timeout", "5s"); code == 0 || !strings.Contains(diag, "exists twice") {
 		t.Errorf("the one that has stopped takes a job: exit %d %s", code, diag)
 	}
+
+	// Both machines name the removal, because the name of the stopped one is taken until then.
+	for _, n := range []*harness.Member{stays, ended} {
+		says(l, n, harness.Patience, "node rm "+ended.Name)
+	}
+	l.Must(stays, "node", "rm", ended.Name, "--yes")
+	token := filepath.Join(l.Dir, "again")
+	l.Write(token, l.Must(stays, "token", "create", "-q"))
+	ended.Kill(syscall.SIGTERM)
+	ended.Spawn("join", stays.Peer, "--foreground", "--replace", "--token-file", token, "--node-name", ended.Name, "--listen", ended.Listen)
+	l.WaitFor(harness.Patience, "both are ready in one healthy cluster", func() bool {
+		v := l.Status(stays)
+		return v.Health == "healthy" && l.Ready(v) == 2
+	})
 }
 
 // TestProcOldMembersAllAtOnce: a cluster is restored on a new machine, and its old members are switched on at the same time. They elect a

@@ -35,7 +35,7 @@ func (v *View) ClusterView() apitype.ClusterView {
 		out.Health, out.Sentence = apitype.Degraded, "work is held up on "+wording.FirstFew(names, MaxNamed, ", ")+"; "+out.Sentence
 	}
 	if names := v.notRejoined(); out.Health != apitype.NoLeader && names != "" {
-		out.Health, out.Sentence = apitype.Degraded, "the cluster from before the recovery is still on "+names
+		out.Health, out.Sentence = apitype.Degraded, "another copy of the cluster was seen on "+names+"; "+out.Sentence
 	}
 	if faults := v.faultsThatStopAllWork(out.Nodes); faults != "" && out.Health != apitype.NoLeader {
 		out.Health, out.Sentence = apitype.Degraded, "no machine can take work ("+faults+"); "+out.Sentence

@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"lanjobs/fsm"
+	"lanjobs/task/text/paste"
 )
 
 // NotRejoined is the name of the alert rule for a member that stays in the cluster from before a recovery or restore.
@@ -31,7 +32,7 @@ func machineNotRejoined(l *scan, n *fsm.Node) {
 			"To keep this cluster, and set aside what "+n.Name()+" has recorded since, type there: lanjobs restart"+otherwise)
 	case RecoveredToo:
 		l.report(l.machine(n), n.Name()+" was recovered too, so the cluster exists twice",
-			"To keep this cluster, type on "+n.Name()+": lanjobs join MACHINE --replace"+otherwise)
+			"To keep this cluster: "+paste.Command("lanjobs node rm %s", n.Name())+"   Then on "+n.Name()+": lanjobs join MACHINE --replace"+otherwise)
 	default:
 		l.keepFor(n)
 	}

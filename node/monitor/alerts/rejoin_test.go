@@ -42,7 +42,7 @@ func TestAlertAboutAMemberLeftBehindStaysUntilItJoinsOrIsRemoved(t *testing.T) {
 }
 
 func TestOnlyAMemberThatMissedTheRecoveryIsToldToRestart(t *testing.T) {
-	for split, command := range map[Split]string{MissedRecovery: "lanjobs restart", RecoveredToo: "lanjobs join MACHINE --replace"} {
+	for split, command := range map[Split]string{MissedRecovery: "lanjobs restart", RecoveredToo: "lanjobs node rm nas"} {
 		o := newOffice(t, "laptop", "nas")
 		delete(o.nodes, "nas")
 		o.facts.LeftBehind = map[task.NodeID]Split{"nas": split}
