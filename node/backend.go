@@ -84,6 +84,7 @@ func (m backend) Members() (out []view.Member) {
 		case !m.net.Joined():
 		case id == m.identity.NodeID:
 			e.Addresses = m.net.Gossip.Addrs()
+			e.MayWorkAlone = leader == "" && m.mayWorkAlone()
 		default:
 			e.Addresses, e.Refusal = m.net.Book.Lookup(id), m.net.Refusal(id)
 			e.Away = max(m.net.Away(id), m.outage.Away(id))
@@ -133,7 +134,8 @@ func (m backend) Standing() view.Standing {
 		leader = m.leader()
 	}
 	return view.Standing{Leads: c.leader.Leading(), Leader: leader, Former: c.Raft.FormerLeader(), Silence: c.Raft.Leaderless(), Fresh: !c.Raft.KnewLeader(), Copy: known, Out: out,
-		Waits: m.checkLeader(leader) != nil, Starting: m.isStarting(), Split: c.splits.alert.Load()}
+		Waits: m.checkLeader(leader) != nil, Starting: m.isStarting(), Split: c.splits.alert.Load(),
+		ExistsTwice: c.Split() != nil || m.generations.hasStopped.Load()}
 }
 
 // Process implements api.Process. It includes the flags needed to restart this node with the same settings.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"lanjobs/node/machine/local"
@@ -23,7 +24,7 @@ import (
 // A recovery or a restored backup starts a new generation of the cluster. Members of different generations reject each other's messages.
 // When a node finds a newer generation that has a leader, it reacts as follows:
 //
-//   - If its own generation has no leader, it joins the newer one. It keeps its id and sets its log aside.
+//   - If its own generation has no leader, it joins the newer one. It keeps its id, and saves its history (recovery.KeepHistory).
 //   - If it has just started, it also joins. Machines that start together may elect a leader before they find the newer generation.
 //   - If its own generation has a leader or the same number, it stops its tasks and Raft but keeps its log. Only a user can choose between
 //     the two generations, and no job may run in both meanwhile.
@@ -35,6 +36,8 @@ const (
 	checksBeforeSwitch = 3 // a running node joins a recovered cluster after this many checks find no leader in its own
 	// For switchAfterStart after it starts, a node joins a recovered cluster even if the old cluster still has a leader.
 	switchAfterStart = time.Minute
+	// recoveryNoticeTime is how long status says what a recovery has done to this machine. The node's log keeps the notice.
+	recoveryNoticeTime = 24 * time.Hour
 )
 
 // generationStep is what a node does when it learns that its cluster was recovered or restored without it.
@@ -77,6 +80,8 @@ type generations struct {
 	leader           func() task.NodeID        // returns the leader that this node follows, or "" if none is known
 	isSplit          func() bool               // reports whether this node waits for a user to choose between two histories
 	switchGeneration func(*newGenerationError) // restarts the node as a member of the recovered cluster
+
+	hasStopped atomic.Bool // this node has stopped because another generation runs too
 
 	mu         sync.Mutex
 	seen       map[task.NodeID]uint64 // the cluster generation that each member last reported
@@ -137,6 +142,10 @@ func (h *generations) latest(replies map[task.NodeID]*transport.HistoryReply) (f
 
 // follow checks once for a newer generation of the cluster. If there is one, the node joins it, stops or shows a warning.
 func (h *generations) follow(ctx context.Context) {
+	age := time.Duration(h.clock.Boot() - h.started)
+	if age > recoveryNoticeTime { // a recovery or switch restarts the node, so its notice is as old as the node
+		h.status.note(aboutRecovery, "")
+	}
 	isSplit := h.isSplit()
 	if h.status.excluded() && !isSplit {
 		return
@@ -152,9 +161,10 @@ func (h *generations) follow(ctx context.Context) {
 	if hasLeader {
 		h.leaderless = 0
 	}
-	justStarted := time.Duration(h.clock.Boot()-h.started) < switchAfterStart
+	justStarted := age < switchAfterStart
 	switch stepOf(h.self.Cluster.Generation, r, hasLeader, justStarted) {
 	case stepStop:
+		h.hasStopped.Store(true)
 		h.status.exclude(h.duplicateProblem(id, r))
 	case stepNotMember:
 		h.warnNotMember(id)
@@ -197,7 +207,7 @@ func (h *generations) warnDuplicate(id task.NodeID, generation uint64) {
 	if own == other {
 		text = fmt.Sprintf("Cluster %q exists twice: %s and this machine were recovered independently of each other (generation %d). The two do not share changes. %s stops when it finds this machine. To add it to this cluster, run %s and %s here, and there: %s",
 			h.self.Cluster.Name, h.net.Name(id), own, h.net.Name(id), paste.Command("lanjobs node rm %s", h.net.Name(id)),
-			paste.Command("lanjobs token create"), paste.Command("lanjobs join MACHINE --replace"))
+			paste.Command("lanjobs token create"), paste.Command("lanjobs join %s --replace", h.self.Name))
 	}
 	h.status.note(aboutGeneration, text)
 }
@@ -208,14 +218,14 @@ func (h *generations) duplicateProblem(id task.NodeID, r *transport.HistoryReply
 	cluster, name := h.self.Cluster.Name, h.net.Name(id)
 	own, other := identity.GenerationNumber(h.self.Cluster.Generation), identity.GenerationNumber(r.Cluster.Generation)
 	what := fmt.Sprintf("Cluster %q exists twice: %s is in generation %d after a recovery or restore, but this machine still ran generation %d with its own leader.", cluster, name, other, own)
-	help := fmt.Sprintf("To keep the cluster of %s, restart this node. It then joins that cluster and archives its own copy of the state. To keep this machine's cluster, stop %s, restart this node, run %s, and run on the stopped machine: %s",
-		name, name, paste.Command("lanjobs node rm %s", name), paste.Command("lanjobs join MACHINE --replace"))
+	keepOwn := fmt.Sprintf("To keep this machine's cluster, stop %s and do not start it again, restart this node, run %s here, and then on the stopped machine: %s",
+		name, paste.Command("lanjobs node rm %s", name), paste.Command("lanjobs join %s --replace", h.self.Name))
+	help := fmt.Sprintf("To keep the cluster of %s, restart this node. Jobs and schedules that only this machine knows are then left in a backup file. %s", name, keepOwn)
 	there := paste.Command("lanjobs token create")
 	if r.Member { // its name is taken there
 		there = paste.Command("lanjobs node rm %s", h.self.Name) + " and " + there
 	}
-	again := fmt.Sprintf("To keep the cluster of %s, run %s there, and here: %s. To keep this machine's cluster, stop %s, restart this node, and let that machine join this one in the same way.",
-		name, there, paste.Command("lanjobs join %s --replace", name), name)
+	again := fmt.Sprintf("To keep the cluster of %s, run %s there, and here: %s · %s", name, there, paste.Command("lanjobs join %s --replace", name), keepOwn)
 	switch {
 	case other == own:
 		what, help = fmt.Sprintf("Cluster %q exists twice: %s and this machine were recovered independently of each other (generation %d).", cluster, name, own), again
@@ -223,8 +233,7 @@ func (h *generations) duplicateProblem(id task.NodeID, r *transport.HistoryReply
 		help = again // a restart would not make this node a member of the restored cluster
 	case awaitsCaller(r):
 		what = fmt.Sprintf("Cluster %q exists twice: %s is in generation %d, but this machine's data folder was restored from a copy of generation %d.", cluster, name, other, own)
-		help = fmt.Sprintf("To keep the newer history, type on %s: %s · Then type here: %s · To keep the older one, stop %s, restart this node, and type on the stopped machine: %s",
-			name, paste.Command("lanjobs recover"), paste.Command("lanjobs restart"), name, paste.Command("lanjobs join MACHINE --replace"))
+		help = fmt.Sprintf("To keep the newer history, type on %s: %s · Then type here: %s · %s", name, paste.Command("lanjobs recover"), paste.Command("lanjobs restart"), keepOwn)
 	}
 	return task.NewProblem(task.ErrConflict, what+" This machine has stopped its tasks, so that no job runs twice. No data is lost.", help)
 }
@@ -232,7 +241,7 @@ func (h *generations) duplicateProblem(id task.NodeID, r *transport.HistoryReply
 // warnNotMember warns that this machine is not a member of the recovered or restored cluster.
 func (h *generations) warnNotMember(id task.NodeID) {
 	text := fmt.Sprintf("Cluster %q was restored from a backup made before this machine joined, so this machine is not a member. The data here is unchanged. To become a member again: %s, with a token from %s on %s",
-		h.self.Cluster.Name, paste.Command("lanjobs join MACHINE --replace"), paste.Command("lanjobs token create"), h.net.Name(id))
+		h.self.Cluster.Name, paste.Command("lanjobs join %s --replace", h.net.Name(id)), paste.Command("lanjobs token create"), h.net.Name(id))
 	h.status.note(aboutGeneration, text)
 }
 
@@ -252,18 +261,16 @@ func maySwitch(own uint64, r *transport.HistoryReply) bool {
 }
 
 // switchGeneration switches a stopped node to a newer cluster generation by updating its identity file. The next start archives the old Raft log.
-// The node keeps its id, its work and its settings. notice says where its history is kept after a split.
+// The node keeps its id, its work and its settings. notice says where its history is kept, if the new generation began with another.
 func switchGeneration(cfg local.Config, over *newGenerationError) (notice string, err error) {
 	store, self, _, err := local.OpenStopped(cfg.DataDir)
 	if err != nil {
 		return "", err
 	}
 	defer store.Close()
-	if over.to.IsChosen { // a machine that was away knows of no split, but may have the newest history
-		notice, err = recovery.KeepHistory(cfg, self, store.Book())
-		if err != nil {
-			return "", fmt.Errorf("keep this machine's history as a backup file in %s: %w", cfg.DataDir, err)
-		}
+	notice, err = recovery.KeepHistory(cfg, self, over.to, store.Book())
+	if err != nil {
+		return "", fmt.Errorf("keep this machine's history as a backup file in %s: %w", cfg.DataDir, err)
 	}
 	from := self.Cluster.Generation
 	if err := self.Adopt(over.to, self.Cert); err != nil {

@@ -20,3 +20,10 @@ func (inst *instance) onlyVoteOffer() (offer voters.Offer) {
 	inst.core.Ledger.Read(func(s *fsm.State) { offer = voters.OfferOnlyVote(s, self, stoodStill) })
 	return offer
 }
+
+// mayWorkAlone reports whether this machine may vote and is no laptop. It does not ask the ledger, which is empty after a start without a leader.
+func (inst *instance) mayWorkAlone() bool {
+	info := inst.info()
+	laptop, _ := info.Label("laptop")
+	return info.Voter && laptop != "true"
+}

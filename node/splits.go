@@ -13,6 +13,7 @@ import (
 	"lanjobs/node/members/network"
 	"lanjobs/node/monitor/alerts"
 	"lanjobs/node/raft/histories"
+	"lanjobs/node/raft/recovery"
 	"lanjobs/task"
 	"lanjobs/task/system/async"
 	"lanjobs/task/text/paste"
@@ -166,6 +167,7 @@ func (s *splits) stop(ctx context.Context) {
 		own := s.witness.Side()
 		if readErr == nil {
 			own.Access = &transport.Access{Clients: task.Map(whole.Clients, func(c *fsm.Client) string { return c.ID }), Gone: network.RemovedNodes(whole)}
+			own.Schedules = recovery.SchedulesIn(whole)
 			own.IsCopy = whole.Cluster.ID == "" // a worker has no log, and so has revoked nobody
 			whole.Clients = nil                 // the other history may have revoked any of them
 			c.Ledger.Replace(whole)

@@ -199,18 +199,29 @@ func OpenBackup(file, passphrase []byte) ([]byte, error) {
 // RestoreView describes the result of a restore, or the backup's content in a dry run.
 type RestoreView struct {
 	BackupHead
-	Node          string   `json:"node,omitempty"`
-	Fingerprint   string   `json:"ca_fingerprint,omitempty"`
-	Addresses     []string `json:"addresses,omitempty"`
-	NewGeneration uint64   `json:"new_generation,omitempty"`
-	Jobs          int      `json:"unfinished_jobs"`
-	Machines      []string `json:"machines"` // the members in the backup; after a restore, only those that may rejoin
-	Clients       []string `json:"clients"`  // the clients in the backup; after a restore, only those that keep access
-	Tokens        int      `json:"tokens"`   // the number of join and login tokens, all of which a restore revokes
+	Node          string      `json:"node,omitempty"`
+	Fingerprint   string      `json:"ca_fingerprint,omitempty"`
+	Addresses     []string    `json:"addresses,omitempty"`
+	NewGeneration uint64      `json:"new_generation,omitempty"`
+	Jobs          int         `json:"unfinished_jobs"`
+	Machines      []string    `json:"machines"` // the members in the backup; after a restore, only those that may rejoin
+	Clients       []string    `json:"clients"`  // the clients in the backup; after a restore, only those that keep access
+	Tokens        int         `json:"tokens"`   // the number of join and login tokens, all of which a restore revokes
+	Schedules     []string    `json:"schedules,omitempty"`
+	FinishedJobs  int         `json:"finished_jobs"`
+	NewestJobs    []BackupJob `json:"newest_jobs,omitempty"` // a few jobs in any state, the newest first
 	// Withdrawn lists the machines and clients in the backup whose access the restore revoked.
 	Withdrawn []string `json:"withdrawn,omitempty"`
 	// MissingFiles lists the input files that schedules and unfinished jobs need, and that a backup does not hold.
 	MissingFiles []MissingFiles `json:"missing_files,omitempty"`
+}
+
+// BackupJob describes a job in a backup.
+type BackupJob struct {
+	ID        task.JobID    `json:"id"`
+	Name      string        `json:"name"`
+	State     task.JobState `json:"state"`
+	Submitted time.Time     `json:"submitted"`
 }
 
 // MissingFiles names the files of one schedule or job that a backup does not hold.

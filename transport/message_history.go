@@ -33,6 +33,8 @@ type Side struct {
 	Applied Applied
 	IsCopy  bool    // it is an earlier copy of another side, and has no change of its own
 	Access  *Access // nil until the machine has stopped
+	// Schedules has the names of its schedules, once Access is set.
+	Schedules []string
 }
 
 // Access says whom a history lets in.

@@ -70,3 +70,13 @@ func TestReadThatAsksForTheLeaderGetsNoCopy(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusOfAClusterThatExistsTwice(t *testing.T) {
+	c := newCluster(t)
+	c.standing = view.Standing{Silence: time.Minute, Copy: true, Out: true, ExistsTwice: true}
+	var v apitype.ClusterView
+	c.get("/v1/status").ok(&v)
+	if !strings.Contains(v.Sentence, "exists twice") {
+		t.Errorf("%q", v.Sentence)
+	}
+}

@@ -34,8 +34,9 @@ type ClusterInfo struct {
 	ID         string `json:"id"` // UUID, made by `lanjobs init`
 	Name       string `json:"name"`
 	Generation uint64 `json:"generation"` // increases when the cluster is recovered or a backup is restored
-	// IsChosen is true if the generation began with a user's choice between two histories. Each machine that switches to it saves its own.
-	IsChosen bool `json:"chosen,omitempty"`
+	// BeganWith is the SHA-256 of the state that was recovered or restored, or "" if it is unknown. A machine that switches to this
+	// generation with any other state saves its own.
+	BeganWith string `json:"began_with,omitempty"`
 	// CACert holds the trusted CA certificates in PEM format. The first one signs new certificates.
 	CACert string `json:"ca_cert"`
 	// GossipKey is the AES-256-GCM key for gossip datagrams. The cluster replaces it when a machine that knows it is removed.

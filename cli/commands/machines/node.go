@@ -54,7 +54,7 @@ whether the machine woke up.`},
 			Flags: []command.Flag{{Name: "force", Value: false, Usage: "remove the machine even if too few other voters respond; the silent voters lose their votes"}}},
 		{Name: "promote", Operands: "NODE", Min: 1, Max: 1, Short: "prefer a machine as a voter", Takes: command.TakesNode | command.TakesOutput, Run: runNodePromote,
 			Long: `The cluster decides the number of voters: 1 with one or two machines, 3 with three to six, 5 with seven or more. A promoted
-machine replaces the voter that is online least. Use --only for a machine that is always on, beside laptops: it then works without
+machine replaces the voter that is online least. Use --only for a NAS or desktop beside laptops: it then works without
 them, but the cluster waits while it is off. --auto undoes a promote or demote.`,
 			Flags: []command.Flag{
 				{Name: "auto", Value: false, Usage: "let the leader decide again whether the machine votes"},

@@ -216,7 +216,15 @@ func showContents(c *command.Call, plain []byte, foot ...string) error {
 	}
 	v.Seeds = nil
 	lines := append(backupLines(&v.BackupHead), fmt.Sprintf("  %s; machines in the backup: %s", wording.Count(v.Jobs, "unfinished job"), strings.Join(v.Machines, ", ")),
-		fmt.Sprintf("  clients in the backup: %s; %s", screen.OrNone(v.Clients), wording.Count(v.Tokens, "token")), "  the passphrase is correct and the backup is intact")
+		fmt.Sprintf("  clients in the backup: %s; %s", screen.OrNone(v.Clients), wording.Count(v.Tokens, "token")),
+		"  schedules in the backup: "+screen.OrNone(v.Schedules), "  "+wording.Count(v.FinishedJobs, "finished job"))
+	if len(v.NewestJobs) > 0 {
+		lines = append(lines, "  the newest jobs:")
+	}
+	for _, j := range v.NewestJobs {
+		lines = append(lines, fmt.Sprintf("    %s  %s  %s  %s", j.Submitted.Local().Format(time.DateTime), j.ID, j.Name, j.State))
+	}
+	lines = append(lines, "  the passphrase is correct and the backup is intact")
 	if len(v.MissingFiles) > 0 {
 		lines = append(lines, strings.Split(missingText(v.MissingFiles), "\n")...)
 	}

@@ -42,6 +42,7 @@ func runRecover(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
+	c.API.Slow = nil // the survey waits for silent machines, and not for a leader
 	v, err := c.API.Try(ctx, apitype.GetRecovery)
 	if err != nil {
 		return err
@@ -74,7 +75,7 @@ A recovery while it still runs makes two clusters that both run the schedules.
 Otherwise this machine continues alone. Changes stored only on the lost machines are discarded, even if those machines return.
 Type the name of the cluster to continue:`
 
-const splitQuestion = `The cluster has two histories, and continues with that of this machine. The other one is kept as a backup file.
+const splitQuestion = `The cluster continues with the history of this machine. The other one is kept as a backup file.
 Jobs that have finished only in the other history may run again.
 Type the name of the cluster to continue:`
 
@@ -129,7 +130,11 @@ func recoverAnswer(v *apitype.RecoverView) screen.Answer {
 	if v.ExistsTwice {
 		foot = fmt.Sprintf("The cluster has two histories. The newer one is on %s.", v.Best)
 	}
-	return screen.Answer{Value: v, Names: []string{v.Best}, Table: t, Foot: []string{foot}}
+	a := screen.Answer{Value: v, Names: []string{v.Best}, Table: t, Foot: []string{foot}}
+	if len(v.LostSchedules) > 0 {
+		a.Foot = append(a.Foot, "If you recover here, these schedules disappear: "+strings.Join(v.LostSchedules, ", "))
+	}
+	return a
 }
 
 // awaitRecovered waits until this machine leads the recovered cluster, or until its status reports that the recovery failed.
@@ -159,8 +164,11 @@ func awaitRecovered(ctx context.Context, c *command.Call, was *apitype.RecoverVi
 	if err := c.Screen.Done(now, []string{now.Cluster}, "✓ %q is recovered on %s (generation %d)", now.Cluster, v.SelfName, now.Generation); err != nil {
 		return err
 	}
+	if len(was.LostSchedules) > 0 {
+		c.Report.Note("These schedules were only in the other history, and no longer run: %s", strings.Join(was.LostSchedules, ", "))
+	}
 	if was.ExistsTwice {
-		c.Report.Note("The other machines rejoin automatically. On each of them, %s says where its own history is kept.", paste.Command("lanjobs status"))
+		c.Report.Note("All tokens were revoked. The other machines rejoin automatically. On those with another history, %s says where it is kept.", paste.Command("lanjobs status"))
 		return nil
 	}
 	c.Report.Note("Surviving machines rejoin automatically. Remove lost ones: %s · Add new ones: %s",

@@ -62,6 +62,9 @@ func TestProcRestoredVoter(t *testing.T) {
 			}
 			winner := l.Node(cure[1])
 			loser := l.Others(winner)[0]
+			if winner == nas {
+				l.WaitFor(time.Minute, "recover names the schedule that it would lose", func() bool { return slices.Equal(survey(l, nas).LostSchedules, []string{"second"}) })
+			}
 			l.Must(winner, append(strings.Fields(cure[2]), "--yes", "--cluster", "home")...)
 			says(l, loser, time.Minute, "kept as a backup")
 			l.WaitFor(time.Minute, "both machines work", func() bool { v := l.Status(loser); return v.Health == "healthy" && l.Ready(v) == 2 })
@@ -73,7 +76,7 @@ func TestProcRestoredVoter(t *testing.T) {
 
 			_, show, _ := strings.Cut(notices(l, loser), "To look at it: lanjobs ")
 			words := strings.Fields(show)[:5]
-			l.Want(loser, 0, "the backup is intact", words...)
+			l.Want(loser, 0, "schedules in the backup: "+strings.ReplaceAll(want.lost, " ", ", "), words...)
 			for _, n := range l.Nodes {
 				n.Kill(syscall.SIGTERM)
 			}

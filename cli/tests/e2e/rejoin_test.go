@@ -63,3 +63,38 @@ func TestProcRecoveryBesideARunningMember(t *testing.T) {
 		})
 	}
 }
+
+// TestProcRecoveryKeepsOtherHistories: a machine that joins a recovered cluster saves its history, unless the recovery began with that one.
+func TestProcRecoveryKeepsOtherHistories(t *testing.T) {
+	t.Parallel()
+	for name, changesAtHome := range map[string]bool{"a change at home": true, "the same history": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l := harness.NewLab(t)
+			l.Found("nas", "laptop")
+			nas, laptop := l.Nodes[0], l.Nodes[1]
+			l.Must(nas, "node", "promote", "nas", "--only")
+			l.WaitFor(harness.Patience, "the laptop has a copy", func() bool { return survey(l, laptop).Voters == 1 && l.Status(nas).Copies == 2 })
+			l.Must(laptop, "backup", "save", "--out", laptop.Dir+".backup", "--passphrase-file", passphraseIn(l)) // it waits until all is applied
+			if changesAtHome {
+				laptop.Poweroff()
+				l.Must(nas, "run", "--name", "home-only", "--schedule", "0 3 1 1 *", "--", "true")
+				nas.Poweroff()
+				laptop.Restart()
+			} else {
+				nas.Poweroff()
+			}
+			l.WaitFor(harness.Patience, "no leader", func() bool { return l.Status(laptop).Health == "no_leader" })
+			l.Must(laptop, "recover", "--yes", "--cluster", "home")
+			nas.Restart()
+			l.WaitFor(time.Minute, "both machines work", func() bool { v := l.Status(nas); return v.LeaderName != "" && l.Ready(v) == 2 })
+			_, show, isKept := strings.Cut(notices(l, nas), "To look at it: lanjobs ")
+			if isKept != changesAtHome {
+				t.Fatalf("status says: %s", notices(l, nas))
+			}
+			if isKept {
+				l.Want(nas, 0, "home-only", strings.Fields(show)[:5]...)
+			}
+		})
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -30,6 +31,11 @@ func survey(l *harness.Lab, n *harness.Member) *apitype.RecoverView {
 func holds(n *harness.Member, name string) bool {
 	_, err := os.Stat(filepath.Join(n.Dir, name))
 	return err == nil
+}
+
+// hasRejoinedQuietly reports whether a node has no notice, except that it has saved its history. Its log may have ended at any entry.
+func hasRejoinedQuietly(l *harness.Lab, n *harness.Member) bool {
+	return !slices.ContainsFunc(l.Status(n).Notices, func(notice string) bool { return !strings.Contains(notice, "kept as a backup") })
 }
 
 // TestProcLostQuorum: two of three voters are lost. The third continues alone only when a person asks for it. Its tasks keep their leases.
@@ -78,7 +84,7 @@ func TestProcLostQuorum(t *testing.T) {
 		if !n.Logged("joining the new generation") || !holds(n, "raft.lost-1") || !holds(n, "audit.generation-1") {
 			t.Errorf("%s has not gone over with its log set aside", n.Name)
 		}
-		l.WaitFor(30*time.Second, n.Name+" has nothing more to say", func() bool { return notices(l, n) == "" })
+		l.WaitFor(30*time.Second, n.Name+" has nothing more to say", func() bool { return hasRejoinedQuietly(l, n) })
 	}
 	l.Open("here")
 	l.Ends(stay, here, task.JobSucceeded, 30*time.Second)
@@ -193,7 +199,7 @@ func TestProcOldMembersAllAtOnce(t *testing.T) {
 		t.Errorf("the last attempt has fence %d", starts[len(starts)-1].Fence)
 	}
 	for _, n := range append(old, d) { // nodes check for a duplicate cluster only every few seconds
-		l.WaitFor(30*time.Second, n.Name+" has nothing to complain about", func() bool { return notices(l, n) == "" })
+		l.WaitFor(30*time.Second, n.Name+" has nothing to complain about", func() bool { return hasRejoinedQuietly(l, n) })
 	}
 }
 

@@ -106,6 +106,8 @@ func (v *View) health(machines, copies int) (health, sentence string) {
 	switch {
 	case v.Starting:
 		return apitype.NoLeader, stillStarting
+	case v.leader == "" && v.existsTwice:
+		return apitype.NoLeader, "the cluster exists twice, and waits for your choice"
 	case v.leader == "" && v.out: // a removed machine is not told about elections
 		return apitype.NoLeader, "this machine is no longer part of the cluster"
 	case v.leader == "":
@@ -263,10 +265,11 @@ func (v *View) warnings() []string {
 		if advice := e.wakeAdvice(v.State, v.now); advice != "" {
 			return []string{advice}
 		}
+		advice := e.advice(v.State, 0) + v.workAloneAdvice()
 		if len(v.Schedules.All()) > 0 {
-			return []string{e.advice(v.State, 0), "No schedule can run: " + v.sinceHalt() + "."}
+			return []string{advice, "No schedule can run: " + v.sinceHalt() + "."}
 		}
-		return []string{e.advice(v.State, 0)}
+		return []string{advice}
 	}
 	if e.waits() {
 		return []string{"Nothing can be changed until " + e.lagging(v.State) + " has caught up. " + e.advice(v.State, 0)}

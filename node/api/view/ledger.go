@@ -18,13 +18,14 @@ type Ledger interface {
 
 // Standing says what this member knows about the leader. It may be out of date: only a successful Raft commit proves who leads.
 type Standing struct {
-	Leads   bool          // this member is the leader and its ledger is up to date, so Sessions may be used
-	Leader  task.NodeID   // the current leader, or "" if it is unknown
-	Former  task.NodeID   // the leader that this member has lost last, or ""
-	Silence time.Duration // time since this member last knew a leader; 0 while it knows one
-	Fresh   bool          // no leader was known since this member started, so Silence may understate the ledger's age
-	Out     bool          // this machine is no longer part of its cluster; Notices says why
-	Waits   bool          // this member does not work for the leader, which is too old
+	Leads       bool          // this member is the leader and its ledger is up to date, so Sessions may be used
+	Leader      task.NodeID   // the current leader, or "" if it is unknown
+	Former      task.NodeID   // the leader that this member has lost last, or ""
+	Silence     time.Duration // time since this member last knew a leader; 0 while it knows one
+	Fresh       bool          // no leader was known since this member started, so Silence may understate the ledger's age
+	Out         bool          // this machine is no longer part of its cluster; Notices says why
+	ExistsTwice bool          // it is out because the cluster has two histories or two generations
+	Waits       bool          // this member does not work for the leader, which is too old
 	// Starting is set until the only voter has registered after its start. It may lead already, but its ledger does not describe it yet.
 	Starting bool
 	// Broken is set once this member cannot apply a committed entry. Its ledger is then incomplete, and must not be shown.
@@ -51,6 +52,8 @@ type Member struct {
 	Disk      task.DiskTrouble
 	Incoming  string // see apitype.NodeView
 	Behind    uint64 // how many log entries the machine lacks, if it lags; only the leader knows
+	// MayWorkAlone is true if the machine may vote and is no laptop. It is set only for this member, while it knows no leader.
+	MayWorkAlone bool
 }
 
 // name returns the machine's name. The ledger may lack it after a start, until a leader has confirmed the log.

@@ -72,6 +72,21 @@ func (v *View) CannotGiveUpOnlyVote(n *fsm.Node) error {
 		"Wake a machine that may vote, and try again. To let the leader choose the voters: "+paste.Command("lanjobs node promote %s --auto", n.Name()))
 }
 
+// workAloneAdvice returns the end of the advice about missing voters, which says how this machine can do without them in future, or "".
+func (v *View) workAloneAdvice() string {
+	self := v.members[v.self]
+	if !self.MayWorkAlone || !v.voters.lost() || v.Cluster.OnlyVoter != "" {
+		return ""
+	}
+	n := v.Nodes.Get(v.self)
+	if n != nil && (n.Laptop() || n.Care.Seat == fsm.NodeDemote) { // a user has said so
+		return ""
+	}
+	name := self.name(v.State)
+	return " · To let " + name + " work alone in future (the cluster then waits whenever it is off), type this once there is a leader again: " +
+		paste.Command("lanjobs node promote %s --only", name)
+}
+
 // onlyVoterSentence is the health of a cluster in which the chosen machine has the only vote.
 func (v *View) onlyVoterSentence(copies int) string {
 	name := v.Nodes.NameOf(v.Cluster.OnlyVoter)

@@ -41,31 +41,32 @@ type Options struct {
 type View struct {
 	*fsm.State
 	Options
-	self     task.NodeID
-	leads    bool
-	leader   task.NodeID
-	former   task.NodeID // the leader before it
-	out      bool        // this machine is no longer part of its cluster
-	now      time.Time
-	sessions Sessions
-	metrics  *observe.Metrics
-	members  map[task.NodeID]Member
-	absent   map[task.NodeID]time.Duration // filled by unheard on first use
-	voters   *voterState
-	explains *why.Explainer                // created by Why on first use
-	failing  map[task.NodeID]failing.Count // the machines that fail tasks unusually often; set only with Options.Failing
-	backlogs map[string]backlog            // the waiting work of each queue, counted on first use
-	named    map[string]*fsm.Job           // filled by newestNamed on first use
-	started  []task.NodeInfo               // filled by startedMembers on first use
-	times    estimator
-	fastest  apitype.SpeedView // the highest results of rawSpeed; filled by speedOf on first use
+	self        task.NodeID
+	leads       bool
+	leader      task.NodeID
+	former      task.NodeID // the leader before it
+	out         bool        // this machine is no longer part of its cluster
+	existsTwice bool        // see Standing
+	now         time.Time
+	sessions    Sessions
+	metrics     *observe.Metrics
+	members     map[task.NodeID]Member
+	absent      map[task.NodeID]time.Duration // filled by unheard on first use
+	voters      *voterState
+	explains    *why.Explainer                // created by Why on first use
+	failing     map[task.NodeID]failing.Count // the machines that fail tasks unusually often; set only with Options.Failing
+	backlogs    map[string]backlog            // the waiting work of each queue, counted on first use
+	named       map[string]*fsm.Job           // filled by newestNamed on first use
+	started     []task.NodeInfo               // filled by startedMembers on first use
+	times       estimator
+	fastest     apitype.SpeedView // the highest results of rawSpeed; filled by speedOf on first use
 }
 
 // Look calls f with a View of the cluster while the ledger is locked. f must be fast and must not keep references into the View.
 func (s *Source) Look(o Options, f func(*View)) {
 	st := s.Ledger.Standing()
 	v := &View{Options: o, self: s.Self, leads: st.Leads, leader: st.LeaderFor(s.Self), former: st.Former, out: st.Out, now: s.Clock.Wall().UTC(), sessions: s.Sessions, metrics: s.Metrics,
-		members: map[task.NodeID]Member{}}
+		existsTwice: st.ExistsTwice, members: map[task.NodeID]Member{}}
 	if o.Leaderless {
 		v.leads, v.leader = false, ""
 	}

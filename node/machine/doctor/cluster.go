@@ -280,6 +280,12 @@ func quorum(f *Facts) apitype.Finding {
 	answering := len(n.Voters) - len(away)
 	all, need := len(n.Voters), len(n.Voters)/2+1
 	text := fmt.Sprintf("%d of %d voters answer, %d are needed", answering, all, need)
+	switch {
+	case all == 1 && answering == 1:
+		text = "the only voter answers"
+	case all == 1:
+		text = "the only voter does not answer"
+	}
 	blockedLeader := slices.IndexFunc(n.Peers, func(p Peer) bool { return p.Leads && p.Blocked })
 	switch {
 	case all == 0 && n.Unplugged:

@@ -217,8 +217,8 @@ func nameTaken(cluster string, newcomer task.NodeInfo, online bool) error {
 		if newcomer.OS == "windows" {
 			look = "See it as administrator: " + paste.Command("lanjobs status")
 		}
-		return task.NewProblem(task.ErrConflict, detail+", which is online", hint+"If that is this machine, another user runs its node. "+look)
+		return task.NewProblem(task.ErrConflict, detail+", which is online", hint+"If that is this machine, its node has stopped only a moment ago, or another user runs it. "+look)
 	}
 	return task.NewProblem(task.ErrConflict, detail+", which is silent",
-		hint+"If that is this machine, start its node: "+paste.Command("lanjobs restart")+" · If its data is lost, remove the old node: "+paste.Command("lanjobs node rm %s", name))
+		hint+"If that is this machine, start its node: "+paste.Command("lanjobs restart")+" · If its data is lost or was moved aside, remove the old node: "+paste.Command("lanjobs node rm %s", name))
 }

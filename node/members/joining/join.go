@@ -76,6 +76,9 @@ func newJoiner(ctx context.Context, cfg local.Config, peer string, worker bool) 
 		return nil, err
 	}
 	peer = FindPeer(ctx, cfg, peer)
+	if err := checkNotListed(ctx, cfg, peer); err != nil {
+		return nil, err
+	}
 	return &joiner{cfg: cfg, listen: addr, worker: worker, self: self, conf: join.Config{
 		Peer: peer, Identity: self, Net: transport.DialTCP, Addrs: local.Addresses(addr, resolvePeer(ctx, peer)...), Clock: cfg.Clock,
 		Info:     infoOf(self, cfg, worker),

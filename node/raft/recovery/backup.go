@@ -10,6 +10,7 @@ import (
 	"io"
 	"math"
 	"slices"
+	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
@@ -48,6 +49,13 @@ func Pack(head transport.BackupHead, snapshot *fsm.Snapshot, generation uint64) 
 	backup := bytes.NewBuffer(slices.Grow(append(line, '\n'), int(math.MaxInt-read.N)))
 	err = snapshot.Write(backup)
 	return backup.Bytes(), err
+}
+
+// digestOf returns the checksum that a backup of a state would have.
+func digestOf(state *fsm.State) (string, error) {
+	sum := sha256.New()
+	err := state.Snapshot().Write(sum)
+	return hex.EncodeToString(sum.Sum(nil)), err
 }
 
 // read decodes a backup and verifies its checksum.
@@ -95,7 +103,22 @@ func Check(plain []byte) (*transport.RestoreView, error) {
 // restoreView summarises a backup, including the machines and clients to which it gives access.
 func restoreView(head *transport.BackupHead, state *fsm.State) *transport.RestoreView {
 	return &transport.RestoreView{BackupHead: *head, Jobs: state.Jobs.Live(), Machines: machinesIn(state), Clients: clientsIn(state), Tokens: len(state.Tokens),
-		MissingFiles: missingFiles(state)}
+		Schedules: SchedulesIn(state), FinishedJobs: state.Jobs.Len() - state.Jobs.Live(), NewestJobs: newestJobs(state), MissingFiles: missingFiles(state)}
+}
+
+// SchedulesIn returns the names of a state's schedules.
+func SchedulesIn(state *fsm.State) []string {
+	return task.Map(state.Schedules.All(), func(s *fsm.Schedule) string { return s.Name })
+}
+
+// newestJobs returns RestoreView.NewestJobs.
+func newestJobs(state *fsm.State) (jobs []transport.BackupJob) {
+	const few = 5
+	state.Jobs.NewestFirst(func(j *fsm.Job) bool {
+		jobs = append(jobs, transport.BackupJob{ID: j.ID, Name: j.Spec.Name, State: j.State, Submitted: time.UnixMilli(j.Submitted).UTC()})
+		return len(jobs) < few
+	})
+	return jobs
 }
 
 // missingFiles returns RestoreView.MissingFiles. The ledger holds only small files itself.

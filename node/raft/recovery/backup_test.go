@@ -57,4 +57,8 @@ func TestBackupNamesTheFilesThatItLacks(t *testing.T) {
 	if got := restoreView(&transport.BackupHead{}, state).MissingFiles; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
+	v := restoreView(&transport.BackupHead{}, state)
+	if !reflect.DeepEqual(v.Schedules, []string{"score", "whole"}) || len(v.NewestJobs) != 1 || v.NewestJobs[0].Name != "once" {
+		t.Errorf("it has the schedules %v and the jobs %v", v.Schedules, v.NewestJobs)
+	}
 }

@@ -38,12 +38,16 @@ func Begin(cfg local.Config, d *Decision) (notice string, err error) {
 	if h.Index == 0 {
 		return "", task.NewProblem(task.ErrConflict, "this machine keeps no copy of the cluster's state", "Recover on a machine that has a copy, or: "+paste.Command("lanjobs backup restore FILE"))
 	}
+	self.Cluster.BeganWith, err = digestOf(h.State)
+	if err != nil {
+		return "", fmt.Errorf("recover: %w", err)
+	}
 	if d.Split != nil {
 		withdrawn, err := carryRevocations(h, self.NodeID, d.Split, cfg.Clock.Wall())
 		if err != nil {
 			return "", fmt.Errorf("recover: %w", err)
 		}
-		notice = chosenNotice(withdrawn)
+		notice = revokedNotice(withdrawn)
 	}
 	if err := writeAudit(cfg, h.Events); err != nil { // the audit log lacks the events of entries that were not known to be committed
 		return "", fmt.Errorf("recover: %w", err)
@@ -58,7 +62,6 @@ func Begin(cfg local.Config, d *Decision) (notice string, err error) {
 		return "", err
 	}
 	self.Cluster.Generation = raft.Generation
-	self.Cluster.IsChosen = d.Split != nil
 	cfg.Log.Warn("recovering from a lost majority: this machine becomes the only voter", "cluster", self.Cluster.Name, "entry", h.Index,
 		"generation", identity.GenerationNumber(raft.Generation), "by", d.By)
 	return notice, self.Save(cfg.DataDir)

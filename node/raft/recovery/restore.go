@@ -57,6 +57,7 @@ func Restore(ctx context.Context, cfg local.Config, plain []byte, how How) (*tra
 		return nil, err
 	}
 	self.Cluster.Generation = identity.NextGeneration(append(above, left.generations...)...)
+	self.Cluster.BeganWith = head.Digest
 	rules, err := local.StoredRules(cfg.DataDir)
 	if err != nil {
 		return nil, err

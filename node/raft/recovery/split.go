@@ -1,26 +1,18 @@
 package recovery
 
 import (
-	"crypto/rand"
-	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/node/machine/local"
 	"lanjobs/node/raft/histories"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
-	"lanjobs/task/system/fileop"
-	"lanjobs/task/system/fsync"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
-	"lanjobs/transport/discovery"
-	"lanjobs/transport/identity"
 )
 
 // This file has the part of a recovery that chooses between two histories of one generation (node/raft/histories).
@@ -38,6 +30,7 @@ func JudgeSplit(v *apitype.RecoverView, self task.NodeID, split transport.Split)
 		return own.Node == self && histories.IsNewer(newest.Applied, own.Applied)
 	}
 	v.ExistsTwice = true
+	v.LostSchedules = schedulesElsewhere(self, split)
 	v.Best = newest.Name
 	v.Older = slices.ContainsFunc(split, isOlder)
 	v.Refusal, v.Hint = "", ""
@@ -78,52 +71,25 @@ func carryRevocations(h *raftstore.History, self task.NodeID, split transport.Sp
 	return names, err
 }
 
-// chosenNotice says what has become of the other history, and who has lost access.
-func chosenNotice(withdrawn []string) string {
-	text := "This machine's history was chosen, and all tokens were revoked. Each other machine keeps its own history in its data folder, as history-TIME.backup."
+// revokedNotice says who has lost access by the choice of a history, or returns "".
+func revokedNotice(withdrawn []string) string {
 	if len(withdrawn) == 0 {
-		return text
+		return ""
 	}
-	return fmt.Sprintf("%s Access revoked, because the other history does not grant it: %s. A client can return with %s, a machine with %s",
-		text, strings.Join(withdrawn, ", "), paste.Command("lanjobs login"), paste.Command("lanjobs join MACHINE --replace"))
+	return fmt.Sprintf("Access revoked, because the history that was not chosen does not grant it: %s. A client can return with %s, a machine with %s",
+		strings.Join(withdrawn, ", "), paste.Command("lanjobs login"), paste.Command("lanjobs join MACHINE --replace"))
 }
 
-// KeepHistory writes the history of a stopped node into a backup file, and returns what to tell the user. The passphrase is in a file
-// beside the backup, because the data folder has the same secrets anyway.
-func KeepHistory(cfg local.Config, self *identity.Identity, book discovery.BookStore) (notice string, err error) {
-	h, err := raftstore.ReadHistory(raftstore.Config{DataDir: cfg.DataDir, Self: self.NodeID, Generation: self.Cluster.Generation, Log: cfg.Log})
-	if err != nil { // a retry would fail too, and keep the machine out for ever
-		return fmt.Sprintf("This machine has joined the history that was chosen. Its own cannot be read (%v). The files are kept in the newest folder raft.lost-N of %s.", err, cfg.DataDir), nil
+// schedulesElsewhere returns the schedules that only other sides have. It knows those of the sides that have stopped.
+func schedulesElsewhere(self task.NodeID, split transport.Split) (names []string) {
+	i := slices.IndexFunc(split, func(side transport.Side) bool { return side.Node == self })
+	if i < 0 || split[i].Access == nil {
+		return nil
 	}
-	if h.State.Cluster.ID == "" { // a worker or a new member
-		return "", nil
+	for _, side := range split {
+		names = append(names, side.Schedules...)
 	}
-	peers, err := book.Load(discovery.MaxPeers)
-	if err != nil {
-		return "", err
-	}
-	head := transport.BackupHead{Format: transport.BackupFormat, Cluster: self.Cluster.Name, ClusterID: self.Cluster.ID,
-		Created: cfg.Clock.Wall().UTC().Truncate(time.Second), Node: self.Name, Version: cfg.Version}
-	for _, n := range h.State.Nodes.Members() { // a restore asks them whether the cluster still runs, and whom it has removed
-		head.Seeds = append(head.Seeds, peers[n.Info.ID].Addrs...)
-	}
-	plain, err := Pack(head, h.State.Snapshot(), self.Cluster.Generation)
-	if err != nil {
-		return "", err
-	}
-	passphrase := rand.Text()
-	sealed, err := transport.SealBackup(plain, []byte(passphrase))
-	if err != nil {
-		return "", err
-	}
-	name := filepath.Join(cfg.DataDir, "history-"+head.Created.Format("20060102T150405Z"))
-	backupFile, passphraseFile := name+".backup", name+".passphrase"
-	if err := fsync.WriteFile(passphraseFile, []byte(passphrase+"\n")); err != nil {
-		return "", err
-	}
-	if err := fsync.WriteFile(backupFile, sealed); err != nil {
-		return "", errors.Join(err, fileop.Remove(passphraseFile)) // on a full disk, each start would leave another one
-	}
-	return "This machine has joined the history that was chosen. Its own is kept as a backup. To look at it: " +
-		paste.Command("lanjobs backup show %s --passphrase-file %s", backupFile, passphraseFile), nil
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(split[i].Schedules, name) })
+	slices.Sort(names)
+	return slices.Compact(names)
 }

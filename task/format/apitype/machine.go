@@ -58,8 +58,9 @@ type RecoverView struct {
 	Hint    string `json:"hint,omitempty"`
 	Older   bool   `json:"older,omitempty"`
 	// ExistsTwice is true if the cluster has stopped because it has two histories. A recovery then chooses this machine's.
-	ExistsTwice bool     `json:"exists_twice,omitempty"`
-	Above       []uint64 `json:"-"` // the cluster generation numbers in use; a recovery picks a higher one
+	ExistsTwice   bool     `json:"exists_twice,omitempty"`
+	LostSchedules []string `json:"lost_schedules,omitempty"` // the schedules that only the other history is known to have
+	Above         []uint64 `json:"-"`                        // the cluster generation numbers in use; a recovery picks a higher one
 }
 
 // RecoveryFailed is the prefix of the status message that reports a failed cluster recovery. The reason follows it. It is
