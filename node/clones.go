@@ -18,8 +18,8 @@ import (
 )
 
 // clones detects cloned machines and containers that run under this node's id. A clone would share this node's leases and vote. A copied
-// data folder is detected earlier, by identity.Load. Of two such machines, the one that started later stays out. Which of them is the copy
-// decides only what they tell people, and who may take the member out of the cluster.
+// data folder is detected earlier, by identity.Load. Of two such machines, the one that started later stays out, unless
+// the other one gives way to it (start.givesWayTo).
 type clones struct {
 	self      *identity.Identity
 	net       *network.Network
@@ -28,11 +28,36 @@ type clones struct {
 	origin    *origin
 	advice    cloneAdvice
 	lastStart func(task.NodeID) uint64 // returns a member's incarnation in the ledger, or 0
+	ownStart  func() start
+}
+
+// start is what the leader has made of this run of the node.
+type start struct {
+	incarnation uint64 // 0 while the node opens
+	wasAccepted bool   // it has registered at some time
+	isRefused   bool   // its last registration was refused
+}
+
+// accepted returns the incarnation if the ledger accepts it, or else 0.
+func (s start) accepted() uint64 {
+	if s.wasAccepted && !s.isRefused {
+		return s.incarnation
+	}
+	return 0
+}
+
+// givesWayTo reports whether this start stops for a twin whose incarnation the ledger has accepted, although it seems to have started first.
+// A stale copy seems so because its counters are behind, but the ledger refuses its lower incarnation. A start that the twin has displaced
+// on the member's own machine does not give way: outdatedStart registers it again.
+func (s start) givesWayTo(accepted uint64, isAtHome bool) bool {
+	isOutdated := s.incarnation < accepted
+	registersAgain := s.wasAccepted && isAtHome
+	return isOutdated && !registersAgain
 }
 
 func (inst *instance) openClones() error {
 	here := func() local.Place { return local.ThisPlace(inst.net.OwnAddresses()) }
-	inst.clones = &clones{self: inst.identity, net: inst.net, status: inst.status, clock: inst.cfg.Clock, lastStart: inst.lastStart,
+	inst.clones = &clones{self: inst.identity, net: inst.net, status: inst.status, clock: inst.cfg.Clock, lastStart: inst.lastStart, ownStart: inst.ownStart,
 		origin: &origin{name: inst.identity.Name, store: inst.store, here: here, log: inst.cfg.Log},
 		advice: cloneAdvice{name: inst.identity.Name, dataDir: inst.cfg.DataDir, isWorker: inst.settings.Worker, others: inst.otherMembers}}
 	if !inst.net.Joined() {
@@ -55,6 +80,15 @@ func (inst *instance) lastStart(id task.NodeID) (incarnation uint64) {
 		})
 	}
 	return incarnation
+}
+
+// ownStart implements clones.ownStart.
+func (inst *instance) ownStart() start {
+	core := inst.built.Load()
+	if core == nil {
+		return start{}
+	}
+	return start{incarnation: core.parts.Incarnation, wasAccepted: core.Worker().WasAccepted(), isRefused: core.Worker().Refused()}
 }
 
 const (
@@ -165,6 +199,11 @@ func (c *clones) askMember(ctx context.Context, id task.NodeID) findings {
 
 // meet finds a twin at an address if the machine there proves that it has this node's key, and still takes part in the cluster.
 func (c *clones) meet(ctx context.Context, addr string) findings {
+	return c.challenge(ctx, addr, 0)
+}
+
+// challenge is like meet, but lets the twin give way first. accepted is as in transport.TwinRequest.
+func (c *clones) challenge(ctx context.Context, addr string, accepted uint64) findings {
 	ctx, cancel := transport.WithTimeout(ctx, c.clock, lateCheckTimeout)
 	defer cancel()
 	client := transport.NewClient(transport.ClientConfig{Dial: func(ctx context.Context, _ task.NodeID) (net.Conn, error) {
@@ -173,7 +212,8 @@ func (c *clones) meet(ctx context.Context, addr string) findings {
 	defer client.Close()
 	own := c.origin.likeness()
 	var reply transport.TwinReply
-	err := client.Call(ctx, c.self.NodeID, transport.MethodTwin, &transport.TwinRequest{Addrs: c.net.OwnAddresses(), Likeness: &own}, &reply)
+	request := &transport.TwinRequest{Addrs: c.net.OwnAddresses(), Likeness: &own, Accepted: accepted}
+	err := client.Call(ctx, c.self.NodeID, transport.MethodTwin, request, &reply)
 	if err != nil || !reply.Same || reply.Out {
 		return findings{isUnsure: err != nil}
 	}
@@ -199,12 +239,23 @@ func (c *clones) answer(_ context.Context, from task.NodeID, q *transport.TwinRe
 		return reply, nil
 	}
 	own := c.origin.likeness()
-	out := c.status.excluded()
-	if !out {
+	if !c.status.excluded() {
 		t := c.compare(own, cmp.Or(cmp.Or(q.Addrs...), "an unknown address"), q.Likeness)
-		c.status.note(aboutClone, c.advice.notice(t, own))
+		if c.ownStart().givesWayTo(q.Accepted, c.origin.kind() == "") {
+			c.giveWay(t)
+		} else {
+			c.status.note(aboutClone, c.advice.notice(t, own))
+		}
 	}
-	return &transport.TwinReply{Same: true, Out: out, Likeness: &own}, nil
+	return &transport.TwinReply{Same: true, Out: c.status.excluded(), Likeness: &own}, nil
+}
+
+// giveWay takes this node out of the cluster for a twin with a higher gossip session. It also leaves gossip, because the members refuse
+// the twin's Raft streams while they hear a lower session.
+func (c *clones) giveWay(t twin) {
+	c.status.exclude(c.advice.refusal(t, c.origin.likeness()))
+	c.status.note(aboutClone, "")
+	c.net.LeaveGossip()
 }
 
 // noteOwnCopy makes `lanjobs status` say that this node is a copy, if it has found that out.
@@ -230,7 +281,8 @@ func (c *clones) checkOriginal(ctx context.Context) error {
 }
 
 // check detects a clone of this node that started while the network was split, or while the answers were slow. Of the original and the
-// clone, the one that started later stops.
+// clone, the one with the higher gossip session asks the other, and stops unless that one is out or gives way. So one answer decides for
+// both, also if one of them runs a version that never gives way.
 func (c *clones) check(ctx context.Context) {
 	c.origin.save()
 	clones := c.net.Gossip.Copies(c.self.NodeID)
@@ -239,14 +291,18 @@ func (c *clones) check(ctx context.Context) {
 		return
 	}
 	for _, other := range clones {
+		if other.Session == own || c.net.IsOwn(other.Addr) {
+			continue
+		}
+		var found findings
+		if other.Session.Less(own) {
+			found = c.challenge(ctx, other.Addr, c.ownStart().accepted())
+		}
 		switch {
-		case other.Session == own || c.net.IsOwn(other.Addr):
-		case !own.Less(other.Session):
-			if found := c.meet(ctx, other.Addr).twin; found != nil {
-				c.status.exclude(c.advice.refusal(*found, c.origin.likeness()))
-				return
-			}
-		case !c.status.noted(aboutClone): // answer knows more, once the other machine has called
+		case found.twin != nil:
+			c.status.exclude(c.advice.refusal(*found.twin, c.origin.likeness()))
+			return
+		case !found.isUnsure && !c.status.noted(aboutClone): // answer knows more, once the other machine has called
 			c.status.note(aboutClone, c.advice.notice(twin{addr: other.Addr}, c.origin.likeness()))
 		}
 	}

@@ -69,3 +69,24 @@ func TestRunningNodeHearsAMemberThatWasTooSlowForItsStart(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyAStartThatWouldStayRefusedGivesWay(t *testing.T) {
+	accepted := start{incarnation: 4, wasAccepted: true}
+	displaced := start{incarnation: 3, wasAccepted: true, isRefused: true}
+	for name, c := range map[string]struct {
+		own, twin          start
+		isAtHome, givesWay bool
+	}{
+		"stale, and refused":        {own: start{incarnation: 2, isRefused: true}, twin: accepted, isAtHome: true, givesWay: true},
+		"stale, without a leader":   {own: start{incarnation: 2}, twin: accepted, givesWay: true},
+		"displaced copy":            {own: displaced, twin: accepted, givesWay: true},
+		"displaced at home":         {own: displaced, twin: accepted, isAtHome: true},
+		"same incarnation":          {own: start{incarnation: 4}, twin: accepted},
+		"twin has never registered": {own: start{incarnation: 2}, twin: start{incarnation: 4}},
+		"twin is refused":           {own: start{incarnation: 2}, twin: displaced},
+	} {
+		if got := c.own.givesWayTo(c.twin.accepted(), c.isAtHome); got != c.givesWay {
+			t.Errorf("%s: gives way: %v", name, got)
+		}
+	}
+}

@@ -63,6 +63,10 @@ type HistoryReply struct {
 type TwinRequest struct {
 	Addrs    []string  // the caller's own addresses
 	Likeness *Likeness // of the caller; nil before version 0.8.0
+
+	// Accepted is the caller's incarnation, if the ledger has accepted it and the caller is about to stop for the responding node. That node
+	// may then stop instead, and answer Out. It is 0 before version 0.10.0.
+	Accepted uint64 `codec:",omitempty"`
 }
 
 // Likeness says how a machine resembles the one on which its node first ran. It distinguishes an original from a copy of its disk.

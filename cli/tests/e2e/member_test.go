@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -235,6 +236,44 @@ func TestProcCopiedFolderDetectedLater(t *testing.T) {
 	l.Ends(other, id, task.JobSucceeded, 4*time.Minute)
 	l.WaitFor(time.Minute, "the members dial the original", func() bool { return slices.Contains(l.NodeView(other, n.Name).Addresses, n.Listen) })
 	says(l, n, 60*time.Second, "A copy of this machine's data folder")
+}
+
+// TestProcStaleCopyGivesWay: an earlier copy starts while no member answers. Its counters are behind, so it seems to have started first,
+// but the ledger refuses it. The original keeps its task.
+func TestProcStaleCopyGivesWay(t *testing.T) {
+	t.Parallel()
+	l := harness.Cluster(t)
+	n := l.Others(l.Leader())[0]
+	members := append(l.Others(n), n)
+	c := copyOf(l, n, "copy", fmt.Sprintf("127.0.0.9:%d", l.Port), true)
+	for range 2 {
+		n.Kill(syscall.SIGTERM)
+		n.Restart()
+		readies(l, n, 3, 60*time.Second)
+	}
+	id := l.Submit(n, l.File("undisturbed", harness.Lease(harness.LongLease)+"\nplacement: {require: [node="+n.Name+"]}", harness.UntilGate))
+	l.Starts("undisturbed", 1, 60*time.Second)
+	for _, m := range members {
+		m.Freeze()
+	}
+	c.Restart()
+	l.WaitFor(harness.Patience, "the copy runs", func() bool { return c.Logged("node runs") })
+	for _, m := range members {
+		m.Thaw()
+	}
+	const staysOut = "Another machine runs as this node"
+	l.WaitFor(2*time.Minute, "one of the two stays out", func() bool { return c.Logged(staysOut) || n.Logged(staysOut) })
+	if n.Logged(staysOut) {
+		t.Fatal("the original stays out")
+	}
+	says(l, n, 60*time.Second, "A copy of this machine's data folder")
+	l.Open("undisturbed")
+	l.Ends(n, id, task.JobSucceeded, 60*time.Second)
+	l.Ledger.OneStart(t, "undisturbed", 1)
+	l.WaitFor(harness.Patience, "the copy has left gossip", func() bool {
+		port, err := net.ListenPacket("udp", c.Listen)
+		return err == nil && port.Close() == nil
+	})
 }
 
 // TestProcLostLog: a machine that has lost its Raft log does not vote under its old name. It returns by itself as a new member and gets all

@@ -77,12 +77,14 @@ type Network struct {
 	presence presence
 	dials    dials
 	cleanups []func()
+
+	leavesGossip chan struct{} // see LeaveGossip
 }
 
 // Open sets up a node's networking, and binds the cluster port if the node is a member. To accept connections, run the functions
 // from Parts.
 func Open(cfg Config) (*Network, error) {
-	n := &Network{cfg: cfg, presence: newPresence(cfg.Clock)}
+	n := &Network{cfg: cfg, presence: newPresence(cfg.Clock), leavesGossip: make(chan struct{}, 1)}
 	saved, err := cfg.Store.Sleepers()
 	if err != nil {
 		cfg.Log.Warn("cannot read who sleeps; those machines will be called once", "error", err)
@@ -190,11 +192,28 @@ func (n *Network) announcement() discovery.Announcement {
 
 // Parts returns the background loops that serve the network. A node runs them while it is a member of a cluster. Each returns when its context ends.
 func (n *Network) Parts(s transport.Services) []services.Service {
-	return []services.Service{n.mux.Run, n.relay.Run, n.Gossip.Run, n.fetchKeys, n.watchConnections,
+	return []services.Service{n.mux.Run, n.relay.Run, n.runGossip, n.fetchKeys, n.watchConnections,
 		func(context.Context) error { return n.Layer.Serve(n.raft) },
 		func(ctx context.Context) error { <-ctx.Done(); return n.raft.Close() },
 		func(ctx context.Context) error { return transport.Serve(ctx, n.mux, s) }}
 }
+
+// runGossip runs gossip until ctx ends or LeaveGossip is called.
+func (n *Network) runGossip(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		select {
+		case <-n.leavesGossip:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	return n.Gossip.Run(ctx)
+}
+
+// LeaveGossip ends this node's gossip until its next start. It does not wait, and the port still answers calls.
+func (n *Network) LeaveGossip() { async.Wake(n.leavesGossip) }
 
 // Close closes all connections and the port.
 func (n *Network) Close() error {
