@@ -39,6 +39,9 @@ func (t *Transport) receiveSnapshot(rpc raft.RPC, size int64) {
 		refuse(rpc, fmt.Errorf("receive a snapshot: %w", err))
 		return
 	}
+	if t.confirmApplied(rpc) {
+		return
+	}
 	answer := make(chan raft.RPCResponse, 1)
 	if !t.deliver(raft.RPC{Command: rpc.Command, Reader: io.NewSectionReader(file, 0, size), RespChan: answer}) {
 		return

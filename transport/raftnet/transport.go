@@ -145,6 +145,7 @@ func (t *Transport) forward(from task.NodeID, requests <-chan raft.RPC) {
 				go t.receiveSnapshot(rpc, req.Size) // Close does not wait for it, because the disk may hang
 			case *raft.AppendEntriesRequest:
 				if !t.testify(rpc, req) {
+					t.dropApplied(req)
 					t.deliverEntries(from, rpc, req)
 				}
 			case *raft.TimeoutNowRequest:

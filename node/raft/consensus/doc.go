@@ -26,8 +26,8 @@
 //     lease is at least twice the slowest fsync measured at start.
 //   - A leadership transfer to a peer that drops packets blocks a later term (#696). There is one transfer per term, to a voter that has
 //     the whole log and has just answered a ping.
-//   - Snapshots are installed in an endless loop (#697). The log keeps 65,536 trailing entries, or as many bytes as
-//     the snapshot has (log.go).
+//   - Snapshots are installed in an endless loop (#697). The transport confirms what a node has applied, so Raft never looks for it
+//     in a shortened log (transport/raftnet/applied.go).
 //   - A future never completes (#498). Every wait has a deadline.
 //   - Streams do not name their destination. TLS identifies the peer, and a prologue names cluster, generation, sender and receiver.
 //   - Votes are remembered by address. The server address is the node id.

@@ -179,17 +179,15 @@ func runTerms(n *testNode, d time.Duration) (led int, stuck error) {
 }
 
 // hashicorp/raft#697: if a former leader's uncommitted entries reach past the new leader's snapshot, it is sent that snapshot
-// endlessly. Workaround: keep enough log entries after a snapshot (TrailingLogs).
+// endlessly. Workaround: the transport does not let Raft compare what it has applied.
 func TestSnapshotInstalledForEver(t *testing.T) {
 	both(t, func(t *testing.T, guarded bool) {
-		l := newRaftCluster(t, true, "a", "b", "c") // the only protection here is the TrailingLogs setting
+		l := newRaftCluster(t, guarded, "a", "b", "c")
 		defer l.close()
 		for _, n := range l.nodes {
 			n.tune = func(c *raft.Config) {
 				c.SnapshotInterval = time.Hour
-				if !guarded {
-					c.TrailingLogs = 5
-				}
+				c.TrailingLogs = 5
 			}
 		}
 		l.bootstrap("a", "b", "c")

@@ -29,7 +29,7 @@ const (
 	raftSync = 200 * time.Millisecond
 
 	raftMaxAppend    = 512    // Raft's default of 64 entries per request is too slow under load
-	raftTrailing     = 65_536 // log entries kept after a snapshot, if logLimits allows; too few cause endless snapshot installs (raft#697)
+	raftTrailing     = 65_536 // log entries kept after a snapshot, if logLimits allows, so that a member that was away needs no snapshot
 	raftSnapshotAt   = 8192
 	raftSnapshotEach = 2 * time.Minute
 )

@@ -1,0 +1,45 @@
+package raftnet
+
+import (
+	"slices"
+
+	"github.com/hashicorp/raft"
+)
+
+// Raft compares a leader's request with its own log, even where a snapshot has replaced the entries. It refuses such a request, and the
+// leader repeats it or sends a snapshot, without end (hashicorp/raft#697). But what a node has applied is committed, so every leader has the
+// same. This file takes that part out of the requests.
+
+// dropApplied removes the entries that this node has applied from a request, so that Raft does not look for them in its log.
+func (t *Transport) dropApplied(req *raft.AppendEntriesRequest) {
+	r := t.rest.raft.Load()
+	if r == nil || len(req.Entries) == 0 {
+		return
+	}
+	applied := r.AppliedIndex()
+	continuesLog := req.PrevLogEntry == r.LastIndex()
+	if continuesLog || req.PrevLogEntry > applied {
+		return
+	}
+	req.PrevLogEntry, req.PrevLogTerm = 0, 0
+	req.Entries = slices.DeleteFunc(req.Entries, func(e *raft.Log) bool { return e.Index <= applied })
+	if len(req.Entries) == 0 {
+		req.LeaderCommitIndex = 0 // Raft would commit the rest of its log, which this request has not checked
+	}
+}
+
+// confirmApplied answers a request if this node has applied all that the snapshot contains, and reports whether it has. Raft would install
+// the snapshot, and then miss the entries up to its own.
+func (t *Transport) confirmApplied(rpc raft.RPC) bool {
+	r := t.rest.raft.Load()
+	req, isSnapshot := rpc.Command.(*raft.InstallSnapshotRequest)
+	if r == nil || !isSnapshot {
+		return false
+	}
+	term := r.CurrentTerm()
+	if req.Term < term || req.LastLogIndex > r.AppliedIndex() {
+		return false
+	}
+	rpc.Respond(&raft.InstallSnapshotResponse{Term: term, Success: true}, nil)
+	return true
+}
