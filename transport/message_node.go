@@ -51,11 +51,11 @@ type HistoryRequest struct {
 type HistoryReply struct {
 	Cluster identity.ClusterInfo
 	Member  bool // the responding node knows the caller as a member
-	Votes   bool // the caller is a voter in the responding node's log
 	Leader  task.NodeID
 	// The term and index of the responding node's last Raft entry, which may be uncommitted. Both are 0 if the node has no log.
 	LastTerm, LastIndex uint64
 	Gone                []task.NodeID // the machines that have left or were removed, according to the responding node
+	Votes               bool          // the caller is a voter in the responding node's log
 }
 
 // TwinRequest asks a member which addresses it has for the caller's node id. Another machine with that id reveals a copied data

@@ -34,14 +34,14 @@ type ClusterInfo struct {
 	ID         string `json:"id"` // UUID, made by `lanjobs init`
 	Name       string `json:"name"`
 	Generation uint64 `json:"generation"` // increases when the cluster is recovered or a backup is restored
-	// BeganWith is the SHA-256 of the state that was recovered or restored, or "" if it is unknown. A machine that switches to this
-	// generation with any other state saves its own.
-	BeganWith string `json:"began_with,omitempty"`
 	// CACert holds the trusted CA certificates in PEM format. The first one signs new certificates.
 	CACert string `json:"ca_cert"`
 	// GossipKey is the AES-256-GCM key for gossip datagrams. The cluster replaces it when a machine that knows it is removed.
 	GossipKey []byte `json:"gossip_key"`
 	SearchKey []byte `json:"search_key"` // encrypts searches for missing members (package discovery); never changes
+	// BeganWith is the SHA-256 of the state that was recovered or restored, or "" if it is unknown. A machine that switches to this
+	// generation with any other state saves its own.
+	BeganWith string `json:"began_with,omitempty"`
 }
 
 // Identity holds a node's permanent id, private key and certificate. It is bound to one data folder on one machine, and a copy cannot be
