@@ -61,7 +61,8 @@ type Sleeper struct {
 	cfg    Config
 	offset offset
 	wake   chan struct{}
-	woke   atomic.Bool // the system has announced a waking since the last plan
+	asking chan struct{} // is full while a report is on its way to the leader
+	woke   atomic.Bool   // the system has announced a waking since the last plan
 
 	mu      sync.Mutex // guards the following fields and the calls of SetAlarm
 	runs    []task.Run
@@ -82,7 +83,7 @@ type alarm struct {
 
 // NewSleeper returns a Sleeper. It sets no alarm before Run is called.
 func NewSleeper(cfg Config) *Sleeper {
-	return &Sleeper{cfg: cfg, offset: offset{clock: cfg.Clock}, wake: make(chan struct{}, 1), needed: cfg.Clock.Awake()}
+	return &Sleeper{cfg: cfg, offset: offset{clock: cfg.Clock}, wake: make(chan struct{}, 1), asking: make(chan struct{}, 1), needed: cfg.Clock.Awake()}
 }
 
 // Run follows the cluster's plans until ctx ends.
@@ -93,7 +94,7 @@ func (s *Sleeper) Run(ctx context.Context) error {
 	}
 	retry := async.Backoff{First: time.Second, Limit: planEvery} // a node that has just started is not registered yet
 	for ctx.Err() == nil {
-		reply, err := s.ask(ctx, planTimeout, s.report())
+		reply, err := s.ask(ctx, planTimeout, s.report)
 		s.cfg.Machine.MaySleep(s.follow(ctx, planTimeout, reply, err))
 		pause := planEvery
 		if err != nil {
@@ -110,7 +111,7 @@ func (s *Sleeper) Run(ctx context.Context) error {
 func (s *Sleeper) Prepare(ctx context.Context) {
 	if s.cfg.Machine != nil {
 		ctx = context.WithoutCancel(ctx)
-		reply, err := s.ask(ctx, lastTimeout, s.report())
+		reply, err := s.ask(ctx, lastTimeout, s.report)
 		s.follow(ctx, lastTimeout, reply, err)
 	}
 }
@@ -130,7 +131,8 @@ func (s *Sleeper) Withdraw(ctx context.Context) {
 	s.stopped = true
 	s.setAlarm(alarm{})
 	s.mu.Unlock()
-	if _, err := s.ask(ctx, planTimeout, task.WakeReport{}); err != nil {
+	nothing := func() task.WakeReport { return task.WakeReport{} }
+	if _, err := s.ask(ctx, planTimeout, nothing); err != nil {
 		s.cfg.Log.Info("cannot tell the leader that this machine no longer wakes", "error", err)
 	}
 }
@@ -188,11 +190,18 @@ func (s *Sleeper) report() task.WakeReport {
 	return r
 }
 
-func (s *Sleeper) ask(ctx context.Context, timeout time.Duration, r task.WakeReport) (*transport.WakePlanReply, error) {
+// ask sends a report to the leader. It makes the report only when the previous one is answered, or an older report could overwrite it.
+func (s *Sleeper) ask(ctx context.Context, timeout time.Duration, report func() task.WakeReport) (*transport.WakePlanReply, error) {
 	ctx, cancel := transport.WithTimeout(ctx, s.cfg.Clock, timeout)
 	defer cancel()
+	select {
+	case s.asking <- struct{}{}:
+		defer func() { <-s.asking }()
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
 	reply, slept := &transport.WakePlanReply{}, task.TotalSleep(s.cfg.Clock)
-	err := s.cfg.Cluster.AskLeader(ctx, transport.MethodWakePlan, &transport.WakePlanRequest{Incarnation: s.cfg.Incarnation, Report: r}, reply)
+	err := s.cfg.Cluster.AskLeader(ctx, transport.MethodWakePlan, &transport.WakePlanRequest{Incarnation: s.cfg.Incarnation, Report: report()}, reply)
 	if err == nil && task.TotalSleep(s.cfg.Clock)-slept > noise {
 		err = task.NewProblem(task.ErrConflict, "the answer is from before a sleep", "")
 	}
@@ -209,7 +218,7 @@ func (s *Sleeper) follow(ctx context.Context, timeout time.Duration, reply *tran
 	}
 	changed, maySleep := s.apply(reply)
 	if changed && err == nil {
-		_, _ = s.ask(ctx, timeout, s.report()) // after a failure, the next plan says it again
+		_, _ = s.ask(ctx, timeout, s.report) // after a failure, the next plan says it again
 	}
 	return maySleep
 }
