@@ -155,11 +155,11 @@ func TestRestoredVoterStopsTheCluster(t *testing.T) {
 			pc.change(2)
 			goOnAlone(nas, saved, 40)
 		},
-		"the vote has left and returned, and only a machine that missed the return answers": func(h *home, nas, pc *resident, saved folder) {
+		"the vote has left and returned, and only a machine that missed the return answers": func(h *home, nas, pc *resident, _ folder) {
 			lagging := h.joinAll(nas, 1, setup{})[0]
 			h.until(time.Minute, "a second stand-by", lagging.core.Raft.HasCopy)
 			nas.change(1)
-			saved = nas.copyFolder()
+			saved := nas.copyFolder()
 			h.promoteOnly(pc.machine)
 			pc.change(2)
 			lagging.losePower()
