@@ -2,6 +2,7 @@ package guard
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -17,7 +18,7 @@ import (
 // that time.
 
 const (
-	// killSpan is the longest time between a kill and the end of its victim, which first has to free its memory.
+	// killSpan is the longest time between a kill and the end of the attempt that it has hit. It begins anew while a victim is dying.
 	killSpan = 2 * time.Second
 	// longestLook is the most that a kill ages between two looks. A lack of memory holds the guard up just when the kernel kills, and the
 	// guard must still connect the kill with what it finds afterwards.
@@ -45,13 +46,15 @@ type memoryKills struct {
 
 type memoryKill struct {
 	seen    time.Duration // by Clock.Awake
-	age     time.Duration // since seen, without the times in which the guard was held up
+	age     time.Duration // since seen or since a victim was last dying, without the times in which the guard was held up
 	suspect *attempt      // the first attempt that has lost a large child since, if any
 }
 
+func (k memoryKill) isRecent() bool { return k.age <= killSpan }
+
 // explains reports whether the kill may be why an attempt has just lost a process.
 func (k memoryKill) explains(a *attempt) bool {
-	return k.seen >= a.meter.began && k.age <= killSpan
+	return k.seen >= a.meter.began && k.isRecent()
 }
 
 // reset forgets the kills so far, except those whose suspect is still being judged.
@@ -91,6 +94,23 @@ func (m *memoryKills) age() (now time.Duration) {
 	}
 	m.looked = now
 	return now
+}
+
+func (m *memoryKills) hasRecent() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.ContainsFunc(m.open, memoryKill.isRecent)
+}
+
+// prolong begins the killSpan of the recent kills anew.
+func (m *memoryKills) prolong() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for i, k := range m.open {
+		if k.isRecent() {
+			m.open[i].age = 0
+		}
+	}
 }
 
 // suspect records that an attempt may have lost a child just now, and reports whether it is the suspect of a kill.
@@ -154,6 +174,7 @@ func (w *memoryWatch) look() {
 
 // watchMemory records new kills, and the attempts whose large child has ended after one.
 func (g *guard) watchMemory() {
+	g.waitForVictims()
 	var bereft []*attempt
 	g.mu.Lock()
 	for _, a := range g.children.mains {
@@ -171,6 +192,22 @@ func (g *guard) watchMemory() {
 	g.memory.look()
 	for _, a := range bereft {
 		g.memory.tasks.suspect(a)
+	}
+}
+
+// waitForVictims keeps the recent kills from expiring while a task has a process that was killed and is not gone. A victim needs the CPU to
+// free its memory, and its parent needs it to notice the end. With the low priority of tasks, that can take many seconds.
+func (g *guard) waitForVictims() {
+	w := &g.memory
+	if !w.tasks.hasRecent() && !w.machine.hasRecent() {
+		return
+	}
+	g.mu.Lock()
+	running := slices.Collect(maps.Values(g.children.mains))
+	g.mu.Unlock()
+	if slices.ContainsFunc(running, (*attempt).hasVictim) {
+		w.tasks.prolong()
+		w.machine.prolong()
 	}
 }
 

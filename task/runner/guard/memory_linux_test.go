@@ -2,10 +2,13 @@ package guard
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/cgroup"
@@ -86,6 +89,36 @@ func TestHiddenKillIsFoundByAGuardThatWasHeldUp(t *testing.T) {
 		time.Sleep(time.Minute)
 		if !g.outOfMemory(pipeline).killed {
 			t.Error("the kill has expired while the guard could not run")
+		}
+	})
+}
+
+// The victim is a real process that nobody reaps, like the child of a shell that gets no CPU.
+func TestKillIsFoundHoweverLongItsVictimTakesToGo(t *testing.T) {
+	victim := exec.Command("sleep", "600")
+	if err := victim.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer victim.Wait()
+	if process.WasKilled(victim.Process.Pid) {
+		t.Error("a living process counts as killed")
+	}
+	if err := victim.Process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	var ended unix.Siginfo
+	if err := unix.Waitid(unix.P_PID, victim.Process.Pid, &ended, unix.WEXITED|unix.WNOWAIT, nil); err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		slow := &attempt{pid: victim.Process.Pid, status: Exit{Signal: 9}}
+		g := guardAfterAKill(t, slow)
+		for range 5 * killSpan / pollInterval {
+			time.Sleep(pollInterval)
+			g.watchMemory()
+		}
+		if !g.outOfMemory(slow).ofMachine {
+			t.Error("the kill has expired before its victim was gone")
 		}
 	})
 }
