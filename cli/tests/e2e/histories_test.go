@@ -122,7 +122,10 @@ func TestProcChoiceWhileTheNewestHistoryIsAway(t *testing.T) {
 	says(l, nas, time.Minute, "kept as a backup")
 	laptop.Restart()
 	says(l, laptop, time.Minute, "kept as a backup")
-	l.WaitFor(time.Minute, "all machines work", func() bool { return l.Ready(l.Status(nas)) == len(l.Nodes) })
+	l.WaitFor(time.Minute, "all machines work", func() bool {
+		v := l.Status(nas)
+		return v.Health == "healthy" && l.Ready(v) == len(l.Nodes) // the leader closes machine_not_rejoined at its next check
+	})
 	trusted.want(0, "home", "", "status")
 
 	_, show, _ := strings.Cut(notices(l, laptop), "To look at it: lanjobs ")
