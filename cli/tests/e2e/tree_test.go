@@ -5,7 +5,6 @@ package e2e
 import (
 	"fmt"
 	"os"
-	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -113,41 +112,33 @@ exit 3`, lines)
 		t.Errorf("attempts %+v, want exit 3", as)
 	}
 	grown := memory(n.PID()) + memory(n.Guard()) - before
-	out, diag, _ := l.CLI(n, "", "logs", id)
-	errs, diag2, _ := l.CLI(n, "", "logs", id, "--stderr")
-	checkLines(t, "out", out+diag, lines)
-	checkLines(t, "err", errs+diag2, lines)
+	out, _, _ := l.CLI(n, "", "logs", id, "--keep-order") // it prints each stream to its own
+	errs, _, _ := l.CLI(n, "", "logs", id, "--stderr")
+	checkLines(t, "out", out, lines)
+	checkLines(t, "err", errs, lines)
+	// If a task pauses within a line, for example because it gets no CPU, the other stream may interrupt that line, as in a terminal.
+	both, _, _ := l.CLI(n, "", "logs", id)
+	if len(both) != len(out)+len(errs) {
+		t.Errorf("both streams together have %d bytes, not %d + %d", len(both), len(out), len(errs))
+	}
 	if grown > 50<<10 {
 		t.Errorf("agent and guard grew by %d MB", grown>>10)
 	}
 }
 
-var numbered = regexp.MustCompile(`^(out|err) line ([0-9]+) end$`)
-
-// checkLines checks that the lines of a stream are complete and in order. A gap must be marked.
+// checkLines checks that all lines of a stream are whole and in order.
 func checkLines(t *testing.T, stream, text string, want int) {
 	t.Helper()
-	last, seen, strange := 0, 0, []string{}
+	seen := 0
 	for line := range strings.Lines(text) {
-		m := numbered.FindStringSubmatch(strings.TrimSuffix(line, "\n"))
-		if m == nil {
-			strange = append(strange, line)
-			continue
+		seen++
+		if line != fmt.Sprintf("%s line %d end\n", stream, seen) {
+			t.Errorf("%s: line %d is %q", stream, seen, line)
+			return
 		}
-		if m[1] != stream {
-			continue
-		}
-		i, _ := strconv.Atoi(m[2])
-		if i <= last {
-			t.Fatalf("%s: line %d after line %d", stream, i, last)
-		}
-		last, seen = i, seen+1
 	}
-	if last != want {
-		t.Errorf("%s: the last line is %d, not %d", stream, last, want)
-	}
-	if seen < want && len(strange) == 0 || len(strange) > 3 {
-		t.Errorf("%s: %d of %d lines, other lines: %.300q", stream, seen, want, strange)
+	if seen != want {
+		t.Errorf("%s: %d of %d lines", stream, seen, want)
 	}
 }
 
