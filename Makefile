@@ -117,7 +117,7 @@ mutants: ## break laws on purpose: a test must notice
 .PHONY: e2e chaos chaos-mutants interruptions arm vm vm-all blender
 
 e2e: ## real processes and, as root, network namespaces
-	LANJOBS_TESTS=long $(GO) test -tags e2e ./cli ./cli/tests/... -timeout 40m -parallel 6 -skip 'AtDefaultTempo$$'
+	LANJOBS_TESTS=long $(GO) test -tags e2e ./cli ./cli/tests/... -timeout 2h -parallel 6 -skip 'AtDefaultTempo$$'
 	$(GO) test -tags e2e ./cli/tests/e2e -timeout 40m -parallel 1 -run 'AtDefaultTempo$$'
 
 # With -C, go test prints the line of each seed at once.

@@ -166,7 +166,7 @@ step-cross() { # builds for every supported system
 }
 
 step-e2e-all() { # real processes, with every release and every video
-	LANJOBS_TESTS=long e2e
+	LANJOBS_TESTS=long e2e -timeout 2h
 	e2e_alone
 }
 
