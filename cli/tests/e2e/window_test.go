@@ -152,8 +152,14 @@ func TestProcRunningClusterThatIsTooOldIsRefused(t *testing.T) {
 		was, leader := l.Using(old.Exe), l.Leader()
 		n := l.Others(leader)[0]
 		was.Ends(n, was.Submit(n, jobBefore), task.JobSucceeded, harness.Patience)
-		for _, command := range []string{"restart", "run -- true", "show before -o csv", "upgrade", "upgrade " + l.Exe} {
+		for _, command := range []string{"restart", "run -- true", "upgrade", "upgrade " + l.Exe} {
 			l.Want(n, exit.Conflict, advice, strings.Fields(command)...)
+		}
+		const levelOfItemLists = 8 // a command that only reads works wherever the old node can answer it
+		if harness.LevelOf(t, commit) < levelOfItemLists {
+			l.Want(n, exit.Conflict, advice, "show", "before", "-o", "csv")
+		} else {
+			l.Want(n, exit.Done, "printed before", "show", "before", "-o", "csv")
 		}
 		stranger := &harness.Member{Dir: filepath.Join(l.Dir, "d")}
 		token := was.Must(leader, "token", "create", "-q")
