@@ -44,9 +44,9 @@ func TestProcTestGuideWithPytest(t *testing.T) {
 	})
 }
 
+// It runs alone: its tasks compile the standard library, and with their low priority they would wait for all other tests.
 func TestProcTestGuideWithGo(t *testing.T) {
 	tier.Long(t)
-	t.Parallel()
 	goGreenRedGreen(t, suite{
 		program: "go", source: "tax/tax.go", item: "shop/tax", report: "cover/shop/tax.out",
 		files: fstest.MapFS{
