@@ -62,9 +62,11 @@ func countSources(t *testing.T) string {
 }
 
 func TestProcTaskProtocol(t *testing.T) {
+	t.Parallel()
 	runProtocolExamples(t, map[string]string{"sh": "curl", "python": "python3"})
 }
 
+// It runs alone, because its task compiles with a low priority.
 func TestProcTaskProtocolInGo(t *testing.T) {
 	tier.Long(t)
 	runProtocolExamples(t, map[string]string{"go": "go"})
@@ -72,7 +74,6 @@ func TestProcTaskProtocolInGo(t *testing.T) {
 
 // runProtocolExamples runs examples of the task protocol unchanged. tools has the program that the example of each language needs.
 func runProtocolExamples(t *testing.T, tools map[string]string) {
-	t.Parallel()
 	l := harness.Cluster(t)
 	for name, tool := range tools {
 		if _, err := exec.LookPath(tool); err != nil {
