@@ -52,6 +52,7 @@ func followPages(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			mini := clusterOfTheReader(t)
+			mini.patience *= 5 // some examples compute, and a task's low priority puts it behind the tests that run beside it
 			mini.run(fmt.Sprintf("if [ -e prepare/%s.sh ]; then . prepare/%[1]s.sh; fi", name), "", 0)
 			var printed strings.Builder
 			for _, e := range examples {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
@@ -56,6 +57,7 @@ type userTerminal struct {
 	t           *testing.T
 	enter       []string // a command that runs its arguments there
 	enterAsRoot []string
+	patience    time.Duration // how long a command may take
 }
 
 // threeTerminals makes the machines of the README and the tutorial. They find each other by name.
@@ -105,7 +107,7 @@ func newUserTerminal(n *harness.Member, hosts string) userTerminal {
 		"env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8", power.PretendVariable + "=" + os.DevNull, harness.TempoSetting()})
 	asUser := []string{"setpriv", "--reuid", user, "--regid", user, "--clear-groups",
 		"env", "HOME=/home/me", "PATH=/home/me/.local/bin:/usr/bin:/bin"}
-	return userTerminal{t: t, enter: slices.Concat(enterAsRoot, asUser), enterAsRoot: enterAsRoot}
+	return userTerminal{t: t, enter: slices.Concat(enterAsRoot, asUser), enterAsRoot: enterAsRoot, patience: 2 * harness.Patience}
 }
 
 // install copies the program to a folder in the PATH.
@@ -126,7 +128,7 @@ func (u userTerminal) paste(commands string, code int) string {
 // run types commands in the folder in which the previous ones have ended, and returns their output. They stop at the first failure.
 func (u userTerminal) run(commands, stdin string, code int) string {
 	u.t.Helper()
-	ctx, cancel := context.WithTimeout(u.t.Context(), 2*harness.Patience)
+	ctx, cancel := context.WithTimeout(u.t.Context(), u.patience)
 	defer cancel()
 	script := `cd "$(cat /tmp/cwd 2>/dev/null || echo ~)"; trap 'pwd >/tmp/cwd' EXIT; ` + commands
 	cmd := exec.CommandContext(ctx, u.enter[0], slices.Concat(u.enter[1:], []string{"sh", "-ec", script})...)
