@@ -209,3 +209,5 @@ func (*guard) reapOrphans() {}
 func usableMemory() int64 { return 0 }
 
 func hasEnded(int) bool { return false }
+
+func wasKilled(int) bool { return false }

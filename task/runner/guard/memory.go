@@ -2,7 +2,6 @@ package guard
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -18,7 +17,7 @@ import (
 // that time.
 
 const (
-	// killSpan is the longest time between a kill and the end of the attempt that it has hit. It begins anew while a victim is dying.
+	// killSpan is the longest time between a kill and the moment at which the guard finds its victim dying or gone.
 	killSpan = 2 * time.Second
 	// longestLook is the most that a kill ages between two looks. A lack of memory holds the guard up just when the kernel kills, and the
 	// guard must still connect the kill with what it finds afterwards.
@@ -46,8 +45,8 @@ type memoryKills struct {
 
 type memoryKill struct {
 	seen    time.Duration // by Clock.Awake
-	age     time.Duration // since seen or since a victim was last dying, without the times in which the guard was held up
-	suspect *attempt      // the first attempt that has lost a large child since, if any
+	age     time.Duration // since seen, without the times in which the guard was held up
+	suspect *attempt      // the first attempt that has lost its command or a large child since, if any
 }
 
 func (k memoryKill) isRecent() bool { return k.age <= killSpan }
@@ -102,18 +101,7 @@ func (m *memoryKills) hasRecent() bool {
 	return slices.ContainsFunc(m.open, memoryKill.isRecent)
 }
 
-// prolong begins the killSpan of the recent kills anew.
-func (m *memoryKills) prolong() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for i, k := range m.open {
-		if k.isRecent() {
-			m.open[i].age = 0
-		}
-	}
-}
-
-// suspect records that an attempt may have lost a child just now, and reports whether it is the suspect of a kill.
+// suspect records that an attempt may have lost a process just now, and reports whether it is the suspect of a kill.
 func (m *memoryKills) suspect(a *attempt) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -172,42 +160,65 @@ func (w *memoryWatch) look() {
 	w.machine.look()
 }
 
-// watchMemory records new kills, and the attempts whose large child has ended after one.
+// watchMemory records new kills, and the attempts that lose their command or a large child after one.
+//
+// A process counts as lost as soon as it has got SIGKILL. It needs the CPU to free its memory, and with the low priority of tasks that
+// can take much longer than killSpan.
 func (g *guard) watchMemory() {
-	g.waitForVictims()
-	var bereft []*attempt
-	g.mu.Lock()
-	for _, a := range g.children.mains {
-		if pid := a.meter.largestChild; pid != 0 && hasEnded(pid) {
-			a.meter.largestChild = 0
-			bereft = append(bereft, a)
-		}
-	}
-	g.mu.Unlock()
+	bereft := g.findBereft()
 	if len(bereft) == 0 {
 		g.memory.tasks.lookIfDue()
 		g.memory.machine.lookIfDue()
-		return
+	} else {
+		g.memory.look()
 	}
-	g.memory.look()
+	g.suspectDying()
 	for _, a := range bereft {
 		g.memory.tasks.suspect(a)
 	}
 }
 
-// waitForVictims keeps the recent kills from expiring while a task has a process that was killed and is not gone. A victim needs the CPU to
-// free its memory, and its parent needs it to notice the end. With the low priority of tasks, that can take many seconds.
-func (g *guard) waitForVictims() {
+// findBereft returns the attempts that have lost their largest child since the last call.
+func (g *guard) findBereft() (bereft []*attempt) {
+	largest := map[*attempt]int{}
+	g.mu.Lock()
+	for _, a := range g.children.mains {
+		if a.meter.largestChild != 0 {
+			largest[a] = a.meter.largestChild
+		}
+	}
+	g.mu.Unlock()
+	for a, pid := range largest {
+		if hasEnded(pid) || wasKilled(pid) {
+			g.mu.Lock()
+			a.meter.largestChild = 0
+			g.mu.Unlock()
+			bereft = append(bereft, a)
+		}
+	}
+	return bereft
+}
+
+// suspectDying gives the recent kills to the attempts whose command is dying of a SIGKILL that the guard has not sent. It comes before
+// any other suspicion, because it has the best evidence.
+func (g *guard) suspectDying() {
 	w := &g.memory
 	if !w.tasks.hasRecent() && !w.machine.hasRecent() {
 		return
 	}
+	var running []*attempt
 	g.mu.Lock()
-	running := slices.Collect(maps.Values(g.children.mains))
+	for _, a := range g.children.mains {
+		if a.stop.reason == "" {
+			running = append(running, a)
+		}
+	}
 	g.mu.Unlock()
-	if slices.ContainsFunc(running, (*attempt).hasVictim) {
-		w.tasks.prolong()
-		w.machine.prolong()
+	for _, a := range running {
+		if wasKilled(a.pid) {
+			w.tasks.suspect(a)
+			w.machine.suspect(a)
+		}
 	}
 }
 
@@ -226,17 +237,17 @@ func (g *guard) outOfMemory(a *attempt) memoryEnd {
 	m := a.meter
 	g.mu.Unlock()
 	w := &g.memory
-	wasKilled := status.Signal == 9 || status.Code == task.KilledExitCode
+	diedOfKill := status.Signal == 9 || status.Code == task.KilledExitCode
 	switch {
 	case a.pid == 0 || stopped:
 		return memoryEnd{}
 	case m.lostItem.killed:
 		return m.lostItem
-	case wasKilled && a.group.TakeOomdKill():
+	case diedOfKill && a.group.TakeOomdKill():
 		return memoryEnd{killed: true, ofMachine: true}
 	case a.group.HasMemoryLimit():
 		return w.judgeCounted(a)
-	case wasKilled:
+	case diedOfKill:
 		return w.judgeKilled(a)
 	case a.launch.Container != nil:
 		return memoryEnd{}
@@ -286,6 +297,7 @@ func (g *guard) judgeItem(a *attempt) memoryEnd {
 func (g *guard) judgeChildren(a *attempt) memoryEnd {
 	w := &g.memory
 	w.look()
+	g.suspectDying()
 	if !w.tasks.suspect(a) {
 		return memoryEnd{}
 	}

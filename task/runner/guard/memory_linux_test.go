@@ -8,8 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"lanjobs/task"
 	"lanjobs/task/runner/cgroup"
 	"lanjobs/task/runner/process"
@@ -74,10 +72,7 @@ func TestEachKillBlamesAtMostOneAttempt(t *testing.T) {
 					}
 				})
 			}
-			for range 15 * time.Second / pollInterval {
-				time.Sleep(pollInterval)
-				g.watchMemory()
-			}
+			watchFor(g, 15*time.Second)
 		})
 	}
 }
@@ -93,32 +88,72 @@ func TestHiddenKillIsFoundByAGuardThatWasHeldUp(t *testing.T) {
 	})
 }
 
-// The victim is a real process that nobody reaps, like the child of a shell that gets no CPU.
-func TestKillIsFoundHoweverLongItsVictimTakesToGo(t *testing.T) {
-	victim := exec.Command("sleep", "600")
-	if err := victim.Start(); err != nil {
+// watchFor lets a guard watch the memory for some virtual time.
+func watchFor(g *guard, span time.Duration) {
+	for range span / pollInterval {
+		time.Sleep(pollInterval)
+		g.watchMemory()
+	}
+}
+
+// killedProcess returns a real process that has got SIGKILL and is not reaped. To the guard it looks like one that gets no CPU to die.
+func killedProcess(t *testing.T) (pid int) {
+	child := exec.Command("sleep", "600")
+	if err := child.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer victim.Wait()
-	if process.WasKilled(victim.Process.Pid) {
-		t.Error("a living process counts as killed")
-	}
-	if err := victim.Process.Kill(); err != nil {
+	t.Cleanup(func() { _ = child.Wait() })
+	if err := child.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	var ended unix.Siginfo
-	if err := unix.Waitid(unix.P_PID, victim.Process.Pid, &ended, unix.WEXITED|unix.WNOWAIT, nil); err != nil {
-		t.Fatal(err)
+	return child.Process.Pid
+}
+
+// largeScript returns an attempt that runs, and will end with exit code 0.
+func largeScript() *attempt {
+	return &attempt{pid: os.Getpid(), meter: meter{most: process.Use{Memory: largeBytes}}}
+}
+
+func TestKillStaysWithItsVictimHoweverSlowlyThatDies(t *testing.T) {
+	victim := killedProcess(t)
+	command := &attempt{pid: victim, status: Exit{Signal: 9}}
+	script := largeScript()
+	script.meter.largestChild = victim
+	for name, slow := range map[string]*attempt{"a command": command, "the child of a script": script} {
+		synctest.Test(t, func(t *testing.T) {
+			success := largeScript()
+			g := guardAfterAKill(t, slow, success)
+			watchFor(g, 5*killSpan)
+			if g.outOfMemory(success).killed {
+				t.Errorf("a task that has ended well beside %s is blamed", name)
+			}
+			if !g.outOfMemory(slow).ofMachine {
+				t.Errorf("the kill has expired before %s was gone", name)
+			}
+		})
 	}
+}
+
+func TestATaskThatEndsFirstLeavesTheKillToADyingOne(t *testing.T) {
+	slow := &attempt{pid: killedProcess(t), status: Exit{Signal: 9}}
 	synctest.Test(t, func(t *testing.T) {
-		slow := &attempt{pid: victim.Process.Pid, status: Exit{Signal: 9}}
-		g := guardAfterAKill(t, slow)
-		for range 5 * killSpan / pollInterval {
-			time.Sleep(pollInterval)
-			g.watchMemory()
+		g := guardAfterAKill(t)
+		g.children.mains[slow.pid] = slow // the guard has not polled since the kill
+		if g.outOfMemory(largeScript()).killed {
+			t.Error("the task that has ended well is blamed")
 		}
-		if !g.outOfMemory(slow).ofMachine {
-			t.Error("the kill has expired before its victim was gone")
+	})
+}
+
+func TestOtherKilledProcessesAttractNoKill(t *testing.T) {
+	cancelled := &attempt{pid: killedProcess(t)}
+	cancelled.stop.reason = "cancelled"
+	synctest.Test(t, func(t *testing.T) {
+		parent := largeScript() // of the killed process, which is small
+		g := guardAfterAKill(t, cancelled, parent)
+		watchFor(g, killSpan/2)
+		if !g.outOfMemory(largeScript()).killed {
+			t.Error("a script that may have lost a child counts as a success")
 		}
 	})
 }

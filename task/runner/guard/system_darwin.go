@@ -19,6 +19,8 @@ func usableMemory() int64 { return 0 }
 
 func hasEnded(int) bool { return false }
 
+func wasKilled(int) bool { return false }
+
 func commandAttr(_ *cgroup.Group, u *users.User) *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setsid: true, Credential: u.Credential()}
 }

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"lanjobs/task/runner/cgroup"
+	"lanjobs/task/runner/process"
 	"lanjobs/task/runner/users"
 )
 
@@ -86,6 +87,9 @@ func usableMemory() int64 {
 
 // hasEnded reports whether a process is gone. Unlike a read in /proc, it cannot block.
 func hasEnded(pid int) bool { return errors.Is(unix.Kill(pid, 0), unix.ESRCH) }
+
+// wasKilled reports whether a process has got SIGKILL and is not gone yet.
+func wasKilled(pid int) bool { return process.WasKilled(pid) }
 
 // commandAttr gives a command its own session and process group. The kernel kills the command if the guard process dies, or the thread
 // that has started it. So no goroutine of the guard may end while it is locked to its thread.

@@ -10,8 +10,6 @@ func useOf([]int) process.Use { return process.Use{} }
 
 func (*attempt) pids() []int { return nil }
 
-func (*attempt) hasVictim() bool { return false }
-
 func (*attempt) processGroups([]int) (groups, ofAgents []int) { return nil, nil }
 
 func (*attempt) groupMembers() []int { return nil }

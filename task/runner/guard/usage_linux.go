@@ -23,12 +23,6 @@ func (a *attempt) pids() []int {
 	return append([]int{a.pid}, process.Descendants(a.pid)...)
 }
 
-// hasVictim reports whether a process of a running attempt was killed, and has not been reaped.
-func (a *attempt) hasVictim() bool {
-	pids := slices.Concat([]int{a.pid}, process.Descendants(a.pid), a.pids()) // a control group does not list zombies
-	return slices.ContainsFunc(pids, process.WasKilled)
-}
-
 // processGroups returns the groups that an attempt's pids have created. It leaves out that of a container's process 1, which may be the
 // runtime's, and those of shared agents. ofAgents are the groups in which only such agents run.
 func (a *attempt) processGroups(pids []int) (groups, ofAgents []int) {

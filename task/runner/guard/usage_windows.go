@@ -13,8 +13,6 @@ func useOf([]int) process.Use { return process.Use{} }
 
 func (*attempt) pids() []int { return nil }
 
-func (*attempt) hasVictim() bool { return false }
-
 func (*attempt) processGroups([]int) (groups, ofAgents []int) { return nil, nil }
 
 // totalUse returns what the job object of an ended attempt has counted. Its memory is the committed memory.

@@ -101,25 +101,21 @@ const (
 	signaledFlag = 0x400 // PF_SIGNALED
 )
 
-// flagsOf reads the fields of a stat line from the state on, like the next three functions.
+// flagsOf reads the fields of a stat line from the state on, like the next two functions.
 func flagsOf(fields []string) uint64 {
 	const flagsAt = 6
 	flags, _ := strconv.ParseUint(fields[flagsAt], 10, 64)
 	return flags
 }
 
+// isDying uses that the kernel marks every fatal signal as a pending SIGKILL.
 func isDying(fields []string) bool {
-	return flagsOf(fields)&exitingFlag != 0 || hasFatalSignal(fields)
-}
-
-// hasFatalSignal uses that the kernel marks every fatal signal as a pending SIGKILL, until the process acts on it.
-func hasFatalSignal(fields []string) bool {
 	const pendingAt = 28
 	if len(fields) <= pendingAt {
 		return false
 	}
 	pending, _ := strconv.ParseUint(fields[pendingAt], 10, 64)
-	return flagsOf(fields)&signaledFlag != 0 || pending&(1<<(unix.SIGKILL-1)) != 0
+	return flagsOf(fields)&(exitingFlag|signaledFlag) != 0 || pending&(1<<(unix.SIGKILL-1)) != 0
 }
 
 // isStarting reports whether a process wants to run, and has hardly had a CPU.
@@ -142,12 +138,18 @@ func ignoresTerm(pid int) bool {
 	return ignores(pid, unix.SIGTERM) || hasEnded()
 }
 
-func ignores(pid int, sig syscall.Signal) bool {
+// WasKilled reports whether a process has got SIGKILL. That signal stays pending until the process is reaped.
+func WasKilled(pid int) bool { return listsSignal(pid, "ShdPnd", unix.SIGKILL) }
+
+func ignores(pid int, sig syscall.Signal) bool { return listsSignal(pid, "SigIgn", sig) }
+
+// listsSignal reports whether a set of signals in /proc/PID/status has a signal.
+func listsSignal(pid int, set string, sig syscall.Signal) bool {
 	status, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/status") // empty if the process is gone
-	_, rest, _ := strings.Cut(string(status), "\nSigIgn:")
+	_, rest, _ := strings.Cut(string(status), "\n"+set+":")
 	mask, _, _ := strings.Cut(rest, "\n")
-	ignored, _ := strconv.ParseUint(strings.TrimSpace(mask), 16, 64)
-	return ignored&(1<<(sig-1)) != 0
+	signals, _ := strconv.ParseUint(strings.TrimSpace(mask), 16, 64)
+	return signals&(1<<(sig-1)) != 0
 }
 
 // readArguments returns the command line of a process, or nothing if it has ended.
@@ -167,12 +169,6 @@ func BornAfter(p Info, at task.Boot) bool {
 func IsZombie(pid int) bool {
 	_, ok := Read(pid)
 	return !ok
-}
-
-// WasKilled reports whether a process has got a fatal signal, and is still dying or waits for its parent to reap it.
-func WasKilled(pid int) bool {
-	stat := readText("/proc/" + strconv.Itoa(pid) + "/stat")
-	return hasFatalSignal(strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:]))
 }
 
 // MayRun reports whether a process runs or is in a sleep that a signal ends. It is false once the process has obeyed SIGSTOP.
