@@ -20,7 +20,8 @@ func warnOfLostQuote(w *command.World, args []string) {
 	}
 	for _, arg := range args {
 		before, after, hasQuote := strings.Cut(arg, `"`)
-		quoteEndsWord := hasQuote && (after == "" || after[0] == ' ') && !strings.Contains(after, `"`)
+		endsWord := after == "" || after[0] == ' '
+		quoteEndsWord := hasQuote && endsWord && !strings.Contains(after, `"`)
 		if quoteEndsWord && looksLikeFolder(&w.Input, before) {
 			report.New(&w.Screen).Warn("lanjobs: note: %s has arrived with a quote at its end, and with any words that followed it.\n"+
 				"%sPowerShell 5.1 and cmd do that to a backslash before the closing quote. Leave that backslash out: %s",

@@ -26,7 +26,9 @@ func interruptible(ctx context.Context, w *command.World) (context.Context, func
 	}
 	again, abort := context.WithCancel(context.Background())
 	in := &interrupts{clock: w.Clock, interrupt: func() { cancel(exit.ErrInterrupted) }, abort: abort}
-	w.Host.Abort, w.Host.HungUp, w.Host.CatchBrokenPipes = again, in.hungUp.Load, catchBrokenPipes
+	w.Host.Abort = again
+	w.Host.HungUp = in.hungUp.Load
+	w.Host.CatchBrokenPipes = catchBrokenPipes
 	stop := client.Background(context.Background(), func(watching context.Context) {
 		defer signal.Stop(signals)
 		in.count(watching, signals)

@@ -317,7 +317,8 @@ func (m backend) testPeer(ctx context.Context, id task.NodeID, peer doctor.Peer)
 	if needsDetour || !peer.Frozen && !m.net.IsLarge() {
 		tried, isLate := m.probe(ctx, id)
 		isTested := needsDetour || len(tried) > 0
-		peer.Blocked = isTested && !anyAnswered(tried) && (peer.WasBlocked || !isLate)
+		isConclusive := peer.WasBlocked || !isLate
+		peer.Blocked = isTested && !anyAnswered(tried) && isConclusive
 	}
 	var back transport.ProbeReply
 	if m.net.Caller.Call(ctx, id, transport.MethodProbe, &transport.ProbeRequest{}, &back) == nil {

@@ -75,8 +75,9 @@ func (a cloneAdvice) joinCommand(t twin, own transport.Likeness) string {
 	words := []string{"join", cmp.Or(t.through, cmp.Or(addresses...), "MACHINE"), "--replace"}
 	twinHasName := t.likeness == nil || t.likeness.NamedAfter
 	thisMayBeCopy, otherMayBeCopy := t.verdict != otherIsCopy, t.verdict != thisIsCopy
-	needsName := thisMayBeCopy && own.NamedAfter || otherMayBeCopy && twinHasName
-	if needsName {
+	thisNeedsName := thisMayBeCopy && own.NamedAfter
+	otherNeedsName := otherMayBeCopy && twinHasName
+	if thisNeedsName || otherNeedsName {
 		words = append(words, "--node-name", freeName(a.name, others))
 	}
 	if a.isWorker {

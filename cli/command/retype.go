@@ -108,5 +108,6 @@ func (c *Call) retypeFlags(sorted []string) (line []string) {
 // schedule, the line has values that nobody has typed.
 func (c *Call) maySpillSecret(variable, value string) bool {
 	inTask := c.Machine.Getenv("LANJOBS_JOB_ID") != ""
-	return jobfile.LooksSecret(variable) || origin.HasPasswordInURL(value) || inTask && !origin.IsPublic(variable)
+	mayBePrivate := inTask && !origin.IsPublic(variable)
+	return jobfile.LooksSecret(variable) || origin.HasPasswordInURL(value) || mayBePrivate
 }

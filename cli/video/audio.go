@@ -131,7 +131,8 @@ func (a *audioRuler) holesInMiddle() (holes []hole) {
 // holesAtStart returns what the breaks before the first packet have cost.
 func (a *audioRuler) holesAtStart() []hole {
 	i := slices.IndexFunc(a.src.framing.Breaks, func(b framing.Break) bool {
-		mayBePadding := b.MayBePadding || b.Zeros && !b.AfterZeros && !b.Interrupts
+		isHarmlessZeros := b.Zeros && !b.AfterZeros && !b.Interrupts
+		mayBePadding := b.MayBePadding || isHarmlessZeros
 		return b.To-b.Bytes <= a.first && !mayBePadding
 	})
 	if i < 0 || !a.tellsStart() {

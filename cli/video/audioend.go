@@ -36,7 +36,9 @@ func (a *audioRuler) judgeEnd(d *damage) {
 	has, promised := a.promise()
 	isInterrupted := s.framing.Interrupted || tail.Interrupts
 	if isInterrupted && has+damageLimit.one <= promised {
-		d.has, d.promised, d.endsEarly = has, promised, true
+		d.has = has
+		d.promised = promised
+		d.endsEarly = true
 		return
 	}
 	if d.endsEarly || i < 0 || !a.isInterruptedBy(tail) {

@@ -41,7 +41,11 @@ func CheckResult(ctx context.Context, result, original string) error {
 	var flaw measure.Flaw
 	var has measure.Length
 	var isKnown bool
-	err := withFile(result, func(f *measure.File) { flaw, has, isKnown = f.Flaw(), f.Length(), f.HasKnownContainer() })
+	err := withFile(result, func(f *measure.File) {
+		flaw = f.Flaw()
+		has = f.Length()
+		isKnown = f.HasKnownContainer()
+	})
 	switch {
 	case err != nil:
 		return err
@@ -103,8 +107,9 @@ func compareWithOriginal(ctx context.Context, has measure.Length, original strin
 	mismatch, differs := errors.AsType[MismatchError](asClaimed)
 	mayClaimTooLittle := mismatch.isSurplus && !claimed.ByStream // only an index lists all frames
 	counted, endsEarly, err := countPackets(ctx, original)
+	isCountUnusable := err != nil || endsEarly
 	switch {
-	case differs && !mayClaimTooLittle && (err != nil || endsEarly):
+	case differs && !mayClaimTooLittle && isCountUnusable:
 		return mismatch
 	case isFailure(err):
 		return errors.New("ffmpeg cannot read the original")
@@ -118,9 +123,13 @@ func compareWithOriginal(ctx context.Context, has measure.Length, original strin
 func compareLengths(has, wanted measure.Length) error {
 	const videoSlack, audioSlack = 0.25, 0.5 // seconds
 	const padding = 1                        // seconds that encoders may add
-	video, audio, reaches := has.Total, has.Total, has.Total
+	video := has.Total
+	audio := has.Total
+	reaches := has.Total
 	if has.ByStream {
-		video, audio, reaches = has.Video, has.LongestAudio, max(has.LastFrame, has.LongestAudio)
+		video = has.Video
+		audio = has.LongestAudio
+		reaches = max(has.LastFrame, has.LongestAudio)
 	}
 	switch {
 	case !wanted.ByStream && has.Total < wanted.Total-videoSlack:

@@ -220,7 +220,8 @@ func (g *Gossip) join(all bool) {
 	for _, id := range g.Book.IDs() {
 		up := g.Alive(id)
 		alone = alone && !up
-		if id != g.Self && (all || !up) && g.Sleepers.MayReach(id) {
+		isWanted := id != g.Self && (all || !up)
+		if isWanted && g.Sleepers.MayReach(id) {
 			wanted = append(wanted, id)
 		}
 	}
@@ -248,7 +249,11 @@ type dialGroup struct {
 // dialPeer starts a goroutine that tries a peer's addresses until it can join gossip through one of them.
 func (g *Gossip) dialPeer(group *dialGroup, id task.NodeID, addrs []string) {
 	s, own := g.running.Load(), g.Addrs()
-	if s == nil || id != "" && g.gone(id) || !g.Sleepers.MayReach(id) {
+	if s == nil {
+		return
+	}
+	isGone := id != "" && g.gone(id)
+	if isGone || !g.Sleepers.MayReach(id) {
 		return
 	}
 	if _, busy := group.busy.LoadOrStore(id, true); busy {

@@ -146,7 +146,11 @@ func (d *controlDialer) useAndWait(ctx context.Context, conn net.Conn, current *
 	} else {
 		hangUp(conn)
 	}
-	d.routes.update(d.member, func(r *route) { r.port, r.needsTest, r.lateSince = Open, false, 0 })
+	d.routes.update(d.member, func(r *route) {
+		r.port = Open
+		r.needsTest = false
+		r.lateSince = 0
+	})
 	d.viaRelay.CloseNode(d.member)
 	select {
 	case <-c.ended:

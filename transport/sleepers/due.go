@@ -109,8 +109,9 @@ func (t *Table) followGossip(members, answering, contacts []task.NodeID) {
 			m.contact.lose(now)
 			m.isBack = false
 		}
-		isSurprise := isFound && m.asleep() || isLost && !m.asleep()
-		t.wonders = t.wonders || isSurprise
+		isFoundAsleep := isFound && m.asleep()
+		isLostAwake := isLost && !m.asleep()
+		t.wonders = t.wonders || isFoundAsleep || isLostAwake
 	}
 	if t.wonders && len(informants) > 0 { // a node that has just started has none yet
 		t.wonders = false

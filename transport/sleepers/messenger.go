@@ -159,7 +159,9 @@ func (m *Messenger) look() (due []task.NodeID, isAsking bool) {
 	t := m.Table
 	isOther := func(id task.NodeID) bool { return id != t.cfg.Self }
 	members, answering := where(t.cfg.Members(), isOther), where(m.Answering(), isOther)
-	contacts, informed, isMember := m.Contacts(), m.Informed(), setOf(members)
+	contacts := m.Contacts()
+	informed := m.Informed()
+	isMember := setOf(members)
 	now := place{hasLeader: m.HasLeader(), addrs: m.Addresses()}
 	if t.hasAskedTooLong() {
 		t.stopWaiting()

@@ -104,7 +104,9 @@ func (t *target) pair(lines []*line, schedules []apitype.ScheduleView) (matches 
 }
 
 func (t *target) compare(l *line, s *apitype.ScheduleView) match {
-	now, first, then := t.fingerprintOf(l), t.firstFingerprintOf(l), fingerprintIn(s.Labels)
+	now := t.fingerprintOf(l)
+	first := t.firstFingerprintOf(l)
+	then := fingerprintIn(s.Labels)
 	wasEditedToMatch := s.Schedule.Cron == l.when && s.Schedule.Timezone == t.zoneOf(l)
 	return match{
 		schedule:     s,

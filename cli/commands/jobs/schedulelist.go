@@ -36,7 +36,9 @@ var schedules = command.Kind[apitype.ScheduleView]{
 const noteColumn = ""
 
 func scheduleRow(c *command.Call, s *apitype.ScheduleView) []any {
-	next, here, in := "-", "-", "-"
+	next := "-"
+	here := "-"
+	in := "-"
 	if len(s.Next) > 0 {
 		next = s.Next[0].Local
 		here = screen.LocalTime(s.Next[0].Due)

@@ -188,10 +188,14 @@ func (u *update) changedKeys() []string {
 	}
 	bare := func(s *task.Spec) *task.Spec {
 		s = s.WithReader()
-		s.Files, s.Schedule, s.Line = nil, nil, ""
+		s.Files = nil
+		s.Schedule = nil
+		s.Line = ""
 		s.FromRun, s.Recipe = false, ""
 		s.Stages = task.Map(s.Stages, func(st task.StageSpec) task.StageSpec {
-			st.Files, st.ItemFiles, st.Links = nil, nil, nil
+			st.Files = nil
+			st.ItemFiles = nil
+			st.Links = nil
 			st.OwnFiles = task.OwnFiles{}
 			return st
 		})

@@ -62,7 +62,8 @@ func (e *Executor) runJob(ctx context.Context, spec *task.Spec) error {
 	incomplete, tableErr := e.printTable(ctx, reply.ID, jobs) // also if a result is in the way
 	if err := cmp.Or(err, tableErr); err != nil {
 		hasFailed := len(jobs) > 0 && jobs[0].State == task.JobFailed
-		if hasFailed && (spec.HasReports() || c.Report.GroupsFailures()) && ctx.Err() == nil {
+		explainsFailure := spec.HasReports() || c.Report.GroupsFailures()
+		if hasFailed && explainsFailure && ctx.Err() == nil {
 			_ = await.Outcome(ctx, c, jobs, !e.embedded) // err sets the exit code
 		}
 		return e.leaveJob(ctx, reply.ID, spec, jobs, err)

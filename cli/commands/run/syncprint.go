@@ -35,7 +35,8 @@ type rowPrinter struct {
 // would empty the file behind a >.
 func (e *Executor) newRowPrinter(s *series.Series) *rowPrinter {
 	o := e.request.Output
-	printsAll := e.keepsOrder() || o.Table || s.IsSingle() && e.launcher == nil
+	isSingleCommand := s.IsSingle() && e.launcher == nil
+	printsAll := e.keepsOrder() || o.Table || isSingleCommand
 	if s.Rows == nil || !printsAll {
 		return nil
 	}

@@ -26,7 +26,9 @@ func (r *record) keepEarlier(next *entry) {
 	if e.state != stateDone || e.hasUnknownWork() || inPlace || !isOutdated {
 		return
 	}
-	e.path, e.state, e.former = earlierMark+e.path, stateWork, nil
+	e.path = earlierMark + e.path
+	e.state = stateWork
+	e.former = nil
 	r.put(e)
 }
 

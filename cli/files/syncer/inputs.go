@@ -125,10 +125,11 @@ func (n *InputNotes) DigestOf(in Inputs) string {
 	var gone []entry
 	for _, e := range n.store.record.entries {
 		_, isInput := in.Sums[e.path]
+		mayHaveBeenInput := e.state == statePrinted || e.state == stateRetired
 		switch {
 		case e.state == stateInput && !isInput:
 			gone = append(gone, *e)
-		case (e.state == statePrinted || e.state == stateRetired) && e.sum != "" && e.isOf(in.Command):
+		case mayHaveBeenInput && e.sum != "" && e.isOf(in.Command):
 			sums[e.path] = e.sum
 		}
 	}

@@ -361,7 +361,8 @@ func (r *pass) startRest(ctx context.Context, steps []*Step, err error) error {
 func (r *pass) toSend(ctx context.Context, s *Step, left *readAhead) entry {
 	e := r.record.get(s.source.path)
 	sum := r.scanner.sumAhead(ctx, s, left)
-	mayBeInPlace := s.inPlace() || r.cfg.Force && len(s.results) == 0 && s.Row == nil // a wildcard does not tell which files come back
+	hasUnknownResults := len(s.results) == 0 && s.Row == nil // a wildcard does not tell which files come back
+	mayBeInPlace := s.inPlace() || r.cfg.Force && hasUnknownResults
 	switch {
 	case sum != "":
 	case s.source.sum != "":

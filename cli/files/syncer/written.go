@@ -24,7 +24,10 @@ func (w *WrittenFiles) Has(path string) bool {
 		return e != nil
 	}
 	now, err := StampOf(path)
-	if err != nil || now.Same(e.Stamp) || now.Size == 0 && !isDir(path) {
+	if err != nil || now.Same(e.Stamp) {
+		return true
+	}
+	if now.Size == 0 && !isDir(path) {
 		return true
 	}
 	isCopy := now.Size == e.Size && hasSum(context.Background(), path, e.sum)
@@ -96,7 +99,9 @@ func (w *WrittenFiles) noteAfterJobs(ctx context.Context, left readAhead) {
 		if stamp != e.Stamp {
 			e.sum = SumOf(ctx, w.paths.abs(e.path))
 		}
-		e.Stamp, e.note, e.work = stamp, "", ""
+		e.Stamp = stamp
+		e.note = ""
+		e.work = ""
 		w.record.put(e)
 	}
 	for _, e := range unread { // 0.8.0 has read no large one

@@ -69,7 +69,11 @@ func WorkOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 		matches := func(pattern string) bool { return MatchesForAnyItem(pattern, f.Name) }
 		isList := f.Name == path.Clean(list.CSV) || f.Name == path.Clean(list.Lines)
 		isEmpty := f.Size == 0 && len(f.Data) == 0
-		return isEmpty || (isList || slices.ContainsFunc(patterns, matches)) && !strings.Contains(commands, f.Name)
+		if isEmpty {
+			return true
+		}
+		isListOrItem := isList || slices.ContainsFunc(patterns, matches)
+		return isListOrItem && !strings.Contains(commands, f.Name)
 	}
 	bare := *spec
 	bare.Files = slices.DeleteFunc(slices.Clone(spec.Files), isNoInput)

@@ -78,7 +78,8 @@ func (v *View) lastContact(n *fsm.Node) (ago time.Duration, absent bool) {
 	seen, heard := v.seen(n.Info.ID)
 	gossip := v.members[n.Info.ID].Away
 	// A new leader gives a machine time to call. A voter gets none, because the health of the cluster counts it as away already.
-	lost := gossip > 0 && (!v.leads || seen.Ago >= gossip || slices.Contains(v.voters.ids, n.Info.ID))
+	getsTime := v.leads && seen.Ago < gossip && !slices.Contains(v.voters.ids, n.Info.ID)
+	lost := gossip > 0 && !getsTime
 	isUnheard := n.Info.ID != v.self && (lost || v.isOverdue(n.Info.ID))
 	absent = n.Gone != "" || v.Silent(n) || isUnheard
 	if heard {

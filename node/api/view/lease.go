@@ -29,7 +29,9 @@ func (v *View) LeaseViews(n *fsm.Node) []apitype.LeaseView {
 }
 
 func (v *View) leaseView(l *fsm.Lease) apitype.LeaseView {
-	j, i, k := v.Jobs.BySeq(l.Seq), l.Ref.Stage, l.Ref.Shard
+	j := v.Jobs.BySeq(l.Seq)
+	i := l.Ref.Stage
+	k := l.Ref.Shard
 	elapsed := v.Why().ClockNow().Sub(j.Shard(i, k).Granted)
 	out := apitype.LeaseView{Job: j.ID, JobName: j.Spec.Name, ShardView: v.ShardView(j, i, k, false), By: j.By, Schedule: j.Schedule,
 		ElapsedSeconds: new(elapsed.Seconds())}

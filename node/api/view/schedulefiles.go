@@ -33,7 +33,8 @@ func (v *View) FilesAwayFromHome() (away []ScheduleFiles) {
 // isPresent reports whether a machine is known to answer. After a restore, the ledger calls the lost machines online for a minute.
 func (v *View) isPresent(n *fsm.Node) bool {
 	_, heard := v.seen(n.Info.ID)
-	return n.Online && !v.away(n) && (heard || !v.leads)
+	isUnheard := v.leads && !heard
+	return n.Online && !v.away(n) && !isUnheard
 }
 
 // OnlineMembers returns how many members are known to answer.

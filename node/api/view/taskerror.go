@@ -41,7 +41,9 @@ func (v *View) ownErrorOf(j *fsm.Job) *apitype.ErrorView {
 	for i := range j.Stages {
 		k, found := gravestShard(&j.Stages[i])
 		if found > worst {
-			worst, stage, shard = found, i, k
+			worst = found
+			stage = i
+			shard = k
 		}
 	}
 	if worst == noFailure {

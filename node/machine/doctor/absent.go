@@ -29,7 +29,8 @@ func (p Peer) isSilent() bool {
 	hasJustGone := p.Sent > 0 && p.Got == 0 && !p.Heard // gossip needs some seconds to lose a machine
 	isLost := isUnanswered && (p.Away > 0 || hasJustGone)
 	isStopped := p.Down && !p.WasBlocked
-	return !p.Asleep && (p.Frozen || isStopped || isLost)
+	isMissing := p.Frozen || isStopped || isLost
+	return isMissing && !p.Asleep
 }
 
 // silence describes a silent peer.
@@ -93,7 +94,8 @@ func silenceFix(f *Facts, silent []Peer) string {
 		if n.seemsGone(p) && canRemove {
 			removals = append(removals, "If "+p.Name+" is gone permanently: "+paste.Command("lanjobs node rm %s", p.Name))
 		}
-		mayBeFirewall := !p.Stopped && (p.WasBlocked || p.Heard || p.Down)
+		mayBeRunning := p.WasBlocked || p.Heard || p.Down
+		mayBeFirewall := mayBeRunning && !p.Stopped
 		if mayBeFirewall {
 			ports = append(ports, "If lanjobs runs there, open its port. "+openPort(f, p))
 		}

@@ -202,14 +202,19 @@ func (w *Watch) sleep(ctx context.Context, budget time.Duration) {
 		return
 	}
 	before := w.cfg.Clock.Awake()
-	w.asleep, w.hasSlept, w.unsure, w.answer = true, false, false, notAsked
+	w.asleep = true
+	w.hasSlept = false
+	w.unsure = false
+	w.answer = notAsked
 	w.slept = task.TotalSleep(w.cfg.Clock)
 	w.cfg.Node.Sleep(ctx, budget)
 	w.cfg.Log.Info("ready to sleep", "after", (w.cfg.Clock.Awake() - before).Round(time.Millisecond).String())
 }
 
 func (w *Watch) wake() {
-	w.asleep, w.unsure, w.answer = false, false, notAsked
+	w.asleep = false
+	w.unsure = false
+	w.answer = notAsked
 	w.slept = task.TotalSleep(w.cfg.Clock)
 	w.dark.Store(false)
 	w.cfg.Node.Woke()

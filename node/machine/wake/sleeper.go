@@ -248,7 +248,9 @@ func (s *Sleeper) planAlone() *transport.WakePlanReply {
 }
 
 func (s *Sleeper) apply(reply *transport.WakePlanReply) (changed, maySleep bool) {
-	busy, battery, asleep := s.cfg.Cluster.Busy(), s.cfg.Battery(), s.cfg.Asleep()
+	busy := s.cfg.Cluster.Busy()
+	battery := s.cfg.Battery()
+	asleep := s.cfg.Asleep()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now, slept := s.cfg.Clock.Awake(), task.TotalSleep(s.cfg.Clock)

@@ -39,7 +39,9 @@ func (n *Network) watchConnections(ctx context.Context) error {
 		if gap >= sleepGap || gone.IsValid() && gone != missed {
 			n.Renew()
 		}
-		before, missed, previous = now, gone, current
+		before = now
+		missed = gone
+		previous = current
 	}
 	return nil
 }

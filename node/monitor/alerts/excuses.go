@@ -162,7 +162,9 @@ func (l *scan) sleptThrough(j *fsm.Job) bool {
 	return allOf(l.machinesFor(j.Spec, 0), func(n *fsm.Node) bool {
 		hasJustLeft := l.Nodes[n.Info.ID].Quiet || j.Started != 0
 		hasJustReturned := n.Care.Changed >= j.SubmittedUptime
-		return l.isOffDuty(n) || n.Online && isPartTime(n) && (hasJustLeft || hasJustReturned)
+		hasJustChanged := hasJustLeft || hasJustReturned
+		wasBetweenDuties := n.Online && isPartTime(n) && hasJustChanged
+		return l.isOffDuty(n) || wasBetweenDuties
 	})
 }
 

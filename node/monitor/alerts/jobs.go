@@ -105,7 +105,8 @@ func backlog(l *scan) {
 		moves[j.Queue()] = moves[j.Queue()] || sh.Worked(l.Now) < 15*task.Minute || l.State.IsFrozen(ls)
 	})
 	for _, j := range l.live {
-		waits[j.Queue()] = waits[j.Queue()] || j.State == task.JobPending && !j.Paused && !l.isScheduled(j)
+		isWaiting := j.State == task.JobPending && !j.Paused && !l.isScheduled(j)
+		waits[j.Queue()] = waits[j.Queue()] || isWaiting
 	}
 	for _, q := range l.State.Queues {
 		if !q.Paused && q.Room() == 0 && waits[q.Name] && !moves[q.Name] {

@@ -124,7 +124,8 @@ const catchUpTime = 30 * task.Minute
 func toldByMachine(s *fsm.State, al *fsm.Alert, ch *task.Channel, uptime task.Millis, wall time.Time) bool {
 	sc, j := s.Schedules.Get(al.Subject.Name()), s.Jobs.Get(al.Job)
 	mayNotHaveStarted := al.Rule == failedRule && (j == nil || failedToStart(j))
-	if !al.Open() || sc == nil || !mayNotHaveStarted && !slices.Contains(stallRules, al.Rule) {
+	mayLackMachine := mayNotHaveStarted || slices.Contains(stallRules, al.Rule)
+	if !al.Open() || sc == nil || !mayLackMachine {
 		return false
 	}
 	n := onlyMachine(s.Nodes.Members(), sc.Spec)

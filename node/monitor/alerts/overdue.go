@@ -150,7 +150,9 @@ func (l *scan) keepUntilSuccess(al *fsm.Alert) {
 
 // describeOverdue says what the expected runs of a schedule are doing, and what to type.
 func (l *scan) describeOverdue(st *scheduleHealth) (text, fix string) {
-	name, first, current := st.Name, st.firstStarted(), st.current()
+	name := st.Name
+	first := st.firstStarted()
+	current := st.current()
 	if st.wasCutShort() {
 		return name + " does not succeed: the next run replaces each run before it ends",
 			fmt.Sprintf("See where it stopped: lanjobs logs %s   If it only needs longer: lanjobs schedule edit %s --set schedule.overlap=skip", first.ID, name)
@@ -213,7 +215,9 @@ func scheduleMissed(l *scan) {
 
 // hasMissed reports whether a run was not started or lost its machine, and none has made up for it or is doing so.
 func (l *scan) hasMissed(st *scheduleHealth) bool {
-	if last := l.State.Jobs.Get(st.LastJob); last != nil && last.Seen && (failedToStart(last) || l.wasCutByTimeOff(last)) {
+	last := l.State.Jobs.Get(st.LastJob)
+	isSeen := last != nil && last.Seen
+	if isSeen && (failedToStart(last) || l.wasCutByTimeOff(last)) {
 		return true
 	}
 	makesUp := func(run *fsm.Job) bool { return run != nil && run.ScheduledFor >= st.MissedDue }

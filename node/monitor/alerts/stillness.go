@@ -71,7 +71,9 @@ func (l *scan) measure(s *stillness, run *fsm.Job, st *scheduleHealth) *stillnes
 	switch {
 	case l.hasAdvanced(&s.progress, run) && !st.wasCutShort():
 		s.moved = l.Uptime
-		s.still, s.unserved, s.turn = 0, 0, turn{}
+		s.still = 0
+		s.unserved = 0
+		s.turn = turn{}
 	case l.isExcused(run):
 		s.still, s.unserved = 0, 0
 	case !isReady(work):

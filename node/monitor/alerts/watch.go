@@ -52,7 +52,9 @@ const (
 
 func newScan(v *plan.View, wall time.Time, facts Facts) *scan {
 	l := &scan{View: v, Facts: facts, wall: wall, lost: map[task.NodeID]bool{}}
-	l.exists, l.alerted, l.forgotten = map[key]bool{}, map[key]bool{}, map[key]bool{}
+	l.exists = map[key]bool{}
+	l.alerted = map[key]bool{}
+	l.forgotten = map[key]bool{}
 	l.why = why.New(v, l)
 	l.setting = func(name string) rule { return setting(name, &v.State.Alerts) }
 	l.members = slices.DeleteFunc(v.State.Nodes.Members(), func(n *fsm.Node) bool { return n.Incarnation == 0 })

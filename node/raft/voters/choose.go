@@ -156,7 +156,8 @@ func chooseVoters(seats []seat) []seat {
 	alone := wantVoters(machines) == 1
 	fit := where(eligible, func(s seat) bool {
 		votes := s.Member && s.Voter
-		return votes || s.promotable() || alone && s.mayVoteAfterReboot()
+		willVote := alone && s.mayVoteAfterReboot()
+		return votes || s.promotable() || willVote
 	})
 	slices.SortStableFunc(fit, func(a, b seat) int { return cmp.Compare(b.score(alone), a.score(alone)) })
 	if alone {

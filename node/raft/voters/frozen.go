@@ -45,7 +45,8 @@ func withoutFrozen(seats []seat) []seat {
 // relievesFrozen reports whether frozen machines can leave their votes to this one. It must not have been frozen itself a moment ago.
 // Otherwise, after all machines were frozen together, the first to say that it runs freely would become the only voter.
 func (s seat) relievesFrozen() bool {
-	canVote := s.Member && s.Voter && s.answers() || s.promotable()
+	votes := s.Member && s.Voter && s.answers()
+	canVote := votes || s.promotable()
 	return canVote && !s.WasFrozen
 }
 

@@ -111,5 +111,7 @@ func (e *Entry) Remove(path string) error {
 
 // hasOtherShape reports whether a file stands where lanjobs has a folder, or the other way round.
 func (e *Entry) hasOtherShape(mode fs.FileMode) bool {
-	return e.shape == aFolder && mode.IsRegular() || e.shape == aFile && mode.IsDir()
+	isFileForFolder := e.shape == aFolder && mode.IsRegular()
+	isFolderForFile := e.shape == aFile && mode.IsDir()
+	return isFileForFolder || isFolderForFile
 }

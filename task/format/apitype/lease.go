@@ -29,7 +29,9 @@ func (s *ShardView) Ref() string { return s.Stage + "/" + strconv.Itoa(s.Shard) 
 
 // Subject returns what a shard works on: its item, cut to maxItem characters, or its numbers. It returns "" if the shard has neither.
 func (s *ShardView) Subject(maxItem int) string {
-	item, b, r := clip.Middle(s.Item, maxItem), s.Batch, s.Range
+	item := clip.Middle(s.Item, maxItem)
+	b := s.Batch
+	r := s.Range
 	isBatch := b != nil && b.Items > 1
 	isUnderWay := isBatch && b.Done != 0 && b.Done != b.Items // Item is the current one then
 	switch {

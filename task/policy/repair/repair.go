@@ -30,7 +30,8 @@ type Work struct {
 func (w Work) Repairs(failed Work) bool {
 	isSameProject := w.project == failed.project
 	if w.whole == failed.whole { // with reports, only the project stands for the files; an earlier version has named none
-		return isSameProject || failed.project == "" || !w.hasReports && !failed.hasReports
+		hasReports := w.hasReports || failed.hasReports
+		return isSameProject || failed.project == "" || !hasReports
 	}
 	return w.project != "" && isSameProject && w.data == failed.data && w.sendsAllOf(failed)
 }

@@ -76,10 +76,12 @@ func (d dialect) daysOfWeek(list string, monthLength int) (selected days, err er
 		week, _ := number(weekText)
 		weekdays, ok := d.weekdays(day)
 		needsOneDay := hasWeek || isLast
-		isBadWeek := hasWeek && (isLast || week < 1 || week > lastWeek)
+		isWeekOfMonth := week >= 1 && week <= lastWeek
+		isBadWeek := hasWeek && (isLast || !isWeekOfMonth)
+		isBadDay := needsOneDay && strings.ContainsAny(day, "*-/")
 		dom := allDays
 		switch {
-		case !ok || isBadWeek || needsOneDay && strings.ContainsAny(day, "*-/"):
+		case !ok || isBadWeek || isBadDay:
 			return days{}, quartzWeek.invalid(item)
 		case hasWeek:
 			dom = daysInWeek(week)

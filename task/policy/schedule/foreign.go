@@ -51,8 +51,15 @@ func fromCalendar(text string) (expression string, isCalendar bool) {
 	if found == nil {
 		return "", false
 	}
-	weekday, year, month, dash, dom := found[1], found[2], found[3], found[4], found[5]
-	hour, minute, second, zone := found[6], found[7], found[8], found[9]
+	weekday := found[1]
+	year := found[2]
+	month := found[3]
+	dash := found[4]
+	dom := found[5]
+	hour := found[6]
+	minute := found[7]
+	second := found[8]
+	zone := found[9]
 	mayBeCronField := hour == "" && year == "" // such as 1-5
 	isSingleRun := year != "" && year != "*"
 	if mayBeCronField || isSingleRun {

@@ -158,7 +158,9 @@ func (f *field) formatLike(written string, set uint64) string {
 	if !strings.Contains(written, "/") || len(values) < 2 || values[1]-values[0] == 1 {
 		return f.format(set, false)
 	}
-	first, last, step := values[0], values[len(values)-1], values[1]-values[0]
+	first := values[0]
+	last := values[len(values)-1]
+	step := values[1] - values[0]
 	switch set {
 	case span(0, f.high, step):
 		return fmt.Sprintf("*/%d", step)

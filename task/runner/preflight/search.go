@@ -106,7 +106,11 @@ func (q search) onPath(path string) (string, error) {
 			if err == nil {
 				return found, nil
 			}
-			if e, ok := errors.AsType[*StartError](err); ok && (e.found || e.isStub || e.OfMachine) {
+			e, isStartError := errors.AsType[*StartError](err)
+			if !isStartError {
+				continue
+			}
+			if e.found || e.isStub || e.OfMachine {
 				denied = err
 			}
 		}

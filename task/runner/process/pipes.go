@@ -233,7 +233,8 @@ func pipeUseOf(tree []Info) (use pipeUse) {
 	for _, end := range ofRoot {
 		// zsh copies to several files in a subshell, which has the pipe elsewhere. Other programs have only inherited such a descriptor.
 		isCopied := root.Forked && len(tree) == 1 && !slices.Contains(use.outputs, end.id)
-		if !end.writes && !end.isNamed && (end.fd == 0 || isCopied) {
+		isInput := end.fd == 0 || isCopied
+		if isInput && !end.writes && !end.isNamed {
 			use.inputs = append(use.inputs, end.id)
 			read = append(read, end)
 		}

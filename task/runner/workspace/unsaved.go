@@ -38,8 +38,12 @@ func (w *Workspace) UnsavedResult() string {
 				continue
 			}
 			stamp, err := w.stampAt(name)
+			if err != nil {
+				continue
+			}
 			isCopiedWithDate := w.began != 0 && stamp.Touched > w.began
-			if err == nil && (w.isWritten(stamp) || isCopiedWithDate) && w.saved[name].Stamp != stamp {
+			isNew := w.isWritten(stamp) || isCopiedWithDate
+			if isNew && w.saved[name].Stamp != stamp {
 				return name
 			}
 		}

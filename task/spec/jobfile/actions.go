@@ -74,7 +74,8 @@ func insteadOfRunner(v *yaml.Node) string {
 	for _, label := range textsIn(v) {
 		label = strings.ToLower(label)
 		first, version, _ := strings.Cut(label, "-")
-		isVersion := version == "" || version == "latest" || version == "slim" || version[0] >= '0' && version[0] <= '9'
+		isNumber := version != "" && version[0] >= '0' && version[0] <= '9'
+		isVersion := isNumber || version == "" || version == "latest" || version == "slim"
 		switch system := systemOfRunner[first]; {
 		case system != "" && isVersion:
 			advice = fmt.Sprintf("write placement: {require: [os=%s]}, or for one machine node=NAME", system)

@@ -35,7 +35,8 @@ func (a *attacher) takeOwnPatterns(s *scope, st *task.StageSpec) (own []*ownPatt
 		}
 		p := newOwnPattern(written, a.places.owner(s, fmt.Sprintf("files[%d]", i)), table)
 		mayBeMistyped := p.unknown != "" && st != nil && len(st.Items) > 0
-		if len(p.vars) == 0 && !mayBeMistyped || names.IsAbsolute(written) || a.matchesAsWritten(written) {
+		isPlain := len(p.vars) == 0 && !mayBeMistyped
+		if isPlain || names.IsAbsolute(written) || a.matchesAsWritten(written) {
 			continue
 		}
 		s.ownPatterns = append(s.ownPatterns, i)
@@ -149,7 +150,9 @@ func (m *ownMatches) remove(files map[string]bool) (kept int) {
 func (a *attacher) matchAll(finder *ownFinder, p *ownPattern, st *task.StageSpec) (m ownMatches) {
 	var missing []string
 	var omitted, omittedOfMissing []task.Omission
-	known, empty, total := map[string]int{}, 0, 0
+	known := map[string]int{}
+	empty := 0
+	total := 0
 	needed := map[string]bool{}                                 // the files that the job cannot leave out
 	for position := range min(st.Positions(), task.MaxShards) { // package validate refuses more
 		if len(missing) > maxCountedMissing {

@@ -173,7 +173,9 @@ func (p parser) syntax(err error) {
 	}
 	switch {
 	case isWide:
-		at, message, suggestion = colon.at, wideColonMessage, colon.suggestion()
+		at = colon.at
+		message = wideColonMessage
+		suggestion = colon.suggestion()
 	case strings.Contains(indent, "\t"):
 		at.column = 1 + strings.IndexByte(indent, '\t')
 		message = "a tab in the indentation; YAML indents with spaces only"

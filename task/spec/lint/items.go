@@ -27,7 +27,8 @@ func (s *stage) unsentItems() []Finding {
 		isRead := slices.ContainsFunc(s.uses, func(u use) bool { return u.role <= asArgument && u.file == name })
 		isOutput := s.writes(name) || s.keeps(name, s.firstItem())
 		needsNoFile := isOutput || onlyPrints && !s.job.isTyped()
-		if !s.isHere(cell) || s.gets(name) || needsNoFile && !isRead {
+		isUnneeded := needsNoFile && !isRead
+		if !s.isHere(cell) || s.gets(name) || isUnneeded {
 			continue
 		}
 		unit, placeholder := "lines", "{}"

@@ -86,7 +86,10 @@ func (s *stage) activePython() []Finding {
 		}
 		for _, top := range s.job.environments() {
 			program := programIn(top, name)
-			needsIt := program != "" && (s.job.isTyped() || !shell.IsPython(name) || s.importsFrom(top))
+			if program == "" {
+				continue
+			}
+			needsIt := s.job.isTyped() || !shell.IsPython(name) || s.importsFrom(top)
 			if needsIt && s.job.Cluster().Exists {
 				what := fmt.Sprintf("tasks do not get your active Python environment; each machine runs its own %s.", name)
 				return []Finding{{Kind: ActivePython, What: what, Names: []string{program}}}

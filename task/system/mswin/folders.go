@@ -67,10 +67,11 @@ func AdviceWithoutDrive(machine string) string {
 func splitVolume(dir string) (volume, rest string) {
 	dir = strings.ReplaceAll(dir, "/", `\`)
 	const longUNC = `\\?\unc\`
-	switch lower := strings.ToLower(dir); {
-	case strings.HasPrefix(lower, longUNC):
+	isDevicePath := len(dir) > 5 && (dir[2] == '?' || dir[2] == '.')
+	switch {
+	case strings.HasPrefix(strings.ToLower(dir), longUNC):
 		dir = `\\` + dir[len(longUNC):]
-	case len(dir) > 5 && dir[5] == ':' && (dir[2] == '?' || dir[2] == '.'): // as in \\?\C:\media
+	case isDevicePath && dir[5] == ':': // as in \\?\C:\media
 		return dir[4:6], `\` + strings.TrimPrefix(dir[6:], `\`)
 	}
 	server, rest, _ := strings.Cut(dir[2:], `\`)

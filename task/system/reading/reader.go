@@ -84,7 +84,9 @@ func AskWithin[T any](ctx context.Context, r *Reader, limit time.Duration, name 
 func (r *Reader) begin(ctx context.Context, name string, limit time.Duration) (*call, error) {
 	for ctx.Err() == nil {
 		r.mu.Lock()
-		now, earlier, last := r.clock.Awake(), r.running[name], r.timedOut[name]
+		now := r.clock.Awake()
+		earlier := r.running[name]
+		last := r.timedOut[name]
 		switch {
 		case last != nil && now < last.deadline+pause:
 			r.mu.Unlock()

@@ -175,10 +175,16 @@ func (t track) frameCount() int64 { return t.tables.child("stsz").uint32(8) }
 
 // frames returns the frames of a track, as far as its tables agree. They are stored in chunks, of which only the places are listed.
 func (t track) frames() iter.Seq[frame] {
-	sizes, runs, count := t.tables.child("stsz"), t.tables.child("stsc"), t.frameCount()
-	places, placeBytes, placeAt := t.tables.child("stco"), int64(4), box.uint32
+	sizes := t.tables.child("stsz")
+	runs := t.tables.child("stsc")
+	count := t.frameCount()
+	places := t.tables.child("stco")
+	placeBytes := int64(4)
+	placeAt := box.uint32
 	if places == nil {
-		places, placeBytes, placeAt = t.tables.child("co64"), 8, box.uint64
+		places = t.tables.child("co64")
+		placeBytes = 8
+		placeAt = box.uint64
 	}
 	return func(yield func(frame) bool) {
 		const firstRun, runBytes, firstSize = 8, 12, 12

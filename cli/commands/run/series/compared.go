@@ -121,7 +121,10 @@ func (s *Series) noteSent(ctx context.Context, f *syncer.Folder, overwritable ma
 		path := s.PathOf(file.Name)
 		info, err := os.Stat(path)
 		isInput := err == nil && !s.mayBeReport(file.Name) && !s.Outline.Incidental[file.Name] && overwritable[path] == ""
-		if !isInput || s.Streams.takesOutput(info) || s.Rows != nil && s.Rows.isList(info) {
+		if !isInput || s.Streams.takesOutput(info) {
+			continue
+		}
+		if s.Rows != nil && s.Rows.isList(info) {
 			continue
 		}
 		sum, _ := sumOfSent(ctx, f, file, path) // Line has read it

@@ -98,7 +98,11 @@ func (r *Rows) lookUp(f *syncer.Folder, words []string) (all []wordFiles) {
 
 func (r *Rows) filesOf(f *syncer.Folder, word string) wordFiles {
 	w, isKnown := r.named.long[word]
-	if isKnown || !isPattern(word) && r.isSurelyAbsent(word) || r.pathOf(word) == "" {
+	if isKnown {
+		return w
+	}
+	namesNothing := !isPattern(word) && r.isSurelyAbsent(word)
+	if namesNothing || r.pathOf(word) == "" {
 		return w
 	}
 	var names []string

@@ -131,7 +131,9 @@ func (s *Series) IsAwaited(job *task.Spec, d *syncer.Delivery) bool {
 		return slices.ContainsFunc(job.Stages, func(st task.StageSpec) bool { return slices.ContainsFunc(st.Items, d.Awaits) })
 	}
 	st := &job.Stages[0]
-	digests, rows, found := newDigester(st.Columns), st.Items, false
+	digests := newDigester(st.Columns)
+	rows := st.Items
+	found := false
 	if len(rows) == 0 {
 		rows = []string{""}
 	}

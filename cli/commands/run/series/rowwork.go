@@ -176,7 +176,9 @@ func (s *Series) lookAt(ctx context.Context, f *syncer.Folder, file task.File, e
 		r.outFiles = append(r.outFiles, outFile{name: file.Name, isLog: true})
 		return seenFile{role: rolePrinted}, nil
 	case isOutput:
-		seen.role, seen.sum, seen.wasInput = rolePrinted, output.Sum, wasInput
+		seen.role = rolePrinted
+		seen.sum = output.Sum
+		seen.wasInput = wasInput
 	case isReport && s.History.HasReceipt(path, seen.sum):
 		seen.role, seen.wasInput = rolePrinted, wasInput
 	}

@@ -194,7 +194,8 @@ func (f *Finder) respells(name, pattern, item string) bool {
 
 func spells(pattern, name string) bool {
 	folder, whole := fixedStart(pattern)
-	return name == pattern || glob.MatchAsSpelled(pattern, name) || whole && strings.HasPrefix(name, folder+"/")
+	isInFolder := whole && strings.HasPrefix(name, folder+"/")
+	return name == pattern || isInFolder || glob.MatchAsSpelled(pattern, name)
 }
 
 func (f *Finder) spelledResults() map[string]bool {
