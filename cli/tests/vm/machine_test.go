@@ -61,7 +61,10 @@ func newVM(w *harness.Network, image string, manager networkManager, deb string,
 	w.Must("ip", "-n", w.Space("lan"), "link", "set", "vm0", "master", "br0", "up")
 
 	m.kernel = "root=/dev/vda rw console=ttyS0 quiet net.ifnames=0 mitigations=off cryptomgr.notests apparmor=0 systemd.mask=serial-getty@ttyS0.service"
-	m.kernel += " norandmaps init_on_alloc=0" // an emulator translates a library anew for each address at which it is loaded, and clears pages slowly
+	m.kernel += " norandmaps init_on_alloc=0"  // an emulator translates a library anew for each address at which it is loaded, and clears pages slowly
+	m.kernel += " no_console_suspend panic=-1" // a kernel that crashes says why and powers off, so the next step can boot it
+	// With NAPI, the driver of the card can reopen its send queue while the machine falls asleep. The next packet then crashes the kernel.
+	m.kernel += " virtio_net.napi_tx=0"
 	for _, unit := range manager.masks {
 		m.kernel += " systemd.mask=" + unit
 	}
@@ -127,11 +130,17 @@ func (m *vm) awaitAgent() {
 	m.lab.T.Helper()
 	m.lab.WaitFor(vmBoot, "the machine answers", func() bool {
 		if m.state() == vmOff {
-			text, _ := os.ReadFile(m.console)
-			m.lab.T.Fatalf("the machine is off:\n%s", harness.LastLines(string(text), 30))
+			m.failAsOff()
 		}
 		return m.agent.call(2*time.Second, "guest-ping", nil, nil) == nil
 	})
+}
+
+// failAsOff ends a step whose machine should not be off. The console shows a crash of the kernel.
+func (m *vm) failAsOff() {
+	m.lab.T.Helper()
+	text, _ := os.ReadFile(m.console)
+	m.lab.T.Fatalf("the machine is off:\n%s", harness.LastLines(string(text), 100))
 }
 
 // vmState says whether the machine runs. qemu has more states, which last only a moment.
@@ -166,7 +175,13 @@ func (m *vm) goes(to vmState, command string) {
 		m.lab.T.Fatalf("%s: %v", command, err)
 	}
 	defer conn.Close()
-	m.await(fmt.Sprintf("the machine is %s after %s", to, command), func() bool { return m.state() == to })
+	m.await(fmt.Sprintf("the machine is %s after %s", to, command), func() bool {
+		state := m.state()
+		if state == vmOff && to != vmOff {
+			m.failAsOff()
+		}
+		return state == to
+	})
 }
 
 // wake wakes the machine as its power button does, and waits until systemd has ended the sleep.
