@@ -51,6 +51,7 @@ func followPages(t *testing.T) {
 		name := strings.TrimSuffix(path.Base(page.Path), ".md")
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			needNumpyFor(t, examples)
 			mini := clusterOfTheReader(t)
 			mini.patience *= 5 // some examples compute, and a task's low priority puts it behind the tests that run beside it
 			mini.run(fmt.Sprintf("if [ -e prepare/%s.sh ]; then . prepare/%[1]s.sh; fi", name), "", 0)
@@ -62,6 +63,19 @@ func followPages(t *testing.T) {
 			}
 			mini.run(fmt.Sprintf("if [ -e check/%s.sh ]; then cat >printed; sh -ex check/%[1]s.sh </dev/null; fi", name), printed.String(), 0)
 		})
+	}
+}
+
+// needNumpyFor skips a test whose examples use numpy, if the system's Python lacks it. The reader's terminals have no other Python.
+func needNumpyFor(t *testing.T, examples []manual.Example) {
+	t.Helper()
+	usesNumpy := slices.ContainsFunc(examples, func(e manual.Example) bool { return strings.Contains(e.Text, "numpy") })
+	if !usesNumpy {
+		return
+	}
+	output, err := exec.Command("/usr/bin/python3", "-c", "import numpy").CombinedOutput()
+	if err != nil {
+		t.Skipf("the examples need Debian's python3-numpy: %v\n%s", err, output)
 	}
 }
 
