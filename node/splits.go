@@ -30,6 +30,7 @@ type splits struct {
 	stopped  chan struct{}              // closed when Raft has stopped because of a split
 	alert    atomic.Pointer[task.Alert] // nil until then
 	awaited  atomic.Pointer[string]     // the name of the member whose newer log this restored one waits for; nil if it does not wait
+	isBehind atomic.Bool                // a caller has had a command that this member lacks, since compareWhileLeaderless last looked
 }
 
 const (
@@ -82,6 +83,9 @@ func (s *splits) answer(_ context.Context, _ task.NodeID, q *transport.CompareRe
 	if found == histories.Differs || found == histories.Missing && hasAllCommitted {
 		s.witness.Report(s.witness.Side(), q.Side)
 	}
+	if found == histories.Missing {
+		s.isBehind.Store(true)
+	}
 	return &transport.CompareReply{Side: s.witness.Side(), Split: s.witness.Split(), Holds: found == histories.Same, Voters: voters}, nil
 }
 
@@ -104,14 +108,19 @@ func (s *splits) compareAtStart(ctx context.Context) {
 			c.parts.Streams.Release()
 			return
 		case s.isOnlySelf(newest.Voters):
-			own := s.witness.Side()
-			own.IsCopy = newest.Holds
-			s.witness.Report(own, newest.Side)
+			s.reportRestored(newest)
 			return
 		case !s.catchUp(ctx, newest.Side): // a member that was away may know that the vote has returned, and that no leader will come
 			maps.Copy(replies, s.compare(ctx, lateCheckTimeout, s.listeners()))
 		}
 	}
+}
+
+// reportRestored reports a split with a member that has a command which this one lacks, although this one is the only voter.
+func (s *splits) reportRestored(newest *transport.CompareReply) {
+	own := s.witness.Side()
+	own.IsCopy = newest.Holds
+	s.witness.Report(own, newest.Side)
 }
 
 // furthestAhead returns the reply with the latest command that this member lacks, or nil if it lacks none.
@@ -150,7 +159,37 @@ func (s *splits) compareWhileLeaderless(ctx context.Context) {
 		}
 		voters := c.otherVoters()
 		s.compare(ctx, lateCheckTimeout, slices.DeleteFunc(c.others(), func(id task.NodeID) bool { return !slices.Contains(voters, id) }))
+		if s.isBehind.Swap(false) {
+			s.findForgottenVote(ctx)
+		}
 	}
+}
+
+// findForgottenVote reports a split if this member has become the only voter after its copy was made. It then never stands for election,
+// and the others wait for it. It asks twice, because a voter that has just started may be about to lead.
+func (s *splits) findForgottenVote(ctx context.Context) {
+	if s.proofOfOnlyVote(ctx) == nil {
+		return
+	}
+	if !async.Sleep(ctx, s.core.parts.Clock, compareEvery) {
+		return
+	}
+	proof := s.proofOfOnlyVote(ctx)
+	if proof != nil {
+		s.reportRestored(proof)
+	}
+}
+
+// proofOfOnlyVote returns the reply that is furthest ahead of this member, if it names this member as the only voter, and otherwise nil.
+// A silent member may know that the vote has moved on again, so all must answer.
+func (s *splits) proofOfOnlyVote(ctx context.Context) *transport.CompareReply {
+	replies := s.compare(ctx, lateCheckTimeout, s.listeners())
+	isOneSilent := slices.ContainsFunc(s.core.othersWithLog(), func(id task.NodeID) bool { return replies[id] == nil })
+	newest := s.furthestAhead(replies)
+	if isOneSilent || newest == nil || !s.isOnlySelf(newest.Voters) {
+		return nil
+	}
+	return newest
 }
 
 // stop ends this member's part in Raft. Its ledger then shows the whole log, so that a user can look at each history before choosing one.

@@ -172,6 +172,16 @@ func TestRestoredVoterStopsTheCluster(t *testing.T) {
 			time.Sleep(time.Minute)
 			pc.boot()
 		},
+		"it has got the vote after the copy": func(h *home, nas, pc *resident, _ folder) {
+			h.promoteOnly(pc.machine)
+			pc.change(1)
+			time.Sleep(time.Second)
+			saved := nas.copyFolder()
+			h.promoteOnly(nas.machine)
+			nas.change(2)
+			nas.restore(saved)
+			nas.boot()
+		},
 		"a third machine returns later": func(h *home, nas, _ *resident, saved folder) {
 			late := h.joinAll(nas, 1, setup{})[0]
 			nas.change(1)
@@ -315,6 +325,30 @@ func TestRestoreHealsIfOthersVote(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A lagging stand-by still takes the restored machine for the only voter. The real one is off, and will heal it.
+func TestRestoredStandByWaitsForASilentMachine(t *testing.T) {
+	withStandBy(t, func(h *home, nas, pc *resident) {
+		lagging := h.joinAll(nas, 1, setup{})[0]
+		h.until(time.Minute, "a second stand-by", lagging.core.Raft.HasCopy)
+		h.promoteOnly(pc.machine)
+		time.Sleep(time.Second)
+		saved := nas.copyFolder()
+		h.promoteOnly(nas.machine)
+		nas.change(2)
+		time.Sleep(time.Second)
+		lagging.losePower()
+		h.promoteOnly(pc.machine)
+		pc.change(2)
+		pc.losePower()
+		nas.restore(saved)
+		nas.boot()
+		lagging.boot()
+		time.Sleep(alarmWithin)
+		pc.boot()
+		h.mustHaveOneHistory()
+	})
 }
 
 func eachHousehold(t *testing.T, seeds int, play func(f *fate)) {
