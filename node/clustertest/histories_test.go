@@ -228,6 +228,24 @@ func TestEqualTermsAreComparedWithoutARecord(t *testing.T) {
 	})
 }
 
+// A leader of a later term has written none of the entries that differ, so only the stand-by's comparison of the logs finds them.
+func TestEqualTermsAreComparedUnderALaterLeader(t *testing.T) {
+	withStandBy(t, func(h *home, nas, pc *resident) {
+		saved := nas.copyFolder()
+		nas.restart()
+		nas.change(3)
+		nas.restore(saved)
+		pc.losePower()
+		pc.notes = &notes{}
+		nas.bootAlone(40)
+		nas.restart()
+		nas.change(1)
+		pc.boot()
+		nas.reconnect()
+		h.mustAllStop()
+	})
+}
+
 func TestMemberThatJoinedAfterTheCopyRaisesTheAlarm(t *testing.T) {
 	inHome(t, 1, setup{}, func(h *home, nas *resident) {
 		nas.change(1)

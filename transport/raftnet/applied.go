@@ -17,8 +17,7 @@ func (t *Transport) dropApplied(req *raft.AppendEntriesRequest) {
 		return
 	}
 	applied := r.AppliedIndex()
-	continuesLog := req.PrevLogEntry == r.LastIndex()
-	if continuesLog || req.PrevLogEntry > applied {
+	if req.PrevLogEntry > applied {
 		return
 	}
 	req.PrevLogEntry, req.PrevLogTerm = 0, 0
@@ -30,10 +29,9 @@ func (t *Transport) dropApplied(req *raft.AppendEntriesRequest) {
 
 // confirmApplied answers a request if this node has applied all that the snapshot contains, and reports whether it has. Raft would install
 // the snapshot, and then miss the entries up to its own.
-func (t *Transport) confirmApplied(rpc raft.RPC) bool {
+func (t *Transport) confirmApplied(rpc raft.RPC, req *raft.InstallSnapshotRequest) bool {
 	r := t.rest.raft.Load()
-	req, isSnapshot := rpc.Command.(*raft.InstallSnapshotRequest)
-	if r == nil || !isSnapshot {
+	if r == nil {
 		return false
 	}
 	term := r.CurrentTerm()

@@ -141,6 +141,7 @@ func (p *pipeline) endPause() {
 func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if len(req.Entries) > 0 {
 		p.idle.end()
+		p.t.addFingerprint(req)
 	} else {
 		isIdle := p.idle.awaitRelease()
 		if isIdle && p.t.mayRest() {

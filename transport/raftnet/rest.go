@@ -67,7 +67,11 @@ func (t *Transport) mayRest() bool {
 }
 
 // WatchLog returns a log whose writes end a rest. Otherwise a new entry would wait for the next request.
-func (t *Transport) WatchLog(log raft.LogStore) raft.LogStore { return watchedLog{log, t} }
+func (t *Transport) WatchLog(log raft.LogStore) raft.LogStore {
+	watched := &watchedLog{log, t}
+	t.log.Store(watched)
+	return watched
+}
 
 type watchedLog struct {
 	raft.LogStore
@@ -101,34 +105,14 @@ func (t *Transport) watchRest() {
 	}
 }
 
-// deliverEntries passes an AppendEntries request to Raft, and begins or ends a rest if Raft accepts it. After a refused request the rest
-// must go on: Raft has not counted it as contact, and would start an election at once.
-func (t *Transport) deliverEntries(from task.NodeID, rpc raft.RPC, req *raft.AppendEntriesRequest) {
-	offered := offersRest(req) && t.rest.allowed()
-	if !offered && !t.rest.active() {
-		t.deliver(rpc)
-		return
-	}
-	sender, answers := rpc.RespChan, make(chan raft.RPCResponse, 1)
-	rpc.RespChan = answers
-	if !t.deliver(rpc) {
-		return
-	}
-	var answer raft.RPCResponse
-	select {
-	case answer = <-answers:
-	case <-t.closed.Done():
-		return
-	}
-	resp, ok := answer.Response.(*raft.AppendEntriesResponse)
-	switch {
-	case !ok || !resp.Success:
-	case offered:
+// beginOrEndRest acts on a request that Raft has accepted. After a refused request the rest must go on: Raft has not counted it as contact,
+// and would start an election at once.
+func (t *Transport) beginOrEndRest(from task.NodeID, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) {
+	if offersRest(req) && t.rest.allowed() {
 		resp.NoRetryBackoff = t.rest.extend(t.layer.Self, from, t.layer.Clock.Awake()+t.restEvery(t.layer.Self))
-	default:
+	} else {
 		t.rest.end()
 	}
-	sender <- answer // the channel has a buffer
 }
 
 // rest is the follower's side of a rest. It suspends Raft's timeouts, and restores them when the rest ends. Raft then looks at once when it

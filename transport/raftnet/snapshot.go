@@ -27,7 +27,7 @@ func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 
 // receiveSnapshot stores a whole snapshot in a file before it passes the request to Raft. Raft would read it from the network in its main
 // loop, and answer neither heartbeats nor candidates until the last byte has arrived.
-func (t *Transport) receiveSnapshot(rpc raft.RPC, size int64) {
+func (t *Transport) receiveSnapshot(rpc raft.RPC, req *raft.InstallSnapshotRequest) {
 	file, err := t.newSpoolFile()
 	if err != nil {
 		refuse(rpc, fmt.Errorf("store a snapshot: %w", err))
@@ -35,22 +35,40 @@ func (t *Transport) receiveSnapshot(rpc raft.RPC, size int64) {
 	}
 	defer fileop.Remove(file.Name())
 	defer file.Close()
-	if _, err := io.CopyN(file, rpc.Reader, size); err != nil {
+	if _, err := io.CopyN(file, rpc.Reader, req.Size); err != nil {
 		refuse(rpc, fmt.Errorf("receive a snapshot: %w", err))
 		return
 	}
-	if t.confirmApplied(rpc) {
+	if t.confirmApplied(rpc, req) {
 		return
 	}
-	answer := make(chan raft.RPCResponse, 1)
-	if !t.deliver(raft.RPC{Command: rpc.Command, Reader: io.NewSectionReader(file, 0, size), RespChan: answer}) {
-		return
+	answer := t.ask(raft.RPC{Command: req, Reader: io.NewSectionReader(file, 0, req.Size)})
+	resp, isResponse := answer.Response.(*raft.InstallSnapshotResponse)
+	if isResponse && resp.Success {
+		if err := t.dropOutdated(req); err != nil {
+			t.layer.Log.Warn("cannot delete the log entries that a snapshot has replaced", "error", err)
+		}
 	}
-	select {
-	case a := <-answer:
-		rpc.Respond(a.Response, a.Error)
-	case <-t.closed.Done():
+	rpc.Respond(answer.Response, answer.Error)
+}
+
+// dropOutdated deletes the entries beneath a snapshot that Raft has installed, unless they lead up to it. Raft keeps them, even those that
+// were never committed. If this node led again, its followers would apply them.
+func (t *Transport) dropOutdated(snapshot *raft.InstallSnapshotRequest) error {
+	log := t.log.Load()
+	if log == nil {
+		return nil
 	}
+	var last raft.Log
+	err := log.GetLog(snapshot.LastLogIndex, &last)
+	if err == nil && last.Term == snapshot.LastLogTerm {
+		return nil
+	}
+	first, err := log.FirstIndex()
+	if err != nil || first == 0 || first > snapshot.LastLogIndex {
+		return err
+	}
+	return log.DeleteRange(first, snapshot.LastLogIndex)
 }
 
 func (t *Transport) newSpoolFile() (*os.File, error) {

@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/folders/datadir"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
@@ -27,7 +28,7 @@ const maxPool = 3
 // a request that breaks off, and 512 large entries need a quarter of an hour on slow Wi-Fi.
 const maxAppendBytes = 1 << 20
 
-// Transport implements raft.Transport, and adds these safety checks to hashicorp/raft 1.8:
+// Transport implements raft.Transport, and adds these safety checks to hashicorp/raft:
 //
 //   - Heartbeats have no fast path (hashicorp/raft#695). A heartbeat handled outside the main loop can raise the term of a leader that
 //     has just woken up. That leader would then log its next entry as if the new leader had written it.
@@ -52,8 +53,10 @@ type Transport struct {
 	voting  atomic.Bool // set once this node's Raft log is known not to be empty
 	mute    atomic.Pointer[func() bool]
 	witness atomic.Pointer[Witness]
+	log     atomic.Pointer[watchedLog]                                   // set by WatchLog
 	leads   atomic.Pointer[func(follower task.NodeID, term uint64) bool] // see WatchFollowers
 
+	appending  async.Turn // keeps other leaders from changing the log while it is compared
 	succession *succession
 	lags       lags
 	rest       *rest
@@ -142,11 +145,10 @@ func (t *Transport) forward(from task.NodeID, requests <-chan raft.RPC) {
 			}
 			switch req := rpc.Command.(type) {
 			case *raft.InstallSnapshotRequest:
-				go t.receiveSnapshot(rpc, req.Size) // Close does not wait for it, because the disk may hang
+				go t.receiveSnapshot(rpc, req) // Close does not wait for it, because the disk may hang
 			case *raft.AppendEntriesRequest:
 				if !t.testify(rpc, req) {
-					t.dropApplied(req)
-					t.deliverEntries(from, rpc, req)
+					t.receiveEntries(from, rpc, req)
 				}
 			case *raft.TimeoutNowRequest:
 				t.deliver(rpc)
@@ -160,13 +162,24 @@ func (t *Transport) forward(from task.NodeID, requests <-chan raft.RPC) {
 	}
 }
 
-// deliver passes a request to Raft. It returns false if the transport is closed first.
-func (t *Transport) deliver(rpc raft.RPC) bool {
+// deliver passes a request to Raft, unless the transport is closed first.
+func (t *Transport) deliver(rpc raft.RPC) {
 	select {
 	case t.consume <- rpc:
-		return true
 	case <-t.closed.Done():
-		return false
+	}
+}
+
+// ask passes a request to Raft, and returns its answer.
+func (t *Transport) ask(rpc raft.RPC) raft.RPCResponse {
+	answers := make(chan raft.RPCResponse, 1)
+	rpc.RespChan = answers
+	t.deliver(rpc)
+	select {
+	case answer := <-answers:
+		return answer
+	case <-t.closed.Done():
+		return raft.RPCResponse{Error: raft.ErrTransportShutdown}
 	}
 }
 
@@ -233,8 +246,12 @@ func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, r
 	if err := t.compare(id, target, req.RPCHeader, req.Term); err != nil {
 		return err
 	}
+	t.addFingerprint(req)
 	if err := t.NetworkTransport.AppendEntries(id, target, req, resp); err != nil {
 		t.compareAgain(id)
+		return err
+	}
+	if err := t.checkObjection(resp); err != nil {
 		return err
 	}
 	t.lags.answered(id, req, resp)

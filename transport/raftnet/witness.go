@@ -25,6 +25,13 @@ type Witness interface {
 	Testify() ([]byte, error)
 	// Check returns an error if this node, as the leader of a term, must send no entries to the follower that has testified.
 	Check(term uint64, testimony []byte) error
+	// Fingerprint identifies an entry of this node's log. It returns nil if the log has none with that index and term.
+	Fingerprint(index, term uint64) []byte
+	// IsContradictedBy reports whether a request belongs to another history than this node's log, which Raft has applied up to an index.
+	// previous is the leader's fingerprint of the entry before those of the request.
+	IsContradictedBy(req *raft.AppendEntriesRequest, previous []byte, applied uint64) bool
+	// ReportObjection records that this node has contradicted the follower that has testified. It always returns an error.
+	ReportObjection(testimony []byte) error
 	// Refusal returns an error once this node must take no part in Raft.
 	Refusal() error
 }
@@ -52,7 +59,10 @@ func (t *Transport) compare(id raft.ServerID, target raft.ServerAddress, header 
 		return err
 	}
 	if testimony, hasTestified := bytes.CutPrefix(resp.Addr, []byte(answerPrefix)); hasTestified {
-		if err := (*w).Check(term, testimony); err != nil {
+		t.appending.Lock() // another leader must not change the log between the proof of a split and its report
+		err := (*w).Check(term, testimony)
+		t.appending.Unlock()
+		if err != nil {
 			return err
 		}
 	}
@@ -65,13 +75,17 @@ func (t *Transport) compareAgain(id raft.ServerID) { t.peer(task.NodeID(id)).com
 
 // testify answers a request if it is the leader's question, and reports whether it was.
 func (t *Transport) testify(rpc raft.RPC, req *raft.AppendEntriesRequest) bool {
-	w := t.witness.Load()
-	if w == nil || string(*offerIn(req)) != question {
+	if t.witness.Load() == nil || string(*offerIn(req)) != question {
 		return false
 	}
-	testimony, err := (*w).Testify()
-	rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: raft.RPCHeader{Addr: append([]byte(answerPrefix), testimony...)}}, err)
+	t.answerWithTestimony(rpc, answerPrefix)
 	return true
+}
+
+// answerWithTestimony refuses a request, and describes this node's history after a prefix. The node must have a witness.
+func (t *Transport) answerWithTestimony(rpc raft.RPC, prefix string) {
+	testimony, err := (*t.witness.Load()).Testify()
+	rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: raft.RPCHeader{Addr: append([]byte(prefix), testimony...)}}, err)
 }
 
 // heldTimeout replaces Raft's timeouts while it must not stand for election. An only voter asks nobody, so no request could be held back.

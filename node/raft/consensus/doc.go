@@ -28,6 +28,8 @@
 //     the whole log and has just answered a ping.
 //   - Snapshots are installed in an endless loop (#697). The transport confirms what a node has applied, so Raft never looks for it
 //     in a shortened log (transport/raftnet/applied.go).
+//   - Uncommitted entries stay beneath an installed snapshot, and reach followers if the node leads again. The transport deletes them
+//     (transport/raftnet/snapshot.go).
 //   - A future never completes (#498). Every wait has a deadline.
 //   - Streams do not name their destination. TLS identifies the peer, and a prologue names cluster, generation, sender and receiver.
 //   - Votes are remembered by address. The server address is the node id.
@@ -36,7 +38,7 @@
 //   - A copied data folder votes twice. The folder records its machine and path (transport/identity/copies.go). To detect cloned machines,
 //     a node asks the others before it starts Raft whether a holder of its key is running. If two copies meet later, the one that started
 //     later stops (node/clones.go).
-//   - An only voter with a restored log overwrites committed entries. Members compare their histories (node/raft/histories).
+//   - A voter with a restored log overwrites or mixes committed entries. Members compare their histories (node/raft/histories).
 //   - The leader promotes a machine and dies before the third voter knows it. That voter ignores the new one, so two of three cannot elect
 //     a leader. While no leader is known, a vote request from a non-voter is therefore judged by term and log alone.
 //   - The leader fails while only the demoted machine has the entry of a demotion. That machine does not stand, and refuses the voters for

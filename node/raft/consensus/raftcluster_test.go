@@ -16,6 +16,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"lanjobs/node/raft/histories"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
 	"lanjobs/transport"
@@ -43,6 +44,8 @@ type raftCluster struct {
 	// dialer optionally replaces the default way of dialling a machine by its name.
 	dialer func(ctx context.Context, from, to task.NodeID) (net.Conn, error)
 	gate   transport.Gate // optional; all machines share it
+	// hasWitnesses lets the machines compare their logs.
+	hasWitnesses bool
 }
 
 // testNode is one machine. Store and snapshots survive its crash.
@@ -59,6 +62,7 @@ type testNode struct {
 	fsm     *testFSM
 	trans   raft.Transport
 	layer   *raftnet.Layer
+	witness *histories.Witness
 	serving sync.WaitGroup
 
 	mu       sync.Mutex
@@ -130,6 +134,9 @@ func (n *testNode) start() {
 	n.connect()
 	var err error
 	if g, ok := n.trans.(*raftnet.Transport); ok {
+		if n.raftCluster.hasWitnesses {
+			g.SetWitness(n.openWitness())
+		}
 		stores := &raftstore.Stores{Store: n.store, Snapshots: n.snaps}
 		n.raft, err = Start(n.config(), n.fsm, stores, g)
 	} else {

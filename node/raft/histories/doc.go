@@ -1,7 +1,7 @@
-// Package histories notices when a cluster has two histories within one generation. That happens if the data folder of an only voter is
-// restored from a copy: it leads with its old log, and hashicorp/raft overwrites or mixes even committed entries of the others.
+// Package histories notices when a cluster has two histories within one generation. That happens if the data folder of a voter is
+// restored from a copy: it leads or votes with its old log, and hashicorp/raft overwrites or mixes even committed entries of the others.
 //
-//   - Witness remembers what its member has applied, and looks up what others have applied.
+//   - Witness remembers what its member has applied, looks up what others have applied, and compares a leader's requests with its log.
 //   - IsNewer ranks two histories.
 //
 // The package stops nothing itself. The node does that (node/splits.go), and only a user chooses between the histories.

@@ -97,12 +97,18 @@ func (s *Stores) Unwatched() *Stores {
 	return plain
 }
 
-// LastIndex returns the index of the last entry in the log or the snapshots. It leaves out what it cannot read.
-func (s *Stores) LastIndex() (last uint64) {
+// LastLogIndex returns the index of the last entry in the log, or 0 if it cannot be read.
+func (s *Stores) LastLogIndex() (last uint64) {
 	_ = boltfile.Guard(func() (err error) {
 		last, err = s.Store.LastIndex()
 		return err
 	})
+	return last
+}
+
+// LastIndex returns the index of the last entry in the log or the snapshots. It leaves out what it cannot read.
+func (s *Stores) LastIndex() uint64 {
+	last := s.LastLogIndex()
 	if list, err := s.Snapshots.List(); err == nil && len(list) > 0 {
 		last = max(last, list[0].Index)
 	}

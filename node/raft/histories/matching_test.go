@@ -1,0 +1,62 @@
+package histories
+
+import (
+	"testing"
+
+	"github.com/hashicorp/raft"
+)
+
+func TestIsContradictedBy(t *testing.T) {
+	const currentTerm = 3
+	for name, c := range map[string]struct {
+		own, leader       string
+		previous          uint64 // the request has the leader's entries after this index
+		applied, snapshot uint64
+		isReplaced        bool // the leader is of an earlier term
+		isCompacted       bool // the leader has no fingerprint of the previous entry
+		want              bool
+	}{
+		"new entries":                      {own: "1a", leader: "1a 1b", previous: 1, applied: 1},
+		"repeated entries":                 {own: "1a 1b", leader: "1a 1b", previous: 1, applied: 2},
+		"the follower lags":                {own: "1a", leader: "1a 1b 1c", previous: 2, applied: 1},
+		"an uncommitted tail":              {own: "1a 1b", leader: "1a 2c", previous: 1, applied: 1},
+		"a replaced leader":                {own: "1a 2c", leader: "1a 1b", previous: 1, applied: 2, isReplaced: true},
+		"a tail beneath a snapshot":        {own: "1a 1b", leader: "1a 2c 2d", previous: 2, applied: 2, snapshot: 2},
+		"a leader with a short log":        {own: "1a", leader: "1a 1b", previous: 1, applied: 1, isCompacted: true},
+		"an applied entry is replaced":     {own: "1a 1b", leader: "1a 2c", previous: 1, applied: 2, want: true},
+		"an applied entry is passed over":  {own: "1a 1b", leader: "1a 2c 2d", previous: 2, applied: 2, want: true},
+		"equal terms in the request":       {own: "1a 2b", leader: "1a 2x", previous: 1, want: true},
+		"equal terms before the request":   {own: "1a 2b", leader: "1a 2x 3y", previous: 2, want: true},
+		"a conflict that a snapshot parts": {own: "1a 2b 2c", leader: "1a 2x 2y", previous: 1, snapshot: 2, want: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			check := func(err error) {
+				t.Helper()
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			w, stores := openWitness(t, t.TempDir())
+			check(stores.Store.StoreLogs(entries(c.own)))
+			check(stores.Store.SetUint64([]byte("CurrentTerm"), currentTerm))
+			if c.snapshot > 0 {
+				sink, err := stores.Snapshots.Create(raft.SnapshotVersionMax, c.snapshot, 2, raft.Configuration{}, 0, nil)
+				check(err)
+				check(sink.Close())
+			}
+			log := entries(c.leader)
+			before := log[c.previous-1]
+			req := &raft.AppendEntriesRequest{Term: currentTerm, PrevLogEntry: before.Index, PrevLogTerm: before.Term, Entries: log[c.previous:]}
+			if c.isReplaced {
+				req.Term--
+			}
+			previous := fingerprint(before)
+			if c.isCompacted {
+				previous = nil
+			}
+			if got := w.IsContradictedBy(req, previous, c.applied); got != c.want {
+				t.Errorf("got %v, want %v", got, c.want)
+			}
+		})
+	}
+}
