@@ -134,12 +134,6 @@ func newRest() *rest {
 
 func (r *rest) allowed() bool { return r.raft.Load() != nil && r.held.Load() == nil }
 
-func (r *rest) active() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.until != 0
-}
-
 // extend begins a rest or lets it go on. next is when the leader should send again. It reports whether this node rests.
 func (r *rest) extend(self, leader task.NodeID, next time.Duration) bool {
 	library := r.raft.Load()

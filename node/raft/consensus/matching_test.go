@@ -95,6 +95,43 @@ func TestRestoredVoterInTwoMajorities(t *testing.T) {
 	}
 }
 
+// A second leader of the term may replace an entry of a follower after the first one has compared their histories.
+func TestLogChangesUnderAPipeline(t *testing.T) {
+	for name, change := range map[string]func(e *raft.Log){
+		"another command": func(e *raft.Log) { e.Data = []byte("other") },
+		"another time":    func(e *raft.Log) { e.AppendedAt = e.AppendedAt.Add(time.Second) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := newRaftCluster(t, true, "a", "b", "c")
+				defer l.close()
+				l.hasWitnesses = true
+				l.bootstrap("a", "b", "c")
+				l.start("a", "b", "c")
+				a, b := l.leadBy("a"), l.nodes["b"]
+				a.mustApply("first")
+				l.level(5 * time.Second)
+
+				var last raft.Log
+				if err := b.store.GetLog(b.raft.LastIndex(), &last); err != nil {
+					t.Fatal(err)
+				}
+				change(&last)
+				if err := b.store.StoreLog(&last); err != nil {
+					t.Fatal(err)
+				}
+				a.raft.Apply([]byte("second"), time.Second)
+				if !until(time.Minute, l.reportsSplit) {
+					t.Error("nobody has reported a split")
+				}
+				if b.raft.LastIndex() != last.Index {
+					t.Error("the follower has continued another history")
+				}
+			})
+		})
+	}
+}
+
 // A former leader keeps its uncommitted entries beneath a snapshot that it receives. If it leads again, it sends them to a follower as
 // committed ones. Workaround: the transport deletes them.
 func TestOutdatedEntriesBeneathASnapshot(t *testing.T) {

@@ -40,7 +40,7 @@ func (w *Witness) IsContradictedBy(req *raft.AppendEntriesRequest, previous []by
 		return false
 	}
 	if len(snapshots) > 0 && conflict <= snapshots[0].Index {
-		return false // Raft leaves outdated entries in the log when it installs a snapshot
+		return false // a crash or an older release may have left outdated entries beneath it
 	}
 	term, err := w.stores.Term()
 	return err == nil && req.Term >= term // a leader of an earlier term has only been replaced

@@ -60,3 +60,17 @@ func TestIsContradictedBy(t *testing.T) {
 		})
 	}
 }
+
+// A replaced leader may build a request while its successor overwrites its log. The successor's entry would cause a false alarm.
+func TestFingerprintIsOnlyOfTheEntryWithThatTerm(t *testing.T) {
+	w, stores := openWitness(t, t.TempDir())
+	if err := stores.Store.StoreLogs(entries("1a 2b")); err != nil {
+		t.Fatal(err)
+	}
+	if w.Fingerprint(2, 2) == nil {
+		t.Error("an entry has no fingerprint")
+	}
+	if w.Fingerprint(2, 1) != nil {
+		t.Error("an overwritten entry has a fingerprint")
+	}
+}

@@ -115,7 +115,7 @@ func (w *Witness) Find(other transport.Applied) Finding {
 		return Unknown
 	case err == nil && pointOf(entry) == want:
 		return Same
-	case want.Index <= after.Since: // Raft leaves outdated entries in the log when it installs a snapshot
+	case want.Index <= after.Since: // the log may have outdated entries beneath an installed snapshot
 		return Unknown
 	case errors.Is(err, raft.ErrLogNotFound) && want.Index > after.Last.Index:
 		return Missing
