@@ -59,15 +59,24 @@ func (t *Transport) compare(id raft.ServerID, target raft.ServerAddress, header 
 		return err
 	}
 	if testimony, hasTestified := bytes.CutPrefix(resp.Addr, []byte(answerPrefix)); hasTestified {
-		t.appending.Lock() // another leader must not change the log between the proof of a split and its report
-		err := (*w).Check(term, testimony)
-		t.appending.Unlock()
-		if err != nil {
+		if err := t.checkAsLeader(*w, term, testimony); err != nil {
 			return err
 		}
 	}
 	p.comparedIn.Store(term)
 	return nil
+}
+
+// checkAsLeader checks a testimony while no other leader can change the log. A node that has stepped down proves nothing by what it lacks,
+// because it may be catching up.
+func (t *Transport) checkAsLeader(w Witness, term uint64, testimony []byte) error {
+	t.appending.Lock()
+	defer t.appending.Unlock()
+	r := t.rest.raft.Load()
+	if r != nil && r.State() != raft.Leader {
+		return raft.ErrNotLeader
+	}
+	return w.Check(term, testimony)
 }
 
 // compareAgain makes the next entries for a follower wait for a new comparison.
