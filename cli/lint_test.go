@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
+	"lanjobs/task/text/paste"
 )
 
 func newLintMachine(t *testing.T) *fakeMachine {
@@ -26,8 +27,8 @@ func TestEveryWayToSubmitChecksTheJob(t *testing.T) {
 		`lanjobs run --detach unsent.yaml`:                                   "files: [work.py]",
 		`lanjobs run --schedule 1h unsent.yaml`:                              "files: [work.py]",
 		`lanjobs run --detach --results out -- python3 work.py`:              "--files work.py",
-		`lanjobs run --dry-run ` + companions:                                "--files '{.}.srt'",
-		`lanjobs run --schedule 1h --sync ` + companions:                     "--files '{.}.srt'",
+		`lanjobs run --dry-run ` + companions:                                "--files " + paste.Quote("{.}.srt"),
+		`lanjobs run --schedule 1h --sync ` + companions:                     "--files " + paste.Quote("{.}.srt"),
 		`lanjobs run --schedule 1h -- tar czf /tmp/in.tgz in/a.mov in/b.mov`: "filled in in/*",
 		`lanjobs submit nightly.yaml`:                                        "each run gets work.py as of now",
 	} {
