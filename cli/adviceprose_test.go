@@ -140,6 +140,11 @@ func TestWhatAnEditRefusesCanBeDoneAsItSays(t *testing.T) {
 			t.Errorf("a run requires %v", require)
 		}
 	})
+	t.Run("a Quartz expression", func(t *testing.T) {
+		b := newEditMachine(t, "", `-- wc`)
+		b.isRefused(edit+`--schedule '0 0 3 * * ?'`, "--set schedule.timezone=Asia/Shanghai")
+		b.reaches(edit+`--schedule '0 3 * * *' --set schedule.timezone=Asia/Shanghai`, `"timezone":"Asia/Shanghai"`)
+	})
 	t.Run("a list for a single command", func(t *testing.T) {
 		const changed = `--schedule 1h --each '*.mov' -- wc`
 		b := newEditMachine(t, "", `-- wc`)

@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/policy/schedule"
 	"lanjobs/task/spec/revise"
 )
 
@@ -75,8 +76,9 @@ func (v *visit) sendTimes(stored *task.Spec, when, zone string) {
 	v.send(apitype.EditSchedule.At(stored.Name).With(body), "")
 }
 
-// inTermsOfForm removes from a refusal the flag that nobody has typed.
+// inTermsOfForm removes from a refusal the flag that nobody has typed, and the advice for a job file.
 func inTermsOfForm(p *task.Problem) *task.Problem {
 	flags := strings.NewReplacer("--set schedule.cron=", "", "--set schedule.every=", "", "--set schedule.at=", "", "--set schedule.timezone=", "")
-	return &task.Problem{Detail: flags.Replace(p.Detail), Hint: p.Hint}
+	zone := strings.NewReplacer(schedule.ZoneInFile, "The times are in the time zone of this form")
+	return &task.Problem{Detail: zone.Replace(flags.Replace(p.Detail)), Hint: zone.Replace(p.Hint)}
 }

@@ -2,8 +2,12 @@ package web
 
 import (
 	"cmp"
+	"errors"
 	"strings"
 	"testing"
+
+	"lanjobs/task"
+	"lanjobs/task/spec/revise"
 )
 
 func TestSchedulePageShowsALine(t *testing.T) {
@@ -46,5 +50,20 @@ func TestFailingScheduleIsNotShownAsActive(t *testing.T) {
 	for _, path := range []string{"/schedules", "/schedules/scans"} {
 		_, page := visitPage(t, h, path)
 		mustContain(t, page, `class="state failing"`, "sort &lt;in", "/schedules/scans/pause")
+	}
+}
+
+func TestRefusedTimeSpeaksOfTheForm(t *testing.T) {
+	times := &task.Schedule{Cron: "0 4 * * *", Timezone: "UTC", Overlap: task.OverlapSkip, Missed: task.MissedOnce}
+	stored := &task.Spec{Name: "night", Schedule: times, Stages: []task.StageSpec{{Name: "main", Command: []string{"true"}}}}
+	_, err := revise.Times(stored, "0 0 3 * * ?", "")
+	problem, isProblem := errors.AsType[*task.Problem](err)
+	if !isProblem {
+		t.Fatalf("a Quartz expression gives %v", err)
+	}
+	shown := inTermsOfForm(problem)
+	text := shown.Detail + shown.Hint
+	if !strings.Contains(text, "0 3 * * *") || strings.Contains(text, "job file") || strings.Contains(text, "--set") {
+		t.Errorf("the form says: %s", text)
 	}
 }

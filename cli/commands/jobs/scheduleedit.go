@@ -193,7 +193,7 @@ func (e *scheduleEdit) explain(file string, err error) error {
 		refusal.Command = e.call.Path
 	}
 	if e.call.Flags.String("schedule") != "" {
-		refusal.Detail = strings.NewReplacer("--set schedule.cron=", "--schedule ", "--set schedule.every=", "--schedule ").Replace(refusal.Detail)
+		return run.InTermsOfScheduleFlag(err)
 	}
 	return err
 }

@@ -150,7 +150,7 @@ func (s *scheduledLine) commandJob(ctx context.Context) (*task.Spec, error) {
 		return nil, err
 	}
 	spec, err := s.executorOf(job).spec(ctx)
-	return spec, inTermsOfFlag(err)
+	return spec, InTermsOfScheduleFlag(err)
 }
 
 // launcherJob checks the request of each run as if it ran now, and returns the schedule that stores it.
@@ -188,7 +188,7 @@ func (s *scheduledLine) launcherOf(ctx context.Context, each *request.Request) (
 	options.Set["env."+origin.ArgumentsVar] = origin.EncodeArguments(each.Args())
 	spec, diags := jobfile.Load("run", text, options)
 	if len(diags) > 0 {
-		return nil, inTermsOfFlag(s.call.Usage("%s", strings.TrimSuffix(diags[0].Message+"; "+diags[0].Suggestion, "; ")))
+		return nil, InTermsOfScheduleFlag(s.call.Usage("%s", strings.TrimSuffix(diags[0].Message+"; "+diags[0].Suggestion, "; ")))
 	}
 	return spec, nil
 }

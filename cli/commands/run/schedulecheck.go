@@ -162,8 +162,8 @@ func (s *scheduledLine) noteMissingProgram(spec *task.Spec) {
 	}
 }
 
-// inTermsOfFlag lets an error about the times name the flag that the person has typed.
-func inTermsOfFlag(err error) error {
+// InTermsOfScheduleFlag lets an error about the times name the flag that the person has typed.
+func InTermsOfScheduleFlag(err error) error {
 	if e, is := errors.AsType[*exit.Error](err); is {
 		e.Detail = strings.NewReplacer("--set schedule.cron=", "--schedule ", "--set schedule.every=", "--schedule ",
 			schedule.ZoneInFile, schedule.ZoneInLine).Replace(e.Detail)
