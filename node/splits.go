@@ -276,8 +276,9 @@ func (c *Core) SplitProblem() *task.Problem {
 	}
 	newest, older := histories.Ranked(split)
 	return task.NewProblem(task.ErrConflict,
-		fmt.Sprintf("The cluster exists twice: %s and %s have different histories, probably because the data folder of %s was restored from a copy. All machines stop their tasks, so that no job runs twice. No data is lost.",
-			newest.Name, older.Name, older.Name),
+		fmt.Sprintf("The cluster exists twice: %s and %s have different histories, probably because a data folder was restored from a copy. "+
+			"The older history continues that copy, and may have the latest jobs, so compare the jobs on both machines. "+
+			"All machines stop their tasks, so that no job runs twice. No data is lost.", newest.Name, older.Name),
 		fmt.Sprintf("To keep the newer history, type on %s: %s · To keep the older one, type on %s: %s · The other is then kept as a backup file.",
 			newest.Name, paste.Command("lanjobs recover"), older.Name, paste.Command("lanjobs recover --older")))
 }
