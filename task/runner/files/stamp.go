@@ -11,7 +11,7 @@ type Stamp struct {
 	Mode     fs.FileMode
 	Modified int64  // in nanoseconds since 1970
 	Touched  int64  // like Modified, but a program such as cp -p cannot set it back
-	Inode    uint64 // 0 on Windows
+	Inode    uint64 // on Windows the file index, or 0 if the file cannot be opened
 }
 
 // A file system takes its dates from a clock that moves in steps. FAT and HFS+ store whole seconds.
