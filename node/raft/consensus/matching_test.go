@@ -132,11 +132,31 @@ func TestLogChangesUnderAPipeline(t *testing.T) {
 	}
 }
 
+// entries returns a log that has not been shortened.
+func (n *testNode) entries() (all []*raft.Log) {
+	for index := uint64(1); index <= n.raft.LastIndex(); index++ {
+		e := &raft.Log{}
+		if err := n.store.GetLog(index, e); err != nil {
+			n.raftCluster.t.Fatal(err)
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
 // A former leader keeps its uncommitted entries beneath a snapshot that it receives. If it leads again, it sends them to a follower as
-// committed ones. Workaround: the transport deletes them.
+// committed ones. Workaround: the transport deletes them, or else the next start.
 func TestOutdatedEntriesBeneathASnapshot(t *testing.T) {
 	const kept = 20
-	for name, lost := range map[string]int{"shorter": kept - 5, "as long": kept + 1, "longer": kept + 5} {
+	for name, c := range map[string]struct {
+		lost    int
+		areLeft bool // by a crash or an older release
+	}{
+		"shorter":                   {kept - 5, false},
+		"as long":                   {kept + 1, false},
+		"longer":                    {kept + 5, false},
+		"left until the next start": {kept + 1, true},
+	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := newRaftCluster(t, true, "a", "b", "c", "d", "lagging")
@@ -156,7 +176,7 @@ func TestOutdatedEntriesBeneathASnapshot(t *testing.T) {
 
 				lagging.crash()
 				l.net.Isolate("a")
-				for i := range lost {
+				for i := range c.lost {
 					a.raft.Apply(fmt.Appendf(nil, "lost %d", i), time.Second)
 				}
 				next := l.leader("a")
@@ -167,10 +187,19 @@ func TestOutdatedEntriesBeneathASnapshot(t *testing.T) {
 					t.Fatal(err)
 				}
 				time.Sleep(12 * time.Second) // let the request that was sent before the snapshot time out
+				outdated := a.entries()
 				l.net.Heal()
 				next.mustApply("later")
 				if !until(time.Minute, func() bool { return a.fsm.has("later") }) {
 					t.Fatal("the former leader does not catch up")
+				}
+
+				if c.areLeft {
+					a.crash()
+					if err := a.store.StoreLogs(outdated); err != nil {
+						t.Fatal(err)
+					}
+					a.start()
 				}
 
 				l.leadBy("a")

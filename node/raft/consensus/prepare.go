@@ -8,9 +8,12 @@ import (
 	"lanjobs/transport/raftnet"
 )
 
-// Prepare opens the witness of a Ledger, and returns the configuration with which Raft must start. An only voter that has stand-bys is held
-// until it has asked them (raftnet.Layer.Release), because its data folder may have been restored.
+// Prepare drops outdated entries, opens the witness of a Ledger, and returns the configuration with which Raft must start. An only voter that
+// has stand-bys is held until it has asked them (raftnet.Layer.Release), because its data folder may have been restored.
 func Prepare(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *raftnet.Transport) (*raft.Config, error) {
+	if err := stores.DropOutdated(); err != nil {
+		return nil, err
+	}
 	ledger, isLedger := machine.(*Ledger)
 	if !isLedger || ledger.Witness == nil {
 		return cfg, nil

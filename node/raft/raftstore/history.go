@@ -33,6 +33,9 @@ func (s *Stores) History(known *fsm.Snapshot) (h *History, err error) {
 	if h, err = s.newestSnapshot(known); err != nil {
 		return nil, err
 	}
+	if s.endsBeforeTerm(h.Term) {
+		return h, nil
+	}
 	err = eachEntry(s.Store, h.Index+1, func(e *raft.Log) error {
 		h.Index, h.Term = e.Index, e.Term
 		if e.Type != raft.LogCommand {

@@ -53,7 +53,9 @@ type Stores struct {
 	Snapshots raft.SnapshotStore
 	Notes     Notes
 
-	sizes   []EntrySize
+	sizes          []EntrySize
+	contiguousFrom uint64 // as in fileScan
+
 	marking sync.Mutex
 	mark    storeMark
 }
@@ -103,12 +105,12 @@ func open(cfg Config) (*Stores, error) {
 	if err != nil {
 		return nil, explainOpen(err)
 	}
-	s := &Stores{Config: cfg, Store: store, sizes: scan.sizes}
+	s := &Stores{Config: cfg, Store: store, sizes: scan.sizes, contiguousFrom: scan.contiguousFrom}
 	if !fresh {
 		err = s.checkGeneration()
 	}
 	if err == nil {
-		err = s.openSnapshots(mark, scan.contiguousFrom)
+		err = s.openSnapshots(mark)
 	}
 	if err != nil {
 		_ = store.Close()
@@ -119,7 +121,7 @@ func open(cfg Config) (*Stores, error) {
 }
 
 // openSnapshots opens the snapshot store, and then verifies the log and the snapshots against raft.mark.
-func (s *Stores) openSnapshots(mark *storeMark, contiguousFrom uint64) error {
+func (s *Stores) openSnapshots(mark *storeMark) error {
 	if err := removeUnfinishedSnapshots(filepath.Join(s.dir(), "snapshots")); err != nil {
 		return fmt.Errorf("delete an unfinished snapshot: %w", err)
 	}
@@ -131,7 +133,7 @@ func (s *Stores) openSnapshots(mark *storeMark, contiguousFrom uint64) error {
 		return err
 	}
 	s.Snapshots = markingSnapshots{snaps, s}
-	have, err := readProgress(s.Store, snaps, contiguousFrom)
+	have, err := readProgress(s.Store, snaps, s.contiguousFrom)
 	if err != nil {
 		return s.lost(Damaged, err.Error())
 	}
