@@ -3,7 +3,6 @@ package follow
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"lanjobs/cli/terminal/report"
@@ -143,7 +142,7 @@ func (l *lines) progress(text string) {
 
 // isInSubmitNote reports whether the calm form has just said why a job waits, in the note about its submit.
 func (l *lines) isInSubmitNote(j *apitype.JobView) bool {
-	_, reason, found := strings.Cut(j.Note, ": ")
+	reason, found := j.NoteWithoutLabel()
 	return found && l.report.Calm() && l.report.HasJustSaid(reason)
 }
 

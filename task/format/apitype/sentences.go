@@ -81,15 +81,29 @@ func (j *JobView) NoteWith(clause string) string {
 	return strings.Join(clauses, separator)
 }
 
+// NoteWithoutLabel returns Note without a start such as "no machine: ". The reply to a submit gives the same reason under another label.
+func (j *JobView) NoteWithoutLabel() (reason string, hasLabel bool) {
+	_, reason, hasLabel = strings.Cut(j.Note, ": ")
+	return reason, hasLabel
+}
+
 // shardInProse matches the word where the API uses it, and not in a name such as shards.from or shard_key.
 var shardInProse = lazy.Regexp(`((?:^|[ (])(?:\d+|the|its|this|one|no|own|many|finished|failed) )shard(s?(?:[ ,;)]|\.?$))`)
+
+// beforeUsersText matches the words after which a sentence may quote an item, a file name or the error of a task.
+var beforeUsersText = lazy.Regexp(`"|retry in |runs again after |has not failed on: |failed: (?:\d+ of \d+ shards of )?`)
 
 // ForPeople returns a sentence in the words of a person. One about a failure goes on with the user's own text, so only its start changes.
 func ForPeople(sentence string) string {
 	if how, isDead := CutDead(sentence); isDead {
 		return labelled("failed", how)
 	}
-	return shardInProse().ReplaceAllString(sentence, "${1}task${2}")
+	end := len(sentence)
+	match := beforeUsersText().FindStringIndex(sentence)
+	if match != nil {
+		end = match[1]
+	}
+	return shardInProse().ReplaceAllString(sentence[:end], "${1}task${2}") + sentence[end:]
 }
 
 // Unmet returns what a machine has lacked, from the event with which it has given a shard back.

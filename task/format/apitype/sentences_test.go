@@ -14,6 +14,12 @@ func TestWordsForPeopleLeaveNamesAndUsersTextAlone(t *testing.T) {
 		"has failed this shard before, so the shard waits": "has failed this task before, so the task waits",
 		"Stage align repeats 3 finished shards.":           "Stage align repeats 3 finished tasks.",
 		"has no shards.from, and no shard_key":             "has no shards.from, and no shard_key",
+
+		"retry in 11s: no program the shard on a":      "retry in 11s: no program the shard on a",
+		"runs again after no program the shard on a":   "runs again after no program the shard on a",
+		"failed: day 1 shard list with exit 1":         "failed: day 1 shard list with exit 1",
+		"failed: 1 of 2 shards of a, day 1 shard list": "failed: 1 of 2 tasks of a, day 1 shard list",
+		`the shard lacks "day 1 shard list"`:           `the task lacks "day 1 shard list"`,
 	} {
 		if got := ForPeople(sentence); got != want {
 			t.Errorf("%q becomes %q, want %q", sentence, got, want)
