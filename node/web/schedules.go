@@ -8,7 +8,6 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
-	"lanjobs/task/policy/schedule"
 	"lanjobs/task/spec/revise"
 )
 
@@ -49,7 +48,7 @@ func changeTime(v *visit) {
 		v.back(timeChanged)
 		return
 	}
-	refusal := inTermsOfForm(task.Explain(v.err))
+	refusal := task.Explain(v.err)
 	v.err = nil
 	data := loadSchedule(v)
 	data.When, data.Zone = when, zone
@@ -74,11 +73,4 @@ func (v *visit) sendTimes(stored *task.Spec, when, zone string) {
 	body := apitype.EditBody{Revision: v.r.PostForm.Get("revision")}
 	body.Spec, v.err = json.Marshal(edited)
 	v.send(apitype.EditSchedule.At(stored.Name).With(body), "")
-}
-
-// inTermsOfForm removes from a refusal the flag that nobody has typed, and the advice for a job file.
-func inTermsOfForm(p *task.Problem) *task.Problem {
-	flags := strings.NewReplacer("--set schedule.cron=", "", "--set schedule.every=", "", "--set schedule.at=", "", "--set schedule.timezone=", "")
-	zone := strings.NewReplacer(schedule.ZoneInFile, "The times are in the time zone of this form")
-	return &task.Problem{Detail: zone.Replace(flags.Replace(p.Detail)), Hint: zone.Replace(p.Hint)}
 }

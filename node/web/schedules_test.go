@@ -61,8 +61,7 @@ func TestRefusedTimeSpeaksOfTheForm(t *testing.T) {
 	if !isProblem {
 		t.Fatalf("a Quartz expression gives %v", err)
 	}
-	shown := inTermsOfForm(problem)
-	text := shown.Detail + shown.Hint
+	text := problem.Detail + problem.Hint
 	if !strings.Contains(text, "0 3 * * *") || strings.Contains(text, "job file") || strings.Contains(text, "--set") {
 		t.Errorf("the form says: %s", text)
 	}

@@ -160,6 +160,7 @@ func (e *scheduleEdit) withChange(ctx context.Context, change request.Change) (*
 		return e.line.With(ctx, change)
 	}
 	set := maps.Clone(change.Set)
+	timesFrom := jobfile.FromKeys
 	if change.When != "" {
 		key, value, err := revise.WhenKey(change.When)
 		if err != nil {
@@ -169,8 +170,9 @@ func (e *scheduleEdit) withChange(ctx context.Context, change request.Change) (*
 			return nil, e.call.Usage("--set %s and --schedule cannot be used together: both say when the job runs.", key)
 		}
 		set[key] = value
+		timesFrom = jobfile.FromScheduleFlag
 	}
-	return revise.Apply(e.stored, revise.Change{Set: set, On: change.On})
+	return revise.Apply(e.stored, revise.Change{Set: set, On: change.On, TimesFrom: timesFrom})
 }
 
 // wasOvertaken reports whether save has failed because somebody else has changed the schedule.
@@ -182,7 +184,7 @@ func (e *scheduleEdit) wasOvertaken(ctx context.Context, err error) bool {
 	return err == nil && now.Revision != e.view.Revision
 }
 
-// explain prints the errors of a job file with their lines, and names the command and flags that the person has typed.
+// explain prints the errors of a job file with their lines, and names the command that the person has typed.
 func (e *scheduleEdit) explain(file string, err error) error {
 	err = explainValues(file, err)
 	refusal, is := errors.AsType[*exit.Error](err)
@@ -191,9 +193,6 @@ func (e *scheduleEdit) explain(file string, err error) error {
 	}
 	if refusal.Command != "" { // it may be the stored "lanjobs run"
 		refusal.Command = e.call.Path
-	}
-	if e.call.Flags.String("schedule") != "" {
-		return run.InTermsOfScheduleFlag(err)
 	}
 	return err
 }

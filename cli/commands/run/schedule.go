@@ -134,6 +134,7 @@ func (s *scheduledLine) executorOf(r *request.Request) *Executor {
 	e := newExecutor(s.call, r, nil)
 	e.scheduling = s.request
 	e.loader.Repeated = true
+	e.loader.TimesFrom = jobfile.FromScheduleFlag
 	return e
 }
 
@@ -149,8 +150,7 @@ func (s *scheduledLine) commandJob(ctx context.Context) (*task.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	spec, err := s.executorOf(job).spec(ctx)
-	return spec, InTermsOfScheduleFlag(err)
+	return s.executorOf(job).spec(ctx)
 }
 
 // launcherJob checks the request of each run as if it ran now, and returns the schedule that stores it.
@@ -185,10 +185,11 @@ func (s *scheduledLine) launcherOf(ctx context.Context, each *request.Request) (
 	}
 	options := s.loader.Options(ctx, each.Dir)
 	options.Set = maps.Clone(s.when)
+	options.TimesFrom = jobfile.FromScheduleFlag
 	options.Set["env."+origin.ArgumentsVar] = origin.EncodeArguments(each.Args())
 	spec, diags := jobfile.Load("run", text, options)
 	if len(diags) > 0 {
-		return nil, InTermsOfScheduleFlag(s.call.Usage("%s", strings.TrimSuffix(diags[0].Message+"; "+diags[0].Suggestion, "; ")))
+		return nil, s.call.Usage("%s", strings.TrimSuffix(diags[0].Message+"; "+diags[0].Suggestion, "; "))
 	}
 	return spec, nil
 }

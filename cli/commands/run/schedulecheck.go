@@ -14,10 +14,8 @@ import (
 	"lanjobs/cli/commands/submit"
 	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/loader"
-	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
-	"lanjobs/task/policy/schedule"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/users"
 	"lanjobs/task/spec/jobfile"
@@ -160,13 +158,4 @@ func (s *scheduledLine) noteMissingProgram(spec *task.Spec) {
 	if _, err := macos.SystemStubs.LookPath(st.Command[0], preflight.JobPath()); err != nil {
 		s.call.Report.Note("lanjobs: note: there is no program %q here, so the runs will probably fail.", st.Command[0])
 	}
-}
-
-// InTermsOfScheduleFlag lets an error about the times name the flag that the person has typed.
-func InTermsOfScheduleFlag(err error) error {
-	if e, is := errors.AsType[*exit.Error](err); is {
-		e.Detail = strings.NewReplacer("--set schedule.cron=", "--schedule ", "--set schedule.every=", "--schedule ",
-			schedule.ZoneInFile, schedule.ZoneInLine).Replace(e.Detail)
-	}
-	return err
 }

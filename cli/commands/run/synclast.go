@@ -57,7 +57,7 @@ func (e *Executor) saySummary(s *series.Series, p *syncer.Plan, sum syncer.Summa
 func (e *Executor) sayFailures(s *series.Series, p *syncer.Plan) {
 	e.call.Report.Failures(task.Map(p.Failures, func(failed syncer.Failure) report.Failure {
 		f, hasRun := s.FailedTasks[failed.Item.Name]
-		if !hasRun {
+		if !hasRun { // items with equal causes share a line, so a cause must not repeat the name of its item
 			f.Cause = strings.TrimPrefix(failed.Why, failed.Item.Show()+" ")
 		}
 		f.Items = []string{failed.Item.Show()}

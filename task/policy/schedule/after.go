@@ -11,13 +11,13 @@ var TimeKeys = []string{"timezone", "missed", "missed_within", "missed_max", "ji
 
 // NotWithAfter returns the error for one of TimeKeys in a schedule that runs after another job.
 func NotWithAfter(key string) (message, suggestion string) {
-	return key + " cannot be used with after, because the run starts when the other job ends, and is never missed", "remove " + key
+	return "schedule." + key + " cannot be used with after, because the run starts when the other job ends, and is never missed", "remove " + key
 }
 
 // after checks a schedule that runs after another job.
 func (c *compiled) after(spec *Spec) {
 	if !names.ValidJob(spec.After) {
-		c.report("after", fmt.Sprintf("after takes the name of one job, and %s %s", names.Quote(spec.After), names.WhyInvalidJob(spec.After)), "as in  after: import")
+		c.report("after", fmt.Sprintf("schedule.after takes the name of one job, and %s %s", names.Quote(spec.After), names.WhyInvalidJob(spec.After)), "as in  after: import")
 	}
 	d := Default()
 	set := map[string]bool{"timezone": spec.Timezone != d.Timezone, "missed": spec.Missed != d.Missed, "missed_within": spec.MissedWithin != 0,

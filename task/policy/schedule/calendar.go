@@ -38,6 +38,10 @@ const (
 // is a *task.Problem. If spec has passed Check, the only possible error is a time zone that this machine does not know.
 func Compile(spec Spec, id string, start time.Time) (*Calendar, error) {
 	c := &Calendar{compiled: compile(&spec), spec: spec, id: id, start: start.Truncate(time.Second)}
+	if c.zone == nil { // the machine lacks the zone, so the error blames no key
+		_, message, _ := loadZone(spec.Timezone)
+		c.diags[0].Message = message
+	}
 	if len(c.diags) > 0 {
 		first := c.diags[0]
 		p := task.NewProblem(task.ErrInvalid, first.Message, first.Suggestion)

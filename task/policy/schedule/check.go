@@ -21,12 +21,12 @@ func Check(spec *Spec, now time.Time) []task.Diagnostic {
 		from := max(now.Unix(), minWall)
 		moment, _, ok := nextCron(&c.cron, c.zone, from+1)
 		if !ok || moment > from+MustFireIn*yearSeconds {
-			c.report("cron", fmt.Sprintf("%q does not fire within %d years: no date fits day of month and month", spec.Cron, MustFireIn),
+			c.say("cron")(fmt.Sprintf("%q does not fire within %d years: no date fits day of month and month", spec.Cron, MustFireIn),
 				"write a day that the month has; 28 is in all of them")
 		}
 	case kindAt:
 		if c.at.Before(now) {
-			c.report("at", fmt.Sprintf("%q is in the past: it was %s ago", spec.At, inWords(task.MillisOf(now.Sub(c.at)))),
+			c.say("at")(fmt.Sprintf("%q is in the past: it was %s ago", spec.At, inWords(task.MillisOf(now.Sub(c.at)))),
 				"write a later time, or leave schedule out to run now")
 		}
 	}
@@ -58,7 +58,7 @@ func (c *compiled) report(path, message, suggestion string) {
 }
 
 func (c *compiled) say(path string) func(message, suggestion string) {
-	return func(message, suggestion string) { c.report(path, path+": "+message, suggestion) }
+	return func(message, suggestion string) { c.report(path, "schedule."+path+": "+message, suggestion) }
 }
 
 func compile(spec *Spec) compiled {
@@ -66,7 +66,7 @@ func compile(spec *Spec) compiled {
 	if zone, message, suggestion := loadZone(spec.Timezone); zone != nil {
 		c.zone = zone
 	} else {
-		c.report("timezone", message, suggestion)
+		c.say("timezone")(message, suggestion)
 	}
 	c.times(spec)
 	c.words(spec)
@@ -90,7 +90,7 @@ func (c *compiled) times(spec *Spec) {
 	if spec.Every != 0 {
 		given, c.kind = append(given, "every"), kindEvery
 		if spec.Every < MinEvery || spec.Every > MaxEvery {
-			c.report("every", fmt.Sprintf("every %s is outside the range 1s to %s", inWords(spec.Every), inWords(MaxEvery)), "as in  every: 5m")
+			c.report("every", fmt.Sprintf("schedule.every %s is outside the range 1s to %s", inWords(spec.Every), inWords(MaxEvery)), "as in  every: 5m")
 		}
 	}
 	if spec.At != "" {
@@ -110,12 +110,12 @@ func (c *compiled) words(spec *Spec) {
 	switch spec.Overlap {
 	case task.OverlapSkip, task.OverlapQueue, task.OverlapReplace, task.OverlapAllow:
 	default:
-		c.report("overlap", fmt.Sprintf("overlap %q is not known", spec.Overlap), "one of skip, queue, replace, allow")
+		c.report("overlap", fmt.Sprintf("schedule.overlap %q is not known", spec.Overlap), "one of skip, queue, replace, allow")
 	}
 	switch spec.Missed {
 	case task.MissedSkip, task.MissedOnce, task.MissedAll:
 	default:
-		c.report("missed", fmt.Sprintf("missed %q is not known", spec.Missed), "one of once, skip, all")
+		c.report("missed", fmt.Sprintf("schedule.missed %q is not known", spec.Missed), "one of once, skip, all")
 	}
 }
 
@@ -125,19 +125,19 @@ func (c *compiled) bounds(spec *Spec) {
 		if spec.MissedWithin > MaxGrace {
 			suggestion = "as in  missed_within: 1d"
 		}
-		c.report("missed_within", fmt.Sprintf("missed_within %s is outside the range %s to %s", inWords(spec.MissedWithin), inWords(MinGrace), inWords(MaxGrace)), suggestion)
+		c.report("missed_within", fmt.Sprintf("schedule.missed_within %s is outside the range %s to %s", inWords(spec.MissedWithin), inWords(MinGrace), inWords(MaxGrace)), suggestion)
 	}
 	switch {
 	case spec.MissedMax < 0 || spec.MissedMax > MaxMissed:
-		c.report("missed_max", fmt.Sprintf("missed_max %d is outside the range 1 to %d", spec.MissedMax, MaxMissed), "as in  missed_max: 5")
+		c.report("missed_max", fmt.Sprintf("schedule.missed_max %d is outside the range 1 to %d", spec.MissedMax, MaxMissed), "as in  missed_max: 5")
 	case spec.MissedMax > 0 && spec.Missed != task.MissedAll:
-		c.report("missed_max", "missed_max has no effect without missed: all", "add  missed: all")
+		c.report("missed_max", "schedule.missed_max has no effect without missed: all", "add  missed: all")
 	}
 	switch {
 	case spec.Jitter < 0 || spec.Jitter > MaxJitter:
-		c.report("jitter", fmt.Sprintf("jitter %s is outside the range 0 to %s", inWords(spec.Jitter), inWords(MaxJitter)), "as in  jitter: 10m")
+		c.report("jitter", fmt.Sprintf("schedule.jitter %s is outside the range 0 to %s", inWords(spec.Jitter), inWords(MaxJitter)), "as in  jitter: 10m")
 	case spec.Every >= MinEvery && spec.Jitter >= spec.Every:
-		c.report("jitter", fmt.Sprintf("jitter %s is not shorter than every %s", inWords(spec.Jitter), inWords(spec.Every)),
+		c.report("jitter", fmt.Sprintf("schedule.jitter %s is not shorter than every %s", inWords(spec.Jitter), inWords(spec.Every)),
 			"write a jitter of at most half of every")
 	}
 }

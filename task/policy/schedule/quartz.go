@@ -28,12 +28,18 @@ type foreignCron struct {
 	lacksSeconds                                    bool
 }
 
+// foreignFields splits an expression, and reports whether it has seconds, a year or a ?.
+func foreignFields(text string) (parts []string, isForeign bool) {
+	text = strings.ReplaceAll(strings.ToLower(text), "\uff1f", anyDay) // a Chinese keyboard types a full-width question mark
+	parts = strings.Fields(separateAnyDay.Replace(text))
+	hasExtraFields := len(parts) == 6 || len(parts) == 7
+	return parts, hasExtraFields || strings.Contains(text, anyDay)
+}
+
 // explainQuartz reports an expression that has seconds, a year or a ?, and returns whether it has.
 func explainQuartz(text string, say func(message, suggestion string)) bool {
-	text = strings.ReplaceAll(strings.ToLower(text), "\uff1f", anyDay) // a Chinese keyboard types a full-width question mark
-	parts := strings.Fields(separateAnyDay.Replace(text))
-	hasExtraFields := len(parts) == 6 || len(parts) == 7
-	if !hasExtraFields && !strings.Contains(text, anyDay) {
+	parts, isForeign := foreignFields(text)
+	if !isForeign {
 		return false
 	}
 	fault := noAnyDay

@@ -10,21 +10,33 @@ import (
 
 // This file words the error for an expression that quartz.go has translated.
 
-// The advice for a translated expression ends with ZoneInFile. A command that has no job file puts ZoneInLine in its place.
-const (
-	ZoneInFile = "The times are UTC in a job file, unless its schedule has a line such as  timezone: Asia/Shanghai"
-	ZoneInLine = "The times are in the schedule's time zone; to choose it, add a flag such as --set schedule.timezone=Asia/Shanghai"
-)
+// HasEqualTranslation reports whether the error for a cron expression of Quartz or Spring proposes one with the same times.
+func HasEqualTranslation(text string) bool {
+	parts, isForeign := foreignFields(text)
+	if !isForeign || len(text) > MaxExpression {
+		return false
+	}
+	written, err := splitForeign(parts)
+	if err != nil {
+		return false
+	}
+	found, err := written.translate()
+	return err == nil && !found[0].needsSeconds() && !written.needsYears()
+}
+
+func (t translation) needsSeconds() bool { return t.seconds != 1<<0 }
+
+func (c *foreignCron) needsYears() bool { return !slices.Contains(everyYear, c.year) }
 
 // advice returns the error for an expression that has translations.
 func (c *foreignCron) advice(found []translation) (message, suggestion string) {
 	var losses, changes []string
 	first := found[0]
-	if first.seconds != 1<<0 {
+	if first.needsSeconds() {
 		losses = append(losses, "seconds")
 		changes = append(changes, "only at the start of a minute")
 	}
-	if !slices.Contains(everyYear, c.year) {
+	if c.needsYears() {
 		losses = append(losses, "years")
 		changes = append(changes, "in every year")
 	}
@@ -41,7 +53,7 @@ func (c *foreignCron) advice(found []translation) (message, suggestion string) {
 // equalAdvice is advice for translations that have the same times. An expression without seconds may be one that has lost another field,
 // and its hour would then become a day of the month. So the error says how it was read.
 func (c *foreignCron) equalAdvice(found []translation) (message, suggestion string) {
-	suggestion = c.proposal(found) + ". " + ZoneInFile
+	suggestion = c.proposal(found)
 	if c.lacksSeconds {
 		return fmt.Sprintf("%s; read without seconds, this expression has minute %s, hour %s and day of month %s", noAnyDay, c.minute, c.hour, c.dom),
 			"if no field is missing, " + suggestion

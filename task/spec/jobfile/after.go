@@ -21,7 +21,7 @@ func (b *builder) after(s *task.Schedule) *task.Schedule {
 	for _, key := range schedule.TimeKeys {
 		if b.places["schedule."+key] != nil {
 			message, suggestion := schedule.NotWithAfter(key)
-			b.diags.refuse("schedule."+key, "schedule."+message, suggestion)
+			b.diags.refuse("schedule."+key, message, suggestion)
 		}
 	}
 	plain := schedule.Default()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/policy/schedule"
 	"lanjobs/task/spec/shell"
 	"lanjobs/task/spec/validate"
 	"lanjobs/task/text/names"
@@ -40,6 +41,9 @@ func (c checker) rules(spec *task.Spec, f *file) {
 		if v.Stage >= 0 {
 			scope = stages[v.Stage]
 		}
+		if v.Fields[0] == "schedule.cron" && schedule.HasEqualTranslation(spec.Schedule.Cron) {
+			v.Suggestion += ". " + c.diags.timesFrom.zoneAdvice()
+		}
 		paths := task.Map(v.Fields, func(field string) string { return c.places.owner(scope, field) })
 		// An error that follows from an earlier one would mislead, as "parallelism is more than shards" does if shards is misspelled.
 		if !slices.ContainsFunc(paths, c.diags.blamed) {
@@ -54,23 +58,27 @@ func (c checker) record(v validate.Violation, paths []string) {
 	written := slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return c.places[path] == nil })
 	for _, path := range written {
 		if flag, isSet := c.diags.flagOf(path); isSet {
-			c.diags.refuseFlag(flag, v.Message, v.Suggestion)
+			c.diags.refuseFlag(flag, v.Message(), v.Suggestion)
 			c.diags.blame(path)
 			return
 		}
 	}
+	if len(written) > 0 && v.List != "" {
+		c.diags.refuseEntry(c.places[written[0]], written[0], v.List, v.Fault, v.Suggestion)
+		return
+	}
 	if len(written) > 0 {
-		c.diags.refuse(written[0], v.Message, v.Suggestion)
+		c.diags.refuse(written[0], v.Message(), v.Suggestion)
 		return
 	}
 	missing := paths[0]
 	for outer := parent(missing); outer != ""; outer = parent(outer) {
 		if n := c.places[outer]; n != nil {
-			c.diags.addAt(n, missing, v.Message, v.Suggestion)
+			c.diags.addAt(n, missing, v.Message(), v.Suggestion)
 			return
 		}
 	}
-	c.diags.whole(missing, v.Message, v.Suggestion)
+	c.diags.whole(missing, v.Message(), v.Suggestion)
 }
 
 // refuseProgramText records an error for each command that would refuse a value when its task starts, because the value would become a part

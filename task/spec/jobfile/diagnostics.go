@@ -28,6 +28,7 @@ type place struct{ line, column, width int }
 // diagnostics collects the errors of one job, each with its place in the file or its --set flag.
 type diagnostics struct {
 	fromFlags bool // Options.FromFlags
+	timesFrom TimesFrom
 
 	lines  []string // lines of the document
 	before int      // number of lines of the file before the document

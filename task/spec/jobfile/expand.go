@@ -25,7 +25,7 @@ type matcher struct {
 func (m *matcher) expand(s *scope, field, base string, patterns []string) []string {
 	pathOf := func(i int) string { return m.places.owner(s, fmt.Sprintf("%s[%d]", field, i)) }
 	say := func(i int, what, suggestion string) {
-		m.diags.refuse(pathOf(i), fmt.Sprintf("%s: %s %s", field, names.Quote(patterns[i]), what), suggestion)
+		m.diags.refuseFile(pathOf(i), field, patterns[i], what, suggestion)
 	}
 	var out []string
 	var unmatched []int

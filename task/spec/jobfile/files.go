@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"strings"
 
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
@@ -72,7 +71,7 @@ func (a *attacher) addFiles(spec *task.Spec, f *file) []fileList {
 		case a.o.Survey != nil:
 			st.ItemFiles = task.Map(st.Items, func(name string) task.File { return task.File{Name: name, Mode: 0o644} })
 		default:
-			st.ItemFiles = a.describe(join(s.path, "shards.files"), st.Items)
+			st.ItemFiles = a.describe(s, "shards.files", st.Items)
 		}
 	}
 	forSetup := a.addSetupFiles(spec, f)
@@ -83,7 +82,7 @@ func (a *attacher) addFiles(spec *task.Spec, f *file) []fileList {
 			sent = append(sent, a.unnamedFiles()...)
 		}
 		slices.Sort(sent)
-		*x.files = a.describe(join(x.scope.path, "files"), slices.Compact(sent))
+		*x.files = a.describe(x.scope, "files", slices.Compact(sent))
 	}
 	return lists
 }
@@ -106,7 +105,7 @@ func (a *attacher) embed(spec *task.Spec, lists []fileList) {
 			}
 			data, err := readFile(a.folder.files(), file.Name, task.MaxFilesBytes)
 			if err != nil {
-				a.unreadable(join(x.scope.path, "files"), file.Name, err)
+				a.unreadable(x.scope, "files", file.Name, err)
 			}
 			(*x.files)[i] = task.File{Name: file.Name, Mode: file.Mode, Data: some(data)}
 		}
@@ -117,15 +116,15 @@ func (a *attacher) embed(spec *task.Spec, lists []fileList) {
 func (a *attacher) sentFiles(s *scope, field string, patterns []string) []string {
 	for i, name := range patterns {
 		if names.IsAbsolute(name) {
-			a.diags.refuse(a.places.owner(s, fmt.Sprintf("%s[%d]", field, i)), fmt.Sprintf("%s: %s is an absolute path", field, names.Quote(name)),
+			a.diags.refuseFile(a.places.owner(s, fmt.Sprintf("%s[%d]", field, i)), field, name, "is an absolute path",
 				"only files in the job file's directory can be sent; for a file on a shared folder, write its path in the script")
 		}
 	}
 	return a.matcher.expand(s, field, a.folder.dir, patterns)
 }
 
-// describe returns size and mode of files in the directory of the job file. path is the key that names them.
-func (a *attacher) describe(path string, list []string) (files []task.File) {
+// describe returns size and mode of files in the directory of the job file. The key names them.
+func (a *attacher) describe(s *scope, key string, list []string) (files []task.File) {
 	for _, name := range list {
 		if file, kept := a.folder.sent.keptFile(name); kept {
 			files = append(files, file)
@@ -133,7 +132,7 @@ func (a *attacher) describe(path string, list []string) (files []task.File) {
 		}
 		info, err := fs.Stat(a.folder.files(), name)
 		if err != nil {
-			a.unreadable(path, name, err)
+			a.unreadable(s, key, name, err)
 			return nil
 		}
 		files = append(files, task.File{Name: name, Mode: uint32(info.Mode().Perm()), Size: info.Size()})
@@ -141,15 +140,15 @@ func (a *attacher) describe(path string, list []string) (files []task.File) {
 	return files
 }
 
-func (a *attacher) unreadable(path, name string, err error) {
-	if a.places[path] == nil { // only setup_files names files here
-		path = strings.TrimSuffix(path, "files") + "setup_files"
+func (a *attacher) unreadable(s *scope, key, name string, err error) {
+	if a.places[join(s.path, key)] == nil { // only setup_files names files here
+		key = "setup_files"
 	}
 	if i := slices.IndexFunc(a.params.values, func(p task.Param) bool { return p.Has(name) }); i >= 0 {
 		a.diags.refuseValue(a.params.values[i].Name, fmt.Sprintf("%s: %s %s", a.params.values[i].Name, names.Quote(task.WithoutParamsDir(name)), reason(err)), "")
 		return
 	}
-	a.diags.refuse(path, fmt.Sprintf("files: %s %s", names.Quote(name), reason(err)), "")
+	a.diags.refuseFile(a.places.owner(s, key), key, name, reason(err), "")
 }
 
 // unnamedFiles returns the files of those parameters that no key of the job file sends. They go to all stages.

@@ -58,6 +58,8 @@ type Options struct {
 	FromCommand bool
 	// FromFlags says that the text was made from flags. Its author has seen no key, so an error advises none.
 	FromFlags bool
+	// TimesFrom lets an error about the times of a schedule name what the person has entered.
+	TimesFrom TimesFrom
 	// Level is the level of the cluster; 0 means that of this version.
 	Level int
 	// Home names this machine, if it is a member. It does not compare the files of placement.same_files.
@@ -111,6 +113,7 @@ func load(name string, d document, o Options) (Job, *diagnostics) {
 // readJob passes the text of one job through the steps that the package comment lists. It adds the errors to found.
 func readJob(found *diagnostics, name, text string, o *Options) Job {
 	found.fromFlags = o.FromFlags
+	found.timesFrom = o.TimesFrom
 	root := parser{found}.topLevel(text)
 	if root == nil {
 		return Job{}

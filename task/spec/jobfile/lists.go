@@ -101,7 +101,7 @@ func (w *walker) list(s *scope, k *key, n *yaml.Node, field string) any {
 			w.diags.addAt(c, item, field+" has an empty entry", `write "" if the empty text is meant`)
 		default:
 			if bad := names.Unfit(e.Value); bad != "" {
-				w.diags.addAt(c, item, fmt.Sprintf("%s: entry %d %s", field, i+1, bad), "")
+				w.diags.refuseEntry(c, item, field, fmt.Sprintf("entry %d %s", i+1, bad), "")
 			}
 			w.cutByComment(e, field)
 			texts = append(texts, e.Value)

@@ -80,7 +80,7 @@ func (a *attacher) whyNotOwn(p *ownPattern, st *task.StageSpec, table *itemlist.
 }
 
 func (a *attacher) refuseOwn(p *ownPattern, what, suggestion string) {
-	a.diags.refuse(p.path, fmt.Sprintf("files: %s %s", names.Quote(p.written), what), suggestion)
+	a.diags.refuseFile(p.path, "files", p.written, what, suggestion)
 }
 
 // addOwnFiles gives a stage the files of its items. Call it when the spec has the files that all shards get.
@@ -114,7 +114,7 @@ func (a *attacher) addOwnFiles(spec *task.Spec, st *task.StageSpec, s *scope, pa
 	for i, name := range sorted {
 		places[name] = i
 	}
-	files := a.describe(join(s.path, "files"), sorted)
+	files := a.describe(s, "files", sorted)
 	if files == nil {
 		return
 	}

@@ -60,13 +60,20 @@ type typedFlag struct{ key, value string }
 
 // String returns the flag for a message. It leaves out the value of a variable, which may be a secret.
 func (f typedFlag) String() string {
-	switch {
-	case strings.Contains("."+f.key, "."+envPrefix) || strings.HasSuffix(f.key, ".env"):
+	isVariable := strings.Contains("."+f.key, "."+envPrefix) || strings.HasSuffix(f.key, ".env")
+	if isVariable {
 		return "--set " + f.key
-	case names.Quote(f.value) != `"`+f.value+`"` || strings.Contains(f.value, " "):
-		return "--set " + f.key + "=" + names.Quote(f.value)
 	}
-	return "--set " + f.key + "=" + f.value
+	return "--set " + f.key + "=" + f.shownValue()
+}
+
+// shownValue returns the value, in quotes if it has a space or needs an escape.
+func (f typedFlag) shownValue() string {
+	quoted := names.Quote(f.value)
+	if quoted != `"`+f.value+`"` || strings.Contains(f.value, " ") {
+		return quoted
+	}
+	return f.value
 }
 
 // flagReader checks the values of --set against the schema.

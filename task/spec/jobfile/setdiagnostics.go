@@ -27,7 +27,7 @@ func (d *diagnostics) isSet(n *yaml.Node) bool {
 }
 
 func (d *diagnostics) refuseFlag(flag typedFlag, message, suggestion string) {
-	d.whole("--set "+flag.key, flag.String()+": "+message, suggestion)
+	d.whole("--set "+flag.key, d.timesFrom.show(flag)+": "+message, suggestion)
 }
 
 // where says for a message where a node is written: "at line 3", or "given with --set".

@@ -110,7 +110,8 @@ func (b *shardBuilder) sharedFiles(s *scope, st *task.StageSpec, patterns []stri
 	}
 	for i, pattern := range patterns { // check the patterns now, so that errors do not wait until the first scheduled run
 		if _, _, err := List(func(string) fs.FS { return noFiles{} }, dir, []string{pattern}); err != nil {
-			b.diags.refuse(fmt.Sprintf("%s[%d]", path, i), "shards.files: "+err.Error(), "")
+			entry := fmt.Sprintf("%s[%d]", path, i)
+			b.diags.refuseEntry(b.diags.places[entry], entry, "shards.files", err.Error(), "")
 		}
 	}
 	st.ShardsFrom = listingName(st.Name) + "." + ListOutput

@@ -21,6 +21,8 @@ type Change struct {
 	Text string            // the new job file; "" keeps the stored one
 	Set  map[string]string // as from jobfile.ParseSet
 	On   string            // the machine for all stages; "" keeps the placement
+
+	TimesFrom jobfile.TimesFrom
 }
 
 // Apply returns a schedule with a change. It does not modify stored.
@@ -34,13 +36,13 @@ func Apply(stored *task.Spec, c Change) (*task.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	before, diags := load(stored, file, keptVariables(stored, file))
+	before, diags := load(stored, file, keptVariables(stored, file), c.TimesFrom)
 	if len(diags) > 0 {
 		return nil, task.NewProblem(task.ErrConflict, "the job file of "+stored.Name+" cannot be read without its folder: "+diags[0].Message+".", submitAgain)
 	}
 	all := keptVariables(stored, text)
 	maps.Copy(all, set)
-	after, diags := load(withoutReplacedSecrets(stored, text), text, all)
+	after, diags := load(withoutReplacedSecrets(stored, text), text, all, c.TimesFrom)
 	if len(diags) > 0 {
 		return nil, invalid(diags)
 	}
@@ -126,7 +128,7 @@ func defaultIn(file, name string) string {
 const folder = "/stored-files"
 
 // load reads a job file in a folder that has only the files of the stored schedule.
-func load(stored *task.Spec, text string, set map[string]string) (*task.Spec, []task.Diagnostic) {
+func load(stored *task.Spec, text string, set map[string]string, timesFrom jobfile.TimesFrom) (*task.Spec, []task.Diagnostic) {
 	return jobfile.Load(stored.Name, []byte(text), jobfile.Options{
 		Dir:            folder,
 		FS:             func(string) fs.FS { return emptyFolder{} },
@@ -134,6 +136,7 @@ func load(stored *task.Spec, text string, set map[string]string) (*task.Spec, []
 		SkipsSameFiles: true,
 		Earlier:        func(string) *task.Spec { return stored },
 		Set:            set,
+		TimesFrom:      timesFrom,
 	})
 }
 

@@ -39,7 +39,7 @@ func When(s task.Schedule) string {
 	return s.Cron + s.At
 }
 
-// Times returns a schedule with other times, in a time zone. An empty zone stays as it is.
+// Times returns a schedule with the times and the time zone from the dashboard's form. An empty zone stays as it is.
 func Times(stored *task.Spec, when, zone string) (*task.Spec, error) {
 	when = strings.TrimSpace(when)
 	set := map[string]string{}
@@ -63,7 +63,7 @@ func Times(stored *task.Spec, when, zone string) (*task.Spec, error) {
 	if len(set) == 0 {
 		return stored, nil
 	}
-	spec, err := Apply(stored, Change{Set: set})
+	spec, err := Apply(stored, Change{Set: set, TimesFrom: jobfile.FromForm})
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func withoutJobFile(stored *task.Spec, c Change) (*task.Spec, error) {
 	}
 	set := jobfile.Remaining(keysOf(*stored.Schedule), c.Set)
 	maps.Copy(set, c.Set)
-	standIn, diags := jobfile.Load("times", []byte("name: times\nrun: exit\n"), jobfile.Options{Set: set})
+	standIn, diags := jobfile.Load("times", []byte("name: times\nrun: exit\n"), jobfile.Options{Set: set, TimesFrom: c.TimesFrom})
 	if len(diags) > 0 {
 		return nil, invalid(diags)
 	}

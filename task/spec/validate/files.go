@@ -31,7 +31,9 @@ func (c *checker) allFiles(spec *task.Spec) {
 // files checks one list of files.
 func (c *checker) files(field string, files []task.File) {
 	for i, f := range files {
-		say := func(what string) { c.report(fmt.Sprintf("%s: %s %s", field, names.Quote(f.Name), what), "", field) }
+		say := func(what string) {
+			c.say(Violation{Stage: c.stage, Fields: []string{field}, List: field, Fault: names.Quote(f.Name) + " " + what})
+		}
 		hasBadSize := f.Size < 0 || f.Size > task.MaxFileSize
 		isEmbeddedAndStored := f.Size > 0 && len(f.Data) > 0
 		hasBadSum := f.Sum != "" && !f.Sum.Valid()

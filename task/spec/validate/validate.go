@@ -29,8 +29,17 @@ const (
 type Violation struct {
 	Stage      int      // index of the stage, or -1 for the whole job
 	Fields     []string // the fields that the rule involves, the most likely cause first
-	Message    string
+	List       string   // the key of a list of files, if Fault speaks of one of them
+	Fault      string
 	Suggestion string
+}
+
+// Message says what is wrong.
+func (v Violation) Message() string {
+	if v.List == "" {
+		return v.Fault
+	}
+	return v.List + ": " + v.Fault
 }
 
 // Spec returns all errors in a job spec. A one-off schedule earlier than now is an error, unless now is the zero time.
@@ -40,7 +49,7 @@ func Spec(spec *task.Spec, now time.Time) []task.Diagnostic {
 	}
 	var out []task.Diagnostic
 	Each(spec, now, func(v Violation) {
-		d := task.Diagnostic{Path: v.Fields[0], Message: v.Message, Suggestion: v.Suggestion}
+		d := task.Diagnostic{Path: v.Fields[0], Message: v.Message(), Suggestion: v.Suggestion}
 		if v.Stage >= 0 {
 			d.Path = fmt.Sprintf("stages[%d].%s", v.Stage, d.Path)
 			if len(spec.Stages) > 1 {
@@ -91,7 +100,7 @@ type checker struct {
 }
 
 func (c *checker) report(message, suggestion string, fields ...string) {
-	c.say(Violation{c.stage, fields, message, suggestion})
+	c.say(Violation{Stage: c.stage, Fields: fields, Fault: message, Suggestion: suggestion})
 }
 
 func (c *checker) between(field string, v, low, high int) {
@@ -232,13 +241,7 @@ func (c *checker) schedule(spec *task.Spec, now time.Time) {
 		return
 	}
 	for _, f := range schedule.Check(spec.Schedule, now) {
-		message := f.Message
-		if _, field, inside := strings.Cut(f.Path, "."); inside && strings.HasPrefix(message, field) {
-			message = "schedule." + message
-		} else if inside {
-			message = f.Path + ": " + message
-		}
-		c.report(message, f.Suggestion, f.Path)
+		c.report(f.Message, f.Suggestion, f.Path)
 	}
 	if spec.Follows() == spec.Name && spec.Name != "" {
 		c.report("schedule.after makes a circle: "+names.Quote(spec.Name)+" would run after itself", "name another job; to repeat this one, write  every: 5m", "schedule.after")

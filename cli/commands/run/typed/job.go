@@ -130,17 +130,10 @@ func loadText(c *command.Call, text []byte, load jobfile.Options) (jobfile.Job, 
 	return job, nil
 }
 
-// flagOfKey names the flags whose patterns the job file has as they were typed.
-var flagOfKey = map[string]string{"shards.files": "--each", "files": "--files", "setup_files": "--setup-files"}
-
 // explain returns an error in the job file. It adds the advice only for what the person has typed, because other advice speaks of keys.
 func explain(d task.Diagnostic) string {
-	key, rest, _ := strings.Cut(d.Message, ": ")
-	typed := strings.HasPrefix(d.Path, "--set")
-	if flag, isPattern := flagOfKey[key]; isPattern {
-		d.Message, typed = flag+" "+rest, true
-	}
-	if typed && d.Suggestion != "" {
+	isAboutFlag := strings.HasPrefix(d.Path, "--")
+	if isAboutFlag && d.Suggestion != "" {
 		return exit.Sentence(d.Message) + "\n" + exit.Indent + d.Suggestion
 	}
 	return exit.Sentence(d.Message)
