@@ -132,17 +132,10 @@ func TestLogChangesUnderAPipeline(t *testing.T) {
 	}
 }
 
-// entries returns a log that has not been shortened.
-func (n *testNode) entries() (all []*raft.Log) {
-	for index := uint64(1); index <= n.raft.LastIndex(); index++ {
-		e := &raft.Log{}
-		if err := n.store.GetLog(index, e); err != nil {
-			n.raftCluster.t.Fatal(err)
-		}
-		all = append(all, e)
-	}
-	return all
-}
+// keepingLog deletes no entries.
+type keepingLog struct{ raftstore.Backend }
+
+func (keepingLog) DeleteRange(first, last uint64) error { return nil }
 
 // A former leader keeps its uncommitted entries beneath a snapshot that it receives. If it leads again, it sends them to a follower as
 // committed ones. Workaround: the transport deletes them, or else the next start.
@@ -168,6 +161,10 @@ func TestOutdatedEntriesBeneathASnapshot(t *testing.T) {
 						n.tune = func(c *raft.Config) { c.TrailingLogs = 0 }
 					}
 				}
+				logOfA := l.nodes["a"].store
+				if c.areLeft {
+					l.nodes["a"].store = keepingLog{logOfA}
+				}
 				l.bootstrap("a", "b", "c", "d", "lagging")
 				l.start("a", "b", "c", "d", "lagging")
 				a, lagging := l.leadBy("a"), l.nodes["lagging"]
@@ -187,7 +184,6 @@ func TestOutdatedEntriesBeneathASnapshot(t *testing.T) {
 					t.Fatal(err)
 				}
 				time.Sleep(12 * time.Second) // let the request that was sent before the snapshot time out
-				outdated := a.entries()
 				l.net.Heal()
 				next.mustApply("later")
 				if !until(time.Minute, func() bool { return a.fsm.has("later") }) {
@@ -196,9 +192,7 @@ func TestOutdatedEntriesBeneathASnapshot(t *testing.T) {
 
 				if c.areLeft {
 					a.crash()
-					if err := a.store.StoreLogs(outdated); err != nil {
-						t.Fatal(err)
-					}
+					a.store = logOfA
 					a.start()
 				}
 
