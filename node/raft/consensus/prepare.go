@@ -11,8 +11,12 @@ import (
 // Prepare drops outdated entries, opens the witness of a Ledger, and returns the configuration with which Raft must start. An only voter that
 // has stand-bys is held until it has asked them (raftnet.Layer.Release), because its data folder may have been restored.
 func Prepare(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *raftnet.Transport) (*raft.Config, error) {
-	if err := stores.DropOutdated(); err != nil {
+	dropped, err := stores.DropOutdated()
+	if err != nil {
 		return nil, err
+	}
+	if dropped > 0 {
+		cfg.Logger.Warn("deleted the log entries that a snapshot has replaced", "last", dropped)
 	}
 	ledger, isLedger := machine.(*Ledger)
 	if !isLedger || ledger.Witness == nil {

@@ -15,6 +15,8 @@ type History struct {
 	State       *fsm.State
 	Events      [][]task.Event // the audit events of each log entry after the snapshot
 	Index, Term uint64
+
+	base *raft.SnapshotMeta // nil if the log begins with the first entry
 }
 
 // ReadHistory rebuilds the ledger from the Raft store of a stopped node. The result has Index 0 if the store is empty.
@@ -33,7 +35,7 @@ func (s *Stores) History(known *fsm.Snapshot) (h *History, err error) {
 	if h, err = s.newestSnapshot(known); err != nil {
 		return nil, err
 	}
-	if s.endsBeforeTerm(h.Term) {
+	if h.base != nil && agreesWithItsName(h.base) && s.hasEarlierTermAfter(h.base) {
 		return h, nil
 	}
 	err = eachEntry(s.Store, h.Index+1, func(e *raft.Log) error {
@@ -89,7 +91,7 @@ func (s *Stores) newestSnapshot(known *fsm.Snapshot) (*History, error) {
 		if broken != nil && (first == 0 || first > meta.Index+1) {
 			break // this older snapshot is useless, because the log entries after it were deleted
 		}
-		return &History{State: state, Index: meta.Index, Term: meta.Term}, nil
+		return &History{State: state, Index: meta.Index, Term: meta.Term, base: meta}, nil
 	}
 	if broken != nil {
 		return nil, fmt.Errorf("no usable snapshot was found: %w", broken)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/raft"
 
@@ -13,10 +14,10 @@ import (
 // When Raft installs a snapshot, it keeps entries that were never committed. It would later pass them on as committed ones. The transport
 // deletes those beneath the snapshot at once, but a crash or an older release may have left them.
 
-// DropOutdated deletes the entries that do not belong to the history of the snapshots. Call it before Raft starts, which remembers where
-// its log ends.
-func (s *Stores) DropOutdated() error {
-	err := boltfile.Guard(func() error {
+// DropOutdated deletes the entries that do not belong to the history of the snapshots, and returns the index of the last one, or 0. Call it
+// before Raft starts, which remembers where its log ends.
+func (s *Stores) DropOutdated() (dropped uint64, err error) {
+	err = boltfile.Guard(func() error {
 		first, err := s.Store.FirstIndex()
 		if err != nil || first == 0 {
 			return err
@@ -28,25 +29,29 @@ func (s *Stores) DropOutdated() error {
 		if err != nil || last < first {
 			return err
 		}
-		s.sizes = slices.DeleteFunc(s.sizes, func(e EntrySize) bool { return e.Index <= last })
+		dropped = last
 		return s.Store.DeleteRange(first, last)
 	})
 	if err != nil {
-		return fmt.Errorf("delete the log entries that a snapshot has replaced: %w", err)
+		return 0, fmt.Errorf("delete the log entries that a snapshot has replaced: %w", err)
 	}
-	return nil
+	s.sizes = slices.DeleteFunc(s.sizes, func(e EntrySize) bool { return e.Index <= dropped })
+	return dropped, nil
 }
 
 // lastOutdated returns the index up to which the snapshots have replaced the log, or 0.
 func (s *Stores) lastOutdated() (uint64, error) {
 	newestFirst, err := s.Snapshots.List()
-	if err != nil || len(newestFirst) == 0 {
+	if err != nil {
 		return 0, err
 	}
-	if s.endsBeforeTerm(newestFirst[0].Term) {
-		return s.LastLogIndex(), nil
-	}
 	for _, snapshot := range newestFirst {
+		if !agreesWithItsName(snapshot) {
+			continue
+		}
+		if s.hasEarlierTermAfter(snapshot) {
+			return s.LastLogIndex(), nil
+		}
 		if s.lacksLastEntryOf(snapshot) {
 			return snapshot.Index, nil
 		}
@@ -54,11 +59,19 @@ func (s *Stores) lastOutdated() (uint64, error) {
 	return 0, nil
 }
 
-// endsBeforeTerm reports whether the log's last entry is of an earlier term. Terms never fall, so no entry of such a log can follow a
-// snapshot of this term.
-func (s *Stores) endsBeforeTerm(term uint64) bool {
-	last, err := s.termAt(s.LastLogIndex())
-	return err == nil && last < term
+// agreesWithItsName reports whether the term and index of a snapshot are undamaged. No checksum covers them, but its name repeats them.
+func agreesWithItsName(snapshot *raft.SnapshotMeta) bool {
+	return strings.HasPrefix(snapshot.ID, fmt.Sprintf("%d-%d-", snapshot.Term, snapshot.Index))
+}
+
+// hasEarlierTermAfter reports whether all entries after a snapshot are of an earlier term. Terms never fall, so none of them was committed.
+// It reads the first and the last, so that one damaged entry cannot condemn the others.
+func (s *Stores) hasEarlierTermAfter(snapshot *raft.SnapshotMeta) bool {
+	isEarlier := func(index uint64) bool {
+		term, err := s.termAt(index)
+		return err == nil && term < snapshot.Term
+	}
+	return isEarlier(snapshot.Index+1) && isEarlier(s.LastLogIndex())
 }
 
 // lacksLastEntryOf reports whether the log does not lead up to a snapshot. An entry that cannot be read proves nothing.

@@ -1,7 +1,10 @@
 package raftstore
 
 import (
+	"bytes"
 	"errors"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -53,6 +56,7 @@ func TestOnlyOutdatedEntriesAreDropped(t *testing.T) {
 		"an earlier term goes on after it":  {[]entries{{1, 30, 2}}, []uint64{20}, 0, 20},
 		"good entries follow without a gap": {[]entries{{1, 20, 2}, {21, 30, 3}}, []uint64{20}, 21, 30},
 		"only the older snapshot tells":     {[]entries{{1, 10, 2}, {11, 30, 3}}, []uint64{10, 20}, 11, 30},
+		"the last entry is damaged":         {[]entries{{1, 29, 3}, {30, 30, 1}}, []uint64{20}, 1, 30},
 		"only a gap tells":                  {[]entries{{1, 5, 2}, {8, 30, 3}}, []uint64{10, 20}, 8, 30},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -63,7 +67,7 @@ func TestOnlyOutdatedEntriesAreDropped(t *testing.T) {
 					t.Fatalf("a recovery would begin with %+v, %v", h, err)
 				}
 				s := mustOpen(t, cfg)
-				dropErr := s.DropOutdated()
+				_, dropErr := s.DropOutdated()
 				first, readErr := s.Store.FirstIndex()
 				if err := errors.Join(dropErr, readErr, s.Close()); err != nil {
 					t.Fatal(err)
@@ -80,6 +84,27 @@ func TestOnlyOutdatedEntriesAreDropped(t *testing.T) {
 	}
 }
 
+func TestDamagedTermOfASnapshotDropsNoEntry(t *testing.T) {
+	cfg := storeWith(t, []entries{{1, 30, 3}}, 20)
+	s := mustOpen(t, cfg)
+	defer s.Close()
+	list, err := s.Snapshots.List()
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(cfg.dir(), "snapshots", list[0].ID, "meta.json")
+	meta, readErr := os.ReadFile(file)
+	writeErr := os.WriteFile(file, bytes.Replace(meta, []byte(`"Term":3`), []byte(`"Term":4`), 1), 0o600)
+	dropped, dropErr := s.DropOutdated()
+	h, historyErr := s.History(fsm.New().Snapshot())
+	if err := errors.Join(readErr, writeErr, dropErr, historyErr); err != nil {
+		t.Fatal(err)
+	}
+	if dropped != 0 || h.Index != 30 {
+		t.Errorf("the entries up to %d are dropped, and the history ends at %d", dropped, h.Index)
+	}
+}
+
 // unreadableLog is a Backend whose entries cannot be read.
 type unreadableLog struct{ Backend }
 
@@ -89,7 +114,7 @@ func TestReadErrorDropsNoEntry(t *testing.T) {
 	s := mustOpen(t, storeWith(t, []entries{{1, 30, 3}}, 20))
 	defer s.Close()
 	s.Store = unreadableLog{s.Store}
-	err := s.DropOutdated()
+	_, err := s.DropOutdated()
 	first, _ := s.Store.FirstIndex()
 	if err != nil || first != 1 {
 		t.Errorf("the log begins at %d: %v", first, err)
