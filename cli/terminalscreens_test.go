@@ -95,3 +95,15 @@ func TestInitOnAStoppedMemberSaysHowToStartIt(t *testing.T) {
 	b.expect(exit.Conflict, "init")
 	b.wants("stderr", b.err.String(), "lanjobs restart")
 }
+
+func TestReasonForACancellationStaysAsTyped(t *testing.T) {
+	b := newFakeMachine(t)
+	home(b)
+	job := &b.api.jobs[1].view
+	job.State = task.JobCancelled
+	job.Reason = "the shard list is wrong"
+	shown := typeAtTerminal(b, "show score")
+	if !strings.Contains(shown, job.Reason) {
+		t.Errorf("the screen lacks the reason:\n%s", shown)
+	}
+}

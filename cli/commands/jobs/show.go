@@ -160,7 +160,7 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 	for _, warning := range j.Warnings {
 		a.Fact("warning", screen.OneLine(warning))
 	}
-	a.Fact("reason", explanation(c, j.Reason))
+	a.Fact("reason", reasonText(c, j))
 	note := jobNote(c, j)
 	if j.State == task.JobPartial { // nextSteps does not say how to retry it
 		note = cmp.Or(j.Note, note)

@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"lanjobs/cli/command"
+	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/wording"
 )
@@ -22,6 +23,14 @@ func explanation(c *command.Call, sentence string) string {
 		return apitype.ForPeople(sentence)
 	}
 	return sentence
+}
+
+// reasonText returns the reason of a job for standard output. Unless the job has failed, that may be the text of cancel --reason.
+func reasonText(c *command.Call, j *apitype.JobView) string {
+	if j.State == task.JobFailed {
+		return explanation(c, j.Reason)
+	}
+	return j.Reason
 }
 
 // shardWhy returns the reason for the state of a shard for standard output.

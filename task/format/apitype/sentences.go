@@ -91,7 +91,7 @@ func (j *JobView) NoteWithoutLabel() (reason string, hasLabel bool) {
 var shardInProse = lazy.Regexp(`((?:^|[ (])(?:\d+|the|its|this|one|no|own|many|finished|failed) )shard(s?(?:[ ,;)]|\.?$))`)
 
 // beforeUsersText matches the words after which a sentence may quote an item, a file name or the error of a task.
-var beforeUsersText = lazy.Regexp(`"|retry in |runs again after |has not failed on: |failed: (?:\d+ of \d+ shards of )?`)
+var beforeUsersText = lazy.Regexp(`"|retry in |was stopped: |runs again after |has not failed on: |failed: (?:\d+ of \d+ shards of )?`)
 
 // ForPeople returns a sentence in the words of a person. One about a failure goes on with the user's own text, so only its start changes.
 func ForPeople(sentence string) string {

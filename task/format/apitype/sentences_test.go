@@ -15,6 +15,7 @@ func TestWordsForPeopleLeaveNamesAndUsersTextAlone(t *testing.T) {
 		"Stage align repeats 3 finished shards.":           "Stage align repeats 3 finished tasks.",
 		"has no shards.from, and no shard_key":             "has no shards.from, and no shard_key",
 
+		"was stopped: the shard is wrong":              "was stopped: the shard is wrong",
 		"retry in 11s: no program the shard on a":      "retry in 11s: no program the shard on a",
 		"runs again after no program the shard on a":   "runs again after no program the shard on a",
 		"failed: day 1 shard list with exit 1":         "failed: day 1 shard list with exit 1",
