@@ -134,7 +134,6 @@ func (s *scheduledLine) executorOf(r *request.Request) *Executor {
 	e := newExecutor(s.call, r, nil)
 	e.scheduling = s.request
 	e.loader.Repeated = true
-	e.loader.TimesFrom = jobfile.FromScheduleFlag
 	return e
 }
 
@@ -150,7 +149,9 @@ func (s *scheduledLine) commandJob(ctx context.Context) (*task.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.executorOf(job).spec(ctx)
+	e := s.executorOf(job)
+	e.loader.TimesFrom = jobfile.FromScheduleFlag
+	return e.spec(ctx)
 }
 
 // launcherJob checks the request of each run as if it ran now, and returns the schedule that stores it.

@@ -44,6 +44,7 @@ func TestErrorAboutAFileNamesItsFlagOrKey(t *testing.T) {
 		{"shards: {files: [missing]}", "shards.files", "--each"},
 		{"setup: x\nsetup_files: [missing]", "setup_files", "--setup-files"},
 		{"setup: x\nsetup_files: [locked]", "setup_files", "--setup-files"},
+		{"setup: x\nsetup_files: [locked]\nfiles: []", "setup_files", "--setup-files"},
 	} {
 		for fromFlags, begins := range map[bool]string{false: c.key + `: "`, true: c.flag + ` "`} {
 			o := Options{Dir: "/job", FS: func(string) fs.FS { return folder }, FromFlags: fromFlags}

@@ -21,6 +21,8 @@ type attacher struct {
 	matcher *matcher
 	params  boundParams
 	o       *Options
+
+	forSetup map[*scope][]string // the files that setup_files names
 }
 
 // attach adds the files, and records where they come from and which of them a setup script gets.
@@ -74,10 +76,10 @@ func (a *attacher) addFiles(spec *task.Spec, f *file) []fileList {
 			st.ItemFiles = a.describe(s, "shards.files", st.Items)
 		}
 	}
-	forSetup := a.addSetupFiles(spec, f)
+	a.forSetup = a.addSetupFiles(spec, f)
 	for _, x := range lists {
 		patterns, _ := x.scope.values["files"].([]string)
-		sent := slices.Concat(a.sentFiles(x.scope, "files", patterns), forSetup[x.scope])
+		sent := slices.Concat(a.sentFiles(x.scope, "files", patterns), a.forSetup[x.scope])
 		if x.scope == f.top {
 			sent = append(sent, a.unnamedFiles()...)
 		}
@@ -141,7 +143,8 @@ func (a *attacher) describe(s *scope, key string, list []string) (files []task.F
 }
 
 func (a *attacher) unreadable(s *scope, key, name string, err error) {
-	if a.places[join(s.path, key)] == nil { // only setup_files names files here
+	lacksKey := a.places[join(s.path, key)] == nil
+	if lacksKey || slices.Contains(a.forSetup[s], name) {
 		key = "setup_files"
 	}
 	if i := slices.IndexFunc(a.params.values, func(p task.Param) bool { return p.Has(name) }); i >= 0 {
