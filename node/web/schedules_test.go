@@ -65,4 +65,8 @@ func TestRefusedTimeSpeaksOfTheForm(t *testing.T) {
 	if !strings.Contains(text, "0 3 * * *") || strings.Contains(text, "job file") || strings.Contains(text, "--set") {
 		t.Errorf("the form says: %s", text)
 	}
+	edited, err := revise.Times(stored, `"0 3 * * *"`, "")
+	if err != nil || edited.Schedule.Cron != "0 3 * * *" {
+		t.Errorf("the advice, pasted with its quotes, gives %v", err)
+	}
 }

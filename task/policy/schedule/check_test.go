@@ -177,3 +177,13 @@ func TestSpecOnTheWire(t *testing.T) {
 		t.Errorf("%s %v", data, err)
 	}
 }
+
+func TestOnlyAValidCompletionIsSuggested(t *testing.T) {
+	for text, want := range map[string]string{"0 3 *": `"0 3 * * *"`, "5 min": "as in 5m", "every monday 9am": `"0 9 * * mon"`} {
+		var suggested string
+		parseCron(text, func(_, suggestion string) { suggested = suggestion })
+		if !strings.Contains(suggested, want) {
+			t.Errorf("%s: %s", text, suggested)
+		}
+	}
+}

@@ -137,11 +137,21 @@ func countFields(parts []string) (message, suggestion string) {
 	case n == 0:
 		return "it is empty", `as in "0 3 * * *" for 03:00 on every day`
 	case n < 5:
-		return fmt.Sprintf("the cron expression has %d of 5 fields (%s)", n, five),
-			fmt.Sprintf("write * for any: %q", strings.Join(parts, " ")+strings.Repeat(" *", 5-n))
+		return fmt.Sprintf("the cron expression has %d of 5 fields (%s)", n, five), suggestCompleted(parts)
 	default:
 		return fmt.Sprintf("the cron expression has %d fields, not 5 (%s)", n, five), ""
 	}
+}
+
+// suggestCompleted fills up an expression that has too few fields. Words such as "5 min" get examples instead, because no * makes them valid.
+func suggestCompleted(parts []string) string {
+	completed := strings.Join(parts, " ") + strings.Repeat(" *", len(fields)-len(parts))
+	isValid := true
+	parseFields(strings.Fields(completed), func(_, _ string) { isValid = false })
+	if !isValid {
+		return `as in "0 9 * * mon" for 09:00 on Mondays; an interval has no space, as in 5m`
+	}
+	return fmt.Sprintf("write * for any: %q", completed)
 }
 
 // String returns an equivalent cron expression in canonical form.

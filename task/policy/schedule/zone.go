@@ -40,6 +40,8 @@ func loadZone(name string) (zone *time.Location, message, suggestion string) {
 		return nil, "the time zone is empty", "leave timezone out for UTC, or write one as in  timezone: Europe/Berlin"
 	case folded == "local" || folded == "localtime":
 		return nil, fmt.Sprintf("the time zone %q differs from machine to machine", name), "write its name, as in  timezone: Europe/Berlin"
+	case len(name) <= maxZoneName && strings.Contains(name, " "):
+		return nil, fmt.Sprintf("%.64q is not a time zone", name), suggestZone(strings.ReplaceAll(folded, " ", "_"))
 	case len(name) > maxZoneName || strings.Trim(folded, "abcdefghijklmnopqrstuvwxyz0123456789_+-/:") != "":
 		return nil, fmt.Sprintf("%.64q is not a time zone", name), "as in  timezone: Europe/Berlin"
 	}

@@ -146,7 +146,7 @@ func TestZonesThatAreRefused(t *testing.T) {
 		"UTC+8": "Etc/GMT-8", "+08:00": "Etc/GMT-8", "-0500": "Etc/GMT+5", "+05:30": "Asia/Kolkata", "Asia/Beijing": "write Asia/Shanghai",
 		"": "leave timezone out", "Local": "write its name", "../../x": "Europe/Berlin", "/etc/passwd": "Europe/Berlin", "Berlin": "write Europe/Berlin",
 		"New_York": "write America/New_York", "posix/Europe/Berlin": "write Europe/Berlin", "Europe": "continent and city", "Europe/Berlin\x00": "Europe/Berlin",
-		strings.Repeat("x", 1000): "Europe/Berlin", "🕒": "Europe/Berlin",
+		strings.Repeat("x", 1000): "Europe/Berlin", "🕒": "Europe/Berlin", "America/New York": "America/New_York", "New York": "America/New_York",
 	} {
 		zone, message, suggestion := loadZone(name)
 		if zone != nil || message == "" || !strings.Contains(suggestion, want) {

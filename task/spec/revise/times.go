@@ -42,6 +42,7 @@ func When(s task.Schedule) string {
 // Times returns a schedule with the times and the time zone from the dashboard's form. An empty zone stays as it is.
 func Times(stored *task.Spec, when, zone string) (*task.Spec, error) {
 	when = strings.TrimSpace(when)
+	when = strings.TrimSpace(strings.Trim(when, `'"`)) // advice shows times in quotes, and no shell removes them here
 	set := map[string]string{}
 	if zone == stored.Schedule.Timezone {
 		zone = ""
