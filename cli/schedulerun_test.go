@@ -132,3 +132,17 @@ func TestJobFileKeepsNothingOfTheLineThatItReplaces(t *testing.T) {
 		t.Errorf("the new schedule has the variables %v", env)
 	}
 }
+
+func TestAScheduleSaysThatItsPatternMatchesNothing(t *testing.T) {
+	for _, line := range []string{"run --schedule 1d", "run --schedule 1d --sync --results {}.out"} {
+		for pattern, isEmpty := range map[string]bool{"*.txt": false, "*.text": true} {
+			b := newScheduleMachine(t)
+			b.write("a.txt", "")
+			b.expect(exit.Done, strings.Fields(line+" --each "+pattern+" -- cp {} {}.out")...)
+			said := b.err.String()
+			if strings.Contains(said, "has no item") != isEmpty {
+				t.Errorf("%s --each %s: %s", line, pattern, said)
+			}
+		}
+	}
+}

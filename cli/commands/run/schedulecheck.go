@@ -66,6 +66,7 @@ func (e *Executor) try(ctx context.Context) (*task.Spec, error) {
 	}
 	spec, err := e.outline(ctx)
 	if errors.Is(err, loader.ErrNothingLeft) {
+		e.noteEmptyList()
 		if len(e.request.Results.Required)+len(e.request.Results.Optional) > 0 {
 			e.notePile()
 		}
@@ -116,7 +117,15 @@ func (e *Executor) outline(ctx context.Context) (*task.Spec, error) {
 	if s.IsSingle() {
 		e.noteRareRuns(ctx, s)
 	}
+	if len(s.Files) == 0 {
+		e.noteEmptyList()
+	}
 	return s.Outline, nil
+}
+
+// noteEmptyList lets the person notice a mistyped pattern, with which every run would succeed. An empty inbox is no error.
+func (e *Executor) noteEmptyList() {
+	e.call.Report.Note("lanjobs: note: the list has no item to work on now. Each run looks again.")
 }
 
 // checkFolder refuses a schedule whose task cannot start in its folder on this machine.
