@@ -37,6 +37,7 @@ func TestCapture(t *testing.T) {
 		f.syncFolders()
 		f.workdirs()
 		f.unfinished()
+		f.carried()
 		f.check(os.CopyFS(final, os.DirFS(f.out)))
 	}
 }
