@@ -29,7 +29,6 @@ type computer struct {
 
 	isWorker bool // it has joined with --worker
 	isMac    bool
-	isOld    bool // it imitates 0.8.0 from its next start on
 
 	net *network.Network
 }
@@ -40,7 +39,6 @@ func (pc *computer) ip() netip.Addr { return netip.MustParseAddrPort(pc.host.Add
 func (pc *computer) openNetwork(parts *node.Parts) (serve func(context.Context)) {
 	power, off := context.WithCancel(context.Background())
 	parts.Info = pc.describe(parts.Info())
-	isOld := pc.isOld
 	var core atomic.Pointer[node.Core]
 	cfg := network.Config{Self: pc.identity, Listen: netip.AddrPortFrom(netip.IPv4Unspecified(), transport.DefaultPort), DataDir: pc.c.t.TempDir(),
 		Seeds: pc.seeds, System: wire{pc, power}.system(), Store: &pc.store, Book: &pc.store, Clock: pc.clock, Log: parts.Log, About: parts.Info,
@@ -52,9 +50,6 @@ func (pc *computer) openNetwork(parts *node.Parts) (serve func(context.Context))
 	}
 	pc.net = n
 	parts.UseNetwork(n)
-	if isOld {
-		parts.Caller = pc.newOldCaller(n)
-	}
 	parts.Sleeping.Save = pc.store.setSleepers
 	parts.Local = transport.HandlerFunc(func(ctx context.Context, from task.NodeID, _ transport.Method, body []byte) (any, error) {
 		return transport.Answer(ctx, core.Load(), from, body, pc.answerHistory)
@@ -67,11 +62,7 @@ func (pc *computer) openNetwork(parts *node.Parts) (serve func(context.Context))
 		context.AfterFunc(ctx, off)
 		var running sync.WaitGroup
 		running.Go(func() { n.AskHistories(ctx, time.Second, n.Contacts()) }) // stands for the search for a clone and for a recovery
-		var calls transport.Handler = pc.core
-		if isOld {
-			calls = oldHandler{pc.core}
-		}
-		for _, run := range n.Parts(transport.Services{Calls: calls, Clock: pc.clock, Log: parts.Log}) {
+		for _, run := range n.Parts(transport.Services{Calls: pc.core, Clock: pc.clock, Log: parts.Log}) {
 			running.Go(func() { _ = run(ctx) })
 		}
 		pc.done.Go(func() {
@@ -86,9 +77,6 @@ func (pc *computer) describe(info task.NodeInfo) func() task.NodeInfo {
 	info.Voter = !pc.isWorker
 	if pc.isMac {
 		info.OS = "darwin"
-	}
-	if pc.isOld {
-		info.Level = oldLevel
 	}
 	return func() task.NodeInfo { return info }
 }

@@ -46,9 +46,9 @@ func (s subnet) address(host int) netip.Addr {
 
 // setup describes a machine when it joins.
 type setup struct {
-	subnet           subnet
-	firewall         memnet.Firewall
-	worker, mac, old bool
+	subnet      subnet
+	firewall    memnet.Firewall
+	worker, mac bool
 }
 
 // activity is what a machine does.
@@ -123,7 +123,7 @@ func (h *home) where(match func(*resident) bool) []*resident {
 
 func (h *home) newResident(s setup) *resident {
 	r := &resident{computer: h.newComputer(), home: h, name: fmt.Sprint("m", len(h.residents)+1), activity: isAwake, history: newHistory()}
-	r.isWorker, r.isMac, r.isOld = s.worker, s.mac, s.old
+	r.isWorker, r.isMac = s.worker, s.mac
 	r.takeAddress(s.subnet)
 	r.host.SetFirewall(s.firewall)
 	h.residents = append(h.residents, r)
@@ -173,9 +173,6 @@ func (r *resident) kind() string {
 	if r.isMac {
 		words = append(words, "a Mac")
 	}
-	if r.isOld {
-		words = append(words, "0.8.0")
-	}
 	return strings.Join(words, ", ")
 }
 
@@ -195,7 +192,6 @@ func (r *resident) sleep() {
 	r.core.Sleep(context.Background(), sleepBudget)
 	time.Sleep(suspendTime)
 	r.activity = sleepsWithNotice
-	r.noteSleep()
 	if r.isMac {
 		r.endSleep = r.sleepLightly()
 	} else {
@@ -252,12 +248,6 @@ func (r *resident) restart() {
 	r.crash()
 	r.home.event("%s restarts its node", r)
 	r.startNode(false)
-}
-
-func (r *resident) upgrade() {
-	r.home.diary.note("%s gets today's version", r)
-	r.isOld = false
-	r.restart()
 }
 
 // comeBack wakes or starts the machine.

@@ -35,13 +35,12 @@ type history struct {
 	// untestedSince is when its firewall was switched on. It is zero once a member has had to dial the machine anew.
 	untestedSince time.Time
 
-	// The following fields are about the time since it was last seen in one cluster with each member.
-	apartSince map[*resident]time.Time // the first event
-	hasSlept   map[*resident]bool      // this machine has announced a sleep
+	// apartSince is the time of the first event since it was last seen in one cluster with each member.
+	apartSince map[*resident]time.Time
 }
 
 func newHistory() history {
-	return history{knows: map[*resident]int{}, apartSince: map[*resident]time.Time{}, hasSlept: map[*resident]bool{}}
+	return history{knows: map[*resident]int{}, apartSince: map[*resident]time.Time{}}
 }
 
 func (r *resident) learnAddress(of *resident) { r.knows[of] = of.moves }
@@ -59,12 +58,6 @@ func (r *resident) noteEvent() {
 	}
 }
 
-func (r *resident) noteSleep() {
-	for _, other := range r.home.residents {
-		r.hasSlept[other] = true
-	}
-}
-
 func (r *resident) noteReturn() { r.returnedAt = time.Now() }
 
 func (r *resident) noteStart() { r.startedAt, r.returnedAt = time.Now(), time.Now() }
@@ -79,7 +72,6 @@ func (r *resident) noteFirewall(kind memnet.Firewall) {
 // noteTogether records that this machine is in one cluster with another.
 func (r *resident) noteTogether(other *resident) {
 	delete(r.apartSince, other)
-	delete(r.hasSlept, other)
 	if r.hasAddressOf(other) { // a node may refuse an address that it cannot test
 		r.learnAddress(other)
 	}
@@ -103,31 +95,10 @@ const (
 // Only one change counts as one that no machine can notice: a firewall that was switched on, and that no member has run into since. A machine
 // may then go on waiting for the call of a member that cannot dial it any more.
 func (r *resident) urgeToDial(other *resident) urge {
-	if r.isOld {
-		return r.oldUrgeToDial(other)
-	}
 	hasUntestedFirewall := slices.ContainsFunc(r.home.residents, func(x *resident) bool { return x != other && !x.untestedSince.IsZero() })
 	wasAway := !r.apartSince[other].IsZero() && other.returnedAt.After(r.apartSince[other])
 	hasStartedSince := r.startedAt.After(other.returnedAt) // a node that starts dials everybody
 	if hasUntestedFirewall && wasAway && !hasStartedSince && !other.canDial(r) {
-		return asLastResort
-	}
-	return soon
-}
-
-// oldUrgeToDial is urgeToDial for 0.8.0, which leaves a sleeper alone, and tries a vanished member only every five minutes.
-func (r *resident) oldUrgeToDial(other *resident) urge {
-	h := r.home
-	if other.hasSlept[r] {
-		isAlone := len(h.where((*resident).isPresent)) == 2
-		if !isAlone || !r.isBlocked() {
-			return never
-		}
-	}
-	apartSince := r.apartSince[other]
-	mayHaveVanished := !apartSince.IsZero() && h.lastEvent.Sub(apartSince) >= firstOldPause
-	hasJustReturned := !r.returnedAt.Before(h.lastEvent)
-	if mayHaveVanished && !hasJustReturned {
 		return asLastResort
 	}
 	return soon

@@ -159,24 +159,6 @@ func TestSleeperIsFoundAgain(t *testing.T) {
 	}
 }
 
-// The older machine hears of mini's sleep from the third one, and then waits for mini's call.
-func TestOlderSleeperThatHasHeardOfASleepIsFound(t *testing.T) {
-	tier.Medium(t)
-	t.Parallel()
-	inHome(t, tier.FirstSeed(), setup{old: true}, func(h *home, older *resident) {
-		h.net.DropBroadcasts()
-		joined := h.joinAll(older, 2, setup{})
-		mini, third := joined[0], joined[1]
-		h.settle()
-		for _, event := range []func(){older.sleep, mini.sleep, older.wake, third.sleep, older.sleep, mini.wake} {
-			event()
-			time.Sleep(longAbsence)
-		}
-		older.wake()
-		h.awaitGroup([]*resident{older, mini}, togetherWithin)
-	})
-}
-
 // No broadcast tells a strict firewall of the new address, so the oracle expects nothing. But gossip does, once one member has found it.
 func TestSleepersNewAddressIsLearntFromGossip(t *testing.T) {
 	tier.Medium(t)
@@ -192,7 +174,7 @@ func TestSleepersNewAddressIsLearntFromGossip(t *testing.T) {
 }
 
 // Seeded households of 2 to 14 machines go through random events. Whenever the awake machines could be connected, they become one cluster.
-// reach_test.go has the time limits, and old_test.go the members that imitate 0.8.0.
+// reach_test.go has the time limits.
 func TestHouseholdsFindEachOther(t *testing.T) {
 	tier.Slow(t)
 	for seed := range int64(tier.Seeds(6)) {
@@ -200,7 +182,7 @@ func TestHouseholdsFindEachOther(t *testing.T) {
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			f := newFate(seed)
-			inHome(t, seed, setup{old: f.oldShare > 0, mac: f.chance(macShare)}, f.play)
+			inHome(t, seed, setup{mac: f.chance(macShare)}, f.play)
 		})
 	}
 }
@@ -210,8 +192,8 @@ type fate struct {
 	*home
 	dice *rand.Rand
 	size int
-	// The shares of the machines that have a firewall, are behind a router, or have 0.8.0.
-	firewallShare, routerShare, oldShare float64
+	// The shares of the machines that have a firewall, or are behind a router.
+	firewallShare, routerShare float64
 }
 
 const (
@@ -227,7 +209,6 @@ func newFate(seed int64) *fate {
 	f.size = oneOf(f, 2, 2, 2, 2, 2, 3, 3, 3, 3, 3, 3, 3, 4, 4, 4, 4, 5, 6, 7+f.dice.Intn(4), 11+f.dice.Intn(4))
 	f.firewallShare = oneOf(f, 0, 0.3, 0.6, 1)
 	f.routerShare = oneOf(f, 0, 0, 0.3, 0.7)
-	f.oldShare = oneOf(f, 0, 0, 0, 0.4)
 	return f
 }
 
@@ -246,9 +227,6 @@ func (f *fate) play(h *home, founder *resident) {
 	}
 	for len(h.residents) < f.size {
 		h.joinAll(founder, 1, f.newSetup())
-	}
-	if founder.isOld && f.chance(0.5) { // it was old so that old machines could join
-		founder.upgrade()
 	}
 	h.settle()
 	events := 3 + f.dice.Intn(3)
@@ -308,8 +286,6 @@ func (f *fate) newSetup() setup {
 	if f.chance(f.firewallShare) {
 		s.firewall = f.newFirewall()
 	}
-	admitsOld := slices.ContainsFunc(f.residents, func(r *resident) bool { return r.isOld })
-	s.old = f.chance(f.oldShare) && admitsOld
 	return s
 }
 

@@ -31,6 +31,4 @@
 //	a dark wake brings a new address     a machine that may be woken calls for ten seconds, and then announces its sleep again
 //	a node restarts                      it reads the table from its disk, and dials each sleeper once
 //	a member vanishes without a word     if it can call and this node has a leader, it is tried ever more rarely
-//	a member has version 0.8.0           it does not call back, promises no calls, and takes no turn at the last resort;
-//	                                     after this node's own sleep, it is dialled until it has answered, unless it has a firewall
 package sleepers

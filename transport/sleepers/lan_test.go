@@ -30,22 +30,19 @@ type lan struct {
 
 type member struct {
 	*sleepers.Messenger
-	lan            *lan
-	id             task.NodeID
-	clock          *memnet.Clock
-	stop           func()
-	away           atomic.Bool
-	blocked        atomic.Bool  // no member can dial it
-	moves          atomic.Int32 // how many new addresses it has had
-	portMoves      atomic.Int32 // how many new ports
-	known          sync.Map     // the address of each member as this one knows it, if that has moved
-	wouldWait      atomic.Bool  // the others take it for a member with 0.8.0 and a firewall
-	isOlder        atomic.Bool  // the others take it for a member with 0.8.0
-	getsGossip     atomic.Bool  // datagrams reach it although it is blocked
-	leaderless     atomic.Bool
-	neverCallsBack atomic.Bool // as with 0.8.0
-	saved          atomic.Pointer[sleepers.Saved]
-	packets        atomic.Int64 // the calls that others have sent to it
+	lan        *lan
+	id         task.NodeID
+	clock      *memnet.Clock
+	stop       func()
+	away       atomic.Bool
+	blocked    atomic.Bool  // no member can dial it
+	moves      atomic.Int32 // how many new addresses it has had
+	portMoves  atomic.Int32 // how many new ports
+	known      sync.Map     // the address of each member as this one knows it, if that has moved
+	getsGossip atomic.Bool  // datagrams reach it although it is blocked
+	leaderless atomic.Bool
+	saved      atomic.Pointer[sleepers.Saved]
+	packets    atomic.Int64 // the calls that others have sent to it
 }
 
 func inLAN(t *testing.T, play func(*lan)) {
@@ -74,8 +71,7 @@ func inLAN(t *testing.T, play func(*lan)) {
 func (m *member) start() {
 	table := sleepers.NewTable(sleepers.Config{Self: m.id, Clock: m.clock, Log: slog.New(slog.DiscardHandler), Saved: *m.saved.Load(),
 		Members: func() []task.NodeID { return names }, Disconnect: func(task.NodeID) {}, Reopened: func() {},
-		Found: func(task.NodeID) {}, CallBack: m.callBack, WouldWait: func(id task.NodeID) bool { return m.lan.members[id].wouldWait.Load() },
-		IsOlder: func(id task.NodeID) bool { return m.lan.members[id].isOlder.Load() }})
+		Found: func(task.NodeID) {}, CallBack: m.callBack})
 	messenger := &sleepers.Messenger{
 		Table:  table,
 		Caller: table.Caller(m, func(task.NodeID) string { return "" }),
@@ -138,9 +134,6 @@ func (m *member) address() netip.AddrPort {
 }
 
 func (m *member) callBack(ctx context.Context, to task.NodeID, at []netip.AddrPort) error {
-	if m.neverCallsBack.Load() {
-		return nil
-	}
 	m.known.Store(to, at[0])
 	_, err := transport.Ping(ctx, m, to)
 	return err

@@ -78,9 +78,6 @@ func (m *Messenger) mainAddress() netip.AddrPort { return cmp.Or(m.Addresses()..
 func (m *Messenger) tellAll(ctx context.Context, members []task.NodeID) {
 	var calls sync.WaitGroup
 	for _, id := range members {
-		if m.Table.wouldWait(id) {
-			continue
-		}
 		calls.Go(func() { _ = m.exchange(ctx, id) }) // a member that misses it asks another one
 	}
 	calls.Wait()

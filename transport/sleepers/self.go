@@ -50,7 +50,6 @@ func (t *Table) endAsking() {
 // fallAsleep closes the gate, and returns the members that should be told.
 func (t *Table) fallAsleep() (awake []task.NodeID) {
 	members := t.cfg.Members()
-	toSeek := t.olderAndOpen(members)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.self.count.Asleep() {
@@ -62,7 +61,7 @@ func (t *Table) fallAsleep() (awake []task.NodeID) {
 		}
 	}
 	t.brief = briefWaking{}
-	t.keepWaysOfAbsent(toSeek)
+	t.keepWaysOfAbsent()
 	// The witnesses of the previous sleep may not know yet that it has ended.
 	t.self = self{count: t.self.count + 1, fellAt: t.cfg.Clock.Boot(), announces: true, witnesses: t.self.witnesses}
 	async.Wake(t.unsaved)

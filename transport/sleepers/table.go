@@ -40,11 +40,6 @@ type Config struct {
 	Found func(task.NodeID)
 	// CallBack stores the addresses that a member has named, and dials it without a detour. It may block until ctx ends.
 	CallBack func(ctx context.Context, to task.NodeID, at []netip.AddrPort) error
-	// WouldWait reports whether a member has an older version and a firewall. This machine hides its sleep from such a member, which would
-	// wait for a call that cannot arrive. It may be nil.
-	WouldWait func(task.NodeID) bool
-	// IsOlder reports whether a member has a version that dials no machine of whose sleep it has heard. It may be nil.
-	IsOlder func(task.NodeID) bool
 }
 
 // Table is what this node knows about who sleeps. It implements transport.Gate.
@@ -175,29 +170,12 @@ func (t *Table) Answer(ctx context.Context, from task.NodeID, theirs *transport.
 	return ours, nil
 }
 
-// olderAndOpen returns the members that have an older version and no firewall. The caller does not hold mu.
-func (t *Table) olderAndOpen(members []task.NodeID) map[task.NodeID]bool {
-	found := map[task.NodeID]bool{}
-	for _, id := range members {
-		isOlder := t.cfg.IsOlder != nil && t.cfg.IsOlder(id)
-		found[id] = isOlder && !t.wouldWait(id)
-	}
-	return found
-}
-
-// wouldWait implements Config.WouldWait. The caller does not hold mu.
-func (t *Table) wouldWait(id task.NodeID) bool { return t.cfg.WouldWait != nil && t.cfg.WouldWait(id) }
-
 // tell returns what this node knows, for a member.
 func (t *Table) tell(to task.NodeID) *transport.Sleepers {
-	wouldWait := t.wouldWait(to)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.addWitness(to)
 	counts := t.counts()
-	if wouldWait && t.self.count.Asleep() {
-		delete(counts, t.cfg.Self)
-	}
 	if m := t.members[to]; m != nil && m.count > 0 {
 		counts[to] = m.count // even if it is out of date, so that a member that has lost its own count can go on from there
 	}
@@ -210,9 +188,6 @@ func (t *Table) tell(to task.NodeID) *transport.Sleepers {
 
 // OwnSleep returns this machine's count if it is asleep, and otherwise 0. It is for the answer to a member's ping.
 func (t *Table) OwnSleep(to task.NodeID) transport.SleepCount {
-	if t.wouldWait(to) {
-		return 0
-	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.self.count.Asleep() || to == t.cfg.Self {

@@ -90,11 +90,11 @@ func (t *Table) noteKnownCount(m *member, known transport.SleepCount) {
 
 // keepWaysOfAbsent lets the ways of absent members outlast the sleep that this node is about to announce, because they will not hear of it.
 // Each machine that sleeps, or is off for weeks, would otherwise be dialled twice a minute. A member that wakes first may hear of the sleep
-// from a third one. It then seeks this node, except for those in toSeek, which this node must dial instead. The caller holds mu.
-func (t *Table) keepWaysOfAbsent(toSeek map[task.NodeID]bool) {
+// from a third one. It then seeks this node. The caller holds mu.
+func (t *Table) keepWaysOfAbsent() {
 	afterWaking := t.self.count + 2
-	for id, m := range t.members {
-		if !toSeek[id] && !m.isPresent() && m.way.Count == t.self.count {
+	for _, m := range t.members {
+		if !m.isPresent() && m.way.Count == t.self.count {
 			m.way.Count = afterWaking
 		}
 	}

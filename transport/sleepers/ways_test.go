@@ -91,25 +91,6 @@ func TestRestartOnAnotherPortEndsTheWait(t *testing.T) {
 	})
 }
 
-// A member that has lost its leader pings it, and asks it who sleeps, in the seconds before the machine really stops.
-func TestSleeperHidesItsSleepFromAMemberThatWouldWait(t *testing.T) {
-	for name, ask := range map[string]func(*lan) error{
-		"ping":     func(l *lan) error { return l.mini.ping(l.t.Context(), l.book) },
-		"exchange": func(l *lan) error { return l.mini.Try(l.t.Context(), "book") },
-	} {
-		t.Run(name, func(t *testing.T) {
-			inLAN(t, func(l *lan) {
-				l.mini.wouldWait.Store(true)
-				l.book.doze()
-				_ = ask(l)
-				if l.mini.Table.Asleep("book") {
-					t.Error("it has learnt of the sleep")
-				}
-			})
-		})
-	}
-}
-
 // Gossip's datagrams may pass between two firewalls that let no call through, so nobody can pass the news on.
 func TestSleeperThatGossipFindsAgainIsDialled(t *testing.T) {
 	inLAN(t, func(l *lan) {
@@ -170,22 +151,17 @@ func TestSleeperThatTakesThisNodeForAsleepIsSought(t *testing.T) {
 }
 
 func TestOneAnswerEndsTheDialsAfterThisNodesSleep(t *testing.T) {
-	for name, callsBack := range map[string]bool{"of this version": true, "of 0.8.0": false} {
-		t.Run(name, func(t *testing.T) {
-			inLAN(t, func(l *lan) {
-				l.book.neverCallsBack.Store(!callsBack)
-				l.mini.sleep()
-				l.book.doze()
-				l.mini.wake()
-				l.wantPackets(l.book, time.Minute, 0, 0) // the NAS expects its call
-				l.nas.sleep()
-				time.Sleep(9 * time.Minute)
-				if n := l.book.packets.Load(); n != 1 {
-					t.Errorf("the sleeper has got %d packets", n)
-				}
-			})
-		})
-	}
+	inLAN(t, func(l *lan) {
+		l.mini.sleep()
+		l.book.doze()
+		l.mini.wake()
+		l.wantPackets(l.book, time.Minute, 0, 0) // the NAS expects its call
+		l.nas.sleep()
+		time.Sleep(9 * time.Minute)
+		if n := l.book.packets.Load(); n != 1 {
+			t.Errorf("the sleeper has got %d packets", n)
+		}
+	})
 }
 
 func TestSleepsOfWhichASleeperHasNotHeardCauseNoDial(t *testing.T) {
@@ -202,25 +178,4 @@ func TestSleepsOfWhichASleeperHasNotHeardCauseNoDial(t *testing.T) {
 			t.Errorf("the sleeper has got %d packets", n)
 		}
 	})
-}
-
-// A dial that a firewall drops finds nobody, but may still wake the machine.
-func TestOlderSleeperIsSoughtAfterThisNodesSleepIfItCanAnswer(t *testing.T) {
-	for name, c := range map[string]struct {
-		hasFirewall bool
-		packets     int64
-	}{"open": {false, 4}, "with a firewall": {true, 0}} {
-		t.Run(name, func(t *testing.T) {
-			inLAN(t, func(l *lan) {
-				l.book.isOlder.Store(true)
-				l.book.wouldWait.Store(c.hasFirewall)
-				l.book.sleep()
-				l.mini.sleep()
-				l.nas.sleep()
-				l.mini.wake()
-				time.Sleep(time.Minute)
-				l.wantPackets(l.book, 2*time.Minute, c.packets, c.packets)
-			})
-		})
-	}
 }

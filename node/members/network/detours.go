@@ -43,17 +43,5 @@ func (n *Network) NeedsDetour(id task.NodeID) bool {
 	return n.Joined() && n.relay.Port(id).NeedsDetour()
 }
 
-// seekingLevel is the first level at which a member dials the sleepers that cannot call it.
-const seekingLevel = 10
-
-// wouldWait reports whether a member would wait for this machine's call after a sleep, although it accepts no incoming connections.
-func (n *Network) wouldWait(id task.NodeID) bool { return n.NeedsDetour(id) && n.isOlder(id) }
-
-// isOlder reports whether a member has a version that seeks no sleeper.
-func (n *Network) isOlder(id task.NodeID) bool {
-	p, _ := n.Book.Peer(id)
-	return p.Level < seekingLevel
-}
-
 // HasDetour reports whether a member could be reached if its port were blocked. That is false for older versions.
 func (n *Network) HasDetour(id task.NodeID) bool { return n.Joined() && n.relay.HasDetour(id) }

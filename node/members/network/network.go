@@ -90,7 +90,7 @@ func Open(cfg Config) (*Network, error) {
 		cfg.Log.Warn("cannot read who sleeps; those machines will be called once", "error", err)
 	}
 	n.Sleepers = sleepers.NewTable(sleepers.Config{Self: cfg.Self.NodeID, Clock: cfg.Clock, Log: cfg.Log, Saved: saved, Members: n.Members,
-		Disconnect: n.reconnect, Reopened: n.callAll, Found: n.greet, CallBack: n.callBack, WouldWait: n.wouldWait, IsOlder: n.isOlder})
+		Disconnect: n.reconnect, Reopened: n.callAll, Found: n.greet, CallBack: n.callBack})
 	layer := raftnet.LayerConfig{Self: cfg.Self.NodeID, Cluster: cfg.Self.Cluster.ID, Generation: cfg.Self.Cluster.Generation,
 		Session: func() identity.Session { return identity.Session{} }, Dial: dialWithoutCluster, Admit: n.admitStream, Refused: n.refused,
 		SpoolDir: filepath.Join(cfg.DataDir, "raft", "incoming"), Clock: cfg.Clock, Log: cfg.Log}
