@@ -131,8 +131,8 @@ func (r *chaosRun) storm(seed uint64) {
 	r.await(r.leftOfRelease)
 	r.joinFirewalled()
 	r.submit(chaostest.Follower, dice)
-	keepSubmitting(chaostest.Closing, 5*time.Second)    // not earlier, because a release may deliver the cut results
-	keepSubmitting(chaostest.Appending, 14*time.Second) // not earlier, because checkpoint_files needs level 11
+	keepSubmitting(chaostest.Closing, 5*time.Second)
+	keepSubmitting(chaostest.Appending, 14*time.Second)
 	keepSubmitting(chaostest.Moving, 7*time.Second)
 	keepSubmitting(chaostest.Backup, 9*time.Second)
 	keepSubmitting(chaostest.Cards, 10*time.Second)
