@@ -81,6 +81,9 @@ func (r Replaced) Keep(path string) (string, error) {
 	return r.kept.Keep(path, replaced.Owner(Digest(r.cfg.Key)+"-"+r.sourcesID()))
 }
 
+// keepForUser is like Keep, but the file never expires. It is for a file that nothing replaces, and that may be the only copy of its data.
+func (r Replaced) keepForUser(path string) (string, error) { return r.kept.Keep(path, replaced.User) }
+
 // Expire deletes the files that this line has kept for at least some time, and returns how much that was.
 func (r Replaced) Expire(after time.Duration) (replaced.Amount, error) {
 	return r.kept.Expire(after, r.ownTest())

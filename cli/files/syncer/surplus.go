@@ -82,7 +82,7 @@ func (d *Delivery) clearSurplus(e *entry, all []surplus) {
 			continue
 		}
 		if s.mayMove && s.isUnchanged() {
-			_, err := r.replaced.Keep(s.path)
+			_, err := r.replaced.keepForUser(s.path)
 			isMoved[s.name] = err == nil // otherwise it is named like the others that stay
 		}
 		switch {
@@ -115,8 +115,8 @@ func (d *Delivery) HasMade(item string, result Result) bool {
 // saySurplus says what has become of the results that were not made again.
 func (r *pass) saySurplus() {
 	if len(r.movedSurplus) > 0 {
-		r.cfg.Say("lanjobs: moved %s that the command no longer makes to %s: %s.", wording.Count(len(r.movedSurplus), "earlier result"),
-			task.ShowFile(r.replaced.Path()), showPaths(r.movedSurplus))
+		r.cfg.Warn("lanjobs: warning: moved %s that the command no longer makes to %s: %s. Such files stay there until you delete them.",
+			wording.Count(len(r.movedSurplus), "earlier result"), task.ShowFile(r.replaced.Path()), showPaths(r.movedSurplus))
 	}
 	if len(r.maybeSurplus) > 0 {
 		r.cfg.Say("lanjobs: note: %s keeps %s that the command seems not to have made again: %s.", task.ShowFile(r.cfg.Dir),

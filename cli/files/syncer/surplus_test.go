@@ -21,6 +21,15 @@ func shrinkingWorld(t *testing.T) *world {
 	return w
 }
 
+// wantLastWarning checks the warning about the files that stay, which follows that about the moved ones.
+func (w *world) wantLastWarning(text string) {
+	w.t.Helper()
+	warnings := strings.Split(strings.TrimSpace(w.warned.String()), "\n")
+	if !strings.Contains(warnings[len(warnings)-1], text) {
+		w.t.Fatalf("the warnings are %q, want %q", warnings, text)
+	}
+}
+
 func TestResultsThatAreNoLongerMadeMoveAway(t *testing.T) {
 	for name, change := range map[string]func(w *world){
 		"source":  func(*world) {},
@@ -29,14 +38,25 @@ func TestResultsThatAreNoLongerMadeMoveAway(t *testing.T) {
 		w := shrinkingWorld(t)
 		change(w)
 		w.wantRun(oneMade)
-		w.wantWarning()
+		w.wantWarning("a-2, a-3")
 		w.wantFile("a-2", "")
 		w.wantFile("a-3", "")
 		kept := contentsIn(w.path(".lanjobs-replaced"))
-		if len(kept) < 2 || !strings.Contains(w.said.String(), "a-2, a-3") {
+		if len(kept) < 2 {
 			t.Errorf("another %s: %q are kept\n%s", name, kept, &w.said)
 		}
 		w.wantRun(Summary{Done: 1})
+	}
+}
+
+func TestMovedSurplusNeverExpires(t *testing.T) {
+	w := shrinkingWorld(t)
+	w.wantRun(oneMade)
+	w.cfg.KeepFor = new(time.Duration(0))
+	w.wantRun(Summary{Done: 1})
+	kept, _ := filepath.Glob(w.path(".lanjobs-replaced/*/a-?"))
+	if got := strings.Join(task.Map(kept, filepath.Base), " "); got != "a-2 a-3" {
+		t.Errorf("%q are kept, want only the results that nothing has replaced", got)
 	}
 }
 
@@ -52,7 +72,7 @@ func TestSurplusThatMayBeWantedStaysAndIsNamedOnce(t *testing.T) {
 			change(w)
 			before := w.read("a-2")
 			w.wantRun(oneMade)
-			w.wantWarning("a-2")
+			w.wantLastWarning("not made again: a-2")
 			w.write("a.src", "3")
 			w.wantRun(oneMade)
 			w.wantWarning()
@@ -100,7 +120,7 @@ func TestAdoptedSurplusMovesOnlyIfAJobHasMadeIt(t *testing.T) {
 	w.write("a.src", "2")
 	w.results = w.results[:1]
 	w.wantRun(oneMade)
-	w.wantWarning("a-3")
+	w.wantLastWarning("not made again: a-3")
 	w.wantFile("a-2", "")
 	w.wantFile("a-3", "mine")
 }
