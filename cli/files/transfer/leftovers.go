@@ -17,16 +17,21 @@ import (
 // This file finds the results of earlier runs that look like those of a job which has succeeded. It deletes none, because a job may build on them.
 
 // sayLeftovers names them. list has the job's final results.
-func (r *Results) sayLeftovers(ctx context.Context, list []apitype.ResultView) {
+func (r *Results) sayLeftovers(ctx context.Context, state task.JobState, list []apitype.ResultView) {
 	const shown = 3
 	if r.Sources.Spec() == nil {
 		return
 	}
 	show := func(names []string) string { return wording.FirstFew(task.Map(names, task.ShowFile), shown, ", ") }
 	passedOn := r.oldResultsPassedOn(ctx)
-	if len(passedOn) > 0 {
-		r.Call.Report.Warn("lanjobs: warning: made by an earlier run, sent with this job, and written by none of its tasks: %s. "+
-			"Such files count as results. If they are out of date, delete them and run the job again.", show(passedOn))
+	const aboutPassedOn = "made by an earlier run, sent with this job, and written by none of its tasks: %s. " +
+		"Such files count as results. If they are out of date, delete them and run the job again."
+	switch {
+	case len(passedOn) == 0:
+	case state == task.JobPartial: // a task that has failed may have been meant to make them
+		r.Call.Report.Warn("lanjobs: warning: "+aboutPassedOn, show(passedOn))
+	default: // every incremental build does this
+		r.Call.Report.Note("lanjobs: note: "+aboutPassedOn, show(passedOn))
 	}
 	surplus := r.surplusInFolders(list)
 	if len(surplus) > 0 {

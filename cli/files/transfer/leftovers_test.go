@@ -12,10 +12,15 @@ import (
 
 // finish fetches the results of a job that has succeeded, and returns what it says about earlier runs. All files have the content "x".
 func (h *home) finish(spec task.Spec, results ...apitype.ResultView) string {
+	h.call.Screen.Quiet = false
+	return h.finishAs(task.JobSucceeded, spec, results...)
+}
+
+func (h *home) finishAs(state task.JobState, spec task.Spec, results ...apitype.ResultView) string {
 	var said strings.Builder
-	h.call.Screen.Stderr, h.call.Screen.Quiet = &said, false
+	h.call.Screen.Stderr = &said
 	h.content, spec.Dir = "x", h.into
-	h.api.Reply(apitype.GetJob, func(*http.Request) apitype.JobView { return apitype.JobView{State: task.JobSucceeded} })
+	h.api.Reply(apitype.GetJob, func(*http.Request) apitype.JobView { return apitype.JobView{State: state} })
 	h.api.Reply(apitype.ListResults, func(r *http.Request) (list apitype.List[apitype.ResultView]) {
 		stage := r.URL.Query().Get("stage")
 		if stage == "" {
@@ -54,6 +59,13 @@ func TestAnOldResultThatNoTaskHasMadeAgainIsNamed(t *testing.T) {
 	said := h.finish(spec, results...)
 	if !strings.Contains(said, "tasks: out/stale. ") {
 		t.Errorf("it says %q", said)
+	}
+
+	h.call.Screen.Quiet = true
+	for state, warns := range map[task.JobState]bool{task.JobSucceeded: false, task.JobPartial: true} {
+		if said := h.finishAs(state, spec, results...); (said != "") != warns {
+			t.Errorf("with -q, a job that is %s says %q", state, said)
+		}
 	}
 }
 

@@ -132,7 +132,7 @@ func (r *Results) Finish(ctx context.Context) error {
 	r.Sources.warnOfChanged()
 	hasWholeJob := err == nil && len(r.Query) == 0 && !r.Failed && before.State.Successful()
 	if hasWholeJob && r.Gate == nil { // --sync sends no old results, and moves surplus ones away
-		r.sayLeftovers(ctx, list)
+		r.sayLeftovers(ctx, before.State, list)
 	}
 	if !r.Failed && before.Ended != nil && before.State != task.JobSucceeded {
 		r.offerFailed(ctx)
