@@ -189,6 +189,30 @@ sys.stdin.read()`
 	b.nothingLeft(x)
 }
 
+func TestAListeningReaderIsNotIdleWhileItsOutputGrows(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	if runtime.GOOS != "linux" {
+		t.Skip("elsewhere, every program with a pipe as its input counts as a reader")
+	}
+	needPrograms(t, "python3", "bash")
+	const reader = `python3 -c 'import socket, sys, time
+server = socket.create_server(("127.0.0.1", 0))
+for line in sys.stdin.readlines():
+    time.sleep(2)
+    print(line, end="", flush=True)'`
+	b := newTestRunner(t)
+	spec, out := withOut(b, `seq 4 > >(`+reader+` > "$OUT/direct"); seq 4 > >(`+reader+` | cat > "$OUT/piped")`)
+	spec.Stages[0].Shell = "bash"
+	spec.Stages[0].Lease.StopGrace = 30 * task.Second
+	x, e := b.run(spec)
+	for _, name := range []string{"/direct", "/piped"} {
+		if got := content(out + name); got != "1\n2\n3\n4\n" || e.Outcome.AfterStop != "" {
+			t.Errorf("%s has %q: %+v\n%s", name, got, e.Outcome, b.log(x, "stderr"))
+		}
+	}
+}
+
 func TestAReaderThatDoesNotFinish(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()

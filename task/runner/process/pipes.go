@@ -23,25 +23,20 @@ type Pipes struct {
 	Pause func() (ran time.Duration, hasTime bool)
 }
 
-// idleTime returns how long a server must rest before it counts as idle. A reader may listen too, and rest between two connections. A longer
-// stop_grace protects such a reader.
-func (p Pipes) idleTime() time.Duration {
-	const usual = 5 * time.Second
-	return max(min(usual, p.Grace/2), p.Grace/6)
-}
-
 // Finish waits until no process reads a pipe of the command. It kills the others that hold such a pipe open.
 func (p Pipes) Finish() (end Finished) {
 	readers := map[int]bool{} // a program stays a reader after it has closed its input
-	rested := map[int]time.Duration{}
+	watch := newIdleWatch(p.Grace)
 	for {
 		var programs []program
 		for _, tree := range treesOf(p.List()) {
-			programs = append(programs, program{tree: tree, pipeUse: pipeUseOf(tree), hasRested: rested[tree[0].PID] > p.idleTime()})
+			programs = append(programs, program{tree: tree, pipeUse: pipeUseOf(tree)})
 		}
+		watch.judge(programs)
 		roles := rolesOf(programs, p.Session, readers)
 		written := outputsOf(programs)
 		end.cut = nil
+		end.logging = nil
 		for i, program := range slices.Backward(programs) { // the end of a pipeline first, or it would take the kill for the end of its input
 			switch roles[i] {
 			case reading:
@@ -51,9 +46,12 @@ func (p Pipes) Finish() (end Finished) {
 				KillAll(program.tree)
 				end.Killed = append(end.Killed, program.tree...)
 			}
-			isGivenUp := program.hasRested && program.mayBeIdle(written) && len(program.inputs)+len(program.fifos) > 0
-			if isGivenUp && !slices.Contains(end.idle, program.root().Name) {
-				end.idle = append(end.idle, program.root().Name)
+			isIdle := program.hasRested && program.mayBeIdle(written) && len(program.inputs)+len(program.fifos) > 0
+			switch name := program.root().Name; {
+			case isIdle && roles[i] == undecided:
+				end.logging = append(end.logging, name)
+			case isIdle && !slices.Contains(end.idle, name):
+				end.idle = append(end.idle, name)
 			}
 		}
 		if !end.IsCut() && !slices.Contains(roles, undecided) {
@@ -63,21 +61,16 @@ func (p Pipes) Finish() (end Finished) {
 		if !hasTime {
 			return end
 		}
-		before := rested
-		rested = map[int]time.Duration{}
-		for _, program := range programs {
-			if pid := program.root().PID; program.mayBeIdle(written) {
-				rested[pid] = before[pid] + ran
-			}
-		}
+		watch.advance(programs, ran)
 	}
 }
 
 // Finished is what has become of the programs at the pipes of a command.
 type Finished struct {
-	Killed []Info   // they held a pipe open
-	cut    []Info   // the readers that were left when the time was up
-	idle   []string // the names of the servers that were taken for no readers
+	Killed  []Info   // they held a pipe open
+	cut     []Info   // the readers that were left when the time was up
+	idle    []string // the names of the servers that were taken for no readers
+	logging []string // the same for those that still wrote a log when the time was up
 }
 
 // IsCut reports whether readers were left when the time was up.
@@ -93,9 +86,9 @@ func (f Finished) Note() string {
 	case f.IsCut():
 		return fmt.Sprintf("[lanjobs: a program still had a pipe of the task as its input after stop_grace, so its output may be cut short. lanjobs stopped: %s. %s]\n",
 			list(task.Map(f.cut, func(p Info) string { return p.Name })), task.StopPipe.Remedy())
-	case len(f.idle) > 0:
+	case len(f.idle)+len(f.logging) > 0:
 		return fmt.Sprintf("[lanjobs: %s had a pipe of the task as its input, but only rested and listened on a socket, so lanjobs took it for an idle server. %s]\n",
-			list(f.idle), task.StopPipe.Remedy())
+			list(slices.Concat(f.idle, f.logging)), task.StopPipe.Remedy())
 	}
 	return ""
 }
@@ -104,14 +97,16 @@ func (f Finished) Note() string {
 type program struct {
 	tree []Info
 	pipeUse
-	hasRested bool // it has seemed to be an idle server for Pipes.idleTime
+	hasRested bool // it has seemed to be an idle server for idleWatch.idleTime
+	growth    growth
 }
 
 func (p program) root() Info { return p.tree[0] }
 
 // mayBeIdle reports whether the program is a server that has nothing to do now, and can get no more input from these pipes.
 func (p program) mayBeIdle(written []pipeID) bool {
-	return p.onlyListens && !overlap(p.inputs, written) && !overlap(p.fifos, written)
+	hasNothingToDo := p.onlyListens && p.growth != dataGrows
+	return hasNothingToDo && !overlap(p.inputs, written) && !overlap(p.fifos, written)
 }
 
 func outputsOf(programs []program) (written []pipeID) {
@@ -134,6 +129,7 @@ type pipeUse struct {
 	isBusy   bool     // it has closed its input, but has not come to rest since; zstd does so before it closes its output
 	// onlyListens means that it rests with nothing left to read, listens on a socket, and has no connection.
 	onlyListens bool
+	stdouts     []stdoutFile // of all its processes
 }
 
 // role says what becomes of a program.
@@ -161,6 +157,8 @@ func rolesOf(programs []program, session int, known map[int]bool) []role {
 		mayBeIdle := p.mayBeIdle(written)
 		switch {
 		case root.SID != session || root.Name == sleepProgram:
+		case mayBeIdle && p.hasRested && isReader && p.growth == logGrows:
+			roles[i] = undecided
 		case mayBeIdle && p.hasRested: // it may have been taken for a reader while it was starting
 		case known[root.PID]:
 			roles[i] = reading
@@ -219,6 +217,9 @@ func pipeUseOf(tree []Info) (use pipeUse) {
 		if p == root {
 			ofRoot = ends
 			use.isHidden = isHidden
+		}
+		if file, isFile := stdoutOf(p.PID); isFile {
+			use.stdouts = append(use.stdouts, file)
 		}
 		for _, end := range ends {
 			switch {

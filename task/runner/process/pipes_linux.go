@@ -54,6 +54,18 @@ func writesOwnFile(pid int) bool {
 	return false
 }
 
+// stdoutOf returns the standard output of a process, if that is a regular file.
+func stdoutOf(pid int) (file stdoutFile, isFile bool) {
+	descriptor := descriptorOf(pid, unix.Stdout)
+	var stat unix.Statx_t
+	err := unix.Statx(unix.AT_FDCWD, descriptor, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE|unix.STATX_SIZE, &stat)
+	if err != nil || stat.Mode&unix.S_IFMT != unix.S_IFREG {
+		return file, false
+	}
+	path, err := os.Readlink(descriptor)
+	return stdoutFile{path, int64(stat.Size)}, err == nil
+}
+
 // isInBackground reports whether a shell seems to have started a process with &. POSIX lets such a process ignore SIGQUIT.
 func isInBackground(pid int) bool { return ignores(pid, unix.SIGQUIT) }
 

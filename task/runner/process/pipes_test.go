@@ -61,7 +61,7 @@ func TestAServerThatStaysIdleIsNoReader(t *testing.T) {
 
 func TestALongerGraceLetsAServerRestLonger(t *testing.T) {
 	for grace, want := range map[time.Duration]time.Duration{4 * time.Second: 2 * time.Second, 30 * time.Second: 5 * time.Second, time.Hour: 10 * time.Minute} {
-		if got := (Pipes{Grace: grace}).idleTime(); got != want {
+		if got := newIdleWatch(grace).idleTime; got != want {
 			t.Errorf("with a grace of %v: %v, want %v", grace, got, want)
 		}
 	}
