@@ -47,8 +47,9 @@ type record struct {
 	HasReader bool           `json:",omitempty"` // see task.Spec.HasReader
 	Owner     files.Owner    `json:",omitzero"`  // the user that the task runs as, if not the node's own
 
-	permitted bool // the task runs as the node's user in spite of --run-as; see package permit
-	Enqueued  bool `json:"InLine,omitempty"` // the attempt was passed to Enqueue
+	keepsShare bool // see guard.Launch.KeepsShare
+	permitted  bool // the task runs as the node's user in spite of --run-as; see package permit
+	Enqueued   bool `json:"InLine,omitempty"` // the attempt was passed to Enqueue
 
 	LeaveRunning bool `json:",omitempty"` // the stage's leave_running
 	SavesOutput  bool `json:",omitempty"` // each checkpoint includes the output lines, because the stage has checkpoint_files
@@ -107,6 +108,7 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 	r.SavesOutput = stage.ChoosesCheckpointFiles()
 	r.ListOutputs = spec.ListOutputs(a.Stage)
 	r.mayDropFiles = mayDropFiles(spec, stage)
+	r.keepsShare = spec.Deadline > 0 || stage.Resources.NoSlot // all tasks share a deadline, and one without a slot runs beside full slots
 	r.params = task.ParamVars(spec.Params)
 	if spec.Travels(stage) {
 		r.Workspace, r.Boot = &workspace.Workspace{Ref: a.Ref(), Fence: a.Fence, Dir: dir}, sysclock.BootID()
@@ -261,7 +263,7 @@ func (pr *preparer) request(rec *record, u *users.User, stage *task.StageSpec) *
 func launchOf(found *preflight.Program, u *users.User, p files.Paths, stage *task.StageSpec, rec *record) *guard.Launch {
 	return &guard.Launch{User: u, Path: found.Path, Args: found.Args, Env: found.Env, Dir: found.Dir, Mark: files.MarkName + "=" + p.Dir, StopFile: p.Stop,
 		Timeout: stage.Timeout, StopGrace: stage.Lease.StopGrace, StallTimeout: stage.StallTimeout, HasReader: rec.HasReader, CountsStdout: rec.Batch.InOrder, KeepOutputMB: stage.KeepOutputMB,
-		Limits: cgroup.LimitsOf(stage), Granted: rec.Assignment.Granted, NeedsDrive: found.NeedsDrive}
+		Limits: cgroup.LimitsOf(stage), Granted: rec.Assignment.Granted, NeedsDrive: found.NeedsDrive, KeepsShare: rec.keepsShare}
 }
 
 // setUp finds the program, environment and working directory of a task, with the rights of the task's user.

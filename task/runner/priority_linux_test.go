@@ -40,6 +40,18 @@ func TestTaskThatComputesYieldsTheCPUUntilItIsStopped(t *testing.T) {
 	})
 }
 
+func TestTaskRegainsItsShareAfterATenthOfItsTimeout(t *testing.T) {
+	tier.Slow(t)
+	needAutogroups(t)
+	b := newTestRunner(t)
+	spec := script(computeUntilLowered + `; until grep -q "nice 0" /proc/self/autogroup; do sleep 0.1; done; nice`)
+	spec.Stages[0].Timeout = 100 * task.Second
+	x, e := b.run(spec)
+	if got := b.log(x, "stdout"); e.Outcome.End != task.EndExited || got == "0\n" {
+		t.Errorf("%+v, at nice %s", e.Outcome, got)
+	}
+}
+
 func TestWaitingTasksAndServicesKeepTheirAutogroup(t *testing.T) {
 	tier.Slow(t)
 	needAutogroups(t)
@@ -47,6 +59,10 @@ func TestWaitingTasksAndServicesKeepTheirAutogroup(t *testing.T) {
 	computes := `timeout 4 sh -c '` + computeUntilLowered + `' || :; cat /proc/self/autogroup`
 	service := script(computes)
 	service.Stages[0].LeaveRunning = true
+	withDeadline := script(computes)
+	withDeadline.Deadline = task.Hour
+	slotless := script(computes)
+	slotless.Stages[0].Resources.NoSlot = true
 	low := newTestRunner(t)
 	normal := newTestRunner(t, func(c *Config) { c.NormalPriority = true })
 	tasks := map[string]struct {
@@ -55,6 +71,8 @@ func TestWaitingTasksAndServicesKeepTheirAutogroup(t *testing.T) {
 	}{
 		"waits":           {low, low.start(script("sleep 4; cat /proc/self/autogroup"), far())},
 		"leave_running":   {low, low.start(service, far())},
+		"deadline":        {low, low.start(withDeadline, far())},
+		"no slot":         {low, low.start(slotless, far())},
 		"normal priority": {normal, normal.start(script(computes), far())},
 	}
 	for name, run := range tasks {

@@ -49,7 +49,8 @@
 //
 // A command starts with nice 10 and, on Linux, with a raised score for the out-of-memory killer (package process). There, a task that has
 // run for a second and computes also gets nice 10 for the autogroups of its sessions (priority.go). A stop takes that back, because beside a
-// busy program the task would need five times as long for its last checkpoint. Without root, each change takes 100 ms.
+// busy program the task would need five times as long for its last checkpoint. So does the approach of a time limit. Without root, each
+// change takes 100 ms.
 //
 // # Programs that live on
 //

@@ -83,6 +83,8 @@ type Launch struct {
 	StallTimeout task.Millis   `json:"stall_timeout,omitempty"`
 	Limits       cgroup.Limits `json:"limits,omitzero"`
 	Granted      int64         `json:"granted"` // when the lease was granted, in Unix milliseconds of cluster time
+	// KeepsShare means that the autogroups of the command are never lowered.
+	KeepsShare bool `json:"keeps_share,omitempty"`
 	// User is the user that the command runs as; nil = the user of the guard process.
 	User *users.User `json:"user,omitempty"`
 	// NeedsDrive makes the command start in the folder that mswin.PC.DriveFor returns for Dir.

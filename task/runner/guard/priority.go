@@ -3,6 +3,7 @@ package guard
 import (
 	"time"
 
+	"lanjobs/task"
 	"lanjobs/task/system/async"
 )
 
@@ -14,13 +15,20 @@ const (
 	// lowerAfterCPU is the CPU time from which its autogroups are lowered. A task that only waits takes nothing from the owner, and at a
 	// stop it would delay the restoring of the others.
 	lowerAfterCPU = 200 * time.Millisecond
+	// loweredPart is the part of a time limit for which an attempt may be lowered, as a divisor. Beside one busy program, it gets a fifth of its
+	// usual share. So it loses at most 8 % of its time.
+	loweredPart = 10
 )
 
 // priorityState is an attempt's part of the queue of adjustPriorities.
 type priorityState struct {
 	isDue        bool // the attempt is in the queue
 	mayBeLowered bool // it has been there before
-	noneEscaped  bool // all its threads had the nice value of tasks; only adjustPriorities uses this, without mu
+	needsShare   bool // it has used up the loweredPart of a time limit
+
+	// Only adjustPriorities uses these, without mu.
+	noneEscaped bool // all its threads had the nice value of tasks
+	isLowered   bool // its autogroups may have that value
 }
 
 // lowerPriority queues an attempt that is being sampled, if it is old enough. The caller holds mu.
@@ -34,7 +42,23 @@ func (g *guard) lowerPriority(a *attempt, age time.Duration) {
 	async.Wake(g.prioritiesDue)
 }
 
-// restorePriority queues an attempt that was told to stop. The caller holds mu.
+// watchTimeLimits gives an attempt its share of the CPU back for good, once it has used up the loweredPart of its timeout or stall_timeout.
+// Both start again with progress, so a task that stays far from them stays lowered. The caller holds mu.
+func (g *guard) watchTimeLimits(a *attempt, now task.Boot) {
+	if a.priority.needsShare || a.frozen.on {
+		return
+	}
+	timeout := a.launch.Timeout.Duration()
+	stall := a.launch.StallTimeout.Duration()
+	nearsTimeout := a.timeoutAt != 0 && timeout-a.timeoutAt.Sub(now) >= timeout/loweredPart
+	nearsStall := stall > 0 && a.paused == 0 && g.clock.Awake()-a.heard >= stall/loweredPart
+	if nearsTimeout || nearsStall {
+		a.priority.needsShare = true
+		g.restorePriority(a)
+	}
+}
+
+// restorePriority queues an attempt that was told to stop, or needs its share. The caller holds mu.
 func (g *guard) restorePriority(a *attempt) {
 	if a.priority.mayBeLowered {
 		a.priority.isDue = true

@@ -48,6 +48,7 @@ func (g *guard) adjustPriority(a *attempt) error {
 	g.mu.Lock()
 	isAlive := a.alive() // after the end, its control group may belong to another attempt
 	isStopping := a.stop.reason != ""
+	needsShare := a.priority.needsShare || a.launch.KeepsShare
 	g.mu.Unlock()
 	switch {
 	case !isAlive:
@@ -58,9 +59,15 @@ func (g *guard) adjustPriority(a *attempt) error {
 	if !a.priority.noneEscaped {
 		a.priority.noneEscaped = !process.LowerEscaped(procs, a.pid)
 	}
-	if !computes {
+	switch {
+	case needsShare && a.priority.isLowered:
+		err := process.RestoreAutogroups(procs)
+		a.priority.isLowered = err != nil
+		return err
+	case needsShare, !computes:
 		return nil
 	}
+	a.priority.isLowered = true
 	return process.LowerAutogroups(procs)
 }
 

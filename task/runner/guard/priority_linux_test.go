@@ -29,3 +29,28 @@ func TestStoppedAttemptIsRestoredBeforeOthersAreLowered(t *testing.T) {
 		t.Error("the stopped attempt is not the first in the queue")
 	}
 }
+
+func TestAnAttemptNeedsItsShareAfterATenthOfATimeLimit(t *testing.T) {
+	for name, c := range map[string]struct {
+		launch      Launch
+		ran, silent time.Duration
+		needsShare  bool
+	}{
+		"no limit":              {ran: 99 * time.Hour, silent: 99 * time.Hour},
+		"early in its timeout":  {launch: Launch{Timeout: 10 * task.Hour}, ran: 59 * time.Minute},
+		"later in its timeout":  {launch: Launch{Timeout: 10 * task.Hour}, ran: time.Hour, needsShare: true},
+		"long, but with output": {launch: Launch{StallTimeout: 10 * task.Hour}, ran: 99 * time.Hour, silent: time.Minute},
+		"silent":                {launch: Launch{StallTimeout: 10 * task.Hour}, ran: time.Hour, silent: time.Hour, needsShare: true},
+	} {
+		g := &guard{clock: sysclock.New()}
+		now := g.clock.Boot()
+		a := &attempt{launch: c.launch, heard: g.clock.Awake() - c.silent, priority: priorityState{mayBeLowered: true}}
+		if c.launch.Timeout > 0 {
+			a.timeoutAt = now.Add(c.launch.Timeout.Duration() - c.ran)
+		}
+		g.watchTimeLimits(a, now)
+		if a.priority.needsShare != c.needsShare || a.priority.isDue != c.needsShare {
+			t.Errorf("%s: %+v", name, a.priority)
+		}
+	}
+}

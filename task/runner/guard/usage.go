@@ -43,6 +43,7 @@ func (g *guard) sampleDue() {
 	g.mu.Lock()
 	now := g.clock.Boot()
 	for _, a := range g.children.mains {
+		g.watchTimeLimits(a, now)
 		if age := now.Sub(a.began); age >= sampleSoonest && now >= a.meter.nextSample {
 			a.meter.nextSample = now.Add(min(age, sampleLatest))
 			due = append(due, a)
