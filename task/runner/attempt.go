@@ -379,9 +379,10 @@ func (r *Runner) openEndpoint(a *attempt, resumed bool, socket *endpoint.Spare) 
 	}
 	fetched := func(names []string) { rec.givenFiles().Add(rec.folder(), names) }
 	a.dealer = r.newDealer(a, resumed)
-	e, err := endpoint.Open(endpoint.Config{SaveResults: save, SaveCheckpoint: r.newCheckpointer(a).save, Fetched: fetched,
+	paths := rec.paths(r.cfg)
+	e, err := endpoint.Open(endpoint.Config{SaveResults: save, SaveCheckpoint: r.newCheckpointer(a, &paths).save, Fetched: fetched,
 		Backend: watchedBackend{r.cfg.Backend, a}, Clock: r.clock, Log: r.log, Assignment: &a.assignment,
-		Paths: rec.paths(r.cfg), Owner: rec.Owner, URL: rec.URL, Secret: rec.Secret, Resumed: resumed, Spare: socket, SignOfLife: alive, Next: a.dealer.Next,
+		Paths: paths, Owner: rec.Owner, URL: rec.URL, Secret: rec.Secret, Resumed: resumed, Spare: socket, SignOfLife: alive, Next: a.dealer.Next,
 		ItemBegins: func() { alive(); tell(guard.Message{Op: guard.OpItem}) }})
 	if err != nil {
 		return nil, err

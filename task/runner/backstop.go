@@ -36,6 +36,7 @@ func (b *backstop) run() {
 	for r.ctx.Err() == nil {
 		if running := b.killOverdue(r.clock.Boot()); len(running) > 0 {
 			b.notes.keep(running)
+			r.watchCheckpointFiles()
 			async.Sleep(r.ctx, r.clock, min(async.UntilTick(r.clock, pollInterval), pollInterval)) // on the beat of the other checks
 		} else {
 			async.Wait(r.ctx, b.wake)

@@ -22,7 +22,7 @@ import (
 type checkpointer struct {
 	record     *record
 	assignment *task.Assignment
-	paths      files.Paths
+	paths      *files.Paths
 	backend    endpoint.Backend
 	carrier    workspace.Carrier
 	clock      task.Clock
@@ -32,8 +32,19 @@ type checkpointer struct {
 	nextLook time.Duration // by Clock.Awake
 }
 
-func (r *Runner) newCheckpointer(a *attempt) *checkpointer {
-	return &checkpointer{record: a.record, assignment: &a.assignment, paths: a.record.paths(r.cfg), backend: r.cfg.Backend, carrier: r.cfg.Carrier, clock: r.clock}
+func (r *Runner) newCheckpointer(a *attempt, paths *files.Paths) *checkpointer {
+	return &checkpointer{record: a.record, assignment: &a.assignment, paths: paths, backend: r.cfg.Backend, carrier: r.cfg.Carrier, clock: r.clock}
+}
+
+// watchCheckpointFiles lets the endpoint of each running task watch its file LANJOBS_CHECKPOINT. Most short tasks end between two calls.
+func (r *Runner) watchCheckpointFiles() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, a := range r.attempts {
+		if a.started && !a.ended && a.endpoint != nil {
+			a.endpoint.WatchCheckpointFile()
+		}
+	}
 }
 
 // save stores a checkpoint with a text, and returns when the ledger has it.

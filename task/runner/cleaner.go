@@ -54,12 +54,17 @@ func (c *cleaner) clean(ctx context.Context, forgotten []task.ExecutionID) {
 	}
 	// Most attempts have few of their possible files, or none, so one look at the folder saves many calls.
 	entries, err := os.ReadDir(filepath.Join(c.cfg.Dir, "attempt"))
-	has := func(path string) bool {
-		_, found := slices.BinarySearchFunc(entries, filepath.Base(path), func(e os.DirEntry, name string) int { return strings.Compare(e.Name(), name) })
-		return found || err != nil
+	isListed, hasFiles := map[string]bool{}, map[task.ExecutionID]bool{}
+	for _, e := range entries {
+		id, _, _ := strings.Cut(e.Name(), ".")
+		isListed[e.Name()] = true
+		hasFiles[task.ExecutionID(id)] = true
 	}
+	has := func(path string) bool { return isListed[filepath.Base(path)] || err != nil }
+	hasLeftPrograms := func(x task.ExecutionID) bool { return has(c.cfg.leftFile(x)) && exists(c.cfg.leftFile(x)) }
 	for _, x := range forgotten {
-		if left := c.cfg.leftFile(x); !has(left) || !exists(left) {
+		mayHaveFiles := hasFiles[x] || err != nil
+		if mayHaveFiles && !hasLeftPrograms(x) {
 			c.remove(ctx, x, has)
 		}
 		if c.cfg.Room != nil {

@@ -52,12 +52,14 @@ func (e *Endpoint) putCheckpoint(req *http.Request, data []byte) (any, error) {
 // checkpointFileEvery is the time between two looks at the file LANJOBS_CHECKPOINT.
 const checkpointFileEvery = time.Second
 
-func (e *Endpoint) startWatchingCheckpointFile() {
+// WatchCheckpointFile starts watchCheckpointFile, unless an earlier call has. A very short task need not pay for that.
+func (e *Endpoint) WatchCheckpointFile() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if !e.closed && e.Assignment.Checkpoint == nil {
+	if !e.closed && !e.watchesFile && e.Assignment.Checkpoint == nil {
 		e.wg.Go(e.watchCheckpointFile)
 	}
+	e.watchesFile = true
 }
 
 // watchCheckpointFile tells the leader if the file LANJOBS_CHECKPOINT exists although the task has saved no checkpoint. It waits for a second

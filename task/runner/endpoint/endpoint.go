@@ -63,12 +63,13 @@ type Endpoint struct {
 	ranging     sync.Mutex // serializes the requests that read or change the shard's range
 	rangeUnsure bool       // the stored range may be outdated, because a response of the leader was lost
 
-	mu        sync.Mutex
-	closed    bool
-	server    *http.Server               // nil until the first caller comes
-	conns     map[net.Conn]time.Duration // when each connection became idle, by Clock.Awake; 0 while it is busy
-	throttled bool                       // progress was sent less than a second ago, so newer progress waits
-	progress  *string
+	mu          sync.Mutex
+	closed      bool
+	watchesFile bool                       // WatchCheckpointFile was called
+	server      *http.Server               // nil until the first caller comes
+	conns       map[net.Conn]time.Duration // when each connection became idle, by Clock.Awake; 0 while it is busy
+	throttled   bool                       // progress was sent less than a second ago, so newer progress waits
+	progress    *string
 }
 
 // Open starts to listen. On Windows it sets URL and Secret, which the task needs. Requests wait until Begin is called.
@@ -86,7 +87,6 @@ func Open(cfg Config) (*Endpoint, error) {
 func (e *Endpoint) Begin(info taskclient.TaskInfo) {
 	e.info = info
 	close(e.begun)
-	e.startWatchingCheckpointFile()
 }
 
 // serve answers the requests on a listener in the background, unless the endpoint is closed.
