@@ -1,7 +1,11 @@
 package jobfile
 
 import (
+	"cmp"
 	"fmt"
+	"io/fs"
+	"iter"
+	"path"
 	"slices"
 	"strings"
 
@@ -9,11 +13,12 @@ import (
 	"lanjobs/task/text/names"
 )
 
-// AbsoluteResult is a result whose pattern begins with an absolute item. No file of a task matches it, so the task would fail, but only after
-// its command has worked on the user's original.
+// AbsoluteResult is a result whose pattern begins with an absolute item. A task must write it below its private folder. That suits items such
+// as the paths of a web site. If the item is a file, the command is more likely to change the user's original, and the task then fails.
 type AbsoluteResult struct {
 	Pattern string
 	Name    string // of the result
+	item    string // or the cell of a row
 }
 
 // String says what is wrong.
@@ -21,13 +26,13 @@ func (r *AbsoluteResult) String() string {
 	return fmt.Sprintf("the result %s would have an absolute path, but results come only from the private folder of a task", task.ShowFile(r.Name))
 }
 
-// FindAbsoluteResult returns the first absolute result that some patterns of a stage have for some items, or nil.
-func FindAbsoluteResult(st *task.StageSpec, patterns, items []string) *AbsoluteResult {
-	for _, pattern := range patterns {
+// absoluteResults yields the absolute results that a pattern of a stage has for some items.
+func absoluteResults(st *task.StageSpec, pattern string, items []string) iter.Seq[*AbsoluteResult] {
+	return func(yield func(*AbsoluteResult) bool) {
 		vars := task.VarsIn(pattern)
 		beginsWithItem := len(vars) > 0 && task.IsItemVar(vars[0]) && strings.HasPrefix(pattern, "${")
 		if !beginsWithItem {
-			continue
+			return
 		}
 		for _, item := range items {
 			mayBeAbsolute := names.IsAbsolute(item) || len(st.Columns) > 0 && strings.ContainsAny(item, `/\`)
@@ -35,24 +40,119 @@ func FindAbsoluteResult(st *task.StageSpec, patterns, items []string) *AbsoluteR
 				continue
 			}
 			name, valueOf := resultOf(st, pattern, item)
-			if start, _ := valueOf(vars[0]); names.IsAbsolute(start) {
-				return &AbsoluteResult{Pattern: pattern, Name: name}
+			start, _ := valueOf(vars[0])
+			if names.IsAbsolute(start) && !yield(&AbsoluteResult{Pattern: pattern, Name: name, item: cellWith(st, item, start)}) {
+				return
 			}
+		}
+	}
+}
+
+// cellWith returns the cell of a row that begins with a text, or else the whole item.
+func cellWith(st *task.StageSpec, item, start string) string {
+	if len(st.Columns) == 0 {
+		return item
+	}
+	for _, cell := range task.SplitRow(item) {
+		if strings.HasPrefix(cell, start) {
+			return cell
+		}
+	}
+	return item
+}
+
+// FindAbsoluteResult returns the first absolute result that some patterns of a stage have for some items, or nil.
+func FindAbsoluteResult(st *task.StageSpec, patterns, items []string) *AbsoluteResult {
+	for _, pattern := range patterns {
+		for result := range absoluteResults(st, pattern, items) {
+			return result
 		}
 	}
 	return nil
 }
 
-// refuseAbsoluteResults records an error for each stage that requires an absolute result. The spec must be valid.
-func (c checker) refuseAbsoluteResults(spec *task.Spec, f *file) {
+// FindResultAtOriginal is like FindAbsoluteResult, but returns only a result whose task would work on an original of this machine. open is as
+// Options.FS.
+func FindResultAtOriginal(open func(dir string) fs.FS, st *task.StageSpec, patterns, items []string) *AbsoluteResult {
+	if writesBelowOwnFolder(st) {
+		return nil
+	}
+	disk := &source{open: open}
+	for _, pattern := range patterns {
+		if result := disk.findOriginal(absoluteResults(st, pattern, items)); result != nil {
+			return result
+		}
+	}
+	return nil
+}
+
+// writesBelowOwnFolder reports whether the command of a stage puts its private folder before an item, as in "./$LANJOBS_ITEM.html".
+func writesBelowOwnFolder(st *task.StageSpec) bool {
+	text := st.Run + " " + strings.Join(st.Command, " ")
+	text = strings.NewReplacer(`"`, "", "{", "", "}", "").Replace(text)
+	isItemBelowFolder := func(word string) bool {
+		folder, rest, _ := strings.Cut(word, "$LANJOBS_ITEM")
+		isOwnFolder := slices.Contains([]string{".", "$PWD", "$LANJOBS_DIR"}, strings.TrimSuffix(folder, "/"))
+		lacksPath := strings.Contains(rest, "_"+string(task.PartStem)) || strings.Contains(rest, "_"+string(task.PartName))
+		return folder != word && isOwnFolder && !lacksPath
+	}
+	endsWord := func(r rune) bool { return strings.ContainsRune(" \t\n>=;", r) }
+	return slices.ContainsFunc(strings.FieldsFunc(text, endsWord), isItemBelowFolder)
+}
+
+// findOriginal returns the first result that is a file here, or whose item is one. Folders count only if all items are folders, because a
+// web site has paths such as /media too.
+func (s *source) findOriginal(results iter.Seq[*AbsoluteResult]) *AbsoluteResult {
+	isFile := func(info fs.FileInfo) bool { return info != nil && !info.IsDir() }
+	var first *AbsoluteResult
+	allExist := true
+	for result := range results {
+		item := s.infoAt(result.item)
+		if isFile(item) || isFile(s.infoAt(result.Name)) {
+			return result
+		}
+		first = cmp.Or(first, result)
+		allExist = allExist && item != nil
+	}
+	if !allExist {
+		return nil
+	}
+	return first
+}
+
+// infoAt describes what is at an absolute path, or returns nil.
+func (s *source) infoAt(name string) fs.FileInfo {
+	fsys, below, _, err := s.root("", path.Clean(name))
+	if err != nil {
+		return nil
+	}
+	info, err := fs.Stat(fsys, below)
+	if err != nil {
+		return nil
+	}
+	return info
+}
+
+// refuseResultsAtOriginals records an error for each stage that requires such a result. The spec must be valid.
+func (c checker) refuseResultsAtOriginals(spec *task.Spec, f *file) {
 	for i, s := range f.stages {
 		st := &spec.Stages[i]
 		required := st.RequiredResults()
-		result := FindAbsoluteResult(st, required, st.Items)
+		result := FindResultAtOriginal(c.folder.disk.open, st, required, st.Items)
 		if result == nil {
 			continue
 		}
 		at := join(s.path, fmt.Sprintf("results[%d]", slices.Index(required, result.Pattern)))
 		c.diags.refuse(at, "results: "+result.String(), "list the files by paths relative to the job file, so that they are sent, or begin the pattern with a folder, such as out/")
 	}
+}
+
+// absoluteResultNote warns of a required result with an absolute path that was not refused. Its item may be a file of another machine.
+func absoluteResultNote(st *task.StageSpec) string {
+	result := FindAbsoluteResult(st, st.RequiredResults(), st.Items)
+	if result == nil {
+		return ""
+	}
+	return fmt.Sprintf("the result %s has an absolute path, but results come only from the private folder of a task. So the task must write %s",
+		task.ShowFile(result.Name), task.ShowFile("./"+strings.TrimPrefix(result.Name, "/")))
 }

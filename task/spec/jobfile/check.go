@@ -24,7 +24,7 @@ type checker struct {
 func (c checker) check(spec *task.Spec, f *file) {
 	c.rules(spec, f)
 	if c.diags.count() == 0 {
-		c.refuseAbsoluteResults(spec, f)
+		c.refuseResultsAtOriginals(spec, f)
 		c.refuseClashes(spec, f)
 		c.refuseProgramText(spec, f)
 	}

@@ -19,7 +19,7 @@ func (a adviser) meaningNotes(spec *task.Spec, f *file) (out []string) {
 	for i, s := range f.stages {
 		st := &spec.Stages[i]
 		_, files := s.values["shards.files"]
-		notes := append([]string{a.itemNote(st, files), homeNote(st), firstLineNote(st)}, task.Map(st.EnvFiles, a.envFileNote)...)
+		notes := append([]string{a.itemNote(st, files), homeNote(st), firstLineNote(st), absoluteResultNote(st)}, task.Map(st.EnvFiles, a.envFileNote)...)
 		for _, note := range notes {
 			if note != "" && !slices.Contains(out, note) { // stages inherit from the top level
 				out = append(out, note)

@@ -75,7 +75,7 @@ func (s *Series) Check(c *command.Call) error {
 			return c.Usage("with --sync, only the last stage may have a list or final results, but %s has. Make it a job of its own.", earlier.Name)
 		}
 	}
-	if result := jobfile.FindAbsoluteResult(st, st.RequiredResults(), slices.Concat(s.Files, s.Patterns)); result != nil {
+	if result := jobfile.FindResultAtOriginal(os.DirFS, st, st.RequiredResults(), s.Files); result != nil {
 		return c.Usage("%s. Write shards.files relative to the job file, or begin the result with a folder, such as out/", result)
 	}
 	switch {

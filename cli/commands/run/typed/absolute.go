@@ -132,9 +132,9 @@ func stepToFolder(c *command.Call, req *request.Request) report.Step {
 	return step
 }
 
-// checkAbsoluteResults refuses the lines or rows whose required results would be absolute.
+// checkAbsoluteResults refuses the lines or rows that name files of this machine, if their required results would be absolute.
 func (f *file) checkAbsoluteResults(l *list) error {
-	result := jobfile.FindAbsoluteResult(f.stage(l), f.Results, l.Items)
+	result := jobfile.FindResultAtOriginal(os.DirFS, f.stage(l), f.Results, l.Items)
 	if result == nil {
 		return nil
 	}
