@@ -22,9 +22,13 @@ type backlog struct {
 	Lines string
 	// The jobs that have lost the lines to a later one have a Job.Seq from FormerStart up to FormerEnd, which is not included.
 	FormerStart, FormerEnd int
+
+	Excuses []excuse `wire:"later"` // one for each line; level 12
 }
 
-func (b backlog) weight() int64 { return int64(len(b.Stage)+len(b.Job)+len(b.Lines)) + 4*itemSize }
+func (b backlog) weight() int64 {
+	return int64(len(b.Stage)+len(b.Job)+len(b.Lines)+len(b.Excuses)) + 4*itemSize
+}
 
 // backlogs holds the backlogs of one key. It is never changed, because snapshots share it.
 type backlogs struct{ List []backlog }
@@ -58,33 +62,43 @@ func (ks *Keys) setBacklog(key string, b backlog) {
 	ks.weight += record.weight()
 }
 
-// storesBacklogs reports whether the keys need keepingBacklogs.
-func (ks *Keys) storesBacklogs() bool {
+// level returns the level that the backlogs of the keys need, or 0.
+func (ks *Keys) level() (level int) {
 	for _, record := range ks.table.Each {
 		if record.Backlogs != nil {
-			return true
+			level = keepingBacklogs.Level
+		}
+		if slices.ContainsFunc(record.Backlogs.all(), func(b backlog) bool { return len(b.Excuses) > 0 }) {
+			return excusingItems.Level
 		}
 	}
-	return false
+	return level
 }
 
-// takeBacklog returns the lines that a skipped shard of the earlier stage gives this stage.
-func (e stageEdit) takeBacklog(key string) []string {
+// takeBacklog adds the lines that a skipped shard of the earlier stage gives this stage to its list.
+func (e stageEdit) takeBacklog(key string, list *excusedList, finder *excuseFinder) {
 	b, _ := e.s.Keys.backlog(key, e.spec.Name, e.s.Uptime)
 	if b.Lines == "" {
-		return nil
+		return
 	}
 	holder := e.s.Jobs.Get(b.Job)
 	belongsToUnfinishedJob := b.Job != e.j.ID && holder != nil && !holder.State.Final()
 	if belongsToUnfinishedJob {
-		return nil
+		return
+	}
+	items := splitItems(b.Lines)
+	excuses := finder.ofBacklog(key, b)
+	for _, item := range items {
+		list.add(excuses[item], item)
+	}
+	if finder != nil { // a backlog of level 11 is about to forget the job that may have tolerated its lines
+		b.Excuses = task.Map(items, func(item string) excuse { return excuses[item] })
 	}
 	if holder != nil && b.Job != e.j.ID {
 		b.addFormer(holder.Seq)
 	}
 	b.Job = e.j.ID
 	e.s.Keys.setBacklog(key, b)
-	return splitItems(b.Lines)
 }
 
 func (b *backlog) addFormer(seq int) {
@@ -143,19 +157,22 @@ func (e jobEdit) settleBacklogs() {
 		if !isKeyed || !e.s.Nodes.allHave(keepingBacklogs) {
 			continue
 		}
-		finished := e.finishedItems(later)
+		finished := e.s.finishedItems(e.j, later)
+		finder := e.s.newExcuseFinder()
 		for k := range e.j.Stages[from].Len() {
 			if e.j.Shard(from, k).State == task.ShardSucceeded {
-				e.settleBacklog(e.j.ShardKey(from, k), later, e.unfinishedItems(later, k, finished))
+				e.settleBacklog(e.j.ShardKey(from, k), later, e.s.unfinishedItems(e.j, later, k, finished), finder)
 			}
 		}
 	}
 }
 
 // settleBacklog stores the unfinished lines of one key for a later stage.
-func (e jobEdit) settleBacklog(key string, later int, lines []string) {
+func (e jobEdit) settleBacklog(key string, later int, lines []string, finder *excuseFinder) {
 	keys, stage := &e.s.Keys, e.j.Spec.Stages[later].Name
 	b, exists := keys.backlog(key, stage, e.s.Uptime)
+	b.Stage = stage
+	b.Excuses = finder.after(e.j.ID, key, b, lines)
 	b.Lines = strings.Clone(strings.Join(lines, "\n")) // one line alone would keep the whole output in memory
 	if exists {
 		keys.setBacklog(key, b)
@@ -164,7 +181,6 @@ func (e jobEdit) settleBacklog(key string, later int, lines []string) {
 	if len(lines) == 0 || keys.find(key, e.s.Uptime) != e.j.ID {
 		return
 	}
-	b.Stage = stage
 	b.Job = e.j.ID
 	if e.s.checkSpace(b.weight()) != nil {
 		keys.forget(key) // the shard runs again, and makes the lines anew
@@ -174,25 +190,21 @@ func (e jobEdit) settleBacklog(key string, later int, lines []string) {
 }
 
 // finishedItems returns the items of a shards.from stage that have succeeded, together with all items that further stages get from them.
-func (e jobEdit) finishedItems(stage int) map[string]bool {
-	st := &e.j.Stages[stage]
+func (s *State) finishedItems(j *Job, stage int) map[string]bool {
+	st := &j.Stages[stage]
 	isFinished := make([]bool, st.Len())
 	for k := range isFinished {
 		isFinished[k] = st.At(k).State == task.ShardSucceeded
 	}
-	for later := stage + 1; later < len(e.j.Stages); later++ {
-		from, _ := source(&e.j.Spec.Spec, &e.j.Spec.Stages[later])
-		if from != stage {
-			continue
-		}
-		finished := e.finishedItems(later)
+	for _, later := range j.stagesFedBy(stage) {
+		finished := s.finishedItems(j, later)
 		for k := range isFinished {
-			isFinished[k] = isFinished[k] && len(e.unfinishedItems(later, k, finished)) == 0
+			isFinished[k] = isFinished[k] && len(s.unfinishedItems(j, later, k, finished)) == 0
 		}
 	}
 	finished := map[string]bool{}
 	for k := range isFinished {
-		for _, item := range e.j.itemsOfShard(stage, k) {
+		for _, item := range j.itemsOfShard(stage, k) {
 			wasFinished, isRepeated := finished[item]
 			finished[item] = isFinished[k] && (wasFinished || !isRepeated)
 		}
@@ -201,11 +213,11 @@ func (e jobEdit) finishedItems(stage int) map[string]bool {
 }
 
 // unfinishedItems returns the items that a successful shard gives a later stage, except those in finished.
-func (e jobEdit) unfinishedItems(later, shard int, finished map[string]bool) []string {
-	spec, st := &e.j.Spec.Stages[later], &e.j.Stages[later]
-	from, output := source(&e.j.Spec.Spec, spec)
-	sh := e.j.Shard(from, shard)
-	b, hasBacklog := e.s.Keys.backlog(e.j.ShardKey(from, shard), spec.Name, e.s.Uptime)
+func (s *State) unfinishedItems(j *Job, later, shard int, finished map[string]bool) []string {
+	spec, st := &j.Spec.Stages[later], &j.Stages[later]
+	from, output := source(&j.Spec.Spec, spec)
+	sh := j.Shard(from, shard)
+	b, hasBacklog := s.Keys.backlog(j.ShardKey(from, shard), spec.Name, s.Uptime)
 	var items []string
 	switch {
 	case hasBacklog:
@@ -219,12 +231,19 @@ func (e jobEdit) unfinishedItems(later, shard int, finished map[string]bool) []s
 	return slices.DeleteFunc(items, func(item string) bool { return finished[item] })
 }
 
-// itemsOfShard returns the item of a shard of a shards.from stage, or those of its batch.
-func (j *Job) itemsOfShard(stage, shard int) []string {
-	items := j.Stages[stage].Items
-	r, isBatch := j.RangeOf(stage, shard)
-	if isBatch {
-		return items[r.Start:r.End]
+// stagesFedBy returns the stages that take their shards from a stage.
+func (j *Job) stagesFedBy(stage int) (fed []int) {
+	for later := stage + 1; later < len(j.Stages); later++ {
+		from, _ := source(&j.Spec.Spec, &j.Spec.Stages[later])
+		if from == stage {
+			fed = append(fed, later)
+		}
 	}
-	return items[shard : shard+1]
+	return fed
+}
+
+// itemsOfShard returns the item of a shard, or those of its batch. Its stage must have a list.
+func (j *Job) itemsOfShard(stage, shard int) []string {
+	r := j.positionsOf(stage, shard)
+	return j.Items(stage)[r.Start:r.End]
 }

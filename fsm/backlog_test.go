@@ -78,7 +78,7 @@ func (in inbox) runJob(id, items, want string, state task.JobState, bad ...strin
 func TestTheNextJobTakesOverWhatALaterStageHasNotFinished(t *testing.T) {
 	in := newInbox(t, Level, sendStage())
 	in.runJob("j1", "x y", "x y x1 x2 y1 y2", task.JobFailed, "x2", "y1")
-	if level := in.s.NeededLevel(); level != keepingBacklogs.Level {
+	if level := in.s.NeededLevel(); level != excusingItems.Level {
 		t.Errorf("the state needs level %d", level)
 	}
 	in.runJob("j2", "x y z", "z x2 y1 z1 z2", task.JobFailed, "y1")
@@ -92,7 +92,7 @@ func TestBelowItsLevelAKeyHasNoBacklog(t *testing.T) {
 	in.runJob("j1", "x", "x x1 x2", task.JobFailed, "x2")
 	in.runJob("j2", "x y", "y y1 y2", task.JobSucceeded)
 	in.runJob("j3", "x y", "", task.JobFailed)
-	if in.s.Keys.storesBacklogs() {
+	if in.s.Keys.level() != 0 {
 		t.Error("an older machine could not read the snapshot")
 	}
 }
@@ -204,14 +204,10 @@ func (w laterWork) backlogs() {
 	find, send := stage("find", 1), sendStage()
 	find.ShardKey = "inbox"
 	send.Retry.Attempts = 1
-	end := func(l *Lease, code int, outputs ...task.KV) {
-		o := task.Outcome{End: task.EndExited, ExitCode: code}
-		w.must(&Report{Node: l.Node, Ended: []task.Report{{Job: l.Ref.Job, Stage: l.Ref.Stage, Shard: l.Ref.Shard, Fence: l.Fence, Outcome: o, Outputs: outputs}}})
-	}
 	w.must(submit("jleaves", find, send))
-	end(w.lease("jleaves", 0), 0, task.KV{Name: "lines", Value: "good\nbad"})
-	end(w.leaseIn("jleaves", 1, 0), 0)
-	end(w.leaseIn("jleaves", 1, 1), 1)
+	w.exit(w.lease("jleaves", 0), 0, task.KV{Name: "lines", Value: "good\nbad"})
+	w.exit(w.leaseIn("jleaves", 1, 0), 0)
+	w.exit(w.leaseIn("jleaves", 1, 1), 1)
 	w.must(submit("jtakesover", find, send))
 	w.leaseIn("jtakesover", 1, 0)
 }

@@ -15,6 +15,16 @@ const changedReason = "the file has changed during a batch that failed; a retry 
 // ChangedByBatch reports whether the shard has failed because a failed batch has changed its file. It may have no attempt of its own.
 func (sh *Shard) ChangedByBatch() bool { return sh.extra().ChangedByBatch }
 
+// namingFailedBatches is the feature of Shard.FailedBatch.
+var namingFailedBatches = task.Feature{Level: 12}
+
+// FailedBatch returns the items that the shard's failed attempt had, if some of them now belong to other shards. Otherwise it returns nil.
+func (sh *Shard) FailedBatch() *task.ShardRange { return sh.extra().FailedBatch }
+
+func (j *Job) storesFailedBatches() bool {
+	return j.hasShard(func(sh *Shard) bool { return sh.FailedBatch() != nil })
+}
+
 // changedItems returns those positions of a report that must not be given to the command again, in ascending order.
 func (e shardEdit) changedItems(reported []int64) []int64 {
 	r := e.work()
@@ -31,6 +41,7 @@ func (e shardEdit) changedItems(reported []int64) []int64 {
 // fails. It returns an editor that replaces e.
 func (e shardEdit) failChanged(o task.Outcome, changed []int64) shardEdit {
 	firstNew := e.st.Len()
+	batch := e.work()
 	e.cutAround(changed)
 	for k := firstNew; k < e.st.Len(); k++ {
 		e.shard(k).failIfAmong(changed)
@@ -38,6 +49,9 @@ func (e shardEdit) failChanged(o task.Outcome, changed []int64) shardEdit {
 	e = e.shard(e.k)
 	e.markChanged()
 	e.change(func(x *Extra) { x.Saved, x.Outputs = nil, nil }) // they may be of any part
+	if e.work() != batch && e.s.Nodes.allHave(namingFailedBatches) {
+		e.change(func(x *Extra) { x.FailedBatch = &batch })
+	}
 	e.endWithoutSuccess(o, true, task.ShardFailed, 0)
 	return e
 }

@@ -79,3 +79,21 @@ func TestARetryNamesTheChangedItemsThatHadNoAttemptOfTheirOwn(t *testing.T) {
 	l.ok(0, l.ending(l.one("j1", 0, 0), exitedWith1, 0, 1, 2), &RetryJob{Job: "j1"})
 	l.wantRepeats("ran-again [{0 3}]")
 }
+
+func TestAChangedItemKnowsItsFailedBatchUntilARetry(t *testing.T) {
+	l := submitArguments(t, Level, 5, 5, nil)
+	l.ok(0, l.ending(l.one("j1", 0, 0), exitedWith1, 1))
+	if got := l.shard("j1", 0, 0).FailedBatch(); got == nil || *got != (task.ShardRange{End: 5}) {
+		t.Errorf("the batch is %v", got)
+	}
+	l.ok(0, &RetryJob{Job: "j1"})
+	if got := l.shard("j1", 0, 0).FailedBatch(); got != nil {
+		t.Errorf("after a retry, the batch is %v", got)
+	}
+
+	l = submitArguments(t, namingFailedBatches.Level-1, 5, 5, nil)
+	l.ok(0, l.ending(l.one("j1", 0, 0), exitedWith1, 1))
+	if l.s.NeededLevel() >= namingFailedBatches.Level {
+		t.Error("an older machine could not read the snapshot")
+	}
+}

@@ -302,6 +302,7 @@ func (c *checker) index() error {
 			same("shard counts of job "+string(j.ID), st.Counts, other.Counts)
 			same("delayed retries of job "+string(j.ID), st.Waits, other.Waits)
 			same("lost items of job "+string(j.ID), st.lostItems, other.lostItems)
+			same("excused items of job "+string(j.ID), st.lostExcused, other.lostExcused)
 			same("restarted shards of job "+string(j.ID), st.restarts, other.restarts)
 			same("results of job "+string(j.ID), st.results.equal(&other.results), true)
 			for k := 0; st.State == task.StageOpen && k < st.Len(); k++ {

@@ -182,6 +182,9 @@ func writeCompat(t *testing.T, dir string) {
 	later.untouched()
 	later.dropped()
 	later.backlogs()
+	later.excuses()
+	later.withheld()
+	later.lostLeases()
 	later.scripts()
 	later.onlyVoter()
 	later.unwatched(apply)
@@ -254,6 +257,11 @@ func (w laterWork) leaseIn(job string, stage, shard int) *Lease {
 
 func (w laterWork) end(l *Lease, o task.Outcome) {
 	w.must(&Report{Node: l.Node, Ended: []task.Report{{Job: l.Ref.Job, Shard: l.Ref.Shard, Fence: l.Fence, Outcome: o}}})
+}
+
+func (w laterWork) exit(l *Lease, code int, outputs ...task.KV) {
+	o := task.Outcome{End: task.EndExited, ExitCode: code}
+	w.must(&Report{Node: l.Node, Ended: []task.Report{{Job: l.Ref.Job, Stage: l.Ref.Stage, Shard: l.Ref.Shard, Fence: l.Fence, Outcome: o, Outputs: outputs}}})
 }
 
 // files adds a dated result, a note about what was left out, and the file of a failed task.

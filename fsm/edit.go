@@ -122,6 +122,7 @@ func (e shardEdit) count(by int32) {
 	case state == task.ShardFailed || state == task.ShardCancelled:
 		r, _ := e.j.RangeOf(e.i, e.k)
 		e.st.lostItems += int64(by) * r.Len()
+		e.st.lostExcused += int64(by) * e.j.excusedItems(e.i, e.k)
 	case state == task.ShardPending && e.sh.touched():
 		e.st.restarts += by
 	}
@@ -249,7 +250,9 @@ func (e stageEdit) index() {
 	e.st.Waits = 0
 	e.st.Counts = [task.ShardStates]int32{}
 	e.st.ready = nil
-	e.st.lostItems, e.st.restarts = 0, 0
+	e.st.lostItems = 0
+	e.st.lostExcused = 0
+	e.st.restarts = 0
 	if e.st.State != task.StageWaiting {
 		e.j.measure(e.i)
 	}

@@ -80,11 +80,14 @@ type Stage struct {
 	Kept   []KeptShard // what a retry has set aside until the stage has its new list, in the order of the old one; never modified; level 8
 	Places []int32     // the place in the list of each shard's item, if kept shards make it differ from the shard's number; level 8
 
+	Excuses []excuse // one for each of Items, or none; never modified; level 12
+
 	// The following fields are not stored in snapshots.
-	sizes     *sizes // may be nil
-	results   resultIndex
-	lostItems int64 // the lengths of the ranges of the failed and cancelled shards
-	restarts  int32 // number of pending shards of which an attempt has started
+	sizes       *sizes // may be nil
+	results     resultIndex
+	lostItems   int64 // the lengths of the ranges of the failed and cancelled shards
+	lostExcused int64 // how many items of those shards have an excuse
+	restarts    int32 // number of pending shards of which an attempt has started
 }
 
 // Shard is the record of one shard, kept small: there may be a million.
@@ -143,6 +146,8 @@ type Extra struct {
 
 	// Untouched has the untouched inputs of the attempt, sorted by name. After a success, none has the name of a file that the shard has made.
 	Untouched []task.File `wire:"later"`
+
+	FailedBatch *task.ShardRange `wire:"later"` // see Shard.FailedBatch
 }
 
 // write records a task's accepted request to set an output or a key. A duplicate of the request gets the same version number in

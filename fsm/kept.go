@@ -159,10 +159,14 @@ func numberParts(parts []listPart) {
 // arrange puts the items of a stage without batches in the order of its shards, and records their places in the list.
 func (st *Stage) arrange(parts []listPart) {
 	list := st.Items
+	excuses := slices.Clone(st.Excuses)
 	st.Items, st.Places = make([]string, len(parts)), make([]int32, len(parts))
 	for place, part := range parts {
 		st.Items[part.number] = list[place]
 		st.Places[part.number] = int32(place)
+		if excuses != nil {
+			st.Excuses[part.number] = excuses[place]
+		}
 	}
 	if slices.IsSorted(st.Places) {
 		st.Places = nil

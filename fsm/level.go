@@ -83,6 +83,15 @@ func (s *State) NeededLevel() int {
 		if level < task.UntouchedInputs.Level && j.storesUntouched() {
 			level = task.UntouchedInputs.Level
 		}
+		if j.storesWithheld() {
+			level = max(level, passingOnInPart.Level)
+		}
+		if j.storesExcuses() {
+			level = max(level, excusingItems.Level)
+		}
+		if level < namingFailedBatches.Level && j.storesFailedBatches() {
+			level = namingFailedBatches.Level
+		}
 		if j.Turn != NoTurn {
 			level = max(level, retriesWait.Level)
 		}
@@ -111,8 +120,8 @@ func (s *State) NeededLevel() int {
 	if s.Cluster.Rewind != nil {
 		level = max(level, rewinding.Level)
 	}
-	if level < keepingBacklogs.Level && s.Keys.storesBacklogs() {
-		level = keepingBacklogs.Level
+	if level < excusingItems.Level {
+		level = max(level, s.Keys.level())
 	}
 	if s.Nodes.UseWake() {
 		level = max(level, task.Waking.Level)
@@ -121,6 +130,22 @@ func (s *State) NeededLevel() int {
 		level = max(level, sc.level())
 	}
 	return level
+}
+
+// hasShard reports whether f is true for a shard of the job, also for one that a retry has set aside.
+func (j *Job) hasShard(f func(*Shard) bool) bool {
+	for i := range j.Stages {
+		st := &j.Stages[i]
+		for k := range st.Len() {
+			if f(st.At(k)) {
+				return true
+			}
+		}
+		if slices.ContainsFunc(st.Kept, func(kept KeptShard) bool { return f(&kept.Shard) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // storesLevel4 reports whether the job has something that needs level 4, apart from its spec.

@@ -10,9 +10,59 @@ import (
 // This file holds the reference model of the backlogs of shard keys.
 
 type mBacklog struct {
-	job    task.JobID
-	lines  []string
-	former []int // the numbers of the jobs that have lost them
+	job     task.JobID
+	lines   []string
+	former  []int // the numbers of the jobs that have lost them
+	excuses map[string]excuse
+}
+
+// lostExcused counts the excused shards that have ended without success.
+func (st *mStage) lostExcused() (n int) {
+	for k, sh := range st.shards {
+		if st.excuses != nil && st.excuses[k] != noExcuse && sh.isDone() && sh.state != "done" {
+			n++
+		}
+	}
+	return n
+}
+
+func (st *mStage) passedExcuse(shard int) excuse {
+	if st.excuses != nil && st.excuses[shard] == excusedOnward {
+		return excusedOnward
+	}
+	return noExcuse
+}
+
+// earnedExcuse returns the excuse that an ended job gives an open line of a stage.
+func (m *model) earnedExcuse(id task.JobID, stage int, item string) excuse {
+	j := m.jobs[id]
+	st := &j.stages[stage]
+	if len(st.shards) == 0 || !slices.Contains(st.items, item) {
+		return noExcuse
+	}
+	class, _ := j.class(stage)
+	earned := excusedOnward
+	for k, sh := range st.shards {
+		switch {
+		case st.items[k] != item:
+		case sh.state != "done" && class == "good":
+			earned = excusedHere
+		case sh.state != "done", m.leavesLineThatCounts(id, stage, k):
+			return noExcuse
+		}
+	}
+	return earned
+}
+
+func (m *model) leavesLineThatCounts(id task.JobID, stage, shard int) bool {
+	stages := m.jobs[id].spec.Stages
+	for later, spec := range stages {
+		counts := func(line string) bool { return m.earnedExcuse(id, later, line) == noExcuse }
+		if strings.HasPrefix(spec.ShardsFrom, stages[stage].Name+".") && slices.ContainsFunc(m.openLines(id, later, shard), counts) {
+			return true
+		}
+	}
+	return false
 }
 
 func linesIn(output string) []string {
@@ -78,7 +128,13 @@ func (m *model) settleBacklogs(id task.JobID) {
 			case b != nil:
 				b.lines = open
 			case len(open) > 0 && proof.job == id:
-				proof.backlogs[spec.Name] = &mBacklog{job: id, lines: open}
+				proof.backlogs[spec.Name] = &mBacklog{job: id, lines: open, excuses: map[string]excuse{}}
+			default:
+				continue
+			}
+			excuses := proof.backlogs[spec.Name].excuses
+			for _, line := range open {
+				excuses[line] = max(excuses[line], m.earnedExcuse(id, later, line))
 			}
 		}
 	}

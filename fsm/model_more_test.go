@@ -57,7 +57,7 @@ func (m *model) progress(id task.JobID) {
 func (j *mJob) failFast(i int) {
 	st, success := &j.stages[i], j.spec.Stages[i].Success
 	lost := st.count(func(sh *mShard) bool { return sh.state == "dead" || sh.state == "cancelled" })
-	if c, _ := j.class(i); c == "open" && success.FailFast && !j.stops(i) && !st.stopping && int64(len(st.shards)-lost) < success.Needed(int64(len(st.shards))) {
+	if c, _ := j.class(i); c == "open" && success.FailFast && !j.stops(i) && !st.stopping && int64(len(st.shards)-lost) < success.Needed(int64(len(st.shards)-st.lostExcused())) {
 		st.stopping = true
 		for _, sh := range st.shards {
 			if sh.state == "pending" {
@@ -111,6 +111,8 @@ func (m *model) lines(id task.JobID, spec *task.StageSpec) (out []string, none s
 	j, taken := m.jobs[id], map[string]bool{}
 	name, output, _ := strings.Cut(spec.ShardsFrom, ".")
 	good, found := false, false
+	st := &j.stages[j.spec.Stage(spec.Name)]
+	st.excuses = nil
 	for k, sh := range j.stages[j.spec.Stage(name)].shards {
 		if sh.state != "done" {
 			continue
@@ -119,14 +121,20 @@ func (m *model) lines(id task.JobID, spec *task.StageSpec) (out []string, none s
 			key := m.keyOf(id, j.spec.Stage(name), k)
 			if sh.skipped != id && !taken[key] {
 				taken[key] = true
-				out = append(out, m.takeBacklog(id, key, spec.Name)...)
+				for _, line := range m.takeBacklog(id, key, spec.Name) {
+					out = append(out, line)
+					st.excuses = append(st.excuses, m.keys[key].backlogs[spec.Name].excuses[line])
+				}
 			}
 			continue
 		}
 		good = true
 		v, has := sh.outputs[output]
 		found = found || has
-		out = append(out, linesIn(v)...)
+		for _, line := range linesIn(v) {
+			out = append(out, line)
+			st.excuses = append(st.excuses, j.stages[j.spec.Stage(name)].passedExcuse(k))
+		}
 	}
 	if good && !found {
 		return nil, "bad"

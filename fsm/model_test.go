@@ -104,6 +104,7 @@ type mStage struct {
 	stopping  bool
 	away      int // number of shards left out because their machines were offline
 	items     []string
+	excuses   []excuse // one for each item
 	pins      []task.NodeID
 	shares    map[task.NodeID]Share
 }
@@ -174,7 +175,7 @@ func (j *mJob) class(i int) (class string, broken bool) {
 	if len(st.shards) > 0 && st.count((*mShard).isDone) == len(st.shards) {
 		good := st.count(func(sh *mShard) bool { return sh.state == "done" })
 		cancelled := st.cancelled && st.count(func(sh *mShard) bool { return sh.state == "cancelled" }) > 0
-		if !cancelled && int64(good) >= spec.Success.Needed(int64(len(st.shards)-st.away)) {
+		if !cancelled && int64(good) >= spec.Success.Needed(int64(len(st.shards)-st.away-st.lostExcused())) {
 			return "good", false
 		}
 		return "bad", true

@@ -108,11 +108,14 @@ func (sh *Shard) lastRun() *task.AttemptRecord {
 }
 
 // work returns the positions of the shard.
-func (e shardEdit) work() task.ShardRange {
-	if r, ranged := e.j.RangeOf(e.i, e.k); ranged {
+func (e shardEdit) work() task.ShardRange { return e.j.positionsOf(e.i, e.k) }
+
+// positionsOf returns the places of a shard's items in the list, the numbers of its range, or else its own number.
+func (j *Job) positionsOf(stage, shard int) task.ShardRange {
+	if r, ranged := j.RangeOf(stage, shard); ranged {
 		return r
 	}
-	return task.ShardRange{Start: int64(e.k), End: int64(e.k) + 1}
+	return task.ShardRange{Start: int64(shard), End: int64(shard) + 1}
 }
 
 // HasRepeatedWork reports whether some work of the job has run more than once in a workdir.
@@ -121,17 +124,4 @@ func (j *Job) HasRepeatedWork() bool {
 }
 
 // storesRepeats reports whether a job has something that needs task.Repeats.
-func (j *Job) storesRepeats() bool {
-	for i := range j.Stages {
-		st := &j.Stages[i]
-		for k := range st.Len() {
-			if st.At(k).ChangedByBatch() {
-				return true
-			}
-		}
-		if slices.ContainsFunc(st.Kept, func(kept KeptShard) bool { return kept.Shard.ChangedByBatch() }) {
-			return true
-		}
-	}
-	return j.HasRepeatedWork()
-}
+func (j *Job) storesRepeats() bool { return j.hasShard((*Shard).ChangedByBatch) || j.HasRepeatedWork() }

@@ -22,7 +22,7 @@ func (l *ledger) wantRepeats(want ...string) {
 	if !slices.Equal(got, want) {
 		l.t.Errorf("warnings %q, want %q", got, want)
 	}
-	if len(got) > 0 && l.s.NeededLevel() != task.Repeats.Level {
+	if len(got) > 0 && l.s.NeededLevel() < task.Repeats.Level {
 		l.t.Errorf("the state needs level %d", l.s.NeededLevel())
 	}
 }

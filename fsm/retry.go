@@ -325,6 +325,7 @@ func (e stageEdit) resetShard(k int, fromStart bool) {
 		shard.change(func(x *Extra) {
 			x.Ends = 0
 			x.ChangedByBatch = false
+			x.FailedBatch = nil
 			if fromStart {
 				x.startOver()
 			}

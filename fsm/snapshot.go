@@ -333,7 +333,8 @@ func (st *Stage) Code(c *wire.Codec) {
 	if c.Reading && st.State > task.StageCancelled {
 		c.Fail()
 	}
-	withKept := c.Reading || len(st.Kept)+len(st.Places) > 0
+	withExcuses := c.Reading || len(st.Excuses) > 0
+	withKept := withExcuses || len(st.Kept)+len(st.Places) > 0
 	withShares := withKept || st.measured() || st.GaveUp
 	if withShares || len(st.Setups) > 0 || st.Asked {
 		c.Fields(&st.Setups)
@@ -349,6 +350,9 @@ func (st *Stage) Code(c *wire.Codec) {
 	}
 	if withKept {
 		c.Fields(&st.Kept, &st.Places)
+	}
+	if withExcuses {
+		c.Fields(&st.Excuses)
 	}
 }
 

@@ -125,7 +125,7 @@ func (e stageEdit) endIfDone() {
 		e.setState(task.StageSucceeded, "")
 	case e.j.Stops(e.i) && st.Counts[task.ShardCancelled] > 0:
 		e.setState(task.StageCancelled, e.j.CancelReason)
-	case succeeded >= e.spec.Success.Needed(n):
+	case succeeded >= e.spec.Success.Needed(n-st.lostExcused):
 		e.setState(task.StagePartial, reason)
 	default:
 		if st.Stopping {
@@ -143,6 +143,8 @@ func (e stageEdit) failFast() {
 		return
 	}
 	lost, n := e.j.lostWork(e.i)
+	lost -= e.st.lostExcused
+	n -= e.st.lostExcused
 	need := e.spec.Success.Needed(n)
 	if n-lost < need {
 		e.st.Stopping = true
@@ -184,10 +186,12 @@ func (e stageEdit) createShards() (empty bool, reason string) {
 			return false, stageNoMachine
 		}
 	} else {
-		st.Items, reason = e.lines()
+		list, reason := e.lines()
 		if reason != "" {
 			return false, reason
 		}
+		st.Items = list.items
+		st.Excuses = list.storedExcuses()
 		if len(st.Items) == 0 {
 			e.setKept(nil)
 			return true, e.spec.ShardsFrom + " has no lines"
@@ -211,6 +215,7 @@ func (e stageEdit) createShards() (empty bool, reason string) {
 		return false, problem.Detail
 	}
 	e.st.Items = st.Items
+	e.st.Excuses = st.Excuses
 	e.st.Pins = st.Pins
 	e.st.Places = st.Places
 	e.st.setShards(n)
@@ -236,15 +241,13 @@ func (e stageEdit) dropShards() {
 
 // lines returns the items for a shards_from stage. They are the non-empty lines of an earlier stage's output, or the names of its result files
 // if no output is named. A skipped shard adds its backlog. Reading stops once the shard limit is exceeded.
-func (e stageEdit) lines() (items []string, reason string) {
+func (e stageEdit) lines() (list excusedList, reason string) {
 	from, name := source(&e.j.Spec.Spec, e.spec)
 	st, found := &e.j.Stages[from], false
 	if name == "" {
-		for _, f := range st.Results() {
-			items = append(items, f.Name)
-		}
-		return items, ""
+		return e.j.resultList(from), ""
 	}
+	finder := e.s.newExcuseFinder()
 	hasBacklogs := e.s.Nodes.allHave(keepingBacklogs)
 	mustFind := false
 	taken := map[string]bool{} // two shards may have the same key
@@ -255,24 +258,42 @@ func (e stageEdit) lines() (items []string, reason string) {
 		case sh.State != task.ShardSucceeded:
 		case sh.Skipped() == "" || !hasBacklogs:
 			own, exists := sh.outputItems(name)
-			items = append(items, own...)
+			list.add(e.j.passedExcuse(from, k), own...)
 			found = found || exists
 			mustFind = true
 		case sh.Skipped() != e.j.ID:
 			key := e.j.ShardKey(from, k)
 			if !taken[key] {
-				items = append(items, e.takeBacklog(key)...)
+				e.takeBacklog(key, &list, finder)
 			}
 			taken[key] = true
 		}
-		if len(items) > task.MaxShards {
+		if len(list.items) > task.MaxShards {
 			break
 		}
 	}
 	if mustFind && !found {
-		return nil, stageNoOutput(e.j.Spec.Stages[from].Name, name)
+		return excusedList{}, stageNoOutput(e.j.Spec.Stages[from].Name, name)
 	}
-	return items, ""
+	return list, ""
+}
+
+// resultList returns the names of a stage's results, as the list of a later stage.
+func (j *Job) resultList(stage int) (list excusedList) {
+	st := &j.Stages[stage]
+	excuses := map[string]excuse{}
+	for k := range st.Len() {
+		if j.passedExcuse(stage, k) == noExcuse {
+			continue
+		}
+		for _, f := range st.At(k).Results() {
+			excuses[f.Name] = excusedOnward
+		}
+	}
+	for _, f := range st.Results() {
+		list.add(excuses[f.Name], f.Name)
+	}
+	return list
 }
 
 // outputItems returns the items in an output of the shard, and reports whether it has that output.

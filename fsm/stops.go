@@ -73,6 +73,10 @@ func (j *Job) InheritedDoubt(stage int) task.StopReason {
 // maxOwnStops is how many attempts in a row may seem to have caused their own stop.
 const maxOwnStops = 3
 
+// sparingLostLeases is the feature that only retry.lease_losses limits how often a shard may lose its lease. A bad network or a crowded CPU
+// ends each lease after the same time, which looks as if the task had caused it.
+var sparingLostLeases = task.Feature{Level: 12}
+
 // stopsItself reports whether a shard seems to cause its own SIGTERM, like a script that restarts its node. It would run for ever.
 //
 // Such a script is stopped at the same point each time. The owner of a laptop may also close it three times, but at any point of the task.
@@ -80,6 +84,9 @@ func (e shardEdit) stopsItself(o task.Outcome) bool {
 	history := e.sh.History()
 	const earlier = maxOwnStops - 1
 	if !o.IsUnproven() || e.spec.ChoosesStopPolicy() || len(history) < earlier {
+		return false
+	}
+	if o.End == task.EndLeaseLost && e.s.Nodes.allHave(sparingLostLeases) {
 		return false
 	}
 	for _, a := range history[len(history)-earlier:] {

@@ -80,6 +80,33 @@ func TestOnlyATaskThatSeemsToStopItselfFails(t *testing.T) {
 	}
 }
 
+// lostLeases adds a task that has lost its lease three times in the same way.
+func (w laterWork) lostLeases() {
+	st := stage("main", 1)
+	st.Retry.LeaseLosses = 10
+	w.must(submit("jwifi", st))
+	for range maxOwnStops {
+		w.end(w.lease("jwifi", 0), unproven(task.StopLeaseLost, task.Second))
+	}
+}
+
+func TestOnlyLeaseLossesLimitsLostLeases(t *testing.T) {
+	for level, want := range map[int]int32{Level: 10, sparingLostLeases.Level - 1: maxOwnStops} {
+		l := newLedger(t)
+		st := stage("main", 1)
+		st.Retry.LeaseLosses = 10
+		l.ok(0, nodeAt("a", 1, level), submit("j", st))
+		var events []task.Event
+		for l.shard("j", 0, 0).State == task.ShardPending {
+			events = l.endAs(l.one("j", 0, 0), unproven(task.StopLeaseLost, 5*task.Second))
+		}
+		got := l.shard("j", 0, 0).Tries
+		if got != want || hasReason(events, "retry.lease_losses") != (level == Level) {
+			t.Errorf("level %d: it has failed after %d attempts, want %d; events %+v", level, got, want, events)
+		}
+	}
+}
+
 func TestASuccessInDoubtIsKept(t *testing.T) {
 	l := newLedger(t)
 	second, beside := stage("second", 1), stage("beside", 1)

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"slices"
-	"strings"
 
 	"lanjobs/task"
 )
@@ -71,33 +70,18 @@ func (sh *Shard) IsUntouched(name string) bool {
 	return found
 }
 
-// offerUntouched adds the untouched inputs to the results of a stage that ends.
-//
-// A task that has not succeeded may have been about to replace one of them. So if a shard has not succeeded, the untouched inputs are
-// withheld in each top folder in which another task has replaced an input. A file is still added if the stage's results name it without a
-// wildcard.
+// offerUntouched adds the untouched inputs to the results of a stage that ends, except for those that it withholds (withheld.go).
 func (e stageEdit) offerUntouched() {
 	if e.st.results.untouched == 0 {
 		return
 	}
 	newest := e.st.newestUntouched()
-	var sent []task.File = slices.Concat(e.j.Spec.Files, e.spec.Files)
-	wasSent := map[string]bool{}
-	for _, f := range sent {
-		wasSent[f.Name] = true
-	}
-	isMade, isRenewed := map[string]bool{}, map[string]bool{} // by file, and by top folder
+	isMade := map[string]bool{}
 	for _, f := range e.st.Results() {
 		isMade[f.Name] = true
-		if newest[f.Name] != "" || wasSent[f.Name] {
-			isRenewed[topFolder(f.Name)] = true
-		}
 	}
-	isComplete := int(e.st.Counts[task.ShardSucceeded]) == e.st.Len()
-	staysBack := func(f task.File) bool {
-		mayBeStale := !isComplete && isRenewed[topFolder(f.Name)] && !slices.Contains(e.spec.Results, f.Name)
-		return isMade[f.Name] || newest[f.Name] != f.Sum || mayBeStale
-	}
+	withholds := e.withholding(newest)
+	staysBack := func(f task.File) bool { return isMade[f.Name] || newest[f.Name] != f.Sum || withholds(f.Name) }
 	for k := range e.st.Len() {
 		offered := without(e.st.At(k).untouched(), staysBack)
 		if len(offered) > 0 {
@@ -108,16 +92,12 @@ func (e stageEdit) offerUntouched() {
 
 // withdrawUntouched undoes offerUntouched, for a stage that runs again.
 func (e stageEdit) withdrawUntouched() {
+	e.dropWarning(WarnWithheld)
 	for k := range e.st.Len() {
 		if len(e.st.At(k).untouched()) > 0 {
 			e.shard(k).change(func(x *Extra) { x.Results = withoutNamesOf(x.Results, x.Untouched) })
 		}
 	}
-}
-
-// topFolder returns the first folder of a path, or "" if it has none.
-func topFolder(name string) string {
-	return name[:max(strings.IndexByte(name, '/'), 0)]
 }
 
 // withoutNamesOf returns the files whose names a sorted list does not have, or nil.
@@ -165,16 +145,5 @@ func (st *Stage) eachMade(visit func(task.File)) {
 
 // storesUntouched reports whether the job stores something that needs task.UntouchedInputs.
 func (j *Job) storesUntouched() bool {
-	for i := range j.Stages {
-		st := &j.Stages[i]
-		for k := range st.Len() {
-			if len(st.At(k).extra().Untouched) > 0 {
-				return true
-			}
-		}
-		if slices.ContainsFunc(st.Kept, func(kept KeptShard) bool { return len(kept.Shard.extra().Untouched) > 0 }) {
-			return true
-		}
-	}
-	return false
+	return j.hasShard(func(sh *Shard) bool { return len(sh.extra().Untouched) > 0 })
 }

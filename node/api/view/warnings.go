@@ -44,7 +44,7 @@ func (v *View) droppedByLastRun(s *fsm.Schedule) (texts []string) {
 			continue
 		}
 		for _, w := range shownWarnings(run) {
-			if w.Kind == fsm.WarnDroppedFile || w.Kind == fsm.WarnReplacedOutput {
+			if w.Kind == fsm.WarnDroppedFile || w.Kind == fsm.WarnReplacedOutput || w.Kind == fsm.WarnWithheld {
 				texts = append(texts, v.Why().Warning(run, w))
 			}
 		}

@@ -23,3 +23,9 @@ func replacedOutput(w fsm.Warning, who string) string {
 	return fmt.Sprintf("%s set the output %s more than once, and shards.from gets only the last value. Set it once, with a line for each shard, as in %s",
 		who, w.Name, paste.Command(`lanjobs task output %s "$(ls *.mp4)"`, w.Name))
 }
+
+// withheld explains fsm.WarnWithheld.
+func withheld(w fsm.Warning, who string) string {
+	return fmt.Sprintf("%s has not passed on inputs such as %s, because they may be old results of a task that has failed. "+
+		"To pass a file on in any case, name it in results without a wildcard", who, task.ShowFile(w.Name))
+}

@@ -26,6 +26,8 @@ func (e *Explainer) Warning(j *fsm.Job, w fsm.Warning) string {
 		return droppedFile(j, w, who)
 	case w.Kind == fsm.WarnReplacedOutput:
 		return replacedOutput(w, who)
+	case w.Kind == fsm.WarnWithheld:
+		return withheld(w, who)
 	case w.Work != nil:
 		return e.repeats(j, w, who)
 	case w.Kind == fsm.WarnRebooted:
