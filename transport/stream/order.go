@@ -133,6 +133,10 @@ func (p *pager) turnOf(j Job, r ranked) turn {
 	sh := j.Shard(r.stage, r.shard)
 	t := turn{stage: r.stage, place: r.rank, of: r.shard}
 	t.end = apitype.OutputRecord{Kind: apitype.OutputShardEnd, Stage: p.outline.Stages[r.stage].Name, Shard: r.shard, State: sh.State}
+	if sh.Batched {
+		t.end.Start = sh.Place
+		t.end.FailedBatch = sh.FailedBatch
+	}
 	switch {
 	case sh.Skipped != "":
 		t.end.Cause, t.end.Note = apitype.CauseSkipped, "job "+string(sh.Skipped)+" has done its work"

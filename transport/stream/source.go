@@ -47,6 +47,7 @@ type Shard struct {
 	Fence       task.Fence // of its last attempt, or of the one that has finished its items
 	DoneIn      *int       // see apitype.BatchView
 	Printed     *task.Printed
+	FailedBatch *task.ShardRange
 	Skipped     task.JobID
 	Batched     bool // an attempt may count for its finished items, although it has not succeeded
 	Checkpoints bool
@@ -67,6 +68,7 @@ func ShardOf(v *apitype.ShardView) Shard {
 		s.Place = v.Batch.Start
 		s.DoneIn = v.Batch.DoneIn
 		s.Printed = v.Batch.Printed
+		s.FailedBatch = v.Batch.FailedBatch
 	} else if v.Range != nil {
 		s.Place = v.Range.Start
 	}

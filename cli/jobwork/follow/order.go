@@ -19,6 +19,7 @@ type orderedPrinter struct {
 	streams  []string
 	spool    spool
 	attempts map[task.Fence]*recording // from an attempt's first record until its shard ends; bounded by the size of the job
+	batches  failedBatches
 
 	due     chan *recording // the shards whose turn has come. When it is full, the stream waits
 	written chan struct{}
@@ -27,9 +28,10 @@ type orderedPrinter struct {
 // recording is the output of one attempt in the spool.
 type recording struct {
 	trace
-	tracks    [2]spooled // for each stream
-	succeeded bool
-	end       *apitype.OutputRecord // of its shard; only for Logs.Records
+	tracks     [2]spooled // for each stream
+	succeeded  bool
+	isRepeated bool                  // other shards print for some of its items again; see failedBatches
+	end        *apitype.OutputRecord // of its shard; only for Logs.Records
 }
 
 // maxDue is how many shards may wait to be written while a job runs.
@@ -67,6 +69,9 @@ func (p *orderedPrinter) writeDue(ctx context.Context, fail func(error)) {
 		for i, name := range p.streams {
 			if len(rec.tracks[i]) == 0 || ctx.Err() != nil {
 				continue
+			}
+			if rec.isRepeated && p.Sinks["stderr"] != nil {
+				name = "stderr"
 			}
 			sink := p.Sinks[name]
 			if name != pendingFor || pending.Buffered() == 0 {
@@ -127,20 +132,26 @@ func (p *orderedPrinter) endShard(ctx context.Context, rec *recording, end *apit
 	} else if end.Cause != apitype.CauseCurrentItem || len(rec.tracks[0]) > 0 {
 		p.losses.addDoubt(end)
 	}
-	if !rec.printed && !p.Records {
-		return nil
+	if p.Records {
+		return p.release(ctx, rec)
 	}
-	return p.release(ctx, rec)
+	hasStdout := p.streams[0] == "stdout" && len(rec.tracks[0]) > 0
+	return p.release(ctx, p.batches.add(rec, end, hasStdout)...)
 }
 
-// release passes a shard to the goroutine that writes.
-func (p *orderedPrinter) release(ctx context.Context, rec *recording) error {
-	select {
-	case p.due <- rec:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
+// release passes shards to the goroutine that writes.
+func (p *orderedPrinter) release(ctx context.Context, shards ...*recording) error {
+	for _, rec := range shards {
+		if !rec.printed && !p.Records {
+			continue
+		}
+		select {
+		case p.due <- rec:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
 	}
+	return nil
 }
 
 func (p *orderedPrinter) free(rec *recording) {
@@ -156,6 +167,7 @@ func (p *orderedPrinter) finish(ctx context.Context, whole bool) error {
 			break
 		}
 	}
+	_ = p.release(ctx, p.batches.flush()...) // its error is that of ctx
 	close(p.due)
 	<-p.written
 	return context.Cause(ctx)

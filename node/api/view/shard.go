@@ -29,6 +29,7 @@ func (v *View) ShardView(j *fsm.Job, i, k int, attempts bool) apitype.ShardView 
 	}
 	if j.Batched(i) {
 		out.Batch = &apitype.BatchView{Start: r.Start, Items: r.Len(), Done: j.CurrentPosition(i, k) - r.Start, DoneIn: sh.DoneIn(), Printed: sh.Printed()}
+		out.Batch.FailedBatch = sh.FailedBatch()
 		if sh.State == task.ShardSucceeded {
 			out.Batch.Done = r.Len()
 		}

@@ -211,6 +211,8 @@ type BatchView struct {
 	DoneIn *int `json:"done_in,omitempty"`
 	// Printed says which standard output of that attempt belongs to these items, if that is known.
 	Printed *task.Printed `json:"printed,omitempty"`
+	// FailedBatch is set if the shard's failed attempt had more items, which now belong to other shards. It has the places of all of them.
+	FailedBatch *task.ShardRange `json:"failed_batch,omitempty"`
 }
 
 // AttemptView is one attempt of a shard, the current one included.

@@ -44,6 +44,9 @@ type OutputRecord struct {
 	DoneIn   *int   `json:"done_in,omitempty" codec:",omitempty"`  // as in BatchView; the attempt is one of that shard
 	// Printed is set if only the first Printed.Bytes of the attempt's standard output count. With CauseCurrentItem, the reader has got more.
 	Printed *task.Printed `json:"printed,omitempty" codec:",omitempty"`
+	// Start and FailedBatch are as in BatchView, at the end of a shard.
+	Start       int64            `json:"start,omitempty" codec:",omitempty"`
+	FailedBatch *task.ShardRange `json:"failed_batch,omitempty" codec:",omitempty"`
 }
 
 // OutputKind is the type of an OutputRecord.
