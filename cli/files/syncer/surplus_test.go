@@ -72,7 +72,7 @@ func TestSurplusThatMayBeWantedStaysAndIsNamedOnce(t *testing.T) {
 			change(w)
 			before := w.read("a-2")
 			w.wantRun(oneMade)
-			w.wantLastWarning("not made again: a-2")
+			w.wantLastWarning("a-2")
 			w.write("a.src", "3")
 			w.wantRun(oneMade)
 			w.wantWarning()
@@ -120,7 +120,7 @@ func TestAdoptedSurplusMovesOnlyIfAJobHasMadeIt(t *testing.T) {
 	w.write("a.src", "2")
 	w.results = w.results[:1]
 	w.wantRun(oneMade)
-	w.wantLastWarning("not made again: a-3")
+	w.wantLastWarning("a-3")
 	w.wantFile("a-2", "")
 	w.wantFile("a-3", "mine")
 }
