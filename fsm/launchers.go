@@ -24,6 +24,14 @@ func (j *Job) Idle() bool {
 	return j.State == task.JobSucceeded && j.Spec.IsLauncher() && !hasChild
 }
 
+// SubmitterOf returns for whom a job works, as in Job.By. The By of a launcher's child only names the account that runs the launcher.
+func (js *Jobs) SubmitterOf(j *Job) string {
+	if launcher := js.Get(j.Spec.Parent.Job); launcher != nil {
+		return launcher.By
+	}
+	return j.By
+}
+
 // Children returns the jobs that a launcher has submitted, the newest first.
 func (js *Jobs) Children(launcher *Job) (out []*Job) {
 	if _, hasChild := launcher.stateAt(task.ChildKey); !hasChild {
