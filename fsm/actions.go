@@ -132,7 +132,7 @@ func (c *SetJob) apply(s *State) Result {
 		return Result{Job: j.ID, Existed: true}
 	}
 	if c.Action == JobPriority {
-		e.j.queue.ready.Set(e.j.Priority, e.j.Seq, false)
+		e.j.queue.jobs.remove(e.j)
 		e.j.Priority = c.Priority
 	} else {
 		e.j.Paused = c.Action == JobPause

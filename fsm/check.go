@@ -288,13 +288,14 @@ func (c *checker) index() error {
 	}
 	for i, q := range fresh.Queues {
 		have := s.Queues[i]
-		same("queue "+q.Name, [3]int{have.Active, have.users, have.ready.Len()}, [3]int{q.Active, q.users, q.ready.Len()})
+		same("queue "+q.Name, [2]int{have.Active, have.users}, [2]int{q.Active, q.users})
+		same("jobs of queue "+q.Name, have.jobs.sizes(), q.jobs.sizes())
 	}
 	for j := range s.Jobs.Each {
 		want := fresh.Jobs.BySeq(j.Seq)
 		if !j.State.Final() {
 			same("queue of job "+string(j.ID), j.queue, s.Queues.Get(want.queue.Name))
-			same("readiness of job "+string(j.ID), j.queue.ready.Has(j.Priority, j.Seq), want.queue.ready.Has(j.Priority, j.Seq))
+			same("readiness of job "+string(j.ID), j.queue.jobs.ready.Has(j.Priority, j.Seq), want.queue.jobs.ready.Has(j.Priority, j.Seq))
 		}
 		same("memory use of job "+string(j.ID), [3]int64{j.weight, j.kvWeight, j.size()}, [3]int64{want.weight, want.kvWeight, want.size()})
 		for i := range j.Stages {

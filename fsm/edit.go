@@ -162,16 +162,17 @@ func (e shardEdit) releaseLease() {
 	e.j.queue.Active -= e.j.placesInQueue()
 }
 
-// refreshReady adds the job to its queue's ready jobs if it has a shard that can start, and otherwise removes it.
+// refreshReady updates the job in the index of its queue.
 func (e jobEdit) refreshReady() {
 	if e.j.queue != nil {
-		e.j.queue.ready.Set(e.j.Priority, e.j.Seq, e.j.ready())
+		e.j.queue.jobs.update(e.j)
 	}
 }
 
 // begin adds the job to the counts of unfinished jobs.
 func (e jobEdit) begin() {
 	e.s.Jobs.live++
+	e.j.person = task.PersonOf(e.s.Jobs.SubmitterOf(e.j))
 	if e.j.Spec.HasSlotless() {
 		i, _ := slices.BinarySearch(e.s.Jobs.slotless, e.j.Seq)
 		e.s.Jobs.slotless = slices.Insert(e.s.Jobs.slotless, i, e.j.Seq)

@@ -16,7 +16,8 @@ type Job struct {
 	Seq                          int
 	ID                           task.JobID
 	Spec                         *Spec
-	queue                        *Queue // may be nil if the job has ended and its queue was removed
+	queue                        *Queue      // may be nil if the job has ended and its queue was removed
+	person                       task.Person // not stored in snapshots
 	Request                      task.RequestID
 	acts                         []task.RequestID // ids of recent cancels and retries, to recognise repeats
 	State                        task.JobState

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"lanjobs/fsm/ready"
 	"lanjobs/task"
 	"lanjobs/task/format/wire"
 	"lanjobs/task/text/paste"
@@ -24,9 +23,9 @@ type Queue struct {
 	PerMachine int
 
 	// The following fields are not stored in snapshots. They are rebuilt from the jobs.
-	Active int        // number of leases that the queue's jobs hold
-	ready  ready.Jobs // the queue's jobs that have shards ready to run
-	users  int        // number of unfinished jobs and schedules that use the queue
+	Active int // number of leases that the queue's jobs hold
+	jobs   jobIndex
+	users  int // number of unfinished jobs and schedules that use the queue
 }
 
 // Code encodes or decodes the value. It implements wire.Record.
@@ -64,7 +63,7 @@ func (qs *Queues) add(name string) *Queue {
 func (qs *Queues) index() {
 	for _, q := range *qs {
 		q.Active = 0
-		q.ready = ready.Jobs{}
+		q.jobs = jobIndex{}
 		q.users = 0
 	}
 	qs.add(task.DefaultQueue)
@@ -145,18 +144,6 @@ func (q *Queue) String() string {
 		text += ", paused"
 	}
 	return text
-}
-
-// EachReady calls f for each job that has ready shards and room in its queue, by descending priority and then oldest first. The iteration
-// starts at the given priority and sequence number.
-func (s *State) EachReady(priority, seq int, f func(*Job) ready.Next) {
-	var open []*ready.Jobs
-	for _, q := range s.Queues {
-		if q.ready.Len() > 0 && q.Room() > 0 {
-			open = append(open, &q.ready)
-		}
-	}
-	ready.Each(open, priority, seq, func(seq int) ready.Next { return f(s.Jobs.BySeq(seq)) })
 }
 
 // SetQueue creates, changes or removes a queue. Nil fields are left unchanged.

@@ -29,7 +29,7 @@ var notStored = map[string]string{
 	"Stage.results": "an index", "Stage.lostItems": "counted from the shards", "Stage.restarts": "counted from the shards", "Job.kvWeight": "a sum",
 	"Stage.lostExcused": "counted from the shards", "Jobs.slotless": "an index", "Schedules.stopped": "only used while an entry is applied",
 	"Spec.newest": "derived from the spec", "Spec.users": "a count",
-	"Queue.Active": "counted from the leases", "Queue.ready": "rebuilt from the jobs", "Queue.users": "a count",
+	"Queue.Active": "counted from the leases", "Job.person": "derived from By", "Queue.jobs": "rebuilt from the jobs", "Queue.users": "a count",
 	"Schedules.runs": "rebuilt from the jobs", "Schedules.retries": "rebuilt from the jobs", "Schedules.ended": "only used while a command is applied", "Schedules.changes": "only compared within one process",
 	"Schedules.followers": "an index", "Schedules.successes": "only used while a command is applied",
 	"Keys.at": "an index", "Keys.ends": "rebuilt from the keys", "Keys.weight": "a sum",

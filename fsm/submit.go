@@ -157,6 +157,7 @@ func (s *State) Preview(c *SubmitJob) *Job {
 		return nil
 	}
 	j := &Job{Seq: s.Jobs.NextSeq(), ID: c.Job, Spec: spec, queue: queue, State: task.JobPending, Priority: spec.Priority, Stages: make([]Stage, len(spec.Stages))}
+	j.person = task.PersonOf(c.By)
 	for i := range j.Stages {
 		st, plan := &j.Stages[i], &spec.Stages[i]
 		if len(spec.needs[i]) > 0 {

@@ -77,31 +77,30 @@ const (
 // Each calls f for the jobs of several queues, by descending priority and then oldest first. The iteration starts at the given priority and
 // sequence number.
 func Each(queues []*Jobs, priority, seq int, f func(seq int) Next) {
-	var heads Heap[head]
+	var heads Heap[Row]
 	for p := min(priority, Priorities-1); p >= 0 && len(queues) > 0; p-- {
 		heads = heads[:0]
 		for _, q := range queues {
-			rest := q.lists[p].seqs
-			if p == priority && seq > 0 {
-				at, _ := q.lists[p].find(seq)
-				rest = rest[at:]
+			row := q.Row(p, 0)
+			if p == priority {
+				row = q.Row(p, seq)
 			}
-			if h, ok := (head{q, rest}).skip(); ok {
-				heads.Push(h)
+			if !row.IsEmpty() {
+				heads.Push(row)
 			}
 		}
 		for len(heads) > 0 {
 			h := heads[0]
-			switch f(int(h.rest[0])) {
+			switch f(h.First()) {
 			case NextNone:
 				return
 			case NextQueue:
 				queues = slices.DeleteFunc(queues, func(q *Jobs) bool { return q == h.q })
 				h.rest = nil
 			default:
-				h.rest = h.rest[1:]
+				h = h.Rest()
 			}
-			if h, more := h.skip(); more {
+			if !h.IsEmpty() {
 				heads[0] = h
 				heads.FixFirst()
 			} else {
@@ -111,18 +110,47 @@ func Each(queues []*Jobs, priority, seq int, f func(seq int) Next) {
 	}
 }
 
-// head holds the jobs of one queue and priority that the iteration has not visited yet.
-type head struct {
-	q    *Jobs
-	rest []int64
-}
-
-// skip advances past deleted jobs, and reports whether any job is left.
-func (h head) skip() (head, bool) {
-	for len(h.rest) > 0 && h.rest[0] < 0 {
-		h.rest = h.rest[1:]
+// Top returns the highest priority of a job that is not above a limit, or -1.
+func (q *Jobs) Top(limit int) int {
+	for p := min(limit, Priorities-1); p >= 0 && q.n > 0; p-- {
+		if l := &q.lists[p]; len(l.seqs) > l.dead {
+			return p
+		}
 	}
-	return h, len(h.rest) > 0
+	return -1
 }
 
-func (h head) Before(o head) bool { return h.rest[0] < o.rest[0] }
+// Row holds jobs of one set and priority, the oldest first. It is valid until the set changes.
+type Row struct {
+	q    *Jobs
+	rest []int64 // the first is not deleted
+}
+
+// Row returns the jobs of a priority from a sequence number on.
+func (q *Jobs) Row(priority, seq int) Row {
+	l := q.list(priority)
+	at := 0
+	if seq > 0 {
+		at, _ = l.find(seq)
+	}
+	return Row{q, l.seqs[at:]}.skipDeleted()
+}
+
+func (r Row) skipDeleted() Row {
+	for len(r.rest) > 0 && r.rest[0] < 0 {
+		r.rest = r.rest[1:]
+	}
+	return r
+}
+
+// IsEmpty reports whether no job is left. The other methods need one.
+func (r Row) IsEmpty() bool { return len(r.rest) == 0 }
+
+// First returns the sequence number of the oldest job.
+func (r Row) First() int { return int(r.rest[0]) }
+
+// Rest returns the row without its first job.
+func (r Row) Rest() Row { return Row{r.q, r.rest[1:]}.skipDeleted() }
+
+// Before reports whether the first job is older than that of another row.
+func (r Row) Before(other Row) bool { return r.rest[0] < other.rest[0] }

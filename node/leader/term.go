@@ -163,7 +163,7 @@ func (t *term) view(s *fsm.State) *plan.View {
 	uptime := t.uptime(s)
 	now := s.Clock.Add(min(uptime-s.Uptime, fsm.MaxElapsed))
 	return &plan.View{State: s, Now: now, Uptime: uptime, Self: t.cfg.Self, Nodes: presence, Lacks: maps.Clone(t.lacks), OtherLoad: maps.Clone(t.otherLoad),
-		Downloads: t.downloads.current(s)}
+		Downloads: t.downloads.current(s), Turns: t.memory.Turns()}
 }
 
 // now returns the time that the cluster clock would show if a Raft entry were committed now.

@@ -97,7 +97,7 @@ func (p *placer) onlyReadyJob() (only *fsm.Job) {
 // mayGoAhead reports whether shards of a stage may wait on a machine.
 func (p *placer) mayGoAhead(j *fsm.Job, stage int, m *member) bool {
 	fullAndAsking := m.held >= m.info.Slots && p.Nodes[m.id].Want >= m.info.Slots
-	if stage < 0 || stage >= len(j.Stages) || !fullAndAsking || m.claimed.big > 0 {
+	if stage < 0 || stage >= len(j.Stages) || !fullAndAsking || m.claimed.big > 0 || m.withheld > 0 {
 		return false
 	}
 	st, q := &j.Spec.Stages[stage], p.State.Queues.Get(j.Queue())

@@ -5,8 +5,9 @@
 // A decision may be wrong, and the rules may change in any release: package fsm checks every command again when it is applied, and refuses
 // those that no longer fit. So nothing here is needed for correctness.
 //
-// Place goes through the ready jobs (scan.go), and fair.go selects the one whose shard is next. Each shard then takes three steps
-// (placer.decide):
+// Place begins with the cleanups (rank.go), and then goes through the ready jobs by priority (scan.go). round.go gives a shard to each job
+// that runs nothing, one person after the other, and fair.go shares the rest. ending.go keeps the room of an ending task from lower
+// priorities. Each shard takes three steps (placer.decide):
 //
 //  1. Which machines may run it? See the next section.
 //  2. When would each finish it? forecast.go adds up waiting, transfer and run time, from package speed and each machine's workload.go.

@@ -13,6 +13,9 @@ type cursor struct {
 	active       int // number of the job's shards that are leased, or were just granted or booked
 	stage, shard int
 
+	round *round     // set while the job must wait for the turn of its person
+	rival *contender // the person for whom it has just stood back
+
 	begun    bool // true once the following fields are initialized for the current stage
 	fit      *fit
 	forecast *forecast // nil if the choice of machines needs none

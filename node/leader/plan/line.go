@@ -22,16 +22,17 @@ const (
 type waiter struct {
 	job   *fsm.Job
 	stage int
+	rank  rank
 	idle  bool         // none of the stage's shards runs
 	since task.Instant // when the stage last ran a shard, or else when it opened
 	need  *claim
 	kept  keptRoom
 }
 
-// before reports whether a job of a priority must leave the room that is kept for w.
-func (w *waiter) before(priority int) bool {
-	return w.job.Priority > priority || w.job.Priority == priority && w.idle
-}
+// before reports whether a stage of a rank must leave the room that is kept for w.
+func (w *waiter) before(r rank) bool { return w.rank > r || w.rank == r && w.idle }
+
+func (w *waiter) spec() *task.StageSpec { return &w.job.Spec.Stages[w.stage] }
 
 func (w *waiter) is(j *fsm.Job, stage int) bool { return w.job == j && w.stage == stage }
 
@@ -41,7 +42,7 @@ func (p *placer) aheadOf(j *fsm.Job, stage int) []*waiter {
 		p.formLine()
 	}
 	n := 0
-	for n < len(p.line) && p.line[n].before(j.Priority) && !p.line[n].is(j, stage) {
+	for n < len(p.line) && p.line[n].before(p.rankOf(j, stage)) && !p.line[n].is(j, stage) {
 		n++
 	}
 	return p.line[:n]
@@ -62,16 +63,18 @@ func (p *placer) inLine(f *fit, j *fsm.Job, stage int) *fit {
 func (p *placer) formLine() {
 	p.line = []*waiter{}
 	scanned, anyBig := 0, slices.ContainsFunc(p.members, func(m *member) bool { return m.claimed.big > 0 })
-	p.State.EachReady(firstJob.priority, firstJob.seq, func(j *fsm.Job) ready.Next {
-		for i := range j.Stages {
-			if anyBig || asksForRoom(&j.Spec.Stages[i]) {
-				p.joinLine(j, i)
-			}
+	for _, j := range p.urgentCleanups() {
+		if len(p.line) < maxLine && p.State.Queues.Get(j.Queue()).Room() > 0 {
+			p.joinLineWithJob(j, anyBig)
 		}
-		scanned++
+	}
+	p.State.EachReady(firstJob.priority, firstJob.seq, func(j *fsm.Job) ready.Next {
 		if scanned >= maxLineScan || len(p.line) >= maxLine {
+			p.admitOtherPeople(mark{j.Priority, j.Seq}, anyBig)
 			return ready.NextNone
 		}
+		p.joinLineWithJob(j, anyBig)
+		scanned++
 		return ready.NextJob
 	})
 	busy := func(w *waiter) int {
@@ -81,10 +84,20 @@ func (p *placer) formLine() {
 		return 1
 	}
 	slices.SortStableFunc(p.line, func(a, b *waiter) int {
-		return cmp.Or(b.job.Priority-a.job.Priority, busy(a)-busy(b), cmp.Compare(a.since, b.since))
+		return cmp.Or(cmp.Compare(b.rank, a.rank), busy(a)-busy(b), cmp.Compare(a.since, b.since))
 	})
-	for i, w := range p.line {
-		p.keepRoom(w, p.line[:i])
+	for place := range p.line {
+		p.keepRoomInTurn(place)
+	}
+}
+
+// joinLineWithJob calls joinLine for those stages of a job that may need it. anyBig says that some machine runs a big attempt.
+func (p *placer) joinLineWithJob(j *fsm.Job, anyBig bool) {
+	for i := range j.Stages {
+		mayNeedRoom := anyBig || asksForRoom(&j.Spec.Stages[i])
+		if mayNeedRoom && p.waiterOf(j, i) == nil {
+			p.joinLine(j, i)
+		}
 	}
 }
 
@@ -108,7 +121,7 @@ func (p *placer) joinLine(j *fsm.Job, stage int) {
 	if st.Active() > 0 {
 		p.Memory.serve(p.View, key)
 	}
-	p.line = append(p.line, &waiter{job: j, stage: stage, idle: st.Active() == 0, since: max(st.Opened, p.Memory.served[key]), need: &f.need})
+	p.line = append(p.line, &waiter{job: j, stage: stage, rank: p.rankOf(j, stage), idle: st.Active() == 0, since: max(st.Opened, p.Memory.served[key]), need: &f.need})
 }
 
 // serve frees the room that was kept for a stage that has started a shard, and sends the stage to the back of the next line.

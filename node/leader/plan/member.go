@@ -21,7 +21,8 @@ type member struct {
 	promised    int     // slots for which shards await the machine (awaited.go)
 	free        int     // number of shards that the machine can still accept
 	held        int     // slots used by existing leases and by the shards being assigned now
-	slotless    int     // the same for the attempts that take no slot
+	withheld    int     // slots of ending tasks that are kept for the next call (ending.go)
+	slotless    int     // like held, for the attempts that take no slot
 	asks        bool    // the machine accepts shards now, if it has room
 	slot        float64 // the fraction of the machine that one slot represents
 	full        float64 // the fraction of the machine's slots that are in use

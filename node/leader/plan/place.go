@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"slices"
 
 	"lanjobs/fsm"
@@ -28,8 +29,8 @@ func AssignmentBytes(j *fsm.Job, stage, shard int) (n int) {
 	return n
 }
 
-// Place returns grants of ready shards for the nodes that ask for work. Jobs with a higher priority go first; jobs of the same priority
-// share fairly (fair.go). Each shard goes through the three steps of placer.decide.
+// Place returns grants of ready shards for the nodes that ask for work. Cleanups go first (rank.go), then jobs by priority; those of the same
+// priority take turns (round.go) and share fairly (fair.go). Each shard goes through the three steps of placer.decide.
 // After the grants come commands that end the stages whose setup script works on no machine.
 //
 // The cost depends on the number of grants, not on the number of stored jobs (scan.go).
@@ -38,6 +39,8 @@ func Place(v *View) []fsm.Command {
 	v.Memory.tidy(v)
 	p.placeSlotless()
 	if p.free > 0 {
+		p.placeCleanups()
+		p.endings = p.findEndings()
 		p.scan()
 		p.placeComing(v.Coming)
 	}
@@ -63,7 +66,12 @@ type placer struct {
 	out     []*fsm.Grant
 	line    []*waiter // the stages that wait for more than a slot; nil until the first stage is placed (line.go)
 
-	slotless bool // the current pass places the stages that need no slot
+	pass     pass
+	cleanups []*fsm.Job        // those of passCleanups
+	passing  map[*fsm.Job]bool // caches cleanupMayPass
+	endings  []ending          // those whose room is still on offer
+	tried    []int             // the sequence numbers of the jobs that the scan has dealt with
+	isTried  map[int]bool      // the same, for its second walk
 
 	speeds    speed.Book
 	forecasts map[stageKey]*forecast
@@ -78,6 +86,7 @@ func newPlacer(v *View) *placer {
 	if v.Memory == nil { // only the leader's writer has one
 		known := *v
 		known.Memory = NewMemory()
+		known.Memory.people = cmp.Or(v.Turns, known.Memory.people)
 		v = &known
 	}
 	p := &placer{View: v, members: v.members(), fits: map[fitKey]*fit{}, queues: map[string]*queue{}}
@@ -88,7 +97,8 @@ func newPlacer(v *View) *placer {
 	return p
 }
 
-// grantOne grants or books one more shard of a job. It returns false if no machine can take any of the job's shards.
+// grantOne grants or books one more shard of a job. It returns false if no machine can take any of the job's shards, or if
+// it is the turn of c.rival.
 func (p *placer) grantOne(c *cursor) bool {
 	for ; c.queue.room > 0 && c.stage < len(c.job.Stages); c.stage++ {
 		if !c.begun {
@@ -96,6 +106,9 @@ func (p *placer) grantOne(c *cursor) bool {
 		}
 		if c.left > 0 && p.grantInStage(c) {
 			return true
+		}
+		if c.rival != nil {
+			return false
 		}
 		c.begun = false
 	}
@@ -110,7 +123,7 @@ func (p *placer) beginStage(c *cursor) {
 	c.work = 0
 	c.grants = nil
 	c.forecast, c.booked = nil, nil
-	if c.spec().Resources.NoSlot != p.slotless {
+	if c.left > 0 && p.passOf(c) != p.pass {
 		c.left = 0
 	}
 	if c.left > 0 {
@@ -135,6 +148,7 @@ const maxBooked = 1024
 // finish the next shard first. If the stage starts in order, that machine gets the first booked shard instead.
 func (p *placer) grantInStage(c *cursor) bool {
 	for c.fit.anyRoom() {
+		position, booked := c.next, c.booked
 		next := c.nextShard()
 		if next < 0 {
 			if c.resumed { // this search skipped the stage's first shards, so ask for another search from the start
@@ -152,6 +166,12 @@ func (p *placer) grantInStage(c *cursor) bool {
 		}
 		switch v := p.decide(c); {
 		case v.start != nil:
+			c.rival = c.round.rivalOn(v.start, c)
+			if c.rival != nil { // the next call looks at this shard again
+				c.next = position
+				c.booked = booked
+				return false
+			}
 			if inOrder {
 				c.booked = c.booked[1:]
 			}
@@ -203,6 +223,7 @@ func (p *placer) grant(c *cursor, v verdict) {
 	}
 	cards := m.take(c.fit.need.limits)
 	p.serve(c.job, c.stage)
+	p.Memory.people.serve(p.State, m.id, c.job, c.stage)
 	before := m.free
 	m.give(&c.fit.need, AssignmentBytes(c.job, c.stage, c.shard))
 	p.free -= before - m.free

@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"lanjobs/fsm"
-	"lanjobs/fsm/ready"
 )
 
 // Place runs for every Raft entry, so it has no time to scan 100,000 waiting jobs. It scans from the first job until maxHead jobs
@@ -46,6 +45,10 @@ func (p *placer) scan() {
 	if from == (mark{}) || !from.after(head) {
 		from, sc.since = head, p.State.Index
 	}
+	p.isTried = map[int]bool{} // other people's jobs may lie beyond head
+	for _, seq := range p.tried {
+		p.isTried[seq] = true
+	}
 	sc.at, all = p.walk(from, maxRest)
 	if all {
 		sc.more = sc.more || sc.since != p.State.Index // scan the jobs again if the cluster's state has changed during this pass
@@ -56,41 +59,47 @@ func (p *placer) scan() {
 }
 
 // walk assigns the shards of ready jobs to machines, until the machines are full or no job is left. It gives up once limit jobs
-// have found no machine, and then returns the position at which to continue, and false.
+// of a person have found no machine, and then returns the position at which to continue, and false.
 func (p *placer) walk(from mark, limit int) (end mark, all bool) {
-	all = true
-	priority := math.MaxInt
-	unplaced := 0
-	p.State.EachReady(from.priority, from.seq, func(j *fsm.Job) ready.Next {
-		if j.Priority != priority {
-			p.share()
-			priority = j.Priority
+	for p.free > 0 {
+		priority := p.topPriority(from.priority)
+		if priority < 0 {
+			break
 		}
-		if p.free <= 0 {
-			return ready.NextNone
+		if priority < from.priority {
+			from = mark{priority, 0}
 		}
-		if unplaced >= limit {
-			all, end = false, mark{j.Priority, j.Seq}
-			return ready.NextNone
+		p.descendTo(rank(priority))
+		r := p.newRound(from, limit)
+		r.play()
+		next, hasRest, unplaced := r.rest()
+		givesUp := hasRest && p.free > 0
+		p.share()
+		if givesUp {
+			return mark{priority, next}, false
 		}
-		switch c := p.begin(j); {
-		case c.queue.room <= 0:
-			return ready.NextQueue
-		case c.active > 0 || p.grantOne(&c): // a job with no running shard gets one slot before the rest are shared
-			p.sharing.Push(new(c))
-		default:
-			unplaced++
+		limit -= unplaced
+		from = mark{priority - 1, 0}
+	}
+	return mark{}, true
+}
+
+// topPriority returns the highest priority up to a limit that has a ready job with room in its queue, or -1.
+func (p *placer) topPriority(limit int) int {
+	top := -1
+	for _, q := range p.State.Queues {
+		if q.Room() > 0 {
+			top = max(top, q.TopPriority(limit))
 		}
-		return ready.NextJob
-	})
-	p.share()
-	return end, all
+	}
+	return top
 }
 
 // placeComing gives the remaining free slots to new jobs that are not committed yet. One Raft entry then both stores a job and
 // assigns its shards, so the job starts sooner.
 func (p *placer) placeComing(jobs []*fsm.Job) {
 	for _, j := range jobs {
+		p.descendTo(rank(j.Priority))
 		if p.free <= 0 || p.Memory.scan.more {
 			return // all slots are taken, or older jobs must be checked first
 		}

@@ -4,12 +4,12 @@ import "lanjobs/task"
 
 // placeSlotless grants the shards that need no slot. They have a pass of their own, because the scan ends when all slots are taken.
 func (p *placer) placeSlotless() {
-	p.slotless = true
+	p.pass = passSlotless
 	for _, seq := range p.State.Jobs.Slotless() {
 		for c := p.begin(p.State.Jobs.BySeq(seq)); p.grantOne(&c); {
 		}
 	}
-	p.slotless = false
+	p.pass = passOthers
 }
 
 // isFull reports whether a machine runs as many attempts of a kind as it may.

@@ -16,6 +16,7 @@ type View struct {
 	Self   task.NodeID  // the leader's own node
 	Nodes  map[task.NodeID]Presence
 	Memory *Memory
+	Turns  *Turns // those of the leader's Memory, for a view that has none; may be nil
 	// Coming lists the jobs that the next Raft entry will create, so that the same entry can assign their shards to nodes.
 	Coming []*fsm.Job
 	// Before lists the commands that the next Raft entry applies before those of the plan.
@@ -35,6 +36,7 @@ type View struct {
 // next call.
 type Memory struct {
 	scan   scan
+	people *Turns
 	turns  map[string]int   // for each round-robin queue, the index of the node whose turn is next
 	looked map[stageKey]int // for each stage, where the next call of Place continues its search for shards
 	// exclusionEnds is the earliest time at which a machine's exclusion from a stage ends, or 0.
@@ -57,8 +59,11 @@ type stageKey struct {
 // NewMemory returns the empty Memory of a new leader.
 func NewMemory() *Memory {
 	return &Memory{turns: map[string]int{}, looked: map[stageKey]int{}, served: map[stageKey]task.Instant{}, supplies: map[task.NodeID]supply{},
-		waiting: map[stageKey]task.Instant{}}
+		waiting: map[stageKey]task.Instant{}, people: &Turns{}}
 }
+
+// Turns returns the only part of the Memory that other goroutines may use.
+func (m *Memory) Turns() *Turns { return m.people }
 
 // tidy forgets an exclusion that has ended, and the stages of jobs that have ended.
 func (m *Memory) tidy(v *View) {

@@ -1,0 +1,150 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+
+	"lanjobs/fsm/ready"
+	"lanjobs/task"
+)
+
+// This file indexes the unfinished jobs of a queue, so that the leader finds the next one without reading all. Apply decides nothing by it.
+
+// jobIndex has the sets of a queue's jobs. It is not stored in snapshots.
+type jobIndex struct {
+	ready    ready.Jobs    // they have a shard that may start
+	byPerson []*personJobs // the same jobs, sorted by person
+	undoing  ready.Jobs    // such a shard is of a cleanup with undoes
+	begun    ready.Jobs    // they have started a task, and are not held
+}
+
+type personJobs struct {
+	person task.Person
+	ready  ready.Jobs
+}
+
+// update puts a job into the sets to which it belongs, and takes it out of the others.
+func (x *jobIndex) update(j *Job) {
+	isReady := j.ready()
+	x.setReady(j, isReady)
+	x.undoing.Set(j.Priority, j.Seq, isReady && j.hasReadyUndo())
+	x.begun.Set(j.Priority, j.Seq, j.State == task.JobRunning && !j.IsHeld())
+}
+
+// remove takes a job out of all sets, before its priority changes.
+func (x *jobIndex) remove(j *Job) {
+	x.setReady(j, false)
+	x.undoing.Set(j.Priority, j.Seq, false)
+	x.begun.Set(j.Priority, j.Seq, false)
+}
+
+func (x *jobIndex) setReady(j *Job, isReady bool) {
+	if x.ready.Has(j.Priority, j.Seq) == isReady {
+		return
+	}
+	x.ready.Set(j.Priority, j.Seq, isReady)
+	x.of(j.person).Set(j.Priority, j.Seq, isReady)
+}
+
+// of returns the ready jobs of a person. A new person replaces those who have none.
+func (x *jobIndex) of(person task.Person) *ready.Jobs {
+	compare := func(p *personJobs, wanted task.Person) int { return cmp.Compare(p.person, wanted) }
+	i, found := slices.BinarySearchFunc(x.byPerson, person, compare)
+	if !found {
+		x.byPerson = slices.DeleteFunc(x.byPerson, func(p *personJobs) bool { return p.ready.Len() == 0 })
+		i, _ = slices.BinarySearchFunc(x.byPerson, person, compare)
+		x.byPerson = slices.Insert(x.byPerson, i, &personJobs{person: person})
+	}
+	return &x.byPerson[i].ready
+}
+
+// sizes returns how many jobs each kind of set has.
+func (x *jobIndex) sizes() [4]int {
+	ofPersons := 0
+	for _, p := range x.byPerson {
+		ofPersons += p.ready.Len()
+	}
+	return [4]int{x.ready.Len(), ofPersons, x.undoing.Len(), x.begun.Len()}
+}
+
+// Person returns for whom an unfinished job works.
+func (j *Job) Person() task.Person { return j.person }
+
+// Undoes reports whether a stage is a cleanup that takes back a preparation.
+func (j *Job) Undoes(stage int) bool { return len(j.Spec.Stages[stage].Undoes) > 0 }
+
+func (j *Job) hasReadyUndo() bool {
+	for i := range j.Stages {
+		if j.Grantable(i) > 0 && j.Undoes(i) {
+			return true
+		}
+	}
+	return false
+}
+
+// IsLock reports whether the queue runs one task at a time, in the cluster or on each machine. Scripts rely on the order of its jobs.
+func (q *Queue) IsLock() bool { return q.Max == 1 || q.PerMachine == 1 }
+
+// TopPriority returns the highest priority of the queue's ready jobs that is not above a limit, or -1.
+func (q *Queue) TopPriority(limit int) int { return q.jobs.ready.Top(limit) }
+
+// ReadyRows appends the queue's ready jobs of a priority to rows, from a sequence number on. A lock has one row, and another queue has one for
+// each person. No row is empty.
+func (q *Queue) ReadyRows(rows []ready.Row, priority, seq int) []ready.Row {
+	add := func(jobs *ready.Jobs) {
+		if row := jobs.Row(priority, seq); !row.IsEmpty() {
+			rows = append(rows, row)
+		}
+	}
+	if q.IsLock() {
+		add(&q.jobs.ready)
+		return rows
+	}
+	for _, p := range q.jobs.byPerson {
+		add(&p.ready)
+	}
+	return rows
+}
+
+// EachReady calls f for each job that has ready shards and room in its queue, by descending priority and then oldest first. The iteration
+// starts at the given priority and sequence number.
+func (s *State) EachReady(priority, seq int, f func(*Job) ready.Next) {
+	var open []*ready.Jobs
+	for _, q := range s.Queues {
+		if q.jobs.ready.Len() > 0 && q.Room() > 0 {
+			open = append(open, &q.jobs.ready)
+		}
+	}
+	ready.Each(open, priority, seq, func(seq int) ready.Next { return f(s.Jobs.BySeq(seq)) })
+}
+
+// EachWaiting yields the jobs that have ready shards, also in full queues, in the order of EachReady.
+func (s *State) EachWaiting(yield func(*Job) bool) {
+	s.eachIn(func(x *jobIndex) *ready.Jobs { return &x.ready }, yield)
+}
+
+// EachUndoing is like EachWaiting for the jobs that have a ready shard of a cleanup with undoes.
+func (s *State) EachUndoing(yield func(*Job) bool) {
+	s.eachIn(func(x *jobIndex) *ready.Jobs { return &x.undoing }, yield)
+}
+
+// EachBegun is like EachWaiting for the jobs that have started a task, and are neither finished nor held.
+func (s *State) EachBegun(yield func(*Job) bool) {
+	s.eachIn(func(x *jobIndex) *ready.Jobs { return &x.begun }, yield)
+}
+
+// eachIn yields one set of jobs of each queue that is not paused.
+func (s *State) eachIn(set func(*jobIndex) *ready.Jobs, yield func(*Job) bool) {
+	var sets []*ready.Jobs
+	for _, q := range s.Queues {
+		if jobs := set(&q.jobs); jobs.Len() > 0 && !q.Paused {
+			sets = append(sets, jobs)
+		}
+	}
+	ready.Each(sets, maxPriority, 0, func(seq int) ready.Next {
+		if yield(s.Jobs.BySeq(seq)) {
+			return ready.NextJob
+		}
+		return ready.NextNone
+	})
+}

@@ -1,0 +1,140 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+)
+
+// One entry both ends a task and gives its slot away, so that the slot does not wait for the disks twice. Place therefore sees the ledger from
+// before that end: the job's next stage is not open, and the task still counts for its parallelism and its queue. This file keeps work of a
+// lower rank from taking the room meanwhile. The leader calls Place again right after the entry, so no slot stays empty. See "urgent work
+// keeps its slot" in cli/tests/rules/LAWS.md.
+
+// ending is a task that the next entry ends.
+type ending struct {
+	on    *member
+	lease *fsm.Lease
+	// floor is the highest rank that may become ready through this end. For lower ranks, the task counts as running.
+	floor rank
+}
+
+// jobEnds is what the next entry ends of one job.
+type jobEnds struct {
+	inStage    []int // how many tasks
+	hasFailure bool
+	floor      rank
+}
+
+// findEndings returns the tasks that the next entry ends on machines with a free slot, the highest floor first.
+func (p *placer) findEndings() (all []ending) {
+	ends := map[int]*jobEnds{} // by Job.Seq
+	for _, c := range p.Before {
+		report, isReport := c.(*fsm.Report)
+		if !isReport {
+			continue
+		}
+		at := slices.IndexFunc(p.members, func(m *member) bool { return m.id == report.Node && m.free > 0 })
+		for i := range report.Ended {
+			l := p.State.Leases.Get(report.Ended[i].Fence)
+			if l == nil {
+				continue
+			}
+			if ends[l.Seq] == nil {
+				ends[l.Seq] = &jobEnds{inStage: make([]int, len(p.State.Jobs.BySeq(l.Seq).Stages))}
+			}
+			ends[l.Seq].inStage[l.Ref.Stage]++
+			if !exitedWithZero(&report.Ended[i].Outcome) {
+				ends[l.Seq].hasFailure = true
+			}
+			if at >= 0 {
+				all = append(all, ending{on: p.members[at], lease: l})
+			}
+		}
+	}
+	for seq, e := range ends {
+		e.floor = p.floorAfter(p.State.Jobs.BySeq(seq), e)
+	}
+	for i := range all {
+		all[i].floor = ends[all[i].lease.Seq].floor
+	}
+	slices.SortStableFunc(all, func(a, b ending) int { return cmp.Compare(b.floor, a.floor) })
+	return all
+}
+
+// floorAfter returns the highest rank that may become ready when some tasks of a job end: in the job itself, or in its full queue.
+func (p *placer) floorAfter(j *fsm.Job, ends *jobEnds) rank {
+	mayBeNext := func(stage int) bool { return j.Undoes(stage) && ends.mayRelease(j, stage) }
+	if hasStage(j, mayBeNext) && p.cleanupMayPass(j) {
+		return cleanupRank
+	}
+	q := p.State.Queues.Get(j.Queue())
+	switch {
+	case q.Paused || q.Room() > 0:
+		return rank(j.Priority)
+	case p.hasWaitingCleanup(q):
+		return cleanupRank
+	}
+	return rank(max(j.Priority, q.TopPriority(task.MaxPriority)))
+}
+
+func (p *placer) hasWaitingCleanup(q *fsm.Queue) bool {
+	return slices.ContainsFunc(p.cleanups, func(j *fsm.Job) bool { return j.Queue() == q.Name })
+}
+
+// mayRelease reports whether a shard of a cleanup may become ready through these ends.
+func (e *jobEnds) mayRelease(j *fsm.Job, cleanup int) bool {
+	st := &j.Stages[cleanup]
+	switch st.State {
+	case task.StageOpen:
+		return e.inStage[cleanup] > 0 && (e.hasFailure || st.Counts[task.ShardPending] > 0)
+	case task.StageWaiting:
+		return !slices.ContainsFunc(j.Awaited(cleanup), func(stage int) bool { return e.leavesUnfinished(j, stage) })
+	}
+	return false
+}
+
+// leavesUnfinished reports whether an unfinished stage is sure to outlast these ends.
+func (e *jobEnds) leavesUnfinished(j *fsm.Job, stage int) bool {
+	st, spec := &j.Stages[stage], &j.Spec.Stages[stage]
+	if st.State == task.StageOpen {
+		mayFailFast := e.hasFailure && spec.Success.FailFast
+		return st.Active() > e.inStage[stage] || st.Counts[task.ShardPending] > 0 && !mayFailFast
+	}
+	mayHaveNoWork := spec.When == task.WhenFailure || spec.ShardsFrom != "" || spec.ShardKey != ""
+	followsFailure := e.hasFailure || j.Dead() > 0 || hasStage(j, func(other int) bool { return j.Stages[other].Broken })
+	return !mayHaveNoWork && !followsFailure
+}
+
+// descendTo takes the room of those ending tasks out of this call whose floor is above a rank. Call it before work of that rank is granted.
+func (p *placer) descendTo(r rank) {
+	for len(p.endings) > 0 && p.endings[0].floor > r {
+		m := p.endings[0].on
+		before := m.free
+		m.withhold(p.endings[0].lease)
+		p.free -= before - m.free
+		p.endings = p.endings[1:]
+	}
+}
+
+// withhold keeps the slot and the GPUs of an ending task, and its place in a queue with a limit per machine, for the next call of Place.
+func (m *member) withhold(l *fsm.Lease) {
+	s := m.view.State
+	j := s.Jobs.BySeq(l.Seq)
+	m.withheld++ // also for a task without a slot, because the next stage may need one
+	m.free = max(min(m.free, m.info.Slots-m.held-m.withheld), 0)
+	if q := s.Queues.Get(j.Queue()); q.PerMachine > 0 {
+		running := m.inQueue(q)
+		m.queues[q] = running + 1
+	}
+	for _, held := range j.Shard(l.Ref.Stage, l.Ref.Shard).GPUs() {
+		cards := m.cardsNow()
+		for i := range cards {
+			if fsm.SameCard(cards[i].GPU, held) {
+				cards[i].Booked = cards[i].Booked.Plus(j.Spec.Stages[l.Ref.Stage].Resources.PerCard())
+			}
+		}
+	}
+}

@@ -1,0 +1,90 @@
+package plan
+
+import (
+	"slices"
+
+	"lanjobs/task"
+)
+
+// This file lets people take turns in the line (line.go), as round.go does for slots.
+
+// Of the jobs for which the line has no place, each person adds up to maxLateStages stages, from their first maxLateJobs jobs. Otherwise one
+// person's 200 jobs would keep everybody else out.
+const (
+	maxLateStages = 4
+	maxLateJobs   = 64
+)
+
+// admitOtherPeople adds stages of the people who have few in the line. from is the first job that formLine has not looked at.
+func (p *placer) admitOtherPeople(from mark, anyBig bool) {
+	stages := map[task.Person]int{}
+	for _, w := range p.line {
+		if w.idle && w.rank == rank(from.priority) {
+			stages[w.job.Person()]++
+		}
+	}
+	for _, who := range p.newRound(from, maxLateJobs).people {
+		longest := len(p.line) + maxLateStages - stages[who.person]
+		for looked := 0; looked < maxLateJobs && len(who.rows) > 0 && len(p.line) < longest; looked++ {
+			row := who.rows.Pop()
+			p.joinLineWithJob(p.State.Jobs.BySeq(row.First()), anyBig)
+			if rest := row.Rest(); !rest.IsEmpty() {
+				who.rows.Push(rest)
+			}
+		}
+	}
+}
+
+// keepRoomInTurn keeps room for the stage at a place of the line. If a later stage would take the same machine, and its person has waited
+// longer there, that stage moves up to this place first.
+func (p *placer) keepRoomInTurn(place int) {
+	first, ahead := p.line[place], p.line[:place]
+	p.keepRoom(first, ahead)
+	m := first.kept.on
+	if m == nil || !first.idle || first.rank == cleanupRank {
+		return
+	}
+	best := place
+	for i := place + 1; i < len(p.line) && p.line[i].idle && p.line[i].rank == first.rank; i++ {
+		w := p.line[i]
+		if !p.hasWaitedLonger(w, p.line[best], m, ahead) || p.isBehindInLock(w, p.line[place:i]) {
+			continue
+		}
+		p.keepRoom(w, ahead)
+		if w.kept.on != m {
+			w.kept = keptRoom{}
+			continue
+		}
+		p.line[best].kept = keptRoom{}
+		best = i
+	}
+	next := p.line[best]
+	copy(p.line[place+1:], p.line[place:best])
+	p.line[place] = next
+}
+
+// hasWaitedLonger reports whether a machine has served the person of one stage longer ago than that of another. Room that it keeps for the stages
+// ahead counts as served.
+func (p *placer) hasWaitedLonger(w, other *waiter, m *member, ahead []*waiter) bool {
+	person, otherPerson := w.job.Person(), other.job.Person()
+	if person == otherPerson {
+		return false
+	}
+	spec := other.spec()
+	if roomKindOf(w.spec()) < roomKindOf(spec) { // they compete only for what both need
+		spec = w.spec()
+	}
+	for _, served := range slices.Backward(ahead) {
+		isOneOfThem := served.job.Person() == person || served.job.Person() == otherPerson
+		if served.kept.on == m && isOneOfThem && roomKindOf(served.spec()) >= roomKindOf(spec) {
+			return served.job.Person() == otherPerson
+		}
+	}
+	return p.lastServed(m, person, spec) < p.lastServed(m, otherPerson, spec)
+}
+
+// isBehindInLock reports whether a stage shares a lock with one of some others.
+func (p *placer) isBehindInLock(w *waiter, others []*waiter) bool {
+	sharesQueue := func(other *waiter) bool { return other.job.Queue() == w.job.Queue() }
+	return p.State.Queues.Get(w.job.Queue()).IsLock() && slices.ContainsFunc(others, sharesQueue)
+}

@@ -1,0 +1,116 @@
+package plan_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"lanjobs/fsm"
+	"lanjobs/node/leader/plan"
+	"lanjobs/node/leader/plan/plantest"
+	"lanjobs/task"
+)
+
+// office is a shop that several people use. As in a real leader, the entry that ends a task also gives its slot away.
+type office struct {
+	*shop
+	running []task.Fence // the oldest first
+	started []string     // the names of the stages
+}
+
+// newOffice returns one machine with one GPU.
+func newOffice(t *testing.T, slots int) *office {
+	info := task.NodeInfo{ID: "n0", Name: "n0", Slots: slots, CPUs: 2 * slots, Level: fsm.Level, GPUs: []task.GPU{{Vendor: "nvidia", MemoryMB: 8000}}}
+	return &office{shop: &shop{newBoard(t, info), plan.NewMemory()}}
+}
+
+// pipeline returns a job with one task for each name, one after the other. A stage whose name begins with "start" undoes the first one.
+func pipeline(priority int, names ...string) task.Spec {
+	spec := task.Spec{Queue: "default", Priority: priority}
+	for i, name := range names {
+		st := plantest.Stage(name, 1, task.Minute, names[max(i-1, 0):i]...)
+		if strings.HasPrefix(name, "start") {
+			st.When = task.WhenAlways
+			st.Undoes = names[:1]
+		}
+		spec.Stages = append(spec.Stages, st)
+	}
+	return spec
+}
+
+func longList(priority int, name string) task.Spec {
+	spec := pipeline(priority, name)
+	spec.Stages[0].Shards = 1000
+	return spec
+}
+
+func onTheGPU(spec task.Spec) task.Spec {
+	for i := range spec.Stages {
+		spec.Stages[i].Resources.MilliGPU = 1000
+	}
+	return spec
+}
+
+func (o *office) queued(q fsm.SetQueue, spec task.Spec) task.Spec {
+	q.Name = "limited"
+	o.apply(&q)
+	spec.Queue = q.Name
+	return spec
+}
+
+// hand submits a job some times for a person, and starts what can start.
+func (o *office) hand(person string, times int, spec task.Spec) (last task.JobID) {
+	o.t.Helper()
+	spec.Name = spec.Stages[0].Name
+	spec.Retain = task.Day
+	data, err := json.Marshal(spec)
+	if err != nil {
+		o.t.Fatal(err)
+	}
+	for range times {
+		last = task.JobID(fmt.Sprint("j", o.s.Jobs.NextSeq()))
+		o.apply(&fsm.SubmitJob{RequestID: task.RequestID(last), Job: last, Spec: data, Digest: data, By: person + "@pc"})
+	}
+	o.commit()
+	return last
+}
+
+// commit applies a report, if there is one, together with the grants that follow.
+func (o *office) commit(reports ...fsm.Command) {
+	o.t.Helper()
+	v := o.view()
+	v.Before = reports
+	v.Nodes["n0"] = plan.Presence{Want: v.Nodes["n0"].Want, Heard: true, Ending: len(reports)}
+	for _, r := range o.apply(append(reports, plan.Place(v)...)...) {
+		for _, fence := range r.Fences {
+			l := o.s.Leases.Get(fence)
+			if l == nil {
+				o.t.Fatalf("the ledger has refused a grant after %q", o.started)
+			}
+			o.running = append(o.running, fence)
+			o.started = append(o.started, o.s.Jobs.BySeq(l.Seq).Spec.Stages[l.Ref.Stage].Name)
+		}
+	}
+}
+
+// endOldest lets the oldest task succeed.
+func (o *office) endOldest() {
+	o.t.Helper()
+	l := o.s.Leases.Get(o.running[0])
+	o.running = o.running[1:]
+	ended := task.Report{Job: l.Ref.Job, Stage: l.Ref.Stage, Shard: l.Ref.Shard, Fence: l.Fence, Outcome: task.Outcome{End: task.EndExited, RunMillis: task.Minute}}
+	o.commit(&fsm.Report{Node: l.Node, Ended: []task.Report{ended}})
+	o.commit()
+}
+
+// wantStarts ends tasks until enough have started, and compares all starts so far.
+func (o *office) wantStarts(want string) {
+	o.t.Helper()
+	for len(o.started) < len(strings.Fields(want)) && len(o.running) > 0 {
+		o.endOldest()
+	}
+	if got := strings.Join(o.started, " "); got != want {
+		o.t.Errorf("the starts are\n%s, want\n%s", got, want)
+	}
+}

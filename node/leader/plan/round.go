@@ -1,0 +1,159 @@
+package plan
+
+import (
+	"math"
+	"slices"
+
+	"lanjobs/fsm"
+	"lanjobs/fsm/ready"
+	"lanjobs/task"
+)
+
+// round gives one shard to each ready job of a priority that runs nothing. The oldest job is tried first. If it chooses a machine that has served
+// another person longer ago, it stands back for that person's oldest job. See "people take turns" in cli/tests/rules/LAWS.md.
+//
+// The jobs of a lock form one row, whoever has submitted them. It belongs to the person of its first job.
+type round struct {
+	*placer
+	people []*contender
+	limit  int // how many jobs of a person may find no machine
+}
+
+// contender is a person in a round.
+type contender struct {
+	person     task.Person
+	rows       ready.Heap[ready.Row]
+	unplaced   int  // how many of the person's jobs have found no machine
+	standsBack bool // the person's oldest job waits while that of another person is tried
+	// interrupted has the cursors of the jobs that have stood back. A lock may hand the person an older job meanwhile.
+	interrupted []*cursor
+}
+
+// newRound collects the ready jobs of one priority, from a position on.
+func (p *placer) newRound(from mark, limit int) *round {
+	r := &round{placer: p, limit: limit}
+	var rows []ready.Row
+	for _, q := range p.State.Queues {
+		if q.Room() > 0 {
+			rows = q.ReadyRows(rows, from.priority, from.seq)
+		}
+	}
+	for _, row := range rows {
+		r.add(row)
+	}
+	return r
+}
+
+// add gives a row to the person of its first job.
+func (r *round) add(row ready.Row) {
+	if row.IsEmpty() {
+		return
+	}
+	person := r.State.Jobs.BySeq(row.First()).Person()
+	i := slices.IndexFunc(r.people, func(who *contender) bool { return who.person == person })
+	if i < 0 {
+		i = len(r.people)
+		r.people = append(r.people, &contender{person: person})
+	}
+	r.people[i].rows.Push(row)
+}
+
+// contends reports whether a person has a job left that may be tried now.
+func (r *round) contends(who *contender) bool {
+	return len(who.rows) > 0 && who.unplaced < r.limit && !who.standsBack
+}
+
+// oldestJob returns the sequence number of the person's next job.
+func (who *contender) oldestJob() int { return who.rows[0].First() }
+
+// play tries the jobs until the machines are full or nobody contends. It leaves those that run something to placer.share.
+func (r *round) play() {
+	for r.free > 0 {
+		var oldest *contender
+		for _, who := range r.people {
+			if r.contends(who) && (oldest == nil || who.oldestJob() < oldest.oldestJob()) {
+				oldest = who
+			}
+		}
+		if oldest == nil {
+			return
+		}
+		r.try(oldest)
+	}
+}
+
+// try deals with the oldest job of a person, or with that of the person for whom it stands back.
+func (r *round) try(who *contender) {
+	j := r.State.Jobs.BySeq(who.oldestJob())
+	c := r.cursorOf(who, j)
+	switch {
+	case c.queue.room <= 0:
+		who.rows.Pop()
+		return
+	case r.isTried[j.Seq]:
+	case c.active > 0 || r.grantOne(c):
+		c.round = nil
+		r.sharing.Push(c)
+	case c.rival != nil:
+		who.interrupted = append(who.interrupted, c)
+		who.standsBack = true
+		r.try(c.rival)
+		who.standsBack = false
+		return
+	default:
+		who.unplaced++
+	}
+	r.tried = append(r.tried, j.Seq)
+	r.add(who.rows.Pop().Rest())
+}
+
+// cursorOf continues with a job where it has stood back, or begins with it.
+func (r *round) cursorOf(who *contender, j *fsm.Job) *cursor {
+	last := len(who.interrupted) - 1
+	if last >= 0 && who.interrupted[last].job == j {
+		c := who.interrupted[last]
+		who.interrupted = who.interrupted[:last]
+		c.rival = nil
+		return c
+	}
+	c := new(r.begin(j))
+	c.round = r
+	return c
+}
+
+// rivalOn returns the person whose turn it is on a machine, or nil if a cursor's job may take it. r may be nil.
+func (r *round) rivalOn(m *member, c *cursor) (rival *contender) {
+	if r == nil || len(r.people) == 1 {
+		return nil
+	}
+	if w := r.waiterOf(c.job, c.stage); w != nil && w.kept.on == m { // the line has decided
+		return nil
+	}
+	earliest := r.lastServed(m, c.job.Person(), c.spec())
+	oldest := c.job.Seq
+	for _, who := range r.people {
+		if !r.contends(who) {
+			continue
+		}
+		served := r.lastServed(m, who.person, c.spec())
+		winsTie := served == earliest && who.oldestJob() < oldest
+		if served < earliest || winsTie {
+			rival = who
+			earliest = served
+			oldest = who.oldestJob()
+		}
+	}
+	return rival
+}
+
+// rest returns the oldest job that was not tried, and the most jobs of one person that have found no machine.
+func (r *round) rest() (seq int, hasRest bool, unplaced int) {
+	seq = math.MaxInt
+	for _, who := range r.people {
+		unplaced = max(unplaced, who.unplaced)
+		if len(who.rows) > 0 {
+			seq = min(seq, who.oldestJob())
+		}
+	}
+	return seq, seq != math.MaxInt, unplaced
+}

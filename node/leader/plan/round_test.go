@@ -1,0 +1,79 @@
+package plan_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"lanjobs/fsm"
+	"lanjobs/node/leader/plan"
+	"lanjobs/task"
+)
+
+func TestPeopleTakeTurns(t *testing.T) {
+	o := newOffice(t, 2)
+	o.hand("a", 200, pipeline(50, "a"))
+	o.hand("b", 1, pipeline(50, "b1"))
+	o.hand("b", 1, pipeline(50, "b2"))
+	o.hand("c", 3, pipeline(50, "c"))
+	o.memory = plan.NewMemory() // a new leader sees whose tasks run
+	o.wantStarts("a a b1 c a b2 c a c a a")
+}
+
+func TestPeopleTakeTurnsAtTheGPU(t *testing.T) {
+	o := newOffice(t, 4)
+	o.hand("a", 200, onTheGPU(pipeline(50, "a")))
+	o.hand("b", 2, onTheGPU(pipeline(50, "b")))
+	o.wantStarts("a b a b a a")
+}
+
+func TestSmallTasksCostNoTurnAtTheGPU(t *testing.T) {
+	o := newOffice(t, 2)
+	o.hand("a", 200, onTheGPU(pipeline(50, "a")))
+	o.hand("b", 1, longList(50, "small"))
+	o.hand("b", 1, onTheGPU(pipeline(50, "b")))
+	o.wantStarts("a small b")
+}
+
+func TestALockKeepsItsOrderWhoeverSubmits(t *testing.T) {
+	for _, lock := range []fsm.SetQueue{{Max: new(1)}, {PerMachine: new(1)}} {
+		for _, needs := range []func(task.Spec) task.Spec{onTheGPU, func(spec task.Spec) task.Spec { return spec }} {
+			o := newOffice(t, 4)
+			o.hand("a", 3, o.queued(lock, needs(pipeline(50, "a"))))
+			o.hand("b", 1, o.queued(lock, needs(pipeline(50, "b"))))
+			o.hand("a", 1, o.queued(lock, needs(pipeline(50, "a"))))
+			o.wantStarts("a a a b a")
+		}
+	}
+}
+
+func TestJobsThatFitNoMachineHoldUpNobody(t *testing.T) {
+	o := newOffice(t, 4)
+	stuck := pipeline(50, "stuck")
+	stuck.Stages[0].Require = []task.Requirement{{Label: "away", Op: task.OpExists}}
+	o.hand("a", 600, stuck)
+	o.hand("b", 2, pipeline(50, "b"))
+	o.hand("a", 1, pipeline(50, "a"))
+	o.wantStarts("b b a")
+}
+
+func TestRivalsAreTheWorkThatStartsFirst(t *testing.T) {
+	o := newOffice(t, 1)
+	o.hand("a", 4, pipeline(50, "a"))
+	o.hand("b", 1, pipeline(50, "older"))
+	asked := o.hand("b", 1, pipeline(50, "asked"))
+	o.hand("b", 1, pipeline(50, "younger"))
+	o.hand("c", 2, pipeline(60, "urgent"))
+	o.hand("c", 1, pipeline(40, "low"))
+	elsewhere := pipeline(70, "elsewhere")
+	elsewhere.Stages[0].Require = []task.Requirement{{Label: "away", Op: task.OpExists}}
+	o.hand("c", 1, elsewhere)
+
+	rivals, _ := plan.RivalsOf(o.view(), o.s.Jobs.Get(asked), 0)
+	got := task.Map(rivals, func(r plan.Rivals) string { return fmt.Sprint(r.Precedence, r.Person, r.Jobs) })
+	want := []string{fmt.Sprint(plan.ByPriority, "c", 2), fmt.Sprint(plan.ByAge, "b", 1), fmt.Sprint(plan.ByTakingTurns, "a", 3)}
+	if !slices.Equal(got, want) {
+		t.Errorf("the rivals are %q, want %q", got, want)
+	}
+	o.wantStarts("a urgent urgent older a asked")
+}

@@ -1,0 +1,119 @@
+package why
+
+import (
+	"fmt"
+	"slices"
+
+	"lanjobs/node/leader/plan"
+	"lanjobs/task"
+	"lanjobs/task/text/paste"
+	"lanjobs/task/text/wording"
+)
+
+// This file says whose work goes before a stage that waits for busy machines or for its queue.
+
+// maxRivalRows bounds the rows about other work. The last one counts the rest.
+const maxRivalRows = 6
+
+// isBusy reports whether a machine could run the shard if it had less other work.
+func (m machine) isBusy() bool {
+	return slices.Contains([]plan.Kind{plan.KindFull, plan.KindResources, plan.KindGPUBusy, plan.KindGPUKept, plan.KindKept, plan.KindPerMachine}, m.kind)
+}
+
+// listRivals adds the work that is ahead of the stage's next shard.
+func (s *Stage) listRivals(l *list, chosen func(stage, shard int) bool) {
+	k := s.job.NextReady(s.index, 0)
+	for k >= 0 && !chosen(s.index, k) {
+		k = s.job.NextReady(s.index, k+1)
+	}
+	if k < 0 || s.job.Grantable(s.index) == 0 {
+		return
+	}
+	a, q := s.ask(k), s.Queues.Get(s.job.Queue())
+	waitsForQueue := !q.Paused && q.Room() == 0
+	waitsForMachine := !a.next() && slices.ContainsFunc(a.machines, machine.isBusy)
+	if !waitsForQueue && !waitsForMachine {
+		return
+	}
+	all, isCut := plan.RivalsOf(s.plan, s.job, s.index)
+	if len(all) == 0 && !isCut && s.job.Active() == 0 {
+		s.listHolders(l, a)
+	}
+	fix := s.fixForRivals(all)
+	further := 0
+	for i, r := range all {
+		if i < maxRivalRows {
+			l.add(s.spec.Name, "", -1, sayRivals(r, isCut), fix)
+		} else {
+			further += r.Jobs
+		}
+	}
+	if further > 0 {
+		l.add(s.spec.Name, "", -1, "also waits beside "+wording.Count(further, "further job"), fix)
+	}
+}
+
+// listHolders names the other people whose tasks run on the busy machines of an answer.
+func (s *Stage) listHolders(l *list, a *answer) {
+	var people []task.Person
+	for _, m := range a.machines {
+		for _, lease := range s.Leases.Of(m.node.Info.ID) {
+			person := s.Jobs.BySeq(lease.Seq).Person()
+			isInTheWay := m.isBusy() && !lease.NoSlot && person != s.job.Person()
+			if isInTheWay && !slices.Contains(people, person) {
+				people = append(people, person)
+			}
+		}
+	}
+	if len(people) > 0 {
+		l.add(s.spec.Name, "", -1, "no waiting job is ahead of it, but tasks of "+wording.FirstFew(task.Map(people, sayPerson), maxNamed, ", ")+" are running", "")
+	}
+}
+
+// fixForRivals offers the lowest priority that passes all the work which a priority can pass.
+func (s *Stage) fixForRivals(all []plan.Rivals) string {
+	highest := -1
+	for _, r := range all {
+		if r.Precedence != plan.ByCleanup {
+			highest = max(highest, r.First.Priority)
+		}
+	}
+	switch {
+	case highest < 0 || s.job.Priority == task.MaxPriority:
+		return ""
+	case highest == task.MaxPriority:
+		return "wait, or give it the same priority: " + paste.Command("lanjobs priority %s %d", s.job.ID, highest)
+	}
+	return "wait, or let it go first: " + paste.Command("lanjobs priority %s %d", s.job.ID, highest+1)
+}
+
+func sayRivals(r plan.Rivals, isCut bool) string {
+	first := fmt.Sprintf("%s (%s)", r.First.ID, r.First.Spec.Name)
+	jobs := fmt.Sprintf("job %s of %s", first, sayPerson(r.Person))
+	if r.Jobs > 1 {
+		jobs = fmt.Sprintf("%d jobs of %s, first %s", r.Jobs, sayPerson(r.Person), first)
+	}
+	if isCut {
+		jobs = "at least " + jobs
+	}
+	switch r.Precedence {
+	case plan.ByCleanup:
+		return "comes after the cleanup of " + jobs
+	case plan.ByPriority:
+		return fmt.Sprintf("comes after %s, with priority %d", jobs, r.First.Priority)
+	case plan.ByFewerTasks:
+		return "comes after " + jobs + ", because it runs more tasks already"
+	case plan.ByLock:
+		return fmt.Sprintf("comes after %s, because queue %s keeps its order", jobs, r.First.Queue())
+	case plan.ByAge:
+		return "comes after " + jobs + ", because older jobs go first"
+	}
+	return "takes turns with " + jobs
+}
+
+func sayPerson(p task.Person) string {
+	if p == task.Anybody {
+		return "a browser or program"
+	}
+	return task.OneLine(string(p))
+}
