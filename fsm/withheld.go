@@ -106,6 +106,25 @@ func (e stageEdit) stemsOfLostWork() map[string]bool {
 	return stems
 }
 
+// mentionsAny reports whether a part of a path below its top folder begins or ends with one of some stems, as out/b/index.html and
+// out/small-b.png do with b.
+func mentionsAny(name string, stems map[string]bool) bool {
+	var parts []string = strings.Split(strings.TrimPrefix(name, topFolder(name)+"/"), "/")
+	for _, part := range parts {
+		words, _ := splitFileName(part)
+		if stems[part] || stems[words] {
+			return true
+		}
+		for i := range len(words) {
+			endsWord := strings.IndexByte(".-_ ", words[i]) >= 0
+			if endsWord && (stems[words[:i]] || stems[words[i+1:]]) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // withholding returns a function that decides whether an ending stage withholds an untouched input. That function also adds the warning.
 func (e stageEdit) withholding(untouched map[string]task.Sum) (withholds func(name string) bool) {
 	if int(e.st.Counts[task.ShardSucceeded]) == e.st.Len() {
@@ -119,6 +138,7 @@ func (e stageEdit) withholding(untouched map[string]task.Sum) (withholds func(na
 		return mayBeStale
 	}
 	lostStems := e.stemsOfLostWork()
+	hasItems := len(e.j.Items(e.i)) > 0
 	return func(name string) bool {
 		if !mayBeStale(name) {
 			return false
@@ -130,10 +150,12 @@ func (e stageEdit) withholding(untouched map[string]task.Sum) (withholds func(na
 			return true
 		}
 		isAmongOwnResults := renewed.bySome[kind.topFolder] || renewed.maybeBySome[kind]
-		if isAmongOwnResults {
+		isNameTelling := hasItems || renewed.made[kind] // many files have a number in their name
+		isSuspect := isAmongOwnResults || isNameTelling && mentionsAny(name, lostStems)
+		if isSuspect {
 			e.warn(Warning{Kind: WarnWithheld, Name: clip.Bytes(name, maxDroppedName)})
 		}
-		return isAmongOwnResults
+		return isSuspect
 	}
 }
 

@@ -48,6 +48,10 @@ func TestAPartialStageWithholdsOnlyWhatMayBeAnOldResult(t *testing.T) {
 			items: []string{"in/a.csv", "in/b.csv", "in/c.csv"},
 			sent:  "lib/x=0 s/a.txt=0 s/b.txt=0 s/c.txt=0", made: []string{"s/a.txt=1", "s/b.txt=1"},
 			want: "lib/x=0 s/a.txt=1 s/b.txt=1"},
+		"the failed item has results of other kinds": {
+			items: []string{"a.jpg", "b.jpg", "c.png"},
+			sent:  "s/c.png=0 s/c.png.txt=0 s/c/index=0 s/calm.js=0 s/small-c.gif=0 s/x.css=0", made: []string{"s/x.css=1", "s/x.css=1"},
+			want: "s/calm.js=0 s/x.css=1", warns: "s/c.png"},
 		"with names that tell nothing": {
 			sent: "s/a.jpg=0 s/b.jpg=0 s/c.png=0", made: []string{"s/a.jpg=1", "s/b.jpg=1"},
 			want: "s/a.jpg=1 s/b.jpg=1", warns: "s/c.png"},
