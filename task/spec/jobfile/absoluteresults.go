@@ -1,7 +1,6 @@
 package jobfile
 
 import (
-	"cmp"
 	"fmt"
 	"io/fs"
 	"iter"
@@ -79,8 +78,10 @@ func FindResultAtOriginal(open func(dir string) fs.FS, st *task.StageSpec, patte
 	}
 	disk := &source{open: open}
 	for _, pattern := range patterns {
-		if result := disk.findOriginal(absoluteResults(st, pattern, items)); result != nil {
-			return result
+		for result := range absoluteResults(st, pattern, items) {
+			if disk.hasOriginal(result) {
+				return result
+			}
 		}
 	}
 	return nil
@@ -100,24 +101,14 @@ func writesBelowOwnFolder(st *task.StageSpec) bool {
 	return slices.ContainsFunc(strings.FieldsFunc(text, endsWord), isItemBelowFolder)
 }
 
-// findOriginal returns the first result that is a file here, or whose item is one. Folders count only if all items are folders, because a
-// web site has paths such as /media too.
-func (s *source) findOriginal(results iter.Seq[*AbsoluteResult]) *AbsoluteResult {
+// hasOriginal reports whether a result is a file here, or its item a file or folder. A folder at the top of the disk does not count, because a
+// web site has paths such as /home and /media too.
+func (s *source) hasOriginal(result *AbsoluteResult) bool {
 	isFile := func(info fs.FileInfo) bool { return info != nil && !info.IsDir() }
-	var first *AbsoluteResult
-	allExist := true
-	for result := range results {
-		item := s.infoAt(result.item)
-		if isFile(item) || isFile(s.infoAt(result.Name)) {
-			return result
-		}
-		first = cmp.Or(first, result)
-		allExist = allExist && item != nil
-	}
-	if !allExist {
-		return nil
-	}
-	return first
+	item := s.infoAt(result.item)
+	isAtTop := path.Dir(path.Clean(result.item)) == "/"
+	isOwnFolder := item != nil && !isAtTop
+	return isFile(item) || isOwnFolder || isFile(s.infoAt(result.Name))
 }
 
 // infoAt describes what is at an absolute path, or returns nil.

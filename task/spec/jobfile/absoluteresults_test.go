@@ -31,12 +31,12 @@ func TestAnAbsoluteResultIsRefusedOnlyIfItEndangersAnOriginal(t *testing.T) {
 		"the paths of a site":     {"/, /in, /docs/start", "${LANJOBS_ITEM}.html", "fetch", false},
 		"a file among them":       {"/docs/start, /in/b.wav", "${LANJOBS_ITEM}.gz", "pack", true},
 		"the result is a file":    {"/in/b", "${LANJOBS_ITEM}.wav", "trim", true},
-		"only folders":            {"/in/", "${LANJOBS_ITEM}/*.wav", "trim", true},
+		"a folder among them":     {"/in/gone, /in/old/", "${LANJOBS_ITEM}/*.wav", "trim", true},
 		"written below the task":  {"/in/b.wav", "${LANJOBS_ITEM}.gz", `gzip <"$LANJOBS_ITEM" >"./${LANJOBS_ITEM}.gz"`, false},
 		"only a copy of its name": {"/in/b.wav", "${LANJOBS_ITEM}", `trim "./$LANJOBS_ITEM_NAME" . "$LANJOBS_ITEM"`, true},
 	} {
 		text := "shards: {items: [" + c.items + "]}\nresults: ['" + c.result + "']\nrun: " + c.run
-		spec, got := said(text, withFiles("in/b.wav"))
+		spec, got := said(text, withFiles("in/b.wav", "in/old/c.wav"))
 		if (spec == nil) != c.isRefused || !strings.Contains(got, "an absolute path") {
 			t.Errorf("%s: %s", name, got)
 		}
