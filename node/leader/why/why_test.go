@@ -29,6 +29,7 @@ type cluster struct {
 	t     *testing.T
 	state *fsm.State
 	index uint64
+	by    string // who submits
 	nodes map[task.NodeID]plan.Presence
 }
 
@@ -66,7 +67,7 @@ func (c *cluster) submit(id string, stages ...task.StageSpec) {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	c.do(&fsm.SubmitJob{RequestID: task.RequestID(id), Job: task.JobID(id), Spec: data, Digest: []byte(id)})
+	c.do(&fsm.SubmitJob{RequestID: task.RequestID(id), Job: task.JobID(id), Spec: data, Digest: []byte(id), By: c.by})
 }
 
 func (c *cluster) do(commands ...fsm.Command) []fsm.Result {
@@ -126,6 +127,19 @@ func TestSentences(t *testing.T) {
 		{"a machine has not called the leader", gpu, func(c *cluster) { c.nodes["b"] = plan.Presence{} }},
 		{"a machine is not asking for work", gpu, func(c *cluster) { c.nodes["b"] = plan.Presence{Heard: true} }},
 		{"a machine is full", gpu, func(c *cluster) {
+			c.submit("x", stage(func(s *task.StageSpec) { s.Shards = 4 }))
+			c.grant("x", "b", 0, 1, 2, 3)
+		}},
+		{"other work is ahead", gpu, func(c *cluster) {
+			c.by = "render@pc"
+			for _, id := range []string{"x", "y", "z", "urgent"} {
+				c.submit(id, stage(func(s *task.StageSpec) { s.Shards = 4 }))
+			}
+			c.grant("x", "b", 0, 1, 2, 3)
+			c.do(&fsm.SetJob{Job: "urgent", Action: fsm.JobPriority, Priority: 70})
+		}},
+		{"another person's tasks run", gpu, func(c *cluster) {
+			c.by = "render@pc"
 			c.submit("x", stage(func(s *task.StageSpec) { s.Shards = 4 }))
 			c.grant("x", "b", 0, 1, 2, 3)
 		}},
