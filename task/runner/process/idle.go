@@ -12,13 +12,17 @@ import (
 
 // stdoutFile is a regular file that a process has as its standard output.
 type stdoutFile struct {
-	path string
-	size int64
+	path      string
+	size      int64
+	hasErrors bool // it is the standard error too
+	isOutside bool // it is not below the working directory of the process
 }
 
-// isLog reports whether the file is named like one into which an idle server may write for ever.
-func (f stdoutFile) isLog() bool {
-	return strings.HasSuffix(f.path, ".log") || strings.HasSuffix(f.path, "/nohup.out")
+// isServerLog reports whether the file looks like one into which an idle server may write for ever. Its name alone does not tell, because
+// a result may end in .log too.
+func (f stdoutFile) isServerLog() bool {
+	isNamedSo := strings.HasSuffix(f.path, ".log") || strings.HasSuffix(f.path, "/nohup.out")
+	return isNamedSo && (f.hasErrors || f.isOutside)
 }
 
 // idleWatch follows the programs of a command from one look to the next. Its times count only while the programs can run.
@@ -41,40 +45,25 @@ func (w *idleWatch) judge(programs []program) {
 	for i := range slices.Backward(programs) {
 		p := &programs[i]
 		p.hasRested = w.rested[p.root().PID] > w.idleTime
+		writesForIt := func(next program) bool { return next.isWriting && overlap(p.outputs, next.inputs) }
+		p.isWriting = slices.ContainsFunc(programs[i+1:], writesForIt)
 		for _, file := range p.stdouts {
-			p.growth = max(p.growth, w.growthOf(file))
-		}
-		for _, next := range programs[i+1:] { // a later part of its pipeline may write for it
-			if overlap(p.outputs, next.inputs) {
-				p.growth = max(p.growth, next.growth)
+			if w.isGrowing(file) && !file.isServerLog() {
+				p.isWriting = true
 			}
 		}
 	}
 }
 
-// growth says what a program has written to its standard output lately.
-type growth uint8
-
-const (
-	nothingGrows growth = iota
-	logGrows            // the program may finish, but the task is not in doubt if it does not
-	dataGrows
-)
-
-func (w *idleWatch) growthOf(file stdoutFile) growth {
+// isGrowing notes the size of a file, and reports whether it has grown within idleTime.
+func (w *idleWatch) isGrowing(file stdoutFile) bool {
 	before, isKnown := w.sizes[file.path]
 	if isKnown && file.size > before {
 		w.grewAt[file.path] = w.now
 	}
 	w.sizes[file.path] = file.size
 	grewAt, hasGrown := w.grewAt[file.path]
-	switch {
-	case !hasGrown || w.now-grewAt > w.idleTime:
-		return nothingGrows
-	case file.isLog():
-		return logGrows
-	}
-	return dataGrows
+	return hasGrown && w.now-grewAt <= w.idleTime
 }
 
 // advance notes that the programs could run for some time after a look.

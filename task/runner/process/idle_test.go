@@ -9,18 +9,20 @@ import (
 
 func TestAListeningProgramIsIdleUnlessItsOutputGrows(t *testing.T) {
 	const session = 1
+	data := stdoutFile{path: "/out.txt", hasErrors: true, isOutside: true}
 	for name, c := range map[string]struct {
-		path     string
+		file     stdoutFile
 		growsFor int // seconds
 		isPiped  bool
 		want     role // after half a minute
 	}{
-		"it writes nothing":         {path: "/out.txt", want: bystander},
-		"it writes data":            {path: "/out.txt", growsFor: 99, want: reading},
-		"through another program":   {path: "/out.txt", growsFor: 99, isPiped: true, want: reading},
-		"it has stopped":            {path: "/out.txt", growsFor: 10, want: bystander},
-		"it writes a log":           {path: "/server.log", growsFor: 99, want: undecided},
-		"it has logged its opening": {path: "/server.log", growsFor: 2, want: bystander},
+		"it writes nothing":         {file: data, want: bystander},
+		"it writes data":            {file: data, growsFor: 99, want: reading},
+		"through another program":   {file: data, growsFor: 99, isPiped: true, want: reading},
+		"it has stopped":            {file: data, growsFor: 10, want: bystander},
+		"a log with its errors":     {file: stdoutFile{path: "/nohup.out", hasErrors: true}, growsFor: 99, want: bystander},
+		"a log elsewhere":           {file: stdoutFile{path: "/server.log", isOutside: true}, growsFor: 99, want: bystander},
+		"a result named like a log": {file: stdoutFile{path: "/sorted.log"}, growsFor: 99, want: reading},
 	} {
 		watch := newIdleWatch(30 * time.Second)
 		var roles []role
@@ -30,7 +32,8 @@ func TestAListeningProgramIsIdleUnlessItsOutputGrows(t *testing.T) {
 				programs[0].outputs = []pipeID{2}
 				programs = append(programs, program{tree: []Info{{PID: 3, SID: session}}, pipeUse: pipeUse{inputs: []pipeID{2}}})
 			}
-			programs[len(programs)-1].stdouts = []stdoutFile{{c.path, int64(100 + min(second, c.growsFor)/2)}}
+			c.file.size = int64(100 + min(second, c.growsFor)/2)
+			programs[len(programs)-1].stdouts = []stdoutFile{c.file}
 			watch.judge(programs)
 			roles = rolesOf(programs, session, map[int]bool{2: true})
 			watch.advance(programs, time.Second)

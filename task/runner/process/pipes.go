@@ -36,7 +36,6 @@ func (p Pipes) Finish() (end Finished) {
 		roles := rolesOf(programs, p.Session, readers)
 		written := outputsOf(programs)
 		end.cut = nil
-		end.logging = nil
 		for i, program := range slices.Backward(programs) { // the end of a pipeline first, or it would take the kill for the end of its input
 			switch roles[i] {
 			case reading:
@@ -46,12 +45,9 @@ func (p Pipes) Finish() (end Finished) {
 				KillAll(program.tree)
 				end.Killed = append(end.Killed, program.tree...)
 			}
-			isIdle := program.hasRested && program.mayBeIdle(written) && len(program.inputs)+len(program.fifos) > 0
-			switch name := program.root().Name; {
-			case isIdle && roles[i] == undecided:
-				end.logging = append(end.logging, name)
-			case isIdle && !slices.Contains(end.idle, name):
-				end.idle = append(end.idle, name)
+			isGivenUp := program.hasRested && program.mayBeIdle(written) && len(program.inputs)+len(program.fifos) > 0
+			if isGivenUp && !slices.Contains(end.idle, program.root().Name) {
+				end.idle = append(end.idle, program.root().Name)
 			}
 		}
 		if !end.IsCut() && !slices.Contains(roles, undecided) {
@@ -67,10 +63,9 @@ func (p Pipes) Finish() (end Finished) {
 
 // Finished is what has become of the programs at the pipes of a command.
 type Finished struct {
-	Killed  []Info   // they held a pipe open
-	cut     []Info   // the readers that were left when the time was up
-	idle    []string // the names of the servers that were taken for no readers
-	logging []string // the same for those that still wrote a log when the time was up
+	Killed []Info   // they held a pipe open
+	cut    []Info   // the readers that were left when the time was up
+	idle   []string // the names of the servers that were taken for no readers
 }
 
 // IsCut reports whether readers were left when the time was up.
@@ -86,9 +81,9 @@ func (f Finished) Note() string {
 	case f.IsCut():
 		return fmt.Sprintf("[lanjobs: a program still had a pipe of the task as its input after stop_grace, so its output may be cut short. lanjobs stopped: %s. %s]\n",
 			list(task.Map(f.cut, func(p Info) string { return p.Name })), task.StopPipe.Remedy())
-	case len(f.idle)+len(f.logging) > 0:
+	case len(f.idle) > 0:
 		return fmt.Sprintf("[lanjobs: %s had a pipe of the task as its input, but only rested and listened on a socket, so lanjobs took it for an idle server. %s]\n",
-			list(slices.Concat(f.idle, f.logging)), task.StopPipe.Remedy())
+			list(f.idle), task.StopPipe.Remedy())
 	}
 	return ""
 }
@@ -98,14 +93,14 @@ type program struct {
 	tree []Info
 	pipeUse
 	hasRested bool // it has seemed to be an idle server for idleWatch.idleTime
-	growth    growth
+	isWriting bool // its standard output is a growing file, or leads to one
 }
 
 func (p program) root() Info { return p.tree[0] }
 
 // mayBeIdle reports whether the program is a server that has nothing to do now, and can get no more input from these pipes.
 func (p program) mayBeIdle(written []pipeID) bool {
-	hasNothingToDo := p.onlyListens && p.growth != dataGrows
+	hasNothingToDo := p.onlyListens && !p.isWriting
 	return hasNothingToDo && !overlap(p.inputs, written) && !overlap(p.fifos, written)
 }
 
@@ -157,8 +152,6 @@ func rolesOf(programs []program, session int, known map[int]bool) []role {
 		mayBeIdle := p.mayBeIdle(written)
 		switch {
 		case root.SID != session || root.Name == sleepProgram:
-		case mayBeIdle && p.hasRested && isReader && p.growth == logGrows:
-			roles[i] = undecided
 		case mayBeIdle && p.hasRested: // it may have been taken for a reader while it was starting
 		case known[root.PID]:
 			roles[i] = reading

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -63,7 +64,10 @@ func stdoutOf(pid int) (file stdoutFile, isFile bool) {
 		return file, false
 	}
 	path, err := os.Readlink(descriptor)
-	return stdoutFile{path, int64(stat.Size)}, err == nil
+	stderr, _ := os.Readlink(descriptorOf(pid, unix.Stderr))     // empty if it is closed
+	dir, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/cwd") // empty if the process has ended
+	isOutside := !strings.HasPrefix(path, dir+"/")
+	return stdoutFile{path: path, size: int64(stat.Size), hasErrors: stderr == path, isOutside: isOutside}, err == nil
 }
 
 // isInBackground reports whether a shell seems to have started a process with &. POSIX lets such a process ignore SIGQUIT.
