@@ -37,6 +37,18 @@ func TestProcLinesKeepTheirMeaning(t *testing.T) {
 	compareWithReleases(t, commits, lines, usualSeeds && tier.PlaysSlow())
 }
 
+// A line that some release has broken is tried with every change, and not only in a sample.
+func TestProcRepairedLinesStayRight(t *testing.T) {
+	t.Parallel()
+	commits := harness.Releases(t)
+	wasNeverBroken := func(line shellLine) bool { return !strings.HasSuffix(line.text, "# repaired") }
+	lines := slices.DeleteFunc(linesOfReleases(t, commits), wasNeverBroken)
+	if len(lines) == 0 {
+		t.Fatal("no line is marked as repaired")
+	}
+	compareWithReleases(t, commits, lines, false)
+}
+
 // sampleLines returns one line in step below the tier slow, and otherwise all.
 func sampleLines(all []shellLine, step int) (lines []shellLine) {
 	for i, line := range all {
