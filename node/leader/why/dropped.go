@@ -27,5 +27,5 @@ func replacedOutput(w fsm.Warning, who string) string {
 // withheld explains fsm.WarnWithheld.
 func withheld(w fsm.Warning, who string) string {
 	return fmt.Sprintf("%s has not passed on inputs such as %s, because they may be old results of a task that has failed. "+
-		"To pass a file on in any case, name it in results without a wildcard", who, task.ShowFile(w.Name))
+		"If a later stage needs such a file, name it in the files of that stage", who, task.ShowFile(w.Name))
 }
