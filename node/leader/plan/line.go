@@ -41,8 +41,9 @@ func (p *placer) aheadOf(j *fsm.Job, stage int) []*waiter {
 	if p.line == nil {
 		p.formLine()
 	}
+	own := p.rankOf(j, stage)
 	n := 0
-	for n < len(p.line) && p.line[n].before(p.rankOf(j, stage)) && !p.line[n].is(j, stage) {
+	for n < len(p.line) && p.line[n].before(own) && !p.line[n].is(j, stage) {
 		n++
 	}
 	return p.line[:n]

@@ -80,7 +80,7 @@ func (p *placer) hasWaitedLonger(w, other *waiter, m *member, ahead []*waiter) b
 			return served.job.Person() == otherPerson
 		}
 	}
-	return p.lastServed(m, person, spec) < p.lastServed(m, otherPerson, spec)
+	return p.lastServed(m, person, w.job.Priority, spec) < p.lastServed(m, otherPerson, w.job.Priority, spec)
 }
 
 // isBehindInLock reports whether a stage shares a lock with one of some others.

@@ -67,11 +67,11 @@ type placer struct {
 	line    []*waiter // the stages that wait for more than a slot; nil until the first stage is placed (line.go)
 
 	pass     pass
-	cleanups []*fsm.Job        // those of passCleanups
-	passing  map[*fsm.Job]bool // caches cleanupMayPass
-	endings  []ending          // those whose room is still on offer
-	tried    []int             // the sequence numbers of the jobs that the scan has dealt with
-	isTried  map[int]bool      // the same, for its second walk
+	cleanups []*fsm.Job   // those of passCleanups
+	reliants []reliant    // nil until a cleanup asks for them
+	endings  []ending     // those whose room is still on offer
+	tried    []int        // the sequence numbers of the jobs that the scan has dealt with
+	isTried  map[int]bool // the same, for its second walk
 
 	speeds    speed.Book
 	forecasts map[stageKey]*forecast

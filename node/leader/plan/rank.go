@@ -22,51 +22,69 @@ func (p *placer) rankOf(j *fsm.Job, stage int) rank {
 	return rank(j.Priority)
 }
 
-// maxBegun is how many begun jobs are compared with a cleanup.
+// reliant is a begun job with unfinished work, which may rely on what the cleanup of another job takes back.
+type reliant struct {
+	job      *fsm.Job
+	isInLock bool
+	prepared []int32 // the machines that it has prepared, if its work waits and no priority above its own does
+}
+
+// maxBegun is how many begun jobs are searched for reliants.
 const maxBegun = 512
 
-// cleanupMayPass reports whether the cleanups of a job may go first. They keep the job's priority while they could take back what another job
-// relies on: one backup must not start the service that a second one has yet to copy.
-func (p *placer) cleanupMayPass(j *fsm.Job) bool {
-	mayPass, isKnown := p.passing[j]
-	if isKnown {
-		return mayPass
-	}
-	mayPass = true
-	compared := 0
-	for begun := range p.State.EachBegun {
-		compared++
-		if !mayPass || begun.Priority < j.Priority || compared > maxBegun {
+func (p *placer) findReliants() []reliant {
+	all := []reliant{}
+	top := p.topPriority(task.MaxPriority)
+	looked := 0
+	for j := range p.State.EachBegun {
+		looked++
+		if looked > maxBegun {
 			break
 		}
-		mayPass = begun == j || !p.isAheadInLock(begun, j) && !waitsAtSamePreparation(begun, j)
+		isWork := func(stage int) bool { return j.Stages[stage].State == task.StageOpen && !j.Undoes(stage) }
+		if !hasStage(j, isWork) || j.Spec.IsLauncher() {
+			continue
+		}
+		mayStart := func(stage int) bool {
+			return isWork(stage) && j.Grantable(stage) > 0 && len(p.fitOf(j.Queue(), &j.Spec.Stages[stage]).candidates) > 0
+		}
+		r := reliant{job: j, isInLock: p.State.Queues.Get(j.Queue()).IsLock()}
+		if j.Priority >= top && hasStage(j, j.Undoes) && hasStage(j, mayStart) {
+			r.prepared = preparedMachines(j)
+		}
+		if r.isInLock || len(r.prepared) > 0 {
+			all = append(all, r)
+		}
 	}
-	if p.passing == nil {
-		p.passing = map[*fsm.Job]bool{}
-	}
-	p.passing[j] = mayPass
-	return mayPass
+	return all
 }
 
-// isAheadInLock reports whether a begun job of at least j's priority shares a lock with j, and may get it before j. With --per-machine 1,
-// jobs of one priority take turns, so a younger one may be next too.
-func (p *placer) isAheadInLock(begun, j *fsm.Job) bool {
-	if begun.Queue() != j.Queue() || begun.Spec.IsLauncher() {
-		return false
+// cleanupMayPass reports whether the cleanups of a job may go first. They keep the job's priority while they could take back what another job
+// relies on: one backup must not start the service that a second one is about to copy.
+func (p *placer) cleanupMayPass(j *fsm.Job) bool {
+	if p.reliants == nil {
+		p.reliants = p.findReliants()
 	}
-	q := p.State.Queues.Get(j.Queue())
-	mayBeNext := begun.Priority > j.Priority || begun.Seq < j.Seq || q.Max != 1
-	isOpenWork := func(stage int) bool { return begun.Stages[stage].State == task.StageOpen && !begun.Undoes(stage) }
-	return q.IsLock() && mayBeNext && hasStage(begun, isOpenWork)
+	if len(p.reliants) == 0 {
+		return true
+	}
+	prepared := preparedMachines(j)
+	hasPreparedToo := func(node int32) bool { return slices.Contains(prepared, node) }
+	return !slices.ContainsFunc(p.reliants, func(r reliant) bool {
+		if r.job == j || r.job.Priority < j.Priority {
+			return false
+		}
+		return p.isAheadInLock(r, j) || slices.ContainsFunc(r.prepared, hasPreparedToo)
+	})
 }
 
-// waitsAtSamePreparation reports whether a begun job has prepared a machine that j has prepared too, and waits to start its work.
-func waitsAtSamePreparation(begun, j *fsm.Job) bool {
-	isWaitingWork := func(stage int) bool { return begun.Grantable(stage) > 0 && !begun.Undoes(stage) }
-	if !hasStage(begun, isWaitingWork) {
+// isAheadInLock reports whether a job of at least j's priority shares a lock with j, and may get it before j. With --per-machine 1, jobs of
+// one priority take turns, so a younger one may be next too.
+func (p *placer) isAheadInLock(r reliant, j *fsm.Job) bool {
+	if !r.isInLock || r.job.Queue() != j.Queue() {
 		return false
 	}
-	return slices.ContainsFunc(preparedMachines(begun), func(node int32) bool { return slices.Contains(preparedMachines(j), node) })
+	return r.job.Priority > j.Priority || r.job.Seq < j.Seq || p.State.Queues.Get(j.Queue()).Max != 1
 }
 
 // maxPrepared is how many shards of a preparation are looked at. A broadcast has one for each machine.

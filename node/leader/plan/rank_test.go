@@ -42,3 +42,12 @@ func TestACleanupPassesNoBackupThatHasPreparedTheSameMachine(t *testing.T) {
 	o.hand("a", 1, pipeline(50, "stop2", "copy2", "start2"))
 	o.wantStarts("stop1 stop2 copy1 copy2 start1 start2")
 }
+
+func TestACleanupDoesNotWaitForABackupThatWaitsBehindUrgentWork(t *testing.T) {
+	o := newOffice(t, 1)
+	o.hand("a", 1, pipeline(50, "stop1", "copy1", "start1"))
+	o.hand("a", 1, pipeline(50, "stop2", "copy2", "start2"))
+	o.wantStarts("stop1 stop2 copy1")
+	o.hand("b", 1, longList(60, "render"))
+	o.wantStarts("stop1 stop2 copy1 start1 render")
+}

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"cmp"
+	"iter"
 	"slices"
 
 	"lanjobs/fsm"
@@ -35,16 +37,11 @@ const maxRivals = 20_000
 // RivalsOf returns the work that waits for the same machines or the same queue as a stage, and is ahead of it. isCut means that there may be more.
 func RivalsOf(v *View, j *fsm.Job, stage int) (all []Rivals, isCut bool) {
 	p := newPlacer(v)
-	looked := 0
-	for other := range p.State.EachWaiting {
-		looked++
-		if looked > maxRivals {
-			isCut = true
-			break
-		}
+	others, isCut := waitingOrBegun(p.State)
+	for _, other := range others {
 		why := notAhead
 		for i := range other.Stages {
-			if other != j && other.Grantable(i) > 0 && p.competes(other, i, j, stage) {
+			if other != j && p.competes(other, i, j, stage) {
 				why = min(why, p.precedence(other, i, j, stage))
 			}
 		}
@@ -62,18 +59,58 @@ func RivalsOf(v *View, j *fsm.Job, stage int) (all []Rivals, isCut bool) {
 	return all, isCut
 }
 
-// competes reports whether a ready stage of another job waits for the room that a stage of j needs.
+// waitingOrBegun returns the jobs that may want a slot soon, by priority and age. isCut means that there are more.
+func waitingOrBegun(s *fsm.State) (jobs []*fsm.Job, isCut bool) {
+	for _, each := range []iter.Seq[*fsm.Job]{s.EachBegun, s.EachWaiting} {
+		for j := range each {
+			if len(jobs) == maxRivals {
+				isCut = true
+				break
+			}
+			jobs = append(jobs, j)
+		}
+	}
+	slices.SortFunc(jobs, func(a, b *fsm.Job) int { return cmp.Or(b.Priority-a.Priority, a.Seq-b.Seq) })
+	return slices.Compact(jobs), isCut
+}
+
+// competes reports whether a stage of another job wants the room that a stage of j needs. Work of a higher priority keeps its slot, so it
+// counts even before it is ready.
 func (p *placer) competes(other *fsm.Job, otherStage int, j *fsm.Job, stage int) bool {
+	st := &other.Stages[otherStage]
+	sharesQueue := other.Queue() == j.Queue()
+	isReady := other.Grantable(otherStage) > 0 && (sharesQueue || p.State.Queues.Get(other.Queue()).Room() > 0)
+	hasWorkLeft := st.State == task.StageWaiting && !other.IsCleanup(otherStage) || st.State == task.StageOpen && other.NextReady(otherStage, 0) >= 0
+	isUrgent := other.Priority > j.Priority && hasWorkLeft
 	spec, otherSpec := &j.Spec.Stages[stage], &other.Spec.Stages[otherStage]
-	machines := p.fitOf(other.Queue(), otherSpec).candidates
-	if spec.Resources.NoSlot || otherSpec.Resources.NoSlot || len(machines) == 0 {
+	if !isReady && !isUrgent || spec.Resources.NoSlot || otherSpec.Resources.NoSlot {
 		return false
 	}
-	if p.State.Queues.Get(j.Queue()).Room() == 0 || p.State.Queues.Get(other.Queue()).Room() == 0 {
-		return other.Queue() == j.Queue()
+	machines := p.wantedMachines(other, otherStage)
+	if p.State.Queues.Get(j.Queue()).Room() == 0 {
+		return sharesQueue && len(machines) > 0
 	}
-	own := p.fitOf(j.Queue(), spec)
-	return slices.ContainsFunc(machines, func(m candidate) bool { return own.has(m.member) })
+	waitsForGPU := roomKindOf(otherSpec) == aGPU && roomKindOf(spec) != aGPU
+	mustLeaveRoom := asksForRoom(spec) && !asksForRoom(otherSpec) && p.rankOf(other, otherStage) == p.rankOf(j, stage)
+	own := p.wantedMachines(j, stage)
+	isContested := func(m *member) bool {
+		isHeldUp := waitsForGPU && m.info.Slots > 1 && m.choose(otherSpec.Resources, nil).missing > 0
+		return slices.Contains(own, m) && !isHeldUp
+	}
+	return !mustLeaveRoom && slices.ContainsFunc(machines, isContested)
+}
+
+// wantedMachines returns the available machines on which a stage may start a shard.
+func (p *placer) wantedMachines(j *fsm.Job, stage int) (machines []*member) {
+	pins := j.Stages[stage].Pins
+	for _, m := range p.fitOf(j.Queue(), &j.Spec.Stages[stage]).candidates {
+		own := slices.Index(pins, m.id)
+		hasOwnShard := own >= 0 && j.NextReady(stage, own) == own
+		if len(pins) == 0 || hasOwnShard {
+			machines = append(machines, m.member)
+		}
+	}
+	return machines
 }
 
 func (p *placer) precedence(other *fsm.Job, otherStage int, j *fsm.Job, stage int) Precedence {

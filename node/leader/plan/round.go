@@ -27,6 +27,10 @@ type contender struct {
 	standsBack bool // the person's oldest job waits while that of another person is tried
 	// interrupted has the cursors of the jobs that have stood back. A lock may hand the person an older job meanwhile.
 	interrupted []*cursor
+	// passedOver has the job of the person's last turn, while their next job is tried. On a slot that people share, a long list runs nothing
+	// whenever its person's turn comes, and would take them all.
+	passedOver    ready.Row
+	hasPassedOver bool
 }
 
 // newRound collects the ready jobs of one priority, from a position on.
@@ -66,19 +70,21 @@ func (r *round) contends(who *contender) bool {
 // oldestJob returns the sequence number of the person's next job.
 func (who *contender) oldestJob() int { return who.rows[0].First() }
 
-// play tries the jobs until the machines are full or nobody contends. It leaves those that run something to placer.share.
+// play tries the jobs until the machines are full, or the oldest job is of a person who has reached the limit.
+// It leaves those that run something to placer.share.
 func (r *round) play() {
 	for r.free > 0 {
 		var oldest *contender
 		for _, who := range r.people {
-			if r.contends(who) && (oldest == nil || who.oldestJob() < oldest.oldestJob()) {
+			if len(who.rows) > 0 && (oldest == nil || who.oldestJob() < oldest.oldestJob()) {
 				oldest = who
 			}
 		}
-		if oldest == nil {
+		if oldest != nil && r.contends(oldest) {
+			r.try(oldest)
+		} else if !slices.ContainsFunc(r.people, (*contender).takeBack) {
 			return
 		}
-		r.try(oldest)
 	}
 }
 
@@ -86,12 +92,24 @@ func (r *round) play() {
 func (r *round) try(who *contender) {
 	j := r.State.Jobs.BySeq(who.oldestJob())
 	c := r.cursorOf(who, j)
+	runsNothing := c.active == 0
+	isGranted := false
+	defer func() { r.takeBackPassedOver(who, isGranted) }()
 	switch {
 	case c.queue.room <= 0:
 		who.rows.Pop()
 		return
 	case r.isTried[j.Seq]:
-	case c.active > 0 || r.grantOne(c):
+	case runsNothing && r.mustPassOver(who, c):
+		row := who.rows.Pop()
+		who.passedOver = row.OnlyFirst()
+		who.hasPassedOver = true
+		r.add(row.Rest())
+		return
+	case runsNothing && len(r.people) > 1 && !r.mayFindRoom(j):
+		who.unplaced++
+	case !runsNothing || r.grantOne(c):
+		isGranted = runsNothing
 		c.round = nil
 		r.sharing.Push(c)
 	case c.rival != nil:
@@ -105,6 +123,42 @@ func (r *round) try(who *contender) {
 	}
 	r.tried = append(r.tried, j.Seq)
 	r.add(who.rows.Pop().Rest())
+}
+
+// mustPassOver reports whether a job that runs nothing lets its person's next job go first, as it does on a slot that the person has alone.
+func (r *round) mustPassOver(who *contender, c *cursor) bool {
+	return !who.hasPassedOver && !c.queue.IsLock() && r.Memory.people.wouldRepeat(c.job)
+}
+
+// takeBackPassedOver lets the job that was passed over contend again, once another job of its person has started or none is likely to.
+func (r *round) takeBackPassedOver(who *contender, isGranted bool) {
+	hasNoOther := len(who.rows) == 0 || 2*who.unplaced >= r.limit
+	if isGranted || hasNoOther {
+		who.takeBack()
+	}
+}
+
+// takeBack puts the job that was passed over among the person's rows again, and reports whether there was one.
+func (who *contender) takeBack() bool {
+	if who.passedOver.IsEmpty() {
+		return false
+	}
+	who.rows.Push(who.passedOver)
+	who.passedOver = ready.Row{}
+	return true
+}
+
+// mayFindRoom is a quick look for a machine with the labels and GPUs that a job needs. A person whose jobs wait for those always has the
+// turn elsewhere, so each call of Place tries them all.
+func (r *round) mayFindRoom(j *fsm.Job) bool {
+	return hasStage(j, func(stage int) bool {
+		spec := &j.Spec.Stages[stage]
+		hasRoom := func(m *member) bool {
+			return m.free > 0 && m.choose(spec.Resources, nil).missing == 0 && len(task.Unmatched(spec.Require, m.info)) == 0
+		}
+		mayBeHopeless := len(j.Stages[stage].Setups) > 0 // watchSetups must see it
+		return j.Grantable(stage) > 0 && (mayBeHopeless || slices.ContainsFunc(r.members, hasRoom))
+	})
 }
 
 // cursorOf continues with a job where it has stood back, or begins with it.
@@ -129,13 +183,13 @@ func (r *round) rivalOn(m *member, c *cursor) (rival *contender) {
 	if w := r.waiterOf(c.job, c.stage); w != nil && w.kept.on == m { // the line has decided
 		return nil
 	}
-	earliest := r.lastServed(m, c.job.Person(), c.spec())
+	earliest := r.lastServed(m, c.job.Person(), c.job.Priority, c.spec())
 	oldest := c.job.Seq
 	for _, who := range r.people {
 		if !r.contends(who) {
 			continue
 		}
-		served := r.lastServed(m, who.person, c.spec())
+		served := r.lastServed(m, who.person, c.job.Priority, c.spec())
 		winsTie := served == earliest && who.oldestJob() < oldest
 		if served < earliest || winsTie {
 			rival = who

@@ -77,3 +77,35 @@ func TestRivalsAreTheWorkThatStartsFirst(t *testing.T) {
 	}
 	o.wantStarts("a urgent urgent older a asked")
 }
+
+func TestAListDoesNotTakeAllTurnsOfItsPerson(t *testing.T) {
+	o := newOffice(t, 1)
+	o.hand("a", 1, longList(50, "list"))
+	o.hand("a", 1, pipeline(50, "late"))
+	o.hand("b", 1, longList(50, "b"))
+	o.wantStarts("list b late b list b list")
+}
+
+func TestUrgentWorkCostsNoTurnAtAnotherPriority(t *testing.T) {
+	o := newOffice(t, 2)
+	serial := longList(60, "urgent")
+	serial.Stages[0].Parallelism = 1
+	o.hand("a", 1, serial)
+	o.hand("b", 200, pipeline(50, "b"))
+	asked := o.hand("a", 1, pipeline(50, "a"))
+	if rivals, _ := plan.RivalsOf(o.view(), o.s.Jobs.Get(asked), 0); len(rivals) != 2 || rivals[0].Precedence != plan.ByPriority {
+		t.Errorf("the rivals are %+v", rivals)
+	}
+	o.wantStarts("urgent b urgent a")
+}
+
+func TestAJobBehindManyBlockedOnesOfItsPersonGetsItsTurn(t *testing.T) {
+	o := newOffice(t, 2)
+	o.hand("b", 1, pipeline(50, "b"))
+	o.hand("a", 600, onTheGPU(pipeline(50, "gpu")))
+	o.hand("a", 1, pipeline(50, "small"))
+	o.hand("b", 200, pipeline(50, "b"))
+	o.wantStarts("b gpu b")
+	slices.Reverse(o.running) // the GPU stays busy
+	o.wantStarts("b gpu b small")
+}

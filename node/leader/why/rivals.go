@@ -66,7 +66,7 @@ func (s *Stage) listHolders(l *list, a *answer) {
 		}
 	}
 	if len(people) > 0 {
-		l.add(s.spec.Name, "", -1, "no waiting job is ahead of it, but tasks of "+wording.FirstFew(task.Map(people, sayPerson), maxNamed, ", ")+" are running", "")
+		l.add(s.spec.Name, "", -1, "waits for running tasks of "+wording.FirstFew(task.Map(people, sayPerson), maxNamed, ", "), "")
 	}
 }
 
@@ -79,12 +79,25 @@ func (s *Stage) fixForRivals(all []plan.Rivals) string {
 		}
 	}
 	switch {
-	case highest < 0 || s.job.Priority == task.MaxPriority:
+	case highest < 0 || s.job.Priority == task.MaxPriority || s.wouldBreakIntoLock():
 		return ""
 	case highest == task.MaxPriority:
 		return "wait, or give it the same priority: " + paste.Command("lanjobs priority %s %d", s.job.ID, highest)
 	}
 	return "wait, or let it go first: " + paste.Command("lanjobs priority %s %d", s.job.ID, highest+1)
+}
+
+// wouldBreakIntoLock reports whether a higher priority would let the job start between the stages of another job in its lock.
+func (s *Stage) wouldBreakIntoLock() bool {
+	if !s.Queues.Get(s.job.Queue()).IsLock() {
+		return false
+	}
+	for other := range s.EachBegun {
+		if other != s.job && other.Queue() == s.job.Queue() && len(other.Stages) > 1 {
+			return true
+		}
+	}
+	return false
 }
 
 func sayRivals(r plan.Rivals, isCut bool) string {
