@@ -221,12 +221,18 @@ func (c *ExpireJob) apply(s *State) Result {
 	return Result{Job: j.ID}
 }
 
+// namingWhoCancelled is the level from which the ledger stores Job.CancelledBy.
+var namingWhoCancelled = task.Feature{Level: 12}
+
 // cancel stops the job's work. Its cleanup stages go on, if sparesCleanup says so.
 func (e jobEdit) cancel(kind task.EventKind, reason, by string, grace task.Millis) {
 	j := e.j
 	j.Cancelling = true
 	j.CancelGrace = grace
 	j.CancelReason = reason
+	if e.s.Nodes.allHave(namingWhoCancelled) {
+		j.CancelledBy = by
+	}
 	e.noteStop()
 	e.emit(kind, task.Event{Reason: reason, By: by})
 	j.Closing = e.sparesCleanup()

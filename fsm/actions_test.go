@@ -87,3 +87,28 @@ func TestCleanupIsSkippedIfJobNeverStarted(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// cancelledBy adds a job that names who has cancelled it.
+func (w laterWork) cancelledBy() {
+	w.must(submit("jwhose", stage("main", 1)), &CancelJob{Job: "jwhose", By: "ben@pc"})
+}
+
+func TestAJobNamesWhoCancelledItUntilARetry(t *testing.T) {
+	for level, want := range map[int]string{Level: "ben@pc", namingWhoCancelled.Level - 1: ""} {
+		l := newLedger(t)
+		l.ok(0, nodeAt("a", 1, level), submit("j", stage("main", 1)))
+		l.ok(0, &CancelJob{Job: "j", By: "ben@pc", Reason: "too slow"}, &CancelJob{Job: "j", By: "anna@nas"})
+		j := reread(t, l.s).Jobs.Get("j")
+		if j.CancelledBy != want || j.CancelReason != "too slow" {
+			t.Errorf("level %d: cancelled by %q with the reason %q", level, j.CancelledBy, j.CancelReason)
+		}
+		needsLevel := l.s.NeededLevel() == namingWhoCancelled.Level
+		if needsLevel != (want != "") {
+			t.Errorf("level %d: the state needs level %d", level, l.s.NeededLevel())
+		}
+		l.ok(0, &RetryJob{Job: "j"})
+		if by := l.s.Jobs.Get("j").CancelledBy; by != "" {
+			t.Errorf("level %d: the retried job is cancelled by %q", level, by)
+		}
+	}
+}

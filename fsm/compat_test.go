@@ -182,6 +182,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.untouched()
 	later.dropped()
 	later.backlogs()
+	later.cancelledBy()
 	later.excuses()
 	later.withheld()
 	later.lostLeases()

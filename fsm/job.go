@@ -27,6 +27,7 @@ type Job struct {
 	Cancelling                   bool
 	CancelGrace                  task.Millis
 	CancelReason                 string
+	CancelledBy                  string      // as in By; empty if the cluster itself has stopped the job; level 12
 	Closing                      bool        // true while a cancelled job still runs its cleanup stages
 	Expired                      bool        // true if the job was stopped by its start_within or deadline limit
 	Paused                       bool        // a paused job starts no new shards

@@ -69,7 +69,7 @@ func (s *State) cancelChildren(launcher *Job, except task.Fence) {
 	var children []*Job = s.Jobs.Children(launcher)
 	for _, j := range children {
 		if !j.State.Final() && !j.Cancelling && j.Spec.Parent.Fence != except {
-			s.edit(j.Seq).cancel(task.EventJobCancel, cancelWithRun(launcher.ID), "", launcher.CancelGrace)
+			s.edit(j.Seq).cancel(task.EventJobCancel, cancelWithRun(launcher.ID), launcher.CancelledBy, launcher.CancelGrace)
 			s.Schedules.changes++ // the leader then tells the workers
 		}
 	}

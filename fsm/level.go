@@ -95,6 +95,9 @@ func (s *State) NeededLevel() int {
 		if j.Turn != NoTurn {
 			level = max(level, retriesWait.Level)
 		}
+		if j.CancelledBy != "" {
+			level = max(level, namingWhoCancelled.Level)
+		}
 		if j.After != "" { // an update may have removed the schedule from the job's spec
 			level = max(level, task.After.Level)
 		}

@@ -86,6 +86,7 @@ func (c *RetryJob) apply(s *State) Result {
 	j.Cancelling = false
 	j.Closing = false
 	j.CancelReason = ""
+	j.CancelledBy = ""
 	j.CancelGrace = 0
 	j.Expired = false
 	e.emit(task.EventJobRetry, task.Event{Stage: c.Stage, By: clipText(c.By), Reason: itoa(n) + " shards" + c.updateNote()})
