@@ -17,3 +17,23 @@ func PersonOf(by string) Person {
 	}
 	return Person(account)
 }
+
+// IsColleagueOf reports whether two persons are known, and differ.
+func (p Person) IsColleagueOf(other Person) bool {
+	return p != other && p != Anybody && other != Anybody
+}
+
+// SeveralPersons reports whether names of the audit log belong to more than one known person.
+func SeveralPersons(names []string) bool {
+	var first Person
+	for _, by := range names {
+		p := PersonOf(by)
+		if p.IsColleagueOf(first) {
+			return true
+		}
+		if first == Anybody {
+			first = p
+		}
+	}
+	return false
+}

@@ -23,7 +23,11 @@ type jobResource = resource[*fsm.Job, apitype.JobView]
 
 // details answers GET /v1/jobs/{ref}.
 func (h *jobHandlers) details(_ context.Context, q *request) (*apitype.JobView, error) {
-	return h.find(q, func(v *view.View, j *fsm.Job) (*apitype.JobView, error) { return new(v.JobDetails(j)), nil })
+	return h.find(q, func(v *view.View, j *fsm.Job) (*apitype.JobView, error) {
+		out := v.JobDetails(j)
+		out.CallersJob = v.CallersJob(j, q.ref, task.PersonOf(q.By))
+		return &out, nil
+	})
 }
 
 // change commits the command that f builds for the job named in the path, and returns the updated job.

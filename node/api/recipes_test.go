@@ -179,3 +179,12 @@ func TestRecipeVideoTakesAPostedFolder(t *testing.T) {
 	}
 	c.post("", value("recipe", "video"), photo).problem(400, "invalid", "has no videos")
 }
+
+func TestAnEarlierJobWithAKeyDoesNotRunAgain(t *testing.T) {
+	c := currentCluster(t)
+	c.withStore(1 << 30)
+	first, _ := c.postValues(jobField("idempotency_key: november\n"))
+	if again, _ := c.postValues(value("from", string(first))); again != first {
+		t.Errorf("%s runs again as %s", first, again)
+	}
+}

@@ -80,6 +80,7 @@ func (v *View) ScheduleView(s *fsm.Schedule, n int) apitype.ScheduleView {
 	}
 	if w := s.Waiting; w != nil {
 		out.Waiting = stored(w.Nominal, w.Due)
+		out.WaitingJob = w.Job
 	}
 	for _, id := range slices.Backward(s.Recent) {
 		if j := v.Jobs.Get(id); j != nil {

@@ -235,12 +235,14 @@ type ScheduleView struct {
 	// Last is the latest run that was started, skipped or missed. Waiting is a run that waits for the previous run to end.
 	Last    *OccurrenceView `json:"last,omitempty"`
 	Waiting *OccurrenceView `json:"waiting,omitempty"`
-	Runs    []RunView       `json:"runs"` // the schedule's latest jobs, newest first
-	Fired   uint64          `json:"fired"`
-	Missed  uint64          `json:"missed"`  // runs that did not start on time, including those started later
-	Skipped uint64          `json:"skipped"` // runs that were skipped because the previous run was still going
-	Note    string          `json:"note,omitempty"`
-	Wakes   []RunWake       `json:"wakes,omitempty"` // the machines that wake for the next run, or are needed and do not
+	// WaitingJob is the id that the job of Waiting gets when it starts.
+	WaitingJob task.JobID `json:"waiting_job,omitempty"`
+	Runs       []RunView  `json:"runs"` // the schedule's latest jobs, newest first
+	Fired      uint64     `json:"fired"`
+	Missed     uint64     `json:"missed"`  // runs that did not start on time, including those started later
+	Skipped    uint64     `json:"skipped"` // runs that were skipped because the previous run was still going
+	Note       string     `json:"note,omitempty"`
+	Wakes      []RunWake  `json:"wakes,omitempty"` // the machines that wake for the next run, or are needed and do not
 	// NeedsNodes are the members without which the schedule cannot run, because no other one meets its requirements.
 	NeedsNodes []task.NodeID `json:"needs_nodes,omitempty"`
 

@@ -28,6 +28,9 @@ func (j *JobView) Images() (images []string) {
 	return images
 }
 
+// Owner returns for whom a job works, as a name of the audit log.
+func (j *JobView) Owner() string { return cmp.Or(j.For, j.By) }
+
 type JobView struct {
 	ID         task.JobID    `json:"id"`
 	Name       string        `json:"name"`
@@ -45,6 +48,13 @@ type JobView struct {
 	Stages     []StageView   `json:"stages"`
 	Note       string        `json:"note,omitempty"`   // why the job waits, or what to do next
 	Reason     string        `json:"reason,omitempty"` // why the job was cancelled, has expired, or has failed without a failed shard
+
+	// For is who has started the scheduled run that has submitted this job, if By names somebody else.
+	For string `json:"submitted_for,omitempty"`
+	// CancelledBy is empty if the cluster itself has stopped the job, or was below level 12.
+	CancelledBy string `json:"cancelled_by,omitempty"`
+	// CallersJob is the caller's newest job of this name. It is set only if the job was requested by its name, and is another person's.
+	CallersJob task.JobID `json:"callers_job,omitempty"`
 
 	// Warnings say what may have spoiled the work of the job, whatever its state.
 	Warnings []string `json:"warnings,omitempty"`
