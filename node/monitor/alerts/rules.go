@@ -137,6 +137,7 @@ type scan struct {
 	health    map[string]*scheduleHealth // by the name of the schedule
 	readyRuns int                        // how many scheduled runs that wait for a machine were looked at
 	setting   func(name string) rule     // Go refuses a rule that calls the function setting, because that reads the list of rules
+	isShared  func() bool                // hasSeveralOwners, computed at most once
 	rule      rule                       // the one that is being evaluated
 	forgotten map[key]bool               // the alerts that must not be called resolved if they close now
 	exists    map[key]bool               // the problems that earlier alert rules have found

@@ -3,6 +3,7 @@ package alerts
 import (
 	"cmp"
 	"slices"
+	"sync"
 	"time"
 
 	"lanjobs/fsm"
@@ -56,6 +57,7 @@ func newScan(v *plan.View, wall time.Time, facts Facts) *scan {
 	l.alerted = map[key]bool{}
 	l.forgotten = map[key]bool{}
 	l.why = why.New(v, l)
+	l.isShared = sync.OnceValue(l.hasSeveralOwners)
 	l.setting = func(name string) rule { return setting(name, &v.State.Alerts) }
 	l.members = slices.DeleteFunc(v.State.Nodes.Members(), func(n *fsm.Node) bool { return n.Incarnation == 0 })
 	looked := 0
@@ -140,7 +142,7 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 				alert.Text, alert.Fix = open.Text, open.Fix
 			} else {
 				text, fix := p.describe()
-				alert.Text, alert.Fix = paste.Plain(text), paste.Plain(fix)
+				alert.Text, alert.Fix = l.withOwner(paste.Plain(text), p), paste.Plain(fix)
 			}
 			if p.isNews && !p.known && needsReopening(open, v.Uptime) {
 				out = append(out, &fsm.SetAlert{Alert: task.Alert{ID: open.ID}, Action: fsm.AlertForget})
