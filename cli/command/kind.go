@@ -21,6 +21,8 @@ type Kind[T any] struct {
 	Many string          // the plural for messages, such as "queues"
 	Name func(*T) string // returns the name by which the API finds an item
 
+	Found func(*Call, *T) // is called with each item that Get has fetched; may be nil
+
 	Paged  bool                             // the API returns the list in pages
 	Keep   func(*Call, *T) bool             // reports whether to list an item; if nil, all items are listed
 	Head   []string                         // the headings of the table's columns
@@ -89,7 +91,11 @@ func (k Kind[T]) Show(answer func(*Call, *T) screen.Answer) func(context.Context
 
 // Get fetches one item of this kind from the API.
 func (k Kind[T]) Get(ctx context.Context, c *Call, ref string) (*T, error) {
-	return c.API.Read(ctx, k.One.At(ref))
+	v, err := c.API.Read(ctx, k.One.At(ref))
+	if err == nil && k.Found != nil {
+		k.Found(c, v)
+	}
+	return v, err
 }
 
 // Change changes one item through the API. It returns the updated item and a message for the user.

@@ -118,6 +118,11 @@ func runCancel(ctx context.Context, c *command.Call) error {
 		q.Set("grace", seconds(max(c.Flags.Duration("grace"), time.Millisecond))) // the API takes 0 for the job's stop_grace
 	}
 	cancel := func(ctx context.Context, c *command.Call, j *apitype.JobView) (*apitype.JobView, string, error) {
+		if len(c.Args) == 1 { // ChangeAll has asked about several jobs
+			if err := confirmClash(ctx, c, j, "Cancel", "the job is cancelled"); err != nil {
+				return nil, "", err
+			}
+		}
 		v, err := c.API.Write(ctx, apitype.CancelJob.At(j.ID).Where(q))
 		return v, cancelText(j, v), err
 	}

@@ -47,6 +47,9 @@ func runEvents(ctx context.Context, c *command.Call) error {
 		return whoHad(ctx, c, shards)
 	}
 	q := c.Query("job", "node", "kind", "since")
+	if q.Has("job") {
+		checkName(ctx, c, q.Get("job"))
+	}
 	filters := "" // printed if no event matches, so that the user can spot a mistyped filter
 	for _, name := range []string{"job", "node", "kind"} {
 		filters += screen.Optional(" of "+name+" %q", q.Get(name))

@@ -62,6 +62,9 @@ func runGet(ctx context.Context, c *command.Call) error {
 	if c.Opt.DryRun {
 		return showResults(ctx, c, j, ref)
 	}
+	if err := confirmClash(ctx, c, j, "Fetch the results of", "they are fetched"); err != nil {
+		return err
+	}
 	r := &transfer.Results{Call: c, Job: j.ID, Query: shardQuery(ref), Into: c.Input.Path(cmp.Or(c.Flags.String("into"), ".")), Force: c.Flags.Bool("force"), Failed: failed}
 	r.History = transfer.NewHistory(c)
 	if !failed {

@@ -23,7 +23,7 @@ import (
 // Commands returns the commands that act on stored jobs, schedules and queues.
 func Commands() []*command.Command {
 	return []*command.Command{lsCommand(), showCommand(), logsCommand(), getCommand(), eventsCommand(), cancelCommand(), retryCommand(), pauseCommand(), resumeCommand(),
-		priorityCommand(), rmCommand(), scheduleGroup(), queueGroup()}
+		waitCommand(), priorityCommand(), rmCommand(), scheduleGroup(), queueGroup()}
 }
 
 var tasksOfMachine = "To see what a machine runs: " + paste.Command("lanjobs ps NODE")
@@ -53,7 +53,7 @@ func lsCommand() *command.Command {
 
 // Jobs describes the API's collection of jobs.
 var Jobs = command.Kind[apitype.JobView]{
-	One: apitype.GetJob, List: "JobList", Many: "jobs", Name: func(j *apitype.JobView) string { return string(j.ID) },
+	One: apitype.GetJob, Found: warnOfClash, List: "JobList", Many: "jobs", Name: func(j *apitype.JobView) string { return string(j.ID) },
 	Head: []string{"JOB", "ID", "STATE", "DONE", "RUN", "WAIT", "DEAD", "AGE", "QUEUE", "PRIORITY", "BY", "LABELS", "NOTE"},
 	Wide: []string{"QUEUE", "PRIORITY", "BY", "LABELS"}, Row: jobRow, Fit: fitJobs, None: "No jobs. To submit one: " + paste.Command("lanjobs submit job.yaml"),
 }
@@ -130,7 +130,8 @@ func lsQuery(c *command.Call) (url.Values, error) {
 	return q, nil
 }
 
-func fitJobs(c *command.Call, a *screen.Answer, _ []apitype.JobView) {
+func fitJobs(c *command.Call, a *screen.Answer, jobs []apitype.JobView) {
+	addOwners(c, &a.Table, jobs)
 	nameFailures(c, &a.Table)
 	if c.Screen.CalmOut() { // notes often move below their rows, where their heading would take a line of its own
 		a.Table.Head = append(slices.Clone(a.Table.Head[:len(a.Table.Head)-1]), "")

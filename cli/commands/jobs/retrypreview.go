@@ -12,7 +12,7 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// announceRetry says which finished work a retry repeats. If there is any, it asks a person; a script goes on.
+// announceRetry says which finished work a retry repeats. If there is any, or the job's name clashes, it asks a person; a script goes on.
 func announceRetry(ctx context.Context, c *command.Call, j *apitype.JobView, body apitype.RetryBody) error {
 	preview, err := previewRetry(ctx, c, j, body)
 	if err != nil {
@@ -26,7 +26,7 @@ func announceRetry(ctx context.Context, c *command.Call, j *apitype.JobView, bod
 		return c.Confirm(ctx, fmt.Sprintf("Run all of stage %s of %s %s again, including its finished %ss?", body.Stage, j.Name, j.ID, c.Report.TaskWord()))
 	}
 	if len(preview.Notes) == 0 {
-		return nil
+		return confirmClash(ctx, c, j, "Retry", "the retry starts")
 	}
 	return c.ConfirmBriefly(ctx, fmt.Sprintf("Retry %s %s?", j.Name, j.ID), "the retry starts")
 }

@@ -57,6 +57,7 @@ func runShow(ctx context.Context, c *command.Call) error {
 		if err != nil {
 			return c.Usage("%v", err)
 		}
+		checkName(ctx, c, ref.Job)
 		return showFile(ctx, c, apitype.GetJobSpec.At(ref.Job))
 	}
 	return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
@@ -105,7 +106,7 @@ func showTable(ctx context.Context, c *command.Call, others []string) error {
 		return err
 	}
 	if !job.State.Final() {
-		c.Report.Note("lanjobs: note: job %s has not ended, so its rows may still change. To wait for it: %s", job.ID, paste.Command("lanjobs logs %s -f", job.ID))
+		c.Report.Note("lanjobs: note: job %s has not ended, so its rows may still change. To wait for it: %s", job.ID, paste.Command("lanjobs wait %s", job.ID))
 	}
 	return await.Incomplete(table)
 }
@@ -159,6 +160,9 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 	}
 	for _, warning := range j.Warnings {
 		a.Fact("warning", screen.OneLine(warning))
+	}
+	if c.Screen.OutTTY { // a script keeps the lines that it knows
+		a.Fact("cancelled", screen.Optional("by %s", j.CancelledBy))
 	}
 	a.Fact("reason", reasonText(c, j))
 	note := jobNote(c, j)

@@ -21,8 +21,8 @@ import (
 )
 
 // confirmReplace prints which schedules the submitted files replace. It asks for confirmation if a new file runs different
-// commands, because two jobs may have the same name by accident. It also asks if a value from --set is lost, or if a line moves its
-// schedule.
+// commands, because two jobs may have the same name by accident. It also asks if a value from --set is lost, if a line moves its
+// schedule, or if the schedule is a colleague's.
 func (s *Submitter) confirmReplace(ctx context.Context, specs []*task.Spec) error {
 	c := s.Call
 	for _, spec := range specs {
@@ -39,7 +39,12 @@ func (s *Submitter) confirmReplace(ctx context.Context, specs []*task.Spec) erro
 		if r.text == "" {
 			continue
 		}
-		c.Report.Note("lanjobs: this replaces %s.", r.text)
+		say := c.Report.Note
+		if isColleague(ctx, c, r.owner) {
+			say = c.Report.Warn
+			r.question = strings.TrimSpace(r.question + " The schedule belongs to " + screen.OneLine(r.owner) + ".")
+		}
+		say("lanjobs: this replaces %s.", r.text)
 		if r.move != "" {
 			c.Report.Warn("lanjobs: this moves %s %s.%s", spec.Name, r.move, screen.Optional(" %s", changeTimes(c, spec, r).String()))
 			r.question = strings.TrimSpace(r.question + " Its runs will work on the files of the new place.")
@@ -49,6 +54,12 @@ func (s *Submitter) confirmReplace(ctx context.Context, specs []*task.Spec) erro
 		}
 	}
 	return nil
+}
+
+// isColleague reports whether a name of the audit log is known to be that of another person than the caller.
+func isColleague(ctx context.Context, c *command.Call, by string) bool {
+	caller, err := c.API.Read(ctx, apitype.WhoAmI)
+	return err == nil && task.PersonOf(by).IsColleagueOf(task.PersonOf(caller.By))
 }
 
 // changeTimes is for a person who has typed a line in another place, only to change the times of its schedule. They can still say no.
@@ -64,6 +75,7 @@ func changeTimes(c *command.Call, spec *task.Spec, r replacement) report.Step {
 type replacement struct {
 	text       string // empty if there is no such schedule, or no change
 	question   string // a reason to ask first, if there is one
+	owner      string // who has submitted the schedule
 	move       string // see moveOf
 	isSame     bool   // the schedule exists, and stays as it is
 	keepsFiles bool   // the schedule exists, and has the same input files
@@ -105,6 +117,7 @@ func (s *Submitter) findReplaced(ctx context.Context, spec *task.Spec) (r replac
 	}
 	r.otherTimes = slices.ContainsFunc(changes, func(key string) bool { return strings.HasPrefix(key, "schedule.") })
 	r.keepsFiles = slices.EqualFunc(old.AllFiles(), spec.AllFiles(), sameFile)
+	r.owner = view.By
 	r.move = moveOf(old, spec)
 	r.text = "the schedule " + spec.Name + screen.Optional(" of %s", view.By) + "; it changes " + strings.Join(changes, ", ")
 	if len(view.Runs) > 0 && view.Runs[0].State == task.JobPending && spec.Schedule.Overlap != task.OverlapAllow {

@@ -32,13 +32,19 @@ func Jobs(ctx context.Context, c *command.Call, ids []task.JobID, from client.Cu
 	return err
 }
 
-// Submitted is Jobs for new jobs whose results this command does not fetch. It says how to get those.
+// Submitted is WithoutFetching for new jobs.
 func Submitted(ctx context.Context, c *command.Call, ids []task.JobID) error {
-	jobs, err := showUntilEnd(ctx, c, ids, client.Cursor{}, Progress(ctx, c))
+	_, err := WithoutFetching(ctx, c, ids, client.Cursor{})
+	return err
+}
+
+// WithoutFetching is Jobs for a command that does not fetch results. It says how to get those. It also returns the jobs, if all have ended.
+func WithoutFetching(ctx context.Context, c *command.Call, ids []task.JobID, from client.Cursor) ([]apitype.JobView, error) {
+	jobs, err := showUntilEnd(ctx, c, ids, from, Progress(ctx, c))
 	for i := range jobs {
 		offerResults(ctx, c, &jobs[i])
 	}
-	return err
+	return jobs, err
 }
 
 // offerResults names the command that fetches the final results of a job, if it has succeeded and made any.

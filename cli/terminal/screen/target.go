@@ -8,7 +8,7 @@ import (
 )
 
 // aboutTheCluster lists the commands that may be typed on any member. Others, such as restart, are often meant for another machine.
-var aboutTheCluster = []string{"ls", "show", "logs", "get", "cancel", "retry", "pause", "resume", "rm", "priority", "run", "submit",
+var aboutTheCluster = []string{"ls", "show", "logs", "wait", "get", "cancel", "retry", "pause", "resume", "rm", "priority", "run", "submit",
 	"schedule", "queue", "node", "alerts", "events", "client", "status"}
 
 // aimed adds Target to the commands in a text. Without it they would go to another cluster, which may have a job of the same name.
