@@ -186,6 +186,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.withheld()
 	later.lostLeases()
 	later.scripts()
+	later.absent()
 	later.onlyVoter()
 	later.unwatched(apply)
 	later.bound(apply)

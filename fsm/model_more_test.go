@@ -74,6 +74,9 @@ func (m *model) open(id task.JobID, i int) {
 	if dynamic(spec) && len(st.shards) == 0 {
 		if spec.Broadcast {
 			st.pins = m.members(spec)
+			if j.orderly && j.schedule != "" && !j.closes(i) {
+				st.pins = slices.DeleteFunc(st.pins, func(node task.NodeID) bool { return j.missedNeed(i, node) })
+			}
 		} else if st.items, st.none = m.lines(id, spec); st.none == "" && len(st.items) == 0 {
 			st.none = "good"
 		}
@@ -92,6 +95,22 @@ func (m *model) open(id task.JobID, i int) {
 			defer j.failFast(i)
 		}
 	}
+}
+
+// missedNeed reports whether a broadcast that a stage needs, directly or not, has ended without waiting for a machine.
+func (j *mJob) missedNeed(i int, node task.NodeID) bool {
+	for _, name := range j.spec.Stages[i].Needs {
+		need := j.spec.Stage(name)
+		st := &j.stages[need]
+		class, _ := j.class(need)
+		wasStopped := class == "bad" && (st.cancelled || j.spec.Stages[need].Success.FailFast)
+		k := slices.Index(st.pins, node)
+		missed := k >= 0 && st.shards[k].state == "cancelled" && !wasStopped
+		if missed || j.missedNeed(need, node) {
+			return true
+		}
+	}
+	return false
 }
 
 // members returns the machines that get a shard of a broadcast stage, in order of first registration.

@@ -82,7 +82,7 @@ type mJob struct {
 	due               int64
 	cancelling, final bool
 	closing           bool // true while a cancelled job runs its cleanup stages
-	orderly           bool // true while the cluster has the features orderlyCleanup, retriesWait and keepingBacklogs
+	orderly           bool // true while the cluster has the features orderlyCleanup, retriesWait, keepingBacklogs and sittingOut
 	turn              Turn
 	number            int // jobs that were added later have higher ones
 	acts              map[task.RequestID]bool

@@ -73,6 +73,9 @@ func (e stageEdit) decide() {
 		e.failForClash()
 		return
 	}
+	if e.cancelIfAllSitOut() {
+		return
+	}
 	if empty, reason := e.createShards(); empty {
 		e.setState(task.StageSucceeded, reason)
 		return
@@ -181,7 +184,7 @@ func (e stageEdit) createShards() (empty bool, reason string) {
 	}
 	st := Stage{}
 	if e.spec.Broadcast {
-		st.Pins = e.s.Nodes.fitting(e.j.Queue(), e.spec)
+		st.Pins, _ = e.broadcastMachines()
 		if len(st.Pins) == 0 {
 			return false, stageNoMachine
 		}
