@@ -4,6 +4,7 @@ package cli
 
 import (
 	"io/fs"
+	"net/http"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -14,7 +15,9 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/node/machine/local"
 	"lanjobs/task/system/systemtest/tier"
+	"lanjobs/transport"
 	"lanjobs/transport/identity"
 )
 
@@ -95,4 +98,34 @@ func TestNoLoginWithoutAHomeFolder(t *testing.T) {
 	}
 	b := newFakeMachine(t)
 	b.expect(exit.Conflict, "login", "localhost", "--grant", "nobody")
+}
+
+func TestGrantUnderSudoUsesTheNodeOfItsCaller(t *testing.T) {
+	guest, err := user.Current()
+	if err != nil {
+		t.Skip(err)
+	}
+	if _, err := os.Stat(guest.HomeDir); err != nil {
+		t.Skip(err)
+	}
+	const reached = "not in a cluster yet" // the command stops there, before it writes into the real home folder
+	usual := local.DataDirIn("/home/anna")
+	for _, c := range []struct{ caller, folder, flags, want string }{
+		{"anna", usual, "", reached},
+		{"anna", usual, " --data-dir /none", "no node"},
+		{"anna", "/srv/lanjobs", "", "--role viewer --data-dir /srv/lanjobs"},
+		{"ben", usual, "", `belongs to user "anna"`},
+	} {
+		b := newFakeMachine(t)
+		b.root = true
+		b.w.Machine.User = "root"
+		b.env["SUDO_USER"] = c.caller
+		b.local = []local.Node{{Name: "mini-1", Owner: "anna", DataDir: c.folder}}
+		b.w.Machine.Socket = func(path string) http.RoundTripper {
+			return &fakeMachine{api: b.api, up: path == transport.SocketPath(c.folder)}
+		}
+		b.types("lanjobs login localhost --role viewer --grant " + guest.Username + c.flags)
+		b.wants("stderr", b.err.String(), c.want)
+		b.expect(exit.NotAllowed, "status")
+	}
 }

@@ -247,7 +247,7 @@ func grantLogin(ctx context.Context, c *command.Call, peer, name, role string) e
 	if err != nil {
 		return err
 	}
-	v, err := c.UseLocalNode(ctx)
+	v, err := useGrantingNode(ctx, c, name, role)
 	if err != nil {
 		return err
 	}
