@@ -49,3 +49,21 @@ func TestRunSaysOnceWhatAMachineLacks(t *testing.T) {
 		})
 	}
 }
+
+func TestRunSaysThatAFolderIsClosedToTheNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newScheduleMachine(t)
+		b.write("fit.sh", "date")
+		b.api.view.Nodes = append(b.api.view.Nodes, apitype.NodeView{Name: "nas", State: "ready", Slots: 1})
+		b.api.onSubmit = func(j *fakeJob) {
+			folder := task.Need{Kind: task.NeedFolder, Name: j.spec.Stages[0].Workdir}
+			refusal := task.Event{Kind: task.EventLeaseRelease, Stage: "main", Shards: "0", NodeName: "mini-1", End: task.EndUnmet,
+				Lacks: folder, Reason: folder.String() + ": permission denied"}
+			b.api.change(func() { b.api.emit(j, refusal) })
+			refusal.NodeName = "nas"
+			b.api.change(func() { b.api.emit(j, refusal) })
+		}
+		b.expect(exit.Bad, "run", "--timeout", "1m", "--", "sh", "fit.sh")
+		b.wants("stderr", b.err.String(), "(permission denied)")
+	})
+}

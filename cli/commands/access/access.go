@@ -23,6 +23,7 @@ func clientGroup() *command.Command {
 	return &command.Command{Name: "client", Short: "manage the people and programs that have logged in", Commands: []*command.Command{
 		{Name: "ls", Short: "list clients", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: clients.Ls},
 		{Name: "rm", Operands: "CLIENT…", Min: 1, Max: -1, Short: "remove clients at once, by id or name", Takes: command.TakesNode,
+			Long: `The jobs and schedules of a removed client go on. To see who has submitted a schedule: "lanjobs schedule show NAME"`,
 			Run: command.Rm(apitype.RemoveClient, func(ref string, k *apitype.ClientView) string {
 				return fmt.Sprintf("%s (%s) is removed", cmp.Or(k.Name, ref), k.ID)
 			})},

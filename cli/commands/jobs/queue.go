@@ -35,7 +35,8 @@ func queueGroup() *command.Command {
   least-loaded      the machine that would finish it first (the default)
   round-robin       each machine in turn
   modulo            task number modulo number of machines; stable while no machine joins or leaves
-  consistent-hash   the same task to the same machine, even when other machines join or leave`,
+  consistent-hash   the same task to the same machine, even when other machines join or leave
+With the last two, a task goes elsewhere while its machine is away. The leader gets tasks only while all other machines are full, so a change of leader can move many tasks too.`,
 			Flags: []command.Flag{
 				{Name: "max", Value: 0, Usage: "run at most `N` tasks of the queue at once; 0 means no limit"},
 				{Name: "per-machine", Value: 0, Usage: "run at most `N` tasks of the queue at once on each machine; 0 means no limit"},
@@ -47,6 +48,8 @@ func queueGroup() *command.Command {
 		{Name: "resume", Operands: "QUEUE…", Min: 1, Max: -1, Short: "resume paused queues", Takes: command.TakesNode | command.TakesOutput,
 			Run: queues.Each("", queues.Act(apitype.ResumeQueue, func(q *apitype.QueueView) string { return fmt.Sprintf("queue %s is resumed", q.Name) }))},
 		{Name: "rm", Operands: "QUEUE…", Min: 1, Max: -1, Short: "remove queues that no unfinished job and no schedule uses",
+			Long: `A line of "lanjobs run --schedule" with a list or files, such as a watched folder, uses its queue only during a run.
+If you remove that queue, later runs fail until you create it again.`,
 			Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: queues.Each("Remove", queues.Remove(apitype.DeleteQueue, "queue %s is removed"))},
 	}}
 }

@@ -45,9 +45,7 @@ says whether they run later. SKIPPED counts those left out because the previous 
 		crontab.Import(),
 		scheduleEditCommand(),
 		{Name: "pause", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "pause schedules; running jobs continue",
-			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act(apitype.PauseSchedule, func(s *apitype.ScheduleView) string {
-				return fmt.Sprintf("%s is paused. Undo: %s", s.Name, paste.Command("lanjobs schedule resume %s", s.Name))
-			}))},
+			Takes: command.TakesNode | command.TakesOutput, Run: stopSchedules("", schedules.Act(apitype.PauseSchedule, pausedText))},
 		{Name: "resume", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "resume schedules; runs that were due during the pause are skipped",
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act(apitype.ResumeSchedule, resumedText))},
 		{Name: "trigger", Operands: "SCHEDULE [NAME=VALUE…]", Min: 1, Max: -1, Short: "run a schedule now and print the id of the job",
@@ -65,7 +63,7 @@ A schedule with "after" runs for the latest success of the other job.`},
 				return fmt.Sprintf("the missed runs of %s are acknowledged; %s will show only new ones.", s.Name, paste.Command("lanjobs status"))
 			}))},
 		{Name: "rm", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "remove schedules; their jobs stay",
-			Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: schedules.Each("Remove", removeSchedule)},
+			Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: stopSchedules("Remove", removeSchedule)},
 	}}
 }
 
@@ -190,6 +188,38 @@ func replacedText(s *apitype.ScheduleView) string {
 		return ""
 	}
 	return fmt.Sprintf("%s kept in %s beside the results", kept, replaced.DirName)
+}
+
+// stopSchedules returns a command that pauses or removes schedules, and names the runs that go on.
+func stopSchedules(verb string, stop command.Change[apitype.ScheduleView]) command.RunFunc {
+	return func(ctx context.Context, c *command.Call) error {
+		all, err := schedules.ChangeAll(ctx, c, verb, stop)
+		if err != nil {
+			return err
+		}
+		for _, s := range all {
+			noteUnfinishedRuns(c, s)
+		}
+		return schedules.ShowChanged(c, all)
+	}
+}
+
+// noteUnfinishedRuns names the runs that may still start a task. One that waits for its machine can do so days later.
+func noteUnfinishedRuns(c *command.Call, s *apitype.ScheduleView) {
+	for _, run := range s.Runs {
+		if run.State.Final() {
+			continue
+		}
+		fate := "has begun, and goes on"
+		if run.State == task.JobPending {
+			fate = "is waiting, and can still start"
+		}
+		c.Report.Note("lanjobs: note: the run %s of %s %s. To cancel it: %s", run.ID, s.Name, fate, paste.Command("lanjobs cancel %s", run.ID))
+	}
+}
+
+func pausedText(s *apitype.ScheduleView) string {
+	return fmt.Sprintf("%s is paused. Undo: %s", s.Name, paste.Command("lanjobs schedule resume %s", s.Name))
 }
 
 func removeSchedule(ctx context.Context, c *command.Call, s *apitype.ScheduleView) (*apitype.ScheduleView, string, error) {

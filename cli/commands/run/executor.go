@@ -121,6 +121,7 @@ func (e *Executor) detach(ctx context.Context, spec *task.Spec) error {
 	if tie != nil && !replies[0].Existed {
 		tie.Say(e.call, replies[0].ID)
 	}
+	e.noteLaterEdits(ctx, replies[0].ID, spec)
 	transfer.AwaitCopy(ctx, e.call, specs)
 	return nil
 }

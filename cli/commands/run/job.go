@@ -3,10 +3,12 @@ package run
 import (
 	"cmp"
 	"context"
+	"maps"
 	"path/filepath"
 	"slices"
 	"time"
 
+	"lanjobs/cli/client"
 	"lanjobs/cli/commands/submit"
 	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/await"
@@ -15,6 +17,7 @@ import (
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/text/wording"
 )
 
 // runJob submits a job and shows its output until it ends.
@@ -70,7 +73,7 @@ func (e *Executor) runJob(ctx context.Context, spec *task.Spec) error {
 	}
 	hasResults := slices.ContainsFunc(spec.Stages, func(st task.StageSpec) bool { return len(st.Results) > 0 })
 	if hasResults && len(results.Done) == 0 && jobs[0].State == task.JobSucceeded {
-		c.Report.Note("lanjobs: no file was fetched. %s", whyNoFile(spec))
+		c.Report.Note("lanjobs: no file was fetched. %s", e.whyNoFile(ctx, reply.ID, spec))
 	}
 	isReport := func(v apitype.ResultView) bool { return v.Report }
 	if spec.HasReports() && jobs[0].State == task.JobSucceeded && !slices.ContainsFunc(results.Done, isReport) {
@@ -130,11 +133,31 @@ func (e *Executor) startJob(ctx context.Context, logs *follow.Logs, spec *task.S
 }
 
 // whyNoFile says why a job that has succeeded has no result to fetch.
-func whyNoFile(spec *task.Spec) string {
+func (e *Executor) whyNoFile(ctx context.Context, job task.JobID, spec *task.Spec) string {
+	if earlier := e.jobsWithSameKeys(ctx, job, spec); len(earlier) > 0 {
+		return "The work was skipped, because the same shard_key has succeeded in job " + wording.FirstFew(earlier, 3, ", ") + "."
+	}
 	for i, st := range spec.Stages {
 		if len(st.OptionalResults) > 0 && !spec.FeedsLaterStage(i) {
 			return "No file matched the optional results."
 		}
 	}
 	return "Files that a later stage uses as input are fetched only if that stage also lists them under results."
+}
+
+// jobsWithSameKeys returns the ids of the jobs because of which a job has skipped shards with results.
+func (e *Executor) jobsWithSameKeys(ctx context.Context, job task.JobID, spec *task.Spec) []string {
+	earlier := map[string]bool{}
+	collect := func(shard apitype.ShardView) bool {
+		if shard.Skipped != "" && shard.Skipped != job {
+			earlier[string(shard.Skipped)] = true
+		}
+		return true
+	}
+	for _, st := range spec.Stages {
+		if st.ShardKey != "" && len(st.Results) > 0 {
+			_, _ = client.Pages(ctx, e.call.API, apitype.ListShards.At(job).Set("stage", st.Name), collect) // a note must not fail the command
+		}
+	}
+	return slices.Sorted(maps.Keys(earlier))
 }

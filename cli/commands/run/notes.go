@@ -12,6 +12,7 @@ import (
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/spec/lint"
 	"lanjobs/task/spec/recipe"
 	"lanjobs/task/text/paste"
 )
@@ -114,6 +115,23 @@ func (e *Executor) sayWhatStays(id task.JobID, spec *task.Spec) {
 		}
 		c.Report.Next(report.Typing(report.FetchLater, paste.Command("lanjobs get %s %s", id, flags)))
 	}
+}
+
+// noteLaterEdits is for a detached command that must wait. Its author may go on to edit the script for the next experiment.
+func (e *Executor) noteLaterEdits(ctx context.Context, id task.JobID, spec *task.Spec) {
+	if !e.request.IsCommand() || spec.Schedule != nil {
+		return
+	}
+	scripts := (&lint.Job{Spec: spec}).ScriptsInWorkdir(0)
+	if len(scripts) == 0 {
+		return
+	}
+	job, err := e.call.API.Try(ctx, apitype.GetJob.At(id))
+	if err != nil || job.Shards.Pending == 0 {
+		return
+	}
+	e.call.Report.Note("lanjobs: note: a task reads %s only when it starts, so later edits count. With --files, a job keeps the version that you submit.",
+		showFew(scripts))
 }
 
 // notePrefix says once how to get the output without the names of the shards, which spoil a file of data.

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
@@ -97,9 +98,19 @@ func (r *refusals) describe(e task.Event, need task.Need) string {
 	case listed.Has(st.Env), need.Name == st.Workdir && len(st.Items) > 0 && st.MissingWorkdir == "":
 		return fmt.Sprintf("%s does not have the files of the list (%s)", e.NodeName, reason)
 	case need.Name == st.Workdir && st.MissingWorkdir == task.WorkdirElsewhere:
-		return fmt.Sprintf("%s does not have the folder %s", e.NodeName, name)
+		return describeWorkdir(e.NodeName, name, reason)
 	}
 	return ""
+}
+
+// describeWorkdir says why a machine cannot enter a folder. Only the reason, which has the words of its system, tells a closed folder from
+// a missing one.
+func describeWorkdir(machine, folder, reason string) string {
+	isDenied := strings.Contains(reason, ": permission denied") || strings.Contains(reason, ": Access is denied")
+	if isDenied {
+		return fmt.Sprintf("the node on %s may not enter the folder %s (permission denied)", machine, folder)
+	}
+	return fmt.Sprintf("%s does not have the folder %s", machine, folder)
 }
 
 // advice is for a job that all machines have refused. It returns "" if nothing is known to help.

@@ -21,6 +21,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/policy/rival"
+	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/paste"
 )
 
@@ -100,21 +101,39 @@ func noteRivals(ctx context.Context, c *command.Call, spec *task.Spec) (found bo
 	return found
 }
 
-// noteSameWork names the other schedules with the command of a new one. Whoever types a line again with another hour means to change it.
+// noteSameWork names the other schedules with the command of a new one. Whoever types a line again with another hour or argument
+// probably means to change it.
 func (s *scheduledLine) noteSameWork(ctx context.Context, name string) {
 	c := s.call
 	all, err := client.Gather(ctx, c.API, apitype.ListSchedules)
 	if err != nil || slices.ContainsFunc(all.Items, func(v apitype.ScheduleView) bool { return v.Name == name }) {
 		return // the submit reports an error, and a schedule that it replaces
 	}
-	others := slices.DeleteFunc(all.Items, func(v apitype.ScheduleView) bool { return !s.request.IsWorkOf(v.Line) })
-	if len(others) == 0 {
+	what := "this command"
+	at := slices.IndexFunc(all.Items, func(v apitype.ScheduleView) bool { return s.request.IsWorkOf(v.Line) })
+	if at < 0 && s.request.IsGeneratedName(name) {
+		what = "this command with other arguments"
+		at = slices.IndexFunc(all.Items, s.mayBeRetyped)
+	}
+	if at < 0 {
 		return
 	}
-	other := others[0]
+	other := all.Items[at]
 	place := screen.Optional(" on %s", other.Machine) + screen.Optional(" in %s", other.Folder)
-	c.Report.Note("lanjobs: note: the schedule %s already has this command%s, %s. This line adds another one.%s",
-		other.Name, place, other.When, howToRemove(c, other.Name))
+	c.Report.Note("lanjobs: note: the schedule %s already has %s%s, %s. This line adds another one.%s",
+		other.Name, what, place, other.When, howToRemove(c, other.Name))
+}
+
+// mayBeRetyped reports whether a schedule without a name of its own runs the program and the script of this line, in the same place.
+func (s *scheduledLine) mayBeRetyped(other apitype.ScheduleView) bool {
+	r := s.request
+	isInOtherFolder := other.Folder != "" && other.Folder != r.Dir
+	isOnOtherMachine := s.needsThisMachine() && other.Machine != s.self.Name
+	if isInOtherFolder || isOnOtherMachine || !r.IsGeneratedName(other.Name) {
+		return false
+	}
+	script := slices.IndexFunc(r.Command, shell.LooksLikeScript)
+	return script < 0 || strings.Contains(other.Line, r.Command[script])
 }
 
 // noteNameless says how to name a new schedule whose generated name does not tell what it runs.

@@ -59,6 +59,7 @@ func runSubmit(ctx context.Context, c *command.Call) error {
 	if err := applyFlags(c, specs); err != nil {
 		return err
 	}
+	warnOfSchedules(c, specs, files)
 	if c.Opt.DryRun {
 		return s.DryRun(ctx, specs)
 	}

@@ -209,3 +209,20 @@ func (s *stage) namesMachinePath() bool {
 		return isAbsolute || shell.BeginsAtHome(word) || strings.HasPrefix(word, "${HOME}") || strings.HasPrefix(word, "$HOME")
 	})
 }
+
+// ScriptsInWorkdir returns the scripts and programs that a stage starts from its workdir, as far as this machine has them. They are not
+// sent, so a task gets the version that is there when it starts.
+func (j *Job) ScriptsInWorkdir(stage int) (scripts []string) {
+	s := j.stage(stage)
+	workdir, _ := task.Literal(s.Workdir)
+	if workdir == "" || len(j.Spec.AllFiles()) > 0 {
+		return nil
+	}
+	for _, u := range s.uses {
+		isStarted := u.role == asProgram || u.role == asScript
+		if isStarted && filepath.IsLocal(u.name) && isRegular(filepath.Join(workdir, u.name)) {
+			scripts = appendNew(scripts, u.name)
+		}
+	}
+	return scripts
+}
