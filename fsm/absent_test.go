@@ -154,7 +154,7 @@ func (w laterWork) absent() {
 	for _, name := range []string{"desk", "laptop"} {
 		register := nodeAt(name, 1, Level)
 		register.Info.Labels = []task.KV{{Name: "archive", Value: "yes"}, {Name: "host", Value: name}}
-		w.must(register)
+		w.must(&AdmitNode{Node: task.NodeID(name), Name: name}, register)
 	}
 	save, prune := broadcastStage("save"), broadcastStage("prune", "save")
 	save.Require = requiring("archive", "yes")
