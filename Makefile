@@ -20,7 +20,7 @@ FIRST   ?= 0
 RUN     ?= .
 BESIDE  ?= 5
 ROUNDS  ?= 1
-SIMULATED = ./node/clustertest ./node/leader/plan ./node/files/storage ./node/leader/timetable ./node/worker
+SIMULATED = ./node/clustertest ./node/leader ./node/leader/plan ./node/files/storage ./node/leader/timetable ./node/worker
 # Many tests wait for processes, so twice as many as there are CPUs run at a time.
 AT_ONCE ?= $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
 export CGO_ENABLED ?= 0

@@ -1,0 +1,129 @@
+package leader
+
+import (
+	"slices"
+
+	"lanjobs/fsm"
+)
+
+// busyLaw is a rule about who goes next.
+type busyLaw string
+
+const (
+	lawPriority      busyLaw = "a higher priority goes first"
+	lawKeepsSlot     busyLaw = "an ending task gives its place to no lower priority"
+	lawNoIdleSlot    busyLaw = "no slot stays free while a task fits"
+	lawCleanupFirst  busyLaw = "a cleanup with undoes goes first"
+	lawCleanupInLock busyLaw = "a cleanup passes no job that has begun in its lock"
+	lawTurns         busyLaw = "people take turns"
+	lawTurnsForGPUs  busyLaw = "people take turns for GPUs"
+	lawTurnsByGPU    busyLaw = "people take turns if only one needs a GPU"
+	lawTurnsByLock   busyLaw = "people take turns beside a lock"
+	lawOldestFirst   busyLaw = "the oldest job of a person or of a lock goes first"
+)
+
+const cleanupRank = 101
+
+// rank returns the priority that a stage can claim.
+func (o *oracle) rank(s seenStage) int {
+	goesFirst := s.undoes()
+	if goesFirst && s.inLock() {
+		o.state.Jobs.Each(func(j *fsm.Job) bool {
+			goesFirst = !s.mustNotPass(j)
+			return goesFirst
+		})
+	}
+	if goesFirst {
+		return cleanupRank
+	}
+	return s.job.Priority
+}
+
+// mustNotPass reports whether a job has begun, and is ahead of the stage in its lock.
+func (s seenStage) mustNotPass(j *fsm.Job) bool {
+	hasBegun := j.Started != 0 && !j.State.Final()
+	return hasBegun && s.isBehindInLock(j)
+}
+
+func (s seenStage) isBehindInLock(j *fsm.Job) bool {
+	isBehind := j.Priority > s.job.Priority || j.Priority == s.job.Priority && j.Seq < s.job.Seq
+	return isBehind && s.inLock() && j.Queue() == s.job.Queue()
+}
+
+// lawAgainst returns the law by which a rival should have had the place of a grant, or "".
+func (o *oracle) lawAgainst(g *seenGrant, rival seenStage, waiting []seenStage) busyLaw {
+	hadRoom := g.entry.queueRoom[rival.job.Queue()] > 0 || g.sharesLimit(rival)
+	wasReady := g.entry.startable[rival.id()] > 0 && hadRoom
+	wasIdle := wasReady && g.entry.running[rival.job.ID] == 0 && rival.job.Active() == 0
+	switch {
+	case g.undoes():
+		if wasIdle && g.mustNotPass(rival.job) {
+			return lawCleanupInLock
+		}
+	case o.rank(rival) > g.job.Priority:
+		return o.lawOfRank(g, rival, wasReady)
+	case o.rank(rival) == g.job.Priority && wasIdle && g.wasIdle:
+		return o.lawOfTurns(g, rival, waiting)
+	}
+	return ""
+}
+
+// lawOfRank judges a grant whose rival has a higher rank.
+func (o *oracle) lawOfRank(g *seenGrant, rival seenStage, wasReady bool) busyLaw {
+	switch {
+	case !wasReady && !o.tookPlaceOf(g, rival):
+		return ""
+	case o.rank(rival) == cleanupRank:
+		return lawCleanupFirst
+	case wasReady:
+		return lawPriority
+	}
+	return lawKeepsSlot
+}
+
+// tookPlaceOf reports whether a grant has taken what a task of the rival's job or queue gave back in the same entry.
+func (o *oracle) tookPlaceOf(g *seenGrant, rival seenStage) bool {
+	isFull := len(o.state.Leases.Of(g.node)) == o.state.Nodes.Get(g.node).Info.Slots
+	owed := 0
+	for _, t := range g.entry.ended {
+		waitedInQueue := t.sharesLimit(rival) && g.entry.startable[rival.id()] > 0
+		heldItUp := t.job.ID == rival.job.ID || waitedInQueue
+		bothUseGPUs := t.milliGPU() > 0 && g.milliGPU() > 0
+		isSamePlace := isFull || bothUseGPUs || g.sharesLimit(t.seenStage)
+		if t.node == g.node && heldItUp && isSamePlace {
+			owed++
+		}
+	}
+	for _, other := range o.grants {
+		if other.node == g.node && (other.undoes() || other.job.Priority >= o.rank(rival)) {
+			owed--
+		}
+	}
+	return owed > 0
+}
+
+// lawOfTurns judges a grant whose rival has the same priority, if neither job ran anything.
+func (o *oracle) lawOfTurns(g *seenGrant, rival seenStage, waiting []seenStage) busyLaw {
+	inSameLock := g.inLock() && g.sharesLimit(rival)
+	anyGPU := g.milliGPU()+rival.milliGPU() > 0
+	waitsForLock := slices.ContainsFunc(waiting, func(s seenStage) bool { return rival.isBehindInLock(s.job) })
+	switch {
+	case waitsForLock && !inSameLock:
+		return ""
+	case inSameLock || g.person() == rival.person():
+		// The line for GPUs goes by how long a stage has waited. TestOrderOfStartsStays has that order.
+		if rival.job.Seq < g.job.Seq && !anyGPU {
+			return lawOldestFirst
+		}
+		return ""
+	case o.served[turnKey{g.node, rival.person()}] >= g.lastServed:
+		return ""
+	case g.inLock() || rival.inLock():
+		return lawTurnsByLock
+	case g.milliGPU() > 0 && rival.milliGPU() > 0:
+		return lawTurnsForGPUs
+	case anyGPU:
+		return lawTurnsByGPU
+	}
+	return lawTurns
+}

@@ -1,0 +1,204 @@
+package leader
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+)
+
+// oracle judges grants by what users see. When the leader has nothing more to write, it asks of each new task: could a task that still
+// waits have had this place, and should it? It reads the ledger's jobs and leases, but uses neither package plan nor the list of ready jobs.
+type oracle struct {
+	state  *fsm.State
+	served map[turnKey]uint64 // the index of the entry in which a machine last served a person
+	grants []*seenGrant       // those that are not judged yet
+	starts []string
+	broken map[busyLaw][]string
+}
+
+type turnKey struct {
+	node   task.NodeID
+	person string
+}
+
+type stageID struct {
+	job   task.JobID
+	stage int
+}
+
+// seenStage is a stage of a job.
+type seenStage struct {
+	job   *fsm.Job
+	stage int
+}
+
+func (s seenStage) id() stageID           { return stageID{s.job.ID, s.stage} }
+func (s seenStage) spec() *task.StageSpec { return &s.job.Spec.Stages[s.stage] }
+func (s seenStage) milliGPU() int         { return s.spec().Resources.MilliGPU }
+func (s seenStage) undoes() bool          { return len(s.spec().Undoes) > 0 }
+func (s seenStage) inLock() bool          { return s.job.Queue() == clusterLock || s.job.Queue() == machineLock }
+func (s seenStage) person() string        { return strings.Split(s.job.By, "@")[0] }
+
+func (s seenStage) sharesLimit(other seenStage) bool {
+	return s.job.Queue() == other.job.Queue() && s.job.Queue() != task.DefaultQueue
+}
+
+func (s seenStage) String() string {
+	return fmt.Sprintf("%s/%s (priority %d, queue %s)", s.job.ID, s.spec().Name, s.job.Priority, s.job.Queue())
+}
+
+// seenTask is an attempt on a machine.
+type seenTask struct {
+	seenStage
+	node  task.NodeID
+	fence task.Fence
+}
+
+// seenEntry is what the leader knew when it wrote an entry. The entry's grants are counted in, and its reports are not.
+type seenEntry struct {
+	index     uint64
+	ended     []seenTask
+	startable map[stageID]int
+	running   map[task.JobID]int
+	queueRoom map[string]int
+}
+
+type seenGrant struct {
+	seenTask
+	entry      *seenEntry
+	wasIdle    bool   // the job ran nothing
+	lastServed uint64 // when the machine had served the person before
+}
+
+func newOracle(s *fsm.State) *oracle {
+	return &oracle{state: s, served: map[turnKey]uint64{}, broken: map[busyLaw][]string{}}
+}
+
+// forgetTurns is called for a new leader, which need not know whom the machines have served.
+func (o *oracle) forgetTurns() { clear(o.served) }
+
+func (o *oracle) taskOf(l *fsm.Lease) seenTask {
+	return seenTask{seenStage{o.state.Jobs.BySeq(l.Seq), l.Ref.Stage}, l.Node, l.Fence}
+}
+
+// waiting returns the stages that have a task which lacks only a place, the oldest job first.
+func (o *oracle) waiting() (stages []seenStage) {
+	o.state.Jobs.Each(func(j *fsm.Job) bool {
+		for i := range j.Stages {
+			if j.Grantable(i) > 0 {
+				stages = append(stages, seenStage{j, i})
+			}
+		}
+		return true
+	})
+	return stages
+}
+
+func (o *oracle) beforeEntry(entry *fsm.Entry) *seenEntry {
+	e := &seenEntry{index: o.state.Index + 1, startable: map[stageID]int{}, running: map[task.JobID]int{}, queueRoom: map[string]int{}}
+	for _, s := range o.waiting() {
+		e.startable[s.id()] = s.job.Grantable(s.stage)
+	}
+	o.state.Leases.Each(func(l *fsm.Lease) { e.running[l.Ref.Job]++ })
+	for _, q := range o.state.Queues {
+		e.queueRoom[q.Name] = q.Room()
+	}
+	for _, command := range entry.Commands {
+		if report, ok := command.(*fsm.Report); ok {
+			for _, r := range report.Ended {
+				e.ended = append(e.ended, o.taskOf(o.state.Leases.Get(r.Fence)))
+			}
+		}
+	}
+	return e
+}
+
+func (o *oracle) noteGrants(e *seenEntry, fences []task.Fence) {
+	for _, fence := range fences {
+		l := o.state.Leases.Get(fence)
+		if l == nil {
+			continue // the ledger has refused the grant
+		}
+		t := o.taskOf(l)
+		turn := turnKey{t.node, t.person()}
+		o.grants = append(o.grants, &seenGrant{seenTask: t, entry: e, wasIdle: e.running[t.job.ID] == 0, lastServed: o.served[turn]})
+		o.starts = append(o.starts, fmt.Sprintf("%s/%s/%d@%s", t.job.ID, t.spec().Name, l.Ref.Shard, t.node))
+		o.served[turn] = e.index
+		e.startable[t.id()]--
+		e.running[t.job.ID]++
+		e.queueRoom[t.job.Queue()]--
+	}
+}
+
+// judge checks the grants since its last call, and the free slots of the machines that are present.
+func (o *oracle) judge(present []task.NodeID) {
+	waiting := o.waiting()
+	for _, g := range o.grants {
+		for _, rival := range waiting {
+			if rival.job.ID == g.job.ID || !o.mayStart(rival, g.seenTask, waiting) {
+				continue
+			}
+			if law := o.lawAgainst(g, rival, waiting); law != "" {
+				o.broken[law] = append(o.broken[law], fmt.Sprintf("entry %d, which ends %v: %v starts on %s, and %v waits", g.entry.index, g.entry.ended, g, g.node, rival))
+				break
+			}
+		}
+	}
+	o.grants = nil
+	for _, node := range present {
+		i := slices.IndexFunc(waiting, func(s seenStage) bool { return o.mayStart(s, seenTask{node: node}, waiting) })
+		if i >= 0 {
+			o.broken[lawNoIdleSlot] = append(o.broken[lawNoIdleSlot], fmt.Sprintf("entry %d: %s has room for %v", o.state.Index, node, waiting[i]))
+		}
+	}
+}
+
+// mayStart reports whether a stage could start in the place of a task. A place without a fence is the free room of its machine.
+func (o *oracle) mayStart(s seenStage, place seenTask, waiting []seenStage) bool {
+	if !o.fits(s, place) {
+		return false
+	}
+	// A task that waits for a GPU keeps the free part of it, and a place in its queue. That is no excuse if the new task has taken them.
+	isTaken := place.fence != 0
+	return !slices.ContainsFunc(waiting, func(large seenStage) bool {
+		if large.milliGPU() == 0 || large.job.Priority < o.rank(s) || o.fits(large, place) {
+			return false
+		}
+		keepsGPU := s.milliGPU() > 0 && !(isTaken && place.milliGPU() >= s.milliGPU())
+		keepsQueue := s.sharesLimit(large) && !(isTaken && place.sharesLimit(s))
+		return keepsGPU && large.milliGPU() > s.milliGPU() || keepsQueue
+	})
+}
+
+// fits reports whether a stage would have a slot, a GPU and room in its queue without the task in a place.
+func (o *oracle) fits(s seenStage, place seenTask) bool {
+	info := &o.state.Nodes.Get(place.node).Info
+	q := o.state.Queues.Get(s.job.Queue())
+	freeSlots := info.Slots
+	inQueue := q.Active
+	inQueueHere := 0
+	booked := make([]int, len(info.GPUs))
+	for _, l := range o.state.Leases.Of(place.node) {
+		t := o.taskOf(l)
+		if t.fence == place.fence {
+			if t.sharesLimit(s) {
+				inQueue--
+			}
+			continue
+		}
+		freeSlots--
+		if t.sharesLimit(s) {
+			inQueueHere++
+		}
+		for _, gpu := range t.job.Shard(t.stage, l.Ref.Shard).GPUs() {
+			booked[gpu.Index] += t.milliGPU()
+		}
+	}
+	hasGPU := s.milliGPU() == 0 || len(booked) > 0 && slices.Min(booked)+s.milliGPU() <= task.WholeGPU
+	queueIsFull := q.Max > 0 && inQueue >= q.Max
+	queueIsFullHere := q.PerMachine > 0 && inQueueHere >= q.PerMachine
+	return freeSlots > 0 && hasGPU && !queueIsFull && !queueIsFullHere
+}
