@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"lanjobs/fsm"
+	"lanjobs/task"
 )
 
 // busyLaw is a rule about who goes next.
@@ -26,23 +27,37 @@ const cleanupRank = 101
 
 // rank returns the priority that a stage can claim.
 func (o *oracle) rank(s seenStage) int {
-	goesFirst := s.undoes()
-	if goesFirst && s.inLock() {
-		o.state.Jobs.Each(func(j *fsm.Job) bool {
-			goesFirst = !s.mustNotPass(j)
-			return goesFirst
-		})
-	}
-	if goesFirst {
+	if s.undoes() && !o.heldBack[s.job.ID] {
 		return cleanupRank
 	}
 	return s.job.Priority
 }
 
-// mustNotPass reports whether a job has begun, and is ahead of the stage in its lock.
-func (s seenStage) mustNotPass(j *fsm.Job) bool {
-	hasBegun := j.Started != 0 && !j.State.Final()
-	return hasBegun && s.isBehindInLock(j)
+// noteHeldBack notes the backups whose cleanup keeps the priority of its job, because it could undo what another job relies on.
+func (o *oracle) noteHeldBack() {
+	var begun []*fsm.Job
+	for j := range o.state.Jobs.Each {
+		if j.State == task.JobRunning {
+			begun = append(begun, j)
+		}
+	}
+	for _, j := range begun {
+		cleanup := seenStage{j, len(j.Stages) - 1}
+		if cleanup.undoes() && slices.ContainsFunc(begun, cleanup.mayYieldTo) {
+			o.heldBack[j.ID] = true
+		}
+	}
+}
+
+// mayYieldTo reports whether a begun job may be next in the lock of a cleanup, or has stopped the same machine and waits to copy.
+func (s seenStage) mayYieldTo(j *fsm.Job) bool {
+	if j.ID == s.job.ID || j.Priority < s.job.Priority {
+		return false
+	}
+	alternates := j.Queue() == machineLock && s.job.Queue() == machineLock
+	waitsToCopy := j.Spec.Stages[0].Name == "stop" && j.Grantable(0)+j.Grantable(1) > 0
+	onSameMachine := j.Shard(0, 0).Node == s.job.Shard(0, 0).Node
+	return s.isBehindInLock(j) || alternates || waitsToCopy && onSameMachine
 }
 
 func (s seenStage) isBehindInLock(j *fsm.Job) bool {
@@ -57,7 +72,8 @@ func (o *oracle) lawAgainst(g *seenGrant, rival seenStage, waiting []seenStage) 
 	wasIdle := wasReady && g.entry.running[rival.job.ID] == 0 && rival.job.Active() == 0
 	switch {
 	case g.undoes():
-		if wasIdle && g.mustNotPass(rival.job) {
+		isInItsWork := rival.job.State == task.JobRunning && !rival.undoes()
+		if wasIdle && isInItsWork && g.isBehindInLock(rival.job) {
 			return lawCleanupInLock
 		}
 	case o.rank(rival) > g.job.Priority:
@@ -83,13 +99,12 @@ func (o *oracle) lawOfRank(g *seenGrant, rival seenStage, wasReady bool) busyLaw
 
 // tookPlaceOf reports whether a grant has taken what a task of the rival's job or queue gave back in the same entry.
 func (o *oracle) tookPlaceOf(g *seenGrant, rival seenStage) bool {
-	isFull := len(o.state.Leases.Of(g.node)) == o.state.Nodes.Get(g.node).Info.Slots
 	owed := 0
 	for _, t := range g.entry.ended {
 		waitedInQueue := t.sharesLimit(rival) && g.entry.startable[rival.id()] > 0
 		heldItUp := t.job.ID == rival.job.ID || waitedInQueue
 		bothUseGPUs := t.milliGPU() > 0 && g.milliGPU() > 0
-		isSamePlace := isFull || bothUseGPUs || g.sharesLimit(t.seenStage)
+		isSamePlace := o.isFull(g.node) || bothUseGPUs || g.sharesLimit(t.seenStage)
 		if t.node == g.node && heldItUp && isSamePlace {
 			owed++
 		}
@@ -106,6 +121,7 @@ func (o *oracle) tookPlaceOf(g *seenGrant, rival seenStage) bool {
 func (o *oracle) lawOfTurns(g *seenGrant, rival seenStage, waiting []seenStage) busyLaw {
 	inSameLock := g.inLock() && g.sharesLimit(rival)
 	anyGPU := g.milliGPU()+rival.milliGPU() > 0
+	bothGPUs := g.milliGPU() > 0 && rival.milliGPU() > 0
 	waitsForLock := slices.ContainsFunc(waiting, func(s seenStage) bool { return rival.isBehindInLock(s.job) })
 	switch {
 	case waitsForLock && !inSameLock:
@@ -116,11 +132,11 @@ func (o *oracle) lawOfTurns(g *seenGrant, rival seenStage, waiting []seenStage) 
 			return lawOldestFirst
 		}
 		return ""
-	case o.served[turnKey{g.node, rival.person()}] >= g.lastServed:
+	case o.served[turnKey{g.node, rival.person(), bothGPUs}] >= g.served[turnKey{g.node, g.person(), bothGPUs}]:
 		return ""
 	case g.inLock() || rival.inLock():
 		return lawTurnsByLock
-	case g.milliGPU() > 0 && rival.milliGPU() > 0:
+	case bothGPUs:
 		return lawTurnsForGPUs
 	case anyGPU:
 		return lawTurnsByGPU

@@ -2,6 +2,7 @@ package leader
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -12,16 +13,18 @@ import (
 // oracle judges grants by what users see. When the leader has nothing more to write, it asks of each new task: could a task that still
 // waits have had this place, and should it? It reads the ledger's jobs and leases, but uses neither package plan nor the list of ready jobs.
 type oracle struct {
-	state  *fsm.State
-	served map[turnKey]uint64 // the index of the entry in which a machine last served a person
-	grants []*seenGrant       // those that are not judged yet
-	starts []string
-	broken map[busyLaw][]string
+	state    *fsm.State
+	served   map[turnKey]uint64  // the index of the entry in which a machine last served a person
+	grants   []*seenGrant        // those that are not judged yet
+	heldBack map[task.JobID]bool // see noteHeldBack
+	starts   []string
+	broken   map[busyLaw][]string
 }
 
 type turnKey struct {
 	node   task.NodeID
 	person string
+	forGPU bool // GPUs have their own turns
 }
 
 type stageID struct {
@@ -68,13 +71,13 @@ type seenEntry struct {
 
 type seenGrant struct {
 	seenTask
-	entry      *seenEntry
-	wasIdle    bool   // the job ran nothing
-	lastServed uint64 // when the machine had served the person before
+	entry   *seenEntry
+	wasIdle bool               // the job ran nothing
+	served  map[turnKey]uint64 // oracle.served before the grant
 }
 
 func newOracle(s *fsm.State) *oracle {
-	return &oracle{state: s, served: map[turnKey]uint64{}, broken: map[busyLaw][]string{}}
+	return &oracle{state: s, heldBack: map[task.JobID]bool{}, served: map[turnKey]uint64{}, broken: map[busyLaw][]string{}}
 }
 
 // forgetTurns is called for a new leader, which need not know whom the machines have served.
@@ -99,6 +102,7 @@ func (o *oracle) waiting() (stages []seenStage) {
 
 func (o *oracle) beforeEntry(entry *fsm.Entry) *seenEntry {
 	e := &seenEntry{index: o.state.Index + 1, startable: map[stageID]int{}, running: map[task.JobID]int{}, queueRoom: map[string]int{}}
+	o.noteHeldBack()
 	for _, s := range o.waiting() {
 		e.startable[s.id()] = s.job.Grantable(s.stage)
 	}
@@ -123,10 +127,12 @@ func (o *oracle) noteGrants(e *seenEntry, fences []task.Fence) {
 			continue // the ledger has refused the grant
 		}
 		t := o.taskOf(l)
-		turn := turnKey{t.node, t.person()}
-		o.grants = append(o.grants, &seenGrant{seenTask: t, entry: e, wasIdle: e.running[t.job.ID] == 0, lastServed: o.served[turn]})
+		o.grants = append(o.grants, &seenGrant{seenTask: t, entry: e, wasIdle: e.running[t.job.ID] == 0, served: maps.Clone(o.served)})
 		o.starts = append(o.starts, fmt.Sprintf("%s/%s/%d@%s", t.job.ID, t.spec().Name, l.Ref.Shard, t.node))
-		o.served[turn] = e.index
+		o.served[turnKey{t.node, t.person(), false}] = e.index
+		if t.milliGPU() > 0 {
+			o.served[turnKey{t.node, t.person(), true}] = e.index
+		}
 		e.startable[t.id()]--
 		e.running[t.job.ID]++
 		e.queueRoom[t.job.Queue()]--
@@ -135,6 +141,8 @@ func (o *oracle) noteGrants(e *seenEntry, fences []task.Fence) {
 
 // judge checks the grants since its last call, and the free slots of the machines that are present.
 func (o *oracle) judge(present []task.NodeID) {
+	o.noteHeldBack()
+	defer clear(o.heldBack)
 	waiting := o.waiting()
 	for _, g := range o.grants {
 		for _, rival := range waiting {
@@ -149,6 +157,9 @@ func (o *oracle) judge(present []task.NodeID) {
 	}
 	o.grants = nil
 	for _, node := range present {
+		if o.isFull(node) {
+			continue
+		}
 		i := slices.IndexFunc(waiting, func(s seenStage) bool { return o.mayStart(s, seenTask{node: node}, waiting) })
 		if i >= 0 {
 			o.broken[lawNoIdleSlot] = append(o.broken[lawNoIdleSlot], fmt.Sprintf("entry %d: %s has room for %v", o.state.Index, node, waiting[i]))
@@ -156,9 +167,15 @@ func (o *oracle) judge(present []task.NodeID) {
 	}
 }
 
+func (o *oracle) isFull(node task.NodeID) bool {
+	return len(o.state.Leases.Of(node)) == o.state.Nodes.Get(node).Info.Slots
+}
+
 // mayStart reports whether a stage could start in the place of a task. A place without a fence is the free room of its machine.
 func (o *oracle) mayStart(s seenStage, place seenTask, waiting []seenStage) bool {
-	if !o.fits(s, place) {
+	hasFailedHere := s.job.Stages[s.stage].FailuresOn(place.node).OfTask > 0
+	mayWaitForOtherMachine := hasFailedHere && len(o.state.Nodes.All()) > 1
+	if mayWaitForOtherMachine || !o.fits(s, place) {
 		return false
 	}
 	// A task that waits for a GPU keeps the free part of it, and a place in its queue. That is no excuse if the new task has taken them.
