@@ -134,12 +134,12 @@ func (o *oracle) lawOfTurns(g *seenGrant, rival seenStage, waiting []seenStage) 
 		return ""
 	case o.served[turnKey{g.node, rival.person(), bothGPUs}] >= g.served[turnKey{g.node, g.person(), bothGPUs}]:
 		return ""
-	case g.inLock() || rival.inLock():
-		return lawTurnsByLock
 	case bothGPUs:
 		return lawTurnsForGPUs
 	case anyGPU:
 		return lawTurnsByGPU
+	case g.inLock() || rival.inLock():
+		return lawTurnsByLock
 	}
 	return lawTurns
 }
