@@ -23,6 +23,8 @@ const (
 	lawOldestFirst   busyLaw = "the oldest job of a person or of a lock goes first"
 )
 
+var lawsOfTurns = []busyLaw{lawTurns, lawTurnsForGPUs, lawTurnsByGPU, lawTurnsByLock}
+
 const cleanupRank = 101
 
 // rank returns the priority that a stage can claim.
@@ -79,7 +81,10 @@ func (o *oracle) lawAgainst(g *seenGrant, rival seenStage, waiting []seenStage) 
 	case o.rank(rival) > g.job.Priority:
 		return o.lawOfRank(g, rival, wasReady)
 	case o.rank(rival) == g.job.Priority && wasIdle && g.wasIdle:
-		return o.lawOfTurns(g, rival, waiting)
+		law := o.lawOfTurns(g, rival, waiting)
+		if law != "" && !o.isBehindGPUTask(g, rival, waiting) {
+			return law
+		}
 	}
 	return ""
 }
@@ -142,4 +147,26 @@ func (o *oracle) lawOfTurns(g *seenGrant, rival seenStage, waiting []seenStage) 
 		return lawTurnsByLock
 	}
 	return lawTurns
+}
+
+// isBehindGPUTask reports whether a third stage, which needs a GPU, goes before the rival. The grant is then judged against that stage.
+// Slots and GPUs have their own turns, so each of three stages can be behind another.
+func (o *oracle) isBehindGPUTask(g *seenGrant, rival seenStage, waiting []seenStage) bool {
+	if g.inLock() && g.sharesLimit(rival) {
+		return false
+	}
+	forGPU := rival.milliGPU() > 0
+	return slices.ContainsFunc(waiting, func(s seenStage) bool {
+		competes := s.milliGPU() > 0 && s.job.ID != rival.job.ID && s.job.Priority == rival.job.Priority && s.job.Active() == 0
+		switch {
+		case !competes || !o.fits(s, g.seenTask):
+			return false
+		case s.person() == rival.person():
+			return !forGPU
+		case s.inLock() && s.sharesLimit(rival):
+			return true
+		}
+		served := g.served[turnKey{g.node, s.person(), forGPU}]
+		return served <= g.served[turnKey{g.node, rival.person(), forGPU}]
+	})
 }
