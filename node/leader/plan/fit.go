@@ -197,8 +197,12 @@ func (f *fit) full() bool {
 	return !slices.ContainsFunc(f.candidates, func(m candidate) bool { return m.asksSoon(&f.need) })
 }
 
-// asksSoon reports whether a machine has the capacity for one more attempt, and asks for work now or in a moment.
-func (m *member) asksSoon(need *claim) bool { return !m.quiet && !m.isFull(need) && m.enough(need) }
+// asksSoon reports whether a machine has the capacity for one more attempt, and asks for work now or in a moment. A slot that is kept for
+// the next call does not count: it may go to other work, while a lower priority takes the slot that the attempt has left free.
+func (m *member) asksSoon(need *claim) bool {
+	isKept := !need.noSlot && m.held+m.withheld >= m.info.Slots
+	return !m.quiet && !isKept && !m.isFull(need) && m.enough(need)
+}
 
 // anyRoom reports whether some machine can take one more attempt now.
 func (f *fit) anyRoom() bool {

@@ -107,7 +107,11 @@ func (v *View) initMember(m *member, n *fsm.Node) {
 	m.held = v.State.Leases.InSlots(m.id) - p.Ending + m.endingSlotless()
 	m.slot = 1 / float64(max(m.info.Slots, 1))
 	m.full = float64(m.held) * m.slot
-	if m.unavailable == "" && !m.reportsFailure() {
+	switch {
+	case m.unavailable != "":
+	case m.reportsFailure():
+		m.withheld = p.Ending
+	default:
 		m.free = max(min(p.Want, n.Info.Slots-m.held), 0)
 		m.asks = p.Want > 0
 	}
