@@ -16,6 +16,7 @@ type limits struct {
 	holder  holder         // empty unless the attempt counts for the share of a schedule
 	ahead   []*waiter      // the stages for which the attempt must leave room
 	inQueue *queue         // the attempt's queue; set together with ahead
+	job     *fsm.Job       // likewise
 }
 
 // limitsOf returns the limits of a stage in a queue, or nil if it has none.

@@ -26,8 +26,8 @@ func (d distance) less(o distance) bool {
 	return d.resources < o.resources || d.resources == o.resources && d.cards < o.cards
 }
 
-// keepRoom chooses the room that is kept for a stage, beside that of the stages ahead of it.
-func (p *placer) keepRoom(w *waiter, ahead []*waiter) {
+// keepRoom chooses the room that is kept for a stage, beside that of the stages ahead of it. favourite wins a tie, and may be nil.
+func (p *placer) keepRoom(w *waiter, ahead []*waiter, favourite *member) {
 	f := p.machinesFor(w.job, w.stage)
 	var least distance
 	for _, m := range p.destinations(w, f) {
@@ -44,7 +44,8 @@ func (p *placer) keepRoom(w *waiter, ahead []*waiter) {
 			continue
 		}
 		d := distance{m.overbooked(w.need, others), cards.missing}
-		if w.kept.on != nil && !d.less(least) {
+		winsTie := m.member == favourite && d == least
+		if w.kept.on != nil && !d.less(least) && !winsTie {
 			continue
 		}
 		w.kept, least = keptRoom{on: m.member}, d
@@ -145,6 +146,9 @@ func (m *member) delays(need *claim) *waiter {
 	inQueue := 0
 	inQueueHere := 0
 	for _, w := range l.ahead {
+		if m.isTurnBefore(need, w) {
+			continue
+		}
 		// A stage that runs nothing also needs a place in its queue. Once that is full, no room would be kept for it.
 		if w.kept.on != nil && w.idle && w.job.Queue() == l.inQueue.Name {
 			inQueue++

@@ -56,6 +56,7 @@ func (p *placer) inLine(f *fit, j *fsm.Job, stage int) *fit {
 	}
 	l := *cmp.Or(f.need.limits, &limits{})
 	l.ahead, l.inQueue = ahead, p.begin(j).queue
+	l.job = j
 	return f.with(&l)
 }
 

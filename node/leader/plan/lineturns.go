@@ -3,6 +3,7 @@ package plan
 import (
 	"slices"
 
+	"lanjobs/fsm"
 	"lanjobs/task"
 )
 
@@ -39,7 +40,7 @@ func (p *placer) admitOtherPeople(from mark, anyBig bool) {
 // longer there, that stage moves up to this place first.
 func (p *placer) keepRoomInTurn(place int) {
 	first, ahead := p.line[place], p.line[:place]
-	p.keepRoom(first, ahead)
+	p.keepRoom(first, ahead, nil)
 	m := first.kept.on
 	if m == nil || !first.idle || first.rank == cleanupRank {
 		return
@@ -50,7 +51,7 @@ func (p *placer) keepRoomInTurn(place int) {
 		if !p.hasWaitedLonger(w, p.line[best], m, ahead) || p.isBehindInLock(w, p.line[place:i]) {
 			continue
 		}
-		p.keepRoom(w, ahead)
+		p.keepRoom(w, ahead, m)
 		if w.kept.on != m {
 			w.kept = keptRoom{}
 			continue
@@ -87,4 +88,35 @@ func (p *placer) hasWaitedLonger(w, other *waiter, m *member, ahead []*waiter) b
 func (p *placer) isBehindInLock(w *waiter, others []*waiter) bool {
 	sharesQueue := func(other *waiter) bool { return other.job.Queue() == w.job.Queue() }
 	return p.State.Queues.Get(w.job.Queue()).IsLock() && slices.ContainsFunc(others, sharesQueue)
+}
+
+// isTurnBefore reports whether an attempt that needs only a slot may take the one that is kept for another person's GPU task. Otherwise
+// 200 jobs with a GPU would pass their slot from one to the next.
+func (m *member) isTurnBefore(need *claim, w *waiter) bool {
+	l := need.limits
+	competeForSlot := w.kept.slots > 0 && w.need.big+need.big+l.asks.Cards() == 0
+	areRivals := w.rank == rank(l.job.Priority) && w.job.Person() != l.job.Person() && l.job.Active() == 0
+	if !competeForSlot || !areRivals || !m.givesTurnTo(l.job, w.job) {
+		return false
+	}
+	if !l.inQueue.IsLock() {
+		return true
+	}
+	rows := l.inQueue.ReadyRows(nil, l.job.Priority, 0)
+	isFirstInLock := len(rows) > 0 && rows[0].First() == l.job.Seq
+	return isFirstInLock && w.job.Queue() != l.inQueue.Name
+}
+
+// givesTurnTo reports whether the machine's next slot is due to one job before another. A refusal holds for the rest of this call of Place,
+// or the person's next job could pass the one that was refused.
+func (m *member) givesTurnTo(j, other *fsm.Job) bool {
+	pair := [2]task.Person{j.Person(), other.Person()}
+	if slices.Contains(m.outOfTurn, pair) {
+		return false
+	}
+	if m.view.goesBefore(j, other, m, aSlot) {
+		return true
+	}
+	m.outOfTurn = append(m.outOfTurn, pair)
+	return false
 }

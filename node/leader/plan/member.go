@@ -40,8 +40,9 @@ type member struct {
 	cardsRead bool
 	queues    map[*fsm.Queue]int
 	stages    map[stageKey]int
-	tasks     map[holder]int // share.go
-	usedMB    int            // what the tasks of these stages are expected to use (overload.go)
+	outOfTurn [][2]task.Person // see givesTurnTo
+	tasks     map[holder]int   // share.go
+	usedMB    int              // what the tasks of these stages are expected to use (overload.go)
 }
 
 // members returns the machines in the order of their first registration, which is the same on every leader.

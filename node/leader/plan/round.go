@@ -126,24 +126,38 @@ func (r *round) rivalOn(m *member, c *cursor) (rival *contender) {
 	if r == nil || len(r.people) == 1 {
 		return nil
 	}
-	if w := r.waiterOf(c.job, c.stage); w != nil && w.kept.on == m { // the line has decided
+	if w := r.waiterOf(c.job, c.stage); w != nil && w.kept.on == m && w.need.big > 0 { // the line has decided
 		return nil
 	}
-	earliest := r.lastServed(m, c.job.Person(), c.spec())
-	oldest := c.job.Seq
 	for _, who := range r.people {
-		if !r.contends(who) {
+		if !r.contends(who) || who.person == c.job.Person() {
 			continue
 		}
-		served := r.lastServed(m, who.person, c.spec())
-		winsTie := served == earliest && who.oldestJob() < oldest
-		if served < earliest || winsTie {
+		j := r.State.Jobs.BySeq(who.oldestJob())
+		if !r.mayHaveTurn(j, c, m) {
+			continue
+		}
+		if rival == nil || r.goesBefore(j, r.State.Jobs.BySeq(rival.oldestJob()), m, aSlot) {
 			rival = who
-			earliest = served
-			oldest = who.oldestJob()
 		}
 	}
 	return rival
+}
+
+// mayHaveTurn reports whether a job goes before that of a cursor on a machine. They compete only for what both need.
+func (r *round) mayHaveTurn(j *fsm.Job, c *cursor, m *member) bool {
+	return hasStage(j, func(stage int) bool {
+		kind := min(roomKindOf(&j.Spec.Stages[stage]), roomKindOf(c.spec()))
+		return j.Grantable(stage) > 0 && r.goesBefore(j, c.job, m, kind)
+	})
+}
+
+// goesBefore reports whether a machine has given a kind of room to the person of one job longer ago than to that of another. The older job
+// wins a tie.
+func (v *View) goesBefore(j, other *fsm.Job, m *member, kind roomKind) bool {
+	served := v.Memory.people.lastServed(v.State, turnKey{m.id, j.Person(), kind})
+	otherServed := v.Memory.people.lastServed(v.State, turnKey{m.id, other.Person(), kind})
+	return served < otherServed || served == otherServed && j.Seq < other.Seq
 }
 
 // rest returns the oldest job that was not tried, and the most jobs of one person that have found no machine.
