@@ -104,12 +104,14 @@ func (o *oracle) lawOfRank(g *seenGrant, rival seenStage, wasReady bool) busyLaw
 
 // tookPlaceOf reports whether a grant has taken what a task of the rival's job or queue gave back in the same entry.
 func (o *oracle) tookPlaceOf(g *seenGrant, rival seenStage) bool {
+	cameLater := func(other *seenGrant) bool { return other.node == g.node && other.entry.index > g.entry.index }
+	leftNoSlot := o.isFull(g.node) && !slices.ContainsFunc(o.grants, cameLater)
 	owed := 0
 	for _, t := range g.entry.ended {
 		waitedInQueue := t.sharesLimit(rival) && g.entry.startable[rival.id()] > 0
 		heldItUp := t.job.ID == rival.job.ID || waitedInQueue
 		bothUseGPUs := t.milliGPU() > 0 && g.milliGPU() > 0
-		isSamePlace := o.isFull(g.node) || bothUseGPUs || g.sharesLimit(t.seenStage)
+		isSamePlace := leftNoSlot || bothUseGPUs || g.sharesLimit(t.seenStage)
 		if t.node == g.node && heldItUp && isSamePlace {
 			owed++
 		}
@@ -128,8 +130,13 @@ func (o *oracle) lawOfTurns(g *seenGrant, rival seenStage, waiting []seenStage) 
 	anyGPU := g.milliGPU()+rival.milliGPU() > 0
 	bothGPUs := g.milliGPU() > 0 && rival.milliGPU() > 0
 	waitsForLock := slices.ContainsFunc(waiting, func(s seenStage) bool { return rival.isBehindInLock(s.job) })
+	// The entry that ends a task of a higher rank keeps its place in the machine's lock.
+	lockIsKept := slices.ContainsFunc(g.entry.ended, func(t seenTask) bool {
+		mayRankHigher := t.job.Priority > rival.job.Priority || t.job.Spec.Stages[0].Name == "stop"
+		return t.node == g.node && t.inLock() && t.sharesLimit(rival) && mayRankHigher
+	})
 	switch {
-	case waitsForLock && !inSameLock:
+	case (waitsForLock || lockIsKept) && !inSameLock:
 		return ""
 	case inSameLock || g.person() == rival.person():
 		// The line for GPUs goes by how long a stage has waited. TestOrderOfStartsStays has that order.

@@ -181,12 +181,13 @@ func (o *oracle) mayStart(s seenStage, place seenTask, waiting []seenStage) bool
 	// A task that waits for a GPU keeps the free part of it, and a place in its queue. That is no excuse if the new task has taken them.
 	isTaken := place.fence != 0
 	return !slices.ContainsFunc(waiting, func(large seenStage) bool {
-		if large.milliGPU() == 0 || large.job.Priority < o.rank(s) || o.fits(large, place) {
+		if large.milliGPU() == 0 || large.job.Priority < o.rank(s) || large.id() == s.id() {
 			return false
 		}
 		keepsGPU := s.milliGPU() > 0 && !(isTaken && place.milliGPU() >= s.milliGPU())
 		keepsQueue := s.sharesLimit(large) && !(isTaken && place.sharesLimit(s))
-		return keepsGPU && large.milliGPU() > s.milliGPU() || keepsQueue
+		lacksGPU := large.milliGPU() > s.milliGPU() && !o.fits(large, place)
+		return keepsGPU && lacksGPU || keepsQueue
 	})
 }
 
