@@ -52,10 +52,28 @@ func (p *placer) keepRoom(w *waiter, ahead []*waiter, favourite *member) {
 		if d.resources == 0 {
 			w.kept.cards = cards.at
 		}
-		if d == (distance{}) && w.idle {
+		if d == (distance{}) && w.idle && !p.queueIsKept(w, ahead) {
 			w.kept.slots = 1
 		}
 	}
+}
+
+// queueIsKept reports whether all free places of a stage's queue are kept for stages ahead that cannot start yet. A slot that was kept for
+// the stage would stand idle.
+func (p *placer) queueIsKept(w *waiter, ahead []*waiter) bool {
+	q := p.State.Queues.Get(w.job.Queue())
+	if q.Max == 0 {
+		return false
+	}
+	room := q.Room()
+	for _, other := range ahead {
+		m := other.kept.on
+		hasPlace := m != nil && other.idle && other.job.Queue() == q.Name
+		if hasPlace && (other.kept.slots == 0 || m.isFull(other.need)) {
+			room--
+		}
+	}
+	return room <= 0
 }
 
 // destinations returns those machines of f to which decide could send the stage's next shard.
