@@ -114,7 +114,8 @@ func (p *placer) share() {
 // queue tracks a job queue's remaining capacity while Place assigns shards.
 type queue struct {
 	*fsm.Queue
-	room int // number of leases that the queue's jobs may still get
+	room   int   // number of leases that the queue's jobs may still get
+	served []int // the sequence numbers of the jobs that have got one, if the queue is a lock
 }
 
 // begin returns a cursor that iterates over the ready shards of an unfinished job.
@@ -122,7 +123,7 @@ func (p *placer) begin(j *fsm.Job) cursor {
 	c := cursor{job: j, queue: p.queues[j.Queue()]}
 	if c.queue == nil {
 		q := p.State.Queues.Get(j.Queue())
-		c.queue = &queue{q, q.Room()}
+		c.queue = &queue{Queue: q, room: q.Room()}
 		p.queues[q.Name] = c.queue
 	}
 	c.active += j.Active()

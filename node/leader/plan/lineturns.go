@@ -102,9 +102,19 @@ func (m *member) isTurnBefore(need *claim, w *waiter) bool {
 	if !l.inQueue.IsLock() {
 		return true
 	}
-	rows := l.inQueue.ReadyRows(nil, l.job.Priority, 0)
-	isFirstInLock := len(rows) > 0 && rows[0].First() == l.job.Seq
-	return isFirstInLock && w.job.Queue() != l.inQueue.Name
+	return w.job.Queue() != l.inQueue.Name && l.inQueue.isNextInLock(l.job)
+}
+
+// isNextInLock reports whether each older ready job of j's priority has got a shard in this call of Place.
+func (q *queue) isNextInLock(j *fsm.Job) bool {
+	for _, row := range q.ReadyRows(nil, j.Priority, 0) {
+		for ; !row.IsEmpty(); row = row.Rest() {
+			if !slices.Contains(q.served, row.First()) {
+				return row.First() == j.Seq
+			}
+		}
+	}
+	return false
 }
 
 // givesTurnTo reports whether the machine's next slot is due to one job before another. A refusal holds for the rest of this call of Place,

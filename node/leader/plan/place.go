@@ -230,6 +230,9 @@ func (p *placer) grant(c *cursor, v verdict) {
 	c.active++
 	c.left--
 	c.queue.room--
+	if c.queue.IsLock() {
+		c.queue.served = append(c.queue.served, c.job.Seq)
+	}
 	if c.queue.Balance == task.BalanceRoundRobin {
 		p.Memory.turns[c.queue.Name] = m.at + 1
 	}
