@@ -13,8 +13,9 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// grantsPerMissedTurn bounds a known fault of the scheduler. A person can miss a turn when one entry fills several slots, or when a GPU or
-// a place in a queue is kept for a task that then starts elsewhere or later. All other laws must hold at every grant.
+// grantsPerMissedTurn bounds known faults of the scheduler. A person can miss a turn when one entry fills several slots, or when a GPU is kept
+// on another machine. In a queue with a limit, tasks that wait for a GPU keep the places, so that others can miss many turns; a few seeds
+// exceed the bound. All other laws must hold at every grant.
 const grantsPerMissedTurn = 100
 
 // Three people fill a cluster for a week, while machines come and go and the leader changes. The oracle judges every grant.
