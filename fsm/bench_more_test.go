@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/fsm/ready"
 	"lanjobs/task"
 )
 
@@ -59,7 +58,7 @@ func BenchmarkQueue(b *testing.B) {
 		})
 		start := time.Now()
 		for range 1000 {
-			s.EachReady(maxPriority, 0, func(*Job) ready.Next { return ready.NextNone })
+			s.EachReady(func(*Job) bool { return false })
 		}
 		b.ReportMetric(float64(time.Since(start).Nanoseconds())/1000, "ns/next")
 		per("grant", 2, func(i int) Command { return &Grant{Node: "a", Incarnation: 1, Job: id(i), Shards: []int{0}} })

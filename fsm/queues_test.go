@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/fsm/ready"
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest/tier"
 )
@@ -130,7 +129,7 @@ func TestPausedJobsAndPriorities(t *testing.T) {
 	l.ok(0, &SetJob{Job: "j3", Action: JobResume}, &SetQueue{Name: "default", Paused: new(true)})
 	order("j3 j1 ")
 	seen := ""
-	l.s.EachReady(maxPriority, 0, func(j *Job) ready.Next { seen += string(j.ID); return ready.NextQueue })
+	l.s.EachReady(func(j *Job) bool { seen += string(j.ID); return false })
 	if seen != "j3" {
 		t.Fatal(seen)
 	}

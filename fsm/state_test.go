@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"testing"
 
-	"lanjobs/fsm/ready"
 	"lanjobs/task"
 )
 
@@ -20,12 +19,7 @@ func newLedger(t *testing.T) *ledger { return &ledger{t: t, s: New()} }
 
 // ready calls f for each job that has something to grant and whose queue has room, until f gives false.
 func (l *ledger) ready(f func(*Job) bool) {
-	l.s.EachReady(maxPriority, 0, func(j *Job) ready.Next {
-		if f(j) {
-			return ready.NextJob
-		}
-		return ready.NextNone
-	})
+	l.s.EachReady(f)
 }
 
 // do advances the clock by elapsed, applies the commands as one entry, and checks the invariants.

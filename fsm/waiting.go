@@ -14,6 +14,7 @@ import (
 type jobIndex struct {
 	ready    ready.Jobs    // they have a shard that may start
 	byPerson []*personJobs // the same jobs, sorted by person
+	large    ready.Jobs    // such a shard needs more than a slot and its CPU
 	undoing  ready.Jobs    // such a shard is of a cleanup with undoes
 	begun    ready.Jobs    // they have started a task, and are not held
 }
@@ -27,13 +28,15 @@ type personJobs struct {
 func (x *jobIndex) update(j *Job) {
 	isReady := j.ready()
 	x.setReady(j, isReady)
-	x.undoing.Set(j.Priority, j.Seq, isReady && j.hasReadyUndo())
+	x.large.Set(j.Priority, j.Seq, isReady && j.hasReady(j.isLarge))
+	x.undoing.Set(j.Priority, j.Seq, isReady && j.hasReady(j.Undoes))
 	x.begun.Set(j.Priority, j.Seq, j.State == task.JobRunning && !j.IsHeld())
 }
 
 // remove takes a job out of all sets, before its priority changes.
 func (x *jobIndex) remove(j *Job) {
 	x.setReady(j, false)
+	x.large.Set(j.Priority, j.Seq, false)
 	x.undoing.Set(j.Priority, j.Seq, false)
 	x.begun.Set(j.Priority, j.Seq, false)
 }
@@ -59,12 +62,12 @@ func (x *jobIndex) of(person task.Person) *ready.Jobs {
 }
 
 // sizes returns how many jobs each kind of set has.
-func (x *jobIndex) sizes() [4]int {
+func (x *jobIndex) sizes() [5]int {
 	ofPersons := 0
 	for _, p := range x.byPerson {
 		ofPersons += p.ready.Len()
 	}
-	return [4]int{x.ready.Len(), ofPersons, x.undoing.Len(), x.begun.Len()}
+	return [5]int{x.ready.Len(), ofPersons, x.large.Len(), x.undoing.Len(), x.begun.Len()}
 }
 
 // Person returns for whom an unfinished job works.
@@ -73,9 +76,12 @@ func (j *Job) Person() task.Person { return j.person }
 // Undoes reports whether a stage is a cleanup that takes back a preparation.
 func (j *Job) Undoes(stage int) bool { return len(j.Spec.Stages[stage].Undoes) > 0 }
 
-func (j *Job) hasReadyUndo() bool {
+func (j *Job) isLarge(stage int) bool { return j.Spec.Stages[stage].Resources.IsLarge() }
+
+// hasReady reports whether a shard may start in a stage of some kind.
+func (j *Job) hasReady(isOfKind func(stage int) bool) bool {
 	for i := range j.Stages {
-		if j.Grantable(i) > 0 && j.Undoes(i) {
+		if j.Grantable(i) > 0 && isOfKind(i) {
 			return true
 		}
 	}
@@ -106,45 +112,41 @@ func (q *Queue) ReadyRows(rows []ready.Row, priority, seq int) []ready.Row {
 	return rows
 }
 
-// EachReady calls f for each job that has ready shards and room in its queue, by descending priority and then oldest first. The iteration
-// starts at the given priority and sequence number.
-func (s *State) EachReady(priority, seq int, f func(*Job) ready.Next) {
-	var open []*ready.Jobs
-	for _, q := range s.Queues {
-		if q.jobs.ready.Len() > 0 && q.Room() > 0 {
-			open = append(open, &q.jobs.ready)
-		}
-	}
-	ready.Each(open, priority, seq, func(seq int) ready.Next { return f(s.Jobs.BySeq(seq)) })
+// EachReady yields the jobs that have ready shards and room in their queue, by descending priority and then oldest first.
+func (s *State) EachReady(yield func(*Job) bool) {
+	s.eachIn(hasRoom, func(x *jobIndex) *ready.Jobs { return &x.ready }, yield)
+}
+
+// EachLarge is like EachReady for the jobs with a ready shard that needs more than a slot and its CPU.
+func (s *State) EachLarge(yield func(*Job) bool) {
+	s.eachIn(hasRoom, func(x *jobIndex) *ready.Jobs { return &x.large }, yield)
 }
 
 // EachWaiting yields the jobs that have ready shards, also in full queues, in the order of EachReady.
 func (s *State) EachWaiting(yield func(*Job) bool) {
-	s.eachIn(func(x *jobIndex) *ready.Jobs { return &x.ready }, yield)
+	s.eachIn(isNotPaused, func(x *jobIndex) *ready.Jobs { return &x.ready }, yield)
 }
 
 // EachUndoing is like EachWaiting for the jobs that have a ready shard of a cleanup with undoes.
 func (s *State) EachUndoing(yield func(*Job) bool) {
-	s.eachIn(func(x *jobIndex) *ready.Jobs { return &x.undoing }, yield)
+	s.eachIn(isNotPaused, func(x *jobIndex) *ready.Jobs { return &x.undoing }, yield)
 }
 
 // EachBegun is like EachWaiting for the jobs that have started a task, and are neither finished nor held.
 func (s *State) EachBegun(yield func(*Job) bool) {
-	s.eachIn(func(x *jobIndex) *ready.Jobs { return &x.begun }, yield)
+	s.eachIn(isNotPaused, func(x *jobIndex) *ready.Jobs { return &x.begun }, yield)
 }
 
-// eachIn yields one set of jobs of each queue that is not paused.
-func (s *State) eachIn(set func(*jobIndex) *ready.Jobs, yield func(*Job) bool) {
+func hasRoom(q *Queue) bool     { return q.Room() > 0 }
+func isNotPaused(q *Queue) bool { return !q.Paused }
+
+// eachIn yields one set of jobs of each queue that counts.
+func (s *State) eachIn(counts func(*Queue) bool, set func(*jobIndex) *ready.Jobs, yield func(*Job) bool) {
 	var sets []*ready.Jobs
 	for _, q := range s.Queues {
-		if jobs := set(&q.jobs); jobs.Len() > 0 && !q.Paused {
+		if jobs := set(&q.jobs); jobs.Len() > 0 && counts(q) {
 			sets = append(sets, jobs)
 		}
 	}
-	ready.Each(sets, maxPriority, 0, func(seq int) ready.Next {
-		if yield(s.Jobs.BySeq(seq)) {
-			return ready.NextJob
-		}
-		return ready.NextNone
-	})
+	ready.Each(sets, func(seq int) bool { return yield(s.Jobs.BySeq(seq)) })
 }

@@ -86,6 +86,9 @@ func (r Resources) Booked() Resources {
 	return r
 }
 
+// IsLarge reports whether an attempt needs more than a slot and its CPU.
+func (r Resources) IsLarge() bool { return !r.Ordinary() || r.Cards() > 0 }
+
 // Ordinary reports whether an attempt requests at most one CPU and no memory or disk. Such an attempt only needs a free slot,
 // and its GPUs.
 func (r Resources) Ordinary() bool {

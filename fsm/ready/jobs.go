@@ -64,47 +64,22 @@ func (q *Jobs) Set(priority, seq int, ready bool) {
 	}
 }
 
-// Next is returned by the callback of Each to control the iteration.
-type Next uint8
-
-// The values of Next.
-const (
-	NextJob   Next = iota
-	NextQueue      // skip the remaining jobs of the same queue
-	NextNone       // stop the iteration
-)
-
-// Each calls f for the jobs of several queues, by descending priority and then oldest first. The iteration starts at the given priority and
-// sequence number.
-func Each(queues []*Jobs, priority, seq int, f func(seq int) Next) {
-	var heads Heap[Row]
-	for p := min(priority, Priorities-1); p >= 0 && len(queues) > 0; p-- {
-		heads = heads[:0]
-		for _, q := range queues {
-			row := q.Row(p, 0)
-			if p == priority {
-				row = q.Row(p, seq)
-			}
-			if !row.IsEmpty() {
-				heads.Push(row)
+// Each yields the jobs of several sets, by descending priority and then oldest first.
+func Each(sets []*Jobs, yield func(seq int) bool) {
+	var rows Heap[Row]
+	for priority := Priorities - 1; priority >= 0 && len(sets) > 0; priority-- {
+		for _, q := range sets {
+			if row := q.Row(priority, 0); !row.IsEmpty() {
+				rows.Push(row)
 			}
 		}
-		for len(heads) > 0 {
-			h := heads[0]
-			switch f(h.First()) {
-			case NextNone:
+		for len(rows) > 0 {
+			row := rows.Pop()
+			if !yield(row.First()) {
 				return
-			case NextQueue:
-				queues = slices.DeleteFunc(queues, func(q *Jobs) bool { return q == h.q })
-				h.rest = nil
-			default:
-				h = h.Rest()
 			}
-			if !h.IsEmpty() {
-				heads[0] = h
-				heads.FixFirst()
-			} else {
-				heads.Pop()
+			if rest := row.Rest(); !rest.IsEmpty() {
+				rows.Push(rest)
 			}
 		}
 	}
@@ -122,7 +97,6 @@ func (q *Jobs) Top(limit int) int {
 
 // Row holds jobs of one set and priority, the oldest first. It is valid until the set changes.
 type Row struct {
-	q    *Jobs
 	rest []int64 // the first is not deleted
 }
 
@@ -133,7 +107,7 @@ func (q *Jobs) Row(priority, seq int) Row {
 	if seq > 0 {
 		at, _ = l.find(seq)
 	}
-	return Row{q, l.seqs[at:]}.skipDeleted()
+	return Row{l.seqs[at:]}.skipDeleted()
 }
 
 func (r Row) skipDeleted() Row {
@@ -150,10 +124,10 @@ func (r Row) IsEmpty() bool { return len(r.rest) == 0 }
 func (r Row) First() int { return int(r.rest[0]) }
 
 // OnlyFirst returns a row with the first job alone.
-func (r Row) OnlyFirst() Row { return Row{r.q, r.rest[:1]} }
+func (r Row) OnlyFirst() Row { return Row{r.rest[:1]} }
 
 // Rest returns the row without its first job.
-func (r Row) Rest() Row { return Row{r.q, r.rest[1:]}.skipDeleted() }
+func (r Row) Rest() Row { return Row{r.rest[1:]}.skipDeleted() }
 
 // Before reports whether the first job is older than that of another row.
 func (r Row) Before(other Row) bool { return r.rest[0] < other.rest[0] }

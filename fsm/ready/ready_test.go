@@ -31,24 +31,18 @@ func TestJobsOfAllQueuesComeByPriorityThenAge(t *testing.T) {
 	b.Set(50, 3, true)
 	b.Set(90, 5, true)
 	a.Set(50, 4, false)
-	visit := func(priority, seq int, after map[int]Next) string {
+	for last, want := range map[int]string{6: "[5 1 2 3 6]", 1: "[5 1]"} {
 		var got []int
-		Each([]*Jobs{a, b}, priority, seq, func(seq int) Next { got = append(got, seq); return after[seq] })
-		return fmt.Sprint(got)
-	}
-	for _, c := range []struct {
-		priority, seq int
-		after         map[int]Next
-		want          string
-	}{
-		{Priorities, 0, nil, "[5 1 2 3 6]"},
-		{50, 2, nil, "[2 3 6]"},
-		{Priorities, 0, map[int]Next{2: NextQueue}, "[5 1 2 6]"},
-		{Priorities, 0, map[int]Next{1: NextNone}, "[5 1]"},
-	} {
-		if got := visit(c.priority, c.seq, c.after); got != c.want {
-			t.Errorf("from %d/%d after %v: %s, want %s", c.priority, c.seq, c.after, got, c.want)
+		Each([]*Jobs{a, b}, func(seq int) bool {
+			got = append(got, seq)
+			return seq != last
+		})
+		if fmt.Sprint(got) != want {
+			t.Errorf("up to %d: %v, want %s", last, got, want)
 		}
+	}
+	if first := a.Row(50, 2).First(); first != 6 || b.Top(100) != 90 || b.Top(89) != 50 || b.Top(49) != -1 {
+		t.Errorf("the row from 2 begins with %d, and the top priorities are %d, %d and %d", first, b.Top(100), b.Top(89), b.Top(49))
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"lanjobs/fsm"
-	"lanjobs/fsm/ready"
 	"lanjobs/task"
 )
 
@@ -81,16 +80,12 @@ func (p *placer) onlyReadyJob() (only *fsm.Job) {
 	if len(p.Coming) > 0 || len(p.Memory.supplies) == 0 || p.State.Nodes.Level() < task.Ahead.Level {
 		return nil
 	}
-	n := 0
-	p.State.EachReady(firstJob.priority, firstJob.seq, func(j *fsm.Job) ready.Next {
-		n++
-		if n > 1 {
-			only = nil
-			return ready.NextNone
+	for j := range p.State.EachReady {
+		if only != nil {
+			return nil
 		}
 		only = j
-		return ready.NextJob
-	})
+	}
 	return only
 }
 

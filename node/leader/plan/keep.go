@@ -26,8 +26,8 @@ func (d distance) less(o distance) bool {
 	return d.resources < o.resources || d.resources == o.resources && d.cards < o.cards
 }
 
-// keepRoom chooses the room that is kept for a stage, beside that of the stages ahead of it.
-func (p *placer) keepRoom(w *waiter, ahead []*waiter) {
+// keepRoom chooses the room that is kept for a stage, beside that of the stages ahead of it. favourite wins a tie, and may be nil.
+func (p *placer) keepRoom(w *waiter, ahead []*waiter, favourite *member) {
 	f := p.machinesFor(w.job, w.stage)
 	var least distance
 	for _, m := range p.destinations(w, f) {
@@ -44,17 +44,36 @@ func (p *placer) keepRoom(w *waiter, ahead []*waiter) {
 			continue
 		}
 		d := distance{m.overbooked(w.need, others), cards.missing}
-		if w.kept.on != nil && !d.less(least) {
+		winsTie := m.member == favourite && d == least
+		if w.kept.on != nil && !d.less(least) && !winsTie {
 			continue
 		}
 		w.kept, least = keptRoom{on: m.member}, d
 		if d.resources == 0 {
 			w.kept.cards = cards.at
 		}
-		if d == (distance{}) && w.idle {
+		if d == (distance{}) && w.idle && !p.queueIsKept(w, ahead) {
 			w.kept.slots = 1
 		}
 	}
+}
+
+// queueIsKept reports whether all free places of a stage's queue are kept for stages ahead that cannot start yet. A slot that was kept for
+// the stage would stand idle.
+func (p *placer) queueIsKept(w *waiter, ahead []*waiter) bool {
+	q := p.State.Queues.Get(w.job.Queue())
+	if q.Max == 0 {
+		return false
+	}
+	room := q.Room()
+	for _, other := range ahead {
+		m := other.kept.on
+		hasPlace := m != nil && other.idle && other.job.Queue() == q.Name
+		if hasPlace && (other.kept.slots == 0 || m.isFull(other.need)) {
+			room--
+		}
+	}
+	return room <= 0
 }
 
 // destinations returns those machines of f to which decide could send the stage's next shard.
@@ -145,6 +164,9 @@ func (m *member) delays(need *claim) *waiter {
 	inQueue := 0
 	inQueueHere := 0
 	for _, w := range l.ahead {
+		if m.isTurnBefore(need, w) {
+			continue
+		}
 		// A stage that runs nothing also needs a place in its queue. Once that is full, no room would be kept for it.
 		if w.kept.on != nil && w.idle && w.job.Queue() == l.inQueue.Name {
 			inQueue++

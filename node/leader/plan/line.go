@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"lanjobs/fsm"
-	"lanjobs/fsm/ready"
 	"lanjobs/task"
 )
 
@@ -57,6 +56,7 @@ func (p *placer) inLine(f *fit, j *fsm.Job, stage int) *fit {
 	}
 	l := *cmp.Or(f.need.limits, &limits{})
 	l.ahead, l.inQueue = ahead, p.begin(j).queue
+	l.job = j
 	return f.with(&l)
 }
 
@@ -69,15 +69,18 @@ func (p *placer) formLine() {
 			p.joinLineWithJob(j, anyBig)
 		}
 	}
-	p.State.EachReady(firstJob.priority, firstJob.seq, func(j *fsm.Job) ready.Next {
+	mayStarve := p.State.EachLarge
+	if anyBig {
+		mayStarve = p.State.EachReady
+	}
+	for j := range mayStarve {
 		if scanned >= maxLineScan || len(p.line) >= maxLine {
 			p.admitOtherPeople(mark{j.Priority, j.Seq}, anyBig)
-			return ready.NextNone
+			break
 		}
 		p.joinLineWithJob(j, anyBig)
 		scanned++
-		return ready.NextJob
-	})
+	}
 	busy := func(w *waiter) int {
 		if w.idle {
 			return 0
@@ -103,9 +106,7 @@ func (p *placer) joinLineWithJob(j *fsm.Job, anyBig bool) {
 }
 
 // asksForRoom reports whether an attempt of a stage needs more than a slot and its CPU.
-func asksForRoom(spec *task.StageSpec) bool {
-	return !spec.Resources.Ordinary() || spec.Resources.Cards() > 0
-}
+func asksForRoom(spec *task.StageSpec) bool { return spec.Resources.IsLarge() }
 
 // joinLine puts a stage at the end of the line if it could starve. Even a stage that asks for no resources can starve, if big attempts have
 // booked the CPUs of all its machines.

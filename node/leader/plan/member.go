@@ -40,8 +40,9 @@ type member struct {
 	cardsRead bool
 	queues    map[*fsm.Queue]int
 	stages    map[stageKey]int
-	tasks     map[holder]int // share.go
-	usedMB    int            // what the tasks of these stages are expected to use (overload.go)
+	outOfTurn [][2]task.Person // see givesTurnTo
+	tasks     map[holder]int   // share.go
+	usedMB    int              // what the tasks of these stages are expected to use (overload.go)
 }
 
 // members returns the machines in the order of their first registration, which is the same on every leader.
@@ -107,7 +108,11 @@ func (v *View) initMember(m *member, n *fsm.Node) {
 	m.held = v.State.Leases.InSlots(m.id) - p.Ending + m.endingSlotless()
 	m.slot = 1 / float64(max(m.info.Slots, 1))
 	m.full = float64(m.held) * m.slot
-	if m.unavailable == "" && !m.reportsFailure() {
+	switch {
+	case m.unavailable != "":
+	case m.reportsFailure():
+		m.withheld = p.Ending
+	default:
 		m.free = max(min(p.Want, n.Info.Slots-m.held), 0)
 		m.asks = p.Want > 0
 	}

@@ -52,6 +52,13 @@ func roomKindOf(spec *task.StageSpec) roomKind {
 // maxTurns bounds Turns. When it is full, it begins again like that of a new leader.
 const maxTurns = 1 << 16
 
+// begin reads the ledger before the first task of a new leader ends.
+func (t *Turns) begin(s *fsm.State) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.load(s)
+}
+
 // lastServed returns when a machine has last given a person a kind of room.
 func (t *Turns) lastServed(s *fsm.State, key turnKey) turn {
 	t.mu.Lock()

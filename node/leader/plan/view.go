@@ -65,8 +65,9 @@ func NewMemory() *Memory {
 // Turns returns the only part of the Memory that other goroutines may use.
 func (m *Memory) Turns() *Turns { return m.people }
 
-// tidy forgets an exclusion that has ended, and the stages of jobs that have ended.
+// tidy forgets an exclusion that has ended, and the stages of jobs that have ended. Its first call notes whose tasks run.
 func (m *Memory) tidy(v *View) {
+	m.people.begin(v.State)
 	if m.exclusionEnds <= v.Now {
 		m.exclusionEnds = 0
 	}

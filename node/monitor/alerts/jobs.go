@@ -3,10 +3,8 @@ package alerts
 import (
 	"cmp"
 	"fmt"
-	"math"
 
 	"lanjobs/fsm"
-	"lanjobs/fsm/ready"
 	"lanjobs/node/leader/plan"
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
@@ -83,16 +81,15 @@ func jobWaiting(l *scan) {
 	l.keepWhile(func(j *fsm.Job) bool { return j.State == task.JobPending && !j.Paused || isReady(j) })
 	l.reportUnservedRuns()
 	looked := 0
-	l.State.EachReady(math.MaxInt, 0, func(j *fsm.Job) ready.Next {
+	for j := range l.State.EachReady {
 		if j.Active() == 0 && !l.isScheduled(j) && !l.why.WaitsForFaster(j) {
 			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) { return l.describeWait(j.Spec.Name, j) }})
 		}
 		looked++
 		if looked >= maxWaiting {
-			return ready.NextNone
+			break
 		}
-		return ready.NextJob
-	})
+	}
 }
 
 func (l *scan) describeWait(name string, j *fsm.Job) (text, fix string) {

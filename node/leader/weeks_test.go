@@ -1,0 +1,119 @@
+package leader
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
+)
+
+// grantsPerMissedTurn bounds known faults of the scheduler. A person can miss a turn when one entry fills several slots, or when a GPU is kept
+// on another machine. In a queue with a limit, tasks that wait for a GPU keep the places, so that others can miss many turns; a few seeds
+// exceed the bound. All other laws must hold at every grant.
+const grantsPerMissedTurn = 100
+
+// Three people fill a cluster for a week, while machines come and go and the leader changes. The oracle judges every grant.
+func TestBusyWeeksRunTheRightJobNext(t *testing.T) {
+	for i := range tier.Seeds(12) {
+		seed := uint64(tier.FirstSeed()) + uint64(i)
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			o := playWeek(t, seed)
+			t.Logf("%d grants", len(o.starts))
+			missedTurns := 0
+			for _, law := range lawsOfTurns {
+				missedTurns += len(o.broken[law])
+			}
+			for _, law := range slices.Sorted(maps.Keys(o.broken)) {
+				report := t.Errorf
+				if slices.Contains(lawsOfTurns, law) && missedTurns <= len(o.starts)/grantsPerMissedTurn {
+					report = t.Logf
+				}
+				report("%q is broken %d times, first in %s", law, len(o.broken[law]), o.broken[law][0])
+			}
+		})
+	}
+}
+
+func playWeek(t *testing.T, seed uint64) *oracle {
+	const day = 24 * time.Hour
+	r := rand.New(rand.NewPCG(seed, 0))
+	sizes := [][]machineSize{fourMachines, oneMachine, fourMachines, oneSlot}[seed%4]
+	c := newSimCluster(t, sizes)
+	mix := jobMix{threePeople, []int{0, 50, 50, 50, 50, 60, 100}, mixedQueues, []jobShape{singleTask, singleTask, taskList, pipeline, training, backup}}
+	slots := 0
+	for _, size := range sizes {
+		slots += size.slots
+	}
+	for c.clock.now < 7*day {
+		c.tick()
+		// The jobs of eight hours fill the slots for most of the day.
+		isWorkingTime := c.clock.now%day < 8*time.Hour
+		if isWorkingTime && r.IntN(11) < slots {
+			mix.submit(c, r, drawOne(r, []int{1, 1, 1, 1, 1, 1, 2, 8}))
+		}
+		c.reportAll(r)
+		c.disturb(r)
+	}
+	for _, m := range c.machines {
+		if m.away {
+			c.tick()
+			c.boot(m)
+		}
+	}
+	c.finishJobs(r)
+	return c.oracle
+}
+
+// disturb sometimes lets a machine leave, return or become the leader.
+func (c *simCluster) disturb(r *rand.Rand) {
+	m := drawOne(r, c.machines)
+	chance := r.IntN(100)
+	switch {
+	case m.away:
+		if chance < 20 {
+			c.boot(m)
+		}
+	case chance == 0:
+		c.elect(m.info.ID)
+	case m.info.ID == c.term.cfg.Self:
+	case chance == 1:
+		c.suspend(m)
+	case chance == 2:
+		c.switchOff(m)
+	}
+}
+
+func TestManyJobsLeaveTheNextSlotToAnotherPerson(t *testing.T) {
+	withGPU := simStage("main", 1)
+	withGPU.Resources.MilliGPU = task.WholeGPU
+	kinds := map[string]task.Spec{
+		"plain": {Queue: task.DefaultQueue, Stages: singleTask(nil)},
+		"queue": {Queue: queueOfTwo, Stages: singleTask(nil)},
+		"gpu":   {Queue: task.DefaultQueue, Stages: []task.StageSpec{withGPU}},
+	}
+	for many := range kinds {
+		for one := range kinds {
+			t.Run(one+" behind "+many, func(t *testing.T) {
+				c := newSimCluster(t, oneSlot)
+				for range 200 {
+					c.submit("anna", kinds[many])
+				}
+				c.settle()
+				c.submit("ben", kinds[one])
+				for !c.reportOne(c.machines[0]) {
+					c.tick()
+				}
+				c.settle()
+				if len(c.oracle.starts) != 2 || !strings.HasPrefix(c.oracle.starts[1], "b") {
+					t.Errorf("Ben's job is not the second: %v", c.oracle.starts)
+				}
+			})
+		}
+	}
+}
