@@ -130,13 +130,14 @@ func (o *oracle) lawOfTurns(g *seenGrant, rival seenStage, waiting []seenStage) 
 	anyGPU := g.milliGPU()+rival.milliGPU() > 0
 	bothGPUs := g.milliGPU() > 0 && rival.milliGPU() > 0
 	waitsForLock := slices.ContainsFunc(waiting, func(s seenStage) bool { return rival.isBehindInLock(s.job) })
+	hasWaitedForLock := slices.ContainsFunc(o.grants, func(other *seenGrant) bool { return other.fence > g.fence && rival.isBehindInLock(other.job) })
 	// The entry that ends a task of a higher rank keeps its place in the machine's lock.
 	lockIsKept := slices.ContainsFunc(g.entry.ended, func(t seenTask) bool {
 		mayRankHigher := t.job.Priority > rival.job.Priority || t.job.Spec.Stages[0].Name == "stop"
 		return t.node == g.node && t.inLock() && t.sharesLimit(rival) && mayRankHigher
 	})
 	switch {
-	case (waitsForLock || lockIsKept) && !inSameLock:
+	case (waitsForLock || hasWaitedForLock || lockIsKept) && !inSameLock:
 		return ""
 	case inSameLock || g.person() == rival.person():
 		// The line for GPUs goes by how long a stage has waited. TestOrderOfStartsStays has that order.

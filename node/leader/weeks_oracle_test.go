@@ -180,7 +180,8 @@ func (o *oracle) judge(present []task.NodeID) {
 				continue
 			}
 			if law := o.lawAgainst(g, rival, waiting); law != "" {
-				o.broken[law] = append(o.broken[law], fmt.Sprintf("entry %d, which ends %v: %v starts on %s, and %v waits", g.entry.index, g.entry.ended, g, g.node, rival))
+				o.broken[law] = append(o.broken[law], fmt.Sprintf("entry %d, which ends %v: %v starts on %s, and %v waits; all new tasks: %v",
+					g.entry.index, g.entry.ended, g, g.node, rival, o.describeGrants()))
 				break
 			}
 		}
@@ -195,6 +196,10 @@ func (o *oracle) judge(present []task.NodeID) {
 			o.broken[lawNoIdleSlot] = append(o.broken[lawNoIdleSlot], fmt.Sprintf("entry %d: %s has room for %v", o.state.Index, node, waiting[i]))
 		}
 	}
+}
+
+func (o *oracle) describeGrants() []string {
+	return task.Map(o.grants, func(g *seenGrant) string { return fmt.Sprintf("%v on %s in entry %d", g, g.node, g.entry.index) })
 }
 
 func (o *oracle) isFull(node task.NodeID) bool {
@@ -217,7 +222,8 @@ func (o *oracle) mayStart(s seenStage, place seenTask, waiting []seenStage) bool
 		keepsGPU := s.milliGPU() > 0 && !(isTaken && place.milliGPU() >= s.milliGPU())
 		keepsQueue := s.sharesLimit(large) && !(isTaken && place.sharesLimit(s))
 		lacksGPU := large.milliGPU() > s.milliGPU() && !o.fits(large, place)
-		return keepsGPU && lacksGPU || keepsQueue
+		ranksHigher := large.job.Priority > o.rank(s)
+		return keepsGPU && (lacksGPU || ranksHigher) || keepsQueue
 	})
 }
 

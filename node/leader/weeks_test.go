@@ -13,9 +13,8 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// grantsPerMissedTurn bounds known faults of the scheduler. A person can miss a turn when one entry fills several slots, or when a GPU is kept
-// on another machine. In a queue with a limit, tasks that wait for a GPU keep the places, so that others can miss many turns; a few seeds
-// exceed the bound. All other laws must hold at every grant.
+// grantsPerMissedTurn bounds a known fault of the scheduler: a task can miss its turn on one machine while a GPU is kept for it, or for a task
+// ahead of it, on another. All other laws must hold at every grant, and so must all turns in a week without GPUs.
 const grantsPerMissedTurn = 100
 
 // Three people fill a cluster for a week, while machines come and go and the leader changes. The oracle judges every grant.
@@ -23,29 +22,37 @@ func TestBusyWeeksRunTheRightJobNext(t *testing.T) {
 	for i := range tier.Seeds(12) {
 		seed := uint64(tier.FirstSeed()) + uint64(i)
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			o := playWeek(t, seed)
-			t.Logf("%d grants", len(o.starts))
-			missedTurns := 0
-			for _, law := range lawsOfTurns {
-				missedTurns += len(o.broken[law])
-			}
-			for _, law := range slices.Sorted(maps.Keys(o.broken)) {
-				report := t.Errorf
-				if slices.Contains(lawsOfTurns, law) && missedTurns <= len(o.starts)/grantsPerMissedTurn {
-					report = t.Logf
-				}
-				report("%q is broken %d times, first in %s", law, len(o.broken[law]), o.broken[law][0])
-			}
+			playWeek(t, seed, singleTask, singleTask, taskList, pipeline, backup).report(t, 0)
+		})
+		t.Run(fmt.Sprint("seed=", seed, " with GPUs"), func(t *testing.T) {
+			o := playWeek(t, seed, singleTask, singleTask, taskList, pipeline, training, backup)
+			o.report(t, len(o.starts)/grantsPerMissedTurn)
 		})
 	}
 }
 
-func playWeek(t *testing.T, seed uint64) *oracle {
+// report fails the test for each broken law. It only logs missed turns up to a number.
+func (o *oracle) report(t *testing.T, mayMiss int) {
+	t.Logf("%d grants", len(o.starts))
+	missedTurns := 0
+	for _, law := range lawsOfTurns {
+		missedTurns += len(o.broken[law])
+	}
+	for _, law := range slices.Sorted(maps.Keys(o.broken)) {
+		say := t.Errorf
+		if slices.Contains(lawsOfTurns, law) && missedTurns <= mayMiss {
+			say = t.Logf
+		}
+		say("%q is broken %d times, first in %s", law, len(o.broken[law]), o.broken[law][0])
+	}
+}
+
+func playWeek(t *testing.T, seed uint64, shapes ...jobShape) *oracle {
 	const day = 24 * time.Hour
 	r := rand.New(rand.NewPCG(seed, 0))
 	sizes := [][]machineSize{fourMachines, oneMachine, fourMachines, oneSlot}[seed%4]
 	c := newSimCluster(t, sizes)
-	mix := jobMix{threePeople, []int{0, 50, 50, 50, 50, 60, 100}, mixedQueues, []jobShape{singleTask, singleTask, taskList, pipeline, training, backup}}
+	mix := jobMix{threePeople, []int{0, 50, 50, 50, 50, 60, 100}, mixedQueues, shapes}
 	slots := 0
 	for _, size := range sizes {
 		slots += size.slots

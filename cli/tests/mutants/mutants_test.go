@@ -78,6 +78,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"a cleanup goes first", "node/leader/plan", "placer.isAheadInLock", "return false"},
 	{"people take turns", "node/leader/plan", "round.rivalOn", "return nil"},
 	{"people take turns", "node/leader/plan", "placer.hasWaitedLonger", "return false"},
+	{"an absent machine sits out", "fsm", "Job.droppedBefore", "return nil"},
 	{"large jobs do not starve", "node/leader/plan", "member.delays", "return nil"},
 	{"an expired token stays expired", "node/leader", "uptimeDue", "return 0, false"},
 	{"each item counts once", "fsm", "shardEdit.keepFinished", "return"},

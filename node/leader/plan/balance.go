@@ -9,6 +9,9 @@ import (
 // balance chooses among equally good machines by the queue's strategy. One of them must have room. The leader's machine gets the shard
 // only when all others are full.
 func (p *placer) balance(c *cursor, all *fit) verdict {
+	if c.takesTurnOn(all) {
+		return verdict{start: c.turnOn}
+	}
 	f, leader := all.splitOffLeader()
 	switch {
 	case f.anyRoom():

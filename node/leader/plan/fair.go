@@ -15,6 +15,8 @@ type cursor struct {
 
 	round *round     // set while the job must wait for the turn of its person
 	rival *contender // the person for whom it has just stood back
+	// turnOn is a machine on which it is the turn of the job's person. It wins among equally good ones. With rival, it is that person's.
+	turnOn *member
 
 	begun    bool // true once the following fields are initialized for the current stage
 	fit      *fit

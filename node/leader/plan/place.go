@@ -168,6 +168,7 @@ func (p *placer) grantInStage(c *cursor) bool {
 		case v.start != nil:
 			c.rival = c.round.rivalOn(v.start, c)
 			if c.rival != nil { // the next call looks at this shard again
+				c.turnOn = v.start
 				c.next = position
 				c.booked = booked
 				return false

@@ -17,14 +17,21 @@ type round struct {
 	*placer
 	people []*contender
 	limit  int // how many jobs of a person may find no machine
+	// offers has the machines that jobs are standing back from. None is offered to a person twice, so the standing back ends.
+	offers []offer
+}
+
+// offer is a machine on which it is a person's turn.
+type offer struct {
+	to *contender
+	on *member
 }
 
 // contender is a person in a round.
 type contender struct {
-	person     task.Person
-	rows       ready.Heap[ready.Row]
-	unplaced   int  // how many of the person's jobs have found no machine
-	standsBack bool // the person's oldest job waits while that of another person is tried
+	person   task.Person
+	rows     ready.Heap[ready.Row]
+	unplaced int // how many of the person's jobs have found no machine
 	// interrupted has the cursors of the jobs that have stood back. A lock may hand the person an older job meanwhile.
 	interrupted []*cursor
 	// passedOver has the job of the person's last turn, while their next job is tried. On a slot that people share, a long list runs nothing
@@ -64,7 +71,7 @@ func (r *round) add(row ready.Row) {
 
 // contends reports whether a person has a job left that may be tried now.
 func (r *round) contends(who *contender) bool {
-	return len(who.rows) > 0 && who.unplaced < r.limit && !who.standsBack
+	return len(who.rows) > 0 && who.unplaced < r.limit
 }
 
 // oldestJob returns the sequence number of the person's next job.
@@ -81,17 +88,18 @@ func (r *round) play() {
 			}
 		}
 		if oldest != nil && r.contends(oldest) {
-			r.try(oldest)
+			r.try(oldest, nil)
 		} else if !slices.ContainsFunc(r.people, (*contender).takeBack) {
 			return
 		}
 	}
 }
 
-// try deals with the oldest job of a person, or with that of the person for whom it stands back.
-func (r *round) try(who *contender) {
+// try deals with the oldest job of a person, or with that of the person for whom it stands back. turnOn may be nil.
+func (r *round) try(who *contender, turnOn *member) {
 	j := r.State.Jobs.BySeq(who.oldestJob())
 	c := r.cursorOf(who, j)
+	c.turnOn = turnOn
 	runsNothing := c.active == 0
 	isGranted := false
 	defer func() { r.takeBackPassedOver(who, isGranted) }()
@@ -111,12 +119,13 @@ func (r *round) try(who *contender) {
 	case !runsNothing || r.grantOne(c):
 		isGranted = runsNothing
 		c.round = nil
+		c.turnOn = nil
 		r.sharing.Push(c)
 	case c.rival != nil:
 		who.interrupted = append(who.interrupted, c)
-		who.standsBack = true
-		r.try(c.rival)
-		who.standsBack = false
+		r.offers = append(r.offers, offer{c.rival, c.turnOn})
+		r.try(c.rival, c.turnOn)
+		r.offers = r.offers[:len(r.offers)-1]
 		return
 	default:
 		who.unplaced++
@@ -184,7 +193,7 @@ func (r *round) rivalOn(m *member, c *cursor) (rival *contender) {
 		return nil
 	}
 	for _, who := range r.people {
-		if !r.contends(who) || who.person == c.job.Person() {
+		if !r.contends(who) || who.person == c.job.Person() || slices.Contains(r.offers, offer{who, m}) {
 			continue
 		}
 		j := r.State.Jobs.BySeq(who.oldestJob())
@@ -196,6 +205,15 @@ func (r *round) rivalOn(m *member, c *cursor) (rival *contender) {
 		}
 	}
 	return rival
+}
+
+// takesTurnOn reports whether c.turnOn is as good for the current shard as any of some machines.
+func (c *cursor) takesTurnOn(good *fit) bool {
+	if c.turnOn == nil || c.queue.Balance.Fixed() || !good.has(c.turnOn) || !c.turnOn.room(&good.need) {
+		return false
+	}
+	isPreferred := func(m candidate) bool { return m.prefers > prefers(c.spec(), c.turnOn) && m.room(&good.need) }
+	return !slices.ContainsFunc(good.candidates, isPreferred)
 }
 
 // mayHaveTurn reports whether a job goes before that of a cursor on a machine. They compete only for what both need.

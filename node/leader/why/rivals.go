@@ -104,7 +104,7 @@ func sayRivals(r plan.Rivals, isCut bool) string {
 	first := fmt.Sprintf("%s (%s)", r.First.ID, r.First.Spec.Name)
 	jobs := fmt.Sprintf("job %s of %s", first, sayPerson(r.Person))
 	if r.Jobs > 1 {
-		jobs = fmt.Sprintf("%d jobs of %s, first %s", r.Jobs, sayPerson(r.Person), first)
+		jobs = fmt.Sprintf("%d jobs of %s, such as %s", r.Jobs, sayPerson(r.Person), first)
 	}
 	if isCut {
 		jobs = "at least " + jobs
