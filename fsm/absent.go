@@ -160,8 +160,13 @@ func (e stageEdit) cancelIfAllSitOut() bool {
 		return false
 	}
 	reason := clipText(cancelAllAway(task.Map(sitOut, e.s.Nodes.name)))
-	e.j.CancelReason = reason
 	e.st.Reason = reason
 	e.setState(task.StageCancelled, reason)
 	return true
+}
+
+// allSatOut reports whether cancelIfAllSitOut has ended a stage. No other cancelled stage without shards has a reason of its own.
+func (j *Job) allSatOut(stage int) bool {
+	st := &j.Stages[stage]
+	return st.State == task.StageCancelled && st.Len() == 0 && st.Reason != ""
 }

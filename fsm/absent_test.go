@@ -135,6 +135,17 @@ func TestDroppedMachineGetsWhatDoesNotNeedTheStage(t *testing.T) {
 	r.wantMachines(2, "[a b c]")
 }
 
+func TestDroppedMachineHidesNoFailure(t *testing.T) {
+	upload := stage("upload", 1, "save")
+	upload.Retry.Attempts = 1
+	r := newAwayRun(t, Level, broadcastStage("save"), onlyOn("c", broadcastStage("clear", "save")), upload)
+	r.dropAbsent()
+	r.exit(r.leaseIn(awayJob, 2, 0), 3)
+	if j := r.job(); j.State != task.JobFailed || j.CancelReason != "" {
+		t.Fatalf("the run is %s: %s", j.State, j.CancelReason)
+	}
+}
+
 func TestDroppedMachineAloneCancelsTheRunAfterItsOtherWork(t *testing.T) {
 	tell := stage("tell", 1, "clear")
 	tell.When = task.WhenAlways

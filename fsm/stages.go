@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -27,17 +28,24 @@ func (e jobEdit) end() {
 		return
 	}
 	state := task.JobSucceeded
+	satOut := "" // the reason of a broadcast for which no machine was left
 	for i := range e.j.Stages {
 		switch st := e.j.Stages[i].State; {
 		case !st.Done():
 			return
 		case st == task.StageFailed && state != task.JobCancelled:
 			state = task.JobFailed
+		case e.j.allSatOut(i):
+			satOut = e.j.Stages[i].Reason
 		case st == task.StageCancelled:
 			state = task.JobCancelled
 		case st == task.StagePartial && state == task.JobSucceeded:
 			state = task.JobPartial
 		}
+	}
+	if satOut != "" && state.Successful() { // an absent machine must not hide a failure
+		state = task.JobCancelled
+		e.j.CancelReason = cmp.Or(e.j.CancelReason, satOut)
 	}
 	if state == task.JobCancelled && e.j.Expired {
 		state = task.JobExpired
