@@ -24,7 +24,7 @@ func waitCommand() *command.Command {
 		Name: "wait", Operands: "JOB…", Min: 1, Max: -1, Short: "wait until jobs have ended",
 		Long: `  lanjobs wait score && echo done
   lanjobs wait --timeout 2h import score
-It waits for all jobs, also for paused ones. The exit code is 0 if all have succeeded, 1 if one has failed, was cancelled or has expired,
+It waits for all jobs, also for paused ones. The exit code is 0 if all have succeeded or are partial, 1 if one has failed, was cancelled or has expired,
 and 5 if one does not exist. After Ctrl-C (130) or --timeout (8), the jobs keep running.
 A name means the job that is the newest when the wait begins, even if it has ended. So it never means the next run of a schedule.`,
 		Takes: command.TakesNode | command.TakesOutput, Run: wholeJobs("waited for", runWait),

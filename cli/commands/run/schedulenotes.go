@@ -133,6 +133,10 @@ func (s *scheduledLine) mayBeRetyped(other apitype.ScheduleView) bool {
 		return false
 	}
 	script := slices.IndexFunc(r.Command, shell.LooksLikeScript)
+	namesCodeByFlag := len(r.Command) > 2 && slices.Contains([]string{"-c", "-m", "-e"}, r.Command[1]) // as in python3 -m report
+	if namesCodeByFlag {
+		script = 2
+	}
 	return script < 0 || strings.Contains(other.Line, r.Command[script])
 }
 
