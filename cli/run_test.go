@@ -222,8 +222,12 @@ func TestRunOnTheLocalNode(t *testing.T) {
 func quick(t *testing.T, b *fakeMachine, line ...string) *task.Spec {
 	t.Helper()
 	b.expect(exit.Done, append([]string{"run", "--detach"}, line...)...)
+	submit := len(b.api.Requests) - 1
+	for b.api.Requests[submit].Body == "" { // the command may then look whether the job waits
+		submit--
+	}
 	var spec task.Spec
-	if err := json.Unmarshal([]byte(b.api.Requests[len(b.api.Requests)-1].Body), &spec); err != nil {
+	if err := json.Unmarshal([]byte(b.api.Requests[submit].Body), &spec); err != nil {
 		t.Fatal(err)
 	}
 	return &spec
