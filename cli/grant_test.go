@@ -101,6 +101,7 @@ func TestNoLoginWithoutAHomeFolder(t *testing.T) {
 }
 
 func TestGrantUnderSudoUsesTheNodeOfItsCaller(t *testing.T) {
+	tier.Medium(t) // it needs a real account with a home folder
 	guest, err := user.Current()
 	if err != nil {
 		t.Skip(err)

@@ -22,7 +22,7 @@ import (
 func waitCommand() *command.Command {
 	return &command.Command{
 		Name: "wait", Operands: "JOB…", Min: 1, Max: -1, Short: "wait until jobs have ended",
-		Long: `  lanjobs wait score && echo done
+		Long: `  lanjobs wait score
   lanjobs wait --timeout 2h import score
 It waits for all jobs, also for paused ones. The exit code is 0 if all have succeeded or are partial, 1 if one has failed, was cancelled or has expired,
 and 5 if one does not exist. After Ctrl-C (130) or --timeout (8), the jobs keep running.
