@@ -22,7 +22,11 @@ func (l *ledger) wantRepeats(want ...string) {
 	if !slices.Equal(got, want) {
 		l.t.Errorf("warnings %q, want %q", got, want)
 	}
-	if len(got) > 0 && l.s.NeededLevel() < task.Repeats.Level {
+	level := task.Repeats.Level
+	if l.s.Jobs.Get("j1").storesFailedBatches() {
+		level = namingFailedBatches.Level
+	}
+	if len(got) > 0 && l.s.NeededLevel() != level {
 		l.t.Errorf("the state needs level %d", l.s.NeededLevel())
 	}
 }

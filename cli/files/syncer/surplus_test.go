@@ -25,7 +25,10 @@ func shrinkingWorld(t *testing.T) *world {
 func (w *world) wantLastWarning(text string) {
 	w.t.Helper()
 	warnings := strings.Split(strings.TrimSpace(w.warned.String()), "\n")
-	if !strings.Contains(warnings[len(warnings)-1], text) {
+	if strings.Contains(warnings[0], "warning: moved") {
+		warnings = warnings[1:]
+	}
+	if len(warnings) != 1 || !strings.Contains(warnings[0], text) {
 		w.t.Fatalf("the warnings are %q, want %q", warnings, text)
 	}
 }

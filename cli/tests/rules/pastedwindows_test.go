@@ -16,19 +16,20 @@ import (
 // notForWindows has the starts of the commands that are never meant for a Windows PC, by their file or folder.
 var notForWindows = map[string][]string{
 	// Windows gets another text, or never gets there.
-	"cli/commands/access":         {"sudo "},
-	"cli/commands/nodeadmin":      {"sudo ", "%slanjobs ", "crontab ", "export "},
-	"cli/client":                  {"sudo "},
-	"cli/localnode/host/host.go":  {"sudo "},
-	"cli/commands/jobs/logs.go":   {"lanjobs logs ... | grep "},
-	"cli/commands/run/typed":      {"printf ", "chmod "},
-	"node/machine/doctor":         {"sudo ", "chmod ", "xattr ", "lanjobs service uninstall --user && "},
-	"node/members/admission":      {"sudo "},
-	"task/spec/jobfile/disk.go":   {"ln "},
-	"task/system/firewall":        {"sudo "},
-	"cli/commands/crontab":        {"crontab ", "sudo crontab "},
-	"task/spec/validate/batch.go": {"while "}, // a line for a script of sh
-	"task/level.go":               {"sudo "},  // the system of a member that is too old is not known there
+	"cli/commands/access/login.go": {"sudo "},
+	"cli/commands/access/sudo.go":  {"sudo "},
+	"cli/commands/nodeadmin":       {"sudo ", "%slanjobs ", "crontab ", "export "},
+	"cli/client":                   {"sudo "},
+	"cli/localnode/host/host.go":   {"sudo "},
+	"cli/commands/jobs/logs.go":    {"lanjobs logs ... | grep "},
+	"cli/commands/run/typed":       {"printf ", "chmod "},
+	"node/machine/doctor":          {"sudo ", "chmod ", "xattr ", "lanjobs service uninstall --user && "},
+	"node/members/admission":       {"sudo "},
+	"task/spec/jobfile/disk.go":    {"ln "},
+	"task/system/firewall":         {"sudo "},
+	"cli/commands/crontab":         {"crontab ", "sudo crontab "},
+	"task/spec/validate/batch.go":  {"while "}, // a line for a script of sh
+	"task/level.go":                {"sudo "},  // the system of a member that is too old is not known there
 }
 
 // commandsForWindows returns the literal commands of the program that a Windows PC may show.
