@@ -212,13 +212,12 @@ func TestLeaderWithoutFollowersStepsDownAfterASlowTransferToo(t *testing.T) {
 	})
 }
 
-// A submit returns when one follower has the list. If the other lacks it, Raft sends it again on each stream that is still open, and the
-// bytes that such a stream buffers count as a sign of life (transport/raftnet/DESIGN.md).
+// A submit returns when one follower has the list. If the other lacks it, that write breaks off after one timeout. The bytes that it has
+// written by then count as a sign of life, which begins a second timeout (transport/raftnet/DESIGN.md).
 func TestLeaderWithoutFollowersStepsDownRightAfterALargeCommit(t *testing.T) {
-	const openStreams = 4 // the pipeline, and three unused ones
 	run(t, 3, func(c *cluster) {
 		c.submitList("list", 1_000_000)
-		c.isolatedLeaderStepsDown(openStreams*raftnet.Timeout + time.Second)
+		c.isolatedLeaderStepsDown(2*raftnet.Timeout + time.Second)
 	})
 }
 
