@@ -22,9 +22,6 @@ func (t *Transport) dropApplied(req *raft.AppendEntriesRequest) {
 	}
 	req.PrevLogEntry, req.PrevLogTerm = 0, 0
 	req.Entries = slices.DeleteFunc(req.Entries, func(e *raft.Log) bool { return e.Index <= applied })
-	if len(req.Entries) == 0 {
-		req.LeaderCommitIndex = 0 // Raft would commit the rest of its log, which this request has not checked
-	}
 }
 
 // confirmApplied answers a request if this node has applied all that the snapshot contains, and reports whether it has. Raft would install

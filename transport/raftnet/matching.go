@@ -37,6 +37,7 @@ func (t *Transport) receiveEntries(from task.NodeID, rpc raft.RPC, req *raft.App
 		t.answerWithTestimony(rpc, objectionPrefix)
 		return
 	}
+	limitCommit(req)
 	t.dropApplied(req)
 	answer := t.ask(raft.RPC{Command: req})
 	resp, isResponse := answer.Response.(*raft.AppendEntriesResponse)
@@ -44,6 +45,12 @@ func (t *Transport) receiveEntries(from task.NodeID, rpc raft.RPC, req *raft.App
 		t.beginOrEndRest(from, req, resp)
 	}
 	rpc.Respond(answer.Response, answer.Error)
+}
+
+// limitCommit lets a request commit nothing beyond its own end, as in the Raft paper (figure 2). The library commits up to the end of the
+// follower's log instead, where uncommitted entries of a former leader may follow. Call it before dropApplied shortens the request.
+func limitCommit(req *raft.AppendEntriesRequest) {
+	req.LeaderCommitIndex = min(req.LeaderCommitIndex, lastIndexOf(req))
 }
 
 // isContradictedBy reports whether a request belongs to another history than this node's log.

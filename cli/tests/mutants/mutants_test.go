@@ -33,6 +33,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"sleep counts", "task", "Deadlines.Later", "return d"},
 	{"schedules follow the median", "node/leader/wallclock", "Median", "return own, true"},
 	{"repeating is harmless", "fsm", "acts.find", "return act{}, false"},
+	{"only committed entries are applied", "transport/raftnet", "limitCommit", "return"},
 	{"damage is never applied", "node/raft/raftstore", "checksumOf", "return nil"},
 	{"a rejoin can be repeated", "node/members/admission", "rejoinCommands", "q.KeepOldID = false"},
 	{"a rejoin can be repeated", "node/members/joining", "openSuccessor", "return identity.New(old.Name)"},

@@ -30,6 +30,8 @@
 //     in a shortened log (transport/raftnet/applied.go).
 //   - Uncommitted entries stay beneath an installed snapshot, and reach followers if the node leads again. The transport deletes them
 //     (transport/raftnet/snapshot.go).
+//   - A follower commits up to the end of its log, even outdated entries that a request has not reached. The transport limits the commit
+//     index to the end of the request (transport/raftnet/matching.go).
 //   - A future never completes (#498). Every wait has a deadline.
 //   - Streams do not name their destination. TLS identifies the peer, and a prologue names cluster, generation, sender and receiver.
 //   - Votes are remembered by address. The server address is the node id.
