@@ -262,6 +262,13 @@ func (c *cursor) takesTurnOn(good *fit) bool {
 	return !slices.ContainsFunc(good.candidates, isPreferred)
 }
 
+// wouldLoseTurnFor reports whether a job is offered a machine, and all free ones of a choice are other people's turn. If it held out for
+// those, the next job of its person would take the offer, and it would get none.
+func (c *cursor) wouldLoseTurnFor(choice *fit) bool {
+	mayTake := func(m candidate) bool { return m.room(&choice.need) && c.round.rivalOn(m.member, c) == nil }
+	return c.turnOn != nil && !slices.ContainsFunc(choice.candidates, mayTake)
+}
+
 // mayHaveTurn reports whether the person of a job goes before that of a cursor on a machine. Two jobs compete only for what both need. If
 // the job cannot start there, the person's next one may need only a slot.
 func (r *round) mayHaveTurn(j *fsm.Job, c *cursor, m *member) bool {

@@ -123,6 +123,23 @@ func TestAJobForAnotherMachineLeavesTheTurnToItsPersonsNextJob(t *testing.T) {
 	o.wantStarts("a0 b1 b0 a1 a0 b1")
 }
 
+// The retry would rather run on n1, but that machine is the other person's turn.
+func TestARetryTakesItsTurnWhereItHasLostALease(t *testing.T) {
+	o := newOffice(t, 1, 1)
+	o.hand("b", 1, onlyOn("n0", pipeline(50, "b0")))
+	o.hand("a", 1, onlyOn("n1", pipeline(50, "a1")))
+	o.endOldest()
+	o.endOldest()
+	o.store("b", 1, pipeline(50, "b"))
+	retry := o.store("a", 1, pipeline(50, "retry"))
+	lost := o.apply(&fsm.Grant{Node: "n0", Incarnation: 1, Job: retry, Shards: []int{0}})[0].Fences
+	for o.s.Leases.Get(lost[0]) != nil {
+		o.lead(fsm.MaxElapsed, &fsm.Expire{Fences: lost})
+	}
+	o.hand("a", 1, pipeline(50, "younger"))
+	o.wantStarts("b0 a1 retry b younger")
+}
+
 func TestAKeptGPUDoesNotWaitForTheScan(t *testing.T) {
 	o := newOffice(t, 2)
 	o.hand("a", 3000, onTheGPU(pipeline(50, "a")))
