@@ -71,6 +71,18 @@ func TestRoomKeptInAFullQueueLetsNoLowerPriorityPass(t *testing.T) {
 	o.wantStarts("high middle low")
 }
 
+// The whole GPU is next in the lock, so the part that would fit cannot start either.
+func TestNoSlotIsKeptBehindALargeTaskInALock(t *testing.T) {
+	for _, lock := range []fsm.SetQueue{{Max: new(1)}, {PerMachine: new(1)}} {
+		o := newOfficeWithGPUs(t, 2, 3)
+		o.hand("a", 2, onAPartOfTheGPU(600, pipeline(50, "running")))
+		o.store("a", 1, o.queued(lock, onTheGPU(pipeline(50, "whole"))))
+		o.store("a", 1, o.queued(lock, onAPartOfTheGPU(400, pipeline(50, "part"))))
+		o.hand("a", 1, pipeline(0, "low"))
+		o.wantStarts("running running low whole part")
+	}
+}
+
 func TestATurnAtOneGPUGivesNoClaimToAnother(t *testing.T) {
 	o := newOffice(t, 2, 1)
 	o.hand("a", 1, onlyOn("n1", onTheGPU(pipeline(50, "a1"))))

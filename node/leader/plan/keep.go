@@ -61,28 +61,34 @@ func (p *placer) keepRoom(w *waiter, ahead []*waiter, favourite *member) {
 		if d.resources == 0 {
 			w.kept.cards = cards.at
 		}
-		if needsOnlySlot && w.idle && !p.queueIsKept(w, ahead) {
+		if needsOnlySlot && w.idle && !p.queueIsKept(w, m.member, ahead) {
 			w.kept.slots = 1
 		}
 	}
 }
 
-// queueIsKept reports whether all free places of a stage's queue are kept for stages ahead that cannot start yet. A slot that was kept for
-// the stage would stand idle.
-func (p *placer) queueIsKept(w *waiter, ahead []*waiter) bool {
+// queueIsKept reports whether all free places of a stage's queue, in the cluster or on a machine, are kept for stages ahead that cannot start
+// yet. A slot that was kept there for the stage would stand idle.
+func (p *placer) queueIsKept(w *waiter, here *member, ahead []*waiter) bool {
 	q := p.State.Queues.Get(w.job.Queue())
-	if q.Max == 0 {
+	if q.Max == 0 && q.PerMachine == 0 {
 		return false
 	}
-	room := q.Room()
+	kept := 0
+	keptHere := 0
 	for _, other := range ahead {
 		m := other.kept.on
 		hasPlace := m != nil && other.idle && other.job.Queue() == q.Name
 		if hasPlace && (other.kept.slots == 0 || m.isFull(other.need)) {
-			room--
+			kept++
+			if m == here {
+				keptHere++
+			}
 		}
 	}
-	return room <= 0
+	isFull := q.Max > 0 && kept >= q.Room()
+	isFullHere := q.PerMachine > 0 && here.inQueue(q)+keptHere >= q.PerMachine
+	return isFull || isFullHere
 }
 
 // destinations returns those machines of f to which decide could send the stage's next shard.

@@ -20,12 +20,19 @@ type office struct {
 }
 
 // newOffice returns a machine with one GPU for each number of slots. Each has its name as a label: n0, n1 and so on.
-func newOffice(t *testing.T, slots ...int) *office {
+func newOffice(t *testing.T, slots ...int) *office { return newOfficeWithGPUs(t, 1, slots...) }
+
+// newOfficeWithGPUs is like newOffice, with several GPUs in each machine.
+func newOfficeWithGPUs(t *testing.T, gpus int, slots ...int) *office {
+	var cards []task.GPU
+	for i := range gpus {
+		cards = append(cards, task.GPU{Index: i, ID: fmt.Sprint(i), Vendor: "nvidia", MemoryMB: 8000})
+	}
 	var machines []task.NodeInfo
 	for i, n := range slots {
 		name := fmt.Sprint("n", i)
 		machines = append(machines, task.NodeInfo{ID: task.NodeID(name), Name: name, Slots: n, CPUs: 2 * n, Level: fsm.Level,
-			Labels: []task.KV{{Name: name, Value: "yes"}}, GPUs: []task.GPU{{Vendor: "nvidia", MemoryMB: 8000}}})
+			Labels: []task.KV{{Name: name, Value: "yes"}}, GPUs: cards})
 	}
 	return &office{shop: &shop{newBoard(t, machines...), plan.NewMemory()}}
 }
