@@ -162,6 +162,17 @@ func TestRequestCommitsNothingBeyondItsEnd(t *testing.T) {
 	}
 }
 
+// The transport takes the applied entry out of the request, which must not lower the limit of its commit.
+func TestRequestCommitsUpToItsEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, c, applied := followerOfStandIns(t, true)
+		last := &raft.Log{Index: 3, Term: 3, Data: []byte("last")}
+		if !l.nodes["b"].sendEntries(3, last.Index, applied, last) || !c.fsm.has("last") {
+			t.Errorf("c has applied only %s", c.fsm.state())
+		}
+	})
+}
+
 func TestAppliedEntriesAreNotConfirmedToAnEarlierTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _, applied := followerOfStandIns(t, true)
