@@ -104,12 +104,13 @@ func (o *oracle) lawOfRank(g *seenGrant, rival seenStage, wasReady bool) busyLaw
 func (o *oracle) tookPlaceOf(g *seenGrant, rival seenStage) bool {
 	cameLater := func(other *seenGrant) bool { return other.node == g.node && other.entry.index > g.entry.index }
 	leftNoSlot := o.isFull(g.node) && !slices.ContainsFunc(o.grants, cameLater)
+	hadPlaceInQueue := g.job.Queue() == queueOfTwo && g.entry.queueRoom[queueOfTwo] >= 0 // without the tasks that end
 	owed := 0
 	for _, t := range g.entry.ended {
 		waitedInQueue := t.sharesLimit(rival) && g.entry.startable[rival.id()] > 0
 		heldItUp := t.job.ID == rival.job.ID || waitedInQueue
 		bothUseGPUs := t.milliGPU() > 0 && g.milliGPU() > 0
-		isSamePlace := leftNoSlot || bothUseGPUs || g.sharesLimit(t.seenStage)
+		isSamePlace := leftNoSlot || bothUseGPUs || g.sharesLimit(t.seenStage) && !hadPlaceInQueue
 		if t.node == g.node && heldItUp && isSamePlace {
 			owed++
 		}
@@ -143,7 +144,7 @@ func (o *oracle) lawOfTurns(g *seenGrant, rival seenStage, waiting []seenStage) 
 			return lawOldestFirst
 		}
 		return ""
-	case o.served[turnKey{g.node, rival.person(), g.job.Priority, bothGPUs}] >= g.served[turnKey{g.node, g.person(), g.job.Priority, bothGPUs}]:
+	case o.servedBy[turnKey{g.node, rival.person(), g.job.Priority, bothGPUs}] >= g.served[turnKey{g.node, g.person(), g.job.Priority, bothGPUs}]:
 		return ""
 	case bothGPUs && o.keepsOtherGPU(g, rival, waiting):
 		return ""

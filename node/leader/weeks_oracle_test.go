@@ -15,6 +15,7 @@ import (
 type oracle struct {
 	state     *fsm.State
 	served    map[turnKey]uint64  // the fence with which a machine last served a person
+	servedBy  map[turnKey]uint64  // the same, at the latest: see noteGrants
 	grants    []*seenGrant        // those that are not judged yet
 	heldBack  map[task.JobID]bool // see noteHeldBack
 	lastTurns []seenStage         // the latest grant of each person and priority, the oldest first
@@ -80,12 +81,14 @@ type seenGrant struct {
 }
 
 func newOracle(s *fsm.State) *oracle {
-	return &oracle{state: s, heldBack: map[task.JobID]bool{}, served: map[turnKey]uint64{}, broken: map[busyLaw][]string{}}
+	return &oracle{state: s, heldBack: map[task.JobID]bool{}, served: map[turnKey]uint64{}, servedBy: map[turnKey]uint64{},
+		broken: map[busyLaw][]string{}}
 }
 
 // forgetTurns is called for a new leader, which knows only whose tasks run.
 func (o *oracle) forgetTurns() {
 	clear(o.served)
+	clear(o.servedBy)
 	o.lastTurns = nil
 	for _, n := range o.state.Nodes.All() {
 		for _, l := range o.state.Leases.Of(n.Info.ID) {
@@ -133,8 +136,10 @@ func (o *oracle) beforeEntry(entry *fsm.Entry) *seenEntry {
 	return e
 }
 
+// noteGrants notes the tasks of one command. The leader collects a stage's shards for a machine in one command, so it may have chosen all but
+// the first after any other task of the entry.
 func (o *oracle) noteGrants(e *seenEntry, fences []task.Fence) {
-	for _, fence := range fences {
+	for i, fence := range fences {
 		l := o.state.Leases.Get(fence)
 		if l == nil {
 			continue // the ledger has refused the grant
@@ -143,6 +148,9 @@ func (o *oracle) noteGrants(e *seenEntry, fences []task.Fence) {
 		o.grants = append(o.grants, &seenGrant{seenTask: t, entry: e, wasIdle: e.running[t.job.ID] == 0, served: maps.Clone(o.served)})
 		o.starts = append(o.starts, fmt.Sprintf("%s/%s/%d@%s", t.job.ID, t.spec().Name, l.Ref.Shard, t.node))
 		o.noteTurn(t)
+		if i > 0 {
+			t.noteIn(o.servedBy, task.Fence(o.state.Cluster.Fence))
+		}
 		o.noteResting(e)
 		e.startable[t.id()]--
 		e.running[t.job.ID]++
@@ -150,11 +158,17 @@ func (o *oracle) noteGrants(e *seenEntry, fences []task.Fence) {
 	}
 }
 
-func (o *oracle) noteTurn(t seenTask) {
-	o.served[turnKey{t.node, t.person(), t.job.Priority, false}] = uint64(t.fence)
+// noteIn records that the task's machine has served its person at a fence.
+func (t seenTask) noteIn(served map[turnKey]uint64, at task.Fence) {
+	served[turnKey{t.node, t.person(), t.job.Priority, false}] = uint64(at)
 	if t.milliGPU() > 0 {
-		o.served[turnKey{t.node, t.person(), t.job.Priority, true}] = uint64(t.fence)
+		served[turnKey{t.node, t.person(), t.job.Priority, true}] = uint64(at)
 	}
+}
+
+func (o *oracle) noteTurn(t seenTask) {
+	t.noteIn(o.served, t.fence)
+	t.noteIn(o.servedBy, t.fence)
 	isOutdated := func(old seenStage) bool { return old.person() == t.person() && old.job.Priority == t.job.Priority }
 	o.lastTurns = append(slices.DeleteFunc(o.lastTurns, isOutdated), t.seenStage)
 }
