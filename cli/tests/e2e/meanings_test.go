@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -119,6 +120,15 @@ type shellLine struct {
 	atTerminal  bool   // its standard input and error are a terminal at which nobody types
 	ends        bool   // it must not wait for an answer there
 	waitsUnseen string // a release that is left out, because its question does not reach the terminal and only a long wait would show it
+}
+
+// limit returns after how long a line counts as hanging. At a terminal, that also shows a wait for an answer. Other lines run up to 400
+// attempts one after another, which takes minutes beside the other tests.
+func (line shellLine) limit() time.Duration {
+	if line.atTerminal {
+		return harness.Patience
+	}
+	return 5 * harness.Patience
 }
 
 // lineResult is what a line has done.
@@ -234,7 +244,7 @@ func resultOf(l *harness.Lab, line shellLine, dir string, env []string) (lineRes
 	if err := os.CopyFS(dir, line.files); err != nil {
 		return lineResult{}, err
 	}
-	ctx, cancel := context.WithTimeout(l.T.Context(), harness.Patience)
+	ctx, cancel := context.WithTimeout(l.T.Context(), line.limit())
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", line.text)
 	var stdout strings.Builder
