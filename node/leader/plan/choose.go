@@ -22,6 +22,9 @@ type verdict struct {
 	overruled bool
 }
 
+// holdsUpStage reports whether the shards behind this one wait with it for a machine's request. A fresh shard has had no attempt yet.
+func (v verdict) holdsUpStage(fresh bool) bool { return len(v.awaited) > 0 || v.later && fresh }
+
 // decide takes the current shard through the three steps of placement.
 func (p *placer) decide(c *cursor) verdict {
 	may := c.machinesForShard(p.Now)

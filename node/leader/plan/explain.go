@@ -25,7 +25,14 @@ func Explain(v *View, job task.JobID, stage, shard int) []Reason {
 	c.left = j.Grantable(stage)
 	c.forecast = p.usefulForecast(c)
 	decided := p.decide(c)
-	reasons := p.perMachine(c, func(m *member) Kind { return p.judgeShard(c, m, decided) })
+	isRetry := len(c.history()) > 0 // only a retry can have a machine that the shards ahead of it do not want
+	isHeldUp := isRetry && decided.start != nil && p.isHeldUp(*c)
+	reasons := p.perMachine(c, func(m *member) Kind {
+		if isHeldUp && m == decided.start {
+			return KindOther
+		}
+		return p.judgeShard(c, m, decided)
+	})
 	for i, m := range p.members {
 		if reasons[i].Kind == KindSlower {
 			here, faster := p.finishOn(candidate{member: m}, c.forecast, &c.fit.need, shard), decided.wait
@@ -34,6 +41,26 @@ func Explain(v *View, job task.JobID, stage, shard int) []Reason {
 		}
 	}
 	return reasons
+}
+
+// isHeldUp reports whether Place grants nothing of the stage, because a shard ahead of the current one waits for a machine's request.
+func (p *placer) isHeldUp(c cursor) bool {
+	own := c.shard
+	for range maxMisses {
+		c.shard = c.nextShard()
+		if c.shard < 0 || c.shard == own {
+			return false
+		}
+		v := p.decide(&c)
+		if v.start != nil || v.wait != nil {
+			return false
+		}
+		fresh := len(c.history()) == 0
+		if v.holdsUpStage(fresh) {
+			return true
+		}
+	}
+	return false
 }
 
 // Fits returns, for each machine, why it cannot run a shard of the given stage now. An empty Kind means that it can. Unlike Explain, it also

@@ -134,6 +134,49 @@ func TestFollowerExplainsFromLedger(t *testing.T) {
 	}
 }
 
+// Shard 0 waits for the request of "a", and Place looks no further. The retry of shard 1 avoids "a", but does not start before that request.
+func TestRetryBehindAShardThatWaitsForARequestIsNotSaidToStart(t *testing.T) {
+	ssd := task.KV{Name: "ssd", Value: "true"}
+	for _, c := range []struct {
+		name   string
+		nodes  []task.NodeInfo
+		prefer []task.Requirement
+		other  task.NodeID // gets the retry
+	}{
+		{"the leader comes last", []task.NodeInfo{plantest.Node("leader"), plantest.Node("a")}, nil, "leader"},
+		{
+			"a is preferred", []task.NodeInfo{plantest.Node("leader"), plantest.Node("a", ssd), plantest.Node("b")},
+			[]task.Requirement{{Label: "ssd", Op: task.OpExists}}, "b",
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			b := newBoard(t, c.nodes...)
+			st := plantest.Stage("s", 2, 5000)
+			st.Retry.Initial = 0
+			st.Prefer = c.prefer
+			b.submit("j", st, 50)
+			fence := b.apply(&fsm.Grant{Node: "a", Incarnation: 1, Job: "j", Shards: []int{1}})[0].Fences[0]
+			failure := task.Report{Job: "j", Shard: 1, Fence: fence, Outcome: task.Outcome{End: task.EndExited, ExitCode: 1}}
+			b.apply(&fsm.Report{Node: "a", Ended: []task.Report{failure}})
+
+			between := b.viewOf(task.Load{})
+			between.Nodes["a"] = plan.Presence{Heard: true, Returning: true}
+			kind := kinds(plan.Explain(between, "j", 0, 1))[c.other]
+			started := granted(plan.Place(between))
+			if kind != plan.KindOther || started != 0 {
+				t.Errorf("before the request: explained as %q and %d shards start, want %q and none", kind, started, plan.KindOther)
+			}
+
+			asking := b.viewOf(task.Load{})
+			kind = kinds(plan.Explain(asking, "j", 0, 1))[c.other]
+			started = granted(plan.Place(asking))
+			if kind != "" || started != 2 {
+				t.Errorf("with the request: explained as %q and %d shards start, want no reason and both", kind, started)
+			}
+		})
+	}
+}
+
 // Place grants a shard to exactly the machine that Explain predicts.
 func TestExplainAndPlaceAgree(t *testing.T) {
 	taken, kept := 0, 0

@@ -187,10 +187,10 @@ func (p *placer) grantInStage(c *cursor) bool {
 			return true
 		case v.wait != nil:
 			return p.book(c, v.wait.candidate, next)
-		case len(v.awaited) > 0:
-			p.await(c, v.awaited)
-			return false
-		case v.later && fresh:
+		case v.holdsUpStage(fresh):
+			if len(v.awaited) > 0 {
+				p.await(c, v.awaited)
+			}
 			return false
 		}
 		c.misses++

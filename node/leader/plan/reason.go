@@ -42,7 +42,7 @@ const (
 	KindOverloaded    Kind = "crowded"     // the machine has run out of something when it ran more shards of the stage
 	KindMemory        Kind = "memory"      // the memory that the stage's tasks have used does not fit beside the running tasks
 	KindAsked         Kind = "not_asked"   // the machine has capacity, but is not asking for work at the moment
-	KindOther         Kind = "other"       // another machine is a better choice
+	KindOther         Kind = "other"       // another machine gets work first
 )
 
 // Reasons why no machine takes a shard.
