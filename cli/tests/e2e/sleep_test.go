@@ -150,6 +150,7 @@ func TestProcMachineStaysAwakeAfterANodeCrash(t *testing.T) {
 	l, buses := bedded(t)
 	id := l.Submit(l.Nodes[0], l.File("kept", harness.Lease(harness.LongLease)+"\non_sleep: keep", harness.UntilGate))
 	on := l.Node(l.Starts("kept", 1, 20*time.Second)[0].Node)
+	l.Renewed(id, harness.LongLease) // the first lease is short, and could end during the restart
 	bus := buses[on.Name]
 	locks(l, on.Name, bus, "block idle", "block sleep", "delay sleep")
 	on.Kill(syscall.SIGKILL)
