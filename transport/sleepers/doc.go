@@ -29,6 +29,7 @@
 //	gossip finds a sleeper again         it is dialled, unless its call or the news of its waking comes first
 //	nobody answers the woken machine     after five seconds it dials the sleepers, or two could wait for each other
 //	a dark wake brings a new address     a machine that may be woken calls for ten seconds, and then announces its sleep again
+//	nobody reports a new firewall        a member that this node cannot dial may be the only one to run into it; the last resort ends the wait
 //	a node restarts                      it reads the table from its disk, and dials each sleeper once
 //	a member vanishes without a word     if it can call and this node has a leader, it is tried ever more rarely
 package sleepers
