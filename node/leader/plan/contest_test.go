@@ -96,3 +96,25 @@ func TestATurnAtOneGPUGivesNoClaimToAnother(t *testing.T) {
 	o.fill()
 	o.wantStarts("a1 b1 c b2 a2")
 }
+
+// The GPU task of b is behind those of a, so it has no claim to the place that a must give up.
+func TestATurnAtAPlaceInAQueueIsNotLostToTheStagesBehind(t *testing.T) {
+	o := newOffice(t, 3, 3)
+	two := fsm.SetQueue{Max: new(2)}
+	o.hand("a", 20, o.queued(two, onlyOn("n0", onAPartOfTheGPU(500, pipeline(50, "a")))))
+	o.store("b", 1, o.queued(two, onlyOn("n0", pipeline(50, "plain"))))
+	o.hand("b", 1, o.queued(two, onlyOn("n1", onTheGPU(pipeline(50, "gpu")))))
+	o.wantStarts("a a plain a")
+}
+
+// The GPU task of b is behind those of a, because b has had the GPU last. But b has the turn at the slots.
+func TestATurnAtAPlaceOnAMachineIsNotLostToTheStagesBehind(t *testing.T) {
+	o := newOffice(t, 4)
+	two := fsm.SetQueue{PerMachine: new(2)}
+	o.hand("b", 1, o.queued(two, onAPartOfTheGPU(100, pipeline(50, "b1"))))
+	o.hand("a", 1, o.queued(two, pipeline(50, "a1")))
+	o.store("a", 1, o.queued(two, onAPartOfTheGPU(100, pipeline(50, "a2"))))
+	o.store("b", 1, o.queued(two, pipeline(50, "plain")))
+	o.hand("b", 1, o.queued(two, onAPartOfTheGPU(100, pipeline(50, "b2"))))
+	o.wantStarts("b1 a1 plain a2 b2")
+}

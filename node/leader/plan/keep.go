@@ -181,22 +181,29 @@ func (m *member) overbooked(need *claim, kept amounts) (fraction float64) {
 func (m *member) delays(need *claim) *waiter {
 	l, uses := need.limits, m.uses(need)
 	slots := m.info.Slots - m.held - m.withheld
-	hasOwnSlot := false // it has the turn at a slot that is kept
+	// An attempt that has the turn at a kept slot, or at a kept place in its queue, takes none from the stages further back.
+	hasOwnSlot := false
+	hasOwnPlace := false
+	hasOwnPlaceHere := false
 	inQueue := 0
 	inQueueHere := 0
 	for _, w := range l.ahead {
+		// A stage that runs nothing also needs a place in its queue. Once that is full, no room would be kept for it.
+		keepsPlace := w.kept.on != nil && w.idle && w.job.Queue() == l.inQueue.Name
 		if m.isTurnBefore(need, w) {
 			hasOwnSlot = hasOwnSlot || w.kept.on == m && w.kept.slots > 0
+			hasOwnPlace = hasOwnPlace || keepsPlace
+			hasOwnPlaceHere = hasOwnPlaceHere || keepsPlace && w.kept.on == m
 			continue
 		}
-		// A stage that runs nothing also needs a place in its queue. Once that is full, no room would be kept for it.
-		if w.kept.on != nil && w.idle && w.job.Queue() == l.inQueue.Name {
+		if keepsPlace {
 			inQueue++
 			if w.kept.on == m {
 				inQueueHere++
 			}
+			queueFull := inQueue >= l.inQueue.room
 			queueFullHere := l.queue != nil && m.inQueue(l.queue)+inQueueHere >= l.queue.PerMachine
-			if inQueue >= l.inQueue.room || queueFullHere {
+			if queueFull && !hasOwnPlace || queueFullHere && !hasOwnPlaceHere {
 				return w
 			}
 		}
