@@ -118,3 +118,17 @@ func TestATurnAtAPlaceOnAMachineIsNotLostToTheStagesBehind(t *testing.T) {
 	o.hand("b", 1, o.queued(two, onAPartOfTheGPU(100, pipeline(50, "b2"))))
 	o.wantStarts("b1 a1 plain a2 b2")
 }
+
+// The retry would rather run on n1. If it gave up its turn on n0 for that, the jobs of a would pass the queue's place from one to the next.
+func TestARetryKeepsItsTurnAtAPlaceInAQueue(t *testing.T) {
+	o := newOffice(t, 2, 2)
+	two := fsm.SetQueue{Max: new(2)}
+	o.store("a", 20, o.queued(two, onlyOn("n0", onAPartOfTheGPU(500, pipeline(50, "a")))))
+	retry := o.store("b", 1, o.queued(two, onAPartOfTheGPU(500, pipeline(50, "retry"))))
+	lost := o.apply(&fsm.Grant{Node: "n0", Incarnation: 1, Job: retry, Shards: []int{0}, GPUs: []int{0}})[0].Fences
+	for o.s.Leases.Get(lost[0]) != nil {
+		o.lead(fsm.MaxElapsed, &fsm.Expire{Fences: lost})
+	}
+	o.fill()
+	o.wantStarts("a retry a")
+}

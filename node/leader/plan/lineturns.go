@@ -52,7 +52,7 @@ func (p *placer) keepRoomInTurn(place int) {
 			continue
 		}
 		p.keepRoom(w, ahead, m)
-		if w.kept.on != m {
+		if w.kept.on != m && !p.retryWouldLosePlace(w, first, m) {
 			w.kept = keptRoom{}
 			continue
 		}
@@ -62,6 +62,23 @@ func (p *placer) keepRoomInTurn(place int) {
 	next := p.line[best]
 	copy(p.line[place+1:], p.line[place:best])
 	p.line[place] = next
+}
+
+// retryWouldLosePlace reports whether the next shard of a stage leaves a machine to another stage only because it has lost a lease there,
+// although that stage would also take its place in a queue.
+func (p *placer) retryWouldLosePlace(w, other *waiter, m *member) bool {
+	c := p.begin(w.job)
+	sharesLimit := c.queue.Max > 0 && other.job.Queue() == c.queue.Name
+	if !sharesLimit || w.kept.slots == 0 {
+		return false
+	}
+	c.stage = w.stage
+	c.shard = c.nextShard()
+	if c.shard < 0 {
+		return false
+	}
+	mayRetryThere := troubled(c.history(), m.id) && failures(c.history(), m.id) == 0
+	return mayRetryThere && p.competesFor(m, w.job, w.stage)
 }
 
 // hasWaitedLonger reports whether a machine has served the person of one stage longer ago than that of another. Room that it keeps for the stages

@@ -285,8 +285,8 @@ func (r *round) mayHaveTurn(j *fsm.Job, c *cursor, m *member) bool {
 }
 
 // competesFor reports whether a job runs nothing, and a stage of it could start on a machine if no room were kept there.
-func (r *round) competesFor(m *member, j *fsm.Job, stage int) bool {
-	f := r.machinesFor(j, stage)
+func (p *placer) competesFor(m *member, j *fsm.Job, stage int) bool {
+	f := p.machinesFor(j, stage)
 	return j.Active() == 0 && f.has(m) && m.room(&f.need)
 }
 
