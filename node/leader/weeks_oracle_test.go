@@ -18,7 +18,7 @@ type oracle struct {
 	servedBy  map[turnKey]uint64  // the same, at the latest: see noteGrants
 	grants    []*seenGrant        // those that are not judged yet
 	heldBack  map[task.JobID]bool // see noteHeldBack
-	lastTurns []seenStage         // the latest grant of each person and priority, the oldest first
+	lastTurns []seenTurn          // the grants that may be the latest of their person and priority, the oldest first
 	starts    []string
 	broken    map[busyLaw][]string
 }
@@ -63,6 +63,12 @@ type seenTask struct {
 	fence task.Fence
 }
 
+// seenTurn is a task that the leader has chosen.
+type seenTurn struct {
+	seenTask
+	mayFollow task.Fence // it may have been chosen after all tasks up to this fence, or 0: see noteGrants
+}
+
 // seenEntry is what the leader knew when it wrote an entry. The entry's grants are counted in, and its reports are not.
 type seenEntry struct {
 	index     uint64
@@ -92,7 +98,7 @@ func (o *oracle) forgetTurns() {
 	o.lastTurns = nil
 	for _, n := range o.state.Nodes.All() {
 		for _, l := range o.state.Leases.Of(n.Info.ID) {
-			o.noteTurn(o.taskOf(l))
+			o.noteTurn(seenTurn{seenTask: o.taskOf(l)})
 		}
 	}
 }
@@ -147,10 +153,11 @@ func (o *oracle) noteGrants(e *seenEntry, fences []task.Fence) {
 		t := o.taskOf(l)
 		o.grants = append(o.grants, &seenGrant{seenTask: t, entry: e, wasIdle: e.running[t.job.ID] == 0, served: maps.Clone(o.served)})
 		o.starts = append(o.starts, fmt.Sprintf("%s/%s/%d@%s", t.job.ID, t.spec().Name, l.Ref.Shard, t.node))
-		o.noteTurn(t)
+		turn := seenTurn{seenTask: t}
 		if i > 0 {
-			t.noteIn(o.servedBy, task.Fence(o.state.Cluster.Fence))
+			turn.mayFollow = task.Fence(o.state.Cluster.Fence)
 		}
+		o.noteTurn(turn)
 		o.noteResting(e)
 		e.startable[t.id()]--
 		e.running[t.job.ID]++
@@ -166,19 +173,24 @@ func (t seenTask) noteIn(served map[turnKey]uint64, at task.Fence) {
 	}
 }
 
-func (o *oracle) noteTurn(t seenTask) {
+func (o *oracle) noteTurn(t seenTurn) {
 	t.noteIn(o.served, t.fence)
-	t.noteIn(o.servedBy, t.fence)
-	isOutdated := func(old seenStage) bool { return old.person() == t.person() && old.job.Priority == t.job.Priority }
-	o.lastTurns = append(slices.DeleteFunc(o.lastTurns, isOutdated), t.seenStage)
+	t.noteIn(o.servedBy, max(t.fence, t.mayFollow))
+	isOutdated := func(old seenTurn) bool {
+		return old.person() == t.person() && old.job.Priority == t.job.Priority && old.mayFollow < t.fence
+	}
+	o.lastTurns = append(slices.DeleteFunc(o.lastTurns, isOutdated), t)
 }
 
-// noteResting adds the jobs after whose turn another person has had one.
+// noteResting adds the jobs after whose turn another person may have had one.
 func (o *oracle) noteResting(e *seenEntry) {
-	for i, s := range o.lastTurns {
-		hasSamePriority := func(later seenStage) bool { return later.job.Priority == s.job.Priority }
-		if !s.inLock() && slices.ContainsFunc(o.lastTurns[i+1:], hasSamePriority) {
-			e.mayRest[s.job.ID] = true
+	for i, t := range o.lastTurns {
+		for k, other := range o.lastTurns {
+			isRival := other.person() != t.person() && other.job.Priority == t.job.Priority
+			mayBeLater := k > i || other.mayFollow >= t.fence
+			if isRival && mayBeLater && !t.inLock() {
+				e.mayRest[t.job.ID] = true
+			}
 		}
 	}
 }
