@@ -65,7 +65,8 @@ func (p *placer) keepRoomInTurn(place int) {
 }
 
 // retryWouldLosePlace reports whether the next shard of a stage leaves a machine to another stage only because it has lost a lease there,
-// although that stage would also take its place in a queue.
+// although that stage would also take its place in a queue. Such a retry takes the place and starts elsewhere. That costs its person no turn on
+// this machine, because the attempt that was lost has already used one.
 func (p *placer) retryWouldLosePlace(w, other *waiter, m *member) bool {
 	c := p.begin(w.job)
 	sharesLimit := c.queue.Max > 0 && other.job.Queue() == c.queue.Name
