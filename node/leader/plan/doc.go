@@ -33,6 +33,12 @@
 // A refusal also excludes the machine from the other stages that already wait for the same thing. A newer stage still tries that machine if
 // it has no other, and so does a typed command that the machine has not refused itself.
 //
+// # Where the order is wrong
+//
+// A GPU task may start on another machine than the one that has kept room for it, and room may be kept for a stage whose queue has no place
+// for it. Then a task starts out of turn, or a GPU stays free until another task ends. TestBusyWeeksRunTheRightJobNext in package leader finds
+// one or two such faults in about one week of 400, for example with the seeds 4000360, 4000510 and 4000518.
+//
 // # Choices
 //
 //   - Jobs of equal priority share the machines according to their number of active shards.
