@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/leader/plan"
+	"lanjobs/task"
 )
 
 func TestRunningListsOfTwoPeopleFillTheSlotsInFewEntries(t *testing.T) {
@@ -131,4 +132,35 @@ func TestARetryKeepsItsTurnAtAPlaceInAQueue(t *testing.T) {
 	}
 	o.fill()
 	o.wantStarts("a retry a")
+}
+
+func TestARetryHasNoTurnWhereItHasFailed(t *testing.T) {
+	o := newOffice(t, 2, 2)
+	two := fsm.SetQueue{Max: new(2)}
+	o.store("a", 20, o.queued(two, onlyOn("n0", onAPartOfTheGPU(500, pipeline(50, "a")))))
+	retry := o.store("b", 1, o.queued(two, onAPartOfTheGPU(500, pipeline(50, "retry"))))
+	fence := o.apply(&fsm.Grant{Node: "n0", Incarnation: 1, Job: retry, Shards: []int{0}, GPUs: []int{0}})[0].Fences[0]
+	failed := task.Report{Job: retry, Fence: fence, Outcome: task.Outcome{End: task.EndExited, ExitCode: 1}}
+	o.apply(&fsm.Report{Node: "n0", Ended: []task.Report{failed}})
+	o.lead(fsm.MaxElapsed)
+	if o.s.Jobs.BySeq(o.s.Jobs.NextSeq()-1).Grantable(0) == 0 {
+		t.Fatal("the retry is not ready")
+	}
+	o.fill()
+	o.wantStarts("a a a")
+}
+
+func TestARetryHasNoTurnWhereItFindsNoRoom(t *testing.T) {
+	o := newOffice(t, 3, 2)
+	two := fsm.SetQueue{Max: new(2)}
+	o.store("a", 20, o.queued(two, onlyOn("n0", onAPartOfTheGPU(250, pipeline(50, "a")))))
+	retry := o.store("b", 1, o.queued(two, onTheGPU(pipeline(50, "retry"))))
+	lost := o.apply(&fsm.Grant{Node: "n0", Incarnation: 1, Job: retry, Shards: []int{0}, GPUs: []int{0}})[0].Fences
+	for o.s.Leases.Get(lost[0]) != nil {
+		o.lead(fsm.MaxElapsed, &fsm.Expire{Fences: lost})
+	}
+	busy := o.store("c", 1, onAPartOfTheGPU(500, pipeline(50, "busy")))
+	o.apply(&fsm.Grant{Node: "n0", Incarnation: 1, Job: busy, Shards: []int{0}, GPUs: []int{0}})
+	o.fill()
+	o.wantStarts("a a a")
 }
