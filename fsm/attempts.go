@@ -59,6 +59,7 @@ func (c *Report) accept(s *State, r *task.Report) *task.Problem {
 		e.noteDropped(r)
 	}
 	e.noteRescued(r)
+	e.noteReported(r.Warnings)
 	e.addFailure(o)
 	e.addUsage(r.Usage, o)
 	e.endAttempt(o, &produced{outputs, r.Printed, r.Changed})
@@ -138,6 +139,7 @@ func (c *Report) acceptLateSuccess(s *State, ref task.ShardRef, r *task.Report) 
 	e.noteKilled(r.Killed)
 	e.noteDropped(r)
 	e.noteRescued(r)
+	e.noteReported(r.Warnings)
 	e.addUsage(r.Usage, r.Outcome)
 	if r.Outcome.AfterStop != "" {
 		o := cleanOutcome(r.Outcome)

@@ -182,6 +182,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.untouched()
 	later.dropped()
 	later.containerLosses()
+	later.reportedWarnings()
 	later.backlogs()
 	later.cancelledBy()
 	later.droppedMessages()

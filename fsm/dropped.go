@@ -11,24 +11,22 @@ import (
 // maxDroppedName bounds Warning.Name, which the weight of a job leaves out.
 const maxDroppedName = 200
 
-// noteDropped warns of a file that a successful attempt has written but not returned, and of an output that it has replaced.
+// noteDropped warns of what a successful attempt has made in vain.
 func (e shardEdit) noteDropped(r *task.Report) {
-	d := r.Dropped
-	if d.Output != "" {
-		e.warn(Warning{Kind: WarnReplacedOutput, Node: e.node().Info.ID, Name: clip.Bytes(d.Output, maxDroppedName)})
+	e.warnOf(WarnReplacedOutput, r.Dropped.Output)
+	if r.Dropped.File != "" && !e.isScratch(r.Dropped.File, r.Outputs) {
+		e.warnOf(WarnDroppedFile, r.Dropped.File)
 	}
-	if d.File != "" && !e.isScratch(d.File, r.Outputs) {
-		e.warn(Warning{Kind: WarnDroppedFile, Node: e.node().Info.ID, Name: clip.Bytes(d.File, maxDroppedName)})
-	}
-	if d.Unmounted != "" {
-		e.warn(Warning{Kind: WarnUnmounted, Node: e.node().Info.ID, Name: clip.Bytes(d.Unmounted, maxDroppedName)})
-	}
+	e.warnOf(WarnUnmounted, r.Dropped.Unmounted)
 }
 
 // noteRescued warns of an original that an attempt has moved into its container. A failure does not bring that file back.
-func (e shardEdit) noteRescued(r *task.Report) {
-	if r.Dropped.Rescued != "" {
-		e.warn(Warning{Kind: WarnRescued, Node: e.node().Info.ID, Name: clip.Bytes(r.Dropped.Rescued, maxDroppedName)})
+func (e shardEdit) noteRescued(r *task.Report) { e.warnOf(WarnRescued, r.Dropped.Rescued) }
+
+// warnOf stores a field of task.Dropped, if it is set.
+func (e shardEdit) warnOf(kind WarningKind, name string) {
+	if name != "" {
+		e.warn(Warning{Kind: kind, Node: e.node().Info.ID, Name: clip.Bytes(name, maxDroppedName)})
 	}
 }
 
@@ -45,10 +43,7 @@ func (j *Job) storesDropped() bool {
 	return slices.ContainsFunc(j.Warnings, func(w Warning) bool { return w.Name != "" })
 }
 
-// IsOfContainer reports whether the warning is about a file that a task has left in its container.
-func (w Warning) IsOfContainer() bool { return w.Kind == WarnUnmounted || w.Kind == WarnRescued }
-
 // storesContainerLosses reports whether the job has something that needs task.ContainerLosses.
 func (j *Job) storesContainerLosses() bool {
-	return slices.ContainsFunc(j.Warnings, Warning.IsOfContainer)
+	return slices.ContainsFunc(j.Warnings, func(w Warning) bool { return w.Kind == WarnUnmounted || w.Kind == WarnRescued })
 }

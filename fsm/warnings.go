@@ -20,6 +20,8 @@ type Warning struct {
 	Programs string     // of WarnKilled: their names, with commas between them
 	Work     *Positions `wire:"later"` // of WarnStartedOver and WarnRanAgain; level 11
 	Name     string     `wire:"later"` // of the file or the output that the warning is about; level 11
+
+	Reported task.WarningKind `wire:"later"` // of WarnReported; level 13
 }
 
 // WarningKind says what a Warning is about.
@@ -43,11 +45,15 @@ const (
 	WarnRescued        WarningKind = "rescued"         // see task.Dropped.Rescued; level 12
 
 	WarnWithheld WarningKind = "withheld" // a partial stage has withheld an input that it may only have passed on; level 12
+
+	WarnReported WarningKind = "reported" // one of task.Report.Warnings, which is how to add a warning; level 13
 )
 
 func (e stageEdit) warn(w Warning) {
 	w.Stage = e.i
-	same := func(old Warning) bool { return old.Kind == w.Kind && old.Stage == w.Stage }
+	same := func(old Warning) bool {
+		return old.Kind == w.Kind && old.Reported == w.Reported && old.Stage == w.Stage
+	}
 	if !slices.ContainsFunc(e.j.Warnings, same) {
 		e.j.Warnings = append(slices.Clip(e.j.Warnings), w)
 	}

@@ -190,4 +190,6 @@ type Report struct {
 	Killed  string   `json:",omitempty"` // the programs that a successful task has left and lanjobs has killed, with commas between them. Level 9
 	Changed []int64  `json:",omitempty"` // the positions of the item files that a failed batch has changed. Level 11
 	Dropped Dropped  `json:",omitzero"`  // of a successful task. Level 11
+
+	Warnings []Warning `json:",omitempty"` // level 13
 }

@@ -169,7 +169,7 @@ func (s StageState) String() string {
 // Done reports whether nothing of the stage will run any more.
 func (s StageState) Done() bool { return s >= StageSucceeded }
 
-// Dropped is what a successful task has made, and nobody gets.
+// Dropped is what a successful task has made, and nobody gets. It gains no fields: a new kind is a Warning.
 type Dropped struct {
 	File   string // one of the files that it has written into its private folder, in a stage that returns none
 	Output string // the name of one of the stage's ListOutputs, if a later value has replaced an earlier one

@@ -9,6 +9,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/format/warning"
 	"lanjobs/task/spec/jobfile"
 )
 
@@ -42,6 +43,26 @@ func TestJobHasOneWarningAboutFilesThatItDoesNotMeanToDrop(t *testing.T) {
 	for _, fact := range []string{"stage b", "file1.tgz", "results: []", "workdir"} {
 		if !strings.Contains(warnings[0], fact) {
 			t.Errorf("%q lacks %q", warnings[0], fact)
+		}
+	}
+}
+
+func TestJobShowsReportedWarningsOfAnyKind(t *testing.T) {
+	c := newCluster(t)
+	for _, n := range c.state.Nodes.Members() {
+		info := n.Info
+		info.Level = task.ReportedWarnings.Level
+		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
+	}
+	id := c.submit("name: work\nrun: x\n")
+	fence := c.grant("n3", id, 0, 0)[0]
+	c.confirm("n3", fence)
+	reported := []task.Warning{{Kind: warning.Unmounted, Name: "/backup.tar"}, {Kind: "of-a-later-version", Name: "model.pt"}}
+	c.do(0, &fsm.Report{Node: "n3", Ended: []task.Report{{Job: id, Fence: fence, Outcome: task.Outcome{End: task.EndExited}, Warnings: reported}}})
+	shown := strings.Join(c.jobs("").Items[0].Warnings, "\n")
+	for _, fact := range []string{"/backup.tar", "placement.paths", "of-a-later-version", "model.pt"} {
+		if !strings.Contains(shown, fact) {
+			t.Errorf("%q lacks %q", shown, fact)
 		}
 	}
 }

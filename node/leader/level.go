@@ -85,6 +85,9 @@ func (t *term) tooNew(c fsm.Command) (err error) {
 // lowerReports removes from reports what a cluster of a level cannot store.
 func lowerReports(reports []task.Report, level int) {
 	for i := range reports {
+		if level < task.ReportedWarnings.Level {
+			reports[i].Warnings = nil // the task's log has them too
+		}
 		if level < task.ContainerLosses.Level {
 			reports[i].Dropped.Unmounted = ""
 			reports[i].Dropped.Rescued = "" // the log names it too

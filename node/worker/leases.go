@@ -247,6 +247,7 @@ func (l *leases) report(e *runner.Exit) (r task.Report, turn time.Duration) {
 	r.Killed = e.Killed
 	r.Changed = e.Changed
 	r.Dropped = e.Dropped
+	r.Warnings = e.Warnings
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	a := l.attempts[r.Fence]

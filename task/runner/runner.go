@@ -354,11 +354,12 @@ type Exit struct {
 	HasReader  bool      // see task.Spec.HasReader
 	NoSlot     bool      // the attempt has waited in the slot queue, and was not started
 
-	Printed   *task.Printed // see task.Report
-	Killed    string        // see task.Report
-	Changed   []int64       // see task.Report
-	Dropped   task.Dropped  // see task.Report
-	Leftovers Leftovers     // nil unless the task has succeeded with leave_running, and has left programs
+	Printed   *task.Printed  // see task.Report
+	Killed    string         // see task.Report
+	Changed   []int64        // see task.Report
+	Dropped   task.Dropped   // see task.Report
+	Warnings  []task.Warning // see task.Report
+	Leftovers Leftovers      // nil unless the task has succeeded with leave_running, and has left programs
 }
 
 // Held is an attempt that the runner found after a restart of the node.

@@ -48,8 +48,8 @@ func (v *View) droppedByLastRun(s *fsm.Schedule) (texts []string) {
 			continue
 		}
 		for _, w := range shownWarnings(run) {
-			isDropped := w.Kind == fsm.WarnDroppedFile || w.Kind == fsm.WarnReplacedOutput || w.Kind == fsm.WarnWithheld
-			if isDropped || w.IsOfContainer() {
+			_, isReported := w.AsReported()
+			if isReported || w.Kind == fsm.WarnWithheld {
 				texts = append(texts, v.Why().Warning(run, w))
 			}
 		}

@@ -169,7 +169,7 @@ func (s *Stage) Shard(k int) (why, fix string) {
 		}
 		return s.explainLeased(sh), ""
 	case sh.State == task.ShardSucceeded:
-		return warning(sh), ""
+		return unusualSuccess(sh), ""
 	case sh.State == task.ShardFailed:
 		how := s.Last(sh)
 		if how != "" {

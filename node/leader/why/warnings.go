@@ -5,6 +5,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/format/warning"
 	"lanjobs/task/text/clip"
 )
 
@@ -15,7 +16,10 @@ func (e *Explainer) Warning(j *fsm.Job, w fsm.Warning) string {
 	if len(j.Stages) > 1 {
 		who = "stage " + stage.Name + " of " + who
 	}
+	reported, isReported := w.AsReported()
 	switch {
+	case isReported:
+		return warning.Sentence(warning.Facts{Warning: reported, Spec: &j.Spec.Spec, Stage: w.Stage, Who: who, Machine: machine})
 	case w.Kind == fsm.WarnDoubt:
 		return e.doubt(j, w.Stage, who)
 	case w.Kind == fsm.WarnUnsaved:
@@ -24,14 +28,6 @@ func (e *Explainer) Warning(j *fsm.Job, w fsm.Warning) string {
 		return checkpointFile(who)
 	case w.IsAboutSaving():
 		return notSaved(stage, w, who)
-	case w.Kind == fsm.WarnDroppedFile:
-		return droppedFile(j, w, who)
-	case w.Kind == fsm.WarnUnmounted:
-		return unmounted(j, w, who)
-	case w.Kind == fsm.WarnRescued:
-		return rescued(j, w, who, machine)
-	case w.Kind == fsm.WarnReplacedOutput:
-		return replacedOutput(w, who)
 	case w.Kind == fsm.WarnWithheld:
 		return withheld(w, who)
 	case w.Work != nil:
@@ -67,3 +63,9 @@ func (e *Explainer) doubt(j *fsm.Job, stage int, who string) string {
 
 // maxDoubtedItem cuts an item that is a long row or line.
 const maxDoubtedItem = 120
+
+// withheld explains fsm.WarnWithheld.
+func withheld(w fsm.Warning, who string) string {
+	return fmt.Sprintf("%s has not passed on inputs such as %s, because they may be old results of a task that has failed. "+
+		"If a later stage needs such a file, name it in the files of that stage", who, task.ShowFile(w.Name))
+}

@@ -154,7 +154,7 @@ func (end ending) String() string {
 }
 
 func (e *Explainer) lastEnding(sh *fsm.Shard) ending {
-	if sh.State == task.ShardSucceeded && sh.Tries > 0 && warning(sh) == "" { // a shard's history does not record attempts that exit with 0
+	if sh.State == task.ShardSucceeded && sh.Tries > 0 && unusualSuccess(sh) == "" { // a shard's history does not record attempts that exit with 0
 		return ending{how: "exit 0", on: e.Nodes.At(sh.Node).Name()}
 	}
 	if sh.ChangedByBatch() {
@@ -221,8 +221,8 @@ func (e *Explainer) failedWork(j *fsm.Job, i, k int, last string) string {
 	return fmt.Sprintf("%d of %d %s of %s, %s with %s", n.In[task.ShardFailed], n.Total, noun, j.Spec.Stages[i].Name, first, last)
 }
 
-// warning returns "succeeded (exit 1)" for a shard that has succeeded with an exit code other than 0, and "" for all others.
-func warning(sh *fsm.Shard) string {
+// unusualSuccess returns "succeeded (exit 1)" for a shard that has succeeded with an exit code other than 0, and "" for all others.
+func unusualSuccess(sh *fsm.Shard) string {
 	h := sh.History()
 	if sh.State != task.ShardSucceeded || len(h) == 0 {
 		return ""
@@ -238,7 +238,7 @@ func firstWarning(j *fsm.Job) string {
 	for i := range j.Stages {
 		spec := &j.Spec.Stages[i]
 		for k := 0; len(spec.Retry.ExitCodes) > 0 && k < min(j.Stages[i].Len(), 1000); k++ {
-			if text := warning(j.Shard(i, k)); text != "" {
+			if text := unusualSuccess(j.Shard(i, k)); text != "" {
 				return ShardName(j, i, k) + " " + text
 			}
 		}

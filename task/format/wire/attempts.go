@@ -49,7 +49,8 @@ func (c *Codec) report(r *task.Report) {
 	Unsigned(c, &r.Fence)
 	c.Record(func() { c.outcome(&r.Outcome) })
 	c.Fields(&r.Outputs)
-	hasDropped := r.Dropped != task.Dropped{}
+	hasWarnings := len(r.Warnings) > 0
+	hasDropped := r.Dropped != task.Dropped{} || hasWarnings
 	hasChanged := len(r.Changed) > 0 || hasDropped
 	hasKilled := r.Killed != "" || hasChanged
 	hasPrinted := r.Printed != nil || hasKilled
@@ -67,6 +68,9 @@ func (c *Codec) report(r *task.Report) {
 	}
 	if c.readsMore() || hasDropped {
 		c.Fields(&r.Dropped)
+	}
+	if c.readsMore() || hasWarnings {
+		c.Fields(&r.Warnings)
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 
 var (
 	version string
-	mark    = "\x00the level of this lanjobs:\x0c"
+	mark    = "\x00the level of this lanjobs:\x0d"
 	fault   string // "mute" makes even the command version fail
 )
 

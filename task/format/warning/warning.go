@@ -1,0 +1,88 @@
+// Package warning has the kinds of task.Warning, and the sentence of each.
+//
+// To add a warning, give it a kind and a sentence here, and append it to runner.Exit.Warnings where it is found. The ledger keeps the
+// first of each kind for a stage, whether or not the attempt has succeeded, until the user retries that stage. Cron mails every warning,
+// so a script that is right must get none.
+package warning
+
+import (
+	"fmt"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/spec/origin"
+	"lanjobs/task/text/paste"
+)
+
+// These kinds travel in task.Dropped, because leaders below level 13 read no other field.
+const (
+	DroppedFile    task.WarningKind = "dropped-file"
+	ReplacedOutput task.WarningKind = "replaced-output"
+	Unmounted      task.WarningKind = "unmounted"
+	Rescued        task.WarningKind = "rescued"
+)
+
+var sentences = map[task.WarningKind]func(Facts) string{
+	DroppedFile:    droppedFile,
+	ReplacedOutput: replacedOutput,
+	Unmounted:      unmounted,
+	Rescued:        rescued,
+}
+
+// Facts are what a sentence may name.
+type Facts struct {
+	task.Warning
+	Spec    *task.Spec
+	Stage   int
+	Who     string // the job, or its stage, as the subject of a sentence
+	Machine string // where the attempt ran
+}
+
+// Sentence returns the text of a warning. A machine with a later version may have reported a kind that this one does not know.
+func Sentence(f Facts) string {
+	sentence, isKnown := sentences[f.Kind]
+	if !isKnown {
+		return fmt.Sprintf("%s has the warning %q about %s from %s. A newer lanjobs can explain it", f.Who, f.Kind, f.file(), f.Machine)
+	}
+	return sentence(f)
+}
+
+func (f Facts) file() string { return task.ShowFile(f.Name) }
+
+func (f Facts) isTyped() bool { return origin.Of(f.Spec).IsTyped() }
+
+// droppedFile advises no pattern, because the name of one file may not fit other shards or later runs.
+func droppedFile(f Facts) string {
+	database, isLog := strings.CutSuffix(f.Name, "-wal")
+	if isLog && f.Spec.Stages[f.Stage].KeepsFiles() {
+		return fmt.Sprintf("%s has left rows in %s, which its result %s may lack. Let the task read and close the database before it ends, or name both files in results",
+			f.Who, f.file(), task.ShowFile(database))
+	}
+	what := fmt.Sprintf("%s wrote %s in its private folder, which is deleted when the task ends. ", f.Who, f.file())
+	if f.isTyped() {
+		return what + "To keep such files, add --results GLOB or --workdir DIR. If nobody needs them, add --set 'results=[]'"
+	}
+	return what + "To keep such files, name them in results, or set a workdir. If nobody needs them, set results: []"
+}
+
+func replacedOutput(f Facts) string {
+	return fmt.Sprintf("%s set the output %s more than once, and shards.from gets only the last value. Set it once, with a line for each shard, as in %s",
+		f.Who, f.Name, paste.Command(`lanjobs task output %s "$(ls *.mp4)"`, f.Name))
+}
+
+func unmounted(f Facts) string {
+	return fmt.Sprintf("%s left files such as %s outside the mounted folders, so they were deleted with the container. %s. If nobody needs them, write them to /tmp",
+		f.Who, f.file(), mountAdvice(f))
+}
+
+func rescued(f Facts) string {
+	return fmt.Sprintf("%s moved files to a folder that exists only in its container. lanjobs has kept a copy of those that it found, such as %s on %s. %s",
+		f.Who, f.file(), f.Machine, mountAdvice(f))
+}
+
+func mountAdvice(f Facts) string {
+	if f.isTyped() {
+		return "To mount a folder, add --set 'placement.paths=[DIR]'"
+	}
+	return "To mount a folder, name it in placement.paths"
+}
