@@ -214,7 +214,7 @@ func TestAWorkerReportsNoOutage(t *testing.T) {
 	_, addr, token := portOfCluster(t)
 	cfg := founderConfig(t, t.TempDir(), loopbackPort(t))
 	cfg.Name = "worker"
-	if _, err := joining.WithToken(t.Context(), cfg, addr, token("").String(), true); err != nil {
+	if _, err := joining.WithToken(t.Context(), cfg, addr, token("").String(), true, nil); err != nil {
 		t.Fatal(err)
 	}
 	m, err := openInstance(t.Context(), cfg, false)

@@ -156,3 +156,13 @@ func ParsePairCode(text string) (PairCode, error) {
 	}
 	return PairCode(plain), nil
 }
+
+// HasIssued reports whether a token, as a user has typed it, is one of this cluster. The token may no longer be valid.
+func (c ClusterInfo) HasIssued(token string) bool {
+	parsed, err := ParseJoinToken(token)
+	if err != nil {
+		return false
+	}
+	authority, err := c.Fingerprint()
+	return err == nil && parsed.Matches(authority)
+}

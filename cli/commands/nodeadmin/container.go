@@ -92,7 +92,9 @@ func (n *containerNode) join(ctx context.Context, cfg local.Config, token string
 	if err != nil {
 		return err
 	}
-	cluster, err := joinAsNew(ctx, c, cfg, peer, token, n.stop)
+	old := oldNodeOf(n.status, n.stop)
+	old.KeepsData = n.status.Name == ""
+	cluster, err := joinAsNew(ctx, c, cfg, peer, token, old)
 	startErr := n.startAgain(ctx)
 	if err := cmp.Or(err, startErr); err != nil {
 		return err

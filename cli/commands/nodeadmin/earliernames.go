@@ -18,7 +18,7 @@ func earlierNames(dataDir, token string) (names []string) {
 	for _, folder := range folders {
 		self, err := identity.Read(folder)
 		wasMember := err == nil && self.Member()
-		if wasMember && (token == "" || isTokenOf(self.Cluster, token)) {
+		if wasMember && (token == "" || self.Cluster.HasIssued(token)) {
 			names = append(names, self.Name)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/node/machine/local"
+	"lanjobs/node/members/admission"
 	"lanjobs/node/members/joining"
 	"lanjobs/node/raft/voters"
 	"lanjobs/task"
@@ -96,7 +97,7 @@ func runJoin(ctx context.Context, c *command.Call) error {
 
 // enterCluster makes this machine a member, without starting its node. It returns the cluster's name.
 func enterCluster(ctx context.Context, c *command.Call, cfg *local.Config, token string) (cluster string, err error) {
-	leaveOld, err := checkOldNode(ctx, c, append(c.Args, "MACHINE")[0])
+	running, err := checkOldNode(ctx, c, append(c.Args, "MACHINE")[0])
 	if err != nil {
 		return "", err
 	}
@@ -114,7 +115,7 @@ func enterCluster(ctx context.Context, c *command.Call, cfg *local.Config, token
 		cluster, err = c.Host.Nodes.Carry(ctx, *cfg, peer, c.Flags.Bool("worker"))
 	}
 	if cluster == "" && err == nil {
-		return joinAsNew(ctx, c, *cfg, peer, token, leaveOld)
+		return joinAsNew(ctx, c, *cfg, peer, token, running)
 	}
 	return cluster, err
 }
@@ -135,27 +136,25 @@ func reportJoined(ctx context.Context, c *command.Call, cluster string) error {
 	return c.Screen.Done(v, []string{cluster}, "✓ joined %q as %s", cluster, text)
 }
 
-// joinAsNew makes this machine a new member, by a token or else by a code. It calls leaveOld once it has a token, or the code is approved.
-func joinAsNew(ctx context.Context, c *command.Call, cfg local.Config, peer, token string, leaveOld func(context.Context) error) (cluster string, err error) {
-	enter := func(ctx context.Context) (string, error) {
-		return c.Host.Nodes.Join(ctx, cfg, peer, token, c.Flags.Bool("worker"))
+// joinAsNew makes this machine a new member, by a token or else by a code. old is nil if no node runs.
+func joinAsNew(ctx context.Context, c *command.Call, cfg local.Config, peer, token string, old *joining.OldNode) (cluster string, err error) {
+	if token != "" {
+		return c.Host.Nodes.Join(ctx, cfg, peer, token, c.Flags.Bool("worker"), old)
 	}
-	if token == "" {
-		a, err := joinByCode(ctx, c, cfg, peer)
-		if err != nil {
-			return "", err
-		}
-		enter = a.Join
-	}
-	if err := leaveOld(ctx); err != nil {
+	approved, err := joinByCode(ctx, c, cfg, peer)
+	if err != nil {
 		return "", err
 	}
-	return enter(ctx)
+	return approved.Join(ctx, old)
 }
 
-// checkOldNode fails if this machine already has a node that must be kept. Otherwise it returns a function that makes the old node leave its
-// cluster.
-func checkOldNode(ctx context.Context, c *command.Call, peer string) (leaveOld func(context.Context) error, err error) {
+// oldNodeOf describes the running node, which leave ends.
+func oldNodeOf(v *apitype.ClusterView, leave func(context.Context) error) *joining.OldNode {
+	return &joining.OldNode{Leave: leave, Addrs: client.Self(v).Addresses, ClusterIsFull: len(v.Nodes) >= admission.MaxMachines}
+}
+
+// checkOldNode fails if this machine already has a node that must be kept. Otherwise it returns the node that runs, or nil.
+func checkOldNode(ctx context.Context, c *command.Call, peer string) (*joining.OldNode, error) {
 	replace := c.Flags.Bool("replace")
 	v, err := c.UseLocalNode(ctx)
 	if errors.Is(err, transport.ErrNoNode) {
@@ -165,7 +164,7 @@ func checkOldNode(ctx context.Context, c *command.Call, peer string) (leaveOld f
 		cluster, exists := client.NodeIn(c.Reach.DataDir())
 		switch {
 		case !exists || replace:
-			return func(context.Context) error { return nil }, nil
+			return nil, nil
 		case cluster != "":
 			return nil, alreadyUsed(cluster, 0, peer)
 		}
@@ -179,10 +178,10 @@ func checkOldNode(ctx context.Context, c *command.Call, peer string) (leaveOld f
 		return nil, err
 	}
 	sayWhoLeaves(ctx, c, v)
-	return func(ctx context.Context) error {
+	return oldNodeOf(v, func(ctx context.Context) error {
 		c.Report.Note("The local node stops, and its data is moved aside.")
 		return leaveCluster(ctx, c, replace)
-	}, nil
+	}), nil
 }
 
 // mayReplace returns an error if the running node has a cluster or unfinished jobs, unless --replace is given.

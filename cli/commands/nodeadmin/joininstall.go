@@ -71,13 +71,7 @@ func joinAndInstall(ctx context.Context, c *command.Call, cfg local.Config, toke
 // isMemberFor reports whether the node in a data folder has joined the cluster of a token.
 func isMemberFor(dataDir, token string) bool {
 	self, err := identity.Load(dataDir)
-	return err == nil && self.Member() && isTokenOf(self.Cluster, token)
-}
-
-func isTokenOf(cluster identity.ClusterInfo, token string) bool {
-	t, err := identity.ParseJoinToken(token)
-	ca, unreadable := cluster.Fingerprint()
-	return err == nil && unreadable == nil && t.Matches(ca)
+	return err == nil && self.Member() && self.Cluster.HasIssued(token)
 }
 
 // finishInstall does what is left on a machine that has joined already. It keeps an installed program, which lanjobs upgrade looks after.

@@ -27,7 +27,7 @@ type Nodes struct {
 	Create func(local.Config, string) (*apitype.InitView, error)
 	Check  func(context.Context, local.Config) *apitype.DoctorView // runs the doctor's checks without a node
 	Fix    func(ctx context.Context, cfg local.Config, goos string, port int, found []apitype.Finding) ([]string, error)
-	Join   func(ctx context.Context, cfg local.Config, peer, token string, worker bool) (cluster string, err error)
+	Join   func(ctx context.Context, cfg local.Config, peer, token string, worker bool, old *joining.OldNode) (cluster string, err error)
 	Find   func(context.Context, local.Config) ([]discovery.Found, error)
 	Locate func(ctx context.Context, cfg local.Config, peer string) (addr string) // resolves a member's node name to its address
 	Carry  func(ctx context.Context, cfg local.Config, peer string, worker bool) (cluster string, err error)

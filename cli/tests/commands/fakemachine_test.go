@@ -178,15 +178,21 @@ func newFakeMachine(t *testing.T) *fakeMachine {
 						return joining.Admission{}, err
 					}
 				}
-				return joining.Admission{By: "anna@mini-1", Join: func(context.Context) (string, error) {
+				return joining.Admission{By: "anna@mini-1", Join: func(ctx context.Context, old *joining.OldNode) (string, error) {
+					if err := leaveOld(ctx, old); err != nil {
+						return "", err
+					}
 					b.joined = []string{peer, "by code", cfg.Name}
 					b.api.change(func() { b.api.view.Name, b.api.gone = "home", false })
 					return "home", ctx.Err()
 				}}, nil
 			},
-			Join: func(_ context.Context, cfg local.Config, peer, token string, worker bool) (string, error) {
+			Join: func(ctx context.Context, cfg local.Config, peer, token string, worker bool, old *joining.OldNode) (string, error) {
 				if b.joinErr != nil {
 					return "", b.joinErr
+				}
+				if err := leaveOld(ctx, old); err != nil {
+					return "", err
 				}
 				b.joined = []string{peer, token, cfg.Name}
 				b.api.view.Name = "home"
@@ -195,6 +201,14 @@ func newFakeMachine(t *testing.T) *fakeMachine {
 		},
 	}
 	return b
+}
+
+// leaveOld ends the running node, if there is one, as an admitted machine does.
+func leaveOld(ctx context.Context, old *joining.OldNode) error {
+	if old == nil {
+		return nil
+	}
+	return old.Leave(ctx)
 }
 
 // RoundTrip sends a request to the node here.

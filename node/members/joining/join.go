@@ -17,13 +17,13 @@ import (
 	"lanjobs/transport/join"
 )
 
-// WithToken uses a join token to make this machine a member of the cluster that peer belongs to.
-func WithToken(ctx context.Context, cfg local.Config, peer, token string, worker bool) (cluster string, err error) {
+// WithToken uses a join token to make this machine a member of the cluster that peer belongs to. old is nil if no node runs.
+func WithToken(ctx context.Context, cfg local.Config, peer, token string, worker bool, old *OldNode) (cluster string, err error) {
 	j, err := newJoiner(ctx, cfg, peer, worker)
 	if err != nil {
 		return "", err
 	}
-	return j.join(ctx, token)
+	return j.join(ctx, token, old)
 }
 
 // Talk has the callbacks through which pairing informs the user.
@@ -36,8 +36,8 @@ type Talk struct {
 
 // Admission is an approved request to join by a pairing code. The data folder stays unchanged until Join is called.
 type Admission struct {
-	By   string                                            // the user who approved the request
-	Join func(context.Context) (cluster string, err error) // makes this machine a member
+	By   string                                                      // the user who approved the request
+	Join func(context.Context, *OldNode) (cluster string, err error) // makes this machine a member
 }
 
 // WithCode shows a pairing code and waits until a user approves it on a member of the cluster.
@@ -51,7 +51,7 @@ func WithCode(ctx context.Context, cfg local.Config, peer string, worker bool, t
 	if err != nil {
 		return a, err
 	}
-	return Admission{grant.By, func(ctx context.Context) (string, error) { return j.join(ctx, grant.Token) }}, nil
+	return Admission{grant.By, func(ctx context.Context, old *OldNode) (string, error) { return j.join(ctx, grant.Token, old) }}, nil
 }
 
 // joiner holds the new identity and the settings of a machine that is joining a cluster.
@@ -107,20 +107,37 @@ func resolvePeer(ctx context.Context, peer string) []string {
 
 // join redeems a token, sets the old data aside and writes the new identity. Local steps that can fail come first, because the token is
 // used up once the cluster answers.
-func (j *joiner) join(ctx context.Context, token string) (cluster string, err error) {
-	rules, err := local.StoredRules(j.cfg.DataDir) // the restrictions set by the machine's owner also apply in the new cluster
-	if err != nil {
+func (j *joiner) join(ctx context.Context, token string, old *OldNode) (cluster string, err error) {
+	if old != nil {
+		return j.replace(ctx, token, old)
+	}
+	if _, err := local.StoredRules(j.cfg.DataDir); err != nil {
 		return "", err
 	}
 	if err := checkPort(j.listen); err != nil {
 		return "", err
 	}
+	reply, err := j.redeem(ctx, token)
+	if err != nil {
+		return "", err
+	}
+	return j.settle(reply)
+}
+
+// redeem asks the cluster to admit this machine. It changes nothing in the data folder.
+func (j *joiner) redeem(ctx context.Context, token string) (*join.Reply, error) {
 	j.conf.Token = token
 	reply, err := join.WithToken(ctx, j.conf)
 	if err != nil {
-		return "", explainOldCluster(err)
+		return nil, explainOldCluster(err)
 	}
-	if err := j.self.Adopt(reply.Cluster, reply.Cert); err != nil {
+	return reply, j.self.Adopt(reply.Cluster, reply.Cert)
+}
+
+// settle sets the old data aside, and stores the admitted identity. No node may run.
+func (j *joiner) settle(reply *join.Reply) (cluster string, err error) {
+	rules, err := local.StoredRules(j.cfg.DataDir) // the restrictions set by the machine's owner also apply in the new cluster
+	if err != nil {
 		return "", err
 	}
 	s := local.Settings{Listen: j.cfg.Listen, Worker: j.worker, Rules: j.cfg.Rules.Over(rules)}

@@ -32,7 +32,7 @@ func TestJoinChecksLocalSetupFirst(t *testing.T) {
 		cfg := local.DefaultConfig()
 		cfg.DataDir, cfg.Name, cfg.Listen = t.TempDir(), "mini", "127.0.0.1:0"
 		change(&cfg)
-		if _, err := WithToken(t.Context(), cfg, member.Addr().String(), token, false); err == nil {
+		if _, err := WithToken(t.Context(), cfg, member.Addr().String(), token, false, nil); err == nil {
 			t.Errorf("%s: no error", what)
 		}
 		select {
