@@ -103,6 +103,7 @@ func runNode(ctx context.Context, c *command.Call, cfg local.Config) error {
 	if err != nil {
 		return err
 	}
+	warnOfIgnoredName(c, cfg)
 	defer c.Host.StopAtOnce(n)()
 	err = n.Run(ctx)
 	wasInterrupted := errors.Is(context.Cause(ctx), exit.ErrInterrupted)
@@ -111,6 +112,17 @@ func runNode(ctx context.Context, c *command.Call, cfg local.Config) error {
 		return nil
 	}
 	return err
+}
+
+// warnOfIgnoredName logs that a member keeps its name in spite of --node-name. It is no error, because a service or a container must start.
+func warnOfIgnoredName(c *command.Call, cfg local.Config) {
+	given := c.Flags.String("node-name")
+	self, err := identity.Read(cfg.DataDir)
+	if err != nil || !self.Member() || given == "" || given == self.Name {
+		return
+	}
+	cfg.Log.Warn("--node-name is ignored, because a member keeps its name. To rename this machine, let it leave and join again",
+		"node", self.Name, "ignored", given)
 }
 
 // serveService runs the node for a service manager. A node that has left its cluster must not be restarted. systemd needs a special exit

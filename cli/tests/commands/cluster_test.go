@@ -15,6 +15,7 @@ import (
 
 	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/node/machine/local"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/transport"
@@ -256,6 +257,22 @@ func TestJoinOverStoppedNode(t *testing.T) {
 		b.expect(exit.Done, "join", "nas", "--token", "LJ1-abc", "--replace")
 		if len(b.joined) == 0 {
 			t.Error("has not joined")
+		}
+	}
+}
+
+func TestServeWarnsThatAMemberKeepsItsName(t *testing.T) {
+	for name, warns := range map[string]bool{"": false, "mini-1": false, "attic": true} {
+		b := newFakeMachine(t)
+		b.settle("home")
+		b.w.Host.Nodes.Open = func(context.Context, local.Config) (host.Node, error) { return leavingNode{}, nil }
+		args := []string{"serve"}
+		if name != "" {
+			args = append(args, "--node-name", name)
+		}
+		b.expect(exit.Done, args...)
+		if strings.Contains(b.err.String(), "--node-name") != warns {
+			t.Errorf("%q logs %q", args, b.err.String())
 		}
 	}
 }
