@@ -61,3 +61,11 @@ func InBackground(terminal *os.File) bool {
 	group, err := unix.IoctlGetInt(int(terminal.Fd()), unix.TIOCGPGRP)
 	return err == nil && int(int32(group)) != syscall.Getpgrp()
 }
+
+// StartedAtPrompt reports whether an interactive shell has started this process. Such a shell gives each command a process group of its
+// own. The commands of a script share the script's group, and the command of ssh -t leads the first group of its session.
+func StartedAtPrompt() bool {
+	group := syscall.Getpgrp()
+	session, err := unix.Getsid(0)
+	return err == nil && group == os.Getpid() && group != session
+}

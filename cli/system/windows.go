@@ -61,3 +61,6 @@ func EnableTerminal(f *os.File) error {
 
 // InBackground returns false, because a console has no background.
 func InBackground(*os.File) bool { return false }
+
+// StartedAtPrompt returns true, because Windows starts the commands of a prompt and of a script in the same way.
+func StartedAtPrompt() bool { return true }

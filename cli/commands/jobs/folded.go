@@ -89,7 +89,7 @@ func readDead(ctx context.Context, c *command.Call, filter url.Values) (list *ap
 	newest := apitype.ListDead.Where(filter)
 	list, err = c.API.Read(ctx, newest)
 	isChosen := slices.ContainsFunc([]string{"limit", "name", "job"}, filter.Has)
-	if err != nil || isChosen || !c.Screen.CalmOut() || len(list.Items) <= longList {
+	if err != nil || isChosen || !c.Screen.MayFold() || len(list.Items) <= longList {
 		return list, false, err
 	}
 	mixed, err := c.API.Try(ctx, newest.Set("turns", "1").Set("limit", strconv.Itoa(longList)))

@@ -36,6 +36,7 @@ func getCommand() *command.Command {
   lanjobs get render --failed                   what failed tasks left, into failed/STAGE/N/
   lanjobs get train --checkpoint                the last checkpoint, into checkpoint/STAGE/N/
 The cluster keeps results until they were fetched, or until the job's "retain" time ends (default 30 days).`,
+		// Scripts pass --yes, although get does not ask whose job is meant.
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesDryRun | command.TakesLenientYes,
 		Flags: []command.Flag{{Name: "into", Usage: "write into `DIR` (default: the current directory)"}, forceFlag, request.KeepReplacedFlag,
 			{Name: "failed", Value: false, Usage: "copy the files of failed tasks instead of the results"},
@@ -75,9 +76,6 @@ func getResults(ctx context.Context, c *command.Call, j *apitype.JobView, ref ta
 	failed := c.Flags.Bool("failed")
 	if c.Opt.DryRun {
 		return showResults(ctx, c, j, ref)
-	}
-	if err := confirmClash(ctx, c, j, "Fetch the results of", "they are fetched"); err != nil {
-		return err
 	}
 	r := &transfer.Results{Call: c, Job: j.ID, Query: shardQuery(ref), Into: c.Input.Path(cmp.Or(c.Flags.String("into"), ".")), Force: c.Flags.Bool("force"), Failed: failed}
 	r.History = transfer.NewHistory(c)

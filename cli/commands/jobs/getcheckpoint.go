@@ -49,9 +49,6 @@ func getCheckpoints(ctx context.Context, c *command.Call, j *apitype.JobView, re
 	case c.Opt.DryRun:
 		return showCheckpoints(c, list)
 	}
-	if err := confirmClash(ctx, c, j, "Fetch the checkpoints of", "they are fetched"); err != nil {
-		return err
-	}
 	r := &transfer.Results{Call: c, Job: j.ID, Into: c.Input.Path(cmp.Or(c.Flags.String("into"), ".")), History: transfer.NewHistory(c)}
 	r.Expiry = transfer.NewExpiry(c, nil, keepFor)
 	r.Expire()

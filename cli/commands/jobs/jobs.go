@@ -35,7 +35,7 @@ func lsCommand() *command.Command {
   lanjobs ls --queue video --since 24h
   lanjobs ls --label team=media
   lanjobs ls --dead     list the failed tasks of all jobs, grouped by error, and how to retry them
-Of more than 100 jobs, a terminal shows only the latest few of those that repeat. To list each job, add --verbose, --name or --limit.`,
+Typed at a prompt, a list of more than 100 jobs shows only the latest few of those that repeat. To list each job, add --verbose, --name or --limit.`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWatch | command.TakesSelector,
 		Flags: []command.Flag{
 			{Name: "state", List: true, Usage: "list only jobs in `STATE`: pending, running, succeeded, partial, failed, cancelled, expired; several with commas"},
@@ -93,7 +93,7 @@ func runLs(ctx context.Context, c *command.Call) error {
 		return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) { return deadAnswer(ctx, c, q) })
 	}
 	return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
-		if c.Screen.CalmOut() && limit == 0 && !q.Has("name") {
+		if c.Screen.MayFold() && limit == 0 && !q.Has("name") {
 			if a, ok := foldedAnswer(ctx, c, q); ok {
 				return a, nil
 			}

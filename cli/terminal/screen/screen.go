@@ -21,6 +21,7 @@ type Screen struct {
 	OutTTY, ErrTTY bool                       // whether standard output and standard error are terminals
 	OutPipe        bool                       // standard output is a pipe, whose reader may print to the terminal
 	OutLog         bool                       // standard output cannot be data: it is discarded, or goes to the same place as standard error
+	Scripted       bool                       // no interactive shell has started this command, so a program may read the terminal
 	Background     func() bool                // if not nil, reports whether the shell has put this command in the background
 	Size           func() (columns, rows int) // returns the size of the terminal, or zeros if it is unknown
 	Getenv         func(string) string
@@ -89,6 +90,9 @@ func (s *Screen) CalmOut() bool {
 	isDefaultFormat := s.Format == "" || s.Format == "table"
 	return s.OutTTY && !s.Verbose && isDefaultFormat
 }
+
+// MayFold reports whether a long list may leave out rows. A script that has a terminal, as over ssh -t, may search the list for any row.
+func (s *Screen) MayFold() bool { return s.CalmOut() && !s.Scripted }
 
 // WrapError fits the text of an error to a terminal. A file or pipe gets its lines unchanged.
 func (s *Screen) WrapError(text string) string {

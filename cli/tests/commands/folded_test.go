@@ -2,6 +2,7 @@ package commands
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,4 +32,33 @@ func TestFoldedListCountsWhatItLeavesOut(t *testing.T) {
 	list.Next = "1-j2"
 	b.expect(0, "ls")
 	b.wants("stdout", b.out.String(), "three")
+}
+
+func TestAScriptWithATerminalGetsEveryRow(t *testing.T) {
+	b := newFakeMachine(t)
+	b.w.Screen.OutTTY = true
+	for _, name := range []string{"one", "two", "rare"} { // more than a page
+		b.api.jobs = append(b.api.jobs, &fakeJob{view: apitype.JobView{Name: name, State: task.JobFailed}})
+	}
+	b.api.Reply(apitype.ListFolds, func(*http.Request) (list apitype.FoldList) {
+		list.Items = []apitype.JobView{{ID: "j2", Name: "conv", State: task.JobSucceeded}}
+		list.Folds = []apitype.Fold{{Job: "j2", Earlier: apitype.Omitted{Jobs: 105, Failed: 1}}}
+		return list
+	})
+	b.api.Reply(apitype.ListDead, func(r *http.Request) (list apitype.List[apitype.DeadGroup]) {
+		list.Items = slices.Repeat([]apitype.DeadGroup{{Name: "conv"}}, 100)
+		if !r.URL.Query().Has("limit") {
+			list.Items = append(list.Items, apitype.DeadGroup{Name: "rare"})
+		}
+		return list
+	})
+	for _, line := range []string{"ls", "ls --dead"} {
+		for _, isScripted := range []bool{false, true} {
+			b.w.Screen.Scripted = isScripted
+			b.expect(0, strings.Fields(line)...)
+			if strings.Contains(b.out.String(), "rare") != isScripted {
+				t.Errorf("%s, in a script: %t\n%s", line, isScripted, b.out)
+			}
+		}
+	}
 }

@@ -54,7 +54,10 @@ func TestEveryCommandWarnsOfAColleaguesJobAndAsksAtMostOnce(t *testing.T) {
 		"wait python3":                    0,
 		"get -n python3":                  0,
 		"cancel -q python3":               0,
-		"get python3":                     1,
+		"get python3":                     0,
+		"get python3 --yes":               0,
+		"get python3 --checkpoint":        0,
+		"get python3 --checkpoint --yes":  0,
 		"cancel python3":                  1,
 		"cancel python3 j000001":          1,
 		"retry python3":                   1,
@@ -63,6 +66,9 @@ func TestEveryCommandWarnsOfAColleaguesJobAndAsksAtMostOnce(t *testing.T) {
 	} {
 		b, theirs := clashingMachine(t, task.JobFailed)
 		theirs.HasResults = true
+		b.api.Reply(apitype.ListCheckpoints, func(*http.Request) apitype.List[apitype.CheckpointView] {
+			return apitype.List[apitype.CheckpointView]{Items: []apitype.CheckpointView{{Stage: "main"}}}
+		})
 		b.w.Input.TTY = true
 		b.w.Input.ErrTerminal = true
 		b.w.Input.Stdin = strings.NewReader("y\ny\n")
