@@ -71,7 +71,7 @@ func (c *Core) Depart(ctx context.Context, d Departure) {
 	c.wakeSnapshot.saveBeforeStop(ctx)
 }
 
-// announceTimeout is short, because only the wording of messages depends on the announcement.
+// announceTimeout is short, because the leader also notices the stop without the announcement, a minute later.
 const announceTimeout = time.Second
 
 // announceStop tells the leader that the silence which follows is on purpose.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
@@ -117,4 +118,28 @@ func TestACommonInputStaysOneInACheckpointUntilItIsWritten(t *testing.T) {
 	if names, _ := commonNames(j, 0, 0); !slices.Equal(names, []string{"kept"}) {
 		t.Errorf("got %q", names)
 	}
+}
+
+func TestAStoppedMachineGetsNoCopyUntilItIsBack(t *testing.T) {
+	lead(t, func(o *office) {
+		register := func(id task.NodeID, incarnation uint64) {
+			info := task.NodeInfo{ID: id, Name: string(id), Slots: 4, Level: fsm.Level}
+			o.call(id, transport.MethodRegister, &transport.RegisterRequest{Info: info, Incarnation: incarnation}, &transport.RegisterReply{})
+		}
+		check := func(when string, wantsAway bool) {
+			t.Helper()
+			reply := &transport.KeepersReply{}
+			o.call("c", transport.MethodKeepers, &transport.KeepersRequest{}, reply)
+			if len(reply.Keepers) != 1 || (reply.Keepers[0].Away != "") != wantsAway {
+				t.Errorf("%s: %+v", when, reply.Keepers)
+			}
+		}
+		register("c", 1)
+		time.Sleep(20 * time.Second)
+		check("while it is silent, as in a restart", false)
+		o.call("b", transport.MethodSleep, &transport.SleepRequest{Incarnation: 1, Vote: true, Stops: true}, &transport.Ack{})
+		check("after its stop", true)
+		register("b", 2)
+		check("after its start", false)
+	})
 }

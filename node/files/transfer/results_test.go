@@ -65,6 +65,28 @@ func TestMissingCopyIsMadeLater(t *testing.T) {
 	})
 }
 
+func TestCopyFollowsWhenAStoppedMachineIsBack(t *testing.T) {
+	tier.Medium(t)
+	onLAN(t, "ab", func(t *testing.T, l *lan) {
+		setAway := func(why string) {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			l.away["b"] = why
+		}
+		go l.machines["a"].Run(t.Context())
+		time.Sleep(70 * time.Second) // stop and start between two periodic checks, so that these see no change of the machines
+		setAway("silent")
+		if copies, err := l.save(); err != nil || len(copies) != 1 {
+			t.Fatalf("while b is stopped: copies on %v, error %v", copies, err)
+		}
+		setAway("")
+		time.Sleep(time.Minute)
+		if len(l.copies()) != 2 {
+			t.Errorf("after its start: copies on %v", l.copies())
+		}
+	})
+}
+
 func TestMachineWithTheOnlyCopyMayNotLeave(t *testing.T) {
 	onLAN(t, "ab", func(t *testing.T, l *lan) {
 		l.store("note", "text", "a")
