@@ -23,15 +23,23 @@ func (r *Results) sayLeftovers(ctx context.Context, state task.JobState, list []
 		return
 	}
 	show := func(names []string) string { return wording.FirstFew(task.Map(names, task.ShowFile), shown, ", ") }
-	passedOn := r.oldResultsPassedOn(ctx)
+	var doubtful, usual []string
+	for _, old := range r.oldResultsPassedOn(ctx) {
+		// A task that has failed may have been meant to make the file. But a job names a file exactly to pass it on, and every
+		// incremental build returns old files.
+		if state == task.JobPartial && old.isByPattern {
+			doubtful = append(doubtful, old.name)
+		} else {
+			usual = append(usual, old.name)
+		}
+	}
 	const aboutPassedOn = "made by an earlier run, sent with this job, and written by none of its tasks: %s. " +
 		"Such files count as results. If they are out of date, delete them and run the job again."
-	switch {
-	case len(passedOn) == 0:
-	case state == task.JobPartial: // a task that has failed may have been meant to make them
-		r.Call.Report.Warn("lanjobs: warning: "+aboutPassedOn, show(passedOn))
-	default: // every incremental build does this
-		r.Call.Report.Note("lanjobs: note: "+aboutPassedOn, show(passedOn))
+	if len(doubtful) > 0 {
+		r.Call.Report.Warn("lanjobs: warning: "+aboutPassedOn, show(doubtful))
+	}
+	if len(usual) > 0 {
+		r.Call.Report.Note("lanjobs: note: "+aboutPassedOn, show(usual))
 	}
 	surplus := r.surplusInFolders(list)
 	if len(surplus) > 0 {
@@ -39,14 +47,22 @@ func (r *Results) sayLeftovers(ctx context.Context, state task.JobState, list []
 	}
 }
 
+// oldResult is a result of an earlier run that a job has got as an input, and has returned untouched.
+type oldResult struct {
+	name        string
+	isByPattern bool // a stage has returned it without having its exact name among the results
+}
+
 // oldResultsPassedOn returns the sentOldResults that a stage has returned, and that no task has made again. It also asks the stages whose
 // results are not fetched, because a later stage has read those.
-func (r *Results) oldResultsPassedOn(ctx context.Context) []string {
+func (r *Results) oldResultsPassedOn(ctx context.Context) (passedOn []oldResult) {
 	old := r.sentOldResults()
 	if len(old) == 0 {
 		return nil
 	}
-	isPassedOn, isMade := map[string]bool{}, map[string]bool{}
+	isPassedOn := map[string]bool{}
+	isByPattern := map[string]bool{}
+	isMade := map[string]bool{}
 	for _, st := range r.Sources.Spec().Stages {
 		if len(st.Results) == 0 {
 			continue
@@ -56,15 +72,22 @@ func (r *Results) oldResultsPassedOn(ctx context.Context) []string {
 			return nil // this stage may have made them
 		}
 		for _, v := range list.Items {
-			isOnPurpose := slices.Contains(st.Results, v.Name)
 			if !v.Untouched {
 				isMade[v.Name] = true
-			} else if !isOnPurpose {
-				isPassedOn[v.Name] = true
+				continue
+			}
+			isPassedOn[v.Name] = true
+			if !slices.Contains(st.Results, v.Name) {
+				isByPattern[v.Name] = true
 			}
 		}
 	}
-	return slices.DeleteFunc(old, func(name string) bool { return isMade[name] || !isPassedOn[name] })
+	for _, name := range old {
+		if isPassedOn[name] && !isMade[name] {
+			passedOn = append(passedOn, oldResult{name: name, isByPattern: isByPattern[name]})
+		}
+	}
+	return passedOn
 }
 
 // sentOldResults returns the sorted names of the common inputs that this machine has once delivered as they are.

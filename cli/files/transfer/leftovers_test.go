@@ -57,14 +57,31 @@ func TestAnOldResultThatNoTaskHasMadeAgainIsNamed(t *testing.T) {
 		Stages: []task.StageSpec{first, {Name: "report", FilesFrom: "main", Results: []string{"out/r*"}}},
 	}
 	said := h.finish(spec, results...)
-	if !strings.Contains(said, "tasks: out/stale. ") {
+	if !strings.Contains(said, "tasks: model, out/stale. ") {
 		t.Errorf("it says %q", said)
 	}
 
 	h.call.Screen.Quiet = true
 	for state, warns := range map[task.JobState]bool{task.JobSucceeded: false, task.JobPartial: true} {
-		if said := h.finishAs(state, spec, results...); (said != "") != warns {
+		if said := h.finishAs(state, spec, results...); (said != "") != warns || strings.Contains(said, "model") {
 			t.Errorf("with -q, a job that is %s says %q", state, said)
+		}
+	}
+}
+
+func TestAnOldResultWithItsExactNameGetsOnlyANote(t *testing.T) {
+	h := newHome(t)
+	spec := task.Spec{Stages: []task.StageSpec{{Name: "main", Results: []string{"tool"}}}}
+	tool := resultOf("tool", "x")
+	h.finish(spec, tool)
+	spec.Files = []task.File{tool.File}
+	tool.Untouched = true
+	for _, state := range []task.JobState{task.JobSucceeded, task.JobPartial} {
+		for _, isQuiet := range []bool{false, true} {
+			h.call.Screen.Quiet = isQuiet
+			if said := h.finishAs(state, spec, tool); strings.Contains(said, "tasks: tool. ") == isQuiet {
+				t.Errorf("a job that is %s says %q; -q is %t", state, said, isQuiet)
+			}
 		}
 	}
 }
