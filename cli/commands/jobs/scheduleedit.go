@@ -17,6 +17,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/spec/lint"
 	"lanjobs/task/spec/origin"
 	"lanjobs/task/spec/revise"
 	"lanjobs/task/text/names"
@@ -225,7 +226,18 @@ func (e *scheduleEdit) save(ctx context.Context, spec *task.Spec) error {
 			return err
 		}
 	}
+	e.noteBroadcasts(spec)
 	return c.Screen.Done(now, []string{name}, "%s", editedText(now, changes))
+}
+
+// noteBroadcasts prints the notes about broadcasts that the edit has caused.
+func (e *scheduleEdit) noteBroadcasts(edited *task.Spec) {
+	known := lint.BroadcastNotes(e.stored)
+	for _, note := range lint.BroadcastNotes(edited) {
+		if !slices.Contains(known, note) {
+			e.call.Report.Note("%s: note: %s", edited.Name, note)
+		}
+	}
 }
 
 // pauseOrResume returns the action for a change of schedule.paused in an editor. The ledger misses that change if it leads back to the

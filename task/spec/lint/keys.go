@@ -20,12 +20,14 @@ func (j *Job) Notes(findings []Finding) (notes []string) {
 		note := strings.TrimSpace(f.What + " " + j.fix(f, findings))
 		isOfWholeJob := f.Kind == ShellVariables || f.Kind == ActivePython
 		if len(j.Written) > 1 && !isOfWholeJob {
-			note = "stage " + f.Stage + ": " + note
+			note = aboutStage(f.Stage, note)
 		}
 		notes = appendNew(notes, note)
 	}
 	return notes
 }
+
+func aboutStage(name, note string) string { return "stage " + name + ": " + note }
 
 func (j *Job) fix(f Finding, all []Finding) string {
 	st := &j.Spec.Stages[j.Spec.Stage(f.Stage)]

@@ -72,7 +72,7 @@ func (j *Job) Findings() (all []Finding) {
 	for i := range j.Spec.Stages {
 		s := j.stage(i)
 		found := slices.Concat(s.expressions(), s.unsent(), s.unsentForSetup(), s.unreceived(), s.unmadeFolder(), s.absoluteResult(),
-			s.afterCleanup(), s.shellVariables(), s.activePython(), s.sharedPython())
+			s.afterCleanup(), afterToleratedFailure(j.Spec, s.StageSpec), s.shellVariables(), s.activePython(), s.sharedPython())
 		if !j.isTyped() {
 			found = slices.Concat(found, s.bashWords(), s.inventedVariables(), s.swallowedList())
 		}

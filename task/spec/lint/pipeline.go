@@ -14,10 +14,11 @@ import (
 // This file is for what a stage expects of the stages before it.
 
 // ancestors returns the stages that must end before this one starts, the latest first.
-func (s *stage) ancestors() (before []*task.StageSpec) {
-	spec := s.job.Spec
-	needed := slices.Clone(s.Needs)
-	for i := spec.Stage(s.Name) - 1; i >= 0; i-- {
+func (s *stage) ancestors() []*task.StageSpec { return ancestorsOf(s.job.Spec, s.StageSpec) }
+
+func ancestorsOf(spec *task.Spec, later *task.StageSpec) (before []*task.StageSpec) {
+	needed := slices.Clone(later.Needs)
+	for i := spec.Stage(later.Name) - 1; i >= 0; i-- {
 		if st := &spec.Stages[i]; slices.Contains(needed, st.Name) {
 			before = append(before, st)
 			needed = append(needed, st.Needs...)
