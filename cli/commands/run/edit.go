@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"reflect"
-	"slices"
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
@@ -30,6 +29,7 @@ type StoredLine struct {
 	hidden  map[string]string // the values of --set that the line may leave out
 	machine apitype.NodeView  // the schedule's machine, or else this one
 	isHere  bool              // this command runs on that machine, and uses its node
+	hasLeft bool              // the cluster has no member with the name of that machine any more
 }
 
 // ReadStoredLine returns the line of a schedule, or nil if the schedule comes from a job file.
@@ -45,9 +45,9 @@ func ReadStoredLine(ctx context.Context, c *command.Call, stored *task.Spec, vie
 	s := &StoredLine{call: c, stored: stored, hidden: from.SetOfLine()}
 	s.machine.Name = cmp.Or(view.Machine, client.Self(v).Name)
 	s.isHere = !c.Reach.UsesLogin() && s.machine.Name == client.Self(v).Name
-	if i := slices.IndexFunc(v.Nodes, func(n apitype.NodeView) bool { return n.Name == s.machine.Name }); i >= 0 {
-		s.machine = v.Nodes[i]
-	}
+	machine, isMember := machineCalled(s.machine.Name, v.Nodes)
+	s.machine = machine
+	s.hasLeft = view.Machine != "" && !isMember
 	s.env = request.Environment{Dir: view.Folder, GOOS: s.machine.OS, Getenv: c.Machine.Getenv}
 	s.line, err = s.parse(from.Line)
 	return s, err
@@ -81,6 +81,9 @@ func (s *StoredLine) WithText(ctx context.Context, text string) (*task.Spec, err
 
 // With returns the schedule with a change of its flags.
 func (s *StoredLine) With(ctx context.Context, change request.Change) (*task.Spec, error) {
+	if change.On != "" && s.isStranded() { // also if the line has this --on already
+		return nil, s.cannotMove()
+	}
 	if change.On != "" && !s.line.IsCommand() {
 		return nil, s.call.Usage("this line runs a job file or recipe, which takes no --on. To replace its placement: --set 'placement.require=[node=%s]'", change.On)
 	}
@@ -94,6 +97,9 @@ func (s *StoredLine) With(ctx context.Context, change request.Change) (*task.Spe
 func (s *StoredLine) specFor(ctx context.Context, r *request.Request) (spec *task.Spec, err error) {
 	if r.ScheduleLine() == s.line.ScheduleLine() && r.HasSameRuns(s.line) {
 		return s.stored, nil
+	}
+	if s.isStranded() && namesOtherMachines(r, s.line) {
+		return nil, s.cannotMove()
 	}
 	if cmp.Or(r.Name, r.Set["name"]) == "" { // the name would follow from the line, so typing it again would make a second schedule
 		r, err = r.With(request.Change{Name: s.stored.Name})
@@ -224,5 +230,9 @@ func (s *StoredLine) RenewPermit(edited *task.Spec) error {
 
 // retype returns the error for a change that needs the machine and the folder of the schedule.
 func (s *StoredLine) retype(why string) error {
-	return &exit.Error{Code: exit.BadUsage, Detail: why, Hint: "Type the new line on " + s.machine.Name + ", in the schedule's folder, with --name " + s.stored.Name}
+	where := s.machine.Name
+	if s.hasLeft {
+		where = "the machine that has the folder"
+	}
+	return &exit.Error{Code: exit.BadUsage, Detail: why, Hint: "Type the new line on " + where + ", in the schedule's folder, with --name " + s.stored.Name}
 }
