@@ -214,10 +214,10 @@ const (
 	NotifyTest     NotificationKind = "test"     // a user is testing the channel
 )
 
-// RetryLaterError means that a notification service has asked for a pause before the next message.
+// RetryLaterError means that a notification service needs a pause before the next message.
 type RetryLaterError struct {
 	Err  error
-	Wait time.Duration
+	Wait time.Duration // the pause that the service has asked for, or 0 if it has only said that it gets too many requests
 }
 
 func (e *RetryLaterError) Error() string { return e.Err.Error() }

@@ -23,12 +23,18 @@ type services struct {
 	tries  map[string]int
 	answer map[string]error
 	got    []task.Notification // the accepted messages of all channels
+
+	decide func(task.Notification) error // if not nil, it answers for all channels
+	relays func(turn int) bool           // if not nil, it says whether another member delivers a message
 }
 
 func (s *services) Notify(ctx context.Context, ch task.Channel, n task.Notification) error {
 	s.mu.Lock()
 	s.tries[ch.Name]++
 	err := s.answer[ch.Name]
+	if s.decide != nil {
+		err = s.decide(n)
+	}
 	if err == nil && ch.Name != "silent" {
 		s.got = append(s.got, n)
 	}
@@ -42,6 +48,12 @@ func (s *services) Notify(ctx context.Context, ch task.Channel, n task.Notificat
 
 func (s *services) Test(ctx context.Context, ch task.Channel, n task.Notification) (string, error) {
 	return "private words", s.Notify(ctx, ch, n)
+}
+
+func (s *services) relay(_ context.Context, _ uint64, turn int) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.relays != nil && s.relays(turn)
 }
 
 func (*services) IsPlainWebhook(ch task.Channel) bool { return ch.Name != "chat" }
@@ -78,7 +90,7 @@ func withChannels(t *testing.T, urls map[string]string, f func(alerting)) {
 			Seats: noVoters{}, Elected: func() bool { return false }, Clocks: func() []time.Time { return nil }, Committed: func(time.Duration) {},
 			Facts: func() alerts.Facts { return alerts.Facts{} }, Outage: func(context.Context) time.Duration { return 0 },
 			NewJobID: func() task.JobID { jobs++; return task.JobID(fmt.Sprint("j", jobs)) },
-			Notifier: s, Relay: func(context.Context, uint64, int) bool { return false }})
+			Notifier: s, Relay: s.relay})
 		go func() { _ = o.l.Lead(t.Context(), 1) }()
 		synctest.Wait()
 		for name, url := range urls {

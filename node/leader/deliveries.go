@@ -22,11 +22,15 @@ const (
 	slowAfterFailure = time.Minute      // how long a plain webhook keeps the usual pace after a failed delivery
 )
 
-// retryDelays lists the waits between retries of a message. The last wait repeats.
+// retryDelays lists the waits between retries of a message, and the pauses of a throttle. The last wait repeats.
 var retryDelays = []time.Duration{5 * time.Second, 30 * time.Second, 5 * time.Minute, 15 * time.Minute}
 
+// retryDelay returns the wait after a failure that follows some earlier ones.
+func retryDelay(earlier int) time.Duration { return retryDelays[min(earlier, len(retryDelays)-1)] }
+
 // dispatcher delivers the queued messages. In each round, a channel gets up to maxSending of them. A plain webhook with a backlog also gets
-// another one for each that it accepts. No channel waits for another. Times are monotonic (Clock.Awake).
+// another one for each that it accepts, and a channel with a throttle gets fewer. No channel waits for another. Times are monotonic
+// (Clock.Awake).
 type dispatcher struct {
 	*term
 	inherited uint64 // notifications up to this number were queued by an earlier leader
@@ -52,6 +56,7 @@ type channelQueue struct {
 	busy      int            // how many messages are being sent
 	fastURL   task.SecretURL // the channel's URL while it gets messages as fast as it accepts them, or ""
 	slowUntil time.Duration
+	throttle  throttle
 }
 
 // outgoing is one try to deliver a message.
@@ -59,8 +64,22 @@ type outgoing struct {
 	number       uint64
 	channel      task.Channel
 	notification task.Notification
-	failed       int // the number of earlier tries
+	failed       int  // the number of earlier tries
+	refusals     int  // the channel's throttle.refusals when this try began
+	isAlone      bool // a throttle allows no other message beside this one
+	onlyRelay    bool // this machine pauses, so only another member may send the message
+	relayTurn    int  // chooses that member
 }
+
+// tryEnd says how a try has ended.
+type tryEnd struct {
+	isDone    bool                  // the ledger has recorded a success
+	isRelayed bool                  // another member has delivered the message
+	refusal   *task.RetryLaterError // not nil if the service needs a pause from this machine
+}
+
+// isAccepted reports whether the service has taken the message from this machine.
+func (e tryEnd) isAccepted() bool { return e.isDone && !e.isRelayed }
 
 func newDispatcher(t *term) *dispatcher {
 	d := &dispatcher{term: t, deliveries: map[uint64]*delivery{}, channels: map[string]*channelQueue{}, pauses: map[task.SecretURL]time.Duration{}}
@@ -78,8 +97,8 @@ func (d *dispatcher) beginRound(ctx context.Context, now time.Duration) {
 		due := d.dueMessages(s, now)
 		for _, ch := range s.Alerts.Channels {
 			q := d.refill(ch, due[ch.Name], now)
-			for q.busy < maxSending && len(q.due) > 0 {
-				first := d.take(s, q)
+			for q.busy < q.throttle.width(now) && len(q.due) > 0 {
+				first := d.take(s, q, now)
 				d.sends.Go(func() { d.sendFrom(ctx, q, first) })
 			}
 		}
@@ -116,11 +135,18 @@ func (d *dispatcher) refill(ch *task.Channel, due []*fsm.Message, now time.Durat
 		q = &channelQueue{}
 		d.channels[ch.Name] = q
 	}
+	if q.throttle.url != ch.URL {
+		q.throttle = throttle{url: ch.URL}
+	}
 	hasBacklog := len(due) > shortBacklog
-	if hasBacklog {
+	if hasBacklog || q.throttle.isOn() {
 		due = rareFirst(due)
 	}
 	q.due = task.Map(due, func(m *fsm.Message) uint64 { return m.Number })
+	wasRefusedAgain := q.throttle.refusals > 1
+	if wasRefusedAgain {
+		q.due = leastTriedFirst(q.due, d.deliveries)
+	}
 	isStillBehind := q.fastURL != "" && len(due) > maxSending
 	q.fastURL = ""
 	if (hasBacklog || isStillBehind) && now >= q.slowUntil && d.cfg.Notifier.IsPlainWebhook(*ch) {
@@ -151,65 +177,91 @@ func rareFirst(due []*fsm.Message) []*fsm.Message {
 }
 
 // take marks a channel's next message as being sent. The ledger must still have that message.
-func (d *dispatcher) take(s *fsm.State, q *channelQueue) *outgoing {
+func (d *dispatcher) take(s *fsm.State, q *channelQueue, now time.Duration) *outgoing {
 	m := s.Alerts.Queued(q.due[0])
 	q.due = q.due[1:]
 	q.busy++
 	state := d.deliveries[m.Number]
 	o := &outgoing{number: m.Number, channel: *s.Alerts.Channel(m.Channel), notification: s.Notification(m), failed: state.failed}
 	o.notification.Repeat = m.Number <= d.inherited || state.failed > 0
+	o.refusals = q.throttle.refusals
+	o.isAlone = q.throttle.width(now) == 1
+	o.onlyRelay = q.throttle.usesRelay(now)
+	o.relayTurn = max(o.failed, o.refusals)
+	if q.throttle.hasRelay {
+		o.relayTurn = q.throttle.relayTurn
+	}
 	state.busy = true
 	state.url = o.channel.URL
 	return o
 }
 
-// sendFrom sends a message, and further ones while its channel is fast. If leadership ends, the next leader sends the rest.
+// sendFrom sends a message, and further ones while its channel is fast or gets one at a time. If leadership ends, the next leader sends the rest.
 func (d *dispatcher) sendFrom(ctx context.Context, q *channelQueue, o *outgoing) {
 	for o != nil && ctx.Err() == nil {
-		isDone := d.deliver(ctx, o)
-		o = d.finish(q, o, isDone)
+		end := d.deliver(ctx, o)
+		o = d.finish(q, o, end)
 	}
 }
 
 // finish ends a try, and returns the message that may follow it at once, or nil.
-func (d *dispatcher) finish(q *channelQueue, o *outgoing, isDone bool) (next *outgoing) {
+func (d *dispatcher) finish(q *channelQueue, o *outgoing, end tryEnd) (next *outgoing) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	now := d.cfg.Clock.Awake()
 	q.busy--
-	delay := retryDelays[min(o.failed, len(retryDelays)-1)]
-	d.deliveries[o.number] = &delivery{failed: o.failed + 1, next: now + delay, url: o.channel.URL}
-	if !isDone {
+	d.deliveries[o.number] = &delivery{failed: o.failed + 1, next: now + retryDelay(o.failed), url: o.channel.URL}
+	q.throttle.record(o, end, now)
+	if !end.isDone {
 		q.fastURL = ""
 		q.slowUntil = now + slowAfterFailure
 	}
-	if q.fastURL == "" || len(q.due) == 0 || now < d.pauses[q.fastURL] {
+	url := q.followingURL(o, end)
+	if url == "" || len(q.due) == 0 || now < d.pauses[url] {
 		return nil
 	}
 	d.cfg.Log.Read(func(s *fsm.State) {
 		m := s.Alerts.Queued(q.due[0])
-		if m != nil && s.Alerts.Channel(m.Channel).URL == q.fastURL { // the channel may have been removed or changed in this round
-			next = d.take(s, q)
+		if m != nil && s.Alerts.Channel(m.Channel).URL == url { // the channel may have been removed or changed in this round
+			next = d.take(s, q, now)
 		}
 	})
 	return next
 }
 
-// deliver tries once to deliver a message, and reports whether the ledger has recorded a success. If a commit fails, the message is sent
-// again. The first two failures are not recorded, unless the service asks for a long pause.
-func (d *dispatcher) deliver(ctx context.Context, o *outgoing) bool {
+// followingURL returns the URL to which another message may follow a try at once, or "".
+func (q *channelQueue) followingURL(o *outgoing, end tryEnd) task.SecretURL {
+	switch {
+	case !q.throttle.isOn():
+		return q.fastURL
+	case o.isAlone && end.isAccepted():
+		return o.channel.URL
+	}
+	return ""
+}
+
+// deliver tries once to deliver a message. If a commit fails, the message is sent again. The first two failures of a message or of a
+// throttled channel are not recorded, unless the service asks for a long pause.
+func (d *dispatcher) deliver(ctx context.Context, o *outgoing) (end tryEnd) {
+	if o.onlyRelay {
+		end.isRelayed = d.relay(ctx, o)
+		end.isDone = end.isRelayed && d.recordSuccess(ctx, o)
+		return end
+	}
 	ch := o.channel
 	err := d.cfg.notify(ctx, ch, o.notification)
 	if ctx.Err() != nil {
-		return false
+		return end
 	}
+	end.refusal, _ = errors.AsType[*task.RetryLaterError](err)
 	pause := d.pauseIfAsked(ch, err)
 	_, partly := errors.AsType[*task.PartlyDeliveredError](err)
-	keepsFailing := o.failed >= 2
-	mayRelay := keepsFailing && pause == 0 && !partly
-	if err == nil || mayRelay && d.relay(ctx, o) {
-		_, err = d.commit(ctx, &fsm.FinishNotification{Channel: ch.Name, Number: o.number})
-		return err == nil
+	keepsFailing := max(o.failed, o.refusals) >= 2
+	mayRelay := err != nil && keepsFailing && pause == 0 && !partly
+	end.isRelayed = mayRelay && d.relay(ctx, o)
+	if err == nil || end.isRelayed {
+		end.isDone = d.recordSuccess(ctx, o)
+		return end
 	}
 	d.cfg.Slog.Warn("cannot deliver a notification", "channel", ch.Name, "message", o.notification.ID, "error", err)
 	switch {
@@ -219,14 +271,21 @@ func (d *dispatcher) deliver(ctx context.Context, o *outgoing) bool {
 	case keepsFailing || pause >= longPause:
 		_, _ = d.propose(ctx, &fsm.FinishNotification{Channel: ch.Name, Number: o.number, Problem: problemOf(err)})
 	}
-	return false
+	return end
 }
 
-// relay sends a message through another member, in case only this machine has no internet access. It reports whether that has worked.
+// recordSuccess takes a delivered message out of the ledger's queue, and reports whether that has worked.
+func (d *dispatcher) recordSuccess(ctx context.Context, o *outgoing) bool {
+	_, err := d.commit(ctx, &fsm.FinishNotification{Channel: o.channel.Name, Number: o.number})
+	return err == nil
+}
+
+// relay sends a message through another member, in case only this machine has no internet access or has used up its quota. It reports
+// whether that has worked.
 func (d *dispatcher) relay(ctx context.Context, o *outgoing) bool {
 	ctx, cancel := transport.WithTimeout(ctx, d.cfg.Clock, notifyTime)
 	defer cancel()
-	return d.cfg.Relay(ctx, o.number, o.failed)
+	return d.cfg.Relay(ctx, o.number, o.relayTurn)
 }
 
 // pauseIfAsked stops all messages to a channel for the time that its service has asked for. It returns that time, or 0.

@@ -16,7 +16,7 @@
 // On failures:
 //
 //   - If the service refuses the message or does not respond within 10 seconds, Notify returns an error.
-//   - If the service asks for a pause, the error is a task.RetryLaterError.
+//   - If the service asks for a pause or answers 429, the error is a task.RetryLaterError.
 //   - If a mail reaches only some addresses, a retry goes to the others alone.
 //   - If the service redirects, Notify returns an error, because the message could be lost or reach a stranger.
 //   - If a response or a library quotes the URL, its secret parts are removed from the error.

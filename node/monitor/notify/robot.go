@@ -123,15 +123,24 @@ func (s *Sender) tellRobot(ctx context.Context, r *robot, to *url.URL, n *task.N
 	}
 	e := s.exchange(ctx, r.secretsIn(to), n)
 	_, err = e.request(http.MethodPost, to.String(), "application/json; charset=utf-8", body)
-	_, asksForPause := errors.AsType[*task.RetryLaterError](err)
 	code, hasCode := r.code(e.answer)
 	switch {
-	case code != 0 && !asksForPause:
-		return r.refusal(code, e.reason(e.answer))
+	case code != 0 && !namesPause(err):
+		return keepingPause(r.refusal(code, e.reason(e.answer)), err)
 	case err == nil && !hasCode:
 		return fmt.Errorf("%s did not answer as a %s robot does%s", to.Hostname(), r.name, e.reason(e.answer))
 	}
 	return err
+}
+
+// keepingPause returns a robot's refusal. If the error of the HTTP status calls for a pause, the result does too.
+func keepingPause(refusal, status error) error {
+	_, needsPause := errors.AsType[*task.RetryLaterError](status)
+	if !needsPause || namesPause(refusal) {
+		return refusal
+	}
+	tooMany := &task.RetryLaterError{Err: errors.New("it gets too many requests")}
+	return fmt.Errorf("%w; %w", refusal, tooMany) // RetryLaterError would hide the advice of an error inside it
 }
 
 // refusal returns the error for a code other than 0. reason is as exchange.reason returns it.

@@ -139,3 +139,21 @@ func TestOtherWebhooksGetOurJSONOnceAndAreJudgedByStatus(t *testing.T) {
 		}
 	}
 }
+
+func TestARobotsCodeKeepsItsPauseAndAdviceWithStatus429(t *testing.T) {
+	for _, c := range []struct {
+		pasted, body, want string
+		pause              time.Duration
+	}{
+		{feishu, `{"code":11232,"msg":"frequency limited"}`, "11232", time.Minute},
+		{feishu, `{"code":19024,"msg":"Key Words Not Found"}`, "keyword lanjobs", 0},
+		{"http://chat" + dingTalkPath, `{"errcode":410100}`, "410100", 10 * time.Minute},
+	} {
+		s := sender(answer(404, "{}"), answer(429, c.body))
+		expect(t, s, c.pasted, backupFailed, c.want)
+		err := s.Notify(t.Context(), task.Channel{URL: task.SecretURL(c.pasted)}, backupFailed)
+		if later, needsPause := errors.AsType[*task.RetryLaterError](err); !needsPause || later.Wait != c.pause {
+			t.Errorf("%s gives %#v", c.body, err)
+		}
+	}
+}

@@ -143,7 +143,16 @@ func (e *exchange) refusal(host string, resp *http.Response, body []byte) error 
 	if wait := min(e.retryAfter(resp.Header, body), maxPause); wait > 0 {
 		return &task.RetryLaterError{Err: fmt.Errorf("%w; it asks for a pause of %s", err, duration.Long(wait.Seconds())), Wait: wait}
 	}
+	if resp.StatusCode == http.StatusTooManyRequests {
+		return &task.RetryLaterError{Err: err}
+	}
 	return err
+}
+
+// namesPause reports whether an error says for how long the service needs a pause.
+func namesPause(err error) bool {
+	later, needsPause := errors.AsType[*task.RetryLaterError](err)
+	return needsPause && later.Wait > 0
 }
 
 // retryAfter returns the pause that a response asks for. The result is not positive if there is none.

@@ -3,6 +3,7 @@ package notify
 import (
 	"errors"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -37,6 +38,19 @@ func TestAServiceCanAskForAPause(t *testing.T) {
 		}
 		if err == nil || got != c.want || requests != 1 {
 			t.Errorf("%+v: a pause of %s after %d requests: %v", c, got, requests, err)
+		}
+	}
+}
+
+func TestOnlyStatus429CallsForAPauseWithoutNamingOne(t *testing.T) {
+	for _, kind := range []string{"ntfy", "webhook", "discord", "slack"} {
+		for status, wantsPause := range map[int]bool{429: true, 403: false, 503: false} {
+			s := sender(answer(404, "{}"), answer(status, `{"error":"limit reached"}`))
+			err := s.Notify(t.Context(), task.Channel{URL: task.SecretURL(channels[kind])}, backupFailed)
+			_, needsPause := errors.AsType[*task.RetryLaterError](err)
+			if err == nil || needsPause != wantsPause || namesPause(err) || strings.Contains(err.Error(), "pause") {
+				t.Errorf("%s with %d: %#v", kind, status, err)
+			}
 		}
 	}
 }

@@ -3,7 +3,6 @@ package notify
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"net/url"
 	"strings"
@@ -47,9 +46,8 @@ func (s *Sender) webhook(ctx context.Context, to *url.URL, pasted string, n *tas
 	}
 	e := s.exchange(ctx, pasted, n)
 	_, err = e.request(http.MethodPost, pasted, "application/json", body)
-	_, asksForPause := errors.AsType[*task.RetryLaterError](err)
 	switch {
-	case r != nil && r.refuses(e.answer) && !asksForPause:
+	case r != nil && r.refuses(e.answer) && !namesPause(err):
 		return "", s.tellRobot(ctx, r, to, n, in(robotForm))
 	case n.Kind != task.NotifyTest:
 		return "", err
