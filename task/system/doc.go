@@ -6,6 +6,7 @@
 //	reading      asks the system so that a call which hangs stops nobody, and keeps the failures for lanjobs doctor
 //	fsync        makes files and their names survive a power cut, with few flushes on a Mac
 //	fileop       renames and deletes files, and tries again while Windows says that one is in use
+//	bytelock     reads files in which another program has locked bytes, which Windows refuses at first
 //	localsock    connects the processes of one user: a Unix socket, or a port with secrets where Windows has none
 //	power        keeps the machine awake, warns before a sleep or shutdown, reads the battery, sets the alarm, and asks for a sleep
 //	firewall     says how to open a port on each system

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"lanjobs/task"
+	"lanjobs/task/system/bytelock"
 	"lanjobs/task/system/fileop"
 	"lanjobs/task/system/fsync"
 )
@@ -170,7 +171,7 @@ func (s *Store) Add(ctx context.Context, f task.File, file *os.File, path string
 		return err
 	}
 	defer in.Discard()
-	if err := in.Append(ctx, io.NewSectionReader(file, 0, f.Size), f.Size); err != nil {
+	if err := in.Append(ctx, io.NewSectionReader(bytelock.Ignore(file), 0, f.Size), f.Size); err != nil {
 		return err
 	}
 	return in.Commit(ctx, f.Sum)
