@@ -25,6 +25,9 @@ type Checkpoint struct {
 
 // Needs returns a feature if the command has more than a text.
 func (c *Checkpoint) Needs() task.Feature {
+	if c.Files.HasAbsoluteLinks() {
+		return task.AbsoluteLinks
+	}
 	if needsWholeCheckpoints(c.Files, c.Unsaved) {
 		return task.WholeCheckpoints
 	}

@@ -188,6 +188,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.droppedMessages()
 	later.excuses()
 	later.wholeCheckpoints()
+	later.absoluteLinks()
 	later.withheld()
 	later.lostLeases()
 	later.obstacles()

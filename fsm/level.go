@@ -74,6 +74,9 @@ func (s *State) NeededLevel() int {
 		if level < task.WholeCheckpoints.Level && j.hasShard((*Shard).storesWholeCheckpoint) {
 			level = task.WholeCheckpoints.Level
 		}
+		if level < task.AbsoluteLinks.Level && j.hasShard((*Shard).storesAbsoluteLink) {
+			level = task.AbsoluteLinks.Level
+		}
 		if len(j.Warnings) > 0 {
 			level = max(level, Warnings.Level)
 		}
@@ -168,6 +171,8 @@ func (j *Job) hasShard(f func(*Shard) bool) bool {
 	}
 	return false
 }
+
+func (sh *Shard) storesAbsoluteLink() bool { return sh.CheckpointFiles().HasAbsoluteLinks() }
 
 // storesLacks reports whether an attempt in a shard's history names what its machine has lacked. That needs task.TypedLacks.
 func (j *Job) storesLacks() bool {

@@ -2,6 +2,7 @@ package task
 
 import (
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -33,11 +34,36 @@ type CheckpointFiles struct {
 // WholeCheckpoints is the feature of CheckpointFiles.Links and UnsavedJournal. Below its level, the leader does without them.
 var WholeCheckpoints = Feature{Level: 12}
 
-// CheckpointLink is a symbolic link to a file or folder of the same checkpoint.
+// AbsoluteLinks is the feature of CheckpointLink.Base. Below its level, such a link makes the save fail: as a relative link it could mislead
+// a script that reads it.
+var AbsoluteLinks = Feature{Key: "an absolute link in a checkpoint", Level: 13}
+
+// HasAbsoluteLinks reports whether the files need AbsoluteLinks. The set may be nil.
+func (set *CheckpointFiles) HasAbsoluteLinks() bool {
+	return set != nil && slices.ContainsFunc(set.Links, CheckpointLink.IsAbsolute)
+}
+
+// CheckpointLink is a symbolic link of a checkpoint that stays in the task's directory.
 type CheckpointLink struct {
 	Name string
-	Text string // as readlink prints it
+	// Text is always relative, and is what readlink prints for a relative link. In an absolute link, the way up from the link's folder
+	// stands for the task's directory.
+	Text string
+	Base LinkBase `codec:",omitempty" wire:"later"`
 }
+
+// LinkBase says with which path the text of a link has begun. The next attempt has another directory, and gets the same form of its path.
+type LinkBase uint8
+
+// The values of LinkBase.
+const (
+	LinkRelative        LinkBase = iota
+	LinkFromDir                  // the task's directory, as $PWD has it
+	LinkFromResolvedDir          // the same without links, as pwd -P prints it
+)
+
+// IsAbsolute reports whether the task has made the link with an absolute path.
+func (l CheckpointLink) IsAbsolute() bool { return l.Base != LinkRelative }
 
 // Target returns the name to which the link leads.
 func (l CheckpointLink) Target() string { return path.Join(path.Dir(l.Name), l.Text) }

@@ -116,11 +116,12 @@ func lowerReports(reports []task.Report, level int) {
 	}
 }
 
-// lowerCheckpoint removes from a checkpoint what the cluster cannot store. A warning or a link must not cost the checkpoint.
+// lowerCheckpoint removes from a checkpoint what the cluster cannot store. A warning or a link must not cost the checkpoint, except
+// for an absolute link, which may have no copy. A worker sends one only if an older machine has joined since its attempt began.
 func lowerCheckpoint(q *transport.CheckpointRequest, nodes *fsm.Nodes) {
 	if nodes.Unsupported(task.WholeCheckpoints) != nil {
 		q.Unsaved.Kind = min(q.Unsaved.Kind, task.UnsavedResult)
-		if q.Files != nil {
+		if q.Files != nil && !q.Files.HasAbsoluteLinks() {
 			q.Files.Links = nil
 		}
 	}

@@ -22,3 +22,15 @@ func TestCheckpointIsLoweredToTheLevelOfTheCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestAbsoluteLinkIsNeverLowered(t *testing.T) {
+	for _, level := range []int{task.Checkpointing.Level, task.WholeCheckpoints.Level} {
+		s := fsm.New()
+		s.ApplyEntry(1, &fsm.Entry{Commands: []fsm.Command{&fsm.RegisterNode{Info: task.NodeInfo{ID: "a", Name: "a", Slots: 1, Level: level}, Incarnation: 1}}})
+		q := &transport.CheckpointRequest{Files: &task.CheckpointFiles{Links: []task.CheckpointLink{{Name: "latest", Text: "model", Base: task.LinkFromDir}}}}
+		lowerCheckpoint(q, &s.Nodes)
+		if s.Nodes.Unsupported(fsm.NeedOf((*fsm.Checkpoint)(q))) == nil {
+			t.Errorf("level %d accepts the checkpoint with the links %+v", level, q.Files.Links)
+		}
+	}
+}
