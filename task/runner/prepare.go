@@ -225,6 +225,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 		rec.Workspace.NoteInputs()
 		rec.Workspace.NoteStart()
 		rec.Workspace.NoteCommon()
+		rec.Workspace.NoteLinkTargets()
 	}
 	rec.takeInventory(len(s.Files) > 0)
 	if err := pr.stampItems(ctx, rec, u, stage, found.Dir); err != nil {

@@ -54,6 +54,7 @@ func (a *Attempts) Fetch(ctx context.Context, w *workspace.Workspace) error {
 		return err
 	}
 	w.Facts = plan.Level >= task.FileFacts.Level
+	w.AbsoluteLinks = plan.Level >= task.AbsoluteLinks.Level
 	w.Common, w.KnownUntouched = plan.Common, plan.KnownUntouched
 	if plan.Level < task.FolderResults.Level { // the task must end alike on an older machine
 		w.Folders = nil

@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/system/bytelock"
 	"lanjobs/transport"
 )
 
@@ -129,7 +130,11 @@ func (a *Attempts) addAll(ctx context.Context, w *workspace.Workspace, all []*ta
 
 // add puts a result file into the store, and sets the checksum and size in f. It removes a date that the cluster cannot store.
 func (a *Attempts) add(ctx context.Context, w *workspace.Workspace, f *task.File, b workspace.FileSet) (unpin func(), err error) {
-	file, err := w.OpenFile(f.Name)
+	open := w.OpenFile
+	if b.Checkpoint {
+		open = w.OpenCovered
+	}
+	file, err := open(f.Name)
 	if b.Checkpoint && errors.Is(err, fs.ErrNotExist) {
 		return nil, errVanished
 	}
@@ -138,8 +143,11 @@ func (a *Attempts) add(ctx context.Context, w *workspace.Workspace, f *task.File
 	}
 	defer file.Close()
 	var content io.Reader = file
+	if b.Checkpoint {
+		content = bytelock.Ignore(file)
+	}
 	if slices.Contains(b.Cut, f.Name) {
-		content = io.LimitReader(file, f.Size)
+		content = io.LimitReader(content, f.Size)
 	}
 	f.Sum, f.Size, err = filestore.Measure(ctx, content)
 	if err != nil {

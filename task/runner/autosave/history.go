@@ -125,6 +125,7 @@ func (h *history) noteMade(name string, before time.Duration) {
 
 // read updates what is known of the file's content, and returns how that has changed.
 func (f *fileHistory) read(list listing, name string) change {
+	f.isOfDatabase = list.IsOfDatabase(name) // also for an unchanged file, because the answer depends on others
 	was, is := f.stamp, list.Stamps()[name]
 	how := rewritten
 	switch {
@@ -137,7 +138,6 @@ func (f *fileHistory) read(list listing, name string) change {
 	}
 	f.stamp = is
 	f.ends = list.Ends(name, is.Size)
-	f.isOfDatabase = list.IsOfDatabase(name)
 	return how
 }
 

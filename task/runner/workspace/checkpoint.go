@@ -148,7 +148,13 @@ func (e *changedError) Unwrap() error { return e.error }
 // Restored completes the directory after the Carrier has put the files of a checkpoint into it.
 func (w *Workspace) Restored(set *task.CheckpointFiles) error {
 	w.restored = set.Patterns
-	for _, name := range set.Folders {
+	folders := slices.Clone(set.Folders)
+	for _, link := range set.Links {
+		if dir := path.Dir(link.Name); !w.Has(dir) { // the link has no copy
+			folders = append(folders, dir)
+		}
+	}
+	for _, name := range folders {
 		err := names.Storable(runtime.GOOS, name)
 		if err == nil {
 			err = w.makeDir(name)

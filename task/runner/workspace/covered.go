@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -15,13 +16,23 @@ import (
 	"lanjobs/task/spec/glob"
 )
 
+var errTooManyCovered = invalid("checkpoint_files names more than %d files; %s", task.MaxResults, task.UseAnArchive)
+
 // coveredFiles is what the patterns of checkpoint_files cover in a directory.
 type coveredFiles struct {
-	stamps   map[string]files.Stamp // of the files, by name
-	empty    map[string]bool        // the folders with nothing to save in them
-	links    map[string]task.CheckpointLink
-	journals map[string]journal // they are in stamps too
-	patterns []string           // with the names that journals can have
+	stamps    map[string]files.Stamp         // of the files, by name
+	empty     map[string]bool                // the folders with nothing to save in them
+	links     map[string]task.CheckpointLink // the relative links, which may also come back as copies
+	required  map[string]task.CheckpointLink // the absolute links, and the others on their routes
+	databases map[string]bool                // the files that are SQLite databases
+	journals  map[string]journal             // they are in stamps too
+	wanted    []string                       // checkpoint_files, and the patterns that they mean behind absolute links
+	patterns  []string                       // wanted, the required links, and the names that journals can have
+}
+
+// names returns the files and the empty folders.
+func (found *coveredFiles) names() []string {
+	return slices.AppendSeq(slices.Collect(maps.Keys(found.stamps)), maps.Keys(found.empty))
 }
 
 func (found *coveredFiles) has(name string) bool {
@@ -37,20 +48,27 @@ func (found *coveredFiles) isTooMany() bool {
 
 func (w *Workspace) listCovered() (*coveredFiles, error) {
 	found := &coveredFiles{
-		stamps:   map[string]files.Stamp{},
-		empty:    map[string]bool{},
-		links:    map[string]task.CheckpointLink{},
-		journals: map[string]journal{},
-		patterns: slices.Clone(w.CheckpointFiles),
+		stamps:    map[string]files.Stamp{},
+		empty:     map[string]bool{},
+		links:     map[string]task.CheckpointLink{},
+		required:  map[string]task.CheckpointLink{},
+		databases: map[string]bool{},
+		journals:  map[string]journal{},
+		wanted:    slices.Clone(w.CheckpointFiles),
+		patterns:  slices.Clone(w.CheckpointFiles),
 	}
-	for _, pattern := range w.CheckpointFiles {
+	for i := 0; i < len(found.wanted); i++ { // a link may add to the list
+		pattern := found.wanted[i]
 		top := glob.Dir(pattern + "/*")
 		if !filepath.IsLocal(top) {
 			return nil, invalid("checkpoint_files: %s is not in the directory of the task", task.ShowFile(top))
 		}
-		if _, err := w.addCovered(found, pattern, top); err != nil {
+		if _, err := w.addTop(found, pattern, top); err != nil {
 			return nil, err
 		}
+	}
+	if err := w.checkRequired(found); err != nil {
+		return nil, err
 	}
 	return found, w.addJournals(found)
 }
@@ -72,7 +90,7 @@ func (w *Workspace) addCovered(found *coveredFiles, pattern, name string) (isAny
 	case isCovered && task.BadFileName(name) != "":
 		return false, invalid("checkpoint_files: the name %s %s", task.ShowFile(name), task.BadFileName(name))
 	case found.isTooMany():
-		return false, invalid("checkpoint_files names more than %d files; %s", task.MaxResults, task.UseAnArchive)
+		return false, errTooManyCovered
 	}
 	if isCovered {
 		w.noteLink(found, name)
@@ -81,23 +99,20 @@ func (w *Workspace) addCovered(found *coveredFiles, pattern, name string) (isAny
 		found.stamps[name] = stamp
 		return true, nil
 	}
-	entries, err := fs.ReadDir(w, name)
+	entries, err := w.readCoveredDir(name)
 	if err != nil {
 		return false, cannotSave(name, err)
 	}
 	for _, e := range entries {
 		below := path.Join(name, e.Name())
-		isLink := e.Type()&fs.ModeSymlink != 0
-		isCoveredLink := isLink && Covers([]string{pattern}, below)
-		mayLoop := isLink && !isCoveredLink && strings.Contains(pattern, "**")
-		if mayLoop {
+		if !isWorthAVisit(pattern, below, e.Type()) {
 			continue
 		}
-		if isCoveredLink && w.leadsOut(below) {
-			return false, task.NewProblem(task.ErrInvalid, task.ShowFile(below)+" is a link that is absolute or leaves the task's directory, so it cannot be saved",
-				"make it a relative link, or let checkpoint_files name only the other files")
+		add := w.addCovered
+		if e.Type()&fs.ModeSymlink != 0 {
+			add = w.addLink
 		}
-		isSaved, err := w.addCovered(found, pattern, below)
+		isSaved, err := add(found, pattern, below)
 		if err != nil {
 			return false, err
 		}
@@ -107,6 +122,27 @@ func (w *Workspace) addCovered(found *coveredFiles, pattern, name string) (isAny
 		found.empty[name] = true
 	}
 	return isAny || isCovered, nil
+}
+
+// readCoveredDir returns the entries of a folder, sorted by name.
+func (w *Workspace) readCoveredDir(name string) ([]fs.DirEntry, error) {
+	dir, err := w.OpenCovered(name)
+	if err != nil {
+		return nil, err
+	}
+	defer dir.Close()
+	entries, err := dir.ReadDir(-1)
+	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
+	return entries, err
+}
+
+// isWorthAVisit reports whether a pattern covers an entry of a folder, or may cover something below it. It needs no look at the disk.
+func isWorthAVisit(pattern, name string, kind fs.FileMode) bool {
+	if Covers([]string{pattern}, name) {
+		return true
+	}
+	mayLoop := kind&fs.ModeSymlink != 0 && strings.Contains(pattern, "**")
+	return !kind.IsRegular() && !mayLoop && mayLeadTo(pattern, name)
 }
 
 // leadsOut reports whether a link has a target that OpenFile does not follow.

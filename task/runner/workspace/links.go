@@ -15,12 +15,12 @@ import (
 	"lanjobs/task/system/fileop"
 )
 
-// This file keeps the symbolic links of a checkpoint. Each is also saved as a copy, for a machine that cannot make links.
+// This file keeps the symbolic links of a checkpoint. Each relative one is also saved as a copy, for a machine that cannot make links.
 
 // keepsLinks is false on Windows, where most users may not make any.
 const keepsLinks = runtime.GOOS != "windows"
 
-// noteLink remembers a covered name if it is a link within the directory.
+// noteLink remembers a covered name if it is a relative link within the directory.
 func (w *Workspace) noteLink(found *coveredFiles, name string) {
 	if !keepsLinks {
 		return
@@ -44,11 +44,11 @@ func (w *Workspace) climbsOutOfLink(link task.CheckpointLink) bool {
 
 func isBelow(name, folder string) bool { return strings.HasPrefix(name, folder+"/") }
 
-// heldLinks returns the links that can replace their copies, because the checkpoint has all of a copy under the target's name too.
+// heldLinks returns the required links, and those that can replace their copies, because the checkpoint has all of a copy under the
+// target's name too.
 func (found *coveredFiles) heldLinks() (links []task.CheckpointLink) {
 	held := maps.Clone(found.links)
-	names := slices.AppendSeq(slices.Collect(maps.Keys(found.stamps)), maps.Keys(found.empty))
-	for _, name := range names {
+	for _, name := range found.names() {
 		for above := name; above != "."; above = path.Dir(above) {
 			link, isLink := held[above]
 			if isLink && !found.has(link.Target()+name[len(above):]) {
@@ -56,6 +56,7 @@ func (found *coveredFiles) heldLinks() (links []task.CheckpointLink) {
 			}
 		}
 	}
+	maps.Copy(held, found.required)
 	isInAnother := func(name string) bool {
 		for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
 			if _, isLink := held[dir]; isLink {
@@ -72,7 +73,8 @@ func (found *coveredFiles) heldLinks() (links []task.CheckpointLink) {
 	return links
 }
 
-// restoreLink puts a link in the place of its copy. The copy stays on a file system without links.
+// restoreLink puts a link in the place of its copy. The copy stays on a file system without links. A link that has
+// no copy is an error there, because the task could resume with a wrong result.
 func (w *Workspace) restoreLink(link task.CheckpointLink) error {
 	root, err := os.OpenRoot(w.Dir)
 	if err != nil {
@@ -80,8 +82,15 @@ func (w *Workspace) restoreLink(link task.CheckpointLink) error {
 	}
 	defer root.Close()
 	unfinished := link.Name + files.Unfinished
-	if !keepsLinks || root.Symlink(link.Text, unfinished) != nil {
+	err = errors.ErrUnsupported
+	if keepsLinks {
+		err = root.Symlink(w.textOf(link), unfinished)
+	}
+	if err != nil && w.Has(link.Name) {
 		return nil
+	}
+	if err != nil {
+		return err
 	}
 	return errors.Join(fileop.RemoveAllIn(root, link.Name), fileop.RenameIn(root, unfinished, link.Name), w.Owner.Give(filepath.Join(w.Dir, link.Name)))
 }

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
+	"lanjobs/task/system/bytelock"
 )
 
 // This file saves a checkpoint from a local copy of its files, so that the task need not wait for the network.
@@ -36,7 +37,7 @@ func (l Listing) Stamps() map[string]files.Stamp { return l.found.stamps }
 func (l Listing) IsOfDatabase(name string) bool {
 	for _, suffix := range []string{walSuffix, rollbackSuffix, indexSuffix, ""} {
 		database, hasSuffix := strings.CutSuffix(name, suffix)
-		if hasSuffix && l.found.has(database) && l.w.isDatabase(database) {
+		if hasSuffix && l.found.databases[database] {
 			return true
 		}
 	}
@@ -48,13 +49,14 @@ const endBytes = 256
 
 // Ends returns the beginning and the end of the first size bytes of a file. They stay the same while a program only appends to it.
 func (l Listing) Ends(name string, size int64) string {
-	file, err := l.w.OpenFile(name)
+	file, err := l.w.OpenCovered(name)
 	if err != nil {
 		return ""
 	}
 	defer file.Close()
+	content := bytelock.Ignore(file)
 	n := min(size, endBytes)
-	ends, _ := io.ReadAll(io.MultiReader(io.NewSectionReader(file, 0, n), io.NewSectionReader(file, size-n, n))) // an error looks like a rewrite
+	ends, _ := io.ReadAll(io.MultiReader(io.NewSectionReader(content, 0, n), io.NewSectionReader(content, size-n, n))) // an error looks like a rewrite
 	return string(ends)
 }
 
@@ -102,11 +104,12 @@ func (s *Snapshot) Copy(goOn func() error) error {
 }
 
 func (s *Snapshot) copyFile(name string, goOn func() error) error {
-	from, err := s.listing.w.OpenFile(name)
+	file, err := s.listing.w.OpenCovered(name)
 	if err != nil {
 		return err
 	}
-	defer from.Close()
+	defer file.Close()
+	from := bytelock.Ignore(file)
 	path := filepath.Join(s.copies.Dir, name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
+	"lanjobs/task/system/bytelock"
 )
 
 // This file adds the journals of SQLite databases to a checkpoint. Without its write-ahead log (WAL) a database lacks committed rows, and
@@ -23,6 +24,7 @@ const (
 	indexSuffix    = "-shm"
 
 	databaseMagic = "SQLite format 3\x00"
+	journalMagic  = "\xd9\xd5\x05\xf9\x20\xa1\x63\xd7"
 	smallestPage  = 512
 )
 
@@ -71,17 +73,28 @@ func readCommits(wal io.ReaderAt) (commits walCommits, err error) {
 }
 
 func (w *Workspace) beginsWith(name string, want []byte) bool {
-	file, err := w.OpenFile(name)
+	file, err := w.OpenCovered(name)
 	if err != nil {
 		return false
 	}
 	defer file.Close()
 	got := make([]byte, len(want))
-	_, err = io.ReadFull(file, got)
+	_, err = io.ReadFull(bytelock.Ignore(file), got)
 	return err == nil && bytes.Equal(got, want)
 }
 
-func (w *Workspace) isDatabase(name string) bool { return w.beginsWith(name, []byte(databaseMagic)) }
+// isDatabase reports whether a file is an SQLite database. A new one gets its header only at the first commit. Until then its journal shows
+// what it is, unless the file is still empty, and so needs no journal.
+func (w *Workspace) isDatabase(name string) bool {
+	if w.beginsWith(name, []byte(databaseMagic)) {
+		return true
+	}
+	if !w.Has(name + rollbackSuffix) {
+		return false
+	}
+	stamp, _ := w.stampAt(name) // a missing file has no size
+	return stamp.Size > 0 && w.beginsWith(name+rollbackSuffix, []byte(journalMagic))
+}
 
 // isCheckpointed reports whether checkpoints take care of a file: checkpoint_files names it, or the database to which it belongs.
 func (w *Workspace) isCheckpointed(name string) bool {
@@ -102,8 +115,9 @@ func (w *Workspace) addJournals(found *coveredFiles) error {
 		if !hasWholePages || !w.isDatabase(database) {
 			continue
 		}
+		found.databases[database] = true
 		for _, name := range []string{database + walSuffix, database + rollbackSuffix} {
-			if Covers(w.CheckpointFiles, name) {
+			if Covers(found.wanted, name) {
 				continue
 			}
 			if len(found.patterns) < task.MaxResults {
@@ -125,12 +139,12 @@ func (w *Workspace) addJournal(found *coveredFiles, database, name string) error
 	}
 	j := journal{database: database}
 	if name == database+walSuffix {
-		file, err := w.OpenFile(name)
+		file, err := w.OpenCovered(name)
 		if err != nil {
 			return err
 		}
 		defer file.Close()
-		j.wal, err = readCommits(file)
+		j.wal, err = readCommits(bytelock.Ignore(file))
 		if err != nil || j.wal.size == 0 {
 			return err
 		}

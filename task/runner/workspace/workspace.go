@@ -90,6 +90,10 @@ type Workspace struct {
 
 	CheckpointFiles []string `json:",omitempty"` // the stage's checkpoint_files, like Results
 	HasCheckpoint   bool     `json:"-"`          // the attempt resumes from a checkpoint
+	// AbsoluteLinks is true if the cluster can store task.AbsoluteLinks. The Carrier sets it in Fetch.
+	AbsoluteLinks bool `json:",omitempty"`
+	// LinkTargets has the files and folders that each attempt gets from its job, as they were when the task started.
+	LinkTargets map[string]Stamp `json:",omitempty"`
 
 	Inventory *Inventory `json:"-"` // if set, it learns of the files that FetchItem brings
 
