@@ -2,7 +2,6 @@ package guard
 
 import (
 	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -18,19 +17,25 @@ import (
 const LooksOnlyWhenHeld = true
 
 // writing returns which of its checkpoint_files a held attempt is writing.
-func (g *guard) writing(a *attempt, stopped *stoppedProcesses) (w process.Writing) {
+func (g *guard) writing(a *attempt, stopped *stoppedProcesses) process.Writing {
 	if stopped == nil {
 		return process.Writing{Unknown: "the task was not frozen"}
 	}
-	_ = fs.WalkDir(os.DirFS(a.launch.Dir), ".", func(name string, e fs.DirEntry, err error) error { // the node reports what cannot be read
-		isCovered := err == nil && e.Type().IsRegular() && workspace.Covers(a.launch.AutoSaved, name)
-		path := filepath.Join(a.launch.Dir, name)
-		if isCovered && hasWriter(path) {
+	return writingIn(a.launch.Dir, a.launch.AutoSaved)
+}
+
+func writingIn(dir string, patterns []string) (w process.Writing) {
+	names, err := workspace.CoveredNames(os.DirFS(dir), patterns)
+	if err != nil { // a file that was not found would count as closed
+		return process.Writing{Unknown: err.Error()}
+	}
+	for _, name := range names {
+		path := filepath.Join(dir, name)
+		if hasWriter(path) {
 			stamp, _ := files.StampOf(path)
 			w.Open = append(w.Open, stamp.Inode)
 		}
-		return nil
-	})
+	}
 	return w
 }
 
