@@ -60,6 +60,7 @@ func (c *Report) accept(s *State, r *task.Report) *task.Problem {
 	}
 	e.noteRescued(r)
 	e.noteReported(r.Warnings)
+	e.noteDeleted(r.Deleted)
 	e.addFailure(o)
 	e.addUsage(r.Usage, o)
 	e.endAttempt(o, &produced{outputs, r.Printed, r.Changed})
@@ -246,7 +247,7 @@ func (e shardEdit) succeed(outputs []task.KV) {
 // fail records a failed attempt and makes the shard pending, failed or cancelled.
 func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 	policy := e.spec.Retry
-	counted := false
+	counted, goesBack := false, false
 	to, wait := task.ShardPending, task.Millis(0)
 	switch verdict {
 	case task.VerdictUnmet:
@@ -255,6 +256,8 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 			wait = e.afterNoRoom()
 		} else if o.End == task.EndSetupFailed && e.pinnedToSpentSetup() {
 			to = task.ShardFailed
+		} else if o.End == task.EndNoFile && e.sh.extra().isGoingBack() {
+			to = task.ShardFailed // machines delete the earlier checkpoint when they need its room, so a wait may never end
 		}
 	case task.VerdictReassign, task.VerdictCancelled:
 		// The attempt was interrupted, so the shard runs again. Count it against the limit retry.lease_losses, so that the shard
@@ -297,7 +300,9 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 		}
 		counted = true
 		e.sh.Fails = increment(e.sh.Fails)
-		if verdict == task.VerdictPermanent || int(e.sh.Fails) >= policy.Attempts {
+		isLast := verdict == task.VerdictPermanent || int(e.sh.Fails) >= policy.Attempts
+		goesBack = isLast && e.mayGoBack(verdict)
+		if isLast && !goesBack {
 			to = task.ShardFailed
 		} else {
 			wait = policy.Wait(int(e.sh.Fails), uint64(e.sh.Fence))
@@ -310,6 +315,11 @@ func (e shardEdit) fail(o task.Outcome, verdict task.Verdict) {
 		to = task.ShardCancelled
 	} else if to == task.ShardPending && e.s.Nodes.gone(e.j.PinnedTo(e.i, e.k)) {
 		to = task.ShardFailed
+	}
+	if goesBack && to == task.ShardPending {
+		e.goBack()
+	} else if e.sh.extra().isGoingBack() && (counted || to != task.ShardPending) {
+		e.change((*Extra).stopGoingBack)
 	}
 	e.endWithoutSuccess(o, counted, to, wait)
 }

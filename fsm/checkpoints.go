@@ -21,12 +21,20 @@ type Checkpoint struct {
 	Output  []byte                `wire:"later"`
 	Files   *task.CheckpointFiles `wire:"later"`
 	Unsaved task.Unsaved          `wire:"later"`
+
+	AfterStop bool `wire:"later"`
 }
 
 // Needs returns a feature if the command has more than a text.
 func (c *Checkpoint) Needs() task.Feature {
 	if c.Files.HasAbsoluteLinks() {
 		return task.AbsoluteLinks
+	}
+	if c.AfterStop {
+		return task.EarlierCheckpoints
+	}
+	if needsRevivedFiles(c.Files) {
+		return task.RevivedFiles
 	}
 	if needsWholeCheckpoints(c.Files, c.Unsaved) {
 		return task.WholeCheckpoints
@@ -53,7 +61,8 @@ func (c *Checkpoint) apply(s *State) Result {
 	if c.Files != nil && len(e.spec.CheckpointFiles) == 0 {
 		return refuse(task.ErrInvalid, "", "stage %s cannot save files with a checkpoint: the job file does not set checkpoint_files for it", e.spec.Name)
 	}
-	if c.repeats(old) {
+	isRepeated := c.Seq == old.Checkpoint.Seq && c.hasContentOf(old)
+	if isRepeated {
 		return Result{Version: c.Seq}
 	}
 	if latest := old.Checkpoint.Seq; c.Seq <= latest {
@@ -69,7 +78,13 @@ func (c *Checkpoint) apply(s *State) Result {
 	if c.Unsaved.Kind > x.Unsaved.Kind || isMadeUpFor {
 		x.Unsaved = c.Unsaved
 	}
-	if problem := s.checkSpace(x.checkpointWeight() - old.checkpointWeight()); problem != nil {
+	x.Earlier = e.earlierThan(c)
+	problem = s.checkSpace(x.checkpointWeight() - old.checkpointWeight())
+	if problem != nil && x.Earlier != nil { // the save matters more than the checkpoint before it
+		x.Earlier = nil
+		problem = s.checkSpace(x.checkpointWeight() - old.checkpointWeight())
+	}
+	if problem != nil {
 		return Result{Err: problem}
 	}
 	e.change(func(stored *Extra) { *stored = x })
@@ -108,21 +123,10 @@ func checkCheckpointFiles(set *task.CheckpointFiles) *task.Problem {
 		malformed = problemf(task.ErrInvalid, "", "each file and folder of a checkpoint needs a relative name of its own")
 	case slices.ContainsFunc(set.Links, isBadLink):
 		malformed = problemf(task.ErrInvalid, "", "a link of a checkpoint must stay in the directory of the task")
+	case !hasValidMarks(set):
+		malformed = problemf(task.ErrInvalid, "", "a checkpoint lists too many open or revived files, or one without a relative name")
 	}
 	return cmp.Or(malformed, checkStored(set.Files, set.Keepers))
-}
-
-// repeats reports whether the command is a duplicate of the one that has stored a shard's checkpoint.
-func (c *Checkpoint) repeats(x *Extra) bool {
-	stored := &x.Checkpoint
-	if c.Seq != stored.Seq || !bytes.Equal(c.Data, stored.Data) || !bytes.Equal(c.Output, stored.Output) {
-		return false
-	}
-	if c.Files == nil || x.CheckpointFiles == nil {
-		return c.Files == x.CheckpointFiles
-	}
-	isSame := func(a, b task.File) bool { return a.Name == b.Name && a.Sum == b.Sum && a.Mode == b.Mode }
-	return slices.EqualFunc(c.Files.Files, x.CheckpointFiles.Files, isSame) && slices.Equal(c.Files.Folders, x.CheckpointFiles.Folders)
 }
 
 // CheckpointFiles returns the files that belong to the shard's checkpoint, or nil if it was saved without any pattern.
@@ -133,31 +137,39 @@ func (sh *Shard) HasSavedState() bool {
 	return sh.State != task.ShardSucceeded && (sh.Checkpoint() != nil || len(sh.extra().Saved) > 0)
 }
 
-func (x *Extra) checkpointFiles() []task.File {
-	if x.CheckpointFiles == nil {
+func (x *Extra) checkpointFiles() []task.File { return filesOf(x.CheckpointFiles) }
+
+func filesOf(set *task.CheckpointFiles) []task.File {
+	if set == nil {
 		return nil
 	}
-	return x.CheckpointFiles.Files
+	return set.Files
 }
 
 // dropCheckpoint frees the checkpoint of a shard that will not resume. Its number stays for display.
 func (x *Extra) dropCheckpoint() {
 	x.Checkpoint = task.Checkpoint{Seq: x.Checkpoint.Seq}
 	x.CheckpointFiles = nil
+	x.Earlier = nil
 }
 
-// checkpointWeight returns the approximate bytes that the checkpoint uses.
+// checkpointWeight returns the approximate bytes that the checkpoint uses, together with the earlier one.
 func (x *Extra) checkpointWeight() int64 {
 	n := int64(len(x.Checkpoint.Data) + len(x.Checkpoint.Output) + len(x.Unsaved.File))
-	if set := x.CheckpointFiles; set != nil {
-		n += filesWeight(set.Files)
-		for _, link := range set.Links {
-			n += int64(len(link.Name)+len(link.Text)) + itemSize
-		}
-		var texts []string = slices.Concat(set.Patterns, set.Folders)
-		for _, text := range texts {
-			n += int64(len(text)) + itemSize
-		}
+	return n + checkpointFilesWeight(x.CheckpointFiles) + x.Earlier.weight()
+}
+
+func checkpointFilesWeight(set *task.CheckpointFiles) int64 {
+	if set == nil {
+		return 0
+	}
+	n := filesWeight(set.Files) + marksWeight(set)
+	for _, link := range set.Links {
+		n += int64(len(link.Name)+len(link.Text)) + itemSize
+	}
+	var texts []string = slices.Concat(set.Patterns, set.Folders)
+	for _, text := range texts {
+		n += int64(len(text)) + itemSize
 	}
 	return n
 }

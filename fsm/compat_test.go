@@ -189,6 +189,8 @@ func writeCompat(t *testing.T, dir string) {
 	later.excuses()
 	later.wholeCheckpoints()
 	later.absoluteLinks()
+	later.earlierCheckpoints()
+	later.revivedFiles()
 	later.withheld()
 	later.lostLeases()
 	later.obstacles()

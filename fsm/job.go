@@ -151,6 +151,8 @@ type Extra struct {
 	Untouched []task.File `wire:"later"`
 
 	FailedBatch *task.ShardRange `wire:"later"` // see Shard.FailedBatch
+
+	Earlier *EarlierCheckpoint `wire:"later"` // nil unless Checkpoint is the save at a stop
 }
 
 // write records a task's accepted request to set an output or a key. A duplicate of the request gets the same version number in

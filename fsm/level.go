@@ -77,6 +77,12 @@ func (s *State) NeededLevel() int {
 		if level < task.AbsoluteLinks.Level && j.hasShard((*Shard).storesAbsoluteLink) {
 			level = task.AbsoluteLinks.Level
 		}
+		if level < task.EarlierCheckpoints.Level && j.hasShard((*Shard).storesEarlierCheckpoint) {
+			level = task.EarlierCheckpoints.Level
+		}
+		if level < task.RevivedFiles.Level && j.hasShard((*Shard).storesRevivedFiles) {
+			level = task.RevivedFiles.Level
+		}
 		if len(j.Warnings) > 0 {
 			level = max(level, Warnings.Level)
 		}

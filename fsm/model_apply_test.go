@@ -98,6 +98,7 @@ func (m *model) apply(c Command) (ok bool, answer string) {
 		}
 		if c.Seq > sh.seq {
 			sh.ends, sh.safe = 0, m.clock
+			sh.keepEarlier(c, &m.jobs[c.Ref.Job].spec.Stages[c.Ref.Stage])
 		}
 		sh.seq, sh.data = c.Seq, string(c.Data)
 		return true, ""
@@ -464,6 +465,7 @@ func (m *model) retry(c *RetryJob) bool {
 			}
 			if whole[i] || c.FromStart || sh.state == "done" {
 				sh.seq, sh.data, sh.outputs, sh.results = 0, "", nil, false
+				sh.earlier = mEarlier{}
 			}
 			if sh.state == "done" {
 				m.forgetOwn(task.ShardRef{Job: id, Stage: i, Shard: k})
@@ -475,6 +477,7 @@ func (m *model) retry(c *RetryJob) bool {
 			sh.state, sh.due, sh.ends = "pending", 0, 0
 			if !waits {
 				sh.fails, sh.losses, sh.defers = 0, 0, 0
+				sh.earlier.inUse = false
 			}
 		}
 		if cl != "open" && st.count((*mShard).isDone) == 0 {
@@ -575,7 +578,7 @@ func (m *model) report(c *Report) (bool, string) {
 			m.progress(r.Job)
 		case sh != nil && sh.reported[r.Fence] == c.Node:
 		case sh != nil && sh.state == "pending" && sh.fence == r.Fence && r.Outcome.End == task.EndExited && r.Outcome.ExitCode == 0 && m.pinned(ref) == c.Node:
-			sh.state, sh.due, sh.data = "done", 0, ""
+			sh.state, sh.due, sh.data, sh.earlier = "done", 0, "", mEarlier{}
 			m.addUsage(c.Node, r)
 			sh.reported[r.Fence] = c.Node
 			for _, kv := range r.Outputs {

@@ -197,6 +197,7 @@ func (m *model) skipDoneShards(r task.ShardRef) bool {
 		return false
 	}
 	sh.state, sh.due, sh.skipped, sh.data, sh.puts, sh.results = "done", 0, p.job, "", nil, false
+	sh.earlier = mEarlier{}
 	return true
 }
 

@@ -119,6 +119,7 @@ type mShard struct {
 	tries, fails, losses, defers int
 	seq                          uint64
 	data                         string
+	earlier                      mEarlier
 	outputs                      map[string]string
 	results                      bool
 	reported                     map[task.Fence]task.NodeID
@@ -282,7 +283,7 @@ func (m *model) end(ref task.ShardRef, sh *mShard, o task.Outcome) {
 	sh.ran = sh.ran || o.End != task.EndUnmet
 	sh.cursor, sh.wanted = nil, false
 	if o.End == task.EndExited && o.ExitCode == 0 {
-		sh.state, sh.data = "done", ""
+		sh.state, sh.data, sh.earlier = "done", "", mEarlier{}
 		m.prove(ref)
 		return
 	}
@@ -297,6 +298,7 @@ func (m *model) end(ref task.ShardRef, sh *mShard, o task.Outcome) {
 		v = task.VerdictRetry
 	}
 	sh.state = "pending"
+	goesBack := sh.earlier.inUse
 	switch v {
 	case task.VerdictUnmet:
 	case task.VerdictDefer:
@@ -321,7 +323,8 @@ func (m *model) end(ref task.ShardRef, sh *mShard, o task.Outcome) {
 	default:
 		sh.fails++
 		sh.due = m.clock.Add(p.Wait(sh.fails, 0))
-		if sh.fails >= p.Attempts || v == task.VerdictPermanent {
+		goesBack = sh.fails >= p.Attempts && p.Attempts > 1 && sh.earlier.isUntriedBy(sh.fence)
+		if sh.fails >= p.Attempts && !goesBack || v == task.VerdictPermanent {
 			sh.state = "dead"
 		}
 	}
@@ -332,6 +335,7 @@ func (m *model) end(ref task.ShardRef, sh *mShard, o task.Outcome) {
 	case sh.state == "pending" && m.pinGone(st, ref.Shard):
 		sh.state = "dead"
 	}
+	sh.earlier.inUse = goesBack && sh.state == "pending"
 	if sh.state != "pending" || sh.due == m.clock {
 		sh.due = 0
 	}
@@ -456,6 +460,9 @@ func (m *mShard) compare(sh *Shard) error {
 	}
 	if cp.Seq != m.seq || string(cp.Data) != m.data {
 		return fmt.Errorf("checkpoint %d %q, model %d %q", cp.Seq, cp.Data, m.seq, m.data)
+	}
+	if err := m.earlier.compare(sh); err != nil {
+		return err
 	}
 	have := map[string]string{}
 	for _, kv := range sh.Outputs() {

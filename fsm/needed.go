@@ -12,7 +12,7 @@ type FileUse uint8
 // The values of FileUse.
 const (
 	UseOver      FileUse = iota + 1 // a result that nobody needs any more
-	UseDelivered                    // a result that its owner has, or a checkpoint of a cancelled job; it stays while there is room
+	UseDelivered                    // a result that its owner has, an earlier checkpoint, or that of a cancelled job; it stays while there is room
 	UseUnfetched                    // a result that waits for its owner
 	UseWork                         // a task, a schedule or an upgrade needs the file
 )
@@ -88,6 +88,9 @@ func (j *Job) eachUse(stage int, f func(task.Sum, FileUse, task.JobID)) {
 		for _, file := range x.checkpointFiles() {
 			f(file.Sum, forResume, j.ID)
 		}
+		for _, file := range x.earlierFiles() {
+			f(file.Sum, x.useOfEarlier(forResume), j.ID)
+		}
 		for _, results := range [][]task.File{x.Results, x.finished().Results} {
 			for _, file := range results {
 				f(file.Sum, useOf(sh, file.Name, feedsLaterStage), j.ID)
@@ -102,6 +105,9 @@ func (j *Job) eachUse(stage int, f func(task.Sum, FileUse, task.JobID)) {
 		var files []task.File = slices.Concat(x.Saved, x.Results, x.Untouched, x.checkpointFiles())
 		for _, file := range files {
 			f(file.Sum, max(intermediate, UseUnfetched), j.ID)
+		}
+		for _, file := range x.earlierFiles() {
+			f(file.Sum, UseDelivered, j.ID)
 		}
 	}
 }

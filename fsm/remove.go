@@ -111,7 +111,7 @@ func (j *Job) eachFile(f func(task.Sum)) {
 	for i := range j.Stages {
 		for k := 0; j.Spec.Stages[i].StoresFiles() && k < j.Stages[i].Len(); k++ {
 			x := j.Stages[i].At(k).extra()
-			var files []task.File = slices.Concat(x.Results, x.Untouched, x.Saved, x.Failed, x.finished().Results, x.allReports(), x.checkpointFiles())
+			var files []task.File = slices.Concat(x.Results, x.Untouched, x.Saved, x.Failed, x.finished().Results, x.allReports(), x.checkpointFiles(), x.earlierFiles())
 			for _, file := range files {
 				f(file.Sum)
 			}

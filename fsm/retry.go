@@ -345,6 +345,9 @@ func (e stageEdit) resetShard(k int, fromStart bool) {
 		e.st.Waits--
 		return
 	}
+	if sh.extra().isGoingBack() { // it was cancelled before its extra attempt
+		shard.change((*Extra).stopGoingBack)
+	}
 	sh.Fails = 0
 	sh.Losses = 0
 	sh.Defers = 0
@@ -357,6 +360,7 @@ func (x *Extra) startOver() {
 	x.CheckpointAt = 0
 	x.CheckpointBy = 0
 	x.CheckpointFiles = nil
+	x.Earlier = nil
 	x.Unsaved = task.Unsaved{}
 	x.ResumedWithout = false
 	x.SavedAt = 0

@@ -198,6 +198,10 @@ func (w *world) submit() Command {
 		if !st.Broadcast {
 			st.Results = []string{"*"}
 		}
+		if w.upgraded && !st.Broadcast && w.one(2) {
+			st.CheckpointFiles = []string{"state"}
+			st.CheckpointEvery = task.Minute
+		}
 		spec.Stages = append(spec.Stages, st)
 	}
 	w.times(&spec)
@@ -272,6 +276,7 @@ func (w *world) report() Command {
 		}
 		if w.upgraded {
 			w.measure(&r)
+			r.Deleted = pick(w, nil, nil, []task.DeletedFile{{Name: "state"}})
 		}
 		c.Ended = append(c.Ended, r)
 	}
@@ -295,6 +300,11 @@ func (w *world) checkpoint() Command {
 	if w.upgraded && len(c.Data) > 0 { // the model knows a checkpoint by its text, so the rest follows from that
 		c.Output = c.Data
 		c.Unsaved = task.Unsaved{Kind: task.UnsavedKind(c.Seq % 4), File: string(c.Data)}
+	}
+	if l := w.s.Leases.Get(g.fence); l != nil && w.s.Jobs.Get(l.Ref.Job).Spec.Stages[l.Ref.Stage].CheckpointEvery != 0 {
+		c.Files = &task.CheckpointFiles{Files: []task.File{file("state", map[string]string{"": "0", "one": "1", "two": "2"}[string(c.Data)])}}
+		c.Files.Open = pick(w, nil, []string{"state"})
+		c.AfterStop = !w.one(4)
 	}
 	return c
 }

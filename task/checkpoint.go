@@ -29,6 +29,9 @@ type CheckpointFiles struct {
 	Keepers  []NodeID // the machines that stored the files
 	// Links take the place of their copies in Files and Folders, where the machine can make links. They need WholeCheckpoints.
 	Links []CheckpointLink `codec:",omitempty" wire:"later"`
+	// Open names those of Files that were open for writing at an automatic save. It and Revived need RevivedFiles.
+	Open    []string      `codec:",omitempty" wire:"later"`
+	Revived []RevivedFile `codec:",omitempty" wire:"later"`
 }
 
 // WholeCheckpoints is the feature of CheckpointFiles.Links and UnsavedJournal. Below its level, the leader does without them.
@@ -99,7 +102,16 @@ type CheckpointSave struct {
 	Output  []byte           // see Checkpoint
 	Files   *CheckpointFiles // nil unless the stage's checkpoint_files has a pattern
 	Unsaved Unsaved          // zero if nothing is known to be left behind
+	// AfterStop is true if the stage has checkpoint_every, and the task was told to stop before the save.
+	AfterStop bool
 }
+
+// EarlierCheckpoints is the feature of CheckpointSave.AfterStop, for which the ledger keeps the checkpoint before. Below its level, the leader
+// does without it.
+var EarlierCheckpoints = Feature{Level: 13}
+
+// WentBack is the ledger's warning that a shard has got one more attempt, from that earlier checkpoint. Its name is the shard's number.
+const WentBack WarningKind = "went-back"
 
 // Obstacle says why checkpoint_every does not save a task's state.
 type Obstacle struct {

@@ -127,7 +127,7 @@ type Assignment struct {
 	// MustRenew means that the worker must renew the lease before it starts the task. It is set if the lease is older than the
 	// worker's request for work, because then the worker cannot know how much time is left.
 	MustRenew  bool
-	Checkpoint *Checkpoint // the shard's latest checkpoint, or nil
+	Checkpoint *Checkpoint // the checkpoint from which the attempt resumes, or nil
 	// ScheduledFor is the planned time of a scheduled job in Unix milliseconds, 0 if none.
 	ScheduledFor int64
 	// Granted is when the lease was granted, in Unix milliseconds of the cluster's time. Timestamps in the task's log are based
@@ -192,4 +192,6 @@ type Report struct {
 	Dropped Dropped  `json:",omitzero"`  // of a successful task. Level 11
 
 	Warnings []Warning `json:",omitempty"` // level 13
+
+	Deleted []DeletedFile `json:",omitempty"` // of a stopped task with checkpoint_every. Level 13
 }

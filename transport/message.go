@@ -127,6 +127,8 @@ type CheckpointRequest struct {
 	Output  []byte                `codec:",omitempty"`
 	Files   *task.CheckpointFiles `codec:",omitempty"`
 	Unsaved task.Unsaved
+
+	AfterStop bool `codec:",omitempty"`
 }
 
 // CheckpointFileRequest says that a task has written into the file LANJOBS_CHECKPOINT.

@@ -259,7 +259,7 @@ func assignment(s *fsm.State, l *fsm.Lease) task.Assignment {
 	shard := l.Ref.Shard
 	sh := j.Shard(stage, shard)
 	a := task.Assignment{Job: j.ID, Stage: stage, Shard: shard, Attempt: int(sh.Tries), Fence: l.Fence, SpecDigest: j.Spec.Digest,
-		FirstTTL: j.Spec.Stages[stage].Lease.FirstTTL(), Checkpoint: sh.Checkpoint(), ScheduledFor: j.ScheduledFor, Granted: s.Wall,
+		FirstTTL: j.Spec.Stages[stage].Lease.FirstTTL(), Checkpoint: sh.ResumesFrom(), ScheduledFor: j.ScheduledFor, Granted: s.Wall,
 		Item: j.Item(stage, shard), Of: j.Stages[stage].Len(), After: j.After, NoSlot: l.NoSlot}
 	_, a.Vars = task.SplitLabels(s.Nodes.At(sh.Node).Labelled().Labels)
 	a.GPUs = sh.GPUs()

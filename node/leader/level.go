@@ -88,6 +88,9 @@ func lowerReports(reports []task.Report, level int) {
 		if level < task.ReportedWarnings.Level {
 			reports[i].Warnings = nil // the task's log has them too
 		}
+		if level < task.RevivedFiles.Level {
+			reports[i].Deleted = nil
+		}
 		if level < task.ContainerLosses.Level {
 			reports[i].Dropped.Unmounted = ""
 			reports[i].Dropped.Rescued = "" // the log names it too
@@ -127,5 +130,12 @@ func lowerCheckpoint(q *transport.CheckpointRequest, nodes *fsm.Nodes) {
 	}
 	if nodes.Unsupported(task.Checkpointing) != nil {
 		q.Unsaved = task.Unsaved{}
+	}
+	if nodes.Unsupported(task.EarlierCheckpoints) != nil {
+		q.AfterStop = false
+	}
+	if nodes.Unsupported(task.RevivedFiles) != nil && q.Files != nil {
+		q.Files.Open = nil
+		q.Files.Revived = nil
 	}
 }

@@ -34,3 +34,18 @@ func TestAbsoluteLinkIsNeverLowered(t *testing.T) {
 		}
 	}
 }
+
+func TestSaveAtAStopIsStoredBelowLevel13(t *testing.T) {
+	level := task.AutoSaving.Level
+	s := fsm.New()
+	s.ApplyEntry(1, &fsm.Entry{Commands: []fsm.Command{&fsm.RegisterNode{Info: task.NodeInfo{ID: "a", Name: "a", Slots: 1, Level: level}, Incarnation: 1}}})
+	q := &transport.CheckpointRequest{AfterStop: true, Files: &task.CheckpointFiles{Open: []string{"log"}, Revived: []task.RevivedFile{{Name: "log"}}}}
+	lowerCheckpoint(q, &s.Nodes)
+	report := &fsm.Report{Ended: []task.Report{{Deleted: []task.DeletedFile{{Name: "log"}}}}}
+	lowerReports(report.Ended, level)
+	for _, c := range []fsm.Command{(*fsm.Checkpoint)(q), report} {
+		if needs := fsm.NeedOf(c).Level; needs > level {
+			t.Errorf("%T needs level %d", c, needs)
+		}
+	}
+}

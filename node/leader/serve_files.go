@@ -29,8 +29,8 @@ func (c *calls) fileInputs(_ context.Context, from task.NodeID, q *transport.Fil
 		if hasResults && q.Item == nil && reply.Level >= task.UntouchedInputs.Level {
 			reply.Common, reply.KnownUntouched = commonNames(j, q.Ref.Stage, q.Ref.Shard)
 		}
-		if sh.CheckpointFiles() != nil {
-			reply.Checkpoint = sh.CheckpointFiles()
+		if sh.ResumesWith() != nil {
+			reply.Checkpoint = sh.ResumesWith()
 			reply.Shard = shardName(j, q.Ref.Stage, q.Ref.Shard)
 		}
 		return nil
@@ -126,7 +126,7 @@ func commonNames(j *fsm.Job, stage, shard int) (names, knownUntouched []string) 
 	if sh.Extra != nil {
 		restored = sh.Extra.Saved
 	}
-	if set := sh.CheckpointFiles(); set != nil {
+	if set := sh.ResumesWith(); set != nil {
 		restored = slices.Concat(restored, set.Files)
 	}
 	for _, f := range restored {

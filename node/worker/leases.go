@@ -248,6 +248,7 @@ func (l *leases) report(e *runner.Exit) (r task.Report, turn time.Duration) {
 	r.Changed = e.Changed
 	r.Dropped = e.Dropped
 	r.Warnings = e.Warnings
+	r.Deleted = e.Deleted
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	a := l.attempts[r.Fence]

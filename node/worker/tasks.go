@@ -96,7 +96,7 @@ func (t *tasks) Checkpoint(ctx context.Context, as *task.Assignment, save task.C
 	case <-ctx.Done():
 		return 0, fmt.Errorf("%w: %w", task.ErrNoLeader, context.Cause(ctx))
 	}
-	req := &transport.CheckpointRequest{Ref: as.Ref(), Fence: as.Fence, Data: data, Output: save.Output, Files: save.Files, Unsaved: save.Unsaved}
+	req := &transport.CheckpointRequest{Ref: as.Ref(), Fence: as.Fence, Data: data, Output: save.Output, Files: save.Files, Unsaved: save.Unsaved, AfterStop: save.AfterStop}
 	for leap := uint64(1); ; leap *= 2 {
 		a.writes.seq += leap
 		req.Seq = a.writes.seq

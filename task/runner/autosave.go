@@ -67,16 +67,26 @@ func (r *Runner) runSaver(a *attempt) {
 	})
 }
 
-// finishSaving ends the Saver of an ended attempt. If a stop has interrupted the task, it saves the files once more.
-func (r *Runner) finishSaving(a *attempt, e *guard.Exit, o task.Outcome) {
+// finishSaving ends the Saver of an ended attempt. If a stop has interrupted the task, it saves the files once more, and returns those that
+// the task has deleted.
+func (r *Runner) finishSaving(a *attempt, e *guard.Exit, o task.Outcome) []task.DeletedFile {
 	saver := a.saver.Load()
 	if saver == nil || saver.stop == nil {
-		return
+		return nil
 	}
 	saver.stop()
-	if e.LastLook == nil || a.succeeded(o) {
-		return
+	wasStopped := e.Reason != "" || e.LastLook != nil
+	if !wasStopped || a.succeeded(o) {
+		return nil
 	}
+	deleted := saver.Deleted()
+	if e.LastLook != nil {
+		r.saveAfterStop(a, saver, e.LastLook)
+	}
+	return deleted
+}
+
+func (r *Runner) saveAfterStop(a *attempt, saver *autoSaver, last *guard.Look) {
 	ctx, cancel := context.WithCancel(r.ctx)
 	defer cancel()
 	r.mu.Lock()
@@ -87,7 +97,7 @@ func (r *Runner) finishSaving(a *attempt, e *guard.Exit, o task.Outcome) {
 		for r.hasTimeToSave(a) && async.Sleep(ctx, r.clock, pollInterval) {
 		}
 	})
-	if err := saver.SaveAfterStop(ctx, e.LastLook); err != nil {
+	if err := saver.SaveAfterStop(ctx, last); err != nil {
 		r.log.Info("the files of a stopped task are not saved, so its earlier checkpoint stays", "execution", a.x, "reason", err)
 	}
 }
@@ -129,6 +139,7 @@ func (c *checkpointer) describe() (workspace.CheckpointRecorder, error) {
 	if bytes.HasSuffix(output, []byte("\n\x00")) { // Windows PowerShell writes UTF-16
 		wholeLines = output
 	}
+	afterStop := exists(c.paths.Stop)
 	return func(ctx context.Context, set *task.CheckpointFiles) error {
 		hasWarned := c.unsaved.Kind == task.UnsavedResult // only the Saver uses this checkpointer
 		unsaved := c.lookForUnsaved(0)
@@ -136,7 +147,7 @@ func (c *checkpointer) describe() (workspace.CheckpointRecorder, error) {
 		if mayBeEnding && !async.Sleep(ctx, c.clock, endingWait) {
 			return ctx.Err()
 		}
-		_, err := c.backend.Checkpoint(ctx, c.assignment, task.CheckpointSave{Output: wholeLines, Files: set, Unsaved: unsaved})
+		_, err := c.backend.Checkpoint(ctx, c.assignment, task.CheckpointSave{Output: wholeLines, Files: set, Unsaved: unsaved, AfterStop: afterStop})
 		return err
 	}, nil
 }

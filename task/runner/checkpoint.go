@@ -79,6 +79,7 @@ func (c *checkpointer) save(ctx context.Context, text []byte) (reply taskclient.
 
 func (c *checkpointer) saveNow(ctx context.Context, text []byte) (reply taskclient.CheckpointReply, err error) {
 	save := task.CheckpointSave{Data: text, Unsaved: c.lookForUnsaved(len(text))}
+	save.AfterStop = c.record.CheckpointEvery != 0 && exists(c.paths.Stop)
 	switch last := c.backend.LastCheckpoint(c.assignment); {
 	case !c.mayBeCutShort():
 	case last == nil: // nothing tells whether a step has ended, and a task that saves only when it is stopped must get on
@@ -93,6 +94,9 @@ func (c *checkpointer) saveNow(ctx context.Context, text []byte) (reply taskclie
 		}
 	}
 	record := func(ctx context.Context, set *task.CheckpointFiles) (err error) {
+		if set != nil {
+			set.Revived = c.record.Workspace.ReviewRevived()
+		}
 		save.Files = set
 		reply.Seq, err = c.backend.Checkpoint(ctx, c.assignment, save)
 		return err

@@ -79,7 +79,7 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	if a.succeeded(out.Outcome) { // the job may accept the exit code of a killed program
 		out.Outcome.Lacks = task.Need{}
 	}
-	r.finishSaving(a, &exit, out.Outcome)
+	out.Deleted = r.finishSaving(a, &exit, out.Outcome)
 	if a.outcome != nil {
 		out.Outcome = r.containers.excuseSetup(*a.outcome)
 	}
@@ -102,10 +102,12 @@ func (r *Runner) exitOf(a *attempt) Exit {
 		}
 		out.Outputs = kvs
 	}
+	revived := a.revivedWarnings(out.Outcome)
 	if a.succeeded(out.Outcome) && a.savesFiles() {
 		out.Outcome = r.saveResults(a, out.Outcome)
 	}
 	if a.succeeded(out.Outcome) {
+		out.Warnings = append(out.Warnings, revived...)
 		out.Dropped.Output = a.outputs.firstReplaced()
 	}
 	if a.succeeded(out.Outcome) && !isEmpty {

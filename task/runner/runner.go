@@ -360,6 +360,8 @@ type Exit struct {
 	Dropped   task.Dropped   // see task.Report
 	Warnings  []task.Warning // see task.Report
 	Leftovers Leftovers      // nil unless the task has succeeded with leave_running, and has left programs
+
+	Deleted []task.DeletedFile // see task.Report
 }
 
 // Held is an attempt that the runner found after a restart of the node.

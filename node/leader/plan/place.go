@@ -16,7 +16,7 @@ const MaxPollBytes = 1 << 20
 
 // AssignmentBytes returns the size of the checkpoint and the items that a worker gets with a shard.
 func AssignmentBytes(j *fsm.Job, stage, shard int) (n int) {
-	if cp := j.Shard(stage, shard).Checkpoint(); cp != nil {
+	if cp := j.Shard(stage, shard).ResumesFrom(); cp != nil {
 		n = len(cp.Data) + len(cp.Output)
 	}
 	if spec := &j.Spec.Stages[stage]; spec.Size == 0 || !spec.TakesAllItems() {

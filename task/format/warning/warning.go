@@ -27,6 +27,8 @@ var sentences = map[task.WarningKind]func(Facts) string{
 	ReplacedOutput: replacedOutput,
 	Unmounted:      unmounted,
 	Rescued:        rescued,
+	Revived:        revived,
+	task.WentBack:  wentBack,
 }
 
 // Facts are what a sentence may name.

@@ -49,7 +49,8 @@ func (c *Codec) report(r *task.Report) {
 	Unsigned(c, &r.Fence)
 	c.Record(func() { c.outcome(&r.Outcome) })
 	c.Fields(&r.Outputs)
-	hasWarnings := len(r.Warnings) > 0
+	hasDeleted := len(r.Deleted) > 0
+	hasWarnings := len(r.Warnings) > 0 || hasDeleted
 	hasDropped := r.Dropped != task.Dropped{} || hasWarnings
 	hasChanged := len(r.Changed) > 0 || hasDropped
 	hasKilled := r.Killed != "" || hasChanged
@@ -71,6 +72,9 @@ func (c *Codec) report(r *task.Report) {
 	}
 	if c.readsMore() || hasWarnings {
 		c.Fields(&r.Warnings)
+	}
+	if c.readsMore() || hasDeleted {
+		c.Fields(&r.Deleted)
 	}
 }
 

@@ -23,6 +23,8 @@ type localCopy struct {
 	record   workspace.CheckpointRecorder
 	stamps   map[string]files.Stamp
 	isSteady map[string]bool // the stamp of these files would show any later change
+	open     []string
+	revived  []task.RevivedFile
 }
 
 // hasNews reports whether the files may differ from the last checkpoint, and have any content. A closed empty file may mark a step as done.
@@ -75,6 +77,8 @@ func (s *Saver) copyHeld(ctx context.Context, look *guard.Look) (*localCopy, err
 // copy copies the files that the store lacks. An open file may be mapped into memory, and so may change without a new stamp.
 func (s *Saver) copy(list workspace.Listing, goOn func() error) (*localCopy, error) {
 	c := &localCopy{stamps: list.Stamps(), isSteady: map[string]bool{}}
+	c.open = s.history.openFiles()
+	c.revived = s.Workspace.ReviewRevived()
 	for name, stamp := range c.stamps {
 		c.isSteady[name] = stamp.IsSettled() && !s.history.files[name].isOpen
 	}
@@ -104,6 +108,8 @@ func (s *Saver) store(ctx context.Context, c *localCopy) error {
 				sums[f.Name] = f.Sum
 			}
 		}
+		set.Open = c.open
+		set.Revived = c.revived
 		return c.record(ctx, set)
 	})
 	if err == nil {

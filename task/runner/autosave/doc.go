@@ -8,7 +8,8 @@
 // (history.go). When the period is over, a file has changed and none is half written, the guard holds the task still. The Saver looks once
 // more, copies the changed files, and lets the task go on. Only then does it store the copies.
 //
-// After a stop it saves without a hold, by what the guard has seen at the signal (stop.go).
+// After a stop it saves without a hold, by what the guard has seen at the signal (stop.go). It also names the files that the task has deleted
+// then, which the earlier checkpoint would bring back (deleted.go).
 //
 // # When something fails
 //

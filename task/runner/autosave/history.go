@@ -44,6 +44,7 @@ type fileHistory struct {
 	ends         string
 	isOfDatabase bool
 	isFirst      bool // this attempt has made it, and has not written it again
+	hasGrown     bool // its last change has only added to its end
 
 	isOpen     bool
 	isAppended bool
@@ -136,6 +137,7 @@ func (f *fileHistory) read(list listing, name string) change {
 	case was.Size > 0 && is.Size > was.Size && list.Ends(name, was.Size) == f.ends:
 		how = grown
 	}
+	f.hasGrown = how == grown
 	f.stamp = is
 	f.ends = list.Ends(name, is.Size)
 	return how

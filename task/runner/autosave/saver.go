@@ -153,6 +153,7 @@ func (s *Saver) look() (*guard.Look, workspace.Listing, error) {
 
 // note lists the files after a look, and adds both to the history.
 func (s *Saver) note(look *guard.Look) (workspace.Listing, error) {
+	s.Workspace.ReviewRevived() // the task may make such a file anew, and delete it before the next save
 	list, err := s.Workspace.ListCheckpoint()
 	if look.Unknown != "" {
 		err = errors.New(look.Unknown)

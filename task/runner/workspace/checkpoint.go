@@ -168,6 +168,7 @@ func (w *Workspace) Restored(set *task.CheckpointFiles) error {
 			return End(task.EndNoRoom, 0, "the link %s of the checkpoint cannot be made here: %v", task.ShowFile(link.Name), files.Reason(err))
 		}
 	}
+	w.watchRevived(set)
 	w.checkpointed = make(map[string]storedFile, len(set.Files))
 	for _, f := range set.Files {
 		stamp, err := w.stampAt(f.Name)

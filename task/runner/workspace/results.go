@@ -60,6 +60,9 @@ func (w *Workspace) OpenFile(name string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(w.Revived) > 0 {
+		hideReads(file)
+	}
 	info, err := file.Stat()
 	switch {
 	case err != nil:

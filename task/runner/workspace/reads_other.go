@@ -1,0 +1,18 @@
+//go:build !linux
+
+package workspace
+
+import (
+	"io/fs"
+	"os"
+)
+
+// Here lanjobs cannot tell its own reads from those of a task, so every file may have been read.
+
+func (w *Workspace) showsReads() bool { return false }
+
+func hideReads(*os.File) {}
+
+func accessTime(fs.FileInfo) int64 { return 0 }
+
+func hasOtherName(fs.FileInfo, bool) bool { return false }
