@@ -167,3 +167,15 @@ func TestEarlierCheckpointGivesWayUntilItIsInUse(t *testing.T) {
 	s.ok(0, &RetryJob{Job: "j1", FromStart: true})
 	s.needs("")
 }
+
+func TestFullLedgerStoresAStopsSaveWithoutTheEarlierOne(t *testing.T) {
+	s := newSavingShard(t, 2)
+	s.play("save:1")
+	c := checkpointWith(0, s.fence, 2, file("a-state", "2"))
+	c.Output = []byte("2")
+	c.AfterStop = true
+	if problem := s.bounded(s.s.Size(), c).Err; problem != nil {
+		t.Fatal(problem)
+	}
+	s.needs("2")
+}

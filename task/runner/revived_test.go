@@ -1,0 +1,74 @@
+//go:build unix
+
+package runner
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"lanjobs/task"
+	"lanjobs/task/format/warning"
+	"lanjobs/task/runner/workspace"
+	"lanjobs/task/system/systemtest/tier"
+)
+
+func TestStopReportsTheOpenFileThatItsTaskDeletes(t *testing.T) {
+	tier.Medium(t)
+	t.Parallel()
+	b, _ := newSavingRunner(t)
+	x := b.start(savedEvery(task.Second, `trap "rm state; exit 1" TERM; exec 3> state; echo half >&3; `+idle), far())
+	b.until("the running task is saved", func() bool { return len(b.backend.saved()) > 0 })
+	b.r.Stop(x, task.StopDrain, task.Hour)
+	deleted := b.exit(x).Deleted
+	if len(deleted) != 1 || deleted[0].Name != "state" {
+		t.Errorf("the task has deleted %+v", deleted)
+	}
+	if save := b.backend.saved()[0]; save.AfterStop || !slices.Equal(save.Files.Open, []string{"state"}) {
+		t.Errorf("saved %+v with %+v", save, save.Files)
+	}
+}
+
+// newRevivingRunner returns a runner whose attempts find a half file state that an earlier one has deleted.
+func newRevivingRunner(t *testing.T) *testRunner {
+	restore := func(_ context.Context, w *workspace.Workspace) error {
+		set := &task.CheckpointFiles{Revived: []task.RevivedFile{{Name: "state", IsUnfinished: true}}}
+		return errors.Join(os.WriteFile(filepath.Join(w.Dir, "state"), []byte("half"), 0o600), w.Restored(set))
+	}
+	return newTestRunner(t, func(c *Config) { c.Carrier = &carrier{fetch: restore} })
+}
+
+func TestOnlyASuccessWarnsOfARevivedFile(t *testing.T) {
+	t.Parallel()
+	b := newRevivingRunner(t)
+	for script, want := range map[string][]task.Warning{
+		"cat state":                     {{Kind: warning.Revived, Name: "state"}},
+		"cat state; exit 1":             nil,
+		"cat state; echo more >> state": nil,
+	} {
+		x := b.start(savedEvery(task.Hour, script), far())
+		got := b.exit(x).Warnings
+		if said := b.log(x, "stderr"); !slices.Equal(got, want) || !strings.Contains(said, "restored state") {
+			t.Errorf("%s: the warnings are %+v, and the log has %q", script, got, said)
+		}
+	}
+}
+
+func TestSaveAtAStopSaysSoAndKeepsARevivedFile(t *testing.T) {
+	tier.Medium(t)
+	t.Parallel()
+	b := newRevivingRunner(t)
+	x := b.start(savedEvery(task.Hour, `cat state; trap "echo late > log; exit 1" TERM; `+idle), far())
+	b.awaitReady(x)
+	b.r.Stop(x, task.StopDrain, task.Hour)
+	b.exit(x)
+	saves := b.backend.saved()
+	want := []task.RevivedFile{{Name: "state", IsUnfinished: true, WasUsed: true}}
+	if len(saves) != 1 || !saves[0].AfterStop || !slices.Equal(saves[0].Files.Revived, want) {
+		t.Errorf("saved %+v", saves)
+	}
+}

@@ -1,0 +1,99 @@
+//go:build unix
+
+package workspace
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"lanjobs/task"
+)
+
+var unfinished = task.RevivedFile{Name: "half", IsUnfinished: true}
+
+// withRevived returns a workspace whose checkpoint has restored the file half.
+func withRevived(t *testing.T, text string, marks ...task.RevivedFile) *Workspace {
+	w := &Workspace{Dir: t.TempDir(), CheckpointFiles: []string{"half"}, Results: []string{"result"}}
+	t.Cleanup(w.CloseRevived)
+	path := filepath.Join(w.Dir, "half")
+	err := errors.Join(
+		os.WriteFile(path, []byte(text), 0o600),
+		os.Chtimes(path, time.Time{}, time.Unix(1e9, 0)),
+		w.Restored(&task.CheckpointFiles{Files: []task.File{{Name: "half"}}, Revived: marks}),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return w
+}
+
+func runIn(t *testing.T, w *Workspace, script string) {
+	cmd := exec.Command("sh", "-ec", script)
+	cmd.Dir = w.Dir
+	if said, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v: %s", script, err, said)
+	}
+}
+
+func TestRevivedFileIsNamedIfItIsUsedAndNeverWritten(t *testing.T) {
+	const never, always, unlessReadsShow = 0, 1, 2
+	for script, when := range map[string]int{
+		"cat half > result":           always,
+		"cp half other; rm half":      always,
+		"mv half other":               always,
+		"ln -s half result":           always,
+		"test -e half":                unlessReadsShow,
+		"exec 9>> half":               unlessReadsShow,
+		"rm half":                     unlessReadsShow,
+		"cat half; echo more >> half": never,
+		"echo more >> half; rm half":  never,
+		"cp half new; mv new half":    never,
+	} {
+		for _, text := range []string{"line\n", ""} {
+			w := withRevived(t, text, unfinished)
+			if _, err := fs.ReadFile(w, "half"); err != nil { // as a save does
+				t.Fatal(err)
+			}
+			runIn(t, w, script)
+			want := when == always || when == unlessReadsShow && !w.showsReads()
+			if got := w.UsedRevived(); (got == "half") != want {
+				t.Errorf("%s, with the content %q: got %q", script, text, got)
+			}
+		}
+	}
+}
+
+func TestRevivedFileThatWasFinishedIsOnlyLogged(t *testing.T) {
+	w := withRevived(t, "state", task.RevivedFile{Name: "half"})
+	runIn(t, w, "cat half > result")
+	if got := w.UsedRevived(); got != "" || !strings.Contains(w.RevivedNotes(), "half") {
+		t.Errorf("got %q, and the notes %q", got, w.RevivedNotes())
+	}
+}
+
+func TestUseOfARevivedFileOutlastsARestartAndACheckpoint(t *testing.T) {
+	w := withRevived(t, "line\n", unfinished)
+	stored, err := json.Marshal(w)
+	runIn(t, w, "cat half > other")
+	restarted := &Workspace{}
+	t.Cleanup(restarted.CloseRevived)
+	if err := errors.Join(err, json.Unmarshal(stored, restarted)); err != nil {
+		t.Fatal(err)
+	}
+	marks := restarted.ReviewRevived()
+	if want := []task.RevivedFile{{Name: "half", IsUnfinished: true, WasUsed: true}}; !slices.Equal(marks, want) {
+		t.Fatalf("the next checkpoint has %+v", marks)
+	}
+	moved := &Workspace{Dir: t.TempDir()}
+	if err := moved.Restored(&task.CheckpointFiles{Revived: marks}); err != nil || moved.UsedRevived() != "half" {
+		t.Errorf("the next attempt has forgotten the file; error %v", err)
+	}
+}
