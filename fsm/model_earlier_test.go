@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"testing"
 
 	"lanjobs/task"
 )
@@ -42,4 +43,34 @@ func (m mEarlier) compare(sh *Shard) error {
 		return fmt.Errorf("earlier checkpoint %+v, model %+v", earlier, m)
 	}
 	return nil
+}
+
+// The usual random histories seldom let one shard save twice and then use up its attempts.
+func TestRandomSavesAndFailuresFollowTheModel(t *testing.T) {
+	outcomes := []task.Outcome{endOfStep["stop"], endOfStep["timeout"], endOfStep["fail"], endOfStep["fail"], endOfStep["fatal"]}
+	hasGoneBack := false
+	for attempts := 1; attempts <= 3; attempts++ {
+		m := newMachine(t, seeded(int64(attempts)))
+		m.upgraded = true
+		do := func(c Command) { m.step(&Entry{Wall: m.s.Wall, Commands: []Command{c}}) }
+		do(nodeAt("a", 1, Level))
+		do(submit("j1", autoSaved(attempts)))
+		for range 300 {
+			sh := m.s.Jobs.Get("j1").Shard(0, 0)
+			hasGoneBack = hasGoneBack || sh.extra().isGoingBack()
+			switch {
+			case sh.State.Done():
+				do(&RetryJob{RequestID: task.RequestID(fmt.Sprint(m.index)), Job: "j1", FromStart: m.one(8)})
+			case sh.State == task.ShardPending:
+				do(grant("j1", 0, 0))
+			case m.one(2):
+				do(m.checkpoint())
+			default:
+				do(&Report{Node: "a", Ended: []task.Report{{Job: "j1", Fence: sh.Fence, Outcome: pick(m.world, outcomes...)}}})
+			}
+		}
+	}
+	if !hasGoneBack {
+		t.Error("no shard has gone back: the histories show nothing about it")
+	}
 }
