@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // mEarlier is the model of an EarlierCheckpoint. Each checkpoint of the histories has one file, which follows from its text.
@@ -47,6 +48,7 @@ func (m mEarlier) compare(sh *Shard) error {
 
 // The usual random histories seldom let one shard save twice and then use up its attempts.
 func TestRandomSavesAndFailuresFollowTheModel(t *testing.T) {
+	tier.Medium(t)
 	outcomes := []task.Outcome{endOfStep["stop"], endOfStep["timeout"], endOfStep["fail"], endOfStep["fail"], endOfStep["fatal"]}
 	hasGoneBack := false
 	for attempts := 1; attempts <= 3; attempts++ {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 var unfinished = task.RevivedFile{Name: "half", IsUnfinished: true}
@@ -44,6 +45,7 @@ func runIn(t *testing.T, w *Workspace, script string) {
 }
 
 func TestRevivedFileIsNamedIfItIsUsedAndNeverWritten(t *testing.T) {
+	tier.Medium(t)
 	const never, always, unlessReadsShow = 0, 1, 2
 	for script, when := range map[string]int{
 		"cat half > result":           always,
@@ -72,6 +74,7 @@ func TestRevivedFileIsNamedIfItIsUsedAndNeverWritten(t *testing.T) {
 }
 
 func TestRevivedFileThatWasFinishedIsOnlyLogged(t *testing.T) {
+	tier.Medium(t)
 	w := withRevived(t, "state", task.RevivedFile{Name: "half"})
 	runIn(t, w, "cat half > result")
 	if got := w.UsedRevived(); got != "" || !strings.Contains(w.RevivedNotes(), "half") {
@@ -80,6 +83,7 @@ func TestRevivedFileThatWasFinishedIsOnlyLogged(t *testing.T) {
 }
 
 func TestUseOfARevivedFileOutlastsARestartAndACheckpoint(t *testing.T) {
+	tier.Medium(t)
 	w := withRevived(t, "line\n", unfinished)
 	stored, err := json.Marshal(w)
 	runIn(t, w, "cat half > other")
