@@ -51,7 +51,8 @@ func (w *Workspace) watchRevived(set *task.CheckpointFiles) {
 
 // backdateAccess gives a file an access time that even a mount with relatime updates, and returns it. It returns 0 after an error.
 func backdateAccess(path string) int64 {
-	if os.Chtimes(path, time.Now().Add(-48*time.Hour), time.Time{}) != nil {
+	longAgo := time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC)
+	if err := os.Chtimes(path, longAgo, time.Time{}); err != nil {
 		return 0
 	}
 	info, err := os.Stat(path)
