@@ -15,7 +15,8 @@ type DeletedFile struct {
 	GrownTo int64 // its last known size if the task was appending to it, or else 0
 }
 
-// RevivedFile is a DeletedFile that a checkpoint restores, and to which no attempt has written since.
+// RevivedFile is a file that a checkpoint restores, and to which no attempt has written since. It is a DeletedFile, or a target that make
+// was writing at the save.
 type RevivedFile struct {
 	Name         string
 	IsUnfinished bool // it was open for writing at the save, or the task has appended to it afterwards

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -30,6 +31,28 @@ func TestStopReportsTheOpenFileThatItsTaskDeletes(t *testing.T) {
 	}
 	if save := b.backend.saved()[0]; save.AfterStop || !slices.Equal(save.Files.Open, []string{"state"}) {
 		t.Errorf("saved %+v with %+v", save, save.Files)
+	}
+}
+
+func TestSaveMarksOnlyTheFileThatMakeIsWriting(t *testing.T) {
+	tier.Medium(t)
+	t.Parallel()
+	const asMake = `ln -s "$(command -v sh)" make; ./make -c `
+	for script, isMarked := range map[string]bool{
+		asMake + `'exec 3> state; echo half >&3; sleep 600; true'`:  true,
+		asMake + `'exec 3>> state; echo half >&3; sleep 600; true'`: false,
+		`exec 3> state; echo half >&3; ` + idle:                     false,
+	} {
+		if runtime.GOOS != "linux" && isMarked { // macOS names a process after the target of the link
+			continue
+		}
+		b, _ := newSavingRunner(t)
+		b.start(savedEvery(task.Second, script), far())
+		b.until("the running task is saved", func() bool { return len(b.backend.saved()) > 0 })
+		marks := b.backend.saved()[0].Files.Revived
+		if slices.Contains(marks, task.RevivedFile{Name: "state", IsUnfinished: true}) != isMarked {
+			t.Errorf("%s: the save marks %+v", script, marks)
+		}
 	}
 }
 

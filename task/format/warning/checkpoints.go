@@ -10,7 +10,7 @@ import (
 const Revived task.WarningKind = "revived"
 
 func revived(f Facts) string {
-	return fmt.Sprintf("%s may have taken a half-written %s for finished: it deleted that file when it was stopped, its checkpoint restored it, and nothing "+
+	return fmt.Sprintf("%s may have taken a half-written %s for finished: its checkpoint restored that file after an interruption, and nothing "+
 		"wrote to it afterwards. Check the results. Let the task write under a name outside checkpoint_files, and rename the finished file", f.Who, f.file())
 }
 

@@ -46,10 +46,11 @@ type fileHistory struct {
 	isFirst      bool // this attempt has made it, and has not written it again
 	hasGrown     bool // its last change has only added to its end
 
-	isOpen     bool
-	isAppended bool
-	openSince  time.Duration
-	fullSize   int64 // the largest size since it was last seen closed
+	isOpen      bool
+	isAppended  bool
+	isUnderMake bool // make was running at the last look
+	openSince   time.Duration
+	fullSize    int64 // the largest size since it was last seen closed
 	// wasFinished means that this attempt has written and closed the file, and isReopened that it has begun to write it anew.
 	wasFinished, isReopened bool
 
@@ -111,6 +112,7 @@ func (h *history) add(look *guard.Look, list listing) {
 		}
 		f.noteUse(isOpen, how)
 		f.isAppended = slices.Contains(look.Appended, stamp.Inode)
+		f.isUnderMake = look.HasMake
 	}
 	h.noteDeleted(list)
 }

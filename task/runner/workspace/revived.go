@@ -33,7 +33,7 @@ func (w *Workspace) watchRevived(set *task.CheckpointFiles) {
 	showsReads := len(set.Revived) > 0 && w.showsReads()
 	for _, mark := range set.Revived {
 		if w.Has(mark.Name) {
-			notes.WriteString("lanjobs: the checkpoint has restored " + task.ShowFile(mark.Name) + ", which the task deleted when it was stopped. It may be half written\n")
+			notes.WriteString("lanjobs: the checkpoint has restored " + task.ShowFile(mark.Name) + ", which the task was still writing, or deleted when it was stopped. It may be half written\n")
 		}
 		if !mark.IsUnfinished {
 			continue
