@@ -43,7 +43,7 @@ func TestContainers(t *testing.T) {
 		"killed node": containerOfKilledNode, "killed guard": containerOfKilledGuard, "late start": containerStartsLate,
 		"late start without node": containerStartsAfterItsNodeWasKilled, "setup": containerSetup,
 		"zero after a stop": containerExitsWithZeroAfterAStop, "pipes": containerFinishesPipes, "checkpoint_every": containerSavesByItself,
-		"unmounted": containerLeavesFiles, "other CPU": containerCannotExec,
+		"unmounted": containerLeavesFiles, "overwritten": containerOverwritesFiles, "other CPU": containerCannotExec,
 		"pull": containerPull, "leftovers": containerLeftovers, "load": containerLoad, "engine stops": containerStoppedByItsEngine, "memory": containerOutOfMemory,
 	} {
 		t.Run(name, func(t *testing.T) { t.Parallel(); test(t, podman) })

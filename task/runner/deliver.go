@@ -34,7 +34,8 @@ func (r *Runner) deliver(ended []*attempt) {
 	for _, a := range ended {
 		switch {
 		case r.ctx.Err() != nil:
-		case a.savesFiles(), a.saver.Load() != nil, r.failedInWorkdir(a), r.preparer.hasSentFiles(a.x), a.record.StampsItems, a.record.hasManyGivenFiles():
+		case a.savesFiles(), a.saver.Load() != nil, r.failedInWorkdir(a), r.preparer.hasSentFiles(a.x), a.record.StampsItems, a.record.hasManyGivenFiles(),
+			r.containers.fateOf(a.record).Overwritten != nil:
 			r.wg.Go(func() { send(a) })
 		default:
 			send(a)
@@ -67,6 +68,7 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	}
 	byRuntime := r.containers.addFate(a.record, &exit)
 	fate := r.containers.fateOf(a.record)
+	loss := r.containers.lossOf(fate)
 	a.record.applyOnOOM(&exit)
 	usage := r.usageOf(a, &exit)
 	if a.record.Image != "" {
@@ -91,6 +93,7 @@ func (r *Runner) exitOf(a *attempt) Exit {
 		dealer = r.newDealer(a, true)
 	}
 	out.Outcome = dealer.Judge(out.Outcome, a.succeeded(out.Outcome), exit.Reason)
+	out.Outcome = loss.judge(out.Outcome)
 	if a.succeeded(out.Outcome) {
 		out.Outcome = refuseStrayFiles(a.record, out.Outcome)
 	}
@@ -144,6 +147,7 @@ func (r *Runner) exitOf(a *attempt) Exit {
 		o.Message = task.OneLine(fmt.Sprintf("%s was read-only, because %s had no room for a copy of it", task.ShowFile(w.ReadOnly), r.cfg.NodeName))
 	}
 	overflowed := r.space.judge(a, &out.Outcome) // its files would keep the disk full
+	out.Outcome = loss.judge(out.Outcome)        // no fault of the machine earns it another attempt
 	if a.savesFiles() && a.failed(out.Outcome) && !overflowed {
 		out.Outcome = r.saveFailed(a, out.Outcome)
 	}

@@ -29,6 +29,8 @@ type Fate struct {
 	StartError *preflight.StartError // the kernel has refused to start the command
 	Unmounted  string                // see task.Dropped
 	Rescued    string
+
+	Overwritten *Overwritten `json:",omitempty"`
 }
 
 // maxFate has room for the paths in a Fate.

@@ -393,6 +393,7 @@ func (in *containerInit) rescueFiles() {
 	left := in.survey.rescue()
 	in.fate.Unmounted = left.unmounted
 	in.fate.Rescued = left.rescued
+	in.fate.Overwritten = left.overwritten
 	if note := left.note(); note != "" {
 		_, _ = unix.Write(in.stderr, []byte(note)) // fails only if the node has given up the attempt
 	}

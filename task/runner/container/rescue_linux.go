@@ -26,6 +26,13 @@ type survey struct {
 	workdir   string
 	private   string // a folder of the node's user
 	began     time.Time
+
+	// These serve findOverwritten.
+	files   originals // the regular files among the originals, all with their info
+	writes  *writeWatch
+	root    string // of the image
+	mounted mountPoints
+	lasting []string // the job's folders that outlive the attempt
 }
 
 // fileClockLag is how far the dates of new files may be behind the clock, because the kernel takes them from its last tick.
@@ -48,26 +55,57 @@ func takeSurvey(c *Command, program *preflight.Program, now time.Time) *survey {
 		words = append(words, program.Args[1:]...)
 	}
 	workdir := filepath.Clean(program.Dir)
-	return &survey{
+	s := &survey{
 		folders:   listUnmounted(append([]string{os.Getenv("HOME"), "/home", "/mnt", "/media", "/srv"}, c.JobFolders...), mounted),
 		originals: listOriginals(workdir, words, lasts),
 		workdir:   workdir,
 		private:   c.Private[0],
 		began:     now.Add(-fileClockLag),
+		root:      "/",
+		mounted:   mounted,
+		lasting:   slices.DeleteFunc(slices.Clone(c.JobFolders), func(dir string) bool { return !lasts(dir) }),
+	}
+	s.watch()
+	return s
+}
+
+// watch notes what findOverwritten needs. It must precede the command.
+func (s *survey) watch() {
+	s.files = s.originals.regularFiles()
+	if len(s.files) > 0 {
+		s.writes = watchWrites(s.folders)
 	}
 }
 
 // losses is what a command has left outside the mounts.
 type losses struct {
-	unmounted string // see task.Dropped
-	rescued   string
-	failure   error // of the first original that could not be kept
+	unmounted   string // see task.Dropped
+	rescued     string
+	kept        map[string]leftFile // the files of which a copy was kept, by path
+	failure     error               // of the first original that could not be kept
+	overwritten *Overwritten
+}
+
+// add notes the result of survey.keep.
+func (l *losses) add(f leftFile, kept string, err error) {
+	if err == nil {
+		l.rescued = cmp.Or(l.rescued, kept)
+		l.kept[f.path] = f
+	} else if l.failure == nil {
+		l.unmounted = f.path
+		l.failure = fmt.Errorf("%s is deleted with the container, because it cannot be kept: %w", task.ShowFile(f.path), err)
+	}
+}
+
+func (l *losses) hasKept(f leftFile) bool {
+	_, isKept := l.kept[f.path]
+	return isKept
 }
 
 // note returns the lines for the task's log.
-func (l losses) note() (text string) {
+func (l *losses) note() (text string) {
 	if l.rescued != "" {
-		text = "lanjobs: note: the task moved files out of the mounted folders; one is kept as " + task.ShowFile(l.rescued) + "\n"
+		text = "lanjobs: note: the task moved files out of the mounted folders; lanjobs has kept a copy of those that it found, such as " + task.ShowFile(l.rescued) + "\n"
 	}
 	if l.failure != nil {
 		text += "lanjobs: " + l.failure.Error() + "\n"
@@ -75,10 +113,19 @@ func (l losses) note() (text string) {
 	return text
 }
 
-// rescue keeps the originals that the ended command has moved out of the mounts. If an original has vanished, those are the files that have
+// rescue keeps what it can after the command has ended, and then looks for what is lost.
+func (s *survey) rescue() losses {
+	defer s.writes.close()
+	l := s.keepMoved()
+	l.overwritten = s.findOverwritten(&l)
+	return l
+}
+
+// keepMoved keeps the originals that the command has moved out of the mounts. If an original has vanished, those are the files that have
 // its size or name, are archives, or are older than the command, because mv keeps a file's date.
 // A new copy of an original that lives on is scratch.
-func (s *survey) rescue() (l losses) {
+func (s *survey) keepMoved() losses {
+	l := losses{kept: map[string]leftFile{}}
 	vanished := sync.OnceValue(func() originals { return s.originals.where(original.hasVanished) })
 	lost := sync.OnceValue(func() originals { return vanished().withoutSurvivors(s.workdir, s.began) })
 	for f := range s.folders.newFiles() {
@@ -87,14 +134,11 @@ func (s *survey) rescue() (l losses) {
 		switch {
 		case isOriginal, len(lost()) > 0 && !f.isHidden() && f.isArchive():
 			kept, err := s.keep(f, vanished().sourcesOf(f), vanished()[0])
-			l.rescued = cmp.Or(l.rescued, kept)
-			if err != nil && l.failure == nil {
-				l.unmounted = f.path
-				l.failure = fmt.Errorf("%s is deleted with the container, because it cannot be kept: %w", task.ShowFile(f.path), err)
-			}
+			l.add(f, kept, err)
 		case f.isHidden():
 		case len(vanished()) == 0:
-			return losses{unmounted: f.path}
+			l.unmounted = f.path
+			return l
 		default:
 			l.unmounted = cmp.Or(l.unmounted, f.path)
 		}

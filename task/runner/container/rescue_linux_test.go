@@ -45,19 +45,8 @@ func TestMovedOriginalIsKeptAndOtherFilesAreNamed(t *testing.T) {
 		{"mv a ../mounted", "a", nil, ""},
 		{"touch " + replaced.DirName + "; mv a ../done", "a", nil, "/scans/done"},
 	} {
-		top := t.TempDir()
-		top = shellIn(t, top, "mkdir -p scans/new/sub scans/mounted; echo old >scans/of-image; pwd -P")
-		workdir := top + "/scans/new"
-		shellIn(t, workdir, "printf A >a; printf B >b; printf CC >sub/c; touch -t 200101010000 a b sub/c")
-		mounted := mountPoints{workdir, top + "/scans/mounted"}
-		s := &survey{
-			folders:   listUnmounted(mounted, mounted),
-			originals: listOriginals(workdir, strings.Fields(c.items), mounted.cover),
-			workdir:   workdir,
-			private:   top,
-			began:     time.Date(2020, 1, 2, 0, 0, 0, 0, time.UTC),
-		}
-		maps.DeleteFunc(s.folders, func(dir string, _ []string) bool { return !isWithin(dir, top) }) // other tests write there
+		s, top := surveyOfScans(t, c.items)
+		workdir := s.workdir
 		shellIn(t, workdir, c.script)
 		left := s.rescue()
 
@@ -75,6 +64,27 @@ func TestMovedOriginalIsKeptAndOtherFilesAreNamed(t *testing.T) {
 			t.Errorf("%s, with the items %q: kept %v, and %+v; want %v and %q", c.script, c.items, kept, left, c.kept, c.unmounted)
 		}
 	}
+}
+
+// surveyOfScans surveys a workdir with the files a, b and sub/c. top stands for the root of its container.
+func surveyOfScans(t *testing.T, items string) (s *survey, top string) {
+	top = shellIn(t, t.TempDir(), "mkdir -p scans/new/sub scans/mounted usr/local; echo old >scans/of-image; pwd -P")
+	workdir := top + "/scans/new"
+	shellIn(t, workdir, "printf A >a; printf B >b; printf CC >sub/c; touch -t 200101010000 a b sub/c")
+	mounted := mountPoints{workdir, top + "/scans/mounted"}
+	s = &survey{
+		folders:   listUnmounted(mounted, mounted),
+		originals: listOriginals(workdir, strings.Fields(items), mounted.cover),
+		workdir:   workdir,
+		private:   top,
+		began:     time.Date(2020, 1, 2, 0, 0, 0, 0, time.UTC),
+		root:      top,
+		mounted:   mounted,
+		lasting:   mounted,
+	}
+	maps.DeleteFunc(s.folders, func(dir string, _ []string) bool { return !isWithin(dir, top) }) // other tests write there
+	s.watch()
+	return s, top
 }
 
 // BenchmarkSurvey compares what init does for each task in a crowded workdir with the shortest life of a container.

@@ -1,0 +1,51 @@
+package container
+
+import (
+	"fmt"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/text/clip"
+)
+
+// Overwritten describes originals that are gone without a copy, and the files that may have taken them. If the machine has a folder at
+// the path of such a file, the task has meant that folder: mv renames each file to a target that does not exist. Only the node can tell.
+type Overwritten struct {
+	Targets []string // new regular files of the container, the likeliest first
+	Gone    []string // the first of those originals, relative to the workdir if they are below it
+	Count   int      // of all those originals
+	// Unnamed is how many of them have a kept copy after all, which could be that of several.
+	Unnamed int
+}
+
+// Message explains the loss at one of the targets. It names as many originals as the message of an outcome has room for.
+func (o *Overwritten) Message(folder string) string {
+	cause := fmt.Sprintf("its container has no folder %s, so files that it moved there are lost. ", task.ShowFile(folder))
+	advice := fmt.Sprintf("To mount the folder, set placement.paths: [%s]. ", listEntry(folder))
+	gone := "Gone since the task began: "
+	if o.Unnamed > 0 {
+		gone = fmt.Sprintf("Gone since the task began (lanjobs has kept a copy of only %d of them): ", o.Unnamed)
+	}
+	start := cause + advice + gone
+	shown := len(o.Gone)
+	for shown > 1 && len(start+o.names(shown)) > task.MaxMessageLength {
+		shown--
+	}
+	return clip.ValidBytes(start+o.names(shown), task.MaxMessageLength)
+}
+
+func (o *Overwritten) names(shown int) string {
+	names := strings.Join(task.Map(o.Gone[:shown], task.ShowFile), ", ")
+	if shown < o.Count {
+		return fmt.Sprintf("%s and %d more", names, o.Count-shown)
+	}
+	return names
+}
+
+// listEntry writes a path as an entry of a YAML list in brackets.
+func listEntry(path string) string {
+	if strings.ContainsAny(path, ",[]{}:#") {
+		return fmt.Sprintf("%q", path)
+	}
+	return task.ShowFile(path)
+}

@@ -1,0 +1,82 @@
+package container
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"lanjobs/task"
+)
+
+// acrossMounts lets mv copy and remove a file, as it does between a mount and the container. "command mv" renames.
+const acrossMounts = `mv() { cp -p "$1" "$2"; rm "$1"; }; `
+
+func TestOverwrittenOriginalsAreNamed(t *testing.T) {
+	const loop = `for f in a sub/c; do `
+	for _, c := range []struct {
+		script, items string
+		target, gone  string // "" if nothing is lost
+		unnamed       int
+		kept          string
+	}{
+		{script: loop + "mv $f ../done; done", target: "/scans/done", gone: "a", kept: "CC"},
+		{script: loop + "mv $f ../done; done", items: "a sub/c", target: "/scans/done", gone: "a", kept: "CC"},
+		{script: loop + "mv $f ../.done; done", target: "/scans/.done", gone: "a", kept: "CC"},
+		{script: loop + "mv $f ../../done; done", target: "/done", gone: "a", kept: "CC"},
+		{script: loop + "cp $f ../done && rm $f; done", target: "/scans/done", gone: "a", kept: "CC"},
+		{script: loop + "cp $f ../.done && rm $f; done", target: "/scans/.done", gone: "a sub/c"},
+		{script: loop + "cat $f >>../done && rm $f; done", target: "/scans/done", gone: "a sub/c"},
+		{script: loop + "mv $f ../../usr/local/done; done", target: "/usr/local/done", gone: "a sub/c"},
+		{script: "mkdir ../old; " + loop + "mv $f ../old/done; done", target: "/scans/old/done", gone: "a", kept: "CC"},
+		{script: "mv a ../done; mv b ../done", target: "/scans/done", gone: "a b", unnamed: 1, kept: "B"},
+		{script: "mv sub/c ../done; mv a ../done", items: "a", target: "/scans/done", gone: "sub/c", kept: "A"},
+		{script: "echo more >>a; mv a ../.done", target: "/scans/.done", gone: "a"},
+		{script: loop + "command mv $f ../done; done", target: "/scans/done", gone: "a", kept: "CC"},
+		{script: "gzip b; " + loop + "mv $f ../done; done", target: "/scans/done", gone: "a", kept: "CC"},
+
+		{script: "mv a ../done", kept: "A"},
+		{script: "mv a ../.done", kept: "A"},
+		{script: "cp a ../done && rm a", kept: "A"},
+		{script: "mv sub/c ../done; rm b", kept: "CC"}, // as if another task had taken b
+		{script: "mv sub/c ../part; command mv ../part ../done; rm b", kept: "CC"},
+		{script: "echo scratch >../build; gzip a"},
+		{script: "echo scratch >../build; command mv a renamed; mv b sub; cp -p sub/c ../mounted; rm sub/c"},
+		{script: "echo scratch >../../usr/local/build; rm a"},
+		{script: "rm a"},
+	} {
+		s, top := surveyOfScans(t, c.items)
+		shellIn(t, s.workdir, acrossMounts+c.script)
+		left := s.rescue()
+
+		var got Overwritten
+		if left.overwritten != nil {
+			got = *left.overwritten
+		}
+		hasTarget := slices.Contains(got.Targets, top+c.target) || c.target == "" && left.overwritten == nil
+		kept, _ := os.ReadFile(left.rescued) // empty if nothing was kept
+		if !hasTarget || strings.Join(got.Gone, " ") != c.gone || got.Unnamed != c.unnamed || string(kept) != c.kept {
+			t.Errorf("%+v: got %+v, and kept %q", c, got, kept)
+		}
+	}
+}
+
+func TestLossIsFoundWithoutInotify(t *testing.T) {
+	for script, isLoss := range map[string]bool{"mv a ../done": false, "mv a ../done; mv b ../done": true} {
+		s, _ := surveyOfScans(t, "")
+		s.writes.close()
+		s.writes = nil
+		shellIn(t, s.workdir, script)
+		if lost := s.rescue().overwritten; (lost != nil) != isLoss {
+			t.Errorf("%s: %+v", script, lost)
+		}
+	}
+}
+
+func TestMessageOfALargeLossKeepsItsAdvice(t *testing.T) {
+	lost := Overwritten{Gone: slices.Repeat([]string{"a-long-name.txt"}, 200), Count: 2000}
+	got := lost.Message("/srv/a, b")
+	if len(got) > task.MaxMessageLength || !strings.Contains(got, `placement.paths: ["/srv/a, b"]`) || !strings.HasSuffix(got, " more") {
+		t.Error(got)
+	}
+}
