@@ -80,7 +80,7 @@ func (r *Runner) finishSaving(a *attempt, e *guard.Exit, o task.Outcome) []task.
 		return nil
 	}
 	deleted := saver.Deleted()
-	if e.LastLook != nil {
+	if e.LastLook != nil && !r.mayHaveGoneOn(a) {
 		r.saveAfterStop(a, saver, e.LastLook)
 	}
 	return deleted

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -54,6 +55,7 @@ type record struct {
 	LeaveRunning bool `json:",omitempty"` // the stage's leave_running
 	SavesOutput  bool `json:",omitempty"` // each checkpoint includes the output lines, because the stage has checkpoint_files
 	StampsItems  bool `json:",omitempty"` // the attempt has a file of itemStamps
+	WindowsShell bool `json:",omitempty"` // see isWindowsShell
 
 	CheckpointEvery task.Millis `json:",omitempty"`
 
@@ -234,6 +236,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	rec.Info.Workdir = found.Dir
 	rec.Info.Item = found.Item
 	rec.Path = preflight.PathIn(found.Env)
+	rec.WindowsShell = isWindowsShell(runtime.GOOS, found.Path)
 	if found.Dir == p.Dir {
 		rec.Lacked = stage.Workdir
 	}

@@ -22,7 +22,7 @@ func powerShellLine(file, script string) string {
 	if checksExitCodes(script) {
 		strict = "$false"
 	}
-	line := powerShellUTF8 + "$ErrorActionPreference = 'Stop'; $PSNativeCommandUseErrorActionPreference = " + strict + "; "
+	line := powerShellUTF8 + powerShellStop + "$ErrorActionPreference = 'Stop'; $PSNativeCommandUseErrorActionPreference = " + strict + "; "
 	if code := runnableCode(script); strings.Contains(code, "2>") || strings.Contains(code, "*>") {
 		// Before version 7.2, each redirected line of a program's standard error counts as an error, and would stop the script.
 		line += "if ($PSVersionTable.PSVersion -lt [version]'7.2') { $ErrorActionPreference = 'Continue' }; "
@@ -88,5 +88,5 @@ func powerShellEnd(script string) string {
 	if strings.HasSuffix(last, "}") || strings.Contains(script, "# SIG # Begin signature block") {
 		return ""
 	}
-	return "\n\nif (-not $? -and $LASTEXITCODE) { exit $LASTEXITCODE }\n"
+	return "\n\nif (-not $? -and $LASTEXITCODE) { exit $LASTEXITCODE } " + endMark + "\n"
 }
