@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/macos"
 	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
@@ -292,8 +293,8 @@ func TestUnreachedTextForADotLocalName(t *testing.T) {
 func TestUnreachedTextOnAMac(t *testing.T) {
 	route := &net.OpError{Op: "dial", Err: syscall.EHOSTUNREACH}
 	p := join.UnreachedText("darwin", "mini-1", "7420", route, true)
-	if p.Code != "no_leader" || p.Detail+" "+p.Hint != "cannot reach mini-1:7420 (no route to host), although this Mac has a route to it. macOS may be blocking lanjobs: "+
-		"System Settings > Privacy & Security > Local Network. A system service is exempt: sudo lanjobs service install" {
+	if p.Code != "no_leader" || p.Detail+" "+p.Hint != "cannot reach mini-1:7420 (no route to host), although this Mac has a route to it. macOS may be blocking lanjobs. "+
+		macos.LocalNetworkFix {
 		t.Errorf("%+v", p)
 	}
 	for _, p := range []*task.Problem{

@@ -155,7 +155,7 @@ func (m *member) unreached(err error) error {
 func unreachedText(goos, host, port string, err error, routed bool) *task.Problem {
 	what := fmt.Sprintf("cannot reach %s (%s)", net.JoinHostPort(host, port), transport.ShortReason(err))
 	if goos == "darwin" && routed && errors.Is(err, syscall.EHOSTUNREACH) {
-		return task.NewProblem(task.ErrNoLeader, what+", although this Mac has a route to it. macOS may be blocking lanjobs:", macos.LocalNetworkFix)
+		return task.NewProblem(task.ErrNoLeader, what+", although this Mac has a route to it. macOS may be blocking lanjobs.", macos.LocalNetworkFix)
 	}
 	if hint := transport.DotLocalHint(goos, host, err); hint != "" {
 		return task.NewProblem(task.ErrNoLeader, what+".", hint)

@@ -298,8 +298,8 @@ func reportInstalled(ctx context.Context, c *command.Call, m service.Manager, us
 		openFirewall(ctx, c, spec)
 		noteRestriction(c, st)
 	}
-	if c.Machine.GOOS == "darwin" && user {
-		c.Report.Note("lanjobs: macOS may block the local network for services of a user: System Settings > Privacy & Security > Local Network.")
+	if c.Machine.GOOS == "darwin" {
+		c.Report.Note("lanjobs: macOS may keep the service from the local network. To check that: %s", paste.Command("lanjobs doctor"))
 	}
 	undo := paste.Command("lanjobs service uninstall")
 	if !user && c.Machine.GOOS != "windows" {

@@ -11,9 +11,8 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// launchd implements Manager for macOS. By default it installs a launch daemon, which starts before anybody logs in and may
-// always use the local network. With --user it installs a launch agent, which gets "no route to host" until the user allows each
-// new binary.
+// launchd implements Manager for macOS. By default it installs a launch daemon, which starts before anybody logs in. With --user it
+// installs a launch agent. macOS may keep either from the local network: see macos.LocalNetworkFix.
 type launchd struct {
 	host Host
 	user bool

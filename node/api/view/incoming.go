@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/firewall"
+	"lanjobs/task/system/macos"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
@@ -42,8 +43,23 @@ func (v *View) noteIncoming(out *apitype.NodeView, n *fsm.Node) {
 			port = int(addr.Port())
 		}
 	}
-	out.IncomingFix = firewall.Advice(n.Name(), n.Info.OS, port)
+	out.IncomingFix = firewall.Advice(n.Name(), n.Info.OS, port) + v.macsMayBlock(n)
 	out.Note = strings.TrimPrefix(out.Note+"; no incoming connections", "; ")
+}
+
+// macsMayBlock returns the advice about the Macs that call a blocked machine, or "" if there are none.
+func (v *View) macsMayBlock(called *fsm.Node) string {
+	var macs []string
+	for _, n := range v.Nodes.Members() {
+		isCaller := n.Info.ID != called.Info.ID && !v.away(n)
+		if isCaller && n.Info.OS == "darwin" {
+			macs = append(macs, n.Name())
+		}
+	}
+	if len(macs) == 0 {
+		return ""
+	}
+	return " · " + macos.MayBlockCalls(wording.FirstFew(macs, MaxNamed, ", ")) + ". For the settings, type there: " + paste.Command("lanjobs doctor")
 }
 
 // blockedNotices returns a notice for each machine that only its blocked port keeps from voting.

@@ -111,7 +111,12 @@ func silenceFix(f *Facts, silent []Peer) string {
 	if len(names) > 0 {
 		wake = append(wake, "Wake "+roster.AndList(names)+", or start lanjobs there; "+otherSide)
 	}
-	return firstFew(slices.Concat(wake, ports, removals), " · ")
+	fix := firstFew(slices.Concat(wake, ports, removals), " · ")
+	mayBeThisMac := f.OS == "darwin" && slices.ContainsFunc(silent, Peer.mayBeKeptAway)
+	if mayBeThisMac && !n.Blocked { // otherwise localNetwork gives the advice
+		fix += macsMayBlock([]string{n.Name})
+	}
+	return fix
 }
 
 // lostQuorumFix says what to do if too few voters answer. It offers lanjobs recover only if the voters that may still run are no majority.

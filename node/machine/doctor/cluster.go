@@ -131,6 +131,7 @@ func ports(f *Facts) apitype.Finding {
 		}
 	}
 	fix := firstFew(distinct(fixes), " · ")
+	orMacs := macsMayBlock(failingMacs(f))
 	calls := ""
 	if len(sought) > 0 {
 		calls = "this machine dials the sleeping " + roster.AndList(sought) + " twice a minute, because a call from there may not get through"
@@ -138,13 +139,13 @@ func ports(f *Facts) apitype.Finding {
 	withCalls := func(text string) string { return strings.TrimSuffix(text+"; "+calls, "; ") }
 	switch {
 	case len(tcp) > 0:
-		return bad(withCalls(firstFew(tcp, "; ")), "If lanjobs runs on both, open the port. "+fix)
+		return bad(withCalls(firstFew(tcp, "; ")), "If lanjobs runs on both, open the port. "+fix+orMacs)
 	case len(blocked) > 0:
 		text := "a firewall or NAT blocks incoming connections to " + roster.AndList(distinct(blocked)) + "; such a machine runs jobs, but " + blockedVote(n, blocked)
-		return warn(withCalls(text), fix+sameRouter)
+		return warn(withCalls(text), fix+sameRouter+orMacs)
 	case len(udp) > 0:
 		text := fmt.Sprintf("%d/udp is blocked %s; the cluster still works over TCP, but changes are noticed later", n.Port, firstFew(udp, ", "))
-		return warn(withCalls(text), fix)
+		return warn(withCalls(text), fix+orMacs)
 	case len(sought) > 0:
 		return warn(calls, "If a firewall is on, open the port. "+fix+sameRouter)
 	case len(late) > 0:

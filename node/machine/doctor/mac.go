@@ -86,3 +86,34 @@ func localNetwork(f *Facts) apitype.Finding {
 	}
 	return ok("there is no sign that macOS blocks the local network")
 }
+
+// mayBeKeptAway reports whether a call to a peer has failed as it does without the local network. A refusal shows that packets get there.
+func (p Peer) mayBeKeptAway() bool { return p.Err != nil && !p.Down && !p.Stopped && !p.Frozen }
+
+// failingMacs returns the Macs whose calls or packets do not get through.
+func failingMacs(f *Facts) (macs []string) {
+	n := f.Node
+	for _, p := range n.Peers {
+		if p.Asleep || p.Untested || p.Late || p.isSilent() {
+			continue
+		}
+		failsFromHere := p.Blocked || p.mayBeKeptAway() || p.Sent > 0 && p.Got == 0
+		if failsFromHere && f.OS == "darwin" {
+			macs = append(macs, n.Name)
+		}
+		reachesNothing := p.Probed && p.Reached == 0 && len(p.Failed) > 0
+		failsFromThere := p.Detour || reachesNothing || p.BackSent > 0 && p.BackGot == 0
+		if failsFromThere && p.OS == "darwin" {
+			macs = append(macs, p.Name)
+		}
+	}
+	return distinct(macs)
+}
+
+// macsMayBlock ends the advice about a firewall if Macs may be the cause instead.
+func macsMayBlock(macs []string) string {
+	if len(macs) == 0 {
+		return ""
+	}
+	return " · " + macos.MayBlockCalls(firstFew(macs, ", ")) + ". " + macos.LocalNetworkFix
+}

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"errors"
 	"io/fs"
 	"reflect"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"testing"
 	"testing/fstest"
 	"testing/synctest"
+	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
@@ -78,6 +80,36 @@ func TestFindingsAboutWhatTheSystemForbids(t *testing.T) {
 		i := slices.IndexFunc(found, func(f apitype.Finding) bool { return f.Check == c.check })
 		if i < 0 || found[i].Level != c.level || !strings.Contains(paste.Plain(found[i].Text+" "+found[i].Fix), c.says) {
 			t.Errorf("%s, %q: %+v", c.check, c.says, found[max(i, 0)])
+		}
+	}
+}
+
+func TestAFirewallIsNotBlamedAloneIfAMacCalls(t *testing.T) {
+	noRoute := errors.New("no route to host")
+	for name, c := range map[string]struct {
+		check func(*Facts) apitype.Finding
+		peer  func(*Peer)
+		mac   string // the machine whose calls fail
+	}{
+		"the peer is reached by a detour": {ports, func(p *Peer) { p.Blocked = true }, "mini-1"},
+		"the call fails":                  {ports, func(p *Peer) { p.Err = noRoute }, "mini-1"},
+		"the peer is silent":              {network, func(p *Peer) { p.Err, p.Away = noRoute, time.Minute }, "mini-1"},
+		"the peer takes a detour":         {ports, func(p *Peer) { p.Detour = true }, "nas"},
+		"the peer's call fails":           {ports, func(p *Peer) { p.Reached, p.Failed = 0, []Failed{{}} }, "nas"},
+	} {
+		for _, mac := range []string{"mini-1", "nas"} {
+			f := well()
+			c.peer(&f.Node.Peers[0])
+			if mac == f.Node.Name {
+				f.OS = "darwin"
+			} else {
+				f.Node.Peers[0].OS = "darwin"
+			}
+			fix := c.check(f).Fix
+			namesMac := strings.Contains(fix, "lanjobs on "+mac) && strings.Contains(fix, "AllowedWiFiLocalNetworkAddresses")
+			if namesMac != (mac == c.mac) {
+				t.Errorf("%s, and %s is a Mac: %s", name, mac, fix)
+			}
 		}
 	}
 }

@@ -95,4 +95,4 @@ func (n *Network) Blocked() bool {
 }
 
 // BlockedNotice is what lanjobs status says while Blocked is true.
-const BlockedNotice = `This Mac reaches no other machine ("no route to host"). If they are on, macOS is blocking lanjobs: ` + macos.LocalNetworkFix
+var BlockedNotice = `This Mac reaches no other machine ("no route to host"). If they are on, macOS is blocking lanjobs. ` + macos.LocalNetworkFix

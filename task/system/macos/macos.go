@@ -11,10 +11,6 @@ import (
 	"lanjobs/task/text/clip"
 )
 
-// LocalNetworkFix says how to give lanjobs the local network on a Mac. Since macOS 15, only daemons of launchd, programs of root and the
-// commands of an open Terminal or SSH session have it without asking (Apple's technical note TN3179). Others get EHOSTUNREACH.
-const LocalNetworkFix = "System Settings > Privacy & Security > Local Network. A system service is exempt: sudo lanjobs service install"
-
 // macOS keeps programs out of Desktop, Documents, Downloads, external disks and network shares until a person allows them. It refuses with
 // EPERM, while ordinary file permissions give EACCES. A service has no window in which macOS could ask.
 
