@@ -21,7 +21,7 @@ type Overwritten struct {
 // Message explains the loss at one of the targets. It names as many originals as the message of an outcome has room for.
 func (o *Overwritten) Message(folder string) string {
 	cause := fmt.Sprintf("its container has no folder %s, so files that it moved there are lost. ", task.ShowFile(folder))
-	advice := fmt.Sprintf("To mount the folder, set placement.paths: [%s]. ", listEntry(folder))
+	advice := fmt.Sprintf("To mount the folder, which must not be empty, set placement.paths: [%s]. ", listEntry(folder))
 	gone := "Gone since the task began: "
 	if o.Unnamed > 0 {
 		gone = fmt.Sprintf("Gone since the task began (lanjobs has kept a copy of only %d of them): ", o.Unnamed)

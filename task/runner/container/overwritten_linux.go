@@ -77,8 +77,9 @@ func (s *survey) findOverwritten(l *losses) *Overwritten {
 	if len(gone) == 0 {
 		return nil
 	}
+	withoutCopy, _ := gone.withoutCopies(l.kept)
 	for _, f := range targets {
-		s.keepIfGone(f, gone, l)
+		s.keepIfGone(f, withoutCopy, l)
 	}
 	l.updateUnmounted(targets)
 	isScratch := func(f leftFile) bool { return len(gone.sourcesOf(f)) == 0 }
