@@ -262,11 +262,11 @@ func (m *machine) openRaft(f raft.FSM, found bool, watched *disk.Monitor) (*raft
 	trans.Mute(watched.Late)
 	ending := make(chan struct{})
 	store := raftstore.Watch(diskStore{m.log, m.disk}, watched, m.clock, ending)
-	cfg, err := consensus.Prepare(cfg, f, &raftstore.Stores{Store: store, Snapshots: m.snaps, Notes: m.notes}, trans)
+	cfg, outdated, err := consensus.Prepare(cfg, f, &raftstore.Stores{Store: store, Snapshots: m.snaps, Notes: m.notes}, trans)
 	if err != nil {
 		return nil, nil, err
 	}
-	r, err := raft.NewRaft(cfg, recordingLedger{f.(raft.ConfigurationStore), m.commands}, trans.WatchLog(store), store, m.snaps, trans)
+	r, err := raft.NewRaft(cfg, recordingLedger{f.(raft.ConfigurationStore), m.commands}, trans.WatchLog(store, outdated), store, m.snaps, trans)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -89,6 +89,13 @@ func (s diskStore) StoreLogs(es []*raft.Log) error {
 	return s.InmemStore.StoreLogs(es)
 }
 
+func (s diskStore) DeleteRange(first, last uint64) error {
+	if err := s.disk.write(); err != nil {
+		return err
+	}
+	return s.InmemStore.DeleteRange(first, last)
+}
+
 func (s diskStore) Set(key, value []byte) error {
 	if err := s.disk.write(); err != nil {
 		return err

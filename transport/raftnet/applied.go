@@ -24,17 +24,16 @@ func (t *Transport) dropApplied(req *raft.AppendEntriesRequest) {
 	req.Entries = slices.DeleteFunc(req.Entries, func(e *raft.Log) bool { return e.Index <= applied })
 }
 
-// confirmApplied answers a request if this node has applied all that the snapshot contains, and reports whether it has. Raft would install
-// the snapshot, and then miss the entries up to its own.
-func (t *Transport) confirmApplied(rpc raft.RPC, req *raft.InstallSnapshotRequest) bool {
+// confirmApplied returns the answer to a request if this node has applied all that the snapshot contains, and otherwise nil. Raft would
+// install the snapshot, and then miss the entries up to its own.
+func (t *Transport) confirmApplied(req *raft.InstallSnapshotRequest) *raft.InstallSnapshotResponse {
 	r := t.rest.raft.Load()
 	if r == nil {
-		return false
+		return nil
 	}
 	term := r.CurrentTerm()
 	if req.Term < term || req.LastLogIndex > r.AppliedIndex() {
-		return false
+		return nil
 	}
-	rpc.Respond(&raft.InstallSnapshotResponse{Term: term, Success: true}, nil)
-	return true
+	return &raft.InstallSnapshotResponse{Term: term, Success: true}
 }

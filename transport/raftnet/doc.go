@@ -16,4 +16,5 @@
 //   - If the leader's process ends, its machine closes its streams and its port. The voters then elect another at once (succession.go).
 //   - A machine whose demotion the voters have missed leads until they have it, because they could elect nobody else (demoted.go).
 //   - A node whose disk hangs sends no heartbeats, entries or vote requests, so that another one can lead.
+//   - After a failed write or deletion, Raft reads no entry that should be gone, and catches up once the disk works (safelog.go).
 package raftnet

@@ -66,25 +66,6 @@ func (t *Transport) mayRest() bool {
 	return t.rest.allowed() && t.layer.Clock.Awake()-time.Duration(t.resumedAt.Load()) >= restAfter
 }
 
-// WatchLog returns a log whose writes end a rest. Otherwise a new entry would wait for the next request.
-func (t *Transport) WatchLog(log raft.LogStore) raft.LogStore {
-	watched := &watchedLog{log, t}
-	t.log.Store(watched)
-	return watched
-}
-
-type watchedLog struct {
-	raft.LogStore
-	t *Transport
-}
-
-func (l watchedLog) StoreLog(e *raft.Log) error { return l.StoreLogs([]*raft.Log{e}) }
-
-func (l watchedLog) StoreLogs(entries []*raft.Log) error {
-	l.t.resume()
-	return l.LogStore.StoreLogs(entries)
-}
-
 // AllowRest lets this node offer and accept rests. r must write its log through WatchLog. Call it once, before Close.
 func (t *Transport) AllowRest(r *raft.Raft) {
 	t.rest.raft.Store(r)

@@ -1,6 +1,7 @@
 package raftnet
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -39,36 +40,47 @@ func (t *Transport) receiveSnapshot(rpc raft.RPC, req *raft.InstallSnapshotReque
 		refuse(rpc, fmt.Errorf("receive a snapshot: %w", err))
 		return
 	}
-	if t.confirmApplied(rpc, req) {
-		return
-	}
-	answer := t.ask(raft.RPC{Command: req, Reader: io.NewSectionReader(file, 0, req.Size)})
-	resp, isResponse := answer.Response.(*raft.InstallSnapshotResponse)
-	if isResponse && resp.Success {
-		if err := t.dropOutdated(req); err != nil {
-			t.layer.Log.Warn("cannot delete the log entries that a snapshot has replaced", "error", err)
+	answer := t.install(req, io.NewSectionReader(file, 0, req.Size))
+	if log := t.log.Load(); log != nil {
+		if err := log.deleteDiscarded(); err != nil {
+			t.layer.Log.Warn("cannot delete outdated log entries; the next write tries again", "error", err)
 		}
 	}
 	rpc.Respond(answer.Response, answer.Error)
 }
 
-// dropOutdated deletes the entries beneath a snapshot that Raft has installed, unless they lead up to it. Raft keeps them, even those that
-// were never committed. If this node led again, its followers would apply them.
-func (t *Transport) dropOutdated(snapshot *raft.InstallSnapshotRequest) error {
+// errInstalling is returned to Raft instead of sending a request while a snapshot replaces the log.
+var errInstalling = errors.New("this node is installing a snapshot")
+
+// install passes a snapshot to Raft, and discards the entries beneath it unless they lead up to it. Raft keeps them, even those that were
+// never committed. If this node led again, its followers would apply them.
+func (t *Transport) install(req *raft.InstallSnapshotRequest, state io.Reader) raft.RPCResponse {
+	replacesLog := !t.leadsUpTo(req) // read before the lock, because the disk may hang
+	t.appending.Lock()
+	defer t.appending.Unlock()
+	if confirmation := t.confirmApplied(req); confirmation != nil {
+		return raft.RPCResponse{Response: confirmation}
+	}
+	t.installing.Store(replacesLog) // Raft goes on as soon as it has answered, and could win an election before the entries are discarded
+	defer t.installing.Store(false)
+	answer := t.ask(raft.RPC{Command: req, Reader: state})
+	resp, isResponse := answer.Response.(*raft.InstallSnapshotResponse)
+	isInstalled := isResponse && resp.Success
+	if log := t.log.Load(); log != nil && replacesLog && isInstalled {
+		log.discardUpTo(req.LastLogIndex)
+	}
+	return answer
+}
+
+// leadsUpTo reports whether the log is known to have the last entry of a snapshot. That entry is committed, so no leader replaces it later.
+func (t *Transport) leadsUpTo(snapshot *raft.InstallSnapshotRequest) bool {
 	log := t.log.Load()
 	if log == nil {
-		return nil
+		return false // Raft is only starting
 	}
 	var last raft.Log
 	err := log.GetLog(snapshot.LastLogIndex, &last)
-	if err == nil && last.Term == snapshot.LastLogTerm {
-		return nil
-	}
-	first, err := log.FirstIndex()
-	if err != nil || first == 0 || first > snapshot.LastLogIndex {
-		return err
-	}
-	return log.DeleteRange(first, snapshot.LastLogIndex)
+	return err == nil && last.Term == snapshot.LastLogTerm
 }
 
 func (t *Transport) newSpoolFile() (*os.File, error) {

@@ -53,10 +53,11 @@ type Transport struct {
 	voting  atomic.Bool // set once this node's Raft log is known not to be empty
 	mute    atomic.Pointer[func() bool]
 	witness atomic.Pointer[Witness]
-	log     atomic.Pointer[watchedLog]                                   // set by WatchLog
+	log     atomic.Pointer[safeLog]                                      // set by WatchLog
 	leads   atomic.Pointer[func(follower task.NodeID, term uint64) bool] // see WatchFollowers
 
-	appending  async.Turn // keeps other leaders from changing the log while it is compared
+	appending  async.Turn  // keeps other leaders from changing the log while it is compared, or replaced by a snapshot
+	installing atomic.Bool // a snapshot is replacing the log, whose outdated entries are not discarded yet
 	succession *succession
 	lags       lags
 	rest       *rest
@@ -116,6 +117,9 @@ func (t *Transport) Mute(when func() bool) { t.mute.Store(&when) }
 func (t *Transport) muted() error {
 	if when := t.mute.Load(); when != nil && (*when)() {
 		return errMute
+	}
+	if t.installing.Load() {
+		return errInstalling
 	}
 	return t.refusal()
 }

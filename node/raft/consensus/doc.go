@@ -28,8 +28,10 @@
 //     the whole log and has just answered a ping.
 //   - Snapshots are installed in an endless loop (#697). The transport confirms what a node has applied, so Raft never looks for it
 //     in a shortened log (transport/raftnet/applied.go).
-//   - Uncommitted entries stay beneath an installed snapshot, and reach followers if the node leads again. The transport deletes them
+//   - Uncommitted entries stay beneath an installed snapshot, and reach followers if the node leads again. The transport discards them
 //     (transport/raftnet/snapshot.go).
+//   - If a write fails after conflicting entries were deleted, the last index stays wrong, and the follower never catches up. The transport
+//     repeats both steps until they succeed (transport/raftnet/safelog.go).
 //   - A follower commits up to the end of its log, even outdated entries that a request has not reached. The transport limits the commit
 //     index to the end of the request (transport/raftnet/matching.go).
 //   - A future never completes (#498). Every wait has a deadline.

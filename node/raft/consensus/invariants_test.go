@@ -61,7 +61,7 @@ func (n *testNode) mustCommitNothing() {
 	}
 }
 
-// A former leader fails once to delete its outdated entry. The leader steps back to the entry before it, which alone fills a request.
+// A former leader fails once to read its outdated entry. The leader steps back to the entry before it, which alone fills a request.
 func TestCutRequestCommitsNoOutdatedEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newRaftCluster(t, true, threeVoters...)
@@ -78,13 +78,13 @@ func TestCutRequestCommitsNoOutdatedEntry(t *testing.T) {
 		a.crash() // after a restart, the large entry is no longer applied, so Raft gets it again
 		next := l.leader("a")
 		next.mustApply("last")
-		store.refusesOnce.Store(true)
-		l.net.Heal()
 		a.start()
+		store.refusesOnce.Store(a.raft.LastIndex())
+		l.net.Heal()
 
 		caughtUp := until(time.Minute, func() bool { return a.fsm.has("last") })
-		if store.refusesOnce.Load() {
-			t.Fatal("no deletion has failed")
+		if store.refusesOnce.Load() != 0 {
+			t.Fatal("no read has failed")
 		}
 		if a.fsm.has("outdated") {
 			t.Error("the former leader has applied an entry that was never committed")
@@ -95,17 +95,17 @@ func TestCutRequestCommitsNoOutdatedEntry(t *testing.T) {
 	})
 }
 
-// stubbornLog can refuse the next deletion.
+// stubbornLog can refuse the next read of an entry.
 type stubbornLog struct {
 	raftstore.Backend
-	refusesOnce atomic.Bool
+	refusesOnce atomic.Uint64 // the index of that entry
 }
 
-func (s *stubbornLog) DeleteRange(from, to uint64) error {
-	if s.refusesOnce.Swap(false) {
-		return errors.New("no space left on device")
+func (s *stubbornLog) GetLog(index uint64, into *raft.Log) error {
+	if s.refusesOnce.CompareAndSwap(index, 0) {
+		return errors.New("input/output error")
 	}
-	return s.Backend.DeleteRange(from, to)
+	return s.Backend.GetLog(index, into)
 }
 
 // followerOfStandIns starts c as the only running voter of three. The test sends the requests of a, b and the unknown d by hand.

@@ -118,7 +118,7 @@ func (l *boundedLog) trim(r *raft.Raft) {
 		snapshot := l.newestSnapshot()
 		kept, growth := l.limits.kept(snapshot.Size), l.limits.growth(snapshot.Size)
 		if err == nil {
-			err = l.dropOld(snapshot.Index, kept)
+			err = l.dropOld(min(snapshot.Index, r.AppliedIndex()), kept) // a failed installation can leave a newer snapshot
 		}
 		if err != nil && r.State() != raft.Shutdown && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
 			l.log.Warn("cannot shorten the log", "error", err)

@@ -9,16 +9,26 @@ import (
 	"lanjobs/transport/raftnet"
 )
 
-// Prepare drops outdated entries, opens the witness of a Ledger, and returns the configuration with which Raft must start. An only voter that
-// has stand-bys is held until it has asked them (raftnet.Layer.Release), because its data folder may have been restored.
-func Prepare(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *raftnet.Transport) (*raft.Config, error) {
-	dropped, err := stores.DropOutdated()
-	if err != nil {
-		return nil, err
+// Prepare drops outdated entries, and opens the witness of a Ledger. It returns the configuration with which Raft must start, and the index
+// up to which outdated entries are left, for trans.WatchLog.
+func Prepare(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *raftnet.Transport) (_ *raft.Config, outdated uint64, err error) {
+	last, err := stores.DropOutdated()
+	switch {
+	case err != nil && last == 0:
+		return nil, 0, err
+	case err != nil:
+		cfg.Logger.Warn("cannot delete outdated log entries; the next write tries again", "error", err)
+		outdated = last
+	case last > 0:
+		cfg.Logger.Warn("deleted the log entries that a snapshot has replaced", "last", last)
 	}
-	if dropped > 0 {
-		cfg.Logger.Warn("deleted the log entries that a snapshot has replaced", "last", dropped)
-	}
+	cfg, err = openWitness(cfg, machine, stores, trans)
+	return cfg, outdated, err
+}
+
+// openWitness returns the configuration with which Raft must start. An only voter that has stand-bys is held until it has asked them
+// (raftnet.Layer.Release), because its data folder may have been restored.
+func openWitness(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *raftnet.Transport) (*raft.Config, error) {
 	ledger, isLedger := machine.(*Ledger)
 	if !isLedger || ledger.Witness == nil {
 		return cfg, nil

@@ -82,14 +82,15 @@ func Start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *
 
 func start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *raftnet.Transport, limits logLimits) (r *raft.Raft, err error) {
 	usual := cfg
-	if cfg, err = Prepare(usual, machine, stores, trans); err != nil {
+	cfg, outdated, err := Prepare(usual, machine, stores, trans)
+	if err != nil {
 		return nil, err
 	}
 	isHeld := cfg != usual
 	log := newBoundedLog(stores, limits, cfg.Logger)
 	trans.Guard(func() task.NodeID { return "" }, stores.HasLog, func(task.NodeID) bool { return true })
 	err = boltfile.Guard(func() (err error) {
-		r, err = raft.NewRaft(cfg, machine, trans.WatchLog(log), stores.Store, stores.Snapshots, trans)
+		r, err = raft.NewRaft(cfg, machine, trans.WatchLog(log, outdated), stores.Store, stores.Snapshots, trans)
 		return err
 	})
 	if errors.Is(err, boltfile.ErrDamaged) {

@@ -11,10 +11,10 @@ import (
 )
 
 // When Raft installs a snapshot, it keeps entries that were never committed. It would later pass them on as committed ones. The transport
-// deletes those beneath the snapshot at once, but a crash or an older release may have left them.
+// deletes those beneath the snapshot, but a crash, a failed deletion or an older release may have left them.
 
 // DropOutdated deletes the entries that do not belong to the history of the snapshots, and returns the index of the last one, or 0. Call it
-// before Raft starts, which remembers where its log ends.
+// before Raft starts, which remembers where its log ends. If only the deletion fails, it returns that index with the error.
 func (s *Stores) DropOutdated() (dropped uint64, err error) {
 	err = boltfile.Guard(func() error {
 		first, err := s.Store.FirstIndex()
@@ -32,7 +32,7 @@ func (s *Stores) DropOutdated() (dropped uint64, err error) {
 		return s.Store.DeleteRange(first, last)
 	})
 	if err != nil {
-		return 0, fmt.Errorf("delete the log entries that a snapshot has replaced: %w", err)
+		return dropped, fmt.Errorf("delete the log entries that a snapshot has replaced: %w", err)
 	}
 	s.sizes = slices.DeleteFunc(s.sizes, func(e EntrySize) bool { return e.Index <= dropped })
 	return dropped, nil

@@ -42,6 +42,28 @@ func TestRaftWaitsForAStoreThatStaysBroken(t *testing.T) {
 	})
 }
 
+// full is a store on a disk that has room for a test write, but not for the log.
+type full struct{ Backend }
+
+func (full) StoreLogs([]*raft.Log) error      { return syscall.ENOSPC }
+func (full) DeleteRange(uint64, uint64) error { return syscall.ENOSPC }
+
+// A restart frees no space, so the only machine of a cluster would restart in a loop.
+func TestFullDiskNeverReopensTheStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := disk.NewMonitor(memnet.NewClock(), func() error { return nil })
+		m.Reopen = func() { t.Error("the node restarts") }
+		go m.Run(t.Context(), func() bool { return true }, func(task.DiskTrouble) {})
+		store := Watch(full{}, m, m.Clock, t.Context().Done())
+		for range 60 {
+			time.Sleep(5 * time.Second)
+			if store.StoreLog(&raft.Log{Index: 1}) == nil || store.DeleteRange(1, 1) == nil {
+				t.Fatal("Raft does not get the error")
+			}
+		}
+	})
+}
+
 func TestRaftWaitsAtADamagedEntryUntilASnapshotCoversIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := ledgerStore(t, 30)
