@@ -25,6 +25,7 @@ var calls = map[transport.Method]call{
 	transport.MethodCalled: {core: answer(sleeperOf, (*wake.Sleeper).Called)},
 	transport.MethodBroken: {core: answer(brokenOf, (*brokenLedgers).hear)},
 
+	transport.MethodRepaired:  {core: answer(itself, (*Core).hearRepair)},
 	transport.MethodCompare:   {core: answer(splitsOf, (*splits).answer)},
 	transport.MethodSleepers:  {core: answer(sleepersOf, (*sleepers.Table).Answer)},
 	transport.MethodWakeFully: {core: answer(itself, (*Core).wakeFully)},

@@ -20,6 +20,7 @@ func (inst *instance) restartAtDamage(ctx context.Context) error {
 	if err := inst.core.Raft.Snapshot(ctx, rescueTimeout); err != nil {
 		inst.cfg.Log.Warn("cannot take a snapshot before the restart", "error", err)
 	}
+	inst.stores.AddRescue()
 	notice := func() (string, error) {
 		return "This node has restarted, because a part of its log was damaged. Check this machine's disk.", nil
 	}

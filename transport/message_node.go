@@ -20,6 +20,8 @@ const (
 	// MethodNotify asks a member to send a notification to a service that the leader cannot reach.
 	MethodNotify Method = "notify"
 	MethodBroken Method = "broken" // to the leader: the caller cannot apply a committed entry
+	// MethodRepaired tells the leader that the caller has repaired its damaged log. Leaders accept it from level 13.
+	MethodRepaired Method = "repaired"
 )
 
 // NotifyRequest asks a member to deliver the notification with the given number.
@@ -27,6 +29,9 @@ type NotifyRequest struct{ Number uint64 }
 
 // BrokenRequest tells the leader that the caller cannot apply a committed entry, and has stopped taking part.
 type BrokenRequest struct{ Cause string }
+
+// RepairedRequest is the request of MethodRepaired. The reply is an Ack, once the alert is committed.
+type RepairedRequest struct{}
 
 // DigestRequest asks a member to hash its replicated state once it has applied the first command at or after Raft index Index. If
 // Digest is set, the request instead has the result of the comparison at that index.

@@ -65,7 +65,19 @@ func rejoin(ctx context.Context, cfg local.Config, lost *raftstore.LostError) (a
 	if err := replaceIdentity(cfg.DataDir, old, q, ask); err != nil {
 		return "", err
 	}
-	return raftstore.SetAside(cfg.DataDir)
+	return setLogAside(cfg, lost)
+}
+
+// setLogAside sets a lost log aside. If the disk has damaged it, the new store begins with the note of a repair. An unreported repair
+// counts too: a damaged snapshot is set aside first, and then the log only seems to lack it.
+func setLogAside(cfg local.Config, lost *raftstore.LostError) (aside string, err error) {
+	store := raftstore.Config{DataDir: cfg.DataDir, Log: cfg.Log}
+	wasDamaged := lost.BlamesDisk || raftstore.ReadRepairs(store).Unreported() > 0
+	aside, err = raftstore.SetAside(cfg.DataDir)
+	if err == nil && wasDamaged {
+		raftstore.ReadRepairs(store).Add()
+	}
+	return aside, err
 }
 
 // askLeader sends the rejoin request under the node's old identity. It retries until a leader responds, and returns a *noLeaderError

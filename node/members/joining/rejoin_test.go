@@ -36,3 +36,28 @@ func TestOnlyMemberCannotRejoin(t *testing.T) {
 		t.Errorf("it is %v now, %v", after, err)
 	}
 }
+
+func TestOnlyADamagedLogLeavesTheNoteOfARepair(t *testing.T) {
+	for name, c := range map[string]struct {
+		lost                          raftstore.LostError
+		hasDamagedSnapshot, wantsNote bool
+	}{
+		"damaged":                  {lost: raftstore.LostError{Reason: raftstore.Damaged, BlamesDisk: true}, wantsNote: true},
+		"after a damaged snapshot": {lost: raftstore.LostError{Reason: raftstore.Behind}, hasDamagedSnapshot: true, wantsNote: true},
+		"deleted":                  {lost: raftstore.LostError{Reason: raftstore.Missing}},
+		"restored":                 {lost: raftstore.LostError{Reason: raftstore.Behind}},
+	} {
+		cfg := local.DefaultConfig()
+		cfg.DataDir = t.TempDir()
+		store := raftstore.Config{DataDir: cfg.DataDir, Log: cfg.Log}
+		if c.hasDamagedSnapshot {
+			raftstore.ReadRepairs(store).Add()
+		}
+		if _, err := setLogAside(cfg, &c.lost); err != nil {
+			t.Fatal(err)
+		}
+		if hasNote := raftstore.ReadRepairs(store).Unreported() > 0; hasNote != c.wantsNote {
+			t.Errorf("%s: the new store has a note: %v", name, hasNote)
+		}
+	}
+}

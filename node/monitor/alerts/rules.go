@@ -39,6 +39,7 @@ var rules = []rule{
 	{"machine_not_waking", "a sleeping machine is needed, and has not woken after 3 tries", task.SeverityLow, 0, 0, eachMember(machineNotWaking), false},
 	{"machine_unstable", "a machine crashed several times in a row", task.SeverityHigh, 0, 0, eachMember(machineUnstable), false},
 	{"disk_low", "a machine has less than 1 GiB of free disk, or its disk fails", task.SeverityHigh, 5 * task.Minute, 5 * task.Minute, eachMember(diskLow), false},
+	{task.RuleLogRepaired, "a machine has repaired damage in its log of the cluster, so its disk may be failing; there are no reminders; ends after 7 days or when acknowledged", task.SeverityLow, 0, 0, logRepaired, false},
 	{"machine_failing", "attempts fail on a machine and then succeed on others", task.SeverityLow, 0, 0, eachMember(machineFailing), false},
 	{"machines_below", "fewer than half of all machines are online, for whatever reason", task.SeverityOff, 10 * task.Minute, 2 * task.Minute, machinesBelow, false},
 	{"voter_behind", "a voter answers, but its copy of the cluster's state is not up to date", task.SeverityLow, task.Minute, 30 * task.Second, eachMember(voterBehind), false},

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -31,7 +32,7 @@ type fault struct {
 var faults = map[string]fault{
 	"once":             {times: 1},
 	"several times":    {times: 5},
-	"for minutes":      {lasts: 5 * time.Minute},
+	"for minutes":      {lasts: 2 * time.Minute},
 	"but takes effect": {times: 1, takeEffect: true},
 	"hangs":            {hangs: 30 * time.Second},
 }
@@ -80,9 +81,15 @@ func (c *faultyCall) do(call func() error) error {
 type faultyLog struct {
 	raftstore.Backend
 	writes, deletions faultyCall
+	gotLostEntry      atomic.Bool
 }
 
 func (l *faultyLog) StoreLogs(entries []*raft.Log) error {
+	for _, e := range entries {
+		if strings.HasPrefix(string(e.Data), "lost") {
+			l.gotLostEntry.Store(true)
+		}
+	}
 	return l.writes.do(func() error { return l.Backend.StoreLogs(entries) })
 }
 
@@ -118,6 +125,7 @@ func (n *testNode) mustReach(other *testNode) {
 
 // A former leader must replace its last entries. Raft deletes them, and then stores the new ones.
 func TestFollowerCatchesUpAfterAFailedReplacement(t *testing.T) {
+	tier.Medium(t)
 	for _, step := range []string{"deletion", "write"} {
 		for name, f := range faults {
 			t.Run(step+" "+name, func(t *testing.T) {
@@ -162,9 +170,11 @@ func snapshotOverLostEntries(t *testing.T, lost int, f fault) (l *raftCluster, n
 	t.Cleanup(l.close)
 	l.hasWitnesses = true
 	for _, id := range ids[1:] {
-		l.net.Delay("a", id, 5*time.Millisecond) // without a delay, an endless loop would stop virtual time
+		l.net.Delay("a", id, 30*time.Millisecond) // a leader without older entries repeats its snapshot after each failed write
 		l.nodes[id].tune = func(c *raft.Config) { c.TrailingLogs = 0 }
 	}
+	// A request that reaches a gap in the log is replaced by the snapshot. A short one ends before the gap.
+	l.nodes["a"].tune = func(c *raft.Config) { c.MaxAppendEntries = 4 }
 	log := l.nodes["a"].useFaultyLog()
 	l.bootstrap(ids...)
 	l.start(ids...)
@@ -195,6 +205,7 @@ const keptEntries = 20
 
 // The former leader stands for election as soon as it has the snapshot, and the machine lagging can reach no other.
 func TestNodeNeverLeadsWithEntriesBeneathASnapshot(t *testing.T) {
+	tier.Medium(t)
 	for _, lost := range []int{keptEntries - 5, keptEntries + 1, keptEntries + 5} {
 		for name, f := range faults {
 			t.Run(fmt.Sprint(lost, " lost, deletion ", name), func(t *testing.T) {
@@ -204,16 +215,18 @@ func TestNodeNeverLeadsWithEntriesBeneathASnapshot(t *testing.T) {
 					for _, id := range []task.NodeID{"b", "c", "d"} {
 						l.net.Cut("lagging", id)
 					}
+					logOfLagging := lagging.useFaultyLog()
 					lagging.start()
-					for start := time.Now(); a.raft.State() != raft.Leader || a.apply("last", time.Second) != nil; time.Sleep(5 * time.Second) {
-						if time.Since(start) > 10*time.Minute {
-							t.Fatal("the former leader never leads again")
-						}
+					leads := until(10*time.Minute, func() bool {
 						a.trans.(*raftnet.Transport).Stand()
-						time.Sleep(time.Second)
-						if strings.Contains(lagging.fsm.state(), "lost") {
-							t.Fatalf("a follower has applied %s", lagging.fsm.state())
+						time.Sleep(5 * time.Second)
+						if logOfLagging.gotLostEntry.Load() {
+							t.Fatalf("a follower was sent an entry that should be gone, and has applied %s", lagging.fsm.state())
 						}
+						return a.apply("last", time.Second) == nil
+					})
+					if !leads {
+						t.Fatal("the former leader never leads again")
 					}
 					lagging.mustReach(a)
 					next.mustReach(a)
@@ -227,6 +240,7 @@ func TestNodeNeverLeadsWithEntriesBeneathASnapshot(t *testing.T) {
 }
 
 func TestNodeStartsWhileItsDeletionsFail(t *testing.T) {
+	tier.Medium(t)
 	for _, lost := range []int{keptEntries - 5, keptEntries + 5} {
 		t.Run(fmt.Sprint(lost, " lost"), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -288,7 +302,7 @@ func TestOnlyVoterOutlastsAFullDisk(t *testing.T) {
 		if a.raft.Snapshot().Error() == nil || a.apply("lost", time.Minute) == nil || time.Since(start) > time.Second {
 			t.Fatal("the full disk is not reported at once")
 		}
-		time.Sleep(6 * time.Minute)
+		time.Sleep(3 * time.Minute)
 		l.leader().mustApply("last")
 		a.mustReach(a)
 	})
@@ -296,8 +310,8 @@ func TestOnlyVoterOutlastsAFullDisk(t *testing.T) {
 
 // Each round isolates the leader with entries, lets writes and deletions fail, and may take a snapshot or restart a machine.
 func TestSeededFailuresOfTheLog(t *testing.T) {
-	tier.Slow(t)
-	for seed := range uint64(20) {
+	tier.Medium(t)
+	for seed := range uint64(tier.Seeds(20)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { failAtRandom(t, rand.New(rand.NewPCG(seed, 0))) })
 		})

@@ -62,7 +62,7 @@ func inspect(cfg Config) (scan fileScan, err error) {
 	case errors.Is(err, berrors.ErrTimeout), errors.Is(err, os.ErrPermission):
 		return scan, explainOpen(err)
 	}
-	return scan, cfg.lost(Damaged, err.Error())
+	return scan, cfg.unreadable(Damaged, err)
 }
 
 // walk reads every key in raft.db, to find damage and gaps in the log.
@@ -120,7 +120,7 @@ func readProgress(store Backend, snaps raft.SnapshotStore, contiguousFrom uint64
 			s.snapshot, s.last = list[0].Index, max(last, list[0].Index)
 		}
 		if contiguousFrom > s.snapshot+1 {
-			return fmt.Errorf("%w: the log starts at entry %d, but the newest snapshot ends at entry %d", boltfile.ErrDamaged, contiguousFrom, s.snapshot)
+			return fmt.Errorf("%w: the log starts at entry %d, but the newest snapshot ends at entry %d", errSnapshotMissing, contiguousFrom, s.snapshot)
 		}
 		return eachEntry(store, s.snapshot+1, func(*raft.Log) error { return nil })
 	})

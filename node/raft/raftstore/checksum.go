@@ -79,7 +79,8 @@ func (l coveredLog) GetLog(index uint64, into *raft.Log) error {
 	if !errors.Is(err, errAltered) {
 		return err
 	}
-	if index <= l.stores.snapshotIndex() {
+	if snapshot := l.stores.snapshotIndex(); index <= snapshot {
+		l.stores.Repairs.addCovered(index, snapshot)
 		l.stores.Log.Warn("an old entry of the cluster's log is damaged, and a snapshot replaces it; check this machine's disk", "entry", index, "error", err)
 		return raft.ErrLogNotFound
 	}

@@ -14,6 +14,7 @@
 //   - If the newest snapshot covers the damaged entries, the log only gets shorter.
 //   - If damage is found while Raft runs, the node takes a snapshot of its memory, and opens the stores again.
 //   - If a snapshot is damaged, it is set aside. An older snapshot and the log may replace it.
+//   - Each repair after damage is noted until the leader has opened an alert about it (repairs.go).
 //   - If the store belongs to an older generation of the cluster, it is replaced by an empty one (next.go).
 //   - If the disk fails while Raft runs, calls whose errors would make Raft panic block until the disk works again (watched.go).
 //

@@ -35,6 +35,8 @@ type LostError struct {
 	Reason Reason
 	Detail string
 	Dir    string
+	// BlamesDisk means that stored data has changed by itself, and that nobody has deleted or replaced a file.
+	BlamesDisk bool
 }
 
 func (e *LostError) Error() string {
@@ -46,6 +48,11 @@ func (e *LostError) Unwrap() error { return ErrLost }
 
 func (c Config) lost(r Reason, detail string) error {
 	return &LostError{Reason: r, Detail: detail, Dir: c.dir()}
+}
+
+// unreadable returns the *LostError for a store in which a read has failed.
+func (c Config) unreadable(r Reason, cause error) error {
+	return &LostError{Reason: r, Detail: cause.Error(), Dir: c.dir(), BlamesDisk: blamesDisk(cause)}
 }
 
 // The keys under which Raft's stable store holds the current term, the node's id and the store's own random id.
@@ -79,7 +86,7 @@ func readMark(c Config) (*storeMark, error) {
 	}
 	var m storeMark
 	if err := json.Unmarshal(b, &m); err != nil {
-		return nil, c.lost(NoMark, fmt.Sprintf("%s is not readable: %v", c.markFile(), err))
+		return nil, c.unreadable(NoMark, fmt.Errorf("%s is not readable: %w", c.markFile(), err))
 	}
 	return &m, nil
 }

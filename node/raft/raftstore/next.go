@@ -73,7 +73,7 @@ func (s *Stores) checkGeneration(mark *storeMark) error {
 	tag, tagErr := optional(s.Store.Get(keyGeneration))
 	id, idErr := optional(s.Store.Get(keyStore))
 	if err := errors.Join(tagErr, idErr); err != nil {
-		return s.lost(Damaged, err.Error())
+		return s.unreadable(Damaged, err)
 	}
 	has := uint64(1)
 	if len(tag) == 8 {
@@ -83,7 +83,7 @@ func (s *Stores) checkGeneration(mark *storeMark) error {
 	wasCurrent := mark != nil && mark.Store == string(id) && mark.Generation == want
 	switch {
 	case has != want && wasCurrent:
-		return s.lost(Damaged, "its generation has changed on the disk")
+		return s.unreadable(Damaged, errors.New("its generation has changed on the disk"))
 	case has < want:
 		return errEarlier
 	case has > want:

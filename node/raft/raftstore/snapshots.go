@@ -96,7 +96,7 @@ func (m *markingSink) Cancel() error {
 
 // setDamagedSnapshotsAside moves unreadable snapshots out of their folder, and returns the index of the newest that is left, or 0. Raft
 // refuses to start if all snapshots are unreadable, even when the log is complete.
-func (c Config) setDamagedSnapshotsAside() (newest uint64, err error) {
+func (c Config) setDamagedSnapshotsAside(repairs *Repairs) (newest uint64, err error) {
 	folders, err := readSnapshotFolders(c.snapshotDir(), "")
 	if err != nil {
 		return 0, fmt.Errorf("open the raft snapshots: %w", err)
@@ -114,6 +114,9 @@ func (c Config) setDamagedSnapshotsAside() (newest uint64, err error) {
 		c.Log.Error("a snapshot of the cluster's state is damaged and set aside", "index", f.index, "error", fault, "kept", aside)
 		if err := errors.Join(fileop.RemoveAll(aside), fileop.Rename(f.dir, aside)); err != nil {
 			return 0, fmt.Errorf("set a damaged snapshot aside: %w", err)
+		}
+		if blamesDisk(fault) {
+			repairs.Add()
 		}
 	}
 	return newest, nil

@@ -49,6 +49,7 @@ type Stores struct {
 	Store     Backend
 	Snapshots raft.SnapshotStore
 	Notes     Notes
+	Repairs   *Repairs
 
 	sizes          []EntrySize
 	contiguousFrom uint64     // as in fileScan
@@ -88,20 +89,21 @@ func open(cfg Config) (*Stores, error) {
 	if err != nil {
 		return nil, err
 	}
+	repairs := ReadRepairs(cfg)
 	var scan fileScan
 	if !fresh {
-		if scan, err = prepareFiles(cfg); err != nil {
+		if scan, err = prepareFiles(cfg, repairs); err != nil {
 			return nil, err
 		}
 	}
 	store, err := openBolt(cfg.file())
 	if errors.Is(err, boltfile.ErrDamaged) {
-		return nil, cfg.lost(Damaged, err.Error())
+		return nil, cfg.unreadable(Damaged, err)
 	}
 	if err != nil {
 		return nil, explainOpen(err)
 	}
-	s := &Stores{Config: cfg, sizes: scan.sizes, contiguousFrom: scan.contiguousFrom, damage: make(chan error, 1)}
+	s := &Stores{Config: cfg, Repairs: repairs, sizes: scan.sizes, contiguousFrom: scan.contiguousFrom, damage: make(chan error, 1)}
 	s.Store = coveredLog{checksummedLog{store}, s}
 	if !fresh {
 		err = s.checkGeneration(mark)
@@ -118,12 +120,12 @@ func open(cfg Config) (*Stores, error) {
 }
 
 // prepareFiles checks the files of a store before they are opened for writing. It removes damage that loses nothing, and free pages.
-func prepareFiles(cfg Config) (fileScan, error) {
+func prepareFiles(cfg Config, repairs *Repairs) (fileScan, error) {
 	scan, fault := inspect(cfg)
 	if fault != nil && !errors.Is(fault, ErrLost) {
 		return scan, fault
 	}
-	snapshot, err := cfg.setDamagedSnapshotsAside()
+	snapshot, err := cfg.setDamagedSnapshotsAside(repairs)
 	if err != nil {
 		return scan, err
 	}
@@ -132,6 +134,7 @@ func prepareFiles(cfg Config) (fileScan, error) {
 			return scan, fault
 		}
 		cfg.Log.Warn("old entries of the cluster's log are damaged, and a snapshot replaces them; check this machine's disk", "snapshot", snapshot)
+		repairs.Add()
 		return inspect(cfg)
 	}
 	if scan.bloated() {
@@ -154,7 +157,7 @@ func (s *Stores) openSnapshots(mark *storeMark) error {
 	s.Snapshots = checkedSnapshots{snaps, s}
 	have, err := readProgress(s.Store, s.Snapshots, s.contiguousFrom)
 	if err != nil {
-		return s.lost(Damaged, err.Error())
+		return s.unreadable(Damaged, err)
 	}
 	return s.checkMark(mark, have)
 }
@@ -175,7 +178,7 @@ func (s *Stores) TakeSizes() (sizes []EntrySize) {
 func (s *Stores) HasLog() bool { return s.LastIndex() > 0 }
 
 // Damaged returns a *LostError for stores with which Raft cannot start.
-func (s *Stores) Damaged(err error) error { return s.lost(Damaged, err.Error()) }
+func (s *Stores) Damaged(err error) error { return s.unreadable(Damaged, err) }
 
 // DamageFound returns a channel that tells of a damaged entry or snapshot which was read after Open. The stores must then be opened again.
 func (s *Stores) DamageFound() <-chan error { return s.damage }

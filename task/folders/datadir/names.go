@@ -53,7 +53,7 @@ var (
 
 	raftMark  = file(`raft\.mark`).with(beginsWith(`{"node":"`))
 	successor = folder("successor", file(`(identity\.json|node\.key|node\.key\.next)(`+temporary+`)?`))
-	raftFiles = []*Entry{Snapshots, Spool, successor, tree("damaged-" + snapshot), file(`applied`), file(`split(` + temporary + `)?`)}
+	raftFiles = []*Entry{Snapshots, Spool, successor, tree("damaged-" + snapshot), file(`applied`), file(`(split|repairs)(` + temporary + `)?`)}
 	raft      = folder("raft", append(raftFiles, file(`raft\.db(\.compact)?`).with(isBolt))...)
 
 	NextRaft = folder(`raft\.next`, raft, raftMark, file(`raft\.mark`+temporary), file(`ready(`+temporary+`)?`).with(matches(`^\d+$`)))
