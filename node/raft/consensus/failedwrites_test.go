@@ -168,7 +168,7 @@ func snapshotOverLostEntries(t *testing.T, lost int, f fault) (l *raftCluster, n
 	ids := []task.NodeID{"a", "b", "c", "d", "lagging"}
 	l = newRaftCluster(t, true, ids...)
 	t.Cleanup(l.close)
-	l.hasWitnesses = true
+	l.hasWitnesses = f.hangs == 0 // their comparison would wait for the hanging main loop, and so hold back the entries by chance
 	for _, id := range ids[1:] {
 		l.net.Delay("a", id, 30*time.Millisecond) // a leader without older entries repeats its snapshot after each failed write
 		l.nodes[id].tune = func(c *raft.Config) { c.TrailingLogs = 0 }
