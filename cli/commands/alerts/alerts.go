@@ -96,7 +96,11 @@ func runAck(ctx context.Context, c *command.Call) error {
 		if err != nil {
 			return err
 		}
-		if err := c.Screen.Done(a, []string{a.ID}, "%s is acknowledged: %s. You will be notified when it ends.", a.ID, a.Text); err != nil {
+		sequel := "You will be notified when it ends."
+		if a.Rule == task.RuleLogRepaired {
+			sequel = "That ends this alert."
+		}
+		if err := c.Screen.Done(a, []string{a.ID}, "%s is acknowledged: %s. %s", a.ID, a.Text, sequel); err != nil {
 			return err
 		}
 	}
