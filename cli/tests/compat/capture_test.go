@@ -38,6 +38,7 @@ func TestCapture(t *testing.T) {
 		f.workdirs()
 		f.unfinished()
 		f.carried()
+		f.autosaved()
 		f.check(os.CopyFS(final, os.DirFS(f.out)))
 	}
 }

@@ -39,7 +39,7 @@ stages:
   - name: list
     shards: {items: [monday]}
     shard_key: 'inbox-${LANJOBS_ITEM}'
-    run: printf 'letters=%s\n' easy hard >> "$LANJOBS_OUTPUT"
+    run: lanjobs task output letters "$(printf 'easy\nhard')"
   - name: answer
     shards: {from: list.letters}
     retry: {attempts: 1}
