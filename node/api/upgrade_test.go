@@ -62,14 +62,16 @@ func TestRefusedUpgradesChangeNothing(t *testing.T) {
 	}
 }
 
-// The node of 0.9.0 would fetch the program, refuse it, and stop the upgrade half-way.
+// The oldest node would fetch the program, refuse it, and stop the upgrade half-way.
 func TestUpgradeSkipsALevelOnlyIfEveryMemberCan(t *testing.T) {
 	c := upgradable(t)
 	c.ask("POST", "/v1/upgrade?dry_run=1", upgradeBody("1.6.0", fsm.Level+2, allSystems...)).ok(nil)
 	old := c.state.Nodes.Get("n3").Info
-	old.Level = 10
+	old.Level = task.OldestLevel
 	c.do(0, &fsm.RegisterNode{Info: old, Incarnation: 3})
-	c.ask("POST", "/v1/upgrade?dry_run=1", upgradeBody("1.6.0", 12, allSystems...)).problem(409, "conflict", "First upgrade to a version of level 11")
+	c.ask("POST", "/v1/upgrade?dry_run=1", upgradeBody("1.6.0", task.OldestLevel+2, allSystems...)).ok(nil)
+	advice := fmt.Sprintf("First upgrade to a version of level %d", task.OldestLevel+2)
+	c.ask("POST", "/v1/upgrade?dry_run=1", upgradeBody("1.6.0", task.OldestLevel+3, allSystems...)).problem(409, "conflict", advice)
 }
 
 func TestAnUpgradeShowsInStatus(t *testing.T) {

@@ -181,7 +181,7 @@ func replacedText(s *apitype.ScheduleView) string {
 	switch {
 	case s.Replaced != nil:
 		kept = replaced.Amount{Files: s.Replaced.Files, Bytes: s.Replaced.Bytes}
-	case s.Files != nil: // a node before 0.10.0 counts them only with --sync
+	case s.Files != nil: // a run of a release before 0.10.0 has stored only this count
 		kept = replaced.Amount{Files: s.Files.Replaced, Bytes: s.Files.ReplacedBytes}
 	}
 	if kept.Files == 0 {

@@ -63,9 +63,6 @@ func undoOnly(name string) string { return paste.Command("lanjobs node promote %
 // promoteOnly gives a machine the only vote, and waits until it has it.
 func promoteOnly(ctx context.Context, c *command.Call) error {
 	n, err := actOnNode(ctx, c, apitype.SetNodeRole.With(apitype.RoleBody{Role: "only"}))
-	if apitype.LacksOnlyRole(err) {
-		return task.NewProblem(task.ErrConflict, "--only needs lanjobs 0.10.0 or later on every machine. Nothing was changed.", "See: "+paste.Command("lanjobs help upgrade"))
-	}
 	if err != nil {
 		return err
 	}

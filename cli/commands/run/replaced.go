@@ -27,18 +27,6 @@ func (e *Executor) warnOfBadKeepTime() {
 	}
 }
 
-// expiringWithoutSync is a feature only of schedules, because the program of a node repeats their lines.
-var expiringWithoutSync = task.Feature{Key: "--keep-replaced without --sync", Level: 11}
-
-// noteOldLauncher says if the runs of a new schedule without --sync may ignore the time of --keep-replaced.
-func (e *Executor) noteOldLauncher(ctx context.Context) {
-	keepFor := e.keepFor()
-	if keepFor != nil && *keepFor > 0 {
-		isTooOld := e.call.API.Unsupported(ctx, expiringWithoutSync) != nil
-		e.noteUnused(isTooOld, "keep-replaced", "on a schedule whose machine has a version before 0.10.0")
-	}
-}
-
 // notePile names --keep-replaced to the author of a schedule that may keep a file at each run.
 func (e *Executor) notePile() {
 	r := e.request

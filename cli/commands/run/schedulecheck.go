@@ -107,7 +107,6 @@ func (e *Executor) checkWrittenLevel(ctx context.Context, file string) error {
 func (e *Executor) outline(ctx context.Context) (*task.Spec, error) {
 	if !e.syncs(ctx) {
 		e.warnOfBadKeepTime()
-		e.noteOldLauncher(ctx)
 		return e.spec(ctx)
 	}
 	s, err := e.readSeries(ctx)

@@ -26,11 +26,6 @@ func UnknownRequest(err error) bool {
 	return false
 }
 
-// LacksOnlyRole reports whether err has the words with which a node before 0.10.0 refuses the role "only".
-func LacksOnlyRole(err error) bool {
-	return errors.Is(err, task.ErrInvalid) && strings.Contains(err.Error(), "is not voter, worker or auto")
-}
-
 // Added routes, parameters and fields, with the fallback for each.
 var (
 	AddedStaysOff = Addition{task.ErrInvalid}  // StopBody.StaysOff: leave it out. It stays, because lanjobs stop must work with every release

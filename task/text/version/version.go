@@ -13,14 +13,6 @@ func Compare(a, b string) int { return semver.Compare("v"+a, "v"+b) }
 // Replaces reports whether a change from old to next is an upgrade. It is one if next is newer, or another build of the same commit.
 func Replaces(next, old string) bool { return next != old && Valid(next) && Compare(next, old) >= 0 }
 
-// firstToSkip is the first feature level whose programs let an upgrade skip a level.
-const firstToSkip = 11
-
 // HighestLevelAfter returns the highest feature level of a program that a node of a level accepts in an upgrade. A version mixes with the
 // two releases before it, and each release raises the level by one at most.
-func HighestLevelAfter(level int) int {
-	if level < firstToSkip {
-		return level + 1
-	}
-	return level + 2
-}
+func HighestLevelAfter(level int) int { return level + 2 }
