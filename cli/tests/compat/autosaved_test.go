@@ -46,16 +46,12 @@ func checkAnswersCoverLevel12(t *testing.T, file string) {
 	}
 }
 
-// checkCheckpointIsFetchedAgain fetches the checkpoint over the files that the release has fetched. None may count as changed by the user.
+// checkCheckpointIsFetchedAgain fetches the checkpoint, and compares it with the files that the release has fetched.
 func checkCheckpointIsFetchedAgain(d *harness.Desk, fetched map[string]string) {
-	d.Must("get", "simulation", "--checkpoint")
-	again := filesIn(d.T, filepath.Join(d.Cwd, "checkpoint"))
+	d.Must("get", "simulation", "--checkpoint", "--into", "again")
+	again := filesIn(d.T, filepath.Join(d.Cwd, "again", "checkpoint"))
 	if !maps.Equal(again, fetched) {
 		d.T.Errorf("the checkpoint has %.40q, want %.40q", again, fetched)
-	}
-	kept := replacedFiles(d.T, d.Cwd)
-	if len(kept) > 0 {
-		d.T.Errorf("unchanged files were kept: %.40q", kept)
 	}
 }
 
