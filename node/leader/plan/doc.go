@@ -26,7 +26,7 @@
 //
 //	View.judgeStage     Is the machine available, and does it have what the job file requires?
 //	View.standing       Has the machine refused this stage, or failed in it? This one record says why it gets no shard, and until when.
-//	placer.judgeShard   Is there room (resources.go, cards.go), and has this shard failed there (retry.go)? Is another machine better?
+//	placer.judgeShard   Is there room (resources.go, allcores.go, cards.go), and has this shard failed there (retry.go)? Is another machine better?
 //
 // View.standing makes the record from what is stored: Stage.Setups and Stage.Failures in the ledger, and Lacks in the leader's memory.
 // View.NoteReport fills Lacks when it decides that a failure is the machine's (blame.go), and when a machine refuses a shard (refusals.go).

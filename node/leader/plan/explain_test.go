@@ -59,7 +59,7 @@ func TestWhyAShardDoesNotRun(t *testing.T) {
 			b.submit("x", plantest.Stage("s", 9, 5000), 90)
 			b.apply(&fsm.Grant{Node: "b", Incarnation: 1, Job: "x", Shards: []int{0, 1, 2, 3}})
 		}, "b", plan.KindFull},
-		{"too small", asking(task.Resources{MilliCPU: 3500}, 1), nil, "a", plan.KindTooSmall},
+		{"too small", asking(task.Resources{MilliCPU: 4500}, 1), nil, "a", plan.KindTooSmall},
 		{"refuses", needsGPU, func(b *board, _ *plan.View) {
 			n := plantest.Node("b", gpu)
 			n.Refuses = []string{"default", "x"}

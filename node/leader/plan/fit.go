@@ -145,6 +145,7 @@ func (v *View) judgeStage(queue string, spec *task.StageSpec, f *fit, m *member)
 func (v *View) fitting(queue string, spec *task.StageSpec, members []*member) *fit {
 	f := &fit{need: claimOf(spec), shell: shell.WrittenFor(spec), candidates: make([]candidate, 0, len(members))}
 	f.need.limits = v.limitsOf(queue, spec)
+	f.need.mayTakeAllCores = v.fitsNoOffer(queue, spec, f)
 	q := v.State.Queues.Get(queue)
 	fixedBalance := q != nil && q.Balance.Fixed()
 	candidateOf := func(m *member) candidate {

@@ -40,6 +40,8 @@ type claim struct {
 	noSlot    bool
 	statesCPU bool    // true if the job file sets resources.cpu
 	limits    *limits // nil if the attempt needs no GPU, its queue has no limit per machine, and it is behind nobody in the line
+
+	mayTakeAllCores bool // no machine offers the CPUs that it asks for (allcores.go)
 }
 
 // claimOf returns the resources that one attempt of a stage reserves.
@@ -84,7 +86,7 @@ func (m *member) shortageBeside(need *claim, further amounts) Shortage {
 	used, available := m.claimed.amounts.plus(further), m.size()
 	if m.load != (task.Load{}) {
 		if need.amounts[cpu] > task.DefaultMilliCPU || m.info.Reserve > 0 {
-			used[cpu] += max(int(m.load.CPU*1000)-m.booked[cpu], 0)
+			used[cpu] += m.foreignCPU(need)
 		}
 		used[memory] += max(m.info.MemoryMB-m.load.MemFreeMB-m.booked[memory], 0)
 	}
@@ -100,7 +102,7 @@ func (m *member) tooSmall(need *claim) Shortage {
 // shortage returns the first resource of which the machine has too little for an attempt. The share that the machine keeps free
 // is not usable.
 func (m *member) shortage(need *claim, used, available amounts) Shortage {
-	for r, amount := range need.amounts {
+	for r, amount := range m.asked(need) {
 		usable, needed := m.usable(r, available[r]), amount > 0 && (r != cpu || need.limitedByCPU())
 		if needed && usable > 0 && used[r]+amount > usable {
 			return Shortage{Resource: resourceNames[r], Need: amount, Give: usable, Whole: m.size()[r], Reserve: m.reserve(),

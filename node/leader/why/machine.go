@@ -282,6 +282,8 @@ func tooSmall(s *plan.Shortage) (why, fix string) {
 	free, fix := "", "ask for less in the job file's resources, or add a bigger machine"
 	if s.Resource == "disk" {
 		free, fix = " free", "free disk space on the machine, or ask for less in the job file's resources"
+	} else if s.Need <= s.Whole {
+		fix = "ask for less in the job file's resources, or let the machine offer more. Type there: " + paste.Command("lanjobs restart --reserve 0")
 	}
 	return fmt.Sprintf("is too small: the shard asks for %s %s, and the machine offers %s (of %s%s, %d %% stays free)",
 		s.Resource, amount(s, s.Need), amount(s, s.Give), amount(s, s.Whole), free, s.Reserve), fix

@@ -143,7 +143,8 @@ func TestSentences(t *testing.T) {
 			c.submit("x", stage(func(s *task.StageSpec) { s.Shards = 4 }))
 			c.grant("x", "b", 0, 1, 2, 3)
 		}},
-		{"too big for every machine", asks(task.Resources{MilliCPU: 3500}), nil},
+		{"too big for every machine", asks(task.Resources{MilliCPU: 4500}), nil},
+		{"it would fit without the reserve", asks(task.Resources{MemoryMB: 15 << 10}), nil},
 		{"too much disk space", asks(task.Resources{DiskMB: 50 << 10}), load(task.Load{CPU: 0.1, MemFreeMB: 16 << 10, DiskFreeMB: 20 << 10})},
 		{"other programs use the processors", asks(task.Resources{MilliCPU: 1500}), load(task.Load{CPU: 1.997, MemFreeMB: 16 << 10})},
 		{"other programs use the memory", asks(task.Resources{MemoryMB: 9 << 10}), load(task.Load{CPU: 0.1, MemFreeMB: 12<<10 - 300})},
