@@ -15,6 +15,9 @@ import (
 var NoTerminal = "Tasks have no terminal, so use ssh for interactive work. To run one command on a machine: " +
 	paste.Command(`lanjobs run --on NODE --workdir= -- COMMAND`)
 
+// TimeLimit is the advice for Slurm's --time. The flag --timeout looks like it, but limits only how long a command waits.
+const TimeLimit = "To stop each task after 30 minutes, write: --set timeout=30m"
+
 // InsteadOf returns advice for a command of another tool that lanjobs lacks, or "".
 func InsteadOf(name string) string {
 	switch name {

@@ -36,8 +36,18 @@ runs on this machine, one is started in the background ("this machine only": no 
 			{Name: "no-start", Value: false, Usage: "do not start a node"},
 			{Name: "upload", Value: false, Usage: "send the files of all tasks now, so that this machine may sleep"},
 		},
-		Run: runSubmit,
+		Instead: instead,
+		Run:     runSubmit,
 	}
+}
+
+// instead tells people who type a flag of Slurm's sbatch how to write it here.
+var instead = map[string]string{
+	"time":          command.TimeLimit,
+	"array":         "For 4 tasks, with $LANJOBS_SHARD set to 0 … 3, write: --set shards=4",
+	"cpus-per-task": "Write: --set resources.cpu=4",
+	"gres":          "For one GPU, write: --set resources.gpu=1",
+	"mem":           "Write: --set resources.memory=4Gi",
 }
 
 func runSubmit(ctx context.Context, c *command.Call) error {

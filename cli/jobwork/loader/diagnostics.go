@@ -16,6 +16,9 @@ import (
 
 // RenderDiagnostics formats the errors of a job file. If a value is wrong, it lists the parameters.
 func RenderDiagnostics(c *command.Call, f *File, diags []task.Diagnostic) string {
+	if text := explainSlurmFile(c, f); text != "" {
+		return text
+	}
 	text := jobfile.Render(f.Name, diags)
 	if len(f.Params) > 0 && slices.ContainsFunc(diags, jobfile.IsAboutValue) {
 		text += "\n" + usageOf(c.Path, f)

@@ -151,6 +151,9 @@ func LooksLikeJobFile(word string) bool {
 func (l *Loader) unexpected(ctx context.Context, o *Operands, word string) error {
 	c := l.Call
 	f := o.Files[len(o.Files)-1]
+	if text := explainSlurmFile(c, &f); text != "" {
+		return BadJobFile(text)
+	}
 	if f.Err == nil && LooksLikeJobFile(f.Name) { // an error in the file may hide its parameters
 		options := l.Options(ctx, f.Dir)
 		options.Set = nil

@@ -46,7 +46,7 @@ var flags = []command.Flag{
 	{Group: "The list", Name: "each", Value: []string(nil), Names: true, Usage: "each file that matches `GLOB`; - reads the names from standard input"},
 	{Name: "lines", Value: []string(nil), Usage: "each line of `FILE`; - is standard input"},
 	{Name: "csv", Value: []string(nil), Usage: "each row of the table in `FILE`; - is standard input"},
-	{Name: "shards", Value: 0, Min: 1, Max: task.MaxShards, Usage: "`N` times, with $LANJOBS_SHARD set to 0 … N-1, like Slurm's sbatch --array"},
+	{Name: "shards", Value: 0, Min: 1, Max: task.MaxShards, Usage: "`N` times, with $LANJOBS_SHARD set to 0 … N-1; Slurm's array index is not set"},
 	{Name: "all", Value: false, Rare: true, Usage: "once on every machine"},
 	{Name: "null", Short: "0", Value: false, Rare: true, Usage: "items end with a NUL byte, as from find -print0"},
 	{Name: "no-header", Value: false, Rare: true, Usage: "the first row of the table is data: use {1}, {2}"},

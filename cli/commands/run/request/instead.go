@@ -76,6 +76,12 @@ var instead = map[string]string{
 	"interactive": command.NoTerminal,
 	"i":           "To pass on standard input, write --stdin; the item of a list is always {}. " + command.NoTerminal,
 
+	// sbatch
+	"time":          command.TimeLimit,
+	"array":         "For the indexes 1 to 4, pipe the output of seq 1 4 into lanjobs run, and write: --lines - -- env 'SLURM_ARRAY_TASK_ID={}' COMMAND",
+	"cpus-per-task": "Write: --set resources.cpu=4",
+	"gres":          "For one GPU, write: --gpu 1",
+
 	// Other commands of lanjobs
 	"watch":  watch,
 	"w":      watch,

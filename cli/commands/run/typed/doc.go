@@ -9,6 +9,7 @@
 //	jobfile.go   a pure function of the request and these two writes a job file, with placeholders.go and place.go
 //	job.go       package jobfile loads it like any other. Nothing changes the spec afterwards
 //	hints.go     what the line probably does not do, with unsent.go, exported.go and venv.go. steps.go corrects the line
+//	slurm.go     what a script that was written for Slurm lacks here
 //	cause.go     a guess why no task has succeeded
 //
 // # When something fails

@@ -66,6 +66,7 @@ func NewJob(ctx context.Context, c *command.Call, req *request.Request, load job
 		return nil, err
 	}
 	piped.attach(job.Spec)
+	adviseSlurm(c, req, job.Spec, load.Repeated)
 	say(c, notes, job.LeftOut, job.Meanings)
 	if makesSchedule(c, load) {
 		say(c, expandedNotes(req))

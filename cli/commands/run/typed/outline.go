@@ -65,6 +65,7 @@ func NewOutline(ctx context.Context, c *command.Call, req *request.Request, load
 	say(c, notes)
 	sayLeftOut(c, "", job.LeftOut, job.NamesIn)
 	say(c, job.Meanings)
+	adviseSlurm(c, req, job.Spec, load.Repeated)
 	hinted := false
 	outline.Spec = job.Spec
 	outline.Load = func(items []string) (*task.Spec, error) {
