@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"lanjobs/cli/command"
@@ -33,10 +34,9 @@ const mostOptions = 20
 // ExplainSlurm returns the sentences that say what a script lacks, and the line that supplies it.
 func ExplainSlurm(s *slurm.Script, a *slurm.Advice, line SlurmLine) string {
 	list := func(items []string) string {
-		return wording.FirstFew(task.Map(items, task.ShowFile), mostOptions, ", ")
+		return wording.FirstFew(task.Map(items, printable), mostOptions, ", ")
 	}
-	name := cmp.Or(s.Name, "the command")
-	all := []string{task.ShowFile(name) + " is written for Slurm."}
+	all := []string{cmp.Or(task.ShowFile(s.Name), "the command") + " is written for Slurm."}
 	if len(a.Ignored) > 0 {
 		all[0] += " lanjobs ignores its #SBATCH lines: " + list(a.Ignored) + "."
 	}
@@ -65,6 +65,12 @@ func ExplainSlurm(s *slurm.Script, a *slurm.Advice, line SlurmLine) string {
 		all = append(all, "It also calls what lanjobs does not provide: "+list(a.Programs)+".")
 	}
 	return strings.Join(all, "\n"+exit.Indent)
+}
+
+// printable returns a text of a script without the control characters that would move the cursor.
+func printable(text string) string {
+	quoted := strconv.Quote(text)
+	return quoted[1 : len(quoted)-1]
 }
 
 // with returns the step that runs the corrected line.
@@ -112,8 +118,11 @@ func explainSlurmFile(c *command.Call, f *File) string {
 		key, _, _ := strings.Cut(strings.TrimPrefix(word, "--set="), "=")
 		keys = append(keys, key)
 	}
-	advice := s.Advise(slurm.Line{Keys: keys, MayBePipe: paste.Here() == paste.Unix})
-	return task.ShowFile(f.Name) + " is no job file.\n" + exit.Indent + ExplainSlurm(s, advice, SlurmLine{Flags: append(flags, "--here"), Command: words})
+	if len(c.RetypeOnly("here", "local", "on", "require", "workdir")) == 0 { // under Slurm, all machines share the folder
+		flags = append(flags, "--here")
+	}
+	advice := s.Advise(slurm.Line{Keys: keys, Dir: c.Input.Dir, MayBePipe: paste.Here() == paste.Unix})
+	return task.ShowFile(f.Name) + " is no job file.\n" + exit.Indent + ExplainSlurm(s, advice, SlurmLine{Flags: flags, Command: words})
 }
 
 // runFlagsFor returns the beginning of the line of lanjobs run that stands for the typed one, and the arguments of the script.

@@ -1,14 +1,19 @@
 package slurm
 
 import (
+	"cmp"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
+
+	"lanjobs/task/text/names"
 )
 
 // Line is what a line of lanjobs run already says.
 type Line struct {
 	Keys      []string // the keys of a job file that it sets, such as timeout and env.NAME
+	Dir       string   // the folder in which the command runs; "" for a private one
 	Tasks     Tasks
 	MayBePipe bool // the corrected line may read its list from a pipe of sh
 }
@@ -54,6 +59,7 @@ func (s *Script) Advise(line Line) *Advice {
 	}
 	a.IsWrong = len(a.Empty) > 0
 	tasks := s.adviseArray(a, line)
+	s.adviseName(a, line)
 	s.adviseLimits(a, line)
 	s.adviseVariables(a, line, tasks)
 	return a
@@ -73,9 +79,15 @@ func (s *Script) getsArgs(line Line) bool { return s.hasArgs || line.Tasks >= Ea
 // hasOwnIndex reports whether the script gets its index without Slurm, as with ${SLURM_ARRAY_TASK_ID:-$1}.
 func (s *Script) hasOwnIndex(line Line) bool {
 	hasValue := func(name string) bool {
-		isArgument := strings.Trim(name, "0123456789@*") == ""
-		isOfTask := strings.HasPrefix(name, "LANJOBS_") && line.Tasks != Once
-		return isArgument && s.getsArgs(line) || isOfTask || s.isSet(name, line)
+		switch {
+		case strings.Trim(name, "123456789@*") == "":
+			return s.getsArgs(line)
+		case strings.HasPrefix(name, "LANJOBS_"):
+			return line.Tasks != Once
+		case slices.Contains(s.uses.assigned, name): // without an input, it is the same in each run
+			return s.hasArgs || line.Tasks != Once
+		}
+		return s.isSet(name, line)
 	}
 	isAlwaysGuarded := !slices.Contains(s.uses.unguarded, IndexVar) || s.setsDefault(IndexVar)
 	return s.isSet(IndexVar, line) || isAlwaysGuarded && slices.ContainsFunc(s.uses.fallbacks, hasValue)
@@ -120,9 +132,19 @@ func (s *Script) adviseArray(a *Advice, line Line) array {
 	return tasks
 }
 
+// adviseName names the job, which would otherwise be called after the first word of its command.
+func (s *Script) adviseName(a *Advice, line Line) {
+	name, hasName := s.header.value("job-name")
+	if !hasName && len(a.Prefix) == 0 || slices.Contains(line.Keys, "name") {
+		return
+	}
+	stem := strings.TrimSuffix(s.fileName(), path.Ext(s.fileName()))
+	a.Flags = append(a.Flags, "--name", names.Clean(cmp.Or(name, stem)))
+}
+
 func (s *Script) adviseLimits(a *Advice, line Line) {
 	for _, o := range s.header {
-		if o.name == "array" {
+		if o.name == "array" || o.name == "job-name" {
 			continue
 		}
 		l := limitOf(o)
@@ -146,7 +168,7 @@ func (s *Script) adviseLimits(a *Advice, line Line) {
 
 // adviseVariables sets the other variables that the script reads.
 func (s *Script) adviseVariables(a *Advice, line Line, tasks array) {
-	values := s.values(tasks)
+	values := s.values(line, tasks)
 	for _, name := range s.uses.read {
 		isNeeded := slices.Contains(a.Empty, name)
 		// Slurm sets these two only on request, and a script that tests a variable would believe that it runs under Slurm.

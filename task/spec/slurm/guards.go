@@ -54,7 +54,8 @@ func testedIn(words []string, test syntax.Node) (names []string) {
 		isAlone := at(i-1) == "" && at(i+1) == ""
 		isAskedFor := at(i-1) == "-n" || at(i-1) == "-z" || at(i-1) == "-d"
 		isComparedWithNothing := slices.Contains(comparisons, at(i+1)) && (at(i+2) == "" || strings.HasPrefix(word, at(i+2)+"$"))
-		if isAlone || isAskedFor || isComparedWithNothing {
+		hasDefault := strings.Contains(word, ":-") || strings.Contains(word, "+")
+		if isAlone || isAskedFor || isComparedWithNothing || hasDefault {
 			names = append(names, slices.DeleteFunc(slices.Clone(read), func(name string) bool { return !strings.Contains(word, name) })...)
 		}
 	}

@@ -86,12 +86,12 @@ func (u *uses) noteDefault(p *syntax.ParamExp, isGuarded bool) {
 	if name == IndexVar {
 		u.fallbacks = addOnce(u.fallbacks, readIn(p.Exp.Word)...)
 	}
-	// In ${1:-$SLURM_ARRAY_TASK_ID}, Slurm's variable is only the second choice.
-	isFirstChoice := strings.HasPrefix(name, varPrefix) && !strings.Contains(operator, "+")
 	if slices.Contains(readIn(p.Exp.Word), IndexVar) {
 		u.fallbacks = addOnce(u.fallbacks, name)
 	}
-	u.walk(p.Exp.Word, isGuarded || !isFirstChoice)
+	// Without Slurm, the word is certain to be read only as the default for another of its variables.
+	isCertain := strings.HasPrefix(name, varPrefix) && !strings.Contains(operator, "+")
+	u.walk(p.Exp.Word, isGuarded || !isCertain)
 }
 
 func (u *uses) noteAssignments(node syntax.Node) {

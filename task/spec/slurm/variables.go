@@ -10,8 +10,11 @@ import (
 
 const cpusVar = "SLURM_CPUS_PER_TASK"
 
+// fileName returns what Slurm calls a job without --job-name.
+func (s *Script) fileName() string { return path.Base(cmp.Or(s.Name, "sh")) }
+
 // values returns what stands for Slurm's variables in a task of lanjobs, as values of the key env. tasks is empty without an array.
-func (s *Script) values(tasks array) map[string]string {
+func (s *Script) values(line Line, tasks array) map[string]string {
 	of := func(name, otherwise string) string {
 		value, _ := s.header.value(name)
 		return task.EscapeVars(cmp.Or(value, otherwise))
@@ -21,7 +24,7 @@ func (s *Script) values(tasks array) map[string]string {
 	cpus := of("cpus-per-task", "1")
 	values := map[string]string{
 		"SLURM_JOB_ID": ownJob, "SLURM_JOBID": ownJob, "SLURM_ARRAY_JOB_ID": job,
-		"SLURM_JOB_NAME": of("job-name", cmp.Or(path.Base(s.Name), "sh")), "SLURM_SUBMIT_DIR": "${PWD}",
+		"SLURM_JOB_NAME": of("job-name", s.fileName()), "SLURM_SUBMIT_DIR": task.EscapeVars(cmp.Or(line.Dir, ".")),
 		"SLURM_JOB_PARTITION": of("partition", "default"), "SLURM_JOB_ACCOUNT": of("account", "default"),
 		"SLURM_JOB_NODELIST": node, "SLURM_NODELIST": node,
 		cpusVar: cpus, "SLURM_CPUS_ON_NODE": cpus, "SLURM_JOB_CPUS_PER_NODE": cpus,

@@ -78,7 +78,7 @@ var instead = map[string]string{
 
 	// sbatch
 	"time":          command.TimeLimit,
-	"array":         "For the indexes 1 to 4, pipe the output of seq 1 4 into lanjobs run, and write: --lines - -- env 'SLURM_ARRAY_TASK_ID={}' COMMAND",
+	"array":         "With one index on each line of a file, write: --lines FILE -- env 'SLURM_ARRAY_TASK_ID={}' COMMAND",
 	"cpus-per-task": "Write: --set resources.cpu=4",
 	"gres":          "For one GPU, write: --gpu 1",
 

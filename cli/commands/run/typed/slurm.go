@@ -32,7 +32,7 @@ func adviseSlurm(c *command.Call, req *request.Request, spec *task.Spec, isRepea
 		}
 		return filepath.Join(cmp.Or(req.Folder(), req.Dir), name)
 	}
-	line := slurm.Line{Keys: keysOf(req, spec), Tasks: tasksOf(req), MayBePipe: !isRepeated && paste.Here() == paste.Unix}
+	line := slurm.Line{Keys: keysOf(req, spec), Dir: req.Folder(), Tasks: tasksOf(req), MayBePipe: !isRepeated && paste.Here() == paste.Unix}
 	for _, script := range slurm.ExecutedBy(req.Command, func(name string) string { return readScript(locate(name)) }) {
 		advice := script.Advise(line)
 		if !advice.HasFindings() {
@@ -75,6 +75,9 @@ func keysOf(req *request.Request, spec *task.Spec) (keys []string) {
 	}
 	for _, variable := range st.Env {
 		keys = append(keys, "env."+variable.Name)
+	}
+	if req.Name != "" {
+		keys = append(keys, "name")
 	}
 	if req.Jobs > 0 {
 		keys = append(keys, "parallelism")

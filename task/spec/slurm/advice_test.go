@@ -1,0 +1,86 @@
+package slurm
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestOptionsBecomeFlags(t *testing.T) {
+	for _, c := range []struct{ options, pipe, flags, leftOut string }{
+		{options: "--array=1-4", pipe: "seq 1 4", flags: "--lines - --name x"},
+		{options: "-a 0-15:4%2 -J fit", pipe: "seq 0 4 12", flags: "--lines - -j 2 --name fit"},
+		{options: "-a7,1,3,3%9", pipe: `printf '%s\n' 1 3 7`, flags: "--lines - --name x"},
+		{options: "--arr [0,6,16-32]", pipe: `(printf '%s\n' 0 6; seq 16 32)`, flags: "--lines - --name x"},
+		{options: "--time=30", flags: "--set timeout=30m"},
+		{options: "-t 1:30", flags: "--set timeout=2m"},
+		{options: "--time 1:30:00", flags: "--set timeout=1h30m"},
+		{options: "-Wt1-12", flags: "--set timeout=36h"},
+		{options: "--time=1-0:30", flags: "--set timeout=24h30m"},
+		{options: "--time=2-00:00:01", flags: "--set timeout=48h1m"},
+		{options: "--time=5\n#SBATCH --time=0 # --mem=1"},
+		{options: "--time=UNLIMITED"},
+		{options: "--time=soon", leftOut: "--time=soon"},
+		{options: "--mem=4000", flags: "--set resources.memory=4000Mi"},
+		{options: `--mem="4gb"`, flags: "--set resources.memory=4Gi"},
+		{options: "--mem=1025K", flags: "--set resources.memory=2Mi"},
+		{options: "--mem=0 --mem-per-cpu=1G", leftOut: "--mem=0 --mem-per-cpu=1G"},
+		{options: "-c 4", flags: "--set resources.cpu=4 --set env.SLURM_CPUS_PER_TASK=4"},
+		{options: "--gres=gpu", flags: "--gpu 1"},
+		{options: "--gres=gpu:2", flags: "--gpu 2"},
+		{options: "--gres=gpu:a100:2,tmp:9G", flags: "--gpu 2", leftOut: "the GPU type a100 --gres=tmp:9G"},
+		{options: "--exclusive -N 2\ntrue\n#SBATCH --time=1", leftOut: "--exclusive -N 2"},
+	} {
+		text := "#!/bin/sh\n\n##SBATCH --mem=1\n#SBATCH " + c.options + "\n"
+		for _, saved := range []string{text, "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n")} {
+			a := Parse("x.sh", saved).Advise(Line{MayBePipe: true})
+			if a.Pipe != c.pipe || strings.Join(a.Flags, " ") != c.flags || strings.Join(a.LeftOut, " ") != c.leftOut {
+				t.Errorf("%q: %+v, want %+v", saved, a, c)
+			}
+		}
+	}
+}
+
+func TestOnlyWrongResultsGetAWarning(t *testing.T) {
+	const warning, note, nothing = "a warning", "a note", "nothing"
+	const array = "#SBATCH --array=1-4\n"
+	for _, c := range []struct{ command, script, want string }{
+		{"./x", array, warning},
+		{"nice -n 5 bash -eo pipefail x", array, warning},
+		{"sh -c ./x", array, warning},
+		{"./x", array + "echo ${SLURM_ARRAY_TASK_ID:-1}", warning},
+		{"./x", array + "echo ${SLURM_ARRAY_TASK_ID:-$1}", warning},
+		{"./x", array + `d=a; if [ -n "$SLURM_ARRAY_TASK_ID" ]; then echo $d; fi`, warning},
+		{"./x", "echo $((SLURM_ARRAY_TASK_ID - 1))", warning},
+		{"./x", "echo ${a[SLURM_ARRAY_TASK_ID]}", warning},
+		{"./x", `[ "$SLURM_ARRAY_TASK_ID" -eq 1 ] && echo`, warning},
+		{"./x", "cd $SLURM_SUBMIT_DIR", warning},
+		{"sh -c echo$SLURM_ARRAY_TASK_ID", "", warning},
+		{"./x", "#SBATCH --time=1\necho ${SLURM_CPUS_PER_TASK:-1}", note},
+		{"./x", array + ": ${SLURM_ARRAY_TASK_ID:=1}; echo $SLURM_ARRAY_TASK_ID", note},
+		{"cat x", array, nothing},
+		{"sbatch ./x", array, nothing},
+		{"bash -n x", array, nothing},
+		{"env SLURM_ARRAY_TASK_ID={} ./x", array + "#SBATCH -J fit -p gpu\necho $SLURM_ARRAY_TASK_ID", nothing},
+		{"./x 3", array + "echo ${SLURM_ARRAY_TASK_ID:-$1}", nothing},
+		{"./x 3", array + `if [ -z "$SLURM_ARRAY_TASK_ID" ]; then i=$1; else i=$SLURM_ARRAY_TASK_ID; fi`, nothing},
+		{"./x", array + "for SLURM_ARRAY_TASK_ID in 1 2; do echo $SLURM_ARRAY_TASK_ID; done", nothing},
+		{"./x", `if [ -n "$SLURM_JOB_ID" ]; then cd $SLURM_SUBMIT_DIR; fi`, nothing},
+		{"./x", `[[ -v SLURM_JOB_ID ]] && cd $SLURM_SUBMIT_DIR`, nothing},
+		{"./x", `if [ "$SLURM_JOB_ID" != "" ]; then cd $SLURM_SUBMIT_DIR; fi`, nothing},
+		{"./x", `if [ "${SLURM_NTASKS:-0}" -gt 1 ]; then echo $SLURM_NTASKS; fi`, nothing},
+		{"./x", `case "$SLURM_JOB_ID" in "") ;; *) cd $SLURM_SUBMIT_DIR;; esac`, nothing},
+		{"./x", "cat > job <<'END'\n" + array + "echo $SLURM_ARRAY_TASK_ID\nEND\n# $SLURM_JOB_ID", nothing},
+	} {
+		got := nothing
+		for _, s := range ExecutedBy(strings.Fields(c.command), func(string) string { return c.script }) {
+			if a := s.Advise(Line{MayBePipe: true}); a.IsWrong {
+				got = warning
+			} else if a.HasFindings() {
+				got = note
+			}
+		}
+		if got != c.want {
+			t.Errorf("%s with %q gets %s, want %s", c.command, c.script, got, c.want)
+		}
+	}
+}
