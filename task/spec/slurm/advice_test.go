@@ -27,7 +27,7 @@ func TestOptionsBecomeFlags(t *testing.T) {
 		{options: "-c 4", flags: "--set resources.cpu=4 --set env.SLURM_CPUS_PER_TASK=4"},
 		{options: "--gres=gpu", flags: "--gpu 1"},
 		{options: "--gres=gpu:2", flags: "--gpu 2"},
-		{options: "--gres=gpu:a100:2,tmp:9G", flags: "--gpu 2", leftOut: "the GPU type a100 --gres=tmp:9G"},
+		{options: "--gres=gpu:a100:2,tmp:9G", flags: "--gpu 2", leftOut: "the GPU type a100, --gres=tmp:9G"},
 		{options: "--exclusive -N 2\ntrue\n#SBATCH --time=1", leftOut: "--exclusive -N 2"},
 	} {
 		text := "#!/bin/sh\n\n##SBATCH --mem=1\n#SBATCH " + c.options + "\n"
