@@ -30,6 +30,8 @@ type File struct {
 	Err      error // why it cannot be read
 	// Adjust, if set, changes how the file is loaded.
 	Adjust func(*jobfile.Options)
+
+	following []string // the operands behind the first file, which are its arguments if it is a script
 }
 
 // ReadFile reads a job file. If there is no file of that name, it looks for a recipe.
@@ -80,6 +82,7 @@ func (l *Loader) ReadOperands(ctx context.Context, words []string, several bool)
 			err = AddValue(c, o.values, word) // a later file may take it
 		case i == 0, several && (len(params) == 0 || LooksLikeJobFile(word)):
 			o.Files = append(o.Files, ReadFile(ctx, c.Input, word))
+			o.Files[0].following = words[1:]
 		default:
 			bare = append(bare, word)
 		}

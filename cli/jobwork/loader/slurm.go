@@ -139,8 +139,8 @@ func runFlagsFor(c *command.Call, f *File) (flags, args []string) {
 	isAnotherJob := func(word string) bool {
 		return LooksLikeJobFile(word) || extension != "" && filepath.Ext(word) == extension
 	}
-	if len(c.Args) > 0 && c.Args[0] == f.Name && !slices.ContainsFunc(c.Args[1:], isAnotherJob) {
-		args = c.Args[1:]
+	if !slices.ContainsFunc(f.following, isAnotherJob) {
+		args = f.following
 	}
 	return flags, args
 }
