@@ -293,6 +293,7 @@ const (
 	OnStopAuto  OnStop = "auto"  // like OnStopRerun, or like OnStopAssume if the job has a stop_grace of its own
 	OnStopRerun OnStop = "rerun" // the shard runs again
 	OnStopTrust OnStop = "trust" // exit code 0 counts
+	OnStopFail  OnStop = "fail"  // the shard fails: a task that has begun never starts again by itself
 
 	// OnStopAssume is no word of a job file. Exit code 0 counts, as the manual of earlier releases has promised, but the success is in doubt.
 	OnStopAssume OnStop = "assume"
@@ -300,10 +301,10 @@ const (
 
 // Known reports whether a spec may have the value.
 func (o OnStop) Known() bool {
-	return o == "" || o == OnStopAuto || o == OnStopRerun || o == OnStopTrust
+	return o == "" || o == OnStopAuto || o == OnStopRerun || o == OnStopTrust || o == OnStopFail
 }
 
-// StopPolicy returns OnStopRerun, OnStopTrust or OnStopAssume.
+// StopPolicy returns OnStopRerun, OnStopTrust, OnStopFail or OnStopAssume.
 func (s *StageSpec) StopPolicy() OnStop {
 	switch {
 	case s.ChoosesStopPolicy():
@@ -318,8 +319,12 @@ func (s *StageSpec) StopPolicy() OnStop {
 
 // ChoosesStopPolicy reports whether the job says what exit code 0 means after a stop.
 func (s *StageSpec) ChoosesStopPolicy() bool {
-	return s.OnStop == OnStopRerun || s.OnStop == OnStopTrust
+	return s.OnStop == OnStopRerun || s.OnStop == OnStopTrust || s.StartsOnce()
 }
+
+// StartsOnce reports whether a task of the stage that has begun must not start again, except for the retries in retry.attempts.
+// See "never starts twice" in cli/tests/rules/LAWS.md.
+func (s *StageSpec) StartsOnce() bool { return s.OnStop == OnStopFail }
 
 // MayFinish reports whether a task that was told to stop for this reason can still succeed. That is true if it only had to leave its
 // machine, and false after a cancel, timeout or stall.

@@ -71,6 +71,7 @@ var newUses = []Feature{
 	SeveralFileStages,
 	KeptHeadings,
 	NameInAnyScript,
+	StartingOnce,
 }
 
 // NextItem is the feature of taking items or numbers one by one.
@@ -197,6 +198,9 @@ var NamedProject = Feature{Key: "the folder of a job with reports", Level: 10, U
 
 // SuccessAfterStop is the feature that a job says whether a task can succeed after it was told to stop: the key on_stop, and Outcome.AfterStop.
 var SuccessAfterStop = Feature{Key: "on_stop", Level: 10, Used: inAnyStage(func(st *StageSpec) bool { return st.OnStop != "" })}
+
+// StartingOnce is the feature of OnStopFail and of Report.NotBegun. An earlier release would take the value for auto.
+var StartingOnce = Feature{Key: "on_stop: fail", Level: 13, Used: inAnyStage((*StageSpec).StartsOnce)}
 
 // Checkpointing is the feature of checkpoints that include files, and of the warnings about those that leave files behind.
 var Checkpointing = Feature{Key: "checkpoint_files", Level: 11, Used: inAnyStage((*StageSpec).ChoosesCheckpointFiles)}

@@ -92,7 +92,7 @@ func MaxAhead(slots int) int { return min(AheadPerSlot*slots, MaxSlots) }
 func (s *Spec) MayWait(st *StageSpec) bool {
 	unlimited := st.Parallelism == 0 && st.PerMachine == 0 && st.Resources == Resources{}
 	// A lost machine repeats what it has not reported, and takes a lease from each shard that waited.
-	repeatable := st.ShardKey == "" && !st.Success.FailFast && st.Retry.LeaseLosses >= DefaultRetry().LeaseLosses
+	repeatable := st.ShardKey == "" && !st.Success.FailFast && st.Retry.LeaseLosses >= DefaultRetry().LeaseLosses && !st.StartsOnce()
 	// The run time says nothing about files and containers. The other kinds of shards have an order or a machine of their own.
 	plain := !s.Travels(st) && st.Image == "" && !st.Broadcast && len(st.Weights)+len(st.Prefer) == 0 && st.WeightColumn == ""
 	return unlimited && repeatable && plain

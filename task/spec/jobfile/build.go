@@ -269,7 +269,11 @@ func onStop(s *scope) task.OnStop {
 
 // onSleep returns what a stage does when its machine sleeps. The default policy, "release", is returned as "".
 func onSleep(s *scope) task.OnSleep {
-	if v := task.OnSleep(get(s, "on_sleep", "")); v != task.OnSleepRelease {
+	byDefault := task.OnSleepRelease
+	if onStop(s) == task.OnStopFail { // a release would fail a task that can outlast a short sleep
+		byDefault = task.OnSleepKeep
+	}
+	if v := task.OnSleep(get(s, "on_sleep", string(byDefault))); v != task.OnSleepRelease {
 		return v
 	}
 	return ""
@@ -277,6 +281,9 @@ func onSleep(s *scope) task.OnSleep {
 
 func (b *builder) retry(s *scope) task.RetryPolicy {
 	d := task.DefaultRetry()
+	if onStop(s) == task.OnStopFail {
+		d.Attempts = 1
+	}
 	return task.RetryPolicy{
 		Attempts:    get(s, "retry.attempts", d.Attempts),
 		Initial:     get(s, "retry.initial", d.Initial),

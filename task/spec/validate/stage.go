@@ -46,7 +46,7 @@ func (c *checker) stageSpec(s *task.StageSpec) {
 		c.report(fmt.Sprintf("on_yield %s is not known", names.Quote(string(s.OnYield))), "one of release, freeze, finish; leave it out for auto", "on_yield")
 	}
 	if !s.OnStop.Known() {
-		c.report(fmt.Sprintf("on_stop %s is not known", names.Quote(string(s.OnStop))), "one of auto, rerun, trust", "on_stop")
+		c.report(fmt.Sprintf("on_stop %s is not known", names.Quote(string(s.OnStop))), "one of auto, rerun, trust, fail", "on_stop")
 	}
 	if !s.OnOOM.Known() {
 		c.report(fmt.Sprintf("on_oom %s is not known", names.Quote(string(s.OnOOM))), "one of fail, continue", "on_oom")
@@ -65,6 +65,7 @@ func (c *checker) stageSpec(s *task.StageSpec) {
 		c.report(fmt.Sprintf("on_sleep %s is not known", names.Quote(string(s.OnSleep))), "one of release, keep, finish", "on_sleep")
 	}
 	c.leaveRunning(s)
+	c.startsOnce(s)
 	c.lease(s.Lease)
 	c.retry(s.Retry)
 }
