@@ -162,8 +162,11 @@ func (c *CancelJob) apply(s *State) Result {
 	}
 	e := s.editFor(j, c.RequestID) // always record the request id, so that a delayed duplicate cannot cancel the job after a retry
 	onlyClosing := e.j.Closing && !e.j.unfinished(false)
-	if e.j.State.Final() || e.j.Cancelling && !onlyClosing {
+	if e.j.State.Final() {
 		return Result{Job: j.ID, Existed: true}
+	}
+	if e.j.Cancelling && !onlyClosing {
+		return c.hurry(e)
 	}
 	reason, by := clipText(c.Reason), clipText(c.By)
 	if onlyClosing {

@@ -193,6 +193,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.revivedFiles()
 	later.withheld()
 	later.lostLeases()
+	later.hurried()
 	later.obstacles()
 	later.scripts()
 	later.absent()

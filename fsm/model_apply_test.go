@@ -307,8 +307,12 @@ func (m *model) cancel(c *CancelJob) bool {
 	case j.final:
 	case !j.cancelling:
 		m.stop(j, j.spares())
+		j.grace = c.Grace
 	case j.closing && !j.left(false):
 		m.stop(j, false)
+		j.grace = c.Grace
+	default:
+		j.hurry(c.Grace)
 	}
 	return true
 }
@@ -430,6 +434,7 @@ func (m *model) retry(c *RetryJob) bool {
 		j.spec, j.digest = spec, string(c.Digest)
 	}
 	j.acts[c.RequestID], j.cancelling, j.closing, j.expired = true, false, false, false
+	j.grace = 0
 	if j.final {
 		j.begun, j.started, j.final = true, m.led, false // the retried job may finish immediately
 	}

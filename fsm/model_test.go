@@ -81,8 +81,9 @@ type mJob struct {
 	queue, schedule   string
 	due               int64
 	cancelling, final bool
-	closing           bool // true while a cancelled job runs its cleanup stages
-	orderly           bool // true while the cluster has the features orderlyCleanup, retriesWait, keepingBacklogs and sittingOut
+	closing           bool        // true while a cancelled job runs its cleanup stages
+	orderly           bool        // true while the cluster has the features orderlyCleanup, retriesWait, keepingBacklogs and sittingOut
+	grace             task.Millis // what a cancel has named
 	turn              Turn
 	number            int // jobs that were added later have higher ones
 	acts              map[task.RequestID]bool
@@ -411,6 +412,9 @@ func (m *mJob) compare(j *Job) error {
 	}
 	if j.Expired != m.expired || j.Paused != m.paused || j.Priority != m.priority || j.Schedule != m.schedule || j.ScheduledFor != m.due || (j.State == task.JobPending) != (!m.begun && !m.final) {
 		return fmt.Errorf("%+v, model %+v", j, m)
+	}
+	if j.CancelGrace != m.grace {
+		return fmt.Errorf("grace %d, model %d", j.CancelGrace, m.grace)
 	}
 	if j.Turn != m.turn {
 		return fmt.Errorf("turn %d, model %d", j.Turn, m.turn)

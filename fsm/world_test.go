@@ -338,7 +338,7 @@ func (w *world) state() Command {
 }
 
 func (w *world) cancel() Command {
-	return &CancelJob{Job: w.job(), Reason: "enough", By: "me", Grace: task.Millis(w.Intn(2)) * task.Second, RequestID: w.request()}
+	return &CancelJob{Job: w.job(), Reason: "enough", By: "me", Grace: pick(w, 0, 0, 1, task.Second, task.Minute), RequestID: w.request()}
 }
 
 func (w *world) retry() Command {

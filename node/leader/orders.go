@@ -12,7 +12,14 @@ import (
 // repeatOrder is the interval at which an order to stop an attempt is resent, in case the response that carried it was lost.
 const repeatOrder = 5 * time.Second
 
-// ordersFor returns the orders to stop attempts on a node. Unless all is true, it omits orders that were sent recently.
+// sentOrder records when a node was last told to stop an attempt, and with which grace period.
+type sentOrder struct {
+	at    time.Duration
+	grace task.Millis
+}
+
+// ordersFor returns the orders to stop attempts on a node. Unless all is true, it omits orders that were sent recently
+// with the same grace period.
 func (s *sessions) ordersFor(id task.NodeID, all bool) []transport.StopOrder {
 	var out []transport.StopOrder
 	s.cfg.Log.Read(func(st *fsm.State) {
@@ -25,14 +32,15 @@ func (s *sessions) ordersFor(id task.NodeID, all bool) []transport.StopOrder {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n, now := s.session(id), s.cfg.Clock.Awake()
-	fresh, orders := out[:0], make(map[task.Fence]time.Duration, len(out)) // rebuild the map, to forget stop orders for ended attempts
+	fresh, orders := out[:0], make(map[task.Fence]sentOrder, len(out)) // rebuild the map, to forget stop orders for ended attempts
 	for _, o := range out {
-		at, sent := n.orders[o.Fence]
-		if all || !sent || now-at >= repeatOrder {
-			at = now
+		last, sent := n.orders[o.Fence]
+		isNews := !sent || o.Grace != last.grace
+		if all || isNews || now-last.at >= repeatOrder {
+			last = sentOrder{at: now, grace: o.Grace}
 			fresh = append(fresh, o)
 		}
-		orders[o.Fence] = at
+		orders[o.Fence] = last
 	}
 	n.orders = orders
 	return fresh

@@ -40,3 +40,18 @@ func TestStopOrdersAreDroppedWhenAttemptsEnd(t *testing.T) {
 		}
 	})
 }
+
+func TestAShorterGraceIsSentAtOnce(t *testing.T) {
+	lead(t, func(o *office) {
+		job := o.submit(1)
+		a := o.poll(1).Assignments[0]
+		for _, grace := range []task.Millis{task.Minute, 1} {
+			if r, err := o.l.Propose(context.Background(), &fsm.CancelJob{Job: job, Grace: grace}); err != nil || r.Err != nil {
+				t.Fatal(err, r.Err)
+			}
+			if got := o.poll(1, a.Fence).Orders; len(got) != 1 || got[0].Grace != grace {
+				t.Fatalf("orders %+v, want one with the grace %d", got, grace)
+			}
+		}
+	})
+}

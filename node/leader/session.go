@@ -30,8 +30,8 @@ type session struct {
 	stops   bool          // the node has announced its stop, and has not registered since
 	refusal string        // see Seen.Refusal
 	load    task.Load
-	orders  map[task.Fence]time.Duration // when the node was last told to stop each attempt, by fence
-	specs   map[string]bool              // digests of the job specs that were already sent to the node
+	orders  map[task.Fence]sentOrder // the last order to stop each attempt, by fence
+	specs   map[string]bool          // digests of the job specs that were already sent to the node
 }
 
 // reply answers the node's waiting request for work, if there is one.
