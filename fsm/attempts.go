@@ -63,7 +63,7 @@ func (c *Report) accept(s *State, r *task.Report) *task.Problem {
 	e.noteDeleted(r.Deleted)
 	e.addFailure(o)
 	e.addUsage(r.Usage, o)
-	e.endAttempt(o, &produced{outputs, r.Printed, r.Changed})
+	e.endAttempt(o, &produced{outputs, r.Printed, r.Changed, r.NotBegun})
 	return nil
 }
 
@@ -156,13 +156,15 @@ func (c *Report) acceptLateSuccess(s *State, ref task.ShardRef, r *task.Report) 
 
 // produced is what a worker has reported about an attempt besides its outcome.
 type produced struct {
-	outputs []task.KV // on success, they replace the shard's outputs unless they are empty
-	printed *task.Printed
-	changed []int64
+	outputs  []task.KV // on success, they replace the shard's outputs unless they are empty
+	printed  *task.Printed
+	changed  []int64
+	notBegun bool
 }
 
 // endAttempt releases a shard's lease and decides whether the shard succeeds, fails or is retried. made is nil without a report.
 func (e shardEdit) endAttempt(o task.Outcome, made *produced) {
+	mustNotStartAgain := e.mustNotStartAgain(made)
 	made = cmp.Or(made, &produced{})
 	expiry := e.sh.Due
 	e.releaseLease()
@@ -179,6 +181,8 @@ func (e shardEdit) endAttempt(o task.Outcome, made *produced) {
 		}
 		e.noteDoubt(o)
 		e.succeed(made.outputs)
+	} else if mustNotStartAgain {
+		e = e.failBegun(o, made.printed)
 	} else if changed := e.changedItems(made.changed); len(changed) > 0 {
 		e = e.failChanged(o, changed)
 	} else {
@@ -391,6 +395,8 @@ func (e shardEdit) failureReason(o task.Outcome, v task.Verdict) string {
 		return changedReason
 	case e.s.Nodes.gone(pin):
 		return e.s.Nodes.goneReason(pin)
+	case e.j.FailedByStop(e.i, e.k):
+		return o.Full() + "; " + task.NoSecondStart
 	case o.End == task.EndSetupFailed:
 		return o.String()
 	case o.IsUnproven():

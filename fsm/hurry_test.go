@@ -48,10 +48,10 @@ func TestAShorterGraceReachesTheChildOfALauncher(t *testing.T) {
 // hurried adds a job that was cancelled twice, the second time with a shorter grace period.
 func (w laterWork) hurried() {
 	w.must(submit("jhurried", stage("main", 1)))
-	fence := w.lease("jhurried", 0)
+	lease := w.lease("jhurried", 0)
 	w.must(&CancelJob{Job: "jhurried"})
 	w.must(&CancelJob{Job: "jhurried", Grace: 1})
-	w.end(fence, task.Outcome{End: task.EndCancelled})
+	w.end(lease, task.Outcome{End: task.EndCancelled})
 }
 
 // hurry applies a further cancel of a job whose tasks are still stopping.

@@ -162,7 +162,12 @@ func (e shardEdit) keepFinished(end task.End, verdict task.Verdict, printed *tas
 	if printed != nil && printed.Current != x.Taken.Current { // the node has missed the answer to its last Next
 		printed = nil
 	}
-	if e.printsAgain(end, verdict, printed != nil) {
+	printsAgain := e.printsAgain(end, verdict, printed != nil)
+	if printsAgain && e.spec.StartsOnce() {
+		done.failUnprinted()
+		return
+	}
+	if printsAgain {
 		e.noteFinishedItemsRepeat(end, done.work())
 		done.enqueue()
 		return

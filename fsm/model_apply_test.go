@@ -83,7 +83,7 @@ func (m *model) apply(c Command) (ok bool, answer string) {
 	case *Expire:
 		for _, t := range c.Fences {
 			if ref, sh := m.find(t); sh != nil && sh.due <= m.clock {
-				m.end(ref, sh, task.Outcome{End: task.EndLeaseExpired})
+				m.end(ref, sh, task.Outcome{End: task.EndLeaseExpired}, sh.state == "running")
 				m.progress(ref.Job)
 			}
 		}
@@ -188,7 +188,7 @@ func (m *model) register(c *RegisterNode) (bool, string) {
 		if c.Crashes > 0 {
 			end = task.EndNodeCrashed
 		}
-		m.end(ref, sh, task.Outcome{End: end})
+		m.end(ref, sh, task.Outcome{End: end}, sh.state == "running")
 		m.progress(ref.Job)
 	}
 	slices.Sort(kept)
@@ -569,7 +569,7 @@ func (m *model) report(c *Report) (bool, string) {
 		case slices.Contains([]task.End{task.EndLeaseExpired, task.EndNotConfirmed, task.EndNodeRestarted, task.EndNodeCrashed}, r.Outcome.End):
 			codes[i] = "invalid"
 		case sh != nil && sh.leased() && sh.fence == r.Fence && sh.node == c.Node:
-			m.end(ref, sh, r.Outcome)
+			m.end(ref, sh, r.Outcome, !r.NotBegun)
 			m.addUsage(c.Node, r)
 			if r.Outcome.End == task.EndUnmet {
 				m.unstart(m.jobs[r.Job])

@@ -276,8 +276,8 @@ func (m *model) heldBy(n task.NodeID) (c int) {
 	return c
 }
 
-// end closes an attempt.
-func (m *model) end(ref task.ShardRef, sh *mShard, o task.Outcome) {
+// end closes an attempt. begun is false if it is known that its task was not started.
+func (m *model) end(ref task.ShardRef, sh *mShard, o task.Outcome, begun bool) {
 	j := m.jobs[ref.Job]
 	p := j.spec.Stages[ref.Stage].Retry
 	sh.due, sh.puts = 0, nil
@@ -300,15 +300,20 @@ func (m *model) end(ref task.ShardRef, sh *mShard, o task.Outcome) {
 	}
 	sh.state = "pending"
 	goesBack := sh.earlier.inUse
-	switch v {
-	case task.VerdictUnmet:
-	case task.VerdictDefer:
+	st := &j.stages[ref.Stage]
+	isCancelled := j.stops(ref.Stage) || st.stopping
+	startsOnce := j.spec.Stages[ref.Stage].OnStop == task.OnStopFail && begun && !isCancelled
+	switch {
+	case startsOnce && p.Blame(o) != task.BlameTask:
+		sh.state = "dead"
+	case v == task.VerdictUnmet:
+	case v == task.VerdictDefer:
 		sh.defers++
 		sh.due = m.clock.Add(p.Wait(1, 0))
 		if o.Wait > 0 {
 			sh.due = m.clock.Add(o.Wait)
 		}
-	case task.VerdictReassign, task.VerdictCancelled:
+	case v == task.VerdictReassign, v == task.VerdictCancelled:
 		ranOn := o.End == task.EndShutdown && o.RunMillis > 0
 		if o.End != task.EndDrained && o.End != task.EndMoved && o.End != task.EndShutdown || ranOn && sh.seq == 0 {
 			sh.losses++
@@ -324,14 +329,13 @@ func (m *model) end(ref task.ShardRef, sh *mShard, o task.Outcome) {
 	default:
 		sh.fails++
 		sh.due = m.clock.Add(p.Wait(sh.fails, 0))
-		goesBack = sh.fails >= p.Attempts && p.Attempts > 1 && sh.earlier.isUntriedBy(sh.fence)
+		goesBack = sh.fails >= p.Attempts && p.Attempts > 1 && sh.earlier.isUntriedBy(sh.fence) && !startsOnce
 		if sh.fails >= p.Attempts && !goesBack || v == task.VerdictPermanent {
 			sh.state = "dead"
 		}
 	}
-	st := &j.stages[ref.Stage]
 	switch {
-	case j.stops(ref.Stage) || st.stopping:
+	case isCancelled:
 		sh.state = "cancelled"
 	case sh.state == "pending" && m.pinGone(st, ref.Shard):
 		sh.state = "dead"

@@ -15,6 +15,7 @@ var reportFeatures = []struct {
 	isUsedBy func(task.Report) bool
 }{
 	{task.RevivedFiles, func(r task.Report) bool { return len(r.Deleted) > 0 }},
+	{task.StartingOnce, func(r task.Report) bool { return r.NotBegun }},
 	{task.ReportedWarnings, func(r task.Report) bool { return len(r.Warnings) > 0 }},
 	{task.ContainerLosses, func(r task.Report) bool { return r.Dropped.IsOfContainer() }},
 	{task.DroppedResults, func(r task.Report) bool { return r.Dropped != task.Dropped{} }},

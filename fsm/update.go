@@ -57,6 +57,8 @@ func changedKeyInUse(was, is *task.StageSpec, running int) string {
 		return "resources"
 	case was.Lease != is.Lease:
 		return "lease or stop_grace"
+	case was.StartsOnce() != is.StartsOnce():
+		return "on_stop"
 	case is.Parallelism > 0 && is.Parallelism < running:
 		return "parallelism"
 	}

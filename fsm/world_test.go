@@ -190,6 +190,8 @@ func (w *world) submit() Command {
 		}
 		if w.upgraded && !w.one(3) {
 			st.OnSlow = task.OnSlowMove
+		} else if w.upgraded && !w.one(3) {
+			st.OnStop = task.OnStopFail
 		}
 		st.Retry.Attempts, st.Retry.LeaseLosses = 1+w.Intn(3), 1+w.Intn(3)
 		st.Retry.Initial = task.Millis(w.Intn(3)) * 4 * task.Second
@@ -277,6 +279,7 @@ func (w *world) report() Command {
 		if w.upgraded {
 			w.measure(&r)
 			r.Deleted = pick(w, nil, nil, []task.DeletedFile{{Name: "state"}})
+			r.NotBegun = r.Outcome.End != task.EndExited && w.one(2)
 		}
 		c.Ended = append(c.Ended, r)
 	}

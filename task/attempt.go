@@ -326,6 +326,9 @@ func (s *StageSpec) ChoosesStopPolicy() bool {
 // See "never starts twice" in cli/tests/rules/LAWS.md.
 func (s *StageSpec) StartsOnce() bool { return s.OnStop == OnStopFail }
 
+// NoSecondStart says why a shard has failed that would run again without on_stop: fail. It is a fixed text.
+const NoSecondStart = "it may have begun, so it does not start again (on_stop: fail)"
+
 // MayFinish reports whether a task that was told to stop for this reason can still succeed. That is true if it only had to leave its
 // machine, and false after a cancel, timeout or stall.
 func (r StopReason) MayFinish() bool {

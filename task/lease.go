@@ -125,7 +125,8 @@ type Assignment struct {
 	SpecDigest string
 	FirstTTL   Millis // initial length of the lease; the leader says how long each renewal lasts
 	// MustRenew means that the worker must renew the lease before it starts the task. It is set if the lease is older than the
-	// worker's request for work, because then the worker cannot know how much time is left.
+	// worker's request for work, because then the worker cannot know how much time is left. It is also set with
+	// on_stop: fail, so that a lease which was never renewed proves that its task has not begun.
 	MustRenew  bool
 	Checkpoint *Checkpoint // the checkpoint from which the attempt resumes, or nil
 	// ScheduledFor is the planned time of a scheduled job in Unix milliseconds, 0 if none.
@@ -194,4 +195,7 @@ type Report struct {
 	Warnings []Warning `json:",omitempty"` // level 13
 
 	Deleted []DeletedFile `json:",omitempty"` // of a stopped task with checkpoint_every. Level 13
+
+	// NotBegun means that the worker knows that the task's command was never started. Without it, the command may have run. Level 13.
+	NotBegun bool `json:",omitempty"`
 }

@@ -36,6 +36,8 @@ type oracle struct {
 	late   map[task.Fence]bool    // leases whose task exited by itself after its deadline
 	worked map[task.Fence][]int64 // the items on which each attempt has worked
 
+	shardStarts map[task.ShardRef]int // how many processes each shard has had
+
 	events map[place]task.Event // the audit events on which all machines must agree
 	last   place
 	fence  task.Fence                  // the highest fence so far
@@ -67,7 +69,7 @@ type tally struct{ grants, expiries, refusals, saves, lateWrites, thawed int }
 func newOracle(t *testing.T, d *diary) *oracle {
 	return &oracle{t: t, diary: d, acting: map[task.ShardRef]map[*process]bool{}, begun: map[task.ShardRef]task.Fence{}, saved: map[task.ShardRef]uint64{},
 		starts: map[task.ExecutionID]int{}, late: map[task.Fence]bool{}, worked: map[task.Fence][]int64{}, events: map[place]task.Event{}, due: map[task.Fence]task.Instant{},
-		holder: map[shardKey]task.Fence{}, done: map[shardKey]bool{}, saves: map[shardKey]uint64{}}
+		holder: map[shardKey]task.Fence{}, done: map[shardKey]bool{}, saves: map[shardKey]uint64{}, shardStarts: map[task.ShardRef]int{}}
 }
 
 // begin checks the start of a task. No attempt may start twice, and its fence must be the shard's highest so far. It must
@@ -82,6 +84,7 @@ func (o *oracle) begin(p *process) {
 	if tok <= o.begun[ref] {
 		o.t.Errorf("%v starts with fence %d after %d", ref, tok, o.begun[ref])
 	}
+	o.shardStarts[ref]++
 	o.begun[ref] = max(o.begun[ref], tok)
 	if p.step < o.saved[ref] {
 		o.t.Errorf("%v continues from checkpoint %d, but %d was confirmed", ref, p.step, o.saved[ref])

@@ -263,6 +263,7 @@ func assignment(s *fsm.State, l *fsm.Lease) task.Assignment {
 		Item: j.Item(stage, shard), Of: j.Stages[stage].Len(), After: j.After, NoSlot: l.NoSlot}
 	_, a.Vars = task.SplitLabels(s.Nodes.At(sh.Node).Labelled().Labels)
 	a.GPUs = sh.GPUs()
+	a.MustRenew = j.Spec.Stages[stage].StartsOnce()
 	if j.Spec.Stages[stage].Image != "" && s.Nodes.Level() >= task.Rounds.Level {
 		a.Round = j.Round()
 	}

@@ -200,7 +200,7 @@ func (c *calls) undelivered(from task.NodeID, holding []task.Fence) []task.Assig
 	c.cfg.Log.Read(func(s *fsm.State) {
 		bytes := 0
 		for _, l := range s.Leases.Of(from) {
-			if _, known := slices.BinarySearch(holding, l.Fence); known {
+			if _, known := slices.BinarySearch(holding, l.Fence); known || mayHaveBegunOnce(s, l) {
 				continue
 			}
 			a := assignment(s, l)
@@ -213,6 +213,13 @@ func (c *calls) undelivered(from task.NodeID, holding []task.Fence) []task.Assig
 		}
 	})
 	return out
+}
+
+// mayHaveBegunOnce reports whether a lease of a stage with on_stop: fail has been confirmed. If its node no longer lists it, the lease
+// must expire, because the node would take the assignment for a new one.
+func mayHaveBegunOnce(s *fsm.State, l *fsm.Lease) bool {
+	j := s.Jobs.BySeq(l.Seq)
+	return j.Spec.Stages[l.Ref.Stage].StartsOnce() && j.Shard(l.Ref.Stage, l.Ref.Shard).State == task.ShardRunning
 }
 
 func (c *calls) renew(ctx context.Context, from task.NodeID, q *transport.RenewRequest) (*transport.RenewReply, error) {

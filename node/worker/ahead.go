@@ -32,7 +32,7 @@ func (l *leases) endOverdueQueued(now task.Boot) (ends []task.Report) {
 		return a.phase == phaseQueued && !a.NoSlot && a.Attempt == 1 && now >= a.giveBackAt
 	}) {
 		l.endUnstarted(a)
-		ends = append(ends, endReport(&a.Assignment, task.NoSlot()))
+		ends = append(ends, notBegunReport(&a.Assignment, task.NoSlot()))
 	}
 	return ends
 }

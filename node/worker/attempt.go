@@ -33,9 +33,10 @@ type attempt struct {
 	gone  bool // the attempt was removed from the table of leases
 
 	// These settings come from the attempt's stage. They are not set until the job's spec has been fetched.
-	onSleep task.OnSleep
-	pinned  bool // no other machine may run the attempt's shard
-	rolling bool // the stage is a broadcast that runs on a few machines at a time
+	onSleep    task.OnSleep
+	pinned     bool // no other machine may run the attempt's shard
+	rolling    bool // the stage is a broadcast that runs on a few machines at a time
+	startsOnce bool // the stage has on_stop: fail
 
 	giveBackAt      task.Boot     // the attempt is given back if it is still queued at this time
 	width           int           // how many attempts of the guard's slot queue may run at once; 0 if this one is not in that queue
@@ -178,4 +179,11 @@ func attrs(a *task.Assignment, more ...any) []any {
 // endReport returns the report that tells the leader how an attempt ended.
 func endReport(a *task.Assignment, o task.Outcome) task.Report {
 	return task.Report{Job: a.Job, Stage: a.Stage, Shard: a.Shard, Fence: a.Fence, Outcome: o}
+}
+
+// notBegunReport returns the report of an attempt whose command was never started.
+func notBegunReport(a *task.Assignment, o task.Outcome) task.Report {
+	r := endReport(a, o)
+	r.NotBegun = true
+	return r
 }

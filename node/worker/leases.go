@@ -203,7 +203,7 @@ func (l *leases) admit(as []task.Assignment, sent, now task.Boot, known func(tas
 			continue
 		}
 		if o, declines := l.decline(); declines {
-			declined = append(declined, endReport(&a, o))
+			declined = append(declined, notBegunReport(&a, o))
 			continue
 		}
 		waiting := l.counts.queued + max(l.counts.busy-l.slots, 0)
@@ -249,6 +249,7 @@ func (l *leases) report(e *runner.Exit) (r task.Report, turn time.Duration) {
 	r.Dropped = e.Dropped
 	r.Warnings = e.Warnings
 	r.Deleted = e.Deleted
+	r.NotBegun = e.NotBegun
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	a := l.attempts[r.Fence]
@@ -257,6 +258,9 @@ func (l *leases) report(e *runner.Exit) (r task.Report, turn time.Duration) {
 	}
 	if a.deferred != nil {
 		r.Outcome = task.Outcome{End: task.EndDeferred, Wait: *a.deferred, RunMillis: e.Outcome.RunMillis}
+	}
+	if a.deferred != nil && a.startsOnce { // this is the task's last attempt, and its caller wants to know how it exited
+		r.Outcome.ExitCode, r.Outcome.Signal = e.Outcome.ExitCode, e.Outcome.Signal
 	}
 	if r.Outcome.End == task.EndDrained && a.stop.reason == task.StopSleep {
 		r.Outcome.Message = task.WentToSleep

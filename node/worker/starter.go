@@ -131,7 +131,9 @@ func (s *starter) failed(a *attempt, err error) {
 	if d := s.cfg.Disk(); d != "" {
 		o = diskOutcome(d) // a failing disk must not count as a failure of the job
 	}
-	s.reporter.finish(endReport(&a.Assignment, o))
+	report := endReport(&a.Assignment, o)
+	report.NotBegun = !errors.Is(err, task.ErrConflict) // the runner refuses an attempt that it has started before
+	s.reporter.finish(report)
 }
 
 // spec returns the spec of an attempt's job. It retries until a leader answers. It returns nil and no error if the attempt ends or the
@@ -211,6 +213,7 @@ func (s starts) learn(a *attempt, stage *task.StageSpec) {
 		a.terms, a.lacksSpec = stage.Lease, false
 		a.onSleep = stage.OnSleep
 		a.pinned = stage.Broadcast
+		a.startsOnce = stage.StartsOnce()
 		a.rolling = stage.Broadcast && stage.Parallelism > 0
 		a.yield.learn(stage)
 	})
@@ -233,7 +236,7 @@ func (s starts) begin(a *attempt, now task.Boot) (d task.Deadlines, acked <-chan
 		return d, nil, false
 	case a.phase == phaseConfirming:
 		ok = now < a.deadlines.Term
-	case !a.MustRenew: // MustRenew marks a lease of unknown age, which must be renewed before the task starts
+	case !a.MustRenew: // MustRenew marks a lease that must be renewed before the task starts
 		a.deadlines = a.terms.HolderDeadlines(a.sent, a.FirstTTL)
 		ok = a.fresh(now)
 	}

@@ -88,7 +88,7 @@ func (l *leases) enforce(now task.Boot) (stops []stopOrder, dropped int, ends []
 		case a.phase == phaseConfirming:
 			l.endUnstarted(a)
 			o := task.Outcome{End: task.EndLeaseLost, Message: "not started, because the leader did not confirm its lease in time"}
-			ends = append(ends, endReport(&a.Assignment, o))
+			ends = append(ends, notBegunReport(&a.Assignment, o))
 		default:
 			l.remove(a)
 			dropped++
@@ -108,7 +108,7 @@ func (l *leases) halt(match func(*attempt) bool, reason task.StopReason, grace f
 			stops = append(stops, l.fence(a, now)...)
 		case !a.live():
 			l.endUnstarted(a)
-			ends = append(ends, endReport(&a.Assignment, task.Outcome{End: reason.End()}))
+			ends = append(ends, notBegunReport(&a.Assignment, task.Outcome{End: reason.End()}))
 		default:
 			stops = append(stops, a.orderStop(reason, grace(a), now)...)
 		}
@@ -140,17 +140,18 @@ func (l *leases) fence(a *attempt, now task.Boot) []stopOrder {
 }
 
 // handOver marks the attempts that keep running while the node restarts. It returns earlier deadlines for them, so that other machines
-// take over soon if the node stays down. A broadcast shard cannot move, so it keeps running with its full lease.
+// take over soon if the node stays down. A shard of a broadcast or with on_stop: fail cannot move, so it keeps running with its full lease.
 func (l *leases) handOver(handlesStop map[task.Fence]bool, now task.Boot) (short []extension, fences []task.Fence) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, a := range l.where(func(a *attempt) bool { return a.phase == phaseRunning && !a.fenced && !a.stop.told }) {
 		canResume := a.writes.checkpoint.Load() != nil || handlesStop[a.Fence]
-		if !a.pinned && !a.yield.frozen && canResume {
+		canMove := !a.pinned && !a.startsOnce
+		if canMove && !a.yield.frozen && canResume {
 			continue
 		}
 		a.survivesRestart = true
-		if a.pinned {
+		if !canMove {
 			continue
 		}
 		a.final = true

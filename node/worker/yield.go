@@ -54,6 +54,7 @@ func (l *leases) yieldSteps(causes []task.YieldCause, now task.Boot) (steps []yi
 	for _, a := range l.where(isAffected) {
 		y, step := &a.yield, yieldStep{attempt: a, do: task.OnYieldFinish}
 		t := yield.Task{OnYield: y.onYield, StopGrace: ownGrace(a), Resumes: y.takesItems || a.writes.checkpoint.Load() != nil, HoldsGPU: y.holdsGPU, Ran: y.ran}
+		t.StartsOnce = a.startsOnce
 		if y.frozen {
 			t.Frozen = now.Sub(y.since)
 		} else if a.phase == phaseRunning {
@@ -102,7 +103,7 @@ func (l *leases) release(a *attempt, grace task.Millis, now task.Boot) ([]stopOr
 		return nil, nil
 	case !a.live():
 		l.endUnstarted(a)
-		return nil, []task.Report{endReport(&a.Assignment, yieldOutcome())}
+		return nil, []task.Report{notBegunReport(&a.Assignment, yieldOutcome())}
 	}
 	a.yield.released = true
 	return a.orderStop(task.StopDrain, grace, now), nil

@@ -44,6 +44,7 @@ while True: time.sleep(0.01)'`
 		{name: "all ignore it", script: ignores, end: task.EndExited},
 		{name: "all ignore it, with rerun", script: ignores, onStop: task.OnStopRerun, end: task.EndExited},
 		{name: "only the shell ignores it", script: childCatches, end: task.EndDrained, afterStop: task.StopDrain},
+		{name: "a stop_grace, with fail", script: catches, hasOwnGrace: true, onStop: task.OnStopFail, end: task.EndDrained, afterStop: task.StopDrain},
 		{name: "trust", script: catches, onStop: task.OnStopTrust, hasOwnGrace: true, end: task.EndExited},
 		{name: "a stop_grace", script: catches, hasOwnGrace: true, end: task.EndExited, afterStop: task.StopDrain},
 		{name: "a stop_grace, with rerun", script: catches, hasOwnGrace: true, onStop: task.OnStopRerun, end: task.EndDrained, afterStop: task.StopDrain},
@@ -57,7 +58,7 @@ while True: time.sleep(0.01)'`
 		b.until("ready", func() bool { return content(out+"/ready") != "" })
 		b.r.Stop(x, task.StopDrain, task.Hour)
 		e := b.exit(x)
-		if o := e.Outcome; o.End != c.end || o.AfterStop != c.afterStop || o.ExitCode != 0 || o.Signal != 0 {
+		if o := e.Outcome; o.End != c.end || o.AfterStop != c.afterStop || o.ExitCode != 0 || o.Signal != 0 || e.NotBegun {
 			t.Errorf("%s: %+v", c.name, o)
 		}
 		if isDone := c.end == task.EndExited; isDone != (len(e.Outputs) == 1) {

@@ -353,6 +353,7 @@ type Exit struct {
 	Silent     bool      // the task is known to have printed nothing
 	HasReader  bool      // see task.Spec.HasReader
 	NoSlot     bool      // the attempt has waited in the slot queue, and was not started
+	NotBegun   bool      // see task.Report
 
 	Printed   *task.Printed  // see task.Report
 	Killed    string         // see task.Report

@@ -39,6 +39,12 @@ func (r *record) judgeZeroAfterStop(e *guard.Exit, o task.Outcome) task.Outcome 
 	return o
 }
 
+// provesNoStart reports whether an exit shows that the command was never started. Exit.Began alone does not: it is also unset if the
+// guard has died, or if the node has killed the task of a guard that hangs.
+func provesNoStart(e *guard.Exit) bool {
+	return !e.Began && !e.GuardDied && e.Signal == 0
+}
+
 // isItemCut reports whether a stop may have cut the current item of a batch short. A stop_grace does not excuse that, because the ledger
 // keeps no doubt about single items.
 func (r *Runner) isItemCut(a *attempt, position int64) bool {

@@ -31,6 +31,9 @@ func (v *View) NoteReport(report *fsm.Report, awake time.Duration) {
 		}
 		j, stage := v.State.Jobs.BySeq(l.Seq), l.Ref.Stage
 		switch {
+		case o.End != task.EndUnmet && j.Spec.Stages[stage].StartsOnce() && !r.NotBegun:
+			// The shard gets no free try, so its outcome stays as reported. The machine may still be kept from other shards.
+			v.blame(j, l, new(*r), awake)
 		case o.End != task.EndUnmet:
 			v.blame(j, l, r, awake)
 		case o.Lacks.Kind == task.NeedPreferred:

@@ -47,7 +47,8 @@ func MissedGains(v *View, j *fsm.Job) (missed []Gain) {
 	p := newPlacer(v)
 	running := func(l *fsm.Lease) bool { return v.Downloads[l.Fence].Left == 0 }
 	for i := range j.Stages {
-		if j.Stages[i].Active() > 0 && j.Spec.Stages[i].OnSlow != task.OnSlowMove && p.forecastOf(j, i).Timed() {
+		couldAllowMoves := j.Spec.Stages[i].OnSlow != task.OnSlowMove && !j.Spec.Stages[i].StartsOnce()
+		if j.Stages[i].Active() > 0 && couldAllowMoves && p.forecastOf(j, i).Timed() {
 			missed = append(missed, p.gains(j, i, running)...)
 		}
 	}

@@ -19,7 +19,7 @@ type fate uint8
 const (
 	fateMoves fate = iota // another machine runs the shard
 	fateWaits             // no other machine can run the shard
-	fateFails             // the shard has lost too many leases, or its only machine was removed
+	fateFails             // the shard has on_stop: fail or has lost too many leases, or its only machine was removed
 	fateStops             // the shard is being cancelled
 	fates
 )
@@ -30,6 +30,8 @@ func (s *Stage) fateOf(k int) fate {
 	switch {
 	case s.stage.Stopping || s.job.Stops(s.index):
 		return fateStops
+	case s.failsIfStopped(sh):
+		return fateFails
 	case int(sh.Losses)+1 >= s.spec.Retry.LeaseLosses || pinned && s.Nodes.At(sh.Node).Gone != "":
 		return fateFails
 	case pinned || !s.movable():

@@ -173,7 +173,7 @@ func (s *Stage) Shard(k int) (why, fix string) {
 	case sh.State == task.ShardFailed:
 		how := s.Last(sh)
 		if how != "" {
-			how += s.attemptsUsed(sh)
+			how += s.attemptsUsed(sh) + s.noSecondStart(k)
 		}
 		return apitype.Dead(how), paste.Command("lanjobs retry %s", s.job.ID)
 	case s.stage.State == task.StageWaiting, s.ready(sh), s.waits(sh):
@@ -286,6 +286,8 @@ func (s *Stage) explainLeased(sh *fsm.Shard) string {
 		return name + " is stopping the shard: " + reason
 	case stopping:
 		return name + " is stopping the shard (cancelled)"
+	case n.Draining && s.failsIfStopped(sh):
+		return name + " is draining: if the shard is stopped for that, it fails (on_stop: fail)"
 	case n.Draining && n.DrainUntil > s.Clock:
 		return fmt.Sprintf("%s is draining: the shard will be stopped in %s and run again elsewhere", name, duration.Long(n.DrainUntil.Sub(s.Clock).Seconds()))
 	case n.Draining:
@@ -293,7 +295,11 @@ func (s *Stage) explainLeased(sh *fsm.Shard) string {
 	case sh.State == task.ShardAssigned && held >= assignedLong:
 		return fmt.Sprintf("assigned to %s %s ago and not confirmed: will be reassigned in %s", name, duration.Long(held.Seconds()), left)
 	case s.members.Silent(n) || sh.State == task.ShardRunning && held > 3*s.spec.Lease.HeartbeatFor(sh.Due.Sub(sh.Renewed)):
-		return fmt.Sprintf("%s has not renewed its lease for %s: another machine takes over in %s", name, duration.Long(held.Seconds()), left)
+		next := "another machine takes over"
+		if s.failsIfStopped(sh) {
+			next = "the shard fails"
+		}
+		return fmt.Sprintf("%s has not renewed its lease for %s: %s in %s", name, duration.Long(held.Seconds()), next, left)
 	case s.Progress != nil && strings.HasPrefix(s.Progress(sh.Fence), task.WaitingForRoom):
 		return s.Progress(sh.Fence)
 	case sh.Fails > 0:

@@ -49,7 +49,7 @@ func (c *Codec) report(r *task.Report) {
 	Unsigned(c, &r.Fence)
 	c.Record(func() { c.outcome(&r.Outcome) })
 	c.Fields(&r.Outputs)
-	hasDeleted := len(r.Deleted) > 0
+	hasDeleted := len(r.Deleted) > 0 || r.NotBegun
 	hasWarnings := len(r.Warnings) > 0 || hasDeleted
 	hasDropped := r.Dropped != task.Dropped{} || hasWarnings
 	hasChanged := len(r.Changed) > 0 || hasDropped
@@ -75,6 +75,9 @@ func (c *Codec) report(r *task.Report) {
 	}
 	if c.readsMore() || hasDeleted {
 		c.Fields(&r.Deleted)
+	}
+	if c.readsMore() || r.NotBegun {
+		c.Fields(&r.NotBegun)
 	}
 }
 

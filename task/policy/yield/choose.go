@@ -18,12 +18,13 @@ const (
 
 // Task is what decides the fate of a running task on a machine that yields.
 type Task struct {
-	OnYield   task.OnYield
-	StopGrace task.Millis
-	Resumes   bool // it has a checkpoint, or takes its items one by one
-	HoldsGPU  bool // a frozen task would keep the GPU's memory
-	Ran       time.Duration
-	Frozen    time.Duration // how long it has been frozen now
+	OnYield    task.OnYield
+	StopGrace  task.Millis
+	Resumes    bool // it has a checkpoint, or takes its items one by one
+	HoldsGPU   bool // a frozen task would keep the GPU's memory
+	StartsOnce bool // it has on_stop: fail, so a release would fail it
+	Ran        time.Duration
+	Frozen     time.Duration // how long it has been frozen now
 }
 
 // Choose returns what happens to a task while its machine yields for these causes, and its grace period if it is released.
@@ -35,7 +36,7 @@ func Choose(t Task, causes []task.YieldCause) (do task.OnYield, grace task.Milli
 	case t.OnYield == task.OnYieldFinish:
 		return task.OnYieldFinish, 0
 	case t.OnYield == task.OnYieldRelease, t.Frozen >= MaxFrozen && !has(task.YieldFor) && !has(task.YieldHours):
-	case t.OnYield == task.OnYieldFreeze:
+	case t.OnYield == task.OnYieldFreeze, t.StartsOnce:
 		return task.OnYieldFreeze, t.StopGrace
 	case t.Ran >= Young && !t.HoldsGPU && !t.Resumes:
 		return task.OnYieldFreeze, t.StopGrace

@@ -170,6 +170,8 @@ func TestChoose(t *testing.T) {
 		"long":                      {Task{Ran: Young}, task.YieldFor, task.OnYieldFreeze, grace},
 		"long with a checkpoint":    {Task{Ran: Young, Resumes: true}, task.YieldLoad, task.OnYieldRelease, grace},
 		"long with a card":          {Task{Ran: Young, HoldsGPU: true}, task.YieldFor, task.OnYieldRelease, hurry},
+		"starts once":               {Task{StartsOnce: true, Resumes: true, HoldsGPU: true}, task.YieldFor, task.OnYieldFreeze, grace},
+		"starts once, with release": {Task{StartsOnce: true, OnYield: task.OnYieldRelease}, task.YieldFor, task.OnYieldRelease, grace},
 		"asks for release":          {Task{OnYield: task.OnYieldRelease, Ran: Young}, task.YieldFor, task.OnYieldRelease, grace},
 		"asks for freeze":           {Task{OnYield: task.OnYieldFreeze, Resumes: true, HoldsGPU: true}, task.YieldLoad, task.OnYieldFreeze, grace},
 		"asks to finish":            {Task{OnYield: task.OnYieldFinish}, task.YieldFor, task.OnYieldFinish, 0},
