@@ -120,12 +120,13 @@ func TestFateOfATaskWhenItsMachineYields(t *testing.T) {
 		before          func(*node)
 		frozen, stopped int
 	}{
-		"young":      {change: asIs, ran: 9 * time.Minute, stopped: 1},
-		"long":       {change: asIs, ran: 10 * time.Minute, frozen: 1},
-		"batch":      {change: func(s *task.StageSpec) { s.Size = 5 }, ran: 10 * time.Minute, stopped: 1},
-		"holds card": {change: func(s *task.StageSpec) { s.Resources.GPUMemoryMB = 1 }, ran: 10 * time.Minute, stopped: 1},
-		"finish":     {change: func(s *task.StageSpec) { s.OnYield = task.OnYieldFinish }},
-		"old guard":  {change: asIs, ran: 10 * time.Minute, before: func(n *node) { n.r.set(func(r *fakeRunner) { r.owner.cannotFreeze = true }) }, stopped: 1},
+		"young":       {change: asIs, ran: 9 * time.Minute, stopped: 1},
+		"long":        {change: asIs, ran: 10 * time.Minute, frozen: 1},
+		"batch":       {change: func(s *task.StageSpec) { s.Size = 5 }, ran: 10 * time.Minute, stopped: 1},
+		"holds card":  {change: func(s *task.StageSpec) { s.Resources.GPUMemoryMB = 1 }, ran: 10 * time.Minute, stopped: 1},
+		"finish":      {change: func(s *task.StageSpec) { s.OnYield = task.OnYieldFinish }},
+		"starts once": {change: startsOnce, frozen: 1},
+		"old guard":   {change: asIs, ran: 10 * time.Minute, before: func(n *node) { n.r.set(func(r *fakeRunner) { r.owner.cannotFreeze = true }) }, stopped: 1},
 		"checkpoint": {change: asIs, ran: 10 * time.Minute, stopped: 1, before: func(n *node) {
 			_, _ = n.w.Backend().Checkpoint(context.Background(), &n.r.alive()[0].Assignment, task.CheckpointSave{Data: []byte("1")})
 		}},
