@@ -10,12 +10,14 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"syscall"
 	"testing"
 
 	"golang.org/x/term"
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
+	"lanjobs/cli/jobwork/attach"
 	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/localnode/resolver"
 	"lanjobs/cli/system"
@@ -59,7 +61,7 @@ func MainOn(hardware host.Hardware, args []string, version string) int {
 	if runtime.GOOS == "darwin" && !testing.Testing() { // a test cannot be its own helper
 		net.DefaultResolver = resolver.New(w.Host.Exe, w.Clock)
 	}
-	ctx, stop := interruptible(context.Background(), w)
+	ctx, stop := interruptible(context.Background(), w, attachmentOf(args[1:]))
 	defer stop()
 	if handed, err := handOver(ctx, w, args[1:]); handed {
 		return finish(w, err)
@@ -76,13 +78,24 @@ func Execute(ctx context.Context, w *command.World, args []string) int {
 	w.Screen.Target = nil
 	warnOfLostQuote(w, args[1:])
 	warnOfSplitFlag(w, args[1:])
-	return finish(w, dispatch(ctx, w, args[1:], func(ctx context.Context, c *command.Call) error {
+	err := dispatch(ctx, w, args[1:], func(ctx context.Context, c *command.Call) error {
 		if !slices.Contains(fromOutside, c.Command.Name) {
 			c.Screen.Target = c.Reach.TypedTarget()
 		}
 		w.Screen.Target = c.Screen.Target // for the hint of an error
 		return runCommand(ctx, c)
-	}))
+	})
+	var signal syscall.Signal
+	if w.Host.Signal != nil {
+		signal = w.Host.Signal()
+	}
+	return finish(w, attach.Status(attachmentOf(args[1:]), signal, err))
+}
+
+// attachmentOf returns how closely a command line is tied to its job.
+func attachmentOf(words []string) command.Attachment {
+	cmd, _, rest := find(words)
+	return cmd.AttachmentOf(rest)
 }
 
 // finish prints the error of a command, if there is one, and returns the exit code.
@@ -90,11 +103,15 @@ func finish(w *command.World, err error) int {
 	if err == nil {
 		return exit.Done
 	}
-	if e, ok := errors.AsType[*exit.Error](err); ok {
+	e, isOwn := errors.AsType[*exit.Error](err)
+	if isOwn {
 		e.Hint = w.Machine.ForSudo(e.Hint)
 	}
 	if text := exit.Explain(err); text != "" {
 		fmt.Fprintln(w.Screen.Stderr, w.Screen.WrapError(text))
+	}
+	if isOwn && e.Signal != 0 && w.Host.Raise != nil {
+		w.Host.Raise(e.Signal)
 	}
 	return exit.Code(err)
 }

@@ -17,17 +17,16 @@ import (
 
 // interruptible returns a context that the first Ctrl-C cancels. The second Ctrl-C cancels Host.Abort, which aborts any cleanup. The third
 // kills the process.
-func interruptible(ctx context.Context, w *command.World) (context.Context, func()) {
+func interruptible(ctx context.Context, w *command.World, how command.Attachment) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	if !signal.Ignored(syscall.SIGHUP) { // under nohup, SIGHUP must stay ignored
-		signal.Notify(signals, syscall.SIGHUP)
-	}
+	signal.Notify(signals, interrupting(how)...)
 	again, abort := context.WithCancel(context.Background())
 	in := &interrupts{clock: w.Clock, interrupt: func() { cancel(exit.ErrInterrupted) }, abort: abort}
 	w.Host.Abort = again
-	w.Host.HungUp = in.hungUp.Load
+	w.Host.HungUp = func() bool { return in.signal() == syscall.SIGHUP }
+	w.Host.Signal = in.signal
+	w.Host.Raise = func(s syscall.Signal) { raise(w.Clock, s) }
 	w.Host.CatchBrokenPipes = catchBrokenPipes
 	stop := client.Background(context.Background(), func(watching context.Context) {
 		defer signal.Stop(signals)
@@ -39,6 +38,22 @@ func interruptible(ctx context.Context, w *command.World) (context.Context, func
 	}
 }
 
+// interrupting returns the signals that interrupt a command.
+func interrupting(how command.Attachment) []os.Signal {
+	signals := []os.Signal{syscall.SIGTERM}
+	isAttached := how != command.Unattached
+	if !signal.Ignored(syscall.SIGHUP) { // under nohup, SIGHUP must stay ignored
+		signals = append(signals, syscall.SIGHUP)
+	}
+	if !isAttached || !signal.Ignored(os.Interrupt) { // a script starts "command &" with SIGINT ignored, and the program would survive it
+		signals = append(signals, os.Interrupt)
+	}
+	if isAttached { // it would end the process, and leave the job
+		signals = append(signals, syscall.SIGQUIT)
+	}
+	return signals
+}
+
 // sameSignalWithin is how long after a signal further ones count as the same. A closing terminal sends two, and so does timeout.
 const sameSignalWithin = time.Second
 
@@ -46,7 +61,13 @@ const sameSignalWithin = time.Second
 type interrupts struct {
 	clock            task.Clock
 	interrupt, abort func()
-	hungUp           atomic.Bool // the first signal was SIGHUP
+	first            atomic.Value // a syscall.Signal
+}
+
+// signal returns the first signal, or 0.
+func (in *interrupts) signal() syscall.Signal {
+	s, _ := in.first.Load().(syscall.Signal)
+	return s
 }
 
 // count returns when ctx ends, or when the next signal may kill the process. SIGHUP never aborts, because no person has asked for that.
@@ -55,7 +76,7 @@ func (in *interrupts) count(ctx context.Context, signals <-chan os.Signal) {
 	select {
 	case s := <-signals:
 		first = in.clock.Awake()
-		in.hungUp.Store(s == syscall.SIGHUP)
+		in.first.Store(s)
 		in.interrupt()
 	case <-ctx.Done():
 		return

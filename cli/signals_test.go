@@ -33,8 +33,8 @@ func TestOnlyALaterCtrlCAborts(t *testing.T) {
 			time.Sleep(c.after)
 			signals <- c.second
 			synctest.Wait()
-			if interrupted.Err() == nil || (aborted.Err() != nil) != c.aborts || in.hungUp.Load() != (c.first == syscall.SIGHUP) {
-				t.Errorf("%+v: interrupted: %v, aborted: %v, hung up: %v", c, interrupted.Err(), aborted.Err(), in.hungUp.Load())
+			if interrupted.Err() == nil || (aborted.Err() != nil) != c.aborts || in.signal() != c.first {
+				t.Errorf("%+v: interrupted: %v, aborted: %v, signal: %v", c, interrupted.Err(), aborted.Err(), in.signal())
 			}
 		})
 	}

@@ -34,11 +34,13 @@ type Command struct {
 	// Instead has advice for flags that the command lacks, such as those of other tools.
 	Instead map[string]string
 	// Params, if set, returns the parameters that the first operand takes, and the help on them. path is the full name of the command.
-	Params   func(ctx context.Context, in *Input, path, operand string) ([]task.ParamDef, string)
-	Hidden   bool
-	Run      RunFunc
-	Commands []*Command
-	Default  string // the subcommand that runs if none is named
+	Params func(ctx context.Context, in *Input, path, operand string) ([]task.ParamDef, string)
+	// Attachment, if set, returns the attachment of a line whose words Sort has returned.
+	Attachment func(sorted []string) Attachment
+	Hidden     bool
+	Run        RunFunc
+	Commands   []*Command
+	Default    string // the subcommand that runs if none is named
 }
 
 // RunFunc runs a parsed command.

@@ -9,8 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// pipeHasEnded reports whether a pipe is empty and has no writer, like the standard input of a cron job.
-func pipeHasEnded(pipe *os.File) (ended bool) {
+func lookInto(pipe *os.File) (state pipeState) {
 	if conn, err := pipe.SyscallConn(); err == nil {
 		_ = conn.Control(func(fd uintptr) { // it fails only for a closed file
 			polled := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}
@@ -23,8 +22,9 @@ func pipeHasEnded(pipe *os.File) (ended bool) {
 			if runtime.GOOS == "darwin" { // there the end is readable too, and the size is the number of bytes that wait
 				empty = info.Size() == 0
 			}
-			ended = empty && polled[0].Revents&unix.POLLHUP != 0
+			state.hasBytes = !empty
+			state.ended = empty && polled[0].Revents&unix.POLLHUP != 0
 		})
 	}
-	return ended
+	return state
 }

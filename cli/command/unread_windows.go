@@ -2,5 +2,5 @@ package command
 
 import "os"
 
-// pipeHasEnded is false, because a look into a pipe can block on Windows.
-func pipeHasEnded(*os.File) bool { return false }
+// lookInto knows nothing, because a look into a pipe can block on Windows.
+func lookInto(*os.File) pipeState { return pipeState{} }

@@ -3,6 +3,7 @@
 //	executor.go   chooses the way; once, or detached
 //	spec.go       the job of a command (package typed) or of a job file (package loader)
 //	job.go        submits the job and follows it; output.go prints its output
+//	attach.go     --attach, with package attach
 //	node.go       the node in this process, if there is no other
 //	sync.go       --sync, with the packages series and folder; syncprint.go prints the answers of its rows
 //	schedule.go   --schedule; launch.go repeats the line at each run
@@ -16,6 +17,6 @@
 // # When something fails
 //
 //	the line or the job file is wrong   a usage error; nothing is submitted
-//	Ctrl-C, or a closed pipe            the job keeps running, unless its node runs in this process
+//	Ctrl-C, or a closed pipe            the job keeps running, unless it is attached or its node runs in this process
 //	a launcher is interrupted           its next attempt goes on with the same job
 package run

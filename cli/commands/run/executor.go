@@ -63,7 +63,10 @@ func newExecutor(c *command.Call, r *request.Request, l *launcher) *Executor {
 func (e *Executor) Run(ctx context.Context) error {
 	c := e.call
 	defer c.Input.DropSaved()
-	if c.AsksPerson() && !c.Opt.DryRun {
+	if e.request.StandsIn() && !c.Screen.Verbose { // standard error is the program's
+		c.Screen.Quiet = true
+	}
+	if c.AsksPerson() && !c.Opt.DryRun && !e.request.IsAttached() {
 		if err := typed.ConfirmColons(ctx, c, e.request); err != nil {
 			return err
 		}
@@ -71,10 +74,12 @@ func (e *Executor) Run(ctx context.Context) error {
 	switch {
 	case e.request.Schedule != nil:
 		return e.schedule(ctx)
-	case e.syncs(ctx):
-		return e.runSync(ctx)
+	case !e.syncs(ctx):
+		return e.runOnce(ctx)
+	case e.request.IsAttached():
+		return c.Usage("--attach cannot be used with a folder of videos: the next run goes on with the jobs of an interrupted one.")
 	}
-	return e.runOnce(ctx)
+	return e.runSync(ctx)
 }
 
 func (e *Executor) runOnce(ctx context.Context) error {

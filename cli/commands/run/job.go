@@ -40,6 +40,9 @@ func (e *Executor) runJob(ctx context.Context, spec *task.Spec) error {
 	if e.request.Output.Table {
 		logs = &follow.Logs{API: c.API, Report: c.Report} // the table is the only output
 	}
+	if e.request.IsAttached() {
+		return e.runAttached(ctx, logs, spec, results)
+	}
 	var err error
 	reply := e.launcher.resume(ctx, c)
 	if reply == nil && !e.embedded {
@@ -53,27 +56,38 @@ func (e *Executor) runJob(ctx context.Context, spec *task.Spec) error {
 	if err != nil {
 		return err
 	}
-	c.Input.DropSaved()
-	results.Job = reply.ID
+	jobs, err := e.followJob(ctx, reply.ID, logs, spec, results)
+	return e.conclude(ctx, logs, spec, results, jobs, err)
+}
+
+// followJob prints the output of a submitted job, and fetches its results.
+func (e *Executor) followJob(ctx context.Context, id task.JobID, logs *follow.Logs, spec *task.Spec, results *transfer.Results) ([]apitype.JobView, error) {
+	e.call.Input.DropSaved()
+	results.Job = id
 	if e.embedded {
-		results.Rescue = filepath.Join(c.Reach.DataDir()+"-results", string(reply.ID))
+		results.Rescue = filepath.Join(e.call.Reach.DataDir()+"-results", string(id))
 	}
-	jobs, err := e.followOutput(ctx, logs, spec, results)
+	return e.followOutput(ctx, logs, spec, results)
+}
+
+// conclude reports how a job has ended, and returns the error of the command. jobs and err are what followJob has returned.
+func (e *Executor) conclude(ctx context.Context, logs *follow.Logs, spec *task.Spec, results *transfer.Results, jobs []apitype.JobView, err error) error {
+	c, id := e.call, results.Job
 	if spec.HasResults() && ctx.Err() == nil {
 		e.launcher.noteReplaced(ctx, results.CheckReplaced())
 	}
-	incomplete, tableErr := e.printTable(ctx, reply.ID, jobs) // also if a result is in the way
+	incomplete, tableErr := e.printTable(ctx, id, jobs) // also if a result is in the way
 	if err := cmp.Or(err, tableErr); err != nil {
 		hasFailed := len(jobs) > 0 && jobs[0].State == task.JobFailed
 		explainsFailure := spec.HasReports() || c.Report.GroupsFailures()
 		if hasFailed && explainsFailure && ctx.Err() == nil {
 			_ = await.Outcome(ctx, c, jobs, !e.embedded) // err sets the exit code
 		}
-		return e.leaveJob(ctx, reply.ID, spec, jobs, err)
+		return e.leaveJob(ctx, id, spec, jobs, err)
 	}
 	hasResults := slices.ContainsFunc(spec.Stages, func(st task.StageSpec) bool { return len(st.Results) > 0 })
 	if hasResults && len(results.Done) == 0 && jobs[0].State == task.JobSucceeded {
-		c.Report.Note("lanjobs: no file was fetched. %s", e.whyNoFile(ctx, reply.ID, spec))
+		c.Report.Note("lanjobs: no file was fetched. %s", e.whyNoFile(ctx, id, spec))
 	}
 	isReport := func(v apitype.ResultView) bool { return v.Report }
 	if spec.HasReports() && jobs[0].State == task.JobSucceeded && !slices.ContainsFunc(results.Done, isReport) {
@@ -126,7 +140,11 @@ func (e *Executor) startJob(ctx context.Context, logs *follow.Logs, spec *task.S
 	if e.embedded {
 		note = screen.Optional("lanjobs: %s.", reply.Note)
 	}
-	if note != "" {
+	switch {
+	case note == "":
+	case e.request.StandsIn(): // its caller would wait without a word
+		e.call.Report.Warn("%s", note)
+	default:
 		e.call.Report.Note("%s", note)
 	}
 	return reply, nil

@@ -21,7 +21,8 @@ import (
 // keepsOrder reports whether each shard's output is printed whole and in order. Only then do the bytes of a pipeline survive a lost machine.
 func (e *Executor) keepsOrder() bool {
 	r := e.request
-	inPipeline := r.List.Repeat == request.EachBlock || r.List.Repeat == request.WholeInput && !e.call.Screen.OutTTY
+	mayRepeatOutput := !e.call.Screen.OutTTY && !r.StartsOnce()
+	inPipeline := r.List.Repeat == request.EachBlock || r.List.Repeat == request.WholeInput && mayRepeatOutput
 	return r.Output.KeepOrder || r.Output.Records || inPipeline
 }
 
@@ -40,6 +41,9 @@ func (e *Executor) outputOf(spec *task.Spec) *follow.Logs {
 		return logs
 	}
 	several := len(spec.Stages) > 1 || spec.Stages[0].Shards > 1 || spec.Stages[0].Size > 0 || spec.Stages[0].Broadcast
+	if e.request.StartsOnce() {
+		return &follow.Logs{API: c.API, Report: c.Report, Sinks: follow.Sinks(c.Screen), Data: true, Whole: true}
+	}
 	// The output of these jobs is a log of their attempts, so a repeated shard is not even worth a note.
 	isLog := spec.HasResults() || several && !e.request.IsCommand()
 	sinks := follow.Sinks(c.Screen)
@@ -92,6 +96,9 @@ func (e *Executor) followOutput(ctx context.Context, logs *follow.Logs, spec *ta
 	progress = follow.WithMoveHint(progress, func(hint string) { c.Report.Note("lanjobs: note: %s", hint) })
 	if e.hidesAttempts() {
 		progress = await.WithFirstError(c, progress)
+	}
+	if e.request.StandsIn() && c.Screen.Quiet {
+		progress = follow.WithHoldUps(progress, c.Report)
 	}
 	progress = await.WatchFailures(ctx, c, progress, e.embedded)
 	if !spec.HasResults() {

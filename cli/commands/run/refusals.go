@@ -13,6 +13,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/commands/run/typed"
+	"lanjobs/cli/jobwork/attach"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/cli/terminal/screen"
@@ -60,7 +61,12 @@ func (r *refusals) note(ctx context.Context, e task.Event) bool {
 		return what != ""
 	}
 	if r.by[e.NodeName] && r.noneLeft(ctx) && r.cancel(ctx, e.Job) {
-		r.err = &exit.Error{Code: exit.Bad, Detail: what + ", and no other machine can run the job.", Hint: r.advice(ctx, need)}
+		failure := &exit.Error{Code: exit.Bad}
+		if need.Kind == task.NeedProgram && r.request.StandsIn() {
+			failure = attach.ProgramError(task.NotFound, "")
+		}
+		failure.Detail, failure.Hint = what+", and no other machine can run the job.", r.advice(ctx, need)
+		r.err = failure
 		return true
 	}
 	now := refusal{e.NodeName, e.Lacks.Kind}

@@ -47,7 +47,8 @@ func (e *Executor) typedJob(ctx context.Context) (*typed.Job, error) {
 	load := func() (*typed.Job, error) {
 		return typed.NewJob(ctx, e.call, e.request, e.loader.Options(ctx, e.request.Dir))
 	}
-	if e.request.List.Repeat.HasBlocks() { // it saves its input in files that must be removed, and watches ctx itself
+	// These lines watch ctx themselves, so that they remove the saved input, and leave no marker in the folder of a build.
+	if e.request.List.Repeat.HasBlocks() || e.request.StandsIn() {
 		return load()
 	}
 	return command.Interruptible(ctx, load)

@@ -39,7 +39,7 @@ func stopJob(ctx context.Context, c *command.Call, id task.JobID) {
 		ctx, cancel = context.WithTimeout(ctx, embeddedGrace)
 		defer cancel()
 	}
-	if !protectsCleanup || !isCleaningUp(&j) { // a cancel stops a cleanup that runs
+	if !protectsCleanup || !await.IsCleaningUp(&j) { // a cancel stops a cleanup that runs
 		if _, err := c.API.Write(ctx, apitype.CancelJob.At(id).Set("reason", reason)); err != nil {
 			sayMissingCleanups(c, &j)
 			return
@@ -94,14 +94,6 @@ func sayCleanupFailures(ctx context.Context, c *command.Call, j *apitype.JobView
 
 func hasCleanup(j *apitype.JobView) bool {
 	return slices.ContainsFunc(j.Stages, func(st apitype.StageView) bool { return st.Cleanup })
-}
-
-// isCleaningUp reports whether nothing but cleanups is left of a job, or it was stopped already.
-func isCleaningUp(j *apitype.JobView) bool {
-	isWork := func(st apitype.StageView) bool {
-		return !st.Cleanup && (st.State == task.StageWaiting.String() || st.State == task.StageOpen.String())
-	}
-	return slices.ContainsFunc(j.Stages, func(st apitype.StageView) bool { return st.Spared }) || !slices.ContainsFunc(j.Stages, isWork)
 }
 
 // sayMissingCleanups names the cleanups that a job which has begun still owes.

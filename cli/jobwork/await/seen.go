@@ -19,8 +19,13 @@ const seenTimeout = 2 * time.Second
 func MarkSeen(ctx context.Context, c *command.Call, j *apitype.JobView) {
 	failed := j.State == task.JobFailed || j.State == task.JobExpired
 	if failed && Attended(c.Screen) {
-		_, _ = c.API.Try(ctx, apitype.MarkSeen.At(j.ID), client.Limit(seenTimeout))
+		MarkSeenByCaller(ctx, c, j.ID)
 	}
+}
+
+// MarkSeenByCaller is MarkSeen for a failure that the caller of this command deals with, even if that is a program.
+func MarkSeenByCaller(ctx context.Context, c *command.Call, id task.JobID) {
+	_, _ = c.API.Try(ctx, apitype.MarkSeen.At(id), client.Limit(seenTimeout))
 }
 
 // Attended reports whether the message about a failure reaches a person: standard error is a terminal, and the command is in its foreground.

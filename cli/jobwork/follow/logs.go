@@ -42,6 +42,7 @@ type Logs struct {
 	Prefix       bool // put the name of the shard before each line
 	Data         bool // the output is the result of the job, so its tasks wait until it is written
 	Once         bool // a shard that prints and is then repeated spoils the output
+	Whole        bool // incomplete output is an error even at a terminal or in a log
 	Fold         bool // a terminal does not get the output of a failed attempt if an earlier one has printed the same
 	Records      bool // print a JSON line for each item; needs Query.InOrder, and both streams
 	NeedsSuccess bool // a shard that has not succeeded leaves the output incomplete

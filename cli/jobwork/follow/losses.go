@@ -74,6 +74,7 @@ func (l *Logs) Lost(ctx context.Context) error {
 	switch {
 	case fault == nil:
 		return nil
+	case l.Whole:
 	case l.Prefix || l.Report.Screen.OutTTY || l.Report.Screen.OutLog:
 		l.Report.Warn("lanjobs: note: %s", fault.Detail)
 		return nil

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"lanjobs/cli/client"
@@ -64,6 +65,11 @@ type Host struct {
 	// CatchBrokenPipes makes a write to a closed pipe return an error, until stop is called. Otherwise SIGPIPE ends the process.
 	// It is nil if the command has no process of its own.
 	CatchBrokenPipes func() (stop func())
+
+	// Signal returns the signal that has interrupted the command, or 0. Raise ends the process with a signal, if the system can do that.
+	// Both are nil if the command has no process of its own.
+	Signal func() syscall.Signal
+	Raise  func(syscall.Signal)
 }
 
 // Config returns the default configuration for a node in the chosen data folder.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"syscall"
 
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
@@ -34,6 +35,8 @@ type Error struct {
 	Cause        error
 	// Command is set for an invalid command line. It is the command that the message begins with, such as "lanjobs node drain".
 	Command string
+	// Signal, if set, is what the process dies of. Code is for a system on which it cannot.
+	Signal syscall.Signal
 }
 
 func (e *Error) Error() string {

@@ -137,6 +137,7 @@ func endedAttempt(s *fsm.State, j *fsm.Job, i, k int, a *task.AttemptRecord) api
 	out := apitype.AttemptView{Stage: j.Spec.Stages[i].Name, Shard: k, Attempt: a.Number, Node: a.Node, NodeName: s.Nodes.NameOf(a.Node), Fence: a.Fence,
 		Execution: a.Fence.Execution(), State: string(o.End), Counted: a.Counted, Seconds: a.Ended.Sub(a.Granted).Seconds(), Reason: paste.Stored(o.Full()), Tail: o.Tail}
 	out.Blame = j.Spec.Stages[i].Retry.Blame(*o)
+	out.ShellCode = shellCode(o)
 	if o.End == task.EndExited {
 		out.ExitCode = new(o.ExitCode)
 		out.State = task.ShardFailed.String()
@@ -145,6 +146,18 @@ func endedAttempt(s *fsm.State, j *fsm.Job, i, k int, a *task.AttemptRecord) api
 		}
 	}
 	return out
+}
+
+// shellCode returns apitype.AttemptView.ShellCode.
+func shellCode(o *task.Outcome) int {
+	const notExecutable = 126
+	switch {
+	case o.End == task.EndSignal:
+		return 128 + o.Signal
+	case o.End == task.EndStartFailed && (o.ExitCode == notExecutable || o.ExitCode == task.NotFound):
+		return o.ExitCode
+	}
+	return 0
 }
 
 // currentAttempt returns the running or successful attempt, which is stored in the shard itself and not in the history.

@@ -241,6 +241,8 @@ type AttemptView struct {
 	ExitCode  *int             `json:"exit_code,omitempty"`
 	Reason    string           `json:"reason,omitempty"`
 	Tail      string           `json:"tail,omitempty"`
+	// ShellCode is what a shell would report for a program that has not exited: 128 plus its signal, or 126 or 127 if it could not start.
+	ShellCode int `json:"shell_code,omitempty"`
 }
 
 // DeadGroup lists the shards of one stage that have failed permanently and in the same way.

@@ -23,6 +23,9 @@ func usage(format string, args ...any) error { return exit.Usage(path, format, a
 
 // checkMode checks the operands, and the flags that say whether the job runs once, detached, as a sync or on a schedule.
 func (r *Request) checkMode(g given) error {
+	if err := checkAttach(g); err != nil {
+		return err
+	}
 	if g.has("schedule") {
 		return cmp.Or(r.checkRepeatable(g), checkSync(g))
 	}
@@ -108,7 +111,7 @@ func (r *Request) checkWords() error {
 	if i := slices.IndexFunc(r.Command, func(word string) bool { return !utf8.ValidString(word) }); i >= 0 {
 		return usage("the argument %q is not UTF-8, and a job holds only text. Rename the file, or let a script write these bytes with printf", r.Command[i])
 	}
-	if lostBraces(r.Command) {
+	if lostBraces(r.Command) && !r.StandsIn() {
 		return usage(`PowerShell has taken a placeholder such as {} for a script. Put each argument that has braces in quotes: "{}" "out/{/.}.mp4"`)
 	}
 	return nil

@@ -12,7 +12,7 @@ func Command(run command.RunFunc) *command.Command {
 		Name: "run", Operands: "FILE|RECIPE [[NAME=]VALUE…] | -- COMMAND…", Max: -1, Line: true, Short: "run a job and show its output",
 		Takes:    command.TakesNode | command.TakesDryRun | command.TakesLenientYes,
 		Examples: examples, Long: help, Flags: flags, Instead: instead,
-		Run: run,
+		Run: run, Attachment: attachmentOf,
 	}
 }
 
@@ -87,6 +87,7 @@ var flags = []command.Flag{
 	{Name: "name", Rare: true, Usage: "call the job `NAME` (default: the program's name)"},
 	{Name: "schedule", Usage: "repeat here, like cron, at the times `WHEN`: '0 3 * * *', '@daily', or 5m"},
 	{Name: "detach", Value: false, Usage: "submit the job and do not wait"},
+	{Name: "attach", Value: false, Rare: true, Usage: "act as the command itself, for make and other tools: pass on its exit code, start it only once, and stop it on Ctrl-C"},
 }
 
 // KeepReplacedFlag is also a flag of lanjobs get.
@@ -97,7 +98,7 @@ var KeepReplacedFlag = command.Flag{Name: "keep-replaced", Rare: true,
 var RecordsFlag = command.Flag{Name: "output", Short: "o", Choices: []string{"text", "json"}, Usage: "`FORMAT` json: one line for each item, with its state and output"}
 
 // forJobFiles are the flags that a line with a job file or recipe may have.
-var forJobFiles = []string{"sync", "keep-replaced", "into", "upload", "output", "force", "local", "keep-order", "set", "detach"}
+var forJobFiles = []string{"sync", "keep-replaced", "into", "upload", "output", "force", "local", "keep-order", "set", "detach", "attach"}
 
 // readFlags sets the fields that each stand for one flag.
 func (r *Request) readFlags(g given) {

@@ -42,7 +42,7 @@ func definition() *command.Command {
 func read(sorted []string, env Environment) (*Request, error) {
 	l := lineOf(sorted, env)
 	g := l.given()
-	r := &Request{Dir: env.Dir, line: l}
+	r := &Request{Dir: env.Dir, Attach: attachmentOf(sorted), line: l}
 	r.Operands = l.operands
 	if dash := slices.Index(l.operands, "--"); dash >= 0 {
 		r.Operands, r.Command = l.operands[:dash], l.operands[dash+1:]

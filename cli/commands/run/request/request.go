@@ -24,6 +24,7 @@ type Request struct {
 	Name   string
 	Jobs   int
 	Detach bool
+	Attach command.Attachment
 
 	List     List
 	Files    Files

@@ -82,6 +82,10 @@ func (j *Job) Unanswered() []string { return j.surroundings.unanswered() }
 
 // advise says what a line probably does not do as its author expects. It returns an error only for a job that cannot start anywhere.
 func advise(c *command.Call, req *request.Request, s *surroundings, f *file, spec *task.Spec) error {
+	if req.StandsIn() {
+		warnOfOwnFolders(c, req, s)
+		return nil
+	}
 	if err := checkProgram(c, req, spec); err != nil {
 		return err
 	}

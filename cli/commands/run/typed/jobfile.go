@@ -24,6 +24,7 @@ type file struct {
 	Name            string                   `json:"name"`
 	Command         []string                 `json:"command"`
 	Stdin           string                   `json:"stdin,omitempty"`
+	Env             map[string]string        `json:"env,omitempty"`
 	Setup           string                   `json:"setup,omitempty"`
 	SetupFiles      []string                 `json:"setup_files,omitempty"`
 	Image           string                   `json:"image,omitempty"`
@@ -41,6 +42,7 @@ type file struct {
 	Lease           lease                    `json:"lease,omitzero"`
 	Retry           retry                    `json:"retry"`
 	ExitCodes       map[int]task.ExitMeaning `json:"exit_codes,omitempty"`
+	OnStop          task.OnStop              `json:"on_stop,omitempty"`
 
 	warnings []string // about the placeholders of the line
 }
@@ -119,6 +121,9 @@ func newFile(req *request.Request, l *list, s *surroundings) (*file, []string, e
 	}
 	if req.List.Repeat.HasList() && l.patterns == nil { // the name of a file stays one word without quotes
 		f.Command = shell.QuoteItems(f.Command)
+	}
+	if req.StandsIn() {
+		f.standIn(req)
 	}
 	return f, notes, nil
 }

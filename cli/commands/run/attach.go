@@ -1,0 +1,50 @@
+package run
+
+import (
+	"cmp"
+	"context"
+
+	"lanjobs/cli/files/transfer"
+	"lanjobs/cli/jobwork/attach"
+	"lanjobs/cli/jobwork/follow"
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+)
+
+// runAttached is the rest of runJob for --attach. It follows no earlier job, because it could not cancel that.
+func (e *Executor) runAttached(ctx context.Context, logs *follow.Logs, spec *task.Spec, results *transfer.Results) error {
+	job := &attach.Job{
+		Call:     e.call,
+		Spec:     spec,
+		Embedded: e.embedded,
+		Submit: func(ctx context.Context) (*apitype.SubmitReply, error) {
+			return e.startJob(ctx, logs, spec)
+		},
+		Follow: func(ctx context.Context, id task.JobID) ([]apitype.JobView, error) {
+			return e.followJob(ctx, id, logs, spec, results)
+		},
+	}
+	ended, err := job.Run(ctx)
+	if ended == nil {
+		return err
+	}
+	jobs := []apitype.JobView{*ended}
+	if !e.request.StandsIn() {
+		return e.conclude(ctx, logs, spec, results, jobs, err)
+	}
+	e.warnOfUnreadInput()
+	incomplete, tableErr := e.printTable(ctx, ended.ID, jobs)
+	if err := cmp.Or(err, tableErr); err != nil {
+		return err
+	}
+	e.sayFailedSetups(ctx, spec, ended)
+	return cmp.Or(job.Outcome(ctx, ended, logs), incomplete)
+}
+
+// warnOfUnreadInput looks only after the program has ended, so that the bytes of a slow writer count too. An open pipe without any is no
+// mistake: ssh and many tools leave one to each command.
+func (e *Executor) warnOfUnreadInput() {
+	if !e.request.ReadsStdin() && e.call.Input.HasWaitingBytes() {
+		e.call.Report.Warn("lanjobs: note: standard input was not passed on to the command. To pass it on, add --stdin.")
+	}
+}
