@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"syscall"
 	"time"
 
@@ -61,7 +60,7 @@ func (j *Job) Run(ctx context.Context) (*apitype.JobView, error) {
 		cause = followErr
 	}
 	ctx = context.WithoutCancel(ctx)
-	if reply.Existed && j.Spec.IdempotencyKey != "" {
+	if reply.Existed {
 		return nil, j.endedBy(cause, &leftover{reply.ID, "is not cancelled, because an earlier command has submitted it"})
 	}
 	left := j.stop(ctx, reply.ID, reasonFor(cause))
@@ -113,7 +112,7 @@ func reasonFor(cause error) string {
 func (j *Job) endedBy(cause error, left *leftover) error {
 	if left != nil {
 		stop := report.Typing(report.Stop, paste.Command("lanjobs cancel %s", left.job))
-		j.Call.Report.Warn("lanjobs: job %s %s. %s", left.job, strings.TrimRight(left.why, "."), stop)
+		j.Call.Report.Warn("lanjobs: job %s %s. %s", left.job, left.why, stop)
 	}
 	switch {
 	case errors.Is(cause, exit.ErrTimedOut):

@@ -100,5 +100,6 @@ func hasBadOutputFile(a *apitype.AttemptView) bool {
 
 // lacksFolder reports whether an attempt has not started for lack of its working directory, which says nothing about the program.
 func lacksFolder(a *apitype.AttemptView) bool {
-	return strings.HasPrefix(a.Reason, task.Outcome{End: task.EndStartFailed, Message: "no such directory "}.String())
+	why := strings.TrimPrefix(a.Reason, task.Outcome{End: task.EndStartFailed}.String())
+	return strings.HasPrefix(why, "no such directory ") || strings.HasPrefix(why, "workdir ")
 }

@@ -10,11 +10,13 @@ import (
 	"lanjobs/cli/jobwork/follow"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/async"
 	"lanjobs/transport"
 )
 
 const (
 	cancelWait  = 15 * time.Second // how long the cluster may take to accept a cancel; with submitWait, less than half a minute
+	slowStop    = 5 * time.Second  // after this time, the caller is told what the command waits for
 	reportWait  = 10 * time.Second // how long after its stop_grace a machine may take to report the end of a task
 	cleanupWait = 5 * time.Minute  // how much longer a job with a cleanup stage may take
 	killWait    = 5 * time.Second  // how long all of that may take after a second signal
@@ -36,7 +38,13 @@ func (j *Job) stop(ctx context.Context, id task.JobID, reason string) *leftover 
 	patient, abort := context.WithCancel(ctx)
 	defer abort()
 	defer context.AfterFunc(c.Host.Abort, abort)()
+	stopExplaining := client.Background(patient, func(ctx context.Context) {
+		if async.Sleep(ctx, c.Clock, slowStop) {
+			c.Report.Warn("lanjobs: waiting for %s %s to stop (press Ctrl-C to kill it).", j.Spec.Name, id)
+		}
+	})
 	left := j.stopGently(patient, id, reason)
+	stopExplaining()
 	if j.Embedded {
 		return nil
 	}
@@ -89,7 +97,7 @@ func (j *Job) timeToEnd() time.Duration {
 }
 
 func (j *Job) hasCleanup() bool {
-	return slices.ContainsFunc(j.Spec.Stages, func(st task.StageSpec) bool { return st.IsCleanup() })
+	return slices.ContainsFunc(j.Spec.Stages, func(st task.StageSpec) bool { return st.When != task.WhenSuccess })
 }
 
 func (j *Job) isCleaningUp(ctx context.Context, id task.JobID) bool {

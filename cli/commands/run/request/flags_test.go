@@ -63,6 +63,12 @@ var flagMeanings = []struct {
 	{"--schedule 5m", "-- x", func(r *Request) { r.Schedule = &Schedule{Keys: map[string]string{"schedule.every": "5m"}} }},
 	{"--schedule @daily", "-- x", func(r *Request) { r.Schedule = &Schedule{Keys: map[string]string{"schedule.cron": "@daily"}} }},
 	{"--detach", "-- x", func(r *Request) { r.Detach = true }},
+	{"--attach", "-- x", func(r *Request) { r.Attach = command.AsProgram }},
+	{"--attach", "--stdin -- x", func(r *Request) { r.Attach = command.AsProgram }},
+	{"--attach", "--shards 1 -- x", func(r *Request) { r.Attach = command.Attached }},
+	{"--attach", "--set shards.range=1-4 -- x", func(r *Request) { r.Attach = command.Attached }},
+	{"--attach", "--all -- x", func(r *Request) { r.Attach = command.Attached }},
+	{"--attach", "job.yaml", func(r *Request) { r.Attach = command.Attached }},
 }
 
 func mustMean(t *testing.T, line string, want Request) {
