@@ -21,7 +21,7 @@ import (
 // keepsOrder reports whether each shard's output is printed whole and in order. Only then do the bytes of a pipeline survive a lost machine.
 func (e *Executor) keepsOrder() bool {
 	r := e.request
-	mayRepeatOutput := !e.call.Screen.OutTTY && !r.StartsOnce()
+	mayRepeatOutput := !e.call.Screen.OutTTY && !r.HasOneAttempt()
 	inPipeline := r.List.Repeat == request.EachBlock || r.List.Repeat == request.WholeInput && mayRepeatOutput
 	return r.Output.KeepOrder || r.Output.Records || inPipeline
 }
@@ -41,7 +41,7 @@ func (e *Executor) outputOf(spec *task.Spec) *follow.Logs {
 		return logs
 	}
 	several := len(spec.Stages) > 1 || spec.Stages[0].Shards > 1 || spec.Stages[0].Size > 0 || spec.Stages[0].Broadcast
-	if e.request.StartsOnce() {
+	if e.request.HasOneAttempt() {
 		return &follow.Logs{API: c.API, Report: c.Report, Sinks: follow.Sinks(c.Screen), Data: true, Whole: true}
 	}
 	// The output of these jobs is a log of their attempts, so a repeated shard is not even worth a note.

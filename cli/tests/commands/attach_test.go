@@ -133,7 +133,7 @@ func TestAttachGives125WhereLanjobsFails(t *testing.T) {
 }
 
 func TestAttachKeepsArgumentsAndStartsOnce(t *testing.T) {
-	for flags, want := range map[string]task.OnStop{"": task.OnStopFail, "--set on_stop=auto": "", "--set checkpoint_files=[a]": ""} {
+	for flags, want := range map[string]task.OnStop{"": task.OnStopFail, "--set on_stop=auto": "", "--workdir= --set checkpoint_files=[a]": ""} {
 		synctest.Test(t, func(t *testing.T) {
 			b := newAttachMachine(t)
 			words := []string{"x", "${HOME}", "$${A}", "~/a", "{}", "{#}", ":::", ""}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/task"
 )
 
 // attachmentOf implements command.Command.Attachment. A line stands in for a program unless it has a job file or a list. --stdin is no list.
@@ -50,5 +51,9 @@ func (r *Request) StandsIn() bool { return r.Attach == command.AsProgram }
 
 // StartsOnce reports whether the job gets on_stop: fail. A program with checkpoints is meant to start again.
 func (r *Request) StartsOnce() bool {
-	return r.StandsIn() && !r.Sets("on_stop", "checkpoint_every", "checkpoint_files")
+	choosesOther := r.Sets("on_stop", "checkpoint_every", "checkpoint_files") && r.Set["on_stop"] != string(task.OnStopFail)
+	return r.StandsIn() && !choosesOther
 }
+
+// HasOneAttempt reports whether the output of the job can only be that of one run.
+func (r *Request) HasOneAttempt() bool { return r.StartsOnce() && !r.Sets("retry", "retry.attempts") }
