@@ -16,6 +16,7 @@ func (e *Executor) runAttached(ctx context.Context, logs *follow.Logs, spec *tas
 	job := &attach.Job{
 		Call:     e.call,
 		Spec:     spec,
+		Logs:     logs,
 		Embedded: e.embedded,
 		Submit: func(ctx context.Context) (*apitype.SubmitReply, error) {
 			return e.startJob(ctx, logs, spec)
@@ -38,7 +39,7 @@ func (e *Executor) runAttached(ctx context.Context, logs *follow.Logs, spec *tas
 		return err
 	}
 	e.sayFailedSetups(ctx, spec, ended)
-	return cmp.Or(job.Outcome(ctx, ended, logs), incomplete)
+	return cmp.Or(job.Outcome(ctx, ended), incomplete)
 }
 
 // warnOfUnreadInput looks only after the program has ended, so that the bytes of a slow writer count too. An open pipe without any is no

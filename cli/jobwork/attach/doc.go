@@ -2,6 +2,7 @@
 //
 //	job.go       submits a job, follows it, and cancels it on every other way out
 //	stop.go      the cancel, and the wait for the end of the tasks
+//	output.go    notices a closed pipe, and goes on with the other stream
 //	program.go   the exit code of a job that is one program
 //	status.go    the exit status of the command, whatever has ended it
 //

@@ -27,7 +27,8 @@ const (
 type Job struct {
 	Call     *command.Call
 	Spec     *task.Spec
-	Embedded bool // the node runs in this process, and takes its tasks with it
+	Logs     *follow.Logs // what Follow prints the output with
+	Embedded bool         // the node runs in this process, and takes its tasks with it
 
 	// Submit submits Spec. Follow shows the job until it ends, and returns its last state. Their contexts outlast an interruption.
 	Submit func(context.Context) (*apitype.SubmitReply, error)
@@ -41,6 +42,9 @@ func (j *Job) Run(ctx context.Context) (*apitype.JobView, error) {
 	if err != nil {
 		return nil, err
 	}
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	watchWrites(j.Logs, fail)
 	var jobs []apitype.JobView
 	var followErr error
 	followed := make(chan struct{})

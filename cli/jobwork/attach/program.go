@@ -29,9 +29,9 @@ func ProgramError(code int, detail string) *exit.Error {
 }
 
 // Outcome returns the error that sets the exit code for a job of one program that has ended. It is nil only if the job has succeeded, and
-// logs has printed all of its output.
-func (j *Job) Outcome(ctx context.Context, job *apitype.JobView, logs *follow.Logs) error {
-	c := j.Call
+// all of its output was printed.
+func (j *Job) Outcome(ctx context.Context, job *apitype.JobView) error {
+	c, logs := j.Call, j.Logs
 	await.SayWarnings(c, job)
 	shard, err := c.API.Read(ctx, apitype.GetShard.At(job.ID, j.Spec.Stages[0].Name, 0), client.Timeout(electionWait))
 	if err != nil {
