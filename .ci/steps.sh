@@ -3,7 +3,7 @@
 # $work is a temporary folder, and $conda_bin holds the step's programs from conda-forge.
 
 every_change=(readme scripts test test-slow e2e sim lint e2e-alone wine race-build vet-cross race-short chaos interruptions programs ffmpeg)
-before_release=(vm test-all race race-clusters race-hundred mutants wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender nas chaos-mutants interruptions-all real-programs)
+before_release=(vm test-all race race-clusters race-hundred mutants wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender nas chaos-mutants interruptions-all real-programs other-tools)
 with_internet=(vulnerabilities)
 
 # These steps run in the background during the named ones that follow them. They wait more than they work, or use only one CPU.
@@ -15,7 +15,7 @@ for_tasks='curl python3 procps util-linux podman runc busybox-static'
 for_wine='wine wine64 gcc-mingw-w64-x86-64-win32'
 for_interruptions="$for_network curl python3-numpy rsync"
 for_test="$for_tasks git rpm zsh ksh systemd ffmpeg"
-for_e2e="$for_network $for_tasks exfatprogs exfat-fuse ffmpeg gcc libc6-dev chromium npm parallel jq rpm perl time wget openssl zsh tcsh fish python3-numpy python3-pytest python3-requests python3-venv cron faketime strace rsync"
+for_e2e="$for_network $for_tasks exfatprogs exfat-fuse ffmpeg gcc libc6-dev chromium npm make parallel jq rpm perl time wget openssl zsh tcsh fish python3-numpy python3-pytest python3-requests python3-venv cron faketime strace rsync"
 declare -A debian=(
 	[scripts]=shellcheck
 	[test]='make util-linux'
@@ -44,11 +44,12 @@ declare -A debian=(
 	[chaos-mutants]=$for_network
 	[interruptions-all]=$for_interruptions
 	[real-programs]="$for_interruptions gromacs povray"
+	[other-tools]="$for_network $for_tasks zsh snakemake openmpi-bin python3-mpi4py"
 	[vm]="$for_network qemu-system-x86 mmdebstrap ffmpeg busybox-static"
 )
 other_ffmpeg='ffmpeg=9.0.*=gpl*'
 biome=biome=$(sed -n 's/^BIOME_VERSION = //p' Makefile)
-declare -A conda=([scripts]="actionlint ruff $biome" [programs]='ntfy powershell' [ffmpeg]=$other_ffmpeg [ffmpeg-all]=$other_ffmpeg)
+declare -A conda=([scripts]="actionlint ruff $biome" [programs]='ntfy powershell' [ffmpeg]=$other_ffmpeg [ffmpeg-all]=$other_ffmpeg [other-tools]=dask-jobqueue)
 
 # Each change plays other seeds. The commit's files choose them, so that a run can be repeated.
 first_seed() { echo $((0x$(git rev-parse 'HEAD^{tree}' | cut -c1-4) * 30)); }
@@ -232,6 +233,10 @@ step-chaos-mutants() { # programs that are broken on purpose: chaos must notice
 
 step-real-programs() { # GROMACS and POV-Ray across three machines
 	make real-programs
+}
+
+step-other-tools() { # the guide's examples with the real Snakemake, Dask and Open MPI
+	LANJOBS_DASK=${conda_bin%/bin} e2e -count=1 -run TestNetGuideWithSlowTools
 }
 
 step-interruptions-all() { # 200 seeds of a job undisturbed and interrupted

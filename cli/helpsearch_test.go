@@ -27,6 +27,9 @@ func TestHelpFindsWhatUsersSearchFor(t *testing.T) {
 		"disk space":      "lanjobs help disk",
 		"remove data":     "lanjobs help uninstall",
 		"dashboard":       "lanjobs ui --help",
+		"make":            "lanjobs help other-tools",
+		"snakemake":       "lanjobs help other-tools",
+		"slurm":           "lanjobs help other-tools",
 	} {
 		con.expect(exit.Done, strings.Fields("help "+query)...)
 		if _, list, _ := strings.Cut(con.out.String(), "\n"); !strings.HasPrefix(list, "  "+want) {
