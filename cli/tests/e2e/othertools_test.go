@@ -35,7 +35,7 @@ func TestNetGuideWithSlowTools(t *testing.T) {
 	systemtest.NeedPrograms(t, "snakemake", "mpirun")
 	l, mini := clusterForTools(t)
 	// The machines have their own /tmp and /home, so they find the environment only in their share.
-	output, err := exec.Command("cp", "-a", dask, filepath.Join(l.Dir, "mnt", "dask")).CombinedOutput()
+	output, err := exec.Command("cp", "-a", dask, filepath.Join(l.Dir, "mnt", "conda")).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}
@@ -114,7 +114,7 @@ func followToolSections(t *testing.T, mini userTerminal) {
 			u.t = t
 			u.run("mkdir /mnt/"+section.name+"; cd /mnt/"+section.name+"\n"+scripts["prepare.sh"]+scripts["prepare/"+section.name+".sh"], "", 0)
 			if section.name == "dask" {
-				u.enter = append(slices.Clone(u.enter), "PATH=/mnt/dask/bin:/home/me/.local/bin:/usr/bin:/bin")
+				u.enter = append(slices.Clone(u.enter), "PATH=/mnt/conda/bin:/home/me/.local/bin:/usr/bin:/bin")
 			}
 			var typed strings.Builder
 			for _, step := range section.steps {
