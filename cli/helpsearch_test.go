@@ -48,7 +48,7 @@ func TestHelpLeadsToTheLineToType(t *testing.T) {
 		"watch":     "lanjobs run --schedule 5m --sync",
 		"sweep":     "lanjobs run --sync --csv",
 		"disk":      "lanjobs rm --older-than",
-		"slurm":     "--shards N",
+		"slurm":     "lanjobs submit --wait fit.slurm",
 		"colsep":    "--colsep TEXT",
 		"uninstall": "sudo lanjobs service uninstall",
 	} {
