@@ -77,6 +77,7 @@ func toolSections(t *testing.T) (sections []toolSection) {
 	pages := pagesOfTheManual(t)
 	page := pages[slices.IndexFunc(pages, func(p manual.Page) bool { return p.Path == otherToolsPage })]
 	examples := page.Examples()
+	page.Blocks = slices.DeleteFunc(page.Blocks, func(b manual.Block) bool { return b.Form == manual.Comment })
 	for i, block := range page.Blocks {
 		if block.Form == manual.Heading && strings.HasPrefix(block.Lines[0], "## ") {
 			name := strings.ToLower(strings.Fields(block.Lines[0])[1])
