@@ -22,7 +22,7 @@ func (e shardEdit) noteDeleted(deleted []task.DeletedFile) {
 	})
 }
 
-// withRevived returns a copy of set, which may be nil, whose Revived also has those of the deleted files that it would restore.
+// withRevived returns a copy of set, which may be nil, whose Revived also has those of the deleted files that it would restore unfinished.
 func withRevived(set *task.CheckpointFiles, deleted []task.DeletedFile) *task.CheckpointFiles {
 	if set == nil {
 		return nil
@@ -35,12 +35,9 @@ func withRevived(set *task.CheckpointFiles, deleted []task.DeletedFile) *task.Ch
 			continue
 		}
 		isUnfinished := slices.Contains(set.Open, file.Name) || file.GrownTo > set.Files[saved].Size
-		known := slices.IndexFunc(marked.Revived, func(f task.RevivedFile) bool { return f.Name == file.Name })
-		switch {
-		case known >= 0:
-			marked.Revived[known].IsUnfinished = marked.Revived[known].IsUnfinished || isUnfinished
-		case len(marked.Revived) < task.MaxRevived:
-			marked.Revived = append(marked.Revived, task.RevivedFile{Name: file.Name, IsUnfinished: isUnfinished})
+		isKnown := slices.ContainsFunc(marked.Revived, func(f task.RevivedFile) bool { return f.Name == file.Name })
+		if isUnfinished && !isKnown && len(marked.Revived) < task.MaxRevived {
+			marked.Revived = append(marked.Revived, task.RevivedFile{Name: file.Name})
 		}
 	}
 	return &marked

@@ -43,7 +43,7 @@ func TestCheckpointMarksTheFilesThatAStopHasDeleted(t *testing.T) {
 		l.ok(0, exit("j1", 0, 0, l.one("j1", 0, 0), 1))
 	}
 	l.ok(0, deleting(l.s.Leases.Get(l.one("j1", 0, 0)), task.DeletedFile{Name: "grown"}))
-	want := []task.RevivedFile{{Name: "closed"}, {Name: "grown", IsUnfinished: true}, {Name: "open", IsUnfinished: true}}
+	want := []task.RevivedFile{{Name: "grown"}, {Name: "open"}}
 	if got := reread(t, l.s).Jobs.Get("j1").Shard(0, 0).ResumesWith().Revived; !slices.Equal(got, want) {
 		t.Errorf("the earlier checkpoint revives %+v", got)
 	}

@@ -15,10 +15,9 @@ type DeletedFile struct {
 	GrownTo int64 // its last known size if the task was appending to it, or else 0
 }
 
-// RevivedFile is a file that a checkpoint restores, and to which no attempt has written since. It is a DeletedFile, or a target that make
-// was writing at the save.
+// RevivedFile is a file that a checkpoint restores, and to which no attempt has written since. It is a DeletedFile that was open for
+// writing at the save or has grown afterwards, or a target that make was writing at the save.
 type RevivedFile struct {
-	Name         string
-	IsUnfinished bool // it was open for writing at the save, or the task has appended to it afterwards
-	WasUsed      bool // an attempt may have read it; it then stays listed even if that attempt has deleted it
+	Name    string
+	WasUsed bool // an attempt may have read it; it then stays listed even if that attempt has deleted it
 }

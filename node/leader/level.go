@@ -89,7 +89,7 @@ func lowerReports(reports []task.Report, level int) {
 			reports[i].NotBegun = false // no job of such a cluster asks for it
 		}
 		if level < task.ReportedWarnings.Level {
-			reports[i].Warnings = nil // the task's log has them too
+			reports[i].Warnings = nil
 		}
 		if level < task.RevivedFiles.Level {
 			reports[i].Deleted = nil

@@ -245,9 +245,6 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 		launch.AutoSaved = rec.Workspace.CheckpointFiles
 	}
 	launch.Preface = made.log + found.Files.Notes
-	if rec.Workspace != nil {
-		launch.Preface += rec.Workspace.RevivedNotes()
-	}
 	return launch, pr.containers.start(ctx, rec, stage, found, launch)
 }
 

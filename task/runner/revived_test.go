@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 	"testing"
 
 	"lanjobs/task"
@@ -34,14 +33,16 @@ func TestStopReportsTheOpenFileThatItsTaskDeletes(t *testing.T) {
 	}
 }
 
-func TestSaveMarksOnlyTheFileThatMakeIsWriting(t *testing.T) {
+func TestSaveMarksOnlyTheTargetThatARecipeIsWriting(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	const asMake = `ln -s "$(command -v sh)" make; ./make -c `
 	for script, isMarked := range map[string]bool{
-		asMake + `'exec 3> state; echo half >&3; sleep 600; true'`:  true,
-		asMake + `'exec 3>> state; echo half >&3; sleep 600; true'`: false,
-		`exec 3> state; echo half >&3; ` + idle:                     false,
+		asMake + `'sh -c "(echo half; sleep 600) > ./state; true"; true'`:                      true,
+		asMake + `'sh -c "(echo half; sleep 600) >>state; true"; true'`:                        true,
+		`export LOG=state; ` + asMake + `'sh -c "(echo half; sleep 600) > \$LOG; true"; true'`: false,
+		asMake + `'sh -c "echo half; sleep 600; true"; true' | tee state`:                      false,
+		`sh -c "(echo half; sleep 600) > state; true"`:                                         false,
 	} {
 		if runtime.GOOS != "linux" && isMarked { // macOS names a process after the target of the link
 			continue
@@ -50,7 +51,7 @@ func TestSaveMarksOnlyTheFileThatMakeIsWriting(t *testing.T) {
 		b.start(savedEvery(task.Second, script), far())
 		b.until("the running task is saved", func() bool { return len(b.backend.saved()) > 0 })
 		marks := b.backend.saved()[0].Files.Revived
-		if slices.Contains(marks, task.RevivedFile{Name: "state", IsUnfinished: true}) != isMarked {
+		if slices.Contains(marks, task.RevivedFile{Name: "state"}) != isMarked {
 			t.Errorf("%s: the save marks %+v", script, marks)
 		}
 	}
@@ -59,7 +60,7 @@ func TestSaveMarksOnlyTheFileThatMakeIsWriting(t *testing.T) {
 // newRevivingRunner returns a runner whose attempts find a half file state that an earlier one has deleted.
 func newRevivingRunner(t *testing.T) *testRunner {
 	restore := func(_ context.Context, w *workspace.Workspace) error {
-		set := &task.CheckpointFiles{Revived: []task.RevivedFile{{Name: "state", IsUnfinished: true}}}
+		set := &task.CheckpointFiles{Revived: []task.RevivedFile{{Name: "state"}}}
 		return errors.Join(os.WriteFile(filepath.Join(w.Dir, "state"), []byte("half"), 0o600), w.Restored(set))
 	}
 	return newTestRunner(t, func(c *Config) { c.Carrier = &carrier{fetch: restore} })
@@ -75,7 +76,7 @@ func TestOnlyASuccessWarnsOfARevivedFile(t *testing.T) {
 	} {
 		x := b.start(savedEvery(task.Hour, script), far())
 		got := b.exit(x).Warnings
-		if said := b.log(x, "stderr"); !slices.Equal(got, want) || !strings.Contains(said, "restored state") {
+		if said := b.log(x, "stderr"); !slices.Equal(got, want) || said != "" {
 			t.Errorf("%s: the warnings are %+v, and the log has %q", script, got, said)
 		}
 	}
@@ -90,7 +91,7 @@ func TestSaveAtAStopSaysSoAndKeepsARevivedFile(t *testing.T) {
 	b.r.Stop(x, task.StopDrain, task.Hour)
 	b.exit(x)
 	saves := b.backend.saved()
-	want := []task.RevivedFile{{Name: "state", IsUnfinished: true, WasUsed: true}}
+	want := []task.RevivedFile{{Name: "state", WasUsed: true}}
 	if len(saves) != 1 || !saves[0].AfterStop || !slices.Equal(saves[0].Files.Revived, want) {
 		t.Errorf("saved %+v", saves)
 	}

@@ -40,14 +40,13 @@ func (h *history) openFiles() (names []string) {
 	return names
 }
 
-// withOpenTargets adds to marks the files that a recipe of make is writing. After a power cut nobody deletes such a target, and make may
-// also finish it between the save and a stop. A file that is open for appending is more likely a log.
+// withOpenTargets adds to marks the open files that a recipe of make names. After a power cut nobody deletes such a target, and make may
+// also finish it between the save and a stop. A log that a recipe names is written again when that recipe is repeated.
 func (h *history) withOpenTargets(marks []task.RevivedFile) []task.RevivedFile {
 	for _, name := range h.openFiles() {
-		f := h.files[name]
 		isMarked := slices.ContainsFunc(marks, func(mark task.RevivedFile) bool { return mark.Name == name })
-		if f.isUnderMake && !f.isAppended && !isMarked && len(marks) < task.MaxRevived {
-			marks = append(marks, task.RevivedFile{Name: name, IsUnfinished: true})
+		if h.files[name].isInRecipe && !isMarked && len(marks) < task.MaxRevived {
+			marks = append(marks, task.RevivedFile{Name: name})
 		}
 	}
 	return marks

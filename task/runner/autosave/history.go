@@ -3,6 +3,7 @@ package autosave
 import (
 	"cmp"
 	"maps"
+	"path"
 	"slices"
 	"time"
 
@@ -46,11 +47,11 @@ type fileHistory struct {
 	isFirst      bool // this attempt has made it, and has not written it again
 	hasGrown     bool // its last change has only added to its end
 
-	isOpen      bool
-	isAppended  bool
-	isUnderMake bool // make was running at the last look
-	openSince   time.Duration
-	fullSize    int64 // the largest size since it was last seen closed
+	isOpen     bool
+	isAppended bool
+	isInRecipe bool // it is open, and a running command of make names it
+	openSince  time.Duration
+	fullSize   int64 // the largest size since it was last seen closed
 	// wasFinished means that this attempt has written and closed the file, and isReopened that it has begun to write it anew.
 	wasFinished, isReopened bool
 
@@ -112,7 +113,7 @@ func (h *history) add(look *guard.Look, list listing) {
 		}
 		f.noteUse(isOpen, how)
 		f.isAppended = slices.Contains(look.Appended, stamp.Inode)
-		f.isUnderMake = look.HasMake
+		f.isInRecipe = isOpen && slices.Contains(look.RecipeWords, path.Base(name))
 	}
 	h.noteDeleted(list)
 }

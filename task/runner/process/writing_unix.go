@@ -17,8 +17,8 @@ func WritingOf(procs []Info, dir string) (w Writing) {
 	if err != nil {
 		return Writing{Unknown: err.Error()}
 	}
+	w.RecipeWords = recipeWords(procs)
 	for _, p := range procs {
-		w.HasMake = w.HasMake || p.Name == "make" || p.Name == "gmake"
 		isHidden := w.add(p.PID, folder)
 		if isHidden && stillRuns(p) && !slices.Contains(otherHelpers, p.Name) {
 			w.Unknown = "the system does not show which files the program " + p.Name + " has open"

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 	"time"
 
 	"lanjobs/task"
@@ -16,7 +15,7 @@ import (
 // This file watches the restored files that their task had deleted at a stop (task.RevivedFile). A lock or scratch file is then left alone,
 // and a good state is written again. But make takes its half target for finished, so that the file is used and never written.
 
-// revivedFile is an unfinished task.RevivedFile in the directory. Workspace.revivedMu protects it.
+// revivedFile is a task.RevivedFile in the directory. Workspace.revivedMu protects it.
 type revivedFile struct {
 	task.RevivedFile
 	Stamp files.Stamp // after it was restored; zero if the checkpoint no longer has it
@@ -29,15 +28,8 @@ type revivedFile struct {
 
 // watchRevived begins to watch the files of a checkpoint that has just been restored.
 func (w *Workspace) watchRevived(set *task.CheckpointFiles) {
-	var notes strings.Builder
 	showsReads := len(set.Revived) > 0 && w.showsReads()
 	for _, mark := range set.Revived {
-		if w.Has(mark.Name) {
-			notes.WriteString("lanjobs: the checkpoint has restored " + task.ShowFile(mark.Name) + ", which the task was still writing, or deleted when it was stopped. It may be half written\n")
-		}
-		if !mark.IsUnfinished {
-			continue
-		}
 		f := &revivedFile{RevivedFile: mark}
 		if showsReads {
 			f.Accessed = backdateAccess(filepath.Join(w.Dir, f.Name))
@@ -45,7 +37,6 @@ func (w *Workspace) watchRevived(set *task.CheckpointFiles) {
 		f.Stamp, _ = w.stampAt(f.Name) // a missing file keeps the zero stamp
 		w.Revived = append(w.Revived, f)
 	}
-	w.revivedNotes = notes.String()
 	w.ReviewRevived()
 }
 
@@ -61,9 +52,6 @@ func backdateAccess(path string) int64 {
 	}
 	return accessTime(info)
 }
-
-// RevivedNotes returns the lines for the task's log that name the restored files which it had deleted.
-func (w *Workspace) RevivedNotes() string { return w.revivedNotes }
 
 // ReviewRevived notes what the task has done to the watched files, and returns the value of Revived for a checkpoint of this moment.
 func (w *Workspace) ReviewRevived() (marks []task.RevivedFile) {

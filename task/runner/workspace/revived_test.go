@@ -10,7 +10,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -18,7 +17,7 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-var unfinished = task.RevivedFile{Name: "half", IsUnfinished: true}
+var unfinished = task.RevivedFile{Name: "half"}
 
 // withRevived returns a workspace whose checkpoint has restored the file half.
 func withRevived(t *testing.T, text string, marks ...task.RevivedFile) *Workspace {
@@ -73,15 +72,6 @@ func TestRevivedFileIsNamedIfItIsUsedAndNeverWritten(t *testing.T) {
 	}
 }
 
-func TestRevivedFileThatWasFinishedIsOnlyLogged(t *testing.T) {
-	tier.Medium(t)
-	w := withRevived(t, "state", task.RevivedFile{Name: "half"})
-	runIn(t, w, "cat half > result")
-	if got := w.UsedRevived(); got != "" || !strings.Contains(w.RevivedNotes(), "half") {
-		t.Errorf("got %q, and the notes %q", got, w.RevivedNotes())
-	}
-}
-
 func TestUseOfARevivedFileOutlastsARestartAndACheckpoint(t *testing.T) {
 	tier.Medium(t)
 	w := withRevived(t, "line\n", unfinished)
@@ -93,7 +83,7 @@ func TestUseOfARevivedFileOutlastsARestartAndACheckpoint(t *testing.T) {
 		t.Fatal(err)
 	}
 	marks := restarted.ReviewRevived()
-	if want := []task.RevivedFile{{Name: "half", IsUnfinished: true, WasUsed: true}}; !slices.Equal(marks, want) {
+	if want := []task.RevivedFile{{Name: "half", WasUsed: true}}; !slices.Equal(marks, want) {
 		t.Fatalf("the next checkpoint has %+v", marks)
 	}
 	moved := &Workspace{Dir: t.TempDir()}

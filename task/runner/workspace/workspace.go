@@ -95,9 +95,8 @@ type Workspace struct {
 	// LinkTargets has the files and folders that each attempt gets from its job, as they were when the task started.
 	LinkTargets map[string]Stamp `json:",omitempty"`
 
-	Revived      []*revivedFile `json:",omitempty"` // the list does not change once the task has started
-	revivedMu    sync.Mutex
-	revivedNotes string
+	Revived   []*revivedFile `json:",omitempty"` // the list does not change once the task has started
+	revivedMu sync.Mutex
 
 	Inventory *Inventory `json:"-"` // if set, it learns of the files that FetchItem brings
 
