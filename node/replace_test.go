@@ -110,6 +110,12 @@ func TestOldNodeStaysIfTheJoinFails(t *testing.T) {
 			r.cfg.Name = "here"
 			return r.join(r.validToken("tnew"))
 		},
+		"itself as the peer": func(r *replacement) error {
+			r.inHome()
+			r.cfg.Listen = r.peer
+			r.old.Addrs = []string{r.peer}
+			return r.join(r.validToken("tnew"))
+		},
 		"a peer that does not answer": func(r *replacement) error {
 			r.inGarage()
 			r.peer = r.cfg.Listen
@@ -155,6 +161,21 @@ func TestOldNodeLeavesOnceIfTheJoinSucceeds(t *testing.T) {
 				t.Errorf("after %d leaves the machine is %s in %s", r.leaves, now.Name, now.Cluster.Name)
 			}
 		})
+	}
+}
+
+func TestAdmittedMachineJoinsInSpiteOfAnInterruption(t *testing.T) {
+	r := newReplacement(t)
+	r.inGarage()
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	r.old.Leave = func(ctx context.Context) error {
+		interrupt()
+		return errors.Join(ctx.Err(), r.leave(ctx))
+	}
+	cluster, err := joining.WithToken(ctx, r.cfg, r.peer, r.validToken("tnew").String(), false, &r.old)
+	if cluster != "home" || err != nil {
+		t.Errorf("the machine has joined %q: %v", cluster, err)
 	}
 }
 

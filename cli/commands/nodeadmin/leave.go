@@ -76,7 +76,7 @@ func sayWhoLeaves(ctx context.Context, c *command.Call, v *apitype.ClusterView) 
 	case origin == apitype.OriginCopied:
 		sayOriginalStays(c, v)
 	default:
-		c.Report.Note("lanjobs: this machine is the member %s of %q, which leaves that cluster.", v.SelfName, v.Name)
+		c.Report.Note("lanjobs: this machine is the member %s of %q, which leaves that cluster if the join is accepted.", v.SelfName, v.Name)
 		sayWhatGoes(ctx, c, v, origin)
 	}
 }

@@ -46,13 +46,18 @@ func (j *joiner) replace(ctx context.Context, token string, old *OldNode) (clust
 	reply, err := j.redeem(ctx, token)
 	// A cluster looks at the name only if the token is valid.
 	needsItsName := isSameCluster && before.Name == j.cfg.Name && errors.Is(err, task.ErrConflict)
+	if needsItsName && j.isOwnPeer(ctx) {
+		return "", task.NewProblem(task.ErrConflict, j.conf.Peer+" is this machine, which cannot admit itself after it has left. Nothing was changed.",
+			"Name another member: "+paste.Command("lanjobs join MACHINE --replace"))
+	}
 	if needsItsName {
 		return j.joinAfterLeaving(ctx, token, old)
 	}
 	if err != nil {
 		return "", err
 	}
-	if err := old.Leave(ctx); err != nil {
+	// The token is spent, and the node would go on leaving after an interruption.
+	if err := old.Leave(context.WithoutCancel(ctx)); err != nil {
 		return "", j.explainHalfJoined(reply, err)
 	}
 	return j.settle(reply)
@@ -63,6 +68,16 @@ func (j *joiner) joinAfterLeaving(ctx context.Context, token string, old *OldNod
 		return "", err
 	}
 	return j.join(ctx, token, nil)
+}
+
+// isOwnPeer reports whether the peer's address is the one on which this machine listens.
+func (j *joiner) isOwnPeer(ctx context.Context) bool {
+	isOwn := func(addr string) bool {
+		peer, err := netip.ParseAddrPort(addr)
+		isOnLoopback := err == nil && peer.Addr().IsLoopback() && j.listen.Addr().IsUnspecified() && peer.Port() == j.listen.Port()
+		return isOnLoopback || slices.Contains(j.conf.Addrs, addr)
+	}
+	return slices.ContainsFunc(resolvePeer(ctx, j.conf.Peer), isOwn)
 }
 
 // listensOn reports whether the node may hold a port. If its addresses are not known, it may hold any.
