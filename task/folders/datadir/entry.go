@@ -7,15 +7,16 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"sync"
 
 	"lanjobs/task/system/fileop"
-	"lanjobs/task/text/lazy"
 )
 
 // Entry describes the files or folders that lanjobs keeps under one pattern of names.
 type Entry struct {
-	pattern    string // a regular expression for the whole name
-	name       func() *regexp.Regexp
+	pattern    string         // a regular expression for the whole name
+	name       *regexp.Regexp // use matches, which compiles it
+	compile    sync.Once
 	shape      shape
 	holds      []*Entry // the content of a folder
 	content    test     // recognises a file; nil if its name must do
@@ -31,9 +32,12 @@ const (
 	aTree         // a file, or a folder with any content
 )
 
-func file(name string) *Entry {
-	whole := lazy.Regexp(`^(?:` + name + `)$`)
-	return &Entry{pattern: name, name: whole}
+func file(name string) *Entry { return &Entry{pattern: name} }
+
+// matches reports whether a name is that of the entry. Most commands never ask, and must not pay for the pattern at their start.
+func (e *Entry) matches(name string) bool {
+	e.compile.Do(func() { e.name = regexp.MustCompile(`^(?:` + e.pattern + `)$`) })
+	return e.name.MatchString(name)
 }
 
 func tree(name string) *Entry {
@@ -73,7 +77,7 @@ func (e *Entry) replaced() *Entry {
 
 // find returns the entry for a name in the folder e, or nil.
 func (e *Entry) find(name string) *Entry {
-	i := slices.IndexFunc(e.holds, func(held *Entry) bool { return held.name().MatchString(name) })
+	i := slices.IndexFunc(e.holds, func(held *Entry) bool { return held.matches(name) })
 	if i < 0 {
 		return nil
 	}
