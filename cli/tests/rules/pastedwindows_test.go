@@ -26,6 +26,7 @@ var notForWindows = map[string][]string{
 	"node/machine/doctor":          {"sudo ", "chmod ", "xattr ", "lanjobs service uninstall --user && "},
 	"node/members/admission":       {"sudo "},
 	"task/spec/jobfile/disk.go":    {"ln "},
+	"task/system/macos":            {"sudo "},
 	"task/system/firewall":         {"sudo "},
 	"cli/commands/crontab":         {"crontab ", "sudo crontab "},
 	"task/spec/validate/batch.go":  {"while "},                    // a line for a script of sh
