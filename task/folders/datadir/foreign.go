@@ -89,7 +89,7 @@ func (e *Entry) firstForeign(dir fs.FS, name string) string {
 
 // firstFile returns a file or link at or below a path, or "".
 func firstFile(dir fs.FS, name string, isFolder bool) string {
-	if litter.name().MatchString(path.Base(name)) {
+	if litter.matches(path.Base(name)) {
 		return ""
 	}
 	if !isFolder {
