@@ -21,6 +21,9 @@ type throttle struct {
 	relayTurn int
 }
 
+// maxOwnPause limits a pause that the service has not named. Many limits end within a minute, and an alert must not wait much longer.
+const maxOwnPause = time.Minute
+
 func (t *throttle) isOn() bool { return t.unproven > 0 }
 
 // usesRelay reports whether messages go to the relay without a try from this machine.
@@ -49,7 +52,7 @@ func (t *throttle) record(o *outgoing, end tryEnd, now time.Duration) {
 		t.hasRelay = end.isRelayed
 		t.relayTurn = o.relayTurn
 		if end.refusal.Wait == 0 {
-			t.until = now + retryDelay(o.refusals)
+			t.until = now + min(retryDelay(o.refusals), maxOwnPause)
 		}
 	case !o.isAlone: // it was sent before the refusal, so it says nothing about the limit
 	case end.isAccepted():

@@ -38,9 +38,9 @@ func TestAChannelThatRefusesGetsOneMessageAfterEachPause(t *testing.T) {
 		a.after(6*time.Second, "chat", maxSending, "")
 		a.after(20*time.Second, "chat", maxSending+1, "")
 		a.after(30*time.Second, "chat", maxSending+2, "too many")
-		a.after(29*time.Minute, "chat", maxSending+4, "too many")
+		a.after(29*time.Minute, "chat", maxSending+31, "too many")
 		a.answers("chat", nil)
-		a.after(15*time.Minute, "chat", maxSending+4+100, "")
+		a.after(2*time.Minute, "chat", maxSending+31+100, "")
 		a.wantQueued(0)
 	})
 }
