@@ -64,7 +64,7 @@ func (l *safeLog) GetLog(index uint64, into *raft.Log) error {
 	return l.LogStore.GetLog(index, into)
 }
 
-// LastIndex implements raft.LogStore. Raft calls it only at its start, and then reads that entry.
+// LastIndex implements raft.LogStore. At its start, Raft reads that entry. Later it only decides by it whether to take a snapshot.
 func (l *safeLog) LastIndex() (uint64, error) {
 	last, err := l.LogStore.LastIndex()
 	if last <= l.outdatedUpTo.Load() {

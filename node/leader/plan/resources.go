@@ -105,7 +105,7 @@ func (m *member) shortage(need *claim, used, available amounts) Shortage {
 	for r, amount := range m.asked(need) {
 		usable, needed := m.usable(r, available[r]), amount > 0 && (r != cpu || need.limitedByCPU())
 		if needed && usable > 0 && used[r]+amount > usable {
-			return Shortage{Resource: resourceNames[r], Need: amount, Give: usable, Whole: m.size()[r], Reserve: m.reserve(),
+			return Shortage{Resource: resourceNames[r], Need: need.amounts[r], Give: usable, Whole: m.size()[r], Reserve: m.reserve(),
 				Booked: m.claimed.amounts[r], Taken: used[r]}
 		}
 	}
