@@ -1,6 +1,8 @@
 package runner
 
 import (
+	"path/filepath"
+
 	"lanjobs/task"
 	"lanjobs/task/runner/container"
 )
@@ -16,10 +18,34 @@ func (c *containers) lossOf(fate container.Fate) fileLoss {
 	r := c.runner
 	for _, target := range fate.Overwritten.Targets {
 		if r.preparer.probes.MayBeFolder(r.ctx, r.clock, target) {
-			return fileLoss(task.OneLine(fate.Overwritten.Message(target)))
+			return fileLoss(task.OneLine(fate.Overwritten.Message(target, nil)))
+		}
+	}
+	for _, link := range c.linksAmong(fate.Overwritten.Mounts) {
+		for _, target := range fate.Overwritten.Targets {
+			relative, _ := filepath.Rel(link.Path, target) // both are absolute
+			meant := filepath.Join(link.Resolved, relative)
+			if r.preparer.probes.MayBeFolder(r.ctx, r.clock, meant) {
+				return fileLoss(task.OneLine(fate.Overwritten.Message(meant, &link)))
+			}
 		}
 	}
 	return ""
+}
+
+// linksAmong returns the folders whose path leads through a symlink. A container has them as plain folders, with other parents.
+func (c *containers) linksAmong(folders []string) (links []container.Link) {
+	r := c.runner
+	for _, folder := range folders {
+		resolved, err := r.preparer.probes.Ask(r.ctx, r.clock, "resolve "+folder, func() ([]byte, error) {
+			path, err := filepath.EvalSymlinks(folder)
+			return []byte(path), err
+		})
+		if err == nil && string(resolved) != folder {
+			links = append(links, container.Link{Path: folder, Resolved: string(resolved)})
+		}
+	}
+	return links
 }
 
 // judge fails an attempt permanently after a loss, however it has ended. Another attempt would find no files, and succeed.

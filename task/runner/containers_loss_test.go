@@ -25,17 +25,7 @@ func containerOverwritesFiles(t *testing.T, _ *podmantest.Podman) {
 		"no folder on this side":  {strings.Replace(loop, "../done", "../absent", 1), false},
 		"scratch in a new folder": {"mkdir ../done; cat 1.txt > ../done/part; rm 2.txt", false},
 	} {
-		top := t.TempDir()
-		for _, dir := range []string{"/new", "/done"} {
-			if err := os.Mkdir(top+dir, 0o700); err != nil {
-				t.Fatal(err)
-			}
-		}
-		for file, text := range map[string]string{"1.txt": "one", "2.txt": "second"} {
-			if err := os.WriteFile(top+"/new/"+file, []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
+		top := newScans(t)
 		s := inImage(script(c.script))
 		stage := &s.Stages[0]
 		stage.Workdir = top + "/new"
@@ -55,4 +45,54 @@ func containerOverwritesFiles(t *testing.T, _ *podmantest.Podman) {
 			t.Errorf("%s: %+v", name, o)
 		}
 	}
+}
+
+func containerOverwritesFilesOfOtherFolders(t *testing.T, _ *podmantest.Podman) {
+	b := newTestRunner(t)
+	for name, c := range map[string]struct{ isWorkdir, isLink bool }{
+		"a path":                   {},
+		"a path that is a link":    {isLink: true},
+		"a workdir that is a link": {isWorkdir: true, isLink: true},
+	} {
+		top := newScans(t)
+		dir := top + "/new"
+		advice := "placement.paths: [" + top + "/done]"
+		if c.isLink {
+			dir = t.TempDir() + "/inbox"
+			advice += ", and replace the link " + dir + " by " + top + "/new"
+			if err := os.Symlink(top+"/new", dir); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s := inImage(script("cd " + dir + "; for f in *.txt; do mv $f ../done; done"))
+		if c.isWorkdir {
+			s.Stages[0].Workdir = dir
+		} else {
+			s.Stages[0].Paths = []string{dir}
+		}
+		o := b.exit(b.start(s, far())).Outcome
+		if o.ExitCode != task.DataError || !strings.Contains(o.Message, advice) {
+			t.Errorf("%s: %+v", name, o)
+		}
+	}
+}
+
+// newScans returns a folder that holds new/1.txt, new/2.txt and the folder done. Its path is short, because messages are clipped.
+func newScans(t *testing.T) string {
+	top, err := os.MkdirTemp("", "scans")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(top) })
+	for _, dir := range []string{"/new", "/done"} {
+		if err := os.Mkdir(top+dir, 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for file, text := range map[string]string{"1.txt": "one", "2.txt": "second"} {
+		if err := os.WriteFile(top+"/new/"+file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return top
 }

@@ -44,7 +44,8 @@ func TestContainers(t *testing.T) {
 		"late start without node": containerStartsAfterItsNodeWasKilled, "setup": containerSetup,
 		"zero after a stop": containerExitsWithZeroAfterAStop, "pipes": containerFinishesPipes, "checkpoint_every": containerSavesByItself,
 		"unmounted": containerLeavesFiles, "overwritten": containerOverwritesFiles, "other CPU": containerCannotExec,
-		"pull": containerPull, "leftovers": containerLeftovers, "load": containerLoad, "engine stops": containerStoppedByItsEngine, "memory": containerOutOfMemory,
+		"overwritten elsewhere": containerOverwritesFilesOfOtherFolders,
+		"pull":                  containerPull, "leftovers": containerLeftovers, "load": containerLoad, "engine stops": containerStoppedByItsEngine, "memory": containerOutOfMemory,
 	} {
 		t.Run(name, func(t *testing.T) { t.Parallel(); test(t, podman) })
 	}

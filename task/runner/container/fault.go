@@ -34,7 +34,7 @@ type Fate struct {
 }
 
 // maxFate has room for the paths in a Fate.
-const maxFate = 64 << 10
+const maxFate = 96 << 10
 
 func fateFile(socket string) string { return socket + ".fate" }
 

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -63,7 +64,7 @@ func listOriginals(workdir string, words []string, lasts func(path string) bool)
 // nearestEntries lists folders, and then those below them.
 func nearestEntries(folders []string) (found originals) {
 	for i := 0; i < min(len(folders), maxListedFolders) && len(found) < maxListedNames; i++ {
-		dir, err := os.Open(folders[i])
+		dir, err := os.OpenFile(folders[i], os.O_RDONLY|syscall.O_DIRECTORY, 0) // a job may mount a FIFO, which would block
 		if err != nil {
 			continue
 		}

@@ -31,16 +31,22 @@ func (all originals) regularFiles() (files originals) {
 	return files
 }
 
+// paths returns the set of their paths.
+func (all originals) paths() map[string]bool {
+	paths := map[string]bool{}
+	for _, o := range all {
+		paths[o.path] = true
+	}
+	return paths
+}
+
 // goneFiles returns the files that have vanished, and that live on nowhere in the job's folders.
 func (s *survey) goneFiles() originals {
-	vanished := s.files.where(original.hasVanished)
+	vanished := slices.Concat(s.files, s.farFiles).where(original.hasVanished)
 	if len(vanished) == 0 {
 		return nil
 	}
-	existed := map[string]bool{}
-	for _, o := range s.files {
-		existed[o.path] = true
-	}
+	existed := s.files.paths() // without farFiles, because a move may have replaced one of them
 	var arrived originals
 	for _, dir := range s.lasting {
 		isNew := func(entry original) bool { return !existed[entry.path] }
@@ -65,7 +71,7 @@ func (o original) wasMovedTo(entry original) bool {
 // findOverwritten returns nil unless files are gone without a copy, and a new file may have taken them. It first keeps those new files that
 // it can prove to be originals.
 func (s *survey) findOverwritten(l *losses) *Overwritten {
-	if len(s.files) == 0 {
+	if len(s.files) == 0 && len(s.farFiles) == 0 {
 		return nil
 	}
 	targets := slices.Concat(slices.Collect(s.folders.newFiles()), s.folders.newDotFiles())
@@ -77,21 +83,56 @@ func (s *survey) findOverwritten(l *losses) *Overwritten {
 	if len(gone) == 0 {
 		return nil
 	}
-	withoutCopy, _ := gone.withoutCopies(l.kept)
+	isNear := s.files.paths()
+	near := gone.where(func(o original) bool { return isNear[o.path] })
+	mayBeGoneFile := func(f leftFile) bool { return len(gone.sourcesOf(f)) > 0 }
+	if !slices.ContainsFunc(slices.Concat(targets, inImage), mayBeGoneFile) { // nothing ties the far files to this task
+		gone = near
+	}
+	withoutCopy, _ := near.withoutCopies(l.kept)
 	for _, f := range targets {
 		s.keepIfGone(f, withoutCopy, l)
 	}
 	l.updateUnmounted(targets)
-	isScratch := func(f leftFile) bool { return len(gone.sourcesOf(f)) == 0 }
-	targets = append(targets, slices.DeleteFunc(inImage, isScratch)...)
+	isNamed := s.originals.where(func(o original) bool { return o.info != nil }).paths()
+	own := gone.where(func(o original) bool { return isNamed[o.path] })
+	targets = append(s.withoutHarmless(targets, own, l), overwrittenInImage(inImage, gone, own, l)...)
 	gone, unnamed := gone.withoutCopies(l.kept)
-	// A file that was written once has overwritten nothing. What else is gone was removed on purpose, or by another task in this folder.
-	isWrittenOnce := s.writes.writtenOnce()
-	targets = slices.DeleteFunc(targets, func(f leftFile) bool { return l.hasKept(f) && isWrittenOnce[f.path] })
 	if len(gone) <= unnamed || len(targets) == 0 {
 		return nil
 	}
 	return s.describe(targets, gone, unnamed)
+}
+
+// withoutHarmless removes the kept files that show no sign of having overwritten anything. What else is gone was then removed on purpose,
+// or by another task in this folder. own are the gone items and arguments.
+func (s *survey) withoutHarmless(targets []leftFile, own originals, l *losses) []leftFile {
+	isWrittenOnce := s.writes.writtenOnce()
+	ownWithoutCopy, unnamed := own.withoutCopies(l.kept)
+	hasLostOwn := len(ownWithoutCopy) > unnamed
+	return slices.DeleteFunc(targets, func(f leftFile) bool {
+		if !l.hasKept(f) {
+			return false
+		}
+		isWatched := f.relative == f.Name() // a folder that the command has made is not
+		if isWatched {
+			return isWrittenOnce[f.path]
+		}
+		return !hasLostOwn
+	})
+}
+
+// overwrittenInImage returns those files in the image's own folders that may have taken several originals. A task may move a single one
+// to /tmp on purpose. If items or arguments are gone, only they count, because other tasks take the rest.
+func overwrittenInImage(changed []leftFile, gone, own originals, l *losses) []leftFile {
+	taken := gone
+	if len(own) > 0 {
+		taken = own
+	}
+	if len(taken) < 2 {
+		return nil
+	}
+	return slices.DeleteFunc(changed, func(f leftFile) bool { return l.hasKept(f) || len(gone.sourcesOf(f)) == 0 })
 }
 
 // keepIfGone keeps a new entry of an unmounted folder that has the size of a gone file. One with a dot also needs its date, because many
@@ -151,7 +192,7 @@ func (s *survey) describe(targets []leftFile, gone originals, unnamed int) *Over
 		names = append(names, strings.TrimPrefix(o.path, s.workdir+"/"))
 	}
 	slices.Sort(names)
-	return &Overwritten{Targets: firstPaths(paths), Gone: firstPaths(names), Count: len(gone), Unnamed: unnamed}
+	return &Overwritten{Targets: firstPaths(paths), Mounts: firstPaths(s.lasting), Gone: firstPaths(names), Count: len(gone), Unnamed: unnamed}
 }
 
 // firstPaths returns as many paths as fit into maxPathBytes.

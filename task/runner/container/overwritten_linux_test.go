@@ -28,12 +28,15 @@ func TestOverwrittenOriginalsAreNamed(t *testing.T) {
 		{script: loop + "cp $f ../.done && rm $f; done", target: "/scans/.done", gone: "a sub/c"},
 		{script: loop + "cat $f >>../done && rm $f; done", target: "/scans/done", gone: "a sub/c"},
 		{script: loop + "mv $f ../../usr/local/done; done", target: "/usr/local/done", gone: "a sub/c"},
-		{script: "mkdir ../old; " + loop + "mv $f ../old/done; done", target: "/scans/old/done", gone: "a", kept: "CC"},
+		{script: "mkdir ../old; " + loop + "mv $f ../old/done; done", items: "a sub/c", target: "/scans/old/done", gone: "a", kept: "CC"},
 		{script: "mv a ../done; mv b ../done", target: "/scans/done", gone: "a b", unnamed: 1, kept: "B"},
 		{script: "mv sub/c ../done; mv a ../done", items: "a", target: "/scans/done", gone: "sub/c", kept: "A"},
 		{script: "echo more >>a; mv a ../.done", target: "/scans/.done", gone: "a"},
 		{script: loop + "command mv $f ../done; done", target: "/scans/done", gone: "a", kept: "CC"},
 		{script: "gzip b; " + loop + "mv $f ../done; done", target: "/scans/done", gone: "a", kept: "CC"},
+		{script: loop + "mv $f ../../usr/local/done; done", items: "a sub/c", target: "/usr/local/done", gone: "a sub/c"},
+		{script: "cd ../mounted; for f in m n; do mv $f ../done; done", target: "/scans/done", gone: "/scans/mounted/m /scans/mounted/n"},
+		{script: "cd ../mounted; for f in m n; do mv $f ../.done; done", target: "/scans/.done", gone: "/scans/mounted/m /scans/mounted/n"},
 
 		{script: "mv a ../done", kept: "A"},
 		{script: "mv a ../.done", kept: "A"},
@@ -44,6 +47,13 @@ func TestOverwrittenOriginalsAreNamed(t *testing.T) {
 		{script: "echo scratch >../build; command mv a renamed; mv b sub; cp -p sub/c ../mounted; rm sub/c"},
 		{script: "echo scratch >../../usr/local/build; rm a"},
 		{script: "rm a"},
+		{script: "echo scratch >../build; rm ../mounted/m ../mounted/n"},
+		{script: "mkdir ../old; mv a ../old/done; rm b sub/c", items: "a", kept: "A"}, // as if other tasks had taken the rest
+		{script: "mkdir ../old; mv sub/c ../old/done; rm b", kept: "CC"},
+		{script: "mv a ../../usr/local/work"},
+		{script: "mv a ../../usr/local/work; rm b sub/c", items: "a"},
+		{script: "cd ../mounted; echo scratch >../build; gzip m; mv n ../new"},
+		{script: "cp sub/c ../build; command mv sub/c ../mounted/m"},
 	} {
 		s, top := surveyOfScans(t, c.items)
 		shellIn(t, s.workdir, acrossMounts+c.script)
@@ -55,7 +65,8 @@ func TestOverwrittenOriginalsAreNamed(t *testing.T) {
 		}
 		hasTarget := slices.Contains(got.Targets, top+c.target) || c.target == "" && left.overwritten == nil
 		kept, _ := os.ReadFile(left.rescued) // empty if nothing was kept
-		if !hasTarget || strings.Join(got.Gone, " ") != c.gone || got.Unnamed != c.unnamed || string(kept) != c.kept {
+		gone := strings.ReplaceAll(strings.Join(got.Gone, " "), top, "")
+		if !hasTarget || gone != c.gone || got.Unnamed != c.unnamed || string(kept) != c.kept {
 			t.Errorf("%+v: got %+v, and kept %q", c, got, kept)
 		}
 	}
@@ -75,7 +86,7 @@ func TestLossIsFoundWithoutInotify(t *testing.T) {
 
 func TestMessageOfALargeLossKeepsItsAdvice(t *testing.T) {
 	lost := Overwritten{Gone: slices.Repeat([]string{"a-long-name.txt"}, 200), Count: 2000}
-	got := lost.Message("/srv/a, b")
+	got := lost.Message("/srv/a, b", nil)
 	if len(got) > task.MaxMessageLength || !strings.Contains(got, `placement.paths: ["/srv/a, b"]`) || !strings.HasSuffix(got, " more") {
 		t.Error(got)
 	}

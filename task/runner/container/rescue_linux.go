@@ -28,11 +28,13 @@ type survey struct {
 	began     time.Time
 
 	// These serve findOverwritten.
-	files   originals // the regular files among the originals, all with their info
-	writes  *writeWatch
-	root    string // of the image
-	mounted mountPoints
-	lasting []string // the job's folders that outlive the attempt
+	files originals // the regular files among the originals, all with their info
+	// farFiles are those of the job's other folders. They never cause a copy or a warning, because other jobs often remove files there.
+	farFiles originals
+	writes   *writeWatch
+	root     string // of the image
+	mounted  mountPoints
+	lasting  []string // the job's folders that outlive the attempt
 }
 
 // fileClockLag is how far the dates of new files may be behind the clock, because the kernel takes them from its last tick.
@@ -72,9 +74,23 @@ func takeSurvey(c *Command, program *preflight.Program, now time.Time) *survey {
 // watch notes what findOverwritten needs. It must precede the command.
 func (s *survey) watch() {
 	s.files = s.originals.regularFiles()
+	s.farFiles = s.listFarFiles()
 	if len(s.files) > 0 {
 		s.writes = watchWrites(s.folders)
 	}
+}
+
+// listFarFiles fills the room that the originals have left in the listing.
+func (s *survey) listFarFiles() originals {
+	room := maxListedNames - len(s.originals)
+	if room <= 0 {
+		return nil
+	}
+	isWorkdir := func(dir string) bool { return dir == s.workdir }
+	entries := nearestEntries(slices.DeleteFunc(slices.Clone(s.lasting), isWorkdir))
+	isNear := s.originals.paths()
+	entries = entries.where(func(o original) bool { return !isNear[o.path] })
+	return entries[:min(room, len(entries))].regularFiles()
 }
 
 // losses is what a command has left outside the mounts.

@@ -43,6 +43,10 @@ func TestMovedOriginalIsKeptAndOtherFilesAreNamed(t *testing.T) {
 		{"mkdir ../build; echo scratch >../build/part; rm a", "a", nil, "/scans/build/part"},
 		{"mkdir ../.cache ../empty; cp a ../.cache; ln -s new ../link; mv a sub", "a", nil, ""},
 		{"mv a ../mounted", "a", nil, ""},
+		{"cp a ../.part; cp -p a ../.copy; mv a ../mounted", "a", nil, ""},
+		{"cd ../mounted; cp m ../scratch; rm m", "", nil, "/scans/scratch"},
+		{"cd ../mounted; mv m ../.scratch", "", nil, ""},
+		{"cp -p b ../copy; tar cf ../all a; rm ../mounted/m", "", nil, "/scans/all"},
 		{"touch " + replaced.DirName + "; mv a ../done", "a", nil, "/scans/done"},
 	} {
 		s, top := surveyOfScans(t, c.items)
@@ -66,11 +70,13 @@ func TestMovedOriginalIsKeptAndOtherFilesAreNamed(t *testing.T) {
 	}
 }
 
-// surveyOfScans surveys a workdir with the files a, b and sub/c. top stands for the root of its container.
+// surveyOfScans surveys a workdir with the files a, b and sub/c, and the job's folder ../mounted with m and n.
+// top stands for the root of its container.
 func surveyOfScans(t *testing.T, items string) (s *survey, top string) {
 	top = shellIn(t, t.TempDir(), "mkdir -p scans/new/sub scans/mounted usr/local; echo old >scans/of-image; pwd -P")
 	workdir := top + "/scans/new"
 	shellIn(t, workdir, "printf A >a; printf B >b; printf CC >sub/c; touch -t 200101010000 a b sub/c")
+	shellIn(t, top+"/scans/mounted", "printf MMM >m; printf NNNN >n; touch -t 200101010000 m n")
 	mounted := mountPoints{workdir, top + "/scans/mounted"}
 	s = &survey{
 		folders:   listUnmounted(mounted, mounted),
