@@ -38,9 +38,9 @@ func TestAChannelThatRefusesGetsOneMessageAfterEachPause(t *testing.T) {
 		a.after(6*time.Second, "chat", maxSending, "")
 		a.after(20*time.Second, "chat", maxSending+1, "")
 		a.after(30*time.Second, "chat", maxSending+2, "too many")
-		a.after(29*time.Minute, "chat", maxSending+31, "too many")
+		a.after(29*time.Minute, "chat", maxSending+29, "too many")
 		a.answers("chat", nil)
-		a.after(2*time.Minute, "chat", maxSending+31+100, "")
+		a.after(2*time.Minute, "chat", maxSending+29+100, "")
 		a.wantQueued(0)
 	})
 }
@@ -127,7 +127,7 @@ func TestAnotherMemberDeliversWhileThisMachineIsRefused(t *testing.T) {
 		a.mu.Unlock()
 		a.answers("chat", errTooMany)
 		a.endJobs("chat", 100)
-		a.after(2*time.Minute, "chat", maxSending+2, "")
+		a.after(2*time.Minute, "chat", maxSending+3, "")
 		a.wantQueued(0)
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"lanjobs/task"
@@ -18,7 +19,7 @@ func TestOnlyWhatTheStopHasDeletedIsNamed(t *testing.T) {
 		"a rewritten file": {last: "other", want: []task.DeletedFile{{Name: "state"}}},
 		"a growing file":   {last: "one two", want: []task.DeletedFile{{Name: "state", GrownTo: 7}}},
 		"before the stop":  {last: "one two", runsAfter: 1},
-		"a database":       {last: "SQLite format 3\x00"},
+		"a database":       {last: "SQLite format 3\x00" + strings.Repeat("\x00", 512-16)},
 	} {
 		s := newScene(t)
 		s.write("one")
