@@ -13,7 +13,7 @@ import (
 const (
 	maxReportedKinds = 32
 	maxKindLength    = 32
-	maxReportedName  = 300
+	maxReportedName  = task.MaxMessageLength
 )
 
 // noteReported keeps the warnings of an attempt, however it has ended.

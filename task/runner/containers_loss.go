@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 
 	"lanjobs/task"
+	"lanjobs/task/format/warning"
 	"lanjobs/task/runner/container"
 )
 
@@ -46,6 +47,14 @@ func (c *containers) linksAmong(folders []string) (links []container.Link) {
 		}
 	}
 	return links
+}
+
+// warnings returns the warning about a loss. Unlike the reason of a failure, it is also printed with -q.
+func (l fileLoss) warnings() []task.Warning {
+	if l == "" {
+		return nil
+	}
+	return []task.Warning{{Kind: warning.Overwritten, Name: string(l)}}
 }
 
 // judge fails an attempt permanently after a loss, however it has ended. Another attempt would find no files, and succeed.

@@ -70,9 +70,13 @@ func containerOverwritesFilesOfOtherFolders(t *testing.T, _ *podmantest.Podman) 
 		} else {
 			s.Stages[0].Paths = []string{dir}
 		}
-		o := b.exit(b.start(s, far())).Outcome
+		e := b.exit(b.start(s, far()))
+		o := e.Outcome
 		if o.ExitCode != task.DataError || !strings.Contains(o.Message, advice) {
 			t.Errorf("%s: %+v", name, o)
+		}
+		if len(e.Warnings) != 1 || e.Warnings[0].Name != o.Message {
+			t.Errorf("%s: the warnings are %+v", name, e.Warnings)
 		}
 	}
 }

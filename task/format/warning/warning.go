@@ -22,11 +22,15 @@ const (
 	Rescued        task.WarningKind = "rescued"
 )
 
+// Overwritten is the loss of originals in a container. Its name is the message of the failure, which -q would hide.
+const Overwritten task.WarningKind = "overwritten"
+
 var sentences = map[task.WarningKind]func(Facts) string{
 	DroppedFile:    droppedFile,
 	ReplacedOutput: replacedOutput,
 	Unmounted:      unmounted,
 	Rescued:        rescued,
+	Overwritten:    overwritten,
 	Revived:        revived,
 	task.WentBack:  wentBack,
 }
@@ -80,6 +84,10 @@ func unmounted(f Facts) string {
 func rescued(f Facts) string {
 	return fmt.Sprintf("%s moved files to a folder that exists only in its container. lanjobs has kept a copy of those that it found, such as %s on %s. %s",
 		f.Who, f.file(), f.Machine, mountAdvice(f))
+}
+
+func overwritten(f Facts) string {
+	return fmt.Sprintf("%s has lost files on %s: %s. A retry loses more, unless you add --update --set 'placement.paths=[DIR]'", f.Who, f.Machine, f.Name)
 }
 
 func mountAdvice(f Facts) string {
