@@ -47,6 +47,8 @@ func TestQuietHidesOnlyTheNoteAboutSlurm(t *testing.T) {
 	b.notesOnlyIf(true, "lanjobs run -q --detach -- sh fit.sh", "Slurm")
 	b.notesOnlyIf(true, "lanjobs run --detach -- sh both.sh", "timeout=1m")
 	b.notesOnlyIf(false, "lanjobs run -q --detach -- sh both.sh", "Slurm")
+	b.write("both.py", "#SBATCH --array=0-1\nprint(os.getenv('SLURM_ARRAY_TASK_ID') or os.getenv('LANJOBS_SHARD'))\n")
+	b.notesOnlyIf(false, "lanjobs run -q --detach --shards 2 -- python3 both.py", "Slurm")
 }
 
 func TestAJobFileWithAnSbatchCommentStaysAJobFile(t *testing.T) {

@@ -43,7 +43,7 @@ type Advice struct {
 	NeedsList bool     // the line cannot be corrected, because the indexes have no place in it
 
 	LeftOut  []string // the options that lanjobs does not translate
-	Unknown  []string // those of Empty for which there is no value
+	Unknown  []string // the variables that the line should set, but for which there is no value
 	Programs []string // what the script calls that a machine without Slurm may lack
 }
 
@@ -57,7 +57,7 @@ func (s *Script) Advise(line Line) *Advice {
 	if s.hasOwnIndex(line) {
 		a.Empty = slices.DeleteFunc(a.Empty, func(name string) bool { return name == IndexVar })
 	}
-	a.IsWrong = len(a.Empty) > 0
+	a.IsWrong = slices.ContainsFunc(a.Empty, func(name string) bool { return slices.Contains(s.uses.essential, name) })
 	tasks := s.adviseArray(a, line)
 	s.adviseName(a, line)
 	s.adviseLimits(a, line)
@@ -93,6 +93,15 @@ func (s *Script) hasOwnIndex(line Line) bool {
 	return s.isSet(IndexVar, line) || isAlwaysGuarded && slices.ContainsFunc(s.uses.fallbacks, hasValue)
 }
 
+// mayDoWithoutIndex reports whether the script may be right without an index, although its text does not prove it.
+func (s *Script) mayDoWithoutIndex(line Line) bool {
+	if s.isSh {
+		return s.uses.worksWithoutIndex
+	}
+	readsShard := line.Tasks == Numbered && strings.Contains(s.text, "LANJOBS_SHARD")
+	return readsShard || s.getsArgs(line)
+}
+
 // exampleArray stands for an array that was given on the command line of sbatch.
 var exampleArray = array{indexes: []int{1, 2, 3, 4}}
 
@@ -106,8 +115,7 @@ func (s *Script) adviseArray(a *Advice, line Line) array {
 	}
 	if hasArray {
 		a.Ignored = append(a.Ignored, option{"array", value}.String())
-		mayUseArgs := !s.isSh && s.getsArgs(line)
-		a.IsWrong = a.IsWrong || !mayUseArgs && !s.setsDefault(IndexVar)
+		a.IsWrong = a.IsWrong || !s.mayDoWithoutIndex(line)
 	}
 	switch {
 	case line.Tasks == EachLine:
@@ -174,10 +182,11 @@ func (s *Script) adviseVariables(a *Advice, line Line, tasks array) {
 		// Slurm sets these two only on request, and a script that tests a variable would believe that it runs under Slurm.
 		keepsDefault := name == cpusVar || name == "SLURM_NTASKS" || slices.Contains(s.uses.tested, name)
 		helpsArray := len(tasks.indexes) > 0 && !keepsDefault && !s.isSet(name, line)
+		needsNumber := slices.Contains(jobIDs, name) && slices.Contains(s.uses.passedOn, name)
 		flag := setFlag("env."+name, values[name])
 		switch {
 		case name == IndexVar, slices.Contains(a.Flags, flag[1]):
-		case values[name] == "" && isNeeded:
+		case values[name] == "" && isNeeded, needsNumber && (isNeeded || helpsArray):
 			a.Unknown = append(a.Unknown, name)
 		case values[name] != "" && (isNeeded || helpsArray):
 			a.Flags = append(a.Flags, flag...)

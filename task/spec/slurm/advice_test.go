@@ -1,6 +1,7 @@
 package slurm
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -56,7 +57,33 @@ func TestOnlyWrongResultsGetAWarning(t *testing.T) {
 		{"./x", "cd $SLURM_SUBMIT_DIR", warning},
 		{"sh -c echo$SLURM_ARRAY_TASK_ID", "", warning},
 		{"./x", "#SBATCH --time=1\necho ${SLURM_CPUS_PER_TASK:-1}", note},
-		{"./x", array + ": ${SLURM_ARRAY_TASK_ID:=1}; echo $SLURM_ARRAY_TASK_ID", note},
+		{"./x", array + ": ${SLURM_ARRAY_TASK_ID:=1}; echo $SLURM_ARRAY_TASK_ID", warning},
+		{"./x", array + `if [ -z "$SLURM_ARRAY_TASK_ID" ]; then SLURM_ARRAY_TASK_ID=1; mkdir -p d; fi`, warning},
+		{"./x", array + `[ -n "$SLURM_ARRAY_TASK_ID" ] || export SLURM_ARRAY_TASK_ID="1"`, warning},
+		{"./x", array + `if [ -z "$SLURM_ARRAY_TASK_ID" ]; then i=1; else i=$SLURM_ARRAY_TASK_ID; fi; fit $i`, warning},
+		{"./x", array + `if [ -z "$SLURM_ARRAY_TASK_ID" ]; then echo no index; exit; fi`, warning},
+		{"./x", array + `if [ -n "$SLURM_ARRAY_TASK_ID" ]; then for i in a b; do fit $i; done; fi`, warning},
+		{"./x", array + `if [ -z "$SLURM_ARRAY_TASK_ID" ]; then for i in 1 2 3 4; do echo $i; done; else echo $SLURM_ARRAY_TASK_ID; fi`, note},
+		{"./x", array + `if [[ -v SLURM_ARRAY_TASK_ID ]]; then fit $SLURM_ARRAY_TASK_ID; else fit --all; fi`, note},
+		{"./x", array + `if [ ! -z "$SLURM_ARRAY_TASK_ID" ]; then i=$SLURM_ARRAY_TASK_ID; else i=$(seq 4); fi`, note},
+		{"./x", array + `[ "$SLURM_ARRAY_TASK_ID" = "" ] && exec fit --all`, note},
+		{"./x", array + `case "$SLURM_ARRAY_TASK_ID" in "") fit --all;; *) fit $SLURM_ARRAY_TASK_ID;; esac`, note},
+		{"./x", `echo "job $SLURM_JOB_ID" >&2; echo 42`, note},
+		{"./x", `printf '%s\n' $SLURM_NTASKS 2>/dev/null; fit ${SLURM_NTASKS:-1}`, note},
+		{"./x", `{ echo $SLURM_JOB_ID >/dev/stderr; fit; } >out`, note},
+		{"./x", `echo $SLURM_ARRAY_TASK_ID`, warning},
+		{"./x", `echo $SLURM_JOB_ID; fit $SLURM_JOB_ID`, warning},
+		{"./x", `echo $SLURM_JOB_ID >out`, warning},
+		{"./x", `{ echo $SLURM_JOB_ID; } >out`, warning},
+		{"./x", `echo 42 >out.$SLURM_JOB_ID`, warning},
+		{"./x", `echo $SLURM_JOB_ID | fit`, warning},
+		{"./x", `a=$(echo $SLURM_JOB_ID)`, warning},
+		{"./x", `echo "$(fit $SLURM_JOB_ID)"`, warning},
+		{"./x", `echo $(($SLURM_JOB_ID % 1000))`, warning},
+		{"./x", `printf -v a %s $SLURM_JOB_ID`, warning},
+		{"./x 3", array + ": ${SLURM_ARRAY_TASK_ID:=$1}", nothing},
+		{"./x 3", array + `if [ -z "$SLURM_ARRAY_TASK_ID" ]; then SLURM_ARRAY_TASK_ID=$1; fi`, nothing},
+		{"./x", ": ${SLURM_ARRAY_TASK_ID:=1}; echo $SLURM_ARRAY_TASK_ID", nothing},
 		{"cat x", array, nothing},
 		{"sbatch ./x", array, nothing},
 		{"bash -n x", array, nothing},
@@ -81,6 +108,72 @@ func TestOnlyWrongResultsGetAWarning(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s with %q gets %s, want %s", c.command, c.script, got, c.want)
+		}
+	}
+}
+
+func TestAJobIDThatMayBeANumberGetsNoText(t *testing.T) {
+	for script, isUnknown := range map[string]bool{
+		"echo $((SLURM_JOB_ID % 1000))":               true,
+		"echo $((${SLURM_ARRAY_JOB_ID:-0} % 1000))":   true,
+		"fit --seed=$SLURM_JOBID":                     true,
+		"seed=$SLURM_JOB_ID; echo $((seed % 1000))":   true,
+		"echo $SLURM_JOB_ID | fit":                    true,
+		"echo $SLURM_JOB_ID; fit >out.$SLURM_JOB_ID":  false,
+		"fit $SLURM_SUBMIT_DIR; echo $SLURM_JOBID >a": false,
+	} {
+		a := Parse("x.sh", "#SBATCH --array=1-4\n"+script).Advise(Line{MayBePipe: true})
+		hasText := strings.Contains(strings.Join(a.Flags, " "), "LANJOBS_JOB_ID")
+		if hasText == isUnknown || len(a.Unknown) > 0 != isUnknown {
+			t.Errorf("%s: %+v", script, a)
+		}
+	}
+}
+
+func TestAScriptInAnotherLanguageMayReadItsShard(t *testing.T) {
+	const header = "#!/usr/bin/env python3\n#SBATCH --array=0-1\n"
+	const fallsBack = header + `print(os.getenv("SLURM_ARRAY_TASK_ID") or os.getenv("LANJOBS_SHARD"))`
+	for _, c := range []struct {
+		script  string
+		tasks   Tasks
+		isWrong bool
+	}{
+		{fallsBack, Numbered, false},
+		{fallsBack, Once, true},
+		{header, Numbered, true},
+	} {
+		if a := Parse("x.py", c.script).Advise(Line{Tasks: c.tasks}); a.IsWrong != c.isWrong {
+			t.Errorf("%+v: %+v", c, a)
+		}
+	}
+}
+
+func TestAConstantIndexInASourcedFileGetsAWarning(t *testing.T) {
+	files := map[string]string{"./x": "#SBATCH --array=1-4\n. ./defaults", "./defaults": ": ${SLURM_ARRAY_TASK_ID:=1}"}
+	found := ExecutedBy([]string{"./x"}, func(name string) string { return files[name] })
+	if a := found[0].Advise(Line{}); !a.IsWrong {
+		t.Errorf("%+v", a)
+	}
+}
+
+func TestALiteralCdIsFollowed(t *testing.T) {
+	files := map[string]string{"d/fit.sh": "cd $SLURM_SUBMIT_DIR", "/e/fit.sh": "cd $SLURM_SUBMIT_DIR"}
+	for text, want := range map[string]int{
+		"cd d && ./fit.sh":        1,
+		"cd d; cd /e; sh fit.sh":  1,
+		"cd d && /e/fit.sh":       1,
+		"cd e && d/fit.sh":        0,
+		"cd $a && ../d/fit.sh":    0,
+		"cd d && cd && sh fit.sh": 0,
+	} {
+		found := ExecutedBy([]string{"sh", "-c", text}, func(name string) string { return files[name] })
+		if len(found) != want {
+			t.Errorf("%s executes %d scripts, want %d", text, len(found), want)
+		}
+		for _, s := range found {
+			if a := s.Advise(Line{Dir: "/start"}); !slices.Contains(a.Unknown, "SLURM_SUBMIT_DIR") {
+				t.Errorf("%s gets the folder that it has left: %+v", text, a)
+			}
 		}
 	}
 }

@@ -12,19 +12,30 @@ import (
 // ReadFunc returns the text of a file that a command names, or "" if it is not a regular file.
 type ReadFunc func(name string) string
 
+// inFolder returns the function that reads files after a cd.
+func (read ReadFunc) inFolder(dir string) ReadFunc {
+	return func(name string) string {
+		if path.IsAbs(name) || strings.HasPrefix(name, "~") {
+			return read(name)
+		}
+		return read(path.Join(dir, name))
+	}
+}
+
 // Script is a script that was written for Slurm, as a command executes it.
 type Script struct {
 	Name string // "" for the text of sh -c
 	// IsWindowsText means that it has CRLF line ends or a byte order mark, on which sh and sbatch fail.
 	IsWindowsText bool
 
-	text     string
-	header   header
-	uses     uses
-	isSh     bool
-	calls    []shell.Call
-	supplied []string // the variables that the command, or a file that the script sources, sets
-	hasArgs  bool
+	text      string
+	header    header
+	uses      uses
+	isSh      bool
+	calls     []shell.Call
+	supplied  []string // the variables that the command, or a file that the script sources, sets
+	hasArgs   bool
+	followsCd bool // the command changes its folder before it starts the script
 }
 
 // Parse returns the script in a file, or nil if it neither has #SBATCH lines nor reads a variable of Slurm.
@@ -131,7 +142,9 @@ func (s *Script) addSourced(read ReadFunc) {
 	for _, call := range s.calls {
 		if len(call.Words) > 1 && (call.Words[0] == "." || call.Words[0] == "source") {
 			other := usesOf(read(call.Words[1]))
-			s.supplied = slices.Concat(s.supplied, other.assigned, other.defaulted)
+			s.supplied = append(s.supplied, other.assigned...)
+			s.uses.defaulted = addOnce(s.uses.defaulted, other.defaulted...)
+			s.uses.fallbacks = addOnce(s.uses.fallbacks, other.fallbacks...)
 		}
 	}
 }
@@ -143,9 +156,15 @@ func inInline(text string, read ReadFunc) (found []*Script) {
 	if slices.Contains(inline.uses.unguarded, IndexVar) {
 		found = append(found, inline)
 	}
+	followsCd := false
 	for _, call := range inline.calls {
 		if len(call.Words) > 0 && call.Words[0] == "cd" { // later names mean other files
-			break
+			isLiteral := len(call.Words) == 2 && call.Words[1] != "-" && !strings.Contains(call.Words[1], "$")
+			if !isLiteral {
+				break
+			}
+			read = read.inFolder(call.Words[1])
+			followsCd = true
 		}
 		words, supplied := unwrap(call.Words)
 		if len(words) == 0 {
@@ -153,6 +172,7 @@ func inInline(text string, read ReadFunc) (found []*Script) {
 		}
 		if s := inFile(words, read); s != nil {
 			s.supplied = slices.Concat(s.supplied, supplied, inline.supplied, inline.uses.assigned, inline.uses.defaulted)
+			s.followsCd = followsCd
 			found = append(found, s)
 		}
 	}

@@ -3,6 +3,8 @@
 //
 //	header.go    the options of the #SBATCH lines. array.go and limits.go read their values
 //	uses.go      which of Slurm's variables a script needs. guards.go finds the tests that make one optional
+//	targets.go   where the value of a variable goes: to the log, a file or a program
+//	absence.go   what a script does if its test finds no index
 //	command.go   which script a command executes
 //	advice.go    what a line of lanjobs run lacks for that script. variables.go has the values for Slurm's variables
 //

@@ -19,8 +19,7 @@ func testedBy(node syntax.Node) (names []string) {
 			names = append(testedBy(n.X.Cmd), testedBy(n.Y.Cmd)...)
 		}
 	case *syntax.CaseClause:
-		isEmpty := func(pattern *syntax.Word) bool { return source(pattern) == "" }
-		if slices.ContainsFunc(n.Items, func(item *syntax.CaseItem) bool { return slices.ContainsFunc(item.Patterns, isEmpty) }) {
+		if slices.ContainsFunc(n.Items, matchesEmpty) {
 			names = readIn(n.Word)
 		}
 	case *syntax.TestClause:
@@ -31,6 +30,10 @@ func testedBy(node syntax.Node) (names []string) {
 		}
 	}
 	return slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, varPrefix) })
+}
+
+func matchesEmpty(item *syntax.CaseItem) bool {
+	return slices.ContainsFunc(item.Patterns, func(pattern *syntax.Word) bool { return source(pattern) == "" })
 }
 
 // comparisons are the operators of a test that need a value on each side.

@@ -17,16 +17,23 @@ const varPrefix = "SLURM_"
 type uses struct {
 	read      []string // Slurm's variables, in the order of the text
 	unguarded []string
+	essential []string // those of unguarded that do more than appear in the log
+	passedOn  []string // those that reach arithmetic, a program or another variable
 	tested    []string
 	assigned  []string // all variables that the script sets
 	defaulted []string // those that it sets only if they are empty
 	fallbacks []string // the variables that it reads in the place of a missing index
+
+	worksWithoutIndex bool // it tests the index, and has work to do if there is none
+	targets           targets
 }
 
 func usesOf(text string) (u uses) {
 	for _, grammar := range []syntax.LangVariant{syntax.LangBash, syntax.LangZsh} {
 		file, err := syntax.NewParser(syntax.Variant(grammar)).Parse(strings.NewReader(text), "")
 		if err == nil {
+			u.targets = targets{}
+			u.targets.find(file, toLog)
 			u.walk(file, false)
 			break
 		}
@@ -40,6 +47,7 @@ func (u *uses) walk(root syntax.Node, isGuarded bool) {
 			u.tested = addOnce(u.tested, tested...)
 			if slices.Contains(tested, IndexVar) {
 				u.fallbacks = addOnce(u.fallbacks, readIn(node)...)
+				u.worksWithoutIndex = u.worksWithoutIndex || doesWork(withoutIndex(node))
 			}
 			if !isGuarded {
 				u.walk(node, true)
@@ -53,19 +61,26 @@ func (u *uses) walk(root syntax.Node, isGuarded bool) {
 			return false
 		}
 		for _, name := range readBy(node) {
-			u.noteRead(name, isGuarded)
+			u.noteRead(name, u.targets[node], isGuarded)
 		}
 		return true
 	})
 }
 
-func (u *uses) noteRead(name string, isGuarded bool) {
+func (u *uses) noteRead(name string, to target, isGuarded bool) {
 	if !strings.HasPrefix(name, varPrefix) {
 		return
 	}
 	u.read = addOnce(u.read, name)
-	if !isGuarded && !slices.Contains(u.tested, name) {
-		u.unguarded = addOnce(u.unguarded, name)
+	if to == toProgram {
+		u.passedOn = addOnce(u.passedOn, name)
+	}
+	if isGuarded || slices.Contains(u.tested, name) {
+		return
+	}
+	u.unguarded = addOnce(u.unguarded, name)
+	if to != toLog || name == IndexVar {
+		u.essential = addOnce(u.essential, name)
 	}
 }
 
@@ -76,7 +91,7 @@ func hasDefault(p *syntax.ParamExp) bool {
 // noteDefault is for ${NAME:-word}, ${NAME:=word} and ${NAME:+word}.
 func (u *uses) noteDefault(p *syntax.ParamExp, isGuarded bool) {
 	name, operator := p.Param.Value, p.Exp.Op.String()
-	u.noteRead(name, true)
+	u.noteRead(name, u.targets[p], true)
 	if strings.Contains(operator, "=") {
 		u.defaulted = addOnce(u.defaulted, name)
 	}
@@ -101,6 +116,8 @@ func (u *uses) noteAssignments(node syntax.Node) {
 		case n.Name == nil, n.Naked:
 		case n.Value != nil && slices.Contains(readIn(n.Value), n.Name.Value):
 			u.defaulted = addOnce(u.defaulted, n.Name.Value)
+		case isConstantIndex(n) && slices.Contains(u.tested, IndexVar):
+			u.defaulted = addOnce(u.defaulted, IndexVar)
 		default:
 			u.assigned = addOnce(u.assigned, n.Name.Value)
 		}

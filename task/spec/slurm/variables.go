@@ -10,6 +10,9 @@ import (
 
 const cpusVar = "SLURM_CPUS_PER_TASK"
 
+// jobIDs are numbers in Slurm, but not in lanjobs. In arithmetic, sh would silently take their values for 0.
+var jobIDs = []string{"SLURM_JOB_ID", "SLURM_JOBID", "SLURM_ARRAY_JOB_ID"}
+
 // fileName returns what Slurm calls a job without --job-name.
 func (s *Script) fileName() string { return path.Base(cmp.Or(s.Name, "sh")) }
 
@@ -30,6 +33,9 @@ func (s *Script) values(line Line, tasks array) map[string]string {
 		cpusVar: cpus, "SLURM_CPUS_ON_NODE": cpus, "SLURM_JOB_CPUS_PER_NODE": cpus,
 		"SLURM_JOB_NUM_NODES": "1", "SLURM_NNODES": "1", "SLURM_NTASKS": "1", "SLURM_NPROCS": "1",
 		"SLURM_PROCID": "0", "SLURM_LOCALID": "0", "SLURM_NODEID": "0",
+	}
+	if s.followsCd { // sbatch would have been called in the other folder
+		delete(values, "SLURM_SUBMIT_DIR")
 	}
 	if mebibytes := parseMebibytes(of("mem", "")); mebibytes > 0 {
 		values["SLURM_MEM_PER_NODE"] = strconv.FormatInt(mebibytes, 10)
