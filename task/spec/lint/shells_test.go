@@ -62,8 +62,8 @@ func TestHelperThatSwallowsTheListOfALoopIsNoted(t *testing.T) {
 	expectNotes(t, map[string]string{
 		loop(save): noted,
 		loop("if a; then b && " + save + " >log; fi"): noted,
-		loop("sh save.sh"):                            noted,
-		"f() { " + save + "; f; }; f; " + loop("f"):   noted,
+		loop("sh save.sh"):                          noted,
+		"f() { " + save + "; f; }; f; " + loop("f"): noted,
 
 		loop(save + " </dev/null"):                             "",
 		loop("echo $x | { " + save + "; }"):                    "",
