@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/autosave"
+	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/task/system/async"
@@ -41,6 +42,8 @@ func (r *Runner) newSaver(a *attempt) *autoSaver {
 		CheckRoom: r.checkRoomForCopy,
 		Describe:  r.newCheckpointer(a, &paths).describe,
 		Warn:      warn,
+
+		RecipeWords: func() map[string]bool { return recipeWords(files.MarkName + "=" + paths.Dir) },
 	}, a.ran.Duration())}
 }
 

@@ -78,7 +78,7 @@ func (s *Saver) copyHeld(ctx context.Context, look *guard.Look) (*localCopy, err
 func (s *Saver) copy(list workspace.Listing, goOn func() error) (*localCopy, error) {
 	c := &localCopy{stamps: list.Stamps(), isSteady: map[string]bool{}}
 	c.open = s.history.openFiles()
-	c.revived = s.history.withOpenTargets(s.Workspace.ReviewRevived())
+	c.revived = s.withOpenTargets(s.Workspace.ReviewRevived(), c.open)
 	for name, stamp := range c.stamps {
 		c.isSteady[name] = stamp.IsSettled() && !s.history.files[name].isOpen
 	}

@@ -2,6 +2,7 @@ package autosave
 
 import (
 	"maps"
+	"path"
 	"slices"
 
 	"lanjobs/task"
@@ -42,10 +43,14 @@ func (h *history) openFiles() (names []string) {
 
 // withOpenTargets adds to marks the open files that a recipe of make names. After a power cut nobody deletes such a target, and make may
 // also finish it between the save and a stop. A log that a recipe names is written again when that recipe is repeated.
-func (h *history) withOpenTargets(marks []task.RevivedFile) []task.RevivedFile {
-	for _, name := range h.openFiles() {
+func (s *Saver) withOpenTargets(marks []task.RevivedFile, open []string) []task.RevivedFile {
+	if len(open) == 0 || s.RecipeWords == nil {
+		return marks
+	}
+	isInRecipe := s.RecipeWords()
+	for _, name := range open {
 		isMarked := slices.ContainsFunc(marks, func(mark task.RevivedFile) bool { return mark.Name == name })
-		if h.files[name].isInRecipe && !isMarked && len(marks) < task.MaxRevived {
+		if isInRecipe[path.Base(name)] && !isMarked && len(marks) < task.MaxRevived {
 			marks = append(marks, task.RevivedFile{Name: name})
 		}
 	}

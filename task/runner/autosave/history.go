@@ -3,7 +3,6 @@ package autosave
 import (
 	"cmp"
 	"maps"
-	"path"
 	"slices"
 	"time"
 
@@ -49,7 +48,6 @@ type fileHistory struct {
 
 	isOpen     bool
 	isAppended bool
-	isInRecipe bool // it is open, and a running command of make names it
 	openSince  time.Duration
 	fullSize   int64 // the largest size since it was last seen closed
 	// wasFinished means that this attempt has written and closed the file, and isReopened that it has begun to write it anew.
@@ -113,7 +111,6 @@ func (h *history) add(look *guard.Look, list listing) {
 		}
 		f.noteUse(isOpen, how)
 		f.isAppended = slices.Contains(look.Appended, stamp.Inode)
-		f.isInRecipe = isOpen && slices.Contains(look.RecipeWords, path.Base(name))
 	}
 	h.noteDeleted(list)
 }

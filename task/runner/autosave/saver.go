@@ -38,6 +38,8 @@ type Config struct {
 	CheckRoom func(size int64) error
 	// Describe is called while the task stands still. It returns what records the checkpoint of that moment.
 	Describe func() (workspace.CheckpointRecorder, error)
+	// RecipeWords returns the words of the commands that make is running for the task. It may be nil.
+	RecipeWords func() map[string]bool
 	// Warn gives the job a warning, which the next checkpoint takes back.
 	Warn func(context.Context, task.Obstacle)
 }

@@ -7,27 +7,21 @@ import (
 	"unicode"
 )
 
-// maxRecipeBytes bounds Writing.RecipeWords, which is sent with each look. Further words are left out.
-const maxRecipeBytes = 16 << 10
-
-// recipeWords returns Writing.RecipeWords. make puts the name of a target into the command that makes it.
-func recipeWords(procs []Info) (words []string) {
+// RecipeWords returns the words of the commands that make is running with a mark in their environment. make puts the name of a target into
+// the command that makes it. A path counts as several words.
+func RecipeWords(procs []Info, mark string) map[string]bool {
 	isMake := map[int]bool{}
 	for _, p := range procs {
 		isMake[p.PID] = p.Name == "make" || p.Name == "gmake"
 	}
-	isKnown := map[string]bool{}
-	size := 0
+	words := map[string]bool{}
 	for _, p := range procs {
-		if !isMake[p.PPID] || isMake[p.PID] {
+		isRecipe := isMake[p.PPID] && !isMake[p.PID]
+		if !isRecipe || !HasMark(p.PID, mark) {
 			continue
 		}
-		for _, word := range strings.FieldsFunc(strings.Join(readArguments(p.PID), " "), endsFileName) {
-			if !isKnown[word] && size+len(word) <= maxRecipeBytes {
-				isKnown[word] = true
-				words = append(words, word)
-				size += len(word)
-			}
+		for word := range strings.FieldsFuncSeq(strings.Join(readArguments(p.PID), " "), endsFileName) {
+			words[word] = true
 		}
 	}
 	return words

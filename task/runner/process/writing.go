@@ -8,8 +8,6 @@ type Writing struct {
 	Appended []uint64 `json:"appended,omitempty"`
 	// Piped means that a process prints into a pipe whose reader would get SIGTERM too. Its handler may then die at its first message.
 	Piped bool `json:"piped,omitempty"`
-	// RecipeWords has the file names, without their folders, in the running commands of make. It is empty on Windows.
-	RecipeWords []string `json:"recipe_words,omitempty"`
 	// Unknown, if set, says why the lists may be incomplete.
 	Unknown string `json:"unknown,omitempty"`
 }

@@ -17,7 +17,6 @@ func WritingOf(procs []Info, dir string) (w Writing) {
 	if err != nil {
 		return Writing{Unknown: err.Error()}
 	}
-	w.RecipeWords = recipeWords(procs)
 	for _, p := range procs {
 		isHidden := w.add(p.PID, folder)
 		if isHidden && stillRuns(p) && !slices.Contains(otherHelpers, p.Name) {
