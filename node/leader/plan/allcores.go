@@ -9,6 +9,7 @@ import (
 
 // A machine offers only a share of its cores, so a task that asks for all of them fits nowhere. If no machine offers enough, such a task
 // takes all that a machine with enough cores offers. This does not apply where the owner has set --reserve.
+// Such a task does not wait for other programs, because no machine is ever quite idle.
 
 // fitsNoOffer reports whether a stage asks for more CPUs than any suitable machine offers. A machine counts even while it is away. In a
 // broadcast no machine can stand in for another, so each is judged alone.
@@ -44,14 +45,4 @@ func (m *member) asked(need *claim) amounts {
 		asked[cpu] = m.usable(cpu, m.size()[cpu])
 	}
 	return asked
-}
-
-// foreignCPU returns how much of the load of other programs counts against an attempt. No machine is ever quite idle, so one that takes
-// all cores waits only while they use more than half of the machine.
-func (m *member) foreignCPU(need *claim) int {
-	foreign := max(int(m.load.CPU*1000)-m.booked[cpu], 0)
-	if m.givesAllCores(need) && foreign <= m.size()[cpu]/2 {
-		return 0
-	}
-	return foreign
 }

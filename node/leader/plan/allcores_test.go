@@ -45,7 +45,7 @@ func TestTaskForAllCoresStartsIfNoMachineOffersEnough(t *testing.T) {
 		"more than the cores":            {machines: []task.NodeInfo{pc}, cores: 9},
 		"beside a smaller machine":       {machines: []task.NodeInfo{pc, withCores("pi", 4, 0)}, cores: 8, want: []task.NodeID{"pc"}},
 		"an idle desktop":                {machines: []task.NodeInfo{pc}, cores: 8, load: 1.7, want: []task.NodeID{"pc"}},
-		"a busy desktop":                 {machines: []task.NodeInfo{pc}, cores: 8, load: 4.5},
+		"a busy desktop":                 {machines: []task.NodeInfo{pc}, cores: 8, load: 7.5, want: []task.NodeID{"pc"}},
 		"the owner's reserve":            {machines: []task.NodeInfo{withCores("pc", 8, 20)}, cores: 8},
 		"a larger machine":               {machines: []task.NodeInfo{pc, server}, cores: 8, want: []task.NodeID{"server"}},
 		"a larger machine that is away":  {machines: []task.NodeInfo{pc, server}, cores: 8, drained: "server"},

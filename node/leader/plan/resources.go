@@ -75,7 +75,7 @@ func (m *member) enough(need *claim) bool {
 // shortageNow returns the resource of which a machine has too little left for one more attempt, or the zero Shortage.
 //
 // Load that the last heartbeat measured beyond the reservations comes from other programs, and counts as taken. Their CPU use is
-// ignored if the attempt needs at most one CPU, because the operating system shares CPUs fairly.
+// ignored if the attempt needs at most one CPU or takes all cores, because the operating system shares CPUs fairly.
 // This exception does not apply if the machine's owner has reserved a share.
 //
 // It is not known how much running attempts have written to disk, so their whole reservation is subtracted from the free space.
@@ -85,8 +85,9 @@ func (m *member) shortageNow(need *claim) Shortage { return m.shortageBeside(nee
 func (m *member) shortageBeside(need *claim, further amounts) Shortage {
 	used, available := m.claimed.amounts.plus(further), m.size()
 	if m.load != (task.Load{}) {
-		if need.amounts[cpu] > task.DefaultMilliCPU || m.info.Reserve > 0 {
-			used[cpu] += m.foreignCPU(need)
+		waitsForOthers := need.amounts[cpu] > task.DefaultMilliCPU && !m.givesAllCores(need)
+		if waitsForOthers || m.info.Reserve > 0 {
+			used[cpu] += max(int(m.load.CPU*1000)-m.booked[cpu], 0)
 		}
 		used[memory] += max(m.info.MemoryMB-m.load.MemFreeMB-m.booked[memory], 0)
 	}
