@@ -138,7 +138,7 @@ var excuses = []struct {
 		{"environment.md", "printenv MODE"}, {"environment.md", "printenv OMP"}, {"environment.md", "ssh"}, {"gpus.md", "vllm"},
 		{"http-api.md", "name: announce"}, {"job-files.md", "name: hello"}, {"machines.md", "hostname"}, {"queues.md", "sleep"}, {"team.md", "sleep"},
 		{"run.md", "seq 100"}, {"run.md", "basename"}, {"run.md", "wc -l"}, {"run.md", "cut -d"}, {"run.md", "echo {+}"}, {"run.md", "{model}"},
-		{"run.md", "{seed}"}, {"run.md", "uname"}, {"run.md", "grep -c"},
+		{"run.md", "{seed}"}, {"run.md", "uname"}, {"run.md", "exit 3"},
 		{"schedules.md", "name: nightly"}, {"schedules.md", "name: report"}, {"schedules.md", "name: billing"},
 		{"setup-scripts.md", "name: sweep"}, {"setup-scripts.md", "--setup-files"}, {"sweeps.md", " -k "}, {"sync.md", "--dry-run"},
 		{"tasks.md", "name: greet"}, {"upgrade.md", "name: update"},
