@@ -150,6 +150,7 @@ var excuses = []struct {
 	}},
 	{"the name of its file has the fence, so no two runs are equal", []place{{"checkpoints.md", "make_part"}}},
 	{"it needs a container", []place{{"containers.md", "sweep.py"}, {"containers.md", "name: transcribe"}, {"tasks.md", "name: encode"}, {file: "image.yaml"}}},
+	{"another tool owns its retries; TestNetGuideWithQuickTools interrupts it", []place{{file: "other-tools.md"}}},
 	{"TestRealPrograms plays it", []place{{"checkpoints.md", "gmx mdrun"}, {file: "povray.yaml"}}},
 	{"it needs Windows", []place{{file: "windows.yaml"}, {file: "sources-windows.yaml"}}},
 	{"it needs Blender or ffmpeg; the recipe's own tests in cli/tests/e2e compare its frames", []place{
