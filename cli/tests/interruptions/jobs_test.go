@@ -139,6 +139,7 @@ var excuses = []struct {
 		{"http-api.md", "name: announce"}, {"job-files.md", "name: hello"}, {"machines.md", "hostname"}, {"queues.md", "sleep"}, {"team.md", "sleep"},
 		{"run.md", "seq 100"}, {"run.md", "basename"}, {"run.md", "wc -l"}, {"run.md", "cut -d"}, {"run.md", "echo {+}"}, {"run.md", "{model}"},
 		{"run.md", "{seed}"}, {"run.md", "uname"}, {"run.md", "exit 3"},
+		{"other-tools.md", "--each"}, {"other-tools.md", "submit --wait"}, {"other-tools.md", "--lines -"},
 		{"schedules.md", "name: nightly"}, {"schedules.md", "name: report"}, {"schedules.md", "name: billing"},
 		{"setup-scripts.md", "name: sweep"}, {"setup-scripts.md", "--setup-files"}, {"sweeps.md", " -k "}, {"sync.md", "--dry-run"},
 		{"tasks.md", "name: greet"}, {"upgrade.md", "name: update"},
@@ -150,7 +151,10 @@ var excuses = []struct {
 	}},
 	{"the name of its file has the fence, so no two runs are equal", []place{{"checkpoints.md", "make_part"}}},
 	{"it needs a container", []place{{"containers.md", "sweep.py"}, {"containers.md", "name: transcribe"}, {"tasks.md", "name: encode"}, {file: "image.yaml"}}},
-	{"another tool owns its retries; TestNetGuideWithQuickTools interrupts it", []place{{file: "other-tools.md"}}},
+	{"another tool owns its retries; TestNetGuideWithQuickTools interrupts it", []place{
+		{"other-tools.md", "make -j20"}, {"other-tools.md", "LC_ALL=C"}, {"other-tools.md", "{threads}"}, {"other-tools.md", "xargs"},
+		{"other-tools.md", "--termseq"},
+	}},
 	{"TestRealPrograms plays it", []place{{"checkpoints.md", "gmx mdrun"}, {file: "povray.yaml"}}},
 	{"it needs Windows", []place{{file: "windows.yaml"}, {file: "sources-windows.yaml"}}},
 	{"it needs Blender or ffmpeg; the recipe's own tests in cli/tests/e2e compare its frames", []place{
