@@ -58,7 +58,7 @@ func containerOverwritesFilesOfOtherFolders(t *testing.T, _ *podmantest.Podman) 
 		dir := top + "/new"
 		advice := "placement.paths: [" + top + "/done]"
 		if c.isLink {
-			dir = t.TempDir() + "/inbox"
+			dir = newScans(t) + "/new/inbox"
 			advice += ", and replace the link " + dir + " by " + top + "/new"
 			if err := os.Symlink(top+"/new", dir); err != nil {
 				t.Fatal(err)
@@ -83,7 +83,7 @@ func containerOverwritesFilesOfOtherFolders(t *testing.T, _ *podmantest.Podman) 
 
 // newScans returns a folder that holds new/1.txt, new/2.txt and the folder done. Its path is short, because messages are clipped.
 func newScans(t *testing.T) string {
-	top, err := os.MkdirTemp("", "scans")
+	top, err := os.MkdirTemp("/tmp", "scans")
 	if err != nil {
 		t.Fatal(err)
 	}
