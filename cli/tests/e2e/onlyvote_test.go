@@ -55,6 +55,8 @@ func TestNetAdviceAboutMissingVotersReachesTheGoal(t *testing.T) {
 	l.Whole(0)
 	works := func(n *harness.Member) { l.Must(n, "run", "--on", n.Name, "--", "true") }
 	const offer = "lanjobs node promote nas --only"
+	// A node looks for its leader every five seconds. An outage before its first look counts as part of its start, and earns no offer.
+	l.Must(nas, "run", "--on", "nas", "--", "sleep", "6")
 
 	w.Cut(anna)
 	w.Cut(ben)
