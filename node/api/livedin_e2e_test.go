@@ -78,7 +78,8 @@ func (c *cluster) terminal(program string) func(line string) string {
 	go func() { _ = server.Serve(listener) }()
 	c.t.Cleanup(func() { _ = server.Close() })
 	return func(line string) string {
-		cmd := exec.Command("script", "-qec", "stty cols 80 rows 24; "+program+" "+line, os.DevNull)
+		// With set -m, the shell starts the command as it would at a prompt.
+		cmd := exec.Command("script", "-qec", "stty cols 80 rows 24; set -m; "+program+" "+line+"; exit $?", os.DevNull)
 		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "LANJOBS_DATA_DIR=" + dir, "NO_COLOR=1", "TERM=xterm", "LANG=C.UTF-8"}
 		out, err := cmd.CombinedOutput()
 		if err != nil {
