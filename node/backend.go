@@ -145,6 +145,7 @@ func (m backend) Process() apitype.ProcessView {
 	v := apitype.ProcessView{PID: os.Getpid(), Exe: cfg.Exe, Version: cfg.Version, DataDir: cfg.DataDir, Service: cfg.Service, Wakes: m.wakes(), Flags: []string{}}
 	v.Origin = m.clones.Origin()
 	v.FirstProcess = upgrade.FirstProcess()
+	v.KeptTasks = m.core.Worker().KeptTasks()
 	if abs, err := filepath.Abs(cfg.DataDir); err == nil {
 		v.DataDir = abs
 	}

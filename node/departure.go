@@ -9,7 +9,9 @@ import (
 	"lanjobs/node/machine/host"
 	"lanjobs/node/machine/upgrade"
 	"lanjobs/node/members/control"
+	"lanjobs/node/worker"
 	"lanjobs/task"
+	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/sleepers"
@@ -22,10 +24,23 @@ const (
 	longestGrace = task.Minute
 )
 
-// Departure says what a stopping node hands over to other machines. It always hands over leadership, and the tasks that can stop cleanly.
+// Departure says what a stopping node hands over to other machines. It always hands over leadership, and the tasks that can save their work.
 type Departure struct {
 	Vote     bool
 	AllTasks bool // also the tasks that lose their work; otherwise they wait for the node to return (worker.Leave)
+	// KeepsTasks is apitype.StopBody.KeepsTasks. AllTasks overrides it.
+	KeepsTasks bool
+}
+
+// keep returns which tasks run on without the node.
+func (d Departure) keep() worker.Keep {
+	switch {
+	case d.AllTasks:
+		return worker.KeepNone
+	case d.KeepsTasks:
+		return worker.KeepUnlessSaving
+	}
+	return worker.KeepUnlessHandling
 }
 
 // DepartureFor implements "who goes away hands over" (cli/tests/rules/LAWS.md).
@@ -58,7 +73,7 @@ func (c *Core) Depart(ctx context.Context, d Departure) {
 	} else {
 		c.stepDown(ctx)
 	}
-	if err := c.worker.Leave(ctx, longestGrace, !d.AllTasks); err != nil {
+	if err := c.worker.Leave(ctx, longestGrace, d.keep()); err != nil {
 		c.parts.Log.Warn("cannot hand over all running tasks before stopping", "error", err)
 	}
 	vote.Wait()
@@ -139,10 +154,10 @@ func (m backend) HandOver(ctx context.Context) error {
 }
 
 // Stop implements api.Process.
-func (m backend) Stop(staysOff bool) {
+func (m backend) Stop(how apitype.StopBody) {
 	next := host.Restarts
-	if staysOff {
+	if how.StaysOff {
 		next = host.StaysOff
 	}
-	m.life.end(responseDelay, outcome{next: next})
+	m.life.end(responseDelay, outcome{next: next, keepsTasks: how.KeepsTasks})
 }

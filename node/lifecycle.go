@@ -36,6 +36,8 @@ type outcome struct {
 	next    host.Sequel // what follows a stop that a command has asked for; the node hands over first unless this is Unknown
 	leave   bool        // archive the node's data, because it has left the cluster
 	restart bool        // restart the node on the same data folder
+	// keepsTasks is apitype.StopBody.KeepsTasks.
+	keepsTasks bool
 	// before is called after the node has stopped and before it restarts. `lanjobs status` shows the notice that it returns.
 	before func() (notice string, err error)
 }
@@ -102,7 +104,9 @@ func (inst *instance) run(ctx context.Context) error {
 		inst.recordStop()
 		how := inst.life.outcome()
 		if how.next != host.Unknown {
-			inst.depart(running, inst.core.DepartureFor(how.next))
+			d := inst.core.DepartureFor(how.next)
+			d.KeepsTasks = how.keepsTasks
+			inst.depart(running, d)
 		}
 		if how.restart {
 			result = errRestart // tasks keep running, because a separate process supervises them

@@ -78,8 +78,8 @@ type Process interface {
 	Process() apitype.ProcessView
 	// HandOver gives the node's vote away before a stop. The error says why the cluster cannot take over from this node.
 	HandOver(ctx context.Context) error
-	// Stop returns at once and then shuts the node down gracefully. If staysOff is true, the node hands over its vote and all tasks.
-	Stop(staysOff bool)
+	// Stop returns at once and then shuts the node down gracefully. how says what follows, and thereby what the node hands over.
+	Stop(how apitype.StopBody)
 }
 
 // Doctor checks this machine and its connections to the others. It may take some seconds.

@@ -69,7 +69,7 @@ func (h *machineHandlers) stop(_ context.Context, _ *request, b apitype.StopBody
 		return nil, errNoProcess
 	}
 	v := h.process.Process()
-	h.process.Stop(b.StaysOff)
+	h.process.Stop(b)
 	return &v, nil
 }
 

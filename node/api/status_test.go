@@ -19,7 +19,7 @@ type body struct {
 func (b *body) Process() apitype.ProcessView {
 	return apitype.ProcessView{PID: 7, Version: "1.4.0"}
 }
-func (b *body) Stop(bool) { b.stops++ }
+func (b *body) Stop(apitype.StopBody) { b.stops++ }
 func (b *body) HandOver(context.Context) error {
 	return task.NewProblem(task.ErrConflict, "nobody is awake", "")
 }

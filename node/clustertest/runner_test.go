@@ -267,6 +267,8 @@ func (r *fakeRunner) Shorten(x task.ExecutionID, d task.Deadlines) {
 
 func (r *fakeRunner) HandlesSIGTERM(task.ExecutionID) bool { return false }
 
+func (r *fakeRunner) Fetches(task.ExecutionID) bool { return false }
+
 func (r *fakeRunner) Preparing() bool { return false }
 
 func (r *fakeRunner) Stop(x task.ExecutionID, reason task.StopReason, _ task.Millis) {

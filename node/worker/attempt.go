@@ -37,6 +37,7 @@ type attempt struct {
 	pinned     bool // no other machine may run the attempt's shard
 	rolling    bool // the stage is a broadcast that runs on a few machines at a time
 	startsOnce bool // the stage has on_stop: fail
+	maySave    bool // the stage has a key for tasks that save their work; see maySave
 
 	giveBackAt      task.Boot     // the attempt is given back if it is still queued at this time
 	width           int           // how many attempts of the guard's slot queue may run at once; 0 if this one is not in that queue

@@ -34,6 +34,8 @@ type Runner interface {
 	Shorten(x task.ExecutionID, d task.Deadlines)
 	// HandlesSIGTERM reports whether an attempt's process is known to have a handler for SIGTERM.
 	HandlesSIGTERM(x task.ExecutionID) bool
+	// Fetches reports whether an attempt is still downloading its files. That work ends with the node.
+	Fetches(x task.ExecutionID) bool
 	// Stop writes the reason to the attempt's LANJOBS_STOP file and sends SIGTERM. After the grace period it kills all processes of the
 	// attempt. A grace period of 0 kills them at once.
 	Stop(x task.ExecutionID, reason task.StopReason, grace task.Millis)

@@ -23,15 +23,15 @@ const (
 	rebootWait = 5 * time.Second
 )
 
-// Leave prepares for a stop of the node. It stops tasks with a grace period of at most longest. If a restart follows, tasks that
-// would lose their work (no SIGTERM handler, no checkpoint) and broadcast tasks keep running until their lease ends. So a task
+// Leave prepares for a stop of the node. It stops tasks with a grace period of at most longest. If a restart may follow, keep says
+// which tasks would lose their work. Those and broadcast tasks keep running until their lease ends. So a task
 // that restarts its own node is neither killed nor run again. If a broadcast runs on a few machines at a time, the next machine
 // waits until this node has restarted or the lease has ended.
-func (w *Worker) Leave(ctx context.Context, longest task.Millis, follows bool) error {
+func (w *Worker) Leave(ctx context.Context, longest task.Millis, keep Keep) error {
 	w.close(reportAfterRestart)
 	_ = w.signals.awaitFor(ctx, w.cfg.Clock, exitWait, w.mayExit)
-	if follows {
-		w.handOver(ctx)
+	if keep != KeepNone {
+		w.handOver(ctx, keep)
 	}
 	mustStop := func(a *attempt) bool { return !a.survivesRestart }
 	w.stopper.halt(mustStop, task.StopShutdown, func(a *attempt) task.Millis { return min(ownGrace(a), longest) })
@@ -48,12 +48,13 @@ func (w *Worker) tasksSettled() bool {
 
 // handOver leaves attempts running during a restart of the node, and shortens their leases. It shortens the guard's deadlines
 // before it tells the leader, so that no task can outlive its lease if a message is lost.
-func (w *Worker) handOver(ctx context.Context) {
-	handlesStop := map[task.Fence]bool{}
+func (w *Worker) handOver(ctx context.Context, keep Keep) {
+	ready := map[task.Fence]readiness{}
 	for _, t := range w.leases.fences() {
-		handlesStop[t] = w.cfg.Runner.HandlesSIGTERM(t.Execution())
+		x := t.Execution()
+		ready[t] = readiness{fetches: w.cfg.Runner.Fetches(x), handlesSIGTERM: w.cfg.Runner.HandlesSIGTERM(x)}
 	}
-	short, fences := w.leases.handOver(handlesStop, w.cfg.Clock.Boot())
+	short, fences := w.leases.handOver(keep, ready, w.cfg.Clock.Boot())
 	if len(short) == 0 {
 		return
 	}

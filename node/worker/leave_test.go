@@ -11,7 +11,16 @@ import (
 // leave stops the node cleanly, as a service manager does, and leaves its tasks running.
 func (n *node) leave(t *testing.T, follows bool) {
 	t.Helper()
-	if err := n.w.Leave(context.Background(), 10*task.Second, follows); err != nil {
+	keep := KeepNone
+	if follows {
+		keep = KeepUnlessHandling
+	}
+	n.leaveKeeping(t, keep)
+}
+
+func (n *node) leaveKeeping(t *testing.T, keep Keep) {
+	t.Helper()
+	if err := n.w.Leave(context.Background(), 10*task.Second, keep); err != nil {
 		t.Error(err)
 	}
 	if err := n.kill(); err != nil {
@@ -102,7 +111,7 @@ func TestLeaveGrantsTheStopGrace(t *testing.T) {
 		n.r.heeds = true
 		l.runs(n, 1)
 		l.confirmed(1)
-		if err := n.w.Leave(context.Background(), task.Minute, true); err != nil {
+		if err := n.w.Leave(context.Background(), task.Minute, KeepUnlessHandling); err != nil {
 			t.Error(err)
 		}
 		if s := n.r.stopped(); len(s) != 1 || s[0].grace != terms.StopGrace || len(n.r.alive()) > 0 || l.state(0) != task.ShardPending {
@@ -114,8 +123,8 @@ func TestLeaveGrantsTheStopGrace(t *testing.T) {
 // Once its tasks have ended, a stopping node waits for a leader that is away, but not for one that refuses it.
 func TestStopWaitsOnlyForALeaderThatCanListen(t *testing.T) {
 	stops := map[string]func(*Worker) error{
-		"restart":  func(w *Worker) error { return w.Leave(context.Background(), task.Minute, true) },
-		"stop":     func(w *Worker) error { return w.Leave(context.Background(), task.Minute, false) },
+		"restart":  func(w *Worker) error { return w.Leave(context.Background(), task.Minute, KeepUnlessHandling) },
+		"stop":     func(w *Worker) error { return w.Leave(context.Background(), task.Minute, KeepNone) },
 		"shutdown": func(w *Worker) error { return w.Shutdown(context.Background(), task.Minute) },
 	}
 	troubles := map[string]struct {

@@ -28,17 +28,18 @@ type work struct {
 type fakeRunner struct {
 	preparing atomic.Bool
 
-	m     *machine
-	guard bool
-	heeds bool          // its tasks handle SIGTERM
-	tough bool          // tasks survive SIGKILL, like a process that is stuck in the kernel
-	nap   time.Duration // interval between reads of the boot clock, which may jump
-	deaf  bool          // the runner ignores stop orders that have a grace period
-	slow  time.Duration // how long the runner takes to accept a stop order
-	late  time.Duration // how long after the end of its grace a task is gone
-	plan  func(a *task.Assignment) work
-	onRun func(a *task.Assignment) // called as a process begins
-	asks  func(task.ExecutionID)   // the request that each task sends to a restarted node; may be nil
+	m       *machine
+	guard   bool
+	heeds   bool          // its tasks handle SIGTERM
+	fetches bool          // its tasks are still downloading their files
+	tough   bool          // tasks survive SIGKILL, like a process that is stuck in the kernel
+	nap     time.Duration // interval between reads of the boot clock, which may jump
+	deaf    bool          // the runner ignores stop orders that have a grace period
+	slow    time.Duration // how long the runner takes to accept a stop order
+	late    time.Duration // how long after the end of its grace a task is gone
+	plan    func(a *task.Assignment) work
+	onRun   func(a *task.Assignment) // called as a process begins
+	asks    func(task.ExecutionID)   // the request that each task sends to a restarted node; may be nil
 	// life is the body of a fake task. Its context ends when the task's process does.
 	life func(ctx context.Context, a *task.Assignment)
 
@@ -232,6 +233,8 @@ func (r *fakeRunner) Shorten(x task.ExecutionID, d task.Deadlines) {
 }
 
 func (r *fakeRunner) HandlesSIGTERM(task.ExecutionID) bool { return r.heeds }
+
+func (r *fakeRunner) Fetches(task.ExecutionID) bool { return r.fetches }
 
 func (r *fakeRunner) Preparing() bool { return r.preparing.Load() }
 

@@ -214,6 +214,7 @@ func (s starts) learn(a *attempt, stage *task.StageSpec) {
 		a.onSleep = stage.OnSleep
 		a.pinned = stage.Broadcast
 		a.startsOnce = stage.StartsOnce()
+		a.maySave = maySave(stage)
 		a.rolling = stage.Broadcast && stage.Parallelism > 0
 		a.yield.learn(stage)
 	})

@@ -141,13 +141,12 @@ func (l *leases) fence(a *attempt, now task.Boot) []stopOrder {
 
 // handOver marks the attempts that keep running while the node restarts. It returns earlier deadlines for them, so that other machines
 // take over soon if the node stays down. A shard of a broadcast or with on_stop: fail cannot move, so it keeps running with its full lease.
-func (l *leases) handOver(handlesStop map[task.Fence]bool, now task.Boot) (short []extension, fences []task.Fence) {
+func (l *leases) handOver(keep Keep, ready map[task.Fence]readiness, now task.Boot) (short []extension, fences []task.Fence) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, a := range l.where(func(a *attempt) bool { return a.phase == phaseRunning && !a.fenced && !a.stop.told }) {
-		canResume := a.writes.checkpoint.Load() != nil || handlesStop[a.Fence]
 		canMove := !a.pinned && !a.startsOnce
-		if canMove && !a.yield.frozen && canResume {
+		if canMove && !a.yield.frozen && keep.prefersStop(a, ready[a.Fence]) {
 			continue
 		}
 		a.survivesRestart = true

@@ -166,7 +166,7 @@ func TestTaskStaysFrozenThroughARestartWithoutALeader(t *testing.T) {
 		n.r.heeds = true
 		l.sleep(yield.Young)
 		l.play(n, "game")
-		if err := n.w.Leave(t.Context(), task.Minute, true); err != nil {
+		if err := n.w.Leave(t.Context(), task.Minute, KeepUnlessHandling); err != nil {
 			t.Fatal(err)
 		}
 		n.set(func(f *faultyLink) { f.cutOut = true })

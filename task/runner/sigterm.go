@@ -14,27 +14,37 @@ import (
 )
 
 // HandlesSIGTERM reports whether the process of an attempt handles SIGTERM, so that it can save its work. Only Linux provides this
-// information. It also returns true for an attempt that is still downloading its files, which has no work to lose.
+// information.
 func (r *Runner) HandlesSIGTERM(x task.ExecutionID) bool {
 	r.mu.Lock()
 	pid := 0
 	parent := 0
-	fetching := false
 	if a := r.attempts[x]; a != nil && !a.ended {
-		pid, fetching = a.pid, a.link == nil && a.abort != nil
+		pid = a.pid
 		if pid != 0 {
 			parent = a.record.InitPid
 		}
 	}
 	r.mu.Unlock()
 	if pid == 0 {
-		return fetching
+		return false
 	}
 	if parent != 0 {
 		pid = oldestChild(parent)
 	}
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	return err == nil && catches(status, syscall.SIGTERM)
+}
+
+// Fetches reports whether an attempt is still downloading its files. It has no work to lose then, and cannot go on without the node.
+func (r *Runner) Fetches(x task.ExecutionID) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	a := r.attempts[x]
+	if a == nil || a.ended {
+		return false
+	}
+	return a.pid == 0 && a.link == nil && a.abort != nil
 }
 
 // oldestChild returns the child of a container's process 1 that has the lowest pid in the container, or 0 if it has none. The pids of the

@@ -98,7 +98,7 @@ func TestCancelStopsTransfers(t *testing.T) {
 		x := b.start(leaving("out", "touch out"), far())
 		<-begun
 		b.run(script("true")) // the hung file transfer must not delay other attempts
-		if b.r.HandlesSIGTERM(x) != (slow.fetch != nil) {
+		if b.r.Fetches(x) != (slow.fetch != nil) {
 			t.Error("an agent that ends must give back an attempt that fetches, and leave one that saves to the next agent")
 		}
 		b.r.Stop(x, task.StopCancel, task.Hour)

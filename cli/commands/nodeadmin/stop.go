@@ -34,9 +34,10 @@ If the node runs as a service, use lanjobs service stop.`,
 func restartCommand() *command.Command {
 	return &command.Command{
 		Name: "restart", Short: "restart the node on this machine", Takes: command.TakesNode | command.TakesOutput,
-		Long: `Stops the node, and starts this version in the background with the same settings. The node keeps its vote, and the
-tasks that would lose their work. Use it to upgrade one machine by hand (lanjobs help upgrade), to start a node that was
-stopped, or to change the settings below.
+		Long: `Stops the node, and starts this version in the background with the same settings. Use it to upgrade one machine by hand
+(lanjobs help upgrade), to start a node that was stopped, or to change the settings below.
+The node keeps its vote. Tasks that can save their work stop and resume, and the others go on. If a setting withdraws
+a user, a queue or a GPU, tasks that catch SIGTERM stop too.
 If the node runs as a service, use sudo lanjobs service install, which installs this version and restarts the service.`,
 		Flags: append([]command.Flag{
 			{Name: "same-machine", Value: false, Usage: "confirm that this is the same machine with a reinstalled system, not a copy"},
@@ -76,7 +77,11 @@ func runRestart(ctx context.Context, c *command.Call) error {
 		return task.NewProblem(task.ErrConflict, "a task cannot restart its own node like this: the new node would end together with the task.",
 			"Let the node run as a service ("+c.Reach.InstallCommand()+"), and restart that service.")
 	}
-	changed, err := changedSettings(ctx, c)
+	cfg, err := nodeConfig(c)
+	if err != nil {
+		return err
+	}
+	changed, err := changedSettings(ctx, c, cfg)
 	if err != nil {
 		return err
 	}
@@ -110,7 +115,8 @@ func runRestart(ctx context.Context, c *command.Call) error {
 		if err := refuseOldCluster(before); err != nil {
 			return err
 		}
-		if err := stopProcess(ctx, c, p, apitype.StopBody{}); err != nil {
+		how := apitype.StopBody{KeepsTasks: !withdrawsRight(cfg.Rules, before)}
+		if err := stopProcess(ctx, c, p, how); err != nil {
 			return err
 		}
 	}
@@ -131,6 +137,7 @@ func runRestart(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
+	sayKeptTasks(ctx, c, v.SelfName)
 	ready := " and is ready"
 	if !led {
 		ready = ", but knows no leader yet. Check it: " + paste.Command("lanjobs status")
@@ -161,11 +168,7 @@ func installCommand(c *command.Call, st service.State) string {
 }
 
 // changedSettings checks the settings that were given to lanjobs restart, and returns them as flags for lanjobs serve.
-func changedSettings(ctx context.Context, c *command.Call) ([]string, error) {
-	cfg, err := nodeConfig(c)
-	if err != nil {
-		return nil, err
-	}
+func changedSettings(ctx context.Context, c *command.Call, cfg local.Config) ([]string, error) {
 	flags := append(forward(c, labelFlag, slotsFlag, tempoFlag, listenFlag), forward(c, ruleFlags...)...)
 	if len(flags) == 0 {
 		return nil, nil
@@ -240,7 +243,9 @@ func stopProcess(ctx context.Context, c *command.Call, p *apitype.ProcessView, h
 // askToStop tells the local node to stop, and what follows. It does not wait.
 func askToStop(ctx context.Context, c *command.Call, how apitype.StopBody) error {
 	_, err := c.API.Write(ctx, apitype.StopProcess.With(how))
-	if apitype.AddedStaysOff.Unknown(err) && how.StaysOff {
+	lacksStaysOff := how.StaysOff && apitype.AddedStaysOff.Unknown(err)
+	lacksKeepsTasks := how.KeepsTasks && apitype.AddedKeepsTasks.Unknown(err)
+	if lacksStaysOff || lacksKeepsTasks {
 		_, err = c.API.Write(ctx, apitype.StopProcess.With(apitype.StopBody{}))
 	}
 	if errors.Is(err, client.ErrBroken) {

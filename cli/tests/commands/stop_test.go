@@ -171,3 +171,71 @@ func TestRestartRefusesSettingsForAService(t *testing.T) {
 	b.expect(exit.Conflict, "restart", "--refuse-queue", "video")
 	b.wants("stderr", b.err.String(), "service install --as anna --data-dir "+paste.QuoteForSh(st.DataDir)+" --refuse-queue video")
 }
+
+// stopBodies returns what the commands have told the node about its stops.
+func stopBodies(b *fakeMachine) (bodies []apitype.StopBody) {
+	for _, r := range b.api.Requests {
+		if r.Path != "/v1/process/stop" {
+			continue
+		}
+		var body apitype.StopBody
+		if err := json.Unmarshal([]byte(r.Body), &body); err != nil {
+			b.t.Fatal(err)
+		}
+		bodies = append(bodies, body)
+	}
+	return bodies
+}
+
+func TestRestartKeepsTasksUnlessItWithdrawsARight(t *testing.T) {
+	for flags, keeps := range map[string]bool{
+		"":                     true,
+		"--slots 1":            true,
+		"--refuse-queue video": true,
+		"--refuse-queue=":      true,
+		"--gpus auto":          true,
+		"--refuse-queue night": false,
+		"--run-as=":            false,
+		"--allow-user=":        false,
+		"--gpus none":          false,
+	} {
+		b := newFakeMachine(t)
+		self := &b.api.view.Nodes[0]
+		self.ID = b.api.view.Self
+		self.Rules = apitype.RulesView{RefuseQueues: []string{"video"}, RunAs: "tasks", AllowUsers: []string{"anna"}}
+		self.GPUs = make([]apitype.GPUView, 2)
+		b.expect(exit.Done, strings.Fields("restart "+flags)...)
+		if got := stopBodies(b); !slices.Equal(got, []apitype.StopBody{{KeepsTasks: keeps}}) {
+			t.Errorf("restart %s has sent %+v", flags, got)
+		}
+	}
+}
+
+func TestRestartStopsAnOldNodeWithoutTheNewField(t *testing.T) {
+	b := newFakeMachine(t)
+	asked := 0
+	b.api.Handle(apitype.StopProcess, func(*http.Request) (apitype.ProcessView, error) {
+		asked++
+		if asked == 1 {
+			return apitype.ProcessView{}, task.NewProblem(task.ErrInvalid, `unknown field "keeps_tasks"`, "")
+		}
+		b.up = false
+		return apitype.ProcessView{}, nil
+	})
+	b.expect(exit.Done, "restart")
+	if got := stopBodies(b); !slices.Equal(got, []apitype.StopBody{{KeepsTasks: true}, {}}) {
+		t.Errorf("sent %+v", got)
+	}
+}
+
+func TestRestartSaysHowManyTasksGoOn(t *testing.T) {
+	b := newFakeMachine(t)
+	b.expect(exit.Done, "restart")
+	if strings.Contains(b.err.String(), "through the restart") {
+		t.Errorf("without tasks: %s", b.err)
+	}
+	b.api.process.KeptTasks = 3
+	b.expect(exit.Done, "restart", "--slots", "1")
+	b.wants("stderr", b.err.String(), "3 tasks go on")
+	b.wants("stderr", b.err.String(), "lanjobs node drain")
+}

@@ -87,6 +87,7 @@ type ProcessView struct {
 	Origin  Origin   `json:"origin,omitempty"` // empty while a member runs on the machine on which it first ran
 
 	FirstProcess bool `json:"first_process,omitempty"` // the node is the main program of a container, which ends with it
+	KeptTasks    int  `json:"kept_tasks,omitempty"`    // how many tasks were running already when the node started
 }
 
 // Origin says how a member's data folder has come to another machine.
@@ -111,4 +112,7 @@ type ConnectView struct {
 // StopBody is the body of POST /v1/process/stop.
 type StopBody struct {
 	StaysOff bool `json:"stays_off,omitempty"` // the node will not restart soon, so another machine should replace it as a voter
+	// KeepsTasks says that the caller starts the node again at once, and withdraws no right. A task that shows no sign of saving its work
+	// then keeps running, even if it catches SIGTERM. It has no effect with StaysOff.
+	KeepsTasks bool `json:"keeps_tasks,omitempty"`
 }

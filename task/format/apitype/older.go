@@ -30,4 +30,6 @@ func UnknownRequest(err error) bool {
 var (
 	AddedStaysOff = Addition{task.ErrInvalid}  // StopBody.StaysOff: leave it out. It stays, because lanjobs stop must work with every release
 	AddedFolds    = Addition{task.ErrNotFound} // ListFolds: show the plain list
+
+	AddedKeepsTasks = Addition{task.ErrInvalid} // StopBody.KeepsTasks: leave it out. The node then also stops the tasks that catch SIGTERM
 )
