@@ -41,6 +41,7 @@ type Executor struct {
 	scheduling *request.Request // the line with --schedule from which the request follows, or nil
 	embedded   bool             // the node runs in this process, so Ctrl-C stops the job
 	unanswered []string         // the machines that have not answered about the folder of a typed command
+	listed     []string         // see typed.Job.Listed
 	prefixNote sync.Once
 	alertNote  sync.Once
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"syscall"
 
 	"lanjobs/cli/commands/run/request"
@@ -38,6 +39,7 @@ func (e *Executor) outputOf(spec *task.Spec) *follow.Logs {
 	if e.keepsOrder() {
 		logs := await.InOrder(c)
 		logs.Data, logs.Records = true, e.request.Output.Records
+		logs.Order = e.listedIn(spec)
 		return logs
 	}
 	several := len(spec.Stages) > 1 || spec.Stages[0].Shards > 1 || spec.Stages[0].Size > 0 || spec.Stages[0].Broadcast
@@ -53,6 +55,18 @@ func (e *Executor) outputOf(spec *task.Spec) *follow.Logs {
 	}
 	return &follow.Logs{API: c.API, Report: c.Report, Sinks: sinks, Prefix: several, Fold: several && !spec.Stages[0].Broadcast,
 		Data: !c.Screen.OutTTY || !c.Screen.ErrTTY, Once: !isLog}
+}
+
+// listedIn returns the value of follow.Logs.Order. It leaves out the items that the job skips, because the records after them would wait.
+func (e *Executor) listedIn(spec *task.Spec) []string {
+	if e.listed == nil {
+		return nil
+	}
+	inJob := map[string]bool{}
+	for _, item := range spec.Stages[0].Items {
+		inJob[item] = true
+	}
+	return slices.DeleteFunc(slices.Clone(e.listed), func(item string) bool { return !inJob[item] })
 }
 
 // submitForReader submits a job whose output this command reads. A task can fill its log before the first request for it arrives, so the

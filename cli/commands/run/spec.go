@@ -34,6 +34,7 @@ func (e *Executor) commandSpec(ctx context.Context) (*task.Spec, error) {
 		return nil, err
 	}
 	e.unanswered = job.Unanswered()
+	e.listed = job.Listed
 	if e.scheduling != nil { // people know the work by the name of its schedule
 		job.Spec.Name = cmp.Or(e.scheduling.Name, job.Spec.Name)
 	}

@@ -63,6 +63,7 @@ func (e *Executor) commandSeries(ctx context.Context) (*series.Series, error) {
 	if err != nil {
 		return nil, err
 	}
+	e.listed = job.Listed
 	s := &series.Series{Survey: job.Survey, Outline: job.Spec, Load: job.Load, Into: e.request.ResultDir()}
 	if job.Rows != nil {
 		s.Rows = e.rowsOf(job.Rows)

@@ -47,6 +47,9 @@ type Logs struct {
 	Records      bool // print a JSON line for each item; needs Query.InOrder, and both streams
 	NeedsSuccess bool // a shard that has not succeeded leaves the output incomplete
 
+	// Order, if set with Records, has the job's items in the order in which their lines are printed. No item is in it twice.
+	Order []string
+
 	Omits func(stage string, shard int) bool // if set, names the shards whose output is not printed
 
 	// Keep, if set with Records, gets each shard that has succeeded or failed, and nothing is printed. CannotWrite recognises its errors.
@@ -58,6 +61,8 @@ type Logs struct {
 	job    task.JobID
 	losses losses
 	items  items
+
+	recordWrites atomic.Int64 // how many writes of Records have returned
 }
 
 // Copy prints the output that a job has so far.
@@ -106,9 +111,24 @@ func (l *Logs) Follow(ctx context.Context, id task.JobID, progress Display) ([]a
 	over.Store(true)
 	async.Wake(pages.Wake)
 	if !async.Wait(ctx, printed) {
-		async.WaitFor(context.WithoutCancel(ctx), l.API.Clock, stuckWrite, printed)
+		l.awaitLastWrites(printed)
 	}
 	return jobs, context.Cause(ctx) // writing may fail, or be interrupted, after the job has ended
+}
+
+// awaitLastWrites lets an interrupted command print the records that it holds, for as long as the reader takes them.
+func (l *Logs) awaitLastWrites(printed <-chan struct{}) {
+	for {
+		before := l.recordWrites.Load()
+		select {
+		case <-printed:
+			return
+		case <-l.API.Clock.After(stuckWrite):
+		}
+		if l.recordWrites.Load() == before {
+			return
+		}
+	}
 }
 
 func (l *Logs) pages(id task.JobID) *stream.Client {

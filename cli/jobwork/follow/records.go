@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/url"
 	"sync"
+	"sync/atomic"
 	"unicode"
 	"unicode/utf8"
 
@@ -27,7 +28,7 @@ type Record struct {
 	Item     string            `json:"item"`
 	Cells    map[string]string `json:"cells,omitempty"`
 	Range    *task.ShardRange  `json:"range,omitempty"`
-	Batch    int               `json:"batch,omitempty"` // how many items share the attempt; the first has all its output
+	Batch    int               `json:"batch,omitempty"` // how many items share the attempt; the first in the job's list has all its output
 	State    string            `json:"state"`
 	ExitCode *int              `json:"exit_code"`
 	Reason   string            `json:"reason,omitempty"` // how an attempt without success has ended
@@ -41,13 +42,15 @@ type Record struct {
 
 // writeRecords is like writeDue, for Logs.Records.
 func (p *orderedPrinter) writeRecords(ctx context.Context, follows bool, fail func(error)) {
-	w := &recordWriter{Logs: p.Logs, follows: follows, out: bufio.NewWriterSize(p.Sinks["stdout"].Out, 64<<10)}
+	out := countingWriter{p.Sinks["stdout"].Out, &p.recordWrites}
+	w := &recordWriter{Logs: p.Logs, follows: follows, out: bufio.NewWriterSize(out, 64<<10), spool: &p.spool, turns: newTurns(p.Order)}
+	if err := w.writeAll(ctx, p.due); err != nil {
+		fail(err)
+	}
+	if err := w.print(w.turns.rest()); err != nil { // also after an interruption, because their tasks have ended
+		fail(err)
+	}
 	for rec := range p.due {
-		if ctx.Err() == nil {
-			if err := w.write(ctx, rec); err != nil {
-				fail(err)
-			}
-		}
 		p.free(rec)
 	}
 }
@@ -56,7 +59,37 @@ type recordWriter struct {
 	*Logs
 	follows bool // wait for a leader as long as the job does
 	out     *bufio.Writer
+	spool   *spool
+	turns   *turns
 	shards  []apitype.ShardView // the last page that was requested
+}
+
+// countingWriter counts the writes that have returned.
+type countingWriter struct {
+	out    io.Writer
+	writes *atomic.Int64
+}
+
+func (w countingWriter) Write(b []byte) (int, error) {
+	defer w.writes.Add(1)
+	return w.out.Write(b)
+}
+
+// writeAll takes shards until there are no more, or ctx ends.
+func (w *recordWriter) writeAll(ctx context.Context, due <-chan *recording) error {
+	for ctx.Err() == nil {
+		select {
+		case <-ctx.Done():
+		case rec, isOpen := <-due:
+			if !isOpen {
+				return nil
+			}
+			if err := w.write(ctx, rec); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // shard describes the shard that a record ends. It requests the following ones too.
@@ -86,31 +119,47 @@ const RecordsLevel = 7
 // ErrNoRecords is the error for Logs.Records in a cluster below RecordsLevel.
 var ErrNoRecords = task.NewProblem(task.ErrConflict, "-o json needs this version of lanjobs on every machine", "")
 
-// write writes the lines of one shard.
+// write takes the lines of one shard, and writes all whose turn has come.
 func (w *recordWriter) write(ctx context.Context, rec *recording) error {
 	v, err := w.shard(ctx, rec.end)
 	if err != nil {
 		return err
 	}
 	if w.Keep != nil {
+		defer w.free(rec.tracks)
 		return w.keep(ctx, v, rec)
 	}
-	r := recordOf(w.job, v, rec)
 	items := v.ItemList
-	tracks := rec.tracks
 	if len(items) == 0 {
 		items = []string{v.Item}
 	}
-	for _, r.Item = range items {
-		if err := writeRecord(w.out, r, v.Columns, tracks[0].reader, tracks[1].reader); err != nil {
+	line := itemLine{Record: recordOf(w.job, v, rec), columns: v.Columns, tracks: rec.tracks}
+	var due []itemLine
+	for _, item := range items {
+		line.Item = item
+		due = append(due, w.turns.add(line)...)
+		line.tracks = [2]spooled{}
+	}
+	return w.print(due)
+}
+
+func (w *recordWriter) print(lines []itemLine) error {
+	for _, line := range lines {
+		if err := writeRecord(w.out, line.Record, line.columns, line.tracks[0].reader, line.tracks[1].reader); err != nil {
 			return &writeError{err}
 		}
-		tracks = [2]spooled{}
+		w.free(line.tracks)
 	}
 	if err := w.out.Flush(); err != nil { // it also reports the errors of the writes before
 		return &writeError{err}
 	}
 	return nil
+}
+
+func (w *recordWriter) free(tracks [2]spooled) {
+	for _, t := range tracks {
+		w.spool.free(t)
+	}
 }
 
 // WriteRecord writes the line of an item whose output was kept. A stream that is nil is empty. out keeps the errors of its writes.

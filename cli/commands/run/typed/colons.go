@@ -114,7 +114,8 @@ func (l colons) advice() string {
 func (l colons) forItems(items []string) string {
 	req := l.request
 	isLong := len(items) > maxRetyped
-	maySort := !req.Output.KeepOrder || slices.IsSorted(items) || isLong // --each sorts the names; a shell has sorted a long list
+	promisesOrder := req.Output.KeepOrder || req.Output.Records
+	maySort := !promisesOrder || slices.IsSorted(items) || isLong // --each sorts the names; a shell has sorted a long list
 	if pattern := l.patternOf(items); pattern != "" && maySort {
 		return report.Typing(report.WriteList, paste.Words(l.with("--each", pattern)...)).String()
 	}

@@ -17,7 +17,8 @@ import (
 
 // Job is the job of a line with a command after "--".
 type Job struct {
-	Spec *task.Spec
+	Spec   *task.Spec
+	Listed []string // the items in the order in which they were given; nil unless Spec has them in another
 
 	request      *request.Request
 	surroundings *surroundings
@@ -67,14 +68,14 @@ func NewJob(ctx context.Context, c *command.Call, req *request.Request, load job
 	}
 	piped.attach(job.Spec)
 	adviseSlurm(c, req, job.Spec, load.Repeated)
-	say(c, notes, job.LeftOut, job.Meanings)
+	say(c, notes, job.LeftOut, job.Meanings, l.orderNotes(req))
 	if makesSchedule(c, load) {
 		say(c, expandedNotes(req))
 	}
 	if err := advise(c, req, s, f, job.Spec); err != nil {
 		return nil, err
 	}
-	return &Job{Spec: job.Spec, request: req, surroundings: s}, nil
+	return &Job{Spec: job.Spec, Listed: l.listed, request: req, surroundings: s}, nil
 }
 
 // Unanswered returns the names of the machines that have not said what they have in the job's folder.

@@ -33,6 +33,7 @@ type list struct {
 	patterns []string
 	namesIn  map[string][]string // as in jobfile.Job, for Notes
 	empty    bool                // the patterns of a scheduled line match nothing now
+	listed   []string            // the items in the order in which they were given; nil unless sorting has changed that
 }
 
 func (l *list) isTable() bool { return len(l.Columns) > 0 }
@@ -222,8 +223,21 @@ func (l *list) checkFiles(c *command.Call, req *request.Request) error {
 		l.Notes = append(l.Notes, fmt.Sprintf("it repeats %s; each file runs once.", wording.Count(twice, "name")))
 	}
 	l.Items = files
-	if sent && !req.Output.KeepOrder { // the first release takes only a sorted list
-		slices.Sort(l.Items)
+	if sent && !req.Output.KeepOrder && !slices.IsSorted(files) { // scripts rely on the numbers {#} of the sorted list
+		l.listed = files
+		l.Items = slices.Sorted(slices.Values(files))
 	}
 	return nil
+}
+
+// orderNotes is for a line with -j. It runs few tasks at a time, so its author may expect them to start as they are listed.
+func (l *list) orderNotes(req *request.Request) []string {
+	if l.listed == nil || req.Jobs == 0 {
+		return nil
+	}
+	advice := "add -k"
+	if req.Detach {
+		advice = "use -k instead of --detach"
+	}
+	return []string{"the files start in the order of their names. To start them in the order of your list, " + advice + "."}
 }

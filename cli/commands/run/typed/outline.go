@@ -16,6 +16,7 @@ type Outline struct {
 	jobfile.Survey            // all files of the line
 	Spec           *task.Spec // with a stand-in for the files, or with the first row
 	Rows           *Rows      // nil if the items are files. Survey.Files has the rows then
+	Listed         []string   // as in Job
 	Load           func(items []string) (*task.Spec, error)
 }
 
@@ -34,6 +35,7 @@ func NewOutline(ctx context.Context, c *command.Call, req *request.Request, load
 	}
 	if l.patterns == nil {
 		outline.Files = l.Items
+		outline.Listed = l.listed
 	}
 	s, err := lookAround(ctx, c, req, l)
 	if err != nil {
@@ -64,7 +66,7 @@ func NewOutline(ctx context.Context, c *command.Call, req *request.Request, load
 	sayLeftOut(c, startOf(req, "."), l.Notes, l.namesIn)
 	say(c, notes)
 	sayLeftOut(c, "", job.LeftOut, job.NamesIn)
-	say(c, job.Meanings)
+	say(c, job.Meanings, l.orderNotes(req))
 	adviseSlurm(c, req, job.Spec, load.Repeated)
 	hinted := false
 	outline.Spec = job.Spec
