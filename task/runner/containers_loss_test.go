@@ -23,6 +23,7 @@ func containerOverwritesFiles(t *testing.T, _ *podmantest.Podman) {
 		"a stop":                  {loop + "echo ready; sleep 600", true},
 		"a single move":           {"mv 1.txt ../done", false},
 		"no folder on this side":  {strings.Replace(loop, "../done", "../absent", 1), false},
+		"scratch at the folder":   {"echo scratch > ../done; rm 1.txt 2.txt", false},
 		"scratch in a new folder": {"mkdir ../done; cat 1.txt > ../done/part; rm 2.txt", false},
 	} {
 		top := newScans(t)

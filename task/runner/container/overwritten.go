@@ -8,7 +8,7 @@ import (
 	"lanjobs/task/text/clip"
 )
 
-// Overwritten describes originals that are gone without a copy, and the files that may have taken them. If the machine has a folder at
+// Overwritten describes originals that are gone without a copy, and the moved originals that have replaced them. If the machine has a folder at
 // the path of such a file, the task has meant that folder: mv renames each file to a target that does not exist. Only the node can tell.
 type Overwritten struct {
 	Targets []string // new regular files of the container, the likeliest first

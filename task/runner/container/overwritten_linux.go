@@ -2,12 +2,16 @@ package container
 
 import (
 	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/text/wording"
 )
 
 // This file finds the originals that the rescue has not saved, and the files that may have taken them.
@@ -68,8 +72,8 @@ func (o original) wasMovedTo(entry original) bool {
 	return looksAlike && (os.SameFile(o.info, entry.info) || filepath.Base(o.path) == filepath.Base(entry.path))
 }
 
-// findOverwritten returns nil unless files are gone without a copy, and a new file may have taken them. It first keeps those new files that
-// it can prove to be originals.
+// findOverwritten returns nil unless files are gone without a copy, and the command has moved an original to a path that may have taken them
+// too. Any other new file may be scratch, so it only sets l.doubt. It first keeps those new files that it can prove to be originals.
 func (s *survey) findOverwritten(l *losses) *Overwritten {
 	if len(s.files) == 0 && len(s.farFiles) == 0 {
 		return nil
@@ -97,11 +101,35 @@ func (s *survey) findOverwritten(l *losses) *Overwritten {
 	isNamed := s.originals.where(func(o original) bool { return o.info != nil }).paths()
 	own := gone.where(func(o original) bool { return isNamed[o.path] })
 	targets = append(s.withoutHarmless(targets, own, l), overwrittenInImage(inImage, gone, own, l)...)
+	moved := slices.DeleteFunc(slices.Clone(targets), func(f leftFile) bool { return !s.isMovedOriginal(f, gone) })
 	gone, unnamed := gone.withoutCopies(l.kept)
-	if len(gone) <= unnamed || len(targets) == 0 {
+	if len(gone) <= unnamed {
 		return nil
 	}
-	return s.describe(targets, gone, unnamed)
+	if len(moved) == 0 {
+		l.doubt = s.doubtAbout(targets, gone)
+		return nil
+	}
+	return s.describe(moved, gone, unnamed)
+}
+
+// isMovedOriginal reports whether a new file has the size and the date of a gone one. mv keeps both, and a file that the command has
+// written is younger than the command.
+func (s *survey) isMovedOriginal(f leftFile, gone originals) bool {
+	looksAlike := func(o original) bool { return o.info.Size() == f.Size() && o.hasDateOf(f) }
+	return f.ModTime().Before(s.began) && slices.ContainsFunc(gone, looksAlike)
+}
+
+// doubtAbout returns the value of losses.doubt. It leaves out the entries of the home folder, where many programs write their settings.
+func (s *survey) doubtAbout(targets []leftFile, gone originals) string {
+	at := slices.IndexFunc(targets, func(f leftFile) bool { return filepath.Dir(f.path) != s.home })
+	if at < 0 {
+		return ""
+	}
+	names := task.Map(gone, func(o original) string { return task.ShowFile(strings.TrimPrefix(o.path, s.workdir+"/")) })
+	slices.Sort(names)
+	return fmt.Sprintf("%s exists only in the container. If the task has put files there, they are lost. Gone since it began: %s",
+		task.ShowFile(targets[at].path), wording.FirstFew(names, 5, ", "))
 }
 
 // withoutHarmless removes the kept files that show no sign of having overwritten anything. What else is gone was then removed on purpose,

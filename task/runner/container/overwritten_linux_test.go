@@ -24,14 +24,10 @@ func TestOverwrittenOriginalsAreNamed(t *testing.T) {
 		{script: loop + "mv $f ../done; done", items: "a sub/c", target: "/scans/done", gone: "a", kept: "CC"},
 		{script: loop + "mv $f ../.done; done", target: "/scans/.done", gone: "a", kept: "CC"},
 		{script: loop + "mv $f ../../done; done", target: "/done", gone: "a", kept: "CC"},
-		{script: loop + "cp $f ../done && rm $f; done", target: "/scans/done", gone: "a", kept: "CC"},
-		{script: loop + "cp $f ../.done && rm $f; done", target: "/scans/.done", gone: "a sub/c"},
-		{script: loop + "cat $f >>../done && rm $f; done", target: "/scans/done", gone: "a sub/c"},
 		{script: loop + "mv $f ../../usr/local/done; done", target: "/usr/local/done", gone: "a sub/c"},
 		{script: "mkdir ../old; " + loop + "mv $f ../old/done; done", items: "a sub/c", target: "/scans/old/done", gone: "a", kept: "CC"},
 		{script: "mv a ../done; mv b ../done", target: "/scans/done", gone: "a b", unnamed: 1, kept: "B"},
 		{script: "mv sub/c ../done; mv a ../done", items: "a", target: "/scans/done", gone: "sub/c", kept: "A"},
-		{script: "echo more >>a; mv a ../.done", target: "/scans/.done", gone: "a"},
 		{script: loop + "command mv $f ../done; done", target: "/scans/done", gone: "a", kept: "CC"},
 		{script: "gzip b; " + loop + "mv $f ../done; done", target: "/scans/done", gone: "a", kept: "CC"},
 		{script: loop + "mv $f ../../usr/local/done; done", items: "a sub/c", target: "/usr/local/done", gone: "a sub/c"},
@@ -69,6 +65,44 @@ func TestOverwrittenOriginalsAreNamed(t *testing.T) {
 		if !hasTarget || gone != c.gone || got.Unnamed != c.unnamed || string(kept) != c.kept {
 			t.Errorf("%+v: got %+v, and kept %q", c, got, kept)
 		}
+	}
+}
+
+// A right task may delete an original and write a scratch file, and a wrong one may leave the same traces.
+func TestLossInDoubtIsToldButFailsNoTask(t *testing.T) {
+	const loop = `for f in a sub/c; do `
+	for _, c := range []struct {
+		script string
+		gone   string // as the note names them
+		warns  bool
+	}{
+		{script: "echo scratch >../build; rm a", gone: "a", warns: true},
+		{script: "echo scratch >../build; echo again >../build; rm a b", gone: "a, b", warns: true},
+		{script: "echo scratch >../.build; rm a", gone: "a"},
+		{script: "cp -p sub/c ../build; cp -p sub/c ../build; rm a", gone: "a", warns: true},
+		{script: loop + "cp $f ../done && rm $f; done", gone: "a", warns: true},
+		{script: loop + "cp $f ../.done && rm $f; done", gone: "a, sub/c"},
+		{script: loop + "cat $f >>../done && rm $f; done", gone: "a, sub/c", warns: true},
+		{script: loop + "cp $f ../../usr/local/work; rm $f; done", gone: "a, sub/c"},
+		{script: "echo more >>a; mv a ../.done", gone: "a"},
+	} {
+		s, _ := surveyOfScans(t, "")
+		shellIn(t, s.workdir, acrossMounts+c.script)
+		left := s.rescue()
+		warns := left.unmounted != "" || left.rescued != ""
+		namesGone := strings.Contains(left.note(), "Gone since it began: "+c.gone+"\n")
+		if left.overwritten != nil || warns != c.warns || !namesGone {
+			t.Errorf("%s: %+v", c.script, left)
+		}
+	}
+}
+
+func TestSettingsInTheHomeFolderCauseNoNote(t *testing.T) {
+	s, top := surveyOfScans(t, "")
+	s.home = top + "/scans"
+	shellIn(t, s.workdir, "echo ls >../.history; rm a")
+	if left := s.rescue(); left.overwritten != nil || left.note() != "" {
+		t.Errorf("%+v", left)
 	}
 }
 

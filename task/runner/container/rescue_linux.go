@@ -33,6 +33,7 @@ type survey struct {
 	farFiles originals
 	writes   *writeWatch
 	root     string // of the image
+	home     string // of the command
 	mounted  mountPoints
 	lasting  []string // the job's folders that outlive the attempt
 }
@@ -64,6 +65,7 @@ func takeSurvey(c *Command, program *preflight.Program, now time.Time) *survey {
 		private:   c.Private[0],
 		began:     now.Add(-fileClockLag),
 		root:      "/",
+		home:      os.Getenv("HOME"),
 		mounted:   mounted,
 		lasting:   slices.DeleteFunc(slices.Clone(c.JobFolders), func(dir string) bool { return !lasts(dir) }),
 	}
@@ -100,6 +102,7 @@ type losses struct {
 	kept        map[string]leftFile // the files of which a copy was kept, by path
 	failure     error               // of the first original that could not be kept
 	overwritten *Overwritten
+	doubt       string // names originals that are gone, and a new file that may be scratch or may have taken them
 }
 
 // add notes the result of survey.keep.
@@ -122,6 +125,9 @@ func (l *losses) hasKept(f leftFile) bool {
 func (l *losses) note() (text string) {
 	if l.rescued != "" {
 		text = "lanjobs: note: the task moved files out of the mounted folders; lanjobs has kept a copy of those that it found, such as " + task.ShowFile(l.rescued) + "\n"
+	}
+	if l.doubt != "" {
+		text += "lanjobs: note: " + l.doubt + "\n"
 	}
 	if l.failure != nil {
 		text += "lanjobs: " + l.failure.Error() + "\n"
