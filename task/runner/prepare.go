@@ -244,7 +244,7 @@ func (pr *preparer) prepare(ctx context.Context, rec *record, u *users.User, sta
 	if rec.CheckpointEvery != 0 {
 		launch.AutoSaved = rec.Workspace.CheckpointFiles
 	}
-	launch.Preface = made.log + found.Files.Notes
+	launch.Preface = made.log + found.Files.Notes + revivedNote(rec.Workspace)
 	return launch, pr.containers.start(ctx, rec, stage, found, launch)
 }
 

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 
 	"lanjobs/task"
@@ -57,18 +58,48 @@ func TestSaveMarksOnlyTheTargetThatARecipeIsWriting(t *testing.T) {
 	}
 }
 
+// restoreHalfFile restores a half file state that an earlier attempt has deleted.
+func restoreHalfFile(_ context.Context, w *workspace.Workspace) error {
+	set := &task.CheckpointFiles{Revived: []task.RevivedFile{{Name: "state"}}}
+	return errors.Join(os.WriteFile(filepath.Join(w.Dir, "state"), []byte("half"), 0o600), w.Restored(set))
+}
+
+// showsReads reports whether the temporary folder records a read of a restored file.
+func showsReads(t *testing.T) bool {
+	w := &workspace.Workspace{Dir: t.TempDir()}
+	defer w.CloseRevived()
+	if err := restoreHalfFile(t.Context(), w); err != nil {
+		t.Fatal(err)
+	}
+	return len(w.UnseenRevived()) == 0
+}
+
 // newRevivingRunner returns a runner whose attempts find a half file state that an earlier one has deleted.
 func newRevivingRunner(t *testing.T) *testRunner {
-	restore := func(_ context.Context, w *workspace.Workspace) error {
-		set := &task.CheckpointFiles{Revived: []task.RevivedFile{{Name: "state"}}}
-		return errors.Join(os.WriteFile(filepath.Join(w.Dir, "state"), []byte("half"), 0o600), w.Restored(set))
+	return newTestRunner(t, func(c *Config) { c.Carrier = &carrier{fetch: restoreHalfFile} })
+}
+
+func TestRevivedFileGetsOnlyANoteWhereReadsAreUnseen(t *testing.T) {
+	t.Parallel()
+	restore := func(ctx context.Context, w *workspace.Workspace) error {
+		err := restoreHalfFile(ctx, w)
+		for _, f := range w.Revived {
+			f.Accessed = 0
+		}
+		return err
 	}
-	return newTestRunner(t, func(c *Config) { c.Carrier = &carrier{fetch: restore} })
+	b := newTestRunner(t, func(c *Config) { c.Carrier = &carrier{fetch: restore} })
+	x := b.start(savedEvery(task.Hour, "exec 9>> state"), far())
+	warnings := b.exit(x).Warnings
+	if said := b.log(x, "stderr"); len(warnings) > 0 || !strings.Contains(said, "still writing: state") {
+		t.Errorf("the warnings are %+v, and the log has %q", warnings, said)
+	}
 }
 
 func TestOnlyASuccessWarnsOfARevivedFile(t *testing.T) {
 	t.Parallel()
 	b := newRevivingRunner(t)
+	seesReads := showsReads(t)
 	for script, want := range map[string][]task.Warning{
 		"cat state":                     {{Kind: warning.Revived, Name: "state"}},
 		"cat state; exit 1":             nil,
@@ -76,7 +107,10 @@ func TestOnlyASuccessWarnsOfARevivedFile(t *testing.T) {
 	} {
 		x := b.start(savedEvery(task.Hour, script), far())
 		got := b.exit(x).Warnings
-		if said := b.log(x, "stderr"); !slices.Equal(got, want) || said != "" {
+		if !seesReads {
+			want = nil
+		}
+		if said := b.log(x, "stderr"); !slices.Equal(got, want) || (said == "") != seesReads {
 			t.Errorf("%s: the warnings are %+v, and the log has %q", script, got, said)
 		}
 	}
@@ -91,7 +125,7 @@ func TestSaveAtAStopSaysSoAndKeepsARevivedFile(t *testing.T) {
 	b.r.Stop(x, task.StopDrain, task.Hour)
 	b.exit(x)
 	saves := b.backend.saved()
-	want := []task.RevivedFile{{Name: "state", WasUsed: true}}
+	want := []task.RevivedFile{{Name: "state", WasUsed: showsReads(t)}}
 	if len(saves) != 1 || !saves[0].AfterStop || !slices.Equal(saves[0].Files.Revived, want) {
 		t.Errorf("saved %+v", saves)
 	}

@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-// Here lanjobs cannot tell its own reads from those of a task, so every file may have been read.
+// Here lanjobs cannot tell its own reads from those of a task, so an access time proves nothing.
 
 func (w *Workspace) showsReads() bool { return false }
 

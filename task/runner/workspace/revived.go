@@ -77,17 +77,31 @@ func (w *Workspace) review(f *revivedFile) {
 		return
 	}
 	if hasName && f.handle == nil && runtime.GOOS != "windows" { // there a handle would keep the task from opening the file for itself alone
-		f.handle, _ = w.OpenFile(f.Name) // without it, a deleted file counts as used
+		f.handle, _ = w.OpenFile(f.Name) // without it, a deleted file counts as used where reads show
 	}
 	info, err := w.statRevived(f)
 	switch {
 	case err != nil:
-		f.WasUsed = true
+		f.WasUsed = f.WasUsed || f.showsReads()
 	case info.Size() != f.Stamp.Size || info.ModTime().UnixNano() != f.Stamp.Modified:
 		f.noteWritten()
-	case f.Accessed == 0 || accessTime(info) != f.Accessed || hasOtherName(info, hasName):
+	case f.showsReads() && accessTime(info) != f.Accessed || hasOtherName(info, hasName):
 		f.WasUsed = true
 	}
+}
+
+func (f *revivedFile) showsReads() bool { return f.Accessed != 0 }
+
+// UnseenRevived returns the watched files whose use would lead to no warning, because a read of them leaves no trace here.
+func (w *Workspace) UnseenRevived() (names []string) {
+	w.revivedMu.Lock()
+	defer w.revivedMu.Unlock()
+	for _, f := range w.Revived {
+		if !f.showsReads() && !f.WasUsed && w.Has(f.Name) {
+			names = append(names, f.Name)
+		}
+	}
+	return names
 }
 
 func (w *Workspace) statRevived(f *revivedFile) (fs.FileInfo, error) {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -45,30 +46,52 @@ func runIn(t *testing.T, w *Workspace, script string) {
 
 func TestRevivedFileIsNamedIfItIsUsedAndNeverWritten(t *testing.T) {
 	tier.Medium(t)
-	const never, always, unlessReadsShow = 0, 1, 2
+	const never, always, onLinux, ifReadsShow = 0, 1, 2, 3
 	for script, when := range map[string]int{
-		"cat half > result":           always,
-		"cp half other; rm half":      always,
-		"mv half other":               always,
 		"ln -s half result":           always,
-		"test -e half":                unlessReadsShow,
-		"exec 9>> half":               unlessReadsShow,
-		"rm half":                     unlessReadsShow,
+		"mv half other":               onLinux,
+		"cat half > result":           ifReadsShow,
+		"cp half other; rm half":      ifReadsShow,
+		"test -e half":                never,
+		"exec 9>> half":               never,
+		"rm half":                     never,
 		"cat half; echo more >> half": never,
 		"echo more >> half; rm half":  never,
 		"cp half new; mv new half":    never,
 	} {
 		for _, text := range []string{"line\n", ""} {
-			w := withRevived(t, text, unfinished)
-			if _, err := fs.ReadFile(w, "half"); err != nil { // as a save does
-				t.Fatal(err)
-			}
-			runIn(t, w, script)
-			want := when == always || when == unlessReadsShow && !w.showsReads()
-			if got := w.UsedRevived(); (got == "half") != want {
-				t.Errorf("%s, with the content %q: got %q", script, text, got)
+			for _, hidesReads := range []bool{false, true} {
+				w := withRevived(t, text, unfinished)
+				if hidesReads { // as on macOS, or with noatime
+					w.Revived[0].Accessed = 0
+				}
+				showsReads := w.showsReads() && !hidesReads
+				if unseen := w.UnseenRevived(); (len(unseen) == 0) != showsReads {
+					t.Errorf("reads show: %t, but those of %q are unseen", showsReads, unseen)
+				}
+				if _, err := fs.ReadFile(w, "half"); err != nil { // as a save does
+					t.Fatal(err)
+				}
+				runIn(t, w, script)
+				want := when == always || when == onLinux && runtime.GOOS == "linux" || when == ifReadsShow && showsReads
+				if got := w.UsedRevived(); (got == "half") != want {
+					t.Errorf("%s, with the content %q; reads show: %t; got %q", script, text, showsReads, got)
+				}
 			}
 		}
+	}
+}
+
+// Windows keeps no handle of a watched file, and reads leave no trace there.
+func TestDeletedLockFileIsNotNamedWithoutAHandle(t *testing.T) {
+	w := withRevived(t, "1234\n", unfinished)
+	w.Revived[0].Accessed = 0
+	w.CloseRevived()
+	if err := os.Remove(filepath.Join(w.Dir, "half")); err != nil {
+		t.Fatal(err)
+	}
+	if got := w.UsedRevived(); got != "" {
+		t.Errorf("%s is named", got)
 	}
 }
 
@@ -83,9 +106,10 @@ func TestUseOfARevivedFileOutlastsARestartAndACheckpoint(t *testing.T) {
 		t.Fatal(err)
 	}
 	marks := restarted.ReviewRevived()
-	if want := []task.RevivedFile{{Name: "half", WasUsed: true}}; !slices.Equal(marks, want) {
+	if want := []task.RevivedFile{{Name: "half", WasUsed: w.showsReads()}}; !slices.Equal(marks, want) {
 		t.Fatalf("the next checkpoint has %+v", marks)
 	}
+	marks[0].WasUsed = true // also where reads are unseen
 	moved := &Workspace{Dir: t.TempDir()}
 	if err := moved.Restored(&task.CheckpointFiles{Revived: marks}); err != nil || moved.UsedRevived() != "half" {
 		t.Errorf("the next attempt has forgotten the file; error %v", err)
